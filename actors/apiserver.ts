@@ -61,10 +61,19 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
   init(ctx, args) {
     // By default, tokens are signed with the key of the serving certificate.
     const { supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
-    const findStores = supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
+    const findStores =
+      supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
     const clientCaPem = args.listen?.tls?.clientCaPem
     const gates = gatesOf(args.gates)
-    const server = new ApiServer(ctx, { ...args, kinds: kindsForGates(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
+    const server = new ApiServer(ctx, {
+      ...args,
+      kinds: kindsForGates(gates),
+      gates,
+      findStores,
+      ranges,
+      signingKeyPem,
+      clientCaPem
+    })
     server.start()
     if (args.faults !== undefined) server.setFaults(args.faults)
     ctx.timer('expiry', 'cluster', expireEveryMs)
@@ -117,7 +126,10 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
       if (!shutdown.hasBegun) ctx.run(shutdown.run(() => server.dropWatches()))
     },
     withdraw: (_ctx, { server }) => server.withdraw(),
-    watches: (_ctx, { server }) => ({ revision: server.components.storage.cache.revision, watches: server.broadcast.watchRequests() }),
+    watches: (_ctx, { server }) => ({
+      revision: server.components.storage.cache.revision,
+      watches: server.broadcast.watchRequests()
+    }),
     *open(_ctx, { server: { recorder } }) {
       return { requests: recorder === undefined ? [] : yield* recorder.listOpenRequests() }
     },

@@ -38,7 +38,9 @@ const loaders = {
 }
 
 // This line compiles only if the topology passes each actor all of its required arguments, and no unknown ones.
-null as unknown as ActorArgsByName satisfies { [Name in keyof ActorArgsByName]: Exactly<ArgsOf<Name>, ActorArgsByName[Name]> }
+null as unknown as ActorArgsByName satisfies {
+  [Name in keyof ActorArgsByName]: Exactly<ArgsOf<Name>, ActorArgsByName[Name]>
+}
 type ArgsOf<Name extends keyof typeof loaders> = Parameters<Awaited<ReturnType<(typeof loaders)[Name]>>['init']>[1]
 type Exactly<Expected, Actual> = Expected & Record<Exclude<keyof Actual, keyof Expected>, never>
 

@@ -21,9 +21,24 @@ import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { type SocketDataHandler, type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
 import type { SessionResult } from '../lib/kubernetes/kubelet/index.js'
-import { type Actor, ask, type Flow, open, propagateFailure, type Rejection, reject } from '../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  ask,
+  type Flow,
+  open,
+  propagateFailure,
+  type Rejection,
+  reject
+} from '../lib/runtime/actor/index.js'
 
-type Protocol = ContainerProtocol & HttpOwner & GrpcOwner & SocketsOwner & SocketDataHandler & ShellOwner & ModuleOwner & ProgramOwner
+type Protocol = ContainerProtocol &
+  HttpOwner &
+  GrpcOwner &
+  SocketsOwner &
+  SocketDataHandler &
+  ShellOwner &
+  ModuleOwner &
+  ProgramOwner
 
 /** A stand-in's only gRPC calls are unary health checks, so it does not need the events of streaming calls. */
 const ignoreStreamEvent = (): void => undefined
@@ -45,7 +60,9 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     *exec(_ctx, state, command) {
       if (!state.isRunning) return notRunning(state)
       const host = state.hostProgram?.execPort
-      const outcome = yield* host === undefined ? state.shell.exec(command) : ask(host, command.timeoutMs + replyGraceMs, 'exec', command)
+      const outcome = yield* host === undefined
+        ? state.shell.exec(command)
+        : ask(host, command.timeoutMs + replyGraceMs, 'exec', command)
       return outcome.ok ? outcome.value : propagateFailure(outcome.error)
     },
     *converse(ctx, state, session) {
@@ -57,7 +74,9 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
         return
       }
       const host = state.hostProgram?.execPort
-      const opened = yield* host === undefined ? state.shell.openSession(session) : open(host, sessionTimeoutMs, 'converse', session)
+      const opened = yield* host === undefined
+        ? state.shell.openSession(session)
+        : open(host, sessionTimeoutMs, 'converse', session)
       if (!opened.ok) return propagateFailure(opened.error)
       const sink = ctx.stream()
       try {
@@ -80,7 +99,9 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     httpRequest: (_ctx, state, request) => state.handleHttp(request),
     httpClosed: () => undefined,
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
-    connection: (_ctx, { ports }, { transport, listener }) => ({ endpoints: ports.hostPortBackends(transport, listener) }),
+    connection: (_ctx, { ports }, { transport, listener }) => ({
+      endpoints: ports.hostPortBackends(transport, listener)
+    }),
     heard: (ctx, state, chunk) => state.handleSocketData(chunk, () => ctx.defer()),
     grpcCall: (_ctx, state, call) => state.handleGrpc(call),
     grpcMessage: ignoreStreamEvent,
@@ -105,7 +126,8 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
       return (yield* queryVisibleProcesses(args, { pid, signal })).length > 0
     },
     programOutput: (_ctx, state, { stream, bytes }) => state.write(stream, bytes),
-    programExit: (_ctx, state, { code, lastWords, ...signal }) => state.finish({ exitCode: code, ...signal }, lastWords),
+    programExit: (_ctx, state, { code, lastWords, ...signal }) =>
+      state.finish({ exitCode: code, ...signal }, lastWords),
     programResolve: (_ctx, { client }, { name }) => client.resolve(name),
     moduleOutput: (_ctx, state, { stream, text }) => state.write(stream, text),
     moduleExit: (_ctx, state, { code, detail }) => state.moduleExited(code, detail),
@@ -116,14 +138,20 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   stopping: (_ctx, state) => state.finish({ exitCode: 137, signal: 9 })
 }
 
-const notRunning = ({ args }: StandInContainer): Rejection => reject('not running', `container ${args.config.name} is not running`)
+const notRunning = ({ args }: StandInContainer): Rejection =>
+  reject('not running', `container ${args.config.name} is not running`)
 
 /**
  * Asks the runtime which processes of other containers this container can see. With `signal`, the runtime signals the
  * process with that pid, and returns only that process.
  */
-function* queryVisibleProcesses({ config, containers }: ContainerArgs, signal?: ProcessSignal): Flow<readonly VisibleProcess[]> {
+function* queryVisibleProcesses(
+  { config, containers }: ContainerArgs,
+  signal?: ProcessSignal
+): Flow<readonly VisibleProcess[]> {
   const { sight } = config
-  const reply = sight && (yield* ask(containers, processListTimeoutMs, 'neighbours', { config, sight, ...(signal && { told: signal }) }))
+  const reply =
+    sight &&
+    (yield* ask(containers, processListTimeoutMs, 'neighbours', { config, sight, ...(signal && { told: signal }) }))
   return reply?.ok ? reply.value : []
 }

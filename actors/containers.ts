@@ -29,7 +29,8 @@ interface ContainersState {
 
 export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, ContainersArgs, ContainersState> = {
   name: 'containers',
-  // Container actors run in the same thread. Their I/O ports are declared here, so that the thread loads them when it starts.
+  // Container actors run in the same thread. Their I/O ports are declared here, so that the thread loads them when it
+  // starts.
   ports: container.ports as NonNullable<typeof container.ports>,
   init(ctx, args) {
     if (args.dns !== undefined) ctx.tell(args.dns.supervisor, 'need', { address: args.dns.actor })

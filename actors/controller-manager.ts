@@ -12,12 +12,19 @@
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { CandidateProtocol } from '../lib/kubernetes/client/index.js'
-import { type ControllerManagerConfig, LeaderElectedControllers, selectControllers } from '../lib/kubernetes/controllers/index.js'
+import {
+  type ControllerManagerConfig,
+  LeaderElectedControllers,
+  selectControllers
+} from '../lib/kubernetes/controllers/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
 import type { GracefullyStoppable, NestedSupervisor } from './supervisor.js'
 
-/** These messages serve fault injection and other candidates. All other work reaches the controller manager through the Kubernetes API. */
+/**
+ * These messages serve fault injection and other candidates. All other work reaches the controller manager through the
+ * Kubernetes API.
+ */
 export interface ControllerManagerProtocol extends CandidateProtocol, NestedSupervisor, GracefullyStoppable {
   /** Returns the addresses of all enabled controllers, whether or not they are running. */
   controllers(): readonly string[]

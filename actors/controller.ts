@@ -1,7 +1,8 @@
 // The controller actor runs one built-in controller, which its arguments name. The controller manager spawns one such
 // actor per controller. It watches and writes objects through the API servers.
 //
-// The controllers are in lib/kubernetes/controllers, and their shared handlers are in wake-controller-on-messages.ts there.
+// The controllers are in lib/kubernetes/controllers, and their shared handlers are in wake-controller-on-messages.ts
+// there.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { ApiRef } from '../lib/kubernetes/client/index.js'
@@ -36,7 +37,9 @@ export const controller: Actor<ControllerProtocol, ControllerArgs, ScopeState, C
   init(ctx, { name, apiservers, options, manager }) {
     const definition = findController(name)
     assert(definition !== undefined, 'no such controller', { name })
-    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply => ctx.reply(reply, undefined))
+    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply =>
+      ctx.reply(reply, undefined)
+    )
     definition.start(scope)
     if (manager !== undefined) ctx.monitor(manager)
     return createScopeState(scope)

@@ -12,7 +12,15 @@ import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
 import { discoverStores, StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  ask,
+  type Context,
+  type DeferredReply,
+  type Flow,
+  type Ref,
+  sleep
+} from '../lib/runtime/actor/index.js'
 import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import { type ApiEndpoint, bodyBytesMax, ClusterRecorder, DashboardServer } from '../lib/tools/dashboard/live/index.js'
@@ -60,9 +68,19 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
   ports: [httpPort, resourcesPort, tracePort, controlPort],
   init(ctx, args) {
     const { stores, supervisor, apiservers } = args
-    const findStores = supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
-    const recorder = new ClusterRecorder(ctx, new StoreClient(stores, ctx, findStores), apiservers as readonly ApiserverRef[])
-    const server = new DashboardServer(ctx, args, recorder, new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' }))
+    const findStores =
+      supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
+    const recorder = new ClusterRecorder(
+      ctx,
+      new StoreClient(stores, ctx, findStores),
+      apiservers as readonly ApiserverRef[]
+    )
+    const server = new DashboardServer(
+      ctx,
+      args,
+      recorder,
+      new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' })
+    )
     const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
     recorder.poll()
     ctx.run(listen(ctx, state))
@@ -88,7 +106,12 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
 }
 
 function* listen(ctx: Context<DashboardProtocol, 'look'>, state: DashboardState): Flow<void> {
-  const listener = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax, upgrades: true })
+  const listener = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', {
+    address,
+    port: 0,
+    bodyBytesMax,
+    upgrades: true
+  })
   if (!listener.ok) return ctx.stop(`cannot listen: ${listener.error.code} ${listener.error.detail}`)
   state.listenAddress = { address, port: listener.value.port }
   for (const reply of state.pendingReplies.splice(0)) ctx.reply(reply, state.listenAddress)
@@ -96,7 +119,11 @@ function* listen(ctx: Context<DashboardProtocol, 'look'>, state: DashboardState)
 }
 
 /** Fetches the actions that were performed on the cluster before this actor started. */
-function* loadEarlierActions(ctx: Context<DashboardProtocol, 'look'>, { recorder }: DashboardState, socket: string): Flow<void> {
+function* loadEarlierActions(
+  ctx: Context<DashboardProtocol, 'look'>,
+  { recorder }: DashboardState,
+  socket: string
+): Flow<void> {
   while (!recorder.hasPolled) yield* sleep('real', pollIntervalMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
   const reply = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)

@@ -43,7 +43,10 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'dns' })
     const services = new Informer<Service>(ctx, client, { resource: resources.services })
-    const slices = new Informer<EndpointSlice>(ctx, client, { resource: resources.endpointSlices, indexers: { service: serviceOf } })
+    const slices = new Informer<EndpointSlice>(ctx, client, {
+      resource: resources.endpointSlices,
+      indexers: { service: serviceOf }
+    })
     services.start()
     slices.start()
     ctx.show({ ready: false })
@@ -72,7 +75,9 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   }
 }
 
-/** Starts the DNS listener. It retries after a failure, because the previous incarnation's socket may not be closed yet. */
+/**
+ * Starts the DNS listener. It retries after a failure, because the previous incarnation's socket may not be closed yet.
+ */
 function* listen(ctx: Context<ClusterDnsProtocol>, state: DnsState): Flow<void> {
   for (;;) {
     const reply = yield* ask(ctx.port(dnsPort), listenTimeoutMs, 'serve', state.args.listen)

@@ -79,7 +79,12 @@ export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageSta
     },
     *compact(ctx, { client }, { revision }) {
       if (client === undefined) return rejectWhileStarting()
-      const response = yield* client.connection.call<{ header?: EtcdHeader }>(etcdMethods.compact, { revision }, ctx.leftMs, false)
+      const response = yield* client.connection.call<{ header?: EtcdHeader }>(
+        etcdMethods.compact,
+        { revision },
+        ctx.leftMs,
+        false
+      )
       return response instanceof Rejection ? response : { revision: response.header?.revision ?? 0 }
     },
     *watch(ctx, { client }, watch) {

@@ -87,13 +87,22 @@ function* start(ctx: EtcdContext, state: EtcdState, args: EtcdArgs): Flow<void> 
   ctx.show({ ready: true, endpoint: `${scheme}://${args.listen.address}:${port}` })
 }
 
-const portOf = (address: string, { listen: { firstPort } }: EtcdArgs): number => firstPort + Number(indexOfMachine(machineOf(address)))
+const portOf = (address: string, { listen: { firstPort } }: EtcdArgs): number =>
+  firstPort + Number(indexOfMachine(machineOf(address)))
 
 function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: ProtobufDescriptor): Flow<number | undefined> {
   const { address, tls } = args.listen
   const port = portOf(ctx.self, args)
-  const methods = Object.fromEntries(Object.entries(descriptor.methods).map(([path, { requestStream }]) => [path, { requestStream }]))
-  const options = { address, port, methods, messageBytesMax: requestBytesMax + requestOverheadBytes, ...(tls === undefined ? {} : { tls }) }
+  const methods = Object.fromEntries(
+    Object.entries(descriptor.methods).map(([path, { requestStream }]) => [path, { requestStream }])
+  )
+  const options = {
+    address,
+    port,
+    methods,
+    messageBytesMax: requestBytesMax + requestOverheadBytes,
+    ...(tls === undefined ? {} : { tls })
+  }
   for (let tries = 1; ; tries++) {
     const reply = yield* ask(ctx.port(grpcPort), listenTimeoutMs, 'listen', options)
     if (reply.ok) {
@@ -102,7 +111,11 @@ function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: ProtobufDescripto
     }
     if (reply.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
       const problem = `cannot listen on ${address}:${port}: ${reply.error.code} ${reply.error.detail}`
-      ctx.show({ ready: false, fatal: true, problem: `${ctx.self} ${problem}. Free that port, or choose another with --etcd-port` })
+      ctx.show({
+        ready: false,
+        fatal: true,
+        problem: `${ctx.self} ${problem}. Free that port, or choose another with --etcd-port`
+      })
       ctx.stop(problem)
       return undefined
     }

@@ -6,7 +6,13 @@
 //
 // The logic is in lib/kubernetes/fabric, starting with service-router.ts and listener-reconciler.ts.
 
-import { type BackendWaiter, type Firewall, type SocketAddress, type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
+import {
+  type BackendWaiter,
+  type Firewall,
+  type SocketAddress,
+  type SocketsOwner,
+  socketsPort
+} from '../lib/io/sockets/index.js'
 import {
   ApiBalancer,
   exposeRange,
@@ -28,7 +34,9 @@ import type { KubeProxyProtocol } from './kube-proxy.js'
 import type { Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface FabricProtocol extends SocketsOwner, BackendWaiter, Revisable<FabricArgs> {
-  /** A kube-proxy writes its node's rules. It is rejected if the node is unknown, or if the first write is not complete. */
+  /**
+   * A kube-proxy writes its node's rules. It is rejected if the node is unknown, or if the first write is not complete.
+   */
   writeRules(write: NodeRuleWrite): void
   /** Returns where the rules of the asking kube-proxy recently sent connections to the target. */
   listDecisions(query: { readonly target: string }): readonly ProxyDecision[]
@@ -51,7 +59,11 @@ export interface FabricArgs {
   /** The address range of this host's nodes and pods, if other hosts must be able to reach them. */
   readonly exposed?: string
   /** The built-in DNS server. The first lookup starts it, unless it is already running. */
-  readonly dns?: { readonly address: string; readonly actor: Ref<ClusterDnsProtocol>; readonly supervisor: Ref<SupervisorProtocol> }
+  readonly dns?: {
+    readonly address: string
+    readonly actor: Ref<ClusterDnsProtocol>
+    readonly supervisor: Ref<SupervisorProtocol>
+  }
   /** The dashboard, which the first connection from a browser starts. */
   readonly page?: {
     readonly listen: SocketAddress
@@ -92,13 +104,15 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     connection(ctx, { args: { api, page, dns }, apiBalancer, serviceRouter }, connection) {
       const isTo = ({ address, port }: SocketAddress): boolean =>
         port === connection.listener.port && address === connection.listener.address
-      if (api !== undefined && (isTo(api.listen) || isTo(api.advertised ?? api.listen))) return apiBalancer.route(api.apiservers)
+      if (api !== undefined && (isTo(api.listen) || isTo(api.advertised ?? api.listen)))
+        return apiBalancer.route(api.apiservers)
       if (page !== undefined && isTo(page.listen)) return routeToDashboard(ctx, page.dashboard, page.supervisor)
       return serviceRouter.route(connection, dns)
     },
     writeRules(ctx, { nodes, listeners }, write) {
       const rules = nodes.rulesOf(ctx.from)
-      if (rules === undefined || !(rules.isWritten || write.isComplete)) return reject('not found', 'the fabric has no rules of this node')
+      if (rules === undefined || !(rules.isWritten || write.isComplete))
+        return reject('not found', 'the fabric has no rules of this node')
       if (rules.write(write)) listeners.startReconcile()
       return undefined
     },

@@ -2,8 +2,8 @@
 // Containers outlive the kubelet: after a restart it adopts the existing ones, and cleans up those of deleted pods.
 //
 // It talks to the API servers, to the actors of the node's container runtimes, and to plugins on the host. Its logic is
-// in lib/kubernetes/kubelet, starting with component-wiring.ts and sync-loop.ts. lib/containers/node-runtimes creates the
-// runtimes.
+// in lib/kubernetes/kubelet, starting with component-wiring.ts and sync-loop.ts. lib/containers/node-runtimes creates
+// the runtimes.
 
 import { createNodeRuntimes, type NodeRuntimesOptions } from '../lib/containers/node-runtimes/index.js'
 import { type ContainerEvents, podDiskPort } from '../lib/containers/runtime/index.js'

@@ -12,7 +12,9 @@ const loaders: Readonly<Record<string, () => Promise<unknown>>> = {
   apiserver: async () => monitoring.monitoredApiServer((await import('./apiserver.js')).apiserver),
   controller: loadController,
   'controller-manager': async () =>
-    monitoring.monitoredControllerManager((await import('./controller-manager.js')).controllerManagerOf(await loadController())),
+    monitoring.monitoredControllerManager(
+      (await import('./controller-manager.js')).controllerManagerOf(await loadController())
+    ),
   scheduler: async () => monitoring.monitoredScheduler((await import('./scheduler.js')).scheduler),
   store: async () => monitoring.monitoredStore((await import('./store.js')).store)
 }

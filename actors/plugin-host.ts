@@ -4,7 +4,8 @@
 // If the plugin throws, the request is rejected with the error's message. If it hangs, its thread is terminated, and
 // the supervisor restarts the thread and this actor.
 //
-// The protocol is in lib/kubernetes/scheduler/extenders/call-user-plugin.ts, and the logic is in plugin-host.ts beside it.
+// The protocol is in lib/kubernetes/scheduler/extenders/call-user-plugin.ts, and the logic is in plugin-host.ts beside
+// it.
 
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import {
@@ -34,7 +35,9 @@ const catchUpPollMs = 2
 
 export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHostArgs, PluginHostState> => {
   /** Each handler waits until this actor's cache has caught up with the scheduler's, and then calls the plugin. */
-  const createHandler = <R>(run: (plugin: Plugin, core: Scheduler, request: PluginRequest, podOf: SchedulerInformers['podOf']) => R) =>
+  const createHandler = <R>(
+    run: (plugin: Plugin, core: Scheduler, request: PluginRequest, podOf: SchedulerInformers['podOf']) => R
+  ) =>
     function* (_ctx: unknown, { core, informers }: PluginHostState, request: PluginRequest): Flow<R | Rejection> {
       while (!informers.hasSeen(request.seen)) yield* sleep('real', catchUpPollMs)
       try {

@@ -1,5 +1,6 @@
-// The prober actor checks a user's application during faults. It calls a Service as a pod on a given node would, or as a
-// client outside the cluster would. It can also ask a kubelet to run a command in a pod. It runs only while probes are in use.
+// The prober actor checks a user's application during faults. It calls a Service as a pod on a given node would, or as
+// a client outside the cluster would. It can also ask a kubelet to run a command in a pod. It runs only while probes
+// are in use.
 //
 // Calls go through DNS and the node's own routing rules. The informers are used only to find the Service's port, to
 // choose the pod for a command, and to explain results. The logic is in lib/tools/chaos/probe.
@@ -11,7 +12,16 @@ import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/c
 import type { EndpointSlice, NetworkPolicy, Pod, Service } from '../lib/kubernetes/kinds/index.js'
 import { addressIn, nodeAddressIn } from '../lib/kubernetes/network/index.js'
 import { serviceOf } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref, reject, sleep } from '../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  ask,
+  type Context,
+  type DeferredReply,
+  type Flow,
+  type Ref,
+  reject,
+  sleep
+} from '../lib/runtime/actor/index.js'
 import {
   backendsOf,
   type ClientSockets,
@@ -69,7 +79,8 @@ const attachTimeoutMs = 20_000
 const listTimeoutMs = 5_000
 const listPollMs = 5
 
-const clientAddressOn = ({ podPrefixes }: ProberArgs, node: string): string => addressIn(podPrefixes[node] ?? '', probeClientByte)
+const clientAddressOn = ({ podPrefixes }: ProberArgs, node: string): string =>
+  addressIn(podPrefixes[node] ?? '', probeClientByte)
 
 export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   name: 'prober',
@@ -78,7 +89,10 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kabuki-probe', skipsBackOff: true })
     const informers = {
       services: new Informer<Service>(ctx, client, { resource: resources.services }),
-      slices: new Informer<EndpointSlice>(ctx, client, { resource: resources.endpointSlices, indexers: { service: serviceOf } }),
+      slices: new Informer<EndpointSlice>(ctx, client, {
+        resource: resources.endpointSlices,
+        indexers: { service: serviceOf }
+      }),
       pods: new Informer<Pod>(ctx, client, { resource: resources.pods }),
       policies: new Informer<NetworkPolicy>(ctx, client, { resource: resources.networkPolicies })
     }
@@ -88,7 +102,9 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   on: {
     *prepare(ctx, state, { node }) {
       if (state.args.runtime === 'runc' && node !== undefined) {
-        const attached = yield* ask(ctx.port(clientSocketsPort), attachTimeoutMs, 'attach', { address: clientAddressOn(state.args, node) })
+        const attached = yield* ask(ctx.port(clientSocketsPort), attachTimeoutMs, 'attach', {
+          address: clientAddressOn(state.args, node)
+        })
         if (!attached.ok) return reject('no client', attached.error.detail)
       }
       return neededInformers(state).every(({ synced }) => synced)
@@ -107,7 +123,10 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
       const { node, warnings, ...container } = target
       function* run(): Flow<ProbeCallResult> {
         const kubelet = `${node}/kubelet` as Ref<KubeletProtocol>
-        return evaluateCommandResult(probe, yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs }))
+        return evaluateCommandResult(
+          probe,
+          yield* ask(kubelet, 2 * timeoutMs, 'exec', { namespace, ...container, argv, timeoutMs })
+        )
       }
       // The command may call any Service.
       return replyWithinTimeout(ctx, ctx.defer(), probe, run(), {
@@ -120,7 +139,13 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
 }
 
 /** `pod` is the client, if the probe names one. */
-function startCall(ctx: Context<ProberProtocol>, reply: Reply, state: ProberState, { probe, node, tag }: ServiceCall, pod?: Pod): Reply {
+function startCall(
+  ctx: Context<ProberProtocol>,
+  reply: Reply,
+  state: ProberState,
+  { probe, node, tag }: ServiceCall,
+  pod?: Pod
+): Reply {
   const { args, services, slices, pods, policies } = state
   const fail = (why: string): Reply => {
     ctx.reply(reply, failedCall(why))
@@ -129,11 +154,13 @@ function startCall(ctx: Context<ProberProtocol>, reply: Reply, state: ProberStat
   const key = `${probe.namespace}/${probe.name}`
   const view: ServiceView = { service: services.store.get(key), slices: slices.store.byIndex('service', key) }
   const servicePort = resolveProbePort(probe, view)
-  // A node with stale rules may still serve a Service that was deleted, and an Ingress may name one that does not exist.
+  // A node with stale rules may still serve a Service that was deleted, and an Ingress may name one that does not
+  // exist.
   const port = view.service === undefined ? (probe.port ?? servicePort) : servicePort
   if (typeof port === 'string') return fail(port)
   const nodeAddress = nodeAddressIn(args.podPrefixes[node] ?? '')
-  const entry = probe.via && findEntry(probe.via, view.service, port, { ingress: args.ingressAddress, node: nodeAddress })
+  const entry =
+    probe.via && findEntry(probe.via, view.service, port, { ingress: args.ingressAddress, node: nodeAddress })
   if (typeof entry === 'string') return fail(entry)
   const hasRealPods = args.runtime === 'runc'
   const allPods = args.runtime === 'simulated' ? [] : [...pods.store.values()]
@@ -149,14 +176,22 @@ function startCall(ctx: Context<ProberProtocol>, reply: Reply, state: ProberStat
     step = 'connection'
   }
   const client = { sockets, address, pod, nameServer: args.nameServer, random: ctx.random, tag, onResolved }
-  return replyWithinTimeout(ctx, reply, probe, callService(client, probe, { view, port, entry }), { port, backends, warnings }, () => step)
+  return replyWithinTimeout(
+    ctx,
+    reply,
+    probe,
+    callService(client, probe, { view, port, entry }),
+    { port, backends, warnings },
+    () => step
+  )
 }
 
 function* callFromPod(ctx: Context<ProberProtocol>, reply: Reply, state: ProberState, call: ServiceCall): Flow<void> {
   const { args, pods } = state
   const { from = call.probe, node } = call.probe
   pods.start()
-  for (let waitedMs = 0; !pods.synced && waitedMs < listTimeoutMs; waitedMs += listPollMs) yield* sleep('real', listPollMs)
+  for (let waitedMs = 0; !pods.synced && waitedMs < listTimeoutMs; waitedMs += listPollMs)
+    yield* sleep('real', listPollMs)
   const pod = chooseClientPod({ ...from, ...(node && { node }) }, [...pods.store.values()])
   if (typeof pod === 'string') return ctx.reply(reply, failedCall(pod))
   const problem = args.runtime === 'runc' && pod.spec.hostNetwork !== true ? yield* enterNetworkOf(ctx, pod) : undefined
@@ -167,10 +202,17 @@ function* callFromPod(ctx: Context<ProberProtocol>, reply: Reply, state: ProberS
 /** Starts a client in the network namespace of a real pod. Returns an error message if that fails. */
 function* enterNetworkOf(ctx: Context<ProberProtocol>, { metadata, spec, status }: Pod): Flow<string | undefined> {
   const sandboxes = yield* ask(`${spec.nodeName}/runc` as Ref<RuntimeProtocol>, listTimeoutMs, 'listSandboxes')
-  const namespacePath = sandboxes.ok ? sandboxes.value.find(({ pod }) => pod.uid === metadata.uid)?.networkNamespace : undefined
+  const namespacePath = sandboxes.ok
+    ? sandboxes.value.find(({ pod }) => pod.uid === metadata.uid)?.networkNamespace
+    : undefined
   if (namespacePath === undefined) return `the client pod ${metadata.name} has no network`
-  const attached = yield* ask(ctx.port(clientSocketsPort), listTimeoutMs, 'attach', { address: status?.podIP ?? '', namespacePath })
-  return attached.ok ? undefined : `the network of the client pod ${metadata.name} cannot be entered: ${attached.error.detail}`
+  const attached = yield* ask(ctx.port(clientSocketsPort), listTimeoutMs, 'attach', {
+    address: status?.podIP ?? '',
+    namespacePath
+  })
+  return attached.ok
+    ? undefined
+    : `the network of the client pod ${metadata.name} cannot be entered: ${attached.error.detail}`
 }
 
 /** Pods are needed only to run commands, to warn about stand-ins, and once a probe calls from one. */
@@ -193,7 +235,10 @@ function replyWithinTimeout(
     yield* sleep('real', timeoutMs)
     callFlow.cancel()
     const step = failedAt?.()
-    respond({ ...timedOutCall(timeoutMs, step === 'lookup' ? 'answer from DNS' : 'answer'), ...(step && { failedAt: step }) })
+    respond({
+      ...timedOutCall(timeoutMs, step === 'lookup' ? 'answer from DNS' : 'answer'),
+      ...(step && { failedAt: step })
+    })
   }
   function* complete(): Flow<void> {
     const result = yield* call

@@ -27,10 +27,18 @@ export interface ReconcilerArgs {
   readonly watched: readonly Resource[]
 }
 
-export const reconcilerOf = (compiled: CompiledModule): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
+export const reconcilerOf = (
+  compiled: CompiledModule
+): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
   name: 'reconciler',
   init(ctx, { apiservers, watched }) {
-    const scope = new ControllerScope(ctx, apiservers, controllerDefaults, reply => ctx.reply(reply, undefined), machineOf(ctx.self))
+    const scope = new ControllerScope(
+      ctx,
+      apiservers,
+      controllerDefaults,
+      reply => ctx.reply(reply, undefined),
+      machineOf(ctx.self)
+    )
     new Reconciler(scope, compiled, watched)
     return createScopeState(scope)
   },

@@ -84,7 +84,11 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
 }
 
 /** Creates a pod's sandbox, then opens its host ports. The report includes the events of both steps. */
-function* runSandbox(ctx: Context<Protocol>, hostPorts: HostPorts, config: SandboxConfig): Flow<SandboxReport | Rejection> {
+function* runSandbox(
+  ctx: Context<Protocol>,
+  hostPorts: HostPorts,
+  config: SandboxConfig
+): Flow<SandboxReport | Rejection> {
   const sandbox = yield* askRuncPort(ctx, 'runSandbox', config)
   if (sandbox instanceof Rejection) return sandbox
   return { ...sandbox, events: [...(sandbox.events ?? []), ...(yield* hostPorts.open(config))] }

@@ -64,11 +64,25 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })
-    const extenders = createExtenders({ ctx, client, core, seenRevisions: () => informers.seen }, args.plugins ?? [], settings.extenders)
-    const loop = new SchedulingLoop({ ctx, client, core, extenders, schedulerNames: profiles.map(profile => profile.schedulerName) })
+    const extenders = createExtenders(
+      { ctx, client, core, seenRevisions: () => informers.seen },
+      args.plugins ?? [],
+      settings.extenders
+    )
+    const loop = new SchedulingLoop({
+      ctx,
+      client,
+      core,
+      extenders,
+      schedulerNames: profiles.map(profile => profile.schedulerName)
+    })
     const publishStatus = (): void => {
       const { leading, leader, awaitedHolder } = elector
-      ctx.show({ leader: leading, holder: leading ? ctx.self : leader, ...(awaitedHolder !== '' && { waitsFor: awaitedHolder }) })
+      ctx.show({
+        leader: leading,
+        holder: leading ? ctx.self : leader,
+        ...(awaitedHolder !== '' && { waitsFor: awaitedHolder })
+      })
     }
     const elector: LeaderElector = new LeaderElector(ctx, client, {
       name: 'kube-scheduler',
@@ -110,6 +124,8 @@ const defaultConfiguration = { apiVersion: 'kubescheduler.config.k8s.io/v1', kin
 
 function parseSettings({ configuration = defaultConfiguration, plugins, gates }: SchedulerArgs): SchedulerSettings {
   const parsed = parseSchedulerSettings(configuration, plugins, gatesOf(gates))
-  assert(parsed.ok, 'the configuration of the scheduler has faults', { faults: parsed.ok ? '' : parsed.errors.join('; ') })
+  assert(parsed.ok, 'the configuration of the scheduler has faults', {
+    faults: parsed.ok ? '' : parsed.errors.join('; ')
+  })
   return parsed.settings
 }

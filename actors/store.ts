@@ -105,11 +105,16 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     snapshotDamaged: (ctx, { member }, { index }) => member?.snapshotter.replaceDamaged(ctx, index),
 
     // Membership
-    members: (ctx, { member }) => member?.membership.handle(ctx, { request: 'members', body: undefined }) ?? recovering(),
-    addMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'addMember', body }) ?? recovering(),
-    removeMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'removeMember', body }) ?? recovering(),
-    promoteMember: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'promoteMember', body }) ?? recovering(),
-    replaceMembers: (ctx, { member }, body) => member?.membership.handle(ctx, { request: 'replaceMembers', body }) ?? recovering(),
+    members: (ctx, { member }) =>
+      member?.membership.handle(ctx, { request: 'members', body: undefined }) ?? recovering(),
+    addMember: (ctx, { member }, body) =>
+      member?.membership.handle(ctx, { request: 'addMember', body }) ?? recovering(),
+    removeMember: (ctx, { member }, body) =>
+      member?.membership.handle(ctx, { request: 'removeMember', body }) ?? recovering(),
+    promoteMember: (ctx, { member }, body) =>
+      member?.membership.handle(ctx, { request: 'promoteMember', body }) ?? recovering(),
+    replaceMembers: (ctx, { member }, body) =>
+      member?.membership.handle(ctx, { request: 'replaceMembers', body }) ?? recovering(),
     decideMembers: (ctx, { member }, request) => member?.membership.handleAsLeader(ctx, request) ?? notLeader(),
     rejoin: (ctx, { member }) => member?.membership.readmit(ctx, ctx.from) ?? reject('no leader', 'it recovers'),
     decided: (_ctx, { member }, entry) => member?.raft.learnCommitted(entry),
@@ -201,7 +206,9 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   },
 
   details: ({ member }) =>
-    member === undefined ? { facts: { role: 'recovering' } } : describeRaft(member.raft, member.ticker, member.elections.earlyCampaignMs)
+    member === undefined
+      ? { facts: { role: 'recovering' } }
+      : describeRaft(member.raft, member.ticker, member.elections.earlyCampaignMs)
 }
 
 /** Recovers the member's state from its disk or from the leader, and then starts to serve requests. */

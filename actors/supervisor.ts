@@ -15,7 +15,13 @@ import {
   SupervisedChildren
 } from '../lib/runtime/supervisor/index.js'
 
-export type { BootMode, FaultInjectable, GracefullyStoppable, NestedSupervisor, Revisable } from '../lib/runtime/supervisor/index.js'
+export type {
+  BootMode,
+  FaultInjectable,
+  GracefullyStoppable,
+  NestedSupervisor,
+  Revisable
+} from '../lib/runtime/supervisor/index.js'
 
 export interface SupervisorProtocol {
   children(): readonly ChildStatus[]

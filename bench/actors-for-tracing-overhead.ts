@@ -32,4 +32,5 @@ const watcher: Actor<WatcherProtocol, void, null> = {
   }
 }
 
-export const load = async (name: string): Promise<AnyActor> => (name === 'watcher' ? (watcher as unknown as AnyActor) : loadWire(name))
+export const load = async (name: string): Promise<AnyActor> =>
+  name === 'watcher' ? (watcher as unknown as AnyActor) : loadWire(name)

@@ -31,7 +31,11 @@ export const apiUpstream: Scenario = {
   ],
   async run() {
     await warmUp()
-    return measureInRounds(rounds, () => withCluster([], measure), hasUpstream() ? () => withUpstream(measure) : undefined)
+    return measureInRounds(
+      rounds,
+      () => withCluster([], measure),
+      hasUpstream() ? () => withUpstream(measure) : undefined
+    )
   }
 }
 
@@ -60,10 +64,21 @@ async function measure(server: { readonly kubeconfig: string; cpuMs(): number })
     const first = await createNamespace(load, 'first')
     await runPhase('first creates', objectCount, inFlight, n => load.request('POST', first, configMap(n)))
     const base = await createNamespace(load, 'load')
-    const patch = (n: number) => load.request('PATCH', `${base}/cm-${n}`, { data: { p: String(n) } }, 'application/merge-patch+json')
+    const patch = (n: number) =>
+      load.request('PATCH', `${base}/cm-${n}`, { data: { p: String(n) } }, 'application/merge-patch+json')
     const apply = (n: number) => {
-      const appliedConfig = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `cm-${n}` }, data: { s: String(n) } }
-      return load.request('PATCH', `${base}/cm-${n}?fieldManager=load&force=true`, appliedConfig, 'application/apply-patch+yaml')
+      const appliedConfig = {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: `cm-${n}` },
+        data: { s: String(n) }
+      }
+      return load.request(
+        'PATCH',
+        `${base}/cm-${n}?fieldManager=load&force=true`,
+        appliedConfig,
+        'application/apply-patch+yaml'
+      )
     }
     await runPhase('create', objectCount, inFlight, n => load.request('POST', base, configMap(n)))
     await runPhase('get', 2 * objectCount, inFlight, n => load.request('GET', `${base}/cm-${n % objectCount}`))
@@ -73,10 +88,18 @@ async function measure(server: { readonly kubeconfig: string; cpuMs(): number })
     await runPhase('apply', objectCount, inFlight, apply)
     const triggerEvent = (n: number) => load.request('POST', base, configMap(0, `event-${n}`))
     measurements.push(
-      await measureWatchFanOut({ ...target, watchPath: () => watchPathOf(load, base) }, watchers, triggerEvent, watchEvents)
+      await measureWatchFanOut(
+        { ...target, watchPath: () => watchPathOf(load, base) },
+        watchers,
+        triggerEvent,
+        watchEvents
+      )
     )
     await runPhase('delete', objectCount, inFlight, n => load.request('DELETE', `${base}/cm-${n}`))
-    return [...measurements, { name: 'the whole load', unit: 's of processor', value: (server.cpuMs() - startCpuMs) / 1e3, isCost: true }]
+    return [
+      ...measurements,
+      { name: 'the whole load', unit: 's of processor', value: (server.cpuMs() - startCpuMs) / 1e3, isCost: true }
+    ]
   } finally {
     load.close()
   }

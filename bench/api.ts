@@ -14,7 +14,10 @@ import type { Measurement, Scenario } from './scenario.js'
 
 const inFlight = 32
 const durationMs = 2_000
-/** The first creates are measured separately, because JIT compilation dominates at first and test clusters only live for seconds. */
+/**
+ * The first creates are measured separately, because JIT compilation dominates at first and test clusters only live for
+ * seconds.
+ */
 const firstCreates = 3_000
 const firstCreatesMsMax = 60_000
 const listObjects = 200
@@ -76,9 +79,15 @@ export async function prepareApiTarget(load: HttpLoad, cpuMs: () => number): Pro
     cpuMs,
     create: n => load.request('POST', base, configMap(n)),
     get: n => load.request('GET', `${base}/cm-${n}`),
-    patch: n => load.request('PATCH', `${base}/cm-${n}`, { data: { patched: String(n) } }, 'application/merge-patch+json'),
+    patch: n =>
+      load.request('PATCH', `${base}/cm-${n}`, { data: { patched: String(n) } }, 'application/merge-patch+json'),
     apply: n =>
-      load.request('PATCH', `${base}/cm-${n}?fieldManager=bench&force=true`, configMap(n, `cm-${n}`), 'application/apply-patch+yaml'),
+      load.request(
+        'PATCH',
+        `${base}/cm-${n}?fieldManager=bench&force=true`,
+        configMap(n, `cm-${n}`),
+        'application/apply-patch+yaml'
+      ),
     remove: n => load.request('DELETE', `${base}/cm-${n}`),
     list: () => load.request('GET', listBase),
     watchPath: () => watchPathOf(load, base),
@@ -111,7 +120,14 @@ export async function measureRequests(
 /** Runs the creates first and the deletes last, because gets and patches need existing objects. */
 async function measure(target: ApiTarget): Promise<Measurement[]> {
   let created = 0
-  const [first] = await measureRequests(target, 'first creates', inFlight, () => target.create(created++), firstCreates, firstCreatesMsMax)
+  const [first] = await measureRequests(
+    target,
+    'first creates',
+    inFlight,
+    () => target.create(created++),
+    firstCreates,
+    firstCreatesMsMax
+  )
   const [creates] = await measureRequests(target, 'create', inFlight, () => target.create(created++))
   const [gets] = await measureRequests(target, 'get', inFlight, n => target.get(n % created))
   const [lists, listed] = await measureRequests(target, 'list of 2 MB', listInFlight, () => target.list())
@@ -126,7 +142,8 @@ async function measure(target: ApiTarget): Promise<Measurement[]> {
   let events = 0
   for (const watcherCount of watcherCounts)
     measurements.push(await measureWatchFanOut(target, watcherCount, () => target.triggerEvent(events++)))
-  if (target.remove !== undefined) measurements.push((await measureRequests(target, 'delete', inFlight, target.remove, created))[0])
+  if (target.remove !== undefined)
+    measurements.push((await measureRequests(target, 'delete', inFlight, target.remove, created))[0])
   return measurements
 }
 
@@ -149,7 +166,12 @@ export async function measureWatchFanOut(
       ...(Number.isNaN(cpuUs) ? {} : { cpuUs }),
       ...(isComplete ? {} : { missing: watcherCount * events - watchers.lines })
     }
-    return { name: `watch deliveries, ${watcherCount} watchers`, unit: 'per s', value: (watchers.lines / tookMs) * 1e3, also: details }
+    return {
+      name: `watch deliveries, ${watcherCount} watchers`,
+      unit: 'per s',
+      value: (watchers.lines / tookMs) * 1e3,
+      also: details
+    }
   } finally {
     watchClient.close()
   }
@@ -160,7 +182,10 @@ async function withBaselineServer<R>(use: (target: ApiTarget) => Promise<R>): Pr
   const pki = await ensurePki({ directory, nowMs: Date.now() })
   fs.rmSync(directory, { recursive: true, force: true })
   const bytesOf = (value: object): Uint8Array => new TextEncoder().encode(JSON.stringify(value))
-  const list = { kind: 'List', items: Array.from({ length: listObjects }, (_, n) => configMap(n, `big-${n}`, listObjectBytes)) }
+  const list = {
+    kind: 'List',
+    items: Array.from({ length: listObjects }, (_, n) => configMap(n, `big-${n}`, listObjectBytes))
+  }
   const setup: BaselineServerSetup = { ...pki.server, object: bytesOf(configMap(0)), list: bytesOf(list) }
   const worker = new Worker(new URL('./http-baseline-server.js', import.meta.url), { workerData: setup })
   const port = await new Promise<number>((resolve, reject) => {
@@ -172,7 +197,8 @@ async function withBaselineServer<R>(use: (target: ApiTarget) => Promise<R>): Pr
   try {
     return await use({
       load,
-      cpuMs: () => Number.NaN, // The server's CPU time cannot be measured, because it shares this process with its clients.
+      // The server's CPU time cannot be measured, because it shares this process with its clients.
+      cpuMs: () => Number.NaN,
       create: post,
       get: () => load.request('GET', '/object'),
       list: () => load.request('GET', '/list'),

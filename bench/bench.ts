@@ -57,10 +57,12 @@ const { values, positionals } = parseArgs({
   options: { only: { type: 'string' }, long: { type: 'boolean', default: false }, against: { type: 'string' } }
 })
 const requestedNames = [...positionals, ...(values.only?.split(',') ?? [])]
-const defaultNames = values.against === undefined ? ['wire', ...Object.keys(scenarios).filter(name => name !== 'checkout')] : ['checkout']
+const defaultNames =
+  values.against === undefined ? ['wire', ...Object.keys(scenarios).filter(name => name !== 'checkout')] : ['checkout']
 const selectedNames = requestedNames.length > 0 ? requestedNames : defaultNames
 const unknown = selectedNames.filter(name => name !== 'wire' && scenarios[name] === undefined)
-if (unknown.length > 0) throw new Error(`no scenario is called ${unknown.join(', ')}; there are wire, ${Object.keys(scenarios).join(', ')}`)
+if (unknown.length > 0)
+  throw new Error(`no scenario is called ${unknown.join(', ')}; there are wire, ${Object.keys(scenarios).join(', ')}`)
 
 for (const name of selectedNames) {
   if (name === 'wire') {

@@ -43,7 +43,9 @@ export const search: Scenario = {
   description: `the median time to find each planted bug from ${trials} starting seeds; the peer is seeds alone`,
   targets: [
     ...bugs.map(bug => ({ measurement: nameOf(bug), at: 'most', value: limitS }) as const),
-    ...[...new Set(bugs.map(({ protocol }) => protocol))].map(name => ({ measurement: `${name} twin`, at: 'most', value: 0 }) as const)
+    ...[...new Set(bugs.map(({ protocol }) => protocol))].map(
+      name => ({ measurement: `${name} twin`, at: 'most', value: 0 }) as const
+    )
   ],
   async run({ long }) {
     const chosen = bugs.filter(bug => nameOf(bug).includes(process.env.ONLY ?? ''))
@@ -52,9 +54,14 @@ export const search: Scenario = {
       const bugMeasurements: Measurement[] = []
       for (const bug of chosen.filter(entry => entry.protocol === protocol))
         bugMeasurements.push(await withSubject(protocol, bug.bug, subject => measure(subject, nameOf(bug), long)))
-      const durationS = 10 * (long ? limitS : Math.max(1, ...bugMeasurements.map(({ value }) => value).filter(Number.isFinite)))
+      const durationS =
+        10 * (long ? limitS : Math.max(1, ...bugMeasurements.map(({ value }) => value).filter(Number.isFinite)))
       const failures = await withSubject(protocol, undefined, subject => countFalsePositives(subject, durationS))
-      measurements.push(...bugMeasurements, { name: `${protocol} twin`, unit: `failures in ${Math.round(durationS)} s`, value: failures })
+      measurements.push(...bugMeasurements, {
+        name: `${protocol} twin`,
+        unit: `failures in ${Math.round(durationS)} s`,
+        value: failures
+      })
       console.error(`${protocol} twin: ${failures} failures in ${Math.round(durationS)} s`)
     }
     return measurements
@@ -69,7 +76,10 @@ async function withSubject<Result>(
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-search-'))
   const pool = new SeedPool({ worker: seedPoolUrl })
   try {
-    const [file, source] = [join(folder, 'system.ts'), JSON.stringify(relative(folder, join(sources, `${protocol}.js`)))]
+    const [file, source] = [
+      join(folder, 'system.ts'),
+      JSON.stringify(relative(folder, join(sources, `${protocol}.js`)))
+    ]
     writeFileSync(file, `import { systemOf } from ${source}\nexport default systemOf(${JSON.stringify(bug)})\n`)
     const text = compile(file)
     return await work({ pool, module: systemSeedModuleUrlOf(text), system: loadSystem(await importCompiled(text)) })
@@ -83,15 +93,26 @@ async function withSubject<Result>(
 async function measure(subject: SystemUnderTest, name: string, long: boolean): Promise<Measurement> {
   const timesS: number[] = []
   const misses = (): number => timesS.filter(seconds => seconds > limitS).length
-  while (timesS.length < trials && (long || misses() < 2)) timesS.push(await timeToFindS(subject, 1 + timesS.length * seedsDefault, limitS))
+  while (timesS.length < trials && (long || misses() < 2))
+    timesS.push(await timeToFindS(subject, 1 + timesS.length * seedsDefault, limitS))
   const peer = await unguidedMedianS(subject)
-  console.error(`${name}: ${timesS.map(seconds => seconds.toFixed(1)).join(' ')}; seeds alone: ${peer?.toFixed(1) ?? 'none'}`)
-  const details = { found: timesS.length - misses(), trials: timesS.length, ...(peer === undefined && { peerMissedS: unguidedLimitS }) }
+  console.error(
+    `${name}: ${timesS.map(seconds => seconds.toFixed(1)).join(' ')}; seeds alone: ${peer?.toFixed(1) ?? 'none'}`
+  )
+  const details = {
+    found: timesS.length - misses(),
+    trials: timesS.length,
+    ...(peer === undefined && { peerMissedS: unguidedLimitS })
+  }
   return { name, unit: 's', value: median(timesS), isCost: true, also: details, ...(peer !== undefined && { peer }) }
 }
 
 /** Resolves to infinity if no run fails. */
-async function timeToFindS({ pool, module, system }: SystemUnderTest, seed: number, secondsMax: number): Promise<number> {
+async function timeToFindS(
+  { pool, module, system }: SystemUnderTest,
+  seed: number,
+  secondsMax: number
+): Promise<number> {
   const startedMs = performance.now()
   let foundS = Number.POSITIVE_INFINITY
   const isStopped = (): boolean => Number.isFinite(foundS) || secondsSince(startedMs) > secondsMax
@@ -104,7 +125,8 @@ async function timeToFindS({ pool, module, system }: SystemUnderTest, seed: numb
       coveredHandlers: new Set<string>(),
       isStopped
     }
-    if ((await guidedSearch(setting, guidedRunsPerSeedDefault * seedsDefault)).failing !== undefined) foundS = secondsSince(startedMs)
+    if ((await guidedSearch(setting, guidedRunsPerSeedDefault * seedsDefault)).failing !== undefined)
+      foundS = secondsSince(startedMs)
   })
   const onProgress = ({ failing }: { readonly failing: number }): void => {
     if (failing > 0) foundS = Math.min(foundS, secondsSince(startedMs))

@@ -21,11 +21,14 @@ export const clock: Scenario = {
   name: 'clock',
   description: `six minutes pass after one of two nodes dies; median of ${rounds} clusters; peer: the checkout of --against`,
   targets: [{ measurement: 'advance 6m', at: 'most', value: 850 }],
-  run: ({ against }) => measureInRounds(rounds, () => measure(thisCheckout), against === undefined ? undefined : () => measure(against))
+  run: ({ against }) =>
+    measureInRounds(rounds, () => measure(thisCheckout), against === undefined ? undefined : () => measure(against))
 }
 
 async function measure(checkout: string): Promise<Measurement[]> {
-  const kabuki: typeof import('../lib/index.js') = await import(pathToFileURL(path.resolve(checkout, 'dist/bundle/index.js')).href)
+  const kabuki: typeof import('../lib/index.js') = await import(
+    pathToFileURL(path.resolve(checkout, 'dist/bundle/index.js')).href
+  )
   const cluster = await kabuki.startCluster({ nodes: 2 })
   try {
     const web = await cluster.client.create(deployment)
@@ -35,7 +38,8 @@ async function measure(checkout: string): Promise<Measurement[]> {
     await cluster.clock.advance(advanceMs)
     const tookMs = performance.now() - startMs
     const pods = await cluster.client.list('v1', 'Pod', { fieldSelector: 'spec.nodeName=worker-2' })
-    if (pods.length !== replicas) throw new Error(`the surviving node has ${pods.length} pods instead of ${replicas} in ${checkout}`)
+    if (pods.length !== replicas)
+      throw new Error(`the surviving node has ${pods.length} pods instead of ${replicas} in ${checkout}`)
     return [{ name: 'advance 6m', unit: 'ms', value: tookMs, isCost: true }]
   } finally {
     await cluster.stop()

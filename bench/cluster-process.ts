@@ -18,7 +18,10 @@ const portSpan = 8_000
 const stopTimeoutMs = 10_000
 const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
 
-/** Returns the command that the checkout installs. Starting its bundle directly would skip the launcher and its settings. */
+/**
+ * Returns the command that the checkout installs. Starting its bundle directly would skip the launcher and its
+ * settings.
+ */
 export function commandOfCheckout(checkout: string): string {
   const { bin } = JSON.parse(fs.readFileSync(path.resolve(checkout, 'package.json'), 'utf8'))
   return path.resolve(checkout, bin.kabuki)
@@ -61,7 +64,8 @@ export class ClusterProcess {
     const port = String(portFirst + Math.floor(Math.random() * portSpan))
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
-    const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter) // The command looks up Node.js on the PATH.
+    // The command looks up Node.js on the PATH.
+    const PATH = [path.dirname(process.execPath), env.PATH].join(path.delimiter)
     const [program = '', ...programArgs] = [command, args].flat()
     const child = spawn(program, programArgs, { env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'inherit'] })
     const output = await new Promise<string>((resolve, reject) => {

@@ -21,7 +21,9 @@ const turnMsMax = 30_000
 
 type Target = Awaited<ReturnType<typeof prepareApiTarget>>
 
-const verbs: Readonly<Record<string, { readonly count: number; sendRequest(target: Target, n: number): Promise<HttpResponse> }>> = {
+const verbs: Readonly<
+  Record<string, { readonly count: number; sendRequest(target: Target, n: number): Promise<HttpResponse> }>
+> = {
   create: { count: requestsPerTurn, sendRequest: (target, n) => target.create(n) },
   get: { count: requestsPerTurn, sendRequest: (target, n) => target.get(n) },
   'merge-patch': { count: requestsPerTurn, sendRequest: (target, n) => target.patch(n) },
@@ -35,7 +37,10 @@ export const checkout: Scenario = {
   targets: [],
   async run({ against }) {
     if (against === undefined) throw new Error('name a checkout that is built: npm run bench -- --against ../before')
-    return compareClusters([() => ClusterProcess.start(), () => ClusterProcess.startWithCommand(commandOfCheckout(against), [])])
+    return compareClusters([
+      () => ClusterProcess.start(),
+      () => ClusterProcess.startWithCommand(commandOfCheckout(against), [])
+    ])
   }
 }
 
@@ -44,13 +49,17 @@ export const versions: Scenario = {
   description: 'starts and requests of the latest Kubernetes, in short turns; peer: 1.34',
   targets: [],
   run: () =>
-    compareClusters([() => ClusterProcess.start('--kubernetes-version=latest'), () => ClusterProcess.start('--kubernetes-version=1.34')])
+    compareClusters([
+      () => ClusterProcess.start('--kubernetes-version=latest'),
+      () => ClusterProcess.start('--kubernetes-version=1.34')
+    ])
 }
 
 async function compareClusters(starts: Pair<() => Promise<ClusterProcess>>): Promise<Measurement[]> {
   const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
   for (let round = 0; round < rounds; round++) {
-    for (let turn = 0; turn < startsPerRound; turn++) turns.get('start')?.push(await runAlternating(starts, round + turn, measureReadyMs))
+    for (let turn = 0; turn < startsPerRound; turn++)
+      turns.get('start')?.push(await runAlternating(starts, round + turn, measureReadyMs))
     await runRequestRound(await runAlternating(starts, round, start => start()), turns)
   }
   return [...turns].map(([name, pairs]) => summarizePairs(name, pairs))
@@ -62,7 +71,10 @@ async function measureReadyMs(start: () => Promise<ClusterProcess>): Promise<num
   return cluster.readyMs
 }
 
-async function runRequestRound(clusters: Pair<ClusterProcess>, turns: ReadonlyMap<string, Pair<number>[]>): Promise<void> {
+async function runRequestRound(
+  clusters: Pair<ClusterProcess>,
+  turns: ReadonlyMap<string, Pair<number>[]>
+): Promise<void> {
   const loads = await runAlternating(clusters, 0, async ({ kubeconfig }) => new HttpLoad(credentialsOf(kubeconfig)))
   try {
     const targets = await runAlternating(loads, 0, load => prepareApiTarget(load, () => Number.NaN))

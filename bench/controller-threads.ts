@@ -9,7 +9,10 @@ import { webDeployment } from './week-workload.js'
 
 const rounds = 3
 const replicas = 100
-/** After this time, the controllers that start with a delay are running, and V8 has collected the garbage from their startup. */
+/**
+ * After this time, the controllers that start with a delay are running, and V8 has collected the garbage from their
+ * startup.
+ */
 const settleMs = 20_000
 const timeoutMs = 300_000
 
@@ -40,7 +43,11 @@ async function measure(cluster: ClusterProcess): Promise<Measurement[]> {
     await sleep(settleMs)
     const { actors } = await cluster.status()
     return [
-      { name: 'running controllers', unit: 'count', value: actors.filter(({ actor }) => actor === 'controller').length },
+      {
+        name: 'running controllers',
+        unit: 'count',
+        value: actors.filter(({ actor }) => actor === 'controller').length
+      },
       { name: 'memory', unit: 'MB resident', value: residentBytes(cluster.pid) / 1e6, isCost: true },
       { name: 'start', unit: 'ms of CPU time', value: startCpuMs, isCost: true },
       { name: 'first three pods', unit: 'ms of CPU time', value: firstCpuMs, isCost: true },

@@ -58,7 +58,11 @@ const threadCpuMeter = (name: string, { pid }: ClusterProcess, threadName = 'api
   unit: 'µs',
   read: () => threadCpuMs(pid, threadName) * 1e3
 })
-const residentMemoryMeter = (name: string, { pid }: ClusterProcess): Meter => ({ name, unit: 'kB', read: () => residentBytes(pid) / 1e3 })
+const residentMemoryMeter = (name: string, { pid }: ClusterProcess): Meter => ({
+  name,
+  unit: 'kB',
+  read: () => residentBytes(pid) / 1e3
+})
 const heapMeter = (name: string, member: ClusterProcess, threadName = 'apiserver'): Meter => ({
   name,
   unit: 'kB',
@@ -99,7 +103,9 @@ async function withMembers(use: (members: Members) => Promise<Measurement[]>): P
   const started: ClusterProcess[] = []
   const start = async (...options: readonly string[]): Promise<ClusterProcess> => {
     const shared = ['--etcd-servers', etcdUrl, '--service-cluster-ip-range', '10.96.0.0/16', '--runtime', 'simulated']
-    started.push(await ClusterProcess.startWithCommand(kabukiCommand, [...shared, ...options], { ...process.env, ...heapProbeEnv }))
+    started.push(
+      await ClusterProcess.startWithCommand(kabukiCommand, [...shared, ...options], { ...process.env, ...heapProbeEnv })
+    )
     return started.at(-1) as ClusterProcess
   }
   try {
@@ -118,7 +124,8 @@ export const measureImitatedNodes = (settings: BenchmarkSettings): Promise<Measu
   withMembers(async ({ first, follower }) => {
     const count = nodeCount(settings)
     const credentials = credentialsOf(first.kubeconfig)
-    const directory = path.join(first.dataDir, 'pki-copy') // We use a copy, because `ensurePki` may write to the directory.
+    // We use a copy, because `ensurePki` may write to the directory.
+    const directory = path.join(first.dataDir, 'pki-copy')
     fs.cpSync(path.join(first.dataDir, 'pki'), directory, { recursive: true })
     const pki = ensurePki({ directory, nowMs: Date.now() })
     const admin = new HttpLoad(credentials, 1)
@@ -129,7 +136,8 @@ export const measureImitatedNodes = (settings: BenchmarkSettings): Promise<Measu
       await node.register()
       return node.renewLease()
     }
-    const renew = (times: number) => admin.runRequests(inFlight, timeoutMs, n => (nodes[n % count] as ImitatedNode).renewLease(), times)
+    const renew = (times: number) =>
+      admin.runRequests(inFlight, timeoutMs, n => (nodes[n % count] as ImitatedNode).renewLease(), times)
     const apiThreadMeter = threadCpuMeter('API thread', first)
     try {
       await admin.runRequests(inFlight, timeoutMs, register, warmUpNodes)
@@ -137,7 +145,9 @@ export const measureImitatedNodes = (settings: BenchmarkSettings): Promise<Measu
       const registrationCosts: Measurement[] = []
       const memoryCosts = await measurePerItem('it stays', count - warmUpNodes, memoryMeters, async () => {
         const action = () => admin.runRequests(inFlight, timeoutMs, register, count - warmUpNodes)
-        registrationCosts.push(...(await measurePerItem('an imitated node arrives', count - warmUpNodes, [apiThreadMeter], action)))
+        registrationCosts.push(
+          ...(await measurePerItem('an imitated node arrives', count - warmUpNodes, [apiThreadMeter], action))
+        )
       })
       await renew(warmUpRenewals)
       const meters = [
@@ -145,11 +155,16 @@ export const measureImitatedNodes = (settings: BenchmarkSettings): Promise<Measu
         threadCpuMeter('etcd thread', first, 'etcd-storage'),
         threadCpuMeter('API thread of a follower', follower)
       ]
-      const renewalCosts = await measurePerItem('it renews its Lease', measuredRenewals, meters, () => renew(measuredRenewals))
+      const renewalCosts = await measurePerItem('it renews its Lease', measuredRenewals, meters, () =>
+        renew(measuredRenewals)
+      )
       requireSuccess(await admin.request('POST', slices, sliceOf(0)))
       await changeSlice(admin, nodes, 1)
-      const sliceEventCosts = await measurePerItem('it is told of an EndpointSlice', count * sliceChanges, [apiThreadMeter], () =>
-        changeSlice(admin, nodes, 1 + sliceChanges)
+      const sliceEventCosts = await measurePerItem(
+        'it is told of an EndpointSlice',
+        count * sliceChanges,
+        [apiThreadMeter],
+        () => changeSlice(admin, nodes, 1 + sliceChanges)
       )
       return [...registrationCosts, ...memoryCosts, ...renewalCosts, ...sliceEventCosts]
     } finally {
@@ -172,7 +187,9 @@ const sliceOf = (change: number) => ({
   }))
 })
 
-/** Makes each change only after all nodes have received the previous one, so that no two events share a socket write. */
+/**
+ * Makes each change only after all nodes have received the previous one, so that no two events share a socket write.
+ */
 async function changeSlice(admin: HttpLoad, nodes: readonly ImitatedNode[], firstChange: number): Promise<void> {
   for (let change = firstChange; change < firstChange + sliceChanges; change++) {
     const before = nodes.map(node => node.sliceEvents)
@@ -189,15 +206,27 @@ export const measureSimulatedNodes = (settings: BenchmarkSettings): Promise<Meas
     const memory = (residentBytes(nodeHost.pid) - residentBytes(follower.pid)) / count / 1e3
     await deployAndWait(first, warmUpPods, 'uncounted')
     const pods = await measurePodCosts(members, nodeHost, count * podsPerNode)
-    const meters = [threadCpuMeter('API thread', nodeHost), { name: 'its whole process', unit: 'µs', read: () => nodeHost.cpuMs() * 1e3 }]
-    const idle = await measureWithWrites(etcdUrl, /\/leases\/kube-node-lease\//, 'a simulated node, in 10 s', count, meters, () =>
-      sleep(renewMs)
+    const meters = [
+      threadCpuMeter('API thread', nodeHost),
+      { name: 'its whole process', unit: 'µs', read: () => nodeHost.cpuMs() * 1e3 }
+    ]
+    const idle = await measureWithWrites(
+      etcdUrl,
+      /\/leases\/kube-node-lease\//,
+      'a simulated node, in 10 s',
+      count,
+      meters,
+      () => sleep(renewMs)
     )
     return [{ name: 'a simulated node: resident memory', unit: 'kB', value: memory }, ...idle, ...pods]
   })
 
 /** `nodeHost` is the member that runs the nodes. */
-async function measurePodCosts({ etcdUrl, first, follower }: Members, nodeHost: ClusterProcess, count: number): Promise<Measurement[]> {
+async function measurePodCosts(
+  { etcdUrl, first, follower }: Members,
+  nodeHost: ClusterProcess,
+  count: number
+): Promise<Measurement[]> {
   const threads = [
     threadCpuMeter("API thread of its node's member", nodeHost),
     threadCpuMeter('API thread of the leaders', first),
@@ -213,11 +242,14 @@ async function measurePodCosts({ etcdUrl, first, follower }: Members, nodeHost: 
   const measurements: Measurement[] = []
   const running = await measurePerItem('a pod runs', count, heaps, async () => {
     measurements.push(
-      ...(await measureWithWrites(etcdUrl, /\/(pods|events)\//, 'a pod starts', count, threads, () => deployAndWait(first, count)))
+      ...(await measureWithWrites(etcdUrl, /\/(pods|events)\//, 'a pod starts', count, threads, () =>
+        deployAndWait(first, count)
+      ))
     )
   })
   const load = new HttpLoad(credentialsOf(first.kubeconfig), 1)
-  const list = () => load.runRequests(inFlight, timeoutMs, () => load.request('GET', podsOfNoNode).then(requireSuccess), lists)
+  const list = () =>
+    load.runRequests(inFlight, timeoutMs, () => load.request('GET', podsOfNoNode).then(requireSuccess), lists)
   try {
     await list()
     const thousands = (lists * (count + warmUpPods)) / 1e3
@@ -234,11 +266,17 @@ async function measurePodCosts({ etcdUrl, first, follower }: Members, nodeHost: 
 }
 
 /** Like `measurePerItem`, but also measures the writes to the etcd keys that match `keys`. */
-async function measureWithWrites(etcdUrl: string, keys: RegExp, ...args: Parameters<typeof measurePerItem>): Promise<Measurement[]> {
+async function measureWithWrites(
+  etcdUrl: string,
+  keys: RegExp,
+  ...args: Parameters<typeof measurePerItem>
+): Promise<Measurement[]> {
   const [label, count] = args
   const from = await readRevision(etcdUrl)
   const measurements = await measurePerItem(...args)
-  const written = (await readWritesBetween(etcdUrl, from, await readRevision(etcdUrl))).filter(({ key }) => keys.test(key))
+  const written = (await readWritesBetween(etcdUrl, from, await readRevision(etcdUrl))).filter(({ key }) =>
+    keys.test(key)
+  )
   return [
     { name: `${label}: writes to etcd`, unit: 'keys', value: written.length / count },
     { name: `${label}: bytes to etcd`, unit: 'bytes', value: totalBytes(written) / count },

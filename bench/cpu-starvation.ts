@@ -22,14 +22,21 @@ export const starvation: Scenario = {
   description: `beside ${busyPerCore} busy processes for each core: the start of ${nodes} simulated nodes, and a Deployment of 3,000 pods until all run`,
   targets: failureKinds.map(name => ({ measurement: name, at: 'most', value: 0 })),
   async run() {
-    const loop = `while kill -0 ${process.pid}; do :; done` // The loop ends when the benchmark exits, even after a crash.
-    const busy = Array.from({ length: busyPerCore * os.availableParallelism() }, () => spawn('sh', ['-c', loop], { stdio: 'ignore' }))
+    // The loop ends when the benchmark exits, even after a crash.
+    const loop = `while kill -0 ${process.pid}; do :; done`
+    const busy = Array.from({ length: busyPerCore * os.availableParallelism() }, () =>
+      spawn('sh', ['-c', loop], { stdio: 'ignore' })
+    )
     const stopBusyProcesses = () => Promise.all(busy.map(killAndWait))
     try {
       return await withCluster(['--runtime', 'simulated', '--nodes', String(nodes)], async cluster => {
         const running = await deployAndWait(cluster, pods, 'web', pollMs)
         await stopBusyProcesses()
-        return [{ name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3 }, running, ...(await countFailures(cluster))]
+        return [
+          { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3 },
+          running,
+          ...(await countFailures(cluster))
+        ]
       })
     } finally {
       await stopBusyProcesses()
@@ -39,7 +46,9 @@ export const starvation: Scenario = {
 
 /** Counts each kind of failure since the cluster started. */
 async function countFailures(cluster: ClusterProcess): Promise<Measurement[]> {
-  const logs = fs.readdirSync(path.join(cluster.dataDir, 'logs'), { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
+  const logs = fs
+    .readdirSync(path.join(cluster.dataDir, 'logs'), { recursive: true, withFileTypes: true })
+    .filter(entry => entry.isFile())
   const lines = logs.flatMap(({ parentPath, name }) => fs.readFileSync(path.join(parentPath, name), 'utf8').split('\n'))
   const countLogLines = (pattern: RegExp): number => lines.filter(line => pattern.test(line)).length
   const { actors } = await cluster.status()

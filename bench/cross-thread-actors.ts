@@ -1,4 +1,5 @@
-// The wire benchmark has two actors. The driver sends asks and tells, and the peer replies to the asks and counts the tells.
+// The wire benchmark has two actors. The driver sends asks and tells, and the peer replies to the asks and counts the
+// tells.
 
 import { type Actor, type AnyActor, ask, type DeferredReply, type Flow, type Ref } from '../lib/runtime/actor/index.js'
 import { samplePod } from './sample-pod.js'
@@ -84,7 +85,8 @@ export const driver: Actor<DriverProtocol, void, { run: TellRun | undefined }> =
     more(ctx, { run }) {
       if (run === undefined) return
       const batchSize = Math.min(tellsPerTurn, run.toSend, run.credit)
-      for (let i = 0; i < batchSize; i++) ctx.tell(run.to as Ref<PeerProtocol>, 'event', run.items[(run.toSend - i) % run.items.length])
+      for (let i = 0; i < batchSize; i++)
+        ctx.tell(run.to as Ref<PeerProtocol>, 'event', run.items[(run.toSend - i) % run.items.length])
       run.toSend -= batchSize
       run.credit -= batchSize
       if (run.toSend > 0 && run.credit > 0) ctx.tell(ctx.self, 'more')

@@ -118,8 +118,14 @@ export class WireBaseline {
 
   constructor() {
     const { port1, port2 } = new MessageChannel()
-    this.#peer = new Worker(new URL(import.meta.url), { workerData: { role: 'peer', port: port2 }, transferList: [port2] })
-    this.#driver = new Worker(new URL(import.meta.url), { workerData: { role: 'driver', port: port1 }, transferList: [port1] })
+    this.#peer = new Worker(new URL(import.meta.url), {
+      workerData: { role: 'peer', port: port2 },
+      transferList: [port2]
+    })
+    this.#driver = new Worker(new URL(import.meta.url), {
+      workerData: { role: 'driver', port: port1 },
+      transferList: [port1]
+    })
   }
 
   /** Resolves to the duration of the run in milliseconds. */

@@ -27,7 +27,10 @@ export async function measureWire(rounds: number): Promise<BenchmarkResult[]> {
   await runtime.startActor(driver, 'driver', undefined, driver)
   await runtime.startActor(peer, 'peer', undefined, peer)
   const baseline = new WireBaseline()
-  const tookMs = async <K extends 'asks' | 'tells'>(type: K, body: Parameters<DriverProtocol[K]>[0]): Promise<number> => {
+  const tookMs = async <K extends 'asks' | 'tells'>(
+    type: K,
+    body: Parameters<DriverProtocol[K]>[0]
+  ): Promise<number> => {
     const reply = await runtime.call(driver, timeoutMs, type as 'asks', body as Parameters<DriverProtocol['asks']>[0])
     if (!reply.ok) throw new Error(reply.error.detail)
     return reply.value
@@ -50,7 +53,11 @@ export async function measureWire(rounds: number): Promise<BenchmarkResult[]> {
         unit: 'per s',
         run: async () => (asks / (await tookMs('asks', { to: peer, count: asks, inFlight: 64 }))) * 1e3
       },
-      peer: { name: 'msgpackr batches', unit: 'per s', run: () => baselineRate({ mode: 'asks', count: asks, inFlight: 64 }) },
+      peer: {
+        name: 'msgpackr batches',
+        unit: 'per s',
+        run: () => baselineRate({ mode: 'asks', count: asks, inFlight: 64 })
+      },
       target: { least: 400_000 }
     },
     tellComparison('bytes'),
@@ -59,7 +66,8 @@ export async function measureWire(rounds: number): Promise<BenchmarkResult[]> {
       ours: {
         name: 'a lone ask',
         unit: 'µs',
-        run: async () => ((await tookMs('asks', { to: peer, count: sequentialAsks, inFlight: 1 })) / sequentialAsks) * 1e3
+        run: async () =>
+          ((await tookMs('asks', { to: peer, count: sequentialAsks, inFlight: 1 })) / sequentialAsks) * 1e3
       },
       peer: { name: 'ping-pong', unit: 'µs', run: () => baselineUs({ mode: 'pingPong', count: sequentialAsks }) },
       target: { overPeer: 15 }

@@ -1,4 +1,5 @@
-// The `workload` benchmark measures how fast an experiment's clients write to a real Redis, and the cost of checking a large set.
+// The `workload` benchmark measures how fast an experiment's clients write to a real Redis, and the cost of checking a
+// large set.
 
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -7,7 +8,12 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { assert } from '../lib/runtime/std/index.js'
-import { checkHistory, type ExperimentReport, type Operation, readExperiment } from '../lib/tools/chaos/experiment/index.js'
+import {
+  checkHistory,
+  type ExperimentReport,
+  type Operation,
+  readExperiment
+} from '../lib/tools/chaos/experiment/index.js'
 import { kabukiCommand } from './cluster-process.js'
 import { withRuncCluster } from './runc-cluster.js'
 import type { Measurement, Scenario } from './scenario.js'
@@ -21,7 +27,8 @@ const program = { image, check: 'set', client: 'python3 client.py', every: 0 }
 
 export const dataWorkload: Scenario = {
   name: 'workload',
-  description: 'clients in Python write 50,000 values to Redis, or 500,000 with --long; the peer is shell commands at their fastest',
+  description:
+    'clients in Python write 50,000 values to Redis, or 500,000 with --long; the peer is shell commands at their fastest',
   targets: [
     { measurement: names.rate, at: 'least', value: 1_000 },
     { measurement: names.time, at: 'most', value: 30 },
@@ -64,8 +71,13 @@ function measureCheck(): Measurement[] {
 
 const measureRate = (writes: number): Promise<Measurement> =>
   withRuncCluster(['--nodes', '1', '--stores', '1'], async (cluster, _registry, env) => {
-    await run('sh', ['-c', 'sh "$0" | "$@" image load', `${example}/image.sh`, process.execPath, kabukiCommand], { env })
-    const [folder, metadata] = [mkdtempSync(path.join(tmpdir(), 'kabuki-bench-workload-')), { name: 'redis', labels: { app: 'redis' } }]
+    await run('sh', ['-c', 'sh "$0" | "$@" image load', `${example}/image.sh`, process.execPath, kabukiCommand], {
+      env
+    })
+    const [folder, metadata] = [
+      mkdtempSync(path.join(tmpdir(), 'kabuki-bench-workload-')),
+      { name: 'redis', labels: { app: 'redis' } }
+    ]
     const manifests = [
       { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: metadata.labels, ports: [{ port: 6379 }] } },
       {
@@ -83,7 +95,10 @@ const measureRate = (writes: number): Promise<Measurement> =>
       return (1_000 * count) / (checks[0]?.tookMs as number)
     }
     try {
-      const commands = { write: 'redis-cli -e -h redis sadd other $VALUE', read: 'redis-cli -e -h redis smembers other' }
+      const commands = {
+        write: 'redis-cli -e -h redis sadd other $VALUE',
+        read: 'redis-cli -e -h redis smembers other'
+      }
       const peer = await rateOf({ image, check: 'set', every: '20ms', ...commands }, 500)
       return {
         name: names.rate,

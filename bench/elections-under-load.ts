@@ -26,7 +26,8 @@ export const elections: Scenario = {
         const key = Math.floor(n / 3)
         if (n % 3 === 0 || key < deleteLag) return load.request('POST', base, configMap(n, `cm-${n}`))
         const path = (lag: number) => `${base}/cm-${3 * (key - lag)}`
-        if (n % 3 === 1) return load.request('PATCH', path(patchLag), { data: { n: String(n) } }, 'application/merge-patch+json')
+        if (n % 3 === 1)
+          return load.request('PATCH', path(patchLag), { data: { n: String(n) } }, 'application/merge-patch+json')
         return load.request('DELETE', path(deleteLag))
       }
       const minutes = long ? minutesLong : minutesDefault

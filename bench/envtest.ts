@@ -36,7 +36,10 @@ export const envtest: Scenario = {
     const ours = await measure(execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim())
     const upstream = process.env.KUBEBUILDER_ASSETS
     const peers = upstream === undefined ? undefined : await measure(upstream)
-    return ours.map((measurement, index) => ({ ...measurement, ...(peers && { peer: (peers[index] as Measurement).value }) }))
+    return ours.map((measurement, index) => ({
+      ...measurement,
+      ...(peers && { peer: (peers[index] as Measurement).value })
+    }))
   }
 }
 
@@ -89,7 +92,11 @@ class Environment {
     const etcdUrl = `http://127.0.0.1:${etcdPort}`
     const peerUrl = `http://127.0.0.1:${await nextFreePort()}`
     const data = ['--data-dir', path.join(this.#directory, 'etcd'), '--unsafe-no-fsync=true']
-    const urls = [`--listen-client-urls=${etcdUrl}`, `--advertise-client-urls=${etcdUrl}`, `--listen-peer-urls=${peerUrl}`]
+    const urls = [
+      `--listen-client-urls=${etcdUrl}`,
+      `--advertise-client-urls=${etcdUrl}`,
+      `--listen-peer-urls=${peerUrl}`
+    ]
     const startedMs = performance.now()
     this.#spawn(path.join(assets, 'etcd'), [...data, ...urls])
     await waitUntilHealthy(done => http.get(`${etcdUrl}/health`, done))
@@ -143,7 +150,9 @@ function nextFreePort(): Promise<number> {
   return portLast
 }
 
-async function waitUntilHealthy(sendRequest: (done: (response: http.IncomingMessage) => void) => http.ClientRequest): Promise<void> {
+async function waitUntilHealthy(
+  sendRequest: (done: (response: http.IncomingMessage) => void) => http.ClientRequest
+): Promise<void> {
   for (const untilMs = performance.now() + timeoutMs; performance.now() < untilMs; await sleep(pollMs)) {
     const isReady = await new Promise<boolean>(resolve => {
       sendRequest(response => resolve(response.resume().statusCode === 200)).on('error', () => resolve(false))

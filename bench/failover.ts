@@ -39,7 +39,10 @@ const measureOverHttps = (): Promise<Measurement[]> =>
     await timeUntilResponseMs(credentials, write, 201)
     const leader = await measureKills(cluster, credentials, leaderOf, write, 201)
     const apiserver = await measureKills(cluster, credentials, async () => 'control-0/apiserver', read, 200)
-    return [toMeasurement('leader killed to next acknowledged write', leader), toMeasurement('apiserver killed to next answer', apiserver)]
+    return [
+      toMeasurement('leader killed to next acknowledged write', leader),
+      toMeasurement('apiserver killed to next answer', apiserver)
+    ]
   })
 
 async function measureByMessage(): Promise<Measurement[]> {
@@ -112,8 +115,15 @@ async function leaderOf(cluster: ClusterProcess): Promise<string> {
   }
 }
 
-/** Repeats a request until it gets the expected status. A broken connection is reopened, and its requests in flight are lost. */
-async function timeUntilResponseMs(credentials: Credentials, sendRequest: SendRequest, expected: number): Promise<number> {
+/**
+ * Repeats a request until it gets the expected status. A broken connection is reopened, and its requests in flight are
+ * lost.
+ */
+async function timeUntilResponseMs(
+  credentials: Credentials,
+  sendRequest: SendRequest,
+  expected: number
+): Promise<number> {
   const startMs = performance.now()
   let load = new HttpLoad(credentials, 1)
   try {

@@ -25,7 +25,9 @@ export const faultyVolume: Scenario = {
   targets: clientCounts.map(clients => ({ measurement: nameOf(clients), at: 'least', value: 0.5, of: 'ratio' })),
   run: () =>
     withRuncCluster(['--nodes', '1', '--stores', '1'], async (cluster, _registry, env) => {
-      await run('sh', ['-c', 'sh "$0" | "$@" image load', `${example}/image.sh`, process.execPath, kabukiCommand], { env })
+      await run('sh', ['-c', 'sh "$0" | "$@" image load', `${example}/image.sh`, process.execPath, kabukiCommand], {
+        env
+      })
       // Each server is in the namespace that has the name of its class.
       const kubectl = (namespace: string, ...args: string[]) =>
         run(kubectlPath(), ['--kubeconfig', cluster.kubeconfig, '-n', namespace, ...args])

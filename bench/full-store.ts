@@ -9,7 +9,9 @@ import { credentialsOf, HttpLoad, type HttpResponse, requireSuccess } from './ht
 import { peakResidentBytes, residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
-/** The minimum memory with which a default cluster gets the full storage quota (see `lib/hosts/threads/heap-limits.ts`). */
+/**
+ * The minimum memory with which a default cluster gets the full storage quota (see `lib/hosts/threads/heap-limits.ts`).
+ */
 const requiredMemoryBytes = 11 * 2 ** 30
 const secretBytes = 200_000
 const inFlight = 4
@@ -41,16 +43,28 @@ export const fullStore: Scenario = {
       await cluster.end('SIGKILL')
       cluster = await ClusterProcess.startWithCommand(kabukiCommand, [], process.env, cluster.dataDir)
       measurements.push(...stepMeasurements('restart', cluster, cluster.readyMs, cluster.cpuMs()))
-      measurements.push(...(await measureStep(cluster, list, names, 'list again')), ...(await measureStep(cluster, empty, names, 'delete')))
+      measurements.push(
+        ...(await measureStep(cluster, list, names, 'list again')),
+        ...(await measureStep(cluster, empty, names, 'delete'))
+      )
       const stored = names.length * JSON.stringify(secret('any')).length
-      return [{ name: 'Secrets', unit: 'count', value: names.length }, { name: 'stored', unit: 'MB', value: stored / 1e6 }, ...measurements]
+      return [
+        { name: 'Secrets', unit: 'count', value: names.length },
+        { name: 'stored', unit: 'MB', value: stored / 1e6 },
+        ...measurements
+      ]
     } finally {
       await cluster.stop()
     }
   }
 }
 
-async function measureStep(cluster: ClusterProcess, step: Step, names: string[], title = step.name): Promise<Measurement[]> {
+async function measureStep(
+  cluster: ClusterProcess,
+  step: Step,
+  names: string[],
+  title = step.name
+): Promise<Measurement[]> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   const [startMs, cpuMs] = [performance.now(), cluster.cpuMs()]
   await step(load, names).finally(() => load.close())
@@ -61,7 +75,12 @@ async function measureStep(cluster: ClusterProcess, step: Step, names: string[],
   return measurements
 }
 
-const stepMeasurements = (title: string, { pid, dataDir }: ClusterProcess, realMs: number, cpuMs: number): Measurement[] => [
+const stepMeasurements = (
+  title: string,
+  { pid, dataDir }: ClusterProcess,
+  realMs: number,
+  cpuMs: number
+): Measurement[] => [
   { name: `${title}: real time`, unit: 's', value: realMs / 1000 },
   { name: `${title}: processor time`, unit: 's', value: cpuMs / 1000 },
   { name: `${title}: memory`, unit: 'MB', value: residentBytes(pid) / 1e6 },
@@ -90,8 +109,11 @@ async function list(load: HttpLoad, names: string[]): Promise<void> {
   const missing = new Set(names)
   for (let next: string | undefined = ''; next !== undefined; ) {
     const page: string = `${secrets}?limit=${pageItems}&continue=${encodeURIComponent(next)}`
-    const { items, metadata } = JSON.parse(requireSuccess(await withRetries(() => load.request('GET', page))).body.toString())
-    for (const item of items) if (Buffer.byteLength(item.data.blob, 'base64') === secretBytes) missing.delete(item.metadata.name)
+    const { items, metadata } = JSON.parse(
+      requireSuccess(await withRetries(() => load.request('GET', page))).body.toString()
+    )
+    for (const item of items)
+      if (Buffer.byteLength(item.data.blob, 'base64') === secretBytes) missing.delete(item.metadata.name)
     next = metadata.continue
   }
   if (missing.size > 0) throw new Error(`${missing.size} acknowledged Secrets are missing`)
@@ -99,8 +121,14 @@ async function list(load: HttpLoad, names: string[]): Promise<void> {
 
 /** Skips most Secrets, so that live data is interleaved with freed memory. */
 async function update(load: HttpLoad, names: string[]): Promise<void> {
-  const put = (name: string) => withRetries(() => load.request('PUT', `${secrets}/${name}`, secret(name))).then(requireSuccess)
-  await load.runRequests(inFlight, Number.POSITIVE_INFINITY, n => put(names[Math.floor((n * names.length) / updates)] as string), updates)
+  const put = (name: string) =>
+    withRetries(() => load.request('PUT', `${secrets}/${name}`, secret(name))).then(requireSuccess)
+  await load.runRequests(
+    inFlight,
+    Number.POSITIVE_INFINITY,
+    n => put(names[Math.floor((n * names.length) / updates)] as string),
+    updates
+  )
 }
 
 async function empty(load: HttpLoad, names: string[]): Promise<void> {

@@ -6,7 +6,13 @@ import { type MethodDefinition, Server, ServerCredentials, type ServerDuplexStre
 import { etcdApi } from './grpc-load.js'
 
 const header = { cluster_id: 1, member_id: 1, revision: 1, raft_term: 1 }
-const kv = { key: Buffer.alloc(12, 107), value: Buffer.alloc(256, 120), create_revision: 1, mod_revision: 1, version: 1 }
+const kv = {
+  key: Buffer.alloc(12, 107),
+  value: Buffer.alloc(256, 120),
+  create_revision: 1,
+  mod_revision: 1,
+  version: 1
+}
 type Callback = (error: null, response: object) => void
 type WatchStream = ServerDuplexStream<object, Buffer>
 

@@ -17,8 +17,17 @@ import { keyOf, watchedKeyOf, watchedRange } from './store-keys.js'
 import type { LoadPhase, PhaseRate, WatchRate } from './store-load.js'
 
 const protoDir = path.join(path.dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
-const etcdPackage = loadSync('rpc.proto', { includeDirs: [protoDir], longs: Number, keepCase: true, arrays: true, defaults: true })
-export const etcdApi = (loadPackageDefinition(etcdPackage) as GrpcObject).etcdserverpb as Record<'KV' | 'Watch', ServiceClientConstructor>
+const etcdPackage = loadSync('rpc.proto', {
+  includeDirs: [protoDir],
+  longs: Number,
+  keepCase: true,
+  arrays: true,
+  defaults: true
+})
+export const etcdApi = (loadPackageDefinition(etcdPackage) as GrpcObject).etcdserverpb as Record<
+  'KV' | 'Watch',
+  ServiceClientConstructor
+>
 
 const valueBytes = 256
 const channelsPerEndpoint = 2
@@ -46,7 +55,11 @@ export class GrpcLoad {
     this.#kvs = endpoints.flatMap(endpoint =>
       channels.map(channel => new etcdApi.KV(endpoint, channelCredentials, options(channel)) as unknown as KvClient)
     )
-    this.#watch = new etcdApi.Watch(endpoints[0] as string, channelCredentials, options(channelsPerEndpoint)) as unknown as WatchClient
+    this.#watch = new etcdApi.Watch(
+      endpoints[0] as string,
+      channelCredentials,
+      options(channelsPerEndpoint)
+    ) as unknown as WatchClient
   }
 
   async measure({ op, inFlight, forMs }: LoadPhase): Promise<PhaseRate> {
@@ -72,11 +85,28 @@ export class GrpcLoad {
       }
     }
     await Promise.all(Array.from({ length: inFlight }, runWorker))
-    return { perSecond: (done / forMs) * 1e3, p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99), failed, answered: next }
+    return {
+      perSecond: (done / forMs) * 1e3,
+      p50Ms: quantile(latencies, 0.5),
+      p99Ms: quantile(latencies, 0.99),
+      failed,
+      answered: next
+    }
   }
 
-  /** Measures how fast puts are delivered to watchers. Each watcher has its own stream to the first member, and receives every put. */
-  async measureWatches({ watchers, puts, inFlight }: { watchers: number; puts: number; inFlight: number }): Promise<WatchRate> {
+  /**
+   * Measures how fast puts are delivered to watchers. Each watcher has its own stream to the first member, and receives
+   * every put.
+   */
+  async measureWatches({
+    watchers,
+    puts,
+    inFlight
+  }: {
+    watchers: number
+    puts: number
+    inFlight: number
+  }): Promise<WatchRate> {
     let delivered = 0
     let created = 0
     let onResponse: () => void = () => undefined

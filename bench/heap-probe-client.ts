@@ -12,7 +12,10 @@ const timeoutMs = 300_000
 const heapsFile = path.join(os.tmpdir(), `kabuki-bench-heaps-${process.pid}`)
 
 /** The environment that loads the probe into a cluster. */
-export const heapProbeEnv = { NODE_OPTIONS: `--import=${new URL('heap-probe.js', import.meta.url)}`, KABUKI_BENCH_HEAPS: heapsFile }
+export const heapProbeEnv = {
+  NODE_OPTIONS: `--import=${new URL('heap-probe.js', import.meta.url)}`,
+  KABUKI_BENCH_HEAPS: heapsFile
+}
 
 export async function measureHeaps(cluster: ClusterProcess): Promise<HeapSizes> {
   cluster.signal('SIGUSR2')

@@ -9,7 +9,9 @@ import { Session } from 'node:inspector/promises'
 import { setImmediate } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
 
-/** Memory use in bytes, keyed by the last segment of the thread's name. Threads with the same last segment are summed. */
+/**
+ * Memory use in bytes, keyed by the last segment of the thread's name. Threads with the same last segment are summed.
+ */
 export type HeapSizes = Record<string, number>
 
 const expression = '(({ heapUsed, external }) => heapUsed + external)(process.memoryUsage())'
@@ -35,7 +37,10 @@ async function probe(): Promise<HeapSizes> {
     new Promise<number>(resolve => {
       if (!threads.has(sessionId)) return resolve(0)
       waiting.set(sessionId, resolve)
-      void session.post('NodeWorker.sendMessageToWorker', { sessionId, message: JSON.stringify({ id: 1, method, params }) })
+      void session.post('NodeWorker.sendMessageToWorker', {
+        sessionId,
+        message: JSON.stringify({ id: 1, method, params })
+      })
     })
   await session.post('HeapProfiler.collectGarbage')
   await setImmediate() // The inspector holds a lock while it responds, and disconnecting would wait for it.

@@ -17,19 +17,27 @@ export const check: Scenario = {
   ],
   async run() {
     const measurements: Measurement[] = []
-    for (const [name, watches] of [['verdict, nobody watched', 0] as const, ['verdict, three watched it all', 3] as const]) {
+    for (const [name, watches] of [
+      ['verdict, nobody watched', 0] as const,
+      ['verdict, three watched it all', 3] as const
+    ]) {
       const seconds: number[] = []
       let doubtsResolved = 0
       for (let round = 0; round < rounds; round++) {
         const input = createCheckInput(round + 1, watches)
         const timing = measureCpuSeconds(() => checkStore(input))
-        if (timing.value.violations.length > 0 || timing.value.unknown !== undefined) throw new Error(`seed ${round + 1} did not pass`)
+        if (timing.value.violations.length > 0 || timing.value.unknown !== undefined)
+          throw new Error(`seed ${round + 1} did not pass`)
         doubtsResolved = timing.value.indeterminateResolved
         seconds.push(timing.seconds)
       }
       measurements.push({ name, unit: 's of processor', value: median(seconds), also: { doubtsResolved } })
     }
-    measurements.push({ name: 'smallest history of a stale read', unit: 's of processor', value: measureShrinkSeconds() })
+    measurements.push({
+      name: 'smallest history of a stale read',
+      unit: 's of processor',
+      value: measureShrinkSeconds()
+    })
     return measurements
   }
 }

@@ -71,7 +71,9 @@ export class HttpLoad {
         status = Number(headers[':status'])
       })
       stream.on('data', (chunk: Buffer) => chunks.push(chunk))
-      stream.on('end', () => resolve({ status, body: chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks) }))
+      stream.on('end', () =>
+        resolve({ status, body: chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks) })
+      )
       stream.on('error', reject)
       stream.end(payload)
     })
@@ -104,7 +106,14 @@ export class HttpLoad {
     await Promise.all(Array.from({ length: inFlight }, runWorker))
     const tookMs = performance.now() - startMs
     const done = latencies.length
-    return { perSecond: (done / tookMs) * 1e3, p50Ms: median(latencies), p99Ms: quantile(latencies, 0.99), done, failed, bytes }
+    return {
+      perSecond: (done / tookMs) * 1e3,
+      p50Ms: median(latencies),
+      p99Ms: quantile(latencies, 0.99),
+      done,
+      failed,
+      bytes
+    }
   }
 
   /** Opens `count` watch streams and counts the lines that they receive. */
@@ -113,7 +122,10 @@ export class HttpLoad {
     const sessions = this.#sessions
     await Promise.all(
       Array.from({ length: count }, (_, n) => {
-        const stream = (sessions[n % sessions.length] as ClientHttp2Session).request({ ':path': path, accept: 'application/json' })
+        const stream = (sessions[n % sessions.length] as ClientHttp2Session).request({
+          ':path': path,
+          accept: 'application/json'
+        })
         return watchers.add(stream)
       })
     )

@@ -6,7 +6,9 @@ import { residentBytes } from './process-usage.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const firstSampleMs = 5_000
-/** After this time, V8 has compiled the code that an idle cluster runs, and has released the memory used during startup. */
+/**
+ * After this time, V8 has compiled the code that an idle cluster runs, and has released the memory used during startup.
+ */
 const secondSampleMs = 60_000
 const measureMs = 20_000
 

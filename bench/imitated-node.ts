@@ -49,8 +49,20 @@ export class ImitatedNode {
   async register(): Promise<void> {
     const name = this.#name
     const status = { conditions: [{ type: 'Ready', status: 'True' }] }
-    requireSuccess(await this.#kubelet.request('POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name }, status }))
-    const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name }, spec: { holderIdentity: name } }
+    requireSuccess(
+      await this.#kubelet.request('POST', '/api/v1/nodes', {
+        apiVersion: 'v1',
+        kind: 'Node',
+        metadata: { name },
+        status
+      })
+    )
+    const lease = {
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { name },
+      spec: { holderIdentity: name }
+    }
     this.#lease = JSON.parse(requireSuccess(await this.#kubelet.request('POST', leases, lease)).body.toString())
     await Promise.all([
       ...kubeletWatches(name).map(path => this.#kubelet.watch(1, `${path}&watch=1`)),
@@ -60,8 +72,14 @@ export class ImitatedNode {
   }
 
   async renewLease(): Promise<HttpResponse> {
-    const spec = { ...this.#lease.spec, leaseDurationSeconds: 40, renewTime: new Date().toISOString().replace('Z', '000Z') }
-    const response = requireSuccess(await this.#kubelet.request('PUT', `${leases}/${this.#name}`, { ...this.#lease, spec }))
+    const spec = {
+      ...this.#lease.spec,
+      leaseDurationSeconds: 40,
+      renewTime: new Date().toISOString().replace('Z', '000Z')
+    }
+    const response = requireSuccess(
+      await this.#kubelet.request('PUT', `${leases}/${this.#name}`, { ...this.#lease, spec })
+    )
     this.#lease = JSON.parse(response.body.toString())
     return response
   }

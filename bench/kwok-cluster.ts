@@ -11,9 +11,15 @@ import { credentialsOf, HttpLoad } from './http-load.js'
 import { hasUpstream, isInstalled, UpstreamControlPlane, upstreamScheduler } from './upstream-control-plane.js'
 
 const stagesFolder = 'sigs.k8s.io/kwok@v0.8.0/kustomize/stage'
-const stages = ['node/fast/node-initialize', 'node/heartbeat-with-lease/node-heartbeat-with-lease', 'pod/fast/pod-ready']
+const stages = [
+  'node/fast/node-initialize',
+  'node/heartbeat-with-lease/node-heartbeat-with-lease',
+  'pod/fast/pod-ready'
+]
 const kwokOptions = ['--manage-all-nodes', '--node-lease-duration-seconds=40', '--cidr=10.128.0.0/14']
-/** Under full load, kwok's nodes miss the default grace period. Their pods are then marked as not ready, and stay so. */
+/**
+ * Under full load, kwok's nodes miss the default grace period. Their pods are then marked as not ready, and stay so.
+ */
 const controllerOptions = ['--node-monitor-grace-period=1h']
 const inFlight = 32
 const timeoutMs = 300_000
@@ -25,19 +31,34 @@ function stageFiles(): string[] {
 }
 
 export const hasKwok = (): boolean =>
-  ['kwok', upstreamScheduler, 'kube-controller-manager'].every(isInstalled) && hasUpstream() && stageFiles().every(fs.existsSync)
+  ['kwok', upstreamScheduler, 'kube-controller-manager'].every(isInstalled) &&
+  hasUpstream() &&
+  stageFiles().every(fs.existsSync)
 
 /** Runs `use` once all nodes accept pods, and stops the cluster even if `use` throws. Check `hasKwok` first. */
 export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamControlPlane) => Promise<R>): Promise<R> {
-  const cluster = (await UpstreamControlPlane.start({ hasControllers: true, controllerOptions })) as UpstreamControlPlane
+  const cluster = (await UpstreamControlPlane.start({
+    hasControllers: true,
+    controllerOptions
+  })) as UpstreamControlPlane
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   try {
     cluster.startScheduler()
-    const env = { ...process.env, KWOK_WORKDIR: path.dirname(cluster.kubeconfig) } // This hides the user's own configuration.
+    // This hides the user's own configuration.
+    const env = { ...process.env, KWOK_WORKDIR: path.dirname(cluster.kubeconfig) }
     cluster.startClient('kwok', [...kwokOptions, ...stageFiles().map(file => `--config=${file}`)], env)
-    const { failed } = await load.runRequests(inFlight, timeoutMs, index => load.request('POST', '/api/v1/nodes', nodeOf(index)), nodeCount)
+    const { failed } = await load.runRequests(
+      inFlight,
+      timeoutMs,
+      index => load.request('POST', '/api/v1/nodes', nodeOf(index)),
+      nodeCount
+    )
     if (failed > 0) throw new Error(`${failed} of kwok's nodes were not created`)
-    for (const untilMs = performance.now() + timeoutMs; (await countUntaintedNodes(load)) < nodeCount; await sleep(pollMs))
+    for (
+      const untilMs = performance.now() + timeoutMs;
+      (await countUntaintedNodes(load)) < nodeCount;
+      await sleep(pollMs)
+    )
       if (performance.now() > untilMs) throw new Error(`kwok's nodes are not ready after ${timeoutMs / 1000} s`)
     return await use(cluster)
   } finally {
@@ -48,7 +69,9 @@ export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamCont
 
 /** A new node is tainted until it is ready. */
 async function countUntaintedNodes(load: HttpLoad): Promise<number> {
-  const { items }: { items: { spec: { taints?: unknown } }[] } = JSON.parse((await load.request('GET', '/api/v1/nodes')).body.toString())
+  const { items }: { items: { spec: { taints?: unknown } }[] } = JSON.parse(
+    (await load.request('GET', '/api/v1/nodes')).body.toString()
+  )
   return items.filter(({ spec }) => spec.taints === undefined).length
 }
 

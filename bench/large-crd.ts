@@ -54,11 +54,16 @@ export function generateCrd(n: number): Json {
     const properties: Record<string, Json> = {}
     for (let remaining = count; remaining > 0; ) {
       const size =
-        remaining > fieldsPerObject && randomBelow(3) === 0 ? Math.min(remaining - 1, fieldsPerObject + randomBelow(remaining >> 1)) : 0
+        remaining > fieldsPerObject && randomBelow(3) === 0
+          ? Math.min(remaining - 1, fieldsPerObject + randomBelow(remaining >> 1))
+          : 0
       const name = `${vocabulary[randomBelow(1 + randomBelow(vocabulary.length))]}${remaining}`
       const inner = size === 0 ? { type: ['string', 'string', 'number', 'boolean'][randomBelow(4)] } : object(size)
       const isList = randomBelow(4) === 0
-      properties[name] = { description: text(wordsPerDescription), ...(isList ? { type: 'array', items: inner } : inner) }
+      properties[name] = {
+        description: text(wordsPerDescription),
+        ...(isList ? { type: 'array', items: inner } : inner)
+      }
       remaining -= size + 1
     }
     return { type: 'object', properties }
@@ -86,7 +91,13 @@ export function generateCrd(n: number): Json {
     metadata: { name: crdName(n), annotations: { 'controller-gen.kubebuilder.io/version': 'v0.14.0' } },
     spec: {
       group: crdGroup,
-      names: { plural: `kind${n}s`, singular: `kind${n}`, kind: `Kind${n}`, listKind: `Kind${n}List`, categories: ['managed'] },
+      names: {
+        plural: `kind${n}s`,
+        singular: `kind${n}`,
+        kind: `Kind${n}`,
+        listKind: `Kind${n}List`,
+        categories: ['managed']
+      },
       scope: 'Cluster',
       versions: versions.map((name, index) => ({
         name,

@@ -40,14 +40,21 @@ export const median = (values: readonly number[]): number => quantile(values, 0.
 export type Pair<T> = readonly [ours: T, theirs: T]
 
 /** Runs `action` on both sides, and alternates which side goes first from turn to turn. */
-export async function runAlternating<T, R>([ours, theirs]: Pair<T>, turn: number, action: (side: T) => Promise<R>): Promise<Pair<R>> {
+export async function runAlternating<T, R>(
+  [ours, theirs]: Pair<T>,
+  turn: number,
+  action: (side: T) => Promise<R>
+): Promise<Pair<R>> {
   if (turn % 2 === 0) return [await action(ours), await action(theirs)]
   const first = await action(theirs)
   return [await action(ours), first]
 }
 
 /** Runs all comparisons `rounds` times, after one warm-up round. Each ratio is the median over the rounds. */
-export async function measureComparisons(comparisons: readonly Comparison[], rounds: number): Promise<BenchmarkResult[]> {
+export async function measureComparisons(
+  comparisons: readonly Comparison[],
+  rounds: number
+): Promise<BenchmarkResult[]> {
   const ours = comparisons.map((): number[] => [])
   const peers = comparisons.map((): number[] => [])
   for (let round = 0; round <= rounds; round++) {
@@ -62,15 +69,23 @@ export async function measureComparisons(comparisons: readonly Comparison[], rou
   return comparisons.map((comparison, i) => summarize(comparison, ours[i] ?? [], peers[i] ?? []))
 }
 
-function summarize({ ours: { name, unit }, target }: Comparison, ours: readonly number[], peers: readonly number[]): BenchmarkResult {
+function summarize(
+  { ours: { name, unit }, target }: Comparison,
+  ours: readonly number[],
+  peers: readonly number[]
+): BenchmarkResult {
   const measured = median(ours)
   const peer = peers.length === 0 ? undefined : median(peers)
   const ratio = peers.length === 0 ? undefined : median(ours.map((value, i) => value / (peers[i] as number)))
   const excess = median(ours.map((value, i) => value - (peers[i] ?? Number.NaN)))
   const checks = [
     target?.least === undefined ? undefined : { text: `>= ${target.least}`, reached: measured >= target.least },
-    target?.leastRatio === undefined ? undefined : { text: `>= ${target.leastRatio}x`, reached: (ratio ?? 0) >= target.leastRatio },
-    target?.overPeer === undefined ? undefined : { text: `<= peer + ${target.overPeer}`, reached: excess <= target.overPeer }
+    target?.leastRatio === undefined
+      ? undefined
+      : { text: `>= ${target.leastRatio}x`, reached: (ratio ?? 0) >= target.leastRatio },
+    target?.overPeer === undefined
+      ? undefined
+      : { text: `<= peer + ${target.overPeer}`, reached: excess <= target.overPeer }
   ].filter(check => check !== undefined)
   const reached = checks.length === 0 ? undefined : checks.every(check => check.reached)
   return { name, unit, ours: measured, peer, ratio, target: checks.map(check => check.text).join(', '), reached }

@@ -24,9 +24,17 @@ const recoveryTimeoutMs = 300_000
 const flags = ['--apiservers', '2']
 const spared = /^(control-0\/(store|apiserver)$|worker-1\/)/
 const kinds =
-  'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(' ')
-/** Since Node 22.15, `kabuki` configures the C library to return freed memory to the system, which `node kabuki.js` cannot do. */
-const launchCommands = { kabuki: [kabukiCommand], node: [process.execPath, kabukiCommand.replace(/launcher\.js$/, 'kabuki.js')] }
+  'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(
+    ' '
+  )
+/**
+ * Since Node 22.15, `kabuki` configures the C library to return freed memory to the system, which `node kabuki.js`
+ * cannot do.
+ */
+const launchCommands = {
+  kabuki: [kabukiCommand],
+  node: [process.execPath, kabukiCommand.replace(/launcher\.js$/, 'kabuki.js')]
+}
 const growthLabel = 'growth in the last third'
 
 export const kills: Scenario = {
@@ -41,7 +49,10 @@ export const kills: Scenario = {
       const client = new Client(cluster.kubeconfig)
       try {
         measurements.push(
-          ...(await measure(cluster, client)).map(measurement => ({ ...measurement, name: `${name}: ${measurement.name}` }))
+          ...(await measure(cluster, client)).map(measurement => ({
+            ...measurement,
+            name: `${name}: ${measurement.name}`
+          }))
         )
       } finally {
         client.close()
@@ -65,7 +76,8 @@ async function measure(cluster: ClusterProcess, client: Client): Promise<Measure
     console.error(`${done} kills: ${Math.round(median(samples.slice(-killsPerRollout)))} MB`)
     await rollOut(client, done)
     await retry(async () => void (await client.request('DELETE', '/api/v1/namespaces/default/events')))
-    // Heaps are measured only at the first and last rollout, because the probe collects garbage, which would hide growth.
+    // Heaps are measured only at the first and last rollout, because the probe collects garbage, which would hide
+    // growth.
     if (done !== killsPerRollout && done !== killsTotal) continue
     for (const [thread, bytes] of Object.entries(await measureHeaps(cluster)))
       heaps.push({ name: `heaps of ${thread} after ${done} kills`, unit: 'MB', value: bytes / 1e6 })
@@ -73,8 +85,16 @@ async function measure(cluster: ClusterProcess, client: Client): Promise<Measure
   const medianMemoryAt = (end: number): number => median(samples.slice(end - killsPerPeriod, end))
   const ends = Array.from({ length: killsTotal / killsPerPeriod }, (_, period) => (period + 1) * killsPerPeriod)
   return [
-    ...ends.map(end => ({ name: `kills ${end - killsPerPeriod + 1} to ${end}`, unit: 'MB resident', value: medianMemoryAt(end) })),
-    { name: growthLabel, unit: '%', value: 100 * (medianMemoryAt(killsTotal) / medianMemoryAt((killsTotal * 2) / 3) - 1) },
+    ...ends.map(end => ({
+      name: `kills ${end - killsPerPeriod + 1} to ${end}`,
+      unit: 'MB resident',
+      value: medianMemoryAt(end)
+    })),
+    {
+      name: growthLabel,
+      unit: '%',
+      value: 100 * (medianMemoryAt(killsTotal) / medianMemoryAt((killsTotal * 2) / 3) - 1)
+    },
     ...heaps.sort((a, b) => a.name.localeCompare(b.name)),
     ...kinds.map(kind => ({ name: `kills of ${kind}`, unit: 'count', value: killer.counts.get(kind) ?? 0 }))
   ]
@@ -129,16 +149,24 @@ function targetsOf({ actor, address }: ActorLine): Target[] {
 }
 
 const isTarget = ({ actor, address, state, turns, ready, leader }: ActorLine): boolean =>
-  kinds.includes(actor) && !spared.test(address) && state === 'running' && turns > 0 && ready !== false && leader !== false
+  kinds.includes(actor) &&
+  !spared.test(address) &&
+  state === 'running' &&
+  turns > 0 &&
+  ready !== false &&
+  leader !== false
 
 /** Each rollout must complete, because memory would also level off in a cluster that has stopped working. */
 function rollOut(client: Client, version: number): Promise<void> {
   return retry(async () => {
-    const { metadata, spec } = await client.apply(webDeployment(version)).then(() => client.read(webDeployment(version)))
+    const { metadata, spec } = await client
+      .apply(webDeployment(version))
+      .then(() => client.read(webDeployment(version)))
     await client.until(webDeployment(version), current => {
       const { observedGeneration, replicas, updatedReplicas, readyReplicas } = current?.status ?? {}
       return (
-        observedGeneration === metadata.generation && [replicas, updatedReplicas, readyReplicas].every(count => count === spec.replicas)
+        observedGeneration === metadata.generation &&
+        [replicas, updatedReplicas, readyReplicas].every(count => count === spec.replicas)
       )
     })
   })

@@ -25,7 +25,8 @@ const threadTimesSkipReason = (): string | undefined =>
 
 const parts: Readonly<Record<string, SubBenchmark>> = {
   join: {
-    skipReason: () => Lab.unavailableReason(['etcd', 'etcdctl', 'kubeadm', 'kube-proxy']) ?? Lab.nodeUnavailableReason(),
+    skipReason: () =>
+      Lab.unavailableReason(['etcd', 'etcdctl', 'kubeadm', 'kube-proxy']) ?? Lab.nodeUnavailableReason(),
     run: () => runInLab('join')
   },
   failover: { skipReason: () => Lab.unavailableReason(['etcd', 'etcdctl']), run: () => runInLab('failover') },
@@ -36,12 +37,14 @@ const parts: Readonly<Record<string, SubBenchmark>> = {
 
 export const machines: Scenario = {
   name: 'machines',
-  description: 'joining and failing over on machines made of namespaces, and what nodes cost; peer: kube-apiserver on the same etcd',
+  description:
+    'joining and failing over on machines made of namespaces, and what nodes cost; peer: kube-apiserver on the same etcd',
   targets: writeLoads.map(({ name }) => ({ measurement: name, at: 'least', value: 1, of: 'ratio' })),
   async run(settings) {
     const selected = process.env.KABUKI_BENCH_PARTS?.split(',') ?? Object.keys(parts)
     const unknown = selected.filter(name => parts[name] === undefined)
-    if (unknown.length > 0) throw new Error(`no part is called ${unknown.join(', ')}; there are ${Object.keys(parts).join(', ')}`)
+    if (unknown.length > 0)
+      throw new Error(`no part is called ${unknown.join(', ')}; there are ${Object.keys(parts).join(', ')}`)
     const measurements: Measurement[] = []
     for (const [name, part] of Object.entries(parts).filter(([name]) => selected.includes(name))) {
       const skipReason = part.skipReason()

@@ -33,8 +33,17 @@ export async function measureFailover(lab: Lab): Promise<Measurement[]> {
   const [writtenMs] = await Promise.all([waitForFirstWrite(load, base), victim.machine.kill()])
   const labels = { app: 'web' }
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } }
-  requireSuccess(await load.request('POST', replicaSets, { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web' }, spec }))
-  requireSuccess(await load.request('POST', pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'alone' }, spec: podSpec }))
+  requireSuccess(
+    await load.request('POST', replicaSets, {
+      apiVersion: 'apps/v1',
+      kind: 'ReplicaSet',
+      metadata: { name: 'web' },
+      spec
+    })
+  )
+  requireSuccess(
+    await load.request('POST', pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'alone' }, spec: podSpec })
+  )
   const [podCreatedMs, scheduledMs] = await Promise.all([
     readUntil<{ items: unknown[] }>(load, `${pods}?labelSelector=app%3Dweb`, ({ items }) => items.length > 0),
     readUntil<{ spec: { nodeName?: string } }>(load, `${pods}/alone`, pod => pod.spec.nodeName !== undefined)

@@ -4,7 +4,13 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ControlPlane, type ControlPlaneMember, type Lab, type Machine, nodeRepository } from '../build/emulated-machines/index.js'
+import {
+  ControlPlane,
+  type ControlPlaneMember,
+  type Lab,
+  type Machine,
+  nodeRepository
+} from '../build/emulated-machines/index.js'
 import { median } from './measurement-rounds.js'
 import { createAdminClient, readUntil } from './multi-machine-admin-client.js'
 import { readRevision, readWritesBetween, totalBytes } from './read-past-etcd-writes.js'
@@ -47,14 +53,20 @@ export async function measureJoins(lab: Lab): Promise<Measurement[]> {
   const controlPlane = await ControlPlane.start(lab, { skewsMs: [0], args })
   const first = controlPlane.members[0] as ControlPlaneMember
   const load = createAdminClient(first)
-  const joinCommand = await first.machine.run(controlPlane.command(first, 'node', 'join-command', '--image-repository', nodeRepository))
+  const joinCommand = await first.machine.run(
+    controlPlane.command(first, 'node', 'join-command', '--image-repository', nodeRepository)
+  )
   const startMs = performance.now()
   const [readyMs] = await Promise.all([readUntil(load, `/api/v1/nodes/${node.name}`, isReady), node.run(joinCommand)])
   const proxies = `/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%3D${node.name}`
   await readUntil<{ items: ObjectWithConditions[] }>(load, proxies, ({ items }) => items.some(isReady))
   const memberJoinMs = await measureMemberJoinMs(lab, controlPlane, first)
   // The image list is the last status that a new kubelet reports, half a minute after it starts.
-  await readUntil<{ status: { images?: unknown[] } }>(load, `/api/v1/nodes/${node.name}`, ({ status }) => status.images !== undefined)
+  await readUntil<{ status: { images?: unknown[] } }>(
+    load,
+    `/api/v1/nodes/${node.name}`,
+    ({ status }) => status.images !== undefined
+  )
   load.close()
   return [
     { name: 'a real node joins, from the printed line to Ready', unit: 's', value: (readyMs - startMs) / 1e3 },
@@ -70,7 +82,11 @@ async function measureMemberJoinMs(lab: Lab, controlPlane: ControlPlane, first: 
   for (let count = 1; count <= extraMembers; count++) {
     const machine = await lab.machine(`further-${count}`)
     const startMs = performance.now()
-    await controlPlane.startKabuki({ machine, dataDir: path.join(machine.directory, 'data'), url: '', skewMs: 0 }, '--member-keys', keys)
+    await controlPlane.startKabuki(
+      { machine, dataDir: path.join(machine.directory, 'data'), url: '', skewMs: 0 },
+      '--member-keys',
+      keys
+    )
     tookMs.push(performance.now() - startMs)
   }
   return median(tookMs)
@@ -78,7 +94,9 @@ async function measureMemberJoinMs(lab: Lab, controlPlane: ControlPlane, first: 
 
 async function measureNodeCosts(node: Machine, member: ControlPlaneMember, etcdUrl: string): Promise<Measurement[]> {
   const readAuditLog = (): AuditEvent[] =>
-    (fs.readFileSync(path.join(member.machine.directory, auditLog), 'utf8').match(/.+\n/g) ?? []).map(line => JSON.parse(line))
+    (fs.readFileSync(path.join(member.machine.directory, auditLog), 'utf8').match(/.+\n/g) ?? []).map(line =>
+      JSON.parse(line)
+    )
   await sleep(settleMs)
   const [joining, from] = [readAuditLog(), await readRevision(etcdUrl)]
   await sleep(idleMs)
@@ -90,10 +108,19 @@ async function measureNodeCosts(node: Machine, member: ControlPlaneMember, etcdU
   )
   const perMinute = 60_000 / idleMs
   return [
-    { name: 'a real node: requests to join', unit: 'requests', value: new Set(joining.map(({ auditID }) => auditID)).size },
+    {
+      name: 'a real node: requests to join',
+      unit: 'requests',
+      value: new Set(joining.map(({ auditID }) => auditID)).size
+    },
     { name: 'a real node: connections', unit: 'open', value: countConnections(node, Number(new URL(member.url).port)) },
     { name: 'a real node: watches', unit: 'open', value: watches.length, also: countByRequestType(watches) },
-    { name: 'a real node: requests when idle', unit: 'per minute', value: idle.length * perMinute, also: countByRequestType(idle) },
+    {
+      name: 'a real node: requests when idle',
+      unit: 'per minute',
+      value: idle.length * perMinute,
+      also: countByRequestType(idle)
+    },
     { name: 'a real node: writes to etcd when idle', unit: 'per minute', value: written.length * perMinute },
     { name: 'a real node: bytes to etcd when idle', unit: 'per minute', value: totalBytes(written) * perMinute }
   ]

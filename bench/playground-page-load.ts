@@ -36,7 +36,10 @@ export async function measurePlaygroundLoad(): Promise<Measurement[]> {
   const server = spawn(process.execPath, [kabuki, 'playground', '--no-open'], { stdio: ['ignore', 'pipe', 'inherit'] })
   try {
     const address = await readServerUrl(server)
-    const browser = await chromium.launch({ executablePath, args: ['--disable-background-networking', '--no-first-run'] })
+    const browser = await chromium.launch({
+      executablePath,
+      args: ['--disable-background-networking', '--no-first-run']
+    })
     try {
       await timePageLoad(browser, address) // A browser loads its first page more slowly, so that load is not measured.
       const all: PageLoadTimes[] = []
@@ -82,7 +85,10 @@ async function measureDownloadBytes(browser: Browser, address: string): Promise<
   await page.waitForTimeout(idleMs)
   const sizes = await Promise.all(requests.map(request => request.sizes()))
   await page.close()
-  return sizes.reduce((sum, { responseHeadersSize, responseBodySize }) => sum + responseHeadersSize + responseBodySize, 0)
+  return sizes.reduce(
+    (sum, { responseHeadersSize, responseBodySize }) => sum + responseHeadersSize + responseBodySize,
+    0
+  )
 }
 
 /** This script runs in the page before the page's own scripts. */

@@ -12,7 +12,13 @@ import { credentialsOf, HttpLoad } from './http-load.js'
 import { processCpuMs } from './process-usage.js'
 import { createNamespace } from './sample-config-maps.js'
 import type { Measurement, Scenario } from './scenario.js'
-import { isInstalled, killAndWait, startScheduler, UpstreamControlPlane, upstreamScheduler } from './upstream-control-plane.js'
+import {
+  isInstalled,
+  killAndWait,
+  startScheduler,
+  UpstreamControlPlane,
+  upstreamScheduler
+} from './upstream-control-plane.js'
 
 const nodeCounts = [100, 1000]
 const pods = 2000
@@ -55,7 +61,13 @@ export const binding: Scenario = {
       for (const [index, { name, peer }] of peers.entries()) {
         if (index > 0 && peer === undefined) continue
         const details = { perSecond: ours.perSecond, ...(peer && { peerPerSecond: peer.perSecond }) }
-        measurements.push({ name, unit: 'pods/s', value: ours.perCpuSecond, ...(peer && { peer: peer.perCpuSecond }), also: details })
+        measurements.push({
+          name,
+          unit: 'pods/s',
+          value: ours.perCpuSecond,
+          ...(peer && { peer: peer.perCpuSecond }),
+          also: details
+        })
       }
     }
     return measurements
@@ -63,7 +75,8 @@ export const binding: Scenario = {
 }
 
 /** The node grace period is long, because no kubelet sends heartbeats for the benchmark's nodes. */
-const startKabukiProcess = (): Promise<ClusterProcess> => ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
+const startKabukiProcess = (): Promise<ClusterProcess> =>
+  ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
 const ourScheduler = 'control-0/scheduler'
 
 async function startKabuki(): Promise<ControlPlane> {
@@ -109,7 +122,10 @@ async function startUpstream(): Promise<ControlPlane | undefined> {
   }
 }
 
-async function measureBindingRate(nodes: number, start: () => Promise<ControlPlane | undefined>): Promise<Rate | undefined> {
+async function measureBindingRate(
+  nodes: number,
+  start: () => Promise<ControlPlane | undefined>
+): Promise<Rate | undefined> {
   const controlPlane = await start()
   if (controlPlane === undefined) return undefined
   const load = new HttpLoad(credentialsOf(controlPlane.kubeconfig))
@@ -136,7 +152,10 @@ async function measureBindingRate(nodes: number, start: () => Promise<ControlPla
 }
 
 async function countPodsUpToOne(load: HttpLoad, fieldSelector: string, extraQuery = ''): Promise<number> {
-  const { status, body } = await load.request('GET', `${path}?limit=1&fieldSelector=${encodeURIComponent(fieldSelector)}${extraQuery}`)
+  const { status, body } = await load.request(
+    'GET',
+    `${path}?limit=1&fieldSelector=${encodeURIComponent(fieldSelector)}${extraQuery}`
+  )
   if (status !== 200) throw new Error(`pods are not listed: ${status} ${body}`)
   return (JSON.parse(body.toString()) as { readonly items: readonly unknown[] }).items.length
 }
@@ -147,7 +166,11 @@ async function until(condition: () => Promise<boolean>): Promise<void> {
   }
 }
 
-async function runConcurrently(load: HttpLoad, count: number, make: (index: number, load: HttpLoad) => Promise<unknown>): Promise<void> {
+async function runConcurrently(
+  load: HttpLoad,
+  count: number,
+  make: (index: number, load: HttpLoad) => Promise<unknown>
+): Promise<void> {
   let next = 0
   const work = async (): Promise<void> => {
     for (let index = next++; index < count; index = next++) await make(index, load)
@@ -155,7 +178,11 @@ async function runConcurrently(load: HttpLoad, count: number, make: (index: numb
   await Promise.all(Array.from({ length: inFlight }, work))
 }
 
-async function create(load: HttpLoad, url: string, object: object): Promise<{ readonly spec?: { readonly taints?: readonly unknown[] } }> {
+async function create(
+  load: HttpLoad,
+  url: string,
+  object: object
+): Promise<{ readonly spec?: { readonly taints?: readonly unknown[] } }> {
   for (let tries = 1; ; tries++) {
     const { status, body } = await load.request('POST', url, object)
     if (status === 201) return JSON.parse(body.toString())
@@ -178,7 +205,10 @@ async function createNode(index: number, load: HttpLoad): Promise<void> {
 const node = (index: number): object => ({
   apiVersion: 'v1',
   kind: 'Node',
-  metadata: { name: `n${index}`, labels: { 'kubernetes.io/hostname': `n${index}`, 'topology.kubernetes.io/zone': `z${index % 3}` } },
+  metadata: {
+    name: `n${index}`,
+    labels: { 'kubernetes.io/hostname': `n${index}`, 'topology.kubernetes.io/zone': `z${index % 3}` }
+  },
   status: {
     allocatable: { cpu: '64', memory: '256Gi', pods: '500' },
     capacity: { cpu: '64', memory: '256Gi', pods: '500' },

@@ -11,13 +11,19 @@ const waitMsMax = 120_000
 const pollMs = 100
 
 const isReady = ({ status }: KubernetesObject): boolean =>
-  status?.conditions?.some((condition: { type: string; status: string }) => condition.type === 'Ready' && condition.status === 'True') ===
-  true
+  status?.conditions?.some(
+    (condition: { type: string; status: string }) => condition.type === 'Ready' && condition.status === 'True'
+  ) === true
 
 /** Creates pods, and returns the milliseconds until all are Ready. The namespace must have no other pods. */
 export async function startPods(client: Client, image: string, count: number): Promise<number> {
   const { resourceVersion } = (await client.request('GET', podsPath)).metadata
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'bench-' }, spec: { containers: [{ name: 'main', image }] } }
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { generateName: 'bench-' },
+    spec: { containers: [{ name: 'main', image }] }
+  }
   const create = async (): Promise<void> => {
     for (let index = 0; index < count; index++) await client.request('POST', podsPath, pod)
   }

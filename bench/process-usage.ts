@@ -17,7 +17,9 @@ export function processCpuMs(pid: number): number {
 /** Total CPU time of the process's threads with this name. Linux keeps 15 characters of a name. */
 export function threadCpuMs(pid: number, name: string): number {
   const read = (thread: string, file: string): string => fs.readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8')
-  const threads = fs.readdirSync(`/proc/${pid}/task`).filter(thread => read(thread, 'comm').trim() === name.slice(0, 15))
+  const threads = fs
+    .readdirSync(`/proc/${pid}/task`)
+    .filter(thread => read(thread, 'comm').trim() === name.slice(0, 15))
   if (threads.length === 0) throw new Error(`process ${pid} has no thread ${name}`)
   return threads.reduce((sum, thread) => sum + Number.parseInt(read(thread, 'schedstat'), 10) / 1e6, 0)
 }

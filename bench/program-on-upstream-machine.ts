@@ -1,5 +1,5 @@
-// This program runs upstream's control plane on the machine of `start-upstream-kubernetes-machine.ts`. It writes the kubelet's files, as
-// kubeadm would.
+// This program runs upstream's control plane on the machine of `start-upstream-kubernetes-machine.ts`. It writes the
+// kubelet's files, as kubeadm would.
 //
 // The machine's network is unreachable from outside, so this process also starts the pods and times them.
 
@@ -34,9 +34,18 @@ async function start(): Promise<(request: MachineRequest) => Promise<number>> {
   fs.writeFileSync('/var/lib/kubelet/config.yaml', JSON.stringify(kubeletConfig))
   const client = new Client(upstream.kubeconfig)
   const waitOptions = { timeoutMs: startTimeoutMs }
-  await client.until({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } }, account => account, waitOptions)
-  await client.until({ apiVersion: 'v1', kind: 'Node', metadata: { name: hostname() } }, node => node && !node.spec.taints, waitOptions)
-  return request => (request === 'remove' ? removePods(client).then(() => 0) : startPods(client, nodeImage('pause'), request.start))
+  await client.until(
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } },
+    account => account,
+    waitOptions
+  )
+  await client.until(
+    { apiVersion: 'v1', kind: 'Node', metadata: { name: hostname() } },
+    node => node && !node.spec.taints,
+    waitOptions
+  )
+  return request =>
+    request === 'remove' ? removePods(client).then(() => 0) : startPods(client, nodeImage('pause'), request.start)
 }
 
 const respond = (value: MachineResponse): void => void process.send?.(value)

@@ -29,7 +29,9 @@ export async function readRevision(url: string): Promise<number> {
 export async function readWritesBetween(url: string, from: number, to: number): Promise<EtcdWrite[]> {
   const writes: EtcdWrite[] = []
   if (to <= from) return writes
-  const { body } = await post(`${url}/v3/watch`, { create_request: { key: nul, range_end: nul, start_revision: from + 1 } })
+  const { body } = await post(`${url}/v3/watch`, {
+    create_request: { key: nul, range_end: nul, start_revision: from + 1 }
+  })
   const input = Readable.from(body as AsyncIterable<Uint8Array>)
   try {
     for await (const line of createInterface(input)) {

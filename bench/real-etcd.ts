@@ -32,7 +32,11 @@ export class RealEtcd {
     if (spawnSync('etcd', ['--version']).status !== 0) return undefined
     const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-etcd-'))
     const ports: number[] = []
-    for (let port = portFirst + Math.floor(Math.random() * portSpan); ports.length < 2 * members; port = (ports.at(-1) as number) + 1)
+    for (
+      let port = portFirst + Math.floor(Math.random() * portSpan);
+      ports.length < 2 * members;
+      port = (ports.at(-1) as number) + 1
+    )
       ports.push(await freePort('127.0.0.1', port))
     const url = (index: number): string => `http://127.0.0.1:${ports[index]}`
     const names = Array.from({ length: members }, (_, index) => `member-${index}`)
@@ -41,7 +45,16 @@ export class RealEtcd {
       spawn(
         'etcd',
         [
-          ['--name', name, '--data-dir', path.join(dataDir, name), '--log-level', 'error', '--initial-cluster', cluster],
+          [
+            '--name',
+            name,
+            '--data-dir',
+            path.join(dataDir, name),
+            '--log-level',
+            'error',
+            '--initial-cluster',
+            cluster
+          ],
           ['--listen-client-urls', url(index), '--advertise-client-urls', url(index)],
           ['--listen-peer-urls', url(members + index), '--initial-advertise-peer-urls', url(members + index)]
         ].flat(),

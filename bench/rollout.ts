@@ -17,7 +17,8 @@ export const rollout: Scenario = {
   description: `a deployment of ${replicas} by API, cold controllers, until every replica is available; median of ${rounds} clusters`,
   targets: [{ measurement: 'create to rolled out', at: 'most', value: 1000 }],
   async run() {
-    await withCluster(['--ephemeral'], cluster => measureRolloutMs(cluster).then(() => sleep(warmUpMs))) // This writes the code caches.
+    // This writes the code caches.
+    await withCluster(['--ephemeral'], cluster => measureRolloutMs(cluster).then(() => sleep(warmUpMs)))
     const tookMs: number[] = []
     for (let round = 0; round < rounds; round++) tookMs.push(await withCluster(['--ephemeral'], measureRolloutMs))
     return [{ name: 'create to rolled out', unit: 'ms', value: median(tookMs), also: { leastMs: Math.min(...tookMs) } }]
@@ -41,7 +42,8 @@ async function measureRolloutMs({ kubeconfig }: ClusterProcess): Promise<number>
     for (;;) {
       const { status } = JSON.parse((await load.request('GET', `${path}/web`)).body.toString())
       if (status?.availableReplicas === replicas) return performance.now() - startMs
-      if (performance.now() - startMs > timeoutMs) throw new Error(`not rolled out after ${timeoutMs / 1000} s: ${JSON.stringify(status)}`)
+      if (performance.now() - startMs > timeoutMs)
+        throw new Error(`not rolled out after ${timeoutMs / 1000} s: ${JSON.stringify(status)}`)
       await sleep(pollMs)
     }
   } finally {

@@ -27,9 +27,15 @@ const manyPods = 50
 const rounds = { one: 9, many: 1, manyIfLong: 5 }
 /** V8 collects garbage in idle threads after eight seconds. */
 const settleMs = 12_000
-/** Upstream's kubelet relists its containers once a second. A random pause keeps the rounds from synchronizing with that period. */
+/**
+ * Upstream's kubelet relists its containers once a second. A random pause keeps the rounds from synchronizing with that
+ * period.
+ */
 const relistMs = 1_000
-/** These programs do not count towards upstream's memory. They only keep its machine alive, send it requests and serve its images. */
+/**
+ * These programs do not count towards upstream's memory. They only keep its machine alive, send it requests and serve
+ * its images.
+ */
 const excludedPrograms = ['sh', 'nsenter', 'node', 'docker-registry']
 
 type Breakdown = readonly (readonly [name: string, amount: number])[]
@@ -58,11 +64,14 @@ export const containers: Scenario = {
     const cleanups: (() => unknown)[] = [() => fs.rmSync(scratch, { recursive: true, force: true })]
     try {
       const env = prepareEnvironment(scratch)
-      const up = (...options: string[]) => ClusterProcess.startWithCommand(kabukiCommand, ['--runtime', 'runc', ...options], env)
+      const up = (...options: string[]) =>
+        ClusterProcess.startWithCommand(kabukiCommand, ['--runtime', 'runc', ...options], env)
       const start = await measureStartup(() => up('--ephemeral'))
       const registry = await startRegistry(['pause', 'redis'])
       cleanups.push(registry.stop)
-      const machine = await UpstreamMachine.start().catch(error => console.log(`NO PEER, kabuki is measured alone: ${error.message}`))
+      const machine = await UpstreamMachine.start().catch(error =>
+        console.log(`NO PEER, kabuki is measured alone: ${error.message}`)
+      )
       cleanups.push(() => machine?.stop())
       const cluster = await up('--nodes', '1', '--stores', '1')
       const client = new Client(cluster.kubeconfig)
@@ -70,7 +79,10 @@ export const containers: Scenario = {
         () => cluster.stop(),
         () => client.close()
       )
-      const systems = [kabukiSystem(cluster, client, registry.image('pause')), ...(machine ? [upstreamSystem(machine)] : [])]
+      const systems = [
+        kabukiSystem(cluster, client, registry.image('pause')),
+        ...(machine ? [upstreamSystem(machine)] : [])
+      ]
       const pods = await compare(systems, long ? rounds.manyIfLong : rounds.many)
       return [start, ...pods, ...(await measureServiceTraffic(cluster.kubeconfig, registry.image('redis')))]
     } finally {

@@ -16,7 +16,11 @@ export const configMap = (n: number, name = `cm-${n}`, bytes = dataBytes) => ({
 /** Creates a namespace, with retries, and returns the API path of its config maps. */
 export async function createNamespace(load: HttpLoad, name: string): Promise<string> {
   for (let tries = 1; ; tries++) {
-    const { status, body } = await load.request('POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    const { status, body } = await load.request('POST', '/api/v1/namespaces', {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name }
+    })
     if (status === 201) return `/api/v1/namespaces/${name}/configmaps`
     if (tries === 20) throw new Error(`no namespace ${name}: ${status} ${body}`)
     await sleep(100)

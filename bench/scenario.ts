@@ -14,7 +14,10 @@ export interface Measurement {
   readonly peer?: number
   /** Set if lower values are better. The ratio is then the peer's value divided by ours. */
   readonly isCost?: true
-  /** Additional related numbers. `cpuUs` and `peerCpuUs` are the CPU time per operation, and appear as columns of the table. */
+  /**
+   * Additional related numbers. `cpuUs` and `peerCpuUs` are the CPU time per operation, and appear as columns of the
+   * table.
+   */
   readonly also?: Readonly<Record<string, number>>
 }
 
@@ -40,10 +43,15 @@ export interface Scenario {
   readonly run: (settings: BenchmarkSettings) => Promise<readonly Measurement[]>
 }
 
-export function compareWithTargets({ targets }: Scenario, { name, unit, value, peer, isCost, also }: Measurement): BenchmarkResult {
+export function compareWithTargets(
+  { targets }: Scenario,
+  { name, unit, value, peer, isCost, also }: Measurement
+): BenchmarkResult {
   const applicable = targets.filter(({ measurement }) => measurement === name)
   const ratio = peer === undefined ? undefined : isCost === true ? peer / value : value / peer
-  const target = applicable.map(goal => `${goal.at === 'least' ? '>=' : '<='} ${goal.value}${goal.of === 'ratio' ? 'x' : ''}`).join(', ')
+  const target = applicable
+    .map(goal => `${goal.at === 'least' ? '>=' : '<='} ${goal.value}${goal.of === 'ratio' ? 'x' : ''}`)
+    .join(', ')
   const verdicts = applicable.flatMap(goal => {
     const actual = goal.of === 'ratio' ? ratio : value
     return actual === undefined ? [] : [goal.at === 'least' ? actual >= goal.value : actual <= goal.value]
@@ -55,7 +63,11 @@ export function compareWithTargets({ targets }: Scenario, { name, unit, value, p
 type MeasureRound = (round: number) => Promise<readonly Measurement[]>
 
 /** Measures both sides alternately. Each value is the median over the rounds that reported it. */
-export async function measureInRounds(rounds: number, ours: MeasureRound, theirs: MeasureRound = async () => []): Promise<Measurement[]> {
+export async function measureInRounds(
+  rounds: number,
+  ours: MeasureRound,
+  theirs: MeasureRound = async () => []
+): Promise<Measurement[]> {
   const [ourMeasurements, peers]: [Measurement[], Measurement[]] = [[], []]
   for (let round = 0; round < rounds; round++) {
     const measurements = await runAlternating([ours, theirs], round, side => side(round))
@@ -63,19 +75,24 @@ export async function measureInRounds(rounds: number, ours: MeasureRound, theirs
     peers.push(...measurements[1])
   }
   return [...new Set(ourMeasurements.map(({ name }) => name))].map(name => {
-    const [measurement, peer] = [ourMeasurements, peers].map(all => medianOf(all.filter(item => item.name === name))) as [
-      Measurement,
-      Measurement | undefined
-    ]
+    const [measurement, peer] = [ourMeasurements, peers].map(all =>
+      medianOf(all.filter(item => item.name === name))
+    ) as [Measurement, Measurement | undefined]
     if (peer === undefined) return measurement
     const peerCpuUs = peer.also?.cpuUs
-    return { ...measurement, peer: peer.value, also: { ...measurement.also, ...(peerCpuUs === undefined ? {} : { peerCpuUs }) } }
+    return {
+      ...measurement,
+      peer: peer.value,
+      also: { ...measurement.also, ...(peerCpuUs === undefined ? {} : { peerCpuUs }) }
+    }
   })
 }
 
 function medianOf(measurements: readonly Measurement[]): Measurement | undefined {
   const [first] = measurements
   const names = new Set(measurements.flatMap(({ also = {} }) => Object.keys(also)))
-  const also = Object.fromEntries([...names].map(name => [name, median(measurements.flatMap(item => item.also?.[name] ?? []))]))
+  const also = Object.fromEntries(
+    [...names].map(name => [name, median(measurements.flatMap(item => item.also?.[name] ?? []))])
+  )
   return first && { ...first, value: median(measurements.map(({ value }) => value)), also }
 }

@@ -44,7 +44,10 @@ function cpuMicros(): number {
 const node = (index: number): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
-  metadata: { name: `n${index}`, labels: { 'kubernetes.io/hostname': `n${index}`, 'topology.kubernetes.io/zone': `z${index % 3}` } },
+  metadata: {
+    name: `n${index}`,
+    labels: { 'kubernetes.io/hostname': `n${index}`, 'topology.kubernetes.io/zone': `z${index % 3}` }
+  },
   spec: {},
   status: { allocatable: { cpu: '64', memory: '256Gi', pods: '500' } }
 })

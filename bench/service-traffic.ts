@@ -7,7 +7,10 @@ import { kubectlPath } from '../build/kubectl-helm-binaries.js'
 import { type Measurement, measureInRounds, type PerformanceTarget } from './scenario.js'
 
 const rounds = 25
-/** The options for redis-benchmark. The total number of connections is low enough that the client pod does not run out of ports. */
+/**
+ * The options for redis-benchmark. The total number of connections is low enough that the client pod does not run out
+ * of ports.
+ */
 const loads = [
   { name: 'Service: requests', unit: '/s', options: '-t ping_mbulk -c 16 -n 50000' },
   { name: 'Service: throughput', unit: 'MB/s', options: '-t set -c 2 -n 1000 -d 1000000' },
@@ -26,7 +29,8 @@ export async function measureServiceTraffic(kubeconfig: string, redisImage: stri
   await kubectl('wait', '--for=condition=Ready', 'pod/server', 'pod/client', '--timeout=2m')
   const service = await kubectl('get', 'service/server', '-o=jsonpath={.spec.clusterIP}')
   const pod = await kubectl('get', 'pod/server', '-o=jsonpath={.status.podIP}')
-  const execInClient = (script: string): Promise<string> => kubectl('exec', 'client', '--', 'timeout', '120', 'sh', '-c', script)
+  const execInClient = (script: string): Promise<string> =>
+    kubectl('exec', 'client', '--', 'timeout', '120', 'sh', '-c', script)
   await execInClient(`until redis-cli -h ${service} ping; do sleep 0.1; done`)
   const measurements: Measurement[] = []
   for (const { name, unit, options } of loads) {

@@ -15,7 +15,8 @@ import { median } from './measurement-rounds.js'
 import type { Measurement, Scenario } from './scenario.js'
 
 const rounds = 7 // Each round has its own seed, because seeds generate different work.
-const repeats = 2 // The fastest repeat counts. Other processes can slow a run down through shared CPU caches, but never speed it up.
+// The fastest repeat counts. Other processes can slow a run down through shared CPU caches, but never speed it up.
+const repeats = 2
 /**
  * The number of unmeasured runs that let V8 optimize the code, as it does early in a real search. Optimization takes
  * about ten runs, and the first run reaches only a third of full speed.
@@ -77,7 +78,8 @@ async function runRounds(workload: WorkloadName, durationMs: number, plan: objec
     const seedResult = await pool.run<SeedResponse>({ module, seed, order: request })
     const { user, system } = process.cpuUsage(before)
     const seconds = (user + system) / 1e6 // This is the CPU time of all threads.
-    if (seedResult.violations.length > 0) throw new Error(`seed ${seed} breaks a promise: ${seedResult.violations[0]?.guarantee}`)
+    if (seedResult.violations.length > 0)
+      throw new Error(`seed ${seed} breaks a promise: ${seedResult.violations[0]?.guarantee}`)
     return { seedResult, ratio: seedResult.virtualMs / 1e3 / seconds, eventsPerSecond: seedResult.envelopes / seconds }
   }
   const results: Round[] = []
@@ -100,12 +102,18 @@ const toMeasurement = (
   detailsOf: (seedResult: SeedResponse, seconds: number) => Record<string, number>
 ): Measurement => {
   const { seedResult } = all.at(-1) as Round
-  return { name, unit: ': 1', value: median(all.map(({ ratio }) => ratio)), also: detailsOf(seedResult, seedResult.virtualMs / 1e3) }
+  return {
+    name,
+    unit: ': 1',
+    value: median(all.map(({ ratio }) => ratio)),
+    also: detailsOf(seedResult, seedResult.virtualMs / 1e3)
+  }
 }
 
 export const simulator: Scenario = {
   name: 'simulator',
-  description: 'virtual time to processor time, one core: kv at 200 operations, a whole cluster at 20 writes a virtual second and 30 pods',
+  description:
+    'virtual time to processor time, one core: kv at 200 operations, a whole cluster at 20 writes a virtual second and 30 pods',
   targets: [
     { measurement: 'kv', at: 'least', value: 100 },
     { measurement: 'whole cluster', at: 'least', value: 30 }
@@ -118,7 +126,11 @@ export const simulator: Scenario = {
         operationsPerVirtualSecond: seedResult.operations / (storeDurationMs / 1e3),
         members: seedResult.members
       })),
-      { name: 'events of kv', unit: 'per s of processor', value: median(kv.map(({ eventsPerSecond }) => eventsPerSecond)) },
+      {
+        name: 'events of kv',
+        unit: 'per s of processor',
+        value: median(kv.map(({ eventsPerSecond }) => eventsPerSecond))
+      },
       toMeasurement('whole cluster', cluster, (seedResult, seconds) => ({
         userWritesPerVirtualSecond: seedResult.acknowledged / seconds,
         storeWritesPerVirtualSecond: seedResult.revisionLast / seconds,

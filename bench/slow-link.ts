@@ -40,8 +40,17 @@ export const slowLink: Scenario = {
       for (const delayMs of delaysMs) {
         if (delayMs > 0) await cluster.command('chaos', 'slow', 'worker-1', 'worker-2', '--by', `${delayMs}ms`)
         const download = async (): Promise<Measurement[]> => {
-          const times = await kubectl('exec', 'client', '--', 'sh', '-c', `time -p timeout 120 wget -qO /dev/null ${address}/file 2>&1`)
-          return [{ name: `delay of ${delayMs} ms`, unit: 'MiB/s', value: fileMib / Number(/^real (.+)/m.exec(times)?.[1]) }]
+          const times = await kubectl(
+            'exec',
+            'client',
+            '--',
+            'sh',
+            '-c',
+            `time -p timeout 120 wget -qO /dev/null ${address}/file 2>&1`
+          )
+          return [
+            { name: `delay of ${delayMs} ms`, unit: 'MiB/s', value: fileMib / Number(/^real (.+)/m.exec(times)?.[1]) }
+          ]
         }
         measurements.push(...(await measureInRounds(rounds, download)))
         await cluster.command('chaos', 'heal')

@@ -23,7 +23,8 @@ const names = {
 
 export const standardScenarios: Scenario = {
   name: 'scenarios',
-  description: '`kabuki chaos run` with all scenarios, once each; --long adds 100 Deployments; peer: the checkout of --against',
+  description:
+    '`kabuki chaos run` with all scenarios, once each; --long adds 100 Deployments; peer: the checkout of --against',
   targets: [
     { measurement: names.one, at: 'most', value: 20 },
     { measurement: names.findings, at: 'least', value: 3, of: 'ratio' },
@@ -35,14 +36,26 @@ export const standardScenarios: Scenario = {
     if (process.env.KABUKI_BOUTIQUE !== undefined) {
       const text = readFileSync(process.env.KABUKI_BOUTIQUE, 'utf8')
       const findings = await chaosRun(text, ['--no-patches'])
-      const shared = { unit: 's', isCost: true, ...(against && { peer: (await chaosRun(text, [], against)).seconds }) } as const
+      const shared = {
+        unit: 's',
+        isCost: true,
+        ...(against && { peer: (await chaosRun(text, [], against)).seconds })
+      } as const
       results.push(
         { ...shared, name: names.findings, value: findings.seconds },
         { ...shared, name: names.patches, value: (await chaosRun(text)).seconds }
       )
     }
     const large = long ? [await chaosRun(applicationOf(100))] : []
-    return [...results, ...large.map(({ seconds, megabytes }) => ({ name: names.memory, unit: 'MB', value: megabytes, also: { seconds } }))]
+    return [
+      ...results,
+      ...large.map(({ seconds, megabytes }) => ({
+        name: names.memory,
+        unit: 'MB',
+        value: megabytes,
+        also: { seconds }
+      }))
+    ]
   }
 }
 
@@ -50,7 +63,10 @@ export const standardScenarios: Scenario = {
 function applicationOf(count: number): string {
   const items = Array.from({ length: count }, (_, index) => {
     const [metadata, labels] = [{ name: `web-${index}` }, { app: `web-${index}` }]
-    const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'registry.example/shop:1' }] } }
+    const template = {
+      metadata: { labels },
+      spec: { containers: [{ name: 'main', image: 'registry.example/shop:1' }] }
+    }
     return [
       { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } },
       { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 8080 }] } }

@@ -1,4 +1,5 @@
-// Starts three store members, each in its own thread with a log on disk, and a load generator actor on a separate machine.
+// Starts three store members, each in its own thread with a log on disk, and a load generator actor on a separate
+// machine.
 
 import * as fs from 'node:fs'
 import * as os from 'node:os'
@@ -23,7 +24,8 @@ export async function startStore(): Promise<StoreRuntime> {
   const runtime = await ClusterRuntime.start({
     dataDir,
     rosterUrl: new URL('./store-load.js', import.meta.url).href,
-    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/hosts/threads/worker-main.js', bundle).href
+    workerUrl: actor =>
+      new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/hosts/threads/worker-main.js', bundle).href
   })
   const stop = async (): Promise<void> => {
     await runtime.stop()

@@ -1,4 +1,5 @@
-// Starts a lab node that also runs upstream's control plane (see `program-on-upstream-machine.ts`), and sends requests to it from this process.
+// Starts a lab node that also runs upstream's control plane (see `program-on-upstream-machine.ts`), and sends requests
+// to it from this process.
 
 import { once } from 'node:events'
 import * as path from 'node:path'

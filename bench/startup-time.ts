@@ -17,10 +17,15 @@ export const start: Scenario = {
   async run({ against }) {
     await warmUp()
     const [ephemeral, onDisk] = [startupMeasurer('start to ready, --ephemeral'), startupMeasurer('start to ready')]
-    const theirs = against === undefined ? undefined : () => withCluster(['--ephemeral'], ephemeral, commandOfCheckout(against))
+    const theirs =
+      against === undefined ? undefined : () => withCluster(['--ephemeral'], ephemeral, commandOfCheckout(against))
     return [
       ...(await measureInRounds(rounds.ephemeral, () => withCluster(['--ephemeral'], ephemeral), theirs)),
-      ...(await measureInRounds(rounds.onDisk, () => withCluster([], onDisk), hasUpstream() ? () => withUpstream(onDisk) : undefined))
+      ...(await measureInRounds(
+        rounds.onDisk,
+        () => withCluster([], onDisk),
+        hasUpstream() ? () => withUpstream(onDisk) : undefined
+      ))
     ]
   }
 }

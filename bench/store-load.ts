@@ -4,7 +4,17 @@
 // This module is also the actor catalog of the benchmark's runtime. It loads all other actors from kabuki's own
 // catalog.
 
-import { type Actor, type AnyActor, ask, type Context, type Flow, type Outcome, open, type Ref, sleep } from '../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  ask,
+  type Context,
+  type Flow,
+  type Outcome,
+  open,
+  type Ref,
+  sleep
+} from '../lib/runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../lib/store/member/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import { quantile } from './measurement-rounds.js'
@@ -92,7 +102,10 @@ function* findLeader(members: readonly string[]): Flow<StoreRef> {
   }
 }
 
-/** Tries the members in turn until one accepts a write. The timeout is short, as for a client that wants to fail over quickly. */
+/**
+ * Tries the members in turn until one accepts a write. The timeout is short, as for a client that wants to fail over
+ * quickly.
+ */
 function* writeToAnyMember(members: readonly string[]): Flow<void> {
   for (let tries = 0; ; tries++) {
     const store = members[tries % members.length] as string as StoreRef
@@ -106,7 +119,10 @@ const put = (key: string) => ({ compares: [], success: [{ type: 'put' as const, 
 
 function runOperation(store: StoreRef, op: LoadPhase['op'], number: number): Flow<Outcome<unknown>> {
   if (op === 'put') return ask(store, askTimeoutMs, 'txn', put(keyOf(number)))
-  return ask(store, askTimeoutMs, 'range', { key: keyOf(number), ...(op === 'serializable' ? { serializable: true } : {}) })
+  return ask(store, askTimeoutMs, 'range', {
+    key: keyOf(number),
+    ...(op === 'serializable' ? { serializable: true } : {})
+  })
 }
 
 function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: LoadPhase): Flow<PhaseRate> {
@@ -133,7 +149,13 @@ function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: Lo
   }
   for (let index = 0; index < inFlight; index++) ctx.run(runWorker())
   while (running > 0) yield* sleep('real', pollMs)
-  return { perSecond: (done / forMs) * 1000, p50Ms: quantile(latencies, 0.5), p99Ms: quantile(latencies, 0.99), failed, answered: next }
+  return {
+    perSecond: (done / forMs) * 1000,
+    p50Ms: quantile(latencies, 0.5),
+    p99Ms: quantile(latencies, 0.99),
+    failed,
+    answered: next
+  }
 }
 
 function* measureWatches(
@@ -153,7 +175,8 @@ function* measureWatches(
   while (counts.delivered < watchers * puts && ctx.nowMs < startMs + watchedTimeoutMs) yield* sleep('real', 1)
   const tookMs = ctx.nowMs - startMs
   counts.closing = true
-  yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(0))) // This put wakes the watchers, so that they notice the end of the run.
+  // This put wakes the watchers, so that they notice the end of the run.
+  yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(0)))
   return { deliveriesPerSecond: (counts.delivered / tookMs) * 1000, delivered: counts.delivered }
 }
 
@@ -163,7 +186,11 @@ function* revisionOf(store: StoreRef): Flow<number> {
 }
 
 /** Counts watch events until the final put of the run wakes the watcher and it sees `closing`. */
-function* watcher(store: StoreRef, startRevision: number, counts: { delivered: number; readonly closing: boolean }): Flow<void> {
+function* watcher(
+  store: StoreRef,
+  startRevision: number,
+  counts: { delivered: number; readonly closing: boolean }
+): Flow<void> {
   const opened = yield* open(store, askTimeoutMs, 'watch', { ...watchedRange, startRevision }, watchWindow)
   if (!opened.ok) return
   for (;;) {
@@ -176,7 +203,9 @@ function* watcher(store: StoreRef, startRevision: number, counts: { delivered: n
 
 export async function loadActor(name: string): Promise<AnyActor> {
   if (name === 'load') return load as unknown as AnyActor
-  const productCatalog: { load(actor: string): Promise<AnyActor> } = await import(new URL('../bundle/roster.js', import.meta.url).href)
+  const productCatalog: { load(actor: string): Promise<AnyActor> } = await import(
+    new URL('../bundle/roster.js', import.meta.url).href
+  )
   return productCatalog.load(name)
 }
 export { loadActor as load }

@@ -47,7 +47,8 @@ async function withTempDirectory<T>(body: (dataDir: string) => Promise<T>): Prom
   }
 }
 
-const journalOf = (dataDir: string): Journal => new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes))
+const journalOf = (dataDir: string): Journal =>
+  new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes))
 
 function writeFile(journal: Journal, name: string, pieces: Iterable<Uint8Array>): number {
   journal.beginFile(name)
@@ -80,7 +81,12 @@ function writeLog(journal: Journal): void {
   for (let index = 1, key = 0; written < logBytes; index++) {
     for (let i = 0; i < putsPerEntry; i++, key++) {
       const value = new Uint8Array(valueBytes).fill(key)
-      commands.add(key + 1, { type: 'txn', compares: [], success: [{ type: 'put', key: `key-${key % hotKeys}`, value }], failure: [] })
+      commands.add(key + 1, {
+        type: 'txn',
+        compares: [],
+        success: [{ type: 'put', key: `key-${key % hotKeys}`, value }],
+        failure: []
+      })
     }
     if (index % 300 === 0) commands.add(key + 1, { type: 'compact', revision: state.revision })
     const data = commands.take()
@@ -132,7 +138,12 @@ const measureStartWithManyKeys = (): Promise<Measurement[]> =>
     journal.close()
     const { seconds, cpuSeconds } = await measureStartup(dataDir)
     return [
-      { name: 'memory of a key', unit: 'bytes', value: bytes / largeKeyCount, also: { fileMegabytes: fileBytes / 1e6 } },
+      {
+        name: 'memory of a key',
+        unit: 'bytes',
+        value: bytes / largeKeyCount,
+        also: { fileMegabytes: fileBytes / 1e6 }
+      },
       { name: `start over ${largeKeyCount} keys`, unit: 's', value: seconds, also: { cpuSeconds } }
     ]
   })

@@ -19,14 +19,19 @@ const durationMs = 1500
 const timeoutMs = 60_000
 const etcdPort = 23_790
 /** The warm-up excludes the initial JIT compilation and file growth, which do not matter for a long-running server. */
-const warmUps: readonly LoadPhase[] = (['put', 'read', 'serializable'] as const).map(op => ({ op, inFlight: 64, forMs: 3000 }))
+const warmUps: readonly LoadPhase[] = (['put', 'read', 'serializable'] as const).map(op => ({
+  op,
+  inFlight: 64,
+  forMs: 3000
+}))
 const watchOptions = { watchers: 100, puts: 500, inFlight: 8 }
 const names = { put: 'put', read: 'linearizable read', serializable: 'serializable read' } as const
 const phases: readonly LoadPhase[] = [1, 64, 256].flatMap(inFlight =>
   (['put', 'read', 'serializable'] as const).map(op => ({ op, inFlight, forMs: durationMs }))
 )
 
-const nameOf = ({ op, inFlight }: LoadPhase, transport: string): string => `${names[op]} ${transport}, ${inFlight} in flight`
+const nameOf = ({ op, inFlight }: LoadPhase, transport: string): string =>
+  `${names[op]} ${transport}, ${inFlight} in flight`
 const byMessage = 'by message'
 const overGrpc = 'over gRPC'
 const bare = 'of a bare gRPC server'
@@ -67,7 +72,8 @@ export const store: Scenario = {
       contenders.set(overGrpc, await startClusterContender())
       contenders.set(bare, await startBaselineContender())
       const etcd = await RealEtcd.start()
-      if (etcd === undefined) console.log('no etcd on the PATH: nothing to compare with (Debian: apt-get install etcd-server)')
+      if (etcd === undefined)
+        console.log('no etcd on the PATH: nothing to compare with (Debian: apt-get install etcd-server)')
       else
         contenders.set(
           'etcd',
@@ -83,7 +89,8 @@ export const store: Scenario = {
 async function measureContenders(contenders: ReadonlyMap<string, Contender>): Promise<Measurement[]> {
   const rates = new Map<string, (PhaseRate & { readonly cpuUs?: number })[]>()
   const delivered = new Map<string, number[]>()
-  const record = <V>(into: Map<string, V[]>, name: string, value: V): void => void into.set(name, [...(into.get(name) ?? []), value])
+  const record = <V>(into: Map<string, V[]>, name: string, value: V): void =>
+    void into.set(name, [...(into.get(name) ?? []), value])
   for (const { measure } of contenders.values()) for (const phase of warmUps) await measure(phase)
   for (let round = 0; round < rounds; round++) {
     for (const phase of phases)
@@ -91,8 +98,10 @@ async function measureContenders(contenders: ReadonlyMap<string, Contender>): Pr
     for (const [transport, { measureWatches }] of contenders)
       if (measureWatches !== undefined) record(delivered, transport, (await measureWatches()).deliveriesPerSecond)
   }
-  const medianOf = (name: string, select: (rate: PhaseRate & { readonly cpuUs?: number }) => number | undefined): number =>
-    median((rates.get(name) ?? []).map(rate => select(rate) ?? Number.NaN))
+  const medianOf = (
+    name: string,
+    select: (rate: PhaseRate & { readonly cpuUs?: number }) => number | undefined
+  ): number => median((rates.get(name) ?? []).map(rate => select(rate) ?? Number.NaN))
   const rateOf = (name: string): number => medianOf(name, ({ perSecond }) => perSecond)
   const peerOf = (value: number): { peer?: number } => (Number.isNaN(value) ? {} : { peer: value })
   const measurements = [byMessage, overGrpc, bare].flatMap(transport =>
@@ -121,7 +130,10 @@ async function measureContenders(contenders: ReadonlyMap<string, Contender>): Pr
   return [...measurements, ...watches]
 }
 
-/** This contender also reports the process's CPU time per operation, which is the measurement least affected by a busy machine. */
+/**
+ * This contender also reports the process's CPU time per operation, which is the measurement least affected by a busy
+ * machine.
+ */
 async function startMessageContender(): Promise<Contender> {
   const { runtime, stop } = await startStore()
   return {

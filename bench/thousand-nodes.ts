@@ -34,13 +34,23 @@ export const nodes: Scenario = {
   async run({ long, against }) {
     await warmUp()
     const theirs =
-      against === undefined ? (round: number) => measureKwokOnce(round, 1000) : () => measure(1000, false, commandOfCheckout(against))
+      against === undefined
+        ? (round: number) => measureKwokOnce(round, 1000)
+        : () => measure(1000, false, commandOfCheckout(against))
     const measurements = await measureInRounds(rounds, round => measure(1000, round === 0), theirs)
     if (!long) return measurements
     const large = await measure(5000, true)
-    const cost = (all: readonly Measurement[]): number => all.find(({ name }) => name === 'processor time a pod')?.value ?? Number.NaN
-    large.push({ name: 'processor time a pod, to that of 1,000', unit: 'times', value: cost(large) / cost(measurements) })
-    return [...measurements, ...large.map(measurement => ({ ...measurement, name: `5,000 nodes: ${measurement.name}` }))]
+    const cost = (all: readonly Measurement[]): number =>
+      all.find(({ name }) => name === 'processor time a pod')?.value ?? Number.NaN
+    large.push({
+      name: 'processor time a pod, to that of 1,000',
+      unit: 'times',
+      value: cost(large) / cost(measurements)
+    })
+    return [
+      ...measurements,
+      ...large.map(measurement => ({ ...measurement, name: `5,000 nodes: ${measurement.name}` }))
+    ]
   }
 }
 
@@ -63,7 +73,13 @@ export const hundredNodes: Scenario = {
 function measure(count: number, includesIdle: boolean, command?: string): Promise<Measurement[]> {
   const use = async (cluster: ClusterProcess): Promise<Measurement[]> => {
     return [
-      { name: 'start to ready', unit: 's', value: cluster.readyMs / 1e3, isCost: true, also: { cpuUs: cluster.cpuMs() * 1e3 } },
+      {
+        name: 'start to ready',
+        unit: 's',
+        value: cluster.readyMs / 1e3,
+        isCost: true,
+        also: { cpuUs: cluster.cpuMs() * 1e3 }
+      },
       ...(await measureRollout(cluster, [cluster.pid], count * podsPerNode)),
       ...(includesIdle ? await measureIdle(cluster) : [])
     ]
@@ -81,7 +97,11 @@ async function measureKwokOnce(round: number, count: number): Promise<Measuremen
   return []
 }
 
-async function measureRollout(cluster: MeasuredCluster, pids: readonly number[], replicas: number): Promise<Measurement[]> {
+async function measureRollout(
+  cluster: MeasuredCluster,
+  pids: readonly number[],
+  replicas: number
+): Promise<Measurement[]> {
   const totalMb = (bytesOf: (pid: number) => number): number => pids.reduce((sum, pid) => sum + bytesOf(pid), 0) / 1e6
   const startCpuMs = cluster.cpuMs()
   const costs: Measurement[] = [
@@ -103,19 +123,30 @@ async function measureIdle(cluster: ClusterProcess): Promise<Measurement[]> {
   ]
 }
 
-export async function deployAndWait(cluster: MeasuredCluster, replicas: number, name = 'web', pollMs = 250): Promise<Measurement> {
+export async function deployAndWait(
+  cluster: MeasuredCluster,
+  replicas: number,
+  name = 'web',
+  pollMs = 250
+): Promise<Measurement> {
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   const labels = { app: name }
   const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
   const [cpuMs, startMs] = [cluster.cpuMs(), performance.now()]
   try {
     const spec = { replicas, selector: { matchLabels: labels }, template }
-    const created = await load.request('POST', path, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec })
+    const created = await load.request('POST', path, {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name },
+      spec
+    })
     if (created.status !== 201) throw new Error(`not created: ${created.body}`)
     for (;;) {
       const { status } = JSON.parse((await load.request('GET', `${path}/${name}`)).body.toString())
       if (status?.readyReplicas === replicas) break
-      if (performance.now() - startMs > timeoutMs) throw new Error(`not running after ${timeoutMs / 1000} s: ${JSON.stringify(status)}`)
+      if (performance.now() - startMs > timeoutMs)
+        throw new Error(`not running after ${timeoutMs / 1000} s: ${JSON.stringify(status)}`)
       await sleep(pollMs)
     }
   } finally {

@@ -85,7 +85,8 @@ async function compareModes(
       }
     }
     const rateOf = (mode: TraceMode): number => median((turns.get(mode) ?? []).map(({ perSecond }) => perSecond))
-    const cpuUsOf = (mode: TraceMode): number => (sumOf(turns.get(mode), 'cpuMs') / sumOf(turns.get(mode), 'done')) * 1e3
+    const cpuUsOf = (mode: TraceMode): number =>
+      (sumOf(turns.get(mode), 'cpuMs') / sumOf(turns.get(mode), 'done')) * 1e3
     return (['traced', 'watched'] as const).map(mode => ({
       name: `${operation}, ${mode}`,
       unit: 'per s',
@@ -98,7 +99,8 @@ async function compareModes(
   }
 }
 
-const sumOf = (turns: readonly TurnResult[] = [], field: keyof TurnResult): number => turns.reduce((sum, turn) => sum + turn[field], 0)
+const sumOf = (turns: readonly TurnResult[] = [], field: keyof TurnResult): number =>
+  turns.reduce((sum, turn) => sum + turn[field], 0)
 
 /** The order is randomized, because each run leaves the CPU caches in a state that affects the next. */
 const shuffled = <V>(values: readonly V[]): V[] =>
@@ -134,8 +136,16 @@ async function startAskContender(mode: TraceMode): Promise<Contender> {
 }
 
 async function startCreateContender(mode: TraceMode): Promise<Contender> {
-  const cluster = await startCluster({ stores: 3, nodes: 3, ...(mode === 'not traced' ? {} : { pagePort: dashboardPort }) })
-  const { pid } = (await callControl(controlSocketPath(cluster.dataDir), { method: 'ping', params: {} }, timeoutMs)) as { pid: number }
+  const cluster = await startCluster({
+    stores: 3,
+    nodes: 3,
+    ...(mode === 'not traced' ? {} : { pagePort: dashboardPort })
+  })
+  const { pid } = (await callControl(
+    controlSocketPath(cluster.dataDir),
+    { method: 'ping', params: {} },
+    timeoutMs
+  )) as { pid: number }
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig))
   const base = await createNamespace(load, 'load')
   const dashboardAbort = new AbortController()
@@ -145,7 +155,9 @@ async function startCreateContender(mode: TraceMode): Promise<Contender> {
     mode,
     async run() {
       const beforeMs = processCpuMs(pid)
-      const { perSecond, done } = await load.runRequests(createsInFlight, createsMs, () => load.request('POST', base, configMap(created++)))
+      const { perSecond, done } = await load.runRequests(createsInFlight, createsMs, () =>
+        load.request('POST', base, configMap(created++))
+      )
       return { perSecond, done, cpuMs: processCpuMs(pid) - beforeMs }
     },
     async stop() {

@@ -38,7 +38,8 @@ export const isInstalled = (program: string): boolean => spawnSync(program, ['--
 export const hasUpstream = (): boolean => isInstalled('etcd') && isInstalled(upstreamServer)
 
 /** Starts kube-scheduler with its client rate limit effectively disabled. */
-export const startScheduler = (kubeconfig: string): ChildProcess => spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
+export const startScheduler = (kubeconfig: string): ChildProcess =>
+  spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
 
 export class UpstreamControlPlane {
   readonly kubeconfig: string
@@ -64,7 +65,11 @@ export class UpstreamControlPlane {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
-    for (let port = portFirst + Math.floor(Math.random() * portSpan); ports.length < 3; port = (ports.at(-1) as number) + 1)
+    for (
+      let port = portFirst + Math.floor(Math.random() * portSpan);
+      ports.length < 3;
+      port = (ports.at(-1) as number) + 1
+    )
       ports.push(await freePort('127.0.0.1', port))
     const [api = 0, client = 0, peer = 0] = ports
     const pki = ensurePki({ directory: path.join(directory, 'pki'), nowMs: Date.now() })
@@ -75,10 +80,18 @@ export class UpstreamControlPlane {
     const etcd = etcdServers || `http://127.0.0.1:${client}`
     const startedMs = performance.now()
     const upstream = new UpstreamControlPlane(directory, [
-      ...(etcdServers === '' ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })] : []),
+      ...(etcdServers === ''
+        ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })]
+        : []),
       spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...admission], { stdio })
     ])
-    writeKubeconfig(upstream.kubeconfig, { cluster: 'upstream', user: 'admin', server, caPem: pki.caPem, client: pki.admin })
+    writeKubeconfig(upstream.kubeconfig, {
+      cluster: 'upstream',
+      user: 'admin',
+      server,
+      caPem: pki.caPem,
+      client: pki.admin
+    })
     try {
       await upstream.#waitUntilReady()
       upstream.readyMs = performance.now() - startedMs
@@ -124,7 +137,10 @@ export class UpstreamControlPlane {
   }
 
   #startControllers(extraOptions: readonly string[]): void {
-    const options = [...clientOptions(this.kubeconfig), `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`]
+    const options = [
+      ...clientOptions(this.kubeconfig),
+      `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`
+    ]
     this.#children.push(spawn('kube-controller-manager', [...options, ...extraOptions], { stdio: 'ignore' }))
   }
 

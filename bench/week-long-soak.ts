@@ -47,14 +47,20 @@ export const week: Scenario = {
       for (let hour = 1; hour <= hours; hour++) {
         await client.apply(webDeployment(hour))
         costs.push(await advanceOneHour(cluster, coarseStepMs))
-        // The probe collects garbage, which lowers the resident memory for a while. So it runs only at the end of a quarter.
+        // The probe collects garbage, which lowers the resident memory for a while. So it runs only at the end of a
+        // quarter.
         samples.push(await sample(cluster, hour % (hours / quarters) === 0))
         console.error(JSON.stringify({ hour, ...costs.at(-1), ...samples.at(-1) }))
       }
       const activity = await measureActivity(cluster, client)
       await client.apply(webDeployment(hours + 1))
       const fine = await advanceOneHour(cluster, fineStepMs)
-      return [...peaksPerQuarter(samples), ...meanCost(costs, coarseStepMs), ...meanCost([fine], fineStepMs), ...activity]
+      return [
+        ...peaksPerQuarter(samples),
+        ...meanCost(costs, coarseStepMs),
+        ...meanCost([fine], fineStepMs),
+        ...activity
+      ]
     } finally {
       client.close()
       await cluster.stop()
@@ -64,7 +70,8 @@ export const week: Scenario = {
 
 async function advanceOneHour(cluster: ClusterProcess, stepMs: number): Promise<Cost> {
   const [startMs, cpuMs] = [performance.now(), cluster.cpuMs()]
-  for (let doneMs = 0; doneMs < hourMs; doneMs += stepMs * stepsPerCall) await cluster.advance(stepMs * stepsPerCall, stepMs)
+  for (let doneMs = 0; doneMs < hourMs; doneMs += stepMs * stepsPerCall)
+    await cluster.advance(stepMs * stepsPerCall, stepMs)
   return { realMs: Math.round(performance.now() - startMs), cpuMs: Math.round(cluster.cpuMs() - cpuMs) }
 }
 
@@ -74,7 +81,9 @@ async function sample(cluster: ClusterProcess, withHeaps: boolean): Promise<Samp
     ['data directory', diskUsageBytes(cluster.dataDir)],
     ['logs', diskUsageBytes(path.join(cluster.dataDir, 'logs'))]
   ]
-  if (withHeaps) for (const [thread, heapBytes] of Object.entries(await measureHeaps(cluster))) bytes.push([`heap of ${thread}`, heapBytes])
+  if (withHeaps)
+    for (const [thread, heapBytes] of Object.entries(await measureHeaps(cluster)))
+      bytes.push([`heap of ${thread}`, heapBytes])
   return Object.fromEntries(bytes.map(([name, value]) => [name, Math.round(value / 1e4) / 100]))
 }
 

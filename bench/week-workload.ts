@@ -11,7 +11,9 @@ const cronJob = (name: string, schedule: string, script: string): KubernetesObje
   metadata: { name },
   spec: {
     schedule,
-    jobTemplate: { spec: { backoffLimit: 1, template: { spec: { restartPolicy: 'Never', containers: [shellContainer(script)] } } } }
+    jobTemplate: {
+      spec: { backoffLimit: 1, template: { spec: { restartPolicy: 'Never', containers: [shellContainer(script)] } } }
+    }
   }
 })
 
@@ -41,5 +43,10 @@ export const steadyWorkload: readonly KubernetesObject[] = [
   cronJob('succeeds', '*/5 * * * *', 'wget -qO- http://web'),
   cronJob('fails', '30 * * * *', 'echo failed; exit 1'),
   deployment('crashes', 2, { containers: [shellContainer('echo crashed; exit 1')] }),
-  { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } }
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80 }] }
+  }
 ]

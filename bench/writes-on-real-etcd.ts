@@ -122,10 +122,19 @@ async function runTurn(
   server.signal('SIGCONT')
   await load.request('GET', `${base}?limit=1`) // A consistent list waits until the server's cache has caught up.
   const [serverMs, etcdMs] = [server.cpuMs(), etcd.cpuMs()]
-  const { perSecond, done, failed } = await load.runRequests(inFlight, turnMsMax, n => sendRequest(contender, turn * perTurn + n), perTurn)
+  const { perSecond, done, failed } = await load.runRequests(
+    inFlight,
+    turnMsMax,
+    n => sendRequest(contender, turn * perTurn + n),
+    perTurn
+  )
   if (failed > 0 || done < perTurn) throw new Error(`${done - failed} of ${perTurn} succeeded: ${name}`)
   server.signal('SIGSTOP')
-  return { perSecond, serverUs: ((server.cpuMs() - serverMs) / done) * 1e3, etcdUs: ((etcd.cpuMs() - etcdMs) / done) * 1e3 }
+  return {
+    perSecond,
+    serverUs: ((server.cpuMs() - serverMs) / done) * 1e3,
+    etcdUs: ((etcd.cpuMs() - etcdMs) / done) * 1e3
+  }
 }
 
 /**
@@ -135,10 +144,17 @@ async function runTurn(
 function summarizeTurns(name: string, pairs: readonly Pair<TurnResult>[]): Measurement[] {
   const value = median(pairs.map(([ours]) => ours.perSecond))
   const ratio = median(pairs.map(([ours, theirs]) => ours.perSecond / theirs.perSecond))
-  const mean = (side: 0 | 1, field: 'serverUs' | 'etcdUs'): number => pairs.reduce((sum, pair) => sum + pair[side][field], 0) / pairs.length
+  const mean = (side: 0 | 1, field: 'serverUs' | 'etcdUs'): number =>
+    pairs.reduce((sum, pair) => sum + pair[side][field], 0) / pairs.length
   const details = { etcdUs: mean(0, 'etcdUs'), peersEtcdUs: mean(1, 'etcdUs') }
   return [
     { name, unit: 'per s', value, peer: value / ratio },
-    { name: `${name}: processor of the server`, unit: 'µs a write', value: mean(0, 'serverUs'), peer: mean(1, 'serverUs'), also: details }
+    {
+      name: `${name}: processor of the server`,
+      unit: 'µs a write',
+      value: mean(0, 'serverUs'),
+      peer: mean(1, 'serverUs'),
+      also: details
+    }
   ]
 }

@@ -1,4 +1,5 @@
-// Defines and runs the subcommands. Each one's code is loaded on demand, because loading all of it would slow every command down.
+// Defines and runs the subcommands. Each one's code is loaded on demand, because loading all of it would slow every
+// command down.
 
 import { Argument, Option } from 'commander'
 import {
@@ -128,21 +129,33 @@ if (isInvoked('explore')) (await import('./commands/explore/command-options.js')
 
 program
   .command('envtest')
-  .description('provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx --no-install kabuki envtest) go test ./...')
+  .description(
+    'provide a control plane for envtest suites: KUBEBUILDER_ASSETS=$(npx --no-install kabuki envtest) go test ./...'
+  )
   .addOption(kubernetesVersionOption())
   .option('--plain', 'like the real envtest, run no garbage collection, namespace deletion or other controllers')
   .option('--clock', 'fail at startup unless the test was built with the flag from `kabuki clock go-flag`')
-  .option('--tar <file>', 'write an archive for `setup-envtest sideload` instead; - writes to standard output', parseFilePath)
+  .option(
+    '--tar <file>',
+    'write an archive for `setup-envtest sideload` instead; - writes to standard output',
+    parseFilePath
+  )
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 
-const sim = program.command('sim').description('check workloads or your own actors in a deterministic simulation with faults')
+const sim = program
+  .command('sim')
+  .description('check workloads or your own actors in a deterministic simulation with faults')
 if (isInvoked('sim')) (await import('./commands/sim/command-options.js')).define(sim)
 
 program
   .command('run')
   .description('run and check your own actors on real threads')
   .argument('<file>', 'a TypeScript or JavaScript file that exports a kabuki/actors system', parseFilePath)
-  .option('--for <duration>', 'how long to run before all faults are healed; default: the system’s forMs', durationParser(10 * 60_000, 1))
+  .option(
+    '--for <duration>',
+    'how long to run before all faults are healed; default: the system’s forMs',
+    durationParser(10 * 60_000, 1)
+  )
   .option(
     '--faults <names>',
     'all (chosen by the seed), none, or comma-separated `kabuki chaos` faults such as kill,cut; default: none, or all with --seed'
@@ -158,7 +171,11 @@ program
   .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 unreadable history, 3 undecided')
   .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', parseFilePath)
   .option('--html <file>', 'write an HTML page that shows the history and its violations', parseFilePath)
-  .option('--trace <file>', 'write the history as a trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
+  .option(
+    '--trace <file>',
+    'write the history as a trace for `kabuki playground`; a .gz file is compressed',
+    parseFilePath
+  )
   .addOption(outputOption())
   .action(async (file, options) => (await import('./commands/check.js')).check(file, options))
 
@@ -166,7 +183,10 @@ program.commandsGroup('Learn:')
 program
   .command('why')
   .description('explain an object’s last important change, and what it is waiting for')
-  .argument('<object...>', 'KIND/NAME, such as pod/web-0; or store, scheduler or controller-manager for the last change of leader')
+  .argument(
+    '<object...>',
+    'KIND/NAME, such as pod/web-0; or store, scheduler or controller-manager for the last change of leader'
+  )
   .option('-n, --namespace <name>', 'the object’s namespace; default: default')
   .option('--trace <file>', 'answer from a saved trace instead of the running cluster', parseFilePath)
   .addOption(dataDirOption())
@@ -188,11 +208,22 @@ program
   )
   .argument('[link]', 'after a system’s file: a link to one of its runs, as printed by `kabuki sim`')
   .option('--seed <n>', 'the seed to run', integerParser(0, 2 ** 32 - 1))
-  .option('--out <directory>', 'write the playground to this directory as a static site instead of serving it', parseFilePath)
-  .option('--port <port>', 'the local port to serve on; if it is taken, the next free port is used', integerParser(1, 65535), 7500)
+  .option(
+    '--out <directory>',
+    'write the playground to this directory as a static site instead of serving it',
+    parseFilePath
+  )
+  .option(
+    '--port <port>',
+    'the local port to serve on; if it is taken, the next free port is used',
+    integerParser(1, 65535),
+    7500
+  )
   .option('--no-open', 'print the URL without opening a browser')
   .addOption(outputOption())
-  .action(async (source, link, options) => (await import('./commands/playground/playground.js')).playground(source, link, options))
+  .action(async (source, link, options) =>
+    (await import('./commands/playground/playground.js')).playground(source, link, options)
+  )
 
 program
   .command('route')

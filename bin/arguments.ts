@@ -1,4 +1,5 @@
-// Parsers for command-line values, and the options that many commands share. Every command loads this file, so it imports little.
+// Parsers for command-line values, and the options that many commands share. Every command loads this file, so it
+// imports little.
 
 import { InvalidArgumentError, Option } from 'commander'
 import { dataDirDefault } from '../lib/hosts/threads/index.js'
@@ -38,7 +39,8 @@ export const durationParser =
   (text: string): number => {
     const ms = parseDuration(text)
     if (ms === undefined) throw new InvalidArgumentError('a duration such as 500ms, 30s, 5m or 1h30m')
-    if (ms > maxMs) throw new InvalidArgumentError(`at most ${maxMs < dayMs ? formatDuration(maxMs) : `${maxMs / dayMs} days`}`)
+    if (ms > maxMs)
+      throw new InvalidArgumentError(`at most ${maxMs < dayMs ? formatDuration(maxMs) : `${maxMs / dayMs} days`}`)
     if (ms < minMs) throw new InvalidArgumentError(`at least ${minMs} ms`)
     return ms
   }
@@ -57,15 +59,18 @@ export const parseFilePath = (text: string): string => {
 
 export const parseHttpUrl = (text: string): string => {
   const url = URL.canParse(text) ? new URL(text) : undefined
-  if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new InvalidArgumentError('a URL that begins with http:// or https://')
-  if (url.username !== '' || url.password !== '') throw new InvalidArgumentError('a URL without a user; use an Authorization header')
+  if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
+    throw new InvalidArgumentError('a URL that begins with http:// or https://')
+  if (url.username !== '' || url.password !== '')
+    throw new InvalidArgumentError('a URL without a user; use an Authorization header')
   return url.href
 }
 
 /** Parses `a:1,b:2`, as upstream's kubelet does. */
 export const parseHttpHeaders = (text: string, previous: readonly string[] = []): readonly string[] => {
   const lines = text.split(',')
-  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line))) throw new InvalidArgumentError('a list of name:value pairs')
+  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line)))
+    throw new InvalidArgumentError('a list of name:value pairs')
   return [...previous, ...lines]
 }
 
@@ -99,7 +104,8 @@ export const dataDirOption = (): Option =>
   new Option('--data-dir <directory>', 'the cluster’s data directory').argParser(parseFilePath).default(dataDirDefault)
 export const durationOption = (flags: string, description: string, defaultMs: number): Option =>
   new Option(flags, description).argParser(durationParser()).default(defaultMs, formatDuration(defaultMs))
-export const outputOption = (): Option => new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text')
+export const outputOption = (): Option =>
+  new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text')
 
 export const proxyModeDescriptions: Readonly<Record<ProxyMode, string>> = {
   userspace: 'round robin; tries the next endpoint if one does not respond',
@@ -133,5 +139,9 @@ export const kubernetesVersionOption = (): Option =>
     }
   })
 
-/** Returns whether a subcommand's flags must be defined. That is also the case for `kabuki help sim`, and for completion. */
-export const isInvoked = (command: string): boolean => process.argv.includes(command) || process.argv[2] === 'completion'
+/**
+ * Returns whether a subcommand's flags must be defined. That is also the case for `kabuki help sim`, and for
+ * completion.
+ */
+export const isInvoked = (command: string): boolean =>
+  process.argv.includes(command) || process.argv[2] === 'completion'

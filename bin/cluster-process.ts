@@ -1,5 +1,5 @@
-// Runs clusters in a separate process for lib/testing/cluster-process.ts. It exits whenever its parent does, because the operating system
-// then closes the pipe that is its standard input, unless the parent has released it.
+// Runs clusters in a separate process for lib/testing/cluster-process.ts. It exits whenever its parent does, because
+// the operating system then closes the pipe that is its standard input, unless the parent has released it.
 
 import { createInterface } from 'node:readline'
 import { Cluster, ClusterStopped } from '../lib/hosts/threads/index.js'
@@ -36,7 +36,13 @@ async function start(optionsJson: string): Promise<Cluster | undefined> {
       runsMocks?: boolean
     }
     const options = await readStartOptions(startOptions)
-    cluster = await Cluster.start({ ...options, ...internal, keepsHistory: true, cleansUpAfterKill: true, signal: stopping.signal })
+    cluster = await Cluster.start({
+      ...options,
+      ...internal,
+      keepsHistory: true,
+      cleansUpAfterKill: true,
+      signal: stopping.signal
+    })
     await cluster.ready()
     const { apiUrl: api, dashboardUrl: page, kubeconfig, dataDir } = cluster
     sendToParent({ api, ...(page === undefined ? {} : { page }), kubeconfig, dataDir })

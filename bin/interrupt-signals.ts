@@ -1,5 +1,5 @@
-// Handles Ctrl-C, SIGTERM and a closed terminal. The first signal asks the command to clean up. The second exits at once, and
-// temporary files are removed.
+// Handles Ctrl-C, SIGTERM and a closed terminal. The first signal asks the command to clean up. The second exits at
+// once, and temporary files are removed.
 
 import { constants } from 'node:os'
 import { stopSignals } from '../lib/runtime/platform/index.js'

@@ -1,4 +1,5 @@
-// Prints a hint when a client of a foreground cluster needs a later Kubernetes version. Each version is suggested only once.
+// Prints a hint when a client of a foreground cluster needs a later Kubernetes version. Each version is suggested only
+// once.
 
 import type { Cluster } from '../lib/hosts/threads/index.js'
 import { versionHint } from '../lib/kubernetes/health/index.js'

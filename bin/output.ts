@@ -10,7 +10,8 @@ const widthDefault = 80 // Some terminals report no width.
 const closedOutputCodes = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
 
 export const write = (text: string): void => void process.stdout.write(toPrintable(text))
-export const writeError = (text: string, onWritten?: () => void): void => void process.stderr.write(toPrintable(text), onWritten)
+export const writeError = (text: string, onWritten?: () => void): void =>
+  void process.stderr.write(toPrintable(text), onWritten)
 
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 
@@ -46,16 +47,22 @@ export const formatUsageError = (text: string): string =>
 export const describeReadError = (file: string, error: unknown): string =>
   (error as NodeJS.ErrnoException).code === 'ENOENT' ? `${file} does not exist` : describeError(error)
 
-/** Describes an error in one sentence. Node's own text (`ENOENT: no such file or directory, open 'x'`) does not say what to do. */
+/**
+ * Describes an error in one sentence. Node's own text (`ENOENT: no such file or directory, open 'x'`) does not say what
+ * to do.
+ */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const { code, path: file, dest = file, message } = error as NodeJS.ErrnoException & { readonly dest?: string }
-  if (code === 'ENOSPC') return `no space left${dest === undefined ? '' : ` for ${dest}`}: free some space or choose another location`
+  if (code === 'ENOSPC')
+    return `no space left${dest === undefined ? '' : ` for ${dest}`}: free some space or choose another location`
   if (code === undefined || dest === undefined) return message
   const directory = path.dirname(dest)
   switch (code) {
     case 'ENOENT':
-      return existsSync(directory) ? `${dest} does not exist` : `the directory ${directory} does not exist: create it or choose another`
+      return existsSync(directory)
+        ? `${dest} does not exist`
+        : `the directory ${directory} does not exist: create it or choose another`
     case 'EISDIR':
       return `${dest} is a directory, not a file`
     case 'ENOTDIR':

@@ -9,9 +9,13 @@ import { formatUsageError, handleOutputErrors, printError, writeError } from './
 
 /** The result has only the subcommand `up`. */
 export function createProgram(): Command {
-  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
+  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
+    version: string
+  }
   const program = new Command('kabuki')
-    .description('A whole Kubernetes in one process. Start it, use it with kubectl, and break any component on purpose.')
+    .description(
+      'A whole Kubernetes in one process. Start it, use it with kubectl, and break any component on purpose.'
+    )
     .version(version)
     .configureOutput({ outputError: text => writeError(formatUsageError(text)) })
     .enablePositionalOptions()

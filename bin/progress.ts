@@ -13,7 +13,9 @@ export class Progress {
   update(text: string): void {
     if (process.stderr.isTTY) {
       // A wrapped line cannot be overwritten. The last column stays free, because some terminals wrap there.
-      process.stderr.write(`\r\x1b[K${truncateToWidth(toPrintableLine(text), (process.stderr.columns || widthDefault) - 1)}`)
+      process.stderr.write(
+        `\r\x1b[K${truncateToWidth(toPrintableLine(text), (process.stderr.columns || widthDefault) - 1)}`
+      )
       return
     }
     if (performance.now() - this.#lastPrintedMs < printIntervalMs) return

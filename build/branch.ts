@@ -18,7 +18,12 @@ const checkout = fileURLToPath(new URL('../../', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'kabuki-branch-'))
 const files = join(folder, 'package')
 const run = (command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): string =>
-  execFileSync(command, args, { cwd: checkout, encoding: 'utf8', env: { ...process.env, ...env }, maxBuffer: 1 << 26 }).trim()
+  execFileSync(command, args, {
+    cwd: checkout,
+    encoding: 'utf8',
+    env: { ...process.env, ...env },
+    maxBuffer: 1 << 26
+  }).trim()
 
 try {
   // npm prints a list before version 12, and a map since.
@@ -26,7 +31,12 @@ try {
     JSON.parse(run(process.execPath, [npm, 'pack', '--ignore-scripts', '--json', '--pack-destination', folder]))
   ) as [{ filename: string }]
   run('tar', ['-xzf', join(folder, filename), '-C', folder])
-  const { scripts: _, devDependencies: __, overrides: ___, ...manifest } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
+  const {
+    scripts: _,
+    devDependencies: __,
+    overrides: ___,
+    ...manifest
+  } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
   writeFileSync(join(files, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const git = (...args: string[]): string =>
     run('git', args, {

@@ -1,5 +1,6 @@
 // Builds the package from the TypeScript sources. It generates the resources from upstream's packages, creates the
-// bundles, and collects the type declarations. Those come from an earlier `tsc -b`, unless `--emit-declarations` is given.
+// bundles, and collects the type declarations. Those come from an earlier `tsc -b`, unless `--emit-declarations` is
+// given.
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'

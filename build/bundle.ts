@@ -1,4 +1,5 @@
-// Bundles the code into a few large files, because a worker thread that loads many small modules starts several times slower.
+// Bundles the code into a few large files, because a worker thread that loads many small modules starts several times
+// slower.
 
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -17,7 +18,9 @@ import { directImportsPlugin } from './dashboard/bypass-index-modules.js'
 import { checkout, dist, pathPattern } from './paths.js'
 
 /** Supervisors run in the main thread. The others here use the bundle of another actor. */
-const threadStarters = catalog.filter(name => !['supervisor', 'controller', 'container', 'prober', 'workload-clients'].includes(name))
+const threadStarters = catalog.filter(
+  name => !['supervisor', 'controller', 'container', 'prober', 'workload-clients'].includes(name)
+)
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),
@@ -42,7 +45,8 @@ const common = {
 } as const satisfies BuildOptions
 
 // CommonJS dependencies call `require`, which an ES module does not have.
-const requireBanner = "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
+const requireBanner =
+  "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filename).href;"
 
 const upFile = 'command-up.cjs'
@@ -54,8 +58,12 @@ const upFile = 'command-up.cjs'
 const precompiledUpPlugin: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
-    onLoad({ filter: pathPattern('/bin/commands/up/up[.]ts') }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
-    onLoad({ filter: pathPattern('/bin/only-up[.]ts') }, () => ({ contents: `export const { runUp } = require('./${upFile}')` }))
+    onLoad({ filter: pathPattern('/bin/commands/up/up[.]ts') }, () => ({
+      contents: `export const { up } = require('./${upFile}')`
+    }))
+    onLoad({ filter: pathPattern('/bin/only-up[.]ts') }, () => ({
+      contents: `export const { runUp } = require('./${upFile}')`
+    }))
     onResolve({ filter: new RegExp(`^\\./${upFile}$`) }, ({ path }) => ({ path, external: true }))
   }
 }
@@ -100,11 +108,18 @@ function bundleCommand(outdir: string): Promise<Metafile> {
       { in: 'lib/tools/user-actors/threads/system-worker.ts', out: 'system-worker' },
       // The thread pool and the seed runners of `kabuki sim`.
       { in: 'lib/runtime/threads/seed-pool.ts', out: 'seed-pool' },
-      ...['store', 'system', 'cluster', 'scenario'].map(name => ({ in: `lib/hosts/simulator/node/${name}-seed.ts`, out: `${name}-seed` }))
+      ...['store', 'system', 'cluster', 'scenario'].map(name => ({
+        in: `lib/hosts/simulator/node/${name}-seed.ts`,
+        out: `${name}-seed`
+      }))
     ],
     outdir,
     // Bypassing the index modules lets each command load only the code that it calls.
-    plugins: [...common.plugins, precompiledUpPlugin, directImportsPlugin(['bin', 'lib/faults', 'lib/tools/user-actors/threads'])],
+    plugins: [
+      ...common.plugins,
+      precompiledUpPlugin,
+      directImportsPlugin(['bin', 'lib/faults', 'lib/tools/user-actors/threads'])
+    ],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -133,8 +148,16 @@ interface Program {
 }
 
 const precompiledPrograms: readonly Program[] = [
-  ...Object.entries(threadBundles).map(([name, actors]) => ({ name, file: `thread-${name}.cjs`, contents: threadEntrySource(actors) })),
-  { name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'\nexport { runUp } from './bin/only-up.js'" },
+  ...Object.entries(threadBundles).map(([name, actors]) => ({
+    name,
+    file: `thread-${name}.cjs`,
+    contents: threadEntrySource(actors)
+  })),
+  {
+    name: 'up',
+    file: upFile,
+    contents: "export { up } from './bin/commands/up/up.js'\nexport { runUp } from './bin/only-up.js'"
+  },
   // The envtest programs are precompiled because tests start them many times.
   ...['etcd', 'apiserver'].map(name => ({
     name: `envtest-${name}`,
@@ -154,7 +177,10 @@ const entryModulesPlugin: Plugin = {
   }
 }
 
-/** The package's public entry points are CommonJS, because jest uses `require` by default and cannot load an ES module that way. */
+/**
+ * The package's public entry points are CommonJS, because jest uses `require` by default and cannot load an ES module
+ * that way.
+ */
 const publicEntryPoints = [
   { in: 'lib/index.ts', out: 'index' },
   { in: 'lib/tools/user-actors/entry-point/index.ts', out: 'actors' }
@@ -184,15 +210,24 @@ async function bundlePrograms(outdir: string): Promise<Metafile> {
 /** The ES module re-exports the CommonJS bundle, so both share classes such as `ApiError`. */
 function writeModuleEntryPoint(name: string, outdir: string): void {
   const names = Object.keys(createRequire(import.meta.url)(`${outdir}/${name}.cjs`))
-  writeFileSync(`${outdir}/${name}.js`, `import kabuki from './${name}.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`)
+  writeFileSync(
+    `${outdir}/${name}.js`,
+    `import kabuki from './${name}.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`
+  )
 }
 
 /** Replaces a bundle with a loader, which runs its code with a V8 code cache. */
 async function precompile({ name, file }: Program, outdir: string): Promise<void> {
-  const text = escapeNonAscii(await shortenLocalNames(readFileSync(`${outdir}/${file}`, 'utf8'))).replace(/\bimport\(/g, '__import(')
+  const text = escapeNonAscii(await shortenLocalNames(readFileSync(`${outdir}/${file}`, 'utf8'))).replace(
+    /\bimport\(/g,
+    '__import('
+  )
   const code = `(function (exports, require, module, __filename, __dirname, __import) {${text}\n})`
   writeFileSync(`${outdir}/code-${name}.js`, code)
-  writeFileSync(`${outdir}/${coldCacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
+  writeFileSync(
+    `${outdir}/${coldCacheName(name)}`,
+    new Script(code, { filename: `code-${name}.js` }).createCachedData()
+  )
   writeFileSync(`${outdir}/${file}`, loaderSource(outdir, name))
 }
 
@@ -201,7 +236,9 @@ async function precompile({ name, file }: Program, outdir: string): Promise<void
  * cache, because the usual cache holds much code that it never calls.
  */
 function writeContainerThread(outdir: string): void {
-  const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), { filename: 'code-containers.js' }).createCachedData()
+  const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), {
+    filename: 'code-containers.js'
+  }).createCachedData()
   writeFileSync(`${outdir}/${coldCacheName('container')}`, cache)
   writeFileSync(`${outdir}/thread-container.cjs`, loaderSource(outdir, 'container', 'containers'))
 }
@@ -218,7 +255,10 @@ const escapeNonAscii = (text: string): string =>
  * `kube-proxy.ts` is after `kubeProxy`. Other actors are loaded from the actor catalog on demand.
  */
 function threadEntrySource(actors: readonly string[]): string {
-  const bundled = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
+  const bundled = actors.map(actor => ({
+    actor,
+    name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
+  }))
   return `
     import { workerData } from 'node:worker_threads'
     import { ports } from './lib/hosts/threads/io-port-adapters.ts?${actors.join(',')}'
@@ -229,8 +269,8 @@ function threadEntrySource(actors: readonly string[]): string {
 }
 
 /**
- * Shortens local and private names, because every thread keeps the text of its bundle in memory. esbuild leaves a script's
- * top-level names alone, so stack traces still name functions, classes and public methods.
+ * Shortens local and private names, because every thread keeps the text of its bundle in memory. esbuild leaves a
+ * script's top-level names alone, so stack traces still name functions, classes and public methods.
  */
 async function shortenLocalNames(script: string): Promise<string> {
   return (await transform(script, { minifyIdentifiers: true, minifyWhitespace: true, target: 'node20' })).code

@@ -35,7 +35,10 @@ export function ensureCacheFolder(name: string, populate: (folder: string) => vo
  * Returns a folder with the files of a package and of the dependencies that `shouldInclude` accepts. Throws if they
  * cannot be downloaded.
  */
-export const unpackDebianPackage = (name: string, shouldInclude: (dependency: string) => boolean = () => false): string =>
+export const unpackDebianPackage = (
+  name: string,
+  shouldInclude: (dependency: string) => boolean = () => false
+): string =>
   ensureCacheFolder(name, folder => {
     const workDir = path.join(folder, 'apt')
     const download = createDownloader(workDir)
@@ -44,7 +47,9 @@ export const unpackDebianPackage = (name: string, shouldInclude: (dependency: st
       for (const packageName of names) seen.add(packageName)
       const dependencies = download(names).flatMap(archive => {
         run(workDir, 'dpkg-deb', '--extract', archive, folder)
-        return ['Pre-Depends', 'Depends'].flatMap(field => run(workDir, 'dpkg-deb', '--field', archive, field).split(','))
+        return ['Pre-Depends', 'Depends'].flatMap(field =>
+          run(workDir, 'dpkg-deb', '--field', archive, field).split(',')
+        )
       })
       names = [...new Set(dependencies.map(text => /[^\s:]*/.exec(text.trim())?.[0] ?? ''))].filter(
         packageName => shouldInclude(packageName) && !seen.has(packageName)

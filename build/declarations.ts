@@ -17,7 +17,14 @@ export async function emitDeclarations(): Promise<string> {
   const folder = join(dist, 'cache', 'declarations')
   rmSync(folder, { recursive: true, force: true })
   // Each further thread would infer the same types again, and the other steps of the build need the processors.
-  const args = [tsc, '--project', join(checkout, 'build/tsconfig.declarations.json'), '--outDir', folder, '--singleThreaded']
+  const args = [
+    tsc,
+    '--project',
+    join(checkout, 'build/tsconfig.declarations.json'),
+    '--outDir',
+    folder,
+    '--singleThreaded'
+  ]
   const [code] = await once(spawn(process.execPath, args, { stdio: 'inherit' }), 'exit')
   if (code !== 0) throw new Error('build: tsc could not emit the type declarations')
   return folder
@@ -37,7 +44,10 @@ export function writeDeclarations(emittedFolder: string): void {
     for (const [, module] of text.matchAll(relativeImport)) reached.add(join(dirname(path), `${module}.d.ts`))
   }
   for (const [entryPoint, bundle] of Object.entries(entryPoints))
-    write(`${entryPoint}.d.cts`, commonJsDeclarations(Object.keys(createRequire(import.meta.url)(join(dist, 'bundle', bundle)))))
+    write(
+      `${entryPoint}.d.cts`,
+      commonJsDeclarations(Object.keys(createRequire(import.meta.url)(join(dist, 'bundle', bundle))))
+    )
 }
 
 function commonJsDeclarations(values: readonly string[]): string {

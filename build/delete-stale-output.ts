@@ -12,7 +12,8 @@ export function removeStaleOutput(checkout: string): void {
     if (!existsSync(outputFolder)) continue
     for (const path of readdirSync(outputFolder, { recursive: true, encoding: 'utf8' })) {
       const source = /^(.*)\.(js|js\.map|d\.ts)$/.exec(path)?.[1]
-      if (source === undefined || ['ts', 'tsx'].some(type => existsSync(join(checkout, folder, `${source}.${type}`)))) continue
+      if (source === undefined || ['ts', 'tsx'].some(type => existsSync(join(checkout, folder, `${source}.${type}`))))
+        continue
       rmSync(join(outputFolder, path))
     }
   }

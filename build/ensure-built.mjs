@@ -1,7 +1,7 @@
 // Builds the package, unless it was built from exactly these sources. It checks no types and compiles no tests.
 //
-// This file is JavaScript because it runs before anything is compiled. `--after-tsc` says that `tsc -b` has just run, so
-// that its type declarations can be used.
+// This file is JavaScript because it runs before anything is compiled. `--after-tsc` says that `tsc -b` has just run,
+// so that its type declarations can be used.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -43,7 +43,14 @@ async function runBuild() {
   const { build } = await import('esbuild')
   // The build starts a cluster, whose code expects to be three folders below `dist`.
   const outfile = 'dist/cache/build/bundled/build.js'
-  await build({ entryPoints: ['build/build.ts'], outfile, bundle: true, packages: 'external', platform: 'node', format: 'esm' })
+  await build({
+    entryPoints: ['build/build.ts'],
+    outfile,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    format: 'esm'
+  })
   if (!isAfterTsc) process.argv.push('--emit-declarations')
   await import(pathToFileURL(outfile))
 }

@@ -58,10 +58,15 @@ function findEnd(archive: Buffer): number {
 function extract(archive: Buffer, entry: Entry): Buffer {
   // The lengths of the name and the extra field can differ between the directory and the member's local header, so we
   // read them from the header.
-  const start = entry.headerOffset + 30 + archive.readUInt16LE(entry.headerOffset + 26) + archive.readUInt16LE(entry.headerOffset + 28)
+  const start =
+    entry.headerOffset +
+    30 +
+    archive.readUInt16LE(entry.headerOffset + 26) +
+    archive.readUInt16LE(entry.headerOffset + 28)
   const packed = archive.subarray(start, start + entry.packedBytes)
   const bytes = unpack(packed, entry)
-  if (bytes.length !== entry.bytes) throw new Error(`zip: ${entry.name} has ${bytes.length} bytes, its directory says ${entry.bytes}`)
+  if (bytes.length !== entry.bytes)
+    throw new Error(`zip: ${entry.name} has ${bytes.length} bytes, its directory says ${entry.bytes}`)
   if (crc32(bytes) !== entry.crc) throw new Error(`zip: ${entry.name} fails its checksum`)
   return bytes
 }

@@ -21,7 +21,9 @@ async function bundle(): Promise<void> {
   isBundling = false
 }
 
-const compiler = spawn(process.execPath, [tsc, '-b', '--watch', '--preserveWatchOutput'], { stdio: ['ignore', 'pipe', 'inherit'] })
+const compiler = spawn(process.execPath, [tsc, '-b', '--watch', '--preserveWatchOutput'], {
+  stdio: ['ignore', 'pipe', 'inherit']
+})
 for await (const line of createInterface({ input: compiler.stdout })) {
   if (line !== '') console.log(line)
   if (line.includes('Found 0 errors')) void bundle()

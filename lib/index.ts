@@ -34,6 +34,9 @@ export {
   type WhyAnswer
 } from './testing/index.js'
 
-/** Injects faults to find bugs in an operator, like `kabuki explore`. Check the result with `assert.ok(report.ok, report.text)`. */
+/**
+ * Injects faults to find bugs in an operator, like `kabuki explore`. Check the result with
+ * `assert.ok(report.ok, report.text)`.
+ */
 export const explore = async (options: ExploreOptions): Promise<ExploreReport> =>
   (await import('./testing/explore/runner/index.js')).explore(options)

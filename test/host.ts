@@ -14,13 +14,20 @@ export const listRecursively = (folder: string | URL): string[] =>
 /** The variables that give a process its temporary folder. */
 export const tempFolderEnv = (folder: string): Record<string, string> => ({ TMPDIR: folder, TEMP: folder })
 
-export function assertMode(t: Test, file: string, mode: number, message = `${file} has mode ${mode.toString(8)}`): void {
+export function assertMode(
+  t: Test,
+  file: string,
+  mode: number,
+  message = `${file} has mode ${mode.toString(8)}`
+): void {
   t.equal(statSync(file).mode & 0o777, mode, message, { skip: skipUnlessFileModes })
 }
 
 /** On Windows, `npm` is a batch file, which only a shell can run. */
 export const npmCommand: readonly [string, ...string[]] =
-  process.platform === 'win32' ? [process.execPath, join(dirname(process.execPath), 'node_modules/npm/bin/npm-cli.js')] : ['npm']
+  process.platform === 'win32'
+    ? [process.execPath, join(dirname(process.execPath), 'node_modules/npm/bin/npm-cli.js')]
+    : ['npm']
 
 /** Treats a zombie process as dead, because in a container there may be no init process to reap it. */
 export function isAlive(pid: number | string): boolean {
@@ -54,4 +61,5 @@ export const mayBindLowPorts = (): Promise<boolean> =>
 export const canBindLowPorts = await mayBindLowPorts()
 
 /** Reads the output of `npm pack --json`, which is a list before npm 12, and a map by package name since. */
-export const packResultOf = (output: string) => Object.values(JSON.parse(output))[0] as { filename: string; unpackedSize: number }
+export const packResultOf = (output: string) =>
+  Object.values(JSON.parse(output))[0] as { filename: string; unpackedSize: number }

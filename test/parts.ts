@@ -1,7 +1,8 @@
-// The parts of `npm run test:long`. Their files start in this order, so the longest come first. Those that run alone start last.
+// The parts of `npm run test:long`. Their files start in this order, so the longest come first. Those that run alone
+// start last.
 //
-// A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part that matches its path.
-// The last part matches everything, so no file can be left out.
+// A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part
+// that matches its path. The last part matches everything, so no file can be left out.
 
 interface Part {
   readonly name: string
@@ -31,7 +32,10 @@ export const parts: readonly Part[] = [
   { name: 'fault-table', files: /^e2e\/fault-table/ },
   { name: 'chaos', files: /^(e2e|journeys)\/(chaos|fault-impact)/ },
   { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
-  { name: 'faults', files: /^(faults\/|e2e\/(faults|api-faults|fault-probes|dns|pod-traffic|partition|link-fault-scope))/ },
+  {
+    name: 'faults',
+    files: /^(faults\/|e2e\/(faults|api-faults|fault-probes|dns|pod-traffic|partition|link-fault-scope))/
+  },
   {
     name: 'containers',
     files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/

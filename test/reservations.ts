@@ -1,7 +1,8 @@
 // Reserves ports and loopback addresses, so that tests in parallel processes never compete for them.
 //
-// Use port 0 for a listener that lives as long as its test. Reserve a port if the test needs its number in advance, or expects it to stay
-// closed: the system may give a port that was opened as port 0 to another process as soon as it is closed.
+// Use port 0 for a listener that lives as long as its test. Reserve a port if the test needs its number in advance, or
+// expects it to stay closed: the system may give a port that was opened as port 0 to another process as soon as it is
+// closed.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,8 +31,8 @@ const smallPool: PortPool = { start: 12_000, end: remappableEnd, blockSize: 15 }
 export const clusterPool: PortPool = { start: remappableEnd, end: 20_000, blockSize: 149 }
 
 /**
- * Claims a block whose ports are free on 127.0.0.1, as are the ports to which they are remapped. A listening socket on the port
- * before the block holds it, so the kernel frees it when this process ends.
+ * Claims a block whose ports are free on 127.0.0.1, as are the ports to which they are remapped. A listening socket on
+ * the port before the block holds it, so the kernel frees it when this process ends.
  */
 export async function claimPortBlock({ start, end, blockSize }: PortPool): Promise<PortBlock> {
   for (let lock = start; lock + blockSize < end; lock += blockSize + 1) {
@@ -45,7 +46,8 @@ export async function claimPortBlock({ start, end, blockSize }: PortPool): Promi
 
 /** Returns the first of `count` consecutive ports that no other test uses until this process exits. */
 export async function reservePorts(count = 1): Promise<number> {
-  if (count > smallPool.blockSize) throw new Error(`a test can reserve at most ${smallPool.blockSize} consecutive ports`)
+  if (count > smallPool.blockSize)
+    throw new Error(`a test can reserve at most ${smallPool.blockSize} consecutive ports`)
   const { first } = await claimPortBlock(smallPool)
   return first
 }
@@ -58,7 +60,9 @@ async function areFree(first: number, count: number): Promise<boolean> {
   return true
 }
 
-/** Claims a range of pod addresses and a range of Service addresses, as a cluster does. The caller must release them. */
+/**
+ * Claims a range of pod addresses and a range of Service addresses, as a cluster does. The caller must release them.
+ */
 export async function reserveAddresses(): Promise<ClaimedAddresses> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-addresses-'))
   try {

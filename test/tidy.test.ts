@@ -64,10 +64,9 @@ const rules: readonly Rule[] = [
   {
     name: 'tests use strict assertions that can fail',
     check: checkStrictMatchers,
-    bad: ['same(a, b)', 'has(a, b)', 'match(a, [])', 'match(a, {}, "why")', 'hasStrict(a, { b: [1, []] })'].map(call => [
-      'test/a.test.ts',
-      `t.${call}`
-    ]),
+    bad: ['same(a, b)', 'has(a, b)', 'match(a, [])', 'match(a, {}, "why")', 'hasStrict(a, { b: [1, []] })'].map(
+      call => ['test/a.test.ts', `t.${call}`]
+    ),
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
   },
   {
@@ -189,7 +188,10 @@ const rules: readonly Rule[] = [
     name: 'no test matches against an empty string, which would always pass',
     check: checkNoEmptyStringPatterns,
     bad: [['test/tools/dashboard/views.test.ts', "t.match(say('', 1), { told: [{ reason: '' }] }, 'nothing')"]],
-    good: ['test/tools/dashboard/views.test.ts', "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"]
+    good: [
+      'test/tools/dashboard/views.test.ts',
+      "t.match(say(''), { reason: /^$/, of: [`${a}`, `${b} is`] }, '')\nt.equal(say('a'), '')"
+    ]
   },
   {
     name: 'no comment begins with "Of"',
@@ -218,7 +220,9 @@ t.test('the table of allowed imports between folders has no cycle', async t => {
 
 t.test('a subfolder may import from a sibling only if that sibling is listed before it', async t => {
   const countViolations = (file: string, text: string, more = {}): number =>
-    checkPartImports([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
+    checkPartImports([sourceOf(`lib/store/raft/${file}`, text)], {
+      'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more }
+    }).length
   t.equal(countViolations('b/x.ts', "import { y } from '../a/y.js'"), 0)
   t.equal(countViolations('top.ts', "import { y } from './b/y.js'"), 0)
   t.equal(countViolations('a/x.ts', "import { y } from '../b/y.js'"), 1)
@@ -236,7 +240,8 @@ function report(t: Test, violations: readonly string[]): void {
 
 for (const { name, check, bad, good } of rules) {
   t.test(name, async t => {
-    for (const [path, text] of bad) t.equal(check([sourceOf(path, text)]).length, 1, `the rule reports ${path}: ${text.slice(0, 60)}`)
+    for (const [path, text] of bad)
+      t.equal(check([sourceOf(path, text)]).length, 1, `the rule reports ${path}: ${text.slice(0, 60)}`)
     t.strictSame(check([sourceOf(...good)]), [], 'the rule accepts the valid sample')
     report(t, check(sources))
   })

@@ -44,13 +44,24 @@ export function findObstacle(operator: Operator, checkouts: string): string | un
     return `It has no checkout. Run: git clone https://github.com/${repository} "${checkout}" && ${checkOut}`
   const head = spawnSync('git', ['-C', checkout, 'rev-parse', 'HEAD'], { encoding: 'utf8' })
   if (head.status !== 0) return `Git cannot read its commit: ${head.error?.message ?? head.stderr.trim()}`
-  if (head.stdout.trim() !== commit) return `Its checkout is at another commit. Build it again after you run: ${checkOut}`
+  if (head.stdout.trim() !== commit)
+    return `Its checkout is at another commit. Build it again after you run: ${checkOut}`
   const path = join(checkout, folder, program)
-  return existsSync(path) ? undefined : `Its program is missing. Build it as ${path}, with the clock if it is written in Go.`
+  return existsSync(path)
+    ? undefined
+    : `Its program is missing. Build it as ${path}, with the clock if it is written in Go.`
 }
 
 export async function exploreCheckout(operator: Operator, settings: ExploreSettings): Promise<Exploration[]> {
-  const { name, folder = '', program = defaultProgram, command = [`./${program}`], sample, config, isResizable } = operator
+  const {
+    name,
+    folder = '',
+    program = defaultProgram,
+    command = [`./${program}`],
+    sample,
+    config,
+    isResizable
+  } = operator
   const [cwd, out] = [join(settings.checkouts, name, folder), join(settings.out, name)]
   mkdirSync(out, { recursive: true })
   const steps = sample === undefined ? [] : writeSteps(sample, cwd, out)
@@ -60,7 +71,16 @@ export async function exploreCheckout(operator: Operator, settings: ExploreSetti
   const explorations: Exploration[] = []
   for (const mode of ['faults', 'fields'] as const) {
     const prefix = join(out, mode)
-    const flags = [...modeFlags[mode], '--for', `${settings.limitSeconds}s`, '--no-cache', '--out', prefix, '-o', 'json']
+    const flags = [
+      ...modeFlags[mode],
+      '--for',
+      `${settings.limitSeconds}s`,
+      '--no-cache',
+      '--out',
+      prefix,
+      '-o',
+      'json'
+    ]
     const args = [
       'explore',
       ...steps,
@@ -72,7 +92,10 @@ export async function exploreCheckout(operator: Operator, settings: ExploreSetti
     console.log(`  kabuki ${args.join(' ')}`)
     const [files, before] = [[openSync(`${prefix}.json`, 'w'), openSync(`${prefix}.log`, 'w')], machineCpuSeconds()]
     const timeout = (settings.limitSeconds + overrunSecondsMax) * 1_000
-    await once(spawn(process.execPath, [kabuki, ...args], { cwd, stdio: ['ignore', ...files], timeout, killSignal: 'SIGKILL' }), 'exit')
+    await once(
+      spawn(process.execPath, [kabuki, ...args], { cwd, stdio: ['ignore', ...files], timeout, killSignal: 'SIGKILL' }),
+      'exit'
+    )
     for (const file of files) closeSync(file)
     explorations.push({ mode, report: readReport(`${prefix}.json`), cpuSeconds: machineCpuSeconds() - before })
   }
@@ -80,12 +103,17 @@ export async function exploreCheckout(operator: Operator, settings: ExploreSetti
 }
 
 function writeSteps({ file, needs = [], edits = [() => {}] }: Sample, cwd: string, out: string): string[] {
-  const objects = structuredClone(groupByFile(new ManifestReader().read(join(cwd, file))).flatMap(manifest => manifest.objects))
+  const objects = structuredClone(
+    groupByFile(new ManifestReader().read(join(cwd, file))).flatMap(manifest => manifest.objects)
+  )
   const custom = objects.filter(object => isCustomResource(object))
   return edits.map((edit, index) => {
     for (const { spec } of custom) edit(spec)
     const path = join(out, index === 0 ? '1-create.json' : `${index + 1}-change.json`)
-    writeFileSync(path, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: index === 0 ? [...needs, ...objects] : custom }, null, 2))
+    writeFileSync(
+      path,
+      JSON.stringify({ apiVersion: 'v1', kind: 'List', items: index === 0 ? [...needs, ...objects] : custom }, null, 2)
+    )
     return path
   })
 }
@@ -99,4 +127,5 @@ function readReport(path: string): Report | undefined {
   }
 }
 
-const machineCpuSeconds = (): number => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1_000
+const machineCpuSeconds = (): number =>
+  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0) / 1_000

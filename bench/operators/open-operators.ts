@@ -22,7 +22,9 @@ export const currentOperators: readonly Operator[] = [
     explore: words('--crds helm/flink-kubernetes-operator/crds'),
     // The folder must also have the standalone module's JAR and a logging backend, as the operator's image does.
     program: 'bin/flink-kubernetes-operator-1.15.0-shaded.jar',
-    command: words('java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp bin/* org.apache.flink.kubernetes.operator.FlinkOperator'),
+    command: words(
+      'java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp bin/* org.apache.flink.kubernetes.operator.FlinkOperator'
+    ),
     sample: { file: 'examples/basic.yaml', needs: [serviceAccount('flink')] },
     bugs: []
   },
@@ -45,7 +47,9 @@ export const currentOperators: readonly Operator[] = [
     name: 'victoriametrics',
     repository: 'VictoriaMetrics/operator',
     commit: '5e62d6bf559fc63d556d16e8c8081643227a248c', // 0.74.1
-    explore: words('config/examples/vmcluster.yaml --crds config/crd/overlay/crd.descriptionless.yaml --env ENABLE_WEBHOOKS=false'),
+    explore: words(
+      'config/examples/vmcluster.yaml --crds config/crd/overlay/crd.descriptionless.yaml --env ENABLE_WEBHOOKS=false'
+    ),
     isResizable: true,
     bugs: []
   }
@@ -59,7 +63,10 @@ export const operatorsWithBugs: readonly Operator[] = [
     explore: words('--crds config/crd/bases --env WATCH_NAMESPACE=default --env ENABLE_WEBHOOKS=false'),
     isResizable: true,
     command: words('./bin/manager --webhook-enabled=false'),
-    sample: { file: 'config/samples/simplenificluster.yaml', edits: [spec => Object.assign(spec, { oneNifiNodePerNode: false })] },
+    sample: {
+      file: 'config/samples/simplenificluster.yaml',
+      edits: [spec => Object.assign(spec, { oneNifiNodePerNode: false })]
+    },
     bugs: [
       {
         issue: 79,
@@ -69,7 +76,8 @@ export const operatorsWithBugs: readonly Operator[] = [
       {
         issue: 336,
         summary: 'A change to the annotations of a storage configuration does not reach its claim.',
-        pattern: /^(not-applied|misapplied|left-behind):persistentvolumeclaim:.*metadata\.annotations(?!.(banzai|mountPath|storageName))/m
+        pattern:
+          /^(not-applied|misapplied|left-behind):persistentvolumeclaim:.*metadata\.annotations(?!.(banzai|mountPath|storageName))/m
       },
       {
         issue: 435,
@@ -94,7 +102,10 @@ export const operatorsWithBugs: readonly Operator[] = [
     commit: 'b630f4c4ea9ca6d7a0f014958842f1a546b2639a', // 0.92.1
     explore: words('--crds config/crd/bases'),
     isResizable: true,
-    sample: { file: 'config/samples/core_v1alpha1_opentelemetrycollector.yaml', edits: [spec => Object.assign(spec, { replicas: 1 })] },
+    sample: {
+      file: 'config/samples/core_v1alpha1_opentelemetrycollector.yaml',
+      edits: [spec => Object.assign(spec, { replicas: 1 })]
+    },
     bugs: [
       {
         issue: 2568,
@@ -106,7 +117,11 @@ export const operatorsWithBugs: readonly Operator[] = [
         summary: 'The operator panics if the endpoint of a Prometheus exporter has no port.',
         pattern: /^crash:.*PrometheusExporterParser/m
       },
-      { issue: 2651, summary: 'The Ingress stays after it is removed from the spec.', pattern: /^left-behind:ingress:[^:\n]*$/m },
+      {
+        issue: 2651,
+        summary: 'The Ingress stays after it is removed from the spec.',
+        pattern: /^left-behind:ingress:[^:\n]*$/m
+      },
       {
         issue: 2888,
         summary: 'The old workload stays after the mode changes.',

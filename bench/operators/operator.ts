@@ -39,11 +39,18 @@ export interface Bug {
   /** The number of its issue or pull request in the repository, if it was published. */
   readonly issue?: number
   readonly summary: string
-  /** It is tested against a finding's id, title, differences and plans, each on its own line and in this order. A missed bug's pattern is a guess. */
+  /**
+   * It is tested against a finding's id, title, differences and plans, each on its own line and in this order. A missed
+   * bug's pattern is a guess.
+   */
   readonly pattern: RegExp
 }
 
 /** Splits a command line whose arguments contain no spaces. */
 export const words = (line: string): string[] => line.split(' ')
 
-export const serviceAccount = (name: string): KubernetesObject => ({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } })
+export const serviceAccount = (name: string): KubernetesObject => ({
+  apiVersion: 'v1',
+  kind: 'ServiceAccount',
+  metadata: { name }
+})

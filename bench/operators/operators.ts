@@ -33,9 +33,13 @@ export const operators: Scenario = {
   targets: [],
   async run() {
     const { KABUKI_OPERATORS, KABUKI_OPERATORS_ONLY, KABUKI_OPERATORS_SEALED, KABUKI_OPERATORS_SECONDS } = process.env
-    const selected = selectGroups(KABUKI_OPERATORS_ONLY ? KABUKI_OPERATORS_ONLY.split(',') : [], KABUKI_OPERATORS_SEALED === '1')
+    const selected = selectGroups(
+      KABUKI_OPERATORS_ONLY ? KABUKI_OPERATORS_ONLY.split(',') : [],
+      KABUKI_OPERATORS_SEALED === '1'
+    )
     const limitSeconds = Number(KABUKI_OPERATORS_SECONDS ?? defaultLimitSeconds)
-    if (!Number.isInteger(limitSeconds) || limitSeconds <= 0) throw new Error('KABUKI_OPERATORS_SECONDS must be a positive integer')
+    if (!Number.isInteger(limitSeconds) || limitSeconds <= 0)
+      throw new Error('KABUKI_OPERATORS_SECONDS must be a positive integer')
     if (!KABUKI_OPERATORS) {
       console.log('No operator was run. Set KABUKI_OPERATORS to a folder for the checkouts.')
       const count = selected.flatMap(({ rows }) => rows).length
@@ -62,8 +66,10 @@ function selectGroups(names: readonly string[], mayRunSealed: boolean): Group[] 
   const namesOf = (group: Group): string[] => [group, ...group.rows].map(({ name }) => name)
   for (const name of names) {
     const group = groups.find(candidate => namesOf(candidate).includes(name))
-    if (group === undefined) throw new Error(`no row or group is called ${name}; there are ${groups.flatMap(namesOf).join(', ')}`)
-    if (group.isSealed && !mayRunSealed) throw new Error(`${name} is sealed; set KABUKI_OPERATORS_SEALED=1 for a final measurement`)
+    if (group === undefined)
+      throw new Error(`no row or group is called ${name}; there are ${groups.flatMap(namesOf).join(', ')}`)
+    if (group.isSealed && !mayRunSealed)
+      throw new Error(`${name} is sealed; set KABUKI_OPERATORS_SEALED=1 for a final measurement`)
   }
   const isNamed = ({ name }: Group | Operator): boolean => names.length === 0 || names.includes(name)
   return groups
@@ -74,6 +80,7 @@ function selectGroups(names: readonly string[], mayRunSealed: boolean): Group[] 
 async function runOperator(operator: Operator, settings: ExploreSettings): Promise<Outcome> {
   const result = findObstacle(operator, settings.checkouts) ?? (await exploreCheckout(operator, settings).catch(String))
   const outcome = { operator, explorations: typeof result === 'string' ? [] : result }
-  for (const line of typeof result === 'string' ? [`not run: ${result}`] : describeOutcome(outcome)) console.log(`  ${line}`)
+  for (const line of typeof result === 'string' ? [`not run: ${result}`] : describeOutcome(outcome))
+    console.log(`  ${line}`)
   return outcome
 }

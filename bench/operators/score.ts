@@ -17,11 +17,15 @@ type Finding = Report['findings'][number]
 
 const isMatch = ({ pattern }: Bug, { id, title, differences, plan, change, otherPlans }: Finding): boolean =>
   pattern.test([id, title, ...differences, change ? `${change.id} ${change.text}` : plan?.id, ...otherPlans].join('\n'))
-const findingsOf = ({ explorations }: Outcome): Finding[] => explorations.flatMap(({ report }) => report?.findings ?? [])
-const matchesOf = (outcome: Outcome, bug: Bug): Finding[] => findingsOf(outcome).filter(finding => isMatch(bug, finding))
+const findingsOf = ({ explorations }: Outcome): Finding[] =>
+  explorations.flatMap(({ report }) => report?.findings ?? [])
+const matchesOf = (outcome: Outcome, bug: Bug): Finding[] =>
+  findingsOf(outcome).filter(finding => isMatch(bug, finding))
 const hasVerdict = ({ report }: Exploration): boolean => report !== undefined && report.result !== 'error'
 /** Both runs can report the same finding. */
-const distinct = (findings: readonly Finding[]): Finding[] => [...new Map(findings.map(finding => [finding.id, finding])).values()]
+const distinct = (findings: readonly Finding[]): Finding[] => [
+  ...new Map(findings.map(finding => [finding.id, finding])).values()
+]
 
 function unmatchedOf(outcome: Outcome): Finding[] {
   const matched = new Set(outcome.operator.bugs.flatMap(bug => matchesOf(outcome, bug)).map(({ id }) => id))
@@ -44,7 +48,10 @@ export function describeOutcome(outcome: Outcome): string[] {
     ...bugs.flatMap(bug => {
       const matches = distinct(matchesOf(outcome, bug))
       const url = `https://github.com/${repository}/${bug.issue === undefined ? `tree/${commit}` : `issues/${bug.issue}`}`
-      return [`${matches.length > 0 ? 'found' : 'missed'}: ${bug.summary} ${url}`, ...matches.map(({ id }) => `  as ${id}`)]
+      return [
+        `${matches.length > 0 ? 'found' : 'missed'}: ${bug.summary} ${url}`,
+        ...matches.map(({ id }) => `  as ${id}`)
+      ]
     }),
     ...unmatchedOf(outcome).map(({ id, title }) => `to review: ${title} (${id})`)
   ]
@@ -56,7 +63,8 @@ export function summarize(group: string, outcomes: readonly Outcome[]): Measurem
   const notRun = row('operators not run', `of ${outcomes.length}`, outcomes.length - ran.length)
   if (ran.length === 0) return outcomes.length === 0 ? [] : [notRun]
   const explorations = ran.flatMap(outcome => outcome.explorations)
-  const verdicts = (mode: Exploration['mode']): number => explorations.filter(item => item.mode === mode && hasVerdict(item)).length
+  const verdicts = (mode: Exploration['mode']): number =>
+    explorations.filter(item => item.mode === mode && hasVerdict(item)).length
   const found = ran.flatMap(outcome => outcome.operator.bugs.map(bug => matchesOf(outcome, bug).length > 0))
   const cpuSeconds = explorations.reduce((sum, item) => sum + item.cpuSeconds, 0)
   return [
@@ -64,7 +72,11 @@ export function summarize(group: string, outcomes: readonly Outcome[]): Measurem
     row('verdicts with faults', `of ${ran.length}`, verdicts('faults')),
     row('verdicts with --fields', `of ${ran.length}`, verdicts('fields')),
     ...(found.length > 0 ? [row('bugs found', `of ${found.length}`, found.filter(Boolean).length)] : []),
-    row('findings to review', `of ${ran.flatMap(outcome => distinct(findingsOf(outcome))).length}`, ran.flatMap(unmatchedOf).length),
+    row(
+      'findings to review',
+      `of ${ran.flatMap(outcome => distinct(findingsOf(outcome))).length}`,
+      ran.flatMap(unmatchedOf).length
+    ),
     row('CPU time of the machine', 's', cpuSeconds)
   ]
 }

@@ -9,7 +9,9 @@ export const sealedCurrentOperators: readonly Operator[] = [
     name: 'fluent',
     repository: 'fluent/fluent-operator',
     commit: '7ab60a3ead9130cf9a24a3c07f540353dfa9e099', // 3.10.0
-    explore: words('manifests/quick-start/fluentbit.yaml --crds manifests/setup/setup.yaml --rbac manifests/setup/setup.yaml'),
+    explore: words(
+      'manifests/quick-start/fluentbit.yaml --crds manifests/setup/setup.yaml --rbac manifests/setup/setup.yaml'
+    ),
     bugs: []
   },
   {
@@ -57,7 +59,8 @@ export const sealedOperatorsWithBugs: readonly Operator[] = [
       },
       {
         issue: 602,
-        summary: 'A switch between ephemeral and persistent storage changes the pod template but not the claim templates.',
+        summary:
+          'A switch between ephemeral and persistent storage changes the pod template but not the claim templates.',
         pattern: /volumeClaimTemplates[\s\S]*^field:.*:spec\.dataStorage(\.persistent|\.ephemeral)?:/m
       },
       {

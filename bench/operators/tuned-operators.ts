@@ -1,8 +1,8 @@
 // kubebuilder's tutorial, and the five operators whose 28 bugs `explore` was tuned on.
 //
-// The commands reconstruct the runs in docs/internals/benchmarks.md. The summaries and patterns are model-labelled. Most
-// are inferred from the fixes and from the reproductions of Sieve and Acto, not from the reports themselves. The summary
-// of RabbitMQ's 968 has no such source.
+// The commands reconstruct the runs in docs/internals/benchmarks.md. The summaries and patterns are model-labelled.
+// Most are inferred from the fixes and from the reproductions of Sieve and Acto, not from the reports themselves. The
+// summary of RabbitMQ's 968 has no such source.
 
 import { type Operator, serviceAccount, words } from './operator.js'
 
@@ -12,7 +12,12 @@ export const tutorial: Operator = {
   commit: '034c380389c00396878da8b388d42b17d55f8dd8', // 4.15.0
   explore: [],
   folder: 'docs/book/src/cronjob-tutorial/testdata/project',
-  bugs: [{ summary: 'The Degraded condition stays true after one failure to create a Job.', pattern: /^differs:cronjob:.*Degraded/m }]
+  bugs: [
+    {
+      summary: 'The Degraded condition stays true after one failure to create a Job.',
+      pattern: /^differs:cronjob:.*Degraded/m
+    }
+  ]
 }
 
 export const tunedOperators: readonly Operator[] = [
@@ -24,7 +29,9 @@ export const tunedOperators: readonly Operator[] = [
     isResizable: true,
     sample: {
       file: 'example/redis-cluster.yaml',
-      needs: [{ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'redis-secret' }, stringData: { password: 'example' } }]
+      needs: [
+        { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'redis-secret' }, stringData: { password: 'example' } }
+      ]
     },
     bugs: [
       {
@@ -38,15 +45,31 @@ export const tunedOperators: readonly Operator[] = [
         pattern: /^crash:.*(generateContainerDef|enableRedisMonitoring)/m
       },
       { issue: 287, summary: 'The followers get no PodDisruptionBudget.', pattern: /ignores .*redisFollower\.pdb/m },
-      { issue: 290, summary: 'The resources at the top of the spec have no effect.', pattern: /ignores .*spec\.resources/m },
-      { issue: 292, summary: 'The operator panics if it cannot find the container for a command.', pattern: /^crash:.*executeCommand/m },
-      { issue: 293, summary: 'The operator panics if redisSecret lacks a name or a key.', pattern: /^crash:.*getEnvironmentVariables/m },
+      {
+        issue: 290,
+        summary: 'The resources at the top of the spec have no effect.',
+        pattern: /ignores .*spec\.resources/m
+      },
+      {
+        issue: 292,
+        summary: 'The operator panics if it cannot find the container for a command.',
+        pattern: /^crash:.*executeCommand/m
+      },
+      {
+        issue: 293,
+        summary: 'The operator panics if redisSecret lacks a name or a key.',
+        pattern: /^crash:.*getEnvironmentVariables/m
+      },
       {
         issue: 474,
         summary: "The Services keep the exporter's port after the exporter is disabled.",
         pattern: /^(not-applied|misapplied|left-behind):service:.*ports/m
       },
-      { issue: 480, summary: 'A pod that cannot be scheduled stays after the spec is reverted.', pattern: /^unrecovered:/m }
+      {
+        issue: 480,
+        summary: 'A pod that cannot be scheduled stays after the spec is reverted.',
+        pattern: /^unrecovered:/m
+      }
     ]
   },
   {
@@ -99,11 +122,26 @@ export const tunedOperators: readonly Operator[] = [
     commit: '902e4cf5689e2df14a69138b36ed597dfa47b178', // 0.7.4
     explore: words('--crds config/crd/bases --rbac config/rbac --rbac config/manager --env WATCH_NAMESPACE=default'),
     isResizable: true,
-    sample: { file: 'config/samples/mongodb.com_v1_mongodbcommunity_cr.yaml', needs: [serviceAccount('mongodb-database')] },
+    sample: {
+      file: 'config/samples/mongodb.com_v1_mongodbcommunity_cr.yaml',
+      needs: [serviceAccount('mongodb-database')]
+    },
     bugs: [
-      { issue: 1024, summary: 'A new replica set with arbiters does not start.', pattern: /fresh start fails.*arbiters/m },
-      { issue: 1054, summary: 'The operator panics if TLS is enabled without a CA.', pattern: /^crash:.*(TLS|getCaCrt)/m },
-      { issue: 1055, summary: 'The operator panics if the list of authentication modes is empty.', pattern: /^crash:.*GetScramOptions/m },
+      {
+        issue: 1024,
+        summary: 'A new replica set with arbiters does not start.',
+        pattern: /fresh start fails.*arbiters/m
+      },
+      {
+        issue: 1054,
+        summary: 'The operator panics if TLS is enabled without a CA.',
+        pattern: /^crash:.*(TLS|getCaCrt)/m
+      },
+      {
+        issue: 1055,
+        summary: 'The operator panics if the list of authentication modes is empty.',
+        pattern: /^crash:.*GetScramOptions/m
+      },
       {
         issue: 1072,
         summary: 'The replica set does not recover from an invalid featureCompatibilityVersion.',
@@ -125,7 +163,9 @@ export const tunedOperators: readonly Operator[] = [
     name: 'cass',
     repository: 'k8ssandra/cass-operator',
     commit: '973cea89cad9d407fcac0f2ed388e98fdae3bc2a',
-    explore: words('--crds config/crd --nodes 3 --ignore seed-node --env WATCH_NAMESPACE=default --env ENABLE_WEBHOOKS=false'),
+    explore: words(
+      '--crds config/crd --nodes 3 --ignore seed-node --env WATCH_NAMESPACE=default --env ENABLE_WEBHOOKS=false'
+    ),
     isResizable: true,
     command: words('./bin/manager --config {config}'),
     config: {
@@ -160,7 +200,11 @@ export const tunedOperators: readonly Operator[] = [
         summary: 'Labels and annotations stay on a Service after they are removed from the spec.',
         pattern: /^left-behind:service:.*(labels|annotations)/m
       },
-      { issue: 471, summary: 'The tolerations in podTemplateSpec have no effect.', pattern: /ignores .*podTemplateSpec.*tolerations/m },
+      {
+        issue: 471,
+        summary: 'The tolerations in podTemplateSpec have no effect.',
+        pattern: /ignores .*podTemplateSpec.*tolerations/m
+      },
       {
         issue: 705,
         summary: 'The operator panics if the Secret in configSecret has no annotations.',

@@ -86,11 +86,22 @@ export function manifestsOf(image: string): object[] {
     containers: [{ name: 'web', image, readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2 } }],
     affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
     topologySpreadConstraints: [
-      { maxSkew: 1, topologyKey: hostname, whenUnsatisfiable: 'DoNotSchedule', nodeTaintsPolicy: 'Honor', labelSelector: selector }
+      {
+        maxSkew: 1,
+        topologyKey: hostname,
+        whenUnsatisfiable: 'DoNotSchedule',
+        nodeTaintsPolicy: 'Honor',
+        labelSelector: selector
+      }
     ]
   }
   return [
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2, selector, template: { metadata: { labels }, spec } } },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas: 2, selector, template: { metadata: { labels }, spec } }
+    },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: labels, ports: [{ port: 80 }] } }
   ]
 }
@@ -100,10 +111,16 @@ export const settleMs = 3_000
 const pollMs = 500
 const recoveryMsMax = 120_000
 
-/** Waits until all nodes are schedulable, and deletes the previous trial's pods so that their restart counts do not carry over. */
+/**
+ * Waits until all nodes are schedulable, and deletes the previous trial's pods so that their restart counts do not
+ * carry over.
+ */
 export async function resetWorkload(kubectl: Kubectl): Promise<void> {
   const endMs = performance.now() + recoveryMsMax
-  while ((await kubectl('get', 'nodes', '-o=jsonpath={range .items[*]}{.metadata.name}{.spec.taints},{end}')) !== `${nodeNames},`) {
+  while (
+    (await kubectl('get', 'nodes', '-o=jsonpath={range .items[*]}{.metadata.name}{.spec.taints},{end}')) !==
+    `${nodeNames},`
+  ) {
     if (performance.now() > endMs) throw new Error(`a node is missing or tainted:\n${await kubectl('get', 'nodes')}`)
     await sleep(pollMs)
   }

@@ -1,4 +1,5 @@
-// Runs the disruptions on kabuki as a user would, with `kabuki chaos run`. The results come from the experiment's report.
+// Runs the disruptions on kabuki as a user would, with `kabuki chaos run`. The results come from the experiment's
+// report.
 
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -31,7 +32,9 @@ export const withStandIns: TrialCluster = use => withCluster([], cluster => use(
 export const withRunc: TrialCluster = use =>
   withRuncCluster([], (cluster, registry) => use(trialRunnerFor(cluster, registry.image('nginx'))))
 
-/** A shell command cannot watch heartbeats in the simulator, so the rounds are spread evenly over one heartbeat period. */
+/**
+ * A shell command cannot watch heartbeats in the simulator, so the rounds are spread evenly over one heartbeat period.
+ */
 export const withSimulator: TrialCluster = use =>
   use((disruption, round, rounds) => {
     const wait = `${Math.round((heartbeatMs * (round + 0.5)) / rounds)}ms`
@@ -41,11 +44,19 @@ export const withSimulator: TrialCluster = use =>
 function trialRunnerFor({ kubeconfig, dataDir }: ClusterProcess, image: string): RunTrial {
   return async disruption => {
     await resetWorkload(async (...args) => (await run(kubectlPath(), ['--kubeconfig', kubeconfig, ...args])).stdout)
-    return runExperiment(disruption, image, disruption.stopsHeartbeats ? [{ run: untilMidHeartbeat }] : [], ['--data-dir', dataDir])
+    return runExperiment(disruption, image, disruption.stopsHeartbeats ? [{ run: untilMidHeartbeat }] : [], [
+      '--data-dir',
+      dataDir
+    ])
   }
 }
 
-async function runExperiment(disruption: Disruption, image: string, before: readonly object[], flags: readonly string[]): Promise<Trial> {
+async function runExperiment(
+  disruption: Disruption,
+  image: string,
+  before: readonly object[],
+  flags: readonly string[]
+): Promise<Trial> {
   const { name, step, windowMs } = disruption
   const experiment = {
     manifests: manifestsOf(image),
@@ -66,7 +77,8 @@ async function runExperiment(disruption: Disruption, image: string, before: read
 /** A probe runs during the whole experiment, so this leaves out its calls before and after the window. */
 function trialOf({ checks, probes: [probe], tookMs }: ExperimentReport, { name, windowMs }: Disruption): Trial {
   const startMs = checks.find(check => check.name === name)?.atMs
-  if (startMs === undefined || probe === undefined || probe.outages.length < probe.outageCount) throw new Error('the report is incomplete')
+  if (startMs === undefined || probe === undefined || probe.outages.length < probe.outageCount)
+    throw new Error('the report is incomplete')
   if (probe.outages.some(({ atMs }) => atMs < startMs - probeTimeoutMs))
     throw new Error('calls failed before the disruption: run the benchmark on a machine that is less busy')
   const outages = probe.outages.filter(({ atMs, lastedMs }) => atMs + lastedMs > startMs && atMs < startMs + windowMs)

@@ -13,8 +13,16 @@ const hosts = { 'stand-ins': withStandIns, runc: withRunc, simulator: withSimula
 /** The shorter disruptions lose calls in races, so their results vary more. */
 const roundsOf = ({ stopsHeartbeats }: Disruption, long: boolean): number => (stopsHeartbeats ? 2 : 12) * (long ? 3 : 1)
 
-const failedShareTarget: PerformanceTarget = { measurement: 'node faults: largest difference in failed calls', at: 'most', value: 10 }
-const outageTarget: PerformanceTarget = { measurement: 'node faults: largest difference in the outage', at: 'most', value: 20 }
+const failedShareTarget: PerformanceTarget = {
+  measurement: 'node faults: largest difference in failed calls',
+  at: 'most',
+  value: 10
+}
+const outageTarget: PerformanceTarget = {
+  measurement: 'node faults: largest difference in the outage',
+  at: 'most',
+  value: 20
+}
 const failedFactorTarget: PerformanceTarget = {
   measurement: 'kills, drains and rollouts: largest factor in failed calls',
   at: 'most',
@@ -34,7 +42,10 @@ export const outages: Scenario = {
     const running = sides.map(([name, side]) => measure(name, side, long))
     await Promise.allSettled(running) // Every cluster stops before a failure is reported.
     const results = await Promise.all(running)
-    const rows = disruptions.map(disruption => [disruption.name, ...results.map(result => formatCell(result.get(disruption) ?? []))])
+    const rows = disruptions.map(disruption => [
+      disruption.name,
+      ...results.map(result => formatCell(result.get(disruption) ?? []))
+    ])
     const titles = ['disruption', ...sides.map(([name]) => name)]
     console.log(`\n${[titles, titles.map(() => '---'), ...rows].map(row => `| ${row.join(' | ')} |\n`).join('')}`)
     return differences(results[0] as Results, results.slice(1))
@@ -56,7 +67,8 @@ async function measure(name: string, side: TrialCluster, long: boolean): Promise
 }
 
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
-const failedPercent = (trials: readonly Trial[]): number => mean(trials.map(({ failed, calls }) => (100 * failed) / calls))
+const failedPercent = (trials: readonly Trial[]): number =>
+  mean(trials.map(({ failed, calls }) => (100 * failed) / calls))
 /** Counts the failed calls of all rounds. One more keeps a ratio finite, because a drain often loses none. */
 const failedCalls = (trials: readonly Trial[]): number => trials.reduce((sum, { failed }) => sum + failed, 1)
 const outageSeconds = (trials: readonly Trial[]): number => mean(trials.map(({ outageMs }) => outageMs / 1000))
@@ -72,10 +84,16 @@ function differences(upstreamResults: Results, kabukiResults: readonly Results[]
   const nodeFaults = pairs.filter(({ disruption }) => disruption.stopsHeartbeats)
   const shares = nodeFaults.map(({ ours, theirs }) => Math.abs(failedPercent(ours) - failedPercent(theirs)))
   const lengths = nodeFaults.map(({ ours, theirs }) => 100 * Math.abs(outageSeconds(ours) / outageSeconds(theirs) - 1))
-  const ratios = pairs.filter(pair => !nodeFaults.includes(pair)).map(({ ours, theirs }) => failedCalls(ours) / failedCalls(theirs))
+  const ratios = pairs
+    .filter(pair => !nodeFaults.includes(pair))
+    .map(({ ours, theirs }) => failedCalls(ours) / failedCalls(theirs))
   return [
     { name: failedShareTarget.measurement, unit: 'points', value: Math.max(...shares) },
     { name: outageTarget.measurement, unit: '%', value: Math.max(...lengths) },
-    { name: failedFactorTarget.measurement, unit: 'times', value: Math.max(...ratios.flatMap(ratio => [ratio, 1 / ratio])) }
+    {
+      name: failedFactorTarget.measurement,
+      unit: 'times',
+      value: Math.max(...ratios.flatMap(ratio => [ratio, 1 / ratio]))
+    }
   ]
 }

@@ -1,4 +1,5 @@
-// caller ADDRESS WINDOW_MS FIRST_PORT: calls a Service at the rate and with the timeout of kabuki's probes, each time on a new connection.
+// caller ADDRESS WINDOW_MS FIRST_PORT: calls a Service at the rate and with the timeout of kabuki's probes, each time
+// on a new connection.
 //
 // It prints `ready` if the Service is healthy, starts when its input ends, and then prints a Trial as JSON.
 
@@ -24,7 +25,8 @@ const call = (): Promise<boolean> =>
       .on('error', () => resolve(false))
   })
 
-for (let check = 0; check < healthChecks; check++) if (!(await call())) throw new Error('the Service fails before the disruption')
+for (let check = 0; check < healthChecks; check++)
+  if (!(await call())) throw new Error('the Service fails before the disruption')
 console.log('ready')
 await once(process.stdin.resume(), 'end')
 

@@ -11,7 +11,11 @@ const controlPlanePrograms = ['kube-apiserver', 'kube-controller-manager', 'kube
 const podSubnet = '10.244.0.0/16'
 const etcdUrl = 'http://127.0.0.1:2379'
 const kubeletKubeconfig = '/etc/kubernetes/kubelet.conf'
-const kubeletConfig = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration', clusterDNS: ['10.96.0.10'] }
+const kubeletConfig = {
+  apiVersion: 'kubelet.config.k8s.io/v1beta1',
+  kind: 'KubeletConfiguration',
+  clusterDNS: ['10.96.0.10']
+}
 
 export class UpstreamCluster {
   /** The control plane's machine, on which kubectl has administrator credentials. */
@@ -24,7 +28,10 @@ export class UpstreamCluster {
 
   /** Returns the reason why the cluster cannot run on this host, or undefined if it can. */
   static skipReason(): string | undefined {
-    return Lab.unavailableReason([...controlPlanePrograms, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ?? Lab.nodeUnavailableReason()
+    return (
+      Lab.unavailableReason([...controlPlanePrograms, 'kubeadm', 'kubectl', 'kube-proxy', 'iptables']) ??
+      Lab.nodeUnavailableReason()
+    )
   }
 
   /** Resolves when the nodes have registered. Stopping the lab stops the cluster. */
@@ -36,7 +43,9 @@ export class UpstreamCluster {
       const node = await lab.node(name)
       cluster.#nodes.set(name, node)
       await node.run(`cat >${kubeletKubeconfig}`, { input: kubeconfig })
-      await node.run('mkdir -p /var/lib/kubelet; cat >/var/lib/kubelet/config.yaml', { input: JSON.stringify(kubeletConfig) })
+      await node.run('mkdir -p /var/lib/kubelet; cat >/var/lib/kubelet/config.yaml', {
+        input: JSON.stringify(kubeletConfig)
+      })
       startProxy(node)
     }
     for (const [name, node] of cluster.#nodes) {
@@ -64,7 +73,9 @@ export class UpstreamCluster {
 
   async killContainer(nodeName: string, container: string): Promise<void> {
     const find = `ctr -n k8s.io containers list --quiet 'labels."io.kubernetes.container.name"==${container}'`
-    await this.node(nodeName).run(`ctr -n k8s.io tasks kill --signal KILL "$(ctr -n k8s.io tasks list --quiet | grep -Fx "$(${find})")"`)
+    await this.node(nodeName).run(
+      `ctr -n k8s.io tasks kill --signal KILL "$(ctr -n k8s.io tasks list --quiet | grep -Fx "$(${find})")"`
+    )
   }
 
   async #startControlPlane(): Promise<void> {
@@ -91,8 +102,8 @@ export class UpstreamCluster {
       etcdUrl
     ])
     for (const program of controlPlanePrograms) {
-      const command: string[] = parse(await controlPlaneMachine.run(`cat /etc/kubernetes/manifests/${program}.yaml`)).spec.containers[0]
-        .command
+      const command: string[] = parse(await controlPlaneMachine.run(`cat /etc/kubernetes/manifests/${program}.yaml`))
+        .spec.containers[0].command
       controlPlaneMachine.start(command.map(arg => arg.replace('--leader-elect=true', '--leader-elect=false')))
       await controlPlaneMachine.run('until kubectl get --raw /readyz; do sleep 1; done')
     }

@@ -26,7 +26,14 @@ export const withUpstreamCluster: TrialCluster = async use => {
   const lab = await Lab.start()
   try {
     const cluster = await UpstreamCluster.start(lab, nodeNames)
-    await cluster.kubectl('run', 'client', '--image', nodeImage('pause'), '--overrides', JSON.stringify({ spec: { nodeName: clientNode } }))
+    await cluster.kubectl(
+      'run',
+      'client',
+      '--image',
+      nodeImage('pause'),
+      '--overrides',
+      JSON.stringify({ spec: { nodeName: clientNode } })
+    )
     await cluster.kubectl('wait', 'pod/client', '--for=condition=Ready', '--timeout=2m')
     let trials = 0
     await use(disruption => runTrial(cluster, disruption, ++trials * portsPerTrial))

@@ -1,6 +1,7 @@
-// Chain replication of one register, with a master, three replicas and two clients. Sections refer to van Renesse and Schneider, "Chain
-// Replication for Supporting High Throughput and Availability" (2004). The paper assumes reliable links and a perfect failure detector.
-// Here, replicas retransmit, each chain has an epoch, and the tail reads under a lease, which assumes that clocks run at the same rate.
+// Chain replication of one register, with a master, three replicas and two clients. Sections refer to van Renesse and
+// Schneider, "Chain Replication for Supporting High Throughput and Availability" (2004). The paper assumes reliable
+// links and a perfect failure detector. Here, replicas retransmit, each chain has an epoch, and the tail reads under a
+// lease, which assumes that clocks run at the same rate.
 
 import {
   type Actor,
@@ -59,7 +60,12 @@ interface MasterState {
   heardMs: Record<string, number>
 }
 
-function reconfigure(ctx: Context<MasterState>, state: MasterState, chain: Config['chain'], joiner: Config['joiner']): void {
+function reconfigure(
+  ctx: Context<MasterState>,
+  state: MasterState,
+  chain: Config['chain'],
+  joiner: Config['joiner']
+): void {
   state.config = { epoch: state.config.epoch + 1, chain, joiner }
   ctx.save({ config: state.config })
   ctx.show({ ...state.config })
@@ -101,7 +107,9 @@ interface State {
   config: Config
   leaseUntilMs: number
   copiedIn: number
-  /** `received` counts the updates that the successor is known to have, and `committed` counts those that the tail has. */
+  /**
+   * `received` counts the updates that the successor is known to have, and `committed` counts those that the tail has.
+   */
   received: number
   committed: number
 }
@@ -128,7 +136,11 @@ function acknowledge(ctx: Ctx, state: State): void {
   if (isTail(ctx, state)) state.committed = state.history.length
   const predecessor = neighbour(ctx, state, -1)
   if (predecessor !== undefined)
-    ctx.tell(predecessor, 'acknowledge', { epoch: state.config.epoch, received: state.history.length, committed: state.committed })
+    ctx.tell(predecessor, 'acknowledge', {
+      epoch: state.config.epoch,
+      received: state.history.length,
+      committed: state.committed
+    })
   publishFacts(ctx, state)
 }
 
@@ -169,7 +181,16 @@ function* sendHeartbeats(ctx: Ctx, state: State): Flow {
 const replica: Actor<Replica, { bug: Bug | undefined }, State> = {
   init(ctx, { bug }, saved) {
     const config = { epoch: 0, chain: [], joiner: null }
-    const state: State = { bug, history: [], config, leaseUntilMs: ctx.nowMs, copiedIn: 0, received: 0, committed: 0, ...saved }
+    const state: State = {
+      bug,
+      history: [],
+      config,
+      leaseUntilMs: ctx.nowMs,
+      copiedIn: 0,
+      received: 0,
+      committed: 0,
+      ...saved
+    }
     ctx.run(sendHeartbeats(ctx, state))
     return state
   },

@@ -1,6 +1,7 @@
-// An operation-based observed-remove set on three replicas. It follows Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of
-// Convergent and Commutative Replicated Data Types" (2011), specification 15. Each replica makes random updates, and retransmits them
-// until they are acknowledged. Vector clocks ensure that each operation is applied once, and after those that it depends on.
+// An operation-based observed-remove set on three replicas. It follows Shapiro, Preguiça, Baquero and Zawirski, "A
+// comprehensive study of Convergent and Commutative Replicated Data Types" (2011), specification 15. Each replica makes
+// random updates, and retransmits them until they are acknowledged. Vector clocks ensure that each operation is applied
+// once, and after those that it depends on.
 
 import { type Actor, type Address, type Context, defineSystem, type Facts, type System, start } from 'kabuki/actors'
 import type { BugOf } from './index.js'
@@ -11,7 +12,10 @@ const retransmitMs = 100
 const outboxMax = 100 // A replica stops updating while this many operations are unacknowledged.
 const elements = ['apple', 'bread', 'eggs', 'milk', 'rice']
 
-/** `clock` counts, for each replica, the operations that the origin had applied, including this one. An add carries one new tag. */
+/**
+ * `clock` counts, for each replica, the operations that the origin had applied, including this one. An add carries one
+ * new tag.
+ */
 interface Operation {
   kind: 'add' | 'remove'
   element: string
@@ -60,7 +64,9 @@ function isDeliverable(state: State, origin: string, { clock }: Operation): bool
   // Specification 15 requires causal delivery, so per-sender order is not enough. With the bug, r2 removes an element
   // that r1 added. r3 gets the remove before the add, and keeps the element.
   if (state.bug === 'remove-overtakes-add') return isNext
-  return isNext && replicas.every(address => address === origin || countOf(clock, address) <= countOf(state.clock, address))
+  return (
+    isNext && replicas.every(address => address === origin || countOf(clock, address) <= countOf(state.clock, address))
+  )
 }
 
 /** Returns whether anything was applied. */
@@ -108,7 +114,15 @@ function update(ctx: Ctx, state: State): void {
 
 const replica: Actor<Replica, { bug: Bug | undefined }, State, 'update' | 'retransmit'> = {
   init(ctx, { bug }, saved) {
-    const state: State = { bug, tags: {}, clock: replicas.map(() => 0), outbox: [], inbox: {}, acknowledged: {}, ...saved }
+    const state: State = {
+      bug,
+      tags: {},
+      clock: replicas.map(() => 0),
+      outbox: [],
+      inbox: {},
+      acknowledged: {},
+      ...saved
+    }
     publishFacts(ctx, state)
     scheduleUpdate(ctx)
     ctx.timer('retransmit', retransmitMs)
@@ -147,14 +161,19 @@ export const systemOf = (bug?: Bug): System =>
     },
     always: {
       'replicas that have applied the same operations have the same elements': facts => {
-        const published = replicas.map(address => ({ clock: String(facts[address]?.clock), elements: String(facts[address]?.elements) }))
+        const published = replicas.map(address => ({
+          clock: String(facts[address]?.clock),
+          elements: String(facts[address]?.elements)
+        }))
         return published.every(a => published.every(b => a.clock !== b.clock || a.elements === b.elements))
       }
     },
     eventually: {
       'new operations reach every replica': (facts, atHealing) =>
         replicas.every(origin =>
-          replicas.every(address => countOf(clockIn(facts, address), origin) > countOf(clockIn(atHealing, origin), origin))
+          replicas.every(
+            address => countOf(clockIn(facts, address), origin) > countOf(clockIn(atHealing, origin), origin)
+          )
         )
     }
   })

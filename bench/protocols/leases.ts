@@ -1,6 +1,6 @@
-// A register that three clients cache under leases. Sections refer to Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for
-// Distributed File Cache Consistency" (1989). The server delays a write until every lease is released or has expired. Leases assume that
-// clocks run at the same rate, so the clock faults are left out.
+// A register that three clients cache under leases. Sections refer to Gray and Cheriton, "Leases: An Efficient
+// Fault-Tolerant Mechanism for Distributed File Cache Consistency" (1989). The server delays a write until every lease
+// is released or has expired. Leases assume that clocks run at the same rate, so the clock faults are left out.
 
 import {
   type Actor,
@@ -51,7 +51,8 @@ interface ServerState {
   waitingWrites: number
 }
 
-const save = (ctx: Context<ServerState>, { value, sequences, lastLease }: ServerState): void => ctx.save({ value, sequences, lastLease })
+const save = (ctx: Context<ServerState>, { value, sequences, lastLease }: ServerState): void =>
+  ctx.save({ value, sequences, lastLease })
 const publishFacts = (ctx: Context<ServerState>, { value, leases }: ServerState): void =>
   ctx.show({ value, holders: leases.map(({ holder }) => holder) })
 
@@ -70,7 +71,16 @@ const server: Actor<Server, { bug: Bug | undefined }, ServerState> = {
     // After a crash, the server must delay writes for the longest term that it has granted (section 2). With the bug,
     // ann gets a lease and the server restarts. bob writes at once, and ann reads a stale value from her cache.
     const recoveredMs = ctx.nowMs + (saved === undefined || bug === 'restart-forgets-leases' ? 0 : leaseMs)
-    const state: ServerState = { bug, value: null, sequences: {}, lastLease: 0, leases: [], recoveredMs, waitingWrites: 0, ...saved }
+    const state: ServerState = {
+      bug,
+      value: null,
+      sequences: {},
+      lastLease: 0,
+      leases: [],
+      recoveredMs,
+      waitingWrites: 0,
+      ...saved
+    }
     publishFacts(ctx, state)
     return state
   },

@@ -1,5 +1,6 @@
-// Paxos with three acceptors and two proposers, after Lamport, "Paxos Made Simple" (2001). The proposers fill a sequence of slots, each a
-// separate instance of the algorithm. A proposer learns a slot's value by running the algorithm on it.
+// Paxos with three acceptors and two proposers, after Lamport, "Paxos Made Simple" (2001). The proposers fill a
+// sequence of slots, each a separate instance of the algorithm. A proposer learns a slot's value by running the
+// algorithm on it.
 
 import {
   type Actor,
@@ -157,7 +158,8 @@ const proposer: Actor<Proposer, { bug: Bug | undefined }, ProposerState> = {
       if (slot === state.chosen.length && isCurrent && isNew) state.promises.push({ from: ctx.from, accepted })
     },
     accepted(ctx, state, { slot, ballot }) {
-      if (slot === state.chosen.length && ballot === state.ballot && !state.accepts.includes(ctx.from)) state.accepts.push(ctx.from)
+      if (slot === state.chosen.length && ballot === state.ballot && !state.accepts.includes(ctx.from))
+        state.accepts.push(ctx.from)
     },
     rejected(_ctx, state, { slot, promised }) {
       if (slot === state.chosen.length) state.highest = Math.max(state.highest, promised)

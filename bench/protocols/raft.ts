@@ -1,5 +1,6 @@
-// Raft on three servers, with elections, log replication and one client. Sections and figures refer to Ongaro and Ousterhout, "In Search
-// of an Understandable Consensus Algorithm" (2014). The state machine is the list of applied values, which is saved with the log.
+// Raft on three servers, with elections, log replication and one client. Sections and figures refer to Ongaro and
+// Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014). The state machine is the list of applied
+// values, which is saved with the log.
 
 import {
   type Actor,
@@ -56,7 +57,8 @@ const servers: Address<Server>[] = ['n1/raft', 'n2/raft', 'n3/raft']
 const majority = 2
 const peersOf = (ctx: Ctx): Address<Server>[] => servers.filter(address => address !== ctx.self)
 const termAt = (state: State, index: number): number => state.log[index - 1]?.term ?? 0
-const publishFacts = (ctx: Ctx, { role, term, log, applied }: State): void => ctx.show({ role, term, entries: log.length, applied })
+const publishFacts = (ctx: Ctx, { role, term, log, applied }: State): void =>
+  ctx.show({ role, term, entries: log.length, applied })
 const resetElection = (ctx: Ctx): void => ctx.timer('election', electionMs * (1 + ctx.random()))
 
 function save(ctx: Ctx, { bug, term, votedFor, log, applied }: State): void {
@@ -79,7 +81,13 @@ function observeTerm(ctx: Ctx, state: State, term: number): void {
 function replicate(ctx: Ctx, state: State, to: Address<Server>): void {
   const prevIndex = state.followers[to]?.prevIndex ?? 0
   const entries = state.log.slice(prevIndex)
-  ctx.tell(to, 'append', { term: state.term, prevIndex, prevTerm: termAt(state, prevIndex), entries, commit: state.applied.length })
+  ctx.tell(to, 'append', {
+    term: state.term,
+    prevIndex,
+    prevTerm: termAt(state, prevIndex),
+    entries,
+    commit: state.applied.length
+  })
 }
 
 function heartbeat(ctx: Ctx, state: State): void {
@@ -121,7 +129,17 @@ function merge(state: State, prevIndex: number, entries: Entry[]): boolean {
 
 const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heartbeat'> = {
   init(ctx, { bug }, saved) {
-    const state: State = { bug, term: 0, votedFor: null, log: [], applied: [], role: 'follower', votes: [], followers: {}, ...saved }
+    const state: State = {
+      bug,
+      term: 0,
+      votedFor: null,
+      log: [],
+      applied: [],
+      role: 'follower',
+      votes: [],
+      followers: {},
+      ...saved
+    }
     resetElection(ctx)
     publishFacts(ctx, state)
     return state
@@ -137,7 +155,8 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
       save(ctx, state)
       publishFacts(ctx, state)
       const lastIndex = state.log.length
-      for (const peer of peersOf(ctx)) ctx.tell(peer, 'requestVote', { term: state.term, lastIndex, lastTerm: termAt(state, lastIndex) })
+      for (const peer of peersOf(ctx))
+        ctx.tell(peer, 'requestVote', { term: state.term, lastIndex, lastTerm: termAt(state, lastIndex) })
       resetElection(ctx)
     }
   },
@@ -165,7 +184,8 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
     },
     append(ctx, state, { term, prevIndex, prevTerm, entries, commit }) {
       observeTerm(ctx, state, term)
-      const respond = (ok: boolean, index: number): void => ctx.tell(ctx.from, 'appended', { term: state.term, ok, index })
+      const respond = (ok: boolean, index: number): void =>
+        ctx.tell(ctx.from, 'appended', { term: state.term, ok, index })
       if (term < state.term) return respond(false, state.log.length)
       state.role = 'follower'
       resetElection(ctx)

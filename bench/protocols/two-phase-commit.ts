@@ -126,7 +126,8 @@ interface ParticipantState {
   overdue: number[]
 }
 
-const stageOf = ({ ids }: ParticipantState, id: number): Stage | undefined => stages.find(stage => ids[stage].includes(id))
+const stageOf = ({ ids }: ParticipantState, id: number): Stage | undefined =>
+  stages.find(stage => ids[stage].includes(id))
 
 function enterStage(ctx: Context<ParticipantState>, { ids }: ParticipantState, id: number, stage: Stage): void {
   for (const other of stages) ids[other] = ids[other].filter(entry => entry !== id)
@@ -145,7 +146,8 @@ const participant: Actor<Participant, { bug: Bug | undefined }, ParticipantState
   },
   timers: {
     inquire(ctx, state) {
-      for (const id of state.overdue) if (stageOf(state, id) === 'prepared') ctx.tell(coordinatorAddress, 'inquire', { id })
+      for (const id of state.overdue)
+        if (stageOf(state, id) === 'prepared') ctx.tell(coordinatorAddress, 'inquire', { id })
       state.overdue = [...state.ids.prepared]
       ctx.timer('inquire', retryMs)
     }

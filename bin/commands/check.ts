@@ -46,14 +46,21 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
     return
   }
   const checked = checkHistory(decoded)
-  const verdict = { ...checked, ...judge(violationFindings(checked.violations, replayCommand()), [], checked.verdict === 'unknown') }
+  const verdict = {
+    ...checked,
+    ...judge(violationFindings(checked.violations, replayCommand()), [], checked.verdict === 'unknown')
+  }
   const shrunk = verdict.verdict === 'violated' ? shrink(decoded, verdict) : undefined
   write(options.output === 'json' ? formatJson(decoded, verdict, shrunk) : formatText(decoded, verdict, shrunk))
   if (options.html !== undefined) {
     const { violations, unknown } = verdict
-    writeFileSync(options.html, renderViolationReport({ title: titleOf(file, decoded), violations, unknown, history: decoded.history }))
+    writeFileSync(
+      options.html,
+      renderViolationReport({ title: titleOf(file, decoded), violations, unknown, history: decoded.history })
+    )
   }
-  if (options.trace !== undefined) writeTrace(options.trace, titleOf(file, decoded), historyRecords(decoded.history, verdict.violations))
+  if (options.trace !== undefined)
+    writeTrace(options.trace, titleOf(file, decoded), historyRecords(decoded.history, verdict.violations))
   process.exitCode = exitCodeOf('check', verdict.result)
 }
 
@@ -82,7 +89,10 @@ async function* decodeText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<st
   yield decoder?.decode() ?? ''
 }
 
-/** API histories are not shrunk, because a subset is not informative and their violations already name the conflicting requests. */
+/**
+ * API histories are not shrunk, because a subset is not informative and their violations already name the conflicting
+ * requests.
+ */
 function shrink(decoded: DecodedHistory, { violations }: HistoryVerdict): DecodedHistory | undefined {
   const [first] = violations
   if (first === undefined || decoded.kind === 'api') return undefined
@@ -92,7 +102,8 @@ function shrink(decoded: DecodedHistory, { violations }: HistoryVerdict): Decode
   return { ...decoded, history: shrinkHistory(buildStoreCheckInput(decoded.history, decoded.header), first) }
 }
 
-const titleOf = (file: string, { header }: DecodedHistory): string => header.about ?? (file === '-' ? 'a history' : file)
+const titleOf = (file: string, { header }: DecodedHistory): string =>
+  header.about ?? (file === '-' ? 'a history' : file)
 
 function encodeLines({ kind, history, header }: DecodedHistory): string[] {
   if (kind === 'api') return [...encodeApiHistory(history, header)]
@@ -145,6 +156,9 @@ function formatText(
     if (smallest.length > linesMax) lines.push(`... ${smallest.length - linesMax} more: -o json has all of them`)
   }
   if (findings.length > 0)
-    lines.push('', `FAILED: ${formatCount(findings.length, 'finding')}, ${formatCount(countViolations(violations), 'violation')}`)
+    lines.push(
+      '',
+      `FAILED: ${formatCount(findings.length, 'finding')}, ${formatCount(countViolations(violations), 'violation')}`
+    )
   return `${lines.join('\n')}\n`
 }

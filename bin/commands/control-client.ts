@@ -30,7 +30,9 @@ export async function callCluster<R>(
 
 export const printResult = (options: CommandOptions, data: unknown, text: string): void =>
   write(
-    options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${withNpxPrefix(addDataDirToCommands(text, options.dataDir))}\n`
+    options.output === 'json'
+      ? `${JSON.stringify(data, null, 2)}\n`
+      : `${withNpxPrefix(addDataDirToCommands(text, options.dataDir))}\n`
   )
 
 export const isRunning = (dataDir: string, timeoutMs: number): Promise<boolean> =>

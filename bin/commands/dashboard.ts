@@ -6,8 +6,9 @@ import { type CommandOptions, callCluster, printResult } from './control-client.
 const startTimeoutMs = 30_000
 
 /** The dashboard's server starts on the first request. */
-export const requestDashboardUrls = (options: CommandOptions): Promise<{ readonly page: string; readonly ticket: string }> =>
-  callCluster(options, 'page', {}, startTimeoutMs)
+export const requestDashboardUrls = (
+  options: CommandOptions
+): Promise<{ readonly page: string; readonly ticket: string }> => callCluster(options, 'page', {}, startTimeoutMs)
 
 export async function dashboard(options: CommandOptions & { readonly open: boolean }): Promise<void> {
   const { page, ticket } = await requestDashboardUrls(options)

@@ -48,7 +48,11 @@ export async function demo(): Promise<void> {
   printLine('Starting a cluster with 3 store members, a control plane and 3 worker nodes.')
   printLine('Every component is an actor in its own thread.')
   const { signal } = new Interruption()
-  const cluster = await Cluster.start({ kubernetesVersion: versionInEnvironment() ?? latestVersion, nodeGraceMs, signal })
+  const cluster = await Cluster.start({
+    kubernetesVersion: versionInEnvironment() ?? latestVersion,
+    nodeGraceMs,
+    signal
+  })
   // After Ctrl-C, pending requests fail with the cluster. Exit without reporting them.
   void cluster.ended.then(() => signal.aborted && process.exit())
   try {
@@ -76,7 +80,10 @@ async function runTour(cluster: Cluster, client: Client): Promise<void> {
   printLine('\nCreating a Deployment of 3 nginx pods:')
   await timeStep('rolled out', async () => {
     await client.create(deployment)
-    await client.until(deployment, current => current?.status?.availableReplicas === 3 && current.status.updatedReplicas === 3)
+    await client.until(
+      deployment,
+      current => current?.status?.availableReplicas === 3 && current.status.updatedReplicas === 3
+    )
   })
   printLine('\nExposing it through a NodePort:')
   const created: KubernetesObject = await client.create(service)
@@ -90,13 +97,17 @@ async function runTour(cluster: Cluster, client: Client): Promise<void> {
 
   printLine('\nKilling the API server:')
   await injectFault(cluster, { action: 'kill', targets: ['control-0/apiserver'] })
-  await timeStep('it responds again', () => eventually('the API', async () => (await client.request('GET', '/readyz')) === 'ok'))
+  await timeStep('it responds again', () =>
+    eventually('the API', async () => (await client.request('GET', '/readyz')) === 'ok')
+  )
 
   const [pod] = await client.list('v1', 'Pod', { namespace: 'default' })
   const victim = pod?.spec.nodeName as string
   printLine(`\nKilling machine ${victim}: its node becomes NotReady and its pods move:`)
   await injectFault(cluster, { action: 'kill', targets: [victim], stayDown: true })
-  printLine(`  ${await countFailedRequests(nodePort)} of ${requestCount} requests fail: until it is NotReady, its pod still gets traffic`)
+  printLine(
+    `  ${await countFailedRequests(nodePort)} of ${requestCount} requests fail: until it is NotReady, its pod still gets traffic`
+  )
   await timeStep('3 pods run on the other machines', () => waitForPodsToMove(client, victim))
   await timeStep('the web page still loads', () => fetchNginxPage(nodePort))
   await injectFault(cluster, { action: 'resume', targets: [victim] })
@@ -142,7 +153,8 @@ async function fetchNginxPage(port: number): Promise<void> {
 
 /** The requests run at the same time, so each has its own connection and endpoint. */
 async function countFailedRequests(port: number): Promise<number> {
-  const request = async (): Promise<string> => readText(await httpGet(`http://127.0.0.1:${port}/`, AbortSignal.timeout(10_000)))
+  const request = async (): Promise<string> =>
+    readText(await httpGet(`http://127.0.0.1:${port}/`, AbortSignal.timeout(10_000)))
   const results = await Promise.allSettled(Array.from({ length: requestCount }, request))
   return results.filter(({ status }) => status === 'rejected').length
 }
@@ -150,19 +162,29 @@ async function countFailedRequests(port: number): Promise<number> {
 const waitForWrite = (client: Client): Promise<void> =>
   eventually('a write', async () => {
     const { apiVersion, kind } = deployment
-    await client.patch({ apiVersion, kind, metadata: { name: 'nginx', annotations: { 'kabuki.dev/demo': String(Date.now()) } } })
+    await client.patch({
+      apiVersion,
+      kind,
+      metadata: { name: 'nginx', annotations: { 'kabuki.dev/demo': String(Date.now()) } }
+    })
     return true
   })
 
 const hasCondition = ({ status }: KubernetesObject, type: string): boolean =>
-  status?.conditions?.some((condition: { type: string; status: string }) => condition.type === type && condition.status === 'True') === true
+  status?.conditions?.some(
+    (condition: { type: string; status: string }) => condition.type === type && condition.status === 'True'
+  ) === true
 
 const waitForPodsToMove = (client: Client, victim: string): Promise<void> =>
   eventually('the pods to move', async () => {
     const pods = await client.list('v1', 'Pod', { namespace: 'default' })
-    const elsewhere = pods.filter(({ spec, metadata }) => spec.nodeName !== victim && metadata.deletionTimestamp === undefined)
+    const elsewhere = pods.filter(
+      ({ spec, metadata }) => spec.nodeName !== victim && metadata.deletionTimestamp === undefined
+    )
     return elsewhere.filter(pod => hasCondition(pod, 'Ready')).length >= 3
   })
 
 const waitForNodeReady = (client: Client, node: string): Promise<void> =>
-  eventually('the node', async () => hasCondition(await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } }), 'Ready'))
+  eventually('the node', async () =>
+    hasCondition(await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } }), 'Ready')
+  )

@@ -1,4 +1,5 @@
-// `kabuki envtest` prints the directory that holds the control plane programs for envtest, or writes them as an archive.
+// `kabuki envtest` prints the directory that holds the control plane programs for envtest, or writes them as an
+// archive.
 
 import { writeFileSync } from 'node:fs'
 import { versionInEnvironment } from '../../lib/hosts/threads/index.js'

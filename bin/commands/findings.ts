@@ -14,7 +14,9 @@ export interface AcceptFlags {
 }
 
 export const acceptOption = (): Option =>
-  new Option('--accept <file>', 'a file of finding ids, one per line, that do not fail the run').argParser(parseFilePath)
+  new Option('--accept <file>', 'a file of finding ids, one per line, that do not fail the run').argParser(
+    parseFilePath
+  )
 export const writeAcceptOption = (): Option =>
   new Option('--write-accept <file>', 'add this run’s findings to a file for --accept').argParser(parseFilePath)
 
@@ -32,14 +34,23 @@ export function writeAcceptedIds({ writeAccept }: AcceptFlags, { findings, accep
 
 const reportFlags = ['--accept', '--write-accept', '--junit', '--html', '--trace', '--save', '--output', '-o']
 
-/** Returns this command line without the flags of its report. `replaced` sets or removes other flags that take a value. */
+/**
+ * Returns this command line without the flags of its report. `replaced` sets or removes other flags that take a value.
+ */
 export function replayCommand(replaced: Readonly<Record<string, string | undefined>> = {}): string {
   const all = process.argv.slice(2)
   const end = all.includes('--') ? all.indexOf('--') : all.length
   const dropped = [...reportFlags, ...Object.keys(replaced)]
   const isDropped = (arg: string, index: number): boolean =>
-    dropped.includes(arg.replace(/=.*|(?<=^-o).+/s, '')) || dropped.includes(all[index - 1] ?? '') || arg === '--list' || arg === '--keep'
+    dropped.includes(arg.replace(/=.*|(?<=^-o).+/s, '')) ||
+    dropped.includes(all[index - 1] ?? '') ||
+    arg === '--list' ||
+    arg === '--keep'
   const added = Object.entries(replaced).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]))
-  const [command, ...args] = [...all.slice(0, end).filter((arg, index) => !isDropped(arg, index)), ...added, ...all.slice(end)]
+  const [command, ...args] = [
+    ...all.slice(0, end).filter((arg, index) => !isDropped(arg, index)),
+    ...added,
+    ...all.slice(end)
+  ]
   return [withNpxPrefix(` kabuki ${command}`).trim(), ...args.map(quoteShellArg)].join(' ')
 }

@@ -14,7 +14,8 @@ export async function kubectl(args: readonly string[], { dataDir }: { readonly d
   const kubeconfig = path.resolve(dataDir, 'kubeconfig')
   if (needsCluster(args) && !existsSync(kubeconfig))
     throw new Error(`${kubeconfig} does not exist: \`${kabukiCommand('up', dataDir)}\` starts a cluster and writes it`)
-  // Without this check, kubectl would report a connection error, or reach another server that has taken the stopped cluster's port.
+  // Without this check, kubectl would report a connection error, or reach another server that has taken the stopped
+  // cluster's port.
   if (needsCluster(args) && !(await isRunning(dataDir, pingTimeoutMs))) throw new Error(notRunningMessage(dataDir))
   process.exitCode = await runUserProgram('kubectl', args, kubeconfig).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error

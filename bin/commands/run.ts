@@ -1,8 +1,14 @@
-// `kabuki run` runs a user's system on real threads. It prints faults, crashes and the actors' logs, and then the verdict.
+// `kabuki run` runs a user's system on real threads. It prints faults, crashes and the actors' logs, and then the
+// verdict.
 
 import { catalogUrl, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { formatCount, formatDuration } from '../../lib/runtime/std/index.js'
-import { generateFaultSchedule, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../lib/tools/user-actors/index.js'
+import {
+  generateFaultSchedule,
+  type LoadedSystem,
+  loadSystem,
+  parseFaultsFlag
+} from '../../lib/tools/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/tools/user-actors/node/index.js'
 import { runOnThreads, type ThreadsRunResult } from '../../lib/tools/user-actors/threads/index.js'
 import { RunEventPrinter } from '../format/actor-event-printer.js'
@@ -51,7 +57,8 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   }).finally(() => trace?.close())
   lines.end()
   const { verdict, ...rest } = result
-  if (options.output === 'json') write(`${JSON.stringify({ ...verdict, ...rest, seed, trace: options.trace }, null, 2)}\n`)
+  if (options.output === 'json')
+    write(`${JSON.stringify({ ...verdict, ...rest, seed, trace: options.trace }, null, 2)}\n`)
   printLine(['', ...verdictLines(result), ...nextStepLines(file, options, result)].join('\n'))
   // An interrupted run has not passed, so it keeps the signal's exit code.
   if (verdict.failure !== undefined || (verdict.unknown !== undefined && !signal.aborted)) process.exitCode = 1
@@ -60,7 +67,12 @@ export async function run(file: string, options: RunOptions): Promise<void> {
 const describeSystem = ({ name, addresses, machines }: LoadedSystem): string =>
   `${name}, ${formatCount(addresses.length, 'actor')} on ${formatCount(machines.length, 'thread')}`
 
-function verdictLines({ verdict: { failure, unknown, operations }, endUs, faults, cutShort }: ThreadsRunResult): readonly string[] {
+function verdictLines({
+  verdict: { failure, unknown, operations },
+  endUs,
+  faults,
+  cutShort
+}: ThreadsRunResult): readonly string[] {
   if (failure !== undefined) return violationLines(failure, faults > 0)
   const clauses = [faults === 0 ? 'without faults' : `under ${formatCount(faults, 'fault')}`]
   if (operations > 0) clauses.push(`with ${formatCount(operations, 'operation')}`)
@@ -73,7 +85,13 @@ function verdictLines({ verdict: { failure, unknown, operations }, endUs, faults
 
 /** A run on threads is not reproducible, so after a failure this suggests the simulator. */
 function nextStepLines(file: string, { trace }: RunOptions, { verdict, faults }: ThreadsRunResult): string[] {
-  const next = faults === 0 && verdict.failure === undefined ? `run ${quoteShellArg(file)} --faults all` : `sim ${quoteShellArg(file)}`
-  const lines = [...(trace === undefined ? [] : [`see it:   kabuki playground ${quoteShellArg(trace)}`]), `try next: kabuki ${next}`]
+  const next =
+    faults === 0 && verdict.failure === undefined
+      ? `run ${quoteShellArg(file)} --faults all`
+      : `sim ${quoteShellArg(file)}`
+  const lines = [
+    ...(trace === undefined ? [] : [`see it:   kabuki playground ${quoteShellArg(trace)}`]),
+    `try next: kabuki ${next}`
+  ]
   return lines.map(withNpxPrefix)
 }

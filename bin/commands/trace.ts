@@ -1,5 +1,5 @@
-// `kabuki trace save` writes a running cluster's recent history to a file that the playground opens, or its chains of causes as OTLP.
-// The file gets its final name only after it has been written and parsed completely.
+// `kabuki trace save` writes a running cluster's recent history to a file that the playground opens, or its chains of
+// causes as OTLP. The file gets its final name only after it has been written and parsed completely.
 
 import * as fs from 'node:fs'
 import type { IncomingMessage } from 'node:http'
@@ -42,17 +42,27 @@ async function saveOtlp(dashboardUrl: string, file: string, options: TraceOption
       else if (record.what === 'actor') actors.push(record)
     }
   }
-  for await (const chunk of await requestTrace(dashboardUrl, options.for ?? 0, new Interruption().signal)) keep(reader.parseChunk(chunk))
+  for await (const chunk of await requestTrace(dashboardUrl, options.for ?? 0, new Interruption().signal))
+    keep(reader.parseChunk(chunk))
   keep(reader.end())
   const { json, traces, spans } = formatOtlp(entries, componentsOf(actors), reader.head?.beganMs ?? 0)
   await writeCompletely(file, [json])
   const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, traces, spans }
-  printResult(options, saved, `saved ${formatCount(spans, 'span')} in ${formatCount(traces, 'trace')}, ${saved.bytes} bytes, ${file}`)
+  printResult(
+    options,
+    saved,
+    `saved ${formatCount(spans, 'span')} in ${formatCount(traces, 'trace')}, ${saved.bytes} bytes, ${file}`
+  )
 }
 
-async function requestTrace(dashboardUrl: string, forMs: number, signal: AbortSignal | undefined): Promise<IncomingMessage> {
+async function requestTrace(
+  dashboardUrl: string,
+  forMs: number,
+  signal: AbortSignal | undefined
+): Promise<IncomingMessage> {
   const response = await httpGet(new URL(`trace?for=${forMs}`, dashboardUrl), signal)
-  if (response.statusCode !== 200) throw new Error((await readText(response)).trim() || `HTTP status ${response.statusCode}`)
+  if (response.statusCode !== 200)
+    throw new Error((await readText(response)).trim() || `HTTP status ${response.statusCode}`)
   return response.setEncoding('utf8')
 }
 

@@ -1,4 +1,5 @@
-// `kabuki why` explains an object's last important change and what it is waiting for, in a running cluster or in a trace.
+// `kabuki why` explains an object's last important change and what it is waiting for, in a running cluster or in a
+// trace.
 
 import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -30,14 +31,21 @@ export async function why(words: readonly string[], options: WhyOptions): Promis
 async function answerFromTrace(file: string, target: string, namespace: string | undefined): Promise<WhyAnswer> {
   const { entries, actors } = await readTrace(file).catch((error: NodeJS.ErrnoException) => {
     const isMissing = error.code === 'ENOENT' || error.code === 'EISDIR'
-    throw new Error(isMissing ? `there is no file ${file}: \`kabuki trace save\` writes a trace` : `${file}: ${error.message}`)
+    throw new Error(
+      isMissing ? `there is no file ${file}: \`kabuki trace save\` writes a trace` : `${file}: ${error.message}`
+    )
   })
   if (entries.length === 0)
-    throw new Error(`${file} has no recorded causes: it is not the trace of a cluster, or a release before 0.7.0 wrote it`)
+    throw new Error(
+      `${file} has no recorded causes: it is not the trace of a cluster, or a release before 0.7.0 wrote it`
+    )
   const history = new History(entries)
   const subject = findSubject(history, target, namespace)
   if (!subject.ok) throw new Error(subject.error)
-  const explanation = explain(history, subject.object, { components: componentsOf(actors), nowMs: entries.at(-1)?.clusterMs ?? 0 })
+  const explanation = explain(history, subject.object, {
+    components: componentsOf(actors),
+    nowMs: entries.at(-1)?.clusterMs ?? 0
+  })
   return { ...explanation, text: formatExplanation(explanation) }
 }
 

@@ -15,7 +15,9 @@ import { settingFlags } from '../settings/shared-apiserver-flags.js'
 import { type FlagKinds, lastValue, listValues, type ParsedFlags } from './flags.js'
 
 export const apiserverFlagKinds: FlagKinds = {
-  ...Object.fromEntries(Object.entries(settingFlags).map(([name, { value }]) => [name, value === undefined ? 'switch' : 'text'])),
+  ...Object.fromEntries(
+    Object.entries(settingFlags).map(([name, { value }]) => [name, value === undefined ? 'switch' : 'text'])
+  ),
   'advertise-address': 'idle',
   'allow-privileged': 'idle switch',
   'bind-address': 'text',
@@ -88,9 +90,19 @@ const controllersDefault = [
   'clusterrole-aggregation-controller'
 ]
 const pluginsOptional = ['OwnerReferencesPermissionEnforcement']
-/** These admission plugins are off by default upstream, and not implemented here. All other plugins are on or have no effect. */
+/**
+ * These admission plugins are off by default upstream, and not implemented here. All other plugins are on or have no
+ * effect.
+ */
 const unsupportedPlugins = new Set([
-  ...['AlwaysDeny', 'AlwaysPullImages', 'DenyServiceExternalIPs', 'EventRateLimit', 'ExtendedResourceToleration', 'ImagePolicyWebhook'],
+  ...[
+    'AlwaysDeny',
+    'AlwaysPullImages',
+    'DenyServiceExternalIPs',
+    'EventRateLimit',
+    'ExtendedResourceToleration',
+    'ImagePolicyWebhook'
+  ],
   ...['LimitPodHardAntiAffinityTopology', 'NamespaceAutoProvision', 'PodNodeSelector', 'PodTolerationRestriction']
 ])
 const nodesMax = 100
@@ -99,18 +111,29 @@ const nodesMax = 100
  * The caller adds the remaining options, such as the store's location, the token file, the feature gates and the API
  * server settings.
  */
-export function clusterOptionsOf(flags: ParsedFlags, environment: Readonly<Record<string, string | undefined>>): ClusterOptions {
-  if ((lastValue(flags, 'insecure-port') ?? '0') !== '0') throw new Error('--insecure-port: the API is served over TLS only')
-  const nodes = parseCount(lastValue(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)
+export function clusterOptionsOf(
+  flags: ParsedFlags,
+  environment: Readonly<Record<string, string | undefined>>
+): ClusterOptions {
+  if ((lastValue(flags, 'insecure-port') ?? '0') !== '0')
+    throw new Error('--insecure-port: the API is served over TLS only')
+  const nodes = parseCount(
+    lastValue(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0',
+    'nodes (KABUKI_NODES)',
+    nodesMax
+  )
   const requested = lastValue(flags, 'controllers') ?? environment.KABUKI_CONTROLLERS ?? ''
   const controllers = requested === 'all' ? ['*'] : requested.split(',').filter(name => name !== '')
   const isPlain = lastValue(flags, 'plain') === 'true'
   if (isPlain && (nodes > 0 || controllers.length > 0)) {
-    throw new Error('--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or remove --plain')
+    throw new Error(
+      '--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or remove --plain'
+    )
   }
   const modes = listValues(flags, 'authorization-mode')
   const serviceCidr = lastValue(flags, 'service-cluster-ip-range') ?? '10.0.0.0/24'
-  if (!isServiceRange(serviceCidr)) throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${serviceRangeDescription}`)
+  if (!isServiceRange(serviceCidr))
+    throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${serviceRangeDescription}`)
   const plugins = listValues(flags, 'enable-admission-plugins')
   const absent = plugins.find(name => unsupportedPlugins.has(name))
   if (absent !== undefined) throw new Error(`--enable-admission-plugins: ${absent} is not supported`)
@@ -156,7 +179,9 @@ function credentialsOf(flags: ParsedFlags): NonNullable<ClusterOptions['credenti
   return {
     server: { certPem, keyPem },
     ...(clientCaFile === undefined ? {} : { clientCaPem: readOptionFile(clientCaFile) }),
-    ...(signingKeyFile === undefined || issuers.length === 0 ? {} : { tokens: { signingKeyPem: readOptionFile(signingKeyFile), issuers } })
+    ...(signingKeyFile === undefined || issuers.length === 0
+      ? {}
+      : { tokens: { signingKeyPem: readOptionFile(signingKeyFile), issuers } })
   }
 }
 

@@ -51,7 +51,9 @@ async function main(args: readonly string[]): Promise<void> {
  * With kabuki's etcd stand-in, the cluster stores its data in the stand-in's data directory. With a real etcd, the
  * cluster uses that etcd as its store.
  */
-async function resolveStore(flags: ParsedFlags): Promise<Pick<ClusterOptions, 'dataDir' | 'skipsSyncs' | 'etcd' | 'isUnrecorded'>> {
+async function resolveStore(
+  flags: ParsedFlags
+): Promise<Pick<ClusterOptions, 'dataDir' | 'skipsSyncs' | 'etcd' | 'isUnrecorded'>> {
   const servers = listValues(flags, 'etcd-servers')
   const [first] = servers
   if (first === undefined) throw new Error('--etcd-servers is required')

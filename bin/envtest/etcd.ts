@@ -1,6 +1,6 @@
-// The etcd that envtest starts. It stores nothing: it reports that it is healthy, and tells the kube-apiserver where to keep its data.
-// It does not serve etcd's API; `kabuki up --etcd-port` does. It implements the little HTTP that it needs, because node:http would add
-// 2.5 MB to an idle process.
+// The etcd that envtest starts. It stores nothing: it reports that it is healthy, and tells the kube-apiserver where to
+// keep its data. It does not serve etcd's API; `kabuki up --etcd-port` does. It implements the little HTTP that it
+// needs, because node:http would add 2.5 MB to an idle process.
 
 import { createServer, type Socket } from 'node:net'
 import * as path from 'node:path'
@@ -74,7 +74,9 @@ function serve(socket: Socket, responses: Readonly<Record<string, object>>): voi
     if (!head.includes('\r\n\r\n') && head.length < headCharsMax) return
     const { asked: requestPath = '' } = /^\S+ (?<asked>\S+) HTTP/.exec(head)?.groups ?? {}
     const response = Object.hasOwn(responses, requestPath) ? responses[requestPath] : undefined
-    const body = JSON.stringify(response ?? { error: "this is kabuki's stand-in for envtest: etcd's API is not served here" })
+    const body = JSON.stringify(
+      response ?? { error: "this is kabuki's stand-in for envtest: etcd's API is not served here" }
+    )
     const fields = ['content-type: application/json', `content-length: ${Buffer.byteLength(body)}`, 'connection: close']
     socket.end([`HTTP/1.1 ${response === undefined ? '404 Not Found' : '200 OK'}`, ...fields, '', body].join('\r\n'))
   })

@@ -1,4 +1,5 @@
-// Makes envtest's programs exit with their parent. An interrupted test does not stop them, so they would otherwise run forever.
+// Makes envtest's programs exit with their parent. An interrupted test does not stop them, so they would otherwise run
+// forever.
 
 const pollIntervalMs = 500
 

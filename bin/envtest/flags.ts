@@ -1,5 +1,5 @@
-// Parses the command line of etcd and kube-apiserver as envtest writes it: `--name=value`, `--name value`, `-name value`, and
-// switches without a value (docs/reference/envtest.md).
+// Parses the command line of etcd and kube-apiserver as envtest writes it: `--name=value`, `--name value`,
+// `-name value`, and switches without a value (docs/reference/envtest.md).
 // Every flag takes effect, is listed as having no effect, or is rejected.
 
 /**
@@ -22,7 +22,8 @@ export function parseFlags(kinds: FlagKinds, args: readonly string[]): ParsedFla
     if (arg === '') continue // The argument templates of older envtest callers can expand to empty arguments.
     const { name = '', value } = /^--?(?<name>[\w-]+)(?:=(?<value>.*))?$/s.exec(arg)?.groups ?? {}
     const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined
-    if (kind === undefined) throw new Error(`${arg.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)
+    if (kind === undefined)
+      throw new Error(`${arg.split('=')[0]} is not supported by this stand-in; --help lists the supported flags`)
     const flagValue = value ?? (kind.endsWith('switch') ? 'true' : args[++index])
     if (flagValue === undefined) throw new Error(`--${name} needs a value`)
     if (kind.startsWith('idle')) ignored.push(name)

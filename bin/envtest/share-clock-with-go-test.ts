@@ -8,9 +8,11 @@ import { type Cluster, type FollowParams, handleControlRequest } from '../../lib
 export function testClockSocket(isRequired: boolean): string | undefined {
   const socket = process.env.KABUKI_TEST_CLOCK || undefined
   if (socket !== undefined || !isRequired) return socket
-  const message = '--clock: this test was built without the clock: run `go test "$(npx --no-install kabuki clock go-flag)"`'
+  const message =
+    '--clock: this test was built without the clock: run `go test "$(npx --no-install kabuki clock go-flag)"`'
   try {
-    // Write to the test's own stderr, because envtest hides the output of its programs and reports only that they did not start.
+    // Write to the test's own stderr, because envtest hides the output of its programs and reports only that they did
+    // not start.
     appendFileSync(`/proc/${process.ppid}/fd/2`, `kabuki envtest ${message}\n`)
   } catch {
     // Only Linux has that file.

@@ -36,13 +36,17 @@ export class RunEventPrinter {
     this.#second = second
     if ((event.what === 'shown' || event.what === 'logged') && ++this.#count > linesPerSecondMax) return
     const time = formatSeconds(event.atUs).padStart(timeWidth)
-    this.#print(`${time}  ${('address' in event ? event.address : faultLabel).padEnd(this.#width)}  ${toPrintableLine(text)}`)
+    this.#print(
+      `${time}  ${('address' in event ? event.address : faultLabel).padEnd(this.#width)}  ${toPrintableLine(text)}`
+    )
   }
 
   /** Reports the lines omitted in the second that just ended. */
   end(): void {
     if (this.#count > linesPerSecondMax)
-      this.#print(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; all of them were checked`)
+      this.#print(
+        `${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; all of them were checked`
+      )
     this.#count = 0
   }
 
@@ -59,7 +63,9 @@ export class RunEventPrinter {
         return isRestart ? 'restarted' : undefined
       }
       case 'down': // Both the actor's thread and the main thread report this. The verdict has the details.
-        return this.#lastFacts.delete(event.address) ? `is down: ${event.reason.replace(/^(failed): .*/s, 'it $1')}` : undefined
+        return this.#lastFacts.delete(event.address)
+          ? `is down: ${event.reason.replace(/^(failed): .*/s, 'it $1')}`
+          : undefined
       case 'shown': {
         if (!this.#showsChanges) return undefined
         const fields = Object.entries(event.facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)

@@ -1,4 +1,5 @@
-// Prepares the file that `--junit` names. Emptying it first reveals an unwritable path early, and leaves no stale report behind.
+// Prepares the file that `--junit` names. Emptying it first reveals an unwritable path early, and leaves no stale
+// report behind.
 
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 

@@ -9,7 +9,9 @@ export function renderExternalNodes(nodes: readonly ExternalNodeLine[], shownMax
   const rank = ({ isOfKabuki, isReady }: ExternalNodeLine): number => 2 * Number(isOfKabuki) + Number(isReady)
   const shown = nodes.length <= shownMax ? nodes : nodes.toSorted((a, b) => rank(a) - rank(b)).slice(0, shownMax)
   const rows = shown.map(({ name, isReady, isOfKabuki, address, kubeletVersion, containerRuntime, pods }) => {
-    const runs = isOfKabuki ? 'in another kabuki process' : [kubeletVersion, containerRuntime].filter(Boolean).join(', ')
+    const runs = isOfKabuki
+      ? 'in another kabuki process'
+      : [kubeletVersion, containerRuntime].filter(Boolean).join(', ')
     return [name, isReady ? 'Ready' : 'NotReady', address, String(pods), runs].map(text => toPrintableLine(text))
   })
   const more = shown.length === nodes.length ? '' : `\nand ${nodes.length - shown.length} more: \`kabuki status --all\``

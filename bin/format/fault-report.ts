@@ -17,12 +17,18 @@ export class FaultReportLines {
 
   next({ sentences, fromUs, untilUs }: FaultImpact, isLast: boolean): string[] {
     const fresh = sentences.filter(
-      sentence => (isLast || sentence.atUs < untilUs - mergeDelayUs) && !isVerdict(sentence) && !this.#printed.has(keyOf(sentence))
+      sentence =>
+        (isLast || sentence.atUs < untilUs - mergeDelayUs) &&
+        !isVerdict(sentence) &&
+        !this.#printed.has(keyOf(sentence))
     )
     for (const sentence of fresh) this.#printed.add(keyOf(sentence))
     const width = (process.stdout.columns || widthDefault) - timeWidth - 2
     return fresh.map(({ atUs, text }) => {
-      const lines = wrapText(toPrintableLine(abbreviateLongWords(text)), width).replaceAll('\n', `\n${' '.repeat(timeWidth + 2)}`)
+      const lines = wrapText(toPrintableLine(abbreviateLongWords(text)), width).replaceAll(
+        '\n',
+        `\n${' '.repeat(timeWidth + 2)}`
+      )
       return `${(atUs === fromUs ? '0 ms' : formatDurationUs(atUs - fromUs)).padStart(timeWidth)}  ${lines}`
     })
   }
@@ -56,15 +62,22 @@ export function milestoneLines(impact: FaultImpact): string[] {
   return lines
 }
 
-export const lagLine = (lagMs: number): string => `this report is ${formatDurationUs(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
+export const lagLine = (lagMs: number): string =>
+  `this report is ${formatDurationUs(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 
 export function verdictLines(
   { fromUs, untilUs, recoveredUs, problems, earlierProblems }: FaultImpact,
   activeIds: readonly string[]
 ): string[] {
-  const before = earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
+  const before =
+    earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
   if (recoveredUs !== undefined)
-    return [recoveredUs === fromUs ? 'the cluster stayed healthy' : `recovered after ${formatDurationUs(recoveredUs - fromUs)}`, ...before]
+    return [
+      recoveredUs === fromUs
+        ? 'the cluster stayed healthy'
+        : `recovered after ${formatDurationUs(recoveredUs - fromUs)}`,
+      ...before
+    ]
   const activeLines = activeIds.map(id => `${id} is still active: \`kabuki chaos heal ${id}\` ends it`)
   return [
     `not recovered after ${formatDurationUs(untilUs - fromUs)}:`,
@@ -76,7 +89,9 @@ export function verdictLines(
 
 function problemLines(problems: readonly Problem[]): string[] {
   const more = problems.length - problemsShownMax
-  const shown = selectProblems(problems, problemsShownMax).map(({ text }) => `  ${toPrintableLine(abbreviateLongWords(text))}`)
+  const shown = selectProblems(problems, problemsShownMax).map(
+    ({ text }) => `  ${toPrintableLine(abbreviateLongWords(text))}`
+  )
   return more > 0 ? [...shown, `  and ${more} more: \`kabuki status\` lists them`] : shown
 }
 
@@ -90,7 +105,9 @@ export function faultReportJson(account: FaultImpact): object {
     firstWriteAfterMs: afterMs(write.atUs),
     allWellAfterMs: afterMs(recoveredUs),
     waitedMs: afterMs(untilUs),
-    story: sentences.filter(sentence => !isVerdict(sentence)).map(({ atUs, text }) => ({ afterMs: afterMs(atUs), text })),
+    story: sentences
+      .filter(sentence => !isVerdict(sentence))
+      .map(({ atUs, text }) => ({ afterMs: afterMs(atUs), text })),
     problems,
     earlierProblems
   }

@@ -10,7 +10,13 @@ import {
   warningLine
 } from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import { firstLines, formatDuration, formatWrappedList, toPrintableLine, wrapText } from '../../lib/runtime/std/index.js'
+import {
+  firstLines,
+  formatDuration,
+  formatWrappedList,
+  toPrintableLine,
+  wrapText
+} from '../../lib/runtime/std/index.js'
 
 const labelWidth = 13
 const listedMax = 40 // Limits the machines and pods shown; `-o json` lists all.
@@ -48,7 +54,10 @@ function targetLines({
     .map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
   return [
     ['machines', truncateList(machines.map(({ name }) => name))],
-    ['real nodes', real.length === 0 ? [] : [...truncateList(real), 'only for `partition` and `cut` (from the API), and `api`']],
+    [
+      'real nodes',
+      real.length === 0 ? [] : [...truncateList(real), 'only for `partition` and `cut` (from the API), and `api`']
+    ],
     ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
     ['roles', rolesOf(topLevel).flatMap(role => roleTargets(topLevel.filter(component => component.role === role)))],
     ['controllers', rolesOf(targetable.filter(({ manager }) => manager !== undefined)).sort()],
@@ -75,9 +84,13 @@ function faultLines(
     ...(areTargetsLiteral ? [] : [`hit ${formatNames(targets)}`]),
     ...(hits === undefined ? [] : [formatHitCount(hits)]),
     ...(held === 0 ? [] : [`holding ${held}`]),
-    ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`]),
+    ...(untilMs === undefined || endedMs !== undefined
+      ? []
+      : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`]),
     ...warnings.map(warningLine)
   ]
-  const [first = '', ...rest] = wrapText(toPrintableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')
+  const [first = '', ...rest] = wrapText(toPrintableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split(
+    '\n'
+  )
   return [first, ...rest.map(line => `  ${line}`)]
 }

@@ -1,4 +1,5 @@
-// Describes the differences between two snapshots of a cluster's status. Anything that began and ended between them is missed.
+// Describes the differences between two snapshots of a cluster's status. Anything that began and ended between them is
+// missed.
 
 import type { ActorLine, ClusterStatus, ClusterStatusReport, Problem } from '../../lib/kubernetes/health/index.js'
 import { describeLinks, linkPhrases } from '../../lib/kubernetes/health/index.js'
@@ -7,11 +8,16 @@ import { toPrintableLine } from '../../lib/runtime/std/index.js'
 
 const machineStateTexts = { up: 'is running again', paused: 'is paused', down: 'is down' } as const
 const transientActors = new Set(['controller', 'container', 'containers', 'runc'])
-const stateOf = ({ state, ready }: ActorLine): string => (state === 'running' && ready === false ? 'is not ready' : `is ${state}`)
+const stateOf = ({ state, ready }: ActorLine): string =>
+  state === 'running' && ready === false ? 'is not ready' : `is ${state}`
 
 export function changesBetween(before: ClusterStatusReport, after: ClusterStatusReport): string[] {
   const componentChanges = componentsBetween(before, after)
-  return [...faultsBetween(before, after), ...componentChanges, ...problemsBetween(before.problems, after.problems, componentChanges)]
+  return [
+    ...faultsBetween(before, after),
+    ...componentChanges,
+    ...problemsBetween(before.problems, after.problems, componentChanges)
+  ]
 }
 
 function faultsBetween({ faults: previous = [] }: ClusterStatus, { faults: current = [] }: ClusterStatus): string[] {
@@ -24,9 +30,14 @@ function faultsBetween({ faults: previous = [] }: ClusterStatus, { faults: curre
 /** Lists new and resolved problems, except those that the component changes already cover. */
 function problemsBetween(before: readonly Problem[], after: readonly Problem[], reported: readonly string[]): string[] {
   const subjects = new Set([...reported.map(line => line.split(' ', 1)[0]), 'store', 'controller-manager', 'scheduler'])
-  const isUnreported = ({ subject, text }: Problem): boolean => !subjects.has(subject) && !text.includes(' cut off from ')
-  const [previousTexts, currentSubjects] = [new Set(before.map(({ text }) => text)), new Set(after.map(({ subject }) => subject))]
-  const isApiUp = !currentSubjects.has('api') // While the API is down, a problem can disappear from the list without being resolved.
+  const isUnreported = ({ subject, text }: Problem): boolean =>
+    !subjects.has(subject) && !text.includes(' cut off from ')
+  const [previousTexts, currentSubjects] = [
+    new Set(before.map(({ text }) => text)),
+    new Set(after.map(({ subject }) => subject))
+  ]
+  // While the API is down, a problem can disappear from the list without being resolved.
+  const isApiUp = !currentSubjects.has('api')
   return [
     ...after.filter(problem => isUnreported(problem) && !previousTexts.has(problem.text)).map(({ text }) => text),
     ...before
@@ -42,10 +53,14 @@ function componentsBetween(before: ClusterStatus, after: ClusterStatus): string[
   ]
   const machines = after.machines.flatMap(({ name, state }) => {
     const previous = states.get(name)
-    return previous === state ? [] : [previous === undefined ? `${name} was added` : `${name} ${machineStateTexts[state]}`]
+    return previous === state
+      ? []
+      : [previous === undefined ? `${name} was added` : `${name} ${machineStateTexts[state]}`]
   })
   const removed = before.machines.filter(({ name }) => !currentNames.has(name)).map(({ name }) => `${name} was removed`)
-  const reported = new Set(after.machines.filter(({ name, state }) => states.get(name) !== state).map(({ name }) => name))
+  const reported = new Set(
+    after.machines.filter(({ name, state }) => states.get(name) !== state).map(({ name }) => name)
+  )
   return [
     ...machines,
     ...removed,
@@ -100,7 +115,9 @@ function containerCountsBetween(before: ClusterStatus, after: ClusterStatus): st
   const [countsBefore, countsAfter] = [containersOf(before), containersOf(after)]
   return after.machines.flatMap(({ name }) => {
     const [previous, current] = [countsBefore.get(name) ?? 0, countsAfter.get(name) ?? 0]
-    return previous === current ? [] : [`${name} runs ${current} container${current === 1 ? '' : 's'} (was ${previous})`]
+    return previous === current
+      ? []
+      : [`${name} runs ${current} container${current === 1 ? '' : 's'} (was ${previous})`]
   })
 }
 

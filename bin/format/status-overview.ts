@@ -39,7 +39,8 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
     ['kubernetes', [status.kubernetesVersion ?? []].flat()],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
-    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // The endpoints stay on one line, so that the user can copy them.
+    // The endpoints stay on one line, so that the user can copy them.
+    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]],
     ['stored in', keptIn === '' ? [] : [keptIn]],
     ['members', formatMembers(status)],
     ['kubeconfig', [kubeconfig]],
@@ -49,10 +50,16 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
     ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineOf(address)}`)]
   ]
   return [
-    ...lines.filter(([, items]) => items.length > 0).map(([label, items]) => formatWrappedList(label.padEnd(labelWidth), items, width)),
+    ...lines
+      .filter(([, items]) => items.length > 0)
+      .map(([label, items]) => formatWrappedList(label.padEnd(labelWidth), items, width)),
     ...faultLines(status, width - labelWidth).map((text, at) => (at === 0 ? 'faults' : '').padEnd(labelWidth) + text),
-    ...(problems.length === 0 ? ['problems     none'] : problems.map((text, at) => (at === 0 ? 'problems' : '').padEnd(labelWidth) + text)),
-    ...missingLines(status, width - labelWidth, dataDir).map((text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text),
+    ...(problems.length === 0
+      ? ['problems     none']
+      : problems.map((text, at) => (at === 0 ? 'problems' : '').padEnd(labelWidth) + text)),
+    ...missingLines(status, width - labelWidth, dataDir).map(
+      (text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text
+    ),
     ...(hint === undefined ? [] : wrapText(hint, width - labelWidth).split('\n')).map(
       (text, at) => (at === 0 ? 'hint' : '').padEnd(labelWidth) + text
     ),
@@ -63,7 +70,9 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
 }
 
 export const formatMembers = ({ members = [] }: ClusterStatusReport): string[] =>
-  members.map(({ number, address, host, state, isSelf }) => `${number} ${address ?? host} ${isSelf ? '(this one)' : state}`)
+  members.map(
+    ({ number, address, host, state, isSelf }) => `${number} ${address ?? host} ${isSelf ? '(this one)' : state}`
+  )
 
 const formatDnsState = ({ state, onDemand, restarts }: ActorLine): string[] =>
   state === 'down' && onDemand === true && restarts === 0
@@ -76,16 +85,24 @@ const formatDnsState = ({ state, onDemand, restarts }: ActorLine): string[] =>
  */
 function remappedPorts({ actors }: ClusterStatus): readonly string[] {
   const fabric = actors.filter(({ hostFacingMoves }) => hostFacingMoves !== undefined)
-  const moves = [...fabric, ...actors].flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : []))
+  const moves = [...fabric, ...actors].flatMap(({ moved }) =>
+    typeof moved === 'string' && moved !== '' ? moved.split(', ') : []
+  )
   return firstLines([...new Set(moves)], Math.max(remappedPortsMax, Number(fabric[0]?.hostFacingMoves ?? 0)))
 }
 
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 
 function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
-  const lines = faults.slice(0, faultsMax).map(({ id, text }) => truncateToWidth(toPrintableLine(`${id}: ${text}`), width))
+  const lines = faults
+    .slice(0, faultsMax)
+    .map(({ id, text }) => truncateToWidth(toPrintableLine(`${id}: ${text}`), width))
   const more = faults.length <= faultsMax ? [] : [`and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
-  return [...lines, ...more, ...warningLines(faults).flatMap(line => wrapText(toPrintableLine(line), width).split('\n'))]
+  return [
+    ...lines,
+    ...more,
+    ...warningLines(faults).flatMap(line => wrapText(toPrintableLine(line), width).split('\n'))
+  ]
 }
 
 function problemLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
@@ -94,11 +111,15 @@ function problemLines(problems: readonly Problem[], width: number, dataDir: stri
       .split('\n')
       .map(line => (line.startsWith('`') ? line : truncateToWidth(line, width - indent.length)))
   const lines = selectProblems(problems, problemsMax).flatMap(({ text, detail, resume }) => {
-    const [first = '', ...rest] = linesOf(resume === undefined ? text : `${text}: \`${kabukiCommand(`chaos resume ${resume}`, dataDir)}\``)
+    const [first = '', ...rest] = linesOf(
+      resume === undefined ? text : `${text}: \`${kabukiCommand(`chaos resume ${resume}`, dataDir)}\``
+    )
     const detailLines = detail === undefined ? [] : linesOf(truncateToWidth(toPrintableLine(detail), detailLengthMax))
     return [first, ...[...rest, ...detailLines].map(line => indent + line)]
   })
-  return problems.length <= problemsMax ? lines : [...lines, `and ${problems.length - problemsMax} more: \`kabuki status --all\``]
+  return problems.length <= problemsMax
+    ? lines
+    : [...lines, `and ${problems.length - problemsMax} more: \`kabuki status --all\``]
 }
 
 function missingLines({ missing = [] }: ClusterStatusReport, width: number, dataDir: string): string[] {
@@ -107,7 +128,9 @@ function missingLines({ missing = [] }: ClusterStatusReport, width: number, data
     width,
     dataDir
   )
-  return missing.length === 0 ? [] : [...gaps, `\`${kabukiCommand('node routes', dataDir)}\` prints the commands to run`]
+  return missing.length === 0
+    ? []
+    : [...gaps, `\`${kabukiCommand('node routes', dataDir)}\` prints the commands to run`]
 }
 
 function machineLines({ machines, actors }: ClusterStatus, width: number): string[] {
@@ -118,7 +141,9 @@ function machineLines({ machines, actors }: ClusterStatus, width: number): strin
     const runs = summarizeActors(actorsByMachine.get(name) ?? [])
     const before = rows.at(-1)
     const isSimilar =
-      before?.state === state && before.components.join() === runs.components.join() && before.load?.unit === runs.load?.unit
+      before?.state === state &&
+      before.components.join() === runs.components.join() &&
+      before.load?.unit === runs.load?.unit
     if (before !== undefined && isSimilar && machines.length > machinesMax) mergeIntoRow(before, name, runs.load)
     else rows.push({ first: name, last: name, state, ...runs })
   }
@@ -160,7 +185,8 @@ function mergeIntoRow(row: Row, name: string, load: Load | undefined): void {
   row.load = { unit: load.unit, min: Math.min(row.load.min, load.min), max: Math.max(row.load.max, load.max) }
 }
 
-const formatLoad = ({ unit, min, max }: Load): string => (min === max ? formatCount(max, unit) : `${min} to ${max} ${unit}s`)
+const formatLoad = ({ unit, min, max }: Load): string =>
+  min === max ? formatCount(max, unit) : `${min} to ${max} ${unit}s`
 
 function summarizeActors(actors: readonly ActorLine[]): MachineContents {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')

@@ -59,7 +59,9 @@ export function renderStatus(status: ClusterStatusReport): string {
   ]
   if (status.foreignNodes !== undefined) sections.push(renderExternalNodes(status.foreignNodes))
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
-  const problems = status.problems.map(({ text, detail }) => toPrintableLine(detail === undefined ? text : `${text}: ${detail}`))
+  const problems = status.problems.map(({ text, detail }) =>
+    toPrintableLine(detail === undefined ? text : `${text}: ${detail}`)
+  )
   if (problems.length > 0) sections.push(`PROBLEMS\n${problems.join('\n')}`)
   if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(toPrintableLine).join('\n')}`)
   return sections.join('\n\n')

@@ -32,11 +32,16 @@ export const violationLines = ({ atUs, guarantee, excerpt }: RunFailure, hadFaul
 ]
 
 /** Merges the faults, in `kabuki chaos` syntax, with the actors' logs in time order. */
-export function timelineLines(strikes: readonly Strike[], logs: readonly LogLine[], steps: readonly StoryLine[] = []): string[] {
+export function timelineLines(
+  strikes: readonly Strike[],
+  logs: readonly LogLine[],
+  steps: readonly StoryLine[] = []
+): string[] {
   const omitted = strikes.length - strikesShownMax
-  const faults = strikes
-    .slice(-strikesShownMax)
-    .map(({ atUs, deed: fault }) => ({ atUs, text: fault.action === 'heal' ? 'all faults end' : `fault: ${formatFault(fault)}` }))
+  const faults = strikes.slice(-strikesShownMax).map(({ atUs, deed: fault }) => ({
+    atUs,
+    text: fault.action === 'heal' ? 'all faults end' : `fault: ${formatFault(fault)}`
+  }))
   const stepLines = steps.map(({ atUs, text, isFault }) => ({
     atUs,
     text: wrapText(isFault ? `fault: ${text}` : text, stepWidth).replaceAll('\n', `\n${' '.repeat(13)}`)

@@ -20,7 +20,9 @@ export async function readAuditSettings(flags: FlagValues): Promise<AuditSetting
   const [log, webhook] = [readLogSettings(flags), readWebhookSettings(flags)]
   if (policyFile === undefined && log === undefined && webhook === undefined) return undefined
   if (policyFile === undefined || (log === undefined && webhook === undefined))
-    throw new Error('auditing needs both --audit-policy-file and a destination: --audit-log-path or --audit-webhook-config-file')
+    throw new Error(
+      'auditing needs both --audit-policy-file and a destination: --audit-log-path or --audit-webhook-config-file'
+    )
   const { parseAuditPolicy } = await import('../../lib/kubernetes/apiserver/index.js')
   const parsed = parseAuditPolicy(readConfigFile('audit-policy-file', policyFile))
   if (!parsed.ok) throw invalidConfigError('audit-policy-file', policyFile, parsed.faults)
@@ -40,7 +42,8 @@ function readLogSettings(flags: FlagValues): AuditSettings['log'] {
     path: file === '-' ? file : ensureWritable(path.resolve(file)),
     rotation,
     format: flags.choice('audit-log-format', ['json', 'legacy']) ?? 'json',
-    // By default, upstream blocks each request until its audit event is logged. Kabuki does so only if `--audit-log-mode` asks for it.
+    // By default, upstream blocks each request until its audit event is logged. Kabuki does so only if
+    // `--audit-log-mode` asks for it.
     delivery: readDeliverySettings(flags, 'log', { batchEventsMax: int32Max, batchWaitMs: 0, isThrottled: false })
   }
 }
@@ -66,14 +69,21 @@ interface DeliveryDefaults {
 const [perSecondDefault, burstDefault, waitingDefault] = [10, 15, 10_000]
 const [eventBytesDefault, batchBytesDefault] = [100 << 10, 10 << 20]
 
-function readDeliverySettings(flags: FlagValues, backend: 'log' | 'webhook', defaults: DeliveryDefaults): AuditDeliveryOptions {
+function readDeliverySettings(
+  flags: FlagValues,
+  backend: 'log' | 'webhook',
+  defaults: DeliveryDefaults
+): AuditDeliveryOptions {
   const name = (suffix: string): string => `audit-${backend}-${suffix}`
   const positive = [1, int32Max] as const
   flags.choice(name('version'), ['audit.k8s.io/v1'])
-  const isThrottled = flags.has(name('batch-throttle-enable')) ? flags.isOn(name('batch-throttle-enable')) : defaults.isThrottled
+  const isThrottled = flags.has(name('batch-throttle-enable'))
+    ? flags.isOn(name('batch-throttle-enable'))
+    : defaults.isThrottled
   const eventBytesMax = flags.count(name('truncate-max-event-size'), eventBytesDefault, positive)
   const batchBytesMax = flags.count(name('truncate-max-batch-size'), batchBytesDefault, positive)
-  if (batchBytesMax < eventBytesMax) throw new Error(`--${name('truncate-max-batch-size')} must not be less than the maximum event size`)
+  if (batchBytesMax < eventBytesMax)
+    throw new Error(`--${name('truncate-max-batch-size')} must not be less than the maximum event size`)
   return {
     mode: flags.choice(name('mode'), modes) ?? 'batch',
     waitingMax: flags.count(name('batch-buffer-size'), waitingDefault, positive),

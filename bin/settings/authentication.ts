@@ -12,8 +12,16 @@ type Settings = Pick<ApiserverSettings, 'authentication' | 'tokenWebhook' | 'pro
 const webhookCacheTtlMs = 120_000
 
 export async function readAuthenticationSettings(flags: FlagValues): Promise<Settings> {
-  const [authentication, tokenWebhook, proxies] = [await authenticationOf(flags), readTokenWebhook(flags), readProxySettings(flags)]
-  return { ...(authentication && { authentication }), ...(tokenWebhook && { tokenWebhook }), ...(proxies && { proxies }) }
+  const [authentication, tokenWebhook, proxies] = [
+    await authenticationOf(flags),
+    readTokenWebhook(flags),
+    readProxySettings(flags)
+  ]
+  return {
+    ...(authentication && { authentication }),
+    ...(tokenWebhook && { tokenWebhook }),
+    ...(proxies && { proxies })
+  }
 }
 
 async function authenticationOf(flags: FlagValues): Promise<Settings['authentication']> {
@@ -23,7 +31,9 @@ async function authenticationOf(flags: FlagValues): Promise<Settings['authentica
   const anonymous = flags.choice('anonymous-auth', ['true', 'false'])
   const anonymity = anonymous === undefined ? undefined : { isAllowed: anonymous === 'true' }
   if (file === undefined)
-    return issuer === undefined && anonymity === undefined ? undefined : { issuers: issuer === undefined ? [] : [issuer], anonymity }
+    return issuer === undefined && anonymity === undefined
+      ? undefined
+      : { issuers: issuer === undefined ? [] : [issuer], anonymity }
   if (issuer !== undefined) throw new Error(`--${flag} and --oidc-* flags are mutually exclusive`)
   const { parseAuthenticationConfig: read } = await import('../../lib/kubernetes/apiserver/index.js')
   const parsed = read(readConfigFile(flag, file))
@@ -37,7 +47,8 @@ async function authenticationOf(flags: FlagValues): Promise<Settings['authentica
 function readOidcIssuer(flags: FlagValues): IssuerSettings | undefined {
   const [url, clientId] = [flags.text('oidc-issuer-url'), flags.text('oidc-client-id')]
   if (url === undefined && clientId === undefined) return undefined
-  if (url === undefined || clientId === undefined) throw new Error('--oidc-issuer-url and --oidc-client-id must be specified together')
+  if (url === undefined || clientId === undefined)
+    throw new Error('--oidc-issuer-url and --oidc-client-id must be specified together')
   if (!url.startsWith('https://')) throw new Error(`--oidc-issuer-url: ${url} must be an https URL`)
   const claim = flags.text('oidc-username-claim') ?? 'sub'
   // As in upstream, the default prefix is the issuer's URL, except for email addresses. `-` means no prefix.
@@ -70,7 +81,8 @@ function readTokenWebhook(flags: FlagValues): Settings['tokenWebhook'] {
   if (file === undefined) return undefined
   return {
     server: readWebhookKubeconfig(flag, file),
-    version: flags.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1', // Upstream also defaults to v1beta1.
+    // Upstream also defaults to v1beta1.
+    version: flags.choice('authentication-token-webhook-version', ['v1', 'v1beta1']) ?? 'v1beta1',
     keptMs: flags.durationMs('authentication-token-webhook-cache-ttl', webhookCacheTtlMs)
   }
 }

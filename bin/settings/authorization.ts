@@ -19,7 +19,8 @@ export async function readAuthorizers(flags: FlagValues): Promise<Authorizers | 
   const file = flags.text(flag)
   const requestedModes = flags.list('authorization-mode')
   const unknown = requestedModes.find(mode => !modes.includes(mode))
-  if (unknown !== undefined) throw new Error(`--authorization-mode ${unknown} is not supported: use ${modes.join(', ')}`)
+  if (unknown !== undefined)
+    throw new Error(`--authorization-mode ${unknown} is not supported: use ${modes.join(', ')}`)
   if (file === undefined) {
     if (requestedModes.includes('Webhook') !== flags.has(webhookFile))
       throw new Error(`--authorization-mode=Webhook and --${webhookFile} must be used together`)

@@ -38,7 +38,8 @@ export class FlagValues {
   durationMs(name: string, fallbackMs: number): number {
     const text = this.text(name)
     const ms = text === undefined ? fallbackMs : parseDuration(text)
-    if (ms === undefined) throw new Error(`--${name}: ${JSON.stringify(text)} is not a duration such as 500ms, 30s or 5m`)
+    if (ms === undefined)
+      throw new Error(`--${name}: ${JSON.stringify(text)} is not a duration such as 500ms, 30s or 5m`)
     return ms
   }
 

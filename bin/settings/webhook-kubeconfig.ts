@@ -1,4 +1,5 @@
-// Reads the kubeconfig that a webhook flag of kube-apiserver names: the server, its CA and the credentials (client-go, tools/clientcmd).
+// Reads the kubeconfig that a webhook flag of kube-apiserver names: the server, its CA and the credentials (client-go,
+// tools/clientcmd).
 
 import * as path from 'node:path'
 import type { ConfiguredServer } from '../../lib/kubernetes/apiserver/index.js'
@@ -10,13 +11,31 @@ type Values = Readonly<Record<string, unknown>>
 interface Config {
   readonly clusters?: readonly { readonly name: string; readonly cluster: Values }[]
   readonly users?: readonly { readonly name: string; readonly user: Values }[]
-  readonly contexts?: readonly { readonly name: string; readonly context: { readonly cluster: string; readonly user?: string } }[]
+  readonly contexts?: readonly {
+    readonly name: string
+    readonly context: { readonly cluster: string; readonly user?: string }
+  }[]
   readonly 'current-context'?: string
 }
 
 const supportedFields = {
-  cluster: ['server', 'certificate-authority', 'certificate-authority-data', 'insecure-skip-tls-verify', 'tls-server-name'],
-  user: ['client-certificate', 'client-certificate-data', 'client-key', 'client-key-data', 'token', 'tokenFile', 'username', 'password']
+  cluster: [
+    'server',
+    'certificate-authority',
+    'certificate-authority-data',
+    'insecure-skip-tls-verify',
+    'tls-server-name'
+  ],
+  user: [
+    'client-certificate',
+    'client-certificate-data',
+    'client-key',
+    'client-key-data',
+    'token',
+    'tokenFile',
+    'username',
+    'password'
+  ]
 }
 
 export function readWebhookKubeconfig(flag: string, file: string): ConfiguredServer {
@@ -28,7 +47,9 @@ export function readWebhookKubeconfig(flag: string, file: string): ConfiguredSer
   if (cluster === undefined) throw fail(`cluster ${JSON.stringify(context.cluster)} is not defined`)
   const user = config.users?.find(({ name }) => name === context.user)?.user ?? {}
   for (const [section, values] of Object.entries({ cluster, user })) {
-    const unknown = Object.keys(values).find(name => !supportedFields[section as keyof typeof supportedFields].includes(name))
+    const unknown = Object.keys(values).find(
+      name => !supportedFields[section as keyof typeof supportedFields].includes(name)
+    )
     if (unknown !== undefined) throw fail(`${section}: ${unknown} is not supported`)
   }
   /** The PEM text is either inline or in a file relative to the kubeconfig. */
@@ -61,7 +82,10 @@ export function readWebhookKubeconfig(flag: string, file: string): ConfiguredSer
 }
 
 function authorizationOf({ token, tokenFile, username, password }: Values, file: string): string | undefined {
-  if (typeof tokenFile === 'string') return `Bearer ${readOptionFile(path.resolve(path.dirname(file), tokenFile)).trim()}`
+  if (typeof tokenFile === 'string')
+    return `Bearer ${readOptionFile(path.resolve(path.dirname(file), tokenFile)).trim()}`
   if (typeof token === 'string') return `Bearer ${token}`
-  return typeof username === 'string' ? `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}` : undefined
+  return typeof username === 'string'
+    ? `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`
+    : undefined
 }

@@ -5,7 +5,8 @@
 // - the I/O ports that a bundle's actors do not declare, in case an actor that joins the thread later needs them
 // - the API server and the stand-in images, in bundles that import them only to parse a flag
 // - the code that injects faults, measures the first write after a fault, exposes faults as objects, runs the
-//   dashboard's experiments, changes nodes, moves the clocks of programs, routes their connections, and lists the targets for Prometheus
+//   dashboard's experiments, changes nodes, moves the clocks of programs, routes their connections, and lists the
+//   targets for Prometheus
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -53,13 +54,16 @@ export const lazyModulesPlugin: Plugin = {
       const usedPorts = new Set(actors.flatMap(({ ports = [] }) => ports.map(({ name }) => name)))
       const text = readFileSync(path, 'utf8')
       const unmatched = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
-      if (unmatched !== null) throw new Error(`every thread would hold this port; write it as the others are: ${unmatched[0].trim()}`)
+      if (unmatched !== null)
+        throw new Error(`every thread would hold this port; write it as the others are: ${unmatched[0].trim()}`)
       const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
         usedPorts.has(kind) ? line : `${before}async () => (await import('./io-port-adapters.js')).ports['${kind}']()`
       )
       return { contents, loader: 'ts' }
     })
     for (const [filter, file] of lazyImports)
-      onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
+      onResolve({ filter }, ({ kind }) =>
+        kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined
+      )
   }
 }

@@ -29,11 +29,25 @@ const commonJs: readonly Library[] = [
 ]
 const libraries = [...modules, ...commonJs]
 
-/** Node modules to load lazily. Each takes a few milliseconds, and most threads do not need them before the cluster is ready. */
+/**
+ * Node modules to load lazily. Each takes a few milliseconds, and most threads do not need them before the cluster is
+ * ready.
+ */
 const lazyNodeModules: ReadonlySet<string> = new Set(
-  ['child_process', 'crypto', 'dgram', 'http', 'http2', 'https', 'inspector', 'net', 'readline', 'tls', 'v8', 'zlib'].map(
-    name => `node:${name}`
-  )
+  [
+    'child_process',
+    'crypto',
+    'dgram',
+    'http',
+    'http2',
+    'https',
+    'inspector',
+    'net',
+    'readline',
+    'tls',
+    'v8',
+    'zlib'
+  ].map(name => `node:${name}`)
 )
 
 /**
@@ -60,7 +74,8 @@ export const externalLibrariesPlugin: Plugin = {
   name: 'libraries',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^[@a-z]/ }, ({ path, namespace }) => {
-      if (lazyNodeModules.has(path)) return namespace === 'late' ? { path, external: true } : { path, namespace: 'late' }
+      if (lazyNodeModules.has(path))
+        return namespace === 'late' ? { path, external: true } : { path, namespace: 'late' }
       const library = libraries.find(({ name }) => name === path)
       if (library?.isLazy) return { path, namespace: 'late' }
       return library === undefined ? undefined : { path: `./${library.file}`, external: true }
@@ -92,7 +107,9 @@ const withoutUnusedCommands: Plugin = {
       const name = path.replace(/^\.\/chunks\/|-\w+\.js$/g, '')
       return isCommand && !(name in justBashPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
     })
-    onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: "throw new Error('this command of just-bash is not bundled')" }))
+    onLoad({ filter: /./, namespace: 'unused' }, () => ({
+      contents: "throw new Error('this command of just-bash is not bundled')"
+    }))
   }
 }
 
@@ -101,7 +118,11 @@ const exportNamesOf = async (library: string): Promise<readonly string[]> =>
   Object.keys(await import(library)).filter(key => key !== 'default' && key !== 'module.exports')
 
 /** Writes the library bundles below `outdir`. Returns their metafiles, from which the licenses are collected. */
-export async function bundleLibraries(outdir: string, root: string, requireBanner: string): Promise<readonly Metafile[]> {
+export async function bundleLibraries(
+  outdir: string,
+  root: string,
+  requireBanner: string
+): Promise<readonly Metafile[]> {
   const shared = { ...common, external: omittedPackages, absWorkingDir: root }
   const folder = `${outdir}/libraries/commonjs`
   mkdirSync(folder, { recursive: true })
@@ -125,7 +146,12 @@ export async function bundleLibraries(outdir: string, root: string, requireBanne
       const contents = `export { ${(await exportNamesOf(name)).join(', ')} } from '${name}'`
       return build({ ...shared, stdin: { contents, resolveDir: root }, outfile: `${outdir}/${file}`, format: 'cjs' })
     }),
-    build({ ...shared, entryPoints: [`${root}node_modules/piscina/dist/worker.js`], outfile: `${folder}/worker.js`, format: 'cjs' })
+    build({
+      ...shared,
+      entryPoints: [`${root}node_modules/piscina/dist/worker.js`],
+      outfile: `${folder}/worker.js`,
+      format: 'cjs'
+    })
   ])
   return built.map(({ metafile }) => metafile)
 }

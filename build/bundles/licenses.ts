@@ -30,7 +30,8 @@ function findDependency(from: string, name: string): string {
 
 function withDependencies(folder: string): string[] {
   const reached = new Set([folder])
-  for (const from of reached) for (const name of Object.keys(manifestOf(from).dependencies ?? {})) reached.add(findDependency(from, name))
+  for (const from of reached)
+    for (const name of Object.keys(manifestOf(from).dependencies ?? {})) reached.add(findDependency(from, name))
   return [...reached].filter(found => manifestOf(found).name !== placeholder)
 }
 

@@ -56,7 +56,8 @@ async function warm(outdir: string, config: Partial<ClusterOptions>): Promise<vo
         await until(() => cluster.runtime.facts.of('root/dns')?.ready === true, 'its DNS server did not start')
       }
       channel.postMessage('write')
-      for (const name of running) await until(() => writtenCaches(outdir, name).length > 0, `the thread of ${name} wrote nothing`)
+      for (const name of running)
+        await until(() => writtenCaches(outdir, name).length > 0, `the thread of ${name} wrote nothing`)
     } finally {
       await cluster.stop()
     }
@@ -68,7 +69,9 @@ async function warm(outdir: string, config: Partial<ClusterOptions>): Promise<vo
 }
 
 /** Several threads may run the same bundle, so each writes its own cache file, atomically. */
-const cacheWriterSource = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
+const cacheWriterSource = (
+  name: string
+): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
 clearTimeout(saving)
 const channel = new BroadcastChannel('${channelName}')
 channel.onmessage = () => {
@@ -99,7 +102,12 @@ async function runPod(kubeconfig: string): Promise<void> {
   const template = { metadata: { labels }, spec }
   try {
     const metadata = { name: 'warm', namespace: 'default' }
-    await client.create({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } })
+    await client.create({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { selector: { matchLabels: labels }, template }
+    })
     await until(async () => {
       const [deployment] = await client.list<Deployment>('apps/v1', 'Deployment', { namespace: 'default' })
       return (deployment?.status?.availableReplicas ?? 0) > 0

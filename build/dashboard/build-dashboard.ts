@@ -68,7 +68,8 @@ export async function buildDashboard(outdir = `${dist}/resources/page`): Promise
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordPlaygroundIntro(schemas)) }
   })
-  // This worker is built as a single file, because chunks shared with the other workers would contain much of the cluster's code.
+  // This worker is built as a single file, because chunks shared with the other workers would contain much of the
+  // cluster's code.
   const system = await build({
     ...common,
     splitting: false,
@@ -98,7 +99,10 @@ function staticChunksOf({ outputs }: Metafile): string[] {
   return page?.imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => basename(path)) ?? []
 }
 
-/** Adds a preload link for each chunk, so that the browser fetches them in parallel instead of discovering them one by one. */
+/**
+ * Adds a preload link for each chunk, so that the browser fetches them in parallel instead of discovering them one by
+ * one.
+ */
 function withPreloadLinks(document: string, chunks: readonly string[]): string {
   const links = chunks.map(chunk => `<link rel="modulepreload" href="${chunk}">`)
   return document.replace('<script type="module" src', `${links.join('\n    ')}\n    $&`)

@@ -32,7 +32,8 @@ function rewriteImport(importer: string, names: string, indexPath: string): stri
   const files = readIndexExports(join(dirname(importer), indexPath.replace(/js$/, 'ts')))
   const folder = indexPath.slice(0, -'index.js'.length)
   const imports = names.split(',').map(specifier => {
-    if (specifier.trim().startsWith('type ')) return specifier.replace(/[^\n]/g, '') // Source maps need the line breaks.
+    // Source maps need the line breaks.
+    if (specifier.trim().startsWith('type ')) return specifier.replace(/[^\n]/g, '')
     const file = files.get(specifier.trim().split(' as ')[0] ?? '')
     return file === undefined ? undefined : `import {${specifier}} from '${folder}${file}';`
   })
@@ -41,12 +42,17 @@ function rewriteImport(importer: string, names: string, indexPath: string): stri
 
 const exportsByIndex = new Map<string, ReadonlyMap<string, string>>()
 
-/** Maps each name that an index module re-exports from its folder to the source file. Names that are renamed with `as` are skipped. */
+/**
+ * Maps each name that an index module re-exports from its folder to the source file. Names that are renamed with `as`
+ * are skipped.
+ */
 function readIndexExports(indexPath: string): ReadonlyMap<string, string> {
   const files = exportsByIndex.get(indexPath) ?? new Map<string, string>()
   if (exportsByIndex.has(indexPath)) return files
   exportsByIndex.set(indexPath, files)
-  for (const [, names = '', file = ''] of readFileSync(indexPath, 'utf8').matchAll(/^export \{([^}]+)\} from '\.\/([^']+)'$/gm))
+  for (const [, names = '', file = ''] of readFileSync(indexPath, 'utf8').matchAll(
+    /^export \{([^}]+)\} from '\.\/([^']+)'$/gm
+  ))
     for (const name of names.split(',').map(specifier => specifier.trim()))
       if (!name.includes(' as ')) (files as Map<string, string>).set(name, file)
   return files

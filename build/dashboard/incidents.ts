@@ -1,4 +1,5 @@
-// Reads the experiments in `examples/incidents`. The comments at the top of an incident give its title and its commands.
+// Reads the experiments in `examples/incidents`. The comments at the top of an incident give its title and its
+// commands.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +17,9 @@ const folder = join(checkout, 'examples/incidents')
 /** Returns the text of each incident and each twin, by its name without `.yaml`. */
 export function readIncidentFiles(): Record<string, string> {
   const names = readdirSync(folder).filter(name => name.endsWith('.yaml'))
-  return Object.fromEntries(names.sort().map(name => [name.replace('.yaml', ''), readFileSync(join(folder, name), 'utf8')]))
+  return Object.fromEntries(
+    names.sort().map(name => [name.replace('.yaml', ''), readFileSync(join(folder, name), 'utf8')])
+  )
 }
 
 export const listIncidents = (files: Readonly<Record<string, string>>): Incident[] =>

@@ -14,7 +14,10 @@ import {
 } from '../../lib/tools/dashboard/playground/index.js'
 import { firstStopUs } from '../../lib/tools/dashboard/views/index.js'
 
-/** The recording runs slightly past the tour's first stop, so that it includes every message that is in flight at that stop. */
+/**
+ * The recording runs slightly past the tour's first stop, so that it includes every message that is in flight at that
+ * stop.
+ */
 const untilUs = firstStopUs + 10_000
 
 export async function recordPlaygroundIntro(schemasFile: string): Promise<readonly RecordedFrame[]> {

@@ -57,7 +57,12 @@ export class ControlPlane {
     const members: ControlPlaneMember[] = []
     for (const [index, skewMs] of skewsMs.entries()) {
       const machine = await lab.machine(`plane-${index}`)
-      members.push({ machine, dataDir: path.join(machine.directory, 'data'), url: `https://${machine.address}:${apiPort}`, skewMs })
+      members.push({
+        machine,
+        dataDir: path.join(machine.directory, 'data'),
+        url: `https://${machine.address}:${apiPort}`,
+        skewMs
+      })
     }
     const plane = new ControlPlane(members, args)
     const [first, ...others] = members as [ControlPlaneMember, ...ControlPlaneMember[]]
@@ -84,7 +89,15 @@ export class ControlPlane {
 
   async startKabuki(member: ControlPlaneMember, ...extraArgs: string[]): Promise<void> {
     const { machine, skewMs } = member
-    const args = ['up', '--etcd-servers', this.etcdUrls.join(), '--advertise-address', machine.address, '--port', String(apiPort)]
+    const args = [
+      'up',
+      '--etcd-servers',
+      this.etcdUrls.join(),
+      '--advertise-address',
+      machine.address,
+      '--port',
+      String(apiPort)
+    ]
     const env = skewMs === 0 ? {} : { NODE_OPTIONS: clockSkewFlag(skewMs) }
     member.kabuki = machine.start(this.command(member, ...args, ...this.#args, ...extraArgs), { env })
     await member.kabuki.waitForOutput(/kabuki is up/)
@@ -108,7 +121,13 @@ export class ControlPlane {
 
   async #waitForEtcd({ machine }: ControlPlaneMember): Promise<void> {
     for (const endMs = performance.now() + etcdMsMax; ; await sleep(pollMs)) {
-      const { status, stderr } = await machine.attempt(['etcdctl', '--endpoints', this.etcdUrls.join(), 'endpoint', 'health'])
+      const { status, stderr } = await machine.attempt([
+        'etcdctl',
+        '--endpoints',
+        this.etcdUrls.join(),
+        'endpoint',
+        'health'
+      ])
       if (status === 0) return
       if (performance.now() > endMs) throw new Error(`etcd does not answer: ${stderr}`)
     }

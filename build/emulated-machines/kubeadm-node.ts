@@ -29,7 +29,13 @@ const cniConfig = {
   cniVersion: '1.0.0',
   name: 'pods',
   plugins: [
-    { type: 'bridge', bridge: 'cni0', isDefaultGateway: true, hairpinMode: true, ipam: { type: 'host-local', subnet: '{{.PodCIDR}}' } }
+    {
+      type: 'bridge',
+      bridge: 'cni0',
+      isDefaultGateway: true,
+      hairpinMode: true,
+      ipam: { type: 'host-local', subnet: '{{.PodCIDR}}' }
+    }
   ]
 }
 
@@ -42,7 +48,13 @@ disabled_plugins = ["io.containerd.internal.v1.opt"]
   cni = { bin_dir = "${cniFolder}", conf_dir = "/run/cni", conf_template = "/run/lab/cni.json" }
 `
 
-const evictionSignals = ['memory.available', 'nodefs.available', 'nodefs.inodesFree', 'imagefs.available', 'imagefs.inodesFree']
+const evictionSignals = [
+  'memory.available',
+  'nodefs.available',
+  'nodefs.inodesFree',
+  'imagefs.available',
+  'imagefs.inodesFree'
+]
 
 /** Overrides for the cluster's kubelet configuration. They cover only what is different about a lab machine. */
 const kubeletConfig = {
@@ -86,7 +98,10 @@ interface CgroupHierarchy {
   readonly folder: string
   /** Arguments for `mount`. */
   readonly options: string
-  /** The cgroup of this process. The machine's cgroup is created below it, so that a benchmark's limits also apply to the machine. */
+  /**
+   * The cgroup of this process. The machine's cgroup is created below it, so that a benchmark's limits also apply to
+   * the machine.
+   */
   readonly currentCgroup: string
 }
 
@@ -106,7 +121,12 @@ export function prepareNodeSetup(): MachineSetup {
   const all = hierarchies()
   if (!all.some(({ folder }) => folder.endsWith('/memory')))
     throw new Error('the cgroups of a node are set up only where the controllers are of cgroup v1')
-  const images: ImageName[] = ['busybox', 'nginx', 'pause', ...(findOnPath('kube-proxy') === undefined ? [] : ['kube-proxy' as const])]
+  const images: ImageName[] = [
+    'busybox',
+    'nginx',
+    'pause',
+    ...(findOnPath('kube-proxy') === undefined ? [] : ['kube-proxy' as const])
+  ]
   const registry = prepareRegistry(images, registryHost)
   const files = {
     'bin/systemctl': systemctl,
@@ -133,7 +153,11 @@ containerd --config /run/lab/containerd.toml >>log/containerd.log 2>&1 &
 until [ -S /run/containerd/containerd.sock ]; do kill -0 $! || { tail -1 log/containerd.log >&2; exit 1; }; sleep 0.05; done
 sh -c ${quoteShellArg(kubeletUnit)} >>log/kubelet.log 2>&1 &`
   return {
-    folders: ['/run/lab/bin', findProgramFolder('runc', 'runc', 'usr/sbin'), findProgramFolder('containerd', 'containerd', 'usr/bin')],
+    folders: [
+      '/run/lab/bin',
+      findProgramFolder('runc', 'runc', 'usr/sbin'),
+      findProgramFolder('containerd', 'containerd', 'usr/bin')
+    ],
     cgroups: all.map(({ folder, currentCgroup }) => path.join(folder, currentCgroup)),
     boot
   }

@@ -65,7 +65,9 @@ const holderScript = (cgroups: string, directory: string): string => `while (
 for group in ${cgroups}; do find "$group" -depth -type d -delete; done
 rm -rf ${directory}`
 
-/** The machine's init process. It prints its pid on the host, and then reaps orphans while it waits for a line on stdin. */
+/**
+ * The machine's init process. It prints its pid on the host, and then reaps orphans while it waits for a line on stdin.
+ */
 const initScript = ({ name, address }: SwitchPort, boot: string): string => `cd "$HOME"
 read -r pid _ </proc/self/stat
 mount -t proc proc /proc
@@ -131,15 +133,23 @@ export class Machine {
     return this.#pid
   }
 
-  /** Returns a command line that runs `argv` on the machine, for callers that spawn it themselves. It is valid until `kill`. */
+  /**
+   * Returns a command line that runs `argv` on the machine, for callers that spawn it themselves. It is valid until
+   * `kill`.
+   */
   command(argv: readonly string[], env: NodeJS.ProcessEnv = {}): [string, ...string[]] {
-    const variables = Object.entries({ ...this.#env, ...env }).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
+    const variables = Object.entries({ ...this.#env, ...env }).flatMap(([name, value]) =>
+      value === undefined ? [] : `${name}=${value}`
+    )
     const namespaces = ['--net', '--mount', '--uts', '--ipc', '--pid', '--cgroup']
     return ['nsenter', `--target=${this.#pid}`, ...namespaces, '--wd', 'env', ...variables, ...argv]
   }
 
   /** The program inherits only PATH from this process's environment. */
-  start(argv: readonly string[], { env, stdio = 'pipe' }: { env?: NodeJS.ProcessEnv | undefined; stdio?: StdioOptions } = {}): LabProgram {
+  start(
+    argv: readonly string[],
+    { env, stdio = 'pipe' }: { env?: NodeJS.ProcessEnv | undefined; stdio?: StdioOptions } = {}
+  ): LabProgram {
     const [program, ...args] = this.command(argv, env)
     const child = spawn(program, args, { env: { PATH: process.env.PATH }, stdio })
     this.#programs.add(child)
@@ -155,7 +165,10 @@ export class Machine {
     return this.start([process.execPath, module, ...args], { env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   }
 
-  /** Runs a command and resolves regardless of its exit status. A string is run by the shell. The command is killed if it times out. */
+  /**
+   * Runs a command and resolves regardless of its exit status. A string is run by the shell. The command is killed if
+   * it times out.
+   */
   async attempt(
     command: string | readonly string[],
     { env, input = '', timeoutMs = runMsMax }: MachineRunOptions = {}
@@ -170,7 +183,8 @@ export class Machine {
   /** Runs a command and resolves to its stdout. Throws if the command fails. */
   async run(command: string | readonly string[], options?: MachineRunOptions): Promise<string> {
     const { status, stdout, stderr } = await this.attempt(command, options)
-    if (status !== 0) throw new Error(`on ${this.name}, ${[command].flat().join(' ')} ended with ${status}: ${stderr || stdout}`)
+    if (status !== 0)
+      throw new Error(`on ${this.name}, ${[command].flat().join(' ')} ended with ${status}: ${stderr || stdout}`)
     return stdout
   }
 

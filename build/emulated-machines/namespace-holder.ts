@@ -20,7 +20,8 @@ export class NamespaceHolder {
     this.pid = this.#child.pid as number
     this.#closed = once(this.#child, 'close')
     this.#lines = createInterface(this.#child.stdout)[Symbol.asyncIterator]()
-    this.#child.stdin.on('error', () => {}) // Write errors are ignored, because `readLine` reports why the script exited.
+    // Write errors are ignored, because `readLine` reports why the script exited.
+    this.#child.stdin.on('error', () => {})
     this.#child.stderr.on('data', chunk => {
       this.#errors += chunk
     })
@@ -44,7 +45,10 @@ export class NamespaceHolder {
    */
   ip(lines: string): void {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`the ${this.#name} has ended`)
-    execFileSync('nsenter', [`--target=${this.pid}`, '--net', 'ip', '-batch', '-'], { input: `${lines}\n`, stdio: 'pipe' })
+    execFileSync('nsenter', [`--target=${this.pid}`, '--net', 'ip', '-batch', '-'], {
+      input: `${lines}\n`,
+      stdio: 'pipe'
+    })
   }
 
   async stop(): Promise<void> {

@@ -31,7 +31,9 @@ export class Lab {
     if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'machines of namespaces need Linux and root'
     const missing = missingProgramsMessage(['ip', 'unshare', 'nsenter', 'mount', ...programs])
     if (missing !== undefined) return missing
-    const { status, stderr } = spawnSync('unshare', ['--net', '--mount', '--pid', '--fork', '--mount-proc', 'true'], { encoding: 'utf8' })
+    const { status, stderr } = spawnSync('unshare', ['--net', '--mount', '--pid', '--fork', '--mount-proc', 'true'], {
+      encoding: 'utf8'
+    })
     return status === 0 ? undefined : `namespaces are not allowed here: ${stderr.trim()}`
   }
 
@@ -54,8 +56,11 @@ export class Lab {
     const lab = new Lab()
     try {
       await lab.#switch.readLine()
-      // Give the bridge a fixed MAC address. Otherwise it uses the address of a port, and changes it when that port is disconnected.
-      lab.#switch.ip(`link add lan up address 02:00:00:00:00:01 type bridge\naddress add ${addressOf(gatewayHost)}/24 dev lan`)
+      // Give the bridge a fixed MAC address. Otherwise it uses the address of a port, and changes it when that port is
+      // disconnected.
+      lab.#switch.ip(
+        `link add lan up address 02:00:00:00:00:01 type bridge\naddress add ${addressOf(gatewayHost)}/24 dev lan`
+      )
       return lab
     } catch (error) {
       await lab.stop()
@@ -73,7 +78,9 @@ export class Lab {
     return this.#add(name, prepareNodeSetup())
   }
 
-  /** Connects this process to the LAN and returns its address. Call it at most once, and only after `rerunInOwnNetwork`. */
+  /**
+   * Connects this process to the LAN and returns its address. Call it at most once, and only after `rerunInOwnNetwork`.
+   */
   attachSelf(): string {
     if ((process.env[originalNetworkVariable] ?? currentNetworkNamespace()) === currentNetworkNamespace())
       throw new Error('call rerunInOwnNetwork first')
@@ -90,14 +97,20 @@ export class Lab {
 
   async #add(name: string, setup: MachineSetup): Promise<Machine> {
     // The name is restricted because it is also used as an interface name and in shell scripts.
-    if (!/^[a-z][a-z0-9-]{0,14}$/.test(name)) throw new Error(`a machine's name has up to 15 small letters, digits and dashes: ${name}`)
+    if (!/^[a-z][a-z0-9-]{0,14}$/.test(name))
+      throw new Error(`a machine's name has up to 15 small letters, digits and dashes: ${name}`)
     const machine = await Machine.start(this.#portOf(name, ++this.#hosts), setup)
     this.#machines.push(machine)
     return machine
   }
 
   #portOf(name: string, host: number): SwitchPort {
-    return { name, address: addressOf(host), gateway: addressOf(gatewayHost), configure: lines => this.#switch.ip(lines) }
+    return {
+      name,
+      address: addressOf(host),
+      gateway: addressOf(gatewayHost),
+      configure: lines => this.#switch.ip(lines)
+    }
   }
 }
 
@@ -108,9 +121,19 @@ export class Lab {
  */
 export function rerunInOwnNetwork(): void {
   if (process.env[originalNetworkVariable] !== undefined) return
-  const args = ['--pdeathsig', 'KILL', 'unshare', '--net', process.execPath, ...process.execArgv, ...process.argv.slice(1)]
+  const args = [
+    '--pdeathsig',
+    'KILL',
+    'unshare',
+    '--net',
+    process.execPath,
+    ...process.execArgv,
+    ...process.argv.slice(1)
+  ]
   process.exit(
-    spawnSync('setpriv', args, { stdio: 'inherit', env: { ...process.env, [originalNetworkVariable]: currentNetworkNamespace() } })
-      .status ?? 1
+    spawnSync('setpriv', args, {
+      stdio: 'inherit',
+      env: { ...process.env, [originalNetworkVariable]: currentNetworkNamespace() }
+    }).status ?? 1
   )
 }

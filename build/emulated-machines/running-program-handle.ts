@@ -10,7 +10,9 @@ const printMsMax = 120_000
 const pollMs = 10
 
 export class LabProgram {
-  /** The nsenter process. It passes through the program's input, output and exit status, but does not forward signals. */
+  /**
+   * The nsenter process. It passes through the program's input, output and exit status, but does not forward signals.
+   */
   readonly child: ChildProcess
   /** Resolves to the exit code, or to null if a signal killed the program. */
   readonly ended: Promise<number | null>
@@ -47,7 +49,8 @@ export class LabProgram {
     for (const endMs = performance.now() + timeoutMs; ; await sleep(pollMs)) {
       const found = pattern.exec(this.stdout) ?? pattern.exec(this.stderr)
       if (found !== null) return found
-      if (this.#isClosed || performance.now() > endMs) throw new Error(`it did not print ${pattern}:\n${this.stdout}${this.stderr}`)
+      if (this.#isClosed || performance.now() > endMs)
+        throw new Error(`it did not print ${pattern}:\n${this.stdout}${this.stderr}`)
     }
   }
 
@@ -56,7 +59,8 @@ export class LabProgram {
     try {
       if (pid !== undefined) process.kill(pid, signal)
     } catch {} // The program has just exited.
-    if (pid === undefined || signal === 'SIGCONT' || signal === 'SIGKILL') this.child.kill(pid === undefined ? signal : 'SIGCONT')
+    if (pid === undefined || signal === 'SIGCONT' || signal === 'SIGKILL')
+      this.child.kill(pid === undefined ? signal : 'SIGCONT')
   }
 
   stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {

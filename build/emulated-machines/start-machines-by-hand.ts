@@ -1,5 +1,5 @@
-// Runs a lab for manual use. `node dist/build/emulated-machines/start-machines-by-hand.js FOLDER plane node:far-1` keeps those machines running
-// until the process is stopped.
+// Runs a lab for manual use. `node dist/build/emulated-machines/start-machines-by-hand.js FOLDER plane node:far-1`
+// keeps those machines running until the process is stopped.
 //
 // `FOLDER/NAME COMMAND…` runs a command on a machine. `echo cut NAME >FOLDER/orders` disconnects a machine, and
 // `reconnect` and `kill` are sent in the same way.
@@ -13,11 +13,14 @@ import { quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { Lab, type Machine } from './index.js'
 
 const [folder, ...machineSpecs] = process.argv.slice(2)
-if (folder === undefined || machineSpecs.length === 0) throw new Error('usage: start-machines-by-hand.js FOLDER [node:]NAME…')
+if (folder === undefined || machineSpecs.length === 0)
+  throw new Error('usage: start-machines-by-hand.js FOLDER [node:]NAME…')
 const machines = new Map<string, Machine>()
 const fileOf = (name: string): string => path.join(folder, name)
 const writeScript = (machine: Machine): void =>
-  fs.writeFileSync(fileOf(machine.name), `#!/bin/sh\nexec ${machine.command([]).map(quoteShellArg).join(' ')} "$@"\n`, { mode: 0o755 })
+  fs.writeFileSync(fileOf(machine.name), `#!/bin/sh\nexec ${machine.command([]).map(quoteShellArg).join(' ')} "$@"\n`, {
+    mode: 0o755
+  })
 
 fs.mkdirSync(folder, { recursive: true })
 execFileSync('mkfifo', [fileOf('orders')])
@@ -39,7 +42,8 @@ console.log(`ready; to end it: kill ${process.pid}`)
 for await (const line of createInterface(new Socket({ fd: fs.openSync(fileOf('orders'), 'r+'), writable: false }))) {
   const [command, name = ''] = line.split(' ')
   const machine = machines.get(name)
-  if (machine === undefined || (command !== 'cut' && command !== 'reconnect' && command !== 'kill')) console.error(`not an order: ${line}`)
+  if (machine === undefined || (command !== 'cut' && command !== 'reconnect' && command !== 'kill'))
+    console.error(`not an order: ${line}`)
   else {
     await machine[command]()
     writeScript(machine)

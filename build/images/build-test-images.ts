@@ -46,7 +46,10 @@ mount -o remount,bind,ro /proc/sys; mount -o remount,bind,ro /sys
 exec /opt/kube-proxy "$@"`
 
 /** kubeadm's kube-proxy add-on pulls the tag that matches the cluster's version. */
-const proxyTags = [...Array.from({ length: 9 }, (_, patch) => `v1.34.${patch + 1}`), ...kubernetesVersions.map(version => `v${version}.0`)]
+const proxyTags = [
+  ...Array.from({ length: 9 }, (_, patch) => `v1.34.${patch + 1}`),
+  ...kubernetesVersions.map(version => `v${version}.0`)
+]
 
 const recipes = {
   busybox: { script: '', config: { Cmd: ['sh'] } },
@@ -81,7 +84,11 @@ const recipes = {
     packages: ['postgresql'],
     script: `mkdir -p usr/local; ln -s "$(cd "$FILES"; echo usr/lib/postgresql/*/bin | sed s,^,/,)" usr/local/bin
       cat >start <<'END'\n${postgresStart}\nEND\nchmod +x start`,
-    config: { Cmd: ['/start'], StopSignal: 'SIGINT', Env: ['PGDATA=/var/lib/postgresql/data', 'PGHOST=/tmp', 'PGUSER=postgres'] }
+    config: {
+      Cmd: ['/start'],
+      StopSignal: 'SIGINT',
+      Env: ['PGDATA=/var/lib/postgresql/data', 'PGHOST=/tmp', 'PGUSER=postgres']
+    }
   }
 } satisfies Record<string, Recipe>
 
@@ -110,10 +117,22 @@ export function buildImage(name: ImageName, scratch: string): TestImage {
   layers.push(...folders.map(folder => tarOf(folder, 0)))
   if (recipe.script !== '') layers.push(buildLayer(recipe.script, folders[0] ?? '', recipe.owner))
   const { Env = [], ...config } = recipe.config as { Env?: string[] }
-  return { layers, tags: recipe.tags ?? [], config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }
+  return {
+    layers,
+    tags: recipe.tags ?? [],
+    config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config }
+  }
 }
 
 function tarOf(cwd: string, owner: number): Buffer {
-  const args = ['c', '--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`, ...excludeFlags]
+  const args = [
+    'c',
+    '--sort=name',
+    '--mtime=@0',
+    '--numeric-owner',
+    `--owner=${owner}`,
+    `--group=${owner}`,
+    ...excludeFlags
+  ]
   return execFileSync('tar', [...args, ...fs.readdirSync(cwd).map(name => `./${name}`)], { cwd, maxBuffer: 1 << 30 })
 }

@@ -45,7 +45,12 @@ export function prepareRegistry(names: readonly ImageName[], host: string): { pr
   const log = { level: 'error', accesslog: { disabled: true } }
   return {
     program: path.join(unpackDebianPackage('docker-registry'), 'usr/bin/docker-registry'),
-    config: JSON.stringify({ version: 0.1, log, storage: { filesystem: { rootdirectory } }, http: { addr: host, secret: 'test' } })
+    config: JSON.stringify({
+      version: 0.1,
+      log,
+      storage: { filesystem: { rootdirectory } },
+      http: { addr: host, secret: 'test' }
+    })
   }
 }
 
@@ -73,7 +78,11 @@ export async function startRegistry(names: readonly ImageName[]): Promise<Regist
 }
 
 async function waitUntilServing(host: string): Promise<void> {
-  for (const endMs = performance.now() + startMsMax; !(await fetch(`http://${host}/v2/`).catch(() => false)); await sleep(pollMs)) {
+  for (
+    const endMs = performance.now() + startMsMax;
+    !(await fetch(`http://${host}/v2/`).catch(() => false));
+    await sleep(pollMs)
+  ) {
     if (performance.now() > endMs) throw new Error(`the registry does not answer after ${startMsMax / 1000} s`)
   }
 }

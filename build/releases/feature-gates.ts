@@ -1,4 +1,5 @@
-// Reads the feature gates of each upstream release, and writes their history to `lib/kubernetes/feature-gates/upstream-gate-history.ts`.
+// Reads the feature gates of each upstream release, and writes their history to
+// `lib/kubernetes/feature-gates/upstream-gate-history.ts`.
 
 import { parse } from 'yaml'
 import { type KubernetesVersion, minorOf } from '../../lib/kubernetes/feature-gates/index.js'
@@ -20,7 +21,12 @@ export function readGates(version: KubernetesVersion): Map<string, string> {
     [...listedGates(version), ...libraryGates(version)].map(([name, spec]) => {
       const stage = spec.preRelease === 'GA' ? 'stable' : spec.preRelease.toLowerCase()
       const needed = dependencies.get(name)
-      return [name, [stage, spec.default && 'on', spec.lockToDefault && 'locked', needed && `needs ${needed}`].filter(Boolean).join(' ')]
+      return [
+        name,
+        [stage, spec.default && 'on', spec.lockToDefault && 'locked', needed && `needs ${needed}`]
+          .filter(Boolean)
+          .join(' ')
+      ]
     })
   )
 }
@@ -30,19 +36,27 @@ export function readGates(version: KubernetesVersion): Map<string, string> {
  * compatibility version rules that out.
  */
 function* listedGates(version: KubernetesVersion): Generator<[string, GateSpec]> {
-  const list = readSource(version, 'k8s.io/kubernetes/test/compatibility_lifecycle/reference/versioned_feature_list.yaml')
+  const list = readSource(
+    version,
+    'k8s.io/kubernetes/test/compatibility_lifecycle/reference/versioned_feature_list.yaml'
+  )
   // The list in 1.34 uses the names of the Go constants, which sometimes differ from the names of the gates.
   const constants = readSource(version, featuresFile).matchAll(/(\w+) featuregate\.Feature = "(\w+)"/g)
   const names = new Map([...constants].map(([, constant, name]) => [constant, name]))
   for (const { name, versionedSpecs } of parse(list) as { name: string; versionedSpecs: GateSpec[] }[]) {
-    const spec = versionedSpecs.findLast(candidate => minorOf(candidate.minCompatibilityVersion ?? '1.0') < minorOf(version))
+    const spec = versionedSpecs.findLast(
+      candidate => minorOf(candidate.minCompatibilityVersion ?? '1.0') < minorOf(version)
+    )
     if (spec !== undefined) yield [names.get(name) ?? name, spec]
   }
 }
 
 /** Upstream's list omits the gates of these two libraries. If a gate has several versioned specs, the last one wins. */
 function* libraryGates(version: KubernetesVersion): Generator<[string, GateSpec]> {
-  for (const file of ['k8s.io/client-go/features/known_features.go', 'k8s.io/component-base/logs/api/v1/kube_features.go']) {
+  for (const file of [
+    'k8s.io/client-go/features/known_features.go',
+    'k8s.io/component-base/logs/api/v1/kube_features.go'
+  ]) {
     let name = ''
     for (const line of readSource(version, file).split('\n')) {
       name = /^\s+(\w+): +\{/.exec(line)?.[1] ?? name
@@ -55,7 +69,8 @@ function* libraryGates(version: KubernetesVersion): Generator<[string, GateSpec]
 
 function readDependencies(version: KubernetesVersion): Map<string, string> {
   const code = readSource(version, featuresFile).replace(/\/\/.*/g, '')
-  const table = /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
+  const table =
+    /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
   return new Map(
     [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', dependencies = '']) => [
       name,

@@ -8,7 +8,14 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { KubernetesVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { customJsonSchemas, inlinedFields } from '../schemas/openapi-models.js'
-import { type ApiType, type ApiTypes, modelName, packagePath, shortPackage, type TypeAttributes } from '../schemas/table-of-go-structs.js'
+import {
+  type ApiType,
+  type ApiTypes,
+  modelName,
+  packagePath,
+  shortPackage,
+  type TypeAttributes
+} from '../schemas/table-of-go-structs.js'
 import { readSource, sourcePath } from './upstream-source.js'
 
 interface OpenApiSchema {
@@ -58,7 +65,9 @@ function dropUnpublishedEnums(types: ApiTypes, version: KubernetesVersion): void
 
 function readPackage(version: KubernetesVersion, short: string): ApiTypes {
   const directory = sourcePath(version, packagePath(short))
-  const files = existsSync(directory) ? readdirSync(directory).filter(file => file.endsWith('.go') && !/_test|generated/.test(file)) : []
+  const files = existsSync(directory)
+    ? readdirSync(directory).filter(file => file.endsWith('.go') && !/_test|generated/.test(file))
+    : []
   const codes = files.map(file => readFileSync(join(directory, file), 'utf8'))
   const types = new Map<string, ApiType>()
   for (const code of codes) {
@@ -67,7 +76,10 @@ function readPackage(version: KubernetesVersion, short: string): ApiTypes {
       /^((?:\/\/.*\n)*)type (\w+) (?:struct ?\{(?:\}|([\s\S]*?)^\})|((?:= )?\S+))/gm
     )) {
       const values = /^\/\/ \+(k8s:)?enum$/m.test(comment) ? enumOf(name, codes.join(), version) : undefined
-      types.set(`${short}.${name}`, { attributes: { type: other && qualify(other), enum: values }, fields: fieldsOf(body ?? '', qualify) })
+      types.set(`${short}.${name}`, {
+        attributes: { type: other && qualify(other), enum: values },
+        fields: fieldsOf(body ?? '', qualify)
+      })
     }
   }
   return types
@@ -81,20 +93,33 @@ function qualifierOf(code: string, currentPackage: string): (type: string) => st
   const imported = code.matchAll(/^(?:import |\t)(?:(\w+) )?"(k8s\.io\/.*?(\w+))"/gm)
   const imports = new Map([...imported].map(([, alias, path = '', last]) => [alias ?? last, shortPackage(path)]))
   return type =>
-    type.replace(/\b(?:(\w+)\.)?([A-Z]\w*)/g, (_, from, name) => `${from === undefined ? currentPackage : imports.get(from)}.${name}`)
+    type.replace(
+      /\b(?:(\w+)\.)?([A-Z]\w*)/g,
+      (_, from, name) => `${from === undefined ? currentPackage : imports.get(from)}.${name}`
+    )
 }
 
-/** Returns the values of an enum type. Each constant is either a string literal or a reference to a constant of the core group. */
+/**
+ * Returns the values of an enum type. Each constant is either a string literal or a reference to a constant of the core
+ * group.
+ */
 function enumOf(name: string, code: string, version: KubernetesVersion): string {
-  const constants = code.matchAll(new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()(?:"(.*?)"|v1\\.(\\w+))`, 'gm'))
-  const coreConstant = (other = '') => new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
+  const constants = code.matchAll(
+    new RegExp(`^\\s*(?:const )?\\w+ +(?:${name} += |= ${name}\\()(?:"(.*?)"|v1\\.(\\w+))`, 'gm')
+  )
+  const coreConstant = (other = '') =>
+    new RegExp(`\\t${other} .*= "(.*?)"`).exec(readSource(version, 'k8s.io/api/core/v1/types.go'))?.[1]
   return [...new Set([...constants].map(([, value, other]) => value ?? coreConstant(other)))].sort().join('|')
 }
 
 function fieldsOf(body: string, qualify: (type: string) => string): Map<string, TypeAttributes> {
   const fields = new Map<string, TypeAttributes>()
-  for (const [, comment = '', declared = '', text = ''] of body.matchAll(/^((?:\t\/\/.*\n)*)\t(?:\w+ +)?([^\s/]+) +`(.*?)`/gm)) {
-    const tags: TypeAttributes = Object.fromEntries([...text.matchAll(/(\w+):"(.*?)"/g)].map(([, name, value]) => [name, value]))
+  for (const [, comment = '', declared = '', text = ''] of body.matchAll(
+    /^((?:\t\/\/.*\n)*)\t(?:\w+ +)?([^\s/]+) +`(.*?)`/gm
+  )) {
+    const tags: TypeAttributes = Object.fromEntries(
+      [...text.matchAll(/(\w+):"(.*?)"/g)].map(([, name, value]) => [name, value])
+    )
     const [json, ...options] = (tags.json ?? '').split(',')
     const type = qualify(declared)
     if (json === '-') continue
@@ -119,7 +144,10 @@ function readDocuments(version: KubernetesVersion): Record<string, OpenApiSchema
   )
 }
 
-/** Adds the attributes from the OpenAPI documents. Those of an inlined field are recorded on the struct that declares the field. */
+/**
+ * Adds the attributes from the OpenAPI documents. Those of an inlined field are recorded on the struct that declares
+ * the field.
+ */
 function addOpenApiAttributes(types: ApiTypes, documents: Readonly<Record<string, OpenApiSchema>>): void {
   for (const [name, type] of types) {
     const document = documents[modelName(name)]

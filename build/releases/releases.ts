@@ -14,16 +14,23 @@ import { readTypes } from './go-structs.js'
 import { readSource } from './upstream-source.js'
 
 const selectedVersion = parseVersion(process.argv[2] ?? 'latest')
-const roots = [...namedKinds.flatMap(({ schemaName }) => [schemaName, `${schemaName}List`]), ...metaModels].map(typeName)
+const roots = [...namedKinds.flatMap(({ schemaName }) => [schemaName, `${schemaName}List`]), ...metaModels].map(
+  typeName
+)
 const gates = new Map(kubernetesVersions.map(version => [version, readGates(version)]))
 const types = new Map(kubernetesVersions.map(version => [version, readTypes(version, roots)]))
-writeFileSync(new URL('../../../lib/kubernetes/feature-gates/upstream-gate-history.ts', import.meta.url), historySource(gates))
+writeFileSync(
+  new URL('../../../lib/kubernetes/feature-gates/upstream-gate-history.ts', import.meta.url),
+  historySource(gates)
+)
 writeFileSync(apiTableFile, formatApiTable(types))
 
-const readKubernetesFile = (version: KubernetesVersion, path: string): string => readSource(version, `k8s.io/kubernetes/${path}`)
+const readKubernetesFile = (version: KubernetesVersion, path: string): string =>
+  readSource(version, `k8s.io/kubernetes/${path}`)
 
 const topics: Readonly<Record<string, (version: KubernetesVersion) => readonly string[]>> = {
-  'Gates that are on by default': version => [...(gates.get(version) ?? [])].flatMap(([name, state]) => (/ on\b/.test(state) ? name : [])),
+  'Gates that are on by default': version =>
+    [...(gates.get(version) ?? [])].flatMap(([name, state]) => (/ on\b/.test(state) ? name : [])),
   'Stable resources': version =>
     Object.keys(JSON.parse(readKubernetesFile(version, 'api/openapi-spec/swagger.json')).paths).filter(path =>
       /\/v\d\/(?!watch).*\{name\}/.test(path)
@@ -37,12 +44,15 @@ const topics: Readonly<Record<string, (version: KubernetesVersion) => readonly s
     ['cluster-roles', 'controller-roles', 'namespace-roles']
       .flatMap(
         file =>
-          parse(readKubernetesFile(version, `plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata/${file}.yaml`)).items as ClusterRole[]
+          parse(readKubernetesFile(version, `plugin/pkg/auth/authorizer/rbac/bootstrappolicy/testdata/${file}.yaml`))
+            .items as ClusterRole[]
       )
       .flatMap(({ metadata, rules }) => (rules ?? []).map(rule => `${metadata.name} ${Object.values(rule).join(' ')}`)),
-  'Admission plugins': version => readKubernetesFile(version, 'pkg/kubeapiserver/options/plugins.go').match(/\w+(?=\.PluginName,)/g) ?? [],
+  'Admission plugins': version =>
+    readKubernetesFile(version, 'pkg/kubeapiserver/options/plugins.go').match(/\w+(?=\.PluginName,)/g) ?? [],
   Controllers: version =>
-    readKubernetesFile(version, 'cmd/kube-controller-manager/names/controller_names.go').match(/(?<= = ")[\w-]+/g) ?? [],
+    readKubernetesFile(version, 'cmd/kube-controller-manager/names/controller_names.go').match(/(?<= = ")[\w-]+/g) ??
+    [],
   'Conformance specs': version =>
     (parse(readKubernetesFile(version, 'test/conformance/testdata/conformance.yaml')) as { codename: string }[]).map(
       ({ codename }) => codename
@@ -54,6 +64,10 @@ for (const [topic, read] of Object.entries(topics)) {
   const [old, now] = [new Set(read(before)), new Set(read(selectedVersion))]
   const changed = [...old, ...now].filter(line => old.has(line) !== now.has(line)).sort()
   console.log(
-    [`${topic}, from ${before} to ${selectedVersion}:`, ...changed.map(line => `${now.has(line) ? '+' : '-'} ${line}`), ''].join('\n')
+    [
+      `${topic}, from ${before} to ${selectedVersion}:`,
+      ...changed.map(line => `${now.has(line) ? '+' : '-'} ${line}`),
+      ''
+    ].join('\n')
   )
 }

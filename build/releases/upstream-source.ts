@@ -16,9 +16,11 @@ export function sourcePath(version: KubernetesVersion, path: string): string {
   const [host, name, ...rest] = path.split('/')
   const module = `${host}/${name}@v${name === 'kubernetes' ? version : version.replace(/^1/, '0')}.${patches[version]}`
   const directory: string =
-    directories.get(module) ?? JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir(), encoding: 'utf8' })).Dir
+    directories.get(module) ??
+    JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir(), encoding: 'utf8' })).Dir
   directories.set(module, directory)
   return join(directory, ...rest)
 }
 
-export const readSource = (version: KubernetesVersion, path: string): string => readFileSync(sourcePath(version, path), 'utf8')
+export const readSource = (version: KubernetesVersion, path: string): string =>
+  readFileSync(sourcePath(version, path), 'utf8')

@@ -32,9 +32,13 @@ function readModel(name: string, code: string, declaration: string): ClientModel
   const attributes = /attributeTypeMap = (\[[\s\S]*?\n\]|\[\]);/.exec(code)?.[1]
   const start = declaration.indexOf('export declare class')
   if (attributes === undefined || start < 0) throw new Error(`client models: cannot read ${name}`)
-  const declared = new Map([...declaration.slice(start).matchAll(propertyPattern)].map(([, comment, property]) => [property, comment]))
+  const declared = new Map(
+    [...declaration.slice(start).matchAll(propertyPattern)].map(([, comment, property]) => [property, comment])
+  )
   const properties = JSON.parse(attributes) as { name: string; baseName: string }[]
-  const descriptions = new Map(properties.map(property => [property.baseName, unescapeComment(declared.get(property.name) ?? '')]))
+  const descriptions = new Map(
+    properties.map(property => [property.baseName, unescapeComment(declared.get(property.name) ?? '')])
+  )
   const comment = /\/\*\*\s*\n\s*\* ([^\n]*)\n\s*\*\/\s*$/.exec(declaration.slice(0, start))?.[1]
   return { description: unescapeComment(comment ?? ''), descriptions }
 }

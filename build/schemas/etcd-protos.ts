@@ -13,7 +13,10 @@ export type WireField = readonly [number: number, name: string, type: string, re
 
 export interface EtcdDescriptor {
   readonly messages: Record<string, WireField[]>
-  readonly methods: Record<string, { request: string; response: string; requestStream: boolean; responseStream: boolean }>
+  readonly methods: Record<
+    string,
+    { request: string; response: string; requestStream: boolean; responseStream: boolean }
+  >
 }
 
 interface ProtoField {
@@ -38,7 +41,8 @@ const addedFields: Readonly<Record<string, readonly WireField[]>> = {
 const clientDirectory = dirname(createRequire(import.meta.url).resolve('etcd3/package.json'))
 
 /** The version is part of the stamp that decides whether the resources must be regenerated. */
-export const etcdClientVersion = (): string => JSON.parse(readFileSync(join(clientDirectory, 'package.json'), 'utf8')).version
+export const etcdClientVersion = (): string =>
+  JSON.parse(readFileSync(join(clientDirectory, 'package.json'), 'utf8')).version
 
 export function readEtcdProtos(): EtcdDescriptor {
   const loaded = loadSync('rpc.proto', { includeDirs: [join(clientDirectory, 'proto')], keepCase: true })
@@ -53,8 +57,14 @@ export function readEtcdProtos(): EtcdDescriptor {
     }
     for (const { path, requestType, responseType, requestStream, responseStream } of Object.values(definition)) {
       const packageName = name.slice(0, name.lastIndexOf('.'))
-      const qualifiedName = (type: object): string => `${packageName}.${(type as unknown as { type: ProtoMessage }).type.name}`
-      methods[path] = { request: qualifiedName(requestType), response: qualifiedName(responseType), requestStream, responseStream }
+      const qualifiedName = (type: object): string =>
+        `${packageName}.${(type as unknown as { type: ProtoMessage }).type.name}`
+      methods[path] = {
+        request: qualifiedName(requestType),
+        response: qualifiedName(responseType),
+        requestStream,
+        responseStream
+      }
     }
   }
   for (const [name, fields] of Object.entries(addedFields)) {
@@ -79,7 +89,8 @@ const types: Readonly<Record<string, string>> = {
 
 function fieldOf(message: string, { name, number, label, type, typeName }: ProtoField): WireField {
   const wireType = types[type]
-  if (wireType === undefined) throw new Error(`etcd protos: ${message}.${name} is ${type}, of which there is no wire form here`)
+  if (wireType === undefined)
+    throw new Error(`etcd protos: ${message}.${name} is ${type}, of which there is no wire form here`)
   const repeated = label === 'LABEL_REPEATED' ? 1 : 0
   const json = name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase())
   return wireType === 'message'
@@ -89,4 +100,8 @@ function fieldOf(message: string, { name, number, label, type, typeName }: Proto
 
 /** Returns the full name of a message type. Proto files omit the package for messages of the same package. */
 const resolveTypeName = (message: string, typeName: string): string =>
-  typeName.startsWith('.') ? typeName.slice(1) : typeName.includes('.') ? typeName : `${message.split('.')[0]}.${typeName}`
+  typeName.startsWith('.')
+    ? typeName.slice(1)
+    : typeName.includes('.')
+      ? typeName
+      : `${message.split('.')[0]}.${typeName}`

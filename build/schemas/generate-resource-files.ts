@@ -53,7 +53,10 @@ export function buildResources(): boolean {
   for (const version of kubernetesVersions) {
     const types = readApiTable(version)
     const models = buildModels(version, types, classes)
-    const tables = { 'schemas.json': buildSchemas(models, namedKinds), 'protobuf.json': buildMessages(types, rootsOf(models, namedKinds)) }
+    const tables = {
+      'schemas.json': buildSchemas(models, namedKinds),
+      'protobuf.json': buildMessages(types, rootsOf(models, namedKinds))
+    }
     for (const [name, table] of Object.entries(tables)) {
       if (version === defaultVersion) write(join(resources, name), JSON.stringify(table))
       else write(join(resources, `${versionedResourceName(version, name)}.gz`), gzipSync(JSON.stringify(table)))
@@ -68,21 +71,34 @@ export function buildResources(): boolean {
 }
 
 /** Returns each OpenAPI document as JSON and as protobuf, and the hashes that clients use as cache keys. */
-function openApiFiles(version: KubernetesVersion, models: Models, clientOperations: readonly Operation[]): Record<string, Content> {
+function openApiFiles(
+  version: KubernetesVersion,
+  models: Models,
+  clientOperations: readonly Operation[]
+): Record<string, Content> {
   const machinery = buildCustomKindTemplate(models, clientOperations)
   const published = publishedKinds(version)
   const paths = new Set(clientOperations.map(({ path }) => path))
-  // The JavaScript client covers the whole core group, but lacks the kinds and subresources that were added after its release.
+  // The JavaScript client covers the whole core group, but lacks the kinds and subresources that were added after its
+  // release.
   const newer = servedKinds(version).flatMap(kind => (kind.group === '' ? [] : operationsFromTemplate(kind, machinery)))
-  const operations = selectServedOperations([...clientOperations, ...newer.filter(({ path }) => !paths.has(path))], published, models)
+  const operations = selectServedOperations(
+    [...clientOperations, ...newer.filter(({ path }) => !paths.has(path))],
+    published,
+    models
+  )
   const files: Record<string, Content> = { 'machinery.json': JSON.stringify(machinery) }
   const add = (name: string, document: unknown): string => {
     files[name] = JSON.stringify(document)
-    return createHash('sha512').update(files[name]).digest('hex').toUpperCase() // This hash is the document's ETag in every encoding.
+    // This hash is the document's ETag in every encoding.
+    return createHash('sha512').update(files[name]).digest('hex').toUpperCase()
   }
   const v3Encoder = new OpenApiEncoder(3)
   const hashes = new Map<string, string>()
-  for (const [name, document] of [...buildDocuments(models, operations, published), ...kabukiGroupDocuments(machinery)]) {
+  for (const [name, document] of [
+    ...buildDocuments(models, operations, published),
+    ...kabukiGroupDocuments(machinery)
+  ]) {
     hashes.set(name, add(`v3/${name}.json`, document))
     files[`v3/${name}.pb`] = v3Encoder.encode(document)
   }
@@ -108,9 +124,12 @@ function hashInputs(): string {
     'lib/runtime/protobuf'
   ]) {
     const directory = join(checkout, folder)
-    for (const file of readdirSync(directory).sort()) if (file.endsWith('.ts')) hash.update(readFileSync(join(directory, file)))
+    for (const file of readdirSync(directory).sort())
+      if (file.endsWith('.ts')) hash.update(readFileSync(join(directory, file)))
   }
-  const served = kubernetesVersions.map(version => servedKinds(version).map(({ schemaName, subresources }) => [schemaName, subresources]))
+  const served = kubernetesVersions.map(version =>
+    servedKinds(version).map(({ schemaName, subresources }) => [schemaName, subresources])
+  )
   return hash.update(JSON.stringify([served, kabukiGroupSchemas])).digest('hex')
 }
 

@@ -2,14 +2,29 @@
 // derived from the fault catalogue.
 
 import { camelCase, catalogue, type FaultOption, faultOptionsOf } from '../../lib/faults/index.js'
-import { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from '../../lib/kubernetes/names/index.js'
+import {
+  type KabukiPlural,
+  kabukiGroup,
+  kabukiGroupVersion,
+  kabukiResourceNames
+} from '../../lib/kubernetes/names/index.js'
 import type { Schema } from '../../lib/kubernetes/object/index.js'
-import { type CustomKind, type CustomKindTemplate, customDocuments, type Json } from '../../lib/kubernetes/openapi/index.js'
+import {
+  type CustomKind,
+  type CustomKindTemplate,
+  customDocuments,
+  type Json
+} from '../../lib/kubernetes/openapi/index.js'
 
 const text = (description: string, more: Json = {}): Json => ({ type: 'string', description, ...more })
 const integer = (description: string): Json => ({ type: 'integer', description })
 const texts = (description: string): Json => ({ type: 'array', description, items: { type: 'string' } })
-const object = (description: string, properties: Json, more: Json = {}): Json => ({ type: 'object', description, properties, ...more })
+const object = (description: string, properties: Json, more: Json = {}): Json => ({
+  type: 'object',
+  description,
+  properties,
+  ...more
+})
 
 /** Some options, such as a share, accept either a string or a number. */
 function typeOf({ type }: FaultOption, isFlag: boolean): Json {
@@ -31,8 +46,12 @@ function optionProperties(): Json {
       const flag = camelCase(option.flag)
       for (const name of new Set([flag, field])) {
         const help = option.type === 'choice' ? `${option.help} (${option.choices.join(', ')})` : option.help
-        const meaning = name === flag ? help : `the same as ${flag}${option.type === 'duration' ? ', in milliseconds' : ''}`
-        const property = byName.get(name) ?? { type: typeOf(option, name === flag), meanings: new Map<string, string[]>() }
+        const meaning =
+          name === flag ? help : `the same as ${flag}${option.type === 'duration' ? ', in milliseconds' : ''}`
+        const property = byName.get(name) ?? {
+          type: typeOf(option, name === flag),
+          meanings: new Map<string, string[]>()
+        }
         property.meanings.set(meaning, [...(property.meanings.get(meaning) ?? []), kind.name])
         byName.set(name, property)
       }
@@ -40,14 +59,20 @@ function optionProperties(): Json {
   }
   const formatMeanings = (meanings: Map<string, string[]>): string =>
     [...meanings].map(([help, names]) => `${names.join(', ')}: ${help}`).join('\n')
-  return Object.fromEntries([...byName].map(([name, { type, meanings }]) => [name, { ...type, description: formatMeanings(meanings) }]))
+  return Object.fromEntries(
+    [...byName].map(([name, { type, meanings }]) => [name, { ...type, description: formatMeanings(meanings) }])
+  )
 }
 
 function faultSpec(): Json {
   const faults = catalogue.filter(({ endsFaults }) => endsFaults !== true)
   const properties = {
-    action: text(faults.map(({ name, summary }) => `${name}: ${summary}`).join('\n'), { enum: faults.map(({ name }) => name) }),
-    targets: texts('The arguments of its command: worker-1, scheduler, store:leader, worker-*/kubelet, pod/web-0, zone/a.'),
+    action: text(faults.map(({ name, summary }) => `${name}: ${summary}`).join('\n'), {
+      enum: faults.map(({ name }) => name)
+    }),
+    targets: texts(
+      'The arguments of its command: worker-1, scheduler, store:leader, worker-*/kubelet, pod/web-0, zone/a.'
+    ),
     ...optionProperties()
   }
   return object('What is broken, with the options of its command in camel case. It cannot be changed.', properties, {
@@ -56,22 +81,29 @@ function faultSpec(): Json {
 }
 
 export const kabukiGroupSchemas: Readonly<Record<KabukiPlural, Json>> = {
-  actors: object('One life of an actor. To delete it kills the actor, and its supervisor starts another of the same name.', {
-    status: object('How it is now.', {
-      address: text('What `kabuki chaos` calls it.'),
-      machine: text('The machine that it runs on.'),
-      thread: text('The thread that it runs in.'),
-      role: text('What it does, and whether it leads: kubelet, store:leader.'),
-      state: text('HeldDown: a fault keeps it from starting.', { enum: ['Running', 'Paused', 'Down', 'HeldDown'] }),
-      restarts: integer('How often it was started again.'),
-      mailbox: integer('How many messages wait for it. Absent if that is unknown.'),
-      apiServer: text('The API server that its next request goes to. Lists and watches omit this field, caches, queuedKeys and timers.'),
-      caches: texts('Its informers, and how many of the objects that they select have changed since their last event.'),
-      queuedKeys: texts('The keys in its work queues.'),
-      timers: texts('The waits that end first.'),
-      note: text('Why some fields are absent.')
-    })
-  }),
+  actors: object(
+    'One life of an actor. To delete it kills the actor, and its supervisor starts another of the same name.',
+    {
+      status: object('How it is now.', {
+        address: text('What `kabuki chaos` calls it.'),
+        machine: text('The machine that it runs on.'),
+        thread: text('The thread that it runs in.'),
+        role: text('What it does, and whether it leads: kubelet, store:leader.'),
+        state: text('HeldDown: a fault keeps it from starting.', { enum: ['Running', 'Paused', 'Down', 'HeldDown'] }),
+        restarts: integer('How often it was started again.'),
+        mailbox: integer('How many messages wait for it. Absent if that is unknown.'),
+        apiServer: text(
+          'The API server that its next request goes to. Lists and watches omit this field, caches, queuedKeys and timers.'
+        ),
+        caches: texts(
+          'Its informers, and how many of the objects that they select have changed since their last event.'
+        ),
+        queuedKeys: texts('The keys in its work queues.'),
+        timers: texts('The waits that end first.'),
+        note: text('Why some fields are absent.')
+      })
+    }
+  ),
   faults: object('Something that is broken on purpose, as by `kabuki chaos`. To delete it heals it.', {
     spec: faultSpec(),
     status: object('What has come of it.', {
@@ -80,7 +112,11 @@ export const kabukiGroupSchemas: Readonly<Record<KabukiPlural, Json>> = {
       targets: texts('What was hit, by name; the first 100.'),
       hits: integer('How often a rule of the API has fired.'),
       held: integer('How many requests a rule of the API holds now.'),
-      warnings: { type: 'array', items: { type: 'string' }, description: 'The parts of its target that the fault does not reach.' },
+      warnings: {
+        type: 'array',
+        items: { type: 'string' },
+        description: 'The parts of its target that the fault does not reach.'
+      },
       targetCount: integer('How many targets it hit, if `targets` lists only the first.'),
       endsAt: text('When it ends by itself, in real time.', { format: 'date-time' }),
       message: text('Why it failed, or that it never fired.')
@@ -101,8 +137,20 @@ const verbOfAction: Readonly<Record<string, string>> = { post: 'create', put: 'u
 /** Returns the group's OpenAPI v3 documents by name. The OpenAPI v2 document contains only upstream's groups. */
 export function kabukiGroupDocuments(machinery: CustomKindTemplate): Map<string, Json> {
   const kinds = Object.entries(kabukiResourceNames).map(([plural, { kind }]): CustomKind => {
-    const names = { group: kabukiGroup, version: kabukiGroupVersion, kind, plural, schemaName: `dev.kabuki.${kabukiGroupVersion}.${kind}` }
-    return { ...names, namespaced: false, subresources: [], schema: header, openApi: kabukiGroupSchemas[plural as KabukiPlural] }
+    const names = {
+      group: kabukiGroup,
+      version: kabukiGroupVersion,
+      kind,
+      plural,
+      schemaName: `dev.kabuki.${kabukiGroupVersion}.${kind}`
+    }
+    return {
+      ...names,
+      namespaced: false,
+      subresources: [],
+      schema: header,
+      openApi: kabukiGroupSchemas[plural as KabukiPlural]
+    }
   })
   const documents = customDocuments(machinery, kinds)
   for (const { paths } of documents.values()) {

@@ -28,7 +28,11 @@ export const customJsonSchemas: Readonly<Record<string, Schema>> = {
   [`${extensions}JSONSchemaPropsOrStringArray`]: { preserveUnknownFields: true }
 }
 
-export function buildModels(version: KubernetesVersion, types: ApiTypes, classes: ReadonlyMap<string, ClientModel>): Models {
+export function buildModels(
+  version: KubernetesVersion,
+  types: ApiTypes,
+  classes: ReadonlyMap<string, ClientModel>
+): Models {
   const byName = new Map<string, Model>()
   const nameOfClass = new Map<string, string>()
   for (const [name, schema] of Object.entries(customJsonSchemas))
@@ -41,7 +45,8 @@ export function buildModels(version: KubernetesVersion, types: ApiTypes, classes
     nameOfClass.set(name, name)
     if (clientClass !== undefined && classNames(short).indexOf(clientClass) < 2) nameOfClass.set(clientClass, name)
   }
-  for (const { schema } of byName.values()) for (const list of Object.values(schema.properties ?? {})) addListKeyDefaults(list, byName)
+  for (const { schema } of byName.values())
+    for (const list of Object.values(schema.properties ?? {})) addListKeyDefaults(list, byName)
   return { version, byName, nameOfClass }
 }
 
@@ -52,14 +57,17 @@ function addListKeyDefaults({ listMapKeys = [], items }: Schema, models: Readonl
   for (const key of listMapKeys) {
     const property = properties?.[key]
     const zero = model?.zeros[key]
-    if (properties !== undefined && property !== undefined && zero !== undefined) properties[key] = { default: zero, ...property }
+    if (properties !== undefined && property !== undefined && zero !== undefined)
+      properties[key] = { default: zero, ...property }
   }
 }
 
 function buildModel(name: string, type: ApiType, types: ApiTypes, client: ClientModel | undefined): Model {
   const fields = [...inlinedFields(type, types)]
   const mapFields = <T>(get: (field: TypeAttributes, json: string) => T | undefined): Record<string, T> =>
-    Object.fromEntries(fields.map(([json, field]) => [json, get(field, json)]).filter(([, value]) => value !== undefined))
+    Object.fromEntries(
+      fields.map(([json, field]) => [json, get(field, json)]).filter(([, value]) => value !== undefined)
+    )
   const zeros = mapFields(field => encodedZeroValue(field, types))
   const required = Object.keys(mapFields(field => field.required))
   const schema = {
@@ -82,12 +90,17 @@ function buildModel(name: string, type: ApiType, types: ApiTypes, client: Client
 /** Returns the fields as encoding/json sees them, sorted: those of inlined structs count as the struct's own. */
 export function inlinedFields({ fields }: ApiType, types: ApiTypes): Map<string, TypeAttributes> {
   const all = [...fields].flatMap(([json, field]) =>
-    json.startsWith('+') ? [...inlinedFields(types.get(field.type?.replace('*', '') ?? '') as ApiType, types)] : [[json, field] as const]
+    json.startsWith('+')
+      ? [...inlinedFields(types.get(field.type?.replace('*', '') ?? '') as ApiType, types)]
+      : [[json, field] as const]
   )
   return new Map(all.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-function propertySchema({ type = '', omitempty, patch, patchKey, list, listKeys, map }: TypeAttributes, types: ApiTypes): Schema {
+function propertySchema(
+  { type = '', omitempty, patch, patchKey, list, listKeys, map }: TypeAttributes,
+  types: ApiTypes
+): Schema {
   const base = typeSchema(type, types)
   // For encoding/json, a struct is never empty, and a pointer is empty only if it is nil.
   const keepsEmpty = type.startsWith('*') || base.type === undefined
@@ -122,15 +135,28 @@ export function typeSchema(type: string, types: ApiTypes): Schema {
   if (type.startsWith('[]')) return { type: 'array', items: typeSchema(type.slice(2), types) }
   const [, key, value] = /^map\[(.*?)\](.*)/.exec(type) ?? []
   if (value !== undefined)
-    return { type: 'object', additionalProperties: typeSchema(value, types), ...(key !== 'string' && { goType: goTypeOf(type) }) }
+    return {
+      type: 'object',
+      additionalProperties: typeSchema(value, types),
+      ...(key !== 'string' && { goType: goTypeOf(type) })
+    }
   const named = types.get(type)?.attributes
-  if (named === undefined && customJsonSchemas[modelName(type)] === undefined) throw new Error(`models: the type ${type} is unknown`)
+  if (named === undefined && customJsonSchemas[modelName(type)] === undefined)
+    throw new Error(`models: the type ${type} is unknown`)
   if (named?.type === undefined) return { ref: modelName(type) }
-  return { ...typeSchema(named.type, types), goType: goTypeOf(type), ...(named.enum && { enum: named.enum.split('|') }) }
+  return {
+    ...typeSchema(named.type, types),
+    goType: goTypeOf(type),
+    ...(named.enum && { enum: named.enum.split('|') })
+  }
 }
 
 /** Zero values of the types that have a custom JSON encoding, where that value is not null. */
-const customJsonZeros: Readonly<Record<string, unknown>> = { 'resource.Quantity': '0', 'intstr.IntOrString': 0, 'meta/v1.Duration': '0s' }
+const customJsonZeros: Readonly<Record<string, unknown>> = {
+  'resource.Quantity': '0',
+  'intstr.IntOrString': 0,
+  'meta/v1.Duration': '0s'
+}
 const scalarZeros: Readonly<Record<string, unknown>> = { string: '', boolean: false, integer: 0, number: 0 }
 
 /** Whether a value of the type can be nil. */

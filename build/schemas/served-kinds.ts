@@ -19,11 +19,14 @@ const unstoredKinds = [
 ]
 
 /** Returns the kinds that a cluster of this version serves by default. */
-export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] => kindsForGates(gatesOf({ kubernetesVersion }))
+export const servedKinds = (kubernetesVersion: KubernetesVersion): readonly Kind[] =>
+  kindsForGates(gatesOf({ kubernetesVersion }))
 
 export function publishedKinds(version: KubernetesVersion): readonly KindNames[] {
   const served = new Set(
-    [...servedKinds(version), ...unstoredKinds, ...Object.values(subresourceBodyKinds)].map(({ schemaName }) => schemaName)
+    [...servedKinds(version), ...unstoredKinds, ...Object.values(subresourceBodyKinds)].map(
+      ({ schemaName }) => schemaName
+    )
   )
   return namedKinds.filter(({ schemaName }) => served.has(schemaName))
 }

@@ -5,7 +5,12 @@
 // docs/contributing/schemas.md lists the other attributes.
 
 import { readFileSync } from 'node:fs'
-import { type KubernetesVersion, kubernetesVersions, latestVersion, minorOf } from '../../lib/kubernetes/feature-gates/index.js'
+import {
+  type KubernetesVersion,
+  kubernetesVersions,
+  latestVersion,
+  minorOf
+} from '../../lib/kubernetes/feature-gates/index.js'
 import { checkout } from '../paths.js'
 
 /** An attribute without a value maps to the empty string. */
@@ -48,7 +53,10 @@ export function readApiTable(version: KubernetesVersion, text = readFileSync(api
   const types = new Map<string, ApiType>()
   let fields = new Map<string, TypeAttributes>()
   for (const [, indent, name = '', rest = ''] of text.matchAll(/^( *)([^#\s]+)(.*)$/gm)) {
-    const pairs = [...rest.matchAll(/(\w+)(?:=(?:'([^']*)'|(\S+)))?/g)].map(([, key, quoted, plain]) => [key, quoted ?? plain ?? ''])
+    const pairs = [...rest.matchAll(/(\w+)(?:=(?:'([^']*)'|(\S+)))?/g)].map(([, key, quoted, plain]) => [
+      key,
+      quoted ?? plain ?? ''
+    ])
     const { since = version, until = version, ...attributes } = Object.fromEntries(pairs)
     const applies = minorOf(since) <= minorOf(version) && minorOf(version) <= minorOf(until)
     if (applies && indent === '') {
@@ -61,11 +69,15 @@ export function readApiTable(version: KubernetesVersion, text = readFileSync(api
 
 export const formatAttributes = (attributes: TypeAttributes): string =>
   Object.entries(attributes)
-    .map(([key, value]) => (value === undefined ? '' : value === '' ? ` ${key}` : ` ${key}=${value.includes(' ') ? `'${value}'` : value}`))
+    .map(([key, value]) =>
+      value === undefined ? '' : value === '' ? ` ${key}` : ` ${key}=${value.includes(' ') ? `'${value}'` : value}`
+    )
     .join('')
 
 export function formatApiTable(releases: ReadonlyMap<KubernetesVersion, ApiTypes>): string {
-  const lines = ["# The Go types of upstream's API. `npm run releases` writes this file, and table-of-go-structs.ts explains it."]
+  const lines = [
+    "# The Go types of upstream's API. `npm run releases` writes this file, and table-of-go-structs.ts explains it."
+  ]
   const newestFirst = [...releases.values()].reverse()
   for (const name of [...new Set(newestFirst.flatMap(types => [...types.keys()]))].sort()) {
     lines.push(...linesOf(name, version => releases.get(version)?.get(name)?.attributes))
@@ -77,7 +89,8 @@ export function formatApiTable(releases: ReadonlyMap<KubernetesVersion, ApiTypes
 
 /** Returns one line for each range of consecutive versions with the same attributes. */
 function linesOf(name: string, attributesIn: (version: KubernetesVersion) => TypeAttributes | undefined): string[] {
-  const runs: { readonly text: string | undefined; readonly since: string | undefined; until?: string | undefined }[] = []
+  const runs: { readonly text: string | undefined; readonly since: string | undefined; until?: string | undefined }[] =
+    []
   for (const version of kubernetesVersions) {
     const attributes = attributesIn(version)
     const text = attributes && formatAttributes(attributes)
@@ -86,5 +99,7 @@ function linesOf(name: string, attributesIn: (version: KubernetesVersion) => Typ
     if (last !== undefined && last.text === text) last.until = until
     else runs.push({ text, since: last && version, until })
   }
-  return runs.flatMap(({ text, since, until }) => (text === undefined ? [] : name + text + formatAttributes({ since, until })))
+  return runs.flatMap(({ text, since, until }) =>
+    text === undefined ? [] : name + text + formatAttributes({ since, until })
+  )
 }

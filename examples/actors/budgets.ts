@@ -1,4 +1,5 @@
-// A controller that gives each multi-replica Deployment a PodDisruptionBudget, so that a drain evicts its pods one at a time.
+// A controller that gives each multi-replica Deployment a PodDisruptionBudget, so that a drain evicts its pods one at a
+// time.
 //
 //   kabuki controller add budgets.ts
 
@@ -15,7 +16,8 @@ export default defineController({
 
   *reconcile({ client }, request) {
     const deployment = yield* client.get(Deployment, request)
-    if (deployment === undefined || deployment.metadata.deletionTimestamp) return // The garbage collector deletes its budget.
+    // The garbage collector deletes its budget.
+    if (deployment === undefined || deployment.metadata.deletionTimestamp) return
     const name = { namespace: request.namespace, name: `${request.name}-one-at-a-time` }
     if (deployment.spec.replicas > 1) {
       const spec = { maxUnavailable: 1, selector: deployment.spec.selector }

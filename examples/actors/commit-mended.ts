@@ -8,4 +8,7 @@ const coordinator = coordinatorThat((ctx, ledger) => {
   ctx.save(ledger) // The transfer commits here.
 })
 
-export default defineSystem({ ...system, machines: { ...system.machines, office: { coordinator: start(coordinator) } } })
+export default defineSystem({
+  ...system,
+  machines: { ...system.machines, office: { coordinator: start(coordinator) } }
+})

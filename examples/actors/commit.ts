@@ -1,15 +1,27 @@
-// Two-phase commit between two banks. A transfer must apply at both or at neither, but money is lost if the coordinator crashes.
+// Two-phase commit between two banks. A transfer must apply at both or at neither, but money is lost if the coordinator
+// crashes.
 //
 //   kabuki run commit.ts    passes
 //   kabuki sim commit.ts    finds the bug; commit-mended.ts fixes it
 
-import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
+import {
+  type Actor,
+  type Address,
+  ask,
+  type Context,
+  defineSystem,
+  type Flow,
+  refuse,
+  sleep,
+  start
+} from 'kabuki/actors'
 
 const timeoutMs = 200
 const bookingMs = 30
 const inquiryMs = 300
 
-// After a bank has prepared a transfer, it cannot commit or abort on its own. It polls the coordinator until it learns the decision.
+// After a bank has prepared a transfer, it cannot commit or abort on its own. It polls the coordinator until it learns
+// the decision.
 
 interface Bank {
   prepare(body: { transfer: number; amount: number }): void
@@ -58,7 +70,8 @@ function keep(ctx: Context, account: Account): Account {
   return account
 }
 
-// The coordinator asks both banks to prepare, decides, and notifies them. A transfer with no record of a commit counts as aborted.
+// The coordinator asks both banks to prepare, decides, and notifies them. A transfer with no record of a commit counts
+// as aborted.
 
 interface Coordinator {
   isCommitted(body: { transfer: number }): boolean
@@ -66,7 +79,8 @@ interface Coordinator {
 
 interface Ledger {
   transfer: number // The last transfer that was started.
-  committed: number // The last committed transfer. Both banks prepared it, so neither is still waiting for an earlier one.
+  // The last committed transfer. Both banks prepared it, so neither is still waiting for an earlier one.
+  committed: number
   isDeciding: boolean
 }
 
@@ -116,6 +130,7 @@ export default defineSystem({
       from?.pending !== 0 || to?.pending !== 0 || Number(from.balance) + Number(to.balance) === 1000
   },
   eventually: {
-    'transfers commit': (facts, atHealing) => Number(facts[coordinatorAt]?.committed) > Number(atHealing[coordinatorAt]?.committed ?? 0) + 1
+    'transfers commit': (facts, atHealing) =>
+      Number(facts[coordinatorAt]?.committed) > Number(atHealing[coordinatorAt]?.committed ?? 0) + 1
   }
 })

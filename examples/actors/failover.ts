@@ -1,9 +1,22 @@
-// A primary and a backup with a split-brain bug. Each continues alone when the other stops responding, so clients read stale values.
+// A primary and a backup with a split-brain bug. Each continues alone when the other stops responding, so clients read
+// stale values.
 //
 //   kabuki run failover.ts    passes
 //   kabuki sim failover.ts    finds the bug; failover-mended.ts fixes it
 
-import { type Actor, type Address, ask, type Context, defineSystem, doubt, type Flow, record, refuse, sleep, start } from 'kabuki/actors'
+import {
+  type Actor,
+  type Address,
+  ask,
+  type Context,
+  defineSystem,
+  doubt,
+  type Flow,
+  record,
+  refuse,
+  sleep,
+  start
+} from 'kabuki/actors'
 
 const heartbeatMs = 100
 const silenceMs = 400 // A server assumes that its peer is dead after this long without a message.
@@ -24,7 +37,9 @@ interface State {
 }
 
 /** `mayGoAlone` decides whether a server continues without its unresponsive peer. The peer never rejoins. */
-export function serverThat(mayGoAlone: (ctx: Context) => Flow<boolean>): Actor<Server, Pick<State, 'role' | 'peer'>, State> {
+export function serverThat(
+  mayGoAlone: (ctx: Context) => Flow<boolean>
+): Actor<Server, Pick<State, 'role' | 'peer'>, State> {
   function* goAlone(ctx: Context, state: State): Flow<boolean> {
     if (!(yield* mayGoAlone(ctx))) return false
     if (state.role !== 'alone') ctx.log('goes on alone')

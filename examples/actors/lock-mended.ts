@@ -1,4 +1,5 @@
-// The fixed version of lock.ts, with fencing: the counter remembers the highest token that it has seen, and rejects lower ones.
+// The fixed version of lock.ts, with fencing: the counter remembers the highest token that it has seen, and rejects
+// lower ones.
 
 import { type Actor, defineSystem, refuse, start } from 'kabuki/actors'
 import system, { type Counter, counter } from './lock.js'

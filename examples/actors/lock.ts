@@ -1,15 +1,27 @@
-// A lease-based lock without fencing. Two workers take the lock before they increment a counter, but an increment can still be lost.
+// A lease-based lock without fencing. Two workers take the lock before they increment a counter, but an increment can
+// still be lost.
 //
 //   kabuki run lock.ts    passes
 //   kabuki sim lock.ts    finds the bug; lock-mended.ts fixes it
 
-import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
+import {
+  type Actor,
+  type Address,
+  ask,
+  type Context,
+  defineSystem,
+  type Flow,
+  refuse,
+  sleep,
+  start
+} from 'kabuki/actors'
 
 const leaseMs = 300
 const workMs = 200
 const timeoutMs = 200
 
-// The lock expires, so that a dead worker cannot hold it forever. Each grant returns an increasing number, the fencing token `fence`.
+// The lock expires, so that a dead worker cannot hold it forever. Each grant returns an increasing number, the fencing
+// token `fence`.
 
 interface Lock {
   acquire(): number

@@ -1,10 +1,22 @@
-// Raft on three servers: they elect a leader, which replicates a client's values. It has one bug, which needs precise timing.
-// See Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014).
+// Raft on three servers: they elect a leader, which replicates a client's values. It has one bug, which needs precise
+// timing. See Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014).
 //
 //   kabuki run raft.ts    passes
 //   kabuki sim raft.ts    searches for the bug; raft-fixed.ts fixes it
 
-import { type Actor, type Address, ask, type Context, defineSystem, doubt, type Flow, refuse, sleep, start, until } from 'kabuki/actors'
+import {
+  type Actor,
+  type Address,
+  ask,
+  type Context,
+  defineSystem,
+  doubt,
+  type Flow,
+  refuse,
+  sleep,
+  start,
+  until
+} from 'kabuki/actors'
 
 const heartbeatMs = 50
 const electionMs = 150 // Each timeout is between this and twice this.
@@ -61,7 +73,13 @@ function replicate(ctx: Ctx, state: State): void {
   const { term, log, commit } = state
   for (const peer of peersOf(ctx)) {
     const prevIndex = state.prevIndex[peer] ?? 0
-    ctx.tell(peer, 'append', { term, prevIndex, prevTerm: termAt(state, prevIndex), entries: log.slice(prevIndex), commit })
+    ctx.tell(peer, 'append', {
+      term,
+      prevIndex,
+      prevTerm: termAt(state, prevIndex),
+      entries: log.slice(prevIndex),
+      commit
+    })
   }
   ctx.timer('replicate', heartbeatMs)
 }
@@ -72,13 +90,23 @@ function election(ctx: Ctx, state: State): void {
   save(ctx, state)
   show(ctx, state)
   const lastIndex = state.log.length
-  for (const peer of peersOf(ctx)) ctx.tell(peer, 'requestVote', { term: state.term, lastIndex, lastTerm: termAt(state, lastIndex) })
+  for (const peer of peersOf(ctx))
+    ctx.tell(peer, 'requestVote', { term: state.term, lastIndex, lastTerm: termAt(state, lastIndex) })
   resetElection(ctx)
 }
 
 const server: Actor<Server, State['durable'], State> = {
   init(ctx, durable, saved) {
-    const state: State = { durable, role: 'follower', term: 0, votedFor: null, log: [], commit: 0, prevIndex: {}, ...saved }
+    const state: State = {
+      durable,
+      role: 'follower',
+      term: 0,
+      votedFor: null,
+      log: [],
+      commit: 0,
+      prevIndex: {},
+      ...saved
+    }
     resetElection(ctx)
     show(ctx, state)
     return state
@@ -125,7 +153,8 @@ const server: Actor<Server, State['durable'], State> = {
       observeTerm(ctx, state, term)
       if (state.role !== 'leader' || term !== state.term) return
       state.prevIndex[ctx.from] = index
-      // The leader and one follower are a majority. An entry of an earlier term is only committed along with a later one.
+      // The leader and one follower are a majority. An entry of an earlier term is only committed along with a later
+      // one.
       if (ok && termAt(state, index) === term) state.commit = Math.max(state.commit, index)
       show(ctx, state)
     },
@@ -147,7 +176,9 @@ const client: Actor = { init: ctx => ctx.run(write(ctx)), on: {} }
 
 function* write(ctx: Context): Flow {
   for (let at = 0; ; ) {
-    const outcome = yield* ask(servers[at] as Address<Server>, requestMs, 'propose', { value: Math.floor(ctx.random() * 1000) })
+    const outcome = yield* ask(servers[at] as Address<Server>, requestMs, 'propose', {
+      value: Math.floor(ctx.random() * 1000)
+    })
     if (!outcome.ok) at = (at + 1) % servers.length
     yield* sleep(outcome.ok ? 100 + ctx.random() * 100 : 20)
   }
@@ -173,6 +204,7 @@ export default defineSystem({
     }
   },
   eventually: {
-    'every server commits new values': (facts, atHealing) => servers.every(at => facts[at]?.commit > (atHealing[at]?.commit ?? 0))
+    'every server commits new values': (facts, atHealing) =>
+      servers.every(at => facts[at]?.commit > (atHealing[at]?.commit ?? 0))
   }
 })

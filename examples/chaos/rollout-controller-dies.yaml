@@ -20,7 +20,14 @@ steps:
         minReadySeconds: 5
         template: { spec: { containers: [{ name: web, image: "nginx:1.28" }] } }
   - name: the first new pod is ready
-    wait: &new { get: pods, selector: app=web, condition: Ready, where: { "spec.containers[0].image": "nginx:1.28" }, count: 1 }
+    wait:
+      &new {
+        get: pods,
+        selector: app=web,
+        condition: Ready,
+        where: { "spec.containers[0].image": "nginx:1.28" },
+        count: 1,
+      }
   - fault: { action: kill, targets: [deployment-controller], for: 12s }
   - together:
       - name: no second new pod becomes ready

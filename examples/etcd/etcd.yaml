@@ -15,7 +15,8 @@ spec:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
-              - matchExpressions: [{ key: kubernetes.io/hostname, operator: In, values: [worker-1, worker-2, worker-3] }]
+              - matchExpressions:
+                  [{ key: kubernetes.io/hostname, operator: In, values: [worker-1, worker-2, worker-3] }]
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: etcd } } }

@@ -1,7 +1,8 @@
-// An operator with a bug that only appears under faults. `kabuki explore` finds it: see docs/guides/find-operator-bugs.md.
+// An operator with a bug that only appears under faults. `kabuki explore` finds it: see
+// docs/guides/find-operator-bugs.md.
 //
-// Each Site gets a ConfigMap with its greeting, and a Deployment. Pods read the greeting at startup, so a new greeting needs new pods.
-// Pass `--mended` to run the fixed version.
+// Each Site gets a ConfigMap with its greeting, and a Deployment. Pods read the greeting at startup, so a new greeting
+// needs new pods. Pass `--mended` to run the fixed version.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from 'kabuki'
@@ -22,9 +23,11 @@ async function reconcile(namespace, name) {
   const hasChanged = (await find(config))?.data?.greeting !== greeting
   await client.apply(config)
 
-  // The bug: only this reconcile knows that the greeting changed. If it is interrupted here, the next one does not restart the pods.
+  // The bug: only this reconcile knows that the greeting changed. If it is interrupted here, the next one does not
+  // restart the pods.
   const running = await find({ apiVersion: 'apps/v1', kind: 'Deployment', metadata })
-  const startedWith = hasChanged || isMended ? greeting : (running?.spec.template.metadata.annotations?.greeting ?? greeting)
+  const startedWith =
+    hasChanged || isMended ? greeting : (running?.spec.template.metadata.annotations?.greeting ?? greeting)
   await client.apply(deployment(owned, startedWith))
 }
 
@@ -32,10 +35,16 @@ function deployment(metadata, greeting) {
   const labels = { site: metadata.name }
   const container = { name: 'web', image: 'nginx', envFrom: [{ configMapRef: { name: metadata.name } }] }
   const template = { metadata: { labels, annotations: { greeting } }, spec: { containers: [container] } }
-  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 1, selector: { matchLabels: labels }, template } }
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata,
+    spec: { replicas: 1, selector: { matchLabels: labels }, template }
+  }
 }
 
-const find = reference => client.read(reference).catch(error => (error.status === 404 ? undefined : Promise.reject(error)))
+const find = reference =>
+  client.read(reference).catch(error => (error.status === 404 ? undefined : Promise.reject(error)))
 
 // Sites are reconciled one at a time, and retried after a failure.
 let turn = Promise.resolve()

@@ -26,7 +26,13 @@ manifests:
           containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }]
 steps:
   - apply:
-      - { apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: { name: medium }, value: 1000, globalDefault: true }
+      - {
+          apiVersion: scheduling.k8s.io/v1,
+          kind: PriorityClass,
+          metadata: { name: medium },
+          value: 1000,
+          globalDefault: true,
+        }
   - wait: 1s
   - apply:
       - apiVersion: apps/v1

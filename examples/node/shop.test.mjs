@@ -26,7 +26,9 @@ test('the shop serves requests after a node is killed', async () => {
   assert.equal(await visit(), 'open, with tea and biscuits')
 
   await chaos.kill('worker-1')
-  const verdict = await cluster.check({ eventually: { 'both pods serve': now => !isOpen(now.find(deployment)) && 'not yet' } })
+  const verdict = await cluster.check({
+    eventually: { 'both pods serve': now => !isOpen(now.find(deployment)) && 'not yet' }
+  })
   assert.ok(verdict.ok, verdict.text)
   assert.equal(await visit(), 'open, with tea and biscuits')
 })

@@ -7,15 +7,24 @@ import { Operator, type Preview, podOf, previewLabel } from './operator.ts'
 export class StaleCache extends Operator {
   override async run(preview: Preview): Promise<void> {
     const { name, namespace } = preview.metadata
-    const isRunning = this.pods.list(namespace)?.some(({ metadata }) => metadata?.labels?.[previewLabel] === name) ?? false
+    const isRunning =
+      this.pods.list(namespace)?.some(({ metadata }) => metadata?.labels?.[previewLabel] === name) ?? false
     if (isRunning) return
     const { metadata, ...pod } = podOf(preview)
     const { name: _, ...anyName } = metadata
-    await this.api.create({ ...pod, metadata: { ...anyName, generateName: `preview-${name}-` } }, undefined, undefined, 'previews')
+    await this.api.create(
+      { ...pod, metadata: { ...anyName, generateName: `preview-${name}-` } },
+      undefined,
+      undefined,
+      'previews'
+    )
   }
 }
 
-/** Reads, changes and rewrites the directory without a resourceVersion. That avoids conflicts by overwriting concurrent changes. */
+/**
+ * Reads, changes and rewrites the directory without a resourceVersion. That avoids conflicts by overwriting concurrent
+ * changes.
+ */
 export class LostUpdate extends Operator {
   override async enter({ metadata: { name, namespace } }: Preview, data: Record<string, string>): Promise<void> {
     const header = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory', namespace } }

@@ -1,7 +1,14 @@
-// A minimal controller. It calls `reconcile` when an object or one of its pods changes, and retries until the call succeeds.
-// Different objects are reconciled concurrently, but each object has at most one call in progress.
+// A minimal controller. It calls `reconcile` when an object or one of its pods changes, and retries until the call
+// succeeds. Different objects are reconciled concurrently, but each object has at most one call in progress.
 
-import { KubeConfig, type KubernetesObject, KubernetesObjectApi, makeInformer, PatchStrategy, type V1Pod } from '@kubernetes/client-node'
+import {
+  KubeConfig,
+  type KubernetesObject,
+  KubernetesObjectApi,
+  makeInformer,
+  PatchStrategy,
+  type V1Pod
+} from '@kubernetes/client-node'
 
 export interface Kind {
   readonly apiVersion: string

@@ -15,7 +15,10 @@ let cluster: RunningCluster
 let webhooks: Server
 
 before(async () => {
-  cluster = await startCluster({ unknownImages: 'simulate', crds: [fileURLToPath(new URL('previews.yaml', import.meta.url))] })
+  cluster = await startCluster({
+    unknownImages: 'simulate',
+    crds: [fileURLToPath(new URL('previews.yaml', import.meta.url))]
+  })
   const certificate = await cluster.certificate()
   webhooks = await serveWebhooks(certificate)
   const { definition, admission } = webhookObjects(webhooks, certificate)
@@ -37,7 +40,9 @@ const preview = (name: string, tag = 'pr-1') => ({
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f']
 
-/** Starts an operator as its own user. A rule holds its writes to the directory, so the test decides when they happen. */
+/**
+ * Starts an operator as its own user. A rule holds its writes to the directory, so the test decides when they happen.
+ */
 async function deploy(Kind: typeof Operator, user: string) {
   const kubeconfig = await cluster.kubeconfigFor({ user, groups: ['system:masters'] })
   const writes = await cluster.chaos.api({ user, verb: 'update,patch', resource: 'configmaps', hold: 'before' })
@@ -57,13 +62,21 @@ async function deploy(Kind: typeof Operator, user: string) {
 test('the API server validates, converts and annotates previews', async () => {
   const { client } = cluster
   await assert.rejects(client.create(preview('a', 'latest')), /tomorrow latest is another/)
-  const old = { apiVersion: 'example.com/v1alpha1', kind: 'Preview', metadata: { name: 'a' }, spec: { image: 'shop:pr-1' } }
+  const old = {
+    apiVersion: 'example.com/v1alpha1',
+    kind: 'Preview',
+    metadata: { name: 'a' },
+    spec: { image: 'shop:pr-1' }
+  }
   await client.create(old)
   const { metadata, spec } = await client.read(preview('a'))
   assert.deepEqual(spec, { repository: 'shop', tag: 'pr-1' })
   assert.equal(metadata.annotations[requesterAnnotation], 'kubernetes-admin')
   assert.deepEqual((await client.read(old)).spec, old.spec)
-  await assert.rejects(client.patch({ ...preview('a'), spec: { repository: 'blog' } }), /another repository is another preview/)
+  await assert.rejects(
+    client.patch({ ...preview('a'), spec: { repository: 'blog' } }),
+    /another repository is another preview/
+  )
 })
 
 /**

@@ -1,6 +1,7 @@
 // The operator gives each Preview a pod and an entry in the ConfigMap `directory`, where users can look it up.
 //
-// Each step applies the desired state, so it is safe to repeat, to run in two operators at once, or to retry after a partial failure.
+// Each step applies the desired state, so it is safe to repeat, to run in two operators at once, or to retry after a
+// partial failure.
 
 import { type KubernetesObject, PatchStrategy, type V1ObjectMeta } from '@kubernetes/client-node'
 import { Controller } from './controller.ts'
@@ -49,7 +50,14 @@ export class Operator extends Controller<Preview> {
   async #hold({ metadata }: Preview, finalizers: string[]): Promise<void> {
     const { name, namespace, resourceVersion } = metadata
     const change = { ...previews, metadata: { name, namespace, resourceVersion, finalizers } }
-    await this.api.patch(change as KubernetesObject, undefined, undefined, undefined, undefined, PatchStrategy.MergePatch)
+    await this.api.patch(
+      change as KubernetesObject,
+      undefined,
+      undefined,
+      undefined,
+      undefined,
+      PatchStrategy.MergePatch
+    )
   }
 }
 

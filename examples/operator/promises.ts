@@ -1,9 +1,11 @@
-// The operator's invariants. Each is a function of the cluster's state at one moment, and returns an error message or nothing.
+// The operator's invariants. Each is a function of the cluster's state at one moment, and returns an error message or
+// nothing.
 
 import type { Moment, Promised } from 'kabuki'
 import { previewLabel } from './operator.ts'
 
-const previewsOf = (now: Moment) => now.list('example.com/v1', 'Preview').filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+const previewsOf = (now: Moment) =>
+  now.list('example.com/v1', 'Preview').filter(({ metadata }) => metadata.deletionTimestamp === undefined)
 const podsOf = (now: Moment) => now.list('v1', 'Pod').filter(({ metadata }) => metadata.deletionTimestamp === undefined)
 const directoryOf = (now: Moment): Record<string, string> =>
   now.find({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'directory' } })?.data ?? {}
@@ -19,7 +21,9 @@ const forgotten = (): Promised => {
   const listed = new Set<string>()
   return now => {
     const directory = directoryOf(now)
-    const lost = previewsOf(now).find(({ metadata: { name = '' } }) => listed.has(name) && directory[name] === undefined)
+    const lost = previewsOf(now).find(
+      ({ metadata: { name = '' } }) => listed.has(name) && directory[name] === undefined
+    )
     for (const name of Object.keys(directory)) listed.add(name)
     return lost && `${lost.metadata.name} is no longer in the directory: ${Object.keys(directory)}`
   }
@@ -47,5 +51,8 @@ function sameText(wanted: string[], found: string[], where: string): string | un
 
 export const promises = () => ({
   always: { 'a preview never runs twice': twice, 'who is in the directory stays there': forgotten() },
-  eventually: { 'what runs is what was asked for': running, 'the directory tells of every preview, and of no other': unlike }
+  eventually: {
+    'what runs is what was asked for': running,
+    'the directory tells of every preview, and of no other': unlike
+  }
 })

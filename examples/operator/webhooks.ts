@@ -47,7 +47,11 @@ export async function serveWebhooks({ cert, key }: Certificate): Promise<Server>
 
 const converted = ({ desiredAPIVersion, objects }: Conversion): object => ({
   result: { status: 'Success' },
-  convertedObjects: objects.map(object => ({ ...object, apiVersion: desiredAPIVersion, spec: specOf(object, desiredAPIVersion) }))
+  convertedObjects: objects.map(object => ({
+    ...object,
+    apiVersion: desiredAPIVersion,
+    spec: specOf(object, desiredAPIVersion)
+  }))
 })
 
 function specOf({ spec }: Versioned, apiVersion: string): Versioned['spec'] {
@@ -65,13 +69,27 @@ function marked({ userInfo: { username }, object }: Admission): object {
 
 /** Returns the objects that register the webhooks: a patch for the CRD, and a MutatingWebhookConfiguration. */
 export function webhookObjects(server: Server, { ca }: Certificate) {
-  const clientConfig = { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}/`, caBundle: Buffer.from(ca).toString('base64') }
+  const clientConfig = {
+    url: `https://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    caBundle: Buffer.from(ca).toString('base64')
+  }
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } }
   const rules = [{ apiGroups: ['example.com'], apiVersions: ['v1'], resources: ['previews'], operations: ['CREATE'] }]
-  const webhook = { name: 'requester.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }
+  const webhook = {
+    name: 'requester.example.com',
+    clientConfig,
+    rules,
+    sideEffects: 'None',
+    admissionReviewVersions: ['v1']
+  }
   const name = 'previews.example.com'
   return {
-    definition: { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name }, spec: { conversion } },
+    definition: {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name },
+      spec: { conversion }
+    },
     admission: {
       apiVersion: 'admissionregistration.k8s.io/v1',
       kind: 'MutatingWebhookConfiguration',

@@ -5,7 +5,16 @@
 // A rule's count is exact, regardless of which apiserver receives a request and how often that apiserver restarts.
 
 import type { ApiFaults, ApiRule, RuleCounterProtocol, ServerProtocol } from '../kubernetes/apiserver/index.js'
-import { type Actor, ask, type Context, type Flow, machineOf, type Ref, reject, type Sink } from '../runtime/actor/index.js'
+import {
+  type Actor,
+  ask,
+  type Context,
+  type Flow,
+  machineOf,
+  type Ref,
+  reject,
+  type Sink
+} from '../runtime/actor/index.js'
 import { type Random, seededRandom } from '../runtime/std/index.js'
 import type { FaultHitCounts } from './injector-backend-interface.js'
 
@@ -23,7 +32,10 @@ export const ruleCounterAddress = 'root/api-rules' as Ref<RulesProtocol>
 
 export const apiserversOf = (
   machines: readonly { readonly children: readonly { readonly address: string; readonly actor: string }[] }[]
-): string[] => machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address))
+): string[] =>
+  machines.flatMap(({ children }) =>
+    children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address)
+  )
 
 interface RuleState {
   readonly rule: ApiRule
@@ -78,7 +90,8 @@ export class RuleCounter {
         return sink
       },
       release: (_ctx, _state, { id }) => {
-        for (const ruleState of this.#rules.values()) if (id === undefined || ruleState.rule.id === id) releaseHeld(ruleState)
+        for (const ruleState of this.#rules.values())
+          if (id === undefined || ruleState.rule.id === id) releaseHeld(ruleState)
       }
     },
     sink: (_ctx, _state, sink, event) => {
@@ -89,13 +102,19 @@ export class RuleCounter {
   /** The counts of the active rules, keyed by rule ID. */
   get counts(): FaultHitCounts {
     return Object.fromEntries(
-      [...this.#rules].map(([id, { hits, holds, missed }]) => [id, { hits, held: holds.size, ...(missed > 0 && { missed }) }])
+      [...this.#rules].map(([id, { hits, holds, missed }]) => [
+        id,
+        { hits, held: holds.size, ...(missed > 0 && { missed }) }
+      ])
     )
   }
 
   /** Describes what a release would do at this moment. */
   describeRelease(id: string | undefined): string {
-    const held = [...this.#rules].reduce((sum, [ruleId, { holds }]) => sum + (id === undefined || ruleId === id ? holds.size : 0), 0)
+    const held = [...this.#rules].reduce(
+      (sum, [ruleId, { holds }]) => sum + (id === undefined || ruleId === id ? holds.size : 0),
+      0
+    )
     if (held === 0) return id === undefined ? 'no API rule is holding a request or watch' : `${id} holds nothing`
     return `released ${held === 1 ? 'one request or watch' : `${held} requests or watches`}`
   }
@@ -131,7 +150,10 @@ const newRuleState = (rule: ApiRule): RuleState => ({
 })
 
 /** Returns whether a rule has fired as often as allowed. A rule with `nth` but no `times` fires only once. */
-const isExhausted = ({ rule: { nth, times = nth === undefined ? Number.POSITIVE_INFINITY : 1 }, hits }: RuleState): boolean => hits >= times
+const isExhausted = ({
+  rule: { nth, times = nth === undefined ? Number.POSITIVE_INFINITY : 1 },
+  hits
+}: RuleState): boolean => hits >= times
 
 /** Counts a matching request and returns whether the rule fires on it. */
 function countAndDecide(ruleState: RuleState): boolean {

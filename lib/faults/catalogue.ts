@@ -1,5 +1,5 @@
-// The catalogue of all faults. The CLI, library, dashboard, experiment files and both hosts read it. To add a fault, add one file in kinds/
-// and one line here.
+// The catalogue of all faults. The CLI, library, dashboard, experiment files and both hosts read it. To add a fault,
+// add one file in kinds/ and one line here.
 
 import type { FaultBase } from './fault.js'
 import type { FaultKind } from './fault-kind-definition.js'
@@ -62,7 +62,11 @@ const kinds = [
 
 type Kind = (typeof kinds)[number]
 type OptionsIn<K> = K extends FaultKind<string, infer Options> ? Options : never
-type UnionToIntersection<Union> = (Union extends unknown ? (member: Union) => void : never) extends (all: infer All) => void ? All : never
+type UnionToIntersection<Union> = (Union extends unknown ? (member: Union) => void : never) extends (
+  all: infer All
+) => void
+  ? All
+  : never
 
 export type FaultName = Kind['name']
 
@@ -70,10 +74,14 @@ export type FaultName = Kind['name']
 export type OptionsOf<Name extends FaultName> = Partial<OptionsIn<Extract<Kind, { readonly name: Name }>>>
 
 /** A fault as plain JSON. Only the options of its `action` are allowed. */
-export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<UnionToIntersection<OptionsIn<Kind>>>
+export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<
+    UnionToIntersection<OptionsIn<Kind>>
+  >
 
 export const catalogue = kinds as readonly FaultKind<FaultName>[]
 
-export const findFaultKind = (name: unknown): FaultKind<FaultName> | undefined => catalogue.find(kind => kind.name === name)
+export const findFaultKind = (name: unknown): FaultKind<FaultName> | undefined =>
+  catalogue.find(kind => kind.name === name)
 
-export const faultKindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> => findFaultKind(action) as FaultKind<FaultName>
+export const faultKindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> =>
+  findFaultKind(action) as FaultKind<FaultName>

@@ -5,10 +5,14 @@ import { dnsActor } from '../kubernetes/names/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import type { ComponentInfo } from './targets/topology.js'
 
-/** An actor's address, thread and owner. The condition of a manager or a parent also applies to the actors that it owns. */
+/**
+ * An actor's address, thread and owner. The condition of a manager or a parent also applies to the actors that it owns.
+ */
 export type PlacedComponent = Pick<ComponentInfo, 'address' | 'thread' | 'manager' | 'parent'>
 
-/** `exitsByItself` qualifies `isDown`: the actor is not restarted, but it may run until its graceful shutdown has ended. */
+/**
+ * `exitsByItself` qualifies `isDown`: the actor is not restarted, but it may run until its graceful shutdown has ended.
+ */
 export type ComponentEffect = 'isDown' | 'exitsByItself' | 'hasNoPower' | 'isPaused'
 
 /** The conditions of actors, keyed by address. */
@@ -24,11 +28,14 @@ export const isFaultTarget = ({ address }: Pick<PlacedComponent, 'address'>): bo
 export const ownerOf = ({ manager, parent }: PlacedComponent): string | undefined => manager ?? parent
 
 /** Returns true for a container. It gets a new address when it restarts, so its conditions end when it dies. */
-export const isTransient = ({ manager, parent }: PlacedComponent): boolean => manager === undefined && parent !== undefined
+export const isTransient = ({ manager, parent }: PlacedComponent): boolean =>
+  manager === undefined && parent !== undefined
 
 /** Returns whether `names` includes the actor, its machine, its thread or its owner. */
 export const isCoveredBy = (component: PlacedComponent, names: ReadonlySet<string>): boolean =>
-  [component.address, machineOf(component.address), component.thread, ownerOf(component) ?? ''].some(name => names.has(name))
+  [component.address, machineOf(component.address), component.thread, ownerOf(component) ?? ''].some(name =>
+    names.has(name)
+  )
 
 /** Returns the actors that the names cover, omitting any actor whose owner is also covered. */
 export function actorsIn(names: readonly string[], components: readonly PlacedComponent[]): PlacedComponent[] {
@@ -37,14 +44,27 @@ export function actorsIn(names: readonly string[], components: readonly PlacedCo
   const addresses = new Set(covered.map(({ address }) => address))
   return covered
     .filter(component => !addresses.has(ownerOf(component) ?? ''))
-    .map(({ address, thread, manager, parent }) => ({ address, thread, ...(manager && { manager }), ...(parent && { parent }) }))
+    .map(({ address, thread, manager, parent }) => ({
+      address,
+      thread,
+      ...(manager && { manager }),
+      ...(parent && { parent })
+    }))
 }
 
-export function addEffect(conditions: ComponentConditions, actors: readonly PlacedComponent[], effect: ComponentEffect): void {
+export function addEffect(
+  conditions: ComponentConditions,
+  actors: readonly PlacedComponent[],
+  effect: ComponentEffect
+): void {
   for (const actor of actors) conditions[actor.address] = { ...conditions[actor.address], ...actor, [effect]: true }
 }
 
-export const hasEffect = (conditions: ComponentConditions, component: PlacedComponent, effect: ComponentEffect): boolean =>
+export const hasEffect = (
+  conditions: ComponentConditions,
+  component: PlacedComponent,
+  effect: ComponentEffect
+): boolean =>
   conditions[component.address]?.[effect] === true || conditions[ownerOf(component) ?? '']?.[effect] === true
 
 interface Pauses {

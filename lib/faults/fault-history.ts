@@ -26,7 +26,15 @@ export class FaultHistory {
     const { id, fault, hit } = active
     const targets = [...new Set([...targetsOf(hit), ...killed, ...killedPodsOf(actions)])].slice(0, targetsMax)
     const text = faultRecordOf(active).sentence
-    const entry: FaultEntry = { type: 'fault', phase: 'began', id, action: fault.action, text, effect: effectOf(active, actions), targets }
+    const entry: FaultEntry = {
+      type: 'fault',
+      phase: 'began',
+      id,
+      action: fault.action,
+      text,
+      effect: effectOf(active, actions),
+      targets
+    }
     this.#recorded.set(active, { entry, hit })
     this.#record(entry)
   }
@@ -39,7 +47,12 @@ export class FaultHistory {
         this.#record({ ...entry, phase: 'ended', targets: [] })
       } else if (active.hit !== hit) {
         this.#recorded.set(active, { entry, hit: active.hit })
-        this.#record({ ...entry, phase: 'changed', effect: effectOf(active, []), targets: targetsOf(active.hit).slice(0, targetsMax) })
+        this.#record({
+          ...entry,
+          phase: 'changed',
+          effect: effectOf(active, []),
+          targets: targetsOf(active.hit).slice(0, targetsMax)
+        })
       }
     }
   }

@@ -1,4 +1,5 @@
-// The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then apply.
+// The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then
+// apply.
 
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { PlacedComponent } from './down-and-paused-actors.js'
@@ -31,9 +32,15 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
   /** True for entries such as `heal`, which end other faults. They need no target and have no duration. */
   readonly endsFaults?: true
-  /** Returns whether the fault can only hit a component that is running. It then waits for a controller's manager to lead. */
+  /**
+   * Returns whether the fault can only hit a component that is running. It then waits for a controller's manager to
+   * lead.
+   */
   readonly needsRunningComponent?: (fault: { readonly stayDown?: boolean; readonly forMs?: number }) => boolean
-  /** True if the fault can affect an external node, whose kubelet runs outside this process, through that node's link to the API. */
+  /**
+   * True if the fault can affect an external node, whose kubelet runs outside this process, through that node's link to
+   * the API.
+   */
   readonly supportsExternalNodes?: true
   /** True if the host counts how often the fault fires. */
   readonly countsHits?: true
@@ -57,7 +64,9 @@ export interface FaultKind<Name extends string = string, Options = object> {
   /** Returns the time after which the fault ends. The default is `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
   actions?(resolved: ResolvedFault<Options>): readonly HostAction[]
-  /** Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions. */
+  /**
+   * Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions.
+   */
   resultMessage?(resolved: ResolvedFault<Options>, descriptions: readonly string[]): string
   /** Returns the text for the dashboard, such as `You cut worker-1 off from all others`. */
   sentence(fault: FaultBase & Options): string
@@ -75,7 +84,10 @@ interface RandomFaultOptions {
   readonly role?: 'store'
   /** The fault is generated only for actors with these roles. */
   readonly roles?: readonly string[]
-  /** The fault is generated only if it is requested by name, because it destroys data or would change what released seeds do. */
+  /**
+   * The fault is generated only if it is requested by name, because it destroys data or would change what released
+   * seeds do.
+   */
   readonly isOptIn?: true
 }
 
@@ -116,4 +128,12 @@ export interface PodSelection {
   readonly selector?: string
 }
 
-export const noTargets: AffectedTargets = { parts: [], machines: [], held: [], ways: [], sides: [[], []], pods: [], selections: [] }
+export const noTargets: AffectedTargets = {
+  parts: [],
+  machines: [],
+  held: [],
+  ways: [],
+  sides: [[], []],
+  pods: [],
+  selections: []
+}

@@ -48,7 +48,8 @@ export function runtimeWarnings(
   describe: (containers: string) => string
 ): string[] {
   const names = new Set([...hit.machines, ...hit.sides.flat(), ...hit.parts.map(({ name }) => name)])
-  const affectsPods = hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
+  const affectsPods =
+    hit.selections.length + hit.pods.length > 0 || machines.some(({ name, isNode }) => isNode && names.has(name))
   const present = unaffected.filter(runtime => runtimes.includes(runtime))
   return affectsPods && present.length > 0 ? [describe(describeRuntimes(present))] : []
 }
@@ -57,7 +58,9 @@ export function runtimeWarnings(
 export function realContainerWarnings({ parts }: AffectedTargets, { runtimes = [] }: FaultTopology): string[] {
   const names = parts.map(({ name }) => name)
   const missed = names.map(name => name.replace(/\/containers$/, '/runc')).filter(name => !names.includes(name))
-  return runtimes.includes('runc') && missed.length > 0 ? [`real containers keep running: to hit them, name ${formatNames(missed)}`] : []
+  return runtimes.includes('runc') && missed.length > 0
+    ? [`real containers keep running: to hit them, name ${formatNames(missed)}`]
+    : []
 }
 
 export const podWarnings = (unaffected: readonly PodInfo[], reason: string): string[] =>
@@ -75,5 +78,7 @@ function externalNodeWarnings({ hit }: ResolvedFault, { foreign = [] }: FaultTop
   const names = hit.sides.flat().filter(name => foreign.some(node => node.name === name))
   return names.length === 0
     ? []
-    : [`only the link to the API is cut: the pods of ${formatNames(names)} keep running, and other machines still reach them`]
+    : [
+        `only the link to the API is cut: the pods of ${formatNames(names)} keep running, and other machines still reach them`
+      ]
 }

@@ -14,8 +14,20 @@ export interface TargetParameter {
 const pickMax = 10_000
 
 const optionsCache = new WeakMap<FaultKind, Readonly<Record<string, FaultOption>>>()
-const forMs: FaultOption = { type: 'duration', flag: 'for', help: 'end the fault after this time', min: 0, max: durationMsMax }
-const seed: FaultOption = { type: 'integer', flag: 'seed', help: 'seed for the choice of --pick', min: 0, max: 2 ** 32 - 1 }
+const forMs: FaultOption = {
+  type: 'duration',
+  flag: 'for',
+  help: 'end the fault after this time',
+  min: 0,
+  max: durationMsMax
+}
+const seed: FaultOption = {
+  type: 'integer',
+  flag: 'seed',
+  help: 'seed for the choice of --pick',
+  min: 0,
+  max: 2 ** 32 - 1
+}
 const pick: FaultOption = {
   type: 'other',
   flag: 'pick',
@@ -24,7 +36,10 @@ const pick: FaultOption = {
   read(value) {
     const isShare = typeof value === 'string' && value.endsWith('%')
     try {
-      const read = readOption(isShare ? { ...forMs, type: 'share' } : { ...forMs, type: 'integer', min: 1, max: pickMax }, value)
+      const read = readOption(
+        isShare ? { ...forMs, type: 'share' } : { ...forMs, type: 'integer', min: 1, max: pickMax },
+        value
+      )
       return isShare ? value : read
     } catch {
       return throwExpected(`a number from 1 to ${pickMax}, or a percentage such as 50%`)
@@ -36,17 +51,24 @@ const pick: FaultOption = {
 export function faultOptionsOf(kind: FaultKind): Readonly<Record<string, FaultOption>> {
   const kindOptions = kind.options as Readonly<Record<string, FaultOption>>
   const all =
-    optionsCache.get(kind) ?? (kind.endsFaults === true ? kindOptions : { ...kindOptions, forMs, pick, seed: kindOptions.seed ?? seed })
+    optionsCache.get(kind) ??
+    (kind.endsFaults === true ? kindOptions : { ...kindOptions, forMs, pick, seed: kindOptions.seed ?? seed })
   optionsCache.set(kind, all)
   return all
 }
 
 const podsHelp = 'pod/web-0, pod/NAMESPACE/web-0, or by label: pod/app=web'
-const machinesHelp = 'a machine, a role such as store:leader (its machine is hit), a glob, zone/a, or a comma-separated list'
+const machinesHelp =
+  'a machine, a role such as store:leader (its machine is hit), a glob, zone/a, or a comma-separated list'
 const componentsHelp = 'a machine, a thread, an actor, a role (scheduler, store:leader), a glob or zone/a'
 const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [name: string, help: string])[]>> = {
   part: [['target', componentsHelp]],
-  component: [['component', 'a store member, apiserver, controller-manager, scheduler, kubelet or kube-proxy, by name, role or glob']],
+  component: [
+    [
+      'component',
+      'a store member, apiserver, controller-manager, scheduler, kubelet or kube-proxy, by name, role or glob'
+    ]
+  ],
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
   'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],
@@ -64,9 +86,17 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
 /** Describes the elements of a fault's `targets`, which are the positional arguments of its command. */
 export function targetParametersOf({ targetType, extraArgument, endsFaults }: FaultKind): readonly TargetParameter[] {
   const parameters = parametersByTargetType[targetType].map(
-    ([name, help], at): TargetParameter => ({ name, help, isRequired: at === 0 && endsFaults !== true && targetType !== 'part or nothing' })
+    ([name, help], at): TargetParameter => ({
+      name,
+      help,
+      isRequired: at === 0 && endsFaults !== true && targetType !== 'part or nothing'
+    })
   )
   if (endsFaults === true && targetType !== 'rule' && parameters[0] !== undefined)
-    parameters[0] = { name: 'target', help: 'a fault id, or the target that the fault was given; default: all', isRequired: false }
+    parameters[0] = {
+      name: 'target',
+      help: 'a fault id, or the target that the fault was given; default: all',
+      isRequired: false
+    }
   return extraArgument === undefined ? parameters : [...parameters, { ...extraArgument, help: '', isRequired: true }]
 }

@@ -1,4 +1,5 @@
-// FaultSet holds the active faults and computes their conditions. Faults stack: starting or ending one never changes another.
+// FaultSet holds the active faults and computes their conditions. Faults stack: starting or ending one never changes
+// another.
 
 import { type Fault, faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'

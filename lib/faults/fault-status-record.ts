@@ -36,7 +36,10 @@ export interface FaultList {
   readonly ended: readonly FaultRecord[]
 }
 
-export function faultRecordOf({ id, fault, hit, warnings = [], sinceMs, untilMs }: ActiveFault, hits?: FaultHitCounts): FaultRecord {
+export function faultRecordOf(
+  { id, fault, hit, warnings = [], sinceMs, untilMs }: ActiveFault,
+  hits?: FaultHitCounts
+): FaultRecord {
   const names = [affectedNames(hit), hit.sides[1]]
   const displayTargets = fault.targets.map((text, at) => formatNames(names[at] ?? []) || text)
   return {
@@ -53,4 +56,5 @@ export function faultRecordOf({ id, fault, hit, warnings = [], sinceMs, untilMs 
 }
 
 /** Returns text such as `never fired` or `fired 3 times`. */
-export const formatHitCount = (hits: number): string => (hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`)
+export const formatHitCount = (hits: number): string =>
+  hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`

@@ -21,7 +21,18 @@ export function writeDelayMs(rules: readonly ApiRule[]): number {
   }, 0)
 }
 
-const matchesEveryWrite = ({ from, user, group, verbs, resource, namespace, name, nth, times, share = 1 }: ApiRule): boolean =>
+const matchesEveryWrite = ({
+  from,
+  user,
+  group,
+  verbs,
+  resource,
+  namespace,
+  name,
+  nth,
+  times,
+  share = 1
+}: ApiRule): boolean =>
   [from, namespace, name, nth, times].every(limit => limit === undefined) &&
   share === 1 &&
   (user === undefined || user === administrator.user) &&
@@ -41,6 +52,7 @@ export function affectsWritePath(
     .filter(({ actor }) => writeActors.includes(actor))
     .flatMap(({ address, thread }) => [address, thread, machineOf(address)])
   const affected = new Set(targets.filter(name => writePath.includes(name)))
-  // A link fault counts only if every end that it names is on the write path. A user's writes do not cross the link to a node.
+  // A link fault counts only if every end that it names is on the write path. A user's writes do not cross the link to
+  // a node.
   return affected.size >= (faultKindOf(fault).targetType === 'link' ? fault.targets.length : 1)
 }

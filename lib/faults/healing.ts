@@ -48,29 +48,44 @@ export function planHealingWithoutTopology(
       message: 'resumed everything'
     }
   if (first === undefined)
-    return { ...emptyPlan, faultsToEnd: activeFaults.filter(({ holdsComponents }) => !holdsComponents), message: 'healed all links' }
+    return {
+      ...emptyPlan,
+      faultsToEnd: activeFaults.filter(({ holdsComponents }) => !holdsComponents),
+      message: 'healed all links'
+    }
   const named = activeFaults.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return planEnding([named])
   const target = parseTarget(first)
-  return target.of === 'pods' && second === undefined ? planPodHealing(action, first, target.pods, activeFaults, currentPods) : undefined
+  return target.of === 'pods' && second === undefined
+    ? planPodHealing(action, first, target.pods, activeFaults, currentPods)
+    : undefined
 }
 
 /** Resolves the targets against the topology and plans the healing. Throws a `FaultError` if they are invalid. */
-export function planHealingWithTopology(fault: Fault, activeFaults: readonly ActiveFault[], topology: FaultTopology): HealingPlan {
+export function planHealingWithTopology(
+  fault: Fault,
+  activeFaults: readonly ActiveFault[],
+  topology: FaultTopology
+): HealingPlan {
   const { action, targets } = fault
-  // A role such as `store:leader` refers to the faults that were injected with that name, even if the leader has changed since.
+  // A role such as `store:leader` refers to the faults that were injected with that name, even if the leader has
+  // changed since.
   const hasSameTargetText = (active: ActiveFault): boolean =>
     active.holdsComponents === (action === 'resume') && targets.every((text, at) => active.fault.targets[at] === text)
   const sameTargetFaults = targets.some(text => /^(leader|follower)$|:/.test(text) && !isExactName(text, topology))
     ? activeFaults.filter(hasSameTargetText)
     : []
   if (sameTargetFaults.length > 0) return planEnding(sameTargetFaults)
-  if (action === 'resume') return planResume(resolveTargets(faultKindOf(fault), fault, topology), activeFaults, topology)
+  if (action === 'resume')
+    return planResume(resolveTargets(faultKindOf(fault), fault, topology), activeFaults, topology)
   const [firstSide = [], others = []] = targets.map(text => {
     const target = parseTarget(text)
     if (target.of === 'pods') return podLinkEnds(target.pods, activeFaults, topology.pods)
-    return resolveTargets({ targetType: 'machine', endsFaults: true, supportsExternalNodes: true }, { action, targets: [text] }, topology)
-      .machines
+    return resolveTargets(
+      { targetType: 'machine', endsFaults: true, supportsExternalNodes: true },
+      { action, targets: [text] },
+      topology
+    ).machines
   })
   const [firstSet, otherSet] = [new Set(firstSide), new Set(others)]
   const isBetween = (a = '', b = ''): boolean => firstSet.has(a) && (others.length === 0 || otherSet.has(b))
@@ -81,7 +96,10 @@ export function planHealingWithTopology(fault: Fault, activeFaults: readonly Act
   const hit: AffectedTargets = { ...noTargets, sides: [firstSide, others] }
   const healed = activeFaults.flatMap(active => healableUnitsOf(active.hit)).filter(isHealed)
   if (healed.length === 0 && isPodLink(hit))
-    throw new FaultError(`no active fault names both ${targets.join(' and ')}: heal one of them, or a fault by its id`, ['targets'])
+    throw new FaultError(
+      `no active fault names both ${targets.join(' and ')}: heal one of them, or a fault by its id`,
+      ['targets']
+    )
   return {
     ...emptyPlan,
     hit,
@@ -93,7 +111,11 @@ export function planHealingWithTopology(fault: Fault, activeFaults: readonly Act
   }
 }
 
-function planResume(hit: AffectedTargets, activeFaults: readonly ActiveFault[], { machines, parts }: FaultTopology): HealingPlan {
+function planResume(
+  hit: AffectedTargets,
+  activeFaults: readonly ActiveFault[],
+  { machines, parts }: FaultTopology
+): HealingPlan {
   const names = new Set(hit.parts.map(({ name }) => name))
   const wholeMachines = new Set(hit.parts.flatMap(({ kind, name }) => (kind === 'machine' ? [name] : [])))
   const terminated = new Set(machines.flatMap(({ name, isGone }) => (isGone === true ? [name] : [])))
@@ -101,18 +123,23 @@ function planResume(hit: AffectedTargets, activeFaults: readonly ActiveFault[], 
   for (const component of parts.filter(({ address }) => names.has(address))) {
     const [machine, owner = ''] = [machineOf(component.address), ownerOf(component)]
     if (terminated.has(machine))
-      throw new FaultError(`${machine} was terminated: \`kabuki chaos resume ${machine}\` starts a new instance`, ['targets', 0])
-    if (held.has(owner) && !held.has(component.address) && !names.has(owner))
-      throw new FaultError(`${component.address} is down or paused together with ${owner}: use \`kabuki chaos resume ${owner}\``, [
+      throw new FaultError(`${machine} was terminated: \`kabuki chaos resume ${machine}\` starts a new instance`, [
         'targets',
         0
       ])
+    if (held.has(owner) && !held.has(component.address) && !names.has(owner))
+      throw new FaultError(
+        `${component.address} is down or paused together with ${owner}: use \`kabuki chaos resume ${owner}\``,
+        ['targets', 0]
+      )
   }
   return {
     ...emptyPlan,
     hit,
     remainingOf: active =>
-      active.holdsComponents ? withoutComponents(active.hit, isTermination(active) ? wholeMachines : names) : active.hit,
+      active.holdsComponents
+        ? withoutComponents(active.hit, isTermination(active) ? wholeMachines : names)
+        : active.hit,
     message: formatLines(hit.parts.map(({ kind, name }) => `resumed ${kind} ${name}`))
   }
 }
@@ -131,18 +158,22 @@ const planEnding = (faultsToEnd: readonly ActiveFault[]): HealingPlan => ({
   hit: faultsToEnd[0]?.hit ?? noTargets
 })
 
-const rulesOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] => activeFaults.filter(({ fault }) => fault.action === 'api')
+const rulesOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] =>
+  activeFaults.filter(({ fault }) => fault.action === 'api')
 
 function planRelease(rule: string | undefined, activeFaults: readonly ActiveFault[]): HealingPlan {
   const ids = rulesOf(activeFaults).map(({ id }) => id)
   if (rule === undefined || ids.includes(rule)) return { ...emptyPlan, actions: [{ act: 'letGo', rule }] }
-  throw new FaultError(`no active API rule has the id ${rule}${ids.length === 0 ? '' : `: the active rules are ${formatNames(ids)}`}`, [
-    'targets',
-    0
-  ])
+  throw new FaultError(
+    `no active API rule has the id ${rule}${ids.length === 0 ? '' : `: the active rules are ${formatNames(ids)}`}`,
+    ['targets', 0]
+  )
 }
 
-const selectionKeys = ({ selections, sides }: AffectedTargets): string[] => [...selections.map(podKeyOf), ...sides.flat()]
+const selectionKeys = ({ selections, sides }: AffectedTargets): string[] => [
+  ...selections.map(podKeyOf),
+  ...sides.flat()
+]
 
 /**
  * Returns whether the current pods must be listed. That is the case if the command names a pod and an active fault
@@ -184,13 +215,22 @@ export function resumeWarnings(
   })
 }
 
-/** Warns about timed pauses of pods that a new fault prolongs, because it stops their kubelet until `untilMs` but not their node. */
-export function latePauseWarnings({ held, parts }: AffectedTargets, untilMs: number, activeFaults: readonly ActiveFault[]): string[] {
+/**
+ * Warns about timed pauses of pods that a new fault prolongs, because it stops their kubelet until `untilMs` but not
+ * their node.
+ */
+export function latePauseWarnings(
+  { held, parts }: AffectedTargets,
+  untilMs: number,
+  activeFaults: readonly ActiveFault[]
+): string[] {
   const losesKubelet = ({ node }: PodInfo): boolean =>
     held.some(({ address }) => address === `${node}/kubelet`) && !parts.some(({ name }) => name === node)
   return activeFaults.flatMap(active => {
     const pods = (active.untilMs ?? untilMs) < untilMs ? pausedPods([active]).filter(losesKubelet) : []
-    return pods.length === 0 ? [] : `${active.id} may end late: only the kubelet can resume ${formatNames(pods.map(podKeyOf))}`
+    return pods.length === 0
+      ? []
+      : `${active.id} may end late: only the kubelet can resume ${formatNames(pods.map(podKeyOf))}`
   })
 }
 
@@ -198,7 +238,11 @@ export function latePauseWarnings({ held, parts }: AffectedTargets, untilMs: num
  * Returns the keys under which these pods can appear as an end of a link. These are their own keys and those of the
  * selections that match them.
  */
-function podLinkEnds(terms: readonly PodTerm[], activeFaults: readonly ActiveFault[], currentPods: readonly PodInfo[]): string[] {
+function podLinkEnds(
+  terms: readonly PodTerm[],
+  activeFaults: readonly ActiveFault[],
+  currentPods: readonly PodInfo[]
+): string[] {
   const matched = activeFaults.flatMap(({ hit }) =>
     affectedPods(hit, currentPods)
       .filter(pod => terms.some(term => matchesPodTerm(term, pod)))
@@ -216,21 +260,28 @@ function planPodHealing(
   currentPods: readonly PodInfo[]
 ): HealingPlan {
   const linkEnds = new Set(podLinkEnds(terms, activeFaults, currentPods))
-  const links = activeFaults.flatMap(({ hit }) => hit.ways).filter(link => link.split('>').some(end => linkEnds.has(end)))
+  const links = activeFaults
+    .flatMap(({ hit }) => hit.ways)
+    .filter(link => link.split('>').some(end => linkEnds.has(end)))
   const keys = new Set([...terms.map(term => podKeyOf(selectionOf(term))), ...links])
-  const podsOf = ({ hit }: ActiveFault) => affectedPods(hit, currentPods).filter(pod => terms.some(term => matchesPodTerm(term, pod)))
-  const onPods = activeFaults.filter(active => podsOf(active).length > 0 || healableUnitsOf(active.hit).some(unit => keys.has(unit)))
+  const podsOf = ({ hit }: ActiveFault) =>
+    affectedPods(hit, currentPods).filter(pod => terms.some(term => matchesPodTerm(term, pod)))
+  const onPods = activeFaults.filter(
+    active => podsOf(active).length > 0 || healableUnitsOf(active.hit).some(unit => keys.has(unit))
+  )
   // `resume` leaves the other faults of a paused pod active.
   const isResumed = action === 'resume' && onPods.some(({ holdsComponents }) => holdsComponents)
   const found = isResumed ? onPods.filter(({ holdsComponents }) => holdsComponents) : onPods
   if (found.length === 0) {
-    const others = activeFaults.length === 0 ? '' : `: the active faults are ${formatNames(activeFaults.map(({ id }) => id))}`
+    const others =
+      activeFaults.length === 0 ? '' : `: the active faults are ${formatNames(activeFaults.map(({ id }) => id))}`
     throw new FaultError(`no fault is active on ${text}${others}`, ['targets', 0])
   }
   const faultsToEnd = found.filter(({ hit }) => hit.selections.some(({ selector }) => selector !== undefined))
   const pods = [...new Map(found.flatMap(podsOf).map(pod => [podKeyOf(pod), pod])).values()]
   const hit = { ...noTargets, pods, selections: terms.map(selectionOf) }
   const units = new Set([...keys, ...pods.map(podKeyOf)])
-  const remainingOf = (active: ActiveFault): AffectedTargets => (found.includes(active) ? withoutUnits(active.hit, units) : active.hit)
+  const remainingOf = (active: ActiveFault): AffectedTargets =>
+    found.includes(active) ? withoutUnits(active.hit, units) : active.hit
   return { ...emptyPlan, faultsToEnd, hit, remainingOf, message: `${isResumed ? 'resumed' : 'healed'} ${text}` }
 }

@@ -1,4 +1,5 @@
-// Faults as values, their catalogue, target syntax, and the injector that applies them to any host. This folder does no I/O.
+// Faults as values, their catalogue, target syntax, and the injector that applies them to any host. This folder does no
+// I/O.
 
 export { apiserversOf, RuleCounter, ruleCounterAddress } from './api-rule-counter.js'
 export { awaitResult, type DeferredResult, type FaultSteps, type HostResult } from './await-results-in-generators.js'

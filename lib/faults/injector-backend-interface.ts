@@ -39,7 +39,10 @@ export type HostAction =
   /** Kills the machine and removes its instance. */
   | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
 
-/** `killPod` makes the node's kubelet send SIGKILL to the containers. `pausePod` waits until the kubelet has paused them. */
+/**
+ * `killPod` makes the node's kubelet send SIGKILL to the containers. `pausePod` waits until the kubelet has paused
+ * them.
+ */
 export interface PodAction {
   readonly act: 'killPod' | 'pausePod'
   readonly node: string
@@ -47,7 +50,9 @@ export interface PodAction {
 }
 
 /** Returns whether an action needs a running target to have its full effect. */
-export const needsRunningTarget = (action: HostAction): action is Extract<HostAction, { readonly act: 'kill' | 'pause' }> =>
+export const needsRunningTarget = (
+  action: HostAction
+): action is Extract<HostAction, { readonly act: 'kill' | 'pause' }> =>
   action.act === 'pause' || (action.act === 'kill' && !action.stayDown && action.forMs === undefined)
 
 /** A file of a faulty volume that a fault has changed. */
@@ -79,11 +84,16 @@ export interface FaultHost {
   topology(query: TopologyQuery): HostResult<FaultTopology>
   /** Returns warnings about limits of the fault that the topology does not reveal. Called after `topology`. */
   warnings?(fault: FaultBase): HostResult<readonly string[]>
-  /** Returns the reason to reject an action, if any. All actions of a fault are checked before the first is performed. */
+  /**
+   * Returns the reason to reject an action, if any. All actions of a fault are checked before the first is performed.
+   */
   rejectionOf(action: HostAction): HostResult<string | undefined>
   /** Ensures that the action's target is running, by starting a lazily started controller or waiting for a restart. */
   prepare(action: HostAction): HostResult<void>
-  /** Applies the conditions. It returns promptly even if components are down, and they receive the conditions when they restart. */
+  /**
+   * Applies the conditions. It returns promptly even if components are down, and they receive the conditions when they
+   * restart.
+   */
   applyConditions(conditions: FaultConditions): HostResult<void>
   /** Performs an action after the fault's conditions have been applied. Returns a description of what was done. */
   perform(action: HostAction): HostResult<string | ActionReport>
@@ -96,4 +106,6 @@ export interface FaultHost {
  * For each fault ID, how often the fault has fired, how many requests it currently holds, and how many watches missed
  * an event because of it.
  */
-export type FaultHitCounts = Readonly<Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>>
+export type FaultHitCounts = Readonly<
+  Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>
+>

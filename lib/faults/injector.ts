@@ -44,7 +44,10 @@ export interface Injected {
   readonly files?: readonly DamagedFile[]
 }
 
-/** `began` is emitted for every fault, including instant ones, `heal` and `resume`. `ended` is emitted for faults that were active. */
+/**
+ * `began` is emitted for every fault, including instant ones, `heal` and `resume`. `ended` is emitted for faults that
+ * were active.
+ */
 export interface FaultEvent {
   readonly type: 'began' | 'ended'
   readonly record: FaultRecord
@@ -109,7 +112,10 @@ export class Injector {
       throw new FaultError(`${activeFaultsMax} faults are active: \`kabuki chaos heal --all\` ends them`)
     return (
       this.#findDuplicate(fault) ??
-      (yield* this.#start({ id: fault.id ?? this.#nextId(fault), fault, ...planned, sinceMs }, { actions, staysActive, killed }))
+      (yield* this.#start(
+        { id: fault.id ?? this.#nextId(fault), fault, ...planned, sinceMs },
+        { actions, staysActive, killed }
+      ))
     )
   }
 
@@ -126,11 +132,16 @@ export class Injector {
    */
   *powerOff(machine: string): FaultSteps<void> {
     const { parts } = yield* awaitResult(this.#host.topology({ pods: false }))
-    const faults = this.#faults.all.filter(({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine))
+    const faults = this.#faults.all.filter(
+      ({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine)
+    )
     if (faults.length === 0) return
     for (const active of faults) {
       const { hit, fault } = active
-      const [machines, held] = [hit.machines.filter(name => name !== machine), [...hit.held, ...actorsIn([machine], parts)]]
+      const [machines, held] = [
+        hit.machines.filter(name => name !== machine),
+        [...hit.held, ...actorsIn([machine], parts)]
+      ]
       active.hit = { ...hit, machines, held, parts: [...hit.parts, { kind: 'machine', name: machine }] }
       const remainingOf = (other: ActiveFault): AffectedTargets =>
         other === active ? withoutComponents(active.hit, new Set([machine])) : other.hit
@@ -140,11 +151,17 @@ export class Injector {
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }])
   }
 
-  /** Adds warnings to the active link faults that this traffic bypasses. `actions` limits this to certain kinds of fault. */
+  /**
+   * Adds warnings to the active link faults that this traffic bypasses. `actions` limits this to certain kinds of
+   * fault.
+   */
   warnOfBypasses(found: Pick<FaultTopology, 'bypasses'>, actions?: readonly string[]): void {
     for (const active of this.#faults.all) {
       if (faultKindOf(active.fault).targetType !== 'link' || actions?.includes(active.fault.action) === false) continue
-      active.warnings = [...new Set([...(active.warnings ?? []), ...bypassWarnings(active.hit, found)])].slice(0, warningsMax)
+      active.warnings = [...new Set([...(active.warnings ?? []), ...bypassWarnings(active.hit, found)])].slice(
+        0,
+        warningsMax
+      )
     }
   }
 
@@ -155,7 +172,9 @@ export class Injector {
     const active = fault.id === undefined ? undefined : this.#faults.get(fault.id)
     if (active === undefined) return undefined
     if (JSON.stringify(active.fault) !== JSON.stringify(fault))
-      throw new FaultError(`another active fault has the id ${active.id}: \`kabuki chaos heal ${active.id}\` ends it`, ['id'])
+      throw new FaultError(`another active fault has the id ${active.id}: \`kabuki chaos heal ${active.id}\` ends it`, [
+        'id'
+      ])
     return toInjectionResult(faultRecordOf(active), `${active.id} is already active`)
   }
 
@@ -186,7 +205,9 @@ export class Injector {
   }
 
   *#validateActions(actions: readonly HostAction[]): FaultSteps<void> {
-    const rejection = (yield* awaitAll(actions.map(hostAction => this.#host.rejectionOf(hostAction)))).find(reason => reason !== undefined)
+    const rejection = (yield* awaitAll(actions.map(hostAction => this.#host.rejectionOf(hostAction)))).find(
+      reason => reason !== undefined
+    )
     if (rejection !== undefined) throw new FaultError(rejection, ['targets', 0])
   }
 
@@ -204,7 +225,9 @@ export class Injector {
       yield* awaitAll(actions.map(hostAction => this.#host.prepare(hostAction)))
       this.#history.begin(active, actions, killed)
       if (staysActive) yield* this.#applyConditions()
-      reports = isHealed() ? [{ description: `${id} was ended before it began`, files: [] }] : yield* this.#perform(actions)
+      reports = isHealed()
+        ? [{ description: `${id} was ended before it began`, files: [] }]
+        : yield* this.#perform(actions)
     } catch (error) {
       this.#faults.delete(active)
       yield* this.#applyConditions()
@@ -214,7 +237,8 @@ export class Injector {
       this.#updateHistory()
     }
     const endsAfterMs = kind.endsAfterMs === undefined ? fault.forMs : kind.endsAfterMs(fault)
-    // If the fault was healed while starting, its actions may still have cut the power. Reapplying the conditions restores it.
+    // If the fault was healed while starting, its actions may still have cut the power. Reapplying the conditions
+    // restores it.
     if (isHealed()) yield* this.#applyConditions()
     else if (staysActive && endsAfterMs !== undefined) this.#scheduleEnd(active, endsAfterMs)
     const record = faultRecordOf({ ...active, hit })
@@ -222,13 +246,21 @@ export class Injector {
     // The message may say "it restarts in 3s", so warn that another fault can keep the target down longer.
     const others = staysActive ? this.#faults.overlapping(active).map(other => other.id) : []
     const overlapNote =
-      others.length === 0 ? '' : `\nalso active on this target: ${formatNames(others)}; an effect lasts until its last fault ends`
-    const [descriptions, files] = [reports.map(({ description }) => description), reports.flatMap(report => report.files)]
+      others.length === 0
+        ? ''
+        : `\nalso active on this target: ${formatNames(others)}; an effect lasts until its last fault ends`
+    const [descriptions, files] = [
+      reports.map(({ description }) => description),
+      reports.flatMap(report => report.files)
+    ]
     const message = kind.resultMessage?.({ id, fault, hit }, descriptions) ?? formatLines(descriptions)
     return { ...toInjectionResult(record, message + overlapNote), ...(files.length > 0 && { files }) }
   }
 
-  /** Performs the actions. Killing a paused container also ends its pause, because a container never restarts at the same address. */
+  /**
+   * Performs the actions. Killing a paused container also ends its pause, because a container never restarts at the
+   * same address.
+   */
   *#perform(actions: readonly HostAction[]): FaultSteps<readonly ActionReport[]> {
     const results = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction)))
     const killed = new Set(
@@ -238,7 +270,9 @@ export class Injector {
     )
     const hasContainer = ({ hit }: ActiveFault): boolean => hit.held.some(isTransient)
     if (killed.size > 0 && this.#faults.all.some(hasContainer))
-      yield* this.#end([], active => (hasContainer(active) ? withoutComponents(active.hit, killed, isTransient) : active.hit))
+      yield* this.#end([], active =>
+        hasContainer(active) ? withoutComponents(active.hit, killed, isTransient) : active.hit
+      )
     return results.map(result => (typeof result === 'string' ? { description: result, files: [] } : result))
   }
 
@@ -274,20 +308,29 @@ export class Injector {
     }
     this.#emit('began', record)
     // `message` already names the links that were healed and the components that were resumed.
-    const isInMessage = (entry: FaultRecord): boolean => fault.action === 'resume' || faultKindOf(entry.fault).targetType === 'link'
+    const isInMessage = (entry: FaultRecord): boolean =>
+      fault.action === 'resume' || faultKindOf(entry.fault).targetType === 'link'
     const unreported = ended.filter(entry => message === undefined || fault.all === true || !isInMessage(entry))
     const lines = unreported.map(entry => `ended ${entry.id}: ${entry.text}${hitCountSuffix(entry)}`)
     // `heal` does not end a pause and `resume` does not end a cut, so list what is still active.
     const stillActive = this.#faults.all
       .filter(entry => fault.targets.every((text, at) => entry.fault.targets[at] === text))
       .map(entry => entry.id)
-    const hint = stillActive.length === 1 ? `\`kabuki chaos heal ${stillActive[0]}\` ends it` : '`kabuki chaos heal --all` ends them'
+    const hint =
+      stillActive.length === 1
+        ? `\`kabuki chaos heal ${stillActive[0]}\` ends it`
+        : '`kabuki chaos heal --all` ends them'
     const stillActiveNote = stillActive.length === 0 ? '' : `\nstill active: ${formatNames(stillActive)}; ${hint}`
-    return toInjectionResult(record, formatLines([...(message === undefined ? descriptions : [message]), ...lines]) + stillActiveNote)
+    return toInjectionResult(
+      record,
+      formatLines([...(message === undefined ? descriptions : [message]), ...lines]) + stillActiveNote
+    )
   }
 
   *#planHealing(fault: Fault): FaultSteps<HealingPlan> {
-    const pods = needsCurrentPods(fault, this.#faults.all) ? (yield* awaitResult(this.#host.topology({ pods: true }))).pods : []
+    const pods = needsCurrentPods(fault, this.#faults.all)
+      ? (yield* awaitResult(this.#host.topology({ pods: true }))).pods
+      : []
     const directPlan = planHealingWithoutTopology(fault, this.#faults.all, pods)
     if (directPlan !== undefined) return directPlan
     const topology = yield* awaitResult(this.#host.topology(topologyQueryFor(fault)))
@@ -326,7 +369,9 @@ export class Injector {
   }
 
   *#hitsOf(faults: readonly ActiveFault[]): FaultSteps<FaultHitCounts> {
-    return faults.some(({ fault }) => faultKindOf(fault).countsHits === true) ? yield* awaitResult(this.#host.hitCounts()) : {}
+    return faults.some(({ fault }) => faultKindOf(fault).countsHits === true)
+      ? yield* awaitResult(this.#host.hitCounts())
+      : {}
   }
 
   #emit(type: FaultEvent['type'], record: FaultRecord): void {
@@ -335,7 +380,9 @@ export class Injector {
 }
 
 const toInjectionResult = ({ id, targets, warnings }: FaultRecord, done: string): Injected =>
-  warnings === undefined ? { done, id, targets } : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings }
+  warnings === undefined
+    ? { done, id, targets }
+    : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings }
 
 const hitCountSuffix = (record: FaultRecord | undefined): string =>
   record?.hits === undefined ? '' : `; it ${formatHitCount(record.hits)}`

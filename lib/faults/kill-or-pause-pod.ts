@@ -26,14 +26,20 @@ function* confirmPause({ node, pod }: PodAction): Flow<string | FaultError> {
     if (paused.value) return `paused ${podName}`
     yield* sleep('real', pollMs)
   }
-  return new FaultError(`${node} did not pause ${podName}: check its kubelet and runtime with \`kabuki status\``, ['targets', 0])
+  return new FaultError(`${node} did not pause ${podName}: check its kubelet and runtime with \`kabuki status\``, [
+    'targets',
+    0
+  ])
 }
 
 function* killPod({ node, pod }: PodAction): Flow<string | FaultError> {
   const podName = formatPodTarget(pod.namespace, pod.name)
   const killed = yield* ask(`${node}/kubelet` as Ref<Kubelet>, replyTimeoutMs, 'killPod', pod)
   if (!killed.ok && killed.error.code !== 'not found')
-    return new FaultError(`the kubelet of ${node} did not confirm that it killed ${podName}: ${killed.error.code}`, ['targets', 0])
+    return new FaultError(`the kubelet of ${node} did not confirm that it killed ${podName}: ${killed.error.code}`, [
+      'targets',
+      0
+    ])
   if (!killed.ok || killed.value.length === 0) return `${podName} has no running containers left`
   return `killed ${killed.value.join(', ')} in ${podName}; its restart policy now applies`
 }

@@ -3,17 +3,29 @@
 // Pods appear as an end of a link under the key of their selection, such as `pod/default/app=web`. The fault therefore
 // also affects pods that start later.
 
-import { addConditions, conditionBetween, type LinkCondition, type LinkEnd, outside, type TrafficRule } from '../runtime/actor/index.js'
+import {
+  addConditions,
+  conditionBetween,
+  type LinkCondition,
+  type LinkEnd,
+  outside,
+  type TrafficRule
+} from '../runtime/actor/index.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { AffectedTargets } from './fault-kind-definition.js'
 import { isPodKey, type LabelledPod, selectionMatcher } from './targets/pods.js'
 
 export const isPodLink = ({ sides }: AffectedTargets): boolean => sides.flat().some(isPodKey)
 
-export function addLinkConditions({ links, traffic }: FaultConditions, hit: AffectedTargets, condition: LinkCondition): void {
+export function addLinkConditions(
+  { links, traffic }: FaultConditions,
+  hit: AffectedTargets,
+  condition: LinkCondition
+): void {
   if (!isPodLink(hit)) for (const link of hit.ways) links[link] = addConditions(links[link], condition)
   const ways = isPodLink(hit) ? hit.ways : linksToOutside(hit)
-  if (ways.length > 0) traffic.push({ ways: Object.fromEntries(ways.map(link => [link, true])), targets: hit.sides[0], condition })
+  if (ways.length > 0)
+    traffic.push({ ways: Object.fromEntries(ways.map(link => [link, true])), targets: hit.sides[0], condition })
 }
 
 /**
@@ -27,14 +39,19 @@ function linksToOutside({ ways, sides: [firstSide, others] }: AffectedTargets): 
 
 /** Returns a function that lists the selections in these rules that a pod matches. */
 export function podMatcher(rules: readonly TrafficRule[]): (pod: LabelledPod) => string[] {
-  const keys = new Set(rules.flatMap(({ ways, targets }) => [...targets, ...Object.keys(ways).flatMap(link => link.split('>'))]))
+  const keys = new Set(
+    rules.flatMap(({ ways, targets }) => [...targets, ...Object.keys(ways).flatMap(link => link.split('>'))])
+  )
   return selectionMatcher([...keys])
 }
 
 /** The name of a machine, `outside`, or a pod that has its own address. */
 export type TrafficPeer = string | (LabelledPod & { readonly node: string })
 
-/** Returns the conditions in both directions between two peers. Simulated sockets use this, because they send no real traffic. */
+/**
+ * Returns the conditions in both directions between two peers. Simulated sockets use this, because they send no real
+ * traffic.
+ */
 export function routeBetween(
   { links, traffic }: Pick<FaultConditions, 'links' | 'traffic'>,
   from: TrafficPeer,
@@ -42,7 +59,8 @@ export function routeBetween(
 ): { readonly out: LinkCondition; readonly back: LinkCondition } {
   const groupsOf = podMatcher(traffic)
   const endOf = (peer: TrafficPeer): LinkEnd => (typeof peer === 'string' ? [peer] : [peer.node, ...groupsOf(peer)])
-  const between = (a: LinkEnd, b: LinkEnd): LinkCondition => conditionBetween(links[`${a[0]}>${b[0]}`], traffic, a, b) ?? {}
+  const between = (a: LinkEnd, b: LinkEnd): LinkCondition =>
+    conditionBetween(links[`${a[0]}>${b[0]}`], traffic, a, b) ?? {}
   const [source, destination] = [endOf(from), endOf(to)]
   return { out: between(source, destination), back: between(destination, source) }
 }

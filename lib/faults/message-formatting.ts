@@ -26,6 +26,11 @@ export const formatLinkEnds = ({ targets: [first, other = 'all others'] }: Fault
 /** Returns the names of the affected targets, in target syntax. For a link, these are the names at its first end. */
 export function affectedNames({ parts, machines, sides, pods, selections }: AffectedTargets): string[] {
   if (sides[0].length > 0) return [...sides[0]]
-  const affectedPods = pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))
-  return [...parts.map(({ name }) => name), ...machines, ...affectedPods.map(({ namespace, name }) => `pod/${namespace}/${name}`)]
+  const affectedPods =
+    pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))
+  return [
+    ...parts.map(({ name }) => name),
+    ...machines,
+    ...affectedPods.map(({ namespace, name }) => `pod/${namespace}/${name}`)
+  ]
 }

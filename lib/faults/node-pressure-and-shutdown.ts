@@ -42,7 +42,8 @@ const kubeletOf = (machine: string): Ref<Kubelet> => `${machine}/kubelet` as str
 /** An unreachable kubelet need not be told that a condition has ended, because it restarts without conditions. */
 const isDeliveredOrUnneeded = (outcome: Outcome<unknown>): boolean => outcome.ok || outcome.error.code === 'unreachable'
 
-export const totalGraceSeconds = (graces: readonly ShutdownGrace[]): number => graces.reduce((sum, { seconds }) => sum + seconds, 0)
+export const totalGraceSeconds = (graces: readonly ShutdownGrace[]): number =>
+  graces.reduce((sum, { seconds }) => sum + seconds, 0)
 
 export class KubeletConditions {
   readonly #host: KubeletConditionsHost
@@ -53,13 +54,17 @@ export class KubeletConditions {
     this.#host = host
   }
 
-  /** Returns one generator per change, which sends the first message about that change. The host runs them concurrently. */
+  /**
+   * Returns one generator per change, which sends the first message about that change. The host runs them concurrently.
+   */
   applyConditions(conditions: FaultConditions): FaultSteps<void>[] {
     const before = this.#conditions
     this.#conditions = conditions
     const changed = (field: 'exhausted' | 'shuttingDown'): string[] =>
       Object.keys({ ...before[field], ...conditions[field] }).filter(
-        machine => JSON.stringify(getOwn<unknown>(before[field], machine)) !== JSON.stringify(getOwn<unknown>(conditions[field], machine))
+        machine =>
+          JSON.stringify(getOwn<unknown>(before[field], machine)) !==
+          JSON.stringify(getOwn<unknown>(conditions[field], machine))
       )
     const messages = [
       ...changed('exhausted').map(machine => this.#exhaustMessage(machine)),
@@ -90,7 +95,11 @@ export class KubeletConditions {
     }
     const message = { key: `shutdown ${machine}`, intervalMs: shutdownPollMs, send }
     if (graces === undefined) return { ...message, isDone: isDeliveredOrUnneeded }
-    return { ...message, isDone: ended => (ended.ok && ended.value === true) || clusterMs() > deadlineMs, onDone: () => powerOff(machine) }
+    return {
+      ...message,
+      isDone: ended => (ended.ok && ended.value === true) || clusterMs() > deadlineMs,
+      onDone: () => powerOff(machine)
+    }
   }
 
   *#repeat(message: RepeatedMessage): FaultSteps<void> {

@@ -10,13 +10,26 @@ export type FaultOption = {
   readonly isRequired?: true
 } & (
   | { readonly type: 'flag' }
-  | { readonly type: 'duration' | 'integer' | 'number'; readonly min: number; readonly max: number; readonly default?: number }
+  | {
+      readonly type: 'duration' | 'integer' | 'number'
+      readonly min: number
+      readonly max: number
+      readonly default?: number
+    }
   /** A fraction greater than 0 and at most 1, written as `0.1` or `10%`. */
   | { readonly type: 'share'; readonly default?: number }
   | { readonly type: 'choice'; readonly choices: readonly string[]; readonly default?: string }
   | { readonly type: 'text' }
-  /** An option with a custom parser. `read` accepts text or JSON, and throws a `FaultError` that describes the expected value. */
-  | { readonly type: 'other'; readonly placeholder: string; read(value: unknown): unknown; format?(value: never): string }
+  /**
+   * An option with a custom parser. `read` accepts text or JSON, and throws a `FaultError` that describes the expected
+   * value.
+   */
+  | {
+      readonly type: 'other'
+      readonly placeholder: string
+      read(value: unknown): unknown
+      format?(value: never): string
+    }
 )
 
 const dayMs = 86_400_000
@@ -38,11 +51,15 @@ export function readOption(option: FaultOption, value: unknown): unknown {
     case 'integer':
     case 'number': {
       const number = numberOf(value)
-      const isValid = number >= option.min && number <= option.max && (option.type === 'number' || Number.isInteger(number))
-      return isValid ? number : throwExpected(`a ${option.type === 'integer' ? 'whole ' : ''}number from ${option.min} to ${option.max}`)
+      const isValid =
+        number >= option.min && number <= option.max && (option.type === 'number' || Number.isInteger(number))
+      return isValid
+        ? number
+        : throwExpected(`a ${option.type === 'integer' ? 'whole ' : ''}number from ${option.min} to ${option.max}`)
     }
     case 'share': {
-      const share = typeof value === 'string' && value.endsWith('%') ? numberOf(value.slice(0, -1)) / 100 : numberOf(value)
+      const share =
+        typeof value === 'string' && value.endsWith('%') ? numberOf(value.slice(0, -1)) / 100 : numberOf(value)
       return share > 0 && share <= 1 ? share : throwExpected('a fraction above 0 and up to 100%, such as 10% or 0.1')
     }
     case 'choice':
@@ -77,10 +94,15 @@ export function throwExpected(expectation: string): never {
 }
 
 const numberOf = (value: unknown): number =>
-  typeof value === 'number' ? value : typeof value === 'string' && /^-?(\d+\.?\d*|\.\d+)$/.test(value) ? Number(value) : Number.NaN
+  typeof value === 'number'
+    ? value
+    : typeof value === 'string' && /^-?(\d+\.?\d*|\.\d+)$/.test(value)
+      ? Number(value)
+      : Number.NaN
 
 function readDuration(value: unknown, minMs: number, maxMs: number): number {
-  const parseSigned = (text: string): number => (text.startsWith('-') ? -1 : 1) * (parseDuration(text.replace(/^-/, '')) ?? Number.NaN)
+  const parseSigned = (text: string): number =>
+    (text.startsWith('-') ? -1 : 1) * (parseDuration(text.replace(/^-/, '')) ?? Number.NaN)
   const ms = typeof value === 'string' ? parseSigned(value) : numberOf(value)
   if (Number.isNaN(ms) || (ms < 0 && minMs >= 0)) throwExpected('a duration such as 500ms, 30s, 5m or 1h30m')
   const formatLimit = (limitMs: number): string =>

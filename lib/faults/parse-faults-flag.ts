@@ -84,8 +84,14 @@ export function readFaultNames(text: string, { supported, unsupportedReason }: F
     const found = variant === undefined ? [] : supported.filter(candidate => covers(variant, variantOf(candidate)))
     if (found.length > 0) return found
     const notAFaultMessage =
-      findFaultKind(name) === undefined ? `there is no fault ${JSON.stringify(name)}` : `${name} is not a fault: it ends faults`
-    const choices = catalogueNamesOf(supported).map(candidate => (candidate.includes(' ') ? `'${candidate}'` : candidate))
-    throw new FaultError(`${variant === undefined ? notAFaultMessage : unsupportedReason(name)}. Use a list of ${choices.join(', ')}`)
+      findFaultKind(name) === undefined
+        ? `there is no fault ${JSON.stringify(name)}`
+        : `${name} is not a fault: it ends faults`
+    const choices = catalogueNamesOf(supported).map(candidate =>
+      candidate.includes(' ') ? `'${candidate}'` : candidate
+    )
+    throw new FaultError(
+      `${variant === undefined ? notAFaultMessage : unsupportedReason(name)}. Use a list of ${choices.join(', ')}`
+    )
   })
 }

@@ -1,4 +1,5 @@
-// Parses and validates a fault from untrusted input. It needs no cluster, so a file can be checked before anything starts.
+// Parses and validates a fault from untrusted input. It needs no cluster, so a file can be checked before anything
+// starts.
 
 import { getOwn } from '../runtime/std/index.js'
 import { catalogue, type Fault, findFaultKind } from './catalogue.js'
@@ -20,13 +21,19 @@ const quotedLengthMax = 64
  * parsed again unchanged.
  */
 export function readFault(value: unknown): Fault {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault must be an object with an action')
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new FaultError('a fault must be an object with an action')
   const { action, targets = [], id, ...rawOptions } = value as Fields
   const kind = findFaultKind(action)
   const names = catalogue.map(({ name }) => name).join(', ')
   if (action === undefined) throw new FaultError(`a fault needs an action: ${names}`)
   if (kind === undefined) throw new FaultError(`there is no fault ${quoteInput(action)}: ${names}`, ['action'])
-  const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, rawOptions), ...readId(id) } as Fault
+  const fault = {
+    action,
+    targets: readTargets(kind, targets),
+    ...readOptions(kind, rawOptions),
+    ...readId(id)
+  } as Fault
   if (!('seed' in kind.options) && fault.seed !== undefined && fault.pick === undefined)
     throw new FaultError('seed has no effect without pick: add pick, or remove seed', ['seed'])
   if (fault.pick !== undefined && fault.targets.length === 0)
@@ -50,7 +57,10 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
   const parameters = targetParametersOf(kind)
   if (targets.length > parameters.length) {
     const limit = parameters.length === 1 ? 'one target' : 'two targets'
-    throw new FaultError(`${name} takes ${limit} at most: to name several, separate them with commas`, ['targets', parameters.length])
+    throw new FaultError(`${name} takes ${limit} at most: to name several, separate them with commas`, [
+      'targets',
+      parameters.length
+    ])
   }
   for (const [index, { isRequired, choices, help }] of parameters.entries()) {
     const text: unknown = targets[index]
@@ -61,8 +71,12 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
     if (typeof text !== 'string') throw new FaultError(`${name} needs a target: name ${help}`, path)
     const isPod = withTargetPath(index, () => parseTarget(text)).of === 'pods'
     if (isPod && !targetType.includes('pod') && targetType !== 'link' && !(endsFaults === true && targets.length === 1))
-      throw new FaultError(`${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`, path)
-    if (!isPod && (targetType === 'pod' || targetType === 'future pod')) throw new FaultError(`${name} hits only pods: name ${help}`, path)
+      throw new FaultError(
+        `${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`,
+        path
+      )
+    if (!isPod && (targetType === 'pod' || targetType === 'future pod'))
+      throw new FaultError(`${name} hits only pods: name ${help}`, path)
   }
   return [...targets]
 }
@@ -71,7 +85,8 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
  * A flag that belongs to another kind of fault is tolerated if it is false, because callers pass the same flags to
  * different faults.
  */
-const isFlagOfAny = (field: string): boolean => catalogue.some(kind => getOwn(faultOptionsOf(kind), field)?.type === 'flag')
+const isFlagOfAny = (field: string): boolean =>
+  catalogue.some(kind => getOwn(faultOptionsOf(kind), field)?.type === 'flag')
 
 function readOptions(kind: FaultKind, rawOptions: Fields): Fields {
   const options = Object.entries(faultOptionsOf(kind))
@@ -84,7 +99,8 @@ function readOptions(kind: FaultKind, rawOptions: Fields): Fields {
       const hint = optionNames.length === 0 ? '' : `: it has ${optionNames.join(', ')}`
       throw new FaultError(`${kind.name} has no option ${key.slice(0, quotedLengthMax)}${hint}`, [key])
     }
-    if (parsed.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} are the same option: remove one`, [key])
+    if (parsed.has(field))
+      throw new FaultError(`${camelCase(option.flag)} and ${field} are the same option: remove one`, [key])
     parsed.set(field, readField(key, key === field, option, value))
   }
   const fields = options.map(([field, option]) => {
@@ -99,9 +115,12 @@ function readOptions(kind: FaultKind, rawOptions: Fields): Fields {
 function readField(key: string, isField: boolean, option: FaultOption, value: unknown): unknown {
   try {
     // A plain number is only accepted under the field name, such as `forMs`, because that name gives the unit.
-    if (option.type === 'duration' && isField && typeof value !== 'number') throw new FaultError('a number of milliseconds')
+    if (option.type === 'duration' && isField && typeof value !== 'number')
+      throw new FaultError('a number of milliseconds')
     return readOption(option, option.type === 'duration' && !isField && typeof value !== 'string' ? undefined : value)
   } catch (error) {
-    throw error instanceof FaultError ? new FaultError(`${key}: expected ${error.message}`, [key, ...error.path]) : error
+    throw error instanceof FaultError
+      ? new FaultError(`${key}: expected ${error.message}`, [key, ...error.path])
+      : error
   }
 }

@@ -13,7 +13,8 @@ export const healableUnitsOf = ({ ways, machines, selections }: AffectedTargets)
   ...selections.map(podKeyOf)
 ]
 
-export const hasNoTargets = (hit: AffectedTargets): boolean => healableUnitsOf(hit).length === 0 && hit.held.length === 0
+export const hasNoTargets = (hit: AffectedTargets): boolean =>
+  healableUnitsOf(hit).length === 0 && hit.held.length === 0
 
 export function withoutUnits(hit: AffectedTargets, units: ReadonlySet<string>): AffectedTargets {
   const remains = (unit: string): boolean => !units.has(unit)
@@ -45,6 +46,8 @@ export function withoutComponents(
   const machines = hit.machines.filter(machine => stillHeld.has(machine) || !isNamed(machine))
   if (released.length === 0 && machines.length === hit.machines.length) return hit
   const split = new Set(hit.parts.map(({ name }) => name).filter(name => touched.has(name)))
-  const rest = held.filter(actor => isCoveredBy(actor, split)).map(({ address }): ComponentTarget => ({ kind: 'actor', name: address }))
+  const rest = held
+    .filter(actor => isCoveredBy(actor, split))
+    .map(({ address }): ComponentTarget => ({ kind: 'actor', name: address }))
   return { ...hit, held, machines, parts: [...hit.parts.filter(({ name }) => !split.has(name)), ...rest] }
 }

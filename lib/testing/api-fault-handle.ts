@@ -4,7 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultList, FaultRecord } from '../faults/index.js'
 
 interface FaultApi {
-  inject(fault: { readonly action: 'release' | 'heal'; readonly targets: readonly string[] }): Promise<{ readonly done: string }>
+  inject(fault: {
+    readonly action: 'release' | 'heal'
+    readonly targets: readonly string[]
+  }): Promise<{ readonly done: string }>
   list(): Promise<FaultList>
 }
 
@@ -26,7 +29,10 @@ export class RuleHandle {
     return (await this.#fetchRecord()).hits ?? 0
   }
 
-  /** Counts the watches that missed an event because of the rule. A watch with no events counts as a hit, but not as missed. */
+  /**
+   * Counts the watches that missed an event because of the rule. A watch with no events counts as a hit, but not as
+   * missed.
+   */
   async missed(): Promise<number> {
     return (await this.#fetchRecord()).missed ?? 0
   }

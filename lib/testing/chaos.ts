@@ -12,7 +12,9 @@ import {
 } from '../faults/index.js'
 import { RuleHandle } from './api-fault-handle.js'
 
-type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}` ? `${Head}${Capitalize<CamelCase<Rest>>}` : Name
+type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}`
+  ? `${Head}${Capitalize<CamelCase<Rest>>}`
+  : Name
 type Options<Name extends FaultName> = OptionsOf<Name> & Omit<FaultBase, 'action' | 'targets'>
 type Targets = readonly (string | undefined)[]
 

@@ -28,7 +28,10 @@ export interface Moment {
   all(): Iterable<KubernetesObject>
 }
 
-/** An invariant. Returns a description of what is wrong in the snapshot, or `false` or `undefined` if the invariant holds. */
+/**
+ * An invariant. Returns a description of what is wrong in the snapshot, or `false` or `undefined` if the invariant
+ * holds.
+ */
 export type Promised = (now: Moment) => string | false | undefined
 
 export interface CheckOptions {
@@ -37,8 +40,8 @@ export interface CheckOptions {
   /** Conditions that the cluster must reach. They must all hold at the same time when the check looks at them. */
   readonly eventually?: Readonly<Record<string, Promised>>
   /**
-   * How long to wait for the `eventually` conditions. Default: 60,000. The check first waits until the cluster is idle, for up to 3 s, or
-   * for up to 10 s of the time that you set here.
+   * How long to wait for the `eventually` conditions. Default: 60,000. The check first waits until the cluster is idle,
+   * for up to 3 s, or for up to 10 s of the time that you set here.
    */
   readonly withinMs?: number
 }
@@ -92,21 +95,29 @@ export async function checkCluster(
       more = reply.more
     }
   }
-  const eventualInvariants: Invariants<KubernetesObject> = { ...(builtInInvariants as Invariants<KubernetesObject>), ...eventually }
+  const eventualInvariants: Invariants<KubernetesObject> = {
+    ...(builtInInvariants as Invariants<KubernetesObject>),
+    ...eventually
+  }
   let unmet: readonly Violation[] = []
   await catchUp() // Under heavy load, the store may drop old history while we wait.
   const untilMs = performance.now() + withinMs
   // Until the components have reacted to the last fault or write, an outdated status could satisfy the conditions.
   const timeoutMs = Math.max(0, Math.min(options.withinMs ?? settleDefaultMs, settleMsMax))
   const busy =
-    checker.violations.length > 0 ? undefined : await settled({ skipWaits: false, timeoutMs }).then(() => undefined, busyReasonOf)
+    checker.violations.length > 0
+      ? undefined
+      : await settled({ skipWaits: false, timeoutMs }).then(() => undefined, busyReasonOf)
   for (; ; await sleep(pollMs)) {
     await catchUp()
     // Once an `always` invariant is violated, there is no point in waiting for the `eventually` conditions.
     unmet = checker.violations.length > 0 ? [] : checkInvariants(eventualInvariants, checker.snapshot)
     if (unmet.length === 0 || performance.now() >= untilMs) break
   }
-  const timedOut = unmet.map(({ guarantee, excerpt }) => ({ guarantee, excerpt: `${excerpt}\nafter ${withinMs / 1_000} s` }))
+  const timedOut = unmet.map(({ guarantee, excerpt }) => ({
+    guarantee,
+    excerpt: `${excerpt}\nafter ${withinMs / 1_000} s`
+  }))
   const violations = [...checker.violations, ...timedOut, ...history.violations(observations)]
   return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes, busy) }
 }
@@ -120,13 +131,20 @@ function busyReasonOf(error: Error & { readonly busy?: readonly string[] }): str
 export const changesOf = ({ changes }: StoreChangesReply): StoredChange<KubernetesObject>[] =>
   changes.flatMap(({ key, revision, object: text }) => {
     const object = text === undefined ? undefined : (JSON.parse(text) as KubernetesObject)
-    return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined) ? [] : [{ key, revision, object }]
+    return object !== undefined && (object.kind === undefined || object.metadata?.name === undefined)
+      ? []
+      : [{ key, revision, object }]
   })
 
 const busyAdvice = `To wait up to ${settleMsMax / 1_000} s, set withinMs. To wait until it is idle, await settled().`
 
 function formatVerdict(violations: readonly Violation[], changes: number, busy: string | undefined): string {
-  const warning = busy === undefined ? '' : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}\n${busyAdvice}`
+  const warning =
+    busy === undefined
+      ? ''
+      : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}\n${busyAdvice}`
   if (violations.length === 0) return `all guarantees held across ${changes} changes${warning}`
-  return violations.map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`).join('\n')
+  return violations
+    .map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`)
+    .join('\n')
 }

@@ -1,6 +1,7 @@
 // A small API client for tests. For anything more, use the kubeconfig with any client library.
 //
-// An error response is thrown as an ApiError with the Kubernetes Status. Only the reads of `until` and `watch` are retried.
+// An error response is thrown as an ApiError with the Kubernetes Status. Only the reads of `until` and `watch` are
+// retried.
 // biome-ignore-all lint/suspicious/noExplicitAny: what an object holds depends on its kind, which the caller knows.
 
 import type { IncomingMessage } from 'node:http'
@@ -34,7 +35,10 @@ export interface ListOptions {
 }
 
 export interface WatchOptions extends ListOptions {
-  /** Reports only changes after this version. By default, the watch starts with an `ADDED` event for each existing object. */
+  /**
+   * Reports only changes after this version. By default, the watch starts with an `ADDED` event for each existing
+   * object.
+   */
   readonly resourceVersion?: string
   /** Aborting ends the watch without an error. */
   readonly signal?: AbortSignal
@@ -92,7 +96,11 @@ export class Client {
     return this.#objectPath(reference).then(path => this.request('GET', path))
   }
 
-  async list<T extends KubernetesObject = KubernetesObject>(apiVersion: string, kind: string, options: ListOptions = {}): Promise<T[]> {
+  async list<T extends KubernetesObject = KubernetesObject>(
+    apiVersion: string,
+    kind: string,
+    options: ListOptions = {}
+  ): Promise<T[]> {
     const { namespace, ...selectors } = options
     const path = await this.#pathOf(apiVersion, kind, namespace, undefined)
     const { items } = await this.request('GET', `${path}?${queryOf(selectors)}`)
@@ -118,17 +126,27 @@ export class Client {
   async #apply(object: KubernetesObject, how: ApplyMethod): Promise<KubernetesObject> {
     const { method, path, contentType } = applyRequestOf(how, await this.#objectPath(object), fieldManager)
     return this.request(method, path, object, contentType).catch(error => {
-      const fallback = error instanceof ApiError ? fallbackAfter(how, { code: error.status, message: error.message }) : undefined
+      const fallback =
+        error instanceof ApiError ? fallbackAfter(how, { code: error.status, message: error.message }) : undefined
       return fallback === undefined ? Promise.reject(error) : this.#apply(object, fallback)
     })
   }
 
-  /** Requests deletion, which a finalizer can delay. To wait for it, call `until(reference, object => object === undefined)`. */
-  async delete(reference: ObjectReference, options: { readonly propagationPolicy?: string; readonly gracePeriodSeconds?: number } = {}) {
+  /**
+   * Requests deletion, which a finalizer can delay. To wait for it, call
+   * `until(reference, object => object === undefined)`.
+   */
+  async delete(
+    reference: ObjectReference,
+    options: { readonly propagationPolicy?: string; readonly gracePeriodSeconds?: number } = {}
+  ) {
     await this.request('DELETE', await this.#objectPath(reference), options)
   }
 
-  /** Resolves to the object once `isWanted` accepts it. A missing object is `undefined`. A timeout error shows the last state. */
+  /**
+   * Resolves to the object once `isWanted` accepts it. A missing object is `undefined`. A timeout error shows the last
+   * state.
+   */
   async until<T extends KubernetesObject = KubernetesObject>(
     reference: ObjectReference,
     isWanted: (object: T | undefined) => unknown,
@@ -148,7 +166,10 @@ export class Client {
         last = listed.items[0] && { ...listed.items[0], apiVersion, kind }
         if (isWanted(last)) return last
         const from = `${query}&watch=true&resourceVersion=${listed.metadata.resourceVersion}`
-        for await (const { type, object } of this.#events(`${path}?${from}`, AbortSignal.timeout(remainingMs(untilMs)))) {
+        for await (const { type, object } of this.#events(
+          `${path}?${from}`,
+          AbortSignal.timeout(remainingMs(untilMs))
+        )) {
           if (type === 'ERROR') break
           last = type === 'DELETED' ? undefined : object
           if (isWanted(last)) return last
@@ -166,9 +187,9 @@ export class Client {
   }
 
   /**
-   * Yields every change to a kind once, in order: `for await (const { type, object } of client.watch('v1', 'Pod'))`. The watch starts when
-   * the loop does, and resumes where it left off if its stream ends or breaks. Throws an ApiError if that version has expired (410) or the
-   * server has been down for 30 s.
+   * Yields every change to a kind once, in order: `for await (const { type, object } of client.watch('v1', 'Pod'))`.
+   * The watch starts when the loop does, and resumes where it left off if its stream ends or breaks. Throws an ApiError
+   * if that version has expired (410) or the server has been down for 30 s.
    */
   async *watch<T extends KubernetesObject = KubernetesObject>(
     apiVersion: string,
@@ -184,8 +205,11 @@ export class Client {
       const path = `${await this.#pathOf(apiVersion, kind, namespace, undefined)}?${queryOf(selectors)}`
       // A watch's initial events are not ordered by version, so it could not resume from one of them.
       const listed =
-        resourceVersion && resourceVersion !== '0' ? { items: [], metadata: { resourceVersion } } : await this.request('GET', path)
-      for (const item of listed.items) if (!abortController.signal.aborted) yield { type: 'ADDED', object: { ...item, apiVersion, kind } }
+        resourceVersion && resourceVersion !== '0'
+          ? { items: [], metadata: { resourceVersion } }
+          : await this.request('GET', path)
+      for (const item of listed.items)
+        if (!abortController.signal.aborted) yield { type: 'ADDED', object: { ...item, apiVersion, kind } }
       yield* this.#changes<T>(path, listed.metadata.resourceVersion, abortController.signal)
     } catch (error) {
       if (!abortController.signal.aborted) throw error
@@ -257,10 +281,20 @@ export class Client {
 
   #objectPath(reference: ObjectReference, isNamed = true): Promise<string> {
     const { apiVersion, kind, metadata } = reference
-    return this.#pathOf(apiVersion, kind, metadata?.namespace ?? 'default', isNamed ? requireName(reference) : undefined)
+    return this.#pathOf(
+      apiVersion,
+      kind,
+      metadata?.namespace ?? 'default',
+      isNamed ? requireName(reference) : undefined
+    )
   }
 
-  async #pathOf(apiVersion: string, kind: string, namespace: string | undefined, name: string | undefined): Promise<string> {
+  async #pathOf(
+    apiVersion: string,
+    kind: string,
+    namespace: string | undefined,
+    name: string | undefined
+  ): Promise<string> {
     const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`
     const { name: plural, namespaced } = await this.#resourceOf(root, apiVersion, kind)
     const parts = [
@@ -295,10 +329,13 @@ const queryOf = (parameters: Readonly<Record<string, string | undefined>>): URLS
   new URLSearchParams(Object.entries(parameters).filter((entry): entry is [string, string] => entry[1] !== undefined))
 
 const timerMaxMs = 2 ** 31 - 1
-const remainingMs = (untilMs: number): number => Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
+const remainingMs = (untilMs: number): number =>
+  Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
 
 /** Throws if the text is not valid YAML. */
-export function objectsOf(manifests: string | KubernetesObject | readonly KubernetesObject[]): readonly KubernetesObject[] {
+export function objectsOf(
+  manifests: string | KubernetesObject | readonly KubernetesObject[]
+): readonly KubernetesObject[] {
   if (typeof manifests !== 'string') return 'kind' in manifests ? [manifests] : manifests
   return parseManifests(manifests, '').map(({ object }) => object)
 }

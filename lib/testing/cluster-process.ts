@@ -1,7 +1,8 @@
 // Launches the child process in which clusters run. Its other end is bin/cluster-process.ts.
 //
-// The first cluster's options are an argument, and those of further clusters are lines on its standard input. It responds to each with one
-// line, in order. It exits when its standard input closes, and does not keep this process alive.
+// The first cluster's options are an argument, and those of further clusters are lines on its standard input. It
+// responds to each with one line, in order. It exits when its standard input closes, and does not keep this process
+// alive.
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -15,7 +16,13 @@ import { launchEnv, launchOptions } from '../runtime/threads/index.js'
 
 /** The line of JSON that the process prints for a cluster. */
 export type StartupReport =
-  | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
+  | {
+      readonly api: string
+      readonly page?: string
+      readonly kubeconfig: string
+      readonly dataDir: string
+      readonly error?: never
+    }
   | { readonly error: string; readonly code?: TimeoutCode | undefined }
 
 /** A user's module, such as a scheduler plugin, may print other lines. */
@@ -31,7 +38,10 @@ const errorBytesMax = 4_096 // How much stderr to show if the process reports no
 export class ClusterProcess {
   /** The number of clusters that are starting or running. */
   clusters = 0
-  /** Set once the process has ended, or one of its clusters has stopped, perhaps after a failure. It must get no more clusters. */
+  /**
+   * Set once the process has ended, or one of its clusters has stopped, perhaps after a failure. It must get no more
+   * clusters.
+   */
   isRetired = false
   /** Set if the process has hung or was killed. That explains any later error of its clusters. */
   failure: NotRunning | undefined
@@ -69,7 +79,8 @@ export class ClusterProcess {
     this.isRetired = true
     if (--this.clusters > 0) {
       // If this fails, the cluster stops with the process.
-      if (dataDir !== undefined) await callControl(controlSocketPath(dataDir), { method: 'down', params: {} }, stopTimeoutMs).catch(() => 0)
+      if (dataDir !== undefined)
+        await callControl(controlSocketPath(dataDir), { method: 'down', params: {} }, stopTimeoutMs).catch(() => 0)
       return
     }
     this.#child?.stdin.end()
@@ -79,8 +90,8 @@ export class ClusterProcess {
   }
 
   /**
-   * Kills the process if its main thread stops responding, which the watchdog in that thread cannot notice. It counts ticks instead of
-   * reading a clock, so the time in which this process is suspended does not count.
+   * Kills the process if its main thread stops responding, which the watchdog in that thread cannot notice. It counts
+   * ticks instead of reading a clock, so the time in which this process is suspended does not count.
    */
   killWhenHung(): void {
     this.#watchdog ??= setInterval(() => {
@@ -94,7 +105,9 @@ export class ClusterProcess {
   /** Lets the clusters run on after this process has exited, until `kabuki down`. */
   release(): Promise<void> {
     this.#keepAlive(true)
-    return new Promise<void>(resolve => this.#child?.stdin.end(`${releaseLine}\n`, resolve)).then(() => this.#keepAlive(false))
+    return new Promise<void>(resolve => this.#child?.stdin.end(`${releaseLine}\n`, resolve)).then(() =>
+      this.#keepAlive(false)
+    )
   }
 
   #launch(optionsJson: string, hasRealContainers: boolean): void {
@@ -127,12 +140,15 @@ export class ClusterProcess {
       for (const resolve of this.#waiting.splice(0)) resolve({ error })
     }
     child.once('error', error => fail(error.message))
-    this.#exited = new Promise(resolve => child.once('close', resolve)).then(() => fail(errors.trim() || 'its process exited immediately'))
+    this.#exited = new Promise(resolve => child.once('close', resolve)).then(() =>
+      fail(errors.trim() || 'its process exited immediately')
+    )
     this.#child = child
   }
 
   #keepAlive(isNeeded: boolean): void {
     const child = this.#child as ChildProcessWithoutNullStreams
-    for (const handle of [child, child.stdin, child.stdout, child.stderr] as unknown as Socket[]) handle[isNeeded ? 'ref' : 'unref']()
+    for (const handle of [child, child.stdin, child.stdout, child.stderr] as unknown as Socket[])
+      handle[isNeeded ? 'ref' : 'unref']()
   }
 }

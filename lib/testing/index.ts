@@ -1,12 +1,26 @@
 // The testing API: `startCluster`, its client, `check`, and the binaries folder for envtest.
 
-export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions, WhyAnswer } from '../hosts/threads/index.js'
+export type {
+  HistoryOptions,
+  NamedProgram,
+  NodeOptions,
+  ProgramOptions,
+  ResetOptions,
+  WhyAnswer
+} from '../hosts/threads/index.js'
 export type { ProcessExit } from '../io/process/node/index.js'
 export type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 export type { ExecAnswer } from '../kubernetes/exec/index.js'
 export type { RuleHandle } from './api-fault-handle.js'
 export type { ChaosMethods } from './chaos.js'
-export { type CheckOptions, changesOf, type Moment, type Promised, type Verdict, type Violation } from './check-guarantees.js'
+export {
+  type CheckOptions,
+  changesOf,
+  type Moment,
+  type Promised,
+  type Verdict,
+  type Violation
+} from './check-guarantees.js'
 export {
   ApiError,
   Client,

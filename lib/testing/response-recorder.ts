@@ -10,7 +10,12 @@ interface ObservedRequest extends Pick<ObservedResponse, 'group' | 'plural' | 'n
 
 interface ResponseBody {
   readonly kind?: string
-  readonly metadata?: { readonly name?: string; readonly namespace?: string; readonly resourceVersion?: string; readonly continue?: string }
+  readonly metadata?: {
+    readonly name?: string
+    readonly namespace?: string
+    readonly resourceVersion?: string
+    readonly continue?: string
+  }
   readonly items?: readonly ResponseBody[]
 }
 
@@ -36,8 +41,16 @@ export class ResponseRecorder {
     const params = new URLSearchParams(query)
     const selected = nameSelectorPattern.exec(params.get('fieldSelector') ?? '')?.[1]
     const isPlain = [...params.keys()].every(name => name === 'fieldSelector' || method !== 'GET')
-    if (plural === '' || !isPlain || method === 'DELETE' || (params.has('fieldSelector') && selected === undefined)) return undefined
-    return { group, plural, namespace, name: nameInPath || (selected ?? ''), isRead: method === 'GET', invokedUs: nowUs() }
+    if (plural === '' || !isPlain || method === 'DELETE' || (params.has('fieldSelector') && selected === undefined))
+      return undefined
+    return {
+      group,
+      plural,
+      namespace,
+      name: nameInPath || (selected ?? ''),
+      isRead: method === 'GET',
+      invokedUs: nowUs()
+    }
   }
 
   end(request: ObservedRequest, status: number, body: ResponseBody): void {
@@ -53,7 +66,13 @@ export class ResponseRecorder {
     const revision = items === undefined ? 0 : Number(metadata?.resourceVersion)
     if (metadata?.continue || objects.some(object => !(object.revision > 0)) || Number.isNaN(revision)) return
     // For a write, the object's name comes from the response.
-    this.#add({ ...request, name: request.isRead ? request.name : (objects[0]?.name ?? ''), revision, objects, returnedUs: nowUs() })
+    this.#add({
+      ...request,
+      name: request.isRead ? request.name : (objects[0]?.name ?? ''),
+      revision,
+      objects,
+      returnedUs: nowUs()
+    })
   }
 
   clear(): void {

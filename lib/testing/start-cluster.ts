@@ -1,6 +1,7 @@
 // Starts a whole cluster for a test or a program, in a separate process.
 //
-// However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process alive.
+// However this process exits, the cluster stops too and leaves nothing behind. The cluster does not keep this process
+// alive.
 
 import type { Fault } from '../faults/index.js'
 import type {
@@ -36,11 +37,17 @@ import { type SettledOptions, waitUntilSettled } from './wait-until-settled.js'
 
 /** The defaults match `kabuki up`, except that the cluster has one store member and one node. */
 export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'kubernetesVersion'>> {
-  /** For example `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then the version stored in `dataDir`, then 1.34. */
+  /**
+   * For example `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then the version stored in `dataDir`, then
+   * 1.34.
+   */
   readonly kubernetesVersion?: string | undefined
   /** Extra images. Use `url` for a JS module or folder, and `command` for a local program. */
   readonly images?: readonly (Omit<ClusterConfig['images'][number], 'program'> | NamedProgram)[]
-  /** Where to keep the cluster's data for a later start. Default: a temporary directory that is deleted when the cluster stops. */
+  /**
+   * Where to keep the cluster's data for a later start. Default: a temporary directory that is deleted when the cluster
+   * stops.
+   */
   readonly dataDir?: string
   /** The first port to try for the API. */
   readonly port?: number
@@ -54,7 +61,9 @@ export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'ku
   readonly crds?: string | readonly string[]
   /** The seed for all random choices that components make. */
   readonly seed?: number
-  /** Any other `kabuki up` flags, written as on the command line: `['--encryption-provider-config=encryption.yaml']`. */
+  /**
+   * Any other `kabuki up` flags, written as on the command line: `['--encryption-provider-config=encryption.yaml']`.
+   */
   readonly flags?: readonly string[]
 }
 
@@ -85,7 +94,10 @@ export class RunningCluster {
     this.#process = process
   }
 
-  /** Injects or heals a fault, like `kabuki chaos`: `break({ action: 'kill', targets: ['control-0/store'] })`. Resolves to a summary. */
+  /**
+   * Injects or heals a fault, like `kabuki chaos`: `break({ action: 'kill', targets: ['control-0/store'] })`. Resolves
+   * to a summary.
+   */
   async break(fault: Fault): Promise<string> {
     return (await this.chaos.inject(fault)).done
   }
@@ -95,12 +107,18 @@ export class RunningCluster {
     await this.#call('remember', {})
   }
 
-  /** Issues a certificate for a server on this machine, such as a webhook. `ca` is the issuer, for the webhook's `caBundle`. */
+  /**
+   * Issues a certificate for a server on this machine, such as a webhook. `ca` is the issuer, for the webhook's
+   * `caBundle`.
+   */
   certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
     return this.#call('certify', {}) as Promise<{ cert: string; key: string; ca: string }>
   }
 
-  /** Resolves to the path of a kubeconfig for a service account, such as `'shop/till'`, or for any user. RBAC applies to it. */
+  /**
+   * Resolves to the path of a kubeconfig for a service account, such as `'shop/till'`, or for any user. RBAC applies to
+   * it.
+   */
   kubeconfigFor(account: Account): Promise<string> {
     return this.#kubeconfigFor(account)
   }
@@ -114,8 +132,9 @@ export class RunningCluster {
   }
 
   /**
-   * Runs a local program, such as an operator, as its own API user: `run(['./bin/manager', '--metrics-bind-address=:{port}'])`. Resolves
-   * once the program has started. The program stops when the cluster does.
+   * Runs a local program, such as an operator, as its own API user:
+   * `run(['./bin/manager', '--metrics-bind-address=:{port}'])`. Resolves once the program has started. The program
+   * stops when the cluster does.
    */
   async run(command: readonly string[], options: RunOptions = {}): Promise<Program> {
     const { run } = await import('./run/run-program.js')
@@ -138,8 +157,8 @@ export class RunningCluster {
   }
 
   /**
-   * Restores the state from when `startCluster` resolved, or from the last `remember()`. New objects are removed, and changed or deleted
-   * ones are restored. Resolves to the revision after which the next test begins.
+   * Restores the state from when `startCluster` resolved, or from the last `remember()`. New objects are removed, and
+   * changed or deleted ones are restored. Resolves to the revision after which the next test begins.
    */
   async reset({ clock, faults }: ResetOptions = {}): Promise<number> {
     const { revision } = (await this.#call('reset', { clock, faults })) as { revision: number }
@@ -148,18 +167,21 @@ export class RunningCluster {
   }
 
   /**
-   * Waits until the cluster and the programs that it runs have nothing left to do, and resolves to the store's revision. Delays in pods,
-   * such as the wait for the first probe, are skipped.
+   * Waits until the cluster and the programs that it runs have nothing left to do, and resolves to the store's
+   * revision. Delays in pods, such as the wait for the first probe, are skipped.
    */
   settled(options: SettledOptions = {}): Promise<number> {
     const programs = () =>
-      [...this.#programs].flatMap(([{ user, pid }, others]) => (pid === undefined ? [] : [pid, ...others].map(pid => ({ user, pid }))))
+      [...this.#programs].flatMap(([{ user, pid }, others]) =>
+        pid === undefined ? [] : [pid, ...others].map(pid => ({ user, pid }))
+      )
     return waitUntilSettled(params => this.#call('settle', params) as Promise<SettleReply>, programs, options)
   }
 
   /**
-   * Checks the guarantees of the API and the cluster, and your own invariants, since the start or the last `reset()`. It first heals the
-   * faults from `chaos` and waits for the cluster to converge. Use it as `assert.ok(verdict.ok, verdict.text)`.
+   * Checks the guarantees of the API and the cluster, and your own invariants, since the start or the last `reset()`.
+   * It first heals the faults from `chaos` and waits for the cluster to converge. Use it as
+   * `assert.ok(verdict.ok, verdict.text)`.
    */
   async check(options: CheckOptions = {}): Promise<Verdict> {
     await this.chaos.heal() // We do not pass `all`, so that a terminated node is not brought back.
@@ -174,14 +196,17 @@ export class RunningCluster {
   }
 
   /**
-   * Sets canned responses for commands in pods, which then do not run: `[{ command: 'ctl status', stdout: 'ok' }, {}]`. The first match
-   * wins. Each call replaces the previous list, and `reset()` undoes it.
+   * Sets canned responses for commands in pods, which then do not run: `[{ command: 'ctl status', stdout: 'ok' }, {}]`.
+   * The first match wins. Each call replaces the previous list, and `reset()` undoes it.
    */
   answerExec(answers: readonly ExecAnswer[]): Promise<void> {
     return storeExecResponses(this.client, answers)
   }
 
-  /** Lists the writes since the start or the last `reset()`, in order of completion, with their user and whether they changed anything. */
+  /**
+   * Lists the writes since the start or the last `reset()`, in order of completion, with their user and whether they
+   * changed anything.
+   */
   history(options: HistoryOptions = {}): Promise<HistoryEntry[]> {
     return fetchRequestHistory(this, options)
   }
@@ -200,7 +225,8 @@ export class RunningCluster {
   /** Adds and removes nodes, like `kabuki node`. `reset()` undoes both. */
   readonly nodes = {
     /** Resolves to the node's name once it is ready. */
-    add: async (options: NodeOptions = {}): Promise<string> => ((await this.#call('addNode', options)) as NodeChanged).name,
+    add: async (options: NodeOptions = {}): Promise<string> =>
+      ((await this.#call('addNode', options)) as NodeChanged).name,
     remove: async (name: string): Promise<void> => void (await this.#call('removeNode', { name }))
   }
 
@@ -210,7 +236,10 @@ export class RunningCluster {
     scale: (scale: number) => this.#call('clock', { scale })
   }
 
-  /** Moves the cluster's clock forward, running every timer that comes due on the way, also in programs that follow the clock. */
+  /**
+   * Moves the cluster's clock forward, running every timer that comes due on the way, also in programs that follow the
+   * clock.
+   */
   async advance(advanceMs: number): Promise<void> {
     await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
   }
@@ -238,7 +267,9 @@ const responseTimeoutMs = 60_000
 /** Advancing the clock can take long, because it waits for the work of the programs that follow the clock. */
 const advanceTimeoutMs = 540_000
 
-/** Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects. */
+/**
+ * Starts a cluster. Resolves when the API is serving and every node is Ready. If that fails, it cleans up and rejects.
+ */
 export function startCluster(options: StartOptions = {}): Promise<RunningCluster> {
   return startClusterIn(new ClusterProcess(), options)
 }
@@ -251,10 +282,14 @@ export async function startClusterIn(
 ): Promise<RunningCluster> {
   const kubernetesVersion = requestedVersionOf(options)
   const definitions = readDefinitions(crds, kubernetesVersion) // Report bad files before a cluster starts.
-  const report = await process.start({ options: { historyMs: historyDefaultMs, ...options }, ...internal }, usesRunc(options))
+  const report = await process.start(
+    { options: { historyMs: historyDefaultMs, ...options }, ...internal },
+    usesRunc(options)
+  )
   const cluster = new RunningCluster(report, process, kubernetesVersion)
   try {
-    for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)
+    for (const image of options.images ?? [])
+      if ('command' in image) await cluster.images.add(image.name, image.command, image)
     for (const manifest of definitions) await applyDefinition(cluster.client, manifest)
     await callControl(controlSocketPath(report.dataDir), { method: 'remember', params: {} }, responseTimeoutMs)
   } catch (error) {
@@ -266,7 +301,9 @@ export async function startClusterIn(
 
 /** The last flag wins, as on a command line. */
 function usesRunc({ runtime, flags = [] }: StartOptions): boolean {
-  const runtimes = flags.flatMap((flag, at) => (flag === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(flag)?.[1] ?? [])))
+  const runtimes = flags.flatMap((flag, at) =>
+    flag === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(flag)?.[1] ?? [])
+  )
   return (runtimes.at(-1) ?? runtime) === 'runc'
 }
 

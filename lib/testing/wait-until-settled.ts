@@ -4,16 +4,24 @@ import type { SettleParams, SettleReply } from '../hosts/threads/index.js'
 import { errorWithCode, firstLines, waitTimeoutCode } from '../runtime/std/index.js'
 
 export interface SettledOptions {
-  /** How long there must be no requests or changes. Make it longer than your program's short timers. Default: 100. Maximum: 30,000. */
+  /**
+   * How long there must be no requests or changes. Make it longer than your program's short timers. Default: 100.
+   * Maximum: 30,000.
+   */
   readonly quietMs?: number
   /** Default: 30,000. A quiet period that starts before the timeout is allowed to finish. */
   readonly timeoutMs?: number
-  /** If false, pods wait in real time, so the call may resolve while they are still starting or stopping. Default: true. */
+  /**
+   * If false, pods wait in real time, so the call may resolve while they are still starting or stopping. Default: true.
+   */
   readonly skipWaits?: boolean
   readonly signal?: AbortSignal
 }
 
-/** Each call to the cluster is kept short, because a call in progress cannot learn of an abort or of a program's new pid. */
+/**
+ * Each call to the cluster is kept short, because a call in progress cannot learn of an abort or of a program's new
+ * pid.
+ */
 const callMsMax = 1_000
 const quietMsMax = 30_000
 const reasonsMax = 5
@@ -24,7 +32,8 @@ export async function waitUntilSettled(
   programs: () => SettleParams['programs'],
   { quietMs = 100, timeoutMs = 30_000, skipWaits = true, signal }: SettledOptions
 ): Promise<number> {
-  if (!(quietMs >= 0 && quietMs <= quietMsMax)) throw new RangeError(`quietMs must be between 0 and ${quietMsMax}, not ${quietMs}`)
+  if (!(quietMs >= 0 && quietMs <= quietMsMax))
+    throw new RangeError(`quietMs must be between 0 and ${quietMsMax}, not ${quietMs}`)
   if (!(timeoutMs >= 0)) throw new RangeError(`timeoutMs must be a number of milliseconds, not ${timeoutMs}`)
   for (const untilMs = performance.now() + timeoutMs; ; ) {
     signal?.throwIfAborted()

@@ -15,6 +15,13 @@ t.test('exit-codes.md has a row for every command, and every row names a command
 })
 
 t.test('the help groups the commands within 80 columns', async t => {
-  t.strictSame(help.match(/^\w.*:$/gm), ['Options:', 'Run a cluster:', 'Break it:', 'Test your software:', 'Learn:', 'First steps:'])
+  t.strictSame(help.match(/^\w.*:$/gm), [
+    'Options:',
+    'Run a cluster:',
+    'Break it:',
+    'Test your software:',
+    'Learn:',
+    'First steps:'
+  ])
   t.notMatch(help, /.{81}/)
 })

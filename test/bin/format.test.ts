@@ -2,7 +2,13 @@ import t from 'tap'
 import { renderOverview } from '../../bin/format/status-overview.js'
 import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
-import { formatDuration, formatWrappedList, parseDuration, truncateToWidth, wrapText } from '../../lib/runtime/std/index.js'
+import {
+  formatDuration,
+  formatWrappedList,
+  parseDuration,
+  truncateToWidth,
+  wrapText
+} from '../../lib/runtime/std/index.js'
 
 t.test('durations are parsed and formatted', async t => {
   const cases: [text: string, ms: number | undefined, again?: string][] = [
@@ -32,7 +38,10 @@ t.test('suggested commands are shell-quoted and include the data directory', asy
   for (const [text, quoted] of cases) t.equal(quoteShellArg(text), quoted)
   t.equal(kabukiCommand('down', './.kabuki'), 'kabuki down')
   t.equal(kabukiCommand('down', 'a b'), "kabuki down --data-dir 'a b'")
-  t.equal(addDataDirToCommands('see `kabuki status`, `kubectl get`', 'x'), 'see `kabuki status --data-dir x`, `kubectl get`')
+  t.equal(
+    addDataDirToCommands('see `kabuki status`, `kubectl get`', 'x'),
+    'see `kabuki status --data-dir x`, `kubectl get`'
+  )
   t.equal(addDataDirToCommands('`kabuki down --data-dir y`', 'x'), '`kabuki down --data-dir y`')
 })
 
@@ -50,7 +59,14 @@ t.test('text is truncated or wrapped to the given width', async t => {
 
 const zeroCounters = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0 }
 const actor = (address: string, state: ActorLine['state'] = 'running', facts: object = {}): ActorLine =>
-  ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, state, ...zeroCounters, ...facts }) as ActorLine
+  ({
+    address,
+    actor: address.slice(address.indexOf('/') + 1),
+    thread: address,
+    state,
+    ...zeroCounters,
+    ...facts
+  }) as ActorLine
 const machine = (name: string, state: 'up' | 'down' | 'paused' = 'up') => ({ name, state, threads: 1 })
 
 const healthy: ClusterStatusReport = {
@@ -97,7 +113,12 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   )
   const problems = [
     { subject: '', level: 'bad', text: 'worker-1/kube-proxy is held down', resume: 'worker-1/kube-proxy' },
-    { subject: '', level: 'bad', text: 'Pod default/web: \x1b[2J', detail: `one\nwrong  nothing ${'word '.repeat(12)}${'x'.repeat(200)}` }
+    {
+      subject: '',
+      level: 'bad',
+      text: 'Pod default/web: \x1b[2J',
+      detail: `one\nwrong  nothing ${'word '.repeat(12)}${'x'.repeat(200)}`
+    }
   ] as const
   const withProblems = renderOverview({ ...healthy, problems })
   t.equal(
@@ -110,7 +131,9 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
                ${'x'.repeat(64)}…`,
     'problems fit in 80 columns, with control characters escaped'
   )
-  const fabric = actor('root/fabric', 'running', { moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080' })
+  const fabric = actor('root/fabric', 'running', {
+    moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080'
+  })
   t.match(
     renderOverview({ ...healthy, actors: [fabric] }),
     'moved ports  TCP 127.9.0.5:8080 at 127.9.0.5:58080,\n             TCP 127.9.0.5:80 at 127.9.0.5:50080\n'
@@ -118,10 +141,22 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   const many = Array.from({ length: 100 }, (_, at) => machine(`worker-${at + 1}`))
   const text = renderOverview({ ...healthy, machines: many, actors: many.map(({ name }) => actor(`${name}/kubelet`)) })
   t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'identical machines share one line')
-  const simulated = many.map(({ name }, at) => actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 }))
-  t.match(renderOverview({ ...healthy, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
-  const down = renderOverview({ ...healthy, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
-  t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'a long list of problems is truncated')
+  const simulated = many.map(({ name }, at) =>
+    actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 })
+  )
+  t.match(
+    renderOverview({ ...healthy, machines: many, actors: simulated }),
+    /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m
+  )
+  const down = renderOverview({
+    ...healthy,
+    problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` }))
+  })
+  t.match(
+    down,
+    'worker-20 is down\n             and 80 more: `kabuki status --all`\n',
+    'a long list of problems is truncated'
+  )
   const crowded = renderOverview({
     ...healthy,
     problems: [
@@ -129,5 +164,9 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
       { kind: 'workload', subject: 'pods/default/web', level: 'bad', text: 'Pod default/web: CrashLoopBackOff' }
     ]
   })
-  t.match(crowded, /worker-19 is down\n +Pod default\/web: CrashLoopBackOff\n +and 81 more/, 'no kind of problem hides another')
+  t.match(
+    crowded,
+    /worker-19 is down\n +Pod default\/web: CrashLoopBackOff\n +and 81 more/,
+    'no kind of problem hides another'
+  )
 })

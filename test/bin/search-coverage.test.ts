@@ -11,5 +11,6 @@ t.test('a search says what it did not reach, and whether a longer one may find m
     [{ search: { ...search, lateStates: 2 } }, /still finding new ones: 2 .*--search 400/],
     [{ unusedHandlers: [{ actors: ['a'], handlers: ['vote'] }] }, /^Handlers that never ran in a: vote/]
   ]
-  for (const [coverage, expected] of rows) t.match(coverageLines({ unusedHandlers: [], ...coverage }).join(' '), expected)
+  for (const [coverage, expected] of rows)
+    t.match(coverageLines({ unusedHandlers: [], ...coverage }).join(' '), expected)
 })

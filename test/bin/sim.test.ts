@@ -26,7 +26,20 @@ t.test('an unknown fault or workload is rejected with a list of valid names', as
 })
 
 t.test('the same command line produces the same simulation', async t => {
-  const args = ['--workload', 'txn', '--seed', '5', '--for', '2s', '--faults', 'isolate,powerLoss', '--clients', '3', '-o', 'json']
+  const args = [
+    '--workload',
+    'txn',
+    '--seed',
+    '5',
+    '--for',
+    '2s',
+    '--faults',
+    'isolate,powerLoss',
+    '--clients',
+    '3',
+    '-o',
+    'json'
+  ]
   const [first, second] = [sim(...args), sim(...args)]
   t.equal(first.status, 0, first.stderr)
   const resultOf = ({ stdout }: { stdout: string }): { clients: number; troubles: string[]; traceHash: string } =>
@@ -37,7 +50,16 @@ t.test('the same command line produces the same simulation', async t => {
 })
 
 t.test('--faults expands `kill --power` to a power loss, and `cut` to three kinds of network partition', async t => {
-  const { status, stdout, stderr } = sim('--workload', 'kv', '--for', '1s', '--faults', 'kill --power,cut', '-o', 'json')
+  const { status, stdout, stderr } = sim(
+    '--workload',
+    'kv',
+    '--for',
+    '1s',
+    '--faults',
+    'kill --power,cut',
+    '-o',
+    'json'
+  )
   t.equal(status, 0, stderr)
   t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['powerLoss', 'isolate', 'partition', 'oneWay'])
 })
@@ -62,38 +84,61 @@ t.test("a failure in a user's file is shrunk, and the printed command reproduces
   t.ok(playground.includes(`&at=${failure.atUs / 1000}&`), playground)
   const { status, stdout } = sim(file, ...repeat.slice(repeat.indexOf('--seed')).split(' '), '--shrink', '0')
   t.equal(status, 1)
-  t.match(stdout, /s {2}fault: kill a .*\nviolated at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s)
+  t.match(
+    stdout,
+    /s {2}fault: kill a .*\nviolated at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s
+  )
   t.ok(stdout.includes(`\nsee it happen: ${playground}\n`))
 })
 
 t.test("workload options and Kubernetes-only faults are rejected for a user's file", async t => {
   const file = writeSystemFile(registerSource({ saves: true, faults: [] }))
   t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
-  t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/ })
+  t.match(sim(file, '--faults', 'cut,shutdown'), {
+    status: 1,
+    stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/
+  })
 })
 
-t.test('--junit reports a failing seed as a failure, with a command that repeats it', { skip: skipUnlessLong }, async t => {
-  const report = join(t.testdir(), 'report.xml')
-  const file = writeSystemFile(registerSource({ saves: false, faults: ['kill'] }))
-  t.equal(sim(file, '--seeds', '6', '--jobs', '1', '--junit', report).status, 1)
-  const xml = readFileSync(report, 'utf8')
-  t.match(xml, /<testsuites tests="6" failures="[1-6]" errors="0"/)
-  const failure = /name="seed (\d+)"><failure message="reads and writes are linearizable">repeat it: kabuki sim (.*?)&#10;shrunk: /
-  const [, seed, repeat] = failure.exec(xml)
-  t.equal(repeat, `${file} --seed ${seed}`)
-  t.match(sim(...repeat.split(' '), '--shrink', '0'), { status: 1, stdout: /violated at .*: reads and writes are linearizable/ })
-})
+t.test(
+  '--junit reports a failing seed as a failure, with a command that repeats it',
+  { skip: skipUnlessLong },
+  async t => {
+    const report = join(t.testdir(), 'report.xml')
+    const file = writeSystemFile(registerSource({ saves: false, faults: ['kill'] }))
+    t.equal(sim(file, '--seeds', '6', '--jobs', '1', '--junit', report).status, 1)
+    const xml = readFileSync(report, 'utf8')
+    t.match(xml, /<testsuites tests="6" failures="[1-6]" errors="0"/)
+    const failure =
+      /name="seed (\d+)"><failure message="reads and writes are linearizable">repeat it: kabuki sim (.*?)&#10;shrunk: /
+    const [, seed, repeat] = failure.exec(xml)
+    t.equal(repeat, `${file} --seed ${seed}`)
+    t.match(sim(...repeat.split(' '), '--shrink', '0'), {
+      status: 1,
+      stdout: /violated at .*: reads and writes are linearizable/
+    })
+  }
+)
 
-t.test('--junit reports a workload’s seeds, replaces a stale report after bad input, and never overwrites a source file', async t => {
-  const report = join(t.testdir(), 'report.xml')
-  t.equal(sim('--workload', 'kv', '--seeds', '2', '--for', '1s', '--jobs', '1', '--junit', report).status, 0)
-  t.match(readFileSync(report, 'utf8'), /tests="2" failures="0" errors="0".*<testcase classname="kv" name="seed 2"><\/testcase>/s)
-  t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), { status: 1, stderr: /kill, 'kill --power', pause/ })
-  t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
-  const file = writeSystemFile('export default 1')
-  t.match(sim('--junit', file), { status: 1, stderr: /something other than XML/ })
-  t.equal(readFileSync(file, 'utf8'), 'export default 1')
-})
+t.test(
+  '--junit reports a workload’s seeds, replaces a stale report after bad input, and never overwrites a source file',
+  async t => {
+    const report = join(t.testdir(), 'report.xml')
+    t.equal(sim('--workload', 'kv', '--seeds', '2', '--for', '1s', '--jobs', '1', '--junit', report).status, 0)
+    t.match(
+      readFileSync(report, 'utf8'),
+      /tests="2" failures="0" errors="0".*<testcase classname="kv" name="seed 2"><\/testcase>/s
+    )
+    t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), {
+      status: 1,
+      stderr: /kill, 'kill --power', pause/
+    })
+    t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
+    const file = writeSystemFile('export default 1')
+    t.match(sim('--junit', file), { status: 1, stderr: /something other than XML/ })
+    t.equal(readFileSync(file, 'utf8'), 'export default 1')
+  }
+)
 
 t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low coverage and an early stop', async t => {
   const report = join(t.testdir(), 'report.xml')
@@ -118,7 +163,10 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
 })
 
 t.test('a printed command quotes a fault name that contains a space', async t => {
-  t.match(replayCommandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }), /--faults 'kill --power,cut'$/)
+  t.match(
+    replayCommandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }),
+    /--faults 'kill --power,cut'$/
+  )
 })
 
 t.test('the first failure is printed while the search goes on', async t => {

@@ -23,7 +23,8 @@ const folder = t.testdir({
   'module.mjs': '',
   config: {
     crd: {
-      'kustomization.yaml': 'resources: [bases/shops.yaml, ../more]\npatches: [{path: patches/webhook_in_shops.yaml}]\n',
+      'kustomization.yaml':
+        'resources: [bases/shops.yaml, ../more]\npatches: [{path: patches/webhook_in_shops.yaml}]\n',
       'kustomizeconfig.yaml': 'nameReference: []',
       bases: { 'shops.yaml': definition('shops'), 'tills.yaml': definition('tills') },
       patches: { 'webhook_in_shops.yaml': definition('shops') }
@@ -66,7 +67,10 @@ const accepted: readonly (readonly [given: unknown, read: object])[] = [
     { images: [{ name: 'example.com/a', url: pathToFileURL(`${folder}/module.mjs`).href }] },
     { images: [{ name: 'example.com/a', url: pathToFileURL(`${folder}/module.mjs`).href }] }
   ],
-  [{ flags: [`--encryption-provider-config=${folder}/encryption.yaml`] }, { settings: { encryption: { sealings: Array } } }],
+  [
+    { flags: [`--encryption-provider-config=${folder}/encryption.yaml`] },
+    { settings: { encryption: { sealings: Array } } }
+  ],
   [{ flags: ['--token-auth-file', `${folder}/users.csv`] }, { listedTokens: [{ token: 'token' }] }]
 ]
 
@@ -91,11 +95,13 @@ const rejected: readonly (readonly [given: unknown, why: RegExp])[] = [
 ]
 
 t.test('startCluster accepts valid options', async t => {
-  for (const [options, expected] of accepted) t.match(await readStartOptions(options as StartOptions), expected, JSON.stringify(options))
+  for (const [options, expected] of accepted)
+    t.match(await readStartOptions(options as StartOptions), expected, JSON.stringify(options))
 })
 
 t.test('startCluster rejects invalid options with the messages of kabuki up', async t => {
-  for (const [options, error] of rejected) await t.rejects(readStartOptions(options as StartOptions), error, JSON.stringify(options))
+  for (const [options, error] of rejected)
+    await t.rejects(readStartOptions(options as StartOptions), error, JSON.stringify(options))
 })
 
 const definitions: readonly (readonly [paths: string | readonly string[], names: readonly string[]])[] = [

@@ -4,11 +4,15 @@ import { apiTableFile, formatApiTable, modelName, readApiTable } from '../../bui
 import { gatedFields, gateStateOf, kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 
 t.test('the API table is unchanged after being parsed and written again', async t => {
-  t.equal(formatApiTable(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))), readFileSync(apiTableFile, 'utf8'))
+  t.equal(
+    formatApiTable(new Map(kubernetesVersions.map(version => [version, readApiTable(version)]))),
+    readFileSync(apiTableFile, 'utf8')
+  )
 })
 
 t.test('a field in the API table exists only between its since and until versions', async t => {
-  const text = 'a/v1.A\n  old type=string until=1.34\n  brief type=bool since=1.35 until=1.35\n  new type=bool since=1.35\n'
+  const text =
+    'a/v1.A\n  old type=string until=1.34\n  brief type=bool since=1.35 until=1.35\n  new type=bool since=1.35\n'
   const fieldsIn = version => [...(readApiTable(version, text).get('a/v1.A')?.fields.keys() ?? [])]
   t.strictSame(['1.34', '1.35', '1.36'].map(fieldsIn), [['old'], ['brief', 'new'], ['new']])
 })

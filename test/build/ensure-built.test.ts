@@ -20,7 +20,9 @@ t.test('the package is built again exactly when its sources changed or its last 
     build: { 'build.ts': smallBuild, 'ensure-built.mjs': readFileSync(join(checkout, 'build/ensure-built.mjs')) }
   })
   const ensureBuilt = (): string => {
-    const { status, stdout } = spawnSync(process.execPath, [join(folder, 'build/ensure-built.mjs')], { encoding: 'utf8' })
+    const { status, stdout } = spawnSync(process.execPath, [join(folder, 'build/ensure-built.mjs')], {
+      encoding: 'utf8'
+    })
     return status === 0 ? stdout : 'failed'
   }
   const [source, broken] = [join(folder, 'lib/a.ts'), join(folder, 'lib/broken.ts')]

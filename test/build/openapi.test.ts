@@ -34,10 +34,15 @@ t.test('the OpenAPI index lists a document with a content hash for each group ve
 
 t.test('every $ref in every OpenAPI document resolves', async t => {
   const names = Object.keys(index.paths).map(path => `openapi/v3/${path}.json`)
-  for (const name of [...names, ...kubernetesVersions.map(version => versionedResourceName(version, 'openapi/v2.json'))]) {
+  for (const name of [
+    ...names,
+    ...kubernetesVersions.map(version => versionedResourceName(version, 'openapi/v2.json'))
+  ]) {
     const document = read(name)
     const schemaNames = new Set(Object.keys(document.definitions ?? document.components.schemas))
-    const references = [...JSON.stringify(document).matchAll(/"\$ref":"#\/(?:definitions|components\/schemas)\/([^"]+)"/g)]
+    const references = [
+      ...JSON.stringify(document).matchAll(/"\$ref":"#\/(?:definitions|components\/schemas)\/([^"]+)"/g)
+    ]
     t.ok(references.length > 10, name)
     t.strictSame(
       references.filter(([, target]) => !schemaNames.has(target as string)),
@@ -127,9 +132,16 @@ t.test('the protobuf encoding of OpenAPI documents matches upstream', async t =>
       `the encoding of OpenAPI v${version} matches`
     )
   }
-  const limited = (maximum: number | bigint): object => ({ swagger: '2.0', definitions: { A: { type: 'integer', maximum } } })
+  const limited = (maximum: number | bigint): object => ({
+    swagger: '2.0',
+    definitions: { A: { type: 'integer', maximum } }
+  })
   const encoded = (maximum: number | bigint): Uint8Array => new OpenApiEncoder(2).encode(limited(maximum))
-  t.strictSame(encoded(9223372036854775807n), encoded(2 ** 63), 'the largest int64, which Traefik uses as a limit, is encoded as a float64')
+  t.strictSame(
+    encoded(9223372036854775807n),
+    encoded(2 ** 63),
+    'the largest int64, which Traefik uses as a limit, is encoded as a float64'
+  )
   t.throws(() => new OpenApiEncoder(2).encode({ swagger: '2.0', tags: [] }), /Document has no field for tags/)
 })
 
@@ -137,15 +149,25 @@ t.test('operation IDs are unique and match upstream', async t => {
   const { paths, definitions } = read('openapi/v2.json')
   const nameOf = (path: string, method: string): string => paths[path][method].operationId
   t.equal(nameOf('/api/v1/namespaces/{namespace}/pods', 'get'), 'listCoreV1NamespacedPod')
-  t.equal(nameOf('/apis/apps/v1/namespaces/{namespace}/deployments', 'delete'), 'deleteAppsV1CollectionNamespacedDeployment')
+  t.equal(
+    nameOf('/apis/apps/v1/namespaces/{namespace}/deployments', 'delete'),
+    'deleteAppsV1CollectionNamespacedDeployment'
+  )
   t.equal(nameOf('/apis/rbac.authorization.k8s.io/v1/clusterroles', 'post'), 'createRbacAuthorizationV1ClusterRole')
   t.strictSame(paths['/apis/rbac.authorization.k8s.io/v1/clusterroles'].post.tags, ['rbacAuthorization_v1'])
   const names = Object.values<Document>(paths).flatMap(({ parameters: _, ...methods }) =>
     Object.values<Document>(methods).map(({ operationId }) => operationId)
   )
   t.equal(new Set(names).size, names.length)
-  t.equal(nameOf('/apis/authorization.k8s.io/v1/subjectaccessreviews', 'post'), 'createAuthorizationV1SubjectAccessReview')
-  t.strictSame(definitions['io.k8s.api.core.v1.Container'].properties.imagePullPolicy.enum, ['Always', 'IfNotPresent', 'Never'])
+  t.equal(
+    nameOf('/apis/authorization.k8s.io/v1/subjectaccessreviews', 'post'),
+    'createAuthorizationV1SubjectAccessReview'
+  )
+  t.strictSame(definitions['io.k8s.api.core.v1.Container'].properties.imagePullPolicy.enum, [
+    'Always',
+    'IfNotPresent',
+    'Never'
+  ])
   t.strictSame(definitions['io.k8s.api.core.v1.PersistentVolumeSpec'].properties.accessModes.items.enum.length, 4)
   const { devices } = definitions['io.k8s.api.resource.v1.ResourceClaimStatus'].properties
   t.strictSame(devices['x-kubernetes-list-map-keys'], ['driver', 'device', 'pool', 'shareID'])
@@ -172,11 +194,14 @@ t.test('the OpenAPI documents have the extensions and parameters that kubectl ne
     'x-kubernetes-action': 'list',
     'x-kubernetes-group-version-kind': gvk
   })
-  t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/eviction'].post['x-kubernetes-group-version-kind'], {
-    group: 'policy',
-    version: 'v1',
-    kind: 'Eviction'
-  })
+  t.hasStrict(
+    core.paths['/api/v1/namespaces/{namespace}/pods/{name}/eviction'].post['x-kubernetes-group-version-kind'],
+    {
+      group: 'policy',
+      version: 'v1',
+      kind: 'Eviction'
+    }
+  )
   t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/exec'].get, {
     'x-kubernetes-action': 'connect',
     'x-kubernetes-group-version-kind': { kind: 'PodExecOptions' }
@@ -201,7 +226,8 @@ t.test('the OpenAPI documents have the extensions and parameters that kubectl ne
     oneOf: [{ type: 'integer' }, { type: 'string' }]
   })
   for (const [name, model] of Object.entries<Document>(schemas))
-    for (const field of model.required ?? []) t.ok(model.properties[field], `the required field ${name}.${field} is defined`)
+    for (const field of model.required ?? [])
+      t.ok(model.properties[field], `the required field ${name}.${field} is defined`)
   t.strictSame(Object.keys(core.paths['/api/v1/componentstatuses']), ['get'], 'only supported methods are documented')
 })
 
@@ -223,12 +249,17 @@ t.test(
     t.match(await kubectl('version', '--client'), /v1\.34\./)
     t.match(await run(helmPath(), home, 'version', '--short'), /^v4\./)
     const explained = await kubectl('explain', 'deployment.spec.template.spec.containers.ports')
-    t.match(explained, /FIELD: ports <\[\]ContainerPort>[\s\S]*containerPort\t<integer> -required-[\s\S]*protocol\t<string>/)
+    t.match(
+      explained,
+      /FIELD: ports <\[\]ContainerPort>[\s\S]*containerPort\t<integer> -required-[\s\S]*protocol\t<string>/
+    )
     t.match(await kubectl('explain', 'pod.spec'), /affinity\t<Affinity>\n\s+Affinity is/)
 
     t.match(await kubectlApply(home, url, JSON.stringify(desired)), /deployment.apps\/web configured/)
     t.strictSame(JSON.parse(patches[0] ?? '').spec, {
-      template: { spec: { '$setElementOrder/containers': [{ name: 'web' }], containers: [{ name: 'web', image: 'nginx:2' }] } }
+      template: {
+        spec: { '$setElementOrder/containers': [{ name: 'web' }], containers: [{ name: 'web', image: 'nginx:2' }] }
+      }
     })
     t.ok(requests.some(request => request.startsWith('GET /openapi/v3/apis/apps/v1?hash=')))
     t.ok(requests.some(request => /^PATCH .*fieldValidation=Strict/.test(request)))
@@ -253,7 +284,10 @@ const desired = deploymentOf([{ ...container, image: 'nginx:2' }])
 const applied = deploymentOf([container])
 const live = {
   ...deploymentOf([container, { name: 'injected', image: 'sidecar:1' }]),
-  metadata: { ...applied.metadata, annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(applied) } }
+  metadata: {
+    ...applied.metadata,
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(applied) }
+  }
 }
 
 function deploymentOf(containers: readonly object[]) {
@@ -299,7 +333,11 @@ function serve(requests: string[], patches: string[]): Promise<Server> {
       if (request.method === 'PATCH') patches.push(body)
       const payload = responses[path] ?? (path.startsWith('/openapi/v3/') ? read(`${path.slice(1)}.json`) : undefined)
       response.writeHead(payload ? 200 : 404, { 'content-type': 'application/json' })
-      response.end(JSON.stringify(payload ?? { kind: 'Status', apiVersion: 'v1', status: 'Failure', code: 404, reason: 'NotFound' }))
+      response.end(
+        JSON.stringify(
+          payload ?? { kind: 'Status', apiVersion: 'v1', status: 'Failure', code: 404, reason: 'NotFound' }
+        )
+      )
     })
   })
   return new Promise(resolve => server.listen(0, '127.0.0.1', () => resolve(server)))
@@ -313,8 +351,11 @@ function run(file: string, home: string, ...args: string[]): Promise<string> {
 
 function kubectlApply(home: string, url: string, manifest: string): Promise<string> {
   return new Promise(resolve => {
-    const child = execFile(kubectlPath(), ['-s', url, 'apply', '-f', '-'], { env: { HOME: home }, cwd: home }, (_, stdout, stderr) =>
-      resolve(stdout + stderr)
+    const child = execFile(
+      kubectlPath(),
+      ['-s', url, 'apply', '-f', '-'],
+      { env: { HOME: home }, cwd: home },
+      (_, stdout, stderr) => resolve(stdout + stderr)
     )
     child.stdin?.end(manifest)
   })

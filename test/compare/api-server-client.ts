@@ -34,7 +34,8 @@ export class Server {
   }
 
   static async of(kubeconfig: string): Promise<Server> {
-    const { KubeConfig } = await import('@kubernetes/client-node') // This is imported lazily because it takes a second to load.
+    // This is imported lazily because it takes a second to load.
+    const { KubeConfig } = await import('@kubernetes/client-node')
     const config = new KubeConfig()
     config.loadFromFile(kubeconfig)
     const options: https.RequestOptions = {}
@@ -65,8 +66,15 @@ export class Server {
 
   #open({ method, path, body, headers }: Request): Promise<IncomingMessage> {
     const text = body === undefined || typeof body === 'string' ? body : JSON.stringify(body)
-    const content = text === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }
-    const all = { ...this.#options.headers, 'user-agent': 'compare', accept: 'application/json', ...content, ...headers }
+    const content =
+      text === undefined ? {} : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }
+    const all = {
+      ...this.#options.headers,
+      'user-agent': 'compare',
+      accept: 'application/json',
+      ...content,
+      ...headers
+    }
     return new Promise((resolve, reject) => {
       https
         .request(this.#url + path, { ...this.#options, headers: all, agent: this.#agent, method }, resolve)

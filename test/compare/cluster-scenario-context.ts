@@ -26,7 +26,9 @@ export class ClusterScenarioContext extends ScenarioContext {
     await this.until('serviceaccounts/default', ({ kind }) => kind === 'ServiceAccount')
   }
 
-  /** Compares all objects in the namespace once the controllers have settled. The kubelets do nothing in the meantime. */
+  /**
+   * Compares all objects in the namespace once the controllers have settled. The kubelets do nothing in the meantime.
+   */
   compareState(step: string): Promise<void> {
     return this.#settle(step, false)
   }
@@ -60,14 +62,29 @@ export async function prepareCluster(server: Server): Promise<ClusterMirror> {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
   for (const name of nodes) {
     const capacity = { cpu: '64', memory: '256Gi', pods: '500' }
-    const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', lastHeartbeatTime: now(), lastTransitionTime: now() }
-    const labels = { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux', 'topology.kubernetes.io/zone': `zone-${name}` }
-    const body = { metadata: { name, labels }, status: { capacity: capacity, allocatable: capacity, conditions: [ready] } }
+    const ready = {
+      type: 'Ready',
+      status: 'True',
+      reason: 'KubeletReady',
+      lastHeartbeatTime: now(),
+      lastTransitionTime: now()
+    }
+    const labels = {
+      'kubernetes.io/hostname': name,
+      'kubernetes.io/os': 'linux',
+      'topology.kubernetes.io/zone': `zone-${name}`
+    }
+    const body = {
+      metadata: { name, labels },
+      status: { capacity: capacity, allocatable: capacity, conditions: [ready] }
+    }
     await server.send({ method: 'POST', path: '/api/v1/nodes', body })
     const spec = () => ({ holderIdentity: name, renewTime: new Date().toISOString().replace('Z', '000Z') })
     await server.send({ method: 'POST', path: leases, body: { metadata: { name }, spec: spec() } })
     const renew = () =>
-      server.send({ method: 'PATCH', path: `${leases}/${name}`, body: { spec: spec() }, headers: kubeletHeaders }).catch(() => undefined)
+      server
+        .send({ method: 'PATCH', path: `${leases}/${name}`, body: { spec: spec() }, headers: kubeletHeaders })
+        .catch(() => undefined)
     setInterval(renew, heartbeatMs).unref()
   }
   return await ClusterMirror.of(server)
@@ -81,12 +98,14 @@ async function actAsKubelet(server: Server, pod: any): Promise<void> {
   const { metadata, spec, status } = pod
   if (spec.nodeName === undefined) return
   const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`
-  const patchStatus = (body: object) => server.send({ method: 'PATCH', path: `${path}/status`, body, headers: kubeletHeaders })
+  const patchStatus = (body: object) =>
+    server.send({ method: 'PATCH', path: `${path}/status`, body, headers: kubeletHeaders })
   const [{ image }] = spec.containers
   const isFinished = status.phase === 'Succeeded' || status.phase === 'Failed'
   if (metadata.deletionTimestamp !== undefined) {
     if (!isFinished) await patchStatus({ status: statusOf(pod, 'Failed') })
-    else if (metadata.deletionGracePeriodSeconds > 0) await server.send({ method: 'DELETE', path: `${path}?gracePeriodSeconds=0` })
+    else if (metadata.deletionGracePeriodSeconds > 0)
+      await server.send({ method: 'DELETE', path: `${path}?gracePeriodSeconds=0` })
   } else if (status.phase === 'Pending') {
     addresses++
     const podIP = `10.244.${addresses >> 8}.${addresses & 255}`
@@ -104,7 +123,11 @@ function statusOf({ spec, status }: any, phase: string): object {
   return {
     phase,
     startTime: status.startTime ?? now(),
-    conditions: ['Ready', 'ContainersReady'].map(type => ({ type, status: ready ? 'True' : 'False', lastTransitionTime: now() })),
+    conditions: ['Ready', 'ContainersReady'].map(type => ({
+      type,
+      status: ready ? 'True' : 'False',
+      lastTransitionTime: now()
+    })),
     containerStatuses: [{ name, image, imageID: '', ready, restartCount: 0, state }]
   }
 }

@@ -7,8 +7,8 @@
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
-// once, with the real value first. The exit code is 1 if a difference is not in `known-differences.ts`, and 2 if nothing could be
-// compared. To add a scenario, add an entry to a list in test/compare/scenarios.
+// once, with the real value first. The exit code is 1 if a difference is not in `known-differences.ts`, and 2 if
+// nothing could be compared. To add a scenario, add an entry to a list in test/compare/scenarios.
 
 import { parseArgs } from 'node:util'
 import { onBoth, Server } from './api-server-client.js'
@@ -35,8 +35,13 @@ const options = {
 async function run(): Promise<boolean> {
   if (process.argv[2] === 'faults') return compareFaults(process.argv.slice(3))
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
-  const randomOptions: RandomObjectOptions = { count: Number(values.count), seed: Number(values.seed), kind: values.kind }
-  if (!(randomOptions.count > 0) || !Number.isInteger(randomOptions.seed)) throw new Error('--count and --seed take whole numbers')
+  const randomOptions: RandomObjectOptions = {
+    count: Number(values.count),
+    seed: Number(values.seed),
+    kind: values.kind
+  }
+  if (!(randomOptions.count > 0) || !Number.isInteger(randomOptions.seed))
+    throw new Error('--count and --seed take whole numbers')
   const report = new Report()
   if (positionals.length > 0) {
     const [real, ours, ...more] = positionals
@@ -61,14 +66,19 @@ async function run(): Promise<boolean> {
   if (!includesRandom && [requests, controllers, fields, rollouts].flat().length === 0)
     throw new Error('--only, --kind and --field select nothing')
   requirePrograms(controllers.length + rollouts.length > 0)
-  if (includesRandom || requests.length > 0) await compareApiServers(report, requests, includesRandom ? randomOptions : undefined)
+  if (includesRandom || requests.length > 0)
+    await compareApiServers(report, requests, includesRandom ? randomOptions : undefined)
   if (controllers.length > 0) await compareClusters(report, controllers)
   if (fields.length > 0) await compareTrials(report, fields, 'startApiServers')
   if (rollouts.length > 0) await compareTrials(report, rollouts, 'startClusters')
   return report.finish(only === undefined)
 }
 
-async function compareTrials(report: Report, trials: readonly Trial[], start: 'startApiServers' | 'startClusters'): Promise<void> {
+async function compareTrials(
+  report: Report,
+  trials: readonly Trial[],
+  start: 'startApiServers' | 'startClusters'
+): Promise<void> {
   const planes = new ControlPlanes()
   await compareFields(await planes[start](), report, trials)
   planes.stop()
@@ -82,7 +92,8 @@ async function compareApiServers(
 ): Promise<void> {
   const planes = new ControlPlanes()
   const servers = await planes.startApiServers()
-  for (const scenario of scenarios) await runScenario(report, scenario, new ScenarioContext(servers, report, scenario.name))
+  for (const scenario of scenarios)
+    await runScenario(report, scenario, new ScenarioContext(servers, report, scenario.name))
   if (randomOptions !== undefined) await compareRandomObjects(servers, report, randomOptions)
   planes.stop()
 }
@@ -95,11 +106,17 @@ async function compareClusters(report: Report, scenarios: readonly Scenario<Clus
   await new ScenarioContext(servers, report, 'default').until('nodes', ({ items }) =>
     items.every((node: any) => node.spec.taints === undefined)
   )
-  await Promise.all(scenarios.map(scenario => runScenario(report, scenario, new ClusterScenarioContext(mirrors, report, scenario.name))))
+  await Promise.all(
+    scenarios.map(scenario => runScenario(report, scenario, new ClusterScenarioContext(mirrors, report, scenario.name)))
+  )
   planes.stop()
 }
 
-async function runScenario<S extends ScenarioContext>(report: Report, scenario: Scenario<S>, context: S): Promise<void> {
+async function runScenario<S extends ScenarioContext>(
+  report: Report,
+  scenario: Scenario<S>,
+  context: S
+): Promise<void> {
   try {
     await context.setUp()
     await scenario.play(context)

@@ -38,13 +38,16 @@ export function normalize(value: unknown, field = ''): Json {
   const items = value.map(item => normalize(item))
   const keys = Object.hasOwn(listKeys, field) ? value.map(item => listKeys[field]?.(item)) : []
   // A field manager has one entry for each API version that it uses.
-  const names = new Set(keys).size === keys.length ? keys : keys.map((name, index) => `${name} ${value[index]?.apiVersion}`)
+  const names =
+    new Set(keys).size === keys.length ? keys : keys.map((name, index) => `${name} ${value[index]?.apiVersion}`)
   const isKeyed = names.length > 0 && new Set(names).size === names.length
   return isKeyed ? Object.fromEntries(names.map((name, index) => [`[${name}]`, items[index] as Json])) : items
 }
 
 const normalizeText = (text: string): string =>
-  /[\d-]/.test(text) ? generatedPatterns.reduce((rest, [pattern, placeholder]) => rest.replace(pattern, placeholder), text) : text
+  /[\d-]/.test(text)
+    ? generatedPatterns.reduce((rest, [pattern, placeholder]) => rest.replace(pattern, placeholder), text)
+    : text
 
 /**
  * Returns true if the normalized values have no differences. This is much faster than `differences`, because most
@@ -54,7 +57,10 @@ export function areEquivalent(real: any, ours: any, field = ''): boolean {
   if (real === ours) return true
   if (real?.constructor === ours?.constructor && typeof real === 'object' && real !== null) {
     const names = Object.keys(real)
-    if (names.length === Object.keys(ours).length && names.every(name => name in ours && areEquivalent(real[name], ours[name], name)))
+    if (
+      names.length === Object.keys(ours).length &&
+      names.every(name => name in ours && areEquivalent(real[name], ours[name], name))
+    )
       return true
   }
   return differences(normalize(real, field), normalize(ours, field)).length === 0

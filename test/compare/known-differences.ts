@@ -31,12 +31,14 @@ export const knownDifferences: readonly KnownDifference[] = [
   // Values that are specific to each server.
   {
     pattern: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/ADDRESS:/,
-    rationale: 'each server names its own port; the real one runs without Endpoints here, which it refuses to make for a loopback address'
+    rationale:
+      'each server names its own port; the real one runs without Endpoints here, which it refuses to make for a loopback address'
   },
   {
     location: /^new-server/,
     pattern: /^\[kube-system\/extension-apiserver-authentication\]/,
-    rationale: 'kabuki always has an authority for clients and proxies, and publishes it; the real server is given none here'
+    rationale:
+      'kabuki always has an authority for clients and proxies, and publishes it; the real server is given none here'
   },
   {
     pattern: /^(ConfigMap\[kube-root-ca\.crt\].*|\[system-\w+-critical\]\.)description: /,
@@ -44,13 +46,15 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     pattern: /storageVersionHash: /,
-    rationale: 'upstream stores these kinds in older versions, which kabuki does not have; the hash tells what is stored'
+    rationale:
+      'upstream stores these kinds in older versions, which kabuki does not have; the hash tells what is stored'
   },
 
   {
     location: /^discovery/,
     pattern: /^\[kabuki\.dev\]: absent \| /,
-    rationale: 'actors and faults are a group of their own, which a test uses to break its cluster; it has no APIService and no definition'
+    rationale:
+      'actors and faults are a group of their own, which a test uses to break its cluster; it has no APIService and no definition'
   },
 
   // Features that kabuki lacks, as documented in docs/reference/fidelity.
@@ -88,7 +92,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   // kabuki uses one transaction where upstream makes several writes.
   {
     location: /^(limits|quota|services): /,
-    pattern: /managedFields(\[kube-apiserver Update status\]: \{.*f:used|.*f:status\.f:used\.|: \{.*ipaddress\.kubernetes\.io)/,
+    pattern:
+      /managedFields(\[kube-apiserver Update status\]: \{.*f:used|.*f:status\.f:used\.|: \{.*ipaddress\.kubernetes\.io)/,
     rationale:
       "a quota's usage and a Service's IPAddress are written in the object's own transaction, so no quota is ever exceeded; no manager makes them"
   },
@@ -104,7 +109,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     location: /^service-endpoints: (?!without pods)/,
     pattern: /^Endpoint(s|Slice)\[.*endpoints\.kubernetes\.io\/last-change-trigger-time/,
-    rationale: 'only the first write after a change of readiness has this annotation, and how many writes follow depends on batching'
+    rationale:
+      'only the first write after a change of readiness has this annotation, and how many writes follow depends on batching'
   },
   {
     pattern: /^Event\[.*FailedScheduling: skip schedule deleting pod: .*: true \| absent$/,
@@ -112,7 +118,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     location: /^(scheduling|statefulset-claims): /,
-    pattern: /^Event\[.*FailedScheduling: .*(could not find v1\.PersistentVolumeClaim|persistentvolumeclaim "[\w-]+" not found)/,
+    pattern:
+      /^Event\[.*FailedScheduling: .*(could not find v1\.PersistentVolumeClaim|persistentvolumeclaim "[\w-]+" not found)/,
     rationale: "a scheduler records this Event if it sees a pod before it sees the pod's claim"
   },
   {
@@ -139,7 +146,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     location: /^drawn/,
-    pattern: /^faults\[.*\]\.text: |^body\.message: .*error looking up service account .* \| .*error looking up service account /s,
+    pattern:
+      /^faults\[.*\]\.text: |^body\.message: .*error looking up service account .* \| .*error looking up service account /s,
     rationale:
       'both report the same fault, but upstream prints its internal Go structs, escapes odd names as Go does, and lists several CEL syntax errors'
   },
@@ -157,7 +165,8 @@ export const knownDifferences: readonly KnownDifference[] = [
     location: /^drawn/,
     pattern:
       /^faults\[[\w.]*spec\.resources\.claims: Forbidden.* \| absent$|^answer: "(422 .*is invalid: [\w.]*claims: Forbidden: claims may not be set for Resources at pod-level|403 .*Pod Overhead set without corresponding RuntimeClass defined Overhead)" \| "201"$/,
-    rationale: "upstream rejects even an empty `overhead`, or an empty list of a pod's own claims; kabuki's decoder has dropped it by then"
+    rationale:
+      "upstream rejects even an empty `overhead`, or an empty list of a pod's own claims; kabuki's decoder has dropped it by then"
   },
   {
     location: /^drawn: StatefulSet$/,
@@ -169,16 +178,19 @@ export const knownDifferences: readonly KnownDifference[] = [
     location: /^(addresses|drawn: (Node|StorageClass))/,
     pattern:
       /^faults\[.*(must be (a valid IP|an IPv4) address\]: absent \| |podCIDRs: Internal error|allowedTopologies.*Duplicate value: "")/,
-    rationale: 'both reject a malformed address, CIDR or topology for the same reason; one of them adds a second fault that follows from it'
+    rationale:
+      'both reject a malformed address, CIDR or topology for the same reason; one of them adds a second fault that follows from it'
   },
   {
     location: /^deletions/,
     pattern: /^body\.message: "couldn't get version.* \| "the object provided is unrecognized/,
-    rationale: 'both reject a malformed body with 400 and the same cause; kabuki also says what the body should have been'
+    rationale:
+      'both reject a malformed body with 400 and the same cause; kabuki also says what the body should have been'
   },
   {
     pattern: /^order: /,
-    rationale: "upstream reports some errors twice, and reports label errors in Go's map order, which changes with each request"
+    rationale:
+      "upstream reports some errors twice, and reports label errors in Go's map order, which changes with each request"
   },
   {
     location: /^drawn/,
@@ -202,10 +214,12 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     pattern: /conditions\[NamespaceContentRemaining\]\.\w+: "(False|ContentRemoved|All content)/,
-    rationale: 'while pods remain in a namespace that is deleted, upstream says that all content is removed; kabuki says what remains'
+    rationale:
+      'while pods remain in a namespace that is deleted, upstream says that all content is removed; kabuki says what remains'
   },
   {
-    pattern: /^answer: "500 (resourceVersion: Invalid value|couldn't get version\/kind|invalid resource name).* \| "40[03] /,
+    pattern:
+      /^answer: "500 (resourceVersion: Invalid value|couldn't get version\/kind|invalid resource name).* \| "40[03] /,
     rationale: "kabuki returns a 4xx status for a client error; upstream's 500 would make clients retry"
   },
   {
@@ -215,7 +229,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     pattern: /^body\.(message|details): ("4(06|15): |\{\} \| absent)/,
-    rationale: "upstream's router refuses some media types before its API does, in other words; kabuki always uses those of the API"
+    rationale:
+      "upstream's router refuses some media types before its API does, in other words; kabuki always uses those of the API"
   },
   {
     pattern: /^body: "404 page not found\\n" \| \{"kind":"Status"/,
@@ -229,6 +244,7 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     pattern:
       /(unbound immediate PersistentVolumeClaims|to create the persistentvolumeclaim "[\w-]+")\. (not found|no new claims|preemption: )/,
-    rationale: 'upstream ends these messages with an internal error of its preemption, "not found"; kabuki says what preemption found'
+    rationale:
+      'upstream ends these messages with an internal error of its preemption, "not found"; kabuki says what preemption found'
   }
 ]

@@ -15,7 +15,8 @@ import { kinds, version } from './version.js'
 const concurrency = 8
 const namespace = 'compare'
 
-const kindOf = (apiVersion: string, name: string) => kinds.find(kind => kind.kind === name && apiVersionOf(kind) === apiVersion)
+const kindOf = (apiVersion: string, name: string) =>
+  kinds.find(kind => kind.kind === name && apiVersionOf(kind) === apiVersion)
 
 export interface RandomObjectOptions {
   readonly count: number
@@ -32,7 +33,10 @@ export async function compareRandomObjects(
   const create = (path: string, body: object) => onBoth(servers, server => server.send({ method: 'POST', path, body }))
   await create('/api/v1/namespaces', { metadata: { name: namespace } })
   // Pods need the default service account, and a server without controllers does not create it.
-  await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' }, automountServiceAccountToken: false })
+  await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, {
+    metadata: { name: 'default' },
+    automountServiceAccountToken: false
+  })
   const bases = basesOf(version).filter(
     ({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only)
   )
@@ -46,7 +50,9 @@ export async function compareRandomObjects(
     report.compare(`drawn: ${kind}`, toComparable(responses, normalizeError), `of ${JSON.stringify(object)}`)
   }
   for (let index = 0; index < count; index += concurrency) {
-    await Promise.all(Array.from({ length: concurrency }, (_, at) => compare(bases[(index + at) % bases.length] as ApiObject)))
+    await Promise.all(
+      Array.from({ length: concurrency }, (_, at) => compare(bases[(index + at) % bases.length] as ApiObject))
+    )
   }
 }
 

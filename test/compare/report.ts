@@ -13,7 +13,9 @@ export class Report {
 
   /** Returns the differences that are not listed as known. `location` names the scenario and its step. */
   unknown(location: string, [real, ours]: Pair<unknown>): Difference[] {
-    return differences(normalize(real), normalize(ours)).filter(difference => findKnownDifference(location, difference) === undefined)
+    return differences(normalize(real), normalize(ours)).filter(
+      difference => findKnownDifference(location, difference) === undefined
+    )
   }
 
   /**
@@ -32,7 +34,9 @@ export class Report {
       return [formatDifference(difference)]
     })
     if (lines.length === 0) return
-    console.log([location, ...[...lines, context].filter(Boolean).map(line => `  ${line.slice(0, lineCharsMax)}`)].join('\n'))
+    console.log(
+      [location, ...[...lines, context].filter(Boolean).map(line => `  ${line.slice(0, lineCharsMax)}`)].join('\n')
+    )
   }
 
   /** Prints the unknown differences as one finding. The caller is responsible for removing duplicates. */
@@ -55,12 +59,16 @@ export class Report {
   finish(isFullRun: boolean): boolean {
     for (const entry of isFullRun ? knownDifferences : [])
       if (!this.#seenKnown.has(entry)) console.log(`known, and not met in this run: ${entry.rationale}`)
-    console.log(`${this.#compared} comparisons: ${this.#seenKnown.size} known differences, ${this.#printed.size} others`)
+    console.log(
+      `${this.#compared} comparisons: ${this.#seenKnown.size} known differences, ${this.#printed.size} others`
+    )
     return this.#printed.size === 0
   }
 }
 
 function findKnownDifference(location: string, difference: Difference): KnownDifference | undefined {
   const text = formatDifference(difference)
-  return knownDifferences.find(({ location: at, pattern }) => (at === undefined || at.test(location)) && pattern.test(text))
+  return knownDifferences.find(
+    ({ location: at, pattern }) => (at === undefined || at.test(location)) && pattern.test(text)
+  )
 }

@@ -5,7 +5,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kind } from '../../lib/kubernetes/kinds/index.js'
-import { onBoth, type Pair, type Request, type Server, type ServerResponse, type WatchEvent } from './api-server-client.js'
+import {
+  onBoth,
+  type Pair,
+  type Request,
+  type Server,
+  type ServerResponse,
+  type WatchEvent
+} from './api-server-client.js'
 import type { Report } from './report.js'
 import { kinds } from './version.js'
 
@@ -52,11 +59,17 @@ export class ScenarioContext {
   post = (path: string, body: Body, headers?: Headers) => this.send('POST', path, body, headers)
   put = (path: string, body: Body) => this.send('PUT', path, body)
   delete = (path: string, body?: Body) => this.send('DELETE', path, body)
-  patch = (path: string, body: Body, type = 'merge-patch+json') => this.send('PATCH', path, body, { 'content-type': `application/${type}` })
+  patch = (path: string, body: Body, type = 'merge-patch+json') =>
+    this.send('PATCH', path, body, { 'content-type': `application/${type}` })
   apply = (path: string, manager: string, body: Body, force = false) =>
     this.patch(`${path}?fieldManager=${manager}${force ? '&force=true' : ''}`, body, 'apply-patch+yaml')
 
-  async send(method: Request['method'], path: string, body?: Body, headers: Headers = {}): Promise<Pair<ServerResponse>> {
+  async send(
+    method: Request['method'],
+    path: string,
+    body?: Body,
+    headers: Headers = {}
+  ): Promise<Pair<ServerResponse>> {
     const responses = await onBoth(this.servers, async server => {
       const resolvedBody = typeof body === 'function' ? await body((at: string) => this.read(server, at)) : body
       return await server.send({ method, path: this.pathOf(path), body: resolvedBody, headers })
@@ -87,13 +100,18 @@ export class ScenarioContext {
   async watch(path: string): Promise<() => Promise<void>> {
     const events = await onBoth(this.servers, async server => {
       const received: WatchEvent[] = []
-      await server.watch(`${this.pathOf(path)}${path.includes('?') ? '&' : '?'}watch=1&resourceVersion=0`, event => received.push(event))
+      await server.watch(`${this.pathOf(path)}${path.includes('?') ? '&' : '?'}watch=1&resourceVersion=0`, event =>
+        received.push(event)
+      )
       return received
     })
     return () => this.compareWhenStable(`WATCH ${path}`, async () => events)
   }
 
-  /** Waits until a condition holds for an object on both servers. If the object is missing, the condition receives a Status. */
+  /**
+   * Waits until a condition holds for an object on both servers. If the object is missing, the condition receives a
+   * Status.
+   */
   async until(path: string, condition: (object: any) => boolean): Promise<void> {
     const deadline = Date.now() + waitMsMax
     await onBoth(this.servers, async server => {
@@ -109,7 +127,11 @@ export class ScenarioContext {
    * Polls `snapshot`, and compares its results once they are stable or the wait times out. `isBehind` returns true
    * while a controller has not started its work, in which case stable results may still change.
    */
-  protected async compareWhenStable(step: string, snapshot: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
+  protected async compareWhenStable(
+    step: string,
+    snapshot: () => Promise<Pair<unknown>>,
+    isBehind = () => false
+  ): Promise<void> {
     const location = `${this.namespace}: ${step}`
     const deadline = Date.now() + waitMsMax
     let [before, changedMs] = ['', 0]
@@ -119,7 +141,8 @@ export class ScenarioContext {
       if (text !== before) [before, changedMs] = [text, Date.now()]
       const unchangedMs = Date.now() - changedMs
       const isFinal =
-        unchangedMs > mismatchTimeoutMs || (unchangedMs > stableMs && !isBehind() && this.report.unknown(location, views).length === 0)
+        unchangedMs > mismatchTimeoutMs ||
+        (unchangedMs > stableMs && !isBehind() && this.report.unknown(location, views).length === 0)
       if (isFinal || Date.now() > deadline) return this.report.compare(location, views)
     }
   }
@@ -160,7 +183,9 @@ export function toComparable(responses: Pair<ServerResponse>, errorKey = (text: 
   const brief = ({ status, body }: ServerResponse) => ({
     answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim()
   })
-  return real.status === ours.status ? [withKeyedErrors(real, errorKey), withKeyedErrors(ours, errorKey)] : [brief(real), brief(ours)]
+  return real.status === ours.status
+    ? [withKeyedErrors(real, errorKey), withKeyedErrors(ours, errorKey)]
+    : [brief(real), brief(ours)]
 }
 
 /**
@@ -171,7 +196,14 @@ function withKeyedErrors(response: ServerResponse, errorKey: (text: string) => s
   const { message, details, ...body } = response.body ?? {}
   if (response.status !== 422 || !(details?.causes?.length > 0)) return response
   const texts: string[] = details.causes.map((cause: any) => `${cause.field}: ${cause.message}`)
-  const faults = Object.fromEntries(texts.map((text, index) => [`[${errorKey(text)}]`, { reason: details.causes[index].reason, text }]))
+  const faults = Object.fromEntries(
+    texts.map((text, index) => [`[${errorKey(text)}]`, { reason: details.causes[index].reason, text }])
+  )
   const head = message.slice(0, message.indexOf(' is invalid: '))
-  return { ...response, body: { ...body, head, details: { ...details, causes: null } }, faults, order: texts.join(', ') }
+  return {
+    ...response,
+    body: { ...body, head, details: { ...details, causes: null } },
+    faults,
+    order: texts.join(', ')
+  }
 }

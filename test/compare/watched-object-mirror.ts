@@ -4,12 +4,29 @@ import type { Server } from './api-server-client.js'
 import { collectionOf, kindByPlural } from './scenario-context.js'
 
 const mirrored = [
-  ...['configmaps', 'controllerrevisions', 'cronjobs', 'daemonsets', 'deployments', 'endpoints', 'endpointslices', 'events', 'jobs'],
+  ...[
+    'configmaps',
+    'controllerrevisions',
+    'cronjobs',
+    'daemonsets',
+    'deployments',
+    'endpoints',
+    'endpointslices',
+    'events',
+    'jobs'
+  ],
   ...['namespaces', 'persistentvolumeclaims', 'poddisruptionbudgets', 'pods', 'replicasets', 'replicationcontrollers'],
   ...['resourcequotas', 'secrets', 'serviceaccounts', 'services', 'statefulsets']
 ]
 
-const kindsWithObservedGeneration = ['DaemonSet', 'Deployment', 'PodDisruptionBudget', 'ReplicaSet', 'ReplicationController', 'StatefulSet']
+const kindsWithObservedGeneration = [
+  'DaemonSet',
+  'Deployment',
+  'PodDisruptionBudget',
+  'ReplicaSet',
+  'ReplicationController',
+  'StatefulSet'
+]
 
 /** Lists whose order is arbitrary, because controllers fill them in map or hash order. */
 const unordered = new Set(['endpoints', 'addresses', 'notReadyAddresses', 'subsets'])
@@ -78,9 +95,8 @@ export class ClusterMirror {
       const name = isEvent ? eventText(object) : object.metadata.name
       let count = 1
       while (!isEvent && `[${name}#${count}]` in byName) count++
-      byName[object.metadata.generateName?.endsWith('-') && name.endsWith('*') ? `[${name}#${count}]` : `[${name}]`] = isEvent
-        ? true
-        : object
+      byName[object.metadata.generateName?.endsWith('-') && name.endsWith('*') ? `[${name}#${count}]` : `[${name}]`] =
+        isEvent ? true : object
     }
     return view
   }
@@ -95,9 +111,11 @@ export class ClusterMirror {
     if (type === 'DELETED') objects.delete(metadata.uid)
     else objects.set(metadata.uid, object)
     const { name, generateName, labels = {} } = metadata
-    if (generateName !== undefined && /^[a-z0-9]{5}$/.test(name.slice(generateName.length))) generated.set(name, `${generateName}*`)
+    if (generateName !== undefined && /^[a-z0-9]{5}$/.test(name.slice(generateName.length)))
+      generated.set(name, `${generateName}*`)
     if (kind === 'Job' && /-\d{8}$/.test(name)) hashes.set(name.slice(-8), '<minute>')
-    const hash = labels['pod-template-hash'] ?? labels['controller.kubernetes.io/hash'] ?? labels['controller-revision-hash']
+    const hash =
+      labels['pod-template-hash'] ?? labels['controller.kubernetes.io/hash'] ?? labels['controller-revision-hash']
     const template = kind === 'ReplicaSet' ? object.spec.template : object.data?.spec?.template
     if (hash !== undefined && template !== undefined) hashes.set(hash, `<${template.spec.containers[0].image}>`)
   }
@@ -109,8 +127,14 @@ export class ClusterMirror {
   }
 }
 
-const eventText = ({ involvedObject: { kind, name }, source, reportingComponent, type, reason, message }: any): string =>
-  `${kind} ${name}, ${source?.component ?? reportingComponent}: ${type} ${reason}: ${message}`
+const eventText = ({
+  involvedObject: { kind, name },
+  source,
+  reportingComponent,
+  type,
+  reason,
+  message
+}: any): string => `${kind} ${name}, ${source?.component ?? reportingComponent}: ${type} ${reason}: ${message}`
 
 const sorted = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
   [...items].sort((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)))

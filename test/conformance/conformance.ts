@@ -31,7 +31,10 @@ interface SpecReport {
   readonly Failure?: { readonly Message: string }
 }
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { focus: { type: 'string', default: '' } } })
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { focus: { type: 'string', default: '' } }
+})
 if (positionals.length !== 1) exitWithError('usage: npm run conformance -- PATH/e2e.test [--focus REGEXP]')
 const program = path.resolve(process.env.INIT_CWD ?? '', positionals[0] as string)
 const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-conformance-'))
@@ -74,7 +77,9 @@ async function listSpecs(): Promise<readonly string[]> {
   if (chosen.length > 0) return chosen
   rmSync(folder, { recursive: true })
   return exitWithError(
-    code === 0 ? 'there is no such spec' : `${program} lists no specs: docs/contributing/testing.md says how to get it\n${stderr}`
+    code === 0
+      ? 'there is no such spec'
+      : `${program} lists no specs: docs/contributing/testing.md says how to get it\n${stderr}`
   )
 }
 
@@ -87,7 +92,10 @@ function batchesOf(all: readonly string[], size: number): (readonly string[])[] 
 /** Starts a cluster, and takes batches from `queue` until there are none. */
 async function runAll(number: number, concurrency: number, queue: (readonly string[])[]): Promise<void> {
   if (queue.length === 0) return
-  const cluster = await TestCluster.up({ dataDir: path.join(folder, `cluster-${number}`), port: portStart + 10 * number })
+  const cluster = await TestCluster.up({
+    dataDir: path.join(folder, `cluster-${number}`),
+    port: portStart + 10 * number
+  })
   const worker = async (_: unknown, at: number): Promise<void> => {
     await sleep(at * startIntervalMs)
     for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) await runBatch(cluster, batch)
@@ -113,7 +121,9 @@ async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly st
     else {
       failed.push(spec)
       writeFileSync(`${file}.log`, stdout + stderr)
-      console.log(`${report?.State ?? 'not run'}: ${spec}\n  ${report?.Failure?.Message.slice(0, 400) ?? ''}\n  ${file}.log`)
+      console.log(
+        `${report?.State ?? 'not run'}: ${spec}\n  ${report?.Failure?.Message.slice(0, 400) ?? ''}\n  ${file}.log`
+      )
     }
   }
   console.log(`${passed} passed, ${failed.length} failed, ${specs.length - passed - failed.length} to go`)
@@ -122,8 +132,12 @@ async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly st
 /** Returns the reports by spec name. The result is empty if the process exited before writing them. */
 function readReports(file: string): ReadonlyMap<string, SpecReport> {
   try {
-    const [{ SpecReports }] = JSON.parse(readFileSync(file, 'utf8')) as [{ readonly SpecReports: readonly SpecReport[] }]
-    return new Map(SpecReports.map(report => [[...(report.ContainerHierarchyTexts ?? []), report.LeafNodeText].join(' '), report]))
+    const [{ SpecReports }] = JSON.parse(readFileSync(file, 'utf8')) as [
+      { readonly SpecReports: readonly SpecReport[] }
+    ]
+    return new Map(
+      SpecReports.map(report => [[...(report.ContainerHierarchyTexts ?? []), report.LeafNodeText].join(' '), report])
+    )
   } catch {
     return new Map()
   } finally {

@@ -1,5 +1,6 @@
-// Runs the commands of docs/guides/write-actors.md in a project that has the packed tarball installed, and compares their output with the
-// guide. Also checks that the TypeScript examples in the pages about actors compile under `strict`.
+// Runs the commands of docs/guides/write-actors.md in a project that has the packed tarball installed, and compares
+// their output with the guide. Also checks that the TypeScript examples in the pages about actors compile under
+// `strict`.
 
 import { packInto } from '../packed-tarball.js'
 import '../long-only.js'
@@ -28,7 +29,11 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
   const project = path.join(folder, 'project')
   mkdirSync(project)
   const { NODE_OPTIONS: _, ...inheritedEnv } = process.env
-  const env = { ...inheritedEnv, ...kubectlEnv(project), PATH: [path.dirname(kubectlPath()), inheritedEnv.PATH].join(path.delimiter) }
+  const env = {
+    ...inheritedEnv,
+    ...kubectlEnv(project),
+    PATH: [path.dirname(kubectlPath()), inheritedEnv.PATH].join(path.delimiter)
+  }
   const shell = (script: string, cwd = project) =>
     new Promise<{ readonly fails: boolean; readonly output: string }>(resolve =>
       execFile('sh', ['-ec', `exec 2>&1\n${script}`], { cwd, env, timeout: commandMsMax }, (error, output) =>
@@ -42,18 +47,23 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
   packInto(folder)
   t.hasStrict(await shell('npm init -y && npm install ../kabuki.tgz typescript'), { fails: false })
 
-  const pages = [guide, 'docs/reference/actors.md', 'docs/internals/actor-model.md'].map(page => readFileSync(page, 'utf8'))
+  const pages = [guide, 'docs/reference/actors.md', 'docs/internals/actor-model.md'].map(page =>
+    readFileSync(page, 'utf8')
+  )
   const code = pages.flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])
   t.equal(code.length, 3)
   // The guide tells the reader to save its example as counter.ts.
-  for (const [at, block] of code.entries()) writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
+  for (const [at, block] of code.entries())
+    writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
 
   let printed = ''
   for (const { line, lines, link, shown, fails } of parsePage(pages[0]).blocks) {
     const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
     if (link !== undefined) {
       t.ok(printed.includes(script.slice('npx --no-install '.length)), 'the guide opens the link that was printed')
-      await t.test('the playground opens at the failure', unlessChromium, t => checkPlayground(t, script, { cwd: project, env }))
+      await t.test('the playground opens at the failure', unlessChromium, t =>
+        checkPlayground(t, script, { cwd: project, env })
+      )
       continue
     }
     const ran = await shell(script)
@@ -68,7 +78,10 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
     )
   }
 
-  t.strictSame(await shell('node_modules/.bin/tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
+  t.strictSame(await shell('node_modules/.bin/tsc --strict --noEmit --module nodenext *.ts'), {
+    fails: false,
+    output: ''
+  })
 })
 
 async function checkPlayground(t: Test, command: string, options: object): Promise<void> {
@@ -84,7 +97,8 @@ async function checkPlayground(t: Test, command: string, options: object): Promi
   page.setDefaultTimeout(pageMsMax)
   await page.goto(address)
   await page.getByRole('alert').getByText('always: every write adds one').waitFor()
-  // The playground stops at the end of the failing turn, which takes a few microseconds. The URL is updated shortly afterwards.
+  // The playground stops at the end of the failing turn, which takes a few microseconds. The URL is updated shortly
+  // afterwards.
   const failureMs = Number(/&at=([\d.]+)/.exec(command)[1])
   const isAtFailure = ([fromMs, untilMs]: number[]): boolean => {
     const shownMs = Number(/&at=([\d.]+)&span=/.exec(location.hash)?.[1])

@@ -1,4 +1,5 @@
-// Runs the commands of docs/guides/chaos-test-a-service.md, and checks that docs/reference/experiments.md links to every example.
+// Runs the commands of docs/guides/chaos-test-a-service.md, and checks that docs/reference/experiments.md links to
+// every example.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
@@ -20,4 +21,6 @@ t.test('the CI workflow in the guide uses a tested command', async t => {
   t.ok(parsePage(text).blocks.some(({ lines }) => lines.includes(command)))
 })
 
-t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: skipUnlessLong }, t => runGuide(t, guide))
+t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: skipUnlessLong }, t =>
+  runGuide(t, guide)
+)

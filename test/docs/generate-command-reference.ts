@@ -1,4 +1,5 @@
-// Generates docs/reference/commands.md from commander's definition of `kabuki` and from the `--help` of envtest's two programs.
+// Generates docs/reference/commands.md from commander's definition of `kabuki` and from the `--help` of envtest's two
+// programs.
 
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -21,7 +22,9 @@ Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [option
 /** Most commands have these flags, so the page describes them once. */
 const commonFlags = ['--data-dir', '--output']
 
-/** Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them. */
+/**
+ * Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them.
+ */
 const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'kube-apiserver': {
     '--authorization-mode': 'the same as in `kabuki up`; default: AlwaysAllow',
@@ -82,22 +85,31 @@ export async function loadProgram(): Promise<Command> {
   return caught as Command
 }
 
-const leavesOf = (command: Command): Command[] => (command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf))
-const nameOf = (command: Command): string => (command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`)
+const leavesOf = (command: Command): Command[] =>
+  command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf)
+const nameOf = (command: Command): string =>
+  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`
 const isShared = (option: Option): boolean => commonFlags.includes(option.long ?? '')
 
 function indexRowOf(command: Command): string[] {
   const links = leavesOf(command).map(leaf => `[${leaf.name()}](#${nameOf(leaf).replaceAll(' ', '-')})`)
-  return [`${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`, escapeMarkdown(command.description())]
+  return [
+    `${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`,
+    escapeMarkdown(command.description())
+  ]
 }
 
 function sectionOf(command: Command): string[] {
   const { options, registeredArguments } = command
-  const usage = [nameOf(command), ...(options.length > 0 ? ['[flags]'] : []), ...registeredArguments.map(termOf)].join(' ')
+  const usage = [nameOf(command), ...(options.length > 0 ? ['[flags]'] : []), ...registeredArguments.map(termOf)].join(
+    ' '
+  )
   const own = options.filter(option => !isShared(option))
   const headings = [...new Set(own.map(option => option.helpGroupHeading))]
   const common = options.filter(isShared).map(option => code(option.long))
-  const described = registeredArguments.filter(argument => argument.description !== '' || argument.argChoices !== undefined)
+  const described = registeredArguments.filter(
+    argument => argument.description !== '' || argument.argChoices !== undefined
+  )
   const sentence = escapeMarkdown(command.description())
     .replace(/^./, first => first.toUpperCase())
     .replace(/[^.]$/, '$&.')
@@ -105,7 +117,9 @@ function sectionOf(command: Command): string[] {
     `## ${nameOf(command)}`,
     `\`\`\`\n${usage}\n\`\`\``,
     common.length === 0 ? sentence : `${sentence}\n\n[Common flags](#common-flags): ${common.join(', ')}.`,
-    ...(described.length === 0 ? [] : [described.map(argument => `- ${code(termOf(argument))}: ${describe(argument)}`).join('\n')]),
+    ...(described.length === 0
+      ? []
+      : [described.map(argument => `- ${code(termOf(argument))}: ${describe(argument)}`).join('\n')]),
     ...headings.flatMap(heading => [
       ...(heading === undefined ? [] : [`### ${heading.replace(/:$/, '')}`]),
       flagTable(own.filter(option => option.helpGroupHeading === heading))
@@ -155,7 +169,9 @@ function envtestSection(name: string, up: Command): string[] {
     ...likeUp.filter(flag => !up.options.some(({ long }) => long === flag))
   ]
   if (mismatched.length > 0)
-    throw new Error(`${name} and envtestFlags in test/docs/generate-command-reference.ts disagree about ${mismatched.join(', ')}`)
+    throw new Error(
+      `${name} and envtestFlags in test/docs/generate-command-reference.ts disagree about ${mismatched.join(', ')}`
+    )
   return [
     `## ${name} for envtest`,
     `[envtest](envtest.md) starts this program. It rejects any flag that is not listed here, except \`--help\`.`,
@@ -171,7 +187,10 @@ function envtestSection(name: string, up: Command): string[] {
 const code = (text: unknown): string => `\`${text}\``
 
 /** Escapes Markdown characters outside code spans, because help is plain text. */
-const escapeMarkdown = (text: string): string => text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
+const escapeMarkdown = (text: string): string =>
+  text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
 
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`).join('\n')
+  [head, head.map(() => '---'), ...rows]
+    .map(cells => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`)
+    .join('\n')

@@ -18,7 +18,8 @@ const list = (items, maxItems?) => ({ type: 'array', items, maxItems })
 const object = (properties, required?) => ({ type: 'object', properties, required, additionalProperties: false })
 const oneOrList = schema => ({ anyOf: [schema, list(schema)] })
 const bounds = schema => object({ atLeast: schema, atMost: schema })
-const mapValues = (map, change) => Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value, key)]))
+const mapValues = (map, change) =>
+  Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value, key)]))
 
 const name = text('The name in the report.')
 const namespace = text('Default: default.')
@@ -38,7 +39,10 @@ const conditionFields = {
   atLeast: integer(0),
   atMost: integer(0)
 }
-const condition = more => ({ ...object({ ...conditionFields, ...more }), oneOf: [{ required: ['get'] }, { required: ['parts'] }] })
+const condition = more => ({
+  ...object({ ...conditionFields, ...more }),
+  oneOf: [{ required: ['get'] }, { required: ['parts'] }]
+})
 
 /** The fields of each kind of step. The first one names it. */
 const stepKinds = [
@@ -67,7 +71,10 @@ const stepKinds = [
   {
     drain: text('Cordons a node and evicts its pods.'),
     within,
-    workloads: described('Evicts only the pods of these, such as deployment/web.', { type: 'array', items: { type: 'string' } }),
+    workloads: described('Evicts only the pods of these, such as deployment/web.', {
+      type: 'array',
+      items: { type: 'string' }
+    }),
     continueOnFailure: described('Runs the later steps even if this one fails.', { type: 'boolean' })
   },
   {
@@ -81,7 +88,10 @@ const stepKinds = [
 ]
 
 const probeFields = {
-  call: described('service/NAME[.NAMESPACE][:PORT][/PATH], pod/NAME[.NAMESPACE], api/read or api/write.', { type: 'string', pattern: '/' }),
+  call: described('service/NAME[.NAMESPACE][:PORT][/PATH], pod/NAME[.NAMESPACE], api/read or api/write.', {
+    type: 'string',
+    pattern: '/'
+  }),
   name,
   dns: described('If false, calls skip the name lookup.', { type: 'boolean' }),
   via: described('Calls the Service from outside the cluster.', { enum: serviceEntries }),
@@ -107,7 +117,9 @@ const workloadFields = {
   tolerate: described('The anomalies that do not fail the run.', list({ enum: tolerableAnomalies.set })),
   longestOutage: described('Bounds on the longest time without a successful write.', ref('durationBounds')),
   client: text('A shell command that starts a program, which exchanges one line of JSON for each operation.'),
-  files: described("Files for the clients' working directory: paths, or text by name.", { anyOf: [list({ type: 'string' }), stringMap] }),
+  files: described("Files for the clients' working directory: paths, or text by name.", {
+    anyOf: [list({ type: 'string' }), stringMap]
+  }),
   readEvery: described('How often each node reads a set during the run. Default: 2s.', ref('duration')),
   write: text('A shell command that stores $VALUE.'),
   read: text('A shell command that prints all values of the set, or the value of the register.'),
@@ -125,7 +137,14 @@ const workloadFields = {
 
 function clusterOptionSchema({ type }) {
   if (typeof type === 'object') return 'min' in type ? integer(type.min, type.max) : { enum: type }
-  const types = { flag: 'boolean', text: 'string', list: 'array', map: 'object', paths: ['string', 'array'], version: ['string', 'number'] }
+  const types = {
+    flag: 'boolean',
+    text: 'string',
+    list: 'array',
+    map: 'object',
+    paths: ['string', 'array'],
+    version: ['string', 'number']
+  }
   return { type: types[type] ?? type }
 }
 
@@ -154,12 +173,22 @@ function faultSchema(kind) {
     [camelCase(option.flag), described(option.help, faultOptionSchema(option, false))]
   ])
   const targets = described(parameters[0].help, list(ref('target'), parameters.length))
-  const fields = { action: described(kind.summary, { const: kind.name }), targets, id: { type: 'string' }, ...Object.fromEntries(options) }
+  const fields = {
+    action: described(kind.summary, { const: kind.name }),
+    targets,
+    id: { type: 'string' },
+    ...Object.fromEntries(options)
+  }
   return object(fields, parameters[0].isRequired ? ['action', 'targets'] : ['action'])
 }
 
 const definitions = {
-  duration: { type: ['string', 'number'], pattern: '^[-+]?(0|([\\d.]+(ns|[uµμ]s|ms|[smhd]))+)$', minimum: 0, maximum: 0 },
+  duration: {
+    type: ['string', 'number'],
+    pattern: '^[-+]?(0|([\\d.]+(ns|[uµμ]s|ms|[smhd]))+)$',
+    minimum: 0,
+    maximum: 0
+  },
   durationBounds: bounds(ref('duration')),
   manifests: oneOrList({ type: ['string', 'object'] }),
   target: {
@@ -168,15 +197,23 @@ const definitions = {
       object({ podFrom: text('A command that prints the pod to hit.') }, ['podFrom']),
       object({ nodeFrom: text('A command that prints the pod whose node to hit.') }, ['nodeFrom']),
       ...['podOf', 'nodeOf'].map(key =>
-        object({ [key]: text('pod/NAME, service/NAME, or pods.'), selector: text('A label selector.'), namespace, index: integer(0) }, [
-          key
-        ])
+        object(
+          {
+            [key]: text('pod/NAME, service/NAME, or pods.'),
+            selector: text('A label selector.'),
+            namespace,
+            index: integer(0)
+          },
+          [key]
+        )
       )
     ]
   },
   condition: condition({}),
   steps: { ...list(ref('step'), stepsMax), minItems: 1 },
-  step: { anyOf: stepKinds.map(fields => object({ ...fields, name }, Object.keys(fields).slice(0, 'with' in fields ? 2 : 1))) },
+  step: {
+    anyOf: stepKinds.map(fields => object({ ...fields, name }, Object.keys(fields).slice(0, 'with' in fields ? 2 : 1)))
+  },
   fault: { anyOf: catalogue.map(kind => ref(`fault-${kind.name}`)) },
   ...Object.fromEntries(catalogue.map(kind => [`fault-${kind.name}`, faultSchema(kind)]))
 }
@@ -186,7 +223,10 @@ const fileFields = {
   question: text('The heading of the report.'),
   answer: text('The text that follows a pass.'),
   seed: integer(0, 2 ** 32 - 1),
-  cluster: described('Options of startCluster.', object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })),
+  cluster: described(
+    'Options of startCluster.',
+    object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })
+  ),
   manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
   readyWithin: described('How long the manifests may take to become healthy. Default: 1m.', ref('duration')),
   ready: described('Conditions that must hold before the first step.', list(condition({ name }))),
@@ -197,13 +237,18 @@ const fileFields = {
       cloudDisks: described('Gives claims zonal disks.', { type: 'boolean' })
     })
   ),
-  diagnose: described('Names the causes of failed calls, and fails if the manifests could avoid one.', { type: 'boolean' }),
+  diagnose: described('Names the causes of failed calls, and fails if the manifests could avoid one.', {
+    type: 'boolean'
+  }),
   probes: described('Calls that repeat during the run.', list(object(probeFields, ['call']), probesMax)),
   workload: described('Clients that write and read, and whose history is checked.', {
     ...object(workloadFields, ['image', 'check']),
     oneOf: [{ required: ['client'] }, { required: ['write', 'read'] }]
   }),
-  always: described('Conditions that must hold from the first step to the end.', list(condition({ name }), assertionsMax)),
+  always: described(
+    'Conditions that must hold from the first step to the end.',
+    list(condition({ name }), assertionsMax)
+  ),
   steps: ref('steps'),
   eventually: described('Conditions that must hold after healing.', list(condition({ name, within }), assertionsMax))
 }

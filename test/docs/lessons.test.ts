@@ -1,7 +1,7 @@
 // Checks that every command and playground link in docs/lessons runs, and produces the output that the lesson shows.
 //
-// Every number in a lesson must come from its run or from the code, or be marked as not measured (`parse-page.ts`). Timings
-// shift whenever an actor's messages change, which fails this test.
+// Every number in a lesson must come from its run or from the code, or be marked as not measured (`parse-page.ts`).
+// Timings shift whenever an actor's messages change, which fails this test.
 //
 // `KABUKI_RECORD=1` updates the lessons, including numbers in their prose. Review the diff, because the prose may draw
 // conclusions from them. `KABUKI_SHOW=04` runs only that lesson's links, and prints their full output.
@@ -61,14 +61,21 @@ t.test("a lesson's lines match a run even if times and generated names differ", 
     other,
     'a machine that the link names keeps its name if possible'
   )
-  t.hasStrict(matchOutput(page, run.slice(0, 3)), { missing: page[1] }, 'status codes and small numbers must match exactly')
+  t.hasStrict(
+    matchOutput(page, run.slice(0, 3)),
+    { missing: page[1] },
+    'status codes and small numbers must match exactly'
+  )
   t.hasStrict(matchOutput(page, run.toReversed()), { missing: page[1] }, 'lines in a different order do not match')
   t.hasStrict(
     matchOutput(page, run, { free: hashToken }),
     { missing: page[0] },
     'times and names must match exactly if only hashes are allowed to differ'
   )
-  t.equal(matchOutput(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
+  t.equal(
+    matchOutput(['2.001 s  … → control-0  revision 41…'], run).found[0].text,
+    '2.000 s  … → control-0  revision 40…'
+  )
   t.end()
 })
 
@@ -109,7 +116,10 @@ t.test('numbers in a lesson match the constant or timestamps that they cite', t 
         `${name}: ${source.time} matches its source`
       )
       for (const moment of [source.until, source.since])
-        t.ok(moment === undefined || moment.endsWith('.000') || shown.includes(`${moment} s`), `${name} has an output line at ${moment} s`)
+        t.ok(
+          moment === undefined || moment.endsWith('.000') || shown.includes(`${moment} s`),
+          `${name} has an output line at ${moment} s`
+        )
     }
   }
   t.end()
@@ -117,7 +127,9 @@ t.test('numbers in a lesson match the constant or timestamps that they cite', t 
 
 t.test('every playground link opens an existing view', t => {
   const files = readdirSync(views, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.tsx'))
-  const viewNames = files.flatMap(name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? [])
+  const viewNames = files.flatMap(
+    name => /: View = \{ name: '(\w+)'/.exec(readFileSync(join(views, name), 'utf8'))?.[1] ?? []
+  )
   for (const { name, blocks } of lessons)
     for (const { link = '', line } of blocks) {
       const view = /&view=(\w+)/.exec(link)?.[1]
@@ -134,7 +146,11 @@ t.test('every playground link produces the output that its lesson shows', async 
       const lines = await playgroundOutput(link, file)
       if (only !== undefined) t.comment(`${name}:${line}\n${lines.join('\n')}`)
       for (const text of never)
-        t.match(matchOutput([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: the output does not contain "${text}"`)
+        t.match(
+          matchOutput([`…  ${text}`], lines),
+          { missing: /./ },
+          `${name}:${line}: the output does not contain "${text}"`
+        )
       const before = []
       for (const block of shown) {
         const { missing, found } = matchOutput(block.lines, lines, { known: `${link} control-0`, before })
@@ -156,11 +172,17 @@ t.test('every playground link produces the output that its lesson shows', async 
 
 // Commands -------------------------------------------------------------------------------------------
 
-t.test("the lessons' commands run in order on one cluster and print the documented output", { skip: skipUnlessUnixShell }, async t => {
-  const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
-  const lessonBlocks = lessons.flatMap(({ name, blocks }) =>
-    blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name }))
-  )
-  const blocks = [start, ...lessonBlocks.filter(({ name }) => isLong || name === lessons[0].name), ...end]
-  await runCommandBlocks(t, blocks, isRecording ? hashToken : neverMatches)
-})
+t.test(
+  "the lessons' commands run in order on one cluster and print the documented output",
+  { skip: skipUnlessUnixShell },
+  async t => {
+    const [start, ...end] = pages
+      .find(({ name }) => name === 'README.md')
+      .blocks.filter(({ link }) => link === undefined)
+    const lessonBlocks = lessons.flatMap(({ name, blocks }) =>
+      blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name }))
+    )
+    const blocks = [start, ...lessonBlocks.filter(({ name }) => isLong || name === lessons[0].name), ...end]
+    await runCommandBlocks(t, blocks, isRecording ? hashToken : neverMatches)
+  }
+)

@@ -41,6 +41,8 @@ t.test('every path that the documentation mentions exists', async t => {
 
 t.test('every documentation page that a message or comment mentions exists', async t => {
   // The lists of operators name paths in the operators' own repositories.
-  const files = readTextFiles(root, sourceFolders, /\.tsx?$/).filter(({ path }) => !/^bench\/operators\/.*-operators\.ts$/.test(path))
+  const files = readTextFiles(root, sourceFolders, /\.tsx?$/).filter(
+    ({ path }) => !/^bench\/operators\/.*-operators\.ts$/.test(path)
+  )
   t.strictSame(deadPaths(files, ['docs'], existsIn(root)), [])
 })

@@ -15,7 +15,8 @@ export type Exists = (path: string) => boolean
 
 /** Reads the files whose paths match `name`, directly in the root and recursively in the given folders. */
 export function readTextFiles(root: string, folders: readonly string[], name: RegExp): TextFile[] {
-  const below = (folder: string): string[] => listRecursively(posix.join(root, folder)).map(path => posix.join(folder, path))
+  const below = (folder: string): string[] =>
+    listRecursively(posix.join(root, folder)).map(path => posix.join(folder, path))
   return [...readdirSync(root), ...folders.flatMap(below)]
     .filter(path => name.test(path) && !path.includes('node_modules'))
     .map(path => ({ path, text: readFileSync(posix.join(root, path), 'utf8') }))

@@ -1,5 +1,5 @@
-// Checks that the guides stay short, that the manual's index is complete, that every kabuki command and flag in it exists,
-// that its commands are safe to copy, and that the README agrees with the benchmarks.
+// Checks that the guides stay short, that the manual's index is complete, that every kabuki command and flag in it
+// exists, that its commands are safe to copy, and that the README agrees with the benchmarks.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -13,7 +13,8 @@ const countWords = ({ text }): number => text.match(/\S+/g).length
 t.test('each guide stays within its word limit', async t => {
   const guides = docs.filter(({ path }) => path.startsWith('docs/guides/'))
   t.ok(guides.length >= 6)
-  for (const guide of guides) t.ok(countWords(guide) <= 1_000, `${guide.path} has at most 1,000 words (${countWords(guide)})`)
+  for (const guide of guides)
+    t.ok(countWords(guide) <= 1_000, `${guide.path} has at most 1,000 words (${countWords(guide)})`)
 })
 
 t.test('the index links to every page except the contributing pages and the individual lessons', async t => {
@@ -45,7 +46,8 @@ t.test('each reference page begins with an introduction and an example', async t
 })
 
 /** In a block with prompts, the other lines are output. */
-const commandLinesOf = (lines: string[]): string[] => (lines[0].startsWith('$ ') ? lines.filter(line => line.startsWith('$ ')) : lines)
+const commandLinesOf = (lines: string[]): string[] =>
+  lines[0].startsWith('$ ') ? lines.filter(line => line.startsWith('$ ')) : lines
 
 /** The code spans, and the lines of the code blocks that hold commands, without their strings and comments. */
 function codeIn(text: string): string[] {
@@ -54,9 +56,12 @@ function codeIn(text: string): string[] {
     ['', 'sh', 'yaml'].includes(language) ? commandLinesOf(body.replaceAll('\\\n', ' ').split('\n')) : []
   )
   const spans = [...text.replace(block, '').matchAll(/`([^`\n]+)`/g)].map(([, span]) => span)
-  return [...lines, ...spans]
-    .filter(line => !line.startsWith('kabuki volume ')) // This is the header of a volume's index file, and not a command.
-    .map(line => line.replace(/'[^']*'|"[^"]*"/g, 'TEXT').replace(/ # .*/, ''))
+  return (
+    [...lines, ...spans]
+      // This is the header of a volume's index file, and not a command.
+      .filter(line => !line.startsWith('kabuki volume '))
+      .map(line => line.replace(/'[^']*'|"[^"]*"/g, 'TEXT').replace(/ # .*/, ''))
+  )
 }
 
 /** The arguments of each `kabuki …` in a code block or a code span. */
@@ -69,7 +74,8 @@ function problemOf(command: Command, [word, ...rest]: string[]): string | undefi
   if (word === undefined || word === '--' || command.name() === 'kubectl') return undefined
   if (word.startsWith('-')) {
     const flag = word.split('=')[0]
-    const has = (subcommand: Command): boolean => subcommand.options.some(({ long, short }) => [long, short].includes(flag))
+    const has = (subcommand: Command): boolean =>
+      subcommand.options.some(({ long, short }) => [long, short].includes(flag))
     const isKnown = ['-', '--help'].includes(flag) || has(command) || command.commands.some(has)
     return isKnown ? problemOf(command, rest) : `no flag ${flag}`
   }
@@ -81,11 +87,17 @@ function problemOf(command: Command, [word, ...rest]: string[]): string | undefi
 
 const kabuki = await loadProgram()
 const problemsIn = (text: string): string[] =>
-  commandsIn(text).flatMap(words => (problemOf(kabuki, words) ? `kabuki ${words.join(' ')}: ${problemOf(kabuki, words)}` : []))
+  commandsIn(text).flatMap(words =>
+    problemOf(kabuki, words) ? `kabuki ${words.join(' ')}: ${problemOf(kabuki, words)}` : []
+  )
 
 t.test('the documentation check reports unknown kabuki commands and flags', async t => {
   t.strictSame(problemsIn('`kabuki chaos kill leader --wait`\n```sh\nnpx kabuki up -o json -- go test --any\n```'), [])
-  t.equal(problemsIn('`kabuki upp`, `kabuki image ad`\n```\nA=$(npx kabuki envtest --plane)\nkabuki sim \\\n --sed 1\n```').length, 4)
+  t.equal(
+    problemsIn('`kabuki upp`, `kabuki image ad`\n```\nA=$(npx kabuki envtest --plane)\nkabuki sim \\\n --sed 1\n```')
+      .length,
+    4
+  )
 })
 
 t.test('every kabuki command in the documentation exists', async t => {
@@ -104,7 +116,8 @@ t.test('the manual never lets npx fetch a package called kabuki', async t => {
   for (const { path, text } of manual) t.strictSame(unsafeCommandsIn(text), [], path)
 })
 
-const commandsWithoutNpxIn = (text: string): string[] => codeIn(text).filter(line => /(?:^|\$ |[(;&|] *)kabuki +[a-z]/.test(line))
+const commandsWithoutNpxIn = (text: string): string[] =>
+  codeIn(text).filter(line => /(?:^|\$ |[(;&|] *)kabuki +[a-z]/.test(line))
 
 t.test('the pages that a reader follows step by step run kabuki through npx', async t => {
   t.strictSame(commandsWithoutNpxIn('kabuki runs `npx --no-install kabuki up`.\n```text\nkabuki is up\n```'), [])

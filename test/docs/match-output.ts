@@ -33,9 +33,17 @@ function compileLine(expected, free) {
   const tokens = expected.match(free) ?? []
   const parts = expected.split(free)
   const kindOf = text => Object.keys(kinds).find(kind => new RegExp(`^(?:${kinds[kind]})$`).test(text))
-  const pattern = parts.map((part, at) => toPattern(part) + (at < tokens.length ? `(${kinds[kindOf(tokens[at])]})` : '')).join('')
+  const pattern = parts
+    .map((part, at) => toPattern(part) + (at < tokens.length ? `(${kinds[kindOf(tokens[at])]})` : ''))
+    .join('')
   const isOf = kinds => tokens.map(text => kinds.includes(kindOf(text)))
-  return { parts, tokens, names: isOf(nameKinds), anyones: isOf(['generated', 'hash']), pattern: new RegExp(`^${pattern}$`) }
+  return {
+    parts,
+    tokens,
+    names: isOf(nameKinds),
+    anyones: isOf(['generated', 'hash']),
+    pattern: new RegExp(`^${pattern}$`)
+  }
 }
 
 const secondsOf = line => Number(/^[\d.]+(?= s )/.exec(line)?.[0] ?? 0)
@@ -57,11 +65,17 @@ export function matchOutput(expected, lines, { free = variableToken, known = '',
       return found === undefined ? [] : [{ at, line, found, seconds: secondsOf(line) }]
     })
   )
-  const renamed = before.flatMap(({ tokens, found, anyones }) => tokens.flatMap((name, at) => (anyones[at] ? [[name, found[at]]] : [])))
+  const renamed = before.flatMap(({ tokens, found, anyones }) =>
+    tokens.flatMap((name, at) => (anyones[at] ? [[name, found[at]]] : []))
+  )
   const fixed = new Map([...renamed, ...(known.match(new RegExp(machine, 'g')) ?? []).map(name => [name, name])])
   const strict = search(expected, { shapes, candidates }, fixed)
   if (strict.found !== undefined) return strict
-  return search(expected, { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates }, new Map(renamed))
+  return search(
+    expected,
+    { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates },
+    new Map(renamed)
+  )
 }
 
 function search(expected, { shapes, candidates }, fixed) {
@@ -71,12 +85,15 @@ function search(expected, { shapes, candidates }, fixed) {
     const text = expected[index]
     if (text === undefined) return []
     const distance = ({ line, seconds }) => (line === text ? -1 : Math.abs(seconds - secondsOf(text) - shift))
-    const next = candidates[index].filter(({ at }) => at > after).sort((a, b) => distance(a) - distance(b) || a.at - b.at)
+    const next = candidates[index]
+      .filter(({ at }) => at > after)
+      .sort((a, b) => distance(a) - distance(b) || a.at - b.at)
     for (const candidate of next) {
       if (++tries > triesMax) return undefined
       const renamed = withNames(names, shapes[index], candidate.found)
       const rest = renamed && matchFrom(index + 1, candidate.at, renamed, candidate.seconds - secondsOf(text))
-      if (rest !== undefined) return [{ ...shapes[index], ...candidate, text: updateLine(text, shapes[index], candidate) }, ...rest]
+      if (rest !== undefined)
+        return [{ ...shapes[index], ...candidate, text: updateLine(text, shapes[index], candidate) }, ...rest]
     }
     return undefined
   }
@@ -84,7 +101,9 @@ function search(expected, { shapes, candidates }, fixed) {
   return found === undefined ? { missing: expected[furthest] } : { found }
 }
 
-/** Extends the mapping from the page's names to this run's names. Returns undefined if it would no longer be one-to-one. */
+/**
+ * Extends the mapping from the page's names to this run's names. Returns undefined if it would no longer be one-to-one.
+ */
 function withNames(names, { tokens, names: isName }, found) {
   const renamed = new Map(names)
   for (const [at, name] of tokens.entries()) {
@@ -98,4 +117,8 @@ function withNames(names, { tokens, names: isName }, found) {
 
 /** Returns the page's line with this run's values. Parts that the page elides with `…` stay elided. */
 const updateLine = (expected, { parts, tokens }, { line, found }) =>
-  expected.includes('…') ? parts.map((part, at) => part + (found[at] ?? '')).join('') : tokens.length === 0 ? expected : line
+  expected.includes('…')
+    ? parts.map((part, at) => part + (found[at] ?? '')).join('')
+    : tokens.length === 0
+      ? expected
+      : line

@@ -1,8 +1,8 @@
 // Parses a lesson or guide into command blocks and their expected output.
 //
-// An `sh` block holds either shell commands or one `npx --no-install kabuki playground '#…'` link, optionally with a file
-// of actors. A `text` block lists lines that the preceding `sh` block must print, in order. Other lines may come in
-// between, and `…` matches anything.
+// An `sh` block holds either shell commands or one `npx --no-install kabuki playground '#…'` link, optionally with a
+// file of actors. A `text` block lists lines that the preceding `sh` block must print, in order. Other lines may come
+// in between, and `…` matches anything.
 //
 // HTML comments add annotations:
 // - `<!-- fails -->` before a block allows its commands to fail.
@@ -27,10 +27,17 @@ export function parsePage(text) {
     const [, file, hash] = link.exec(lines[0]) ?? []
     const fails = marks !== ''
     if (language === 'sh') blocks.push({ line, lines, fails, link: hash, file, at: index, shown: [], never: [] })
-    else if (language === 'text' && blocks.length > 0) blocks.at(-1).shown.push({ line, lines, at: index, length: whole.length })
+    else if (language === 'text' && blocks.length > 0)
+      blocks.at(-1).shown.push({ line, lines, at: index, length: whole.length })
   }
   for (const { 1: line, index } of text.matchAll(never)) blocks.findLast(({ at }) => at < index)?.never.push(line)
-  const sources = [...text.matchAll(source)].map(([, time, name, path, until, since]) => ({ time, name, path, until, since }))
+  const sources = [...text.matchAll(source)].map(([, time, name, path, until, since]) => ({
+    time,
+    name,
+    path,
+    until,
+    since
+  }))
   const others = [...text.matchAll(/<!-- not measured: (.+?) -->/g)].flatMap(([, names]) => names.split(', '))
   return { blocks, prose: proseOf(text), sources, others }
 }
@@ -51,8 +58,11 @@ const figure = new RegExp(`${variableToken.source}|${number}|${timeInWords}`, 'g
 export function findUnsourcedValues({ blocks, prose, sources, others }) {
   const blockText = blocks.flatMap(({ lines, shown }) => [...lines, ...shown.flatMap(text => text.lines)]).join('\n')
   const known = new Set([...sources.map(({ time }) => time), ...others])
-  const appearsInBlocks = name => new RegExp(`(?<![\\w.]|[a-z]-)${name.replaceAll('.', '\\.')}(?!\\w|\\.\\d)`).test(blockText)
-  return (prose.match(figure) ?? []).filter(name => !/\.000 s$/.test(name) && !known.has(name) && !appearsInBlocks(name))
+  const appearsInBlocks = name =>
+    new RegExp(`(?<![\\w.]|[a-z]-)${name.replaceAll('.', '\\.')}(?!\\w|\\.\\d)`).test(blockText)
+  return (prose.match(figure) ?? []).filter(
+    name => !/\.000 s$/.test(name) && !known.has(name) && !appearsInBlocks(name)
+  )
 }
 
 /**

@@ -7,7 +7,12 @@ import { runSeed as runStore } from '../../lib/hosts/simulator/node/store-seed.j
 import { ClusterHistory } from '../../lib/observability/history/cluster/index.js'
 import { Story } from '../../lib/observability/history/story/index.js'
 import { Playground, readLink, SystemPlayground } from '../../lib/tools/dashboard/playground/index.js'
-import { changeHistoryOf, explainScheduling, findAdjacentStep, formatMoment } from '../../lib/tools/dashboard/views/index.js'
+import {
+  changeHistoryOf,
+  explainScheduling,
+  findAdjacentStep,
+  formatMoment
+} from '../../lib/tools/dashboard/views/index.js'
 import { describeMessage } from '../../lib/tools/dashboard/views/messages/message-descriptions.js'
 import { workloads } from '../../lib/tools/sim-command/workloads/index.js'
 import { loadSystem } from '../../lib/tools/user-actors/index.js'
@@ -15,9 +20,13 @@ import { compile, importCompiled } from '../../lib/tools/user-actors/node/index.
 import { playgroundActors } from '../tools/dashboard/playground/fixture-cluster.js'
 
 const stepUs = 1_000_000
-const raftLookaheadUs = 2_500_000 // The Raft view opens before the events of interest, and the reader steps forward from there.
+// The Raft view opens before the events of interest, and the reader steps forward from there.
+const raftLookaheadUs = 2_500_000
 
-/** Throws if the link is invalid or one of its actions is rejected. `file` names a user's actors to run instead of a cluster. */
+/**
+ * Throws if the link is invalid or one of its actions is rejected. `file` names a user's actors to run instead of a
+ * cluster.
+ */
 export async function playgroundOutput(text, file) {
   const link = readLink(text)
   if (typeof link === 'string') throw new Error(link)
@@ -48,10 +57,12 @@ export async function playgroundOutput(text, file) {
   return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${formatMoment(atUs)}  ${text}`)
 }
 
-const sentencesIn = story => story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
+const sentencesIn = story =>
+  story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
 
 function* stepsAfter(history, us) {
-  for (let step = findAdjacentStep(history, us, 1); step !== undefined; step = findAdjacentStep(history, step.atUs, 1)) yield step
+  for (let step = findAdjacentStep(history, us, 1); step !== undefined; step = findAdjacentStep(history, step.atUs, 1))
+    yield step
 }
 
 /** Lists each message twice, as a description and in its raw form. */
@@ -87,7 +98,10 @@ function objectsIn(history, untilUs) {
 const formatScores = ({ candidates, rows }) =>
   rows
     .filter(({ isDecisive }) => isDecisive)
-    .map(({ name, cells }) => `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`)
+    .map(
+      ({ name, cells }) =>
+        `${name} gives ${cells.map(({ points }, at) => `${candidates[at].name} ${points ?? 'none'}`).join(', ')}`
+    )
 
 /** For a `kabuki sim` link, returns only the final result. */
 function linesOfSim({ workload, seed, options }) {

@@ -1,4 +1,5 @@
-// Checks that the reference pages match the code's commands, flags, `startCluster` options, annotations and environment variables.
+// Checks that the reference pages match the code's commands, flags, `startCluster` options, annotations and environment
+// variables.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,7 +30,9 @@ function rowsOf(page: string, heading: string): string[][] {
 
 /** Returns the concatenated sources in these folders, without comment lines. */
 function sourcesOf(...folders: string[]): string {
-  const files = folders.flatMap(folder => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name)))
+  const files = folders.flatMap(folder =>
+    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name))
+  )
   return files
     .filter(file => file.endsWith('.ts'))
     .map(read)
@@ -53,43 +56,63 @@ t.test('docs/reference/experiment.schema.json matches the faults and cluster opt
 
 t.test('docs/contributing/mutation-tests.md lists the planted bugs', async t => {
   if (isRecording) writeFileSync('docs/contributing/mutation-tests.md', renderMutationTestsPage())
-  t.equal(read('docs/contributing/mutation-tests.md'), renderMutationTestsPage(), 'the page is up to date; `npm run docs` regenerates it')
+  t.equal(
+    read('docs/contributing/mutation-tests.md'),
+    renderMutationTestsPage(),
+    'the page is up to date; `npm run docs` regenerates it'
+  )
 })
 
 t.test('docs/reference/faults.md shows the observed effects of faults', async t => {
   const page = read('docs/reference/faults.md').replace(/^\|Fault\|Target\|.*(\n\|.*)*/m, effectsTable)
   if (isRecording) writeFileSync('docs/reference/faults.md', page)
-  t.ok(read('docs/reference/faults.md').includes(effectsTable()), 'the page is up to date; `npm run docs` regenerates it')
+  t.ok(
+    read('docs/reference/faults.md').includes(effectsTable()),
+    'the page is up to date; `npm run docs` regenerates it'
+  )
 })
 
 // startCluster ---------------------------------------------------------------------------------------
 
 const startClusterPage = read('docs/reference/start-cluster.md')
 
-t.test('docs/reference/start-cluster.md has every option of startCluster, with its default and a flag that exists', async t => {
-  const source = read('lib/testing/start-cluster.ts')
-  const declaredOptions = captures(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
-  const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
-  // Parsing flags lists disabled settings explicitly, which is equivalent to omitting them.
-  const defaultOptions = { ...defaultClusterConfig, ...(await readStartOptions({ historyMs })), settings: defaultClusterConfig.settings }
-  const defaults = [...declaredOptions, ...Object.keys(defaultClusterConfig)].map(name => [
-    name,
-    JSON.stringify(defaultOptions[name]) ?? '-'
-  ])
-  const rows = rowsOf(startClusterPage, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
-  t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
-  const flags = rowsOf(read('docs/reference/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
-  const unknownFlags = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
-  t.strictSame(unknownFlags, [])
-})
+t.test(
+  'docs/reference/start-cluster.md has every option of startCluster, with its default and a flag that exists',
+  async t => {
+    const source = read('lib/testing/start-cluster.ts')
+    const declaredOptions = captures(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
+    const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
+    // Parsing flags lists disabled settings explicitly, which is equivalent to omitting them.
+    const defaultOptions = {
+      ...defaultClusterConfig,
+      ...(await readStartOptions({ historyMs })),
+      settings: defaultClusterConfig.settings
+    }
+    const defaults = [...declaredOptions, ...Object.keys(defaultClusterConfig)].map(name => [
+      name,
+      JSON.stringify(defaultOptions[name]) ?? '-'
+    ])
+    const rows = rowsOf(startClusterPage, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
+    t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
+    const flags = rowsOf(read('docs/reference/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
+    const unknownFlags = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
+    t.strictSame(unknownFlags, [])
+  }
+)
 
 t.test('docs/reference/start-cluster.md has every member of the cluster and of its client', async t => {
   const user = { 'client-certificate-data': '', 'client-key-data': '' }
-  const config = { clusters: [{ cluster: { server: 'https://127.0.0.1:1', 'certificate-authority-data': '' } }], users: [{ user }] }
+  const config = {
+    clusters: [{ cluster: { server: 'https://127.0.0.1:1', 'certificate-authority-data': '' } }],
+    users: [{ user }]
+  }
   const cluster = new RunningCluster({ kubeconfig: join(t.testdir({ config: JSON.stringify(config) }), 'config') })
-  const methodsOf = (object: object) => Object.getOwnPropertyNames(Object.getPrototypeOf(object)).filter(name => name !== 'constructor')
+  const methodsOf = (object: object) =>
+    Object.getOwnPropertyNames(Object.getPrototypeOf(object)).filter(name => name !== 'constructor')
   const fields = Object.keys(cluster).flatMap(name =>
-    ['chaos', 'clock', 'images', 'nodes'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
+    ['chaos', 'clock', 'images', 'nodes'].includes(name)
+      ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`)
+      : name
   )
   const documentedIn = (heading: string) =>
     sorted(rowsOf(startClusterPage, heading).flatMap(([cell]) => captures(cell, /`([\w.]+)[^`]*`/g)))
@@ -115,7 +138,8 @@ const notAnnotations = {
   taints: /^node(\.cloudprovider)?\.kubernetes\.io\/(?!instance-type)/,
   'types of Secrets': /\/(basic-auth|ssh-auth|dockercfg|dockerconfigjson|tls|token|service-account-token)$/,
   signers: /^kubernetes\.io\/(kube-apiserver-.*|kubelet-serving|legacy-unknown)$/,
-  'controllers, provisioners and an image': /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|faulty|any)$/,
+  'controllers, provisioners and an image':
+    /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|faulty|any)$/,
   'prefixes of resources': /^kubernetes\.io\/$|^deviceclass\./
 }
 
@@ -156,7 +180,9 @@ t.test('docs/reference/annotations.md lists exactly the environment variables th
   const inSource = [
     versionVariable,
     ...captures(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
-    ...captures(source, /\{([^{}]*)\} = (?:\w+\.)?env(?:ironment)?\b/g).flatMap(names => captures(names, /\b([A-Z][A-Z\d_]+)\b/g))
+    ...captures(source, /\{([^{}]*)\} = (?:\w+\.)?env(?:ironment)?\b/g).flatMap(names =>
+      captures(names, /\b([A-Z][A-Z\d_]+)\b/g)
+    )
   ]
   /**
    * Variables that the patterns above miss, because they are read indirectly or set for other programs. Each maps to

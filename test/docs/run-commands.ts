@@ -45,19 +45,29 @@ export function checkBlockOutputs(t, blocks, output: string, variablePattern = h
   }
 }
 
-/** Runs a script and returns all its output. The kabuki on its PATH is the current build, with this test's own ports. */
+/**
+ * Runs a script and returns all its output. The kabuki on its PATH is the current build, with this test's own ports.
+ */
 async function runInShell(t, script) {
   const directory = mkdtempSync(join(tmpdir(), 'kabuki-lessons-'))
   const kabuki = join(directory, 'kabuki')
   const ports = `--port ${portStart} --page-port ${portStart + 5}`
-  writeFileSync(kabuki, `#!/bin/sh\n[ "$1" = up ] && set -- "$@" ${ports}\nexec '${process.execPath}' '${command}' "$@"\n`)
+  writeFileSync(
+    kabuki,
+    `#!/bin/sh\n[ "$1" = up ] && set -- "$@" ${ports}\nexec '${process.execPath}' '${command}' "$@"\n`
+  )
   symlinkSync(resolve('examples'), join(directory, 'examples'))
   chmodSync(kabuki, 0o755)
   const { NODE_OPTIONS: _, ...env } = process.env
   const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
   const run = script => {
     const stdio = ['ignore', 'pipe', 'inherit']
-    const child = spawn('bash', ['-c', script], { cwd: directory, env: { ...env, ...kubectlEnv(directory), PATH }, stdio, detached: true })
+    const child = spawn('bash', ['-c', script], {
+      cwd: directory,
+      env: { ...env, ...kubectlEnv(directory), PATH },
+      stdio,
+      detached: true
+    })
     // Kill the whole process group, including the command that hangs.
     const timer = setTimeout(() => process.kill(-child.pid), shellMsMax)
     let output = ''

@@ -4,7 +4,10 @@
 import { hashToken, variableToken } from './match-output.js'
 import { evaluateSource, parsePage } from './parse-page.js'
 
-/** Returns the updated page. `updates` holds each output block's position, and the lines that `matchOutput` matched for it. */
+/**
+ * Returns the updated page. `updates` holds each output block's position, and the lines that `matchOutput` matched for
+ * it.
+ */
 export function updatePage(text, updates) {
   const { sources, others } = parsePage(text)
   const constants = new Set([...others, ...sources.flatMap(({ name, time }) => (name === undefined ? [] : [time]))])
@@ -13,7 +16,9 @@ export function updatePage(text, updates) {
     names: new Map(found.flatMap(line => line.tokens.map((old, at) => [old, line.found[at]])).reverse())
   }))
   const newValueOf = (old, position) => {
-    const near = changes.filter(({ names }) => names.has(old)).sort((a, b) => Math.abs(a.at - position) - Math.abs(b.at - position))
+    const near = changes
+      .filter(({ names }) => names.has(old))
+      .sort((a, b) => Math.abs(a.at - position) - Math.abs(b.at - position))
     return constants.has(old) ? old : (near[0]?.names.get(old) ?? old)
   }
   const updateRange = (from, until) =>

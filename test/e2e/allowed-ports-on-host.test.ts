@@ -34,15 +34,34 @@ async function check(t: Test, runtime: string, pods: Record<string, readonly [st
   late.server.close()
   const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-allowed-`)
   const fetchHost = `fetch('http://${host}:${listed.port}').then(response => response.text()).then(console.log, console.log)`
-  fs.writeFileSync(`${folder}/app.mjs`, `setInterval(() => ${fetchHost}, 500)\nexport default () => new Promise(() => {})`)
-  const args = ['--runtime', runtime, '--nodes', '1', `--allow-host-ports=${listed.port},${late.port}`, `--image=app=${folder}/app.mjs`]
+  fs.writeFileSync(
+    `${folder}/app.mjs`,
+    `setInterval(() => ${fetchHost}, 500)\nexport default () => new Promise(() => {})`
+  )
+  const args = [
+    '--runtime',
+    runtime,
+    '--nodes',
+    '1',
+    `--allow-host-ports=${listed.port},${late.port}`,
+    `--image=app=${folder}/app.mjs`
+  ]
   const cluster = await TestCluster.up({ args, env: { XDG_CACHE_HOME: folder } })
   t.teardown(async () => {
     await cluster.end()
     fs.rmSync(folder, { recursive: true, force: true })
   })
   for (const [name, [image, spec = {}]] of Object.entries(pods))
-    await cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec })}`, '--', 'sleep', '1000')
+    await cluster.kubectlOk(
+      'run',
+      name,
+      '--image',
+      image,
+      `--overrides=${JSON.stringify({ spec })}`,
+      '--',
+      'sleep',
+      '1000'
+    )
   await cluster.kubectlOk('run', 'app', '--image', 'app')
   await cluster.kubectlOk('create', 'service', 'externalname', 'db', '--external-name', host)
   await until('the module reaches the host', async () => /hello/.test(await cluster.kubectlOk('logs', 'app')))
@@ -80,22 +99,31 @@ async function check(t: Test, runtime: string, pods: Record<string, readonly [st
   await expectOutput(get(late.port), /hello/)
 }
 
-t.test('stand-in pods reach only the allowed host ports', { timeout }, t => check(t, 'stand-in', { 'stand-in': ['busybox'] }))
+t.test('stand-in pods reach only the allowed host ports', { timeout }, t =>
+  check(t, 'stand-in', { 'stand-in': ['busybox'] })
+)
 
-t.test('real containers reach only the allowed host ports', { timeout, skip: containerSkipReason() ?? false }, async t => {
-  const registry = await startRegistry(['busybox'])
-  t.teardown(() => registry.stop())
-  const image = registry.image('busybox')
-  await check(t, 'runc', {
-    real: [image],
-    'host-network': [image, { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }],
-    'stand-in': ['busybox', { runtimeClassName: 'stand-in' }]
-  })
-})
+t.test(
+  'real containers reach only the allowed host ports',
+  { timeout, skip: containerSkipReason() ?? false },
+  async t => {
+    const registry = await startRegistry(['busybox'])
+    t.teardown(() => registry.stop())
+    const image = registry.image('busybox')
+    await check(t, 'runc', {
+      real: [image],
+      'host-network': [image, { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }],
+      'stand-in': ['busybox', { runtimeClassName: 'stand-in' }]
+    })
+  }
+)
 
 t.test('invalid allowHostPorts options are rejected', { timeout }, async t => {
   for (const port of [0, 65_536, '53/udp'])
     await t.rejects(startCluster({ allowHostPorts: [80, port as number] }), /TCP ports from 1 to 65535/)
   await t.rejects(startCluster({ allowHostPorts: [80], runtime: 'simulated' }), /no effect with --runtime simulated/)
-  await t.rejects(startCluster({ allowHostPorts: [80], serviceCidr: '10.0.0.0/16' }), /another --service-cluster-ip-range/)
+  await t.rejects(
+    startCluster({ allowHostPorts: [80], serviceCidr: '10.0.0.0/16' }),
+    /another --service-cluster-ip-range/
+  )
 })

@@ -23,7 +23,11 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
       const args = [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' ')]
       execFile(kubectlPath(), args, { env: { HOME: cluster.dataDir } }, (_error, out, err) => resolve(out + err))
     })
-  const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } })
+  const configMap = (name: string) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, namespace: 'default' }
+  })
   const exists = (name: string): Promise<boolean> => client.read(configMap(name)).then(Boolean, () => false)
   const creates = { user: 'kubernetes-admin', verb: 'create', resource: 'configmaps' }
 
@@ -82,7 +86,12 @@ t.test('API fault rules work on a cluster with two API servers', { skip, timeout
     await t.rejects(idle.held(1, { timeoutMs: 50 }), /it never fired/)
     t.match(await idle.heal(), /never fired/)
     const rule = await chaos.api({ targets: ['scheduler'], resource: 'pods/binding', hold: 'before' })
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'web' },
+      spec: { containers: [{ name: 'web', image: 'nginx' }] }
+    }
     await client.create(pod)
     await rule.held()
     t.equal((await client.read(pod)).spec.nodeName, undefined)

@@ -21,7 +21,10 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
   const admin = readKubeconfig(cluster.kubeconfig)
   const session = connectHttp2(admin)
   const send = (request: RawRequest): Promise<RawResponse> => requestOverHttp2(session, request)
-  t.equal((await send({ method: 'POST', path: configMaps, headers: json, body: JSON.stringify(existingConfigMap) })).status, 201)
+  t.equal(
+    (await send({ method: 'POST', path: configMaps, headers: json, body: JSON.stringify(existingConfigMap) })).status,
+    201
+  )
   const listObjectVersions = async (): Promise<object> => {
     const { json: list } = await send({ path: '/api/v1/configmaps' })
     const { json: deploymentList } = await send({ path: deployments })
@@ -39,14 +42,17 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
   await t.test("each bad request gets upstream's error over HTTP/1.1 and HTTP/2, and changes nothing", async t => {
     for (const { name, status, reason, message, ...request } of badRequests) {
       for (const protocol of ['HTTP/1.1', 'HTTP/2']) {
-        const response = await (protocol === 'HTTP/2' ? send(request) : requestOverHttp1(admin, request)).catch(error => error as Error)
+        const response = await (protocol === 'HTTP/2' ? send(request) : requestOverHttp1(admin, request)).catch(
+          error => error as Error
+        )
         if (response instanceof Error) {
           t.fail(`${name}, ${protocol}: ${response.message}`)
           continue
         }
         t.equal(response.status, status, `${name}, ${protocol}: ${response.text.slice(0, 300)}`)
         t.match(response.json?.message ?? response.text, message, name)
-        if (reason !== undefined) t.hasStrict(response.json, { kind: 'Status', status: 'Failure', reason, code: status }, name)
+        if (reason !== undefined)
+          t.hasStrict(response.json, { kind: 'Status', status: 'Failure', reason, code: status }, name)
       }
     }
     t.strictSame(await listObjectVersions(), before, 'nothing was written')
@@ -97,36 +103,46 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
     t.strictSame(await listObjectVersions(), before)
   })
 
-  await t.test('a client without a certificate can read only health and version, and a certificate from another CA gets 401', async t => {
-    const { server, ca } = admin
-    const otherPki = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
-    const untrustedClients = [
-      { credentials: { server, ca }, status: 403, reason: 'Forbidden', health: 200 },
-      {
-        credentials: { server, ca, cert: otherPki.admin.certPem, key: otherPki.admin.keyPem },
-        status: 401,
-        reason: 'Unauthorized',
-        health: 401
+  await t.test(
+    'a client without a certificate can read only health and version, and a certificate from another CA gets 401',
+    async t => {
+      const { server, ca } = admin
+      const otherPki = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+      const untrustedClients = [
+        { credentials: { server, ca }, status: 403, reason: 'Forbidden', health: 200 },
+        {
+          credentials: { server, ca, cert: otherPki.admin.certPem, key: otherPki.admin.keyPem },
+          status: 401,
+          reason: 'Unauthorized',
+          health: 401
+        }
+      ]
+      for (const { credentials, status, reason, health } of untrustedClients) {
+        const untrustedSession = connectHttp2(credentials)
+        for (const path of [configMaps, '/apis', '/openapi/v2', '/metrics', '/api/v1/secrets?watch=1']) {
+          const first = await requestOverHttp1(credentials, { path })
+          t.equal(first.status, status, path)
+          t.hasStrict(first.json, { kind: 'Status', reason }, path)
+          t.equal((await requestOverHttp2(untrustedSession, { path })).status, status, path)
+        }
+        t.equal(
+          (
+            await requestOverHttp2(untrustedSession, {
+              method: 'POST',
+              path: configMaps,
+              headers: json,
+              body: configMapJson('x')
+            })
+          ).status,
+          status
+        )
+        for (const path of ['/healthz', '/livez', '/readyz', '/version'])
+          t.equal((await requestOverHttp1(credentials, { path })).status, health, path)
+        untrustedSession.close()
       }
-    ]
-    for (const { credentials, status, reason, health } of untrustedClients) {
-      const untrustedSession = connectHttp2(credentials)
-      for (const path of [configMaps, '/apis', '/openapi/v2', '/metrics', '/api/v1/secrets?watch=1']) {
-        const first = await requestOverHttp1(credentials, { path })
-        t.equal(first.status, status, path)
-        t.hasStrict(first.json, { kind: 'Status', reason }, path)
-        t.equal((await requestOverHttp2(untrustedSession, { path })).status, status, path)
-      }
-      t.equal(
-        (await requestOverHttp2(untrustedSession, { method: 'POST', path: configMaps, headers: json, body: configMapJson('x') })).status,
-        status
-      )
-      for (const path of ['/healthz', '/livez', '/readyz', '/version'])
-        t.equal((await requestOverHttp1(credentials, { path })).status, health, path)
-      untrustedSession.close()
+      t.strictSame(await listObjectVersions(), before)
     }
-    t.strictSame(await listObjectVersions(), before)
-  })
+  )
 
   await t.test('the cluster listens only on loopback', { skip: skipUnlessLinux }, async t => {
     t.ok(listeningAddressesOf(cluster.process.pid as number).length > 0)
@@ -145,7 +161,8 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
 
   await t.test('a watch from an expired resource version ends with 410', async t => {
     const { json: start } = await send({ path: configMaps })
-    // A create gets a 504 if the store stalls for a second, because the API server cannot safely send it again. A client repeats it.
+    // A create gets a 504 if the store stalls for a second, because the API server cannot safely send it again. A
+    // client repeats it.
     const write = async (name: string, round: number, mayRepeat = true): Promise<RawResponse> => {
       const request = { headers: json, body: configMapJson(name, { data: { i: String(round) } }) }
       const updated = await send({ ...request, method: 'PUT', path: `${configMaps}/${name}` })
@@ -159,7 +176,9 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
         []
       )
     }
-    const old = await send({ path: `${configMaps}?watch=1&timeoutSeconds=2&resourceVersion=${start.metadata.resourceVersion}` })
+    const old = await send({
+      path: `${configMaps}?watch=1&timeoutSeconds=2&resourceVersion=${start.metadata.resourceVersion}`
+    })
     const first = JSON.parse(old.text.split('\n')[0] as string)
     const status = first.type === 'ERROR' ? first.object : first
     t.match(status, { kind: 'Status', code: 410, reason: 'Expired', message: /too old resource version/ })
@@ -171,7 +190,10 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
       actors.filter(({ restarts }) => restarts > 0).map(({ address }) => address),
       []
     )
-    t.notMatch(readFileSync(path.join(dataDir, 'logs', 'control-0', 'apiserver.log'), 'utf8'), /request failed|"failed"/)
+    t.notMatch(
+      readFileSync(path.join(dataDir, 'logs', 'control-0', 'apiserver.log'), 'utf8'),
+      /request failed|"failed"/
+    )
   })
 
   await t.test('store members report a corrupt or torn log and recover without data loss', async t => {
@@ -250,7 +272,10 @@ function corruptMiddle(file: string): void {
   writeFileSync(file, bytes)
 }
 
-/** Imitates a write that started but never finished. Truncating the log before its end mark would count as corruption instead. */
+/**
+ * Imitates a write that started but never finished. Truncating the log before its end mark would count as corruption
+ * instead.
+ */
 function appendTornWrite(file: string): void {
   const bytes = readFileSync(file)
   const end = writtenBytes(bytes)

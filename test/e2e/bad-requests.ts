@@ -40,7 +40,15 @@ export const badRequests: BadRequest[] = [
     message: /invalid character|JSON/
   },
   { name: 'an empty body', method: 'POST', path: configMaps, headers: json, body: '', status: 400, message: /./ },
-  { name: 'a list instead of an object', method: 'POST', path: configMaps, headers: json, body: '[]', status: 400, message: /./ },
+  {
+    name: 'a list instead of an object',
+    method: 'POST',
+    path: configMaps,
+    headers: json,
+    body: '[]',
+    status: 400,
+    message: /./
+  },
   {
     name: 'truncated YAML',
     method: 'POST',
@@ -102,7 +110,12 @@ export const badRequests: BadRequest[] = [
     method: 'POST',
     path: deployments,
     headers: json,
-    body: JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'x' }, spec: { replicas: 'three' } }),
+    body: JSON.stringify({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'x' },
+      spec: { replicas: 'three' }
+    }),
     status: 400,
     message: /cannot unmarshal string into Go struct field .*replicas of type int32/
   },
@@ -199,8 +212,18 @@ export const badRequests: BadRequest[] = [
     message: /field label not supported|not a known field selector/
   },
   { name: 'a bad limit', path: `${configMaps}?limit=many`, status: 400, message: /./ },
-  { name: 'a bad resourceVersion', path: `${configMaps}?resourceVersion=soon`, status: 400, message: /resource ?[vV]ersion/ },
-  { name: 'a bad continue token', path: `${configMaps}?limit=1&continue=nonsense`, status: 400, message: /continue key is not valid/ },
+  {
+    name: 'a bad resourceVersion',
+    path: `${configMaps}?resourceVersion=soon`,
+    status: 400,
+    message: /resource ?[vV]ersion/
+  },
+  {
+    name: 'a bad continue token',
+    path: `${configMaps}?limit=1&continue=nonsense`,
+    status: 400,
+    message: /continue key is not valid/
+  },
   {
     name: 'a resourceVersion of the future',
     path: `${configMaps}?resourceVersion=999999999&timeout=1s`,

@@ -67,44 +67,72 @@ const kernelRulesScenario: Scenario = {
 }
 
 for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.env.ONLY ?? '')))
-  t.test(runtime, { skip: skipUnlessLong || (runtime === 'runc' && containerSkipReason()) || false, timeout: 600_000 }, async t => {
-    const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-probes-`)
-    const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
-    const cluster = await TestCluster.up({ args: ['--runtime', runtime, '--nodes', '2', '--stores', '1'], env: { XDG_CACHE_HOME: folder } })
-    t.teardown(async () => {
-      await Promise.all([cluster.end(), registry?.stop()])
-      fs.rmSync(folder, { recursive: true, force: true })
-    })
-    const httpd = ['sh', '-c', `mkdir -p ${root}; hostname >${root}/index.html; exec httpd -f -h ${root}`]
-    const manifests = manifestsOf(registry ? { image: registry.image('busybox'), command: httpd } : { image: 'nginx' })
-    const chaosRun = (...args: string[]) =>
-      runNode([command, 'chaos', 'run', ...args, '--data-dir', cluster.dataDir, '-o', 'json'], {}, 200_000)
-    const runExperiment = async (probes: readonly object[], steps: readonly object[]): Promise<ExperimentReport> => {
-      fs.writeFileSync(`${folder}/x.yaml`, JSON.stringify({ manifests: probes.length === 0 ? manifests : [], probes, steps }))
-      return JSON.parse((await chaosRun(`${folder}/x.yaml`)).stdout)
-    }
-    const execInAllPods = async (line: string): Promise<void> => {
-      for (const { metadata } of (await cluster.get('pods')).items) await cluster.kubectlOk('exec', metadata.name, '--', 'sh', '-c', line)
-    }
-    t.strictSame(problemsOf(await runExperiment([], [{ wait: '1s' }])), [])
-    await execInAllPods(`echo hello >${root}/page`)
-    const removePage = async (): Promise<void> => {
-      await until('the experiment has begun', async () => fs.existsSync(`${folder}/begun`))
-      await execInAllPods(`rm ${root}/page`)
-      fs.writeFileSync(`${folder}/removed`, '')
-    }
+  t.test(
+    runtime,
+    { skip: skipUnlessLong || (runtime === 'runc' && containerSkipReason()) || false, timeout: 600_000 },
+    async t => {
+      const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-probes-`)
+      const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
+      const cluster = await TestCluster.up({
+        args: ['--runtime', runtime, '--nodes', '2', '--stores', '1'],
+        env: { XDG_CACHE_HOME: folder }
+      })
+      t.teardown(async () => {
+        await Promise.all([cluster.end(), registry?.stop()])
+        fs.rmSync(folder, { recursive: true, force: true })
+      })
+      const httpd = ['sh', '-c', `mkdir -p ${root}; hostname >${root}/index.html; exec httpd -f -h ${root}`]
+      const manifests = manifestsOf(
+        registry ? { image: registry.image('busybox'), command: httpd } : { image: 'nginx' }
+      )
+      const chaosRun = (...args: string[]) =>
+        runNode([command, 'chaos', 'run', ...args, '--data-dir', cluster.dataDir, '-o', 'json'], {}, 200_000)
+      const runExperiment = async (probes: readonly object[], steps: readonly object[]): Promise<ExperimentReport> => {
+        fs.writeFileSync(
+          `${folder}/x.yaml`,
+          JSON.stringify({ manifests: probes.length === 0 ? manifests : [], probes, steps })
+        )
+        return JSON.parse((await chaosRun(`${folder}/x.yaml`)).stdout)
+      }
+      const execInAllPods = async (line: string): Promise<void> => {
+        for (const { metadata } of (await cluster.get('pods')).items)
+          await cluster.kubectlOk('exec', metadata.name, '--', 'sh', '-c', line)
+      }
+      t.strictSame(problemsOf(await runExperiment([], [{ wait: '1s' }])), [])
+      await execInAllPods(`echo hello >${root}/page`)
+      const removePage = async (): Promise<void> => {
+        await until('the experiment has begun', async () => fs.existsSync(`${folder}/begun`))
+        await execInAllPods(`rm ${root}/page`)
+        fs.writeFileSync(`${folder}/removed`, '')
+      }
 
-    const probeFlagResult = await chaosRun(
-      '--for=1s',
-      '--faults=slow',
-      '--seed=1',
-      '--probe={ call: service/web, node: worker-2, answered: { atMost: 0% } }'
-    )
-    t.hasStrict(JSON.parse(probeFlagResult.stdout), { ok: false, probes: [{ nodes: ['worker-2'] }] }, '--probe takes options and bounds')
+      const probeFlagResult = await chaosRun(
+        '--for=1s',
+        '--faults=slow',
+        '--seed=1',
+        '--probe={ call: service/web, node: worker-2, answered: { atMost: 0% } }'
+      )
+      t.hasStrict(
+        JSON.parse(probeFlagResult.stdout),
+        { ok: false, probes: [{ nodes: ['worker-2'] }] },
+        '--probe takes options and bounds'
+      )
 
-    for (const { title, probes, steps, warnings } of [...serverScenarios, ...(registry ? [kernelRulesScenario] : []), ...scenarios]) {
-      const [report] = await Promise.all([runExperiment(probes, steps), steps.some(step => 'run' in step) && removePage()])
-      t.strictSame(problemsOf(report), [], `${title} (${report.probes.map(({ answered, calls }) => `${answered}/${calls}`).join(', ')})`)
-      if (warnings !== undefined) t.match(report.warnings.join(), warnings)
+      for (const { title, probes, steps, warnings } of [
+        ...serverScenarios,
+        ...(registry ? [kernelRulesScenario] : []),
+        ...scenarios
+      ]) {
+        const [report] = await Promise.all([
+          runExperiment(probes, steps),
+          steps.some(step => 'run' in step) && removePage()
+        ])
+        t.strictSame(
+          problemsOf(report),
+          [],
+          `${title} (${report.probes.map(({ answered, calls }) => `${answered}/${calls}`).join(', ')})`
+        )
+        if (warnings !== undefined) t.match(report.warnings.join(), warnings)
+      }
     }
-  })
+  )

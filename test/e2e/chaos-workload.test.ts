@@ -23,11 +23,14 @@ workload:
   settle: 1s
 `
 
-t.test('clients survive faults, and a second run in the same cluster finds the writes that a restart loses', options, async t => {
-  const cluster = await TestCluster.up({ args: ['--nodes', '3'] })
-  t.teardown(() => cluster.end())
-  const directory = t.testdir({
-    'safe.yaml': `${base}steps:
+t.test(
+  'clients survive faults, and a second run in the same cluster finds the writes that a restart loses',
+  options,
+  async t => {
+    const cluster = await TestCluster.up({ args: ['--nodes', '3'] })
+    t.teardown(() => cluster.end())
+    const directory = t.testdir({
+      'safe.yaml': `${base}steps:
   - wait: { writes: 10 }
   - drain: worker-2
   - fault: { action: kill, targets: [dns], for: 1s }
@@ -37,7 +40,7 @@ t.test('clients survive faults, and a second run in the same cluster finds the w
   - fault: { action: partition, targets: [{ podFrom: echo db-0 }, worker-1] }
   - wait: 3s
   - { name: the replaced clients write, wait: { writes: 10 } }`,
-    'lossy.yaml': `${base}probes: [{ call: service/db, protocol: tcp }]
+      'lossy.yaml': `${base}probes: [{ call: service/db, protocol: tcp }]
 steps:
   - expect: { get: daemonsets, count: 1 }
   - wait: { writes: 10 }
@@ -45,22 +48,24 @@ steps:
   - wait: { writes: 10 }
   - fault: { action: kill, targets: ['control-*,worker-*'] }
   - wait: { writes: 10 }`
-  })
-  const run = (file, ...flags) => runUndisturbed([command, 'chaos', 'run', `${directory}/${file}`, '--data-dir', cluster.dataDir, ...flags])
-  const safe = await run('safe.yaml')
-  t.equal(safe.code, 0, safe.stdout + safe.stderr)
-  const lossy = await run('lossy.yaml', '-o', 'json', '--html', `${directory}/page.html`)
-  const { workload, timeline, checks } = JSON.parse(lossy.stdout)
-  t.strictSame(
-    [lossy.code, timeline, checks.filter(({ result }) => result !== 'passed').map(({ group }) => group)],
-    [1, undefined, ['workload']]
-  )
-  t.match(workload.summary, /were lost, .*before .*the power loss of db-0's node worker-1/)
-  t.match(
-    readFileSync(`${directory}/page.html`, 'utf8'),
-    new RegExp(` ${workload.writes.lost} acknowledged, but lost.*<b>service/db</b>`, 's')
-  )
-})
+    })
+    const run = (file, ...flags) =>
+      runUndisturbed([command, 'chaos', 'run', `${directory}/${file}`, '--data-dir', cluster.dataDir, ...flags])
+    const safe = await run('safe.yaml')
+    t.equal(safe.code, 0, safe.stdout + safe.stderr)
+    const lossy = await run('lossy.yaml', '-o', 'json', '--html', `${directory}/page.html`)
+    const { workload, timeline, checks } = JSON.parse(lossy.stdout)
+    t.strictSame(
+      [lossy.code, timeline, checks.filter(({ result }) => result !== 'passed').map(({ group }) => group)],
+      [1, undefined, ['workload']]
+    )
+    t.match(workload.summary, /were lost, .*before .*the power loss of db-0's node worker-1/)
+    t.match(
+      readFileSync(`${directory}/page.html`, 'utf8'),
+      new RegExp(` ${workload.writes.lost} acknowledged, but lost.*<b>service/db</b>`, 's')
+    )
+  }
+)
 
 t.test('containers that run no commands give no verdict', options, async t => {
   const directory = t.testdir({
@@ -71,9 +76,12 @@ t.test('containers that run no commands give no verdict', options, async t => {
   t.match(await run('--sim'), { code: 2, stderr: /remove\s+--sim/ })
 })
 
-t.test('only the clients of an isolated node keep its Services, even after it has lost their endpoints', options, async t => {
-  const directory = t.testdir({
-    'x.yaml': `${base.replace('spec: { selector', 'spec: { clusterIP: None, selector')}
+t.test(
+  'only the clients of an isolated node keep its Services, even after it has lost their endpoints',
+  options,
+  async t => {
+    const directory = t.testdir({
+      'x.yaml': `${base.replace('spec: { selector', 'spec: { clusterIP: None, selector')}
 cluster: { nodes: 2, stores: 1, nodeGrace: 4s }
 probes: [{ call: pod/db-0, command: redis-cli -h db ping, longestOutage: { atLeast: 4s } }]
 steps:
@@ -81,19 +89,33 @@ steps:
   - wait: { get: pod/db-0, condition: Ready=False }
   - { wait: { failover: true }, within: 4s }
   - { wait: { writes: 10 }, within: 20s }`
-  })
-  const { code, stdout } = await runUndisturbed([command, 'chaos', 'run', `${directory}/x.yaml`, '--history', directory])
-  t.equal(code, 2, stdout)
-  t.match(stdout, /ended\s+before\s+a\s+failover/)
-  t.notMatch(stdout, /FAILED|healthy again/)
-  t.match(stdout, /no failover happened within 4.0s.*no failover happened during the partition/s)
-  t.match(JSON.parse(readFileSync(`${directory}/x.json`, 'utf8')), [{ index: 0, time: 0, type: 'invoke', f: 'add' }, { type: 'ok' }])
-})
+    })
+    const { code, stdout } = await runUndisturbed([
+      command,
+      'chaos',
+      'run',
+      `${directory}/x.yaml`,
+      '--history',
+      directory
+    ])
+    t.equal(code, 2, stdout)
+    t.match(stdout, /ended\s+before\s+a\s+failover/)
+    t.notMatch(stdout, /FAILED|healthy again/)
+    t.match(stdout, /no failover happened within 4.0s.*no failover happened during the partition/s)
+    t.match(JSON.parse(readFileSync(`${directory}/x.json`, 'utf8')), [
+      { index: 0, time: 0, type: 'invoke', f: 'add' },
+      { type: 'ok' }
+    ])
+  }
+)
 
-t.test('a long-lived client that hangs or dies is restarted, and one that prints garbage prevents a pass', options, async t => {
-  const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
-  t.teardown(() => cluster.end())
-  const client = `while read -r line; do
+t.test(
+  'a long-lived client that hangs or dies is restarted, and one that prints garbage prevents a pass',
+  options,
+  async t => {
+    const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
+    t.teardown(() => cluster.end())
+    const client = `while read -r line; do
   value=\${line#*value?:}; value=\${value%%,*}
   case $value in
     null) echo "{\\"type\\":\\"ok\\",\\"value\\":[$(redis-cli -h db smembers values | tr '\\n' , | sed 's/,$//')]}" ;;
@@ -101,22 +123,32 @@ t.test('a long-lived client that hangs or dies is restarted, and one that prints
     *) redis-cli -h db sadd values $value >&2 && echo '{"type":"ok"}' ;;
   esac
 done`
-  const mistakes = [
-    ['sleep 1000', 0, /1 indeterminate\s+1 failed: it reached its `timeout`/],
-    ['echo crash >&2; exit 3', 0, /1 indeterminate\s+1 failed: the client exited with 3: crash/],
-    ['echo hello', 2, /printed `hello`, which is not one line of JSON/],
-    [`echo '{"type":"ok"}'`, 1, /1 of \d+ acknowledged writes was lost/]
-  ] as const
-  const fileOf = mistake =>
-    `${base.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
-  const directory = t.testdir({
-    'client.sh': client,
-    ...Object.fromEntries(mistakes.map(([mistake], index) => [`${index}.yaml`, fileOf(mistake)]))
-  })
-  for (const [index, [mistake, code, stdout]] of mistakes.entries())
-    t.match(
-      await runUndisturbed([command, 'chaos', 'run', `${directory}/${index}.yaml`, '--data-dir', cluster.dataDir, '--out', directory]),
-      { code, stdout },
-      mistake
-    )
-})
+    const mistakes = [
+      ['sleep 1000', 0, /1 indeterminate\s+1 failed: it reached its `timeout`/],
+      ['echo crash >&2; exit 3', 0, /1 indeterminate\s+1 failed: the client exited with 3: crash/],
+      ['echo hello', 2, /printed `hello`, which is not one line of JSON/],
+      [`echo '{"type":"ok"}'`, 1, /1 of \d+ acknowledged writes was lost/]
+    ] as const
+    const fileOf = mistake =>
+      `${base.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
+    const directory = t.testdir({
+      'client.sh': client,
+      ...Object.fromEntries(mistakes.map(([mistake], index) => [`${index}.yaml`, fileOf(mistake)]))
+    })
+    for (const [index, [mistake, code, stdout]] of mistakes.entries())
+      t.match(
+        await runUndisturbed([
+          command,
+          'chaos',
+          'run',
+          `${directory}/${index}.yaml`,
+          '--data-dir',
+          cluster.dataDir,
+          '--out',
+          directory
+        ]),
+        { code, stdout },
+        mistake
+      )
+  }
+)

@@ -42,15 +42,33 @@ t.test('`kabuki chaos run --check` finds no violation when each controller has i
 
 async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   const replicaFlags = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
-  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--node-grace', '5s', ...replicaFlags, ...flags] })
+  const cluster = await TestCluster.up({
+    dataDir: t.testdir(),
+    args: ['--node-grace', '5s', ...replicaFlags, ...flags]
+  })
   t.teardown(() => cluster.end('SIGKILL'))
-  const args = ['chaos', 'run', '--check', '--for', `${seconds}s`, '--seed', String(seed), '--data-dir', cluster.dataDir, '-o', 'json']
+  const args = [
+    'chaos',
+    'run',
+    '--check',
+    '--for',
+    `${seconds}s`,
+    '--seed',
+    String(seed),
+    '--data-dir',
+    cluster.dataDir,
+    '-o',
+    'json'
+  ]
   const { code, stdout, stderr } = await runNode([command, ...args], {}, timeoutMs)
   t.equal(code, 0, `chaos run succeeds with seed ${seed}: ${stderr}${stdout.slice(0, 10_000)}`)
   const report = JSON.parse(stdout) as ChaosReport
   t.ok(report.ok)
   t.equal(report.seed, seed)
-  t.ok(report.acknowledged > 20, `more than 20 writes were acknowledged (${report.acknowledged} of ${report.operations} operations)`)
+  t.ok(
+    report.acknowledged > 20,
+    `more than 20 writes were acknowledged (${report.acknowledged} of ${report.operations} operations)`
+  )
   t.ok(Object.values(report.faults).reduce((sum, count) => sum + count, 0) >= 3, JSON.stringify(report.faults))
   t.comment(JSON.stringify({ ...report, violations: undefined }))
   const { cuts, actors, timeScale } = await cluster.status()
@@ -78,7 +96,18 @@ t.test(
     await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
     await cluster.kubectlOk('rollout', 'status', 'deployment/web')
     const probe = '--probe={ call: service/web, answered: { atMost: 0% } }'
-    const args = ['chaos', 'run', '--for=6s', '--faults=clock-jump', '--seed=1', probe, '--data-dir', cluster.dataDir, '--out', folder]
+    const args = [
+      'chaos',
+      'run',
+      '--for=6s',
+      '--faults=clock-jump',
+      '--seed=1',
+      probe,
+      '--data-dir',
+      cluster.dataDir,
+      '--out',
+      folder
+    ]
     const { stdout } = await runNode(['--require', join(folder, 'stall.cjs'), command, ...args], {}, timeoutMs)
     t.match(stdout, /^not counted: service\/web answers at most 0%\n {4}\S/m)
     t.match(stdout, /^no verdict: this machine was too busy/m)
@@ -88,50 +117,65 @@ t.test(
   }
 )
 
-t.test('an interrupted chaos run heals its faults and deletes its namespace', { timeout: 120_000, skip: skipUnlessLong }, async t => {
-  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
-  t.teardown(() => cluster.end('SIGKILL'))
-  t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)
-  t.match(await cluster.kabukiOk('chaos', 'heal'), /healed all links/)
-  const history = join(cluster.dataDir, 'history')
-  const args = [
-    'chaos',
-    'run',
-    '--seed',
-    '3',
-    '--check',
-    '--for',
-    '1h',
-    '--faults',
-    'cut,isolate',
-    '--history',
-    history,
-    '--data-dir',
-    cluster.dataDir
-  ]
-  const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
-  t.teardown(() => child.kill('SIGKILL'))
-  let output = ''
-  child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    output += text
-  })
-  const exited = new Promise(resolve => child.once('exit', resolve))
-  const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
-  await until('a finalizer holds something', async () => (await cluster.kubectl(...finalizers)).stdout !== '')
-  await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
-  child.kill('SIGINT')
-  t.equal(await exited, 130)
-  t.match(output, /all faults are healed/)
-  t.strictSame((await cluster.status()).cuts, [])
-  await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
-  t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
-  const zone = async () =>
-    (await cluster.kubectl('get', 'node', 'worker-2', '-o', 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}')).stdout
-  t.equal(await zone(), 'b')
-  t.match(await cluster.kabukiOk('chaos', 'terminate', 'worker-2'), /terminated worker-2/)
-  await until('a node without an instance is deleted', async () =>
-    (await cluster.kubectl('get', 'node', 'worker-2')).stderr.includes('NotFound')
-  )
-  await cluster.kabukiOk('chaos', 'resume', 'worker-2')
-  await until('a new instance replaces the node', async () => (await zone()) === 'b')
-})
+t.test(
+  'an interrupted chaos run heals its faults and deletes its namespace',
+  { timeout: 120_000, skip: skipUnlessLong },
+  async t => {
+    const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
+    t.teardown(() => cluster.end('SIGKILL'))
+    t.match(
+      await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'),
+      /slowed worker-1 and all others by 20ms/
+    )
+    t.match(await cluster.kabukiOk('chaos', 'heal'), /healed all links/)
+    const history = join(cluster.dataDir, 'history')
+    const args = [
+      'chaos',
+      'run',
+      '--seed',
+      '3',
+      '--check',
+      '--for',
+      '1h',
+      '--faults',
+      'cut,isolate',
+      '--history',
+      history,
+      '--data-dir',
+      cluster.dataDir
+    ]
+    const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
+    t.teardown(() => child.kill('SIGKILL'))
+    let output = ''
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      output += text
+    })
+    const exited = new Promise(resolve => child.once('exit', resolve))
+    const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
+    await until('a finalizer holds something', async () => (await cluster.kubectl(...finalizers)).stdout !== '')
+    await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
+    child.kill('SIGINT')
+    t.equal(await exited, 130)
+    t.match(output, /all faults are healed/)
+    t.strictSame((await cluster.status()).cuts, [])
+    await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
+    t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
+    const zone = async () =>
+      (
+        await cluster.kubectl(
+          'get',
+          'node',
+          'worker-2',
+          '-o',
+          'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}'
+        )
+      ).stdout
+    t.equal(await zone(), 'b')
+    t.match(await cluster.kabukiOk('chaos', 'terminate', 'worker-2'), /terminated worker-2/)
+    await until('a node without an instance is deleted', async () =>
+      (await cluster.kubectl('get', 'node', 'worker-2')).stderr.includes('NotFound')
+    )
+    await cluster.kabukiOk('chaos', 'resume', 'worker-2')
+    await until('a new instance replaces the node', async () => (await zone()) === 'b')
+  }
+)

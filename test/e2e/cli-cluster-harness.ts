@@ -43,7 +43,10 @@ function temporaryFolder(prefix: string): string {
 const temporaryFolders: string[] = []
 const caches = temporaryFolder('kabuki-kubectl-')
 
-/** The environment for one cluster's kubectl. A shared discovery cache could hold the kinds of an earlier cluster on the same port. */
+/**
+ * The environment for one cluster's kubectl. A shared discovery cache could hold the kinds of an earlier cluster on the
+ * same port.
+ */
 export const kubectlEnv = (dataDir: string): Record<string, string> => ({
   KUBECACHEDIR: path.join(caches, dataDir.replace(':', '')),
   GOGC: 'off' // kubectl is short-lived, and garbage collection would take a third of its CPU time.
@@ -95,7 +98,9 @@ export class TestCluster {
   }: UpOptions = {}): Promise<TestCluster> {
     const startedMs = performance.now()
     const options =
-      uid === undefined ? { env: { ...process.env, ...env } } : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
+      uid === undefined
+        ? { env: { ...process.env, ...env } }
+        : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
     const child = spawn(process.execPath, [command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...options
@@ -103,14 +108,17 @@ export class TestCluster {
     running.add(child)
     child.once('exit', () => running.delete(child))
     const output: string[] = []
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text: string) => output.push(text))
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text: string) => output.push(text))
     const limit = setTimeout(() => {
       output.push(`\nIt was not up after ${runTimeoutMs / 1000} s.`)
       child.kill('SIGKILL')
     }, runTimeoutMs)
     await new Promise<void>((resolve, reject) => {
       child.stdout.on('data', () => output.join('').includes('kabuki is up') && resolve())
-      child.on('exit', (code, signal) => reject(new Error(`kabuki up ended with ${code ?? signal}:\n${output.join('')}`)))
+      child.on('exit', (code, signal) =>
+        reject(new Error(`kabuki up ended with ${code ?? signal}:\n${output.join('')}`))
+      )
     }).finally(() => clearTimeout(limit))
     return new TestCluster(dataDir, child, output, performance.now() - startedMs)
   }
@@ -123,7 +131,9 @@ export class TestCluster {
     return path.join(this.dataDir, 'kubeconfig')
   }
 
-  /** Pass the kubeconfig as a flag. If the file in KUBECONFIG were missing, kubectl would fall back to localhost:8080. */
+  /**
+   * Pass the kubeconfig as a flag. If the file in KUBECONFIG were missing, kubectl would fall back to localhost:8080.
+   */
   #kubeconfigFlag(): string {
     return `--kubeconfig=${this.kubeconfig}`
   }
@@ -133,7 +143,11 @@ export class TestCluster {
     // The default timeout of `kubectl wait` is only 30 seconds.
     const timeoutFlags = verbOf(args) === 'wait' ? [`--timeout=${waitS}s`] : []
     for (let tries = 1; ; tries++) {
-      const output = await run(kubectlPath(), [this.#kubeconfigFlag(), ...timeoutFlags, ...args], kubectlEnv(this.dataDir))
+      const output = await run(
+        kubectlPath(),
+        [this.#kubeconfigFlag(), ...timeoutFlags, ...args],
+        kubectlEnv(this.dataDir)
+      )
       // kubectl has a fixed ten-second TLS handshake timeout, which a busy machine can exceed. Retrying is safe,
       // because no request was sent.
       if (tries === triesMax || !output.stderr.includes('TLS handshake timeout')) return output
@@ -143,7 +157,10 @@ export class TestCluster {
   /** Runs kubectl and returns its stdout. Throws if it fails. */
   async kubectlOk(...args: string[]): Promise<string> {
     const { code, stdout, stderr } = await this.kubectl(...args)
-    if (code !== 0) throw new Error(`kubectl ${args.join(' ')} ended with ${code}: ${stderr}${stdout}${await this.#diagnostics(args)}`)
+    if (code !== 0)
+      throw new Error(
+        `kubectl ${args.join(' ')} ended with ${code}: ${stderr}${stdout}${await this.#diagnostics(args)}`
+      )
     return stdout
   }
 
@@ -225,31 +242,52 @@ export const storeLeaderOf = (cluster: { readonly dataDir: string }): Promise<St
   })
 
 /**
- * Returns the port of 127.0.0.1 on which the cluster currently serves a NodePort. NodePorts are drawn at random, so another
- * cluster on this host may have taken the port itself.
+ * Returns the port of 127.0.0.1 on which the cluster currently serves a NodePort. NodePorts are drawn at random, so
+ * another cluster on this host may have taken the port itself.
  */
-export async function hostPortOf(cluster: { readonly dataDir: string }, nodePort: number, transport = 'TCP'): Promise<number> {
+export async function hostPortOf(
+  cluster: { readonly dataDir: string },
+  nodePort: number,
+  transport = 'TCP'
+): Promise<number> {
   const moves = (await statusOf(cluster)).actors.map(({ moved }) => moved).join(', ')
   const move = new RegExp(`${transport} 127\\.0\\.0\\.1:${nodePort} at 127\\.0\\.0\\.1:(\\d+)`).exec(moves)
   return Number(move?.[1] ?? nodePort)
 }
 
-export function run(file: string, args: readonly string[], env: Record<string, string>, timeoutMs = runTimeoutMs): Promise<Output> {
+export function run(
+  file: string,
+  args: readonly string[],
+  env: Record<string, string>,
+  timeoutMs = runTimeoutMs
+): Promise<Output> {
   return new Promise(resolve => {
-    execFile(file, [...args], { env: { ...process.env, ...env }, maxBuffer: 32 << 20, timeout: timeoutMs }, (error, stdout, stderr) => {
-      const code = error === null ? 0 : typeof error.code === 'number' ? error.code : error.killed === true ? timeoutExitCode : 1
-      resolve({ code, stdout, stderr })
-    })
+    execFile(
+      file,
+      [...args],
+      { env: { ...process.env, ...env }, maxBuffer: 32 << 20, timeout: timeoutMs },
+      (error, stdout, stderr) => {
+        const code =
+          error === null ? 0 : typeof error.code === 'number' ? error.code : error.killed === true ? timeoutExitCode : 1
+        resolve({ code, stdout, stderr })
+      }
+    )
   })
 }
 
-export function runNode(args: readonly string[], env: Record<string, string> = {}, timeoutMs = runTimeoutMs): Promise<Output> {
+export function runNode(
+  args: readonly string[],
+  env: Record<string, string> = {},
+  timeoutMs = runTimeoutMs
+): Promise<Output> {
   return run(process.execPath, args, env, timeoutMs)
 }
 
 const undisturbedTriesMax = 5
 
-/** Runs `chaos run` again while it reports that this machine stood still, which leaves a data check without a verdict. */
+/**
+ * Runs `chaos run` again while it reports that this machine stood still, which leaves a data check without a verdict.
+ */
 export async function runUndisturbed(args: readonly string[], env: Record<string, string> = {}): Promise<Output> {
   for (let tries = 1; ; tries++) {
     const output = await runNode(args, env)
@@ -260,10 +298,15 @@ export async function runUndisturbed(args: readonly string[], env: Record<string
 const pauseMs = { first: 50, longest: 400, longestBusy: 5_000, growth: 1.3 }
 
 /**
- * Polls until `poll` returns a result. An error, undefined, null, false and '' all mean "not yet": a running pod's log may still be empty.
- * Most polls start kubectl and compete with the cluster for the CPU, so on a busy machine the pause is as long as the poll took.
+ * Polls until `poll` returns a result. An error, undefined, null, false and '' all mean "not yet": a running pod's log
+ * may still be empty. Most polls start kubectl and compete with the cluster for the CPU, so on a busy machine the pause
+ * is as long as the poll took.
  */
-export async function until<T>(description: string, poll: () => Promise<T | undefined | null | false>, limitMs = 240_000): Promise<T> {
+export async function until<T>(
+  description: string,
+  poll: () => Promise<T | undefined | null | false>,
+  limitMs = 240_000
+): Promise<T> {
   const startedMs = performance.now()
   let last: unknown
   for (let pause = pauseMs.first; ; pause = Math.min(pauseMs.longest, pause * pauseMs.growth)) {
@@ -276,7 +319,8 @@ export async function until<T>(description: string, poll: () => Promise<T | unde
       last = error
     }
     const nowMs = performance.now()
-    if (nowMs - startedMs > limitMs) throw new Error(`${description}: not so after ${limitMs / 1000} s (${String(last)})`)
+    if (nowMs - startedMs > limitMs)
+      throw new Error(`${description}: not so after ${limitMs / 1000} s (${String(last)})`)
     await sleep(Math.max(pause, Math.min(nowMs - pollStartMs, pauseMs.longestBusy)))
   }
 }

@@ -12,7 +12,14 @@ import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/hosts/threads/index.js'
 import { explore, type RunningCluster, startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { commandOf, crds, type PlantedOperator, plantedOperators, skipReasonFor, stepsOf } from '../planted/operators.js'
+import {
+  commandOf,
+  crds,
+  type PlantedOperator,
+  plantedOperators,
+  skipReasonFor,
+  stepsOf
+} from '../planted/operators.js'
 
 const long = { skip: skipUnlessLong, timeout: 600_000 }
 const withGo = { ...long, skip: skipUnlessLong || skipReasonFor('go') }
@@ -23,7 +30,8 @@ t.setTimeout(0)
 
 const kabuki = (...args: string[]): string =>
   execFileSync(process.execPath, ['dist/bundle/kabuki.js', ...args], { encoding: 'utf8' }).trim()
-const plantedOf = (bugName: string): PlantedOperator => plantedOperators.find(({ name }) => name === bugName) as PlantedOperator
+const plantedOf = (bugName: string): PlantedOperator =>
+  plantedOperators.find(({ name }) => name === bugName) as PlantedOperator
 
 async function clusterFor(t: Test): Promise<RunningCluster> {
   const cluster = await startCluster()
@@ -83,24 +91,34 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
   program.pause()
   await cluster.advance(8 * hourMs)
   program.resume()
-  t.match((await waitForLog(program, 'tick 19')).at(-1), /^tick 192\d$/, 'a resumed program sees the time that passed while it was paused')
+  t.match(
+    (await waitForLog(program, 'tick 19')).at(-1),
+    /^tick 192\d$/,
+    'a resumed program sees the time that passed while it was paused'
+  )
 }
 
 t.test("a Go program follows the cluster's clock, and uses real time without a cluster", withGo, async t => {
   const program = join(t.testdir(), 'timers')
-  execFileSync('go', ['build', '-buildvcs=false', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
+  execFileSync('go', ['build', '-buildvcs=false', kabuki('clock', 'go-flag'), '-o', program, '.'], {
+    cwd: 'test/e2e/clock'
+  })
   const yearBefore = new Date().getFullYear()
   const output = execFileSync(program, { encoding: 'utf8' })
   t.match(output, new RegExp(`^year (${yearBefore}|${new Date().getFullYear()})\nslept 0\n$`))
   await followsTheClock(t, [program], {})
 })
 
-t.test('the timeout of a Go test stays in real time, and a sleep in a synctest bubble does not move the clock', withGo, async t => {
-  const program = join(t.testdir(), 'stuck')
-  execFileSync('go', ['test', '-c', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
-  const test = await (await clusterFor(t)).run([program, '-test.timeout=30s'])
-  t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke 24 true', 'panic: test timed out after 30s'])
-})
+t.test(
+  'the timeout of a Go test stays in real time, and a sleep in a synctest bubble does not move the clock',
+  withGo,
+  async t => {
+    const program = join(t.testdir(), 'stuck')
+    execFileSync('go', ['test', '-c', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
+    const test = await (await clusterFor(t)).run([program, '-test.timeout=30s'])
+    t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke 24 true', 'panic: test timed out after 30s'])
+  }
+)
 
 t.test("a Node program follows the cluster's clock", long, t =>
   followsTheClock(t, [process.execPath, '--input-type=module', '-e', inJavaScript], { clock: true })
@@ -125,8 +143,15 @@ t.test("a Node program's socket timeouts and date follow the cluster's clock, al
 
 t.test('a leader keeps its Lease against a standby while the clock advances', long, async t => {
   const cluster = await clusterFor(t)
-  const leader = await cluster.run(commandOf(plantedOf('ignores-lost-lease'), { isMended: true }), { crds, clock: true })
-  const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'databases', namespace: 'default' } }
+  const leader = await cluster.run(commandOf(plantedOf('ignores-lost-lease'), { isMended: true }), {
+    crds,
+    clock: true
+  })
+  const lease = {
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { name: 'databases', namespace: 'default' }
+  }
   const before = await cluster.client.until(lease, now => now !== undefined)
   await leader.replica()
   await cluster.advance(2 * 60_000)
@@ -135,12 +160,16 @@ t.test('a leader keeps its Lease against a standby while the clock advances', lo
   t.ok(Date.parse(after.spec.renewTime) - Date.parse(before?.spec.renewTime) > 100_000)
 })
 
-t.test("`explore` with the `clock` option reports a program that does not follow the cluster's clock", long, async t => {
-  const operator = plantedOf('crash-skips-second-secret')
-  const command = ['env', '-u', 'NODE_OPTIONS', ...commandOf(operator)]
-  const { error } = await explore({ steps: stepsOf(operator), crds, command, clock: true })
-  t.match(error?.message, /program-1 does not follow the cluster's clock.*kabuki clock go-flag/)
-})
+t.test(
+  "`explore` with the `clock` option reports a program that does not follow the cluster's clock",
+  long,
+  async t => {
+    const operator = plantedOf('crash-skips-second-secret')
+    const command = ['env', '-u', 'NODE_OPTIONS', ...commandOf(operator)]
+    const { error } = await explore({ steps: stepsOf(operator), crds, command, clock: true })
+    t.match(error?.message, /program-1 does not follow the cluster's clock.*kabuki clock go-flag/)
+  }
+)
 
 t.test('a silently dropped watch connection stops answering pings, and client-go recovers', withGo, async t => {
   const cluster = await clusterFor(t)
@@ -158,7 +187,12 @@ t.test('a silently dropped watch connection stops answering pings, and client-go
   t.strictSame([await rule.hits(), events], [1, []])
 
   const operator = plantedOf('early-renewal')
-  const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator, { isMended: true }), plans: ['silent:*'] })
+  const report = await explore({
+    steps: stepsOf(operator),
+    crds,
+    command: commandOf(operator, { isMended: true }),
+    plans: ['silent:*']
+  })
   t.strictSame([report.ok, report.plans.map(({ outcome }) => outcome)], [true, ['passed']], report.text)
 })
 

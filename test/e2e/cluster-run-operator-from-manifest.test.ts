@@ -57,10 +57,15 @@ kind: Deployment
 metadata: {name: manager, namespace: shops}
 spec: {template: {spec: {serviceAccountName: manager}}}
 `,
-  'old.yaml': '{apiVersion: apiextensions.k8s.io/v1beta1, kind: CustomResourceDefinition, metadata: {name: olds.example.com}}'
+  'old.yaml':
+    '{apiVersion: apiextensions.k8s.io/v1beta1, kind: CustomResourceDefinition, metadata: {name: olds.example.com}}'
 })
 const manifests = { crds: `${folder}/install.yaml`, rbac: `${folder}/install.yaml` }
-const command = (port: string) => [process.execPath, fileURLToPath(new URL('fixture-operator-program.js', import.meta.url)), port]
+const command = (port: string) => [
+  process.execPath,
+  fileURLToPath(new URL('fixture-operator-program.js', import.meta.url)),
+  port
+]
 
 async function until(condition: () => unknown, describeFailure: () => string): Promise<void> {
   for (const untilMs = performance.now() + 60_000; !condition(); await sleep(20))
@@ -80,8 +85,13 @@ t.setTimeout(600_000)
 const cluster = await startCluster({ nodes: 0, threads: 'one' })
 t.teardown(() => cluster.stop())
 const { client } = cluster
-const createShop = () => client.create({ apiVersion: 'example.com/v1', kind: 'Shop', metadata: { generateName: 'shop-' }, spec: {} })
-const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, labels: { watched: 'yes' } } })
+const createShop = () =>
+  client.create({ apiVersion: 'example.com/v1', kind: 'Shop', metadata: { generateName: 'shop-' }, spec: {} })
+const configMap = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, labels: { watched: 'yes' } }
+})
 
 async function runScript(script: string, options = {}): Promise<Program> {
   const program = await cluster.run([process.execPath, '-e', script], options)
@@ -98,7 +108,10 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
   const shop = await createShop()
   t.equal(shop.spec.admittedBy, operator.user, 'the first webhook call waits until the operator is listening')
   t.strictSame((await client.read({ ...shop, apiVersion: 'example.com/v2' })).spec, { convertedBy: operator.user })
-  t.strictSame([await waitForLeaseStatus(operator), operator.skipped, operator.fixedPorts()], ['201', ['Deployment manager'], []])
+  t.strictSame(
+    [await waitForLeaseStatus(operator), operator.skipped, operator.fixedPorts()],
+    ['201', ['Deployment manager'], []]
+  )
   t.strictSame(await client.list('apps/v1', 'Deployment'), [])
   t.match(readKubeconfig(operator.kubeconfig).key, /^-----BEGIN RSA PRIVATE KEY/, 'older Java clients can read the key')
   for (const kubeconfig of [operator.kubeconfig, await cluster.kubeconfigFor('shops/manager')]) {
@@ -117,7 +130,11 @@ t.test('an operator run from its release manifest gets its RBAC permissions, web
   await t.rejects(createShop(), /failed calling webhook/)
   operator.clear()
   await operator.start()
-  t.strictSame([await waitForLeaseStatus(operator), operator.exits], ['201', []], 'the restarted operator acquires the Lease immediately')
+  t.strictSame(
+    [await waitForLeaseStatus(operator), operator.exits],
+    ['201', []],
+    'the restarted operator acquires the Lease immediately'
+  )
 
   await t.test('a second replica serves the webhooks while the first is paused', longTest, async t => {
     const second = await operator.replica()
@@ -146,7 +163,9 @@ t.test('a program starts with a clean environment in which placeholders are subs
   t.not(first, second)
   t.equal(program.log, `|${program.dir}|${program.kubeconfig}|default:${second}|${first}\n`)
   t.strictSame(program.exits, [{ code: 3, signal: null }])
-  const dotted = await cluster.run([process.execPath, '-p', 'process.env["log.level"]'], { env: { 'log.level': 'debug' } })
+  const dotted = await cluster.run([process.execPath, '-p', 'process.env["log.level"]'], {
+    env: { 'log.level': 'debug' }
+  })
   await until(
     () => dotted.exits.length > 0,
     () => 'the program does not end'
@@ -167,7 +186,11 @@ t.test('cluster.run and kubeconfigFor reject invalid arguments', async t => {
     [['node'], { isolate: 'true' }, /isolate must be a boolean/],
     [['node'], { env: ['A=b'] }, /env must be an object/],
     [['node'], { cwd: 'none' }, /folder .*none not found/],
-    [['node'], { crds: `${folder}/old.yaml` }, /old.yaml:1: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
+    [
+      ['node'],
+      { crds: `${folder}/old.yaml` },
+      /old.yaml:1: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/
+    ]
   ] as const)
     await t.rejects(cluster.run(argv, options), expectedError)
   await t.rejects(cluster.kubeconfigFor('manager'), /namespace\/name/)
@@ -191,7 +214,8 @@ t.test('the client accepts an undefined selector, and `client.until` returns a c
 t.test('a watch reports each change exactly once, even if its stream is reset', async t => {
   await client.create(configMap('a'))
   const watch = client.watch('v1', 'ConfigMap', { labelSelector: 'watched' })
-  const next = async () => watch.next().then(({ value }) => value && `${value.type} ${value.object.kind} ${value.object.metadata.name}`)
+  const next = async () =>
+    watch.next().then(({ value }) => value && `${value.type} ${value.object.kind} ${value.object.metadata.name}`)
   t.equal(await next(), 'ADDED ConfigMap a')
   const rule = await cluster.chaos.api({ user: 'kubernetes-admin', resource: 'configmaps', watch: 'reset', times: 2 })
   await client.create(configMap('b'))
@@ -235,8 +259,15 @@ t.test(
     t.strictSame([unisolated.fixedPorts(), second.fixedPorts()], [[port], []])
     await Promise.all([unisolated, withoutWebhooks, second].map(program => program.stop()))
     const printFile = (path: string): string => `process.stdout.write(fs.readFileSync('${path}'))`
-    t.equal((await runScript(printFile('/var/run/secrets/kubernetes.io/serviceaccount/namespace'), { namespace: 'shops' })).log, 'shops')
-    t.match((await runScript(printFile('/tmp/k8s-webhook-server/serving-certs/tls.crt'), manifests)).log, /^-----BEGIN CERTIFICATE/)
+    t.equal(
+      (await runScript(printFile('/var/run/secrets/kubernetes.io/serviceaccount/namespace'), { namespace: 'shops' }))
+        .log,
+      'shops'
+    )
+    t.match(
+      (await runScript(printFile('/tmp/k8s-webhook-server/serving-certs/tls.crt'), manifests)).log,
+      /^-----BEGIN CERTIFICATE/
+    )
   }
 )
 

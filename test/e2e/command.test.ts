@@ -11,7 +11,16 @@ import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index
 import { isAlive, tempFolderEnv } from '../host.js'
 import { isLong, skipUnlessLong } from '../long.js'
 import { skipUnlessLinux } from '../prerequisites.js'
-import { command, hostPortOf, type Output, portStart, runNode, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
+import {
+  command,
+  hostPortOf,
+  type Output,
+  portStart,
+  runNode,
+  storeLeaderOf,
+  TestCluster,
+  until
+} from './cli-cluster-harness.js'
 
 const nobody = 65_534
 const minuteMs = 60_000
@@ -79,7 +88,9 @@ t.test('invalid usage fails with an explanation and advice', async t => {
 })
 
 /** Returns a result with the times at which the call started and ended. The result reflects some moment in between. */
-async function timed<T>(request: () => Promise<T>): Promise<{ readonly value: T; readonly beganMs: number; readonly endedMs: number }> {
+async function timed<T>(
+  request: () => Promise<T>
+): Promise<{ readonly value: T; readonly beganMs: number; readonly endedMs: number }> {
   const beganMs = performance.now()
   const value = await request()
   return { value, beganMs, endedMs: performance.now() }
@@ -134,34 +145,57 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   await t.test('kabuki kubectl runs the kubectl on the PATH', async t => {
     const env = { PATH: `${path.dirname(kubectlPath())}${path.delimiter}${process.env.PATH}` }
     const inner = (...args: string[]) => runNode([command, 'kubectl', '--data-dir', cluster.dataDir, ...args], env)
-    t.match(await inner('get', 'nodes', '-o', 'name'), { code: 0, stdout: /node\/worker-1\nnode\/worker-2\nnode\/worker-3\n/ })
+    t.match(await inner('get', 'nodes', '-o', 'name'), {
+      code: 0,
+      stdout: /node\/worker-1\nnode\/worker-2\nnode\/worker-3\n/
+    })
     t.match(await inner('config', 'current-context'), { code: 0, stdout: /kabuki/ })
-    t.match(await inner('get', 'pod', 'nobody'), { code: 1, stderr: /NotFound/ }, "kubectl's exit code and stderr are passed through")
+    t.match(
+      await inner('get', 'pod', 'nobody'),
+      { code: 1, stderr: /NotFound/ },
+      "kubectl's exit code and stderr are passed through"
+    )
     const without = await runNode([command, 'kubectl', '--data-dir', cluster.dataDir, 'version'], { PATH: '/nowhere' })
     t.match(without, { code: 1, stderr: /kubectl was not found on PATH.*KUBECONFIG ?=/ })
   })
 
   await t.test("a user's module runs as an image, and pods resolve Services by name", async t => {
     const bothFamilies = '--overrides={"spec":{"ipFamilyPolicy":"RequireDualStack"}}'
-    await cluster.kubectlOk('run', 'hello', '--image=example.com/hello:v1', '--env=GREETING=hi', '--port=8080', '--', 'there')
+    await cluster.kubectlOk(
+      'run',
+      'hello',
+      '--image=example.com/hello:v1',
+      '--env=GREETING=hi',
+      '--port=8080',
+      '--',
+      'there'
+    )
     await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/hello')
     await cluster.kubectlOk('expose', 'pod', 'hello', '--port=80', '--target-port=8080', bothFamilies)
     await cluster.kubectlOk('expose', 'pod', 'hello', '--name=peers', '--port=8080', '--cluster-ip=None')
     const service = await cluster.get('service', 'hello')
     const pod = await cluster.get('pod', 'hello')
-    await until('the headless service has its endpoint', async () => (await cluster.kubectlOk('get', 'endpointslices')).includes('peers'))
+    await until('the headless service has its endpoint', async () =>
+      (await cluster.kubectlOk('get', 'endpointslices')).includes('peers')
+    )
     const names = ['hello', 'hello.default', 'hello.default.svc', 'hello.default.svc.cluster.local']
     const [ipv4, ipv6] = service.spec.clusterIPs as string[]
     const urls = [`http://${ipv4}`, `http://[${ipv6}]`, ...names.map(name => `http://${name}`), 'http://peers:8080']
     // The module also reaches pods by name, even if their ports are remapped on the host.
     urls.push('http://hello/?to=http://peers:8080')
     const lines = [
-      ...['hello', `[${ipv6}]`, 'peers:8080'].map(host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`),
+      ...['hello', `[${ipv6}]`, 'peers:8080'].map(
+        host => `until wget -qO- http://${host}/up; do sleep 0.1; done; echo`
+      ),
       ...urls.map(url => `wget -qO- ${url}/x; echo`),
       ...[...names, 'peers', 'nobody'].map(name => `nslookup ${name}`)
     ]
     await cluster.kubectlOk('run', 'caller', '--image=busybox', '--restart=Never', '--', 'sh', '-c', lines.join('\n'))
-    await cluster.kubectlOk('wait', '--for=jsonpath={.status.containerStatuses[0].state.terminated.reason}', 'pod/caller')
+    await cluster.kubectlOk(
+      'wait',
+      '--for=jsonpath={.status.containerStatuses[0].state.terminated.reason}',
+      'pod/caller'
+    )
     const log = await cluster.kubectlOk('logs', 'caller')
     t.equal(log.match(/^hi hello there \/x$/gm)?.length, urls.length, log)
     const found = [...log.matchAll(/^Name:\t(\S+)\nAddress: (\S+)$/gm)].map(([, name, address]) => `${name} ${address}`)
@@ -175,27 +209,45 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     await cluster.kubectlOk('delete', 'pod', 'hello', 'caller')
   })
 
-  await t.test('`kabuki status` works while the API server is held down, and `chaos resume` restarts the server', async t => {
-    await cluster.kabukiOk('chaos', 'kill', 'control-0/apiserver', '--stay-down')
-    t.not((await cluster.kubectl('get', 'nodes', '--request-timeout=1s')).code, 0)
-    t.equal((await actorOf(cluster, 'control-0/apiserver'))?.state, 'held')
-    await cluster.kabukiOk('chaos', 'resume', 'control-0/apiserver')
-    await until('the API server responds', async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=60s')).code === 0)
-  })
+  await t.test(
+    '`kabuki status` works while the API server is held down, and `chaos resume` restarts the server',
+    async t => {
+      await cluster.kabukiOk('chaos', 'kill', 'control-0/apiserver', '--stay-down')
+      t.not((await cluster.kubectl('get', 'nodes', '--request-timeout=1s')).code, 0)
+      t.equal((await actorOf(cluster, 'control-0/apiserver'))?.state, 'held')
+      await cluster.kabukiOk('chaos', 'resume', 'control-0/apiserver')
+      await until(
+        'the API server responds',
+        async () => (await cluster.kubectl('get', 'nodes', '--request-timeout=60s')).code === 0
+      )
+    }
+  )
 
-  await t.test("writes continue while the store's leader is paused, and it resumes as a follower", { skip: skipUnlessLong }, async t => {
-    const { address: leader } = await storeLeaderOf(cluster)
-    await cluster.kabukiOk('chaos', 'pause', leader)
-    const startedMs = performance.now()
-    await until('a write succeeds', async () => {
-      const write = await cluster.kubectl('create', 'configmap', 'paused', '--from-literal=a=b', '--request-timeout=60s')
-      return write.code === 0 || write.stderr.includes('already exists')
-    })
-    t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the pause (kubectl's own time included)`)
-    t.equal((await actorOf(cluster, leader))?.state, 'paused')
-    await cluster.kabukiOk('chaos', 'resume', leader)
-    await until('the old leader is a follower', async () => (await actorOf(cluster, leader))?.role === 'follower')
-  })
+  await t.test(
+    "writes continue while the store's leader is paused, and it resumes as a follower",
+    { skip: skipUnlessLong },
+    async t => {
+      const { address: leader } = await storeLeaderOf(cluster)
+      await cluster.kabukiOk('chaos', 'pause', leader)
+      const startedMs = performance.now()
+      await until('a write succeeds', async () => {
+        const write = await cluster.kubectl(
+          'create',
+          'configmap',
+          'paused',
+          '--from-literal=a=b',
+          '--request-timeout=60s'
+        )
+        return write.code === 0 || write.stderr.includes('already exists')
+      })
+      t.comment(
+        `writes went on ${Math.round(performance.now() - startedMs)} ms after the pause (kubectl's own time included)`
+      )
+      t.equal((await actorOf(cluster, leader))?.state, 'paused')
+      await cluster.kabukiOk('chaos', 'resume', leader)
+      await until('the old leader is a follower', async () => (await actorOf(cluster, leader))?.role === 'follower')
+    }
+  )
 
   await t.test('store members can be added on new machines, promoted and removed', async t => {
     const members = async (...args: string[]) => {
@@ -207,16 +259,25 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     const three = ['control-0/store', 'control-1/store', 'control-2/store']
     t.strictSame(await members('members'), three)
     t.strictSame(await members('add', '--learner'), [...three, 'control-3/store (learner)'])
-    await until('the learner has caught up', async () => (await cluster.kabuki('store', 'promote', 'control-3/store')).code === 0)
+    await until(
+      'the learner has caught up',
+      async () => (await cluster.kabuki('store', 'promote', 'control-3/store')).code === 0
+    )
     t.strictSame(await members('members'), [...three, 'control-3/store'])
     t.ok((await cluster.status()).machines.some(({ name, state }) => name === 'control-3' && state === 'up'))
     await members('move-leader', 'control-3/store')
-    t.ok(await until('the new member leads', async () => (await actorOf(cluster, 'control-3/store'))?.role === 'leader'))
+    t.ok(
+      await until('the new member leads', async () => (await actorOf(cluster, 'control-3/store'))?.role === 'leader')
+    )
     t.strictSame(await members('remove', 'control-3/store'), three)
     await until('its store has stopped', async () => (await actorOf(cluster, 'control-3/store')) === undefined)
     const { code, stderr } = await cluster.kabuki('store', 'add', 'control-3/store')
     t.match([code, stderr], [1, /an address that was removed is never used again/])
-    t.strictSame(await members('add', '--learner'), [...three, 'control-4/store (learner)'], 'the next member gets an unused address')
+    t.strictSame(
+      await members('add', '--learner'),
+      [...three, 'control-4/store (learner)'],
+      'the next member gets an unused address'
+    )
     t.strictSame(await members('remove', 'control-4'), three, "a member can be removed by its machine's name")
     t.match(await cluster.kabuki('store', 'remove', 'control-9'), {
       code: 1,
@@ -242,9 +303,14 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
         await cluster.kabukiOk('chaos', 'kill', 'worker-3/kube-proxy', '--for', `${heldS}s`)
         return (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'held'
       })
-      await until('kube-proxy is running again', async () => (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'running')
+      await until(
+        'kube-proxy is running again',
+        async () => (await actorOf(cluster, 'worker-3/kube-proxy'))?.state === 'running'
+      )
       await cluster.kabukiOk('chaos', 'pause', 'worker-3', '--for', '500ms')
-      await until('the machine resumes', async () => (await cluster.status()).machines.every(({ state }) => state === 'up'))
+      await until('the machine resumes', async () =>
+        (await cluster.status()).machines.every(({ state }) => state === 'up')
+      )
       await cluster.kabukiOk('chaos', 'pause', 'root/worker-3')
       t.equal((await actorOf(cluster, 'root/worker-3'))?.state, 'paused')
       await cluster.kabukiOk('chaos', 'resume', 'root/worker-3')
@@ -252,14 +318,22 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
       const nobody = await cluster.kabuki('chaos', 'kill', 'nobody')
       t.match(nobody, {
         code: 1,
-        stderr: /there is no actor, thread or machine "nobody": the nearest .+; `kabuki chaos list --data-dir [^`]+` shows all/
+        stderr:
+          /there is no actor, thread or machine "nobody": the nearest .+; `kabuki chaos list --data-dir [^`]+` shows all/
       })
-      t.match(await cluster.kabuki('chaos', 'cut', 'worker-9'), { code: 1, stderr: /there is no machine "worker-9": control-0/ })
+      t.match(await cluster.kabuki('chaos', 'cut', 'worker-9'), {
+        code: 1,
+        stderr: /there is no machine "worker-9": control-0/
+      })
     }
   )
 
   const cut = cluster.kabukiOk('chaos', 'cut', 'worker-2')
-  const two = await TestCluster.up({ dataDir: path.join(dataDir, 'two'), args: ['--node-grace', '30s'], port: portOf(cluster) })
+  const two = await TestCluster.up({
+    dataDir: path.join(dataDir, 'two'),
+    args: ['--node-grace', '30s'],
+    port: portOf(cluster)
+  })
   let second = two
   t.teardown(() => second.end('SIGKILL'))
 
@@ -286,11 +360,17 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     '`chaos exhaust` causes MemoryPressure, and `chaos resume` brings back a node that was shut down',
     { skip: skipUnlessLong },
     async t => {
-      t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), { code: 1, stderr: /control-0 is not a node/ })
+      t.match(await cluster.kabuki('chaos', 'exhaust', 'control-0', 'memory'), {
+        code: 1,
+        stderr: /control-0 is not a node/
+      })
       await cluster.kabukiOk('chaos', 'exhaust', 'worker-2', 'memory')
       await cluster.kubectlOk('wait', 'node/worker-2', '--for=condition=MemoryPressure')
       await cluster.kabukiOk('chaos', 'heal', 'worker-2')
-      t.match(await cluster.kabukiOk('chaos', 'shutdown', 'worker-2', '--grace', '0=5s'), /its pods have 5 s to terminate/)
+      t.match(
+        await cluster.kabukiOk('chaos', 'shutdown', 'worker-2', '--grace', '0=5s'),
+        /its pods have 5 s to terminate/
+      )
       await until('the node is down', async () =>
         (await cluster.status()).machines.some(({ name, state }) => name === 'worker-2' && state === 'down')
       )
@@ -328,7 +408,8 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     )
     t.match(await two.kabuki('clock', 'advance', `${hours}h`), { code: 0, stdout: /cluster time is/ })
     t.ok(Date.parse((await two.status()).clusterTime) - before >= hours * hourMs)
-    for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), `${node} is Ready after ${hours} hours`)
+    for (const node of ['worker-1', 'worker-2', 'worker-3'])
+      t.ok(await ready(two, node), `${node} is Ready after ${hours} hours`)
   })
 
   let scaledMs = 0 // An upper bound on the real time for which the clock was scaled.
@@ -394,34 +475,40 @@ t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }
 })
 
 const skip = unprivilegedSkip()
-t.test('a pod can serve port 80 when the cluster runs as a non-root user', { skip: skipUnlessLong || skip, timeout: 600_000 }, async t => {
-  const dataDir = path.join(t.testdir(), 'data')
-  mkdirSync(dataDir, { mode: 0o700 })
-  const root = process.getuid?.() === 0
-  if (root) chownSync(dataDir, nobody, nobody)
-  const cluster = await TestCluster.up({ dataDir, ...(root ? { uid: nobody } : {}) })
-  t.teardown(() => cluster.end('SIGKILL'))
-  await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--port=80')
-  await cluster.kubectlOk('expose', 'deployment', 'web', '--type=NodePort', '--port=80')
-  await cluster.kubectlOk('rollout', 'status', 'deployment/web')
-  const service = await cluster.get('service', 'web')
-  const page = await until('the NodePort answers', async () => {
-    const response = await fetch(`http://127.0.0.1:${await hostPortOf(cluster, service.spec.ports[0].nodePort)}/`)
-    return response.ok && response.text()
-  })
-  t.match(page, /Welcome to nginx/)
-  const script = `until wget -qO- http://${service.spec.clusterIP}/; do sleep 0.1; done; wget -qO- http://web/`
-  await cluster.kubectlOk('run', 'caller', '--image=busybox', '--restart=Never', '--', 'sh', '-c', script)
-  await cluster.kubectlOk('wait', '--for=jsonpath={.status.phase}=Succeeded', 'pod/caller')
-  t.equal((await cluster.kubectlOk('logs', 'caller')).match(/<h1>Welcome to nginx/g)?.length, 2)
-  const { items } = await cluster.get('events')
-  const isRestricted = Number(readFileSync('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'latin1')) > 80
-  t.equal(
-    items.some(({ message }) => message.includes('Port 80 of container nginx cannot be bound on this host and is served on')),
-    isRestricted
-  )
-  t.equal(await cluster.end('SIGINT'), 0)
-})
+t.test(
+  'a pod can serve port 80 when the cluster runs as a non-root user',
+  { skip: skipUnlessLong || skip, timeout: 600_000 },
+  async t => {
+    const dataDir = path.join(t.testdir(), 'data')
+    mkdirSync(dataDir, { mode: 0o700 })
+    const root = process.getuid?.() === 0
+    if (root) chownSync(dataDir, nobody, nobody)
+    const cluster = await TestCluster.up({ dataDir, ...(root ? { uid: nobody } : {}) })
+    t.teardown(() => cluster.end('SIGKILL'))
+    await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--port=80')
+    await cluster.kubectlOk('expose', 'deployment', 'web', '--type=NodePort', '--port=80')
+    await cluster.kubectlOk('rollout', 'status', 'deployment/web')
+    const service = await cluster.get('service', 'web')
+    const page = await until('the NodePort answers', async () => {
+      const response = await fetch(`http://127.0.0.1:${await hostPortOf(cluster, service.spec.ports[0].nodePort)}/`)
+      return response.ok && response.text()
+    })
+    t.match(page, /Welcome to nginx/)
+    const script = `until wget -qO- http://${service.spec.clusterIP}/; do sleep 0.1; done; wget -qO- http://web/`
+    await cluster.kubectlOk('run', 'caller', '--image=busybox', '--restart=Never', '--', 'sh', '-c', script)
+    await cluster.kubectlOk('wait', '--for=jsonpath={.status.phase}=Succeeded', 'pod/caller')
+    t.equal((await cluster.kubectlOk('logs', 'caller')).match(/<h1>Welcome to nginx/g)?.length, 2)
+    const { items } = await cluster.get('events')
+    const isRestricted = Number(readFileSync('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'latin1')) > 80
+    t.equal(
+      items.some(({ message }) =>
+        message.includes('Port 80 of container nginx cannot be bound on this host and is served on')
+      ),
+      isRestricted
+    )
+    t.equal(await cluster.end('SIGINT'), 0)
+  }
+)
 
 function portOf(cluster: TestCluster): number {
   return Number(/api +https:\/\/127\.0\.0\.1:(\d+)/.exec(cluster.output)?.[1])

@@ -25,8 +25,13 @@ function pod(name: string, volumes: Record<string, readonly [source: string | ob
   const entries = Object.entries(volumes)
   const volumeMounts = entries.map(([name, [, more]]) => ({ name, mountPath: `/${name}`, ...more }))
   const image = 'runtimeClassName' in spec ? 'busybox' : registry.image('busybox')
-  const containers = [{ name: 'main', image, command: ['sleep', '900'], volumeMounts, securityContext: { privileged: true } }]
-  const sources = entries.map(([name, [path]]) => ({ name, ...(typeof path === 'string' ? { hostPath: { path } } : path) }))
+  const containers = [
+    { name: 'main', image, command: ['sleep', '900'], volumeMounts, securityContext: { privileged: true } }
+  ]
+  const sources = entries.map(([name, [path]]) => ({
+    name,
+    ...(typeof path === 'string' ? { hostPath: { path } } : path)
+  }))
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -37,7 +42,9 @@ function pod(name: string, volumes: Record<string, readonly [source: string | ob
 
 function volumeAndClaim(name: string, source: object): object[] {
   const [size, common] = [{ storage: '1Gi' }, { accessModes: ['ReadWriteOnce'], storageClassName: '' }]
-  const nodeAffinity = { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }] } }
+  const nodeAffinity = {
+    required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }] }
+  }
   return Object.entries({
     PersistentVolume: { ...source, capacity: size, nodeAffinity, persistentVolumeReclaimPolicy: 'Delete' },
     PersistentVolumeClaim: { volumeName: name, resources: { requests: size } }
@@ -61,7 +68,8 @@ for (const uid of new Set([process.getuid?.(), findUserWithSubuids() ?? process.
     const home = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/kabuki-mounts-`))
     const user = uid === process.getuid?.() ? {} : { uid, gid: uid }
     fs.chownSync(home, uid, -1)
-    const onHost = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8', ...user }).trim()
+    const onHost = (script: string) =>
+      execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8', ...user }).trim()
     onHost(files)
     const snapshotFiles = () => onHost("find kept outside 'read only' project/conf -printf '%p %U %G %m %s\\n'")
     const before = snapshotFiles()
@@ -82,9 +90,18 @@ for (const uid of new Set([process.getuid?.(), findUserWithSubuids() ?? process.
       await cluster.kubectlOk('apply', '-f', `${home}/list.json`)
     }
     const inPod = async (name: string, script: string) =>
-      (await until(`${name} runs`, () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', `exec 2>&1; ${script}; echo`))).trim()
+      (
+        await until(`${name} runs`, () =>
+          cluster.kubectlOk('exec', name, '--', 'sh', '-c', `exec 2>&1; ${script}; echo`)
+        )
+      ).trim()
     const expectEvent = async (name: string, text: RegExp) =>
-      t.ok(await until(`${name}: ${text}`, async () => text.test(await cluster.kubectlOk('events', '--for', `pod/${name}`))), String(text))
+      t.ok(
+        await until(`${name}: ${text}`, async () =>
+          text.test(await cluster.kubectlOk('events', '--for', `pod/${name}`))
+        ),
+        String(text)
+      )
 
     await apply(
       pod('all', {
@@ -112,12 +129,22 @@ for (const uid of new Set([process.getuid?.(), findUserWithSubuids() ?? process.
         { securityContext: { fsGroup: 7 } }
       )
     )
-    t.equal(await inPod('all', 'cat /below/file /part /above/tmp/kept/file; echo new >/made/file'), 'project/sub\nread only\nkept')
+    t.equal(
+      await inPod('all', 'cat /below/file /part /above/tmp/kept/file; echo new >/made/file'),
+      'project/sub\nread only\nkept'
+    )
     t.equal(onHost('cat project/made/file; stat -c %u project/made/file'), `new\n${uid}`)
-    const readOnly = '/ro/x /part /linked/x /above/mnt/ro/x /src/conf/x /asked/x /asked/state/x /above/seen/state/x /data/x'
+    const readOnly =
+      '/ro/x /part /linked/x /above/mnt/ro/x /src/conf/x /asked/x /asked/state/x /above/seen/state/x /data/x'
     const written = await inPod('all', `mount -o remount,bind,rw /ro; touch ${readOnly}`)
     t.equal(written.match(/Read-only file system/g)?.length, readOnly.split(' ').length, written)
-    t.equal(await inPod('all', 'find /far /up /data /src/state/data /above/seen/state/data /src/state/cache/kabuki -mindepth 1'), '')
+    t.equal(
+      await inPod(
+        'all',
+        'find /far /up /data /src/state/data /above/seen/state/data /src/state/cache/kabuki -mindepth 1'
+      ),
+      ''
+    )
     t.match(await inPod('all', 'mv /src/state /src/moved'), /busy/)
     await expectEvent('escapes', /a link leads out of the volume/)
     await expectEvent('creates', /\/mnt\/ro\/new: read-only file system/)
@@ -132,7 +159,11 @@ for (const uid of new Set([process.getuid?.(), findUserWithSubuids() ?? process.
     await expectEvent('built', /replaced by a link/)
     onHost('rm build; mkdir build; echo again >build/file')
     t.equal(await inPod('built', 'cat /v/file'), 'again')
-    t.equal(await inPod('all', 'ls /src/state/data; cat /above/mnt/ro/file'), 'read only', 'a running pod keeps its mounts')
+    t.equal(
+      await inPod('all', 'ls /src/state/data; cat /above/mnt/ro/file'),
+      'read only',
+      'a running pod keeps its mounts'
+    )
 
     await cluster.kabukiOk('chaos', 'kill', 'worker-1')
     t.equal(await inPod('built', 'cat /v/file'), 'again')

@@ -23,8 +23,15 @@ async function start(t: Test, args: readonly string[], env = {}): Promise<TestCl
   return cluster
 }
 
-/** Each server listens on port 8080. A copy of the first runs as the pod "neighbour", which pod faults do not target. */
-async function checkPauses(t: Test, cluster: TestCluster, busybox: string, servers: Readonly<Record<string, object>>): Promise<void> {
+/**
+ * Each server listens on port 8080. A copy of the first runs as the pod "neighbour", which pod faults do not target.
+ */
+async function checkPauses(
+  t: Test,
+  cluster: TestCluster,
+  busybox: string,
+  servers: Readonly<Record<string, object>>
+): Promise<void> {
   const chaos = (...args: string[]) => cluster.kabukiOk('chaos', ...args)
   const run = (name: string, app: string, nodeName: string, container: object = {}) => {
     const containers = [{ name, image: busybox, ports: [{ containerPort: 8080 }], ...container }]
@@ -47,7 +54,10 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
     calls.push(`([ -z "$( ${call})" ] || echo ${name}) &`)
   }
   const responding = async (): Promise<string[]> =>
-    (await cluster.kubectlOk('exec', 'client', '--', 'sh', '-c', `${calls.join(' ')} wait`)).split('\n').filter(Boolean).sort()
+    (await cluster.kubectlOk('exec', 'client', '--', 'sh', '-c', `${calls.join(' ')} wait`))
+      .split('\n')
+      .filter(Boolean)
+      .sort()
   const untilResponding = (expected: readonly string[]) =>
     until(`${expected} respond`, async () => {
       const found = await responding()
@@ -89,7 +99,19 @@ async function checkPauses(t: Test, cluster: TestCluster, busybox: string, serve
 
 t.test('stand-ins, shells, modules and programs can be paused and resumed', { skip: skipUnlessLong }, async t => {
   const cluster = await start(t, [`--image=plain=${examples}/plain.mjs`])
-  await runNode([command, 'image', 'add', 'app:1', '--data-dir', cluster.dataDir, '--cwd', examples, '--', process.execPath, 'server.mjs'])
+  await runNode([
+    command,
+    'image',
+    'add',
+    'app:1',
+    '--data-dir',
+    cluster.dataDir,
+    '--cwd',
+    examples,
+    '--',
+    process.execPath,
+    'server.mjs'
+  ])
   await checkPauses(t, cluster, 'busybox:1', {
     http: { image: agnhost, args: ['serve-hostname', '--port=8080'] },
     tcp: { image: agnhost, args: ['serve-hostname', '--tcp', '--http=false', '--port=8080'] },
@@ -99,15 +121,19 @@ t.test('stand-ins, shells, modules and programs can be paused and resumed', { sk
   })
 })
 
-t.test('real containers can be paused and resumed', { skip: skipUnlessLong || (containerSkipReason() ?? false) }, async t => {
-  const registry = await startRegistry(['busybox'])
-  const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-paused-'))
-  t.teardown(async () => {
-    await registry.stop()
-    fs.rmSync(cache, { recursive: true, force: true })
-  })
-  await checkPauses(t, await start(t, ['--runtime=runc'], { XDG_CACHE_HOME: cache }), registry.image('busybox'), {
-    first: { command: ['httpd', '-f', '-p', '8080'] },
-    daemon: { command: ['sh', '-c', 'httpd -p 8080; sleep 3600'] }
-  })
-})
+t.test(
+  'real containers can be paused and resumed',
+  { skip: skipUnlessLong || (containerSkipReason() ?? false) },
+  async t => {
+    const registry = await startRegistry(['busybox'])
+    const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-paused-'))
+    t.teardown(async () => {
+      await registry.stop()
+      fs.rmSync(cache, { recursive: true, force: true })
+    })
+    await checkPauses(t, await start(t, ['--runtime=runc'], { XDG_CACHE_HOME: cache }), registry.image('busybox'), {
+      first: { command: ['httpd', '-f', '-p', '8080'] },
+      daemon: { command: ['sh', '-c', 'httpd -p 8080; sleep 3600'] }
+    })
+  }
+)

@@ -23,7 +23,8 @@ const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-containers-'))
 const dataDir = path.join(home, 'data')
 if (uid !== undefined) fs.chownSync(home, uid, uid)
 const env = { XDG_CACHE_HOME: path.join(home, 'cache') }
-const up = () => TestCluster.up({ args: ['--runtime', 'runc', '--nodes', '2'], dataDir, env, ...(uid !== undefined && { uid }) })
+const up = () =>
+  TestCluster.up({ args: ['--runtime', 'runc', '--nodes', '2'], dataDir, env, ...(uid !== undefined && { uid }) })
 let cluster = await up()
 t.teardown(async () => {
   await Promise.all([cluster.end(), registry.stop()])
@@ -36,7 +37,8 @@ async function apply(...items: object[]): Promise<void> {
   await cluster.kubectlOk('apply', '-f', file)
 }
 
-const ready = (...pods: string[]) => cluster.kubectlOk('wait', '--for=create', '--for=condition=Ready', ...pods.map(name => `pod/${name}`))
+const ready = (...pods: string[]) =>
+  cluster.kubectlOk('wait', '--for=create', '--for=condition=Ready', ...pods.map(name => `pod/${name}`))
 const inPod = async (name: string, ...argv: string[]) => (await cluster.kubectlOk('exec', name, '--', ...argv)).trim()
 const pod = (name: string, container: object, spec = {}) => ({
   apiVersion: 'v1',
@@ -53,7 +55,11 @@ const service = (name: string, port: number) => ({
 
 t.test('a real pod and a stand-in reach each other by their Services', async t => {
   const script = 'echo "$0 $$$$"; mkdir /www; uname -r >/www/index.html; exec httpd -f -p 8080 -h /www'
-  const real = { image: registry.image('busybox'), command: ['sh', '-c', script, 'first'], readinessProbe: { httpGet: { port: 8080 } } }
+  const real = {
+    image: registry.image('busybox'),
+    command: ['sh', '-c', script, 'first'],
+    readinessProbe: { httpGet: { port: 8080 } }
+  }
   await apply(
     pod('real', real, { nodeName: 'worker-1' }),
     pod('played', { image: 'nginx' }, { nodeName: 'worker-2', runtimeClassName: 'stand-in' }),
@@ -64,19 +70,29 @@ t.test('a real pod and a stand-in reach each other by their Services', async t =
   t.equal(await cluster.kubectlOk('logs', 'real'), 'first 1\n')
   const kernel = fs.readFileSync('/proc/sys/kernel/osrelease', 'utf8').trim()
   t.equal(await until('the stand-in reaches the real pod', () => inPod('played', 'curl', '-sf', 'real:8080')), kernel)
-  t.match(await until('the real pod reaches the stand-in', () => inPod('real', 'wget', '-qO-', 'played')), /Welcome to nginx/)
+  t.match(
+    await until('the real pod reaches the stand-in', () => inPod('real', 'wget', '-qO-', 'played')),
+    /Welcome to nginx/
+  )
 })
 
 t.test('a real nginx serves requests through an Ingress', { skip }, async t => {
   const backend = { service: { name: 'web', port: { number: 80 } } }
-  const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { defaultBackend: backend } }
+  const ingress = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web' },
+    spec: { defaultBackend: backend }
+  }
   await apply(pod('web', { image: registry.image('nginx') }), service('web', 80), ingress)
   await ready('web')
   const address = await until(
     'the Ingress has an address',
     async () => (await cluster.get('ingress', 'web')).status.loadBalancer?.ingress?.[0].ip
   )
-  const body = await until('the Ingress responds', () => fetch(`http://${address}:50080`).then(response => response.ok && response.text()))
+  const body = await until('the Ingress responds', () =>
+    fetch(`http://${address}:50080`).then(response => response.ok && response.text())
+  )
   t.match(body, /^real web sees /)
   t.match(await inPod('web', 'ps', '-o', 'user,args'), /^nginx +nginx: worker/m)
 })
@@ -91,8 +107,11 @@ t.test('`chaos cut` disconnects Redis from its replica, and `chaos heal` restore
   )
   await ready('primary', 'replica')
   const link = (state: string) =>
-    until(`the link is ${state}`, async () => (await inPod('replica', 'redis-cli', 'info')).includes(`master_link_status:${state}`))
-  const replicated = (value: string) => until(value, async () => (await inPod('replica', 'redis-cli', 'get', 'key')) === value)
+    until(`the link is ${state}`, async () =>
+      (await inPod('replica', 'redis-cli', 'info')).includes(`master_link_status:${state}`)
+    )
+  const replicated = (value: string) =>
+    until(value, async () => (await inPod('replica', 'redis-cli', 'get', 'key')) === value)
   await inPod('primary', 'redis-cli', 'set', 'key', 'before')
   await replicated('before')
   await cluster.kabukiOk('chaos', 'cut', 'worker-1', 'worker-2')
@@ -105,9 +124,15 @@ t.test('`chaos cut` disconnects Redis from its replica, and `chaos heal` restore
 })
 
 t.test('committed PostgreSQL rows survive deleting the pod and killing the cluster', { skip }, async t => {
-  const container = { image: registry.image('postgres'), volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }] }
+  const container = {
+    image: registry.image('postgres'),
+    volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }]
+  }
   const { metadata, spec } = pod('db', container)
-  const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
+  const claim = {
+    metadata: { name: 'data' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  }
   const template = { metadata: { labels: metadata.labels }, spec }
   await apply({
     apiVersion: 'apps/v1',

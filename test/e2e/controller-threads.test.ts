@@ -34,13 +34,15 @@ for (const threads of ['each', 'one'] as const) {
       const cluster = await startCluster({ controllerThreads: 'each', threads, runtime: 'simulated' })
       t.teardown(() => cluster.stop())
       const { client, chaos, dataDir } = cluster
-      const status = () => callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs) as Promise<ClusterStatus>
+      const status = () =>
+        callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, timeoutMs) as Promise<ClusterStatus>
       const controllers = async (state: string) =>
         (await status()).actors.filter(entry => entry.actor === 'controller' && entry.state === state)
       const threadIdOf = async (name: string) => (await status()).threads.find(entry => entry.name === name)?.threadId
       const settled = () => cluster.settled({ timeoutMs })
       const pods = async () => (await client.list('v1', 'Pod', { namespace: 'default' })).length
-      const hasReady = (count: number) => client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
+      const hasReady = (count: number) =>
+        client.until(web(0), now => now?.status?.readyReplicas === count, { timeoutMs })
       let replicas = 0
       const scaleUp = () => client.apply(web(++replicas))
 
@@ -48,9 +50,10 @@ for (const threads of ['each', 'one'] as const) {
         await scaleUp()
         await settled()
         t.equal((await client.read(web(0))).status.readyReplicas, 1)
-        const names = [(await status()).actors.find(entry => entry.address === manager), ...(await controllers('running'))].map(
-          entry => entry?.thread
-        )
+        const names = [
+          (await status()).actors.find(entry => entry.address === manager),
+          ...(await controllers('running'))
+        ].map(entry => entry?.thread)
         const ids = (await status()).threads.filter(({ name }) => names.includes(name)).map(({ threadId }) => threadId)
         t.ok(names.includes(deployments))
         t.equal(new Set(ids).size, names.length, 'no two controllers share a thread')

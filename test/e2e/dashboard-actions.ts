@@ -20,7 +20,8 @@ export async function testDashboardActions(t: Test, cluster: TestCluster, tab: P
   const openTab = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
   const press = (name: string | RegExp) => tab.getByRole('button', { name, exact: true }).click()
   const treeItem = (text: string) => tab.getByRole('treeitem').filter({ hasText: text })
-  const names = async (resource: string): Promise<string[]> => (await cluster.get(resource)).items.map((item: any) => item.metadata.name)
+  const names = async (resource: string): Promise<string[]> =>
+    (await cluster.get(resource)).items.map((item: any) => item.metadata.name)
 
   await t.test('the dashboard opens on the workloads of the user, and can scale and restart a Deployment', async t => {
     await cluster.kubectlOk('create', 'deployment', 'machinery', '--image=nginx', '--replicas=0', '-n', 'kube-system')
@@ -58,28 +59,35 @@ export async function testDashboardActions(t: Test, cluster: TestCluster, tab: P
     await tab.getByText('No faults or rules are active.').waitFor()
   })
 
-  await t.test('an experiment started from the dashboard reaches a verdict and cleans up after itself', onlyLong, async t => {
-    await openTab('Experiments')
-    const run = async (text: string): Promise<void> => {
-      await tab.getByLabel('Experiment as YAML').fill(text)
+  await t.test(
+    'an experiment started from the dashboard reaches a verdict and cleans up after itself',
+    onlyLong,
+    async t => {
+      await openTab('Experiments')
+      const run = async (text: string): Promise<void> => {
+        await tab.getByLabel('Experiment as YAML').fill(text)
+        await press('Run in this cluster')
+      }
+      const listLeftovers = async () => [
+        ...(await names('faults')),
+        ...(await names('configmaps')).filter(name => name === 'visitor')
+      ]
+      await run('steps: [{ run: date }]')
+      await tab.getByText('the dashboard cannot run programs').waitFor()
+      await run(experimentYaml('held'))
+      await tab.getByText('ConfigMap held already exists').waitFor()
+      await run(experimentYaml('visitor'))
+      await tab.getByText('Running: wait for configmap/go-on').waitFor()
+      t.strictSame(await listLeftovers(), ['of-the-guest', 'visitor'])
       await press('Run in this cluster')
+      await tab.getByText('is still running').waitFor()
+      await press('Stop')
+      await tab.getByText('interrupted before the verdict').waitFor()
+      await until('the experiment has cleaned up', async () => (await listLeftovers()).length === 0)
+      await cluster.kubectlOk('create', 'configmap', 'go-on')
+      await run(experimentYaml('visitor'))
+      await tab.getByText(/^Passed after/).waitFor()
+      t.strictSame(await listLeftovers(), [])
     }
-    const listLeftovers = async () => [...(await names('faults')), ...(await names('configmaps')).filter(name => name === 'visitor')]
-    await run('steps: [{ run: date }]')
-    await tab.getByText('the dashboard cannot run programs').waitFor()
-    await run(experimentYaml('held'))
-    await tab.getByText('ConfigMap held already exists').waitFor()
-    await run(experimentYaml('visitor'))
-    await tab.getByText('Running: wait for configmap/go-on').waitFor()
-    t.strictSame(await listLeftovers(), ['of-the-guest', 'visitor'])
-    await press('Run in this cluster')
-    await tab.getByText('is still running').waitFor()
-    await press('Stop')
-    await tab.getByText('interrupted before the verdict').waitFor()
-    await until('the experiment has cleaned up', async () => (await listLeftovers()).length === 0)
-    await cluster.kubectlOk('create', 'configmap', 'go-on')
-    await run(experimentYaml('visitor'))
-    await tab.getByText(/^Passed after/).waitFor()
-    t.strictSame(await listLeftovers(), [])
-  })
+  )
 }

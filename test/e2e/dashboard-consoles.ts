@@ -33,8 +33,12 @@ const loggerScript = `printf '${hostileOutput}'; until [ -e /tmp/exit ]; do [ -e
 export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: string): Promise<void> {
   await cluster.kubectlOk('run', 'talker', '--image=busybox', '--', 'sh', '-c', loggerScript)
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/talker')
-  await t.test('logs and terminals require the token and the origin of the dashboard', t => testAccessControl(t, dashboardUrl))
-  await t.test('the number of sessions is limited, and closing one frees a slot', onlyLong, t => testSessionLimit(t, dashboardUrl))
+  await t.test('logs and terminals require the token and the origin of the dashboard', t =>
+    testAccessControl(t, dashboardUrl)
+  )
+  await t.test('the number of sessions is limited, and closing one frees a slot', onlyLong, t =>
+    testSessionLimit(t, dashboardUrl)
+  )
   await t.test('a terminal whose output is not read does not block other sessions', onlyLong, t =>
     testUnreadTerminal(t, cluster, dashboardUrl)
   )
@@ -45,16 +49,23 @@ export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: 
     tab.setDefaultTimeout(browserTimeoutMs)
     const browserErrors: string[] = []
     tab.on('pageerror', error => browserErrors.push(error.message))
-    tab.on('console', message => message.text().includes('Content Security Policy') && browserErrors.push(message.text()))
+    tab.on(
+      'console',
+      message => message.text().includes('Content Security Policy') && browserErrors.push(message.text())
+    )
     tab.on('dialog', dialog => void (browserErrors.push(dialog.message()) && dialog.dismiss()))
     await tab.goto(dashboardUrl)
     await tab.getByRole('tab', { name: 'Objects', exact: true }).click()
     await tab.getByRole('treeitem').filter({ hasText: 'talker' }).first().click()
     const inPod = (script: string) => cluster.kubectlOk('exec', 'talker', '--', 'sh', '-c', script)
     await t.test('the log view follows new lines and renders them as plain text', t => testLog(t, tab, inPod))
-    await t.test('the terminal supports resizing, Ctrl-C and exit codes, and renders untrusted output safely', t => testTerminal(t, tab))
-    await t.test('the log view keeps its position while the user has scrolled up, and continues after a container crash', onlyLong, t =>
-      testCrash(t, tab, inPod)
+    await t.test('the terminal supports resizing, Ctrl-C and exit codes, and renders untrusted output safely', t =>
+      testTerminal(t, tab)
+    )
+    await t.test(
+      'the log view keeps its position while the user has scrolled up, and continues after a container crash',
+      onlyLong,
+      t => testCrash(t, tab, inPod)
     )
     await t.test('closing the tab ends the shell', async () => {
       await tab.getByRole('button', { name: 'New shell' }).click()
@@ -75,13 +86,15 @@ export async function testConsoles(t: Test, cluster: TestCluster, dashboardUrl: 
  * or the test ends.
  */
 const open = (t: Test, url: URL, headers: Record<string, string> = {}) =>
-  new Promise<{ readonly status: number | undefined; readonly response: IncomingMessage; close(): void }>((resolve, reject) => {
-    const onResponse = (response: IncomingMessage, socket: Duplex = response.socket): void => {
-      t.teardown(() => socket.destroy())
-      resolve({ status: response.statusCode, response, close: () => socket.destroy() })
+  new Promise<{ readonly status: number | undefined; readonly response: IncomingMessage; close(): void }>(
+    (resolve, reject) => {
+      const onResponse = (response: IncomingMessage, socket: Duplex = response.socket): void => {
+        t.teardown(() => socket.destroy())
+        resolve({ status: response.statusCode, response, close: () => socket.destroy() })
+      }
+      get(url, { headers, agent: false }).on('response', onResponse).on('upgrade', onResponse).on('error', reject)
     }
-    get(url, { headers, agent: false }).on('response', onResponse).on('upgrade', onResponse).on('error', reject)
-  })
+  )
 
 async function testAccessControl(t: Test, dashboardUrl: string): Promise<void> {
   const { origin } = new URL(dashboardUrl)
@@ -108,7 +121,11 @@ async function testAccessControl(t: Test, dashboardUrl: string): Promise<void> {
         `${path} ${JSON.stringify(headers)}`
       )
   }
-  t.equal((await open(t, new URL('stream', dashboardUrl), handshake)).status, 400, 'other routes reject a WebSocket upgrade')
+  t.equal(
+    (await open(t, new URL('stream', dashboardUrl), handshake)).status,
+    400,
+    'other routes reject a WebSocket upgrade'
+  )
   const { response } = await open(t, new URL(`logs?${targetQuery}`, dashboardUrl))
   t.hasStrict(response.headers, { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff' })
 }
@@ -120,7 +137,8 @@ async function testSessionLimit(t: Test, dashboardUrl: string): Promise<void> {
   ] as const) {
     const next = () => open(t, new URL(`${route}?${targetQuery}`, dashboardUrl), headers)
     const first = await next()
-    for (let count = 1; count < 16; count++) await until('a session is accepted', async () => (await next()).status !== 429)
+    for (let count = 1; count < 16; count++)
+      await until('a session is accepted', async () => (await next()).status !== 429)
     t.equal((await next()).status, 429, route)
     first.close()
     await until('a new session is accepted after one was closed', async () => (await next()).status === first.status)
@@ -138,7 +156,9 @@ async function testUnreadTerminal(t: Test, cluster: TestCluster, dashboardUrl: s
   t.teardown(() => socket.terminate())
   socket.pause()
   socket.send(Buffer.from('\0yes unread\n'))
-  await until('the yes command is running', async () => (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread'))
+  await until('the yes command is running', async () =>
+    (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread')
+  )
   t.equal((await open(t, new URL(`logs?${targetQuery}`, dashboardUrl))).status, 200)
   t.equal((await open(t, new URL(`terminal?${targetQuery}`, dashboardUrl), handshake)).status, 101)
 }
@@ -163,7 +183,10 @@ async function testLog(t: Test, tab: Page, inPod: InPod): Promise<void> {
     String.raw`<img src=x onerror=alert(1)> \u001b]0;owned\u0007 \u001b]8;;http://127.0.0.1:1/\u0007link\u001b]8;;\u0007 \u001b]52;c;b3duZWQ=\u0007 blue`,
     'later'
   ])
-  t.ok(await log.evaluate(element => element.scrollHeight <= element.clientHeight), 'both lines are visible without scrolling')
+  t.ok(
+    await log.evaluate(element => element.scrollHeight <= element.clientHeight),
+    'both lines are visible without scrolling'
+  )
 }
 
 async function testTerminal(t: Test, tab: Page): Promise<void> {
@@ -189,7 +212,10 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
 
   const rowsBefore = await rows.count()
   await pane.getByRole('button', { name: 'Larger' }).click()
-  const rowsAfter = await until('the terminal has more rows', async () => (await rows.count()) > rowsBefore && rows.count())
+  const rowsAfter = await until(
+    'the terminal has more rows',
+    async () => (await rows.count()) > rowsBefore && rows.count()
+  )
   await pane.locator('.xterm').click()
   await enterLine(tab, 'stty size')
   await waitForRow(new RegExp(`^${rowsAfter}\\s\\d+`))
@@ -201,9 +227,16 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   for (const key of ['?', '1', 'Escape', 'Control+c']) await tab.keyboard.press(key)
   await enterLine(tab, 'echo code $?')
   await waitForRow(/code\s130/)
-  t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), 'keys pressed in the terminal do not trigger dashboard shortcuts')
+  t.ok(
+    await tab.getByRole('region', { name: 'Pod talker' }).isVisible(),
+    'keys pressed in the terminal do not trigger dashboard shortcuts'
+  )
   await tab.keyboard.press('Shift+Tab')
-  t.equal(await tab.locator(':focus').textContent(), 'Screen reader mode', 'Shift+Tab moves the focus out of the terminal')
+  t.equal(
+    await tab.locator(':focus').textContent(),
+    'Screen reader mode',
+    'Shift+Tab moves the focus out of the terminal'
+  )
   await tab.keyboard.press('Enter')
   await pane
     .getByRole('listitem')

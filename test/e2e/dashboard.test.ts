@@ -58,7 +58,9 @@ class StreamObserver {
 
 const killsMax = 20
 
-/** Kills the store's leader until another member succeeds it. A killed member restarts, and may win the election itself. */
+/**
+ * Kills the store's leader until another member succeeds it. A killed member restarts, and may win the election itself.
+ */
 async function replaceStoreLeader(kill: (address: string) => Promise<void>) {
   for (let kills = 0; kills < killsMax; kills++) {
     const killed = await storeLeaderOf(cluster)
@@ -99,14 +101,20 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
   const { killed, successor } = await replaceStoreLeader(async target => {
     t.match(await performAction({ deed: 'kill', target, power: true }), { status: 200, text: /killed/ })
   })
-  await waitForRecord('the stream reports the kill action', ({ what, targets }) => what === 'deed' && targets[0] === killed.address)
+  await waitForRecord(
+    'the stream reports the kill action',
+    ({ what, targets }) => what === 'deed' && targets[0] === killed.address
+  )
   await waitForRecord(
     'the stream reports the new leader',
     ({ what, address, facts }) =>
       what === 'actor' && address === successor.address && facts.role === 'leader' && facts.term === successor.term
   )
   t.hasStrict(await performAction({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
-  await waitForRecord('the stream reports the deletion', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
+  await waitForRecord(
+    'the stream reports the deletion',
+    ({ key, object }) => key === 'configmaps/default/made-here' && object === null
+  )
 })
 
 t.test('each dashboard view in a browser shows data of the running cluster', unlessChromium, async t => {
@@ -137,15 +145,19 @@ t.test('each dashboard view in a browser shows data of the running cluster', unl
   await openTab('Raft')
   const { address: leader, term } = await storeLeaderOf(cluster)
   await tab.getByRole('heading', { name: `${leader.split('/')[0]} is the leader of term ${term}` }).waitFor()
-  // The previous leader was killed before this browser connected, but the dashboard still shows the votes of that election.
+  // The previous leader was killed before this browser connected, but the dashboard still shows the votes of that
+  // election.
   const election = tab.getByRole('article').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
   await election.getByText('Vote for me.').first().waitFor()
   t.match(await election.first().textContent(), /control-\d yes/)
   await openTab('Scheduling')
-  await tab.getByRole('option', { name: `${items[0].metadata.name} on ${items[0].spec.nodeName}` }).waitFor({ state: 'attached' })
+  await tab
+    .getByRole('option', { name: `${items[0].metadata.name} on ${items[0].spec.nodeName}` })
+    .waitFor({ state: 'attached' })
   await openTab('Watches')
   await tab.locator('.watches').getByText('worker-1/kubelet').first().waitFor()
-  await tab.getByText(/^\d{2,} watches/).waitFor() // The count includes watches that started before the dashboard was opened.
+  // The count includes watches that started before the dashboard was opened.
+  await tab.getByText(/^\d{2,} watches/).waitFor()
   await openTab('Load')
   await tab.getByText('Memory').first().waitFor()
   await testDashboardActions(t, cluster, tab)
@@ -161,7 +173,8 @@ t.test('the Kill button kills the store leader, and the dashboard shows the new 
   tab.on('console', message => message.type() === 'error' && browserErrors.push(message.text()))
   await tab.goto(dashboardUrl)
   const machinesPanel = tab.getByRole('navigation', { name: 'Machines' })
-  const cardOf = (address: string) => machinesPanel.getByRole('listitem').filter({ hasText: address.split('/')[0] as string })
+  const cardOf = (address: string) =>
+    machinesPanel.getByRole('listitem').filter({ hasText: address.split('/')[0] as string })
   const { successor } = await replaceStoreLeader(async address => {
     await cardOf(address).getByRole('button', { name: 'store, leader' }).click()
     await tab.getByRole('button', { name: 'Kill', exact: true }).click()

@@ -35,7 +35,10 @@ t.test(
     )
     const env = { XDG_CACHE_HOME: fs.mkdtempSync(`${tmpdir()}/kabuki-databases-`) }
     t.teardown(() => fs.rmSync(env.XDG_CACHE_HOME, { recursive: true, force: true }))
-    execSync(`sh ${folder}/image.sh | '${process.execPath}' '${command}' image load`, { env: { ...process.env, ...env }, stdio: 'pipe' })
+    execSync(`sh ${folder}/image.sh | '${process.execPath}' '${command}' image load`, {
+      env: { ...process.env, ...env },
+      stdio: 'pipe'
+    })
     for (const [file, finding] of Object.entries(findings)) {
       const skip = !/^etcd|sentinel/.test(file) && fuseSkipReason()
       await t.test(file, { skip, timeout: 600_000 }, async t => {
@@ -46,20 +49,37 @@ t.test(
         if (!finding) t.ok(workload.failures.length > 0, 'the clients noticed the fault')
       })
     }
-    await t.test('the scenarios hit the primary that an operator has created, until it has failed over', { timeout: 600_000 }, async t => {
-      const directory = t.testdir({ 'app.json': JSON.stringify(operatorManifests), 'workload.json': JSON.stringify(operatorWorkload) })
-      const flags = ['--runtime', 'runc', '--workload', `${directory}/workload.json`, '--scenarios', 'replica-lag,partition,api-down']
-      const { stdout } = await runUndisturbed(
-        [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
-        env
-      )
-      const { findings, scenarios, errors } = JSON.parse(stdout)
-      t.strictSame([errors, findings.map(({ id }) => id).sort()], [[], ['lost-writes:partition', 'lost-writes:replica-lag']])
-      for (const { report } of scenarios.slice(0, 2))
-        t.match(report, {
-          probes: [{ name: 'service/db:6379' }],
-          workload: { summary: /during (or after )?the partition of/, failovers: [{ writes: 'resumed' }] }
+    await t.test(
+      'the scenarios hit the primary that an operator has created, until it has failed over',
+      { timeout: 600_000 },
+      async t => {
+        const directory = t.testdir({
+          'app.json': JSON.stringify(operatorManifests),
+          'workload.json': JSON.stringify(operatorWorkload)
         })
-    })
+        const flags = [
+          '--runtime',
+          'runc',
+          '--workload',
+          `${directory}/workload.json`,
+          '--scenarios',
+          'replica-lag,partition,api-down'
+        ]
+        const { stdout } = await runUndisturbed(
+          [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
+          env
+        )
+        const { findings, scenarios, errors } = JSON.parse(stdout)
+        t.strictSame(
+          [errors, findings.map(({ id }) => id).sort()],
+          [[], ['lost-writes:partition', 'lost-writes:replica-lag']]
+        )
+        for (const { report } of scenarios.slice(0, 2))
+          t.match(report, {
+            probes: [{ name: 'service/db:6379' }],
+            workload: { summary: /during (or after )?the partition of/, failovers: [{ writes: 'resumed' }] }
+          })
+      }
+    )
   }
 )

@@ -5,7 +5,12 @@ import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { TestCluster } from './cli-cluster-harness.js'
 
-const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'web' },
+  spec: { containers: [{ name: 'web', image: 'nginx' }] }
+}
 const missingService = { service: { namespace: 'default', name: 'dead' } }
 const wayOut = '`kubectl delete validatingwebhookconfiguration dead`'
 
@@ -24,25 +29,29 @@ const webhookOnEverything = (clientConfig: object) => ({
   ]
 })
 
-t.test('kabuki up on data with a webhook that hangs comes up, and says how to get out', { timeout: 200_000 }, async t => {
-  const silent = createServer(socket => socket.on('error', () => undefined).unref())
-  await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
-  silent.unref()
-  const dataDir = `${t.testdir()}/data`
-  const first = await startCluster({ nodes: 1, stores: 1, dataDir })
-  t.teardown(() => first.stop())
-  await first.client.create(webhookOnEverything({ url: `https://127.0.0.1:${silent.address().port}/` }))
-  await first.stop()
+t.test(
+  'kabuki up on data with a webhook that hangs comes up, and says how to get out',
+  { timeout: 200_000 },
+  async t => {
+    const silent = createServer(socket => socket.on('error', () => undefined).unref())
+    await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
+    silent.unref()
+    const dataDir = `${t.testdir()}/data`
+    const first = await startCluster({ nodes: 1, stores: 1, dataDir })
+    t.teardown(() => first.stop())
+    await first.client.create(webhookOnEverything({ url: `https://127.0.0.1:${silent.address().port}/` }))
+    await first.stop()
 
-  const second = await TestCluster.up({ dataDir })
-  t.teardown(() => second.end())
-  t.match(await second.kabukiOk('status'), wayOut)
-  t.match(second.output, wayOut)
-  await second.kubectlOk('delete', 'validatingwebhookconfiguration', 'dead')
-  await second.kubectlOk('run', 'web', '--image=nginx')
-  await second.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
-  t.notMatch(await second.kabukiOk('status'), wayOut)
-})
+    const second = await TestCluster.up({ dataDir })
+    t.teardown(() => second.end())
+    t.match(await second.kabukiOk('status'), wayOut)
+    t.match(second.output, wayOut)
+    await second.kubectlOk('delete', 'validatingwebhookconfiguration', 'dead')
+    await second.kubectlOk('run', 'web', '--image=nginx')
+    await second.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
+    t.notMatch(await second.kabukiOk('status'), wayOut)
+  }
+)
 
 t.test('reset() removes a dead webhook that has stopped the leaders', { timeout: 200_000 }, async t => {
   const cluster = await startCluster({ nodes: 1, stores: 1 })

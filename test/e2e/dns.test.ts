@@ -15,7 +15,9 @@ if (skipUnlessLong) {
   t.plan(0, skipUnlessLong)
   process.exit()
 }
-const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
+const { startCluster } = (await import(
+  new URL('../../bundle/index.js', import.meta.url).href
+)) as typeof import('../../lib/index.js')
 const timeout = 600_000
 const waitTimeoutMs = 60_000
 t.setTimeout(0)
@@ -39,7 +41,14 @@ for (const [file, source] of Object.entries(sources)) writeFileSync(path.join(fo
 const images = [{ name: 'server:1', command: [process.execPath, path.join(folder, 'server.mjs')] }]
 const flags = [`--image=module=${path.join(folder, 'module.mjs')}`]
 const start = (...extraArgs: string[]) =>
-  startCluster({ port: portStart, nodes: 2, stores: 1, dataDir: path.join(folder, 'data'), images, flags: [...flags, ...extraArgs] })
+  startCluster({
+    port: portStart,
+    nodes: 2,
+    stores: 1,
+    dataDir: path.join(folder, 'data'),
+    images,
+    flags: [...flags, ...extraArgs]
+  })
 let cluster = await start()
 t.teardown(async () => {
   await cluster.stop()
@@ -48,10 +57,15 @@ t.teardown(async () => {
 
 const kubectl = async (line: string, ...extraArgs: string[]): Promise<string> =>
   (
-    await run(kubectlPath(), [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' '), ...extraArgs], kubectlEnv(cluster.dataDir))
+    await run(
+      kubectlPath(),
+      [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' '), ...extraArgs],
+      kubectlEnv(cluster.dataDir)
+    )
   ).stdout.trim()
 const fieldOf = (object: string, field: string): Promise<string> => kubectl(`get ${object} -o jsonpath={${field}}`)
-const patch = (object: string, body: object) => kubectl(`-n kube-system patch ${object} --type merge -p`, JSON.stringify(body))
+const patch = (object: string, body: object) =>
+  kubectl(`-n kube-system patch ${object} --type merge -p`, JSON.stringify(body))
 const applyPod = (name: string, namespace: string, container: object) =>
   cluster.client.apply({
     apiVersion: 'v1',
@@ -66,7 +80,10 @@ hostResolver.setServers([dnsServiceIp, `${dnsServiceIp}:50053`])
 const resolveFromHost = (): Promise<string> => hostResolver.resolve4(name).then(String, () => 'nothing')
 
 async function resolveFromPods(): Promise<string> {
-  const lookups = [kubectl(`exec shell -- dig +short ${name}`), kubectl('get --raw /api/v1/namespaces/default/pods/module:80/proxy/')]
+  const lookups = [
+    kubectl(`exec shell -- dig +short ${name}`),
+    kubectl('get --raw /api/v1/namespaces/default/pods/module:80/proxy/')
+  ]
   return (await Promise.all(lookups)).join()
 }
 const untilHostResolvesTo = (expected: string) =>
@@ -75,10 +92,14 @@ const untilHostResolvesTo = (expected: string) =>
 const untilPodsResolveTo = (expected: string) =>
   until(
     `pods resolve the name to ${expected}`,
-    async () => [await resolveFromPods(), await resolveFromPods(), await resolveFromPods()].every(got => got === `${expected},${expected}`),
+    async () =>
+      [await resolveFromPods(), await resolveFromPods(), await resolveFromPods()].every(
+        got => got === `${expected},${expected}`
+      ),
     waitTimeoutMs
   )
-const untilPodLookupsFail = () => until('lookups fail', async () => (await resolveFromPods()) === ',EAI_AGAIN', waitTimeoutMs)
+const untilPodLookupsFail = () =>
+  until('lookups fail', async () => (await resolveFromPods()) === ',EAI_AGAIN', waitTimeoutMs)
 
 t.test('killing or pausing DNS before its first use makes lookups fail until it is resumed', { timeout }, async t => {
   await cluster.chaos.kill('dns', { stayDown: true })
@@ -111,14 +132,18 @@ t.test('lookups fail while DNS is paused, but work without kube-proxy or the con
   t.ok(await untilPodsResolveTo(apiServiceIp))
 })
 
-t.test('12,000 lookups, each from a new client, do not exhaust the UDP sessions of the cluster network', { timeout }, async t => {
-  for (let count = 0; count < 12_000; count++) {
-    const resolver = new Resolver({ timeout: 5_000, tries: 1 })
-    resolver.setServers(hostResolver.getServers())
-    await resolver.resolve4(name)
+t.test(
+  '12,000 lookups, each from a new client, do not exhaust the UDP sessions of the cluster network',
+  { timeout },
+  async t => {
+    for (let count = 0; count < 12_000; count++) {
+      const resolver = new Resolver({ timeout: 5_000, tries: 1 })
+      resolver.setServers(hostResolver.getServers())
+      await resolver.resolve4(name)
+    }
+    t.pass()
   }
-  t.pass()
-})
+)
 
 t.test('a stand-in receives a large DNS response over TCP', { timeout }, async t => {
   const head = { apiVersion: 'v1', metadata: { name: 'many', namespace: 'default' } }
@@ -137,12 +162,21 @@ t.test('a stand-in receives a large DNS response over TCP', { timeout }, async t
 
 t.test('the DNS component may only read the resources that it needs', { timeout }, async t => {
   const permissions = ['watch endpointslices', 'list pods', 'update services']
-  t.strictSame(await Promise.all(permissions.map(permission => kubectl(`auth can-i --as kabuki:dns ${permission}`))), ['yes', 'no', 'no'])
+  t.strictSame(await Promise.all(permissions.map(permission => kubectl(`auth can-i --as kabuki:dns ${permission}`))), [
+    'yes',
+    'no',
+    'no'
+  ])
 })
 
 t.test('egress policies apply to lookups', { timeout }, async t => {
-  const head = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'out', namespace: 'default' } }
-  const allow = (...egress: object[]) => cluster.client.apply({ ...head, spec: { podSelector: {}, policyTypes: ['Egress'], egress } })
+  const head = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'out', namespace: 'default' }
+  }
+  const allow = (...egress: object[]) =>
+    cluster.client.apply({ ...head, spec: { podSelector: {}, policyTypes: ['Egress'], egress } })
   await allow()
   t.ok(await untilPodLookupsFail())
   await allow({ to: [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] })
@@ -150,15 +184,19 @@ t.test('egress policies apply to lookups', { timeout }, async t => {
   await kubectl('delete networkpolicy out')
 })
 
-t.test('a selector on the kube-dns Service replaces the built-in DNS server, even across a restart', { timeout }, async t => {
-  await cluster.chaos.kill('controller-manager', { stayDown: true })
-  await patch('service kube-dns', { spec: { selector: { app: 'server' } } })
-  await cluster.stop()
-  cluster = await start()
-  t.ok(await untilPodsResolveTo(customServerAddress))
-  await patch('service kube-dns', { spec: { selector: null } })
-  t.ok(await untilPodsResolveTo(apiServiceIp))
-})
+t.test(
+  'a selector on the kube-dns Service replaces the built-in DNS server, even across a restart',
+  { timeout },
+  async t => {
+    await cluster.chaos.kill('controller-manager', { stayDown: true })
+    await patch('service kube-dns', { spec: { selector: { app: 'server' } } })
+    await cluster.stop()
+    cluster = await start()
+    t.ok(await untilPodsResolveTo(customServerAddress))
+    await patch('service kube-dns', { spec: { selector: null } })
+    t.ok(await untilPodsResolveTo(apiServiceIp))
+  }
+)
 
 t.test('custom endpoints for the kube-dns Service replace the built-in DNS server', { timeout }, async t => {
   const ip = await fieldOf('-n kube-system pod server', '.status.podIP')
@@ -168,7 +206,12 @@ t.test('custom endpoints for the kube-dns Service replace the built-in DNS serve
   const slice = { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', addressType: 'IPv4', endpoints, ports }
   const overrides = {
     'endpoints kube-dns': () =>
-      cluster.client.apply({ apiVersion: 'v1', kind: 'Endpoints', metadata, subsets: [{ addresses: [{ ip }], ports }] }),
+      cluster.client.apply({
+        apiVersion: 'v1',
+        kind: 'Endpoints',
+        metadata,
+        subsets: [{ addresses: [{ ip }], ports }]
+      }),
     'endpointslice mine': () => cluster.client.apply({ ...slice, metadata: { ...metadata, name: 'mine' } }),
     'endpointslice kube-dns': () => patch('endpointslice kube-dns', { endpoints })
   }

@@ -1,4 +1,5 @@
-// Tests the etcd API with real clients (etcdctl and the npm package etcd3) against a full cluster that requires client certificates.
+// Tests the etcd API with real clients (etcdctl and the npm package etcd3) against a full cluster that requires client
+// certificates.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -18,7 +19,10 @@ const skipReason = etcdctlSkipReason()
 const noSpaceError = 'etcdserver: mvcc: database space exceeded'
 const aHundredKilobytes = 'x'.repeat(100_000) // A command-line argument is limited to 128 KiB.
 
-/** Fills the store, then follows etcd's documented recovery procedure: https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota */
+/**
+ * Fills the store, then follows etcd's documented recovery procedure:
+ * https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota
+ */
 async function testSpaceQuota(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const put = (key: string): Promise<Output> => etcd.run(['put', key, aHundredKilobytes])
   let count = 0
@@ -37,7 +41,11 @@ async function testSpaceQuota(t: Test, cluster: TestCluster, etcd: Etcdctl): Pro
   const { header } = await etcd.json('get', 'flag')
   await etcd.ok('compact', String(header.revision))
   t.match(await etcd.ok('defrag'), 'Finished defragmenting')
-  t.match((await put('q/again')).stderr, noSpaceError, 'writes fail while the alarm is active, even after space was freed')
+  t.match(
+    (await put('q/again')).stderr,
+    noSpaceError,
+    'writes fail while the alarm is active, even after space was freed'
+  )
   t.match(await etcd.ok('alarm', 'disarm'), alarm)
   t.equal(await etcd.ok('alarm', 'list'), '')
   t.equal((await put('q/again')).code, 0)
@@ -58,11 +66,22 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
   const etcd = new Etcdctl(cluster, endpoints)
 
   t.test('kabuki up and kabuki status print the etcd endpoints', async t => {
-    t.match(cluster.output, `etcdctl --endpoints ${endpoints.join(',')} --cacert ${path.join(cluster.dataDir, 'pki', 'ca.crt')}`)
+    t.match(
+      cluster.output,
+      `etcdctl --endpoints ${endpoints.join(',')} --cacert ${path.join(cluster.dataDir, 'pki', 'ca.crt')}`
+    )
     const status = await cluster.status()
     t.strictSame(status.etcd, endpoints)
     t.match(await cluster.kabukiOk('status'), `etcd         ${endpoints.join(',')}`)
-    const portConflict = await runNode([command, 'up', '--ephemeral', '--port', String(portStart + 5), '--etcd-port', String(first - 1)])
+    const portConflict = await runNode([
+      command,
+      'up',
+      '--ephemeral',
+      '--port',
+      String(portStart + 5),
+      '--etcd-port',
+      String(first - 1)
+    ])
     t.match(portConflict, {
       code: 1,
       stderr: new RegExp(`needs ports ${first - 1} to ${first + 1} of 127.0.0.1, and ${first} is taken: choose others`)
@@ -70,11 +89,18 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
   })
 
   t.test('put, get and delete support ranges, sorting and revisions', async t => {
-    for (const [key, value] of ['a1', 'a2', 'a3', 'b1'].map((key, at) => [key, `v${9 - at}`] as const)) await etcd.ok('put', key, value)
+    for (const [key, value] of ['a1', 'a2', 'a3', 'b1'].map((key, at) => [key, `v${9 - at}`] as const))
+      await etcd.ok('put', key, value)
     t.strictSame(lines(await etcd.ok('get', 'a', '--prefix')), ['a1', 'v9', 'a2', 'v8', 'a3', 'v7'])
     t.strictSame(lines(await etcd.ok('get', 'a2', 'b9', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
     t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--limit', '2', '--print-value-only')), ['v9', 'v8'])
-    t.strictSame(lines(await etcd.ok('get', 'a2', '--from-key', '--limit', '3', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
+    t.strictSame(lines(await etcd.ok('get', 'a2', '--from-key', '--limit', '3', '--keys-only')), [
+      'a2',
+      '',
+      'a3',
+      '',
+      'b1'
+    ])
     const { header, kvs, count } = await etcd.json('get', 'a1')
     t.hasStrict(kvs, [{ key: Buffer.from('a1').toString('base64'), version: 1 }])
     t.equal(count, 1)
@@ -83,14 +109,33 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       'the response header has all of its fields'
     )
     t.strictSame(lines(await etcd.ok('put', 'a1', 'new', '--prev-kv')), ['OK', 'a1', 'v9'])
-    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'MODIFY', '--order', 'DESCEND', '--limit', '2', '--keys-only')), [
-      'a1',
-      '',
-      'a3'
+    t.strictSame(
+      lines(
+        await etcd.ok(
+          'get',
+          'a',
+          '--prefix',
+          '--sort-by',
+          'MODIFY',
+          '--order',
+          'DESCEND',
+          '--limit',
+          '2',
+          '--keys-only'
+        )
+      ),
+      ['a1', '', 'a3']
+    )
+    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'VALUE', '--print-value-only')), [
+      'new',
+      'v7',
+      'v8'
     ])
-    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'VALUE', '--print-value-only')), ['new', 'v7', 'v8'])
     t.equal(await etcd.ok('get', 'a1', '--rev', String(kvs[0].mod_revision), '--print-value-only'), 'v9')
-    t.match(await etcd.expectError('get', 'a1', '--rev', '1000000'), 'etcdserver: mvcc: required revision is a future revision')
+    t.match(
+      await etcd.expectError('get', 'a1', '--rev', '1000000'),
+      'etcdserver: mvcc: required revision is a future revision'
+    )
     t.match(await etcd.expectError('put', '', 'x'), 'etcdserver: key is not provided')
     t.strictSame(lines(await etcd.ok('del', 'a', '--prefix', '--prev-kv')).length, 7)
     t.equal(await etcd.ok('del', 'nothing'), '0')
@@ -134,19 +179,35 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       await etcd.expectError('get', 'w/0', '--rev', String(header.revision)),
       'etcdserver: mvcc: required revision has been compacted'
     )
-    t.match(await etcd.expectError('compact', String(header.revision)), 'etcdserver: mvcc: required revision has been compacted')
-    t.match(await etcd.expectError('watch', 'w/0', '--rev', String(header.revision)), 'required revision has been compacted')
+    t.match(
+      await etcd.expectError('compact', String(header.revision)),
+      'etcdserver: mvcc: required revision has been compacted'
+    )
+    t.match(
+      await etcd.expectError('watch', 'w/0', '--rev', String(header.revision)),
+      'required revision has been compacted'
+    )
   })
 
   t.test('transactions, leases, locks and elections work through etcdctl', async t => {
     const txn = (text: string) => etcd.okWithInput(text, 'txn')
     await etcd.ok('put', 'flag', '1')
-    t.strictSame(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), ['SUCCESS', '', 'OK', '', 'flag', '2'])
+    t.strictSame(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), [
+      'SUCCESS',
+      '',
+      'OK',
+      '',
+      'flag',
+      '2'
+    ])
     t.strictSame(lines(await txn('mod("flag") = "1"\n\nput flag 3\n\nget flag\n\n')), ['FAILURE', '', 'flag', '2'])
     await t.rejects(txn('\nput twice 1\nput twice 2\n\n\n'), /etcdserver: duplicate key given in txn request/)
     const id = /lease (\w+) granted/.exec(await etcd.ok('lease', 'grant', '100'))?.[1] as string
     await etcd.ok('put', 'leased', 'x', '--lease', id)
-    t.match(await etcd.ok('lease', 'timetolive', id, '--keys'), /granted with TTL\(100s\), remaining\(\d+s\), attached keys\(\[leased\]\)/)
+    t.match(
+      await etcd.ok('lease', 'timetolive', id, '--keys'),
+      /granted with TTL\(100s\), remaining\(\d+s\), attached keys\(\[leased\]\)/
+    )
     t.match(await etcd.ok('lease', 'list'), id)
     t.match(await etcd.ok('lease', 'keep-alive', id, '--once'), 'keepalived with TTL(100)')
     await etcd.ok('lease', 'revoke', id)
@@ -199,7 +260,17 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
     ])
     t.equal(restored.code, 0, restored.stderr)
     const port = reservePorts()
-    const args = ['--nodes', '0', '--stores', '1', '--etcd-port', String(port), '--etcd-insecure', '--store-quota-bytes', '4000000']
+    const args = [
+      '--nodes',
+      '0',
+      '--stores',
+      '1',
+      '--etcd-port',
+      String(port),
+      '--etcd-insecure',
+      '--store-quota-bytes',
+      '4000000'
+    ]
     const other = await TestCluster.up({ dataDir, port: portStart + 7, args })
     t.teardown(() => other.end())
     const printed = /etcdctl --endpoints (\S+)\n/.exec(other.output)?.[1] as string
@@ -228,8 +299,14 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
     }).catch(async error => {
       throw new Error(`${error.message}: it is\n${listed}\n${await cluster.kabukiOk('status')}`)
     })
-    await until('the learner catches up and is promoted', async () => (await etcd.run(['member', 'promote', id])).code === 0)
-    await until('the promoted member accepts a write', async () => (await etcd.run(['put', 'by', 'the fourth'], [newEndpoint])).code === 0)
+    await until(
+      'the learner catches up and is promoted',
+      async () => (await etcd.run(['member', 'promote', id])).code === 0
+    )
+    await until(
+      'the promoted member accepts a write',
+      async () => (await etcd.run(['put', 'by', 'the fourth'], [newEndpoint])).code === 0
+    )
     t.match(await etcd.ok('member', 'remove', id), `${id} removed`)
     t.equal(lines(await etcd.ok('member', 'list')).length, 3)
     t.match(await etcd.expectError('member', 'remove', id), 'etcdserver: member not found')
@@ -237,7 +314,10 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       await etcd.expectError('member', 'add', 'control-3', '--peer-urls', 'http://control-3:2380'),
       'etcdserver: member ID already exist'
     )
-    t.match(await etcd.expectError('member', 'add', 'x', '--peer-urls', 'http://x:2380'), 'etcdserver: given member URLs are invalid')
+    t.match(
+      await etcd.expectError('member', 'add', 'x', '--peer-urls', 'http://x:2380'),
+      'etcdserver: given member URLs are invalid'
+    )
     await until('the endpoint of the removed member is closed', () => canListen('127.0.0.1', first + 3))
   })
 
@@ -257,7 +337,11 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
     await client.put('n/2').value('two')
     await until('the watch event arrives', async () => seen.includes('n/2=two'))
     await watcher.cancel()
-    const swapped = await client.if('n/2', 'Value', '==', 'two').then(client.put('n/2').value('three')).else(client.get('n/2')).commit()
+    const swapped = await client
+      .if('n/2', 'Value', '==', 'two')
+      .then(client.put('n/2').value('three'))
+      .else(client.get('n/2'))
+      .commit()
     t.ok(swapped.succeeded)
     const lease = client.lease(30)
     await lease.put('n/3').value('leased')
@@ -284,9 +368,17 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       return current.every(({ Status }) => Status.leader > 0 && Status.leader === current[0].Status.leader) && current
     })
     t.equal(statuses.length, 3)
-    t.equal(new Set(statuses.map(({ Status }) => Status.header.member_id)).size, 3, 'each endpoint has a different member ID')
+    t.equal(
+      new Set(statuses.map(({ Status }) => Status.header.member_id)).size,
+      3,
+      'each endpoint has a different member ID'
+    )
     t.equal(new Set(statuses.map(({ Status }) => Status.header.cluster_id)).size, 1)
-    t.equal(statuses.filter(({ Status }) => Status.leader === Status.header.member_id).length, 1, 'exactly one member is the leader')
+    t.equal(
+      statuses.filter(({ Status }) => Status.leader === Status.header.member_id).length,
+      1,
+      'exactly one member is the leader'
+    )
     const health = await etcd.run(['endpoint', 'health'])
     t.equal((health.stdout + health.stderr).match(/is healthy/g)?.length, 3)
     await until('equal hashes', async () => {
@@ -336,22 +428,33 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
       return seen().includes('PUT after that')
     })
     await etcd.okAt(otherEndpoints, 'put', 'after', 'death')
-    await until('the gateway is back', async () => (await etcd.run(['get', 'after'], [endpoints[at] as string])).code === 0)
+    await until(
+      'the gateway is back',
+      async () => (await etcd.run(['get', 'after'], [endpoints[at] as string])).code === 0
+    )
   })
 
-  t.test('without a quorum, writes fail with etcd’s timeout error and serializable reads succeed', { skip: skipUnlessLong }, async t => {
-    for (const member of ['control-1/store', 'control-2/store']) await cluster.kabukiOk('chaos', 'kill', member, '--stay-down')
-    const { code, stderr } = await etcd.run(['put', 'nobody', 'agrees', '--command-timeout', '60s'], [endpoints[0] as string])
-    t.equal(code, 1)
-    t.match(stderr, 'etcdserver: request timed out')
-    t.equal(
-      (await etcd.run(['get', 'after', '--consistency', 's'], [endpoints[0] as string])).stdout,
-      'after\ndeath\n',
-      'a serializable read needs no quorum'
-    )
-    for (const member of ['control-1/store', 'control-2/store']) await cluster.kabukiOk('chaos', 'resume', member)
-    await until('writes succeed again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
-  })
+  t.test(
+    'without a quorum, writes fail with etcd’s timeout error and serializable reads succeed',
+    { skip: skipUnlessLong },
+    async t => {
+      for (const member of ['control-1/store', 'control-2/store'])
+        await cluster.kabukiOk('chaos', 'kill', member, '--stay-down')
+      const { code, stderr } = await etcd.run(
+        ['put', 'nobody', 'agrees', '--command-timeout', '60s'],
+        [endpoints[0] as string]
+      )
+      t.equal(code, 1)
+      t.match(stderr, 'etcdserver: request timed out')
+      t.equal(
+        (await etcd.run(['get', 'after', '--consistency', 's'], [endpoints[0] as string])).stdout,
+        'after\ndeath\n',
+        'a serializable read needs no quorum'
+      )
+      for (const member of ['control-1/store', 'control-2/store']) await cluster.kabukiOk('chaos', 'resume', member)
+      await until('writes succeed again', async () => (await etcd.run(['put', 'all', 'agree'])).code === 0)
+    }
+  )
 
   t.test(
     'concurrent reads succeed even if together they exceed the memory limit of the serving thread',

@@ -73,7 +73,10 @@ const casesWithAuthEnabled: readonly CommandCase[] = [
   ['--user u:pw get /w', `!${permissionDeniedError}`],
   ['--user u:pw del /w', '1'],
   ['--user u:pw del /w --prev-kv', `!${permissionDeniedError}`],
-  ['--user u:pw watch /secret', `!watch was canceled (rpc error: code = PermissionDenied desc = ${permissionDeniedError})`],
+  [
+    '--user u:pw watch /secret',
+    `!watch was canceled (rpc error: code = PermissionDenied desc = ${permissionDeniedError})`
+  ],
   ['--user u:pw compact 2', `!${permissionDeniedError}`],
   ['--user u:pw defrag', `!${permissionDeniedError}`],
   ['--user u:pw endpoint hashkv', `!${permissionDeniedError}`],
@@ -107,10 +110,13 @@ async function runCases(t: Test, etcd: Etcdctl, cases: readonly CommandCase[]): 
   }
 }
 
-/** Tests auth on endpoints that do not require client certificates. There, a client without a token has no user name. */
+/**
+ * Tests auth on endpoints that do not require client certificates. There, a client without a token has no user name.
+ */
 export async function testUsersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
   await runCases(t, etcd, casesWithAuthDisabled)
-  t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled') // etcdctl grants the root role to the root user automatically.
+  // etcdctl grants the root role to the root user automatically.
+  t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
   await runCases(t, etcd, casesWithAuthEnabled)
   const root = ['--user', 'root:rootpw']
   t.match(await etcd.okWithInput('new\n', ...root, 'user', 'passwd', 'root', '--interactive=false'), 'Password updated')
@@ -127,20 +133,37 @@ export async function testCertificatesAndTokens(t: Test, cluster: TestCluster, e
   const root = ['--user', 'root:rootpw']
   await etcd.ok('user', 'add', 'root:rootpw')
   t.equal(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
-  t.match(await etcd.expectError('get', 'flag'), permissionDeniedError, 'kubernetes-admin is denied because it is not an etcd user')
-  for (const endpoint of etcd.endpoints) t.match(await etcd.okAt([endpoint], ...root, 'get', 'flag', '--print-value-only'), /^\d$/)
-  t.equal((await cluster.kubectl('create', 'namespace', 'beside-auth')).code, 0, 'the apiserver needs no etcd credentials')
+  t.match(
+    await etcd.expectError('get', 'flag'),
+    permissionDeniedError,
+    'kubernetes-admin is denied because it is not an etcd user'
+  )
+  for (const endpoint of etcd.endpoints)
+    t.match(await etcd.okAt([endpoint], ...root, 'get', 'flag', '--print-value-only'), /^\d$/)
+  t.equal(
+    (await cluster.kubectl('create', 'namespace', 'beside-auth')).code,
+    0,
+    'the apiserver needs no etcd credentials'
+  )
   await etcd.ok(...root, 'user', 'add', 'kubernetes-admin', '--no-password')
   t.match(await etcd.expectError('get', 'flag'), permissionDeniedError, 'a user without a role is denied')
   await etcd.ok(...root, 'user', 'grant-role', 'kubernetes-admin', 'root')
-  t.match(await etcd.ok('get', 'flag', '--print-value-only'), /^\d$/, 'the certificate is sufficient once its user has a role')
+  t.match(
+    await etcd.ok('get', 'flag', '--print-value-only'),
+    /^\d$/,
+    'the certificate is sufficient once its user has a role'
+  )
 
   const pki = (file: string): Buffer => readFileSync(path.join(cluster.dataDir, 'pki', file))
   const credentials = { rootCertificate: pki('ca.crt'), certChain: pki('admin.crt'), privateKey: pki('admin.key') }
   const hosts = etcd.endpoints.map(url => url.replace('127.0.0.1', 'localhost'))
   const client = new Etcd3({ hosts, credentials, auth: { username: 'u', password: 'pw' } })
   await etcd.ok('user', 'add', 'u:pw')
-  await t.rejects(client.put('a/1').value('one').exec(), /permission denied/, 'a token takes precedence over the certificate')
+  await t.rejects(
+    client.put('a/1').value('one').exec(),
+    /permission denied/,
+    'a token takes precedence over the certificate'
+  )
   for (const line of ['role add r', 'role grant-permission r readwrite a/ --prefix', 'user grant-role u r'])
     await etcd.ok(...line.split(' '))
   await client.put('a/1').value('one')

@@ -32,7 +32,8 @@ export class Etcdctl {
   constructor(cluster: TestCluster | undefined, endpoints: readonly string[]) {
     const pki = (file: string): string => path.join(cluster?.dataDir ?? '', 'pki', file)
     this.endpoints = endpoints
-    const tlsFlags = cluster === undefined ? [] : ['--cacert', pki('ca.crt'), '--cert', pki('admin.crt'), '--key', pki('admin.key')]
+    const tlsFlags =
+      cluster === undefined ? [] : ['--cacert', pki('ca.crt'), '--cert', pki('admin.crt'), '--key', pki('admin.key')]
     this.#flags = [...timeoutFlags, ...tlsFlags]
   }
 
@@ -78,7 +79,8 @@ export class Etcdctl {
       stdio: ['pipe', 'pipe', 'pipe']
     })
     let text = ''
-    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk))
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk))
     const exited = new Promise<number>(resolve => child.on('close', code => resolve(code ?? -1)))
     return { process: child, output: () => text, lines: () => text.split('\n').slice(0, -1), exited }
   }

@@ -60,9 +60,13 @@ t.test(
   }
 )
 
-t.test('the Java example passes, connecting through the kubeconfig', { skip: skipUnlessAvailable('mvn', '--version') }, async t => {
-  const folder = t.testdir()
-  cpSync(path.join(examples, 'java'), path.join(folder, 'java'), { recursive: true })
-  cpSync(path.join(examples, 'shop.yaml'), path.join(folder, 'shop.yaml'))
-  runWithCluster(t, path.join(folder, 'java'), 'mvn', '-q', '-B', 'test')
-})
+t.test(
+  'the Java example passes, connecting through the kubeconfig',
+  { skip: skipUnlessAvailable('mvn', '--version') },
+  async t => {
+    const folder = t.testdir()
+    cpSync(path.join(examples, 'java'), path.join(folder, 'java'), { recursive: true })
+    cpSync(path.join(examples, 'shop.yaml'), path.join(folder, 'shop.yaml'))
+    runWithCluster(t, path.join(folder, 'java'), 'mvn', '-q', '-B', 'test')
+  }
+)

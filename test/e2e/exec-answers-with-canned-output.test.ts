@@ -19,14 +19,22 @@ const withExecAnswers = (object: typeof pod, text: string | null) => ({
   metadata: { ...object.metadata, annotations: { 'kabuki.dev/exec-answers': text } }
 })
 
-async function createPodForExec(cluster: RunningCluster): Promise<(line: string, isSpdy?: boolean) => Promise<readonly unknown[]>> {
+async function createPodForExec(
+  cluster: RunningCluster
+): Promise<(line: string, isSpdy?: boolean) => Promise<readonly unknown[]>> {
   await cluster.client.create({
     ...statefulSet,
     spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
   })
-  await cluster.client.until(pod, current => current?.status?.containerStatuses?.every(({ ready }: { ready: boolean }) => ready))
+  await cluster.client.until(pod, current =>
+    current?.status?.containerStatuses?.every(({ ready }: { ready: boolean }) => ready)
+  )
   return async (line, isSpdy = false) => {
-    const env = { HOME: cluster.dataDir, KUBECONFIG: cluster.kubeconfig, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(!isSpdy) }
+    const env = {
+      HOME: cluster.dataDir,
+      KUBECONFIG: cluster.kubeconfig,
+      KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(!isSpdy)
+    }
     const { code, stdout, stderr } = await run(kubectlPath(), ['exec', ...line.split(' ')], env)
     return [code, stdout, stderr]
   }
@@ -47,7 +55,11 @@ t.test(
     const failure = { command: 'ctl stop', stdout: 'stopping\n', stderr: 'busy\n', exitCode: 3 }
     await cluster.answerExec([failure, { container: 'side', stdout: 'yes' }, {}])
     for (const isSpdy of [false, true]) {
-      t.strictSame(await exec('db-0 -c main -- ctl stop now', isSpdy), [3, 'stopping\n', 'busy\ncommand terminated with exit code 3\n'])
+      t.strictSame(await exec('db-0 -c main -- ctl stop now', isSpdy), [
+        3,
+        'stopping\n',
+        'busy\ncommand terminated with exit code 3\n'
+      ])
       t.strictSame(await exec('db-0 -i -c main -- ctl status', isSpdy), [0, '', ''])
     }
     t.strictSame(await exec('db-0 -c side -- ctl status'), [0, 'yes', ''])
@@ -61,9 +73,17 @@ t.test(
     await t.rejects(cluster.answerExec([{ exitCode: 256 }]), /answerExec: answer 1: exitCode must be/)
 
     const initContainers = [{ name: 'first', image: 'example.com/db' }]
-    const podWithInit = await client.create({ ...pod, metadata: { name: 'begun' }, spec: { initContainers, containers } })
+    const podWithInit = await client.create({
+      ...pod,
+      metadata: { name: 'begun' },
+      spec: { initContainers, containers }
+    })
     await client.until(podWithInit, current => current?.status?.phase === 'Running')
-    t.match((await exec('begun -c first -- ctl status'))[2], /container not found \("first"\)/, 'exec fails in a container that has exited')
+    t.match(
+      (await exec('begun -c first -- ctl status'))[2],
+      /container not found \("first"\)/,
+      'exec fails in a container that has exited'
+    )
 
     await cluster.reset()
     t.match((await exec('db-0 -c main -- ctl status'))[2], /are simulated/, 'reset removes the configured responses')

@@ -1,4 +1,5 @@
-// Tests `kabuki explore` on the example operator: reports, the steps module from the docs, accepted findings, bad input and Ctrl-C.
+// Tests `kabuki explore` on the example operator: reports, the steps module from the docs, accepted findings, bad input
+// and Ctrl-C.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -30,7 +31,10 @@ function createProject(t: Test, files: Record<string, string> = {}): string {
 }
 
 function start(cwd: string, args: readonly string[]) {
-  const child = spawn(process.execPath, [command, 'explore', ...args], { cwd, env: { ...env, XDG_CACHE_HOME: join(cwd, 'cache') } })
+  const child = spawn(process.execPath, [command, 'explore', ...args], {
+    cwd,
+    env: { ...env, XDG_CACHE_HOME: join(cwd, 'cache') }
+  })
   const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const)
     child[name].setEncoding('utf8').on('data', text => {
@@ -42,7 +46,15 @@ function start(cwd: string, args: readonly string[]) {
 const explore = (cwd: string, ...args: string[]) => start(cwd, args).ended
 
 t.test('the bundled command substitutes {port}, and prints the last output of an operator that exits', async t => {
-  const args = ['steps', ...quickFlags, '--', 'node', '-e', 'console.log("listening on", process.argv[1]); process.exitCode = 3', '{port}']
+  const args = [
+    'steps',
+    ...quickFlags,
+    '--',
+    'node',
+    '-e',
+    'console.log("listening on", process.argv[1]); process.exitCode = 3',
+    '{port}'
+  ]
   const { code, stderr } = await explore(createProject(t), ...args)
   t.equal(code, 2)
   t.match(stderr, /exited with code 3 at startup.*\| listening on \d{5}/s)
@@ -66,7 +78,16 @@ t.test('`explore` gives no verdict if it times out during the baseline runs', as
 t.test('a finding comes with a log, a trace and a working replay command, and can be accepted', { skip }, async t => {
   const folder = createProject(t)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
-  const first = await explore(folder, 'steps', ...quickFlags, '--plan=kill:2-*', '-ojson', '--junit', 'report.xml', ...operator)
+  const first = await explore(
+    folder,
+    'steps',
+    ...quickFlags,
+    '--plan=kill:2-*',
+    '-ojson',
+    '--junit',
+    'report.xml',
+    ...operator
+  )
   const { findings } = JSON.parse(first.stdout)
   t.strictSame([first.code, findings.map(({ plan }) => plan.id)], [1, [killPlan]])
   const [{ id, log, trace, replay }] = findings
@@ -80,18 +101,25 @@ t.test('a finding comes with a log, a trace and a working replay command, and ca
   t.match(again.stdout, 'passed: no findings, 1 accepted')
 })
 
-t.test('`explore` runs the example steps.mjs from the docs, and reports a failing invariant that is added to it', { skip }, async t => {
-  const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
-  const failingInvariant =
-    "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
-  const folder = createProject(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${failingInvariant}` })
-  const listed = await explore(folder, 'steps.mjs', ...quickFlags, '--list', ...operator)
-  t.equal(listed.code, 0)
-  t.match(listed.stdout, /\nSteps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s)
-  const strict = await explore(folder, 'strict.mjs', ...quickFlags, '--plan', 'none', ...operator)
-  t.equal(strict.code, 1)
-  t.match(strict.stdout, 'no site says Good day')
-})
+t.test(
+  '`explore` runs the example steps.mjs from the docs, and reports a failing invariant that is added to it',
+  { skip },
+  async t => {
+    const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/reference/explore.md', 'utf8'))
+    const failingInvariant =
+      "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
+    const folder = createProject(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${failingInvariant}` })
+    const listed = await explore(folder, 'steps.mjs', ...quickFlags, '--list', ...operator)
+    t.equal(listed.code, 0)
+    t.match(
+      listed.stdout,
+      /\nSteps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s
+    )
+    const strict = await explore(folder, 'strict.mjs', ...quickFlags, '--plan', 'none', ...operator)
+    t.equal(strict.code, 1)
+    t.match(strict.stdout, 'no site says Good day')
+  }
+)
 
 t.test('a setup that fails without any fault is reported with a suggested fix', { skip }, async t => {
   const site = 'apiVersion: example.com/v1\nkind: Site\nmetadata: { name: shop }\n'
@@ -108,7 +136,10 @@ t.test('a setup that fails without any fault is reported with a suggested fix', 
     [['steps', '--jobs', '2', ...operator], /no kind Site in example\.com\/v1.*--crds/s],
     [['typo.yaml', ...quickFlags, ...operator], /step typo failed.*greting/s],
     [['other.yaml', ...quickFlags, ...operator], /changes nothing in any step.*sites\.example\.com/s],
-    [['steps', ...quickFlags, '--', 'node', 'idle.mjs'], /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s],
+    [
+      ['steps', ...quickFlags, '--', 'node', 'idle.mjs'],
+      /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s
+    ],
     [['typo.mjs', ...operator], /exports step; /]
   ]
   for (const [args, expectedError] of cases) {
@@ -134,7 +165,10 @@ t.test(
     t.strictSame([passed.code, /1 plan: 1 passed/.test(passed.stdout)], [0, true], passed.stdout)
     const broken = await upgradeFrom(`sh -c 'echo "no such flag"; exit 1'`)
     t.equal(broken.code, 2)
-    t.match(broken.stdout.replace(/\s+/g, ' '), 'the old version exits in step start; its last output was: no such flag')
+    t.match(
+      broken.stdout.replace(/\s+/g, ' '),
+      'the old version exits in step start; its last output was: no such flag'
+    )
     t.match(await upgradeFrom('./gone'), { code: 2, stderr: /program \.\/gone not found/ })
   }
 )
@@ -153,7 +187,10 @@ t.test('a replay reuses the cached baseline runs until the code of the operator 
   t.strictSame(outcomeOf(await replay()), [1, true, false])
   // The fixed operator also labels its children, so with the old reference every run would differ.
   const source = readFileSync(join(folder, 'operator.mjs'), 'utf8').replace("process.argv.includes('--mended')", 'true')
-  writeFileSync(join(folder, 'operator.mjs'), source.replace('ownerReferences', "labels: { fixed: 'yes' }, ownerReferences"))
+  writeFileSync(
+    join(folder, 'operator.mjs'),
+    source.replace('ownerReferences', "labels: { fixed: 'yes' }, ownerReferences")
+  )
   t.strictSame(outcomeOf(await replay()), [0, true, true])
   t.strictSame(outcomeOf(await replay('--no-cache')), [0, false, false])
 })
@@ -178,7 +215,13 @@ t.test('Ctrl-C reports the findings so far, and leaves no operator process runni
 
 t.test('the exported explore() function finds no bug in the corrected example operator', { skip }, async t => {
   const report = await createRequire(import.meta.url)('kabuki').explore({
-    ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [killPlan], patienceMs: 500, jobs: 2 },
+    ...{
+      steps: 'examples/explore/steps',
+      crds: 'examples/explore/crd.yaml',
+      plans: [killPlan],
+      patienceMs: 500,
+      jobs: 2
+    },
     command: [process.execPath, 'examples/explore/operator.mjs', '--mended']
   })
   t.ok(report.ok, report.text)

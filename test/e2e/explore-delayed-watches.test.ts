@@ -30,10 +30,19 @@ const step = (name: string, writes: number) => ({
 const account = { name: 'c', objects: [{ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'unwatched' } }] }
 const write = { verb: 'patch', resource: 'configmaps', namespace: 'default', name: 'child', nth: 1 }
 const late = { kind: 'late', resource: 'configmaps', write, wakes: true }
-const stale = (step: string) => ({ kind: 'old-list', resource: 'secrets', asOf: { step, moment: 'applied' }, wakes: true })
+const stale = (step: string) => ({
+  kind: 'old-list',
+  resource: 'secrets',
+  asOf: { step, moment: 'applied' },
+  wakes: true
+})
 
 t.test('a plan holds an event and the next write, or says what it missed', { timeout: 600_000 }, async t => {
-  const options = { steps: [], command: [process.execPath, '--input-type=module', '-e', operator], usesMainThread: true }
+  const options = {
+    steps: [],
+    command: [process.execPath, '--input-type=module', '-e', operator],
+    usesMainThread: true
+  }
   const worker = await ExploreWorker.start(options, new ClusterProcess())
   t.teardown(() => worker.stop())
   const rows: [title: string, plan: object, steps: object[], missed: string | undefined][] = [
@@ -44,7 +53,10 @@ t.test('a plan holds an event and the next write, or says what it missed', { tim
     ['no watch has an event to delay', { kind: 'late', resource: 'serviceaccounts' }, [account], 'event']
   ]
   for (const [title, plan, steps, missed] of rows) {
-    const { run } = await worker.run({ plan: { ...plan, step: 'c' }, route: { steps }, patienceMs: 300 }, new AbortController().signal)
+    const { run } = await worker.run(
+      { plan: { ...plan, step: 'c' }, route: { steps }, patienceMs: 300 },
+      new AbortController().signal
+    )
     await worker.endRun()
     t.strictSame([run.fired?.step, run.fired?.missed], ['c', missed], title)
   }

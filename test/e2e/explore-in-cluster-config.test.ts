@@ -9,13 +9,22 @@ import { explore, startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
 import { commandOf, crds, plantedOperators, stepsOf } from '../planted/operators.js'
 
-const canMount = [[], ['--map-root-user']].some(flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0)
+const canMount = [[], ['--map-root-user']].some(
+  flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0
+)
 const longTest = { skip: skipUnlessLong || (!canMount && 'there is no unshare for mounts'), timeout: 600_000 }
 
 t.test('explore falls back to in-cluster credentials, and its faults still affect the operator', longTest, async t => {
   const operator = plantedOperators.find(({ name }) => name === 'crash-skips-second-secret')
   const command = [...commandOf(operator), '--in-cluster']
-  const report = await explore({ steps: stepsOf(operator), crds, command, plans: ['kill:*:orders-ssl:1'], patienceMs: 500, jobs: 2 })
+  const report = await explore({
+    steps: stepsOf(operator),
+    crds,
+    command,
+    plans: ['kill:*:orders-ssl:1'],
+    patienceMs: 500,
+    jobs: 2
+  })
   t.hasStrict(report.findings, [{ id: operator.finding }], report.text)
   t.match(report.notices.join(), 'logs in as it does in a pod')
 })

@@ -29,7 +29,10 @@ const get = (status: number) => ({ httpGet: { path: `/${status}`, port: 8080 } }
 const missing = { name: 'missing' }
 
 async function start(test: Pick<typeof t, 'teardown'>, options: StartOptions): Promise<RunningCluster> {
-  const worker = await ExploreWorker.start({ steps: [], command: [process.execPath], cluster: options }, new ClusterProcess())
+  const worker = await ExploreWorker.start(
+    { steps: [], command: [process.execPath], cluster: options },
+    new ClusterProcess()
+  )
   test.teardown(() => worker.stop())
   return worker.cluster
 }
@@ -47,7 +50,11 @@ async function statesOf(cluster: RunningCluster): Promise<Record<string, string>
 
 function podsWith(image: string) {
   const app = { name: 'app', image, ports: [{ containerPort: 8080 }] }
-  const tools = [image, 'busybox', 'example.test/program:2'].map((image, at) => ({ name: `tool-${at}`, image, command }))
+  const tools = [image, 'busybox', 'example.test/program:2'].map((image, at) => ({
+    name: `tool-${at}`,
+    image,
+    command
+  }))
   const volumes = [
     { name: 'data', emptyDir: {} },
     { name: 'tls', secret: { secretName: 'missing' } },
@@ -69,21 +76,33 @@ function podsWith(image: string) {
   ]
 }
 
-t.test('pods with a mock become ready, and Jobs finish, unless the mock says that it is unavailable', { timeout }, async t => {
-  const cluster = await start(t, { images })
-  for (const { name: image } of images) {
-    const app = { name: 'app', image, ports: [{ containerPort: 8080 }] }
-    const jobs = Object.entries({ tool: { ...app, command }, server: app }).map(([name, container]) => ({
-      ...{ apiVersion: 'batch/v1', kind: 'Job', metadata: { name } },
-      spec: { template: { spec: { restartPolicy: 'Never', containers: [container] } } }
-    }))
-    const pods = podsWith(image)
-    await cluster.client.apply([...pods, ...jobs, pod('unavailable', { containers: [{ ...app, command, readinessProbe: get(503) }] })])
-    const ready = Object.fromEntries(pods.map(({ metadata }) => [metadata.name, 'Ready']))
-    t.strictSame(await statesOf(cluster), { ...ready, 'tool-': 'Succeeded', 'server-': 'Succeeded', unavailable: 'Running' }, image)
-    await cluster.reset()
+t.test(
+  'pods with a mock become ready, and Jobs finish, unless the mock says that it is unavailable',
+  { timeout },
+  async t => {
+    const cluster = await start(t, { images })
+    for (const { name: image } of images) {
+      const app = { name: 'app', image, ports: [{ containerPort: 8080 }] }
+      const jobs = Object.entries({ tool: { ...app, command }, server: app }).map(([name, container]) => ({
+        ...{ apiVersion: 'batch/v1', kind: 'Job', metadata: { name } },
+        spec: { template: { spec: { restartPolicy: 'Never', containers: [container] } } }
+      }))
+      const pods = podsWith(image)
+      await cluster.client.apply([
+        ...pods,
+        ...jobs,
+        pod('unavailable', { containers: [{ ...app, command, readinessProbe: get(503) }] })
+      ])
+      const ready = Object.fromEntries(pods.map(({ metadata }) => [metadata.name, 'Ready']))
+      t.strictSame(
+        await statesOf(cluster),
+        { ...ready, 'tool-': 'Succeeded', 'server-': 'Succeeded', unavailable: 'Running' },
+        image
+      )
+      await cluster.reset()
+    }
   }
-})
+)
 
 t.test('probes run if the stand-in runtime is named', { timeout }, async t => {
   const cluster = await start(t, { images, runtime: 'stand-in' })
@@ -97,7 +116,9 @@ t.test('probes run if the stand-in runtime is named', { timeout }, async t => {
 t.test('a built-in stand-in still serves beside a mock', { timeout }, async t => {
   const cluster = await start(t, { images })
   const args = ['-text=down', '-listen=:8080', '-status-code=503']
-  await cluster.client.create(pod('echo', { containers: [{ name: 'app', image: 'hashicorp/http-echo', args, readinessProbe: get(200) }] }))
+  await cluster.client.create(
+    pod('echo', { containers: [{ name: 'app', image: 'hashicorp/http-echo', args, readinessProbe: get(200) }] })
+  )
   t.strictSame(await statesOf(cluster), { echo: 'Running' })
 })
 
@@ -113,8 +134,15 @@ t.test('a mock that responds with 503 only to the operator prevents a pass', { t
       for (const status of process.argv.slice(2)) await fetch('http://' + object.status.podIP + ':8080/' + status).then(each => each.text())
     }`
   )
-  const options = { steps: [{ name: 'create', apply: app }], cluster: { images }, plans: ['restart:create'], patienceMs: 2_000, jobs: 2 }
-  const calling = (...statuses: string[]) => explore({ ...options, command: [process.execPath, `${folder}/operator.mjs`, ...statuses] })
+  const options = {
+    steps: [{ name: 'create', apply: app }],
+    cluster: { images },
+    plans: ['restart:create'],
+    patienceMs: 2_000,
+    jobs: 2
+  }
+  const calling = (...statuses: string[]) =>
+    explore({ ...options, command: [process.execPath, `${folder}/operator.mjs`, ...statuses] })
   const failing = await calling('200', '503')
   t.match(failing.doubts.join(), /mock at pod app.default:8080 always responds with 503/, failing.text)
   const working = await calling('200', '404')

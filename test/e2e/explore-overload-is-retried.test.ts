@@ -8,15 +8,23 @@ import { skipUnlessLong } from '../long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 const example = {
-  ...{ steps: 'examples/explore/steps/1-create.yaml', crds: 'examples/explore/crd.yaml', plans: ['restart:1-create'], patienceMs: 500 },
+  ...{
+    steps: 'examples/explore/steps/1-create.yaml',
+    crds: 'examples/explore/crd.yaml',
+    plans: ['restart:1-create'],
+    patienceMs: 500
+  },
   ...{ command: [process.execPath, 'examples/explore/operator.mjs'], jobs: 1 }
 }
-const resetNextConnection = (cluster: RunningCluster) => cluster.chaos.api({ user: 'kubernetes-admin', reset: true, times: 1 })
+const resetNextConnection = (cluster: RunningCluster) =>
+  cluster.chaos.api({ user: 'kubernetes-admin', reset: true, times: 1 })
 
 t.test('explore() replaces a cluster that dies before the first run', longTest, async t => {
   let clusters = 0
   async function setup({ dataDir }: RunningCluster) {
-    const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 60_000)) as { pid: number }
+    const { pid } = (await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, 60_000)) as {
+      pid: number
+    }
     if (clusters++ === 0) process.kill(pid, 'SIGTERM')
   }
   const report = await explore({ ...example, setup })

@@ -1,4 +1,5 @@
-// Tests the processes of an exploration's clusters: they are shared, a hung one is replaced, and a killed one leaves nothing behind.
+// Tests the processes of an exploration's clusters: they are shared, a hung one is replaced, and a killed one leaves
+// nothing behind.
 
 import '../long-only.js'
 import { spawn } from 'node:child_process'
@@ -29,7 +30,8 @@ t.test('the clusters of a pool share a tuned process, and their runs are repeate
   const [pids, notices]: [number[], string[]] = [[], []]
   async function setup({ dataDir }): Promise<void> {
     const { pid } = await callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, limitMs)
-    if (pids.push(pid) === 1) return void (await until('the process has ended', async () => readProcess(pids[0], 'cmdline') === ''))
+    if (pids.push(pid) === 1)
+      return void (await until('the process has ended', async () => readProcess(pids[0], 'cmdline') === ''))
     if (pids.length > 2) return
     t.equal(pid, pids[0], 'two clusters share a process')
     t.match(readProcess(pid, 'cmdline'), sustainedLoadOptions.join('\0'), 'it has the V8 options')
@@ -66,28 +68,32 @@ t.test('a run is repeated if its cluster is killed, whatever error that causes',
   t.match(notices, [/A run is repeated .* was killed/])
 })
 
-t.test('an exploration that is killed together with its clusters leaves no directory and no process', linuxTest, async t => {
-  const folder = mkdtempSync(`${tmpdir()}/killed-`)
-  const args = [kabuki, 'explore', 'examples/explore/steps', '--crds', crds, '--no-cache', '--out', t.testdir()]
-  const child = spawn(process.execPath, [...args, '--', ...command], {
-    detached: true,
-    stdio: 'ignore',
-    env: { ...process.env, TMPDIR: folder }
-  })
-  t.teardown(() => {
-    child.kill('SIGKILL')
-    rmSync(folder, { recursive: true, force: true })
-  })
-  const descendantsOf = (pid: number | string): string[] =>
-    (readProcess(pid, `task/${pid}/children`).match(/\d+/g) ?? []).flatMap(child => [child, ...descendantsOf(child)])
-  await until('the operator runs', async () =>
-    descendantsOf(child.pid).some(pid => readProcess(pid, 'cmdline').startsWith(command.join('\0')))
-  )
-  const pids = descendantsOf(child.pid)
-  process.kill(-child.pid, 'SIGKILL')
-  await until('all processes have ended', async () => pids.every(pid => readProcess(pid, 'cmdline') === ''), limitMs)
-  t.strictSame(
-    readdirSync(folder).filter(name => name.startsWith('kabuki')),
-    []
-  )
-})
+t.test(
+  'an exploration that is killed together with its clusters leaves no directory and no process',
+  linuxTest,
+  async t => {
+    const folder = mkdtempSync(`${tmpdir()}/killed-`)
+    const args = [kabuki, 'explore', 'examples/explore/steps', '--crds', crds, '--no-cache', '--out', t.testdir()]
+    const child = spawn(process.execPath, [...args, '--', ...command], {
+      detached: true,
+      stdio: 'ignore',
+      env: { ...process.env, TMPDIR: folder }
+    })
+    t.teardown(() => {
+      child.kill('SIGKILL')
+      rmSync(folder, { recursive: true, force: true })
+    })
+    const descendantsOf = (pid: number | string): string[] =>
+      (readProcess(pid, `task/${pid}/children`).match(/\d+/g) ?? []).flatMap(child => [child, ...descendantsOf(child)])
+    await until('the operator runs', async () =>
+      descendantsOf(child.pid).some(pid => readProcess(pid, 'cmdline').startsWith(command.join('\0')))
+    )
+    const pids = descendantsOf(child.pid)
+    process.kill(-child.pid, 'SIGKILL')
+    await until('all processes have ended', async () => pids.every(pid => readProcess(pid, 'cmdline') === ''), limitMs)
+    t.strictSame(
+      readdirSync(folder).filter(name => name.startsWith('kabuki')),
+      []
+    )
+  }
+)

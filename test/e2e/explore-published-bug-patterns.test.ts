@@ -1,5 +1,5 @@
-// Tests `explore` on small operators that imitate published bugs which are easy to miss, and on correct ones that are easy to blame.
-// Each operator's file in planted/typescript/patterns describes what it does.
+// Tests `explore` on small operators that imitate published bugs which are easy to miss, and on correct ones that are
+// easy to blame. Each operator's file in planted/typescript/patterns describes what it does.
 
 import '../long-only.js'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -27,7 +27,10 @@ const stepsWith = (...specs: object[]) =>
   specs.map((spec, at) => ({ name: at === 0 ? 'create' : `change-${at}`, apply: { ...database, spec } }))
 const fieldPlans = (...edits: string[]) => ({ fields: true, plans: edits.map(edit => `field:orders:spec.${edit}`) })
 
-function exploreOperator(name: string, { isMended = false, ...options }: Partial<ExploreOptions> & { isMended?: boolean }) {
+function exploreOperator(
+  name: string,
+  { isMended = false, ...options }: Partial<ExploreOptions> & { isMended?: boolean }
+) {
   const command = commandOf({ name, language: 'typescript' } as PlantedOperator, { isMended })
   return explore({ command, crds: [crd], steps: stepsWith({}), clock: true, patienceMs: 4_000, jobs: 2, ...options })
 }
@@ -35,20 +38,35 @@ function exploreOperator(name: string, { isMended = false, ...options }: Partial
 const idsOf = (findings: ExploreReport['findings']): string[] => findings.map(({ id }) => id).sort()
 
 function assertAllPlansPass(t: Test, { result, plans, text }: ExploreReport): void {
-  t.strictSame([result, ...new Set(plans.map(({ outcome }) => outcome))], ['passed', 'passed'], 'every plan runs and passes', { text })
+  t.strictSame(
+    [result, ...new Set(plans.map(({ outcome }) => outcome))],
+    ['passed', 'passed'],
+    'every plan runs and passes',
+    { text }
+  )
 }
 
-t.test('a stuck finalizer, a denied request and an ignored update next to a dropped false are three findings', longTest, async t => {
-  const rules = [{ apiGroups: ['', 'example.com'], resources: ['configmaps', 'databases'], verbs: ['*'] }]
-  const { findings, excused, text } = await exploreOperator('fails-without-faults', {
-    steps: stepsWith(...['a', 'b'].map(config => ({ config, monitoring: { enabled: false } }))),
-    rbac: [{ apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'operator' }, rules }],
-    plans: ['none']
-  })
-  const expected = ['denied:list:secrets', 'not-applied:configmap:default/orders:data.config', 'stuck:database:default/orders']
-  t.strictSame(idsOf(findings), expected, 'each bug is found', { text })
-  t.match(excused?.join(), '.spec.monitoring.enabled')
-})
+t.test(
+  'a stuck finalizer, a denied request and an ignored update next to a dropped false are three findings',
+  longTest,
+  async t => {
+    const rules = [{ apiGroups: ['', 'example.com'], resources: ['configmaps', 'databases'], verbs: ['*'] }]
+    const { findings, excused, text } = await exploreOperator('fails-without-faults', {
+      steps: stepsWith(...['a', 'b'].map(config => ({ config, monitoring: { enabled: false } }))),
+      rbac: [
+        { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name: 'operator' }, rules }
+      ],
+      plans: ['none']
+    })
+    const expected = [
+      'denied:list:secrets',
+      'not-applied:configmap:default/orders:data.config',
+      'stuck:database:default/orders'
+    ]
+    t.strictSame(idsOf(findings), expected, 'each bug is found', { text })
+    t.match(excused?.join(), '.spec.monitoring.enabled')
+  }
+)
 
 /** The patience outlasts the operator's timer, so a run that waits for the claims never settles. */
 const mishandled = {
@@ -73,7 +91,10 @@ t.test('each mishandled field is reported under its own heading', longTest, asyn
     { text }
   )
   t.equal(findings.length, 4)
-  t.match(notes.find(({ id }) => id === 'note:fails:field:orders:spec.tls:set')?.why, 'cannot start without Secret default/orders')
+  t.match(
+    notes.find(({ id }) => id === 'note:fails:field:orders:spec.tls:set')?.why,
+    'cannot start without Secret default/orders'
+  )
 })
 
 t.test('the operator passes once it handles those fields', longTest, async t => {
@@ -85,12 +106,16 @@ t.test('the operator passes once it handles those fields', longTest, async t => 
   )
 })
 
-t.test('a leader lock in a ConfigMap is no write loop, and does not hold up a restarted operator', longTest, async t => {
-  const plans = ['kill:*', 'restart:create', 'down:create', 'rest:create']
-  const report = await exploreOperator('locks-with-configmap', { plans, restMs: 60_000 })
-  assertAllPlansPass(t, report)
-  t.notMatch(report.plans.map(({ id }) => id).join(), ':lock:')
-})
+t.test(
+  'a leader lock in a ConfigMap is no write loop, and does not hold up a restarted operator',
+  longTest,
+  async t => {
+    const plans = ['kill:*', 'restart:create', 'down:create', 'rest:create']
+    const report = await exploreOperator('locks-with-configmap', { plans, restMs: 60_000 })
+    assertAllPlansPass(t, report)
+    t.notMatch(report.plans.map(({ id }) => id).join(), ':lock:')
+  }
+)
 
 t.test('a crash during volume expansion is found only with `resize`', longTest, async t => {
   const name = 'crash-skips-volume-expansion'
@@ -98,7 +123,9 @@ t.test('a crash during volume expansion is found only with `resize`', longTest, 
   const [{ findings, text }, fixed, withoutResize] = await Promise.all(
     [options, { ...options, isMended: true }, { plans: ['kill:*'] }].map(item => exploreOperator(name, item))
   )
-  t.match(idsOf(findings).join(' '), /^differs:persistentvolumeclaim:\S+storage:lower$/, 'the claim stays small', { text })
+  t.match(idsOf(findings).join(' '), /^differs:persistentvolumeclaim:\S+storage:lower$/, 'the claim stays small', {
+    text
+  })
   assertAllPlansPass(t, fixed)
   assertAllPlansPass(t, withoutResize)
 })

@@ -22,7 +22,8 @@ t.test('the components keep their threads if a user can inject faults into them 
     [{ cluster: { runtime: 'runc' } }, false],
     [{ cluster: { flags: ['--thread-memory-bytes=1000000000'] } }, false]
   ]
-  for (const [options, expected] of rows) t.equal(canUseMainThread({ steps, ...options }), expected, JSON.stringify(options))
+  for (const [options, expected] of rows)
+    t.equal(canUseMainThread({ steps, ...options }), expected, JSON.stringify(options))
 })
 
 t.test('clusters share a process only if cores are scarce, and at most four do', async t => {
@@ -32,12 +33,19 @@ t.test('clusters share a process only if cores are scarce, and at most four do',
     { jobs: 4, cores: 2, clusters: 4 },
     { jobs: 64, cores: 2, clusters: 4 }
   ]
-  for (const { jobs, cores, clusters } of rows) t.equal(clustersPerProcess(jobs, cores), clusters, `${jobs} jobs on ${cores} cores`)
+  for (const { jobs, cores, clusters } of rows)
+    t.equal(clustersPerProcess(jobs, cores), clusters, `${jobs} jobs on ${cores} cores`)
 })
 
-const ask = (cluster, method: string) => callControl(controlSocketPath(cluster.dataDir), { method, params: {} }, timeout)
+const ask = (cluster, method: string) =>
+  callControl(controlSocketPath(cluster.dataDir), { method, params: {} }, timeout)
 const phasesIn = async ({ client }) => (await client.list('v1', 'Pod')).map(({ status }) => status.phase)
-const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'example.com/web' }] } }
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'web' },
+  spec: { containers: [{ name: 'web', image: 'example.com/web' }] }
+}
 
 async function startTwo(t) {
   const shared = new ClusterProcess(sustainedLoadOptions)
@@ -81,7 +89,10 @@ t.test('startCluster does not offer the main thread to users', { timeout }, asyn
 
 t.test('the output of a module is not mistaken for the startup report', { timeout }, async t => {
   const folder = t.testdir({ 'print.cjs': "if (require('node:worker_threads').isMainThread) console.log('loaded')" })
-  const cluster = await startClusterIn(new ClusterProcess([`--require=${folder}/print.cjs`]), { nodes: 0, threads: 'one' })
+  const cluster = await startClusterIn(new ClusterProcess([`--require=${folder}/print.cjs`]), {
+    nodes: 0,
+    threads: 'one'
+  })
   t.teardown(() => cluster.stop())
   t.strictSame(await phasesIn(cluster), [])
 })

@@ -42,7 +42,11 @@ function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs
 t.test('explore detects a write that follows a long idle period, and injects faults into it', longTest, async t => {
   const reconcile = `await make('first'); await sleep(5_000); await make('late')`
   const report = await exploreOperator(t, reconcile, ['refuse:*'], 8_000)
-  t.hasStrict(report.plans, [{ outcome: 'alarm' }, { id: 'refuse:1-create:patch:configmaps:late:1', outcome: 'alarm' }], report.text)
+  t.hasStrict(
+    report.plans,
+    [{ outcome: 'alarm' }, { id: 'refuse:1-create:patch:configmaps:late:1', outcome: 'alarm' }],
+    report.text
+  )
 })
 
 t.test('an operator that retries slowly causes no finding', longTest, async t => {
@@ -58,17 +62,23 @@ t.test('an operator that keeps renewing a timestamp still counts as settled', lo
   t.ok(report.ok, report.text)
 })
 
-t.test('the objects of a schedule are no duplicates, and their first creation always gets a plan', longTest, async t => {
-  const reconcile = `await make('first')
+t.test(
+  'the objects of a schedule are no duplicates, and their first creation always gets a plan',
+  longTest,
+  async t => {
+    const reconcile = `await make('first')
     while ((await sleep(60_100 - Date.now() % 60_000), await lives()))
       await make('run-' + Math.floor(Date.now() / 60_000)).catch(() => make('first', { degraded: 'yes' }))`
-  const report = await exploreOperator(t, reconcile, ['refuse:1-create:patch:configmaps:run-*'], 65_000, { clock: true })
-  t.strictSame(
-    [report.plans.length, report.findings.map(({ id }) => id)],
-    [1, ['differs:configmap:default/first:data.degraded:unexpected']],
-    report.text
-  )
-})
+    const report = await exploreOperator(t, reconcile, ['refuse:1-create:patch:configmaps:run-*'], 65_000, {
+      clock: true
+    })
+    t.strictSame(
+      [report.plans.length, report.findings.map(({ id }) => id)],
+      [1, ['differs:configmap:default/first:data.degraded:unexpected']],
+      report.text
+    )
+  }
+)
 
 t.test('an update that arrives in the middle of a reconcile is not lost', longTest, async t => {
   const work = `await make('first', { greeting: (await client.read(site)).spec.greeting }).catch(console.log)`
@@ -101,12 +111,25 @@ t.test('explore reports an object that is recreated without end, and runs its pl
   const reconcile = `await make('first')
     for (; await lives(); await sleep(1_000)) await client.delete({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'brief' } }).catch(() => make('brief'))`
   const report = await exploreOperator(t, reconcile, [killPlan], 4_000)
-  t.hasStrict(report, { findings: [{ id: 'recreated:configmap:default/brief' }], plans: [{ outcome: 'passed' }] }, report.text)
+  t.hasStrict(
+    report,
+    { findings: [{ id: 'recreated:configmap:default/brief' }], plans: [{ outcome: 'passed' }] },
+    report.text
+  )
 })
 
 t.test('explore reports a result that differs in every run once, and runs its plans', longTest, async t => {
-  const report = await exploreOperator(t, `await make('first', { replicas: String(process.pid % 9973) })`, [killPlan], 4_000)
-  t.hasStrict(report, { findings: [{ id: 'varies:configmap:default/first.data.replicas' }], plans: [{ outcome: 'passed' }] }, report.text)
+  const report = await exploreOperator(
+    t,
+    `await make('first', { replicas: String(process.pid % 9973) })`,
+    [killPlan],
+    4_000
+  )
+  t.hasStrict(
+    report,
+    { findings: [{ id: 'varies:configmap:default/first.data.replicas' }], plans: [{ outcome: 'passed' }] },
+    report.text
+  )
 })
 
 t.test('an error that lasts prevents a pass until it is accepted, but one that ends does not', longTest, async t => {

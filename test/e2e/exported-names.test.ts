@@ -26,7 +26,8 @@ const releases = [
   {
     release: 'f9b3146d',
     module: 'kabuki',
-    values: 'ApiError Client certifyServer claimFreePort claimPort holdDataDir launchEnv launchOptions launchText startCluster',
+    values:
+      'ApiError Client certifyServer claimFreePort claimPort holdDataDir launchEnv launchOptions launchText startCluster',
     types: `ApiError CheckOptions ClaimedPort Client KubernetesObject ListOptions Moment ObjectReference Promised RunningCluster SchedulerPlugin
       StartOptions Verdict Violation`
   },
@@ -41,14 +42,19 @@ const releases = [
     release: '9facf667',
     module: 'kabuki/actors',
     values: 'ask defineController defineSystem doubt record refuse sleep start',
-    types: 'Actor<object> Address<object> Client Context<object> Controller Facts Flow KubernetesObject Outcome<number> Refusal System'
+    types:
+      'Actor<object> Address<object> Client Context<object> Controller Facts Flow KubernetesObject Outcome<number> Refusal System'
   },
   { release: '45ac9b6c', module: 'kabuki/actors', values: 'until', types: '' }
 ] as const
 
 const splitNames = (text: string): string[] => text.match(/\S+/g) ?? []
 
-const generateProgram = ({ module, values, types }: (typeof releases)[number]): string => `import * as it from '${module}'
+const generateProgram = ({
+  module,
+  values,
+  types
+}: (typeof releases)[number]): string => `import * as it from '${module}'
   export const values = [${splitNames(values).map(name => `it.${name}`)}]
   export type Types = [${splitNames(types).map(name => `it.${name}`)}]`
 
@@ -65,12 +71,23 @@ const earlyProgram = `import { Chaos, type ChaosOptions, Runtime } from 'kabuki'
 
 t.test('a program that uses every released export compiles', async t => {
   const programs = [...releases.map(generateProgram), earlyProgram]
-  const files = Object.fromEntries(programs.flatMap((text, at) => ['mts', 'cts'].map(extension => [`program-${at}.${extension}`, text])))
-  const compilerOptions = { module: 'nodenext', lib: ['es2023', 'esnext.disposable'], strict: true, noEmit: true, skipLibCheck: true }
+  const files = Object.fromEntries(
+    programs.flatMap((text, at) => ['mts', 'cts'].map(extension => [`program-${at}.${extension}`, text]))
+  )
+  const compilerOptions = {
+    module: 'nodenext',
+    lib: ['es2023', 'esnext.disposable'],
+    strict: true,
+    noEmit: true,
+    skipLibCheck: true
+  }
   // The folder is inside the package, so importing the package by name resolves to its own exports.
   const folder = t.testdir({
     ...files,
-    'tsconfig.json': JSON.stringify({ compilerOptions: { ...compilerOptions, types: ['node'] }, files: Object.keys(files) })
+    'tsconfig.json': JSON.stringify({
+      compilerOptions: { ...compilerOptions, types: ['node'] },
+      files: Object.keys(files)
+    })
   })
   t.hasStrict(await run(process.execPath, [tsc, '-p', folder], {}), { stdout: '', code: 0 })
 })
@@ -85,7 +102,12 @@ t.test('every released value is still exported at run time', async t => {
 t.test('the Chaos constructor accepts the options of the first releases', async t => {
   const runtime = await kabuki.Runtime.start({ rosterUrl: new URL('../../bundle/roster.js', import.meta.url).href })
   t.teardown(() => runtime.stop())
-  const options: kabuki.ChaosOptions = { runtime, machines: ['a'], supervisorOf: name => name, components: new Map([['a/one', 'a/main']]) }
+  const options: kabuki.ChaosOptions = {
+    runtime,
+    machines: ['a'],
+    supervisorOf: name => name,
+    components: new Map([['a/one', 'a/main']])
+  }
   const chaos = new kabuki.Chaos(options)
   t.teardown(() => chaos.stop())
   await chaos.kill('a', { stayDown: true })

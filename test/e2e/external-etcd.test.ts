@@ -47,7 +47,11 @@ function watch(cluster: TestCluster, resourceVersion: string) {
 }
 
 /** Creates `count` ConfigMaps sequentially, and retries any write whose outcome is indeterminate. */
-async function createConfigMaps(cluster: TestCluster, count: number, onCreated: (index: number) => void): Promise<void> {
+async function createConfigMaps(
+  cluster: TestCluster,
+  count: number,
+  onCreated: (index: number) => void
+): Promise<void> {
   const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   for (let index = 0; index < count; index++) {
     const name = `c-${index}`
@@ -68,7 +72,10 @@ const usageErrorCases: readonly (readonly [args: string[], says: RegExp])[] = [
   [['--etcd-servers', '127.0.0.1:2379'], /http:\/\/host:port or https:\/\/host:port/],
   [['--etcd-servers', 'http://127.0.0.1:1', '--stores', '3'], /cannot be used with option '--stores/],
   [['--etcd-servers', 'http://127.0.0.1:1', '--etcd-port', '2379'], /cannot be used with option '--etcd-port/],
-  [['--etcd-servers', 'https://127.0.0.1:1', '--etcd-certfile', 'x'], /--etcd-certfile and --etcd-keyfile must be used together/],
+  [
+    ['--etcd-servers', 'https://127.0.0.1:1', '--etcd-certfile', 'x'],
+    /--etcd-certfile and --etcd-keyfile must be used together/
+  ],
   [['--etcd-servers', 'https://127.0.0.1:1', '--etcd-cafile', '/nowhere'], /\/nowhere does not exist/],
   [['--etcd-cafile', '/nowhere'], /require --etcd-servers/],
   [['--member-keys', '/nowhere'], /add --etcd-servers/],
@@ -77,7 +84,8 @@ const usageErrorCases: readonly (readonly [args: string[], says: RegExp])[] = [
 
 const up = (...args: string[]) => runNode([command, 'up', '--ephemeral', '--nodes', '0', ...args])
 
-if ('missing' in etcdBinary) t.test('a cluster runs on a real etcd', { skip: etcdBinary.missing }, async () => undefined)
+if ('missing' in etcdBinary)
+  t.test('a cluster runs on a real etcd', { skip: etcdBinary.missing }, async () => undefined)
 else {
   // One of these cases waits for an unreachable etcd until it times out, so they run in parallel with the other tests.
   const outcomes = Promise.all(usageErrorCases.map(([args], at) => up('--port', String(portStart + 20 + at), ...args)))
@@ -89,7 +97,10 @@ else {
       const etcd = await RealEtcd.start(etcdBinary.etcd, 3)
       t.teardown(() => etcd.stop())
       const dataDir = t.testdir()
-      const cluster = await TestCluster.up({ dataDir: path.join(dataDir, 'data'), args: ['--etcd-servers', etcd.urls.join(',')] })
+      const cluster = await TestCluster.up({
+        dataDir: path.join(dataDir, 'data'),
+        args: ['--etcd-servers', etcd.urls.join(',')]
+      })
       t.teardown(() => cluster.end())
       t.match(cluster.output, `stored in   ${etcd.urls.join(',')} under /registry`)
       t.match(await cluster.kabukiOk('status'), `stored in    ${etcd.urls.join(',')} under /registry`)
@@ -100,7 +111,13 @@ else {
       )
       t.match(
         actors.find(({ actor }) => actor === 'etcd-storage'),
-        { address: 'control-0/etcd-storage', state: 'running', ready: true, version: /^3\./, endpoint: /^http:\/\/127\.0\.0\.1:/ }
+        {
+          address: 'control-0/etcd-storage',
+          state: 'running',
+          ready: true,
+          version: /^3\./,
+          endpoint: /^http:\/\/127\.0\.0\.1:/
+        }
       )
       await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=3')
       await cluster.kubectlOk('rollout', 'status', 'deployment/web')
@@ -127,7 +144,9 @@ else {
       const receivedEvents = () => watched.changes.filter(({ object }) => object.metadata.name.startsWith('c-'))
       await until('the watch has received all events', async () => receivedEvents().length >= writes)
       t.strictSame(
-        receivedEvents().map(({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`),
+        receivedEvents().map(
+          ({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`
+        ),
         expectedEvents
       )
       t.equal(watched.ended(), false, 'the watch stays open throughout')
@@ -136,79 +155,105 @@ else {
     }
   )
 
-  t.test('requests wait for a paused etcd, and no stale data is served after etcd is restored from a backup', longTest, async t => {
-    const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
-    t.teardown(() => etcd.stop())
-    const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
-    const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
-    t.teardown(() => cluster.end())
-    const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
-    t.teardown(() => session.destroy())
-    const headers = { 'content-type': 'application/json' }
-    const post = (name: string) =>
-      requestOverHttp2(session, { method: 'POST', path: configMaps, headers, body: JSON.stringify({ metadata: { name } }) })
-    const get = (path: string) => requestOverHttp2(session, { method: 'GET', path })
-    const [url] = etcd.urls as [string]
-    const restore = await etcd.backUp(url)
-    await until('the apiserver reconnects to etcd', async () => (await get(configMaps)).status === 200)
+  t.test(
+    'requests wait for a paused etcd, and no stale data is served after etcd is restored from a backup',
+    longTest,
+    async t => {
+      const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
+      t.teardown(() => etcd.stop())
+      const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
+      const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
+      t.teardown(() => cluster.end())
+      const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
+      t.teardown(() => session.destroy())
+      const headers = { 'content-type': 'application/json' }
+      const post = (name: string) =>
+        requestOverHttp2(session, {
+          method: 'POST',
+          path: configMaps,
+          headers,
+          body: JSON.stringify({ metadata: { name } })
+        })
+      const get = (path: string) => requestOverHttp2(session, { method: 'GET', path })
+      const [url] = etcd.urls as [string]
+      const restore = await etcd.backUp(url)
+      await until('the apiserver reconnects to etcd', async () => (await get(configMaps)).status === 200)
 
-    etcd.pause(url, true)
-    const pendingRequests = Promise.all([post('slow'), get(configMaps)])
-    await sleep(3_500) // This is longer than the timeout for a read or write to a member of kabuki's own store.
-    etcd.pause(url, false)
-    t.strictSame(
-      (await pendingRequests).map(({ status }) => status),
-      [201, 200]
-    )
-
-    await restore()
-    await until('the apiserver reports that it is not ready', async () => (await get('/readyz')).status !== 200)
-    for (const { status, text } of [await post('fresh'), await get(`${configMaps}/slow`), await get(`${configMaps}?resourceVersion=0`)]) {
-      t.equal(status, 503)
-      t.match(text, /etcd was restored or replaced under the running cluster/)
-    }
-  })
-
-  t.test('a cluster connects to an etcd that requires certificates, and reports wrong certificates', { timeout: timeoutMs }, async t => {
-    const directory = t.testdir()
-    const nowMs = Date.now()
-    const createPkiFiles = async (name: string) => {
-      const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })
-      const outputDir = path.join(directory, `${name}-files`)
-      mkdirSync(outputDir)
-      const file = (name: string, pem: string): string => {
-        writeFileSync(path.join(outputDir, name), pem)
-        return path.join(outputDir, name)
-      }
-      return {
-        server: { caFile: file('ca', pki.caPem), certFile: file('cert', pki.server.certPem), keyFile: file('key', pki.server.keyPem) },
-        ca: ['--etcd-cafile', file('client-ca', pki.caPem)],
-        client: ['--etcd-certfile', file('client-cert', pki.admin.certPem), '--etcd-keyfile', file('client-key', pki.admin.keyPem)]
-      }
-    }
-    const [trusted, untrusted] = [await createPkiFiles('own'), await createPkiFiles('other')]
-    const etcd = await RealEtcd.start(etcdBinary.etcd, 1, trusted.server)
-    t.teardown(() => etcd.stop())
-    const servers = ['--etcd-servers', etcd.urls.join(',')]
-    const started = TestCluster.up({
-      dataDir: path.join(directory, 'data'),
-      port: portStart + 40,
-      args: ['--nodes', '1', ...servers, ...trusted.ca, ...trusted.client, '--etcd-prefix', 'elsewhere']
-    })
-    const badCertificateResults = await Promise.all(
-      [[...untrusted.ca, ...trusted.client], [...trusted.ca, ...untrusted.client], trusted.ca, []].map((args, at) =>
-        up('--port', String(portStart + 50 + at), ...servers, ...args)
+      etcd.pause(url, true)
+      const pendingRequests = Promise.all([post('slow'), get(configMaps)])
+      await sleep(3_500) // This is longer than the timeout for a read or write to a member of kabuki's own store.
+      etcd.pause(url, false)
+      t.strictSame(
+        (await pendingRequests).map(({ status }) => status),
+        [201, 200]
       )
-    )
-    for (const { code, stderr } of badCertificateResults) {
-      t.equal(code, 1)
-      t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
+
+      await restore()
+      await until('the apiserver reports that it is not ready', async () => (await get('/readyz')).status !== 200)
+      for (const { status, text } of [
+        await post('fresh'),
+        await get(`${configMaps}/slow`),
+        await get(`${configMaps}?resourceVersion=0`)
+      ]) {
+        t.equal(status, 503)
+        t.match(text, /etcd was restored or replaced under the running cluster/)
+      }
     }
-    const cluster = await started
-    t.teardown(() => cluster.end())
-    t.notMatch(cluster.output, /DEP0123/, 'an IP address is not sent as the TLS server name, which Node 25 rejects')
-    t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
-  })
+  )
+
+  t.test(
+    'a cluster connects to an etcd that requires certificates, and reports wrong certificates',
+    { timeout: timeoutMs },
+    async t => {
+      const directory = t.testdir()
+      const nowMs = Date.now()
+      const createPkiFiles = async (name: string) => {
+        const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })
+        const outputDir = path.join(directory, `${name}-files`)
+        mkdirSync(outputDir)
+        const file = (name: string, pem: string): string => {
+          writeFileSync(path.join(outputDir, name), pem)
+          return path.join(outputDir, name)
+        }
+        return {
+          server: {
+            caFile: file('ca', pki.caPem),
+            certFile: file('cert', pki.server.certPem),
+            keyFile: file('key', pki.server.keyPem)
+          },
+          ca: ['--etcd-cafile', file('client-ca', pki.caPem)],
+          client: [
+            '--etcd-certfile',
+            file('client-cert', pki.admin.certPem),
+            '--etcd-keyfile',
+            file('client-key', pki.admin.keyPem)
+          ]
+        }
+      }
+      const [trusted, untrusted] = [await createPkiFiles('own'), await createPkiFiles('other')]
+      const etcd = await RealEtcd.start(etcdBinary.etcd, 1, trusted.server)
+      t.teardown(() => etcd.stop())
+      const servers = ['--etcd-servers', etcd.urls.join(',')]
+      const started = TestCluster.up({
+        dataDir: path.join(directory, 'data'),
+        port: portStart + 40,
+        args: ['--nodes', '1', ...servers, ...trusted.ca, ...trusted.client, '--etcd-prefix', 'elsewhere']
+      })
+      const badCertificateResults = await Promise.all(
+        [[...untrusted.ca, ...trusted.client], [...trusted.ca, ...untrusted.client], trusted.ca, []].map((args, at) =>
+          up('--port', String(portStart + 50 + at), ...servers, ...args)
+        )
+      )
+      for (const { code, stderr } of badCertificateResults) {
+        t.equal(code, 1)
+        t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
+      }
+      const cluster = await started
+      t.teardown(() => cluster.end())
+      t.notMatch(cluster.output, /DEP0123/, 'an IP address is not sent as the TLS server name, which Node 25 rejects')
+      t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
+    }
+  )
 
   t.test('kabuki processes run as cluster members on a shared etcd', longTest, async t => {
     const etcd = await RealEtcd.start(etcdBinary.etcd, 1)

@@ -56,17 +56,26 @@ const kubelet = createServer({ ...issueNodeTls('far-1', ['127.0.0.1']), requestC
   if (request.url.startsWith('/stats/summary')) response.end(JSON.stringify(summary))
   else if (request.url.includes('previous')) response.writeHead(400).end('there is no earlier run\n')
   else if (request.url.includes('timestamps')) response.writeHead(302, { location: '/elsewhere' }).end()
-  else if (request.url.includes('follow')) followedLogResponse = response.on('close', () => (followedLogResponse = undefined))
+  else if (request.url.includes('follow'))
+    followedLogResponse = response.on('close', () => (followedLogResponse = undefined))
   else response.writeHead(200, { 'content-type': 'text/html' }).end('a line\n')
   followedLogResponse?.write('')
 })
 kubelet.on('upgrade', async ({ url, headers }: IncomingMessage, socket: Duplex) => {
   const protocol = String(headers['x-stream-protocol-version'])
-  if (!['v4.channel.k8s.io', 'portforward.k8s.io'].includes(protocol)) return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')
-  if (url.includes('moved')) return void socket.end('HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n')
+  if (!['v4.channel.k8s.io', 'portforward.k8s.io'].includes(protocol))
+    return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')
+  if (url.includes('moved'))
+    return void socket.end('HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n')
   socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n')
   if (url.startsWith('/portForward')) return void socket.on('error', () => undefined).pipe(socket)
-  const command = new SpdyCommandSession(socket, protocol, { id: 0, stdin: true, stdout: true, stderr: false, tty: true })
+  const command = new SpdyCommandSession(socket, protocol, {
+    id: 0,
+    stdin: true,
+    stdout: true,
+    stderr: false,
+    tty: true
+  })
   await command.opened
   if (url.includes('vanish')) return void socket.destroy()
   for (
@@ -74,7 +83,10 @@ kubelet.on('upgrade', async ({ url, headers }: IncomingMessage, socket: Duplex) 
     received.kind === 'bytes' || received.kind === 'resize';
     received = await command.inbox.take()
   )
-    await command.writeOutput('stdout', received.kind === 'bytes' ? received.bytes : Buffer.from(`[${received.columns}]`))
+    await command.writeOutput(
+      'stdout',
+      received.kind === 'bytes' ? received.bytes : Buffer.from(`[${received.columns}]`)
+    )
   command.finish(commandExitStatus(3).status, '')
 })
 await once(kubelet.listen(0, '127.0.0.1'), 'listening')
@@ -115,9 +127,15 @@ t.test('the apiserver only sends requests to a kubelet that has a valid certific
   t.match(await read('/api/v1/nodes/twin/proxy/healthz'), /^500 .*system:node:far-1.*not system:node:twin/)
   t.match(await read('/api/v1/nodes/mirror/proxy/api/v1/secrets'), /^500 .*kube-apiserver.*not system:node:mirror/)
   t.match(await read('/api/v1/nodes/named/proxy/healthz'), /^503 .*has no IP address/)
-  for (const invalidTls of [issueNodeTls('far-1', ['127.0.0.2']), issueNodeTls('far-1', ['127.0.0.1'], makeAuthority(validity))]) {
+  for (const invalidTls of [
+    issueNodeTls('far-1', ['127.0.0.2']),
+    issueNodeTls('far-1', ['127.0.0.1'], makeAuthority(validity))
+  ]) {
     kubelet.setSecureContext(invalidTls)
-    t.match(await read(`${pods}/far-1/log?insecureSkipTLSVerifyBackend=true`), /^500 .*failed to verify.*insecureSkipTLSVerifyBackend/)
+    t.match(
+      await read(`${pods}/far-1/log?insecureSkipTLSVerifyBackend=true`),
+      /^500 .*failed to verify.*insecureSkipTLSVerifyBackend/
+    )
   }
   kubelet.setSecureContext(issueNodeTls('far-1', ['127.0.0.1']))
   t.equal(kubeletRequests.length, before)
@@ -137,7 +155,12 @@ t.test('the apiserver translates version 5 exec streams and port-forward tunnels
     return channels
   }
   const input = 'x'.repeat(1 << 20)
-  const [, stdout, , status] = await exec('cat', Buffer.from('\x04{"Width":91}'), Buffer.from(`\0${input}`), Buffer.from([255, 0]))
+  const [, stdout, , status] = await exec(
+    'cat',
+    Buffer.from('\x04{"Width":91}'),
+    Buffer.from(`\0${input}`),
+    Buffer.from([255, 0])
+  )
   t.ok(stdout === `[91]${input}`, 'the kubelet echoes the terminal size and all input')
   t.strictSame(JSON.parse(status), commandExitStatus(3).status)
   t.match((await exec('vanish'))[3], /"Failure".*ended before the command did/)
@@ -167,7 +190,8 @@ t.test('the apiserver translates version 5 exec streams and port-forward tunnels
 t.test('the metrics API reports usage from an external kubelet, and omits unreachable nodes', async t => {
   const stats = { cpu: { time: '2030-01-01T00:00:00Z', usageNanoCores: 5_000_000 }, memory: { workingSetBytes: 2048 } }
   summary = { node: stats, pods: [{ podRef: { uid: pod.metadata.uid }, containers: [{ name: 'main', ...stats }] }] }
-  const items = async (plural: string) => JSON.parse((await read(`/apis/metrics.k8s.io/v1beta1/${plural}`)).slice(4)).items
+  const items = async (plural: string) =>
+    JSON.parse((await read(`/apis/metrics.k8s.io/v1beta1/${plural}`)).slice(4)).items
   const usage = { cpu: '5000000n', memory: '2Ki' }
   const nodes = await until('the node has metrics', async () => (await items('nodes')).find(() => true))
   t.hasStrict(nodes, { metadata: { name: 'far-1' }, usage })
@@ -177,28 +201,35 @@ t.test('the metrics API reports usage from an external kubelet, and omits unreac
   )
 })
 
-t.test('cutting off an external node blocks open and new connections in both directions until it is healed', async t => {
-  const path = '/api/v1/nodes?fieldSelector=metadata.name%3Dfar-1&watch=true'
-  const session = connect(api, externalNodeTls)
-  t.teardown(() => session.destroy())
-  const log = await open(`${pods}/far-1/log?follow=true`)
-  const watches = [await open(path, externalNodeTls), session.request({ ':path': path })]
-  await Promise.all(watches.map(watch => once(watch, 'data')))
-  const received = new Set<unknown>()
-  for (const stream of [log, ...watches]) stream.on('data', () => received.add(stream)).on('error', () => undefined)
-  await chaos.cut('far-1')
-  followedLogResponse.write('later\n')
-  await client.patch({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'far-1', labels: { changed: 'yes' } } })
-  void read('/api/v1/nodes/far-1', externalNodeTls).then(response => received.add(response))
-  t.match(await read(`${pods}/far-1/log`), /^500 .*no route to host/)
-  t.match(await read('/api/v1/nodes/twin', issueNodeTls('twin', [])), /^200/, 'other nodes with the same address are not affected')
-  await sleep(300)
-  t.equal(received.size, 0)
-  await chaos.heal('far-1')
-  await until('all delayed data has arrived', async () => received.size === 4)
-  for (const stream of [log, ...watches]) stream.destroy()
-  await until('the kubelet sees the log stream close', async () => followedLogResponse === undefined)
-})
+t.test(
+  'cutting off an external node blocks open and new connections in both directions until it is healed',
+  async t => {
+    const path = '/api/v1/nodes?fieldSelector=metadata.name%3Dfar-1&watch=true'
+    const session = connect(api, externalNodeTls)
+    t.teardown(() => session.destroy())
+    const log = await open(`${pods}/far-1/log?follow=true`)
+    const watches = [await open(path, externalNodeTls), session.request({ ':path': path })]
+    await Promise.all(watches.map(watch => once(watch, 'data')))
+    const received = new Set<unknown>()
+    for (const stream of [log, ...watches]) stream.on('data', () => received.add(stream)).on('error', () => undefined)
+    await chaos.cut('far-1')
+    followedLogResponse.write('later\n')
+    await client.patch({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'far-1', labels: { changed: 'yes' } } })
+    void read('/api/v1/nodes/far-1', externalNodeTls).then(response => received.add(response))
+    t.match(await read(`${pods}/far-1/log`), /^500 .*no route to host/)
+    t.match(
+      await read('/api/v1/nodes/twin', issueNodeTls('twin', [])),
+      /^200/,
+      'other nodes with the same address are not affected'
+    )
+    await sleep(300)
+    t.equal(received.size, 0)
+    await chaos.heal('far-1')
+    await until('all delayed data has arrived', async () => received.size === 4)
+    for (const stream of [log, ...watches]) stream.destroy()
+    await until('the kubelet sees the log stream close', async () => followedLogResponse === undefined)
+  }
+)
 
 t.test('API fault rules apply to an external kubelet, but kill and crash are rejected', async t => {
   await chaos.inject({ action: 'api', targets: ['far-1'], fail: 503 })

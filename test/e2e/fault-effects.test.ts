@@ -1,4 +1,5 @@
-// Checks the effect of every fault, on every kind of target and in every runtime, with programs that observe it from inside pods.
+// Checks the effect of every fault, on every kind of target and in every runtime, with programs that observe it from
+// inside pods.
 
 import '../long-only.js'
 import * as fs from 'node:fs'
@@ -20,9 +21,15 @@ t.teardown(() => fs.rmSync(cache, { recursive: true, force: true }))
 t.jobs = runtimeNames.length
 for (const [at, runtime] of runtimeNames.entries()) {
   const skip = skipUnlessLong || (runtime === 'runc' && containerSkipReason()) || false
-  t.test(`${runtime}: each fault takes effect, is rejected, or produces a warning`, { skip, timeout: 3_600_000 }, async t => {
-    const registry = runtime === 'runc' ? await startRegistry(['node']) : undefined
-    t.teardown(() => registry?.stop())
-    await runFaultMatrix(t, runtime, () => new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at))
-  })
+  t.test(
+    `${runtime}: each fault takes effect, is rejected, or produces a warning`,
+    { skip, timeout: 3_600_000 },
+    async t => {
+      const registry = runtime === 'runc' ? await startRegistry(['node']) : undefined
+      t.teardown(() => registry?.stop())
+      await runFaultMatrix(t, runtime, () =>
+        new ThreadsBackend(runtime, registry?.image('node')).start(portStart + 10 * at)
+      )
+    }
+  )
 }

@@ -20,21 +20,32 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port', '80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web')
 
-  await t.test('`chaos --wait` reports the time to each stage of recovery after the store leader is killed', async t => {
-    const { code, report } = await chaos('kill store:leader --for 2s --wait')
-    t.equal(code, 0)
-    t.ok(
-      report.noticedAfterMs > 0 && report.noticedAfterMs <= report.newLeaderAfterMs && report.newLeaderAfterMs < report.firstWriteAfterMs
-    )
-    t.ok(report.allWellAfterMs >= 2_000, 'recovery is not reported before the fault has ended')
-    t.not(report.newLeader, report.targets[0])
-    await until('kabuki up has printed the recovery times', async () =>
-      /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output)
-    )
-  })
+  await t.test(
+    '`chaos --wait` reports the time to each stage of recovery after the store leader is killed',
+    async t => {
+      const { code, report } = await chaos('kill store:leader --for 2s --wait')
+      t.equal(code, 0)
+      t.ok(
+        report.noticedAfterMs > 0 &&
+          report.noticedAfterMs <= report.newLeaderAfterMs &&
+          report.newLeaderAfterMs < report.firstWriteAfterMs
+      )
+      t.ok(report.allWellAfterMs >= 2_000, 'recovery is not reported before the fault has ended')
+      t.not(report.newLeader, report.targets[0])
+      await until('kabuki up has printed the recovery times', async () =>
+        /new leader after .*\nfirst write after .*\nrecovered after/.test(cluster.output)
+      )
+    }
+  )
 
   await t.test('`chaos --wait` reports the first successful write only after an API outage has ended', async t => {
-    for (const fault of ['kill apiserver', 'pause apiserver', 'cut control-0', 'pause control-1,control-2', 'api --fail 503']) {
+    for (const fault of [
+      'kill apiserver',
+      'pause apiserver',
+      'cut control-0',
+      'pause control-1,control-2',
+      'api --fail 503'
+    ]) {
       const { report } = await chaos(`${fault} --for 2s --wait`)
       t.ok(report.firstWriteAfterMs >= 1_990, `${fault}: no write succeeds while the fault is active`)
     }
@@ -50,7 +61,11 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     await chaos('fill-disk control-0,control-1,control-2')
     const { report } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
     t.equal(report.firstWriteAfterMs, null, 'no write succeeds while the disks are full')
-    t.type((await chaos('heal --all --wait')).report.firstWriteAfterMs, 'number', 'a write succeeds after the fault is healed')
+    t.type(
+      (await chaos('heal --all --wait')).report.firstWriteAfterMs,
+      'number',
+      'a write succeeds after the fault is healed'
+    )
   })
 
   await t.test('`chaos --wait` does not report a removed node as a problem', async t => {
@@ -62,7 +77,11 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
   await t.test('`chaos --wait` times out and leaves the fault active', async t => {
     const { code, report } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
     t.equal(code, 1)
-    t.hasStrict(report, { allWellAfterMs: null, isInForce: true, problems: [{ text: 'worker-1/kube-proxy is paused' }] })
+    t.hasStrict(report, {
+      allWellAfterMs: null,
+      isInForce: true,
+      problems: [{ text: 'worker-1/kube-proxy is paused' }]
+    })
     t.equal((await chaos('heal --all --wait')).code, 0)
   })
 
@@ -88,6 +107,9 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
     await cluster.kubectlOk('delete', 'pods', '--all')
     const { code, report } = await run
     t.equal(code, 1)
-    t.match(report.violations, [{ excerpt: /Deployment web: 0 of 1 ready\npod\/web-.*has no node/ }, { excerpt: /no ready endpoint/ }])
+    t.match(report.violations, [
+      { excerpt: /Deployment web: 0 of 1 ready\npod\/web-.*has no node/ },
+      { excerpt: /no ready endpoint/ }
+    ])
   })
 })

@@ -1,4 +1,5 @@
-// Runs the table of fault test cases on the threaded runtime. test/faults/fault-table-simulated.test.ts runs the same table in the simulator.
+// Runs the table of fault test cases on the threaded runtime. test/faults/fault-table-simulated.test.ts runs the same
+// table in the simulator.
 
 import '../long-only.js'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,7 +12,9 @@ import { rows, runTable } from '../faults/table/table.js'
 import { skipUnlessLong } from '../long.js'
 import { command, portStart, runNode } from './cli-cluster-harness.js'
 
-const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
+const { startCluster } = (await import(
+  new URL('../../bundle/index.js', import.meta.url).href
+)) as typeof import('../../lib/index.js')
 const skip = skipUnlessLong
 const requestTimeoutMs = 1_500
 
@@ -25,10 +28,12 @@ function createSubject(threads: RunningCluster): ClusterUnderTest {
     timeoutMs: requestTimeoutMs,
     inject: fault => control('chaos', fault),
     request(method, path, body) {
-      const response = threads.client.request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined).then(
-        (body): ApiResult => ({ code: method === 'POST' ? 201 : 200, body }),
-        (error): ApiResult => ({ code: error.status ?? 0, body: error.body ?? {} })
-      )
+      const response = threads.client
+        .request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined)
+        .then(
+          (body): ApiResult => ({ code: method === 'POST' ? 201 : 200, body }),
+          (error): ApiResult => ({ code: error.status ?? 0, body: error.body ?? {} })
+        )
       return Promise.race([response, sleep(requestTimeoutMs, { code: 0, body: {} })])
     },
     sleep,
@@ -38,7 +43,9 @@ function createSubject(threads: RunningCluster): ClusterUnderTest {
     },
     nowMs: () => Date.now() + advancedMs,
     incarnations: async () =>
-      new Map((await status()).actors.flatMap(actor => (actor.state === 'running' ? [[actor.address, actor.restarts]] : []))),
+      new Map(
+        (await status()).actors.flatMap(actor => (actor.state === 'running' ? [[actor.address, actor.restarts]] : []))
+      ),
     describe: async () => (await runNode([command, 'status', '--all', '--data-dir', threads.dataDir])).stdout,
     storeLeader: async () => (await status()).leaders.store
   }

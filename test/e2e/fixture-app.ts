@@ -13,7 +13,9 @@ const handlers: Readonly<Record<string, (argument: string) => unknown>> = {
   '/read': file => readFileSync(`${KABUKI_ROOT}${file}`),
   '/write': file => writeFileSync(`${KABUKI_ROOT}${file}`, 'written'),
   '/call': async name =>
-    (await fetch(process.env[name] ?? '', { signal: AbortSignal.timeout(3_000), headers: { connection: 'close' } })).text(),
+    (
+      await fetch(process.env[name] ?? '', { signal: AbortSignal.timeout(3_000), headers: { connection: 'close' } })
+    ).text(),
   '/exit': code => setTimeout(() => process.exit(Number(code)), 100) && ''
 }
 

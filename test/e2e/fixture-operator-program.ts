@@ -1,6 +1,6 @@
-// The program that `cluster-run-operator-from-manifest.test.ts` runs. It starts a child process, acquires a Lease, and then serves webhooks on
-// the port in its first argument. It prints the child's PID, and prints the status code of the Lease request once it is
-// listening.
+// The program that `cluster-run-operator-from-manifest.test.ts` runs. It starts a child process, acquires a Lease, and
+// then serves webhooks on the port in its first argument. It prints the child's PID, and prints the status code of the
+// Lease request once it is listening.
 
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -32,7 +32,11 @@ const server = https.createServer(certificate, async (incoming, outgoing) => {
   const response = incoming.url?.startsWith('/convert')
     ? {
         result: { status: 'Success' },
-        convertedObjects: request.objects.map(object => ({ ...object, apiVersion: request.desiredAPIVersion, spec: { convertedBy: name } }))
+        convertedObjects: request.objects.map(object => ({
+          ...object,
+          apiVersion: request.desiredAPIVersion,
+          spec: { convertedBy: name }
+        }))
       }
     : { allowed: true, patchType: 'JSONPatch', patch }
   outgoing

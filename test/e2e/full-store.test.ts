@@ -1,8 +1,8 @@
 // Fills a cluster with large objects up to its quota. The cluster must then reject further objects, keep serving,
 // survive a restart, support a backup, and accept writes again after deletes.
 //
-// The quota makes a list larger than V8's longest string, 512 MiB. `npm run bench -- full-store` fills the default quota
-// of three store members.
+// The quota makes a list larger than V8's longest string, 512 MiB. `npm run bench -- full-store` fills the default
+// quota of three store members.
 
 import '../long-only.js'
 import { randomBytes } from 'node:crypto'
@@ -91,11 +91,15 @@ async function fillStore(make: (name: string) => KubernetesObject, prefix: strin
 function measureListBytes(accept: string): Promise<number> {
   const { server, ...tls } = readKubeconfig(cluster.kubeconfig)
   return new Promise((resolve, reject) => {
-    get(`${server.origin}/api/v1/namespaces/${namespace}/secrets?resourceVersion=0`, { ...tls, headers: { accept } }, response => {
-      let bytes = 0
-      response.on('data', chunk => (bytes += chunk.length))
-      response.on('end', () => resolve(bytes)).on('error', reject)
-    }).on('error', reject)
+    get(
+      `${server.origin}/api/v1/namespaces/${namespace}/secrets?resourceVersion=0`,
+      { ...tls, headers: { accept } },
+      response => {
+        let bytes = 0
+        response.on('data', chunk => (bytes += chunk.length))
+        response.on('end', () => resolve(bytes)).on('error', reject)
+      }
+    ).on('error', reject)
   })
 }
 
@@ -105,16 +109,22 @@ async function findMissingSecrets(names: readonly string[]): Promise<string[]> {
   return names.filter(name => !listed.has(name))
 }
 
-const alarms = async (): Promise<unknown[]> => [...new Set((await cluster.status()).actors.flatMap(({ alarms }) => alarms ?? []))]
+const alarms = async (): Promise<unknown[]> => [
+  ...new Set((await cluster.status()).actors.flatMap(({ alarms }) => alarms ?? []))
+]
 
 /** Defines a test that also asserts that no actor other than a controller has restarted. */
 function step(title: string, run: (t: Test) => Promise<void>): void {
   t.test(title, { timeout }, async t => {
     await run(t)
     const { actors, memory } = await cluster.status()
-    const restarted = actors.filter(({ actor, restarts }) => restarts > 0 && actor !== 'controller').map(({ address }) => address)
+    const restarted = actors
+      .filter(({ actor, restarts }) => restarts > 0 && actor !== 'controller')
+      .map(({ address }) => address)
     t.strictSame(restarted, [], 'nothing has restarted')
-    const peak = process.platform === 'linux' && /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${cluster.process.pid}/status`, 'utf8'))?.[1]
+    const peak =
+      process.platform === 'linux' &&
+      /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${cluster.process.pid}/status`, 'utf8'))?.[1]
     t.comment(`resident: ${Math.round(memory.rssBytes / 2 ** 20)} MiB, at most ${Math.round(Number(peak) / 1024)} MiB`)
   })
 }
@@ -127,22 +137,35 @@ step('a full store rejects writes with the error of etcd, and explains how to re
   const { names, rejection } = await fillStore(secret, 'secret')
   secrets = names
   t.equal(rejection?.status, 500)
-  t.match(rejection?.message, `etcdserver: mvcc: database space exceeded: the store has reached its quota of ${quotaMib} MiB. Delete`)
-  t.ok(names.length * 268_000 > 0.9 * quotaMib * 2 ** 20, `the ${names.length} accepted Secrets fill at least 90% of the quota`)
+  t.match(
+    rejection?.message,
+    `etcdserver: mvcc: database space exceeded: the store has reached its quota of ${quotaMib} MiB. Delete`
+  )
+  t.ok(
+    names.length * 268_000 > 0.9 * quotaMib * 2 ** 20,
+    `the ${names.length} accepted Secrets fill at least 90% of the quota`
+  )
   // In-flight writes also counted towards the quota, so a few more Secrets may still fit.
   await until('status shows the alarm', async () => {
     await client.create(secret(`last-${randomBytes(4).toString('hex')}`)).catch(() => undefined)
     return (await alarms()).includes('NOSPACE')
   })
   t.match((await cluster.kubectl('create', 'configmap', 'small')).stderr, /^error: .*database space exceeded/)
-  await t.rejects(client.patch({ ...secret('secret-0'), data: { more: 'AAAA'.repeat(5_000) } }), /database space exceeded/)
+  await t.rejects(
+    client.patch({ ...secret('secret-0'), data: { more: 'AAAA'.repeat(5_000) } }),
+    /database space exceeded/
+  )
 })
 
 step('a full store still serves reads, lists and deletes', async t => {
   t.strictSame(await findMissingSecrets(secrets), [])
   t.ok((await measureListBytes('application/json')) > secrets.length * 266_000)
   t.ok((await measureListBytes('application/vnd.kubernetes.protobuf')) > secrets.length * 200_000)
-  t.match(await cluster.kubectlOk('delete', 'pod', 'web'), 'deleted', 'a graceful deletion succeeds, although it starts with an update')
+  t.match(
+    await cluster.kubectlOk('delete', 'pod', 'web'),
+    'deleted',
+    'a graceful deletion succeeds, although it starts with an update'
+  )
 })
 
 step('a full store accepts repeated updates of the same size', async () => {
@@ -162,7 +185,17 @@ step('a full store keeps all acknowledged writes across a restart', async t => {
 step('a full store can be saved and restored', async t => {
   const { keys } = JSON.parse(await cluster.kabukiOk('store', 'save', `${dataDir}.snap`, '-o', 'json'))
   t.ok(keys > secrets.length)
-  const restoreArgs = ['store', 'restore', `${dataDir}.snap`, '--data-dir', `${dataDir}.restored`, '--stores', '1', '-o', 'json']
+  const restoreArgs = [
+    'store',
+    'restore',
+    `${dataDir}.snap`,
+    '--data-dir',
+    `${dataDir}.restored`,
+    '--stores',
+    '1',
+    '-o',
+    'json'
+  ]
   t.equal(JSON.parse((await runNode([command, ...restoreArgs])).stdout).keys, keys)
 })
 

@@ -5,7 +5,10 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 import { type TestCluster, until } from './cli-cluster-harness.js'
 
-const spec = { type: 'object', properties: { teeth: { type: 'integer', minimum: 3 }, kind: { type: 'string', default: 'spur' } } }
+const spec = {
+  type: 'object',
+  properties: { teeth: { type: 'integer', minimum: 3 }, kind: { type: 'string', default: 'spur' } }
+}
 
 const definition = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -15,7 +18,9 @@ const definition = {
     group: 'example.com',
     scope: 'Namespaced',
     names: { plural: 'gears', kind: 'Gear' },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties: { spec } } } }]
+    versions: [
+      { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties: { spec } } } }
+    ]
   }
 }
 
@@ -34,7 +39,9 @@ export async function createGearResource(t: Test, cluster: TestCluster): Promise
 
 /** Asserts that the Gear still exists, has its default values, and is still validated against its schema. */
 export async function assertGearResourceIntact(t: Test, cluster: TestCluster): Promise<void> {
-  const found = await until('the Gear can be read', () => cluster.kubectlOk('get', 'gear', 'small', '-o', 'jsonpath={.spec}'))
+  const found = await until('the Gear can be read', () =>
+    cluster.kubectlOk('get', 'gear', 'small', '-o', 'jsonpath={.spec}')
+  )
   t.strictSame(JSON.parse(found), { kind: 'spur', teeth: 12 })
   const invalidPatch = await cluster.kubectl('patch', 'gear', 'small', '--type=merge', '-p', '{"spec":{"teeth":2}}')
   t.match(invalidPatch.stderr, /spec.teeth in body should be greater than or equal to 3/)

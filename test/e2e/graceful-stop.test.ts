@@ -47,18 +47,31 @@ t.test('a stopped API server refuses connections, keeps its watches, and ends th
   await cluster.chaos.resume('apiserver')
   await eventually(() => watches.every(({ destroyed }) => destroyed))
   await eventually(() => cluster.client.apply(configMap('after')).catch(() => false))
-  await eventually(async () => (await cluster.client.request('GET', '/api/v1/namespaces/default/endpoints/kubernetes')).subsets)
+  await eventually(
+    async () => (await cluster.client.request('GET', '/api/v1/namespaces/default/endpoints/kubernetes')).subsets
+  )
 })
 
 t.test('a cluster works while one of each component is stopped, and again after all are resumed', async t => {
   const cluster = await startCluster({ nodes: 2, stores: 3, apiservers: 2, schedulers: 2, controllerManagers: 2 })
   t.teardown(() => cluster.stop())
   const runPod = async (name: string, nodeSelector: object) => {
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { nodeSelector, containers: [{ name, image: 'nginx' }] } }
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name },
+      spec: { nodeSelector, containers: [{ name, image: 'nginx' }] }
+    }
     await eventually(() => cluster.client.apply(pod).catch(() => false))
     await cluster.client.until(pod, found => found?.status?.phase === 'Running', { timeoutMs: 60_000 })
   }
-  const targets = ['store:leader', 'control-0/apiserver', 'scheduler:leader', 'controller-manager:follower', 'worker-1/kubelet']
+  const targets = [
+    'store:leader',
+    'control-0/apiserver',
+    'scheduler:leader',
+    'controller-manager:follower',
+    'worker-1/kubelet'
+  ]
   for (const target of [...targets, 'worker-1/kube-proxy']) t.match(await cluster.chaos.stop(target), /^stopping /)
   await runPod('during', { 'kubernetes.io/hostname': 'worker-2' })
   await cluster.chaos.heal({ all: true })

@@ -43,7 +43,8 @@ const policy = path.join(t.testdir({ 'policy.json': JSON.stringify(auditPolicy) 
 const upArgs = ['--nodes', '1', '--audit-policy-file', policy, '--audit-log-path', auditLog]
 const controlPlane = await ControlPlane.start(lab, { skewsMs: [0, 2 * minuteMs, -2 * minuteMs], args: upArgs })
 const members = controlPlane.members as [ControlPlaneMember, ControlPlaneMember, ControlPlaneMember]
-const credentials = (member: ControlPlaneMember) => readAdminCredentials({ api: member.url, dataDir: members[0].dataDir })
+const credentials = (member: ControlPlaneMember) =>
+  readAdminCredentials({ api: member.url, dataDir: members[0].dataDir })
 const clients = new Map(members.map(member => [member, new LoadBalancingClient([credentials(member)], 'HTTP/1.1')]))
 t.teardown(() => {
   const { LOGS } = process.env
@@ -69,7 +70,8 @@ async function until(t: Test, description: string, condition: () => Promise<unkn
   const startMs = performance.now()
   for (let last: unknown; ; await sleep(250)) {
     last = await condition().catch((error: Error) => error)
-    if (last && !(last instanceof Error)) return void t.pass(`${description} (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
+    if (last && !(last instanceof Error))
+      return void t.pass(`${description} (${((performance.now() - startMs) / 1000).toFixed(1)} s)`)
     if (performance.now() - startMs > waitMsMax) throw new Error(`never: ${description}: ${last}`)
   }
 }
@@ -80,7 +82,9 @@ const membersExcept = (member: ControlPlaneMember): ControlPlaneMember[] => memb
 
 async function getLeaders(viaMember: ControlPlaneMember): Promise<(ControlPlaneMember | undefined)[]> {
   const { items } = await requestOk(viaMember, 'GET', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases')
-  const holders: string[] = leaderRoles.map(role => items.find(({ metadata }: any) => metadata.name === role).spec.holderIdentity)
+  const holders: string[] = leaderRoles.map(
+    role => items.find(({ metadata }: any) => metadata.name === role).spec.holderIdentity
+  )
   return holders.map(holder => (holder ? members[Number(/^m(\d)-/.exec(holder)?.[1] ?? 0)] : undefined))
 }
 
@@ -90,7 +94,10 @@ async function isServedBy(expectedMembers: readonly ControlPlaneMember[]): Promi
     'GET',
     '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes'
   )
-  return slice.endpoints.map(({ addresses }: any) => addresses[0]).join() === expectedMembers.map(({ machine }) => machine.address).join()
+  return (
+    slice.endpoints.map(({ addresses }: any) => addresses[0]).join() ===
+    expectedMembers.map(({ machine }) => machine.address).join()
+  )
 }
 
 async function isRolledOut(): Promise<boolean> {
@@ -104,15 +111,21 @@ async function isRolledOut(): Promise<boolean> {
 t.test('three members with different clocks form one cluster', { timeout }, async t => {
   await until(t, 'the kubernetes Service lists all members', () => isServedBy(members))
   for (const [index, member] of members.entries()) {
-    const created = await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts`, { metadata: { name: `robot-${index}` } })
+    const created = await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts`, {
+      metadata: { name: `robot-${index}` }
+    })
     t.equal(
       Math.round((Date.parse(created.metadata.creationTimestamp) - Date.now() - member.skewMs) / minuteMs) || 0,
       0,
       'the member takes creationTimestamp from its own clock'
     )
-    const { token } = (await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts/robot-${index}/token`, { spec: {} })).status
+    const { token } = (
+      await requestOk(member, 'POST', `${defaultNamespacePath}/serviceaccounts/robot-${index}/token`, { spec: {} })
+    ).status
     for (const other of membersExcept(member)) {
-      const { status } = await requestOk(other, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } })
+      const { status } = await requestOk(other, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', {
+        spec: { token }
+      })
       t.ok(status.authenticated, `${other.machine.name} accepts a token issued by ${member.machine.name}`)
     }
   }
@@ -122,28 +135,41 @@ t.test('three members with different clocks form one cluster', { timeout }, asyn
   await until(t, 'a Deployment runs', isRolledOut)
 })
 
-t.test('a pod reaches the API through the kubernetes Service, whichever member serves the request', { timeout }, async t => {
-  const tokens = '/var/run/secrets/kubernetes.io/serviceaccount'
-  const call = `curl -sS -m 10 --cacert ${tokens}/ca.crt https://kubernetes.default.svc/livez`
-  const containers = [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', `for i in 1 2 3 4 5 6 7 8 9; do ${call}; done`] }]
-  await requestOk(members[0], 'POST', `${defaultNamespacePath}/pods`, {
-    metadata: { name: 'caller' },
-    spec: { nodeName: 'm1-worker-1', restartPolicy: 'Never', containers }
-  })
-  await until(t, 'the pod terminates', async () =>
-    /Succeeded|Failed/.test((await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller`)).status.phase)
-  )
-  t.equal(await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller/log`), 'ok'.repeat(9))
-})
+t.test(
+  'a pod reaches the API through the kubernetes Service, whichever member serves the request',
+  { timeout },
+  async t => {
+    const tokens = '/var/run/secrets/kubernetes.io/serviceaccount'
+    const call = `curl -sS -m 10 --cacert ${tokens}/ca.crt https://kubernetes.default.svc/livez`
+    const containers = [
+      { name: 'c', image: 'curlimages/curl', command: ['sh', '-c', `for i in 1 2 3 4 5 6 7 8 9; do ${call}; done`] }
+    ]
+    await requestOk(members[0], 'POST', `${defaultNamespacePath}/pods`, {
+      metadata: { name: 'caller' },
+      spec: { nodeName: 'm1-worker-1', restartPolicy: 'Never', containers }
+    })
+    await until(t, 'the pod terminates', async () =>
+      /Succeeded|Failed/.test((await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller`)).status.phase)
+    )
+    t.equal(await requestOk(members[1], 'GET', `${defaultNamespacePath}/pods/caller/log`), 'ok'.repeat(9))
+  }
+)
 
 t.test('the Actor API lists only the actors of the member that serves the request', { timeout }, async t => {
   const actors = '/apis/kabuki.dev/v1/actors'
   const { metadata, items } = await requestOk(members[1], 'GET', actors)
-  t.strictSame(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
+  t.strictSame(
+    new Set(items.map(({ status }: any) => status.machine)),
+    new Set(['m1-control-0', 'm1-worker-1', 'root'])
+  )
   const lines: string[] = []
   const watching = clients
     .get(members[2])
-    ?.watch(`${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`, requestTimeoutMs, line => !lines.push(line))
+    ?.watch(
+      `${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`,
+      requestTimeoutMs,
+      line => !lines.push(line)
+    )
   t.equal(
     (await watching)?.code ?? JSON.parse(lines[0] ?? '{}').object?.code,
     410,
@@ -151,35 +177,42 @@ t.test('the Actor API lists only the actors of the member that serves the reques
   )
 })
 
-t.test('concurrent requests to all members allocate no IP or port twice, and do not exceed a quota', { timeout }, async t => {
-  const namespacePath = '/api/v1/namespaces/scarce'
-  await requestOk(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
-  const create = async (count: number, spec: (index: number) => object, prefix: string): Promise<any[]> => {
-    const one = (index: number) =>
-      request(members[index % 3] as ControlPlaneMember, 'POST', `${namespacePath}/services`, {
-        metadata: { name: prefix + index },
-        spec: spec(index)
-      })
-    const results = await Promise.all(Array.from({ length: count }, (_, index) => one(index)))
-    t.strictSame(
-      results.flatMap(result => (result.ok || [403, 422].includes(result.error.code) ? [] : result.error.message)),
-      []
-    )
-    return results.flatMap(result => (result.ok ? [result.value] : []))
+t.test(
+  'concurrent requests to all members allocate no IP or port twice, and do not exceed a quota',
+  { timeout },
+  async t => {
+    const namespacePath = '/api/v1/namespaces/scarce'
+    await requestOk(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
+    const create = async (count: number, spec: (index: number) => object, prefix: string): Promise<any[]> => {
+      const one = (index: number) =>
+        request(members[index % 3] as ControlPlaneMember, 'POST', `${namespacePath}/services`, {
+          metadata: { name: prefix + index },
+          spec: spec(index)
+        })
+      const results = await Promise.all(Array.from({ length: count }, (_, index) => one(index)))
+      t.strictSame(
+        results.flatMap(result => (result.ok || [403, 422].includes(result.error.code) ? [] : result.error.message)),
+        []
+      )
+      return results.flatMap(result => (result.ok ? [result.value] : []))
+    }
+    t.equal((await create(6, () => ({ clusterIP: '10.96.0.77', ports: [{ port: 80 }] }), 'address-')).length, 1)
+    t.equal((await create(6, () => ({ type: 'NodePort', ports: [{ port: 80, nodePort: 30077 }] }), 'port-')).length, 1)
+    await requestOk(members[1], 'POST', `${namespacePath}/resourcequotas`, {
+      metadata: { name: 'few' },
+      spec: { hard: { services: '14' } }
+    })
+    for (const member of members)
+      await until(
+        t,
+        'the quota counts the existing Services',
+        async () => (await requestOk(member, 'GET', `${namespacePath}/resourcequotas/few`)).status.used.services === '2'
+      )
+    const created = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
+    t.strictSame([created.length, new Set(created.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
+    await requestOk(members[2], 'DELETE', namespacePath)
   }
-  t.equal((await create(6, () => ({ clusterIP: '10.96.0.77', ports: [{ port: 80 }] }), 'address-')).length, 1)
-  t.equal((await create(6, () => ({ type: 'NodePort', ports: [{ port: 80, nodePort: 30077 }] }), 'port-')).length, 1)
-  await requestOk(members[1], 'POST', `${namespacePath}/resourcequotas`, { metadata: { name: 'few' }, spec: { hard: { services: '14' } } })
-  for (const member of members)
-    await until(
-      t,
-      'the quota counts the existing Services',
-      async () => (await requestOk(member, 'GET', `${namespacePath}/resourcequotas/few`)).status.used.services === '2'
-    )
-  const created = await create(24, () => ({ type: 'NodePort', ports: [{ port: 80 }] }), 'any-')
-  t.strictSame([created.length, new Set(created.map(({ spec }) => spec.ports[0].nodePort)).size], [12, 12])
-  await requestOk(members[2], 'DELETE', namespacePath)
-})
+)
 
 // Faults --------------------------------------------------------------------------------------------------
 
@@ -203,7 +236,14 @@ async function writeLedger(): Promise<void> {
   const client = connect('HTTP/2')
   for (let count = 0; isWriting; await sleep(100, undefined, { ref: false })) {
     const name = `entry-${count++}`
-    if ((await client.request({ method: 'POST', path: `${defaultNamespacePath}/configmaps`, body: { metadata: { name } } }, 3_000)).ok)
+    if (
+      (
+        await client.request(
+          { method: 'POST', path: `${defaultNamespacePath}/configmaps`, body: { metadata: { name } } },
+          3_000
+        )
+      ).ok
+    )
       acknowledged.push(name)
   }
   client.close()
@@ -211,13 +251,17 @@ async function writeLedger(): Promise<void> {
 
 async function findLostWrites(member: ControlPlaneMember): Promise<string[]> {
   const existing = new Set(
-    (await requestOk(member, 'GET', `${defaultNamespacePath}/configmaps`)).items.map(({ metadata }: any) => metadata.name)
+    (await requestOk(member, 'GET', `${defaultNamespacePath}/configmaps`)).items.map(
+      ({ metadata }: any) => metadata.name
+    )
   )
   return acknowledged.filter(name => !existing.has(name))
 }
 
 const readyz = ({ machine, dataDir }: ControlPlaneMember): Promise<string> =>
-  machine.run(`cd ${dataDir}/pki; curl -sm 10 --cacert ca.crt --cert admin.crt --key admin.key https://127.0.0.1:6443/readyz`)
+  machine.run(
+    `cd ${dataDir}/pki; curl -sm 10 --cacert ca.crt --cert admin.crt --key admin.key https://127.0.0.1:6443/readyz`
+  )
 
 interface Fault {
   readonly title: string
@@ -229,7 +273,9 @@ interface Fault {
 
 async function assertSteppedDown(t: Test, member: ControlPlaneMember): Promise<void> {
   t.match(await readyz(member), '[-]etcd failed', 'the member reports that it is not ready')
-  const { actors } = JSON.parse((await member.machine.attempt(controlPlane.command(member, 'status', '-o', 'json'))).stdout)
+  const { actors } = JSON.parse(
+    (await member.machine.attempt(controlPlane.command(member, 'status', '-o', 'json'))).stdout
+  )
   t.notOk(
     actors.some(({ leader }: any) => leader === true),
     'no actor on the member is a leader'
@@ -244,7 +290,12 @@ const blackholes = (verb: 'add' | 'delete') => (member: ControlPlaneMember) =>
   )
 
 const faults: readonly Fault[] = [
-  { title: 'killed', repetitions: 2, inject: ({ machine }) => machine.kill(), heal: member => controlPlane.boot(member) },
+  {
+    title: 'killed',
+    repetitions: 2,
+    inject: ({ machine }) => machine.kill(),
+    heal: member => controlPlane.boot(member)
+  },
   {
     title: 'cut off',
     repetitions: 2,
@@ -253,10 +304,21 @@ const faults: readonly Fault[] = [
     heal: ({ machine }) => machine.reconnect()
   },
   // Clients can still reach an isolated member, so there is a risk that it serves stale data.
-  { title: 'isolated', repetitions: 1, inject: blackholes('add'), checkWhileActive: assertSteppedDown, heal: blackholes('delete') }
+  {
+    title: 'isolated',
+    repetitions: 1,
+    inject: blackholes('add'),
+    checkWhileActive: assertSteppedDown,
+    heal: blackholes('delete')
+  }
 ]
 
-async function runFault(t: Test, { inject, checkWhileActive, heal }: Fault, victim: ControlPlaneMember, stamp: string): Promise<void> {
+async function runFault(
+  t: Test,
+  { inject, checkWhileActive, heal }: Fault,
+  victim: ControlPlaneMember,
+  stamp: string
+): Promise<void> {
   const others = membersExcept(victim)
   const viaMember = others[0] as ControlPlaneMember
   await inject(victim)
@@ -282,57 +344,88 @@ t.test('the background clients start', { timeout }, async () => {
   void writeLedger()
 })
 
-for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true)) {
+for (const fault of faults.filter(
+  ({ title }) => process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true
+)) {
   const notYetTargeted = new Set(members)
   for (let repetition = 1; repetition <= fault.repetitions; repetition++)
-    t.test(`the cluster keeps working while a machine is ${fault.title} (${repetition} of ${fault.repetitions})`, { timeout }, async t => {
-      // Target a leader if there is one that this fault has not targeted yet.
-      const victim =
-        (await getLeaders(members[0])).findLast(one => one !== undefined && notYetTargeted.has(one)) ??
-        ([...notYetTargeted][0] as ControlPlaneMember)
-      notYetTargeted.delete(victim)
-      t.comment(victim.machine.name)
-      await runFault(t, fault, victim, `${fault.title.replace(' ', '-')}-${repetition}`)
-    })
+    t.test(
+      `the cluster keeps working while a machine is ${fault.title} (${repetition} of ${fault.repetitions})`,
+      { timeout },
+      async t => {
+        // Target a leader if there is one that this fault has not targeted yet.
+        const victim =
+          (await getLeaders(members[0])).findLast(one => one !== undefined && notYetTargeted.has(one)) ??
+          ([...notYetTargeted][0] as ControlPlaneMember)
+        notYetTargeted.delete(victim)
+        t.comment(victim.machine.name)
+        await runFault(t, fault, victim, `${fault.title.replace(' ', '-')}-${repetition}`)
+      }
+    )
 }
 
 t.test('a member releases its Leases when it is stopped', { timeout }, async t => {
   const leader = (await getLeaders(members[0]))[1] as ControlPlaneMember
   const others = membersExcept(leader)
   t.equal(await leader.kabuki?.stop('SIGINT'), 0)
-  t.notOk((await getLeaders(others[0] as ControlPlaneMember)).includes(leader), 'the stopped member holds no leader Lease')
+  t.notOk(
+    (await getLeaders(others[0] as ControlPlaneMember)).includes(leader),
+    'the stopped member holds no leader Lease'
+  )
   await until(t, 'the kubernetes Service lists only the other members', () => isServedBy(others))
   await controlPlane.startKabuki(leader)
 })
 
 // Final checks --------------------------------------------------------------------------------------------
 
-t.test('every acknowledged write is kept, and components only write while they hold their Lease', { timeout }, async t => {
-  isWriting = false
-  t.strictSame(await round.verdict(), [])
-  const completed = round.recorder.operations.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed')
-  t.ok(
-    completed.length > 100 && acknowledged.length > 20,
-    `the clients made enough progress: ${completed.length} responses and ${acknowledged.length} entries`
-  )
-  for (const member of members) t.strictSame(await findLostWrites(member), [], `${member.machine.name} has every entry`)
-  const writes = members.flatMap(readAuditedWrites)
-  t.strictSame(findWritesWithoutLease(writes), [], `all ${writes.length} writes of schedulers and controllers came from the Lease holder`)
-  for (const role of leaderRoles) {
-    const actors = new Set(writes.filter(write => write.role === role && !write.isLeaseWrite).map(({ member }) => member))
-    t.ok(actors.size > 1, `${actors.size} members have acted as ${role}`)
+t.test(
+  'every acknowledged write is kept, and components only write while they hold their Lease',
+  { timeout },
+  async t => {
+    isWriting = false
+    t.strictSame(await round.verdict(), [])
+    const completed = round.recorder.operations.filter(
+      ({ outcome }) => outcome !== undefined && outcome.kind !== 'failed'
+    )
+    t.ok(
+      completed.length > 100 && acknowledged.length > 20,
+      `the clients made enough progress: ${completed.length} responses and ${acknowledged.length} entries`
+    )
+    for (const member of members)
+      t.strictSame(await findLostWrites(member), [], `${member.machine.name} has every entry`)
+    const writes = members.flatMap(readAuditedWrites)
+    t.strictSame(
+      findWritesWithoutLease(writes),
+      [],
+      `all ${writes.length} writes of schedulers and controllers came from the Lease holder`
+    )
+    for (const role of leaderRoles) {
+      const actors = new Set(
+        writes.filter(write => write.role === role && !write.isLeaseWrite).map(({ member }) => member)
+      )
+      t.ok(actors.size > 1, `${actors.size} members have acted as ${role}`)
+    }
   }
-})
+)
 
 t.test(
   'the final checks of this file detect deliberate violations, such as a lost write or a write by a non-leader',
   { timeout },
   async t => {
     const name = acknowledged[0] as string
-    await members[0].machine.run(['etcdctl', '--endpoints', controlPlane.etcdUrls.join(), 'del', `/registry/configmaps/default/${name}`])
+    await members[0].machine.run([
+      'etcdctl',
+      '--endpoints',
+      controlPlane.etcdUrls.join(),
+      'del',
+      `/registry/configmaps/default/${name}`
+    ])
     t.strictSame(await findLostWrites(members[1]), [name], 'an entry that etcd has lost is detected')
     const writes = members.flatMap(readAuditedWrites)
-    const nonLeaderWrite = { ...(writes.findLast(({ isLeaseWrite }) => !isLeaseWrite) as (typeof writes)[number]), member: 'another' }
+    const nonLeaderWrite = {
+      ...(writes.findLast(({ isLeaseWrite }) => !isLeaseWrite) as (typeof writes)[number]),
+      member: 'another'
+    }
     t.strictSame(
       findWritesWithoutLease([...writes, nonLeaderWrite]),
       [nonLeaderWrite],

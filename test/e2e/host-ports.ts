@@ -12,7 +12,8 @@ let reservedCount = 0
 
 /** Returns the first of `count` consecutive ports, which stay closed unless the caller listens on them. */
 export function reservePorts(count = 1): number {
-  if (reservedCount + count > reservablePortCount) throw new Error(`a test process can reserve at most ${reservablePortCount} ports`)
+  if (reservedCount + count > reservablePortCount)
+    throw new Error(`a test process can reserve at most ${reservablePortCount} ports`)
   const first = portStart + clusterPortCount + reservedCount
   reservedCount += count
   return first

@@ -16,6 +16,10 @@ for (const name of onThreads.flatMap(({ name }) => [name, `${name}-fixed`]))
     const bin = t.testdir()
     writeFileSync(join(bin, 'kabuki'), `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"\n`, { mode: 0o755 })
     const env = { PATH: `${bin}${delimiter}${process.env.PATH}` }
-    const { code, stdout, stderr } = await runNode([command, 'chaos', 'run', `examples/incidents/${name}.yaml`], env, timeout)
+    const { code, stdout, stderr } = await runNode(
+      [command, 'chaos', 'run', `examples/incidents/${name}.yaml`],
+      env,
+      timeout
+    )
     t.equal(code, 0, 'the experiment passes', { stdout, stderr })
   })

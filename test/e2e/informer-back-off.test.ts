@@ -9,8 +9,14 @@ t.teardown(() => cluster.stop())
 
 const { client } = cluster
 const createPod = (name: string) =>
-  client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { containers: [{ name: 'main', image: 'nginx' }] } })
-const phaseOf = async (name: string) => (await client.request('GET', `/api/v1/namespaces/default/pods/${name}`)).status.phase
+  client.create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name },
+    spec: { containers: [{ name: 'main', image: 'nginx' }] }
+  })
+const phaseOf = async (name: string) =>
+  (await client.request('GET', `/api/v1/namespaces/default/pods/${name}`)).status.phase
 
 t.test('settled() passes the back-off after every restart of the API server', async t => {
   for (let round = 0; round < 4; round++) {
@@ -35,7 +41,12 @@ t.test('settled() returns while an informer keeps failing, and lets it recover a
 
 t.test('a restarted kube-proxy can get an old list', async t => {
   await client.create({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } })
-  const rule = await cluster.chaos.api({ targets: ['worker-1/kube-proxy'], verb: 'list', resource: 'services', stale: 1 })
+  const rule = await cluster.chaos.api({
+    targets: ['worker-1/kube-proxy'],
+    verb: 'list',
+    resource: 'services',
+    stale: 1
+  })
   await cluster.chaos.kill('worker-1/kube-proxy')
   while ((await rule.hits()) === 0) await cluster.settled()
   t.equal(await rule.hits(), 1)

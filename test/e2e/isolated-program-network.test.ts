@@ -9,7 +9,13 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { explore } from '../../lib/index.js'
 import { findTool } from '../../lib/io/namespace/node/index.js'
-import { canIsolate, type Program, type RunningCluster, type StartOptions, startCluster } from '../../lib/testing/index.js'
+import {
+  canIsolate,
+  type Program,
+  type RunningCluster,
+  type StartOptions,
+  startCluster
+} from '../../lib/testing/index.js'
 import { skipUnlessLong } from '../long.js'
 import { until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
@@ -41,14 +47,30 @@ const images = [
 
 /** A pod with a Service on port 80, and the headless Service `pods`. */
 const application = (name: string, image: string, command?: readonly string[]) => [
-  { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { selector: { name }, ports: [{ port: 80, targetPort: 8080 }] } },
-  { apiVersion: 'v1', kind: 'Service', metadata: { name: 'pods' }, spec: { clusterIP: 'None', selector: { app: 'all' } } },
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name },
+    spec: { selector: { name }, ports: [{ port: 80, targetPort: 8080 }] }
+  },
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'pods' },
+    spec: { clusterIP: 'None', selector: { app: 'all' } }
+  },
   {
     ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { name, app: 'all' } } },
     spec: {
       ...{ hostname: name, subdomain: 'pods' },
       containers: [
-        { name, image, command, ports: [{ containerPort: 8080 }], readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } }
+        {
+          name,
+          image,
+          command,
+          ports: [{ containerPort: 8080 }],
+          readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 }
+        }
       ]
     }
   }
@@ -69,7 +91,9 @@ async function deploy(cluster: RunningCluster, ...args: Parameters<typeof applic
   return pod?.status.podIP
 }
 
-/** The program listens on the pods' port too, as an operator's metrics server does, and must not receive its own calls. */
+/**
+ * The program listens on the pods' port too, as an operator's metrics server does, and must not receive its own calls.
+ */
 const callerScript = `const http = require('node:http')
   const call = target => new Promise(resolve =>
     http.get('http://' + target, async response => resolve((await response.toArray()).join('').trim())).on('error', ({ code }) => resolve(code)))
@@ -79,7 +103,11 @@ const callerScript = `const http = require('node:http')
     console.log(JSON.stringify(results))
   })`
 
-async function assertCalls(test: Pick<typeof t, 'strictSame'>, cluster: RunningCluster, results: Record<string, string>): Promise<Program> {
+async function assertCalls(
+  test: Pick<typeof t, 'strictSame'>,
+  cluster: RunningCluster,
+  results: Record<string, string>
+): Promise<Program> {
   const program = await cluster.run([process.execPath, '-e', callerScript, ...Object.keys(results)], { isolate: true })
   await until('the program has made its calls', async () => program.log.endsWith('\n'), 60_000)
   test.strictSame(JSON.parse(program.log), results)
@@ -98,7 +126,9 @@ t.test('calls to simulated pods and out of the cluster are refused and counted',
     [`${podIp}:8080`]: 'ECONNREFUSED',
     [`127.0.0.1:${hostPort}`]: 'ECONNREFUSED',
     'localhost:8080': 'itself',
-    ...Object.fromEntries(['cloud.invalid', 'gone', 'gone.default', 'gone.default.svc', 'gone.pods'].map(name => [name, 'ENOTFOUND']))
+    ...Object.fromEntries(
+      ['cloud.invalid', 'gone', 'gone.default', 'gone.default.svc', 'gone.pods'].map(name => [name, 'ENOTFOUND'])
+    )
   })
   const expected = [
     `isolated 1 127.0.0.1:${hostPort}`,
@@ -119,23 +149,33 @@ const listWith = (kubeconfig: string): string => `
   console.log((await new Client(${kubeconfig}).list('v1', 'Service', { namespace: 'default' }))[0].metadata.name)`
 
 async function outputOf(cluster: RunningCluster, script: string): Promise<string> {
-  const program = await cluster.run([process.execPath, '--input-type=module', '-e', `${script}; process.exit()`], { isolate: true })
+  const program = await cluster.run([process.execPath, '--input-type=module', '-e', `${script}; process.exit()`], {
+    isolate: true
+  })
   await until('the program has exited', async () => program.exits.length > 0, 60_000)
   return program.log
 }
 
-t.test('an isolated program can listen on the ports of the API and of DNS, and still reaches both', longTest, async t => {
-  const cluster = await start(t, { runtime: 'simulated' })
-  const { port } = new URL(cluster.api)
-  const script = `const [http, dgram, dns] = await Promise.all(['http', 'dgram', 'dns/promises'].map(name => import(name)))
+t.test(
+  'an isolated program can listen on the ports of the API and of DNS, and still reaches both',
+  longTest,
+  async t => {
+    const cluster = await start(t, { runtime: 'simulated' })
+    const { port } = new URL(cluster.api)
+    const script = `const [http, dgram, dns] = await Promise.all(['http', 'dgram', 'dns/promises'].map(name => import(name)))
     for (const port of [${port}, 53]) http.createServer((_, response) => response.end('itself')).listen(port)
     await new Promise(resolve => dgram.createSocket('udp4').bind(53, resolve))
     await dns.lookup('kubernetes.default.svc')
     console.log(await (await fetch('http://127.0.0.1:${port}')).text())
     ${listWith('process.env.KUBECONFIG')}`
-  t.equal(await outputOf(cluster, script), 'itself\nkubernetes\n')
-  t.equal(await outputOf(cluster, listWith(JSON.stringify(cluster.kubeconfig))), 'kubernetes\n', "the host's kubeconfig works too")
-})
+    t.equal(await outputOf(cluster, script), 'itself\nkubernetes\n')
+    t.equal(
+      await outputOf(cluster, listWith(JSON.stringify(cluster.kubeconfig))),
+      'kubernetes\n',
+      "the host's kubeconfig works too"
+    )
+  }
+)
 
 t.test('an isolated program reaches Services and pods by name and address, and nothing else', longTest, async t => {
   const cluster = await start(t, { images, unknownImages: 'simulate' })
@@ -168,25 +208,40 @@ t.test('an isolated program reaches Services and pods by name and address, and n
     t.equal(waiting.log, '{"mock/slow":"mock"}\n')
   })
 
-  await t.test('a Go program reaches a Service and the API by name', { skip: !findTool('kubectl') && 'there is no kubectl' }, async t => {
-    const script = 'kubectl -s http://mock get --raw /; kubectl -s https://kubernetes.default.svc get --raw /livez; echo'
-    const go = await cluster.run(['sh', '-c', script], { isolate: true })
-    await until('kubectl has finished', async () => go.log.endsWith('\n'), 60_000)
-    t.strictSame([go.log, await go.failedCalls()], ['mockok\n', []])
-  })
+  await t.test(
+    'a Go program reaches a Service and the API by name',
+    { skip: !findTool('kubectl') && 'there is no kubectl' },
+    async t => {
+      const script =
+        'kubectl -s http://mock get --raw /; kubectl -s https://kubernetes.default.svc get --raw /livez; echo'
+      const go = await cluster.run(['sh', '-c', script], { isolate: true })
+      await until('kubectl has finished', async () => go.log.endsWith('\n'), 60_000)
+      t.strictSame([go.log, await go.failedCalls()], ['mockok\n', []])
+    }
+  )
 })
 
-t.test('an isolated program reaches real containers', { ...longTest, skip: skip || (containerSkipReason() ?? false) }, async t => {
-  const registry = await startRegistry(['busybox'])
-  t.teardown(() => registry.stop())
-  process.env.XDG_CACHE_HOME = folder
-  const cluster = await start(t, { runtime: 'runc', images })
-  const script = 'mkdir /www; echo real >/www/index.html; exec httpd -f -p 8080 -h /www'
-  const podIp = await deploy(cluster, 'web', registry.image('busybox'), ['sh', '-c', script])
-  await deploy(cluster, 'mock', 'example.test/mock:1')
-  const results = { web: 'real', 'web.pods:8080': 'real', [`${podIp}:8080`]: 'real', [`${podIp}:81`]: 'ECONNRESET', mock: 'mock' }
-  t.strictSame(await failuresOf(await assertCalls(t, cluster, results)), [])
-})
+t.test(
+  'an isolated program reaches real containers',
+  { ...longTest, skip: skip || (containerSkipReason() ?? false) },
+  async t => {
+    const registry = await startRegistry(['busybox'])
+    t.teardown(() => registry.stop())
+    process.env.XDG_CACHE_HOME = folder
+    const cluster = await start(t, { runtime: 'runc', images })
+    const script = 'mkdir /www; echo real >/www/index.html; exec httpd -f -p 8080 -h /www'
+    const podIp = await deploy(cluster, 'web', registry.image('busybox'), ['sh', '-c', script])
+    await deploy(cluster, 'mock', 'example.test/mock:1')
+    const results = {
+      web: 'real',
+      'web.pods:8080': 'real',
+      [`${podIp}:8080`]: 'real',
+      [`${podIp}:81`]: 'ECONNRESET',
+      mock: 'mock'
+    }
+    t.strictSame(await failuresOf(await assertCalls(t, cluster, results)), [])
+  }
+)
 
 t.test('explore runs a mock from `cluster.images`, and the operator gets its response', longTest, async t => {
   const operator = `const { Client } = await import('${new URL('../../lib/testing/client.js', import.meta.url)}')
@@ -203,7 +258,8 @@ t.test('explore runs a mock from `cluster.images`, and the operator gets its res
     steps: [{ name: 'create', apply: application('mock', 'example.test/mock:1') }],
     cluster: { images },
     eventually: {
-      'the response is stored': now => now.list('v1', 'ConfigMap', 'default').every(({ data }) => data?.response !== 'mock') && 'it is not'
+      'the response is stored': now =>
+        now.list('v1', 'ConfigMap', 'default').every(({ data }) => data?.response !== 'mock') && 'it is not'
     },
     ...{ plans: ['restart:create*'], clock: true, jobs: 1, patienceMs: 5_000 }
   })

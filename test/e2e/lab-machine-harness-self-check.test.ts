@@ -54,5 +54,8 @@ t.test('a lab node cannot write kernel settings, and is cleaned up when its owne
   const resourcePaths = [`/proc/${pid}`, directory, path.join('/sys/fs/cgroup/memory', memory)]
   t.strictSame(resourcePaths.filter(fs.existsSync), resourcePaths)
   owner.kill('SIGKILL')
-  await until('the process, directory and cgroup of the node are removed', async () => !resourcePaths.some(fs.existsSync))
+  await until(
+    'the process, directory and cgroup of the node are removed',
+    async () => !resourcePaths.some(fs.existsSync)
+  )
 })

@@ -57,9 +57,17 @@ const flags = { slow: ['--by', '1h'], lose: ['--share', '100%'] }
 
 async function deploy(cluster: TestCluster, image: string) {
   const run = (name: string, nodeName: string, port = 80, script?: string) => {
-    const spec = { nodeName, hostNetwork: port !== 80, dnsPolicy: 'ClusterFirstWithHostNet', terminationGracePeriodSeconds: 0 }
+    const spec = {
+      nodeName,
+      hostNetwork: port !== 80,
+      dnsPolicy: 'ClusterFirstWithHostNet',
+      terminationGracePeriodSeconds: 0
+    }
     const httpd = `mkdir /www; echo ok >/www/index.html; exec httpd -f -p ${port} -h /www`
-    const args = script === undefined && image === standInImage ? ['netexec', `--http-port=${port}`] : ['sh', '-c', script ?? httpd]
+    const args =
+      script === undefined && image === standInImage
+        ? ['netexec', `--http-port=${port}`]
+        : ['sh', '-c', script ?? httpd]
     return cluster.kubectlOk(
       'run',
       name,
@@ -76,7 +84,9 @@ async function deploy(cluster: TestCluster, image: string) {
   await cluster.kubectlOk('expose', 'pod', 'a', '--port', '80', '--type', 'NodePort')
   await cluster.kubectlOk('create', 'ingress', 'a', '--rule', '/*=a:80')
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=120s')
-  const ips = Object.fromEntries((await cluster.get('pods')).items.map(({ metadata, status }) => [metadata.name, status.podIP]))
+  const ips = Object.fromEntries(
+    (await cluster.get('pods')).items.map(({ metadata, status }) => [metadata.name, status.podIP])
+  )
   const { clusterIP, ports } = (await cluster.get('service', 'a')).spec
   const ingress = await until(
     'the Ingress has an address',
@@ -102,11 +112,16 @@ async function deploy(cluster: TestCluster, image: string) {
     const failingCallsFrom = async (from: string): Promise<string[]> => {
       const servers = calls.filter(call => call.startsWith(`${from}>`)).map(call => call.split('>')[1])
       if (from === 'host')
-        return Promise.all(servers.map(async to => ((await isReachableFromHost(`http://${addressesFromHost[to]}`)) ? '' : `host>${to}`)))
+        return Promise.all(
+          servers.map(async to => ((await isReachableFromHost(`http://${addressesFromHost[to]}`)) ? '' : `host>${to}`))
+        )
       const script = servers.map(to => `(${commandFor(to)} || echo '${from}>${to}') &`).join(' ')
       return (await cluster.kubectlOk('exec', from, '--', 'sh', '-c', `${script} wait`)).split('\n')
     }
-    return (await Promise.all([...new Set(calls.map(call => call.split('>')[0]))].map(failingCallsFrom))).flat().filter(Boolean).sort()
+    return (await Promise.all([...new Set(calls.map(call => call.split('>')[0]))].map(failingCallsFrom)))
+      .flat()
+      .filter(Boolean)
+      .sort()
   }
   return { run, commandFor, findFailingCalls }
 }
@@ -114,17 +129,29 @@ async function deploy(cluster: TestCluster, image: string) {
 for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.env.ONLY ?? '')))
   t.test(runtime, { skip: runtime === 'runc' && containerSkipReason() }, async t => {
     const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
-    const args = ['--runtime', runtime, '--nodes', '2', '--stores', '1', '--node-grace', '10m', '--allow-host-ports', String(hostPort)]
+    const args = [
+      '--runtime',
+      runtime,
+      '--nodes',
+      '2',
+      '--stores',
+      '1',
+      '--node-grace',
+      '10m',
+      '--allow-host-ports',
+      String(hostPort)
+    ]
     const cluster = await TestCluster.up({ args, env: { XDG_CACHE_HOME: folder } })
     t.teardown(() => Promise.all([cluster.end(), registry?.stop()]))
     const { run, commandFor, findFailingCalls } = await deploy(cluster, registry?.image('busybox') ?? standInImage)
-    const chaos = (commandLine: string, ...extraArgs: string[]) => cluster.kabukiOk('chaos', ...commandLine.split(' '), ...extraArgs)
+    const chaos = (commandLine: string, ...extraArgs: string[]) =>
+      cluster.kabukiOk('chaos', ...commandLine.split(' '), ...extraArgs)
     // Without a delegated cgroup, `kabuki chaos` warns that the fault does not affect traffic sent by hostNetwork pods.
     const missesHostNetwork = (await chaos('slow worker-1 --by 20ms')).includes('hostNetwork')
     if (missesHostNetwork) t.pass('link faults affect hostNetwork clients', { skip: 'no cgroup v2 is delegated' })
-    const calls = [...new Set(`${rows.map(row => row[2]).join(' ')} far>dns net2>far net2>host net1>near`.split(' '))].filter(
-      call => !(runtime === 'runc' && call === 'host>a') && !(missesHostNetwork && call.startsWith('net'))
-    )
+    const calls = [
+      ...new Set(`${rows.map(row => row[2]).join(' ')} far>dns net2>far net2>host net1>near`.split(' '))
+    ].filter(call => !(runtime === 'runc' && call === 'host>a') && !(missesHostNetwork && call.startsWith('net')))
     const retryFailingCalls = async (selectedCalls: string[]): Promise<string[]> => {
       let remaining = selectedCalls
       await until('the calls succeed', async () => {
@@ -156,7 +183,10 @@ for (const runtime of ['stand-in', 'runc'].filter(name => name.includes(process.
     await chaos('partition pod/run=a')
     await cluster.kubectlOk('delete', 'pod', 'a')
     await run('a', 'worker-2', 80, `${commandFor('far')} && echo reached || echo failed; sleep 600`)
-    const first = await until('the new pod has called', async () => /reached|failed/.exec((await cluster.kubectl('logs', 'a')).stdout)?.[0])
+    const first = await until(
+      'the new pod has called',
+      async () => /reached|failed/.exec((await cluster.kubectl('logs', 'a')).stdout)?.[0]
+    )
     t.equal(first, 'failed', 'a pod created during the fault is affected from its first call')
     await cluster.kubectlOk('label', 'pod', 'a', 'run-')
     t.strictSame(await retryFailingCalls(['a>far']), [], 'a pod that loses the label is no longer affected')

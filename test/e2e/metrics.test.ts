@@ -1,4 +1,5 @@
-// Scrapes a real cluster as Prometheus would, with the configuration that `kabuki scrape-config` prints, while faults are injected.
+// Scrapes a real cluster as Prometheus would, with the configuration that `kabuki scrape-config` prints, while faults
+// are injected.
 
 import { readFileSync } from 'node:fs'
 import * as http from 'node:http'
@@ -17,14 +18,20 @@ t.teardown(async () => {
 const jobs = parse(await cluster.kabukiOk('scrape-config')).scrape_configs
 
 /** Resolves to the status and the body, or to the code of the error. */
-function get(jobName: string, machine = 'control-0', { path = '/metrics', isAnonymous = false, headers = {} } = {}): Promise<string> {
+function get(
+  jobName: string,
+  machine = 'control-0',
+  { path = '/metrics', isAnonymous = false, headers = {} } = {}
+): Promise<string> {
   const { scheme = 'http', tls_config: files, static_configs: configs } = jobs.find(job => job.job_name === jobName)
   const [endpoint] = configs.find(({ labels }) => labels.instance === machine).targets
   const client = files && !isAnonymous && { cert: readFileSync(files.cert_file), key: readFileSync(files.key_file) }
   const tls = files && { ca: readFileSync(files.ca_file), servername: files.server_name, ...client }
   return new Promise(resolve => {
-    const request = (files ? https : http).get(`${scheme}://${endpoint}${path}`, { ...tls, headers, agent: false }, async response =>
-      resolve(`${response.statusCode}\n${Buffer.concat(await response.toArray().catch(() => []))}`)
+    const request = (files ? https : http).get(
+      `${scheme}://${endpoint}${path}`,
+      { ...tls, headers, agent: false },
+      async response => resolve(`${response.statusCode}\n${Buffer.concat(await response.toArray().catch(() => []))}`)
     )
     request.on('error', (error: NodeJS.ErrnoException) => resolve(String(error.code)))
   })
@@ -46,30 +53,46 @@ t.test('every printed target can be scraped', async t => {
     targets.map(target => target.join('@')).join(' '),
     'etcd@control-0 etcd@control-1 etcd@control-2 apiserver@control-0 kube-controller-manager@control-0 kube-scheduler@control-0 kubelet@worker-1 kube-proxy@worker-1'
   )
-  for (const [job, machine] of targets) await t.resolves(scrapeUntil(job, machine, /^200\n# HELP/), `${job} on ${machine}`)
+  for (const [job, machine] of targets)
+    await t.resolves(scrapeUntil(job, machine, /^200\n# HELP/), `${job} on ${machine}`)
   t.match(await get('apiserver'), /^apiserver_client_certificate_expiration_seconds_count [1-9]/m)
 })
 
 t.test('the scheduler and the controller manager let the API server decide who reads their metrics', async t => {
   await cluster.kubectlOk('create', 'serviceaccount', 'reader')
-  await cluster.kubectlOk('create', 'clusterrolebinding', 'reader', '--clusterrole=system:monitoring', '--serviceaccount=default:reader')
+  await cluster.kubectlOk(
+    'create',
+    'clusterrolebinding',
+    'reader',
+    '--clusterrole=system:monitoring',
+    '--serviceaccount=default:reader'
+  )
   const token = (await cluster.kubectlOk('create', 'token', 'reader')).trim()
   for (const job of ['kube-scheduler', 'kube-controller-manager']) {
-    const getAs = (bearer: string) => get(job, 'control-0', { isAnonymous: true, headers: { authorization: `Bearer ${bearer}` } })
+    const getAs = (bearer: string) =>
+      get(job, 'control-0', { isAnonymous: true, headers: { authorization: `Bearer ${bearer}` } })
     t.match(await get(job, 'control-0', { isAnonymous: true }), /^403/)
     t.equal(await get(job, 'control-0', { isAnonymous: true, path: '/healthz' }), '200\nok')
     t.match(await getAs('wrong'), /^401/)
     await t.resolves(
-      until('the token is accepted', async () => (await getAs(token)).includes(`leader_election_master_status{name="${job}"} 1`))
+      until('the token is accepted', async () =>
+        (await getAs(token)).includes(`leader_election_master_status{name="${job}"} 1`)
+      )
     )
   }
 })
 
 t.test('a Deployment shows in the work queues and in the scheduling attempts', async t => {
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
-  await t.resolves(scrapeUntil('kube-scheduler', 'control-0', /^scheduler_schedule_attempts_total\{.*result="scheduled"\} 1$/m))
   await t.resolves(
-    scrapeUntil('kube-controller-manager', 'control-0', /^workqueue_work_duration_seconds_count\{name="replicaset"\} [1-9]/m)
+    scrapeUntil('kube-scheduler', 'control-0', /^scheduler_schedule_attempts_total\{.*result="scheduled"\} 1$/m)
+  )
+  await t.resolves(
+    scrapeUntil(
+      'kube-controller-manager',
+      'control-0',
+      /^workqueue_work_duration_seconds_count\{name="replicaset"\} [1-9]/m
+    )
   )
 })
 
@@ -77,7 +100,8 @@ t.test('a slow disk shows in the durations of syncs', async t => {
   const slowSyncs = async (): Promise<number> => {
     const text = await get('etcd', 'control-2')
     return (
-      valueIn(text, 'etcd_disk_wal_fsync_duration_seconds_count') - valueIn(text, 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.128"}')
+      valueIn(text, 'etcd_disk_wal_fsync_duration_seconds_count') -
+      valueIn(text, 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.128"}')
     )
   }
   const before = await slowSyncs()

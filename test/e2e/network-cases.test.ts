@@ -18,7 +18,10 @@ for (const runtime of ['stand-in', 'runc']) {
   t.test(`${runtime} gives the results of the simulator`, { skip, timeout: 600_000 }, async t => {
     const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-network-`)
     const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
-    const cluster = await TestCluster.up({ args: ['--runtime', runtime, '--nodes', '2', '--stores', '1'], env: { XDG_CACHE_HOME: folder } })
+    const cluster = await TestCluster.up({
+      args: ['--runtime', runtime, '--nodes', '2', '--stores', '1'],
+      env: { XDG_CACHE_HOME: folder }
+    })
     t.teardown(async () => {
       await Promise.all([cluster.end(), registry?.stop()])
       fs.rmSync(folder, { recursive: true, force: true })

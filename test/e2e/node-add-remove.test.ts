@@ -20,7 +20,10 @@ t.test('a node can be added to a cluster without nodes, and reset removes it', {
   await t.rejects(cluster.nodes.remove('worker-1'), /runs no node "worker-1"/)
   const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })
   const node: any = await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name } })
-  t.strictSame([name, node.metadata.labels['node-role.kubernetes.io/edge'], node.status.allocatable.cpu], ['worker-1', '', '2'])
+  t.strictSame(
+    [name, node.metadata.labels['node-role.kubernetes.io/edge'], node.status.allocatable.cpu],
+    ['worker-1', '', '2']
+  )
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -44,15 +47,28 @@ t.test('added nodes serve traffic, can be removed during a fault, and survive a 
   })
   const nodes = async (): Promise<string[]> => (await cluster.get('nodes')).items.map(({ metadata }) => metadata.name)
   const webPodNodes = async (): Promise<string[]> =>
-    (await cluster.get('pods', '-l', 'app=web')).items.filter(({ status }) => status.phase === 'Running').map(({ spec }) => spec.nodeName)
+    (await cluster.get('pods', '-l', 'app=web')).items
+      .filter(({ status }) => status.phase === 'Running')
+      .map(({ spec }) => spec.nodeName)
   const fetchFrom = (pod: string) =>
     until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), waitTimeoutMs)
   const run = async (name: string, spec: object): Promise<void> => {
-    await cluster.kubectlOk('run', name, '--image=busybox', `--overrides=${JSON.stringify({ spec })}`, '--', 'sleep', '3600')
+    await cluster.kubectlOk(
+      'run',
+      name,
+      '--image=busybox',
+      `--overrides=${JSON.stringify({ spec })}`,
+      '--',
+      'sleep',
+      '3600'
+    )
     await cluster.kubectlOk('wait', '--for=condition=Ready', `pod/${name}`)
   }
 
-  t.equal(await cluster.kabukiOk('node', 'add', '--zone', 'c', '--memory', '4Gi'), 'added worker-3 in zone c; it is ready\n')
+  t.equal(
+    await cluster.kabukiOk('node', 'add', '--zone', 'c', '--memory', '4Gi'),
+    'added worker-3 in zone c; it is ready\n'
+  )
   await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
@@ -90,18 +106,24 @@ t.test('added nodes serve traffic, can be removed during a fault, and survive a 
   t.strictSame(await nodes(), ['worker-1', 'worker-2', 'worker-4'])
 })
 
-t.test('a pod fault also applies on a node added later, and removing the node violates no invariant', { skip }, async t => {
-  const cluster = await startCluster({ runtime: 'simulated', port: portStart })
-  t.teardown(() => cluster.stop())
-  const { client } = cluster
-  await cluster.break({ action: 'fail-pull', targets: ['pod/app=late'] })
-  const nodeName = await cluster.nodes.add()
-  const spec = { nodeName, containers: [{ name: 'c', image: 'nginx' }] }
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', labels: { app: 'late' } }, spec }
-  await client.create(pod)
-  await client.until(pod, current => /Pull/.test(current?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? ''))
-  await cluster.nodes.remove(nodeName)
-  t.strictSame(await client.list('v1', 'Pod'), [])
-  const verdict = await cluster.check()
-  t.ok(verdict.ok, verdict.text)
-})
+t.test(
+  'a pod fault also applies on a node added later, and removing the node violates no invariant',
+  { skip },
+  async t => {
+    const cluster = await startCluster({ runtime: 'simulated', port: portStart })
+    t.teardown(() => cluster.stop())
+    const { client } = cluster
+    await cluster.break({ action: 'fail-pull', targets: ['pod/app=late'] })
+    const nodeName = await cluster.nodes.add()
+    const spec = { nodeName, containers: [{ name: 'c', image: 'nginx' }] }
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', labels: { app: 'late' } }, spec }
+    await client.create(pod)
+    await client.until(pod, current =>
+      /Pull/.test(current?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? '')
+    )
+    await cluster.nodes.remove(nodeName)
+    t.strictSame(await client.list('v1', 'Pod'), [])
+    const verdict = await cluster.check()
+    t.ok(verdict.ok, verdict.text)
+  }
+)

@@ -1,4 +1,5 @@
-// Tests nodes that share threads. A fault in one machine must not affect any other, as if each machine had its own threads.
+// Tests nodes that share threads. A fault in one machine must not affect any other, as if each machine had its own
+// threads.
 
 import t from 'tap'
 import { TestCluster, until } from './cli-cluster-harness.js'
@@ -23,7 +24,11 @@ t.test('killing, pausing or cutting off a machine does not affect other machines
   const stateOf = (name: string): string | undefined => machines.find(machine => machine.name === name)?.state
   t.strictSame(['worker-9', cut, paused, killed].map(stateOf), ['up', 'up', 'paused', 'down'])
   const threadOf = (address: string): string | undefined => actors.find(actor => actor.address === address)?.thread
-  t.equal(threadOf(`${paused}/kubelet`), threadOf('worker-9/kubelet'), 'the paused kubelet shares its thread with a healthy one')
+  t.equal(
+    threadOf(`${paused}/kubelet`),
+    threadOf('worker-9/kubelet'),
+    'the paused kubelet shares its thread with a healthy one'
+  )
   await cluster.kubectlOk('wait', '--for=condition=Ready=Unknown', ...faultedNodes.map(node))
   await cluster.kubectlOk('wait', '--for=condition=Ready', node('worker-9'))
 
@@ -36,5 +41,9 @@ t.test('killing, pausing or cutting off a machine does not affect other machines
     return (after[`${killed}/kubelet`] ?? 0) > 0 && after
   })
   for (const name of ['worker-9', cut, paused])
-    t.equal(restartsAfter[`${name}/kubelet`], restartsBefore[`${name}/kubelet`], `the kubelet of ${name} did not restart`)
+    t.equal(
+      restartsAfter[`${name}/kubelet`],
+      restartsBefore[`${name}/kubelet`],
+      `the kubelet of ${name} did not restart`
+    )
 })

@@ -14,7 +14,8 @@ const timeout = 600_000
  * cannot make this check fail.
  */
 const stalledMs = 500
-const pod = '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {nodeName: worker-1, containers: [{name: web, image: nginx}]}}'
+const pod =
+  '{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {nodeName: worker-1, containers: [{name: web, image: nginx}]}}'
 
 async function up(t: Test, ...args: string[]): Promise<TestCluster> {
   const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1', ...args] })

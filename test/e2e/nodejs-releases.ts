@@ -17,7 +17,9 @@ export async function listNodeJsReleases(): Promise<readonly string[]> {
   const { engines } = JSON.parse(readFileSync(path.join(dist, '../package.json'), 'utf8'))
   const [major = 0, minor = 0, patch = 0] = engines.node.replace('>=', '').split('.').map(Number)
   const versions: string[] = JSON.parse(await runOrThrow('npm', 'view', npmPackage, 'versions', '--json'))
-  const laterMajors = new Set(versions.map(version => Number.parseInt(version, 10)).filter(candidate => candidate > major))
+  const laterMajors = new Set(
+    versions.map(version => Number.parseInt(version, 10)).filter(candidate => candidate > major)
+  )
   return [`${major}.${minor}.${patch}`, ...[...laterMajors].sort((a, b) => a - b).map(String)]
 }
 
@@ -25,10 +27,13 @@ export async function listNodeJsReleases(): Promise<readonly string[]> {
 export async function installNodeJsRelease(release: string): Promise<string> {
   const folder = path.join(dist, 'clients', `node-${release}`)
   const node = path.join(folder, 'bin/node')
-  if (!existsSync(node)) await run('micromamba', ['create', '-qy', '-p', folder, '-c', 'conda-forge', `nodejs=${release}`], {})
+  if (!existsSync(node))
+    await run('micromamba', ['create', '-qy', '-p', folder, '-c', 'conda-forge', `nodejs=${release}`], {})
   if (existsSync(node)) return node
   mkdirSync(folder, { recursive: true })
-  const { filename } = packResultOf(await runOrThrow('npm', 'pack', `${npmPackage}@${release}`, '--pack-destination', folder, '--json'))
+  const { filename } = packResultOf(
+    await runOrThrow('npm', 'pack', `${npmPackage}@${release}`, '--pack-destination', folder, '--json')
+  )
   await runOrThrow('tar', '-xzf', path.join(folder, filename), '-C', folder, '--strip-components=1')
   return node
 }

@@ -1,4 +1,5 @@
-// Tests that the property names of `Object.prototype`, such as `constructor`, behave like any other name throughout a cluster.
+// Tests that the property names of `Object.prototype`, such as `constructor`, behave like any other name throughout a
+// cluster.
 
 import t from 'tap'
 import { Client, type KubernetesObject } from '../../lib/index.js'
@@ -27,7 +28,9 @@ const waitForScheduledStatus = (pod: KubernetesObject): Promise<string> =>
     async () => (await client.read(pod)).status.conditions?.find(({ type }) => type === 'PodScheduled')?.status
   )
 
-await until('the default account exists', () => client.request('GET', '/api/v1/namespaces/default/serviceaccounts/default'))
+await until('the default account exists', () =>
+  client.request('GET', '/api/v1/namespaces/default/serviceaccounts/default')
+)
 
 t.test('Object.prototype names work in environment variables, files, ports and the downward API', async t => {
   await create('v1', 'ConfigMap', { data: { [name]: 'a', ['__proto__']: 'b' } })
@@ -36,10 +39,19 @@ t.test('Object.prototype names work in environment variables, files, ports and t
     { name: 'toString', valueFrom: { fieldRef: { fieldPath: "metadata.labels['toString']" } } },
     { name: 'EXPANDED', value: '$(valueOf)$(__proto__)' }
   ]
-  const mounted = { ...container, env, envFrom: [{ configMapRef: { name } }], volumeMounts: [{ name, mountPath: '/c' }] }
+  const mounted = {
+    ...container,
+    env,
+    envFrom: [{ configMapRef: { name } }],
+    volumeMounts: [{ name, mountPath: '/c' }]
+  }
   await createPod(name, { containers: [mounted], volumes: [{ name, configMap: { name } }] })
-  const script = 'wget -qO /dev/null constructor && echo "$constructor,$__proto__,$toString,$EXPANDED,$(cat /c/constructor /c/__proto__)"'
-  t.equal(await until('the pod serves', () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', script)), 'a,b,,$(valueOf)b,ab\n')
+  const script =
+    'wget -qO /dev/null constructor && echo "$constructor,$__proto__,$toString,$EXPANDED,$(cat /c/constructor /c/__proto__)"'
+  t.equal(
+    await until('the pod serves', () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', script)),
+    'a,b,,$(valueOf)b,ab\n'
+  )
 })
 
 t.test('the topology key "constructor" matches no node', async t => {
@@ -50,16 +62,24 @@ t.test('the topology key "constructor" matches no node', async t => {
     ['affinity', { affinity: { podAffinity: required } }, 'False'],
     ['anti-affinity', { affinity: { podAntiAffinity: required } }, 'True']
   ] as const
-  for (const [caseName, spec, expected] of table) t.equal(await waitForScheduledStatus(await createPod(caseName, spec)), expected, caseName)
+  for (const [caseName, spec, expected] of table)
+    t.equal(await waitForScheduledStatus(await createPod(caseName, spec)), expected, caseName)
 })
 
 t.test('the key "constructor" in the node selector of a RuntimeClass causes no conflict', async t => {
   await create('node.k8s.io/v1', 'RuntimeClass', { handler: 'runc', scheduling: { nodeSelector: { [name]: 'a' } } })
-  const pod = await until('the pod is admitted', () => createPod('class', { runtimeClassName: name, nodeSelector: { b: 'c' } }), 60_000)
+  const pod = await until(
+    'the pod is admitted',
+    () => createPod('class', { runtimeClassName: name, nodeSelector: { b: 'c' } }),
+    60_000
+  )
   t.strictSame(Object.keys(pod.spec.nodeSelector).sort(), ['b', name])
 })
 
 t.test('a token cannot be bound to the kind "constructor"', async t => {
   const spec = { boundObjectRef: { apiVersion: 'v1', kind: name, name } }
-  await t.rejects(client.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', { spec }), /cannot bind token/)
+  await t.rejects(
+    client.request('POST', '/api/v1/namespaces/default/serviceaccounts/default/token', { spec }),
+    /cannot bind token/
+  )
 })

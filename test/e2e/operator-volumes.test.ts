@@ -25,18 +25,26 @@ function manifestsWith(volumes, env = []) {
     env,
     volumeMounts: entries.map(([mountPath, { subPath }], at) => ({ name: `v${at}`, mountPath, subPath }))
   })
-  workload.spec.template.spec.volumes = entries.map(([, { subPath: _, ...volume }], at) => ({ name: `v${at}`, ...volume }))
+  workload.spec.template.spec.volumes = entries.map(([, { subPath: _, ...volume }], at) => ({
+    name: `v${at}`,
+    ...volume
+  }))
   return [role(), binding(), workload, login, settings]
 }
 
 t.test("a program sees its volumes beside the host's files, and the host does not change", { skip }, async t => {
   const host = t.testdir({ covered: { old: 'old' }, own: { token: 'mine' }, neighbour: 'next door' })
-  const sources = [{ secret: { name: 'login', items: [{ key: 'user', path: 'a/b' }] } }, { configMap: { name: 'none', optional: true } }]
+  const sources = [
+    { secret: { name: 'login', items: [{ key: 'user', path: 'a/b' }] } },
+    { configMap: { name: 'none', optional: true } }
+  ]
   const volumes = {
     '/kabuki-test': { configMap: { name: 'settings' } },
     '/kabuki-test/nested': { projected: { sources } },
     '/etc/kabuki-test.conf': { configMap: { name: 'settings' }, subPath: 'mode' },
-    '/var/run/secrets/kabuki-test': { secret: { secretName: 'webhook-cert', items: [{ key: 'tls.crt', path: 'server.pem' }] } },
+    '/var/run/secrets/kabuki-test': {
+      secret: { secretName: 'webhook-cert', items: [{ key: 'tls.crt', path: 'server.pem' }] }
+    },
     '/tmp': { emptyDir: {} },
     [`${host}/covered`]: { secret: { secretName: 'login' } },
     [`${host}/own`]: { secret: { secretName: 'absent' } }
@@ -56,7 +64,13 @@ t.test("a program sees its volumes beside the host's files, and the host does no
   const script = `for file in ${Object.keys(expected).join(' ')}; do echo "$(head -n 1 $file)"; done; ls $HOME/../volumes/root/proc; exit 1`
   const rbac = manifestsWith(volumes, [{ name: 'CONFIG', value: '/kabuki-test/mode' }])
   let onExit = () => {}
-  const program = await cluster.run(['sh', '-c', script], { rbac, deployment: true, cwd: host, start: false, onExit: () => onExit() })
+  const program = await cluster.run(['sh', '-c', script], {
+    rbac,
+    deployment: true,
+    cwd: host,
+    start: false,
+    onExit: () => onExit()
+  })
   for (const start of ['first', 'second']) {
     program.clear()
     await new Promise((resolve, reject) => {
@@ -68,7 +82,10 @@ t.test("a program sees its volumes beside the host's files, and the host does no
   }
   await program.stop()
   t.strictSame(['/kabuki-test', '/etc/kabuki-test.conf', '/var/run/secrets/kabuki-test'].filter(existsSync), [])
-  t.strictSame([readdirSync(join(host, 'covered')), readFileSync(join(host, 'neighbour'), 'utf8')], [['old'], 'next door'])
+  t.strictSame(
+    [readdirSync(join(host, 'covered')), readFileSync(join(host, 'neighbour'), 'utf8')],
+    [['old'], 'next door']
+  )
 })
 
 const webhookServer = `const folder = process.argv[1]
@@ -96,42 +113,54 @@ const checks = object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfi
   ]
 })
 
-t.test("webhooks are served with kabuki's certificate, or with one that is stored after the start", { skip }, async t => {
-  const { client } = cluster
-  const rbac = manifestsWith({ '/kabuki-test': { secret: { secretName: 'own-cert', optional: true } } })
-  const options = { crds: [crd()], rbac, webhooks: [checks], deployment: true, namespace: 'own' }
-  const first = await cluster.run([process.execPath, '-e', webhookServer, '{dir}'], options)
-  await client.until(checks, item => item !== undefined)
-  await t.rejects(client.create(site()), /no sites today/)
-  await first.replica({ command: [process.execPath, '-e', webhookServer, '/kabuki-test'] })
-  await first.stop()
-  const { cert, key } = certifyHosts(['hooks.own.svc'], '')
-  await client.create({ ...login, metadata: { name: 'own-cert', namespace: 'own' }, stringData: { 'tls.crt': cert, 'tls.key': key } })
-  const stored = await client.read(checks)
-  t.match(stored.webhooks[0].clientConfig.service, { name: 'hooks', namespace: 'own' })
-  stored.webhooks[0].clientConfig.caBundle = btoa(cert)
-  await client.replace(stored)
-  await client.until(checks, item => item.metadata.generation > 1)
-  await t.rejects(client.create(site()), /no sites today/)
-})
+t.test(
+  "webhooks are served with kabuki's certificate, or with one that is stored after the start",
+  { skip },
+  async t => {
+    const { client } = cluster
+    const rbac = manifestsWith({ '/kabuki-test': { secret: { secretName: 'own-cert', optional: true } } })
+    const options = { crds: [crd()], rbac, webhooks: [checks], deployment: true, namespace: 'own' }
+    const first = await cluster.run([process.execPath, '-e', webhookServer, '{dir}'], options)
+    await client.until(checks, item => item !== undefined)
+    await t.rejects(client.create(site()), /no sites today/)
+    await first.replica({ command: [process.execPath, '-e', webhookServer, '/kabuki-test'] })
+    await first.stop()
+    const { cert, key } = certifyHosts(['hooks.own.svc'], '')
+    await client.create({
+      ...login,
+      metadata: { name: 'own-cert', namespace: 'own' },
+      stringData: { 'tls.crt': cert, 'tls.key': key }
+    })
+    const stored = await client.read(checks)
+    t.match(stored.webhooks[0].clientConfig.service, { name: 'hooks', namespace: 'own' })
+    stored.webhooks[0].clientConfig.caBundle = btoa(cert)
+    await client.replace(stored)
+    await client.until(checks, item => item.metadata.generation > 1)
+    await t.rejects(client.create(site()), /no sites today/)
+  }
+)
 
-t.test('a report names the volumes that are missing, and omits the Secret that a failing operator prints', { skip }, async t => {
-  const rbac = manifestsWith({
-    '/kabuki-test/login': { secret: { secretName: 'login' } },
-    '/kabuki-test/cloud': { secret: { secretName: 'cloud' } },
-    '/kabuki-test/data': { hostPath: { path: '/data' } }
-  })
-  const command = ['sh', '-c', 'echo "bad token $(cat /kabuki-test/login/token)"; exit 1']
-  const report = await explore({
-    command,
-    steps: { name: 'site', apply: site() },
-    crds: [crd()],
-    rbac,
-    deployment: true,
-    inCluster: false,
-    jobs: 1
-  })
-  t.match(report.notices.join('\n'), /kabuki-test.data needs hostPath.*kabuki-test.cloud lacks Secret cloud/s)
-  t.match(report.error.output, 'bad token <secret>')
-  t.notMatch(JSON.stringify(report), 'hunter2')
-})
+t.test(
+  'a report names the volumes that are missing, and omits the Secret that a failing operator prints',
+  { skip },
+  async t => {
+    const rbac = manifestsWith({
+      '/kabuki-test/login': { secret: { secretName: 'login' } },
+      '/kabuki-test/cloud': { secret: { secretName: 'cloud' } },
+      '/kabuki-test/data': { hostPath: { path: '/data' } }
+    })
+    const command = ['sh', '-c', 'echo "bad token $(cat /kabuki-test/login/token)"; exit 1']
+    const report = await explore({
+      command,
+      steps: { name: 'site', apply: site() },
+      crds: [crd()],
+      rbac,
+      deployment: true,
+      inCluster: false,
+      jobs: 1
+    })
+    t.match(report.notices.join('\n'), /kabuki-test.data needs hostPath.*kabuki-test.cloud lacks Secret cloud/s)
+    t.match(report.error.output, 'bad token <secret>')
+    t.notMatch(JSON.stringify(report), 'hunter2')
+  }
+)

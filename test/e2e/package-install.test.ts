@@ -23,13 +23,21 @@ const { version } = JSON.parse(read('package.json'))
 t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong }, async t => {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-install-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-  const PATH = [join(folder, 'npm/node_modules/.bin'), dirname(await installNodeJsRelease('24')), process.env.PATH].join(delimiter)
+  const PATH = [
+    join(folder, 'npm/node_modules/.bin'),
+    dirname(await installNodeJsRelease('24')),
+    process.env.PATH
+  ].join(delimiter)
   const env = { ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))), PATH }
-  const shell = async (cwd: string, script: string) => (await promisify(exec)(script, { cwd: join(folder, cwd), env })).stdout
+  const shell = async (cwd: string, script: string) =>
+    (await promisify(exec)(script, { cwd: join(folder, cwd), env })).stdout
   await shell('.', `git clone -q '${checkout}' clone && npm install --prefix npm npm@12`)
   packInto(folder)
   cpSync(join(checkout, branchScript), join(folder, 'clone', branchScript))
-  await shell('clone', 'git config user.name test && git config user.email test@example.com && tar -xzf ../kabuki.tgz --strip-components=1')
+  await shell(
+    'clone',
+    'git config user.name test && git config user.email test@example.com && tar -xzf ../kabuki.tgz --strip-components=1'
+  )
   await shell('clone', `npm exec -c 'node ${branchScript}'`)
   t.equal(commands.size, 3)
   for (const npm of [12, 10]) {

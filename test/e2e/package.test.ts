@@ -1,4 +1,5 @@
-// Tests the package as users install it. It is installed from its tarball into an empty folder, with no other packages present.
+// Tests the package as users install it. It is installed from its tarball into an empty folder, with no other packages
+// present.
 
 import { exec, execFile } from 'node:child_process'
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -25,7 +26,8 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
 const { NODE_OPTIONS: _, ...env } = process.env
 env.XDG_CACHE_HOME = path.join(folder, 'cache')
-const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: folder, env, maxBuffer: 1 << 24 })
+const run = (file: string, ...args: string[]) =>
+  promisify(execFile)(file, args, { cwd: folder, env, maxBuffer: 1 << 24 })
 
 const packed = await run(...npmCommand, 'pack', checkout, '--ignore-scripts', '--json')
 const { filename, unpackedSize } = packResultOf(packed.stdout)
@@ -51,17 +53,32 @@ function missingNotices(directory: string, packages: readonly string[]): string[
   )
 }
 
-t.test('the package has no dependencies, lists the licenses of bundled code, and stays under its size limit', async t => {
-  const { dependencies, exports, bin } = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8'))
-  t.equal(dependencies, undefined)
-  for (const file of [exports['.'].types, exports['.'].default, bin.kabuki]) t.ok(existsSync(path.join(installed, file)), file)
-  const bundled = ['msgpackr', 'piscina', 'papaparse', 'modern-tar', 'file-type', 'ieee754', 'fast-xml-parser', 'smol-toml']
-  t.strictSame(missingNotices(path.join(installed, 'dist/bundle'), [...bundled, 'empty-npm-package']), ['empty-npm-package'])
-  // The size of the code caches depends on the version of Node.
-  const caches = listRecursively(installed).filter(name => name.endsWith('.cache'))
-  const bytes = caches.reduce((rest, name) => rest - lstatSync(path.join(installed, name)).size, unpackedSize)
-  t.ok(bytes < 34_000_000, `the unpacked size without code caches (${bytes} bytes) is under the limit`)
-})
+t.test(
+  'the package has no dependencies, lists the licenses of bundled code, and stays under its size limit',
+  async t => {
+    const { dependencies, exports, bin } = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8'))
+    t.equal(dependencies, undefined)
+    for (const file of [exports['.'].types, exports['.'].default, bin.kabuki])
+      t.ok(existsSync(path.join(installed, file)), file)
+    const bundled = [
+      'msgpackr',
+      'piscina',
+      'papaparse',
+      'modern-tar',
+      'file-type',
+      'ieee754',
+      'fast-xml-parser',
+      'smol-toml'
+    ]
+    t.strictSame(missingNotices(path.join(installed, 'dist/bundle'), [...bundled, 'empty-npm-package']), [
+      'empty-npm-package'
+    ])
+    // The size of the code caches depends on the version of Node.
+    const caches = listRecursively(installed).filter(name => name.endsWith('.cache'))
+    const bytes = caches.reduce((rest, name) => rest - lstatSync(path.join(installed, name)).size, unpackedSize)
+    t.ok(bytes < 34_000_000, `the unpacked size without code caches (${bytes} bytes) is under the limit`)
+  }
+)
 
 t.test('the packaged docs have no dead links, and exclude the pages for maintainers', async t => {
   const exists = existsIn(installed)
@@ -105,7 +122,11 @@ t.test('a short script can start, use, check, reset and stop a cluster', async t
   t.equal(countLine, '1 NotFound')
   t.equal(remaining, 'admin default kube-node-lease kube-public kube-system', 'reset restores the initial objects')
   t.notOk(existsSync(dataDir), 'stop removes the data directory')
-  t.equal(violations, "[ [], [ 'there is no more' ], [] ]", 'check reports the violated invariant before the reset, and not after it')
+  t.equal(
+    violations,
+    "[ [], [ 'there is no more' ], [] ]",
+    'check reports the violated invariant before the reset, and not after it'
+  )
 })
 
 t.test('the type declarations compile with only the Node types installed', async t => {
@@ -142,7 +163,14 @@ t.test('kabuki/actors works with import and require, and its types have no depen
     export default defineSystem({ machines: { machine } })`
   const files = ['system.mts', 'system.cts']
   for (const file of files) writeFileSync(path.join(folder, file), text)
-  const compilerOptions = { module: 'nodenext', lib: ['es2022'], strict: true, declaration: true, types: [], outDir: 'out' }
+  const compilerOptions = {
+    module: 'nodenext',
+    lib: ['es2022'],
+    strict: true,
+    declaration: true,
+    types: [],
+    outDir: 'out'
+  }
   writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
   const tscResult = await run(process.execPath, tsc, '-p', '.').catch(error => error)
   t.equal(tscResult.stdout, '')
@@ -171,7 +199,10 @@ t.test('the package ships a V8 code cache for the apiserver that covers more cod
   const bundle = path.join(installed, 'dist/bundle')
   const cold = new Script(readFileSync(path.join(bundle, 'code-apiserver.js'), 'latin1')).createCachedData().length
   const packed = readFileSync(path.join(bundle, cacheName('apiserver'))).length
-  t.ok(packed > 1.2 * cold, `the shipped cache (${packed} bytes) is at least 20% larger than a cold cache (${cold} bytes)`)
+  t.ok(
+    packed > 1.2 * cold,
+    `the shipped cache (${packed} bytes) is at least 20% larger than a cold cache (${cold} bytes)`
+  )
 })
 
 t.test('startCluster explains why a start failed, also when loaded with require', async t => {
@@ -186,19 +217,38 @@ t.test('startCluster explains why a start failed, also when loaded with require'
 const link = path.join(folder, 'node_modules/.bin/kabuki')
 
 t.test('the installed command runs the simulator', async t => {
-  t.match((await promisify(exec)(`"${link}" sim --workload kv --seeds 2 --for 500ms`, { cwd: folder, env })).stdout, /2 seeds/)
+  t.match(
+    (await promisify(exec)(`"${link}" sim --workload kv --seeds 2 --for 500ms`, { cwd: folder, env })).stdout,
+    /2 seeds/
+  )
 })
 
-t.test("a program gets exactly the caller's variables and KUBECONFIG, in every run", { skip: skipUnlessLinux }, async t => {
-  const caller = { PATH: `${path.dirname(process.execPath)}:${env.PATH}`, XDG_CACHE_HOME: env.XDG_CACHE_HOME, 'app.profile': 'test' }
-  const tuned = { ...caller, MALLOC_TRIM_THRESHOLD_: '131072' }
-  const args = ['up', '--nodes=0', '--stores=1', '--', 'node', '-p', 'JSON.stringify({ ...process.env, KUBECONFIG: undefined })']
-  for (const [given, expected] of [
-    [launchEnv(caller), caller],
-    [tuned, tuned]
-  ])
-    t.strictSame(JSON.parse((await promisify(execFile)(link, args, { cwd: folder, env: given })).stdout), expected)
-})
+t.test(
+  "a program gets exactly the caller's variables and KUBECONFIG, in every run",
+  { skip: skipUnlessLinux },
+  async t => {
+    const caller = {
+      PATH: `${path.dirname(process.execPath)}:${env.PATH}`,
+      XDG_CACHE_HOME: env.XDG_CACHE_HOME,
+      'app.profile': 'test'
+    }
+    const tuned = { ...caller, MALLOC_TRIM_THRESHOLD_: '131072' }
+    const args = [
+      'up',
+      '--nodes=0',
+      '--stores=1',
+      '--',
+      'node',
+      '-p',
+      'JSON.stringify({ ...process.env, KUBECONFIG: undefined })'
+    ]
+    for (const [given, expected] of [
+      [launchEnv(caller), caller],
+      [tuned, tuned]
+    ])
+      t.strictSame(JSON.parse((await promisify(execFile)(link, args, { cwd: folder, env: given })).stdout), expected)
+  }
+)
 
 t.test("a V8 code cache goes to the user's cache folder, and no command changes the installation", async t => {
   const waitForCache = `const isSaved = folder => fs.existsSync(folder) && fs.readdirSync(folder).some(name => name.startsWith('up-'))
@@ -224,49 +274,63 @@ t.test('the playground command works when the install path contains a space', as
   t.strictSame(missingNotices(path.join(folder, 'page'), ['preact', 'yaml', 'msgpackr']), [])
 })
 
-const onRealWindows = { skip: process.platform !== 'win32' && 'this host cannot run Windows programs', timeout: 900_000 }
+const onRealWindows = {
+  skip: process.platform !== 'win32' && 'this host cannot run Windows programs',
+  timeout: 900_000
+}
 
 t.test('on Windows, all checks pass, including the privacy of keys, which Wine cannot show', onRealWindows, async t => {
   writeFileSync(path.join(folder, 'checks.mjs'), readFileSync(path.join(checkout, 'test/platforms/windows/checks.mjs')))
   // kabuki leaves the permissions below LOCALAPPDATA alone, and the temporary folder is usually there.
   const PATH = [path.dirname(kubectlPath()), process.env.PATH].join(path.delimiter)
   const options = { cwd: folder, env: { ...env, PATH, LOCALAPPDATA: path.join(folder, 'local') } }
-  const { stdout } = await promisify(execFile)(process.execPath, ['--test-reporter=tap', 'checks.mjs'], options).catch(error => error)
+  const { stdout } = await promisify(execFile)(process.execPath, ['--test-reporter=tap', 'checks.mjs'], options).catch(
+    error => error
+  )
   t.match(stdout, /^# fail 0\s+# cancelled 0\s+# skipped 0$/m)
 })
 
 const longTest = { skip: skipUnlessLong, timeout: 1_800_000 }
 
-t.test('the same tarball runs on every supported Node version, before and after its code cache is written', longTest, async t => {
-  mkdirSync(path.join(folder, 'other'))
-  await run('tar', '-xzf', filename, '-C', 'other')
-  writeFileSync(
-    path.join(folder, 'other/package/try.mjs'),
-    `import { startCluster } from 'kabuki'
+t.test(
+  'the same tarball runs on every supported Node version, before and after its code cache is written',
+  longTest,
+  async t => {
+    mkdirSync(path.join(folder, 'other'))
+    await run('tar', '-xzf', filename, '-C', 'other')
+    writeFileSync(
+      path.join(folder, 'other/package/try.mjs'),
+      `import { startCluster } from 'kabuki'
     const cluster = await startCluster({ stores: 3 })
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }
     await cluster.client.apply({ ...pod, spec: { restartPolicy: 'Never', containers: [{ name: 'a', image: 'busybox', command: ['sh', '-c', 'sleep 2; echo hello'] }] } })
     await cluster.client.until(pod, now => now?.status?.phase === 'Succeeded')
     process.stdout.write(process.version + ' ' + await cluster.client.request('GET', '/api/v1/namespaces/default/pods/a/log'))
     await cluster.stop()`
-  )
-  for (const release of await listNodeJsReleases()) {
-    const node = await installNodeJsRelease(release)
-    for (const start of ['first', 'second'])
-      t.match(
-        (await run(node, 'other/package/try.mjs')).stdout,
-        new RegExp(`^v${release}[.\\d]* hello\n$`),
-        `the ${start} start on Node ${release} runs a pod`
-      )
+    )
+    for (const release of await listNodeJsReleases()) {
+      const node = await installNodeJsRelease(release)
+      for (const start of ['first', 'second'])
+        t.match(
+          (await run(node, 'other/package/try.mjs')).stdout,
+          new RegExp(`^v${release}[.\\d]* hello\n$`),
+          `the ${start} start on Node ${release} runs a pod`
+        )
+    }
   }
-})
+)
 
 t.test('the package runs under Yarn Plug’n’Play', longTest, async t => {
   const app = mkdtempSync(path.join(tmpdir(), 'kabuki-yarn-'))
   t.teardown(() => rmSync(app, { recursive: true, force: true }))
-  for (const [file, text] of Object.entries({ 'package.json': '{}', 'yarn.lock': '' })) writeFileSync(path.join(app, file), text)
-  const options = { cwd: app, env: { ...env, YARN_GLOBAL_FOLDER: path.join(app, 'global'), YARN_ENABLE_TELEMETRY: '0' } }
-  const yarn = (...args: string[]) => promisify(execFile)('npx', ['-y', '-p', '@yarnpkg/cli-dist@4.9.2', 'yarn', ...args], options)
+  for (const [file, text] of Object.entries({ 'package.json': '{}', 'yarn.lock': '' }))
+    writeFileSync(path.join(app, file), text)
+  const options = {
+    cwd: app,
+    env: { ...env, YARN_GLOBAL_FOLDER: path.join(app, 'global'), YARN_ENABLE_TELEMETRY: '0' }
+  }
+  const yarn = (...args: string[]) =>
+    promisify(execFile)('npx', ['-y', '-p', '@yarnpkg/cli-dist@4.9.2', 'yarn', ...args], options)
   await yarn('add', `kabuki@file:${path.join(folder, filename)}`)
   t.equal((await yarn('kabuki', 'up', '--ephemeral', '--nodes=1', '--stores=1', '--', 'echo', 'up')).stdout, 'up\n')
   const script = "require('kabuki').startCluster().then(cluster => cluster.stop()).then(() => console.log('up'))"
@@ -283,11 +347,20 @@ t.test('the examples in the README run unmodified', longTest, async t => {
   writeFileSync(path.join(app, 'package.json'), '{}')
   writeFileSync(path.join(app, 'web.test.mjs'), test)
   const [oldest] = await listNodeJsReleases()
-  const PATH = [path.dirname(await installNodeJsRelease(oldest)), path.dirname(kubectlPath()), env.PATH].join(path.delimiter)
-  const shell = (text: string) => promisify(execFile)('sh', ['-ec', text], { cwd: app, env: { ...env, ...kubectlEnv(app), PATH } })
+  const PATH = [path.dirname(await installNodeJsRelease(oldest)), path.dirname(kubectlPath()), env.PATH].join(
+    path.delimiter
+  )
+  const shell = (text: string) =>
+    promisify(execFile)('sh', ['-ec', text], { cwd: app, env: { ...env, ...kubectlEnv(app), PATH } })
   await shell(`npm install ../${filename}`)
   t.teardown(() => shell('test ! -e .kabuki/control.sock || npx kabuki down'))
   await shell('npx --no-install kabuki up --detach')
-  t.match((await shell(kill)).stdout, /You killed worker-1\..*taint-eviction-controller deleted the pod.*kubelet is down/s)
-  t.match((await shell('node --version; node --test web.test.mjs')).stdout, new RegExp(`^v${oldest}$.*^# pass 1$`, 'ms'))
+  t.match(
+    (await shell(kill)).stdout,
+    /You killed worker-1\..*taint-eviction-controller deleted the pod.*kubelet is down/s
+  )
+  t.match(
+    (await shell('node --version; node --test web.test.mjs')).stdout,
+    new RegExp(`^v${oldest}$.*^# pass 1$`, 'ms')
+  )
 })

@@ -1,4 +1,5 @@
-// Tests how a network partition appears to stand-ins, module pods and the host. It also tests a Service whose pod is not listening.
+// Tests how a network partition appears to stand-ins, module pods and the host. It also tests a Service whose pod is
+// not listening.
 
 import '../long-only.js'
 import * as fs from 'node:fs'
@@ -33,7 +34,14 @@ const cluster = await TestCluster.up({
 })
 t.teardown(() => cluster.end())
 const run = (name: string, nodeName: string, image: string, ...extraArgs: string[]) =>
-  cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...extraArgs)
+  cluster.kubectlOk(
+    'run',
+    name,
+    '--image',
+    image,
+    `--overrides=${JSON.stringify({ spec: { nodeName } })}`,
+    ...extraArgs
+  )
 await run('web', 'worker-2', 'nginx')
 await run('caller', 'worker-1', 'caller:1', '--port', '80', '--expose')
 await run('client', 'worker-1', 'busybox', '--', 'sleep', 'infinity')
@@ -48,7 +56,8 @@ const ingress = await until(
   async () => (await cluster.get('ingress', 'web')).status.loadBalancer.ingress?.[0].ip
 )
 
-const sh = async (script: string) => (await cluster.kubectl('exec', 'client', '--', 'sh', '-c', `${script} 2>&1; echo $?`)).stdout.trim()
+const sh = async (script: string) =>
+  (await cluster.kubectl('exec', 'client', '--', 'sh', '-c', `${script} 2>&1; echo $?`)).stdout.trim()
 const inPod = (script: string) => async () => (await sh(`${script} >/dev/null`)) === '0'
 const onHost = (url: string) => () =>
   fetch(url).then(
@@ -110,7 +119,9 @@ t.test('an API request sent by a pod during a partition completes when the parti
     '(until [ "$(curl -sk -m 1 https://kubernetes >/dev/null; echo $?)" = 28 ]; do sleep 0.1; done; curl -sk https://kubernetes/version >/tmp/got) >/dev/null 2>&1 & true'
   )
   await cluster.kabukiOk('chaos', 'partition', 'worker-1', 'control-0', '--for', '8s')
-  await t.resolves(until('the request that waited has a response', async () => (await sh('cat /tmp/got')).includes('gitVersion')))
+  await t.resolves(
+    until('the request that waited has a response', async () => (await sh('cat /tmp/got')).includes('gitVersion'))
+  )
 })
 
 t.test('a Service refuses connections until its pod listens', async t => {
@@ -120,7 +131,11 @@ t.test('a Service refuses connections until its pod listens', async t => {
       const socket = net.connect(port, '127.0.0.1', () => resolve(socket.destroy() && 'connected'))
       socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
     })
-  const tryAllClients = async () => [await sh('nc -z closed 81 >/dev/null'), await sh('curl -s caller/closed/81'), await fromHost()]
+  const tryAllClients = async () => [
+    await sh('nc -z closed 81 >/dev/null'),
+    await sh('curl -s caller/closed/81'),
+    await fromHost()
+  ]
   t.strictSame(await tryAllClients(), ['1', 'ECONNREFUSED0', 'ECONNREFUSED'])
   t.strictSame([await sh('curl -s closed:81'), await sh('curl -s https://closed:81')], ['7', '7'])
   await cluster.kubectlOk('exec', 'web', '--', 'sh', '-c', 'nc -lk -p 81 >/dev/null 2>&1 &')
@@ -128,7 +143,9 @@ t.test('a Service refuses connections until its pod listens', async t => {
 })
 
 t.test('a node serves its NodePorts without its kube-proxy, but not while it is down', async t => {
-  const isServed = inPod(`curl -f ${(await cluster.get('node', 'worker-3')).status.addresses[0].address}:${await nodePortOf('web')}`)
+  const isServed = inPod(
+    `curl -f ${(await cluster.get('node', 'worker-3')).status.addresses[0].address}:${await nodePortOf('web')}`
+  )
   await cluster.kabukiOk('chaos', 'kill', 'worker-3/kube-proxy', '--stay-down')
   t.equal(await isServed(), true)
   await cluster.kabukiOk('chaos', 'kill', 'worker-3', '--stay-down')

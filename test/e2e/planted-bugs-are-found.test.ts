@@ -1,15 +1,23 @@
 // Tests that `explore` finds each planted bug without any user-written assertion, and finds nothing in the fixed
 // operators.
 //
-// `npm run test:slow` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that exposes its
-// bug.
+// `npm run test:slow` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that
+// exposes its bug.
 // - `PLANS='*'` runs every plan, which takes hours.
 // - `ONLY=python` selects tests by their title.
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
-import { commandOf, crds, oldVersionOf, type PlantedOperator, plantedOperators, skipReasonFor, stepsOf } from '../planted/operators.js'
+import {
+  commandOf,
+  crds,
+  oldVersionOf,
+  type PlantedOperator,
+  plantedOperators,
+  skipReasonFor,
+  stepsOf
+} from '../planted/operators.js'
 
 /** These operators retry within one second, and client-go relists within four seconds. */
 const patienceMs = 8_000
@@ -26,7 +34,14 @@ t.jobs = 4 // An exploration spends most of its time waiting for an idle operato
 t.test('explore finds the missing Secret, and names the write after which the operator was killed', async t => {
   const operator = plantedOperators.find(({ name }) => name === 'crash-skips-second-secret') as PlantedOperator
   const plan = 'kill:database:create:secrets:orders-ssl:1'
-  const report = await explore({ steps: stepsOf(operator), crds, command: commandOf(operator), plans: [plan], patienceMs: 300, jobs: 1 })
+  const report = await explore({
+    steps: stepsOf(operator),
+    crds,
+    command: commandOf(operator),
+    plans: [plan],
+    patienceMs: 300,
+    jobs: 1
+  })
   t.strictSame(
     report.findings.map(({ id, plan }) => [id, plan?.id]),
     [[operator.finding, plan]],
@@ -57,7 +72,9 @@ const tests = matching.map(operator => {
     const found = findings.find(({ id }) => id.startsWith(finding))
     t.ok(found, `${finding} is found by ${(found?.plan ?? found?.change)?.id}`, { text })
     t.notOk(
-      findings.some(({ plan, change, withoutFault }) => change === undefined && (plan === undefined || withoutFault.times > 0)),
+      findings.some(
+        ({ plan, change, withoutFault }) => change === undefined && (plan === undefined || withoutFault.times > 0)
+      ),
       'no finding occurs without a fault or an update',
       { text }
     )

@@ -12,7 +12,10 @@ const skip = skipUnlessLong
 const apiVersion = 'certificates.k8s.io/v1'
 const requestsPath = `/apis/${apiVersion}/namespaces/default/podcertificaterequests`
 const signerName = 'example.com/pods'
-/** This is longer than a certificate's lifetime. It also exceeds one hour, because shorter advances move the clock second by second. */
+/**
+ * This is longer than a certificate's lifetime. It also exceeds one hour, because shorter advances move the clock
+ * second by second.
+ */
 const pastExpiryMs = 3_700_000
 const signer = new Signer()
 const spec = { signerName, trustBundle: signer.root.pem }
@@ -50,8 +53,13 @@ function createSignerHarness(cluster: RunningCluster) {
     until(`a certificate of ${pod}`, async () => {
       const request = await findPendingRequest(pod)
       if (request === undefined) return void (skipMs > 0 && (await cluster.advance(skipMs)))
-      const dryRunNamespace = await client.request('POST', '/api/v1/namespaces?dryRun=All', { metadata: { name: 'now' } })
-      const status = issuer.issue(request.spec.stubPKCS10Request, Date.parse(dryRunNamespace.metadata.creationTimestamp) - 60_000)
+      const dryRunNamespace = await client.request('POST', '/api/v1/namespaces?dryRun=All', {
+        metadata: { name: 'now' }
+      })
+      const status = issuer.issue(
+        request.spec.stubPKCS10Request,
+        Date.parse(dryRunNamespace.metadata.creationTimestamp) - 60_000
+      )
       await respond(request, status)
       return status.certificateChain
     })
@@ -65,7 +73,8 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
   const cluster = await startCluster({ kubernetesVersion: '1.37' })
   t.teardown(() => cluster.stop())
   const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
-  const file = (name: string): Promise<string> => client.request('GET', `/api/v1/namespaces/default/pods/web/proxy/${name}`)
+  const file = (name: string): Promise<string> =>
+    client.request('GET', `/api/v1/namespaces/default/pods/web/proxy/${name}`)
   const untilFileContains = (name: string, text: string) =>
     until(`a new ${name}`, async () => (await file(name).catch(() => '')).includes(text))
   await client.create(bundle)
@@ -73,9 +82,16 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
 
   await t.test('the trust bundle of the apiserver is published, and restored after it is modified', async t => {
     const fieldSelector = 'spec.signerName=kubernetes.io/kube-apiserver-serving'
-    const servingBundle = await until('a bundle', async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0])
+    const servingBundle = await until(
+      'a bundle',
+      async () => (await client.list(apiVersion, bundle.kind, { fieldSelector }))[0]
+    )
     t.match(servingBundle.metadata.name, /^kubernetes\.io:kube-apiserver-serving:[0-9a-f]{24}$/)
-    const other = await client.create({ ...bundle, metadata: { name: `${servingBundle.metadata.name}x` }, spec: servingBundle.spec })
+    const other = await client.create({
+      ...bundle,
+      metadata: { name: `${servingBundle.metadata.name}x` },
+      spec: servingBundle.spec
+    })
     const changed = await client.replace({
       ...servingBundle,
       ...bundle,
@@ -106,7 +122,10 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
       [{ stubPKCS10Request: forged.toString('base64') }, /invalid signature/]
     ]
     for (const [change, expected] of table)
-      await t.rejects(node.request('POST', requestsPath, { metadata: { name: 'x' }, spec: { ...request.spec, ...change } }), expected)
+      await t.rejects(
+        node.request('POST', requestsPath, { metadata: { name: 'x' }, spec: { ...request.spec, ...change } }),
+        expected
+      )
     await t.resolves(node.request('GET', `${requestsPath}/${request.metadata.name}`))
     await t.rejects(other.request('GET', `${requestsPath}/${request.metadata.name}`), /no relationship/)
     await t.rejects(node.request('GET', requestsPath), /nodeName field selector/)
@@ -125,52 +144,82 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
       roleRef: { kind: 'ClusterRole', name: 'ann' },
       subjects: [{ kind: 'User', name: 'ann' }]
     })
-    const change = (extraMetadata: object) => ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...extraMetadata } })
+    const change = (extraMetadata: object) =>
+      ann.patch({ ...bundle, metadata: { ...bundle.metadata, ...extraMetadata } })
     await until('a finalizer can be added without the attest permission', () =>
       change({ finalizers: ['example.com/a'] }).catch(() => undefined)
     )
     await t.rejects(change({ labels: { a: 'b' } }), /not permitted to attest/)
-    await t.rejects(respond(await pending('web'), { conditions: [signerCondition('Denied')] }, ann), /"ann" is not permitted to "sign"/)
-    await t.rejects(respond(await pending('web'), { conditions: [signerCondition('Issued')] }), /at least one certificate/)
+    await t.rejects(
+      respond(await pending('web'), { conditions: [signerCondition('Denied')] }, ann),
+      /"ann" is not permitted to "sign"/
+    )
+    await t.rejects(
+      respond(await pending('web'), { conditions: [signerCondition('Issued')] }),
+      /at least one certificate/
+    )
   })
 
-  await t.test('the agnhost mTLS client and server authenticate each other, and reject untrusted peers', { skip }, async () => {
-    const agnhost = (name: string, line: string) => makePod(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
-    const call = (host: string) =>
-      `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
-    const pods = [
-      agnhost('server', 'mtlsserver --listen=:8443 --server-creds=/tls/own --spiffe-trust-bundle=/tls/roots'),
-      ...[agnhost('client', call('server')), agnhost('stranger', call('server')), agnhost('misled', call('server.default'))]
-    ]
-    await client.apply([
-      ...pods,
-      { apiVersion: 'v1', kind: 'Service', metadata: { name: 'server' }, spec: { selector: { name: 'server' }, ports: [{ port: 8443 }] } }
-    ])
-    for (const { metadata } of pods) await issue(metadata.name, metadata.name === 'stranger' ? new Signer() : signer)
-    for (const { metadata } of pods) await running(metadata.name)
-    const expected = { client: 'Client Identity: spiffe://test/pod', stranger: 'status 401', misled: 'no trusted server' }
-    await cluster.settled()
-    await cluster.advance(10_000)
-    for (const [name, text] of Object.entries(expected))
-      await until(text, async () => (await client.request('GET', `/api/v1/namespaces/default/pods/${name}/log`))?.includes(text))
-    for (const pod of pods) await client.delete(pod)
-  })
+  await t.test(
+    'the agnhost mTLS client and server authenticate each other, and reject untrusted peers',
+    { skip },
+    async () => {
+      const agnhost = (name: string, line: string) =>
+        makePod(name, { image: 'registry.k8s.io/agnhost:2.59', args: line.split(' ') }, '/tls')
+      const call = (host: string) =>
+        `mtlsclient --fetch-url=https://${host}:8443/spiffe-echo --server-trust-bundle=/tls/roots --client-cred-bundle=/tls/own`
+      const pods = [
+        agnhost('server', 'mtlsserver --listen=:8443 --server-creds=/tls/own --spiffe-trust-bundle=/tls/roots'),
+        ...[
+          agnhost('client', call('server')),
+          agnhost('stranger', call('server')),
+          agnhost('misled', call('server.default'))
+        ]
+      ]
+      await client.apply([
+        ...pods,
+        {
+          apiVersion: 'v1',
+          kind: 'Service',
+          metadata: { name: 'server' },
+          spec: { selector: { name: 'server' }, ports: [{ port: 8443 }] }
+        }
+      ])
+      for (const { metadata } of pods) await issue(metadata.name, metadata.name === 'stranger' ? new Signer() : signer)
+      for (const { metadata } of pods) await running(metadata.name)
+      const expected = {
+        client: 'Client Identity: spiffe://test/pod',
+        stranger: 'status 401',
+        misled: 'no trusted server'
+      }
+      await cluster.settled()
+      await cluster.advance(10_000)
+      for (const [name, text] of Object.entries(expected))
+        await until(text, async () =>
+          (await client.request('GET', `/api/v1/namespaces/default/pods/${name}/log`))?.includes(text)
+        )
+      for (const pod of pods) await client.delete(pod)
+    }
+  )
 
-  await t.test('the projected files hold the issued certificate, and are updated when the trust bundles change', async t => {
-    const chain = await issue('web')
-    await untilFileContains('chain', chain)
-    const key = await file('key')
-    t.ok(new X509Certificate(chain).checkPrivateKey(createPrivateKey(key)))
-    t.equal(await file('own'), key + chain)
-    const { pem } = new Signer().root
-    await client.create({
-      ...bundle,
-      metadata: { name: 'example.com:pods:2' },
-      spec: { signerName, trustBundle: `a note\n${pem}${spec.trustBundle}` }
-    })
-    await untilFileContains('roots', pem)
-    t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
-  })
+  await t.test(
+    'the projected files hold the issued certificate, and are updated when the trust bundles change',
+    async t => {
+      const chain = await issue('web')
+      await untilFileContains('chain', chain)
+      const key = await file('key')
+      t.ok(new X509Certificate(chain).checkPrivateKey(createPrivateKey(key)))
+      t.equal(await file('own'), key + chain)
+      const { pem } = new Signer().root
+      await client.create({
+        ...bundle,
+        metadata: { name: 'example.com:pods:2' },
+        spec: { signerName, trustBundle: `a note\n${pem}${spec.trustBundle}` }
+      })
+      await untilFileContains('roots', pem)
+      t.equal(await file('roots'), [pem, spec.trustBundle].sort().join(''))
+    }
+  )
 
   await t.test('certificates are renewed, also by a kubelet that restarts', { skip }, async t => {
     await cluster.chaos.kill(`${(await client.read(makePod('web'))).spec.nodeName}/kubelet`)
@@ -186,22 +235,26 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
   })
 })
 
-t.test('a simulated pod starts only once it has its certificate and trust bundle', { skip, timeout: 120_000 }, async t => {
-  const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
-  t.teardown(() => cluster.stop())
-  const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
-  await client.apply(['issued', 'denied', 'forgotten'].map(name => makePod(name)))
-  await respond(await pending('denied'), { conditions: [signerCondition('Denied')] })
-  await issue('issued')
-  await event(/permanently denied: reason="Because" message="so"/)
-  await event(/matched zero ClusterTrustBundles/)
-  await client.create(bundle)
-  await running('issued')
-  t.equal((await client.read(makePod('denied'))).status.phase, 'Pending')
+t.test(
+  'a simulated pod starts only once it has its certificate and trust bundle',
+  { skip, timeout: 120_000 },
+  async t => {
+    const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
+    t.teardown(() => cluster.stop())
+    const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
+    await client.apply(['issued', 'denied', 'forgotten'].map(name => makePod(name)))
+    await respond(await pending('denied'), { conditions: [signerCondition('Denied')] })
+    await issue('issued')
+    await event(/permanently denied: reason="Because" message="so"/)
+    await event(/matched zero ClusterTrustBundles/)
+    await client.create(bundle)
+    await running('issued')
+    t.equal((await client.read(makePod('denied'))).status.phase, 'Pending')
 
-  const forgotten = await pending('forgotten')
-  await cluster.advance(pastExpiryMs)
-  await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, current => current === undefined)
-  await issue('forgotten', signer, 10_000)
-  await running('forgotten')
-})
+    const forgotten = await pending('forgotten')
+    await cluster.advance(pastExpiryMs)
+    await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, current => current === undefined)
+    await issue('forgotten', signer, 10_000)
+    await running('forgotten')
+  }
+)

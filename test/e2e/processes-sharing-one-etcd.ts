@@ -32,13 +32,20 @@ class SharedEtcdFixture {
   }
 
   async up(name: string, ...args: string[]): Promise<TestCluster> {
-    const cluster = await TestCluster.up({ dataDir: this.path(name), port: this.#port++, args: [...this.#args, ...args] })
+    const cluster = await TestCluster.up({
+      dataDir: this.path(name),
+      port: this.#port++,
+      args: [...this.#args, ...args]
+    })
     this.#t.teardown(() => cluster.end())
     return cluster
   }
 
   async assertStartRejected(expectedError: RegExp, name: string, ...args: string[]): Promise<void> {
-    const state = async () => [hashFilesIn(this.path(name)), await this.callEtcd('range', 'cluster').then(({ kvs }) => kvs)]
+    const state = async () => [
+      hashFilesIn(this.path(name)),
+      await this.callEtcd('range', 'cluster').then(({ kvs }) => kvs)
+    ]
     const before = await state()
     const { code, stderr } = await runNode([
       command,
@@ -51,11 +58,19 @@ class SharedEtcdFixture {
       ...args
     ])
     this.#t.match({ code, stderr }, { code: 1, stderr: expectedError })
-    this.#t.strictSame(await state(), before, 'the rejected start changes neither the data directory nor the cluster record')
+    this.#t.strictSame(
+      await state(),
+      before,
+      'the rejected start changes neither the data directory nor the cluster record'
+    )
   }
 
   /** Reads, writes or deletes one of kabuki's keys through etcd's JSON gateway. */
-  async callEtcd(verb: 'range' | 'put' | 'deleterange', name: string, value?: string): Promise<{ kvs?: { value: string }[] }> {
+  async callEtcd(
+    verb: 'range' | 'put' | 'deleterange',
+    name: string,
+    value?: string
+  ): Promise<{ kvs?: { value: string }[] }> {
     const body = JSON.stringify({ key: btoa(`${this.#prefix}/kabuki/${name}`), value: value && btoa(value) })
     return (await fetch(`${this.#url}/v3/kv/${verb}`, { method: 'POST', body })).json() as never
   }
@@ -77,7 +92,8 @@ const copyDataDir = (from: string, to: string): void =>
   fs.cpSync(from, to, { recursive: true, filter: file => !path.basename(file).startsWith('control.') })
 const nodesOf = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('nodes')).items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
-const memberNumberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
+const memberNumberOf = async (cluster: TestCluster) =>
+  (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
 const waitForExit = ({ process }: TestCluster) =>
   until('the process has exited', async () => process.exitCode !== null && { code: process.exitCode })
 
@@ -105,7 +121,11 @@ export async function testSeveralMembers(t: Test, url: string): Promise<void> {
 
   copyDataDir(second.dataDir, fixture.path('copy'))
   await Promise.all([
-    fixture.assertStartRejected(/member 1 on .* is already running from a copy of this data directory/, 'copy', ...serviceRangeFlags),
+    fixture.assertStartRejected(
+      /member 1 on .* is already running from a copy of this data directory/,
+      'copy',
+      ...serviceRangeFlags
+    ),
     fixture.assertStartRejected(/has a different CA/, 'stranger', ...serviceRangeFlags),
     fixture.assertStartRejected(
       /--service-cluster-ip-range: the cluster has 10.96.0.0\/16, this kabuki 10.97/,
@@ -123,7 +143,10 @@ export async function testSeveralMembers(t: Test, url: string): Promise<void> {
     fixture.assertStartRejected(/no cluster is stored there/, 'typo', ...joinFlags, '--etcd-prefix', '/typo'),
     fixture.assertStartRejected(/does not hold the keys of a cluster/, 'no-keys', '--member-keys', first.kubeconfig)
   ])
-  t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each uses its machine's clock/)
+  t.match(
+    (await second.kabuki('clock', 'advance', '1m')).stderr,
+    /this cluster has 3 members: each uses its machine's clock/
+  )
   t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* is running: stop it first/)
 
   // Like a renewal whose response has not arrived yet, this write outdates the leaders' copies of their Leases.
@@ -131,32 +154,59 @@ export async function testSeveralMembers(t: Test, url: string): Promise<void> {
   await first.kubectlOk('annotate', ...leaderLeases, 'changed=yes')
   await Promise.all([first.end(), third.end()])
   const holders = await second.kubectlOk('get', ...leaderLeases, '-o', 'jsonpath={.items[*].spec.holderIdentity}')
-  t.notMatch(holders, /(^| |m2-)control-0/, 'stopped members hold no Lease, even if it changed just before they stopped')
+  t.notMatch(
+    holders,
+    /(^| |m2-)control-0/,
+    'stopped members hold no Lease, even if it changed just before they stopped'
+  )
   await until('the remaining member becomes the leader', async () =>
     (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler')
   )
   t.equal(await second.kabukiOk('member', 'remove', '2'), 'removed member 2, with its node\n')
   t.strictSame(await nodesOf(second), ['m1-worker-1', 'm1-worker-2', 'worker-1'])
-  await fixture.assertStartRejected(/this data directory was removed from cluster/, path.basename(third.dataDir), ...serviceRangeFlags)
+  await fixture.assertStartRejected(
+    /this data directory was removed from cluster/,
+    path.basename(third.dataDir),
+    ...serviceRangeFlags
+  )
   await second.end('SIGKILL')
   const restarted = await fixture.up(path.basename(second.dataDir), ...serviceRangeFlags)
   t.equal(await memberNumberOf(restarted), 1)
-  t.notMatch(restarted.output, /waiting up to/, 'a member that restarts after a crash does not wait for its previous process')
+  t.notMatch(
+    restarted.output,
+    /waiting up to/,
+    'a member that restarts after a crash does not wait for its previous process'
+  )
 }
 
 async function assertOneCluster(t: Test, first: TestCluster, second: TestCluster, token: string): Promise<void> {
   t.match(await second.kabukiOk('node', 'add'), /^added m1-worker-2/)
   t.strictSame(await nodesOf(first), ['m1-worker-1', 'm1-worker-2', 'm2-worker-1', 'worker-1'])
   const { server } = readKubeconfig(second.kubeconfig)
-  const secret = await first.kubectlOk('get', 'secret', 'early', '-o', 'jsonpath={.data.a}', `--server=${server.origin}`)
+  const secret = await first.kubectlOk(
+    'get',
+    'secret',
+    'early',
+    '-o',
+    'jsonpath={.data.a}',
+    `--server=${server.origin}`
+  )
   t.equal(secret, btoa('b'), 'the kubeconfig of one member works on another member, which can decrypt the Secret')
   const session = connectHttp2(readKubeconfig(second.kubeconfig))
-  const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/tokenreviews', headers: { 'content-type': 'application/json' } }
-  t.match(JSON.parse((await requestOverHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status, {
-    authenticated: true
-  })
+  const review = {
+    method: 'POST',
+    path: '/apis/authentication.k8s.io/v1/tokenreviews',
+    headers: { 'content-type': 'application/json' }
+  }
+  t.match(
+    JSON.parse((await requestOverHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status,
+    {
+      authenticated: true
+    }
+  )
   session.destroy()
-  const pki = (name: string) => new Set([first, second].map(({ dataDir }) => fs.readFileSync(path.join(dataDir, 'pki', name), 'utf8'))).size
+  const pki = (name: string) =>
+    new Set([first, second].map(({ dataDir }) => fs.readFileSync(path.join(dataDir, 'pki', name), 'utf8'))).size
   t.strictSame(['ca.crt', 'front-proxy-ca.crt', 'apiserver.key'].map(pki), [1, 1, 2])
   const status = await second.kabukiOk('status')
   t.match(status, /^members +0 \S+ running, 1 \S+ \(this one\), 2 \S+ running$/m)
@@ -168,7 +218,10 @@ export async function testSingleMember(t: Test, url: string): Promise<void> {
   const first = await fixture.up('a', '--nodes', '0')
   await first.kubectlOk('create', 'configmap', 'kept')
   await first.kabukiOk('clock', 'advance', '1s')
-  t.match((await first.kabuki('member', 'keys', fixture.path('keys'))).stderr, /cannot have a second member: its clock was advanced/)
+  t.match(
+    (await first.kabuki('member', 'keys', fixture.path('keys'))).stderr,
+    /cannot have a second member: its clock was advanced/
+  )
   t.notOk(fs.existsSync(fixture.path('keys')))
   await first.end('SIGKILL')
   const second = await fixture.up('b', '--nodes', '0')

@@ -11,14 +11,22 @@ t.setTimeout(120_000)
 const tools = t.testdir({ unshare: '#!/bin/sh\nexit 1\n' })
 chmodSync(join(tools, 'unshare'), 0o755)
 process.env.PATH = [tools, process.env.PATH].join(delimiter)
-const { describeDeployment, InClusterLoginUnavailable, readInstallation, startCluster } = await import('../../lib/testing/index.js')
+const { describeDeployment, InClusterLoginUnavailable, readInstallation, startCluster } = await import(
+  '../../lib/testing/index.js'
+)
 
 t.test('a volume that cannot be mounted is named, and in-cluster login fails with its own error class', async t => {
   const cluster = await startCluster({ nodes: 1, threads: 'one' })
   t.teardown(() => cluster.stop())
-  const workload = deployment({ env: [{ name: 'CONFIG', value: '/settings/a' }], volumeMounts: [{ name: 'a', mountPath: '/settings' }] })
+  const workload = deployment({
+    env: [{ name: 'CONFIG', value: '/settings/a' }],
+    volumeMounts: [{ name: 'a', mountPath: '/settings' }]
+  })
   workload.spec.template.spec.volumes = [{ name: 'a', configMap: { name: 'settings' } }]
-  const options = { rbac: [role(), workload, object('v1', 'ConfigMap', 'settings', { data: { a: 'b' } })], deployment: true }
+  const options = {
+    rbac: [role(), workload, object('v1', 'ConfigMap', 'settings', { data: { a: 'b' } })],
+    deployment: true
+  }
   t.match(describeDeployment(readInstallation(options).deployment).join(), 'The volume at /settings is missing')
   const command = [process.execPath, '-p', 'process.exitCode = 1, process.env.CONFIG']
   let onExit = () => {}

@@ -1,4 +1,5 @@
-// Sends raw API requests that kubectl would not send. They go over TLS, with HTTP/1.1 or HTTP/2 and with any client certificate.
+// Sends raw API requests that kubectl would not send. They go over TLS, with HTTP/1.1 or HTTP/2 and with any client
+// certificate.
 
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
@@ -37,10 +38,21 @@ export function requestOverHttp1(
   return new Promise((resolve, reject) => {
     const { hostname, port } = server
     const identity = cert === undefined || key === undefined ? {} : { cert, key }
-    // Node sets Content-Length automatically only for some methods. Without the header, the server sees no body in a DELETE.
+    // Node sets Content-Length automatically only for some methods. Without the header, the server sees no body in a
+    // DELETE.
     const length = body === undefined ? {} : { 'content-length': String(Buffer.byteLength(body)) }
     const allHeaders = { ...headers, ...length }
-    const options = { hostname, port, method, path, headers: allHeaders, ca, ...identity, agent: false as const, timeout: timeoutMs }
+    const options = {
+      hostname,
+      port,
+      method,
+      path,
+      headers: allHeaders,
+      ca,
+      ...identity,
+      agent: false as const,
+      timeout: timeoutMs
+    }
     const request = https.request(options, response => {
       const chunks: Buffer[] = []
       response.on('data', chunk => chunks.push(chunk))
@@ -78,7 +90,11 @@ export function requestOverHttp2(
   })
 }
 
-function buildResponse(status: number, headers: Readonly<Record<string, unknown>>, chunks: readonly Buffer[]): RawResponse {
+function buildResponse(
+  status: number,
+  headers: Readonly<Record<string, unknown>>,
+  chunks: readonly Buffer[]
+): RawResponse {
   const text = Buffer.concat(chunks).toString()
   let json: unknown
   try {

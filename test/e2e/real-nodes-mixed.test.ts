@@ -9,7 +9,8 @@ import { LabCluster, onStandIn, pod, service } from './real-nodes/multi-machine-
 import { testLogs } from './real-nodes/pod-access.js'
 
 const skipReason =
-  skipUnlessLong || (Lab.unavailableReason(['kubeadm', 'kubectl', 'kube-proxy', 'curl', 'nft', 'sysctl']) ?? Lab.nodeUnavailableReason())
+  skipUnlessLong ||
+  (Lab.unavailableReason(['kubeadm', 'kubectl', 'kube-proxy', 'curl', 'nft', 'sysctl']) ?? Lab.nodeUnavailableReason())
 if (skipReason !== undefined) {
   t.plan(0, skipReason)
   process.exit()
@@ -41,7 +42,11 @@ t.test('real nodes work alongside built-in nodes that run stand-ins', { timeout 
   const site = await startAndJoinNodes(t)
   await site.controlPlane.run('systemctl stop kubelet')
   await site.applyRoutes()
-  t.ok(await site.until('kabuki listens on its routable addresses', () => site.controlPlane.run('curl -sSm5 10.208.1.1:10249/proxyMode')))
+  t.ok(
+    await site.until('kabuki listens on its routable addresses', () =>
+      site.controlPlane.run('curl -sSm5 10.208.1.1:10249/proxyMode')
+    )
+  )
   await site.controlPlane.run('systemctl start kubelet')
   t.ok(
     await site.until('the kubelet has its port again', () =>
@@ -53,7 +58,8 @@ t.test('real nodes work alongside built-in nodes that run stand-ins', { timeout 
 t.test('real nodes work alongside built-in nodes that run real containers', { timeout }, async t => {
   const site = await startAndJoinNodes(t, '--runtime', 'runc')
   const [plane, far] = site.nodes
-  const getMissingSetup = async (): Promise<string> => JSON.parse((await site.tryKabuki('status', '-o', 'json')).stdout).missing.join()
+  const getMissingSetup = async (): Promise<string> =>
+    JSON.parse((await site.tryKabuki('status', '-o', 'json')).stdout).missing.join()
   t.match(await getMissingSetup(), /the link to 10\.208\.0\.0\/16.*a route to the pods/)
   await site.applyRoutes()
   t.equal(await getMissingSetup(), '')
@@ -70,7 +76,14 @@ t.test('real nodes work alongside built-in nodes that run real containers', { ti
   const assertResponse = async (name: string, host: string, expected: string): Promise<void> => {
     const description = `${name} gets "${expected}" from ${host}`
     const tryRequest = async (): Promise<true> => {
-      const text = await site.kubectl('exec', name, '--', 'sh', '-c', `timeout 3 wget -qO- http://${host}/ 2>&1 | grep . || echo silence`)
+      const text = await site.kubectl(
+        'exec',
+        name,
+        '--',
+        'sh',
+        '-c',
+        `timeout 3 wget -qO- http://${host}/ 2>&1 | grep . || echo silence`
+      )
       if (!text.includes(expected)) throw new Error(text)
       return true
     }
@@ -86,10 +99,18 @@ t.test('real nodes work alongside built-in nodes that run real containers', { ti
   }
   for (const name of Object.keys(placements)) {
     t.equal(await site.kubectl('logs', name), 'up\n')
-    t.match(await site.kubectl('get', '--raw', `/api/v1/namespaces/default/pods/${name}-web/proxy/`), /^real/, 'the API reaches the pod')
+    t.match(
+      await site.kubectl('get', '--raw', `/api/v1/namespaces/default/pods/${name}-web/proxy/`),
+      /^real/,
+      'the API reaches the pod'
+    )
     const [{ nodePort }] = (await site.get('service', `${name}-web`)).spec.ports
     for (const machine of [plane, far])
-      t.match(await machine.run(`curl -sSm9 10.208.1.1:${nodePort}`), /^real/, `the NodePort of ${name} is reachable from ${machine.name}`)
+      t.match(
+        await machine.run(`curl -sSm9 10.208.1.1:${nodePort}`),
+        /^real/,
+        `the NodePort of ${name} is reachable from ${machine.name}`
+      )
   }
   await assertResponse('far', `${await addressOf('own-web')}:81`, 'refused')
   await assertResponse('own', `${far.address}:10250`, '400 Bad Request')
@@ -108,7 +129,8 @@ t.test('real nodes work alongside built-in nodes that run real containers', { ti
   await site.applyRoutes()
   await assertResponse('own', 'far-web', 'real far-web')
   await assertResponse('near', 'own-web', 'real own-web')
-  // The restart renewed the API's certificate. A real kube-proxy learns of a new Service only if its token is still valid.
+  // The restart renewed the API's certificate. A real kube-proxy learns of a new Service only if its token is still
+  // valid.
   await site.apply(service('later', { selector: { app: 'own-web' } }))
   await assertResponse('near', 'later', 'real own-web')
   await site.kubectl('delete', 'csr', '--all')

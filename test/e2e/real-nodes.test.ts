@@ -14,7 +14,17 @@ import { isReady, LabCluster, pod, port } from './real-nodes/multi-machine-clust
 import { testExec, testLogs, testPortForward, testTop } from './real-nodes/pod-access.js'
 import { repeatCommand, testServices, testTrafficWithStandIns, waitUntilServedBy } from './real-nodes/traffic.js'
 
-const programs = ['kubeadm', 'kubectl', 'kube-proxy', 'kube-scheduler', 'kube-controller-manager', 'curl', 'openssl', 'script', 'ss']
+const programs = [
+  'kubeadm',
+  'kubectl',
+  'kube-proxy',
+  'kube-scheduler',
+  'kube-controller-manager',
+  'curl',
+  'openssl',
+  'script',
+  'ss'
+]
 const skipReason = skipUnlessLong || (Lab.unavailableReason(programs) ?? Lab.nodeUnavailableReason())
 if (skipReason !== undefined) {
   t.plan(0, skipReason)
@@ -31,7 +41,8 @@ const { controlPlane, nodes } = site
 const [first, second] = nodes
 
 function selectableTest(title: string, body: (t: Test, site: LabCluster) => Promise<void>): void {
-  if (process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true) t.test(title, { timeout }, t => body(t, site))
+  if (process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true)
+    t.test(title, { timeout }, t => body(t, site))
 }
 
 selectableTest('bad credentials are rejected', testBadCredentials)
@@ -40,7 +51,8 @@ t.test('two nodes join with the printed kubeadm command', { timeout }, async t =
   const line = await site.joinCommand()
   t.match(line, /^kubeadm join 198\.18\.0\.1:6443 --token \S+ --discovery-token-ca-cert-hash sha256:\w{64}$/)
   try {
-    for (const output of await Promise.all(nodes.map(node => node.run(line)))) t.match(output, /This node has joined the cluster/)
+    for (const output of await Promise.all(nodes.map(node => node.run(line))))
+      t.match(output, /This node has joined the cluster/)
     for (const { name } of nodes) await site.waitForNode(name, 'Ready')
   } catch (error) {
     t.error(error)
@@ -51,7 +63,11 @@ t.test('two nodes join with the printed kubeadm command', { timeout }, async t =
     const { items } = await site.get('pods', '-n', 'kube-system', '-l', 'k8s-app=kube-proxy')
     return items.filter(isReady).length >= nodes.length && items
   })
-  t.strictSame(proxies.map(({ spec }: any) => spec.nodeName).sort(), ['far-1', 'far-2'], 'kube-proxy runs only on the real nodes')
+  t.strictSame(
+    proxies.map(({ spec }: any) => spec.nodeName).sort(),
+    ['far-1', 'far-2'],
+    'kube-proxy runs only on the real nodes'
+  )
 })
 
 selectableTest('kube-proxy serves a Deployment of a real image', testServices)
@@ -64,7 +80,8 @@ selectableTest('a webhook and an aggregated API run in a real pod', testApiserve
 
 selectableTest('only the API listens on the address of the machine', async t => {
   const listeners = (await controlPlane.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')
-  // Listeners in 10.0.0.0/8 are ignored. Those are the addresses of kabuki's own pods, which the added routes make available.
+  // Listeners in 10.0.0.0/8 are ignored. Those are the addresses of kabuki's own pods, which the added routes make
+  // available.
   t.strictSame(
     listeners.filter(address => !/^(127\.|10\.|\[::1\]|$)/.test(address)),
     [`${controlPlane.address}:${port}`]
@@ -72,8 +89,12 @@ selectableTest('only the API listens on the address of the machine', async t => 
 })
 
 selectableTest('a pod that fits no real node stays pending instead of running on a stand-in node', async t => {
-  const notReal = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'NotIn', values: nodes.map(({ name }) => name) }] }
-  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [notReal] } } }
+  const notReal = {
+    matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'NotIn', values: nodes.map(({ name }) => name) }]
+  }
+  const affinity = {
+    nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [notReal] } }
+  }
   await site.apply(pod('choosy', { image: 'nginx' }, { affinity }))
   const [condition] = await site.until(
     'the scheduler has processed the pod',
@@ -98,7 +119,11 @@ selectableTest('real nodes support cuts and API fault rules, and other faults ar
   for (const fault of [['kill'], ['pause'], ['skew', '--by', '1m']]) {
     const { status, stderr } = await site.tryKabuki('chaos', ...fault, second.name)
     t.not(status, 0)
-    t.match(stderr, new RegExp(`(?=.*${fault[0]})(?=.*${second.name})`, 's'), `the rejection of ${fault[0]} names the fault and the node`)
+    t.match(
+      stderr,
+      new RegExp(`(?=.*${fault[0]})(?=.*${second.name})`, 's'),
+      `the rejection of ${fault[0]} names the fault and the node`
+    )
   }
   const asKubelet = ['kubectl', '--kubeconfig=/etc/kubernetes/kubelet.conf', '--request-timeout=5s', 'get', 'services']
   await site.kabuki('chaos', 'api', '--user', `system:node:${second.name}`, '--resource', 'services', '--fail', '500')
@@ -125,22 +150,25 @@ async function spreadWebPods(): Promise<any[]> {
   return pods
 }
 
-selectableTest('the pods of a disconnected node are recreated elsewhere, and the node recovers when reconnected', async t => {
-  await spreadWebPods()
-  const curlCommand = repeatCommand(`curl -sSm5 ${(await site.get('service', 'web')).spec.clusterIP}`)
-  second.cut()
-  await site.waitForNode(second.name, 'NotReady')
-  const moved = await site.waitForReadyPods('web', 2, allOn(first.name))
-  t.ok(await waitUntilServedBy(site, moved, 'the Service', () => first.run(curlCommand)))
-  t.match((await site.tryKabuki('status')).stdout, new RegExp(`^ *${second.name} .*NotReady`, 'm'))
+selectableTest(
+  'the pods of a disconnected node are recreated elsewhere, and the node recovers when reconnected',
+  async t => {
+    await spreadWebPods()
+    const curlCommand = repeatCommand(`curl -sSm5 ${(await site.get('service', 'web')).spec.clusterIP}`)
+    second.cut()
+    await site.waitForNode(second.name, 'NotReady')
+    const moved = await site.waitForReadyPods('web', 2, allOn(first.name))
+    t.ok(await waitUntilServedBy(site, moved, 'the Service', () => first.run(curlCommand)))
+    t.match((await site.tryKabuki('status')).stdout, new RegExp(`^ *${second.name} .*NotReady`, 'm'))
 
-  second.reconnect()
-  await site.waitForNode(second.name, 'Ready')
-  await site.until('its old pod is gone', async () => (await site.get('pods', '-l', 'app=web')).items.length === 2)
-  t.notMatch(await second.run('ps -e'), /nginx/, 'the container of the old pod has exited')
-  t.ok(await waitUntilServedBy(site, moved, 'the Service on the node that is back', () => second.run(curlCommand)))
-  t.ok(await waitUntilServedBy(site, await spreadWebPods(), 'the Service on both', () => first.run(curlCommand)))
-})
+    second.reconnect()
+    await site.waitForNode(second.name, 'Ready')
+    await site.until('its old pod is gone', async () => (await site.get('pods', '-l', 'app=web')).items.length === 2)
+    t.notMatch(await second.run('ps -e'), /nginx/, 'the container of the old pod has exited')
+    t.ok(await waitUntilServedBy(site, moved, 'the Service on the node that is back', () => second.run(curlCommand)))
+    t.ok(await waitUntilServedBy(site, await spreadWebPods(), 'the Service on both', () => first.run(curlCommand)))
+  }
+)
 
 selectableTest('node remove drains and removes a node, and it can join again', async t => {
   await spreadWebPods()

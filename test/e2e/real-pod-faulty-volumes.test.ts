@@ -51,11 +51,15 @@ async function applyPod(name: string, claimSpec: object = {}, podSpec: object = 
 }
 
 async function sh(pod: string, script: string): Promise<string> {
-  await until(`${pod} runs`, async () => (await cluster.kubectl('exec', pod, '--request-timeout=5s', '--', 'true')).code === 0)
+  await until(
+    `${pod} runs`,
+    async () => (await cluster.kubectl('exec', pod, '--request-timeout=5s', '--', 'true')).code === 0
+  )
   return cluster.kubectlOk('exec', pod, '--', 'sh', '-c', `exec 2>&1; cd /v; ${script}; :`)
 }
 
-const waitForEvent = (pattern: RegExp) => until(`${pattern}`, async () => pattern.test(await cluster.kubectlOk('events')))
+const waitForEvent = (pattern: RegExp) =>
+  until(`${pattern}`, async () => pattern.test(await cluster.kubectlOk('events')))
 
 function countServers(): number {
   return fs.readdirSync('/proc').filter(pid => {
@@ -84,12 +88,20 @@ await t.test('a power loss takes unsynced data from faulty claims only, and repo
 
 await t.test('corrupt-disk damages the files of one pod, and lists them', async t => {
   for (const pod of ['other', 'db']) await sh(pod, 'echo intact >part/table')
-  const { files } = JSON.parse(await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', '/part/t*', '-o', 'json'))
+  const { files } = JSON.parse(
+    await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', '/part/t*', '-o', 'json')
+  )
   t.hasStrict(files, [{ claim: 'default/db', path: '/v/part/table', change: 'flipped', bits: 1 }])
   t.not(await sh('db', 'cat part/table'), 'intact\n')
   t.equal(await sh('other', 'cat part/table'), 'intact\n')
-  t.match(await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', 'table', '--truncate'), 'table was truncated from 7 to')
-  t.match((await cluster.kabuki('chaos', 'corrupt-disk', 'pod/db', '--path', '/etc')).stderr, /has no file with data that matches/)
+  t.match(
+    await cluster.kabukiOk('chaos', 'corrupt-disk', 'pod/db', '--path', 'table', '--truncate'),
+    'table was truncated from 7 to'
+  )
+  t.match(
+    (await cluster.kabuki('chaos', 'corrupt-disk', 'pod/db', '--path', '/etc')).stderr,
+    /has no file with data that matches/
+  )
 })
 
 await t.test('a disk fault hits the selected pods, their replacements and pods that get their label', async t => {
@@ -110,7 +122,8 @@ await t.test('a disk fault hits the selected pods, their replacements and pods t
 await t.test('stand-ins and expansion are rejected', async t => {
   await applyPod('stand-in', {}, { runtimeClassName: 'stand-in' })
   await waitForEvent(/only real containers can use a faulty volume/)
-  const expand = () => cluster.kubectl('patch', 'pvc/other', '-p', '{"spec":{"resources":{"requests":{"storage":"1Gi"}}}}')
+  const expand = () =>
+    cluster.kubectl('patch', 'pvc/other', '-p', '{"spec":{"resources":{"requests":{"storage":"1Gi"}}}}')
   t.match((await expand()).stderr, /must support resize/)
   await cluster.kubectlOk('patch', 'sc/faulty', '-p', '{"allowVolumeExpansion":true}')
   await expand()
@@ -119,7 +132,10 @@ await t.test('stand-ins and expansion are rejected', async t => {
 
 await t.test('deleting a claim removes its files', async () => {
   await cluster.kubectlOk('delete', 'pod/other', 'pvc/other')
-  await until('the files are gone', async () => !fs.readdirSync(`${cluster.dataDir}/disks/worker-1/volumes`).join().includes('_other'))
+  await until(
+    'the files are gone',
+    async () => !fs.readdirSync(`${cluster.dataDir}/disks/worker-1/volumes`).join().includes('_other')
+  )
 })
 
 await t.test('killing the node or the cluster loses nothing, and leaves no server behind', async t => {

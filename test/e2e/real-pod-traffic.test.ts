@@ -33,11 +33,25 @@ for (const [name, nodeName] of Object.entries({ a: 'worker-1', b: 'worker-2' }))
 }
 await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/a', 'pod/b')
 const podIpB: string = (await cluster.get('pod', 'b')).status.podIP
-const [serviceIpA, serviceIpB] = await Promise.all(['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP))
+const [serviceIpA, serviceIpB] = await Promise.all(
+  ['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP)
+)
 
-/** Sends an HTTP request from pod "a" to `host`. Returns the output of wget, or "silence" if there is none within a second. */
+/**
+ * Sends an HTTP request from pod "a" to `host`. Returns the output of wget, or "silence" if there is none within a
+ * second.
+ */
 const fetchFromPodA = async (host: string): Promise<string> =>
-  (await cluster.kubectlOk('exec', 'a', '--', 'sh', '-c', `timeout 1 wget -qO- ${host}:8080 2>&1 | grep . || echo silence`)).trim()
+  (
+    await cluster.kubectlOk(
+      'exec',
+      'a',
+      '--',
+      'sh',
+      '-c',
+      `timeout 1 wget -qO- ${host}:8080 2>&1 | grep . || echo silence`
+    )
+  ).trim()
 const waitForResponse = (host: string, expected: string) =>
   until(`${host} responds with ${expected}`, async () => (await fetchFromPodA(host)).endsWith(expected))
 
@@ -67,7 +81,8 @@ t.test('the rules of a paused or killed kube-proxy keep working but are not upda
     await setSelector(after)
     await until(
       'the other node routes to the newly selected pod',
-      async () => (await cluster.kubectl('exec', 'b', '--', 'wget', '-qO-', `${serviceIpB}:8080`)).stdout.trim() === after
+      async () =>
+        (await cluster.kubectl('exec', 'b', '--', 'wget', '-qO-', `${serviceIpB}:8080`)).stdout.trim() === after
     )
     await t.resolves(waitForResponse(serviceIpB, before))
     await cluster.kabukiOk('chaos', 'resume')
@@ -77,7 +92,9 @@ t.test('the rules of a paused or killed kube-proxy keep working but are not upda
 
 t.test('a NodePort refuses connections from the host until its pod listens', async t => {
   await cluster.kubectlOk('expose', 'pod', 'b', '--name', 'once', '--port', '81', '--type', 'NodePort')
-  await until('kube-proxy knows the pod', async () => (await cluster.kabuki('route', 'once')).stdout.includes(`${podIpB}:81`))
+  await until('kube-proxy knows the pod', async () =>
+    (await cluster.kabuki('route', 'once')).stdout.includes(`${podIpB}:81`)
+  )
   const { nodePort } = (await cluster.get('service', 'once')).spec.ports[0]
   const port = await hostPortOf(cluster, nodePort)
   const read = () =>
@@ -91,7 +108,12 @@ t.test('a NodePort refuses connections from the host until its pod listens', asy
 })
 
 t.test('a NetworkPolicy drops traffic between pods until it is deleted', async () => {
-  const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'closed' }, spec: { podSelector: {} } }
+  const policy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'closed' },
+    spec: { podSelector: {} }
+  }
   fs.writeFileSync(`${folder}/policy.json`, JSON.stringify(policy))
   await cluster.kubectlOk('create', '-f', `${folder}/policy.json`)
   await Promise.all([waitForResponse(podIpB, 'silence'), waitForResponse(serviceIpB, 'silence')])
@@ -101,7 +123,8 @@ t.test('a NetworkPolicy drops traffic between pods until it is deleted', async (
 
 t.test('name lookups need the DNS server but not kube-proxy, and a pod can replace the DNS server', async t => {
   const name = 'b.default.svc.cluster.local'
-  const lookup = async (...pod: string[]) => (await cluster.kubectl('exec', ...pod, '--', 'nslookup', '-type=a', name)).stdout
+  const lookup = async (...pod: string[]) =>
+    (await cluster.kubectl('exec', ...pod, '--', 'nslookup', '-type=a', name)).stdout
   const waitForLookup = (expected: string) =>
     until(`the lookup output contains ${expected}`, async () => (await lookup('a')).includes(expected))
   const setSelector = (selector: object | null) =>
@@ -113,13 +136,28 @@ t.test('name lookups need the DNS server but not kube-proxy, and a pod can repla
   await waitForLookup(serviceIpB)
   await cluster.kabukiOk('chaos', 'resume', '*/kube-proxy')
   const flags = ['--image', registry.image('busybox'), '--overrides={"spec":{"dnsPolicy":"Default"}}']
-  await cluster.kubectlOk('-n', 'kube-system', 'run', 'dns', ...flags, '--', 'sh', '-c', serverScript.replace('8080', '53'))
+  await cluster.kubectlOk(
+    '-n',
+    'kube-system',
+    'run',
+    'dns',
+    ...flags,
+    '--',
+    'sh',
+    '-c',
+    serverScript.replace('8080', '53')
+  )
   await setSelector({ run: 'dns' })
   await until(
     'port 53 is routed to the pod',
-    async () => (await cluster.kubectl('exec', 'a', '--', 'timeout', '2', 'wget', '-qO-', '10.96.0.10:53')).stdout === 'dns\n'
+    async () =>
+      (await cluster.kubectl('exec', 'a', '--', 'timeout', '2', 'wget', '-qO-', '10.96.0.10:53')).stdout === 'dns\n'
   )
-  t.match(await lookup('-n', 'kube-system', 'dns'), serviceIpB, 'queries that the DNS pod forwards do not loop back to the pod')
+  t.match(
+    await lookup('-n', 'kube-system', 'dns'),
+    serviceIpB,
+    'queries that the DNS pod forwards do not loop back to the pod'
+  )
   await setSelector(null)
   await waitForLookup(serviceIpB)
 })
@@ -132,7 +170,9 @@ t.test('a pod address does not respond on a powered-off node, and refuses connec
   await waitForResponse(podIpB, 'Connection refused')
 })
 
-/** Returns a PATH on which `tool` fails if its input mentions `feature`. This imitates a kernel that lacks the feature. */
+/**
+ * Returns a PATH on which `tool` fails if its input mentions `feature`. This imitates a kernel that lacks the feature.
+ */
 function pathWithFailingTool(tool: string, feature: string): string {
   const bin = fs.mkdtempSync(`${folder}/bin-`)
   const script = `#!/bin/sh

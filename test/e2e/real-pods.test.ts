@@ -1,4 +1,5 @@
-// Tests pods under runc. It covers behaviour that only real containers have, which the suite shared by all runtimes leaves out.
+// Tests pods under runc. It covers behaviour that only real containers have, which the suite shared by all runtimes
+// leaves out.
 
 import '../long-only.js'
 import * as fs from 'node:fs'
@@ -48,28 +49,47 @@ t.jobs = 4
 
 void t.test('a container whose executable is missing terminates with StartError', async t => {
   t.equal(await runAndGetLog('absent', { command: ['absent'] }), '')
-  t.match(await waitForState('absent', 'terminated'), { exitCode: 128, reason: 'StartError', message: /executable file not found/ })
+  t.match(await waitForState('absent', 'terminated'), {
+    exitCode: 128,
+    reason: 'StartError',
+    message: /executable file not found/
+  })
 })
 
 void t.test("a privileged pod with host namespaces cannot mount, and cannot see the node's processes", async t => {
   const script = `exec 2>/dev/null; mkdir /m; mount -t tmpfs own /m || echo no mount; unshare -U true || echo no users
     ls /proc/1/root/ || echo no root; ps -o comm | grep -c runc; grep -cE ' (/proc/sys|/sys|/dev/null) [a-z]+ ro' /proc/mounts`
   const container = { ...sh(script), securityContext: { privileged: true } }
-  t.equal(await runAndGetLog('wide', container, { hostPID: true, hostIPC: true, hostNetwork: true }), 'no mount\nno users\nno root\n0\n3\n')
+  t.equal(
+    await runAndGetLog('wide', container, { hostPID: true, hostIPC: true, hostNetwork: true }),
+    'no mount\nno users\nno root\n0\n3\n'
+  )
   t.ok(await waitForEvent('wide', /PrivilegesWithheld.*without SYS_ADMIN, SYS_PTRACE, NET_ADMIN, NET_RAW/))
 })
 
-void t.test("containers share /dev/shm and the PID namespace, and a container's processes end with its main process", async t => {
-  const initContainers = [{ name: 'first', image, ...sh('sleep 1000 & echo left >/dev/shm/file') }]
-  const script = 'cat /dev/shm/file; ps -o comm | grep -c sleep; [ $$$$ != 1 ] && echo shared'
-  t.equal(await runAndGetLog('shared', sh(script), { initContainers, shareProcessNamespace: true }), 'left\n0\nshared\n')
-})
+void t.test(
+  "containers share /dev/shm and the PID namespace, and a container's processes end with its main process",
+  async t => {
+    const initContainers = [{ name: 'first', image, ...sh('sleep 1000 & echo left >/dev/shm/file') }]
+    const script = 'cat /dev/shm/file; ps -o comm | grep -c sleep; [ $$$$ != 1 ] && echo shared'
+    t.equal(
+      await runAndGetLog('shared', sh(script), { initContainers, shareProcessNamespace: true }),
+      'left\n0\nshared\n'
+    )
+  }
+)
 
 void t.test('an exec probe that times out is killed', async t => {
-  await createPod('slow', { command: ['sleep', '1000'], readinessProbe: { exec: sh('sleep 999; true'), periodSeconds: 1000 } })
+  await createPod('slow', {
+    command: ['sleep', '1000'],
+    readinessProbe: { exec: sh('sleep 999; true'), periodSeconds: 1000 }
+  })
   await waitForEvent('slow', /command timed out/)
   t.ok(
-    await until('the probe process has exited', async () => !(await cluster.kubectlOk('exec', 'slow', '--', 'ps')).includes('sleep 999'))
+    await until(
+      'the probe process has exited',
+      async () => !(await cluster.kubectlOk('exec', 'slow', '--', 'ps')).includes('sleep 999')
+    )
   )
 })
 
@@ -85,7 +105,11 @@ void t.test('a container can have a terminal, and stdinOnce closes stdin after t
 
 void t.test('pods with hostUsers: false or a mount at /dev are rejected with an event', async t => {
   await createPod('users', sh('true'), { hostUsers: false })
-  await createPod('devices', { volumeMounts: [{ name: 'own', mountPath: '/dev' }] }, { volumes: [{ name: 'own', emptyDir: {} }] })
+  await createPod(
+    'devices',
+    { volumeMounts: [{ name: 'own', mountPath: '/dev' }] },
+    { volumes: [{ name: 'own', emptyDir: {} }] }
+  )
   t.ok(await waitForEvent('users', /hostUsers: false is not supported/))
   t.ok(await waitForEvent('devices', /cannot mount at \/dev/))
 })

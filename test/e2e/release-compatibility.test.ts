@@ -36,9 +36,13 @@ const baseExports =
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'
 
 t.test('every name that a release exported is still exported', async t => {
-  for (const name of [...baseExports.split(' '), ...laterReleases.flatMap(release => readList(`${release}/exports.txt`))])
+  for (const name of [
+    ...baseExports.split(' '),
+    ...laterReleases.flatMap(release => readList(`${release}/exports.txt`))
+  ])
     t.ok(name in kabuki, name)
-  for (const name of recentReleases.flatMap(release => readList(`${release}/exports-actors.txt`))) t.ok(name in actors, name)
+  for (const name of recentReleases.flatMap(release => readList(`${release}/exports-actors.txt`)))
+    t.ok(name in actors, name)
 })
 
 t.test('every released command and flag still exists', longTestOptions, async t => {
@@ -58,7 +62,11 @@ t.test('every released command and flag still exists', longTestOptions, async t 
   }
 })
 
-async function startWithData(t: Test, prepareData: (folder: string) => unknown, args: readonly string[]): Promise<TestCluster> {
+async function startWithData(
+  t: Test,
+  prepareData: (folder: string) => unknown,
+  args: readonly string[]
+): Promise<TestCluster> {
   const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
   let cluster: TestCluster | undefined
   t.teardown(async () => {
@@ -71,13 +79,26 @@ async function startWithData(t: Test, prepareData: (folder: string) => unknown, 
 }
 
 const startFromDataDir = (t: Test, release: string, args: readonly string[] = []): Promise<TestCluster> =>
-  startWithData(t, folder => execFileSync('tar', ['-xzf', path.join(releasesDir, release, 'data.tar.gz'), '-C', folder]), args)
+  startWithData(
+    t,
+    folder => execFileSync('tar', ['-xzf', path.join(releasesDir, release, 'data.tar.gz'), '-C', folder]),
+    args
+  )
 
 function startFromSnapshot(t: Test, release: string): Promise<TestCluster> {
   const restore = async (folder: string): Promise<void> => {
     const file = path.join(folder, 'state.snap')
     writeFileSync(file, gunzipSync(read(`${release}/state.snap.gz`)))
-    const { code, stderr } = await runNode([command, 'store', 'restore', file, '--data-dir', path.join(folder, 'data'), '--stores', '1'])
+    const { code, stderr } = await runNode([
+      command,
+      'store',
+      'restore',
+      file,
+      '--data-dir',
+      path.join(folder, 'data'),
+      '--stores',
+      '1'
+    ])
     t.equal(code, 0, stderr)
   }
   return startWithData(t, restore, ['--stores', '1'])
@@ -85,18 +106,24 @@ function startFromSnapshot(t: Test, release: string): Promise<TestCluster> {
 
 // Workloads ------------------------------------------------------------------------------------------------
 
-/** Asserts that no workload starts a rollout when the data is opened, or when the workload is replaced unchanged or gets a label. */
+/**
+ * Asserts that no workload starts a rollout when the data is opened, or when the workload is replaced unchanged or gets
+ * a label.
+ */
 async function assertNoRollout(t: Test, cluster: TestCluster, release: string): Promise<void> {
   const client = new kabuki.Client(cluster.kubeconfig)
   t.teardown(() => client.close())
   const list = async (types: readonly string[]): Promise<kabuki.KubernetesObject[]> => {
-    const lists = types.map(type => client.list(path.posix.dirname(type), path.posix.basename(type), { namespace: 'shop' }))
+    const lists = types.map(type =>
+      client.list(path.posix.dirname(type), path.posix.basename(type), { namespace: 'shop' })
+    )
     return (await Promise.all(lists)).flat()
   }
   const workloads = ['apps/v1/Deployment', 'apps/v1/StatefulSet', 'apps/v1/ReplicaSet', 'batch/v1/CronJob']
   const steps: Record<string, (url: string) => unknown> = {
     opening: () => undefined,
-    'a replace': url => until('a replace meets no conflict', async () => client.request('PUT', url, await client.request('GET', url))),
+    'a replace': url =>
+      until('a replace meets no conflict', async () => client.request('PUT', url, await client.request('GET', url))),
     'a label': url => client.request('PATCH', url, { metadata: { labels: { touched: 'yes' } } }, mergePatch)
   }
   for (const [stepName, step] of Object.entries(steps)) {
@@ -109,7 +136,10 @@ async function assertNoRollout(t: Test, cluster: TestCluster, release: string): 
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       // The yearly CronJob may have started a pod since the data was saved.
       .filter(({ metadata }) => !metadata.name?.startsWith('yearly-'))
-      .map(({ kind, metadata, revision }) => `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`)
+      .map(
+        ({ kind, metadata, revision }) =>
+          `${kind} ${metadata.name} ${metadata.uid} ${revision ?? metadata.generation ?? '-'}`
+      )
     t.strictSame(found.sort(), readList(`${release}/workloads.txt`), `no rollout starts after ${stepName}`)
   }
 }
@@ -188,9 +218,17 @@ const expectedByRelease = {
   }
 }
 
-async function assertShopObjects(t: Test, cluster: TestCluster, release: (typeof laterReleases)[number]): Promise<void> {
+async function assertShopObjects(
+  t: Test,
+  cluster: TestCluster,
+  release: (typeof laterReleases)[number]
+): Promise<void> {
   const expected = expectedByRelease[release === 'f9b3146d' ? release : '9facf667']
-  const { items } = await cluster.get('-n', 'shop', 'tills,secrets,configmaps,cronjobs,statefulsets,rolebindings,roles,pvc,pods')
+  const { items } = await cluster.get(
+    '-n',
+    'shop',
+    'tills,secrets,configmaps,cronjobs,statefulsets,rolebindings,roles,pvc,pods'
+  )
   const itemsByName = Object.fromEntries(items.map(item => [`${item.kind}/${item.metadata.name}`, item]))
   t.hasStrict(itemsByName, {
     ...expected.objects,
@@ -210,7 +248,8 @@ async function assertVolumeData(t: Test, cluster: TestCluster): Promise<void> {
   const execInPod = (pod: string, script: string): Promise<string> =>
     until(`${pod} runs`, () => cluster.kubectlOk('-n', 'shop', 'exec', pod, '--', 'sh', '-c', script))
   const script = 'cd /data; cat latest; readlink latest; stat -c "%a %u:%g" books/first books'
-  for (const ordinal of [0, 1]) t.equal(await execInPod(`ledger-${ordinal}`, script), `entry-${ordinal}\nbooks/first\n640 7:8\n755 0:0\n`)
+  for (const ordinal of [0, 1])
+    t.equal(await execInPod(`ledger-${ordinal}`, script), `entry-${ordinal}\nbooks/first\n640 7:8\n755 0:0\n`)
   t.equal(await execInPod('keeper', 'cat /h/note'), 'on-the-node\n')
 }
 
@@ -239,7 +278,9 @@ function listFieldPaths(value: unknown, prefix = ''): string[] {
   if (typeof value !== 'object' || value === null) return [prefix]
   return [
     prefix,
-    ...Object.entries(value).flatMap(([name, child]) => listFieldPaths(child, Array.isArray(value) ? `${prefix}[]` : `${prefix}.${name}`))
+    ...Object.entries(value).flatMap(([name, child]) =>
+      listFieldPaths(child, Array.isArray(value) ? `${prefix}[]` : `${prefix}.${name}`)
+    )
   ]
 }
 

@@ -5,7 +5,11 @@ import { isIP } from 'node:net'
 import { promisify } from 'node:util'
 import { issueCertificate } from '../../lib/io/crypto/node/x509/issuing.js'
 
-export async function writeSelfSigned(files: { key: string; certificate: string }, subject: object, hosts: readonly string[]) {
+export async function writeSelfSigned(
+  files: { key: string; certificate: string },
+  subject: object,
+  hosts: readonly string[]
+) {
   const { keyPem, certPem } = await promisify(issueCertificate)({
     subject,
     names: hosts.map(value => ({ kind: isIP(value) ? 'ip' : 'dns', value })),

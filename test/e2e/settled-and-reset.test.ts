@@ -19,7 +19,12 @@ t.afterEach(() => cluster.reset({ clock: true, faults: true }))
 const { client } = cluster
 const labels = { app: 'a' }
 const readinessProbe = { tcpSocket: { port: 80 }, initialDelaySeconds: 120, successThreshold: 2, periodSeconds: 60 }
-const container = { name: 'a', image: 'example.com/a', readinessProbe, lifecycle: { preStop: { sleep: { seconds: 60 } } } }
+const container = {
+  name: 'a',
+  image: 'example.com/a',
+  readinessProbe,
+  lifecycle: { preStop: { sleep: { seconds: 60 } } }
+}
 const template = { metadata: { labels }, spec: { containers: [container], terminationGracePeriodSeconds: 604_800 } }
 const workload = (kind: string, spec = {}) => ({
   apiVersion: 'apps/v1',
@@ -44,7 +49,10 @@ t.test('check() judges the state after the work that is under way', async t => {
     await new Client(process.env.KUBECONFIG).create(${JSON.stringify(result)})`
   const program = await cluster.run([process.execPath, '--input-type=module', '-e', script])
   t.teardown(() => program.stop())
-  const { text } = await cluster.check({ withinMs: minuteMs, always: { 'nothing is wrong': now => now.find(result) && 'it exists' } })
+  const { text } = await cluster.check({
+    withinMs: minuteMs,
+    always: { 'nothing is wrong': now => now.find(result) && 'it exists' }
+  })
   t.match(text, 'broken: nothing is wrong')
 })
 
@@ -55,7 +63,8 @@ t.test('check() passes on a cluster that never becomes idle, and says so', async
 })
 
 t.test('the kubelet survives a forced deletion of a pod that is already stopping', async t => {
-  const starts = async () => (await client.list('v1', 'Event')).filter(({ message }) => message === 'Starting kubelet.').length
+  const starts = async () =>
+    (await client.list('v1', 'Event')).filter(({ message }) => message === 'Starting kubelet.').length
   const spec = { containers: [{ name: 'a', image: 'example.com/a' }], terminationGracePeriodSeconds: 600 }
   const pod = await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec })
   await cluster.settled()
@@ -73,7 +82,10 @@ t.test('settled() passes the time until the health check that changes a NoExecut
     ['False', ['NoExecute', 'NoSchedule']],
     ['True', []]
   ]) {
-    await client.request('PUT', '/api/v1/nodes/far/status', { ...node, status: { conditions: [{ type: 'Ready', status }] } })
+    await client.request('PUT', '/api/v1/nodes/far/status', {
+      ...node,
+      status: { conditions: [{ type: 'Ready', status }] }
+    })
     await cluster.settled()
     const { taints = [] } = (await client.until(node, Boolean)).spec
     t.strictSame(taints.map(({ effect }) => effect).sort(), effects)
@@ -116,7 +128,10 @@ t.test('settled() advances the clock for minReadySeconds, and reset() can restor
   await cluster.advance(11_000)
   await cluster.settled()
   const [lease] = await client.list('coordination.k8s.io/v1', 'Lease', { namespace: 'kube-node-lease' })
-  t.ok(Date.parse(lease?.spec.renewTime) < Date.now() + minuteMs, 'the node still renews its Lease, because timers keep their durations')
+  t.ok(
+    Date.parse(lease?.spec.renewTime) < Date.now() + minuteMs,
+    'the node still renews its Lease, because timers keep their durations'
+  )
 })
 
 t.test('nodes stay Ready after reset() has set the clock back, whenever their next renewal is due', async t => {
@@ -131,18 +146,28 @@ t.test('nodes stay Ready after reset() has set the clock back, whenever their ne
 
 t.test('work that started before reset() causes no writes after it', async t => {
   await client.create(workload('Deployment', { replicas: 30 }))
-  await client.until({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' } }, current => current?.status?.observedGeneration)
+  await client.until(
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'a' } },
+    current => current?.status?.observedGeneration
+  )
   await cluster.reset()
   await cluster.settled()
   t.strictSame([await pods(), await client.list('apps/v1', 'ReplicaSet')], [[], []])
   t.strictSame(
-    (await cluster.history()).filter(({ changed, resource }) => changed && resource !== 'events' && resource !== 'nodes'),
+    (await cluster.history()).filter(
+      ({ changed, resource }) => changed && resource !== 'events' && resource !== 'nodes'
+    ),
     []
   )
 })
 
 t.test('settled() does not wait for a request that a fault rule holds, and reset() removes the rule', async t => {
-  const rule = await cluster.chaos.api({ targets: ['scheduler'], verb: 'create', resource: 'pods/binding', hold: 'before' })
+  const rule = await cluster.chaos.api({
+    targets: ['scheduler'],
+    verb: 'create',
+    resource: 'pods/binding',
+    hold: 'before'
+  })
   await client.create(workload('StatefulSet'))
   await cluster.settled()
   await rule.held(1, { timeoutMs: 0 })
@@ -155,7 +180,10 @@ t.test('settled() times out while a client keeps writing', async t => {
   const writing = (async () => {
     while (isWriting) await minutesAhead()
   })()
-  await t.rejects(cluster.settled({ quietMs: 1_000, timeoutMs: 0 }), { name: 'TimeoutError', message: /has not settled after 0 s: \w/ })
+  await t.rejects(cluster.settled({ quietMs: 1_000, timeoutMs: 0 }), {
+    name: 'TimeoutError',
+    message: /has not settled after 0 s: \w/
+  })
   await t.rejects(cluster.settled({ quietMs: 1_000, signal: AbortSignal.timeout(10) }), { message: /aborted/ })
   isWriting = false
   await writing
@@ -163,7 +191,11 @@ t.test('settled() times out while a client keeps writing', async t => {
 })
 
 t.test('settled() waits for a program whose child process is using the CPU', { skip: skipUnlessUnixShell }, async t => {
-  const program = await cluster.run(['sh', '-c', '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'])
+  const program = await cluster.run([
+    'sh',
+    '-c',
+    '(i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > {dir}/done); sleep 600'
+  ])
   t.teardown(() => program.stop())
   await cluster.settled({ quietMs: 10 })
   t.ok(existsSync(`${program.dir}/done`))
@@ -175,7 +207,9 @@ t.test('settled() and reset() work with worker threads, stand-ins and three stor
   const fullCluster = await startCluster({ stores: 3, nodes: 2 })
   t.teardown(() => fullCluster.stop())
   const nginx = { name: 'a', image: 'nginx', readinessProbe: { tcpSocket: { port: 80 }, initialDelaySeconds: 60 } }
-  const statefulSet = await fullCluster.client.create(workload('StatefulSet', { template: { ...template, spec: { containers: [nginx] } } }))
+  const statefulSet = await fullCluster.client.create(
+    workload('StatefulSet', { template: { ...template, spec: { containers: [nginx] } } })
+  )
   await fullCluster.settled({ timeoutMs: 50_000 })
   t.equal((await fullCluster.client.read(statefulSet)).status.readyReplicas, 2)
 
@@ -197,14 +231,27 @@ t.test(
   async t => {
     const cache = mkdtempSync(`${tmpdir()}/kabuki-settled-`)
     process.env.XDG_CACHE_HOME = cache
-    const [registry, runcCluster] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
+    const [registry, runcCluster] = await Promise.all([
+      startRegistry(['busybox']),
+      startCluster({ runtime: 'runc', nodes: 1 })
+    ])
     t.teardown(async () => {
       await Promise.all([registry.stop(), runcCluster.stop()])
       rmSync(cache, { recursive: true })
     })
     const command = ['sh', '-c', 'sleep 1; exec httpd -f']
-    const server = { name: 'a', image: registry.image('busybox'), command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 } }
-    const pod = await runcCluster.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
+    const server = {
+      name: 'a',
+      image: registry.image('busybox'),
+      command,
+      readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 }
+    }
+    const pod = await runcCluster.client.create({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'a' },
+      spec: { containers: [server] }
+    })
     await runcCluster.settled({ timeoutMs: minuteMs })
     t.hasStrict((await runcCluster.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
   }
@@ -212,7 +259,8 @@ t.test(
 
 t.test("reset() compacts the store's history from before the previous reset", { skip }, async t => {
   const firstRevision = await cluster.reset()
-  const listAtFirstRevision = () => client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${firstRevision}`)
+  const listAtFirstRevision = () =>
+    client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${firstRevision}`)
   for (let count = 0; count < 1_100; count++) await minutesAhead()
   await cluster.reset()
   await t.resolves(listAtFirstRevision())

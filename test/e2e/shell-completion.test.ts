@@ -22,7 +22,10 @@ const cases = {
 }
 const lines = Object.keys(cases)
 
-/** Types each line and a Tab into a terminal, and prints the last argument that the command gets. zsh provides the terminal. */
+/**
+ * Types each line and a Tab into a terminal, and prints the last argument that the command gets. zsh provides the
+ * terminal.
+ */
 const typeInto = (shell, setup) => `
   zmodload zsh/zpty
   zpty shell ${shell}

@@ -20,7 +20,10 @@ const scenarioByCause = {
 }
 
 function chaosRun(args, input = '') {
-  const { status, stdout } = spawnSync(process.execPath, [command, 'chaos', 'run', ...args, '-o', 'json'], { input, timeout: 1_200_000 })
+  const { status, stdout } = spawnSync(process.execPath, [command, 'chaos', 'run', ...args, '-o', 'json'], {
+    input,
+    timeout: 1_200_000
+  })
   const report = JSON.parse(stdout)
   if (status === 2)
     console.error(
@@ -33,7 +36,10 @@ function chaosRun(args, input = '') {
 
 for (const [cause, scenario] of Object.entries(scenarioByCause))
   t.test(`${scenario} finds ${cause}, and the fixed manifests pass`, { ...options }, async t => {
-    t.strictSame(chaosRun([`examples/mistakes/${cause}.yaml`, '--scenarios', scenario, '--no-patches']).verdict, [1, cause])
+    t.strictSame(chaosRun([`examples/mistakes/${cause}.yaml`, '--scenarios', scenario, '--no-patches']).verdict, [
+      1,
+      cause
+    ])
     t.strictSame(chaosRun([`examples/mistakes/${cause}-fixed.yaml`, '--scenarios', scenario]).verdict, [0])
   })
 
@@ -41,7 +47,11 @@ t.test('piped manifests pass all scenarios, although lost nodes cost calls', { .
   const { verdict, report } = chaosRun(['-'], readFileSync('examples/mistakes/one-replica-fixed.yaml'))
   t.strictSame(verdict, [0])
   t.equal(report.scenarios.length, 10)
-  t.strictSame(report.causes.find(({ id }) => id === 'node-detection').scenarios, ['node-dies', 'node-lost', 'partition'])
+  t.strictSame(report.causes.find(({ id }) => id === 'node-detection').scenarios, [
+    'node-dies',
+    'node-lost',
+    'partition'
+  ])
 })
 
 t.test('a saved scenario gives the same verdict', { ...options }, async t => {
@@ -52,20 +62,30 @@ t.test('a saved scenario gives the same verdict', { ...options }, async t => {
   t.strictSame(chaosRun([path.join(saved, 'pod-dies.yaml')]).verdict, [1, 'one-replica'])
 })
 
-t.test('there is no verdict without manifests, and a Service that selects no pod is a finding', { ...options }, async t => {
-  t.match(chaosRun(['-']), { verdict: [2], report: { errors: [/no manifests in standard input/] } })
-  const misspelled = readFileSync('examples/mistakes/one-replica.yaml', 'utf8').replace('selector: { app: web }', 'selector: { app: wbe }')
-  t.match(chaosRun(['-', '--scenarios', 'pod-dies'], misspelled), {
-    verdict: [1],
-    report: { findings: [{ id: 'dead-service:service/web' }] }
-  })
-})
+t.test(
+  'there is no verdict without manifests, and a Service that selects no pod is a finding',
+  { ...options },
+  async t => {
+    t.match(chaosRun(['-']), { verdict: [2], report: { errors: [/no manifests in standard input/] } })
+    const misspelled = readFileSync('examples/mistakes/one-replica.yaml', 'utf8').replace(
+      'selector: { app: web }',
+      'selector: { app: wbe }'
+    )
+    t.match(chaosRun(['-', '--scenarios', 'pod-dies'], misspelled), {
+      verdict: [1],
+      report: { findings: [{ id: 'dead-service:service/web' }] }
+    })
+  }
+)
 
 t.test('a liveness probe that keeps a slow server from starting is named', { ...options }, async t => {
   for (const name of ['traffic-before-listening', 'traffic-before-listening-fixed']) {
     const manifests = readFileSync(`examples/mistakes/${name}.yaml`, 'utf8')
       .replace('sleep 3', 'sleep 20')
-      .replace(/lifecycle:.*/, 'livenessProbe: { httpGet: { port: 80 }, periodSeconds: 1, terminationGracePeriodSeconds: 1 }')
+      .replace(
+        /lifecycle:.*/,
+        'livenessProbe: { httpGet: { port: 80 }, periodSeconds: 1, terminationGracePeriodSeconds: 1 }'
+      )
     t.strictSame(chaosRun(['-', '--no-patches'], manifests).verdict, [1, 'liveness-probe'], name)
   }
 })
@@ -105,14 +125,18 @@ t.test('a stand-in that cannot start its pod gives way to a simulated container'
     })
 })
 
-t.test('a real failure on threads stays a finding when another pod needs a simulated container', { ...options }, async t => {
-  const manifests = listOf(
-    deployment('limited', { container: { image: 'python', command: ['python', 'app.py'] } }),
-    deployment('crashing', { container: { image: 'busybox', command: ['sh', '-c', 'echo no license; exit 3'] } })
-  )
-  t.match(chaosRun(['-', '--scenarios', 'pod-dies'], manifests).report, {
-    host: 'simulator',
-    findings: [{ id: 'cannot-start:deployment/crashing', evidence: [/no license/] }],
-    objects: [{ status: 'exercised' }, { status: 'broken' }]
-  })
-})
+t.test(
+  'a real failure on threads stays a finding when another pod needs a simulated container',
+  { ...options },
+  async t => {
+    const manifests = listOf(
+      deployment('limited', { container: { image: 'python', command: ['python', 'app.py'] } }),
+      deployment('crashing', { container: { image: 'busybox', command: ['sh', '-c', 'echo no license; exit 3'] } })
+    )
+    t.match(chaosRun(['-', '--scenarios', 'pod-dies'], manifests).report, {
+      host: 'simulator',
+      findings: [{ id: 'cannot-start:deployment/crashing', evidence: [/no license/] }],
+      objects: [{ status: 'exercised' }, { status: 'broken' }]
+    })
+  }
+)

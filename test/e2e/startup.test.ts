@@ -21,7 +21,10 @@ interface UpProcess {
 }
 
 function spawnUp(args: readonly string[], env: Readonly<Record<string, string>> = {}): UpProcess {
-  const child = spawn(process.execPath, [command, 'up', ...args], { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(process.execPath, [command, 'up', ...args], {
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'pipe']
+  })
   t.teardown(() => child.kill('SIGKILL'))
   const output = { stdout: '', stderr: '' }
   child.stdout?.setEncoding('utf8').on('data', text => {
@@ -74,34 +77,51 @@ t.test(
   }
 )
 
-t.test('when three clusters start at once in one directory, one runs and the others report the conflict', { timeout: 300_000 }, async t => {
-  const dataDir = path.join(t.testdir(), 'new')
-  const args = ['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs]
-  const instances = [spawnUp(args), spawnUp(args), spawnUp(args)]
-  await until('every process has started or failed', async () => instances.every(isUpOrFailed))
-  const running = instances.filter(isUp)
-  t.equal(running.length, 1)
-  for (const instance of instances.filter(instance => !isUp(instance)))
-    t.match(await instance.ended, { code: 1, stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})` })
-  t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
-  running[0]?.process.kill()
-  await running[0]?.ended
-})
+t.test(
+  'when three clusters start at once in one directory, one runs and the others report the conflict',
+  { timeout: 300_000 },
+  async t => {
+    const dataDir = path.join(t.testdir(), 'new')
+    const args = ['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs]
+    const instances = [spawnUp(args), spawnUp(args), spawnUp(args)]
+    await until('every process has started or failed', async () => instances.every(isUpOrFailed))
+    const running = instances.filter(isUp)
+    t.equal(running.length, 1)
+    for (const instance of instances.filter(instance => !isUp(instance)))
+      t.match(await instance.ended, {
+        code: 1,
+        stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})`
+      })
+    t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
+    running[0]?.process.kill()
+    await running[0]?.ended
+  }
+)
 
 t.test('kabuki up exits and leaves no files when it is interrupted during startup', { timeout: 300_000 }, async t => {
   const testDir = t.testdir({ temporary: {} })
   const temporary = path.join(testDir, 'temporary')
   const directories = (): string[] => readdirSync(temporary)
   const down = () => runNode([command, 'down', '--data-dir', path.join(temporary, directories()[0] as string)])
-  const providers = [{ kms: { apiVersion: 'v2', name: 'absent', endpoint: `unix://${pathToFileURL(testDir).pathname}/absent.sock` } }]
+  const providers = [
+    { kms: { apiVersion: 'v2', name: 'absent', endpoint: `unix://${pathToFileURL(testDir).pathname}/absent.sock` } }
+  ]
   const typeMeta = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
-  writeFileSync(path.join(testDir, 'kms'), JSON.stringify({ ...typeMeta, resources: [{ resources: ['*.*'], providers }] }))
+  writeFileSync(
+    path.join(testDir, 'kms'),
+    JSON.stringify({ ...typeMeta, resources: [{ resources: ['*.*'], providers }] })
+  )
   const missingKmsArgs = ['--nodes', '0', '--stores', '1', '--encryption-provider-config', path.join(testDir, 'kms')]
   const stopCases: [how: string, code: number, when: string, stop: (instance: UpProcess) => unknown][] = [
     ['Ctrl-C at the first output', 130, 'certificates ready', instance => instance.process.kill('SIGINT')],
     ['Ctrl-C', 130, 'machines started', instance => instance.process.kill('SIGINT')],
     ['SIGTERM', 143, 'machines started', instance => instance.process.kill('SIGTERM')],
-    ['Ctrl-C twice', 130, 'machines started', instance => instance.process.kill('SIGINT') && instance.process.kill('SIGINT')],
+    [
+      'Ctrl-C twice',
+      130,
+      'machines started',
+      instance => instance.process.kill('SIGINT') && instance.process.kill('SIGINT')
+    ],
     ['kabuki down', 1, 'certificates ready', down],
     ['Ctrl-C before etcd responds', 130, 'waiting for etcd', instance => instance.process.kill('SIGINT')],
     ['kabuki down before etcd responds', 1, 'waiting for etcd', down]
@@ -112,7 +132,8 @@ t.test('kabuki up exits and leaves no files when it is interrupted during startu
       continue
     }
     // The cluster never becomes ready, because its etcd server or KMS plugin does not exist.
-    const neverReadyArgs = awaitedOutput === 'waiting for etcd' ? ['--etcd-servers', 'http://127.0.0.1:1'] : missingKmsArgs
+    const neverReadyArgs =
+      awaitedOutput === 'waiting for etcd' ? ['--etcd-servers', 'http://127.0.0.1:1'] : missingKmsArgs
     const args = ['--ephemeral', '--port', String(portStart), ...neverReadyArgs]
     const instance = spawnUp(args, tempFolderEnv(temporary))
     await until(awaitedOutput, async () => instance.output().includes(awaitedOutput))
@@ -143,7 +164,9 @@ t.test(
     })
     for (const [, suggestedCommand] of errorOutput.matchAll(/`(kabuki status[^`]*)`/g))
       t.match(await sh(`${suggestedCommand}`), { code: 0, stdout: /^leaders/m }, `${suggestedCommand}`)
-    await until('the cluster is ready', async () => (await sh('kabuki status --data-dir "$dataDir"')).stdout.includes('store control-0'))
+    await until('the cluster is ready', async () =>
+      (await sh('kabuki status --data-dir "$dataDir"')).stdout.includes('store control-0')
+    )
     t.equal((await sh('kabuki status --all --data-dir "$dataDir" | true')).code, 0)
     t.equal((await sh('kabuki --help | true')).code, 0)
     t.strictSame(

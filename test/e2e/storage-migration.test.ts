@@ -1,4 +1,5 @@
-// Tests that a StorageVersionMigration rewrites stored objects after the encryption key or a CRD's storage version has changed.
+// Tests that a StorageVersionMigration rewrites stored objects after the encryption key or a CRD's storage version has
+// changed.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -26,12 +27,22 @@ async function restartWithKeys(...keyNames: string[]): Promise<void> {
     JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources })
   )
   const flags = [`--encryption-provider-config=${home}/keys.json`]
-  cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated', threads: 'one', dataDir: `${home}/data`, flags })
+  cluster = await startCluster({
+    kubernetesVersion: '1.37',
+    runtime: 'simulated',
+    threads: 'one',
+    dataDir: `${home}/data`,
+    flags
+  })
 }
 
 /** Runs a migration to its end, and returns the message of its final condition. */
 async function migrate(group: string, resource: string, waitMs = 0): Promise<string | undefined> {
-  const base = { apiVersion: 'storagemigration.k8s.io/v1', kind: 'StorageVersionMigration', metadata: { name: '', generateName: 'm-' } }
+  const base = {
+    apiVersion: 'storagemigration.k8s.io/v1',
+    kind: 'StorageVersionMigration',
+    metadata: { name: '', generateName: 'm-' }
+  }
   const migration = await cluster.client.create({ ...base, spec: { resource: { group, resource } } })
   if (waitMs > 0) await cluster.advance(waitMs)
   const finished = await cluster.client.until(
@@ -55,7 +66,11 @@ t.test('the old encryption key can be removed after a migration', { skip, timeou
 
 t.test("a CRD's old stored version is removed only after a successful migration", { timeout: 120_000 }, async t => {
   const { client } = cluster
-  const crd = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition', metadata: { name: 'gears.example.com' } }
+  const crd = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'gears.example.com' }
+  }
   const applyCrd = (storageVersion: string) => {
     const versions = ['v1', 'v2'].map(name => ({
       name,
@@ -63,7 +78,10 @@ t.test("a CRD's old stored version is removed only after a successful migration"
       storage: name === storageVersion,
       schema: { openAPIV3Schema: { type: 'object' } }
     }))
-    return client.apply({ ...crd, spec: { group: 'example.com', scope: 'Namespaced', names: { plural: 'gears', kind: 'Gear' }, versions } })
+    return client.apply({
+      ...crd,
+      spec: { group: 'example.com', scope: 'Namespaced', names: { plural: 'gears', kind: 'Gear' }, versions }
+    })
   }
   await applyCrd('v1')
   const gear = await until('a Gear can be created', () =>
@@ -81,7 +99,10 @@ t.test("a CRD's old stored version is removed only after a successful migration"
   t.strictSame((await client.read(crd)).status.storedVersions, ['v1', 'v2'])
 
   await cluster.chaos.api({ ...migratorPatchRule, fail: 500 })
-  t.strictSame(await Promise.all([1, 2].map(() => migrate('example.com', 'gears'))), ['Migration completed', 'Migration completed'])
+  t.strictSame(await Promise.all([1, 2].map(() => migrate('example.com', 'gears'))), [
+    'Migration completed',
+    'Migration completed'
+  ])
   const { metadata } = await client.read(gear)
   t.not(metadata.resourceVersion, gear.metadata.resourceVersion)
   t.equal(metadata.generation, 1)

@@ -66,7 +66,16 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
     'users.csv': '\uFEFFann-token,ann,1,"devs,system:masters"\r\n'
   })
   const file = (name: string): string => path.join(directory, name)
-  const args = ['--nodes', '1', '--stores', '1', '--image', `lister=${file('lister.mjs')}`, '--token-auth-file', file('users.csv')]
+  const args = [
+    '--nodes',
+    '1',
+    '--stores',
+    '1',
+    '--image',
+    `lister=${file('lister.mjs')}`,
+    '--token-auth-file',
+    file('users.csv')
+  ]
   const cluster = await TestCluster.up({ dataDir: file('data'), args })
   t.teardown(() => cluster.end('SIGKILL'))
   await cluster.kubectlOk('create', 'rolebinding', 'view', '--clusterrole=view', '--serviceaccount=default:default')
@@ -77,11 +86,14 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
       return pattern.test(stdout) && stdout
     })
 
-  await t.test('a module in a pod lists pods with the official client, and sees updates to a mounted ConfigMap', async t => {
-    t.match(await waitForLog('lister', /colour red/), /^pods lister,shell$/m)
-    await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
-    await waitForLog('lister', /colour blue/)
-  })
+  await t.test(
+    'a module in a pod lists pods with the official client, and sees updates to a mounted ConfigMap',
+    async t => {
+      t.match(await waitForLog('lister', /colour red/), /^pods lister,shell$/m)
+      await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
+      await waitForLog('lister', /colour blue/)
+    }
+  )
 
   await t.test('curl in a pod with the view role can list pods but not Secrets', async t => {
     const log = await waitForLog('shell', /"code": ?403/)
@@ -89,20 +101,38 @@ t.test('clients authenticate with tokens from pods, Secrets and a token file', {
     t.match(log, /User \\"system:serviceaccount:default:default\\" cannot list resource \\"secrets\\"/)
   })
 
-  await t.test('a service account Secret gets a working token, and is deleted if its account does not exist', async t => {
-    const token = await until('the token is there', async () => (await cluster.get('secret', 'of-default')).data?.token)
-    const server = await cluster.kubectlOk('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')
-    const whoAmI = (bearerToken: string) => {
-      const connectionArgs = ['--kubeconfig', devNull, '--server', server, '--insecure-skip-tls-verify', '--token', bearerToken]
-      return cluster.kubectl(...connectionArgs, 'auth', 'whoami')
+  await t.test(
+    'a service account Secret gets a working token, and is deleted if its account does not exist',
+    async t => {
+      const token = await until(
+        'the token is there',
+        async () => (await cluster.get('secret', 'of-default')).data?.token
+      )
+      const server = await cluster.kubectlOk('config', 'view', '-o', 'jsonpath={.clusters[0].cluster.server}')
+      const whoAmI = (bearerToken: string) => {
+        const connectionArgs = [
+          '--kubeconfig',
+          devNull,
+          '--server',
+          server,
+          '--insecure-skip-tls-verify',
+          '--token',
+          bearerToken
+        ]
+        return cluster.kubectl(...connectionArgs, 'auth', 'whoami')
+      }
+      const bearerToken = Buffer.from(token, 'base64').toString()
+      t.match(await whoAmI(bearerToken), { code: 0, stdout: /system:serviceaccount:default:default/ })
+      await cluster.kubectlOk('delete', 'secret', 'of-default')
+      t.match(await whoAmI(bearerToken), { code: 1, stderr: /Unauthorized/ })
+      await until('the Secret of the missing account is deleted', async () =>
+        (await cluster.kubectl('get', 'secret', 'of-nobody')).stderr.includes('NotFound')
+      )
+      t.match(
+        await whoAmI('ann-token'),
+        { code: 0, stdout: /ann[\s\S]*system:masters/ },
+        'a user from the token file is authenticated'
+      )
     }
-    const bearerToken = Buffer.from(token, 'base64').toString()
-    t.match(await whoAmI(bearerToken), { code: 0, stdout: /system:serviceaccount:default:default/ })
-    await cluster.kubectlOk('delete', 'secret', 'of-default')
-    t.match(await whoAmI(bearerToken), { code: 1, stderr: /Unauthorized/ })
-    await until('the Secret of the missing account is deleted', async () =>
-      (await cluster.kubectl('get', 'secret', 'of-nobody')).stderr.includes('NotFound')
-    )
-    t.match(await whoAmI('ann-token'), { code: 0, stdout: /ann[\s\S]*system:masters/ }, 'a user from the token file is authenticated')
-  })
+  )
 })

@@ -9,11 +9,16 @@ import { startCluster } from '../../lib/index.js'
 import { skipUnlessLong } from '../long.js'
 import { portStart, until } from './cli-cluster-harness.js'
 
-const missing = ['kube-scheduler', 'kube-controller-manager'].find(program => spawnSync(program, ['--version']).status !== 0)
+const missing = ['kube-scheduler', 'kube-controller-manager'].find(
+  program => spawnSync(program, ['--version']).status !== 0
+)
 const skip = skipUnlessLong || (missing !== undefined && `${missing} is not on the PATH`)
 const waitTimeoutMs = 120_000
 
-/** Starts the program and returns a function that reads its log so far. `--secure-port=0` stops it from listening on any port. */
+/**
+ * Starts the program and returns a function that reads its log so far. `--secure-port=0` stops it from listening on any
+ * port.
+ */
 function startComponent(t: Test, program: string, flags: readonly string[]): () => string {
   const child = spawn(program, [...flags, '--secure-port=0'], { stdio: ['ignore', 'ignore', 'pipe'] })
   t.teardown(() => void child.kill('SIGKILL'))
@@ -47,7 +52,8 @@ t.test(
         `--cluster-signing-cert-file=${file('pki/ca.crt')}`,
         `--cluster-signing-key-file=${file('pki/ca.key')}`,
         `--service-account-private-key-file=${file('pki/sa.key')}`,
-        `--flex-volume-plugin-dir=${file('flex')}` // Without this flag, the controller-manager would create a folder under /usr.
+        // Without this flag, the controller-manager would create a folder under /usr.
+        `--flex-volume-plugin-dir=${file('flex')}`
       ])
     ]
     const labels = { app: 'web' }
@@ -59,7 +65,11 @@ t.test(
       spec: { replicas: 2, selector: { matchLabels: labels }, template }
     }
     await client.create(web)
-    await until('two pods are ready', async () => ((await client.read(web)) as any).status.readyReplicas === 2, waitTimeoutMs)
+    await until(
+      'two pods are ready',
+      async () => ((await client.read(web)) as any).status.readyReplicas === 2,
+      waitTimeoutMs
+    )
     t.strictSame(await leaseNames(), ['kube-controller-manager', 'kube-scheduler'])
     await client.delete(web)
     await until('its pods are collected', async () => (await client.list('v1', 'Pod')).length === 0, waitTimeoutMs)
@@ -68,7 +78,13 @@ t.test(
 )
 
 t.test('options for a disabled component are rejected', { skip }, async t => {
-  await t.rejects(startCluster({ controllerManagers: 0, zones: ['a'] }), /--zones configures .* --controller-managers 0/)
+  await t.rejects(
+    startCluster({ controllerManagers: 0, zones: ['a'] }),
+    /--zones configures .* --controller-managers 0/
+  )
   await t.rejects(startCluster({ controllerManagers: 0, controllers: [] }), /--controllers configures/)
-  await t.rejects(startCluster({ schedulers: 0, schedulerPlugins: [{ name: 'p', url: 'file:///p.js' } as any] }), /schedulers: 0/)
+  await t.rejects(
+    startCluster({ schedulers: 0, schedulerPlugins: [{ name: 'p', url: 'file:///p.js' } as any] }),
+    /schedulers: 0/
+  )
 })

@@ -27,7 +27,11 @@ const deployment = (name: string, replicas: number) => {
   const spec = { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec }
 }
-const budget = (name: string) => ({ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: `${name}-one-at-a-time` } })
+const budget = (name: string) => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: `${name}-one-at-a-time` }
+})
 const hasBudget = (name: string) => client.until(budget(name), found => found !== undefined)
 const lacksBudget = (name: string) => client.until(budget(name), found => found === undefined)
 const reconciler = async (name: string) =>
@@ -78,15 +82,28 @@ t.test('an invalid controller is rejected with a reason, and the existing one ke
     [`${name}, for: 'Pod', ${flow}`, /mine\.ts: `for` must be the kind/],
     [`${name}, ${pods}, watches: [], ${flow}`, /has no field watches/],
     [`${name}, ${pods}`, /needs `\*reconcile/],
-    [`${name}, for: { apiVersion: 'example.com/v1', kind: 'Nope' }, ${flow}`, /no kind Nope in example\.com\/v1.*apply its definition/s],
-    [`${name}, ${pods}, rules: [{ apiGroups: [''], resources: ['pods'], verbs: [] }], ${flow}`, /no controller was added: .*verbs/s],
+    [
+      `${name}, for: { apiVersion: 'example.com/v1', kind: 'Nope' }, ${flow}`,
+      /no kind Nope in example\.com\/v1.*apply its definition/s
+    ],
+    [
+      `${name}, ${pods}, rules: [{ apiGroups: [''], resources: ['pods'], verbs: [] }], ${flow}`,
+      /no controller was added: .*verbs/s
+    ],
     ['machines: {}', /exports a system/]
   ]
   for (const [fields, error] of rows) {
-    const { code, stderr } = await cluster.kabuki('controller', 'add', fileOf(`export default defineController({ ${fields} })`))
+    const { code, stderr } = await cluster.kabuki(
+      'controller',
+      'add',
+      fileOf(`export default defineController({ ${fields} })`)
+    )
     t.match([code, stderr.replace(/\s+/g, ' ')], [1, error], fields)
   }
-  t.match((await cluster.kabuki('controller', 'remove', 'other')).stderr, /no controller "other" was added, only budgets/)
+  t.match(
+    (await cluster.kabuki('controller', 'remove', 'other')).stderr,
+    /no controller "other" was added, only budgets/
+  )
   await client.apply(deployment('refused', 2))
   await hasBudget('refused')
 })
@@ -122,66 +139,79 @@ const widgets = (word: string) => `
     }
   })`
 
-t.test('a controller of a custom kind logs why a reconcile failed, keeps running, and is replaced when added again', { skip }, async t => {
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
-  const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }]
-  const spec = { group: 'example.com', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' }, versions }
-  await client.apply({
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: 'widgets.example.com' },
-    spec
-  })
-  const broken = {
-    clock: /read the real clock \(Date\.now\) at \S*mine\.ts:\d+.*ctx\.nowMs/,
-    endless: /did not return within .* requeueAfterMs/,
-    polling: /did not return within 10000 calls/,
-    unsent: /never waited for client\.delete/,
-    forbidden: /client\.list: secrets is forbidden: User \W+kabuki:controller-widgets/,
-    message: /waited for something other than its client/,
-    map: /called client\.update with an instance of Map in spec/
-  }
-  const good = { ...Widget, metadata: { name: 'good', labels: { is: 'good' } } }
-  await until('widgets are served', () => client.apply([...Object.keys(broken).map(name => ({ ...Widget, metadata: { name } })), good]))
-  await cluster.kabukiOk('controller', 'add', fileOf(widgets('first')))
-  await client.until(good, found => found?.status?.phase === 'first 1')
-  await until('status has the problem', async () =>
-    /^widgets, reconciling default\/clock, /.test(String((await reconciler('widgets')).problem))
-  )
-  const log = readFileSync(path.join(cluster.dataDir, 'logs/controller-widgets/reconciler.log'), 'utf8').split('\n')
-  for (const [name, error] of Object.entries(broken))
-    t.match(
-      log.find(line => line.includes(`widgets, reconciling default/${name}, `)),
-      error
+t.test(
+  'a controller of a custom kind logs why a reconcile failed, keeps running, and is replaced when added again',
+  { skip },
+  async t => {
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+    const versions = [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }]
+    const spec = { group: 'example.com', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' }, versions }
+    await client.apply({
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: 'widgets.example.com' },
+      spec
+    })
+    const broken = {
+      clock: /read the real clock \(Date\.now\) at \S*mine\.ts:\d+.*ctx\.nowMs/,
+      endless: /did not return within .* requeueAfterMs/,
+      polling: /did not return within 10000 calls/,
+      unsent: /never waited for client\.delete/,
+      forbidden: /client\.list: secrets is forbidden: User \W+kabuki:controller-widgets/,
+      message: /waited for something other than its client/,
+      map: /called client\.update with an instance of Map in spec/
+    }
+    const good = { ...Widget, metadata: { name: 'good', labels: { is: 'good' } } }
+    await until('widgets are served', () =>
+      client.apply([...Object.keys(broken).map(name => ({ ...Widget, metadata: { name } })), good])
     )
-  t.equal((await reconciler('widgets')).restarts, 0)
+    await cluster.kabukiOk('controller', 'add', fileOf(widgets('first')))
+    await client.until(good, found => found?.status?.phase === 'first 1')
+    await until('status has the problem', async () =>
+      /^widgets, reconciling default\/clock, /.test(String((await reconciler('widgets')).problem))
+    )
+    const log = readFileSync(path.join(cluster.dataDir, 'logs/controller-widgets/reconciler.log'), 'utf8').split('\n')
+    for (const [name, error] of Object.entries(broken))
+      t.match(
+        log.find(line => line.includes(`widgets, reconciling default/${name}, `)),
+        error
+      )
+    t.equal((await reconciler('widgets')).restarts, 0)
 
-  await cluster.kabukiOk('chaos', 'pause', 'controller-widgets')
-  t.match(await cluster.kabukiOk('controller', 'add', fileOf(widgets('second'))), /^replaced widgets/)
-  await client.until(good, found => found?.status?.phase === 'second 1')
-  await cluster.kabukiOk('clock', 'advance', '61m')
-  await client.until({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'good' } }, found => found?.data.hour === '1')
-})
+    await cluster.kabukiOk('chaos', 'pause', 'controller-widgets')
+    t.match(await cluster.kabukiOk('controller', 'add', fileOf(widgets('second'))), /^replaced widgets/)
+    await client.until(good, found => found?.status?.phase === 'second 1')
+    await cluster.kabukiOk('clock', 'advance', '61m')
+    await client.until(
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'good' } },
+      found => found?.data.hour === '1'
+    )
+  }
+)
 
-t.test("a user's controller survives a cluster restart, and removing one also removes its RBAC objects", { skip }, async t => {
-  t.match(await cluster.kabukiOk('controller', 'remove', 'widgets'), /^removed widgets/)
-  t.equal(await reconciler('widgets'), undefined)
-  const trace = `${cluster.dataDir}/removed.trace`
-  await cluster.kabukiOk('trace', 'save', trace)
-  const history = new ClusterHistory()
-  history.add(new TraceReader().parseChunk(readFileSync(trace, 'utf8')))
-  const displayed = machineListAt(history, history.untilUs).control.map(({ name }) => name)
-  t.strictSame(
-    [displayed.includes('controller-budgets'), displayed.includes('controller-widgets')],
-    [true, false],
-    'the dashboard does not show the removed controller as missing'
-  )
-  t.notMatch(await cluster.kubectlOk('get', 'clusterroles,clusterrolebindings', '-o', 'name'), /controller-widgets/)
-  client.close()
-  await cluster.end()
-  cluster = await TestCluster.up({ args, dataDir: cluster.dataDir })
-  client = new Client(cluster.kubeconfig)
-  await client.apply(deployment('after', 2))
-  await hasBudget('after')
-  t.equal(await reconciler('widgets'), undefined)
-})
+t.test(
+  "a user's controller survives a cluster restart, and removing one also removes its RBAC objects",
+  { skip },
+  async t => {
+    t.match(await cluster.kabukiOk('controller', 'remove', 'widgets'), /^removed widgets/)
+    t.equal(await reconciler('widgets'), undefined)
+    const trace = `${cluster.dataDir}/removed.trace`
+    await cluster.kabukiOk('trace', 'save', trace)
+    const history = new ClusterHistory()
+    history.add(new TraceReader().parseChunk(readFileSync(trace, 'utf8')))
+    const displayed = machineListAt(history, history.untilUs).control.map(({ name }) => name)
+    t.strictSame(
+      [displayed.includes('controller-budgets'), displayed.includes('controller-widgets')],
+      [true, false],
+      'the dashboard does not show the removed controller as missing'
+    )
+    t.notMatch(await cluster.kubectlOk('get', 'clusterroles,clusterrolebindings', '-o', 'name'), /controller-widgets/)
+    client.close()
+    await cluster.end()
+    cluster = await TestCluster.up({ args, dataDir: cluster.dataDir })
+    client = new Client(cluster.kubeconfig)
+    await client.apply(deployment('after', 2))
+    await hasBudget('after')
+    t.equal(await reconciler('widgets'), undefined)
+  }
+)

@@ -43,14 +43,23 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
 
   await t.test('each component runs in its own thread, and a controller without work is not started', async t => {
     const { actors, threads } = await cluster.status()
-    const expected = ['control-0/store', 'control-1/store', 'control-2/store', 'control-0/apiserver', 'control-0/controller-manager']
+    const expected = [
+      'control-0/store',
+      'control-1/store',
+      'control-2/store',
+      'control-0/apiserver',
+      'control-0/controller-manager'
+    ]
     const nodeComponents = [1, 2, 3].flatMap(number => [`worker-${number}/kubelet`, `worker-${number}/kube-proxy`])
     const components = [...expected, 'control-0/scheduler', ...nodeComponents, 'root/fabric']
     const ids = components.map(address => {
       const thread = actors.find(actor => actor.address === address)?.thread
       return threads.find(({ name }) => name === thread)?.threadId
     })
-    t.notOk(ids.includes(undefined), `every component runs: ${components.filter((_, index) => ids[index] === undefined)}`)
+    t.notOk(
+      ids.includes(undefined),
+      `every component runs: ${components.filter((_, index) => ids[index] === undefined)}`
+    )
     t.equal(new Set(ids).size, components.length, 'thread ids are distinct')
     const unnamed = components.filter(address => !threads.some(({ name }) => name === address))
     t.strictSame(unnamed, [], 'each thread has the name of its component')
@@ -161,7 +170,12 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
   await t.test('server-side apply takes over from client-side apply, and removes omitted fields', async t => {
     const apply = (data: object, ...flags: string[]): Promise<string> => {
       const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data }
-      return cluster.kubectlOk('apply', ...flags, '-f', join(t.testdir({ 'map.json': JSON.stringify(map) }), 'map.json'))
+      return cluster.kubectlOk(
+        'apply',
+        ...flags,
+        '-f',
+        join(t.testdir({ 'map.json': JSON.stringify(map) }), 'map.json')
+      )
     }
     await apply({ a: '1', b: '2' })
     await apply({ a: '1', b: '2' }, '--server-side')
@@ -179,14 +193,23 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
       const startedMs = performance.now()
       // Each attempt has its own name, because a failed create may still have taken effect.
       let attempts = 0
-      await until('a write succeeds', () => cluster.kubectlOk('create', 'configmap', `after-${power}-${++attempts}`, '--from-literal=a=b'))
-      t.comment(`writes went on ${Math.round(performance.now() - startedMs)} ms after the kill (kubectl's own time included)`)
-      t.equal((await cluster.kubectl('get', 'configmap', `before-${power}`)).code, 0, 'the acknowledged write is not lost')
+      await until('a write succeeds', () =>
+        cluster.kubectlOk('create', 'configmap', `after-${power}-${++attempts}`, '--from-literal=a=b')
+      )
+      t.comment(
+        `writes went on ${Math.round(performance.now() - startedMs)} ms after the kill (kubectl's own time included)`
+      )
+      t.equal(
+        (await cluster.kubectl('get', 'configmap', `before-${power}`)).code,
+        0,
+        'the acknowledged write is not lost'
+      )
       await assertGearResourceIntact(t, cluster)
       // The member may have won the election that its death caused, so either role is correct.
       const member = await until('the member is back in a later term', async () =>
         (await cluster.status()).actors.find(
-          ({ address, role, term }) => address === leader.address && ['follower', 'leader'].includes(role) && term > leader.term
+          ({ address, role, term }) =>
+            address === leader.address && ['follower', 'leader'].includes(role) && term > leader.term
         )
       )
       t.equal(member.restarts, leader.restarts + 1, 'the member has restarted exactly once')
@@ -230,13 +253,17 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
     await until('its pods run elsewhere', async () => {
       const { items } = await cluster.get('pods', '-l', `app=${deployment}`)
       const elsewhere = items.filter(
-        (pod: any) => pod.spec.nodeName !== victim && pod.status.conditions?.some((c: any) => c.type === 'Ready' && c.status === 'True')
+        (pod: any) =>
+          pod.spec.nodeName !== victim &&
+          pod.status.conditions?.some((c: any) => c.type === 'Ready' && c.status === 'True')
       )
       return elsewhere.length >= 3
     })
     t.match(await until('the NodePort serves the page', fetchFromNodePort), /nginx/i)
     await cluster.kabukiOk('chaos', 'resume', victim)
-    await until(`${victim} is Ready`, async () => /worker-\d +Ready/.test(await cluster.kubectlOk('get', 'node', victim)))
+    await until(`${victim} is Ready`, async () =>
+      /worker-\d +Ready/.test(await cluster.kubectlOk('get', 'node', victim))
+    )
   })
 
   await t.test('no acknowledged write is lost when the process is killed with SIGKILL and restarted', async t => {

@@ -41,7 +41,8 @@ class ReconnectingConnection {
   }
 
   get session(): http2.ClientHttp2Session {
-    if (this.#session === undefined || this.#session.closed || this.#session.destroyed) this.#session = connectHttp2(this.#admin)
+    if (this.#session === undefined || this.#session.closed || this.#session.destroyed)
+      this.#session = connectHttp2(this.#admin)
     return this.#session
   }
 
@@ -99,12 +100,14 @@ class Watcher {
 
   #handleEvent({ type, object }: { type: string; object: any }): void {
     if (object.kind === 'Status') {
-      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
+      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as
+      // expired.
       if (object.code === 410) this.watchErrors.push(`${type}: ${object.message}`)
       return
     }
     const revision = Number(object.metadata.resourceVersion)
-    if (revision <= this.#revision) this.watchErrors.push(`${type} ${object.metadata.name} at ${revision} after ${this.#revision}`)
+    if (revision <= this.#revision)
+      this.watchErrors.push(`${type} ${object.metadata.name} at ${revision} after ${this.#revision}`)
     this.#revision = revision
     this.events.push({ revision, type, name: object.metadata.name })
   }
@@ -175,7 +178,11 @@ const watchActorRef = 'root/watching' as Ref<WatcherActorProtocol>
 
 type Progress = ReturnType<WatcherActorProtocol['progress']>
 
-function waitForActorProgress(description: string, { runtime }: Cluster, condition: (progress: Progress) => boolean): Promise<Progress> {
+function waitForActorProgress(
+  description: string,
+  { runtime }: Cluster,
+  condition: (progress: Progress) => boolean
+): Promise<Progress> {
   return until(description, async () => {
     const progress = await runtime.call(watchActorRef, askTimeoutMs, 'progress')
     return progress.ok && condition(progress.value) && progress.value
@@ -200,19 +207,28 @@ t.test(
   async t => {
     const cluster = await start()
     t.teardown(() => cluster.stop())
-    const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
+    const kabuki = async (...args: string[]): Promise<string> =>
+      (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
     const admin = readKubeconfig(cluster.kubeconfig)
     const connections = Array.from({ length: sessions }, () => new ReconnectingConnection(admin))
     const writerConnection = new ReconnectingConnection(admin)
     const object = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
     t.equal(
-      (await requestOverHttp2(writerConnection.session, { method: 'POST', path: '/api/v1/namespaces', headers: json, body: object }))
-        .status,
+      (
+        await requestOverHttp2(writerConnection.session, {
+          method: 'POST',
+          path: '/api/v1/namespaces',
+          headers: json,
+          body: object
+        })
+      ).status,
       201
     )
     const first = await requestOverHttp2(writerConnection.session, { path: configMaps })
     const from = Number(first.json.metadata.resourceVersion)
-    const watchers = connections.flatMap(connection => Array.from({ length: watchersPerSession }, () => new Watcher(connection, from)))
+    const watchers = connections.flatMap(connection =>
+      Array.from({ length: watchersPerSession }, () => new Watcher(connection, from))
+    )
     const args: WatcherActorArgs = { apiserver: 'control-0/apiserver', namespace, from, watchers: actorWatcherCount }
     await cluster.runtime.startActor(watchActorRef, 'watching', args)
     const informer = startInformer(cluster.kubeconfig)
@@ -238,10 +254,17 @@ t.test(
 
     // The last write may have been a deletion, which returns no revision. One more write gives us the final revision.
     const end = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'end' } })
-    const finalResponse = await requestOverHttp2(writerConnection.session, { method: 'POST', path: configMaps, headers: json, body: end })
+    const finalResponse = await requestOverHttp2(writerConnection.session, {
+      method: 'POST',
+      path: configMaps,
+      headers: json,
+      body: end
+    })
     t.equal(finalResponse.status, 201)
     const lastRevision = Number(finalResponse.json.metadata.resourceVersion)
-    await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= lastRevision))
+    await until('every watcher has seen the last write', async () =>
+      watchers.every(({ revision }) => revision >= lastRevision)
+    )
     t.strictSame(
       watchers.flatMap(({ watchErrors }) => watchErrors),
       [],

@@ -52,7 +52,10 @@ const watcherActor: Actor<WatcherActorProtocol, WatcherActorArgs, WatcherActorSt
       revision: Math.min(...watchers.map(({ revision }) => revision)),
       resumed: watchers.map(({ resumed }) => resumed)
     }),
-    seen: (_ctx, { watchers, faults: violations }) => ({ faults: violations, events: watchers.map(({ events }) => events) })
+    seen: (_ctx, { watchers, faults: violations }) => ({
+      faults: violations,
+      events: watchers.map(({ events }) => events)
+    })
   }
 }
 
@@ -62,8 +65,13 @@ function* watchForever(client: ApiClient, namespace: string, watcher: Watcher, v
     if (opened.ok) {
       watcher.resumed++
       const { source } = opened.value
-      for (let batch = yield* source.next(idleMs); batch.kind === 'items' || batch.kind === 'idle'; batch = yield* source.next(idleMs)) {
-        if (batch.kind === 'items') for (const item of batch.items) recordEvents(watcher, decoder.decode(item), violations)
+      for (
+        let batch = yield* source.next(idleMs);
+        batch.kind === 'items' || batch.kind === 'idle';
+        batch = yield* source.next(idleMs)
+      ) {
+        if (batch.kind === 'items')
+          for (const item of batch.items) recordEvents(watcher, decoder.decode(item), violations)
       }
       source.close()
     }
@@ -76,7 +84,8 @@ function recordEvents(watcher: Watcher, text: string, violations: string[]): voi
     if (line === '') continue
     const { type, object } = JSON.parse(line) as { type: string; object: ApiObject & { code?: number } }
     if (type === 'ERROR') {
-      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as expired.
+      // An API server may reject a watch while it starts or has lost its store, but it must not report the revision as
+      // expired.
       if (object.code === 410) violations.push(line)
       continue
     }
@@ -91,4 +100,6 @@ function recordEvents(watcher: Watcher, text: string, violations: string[]): voi
 const builtinCatalogUrl = new URL('../../bundle/roster.js', import.meta.url).href
 
 export const load: RosterModule['load'] = async name =>
-  name === 'watching' ? (watcherActor as unknown as AnyActor) : ((await import(builtinCatalogUrl)) as RosterModule).load(name)
+  name === 'watching'
+    ? (watcherActor as unknown as AnyActor)
+    : ((await import(builtinCatalogUrl)) as RosterModule).load(name)

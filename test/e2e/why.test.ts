@@ -17,10 +17,18 @@ t.test('an eviction is explained while the whole control plane is down', { timeo
   const created = await cluster.why('pod/web', { namespace: 'kube-public' })
   t.match(created.steps[0], { type: 'write', author: /\(user kubernetes-admin\)$/, text: /created the pod\.$/ })
 
-  await run(kubectlPath(), ['create', 'configmap', 'color', '--kubeconfig', cluster.kubeconfig], kubectlEnv(cluster.dataDir))
+  await run(
+    kubectlPath(),
+    ['create', 'configmap', 'color', '--kubeconfig', cluster.kubeconfig],
+    kubectlEnv(cluster.dataDir)
+  )
   t.equal((await cluster.why('cm/color')).steps[0]?.author, 'kubectl create configmap (user kubernetes-admin)')
   const containers = [{ name: 'main', image: 'busybox', command: ['/bin/absent', 'an-argument'] }]
-  await cluster.client.apply({ ...pod, metadata: { name: 'broken' }, spec: { restartPolicy: 'Never', nodeName: 'worker-2', containers } })
+  await cluster.client.apply({
+    ...pod,
+    metadata: { name: 'broken' },
+    spec: { restartPolicy: 'Never', nodeName: 'worker-2', containers }
+  })
   await cluster.settled()
   const [exit] = (await cluster.why('pod/broken')).steps
   t.match(exit.reason, /^its program could not be started: exec: "\/bin\/absent"/)

@@ -10,7 +10,9 @@ const followers = 'control-1/store,control-2/store'
 function firstEventSince(cluster: Cluster, revision: string) {
   const events = []
   cluster.resultOf(
-    cluster.host.watch(`${configMaps}?watch=1&timeoutSeconds=1&resourceVersion=${revision}`, 5000, event => events.push(event))
+    cluster.host.watch(`${configMaps}?watch=1&timeoutSeconds=1&resourceVersion=${revision}`, 5000, event =>
+      events.push(event)
+    )
   )
   return events[0]
 }
@@ -30,7 +32,8 @@ t.test('without a quorum, the health checks fail, and requests time out', async 
   t.equal(cluster.send('GET', '/readyz').status, 200)
   cluster.inject('kill', followers, { stayDown: true })
   cluster.wait(3)
-  for (const probe of ['readyz', 'livez', 'healthz']) t.match(cluster.send('GET', `/${probe}`).text, /^\[-\]etcd failed/m, probe)
+  for (const probe of ['readyz', 'livez', 'healthz'])
+    t.match(cluster.send('GET', `/${probe}`).text, /^\[-\]etcd failed/m, probe)
   t.hasStrict(cluster.send('GET', '/livez?exclude=etcd'), { status: 200, seconds: 0 })
   t.hasStrict(cluster.send('GET', `${configMaps}?resourceVersion=0`), { status: 200, seconds: 0 })
   t.hasStrict(cluster.send('POST', configMaps, { metadata: { name: 'late' } }), { status: 504, seconds: 34 })
@@ -49,7 +52,9 @@ t.test('without a quorum, watches end after half a minute, and the cache is load
   t.ok(watch.value.ok, 'it ends without an error')
   t.match(cluster.send('GET', `${configMaps}?resourceVersion=0`).text, /storage is \(re\)initializing.*"code":429/)
   t.equal(
-    cluster.resultOf(cluster.host.watch(`${configMaps}?watch=1&resourceVersion=${resourceVersion}`, 5000, () => undefined)).error.code,
+    cluster.resultOf(
+      cluster.host.watch(`${configMaps}?watch=1&resourceVersion=${resourceVersion}`, 5000, () => undefined)
+    ).error.code,
     429
   )
 
@@ -90,7 +95,8 @@ t.test('all informers of a standby scheduler leave a frozen API server within a 
   const local = standby.address.replace('scheduler', 'apiserver')
   const other = local === 'control-0/apiserver' ? 'control-1/apiserver' : 'control-0/apiserver'
   const countWatches = (apiserver: string): number =>
-    cluster.world.client.call(apiserver, 1000, 'watches').value.watches.filter(({ from }) => from === standby.address).length
+    cluster.world.client.call(apiserver, 1000, 'watches').value.watches.filter(({ from }) => from === standby.address)
+      .length
   cluster.wait(1)
   const count = countWatches(local)
   t.ok(count > 5)

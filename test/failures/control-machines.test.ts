@@ -15,7 +15,12 @@ for (const action of ['kill', 'pause', 'partition'])
       const template = { ...podOf('web'), metadata: { labels: { app: 'web' } } }
       const spec = { replicas: 2, selector: { matchLabels: { app: 'web' } }, template }
       const create = () =>
-        cluster.send('POST', '/apis/apps/v1/namespaces/default/replicasets', { metadata: { name: 'web' }, spec }, apiserver)
+        cluster.send(
+          'POST',
+          '/apis/apps/v1/namespaces/default/replicasets',
+          { metadata: { name: 'web' }, spec },
+          apiserver
+        )
       const pods = () => JSON.parse(cluster.send('GET', `${inDefault}/pods`, undefined, apiserver).text).items ?? []
       cluster.wait(5)
       const startedMs = cluster.world.nowMs

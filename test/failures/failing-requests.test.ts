@@ -8,7 +8,10 @@ const small = { nodes: 1, stores: 1 }
 const configMaps = `${inDefault}/configmaps`
 
 function createConfigMaps(cluster: Cluster, count: number): number[] {
-  return Array.from({ length: count }, () => cluster.send('POST', configMaps, { metadata: { generateName: 'a-' } }).status)
+  return Array.from(
+    { length: count },
+    () => cluster.send('POST', configMaps, { metadata: { generateName: 'a-' } }).status
+  )
 }
 
 t.test('requests that flow control rejects are a problem that names the priority level and the client', async t => {
@@ -16,16 +19,26 @@ t.test('requests that flow control rejects are a problem that names the priority
   const problems = followApiServerProblems(cluster)
   const flowControl = '/apis/flowcontrol.apiserver.k8s.io/v1'
   const limited = { nominalConcurrencyShares: 1, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } }
-  cluster.request('POST', `${flowControl}/prioritylevelconfigurations`, { metadata: { name: 'tiny' }, spec: { type: 'Limited', limited } })
+  cluster.request('POST', `${flowControl}/prioritylevelconfigurations`, {
+    metadata: { name: 'tiny' },
+    spec: { type: 'Limited', limited }
+  })
   const subjects = [{ kind: 'Group', group: { name: 'system:authenticated' } }]
   const resourceRules = [{ verbs: ['create'], apiGroups: [''], resources: ['pods'], namespaces: ['default'] }]
-  const spec = { matchingPrecedence: 2, priorityLevelConfiguration: { name: 'tiny' }, rules: [{ subjects, resourceRules }] }
+  const spec = {
+    matchingPrecedence: 2,
+    priorityLevelConfiguration: { name: 'tiny' },
+    rules: [{ subjects, resourceRules }]
+  }
   cluster.request('POST', `${flowControl}/flowschemas`, { metadata: { name: 'all' }, spec })
   cluster.wait(1)
 
   // Administrators are exempt from flow control, so the ReplicaSet controller has to send the requests.
   const template = { ...podOf('web'), metadata: { labels: { app: 'web' } } }
-  const replicaSet = { metadata: { name: 'web' }, spec: { replicas: 60, selector: { matchLabels: { app: 'web' } }, template } }
+  const replicaSet = {
+    metadata: { name: 'web' },
+    spec: { replicas: 60, selector: { matchLabels: { app: 'web' } }, template }
+  }
   cluster.request('POST', '/apis/apps/v1/namespaces/default/replicasets', replicaSet)
   cluster.until('there is a problem', () => problems().length > 0, 10)
   t.match(problems(), [
@@ -46,7 +59,9 @@ t.test('many server errors are a problem, but a few are not', async t => {
   t.strictSame(problems(), [])
   createConfigMaps(cluster, 18)
   cluster.wait(2)
-  t.match(problems(), [{ text: `the API fails requests with 503: heal the fault ${id}`, detail: '20 requests failed.' }])
+  t.match(problems(), [
+    { text: `the API fails requests with 503: heal the fault ${id}`, detail: '20 requests failed.' }
+  ])
   t.match(problems()[0].detail, 'create configmaps: the server is currently unable to handle the request')
   cluster.wait(10)
   t.strictSame(problems(), [])

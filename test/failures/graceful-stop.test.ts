@@ -6,13 +6,18 @@ import { Cluster, conditionOf, inDefault } from './simulated-cluster.js'
 const leaseOf = (cluster: Cluster, component: string) =>
   cluster.get(`/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-${component}`).spec
 const apiAddresses = (cluster: Cluster): string[] =>
-  (cluster.get(`${inDefault}/endpoints/kubernetes`).subsets ?? []).flatMap(({ addresses }) => addresses.map(({ ip }) => ip))
-const storeLeader = (cluster: Cluster) => cluster.host.cluster.parts().find(({ role, leads }) => role === 'store' && leads)?.address
+  (cluster.get(`${inDefault}/endpoints/kubernetes`).subsets ?? []).flatMap(({ addresses }) =>
+    addresses.map(({ ip }) => ip)
+  )
+const storeLeader = (cluster: Cluster) =>
+  cluster.host.cluster.parts().find(({ role, leads }) => role === 'store' && leads)?.address
 
 t.test('a stopped API server refuses requests, and serves its open watches for 60 s', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
   const seen = []
-  const watch = cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, ({ object }) => seen.push(object.metadata.name))
+  const watch = cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, ({ object }) =>
+    seen.push(object.metadata.name)
+  )
   cluster.wait(1)
   const holder = leaseOf(cluster, 'scheduler').holderIdentity
   t.match(cluster.inject('stop', 'control-0/apiserver').done, /^stopping control-0\/apiserver; it stays down until/)
@@ -31,7 +36,10 @@ t.test('a stopped API server refuses requests, and serves its open watches for 6
 t.test('a stopped API server finishes the requests in flight', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1 })
   cluster.inject('api', [], { user: 'system:root', resource: 'configmaps', delay: '3s' })
-  const pending = cluster.host.request({ method: 'POST', path: `${inDefault}/configmaps`, body: { metadata: { name: 'slow' } } }, 9_000)
+  const pending = cluster.host.request(
+    { method: 'POST', path: `${inDefault}/configmaps`, body: { metadata: { name: 'slow' } } },
+    9_000
+  )
   cluster.wait(1)
   t.notOk(pending.done)
   cluster.inject('stop', 'apiserver')
@@ -42,34 +50,43 @@ t.test('a stopped API server fails its readiness check while it tries to leave t
   const cluster = new Cluster({ nodes: 0, stores: 1 })
   cluster.inject('pause', 'store')
   cluster.inject('stop', 'apiserver')
-  t.hasStrict(cluster.send('GET', '/readyz/shutdown'), { status: 500, text: 'internal server error: process is shutting down\n' })
+  t.hasStrict(cluster.send('GET', '/readyz/shutdown'), {
+    status: 500,
+    text: 'internal server error: process is shutting down\n'
+  })
   cluster.wait(21)
   t.throws(() => cluster.send('GET', '/readyz/shutdown'), /unreachable/)
 })
 
-t.test('a stopped API server leaves the Endpoints of the Service kubernetes, and restarts at once when it is resumed', async t => {
-  const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
-  const addressesWithout = (apiserver: string) => {
-    cluster.inject('stop', apiserver)
-    cluster.wait(1)
-    const addresses = apiAddresses(cluster)
-    cluster.inject('resume', apiserver)
-    cluster.wait(1)
-    t.equal(cluster.send('GET', '/readyz', undefined, apiserver).status, 200)
-    return addresses
+t.test(
+  'a stopped API server leaves the Endpoints of the Service kubernetes, and restarts at once when it is resumed',
+  async t => {
+    const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
+    const addressesWithout = (apiserver: string) => {
+      cluster.inject('stop', apiserver)
+      cluster.wait(1)
+      const addresses = apiAddresses(cluster)
+      cluster.inject('resume', apiserver)
+      cluster.wait(1)
+      t.equal(cluster.send('GET', '/readyz', undefined, apiserver).status, 200)
+      return addresses
+    }
+    cluster.until('both servers are listed', () => apiAddresses(cluster).length === 2)
+    const [first, second] = apiAddresses(cluster)
+    t.strictSame(addressesWithout('control-0/apiserver'), [second])
+    t.strictSame(addressesWithout('control-1/apiserver'), [first])
   }
-  cluster.until('both servers are listed', () => apiAddresses(cluster).length === 2)
-  const [first, second] = apiAddresses(cluster)
-  t.strictSame(addressesWithout('control-0/apiserver'), [second])
-  t.strictSame(addressesWithout('control-1/apiserver'), [first])
-})
+)
 
 t.test('a stopped scheduler releases its Lease, and a stopped controller manager does not', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1, schedulers: 2, controllerManagers: 2 })
   const secondsToReplace = (component: string): number => {
     const old = leaseOf(cluster, component).holderIdentity
     cluster.inject('stop', `${component}:leader`)
-    return cluster.until('there is a new holder', () => ![old, '', undefined].includes(leaseOf(cluster, component).holderIdentity))
+    return cluster.until(
+      'there is a new holder',
+      () => ![old, '', undefined].includes(leaseOf(cluster, component).holderIdentity)
+    )
   }
   t.ok(secondsToReplace('scheduler') <= 5)
   t.ok(secondsToReplace('controller-manager') >= 13)

@@ -12,20 +12,26 @@ for (const [component, resource, hitsOn134] of [
     ['1.34', hitsOn134],
     ['1.35', 0]
   ])
-    t.test(`a restarted ${component} of ${kubernetesVersion} ${hits === 0 ? 'cannot' : 'can'} get an old list`, async t => {
-      const cluster = new Cluster({ nodes: 1, stores: 1, kubernetesVersion })
-      cluster.runPod('web')
-      cluster.inject('api', component, { verb: 'list', resource, stale: 1 })
-      cluster.inject('kill', component)
-      cluster.wait(25)
-      const { faults } = cluster.resultOf(cluster.host.faults())
-      t.equal(faults.find(({ fault }) => fault.action === 'api').hits, hits)
-    })
+    t.test(
+      `a restarted ${component} of ${kubernetesVersion} ${hits === 0 ? 'cannot' : 'can'} get an old list`,
+      async t => {
+        const cluster = new Cluster({ nodes: 1, stores: 1, kubernetesVersion })
+        cluster.runPod('web')
+        cluster.inject('api', component, { verb: 'list', resource, stale: 1 })
+        cluster.inject('kill', component)
+        cluster.wait(25)
+        const { faults } = cluster.resultOf(cluster.host.faults())
+        t.equal(faults.find(({ fault }) => fault.action === 'api').hits, hits)
+      }
+    )
 
 function secondsUntilPodRuns(cluster: Cluster, name: string): number {
   cluster.until('the API server is ready', () => cluster.try('GET', '/readyz').ok)
   cluster.createPod(name)
-  return cluster.until('the pod is ready', () => conditionOf(cluster.get(`${inDefault}/pods/${name}`), 'Ready') === 'True')
+  return cluster.until(
+    'the pod is ready',
+    () => conditionOf(cluster.get(`${inDefault}/pods/${name}`), 'Ready') === 'True'
+  )
 }
 
 t.test('components need seconds to recover from a restart of the API server', async t => {

@@ -85,7 +85,9 @@ t.test('a kubelet creates its deleted Lease again, but not while its Node is del
   cluster.request('DELETE', nodePath)
   cluster.until('the Lease is collected', () => !hasLease(), 30)
   const changes = []
-  cluster.host.watch(`${leases}?watch=1&fieldSelector=metadata.name%3Dworker-1`, 60_000, ({ type }) => changes.push(type))
+  cluster.host.watch(`${leases}?watch=1&fieldSelector=metadata.name%3Dworker-1`, 60_000, ({ type }) =>
+    changes.push(type)
+  )
   cluster.wait(30)
   t.strictSame(changes, [])
 })

@@ -26,30 +26,33 @@ for (const component of ['controller-manager', 'scheduler'])
     t.notOk([first, second].includes(holder()), 'advancing the clock passes the time of the Lease')
   })
 
-t.test('a controller manager that was paused past its Lease creates pods beside its successor, and then exits', async t => {
-  const cluster = new Cluster({ nodes: 0, stores: 1, controllerManagers: 2 })
-  const created = []
-  const createReplicaSet = (name: string) => {
-    const template = { ...podOf(name), metadata: { labels: { name } } }
-    const spec = { replicas: 2, selector: { matchLabels: { name } }, template }
-    cluster.request('POST', '/apis/apps/v1/namespaces/default/replicasets', { metadata: { name }, spec })
-    cluster.wait(1)
-    return created.filter(label => label === name).length
+t.test(
+  'a controller manager that was paused past its Lease creates pods beside its successor, and then exits',
+  async t => {
+    const cluster = new Cluster({ nodes: 0, stores: 1, controllerManagers: 2 })
+    const created = []
+    const createReplicaSet = (name: string) => {
+      const template = { ...podOf(name), metadata: { labels: { name } } }
+      const spec = { replicas: 2, selector: { matchLabels: { name } }, template }
+      cluster.request('POST', '/apis/apps/v1/namespaces/default/replicasets', { metadata: { name }, spec })
+      cluster.wait(1)
+      return created.filter(label => label === name).length
+    }
+    cluster.host.watch(
+      `${inDefault}/pods?watch=1`,
+      600_000,
+      ({ type, object }) => type === 'ADDED' && created.push(object.metadata.labels.name)
+    )
+    t.equal(createReplicaSet('before'), 2)
+    const old = leaseOf(cluster, 'controller-manager').holderIdentity
+    cluster.inject('pause', old, { forMs: 30_000 })
+    cluster.wait(31)
+    t.not(leaseOf(cluster, 'controller-manager').holderIdentity, old)
+    t.ok(createReplicaSet('during') > 2)
+    cluster.wait(10)
+    t.equal(createReplicaSet('after'), 2)
   }
-  cluster.host.watch(
-    `${inDefault}/pods?watch=1`,
-    600_000,
-    ({ type, object }) => type === 'ADDED' && created.push(object.metadata.labels.name)
-  )
-  t.equal(createReplicaSet('before'), 2)
-  const old = leaseOf(cluster, 'controller-manager').holderIdentity
-  cluster.inject('pause', old, { forMs: 30_000 })
-  cluster.wait(31)
-  t.not(leaseOf(cluster, 'controller-manager').holderIdentity, old)
-  t.ok(createReplicaSet('during') > 2)
-  cluster.wait(10)
-  t.equal(createReplicaSet('after'), 2)
-})
+)
 
 t.test('a fault that targets the leader waits until the old Lease has expired', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1 })
@@ -80,8 +83,15 @@ for (const [component, source] of [
     cluster.advanceClock(5)
     cluster.wait(1)
     t.not(holder(), first)
-    const { items } = cluster.get(`/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name=kube-${component}`)
-    const common = { type: 'Normal', reason: 'LeaderElection', source: { component: source }, involvedObject: { kind: 'Lease' } }
+    const { items } = cluster.get(
+      `/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name=kube-${component}`
+    )
+    const common = {
+      type: 'Normal',
+      reason: 'LeaderElection',
+      source: { component: source },
+      involvedObject: { kind: 'Lease' }
+    }
     t.hasStrict(
       items,
       [first, holder()].map(identity => ({ ...common, message: `${identity} became leader` }))

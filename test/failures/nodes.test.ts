@@ -12,7 +12,8 @@ t.test('a terminating pod on a dead node loses its readiness, and its quota at t
   const usedPods = () => cluster.get(quota).status?.used?.pods
   cluster.request('POST', `${inDefault}/resourcequotas`, { metadata: { name: 'tight' }, spec: { hard: { pods: '2' } } })
   cluster.until('the quota has a status', usedPods)
-  for (const name of ['stuck', 'forced']) cluster.runPod(name, { nodeName: 'worker-1', terminationGracePeriodSeconds: 2 })
+  for (const name of ['stuck', 'forced'])
+    cluster.runPod(name, { nodeName: 'worker-1', terminationGracePeriodSeconds: 2 })
   cluster.inject('kill', 'worker-1', { stayDown: true })
   for (const name of ['stuck', 'forced']) cluster.request('DELETE', `${inDefault}/pods/${name}`)
   cluster.until('the node is lost', () => cluster.nodeStatus('worker-1') === 'Unknown')
@@ -57,7 +58,10 @@ t.test('a node whose clock steps back is Unknown after one grace period, and the
   t.notOk(statuses.has('Unknown'), 'it stays Ready with its wrong clock')
 })
 
-/** Creates a node that has no kubelet, and is Ready for one grace period. Then force-deletes a pod whose volume is in use there. */
+/**
+ * Creates a node that has no kubelet, and is Ready for one grace period. Then force-deletes a pod whose volume is in
+ * use there.
+ */
 function abandonVolume(cluster: Cluster): () => boolean {
   const storage = '/apis/storage.k8s.io/v1'
   const driver = 'disks.example.com'
@@ -98,7 +102,9 @@ t.test('the out-of-service taint frees a volume whose pod is already gone', asyn
   const cluster = new Cluster({ nodes: 0, stores: 1 })
   const isAttached = abandonVolume(cluster)
   t.ok(isAttached())
-  cluster.request('PATCH', '/api/v1/nodes/far', { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } })
+  cluster.request('PATCH', '/api/v1/nodes/far', {
+    spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] }
+  })
   cluster.wait(1)
   t.notOk(isAttached())
 })
@@ -138,7 +144,10 @@ t.test('a Service gets a warning at each sync that skips a pod on a deleted node
   const warnings = () => cluster.get(`${inDefault}/events?fieldSelector=reason%3DFailedToUpdateEndpointSlices`).items
   const label = labels => cluster.request('PATCH', `${inDefault}/pods/web`, { metadata: { labels } })
   cluster.runPod('web', { nodeName: 'worker-1' })
-  cluster.request('POST', `${inDefault}/services`, { metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } })
+  cluster.request('POST', `${inDefault}/services`, {
+    metadata: { name: 'web' },
+    spec: { selector: { app: 'web' }, ports: [{ port: 80 }] }
+  })
   cluster.request('DELETE', '/api/v1/nodes/worker-1')
   cluster.wait(1)
   label({ app: 'web' })
@@ -166,17 +175,20 @@ for (const [kubernetesVersion, hits] of [
   ['1.34', 1],
   ['1.35', 0]
 ])
-  t.test(`a restarted kubelet of ${kubernetesVersion} ${hits === 0 ? 'cannot' : 'can'} get an old list of pods`, async t => {
-    const cluster = new Cluster({ nodes: 1, stores: 1, kubernetesVersion })
-    cluster.runPod('old')
-    const asOf = Number(cluster.get(`${inDefault}/pods/old`).metadata.resourceVersion)
-    cluster.request('DELETE', `${inDefault}/pods/old?gracePeriodSeconds=0`)
-    cluster.inject('api', 'worker-1/kubelet', { verb: 'list', resource: 'pods', asOf })
-    cluster.inject('kill', 'worker-1/kubelet')
-    cluster.wait(3)
-    const { faults } = cluster.resultOf(cluster.host.faults())
-    t.equal(faults.find(({ fault }) => fault.action === 'api').hits, hits)
-  })
+  t.test(
+    `a restarted kubelet of ${kubernetesVersion} ${hits === 0 ? 'cannot' : 'can'} get an old list of pods`,
+    async t => {
+      const cluster = new Cluster({ nodes: 1, stores: 1, kubernetesVersion })
+      cluster.runPod('old')
+      const asOf = Number(cluster.get(`${inDefault}/pods/old`).metadata.resourceVersion)
+      cluster.request('DELETE', `${inDefault}/pods/old?gracePeriodSeconds=0`)
+      cluster.inject('api', 'worker-1/kubelet', { verb: 'list', resource: 'pods', asOf })
+      cluster.inject('kill', 'worker-1/kubelet')
+      cluster.wait(3)
+      const { faults } = cluster.resultOf(cluster.host.faults())
+      t.equal(faults.find(({ fault }) => fault.action === 'api').hits, hits)
+    }
+  )
 
 for (const [kubernetesVersion, isMarked] of [
   ['1.34', true],

@@ -1,4 +1,5 @@
-// Runs the probes of `npm run compare -- faults` in the simulator, and expects the results that were recorded on upstream.
+// Runs the probes of `npm run compare -- faults` in the simulator, and expects the results that were recorded on
+// upstream.
 
 import '../slow.js'
 import t from 'tap'
@@ -15,5 +16,9 @@ const seeds: Readonly<Record<string, number>> = { 'kubelet, partition': 6 }
 
 for (const experiment of experiments.filter(SimulatedPlane.canRun))
   t.test(`clients see what they see on upstream: ${experiment.name}`, async t => {
-    checkProbes(t, experiment.name, await Probes.run(experiment, new SimulatedPlane(experiment, seeds[experiment.name] ?? 1)))
+    checkProbes(
+      t,
+      experiment.name,
+      await Probes.run(experiment, new SimulatedPlane(experiment, seeds[experiment.name] ?? 1))
+    )
   })

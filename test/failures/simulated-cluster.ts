@@ -1,4 +1,5 @@
-// A whole cluster in the simulator, as a client sees it while things fail. The tests in this folder expect what Kubernetes 1.34 does.
+// A whole cluster in the simulator, as a client sees it while things fail. The tests in this folder expect what
+// Kubernetes 1.34 does.
 
 import { SimulatedHost } from '../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
 import { clusterActors } from '../../lib/hosts/simulator/node/cluster-seed.js'
@@ -9,7 +10,8 @@ import type { HistoryRecord } from '../../lib/runtime/trace/index.js'
 export const inDefault = '/api/v1/namespaces/default'
 const requestTimeoutMs = 90_000
 
-export const conditionOf = (object, type: string) => object.status?.conditions?.find(condition => condition.type === type)?.status
+export const conditionOf = (object, type: string) =>
+  object.status?.conditions?.find(condition => condition.type === type)?.status
 
 export class Cluster {
   readonly host: SimulatedHost
@@ -36,7 +38,8 @@ export class Cluster {
   }
 
   resultOf(pending) {
-    if (!this.world.runUntil(() => pending.done, this.world.nowMs + 2 * requestTimeoutMs)) throw new Error('there is no result')
+    if (!this.world.runUntil(() => pending.done, this.world.nowMs + 2 * requestTimeoutMs))
+      throw new Error('there is no result')
     if (pending.error !== undefined) throw new Error(pending.error)
     return pending.value
   }
@@ -122,5 +125,11 @@ export function followApiServerProblems(cluster: Cluster) {
       if (publisher === address) facts = published
     }
   }
-  return () => problemsOf({ components: [{ address, actor: 'apiserver', state: 'running', facts }], cuts: [], slowMs: {}, objects: [] })
+  return () =>
+    problemsOf({
+      components: [{ address, actor: 'apiserver', state: 'running', facts }],
+      cuts: [],
+      slowMs: {},
+      objects: []
+    })
 }

@@ -10,18 +10,31 @@ const isTainted = (cluster: Cluster, name: string, effect = 'NoExecute'): boolea
 const report = (cluster: Cluster, name: string, status: string) =>
   cluster.request('PATCH', `/api/v1/nodes/${name}/status`, { status: { conditions: [{ type: 'Ready', status }] } })
 const setTaints = (cluster: Cluster, ...keys: string[]) =>
-  cluster.request('PATCH', '/api/v1/nodes/worker-1', { spec: { taints: keys.map(key => ({ key, effect: 'NoExecute' })) } })
+  cluster.request('PATCH', '/api/v1/nodes/worker-1', {
+    spec: { taints: keys.map(key => ({ key, effect: 'NoExecute' })) }
+  })
 const tolerating = (seconds: Record<string, number>) => ({
   nodeName: 'worker-1',
-  tolerations: Object.entries(seconds).map(([key, tolerationSeconds]) => ({ key, effect: 'NoExecute', tolerationSeconds }))
+  tolerations: Object.entries(seconds).map(([key, tolerationSeconds]) => ({
+    key,
+    effect: 'NoExecute',
+    tolerationSeconds
+  }))
 })
 const exists = (cluster: Cluster, name: string): boolean => cluster.try('GET', `${inDefault}/pods/${name}`).ok
-const evictionEvents = (cluster: Cluster) => cluster.get(`${inDefault}/events?fieldSelector=reason%3DTaintManagerEviction`).items
+const evictionEvents = (cluster: Cluster) =>
+  cluster.get(`${inDefault}/events?fieldSelector=reason%3DTaintManagerEviction`).items
 
 /** Creates a node without a kubelet, and returns just after the health check that registers it. */
 function addNode(cluster: Cluster, name: string, labels = {}): void {
-  cluster.request('POST', '/api/v1/nodes', { metadata: { name, labels }, status: { conditions: [{ type: 'Ready', status: 'True' }] } })
-  cluster.until('the node is registered', () => cluster.get(`/api/v1/events?fieldSelector=involvedObject.name%3D${name}`).items.length > 0)
+  cluster.request('POST', '/api/v1/nodes', {
+    metadata: { name, labels },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] }
+  })
+  cluster.until(
+    'the node is registered',
+    () => cluster.get(`/api/v1/events?fieldSelector=involvedObject.name%3D${name}`).items.length > 0
+  )
 }
 
 t.test('the NoExecute taint follows a report at the next health check, and the NoSchedule taint at once', async t => {
@@ -44,7 +57,9 @@ t.test('pods stay Ready on a node that reports False, also when it then becomes 
   const cluster = new Cluster(small)
   addNode(cluster, 'far')
   cluster.createPod('web', { nodeName: 'far' })
-  cluster.request('PATCH', `${inDefault}/pods/web/status`, { status: { conditions: [{ type: 'Ready', status: 'True' }] } })
+  cluster.request('PATCH', `${inDefault}/pods/web/status`, {
+    status: { conditions: [{ type: 'Ready', status: 'True' }] }
+  })
   report(cluster, 'far', 'False')
   cluster.until('the node is Unknown', () => cluster.nodeStatus('far') === 'Unknown')
   cluster.wait(6)
@@ -52,27 +67,34 @@ t.test('pods stay Ready on a node that reports False, also when it then becomes 
   t.strictSame(cluster.get('/api/v1/events?fieldSelector=reason%3DNodeNotReady').items, [])
 })
 
-t.test('when a node returns after all were down, the others get new grace periods and are tainted 10 s later', async t => {
-  const cluster = new Cluster({ nodes: 0, stores: 1 })
-  for (const name of ['a', 'b']) addNode(cluster, name)
-  for (const name of ['a', 'b']) report(cluster, name, 'False')
-  cluster.wait(35)
-  t.notOk(isTainted(cluster, 'b'))
-  report(cluster, 'a', 'True')
-  const seconds = cluster.until('the other node is tainted', () => isTainted(cluster, 'b'))
-  t.ok(seconds >= 10 && seconds <= 15.5, `${seconds} s`)
-  cluster.wait(25)
-  t.equal(cluster.nodeStatus('b'), 'False', 'it is not yet Unknown, although its last report is 70 s old')
-})
+t.test(
+  'when a node returns after all were down, the others get new grace periods and are tainted 10 s later',
+  async t => {
+    const cluster = new Cluster({ nodes: 0, stores: 1 })
+    for (const name of ['a', 'b']) addNode(cluster, name)
+    for (const name of ['a', 'b']) report(cluster, name, 'False')
+    cluster.wait(35)
+    t.notOk(isTainted(cluster, 'b'))
+    report(cluster, 'a', 'True')
+    const seconds = cluster.until('the other node is tainted', () => isTainted(cluster, 'b'))
+    t.ok(seconds >= 10 && seconds <= 15.5, `${seconds} s`)
+    cluster.wait(25)
+    t.equal(cluster.nodeStatus('b'), 'False', 'it is not yet Unknown, although its last report is 70 s old')
+  }
+)
 
 t.test('a node with the label exclude-disruption does not count in its zone', async t => {
   const cluster = new Cluster(small)
-  cluster.request('PATCH', '/api/v1/nodes/worker-2', { metadata: { labels: { 'node.kubernetes.io/exclude-disruption': '' } } })
+  cluster.request('PATCH', '/api/v1/nodes/worker-2', {
+    metadata: { labels: { 'node.kubernetes.io/exclude-disruption': '' } }
+  })
   cluster.inject('kill', 'worker-1', { stayDown: true })
   cluster.until('the node is lost', () => cluster.nodeStatus('worker-1') === 'Unknown')
   cluster.wait(20)
   t.notOk(isTainted(cluster, 'worker-1'), 'all nodes that count are down')
-  cluster.request('PATCH', '/api/v1/nodes/worker-1', { metadata: { labels: { 'node.kubernetes.io/exclude-disruption': '' } } })
+  cluster.request('PATCH', '/api/v1/nodes/worker-1', {
+    metadata: { labels: { 'node.kubernetes.io/exclude-disruption': '' } }
+  })
   cluster.until('an excluded node is tainted', () => isTainted(cluster, 'worker-1'), 20)
 })
 

@@ -12,7 +12,8 @@ const namesOf = ({ items }): string[] => items.map(({ metadata }) => metadata.na
 
 /** Reads the first page of a list of `a`, `b` and `c`, and then changes the rest. */
 function startList(cluster: Cluster) {
-  for (const name of ['a', 'b', 'c']) cluster.request('POST', configMaps, { metadata: { name, labels: { ours: 'yes' } } })
+  for (const name of ['a', 'b', 'c'])
+    cluster.request('POST', configMaps, { metadata: { name, labels: { ours: 'yes' } } })
   const { metadata } = cluster.get(`${ours}&limit=1`)
   cluster.request('DELETE', `${configMaps}/b`)
   cluster.request('PATCH', `${configMaps}/c`, { metadata: { labels: { ours: null } } })
@@ -62,7 +63,11 @@ t.test('the periodic compaction expires a list after five to ten minutes', async
   t.equal(cluster.send('GET', unchanged).status, 410, 'even if the kind has not changed')
   const expired = JSON.parse(cluster.send('GET', nextPage).text)
   t.match(expired, { code: 410, reason: 'Expired', message: /The provided continue parameter is too old/ })
-  t.strictSame(listedNames(cluster, `${ours}&continue=${expired.metadata.continue}`), ['d'], 'the new token continues at the latest state')
+  t.strictSame(
+    listedNames(cluster, `${ours}&continue=${expired.metadata.continue}`),
+    ['d'],
+    'the new token continues at the latest state'
+  )
 })
 
 t.test('an exact list waits 3 s for a future version', async t => {
@@ -76,7 +81,9 @@ function watchNothing(cluster: Cluster, timeoutSeconds: number): string[] {
   const types = []
   const { resourceVersion } = cluster.get(`${inDefault}/configmaps`).metadata
   const query = `fieldSelector=metadata.name%3Dnone&allowWatchBookmarks=true&resourceVersion=${resourceVersion}`
-  cluster.host.watch(`${inDefault}/configmaps?watch=1&timeoutSeconds=${timeoutSeconds}&${query}`, 900_000, ({ type }) => types.push(type))
+  cluster.host.watch(`${inDefault}/configmaps?watch=1&timeoutSeconds=${timeoutSeconds}&${query}`, 900_000, ({ type }) =>
+    types.push(type)
+  )
   cluster.wait(1)
   return types
 }

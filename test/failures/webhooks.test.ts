@@ -2,33 +2,43 @@
 
 import '../slow.js'
 import t from 'tap'
-import { addDeadWebhook, Cluster, conditionOf, followApiServerProblems, inDefault, removeDeadWebhook } from './simulated-cluster.js'
+import {
+  addDeadWebhook,
+  Cluster,
+  conditionOf,
+  followApiServerProblems,
+  inDefault,
+  removeDeadWebhook
+} from './simulated-cluster.js'
 
 const small = { nodes: 2, stores: 1 }
 
 for (const kind of ['validating', 'mutating'])
-  t.test(`a dead ${kind} webhook on Leases stops the leaders and the nodes' heartbeats until it is deleted`, async t => {
-    const cluster = new Cluster(small)
-    const problems = followApiServerProblems(cluster)
-    const renewals = () => cluster.get('/apis/coordination.k8s.io/v1/leases').items.map(({ spec }) => spec.renewTime)
-    addDeadWebhook(cluster, ['leases'], kind)
-    cluster.wait(1)
-    const before = renewals()
-    cluster.wait(30)
-    cluster.createPod('web')
-    cluster.wait(5)
-    t.strictSame(renewals(), before)
-    t.equal(cluster.get(`${inDefault}/pods/web`).spec.nodeName, undefined, 'no scheduler leads')
-    t.equal(problems().length, 1)
-    t.match(problems()[0].text, /^webhook dead\.example\.com rejects the components' writes to leases/)
-    t.match(problems()[0].text, `\`kubectl delete ${kind}webhookconfiguration dead\``)
-    t.match(problems()[0].detail, 'failed calling webhook')
+  t.test(
+    `a dead ${kind} webhook on Leases stops the leaders and the nodes' heartbeats until it is deleted`,
+    async t => {
+      const cluster = new Cluster(small)
+      const problems = followApiServerProblems(cluster)
+      const renewals = () => cluster.get('/apis/coordination.k8s.io/v1/leases').items.map(({ spec }) => spec.renewTime)
+      addDeadWebhook(cluster, ['leases'], kind)
+      cluster.wait(1)
+      const before = renewals()
+      cluster.wait(30)
+      cluster.createPod('web')
+      cluster.wait(5)
+      t.strictSame(renewals(), before)
+      t.equal(cluster.get(`${inDefault}/pods/web`).spec.nodeName, undefined, 'no scheduler leads')
+      t.equal(problems().length, 1)
+      t.match(problems()[0].text, /^webhook dead\.example\.com rejects the components' writes to leases/)
+      t.match(problems()[0].text, `\`kubectl delete ${kind}webhookconfiguration dead\``)
+      t.match(problems()[0].detail, 'failed calling webhook')
 
-    removeDeadWebhook(cluster, kind)
-    cluster.wait(1)
-    t.strictSame(problems(), [])
-    cluster.until('the pod is ready', () => conditionOf(cluster.get(`${inDefault}/pods/web`), 'Ready') === 'True', 30)
-  })
+      removeDeadWebhook(cluster, kind)
+      cluster.wait(1)
+      t.strictSame(problems(), [])
+      cluster.until('the pod is ready', () => conditionOf(cluster.get(`${inDefault}/pods/web`), 'Ready') === 'True', 30)
+    }
+  )
 
 t.test("a webhook's effect on components is reported before its effect on users, and only while it lasts", async t => {
   const cluster = new Cluster(small)

@@ -17,7 +17,11 @@ t.test('released fault names keep their meaning, so existing seeds generate the 
 t.test('each fault that a command can generate has a catalogue name, with four known exceptions', async t => {
   const known = [...catalogue.map(({ name }) => name), 'kill --power']
   const others = new Set(faultListsByCommand.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
-  t.strictSame([...others], ['clock-jump', 'clock-drift', 'loseFiles', 'strand'], 'only these four faults are missing from the catalogue')
+  t.strictSame(
+    [...others],
+    ['clock-jump', 'clock-drift', 'loseFiles', 'strand'],
+    'only these four faults are missing from the catalogue'
+  )
   for (const supported of faultListsByCommand.slice(1))
     t.strictSame(new Set(read(catalogueNamesOf(supported).join(','), supported)), new Set(supported))
 })

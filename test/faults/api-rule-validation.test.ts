@@ -36,7 +36,10 @@ t.test('an API rule with invalid or contradictory options is rejected', async t 
 
 t.test('an API rule is described by an English sentence', async t => {
   for (const [rule, sentence] of [
-    [{ user: 'ann', verb: 'create', resource: 'configmaps', fail: 500, times: 1 }, 'one request (create configmaps) of ann fail with 500'],
+    [
+      { user: 'ann', verb: 'create', resource: 'configmaps', fail: 500, times: 1 },
+      'one request (create configmaps) of ann fail with 500'
+    ],
     [
       { resource: 'widgets.example.com/status', nth: 3, hold: 'after' },
       'request 3 (widgets.example.com/status) of everybody wait after the commit'
@@ -46,7 +49,10 @@ t.test('an API rule is described by an English sentence', async t => {
     [{ asOf: 7 }, 'lists of everybody show the state at revision 7'],
     [{ targets: ['scheduler'], hold: 'after', delay: '2s' }, 'requests of scheduler be answered 2s late'],
     [{ targets: ['scheduler'], watch: 'hold', delay: '2s' }, 'watches of scheduler be 2s late'],
-    [{ group: 'devs', share: '30%', seed: 7, stale: 2 }, 'lists of the group devs, with a probability of 30%, lack the last 2 changes']
+    [
+      { group: 'devs', share: '30%', seed: 7, stale: 2 },
+      'lists of the group devs, with a probability of 30%, lack the last 2 changes'
+    ]
   ] as const)
     t.equal(describeFault(read(rule)), `You make ${sentence}`)
 })

@@ -1,4 +1,5 @@
-// Checks the effect of every fault on pods in the simulator. test/e2e/fault-effects.test.ts does so for the runtimes on threads.
+// Checks the effect of every fault on pods in the simulator. test/e2e/fault-effects.test.ts does so for the runtimes on
+// threads.
 
 import t from 'tap'
 import { catalogue } from '../../lib/faults/index.js'
@@ -24,7 +25,12 @@ t.test('each fault shows its effect, is rejected, or warns', t =>
 )
 
 t.test('an injection that breaks does not count as a rejection', async t => {
-  const cell = { name: 'pause', target: 'pod', variant: { on: {} }, fault: { action: 'pause', targets: ['pod/victim'] } } as const
+  const cell = {
+    name: 'pause',
+    target: 'pod',
+    variant: { on: {} },
+    fault: { action: 'pause', targets: ['pod/victim'] }
+  } as const
   const testbed = { clear: () => undefined, backend: { inject: () => Promise.reject(new Error('timed out')) } }
   await t.rejects(
     runCell(cell, async () => testbed as never, undefined),

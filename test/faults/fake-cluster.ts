@@ -22,7 +22,11 @@ const component = (address: string, overrides: Partial<ComponentInfo> = {}): Com
 })
 
 const controller = (machine: string, name: string, overrides: Partial<ComponentInfo>): ComponentInfo =>
-  component(`${machine}/${name}`, { thread: `${machine}/controller-manager`, manager: `${machine}/controller-manager`, ...overrides })
+  component(`${machine}/${name}`, {
+    thread: `${machine}/controller-manager`,
+    manager: `${machine}/controller-manager`,
+    ...overrides
+  })
 
 const pod = (namespace: string, name: string, labels: Record<string, string>): PodInfo => ({
   namespace,
@@ -45,7 +49,10 @@ export const topology: FaultTopology = {
       component(`control-${index}/scheduler`, { leads: index === 1 }),
       component(`control-${index}/controller-manager`, { leads: index === 0 }),
       controller(`control-${index}`, 'deployment-controller', { leads: index === 0, state: 'not started' }),
-      controller(`control-${index}`, 'job-controller', { leads: index === 0, state: index === 0 ? 'running' : 'not started' })
+      controller(`control-${index}`, 'job-controller', {
+        leads: index === 0,
+        state: index === 0 ? 'running' : 'not started'
+      })
     ]),
     ...[1, 2, 3, 4].map(index => component(`worker-${index}/kubelet`, index === 4 ? { state: 'down' } : {})),
     component('root/fabric')

@@ -5,7 +5,11 @@ import { catalogue, type FieldPath, faultOptionsOf, formatFault, readFault } fro
 
 t.test('readFault accepts human-readable and normalized options, and formatFault prints them as a command', async t => {
   const table: [object, object, string][] = [
-    [{ action: 'slow', targets: ['a'], by: '1.5s', for: '2m' }, { delayMs: 1500, forMs: 120_000 }, 'slow a --by 1500ms --for 2m'],
+    [
+      { action: 'slow', targets: ['a'], by: '1.5s', for: '2m' },
+      { delayMs: 1500, forMs: 120_000 },
+      'slow a --by 1500ms --for 2m'
+    ],
     [{ action: 'slow', targets: ['a'] }, { delayMs: 50 }, 'slow a --by 50ms'],
     [
       { action: 'pause', targets: ['w*'], stayDown: false, pick: '50%', seed: '7' },
@@ -13,7 +17,11 @@ t.test('readFault accepts human-readable and normalized options, and formatFault
       "pause 'w*' --pick 50% --seed 7"
     ],
     [{ action: 'cut', targets: ['a,b', 'c'], oneWay: true, forMs: undefined }, { oneWay: true }, 'cut a,b c --one-way'],
-    [{ action: 'shutdown', targets: ['a'], grace: '0=1m' }, { graces: [{ priority: 0, seconds: 60 }] }, 'shutdown a --grace 0=60s'],
+    [
+      { action: 'shutdown', targets: ['a'], grace: '0=1m' },
+      { graces: [{ priority: 0, seconds: 60 }] },
+      'shutdown a --grace 0=60s'
+    ],
     [{ action: 'heal', all: true }, { all: true }, 'heal --all']
   ]
   for (const [input, options, command] of table) {
@@ -71,7 +79,11 @@ t.test('every fault accepts a duration, and each option has the same type in all
   for (const kind of catalogue) {
     t.equal('forMs' in faultOptionsOf(kind), kind.endsFaults !== true, kind.name)
     for (const [field, { type }] of Object.entries(faultOptionsOf(kind))) {
-      t.equal(types.get(field) ?? type, type, `the option ${field} of ${kind.name} has the same type as in other faults`)
+      t.equal(
+        types.get(field) ?? type,
+        type,
+        `the option ${field} of ${kind.name} has the same type as in other faults`
+      )
       types.set(field, type)
     }
   }

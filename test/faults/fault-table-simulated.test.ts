@@ -33,22 +33,32 @@ function simulatedSubject(): ClusterUnderTest {
     },
     async request(method, path, body) {
       const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
-      const request = { method, path, contentType, ...(body && { body: new TextEncoder().encode(JSON.stringify(body)) }) }
+      const request = {
+        method,
+        path,
+        contentType,
+        ...(body && { body: new TextEncoder().encode(JSON.stringify(body)) })
+      }
       const reply = world.client.call('control-0/apiserver' as ApiRef, timeoutMs, 'request', request)
-      return reply.ok ? { code: reply.value.status, body: JSON.parse(new TextDecoder().decode(reply.value.body)) } : { code: 0, body: {} }
+      return reply.ok
+        ? { code: reply.value.status, body: JSON.parse(new TextDecoder().decode(reply.value.body)) }
+        : { code: 0, body: {} }
     },
     sleep: async ms => world.run(world.nowMs + ms),
     async advance(ms) {
       advancedMs += ms
       world.run(world.nowMs + 20) // Deliver the messages in flight before the clock jumps.
-      world.cluster.jump(ms) // Jump in one step, because simulating every heartbeat would take longer than the rest of the table.
+      // Jump in one step, because simulating every heartbeat would take longer than the rest of the table.
+      world.cluster.jump(ms)
       world.clocksChanged()
     },
     nowMs: () => startMs + advancedMs + world.nowMs,
     async incarnations() {
       const threads = machines.flatMap(({ name }) => [...(world.findMachine(name)?.threads.values() ?? [])])
       return new Map(
-        threads.flatMap(thread => thread.dispatcher?.metrics() ?? []).map(({ address, life: incarnation }) => [address, incarnation])
+        threads
+          .flatMap(thread => thread.dispatcher?.metrics() ?? [])
+          .map(({ address, life: incarnation }) => [address, incarnation])
       )
     },
     storeLeader: async () => simulated.parts().find(({ role, leads }) => role === 'store' && leads)?.address

@@ -1,4 +1,5 @@
-// Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API fault rule affects its clients.
+// Tests that the API keeps its guarantees and the simulated cluster converges while every kind of API fault rule
+// affects its clients.
 
 import t from 'tap'
 import { find } from '../../actors/catalog.js'
@@ -37,7 +38,13 @@ function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: num
     const rules = effects.flatMap((effect, index) =>
       [undefined, 'system:root'].map(user => {
         const share = effect.is === 'stale' ? 1 : effect.is === 'watch' ? 0.08 : 0.03
-        return { id: `${index} ${round} ${user}`, user, effect, share, seed: seed * 10_000 + round * 100 + index * 2 + (user ? 1 : 0) }
+        return {
+          id: `${index} ${round} ${user}`,
+          user,
+          effect,
+          share,
+          seed: seed * 10_000 + round * 100 + index * 2 + (user ? 1 : 0)
+        }
       })
     )
     yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules, apiservers })
@@ -67,7 +74,9 @@ function actorsWithRules(seed: number, hits: number[]): ClusterActors {
         args: { addresses },
         thread: 'root/main'
       }))
-      return machines.map(machine => (machine.name === 'root' ? { ...machine, children: [...machine.children, ...children] } : machine))
+      return machines.map(machine =>
+        machine.name === 'root' ? { ...machine, children: [...machine.children, ...children] } : machine
+      )
     }
   }
 }
@@ -75,10 +84,12 @@ function actorsWithRules(seed: number, hits: number[]): ClusterActors {
 t.test('the API keeps its guarantees under every kind of API fault rule', { skip }, async t => {
   const hits = effects.map(() => 0)
   for (let seed = 1; seed <= seeds; seed++) {
-    // Even seeds also inject the workload's usual faults. Odd seeds only kill apiservers, which must not lose the rules.
+    // Even seeds also inject the workload's usual faults. Odd seeds only kill apiservers, which must not lose the
+    // rules.
     const options = seed % 2 === 0 ? { forMs } : { forMs, faults: ['killApiserver'], plan: { thinkMs: 200 } }
     const { result } = workloads.kubernetes.run(seed, actorsWithRules(seed, hits), options)
     t.strictSame(result.violations, [], `seed ${seed} has no violations`)
   }
-  for (const [index, effect] of effects.entries()) t.ok((hits[index] as number) > 0, `${JSON.stringify(effect)} fired ${hits[index]} times`)
+  for (const [index, effect] of effects.entries())
+    t.ok((hits[index] as number) > 0, `${JSON.stringify(effect)} fired ${hits[index]} times`)
 })

@@ -5,7 +5,8 @@ import t from 'tap'
 import { emptyConditions } from '../../lib/faults/index.js'
 import { RecordingHost, runSync, topology } from './fake-cluster.js'
 
-const cutsOf = ({ conditions: { links } }: RecordingHost): string[] => Object.keys(links).filter(linkKey => links[linkKey].cut === true)
+const cutsOf = ({ conditions: { links } }: RecordingHost): string[] =>
+  Object.keys(links).filter(linkKey => links[linkKey].cut === true)
 
 t.test('a timed fault expires without ending other faults on the same link', async t => {
   const host = new RecordingHost()
@@ -22,7 +23,10 @@ t.test('a timed fault expires without ending other faults on the same link', asy
   host.advance(2_000)
   t.strictSame(cutsOf(host), [])
   t.hasStrict(host.conditions.links, { 'control-1>worker-1': { delayMs: 50 } }, 'a fault of another kind stays')
-  t.hasStrict(runSync(host.injector.list()), { faults: [{ id: 'slow-2' }], ended: [{ id: 'cut-1', endedMs: 1_000 }, { id: 'cut-3' }] })
+  t.hasStrict(runSync(host.injector.list()), {
+    faults: [{ id: 'slow-2' }],
+    ended: [{ id: 'cut-1', endedMs: 1_000 }, { id: 'cut-3' }]
+  })
 })
 
 t.test('two faults on one target combine, and one keeps its effect when the other ends', async t => {
@@ -54,7 +58,12 @@ t.test('two faults on one target combine, and one keeps its effect when the othe
       { clocks: { 'control-0': { rate: 6 } } },
       { clocks: { 'control-0': { rate: 2 } } }
     ],
-    [{ ...machine, action: 'drift', rate: 5 }, {}, { clocks: { 'control-0': { rate: 10 } } }, { clocks: { 'control-0': { rate: 5 } } }],
+    [
+      { ...machine, action: 'drift', rate: 5 },
+      {},
+      { clocks: { 'control-0': { rate: 10 } } },
+      { clocks: { 'control-0': { rate: 5 } } }
+    ],
     [
       { ...machine, action: 'slow-disk', by: '6s' },
       {},
@@ -101,7 +110,10 @@ t.test('the duration of a shutdown counts separately for each node, from when it
 t.test('a partly resumed fault lists only the targets that are still paused', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['control-0'] })
-  t.throws(() => host.inject({ action: 'resume', targets: ['control-0/job-controller'] }), /resume control-0\/controller-manager/)
+  t.throws(
+    () => host.inject({ action: 'resume', targets: ['control-0/job-controller'] }),
+    /resume control-0\/controller-manager/
+  )
   host.inject({ action: 'resume', targets: ['control-0/store,control-0/scheduler'] })
   t.strictSame(host.injector.activeFaults[0].targets, ['control-0/apiserver', 'control-0/controller-manager'])
 })
@@ -124,7 +136,10 @@ t.test('each form of `heal` and `resume` ends exactly the faults that it matches
     host.inject({ action: 'exhaust', targets: ['zone/a', 'memory'] })
     host.inject({ action: 'pause', targets: ['worker-2/kubelet'] })
     host.inject({ action: 'kill', targets: ['store:leader'], stayDown: true })
-    host.currentTopology = { ...topology, parts: topology.parts.map(part => ({ ...part, leads: part.address === 'control-2/store' })) }
+    host.currentTopology = {
+      ...topology,
+      parts: topology.parts.map(part => ({ ...part, leads: part.address === 'control-2/store' }))
+    }
     host.inject(healCommand)
     t.strictSame(host.ids, remaining, JSON.stringify(healCommand))
     t.strictSame(host.conditions, host.injector.conditions, 'the host has the same conditions as the injector')
@@ -144,7 +159,10 @@ t.test('healing one link of a fault leaves its other links cut', async t => {
 t.test('healing a paused component by name reports that its `pause` fault is still active', async t => {
   const host = new RecordingHost()
   host.inject({ action: 'pause', targets: ['scheduler'] })
-  t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/)
+  t.match(
+    host.inject({ action: 'heal', targets: ['scheduler'] }).done,
+    /\nstill active: pause-1; `kabuki chaos heal pause-1` ends it$/
+  )
   t.equal(host.inject({ action: 'heal', targets: ['worker-1'] }).done, 'healed worker-1 and all others')
 })
 
@@ -201,5 +219,8 @@ t.test('a link drops packets silently while any of its overlapping faults is a `
 
 t.test('a link fault without a duration names the command that ends it', async t => {
   for (const action of ['partition', 'cut', 'slow', 'lose'])
-    t.match(new RecordingHost().inject({ action, targets: ['worker-1'] }).done, `until \`kabuki chaos heal ${action}-1\``)
+    t.match(
+      new RecordingHost().inject({ action, targets: ['worker-1'] }).done,
+      `until \`kabuki chaos heal ${action}-1\``
+    )
 })

@@ -57,7 +57,9 @@ t.test('a link fault is rejected or gives a warning for traffic that it cannot a
   const warningsOf = (...targets: string[]) => host.inject({ action: 'cut', targets }).warnings
   t.throws(() => warningsOf('pod/web-1'), /hostNetwork.*name its node/)
   t.throws(() => warningsOf('pod/web-0', 'pod/web-0'), /no link to itself/)
-  t.strictSame(warningsOf('pod/app=web', 'worker-2'), ['the fault misses pods that have hostNetwork: pod/default/web-1'])
+  t.strictSame(warningsOf('pod/app=web', 'worker-2'), [
+    'the fault misses pods that have hostNetwork: pod/default/web-1'
+  ])
   t.strictSame(warningsOf('pod/web-0'), ['the fault misses datagrams: pod/shop/db-0'])
   t.equal(warningsOf('pod/web-0', 'worker-2'), undefined)
 })

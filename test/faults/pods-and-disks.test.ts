@@ -6,7 +6,10 @@ import { RecordingHost, topology } from './fake-cluster.js'
 
 function withPod(change: Partial<PodInfo>): RecordingHost {
   const host = new RecordingHost()
-  host.currentTopology = { ...topology, pods: topology.pods.map(pod => (pod.name === 'web-0' ? { ...pod, ...change } : pod)) }
+  host.currentTopology = {
+    ...topology,
+    pods: topology.pods.map(pod => (pod.name === 'web-0' ? { ...pod, ...change } : pod))
+  }
   return host
 }
 
@@ -15,7 +18,9 @@ function withStore(statuses: string): RecordingHost {
   const host = new RecordingHost()
   const parts = statuses.split(' ').map((status, index): ComponentInfo => {
     const member = { address: `control-${index}/store`, role: 'store', thread: `control-${index}/store` }
-    return status === 'down' ? { ...member, state: 'down', standing: 'follower' } : { ...member, state: 'running', standing: status }
+    return status === 'down'
+      ? { ...member, state: 'down', standing: 'follower' }
+      : { ...member, state: 'running', standing: status }
   })
   host.currentTopology = { ...topology, parts }
   return host
@@ -27,7 +32,13 @@ t.test('a pod fault keeps a label selector, but resolves a glob to pod names', a
   host.inject({ action: 'kill', targets: ['pod/web-*'], forMs: 1000 })
   host.inject({ action: 'fail-pull', targets: ['pod/shop/later'] })
   t.strictSame(host.conditions.pods, [
-    { id: 'crash-1', effect: 'crash', exitCode: 3, pods: { namespace: 'default', selector: 'app=web' }, container: 'c' },
+    {
+      id: 'crash-1',
+      effect: 'crash',
+      exitCode: 3,
+      pods: { namespace: 'default', selector: 'app=web' },
+      container: 'c'
+    },
     { id: 'kill-2', effect: 'crash', exitCode: 137, pods: { namespace: 'default', names: ['web-0', 'web-1'] } },
     { id: 'fail-pull-3', effect: 'pull', pods: { namespace: 'shop', names: ['later'] } }
   ])
@@ -54,7 +65,11 @@ t.test('a pod or disk fault that cannot take effect is rejected', async t => {
   const waiting = { name: 'c', probes: ['liveness'] as const, isInit: false, isRunning: false }
   const rows: [Partial<PodInfo>, object, RegExp][] = [
     [{}, { action: 'fail-probe' }, /^pod\/web-0 has no readiness probe: add one/],
-    [{ containers: [waiting] }, { action: 'fail-probe', probe: 'startup' }, /has no startup probe: use --probe liveness$/],
+    [
+      { containers: [waiting] },
+      { action: 'fail-probe', probe: 'startup' },
+      /has no startup probe: use --probe liveness$/
+    ],
     [{}, { action: 'crash', container: 'x' }, /^pod\/web-0 has no container "x": it has c$/],
     [{ hasEnded: true }, { action: 'crash' }, /has terminated/],
     [{ containers: [waiting] }, { action: 'kill' }, /^pod\/web-0 is not running/],
@@ -64,9 +79,14 @@ t.test('a pod or disk fault that cannot take effect is rejected', async t => {
     [{}, { action: 'kill', power: true }, /has no power of its own/],
     [{}, { action: 'kill', stayDown: true }, /cannot be kept down/],
     [{}, { action: 'kill', targets: ['worker-1'], container: 'c' }, /^--container applies to pods/],
-    [{}, { action: 'fill-disk', targets: ['worker-1'] }, /^worker-1 does not run a store member: name control-0, .*exhaust worker-1 disk/]
+    [
+      {},
+      { action: 'fill-disk', targets: ['worker-1'] },
+      /^worker-1 does not run a store member: name control-0, .*exhaust worker-1 disk/
+    ]
   ]
-  for (const [pod, fault, message] of rows) t.throws(() => withPod(pod).inject({ targets: ['pod/web-0'], ...fault }), message)
+  for (const [pod, fault, message] of rows)
+    t.throws(() => withPod(pod).inject({ targets: ['pod/web-0'], ...fault }), message)
 })
 
 t.test('corrupt-disk requires a healthy majority of other members, or --accept-loss', async t => {
@@ -122,7 +142,9 @@ t.test('disk faults combine on the faulty volumes of a pod, and are rejected for
   host.currentTopology = { ...topology, faultyVolumes: [{ machine: 'worker-1', pods, detectsSync: false }] }
   t.throws(() => host.inject({ action: 'fill-disk', targets: ['pod/web-1'] }), /has mounted no faulty volume/)
   t.throws(() => host.inject({ action: 'fill-disk', targets: ['worker-1'] }), /or name pod\/web-0/)
-  t.match(host.inject({ action: 'slow-disk', targets: ['pod/app=web'] }), { warnings: [/no faulty volume: pod\/default\/web-1/] })
+  t.match(host.inject({ action: 'slow-disk', targets: ['pod/app=web'] }), {
+    warnings: [/no faulty volume: pod\/default\/web-1/]
+  })
   for (const action of ['slow-disk', 'fill-disk']) host.inject({ action, targets: ['pod/web-0'] })
   t.strictSame(volumeConditionOf(host.conditions.volumes, topology.pods), { delayMs: 200, isFull: true })
   host.inject({ action: 'heal', targets: ['pod/web-0'] })
@@ -140,7 +162,10 @@ t.test('a fault on the containers of a node names the target for real containers
   for (const fault of [{ action: 'kill' }, { action: 'kill', stayDown: true }, { action: 'pause' }]) {
     const host = new RecordingHost()
     host.currentTopology = { ...topology, runtimes: ['stand-in', 'runc'], parts: runtimeParts }
-    t.match(host.inject({ ...fault, targets: ['worker-1/containers'] }).done, /real containers keep running.*worker-1\/runc/)
+    t.match(
+      host.inject({ ...fault, targets: ['worker-1/containers'] }).done,
+      /real containers keep running.*worker-1\/runc/
+    )
     t.equal(host.inject({ ...fault, targets: ['worker-1/containers,worker-1/runc'] }).warnings, undefined)
   }
 })
@@ -149,7 +174,8 @@ t.test('corrupt-disk damages the faulty volumes of a pod, and rejects options th
   const host = new RecordingHost()
   const pods = topology.pods.filter(({ name }) => name === 'web-0')
   host.currentTopology = { ...topology, faultyVolumes: [{ machine: 'worker-1', pods, detectsSync: true }] }
-  const corrupt = (target: string, options = {}) => host.inject({ action: 'corrupt-disk', targets: [target], ...options })
+  const corrupt = (target: string, options = {}) =>
+    host.inject({ action: 'corrupt-disk', targets: [target], ...options })
   t.throws(() => corrupt('pod/web-1'), /has mounted no faulty volume/)
   t.throws(() => corrupt('control-0', { truncate: true }), /--truncate applies only to a pod/)
   t.throws(() => corrupt('pod/web-0', { acceptLoss: true }), /only to a store member/)

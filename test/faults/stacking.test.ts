@@ -1,5 +1,6 @@
-// Tests that faults stack: after each random fault, heal or restart, the effects on both hosts match a simple model. Probes measure the
-// effects, independently of what the injector lists. `SEED=7` runs one seed, and KABUKI_LONG runs many more.
+// Tests that faults stack: after each random fault, heal or restart, the effects on both hosts match a simple model.
+// Probes measure the effects, independently of what the injector lists. `SEED=7` runs one seed, and KABUKI_LONG runs
+// many more.
 
 import t from 'tap'
 import { isLong, skipUnlessLong } from '../long.js'
@@ -10,7 +11,9 @@ import { type StackingHost, simulatedHost, threadsHost } from './stacking/simula
 const seedsOf = (count: number): number[] =>
   process.env.SEED === undefined ? Array.from({ length: count }, (_, index) => index + 1) : [Number(process.env.SEED)]
 
-/** An actor that must not reply is given `silenceMs`. An actor that must reply is retried for up to `retryTimeoutMs`. */
+/**
+ * An actor that must not reply is given `silenceMs`. An actor that must reply is retried for up to `retryTimeoutMs`.
+ */
 const silenceMs = 100
 const attemptMs = 2_000
 const retryTimeoutMs = 60_000
@@ -29,7 +32,8 @@ async function differences(host: StackingHost, model: FaultModel): Promise<strin
     return undefined
   }
   const checkActor = async (address: string): Promise<string | undefined> => {
-    if (!model.isRunning(address)) return (await host.ask(address, silenceMs, 'time')).ok ? `${address} works` : undefined
+    if (!model.isRunning(address))
+      return (await host.ask(address, silenceMs, 'time')).ok ? `${address} works` : undefined
     const time = await askUntilReply(address, 'time')
     if (time === undefined) return `${address} does not work`
     const hours = Math.round((Number(time.value) - host.nowMs()) / hourMs)
@@ -51,7 +55,9 @@ async function differences(host: StackingHost, model: FaultModel): Promise<strin
     }
     const tookMs = Math.min(...timesMs)
     // A busy machine can make a real trip slower, but never faster. A simulated delay varies around its mean.
-    const isRight = host.isSimulated ? tookMs >= 0.4 * expectedMs && tookMs <= 1.2 * expectedMs + 5 : tookMs >= 0.9 * expectedMs
+    const isRight = host.isSimulated
+      ? tookMs >= 0.4 * expectedMs && tookMs <= 1.2 * expectedMs + 5
+      : tookMs >= 0.9 * expectedMs
     return isRight ? undefined : `${one} reaches ${other} in ${tookMs} ms, and not in ${expectedMs}`
   }
   const addresses = host.actors.map(({ address }) => address)
@@ -99,12 +105,21 @@ async function runScenario(host: StackingHost, seed: number, steps: number): Pro
   }
 }
 
-t.test('overlapping faults have the effects that the model predicts, in the simulator', { timeout: 600_000 }, async t => {
-  for (const seed of seedsOf(isLong ? 300 : 8))
-    t.strictSame(await runScenario(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
-})
+t.test(
+  'overlapping faults have the effects that the model predicts, in the simulator',
+  { timeout: 600_000 },
+  async t => {
+    for (const seed of seedsOf(isLong ? 300 : 8))
+      t.strictSame(await runScenario(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
+  }
+)
 
-t.test('overlapping faults have the effects that the model predicts, on threads', { skip: skipUnlessLong, timeout: 1_200_000 }, async t => {
-  const bundled = await bundle('../../faults/stacking/actor-catalog.js')
-  for (const seed of seedsOf(6)) t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
-})
+t.test(
+  'overlapping faults have the effects that the model predicts, on threads',
+  { skip: skipUnlessLong, timeout: 1_200_000 },
+  async t => {
+    const bundled = await bundle('../../faults/stacking/actor-catalog.js')
+    for (const seed of seedsOf(6))
+      t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
+  }
+)

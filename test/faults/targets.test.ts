@@ -10,7 +10,8 @@ import { topology } from './fake-cluster.js'
 /** Resolves targets for a fault that, like a plain `kill`, only stays active if it has a duration. */
 const hitOf = (targetType: TargetType, targets: string[], options = {}, cluster = topology) =>
   resolveTargets({ targetType, staysActive: () => false }, { action: 'any', targets, ...options }, cluster)
-const resolveNames = (takes: TargetType, target: string, options = {}): string => affectedNames(hitOf(takes, [target], options)).join(' ')
+const resolveNames = (takes: TargetType, target: string, options = {}): string =>
+  affectedNames(hitOf(takes, [target], options)).join(' ')
 
 t.test('a fault with a duration also targets components that are down, unless it uses --pick', async t => {
   t.match(resolveNames('part', 'worker-*/kubelet', { forMs: 1 }), /worker-4/)
@@ -63,7 +64,8 @@ t.test('an external node is only targeted by its exact name, and only on its lin
     { name: 'm1-worker-1', isOfKabuki: true }
   ]
   const cluster = { ...topology, foreign, pods: [...topology.pods, externalPod] }
-  const resolveFault = (action: string, ...targets: string[]) => resolveTargets(findFaultKind(action), { action, targets }, cluster)
+  const resolveFault = (action: string, ...targets: string[]) =>
+    resolveTargets(findFaultKind(action), { action, targets }, cluster)
   const servers = topology.parts.filter(({ role }) => role === 'apiserver').map(({ address }) => address.split('/')[0])
   t.strictSame(
     resolveFault('cut', 'far-1').ways,
@@ -76,8 +78,14 @@ t.test('an external node is only targeted by its exact name, and only on its lin
     ['api', '*'],
     ['kill', 'pod/app=web']
   ])
-    t.notMatch(JSON.stringify(resolveFault(action, target)), /far/, `${action} ${target} skips the external node and its pods`)
-  for (const { name, targetType } of catalogue.filter(({ name }) => !['partition', 'cut', 'api', 'heal', 'release'].includes(name))) {
+    t.notMatch(
+      JSON.stringify(resolveFault(action, target)),
+      /far/,
+      `${action} ${target} skips the external node and its pods`
+    )
+  for (const { name, targetType } of catalogue.filter(
+    ({ name }) => !['partition', 'cut', 'api', 'heal', 'release'].includes(name)
+  )) {
     if (targetType.endsWith('pod'))
       t.throws(() => resolveFault(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
     t.throws(() => resolveFault(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
@@ -88,11 +96,17 @@ t.test('an external node is only targeted by its exact name, and only on its lin
 
 t.test('a link target resolves to links in one direction, to all other machines, or between groups', async t => {
   t.strictSame(hitOf('link', ['leader', 'worker-1']).ways, ['control-1>worker-1', 'worker-1>control-1'])
-  t.strictSame(hitOf('link', ['zone/a', 'control-0'], { oneWay: true }).ways, ['worker-1>control-0', 'worker-3>control-0'])
+  t.strictSame(hitOf('link', ['zone/a', 'control-0'], { oneWay: true }).ways, [
+    'worker-1>control-0',
+    'worker-3>control-0'
+  ])
   const { ways } = hitOf('link', ['zone/a'])
   t.equal(ways.length, 2 * 5 * 2)
   t.notOk(ways.includes('worker-1>worker-3'), 'links within a group are not affected')
-  const many = { ...topology, machines: Array.from({ length: 500 }, (_, index) => ({ name: `worker-${index}`, isNode: true })) }
+  const many = {
+    ...topology,
+    machines: Array.from({ length: 500 }, (_, index) => ({ name: `worker-${index}`, isNode: true }))
+  }
   t.throws(() => hitOf('link', ['*', '*'], {}, many), /the limit is 100000/)
 })
 
@@ -102,7 +116,10 @@ t.test('a seed picks the same targets regardless of the order in which the host 
   const picksOf = (target: string, cluster = topology) =>
     seeds.map(seed => affectedNames(hitOf('part', [target], { pick: 1, seed }, cluster)).join())
   t.strictSame(picksOf('kubelet', reversed), picksOf('kubelet'))
-  t.strictSame(new Set(picksOf('kubelet').sort()), new Set(['worker-1/kubelet', 'worker-2/kubelet', 'worker-3/kubelet']))
+  t.strictSame(
+    new Set(picksOf('kubelet').sort()),
+    new Set(['worker-1/kubelet', 'worker-2/kubelet', 'worker-3/kubelet'])
+  )
   t.strictSame(new Set(picksOf('store:follower').sort()), new Set(['control-0/store', 'control-2/store']))
   t.equal(hitOf('node', ['worker-*'], { pick: '50%' }).machines.length, 2)
   t.equal(hitOf('node', ['worker-*'], { pick: '1%' }).machines.length, 1)
@@ -126,9 +143,13 @@ t.test('the error for an invalid target explains it and suggests the closest mat
     ['pod', 'pod/db-0', /there is no pod\/db-0: the nearest .*pod\/shop\/db-0/],
     ['pod', 'pod/app=wbe', /the nearest .*pod\/app=web/]
   ]
-  for (const [takes, target, message, options] of table) t.throws(() => resolveNames(takes, target, options), message, target)
+  for (const [takes, target, message, options] of table)
+    t.throws(() => resolveNames(takes, target, options), message, target)
   t.throws(() => hitOf('link', ['worker-1', 'nobody']), { path: ['targets', 1] })
-  const electing = { ...topology, parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part)) }
+  const electing = {
+    ...topology,
+    parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part))
+  }
   t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leader now/)
 })
 

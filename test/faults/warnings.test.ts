@@ -35,13 +35,26 @@ const cases: [string, object, object, ...string[]][] = [
   [
     'a power loss of only the container runtime also warns about volumes',
     { action: 'kill', targets: ['worker-1/runc'], power: true },
-    { runtimes: ['runc'], parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }] },
+    {
+      runtimes: ['runc'],
+      parts: [{ address: 'worker-1/runc', thread: 'worker-1/runc', role: 'runc', state: 'running' }]
+    },
     'the volumes of real containers lose no unsynced data',
     'to test that loss, use claims of the StorageClass faulty'
   ],
-  ['slow warns about what the kernel skips', { action: 'slow', targets: ['worker-1'] }, { runtimes: ['runc'] }, firstPacket, twoHops],
+  [
+    'slow warns about what the kernel skips',
+    { action: 'slow', targets: ['worker-1'] },
+    { runtimes: ['runc'] },
+    firstPacket,
+    twoHops
+  ],
   ['a pod has no NodePort', { action: 'reorder', ...web }, { runtimes: ['runc'] }, firstPacket],
-  ['a link between pods does not lead outside', { action: 'slow', targets: ['pod/web-0', 'pod/web-1'] }, { runtimes: ['runc'] }],
+  [
+    'a link between pods does not lead outside',
+    { action: 'slow', targets: ['pod/web-0', 'pod/web-1'] },
+    { runtimes: ['runc'] }
+  ],
   ['lose hits the first packet', { action: 'lose', targets: ['worker-1'] }, { runtimes: ['runc'] }, twoHops],
   ['a total loss cannot add up', { action: 'lose', targets: ['worker-1'], share: 1 }, { runtimes: ['runc'] }],
   [

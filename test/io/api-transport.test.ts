@@ -31,9 +31,12 @@ t.test('a failure is definite only if the connection was refused', async t => {
   const connection = new ApiConnection(credentials, 'HTTP/1.1')
   t.teardown(() => connection.close())
   const get = (path, timeoutMs) => connection.request({ method: 'GET', path }, timeoutMs)
-  t.hasStrict(await connection.request({ method: 'DELETE', path: '/echo', body: { count: 1n } }, limitMs), { value: { count: 1 } })
+  t.hasStrict(await connection.request({ method: 'DELETE', path: '/echo', body: { count: 1n } }, limitMs), {
+    value: { count: 1 }
+  })
   t.equal(await connection.watch('/endless', limitMs, () => false), undefined)
-  for (const path of ['/silent', '/endless']) t.hasStrict(await get(path, 300), { error: { reason: 'timeout', definite: false } })
+  for (const path of ['/silent', '/endless'])
+    t.hasStrict(await get(path, 300), { error: { reason: 'timeout', definite: false } })
   t.hasStrict(await get('/cut', limitMs), { error: { reason: 'closed', definite: false } })
   server.close()
   t.hasStrict(await get('/echo', limitMs), { error: { definite: true } })

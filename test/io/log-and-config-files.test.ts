@@ -30,16 +30,24 @@ t.test('a log is rotated before it exceeds its size limit', async t => {
     ['12345\n678\n', 'too long for ten\n', 'a\nb\n']
   )
   assertMode(t, path, 0o600, 'only the owner can read the log')
-  t.hasStrict(await harness.ask('append', { path: directory, text: 'x', rotation }), { ok: false, error: { code: 'io' } })
+  t.hasStrict(await harness.ask('append', { path: directory, text: 'x', rotation }), {
+    ok: false,
+    error: { code: 'io' }
+  })
 })
 
 t.test('a rotated log is compressed', async t => {
   const directory = t.testdir({})
   const path = join(directory, 'audit.log')
   for (const text of ['12345\n', '678\n'])
-    await harness.ask('append', { path, text, rotation: { bytesMax: 8, backupsMax: 1, ageMsMax: 0, isCompressed: true } })
+    await harness.ask('append', {
+      path,
+      text,
+      rotation: { bytesMax: 8, backupsMax: 1, ageMsMax: 0, isCompressed: true }
+    })
   const compressed = (): string | undefined => readdirSync(directory).find(name => /^audit-.*\.log\.gz$/.test(name))
-  while (compressed() === undefined || readdirSync(directory).length > 2) await new Promise(resolve => setTimeout(resolve, 5))
+  while (compressed() === undefined || readdirSync(directory).length > 2)
+    await new Promise(resolve => setTimeout(resolve, 5))
   t.equal(gunzipSync(readFileSync(join(directory, compressed() ?? ''))).toString(), '12345\n')
 })
 

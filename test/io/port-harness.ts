@@ -86,7 +86,16 @@ export class PortHarness implements DispatcherHost, PortServices {
   ask<T = unknown>(type: string, body?: unknown, timeoutMs = 60_000): Promise<Outcome<T>> {
     return new Promise(resolve => {
       const message = { type, body, timeoutMs, resolve }
-      this.#deliver({ kind: 'tell', from: '', to: this.#owner, life: 0, id: 0, type: 'test ask', body: message, count: 0 })
+      this.#deliver({
+        kind: 'tell',
+        from: '',
+        to: this.#owner,
+        life: 0,
+        id: 0,
+        type: 'test ask',
+        body: message,
+        count: 0
+      })
     })
   }
 
@@ -178,6 +187,7 @@ export class PortHarness implements DispatcherHost, PortServices {
     const cluster = this.dispatcher.dueMs('cluster')
     const clusterDelay = cluster === Number.POSITIVE_INFINITY ? cluster : this.clock.realDelayMs(cluster)
     const delay = Math.min(this.dispatcher.dueMs('real') - performance.now(), clusterDelay)
-    if (delay < Number.POSITIVE_INFINITY) this.#timer = setTimeout(() => this.#pump(), Math.max(0, Math.min(delay, 1e9)))
+    if (delay < Number.POSITIVE_INFINITY)
+      this.#timer = setTimeout(() => this.#pump(), Math.max(0, Math.min(delay, 1e9)))
   }
 }

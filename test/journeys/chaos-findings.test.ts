@@ -14,7 +14,13 @@ import { inputFiles, inputs } from '../tools/manifests/inputs.js'
 import { toolsPath } from '../tools/manifests/tools.js'
 
 const kabuki = (cwd, args, { PATH = toolsPath() + delimiter + process.env.PATH, input = '' } = {}) =>
-  spawnSync(process.execPath, [command, ...args], { cwd, input, encoding: 'utf8', env: { ...process.env, PATH }, timeout: 400_000 })
+  spawnSync(process.execPath, [command, ...args], {
+    cwd,
+    input,
+    encoding: 'utf8',
+    env: { ...process.env, PATH },
+    timeout: 400_000
+  })
 
 const experiment = `cluster: { nodes: 1, stores: 1 }
 manifests: '-'
@@ -40,30 +46,47 @@ spec:
       readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 1 }
 `
 
-t.test('a failure leaves the logs of a deleted pod without its Secret, and --keep leaves the cluster', { timeout: 600_000 }, async t => {
-  const folder = t.testdir({ 'run.yaml': experiment })
-  const { stdout, stderr } = kabuki(folder, ['chaos', 'run', 'run.yaml', '--keep', '-o', 'json'], { input: database })
-  const [, dataDir] = /kabuki down --data-dir ['"]?(.*?)['"]?$/m.exec(stderr)
-  const client = new Client(join(dataDir, 'kubeconfig'))
-  try {
-    t.equal((await client.list('v1', 'Secret', { namespace: 'default' })).length, 1, 'the cluster outlives the command')
-    t.equal((await client.apply(database))[1].spec.containers[0].env.length, 2, 'the client also applies a repeated variable')
-  } finally {
-    client.close()
-    kabuki(folder, ['down', '--data-dir', dataDir])
+t.test(
+  'a failure leaves the logs of a deleted pod without its Secret, and --keep leaves the cluster',
+  { timeout: 600_000 },
+  async t => {
+    const folder = t.testdir({ 'run.yaml': experiment })
+    const { stdout, stderr } = kabuki(folder, ['chaos', 'run', 'run.yaml', '--keep', '-o', 'json'], { input: database })
+    const [, dataDir] = /kabuki down --data-dir ['"]?(.*?)['"]?$/m.exec(stderr)
+    const client = new Client(join(dataDir, 'kubeconfig'))
+    try {
+      t.equal(
+        (await client.list('v1', 'Secret', { namespace: 'default' })).length,
+        1,
+        'the cluster outlives the command'
+      )
+      t.equal(
+        (await client.apply(database))[1].spec.containers[0].env.length,
+        2,
+        'the client also applies a repeated variable'
+      )
+    } finally {
+      client.close()
+      kabuki(folder, ['down', '--data-dir', dataDir])
+    }
+    await until('its data is gone', async () => !existsSync(dataDir))
+    const files = join(folder, JSON.parse(stdout).files)
+    const names = listRecursively(files)
+      .filter(name => name.includes('.'))
+      .sort()
+    t.match(
+      names.join(' '),
+      /^container-logs\/default_db_\w+_main-0\.log \S+main-1\.log events\.txt history\.jsonl run\.trace\.gz$/
+    )
+    const texts = names.map(name =>
+      String((name.endsWith('.gz') ? gunzipSync : String)(readFileSync(join(files, name))))
+    )
+    t.match(texts, [/Z opened with <secret>\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
+    t.ok(new TraceReader().parseChunk(texts[4]).some(({ key }) => key === 'pods/default/db'))
+    t.notOk(texts.some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
+    for (const name of names) assertMode(t, join(files, name), 0o600)
   }
-  await until('its data is gone', async () => !existsSync(dataDir))
-  const files = join(folder, JSON.parse(stdout).files)
-  const names = listRecursively(files)
-    .filter(name => name.includes('.'))
-    .sort()
-  t.match(names.join(' '), /^container-logs\/default_db_\w+_main-0\.log \S+main-1\.log events\.txt history\.jsonl run\.trace\.gz$/)
-  const texts = names.map(name => String((name.endsWith('.gz') ? gunzipSync : String)(readFileSync(join(files, name)))))
-  t.match(texts, [/Z opened with <secret>\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
-  t.ok(new TraceReader().parseChunk(texts[4]).some(({ key }) => key === 'pods/default/db'))
-  t.notOk(texts.some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
-  for (const name of names) assertMode(t, join(files, name), 0o600)
-})
+)
 
 const longTest = { skip: skipUnlessLong, timeout: 900_000 }
 

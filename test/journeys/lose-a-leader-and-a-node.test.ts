@@ -4,7 +4,8 @@ import { get } from 'node:http'
 import t from 'tap'
 import { TestCluster, until } from '../e2e/cli-cluster-harness.js'
 
-const isReady = (object): boolean => object.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
+const isReady = (object): boolean =>
+  object.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
 
 const fetchStatus = (url: string): Promise<number> =>
   new Promise((resolve, reject) => {
@@ -29,8 +30,12 @@ t.test('a Deployment survives the loss of the store leader and of a node', { tim
   const oldLeader = await until('the store has a leader', storeLeader)
   await cluster.kabukiOk('chaos', 'kill', oldLeader, '--stay-down')
   await until('another member leads', async () => ![oldLeader, undefined].includes(await storeLeader()))
-  await until('the store accepts a write', () => cluster.kubectlOk('label', '--overwrite', 'service', 'web', 'election=over'))
-  t.hasStrict(await cluster.get('service', 'web'), { metadata: { uid: service.metadata.uid, labels: { election: 'over' } } })
+  await until('the store accepts a write', () =>
+    cluster.kubectlOk('label', '--overwrite', 'service', 'web', 'election=over')
+  )
+  t.hasStrict(await cluster.get('service', 'web'), {
+    metadata: { uid: service.metadata.uid, labels: { election: 'over' } }
+  })
 
   const [pod] = await until('a pod is ready', async () => {
     const pods = await readyPods()
@@ -38,13 +43,17 @@ t.test('a Deployment survives the loss of the store leader and of a node', { tim
   })
   const lostNode = pod.spec.nodeName
   await cluster.kabukiOk('chaos', 'kill', lostNode, '--stay-down')
-  await cluster.kabukiOk('clock', 'advance', '7m') // Pods are evicted five minutes after their node becomes unreachable.
+  // Pods are evicted five minutes after their node becomes unreachable.
+  await cluster.kabukiOk('clock', 'advance', '7m')
   t.notOk(isReady(await cluster.get('node', lostNode)), 'the node is not Ready')
   await until('three pods are ready on the other nodes', async () => {
     const pods = await readyPods()
     return pods.filter(({ spec }) => spec.nodeName !== lostNode).length === 3
   })
-  t.ok((await cluster.get('pod', pod.metadata.name)).metadata.deletionTimestamp, 'the pod on the lost node is terminating')
+  t.ok(
+    (await cluster.get('pod', pod.metadata.name)).metadata.deletionTimestamp,
+    'the pod on the lost node is terminating'
+  )
   t.equal(await until('the Service responds again', () => fetchStatus(url)), 200)
   t.equal(await cluster.end(), 0, 'the cluster stops cleanly')
 })

@@ -20,8 +20,12 @@ const user = 'kubernetes-admin'
 const configMapsPath = '/api/v1/namespaces/default/configmaps'
 const rbac = 'rbac.authorization.k8s.io'
 const configMap = (metadata: object, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
-const summarize = ({ verb, name, code, changes }: HistoryEntry): string => [verb, name, code, ...changes.map(({ type }) => type)].join(' ')
-const ca = Buffer.from(JSON.parse(readFileSync(cluster.kubeconfig, 'utf8')).clusters[0].cluster['certificate-authority-data'], 'base64')
+const summarize = ({ verb, name, code, changes }: HistoryEntry): string =>
+  [verb, name, code, ...changes.map(({ type }) => type)].join(' ')
+const ca = Buffer.from(
+  JSON.parse(readFileSync(cluster.kubeconfig, 'utf8')).clusters[0].cluster['certificate-authority-data'],
+  'base64'
+)
 
 /**
  * Sends a request as the user ann, and resolves to the status code as soon as the headers arrive. A streaming response
@@ -33,7 +37,9 @@ function requestAsAnn(method: string, path: string, body?: object, signal?: Abor
     'content-type': method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json'
   }
   return new Promise(resolve => {
-    request(`${cluster.api}${path}`, { method, headers, ca, agent: false, signal }, response => resolve(response.resume().statusCode))
+    request(`${cluster.api}${path}`, { method, headers, ca, agent: false, signal }, response =>
+      resolve(response.resume().statusCode)
+    )
       .on('error', () => resolve(undefined))
       .end(body && JSON.stringify(body))
   })
@@ -77,7 +83,15 @@ t.test('the history records each write and whether it changed anything', async t
   ])
   const revision = Number(applied?.metadata.resourceVersion)
   const changes = [{ type: 'created', resource: 'configmaps', namespace: 'default', name: 'b', revision }]
-  t.hasStrict(history[6], { user, apiGroup: '', resource: 'configmaps', namespace: 'default', changed: true, revision, changes })
+  t.hasStrict(history[6], {
+    user,
+    apiGroup: '',
+    resource: 'configmaps',
+    namespace: 'default',
+    changed: true,
+    revision,
+    changes
+  })
   t.strictSame([history[2]?.changed, history[7]?.generateName], [false, 'c-'])
   t.strictSame(await cluster.history({ user, after: history[6]?.sequence as number }), history.slice(7))
   t.equal((await cluster.history({ user, reads: true })).map(summarize)[4], 'get a 200')
@@ -95,11 +109,19 @@ t.test('the history records the permission that a denied request lacked', async 
   await requestAsAnn('GET', configMapsPath)
   await requestAsAnn('POST', configMapsPath, configMap({ name: 'a' }))
   await requestAsAnn('PATCH', `${configMapsPath}/b?fieldManager=ann`, configMap({ name: 'b' }))
-  await requestAsAnn('POST', `/apis/${rbac}/v1/namespaces/default/roles`, { metadata: { name: 'more' }, rules: [readSecretsRule] })
+  await requestAsAnn('POST', `/apis/${rbac}/v1/namespaces/default/roles`, {
+    metadata: { name: 'more' },
+    rules: [readSecretsRule]
+  })
   const history = await cluster.history({ group: 'devs' })
   t.strictSame(
     history.map(entry => `${summarize(entry)}: ${entry.denied?.verb} ${entry.denied?.resource}`),
-    ['list  403: list configmaps', 'create a 403: create configmaps', 'patch b 403: create configmaps', 'create more 403: escalate roles']
+    [
+      'list  403: list configmaps',
+      'create a 403: create configmaps',
+      'patch b 403: create configmaps',
+      'create more 403: escalate roles'
+    ]
   )
   t.strictSame(history[3]?.granted, [readSecretsRule])
 })
@@ -132,7 +154,12 @@ t.test('a watch gap rule reports whether the watch missed any events', async t =
   const abortController = new AbortController()
   t.teardown(() => abortController.abort())
   const gap = await cluster.chaos.api({ user: 'ann', watch: 'gap' })
-  await requestAsAnn('GET', `${configMapsPath}?watch=true&fieldSelector=metadata.name=unheard`, undefined, abortController.signal)
+  await requestAsAnn(
+    'GET',
+    `${configMapsPath}?watch=true&fieldSelector=metadata.name=unheard`,
+    undefined,
+    abortController.signal
+  )
   await gap.held()
   t.equal(await gap.missed(), 0)
   await client.create(configMap({ name: 'unheard' }))
@@ -142,7 +169,12 @@ t.test('a watch gap rule reports whether the watch missed any events', async t =
 })
 
 t.test('the history includes the writes of components, and survives an apiserver restart', async t => {
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web' },
+    spec: { containers: [{ name: 'web', image: 'nginx' }] }
+  }
   await client.create(pod)
   await client.until(pod, created => created?.status?.phase === 'Running')
   await cluster.chaos.kill('control-0/apiserver')

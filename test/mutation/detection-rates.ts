@@ -1,7 +1,7 @@
 // Measures how many seeds detect each mutation. Use the output to set a mutation's `caught`, `seedsMax` and `caughtBy`.
 //
-// node dist/test/mutation/detection-rates.js [seeds, default 40] [part of a mutation name, or a workload] [workload to run
-// instead]
+// node dist/test/mutation/detection-rates.js [seeds, default 40] [part of a mutation name, or a workload] [workload to
+// run instead]
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -27,12 +27,14 @@ async function printDetectionRate(mutation: Mutation): Promise<void> {
   console.log(
     `${mutation.name} (${workloadOverride ?? mutation.workload}): ${failures.length} of ${runs}, first ${failures[0]?.seed}, ${((user + system) / 1e6 / runs).toFixed(2)} s each`
   )
-  for (const [guarantee, times] of [...countsByGuarantee].sort(([, a], [, b]) => b - a)) console.log(`  ${times} ${guarantee}`)
+  for (const [guarantee, times] of [...countsByGuarantee].sort(([, a], [, b]) => b - a))
+    console.log(`  ${times} ${guarantee}`)
   for (const { seed, error } of crashes.slice(0, 2)) console.log(`  seed ${seed} crashed: ${error}`)
 }
 
 try {
-  for (const mutation of mutations) if (mutation.name.includes(filter) || mutation.workload === filter) await printDetectionRate(mutation)
+  for (const mutation of mutations)
+    if (mutation.name.includes(filter) || mutation.workload === filter) await printDetectionRate(mutation)
 } finally {
   rmSync(directory, { recursive: true })
 }

@@ -30,7 +30,11 @@ export function applyMutation(text: string, path: string, { file, replace }: Sou
 }
 
 /** Writes the mutated runner to `outfile` and returns the module's URL. */
-export async function bundleRunner(runner: keyof typeof runners, outfile: string, change: SourceChange): Promise<string> {
+export async function bundleRunner(
+  runner: keyof typeof runners,
+  outfile: string,
+  change: SourceChange
+): Promise<string> {
   const pendingFiles = new Set(changedFilesOf(change))
   const mutationPlugin: Plugin = {
     name: 'mutation',
@@ -54,9 +58,14 @@ export async function bundleRunner(runner: keyof typeof runners, outfile: string
     external: ['just-bash', 'piscina'],
     logLevel: 'silent',
     plugins: [mutationPlugin],
-    // Files that are located relative to a module must resolve to the build output, and not to the bundle's temporary directory.
-    define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/hosts/simulator/node/bundled.js`).href) },
-    banner: { js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.filename);" }
+    // Files that are located relative to a module must resolve to the build output, and not to the bundle's temporary
+    // directory.
+    define: {
+      'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/hosts/simulator/node/bundled.js`).href)
+    },
+    banner: {
+      js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.filename);"
+    }
   })
   if (pendingFiles.size > 0) throw new Error(`the runner ${runner} does not load ${[...pendingFiles].join()}`)
   return pathToFileURL(outfile).href

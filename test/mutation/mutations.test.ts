@@ -21,7 +21,10 @@ const concurrency = 2
 const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, cluster: 1 }
 /** A mutation's seed limit must be at least this multiple of the average number of seeds needed to detect it. */
 const seedsSafetyFactor = 5
-/** The number of mutations that `npm run test:slow` tries per runner. A Raft run is cheap, but a cluster run takes about a second. */
+/**
+ * The number of mutations that `npm run test:slow` tries per runner. A Raft run is cheap, but a cluster run takes about
+ * a second.
+ */
 const sampleSizeByRunner = { raft: 3, 'request-reply': 1, store: 1, lease: 0, auth: 0, cluster: 0 }
 
 /**
@@ -97,7 +100,11 @@ t.test('the checkers detect every selected mutation and pass the unmodified code
     assertDetected(t, mutation, found)
     if (isLong) return // In a long run, `controls` already tests the unmodified code.
     const detectingSeeds = found.failures.map(({ seed }) => seed)
-    assertNoViolations(t, mutation.workload, await searchSeeds(runnerOf(workload.runner), workload, detectingSeeds, false, pool))
+    assertNoViolations(
+      t,
+      mutation.workload,
+      await searchSeeds(runnerOf(workload.runner), workload, detectingSeeds, false, pool)
+    )
   })
   const before = process.cpuUsage()
   await runConcurrently([...controls, ...searches])
@@ -114,7 +121,11 @@ function assertNoViolations(t: Test, workload: string, { failures, runs, crashes
   t.strictSame(failures, [], `${workload}: ${runs} runs of the unmodified code violate no guarantee`)
 }
 
-function assertDetected(t: Test, { name, seedsMax, caughtBy }: Mutation, { failures, runs, crashes }: SeedSearchResult): void {
+function assertDetected(
+  t: Test,
+  { name, seedsMax, caughtBy }: Mutation,
+  { failures, runs, crashes }: SeedSearchResult
+): void {
   t.strictSame(crashes, [], `${name}: no run throws`)
   const [caught] = failures
   t.ok(caught !== undefined, `${name}: the mutation is detected within ${seedsMax} seeds (ran ${runs})`)

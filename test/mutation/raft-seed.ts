@@ -9,6 +9,8 @@ export function runSeed(seed: number, plan?: RaftFuzzOptions): RunnerResult {
     return { violations: problem === undefined ? [] : [{ guarantee: 'a healed cluster converges', excerpt: problem }] }
   } catch (error) {
     if (!(error instanceof Error)) throw error
-    return { violations: [{ guarantee: error.message.split(': {')[0] as string, excerpt: error.stack ?? error.message }] }
+    return {
+      violations: [{ guarantee: error.message.split(': {')[0] as string, excerpt: error.stack ?? error.message }]
+    }
   }
 }

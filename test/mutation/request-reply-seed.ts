@@ -50,7 +50,10 @@ export function runSeed(seed: number, plan: RequestReplyPlan): RunnerResult {
   const violations: { guarantee: string; excerpt: string }[] = []
   world.onLog(({ atUs, address, event, fields }) => {
     if (event === 'wrong answer')
-      violations.push({ guarantee: replyMatchesRequest, excerpt: `${address} at ${atUs} us: ${JSON.stringify(fields)}` })
+      violations.push({
+        guarantee: replyMatchesRequest,
+        excerpt: `${address} at ${atUs} us: ${JSON.stringify(fields)}`
+      })
   })
   world.start(server, echoActor, false)
   for (const client of clients) world.start(client, echoActor, true)

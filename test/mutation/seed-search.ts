@@ -39,7 +39,11 @@ export async function searchSeeds(
       runs++
       const [first] = violations
       if (first === undefined) continue
-      failures.push({ seed, guarantees: [...new Set(violations.map(({ guarantee }) => guarantee))], excerpt: first.excerpt })
+      failures.push({
+        seed,
+        guarantees: [...new Set(violations.map(({ guarantee }) => guarantee))],
+        excerpt: first.excerpt
+      })
       if (stopsAtFirstFailure) break
     } catch (error) {
       crashes.push({ seed, error: error instanceof Error ? (error.stack ?? error.message) : String(error) })

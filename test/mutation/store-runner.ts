@@ -1,5 +1,5 @@
-// Runs store workloads like `lib/hosts/simulator/node/store-seed.ts`, but without the actor catalog, which would pull every
-// other actor into the bundle.
+// Runs store workloads like `lib/hosts/simulator/node/store-seed.ts`, but without the actor catalog, which would pull
+// every other actor into the bundle.
 
 import { store } from '../../actors/store.js'
 import { wireCopy } from '../../lib/hosts/simulator/node/copy-message-through-codec.js'

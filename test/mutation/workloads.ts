@@ -83,7 +83,15 @@ const smallCluster = {
   nodeGraceMs: 10_000
 } as const
 
-const deploymentMix: ClusterRunConfig['mix'] = { deployment: 100, service: 0, own: 0, count: 0, share: 0, list: 0, get: 0 }
+const deploymentMix: ClusterRunConfig['mix'] = {
+  deployment: 100,
+  service: 0,
+  own: 0,
+  count: 0,
+  share: 0,
+  list: 0,
+  get: 0
+}
 
 const managedKindsMix: ClusterRunConfig['mix'] = { ...deploymentMix, deployment: 0, managed: 100 }
 
@@ -127,10 +135,24 @@ export const mutationWorkloads = {
     },
     description: 'actors that send requests, reply late, crash and restart'
   },
-  raftFaults: { runner: 'raft', overrides: {}, description: 'Raft nodes under random faults, checked after every event' },
+  raftFaults: {
+    runner: 'raft',
+    overrides: {},
+    description: 'Raft nodes under random faults, checked after every event'
+  },
   raftElections: {
     runner: 'raft',
-    overrides: { size: 3, crashes: 0, restarts: 0.5, cuts: 0, hints: 0.3, loss: 0, disorder: 1, tears: 0.3, limits: shortTimeouts },
+    overrides: {
+      size: 3,
+      crashes: 0,
+      restarts: 0.5,
+      cuts: 0,
+      hints: 0.3,
+      loss: 0,
+      disorder: 1,
+      tears: 0.3,
+      limits: shortTimeouts
+    },
     description: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
   },
   raftLeaderFailures: {
@@ -146,7 +168,8 @@ export const mutationWorkloads = {
       disorder: 1,
       limits: { ...shortTimeouts, appendBytesMax: 1, inflightMessagesMax: 1 }
     },
-    description: 'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
+    description:
+      'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
   },
   raftMembership: {
     runner: 'raft',
@@ -210,7 +233,12 @@ export const mutationWorkloads = {
       troubleLastsMsMax: 1000,
       restartMs: 50,
       syncUs: 20_000,
-      args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, segmentBytesMax: 1024, raft: { tailEntriesMax: 0 } }
+      args: {
+        clusterId: 'zoo',
+        snapshots: { entriesMax: 5, bytesMax: 4096 },
+        segmentBytesMax: 1024,
+        raft: { tailEntriesMax: 0 }
+      }
     },
     description: 'stores that lose power on slow disks, with a snapshot every few entries'
   },
@@ -288,7 +316,13 @@ export const mutationWorkloads = {
   },
   compactions: {
     runner: 'store',
-    overrides: { safetyMs: 6000, keys: 4, watchers: 6, mix: compactionMix, troubles: ['crashActor', 'isolate', 'slow'] },
+    overrides: {
+      safetyMs: 6000,
+      keys: 4,
+      watchers: 6,
+      mix: compactionMix,
+      troubles: ['crashActor', 'isolate', 'slow']
+    },
     description: 'stores whose clients delete and compact a lot, and read and watch what was just compacted'
   },
   queries: {
@@ -430,7 +464,8 @@ export const mutationWorkloads = {
       },
       args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
     },
-    description: 'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
+    description:
+      'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
   },
   apiservers: {
     runner: 'cluster',
@@ -450,7 +485,8 @@ export const mutationWorkloads = {
       troubles: ['isolate', 'oneWay', 'slow'],
       troubleEveryMs: 1500
     },
-    description: 'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
+    description:
+      'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
   },
   sharedObjects: {
     runner: 'cluster',
@@ -482,7 +518,8 @@ export const mutationWorkloads = {
       journey: [],
       troubles: []
     },
-    description: 'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
+    description:
+      'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
   },
   ownerReferences: {
     runner: 'cluster',
@@ -563,7 +600,8 @@ export const mutationWorkloads = {
       troubles: ['reorder'],
       troubleEveryMs: 150
     },
-    description: 'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
+    description:
+      'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
   },
   evictions: {
     runner: 'cluster',
@@ -577,7 +615,8 @@ export const mutationWorkloads = {
       deploymentsMax: 1,
       evictEveryMs: 200
     },
-    description: 'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
+    description:
+      'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
   },
   jobsAndDaemonSets: {
     runner: 'cluster',
@@ -619,7 +658,11 @@ export const mutationWorkloads = {
     },
     description: 'two apiservers, and as many services as there are addresses'
   },
-  cluster: { runner: 'cluster', overrides: { forMs: 40_000 }, description: 'ordinary runs of a whole cluster, for 40 s' }
+  cluster: {
+    runner: 'cluster',
+    overrides: { forMs: 40_000 },
+    description: 'ordinary runs of a whole cluster, for 40 s'
+  }
 } as const satisfies Record<string, MutationWorkload>
 
 export type MutationWorkloadName = keyof typeof mutationWorkloads

@@ -14,7 +14,10 @@ interface Block {
   readonly shown: readonly { readonly lines: readonly string[] }[]
 }
 
-/** These slow blocks use nothing of the system that an earlier block of their page does not. test/docs runs them on Linux. */
+/**
+ * These slow blocks use nothing of the system that an earlier block of their page does not. test/docs runs them on
+ * Linux.
+ */
 const repeatsEarlierBlock = /--mended|lock-mended|sim counter|^for seed/m
 
 const quickStart = 'docs/getting-started/quick-start.md'
@@ -55,7 +58,11 @@ function blocksOf(name: string, page: string): readonly Block[] {
     return [
       { line: 1, lines: ['npx kabuki demo'], shown: [{ lines: ['…recovered…'] }] },
       ...find(/node --test [^`]+/g, undefined, '… pass 1'),
-      ...find(/kabuki chaos kill store[^`]+/g, kill => `npx kabuki up --detach; npx ${kill}; npx kabuki down`, '…becomes leader…')
+      ...find(
+        /kabuki chaos kill store[^`]+/g,
+        kill => `npx kabuki up --detach; npx ${kill}; npx kabuki down`,
+        '…becomes leader…'
+      )
     ]
   if (name !== quickStart) return blocks
   return [
@@ -68,15 +75,19 @@ function blocksOf(name: string, page: string): readonly Block[] {
 }
 
 /** A longer run would use nothing more of the system. */
-const shortened = (command: string): string => command.replace(/--for \d+s/, '--for 15s').replace(/--seeds \d+/, '--seeds 2')
+const shortened = (command: string): string =>
+  command.replace(/--for \d+s/, '--for 15s').replace(/--seeds \d+/, '--seeds 2')
 
 const filesToSave = (text: string): Record<string, string> =>
-  Object.fromEntries([...text.matchAll(/Save this as `(.+?)`.*?^```\w+\n(.*?)^```/gms)].map(([, name, code]) => [name, code]))
+  Object.fromEntries(
+    [...text.matchAll(/Save this as `(.+?)`.*?^```\w+\n(.*?)^```/gms)].map(([, name, code]) => [name, code])
+  )
 
 /** The playground serves until Ctrl-C, so it runs in the background while its page is requested. */
 function withoutWaitingForCtrlC(command: string): string {
   if (!command.startsWith('npx kabuki playground') || command.includes('--out')) return command
-  const request = "require('http').get(process.argv[1], { agent: false }, response => process.exit(response.statusCode === 200 ? 0 : 1))"
+  const request =
+    "require('http').get(process.argv[1], { agent: false }, response => process.exit(response.statusCode === 200 ? 0 : 1))"
   return `${command} >playground.log 2>&1 &
     for second in $(seq 120); do grep -qs ^http playground.log && break; sleep 1; done
     cat playground.log

@@ -28,10 +28,15 @@ export function missingPrerequisite(programs: readonly string[]): string | false
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'emulating another system needs Linux and root'
   const missing = programs.filter(name => spawnSync('sh', ['-c', 'command -v "$0"', name]).status !== 0)
   if (missing.length > 0) return `there is no ${missing.join(', ')} on PATH`
-  return spawnSync('unshare', ['--net', '--pid', '--fork', '--mount-proc', 'true']).status !== 0 && 'root may not create namespaces here'
+  return (
+    spawnSync('unshare', ['--net', '--pid', '--fork', '--mount-proc', 'true']).status !== 0 &&
+    'root may not create namespaces here'
+  )
 }
 
-/** Returns a folder with `kabuki.tgz` and `bin/kubectl` that every user can read. It is removed when the process exits. */
+/**
+ * Returns a folder with `kabuki.tgz` and `bin/kubectl` that every user can read. It is removed when the process exits.
+ */
 export function ensureWorkspace(): string {
   if (workspace !== undefined) return workspace
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-platform-'))
@@ -44,7 +49,11 @@ export function ensureWorkspace(): string {
 }
 
 /** Runs the script in a new project that contains `files`, and returns all its output. VERBOSE=1 also prints it. */
-export async function runInProject(system: EmulatedSystem, script: string, files: Readonly<Record<string, string>> = {}): Promise<string> {
+export async function runInProject(
+  system: EmulatedSystem,
+  script: string,
+  files: Readonly<Record<string, string>> = {}
+): Promise<string> {
   const project = fs.mkdtempSync(path.join(ensureWorkspace(), 'project-'))
   fs.chmodSync(project, 0o777)
   for (const [name, text] of Object.entries({ 'package.json': '{}', ...files })) {
@@ -52,7 +61,9 @@ export async function runInProject(system: EmulatedSystem, script: string, files
     fs.chmodSync(path.join(project, name), 0o666)
   }
   // `npm run` passes its settings on, including a cache folder that another user cannot write to.
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(npm_|XDG_|NODE_OPTIONS$|KUBECONFIG$)/i.test(name))
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !/^(npm_|XDG_|NODE_OPTIONS$|KUBECONFIG$)/i.test(name)
+  )
   const env = {
     ...Object.fromEntries(inherited),
     PATH: [path.join(ensureWorkspace(), 'bin'), process.env.PATH].join(path.delimiter),

@@ -11,7 +11,10 @@ import { releaseJobs, selectJobs } from './jobs.js'
 import { runRecorded } from './recorded-run.js'
 import { attemptsOn, formatTable, type Revision, resultOf } from './results.js'
 
-const { values, positionals } = parseArgs({ options: { table: { type: 'boolean' }, exact: { type: 'boolean' } }, allowPositionals: true })
+const { values, positionals } = parseArgs({
+  options: { table: { type: 'boolean' }, exact: { type: 'boolean' } },
+  allowPositionals: true
+})
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130))
 // These would select tests, record new expectations, or turn a missing prerequisite into a failure.
 for (const name of Object.keys(process.env))
@@ -19,7 +22,11 @@ for (const name of Object.keys(process.env))
 
 const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim()
 const currentSource = (): string => git('rev-parse', 'HEAD^{tree}').slice(0, 12)
-const revision: Revision = { commit: git('rev-parse', '--short=9', 'HEAD'), source: currentSource(), node: process.versions.node }
+const revision: Revision = {
+  commit: git('rev-parse', '--short=9', 'HEAD'),
+  source: currentSource(),
+  node: process.versions.node
+}
 
 function checkSource(): void {
   if (currentSource() === revision.source && git('status', '--porcelain') === '') return
@@ -39,7 +46,9 @@ const recorded = await runRecorded(values.table ? [] : selectJobs(releaseJobs, p
 const attempts = values.exact ? attemptsOn(revision, recorded) : recorded
 const result = resultOf(releaseJobs, attempts)
 const current = attemptsOn(revision, recorded)
-const hasOlderPasses = releaseJobs.some(job => resultOf([job], attempts) === 'passed' && resultOf([job], current) !== 'passed')
+const hasOlderPasses = releaseJobs.some(
+  job => resultOf([job], attempts) === 'passed' && resultOf([job], current) !== 'passed'
+)
 const olderPassesNote = `
 Some parts passed on another commit or Node. Repeat those that the changes since
 can affect, with \`npm run release:check -- PART\`.`

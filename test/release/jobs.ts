@@ -29,7 +29,12 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
     }))
 )
 
-const step = (name: string, command: Job['command'], more: Partial<Job> = {}): Job => ({ part: name, name, command, ...more })
+const step = (name: string, command: Job['command'], more: Partial<Job> = {}): Job => ({
+  part: name,
+  name,
+  command,
+  ...more
+})
 
 /** Runs a script in a temporary folder. `$0` is the checkout. */
 const inEmptyFolder = (script: string): Job['command'] => [
@@ -65,7 +70,10 @@ export const releaseJobs: readonly Job[] = [
     maySkip: /needs root|\/dev\/fuse|NO CGROUP/,
     runsAlone: true
   }),
-  step('tarball', inEmptyFolder('npm pack --silent "$0"; echo {} >package.json; npm install ./*.tgz; npx --no-install kabuki demo')),
+  step(
+    'tarball',
+    inEmptyFolder('npm pack --silent "$0"; echo {} >package.json; npm install ./*.tgz; npx --no-install kabuki demo')
+  ),
   soak('soak', ''),
   soak('soak-each', '--controller-threads each'),
   soak('soak-replicas', '--apiservers 3 --controller-managers 3 --schedulers 3'),
@@ -77,9 +85,11 @@ export const releaseJobs: readonly Job[] = [
 /** Selects jobs by their part or by the start of their name. Without words, it selects all. */
 export function selectJobs(jobs: readonly Job[], words: readonly string[]): readonly Job[] {
   const names = [...new Set(jobs.map(({ part }) => part))]
-  const matches = (job: Job, word: string): boolean => (names.includes(word) ? job.part === word : job.name.startsWith(word))
+  const matches = (job: Job, word: string): boolean =>
+    names.includes(word) ? job.part === word : job.name.startsWith(word)
   const unknown = words.find(word => !jobs.some(job => matches(job, word)))
-  if (unknown === undefined) return words.length === 0 ? jobs : jobs.filter(job => words.some(word => matches(job, word)))
+  if (unknown === undefined)
+    return words.length === 0 ? jobs : jobs.filter(job => words.some(word => matches(job, word)))
   console.error(`There is no part "${unknown}". Use one of these: ${names.join(', ')}.`)
   return process.exit(2)
 }

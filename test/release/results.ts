@@ -47,11 +47,14 @@ export const unallowedSkips = (attempts: Attempts, maySkip = ''): string[] =>
     .flatMap(all => all.at(-1)?.missing ?? [])
     .filter(reason => maySkip === '' || !new RegExp(maySkip).test(reason))
 
-const isOn = ({ revision }: Attempt, { source, node }: Revision): boolean => revision?.source === source && revision.node === node
+const isOn = ({ revision }: Attempt, { source, node }: Revision): boolean =>
+  revision?.source === source && revision.node === node
 
 /** Keeps only the attempts on one source and one version of Node. */
 export const attemptsOn = (revision: Revision, attempts: Attempts): Attempts =>
-  Object.fromEntries(Object.entries(attempts).map(([name, all]) => [name, all.filter(attempt => isOn(attempt, revision))]))
+  Object.fromEntries(
+    Object.entries(attempts).map(([name, all]) => [name, all.filter(attempt => isOn(attempt, revision))])
+  )
 
 /** A part's jobs can have passed on different revisions. The oldest of them counts. */
 function lastPassOf(jobs: readonly NamedJob[], attempts: Attempts): Revision | undefined {
@@ -60,7 +63,8 @@ function lastPassOf(jobs: readonly NamedJob[], attempts: Attempts): Revision | u
   return passes.sort((a, b) => a.endedMs - b.endedMs)[0].revision
 }
 
-export const formatSeconds = (seconds: number): string => `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, '0')}s`
+export const formatSeconds = (seconds: number): string =>
+  `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, '0')}s`
 
 export function formatTable(jobs: readonly NamedJob[], attempts: Attempts): string {
   const hasRevisions = Object.values(attempts).some(all => all.some(({ revision }) => revision !== undefined))
@@ -76,7 +80,11 @@ export function formatTable(jobs: readonly NamedJob[], attempts: Attempts): stri
     return row(part, resultOf(own, attempts), `${passed} of ${own.length}`, formatSeconds(seconds), lastPass)
   })
   const notes = jobs.flatMap(({ name }) => notesOn(name, attempts[name] ?? []))
-  return [row('PART', 'RESULT', 'JOBS', 'TIME', 'LAST PASSED ON'), ...rows, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
+  return [
+    row('PART', 'RESULT', 'JOBS', 'TIME', 'LAST PASSED ON'),
+    ...rows,
+    ...(notes.length > 0 ? ['', ...notes] : [])
+  ].join('\n')
 }
 
 /** A later pass does not remove a failure from the notes, because that failure still needs an explanation. */

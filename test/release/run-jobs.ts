@@ -38,7 +38,11 @@ const npmOwnSettings = /^npm_config_(cache|userconfig|globalconfig|\w*prefix|log
 
 type Run = (job: Job, slot: number) => Promise<void>
 
-export async function runJobs(jobs: readonly Job[], logFolder: string, onEnd: (job: Job, attempt: Attempt) => void): Promise<void> {
+export async function runJobs(
+  jobs: readonly Job[],
+  logFolder: string,
+  onEnd: (job: Job, attempt: Attempt) => void
+): Promise<void> {
   const run: Run = async (job, slot) => onEnd(job, await runJob(job, slot, logFolder))
   for (const job of jobs) if (job.missing) onEnd(job, { result: 'not run', seconds: 0, missing: [job.missing] })
   const runnable = jobs.filter(job => !job.missing)
@@ -86,7 +90,10 @@ function lowerPriority(pid: number): void {
 
 /** tap handles SIGTERM, so a busy test outlives it. This process is exiting, so another one has to wait. */
 function killGroupLater(pid: number): void {
-  spawn(process.execPath, ['-e', `setTimeout(() => process.kill(-${pid}, 'SIGKILL'), ${stopGraceMs})`], { stdio: 'ignore', detached: true })
+  spawn(process.execPath, ['-e', `setTimeout(() => process.kill(-${pid}, 'SIGKILL'), ${stopGraceMs})`], {
+    stdio: 'ignore',
+    detached: true
+  })
 }
 
 async function runJob(job: Job, slot: number, logFolder: string): Promise<Attempt> {
@@ -119,5 +126,9 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   process.off('exit', stop)
   endGroup('SIGTERM')
   fs.closeSync(output)
-  return { ...judge(code, fs.readFileSync(log, 'utf8'), maySkip), seconds: Math.round((performance.now() - startedMs) / 1000), log }
+  return {
+    ...judge(code, fs.readFileSync(log, 'utf8'), maySkip),
+    seconds: Math.round((performance.now() - startedMs) / 1000),
+    log
+  }
 }

@@ -16,10 +16,20 @@ const withTap = (code: string): string => `import t from '${import.meta.resolve(
 t.test('a file passes only if it ends normally, and no assertion fails or is skipped without a reason', async t => {
   const rows = [
     ['passes', "t.pass('a')", 0, /^ok +\d+\.\d s .*passes\.mjs\n\nAssertions: 1 passed, 0 failed/],
-    ['fails', "t.test('a', async t => t.equal(1, 2, 'b'))", 1, /^FAIL .*What failed:\n\n.*fails\.mjs > a > b\n.*-2\n.* 1 failed/s],
+    [
+      'fails',
+      "t.test('a', async t => t.equal(1, 2, 'b'))",
+      1,
+      /^FAIL .*What failed:\n\n.*fails\.mjs > a > b\n.*-2\n.* 1 failed/s
+    ],
     ['exits', "t.pass('a'); process.kill(process.pid, 'SIGKILL')", 1, /exits\.mjs ended early/],
     ['skips', "t.test('a', { skip: true }, async () => {})", 1, /skipped without a reason/],
-    ['lacks', "t.test('a', { skip: 'there is no wine' }, async () => {})", 0, /missing prerequisites:\n- there is no wine\n/]
+    [
+      'lacks',
+      "t.test('a', { skip: 'there is no wine' }, async () => {})",
+      0,
+      /missing prerequisites:\n- there is no wine\n/
+    ]
   ]
   const folder = t.testdir(Object.fromEntries(rows.map(([name, code]) => [`${name}.mjs`, withTap(code)])))
   for (const [name, , expectedStatus, expectedOutput] of rows) {
@@ -27,7 +37,11 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
     t.equal(status, expectedStatus, name)
     t.match(stdout, expectedOutput, name)
   }
-  t.equal(run([join(folder, 'lacks.mjs')], { CI: 'true', KABUKI_MAY_SKIP: 'root' }).status, 1, 'CI requires the prerequisite')
+  t.equal(
+    run([join(folder, 'lacks.mjs')], { CI: 'true', KABUKI_MAY_SKIP: 'root' }).status,
+    1,
+    'CI requires the prerequisite'
+  )
   t.equal(run([join(folder, 'lacks.mjs')], { CI: 'true', KABUKI_MAY_SKIP: 'wine' }).status, 0, 'CI can allow the skip')
 })
 
@@ -56,7 +70,9 @@ t.test('the tap command runs a file, and fails if the file fails', { skip: skipU
   // Other tests are running from the build, so this npm builds nothing.
   const variables = { npm_config_script_shell: 'true' }
   const tap = (file: string) =>
-    spawnSync(process.execPath, ['node_modules/tap/dist/esm/run.mjs', join(folder, file)], { env: { ...env, ...variables } })
+    spawnSync(process.execPath, ['node_modules/tap/dist/esm/run.mjs', join(folder, file)], {
+      env: { ...env, ...variables }
+    })
   t.equal(tap('passes.mjs').status, 0)
   t.equal(tap('fails.mjs').status, 1)
 })

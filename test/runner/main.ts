@@ -44,9 +44,12 @@ function filesAt(path: string): string[] {
   const exists = existsSync(absolute)
   const files = selectFiles(allFiles, exists ? relative(checkout, absolute) : path)
   if (files.length === 0 && exists && /\.[cm]?js$/.test(path)) return [absolute]
-  if (files.length === 0) exitWith(`No test file matches "${path}".\nName a folder or a file below test, such as store/raft.`)
+  if (files.length === 0)
+    exitWith(`No test file matches "${path}".\nName a folder or a file below test, such as store/raft.`)
   if (files.some(isRunnable)) return files.filter(isRunnable)
-  return exitWith(`${sourcePathOf(files[0])} has only long tests. To run them:\n  npm run test:long -- ${files[0].replace('.test.js', '')}`)
+  return exitWith(
+    `${sourcePathOf(files[0])} has only long tests. To run them:\n  npm run test:long -- ${files[0].replace('.test.js', '')}`
+  )
 }
 
 const { values, positionals } = parseArguments()
@@ -64,7 +67,8 @@ if (chosen.length === 0) exitWith(`None of these files has tests of that kind.\n
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130))
 // The developer's options must not reach the Node processes that tests start.
 delete process.env.NODE_OPTIONS
-// Each of the several hundred Node processes would spend 0.1 s on these certificates, and only long tests download anything.
+// Each of the several hundred Node processes would spend 0.1 s on these certificates, and only long tests download
+// anything.
 if (!isLong) delete process.env.NODE_EXTRA_CA_CERTS
 
 const report = new Report()

@@ -1,6 +1,8 @@
-// Prints a line for each test file as it ends, and then a summary. The failures come last, because a truncated log keeps its end.
+// Prints a line for each test file as it ends, and then a summary. The failures come last, because a truncated log
+// keeps its end.
 //
-// Missing prerequisites are listed. In CI they also fail the run, except those that match the regular expression in KABUKI_MAY_SKIP.
+// Missing prerequisites are listed. In CI they also fail the run, except those that match the regular expression in
+// KABUKI_MAY_SKIP.
 
 import { isAbsolute } from 'node:path'
 import type { Counts, Failure, TapOutput } from './tap-output.js'
@@ -8,8 +10,10 @@ import type { Counts, Failure, TapOutput } from './tap-output.js'
 const { CI, KABUKI_LONG, KABUKI_MAY_SKIP } = process.env
 const linesPerFailureMax = KABUKI_LONG ? 400 : 40
 
-const maySkip = (reason: string): boolean => !CI || (Boolean(KABUKI_MAY_SKIP) && new RegExp(KABUKI_MAY_SKIP).test(reason))
-const formatFailure = ({ title, details }: Failure): string => [title, ...details].slice(0, linesPerFailureMax).join('\n')
+const maySkip = (reason: string): boolean =>
+  !CI || (Boolean(KABUKI_MAY_SKIP) && new RegExp(KABUKI_MAY_SKIP).test(reason))
+const formatFailure = ({ title, details }: Failure): string =>
+  [title, ...details].slice(0, linesPerFailureMax).join('\n')
 
 /** Returns the path that selects a file again. */
 export const sourcePathOf = (file: string): string => (isAbsolute(file) ? file : `test/${file.replace(/\.js$/, '.ts')}`)
@@ -47,7 +51,9 @@ export class Report {
     if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.join('\n\n')}`)
     const { pass, fail, skip } = this.#counts
     const failed = Math.max(fail, failures.length)
-    console.log(`\nAssertions: ${pass} passed, ${failed} failed, ${skip} skipped, in ${Math.round(process.uptime())} s.`)
+    console.log(
+      `\nAssertions: ${pass} passed, ${failed} failed, ${skip} skipped, in ${Math.round(process.uptime())} s.`
+    )
     return failed === 0
   }
 }

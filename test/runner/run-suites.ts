@@ -22,8 +22,13 @@ const killDelayS = 30
 /** A process that a test leaves behind can keep the output open. */
 const outputDelayMs = 10_000
 
-const laterOptimization = process.version.startsWith('v20.') ? '--interrupt-budget=1000000' : '--invocation-count-for-turbofan=20000'
-/** Most tests of a suite end before optimized code pays for its compilation. These options save a quarter of their CPU time. */
+const laterOptimization = process.version.startsWith('v20.')
+  ? '--interrupt-budget=1000000'
+  : '--invocation-count-for-turbofan=20000'
+/**
+ * Most tests of a suite end before optimized code pays for its compilation. These options save a quarter of their CPU
+ * time.
+ */
 const singleThreadedOptions = [...launchOptions(), ...sustainedLoadOptions, laterOptimization]
 const suiteScript = fileURLToPath(new URL('suite.js', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', testRoot))
@@ -67,7 +72,8 @@ async function runSuite(suite: Suite, report: Report): Promise<void> {
   const closed = once(lines, 'close')
   lines.on('line', line => {
     const result = output.read(line)
-    if (isShared && result !== undefined && unfinished.delete(result.name)) report.printFile(result.name, result.isOk, result.timeMs)
+    if (isShared && result !== undefined && unfinished.delete(result.name))
+      report.printFile(result.name, result.isOk, result.timeMs)
   })
   const [code, signal] = await once(child, 'exit')
   running.delete(child)
@@ -75,7 +81,10 @@ async function runSuite(suite: Suite, report: Report): Promise<void> {
   child.stdout.destroy()
 
   const [current, ...notStarted] = unfinished
-  const failures = output.failures.map(({ title, details }) => ({ title: isShared ? title : `${current} > ${title}`, details }))
+  const failures = output.failures.map(({ title, details }) => ({
+    title: isShared ? title : `${current} > ${title}`,
+    details
+  }))
   const isFinished = output.counts !== undefined && notStarted.length === 0
   if (!isFinished || (code !== 0 && failures.length === 0)) {
     const place = sourcePathOf(current ?? suite.files.at(-1))

@@ -16,7 +16,10 @@ t.test('a path selects a folder, a file, or the files that start with it', async
       ['store/raft', 'store/raft/', 'test/store/raft', './test/store/raft/', 'lib/store/raft', 'store/raft/l'],
       [log, logSync]
     ],
-    [['store/raft/log', 'test/store/raft/log.test.ts', 'dist/test/store/raft/log.test.js', 'lib/store/raft/log.ts'], [log]],
+    [
+      ['store/raft/log', 'test/store/raft/log.test.ts', 'dist/test/store/raft/log.test.js', 'lib/store/raft/log.ts'],
+      [log]
+    ],
     [['test\\store\\raft\\log.test.ts'], [log]],
     [['test', '.', 'store', 'store/r'], files],
     [['raft', 'store/raft/none.test.ts', '../store'], []]
@@ -28,7 +31,9 @@ t.test('each file runs in exactly one process', async t => {
   const files = findTestFiles()
   const suites = suitesOf(files)
   t.strictSame(suites.flatMap(({ files }) => files).sort(), files)
-  const sharedClusterTests = suites.filter(({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/')))
+  const sharedClusterTests = suites.filter(
+    ({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/'))
+  )
   t.strictSame(sharedClusterTests, [])
 })
 

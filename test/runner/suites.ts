@@ -18,7 +18,10 @@ interface Row {
 const rows: readonly Row[] = [
   { folders: /^journeys\//, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
-  { folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|faults|failures|observability\/history)\//, isSingleThreaded: true },
+  {
+    folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|faults|failures|observability\/history)\//,
+    isSingleThreaded: true
+  },
   { folders: /^(tools\/checkers|tools\/chaos|testing\/explore)\//, isSingleThreaded: true },
   { folders: /^(e2e\/|mutation\/|containers\/contract\/|kubernetes\/kubelet\/.*-on-threads)/, isIsolated: true },
   { folders: /^kubernetes\//, isSingleThreaded: true },
@@ -39,6 +42,8 @@ export function suitesOf(files: readonly string[]): Suite[] {
   return rows.flatMap(row => {
     const own = files.filter(file => rowOf(file) === row)
     const groups = row.isIsolated ? own.map(file => [file]) : [own]
-    return groups.filter(group => group.length > 0).map(files => ({ files, isSingleThreaded: row.isSingleThreaded === true }))
+    return groups
+      .filter(group => group.length > 0)
+      .map(files => ({ files, isSingleThreaded: row.isSingleThreaded === true }))
   })
 }

@@ -56,7 +56,10 @@ export class TapOutput {
     const isOk = not === undefined || skipReason !== undefined
     if (!isOk) this.#addFailure(title)
     if (skipReason === '')
-      this.failures.push({ title, details: ['This test is skipped without a reason. Take one from test/prerequisites.ts.'] })
+      this.failures.push({
+        title,
+        details: ['This test is skipped without a reason. Take one from test/prerequisites.ts.']
+      })
     else if (skipReason !== undefined && !expectedSkip.test(skipReason)) this.missingPrerequisites.add(skipReason)
     if (depth > 0) return undefined
     return { name, isOk, timeMs: Number(time) * (unit === 's' ? 1000 : 1) }

@@ -15,7 +15,8 @@ export const findTestFiles = (): string[] =>
 /** Every file in these folders is slow, because it starts whole clusters or builds bundles. */
 const slowFolders = ['e2e/', 'mutation/']
 
-export const isSlow = (file: string): boolean => slowFolders.some(folder => file.startsWith(folder)) || imports(file, 'slow.js')
+export const isSlow = (file: string): boolean =>
+  slowFolders.some(folder => file.startsWith(folder)) || imports(file, 'slow.js')
 export const hasLongTests = (file: string): boolean => imports(file, 'long.js')
 export const hasOnlyLongTests = (file: string): boolean => imports(file, 'long-only.js')
 export const hasRootTests = (file: string): boolean => imports(file, 'root.js')

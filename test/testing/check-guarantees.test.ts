@@ -1,4 +1,5 @@
-// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.test.ts tests the effect on a real cluster.
+// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.test.ts tests the effect on a real
+// cluster.
 
 import t from 'tap'
 import { type CheckOptions, checkCluster } from '../../lib/testing/check-guarantees.js'
@@ -35,7 +36,9 @@ t.test('withinMs sets the wait, up to a limit', async t => {
 })
 
 t.test('an invariant that is already broken fails without a wait', async t => {
-  const result = await check({ always: { 'there is no ConfigMap': now => now.list('v1', 'ConfigMap').length > 0 && 'there is one' } })
+  const result = await check({
+    always: { 'there is no ConfigMap': now => now.list('v1', 'ConfigMap').length > 0 && 'there is one' }
+  })
   t.strictSame(result, { ok: false, waitsMs: [] })
 })
 

@@ -31,12 +31,17 @@ async function findingsOf(...plans: object[][]): Promise<string[]> {
     if (name === 'sample') return runOf('old')
     return name === 'fresh' ? runOf('new') : runOf('old', plans[Number(name)].shift())
   }
-  const trials = new UpdateTrials({ trials: { reference, setReferenceErrors() {} }, updateTimeoutMs: 1, confirmTimeoutFor: () => 2, run }, [
-    { name: 'sample', run() {} }
-  ])
+  const trials = new UpdateTrials(
+    { trials: { reference, setReferenceErrors() {} }, updateTimeoutMs: 1, confirmTimeoutFor: () => 2, run },
+    [{ name: 'sample', run() {} }]
+  )
   await Promise.all(
     plans.map(async (_, at) => {
-      const routes = { fresh: [{ name: 'fresh' }], updated: [{ name: String(at) }], steps: { update: 'update', fresh: 'create' } }
+      const routes = {
+        fresh: [{ name: 'fresh' }],
+        updated: [{ name: String(at) }],
+        steps: { update: 'update', fresh: 'create' }
+      }
       const plan: any = { id: `field:${at}`, text: '', step: 'create', field: `.f${at}`, routes: () => routes }
       await trials.confirmAnomalies(plan, await trials.runPlan(plan))
     })
@@ -51,7 +56,11 @@ t.strictSame(
   ['finding field:0 field:1'],
   'plans with the same cause are confirmed only once'
 )
-t.strictSame(await findingsOf([ignores, ignores], [touches]), ['finding field:0 field:1'], 'symptoms with the same id form one finding')
+t.strictSame(
+  await findingsOf([ignores, ignores], [touches]),
+  ['finding field:0 field:1'],
+  'symptoms with the same id form one finding'
+)
 t.strictSame(await findingsOf([ignores, applies]), ['note field:0'], 'an anomaly that does not recur becomes a note')
 t.strictSame(
   await findingsOf([ignores, applies], [ignores, ignores]),

@@ -21,7 +21,8 @@ t.test('volume sizes are doubled, and other quantities stay', async t => {
     [{}, { disk: { storage: '2Gi', class: 'a' } }, { disk: { default: { storage: '1Gi', class: 'a' } } }],
     [{}, {}, { backup: { properties: { storage: { default: '1Gi' } } } }]
   ]
-  for (const [spec, expected, properties] of rows) t.strictSame(expandVolumes(sampleOf(spec), schemaOf(properties)), sampleOf(expected))
+  for (const [spec, expected, properties] of rows)
+    t.strictSame(expandVolumes(sampleOf(spec), schemaOf(properties)), sampleOf(expected))
 })
 
 t.test('replica counts change within their schema, and no component is turned on or off', async t => {
@@ -43,7 +44,9 @@ t.test('replica counts change within their schema, and no component is turned on
 
 function stepsAddedTo(specs: Record<string, object>) {
   const versions = [{ name: 'v1', schema: { openAPIV3Schema: schemaOf() } }]
-  const installation = { objects: [{ object: { spec: { group: 'example.com', names: { kind: 'Widget' }, versions } } }] }
+  const installation = {
+    objects: [{ object: { spec: { group: 'example.com', names: { kind: 'Widget' }, versions } } }]
+  }
   const builtIn = { ...sampleOf({ replicas: 1 }), apiVersion: 'apps/v1', kind: 'Deployment' }
   const steps = Object.entries(specs).map(([name, spec]) => ({ name, objects: [builtIn, sampleOf(spec)] }))
   const { workload } = withResizeSteps({ installation, workload: { steps } })

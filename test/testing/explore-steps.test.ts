@@ -12,20 +12,24 @@ hideTools(t)
 const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name, ...more } })
 const text = (...objects: object[]): string => objects.map(item => JSON.stringify(item)).join('\n---\n')
 const a = text(object('ConfigMap', 'a'))
-const outline = (input): string[] => readWorkload(input).steps.map(step => `${step.name}: ${step.objects.map(item => item.metadata.name)}`)
+const outline = (input): string[] =>
+  readWorkload(input).steps.map(step => `${step.name}: ${step.objects.map(item => item.metadata.name)}`)
 
-t.test("`explore` turns a folder's manifests into workload steps, ordered by file name and with shell-safe names", async t => {
-  const files = { '10-b.yml': a, '9-a.YAML': a, 'web.yaml': a, 'web-2.json': a, 'delete.yaml': a, 'für $(x).yaml': a }
-  const others = {
-    'empty.yaml': '# later\n',
-    '.hidden.yaml': '{',
-    'README.md': '{',
-    'kustomization.yaml': 'resources: [web.yaml]',
-    more: {}
+t.test(
+  "`explore` turns a folder's manifests into workload steps, ordered by file name and with shell-safe names",
+  async t => {
+    const files = { '10-b.yml': a, '9-a.YAML': a, 'web.yaml': a, 'web-2.json': a, 'delete.yaml': a, 'für $(x).yaml': a }
+    const others = {
+      'empty.yaml': '# later\n',
+      '.hidden.yaml': '{',
+      'README.md': '{',
+      'kustomization.yaml': 'resources: [web.yaml]',
+      more: {}
+    }
+    const names = readWorkload(t.testdir({ ...files, ...others })).steps.map(({ name }) => name)
+    t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
   }
-  const names = readWorkload(t.testdir({ ...files, ...others })).steps.map(({ name }) => name)
-  t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
-})
+)
 
 t.test('steps follow a kustomization into subfolders', async t => {
   const patch = text({ ...object('ConfigMap', 'a'), data: { k: 'v' } })
@@ -50,7 +54,10 @@ t.test('`explore` starts a new workload step when a manifest repeats an object',
 
 t.test('kubectl output saved by PowerShell is read and stripped of server-generated metadata', async t => {
   const saved = object('ConfigMap', 'a', { uid: 'u', resourceVersion: '7', managedFields: [], labels: { k: 'v' } })
-  const list = Buffer.from(`\ufeff${JSON.stringify({ kind: 'List', items: [saved] }, null, 1).replaceAll('\n', '\r\n')}`, 'utf16le')
+  const list = Buffer.from(
+    `\ufeff${JSON.stringify({ kind: 'List', items: [saved] }, null, 1).replaceAll('\n', '\r\n')}`,
+    'utf16le'
+  )
   t.strictSame(readWorkload(t.testdir({ 'a.json': list })).steps, [
     { name: 'a', objects: [object('ConfigMap', 'a', { labels: { k: 'v' } })] }
   ])
@@ -58,7 +65,11 @@ t.test('kubectl output saved by PowerShell is read and stripped of server-genera
 
 t.test('`explore` sets aside CRDs, webhooks and undeclared namespaces to install before the workload', async t => {
   const [crd, webhook] = [object('CustomResourceDefinition', 'c'), object('ValidatingWebhookConfiguration', 'w')]
-  const objects = [object('Namespace', 'own'), object('Pod', 'p', { namespace: 'own' }), object('Pod', 'q', { namespace: 'shop' })]
+  const objects = [
+    object('Namespace', 'own'),
+    object('Pod', 'p', { namespace: 'own' }),
+    object('Pod', 'q', { namespace: 'shop' })
+  ]
   const workload = readWorkload([
     { name: 'install', apply: [crd, webhook] },
     { name: 'use', apply: text(...objects) }
@@ -113,7 +124,14 @@ t.test('bad input produces an error report that locates the problem', async t =>
 
 t.test('the excerpt of a long output has its beginning, any panic, and its end', async t => {
   const numbered = (word: string, count: number): string[] => Array.from({ length: count }, (_, at) => `${word} ${at}`)
-  const log = [...numbered('info', 9), '\x1b[31mpanic: no map\x1b[0m', '', ...numbered('stack', 30), 'again', 'again'].join('\r\n')
+  const log = [
+    ...numbered('info', 9),
+    '\x1b[31mpanic: no map\x1b[0m',
+    '',
+    ...numbered('stack', 30),
+    'again',
+    'again'
+  ].join('\r\n')
   t.strictSame(excerptLog(log).split('\n'), [
     ...numbered('info', 3),
     '…',

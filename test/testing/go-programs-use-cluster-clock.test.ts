@@ -1,14 +1,19 @@
-// Tests the overlay that makes a Go program use the cluster's clock, and that an unsupported Go toolchain is rejected with advice.
+// Tests the overlay that makes a Go program use the cluster's clock, and that an unsupported Go toolchain is rejected
+// with advice.
 
 import t from 'tap'
 import { buildOverlay } from '../../lib/testing/clock/go-overlay.js'
 import { goEdits } from '../../lib/testing/clock/go-sources.js'
 
 const toolchain = { GOVERSION: 'go1.26.8', GOROOT: '/go', GOMODCACHE: '/home/go/pkg/mod' }
-const read = (path: string): string => goEdits.flatMap(({ file, old }) => (path === `/go/src/${file}` ? old : [])).join('\n')
+const read = (path: string): string =>
+  goEdits.flatMap(({ file, old }) => (path === `/go/src/${file}` ? old : [])).join('\n')
 
 t.test('the Go build overlay applies both clock patches to runtime/time.go', async t => {
-  t.match(buildOverlay({ ...toolchain, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'], /kabukiNow.*kabukiOnSleep/s)
+  t.match(
+    buildOverlay({ ...toolchain, GOVERSION: 'go1.27rc1' }, read)['/go/src/runtime/time.go'],
+    /kabukiNow.*kabukiOnSleep/s
+  )
 })
 
 t.test('unsupported Go toolchains are rejected', async t => {

@@ -1,7 +1,13 @@
 // Builds the manifests of a small operator project.
 
-export const documents = (...objects: readonly object[]): string => objects.map(item => JSON.stringify(item)).join('\n---\n')
-export const object = (apiVersion: string, kind: string, name: string, more = {}) => ({ apiVersion, kind, metadata: { name }, ...more })
+export const documents = (...objects: readonly object[]): string =>
+  objects.map(item => JSON.stringify(item)).join('\n---\n')
+export const object = (apiVersion: string, kind: string, name: string, more = {}) => ({
+  apiVersion,
+  kind,
+  metadata: { name },
+  ...more
+})
 export const fromField = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } })
 export const site = (version = 'v1', spec: object | null = { greeting: 'Hello' }) =>
   object(`example.com/${version}`, 'Site', 'shop', { spec })
@@ -42,7 +48,10 @@ export function deployment(container: object, name = 'sites') {
 /** Only `config/default` binds the role. */
 export const kubebuilderConfig = (container: object, overlay = {}) => ({
   crd: { 'kustomization.yaml': 'resources: [bases/sites.yaml]', bases: { 'sites.yaml': documents(crd()) } },
-  rbac: { 'kustomization.yaml': 'resources: [role.yaml]', 'role.yaml': documents(role(), role('ClusterRole', 'unbound')) },
+  rbac: {
+    'kustomization.yaml': 'resources: [role.yaml]',
+    'role.yaml': documents(role(), role('ClusterRole', 'unbound'))
+  },
   manager: { 'kustomization.yaml': 'resources: [manager.yaml]', 'manager.yaml': documents(deployment(container)) },
   default: {
     'kustomization.yaml': documents({

@@ -7,7 +7,8 @@ import { hideTools } from '../tools/manifests/tools.js'
 
 hideTools(t)
 
-const documents = (...objects: readonly object[]): string => objects.map(object => JSON.stringify(object)).join('\n---\n')
+const documents = (...objects: readonly object[]): string =>
+  objects.map(object => JSON.stringify(object)).join('\n---\n')
 const object = (kind: string, name: string, namespace?: string, more = {}) => ({
   apiVersion: 'v1',
   kind,
@@ -45,7 +46,10 @@ const config = (deployed?: string) => ({
     crd: {
       'kustomization.yaml': 'resources: [bases/shops.yaml]\npatches: [{path: conversion.yaml}]',
       bases: { 'shops.yaml': documents(shops) },
-      'conversion.yaml': documents({ ...shops, spec: { conversion: { strategy: 'Webhook', webhook: { clientConfig: service } } } })
+      'conversion.yaml': documents({
+        ...shops,
+        spec: { conversion: { strategy: 'Webhook', webhook: { clientConfig: service } } }
+      })
     },
     rbac: {
       'kustomization.yaml': 'resources: [role.yaml, rest.yaml]',
@@ -81,7 +85,13 @@ const release = (namespace?: string) =>
     ...(namespace === undefined ? [] : [object('Namespace', namespace)])
   )
 
-const savedMetadata = { name: 'a', uid: 'u', resourceVersion: '7', managedFields: [{}], creationTimestamp: '2026-01-01T00:00:00Z' }
+const savedMetadata = {
+  name: 'a',
+  uid: 'u',
+  resourceVersion: '7',
+  managedFields: [{}],
+  creationTimestamp: '2026-01-01T00:00:00Z'
+}
 
 const folder = t.testdir({
   project: config('namespace: shop-system\nresources: [../crd, ../rbac, ../webhook]'),
@@ -99,7 +109,11 @@ const folder = t.testdir({
   'least.yaml': documents(object('ClusterRole', 'least')),
   saved: {
     '._roles.yaml': '\0\x05\x16\x07',
-    'roles.yaml': documents({ apiVersion: 'v1', kind: 'RoleList', items: [{ ...object('Role', 'a'), metadata: savedMetadata }] }),
+    'roles.yaml': documents({
+      apiVersion: 'v1',
+      kind: 'RoleList',
+      items: [{ ...object('Role', 'a'), metadata: savedMetadata }]
+    }),
     'more.json': JSON.stringify([object('Role', 'b')])
   },
   overlay: {
@@ -126,7 +140,12 @@ function read(options: InstallOptions) {
 }
 
 const conversion = 'conversion of shops'
-const table: readonly (readonly [InstallOptions, namespace: string, grants: string | undefined, webhooks: readonly string[]])[] = [
+const table: readonly (readonly [
+  InstallOptions,
+  namespace: string,
+  grants: string | undefined,
+  webhooks: readonly string[]
+])[] = [
   [{}, 'default', undefined, []],
   [
     { crds: 'project/config/crd', rbac: 'project/config/rbac' },
@@ -134,7 +153,12 @@ const table: readonly (readonly [InstallOptions, namespace: string, grants: stri
     'manager-role election@shop-system',
     [conversion, 'pod', 'shop', 'other']
   ],
-  [{ rbac: 'project/config/default' }, 'shop-system', 'manager-role election@shop-system', [conversion, 'pod', 'shop', 'other']],
+  [
+    { rbac: 'project/config/default' },
+    'shop-system',
+    'manager-role election@shop-system',
+    [conversion, 'pod', 'shop', 'other']
+  ],
   [{ rbac: 'project/config/rbac', namespace: 'here', webhooks: [] }, 'here', 'manager-role election@here', []],
   [{ crds: 'project/config/crd/bases', env: { ENABLE_WEBHOOKS: 'false' } }, 'default', undefined, []],
   [{ rbac: 'unhooked/config/rbac/kustomization.yaml' }, 'shop-system', 'manager-role election@shop-system', []],
@@ -151,7 +175,11 @@ t.test("the operator's namespace, roles and webhooks are found in each project l
   for (const [options, ...expected] of table) {
     const { namespace, grants, objects } = read(options)
     const roles = grants?.map(grant => [grant.name, grant.namespace ?? []].flat().join('@')).join(' ')
-    t.strictSame([namespace, roles, objects.flatMap(({ object }) => webhooksOf(object))], expected, JSON.stringify(options))
+    t.strictSame(
+      [namespace, roles, objects.flatMap(({ object }) => webhooksOf(object))],
+      expected,
+      JSON.stringify(options)
+    )
   }
 })
 
@@ -164,12 +192,18 @@ t.test("a release file is installed without the operator's Deployment, and with 
       ...['ClusterRoleBinding manager-role', 'ClusterRoleBinding cluster-admin', 'MutatingWebhookConfiguration hooks']
     ]
   )
-  t.strictSame({ skipped, env }, { skipped: ['Deployment manager', 'Certificate serving'], env: { OWN: 'here', WATCH_NAMESPACE: 'here' } })
+  t.strictSame(
+    { skipped, env },
+    { skipped: ['Deployment manager', 'Certificate serving'], env: { OWN: 'here', WATCH_NAMESPACE: 'here' } }
+  )
 })
 
-t.test('environment variables that hold the operator namespace are found in the Deployment of a kubebuilder project', async t => {
-  t.strictSame(read({ rbac: 'project/config/rbac' }).env, { OWN: 'shop-system' })
-})
+t.test(
+  'environment variables that hold the operator namespace are found in the Deployment of a kubebuilder project',
+  async t => {
+    t.strictSame(read({ rbac: 'project/config/rbac' }).env, { OWN: 'shop-system' })
+  }
+)
 
 t.test('patches of webhooks are merged by name', async t => {
   const [shop, pod, other] = hooks.webhooks
@@ -197,7 +231,10 @@ t.test('a kustomize patch applies only to its target, and can delete it', async 
 t.test('a custom kind is not mistaken for a built-in kind of the same name', async t => {
   const custom = ['Role', 'Service'].map(kind => ({ ...object(kind, 'custom'), apiVersion: 'example.com/v1' }))
   const { objects, grants, skipped } = read({ rbac: [object('ClusterRole', 'own'), ...custom] })
-  t.strictSame([objects.length, grants, skipped], [1, [{ kind: 'ClusterRole', name: 'own' }], ['Role custom', 'Service custom']])
+  t.strictSame(
+    [objects.length, grants, skipped],
+    [1, [{ kind: 'ClusterRole', name: 'own' }], ['Role custom', 'Service custom']]
+  )
 })
 
 t.test('invalid manifests and options are rejected with a helpful message', async t => {
@@ -214,7 +251,10 @@ t.test('invalid manifests and options are rejected with a helpful message', asyn
     [{ rbac: 'nameless.yaml' }, /nameless.yaml:\d: a Role has no metadata.name/],
     [{ rbac: 'lower-case.yaml' }, /lower-case.yaml:\d: unknown kind Rolebinding: did you mean RoleBinding/],
     [{ crds: ['/dev/null'] }, /^crds: there are no manifests in .dev.null/],
-    [{ rbac: [object('RoleBinding', 'a', 'b', { subjects: { kind: 'User' } })] }, /^rbac: RoleBinding a: subjects must be a list/],
+    [
+      { rbac: [object('RoleBinding', 'a', 'b', { subjects: { kind: 'User' } })] },
+      /^rbac: RoleBinding a: subjects must be a list/
+    ],
     [{ rbac: [null] }, /^rbac: this is not a Kubernetes object/],
     [{ namespace: 'A b' }, /not a valid namespace name/]
   ] as const)

@@ -1,4 +1,5 @@
-// Tests that variables with names such as `tls.key` pass a shell. Their values may come from Secrets, so they must not become arguments.
+// Tests that variables with names such as `tls.key` pass a shell. Their values may come from Secrets, so they must not
+// become arguments.
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -14,7 +15,10 @@ const expected = Object.entries(variables)
   .map(entry => entry.join('='))
   .sort()
 
-function variablesSeenWith({ prefix: [program, ...args], env }: Awaited<ReturnType<typeof preserveVariables>>): string[] {
+function variablesSeenWith({
+  prefix: [program, ...args],
+  env
+}: Awaited<ReturnType<typeof preserveVariables>>): string[] {
   const output = execFileSync(program, [...args, findTool('env'), '-0'], { env, encoding: 'utf8' })
   return output
     .split('\0')

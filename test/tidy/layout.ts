@@ -25,7 +25,9 @@ const of = (layer: string, names: string): string[] => names.match(/\S+/g)?.map(
 
 /** The layers, from the bottom up. The rows of `layout` follow this order, so no layer imports a higher one. */
 export const layers: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'observability', 'tools'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'observability', 'tools'].map(
+    name => `lib/${name}`
+  ),
   'actors',
   ...['hosts', 'testing'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
@@ -45,7 +47,12 @@ const port = (name: string, uses = ''): Record<string, Folder> => ({
 })
 
 /** The row for an I/O port's real implementation on Node. */
-const nodePort = (name: string, uses = '', packages: readonly string[] = [], parts?: string): Record<string, Folder> => ({
+const nodePort = (
+  name: string,
+  uses = '',
+  packages: readonly string[] = [],
+  parts?: string
+): Record<string, Folder> => ({
   [`lib/io/${name}/node`]: {
     imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)],
     packages,
@@ -143,8 +150,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/names': { imports: [] },
   'lib/kubernetes/object': { imports: ['lib/runtime/std'], types: ['lib/kubernetes/feature-gates'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
-  'lib/kubernetes/cel': { imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object')], packages: ['re2js'] },
-  'lib/kubernetes/openapi': { imports: ['lib/runtime/std', 'lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
+  'lib/kubernetes/cel': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object')],
+    packages: ['re2js']
+  },
+  'lib/kubernetes/openapi': {
+    imports: ['lib/runtime/std', 'lib/runtime/protobuf', ...of('kubernetes', 'names object')]
+  },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
@@ -165,7 +177,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api] },
   'lib/kubernetes/apiserver': {
-    imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage', ...api, ...of('kubernetes', 'network health openapi cel yaml exec')],
+    imports: [
+      ...ports,
+      'lib/runtime/protobuf',
+      'lib/store/storage',
+      ...api,
+      ...of('kubernetes', 'network health openapi cel yaml exec')
+    ],
     types: ['lib/kubernetes/client'], // The client folder defines the protocol for calling the API with actor messages.
     packages: ['sorted-btree'],
     parts: [
@@ -182,13 +200,37 @@ export const layout: Readonly<Record<string, Folder>> = {
         'flowcontrol',
         'aggregation'
       ],
-      ...['crd', 'apply', 'real-nodes', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
+      ...[
+        'crd',
+        'apply',
+        'real-nodes',
+        'admission',
+        'verbs',
+        'subresources',
+        'virtual',
+        'monitoring',
+        'discovery',
+        'bootstrap',
+        'filters'
+      ],
       ...['faults', 'options', 'graceful-shutdown', 'component-wiring']
     ]
   },
   'lib/kubernetes/scheduler': {
     imports: component,
-    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'filter-and-score', 'extenders', 'pre-bind', 'loop'],
+    parts: [
+      'framework',
+      'dra',
+      'volumes',
+      'cache',
+      'plugins',
+      'queue',
+      'config',
+      'filter-and-score',
+      'extenders',
+      'pre-bind',
+      'loop'
+    ],
     partsShareTypes: true // Plugins receive the cache, which in turn uses the framework's types.
   },
   // Controllers use the scheduler's code to find the nodes that a pod fits on.
@@ -229,15 +271,26 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
 
   'lib/containers/registry': { imports: ['lib/runtime/std'] },
-  'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/io/network', 'lib/containers/registry'], node: true },
+  'lib/containers/registry/node': {
+    imports: ['lib/runtime/std', 'lib/io/network', 'lib/containers/registry'],
+    node: true
+  },
   'lib/containers/image-store': { imports: ['lib/runtime/std', 'lib/containers/registry'] },
   'lib/containers/image-store/node': {
-    imports: ['lib/runtime/std', ...of('io', 'network namespace/node'), ...of('containers', 'registry registry/node image-store')],
+    imports: [
+      'lib/runtime/std',
+      ...of('io', 'network namespace/node'),
+      ...of('containers', 'registry registry/node image-store')
+    ],
     packages: ['fzstd'],
     node: true
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/directories': { imports: ['lib/runtime/std', 'lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
+  'lib/containers/directories': {
+    imports: ['lib/runtime/std', 'lib/runtime/threads'],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
   'lib/containers/host-program': { imports: ports, types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology'] },
   'lib/containers/host-program/node': {
     imports: [...realPorts, ...of('containers', 'host-program directories')],
@@ -271,14 +324,23 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
   'lib/containers/stand-in': {
-    imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell host-program js-module images')]
+    imports: [
+      ...component,
+      'lib/kubernetes/kubelet',
+      ...of('containers', 'runtime shell host-program js-module images')
+    ]
   },
-  'lib/containers/simulated': { imports: ['lib/kubernetes/container-environment', ...component, 'lib/kubernetes/kubelet'] },
+  'lib/containers/simulated': {
+    imports: ['lib/kubernetes/container-environment', ...component, 'lib/kubernetes/kubelet']
+  },
   'lib/containers/node-runtimes': {
     imports: [...base, 'lib/kubernetes/kubelet', ...of('containers', 'images runtime stand-in simulated')]
   },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
+  'lib/containers/pod-network/node': {
+    imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'],
+    node: true
+  },
   'lib/containers/faulty-volume': { imports: ['lib/runtime/std'], types: ['lib/runtime/actor'] },
   'lib/containers/faulty-volume/node': {
     imports: ['lib/runtime/std', ...of('containers', 'directories faulty-volume')],
@@ -286,16 +348,30 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/runc/volumes': {
-    imports: ['lib/runtime/std', 'lib/io/namespace/node', ...of('containers', 'directories faulty-volume faulty-volume/node')],
+    imports: [
+      'lib/runtime/std',
+      'lib/io/namespace/node',
+      ...of('containers', 'directories faulty-volume faulty-volume/node')
+    ],
     types: ['lib/kubernetes/kubelet'],
     node: true
   },
-  'lib/containers/runc/cgroups': { imports: ['lib/containers/directories'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/runc': { imports: [...ports, 'lib/containers/runtime'], types: ['lib/kubernetes/kubelet', 'lib/containers/registry'] },
+  'lib/containers/runc/cgroups': {
+    imports: ['lib/containers/directories'],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
+  'lib/containers/runc': {
+    imports: [...ports, 'lib/containers/runtime'],
+    types: ['lib/kubernetes/kubelet', 'lib/containers/registry']
+  },
   'lib/containers/runc/node': {
     imports: [
       ...realPorts,
-      ...of('containers', 'directories faulty-volume image-store image-store/node pod-network/node runc runc/volumes runc/cgroups')
+      ...of(
+        'containers',
+        'directories faulty-volume image-store image-store/node pod-network/node runc runc/volumes runc/cgroups'
+      )
     ],
     types: ['lib/kubernetes/kubelet'],
     node: true
@@ -306,23 +382,47 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
   },
   'lib/faults/sim': {
-    imports: [...base, 'lib/runtime/sim', ...of('io', 'sockets simulated'), ...of('kubernetes', 'client network'), 'lib/faults'],
+    imports: [
+      ...base,
+      'lib/runtime/sim',
+      ...of('io', 'sockets simulated'),
+      ...of('kubernetes', 'client network'),
+      'lib/faults'
+    ],
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
   },
-  'lib/faults/threads': { imports: [...base, 'lib/runtime/threads', 'lib/faults'], types: ['lib/runtime/trace'], node: true },
+  'lib/faults/threads': {
+    imports: [...base, 'lib/runtime/threads', 'lib/faults'],
+    types: ['lib/runtime/trace'],
+    node: true
+  },
 
   'lib/observability/monitoring': {
-    imports: [...ports, ...of('store', 'etcd member'), ...of('kubernetes', 'feature-gates object client'), 'lib/kubernetes/topology'],
+    imports: [
+      ...ports,
+      ...of('store', 'etcd member'),
+      ...of('kubernetes', 'feature-gates object client'),
+      'lib/kubernetes/topology'
+    ],
     types: of('kubernetes', 'scheduler controllers')
   },
-  'lib/observability/history/why': { imports: ['lib/runtime/std', 'lib/kubernetes/names'], types: of('runtime', 'trace actor') },
-  'lib/observability/history/cluster': { imports: [...of('runtime', 'std trace'), 'lib/store/storage', 'lib/observability/history/why'] },
+  'lib/observability/history/why': {
+    imports: ['lib/runtime/std', 'lib/kubernetes/names'],
+    types: of('runtime', 'trace actor')
+  },
+  'lib/observability/history/cluster': {
+    imports: [...of('runtime', 'std trace'), 'lib/store/storage', 'lib/observability/history/why']
+  },
   'lib/observability/history/otlp': {
     imports: ['lib/runtime/std', ...of('observability/history', 'why cluster')],
     types: ['lib/runtime/trace']
   },
   'lib/observability/history/story': {
-    imports: ['lib/runtime/std', ...of('kubernetes', 'names object health'), ...of('observability/history', 'why cluster')],
+    imports: [
+      'lib/runtime/std',
+      ...of('kubernetes', 'names object health'),
+      ...of('observability/history', 'why cluster')
+    ],
     types: ['lib/runtime/trace']
   },
 
@@ -335,7 +435,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/tools/findings/node': { imports: ['lib/runtime/std', 'lib/tools/findings'], node: true },
   'lib/tools/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
   'lib/tools/sim-command/workloads': {
-    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/tools/checkers']
+    imports: [
+      ...ports,
+      'lib/runtime/sim',
+      'lib/io/simulated',
+      ...state,
+      ...api,
+      'lib/kubernetes/client',
+      'lib/tools/checkers'
+    ]
   },
   'lib/tools/sim-command/search': {
     imports: [...base, 'lib/tools/checkers', 'lib/tools/sim-command/workloads'],
@@ -348,7 +456,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
   'lib/tools/chaos/diagnosis': {
-    imports: ['lib/kubernetes/container-environment', 'lib/kubernetes/health', 'lib/kubernetes/object', 'lib/tools/chaos/probe'],
+    imports: [
+      'lib/kubernetes/container-environment',
+      'lib/kubernetes/health',
+      'lib/kubernetes/object',
+      'lib/tools/chaos/probe'
+    ],
     types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
   },
   'lib/tools/chaos/experiment': {
@@ -428,7 +541,11 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, ...of('kubernetes', 'object client'), 'lib/tools/user-actors'],
     types: ['lib/kubernetes/controllers', 'lib/tools/user-actors/entry-point']
   },
-  'lib/tools/user-actors/node': { imports: ['lib/runtime/std', 'lib/tools/user-actors'], packages: ['acorn', 'sucrase'], node: true },
+  'lib/tools/user-actors/node': {
+    imports: ['lib/runtime/std', 'lib/tools/user-actors'],
+    packages: ['acorn', 'sucrase'],
+    node: true
+  },
   'lib/tools/user-actors/threads': {
     imports: [
       ...base,
@@ -569,7 +686,11 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/hosts/threads/namespaces': {
-    imports: ['lib/runtime/threads', ...of('io', 'network namespace/node'), ...of('containers', 'directories runc/cgroups')],
+    imports: [
+      'lib/runtime/threads',
+      ...of('io', 'network namespace/node'),
+      ...of('containers', 'directories runc/cgroups')
+    ],
     types: ['lib/io/sockets'],
     node: true
   },
@@ -581,7 +702,10 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'wal member etcd-storage'),
       ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node proxy'),
       ...of('containers', 'faulty-volume faulty-volume/node'),
-      ...of('containers', 'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'),
+      ...of(
+        'containers',
+        'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'
+      ),
       'lib/faults',
       'lib/faults/threads',
       'lib/observability/history/why',
@@ -719,7 +843,9 @@ export const layout: Readonly<Record<string, Folder>> = {
  * The files that other folders may import, for folders that have no `index.ts` or have further entry points. Tests may
  * import any file.
  */
-export const otherEntryPoints: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
+export const otherEntryPoints: Readonly<
+  Record<string, { readonly files: readonly string[]; readonly reason: string }>
+> = {
   actors: {
     files: ['catalog', 'supervisor'],
     reason: 'actors are loaded by name through the actor catalog, and a user’s system needs only the supervisor'
@@ -733,7 +859,10 @@ export const otherEntryPoints: Readonly<Record<string, { readonly files: readonl
       .filter(folder => folder.endsWith('/node'))
       .map(folder => [
         folder,
-        { files: ['index', 'port'], reason: 'the real implementation of a port is loaded on its own, when an actor needs it' }
+        {
+          files: ['index', 'port'],
+          reason: 'the real implementation of a port is loaded on its own, when an actor needs it'
+        }
       ])
   ),
   'lib/containers/shell/node': {
@@ -764,15 +893,24 @@ export interface BannedWord {
  */
 export const banned: readonly BannedWord[] = [
   ...['async', 'await', 'Promise'].map(word => ({ word, instead: 'a flow: `yield* ask(...)`, `yield* sleep(...)`' })),
-  ...['Date', 'performance'].map(word => ({ word, instead: '`ctx.nowMs` or `ctx.clusterMs`, or a time as an argument' })),
-  ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask'].map(word => ({ word, instead: '`ctx.timer` or `yield* sleep(...)`' })),
+  ...['Date', 'performance'].map(word => ({
+    word,
+    instead: '`ctx.nowMs` or `ctx.clusterMs`, or a time as an argument'
+  })),
+  ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask'].map(word => ({
+    word,
+    instead: '`ctx.timer` or `yield* sleep(...)`'
+  })),
   { word: 'Math.random', instead: '`ctx.random()`, or a `Random` as an argument' },
   { word: 'console', instead: '`ctx.log`' },
   ...['WeakRef', 'FinalizationRegistry', 'Atomics', 'SharedArrayBuffer', 'globalThis', 'eval', 'Buffer'].map(word => ({
     word,
     instead: 'a deterministic alternative, because its behaviour depends on the host'
   })),
-  ...['localeCompare', 'toLocaleString', 'Intl'].map(word => ({ word, instead: '`<` on strings, because the locale depends on the host' }))
+  ...['localeCompare', 'toLocaleString', 'Intl'].map(word => ({
+    word,
+    instead: '`<` on strings, because the locale depends on the host'
+  }))
 ]
 
 export interface Exception {

@@ -57,7 +57,8 @@ export type Layout = Readonly<Record<string, Folder>>
 const allows = (list: readonly string[] | undefined, name: string): boolean =>
   list !== undefined && (list.includes('*') || list.includes(name))
 const isRelative = (from: string): boolean => from.startsWith('.')
-const isPure = (path: string, table: Layout): boolean => table[folderOf(path)] !== undefined && table[folderOf(path)]?.node !== true
+const isPure = (path: string, table: Layout): boolean =>
+  table[folderOf(path)] !== undefined && table[folderOf(path)]?.node !== true
 
 /**
  * Checks the layout table itself. The layers must be in order and every folder may import only earlier ones, which
@@ -68,11 +69,14 @@ export function checkLayoutOrder(table: Layout = layout, order: readonly string[
   const problems: string[] = []
   let lastLayer = 0
   for (const [name, { imports, types = [] }] of Object.entries(table)) {
-    const layer = order.findIndex(candidate => name === candidate || (candidate !== 'lib' && name.startsWith(`${candidate}/`)))
+    const layer = order.findIndex(
+      candidate => name === candidate || (candidate !== 'lib' && name.startsWith(`${candidate}/`))
+    )
     if (layer < lastLayer) problems.push(`layout: ${name} is listed outside its layer; move its row, or add the layer`)
     lastLayer = Math.max(layer, lastLayer)
     for (const below of [...imports, ...types]) {
-      if (below !== '*' && !seen.has(below)) problems.push(`layout: ${name} may not import ${below}, which is not listed before it`)
+      if (below !== '*' && !seen.has(below))
+        problems.push(`layout: ${name} may not import ${below}, which is not listed before it`)
     }
     seen.add(name)
   }
@@ -95,7 +99,9 @@ export function checkPartImports(sources: readonly Source[], table: Layout = lay
       const target = resolve(path, from)
       if (!isRelative(from) || folderOf(target) !== folder || (typeOnly && partsShareTypes)) continue
       if (rankOf(partOf(target)) > rankOf(ownPart))
-        problems.push(`${path}:${line} imports ${from}, which is listed after ${ownPart}; move the code to a lower subfolder`)
+        problems.push(
+          `${path}:${line} imports ${from}, which is listed after ${ownPart}; move the code to a lower subfolder`
+        )
     }
   }
   return problems
@@ -114,7 +120,9 @@ export function checkFolderImports(sources: readonly Source[], table: Layout = l
       const target = folderOf(resolve(path, from))
       if (target === folder || allows(row.imports, target) || (typeOnly && allows(row.types, target))) continue
       if (target === platformLayer && row.node) continue
-      const why = allows(row.types, target) ? `only types from ${target} (write \`import type\`)` : `nothing from ${target}`
+      const why = allows(row.types, target)
+        ? `only types from ${target} (write \`import type\`)`
+        : `nothing from ${target}`
       problems.add(
         `${path}:${line} imports ${from}: ${folder} may import ${why}; move the code to a lower layer, or consider changing the layout`
       )
@@ -123,7 +131,10 @@ export function checkFolderImports(sources: readonly Source[], table: Layout = l
   return [...problems]
 }
 
-export function checkEntryPointImports(sources: readonly Source[], entryPoints: typeof otherEntryPoints = otherEntryPoints): string[] {
+export function checkEntryPointImports(
+  sources: readonly Source[],
+  entryPoints: typeof otherEntryPoints = otherEntryPoints
+): string[] {
   const problems: string[] = []
   for (const { path, imports } of sources) {
     const folder = folderOf(path)
@@ -142,14 +153,22 @@ export function checkEntryPointImports(sources: readonly Source[], entryPoints: 
   return problems
 }
 
-export function checkEntryPointsExist(sources: readonly Source[], entryPoints: typeof otherEntryPoints = otherEntryPoints): string[] {
+export function checkEntryPointsExist(
+  sources: readonly Source[],
+  entryPoints: typeof otherEntryPoints = otherEntryPoints
+): string[] {
   const paths = new Set(sources.map(({ path }) => path))
   return [...new Set(sources.map(({ path }) => folderOf(path)))]
     .filter(folder => entryPoints[folder] === undefined && !paths.has(`${folder}/index.ts`))
-    .map(folder => `${folder} has no entry point: create ${folder}/index.ts and export the folder's public names from it`)
+    .map(
+      folder => `${folder} has no entry point: create ${folder}/index.ts and export the folder's public names from it`
+    )
 }
 
-/** Checks that an actor imports only types, such as protocols, from another actor, unless `spawned` lists that actor as its child. */
+/**
+ * Checks that an actor imports only types, such as protocols, from another actor, unless `spawned` lists that actor as
+ * its child.
+ */
 export function checkActorImports(sources: readonly Source[]): string[] {
   const problems: string[] = []
   for (const { path, imports } of sources) {
@@ -178,7 +197,8 @@ export function checkPackageImports(sources: readonly Source[], table: Layout = 
     for (const { from, line } of imports) {
       if (isRelative(from) || row === undefined) continue
       if (from.startsWith('node:')) {
-        if (row.node !== true) problems.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
+        if (row.node !== true)
+          problems.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
       } else if (!allows(row.packages, packageOf(from))) {
         problems.push(
           `${path}:${line} imports ${from}: ${folder} may not use this package; if it is needed, add it to the folder's row in the layout`
@@ -240,20 +260,27 @@ export function checkNoCompilerOverrides(sources: readonly Source[], table: Layo
     code.forEach(({ kind, text, line }, i) => {
       if (kind !== 'word' || text !== 'declare' || code[i + 1]?.kind !== 'word') return
       const symbol = code[i + 1]?.text === 'const' && code[i + 4]?.text === 'unique'
-      if (!symbol) problems.push(`${path}:${line} declares a global: declare the host globals that pure code may use in ${globalsFile}`)
+      if (!symbol)
+        problems.push(
+          `${path}:${line} declares a global: declare the host globals that pure code may use in ${globalsFile}`
+        )
     })
   }
   return problems
 }
 
 /** Reports exceptions that are no longer needed, because they would hide a future violation. */
-export function checkExceptionsAreUsed(sources: readonly Source[], exceptions: readonly Exception[] = bannedExceptions): string[] {
+export function checkExceptionsAreUsed(
+  sources: readonly Source[],
+  exceptions: readonly Exception[] = bannedExceptions
+): string[] {
   const problems: string[] = []
   for (const { file, words } of exceptions) {
     const source = sources.find(({ path }) => path === file)
     if (source === undefined) continue
     const used = new Set([...wordsUsed(source.tokens)].map(({ word }) => word))
-    for (const word of words) if (!used.has(word)) problems.push(`${file} no longer uses ${word}: remove it from bannedExceptions`)
+    for (const word of words)
+      if (!used.has(word)) problems.push(`${file} no longer uses ${word}: remove it from bannedExceptions`)
   }
   return problems
 }
@@ -262,7 +289,10 @@ export function headerComment(sources: readonly Source[]): string[] {
   return sources
     .filter(({ path }) => ['actors', 'bin', 'build'].includes(folderOf(path)) || path.startsWith('lib/'))
     .filter(({ tokens }) => tokens[0] !== undefined && tokens[0].kind !== 'comment')
-    .map(({ path }) => `${path} has no header: begin it with a comment that describes what the file holds and what it guarantees`)
+    .map(
+      ({ path }) =>
+        `${path} has no header: begin it with a comment that describes what the file holds and what it guarantees`
+    )
 }
 
 /** Reports empty strings in `t.match` patterns. They always pass, because `t.match` looks for a substring. */
@@ -290,7 +320,11 @@ export function checkNoEmptyStringPatterns(sources: readonly Source[]): string[]
   return problems
 }
 
-export function kebabNames(sources: readonly Source[], nouns = bannedNouns, exceptions = bannedNounExceptions): string[] {
+export function kebabNames(
+  sources: readonly Source[],
+  nouns = bannedNouns,
+  exceptions = bannedNounExceptions
+): string[] {
   const problems: string[] = []
   for (const { path } of sources) {
     const parts = path.split('/')
@@ -316,10 +350,14 @@ export function noOfComments(sources: readonly Source[]): string[] {
 /** Type imports count too, because no file in a cycle can be understood on its own. */
 export function noCycles(sources: readonly Source[], folder: string): string[] {
   const folderSources = sources.filter(({ path }) => path.startsWith(folder))
-  const targets = new Map(folderSources.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)]))
+  const targets = new Map(
+    folderSources.map(({ path, imports }) => [path, imports.map(({ from }) => `${resolve(path, from)}.ts`)])
+  )
   return folderSources.flatMap(({ path }) => {
     const reached = new Set(targets.get(path))
     for (const file of reached) for (const next of targets.get(file) ?? []) reached.add(next)
-    return reached.has(path) ? [`${path} is in an import cycle: give the function an interface with only what it needs`] : []
+    return reached.has(path)
+      ? [`${path} is in an import cycle: give the function an interface with only what it needs`]
+      : []
   })
 }

@@ -13,9 +13,12 @@ export function checkSeeds(sources: readonly Source[]): string[] {
     for (const [at, { kind, text, line }] of code.entries()) {
       if (kind !== 'word' || code[at - 1]?.text !== '.') continue
       const owner = code[at - 2]?.text
-      if (owner === 'Math' && text === 'random') problems.push(`${path}:${line} uses Math.random, which has no seed: use seededRandom`)
+      if (owner === 'Math' && text === 'random')
+        problems.push(`${path}:${line} uses Math.random, which has no seed: use seededRandom`)
       if (owner === 'fc' && text === 'configureGlobal')
-        problems.push(`${path}:${line} configures fast-check for every file in the process: pass the options to each call`)
+        problems.push(
+          `${path}:${line} configures fast-check for every file in the process: pass the options to each call`
+        )
       if (owner === 'fc' && fastCheckRunners.includes(text) && !hasSeedOption(code.slice(at + 1)))
         problems.push(`${path}:${line} calls fc.${text} without a seed: pass { seed: 1 }`)
     }

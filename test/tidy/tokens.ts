@@ -10,7 +10,21 @@ export interface Token {
   readonly line: number
 }
 
-const beforeExpression = new Set(['return', 'typeof', 'case', 'in', 'of', 'void', 'delete', 'throw', 'new', 'yield', 'await', 'else', 'do'])
+const beforeExpression = new Set([
+  'return',
+  'typeof',
+  'case',
+  'in',
+  'of',
+  'void',
+  'delete',
+  'throw',
+  'new',
+  'yield',
+  'await',
+  'else',
+  'do'
+])
 const pattern =
   /\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^'\\\n]|\\[\s\S])*'|"(?:[^"\\\n]|\\[\s\S])*"|[\p{ID_Start}$_#@][\p{ID_Continue}$]*|\d[\w.]*|=>|\?\.|\.\.\.|[\s\S]/uy
 const regularExpression = /\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/y
@@ -41,7 +55,8 @@ export function tokenize(source: string): Token[] {
     } else if (char === '/' && !/[/*]/.test(source[at + 1] ?? '') && expressionMayBegin(tokens)) {
       take('string', match(regularExpression, source, at) ?? char)
     } else {
-      if (depth !== undefined && (char === '{' || char === '}')) templates[templates.length - 1] = depth + (char === '{' ? 1 : -1)
+      if (depth !== undefined && (char === '{' || char === '}'))
+        templates[templates.length - 1] = depth + (char === '{' ? 1 : -1)
       const raw = match(pattern, source, at) as string
       const kind = kindOf(raw)
       take(kind, raw, kind === 'string' ? raw.slice(1, -1) : raw)
@@ -112,11 +127,13 @@ function clauseSource(code: readonly Token[], start: number): string | undefined
   let depth = 0
   for (let i = start; i < code.length; i++) {
     const { kind, text } = code[i] as Token
-    if (text === 'from' && kind === 'word' && depth === 0 && code[i + 1]?.kind === 'string') return (code[i + 1] as Token).text
+    if (text === 'from' && kind === 'word' && depth === 0 && code[i + 1]?.kind === 'string')
+      return (code[i + 1] as Token).text
     if (text === '{') depth++
     else if (text === '}') depth--
     else if (kind !== 'word' && text !== ',' && text !== '*') return undefined
-    else if (depth === 0 && ['const', 'function', 'class', 'interface', 'abstract', 'default', 'let'].includes(text)) return undefined
+    else if (depth === 0 && ['const', 'function', 'class', 'interface', 'abstract', 'default', 'let'].includes(text))
+      return undefined
   }
   return undefined
 }

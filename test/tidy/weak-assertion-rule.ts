@@ -14,17 +14,29 @@ export function checkStrictMatchers(sources: readonly Source[]): string[] {
   return sources.flatMap(({ path, tokens }) => {
     const code = tokens.filter(({ kind }) => kind !== 'comment')
     return code.flatMap(({ kind, text, line }, at) => {
-      if (kind !== 'word' || code[at - 2]?.text !== 't' || !isPunctuation(code[at - 1], '.') || !isPunctuation(code[at + 1], '(')) return []
-      if (Object.hasOwn(stricter, text)) return [`${path}:${line} t.${text} treats '1' as equal to 1: use t.${stricter[text]}`]
+      if (
+        kind !== 'word' ||
+        code[at - 2]?.text !== 't' ||
+        !isPunctuation(code[at - 1], '.') ||
+        !isPunctuation(code[at + 1], '(')
+      )
+        return []
+      if (Object.hasOwn(stricter, text))
+        return [`${path}:${line} t.${text} treats '1' as equal to 1: use t.${stricter[text]}`]
       if (!partial.includes(text) || !hasEmpty(patternAt(code, at + 2))) return []
-      return [`${path}:${line} an empty pattern in t.${text} matches any array or object: use t.strictSame, or { length: 0 } in t.match`]
+      return [
+        `${path}:${line} an empty pattern in t.${text} matches any array or object: use t.strictSame, or { length: 0 } in t.match`
+      ]
     })
   })
 }
 
-const isPunctuation = (token: Token | undefined, marks: string): boolean => token?.kind === 'punctuation' && marks.includes(token.text)
+const isPunctuation = (token: Token | undefined, marks: string): boolean =>
+  token?.kind === 'punctuation' && marks.includes(token.text)
 
-/** Returns the tokens of a call's second argument, including the comma before it and excluding anything in parentheses. */
+/**
+ * Returns the tokens of a call's second argument, including the comma before it and excluding anything in parentheses.
+ */
 function patternAt(code: readonly Token[], from: number): readonly Token[] {
   const pattern: Token[] = []
   const open: string[] = []
@@ -42,6 +54,7 @@ function patternAt(code: readonly Token[], from: number): readonly Token[] {
 function hasEmpty(pattern: readonly Token[]): boolean {
   if (pattern.length === 3 && isPunctuation(pattern[1], '{')) return true
   return pattern.some(
-    (token, at) => isPunctuation(pattern[at - 1], ':,[') && isPunctuation(token, '[') && isPunctuation(pattern[at + 1], ']')
+    (token, at) =>
+      isPunctuation(pattern[at - 1], ':,[') && isPunctuation(token, '[') && isPunctuation(pattern[at + 1], ']')
   )
 }

@@ -24,7 +24,9 @@ export async function define(chaos: Command): Promise<void> {
     .addOption(outputOption())
     .action(async options => (await import('./list.js')).list(options))
   for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
-  const run = chaos.command('run').description('test manifests against common failures, run an experiment, or inject random faults')
+  const run = chaos
+    .command('run')
+    .description('test manifests against common failures, run an experiment, or inject random faults')
   if (isInvoked('run')) (await import('./run-command-options.js')).define(run)
 }
 
@@ -34,10 +36,17 @@ function defineFault(command: Command, kind: FaultKind): void {
     command.addArgument(choices === undefined ? argument : argument.choices(choices))
   }
   const options = Object.entries(faultOptionsOf(kind))
-  for (const option of [...options.map(([, option]) => flagOf(option)), ...waitOptions(), dataDirOption(), outputOption()])
+  for (const option of [
+    ...options.map(([, option]) => flagOf(option)),
+    ...waitOptions(),
+    dataDirOption(),
+    outputOption()
+  ])
     command.addOption(option)
   command.action(async () => {
-    const fields = Object.fromEntries(options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))]))
+    const fields = Object.fromEntries(
+      options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))])
+    )
     const fault = readFault({ action: kind.name, targets: command.args, ...fields })
     await (await import('./chaos.js')).chaos(fault, command.opts())
   })
@@ -45,13 +54,25 @@ function defineFault(command: Command, kind: FaultKind): void {
 
 const waitOptions = (): Option[] => [
   new Option('--wait', 'report the effects until the cluster recovers; exit with 1 if it does not recover in time'),
-  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(durationParser(3_600_000))
+  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(
+    durationParser(3_600_000)
+  )
 ]
 
 function flagOf(option: FaultOption): Option {
   if (option.type === 'flag') return new Option(`--${option.flag}`, option.help)
-  const placeholders = { duration: 'duration', integer: 'n', number: 'number', share: 'share', choice: 'word', text: 'name' }
-  const flag = new Option(`--${option.flag} <${option.type === 'other' ? option.placeholder : placeholders[option.type]}>`, option.help)
+  const placeholders = {
+    duration: 'duration',
+    integer: 'n',
+    number: 'number',
+    share: 'share',
+    choice: 'word',
+    text: 'name'
+  }
+  const flag = new Option(
+    `--${option.flag} <${option.type === 'other' ? option.placeholder : placeholders[option.type]}>`,
+    option.help
+  )
   const defaultValue = defaultOf(option)
   if (defaultValue !== undefined) flag.default(defaultValue, formatOption(option, defaultValue))
   flag.makeOptionMandatory(option.isRequired === true)

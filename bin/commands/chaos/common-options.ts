@@ -14,5 +14,11 @@ export interface CommonOptions extends CommandOptions, AcceptFlags {
 
 export const outFolderOf = ({ out, dataDir }: CommonOptions): string => out ?? path.join(dataDir, 'chaos')
 
-export const createReader = ({ values, namespace }: { readonly values?: readonly string[]; readonly namespace?: string }): ManifestReader =>
+export const createReader = ({
+  values,
+  namespace
+}: {
+  readonly values?: readonly string[]
+  readonly namespace?: string
+}): ManifestReader =>
   new ManifestReader({ values, namespace, onCommand: command => writeError(`running ${command}\n`) })

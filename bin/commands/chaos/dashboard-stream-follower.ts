@@ -49,7 +49,10 @@ export class StreamFollower {
   async #follow(dashboardUrl: string): Promise<void> {
     const { signal } = this.#stopping
     while (!signal.aborted) {
-      const url = new URL(`stream?since=${this.#sinceUs ?? 'now'}&after=${encodeURIComponent(this.#cursor)}`, dashboardUrl)
+      const url = new URL(
+        `stream?since=${this.#sinceUs ?? 'now'}&after=${encodeURIComponent(this.#cursor)}`,
+        dashboardUrl
+      )
       await this.#read(url, signal).catch((error: Error) => {
         this.failure = error.message
       })

@@ -4,7 +4,12 @@ import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
-import { type ClusterOptionName, type Experiment, ExperimentError, formatProblemAt } from '../../../lib/tools/chaos/experiment/index.js'
+import {
+  type ClusterOptionName,
+  type Experiment,
+  ExperimentError,
+  formatProblemAt
+} from '../../../lib/tools/chaos/experiment/index.js'
 import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import { describeError } from '../../output.js'
 import { readStartOptions } from '../up/start-cluster-options.js'
@@ -42,7 +47,9 @@ function startOptionsOf({ file, cluster }: Experiment): StartOptions {
     ...(podManifests && { podManifests: resolve(podManifests) }),
     ...(kubeletRoot && { kubeletRoot: resolve(kubeletRoot) }),
     ...(mounts && { mounts: mounts.map(mount => String(mount).replace(/^[^:]+/, resolve)) }),
-    ...(images && { images: images.map(image => ('command' in image ? { ...image, cwd: resolve(image.cwd ?? '.') } : withUrl(image))) }),
+    ...(images && {
+      images: images.map(image => ('command' in image ? { ...image, cwd: resolve(image.cwd ?? '.') } : withUrl(image)))
+    }),
     ...(schedulerPlugins && { schedulerPlugins: schedulerPlugins.map(withUrl) })
   }
 }

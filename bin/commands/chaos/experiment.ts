@@ -1,4 +1,5 @@
-// `kabuki chaos run FILE` runs an experiment on threads or in the simulator. Exit codes: 0 passed, 1 failed, 2 no verdict.
+// `kabuki chaos run FILE` runs an experiment on threads or in the simulator. Exit codes: 0 passed, 1 failed, 2 no
+// verdict.
 
 import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -22,7 +23,12 @@ import {
   reportLines,
   seedDefault
 } from '../../../lib/tools/chaos/experiment/index.js'
-import { controlsOf, readExperimentFile, runAndJudge, SimulationRecording } from '../../../lib/tools/chaos/runner/index.js'
+import {
+  controlsOf,
+  readExperimentFile,
+  runAndJudge,
+  SimulationRecording
+} from '../../../lib/tools/chaos/runner/index.js'
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
@@ -61,7 +67,8 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   let report: JudgedReport
   try {
     // Fail early if an output file cannot be written, and leave no stale report behind.
-    for (const output of [options.html, options.junit, options.trace]) if (output !== undefined) truncateOutput(output, file)
+    for (const output of [options.html, options.junit, options.trace])
+      if (output !== undefined) truncateOutput(output, file)
     const acceptedIds = readAcceptedIds(options)
     const experiment = readExperimentFile(file, createReader(options))
     if (options.history !== undefined && experiment.workload === undefined)
@@ -80,7 +87,10 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
       onProgress: activity => progress.update(activity)
     })
   } catch (error) {
-    const rejected = rejectedReport({ file, host: options.sim === true ? 'simulator' : 'threads', seed }, describeError(error))
+    const rejected = rejectedReport(
+      { file, host: options.sim === true ? 'simulator' : 'threads', seed },
+      describeError(error)
+    )
     report = { ...rejected, findings: [], accepted: [] }
   }
   progress.end()
@@ -101,9 +111,13 @@ function printReport(report: JudgedReport, { output, junit, html }: ExperimentOp
   if (output === 'json') write(`${JSON.stringify({ ...report, timeline: undefined }, null, 2)}\n`)
   if (hasText) write(`${reportLines(report, reportWidth).join('\n')}\n`)
   try {
-    if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, formatJunitReport(report))
+    if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file))
+      writeFileSync(junit, formatJunitReport(report))
     if (html !== undefined && path.resolve(html) !== path.resolve(report.file))
-      writeFileSync(html, renderHtmlReport({ title: report.question || report.file, judgement: report, runs: [report] }))
+      writeFileSync(
+        html,
+        renderHtmlReport({ title: report.question || report.file, judgement: report, runs: [report] })
+      )
   } catch (error) {
     if (report.result !== 'error') printError(error)
     process.exitCode = exitCodeOf('chaos', 'error')
@@ -116,7 +130,11 @@ function truncateOutput(output: string, file: string): void {
   writeFileSync(output, '')
 }
 
-async function executeInSimulator(experiment: Experiment, { trace, keep }: ExperimentOptions, context: RunContext): Promise<JudgedReport> {
+async function executeInSimulator(
+  experiment: Experiment,
+  { trace, keep }: ExperimentOptions,
+  context: RunContext
+): Promise<JudgedReport> {
   if (keep === true) throw new ExperimentError('a simulated cluster cannot be kept: remove --keep')
   rejectCommands(experiment)
   rejectWorkload(experiment, 'containers in the simulator run no commands: remove --sim')
@@ -130,7 +148,10 @@ async function executeInSimulator(experiment: Experiment, { trace, keep }: Exper
     file?.write(entry)
     recording.record(entry)
   }
-  const report = judgeExperiment(await runInSimulator(experiment, { ...context, record }).finally(() => file?.close()), context)
+  const report = judgeExperiment(
+    await runInSimulator(experiment, { ...context, record }).finally(() => file?.close()),
+    context
+  )
   if (report.result === 'passed' || context.signal.aborted) return report
   const saved = recording.save(context.folder, title, manifestsOf(experiment), report)
   return { ...report, ...saved, warnings: [...report.warnings, ...saved.warnings] }
@@ -152,11 +173,20 @@ async function executeOnThreads(
   try {
     // The dashboard's server starts recording when it is first requested.
     const { page } = trace === undefined ? { page: '' } : ((await control('page', {})) as { page: string })
-    const report = await runAndJudge(experiment, target, { ...context, control, advanceClock, directory: path.dirname(experiment.file) })
+    const report = await runAndJudge(experiment, target, {
+      ...context,
+      control,
+      advanceClock,
+      directory: path.dirname(experiment.file)
+    })
     if (trace === undefined) return report
     return await downloadTrace(page, trace, 0).then(
       () => report,
-      error => ({ ...report, result: 'error', errors: [...report.errors, `no trace was written: ${describeError(error)}`] })
+      error => ({
+        ...report,
+        result: 'error',
+        errors: [...report.errors, `no trace was written: ${describeError(error)}`]
+      })
     )
   } finally {
     await keepOrStop(target, signal)

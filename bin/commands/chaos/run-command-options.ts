@@ -24,12 +24,14 @@ function parseScenarios(text: string, previous: readonly Scenario[] = []): reado
     .toLowerCase()
     .split(',')
     .map(name => name.trim())
-  if (!names.every(name => scenarios.some(scenario => scenario.name === name))) throw new InvalidArgumentError(`some of ${scenarioNames}`)
+  if (!names.every(name => scenarios.some(scenario => scenario.name === name)))
+    throw new InvalidArgumentError(`some of ${scenarioNames}`)
   return scenarios.filter(scenario => names.includes(scenario.name) || previous.includes(scenario))
 }
 
 function parseNamespace(text: string): string {
-  if (!/^[a-z\d]([-a-z\d]{0,61}[a-z\d])?$/.test(text)) throw new InvalidArgumentError('lower-case letters, digits and dashes')
+  if (!/^[a-z\d]([-a-z\d]{0,61}[a-z\d])?$/.test(text))
+    throw new InvalidArgumentError('lower-case letters, digits and dashes')
   return text
 }
 
@@ -72,36 +74,67 @@ const addScenarioOptions = (command: Command): Command =>
     .optionsGroup('Testing manifests (kabuki chaos run deploy/):')
     .option('-n, --namespace <name>', 'the namespace of a chart, and of objects that name none', parseNamespace)
     .option('--scenarios <list>', `comma-separated scenarios to run: ${scenarioNames}; default: all`, parseScenarios)
-    .option('--workload <file>', 'check data in the scenarios with this workload (docs/reference/scenarios.md)', parseFilePath)
+    .option(
+      '--workload <file>',
+      'check data in the scenarios with this workload (docs/reference/scenarios.md)',
+      parseFilePath
+    )
     .option('--verbose', 'print the table of the scenarios, and the details of every finding')
     .option('--save <directory>', 'save the scenarios as experiment files', parseFilePath)
     .addOption(
-      new Option('--runtime <name>', 'run the scenarios in a live cluster, with imitated (stand-in) or real (runc) containers').choices([
-        'stand-in',
-        'runc'
-      ])
+      new Option(
+        '--runtime <name>',
+        'run the scenarios in a live cluster, with imitated (stand-in) or real (runc) containers'
+      ).choices(['stand-in', 'runc'])
     )
-    .option('--nodes <n>', 'number of nodes in the scenarios; default: 3, or what the manifests need', integerParser(2, nodesMax))
+    .option(
+      '--nodes <n>',
+      'number of nodes in the scenarios; default: 3, or what the manifests need',
+      integerParser(2, nodesMax)
+    )
     .option('--zones <n>', 'number of zones in the scenarios; default: 3', integerParser(1, nodesMax))
     .option(
       '--node-capacity <list>',
       'the resources of each node, such as cpu=4,memory=8Gi; default: enough for the manifests',
       parseCapacity
     )
-    .option('--listen-after <duration>', 'how long a simulated container takes to listen; default: 3s; implies --sim', parseListenAfter)
+    .option(
+      '--listen-after <duration>',
+      'how long a simulated container takes to listen; default: 3s; implies --sim',
+      parseListenAfter
+    )
     .option('--no-placeholders', 'do not supply the objects and node labels that the manifests expect')
     .option('--patches', 'try a patch for each finding; this is the default without --workload and --runtime runc')
     .option('--no-patches', 'do not try patches')
-    .addOption(new Option('--default-storage-class <name>', 'the scenarios’ default StorageClass').choices(['standard', 'faulty']))
-    .option('--jobs <n>', 'number of scenarios to run at once; default: based on idle cores and memory', integerParser(1, jobsMax))
+    .addOption(
+      new Option('--default-storage-class <name>', 'the scenarios’ default StorageClass').choices([
+        'standard',
+        'faulty'
+      ])
+    )
+    .option(
+      '--jobs <n>',
+      'number of scenarios to run at once; default: based on idle cores and memory',
+      integerParser(1, jobsMax)
+    )
 
 export const define = (command: Command): void =>
   void addScenarioOptions(command)
     .optionsGroup('Running an experiment (kabuki chaos run experiment.yaml):')
-    .option('--allow-host-access', 'let the experiment’s `cluster` use this machine’s files and ports, and outside addresses')
-    .option('--trace <file>', 'write the experiment’s trace for `kabuki playground`; a .gz file is compressed', parseFilePath)
+    .option(
+      '--allow-host-access',
+      'let the experiment’s `cluster` use this machine’s files and ports, and outside addresses'
+    )
+    .option(
+      '--trace <file>',
+      'write the experiment’s trace for `kabuki playground`; a .gz file is compressed',
+      parseFilePath
+    )
     .optionsGroup('Injecting random faults (kabuki chaos run):')
-    .option('--check', 'send API requests during the run, check the API’s guarantees, and check that your workloads recover')
+    .option(
+      '--check',
+      'send API requests during the run, check the API’s guarantees, and check that your workloads recover'
+    )
     .option(
       '--faults <list>',
       `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but stop and terminate`,
@@ -112,10 +145,11 @@ export const define = (command: Command): void =>
       '--sim',
       'run in the simulator, where the same seed gives the same run; the default for manifests with images that have no stand-in'
     )
-    .option('--values <file>', 'a values file for a Helm chart; repeatable', (text, previous: readonly string[] = []) => [
-      ...previous,
-      parseFilePath(text)
-    ])
+    .option(
+      '--values <file>',
+      'a values file for a Helm chart; repeatable',
+      (text, previous: readonly string[] = []) => [...previous, parseFilePath(text)]
+    )
     .option('--html <file>', 'write a page that plots latency and failures', parseFilePath)
     .option('--junit <file>', 'write the report as JUnit XML', parseFilePath)
     .optionsGroup('Manifests and random faults:')
@@ -134,16 +168,29 @@ export const define = (command: Command): void =>
     .optionsGroup('Experiments and random faults:')
     .addOption(dataDirOption())
     .optionsGroup('All three:')
-    .option('--seed <n>', 'seed for the random choices; it does not control thread timing', integerParser(0, 2 ** 32 - 1))
+    .option(
+      '--seed <n>',
+      'seed for the random choices; it does not control thread timing',
+      integerParser(0, 2 ** 32 - 1)
+    )
     .addOption(acceptOption())
     .addOption(writeAcceptOption())
-    .option('--out <directory>', 'where a failure leaves its logs, events, history and trace; default: .kabuki/chaos', parseFilePath)
+    .option(
+      '--out <directory>',
+      'where a failure leaves its logs, events, history and trace; default: .kabuki/chaos',
+      parseFilePath
+    )
     .option(
       '--history <directory>',
       'where to save the history of --check or a workload; default: saved only after a failure',
       parseFilePath
     )
-    .addOption(new Option('--keep', 'leave the cluster running; with scenarios, keep the first one that does not pass').conflicts('sim'))
+    .addOption(
+      new Option(
+        '--keep',
+        'leave the cluster running; with scenarios, keep the first one that does not pass'
+      ).conflicts('sim')
+    )
     .addOption(outputOption())
     .helpOption('-h, --help', 'show this help')
     .action((files: readonly string[], options: ChaosRunOptions & ScenarioOptions) => run(command, files, options))
@@ -171,7 +218,11 @@ const optionsByKind = {
 }
 type RunKind = keyof typeof optionsByKind
 
-async function run(command: Command, files: readonly string[], options: ChaosRunOptions & ScenarioOptions): Promise<void> {
+async function run(
+  command: Command,
+  files: readonly string[],
+  options: ChaosRunOptions & ScenarioOptions
+): Promise<void> {
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
   const kind = kindOf(files, isGiven)
   const misplaced = Object.values(optionsByKind)
@@ -183,7 +234,10 @@ async function run(command: Command, files: readonly string[], options: ChaosRun
   }
   if (kind === 'experiment') return (await import('./experiment.js')).runExperiment(files[0] as string, options)
   if (kind === 'manifests')
-    return (await import('./scenarios.js')).testManifests(files, { ...options, ...(isGiven('for') && { faultMs: options.for }) })
+    return (await import('./scenarios.js')).testManifests(files, {
+      ...options,
+      ...(isGiven('for') && { faultMs: options.for })
+    })
   if (!optionsByKind.random.some(isGiven) && fstatSync(0).isFIFO())
     writeError('injecting random faults; to test piped manifests, use `kabuki chaos run -`\n')
   return chaosRun(options)
@@ -200,6 +254,7 @@ function describeMisplacement(kind: RunKind, option: string): string {
   if (kind === 'experiment') return 'cannot be used with an experiment file, which defines its own faults and checks'
   if (kind === 'manifests')
     return 'does not apply to the standard scenarios: to change them, write them out with --save and edit those files'
-  if (option !== 'values' && optionsByKind.experiment.includes(option)) return 'only applies to an experiment: pass an experiment file'
+  if (option !== 'values' && optionsByKind.experiment.includes(option))
+    return 'only applies to an experiment: pass an experiment file'
   return 'only applies to manifests: pass a file, a folder, or - for standard input'
 }

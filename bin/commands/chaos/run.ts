@@ -6,7 +6,12 @@ import { warningLine } from '../../../lib/faults/index.js'
 import { formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
 import { formatProbeReport } from '../../../lib/tools/chaos/probe/index.js'
 import { type ChaosRound, type LiveProbe, LiveRun, observeRun } from '../../../lib/tools/chaos/runner/index.js'
-import { countViolations, encodeApiHistory, historyRecords, renderViolationReport } from '../../../lib/tools/checkers/index.js'
+import {
+  countViolations,
+  encodeApiHistory,
+  historyRecords,
+  renderViolationReport
+} from '../../../lib/tools/checkers/index.js'
 import {
   acceptedLines,
   exitCodeOf,
@@ -77,8 +82,15 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   }).finally(() => keepOrStop(target, signal))
   writeAcceptedIds(options, judgement)
   const head = `seed ${seed}: ${formatCount(run.rounds, 'round')} in ${elapsed()}`
-  const lines = [head, ...faultLines(run), ...(isChecked ? apiLines(run) : []), ...verdictLines(run, judgement, files, isChecked)]
-  write(`${options.output === 'json' ? JSON.stringify(resultOf(run, judgement, seed, files), null, 2) : lines.join('\n')}\n`)
+  const lines = [
+    head,
+    ...faultLines(run),
+    ...(isChecked ? apiLines(run) : []),
+    ...verdictLines(run, judgement, files, isChecked)
+  ]
+  write(
+    `${options.output === 'json' ? JSON.stringify(resultOf(run, judgement, seed, files), null, 2) : lines.join('\n')}\n`
+  )
   if (judgement.result === 'failed' || !signal.aborted) process.exitCode = exitCodeOf('chaos', judgement.result)
   exitWhenWritten() // Interrupted connections and the threads of a temporary cluster may keep the process alive.
 }
@@ -141,7 +153,10 @@ function countTable(heading: string, counts: Readonly<Record<string, number>>): 
 function faultLines(run: LiveRun): string[] {
   const { length: rejected } = run.injector.rejected
   if (run.injector.attempted.length === 0) return ['no fault was injected: raise --for']
-  return [countTable('FAULT', faultCounts(run)), ...(rejected > 0 ? [`${rejected} of these faults had no effect: -o json lists them`] : [])]
+  return [
+    countTable('FAULT', faultCounts(run)),
+    ...(rejected > 0 ? [`${rejected} of these faults had no effect: -o json lists them`] : [])
+  ]
 }
 
 function apiLines({ stats }: LiveRun): string[] {

@@ -64,7 +64,10 @@ export async function testManifests(sources: readonly string[], options: Scenari
   const startedMs = performance.now()
   const progress = new Progress()
   let activity = 'reading the manifests'
-  const timer = setInterval(() => progress.update(`${formatDuration(performance.now() - startedMs)}: ${activity}`), progressEveryMs)
+  const timer = setInterval(
+    () => progress.update(`${formatDuration(performance.now() - startedMs)}: ${activity}`),
+    progressEveryMs
+  )
   const causes = new Set<string>()
   const outcome = await execute(sources, options, {
     acceptedIds,
@@ -145,19 +148,24 @@ async function execute(
   reporting: Pick<Parameters<typeof runScenarios>[0], 'acceptedIds' | 'onProgress' | 'onFinding'>
 ): Promise<ScenariosOutcome> {
   const { namespace, jobs, save, history, keep, scenarios: selected = scenarios } = options
-  const [obstacle, wantsSimulator] = [optionThatNeedsThreads(options), options.sim === true || options.listenAfter !== undefined]
+  const [obstacle, wantsSimulator] = [
+    optionThatNeedsThreads(options),
+    options.sim === true || options.listenAfter !== undefined
+  ]
   if (wantsSimulator && obstacle !== undefined)
     throw new Error(
       `${obstacle} needs a cluster on threads, and ${options.sim ? '--sim' : '--listen-after'} needs the simulator: remove one`
     )
   if (history !== undefined && options.workload === undefined)
     throw new Error('--history saves the operations of a workload: add --workload')
-  const isSimulated = (image: string): boolean => options.runtime !== 'runc' && !resolveImage(String(image), [], 'refuse').ok
+  const isSimulated = (image: string): boolean =>
+    options.runtime !== 'runc' && !resolveImage(String(image), [], 'refuse').ok
   const manifests = readApplication(sources, createReader(options))
   const mayUseSimulator = obstacle === undefined
   const usesSimulator =
     wantsSimulator ||
-    (mayUseSimulator && imagesOf(workloadsOf(convertCustomWorkloads(manifests.filter(isInstalled), 'stand-in'))).some(isSimulated))
+    (mayUseSimulator &&
+      imagesOf(workloadsOf(convertCustomWorkloads(manifests.filter(isInstalled), 'stand-in'))).some(isSimulated))
   const settings = settingsOf(options, usesSimulator ? 'simulator' : 'threads')
   const { signal: interruption } = new Interruption()
   return runScenarios({
@@ -187,14 +195,16 @@ async function execute(
 function printReport(title: string, report: ScenariosReport, options: ScenarioOptions): void {
   const { output, html, junit, save, verbose = false } = options
   const runs = report.scenarios.map(scenario => scenario.report)
-  const format = (isVerbose: boolean): string => `${scenariosText(report, { width: reportWidth, isVerbose, formatTable })}\n`
+  const format = (isVerbose: boolean): string =>
+    `${scenariosText(report, { width: reportWidth, isVerbose, formatTable })}\n`
   const hasStarted = report.host !== undefined || report.isInterrupted
   printErrors(report.errors, hasStarted && output !== 'json')
   if (save !== undefined && runs.length > 0)
     writeError(
       `saved ${formatCount(runs.length + report.scenarios.flatMap(({ otherRuns }) => otherRuns).length, 'experiment')} in ${save}\n`
     )
-  if (output === 'json') write(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
+  if (output === 'json')
+    write(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
   else if (hasStarted) write(format(verbose))
   if (junit !== undefined) writeFileSync(junit, formatScenariosJunit(title, report))
   if (html !== undefined) writeFileSync(html, scenariosHtml(title, report))

@@ -32,7 +32,11 @@ const targetOf = (call: TargetCluster['call'], stop: TargetCluster['stop']): Tar
 const remoteTarget = (dataDir: string, stop: TargetCluster['stop']): TargetCluster =>
   targetOf(call => callControl(controlSocketPath(dataDir), call, controlTimeoutMs), stop)
 
-export async function findOrStartTarget(dataDir: string, config: StartOptions, options: TargetOptions): Promise<TargetCluster> {
+export async function findOrStartTarget(
+  dataDir: string,
+  config: StartOptions,
+  options: TargetOptions
+): Promise<TargetCluster> {
   try {
     await callControl(controlSocketPath(dataDir), { method: 'ready', params: {} }, controlTimeoutMs)
     return remoteTarget(dataDir, async () => undefined)
@@ -52,7 +56,8 @@ export function withDefaults(config: StartOptions): StartOptions {
 export async function startTarget(config: StartOptions, { seed, signal, keep }: TargetOptions): Promise<TargetCluster> {
   const options = { ...withDefaults(config), seed }
   // Real containers need new namespaces, and only `startCluster` installs CRDs and images.
-  const validated = keep === true || (options.crds ?? options.images) !== undefined ? undefined : await readStartOptions(options)
+  const validated =
+    keep === true || (options.crds ?? options.images) !== undefined ? undefined : await readStartOptions(options)
   if (validated === undefined || validated.runtime === 'runc') return startInOwnProcess(options, keep === true)
   const cluster = await Cluster.start({ ...validated, seed, signal })
   await cluster.ready().catch(async error => {
@@ -70,7 +75,10 @@ async function startInOwnProcess(options: StartOptions, mayKeep: boolean): Promi
   const cluster = await startClusterIn(child, options)
   const keep = async (): Promise<void> => {
     await child.release()
-    const commands = [`${kabukiCommand('kubectl', cluster.dataDir)} get pods -A`, kabukiCommand('down', cluster.dataDir)]
+    const commands = [
+      `${kabukiCommand('kubectl', cluster.dataDir)} get pods -A`,
+      kabukiCommand('down', cluster.dataDir)
+    ]
     writeError(withNpxPrefix(`\nThe cluster is still running:\n${commands.map(command => `  ${command}\n`).join('')}`))
   }
   return { ...remoteTarget(cluster.dataDir, () => cluster.stop()), ...(mayKeep && { keep }) }

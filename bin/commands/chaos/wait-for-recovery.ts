@@ -21,7 +21,11 @@ const recoveryMs = 60_000
 const pollMs = 100
 const catchUpMs = 60_000
 
-export async function injectAndWait(fault: Fault, options: WaitOptions, inject: () => Promise<Injected>): Promise<void> {
+export async function injectAndWait(
+  fault: Fault,
+  options: WaitOptions,
+  inject: () => Promise<Injected>
+): Promise<void> {
   const { page } = await requestDashboardUrls(options).catch((error: Error) => {
     throw /has no (page|dashboard)/.test(error.message)
       ? new Error(`no fault was injected: --wait needs the dashboard: ${error.message}`)
@@ -40,15 +44,22 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
     const timeoutMs = options.timeout ?? (fault.forMs ?? 0) + recoveryMs
     const untilMs = performance.now() + timeoutMs + lagMsMax
     for (let write: FirstWrite | null = null; ; await sleep(pollMs)) {
-      if (write?.atUs === undefined) write = (await callCluster<FirstWrite | null>(options, 'firstWrite', { id: injected.id })) ?? write
+      if (write?.atUs === undefined)
+        write = (await callCluster<FirstWrite | null>(options, 'firstWrite', { id: injected.id })) ?? write
       if (write === null) throw new Error(`${injected.id} began too long ago to report on it: try \`kabuki status\``)
       const report = await buildFaultReport(follower, write, injected.id, options)
       const isTimeUp = report.untilUs - report.fromUs >= timeoutMs * 1000 || performance.now() > untilMs
       const isLast = isSettled(report) || signal.aborted || isTimeUp
       printLines([...lines.next(report, isLast), ...follower.lagLines(isLast)])
       if (!isLast) continue
-      const text = [...milestoneLines(report), ...verdictLines(report, report.isInForce ? [injected.id] : [])].join('\n')
-      printResult(options, { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null }, text)
+      const text = [...milestoneLines(report), ...verdictLines(report, report.isInForce ? [injected.id] : [])].join(
+        '\n'
+      )
+      printResult(
+        options,
+        { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null },
+        text
+      )
       if (report.recoveredUs === undefined) process.exitCode ||= 1
       return
     }
@@ -57,13 +68,18 @@ export async function injectAndWait(fault: Fault, options: WaitOptions, inject: 
   }
 }
 
-/** Waits until the follower has caught up. If it keeps lagging, the fault is injected anyway and the report mentions the lag. */
+/**
+ * Waits until the follower has caught up. If it keeps lagging, the fault is injected anyway and the report mentions the
+ * lag.
+ */
 async function waitUntilCaughtUp(follower: StreamFollower): Promise<void> {
   for (const untilMs = performance.now() + catchUpMs; performance.now() < untilMs; await sleep(pollMs / 2))
     if (follower.lagMs !== undefined && follower.lagMs <= lagMsMax) return
   if (follower.receivedUntilUs !== undefined) return
   const reason = follower.failure === '' ? '' : ` (${follower.failure})`
-  throw new Error(`no fault was injected: the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``)
+  throw new Error(
+    `no fault was injected: the cluster's state did not load in ${catchUpMs / 1000} s${reason}: try \`kabuki status\``
+  )
 }
 
 async function buildFaultReport(
@@ -76,5 +92,8 @@ async function buildFaultReport(
   const isActive = faults.some(record => record.id === id)
   const { sinceMs = 0, endedMs = sinceMs } = ended.findLast(record => record.id === id) ?? {}
   const endUs = isActive ? undefined : write.action.atUs + (endedMs - sinceMs) * 1000
-  return { ...follower.aftermath.impactOf(write.action, endUs, write, follower.receivedUntilUs ?? 0), isInForce: isActive }
+  return {
+    ...follower.aftermath.impactOf(write.action, endUs, write, follower.receivedUntilUs ?? 0),
+    isInForce: isActive
+  }
 }

@@ -12,11 +12,14 @@ export function completionTableOf(command: Command, position = command.name()): 
   const help = command.createHelp()
   const subcommands = help.visibleCommands(command)
   const choices = command.registeredArguments.flatMap(argument => argument.argChoices ?? [])
-  const options = new Set([...command.options, ...help.visibleOptions(command)]) // Flags that the help hides are completed too.
+  // Flags that the help hides are completed too.
+  const options = new Set([...command.options, ...help.visibleOptions(command)])
   const valueRows = command.options
     .filter(option => option.required)
     .flatMap(({ short, long, argChoices = [] }) =>
-      [short, long].flatMap(flag => (flag === undefined ? [] : [[`${position} ${flag}`, argChoices.join(' ')] as const]))
+      [short, long].flatMap(flag =>
+        flag === undefined ? [] : [[`${position} ${flag}`, argChoices.join(' ')] as const]
+      )
     )
   return [
     [position, [...subcommands.map(subcommand => subcommand.name()), ...choices].join(' ')],

@@ -1,11 +1,13 @@
-// `kabuki completion` prints a shell's completion script. The script contains the whole table, so pressing Tab starts no
-// process, and nothing that the user typed is evaluated.
+// `kabuki completion` prints a shell's completion script. The script contains the whole table, so pressing Tab starts
+// no process, and nothing that the user typed is evaluated.
 
 import type { Command } from 'commander'
 import { write } from '../../output.js'
 import { type CompletionTable, completionTableOf } from './completion-table.js'
 
-/** Sets `offered` from the words after the command, the last of which is incomplete. It also runs in macOS's bash 3.2. */
+/**
+ * Sets `offered` from the words after the command, the last of which is incomplete. It also runs in macOS's bash 3.2.
+ */
 const bourneFunctions = (table: CompletionTable): string => `_kabuki_row() {
   case $1 in
 ${table.map(([position, words]) => `    '${position}') offered='${words}' ;;`).join('\n')}
@@ -74,7 +76,9 @@ end
 complete -c kabuki -f -n '__kabuki_offer | string length -q' -a '(__kabuki_offer)'
 `
 
-const powershell = (table: CompletionTable): string => `Register-ArgumentCompleter -Native -CommandName kabuki -ScriptBlock {
+const powershell = (
+  table: CompletionTable
+): string => `Register-ArgumentCompleter -Native -CommandName kabuki -ScriptBlock {
   param($current, $ast, $cursor)
   $table = @{
 ${table.map(([position, words]) => `    '${position}' = '${words}'`).join('\n')}
@@ -94,4 +98,5 @@ ${table.map(([position, words]) => `    '${position}' = '${words}'`).join('\n')}
 
 const scripts = { bash, zsh, fish, powershell }
 
-export const printCompletion = (shell: keyof typeof scripts, program: Command): void => write(scripts[shell](completionTableOf(program)))
+export const printCompletion = (shell: keyof typeof scripts, program: Command): void =>
+  write(scripts[shell](completionTableOf(program)))

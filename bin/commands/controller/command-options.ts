@@ -7,7 +7,11 @@ export function define(controller: Command): void {
   controller
     .command('add')
     .description('start a controller, replacing any with the same name; it survives cluster restarts')
-    .argument('<file>', 'a .ts or .js file that exports a `defineController` from kabuki/actors; it runs as your user', parseFilePath)
+    .argument(
+      '<file>',
+      'a .ts or .js file that exports a `defineController` from kabuki/actors; it runs as your user',
+      parseFilePath
+    )
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(async (file, options) => (await import('./controller.js')).add(file, options))

@@ -16,11 +16,14 @@ export async function add(file: string, options: CommandOptions): Promise<void> 
   const { exported } = new ModuleInstance(await importCompiled(module), () => undefined)
   const request: NewController = { ...readDeclaration(file, exported), module }
   if (Buffer.byteLength(JSON.stringify(request)) > requestBytesMax)
-    throw new Error(`${file} is larger than ${requestBytesMax / 1e6} MB with its imports: move large data into cluster objects`)
+    throw new Error(
+      `${file} is larger than ${requestBytesMax / 1e6} MB with its imports: move large data into cluster objects`
+    )
   await requestChange('addController', request, options)
 }
 
-export const remove = (name: string, options: CommandOptions): Promise<void> => requestChange('removeController', { name }, options)
+export const remove = (name: string, options: CommandOptions): Promise<void> =>
+  requestChange('removeController', { name }, options)
 
 function readDeclaration(file: string, exported: unknown): Omit<NewController, 'module'> {
   try {

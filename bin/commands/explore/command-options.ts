@@ -63,15 +63,31 @@ export const define = (command: Command): void =>
     )
     .argument('[operator...]', 'the operator’s command line, after --')
     .optionsGroup('Operator:')
-    .option('--crds <path>', 'a file or directory with its CustomResourceDefinitions; repeatable', repeatable(parseFilePath))
-    .option('--rbac <path>', 'a file or directory with its RBAC roles; repeatable; default: full access', repeatable(parseFilePath))
+    .option(
+      '--crds <path>',
+      'a file or directory with its CustomResourceDefinitions; repeatable',
+      repeatable(parseFilePath)
+    )
+    .option(
+      '--rbac <path>',
+      'a file or directory with its RBAC roles; repeatable; default: full access',
+      repeatable(parseFilePath)
+    )
     .option(
       '--webhooks <path>',
       'its webhook configurations; repeatable; default: those found in or next to --crds and --rbac',
       repeatable(parseFilePath)
     )
-    .option('--values <file>', 'a values file for a Helm chart among these paths; repeatable', repeatable(parseFilePath))
-    .option('--namespace <name>', 'the operator’s namespace; default: the namespace in its manifests, or default', parseNonEmpty)
+    .option(
+      '--values <file>',
+      'a values file for a Helm chart among these paths; repeatable',
+      repeatable(parseFilePath)
+    )
+    .option(
+      '--namespace <name>',
+      'the operator’s namespace; default: the namespace in its manifests, or default',
+      parseNonEmpty
+    )
     .option(
       '--env <name[=value]>',
       'set an environment variable for the operator, which does not inherit yours; repeatable',
@@ -88,7 +104,10 @@ export const define = (command: Command): void =>
       'the whole command line of its old version, in quotes; adds plans that upgrade from it',
       parseCommandLine
     )
-    .option('--in-cluster', 'give the operator a service account token, as in a pod; default: only if it does not connect with $KUBECONFIG')
+    .option(
+      '--in-cluster',
+      'give the operator a service account token, as in a pod; default: only if it does not connect with $KUBECONFIG'
+    )
     .option('--no-isolate', 'let the operator reach servers outside the cluster, even where Linux could block them')
     .option(
       '--clock',
@@ -96,13 +115,20 @@ export const define = (command: Command): void =>
     )
     .option('--no-clock', 'keep real time, even for an operator that was built with the clock')
     .optionsGroup('Runs:')
-    .option('--for <duration>', 'stop after this long; default: when all plans have run', durationParser(timerMsMax, 1_000))
+    .option(
+      '--for <duration>',
+      'stop after this long; default: when all plans have run',
+      durationParser(timerMsMax, 1_000)
+    )
     .option(
       '--plan <id>',
       'run only this plan (see --list); * is a wildcard, and "none" runs the steps without faults; repeatable',
       repeatable(parseNonEmpty)
     )
-    .option('--fields', 'instead of injecting faults, set, change and remove each field that the CRD’s schema describes')
+    .option(
+      '--fields',
+      'instead of injecting faults, set, change and remove each field that the CRD’s schema describes'
+    )
     .option('--resize', 'add steps that expand the volumes of your custom objects, and scale them up and down')
     .option('--list', 'observe the operator and print the plan ids without running the plans')
     .option(
@@ -116,7 +142,11 @@ export const define = (command: Command): void =>
       'how much idle time a "rest" plan skips, to test the timers of an operator that follows the cluster’s clock; default: 1d',
       durationParser(advanceMsMax, 60_000)
     )
-    .option('--jobs <n>', 'number of clusters to run in parallel; default: based on cores and memory', integerParser(1, jobsMax))
+    .option(
+      '--jobs <n>',
+      'number of clusters to run in parallel; default: based on cores and memory',
+      integerParser(1, jobsMax)
+    )
     .addOption(kubernetesVersionOption())
     .option('--nodes <n>', 'number of nodes in each cluster; default: 1', integerParser(0, 20))
     .addOption(
@@ -127,7 +157,11 @@ export const define = (command: Command): void =>
       ])
     )
     .optionsGroup('Report:')
-    .option('--ignore <pattern>', 'ignore a difference, such as "Widget * .status.retries"; repeatable', repeatable(parseNonEmpty))
+    .option(
+      '--ignore <pattern>',
+      'ignore a difference, such as "Widget * .status.retries"; repeatable',
+      repeatable(parseNonEmpty)
+    )
     .addOption(acceptOption())
     .addOption(writeAcceptOption())
     .option('--show-unused', 'list the permissions from --rbac that the operator did not use')

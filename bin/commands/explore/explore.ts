@@ -12,7 +12,13 @@ import {
   isLoggedError,
   type Report
 } from '../../../lib/testing/explore/analysis/index.js'
-import { type ExploreOptions, exploreAndReport, isModule, isProject, toErrorDetails } from '../../../lib/testing/explore/runner/index.js'
+import {
+  type ExploreOptions,
+  exploreAndReport,
+  isModule,
+  isProject,
+  toErrorDetails
+} from '../../../lib/testing/explore/runner/index.js'
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
@@ -122,7 +128,9 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   if (command.length === 0) throw new Error(withNpxPrefix(`put the operator's command after --, as in ${example}`))
   if (paths.length === 0 && !isProject('.'))
     throw new Error(
-      withNpxPrefix(`put the steps before --, as in ${example}, or run this in the root of a kubebuilder or operator-sdk project`)
+      withNpxPrefix(
+        `put the steps before --, as in ${example}, or run this in the root of a kubebuilder or operator-sdk project`
+      )
     )
   const [first = ''] = paths
   const module = paths.length === 1 && isModule(first) ? await readStepsModule(first) : { steps: paths }

@@ -20,10 +20,19 @@ export async function readStepsModule(file: string): Promise<StepsModule> {
   } = await import(pathToFileURL(file).href).catch(error => {
     throw new Error(`${file} cannot be loaded: ${error instanceof Error ? error.message : error}`)
   })
-  const exported: Partial<StepsModule> = { ...(Array.isArray(defaultExport) ? { steps: defaultExport } : defaultExport), ...namedExports }
+  const exported: Partial<StepsModule> = {
+    ...(Array.isArray(defaultExport) ? { steps: defaultExport } : defaultExport),
+    ...namedExports
+  }
   const unknown = Object.keys(exported).find(name => !exportNames.some(allowed => allowed === name))
-  if (unknown !== undefined) throw new Error(`${file} exports ${unknown}; a steps module may only export ${exportNames.join(', ')}`)
-  if (exported.steps === undefined) throw new Error(`${file} exports no steps: write \`export const steps = [{ name, apply }]\``)
-  const resolveFromModule = (name: string): string => (path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
-  return { ...exported, steps: [exported.steps].flat().map(step => (typeof step === 'string' ? resolveFromModule(step) : step)) }
+  if (unknown !== undefined)
+    throw new Error(`${file} exports ${unknown}; a steps module may only export ${exportNames.join(', ')}`)
+  if (exported.steps === undefined)
+    throw new Error(`${file} exports no steps: write \`export const steps = [{ name, apply }]\``)
+  const resolveFromModule = (name: string): string =>
+    path.isAbsolute(name) ? name : path.join(path.dirname(file), name)
+  return {
+    ...exported,
+    steps: [exported.steps].flat().map(step => (typeof step === 'string' ? resolveFromModule(step) : step))
+  }
 }

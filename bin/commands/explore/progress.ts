@@ -1,4 +1,5 @@
-// Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they arrive.
+// Prints the progress of `kabuki explore` on stderr: one status line, with findings and notices above it as they
+// arrive.
 
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
 import type { ExploreProgress as Event } from '../../../lib/testing/explore/runner/index.js'

@@ -26,14 +26,23 @@ const print = ({ output }: ImageCommandOptions, data: object, lines: readonly st
 
 const shortId = (id: string): string => id.replace(/.*:/, '').slice(0, 12)
 
-export async function load(file: string, { tag, ...options }: ImageCommandOptions & { readonly tag?: string }): Promise<void> {
-  if (tag !== undefined && parseImage(tag)?.digest !== '') throw new Error(`--tag ${tag}: expected a lowercase name, such as myapp:1`)
-  if (file === '-' && process.stdin.isTTY) throw new Error('pass an archive, or pipe one in: docker save myapp:1 | kabuki image load')
+export async function load(
+  file: string,
+  { tag, ...options }: ImageCommandOptions & { readonly tag?: string }
+): Promise<void> {
+  if (tag !== undefined && parseImage(tag)?.digest !== '')
+    throw new Error(`--tag ${tag}: expected a lowercase name, such as myapp:1`)
+  if (file === '-' && process.stdin.isTTY)
+    throw new Error('pass an archive, or pipe one in: docker save myapp:1 | kabuki image load')
   if (file !== '-' && /:[\w.-]+$/.test(file) && !fs.existsSync(file))
     throw new Error(`${file} is not a file; to load a Docker image: docker save ${file} | kabuki image load`)
   const input = file === '-' ? 0 : fs.openSync(file, 'r')
-  if (fs.fstatSync(input).isDirectory()) throw new Error(`${file} is a directory; for an OCI layout: tar -cC ${file} . | kabuki image load`)
-  const images = await runInUserNamespace<readonly StoredImage[]>({ load: file === '-' ? 'standard input' : file, tag }, input)
+  if (fs.fstatSync(input).isDirectory())
+    throw new Error(`${file} is a directory; for an OCI layout: tar -cC ${file} . | kabuki image load`)
+  const images = await runInUserNamespace<readonly StoredImage[]>(
+    { load: file === '-' ? 'standard input' : file, tag },
+    input
+  )
   const lines = images.map(({ name, id, sizeBytes }) => `loaded ${name} (${shortId(id)}, ${formatSize(sizeBytes)})`)
   if (images.some(({ name }) => name.endsWith(':latest')))
     lines.push('pods pull the latest tag from its registry unless they set imagePullPolicy: IfNotPresent')
@@ -62,7 +71,12 @@ export async function list(options: ImageCommandOptions): Promise<void> {
       isInUse ? 'yes' : 'no'
     ])
   )
-  const programRows = programs.map(({ name, command, cwd, trustPods }) => [name, formatCommand(command), cwd, trustPods ? 'yes' : 'no'])
+  const programRows = programs.map(({ name, command, cwd, trustPods }) => [
+    name,
+    formatCommand(command),
+    cwd,
+    trustPods ? 'yes' : 'no'
+  ])
   const tables = [
     ...(rows.length === 0 ? [] : [formatTable(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)]),
     ...(programs.length === 0 ? [] : [formatTable(['PROGRAM', 'COMMAND', 'DIRECTORY', 'TRUSTS PODS'], programRows)])
@@ -78,7 +92,9 @@ export async function remove(
   if (all === imageNames.length > 0) throw new Error('pass either the images to remove or --all')
   const removedPrograms = await Promise.all(imageNames.map(name => removeProgram(options, name)))
   const programs = removedPrograms.filter(name => name !== undefined)
-  const images = all ? new ImageStore().list().map(({ id }) => id) : imageNames.filter((_, index) => removedPrograms[index] === undefined)
+  const images = all
+    ? new ImageStore().list().map(({ id }) => id)
+    : imageNames.filter((_, index) => removedPrograms[index] === undefined)
   const { removed, resisting: undeletable } =
     images.length === 0 && !all
       ? { removed: [], resisting: [] }
@@ -93,5 +109,7 @@ export async function remove(
   lines.push(...programs.map(name => `removed ${name}; running containers continue, but no new ones start`))
   print(options, { removed, programs }, lines.length > 0 ? lines : ['there are no images'])
   if (undeletable.length > 0)
-    throw new Error(`some files are owned by ids that /etc/subuid no longer assigns to you: sudo rm -r ${undeletable.join(' ')}`)
+    throw new Error(
+      `some files are owned by ids that /etc/subuid no longer assigns to you: sudo rm -r ${undeletable.join(' ')}`
+    )
 }

@@ -1,5 +1,5 @@
-// Changes the image cache by running this command again in a user namespace with a cluster's id mapping. Only there can it create
-// and delete files that an image's users own.
+// Changes the image cache by running this command again in a user namespace with a cluster's id mapping. Only there can
+// it create and delete files that an image's users own.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -17,7 +17,11 @@ type CacheChange = { readonly load: string; readonly tag: string | undefined } |
 const progressIntervalMs = 100
 
 export const formatSize = (bytes: number): string =>
-  bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
+  bytes < 1e6
+    ? `${Math.ceil(bytes / 1e3)} kB`
+    : bytes < 1e9
+      ? `${(bytes / 1e6).toFixed(1)} MB`
+      : `${(bytes / 1e9).toFixed(2)} GB`
 
 export async function runInUserNamespace<Result>(change: CacheChange, input?: number): Promise<Result> {
   if (!hasLinuxKernel) throw new Error(needsLinuxMessage('the image cache is for --runtime runc, which'))
@@ -35,9 +39,14 @@ export async function applyCacheChange(change: CacheChange): Promise<void> {
   const [store, stop] = [new ImageStore(), new AbortController()]
   // Ctrl-C causes two signals, one from the terminal and one from the parent process.
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => stop.abort())
-  const response = await ('remove' in change ? store.remove(change.remove) : load(store, change.load, change.tag, stop.signal)).then(
+  const response = await ('remove' in change
+    ? store.remove(change.remove)
+    : load(store, change.load, change.tag, stop.signal)
+  ).then(
     result => ({ result }),
-    error => ({ error: 'remove' in change ? describeError(error) : `${change.load} was not loaded: ${describeError(error)}` })
+    error => ({
+      error: 'remove' in change ? describeError(error) : `${change.load} was not loaded: ${describeError(error)}`
+    })
   )
   process.stdout.write(JSON.stringify(response), () => process.exit())
 }
@@ -48,7 +57,9 @@ async function load(store: ImageStore, name: string, tag: string | undefined, si
   const reportProgress = (activity: string, doneBytes: number, totalBytes: number): void => {
     if (performance.now() - lastReportedMs < progressIntervalMs) return
     lastReportedMs = performance.now()
-    progress.update(`${activity} ${name}: ${formatSize(doneBytes)}${totalBytes > 0 ? ` of ${formatSize(totalBytes)}` : ''}`)
+    progress.update(
+      `${activity} ${name}: ${formatSize(doneBytes)}${totalBytes > 0 ? ` of ${formatSize(totalBytes)}` : ''}`
+    )
   }
   async function* archive(): AsyncGenerator<Buffer> {
     let bytes = 0

@@ -11,7 +11,12 @@ export function define(image: Command): void {
   image
     .command('load')
     .description('load images from an archive into the cache that all your --runtime runc clusters share')
-    .argument('[file]', 'a `docker save` or OCI archive, uncompressed, gzip or zstd; - reads standard input', parseFilePath, '-')
+    .argument(
+      '[file]',
+      'a `docker save` or OCI archive, uncompressed, gzip or zstd; - reads standard input',
+      parseFilePath,
+      '-'
+    )
     .option('--tag <name>', 'name the image, such as myapp:1, instead of using the name in the archive')
     .addOption(outputOption())
     .action(async (file, options) => (await importCacheCommands()).load(file, options))

@@ -11,8 +11,20 @@ const timeoutMs = 60_000
 
 export async function addProgram(name: string, command: readonly string[], options: AddOptions): Promise<void> {
   const { cwd = '.', env, allowArgs, trustPods } = options
-  const params = { name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env }, allowArgs, trustPods }
-  const added = await callCluster<{ readonly name: string; readonly replaced: boolean }>(options, 'addProgram', params, timeoutMs)
+  const params = {
+    name,
+    command,
+    cwd: path.resolve(cwd),
+    env: { PATH: process.env.PATH ?? '', ...env },
+    allowArgs,
+    trustPods
+  }
+  const added = await callCluster<{ readonly name: string; readonly replaced: boolean }>(
+    options,
+    'addProgram',
+    params,
+    timeoutMs
+  )
   const hint = added.replaced
     ? 'Running containers keep the old command until they restart: kubectl rollout restart deployment NAME'
     : `It must listen on 127.0.0.1:$PORT. Try: kubectl create deployment app --image=${name} --port=8080`

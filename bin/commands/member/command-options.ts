@@ -7,7 +7,9 @@ import { dataDirOption, integerParser, outputOption, parseFilePath } from '../..
 export function define(member: Command): void {
   member
     .command('keys')
-    .description('export the certificate authority and keys for `kabuki up --member-keys`; anyone who has them controls the cluster')
+    .description(
+      'export the certificate authority and keys for `kabuki up --member-keys`; anyone who has them controls the cluster'
+    )
     .argument('<file>', 'the file to write; it must not exist yet', parseFilePath)
     .addOption(dataDirOption())
     .addOption(outputOption())
@@ -20,7 +22,9 @@ export function define(member: Command): void {
     .action(async options => (await import('./member.js')).list(options))
   member
     .command('remove')
-    .description('remove a member that is permanently gone, with its nodes and their pods; the next member to join reuses its number')
+    .description(
+      'remove a member that is permanently gone, with its nodes and their pods; the next member to join reuses its number'
+    )
     .argument('<number>', 'the member’s number in `kabuki member list`', integerParser(0, membersMax - 1))
     .addOption(dataDirOption())
     .addOption(outputOption())

@@ -17,7 +17,11 @@ export async function exportKeys(file: string, options: CommandOptions): Promise
     fs.writeFileSync(descriptor, `${JSON.stringify(keys)}\n`)
     const hint =
       'Copy it to the next machine and start kabuki there with the same options, its own --advertise-address, and --member-keys FILE'
-    printResult(options, { file, cluster: keys.cluster }, `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${hint}`)
+    printResult(
+      options,
+      { file, cluster: keys.cluster },
+      `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${hint}`
+    )
   } catch (error) {
     fs.rmSync(file, { force: true })
     throw error
@@ -31,13 +35,20 @@ function createKeyFile(file: string): number {
     return fs.openSync(file, 'wx', 0o600)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new Error(`${file} ${code === 'EEXIST' ? 'already exists' : `cannot be written (${code})`}: choose another file`)
+    throw new Error(
+      `${file} ${code === 'EEXIST' ? 'already exists' : `cannot be written (${code})`}: choose another file`
+    )
   }
 }
 
 export async function list(options: CommandOptions): Promise<void> {
   const members = await callCluster<readonly MemberLine[]>(options, 'listMembers', {})
-  const rows = members.map(({ number, host, api, state, isSelf }) => [String(number), host, api, isSelf ? `${state} (this one)` : state])
+  const rows = members.map(({ number, host, api, state, isSelf }) => [
+    String(number),
+    host,
+    api,
+    isSelf ? `${state} (this one)` : state
+  ])
   printResult(options, { members }, formatTable(['MEMBER', 'HOST', 'API', 'STATE'], rows))
 }
 

@@ -21,7 +21,11 @@ export function define(node: Command): void {
     .description('start another node and wait until it is ready; it survives cluster restarts')
     .argument('[name]', 'worker-N, or m2-worker-N on member 2; default: the number after the highest in use')
     .option('--label <key=value>', 'add a label; repeatable or comma-separated', parseLabels)
-    .option('--taint <key=value:effect>', 'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated', parseTaints)
+    .option(
+      '--taint <key=value:effect>',
+      'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated',
+      parseTaints
+    )
     .option('--zone <name>', 'the node’s zone; default: the next zone from `up --zones`')
     .option('--cpu <amount>', 'the CPU capacity that the node reports; default: 8')
     .option('--memory <amount>', 'the memory capacity that the node reports; default: 16Gi')
@@ -33,11 +37,19 @@ export function define(node: Command): void {
     )
   node
     .command('join-command')
-    .description('print the `kubeadm join` command that adds a real machine as a node; requires `up --advertise-address`')
-    .addOption(
-      durationOption('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(durationParser(timerMsMax, ttlMsMin))
+    .description(
+      'print the `kubeadm join` command that adds a real machine as a node; requires `up --advertise-address`'
     )
-    .option('--image-repository <name>', 'the registry for kube-proxy; default: the last one used, or registry.k8s.io', parseRepository)
+    .addOption(
+      durationOption('--ttl <duration>', 'how long the join token is valid', ttlMsDefault).argParser(
+        durationParser(timerMsMax, ttlMsMin)
+      )
+    )
+    .option(
+      '--image-repository <name>',
+      'the registry for kube-proxy; default: the last one used, or registry.k8s.io',
+      parseRepository
+    )
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(async ({ ttl, imageRepository, ...options }) =>
@@ -45,10 +57,15 @@ export function define(node: Command): void {
     )
   node
     .command('remove')
-    .description('permanently remove a kabuki node and delete its pods at once, or drain a real node and delete its Node object')
+    .description(
+      'permanently remove a kabuki node and delete its pods at once, or drain a real node and delete its Node object'
+    )
     .argument('<name>', 'the node’s name, such as worker-2')
     .addOption(durationOption('--timeout <duration>', 'how long to wait for a real node to drain', drainMsDefault))
-    .option('--force', 'on a real node, also evict pods without a controller, and delete pods that remain after --timeout')
+    .option(
+      '--force',
+      'on a real node, also evict pods without a controller, and delete pods that remain after --timeout'
+    )
     .addOption(dataDirOption())
     .addOption(outputOption())
     .action(remove)
@@ -71,7 +88,9 @@ async function remove(name: string, options: DrainOptions, command: Command): Pr
   if (!isKabukiNodeName(name)) return (await import('./drain.js')).drain(name, options)
   const unused = ['timeout', 'force'].find(option => command.getOptionValueSource(option) === 'cli')
   if (unused !== undefined)
-    throw new Error(`--${unused} only applies to real nodes: a kabuki node is removed at once, so run \`kubectl drain\` first to drain it`)
+    throw new Error(
+      `--${unused} only applies to real nodes: a kabuki node is removed at once, so run \`kubectl drain\` first to drain it`
+    )
   return requestChange('removeNode', { name }, options)
 }
 
@@ -96,7 +115,8 @@ function parseLabels(text: string, previous: Labels = {}): Labels {
 function parseTaints(text: string, previous: Taints = []): Taints {
   const parsed = text.split(',').map(item => {
     const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
-    if (key === undefined || effect === undefined) throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
+    if (key === undefined || effect === undefined)
+      throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
     return { key, ...(value && { value }), effect }
   })
   return [...previous, ...parsed]

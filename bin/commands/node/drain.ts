@@ -1,4 +1,5 @@
-// Implements `kabuki node remove` for a real node. It drains the node step by step until the node is removed or the timeout expires.
+// Implements `kabuki node remove` for a real node. It drains the node step by step until the node is removed or the
+// timeout expires.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DrainResult } from '../../../lib/hosts/threads/index.js'
@@ -22,7 +23,12 @@ export async function drain(name: string, options: DrainOptions): Promise<void> 
   try {
     for (; ; await sleep(stepEveryMs)) {
       const isLast = performance.now() >= untilMs
-      const step = await callCluster<DrainResult>(options, 'drainNode', { name, force: options.force === true, isLast }, stepTimeoutMs)
+      const step = await callCluster<DrainResult>(
+        options,
+        'drainNode',
+        { name, force: options.force === true, isLast },
+        stepTimeoutMs
+      )
       evicted += step.evicted
       const [first] = step.left
       if (first === undefined) {

@@ -11,7 +11,10 @@ const timeoutMs = 120_000
 export async function joinCommand(params: JoinParams, options: CommandOptions): Promise<void> {
   const result = await callCluster<JoinCommand>(options, 'joinCommand', params, timeoutMs)
   printResult(options, result, result.command)
-  const lines = [...(options.output === 'json' ? [] : joinInstructions(result)), ...result.warnings.map(warning => `warning: ${warning}`)]
+  const lines = [
+    ...(options.output === 'json' ? [] : joinInstructions(result)),
+    ...result.warnings.map(warning => `warning: ${warning}`)
+  ]
   for (const line of lines) writeError(`${withNpxPrefix(addDataDirToCommands(line, options.dataDir))}\n`)
 }
 

@@ -1,4 +1,5 @@
-// `kabuki playground` serves the playground or writes it to a directory. It shows a cluster, a user's system, a simulation or a trace.
+// `kabuki playground` serves the playground or writes it to a directory. It shows a cluster, a user's system, a
+// simulation or a trace.
 
 import * as path from 'node:path'
 import { freePort } from '../../../lib/hosts/threads/index.js'
@@ -16,20 +17,34 @@ export interface PlaygroundOptions {
   readonly output: 'text' | 'json'
 }
 
-/** `source` is a trace, a link, or a system's file. A system's file can be followed by a link, and a trace by a time. */
-export async function playground(source: string | undefined, linkArgument: string | undefined, options: PlaygroundOptions): Promise<void> {
-  const system = source !== undefined && extractLink(source) === undefined && /\.[cm]?[jt]s$/.test(source) ? source : undefined
+/**
+ * `source` is a trace, a link, or a system's file. A system's file can be followed by a link, and a trace by a time.
+ */
+export async function playground(
+  source: string | undefined,
+  linkArgument: string | undefined,
+  options: PlaygroundOptions
+): Promise<void> {
+  const system =
+    source !== undefined && extractLink(source) === undefined && /\.[cm]?[jt]s$/.test(source) ? source : undefined
   const traceOrLink = system === undefined ? source : linkArgument
   const link = traceOrLink === undefined ? undefined : extractLink(traceOrLink)
-  const moment = system === undefined && link === undefined && /^#at=\d+(\.\d+)?$/.test(linkArgument ?? '') ? linkArgument : undefined
+  const moment =
+    system === undefined && link === undefined && /^#at=\d+(\.\d+)?$/.test(linkArgument ?? '')
+      ? linkArgument
+      : undefined
   if (linkArgument !== moment && (system === undefined || link === undefined))
     throw new Error(
       `the second argument must be a link, after a system's .ts or .js file: kabuki playground system.ts '#seed=7'; after a trace, it can be '#at=MS'`
     )
   const trace = link === undefined ? traceOrLink : undefined
   const urlSuffix = urlSuffixOf(trace, link, options.seed) + (moment ?? '')
-  const site = system === undefined ? playgroundSite(trace) : await (await import('./user-actors-site.js')).systemSite(system, link)
-  const print = (data: object, text: string): void => write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
+  const site =
+    system === undefined
+      ? playgroundSite(trace)
+      : await (await import('./user-actors-site.js')).systemSite(system, link)
+  const print = (data: object, text: string): void =>
+    write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
   if (options.out !== undefined) {
     writeSite(site, options.out)
     const directory = path.resolve(options.out)
@@ -54,7 +69,8 @@ const extractLink = (text: string): string | undefined => /^(?:https?:\/\/[^#]*)
 
 /** The query or fragment to append to the playground's URL. */
 function urlSuffixOf(trace: string | undefined, link: string | undefined, seed: number | undefined): string {
-  if (seed !== undefined && (trace ?? link) !== undefined) throw new Error('a link or trace already has a seed: remove --seed')
+  if (seed !== undefined && (trace ?? link) !== undefined)
+    throw new Error('a link or trace already has a seed: remove --seed')
   if (trace !== undefined) return `?trace=${traceName}`
   if (seed !== undefined) return `#seed=${seed}`
   if (link === undefined) return ''

@@ -53,13 +53,16 @@ export function loadBuiltSite(source: keyof typeof workerFiles, title?: string):
   if (!fs.existsSync(document)) throw new Error(`${document} is missing: run \`npm run build\``)
   const titleAttribute =
     title === undefined ? '' : ` data-title="${title.replace(/[&"<>]/g, character => `&#${character.charCodeAt(0)};`)}"`
-  const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, () => `data-source="${source}"${titleAttribute}`)
+  const text = fs
+    .readFileSync(document, 'utf8')
+    .replace(/data-source="\w+"/, () => `data-source="${source}"${titleAttribute}`)
   const site = new Map<string, SiteFile>([[index, { text }]])
   const names = new Set([...pageFiles, ...workerFiles[source]])
   for (const name of names) {
     const file = path.join(buildDirectory, name)
     site.set(name, { file })
-    if (name.endsWith('.js')) for (const [used] of fs.readFileSync(file, 'latin1').matchAll(chunkImportPattern)) names.add(used)
+    if (name.endsWith('.js'))
+      for (const [used] of fs.readFileSync(file, 'latin1').matchAll(chunkImportPattern)) names.add(used)
   }
   return site
 }
@@ -77,7 +80,8 @@ export function writeSite(site: ReadonlyMap<string, SiteFile>, directory: string
   fs.mkdirSync(directory, { recursive: true })
   const existing = fs.readdirSync(directory)
   const other = existing.find(name => !isPlaygroundFile(name) && name !== index && name !== traceName)
-  if (other !== undefined) throw new Error(`${directory} contains ${other}, which is not a playground file: choose a new directory`)
+  if (other !== undefined)
+    throw new Error(`${directory} contains ${other}, which is not a playground file: choose a new directory`)
   for (const name of existing.filter(isPlaygroundFile)) fs.rmSync(path.join(directory, name))
   for (const [name, content] of site) {
     const target = path.join(directory, name)
@@ -92,7 +96,8 @@ export async function serveSite(site: ReadonlyMap<string, SiteFile>, port: numbe
     const { port: listeningPort } = server.address() as AddressInfo
     if (headers.host !== `127.0.0.1:${listeningPort}` && headers.host !== `localhost:${listeningPort}`)
       return sendError(response, 403, 'the playground only accepts requests from this machine')
-    if (method !== 'GET' && method !== 'HEAD') return sendError(response, 405, 'the playground only accepts GET and HEAD requests')
+    if (method !== 'GET' && method !== 'HEAD')
+      return sendError(response, 405, 'the playground only accepts GET and HEAD requests')
     const [pathname = '/'] = url.split('?')
     const name = pathname === '/' ? index : pathname.slice(1)
     const content = site.get(name)

@@ -1,11 +1,17 @@
-// Appends a section about a search to a Markdown file: the commit, the amount of work, what was exercised and what was found.
+// Appends a section about a search to a Markdown file: the commit, the amount of work, what was exercised and what was
+// found.
 
 import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { arch, cpus } from 'node:os'
 import * as path from 'node:path'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
-import { failureReasonsOf, formatRareEvent, hasSearchPassed, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
+import {
+  failureReasonsOf,
+  formatRareEvent,
+  hasSearchPassed,
+  type SearchResult
+} from '../../../lib/tools/sim-command/search/index.js'
 import { isFailing, replayCommandOf } from '../../../lib/tools/sim-command/workloads/index.js'
 import { countSeeds, coverageTables, type FailureReport, formatSpeedRatio } from './summary.js'
 
@@ -21,10 +27,18 @@ export function appendSearchRecord(
   nowMs: number
 ): void {
   if (!existsSync(file)) writeFileSync(file, fileHeader)
-  appendFileSync(file, `\n${formatSection(searchResult, failureReports, nowMs, commitOf(path.dirname(path.resolve(file))))}`)
+  appendFileSync(
+    file,
+    `\n${formatSection(searchResult, failureReports, nowMs, commitOf(path.dirname(path.resolve(file))))}`
+  )
 }
 
-function formatSection(searchResult: SearchResult, failureReports: readonly FailureReport[], nowMs: number, commit: string): string {
+function formatSection(
+  searchResult: SearchResult,
+  failureReports: readonly FailureReport[],
+  nowMs: number,
+  commit: string
+): string {
   const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
   const seeds = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results, crashed), 0)
   const hours = (virtualMs / 3_600_000).toFixed(1)
@@ -49,11 +63,18 @@ function formatSection(searchResult: SearchResult, failureReports: readonly Fail
 function findingLines({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
   return batches.flatMap(({ lot: { workload, options }, results, crashed, rare }) => [
     ...results.filter(isFailing).map(result => {
-      const report = failureReports.find(({ original }) => original.workload === workload && original.seed === result.seed)
-      const command = report === undefined ? replayCommandOf({ workload, seed: result.seed, options }) : replayCommandOf(report.shrunk.case)
+      const report = failureReports.find(
+        ({ original }) => original.workload === workload && original.seed === result.seed
+      )
+      const command =
+        report === undefined
+          ? replayCommandOf({ workload, seed: result.seed, options })
+          : replayCommandOf(report.shrunk.case)
       return `- \`${command}\`: ${failureReasonsOf(result)[0]}`
     }),
-    ...crashed.map(({ seed, error }) => `- \`${replayCommandOf({ workload, seed, options })}\` crashed: ${error.split('\n')[0]}`),
+    ...crashed.map(
+      ({ seed, error }) => `- \`${replayCommandOf({ workload, seed, options })}\` crashed: ${error.split('\n')[0]}`
+    ),
     ...rare.map(name => `- ${workload}: ${formatRareEvent(name)}`)
   ])
 }

@@ -79,7 +79,11 @@ export async function searchSystem(
   return { found: { ...searchResult, tookMs: searchResult.tookMs - guidedMs }, search }
 }
 
-async function searchGuided(session: SearchSession, runsPlanned: number, shrinkRunsMax: number): Promise<GuidedSearchReport> {
+async function searchGuided(
+  session: SearchSession,
+  runsPlanned: number,
+  shrinkRunsMax: number
+): Promise<GuidedSearchReport> {
   const { pool, module, system, batch, progress, executedHandlers } = session
   const searchOptionsOf = (progressText: (runs: number) => string) => ({
     pool,
@@ -93,16 +97,23 @@ async function searchGuided(session: SearchSession, runsPlanned: number, shrinkR
     }
   })
   const startedMs = performance.now()
-  const remainingMs = (runs: number): number => ((performance.now() - startedMs) / Math.max(1, runs)) * (runsPlanned - runs)
+  const remainingMs = (runs: number): number =>
+    ((performance.now() - startedMs) / Math.max(1, runs)) * (runsPlanned - runs)
   const searchOptions = searchOptionsOf(
     runs => `guided search: ${runs} of ${runsPlanned} runs, none failing, ${formatDuration(remainingMs(runs))} left`
   )
   const { failing, isHung, ...counts } = await guidedSearch(searchOptions, runsPlanned)
   if (failing === undefined) return { ...counts, runsPlanned, told: undefined }
-  const shrinkOptions = searchOptionsOf(runs => `a guided run fails; shrinking: run ${runs} of at most ${shrinkRunsMax}`)
+  const shrinkOptions = searchOptionsOf(
+    runs => `a guided run fails; shrinking: run ${runs} of at most ${shrinkRunsMax}`
+  )
   const { best, runs, isDone } = await shrinkSteps(shrinkOptions, failing, isHung ? 0 : shrinkRunsMax)
   const shrunkCase = caseOf(batch, best)
-  const result = await pool.run<SystemSeedResult>({ module, seed: shrunkCase.seed, order: { options: shrunkCase.options, history: true } })
+  const result = await pool.run<SystemSeedResult>({
+    module,
+    seed: shrunkCase.seed,
+    order: { options: shrunkCase.options, history: true }
+  })
   const { failure, strikes, story } = result
   const trial = { fails: true, strikes: best.strikes, clients: 0, watchers: 0, operations: 0 }
   const shrunk = { case: shrunkCase, trial, finalResult: result, runs, isDone }

@@ -1,4 +1,5 @@
-// Writes the report of `kabuki sim --junit`. Each seed is a test case, and each one that does not pass has the command that repeats it.
+// Writes the report of `kabuki sim --junit`. Each seed is a test case, and each one that does not pass has the command
+// that repeats it.
 
 import { writeFileSync } from 'node:fs'
 import { formatJunitXml, type TestCase } from '../../../lib/tools/findings/index.js'
@@ -22,7 +23,10 @@ export async function withJunit(file: string | undefined, search: () => Promise<
   emptyJunitFile(file)
   const outcome = await search().catch(error => {
     const attributes = { classname: 'sim', name: 'the simulation runs' }
-    writeFileSync(file, formatJunitXml('kabuki sim', 0, [{ attributes, result: 'error', message: describeError(error) }]))
+    writeFileSync(
+      file,
+      formatJunitXml('kabuki sim', 0, [{ attributes, result: 'error', message: describeError(error) }])
+    )
     throw error
   })
   const cases = [...outcome.searchResult.lots.flatMap(batch => casesOf(batch, outcome)), ...(outcome.cases ?? [])]
@@ -34,9 +38,15 @@ function casesOf(
   { failureReports, commandOf }: SimOutcome
 ): TestCase[] {
   const caseAttributes = (name: string) => ({ attributes: { classname: batch.workload, name } })
-  const failedCase = (seed: number, result: TestCase['result'], message: string, details: readonly string[]): TestCase => {
+  const failedCase = (
+    seed: number,
+    result: TestCase['result'],
+    message: string,
+    details: readonly string[]
+  ): TestCase => {
     const twice = seed - (batch.seeds[0] as number) < batch.twice ? ' --twice 1' : ''
-    const shrunk = failureReports.find(({ original }) => original.workload === batch.workload && original.seed === seed)?.shrunk.case
+    const shrunk = failureReports.find(({ original }) => original.workload === batch.workload && original.seed === seed)
+      ?.shrunk.case
     const commands = [`repeat it:${withNpxPrefix(` ${commandOf({ ...batch, seed })}`)}${twice}`]
     if (shrunk !== undefined) commands.push(`shrunk:${withNpxPrefix(` ${commandOf(shrunk)}`)}`)
     return { ...caseAttributes(`seed ${seed}`), result, message, text: [...commands, ...details].join('\n') }
@@ -51,7 +61,15 @@ function casesOf(
         : failedCase(seed, 'error', `undecided: ${unknown}`, [])
     }),
     ...crashed.map(({ seed, error }) => failedCase(seed, 'error', `crashed: ${error.split('\n')[0]}`, [error])),
-    ...rare.map((name): TestCase => ({ ...caseAttributes(`coverage of ${name}`), result: 'failure', message: formatRareEvent(name) })),
-    ...(missed > 0 ? [{ ...caseAttributes('remaining seeds'), result: 'skipped', message: `${missed} did not run` } as const] : [])
+    ...rare.map(
+      (name): TestCase => ({
+        ...caseAttributes(`coverage of ${name}`),
+        result: 'failure',
+        message: formatRareEvent(name)
+      })
+    ),
+    ...(missed > 0
+      ? [{ ...caseAttributes('remaining seeds'), result: 'skipped', message: `${missed} did not run` } as const]
+      : [])
   ]
 }

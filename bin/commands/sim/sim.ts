@@ -98,7 +98,9 @@ export async function sim(options: SimOptions): Promise<SimOutcome> {
     progress.end()
     const judgement = judgeSearch(searchResult, failureReports, replayCommandOf)
     write(
-      options.output === 'json' ? formatSearchJson(searchResult, failureReports, judgement) : formatSummary(searchResult, failureReports)
+      options.output === 'json'
+        ? formatSearchJson(searchResult, failureReports, judgement)
+        : formatSummary(searchResult, failureReports)
     )
     if (options.record !== undefined) appendSearchRecord(options.record, searchResult, failureReports, Date.now())
     process.exitCode = exitCodeOf('sim', judgement.result)
@@ -146,7 +148,9 @@ export function trackSearchProgress(progress: Progress): {
   })
   const reportProgress = ({ done, count, failing }: SearchProgress, otherWorkMs = 0): void => {
     const remainingMs = ((performance.now() - startedMs - otherWorkMs) / done) * (count - done)
-    progress.update(`${done} of ${count} seeds, ${failing === 0 ? 'none' : failing} failing, ${formatDuration(remainingMs)} left`)
+    progress.update(
+      `${done} of ${count} seeds, ${failing === 0 ? 'none' : failing} failing, ${formatDuration(remainingMs)} left`
+    )
   }
   return { reportProgress, isStopped: () => stopped }
 }
@@ -182,7 +186,10 @@ function planBatches(options: SimOptions): SeedBatch[] {
   })
 }
 
-function runOptionsOf(workload: WorkloadName, { faults, for: forMs, strikes, clients, watchers, operations }: SimOptions): RunOptions {
+function runOptionsOf(
+  workload: WorkloadName,
+  { faults, for: forMs, strikes, clients, watchers, operations }: SimOptions
+): RunOptions {
   return {
     ...(forMs === undefined ? {} : { forMs }),
     ...(faults === 'all' ? {} : { faults: faultsOf(workload, faults) }),
@@ -212,8 +219,15 @@ async function shrinkFailures(
   )
   const failureReports: FailureReport[] = []
   for (const failure of failing.slice(0, shrunkSeedsMax)) {
-    const minimized = await shrinkWorkloadFailure(getPool(), moduleOf(failure.case.workload), failure, options.shrink, runs =>
-      progress.update(`seed ${failure.case.seed} of ${failure.case.workload} fails; shrinking: run ${runs} of at most ${options.shrink}`)
+    const minimized = await shrinkWorkloadFailure(
+      getPool(),
+      moduleOf(failure.case.workload),
+      failure,
+      options.shrink,
+      runs =>
+        progress.update(
+          `seed ${failure.case.seed} of ${failure.case.workload} fails; shrinking: run ${runs} of at most ${options.shrink}`
+        )
     )
     failureReports.push({
       original: failure.case,

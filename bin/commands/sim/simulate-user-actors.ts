@@ -11,10 +11,21 @@ import {
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/tools/findings/index.js'
-import { InThreadSeedRunner, type SeedBatch, searchSeeds, shrinkFailure } from '../../../lib/tools/sim-command/search/index.js'
+import {
+  InThreadSeedRunner,
+  type SeedBatch,
+  searchSeeds,
+  shrinkFailure
+} from '../../../lib/tools/sim-command/search/index.js'
 import type { RunOptions, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import { formatSteps, parseSteps, validateSteps } from '../../../lib/tools/user-actors/fault-steps/index.js'
-import { durationMsMax, forMsMin, type LoadedSystem, loadSystem, parseFaultsFlag } from '../../../lib/tools/user-actors/index.js'
+import {
+  durationMsMax,
+  forMsMin,
+  type LoadedSystem,
+  loadSystem,
+  parseFaultsFlag
+} from '../../../lib/tools/user-actors/index.js'
 import { compile, importCompiled } from '../../../lib/tools/user-actors/node/index.js'
 import { computeSearchBounds, findUnusedHandlers } from '../../../lib/tools/user-actors/search/index.js'
 import { TraceFile } from '../../format/trace-file.js'
@@ -52,7 +63,11 @@ const builtInOnlyOptions = {
   record: 'save the output of -o json instead'
 }
 
-export async function simSystem(file: string, options: SimOptions, isSpecified: (option: string) => boolean): Promise<SimOutcome> {
+export async function simSystem(
+  file: string,
+  options: SimOptions,
+  isSpecified: (option: string) => boolean
+): Promise<SimOutcome> {
   const batch = planBatch(file, options, isSpecified)
   const text = compile(file)
   const system = loadSystem(await importCompiled(text))
@@ -68,23 +83,40 @@ export async function simSystem(file: string, options: SimOptions, isSpecified: 
     const report = await explainFailure(pool, module, system, { ...batch, result }, options.shrink, progress)
     progress.end()
     if (options.output === 'text') write(formatFailureReport(report, batch.seeds.length))
-    else if (batch.seeds.length > 1) progress.notice(`found: seed ${result.seed} violates "${result.failure?.guarantee}"`)
+    else if (batch.seeds.length > 1)
+      progress.notice(`found: seed ${result.seed} violates "${result.failure?.guarantee}"`)
     return report
   })
   const onSeed = (result: SystemSeedResult): void => failures.add(result)
-  const session: SearchSession = { pool, module, system, batch, progress, isStopped, onSeed, executedHandlers: new Set() }
+  const session: SearchSession = {
+    pool,
+    module,
+    system,
+    batch,
+    progress,
+    isStopped,
+    onSeed,
+    executedHandlers: new Set()
+  }
   try {
     const listsSeeds = options.output === 'json' || options.junit !== undefined
     const { found: searchResult, search } =
       options.trace === undefined
-        ? await searchSystem(session, reportProgress, { guidedRuns, shrinkRuns: guidedShrinkFactor * options.shrink, listsSeeds })
+        ? await searchSystem(session, reportProgress, {
+            guidedRuns,
+            shrinkRuns: guidedShrinkFactor * options.shrink,
+            listsSeeds
+          })
         : { found: await runWithTrace(options.trace, module, batch), search: undefined }
     const [{ results = [] } = {}] = searchResult.lots
     for (const result of results) moveExecutedHandlers(result, session.executedHandlers)
     const failureReports = await failures.finish(results)
-    const isSinglePassingSeed = batch.seeds.length === 1 && failureReports.length === 0 && results.length === 1 && search === undefined
+    const isSinglePassingSeed =
+      batch.seeds.length === 1 && failureReports.length === 0 && results.length === 1 && search === undefined
     const request = { options: batch.options, history: true }
-    const singleResult = isSinglePassingSeed ? await pool.run<SystemSeedResult>({ module, seed: options.seed, order: request }) : undefined
+    const singleResult = isSinglePassingSeed
+      ? await pool.run<SystemSeedResult>({ module, seed: options.seed, order: request })
+      : undefined
     progress.end()
     const coverage = { search, unusedHandlers: findUnusedHandlers(system, session.executedHandlers) }
     const reports = search?.told === undefined ? failureReports : [...failureReports, search.told]
@@ -129,16 +161,23 @@ function searchCase(file: string, { told: report }: GuidedSearchReport): TestCas
   if (report === undefined) return { attributes, result: 'passed' }
   const { guarantee = 'the same seed gives the same run', excerpt = '' } = report.failure ?? {}
   const story = report.story?.map(({ text }) => text) ?? []
-  const text = [`repeat it:${withNpxPrefix(` ${report.repeat}`)}`, ...story, `violated: ${guarantee}`, excerpt].join('\n')
+  const text = [`repeat it:${withNpxPrefix(` ${report.repeat}`)}`, ...story, `violated: ${guarantee}`, excerpt].join(
+    '\n'
+  )
   return { attributes, result: 'failure', message: guarantee, text }
 }
 
-function guidedRunsOf(system: LoadedSystem, { seeds, options: runOptions }: SeedBatch<string>, options: SimOptions): number {
+function guidedRunsOf(
+  system: LoadedSystem,
+  { seeds, options: runOptions }: SeedBatch<string>,
+  options: SimOptions
+): number {
   const replayFlag = (['strikes', 'steps', 'trace'] as const).find(name => options[name] !== undefined)
   const canTargetEvents = computeSearchBounds(system, 0, runOptions).actions.length > 0
   if (options.search === undefined)
     return replayFlag === undefined && canTargetEvents && seeds.length > 1 ? guidedRunsPerSeedDefault * seeds.length : 0
-  if (options.search > 0 && replayFlag !== undefined) throw new Error(`--search chooses its own runs: use it without --${replayFlag}`)
+  if (options.search > 0 && replayFlag !== undefined)
+    throw new Error(`--search chooses its own runs: use it without --${replayFlag}`)
   if (options.search > 0 && !canTargetEvents)
     throw new Error(
       '--search needs one of the faults kill, pause, cut, lose, duplicate and reorder: add one to --faults or to the file’s `faults`'
@@ -151,11 +190,14 @@ function planBatch(file: string, options: SimOptions, isSpecified: (option: stri
     if (isSpecified(name)) throw new Error(`--${name} only applies to built-in workloads, not to ${file}: ${reason}`)
   const { seed, for: forMs, strikes, steps, trace, twice } = options
   const { seeds = ['seed', 'strikes', 'steps', 'trace'].some(isSpecified) ? 1 : seedsDefault } = options
-  if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace records one run: omit --seeds and --twice')
+  if (trace !== undefined && (seeds > 1 || twice > 0))
+    throw new Error('--trace records one run: omit --seeds and --twice')
   if (steps === '') throw new Error('--steps is empty: copy the steps from a report, or leave the flag out')
   if (seed + seeds - 1 > seedMax) throw new Error(`the highest seed is ${seedMax}: start with a smaller --seed`)
   if (forMs !== undefined && (forMs < forMsMin || forMs > durationMsMax))
-    throw new Error(`--for must be from ${forMsMin}ms to ${formatDuration(durationMsMax)}; to run without faults, use --faults none`)
+    throw new Error(
+      `--for must be from ${forMsMin}ms to ${formatDuration(durationMsMax)}; to run without faults, use --faults none`
+    )
   const faults = parseFaultsFlag(options.faults)
   const runOptions: RunOptions = {
     ...(forMs !== undefined && { forMs }),
@@ -195,7 +237,8 @@ async function explainFailure(
   progress: Progress
 ): Promise<SystemFailureReport> {
   const original: SimCase<string> = { workload, seed: result.seed, options }
-  const reportProgress = (runs: number): void => progress.update(`seed ${result.seed} fails; shrinking: run ${runs} of at most ${runsMax}`)
+  const reportProgress = (runs: number): void =>
+    progress.update(`seed ${result.seed} fails; shrinking: run ${runs} of at most ${runsMax}`)
   const sizeOf = ({ strikes }: SystemSeedResult) => ({
     strikes: strikes.flatMap(({ number }) => number || []),
     clients: 0,
@@ -205,11 +248,26 @@ async function explainFailure(
   // A replay with `--steps` is not shrunk again, because its steps refer to events of the exact run.
   const shrunk = result.isHung
     ? { case: original, trial: { fails: true, ...sizeOf(result) }, finalResult: result, runs: 0, isDone: false }
-    : await shrinkFailure(pool, module, { case: original, result }, options.steps === undefined ? runsMax : 0, reportProgress, {
-        forMs,
-        forMsMin,
-        sizeOf
-      })
+    : await shrinkFailure(
+        pool,
+        module,
+        { case: original, result },
+        options.steps === undefined ? runsMax : 0,
+        reportProgress,
+        {
+          forMs,
+          forMsMin,
+          sizeOf
+        }
+      )
   const { failure, strikes, story } = shrunk.finalResult
-  return { original, shrunk, files: [], failure, strikes, ...(story && { story }), ...replayCommandsOf(shrunk.case, shrunk.finalResult) }
+  return {
+    original,
+    shrunk,
+    files: [],
+    failure,
+    strikes,
+    ...(story && { story }),
+    ...replayCommandsOf(shrunk.case, shrunk.finalResult)
+  }
 }

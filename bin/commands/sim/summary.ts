@@ -60,9 +60,12 @@ function verdictLines(searchResult: SearchResult, count: number): string[] {
   const { lots: batches } = searchResult
   const failing = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results.filter(isFailing), crashed), 0)
   const kinds = new Set(
-    batches.flatMap(({ results }) => results.flatMap(({ inflicted }) => Object.keys(inflicted).filter(kind => inflicted[kind] !== 0)))
+    batches.flatMap(({ results }) =>
+      results.flatMap(({ inflicted }) => Object.keys(inflicted).filter(kind => inflicted[kind] !== 0))
+    )
   )
-  const faultsText = kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
+  const faultsText =
+    kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
   if (hasSearchPassed(searchResult)) return [`No guarantee was violated in ${seedsText(count)}, ${faultsText}.`]
   if (count === 0) return ['No verdict: no seed finished.']
   if (failing === 0)
@@ -76,7 +79,8 @@ function verdictLines(searchResult: SearchResult, count: number): string[] {
 }
 
 /** With `--twice`, a seed can crash in both of its runs, or have both a result and a crash. */
-export const countSeeds = (...runs: (readonly { readonly seed: number }[])[]): number => new Set(runs.flat().map(({ seed }) => seed)).size
+export const countSeeds = (...runs: (readonly { readonly seed: number }[])[]): number =>
+  new Set(runs.flat().map(({ seed }) => seed)).size
 
 export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
@@ -92,9 +96,12 @@ function nextCommand({ lots: batches }: SearchResult, failureReports: readonly F
 function playgroundLinkLines({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
   const [batch, ...others] = batches.map(({ lot: batch }) => batch)
   const onlySeed =
-    batch !== undefined && others.length === 0 && batch.seeds.length === 1 ? { ...batch, seed: batch.seeds[0] as number } : undefined
+    batch !== undefined && others.length === 0 && batch.seeds.length === 1
+      ? { ...batch, seed: batch.seeds[0] as number }
+      : undefined
   const seedCase = failureReports[0]?.shrunk.case ?? onlySeed
-  const link = seedCase && formatLink({ sim: { workload: seedCase.workload, seed: seedCase.seed, options: seedCase.options } })
+  const link =
+    seedCase && formatLink({ sim: { workload: seedCase.workload, seed: seedCase.seed, options: seedCase.options } })
   return link === undefined ? [] : [`see it happen: kabuki playground ${quoteShellArg(`#${link}`)}`]
 }
 
@@ -102,7 +109,9 @@ function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string
   const { workload, options } = batch
   const searchResult = { lot: batch, results, crashed, rare }
   const lines =
-    results.length < tableSeedsMin ? [batchHeading(searchResult), ...coverageSummary(searchResult)] : coverageTables(searchResult)
+    results.length < tableSeedsMin
+      ? [batchHeading(searchResult), ...coverageSummary(searchResult)]
+      : coverageTables(searchResult)
   if (results.length === 1 && results[0] !== undefined) lines.push(...seedDetailLines(results[0]))
   for (const name of rare) lines.push(formatRareEvent(name))
   const failing = results.filter(isFailing)
@@ -113,7 +122,8 @@ function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string
     )
   }
   if (failing.length > failingShownMax) lines.push(`and ${failing.length - failingShownMax} more`)
-  for (const { seed, error } of crashed) lines.push(`crashed: ${replayCommandOf({ workload, seed, options })}`, indent(error))
+  for (const { seed, error } of crashed)
+    lines.push(`crashed: ${replayCommandOf({ workload, seed, options })}`, indent(error))
   return lines
 }
 
@@ -124,7 +134,8 @@ function reasonLines(result: SeedResponse): readonly string[] {
 }
 
 function batchHeading({ lot: batch, results }: BatchResult): string {
-  const sum = (name: 'operations' | 'acknowledged' | 'inDoubt'): number => results.reduce((all, result) => all + result[name], 0)
+  const sum = (name: 'operations' | 'acknowledged' | 'inDoubt'): number =>
+    results.reduce((all, result) => all + result[name], 0)
   const writes = [`${formatCount(sum('acknowledged'), 'write')} acknowledged`, `${sum('inDoubt')} with unknown outcome`]
   return formatWrappedList(
     `${batch.workload}: `,
@@ -135,12 +146,18 @@ function batchHeading({ lot: batch, results }: BatchResult): string {
 
 function coverageSummary({ lot: batch, results }: BatchResult): string[] {
   const { events, faults } = workloads[batch.workload]
-  const formatCounts = (names: readonly string[], select: (result: SeedResponse) => Readonly<Record<string, number>>): string[] =>
+  const formatCounts = (
+    names: readonly string[],
+    select: (result: SeedResponse) => Readonly<Record<string, number>>
+  ): string[] =>
     names.flatMap(name => {
       const times = results.reduce((sum, result) => sum + (select(result)[name] ?? 0), 0)
       return times === 0 ? [] : [`${name} (${times})`]
     })
-  const [eventCounts, faultCounts] = [formatCounts(events, result => result.events), formatCounts(faults, result => result.inflicted)]
+  const [eventCounts, faultCounts] = [
+    formatCounts(events, result => result.events),
+    formatCounts(faults, result => result.inflicted)
+  ]
   return [
     formatWrappedList('exercised  ', eventCounts, width),
     formatWrappedList('injected   ', faultCounts.length === 0 ? ['nothing'] : faultCounts, width)
@@ -176,11 +193,16 @@ const seedDetailLines = ({ troubles, recoveredMs, traceHash }: SeedResponse): st
 function failureReportLines({ original, shrunk, files }: FailureReport): string[] {
   const { finalResult, runs, isDone } = shrunk
   const violated = failureReasonsOf(finalResult)[0]
-  const excerpts = finalResult.violations.filter(({ guarantee }) => guarantee === violated).map(({ excerpt }) => excerpt)
+  const excerpts = finalResult.violations
+    .filter(({ guarantee }) => guarantee === violated)
+    .map(({ excerpt }) => excerpt)
   const shortest = excerpts.sort((a, b) => a.length - b.length)[0] ?? finalResult.unknown ?? ''
   return [
     `${replayCommandOf(original)}`,
-    wrapText(`shrunk in ${formatCount(runs, 'run')} to ${sizeOf(finalResult)}${isDone ? '' : ' (raise --shrink to go further)'}:`, width),
+    wrapText(
+      `shrunk in ${formatCount(runs, 'run')} to ${sizeOf(finalResult)}${isDone ? '' : ' (raise --shrink to go further)'}:`,
+      width
+    ),
     `  ${replayCommandOf(shrunk.case)}`,
     wrapText(outcomeOf(finalResult), width),
     indent(shortest),

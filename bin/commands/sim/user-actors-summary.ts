@@ -46,7 +46,9 @@ export function replayCommandsOf(seedCase: SimCase<string>, result?: SystemSeedR
   }
 }
 
-/** The failing seeds have been printed before. `singleResult` is set only if a single seed was requested and it passed. */
+/**
+ * The failing seeds have been printed before. `singleResult` is set only if a single seed was requested and it passed.
+ */
 export function formatSystemSummary(
   searchResult: SystemSearchResult,
   singleResult: SystemSeedResult | undefined,
@@ -56,16 +58,21 @@ export function formatSystemSummary(
   const outcome = searchResult.lots[0] as BatchResult<string, SystemSeedResult>
   const { lot: batch, results, crashed } = outcome
   const count = countSeeds(results, crashed)
-  const sum = (select: (result: SystemSeedResult) => number): number => results.reduce((all, result) => all + select(result), 0)
+  const sum = (select: (result: SystemSeedResult) => number): number =>
+    results.reduce((all, result) => all + select(result), 0)
   const [faults, operations] = [sum(countFaults), sum(outcome => outcome.operations)]
   const activity = `${formatCount(faults, 'fault')}${operations === 0 ? '' : `, ${formatCount(operations, 'operation')}`}`
   const lines = [
     `${batch.workload}: ${seedsText(count)}, ${activity}, ${formatDuration(searchResult.virtualMs)} of virtual time in ${formatDuration(searchResult.tookMs)}`
   ]
   if (search !== undefined) lines.push(searchLine(search))
-  const violated = results.flatMap(({ failure }) => failure?.guarantee ?? []).filter(guarantee => guarantee !== actorRulesGuarantee)
+  const violated = results
+    .flatMap(({ failure }) => failure?.guarantee ?? [])
+    .filter(guarantee => guarantee !== actorRulesGuarantee)
   for (const guarantee of count > 1 ? new Set(violated) : [])
-    lines.push(wrapText(`${seedsText(violated.filter(other => other === guarantee).length)} violated "${guarantee}".`, 80))
+    lines.push(
+      wrapText(`${seedsText(violated.filter(other => other === guarantee).length)} violated "${guarantee}".`, 80)
+    )
   if (search?.told !== undefined) lines.push('', ...guidedLines(search.told))
   if (singleResult !== undefined) {
     const commands = replayCommandsOf({ ...batch, seed: singleResult.seed }, singleResult)
@@ -81,7 +88,9 @@ export function formatSystemSummary(
     ...inconclusiveLines(outcome),
     ...(isPass && singleResult === undefined ? ['', ...coverageLines(coverage)] : []),
     '',
-    ...(isPass && singleResult === undefined ? ['A pass is not a proof: a run that was not tried may still fail.'] : []),
+    ...(isPass && singleResult === undefined
+      ? ['A pass is not a proof: a run that was not tried may still fail.']
+      : []),
     verdictOf(searchResult, outcome, search)
   )
   return `${lines.join('\n')}\n`
@@ -110,9 +119,12 @@ function failureReportLines(report: SystemFailureReport, logsMax: number): strin
 
 function guidedLines(report: SystemFailureReport): string[] {
   const { shrunk, failure, strikes, story } = report
-  if (failure === undefined) return ['A guided run failed, but passed when it ran again.', nondeterminismHint, ...commandLines(report)]
+  if (failure === undefined)
+    return ['A guided run failed, but passed when it ran again.', nondeterminismHint, ...commandLines(report)]
   const shrinkNote =
-    shrunk.runs === 0 ? '' : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (raise --shrink to go further)'}`
+    shrunk.runs === 0
+      ? ''
+      : `, shrunk in ${formatCount(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (raise --shrink to go further)'}`
   return [
     `A guided run fails${shrinkNote}:`,
     ...failureLines(failure, strikes, logsOf(shrunk.finalResult, logsShownMax.many), story),
@@ -139,11 +151,16 @@ function missedLines({ stepsMissed }: SystemSeedResult): string[] {
 
 function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): LogLine[] {
   const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)
-  const lines = before.slice(-linesMax).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
+  const lines = before
+    .slice(-linesMax)
+    .map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
   const omitted = before.length - lines.length
   return omitted === 0
     ? lines
-    : [{ atUs: before[omitted - 1]?.atUs ?? 0, text: `(${formatCount(omitted, 'earlier log line')} omitted)` }, ...lines]
+    : [
+        { atUs: before[omitted - 1]?.atUs ?? 0, text: `(${formatCount(omitted, 'earlier log line')} omitted)` },
+        ...lines
+      ]
 }
 
 const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
@@ -153,7 +170,8 @@ const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
 
 /** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
 function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
-  const repeat = (seed: number): string => `repeat it:     ${formatCommand(replayCommandsOf({ ...batch, seed }).repeat)}`
+  const repeat = (seed: number): string =>
+    `repeat it:     ${formatCommand(replayCommandsOf({ ...batch, seed }).repeat)}`
   const unknown = results.filter(result => result.unknown !== undefined)
   const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
   const [first] = unknown
@@ -162,7 +180,9 @@ function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string,
     ...(first === undefined ? [] : ['', `Undecided in ${seedsText(unknown.length)}: ${first.unknown}.`]),
     ...(first === undefined || unknown.length === results.length ? [] : [repeat(first.seed)]),
     ...(differing === undefined ? [] : ['', `Seed ${differing.seed} gave two different runs.`, nondeterminismHint]),
-    ...(crash === undefined ? [] : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
+    ...(crash === undefined
+      ? []
+      : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
   ]
 }
 
@@ -174,7 +194,9 @@ function verdictOf(
   const count = countSeeds(results, crashed)
   const isEarly = count < batch.seeds.length || (search !== undefined && search.runs < search.runsPlanned)
   const planned = `${batch.seeds.length} seeds${search === undefined ? '' : ` and ${search.runsPlanned} guided runs`}`
-  const stopped = isEarly ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.` : ''
+  const stopped = isEarly
+    ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.`
+    : ''
   if (!hasSearchPassed(searchResult))
     return `${search?.told !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${countSeeds(results.filter(isFailing), crashed)} of ${seedsText(count)} did not pass.${stopped}`
   if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`

@@ -1,7 +1,12 @@
 // Reads the nodes, workloads and warnings of a running cluster through the API, like any client.
 
 import { type Resource, resourcePath, resources } from '../../../lib/kubernetes/client/index.js'
-import { type ClusterObservation, type ClusterStatus, type RunningPod, runningPodsOf } from '../../../lib/kubernetes/health/index.js'
+import {
+  type ClusterObservation,
+  type ClusterStatus,
+  type RunningPod,
+  runningPodsOf
+} from '../../../lib/kubernetes/health/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
 import { ApiConnection, readAdminCredentials, toolHeaders } from '../../../lib/tools/chaos/runner/index.js'
 import { componentsOf } from './problems.js'
@@ -9,8 +14,30 @@ import { componentsOf } from './problems.js'
 const timeoutMs = 10_000
 const confirmTimeoutMs = 2_000
 const confirmedPodsMax = 100
-const { nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events } = resources
-const kinds = [nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events]
+const {
+  nodes,
+  pods,
+  deployments,
+  replicaSets,
+  statefulSets,
+  daemonSets,
+  replicationControllers,
+  jobs,
+  cronJobs,
+  events
+} = resources
+const kinds = [
+  nodes,
+  pods,
+  deployments,
+  replicaSets,
+  statefulSets,
+  daemonSets,
+  replicationControllers,
+  jobs,
+  cronJobs,
+  events
+]
 
 /** Reads the objects of a cluster, and reuses one connection for repeated reads. */
 export class ObjectReader {
@@ -18,14 +45,20 @@ export class ObjectReader {
   deletedPodUids: ReadonlySet<string> = new Set()
   #connection: ApiConnection | undefined
 
-  /** Never rejects. If the objects cannot be read, it resolves to an error message, which the caller reports as a problem. */
+  /**
+   * Never rejects. If the objects cannot be read, it resolves to an error message, which the caller reports as a
+   * problem.
+   */
   async read(status: ClusterStatus): Promise<ClusterObservation['objects']> {
-    const isApiReady = status.actors.some(({ actor, state, ready }) => actor === 'apiserver' && state === 'running' && ready === true)
+    const isApiReady = status.actors.some(
+      ({ actor, state, ready }) => actor === 'apiserver' && state === 'running' && ready === true
+    )
     if (!isApiReady) return 'No apiserver is ready.'
     try {
       this.#connection ??= new ApiConnection(readAdminCredentials(status), 'HTTP/2')
       const lists = []
-      // List sequentially, so that only the first request opens the connection and an unresponsive API costs only one timeout.
+      // List sequentially, so that only the first request opens the connection and an unresponsive API costs only one
+      // timeout.
       for (const resource of kinds) lists.push(await listObjects(this.#connection, resource))
       const objects = lists.flat()
       const listedUids = new Set(objects.map(({ object }) => object?.metadata.uid))
@@ -55,7 +88,10 @@ async function confirmDeleted(connection: ApiConnection, candidates: readonly Ru
   return deletedUids
 }
 
-async function listObjects(connection: ApiConnection, resource: Resource): Promise<Exclude<ClusterObservation['objects'], string>> {
+async function listObjects(
+  connection: ApiConnection,
+  resource: Resource
+): Promise<Exclude<ClusterObservation['objects'], string>> {
   // Version 0 is served from the watch cache, which needs no quorum.
   const path = `${resourcePath(resource)}?resourceVersion=0${resource === events ? '&fieldSelector=type%3DWarning' : ''}`
   const response = await connection.request({ method: 'GET', path, headers: toolHeaders }, timeoutMs)

@@ -13,10 +13,21 @@ export function withProblems(
   deletedPodUids: ReadonlySet<string>
 ): ClusterStatusReport {
   const { cuts, slowMs = {} } = status
-  const problems = problemsOf({ components: componentsOf(status), cuts, slowMs, objects, isPodDeleted: pod => deletedPodUids.has(pod.uid) })
+  const problems = problemsOf({
+    components: componentsOf(status),
+    cuts,
+    slowMs,
+    objects,
+    isPodDeleted: pod => deletedPodUids.has(pod.uid)
+  })
   if (typeof objects === 'string') return { ...status, problems }
   const externalNodes = externalNodesOf(status, objects)
   const nodes = objects.flatMap(({ object }) => (object?.kind === 'Node' ? [object as RoutedNode] : []))
   const missing = status.network && findNetworkProblems(status.network, nodes)
-  return { ...status, problems, ...(missing && { missing }), ...(externalNodes.length > 0 && { foreignNodes: externalNodes }) }
+  return {
+    ...status,
+    problems,
+    ...(missing && { missing }),
+    ...(externalNodes.length > 0 && { foreignNodes: externalNodes })
+  }
 }

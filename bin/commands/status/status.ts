@@ -7,7 +7,9 @@ import { type CommandOptions, callCluster, printResult } from '../control-client
 import { ObjectReader } from './object-reader.js'
 import { withProblems } from './problems.js'
 
-export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
+export async function status(
+  options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }
+): Promise<void> {
   if (options.watch === true) return (await import('./watch.js')).watchStatus(options)
   const first = await callCluster<ClusterStatus>(options, 'status', {})
   const reader = new ObjectReader()

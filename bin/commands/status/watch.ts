@@ -1,5 +1,5 @@
-// `kabuki status --watch` redraws the status as it changes, with recent events below it. Without a terminal it prints the status once
-// and then one line per event. As JSON it prints the status on one line after each change.
+// `kabuki status --watch` redraws the status as it changes, with recent events below it. Without a terminal it prints
+// the status once and then one line per event. As JSON it prints the status on one line after each change.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStoppingMessage } from '../../../lib/hosts/threads/index.js'
@@ -20,7 +20,8 @@ interface StatusPrinter {
 }
 
 const pollIntervalMs = 250
-const readShareMax = 0.1 // The maximum share of time spent reading objects, so that watching a large cluster does not put load on it.
+// The maximum share of time spent reading objects, so that watching a large cluster does not put load on it.
+const readShareMax = 0.1
 const timeoutMs = 5_000
 
 export async function watchStatus(options: CommandOptions): Promise<void> {
@@ -36,7 +37,8 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
     objects = await reader.read(now)
     readAtMs = typeof objects === 'string' ? 0 : startedMs + (performance.now() - startedMs) / readShareMax
   }
-  const printer = options.output === 'json' ? jsonPrinter() : process.stdout.isTTY ? screenPrinter(options) : linePrinter(options)
+  const printer =
+    options.output === 'json' ? jsonPrinter() : process.stdout.isTTY ? screenPrinter(options) : linePrinter(options)
   try {
     printer.update(status, [])
     for (;;) {
@@ -124,5 +126,7 @@ function renderScreen(overviewText: string, recentChanges: readonly string[], co
   const overview = overviewText.split('\n')
   const changes = recentChanges.length === 0 ? ['no changes yet'] : recentChanges.toReversed()
   const freeRows = Math.max(3, rows - overview.length - 2)
-  return [...overview, '', ...changes.slice(0, freeRows)].map(line => truncateToWidth(toPrintable(line), columns)).slice(0, rows)
+  return [...overview, '', ...changes.slice(0, freeRows)]
+    .map(line => truncateToWidth(toPrintable(line), columns))
+    .slice(0, rows)
 }

@@ -6,8 +6,12 @@ import { type CommandOptions, callCluster, printResult } from '../control-client
 
 const volumesWarning = 'A backup contains PersistentVolumeClaim objects, but not the files in volumes.'
 
-export async function saveStore(file: string, options: CommandOptions & { readonly acceptLoss?: boolean }): Promise<void> {
-  const ask = <R>(method: string, params: unknown, timeoutMs?: number): Promise<R> => callCluster(options, method, params, timeoutMs)
+export async function saveStore(
+  file: string,
+  options: CommandOptions & { readonly acceptLoss?: boolean }
+): Promise<void> {
+  const ask = <R>(method: string, params: unknown, timeoutMs?: number): Promise<R> =>
+    callCluster(options, method, params, timeoutMs)
   const { loss, ...saved } = await saveBackup(file, { ...options, ask, onProgress: progressPrinter(options) })
   const warnings = [...(loss === undefined ? [] : [`Acknowledged writes may be missing: ${loss}.`]), volumesWarning]
   const message = `saved revision ${saved.revision} of cluster ${saved.clusterId}: ${saved.keys} keys, ${saved.bytes} bytes, ${file}`

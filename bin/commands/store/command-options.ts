@@ -35,9 +35,20 @@ export function define(store: Command): void {
       .argument('<address>', 'the member, such as control-1 or control-1/store', parseMemberAddress)
       .action((address, options) => storeMembers({ action, address }, options))
 
-  storeCommand('replace', 'replace members in one step while the store keeps serving; replace all of them to move it to other machines')
-    .option('--remove <members>', 'comma-separated members to remove, such as control-0,control-1', parseMemberAddresses)
-    .option('--add <members>', 'the new members’ names or count; default: as many as are removed, on the next machines', parseNewMembers)
+  storeCommand(
+    'replace',
+    'replace members in one step while the store keeps serving; replace all of them to move it to other machines'
+  )
+    .option(
+      '--remove <members>',
+      'comma-separated members to remove, such as control-0,control-1',
+      parseMemberAddresses
+    )
+    .option(
+      '--add <members>',
+      'the new members’ names or count; default: as many as are removed, on the next machines',
+      parseNewMembers
+    )
     .addOption(durationOption('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
     .action(async options => (await import('./members.js')).replaceStoreMembers(options))
 

@@ -76,7 +76,14 @@ function formatProgress({ step, learning, members }: StoreReplacement): string {
 }
 
 const isFinal = (code: string): boolean =>
-  ['invalid', 'member exists', 'member not found', 'too many learners', 'not enough started members', 'unknown message'].includes(code)
+  [
+    'invalid',
+    'member exists',
+    'member not found',
+    'too many learners',
+    'not enough started members',
+    'unknown message'
+  ].includes(code)
 
 const hints: Readonly<Record<string, string>> = {
   unhealthy: ': heal the members that do not respond, or remove them (--remove)',

@@ -1,4 +1,5 @@
-// Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's names.
+// Reads the options for the API's certificates and addresses, and for which controllers run. They have upstream's
+// names.
 
 import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
 import { readOptionFile } from '../../settings/read-option-file.js'
@@ -23,7 +24,9 @@ export function readApiOptions(
     advertiseAddress: options.advertiseAddress,
     credentials: {
       ...(clientCaFile === undefined ? {} : { clientCaPem: readOptionFile(clientCaFile) }),
-      ...(hasPair ? { server: { certPem: readOptionFile(tlsCertFile), keyPem: readOptionFile(tlsPrivateKeyFile) } } : {})
+      ...(hasPair
+        ? { server: { certPem: readOptionFile(tlsCertFile), keyPem: readOptionFile(tlsPrivateKeyFile) } }
+        : {})
     },
     ...(serviceClusterIpRange === undefined ? {} : { serviceCidr: serviceClusterIpRange }),
     ...(controllers === undefined ? {} : { controllers: controllers.split(',').filter(name => name !== '') })

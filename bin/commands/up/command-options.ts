@@ -2,7 +2,11 @@
 
 import { type Command, Option } from 'commander'
 import { isInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
-import { electionTimeoutRangeMs, heartbeatIntervalRangeMs, leaderElectionRangeMs } from '../../../lib/kubernetes/topology/index.js'
+import {
+  electionTimeoutRangeMs,
+  heartbeatIntervalRangeMs,
+  leaderElectionRangeMs
+} from '../../../lib/kubernetes/topology/index.js'
 import {
   dataDirOption,
   durationParser,
@@ -34,7 +38,10 @@ const port = integerParser(1, 65535)
 const collectValues = (text: string, before: readonly string[] = []): readonly string[] => [...before, text]
 
 export function define(up: Command): void {
-  up.argument('[program...]', 'a program to run with KUBECONFIG set, such as your tests, after --; the cluster stops when it exits')
+  up.argument(
+    '[program...]',
+    'a program to run with KUBECONFIG set, such as your tests, after --; the cluster stops when it exits'
+  )
   addOptions(up)
   up.action(async (program: string[], options, command) => {
     // An argument that does not follow `--` is probably a typo, so we do not run it as a program.
@@ -96,7 +103,10 @@ function addContainerOptions(up: Command): void {
       collectValues
     )
     .addOption(
-      new Option('--runtime <name>', 'what containers run: built-in stand-ins, real images (Linux only), or nothing but a simulated status')
+      new Option(
+        '--runtime <name>',
+        'what containers run: built-in stand-ins, real images (Linux only), or nothing but a simulated status'
+      )
         .choices(['stand-in', 'runc', 'simulated'])
         .default('stand-in')
     )
@@ -111,30 +121,62 @@ function addContainerOptions(up: Command): void {
         'the class of claims that name none; faulty volumes fail as disks do, and need --runtime runc'
       ).choices(['standard', 'faulty'])
     )
-    .option('--kubelet-root-dir <directory>', 'where CSI and device drivers find each kubelet, as DIRECTORY/NODE', parseFilePath)
+    .option(
+      '--kubelet-root-dir <directory>',
+      'where CSI and device drivers find each kubelet, as DIRECTORY/NODE',
+      parseFilePath
+    )
     .option(
       '--allow-host-ports <ports>',
       'let pods reach these comma-separated TCP ports of 127.0.0.1 as host.kabuki.internal; repeatable',
       parseTcpPorts
     )
-    .option('--pod-manifest-path <directory>', 'a directory of static pod manifests to run on every node', parseFilePath)
-    .option('--manifest-url <url>', 'a URL that returns static pods as a Pod or PodList; polled every 20 s', parseHttpUrl)
-    .option('--manifest-url-header <name:value>', 'comma-separated headers to send to --manifest-url; repeatable', parseHttpHeaders)
+    .option(
+      '--pod-manifest-path <directory>',
+      'a directory of static pod manifests to run on every node',
+      parseFilePath
+    )
+    .option(
+      '--manifest-url <url>',
+      'a URL that returns static pods as a Pod or PodList; polled every 20 s',
+      parseHttpUrl
+    )
+    .option(
+      '--manifest-url-header <name:value>',
+      'comma-separated headers to send to --manifest-url; repeatable',
+      parseHttpHeaders
+    )
 }
 
 function addComponentOptions(up: Command): void {
   up.optionsGroup('Components:')
     .option('--apiservers <n>', 'number of API servers', integerParser(1, 3), 1)
-    .option('--controller-managers <n>', 'number of controller managers, with one leader; use 0 to run your own', integerParser(0, 3), 1)
-    .option('--controllers <names>', 'comma-separated controllers to run; * means all, and -name excludes one; default: *')
+    .option(
+      '--controller-managers <n>',
+      'number of controller managers, with one leader; use 0 to run your own',
+      integerParser(0, 3),
+      1
+    )
+    .option(
+      '--controllers <names>',
+      'comma-separated controllers to run; * means all, and -name excludes one; default: *'
+    )
     .addOption(
       new Option('--controller-threads <how>', 'whether the controllers have a thread each, or share their manager’s')
         .choices(['each', 'one'])
         .default('one')
     )
     .option('--schedulers <n>', 'number of schedulers, with one leader; use 0 to run your own', integerParser(0, 3), 1)
-    .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration with profiles, plugins, weights and arguments', parseFilePath)
-    .option('--scheduler-plugin <module>', 'a JS module (trusted code) that filters or scores nodes; repeatable', collectValues)
+    .option(
+      '--scheduler-config <file>',
+      'a KubeSchedulerConfiguration with profiles, plugins, weights and arguments',
+      parseFilePath
+    )
+    .option(
+      '--scheduler-plugin <module>',
+      'a JS module (trusted code) that filters or scores nodes; repeatable',
+      collectValues
+    )
     .option(
       '--leader-elect-lease-duration <duration>',
       'how long a controller manager or scheduler waits for a silent leader’s Lease; default: 15s',
@@ -145,9 +187,16 @@ function addComponentOptions(up: Command): void {
       'how long their leader tries to renew its Lease before it exits; default: 10s',
       durationParser(leaderElectionRangeMs.max, leaderElectionRangeMs.min)
     )
-    .option('--node-grace <duration>', 'how long until a silent node becomes NotReady; default: 50s', durationParser(timerMsMax, 1_000))
+    .option(
+      '--node-grace <duration>',
+      'how long until a silent node becomes NotReady; default: 50s',
+      durationParser(timerMsMax, 1_000)
+    )
     .addOption(
-      new Option('--node-threads <how>', 'whether the kubelets and kube-proxies of the first eight nodes have a thread each, or share one')
+      new Option(
+        '--node-threads <how>',
+        'whether the kubelets and kube-proxies of the first eight nodes have a thread each, or share one'
+      )
         .choices(['each', 'one'])
         .default('each')
     )
@@ -177,7 +226,10 @@ function addStoreOptions(up: Command): void {
       integerParser(1 << 20, 2 ** 40)
     )
     .addOption(
-      new Option('--pre-vote [boolean]', 'whether a member asks if it could win before it starts an election; default: true')
+      new Option(
+        '--pre-vote [boolean]',
+        'whether a member asks if it could win before it starts an election; default: true'
+      )
         .choices(['true', 'false'])
         .preset('true')
     )
@@ -191,18 +243,33 @@ function addStoreOptions(up: Command): void {
       'how long a member waits for its leader before it starts an election; default: 450, or 1000 with --heartbeat-interval',
       integerParser(electionTimeoutRangeMs.min, electionTimeoutRangeMs.max)
     )
-    .option('--etcd-port <port>', 'serve the etcd v3 API from the store’s members, on consecutive ports starting with this one', port)
+    .option(
+      '--etcd-port <port>',
+      'serve the etcd v3 API from the store’s members, on consecutive ports starting with this one',
+      port
+    )
     .option('--etcd-insecure', 'serve the etcd API without TLS, to every user of this machine')
     .addOption(
-      new Option('--etcd-servers <urls>', 'use a real etcd as the store, given as comma-separated http(s)://host:port URLs')
+      new Option(
+        '--etcd-servers <urls>',
+        'use a real etcd as the store, given as comma-separated http(s)://host:port URLs'
+      )
         .argParser(etcdServers)
         .conflicts(['stores', 'etcdPort', 'etcdInsecure', 'preVote', 'heartbeatInterval', 'electionTimeout'])
     )
     .option('--etcd-prefix <prefix>', 'the cluster’s key prefix in that etcd', '/registry')
-    .option('--etcd-cafile <file>', 'the CA that signed that etcd’s certificates; default: the system’s CAs', parseFilePath)
+    .option(
+      '--etcd-cafile <file>',
+      'the CA that signed that etcd’s certificates; default: the system’s CAs',
+      parseFilePath
+    )
     .option('--etcd-certfile <file>', 'the client certificate for that etcd', parseFilePath)
     .option('--etcd-keyfile <file>', 'the private key for --etcd-certfile', parseFilePath)
-    .option('--member-keys <file>', 'join the cluster in that etcd with the file from `kabuki member keys`; needed once', parseFilePath)
+    .option(
+      '--member-keys <file>',
+      'join the cluster in that etcd with the file from `kabuki member keys`; needed once',
+      parseFilePath
+    )
   addSettingFlags(up, encryptionFlags)
 }
 
@@ -211,13 +278,21 @@ function addAccessOptions(up: Command): void {
     .option('--tls-cert-file <file>', 'the API’s serving certificate; default: generated by the cluster', parseFilePath)
     .option('--tls-private-key-file <file>', 'the private key for --tls-cert-file', parseFilePath)
     .option('--client-ca-file <file>', 'a CA for client certificates, in addition to the cluster’s own', parseFilePath)
-    .option('--token-auth-file <file>', 'a file of static tokens, with lines of token,user,uid,"group1,group2"', parseFilePath)
+    .option(
+      '--token-auth-file <file>',
+      'a file of static tokens, with lines of token,user,uid,"group1,group2"',
+      parseFilePath
+    )
   addSettingFlags(up, { ...authenticationFlags, ...authorizationFlags })
 }
 
 function addFeatureOptions(up: Command): void {
   up.optionsGroup('Optional Kubernetes features:')
-    .addOption(new Option('--enable-admission-plugins <name>', 'enable this plugin').choices(['OwnerReferencesPermissionEnforcement']))
+    .addOption(
+      new Option('--enable-admission-plugins <name>', 'enable this plugin').choices([
+        'OwnerReferencesPermissionEnforcement'
+      ])
+    )
     .option(
       '--feature-gates <gates>',
       'set feature gates, such as ImageVolume=true,AllBeta=false; see docs/reference/versions.md',

@@ -48,7 +48,8 @@ export function etcdAccessOf(urls: readonly string[], dataDir: string): { readon
 function etcdLines(etcd: EtcdAccess | undefined): string[] {
   if (etcd === undefined) return []
   const { endpoints, cacert = '', cert = '', key = '' } = etcd
-  const files = cacert === '' ? '' : ` --cacert ${quoteShellArg(cacert)} --cert ${quoteShellArg(cert)} --key ${quoteShellArg(key)}`
+  const files =
+    cacert === '' ? '' : ` --cacert ${quoteShellArg(cacert)} --cert ${quoteShellArg(cert)} --key ${quoteShellArg(key)}`
   // We strip `http://` because etcdctl 3.4 sends the endpoint of some commands verbatim as the HTTP/2 `:authority`,
   // where a URL is invalid. For an `https:` endpoint it sends only the host.
   const command = `etcdctl --endpoints ${quoteShellArg(endpoints.replaceAll('http://', ''))}${files}`

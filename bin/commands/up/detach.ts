@@ -52,7 +52,8 @@ export async function detach(options: UpOptions): Promise<void> {
   const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
   const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
   const ready = await Promise.race([waitUntilReady(child, dataDir), ended, stopped])
-  for (const line of readLogLines(log, logOffset)) if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
+  for (const line of readLogLines(log, logOffset))
+    if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
     if (hasSignals || !(await requestStop(child, dataDir))) child.kill()
     await ended
@@ -71,12 +72,17 @@ export async function detach(options: UpOptions): Promise<void> {
     pid
   }
   for (const line of readLogLines(log, logOffset)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
-  const portNotice = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
-  const notes = readLogLines(log, logOffset).flatMap(line => (line.trim().startsWith('note: ') ? `  ${line.trim()}\n` : []))
+  const portNotice =
+    new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
+  const notes = readLogLines(log, logOffset).flatMap(line =>
+    line.trim().startsWith('note: ') ? `  ${line.trim()}\n` : []
+  )
   printResult(
     options,
     connectionInfo,
-    portNotice + notes.join('') + formatConnectionInfo(`kabuki is up in the background (pid ${pid})`, connectionInfo, options)
+    portNotice +
+      notes.join('') +
+      formatConnectionInfo(`kabuki is up in the background (pid ${pid})`, connectionInfo, options)
   )
   process.exit(0)
 }
@@ -84,10 +90,11 @@ export async function detach(options: UpOptions): Promise<void> {
 /** Waits for this child to be ready. Another cluster that started first in the same directory does not count. */
 async function waitUntilReady({ pid }: ChildProcess, dataDir: string): Promise<ReadyResponse> {
   for (;;) {
-    const socket = controlSocketPath(dataDir) // For a long path, the socket's location is known only after the cluster creates it.
-    const ready = (await callControl(socket, { method: 'ready', params: {} }, requestTimeoutMs).catch(() => undefined)) as
-      | ReadyResponse
-      | undefined
+    // For a long path, the socket's location is known only after the cluster creates it.
+    const socket = controlSocketPath(dataDir)
+    const ready = (await callControl(socket, { method: 'ready', params: {} }, requestTimeoutMs).catch(
+      () => undefined
+    )) as ReadyResponse | undefined
     if (ready !== undefined && ready.pid === pid) return ready
     await sleep(pollIntervalMs)
   }
@@ -102,9 +109,13 @@ async function requestStop({ pid }: ChildProcess, dataDir: string): Promise<bool
   return (await call('ping')) && call('down')
 }
 
-const readLogLines = (log: string, logOffset: number): string[] => fs.readFileSync(log).subarray(logOffset).toString().trimEnd().split('\n')
+const readLogLines = (log: string, logOffset: number): string[] =>
+  fs.readFileSync(log).subarray(logOffset).toString().trimEnd().split('\n')
 
-/** Returns the last error message that the child logged. If there is none, returns a message with the last lines of the log. */
+/**
+ * Returns the last error message that the child logged. If there is none, returns a message with the last lines of the
+ * log.
+ */
 function readFailureReason(log: string, logOffset: number, { signalCode }: ChildProcess): string {
   const lines = readLogLines(log, logOffset)
   const from = lines.findLastIndex(line => line.startsWith('kabuki: '))

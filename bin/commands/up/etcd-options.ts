@@ -22,7 +22,9 @@ export function etcdServers(text: string): readonly string[] {
     return url !== undefined && /^https?:$/.test(url.protocol) && url.hostname !== '' && url.pathname === '/'
   })
   if (!isValid || servers.length > serversMax)
-    throw new InvalidArgumentError(`up to ${serversMax} comma-separated URLs of the form http://host:port or https://host:port`)
+    throw new InvalidArgumentError(
+      `up to ${serversMax} comma-separated URLs of the form http://host:port or https://host:port`
+    )
   return servers
 }
 
@@ -30,8 +32,10 @@ export function readEtcdOptions(options: EtcdOptions): ClusterConfig['etcd'] {
   const { etcdServers, etcdPrefix, etcdCafile, etcdCertfile, etcdKeyfile } = options
   const hasTls = etcdCafile !== undefined || etcdCertfile !== undefined || etcdKeyfile !== undefined
   if (etcdServers === undefined) {
-    if (options.memberKeys !== undefined) throw new Error('--member-keys joins a cluster that is stored in a real etcd: add --etcd-servers')
-    if (hasTls || etcdPrefix !== '/registry') throw new Error('--etcd-prefix and the etcd certificate options require --etcd-servers')
+    if (options.memberKeys !== undefined)
+      throw new Error('--member-keys joins a cluster that is stored in a real etcd: add --etcd-servers')
+    if (hasTls || etcdPrefix !== '/registry')
+      throw new Error('--etcd-prefix and the etcd certificate options require --etcd-servers')
     return undefined
   }
   if ((etcdCertfile === undefined) !== (etcdKeyfile === undefined))

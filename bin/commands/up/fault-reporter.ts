@@ -3,7 +3,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FaultList } from '../../../lib/faults/index.js'
-import { type Cluster, type FirstWrite, handleControlRequest, type LoggedAction } from '../../../lib/hosts/threads/index.js'
+import {
+  type Cluster,
+  type FirstWrite,
+  handleControlRequest,
+  type LoggedAction
+} from '../../../lib/hosts/threads/index.js'
 import { isSettled } from '../../../lib/observability/history/story/index.js'
 import { FaultReportLines, milestoneLines, verdictLines } from '../../format/fault-report.js'
 import { StreamFollower } from '../chaos/dashboard-stream-follower.js'
@@ -54,10 +59,16 @@ export class FaultReporter {
       if (write.atUs === undefined)
         write = (await this.#call<FirstWrite | null>('firstWrite', { id: first.record.id, ifConcerned: true })) ?? write
       const { faults, ended } = await this.#call<FaultList>('faults', {})
-      // The last action has both a trace time and a wall-clock time, so we use it to convert the faults' end times to trace time.
+      // The last action has both a trace time and a wall-clock time, so we use it to convert the faults' end times to
+      // trace time.
       const { action, record } = report.last
       const endUs = action.atUs + Math.max(0, ...ended.map(({ endedMs = 0 }) => endedMs - record.sinceMs)) * 1000
-      const summary = follower.aftermath.impactOf(first.action, faults.length > 0 ? undefined : endUs, write, follower.receivedUntilUs ?? 0)
+      const summary = follower.aftermath.impactOf(
+        first.action,
+        faults.length > 0 ? undefined : endUs,
+        write,
+        follower.receivedUntilUs ?? 0
+      )
       const isLast = isSettled(summary) || performance.now() - this.#faultMs > followMsMax
       for (const line of [...lines.next(summary, isLast), ...follower.lagLines(isLast)]) this.#print(line)
       if (!isLast) continue

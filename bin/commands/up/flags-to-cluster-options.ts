@@ -66,7 +66,8 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
 
 /** Reads every file that the options name, and throws on invalid input before anything starts. */
 export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptions> {
-  if (options.etcdInsecure === true && options.etcdPort === undefined) throw new Error('--etcd-insecure requires --etcd-port')
+  if (options.etcdInsecure === true && options.etcdPort === undefined)
+    throw new Error('--etcd-insecure requires --etcd-port')
   if (options.podManifestPath !== undefined && !existsSync(options.podManifestPath))
     throw new Error(`${options.podManifestPath} does not exist: --pod-manifest-path takes a directory`)
   if (options.manifestUrlHeader !== undefined && options.manifestUrl === undefined)
@@ -81,7 +82,8 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   const listedTokens = await readTokenFile(options.tokenAuthFile)
   const settings = await readApiserverSettings(flagsOf(options))
   const provided = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
-  const clusterOptions = { ...provided, kubernetesVersion: versionToStart(provided) } // The version decides which scheduler settings are valid.
+  // The version decides which scheduler settings are valid.
+  const clusterOptions = { ...provided, kubernetesVersion: versionToStart(provided) }
   return { ...clusterOptions, ...(await readSchedulerOptions(options, clusterOptions)) }
 }
 
@@ -105,21 +107,33 @@ function rejectIneffectiveOptions({
     [controllerManagers === 0 && zones, '--zones', '--controller-managers']
   ].find(([isGiven]) => isGiven)
   if (ineffective !== undefined)
-    throw new Error(`${ineffective[1]} configures a component that ${ineffective[2]} 0 turns off: remove one of the two options`)
+    throw new Error(
+      `${ineffective[1]} configures a component that ${ineffective[2]} 0 turns off: remove one of the two options`
+    )
 }
 
 function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>> {
   const names = Object.keys(settingFlags)
   const values = options as unknown as Readonly<Record<string, string | boolean | readonly string[] | undefined>>
-  const provided = names.map(name => [name, values[name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())]] as const)
-  return Object.fromEntries(provided.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]])))
+  const provided = names.map(
+    name => [name, values[name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())]] as const
+  )
+  return Object.fromEntries(
+    provided.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]]))
+  )
 }
 
 /** Loads the scheduler's code only if an option needs it. */
-async function readSchedulerOptions({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions, clusterOptions: ClusterOptions) {
-  const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).loadSchedulerPlugins(modules)
+async function readSchedulerOptions(
+  { schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions,
+  clusterOptions: ClusterOptions
+) {
+  const plugins =
+    modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).loadSchedulerPlugins(modules)
   const configuration =
-    file === undefined ? undefined : (await import('./scheduler-config.js')).readSchedulerConfiguration(file, plugins, clusterOptions)
+    file === undefined
+      ? undefined
+      : (await import('./scheduler-config.js')).readSchedulerConfiguration(file, plugins, clusterOptions)
   return { schedulerPlugins: plugins, schedulerConfiguration: configuration }
 }
 
@@ -145,7 +159,9 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   ...(options.heartbeatInterval === undefined ? {} : { heartbeatIntervalMs: options.heartbeatInterval }),
   ...(options.electionTimeout === undefined ? {} : { electionTimeoutMs: options.electionTimeout }),
   ...(options.threadMemoryBytes === undefined ? {} : { threadMemoryBytes: options.threadMemoryBytes }),
-  ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
+  ...(options.etcdPort === undefined
+    ? {}
+    : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
   ...(options.metricsPort === undefined ? {} : { metricsPort: options.metricsPort }),
   ...(options.kubernetesVersion === undefined ? {} : { kubernetesVersion: options.kubernetesVersion }),
   ...(options.featureGates === undefined ? {} : { featureGates: options.featureGates }),
@@ -155,11 +171,17 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   ...(options.defaultStorageClass === undefined ? {} : { defaultStorageClass: options.defaultStorageClass }),
   ...(options.mount === undefined ? {} : { mounts: options.mount }),
   ...(options.podManifestPath === undefined ? {} : { podManifests: options.podManifestPath }),
-  ...(options.manifestUrl === undefined ? {} : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),
+  ...(options.manifestUrl === undefined
+    ? {}
+    : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),
   ...(options.kubeletRootDir === undefined ? {} : { kubeletRoot: path.resolve(options.kubeletRootDir) }),
   ...(options.nodeGrace === undefined ? {} : { nodeGraceMs: options.nodeGrace }),
-  ...(options.leaderElectLeaseDuration === undefined ? {} : { leaderElectLeaseDurationMs: options.leaderElectLeaseDuration }),
-  ...(options.leaderElectRenewDeadline === undefined ? {} : { leaderElectRenewDeadlineMs: options.leaderElectRenewDeadline }),
+  ...(options.leaderElectLeaseDuration === undefined
+    ? {}
+    : { leaderElectLeaseDurationMs: options.leaderElectLeaseDuration }),
+  ...(options.leaderElectRenewDeadline === undefined
+    ? {}
+    : { leaderElectRenewDeadlineMs: options.leaderElectRenewDeadline }),
   ...(options.ephemeral === true ? {} : { dataDir: options.dataDir }),
   ...(options.seed === undefined ? {} : { seed: options.seed })
 })

@@ -14,7 +14,8 @@ export async function parseModuleImages(texts: readonly string[]): Promise<reado
     const file = path.resolve(text.slice(at + 1))
     if (at < 1 || parseImage(name) === undefined)
       throw new Error(`--image takes NAME=PATH, where PATH is a JS module or a directory, not ${JSON.stringify(text)}`)
-    if (!existsSync(file)) throw new Error(`${file} does not exist: --image ${name}= takes the path of a JS module or a directory`)
+    if (!existsSync(file))
+      throw new Error(`${file} does not exist: --image ${name}= takes the path of a JS module or a directory`)
     return { name, url: pathToFileURL(file).href }
   })
 }

@@ -24,13 +24,18 @@ function inlineTlsFiles(value: unknown, directory: string): unknown {
   const { extenders } = (value ?? {}) as { readonly extenders?: readonly ({ readonly tlsConfig?: Tls } | null)[] }
   if (!Array.isArray(extenders)) return value
   const data = (name: string, file: unknown): object =>
-    typeof file === 'string' && file !== '' ? { [name]: Buffer.from(readOptionFile(path.resolve(directory, file))).toString('base64') } : {}
+    typeof file === 'string' && file !== ''
+      ? { [name]: Buffer.from(readOptionFile(path.resolve(directory, file))).toString('base64') }
+      : {}
   return {
     ...(value as object),
     extenders: extenders.map(extender => {
       if (typeof extender?.tlsConfig !== 'object' || extender.tlsConfig === null) return extender
       const { caFile, certFile, keyFile, ...rest } = extender.tlsConfig
-      return { ...extender, tlsConfig: { ...rest, ...data('caData', caFile), ...data('certData', certFile), ...data('keyData', keyFile) } }
+      return {
+        ...extender,
+        tlsConfig: { ...rest, ...data('caData', caFile), ...data('certData', certFile), ...data('keyData', keyFile) }
+      }
     })
   }
 }

@@ -16,12 +16,21 @@ export async function loadSchedulerPlugins(files: readonly string[]): Promise<re
       throw pluginError(error instanceof Error ? error.message : String(error))
     })) as { readonly default?: Readonly<Record<string, unknown>> }
     const { name, filter, score, weight = 1 } = module.default ?? {}
-    if (typeof name !== 'string' || !/^[A-Za-z]\w*$/.test(name)) throw pluginError('its default export needs a name, such as Luck')
+    if (typeof name !== 'string' || !/^[A-Za-z]\w*$/.test(name))
+      throw pluginError('its default export needs a name, such as Luck')
     if (typeof filter !== 'function' && typeof score !== 'function')
       throw pluginError('its default export needs a filter function, a score function, or both')
-    if (!Number.isInteger(weight) || (weight as number) < 1) throw pluginError('its weight must be a whole number above 0')
-    if ([...defaultPlugins, ...plugins].some(plugin => plugin.name === name)) throw pluginError(`a plugin named ${name} already exists`)
-    plugins.push({ name, url, filters: typeof filter === 'function', scores: typeof score === 'function', weight: weight as number })
+    if (!Number.isInteger(weight) || (weight as number) < 1)
+      throw pluginError('its weight must be a whole number above 0')
+    if ([...defaultPlugins, ...plugins].some(plugin => plugin.name === name))
+      throw pluginError(`a plugin named ${name} already exists`)
+    plugins.push({
+      name,
+      url,
+      filters: typeof filter === 'function',
+      scores: typeof score === 'function',
+      weight: weight as number
+    })
   }
   return plugins
 }

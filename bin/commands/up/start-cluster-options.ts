@@ -46,10 +46,17 @@ const durationOptions = ['nodeGraceMs', 'leaderElectLeaseDurationMs', 'leaderEle
 
 const commandOnlyFlags = ['detach', 'output', 'ephemeral']
 
-export async function readStartOptions({ flags = [], images = [], mounts = [], ...options }: StartOptions): Promise<ClusterOptions> {
+export async function readStartOptions({
+  flags = [],
+  images = [],
+  mounts = [],
+  ...options
+}: StartOptions): Promise<ClusterOptions> {
   if (!Array.isArray(mounts) || mounts.some(mount => typeof mount !== 'string'))
     throw new Error("mounts must be an array of strings, such as ['./src:/src:ro']")
-  const passedThrough = Object.fromEntries(passThroughOptions.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
+  const passedThrough = Object.fromEntries(
+    passThroughOptions.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]]))
+  )
   const flagOptions = Object.entries(options).filter(([name]) => !Object.hasOwn(passedThrough, name))
   const args = [
     ...flagOptions.flatMap(([name, value]) => toArgs(name, value)),
@@ -58,14 +65,20 @@ export async function readStartOptions({ flags = [], images = [], mounts = [], .
     ...flags
   ]
   const { podDelayMs = 0 } = options
-  if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs must be a number of milliseconds, not ${podDelayMs}`)
+  if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0))
+    throw new Error(`podDelayMs must be a number of milliseconds, not ${podDelayMs}`)
   for (const [name, amount] of Object.entries(options.nodeCapacity ?? {}))
     if (typeof amount !== 'string' || amount.startsWith('-') || !parseQuantity(amount).ok)
       throw new Error(`nodeCapacity.${name} must be a quantity in quotes, such as '4' or '8Gi'`)
   const parsed = await clusterOptionsOf(parse(args))
   if (options.schedulerConfiguration !== undefined) await validateSchedulerConfig(options, parsed)
-  if (parsed.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
-    throw new Error('schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off')
+  if (
+    parsed.schedulers === 0 &&
+    (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0)
+  )
+    throw new Error(
+      'schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off'
+    )
   return { ...parsed, ...passedThrough }
 }
 
@@ -96,7 +109,8 @@ function parse(args: readonly string[]): UpOptions {
 
 function toArgs(name: string, value: unknown): readonly string[] {
   const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
-  const isDefault = !value && value === defaultClusterConfig[name as keyof ClusterConfig] // A default of 0, false or '' needs no flag.
+  // A default of 0, false or '' needs no flag.
+  const isDefault = !value && value === defaultClusterConfig[name as keyof ClusterConfig]
   if (value === undefined || isDefault) return []
   if (value === true) return [flag]
   if (durationOptions.includes(name)) return [`${flag}=${value}ms`]

@@ -2,7 +2,12 @@
 
 import * as path from 'node:path'
 import { Cluster, ignoredModeWarning } from '../../../lib/hosts/threads/index.js'
-import { clusterPid, connectToOuterProcess, isInnerProcess, notifyReady } from '../../../lib/hosts/threads/namespaces/index.js'
+import {
+  clusterPid,
+  connectToOuterProcess,
+  isInnerProcess,
+  notifyReady
+} from '../../../lib/hosts/threads/namespaces/index.js'
 import { wrapText } from '../../../lib/runtime/std/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { printVersionHints } from '../../kubernetes-version-hints.js'
@@ -15,7 +20,8 @@ import type { FaultReporter } from './fault-reporter.js'
 import { clusterOptionsOf, type UpOptions } from './flags-to-cluster-options.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
-  if (options.detach === true && program.length > 0) throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)
+  if (options.detach === true && program.length > 0)
+    throw new Error(`--detach cannot run ${program[0]}: remove one of the two`)
   if (options.detach === true) return detach(options)
   if (isInnerProcess()) await connectToOuterProcess()
   const startedMs = performance.now()
@@ -58,7 +64,9 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
 /** A webhook that rejects the components' writes does not fail the start, because deleting it needs the API. */
 function warnOfWebhook({ topology, runtime }: Cluster): void {
   const servers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
-  const facts = servers.map(({ address }) => runtime.facts.of(address)).find(published => published?.webhookBlocksStart === true)
+  const facts = servers
+    .map(({ address }) => runtime.facts.of(address))
+    .find(published => published?.webhookBlocksStart === true)
   if (facts !== undefined) writeError(`${wrapOnTerminal(`warning: ${facts.webhookProblem}`, process.stderr)}\n`)
 }
 
@@ -66,7 +74,9 @@ function warnOfWebhook({ topology, runtime }: Cluster): void {
 function reportFaults(cluster: Cluster, options: UpOptions): void {
   let reporter: Promise<FaultReporter> | undefined
   cluster.actions.onAdded = logged => {
-    reporter ??= import('./fault-reporter.js').then(module => new module.FaultReporter(cluster, text => printResult(options, {}, text)))
+    reporter ??= import('./fault-reporter.js').then(
+      module => new module.FaultReporter(cluster, text => printResult(options, {}, text))
+    )
     reporter.then(loaded => loaded.handleAction(logged)).catch(error => void (cluster.isStopping || printError(error)))
   }
 }

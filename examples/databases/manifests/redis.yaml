@@ -20,7 +20,8 @@ spec:
           image: example/databases:1
           imagePullPolicy: Never
           envFrom: [{ configMapRef: { name: redis } }]
-          command: [redis-server, --dir, /data, --protected-mode, "no", --appendonly, "yes", --appendfsync, $(APPENDFSYNC)]
+          command:
+            [redis-server, --dir, /data, --protected-mode, "no", --appendonly, "yes", --appendfsync, $(APPENDFSYNC)]
           readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 1 }
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:

@@ -4,7 +4,8 @@
 //   ..data -> ..2026_01_02_15_04_05.123456789
 //   key -> ..data/key
 //
-// One rename replaces `..data`, so a reader sees either the old files or the new ones. Unrelated entries, such as mount points, stay.
+// One rename replaces `..data`, so a reader sees either the old files or the new ones. Unrelated entries, such as mount
+// points, stay.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -21,8 +22,10 @@ export function switchDataLink(directory: string, newVersion: string): void {
   for (const name of visibleNames) ignoreErrors(['EEXIST'], () => fs.symlinkSync(`${dataLink}/${name}`, pathTo(name)))
   for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
     const { name } = entry
-    const isStaleLink = entry.isSymbolicLink() && !visibleNames.has(name) && fs.readlinkSync(pathTo(name)) === `${dataLink}/${name}`
+    const isStaleLink =
+      entry.isSymbolicLink() && !visibleNames.has(name) && fs.readlinkSync(pathTo(name)) === `${dataLink}/${name}`
     if (isStaleLink) fs.unlinkSync(pathTo(name))
-    else if (name.startsWith('..') && name !== dataLink && name !== newVersion) fs.rmSync(pathTo(name), { recursive: true })
+    else if (name.startsWith('..') && name !== dataLink && name !== newVersion)
+      fs.rmSync(pathTo(name), { recursive: true })
   }
 }

@@ -7,7 +7,10 @@
 
 import * as fs from 'node:fs'
 
-/** This flag refers to a file without opening it for I/O. It does not block on a FIFO, and can refer to a symlink itself. */
+/**
+ * This flag refers to a file without opening it for I/O. It does not block on a FIFO, and can refer to a symlink
+ * itself.
+ */
 const O_PATH = 0o10000000
 const linksMax = 40 // This matches MAXSYMLINKS in Linux.
 export const depthMax = 1024 // Depth is limited because each directory level uses a file descriptor.
@@ -69,7 +72,10 @@ export interface ResolveOptions {
   readonly create?: (entryPath: Buffer, isLast: boolean) => void
 }
 
-/** Follows `path` from the trusted directory `top`, link by link, as openat2(2) does with RESOLVE_IN_ROOT or RESOLVE_BENEATH. */
+/**
+ * Follows `path` from the trusted directory `top`, link by link, as openat2(2) does with RESOLVE_IN_ROOT or
+ * RESOLVE_BENEATH.
+ */
 export function resolveBeneath(
   top: string,
   path: string,

@@ -30,7 +30,10 @@ const labelLengthMax = 120
  * Returns the paths of a volume on disk (docs/reference/volumes.md). The marker file records that the volume existed,
  * even if the machine's whole disk is lost.
  */
-export function volumePaths({ volumes, marks }: VolumeFolders, name: string): { directory: string; index: string; mark: string } {
+export function volumePaths(
+  { volumes, marks }: VolumeFolders,
+  name: string
+): { directory: string; index: string; mark: string } {
   const hash = createHash('sha256').update(name).digest('hex')
   const label = path.basename(name).replace(/[^\w.-]/g, '_')
   const index = `volume-${hash.slice(0, 40)}`
@@ -56,7 +59,9 @@ export class PersistentDirectory {
   /** Opens the volume. If it does not exist, it is created with the given files. */
   async open(initial: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
     if (fs.existsSync(this.#indexFile))
-      throw new Error(`this volume was created without --runtime runc. Move ${this.#indexFile} away to use its files, which root will own`)
+      throw new Error(
+        `this volume was created without --runtime runc. Move ${this.#indexFile} away to use its files, which root will own`
+      )
     const state = fs.existsSync(this.path) ? 'there' : fs.existsSync(this.#markerFile) ? 'lost' : 'new'
     if (state !== 'there') await this.#create(initial)
     if (!fs.existsSync(this.#markerFile)) {
@@ -66,9 +71,14 @@ export class PersistentDirectory {
     return { was: state, missingCount: 0, missing: [] }
   }
 
-  async #create({ files, modes = {}, rootMode = 0o777 }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
+  async #create({
+    files,
+    modes = {},
+    rootMode = 0o777
+  }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
     const tempPath = `${this.path}.new-${randomUUID()}`
-    // The parent folder's mode stops other users of the host from reaching files that containers write, such as setuid programs.
+    // The parent folder's mode stops other users of the host from reaching files that containers write, such as setuid
+    // programs.
     fs.mkdirSync(tempPath, { recursive: true, mode: 0o700 })
     try {
       for (const [name, content] of Object.entries(files)) {
@@ -86,7 +96,8 @@ export class PersistentDirectory {
     } finally {
       fs.rmSync(tempPath, { recursive: true, force: true })
     }
-    // Sync the parent folders, which may also be new. A container's fsync does not cover directory entries above its volume.
+    // Sync the parent folders, which may also be new. A container's fsync does not cover directory entries above its
+    // volume.
     for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.path, up)))
   }
 

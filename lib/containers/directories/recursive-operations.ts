@@ -14,7 +14,10 @@ const removalRoundsMax = 1024
 interface Visitor {
   /** Called before a directory's entries are visited. */
   readonly enter?: (handle: PathHandle) => void
-  /** Called after a directory's entries are visited. `isTooDeep` is true if they were skipped because of the depth limit. */
+  /**
+   * Called after a directory's entries are visited. `isTooDeep` is true if they were skipped because of the depth
+   * limit.
+   */
   readonly leave?: (entryPath: fs.PathLike, handle: PathHandle, isTooDeep: boolean) => void
 }
 
@@ -28,7 +31,8 @@ function walk(top: string, { enter, leave }: Visitor): Promise<void> {
       enter?.(handle)
       if (++count % filesPerTurnMax === 0) await setImmediate()
       const isDirectory = handle.stats.isDirectory()
-      if (isDirectory && depth < depthMax) for (const name of listNames(handle)) await visit(handle.pathOf(name), depth + 1)
+      if (isDirectory && depth < depthMax)
+        for (const name of listNames(handle)) await visit(handle.pathOf(name), depth + 1)
       leave?.(entryPath, handle, isDirectory && depth >= depthMax)
     } finally {
       handle.close()
@@ -64,7 +68,10 @@ export async function measureUsage(path: string): Promise<{ readonly bytes: numb
 }
 
 /** Sets a file's owner and mode. The mode is set last, because changing the owner clears the setuid and setgid bits. */
-export function setAccess({ path, stats }: PathHandle, { uid = -1, gid = -1, mode }: { uid?: number; gid?: number; mode: number }): void {
+export function setAccess(
+  { path, stats }: PathHandle,
+  { uid = -1, gid = -1, mode }: { uid?: number; gid?: number; mode: number }
+): void {
   if (stats.isSymbolicLink()) return
   if ((uid >= 0 && uid !== stats.uid) || (gid >= 0 && gid !== stats.gid)) fs.chownSync(path, uid, gid)
   fs.chmodSync(path, mode & 0o7777)
@@ -74,14 +81,20 @@ export function setAccess({ path, stats }: PathHandle, { uid = -1, gid = -1, mod
  * Applies an fsGroup like upstream's SetVolumeOwnership. `path` must be trusted. With `onlyIfRootDiffers`, nothing is
  * done if the top directory already has the right group and mode.
  */
-export async function setVolumeOwnership(path: string, gid: number, { isReadOnly = false, onlyIfRootDiffers = false } = {}): Promise<void> {
+export async function setVolumeOwnership(
+  path: string,
+  gid: number,
+  { isReadOnly = false, onlyIfRootDiffers = false } = {}
+): Promise<void> {
   const applyGroup = (handle: PathHandle): void => {
     if (!hasGroupAccess(handle.stats)) setAccess(handle, { gid, mode: handle.stats.mode | maskOf(handle.stats) })
   }
   const maskOf = (stats: fs.Stats): number => (isReadOnly ? 0o440 : 0o660) | (stats.isDirectory() ? 0o2110 : 0)
-  const hasGroupAccess = (stats: fs.Stats): boolean => stats.gid === gid && (stats.mode & maskOf(stats)) === maskOf(stats)
+  const hasGroupAccess = (stats: fs.Stats): boolean =>
+    stats.gid === gid && (stats.mode & maskOf(stats)) === maskOf(stats)
   // The top directory is changed last, so its group shows whether an earlier run completed.
-  if (!onlyIfRootDiffers || !hasGroupAccess(fs.statSync(path))) await walk(`${path}/.`, { leave: (_, handle) => applyGroup(handle) })
+  if (!onlyIfRootDiffers || !hasGroupAccess(fs.statSync(path)))
+    await walk(`${path}/.`, { leave: (_, handle) => applyGroup(handle) })
 }
 
 /** Removes a directory recursively. If the path is a symlink, only the symlink is removed. */
@@ -91,7 +104,8 @@ export async function removeDirectory(path: string): Promise<void> {
     await walk(path, {
       leave(entryPath, { stats }, isTooDeep) {
         if (isTooDeep) ignoreErrors(raceErrorCodes, () => fs.renameSync(entryPath, `${path}/${randomUUID()}`))
-        else ignoreErrors(raceErrorCodes, () => (stats.isDirectory() ? fs.rmdirSync(entryPath) : fs.unlinkSync(entryPath)))
+        else
+          ignoreErrors(raceErrorCodes, () => (stats.isDirectory() ? fs.rmdirSync(entryPath) : fs.unlinkSync(entryPath)))
       }
     })
     if (fs.lstatSync(path, { throwIfNoEntry: false }) === undefined) return

@@ -15,7 +15,8 @@ export function isSelected(volumePath: string, { path: glob = '/', mounts }: Cor
   const pattern = segmentsOf(glob)
   return podPathsOf(volumePath, mounts).some(path => {
     const names = segmentsOf(path)
-    const matchesAt = (start: number): boolean => matchesGlob(pattern.join('/'), names.slice(start, start + pattern.length).join('/'))
+    const matchesAt = (start: number): boolean =>
+      matchesGlob(pattern.join('/'), names.slice(start, start + pattern.length).join('/'))
     return glob.startsWith('/') ? matchesAt(0) : names.some((_, start) => matchesAt(start))
   })
 }
@@ -28,8 +29,12 @@ export function planCorruption<File extends { readonly size: number }>(
 ): [File, Damage][] {
   const files = path === undefined && selected.length > 0 ? [pick(random, selected)] : selected
   const filesMax = Math.min(corruptedFilesMax, Math.floor(flippedBitsMax / bits))
-  if (files.length > filesMax) throw new Error(`${files.length} files match, and the limit is ${filesMax}: use a narrower --path`)
-  return files.map(file => [file, truncate ? { size: integerBelow(random, file.size) } : { bits: chooseBits(file.size, bits, random) }])
+  if (files.length > filesMax)
+    throw new Error(`${files.length} files match, and the limit is ${filesMax}: use a narrower --path`)
+  return files.map(file => [
+    file,
+    truncate ? { size: integerBelow(random, file.size) } : { bits: chooseBits(file.size, bits, random) }
+  ])
 }
 
 /** The bits are distinct, because a second flip would repair the first. */

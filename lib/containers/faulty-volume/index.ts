@@ -1,5 +1,5 @@
-// Volumes of the StorageClass `faulty`, which fail as disks do. This folder decides what a volume keeps and what fits in
-// it. The `node` folder serves it as a FUSE file system.
+// Volumes of the StorageClass `faulty`, which fail as disks do. This folder decides what a volume keeps and what fits
+// in it. The `node` folder serves it as a FUSE file system.
 
 export { type Damage, isSelected, planCorruption } from './corruption.js'
 export { pageBytes, type Rollback } from './dirty-file.js'

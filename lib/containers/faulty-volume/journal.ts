@@ -1,9 +1,11 @@
-// Decides what a power loss takes from a volume, by the rules of ext4 with its default options (`data=ordered`, `delalloc`
-// and `auto_da_alloc`). Changes go straight to the files, so nothing else can lose them. This records how to undo them.
+// Decides what a power loss takes from a volume, by the rules of ext4 with its default options (`data=ordered`,
+// `delalloc` and `auto_da_alloc`). Changes go straight to the files, so nothing else can lose them. This records how to
+// undo them.
 //
 // - Changes of names, sizes, owners and modes enter one journal in order. A commit makes all of them durable.
 // - Written data is separate. It is durable once it was written back and the journal has committed its new blocks.
-// - Linux may commit or write back at any time. So a power loss keeps a prefix of the journal, and some unsynced blocks.
+// - Linux may commit or write back at any time. So a power loss keeps a prefix of the journal, and some unsynced
+//   blocks.
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 import { DirtyFile, pageBytes, type Rollback } from './dirty-file.js'
@@ -73,7 +75,8 @@ export class Journal<File extends { readonly size: number }, Change> {
     }
     this.#setTime(nowMs)
     if (this.#records.length >= this.#limits.recordsMax) this.#saveEarly('memory')
-    while (this.#memory.savedPages > this.#limits.savedPagesMax) this.#saveEarly('memory', this.#dirty.keys().next().value)
+    while (this.#memory.savedPages > this.#limits.savedPagesMax)
+      this.#saveEarly('memory', this.#dirty.keys().next().value)
   }
 
   /** Here and below, `perform` changes the file. If it throws, nothing is recorded. */
@@ -109,7 +112,9 @@ export class Journal<File extends { readonly size: number }, Change> {
     })
   }
 
-  /** Records a change of names or attributes. `files` are all the inodes that it involves, starting with its subject. */
+  /**
+   * Records a change of names or attributes. `files` are all the inodes that it involves, starting with its subject.
+   */
   add(change: Change, files: readonly [File, ...File[]]): void {
     this.#addRecord({ change, files })
   }
@@ -119,7 +124,9 @@ export class Journal<File extends { readonly size: number }, Change> {
     this.#touched.set(file, isNeededForData || this.#touched.get(file) === true)
   }
 
-  /** Call this before recording that a file has replaced another. Its data then commits with its name (`auto_da_alloc`). */
+  /**
+   * Call this before recording that a file has replaced another. Its data then commits with its name (`auto_da_alloc`).
+   */
   allocateBlocks(file: File): void {
     if (this.#dirty.get(file)?.needsBlocks === true) this.writeBack(file)
   }
@@ -131,7 +138,8 @@ export class Journal<File extends { readonly size: number }, Change> {
   /** Sends a file's data to the disk, without a commit. */
   writeBack(file: File): void {
     const dirty = this.#dirty.get(file)
-    if (dirty !== undefined && (dirty.layoutPosition > this.#committedCount || dirty.needsBlocks)) this.#addVersion(file, dirty)
+    if (dirty !== undefined && (dirty.layoutPosition > this.#committedCount || dirty.needsBlocks))
+      this.#addVersion(file, dirty)
     else this.#markClean(file)
   }
 
@@ -168,12 +176,19 @@ export class Journal<File extends { readonly size: number }, Change> {
     const save = this.#earlySave
     return {
       changes: this.#records.flatMap(({ change }) => (change === undefined ? [] : [change])).reverse(),
-      rollbacks: new Map([...this.#dirty].map(([file, dirty]) => [file, dirty.rollBack(file.size, this.#committedCount, random)])),
-      earlySave: save !== undefined && save.dueMs > this.#nowMs ? { cause: save.cause, agoMs: this.#nowMs - save.atMs } : undefined
+      rollbacks: new Map(
+        [...this.#dirty].map(([file, dirty]) => [file, dirty.rollBack(file.size, this.#committedCount, random)])
+      ),
+      earlySave:
+        save !== undefined && save.dueMs > this.#nowMs
+          ? { cause: save.cause, agoMs: this.#nowMs - save.atMs }
+          : undefined
     }
   }
 
-  /** A power loss that keeps everything tests nothing. So the last record survives only if its file loses data instead. */
+  /**
+   * A power loss that keeps everything tests nothing. So the last record survives only if its file loses data instead.
+   */
   #survivorsMax(): number {
     const last = this.#records.at(-1)
     if (last === undefined) return 0

@@ -9,6 +9,8 @@ export function podPathsOf(volumePath: string, mounts: readonly VolumeMountPath[
   const names = segmentsOf(volumePath)
   return mounts.flatMap(({ path, subPath }) => {
     const prefix = segmentsOf(subPath)
-    return prefix.every((name, at) => names[at] === name) ? [`/${[...segmentsOf(path), ...names.slice(prefix.length)].join('/')}`] : []
+    return prefix.every((name, at) => names[at] === name)
+      ? [`/${[...segmentsOf(path), ...names.slice(prefix.length)].join('/')}`]
+      : []
   })
 }

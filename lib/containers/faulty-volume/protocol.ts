@@ -1,4 +1,5 @@
-// The messages between a volume's server process, the node that mounts the volume, and the main thread, which injects faults.
+// The messages between a volume's server process, the node that mounts the volume, and the main thread, which injects
+// faults.
 
 import type { DiskCondition } from '../../runtime/actor/index.js'
 
@@ -78,5 +79,9 @@ export interface MountedFaultyVolume extends VolumeServerInfo {
   /** The claim, as `namespace/name`. */
   readonly claim: string
   readonly mounts: readonly (VolumeMountPath & { readonly pod: string })[]
-  readonly pods: readonly { readonly namespace: string; readonly name: string; readonly labels: Readonly<Record<string, string>> }[]
+  readonly pods: readonly {
+    readonly namespace: string
+    readonly name: string
+    readonly labels: Readonly<Record<string, string>>
+  }[]
 }

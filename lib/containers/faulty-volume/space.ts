@@ -38,15 +38,20 @@ export class VolumeSpace {
   }
 
   /**
-   * The room for the writeback of mapped pages. ext4 reserves a block when a page becomes dirty, but FUSE does not report
-   * that. So these pages fit even on a full volume, up to the most that could have been reserved.
+   * The room for the writeback of mapped pages. ext4 reserves a block when a page becomes dirty, but FUSE does not
+   * report that. So these pages fit even on a full volume, up to the most that could have been reserved.
    */
   get writebackPages(): number {
     return Math.max(0, Math.floor((2 * this.capacityBytes - this.usedBytes) / pageBytes))
   }
 
   /** Returns how many bytes at the start of a range can be written or allocated. */
-  fittingBytes({ size, allocatedBytes, isHole }: FileExtent, offset: number, length: number, freePages = this.freePages): number {
+  fittingBytes(
+    { size, allocatedBytes, isHole }: FileExtent,
+    offset: number,
+    length: number,
+    freePages = this.freePages
+  ): number {
     const [start, end] = [offset - (offset % pageBytes), offset + length]
     let free = freePages
     if (end - start <= free * pageBytes) return length

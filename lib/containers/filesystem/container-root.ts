@@ -1,4 +1,5 @@
-// Builds the filesystem of a container, which is a private root with volumes mounted into it. Each filesystem has a size limit.
+// Builds the filesystem of a container, which is a private root with volumes mounted into it. Each filesystem has a
+// size limit.
 
 import type { ShellRun } from '../shell/index.js'
 import { addDevices } from './device-files.js'
@@ -25,7 +26,18 @@ export interface ContainerFiles {
 
 type RootOptions = Pick<
   ShellRun,
-  'files' | 'mounts' | 'readOnlyRoot' | 'readOnlyPaths' | 'lastWordsPath' | 'uid' | 'gid' | 'groups' | 'cwd' | 'argv' | 'env' | 'standsFor'
+  | 'files'
+  | 'mounts'
+  | 'readOnlyRoot'
+  | 'readOnlyPaths'
+  | 'lastWordsPath'
+  | 'uid'
+  | 'gid'
+  | 'groups'
+  | 'cwd'
+  | 'argv'
+  | 'env'
+  | 'standsFor'
 >
 
 export function createContainerRoot(
@@ -34,7 +46,16 @@ export function createContainerRoot(
   commands: Iterable<string>,
   nowMs: () => number
 ): ContainerFiles {
-  const { mounts = [], readOnlyRoot = false, readOnlyPaths = [], lastWordsPath, uid = 0, gid = 0, groups = [], cwd } = run
+  const {
+    mounts = [],
+    readOnlyRoot = false,
+    readOnlyPaths = [],
+    lastWordsPath,
+    uid = 0,
+    gid = 0,
+    groups = [],
+    cwd
+  } = run
   const base = new FileTree(rootBytesMax, nowMs)
   fillRoot(base, { ...processFiles(run), ...run.files }, commands)
   addEntryAtPath(base, base.root, cwd, directoryAt(base, cwd))
@@ -51,7 +72,11 @@ export function createContainerRoot(
   if (lastWordsPath !== undefined) {
     const terminationLog = new FileTree(terminationLogBytesMax, nowMs)
     terminationLog.enter(terminationLog.root, 'words', terminationLog.newFile(rootUser, 0o666))
-    mountAtPath(Mount.of({ tree: terminationLog, type: 'ext4', source: '/dev/kabuki' }, { path: '/words' }), top, lastWordsPath)
+    mountAtPath(
+      Mount.of({ tree: terminationLog, type: 'ext4', source: '/dev/kabuki' }, { path: '/words' }),
+      top,
+      lastWordsPath
+    )
   }
   // The root becomes read-only last, because mount points must be created even in a read-only root.
   top.isReadOnly = readOnlyRoot
@@ -66,7 +91,19 @@ const encoder = new TextEncoder()
 
 /** Directories that images of all distributions have. */
 const standardDirectories = [
-  ...['/usr/bin', '/bin', '/proc', '/dev', '/sys', '/sbin', '/lib', '/usr/sbin', '/usr/lib', '/usr/share', '/usr/local/bin'],
+  ...[
+    '/usr/bin',
+    '/bin',
+    '/proc',
+    '/dev',
+    '/sys',
+    '/sbin',
+    '/lib',
+    '/usr/sbin',
+    '/usr/lib',
+    '/usr/share',
+    '/usr/local/bin'
+  ],
   ...['/opt', '/srv', '/mnt', '/media', '/var/lib', '/var/cache', '/var/spool']
 ]
 
@@ -106,6 +143,7 @@ function fillRoot(tree: FileTree, files: NonNullable<ShellRun['files']>, command
 /** Returns the inode at a path, or a new directory if there is none. */
 function directoryAt(tree: FileTree, path: string): Inode {
   let node: Inode | undefined = tree.root
-  for (const part of path.split('/')) if (part !== '') node = node?.kind === 'directory' ? node.entries.get(part) : undefined
+  for (const part of path.split('/'))
+    if (part !== '') node = node?.kind === 'directory' ? node.entries.get(part) : undefined
   return node ?? tree.newDirectory(rootUser, 0o755)
 }

@@ -45,7 +45,10 @@ class ExternalTree extends HostTree {
 
 const findSharedInode: InodeFinder = (stats, cached) => {
   const attributes = { mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid }
-  return attributeOverrides.get(fileKeyOf(stats)) ?? (cached === undefined ? newInode(attributes) : { id: cached.id, attributes })
+  return (
+    attributeOverrides.get(fileKeyOf(stats)) ??
+    (cached === undefined ? newInode(attributes) : { id: cached.id, attributes })
+  )
 }
 
 class SharedTree extends ExternalTree {

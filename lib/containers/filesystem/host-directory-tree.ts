@@ -78,13 +78,18 @@ export abstract class HostTree extends FileTree {
     const path = `${parent.treePath}/${name}`
     if (depthOf(path) > depthMax) throw new FileError('ENAMETOOLONG', `open '${name}'`)
     if (parent.entries.has(name)) throw new FileError('EEXIST', `open '${name}'`)
-    if (node.kind === 'link' && isLinkForbidden(this.root.path, node.target)) throw new FileError('EPERM', `symlink '${name}'`)
+    if (node.kind === 'link' && isLinkForbidden(this.root.path, node.target))
+      throw new FileError('EPERM', `symlink '${name}'`)
     const { diskNames } = parent.entries
     const { hostPath } = parent.placeFor(name, node.kind === 'link' && diskNames.usesLinkFiles)
     const inode: SharedInode = node instanceof HostFile ? node.inode : newInode(attributesIn(node))
     withFileErrors(`open '${name}'`, () => {
-      if (node instanceof HostFile) this.record({ op: 'link', path, from: node.treePath }, () => fs.linkSync(node.path, hostPath))
-      else this.record({ op: 'make', path, kind: node.kind, ...inode.attributes }, () => createOnDisk(node, hostPath, diskNames))
+      if (node instanceof HostFile)
+        this.record({ op: 'link', path, from: node.treePath }, () => fs.linkSync(node.path, hostPath))
+      else
+        this.record({ op: 'make', path, kind: node.kind, ...inode.attributes }, () =>
+          createOnDisk(node, hostPath, diskNames)
+        )
     })
     const created = parent.entries.get(name) as HostInode
     created.inode = inode
@@ -108,11 +113,14 @@ export abstract class HostTree extends FileTree {
     // Reject a move that makes any path too deep or too long, because the host could then neither read nor remove it.
     if (node.kind === 'directory' && (hostPath.length > node.path.length || depthOf(path) > depthOf(node.treePath))) {
       for (const [relativePath] of walkTree(node)) {
-        if (depthOf(path + relativePath) > depthMax || isTooLong(hostPath + relativePath)) throw new FileError('ENAMETOOLONG', operation)
+        if (depthOf(path + relativePath) > depthMax || isTooLong(hostPath + relativePath))
+          throw new FileError('ENAMETOOLONG', operation)
       }
     }
     const apply = (): void => diskNames.rename(node.path, hostPath, replaced?.path)
-    this.#unlinkEntry(replaced, () => withFileErrors(operation, () => this.record({ op: 'move', path, from: node.treePath }, apply)))
+    this.#unlinkEntry(replaced, () =>
+      withFileErrors(operation, () => this.record({ op: 'move', path, from: node.treePath }, apply))
+    )
     source.entries.diskNames.forget(name)
     target.entries.adopt(newName, diskName, node)
     this.setTime(source)
@@ -124,7 +132,9 @@ export abstract class HostTree extends FileTree {
     const node = parent.entries.get(name)
     if (node === undefined) return
     const apply = (): void => (node.kind === 'directory' ? fs.rmdirSync(node.path) : fs.unlinkSync(node.path))
-    this.#unlinkEntry(node, () => withFileErrors(`rm '${name}'`, () => this.record({ op: 'remove', path: node.treePath }, apply)))
+    this.#unlinkEntry(node, () =>
+      withFileErrors(`rm '${name}'`, () => this.record({ op: 'remove', path: node.treePath }, apply))
+    )
     parent.entries.diskNames.forget(name)
     this.setTime(parent)
   }
@@ -134,7 +144,8 @@ export abstract class HostTree extends FileTree {
     const stats = old?.stats
     if (old === undefined || stats === undefined) return apply()
     // Sync the file first. Its data survives under its other hard links, which are not marked as unsynced.
-    if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old)) withFileErrors(`rm '${old.name}'`, () => syncPathBlocking(old.path))
+    if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old))
+      withFileErrors(`rm '${old.name}'`, () => syncPathBlocking(old.path))
     apply()
     if (stats.isFile() && stats.nlink === 1) this.#addUsedBytes(-stats.size)
     this.unsynced.delete(old)
@@ -162,7 +173,8 @@ export abstract class HostTree extends FileTree {
   /** File times follow the cluster's clock, like the commands that compare them. */
   override setTime(node: Inode, mtimeMs = this.nowMs()): void {
     const hostNode = node as HostInode
-    if (hostNode.kind !== 'link' || this.root.entries.diskNames.isLinkFile(hostNode.diskName)) this.unsynced.add(hostNode)
+    if (hostNode.kind !== 'link' || this.root.entries.diskNames.isLinkFile(hostNode.diskName))
+      this.unsynced.add(hostNode)
     try {
       fs.lutimesSync(hostNode.path, new Date(mtimeMs), new Date(mtimeMs))
     } catch (error) {
@@ -179,7 +191,8 @@ export abstract class HostTree extends FileTree {
 
   protected override put(file: FileNode, offset: number, content: Uint8Array, operation: string): void {
     this.#write(file as HostFile, offset + content.length, operation, descriptor => {
-      for (let done = 0; done < content.length; ) done += fs.writeSync(descriptor, content, done, content.length - done, offset + done)
+      for (let done = 0; done < content.length; )
+        done += fs.writeSync(descriptor, content, done, content.length - done, offset + done)
     })
   }
 
@@ -187,7 +200,10 @@ export abstract class HostTree extends FileTree {
     this.#write(file as HostFile, size, operation, descriptor => fs.ftruncateSync(descriptor, size))
   }
 
-  /** Calls `apply`, which may grow the file to at most `size` bytes. A partial write still counts towards the used space. */
+  /**
+   * Calls `apply`, which may grow the file to at most `size` bytes. A partial write still counts towards the used
+   * space.
+   */
   #write(file: HostFile, size: number, operation: string, apply: (descriptor: number) => void): void {
     const write = (descriptor: number): void => {
       const before = fs.fstatSync(descriptor).size
@@ -203,12 +219,17 @@ export abstract class HostTree extends FileTree {
     this.setTime(file)
   }
 
-  /** The count is clamped at zero, because containers may remove files that the host wrote and that were never counted. */
+  /**
+   * The count is clamped at zero, because containers may remove files that the host wrote and that were never counted.
+   */
   #addUsedBytes(bytes: number): void {
     this.usedBytes = Math.max(0, this.usedBytes + bytes)
   }
 
-  /** Flushes without blocking the thread. Each call waits for earlier calls, because they may be flushing the same files. */
+  /**
+   * Flushes without blocking the thread. Each call waits for earlier calls, because they may be flushing the same
+   * files.
+   */
   override sync(): Promise<void> {
     const synced = this.#syncing.then(() => this.flush()).catch(error => Promise.reject(toFileError(error, 'sync')))
     this.#syncing = synced.catch(() => undefined)
@@ -235,7 +256,8 @@ export abstract class HostTree extends FileTree {
 const depthOf = (path: string): number => path.split('/').length - 1
 
 function isTooLong(hostPath: string): boolean {
-  // The system limits the length of the whole path, so a path of only slashes tests that limit without touching any file.
+  // The system limits the length of the whole path, so a path of only slashes tests that limit without touching any
+  // file.
   try {
     fs.lstatSync('/'.repeat(Buffer.byteLength(hostPath)))
     return false

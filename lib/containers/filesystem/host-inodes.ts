@@ -1,8 +1,9 @@
 // Represents the host's files, directories and symlinks as the inodes of a tree. They read the disk on demand and cache
 // no content.
 //
-// The host path of an inode never passes through a symlink. It is built from single names (see `DiskNames`), each directory in it is
-// checked on use, and files are opened with O_NOFOLLOW. Symlinks are resolved only within the container's own view.
+// The host path of an inode never passes through a symlink. It is built from single names (see `DiskNames`), each
+// directory in it is checked on use, and files are opened with O_NOFOLLOW. Symlinks are resolved only within the
+// container's own view.
 //
 // A directory could be swapped between the check and its use. That is prevented only where real containers write
 // (`symlink-safe-directory-paths.ts`).
@@ -43,7 +44,8 @@ let lastInodeId = 2 ** 40 // These IDs start high so that they do not collide wi
 
 export const newInode = (attributes: InodeAttributes): SharedInode => ({ id: ++lastInodeId, attributes })
 
-export const isValidEntryName = (name: string): boolean => name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
+export const isValidEntryName = (name: string): boolean =>
+  name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
 
 /** Runs an action, and converts any error to a `FileError` that does not reveal a host path. */
 export function withFileErrors<T>(operation: string, action: () => T): T {
@@ -73,7 +75,8 @@ export function withOpenFile<T>(hostPath: string, flags: number, use: (descripto
   }
 }
 
-const lstat = (hostPath: string): fs.Stats | undefined => withFileErrors('stat', () => fs.lstatSync(hostPath, { throwIfNoEntry: false }))
+const lstat = (hostPath: string): fs.Stats | undefined =>
+  withFileErrors('stat', () => fs.lstatSync(hostPath, { throwIfNoEntry: false }))
 
 abstract class HostNode {
   inode: SharedInode
@@ -106,7 +109,9 @@ abstract class HostNode {
   get stats(): fs.Stats | undefined {
     const { hostPath, parent } = this
     if (hostPath === undefined) return undefined
-    return parent === undefined ? lstat(hostPath) : withFileErrors('stat', () => parent.entries.diskNames.stat(hostPath))
+    return parent === undefined
+      ? lstat(hostPath)
+      : withFileErrors('stat', () => parent.entries.diskNames.stat(hostPath))
   }
 
   get id(): number {
@@ -214,7 +219,9 @@ export class HostDirectory extends HostNode implements DirectoryNode {
     const { verifiedPath } = this
     if (verifiedPath === undefined || !isValidEntryName(name))
       throw new FileError(verifiedPath === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
-    const diskName = withFileErrors(`open '${name}'`, () => this.entries.diskNames.choose(verifiedPath, name, isLinkFile))
+    const diskName = withFileErrors(`open '${name}'`, () =>
+      this.entries.diskNames.choose(verifiedPath, name, isLinkFile)
+    )
     return { hostPath: `${verifiedPath}/${diskName}`, diskName }
   }
 }
@@ -260,7 +267,12 @@ class HostEntries extends Map<string, Inode> {
     if (entry === undefined || kind === undefined) return undefined
     const inode = this.#find(entry.stats, undefined)
     const { rules } = this.diskNames
-    const node = kind === 'file' ? new HostFile(inode) : kind === 'link' ? new HostLink(inode) : new HostDirectory(inode, this.#find, rules)
+    const node =
+      kind === 'file'
+        ? new HostFile(inode)
+        : kind === 'link'
+          ? new HostLink(inode)
+          : new HostDirectory(inode, this.#find, rules)
     this.adopt(name, entry.diskName, node)
     return node
   }
@@ -284,7 +296,9 @@ class HostEntries extends Map<string, Inode> {
   names(): readonly string[] {
     const { verifiedPath } = this.#directory
     if (verifiedPath === undefined) return []
-    return withFileErrors(`scandir '${this.#directory.name}'`, () => this.diskNames.list(verifiedPath)).filter(isValidEntryName)
+    return withFileErrors(`scandir '${this.#directory.name}'`, () => this.diskNames.list(verifiedPath)).filter(
+      isValidEntryName
+    )
   }
 
   override has(name: string): boolean {

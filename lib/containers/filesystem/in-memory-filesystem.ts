@@ -120,7 +120,17 @@ export class FileTree {
   }
 
   newFile({ uid, gid }: FileOwner, mode: number): FileNode {
-    return { kind: 'file', id: ++lastInodeId, mode, uid, gid, mtimeMs: this.nowMs(), links: 0, bytes: emptyBytes, size: 0 }
+    return {
+      kind: 'file',
+      id: ++lastInodeId,
+      mode,
+      uid,
+      gid,
+      mtimeMs: this.nowMs(),
+      links: 0,
+      bytes: emptyBytes,
+      size: 0
+    }
   }
 
   newDirectory({ uid, gid }: FileOwner, mode: number): DirectoryNode {
@@ -173,16 +183,22 @@ export class FileTree {
   /** Writes at an offset. Any gap between the end of the file and `offset` is filled with zeros. */
   writeAt(file: FileNode, offset: number, content: Uint8Array, operation: string): void {
     if (file.isSink === true || content.length === 0) return
-    if (offset + content.length > (file.deviceBytes ?? Number.POSITIVE_INFINITY)) throw new FileError('ENOSPC', operation)
+    if (offset + content.length > (file.deviceBytes ?? Number.POSITIVE_INFINITY))
+      throw new FileError('ENOSPC', operation)
     const { behind: backingFile } = file
     if (backingFile === undefined) this.put(file, offset, content, operation)
     else backingFile.tree.writeAt(backingFile.file, offset, content, operation)
   }
 
-  /** Reads a range, which is cut short only at the end of the file. The unwritten part of a block device reads as zeros. */
+  /**
+   * Reads a range, which is cut short only at the end of the file. The unwritten part of a block device reads as zeros.
+   */
   readAt(file: FileNode, offset: number, length: number): Uint8Array {
     const { behind: backingFile, deviceBytes } = file
-    const written = backingFile === undefined ? this.take(file, offset, length) : backingFile.tree.readAt(backingFile.file, offset, length)
+    const written =
+      backingFile === undefined
+        ? this.take(file, offset, length)
+        : backingFile.tree.readAt(backingFile.file, offset, length)
     if (deviceBytes === undefined) return written
     const bytes = new Uint8Array(Math.max(0, Math.min(length, deviceBytes - offset)))
     bytes.set(written.subarray(0, bytes.length))

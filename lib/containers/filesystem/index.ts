@@ -1,4 +1,5 @@
-// Implements the filesystem that a stand-in container sees, including its root, its mounts and its volumes on the host's disk.
+// Implements the filesystem that a stand-in container sees, including its root, its mounts and its volumes on the
+// host's disk.
 
 export { podsFolderOf, volumeFolders } from '../directories/index.js'
 export { type ContainerFiles, createContainerRoot } from './container-root.js'

@@ -14,7 +14,11 @@ export const rootViewOf = (mount: Mount): FileView => new FileView(mount.rootLoc
  * Resolves a path, following symlinks. If it does not exist, this creates it with `create`, along with any missing
  * parent directories. Returns undefined if a parent is a file.
  */
-export function ensurePath(mount: Mount, targetPath: string, create: (tree: FileTree) => Inode): MountLocation | undefined {
+export function ensurePath(
+  mount: Mount,
+  targetPath: string,
+  create: (tree: FileTree) => Inode
+): MountLocation | undefined {
   const view = rootViewOf(mount)
   const existing = view.locate(targetPath)
   if (existing !== undefined) return existing
@@ -52,7 +56,8 @@ export function addEntryAtPath(tree: FileTree, from: DirectoryNode, targetPath: 
   let directory = from
   for (const part of parts) {
     const existing = directory.entries.get(part)
-    directory = existing?.kind === 'directory' ? existing : tree.enter(directory, part, tree.newDirectory(rootOwner, 0o755))
+    directory =
+      existing?.kind === 'directory' ? existing : tree.enter(directory, part, tree.newDirectory(rootOwner, 0o755))
   }
   tree.enter(directory, name, node)
 }
@@ -74,7 +79,9 @@ function formatMounts(top: Mount): string {
   return lines.join('')
 }
 
-/** Formats `/proc/self/mountinfo`, which includes each mount's parent and the subtree of the filesystem that it exposes. */
+/**
+ * Formats `/proc/self/mountinfo`, which includes each mount's parent and the subtree of the filesystem that it exposes.
+ */
 function formatMountInfo(top: Mount): string {
   const lines = top.all().map(([targetPath, mount]) => {
     const { source, type, options } = mount.filesystem
@@ -88,7 +95,8 @@ function formatMountInfo(top: Mount): string {
 const namespaces = new WeakMap<Inode, Mount>()
 
 /** Returns the root mount of the namespace that a `/proc/PID/ns/mnt` file refers to. */
-export const mountNamespaceOf = (node: Inode | undefined): Mount | undefined => (node === undefined ? undefined : namespaces.get(node))
+export const mountNamespaceOf = (node: Inode | undefined): Mount | undefined =>
+  node === undefined ? undefined : namespaces.get(node)
 
 /** Adds the /proc files that describe all mounts below `top`. */
 export function addProcMountFiles(tree: FileTree, proc: string, top: Mount): void {

@@ -48,7 +48,11 @@ export interface MountCopyOptions {
 
 let lastMountId = 1
 let lastPeerGroupId = 0
-const newPeerGroup = (mount: Mount): PeerGroup => ({ id: ++lastPeerGroupId, members: new Set([mount]), slaves: new Set() })
+const newPeerGroup = (mount: Mount): PeerGroup => ({
+  id: ++lastPeerGroupId,
+  members: new Set([mount]),
+  slaves: new Set()
+})
 
 export class Mount {
   readonly id = ++lastMountId // IDs increase in the order of creation.
@@ -68,7 +72,9 @@ export class Mount {
     this.isReadOnly = isReadOnly
   }
 
-  /** Creates a mount that is not attached anywhere yet. `path` selects the subtree of the filesystem that it exposes. */
+  /**
+   * Creates a mount that is not attached anywhere yet. `path` selects the subtree of the filesystem that it exposes.
+   */
   static of(filesystem: Filesystem, { isReadOnly = false, isShared = false, path = '' }: MountOptions = {}): Mount {
     const node = nodeBelow(filesystem.tree.root, path)
     assert(node !== undefined, 'nothing to mount', { path })
@@ -103,7 +109,11 @@ export class Mount {
 
   /** Creates an unattached bind mount of a location. If `isRecursive` is true, submounts are copied too. */
   static copy({ mount, node, relativePath }: MountLocation, options: MountCopyOptions = {}, isRecursive = true): Mount {
-    const { isDeeplyReadOnly = false, isReadOnly = isDeeplyReadOnly || mount.isReadOnly, propagation = 'private' } = options
+    const {
+      isDeeplyReadOnly = false,
+      isReadOnly = isDeeplyReadOnly || mount.isReadOnly,
+      propagation = 'private'
+    } = options
     const created = new Mount(mount.filesystem, node, mount.path + relativePath, isReadOnly)
     created.#setPropagation(mount, propagation)
     if (!isRecursive) return created
@@ -210,7 +220,8 @@ export class Mount {
 
 function nodeBelow(from: Inode, path: string): Inode | undefined {
   let node: Inode | undefined = from
-  for (const name of path.split('/')) if (name !== '') node = node?.kind === 'directory' ? node.entries.get(name) : undefined
+  for (const name of path.split('/'))
+    if (name !== '') node = node?.kind === 'directory' ? node.entries.get(name) : undefined
   return node
 }
 
@@ -220,7 +231,8 @@ const deviceFilesystems = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>(
 const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
 
 /** Returns the filesystem that mkfs created on a device or file, if any. */
-export const filesystemOnDevice = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => deviceFilesystems.get(keyOf(node))
+export const filesystemOnDevice = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined =>
+  deviceFilesystems.get(keyOf(node))
 
 export function makeFilesystem(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {
   const created = { type, tree: new FileTree(node.deviceBytes ?? node.size, nowMs) }

@@ -1,4 +1,5 @@
-// Sets up the mounts in a node's root filesystem. It mounts /proc and /dev at boot, and later the volumes of the node's pods.
+// Sets up the mounts in a node's root filesystem. It mounts /proc and /dev at boot, and later the volumes of the node's
+// pods.
 
 import { basename, dirname } from 'node:path/posix'
 import { addDevices } from './device-files.js'
@@ -31,7 +32,11 @@ export function bootNode(node: Mount): void {
   addEntryAtPath(dev, dev.root, 'shm', newDirectory(dev))
   for (const at of sysctlDirectories) addEntryAtPath(proc, proc.root, `sys/${at}`, newDirectory(proc))
   addProcMountFiles(proc, '', node)
-  for (const [path, text] of Object.entries({ '1/cmdline': 'kubelet\0', '1/comm': 'kubelet\n', '1/status': initProcessStatus })) {
+  for (const [path, text] of Object.entries({
+    '1/cmdline': 'kubelet\0',
+    '1/comm': 'kubelet\n',
+    '1/status': initProcessStatus
+  })) {
     const file = proc.newFile(rootOwner, 0o444)
     proc.write(file, encoder.encode(text), path)
     addEntryAtPath(proc, proc.root, path, file)

@@ -93,7 +93,8 @@ export class PathResolver {
     if (override !== undefined) return { ...override, parent: undefined, name, path: childPath }
     const entry = node.entries.get(name)
     const location = entry && Mount.topmost({ mount, node: entry, relativePath: `${relativePath}/${name}` })
-    if (location !== undefined && location.mount !== mount) return { ...location, parent: undefined, name, path: childPath }
+    if (location !== undefined && location.mount !== mount)
+      return { ...location, parent: undefined, name, path: childPath }
     return { mount, node: entry, parent: node, name, path: childPath, relativePath: `${relativePath}/${name}` }
   }
 
@@ -118,7 +119,8 @@ export class PathResolver {
   protected requireRemovable(lookup: PathLookup & { readonly node: Inode }, operation: string): DirectoryNode {
     const parent = this.requireWritableParent(lookup, operation)
     const { uid } = this.user
-    if ((parent.mode & 0o1000) !== 0 && !this.isRootUser && lookup.node.uid !== uid && parent.uid !== uid) this.fail('EPERM', operation)
+    if ((parent.mode & 0o1000) !== 0 && !this.isRootUser && lookup.node.uid !== uid && parent.uid !== uid)
+      this.fail('EPERM', operation)
     return parent
   }
 

@@ -116,7 +116,9 @@ export class FileView extends PathResolver implements IFileSystem {
     return (await this.readdirWithFileTypes(path)).map(({ name }) => name)
   }
 
-  async readdirWithFileTypes(path: string): Promise<{ name: string; isFile: boolean; isDirectory: boolean; isSymbolicLink: boolean }[]> {
+  async readdirWithFileTypes(
+    path: string
+  ): Promise<{ name: string; isFile: boolean; isDirectory: boolean; isSymbolicLink: boolean }[]> {
     const operation = `scandir '${path}'`
     const lookup = this.findExisting(path, operation)
     const { node } = lookup
@@ -124,7 +126,10 @@ export class FileView extends PathResolver implements IFileSystem {
     if (!this.hasPermission(node, readBit)) this.fail('EACCES', operation)
     const found = new Map<string, Inode>()
     for (const [name, entry] of node.entries)
-      found.set(name, Mount.topmost({ mount: lookup.mount, node: entry, relativePath: `${lookup.relativePath}/${name}` }).node)
+      found.set(
+        name,
+        Mount.topmost({ mount: lookup.mount, node: entry, relativePath: `${lookup.relativePath}/${name}` }).node
+      )
     const prefix = lookup.path === '/' ? '/' : `${lookup.path}/`
     for (const [at, { node: override }] of this.overrides)
       if (at.startsWith(prefix) && !at.slice(prefix.length).includes('/')) found.set(at.slice(prefix.length), override)
@@ -163,28 +168,39 @@ export class FileView extends PathResolver implements IFileSystem {
       const { mount, node, relativePath } = this.overrides.get(path) ?? Mount.topmost(location)
       paths.push(path || '/')
       if (node.kind !== 'directory') return
-      for (const [name, entry] of node.entries) visit(`${path}/${name}`, { mount, node: entry, relativePath: `${relativePath}/${name}` })
+      for (const [name, entry] of node.entries)
+        visit(`${path}/${name}`, { mount, node: entry, relativePath: `${relativePath}/${name}` })
     }
     visit('', this.root)
     return paths.sort()
   }
 
-  /** Returns a view with a different root. It keeps this view's /bin, /dev and /proc, unless the new root has mounts at those paths. */
+  /**
+   * Returns a view with a different root. It keeps this view's /bin, /dev and /proc, unless the new root has mounts at
+   * those paths.
+   */
   chroot(root: MountLocation): FileView {
     const overrides = new Map<string, MountLocation>()
     const newRootView = new FileView(root, { uid: 0, gid: 0, groups: [] })
     for (const at of ['/bin', '/dev', '/proc']) {
       const existing = newRootView.locate(at)
-      if (existing === undefined || existing.mount === newRootView.root.mount) overrides.set(at, this.findExisting(at, 'chroot'))
+      if (existing === undefined || existing.mount === newRootView.root.mount)
+        overrides.set(at, this.findExisting(at, 'chroot'))
     }
     return new FileView(root, this.user, overrides)
   }
 
   // Writing --------------------------------------------------------------------------------------------
 
-  #create<N extends Inode>(lookup: PathLookup, operation: string, createNode: (owner: FileOwner, parent: DirectoryNode) => N): N {
+  #create<N extends Inode>(
+    lookup: PathLookup,
+    operation: string,
+    createNode: (owner: FileOwner, parent: DirectoryNode) => N
+  ): N {
     const parent = this.requireWritableParent(lookup, operation)
-    return this.#recordingErrors(() => lookup.mount.tree.enter(parent, lookup.name, createNode(this.ownerForNewEntry(parent), parent)))
+    return this.#recordingErrors(() =>
+      lookup.mount.tree.enter(parent, lookup.name, createNode(this.ownerForNewEntry(parent), parent))
+    )
   }
 
   /** Returns the file at a path, and creates it if it does not exist. */
@@ -224,7 +240,10 @@ export class FileView extends PathResolver implements IFileSystem {
 
   /** Flushes the filesystem that contains `path` to disk. Without a path, it flushes all mounted filesystems. */
   async sync(path?: string): Promise<void> {
-    const mounts = path === undefined ? this.root.mount.all().map(([, mount]) => mount) : [this.findExisting(path, `sync '${path}'`).mount]
+    const mounts =
+      path === undefined
+        ? this.root.mount.all().map(([, mount]) => mount)
+        : [this.findExisting(path, `sync '${path}'`).mount]
     await Promise.all(mounts.map(({ tree }) => tree.sync()))
   }
 
@@ -261,7 +280,9 @@ export class FileView extends PathResolver implements IFileSystem {
       if (!recursive) this.fail('ENOTEMPTY', operation)
       for (const name of [...node.entries.keys()]) await this.rm(`${lookup.path}/${name}`, { recursive, force })
     }
-    this.#recordingErrors(() => lookup.mount.tree.remove(this.requireRemovable({ ...lookup, node }, operation), lookup.name))
+    this.#recordingErrors(() =>
+      lookup.mount.tree.remove(this.requireRemovable({ ...lookup, node }, operation), lookup.name)
+    )
   }
 
   async cp(from: string, to: string, { recursive = false }: CpOptions = {}): Promise<void> {
@@ -305,7 +326,8 @@ export class FileView extends PathResolver implements IFileSystem {
       return this.rm(from, { recursive: true })
     }
     const isDirectory = source.node.kind === 'directory'
-    if (target.node && isDirectory !== (target.node.kind === 'directory')) this.fail(isDirectory ? 'ENOTDIR' : 'EISDIR', operation)
+    if (target.node && isDirectory !== (target.node.kind === 'directory'))
+      this.fail(isDirectory ? 'ENOTDIR' : 'EISDIR', operation)
     if (target.node?.kind === 'directory' && target.node.entries.size > 0) this.fail('ENOTEMPTY', operation)
     this.#recordingErrors(() => source.mount.tree.move(old, source.name, parent, target.name))
   }
@@ -323,7 +345,9 @@ export class FileView extends PathResolver implements IFileSystem {
     const lookup = this.find(path, operation, false)
     if (lookup.node !== undefined) this.fail('EEXIST', operation)
     if (special.endsWith('device') && !this.isRootUser) this.fail('EPERM', operation)
-    this.#create(lookup, operation, owner => Object.assign(lookup.mount.tree.newFile(owner, 0o666 & ~this.umask), { special, deviceBytes }))
+    this.#create(lookup, operation, owner =>
+      Object.assign(lookup.mount.tree.newFile(owner, 0o666 & ~this.umask), { special, deviceBytes })
+    )
   }
 
   async link(from: string, to: string): Promise<void> {
@@ -388,7 +412,8 @@ function statOf(node: Inode): FileStat {
     isDirectory: node.kind === 'directory',
     isSymbolicLink: node.kind === 'link',
     mode: node.mode,
-    size: special !== undefined ? 0 : node.kind === 'file' ? node.size : node.kind === 'link' ? node.target.length : 4096,
+    size:
+      special !== undefined ? 0 : node.kind === 'file' ? node.size : node.kind === 'link' ? node.target.length : 4096,
     mtime: new Date(node.mtimeMs),
     identity: `kabuki:${node.id}`,
     inode: node.id,

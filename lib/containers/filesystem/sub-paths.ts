@@ -19,7 +19,9 @@ export function createVolumeMount(
   if (volumeMount === undefined) return undefined
   const create = (tree: FileTree): Inode => tree.newDirectory(volumeMount.tree.root, volumeMount.tree.root.mode)
   const location = ensurePath(volumeMount, volumeMount.tree.only ?? subPath, create)
-  return location && Mount.copy(location, { isReadOnly: readOnly, isDeeplyReadOnly, propagation: propagation ?? 'private' })
+  return (
+    location && Mount.copy(location, { isReadOnly: readOnly, isDeeplyReadOnly, propagation: propagation ?? 'private' })
+  )
 }
 
 /**

@@ -11,7 +11,9 @@ type RequestedContainer = Pick<ContainerConfig, 'image' | 'command' | 'args' | '
 /** These interpreters pass all arguments after a script's name on to that script. */
 const interpreters = /(^|[\\/])(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)(\.exe)?$/
 
-/** Variables that can make a loader, shell, language runtime or common tool load code, run a command or write a file. */
+/**
+ * Variables that can make a loader, shell, language runtime or common tool load code, run a command or write a file.
+ */
 const restrictedVariables = new RegExp(
   `^(${[
     'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS(OPEN|CLOSE)|SSLKEYLOGFILE|OPENSSL_.*',
@@ -36,7 +38,10 @@ const restrictedVariables = new RegExp(
 const harmlessVariables =
   /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|UV_THREADPOOL_SIZE|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
 
-/** Returns the container's command line. As in Kubernetes, `command` replaces the image's command and `args` are appended. */
+/**
+ * Returns the container's command line. As in Kubernetes, `command` replaces the image's command and `args` are
+ * appended.
+ */
 export const argvOfProgram = (
   program: ProgramImage,
   { command = [], args = [] }: Pick<RequestedContainer, 'command' | 'args'>
@@ -51,7 +56,8 @@ export function checkProgramPermissions(program: ProgramImage, requested: Reques
     `image "${requested.image}" is a host program, and ${problem}: remove that from the pod, or add the image again with ${flag}`
   if (command.some((arg, index) => argv[index] !== arg)) return rejection('cannot run another command', '--trust-pods')
   const [first = '', script = '-'] = command
-  const passesArgsOn = interpreters.test(first) && /^[^-+]/.test(script) && script !== 'inspect' // `node inspect` is a debugger.
+  // `node inspect` is a debugger.
+  const passesArgsOn = interpreters.test(first) && /^[^-+]/.test(script) && script !== 'inspect'
   if (argv.length > command.length && !allowArgs && !passesArgsOn) return rejection('takes no args', '--allow-args')
   const name = Object.keys(requested.env).find(
     name => restrictedVariables.test(name) && !harmlessVariables.test(name) && requested.env[name] !== env[name]
@@ -62,10 +68,18 @@ export function checkProgramPermissions(program: ProgramImage, requested: Reques
 /** Removes the command, arguments and variables that a mock may not be given. The pod meant them for the real image. */
 export function withOnlyPermitted<T extends RequestedContainer>(program: ProgramImage, requested: T): T {
   const isPermitted = (part: Partial<RequestedContainer>): boolean =>
-    checkProgramPermissions(program, { image: requested.image, command: undefined, args: undefined, env: {}, ...part }) === undefined
+    checkProgramPermissions(program, {
+      image: requested.image,
+      command: undefined,
+      args: undefined,
+      env: {},
+      ...part
+    }) === undefined
   const { command, args } = requested
   const argv = argvOfProgram(program, requested)
   const keepsArgv = program.command.every((arg, index) => argv[index] === arg) && isPermitted({ command, args })
-  const env = Object.fromEntries(Object.entries(requested.env).filter(([name, value]) => isPermitted({ env: { [name]: value } })))
+  const env = Object.fromEntries(
+    Object.entries(requested.env).filter(([name, value]) => isPermitted({ env: { [name]: value } }))
+  )
   return { ...requested, env, ...(!keepsArgv && { command: undefined, args: undefined }) }
 }

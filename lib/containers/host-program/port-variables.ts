@@ -1,4 +1,5 @@
-// Builds the environment variables that tell a host program which host port to listen on for each declared container port.
+// Builds the environment variables that tell a host program which host port to listen on for each declared container
+// port.
 
 import type { Transport } from '../../io/sockets/index.js'
 import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
@@ -26,8 +27,14 @@ export function programPorts({ ports, env }: Pick<ContainerConfig, 'ports' | 'en
   ]
 }
 
-/** Returns variables such as `PORT_8080`, and `PORT_METRICS` for a named port. `hostPorts` maps container ports to host ports. */
-export function portVariables(ports: readonly ProgramPort[], hostPorts: ReadonlyMap<number, number>): Record<string, string> {
+/**
+ * Returns variables such as `PORT_8080`, and `PORT_METRICS` for a named port. `hostPorts` maps container ports to host
+ * ports.
+ */
+export function portVariables(
+  ports: readonly ProgramPort[],
+  hostPorts: ReadonlyMap<number, number>
+): Record<string, string> {
   const variables: Record<string, string> = {}
   for (const { port, name } of ports) {
     for (const key of [String(port), ...(name === undefined ? [] : [name.toUpperCase().replaceAll('-', '_')])])

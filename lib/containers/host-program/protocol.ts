@@ -54,7 +54,10 @@ export interface ProgramStarted {
 export interface ProgramOwner {
   /** Delivers output. The program's pipe is not read again until the owner replies. */
   programOutput(output: { readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** Reports the exit. `signal` is the number of the signal that killed the program, and `lastWords` is its termination message. */
+  /**
+   * Reports the exit. `signal` is the number of the signal that killed the program, and `lastWords` is its termination
+   * message.
+   */
   programExit(exit: { readonly code: number; readonly signal?: number; readonly lastWords?: Uint8Array }): void
   /** Resolves a host name as the pod would. */
   programResolve(query: { readonly name: string }): readonly string[]

@@ -19,7 +19,11 @@ const clusterName = /^(?!localhost$)[a-z][a-z\d-]*$|\.svc(\.cluster\.local\.?)?$
 const tlsSchemePattern = /^(https|wss|rediss|amqps|grpcs):/
 const httpPort = 80
 
-export function rewriteServiceAddresses(env: Env, args: readonly string[], portFor: PortFor): { env: Env; args: readonly string[] } {
+export function rewriteServiceAddresses(
+  env: Env,
+  args: readonly string[],
+  portFor: PortFor
+): { env: Env; args: readonly string[] } {
   const services = servicesIn(env)
   const serviceAddresses = new Set(services.map(({ host, port }) => joinHostPort(host, port)))
   const rewrite = (text: string): string =>
@@ -31,14 +35,18 @@ export function rewriteServiceAddresses(env: Env, args: readonly string[], portF
       .replace(urlPattern, (match, before: string, host: string, explicitPort: string | undefined) => {
         const port = explicitPort === undefined ? (/^(http|ws):/.test(before) ? httpPort : 0) : Number(explicitPort)
         const localPort =
-          port > 0 && port < 65_536 && clusterName.test(host) && !tlsSchemePattern.test(before) ? portFor(host, port) : undefined
+          port > 0 && port < 65_536 && clusterName.test(host) && !tlsSchemePattern.test(before)
+            ? portFor(host, port)
+            : undefined
         return localPort === undefined ? match : `${before}${loopback}:${localPort}`
       })
   const result = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, rewrite(value)]))
   for (const { prefix, link, host, port } of services) {
     const localPort = env[`${prefix}_SERVICE_HOST`] === host ? portFor(host, port) : undefined
     if (localPort === undefined) continue
-    const portVariables = Object.keys(env).filter(name => name.startsWith(`${prefix}_SERVICE_PORT`) && env[name] === String(port))
+    const portVariables = Object.keys(env).filter(
+      name => name.startsWith(`${prefix}_SERVICE_PORT`) && env[name] === String(port)
+    )
     for (const name of [`${prefix}_SERVICE_HOST`, `${link}_ADDR`]) result[name] = loopback
     for (const name of [...portVariables, `${link}_PORT`]) result[name] = String(localPort)
   }
@@ -49,6 +57,8 @@ export function rewriteServiceAddresses(env: Env, args: readonly string[], portF
 function servicesIn(env: Env): readonly { prefix: string; link: string; host: string; port: number }[] {
   return Object.entries(env).flatMap(([name, host]) => {
     const [, link, prefix, port] = /^((\w+)_PORT_(\d{1,5})_TCP)_ADDR$/.exec(name) ?? []
-    return link === undefined || prefix === undefined || Number(port) > 65_535 ? [] : [{ prefix, link, host, port: Number(port) }]
+    return link === undefined || prefix === undefined || Number(port) > 65_535
+      ? []
+      : [{ prefix, link, host, port: Number(port) }]
   })
 }

@@ -12,7 +12,10 @@ export type ImageLimits = typeof imageLimits
 export interface StoredImage {
   /** The digest of the image's configuration, in the form `sha256:…`. */
   readonly id: string
-  /** The normalized name, such as `docker.io/library/nginx:1.27`. If the image was requested by ID, this is any one of its names. */
+  /**
+   * The normalized name, such as `docker.io/library/nginx:1.27`. If the image was requested by ID, this is any one of
+   * its names.
+   */
   readonly name: string
   /**
    * The `imageID` in a pod's status, such as `docker.io/library/nginx@sha256:…`. For an image that was loaded from an

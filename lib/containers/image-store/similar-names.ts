@@ -4,7 +4,10 @@ import { parseImage } from '../registry/index.js'
 
 const namesMax = 3
 
-/** Returns the names that differ only in registry, namespace or tag. Those with the same tag come first. All names are normalized. */
+/**
+ * Returns the names that differ only in registry, namespace or tag. Those with the same tag come first. All names are
+ * normalized.
+ */
 export function similarNames(requested: string, names: readonly string[]): readonly string[] {
   const baseOf = (name: string) => parseImage(name)?.repository.split('/').at(-1)
   const rankOf = (name: string): number => (parseImage(name)?.tag === parseImage(requested)?.tag ? 0 : 1)

@@ -8,7 +8,8 @@ export function cacheBytesMaxOf(env: Readonly<Record<string, string | undefined>
   const text = env.KABUKI_IMAGE_CACHE_SIZE
   if (!text) return cacheBytesDefault
   const [, number, unit = ' ', binary] = /^(\d+(?:\.\d+)?)(?:([KMGT])(I)?)?B?$/.exec(text.toUpperCase()) ?? []
-  if (!(Number(number) > 0)) throw new Error(`KABUKI_IMAGE_CACHE_SIZE=${text}: expected a size above 0, such as 20Gi or 500M`)
+  if (!(Number(number) > 0))
+    throw new Error(`KABUKI_IMAGE_CACHE_SIZE=${text}: expected a size above 0, such as 20Gi or 500M`)
   return Math.ceil(Number(number) * (binary === undefined ? 1000 : 1024) ** ' KMGT'.indexOf(unit))
 }
 

@@ -21,10 +21,13 @@ function start(process: ProgramContext): ProgramHandlers {
     process.shell(process.argv)
     return {}
   }
-  const [, port] = /:(\d+)\/?(?:,|$)/.exec(new GoFlags(process.argv.slice(1), 'listen-client-urls').text('listen-client-urls')) ?? []
+  const [, port] =
+    /:(\d+)\/?(?:,|$)/.exec(new GoFlags(process.argv.slice(1), 'listen-client-urls').text('listen-client-urls')) ?? []
   process.err('this stand-in of etcd keeps nothing: it answers /health and /version')
   return serveHttp(process, Number(port ?? portDefault), ({ path }) => {
     if (path === '/health') return jsonResponse({ health: 'true', reason: '' })
-    return path === '/version' ? jsonResponse({ etcdserver: '3.6.4', etcdcluster: '3.6.0' }) : textResponse(404, '404 page not found\n')
+    return path === '/version'
+      ? jsonResponse({ etcdserver: '3.6.4', etcdcluster: '3.6.0' })
+      : textResponse(404, '404 page not found\n')
   })
 }

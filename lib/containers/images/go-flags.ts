@@ -1,4 +1,5 @@
-// Parses command-line flags in the forms that Go programs accept, which are `--name value`, `--name=value` and `-name=value`.
+// Parses command-line flags in the forms that Go programs accept, which are `--name value`, `--name=value` and
+// `-name=value`.
 
 import { getOwn, goDurationMs } from '../../runtime/std/index.js'
 
@@ -8,7 +9,10 @@ export class GoFlags {
   /** The first flag that was not recognized. */
   readonly unknown: string | undefined
 
-  /** `known` and `switches` are space-separated flag names, and switches take no value. `short` maps single letters to flag names. */
+  /**
+   * `known` and `switches` are space-separated flag names, and switches take no value. `short` maps single letters to
+   * flag names.
+   */
   constructor(args: readonly string[], known: string, switches = '', short: Readonly<Record<string, string>> = {}) {
     const names = new Set(`${known} ${switches}`.split(' '))
     const booleanFlags = new Set(switches.split(' '))
@@ -42,5 +46,8 @@ export class GoFlags {
   }
 }
 
-/** Parses a Go duration such as `1m30s`. Returns undefined if it is invalid or negative, since no stand-in needs negative durations. */
+/**
+ * Parses a Go duration such as `1m30s`. Returns undefined if it is invalid or negative, since no stand-in needs
+ * negative durations.
+ */
 export const durationMs = (text: string): number | undefined => (text.startsWith('-') ? undefined : goDurationMs(text))

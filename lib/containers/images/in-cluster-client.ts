@@ -1,4 +1,5 @@
-// Sends a stand-in's API requests as its pod's service account, using the token in /var/run/secrets/kubernetes.io/serviceaccount.
+// Sends a stand-in's API requests as its pod's service account, using the token in
+// /var/run/secrets/kubernetes.io/serviceaccount.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -26,7 +27,14 @@ export function* requestApi(
   headers: Readonly<Record<string, string>> = {}
 ): Flow<InClusterResponse | undefined> {
   const payload = body === undefined ? {} : { body: encoder.encode(escapeForYaml(JSON.stringify(body))) }
-  const response = yield* process.fetch({ ...(yield* apiConnection(process, headers)), method, path, timeoutMs, bodyBytesMax, ...payload })
+  const response = yield* process.fetch({
+    ...(yield* apiConnection(process, headers)),
+    method,
+    path,
+    timeoutMs,
+    bodyBytesMax,
+    ...payload
+  })
   return response && { status: response.status, body: JSON.parse(decoder.decode(response.body)) }
 }
 
@@ -39,7 +47,13 @@ export function* requestApi(
 export function* waitForChange(process: ProgramContext, list: string, resourceVersion: string): Flow<boolean> {
   const path = `${list}?watch=1&resourceVersion=${resourceVersion}&timeoutSeconds=${watchMs / 1000}`
   const connection = yield* apiConnection(process, {})
-  const response = yield* process.fetch({ ...connection, method: 'GET', path, timeoutMs: watchMs + timeoutMs, bodyBytesMax: 1 })
+  const response = yield* process.fetch({
+    ...connection,
+    method: 'GET',
+    path,
+    timeoutMs: watchMs + timeoutMs,
+    bodyBytesMax: 1
+  })
   return response?.status === 200
 }
 
@@ -58,4 +72,6 @@ function* apiConnection(
 }
 
 export const errorMessageOf = (response: InClusterResponse | undefined): string =>
-  response === undefined ? 'the API does not answer' : ((response.body as { readonly message?: string }).message ?? String(response.status))
+  response === undefined
+    ? 'the API does not answer'
+    : ((response.body as { readonly message?: string }).message ?? String(response.status))

@@ -1,7 +1,7 @@
 // A small informer for stand-in controllers. It caches all objects of some kinds, using the pod's service account.
 //
-// `reconcile` runs again after every change, and never concurrently. It is level-triggered, so it reads the current state
-// and receives no events.
+// `reconcile` runs again after every change, and never concurrently. It is level-triggered, so it reads the current
+// state and receives no events.
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { errorMessageOf, requestApi, waitForChange } from './in-cluster-client.js'
@@ -86,7 +86,11 @@ export class InClusterInformer {
       }
       lastError = ''
       const { metadata, items = [] } = response.body as MetaList
-      this.#replaceList(list, metadata.resourceVersion, new Map(items.map(item => [objectPath(list, item.metadata), item.metadata])))
+      this.#replaceList(
+        list,
+        metadata.resourceVersion,
+        new Map(items.map(item => [objectPath(list, item.metadata), item.metadata]))
+      )
       if (this.#lists.size === count) this.#process.run(this.#reconcile(reconcile))
       yield* sleep('real', (yield* waitForChange(this.#process, list, metadata.resourceVersion)) ? debounceMs : retryMs)
     }

@@ -3,7 +3,14 @@
 import type { PullResult } from '../../kubernetes/kubelet/index.js'
 import type { ModuleImage } from '../../kubernetes/topology/index.js'
 import { formatImage, invalidImageNameMessage, parseImage, standInDigest } from '../registry/index.js'
-import { agnhost, hostnameServer, livenessServer, resourceConsumerImage, testServer, updateDemoImages } from './agnhost/agnhost.js'
+import {
+  agnhost,
+  hostnameServer,
+  livenessServer,
+  resourceConsumerImage,
+  testServer,
+  updateDemoImages
+} from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
 import { etcd } from './etcd.js'
 import { helloWorld } from './hello-world.js'
@@ -103,7 +110,11 @@ export const programScheme = 'program://'
  * a host program that was added only under another tag. An unknown image is rejected or simulated, depending on
  * `unknown`.
  */
-export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): PullResult {
+export function resolveImage(
+  text: string,
+  modules: readonly ModuleImage[],
+  unknown: 'refuse' | 'simulate'
+): PullResult {
   const reference = parseImage(text)
   if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(text) }
   const image = formatImage(reference)
@@ -111,14 +122,20 @@ export function resolveImage(text: string, modules: readonly ModuleImage[], unkn
   const userImage = findModule(text, modules)
   const standIn = userImage === undefined ? byRepository.get(canonicalRepository(repository)) : undefined
   const isKnown = userImage !== undefined || standIn !== undefined
-  const isOtherTag = !isKnown && modules.some(({ name, program }) => program !== undefined && parseImage(name)?.repository === repository)
+  const isOtherTag =
+    !isKnown &&
+    modules.some(({ name, program }) => program !== undefined && parseImage(name)?.repository === repository)
   if (isOtherTag || (userImage === undefined && digest === '' && isMissingTag(repository, tag))) {
     const message = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`
     return { ok: false, reason: 'ErrImagePull', message: `rpc error: code = NotFound desc = ${message}` }
   }
   if (!isKnown && unknown === 'refuse') {
     const advice = `give it a program with \`kabuki image add ${text} -- COMMAND\` or --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
-    return { ok: false, reason: 'ErrImagePull', message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${advice}` }
+    return {
+      ok: false,
+      reason: 'ErrImagePull',
+      message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${advice}`
+    }
   }
   return {
     ok: true,
@@ -134,10 +151,15 @@ export function resolveImage(text: string, modules: readonly ModuleImage[], unkn
  * Wraps `resolveImage` and caches the last result. The pods of a workload usually arrive together, and each result
  * requires computing a digest.
  */
-export function imageResolver(unknown: 'refuse' | 'simulate'): (text: string, modules: readonly ModuleImage[] | undefined) => PullResult {
-  let last: { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: PullResult } | undefined
+export function imageResolver(
+  unknown: 'refuse' | 'simulate'
+): (text: string, modules: readonly ModuleImage[] | undefined) => PullResult {
+  let last:
+    | { readonly text: string; readonly modules: readonly ModuleImage[] | undefined; readonly pulled: PullResult }
+    | undefined
   return (text, modules) => {
-    if (last?.text !== text || last.modules !== modules) last = { text, modules, pulled: resolveImage(text, modules ?? [], unknown) }
+    if (last?.text !== text || last.modules !== modules)
+      last = { text, modules, pulled: resolveImage(text, modules ?? [], unknown) }
     return last.pulled
   }
 }

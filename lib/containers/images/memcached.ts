@@ -65,7 +65,11 @@ function start(process: ProgramContext): ProgramHandlers {
       if (isOver || isQuitting) buffers.delete(connection)
       else buffers.set(connection, rest)
       const response = { bytes: Uint8Array.from(output, char => char.charCodeAt(0)) }
-      return isQuitting ? { ...response, hangsUp: true } : rest.length > 2 * itemBytesMax ? { ...response, hangsUp: 'reset' } : response
+      return isQuitting
+        ? { ...response, hangsUp: true }
+        : rest.length > 2 * itemBytesMax
+          ? { ...response, hangsUp: 'reset' }
+          : response
     },
     signal: exitOnTermination(process)
   }
@@ -169,4 +173,6 @@ function runCommand(cache: Cache, name: string, args: readonly string[], nowMs: 
 }
 
 const formatValue = (key: string, item: Item | undefined, hasUnique: boolean): string =>
-  item === undefined ? '' : `VALUE ${key} ${item.flags} ${item.data.length}${hasUnique ? ` ${item.unique}` : ''}\r\n${item.data}\r\n`
+  item === undefined
+    ? ''
+    : `VALUE ${key} ${item.flags} ${item.data.length}${hasUnique ? ` ${item.unique}` : ''}\r\n${item.data}\r\n`

@@ -1,4 +1,5 @@
-// A stand-in for nonewprivs, which prints the effective UID of a setuid-root program. Tests of `allowPrivilegeEscalation` use it.
+// A stand-in for nonewprivs, which prints the effective UID of a setuid-root program. Tests of
+// `allowPrivilegeEscalation` use it.
 
 import type { Image } from './stand-in-program-interface.js'
 

@@ -14,7 +14,11 @@ const codeNames: Readonly<Record<string, string>> = {
   noble: '24.04'
 }
 const newest: Readonly<Record<Distribution, string>> = { alpine: '3.22.0', debian: '13', ubuntu: '24.04' }
-const names: Readonly<Record<Distribution, string>> = { alpine: 'Alpine Linux', debian: 'Debian GNU/Linux', ubuntu: 'Ubuntu' }
+const names: Readonly<Record<Distribution, string>> = {
+  alpine: 'Alpine Linux',
+  debian: 'Debian GNU/Linux',
+  ubuntu: 'Ubuntu'
+}
 
 export function osRelease(id: Distribution, image: string): ShellFiles {
   const tag = /:([^/@]+)(@|$)/.exec(image)?.[1] ?? ''

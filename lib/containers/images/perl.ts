@@ -21,10 +21,13 @@ function start(process: ProgramContext): ProgramHandlers {
   }
   const [, text = ''] = /^\s*print\s+bpi\s*\(?\s*(\d+)\s*\)?\s*;?\s*$/.exec(argv.at(-1) ?? '') ?? []
   const digits = Number(text)
-  const isSupported = argv.some(arg => /^-M(bignum|bigint|bigfloat)=bpi$/.test(arg)) && digits >= 1 && digits <= digitsMax
+  const isSupported =
+    argv.some(arg => /^-M(bignum|bigint|bigfloat)=bpi$/.test(arg)) && digits >= 1 && digits <= digitsMax
   if (isSupported) process.out(pi(digits))
   else
-    process.err(`perl: kabuki's stand-in runs only -Mbignum=bpi -wle 'print bpi(N)', N up to ${digitsMax}; give it a program with --image`)
+    process.err(
+      `perl: kabuki's stand-in runs only -Mbignum=bpi -wle 'print bpi(N)', N up to ${digitsMax}; give it a program with --image`
+    )
   process.exit(isSupported ? 0 : 2)
   return {}
 }

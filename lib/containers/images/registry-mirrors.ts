@@ -32,10 +32,13 @@ export function canonicalRepository(repository: string): string {
   if (name !== undefined) return `registry.k8s.io/${name.replace(/^e2e-test-images\//, '').replace(architecture, '')}`
   const hub = stripRegistry(repository, dockerHubMirrors)
   if (hub !== undefined) return `docker.io/${hub}`
-  // Private caches keep the `library/` prefix, which only Docker Hub uses, as in `harbor.example.com/hub/library/nginx`.
+  // Private caches keep the `library/` prefix, which only Docker Hub uses, as in
+  // `harbor.example.com/hub/library/nginx`.
   const official = /\/(library\/[^/]+)$/.exec(repository)?.[1]
   return official === undefined ? repository : `docker.io/${official}`
 }
 
 const stripRegistry = (repository: string, registries: readonly string[]): string | undefined =>
-  registries.filter(registry => repository.startsWith(`${registry}/`)).map(registry => repository.slice(registry.length + 1))[0]
+  registries
+    .filter(registry => repository.startsWith(`${registry}/`))
+    .map(registry => repository.slice(registry.length + 1))[0]

@@ -119,7 +119,9 @@ class Flunders {
   }
 
   #list(namespace: string) {
-    const items = [...this.#all.values()].filter(({ metadata }) => namespace === '' || metadata?.namespace === namespace)
+    const items = [...this.#all.values()].filter(
+      ({ metadata }) => namespace === '' || metadata?.namespace === namespace
+    )
     return { kind: 'FlunderList', apiVersion, metadata: { resourceVersion: String(this.#revision) }, items }
   }
 

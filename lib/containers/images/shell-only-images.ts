@@ -12,7 +12,11 @@ export const shellProgram: Program = {
   }
 }
 
-const shellImage = (repositories: readonly string[], cmd: readonly string[], entrypoint: readonly string[] = []): Image => ({
+const shellImage = (
+  repositories: readonly string[],
+  cmd: readonly string[],
+  entrypoint: readonly string[] = []
+): Image => ({
   repositories,
   entrypoint,
   cmd,
@@ -24,10 +28,19 @@ const shellImage = (repositories: readonly string[], cmd: readonly string[], ent
 export const busybox = shellImage(['docker.io/library/busybox', 'registry.k8s.io/busybox'], ['sh'])
 /** A busybox image with a non-root user, for tests of `runAsNonRoot`. */
 export const nonroot: Image = { ...shellImage(['registry.k8s.io/nonroot'], ['id', '-u']), user: '1234' }
-export const alpine: Image = { ...shellImage(['docker.io/library/alpine'], ['/bin/sh']), files: ({ image }) => osRelease('alpine', image) }
+export const alpine: Image = {
+  ...shellImage(['docker.io/library/alpine'], ['/bin/sh']),
+  files: ({ image }) => osRelease('alpine', image)
+}
 export const bash = shellImage(['docker.io/library/bash'], ['bash'])
-export const debian: Image = { ...shellImage(['docker.io/library/debian'], ['bash']), files: ({ image }) => osRelease('debian', image) }
-export const ubuntu: Image = { ...shellImage(['docker.io/library/ubuntu'], ['bash']), files: ({ image }) => osRelease('ubuntu', image) }
+export const debian: Image = {
+  ...shellImage(['docker.io/library/debian'], ['bash']),
+  files: ({ image }) => osRelease('debian', image)
+}
+export const ubuntu: Image = {
+  ...shellImage(['docker.io/library/ubuntu'], ['bash']),
+  files: ({ image }) => osRelease('ubuntu', image)
+}
 /** If the first argument is not a command, this entrypoint passes all arguments to curl. */
 const curlEntrypoint = `#!/bin/sh
 case "$1" in
@@ -43,7 +56,12 @@ export const curl: Image = {
 }
 /** The image that the Kubernetes guide to debugging DNS uses. */
 export const dnsutils = shellImage(
-  ['registry.k8s.io/jessie-dnsutils', 'registry.k8s.io/glibc-dns-testing', 'registry.k8s.io/dnsutils', 'docker.io/tutum/dnsutils'],
+  [
+    'registry.k8s.io/jessie-dnsutils',
+    'registry.k8s.io/glibc-dns-testing',
+    'registry.k8s.io/dnsutils',
+    'docker.io/tutum/dnsutils'
+  ],
   ['sleep', 'infinity']
 )
 /** Storage driver tests run a shell in this image. The stand-in does not implement the CSI plugin itself. */

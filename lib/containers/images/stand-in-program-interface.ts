@@ -4,9 +4,20 @@
 // A program is notified of its start, HTTP requests and signals, and acts through its `ProgramContext`. Its state lives
 // in the object that `start` returns, so one `Program` can serve any number of containers.
 
-import type { CertificateInfo, ExamineCertificateRequest, IssueCertificateRequest, IssuedCertificate } from '../../io/crypto/index.js'
+import type {
+  CertificateInfo,
+  ExamineCertificateRequest,
+  IssueCertificateRequest,
+  IssuedCertificate
+} from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
-import type { FetchRequest, FetchResponse, OutgoingHeaders, ReceivedChunk, SocketDataHandler } from '../../io/sockets/index.js'
+import type {
+  FetchRequest,
+  FetchResponse,
+  OutgoingHeaders,
+  ReceivedChunk,
+  SocketDataHandler
+} from '../../io/sockets/index.js'
 import type { ExecResult, KeyPair, PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
 import type { ShellFileEntry, ShellFiles } from '../shell/index.js'
@@ -54,7 +65,10 @@ export interface ProgramContext {
    * Serves HTTP on a port of the pod's address, or HTTPS if `tls` is given. The `other` certificate is for clients that
    * request its server name. The port is open before the container counts as started.
    */
-  listenHttp(port: number, tls?: Certificate & { readonly other?: Certificate | undefined; readonly podCaPem?: string }): void
+  listenHttp(
+    port: number,
+    tls?: Certificate & { readonly other?: Certificate | undefined; readonly podCaPem?: string }
+  ): void
   /** Replaces the certificate of a TLS port. */
   setCertificate(port: number, certificate: Certificate): void
   /** Serves gRPC health checks on a port, using `ProgramHandlers.health`. */
@@ -133,7 +147,8 @@ export interface Program {
 }
 
 export interface Image {
-  readonly repositories: readonly string[] // Canonical names as `canonicalRepository` returns them, such as `docker.io/library/nginx`.
+  /** Canonical names as `canonicalRepository` returns them, such as `docker.io/library/nginx`. */
+  readonly repositories: readonly string[]
   readonly entrypoint: readonly string[]
   readonly cmd: readonly string[]
   readonly stopSignal: string // This is SIGTERM unless the real image specifies another signal.
@@ -171,7 +186,8 @@ export function toHttpResponse(
 }
 
 /** A program's handlers may return either a value or a flow that produces it. */
-export const isFlow = <V extends object>(value: V | Flow<V> | undefined): value is Flow<V> => value !== undefined && 'next' in value
+export const isFlow = <V extends object>(value: V | Flow<V> | undefined): value is Flow<V> =>
+  value !== undefined && 'next' in value
 
 /** Returns the command line that `ps` would show after the image's entrypoint script has exec'd the real program. */
 export function withoutEntrypointScript(argv: readonly string[]): readonly string[] {

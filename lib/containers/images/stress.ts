@@ -31,7 +31,9 @@ export const vishStress: Image = {
       const flags = new GoFlags(process.argv.slice(1), 'cpus mem-total mem-alloc-size mem-alloc-sleep', 'logtostderr')
       const total = parseQuantity(flags.text('mem-total', '0'))
       const memoryBytes = total.ok ? Number(total.quantity.nano / 1_000_000_000n) : 0
-      process.err(`Allocating "${flags.text('mem-total', '0')}" memory, in "4Ki" chunks, with a 1ms sleep between allocations`)
+      process.err(
+        `Allocating "${flags.text('mem-total', '0')}" memory, in "4Ki" chunks, with a 1ms sleep between allocations`
+      )
       process.reportUsage({ milliCpu: flags.number('cpus', 0) * 1000, memoryBytes })
       return { signal: exitOnTermination(process) }
     }
@@ -51,10 +53,17 @@ function runStress(process: ProgramContext): ProgramHandlers {
     'verbose quiet vm-keep',
     short
   )
-  const [cpu, io, vm, hdd] = ['cpu', 'io', 'vm', 'hdd'].map(name => flags.number(name, 0)) as [number, number, number, number]
+  const [cpu, io, vm, hdd] = ['cpu', 'io', 'vm', 'hdd'].map(name => flags.number(name, 0)) as [
+    number,
+    number,
+    number,
+    number
+  ]
   if (flags.unknown !== undefined || cpu + io + vm + hdd === 0) {
     process.err(
-      flags.unknown === undefined ? 'Usage: stress [OPTION [ARG]] ...' : `stress: FAIL: [1] (244) unrecognized option: ${flags.unknown}`
+      flags.unknown === undefined
+        ? 'Usage: stress [OPTION [ARG]] ...'
+        : `stress: FAIL: [1] (244) unrecognized option: ${flags.unknown}`
     )
     process.exit(flags.unknown === undefined ? 0 : 1)
     return {}

@@ -23,4 +23,11 @@ export const moduleImage = ({ name, url, files, program }: ModuleImage): Image =
           }
         }
       }
-    : { repositories: [name], entrypoint: [], cmd: ['sh'], stopSignal: 'SIGTERM', files: () => files, program: shellProgram }
+    : {
+        repositories: [name],
+        entrypoint: [],
+        cmd: ['sh'],
+        stopSignal: 'SIGTERM',
+        files: () => files,
+        program: shellProgram
+      }

@@ -60,14 +60,23 @@ function* create(process: ProgramContext, flags: GoFlags): Flow<string | undefin
     [flags.text('key-name', 'key')]: certificate.keyPem
   }
   const data = Object.fromEntries(Object.entries(files).map(([file, pem]) => [file, btoa(pem)]))
-  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: flags.text('secret-type', 'Opaque'), data }
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name },
+    type: flags.text('secret-type', 'Opaque'),
+    data
+  }
   const created = yield* requestApi(process, 'POST', secretsPath(flags), secret)
   return created?.status === 201 ? undefined : `failed creating secret: ${errorMessageOf(created)}`
 }
 
 function* patch(process: ProgramContext, flags: GoFlags): Flow<string | undefined> {
   const secret = yield* requestApi(process, 'GET', `${secretsPath(flags)}/${flags.text('secret-name')}`)
-  const ca = getOwn((secret?.body as { readonly data?: Readonly<Record<string, string>> } | undefined)?.data, flags.text('ca-name', 'ca'))
+  const ca = getOwn(
+    (secret?.body as { readonly data?: Readonly<Record<string, string>> } | undefined)?.data,
+    flags.text('ca-name', 'ca')
+  )
   if (ca === undefined) return `no secret with '${flags.text('secret-name')}' in '${flags.text('namespace')}'`
   for (const kind of ['validating', 'mutating']) {
     if (flags.text(`patch-${kind}`, 'true') === 'false') continue
@@ -86,7 +95,11 @@ function* patch(process: ProgramContext, flags: GoFlags): Flow<string | undefine
 }
 
 /** Sets the CA bundle and failure policy of every webhook. An empty `policy` leaves the policy unchanged. */
-export const withCaBundle = (configuration: WebhookConfiguration, caBundle: string, policy: string): WebhookConfiguration => ({
+export const withCaBundle = (
+  configuration: WebhookConfiguration,
+  caBundle: string,
+  policy: string
+): WebhookConfiguration => ({
   ...configuration,
   webhooks: (configuration.webhooks ?? []).map(webhook => ({
     ...webhook,

@@ -47,6 +47,9 @@ export interface ModuleOwner {
   moduleOutput(output: { readonly stream: 'stdout' | 'stderr'; readonly text: string }): void
   /** Reports that the module's function has finished. This is the last message. */
   moduleExit(exit: { readonly code: number; readonly detail?: string }): void
-  /** Reports the host address of a listener that could not be bound where the module requested. `from` is the requested port. */
+  /**
+   * Reports the host address of a listener that could not be bound where the module requested. `from` is the requested
+   * port.
+   */
   modulePortMoved(moved: { readonly from: number; readonly to: SocketAddress }): void
 }

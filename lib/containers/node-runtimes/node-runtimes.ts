@@ -52,7 +52,8 @@ export function createNodeRuntimes(
   if (options.runtime === 'simulated') {
     const { listenAfterMs } = options
     const own = { startDelayMs, onExited: listener.containerExited, pull, isMissing: hasExplicitlyMissingTag, boot }
-    const simulated = listenAfterMs === undefined ? new SimulatedRuntime(ctx, own) : new ModelledRuntime(ctx, own, listenAfterMs)
+    const simulated =
+      listenAfterMs === undefined ? new SimulatedRuntime(ctx, own) : new ModelledRuntime(ctx, own, listenAfterMs)
     return new NodeRuntimes([simulated], isUserImage)
   }
 

@@ -12,8 +12,8 @@ export const clientSocketsPort: PortKind<ClientSocketsProtocol> = { name: 'clien
  */
 export interface ClientSocketsProtocol extends Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'> {
   /**
-   * Creates a network namespace with this address, unless it exists. The namespace is removed when the port's owner exits.
-   * With `namespacePath`, the client enters the namespace of the pod that has the address.
+   * Creates a network namespace with this address, unless it exists. The namespace is removed when the port's owner
+   * exits. With `namespacePath`, the client enters the namespace of the pod that has the address.
    */
   attach(client: { readonly address: string; readonly namespacePath?: string }): void
 }

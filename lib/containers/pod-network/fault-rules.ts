@@ -6,7 +6,13 @@
 import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
 import { getOwn } from '../../runtime/std/index.js'
-import { type EndKey, type FaultedLink, type FaultedLinks, LinkMap, type LinkRuleBuilder } from './link-fault-lookups.js'
+import {
+  type EndKey,
+  type FaultedLink,
+  type FaultedLinks,
+  LinkMap,
+  type LinkRuleBuilder
+} from './link-fault-lookups.js'
 import { hostNetworkMarkMin } from './mark-host-network-connections.js'
 import { NftTable, nftRange } from './nft.js'
 import { tunnelMark } from './packet-fault-tunnel.js'
@@ -32,26 +38,38 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   const table = new NftTable()
   // Skip packets that were already filtered, which are those that return from the tunnel and those marked as lost.
   const hook = (name: string, type: string, rules: readonly string[]): void =>
-    table.hook(name, type, rules.length === 0 ? [] : ['ct state untracked accept', `meta mark ${lostMark} accept`, ...rules])
+    table.hook(
+      name,
+      type,
+      rules.length === 0 ? [] : ['ct state untracked accept', `meta mark ${lostMark} accept`, ...rules]
+    )
   const silent = network.silent.flatMap(machine => getOwn(network.machines, machine) ?? [])
-  const powerOffRules = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
+  const powerOffRules =
+    silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } goto lost`)
   const map = new LinkMap(network)
   const delays: LinkRuleBuilder = link => delayRules(link, tags, network.traffic?.dnsAddress)
-  const allRules: LinkRuleBuilder = link => blockingRules(link) ?? [...lossRules(lossOf(link)), ...(delays(link) ?? ['accept'])]
+  const allRules: LinkRuleBuilder = link =>
+    blockingRules(link) ?? [...lossRules(lossOf(link)), ...(delays(link) ?? ['accept'])]
   const blocked = map.chain(table, blockingRules)
   const policy = policyRules(table, network.firewall)
   const podConnection = `ct mark != ${ownMark} ct mark < ${hostNetworkMarkMin}`
   const [arriving, toPod] = [`iif != lo ${podConnection}`, `oifname ${podLinkPattern} ${podConnection}`]
   const moved = network.moved.flatMap(movedRule)
   const hostNetworkJump = (match: string, sender: EndKey, receiver: EndKey): string[] =>
-    network.hasHostNetwork === true ? jump(`ct mark >= ${hostNetworkMarkMin} ${match}`, map.chain(table, allRules, sender, receiver)) : []
+    network.hasHostNetwork === true
+      ? jump(`ct mark >= ${hostNetworkMarkMin} ${match}`, map.chain(table, allRules, sender, receiver))
+      : []
   hook('prerouting', 'filter hook prerouting priority mangle + 1', [
     ...powerOffRules,
     ...jump(`iifname ${podLinkPattern} ct state != { established, related }`, policy),
     ...jump(`iifname ${podLinkPattern} ${podConnection}`, blocked),
     ...stoppedRules(network)
   ])
-  hook('moved', 'nat hook prerouting priority dstnat + 1', moved.length === 0 ? [] : [`jump ${table.chain('moved', moved)}`])
+  hook(
+    'moved',
+    'nat hook prerouting priority dstnat + 1',
+    moved.length === 0 ? [] : [`jump ${table.chain('moved', moved)}`]
+  )
   hook('endpoint', 'filter hook prerouting priority dstnat + 5', jump(`ct mark ${translatedMark} ct state new`, policy))
   hook('translated', 'filter hook prerouting priority dstnat + 10', [
     ...powerOffRules,
@@ -80,7 +98,8 @@ export function faultRules(network: FaultedNetwork, tags: ReadonlyMap<string, nu
   return table
 }
 
-const jump = (match: string, chain: string | undefined): string[] => (chain === undefined ? [] : [`${match} jump ${chain}`])
+const jump = (match: string, chain: string | undefined): string[] =>
+  chain === undefined ? [] : [`${match} jump ${chain}`]
 
 /**
  * A fault can affect several hops of a route but must apply only once. The highest loss rate of any hop is used,
@@ -93,10 +112,16 @@ function routeRules(table: NftTable, map: LinkMap, delays: LinkRuleBuilder, matc
     ...jump('ct status dnat', map.chain(table, rulesOf, 'ip saddr', 'ct original ip daddr'))
   ]
   const losses = [...new Set(map.links.map(lossOf))].filter(loss => loss > 0).sort((a, b) => b - a)
-  const everyLink = (rulesOf: LinkRuleBuilder): string[] => [...jump(match, map.chain(table, rulesOf)), ...hops(rulesOf)]
+  const everyLink = (rulesOf: LinkRuleBuilder): string[] => [
+    ...jump(match, map.chain(table, rulesOf)),
+    ...hops(rulesOf)
+  ]
   const delayed = everyLink(delays)
-  const next = delayed.length === 0 || losses.length === 0 ? 'accept' : `goto ${table.chain('delays', [...delayed, 'accept'])}`
-  const lost = losses.flatMap(loss => everyLink(link => (lossOf(link) === loss ? [...lossRules(loss), next] : undefined)))
+  const next =
+    delayed.length === 0 || losses.length === 0 ? 'accept' : `goto ${table.chain('delays', [...delayed, 'accept'])}`
+  const lost = losses.flatMap(loss =>
+    everyLink(link => (lossOf(link) === loss ? [...lossRules(loss), next] : undefined))
+  )
   return [...hops(blockingRules), ...jump(match, map.chain(table, blockingRules)), ...lost, ...delayed]
 }
 
@@ -106,9 +131,13 @@ const cutRules = [
   'drop'
 ]
 
-const rejections = ['icmp type destination-unreachable icmp code host-unreachable accept', 'ct status dnat tcp flags rst accept']
+const rejections = [
+  'icmp type destination-unreachable icmp code host-unreachable accept',
+  'ct status dnat tcp flags rst accept'
+]
 
-const dropRules: LinkRuleBuilder = ({ condition: { cut, loss = 0 } }) => (cut === true || loss >= 1 ? ['goto lost'] : undefined)
+const dropRules: LinkRuleBuilder = ({ condition: { cut, loss = 0 } }) =>
+  cut === true || loss >= 1 ? ['goto lost'] : undefined
 
 const blockingRules: LinkRuleBuilder = link => (link.isRejecting ? cutRules : dropRules(link))
 
@@ -127,16 +156,27 @@ function delayRules(
   const tag = tags.get(JSON.stringify(delayOf(condition)))
   if (tag === undefined) return undefined
   // The first packet to an external address must skip the tunnel, so that its connection is admitted and masqueraded.
-  const delayed = to.kind === 'outside' ? ['ct status confirmed ', ...(dnsAddress === undefined ? [] : [`ip daddr ${dnsAddress} `])] : ['']
+  const delayed =
+    to.kind === 'outside'
+      ? ['ct status confirmed ', ...(dnsAddress === undefined ? [] : [`ip daddr ${dnsAddress} `])]
+      : ['']
   return [...delayed.map(match => `${match}meta mark set ${tunnelMark + tag}`), 'accept']
 }
 
 /** The part of a condition that needs the tunnel, if there is one. */
-export function delayOf({ delayMs = 0, jitterMs = 0, duplicate = 0, reorder = 0 }: LinkCondition): LinkCondition | undefined {
+export function delayOf({
+  delayMs = 0,
+  jitterMs = 0,
+  duplicate = 0,
+  reorder = 0
+}: LinkCondition): LinkCondition | undefined {
   return delayMs + jitterMs + duplicate + reorder > 0 ? { delayMs, jitterMs, duplicate, reorder } : undefined
 }
 
-/** The rules of a node's kube-proxy stay in the shared kernel, but the node must not forward connections while it does not run. */
+/**
+ * The rules of a node's kube-proxy stay in the shared kernel, but the node must not forward connections while it does
+ * not run.
+ */
 const stoppedRules = ({ machines, stopped }: FaultedNetwork): string[] =>
   Object.entries(stopped).flatMap(([node, state]) => {
     const address = getOwn(machines, node)?.replace(/0\/24$/, '1')
@@ -147,5 +187,7 @@ const stoppedRules = ({ machines, stopped }: FaultedNetwork): string[] =>
 
 function movedRule({ listener: { transport, address, port }, at }: MovedListener): string[] {
   const [from, to] = [nftRange(address), nftRange(at.address)]
-  return from && to ? [`iifname ${podLinkPattern} ip daddr ${from} ${transport.toLowerCase()} dport ${port} dnat to ${to}:${at.port}`] : []
+  return from && to
+    ? [`iifname ${podLinkPattern} ip daddr ${from} ${transport.toLowerCase()} dport ${port} dnat to ${to}:${at.port}`]
+    : []
 }

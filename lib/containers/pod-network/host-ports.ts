@@ -38,8 +38,10 @@ export class HostPorts {
         const listener = { transport: protocol === 'UDP' ? 'UDP' : 'TCP', address, port: hostPort } as const
         if (this.#mappings.get(keyOf(listener))?.uid === pod.uid) continue
         const reply = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...listener, promised: true })
-        if (reply.ok) this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
-        // A failure on 127.0.0.1 is reported only if `hostIP` names that address, because another node may hold the port there.
+        if (reply.ok)
+          this.#mappings.set(keyOf(listener), { uid: pod.uid, listener, to: { address: pod.ip, port: containerPort } })
+        // A failure on 127.0.0.1 is reported only if `hostIP` names that address, because another node may hold the
+        // port there.
         if (!reply.ok && (address === node || address === hostIP)) warnNotServed(reply.error.detail)
         if (reply.ok && reply.value.moved && address !== node)
           events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortMessage(listener, reply.value) })
@@ -56,7 +58,10 @@ export class HostPorts {
     }
   }
 
-  endpointsFor({ transport, listener }: Parameters<SocketsOwner['connection']>[0]): ReturnType<SocketsOwner['connection']> {
+  endpointsFor({
+    transport,
+    listener
+  }: Parameters<SocketsOwner['connection']>[0]): ReturnType<SocketsOwner['connection']> {
     const to = this.#mappings.get(keyOf({ ...listener, transport }))?.to
     return { endpoints: to === undefined ? [] : [to] }
   }

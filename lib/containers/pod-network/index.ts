@@ -19,7 +19,16 @@ export {
   tunnelSocket,
   tunnelSysctls
 } from './packet-fault-tunnel.js'
-export { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges, type PodLink, podLink, podRoutes, podUnlink } from './routes.js'
+export {
+  clusterRoutes,
+  clusterRules,
+  clusterSysctls,
+  type NetworkRanges,
+  type PodLink,
+  podLink,
+  podRoutes,
+  podUnlink
+} from './routes.js'
 export {
   emptyServiceTable,
   losesUdpEndpoint,

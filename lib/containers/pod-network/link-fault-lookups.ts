@@ -64,32 +64,51 @@ export class LinkMap {
     this.links = groups.flatMap(from =>
       groups.flatMap(to => {
         const condition = conditionOf(from, to)
-        return condition === undefined ? [] : [{ from, to, condition, isRejecting: isRejecting(condition, conditionOf(to, from)) }]
+        return condition === undefined
+          ? []
+          : [{ from, to, condition, isRejecting: isRejecting(condition, conditionOf(to, from)) }]
       })
     )
   }
 
   /** Adds the chain that looks up a packet's link, and returns its name. Returns undefined if no link has rules. */
-  chain(table: NftTable, rulesOf: LinkRuleBuilder, sender: EndKey = 'ip saddr', receiver: EndKey = 'ip daddr'): string | undefined {
+  chain(
+    table: NftTable,
+    rulesOf: LinkRuleBuilder,
+    sender: EndKey = 'ip saddr',
+    receiver: EndKey = 'ip daddr'
+  ): string | undefined {
     const bySender = new Map<AddressGroup, Map<AddressGroup, string>>()
     for (const link of this.links.filter(({ from, to }) => identifies(sender, from) && identifies(receiver, to))) {
       const rules = rulesOf(link) ?? []
-      if (rules.length > 0) bySender.set(link.from, (bySender.get(link.from) ?? new Map()).set(link.to, table.chain('link', rules)))
+      if (rules.length > 0)
+        bySender.set(link.from, (bySender.get(link.from) ?? new Map()).set(link.to, table.chain('link', rules)))
     }
-    const senders = new Map([...bySender].map(([group, chains]) => [group, table.chain('from', this.#dispatch(receiver, chains))]))
-    return senders.size === 0 ? undefined : table.chain('links', [...this.#exemptions, ...this.#dispatch(sender, senders)])
+    const senders = new Map(
+      [...bySender].map(([group, chains]) => [group, table.chain('from', this.#dispatch(receiver, chains))])
+    )
+    return senders.size === 0
+      ? undefined
+      : table.chain('links', [...this.#exemptions, ...this.#dispatch(sender, senders)])
   }
 
-  /** Rules that go to the chain of a packet's group. Pods come first, because their addresses are within their machines' ranges. */
+  /**
+   * Rules that go to the chain of a packet's group. Pods come first, because their addresses are within their machines'
+   * ranges.
+   */
   #dispatch(key: EndKey, chains: ReadonlyMap<AddressGroup, string>): string[] {
     const fallback = chains.get(outsideGroup)
     const entriesOf = (group: AddressGroup): string[] => {
       const chain = chains.get(group)
       if (!identifies(key, group) || (group.kind === 'machines' && chain === fallback)) return []
-      return group.ranges.map(range => `${key === 'ct mark' ? hostNetworkMark(range) : range} : ${chain ? `goto ${chain}` : 'return'}`)
+      return group.ranges.map(
+        range => `${key === 'ct mark' ? hostNetworkMark(range) : range} : ${chain ? `goto ${chain}` : 'return'}`
+      )
     }
     return [
-      ...['pods', 'machines'].flatMap(kind => verdictMapRules(key, this.#groups.filter(group => group.kind === kind).flatMap(entriesOf))),
+      ...['pods', 'machines'].flatMap(kind =>
+        verdictMapRules(key, this.#groups.filter(group => group.kind === kind).flatMap(entriesOf))
+      ),
       ...(fallback === undefined ? [] : [...this.#proxied.map(range => `${key} ${range} return`), `goto ${fallback}`])
     ]
   }
@@ -100,7 +119,9 @@ const outsideGroup: AddressGroup = { kind: 'outside', end: [outside], ranges: []
 const identifies = (key: EndKey, { kind }: AddressGroup): boolean => kind === 'machines' || key.startsWith('ip ')
 
 function groupsOf({ machines, links, traffic = noPodTraffic }: FaultedLinks): AddressGroup[] {
-  const named = new Set([...links.keys(), ...traffic.rules.flatMap(({ ways }) => Object.keys(ways))].flatMap(link => link.split('>')))
+  const named = new Set(
+    [...links.keys(), ...traffic.rules.flatMap(({ ways }) => Object.keys(ways))].flatMap(link => link.split('>'))
+  )
   const groups = new Map<string, AddressGroup>()
   const add = (range: string, machine: string, selections: readonly string[]): void => {
     const end: LinkEnd = [named.has(machine) ? machine : '', ...selections]

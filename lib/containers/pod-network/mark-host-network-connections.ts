@@ -20,7 +20,9 @@ const hiddenLevelsMax = 8
 /** A node's mark is the first address of its range. */
 export const hostNetworkMark = (range: string): number => parseIpRange(range)?.first[3] ?? 0
 
-/** Returns the table for the node with the given address range. It replaces any table from before the node restarted. */
+/**
+ * Returns the table for the node with the given address range. It replaces any table from before the node restarted.
+ */
 export function hostNetworkRules(range: string, { path, level }: SocketCgroup): string {
   const mark = hostNetworkMark(range)
   const table = `table ip kabuki-node-${mark}`

@@ -11,7 +11,10 @@ const rulesPerChunkMax = 16
 const elementsPerChunkMax = 200
 
 export class NftTable {
-  /** The definitions of chains and sets, each of which refers only to earlier ones. Packets reach them only through a hook. */
+  /**
+   * The definitions of chains and sets, each of which refers only to earlier ones. Packets reach them only through a
+   * hook.
+   */
   readonly definitions: string[] = []
   readonly hooks: string[] = []
   readonly #names = new Map<string, string>() // The generated names, keyed by the content of the chain or set.
@@ -27,7 +30,9 @@ export class NftTable {
   /** Returns the name of a chain with these rules. Identical chains are shared. */
   chain(kind: string, rules: readonly string[]): string {
     const isLong = rules.some(rule => rule.length > transactionCharsMax / rulesPerChunkMax)
-    return this.#defineOnce(kind, rules.join('\n'), name => slices(rules, isLong ? 1 : rulesPerChunkMax).map(slice => chain(name, slice)))
+    return this.#defineOnce(kind, rules.join('\n'), name =>
+      slices(rules, isLong ? 1 : rulesPerChunkMax).map(slice => chain(name, slice))
+    )
   }
 
   /** Adds a chain with a fixed name. */

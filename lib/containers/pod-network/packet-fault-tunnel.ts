@@ -21,7 +21,8 @@ export const tunnelDevice: SocketAddress = { address: '127.0.0.1', port: 11_999 
 const tunnelTable = 30
 
 export const tunnelSysctls = {
-  // Returning packets can have any source address. Loose reverse path filtering works only on a device that has an address.
+  // Returning packets can have any source address. Loose reverse path filtering works only on a device that has an
+  // address.
   [`ipv4/conf/${tunnelLink}/rp_filter`]: '2',
   [`ipv4/conf/${tunnelLink}/accept_local`]: '1',
   'ipv4/ip_early_demux': '0' // Otherwise packets for an open socket of this process skip the routes.
@@ -58,7 +59,9 @@ export const tunnelRules = `table ip kabuki-tunnel {
 
 export const tunnelRemoval = `ip link delete ${tunnelLink}; ip route flush table ${tunnelTable}; ip rule delete pref 5; nft delete table ip kabuki-tunnel`
 
-/** A frame is a VXLAN header, an Ethernet header and an IPv4 packet. The device ignores frames from its own MAC address. */
+/**
+ * A frame is a VXLAN header, an Ethernet header and an IPv4 packet. The device ignores frames from its own MAC address.
+ */
 const frameHeader = [0x08, 0, 0, 0, 0, 0, 1, 0, ...Array<number>(11).fill(0xee), 0xef, 0x08, 0]
 const ipOffset = frameHeader.length
 const tcp = 6
@@ -89,7 +92,10 @@ export function finalizeFrame(frame: Uint8Array): void {
   view.setUint16(start + offset, checksumOf(pseudoHeader + sumOf(frame, start, frame.length)))
 }
 
-/** A bare TCP segment with the sequence number 0. An open connection responds to it with an acknowledgement, as to a keepalive. */
+/**
+ * A bare TCP segment with the sequence number 0. An open connection responds to it with an acknowledgement, as to a
+ * keepalive.
+ */
 export function keepaliveFrame(from: SocketAddress, to: SocketAddress): Uint8Array {
   const frame = new Uint8Array(ipOffset + 40)
   const view = viewOf(frame)

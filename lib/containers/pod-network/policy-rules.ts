@@ -22,8 +22,11 @@ export function policyRules(table: NftTable, firewall: Firewall): string | undef
   const isolation = (direction: 'into' | 'out', podField: string, peer: string): string[] => {
     const chainCache = new Map<string, string>() // Most pods have the same few lists of rules.
     const chainOf = (ruleIndexes: readonly number[]): string => {
-      const allowed = () => ruleIndexes.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer)).map(match => `${match}return`)
-      const name = chainCache.get(ruleIndexes.join()) ?? table.chain(direction, [...allowed(), direction === 'into' ? 'goto lost' : 'drop'])
+      const allowed = () =>
+        ruleIndexes.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer)).map(match => `${match}return`)
+      const name =
+        chainCache.get(ruleIndexes.join()) ??
+        table.chain(direction, [...allowed(), direction === 'into' ? 'goto lost' : 'drop'])
       chainCache.set(ruleIndexes.join(), name)
       return name
     }
@@ -38,7 +41,9 @@ export function policyRules(table: NftTable, firewall: Firewall): string | undef
     const [address, port] = splitHostPort(at)
     if ((transport !== 'TCP' && transport !== 'UDP') || !isAddress(address) || port === '') return []
     const rules =
-      endpoints.length === 0 ? [] : [...egressRules(transport, endpoints), ...serviceIngressRules(table, firewall, transport, endpoints)]
+      endpoints.length === 0
+        ? []
+        : [...egressRules(transport, endpoints), ...serviceIngressRules(table, firewall, transport, endpoints)]
     const verdict = rules.length === 0 ? 'accept' : `goto ${table.chain('service', [...rules, 'accept'])}`
     return [`${address} . ${transport.toLowerCase()} . ${port} : ${verdict}`]
   })
@@ -65,9 +70,14 @@ function serviceEgressRules(table: NftTable, firewall: Firewall, pods: readonly 
   const groups = [...groupsByRules.values()]
   const isolated = groups.length === 0 ? undefined : table.set(groups.flatMap(({ addresses }) => addresses))
   return (transport: Transport, endpoints: readonly SocketAddress[]): string[] => {
-    const allowedGroups = groups.filter(({ out }) => endpoints.some(to => isAllowed(firewall, out, transport, to.address, to.port)))
+    const allowedGroups = groups.filter(({ out }) =>
+      endpoints.some(to => isAllowed(firewall, out, transport, to.address, to.port))
+    )
     if (allowedGroups.length === groups.length) return []
-    const allowed = [...allowedGroups.flatMap(({ addresses }) => addresses), ...endpoints.map(({ address }) => address).filter(isAddress)]
+    const allowed = [
+      ...allowedGroups.flatMap(({ addresses }) => addresses),
+      ...endpoints.map(({ address }) => address).filter(isAddress)
+    ]
     return [`ip saddr ${isolated} ${allowed.length === 0 ? '' : `ip saddr != ${table.set(allowed)} `}drop`]
   }
 }
@@ -82,8 +92,13 @@ function serviceIngressRules(
   if (endpoints.some(({ address }) => pods[address]?.into === undefined)) return []
   const hasPort = (index: number, port: number): boolean =>
     gates[index]?.ports?.some(span => span.transport === transport && span.first <= port && port <= span.last) ?? true
-  const ruleIndexes = new Set(endpoints.flatMap(({ address, port }) => (pods[address]?.into ?? []).filter(index => hasPort(index, port))))
-  const rules = [{ peers: endpoints.map(({ address }) => address) }, ...[...ruleIndexes].map(index => gates[index] ?? {})]
+  const ruleIndexes = new Set(
+    endpoints.flatMap(({ address, port }) => (pods[address]?.into ?? []).filter(index => hasPort(index, port)))
+  )
+  const rules = [
+    { peers: endpoints.map(({ address }) => address) },
+    ...[...ruleIndexes].map(index => gates[index] ?? {})
+  ]
   return [...rules.flatMap(rule => peersOf(table, rule, 'saddr')).map(match => `${match}accept`), 'drop']
 }
 

@@ -21,7 +21,10 @@ export interface NetworkRanges {
 }
 
 export const podLinkPattern = '"pod*"'
-/** The device of packet-fault-tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and from it. */
+/**
+ * The device of packet-fault-tunnel.ts. Its name begins like that of a pod's link, so packets are forwarded to it and
+ * from it.
+ */
 export const tunnelLink = 'podtunnel'
 /** Marks connections that the cluster's own process opened, and their replies. */
 export const ownMark = 1
@@ -29,9 +32,13 @@ const podTable = 20
 /** A packet with this mark is routed to `lo`, and dropped there. By then, connection tracking has recorded it. */
 export const lostMark = 0x20000
 const lostTable = 31
-/** The tunnel's cost is per packet, so large packets keep a delayed link fast. With its headers, one must fit into a UDP datagram. */
+/**
+ * The tunnel's cost is per packet, so large packets keep a delayed link fast. With its headers, one must fit into a UDP
+ * datagram.
+ */
 const mtuBytes = 65_000
-// With the same MAC address at both ends, a veth pair needs no ARP. The ARP table is small, and the whole machine shares it.
+// With the same MAC address at both ends, a veth pair needs no ARP. The ARP table is small, and the whole machine
+// shares it.
 export const linkOptions = `address ee:ee:ee:ee:ee:ee arp off mtu ${mtuBytes}`
 const linkLocal = '169.254.0.0/16' // Cloud metadata services serve the machine's credentials in this range.
 
@@ -42,7 +49,8 @@ export const clusterSysctls: Readonly<Record<string, string>> = {
   'ipv4/conf/all/rp_filter': '1',
   'ipv4/conf/default/rp_filter': '1',
   'ipv4/icmp_ratemask': '0', // Disable ICMP rate limiting, so that every rejected connection gets an error.
-  // This range is below the ephemeral ports of pods, so the fabric and a pod never use the same port on the pod's address.
+  // This range is below the ephemeral ports of pods, so the fabric and a pod never use the same port on the pod's
+  // address.
   'ipv4/ip_local_port_range': '12000 29999',
   'ipv6/conf/default/disable_ipv6': '1'
 }
@@ -111,7 +119,9 @@ export function clusterRules({ routed, loopback, uplink }: NetworkRanges): strin
 export interface PodLink {
   readonly address: string
   readonly nodeAddress: string
-  /** An ID of up to 12 characters. It is unique among all links in the cluster, including those that are being removed. */
+  /**
+   * An ID of up to 12 characters. It is unique among all links in the cluster, including those that are being removed.
+   */
   readonly id: string
 }
 
@@ -129,9 +139,12 @@ export const podLink = ({ address, nodeAddress, id }: PodLink, pid: number, grou
  * Removes only the pod's route, which stops its traffic. Deleting the link would wait for every CPU, and it disappears
  * with the pod's namespace anyway.
  */
-export const podUnlink = ({ address, id }: PodLink): string => lines(`route del ${address} dev pod${id} table ${podTable}`)
+export const podUnlink = ({ address, id }: PodLink): string =>
+  lines(`route del ${address} dev pod${id} table ${podTable}`)
 
-/** Returns the commands to run in the pod's namespace. That namespace needs `route_localnet` for the `loopback` ranges. */
+/**
+ * Returns the commands to run in the pod's namespace. That namespace needs `route_localnet` for the `loopback` ranges.
+ */
 export function podRoutes({ address, nodeAddress }: PodLink, loopback: readonly string[]): string {
   const nextHop = `via ${nodeAddress} dev eth0 onlink src ${address}`
   return lines(

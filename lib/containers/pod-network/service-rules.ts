@@ -74,8 +74,8 @@ table ${serviceTable} {
 }
 
 /**
- * A UDP flow keeps its endpoint for as long as it sends. Upstream deletes the conntrack entries of a removed endpoint, which needs netlink.
- * Here the Service moves to a new conntrack zone instead, where each flow chooses again.
+ * A UDP flow keeps its endpoint for as long as it sends. Upstream deletes the conntrack entries of a removed endpoint,
+ * which needs netlink. Here the Service moves to a new conntrack zone instead, where each flow chooses again.
  */
 export function losesUdpEndpoint(before: readonly NatRule[], after: readonly NatRule[]): boolean {
   const targetsOf = (rules: readonly NatRule[]): string[] =>
@@ -100,15 +100,16 @@ export function serviceObjects(nodeAddress: string, rules: readonly NatRule[], z
       if (ip === undefined || target === undefined) continue
       const key = `${side === 'inside' ? `${subnet} . ` : ''}${ip} . ${transport.toLowerCase()} . ${port}`
       addElement(objects, `services-${side}`, key, serviceChain(objects, rule, target))
-      if (transport === 'UDP') addElement(objects, `zones-${side}`, key, addChain(objects, 'zone', '', [`ct original zone set ${zone}`]))
+      if (transport === 'UDP')
+        addElement(objects, `zones-${side}`, key, addChain(objects, 'zone', '', [`ct original zone set ${zone}`]))
     }
   }
   return objects
 }
 
 /**
- * Commands that turn one table into another. Each element is replaced by a single command, after its chains exist, so the commands can be
- * split into several transactions.
+ * Commands that turn one table into another. Each element is replaced by a single command, after its chains exist, so
+ * the commands can be split into several transactions.
  */
 export function serviceCommands(before: NftObjects, after: NftObjects): string[] {
   const changed = [...after].flatMap(([key, { add }]) => {
@@ -157,7 +158,8 @@ function balancingRules(
   ]
 }
 
-const nameOf = (kind: string, content: string): string => `${kind}-${hexOf(sha256(new TextEncoder().encode(content))).slice(0, 16)}`
+const nameOf = (kind: string, content: string): string =>
+  `${kind}-${hexOf(sha256(new TextEncoder().encode(content))).slice(0, 16)}`
 
 /** Adds a chain and returns its name. Chains with the same rules and `owner` are shared. */
 function addChain(objects: Objects, kind: string, owner: string, rules: readonly string[]): string {
@@ -171,14 +173,20 @@ function addChain(objects: Objects, kind: string, owner: string, rules: readonly
 function addAffinity(objects: Objects, endpoint: string, affinityMs: number): string {
   const name = nameOf('affinity', `${endpoint} ${affinityMs}`)
   const definition = `type ipv4_addr; flags dynamic,timeout; timeout ${Math.ceil(affinityMs / 1000)}s; size ${affinityClientsMax};`
-  objects.set(name, { add: `add set ${serviceTable} ${name} { ${definition} }`, remove: `delete set ${serviceTable} ${name}` })
+  objects.set(name, {
+    add: `add set ${serviceTable} ${name} { ${definition} }`,
+    remove: `delete set ${serviceTable} ${name}`
+  })
   return name
 }
 
 function addElement(objects: Objects, map: string, key: string, chain: string): void {
   const element = `element ${serviceTable} ${map}`
   if (!objects.has(`${map} ${key}`))
-    objects.set(`${map} ${key}`, { add: `add ${element} { ${key} : goto ${chain} }`, remove: `delete ${element} { ${key} }` })
+    objects.set(`${map} ${key}`, {
+      add: `add ${element} { ${key} : goto ${chain} }`,
+      remove: `delete ${element} { ${key} }`
+    })
 }
 
 export interface RecentConnection {

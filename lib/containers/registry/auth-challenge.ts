@@ -8,7 +8,9 @@ export interface AuthChallenge {
 
 export function parseChallenges(header: string): readonly AuthChallenge[] {
   const challenges: AuthChallenge[] = []
-  for (const [, name = '', quoted, plain] of header.matchAll(/([\w-]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g)) {
+  for (const [, name = '', quoted, plain] of header.matchAll(
+    /([\w-]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,]*)))?/g
+  )) {
     const value = quoted?.replace(/\\(.)/g, '$1') ?? plain
     if (value === undefined) challenges.push({ scheme: name.toLowerCase(), parameters: new Map() })
     else challenges.at(-1)?.parameters.set(name.toLowerCase(), value)

@@ -33,10 +33,14 @@ export function loginFor(text: string, registry: string): RegistryLogin {
   const server = host === 'docker.io' ? hubServer : registry
   const entryIn = (section: string): unknown => {
     const entries = entriesOf(config[section])
-    return (entries.find(([key]) => key === server) ?? entries.find(([key]) => parseRegistryKey(key).host === host))?.[1]
+    return (entries.find(([key]) => key === server) ??
+      entries.find(([key]) => parseRegistryKey(key).host === host))?.[1]
   }
   const name = entryIn('credhelpers') ?? config.credsstore
-  return { helper: typeof name === 'string' && name !== '' ? { name, server } : undefined, credentials: credentialsOf(entryIn('auths')) }
+  return {
+    helper: typeof name === 'string' && name !== '' ? { name, server } : undefined,
+    credentials: credentialsOf(entryIn('auths'))
+  }
 }
 
 /**
@@ -50,10 +54,13 @@ export function credentialsForImage(secrets: readonly string[], image: string): 
   const [registry, path] = splitRepository(repository)
   return secrets
     .flatMap(entriesIn)
-    .filter(({ location }) => matchesHost(location.host, parseRegistryKey(registry).host) && path.startsWith(location.path))
+    .filter(
+      ({ location }) => matchesHost(location.host, parseRegistryKey(registry).host) && path.startsWith(location.path)
+    )
     .sort(
       (one, other) =>
-        other.location.path.length - one.location.path.length || +one.location.host.includes('*') - +other.location.host.includes('*')
+        other.location.path.length - one.location.path.length ||
+        +one.location.host.includes('*') - +other.location.host.includes('*')
     )
     .flatMap(({ credentials }) => credentials ?? [])
 }
@@ -70,7 +77,8 @@ function entriesIn(secret: string) {
   }
 }
 
-const entriesOf = (section: unknown): [string, unknown][] => (typeof section === 'object' ? Object.entries(section ?? {}) : [])
+const entriesOf = (section: unknown): [string, unknown][] =>
+  typeof section === 'object' ? Object.entries(section ?? {}) : []
 
 function parseRegistryKey(key: string): { readonly host: string; readonly path: string } {
   const [, written = '', path = ''] = /^(?:https?:\/\/)?([^/]*)(?:\/v[12](?=\/|$))?\/?(.*)$/s.exec(key.trim()) ?? []
@@ -91,10 +99,16 @@ function matchesHost(pattern: string, registry: string): boolean {
 
 function credentialsOf(entry: unknown): RegistryCredentials | undefined {
   const fields = lowerCaseFields(entry)
-  const text = (name: string): string | undefined => (typeof fields[name] === 'string' && fields[name] !== '' ? fields[name] : undefined)
+  const text = (name: string): string | undefined =>
+    typeof fields[name] === 'string' && fields[name] !== '' ? fields[name] : undefined
   const auth = text('auth')?.replace(/\s/g, '')
   const pair = auth === undefined ? [text('username'), text('password')] : decodeAuth(auth)
-  const found = { username: pair[0], password: pair[1], identityToken: text('identitytoken'), registryToken: text('registrytoken') }
+  const found = {
+    username: pair[0],
+    password: pair[1],
+    identityToken: text('identitytoken'),
+    registryToken: text('registrytoken')
+  }
   const present = Object.entries(found).filter(([, value]) => value !== undefined)
   return present.length > 0 ? Object.fromEntries(present) : undefined
 }

@@ -14,4 +14,11 @@ export {
   parseManifest
 } from './manifest.js'
 export { checkPlatform, isAttestation, platformOf, selectManifest } from './platform.js'
-export { formatImage, type ImageReference, invalidImageNameMessage, parseImage, splitRepository, standInDigest } from './reference.js'
+export {
+  formatImage,
+  type ImageReference,
+  invalidImageNameMessage,
+  parseImage,
+  splitRepository,
+  standInDigest
+} from './reference.js'

@@ -17,7 +17,9 @@ export interface ImageConfig {
   readonly volumes: readonly string[]
 }
 
-/** An OCI content descriptor. Its `urls` field is dropped, because it would let an image make the host fetch any URL. */
+/**
+ * An OCI content descriptor. Its `urls` field is dropped, because it would let an image make the host fetch any URL.
+ */
 export interface Descriptor {
   readonly mediaType: string
   readonly digest: string
@@ -41,7 +43,8 @@ export const manifestTypes: readonly string[] = [
   'application/vnd.docker.distribution.manifest.v2+json'
 ]
 /** Old registries label a configuration as `application/octet-stream`. */
-const configType = /^application\/(vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/
+const configType =
+  /^application\/(vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/
 const layerType = /^application\/vnd\.(oci\.image\.layer|docker\.image\.rootfs)\.[\w.]*tar([.+](gzip|zstd))?$/
 
 export const isDigest = (text: unknown): text is string =>
@@ -53,16 +56,24 @@ export const isDigest = (text: unknown): text is string =>
  */
 export function parseManifest(text: string): Manifest {
   const { schemaversion, manifests, config, layers } = lowerCaseFields(parseJsonObject(text, 'the manifest'))
-  if (schemaversion === 1) throw new Error('Docker schema 1 manifests are no longer supported: build and push the image again')
+  if (schemaversion === 1)
+    throw new Error('Docker schema 1 manifests are no longer supported: build and push the image again')
   // A document that is both an index and a manifest would give two images the same digest (CVE-2021-41190).
-  if (schemaversion !== 2 || Array.isArray(manifests) === (config != null)) throw new Error('the manifest is neither an index nor an image')
+  if (schemaversion !== 2 || Array.isArray(manifests) === (config != null))
+    throw new Error('the manifest is neither an index nor an image')
   if (Array.isArray(manifests))
-    return { kind: 'index', manifests: manifests.filter(entry => manifestTypes.includes(entry?.mediaType)).map(parseDescriptor) }
+    return {
+      kind: 'index',
+      manifests: manifests.filter(entry => manifestTypes.includes(entry?.mediaType)).map(parseDescriptor)
+    }
   const image = { config: parseDescriptor(config), layers: listOf(layers).map(parseDescriptor) }
-  const unsupported = configType.test(image.config.mediaType) ? image.layers.find(entry => !layerType.test(entry.mediaType)) : image.config
+  const unsupported = configType.test(image.config.mediaType)
+    ? image.layers.find(entry => !layerType.test(entry.mediaType))
+    : image.config
   if (unsupported !== undefined)
     throw new Error(`it is not a runnable image: it contains the media type ${JSON.stringify(unsupported.mediaType)}`)
-  if (image.config.size > configBytesMax) throw new Error(`its configuration is larger than ${configBytesMax >> 20} MiB`)
+  if (image.config.size > configBytesMax)
+    throw new Error(`its configuration is larger than ${configBytesMax >> 20} MiB`)
   return { kind: 'image', ...image }
 }
 
@@ -91,7 +102,8 @@ export function parseImageConfig(
 function parseDescriptor(value: unknown): Descriptor {
   const { mediatype, digest, size, platform, annotations } = lowerCaseFields(value)
   if (!isDigest(digest)) throw new Error('a descriptor has no SHA-256 or SHA-512 digest')
-  if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) throw new Error(`the descriptor of ${digest} has no size`)
+  if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0)
+    throw new Error(`the descriptor of ${digest} has no size`)
   return {
     mediaType: textOf(mediatype).slice(0, 255),
     digest,
@@ -121,14 +133,18 @@ export function parseJsonObject(text: string, description: string): Record<strin
 
 /** Returns an object's fields with lower-case names, because Go matches JSON fields case-insensitively. */
 export const lowerCaseFields = (value: unknown): Record<string, unknown> =>
-  Object.fromEntries(Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field]))
+  Object.fromEntries(
+    Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field])
+  )
 
 function listOf(value: unknown): readonly unknown[] {
-  if (value != null && !Array.isArray(value)) throw new Error('the image metadata has a field that must be a list but is not')
+  if (value != null && !Array.isArray(value))
+    throw new Error('the image metadata has a field that must be a list but is not')
   return value ?? []
 }
 
 function textOf(value: unknown): string {
-  if (value != null && typeof value !== 'string') throw new Error('the image metadata has a field that must be a string but is not')
+  if (value != null && typeof value !== 'string')
+    throw new Error('the image metadata has a field that must be a string but is not')
   return value ?? ''
 }

@@ -21,14 +21,17 @@ export const withheldCapabilities = (hostNetwork: boolean): readonly string[] =>
 
 /** containerd masks the same paths. */
 export const maskedPaths = [
-  ...'acpi asound interrupts kcore keys latency_stats timer_list timer_stats sched_debug scsi'.split(' ').map(name => `/proc/${name}`),
+  ...'acpi asound interrupts kcore keys latency_stats timer_list timer_stats sched_debug scsi'
+    .split(' ')
+    .map(name => `/proc/${name}`),
   '/sys/firmware',
   '/sys/devices/virtual/powercap'
 ]
 export const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger']
 
 /** A volume at one of these paths would replace files that runc needs for masking. */
-export const isReservedPath = (path: string): boolean => /^\/(?:$|proc(?:\/|$)|sys$|dev$|dev\/(?:null|console|ptmx|pts)(?:\/|$))/.test(path)
+export const isReservedPath = (path: string): boolean =>
+  /^\/(?:$|proc(?:\/|$)|sys$|dev$|dev\/(?:null|console|ptmx|pts)(?:\/|$))/.test(path)
 
 /**
  * In runc before 1.2.8 and 1.3.3, a container can win a race that makes runc write to /proc/sys, which succeeds if it
@@ -53,12 +56,16 @@ const alwaysBlockedSyscalls = splitNames(
 const runtimeDefaultBlockedSyscalls = splitNames(
   'unshare userfaultfd kcmp pidfd_getfd process_madvise migrate_pages move_pages fanotify_init uselib ustat sysfs'
 )
-const ownershipSyscalls = splitNames('setuid setgid setreuid setregid setresuid setresgid setgroups chown fchown lchown fchownat')
+const ownershipSyscalls = splitNames(
+  'setuid setgid setreuid setregid setresuid setresgid setgroups chown fchown lchown fchownat'
+)
 
 const [cloneNewUser, afVsock, eperm, enosys] = [0x1000_0000, 40, 1, 38]
 
 const returnErrno = (names: readonly string[], errnoRet: number) => ({ names, action: 'SCMP_ACT_ERRNO', errnoRet })
-const firstArgument = (mask: number, value: number) => ({ args: [{ index: 0, op: 'SCMP_CMP_MASKED_EQ', value: mask, valueTwo: value }] })
+const firstArgument = (mask: number, value: number) => ({
+  args: [{ index: 0, op: 'SCMP_CMP_MASKED_EQ', value: mask, valueTwo: value }]
+})
 
 /**
  * Builds `linux.seccomp`. If the namespace has only one ID (`hasOneId`), calls that change users or owners succeed
@@ -69,8 +76,12 @@ export function buildSeccompProfile(isRuntimeDefault: boolean, hasOneId: boolean
     defaultAction: 'SCMP_ACT_ALLOW',
     syscalls: [
       returnErrno([...alwaysBlockedSyscalls, ...(isRuntimeDefault ? runtimeDefaultBlockedSyscalls : [])], eperm),
-      { ...returnErrno(isRuntimeDefault ? ['clone'] : ['clone', 'unshare'], eperm), ...firstArgument(cloneNewUser, cloneNewUser) },
-      returnErrno(['clone3'], enosys), // A seccomp filter cannot read the flags of clone3. ENOSYS makes programs fall back to clone.
+      {
+        ...returnErrno(isRuntimeDefault ? ['clone'] : ['clone', 'unshare'], eperm),
+        ...firstArgument(cloneNewUser, cloneNewUser)
+      },
+      // A seccomp filter cannot read the flags of clone3. ENOSYS makes programs fall back to clone.
+      returnErrno(['clone3'], enosys),
       { ...returnErrno(['socket'], eperm), ...firstArgument(0xffff_ffff, afVsock) },
       ...(hasOneId ? [returnErrno(ownershipSyscalls, 0)] : [])
     ]

@@ -42,7 +42,14 @@ import {
   reportedConfig,
   withTerminationMessage
 } from '../runtime/index.js'
-import { execInteractive, execToCompletion, forwardClientInput, portTimeoutMs, sendToClient, windowItems } from './exec-streams.js'
+import {
+  execInteractive,
+  execToCompletion,
+  forwardClientInput,
+  portTimeoutMs,
+  sendToClient,
+  windowItems
+} from './exec-streams.js'
 import type { ProcessOutput, RuncProtocol } from './protocol.js'
 
 export interface RuncContainerArgs {
@@ -67,8 +74,14 @@ export class RuncContainer {
   readonly #ctx: Context<LimitedContainer>
   readonly #args: RuncContainerArgs
   readonly #log = new LogBuffer()
-  readonly #partialCharacters: Record<'stdout' | 'stderr', Uint8Array> = { stdout: new Uint8Array(), stderr: new Uint8Array() }
-  readonly #attached = new Map<Sink<SessionResult>, { readonly session: ContainerSession; readonly stopListening: () => void }>()
+  readonly #partialCharacters: Record<'stdout' | 'stderr', Uint8Array> = {
+    stdout: new Uint8Array(),
+    stderr: new Uint8Array()
+  }
+  readonly #attached = new Map<
+    Sink<SessionResult>,
+    { readonly session: ContainerSession; readonly stopListening: () => void }
+  >()
   #readers: LogStream[] = []
   #report: ContainerReport
   #crashCode: number | undefined
@@ -104,7 +117,11 @@ export class RuncContainer {
       if (batch.kind !== 'items') break
       for (const item of batch.items) {
         if ('bytes' in item) yield* this.#handleOutput(item)
-        else return this.#finish({ exitCode: item.exitCode, ...(item.reason && { reason: item.reason }) }, item.terminationMessage)
+        else
+          return this.#finish(
+            { exitCode: item.exitCode, ...(item.reason && { reason: item.reason }) },
+            item.terminationMessage
+          )
       }
     }
     this.stop('SIGKILL')
@@ -125,7 +142,8 @@ export class RuncContainer {
     const ctx = this.#ctx
     const { config, runtime } = this.#args
     const exit = this.#crashCode === undefined ? observed : { exitCode: this.#crashCode }
-    if (exit !== observed) this.#log.append('stderr', `exit ${exit.exitCode}: a fault of \`kabuki chaos\` is in force\n`, ctx.clusterMs)
+    if (exit !== observed)
+      this.#log.append('stderr', `exit ${exit.exitCode}: a fault of \`kabuki chaos\` is in force\n`, ctx.clusterMs)
     this.#log.finish(ctx.clusterMs)
     const finalExit = withTerminationMessage({ atMs: ctx.clusterMs, ...exit }, config, terminationMessage, this.#log)
     this.#report = { ...this.#report, phase: 'exited', exit: finalExit }
@@ -162,8 +180,14 @@ export class RuncContainer {
     return this.#notRunning() ?? execToCompletion(this.#ctx, this.#args.port, this.#execNames(), command)
   }
 
-  converse(session: ContainerSession, stream: () => Sink<SessionResult>): Sink<SessionResult> | Flow<Rejection | undefined> | Rejection {
-    return this.#notRunning() ?? (session.argv === undefined ? this.#attach(session, stream) : this.#execInteractive(session, stream))
+  converse(
+    session: ContainerSession,
+    stream: () => Sink<SessionResult>
+  ): Sink<SessionResult> | Flow<Rejection | undefined> | Rejection {
+    return (
+      this.#notRunning() ??
+      (session.argv === undefined ? this.#attach(session, stream) : this.#execInteractive(session, stream))
+    )
   }
 
   *#execInteractive(session: ContainerSession, stream: () => Sink<SessionResult>): Flow<Rejection | undefined> {

@@ -57,7 +57,8 @@ export function* execToCompletion(
       if (batch.kind !== 'items') break
       for (const item of batch.items) {
         if ('exitCode' in item) return result(item.exitCode, false)
-        if (remainingBytes[item.stream] > 0) written[item.stream].push(item.bytes.subarray(0, remainingBytes[item.stream]))
+        if (remainingBytes[item.stream] > 0)
+          written[item.stream].push(item.bytes.subarray(0, remainingBytes[item.stream]))
         remainingBytes[item.stream] -= item.bytes.length
       }
     }
@@ -68,7 +69,12 @@ export function* execToCompletion(
 }
 
 /** Runs an interactive command, and kills it if the client disconnects. */
-export function* execInteractive(ctx: AnyContext, port: Port, ids: ExecIds, session: ContainerSession): Flow<SessionResult | Rejection> {
+export function* execInteractive(
+  ctx: AnyContext,
+  port: Port,
+  ids: ExecIds,
+  session: ContainerSession
+): Flow<SessionResult | Rejection> {
   const { id } = ids
   const command = { ...ids, argv: session.argv ?? [], tty: session.tty, stdin: session.stdin }
   const opened: Outcome<Source<ProcessOutput>> = yield* open(port, portTimeoutMs, 'exec', command, windowItems)
@@ -83,7 +89,9 @@ export function* execInteractive(ctx: AnyContext, port: Port, ids: ExecIds, sess
     for (;;) {
       const batch = yield* opened.value.next()
       if (batch.kind !== 'items')
-        return batch.kind === 'failed' ? propagateFailure(batch.error) : reject('failed', 'the command has no exit code')
+        return batch.kind === 'failed'
+          ? propagateFailure(batch.error)
+          : reject('failed', 'the command has no exit code')
       for (const item of batch.items) {
         if ('exitCode' in item) return { code: item.exitCode }
         yield* sendToClient(session, item, sessionMsMax)
@@ -106,7 +114,8 @@ export function* forwardClientInput(
     const next = yield* ask(session.with.port, sessionMsMax, 'hear', { id: session.with.id })
     if (!next.ok || next.value.kind === 'gone') return onEvent('gone')
     const input = next.value
-    if (input.kind === 'resize') yield* ask(port, portTimeoutMs, 'resizeTerminal', { id, columns: input.columns, rows: input.rows })
+    if (input.kind === 'resize')
+      yield* ask(port, portTimeoutMs, 'resizeTerminal', { id, columns: input.columns, rows: input.rows })
     else if (!session.stdin) continue
     else if (input.kind === 'end') onEvent('end')
     else yield* ask(port, sessionMsMax, 'write', { id, bytes: input.bytes })
@@ -119,5 +128,7 @@ export function* sendToClient(
   { stream, bytes }: Extract<ProcessOutput, { bytes: unknown }>,
   timeoutMs: number
 ): Flow<boolean> {
-  return !session[stream] || (yield* ask(session.with.port, timeoutMs, 'say', { id: session.with.id, stream, bytes })).ok
+  return (
+    !session[stream] || (yield* ask(session.with.port, timeoutMs, 'say', { id: session.with.id, stream, bytes })).ok
+  )
 }

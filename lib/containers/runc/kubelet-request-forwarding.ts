@@ -36,7 +36,12 @@ export function* relayImagePull(
   openSink: () => Sink<PullProgress | ImageStatus>
 ): Flow<Rejection | undefined> {
   const sink = openSink()
-  const opened: Outcome<Source<PullProgress | ImageStatus>> = yield* open(ctx.port(runcPort), portTimeoutMs, 'pullImage', pull)
+  const opened: Outcome<Source<PullProgress | ImageStatus>> = yield* open(
+    ctx.port(runcPort),
+    portTimeoutMs,
+    'pullImage',
+    pull
+  )
   if (!opened.ok) return propagateFailure(opened.error)
   try {
     for (;;) {

@@ -43,12 +43,20 @@ export class RuncContainers {
   }
 
   /** Spawns a container's actor. The reply is deferred until the container starts, fails or is removed. */
-  start(config: ContainerConfig, defer: () => DeferredReply<ContainerReport>): DeferredReply<ContainerReport> | Rejection {
+  start(
+    config: ContainerConfig,
+    defer: () => DeferredReply<ContainerReport>
+  ): DeferredReply<ContainerReport> | Rejection {
     const reports = this.#reportsByAddress
     const address = containerAddress(this.#machine, config.id)
     if (reports.has(address)) return reject('exists', `container ${config.id}`)
     if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
-    reports.set(address, { config: reportedConfig(config), phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] })
+    reports.set(address, {
+      config: reportedConfig(config),
+      phase: 'running',
+      startedAtMs: this.#ctx.clusterMs,
+      notes: []
+    })
     this.#spawn(address, { config, port: this.#ctx.port(runcPort), runtime: this.#ctx.self })
     const reply = defer()
     this.#pendingStarts.set(address, reply)
@@ -86,7 +94,11 @@ export class RuncContainers {
     const report = this.#reportsByAddress.get(address)
     if (report === undefined || report.phase === 'exited') return
     // The container's actor crashed, so it can neither end the process nor report the exit to the kubelet.
-    const exited: ContainerReport = { ...report, phase: 'exited', exit: { atMs: this.#ctx.clusterMs, exitCode: 137, message: reason } }
+    const exited: ContainerReport = {
+      ...report,
+      phase: 'exited',
+      exit: { atMs: this.#ctx.clusterMs, exitCode: 137, message: reason }
+    }
     this.#ctx.tell(this.#ctx.port(runcPort), 'remove', { id: report.config.id })
     this.handleReport(exited)
     this.#ctx.tell(`${this.#machine}/kubelet` as Ref<ContainerEvents>, 'containerExited', exited)

@@ -1,4 +1,5 @@
-// Builds the config.json of a container's bundle (OCI runtime specification 1.0.2), as containerd does from a CRI configuration.
+// Builds the config.json of a container's bundle (OCI runtime specification 1.0.2), as containerd does from a CRI
+// configuration.
 
 import type { ContainerConfig, RuntimeEvent, SandboxConfig } from '../../kubernetes/kubelet/index.js'
 import type { ImageConfig } from '../registry/index.js'
@@ -60,10 +61,13 @@ const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const pingGroupMax = 2 ** 31 - 1
 
 /** Returns the spec, with Events for any settings that it ignores, or an error message if the container cannot run. */
-export function buildOciSpec(inputs: SpecInputs): { readonly spec: OciSpec; readonly events: readonly RuntimeEvent[] } | string {
+export function buildOciSpec(
+  inputs: SpecInputs
+): { readonly spec: OciSpec; readonly events: readonly RuntimeEvent[] } | string {
   const { config, ids, namespaces, cgroupsPath } = inputs
   const process = processOf(inputs)
-  const problem = process.args.length === 0 ? 'failed to generate spec: no command specified' : findUnsupportedSetting(inputs)
+  const problem =
+    process.args.length === 0 ? 'failed to generate spec: no command specified' : findUnsupportedSetting(inputs)
   if (problem !== undefined) return problem
   const linux = {
     namespaces: [
@@ -89,12 +93,22 @@ export function execProcessOf(main: OciProcess, args: readonly string[], termina
 
 function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInputs): OciProcess {
   const { command = [], args = [], tty = false } = config
-  const fromImage = image.env.filter(entry => entry.includes('=')).map(entry => entry.split(/=(.*)/s, 2) as [string, string])
-  const env = new Map([['PATH', defaultPath], ...(tty ? [['TERM', 'xterm'] as const] : []), ...fromImage, ...Object.entries(config.env)])
+  const fromImage = image.env
+    .filter(entry => entry.includes('='))
+    .map(entry => entry.split(/=(.*)/s, 2) as [string, string])
+  const env = new Map([
+    ['PATH', defaultPath],
+    ...(tty ? [['TERM', 'xterm'] as const] : []),
+    ...fromImage,
+    ...Object.entries(config.env)
+  ])
   const entrypoint = image.entrypoint.length === 1 && image.entrypoint[0] === '' ? [] : image.entrypoint
-  // If the cluster has only one UID, a container that requested a non-root user runs as root instead, but without any capabilities.
+  // If the cluster has only one UID, a container that requested a non-root user runs as root instead, but without any
+  // capabilities.
   const requested = ids.uids === 1 && user.uid !== 0 ? [] : (config.privileges?.capabilities ?? [])
-  const capabilities = requested.filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name)).map(name => `CAP_${name}`)
+  const capabilities = requested
+    .filter(name => !withheldCapabilities(sandbox.hostNetwork).includes(name))
+    .map(name => `CAP_${name}`)
   const cwd = config.cwd || image.workingDir
   return {
     terminal: tty,
@@ -109,21 +123,27 @@ function processOf({ config, image, user, ids, sandbox, oomScoreMin }: SpecInput
 }
 
 function findUnsupportedSetting({ config, user, ids }: SpecInputs): string | undefined {
-  if (config.privileges?.localProfile !== undefined) return 'seccomp profiles of type Localhost are not supported: use RuntimeDefault'
+  if (config.privileges?.localProfile !== undefined)
+    return 'seccomp profiles of type Localhost are not supported: use RuntimeDefault'
   if (ids.uids === 1) return undefined
   const group = user.groups.find(gid => gid >= ids.gids)
-  const [subject, file, count] = user.uid >= ids.uids ? [`user ${user.uid}`, 'subuid', ids.uids] : [`group ${group}`, 'subgid', ids.gids]
+  const [subject, file, count] =
+    user.uid >= ids.uids ? [`user ${user.uid}`, 'subuid', ids.uids] : [`group ${group}`, 'subgid', ids.gids]
   if (user.uid < ids.uids && group === undefined) return undefined
   return `${subject} does not exist in this cluster, whose ids end at ${count - 1}: choose a lower one, or widen your range in /etc/${file}`
 }
 
 function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeEvent[] {
   const events: RuntimeEvent[] = []
-  const withheld = withheldCapabilities(sandbox.hostNetwork).filter(name => config.privileges?.capabilities.includes(name))
+  const withheld = withheldCapabilities(sandbox.hostNetwork).filter(name =>
+    config.privileges?.capabilities.includes(name)
+  )
   const wantsFullAccess = config.isPrivileged === true || config.privileges?.isProcUnmasked === true
   if (withheld.length > 0 || wantsFullAccess) {
     const without = withheld.length > 0 ? ` runs without ${withheld.join(', ')}` : ''
-    const masked = wantsFullAccess ? ' cannot mount, has no devices of the host, and finds /proc and /sys masked and read-only' : ''
+    const masked = wantsFullAccess
+      ? ' cannot mount, has no devices of the host, and finds /proc and /sys masked and read-only'
+      : ''
     const message = `Container ${config.name}${[without, masked].filter(part => part !== '').join('. It')}`
     events.push({ type: 'Warning', reason: 'PrivilegesWithheld', message })
   }
@@ -138,14 +158,18 @@ function eventsOf({ config, user, ids, sandbox }: SpecInputs): readonly RuntimeE
 
 /** As in containerd 2, any user may listen on any port and use ping. */
 function sysctlsOf({ sandbox, ids }: SpecInputs): Readonly<Record<string, string>> {
-  const defaults = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': `0 ${Math.min(ids.gids - 1, pingGroupMax)}` }
+  const defaults = {
+    'net.ipv4.ip_unprivileged_port_start': '0',
+    'net.ipv4.ping_group_range': `0 ${Math.min(ids.gids - 1, pingGroupMax)}`
+  }
   return {
     ...(!sandbox.hostNetwork && defaults),
     ...Object.fromEntries(sandbox.sysctls.map(({ name, value }) => [toDottedName(name), value]))
   }
 }
 
-const toDottedName = (name: string): string => (/^[^.]*\//.test(name) ? name.replace(/[./]/g, mark => (mark === '/' ? '.' : '/')) : name)
+const toDottedName = (name: string): string =>
+  /^[^.]*\//.test(name) ? name.replace(/[./]/g, mark => (mark === '/' ? '.' : '/')) : name
 
 function mountsOf({ imageVolumes, mounts, ids, cgroupsPath }: SpecInputs): readonly OciMount[] {
   const systemMount = (type: string, destination: string, options: string): OciMount => ({
@@ -157,13 +181,19 @@ function mountsOf({ imageVolumes, mounts, ids, cgroupsPath }: SpecInputs): reado
   const system = [
     systemMount('proc', '/proc', 'nosuid noexec nodev'),
     systemMount('tmpfs', '/dev', 'nosuid strictatime mode=755 size=65536k'),
-    systemMount('devpts', '/dev/pts', `nosuid noexec newinstance ptmxmode=0666 mode=0620${ids.gids > 5 ? ' gid=5' : ''}`),
+    systemMount(
+      'devpts',
+      '/dev/pts',
+      `nosuid noexec newinstance ptmxmode=0666 mode=0620${ids.gids > 5 ? ' gid=5' : ''}`
+    ),
     systemMount('mqueue', '/dev/mqueue', 'nosuid noexec nodev'),
     systemMount('sysfs', '/sys', 'nosuid noexec nodev ro'),
     ...(cgroupsPath === undefined ? [] : [systemMount('cgroup', '/sys/fs/cgroup', 'nosuid noexec nodev relatime ro')])
   ]
   const depth = ({ destination }: OciMount): number => destination.split('/').length
-  const podMounts = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort((a, b) => depth(a) - depth(b))
+  const podMounts = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort(
+    (a, b) => depth(a) - depth(b)
+  )
   // A symlink in a volume could redirect a mount to /dev or /proc. The system mounts come later, so they cover it.
   const isInSystem = ({ destination }: OciMount): boolean => /^\/(?:dev|sys)\//.test(destination)
   return [...imageVolumes, ...podMounts.filter(mount => !isInSystem(mount)), ...system, ...podMounts.filter(isInSystem)]

@@ -3,7 +3,13 @@
 // The actor `MACHINE/runc` owns the port, and its container actors also use it. Everything that the port started is
 // stopped when it closes.
 
-import type { ContainerConfig, ContainerExit, ContainerReport, ContainerResources, ObservedUsage } from '../../kubernetes/kubelet/index.js'
+import type {
+  ContainerConfig,
+  ContainerExit,
+  ContainerReport,
+  ContainerResources,
+  ObservedUsage
+} from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 import type { ImageService, SandboxService, VolumeService } from '../runtime/index.js'
 
@@ -11,9 +17,15 @@ export const runcPort: PortKind<RuncProtocol> = { name: 'runc' }
 
 /** A process is identified by its container's ID, or by the ID that was passed to `exec`. */
 export interface RuncProtocol extends SandboxService, ImageService, VolumeService {
-  /** Starts a container, and replies once its program is running or has failed to start. It can reject with `unfit` or `failed`. */
+  /**
+   * Starts a container, and replies once its program is running or has failed to start. It can reject with `unfit` or
+   * `failed`.
+   */
   start(config: ContainerConfig): ContainerStartResult
-  /** Streams all of a container's output, and then its exit. There is only one reader, and a slow reader blocks the container. */
+  /**
+   * Streams all of a container's output, and then its exit. There is only one reader, and a slow reader blocks the
+   * container.
+   */
   output(container: ProcessRef): Stream<ProcessOutput>
   /** Starts another process in a container. Closing the stream kills the process. */
   exec(command: RuncExecRequest): Stream<ProcessOutput>
@@ -21,7 +33,10 @@ export interface RuncProtocol extends SandboxService, ImageService, VolumeServic
   write(input: ProcessRef & { readonly bytes: Uint8Array }): void
   endInput(process: ProcessRef): void
   resizeTerminal(size: ProcessRef & TerminalSize): void
-  /** Sends a signal, which defaults to the container's stop signal. An `exec` process is killed regardless of the signal. */
+  /**
+   * Sends a signal, which defaults to the container's stop signal. An `exec` process is killed regardless of the
+   * signal.
+   */
   signal(signal: ProcessRef & { readonly name: string | undefined }): void
   resize(limits: ProcessRef & { readonly resources: ContainerResources }): void
   setPaused(state: ProcessRef & { readonly isPaused: boolean }): void

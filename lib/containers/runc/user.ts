@@ -25,12 +25,19 @@ export function resolveUser(runAs: ContainerConfig['runAs'], image: ImageUsers):
   const uid = isId(user) ? user : account?.[2]
   if (uid === undefined) return `unable to find user ${user}: no matching entries in passwd file`
   const groups = rowsOf(image.group)
-  const group = String(runAs.gid ?? ((runAs.uid === undefined && imageGroup) || (isId(account?.[3] ?? '') ? account?.[3] : 0)))
+  const group = String(
+    runAs.gid ?? ((runAs.uid === undefined && imageGroup) || (isId(account?.[3] ?? '') ? account?.[3] : 0))
+  )
   const gid = isId(group) ? group : groups.find(([name]) => name === group)?.[2]
   if (gid === undefined) return `unable to find group ${group}: no matching entries in group file`
-  const isMember = ([, , , members = '']: readonly string[]): boolean => members.split(',').includes(account?.[0] as string)
+  const isMember = ([, , , members = '']: readonly string[]): boolean =>
+    members.split(',').includes(account?.[0] as string)
   const memberships = runAs.isStrict === true ? [] : groups.filter(isMember).map(([, , id]) => Number(id))
-  return { uid: Number(uid), gid: Number(gid), groups: [...new Set([Number(gid), ...memberships, ...(runAs.groups ?? [])])] }
+  return {
+    uid: Number(uid),
+    gid: Number(gid),
+    groups: [...new Set([Number(gid), ...memberships, ...(runAs.groups ?? [])])]
+  }
 }
 
 const isId = (text: string): boolean => /^\d+$/.test(text)

@@ -18,7 +18,16 @@ import type {
   VolumeFile,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
-import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
+import {
+  ask,
+  type Context,
+  type Flow,
+  type Outcome,
+  open,
+  type Ref,
+  type Source,
+  sleep
+} from '../../runtime/actor/index.js'
 import { type PodOnDisk, podDiskPort } from './pod-directories-protocol.js'
 import { type ContainerService, containerAddress, type RunningContainer, type VolumeService } from './protocol.js'
 
@@ -111,7 +120,9 @@ export abstract class ActorRuntime {
 
   *prepareHostPath(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {
     const request = { volume, type, ...(mountAt !== undefined && { mountAt }) }
-    const provided = yield* this.askWithStartup<void>(() => ask(this.#options.actor, this.#startTimeoutMs, 'provide', request))
+    const provided = yield* this.askWithStartup<void>(() =>
+      ask(this.#options.actor, this.#startTimeoutMs, 'provide', request)
+    )
     return provided.ok ? undefined : provided.error.detail
   }
 
@@ -129,7 +140,10 @@ export abstract class ActorRuntime {
     this.#ctx.tell(this.#options.actor, 'forget', { name })
   }
 
-  /** Sends a request and retries while the runtime's actor is overloaded or unreachable. Starts the actor if it is not running. */
+  /**
+   * Sends a request and retries while the runtime's actor is overloaded or unreachable. Starts the actor if it is not
+   * running.
+   */
   protected *askWithStartup<T>(request: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
     for (let attempt = 1; ; attempt++) {
       const outcome = yield* request()
@@ -180,7 +194,8 @@ export abstract class ActorRuntime {
     this.#ctx.run(this.#refresh(volumes))
   }
 
-  // If the runtime's thread has died, no retry is needed, because its containers restart with the current volume contents.
+  // If the runtime's thread has died, no retry is needed, because its containers restart with the current volume
+  // contents.
   *#refresh(volumes: readonly VolumeFiles[]): Flow<void> {
     for (let attempt = 1; attempt <= refreshAttemptsMax; attempt++) {
       const outcome = yield* ask(this.#options.actor, refreshTimeoutMs, 'refresh', volumes)
@@ -191,7 +206,8 @@ export abstract class ActorRuntime {
 
   *exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>> {
     const timeoutMs = yield* this.#waitUntilResumed(id, command.timeoutMs)
-    if (timeoutMs <= 0) return { ok: true, value: { code: 137, stdout: new Uint8Array(), stderr: new Uint8Array(), timedOut: true } }
+    if (timeoutMs <= 0)
+      return { ok: true, value: { code: 137, stdout: new Uint8Array(), stderr: new Uint8Array(), timedOut: true } }
     return yield* ask(this.#address(id), timeoutMs + 1000, 'exec', { ...command, timeoutMs })
   }
 
@@ -213,13 +229,24 @@ export abstract class ActorRuntime {
 
   *runSession(id: string, session: ContainerSession): Flow<Outcome<SessionResult>> {
     if ((yield* this.#waitUntilResumed(id, resumeWaitMs)) <= 0)
-      return { ok: false, error: { code: 'paused', definite: true, detail: 'the container is paused: `kabuki chaos resume` resumes it' } }
-    const opened: Outcome<Source<SessionResult>> = yield* open(this.#address(id), this.#startTimeoutMs, 'converse', session)
+      return {
+        ok: false,
+        error: { code: 'paused', definite: true, detail: 'the container is paused: `kabuki chaos resume` resumes it' }
+      }
+    const opened: Outcome<Source<SessionResult>> = yield* open(
+      this.#address(id),
+      this.#startTimeoutMs,
+      'converse',
+      session
+    )
     if (!opened.ok) return opened
     try {
       const batch = yield* opened.value.next()
       if (batch.kind === 'items') return { ok: true, value: batch.items[0] as SessionResult }
-      return { ok: false, error: batch.kind === 'failed' ? batch.error : { code: 'down', definite: false, detail: 'the container ended' } }
+      return {
+        ok: false,
+        error: batch.kind === 'failed' ? batch.error : { code: 'down', definite: false, detail: 'the container ended' }
+      }
     } finally {
       opened.value.close()
     }

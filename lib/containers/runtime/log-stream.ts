@@ -1,4 +1,5 @@
-// Streams a container's log to one reader, applying the tail, since, timestamps, byte limit and follow options. It does no I/O.
+// Streams a container's log to one reader, applying the tail, since, timestamps, byte limit and follow options. It does
+// no I/O.
 
 import type { LogOptions } from '../../kubernetes/kubelet/index.js'
 import { formatMicroTime, parseTime } from '../../kubernetes/object/index.js'
@@ -22,8 +23,16 @@ export class LogStream {
     this.#options = options
     this.#bytesLeft = options.limitBytes ?? Number.POSITIVE_INFINITY
     const { sinceSeconds, sinceTime, tailLines } = options
-    const sinceMs = sinceSeconds !== undefined ? nowMs - sinceSeconds * 1000 : sinceTime === undefined ? undefined : parseTime(sinceTime)
-    this.#nextLine = log.findStart({ ...(tailLines === undefined ? {} : { tailLines }), ...(sinceMs === undefined ? {} : { sinceMs }) })
+    const sinceMs =
+      sinceSeconds !== undefined
+        ? nowMs - sinceSeconds * 1000
+        : sinceTime === undefined
+          ? undefined
+          : parseTime(sinceTime)
+    this.#nextLine = log.findStart({
+      ...(tailLines === undefined ? {} : { tailLines }),
+      ...(sinceMs === undefined ? {} : { sinceMs })
+    })
   }
 
   /**
@@ -51,7 +60,8 @@ export class LogStream {
     const { timestamps, asFile } = this.#options
     for (const { atMs, stream, text: line, whole } of lines) {
       // Timestamps have nine fractional digits, as in CRI logs. With `timestamps`, a line that was split gets only one.
-      if ((timestamps === true && !this.#isMidLine) || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
+      if ((timestamps === true && !this.#isMidLine) || asFile === true)
+        text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
       if (asFile === true) text += `${stream} ${whole ? 'F' : 'P'} `
       text += whole || asFile === true ? `${line}\n` : line
       this.#isMidLine = !whole

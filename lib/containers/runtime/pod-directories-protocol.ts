@@ -14,7 +14,9 @@ export interface PodDiskProtocol {
    */
   createLog(container: Pick<ContainerConfig, 'id' | 'name' | 'attempt'> & { readonly uid: string }): void
   appendLog(lines: readonly LogLine[]): void
-  /** Streams the log as it currently is on disk, without following it. Rejects with `not found` if there is no such log. */
+  /**
+   * Streams the log as it currently is on disk, without following it. Rejects with `not found` if there is no such log.
+   */
   readLog(log: { readonly id: string; readonly options: LogOptions }): Stream<Uint8Array>
   list(): readonly PodOnDisk[]
   removePod(pod: { readonly uid: string }): void
@@ -32,7 +34,11 @@ export class LogWriter {
   readonly #log: LogBuffer
   #next = 0
 
-  constructor(ctx: Pick<Context<unknown>, 'tell' | 'port'>, { id, name, attempt, pod }: ContainerConfig, log: LogBuffer) {
+  constructor(
+    ctx: Pick<Context<unknown>, 'tell' | 'port'>,
+    { id, name, attempt, pod }: ContainerConfig,
+    log: LogBuffer
+  ) {
     this.#ctx = ctx
     this.#log = log
     ctx.tell(ctx.port(podDiskPort), 'createLog', { id, name, attempt, uid: pod.uid })

@@ -33,9 +33,15 @@ export interface RuntimeProtocol extends SandboxService, ImageService, Container
 export interface SandboxService {
   /** Returns the version of the program that runs containers, such as `1.4.1`. */
   version(): string
-  /** Creates the pod's namespaces and network. If the sandbox exists or is being created, the reply describes that sandbox. */
+  /**
+   * Creates the pod's namespaces and network. If the sandbox exists or is being created, the reply describes that
+   * sandbox.
+   */
   runSandbox(config: SandboxConfig): SandboxReport
-  /** Kills the pod's remaining containers and releases its IP address and host ports. Logs are kept. An unknown UID is not an error. */
+  /**
+   * Kills the pod's remaining containers and releases its IP address and host ports. Logs are kept. An unknown UID is
+   * not an error.
+   */
   stopSandbox(pod: { readonly uid: string }): void
   /**
    * Stops the sandbox and removes its containers, their logs and the volumes whose names start with `UID/`. An unknown
@@ -49,7 +55,10 @@ export interface SandboxService {
 export interface ImageService {
   /** Returns null if the image is not on the node. No registry is contacted. */
   imageStatus(request: { readonly image: string }): ImageStatus | null
-  /** Pulls any missing content from the registry. The last item is the image's status. Closing the stream cancels the pull. */
+  /**
+   * Pulls any missing content from the registry. The last item is the image's status. Closing the stream cancels the
+   * pull.
+   */
   pullImage(pull: ImagePull): Stream<PullProgress | ImageStatus>
   /** The names of loaded images that nearly match this one. */
   similarImages(request: { readonly image: string }): readonly string[]
@@ -64,7 +73,9 @@ export interface ContainerService {
    */
   start(config: ContainerConfig): ContainerReport
   list(): readonly ContainerReport[]
-  /** Replies once the container's processes are frozen or thawed. It is not an error if the container is not running. */
+  /**
+   * Replies once the container's processes are frozen or thawed. It is not an error if the container is not running.
+   */
   setPaused(container: { readonly id: string; readonly isPaused: boolean }): void
   /** Kills the container if it is running, and removes it along with its log. */
   remove(container: { readonly id: string }): void
@@ -73,7 +84,10 @@ export interface ContainerService {
 export interface VolumeService {
   /** Loads a persistent volume from the node's disk, or creates it there. A rejection describes the problem. */
   openVolume(volume: VolumeFiles): OpenedVolume
-  /** Checks or creates the path that a pod requires in a volume on the node, according to `type`. A rejection describes the problem. */
+  /**
+   * Checks or creates the path that a pod requires in a volume on the node, according to `type`. A rejection describes
+   * the problem.
+   */
   provide(request: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
   /** Returns null if the path is not a regular file or exceeds the size limit. */
   readVolumeFile(file: VolumeFile): Uint8Array | null
@@ -116,16 +130,34 @@ export interface ContainerEvents {
 }
 
 /** Returns the fields of a container's config that are included in its reports. */
-export function reportedConfig({ id, pod, name, attempt, init, image, imageId, imageAsked }: ContainerConfig): ContainerReport['config'] {
+export function reportedConfig({
+  id,
+  pod,
+  name,
+  attempt,
+  init,
+  image,
+  imageId,
+  imageAsked
+}: ContainerConfig): ContainerReport['config'] {
   return { id, pod, name, attempt, init, image, imageId, imageAsked }
 }
 
 /** Returns the facts that a container's actor publishes. The actor outlives its process, because it keeps the log. */
 export function containerFacts({ pod, name, attempt }: ContainerConfig, hasExited: boolean): ActorFacts {
-  return { pod: `${pod.namespace}/${pod.name}`, podUid: pod.uid, container: name, attempt, ...(hasExited && { exited: true }) }
+  return {
+    pod: `${pod.namespace}/${pod.name}`,
+    podUid: pod.uid,
+    container: name,
+    attempt,
+    ...(hasExited && { exited: true })
+  }
 }
 
-/** Returns the address of a container's actor. It is based on a prefix of the container ID, so it is short but still unique. */
+/**
+ * Returns the address of a container's actor. It is based on a prefix of the container ID, so it is short but still
+ * unique.
+ */
 export const containerAddress = <Protocol = RunningContainer>(machine: string, id: string): Ref<Protocol> =>
   `${machine}/container-${id.slice(id.indexOf('//') + 2).slice(0, 20)}` as Ref<Protocol>
 

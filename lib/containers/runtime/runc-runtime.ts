@@ -34,7 +34,12 @@ const listTimeoutMs = 5_000
 const pullPollMs = 200 // How often a pull checks whether it has been cancelled.
 const imagesMax = 50 // The default of upstream's --node-status-max-images.
 
-export const runcCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
+export const runcCapabilities: RuntimeCapabilities = {
+  programs: true,
+  volumes: true,
+  registries: true,
+  namespaces: true
+}
 
 export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'runc'
@@ -84,7 +89,9 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   }
 
   *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    const outcome: Outcome<SandboxReport> = yield* this.askWithStartup(() => ask(this.#actor, startTimeoutMs, 'runSandbox', config))
+    const outcome: Outcome<SandboxReport> = yield* this.askWithStartup(() =>
+      ask(this.#actor, startTimeoutMs, 'runSandbox', config)
+    )
     if (this.#status === undefined) this.#ctx.run(this.#readStatus())
     return outcome
   }
@@ -107,16 +114,24 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 
   *imageStatus(name: string): Flow<PullResult | undefined> {
     const reference = parseImage(name)
-    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
+    if (reference === undefined)
+      return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
     const image = formatImage(reference)
-    const found: Outcome<ImageStatus | null> = yield* this.askWithStartup(() => ask(this.#actor, startTimeoutMs, 'imageStatus', { image }))
+    const found: Outcome<ImageStatus | null> = yield* this.askWithStartup(() =>
+      ask(this.#actor, startTimeoutMs, 'imageStatus', { image })
+    )
     if (found.ok) return found.value === null ? undefined : toPullResult(found.value)
-    return { ok: false, reason: 'ImageInspectError', message: `Failed to inspect image ${JSON.stringify(name)}: ${found.error.detail}` }
+    return {
+      ok: false,
+      reason: 'ImageInspectError',
+      message: `Failed to inspect image ${JSON.stringify(name)}: ${found.error.detail}`
+    }
   }
 
   *similarImages(name: string): Flow<readonly string[]> {
     const reference = parseImage(name)
-    const found = reference && (yield* ask(this.#actor, listTimeoutMs, 'similarImages', { image: formatImage(reference) }))
+    const found =
+      reference && (yield* ask(this.#actor, listTimeoutMs, 'similarImages', { image: formatImage(reference) }))
     return found?.ok === true ? found.value : []
   }
 
@@ -127,7 +142,8 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   /** Like upstream, this tries the matching credentials from each Secret, and then the node's own. */
   *pullImage(name: string, { secrets, watch }: PullOptions): Flow<PullResult | undefined> {
     const reference = parseImage(name)
-    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
+    if (reference === undefined)
+      return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
     const image = formatImage(reference)
     const errors = new Set<string>()
     for (const pull of [...credentialsForImage(secrets, image).map(auth => ({ image, auth })), { image }]) {
@@ -182,7 +198,9 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     return ask(containerAddress<LimitedContainer>(this.#options.machine, id), startTimeoutMs, 'resize', resources)
   }
 
-  /** A container that does not reply is reported with zero usage, because usage is never simulated for real containers. */
+  /**
+   * A container that does not reply is reported with zero usage, because usage is never simulated for real containers.
+   */
   override *measureUsage(ids: readonly string[]): Flow<ReadonlyMap<string, ObservedUsage>> {
     const measured = yield* super.measureUsage(ids)
     return new Map(ids.map(id => [id, this.#withCpuRate(id, measured.get(id))]))

@@ -30,7 +30,10 @@ export type ShellSignal = Exclude<SignalName, 'SIGWINCH'>
 export interface ShellProtocol {
   /** Creates a volume or replaces its content. Every run on the thread can refer to a volume by name. */
   volume(volume: ShellVolume): void
-  /** Like `volume`, but for a persistent volume. If the volume is damaged, the rejection describes the damage and how to fix it. */
+  /**
+   * Like `volume`, but for a persistent volume. If the volume is damaged, the rejection describes the damage and how to
+   * fix it.
+   */
   openVolume(volume: ShellVolume): OpenedVolume
   /**
    * Like `volume`, but returns a host directory with the volume's files, for use by a host program. With
@@ -43,7 +46,10 @@ export interface ShellProtocol {
    * missing or has the wrong type.
    */
   provide(request: VolumePathRequest): void
-  /** Creates a directory at a subPath if it does not exist. Returns false if symlinks lead outside `base`, the root of the volume. */
+  /**
+   * Creates a directory at a subPath if it does not exist. Returns false if symlinks lead outside `base`, the root of
+   * the volume.
+   */
   provideSubPath(request: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
   /** Returns the size of each volume in bytes. */
   measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
@@ -69,11 +75,17 @@ export interface ShellProtocol {
    * Returns false if there is no such run.
    */
   signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
-  /** While they are paused, the processes of the owner's runs stop at their next read, write or wait. They can still be killed. */
+  /**
+   * While they are paused, the processes of the owner's runs stop at their next read, write or wait. They can still be
+   * killed.
+   */
   setPaused(state: { readonly isPaused: boolean }): void
   /** Reads a file of a run. Returns null if the file or the run does not exist. */
   readFile(file: { readonly id: number; readonly path: string }): Uint8Array | null
-  /** Returns how many bytes a run has added to its root filesystem, excluding volumes. Returns 0 if there is no such run. */
+  /**
+   * Returns how many bytes a run has added to its root filesystem, excluding volumes. Returns 0 if there is no such
+   * run.
+   */
   written(run: { readonly id: number }): number
   /**
    * Reads the file or directory at a path, with the permissions of the run's user. A rejection carries the error
@@ -90,7 +102,9 @@ export interface ShellProtocol {
   knows(command: { readonly name: string }): boolean
 }
 
-/** File contents, keyed by absolute path, or by relative path in a volume. A path that ends in a slash is a directory. */
+/**
+ * File contents, keyed by absolute path, or by relative path in a volume. A path that ends in a slash is a directory.
+ */
 export type ShellFiles = Readonly<Record<string, Uint8Array | string>>
 
 export type ShellFileEntry = (
@@ -116,7 +130,10 @@ export interface ShellVolume extends Omit<VolumeFiles, 'of' | 'at' | 'kept' | 'i
   readonly isOfOtherThread?: boolean
   /** If true, an existing volume with this name is left unchanged. */
   readonly ifAbsent?: boolean
-  /** If true, the files are reached through a `..data` symlink and are replaced atomically, as by the kubelet's atomic writer. */
+  /**
+   * If true, the files are reached through a `..data` symlink and are replaced atomically, as by the kubelet's atomic
+   * writer.
+   */
   readonly isProjected?: boolean
 }
 
@@ -160,7 +177,8 @@ export interface ShellRun {
   readonly groups?: readonly number[] // The supplementary groups.
   readonly programs?: readonly string[] // The commands that the owner implements. They are run through `shellProgram`.
   readonly seesOthers?: boolean // If true, the run can see processes of other containers, which the owner lists.
-  readonly stdin?: boolean // Keeps stdin open, so that reads wait for an attached client. By default, stdin is at end of file.
+  /** Keeps stdin open, so that reads wait for an attached client. By default, stdin is at end of file. */
+  readonly stdin?: boolean
   readonly stdinOnce?: boolean // Closes stdin when the first attached client disconnects.
   readonly tty?: boolean
 }
@@ -204,7 +222,9 @@ export interface ShellExit {
   readonly lastWords?: Uint8Array // The last `terminationMessageBytesMax` bytes of the termination message file.
 }
 
-/** The messages that the port's owner must accept. Output and exits are sent with `tell`, and `shellResolve` with `ask`. */
+/**
+ * The messages that the port's owner must accept. Output and exits are sent with `tell`, and `shellResolve` with `ask`.
+ */
 export interface ShellOwner {
   shellOutput(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
   /** Reports that a run has exited. `signal` is set if an unhandled signal killed it. */

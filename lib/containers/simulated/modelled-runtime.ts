@@ -6,14 +6,23 @@
 import type { ClientContext } from '../../kubernetes/client/index.js'
 import { hookMs, listenAfterAnnotation } from '../../kubernetes/container-environment/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
-import type { ContainerReport, MinimalContainerConfig, ProgramModel, SignalName } from '../../kubernetes/kubelet/index.js'
+import type {
+  ContainerReport,
+  MinimalContainerConfig,
+  ProgramModel,
+  SignalName
+} from '../../kubernetes/kubelet/index.js'
 import { relistPeriodMs } from '../../kubernetes/kubelet/index.js'
 import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 import { parseDuration } from '../../runtime/std/index.js'
 import { SimulatedRuntime, type SimulatedRuntimeOptions } from './runtime.js'
 
 /** The events in the kubelet's log. The first two have the container's `id`. */
-export const containerLogEvents = { started: 'container started', closed: 'container stopped listening', booted: 'machine booted' }
+export const containerLogEvents = {
+  started: 'container started',
+  closed: 'container stopped listening',
+  booted: 'machine booted'
+}
 
 /** A pod's first start also creates its sandbox. */
 const startMs = { first: 700, again: 200 }
@@ -46,7 +55,10 @@ export class ModelledRuntime extends SimulatedRuntime {
     const annotation = pod?.metadata.annotations?.[listenAfterAnnotation]
     const listensInMs = annotation === undefined ? this.#listenAfterMs : parseDuration(annotation)
     if (listensInMs === undefined)
-      return { ok: false, error: { code: 'unfit', definite: true, detail: `${listenAfterAnnotation} must be a duration, such as 30s` } }
+      return {
+        ok: false,
+        error: { code: 'unfit', definite: true, detail: `${listenAfterAnnotation} must be a duration, such as 30s` }
+      }
     yield* delay(config.attempt === 0 ? startMs.first : startMs.again)
     const started = yield* super.startBare(config)
     if (!started.ok || started.value.phase !== 'running') return started

@@ -42,7 +42,12 @@ export interface SimulatedRuntimeOptions {
 
 const signalNumbers: Partial<Record<SignalName, number>> = { SIGKILL: 9 }
 
-export const simulatedCapabilities: RuntimeCapabilities = { programs: false, volumes: false, registries: false, namespaces: false }
+export const simulatedCapabilities: RuntimeCapabilities = {
+  programs: false,
+  volumes: false,
+  registries: false,
+  namespaces: false
+}
 
 export class SimulatedRuntime implements ContainerRuntime {
   readonly name = 'simulated'
@@ -96,7 +101,9 @@ export class SimulatedRuntime implements ContainerRuntime {
       const script = isSidecar(container) ? undefined : exitScriptOf(pod, init)
       const elapsedMs = this.#ctx.clusterMs - report.startedAtMs
       if (script !== undefined)
-        this.#ctx.run(this.#runExitScript(report.config.id, { ...script, afterMs: Math.max(0, script.afterMs - elapsedMs) }))
+        this.#ctx.run(
+          this.#runExitScript(report.config.id, { ...script, afterMs: Math.max(0, script.afterMs - elapsedMs) })
+        )
     }
     return reports
   }
@@ -130,7 +137,9 @@ export class SimulatedRuntime implements ContainerRuntime {
   imageStatus(image: string): Flow<PullResult> {
     const pulled = this.#options.pull(image)
     return resolvedFlow(
-      pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image) ? pulled : this.standInFor(image)
+      pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image)
+        ? pulled
+        : this.standInFor(image)
     )
   }
 
@@ -150,7 +159,10 @@ export class SimulatedRuntime implements ContainerRuntime {
     if (this.#options.startDelayMs > 0) yield* delay(this.#options.startDelayMs)
     const report: ContainerReport = { config, phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] }
     if (config.crashCode !== undefined)
-      return { ok: true, value: { ...report, phase: 'exited', exit: { atMs: report.startedAtMs, exitCode: config.crashCode } } }
+      return {
+        ok: true,
+        value: { ...report, phase: 'exited', exit: { atMs: report.startedAtMs, exitCode: config.crashCode } }
+      }
     this.#containers.set(config.id, report)
     if (config.script !== undefined) this.#ctx.run(this.#runExitScript(config.id, config.script))
     return { ok: true, value: report }
@@ -208,7 +220,10 @@ export class SimulatedRuntime implements ContainerRuntime {
   }
 
   runSession(): Flow<Outcome<SessionResult>> {
-    return resolvedFlow({ ok: false, error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' } })
+    return resolvedFlow({
+      ok: false,
+      error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' }
+    })
   }
 
   *#runExitScript(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {

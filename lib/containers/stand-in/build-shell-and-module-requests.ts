@@ -13,9 +13,16 @@ const shellTimeoutMs = 20_000
  * Registers a container's volumes with the shell. If the container has its own thread, its persistent volumes are
  * already open on the node's containers thread.
  */
-export function* setVolumes(shell: Ref<ShellProtocol>, volumes: readonly VolumeFiles[], hasOwnThread: boolean): Flow<Outcome<void>> {
+export function* setVolumes(
+  shell: Ref<ShellProtocol>,
+  volumes: readonly VolumeFiles[],
+  hasOwnThread: boolean
+): Flow<Outcome<void>> {
   for (const volume of volumes) {
-    const outcome = yield* ask(shell, shellTimeoutMs, 'volume', { ...toShellVolume(volume, false), isOfOtherThread: hasOwnThread })
+    const outcome = yield* ask(shell, shellTimeoutMs, 'volume', {
+      ...toShellVolume(volume, false),
+      isOfOtherThread: hasOwnThread
+    })
     if (!outcome.ok) return outcome
   }
   return { ok: true, value: undefined }
@@ -36,7 +43,13 @@ export function toShellVolume(files: VolumeFiles, isUpdate: boolean): ShellVolum
   }
 }
 
-export function buildShellRun(config: ContainerConfig, image: Image, files: ShellFiles, id: number, argv: readonly string[]): ShellRun {
+export function buildShellRun(
+  config: ContainerConfig,
+  image: Image,
+  files: ShellFiles,
+  id: number,
+  argv: readonly string[]
+): ShellRun {
   return {
     id,
     argv,
@@ -54,7 +67,11 @@ export function buildShellRun(config: ContainerConfig, image: Image, files: Shel
     programs: image.commands ?? [],
     seesOthers: config.sight !== undefined,
     ...(id !== mainRunId && { standsFor: withoutEntrypointScript(argvOf(image, config.command, config.args)) }),
-    ...(id === mainRunId && { stdin: config.stdin === true, stdinOnce: config.stdinOnce === true, tty: config.tty === true })
+    ...(id === mainRunId && {
+      stdin: config.stdin === true,
+      stdinOnce: config.stdinOnce === true,
+      tty: config.tty === true
+    })
   }
 }
 

@@ -17,10 +17,26 @@ import type {
   SignalName,
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
-import { ask, type Context, type DeferredReply, delay, type Flow, type Ref, reject, type Sink } from '../../runtime/actor/index.js'
+import {
+  ask,
+  type Context,
+  type DeferredReply,
+  delay,
+  type Flow,
+  type Ref,
+  reject,
+  type Sink
+} from '../../runtime/actor/index.js'
 import { argvOf, type Image, imageOf, isFlow, type ModuleImage, type SocketReply, type Usage } from '../images/index.js'
 import { modulePort } from '../js-module/index.js'
-import { containerFacts, LogBuffer, LogStream, LogWriter, reportedConfig, withTerminationMessage } from '../runtime/index.js'
+import {
+  containerFacts,
+  LogBuffer,
+  LogStream,
+  LogWriter,
+  reportedConfig,
+  withTerminationMessage
+} from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './build-shell-and-module-requests.js'
 import { CpuMeter } from './cpu-meter.js'
@@ -31,7 +47,13 @@ import { HostProgram, type PreparedProgram } from './host-program.js'
 import { ContainerPorts } from './listening-ports.js'
 import { awaitMock, idleImage } from './mocks.js'
 import { ContainerClient } from './network-client.js'
-import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, signalNumbers, signalOf } from './protocol.js'
+import {
+  type ContainerEvents,
+  type ContainerProtocol,
+  type ContainersProtocol,
+  signalNumbers,
+  signalOf
+} from './protocol.js'
 import { ContainerPrograms } from './running-program-tracker.js'
 import { ContainerShell, mainRunId } from './shell.js'
 
@@ -64,7 +86,8 @@ export class StandInContainer {
   readonly #freezer = new Freezer()
   readonly #cpuMeter = new CpuMeter()
   readonly #notes: string[] = []
-  readonly #startWaiters: DeferredReply<ContainerReport>[] = [] // The callers that are waiting for the container to start.
+  /** The callers that are waiting for the container to start. */
+  readonly #startWaiters: DeferredReply<ContainerReport>[] = []
   #logReaders: LogStream[] = []
   #phase: 'starting' | 'running' | 'exited' = 'starting'
   #isModuleRunning = false
@@ -74,7 +97,12 @@ export class StandInContainer {
 
   constructor(ctx: Context<ContainerProtocol>, args: ContainerArgs) {
     const { config } = args
-    const refs = { http: ctx.port(httpPort), grpc: ctx.port(grpcPort), sockets: ctx.port(socketsPort), shell: ctx.port(shellPort) }
+    const refs = {
+      http: ctx.port(httpPort),
+      grpc: ctx.port(grpcPort),
+      sockets: ctx.port(socketsPort),
+      shell: ctx.port(shellPort)
+    }
     this.args = args
     this.#ctx = ctx
     this.logWriter = new LogWriter(ctx, config, this.#log)
@@ -87,18 +115,23 @@ export class StandInContainer {
     this.client = new ContainerClient(refs.sockets, config.pod.ip, config.resolvConf)
     this.hostProgram = args.program && new HostProgram(ctx, args.program, config)
     const run = (flow: Flow<void>) => ctx.run(this.#freezer.gate(flow))
-    this.programs = new ContainerPrograms({ tell: (to, type, ...body) => ctx.tell(to, type, ...body), run }, refs, this.#image, {
-      config,
-      ports: this.ports,
-      shell: this.shell,
-      client: this.client,
-      nowMs: () => ctx.clusterMs,
-      write: (stream, text) => this.write(stream, text),
-      run,
-      reportUsage: usage => this.#setUsage(usage),
-      ...containerCrypto(ctx.port(cryptoPort), config.pod),
-      signal: signal => this.stop(signal as SignalName)
-    })
+    this.programs = new ContainerPrograms(
+      { tell: (to, type, ...body) => ctx.tell(to, type, ...body), run },
+      refs,
+      this.#image,
+      {
+        config,
+        ports: this.ports,
+        shell: this.shell,
+        client: this.client,
+        nowMs: () => ctx.clusterMs,
+        write: (stream, text) => this.write(stream, text),
+        run,
+        reportUsage: usage => this.#setUsage(usage),
+        ...containerCrypto(ctx.port(cryptoPort), config.pod),
+        signal: signal => this.stop(signal as SignalName)
+      }
+    )
     this.#publishFacts()
     ctx.run(this.#start())
   }
@@ -234,7 +267,8 @@ export class StandInContainer {
   }
 
   handleGrpc(call: GrpcCall): void {
-    const drop = (): void => this.#ctx.tell(this.#ctx.port(grpcPort), 'finish', { id: call.id, code: grpcCodes.unavailable, text: '' })
+    const drop = (): void =>
+      this.#ctx.tell(this.#ctx.port(grpcPort), 'finish', { id: call.id, code: grpcCodes.unavailable, text: '' })
     this.#freezer.whenThawed(() => (this.#phase === 'exited' ? drop() : this.programs.grpc(call)), drop)
   }
 
@@ -261,7 +295,12 @@ export class StandInContainer {
     const usage = this.#usage
     const written = { rootBytes: yield* this.shell.writtenBytes(), logBytes: this.#log.diskBytes }
     const { milliCpu = 0, memoryBytes = 0 } = usage ?? {}
-    return { cpuCores: milliCpu / 1000 + this.#cpuMeter.cores(this.#ctx.clusterMs), memoryBytes, ...(usage && { isWhole: true }), written }
+    return {
+      cpuCores: milliCpu / 1000 + this.#cpuMeter.cores(this.#ctx.clusterMs),
+      memoryBytes,
+      ...(usage && { isWhole: true }),
+      written
+    }
   }
 
   #setUsage(usage: Usage): void {
@@ -286,11 +325,13 @@ export class StandInContainer {
   handleLogReaderEvent(sink: unknown, isClosed: boolean): void {
     const reader = this.#logReaders.find(candidate => candidate.sink === sink)
     if (reader === undefined) return
-    if (isClosed || !reader.pump(this.#phase === 'exited')) this.#logReaders = this.#logReaders.filter(candidate => candidate !== reader)
+    if (isClosed || !reader.pump(this.#phase === 'exited'))
+      this.#logReaders = this.#logReaders.filter(candidate => candidate !== reader)
   }
 
   #pumpLogReaders(): void {
-    if (this.#logReaders.length > 0) this.#logReaders = this.#logReaders.filter(reader => reader.pump(this.#phase === 'exited'))
+    if (this.#logReaders.length > 0)
+      this.#logReaders = this.#logReaders.filter(reader => reader.pump(this.#phase === 'exited'))
   }
 
   // Stopping
@@ -334,7 +375,12 @@ export class StandInContainer {
     const ctx = this.#ctx
     this.#log.finish(ctx.clusterMs)
     this.#phase = 'exited'
-    this.#exit = withTerminationMessage({ atMs: ctx.clusterMs, ...exit }, this.args.config, terminationMessage, this.#log)
+    this.#exit = withTerminationMessage(
+      { atMs: ctx.clusterMs, ...exit },
+      this.args.config,
+      terminationMessage,
+      this.#log
+    )
     this.ports.close()
     this.#publishFacts()
     this.hostProgram?.signal('SIGKILL')
@@ -349,7 +395,10 @@ export class StandInContainer {
   }
 }
 
-/** Caps the CPU usage at the container's limit. Returns undefined if the memory usage exceeds its limit, which means an OOM kill. */
+/**
+ * Caps the CPU usage at the container's limit. Returns undefined if the memory usage exceeds its limit, which means an
+ * OOM kill.
+ */
 export function applyResourceLimits(
   usage: Usage,
   { milliCpu = Infinity, memoryBytes = Infinity }: ContainerConfig['limits'] = {}

@@ -21,7 +21,8 @@ export function* prepareHostProgram(
   const isProgram = (image: string): boolean => findModule(image, modules)?.program !== undefined
   if (program === undefined && config.podImages?.some(isProgram) === true) yield* shareWithProgram(shell, config)
   // The kubelet and the runtime are notified of images separately, so the runtime may not have this one.
-  if (program === undefined) return config.imageId.startsWith(programScheme) ? `image "${config.image}" is not on the node` : undefined
+  if (program === undefined)
+    return config.imageId.startsWith(programScheme) ? `image "${config.image}" is not on the node` : undefined
   const folders = checkProgramPermissions(program, config) ?? (yield* prepareProgramFolders(shell, config, program))
   return typeof folders === 'string' ? folders : { program, folders }
 }

@@ -21,7 +21,10 @@ export function* prepareProgramFolders(
     const mountError = (reason: string): string =>
       `image "${image}" is a host program, and cannot mount "${volume.of ?? volume.name}": ${reason}`
     if (!isSupported(volume)) return mountError('hostPath volumes, devices and CSI volumes are not supported')
-    const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: toShellVolume(volume, false), confinesLinks: !trustPods })
+    const folder = yield* ask(shell, timeoutMs, 'directoryOf', {
+      volume: toShellVolume(volume, false),
+      confinesLinks: !trustPods
+    })
     if (!folder.ok) return mountError(folder.error.detail)
     setOwn(folders, volume.name, folder.value)
   }
@@ -30,7 +33,9 @@ export function* prepareProgramFolders(
 
 /** Puts a stand-in's emptyDirs on disk from the start, so that a host program in the same pod sees the same files. */
 export function* shareWithProgram(shell: Ref<ShellProtocol>, { volumes }: ContainerConfig): Flow<void> {
-  for (const volume of volumes.filter(candidate => isWritable(candidate) && isSupported(candidate) && candidate.lasts !== true))
+  for (const volume of volumes.filter(
+    candidate => isWritable(candidate) && isSupported(candidate) && candidate.lasts !== true
+  ))
     yield* ask(shell, timeoutMs, 'directoryOf', { volume: toShellVolume(volume, false), confinesLinks: false })
 }
 

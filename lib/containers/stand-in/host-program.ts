@@ -73,5 +73,7 @@ function ignoredFieldNotes({
     stdin: stdin === true
   }
   const fields = Object.entries(specified).flatMap(([field, isSpecified]) => (isSpecified ? [field] : []))
-  return fields.length === 0 ? [] : [`Container ${name} is a host program, so these fields have no effect: ${fields.join(', ')}`]
+  return fields.length === 0
+    ? []
+    : [`Container ${name} is a host program, so these fields have no effect: ${fields.join(', ')}`]
 }

@@ -1,5 +1,5 @@
-// Manages the ports on which one container listens, at its pod's address. lib/io/sockets/host-port-mapping.ts decides where
-// each port is bound on the host. If a port has to be bound elsewhere, a note on the pod tells the user.
+// Manages the ports on which one container listens, at its pod's address. lib/io/sockets/host-port-mapping.ts decides
+// where each port is bound on the host. If a port has to be bound elsewhere, a note on the pod tells the user.
 //
 // After `close`, no listeners remain and their entries are removed from the address table.
 
@@ -41,13 +41,18 @@ export class ContainerPorts {
   readonly #onMoved: () => void // Called when an entry is added to `moved`.
   readonly #servers: { readonly kind: 'http' | 'grpc'; readonly requested: Listener; readonly at: SocketAddress }[] = []
   readonly #listeners: Listener[] = []
-  readonly #hostPortTargets = new Map<string, SocketAddress>() // The container address for each host port, keyed by transport and port.
+  /** The container address for each host port, keyed by transport and port. */
+  readonly #hostPortTargets = new Map<string, SocketAddress>()
   readonly #responses = new Map<string, Uint8Array>() // Fixed responses, by transport and port.
   #closed = false
 
   constructor(
     ctx: Pick<Context<unknown>, 'tell'>,
-    ports: { readonly http: Ref<HttpProtocol>; readonly grpc: Ref<GrpcProtocol>; readonly sockets: Ref<SocketsProtocol> },
+    ports: {
+      readonly http: Ref<HttpProtocol>
+      readonly grpc: Ref<GrpcProtocol>
+      readonly sockets: Ref<SocketsProtocol>
+    },
     address: string,
     container: string,
     onMoved: () => void
@@ -72,7 +77,11 @@ export class ContainerPorts {
   }
 
   /** Starts an HTTP or gRPC server. Returns undefined on success, or an error message. */
-  *serve(kind: 'http' | 'grpc', port: number, tls?: Parameters<ProgramContext['listenHttp']>[1]): Flow<string | undefined> {
+  *serve(
+    kind: 'http' | 'grpc',
+    port: number,
+    tls?: Parameters<ProgramContext['listenHttp']>[1]
+  ): Flow<string | undefined> {
     const requested = { transport: 'TCP', address: this.#address, port } as const
     let bindError = ''
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
@@ -80,7 +89,12 @@ export class ContainerPorts {
       if (!reservation.ok) return formatBindError(reservation.error)
       const { address, port: at, moved } = reservation.value
       const listening = yield* kind === 'http'
-        ? ask(this.#http, listenTimeoutMs, 'listen', { address, port: at, bodyBytesMax, ...(tls !== undefined && { tls }) })
+        ? ask(this.#http, listenTimeoutMs, 'listen', {
+            address,
+            port: at,
+            bodyBytesMax,
+            ...(tls !== undefined && { tls })
+          })
         : ask(this.#grpc, listenTimeoutMs, 'listen', { address, port: at, methods, messageBytesMax })
       if (listening.ok) {
         this.#servers.push({ kind, requested, at: { address, port: at } })

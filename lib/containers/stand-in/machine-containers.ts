@@ -1,8 +1,22 @@
 // Starts, pauses and removes the stand-in containers of one machine. Each container is a child actor. Its latest report
 // is retained after it exits, until the kubelet removes the container.
 
-import type { ContainerConfig, ContainerReport, ProcessVisibility, VolumeFiles } from '../../kubernetes/kubelet/index.js'
-import { ask, type Context, type Flow, machineOf, propagateFailure, type Ref, type Rejection, reject } from '../../runtime/actor/index.js'
+import type {
+  ContainerConfig,
+  ContainerReport,
+  ProcessVisibility,
+  VolumeFiles
+} from '../../kubernetes/kubelet/index.js'
+import {
+  ask,
+  type Context,
+  type Flow,
+  machineOf,
+  propagateFailure,
+  type Ref,
+  type Rejection,
+  reject
+} from '../../runtime/actor/index.js'
 import type { ModuleImage } from '../images/index.js'
 import { reportedConfig } from '../runtime/index.js'
 import { shellPort } from '../shell/index.js'
@@ -11,7 +25,13 @@ import { prepareHostProgram } from './host-program-setup.js'
 import { type MachineVolumes, volumesOwnedBy } from './machine-volumes.js'
 import { adaptToMock } from './mocks.js'
 import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './pause-threads-running-js-modules.js'
-import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, containerAddress, type ProcessSignal } from './protocol.js'
+import {
+  type ContainerEvents,
+  type ContainerProtocol,
+  type ContainersProtocol,
+  containerAddress,
+  type ProcessSignal
+} from './protocol.js'
 import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
 
 export interface StandInContainersOptions {
@@ -38,7 +58,12 @@ export class StandInContainers {
   #startingMocks = 0
   #options: StandInContainersOptions
 
-  constructor(ctx: Context<ContainersProtocol>, options: StandInContainersOptions, volumes: MachineVolumes, spawn: SpawnContainer) {
+  constructor(
+    ctx: Context<ContainersProtocol>,
+    options: StandInContainersOptions,
+    volumes: MachineVolumes,
+    spawn: SpawnContainer
+  ) {
     this.#ctx = ctx
     this.#machine = machineOf(ctx.self)
     this.#options = options
@@ -69,7 +94,12 @@ export class StandInContainers {
     const address = this.#addressOf(config.id)
     if (reports.has(address)) return reject('exists', `container ${config.id}`)
     if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
-    reports.set(address, { config: reportedConfig(config), startedAtMs: this.#ctx.clusterMs, notes: [], phase: 'running' })
+    reports.set(address, {
+      config: reportedConfig(config),
+      startedAtMs: this.#ctx.clusterMs,
+      notes: [],
+      phase: 'running'
+    })
 
     const args = yield* this.#prepare(config)
     if (typeof args === 'string') {
@@ -144,7 +174,12 @@ export class StandInContainers {
     const report = this.#reportsByAddress.get(address)
     if (this.#stopping.delete(address) || report === undefined || report.phase === 'exited') return
     // The container's actor or thread crashed, so the container cannot report its own exit to the kubelet.
-    const exit = { atMs: this.#ctx.clusterMs, exitCode: 137, reason: reason === 'memory' ? 'OOMKilled' : 'Error', message: reason }
+    const exit = {
+      atMs: this.#ctx.clusterMs,
+      exitCode: 137,
+      reason: reason === 'memory' ? 'OOMKilled' : 'Error',
+      message: reason
+    }
     const exited: ContainerReport = { ...report, phase: 'exited', exit }
     this.#reportsByAddress.set(address, exited)
     this.#ctx.tell(this.#kubelet, 'containerExited', exited)

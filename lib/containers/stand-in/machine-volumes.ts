@@ -74,7 +74,8 @@ export class MachineVolumes {
 
   /** Creates the on-disk volumes of a container that will run in another thread. Only this thread may create them. */
   *createOnDisk({ volumes }: ContainerConfig): Flow<void> {
-    for (const volume of volumes) if (volume.isOnPodDisk) yield* ask(this.#shell, volumeTimeoutMs, 'volume', toShellVolume(volume, false))
+    for (const volume of volumes)
+      if (volume.isOnPodDisk) yield* ask(this.#shell, volumeTimeoutMs, 'volume', toShellVolume(volume, false))
   }
 
   /**
@@ -85,9 +86,14 @@ export class MachineVolumes {
     for (const { volume, of, subPath } of mounts) {
       const files = volumes.find(candidate => candidate.name === volume && candidate.of === of && candidate.kept)
       if (files === undefined || subPath === undefined || subPath === files.at) continue
-      const request = { volume: toShellVolume(files, false), base: files.at ?? '/', subPath: subPath.slice(files.at?.length ?? 0) }
+      const request = {
+        volume: toShellVolume(files, false),
+        base: files.at ?? '/',
+        subPath: subPath.slice(files.at?.length ?? 0)
+      }
       const reply = yield* ask(this.#shell, volumeTimeoutMs, 'provideSubPath', request)
-      if (reply.ok && !reply.value) return `failed to prepare subPath for volumeMount "${files.of ?? volume}" of container "${name}"`
+      if (reply.ok && !reply.value)
+        return `failed to prepare subPath for volumeMount "${files.of ?? volume}" of container "${name}"`
     }
     return undefined
   }

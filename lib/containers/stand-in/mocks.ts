@@ -27,20 +27,29 @@ export function adaptToMock(config: ContainerConfig, modules: readonly ModuleIma
   if (files !== undefined) return { ...config, role: 'idle' }
   if (program === undefined) return config
   const volumes = config.volumes.filter(isSupported)
-  const supported = config.mounts.filter(({ volume, path }) => path !== '/' && volumes.some(({ name }) => name === volume))
+  const supported = config.mounts.filter(
+    ({ volume, path }) => path !== '/' && volumes.some(({ name }) => name === volume)
+  )
   const writable = supported.filter(({ volume }) => volumes.some(({ name, kept }) => name === volume && kept))
   const mounts = supported.filter(({ path }) => !writable.some(outer => path.startsWith(`${outer.path}/`)))
   return withOnlyPermitted(program, { ...config, volumes, mounts })
 }
 
 /** Waits until a mock listens or has exited, because its probes pass at once and do not give it that time. */
-export function* awaitMock(sockets: Ref<SocketsProtocol>, config: ContainerConfig, hasExited: () => boolean): Flow<void> {
+export function* awaitMock(
+  sockets: Ref<SocketsProtocol>,
+  config: ContainerConfig,
+  hasExited: () => boolean
+): Flow<void> {
   const ports = programPorts(config).filter(({ transport }) => transport === 'TCP')
   if (ports.length === 0 && config.script === undefined) return
   const { ip } = config.pod
   for (let waitedMs = 0; waitedMs < waitMsMax && !hasExited(); waitedMs += pollMs) {
     for (const { port } of ports)
-      if ((yield* ask(sockets, 2 * dialTimeoutMs, 'dial', { address: ip, port, from: ip, timeoutMs: dialTimeoutMs })).ok) return
+      if (
+        (yield* ask(sockets, 2 * dialTimeoutMs, 'dial', { address: ip, port, from: ip, timeoutMs: dialTimeoutMs })).ok
+      )
+        return
     yield* sleep('real', pollMs)
   }
 }

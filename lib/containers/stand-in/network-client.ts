@@ -23,7 +23,9 @@ export class ContainerClient {
     this.resolver = new StubResolver(sockets, podIp, this.#resolvConf.servers)
   }
 
-  /** Returns a name's addresses, IPv4 first. The result is empty if the name does not exist or no name server responds. */
+  /**
+   * Returns a name's addresses, IPv4 first. The result is empty if the name does not exist or no name server responds.
+   */
   *resolve(host: string): Flow<readonly string[]> {
     const name = host.replace(/^\[(.*)\]$/, '$1') // URLs put IPv6 addresses in brackets.
     // The containers of a pod share the pod's address, which serves as their localhost.
@@ -32,8 +34,11 @@ export class ContainerClient {
     for (const candidate of namesToTry(name, this.#resolvConf)) {
       const ipv4 = yield* this.resolver.lookup({ name: candidate, type: 'A' })
       if (ipv4 === undefined) return []
-      const ipv6 = ipv4.status === 'NOERROR' ? yield* this.resolver.lookup({ name: candidate, type: 'AAAA' }) : undefined
-      const addresses = [...ipv4.records, ...(ipv6?.records ?? [])].flatMap(record => ('address' in record ? record.address : []))
+      const ipv6 =
+        ipv4.status === 'NOERROR' ? yield* this.resolver.lookup({ name: candidate, type: 'AAAA' }) : undefined
+      const addresses = [...ipv4.records, ...(ipv6?.records ?? [])].flatMap(record =>
+        'address' in record ? record.address : []
+      )
       if (addresses.length > 0) return addresses
     }
     return []
@@ -62,7 +67,14 @@ export class ContainerClient {
   ): Flow<Uint8Array | undefined> {
     const [address] = yield* this.resolve(host)
     if (address === undefined) return undefined
-    const request = { ...destination, address, from: this.#podIp, bytes, timeoutMs: exchangeTimeoutMs, bodyBytesMax: bodyBytesMaxDefault }
+    const request = {
+      ...destination,
+      address,
+      from: this.#podIp,
+      bytes,
+      timeoutMs: exchangeTimeoutMs,
+      bodyBytesMax: bodyBytesMaxDefault
+    }
     const response = yield* ask(this.#sockets, exchangeTimeoutMs + 1000, 'exchange', request)
     return response.ok ? response.value : undefined
   }

@@ -16,7 +16,10 @@ import type { ContainerShell } from './shell.js'
 
 /** The container that a program runs in. */
 export interface ProgramEnvironment
-  extends Pick<ProgramContext, 'verifySignature' | 'certificate' | 'issue' | 'inspectCertificate' | 'token' | 'reportUsage'> {
+  extends Pick<
+    ProgramContext,
+    'verifySignature' | 'certificate' | 'issue' | 'inspectCertificate' | 'token' | 'reportUsage'
+  > {
   readonly config: ContainerConfig
   readonly ports: ContainerPorts
   readonly shell: ContainerShell
@@ -69,9 +72,12 @@ export class ContainerProgram {
   }
 
   http(request: HttpRequest): ProgramResponse | Flow<ProgramResponse> {
-    const port = request.localPort === undefined ? undefined : this.#environment.ports.requestedPortOf(request.localPort)
+    const port =
+      request.localPort === undefined ? undefined : this.#environment.ports.requestedPortOf(request.localPort)
     return (
-      this.running.http?.(port === undefined || port === request.localPort ? request : { ...request, localPort: port }) ?? {
+      this.running.http?.(
+        port === undefined || port === request.localPort ? request : { ...request, localPort: port }
+      ) ?? {
         status: 503,
         body: ''
       }
@@ -79,7 +85,10 @@ export class ContainerProgram {
   }
 
   /** Returns the response to a gRPC health check, which is a message frame or an error status. */
-  grpc({ id, message }: GrpcCall): { readonly id: number; readonly frame: Uint8Array } | ({ readonly id: number } & GrpcStatus) {
+  grpc({
+    id,
+    message
+  }: GrpcCall): { readonly id: number; readonly frame: Uint8Array } | ({ readonly id: number } & GrpcStatus) {
     const isServing = this.running.health?.(decodeHealthService(message ?? new Uint8Array()))
     return isServing === undefined
       ? { id, code: grpcCodes.notFound, text: 'unknown service' }

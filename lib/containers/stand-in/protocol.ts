@@ -2,7 +2,12 @@
 
 import type { ContainerReport, ProcessVisibility, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import { containerAddress as addressOf, type ContainerService, type RunningContainer, type VolumeService } from '../runtime/index.js'
+import {
+  containerAddress as addressOf,
+  type ContainerService,
+  type RunningContainer,
+  type VolumeService
+} from '../runtime/index.js'
 import type { VisibleProcess } from './visible-processes.js'
 
 export type { ContainerEvents } from '../runtime/index.js'
@@ -51,8 +56,10 @@ export const signalNumbers: Readonly<Record<SignalName, number>> = {
 }
 
 /** An unknown signal is treated as SIGTERM. */
-export const signalOf = (name: string): SignalName => (Object.hasOwn(signalNumbers, name) ? (name as SignalName) : 'SIGTERM')
+export const signalOf = (name: string): SignalName =>
+  Object.hasOwn(signalNumbers, name) ? (name as SignalName) : 'SIGTERM'
 
 export const containerAddress = addressOf<ContainerProtocol>
 
-export const containersThread = (machine: string): Ref<ContainersProtocol> => `${machine}/containers` as Ref<ContainersProtocol>
+export const containersThread = (machine: string): Ref<ContainersProtocol> =>
+  `${machine}/containers` as Ref<ContainersProtocol>

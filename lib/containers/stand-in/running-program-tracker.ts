@@ -25,7 +25,12 @@ export class ContainerPrograms {
   readonly #image: Image
   readonly #environment: ProgramEnvironment
 
-  constructor(ctx: Pick<Context<unknown>, 'tell' | 'run'>, ports: ProgramPorts, image: Image, environment: ProgramEnvironment) {
+  constructor(
+    ctx: Pick<Context<unknown>, 'tell' | 'run'>,
+    ports: ProgramPorts,
+    image: Image,
+    environment: ProgramEnvironment
+  ) {
     this.#ctx = ctx
     this.#ports = ports
     this.#image = image

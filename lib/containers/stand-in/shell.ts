@@ -65,10 +65,13 @@ export class ContainerShell {
 
   /** Reads a file or directory. On failure, it returns the error message that Go would give. */
   *open(path: string): Flow<ShellFileEntry | string> {
-    const mounted = this.#mounts.some(mount => `${path}/`.startsWith(`${mount.path}/`) || mount.path.startsWith(`${path}/`))
+    const mounted = this.#mounts.some(
+      mount => `${path}/`.startsWith(`${mount.path}/`) || mount.path.startsWith(`${path}/`)
+    )
     const entry = mounted || this.runIds.length > 0 ? null : imageEntryAt(this.#files, path)
     if (entry !== null) return entry
-    if (!mounted && this.runIds.length === 0 && !path.startsWith('/proc/')) return `open ${path}: no such file or directory`
+    if (!mounted && this.runIds.length === 0 && !path.startsWith('/proc/'))
+      return `open ${path}: no such file or directory`
     const found = yield* ask(this.#shell, fileTimeoutMs, 'look', { id: yield* this.#ensureRun(), path })
     return found.ok ? found.value : found.error.detail
   }

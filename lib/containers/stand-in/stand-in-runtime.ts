@@ -27,7 +27,12 @@ export interface StandInRuntimeOptions extends ActorRuntimeOptions {
 
 const startTimeoutMs = 30_000
 
-export const standInCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: false, namespaces: false }
+export const standInCapabilities: RuntimeCapabilities = {
+  programs: true,
+  volumes: true,
+  registries: false,
+  namespaces: false
+}
 
 export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'stand-in'

@@ -24,7 +24,10 @@ export function visibleProcessesOf(
 ): readonly VisibleProcess[] {
   const visible = reports.filter(({ phase, config }) => {
     if (phase !== 'running' || config.id === viewer.id) return false
-    return visibility.isNode === true || (config.pod.uid === viewer.pod.uid && (visibility.container ?? config.name) === config.name)
+    return (
+      visibility.isNode === true ||
+      (config.pod.uid === viewer.pod.uid && (visibility.container ?? config.name) === config.name)
+    )
   })
   const others = visible.map(({ config, process }) => {
     const pid = visibility.container === undefined ? pidOf(config.id) : 1

@@ -74,15 +74,30 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
     user: textOption('user', 'only requests from this user'),
     group: textOption('group', 'only requests from this group'),
     verb: textOption('verb', 'only these verbs, such as update,patch'),
-    resource: textOption('resource', 'only these resources: pods, deployments.apps, pods/status; to exclude: -leases,-events'),
+    resource: textOption(
+      'resource',
+      'only these resources: pods, deployments.apps, pods/status; to exclude: -leases,-events'
+    ),
     namespace: textOption('namespace', 'only requests in this namespace'),
     name: textOption('name', 'only objects with this name; * and ? are wildcards'),
     changes: { type: 'flag', flag: 'changes', help: 'only writes that change something' },
-    nth: { type: 'integer', flag: 'nth', help: 'only the nth match; with --times, start at that match', min: 1, max: countMax },
+    nth: {
+      type: 'integer',
+      flag: 'nth',
+      help: 'only the nth match; with --times, start at that match',
+      min: 1,
+      max: countMax
+    },
     times: { type: 'integer', flag: 'times', help: 'fire at most this many times', min: 1, max: countMax },
     share: { type: 'share', flag: 'share', help: 'fire on this fraction of the matches, chosen at random' },
     seed: { type: 'integer', flag: 'seed', help: 'seed for the choice of --share', min: 0, max: 2 ** 32 - 1 },
-    fail: { type: 'integer', flag: 'fail', help: `store nothing, and respond with one of ${codes.join(', ')}`, min: 400, max: 599 },
+    fail: {
+      type: 'integer',
+      flag: 'fail',
+      help: `store nothing, and respond with one of ${codes.join(', ')}`,
+      min: 400,
+      max: 599
+    },
     retryAfterMs: {
       type: 'duration',
       flag: 'retry-after',
@@ -92,7 +107,13 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
     },
     loseAnswer: { type: 'flag', flag: 'lose-answer', help: 'store the write, then respond with 504' },
     reset: { type: 'flag', flag: 'reset', help: 'store the write, then reset the connection' },
-    delayMs: { type: 'duration', flag: 'delay', help: 'delay each request, or each event with --watch hold', min: 1, max: delayMsMax },
+    delayMs: {
+      type: 'duration',
+      flag: 'delay',
+      help: 'delay each request, or each event with --watch hold',
+      min: 1,
+      max: delayMsMax
+    },
     hold: {
       type: 'choice',
       flag: 'hold',
@@ -100,9 +121,27 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
       choices: ['before', 'after']
     },
     watch: { type: 'choice', flag: 'watch', help: 'what to do to watches', choices: [...watchEffects, 'gap', 'drop'] },
-    before: { type: 'integer', flag: 'before', help: 'with --watch expire: only watches from an older revision', min: 1, max: revisionMax },
-    stale: { type: 'integer', flag: 'stale', help: 'leave the last n changes out of lists with resourceVersion=0', min: 1, max: 1024 },
-    asOf: { type: 'integer', flag: 'as-of', help: 'serve lists with resourceVersion=0 from this revision', min: 1, max: revisionMax }
+    before: {
+      type: 'integer',
+      flag: 'before',
+      help: 'with --watch expire: only watches from an older revision',
+      min: 1,
+      max: revisionMax
+    },
+    stale: {
+      type: 'integer',
+      flag: 'stale',
+      help: 'leave the last n changes out of lists with resourceVersion=0',
+      min: 1,
+      max: 1024
+    },
+    asOf: {
+      type: 'integer',
+      flag: 'as-of',
+      help: 'serve lists with resourceVersion=0 from this revision',
+      min: 1,
+      max: revisionMax
+    }
   },
   check(fault) {
     checkEffect(fault)
@@ -111,20 +150,45 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
       checkResource(resourceName.replace(/^-/, ''), resourceName.startsWith('-') ? undefined : fault.namespace)
   },
   rejection({ hit }, { parts }) {
-    const isApiClient = (name: string): boolean => parts.some(({ address, role }) => address === name && !nonClientRoles.includes(role))
+    const isApiClient = (name: string): boolean =>
+      parts.some(({ address, role }) => address === name && !nonClientRoles.includes(role))
     const nonClient = hit.parts.find(({ kind, name }) => kind !== 'machine' && !isApiClient(name))
-    return nonClient && `${nonClient.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
+    return (
+      nonClient &&
+      `${nonClient.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
+    )
   },
   warnings: ({ hit }, topology) =>
     topology.parts.some(({ role }) => role === 'kube-proxy')
       ? []
-      : runtimeWarnings(hit, topology, ['simulated'], containers => `nodes with ${containers} have no kube-proxy for the rule to hit`),
+      : runtimeWarnings(
+          hit,
+          topology,
+          ['simulated'],
+          containers => `nodes with ${containers} have no kube-proxy for the rule to hit`
+        ),
   addConditions(conditions, { id, fault, hit }) {
     const { user, group, verb, resource, namespace, name, changes, nth, times, share, seed } = fault
-    const from = hit.parts.length === 0 ? undefined : hit.parts.flatMap(target => [target.name, ...(target.controllers ?? [])])
+    const from =
+      hit.parts.length === 0 ? undefined : hit.parts.flatMap(target => [target.name, ...(target.controllers ?? [])])
     const effect = effectOf(fault)
     const verbs = verb?.split(',')
-    conditions.api.push({ id, from, user, group, verbs, resource, namespace, name, changes, nth, times, share, seed, effect })
+    conditions.api.push({
+      id,
+      from,
+      user,
+      group,
+      verbs,
+      resource,
+      namespace,
+      name,
+      changes,
+      nth,
+      times,
+      share,
+      seed,
+      effect
+    })
   },
   resultMessage(resolved) {
     const targets = resolved.hit.parts.map(({ name }) => name)
@@ -134,7 +198,18 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
   random: { options: randomEffects.map(effect => ({ ...effect, share: 0.3 })) }
 }
 
-function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, before, stale, asOf }: ApiFault): ApiRule['effect'] {
+function effectOf({
+  fail,
+  retryAfterMs,
+  loseAnswer,
+  reset,
+  delayMs,
+  hold,
+  watch,
+  before,
+  stale,
+  asOf
+}: ApiFault): ApiRule['effect'] {
   if (fail !== undefined) return { is: 'fail', code: fail, retryAfterSeconds: retryAfterMs && retryAfterMs / 1_000 }
   if (loseAnswer === true || reset === true) return { is: 'lose', by: reset === true ? 'reset' : 'timeout' }
   if (watch !== undefined) return { is: 'watch', how: watch, delayMs, before }
@@ -147,16 +222,29 @@ function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch,
 function checkEffect(fault: ApiFault): void {
   const { fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, stale, asOf, seed, share, pick } = fault
   const lost = reset === true ? { reset } : { 'lose-answer': loseAnswer }
-  const all = { fail, ...lost, delay: watch === 'hold' || hold === 'after' ? undefined : delayMs, hold, watch, stale, 'as-of': asOf }
+  const all = {
+    fail,
+    ...lost,
+    delay: watch === 'hold' || hold === 'after' ? undefined : delayMs,
+    hold,
+    watch,
+    stale,
+    'as-of': asOf
+  }
   const [first, second] = Object.entries(all).flatMap(([flag, value]) => (value === undefined ? [] : [flag]))
-  if (first === undefined) throw new FaultError('api needs an effect: --fail, --lose-answer, --reset, --delay, --hold, --watch or --stale')
+  if (first === undefined)
+    throw new FaultError('api needs an effect: --fail, --lose-answer, --reset, --delay, --hold, --watch or --stale')
   if (second !== undefined)
-    throw new FaultError(`a rule has one effect: create one rule for --${first} and one for --${second}`, [camelCase(second)])
-  if (fail !== undefined && !codes.includes(fail)) throw new FaultError(`fail: expected one of ${codes.join(', ')}`, ['fail'])
+    throw new FaultError(`a rule has one effect: create one rule for --${first} and one for --${second}`, [
+      camelCase(second)
+    ])
+  if (fail !== undefined && !codes.includes(fail))
+    throw new FaultError(`fail: expected one of ${codes.join(', ')}`, ['fail'])
   if (retryAfterMs !== undefined && fail !== 429 && fail !== 503)
     throw new FaultError('--retry-after requires --fail 429 or --fail 503', ['retryAfter'])
   if ((retryAfterMs ?? 0) % 1_000 !== 0) throw new FaultError('retryAfter: expected whole seconds', ['retryAfter'])
-  if (fault.before !== undefined && watch !== 'expire') throw new FaultError('--before requires --watch expire', ['before'])
+  if (fault.before !== undefined && watch !== 'expire')
+    throw new FaultError('--before requires --watch expire', ['before'])
   if (fault.changes === true && (watch ?? stale ?? asOf) !== undefined)
     throw new FaultError(`--changes applies to writes, but --${first} does not: remove one`, ['changes'])
   if (seed !== undefined && share === undefined && pick === undefined)
@@ -169,10 +257,13 @@ function checkVerbs(fault: ApiFault): void {
   const affectsResponse = effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
   const possible =
     { watch: ['watch'], stale: ['list'] }[effect.is as string] ??
-    (fault.fail === 409 || fault.changes === true ? writeVerbs : verbs.filter(verb => !affectsResponse || verb !== 'watch'))
+    (fault.fail === 409 || fault.changes === true
+      ? writeVerbs
+      : verbs.filter(verb => !affectsResponse || verb !== 'watch'))
   for (const verb of fault.verb?.split(',') ?? []) {
     if (!verbs.includes(verb)) throw new FaultError(`verb: expected ${verbs.join(', ')}`, ['verb'])
-    if (!possible.includes(verb)) throw new FaultError(`this effect does not apply to ${verb}, only to: ${possible.join(', ')}`, ['verb'])
+    if (!possible.includes(verb))
+      throw new FaultError(`this effect does not apply to ${verb}, only to: ${possible.join(', ')}`, ['verb'])
   }
 }
 
@@ -191,8 +282,10 @@ function checkResource(resource: string, namespace: string | undefined): void {
   const exactMatch = kinds.find(kind => kind.plural === plural)
   const lowerCased = plural.toLowerCase()
   const nearMatch = kinds.find(kind => [kind.plural, kind.kind.toLowerCase(), ...kind.shortNames].includes(lowerCased))
-  if (exactMatch === undefined && nearMatch !== undefined) reject(`resource: expected the plural, as in RBAC: ${nearMatch.plural}`)
-  if (plural === '' || plural !== lowerCased) reject('resource: expected a lower-case plural: pods, deployments.apps, pods/status')
+  if (exactMatch === undefined && nearMatch !== undefined)
+    reject(`resource: expected the plural, as in RBAC: ${nearMatch.plural}`)
+  if (plural === '' || plural !== lowerCased)
+    reject('resource: expected a lower-case plural: pods, deployments.apps, pods/status')
   if (exactMatch?.namespaced === false && plural !== 'namespaces' && namespace !== undefined)
     reject(`${plural} are not namespaced`, 'namespace')
 }
@@ -202,14 +295,23 @@ function checkResource(resource: string, namespace: string | undefined): void {
 /** Describes the requests that a rule matches, such as `2 requests (create configmaps) of ann`. */
 function describeMatches(fault: ApiFault): string {
   const { targets, user, group, verb, resource, namespace, name, nth, times, share, watch, before } = fault
-  const singular = watch !== undefined ? 'watch' : effectOf(fault).is === 'stale' ? 'list' : fault.changes === true ? 'change' : 'request'
+  const singular =
+    watch !== undefined
+      ? 'watch'
+      : effectOf(fault).is === 'stale'
+        ? 'list'
+        : fault.changes === true
+          ? 'change'
+          : 'request'
   const plural = singular === 'watch' ? 'watches' : `${singular}s`
   const counted = times === undefined ? plural : times === 1 ? `one ${singular}` : `${times} ${plural}`
-  const quantity = nth === undefined ? counted : times === undefined ? `${singular} ${nth}` : `${counted} starting at number ${nth}`
+  const quantity =
+    nth === undefined ? counted : times === undefined ? `${singular} ${nth}` : `${counted} starting at number ${nth}`
   const filters = [verb, resource, name, namespace && `in ${namespace}`, before && `from before revision ${before}`]
     .filter(Boolean)
     .join(' ')
-  const clients = [user, group && `the group ${group}`, formatNames(targets)].filter(Boolean).join(' and ') || 'everybody'
+  const clients =
+    [user, group && `the group ${group}`, formatNames(targets)].filter(Boolean).join(' and ') || 'everybody'
   return `${quantity}${filters && ` (${filters})`} of ${clients}${share === undefined ? '' : `, with a probability of ${formatPercent(share)},`}`
 }
 
@@ -225,7 +327,8 @@ const watchEffectTexts = {
 
 function describeEffect(fault: ApiFault): string {
   const effect = effectOf(fault)
-  if (fault.delayMs !== undefined) return `be ${fault.hold === 'after' ? 'answered ' : ''}${formatExactDuration(fault.delayMs)} late`
+  if (fault.delayMs !== undefined)
+    return `be ${fault.hold === 'after' ? 'answered ' : ''}${formatExactDuration(fault.delayMs)} late`
   switch (effect.is) {
     case 'fail':
       return `fail with ${effect.code}`

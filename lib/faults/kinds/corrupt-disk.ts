@@ -31,12 +31,19 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
   options: {
     acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'proceed even if the store may lose data permanently' },
     path: { type: 'text', flag: 'path', help: "a glob for the pod's files; default: one file of each faulty volume" },
-    bits: { type: 'integer', flag: 'bits', help: 'how many bits to flip in each file; default: 1', min: 1, max: bitsMax },
+    bits: {
+      type: 'integer',
+      flag: 'bits',
+      help: 'how many bits to flip in each file; default: 1',
+      min: 1,
+      max: bitsMax
+    },
     truncate: { type: 'flag', flag: 'truncate', help: 'truncate the files instead of flipping bits' }
   },
   random: { role: 'store' },
   check({ truncate, bits }) {
-    if (truncate === true && bits !== undefined) throw new FaultError('--truncate flips no bits: remove --bits or --truncate', ['bits'])
+    if (truncate === true && bits !== undefined)
+      throw new FaultError('--truncate flips no bits: remove --bits or --truncate', ['bits'])
   },
   rejection(resolved, topology) {
     const risksStore = resolved.hit.machines.length > 0 && resolved.fault.acceptLoss !== true
@@ -75,11 +82,14 @@ function optionRejection({ fault, hit }: ResolvedFault<CorruptOptions>): string 
 }
 
 /** A member that is down does not count as intact, because it may have damage that it has not detected yet. */
-const isKnownIntact = ({ state, standing = '' }: ComponentInfo): boolean => state !== 'down' && ['leader', 'follower'].includes(standing)
+const isKnownIntact = ({ state, standing = '' }: ComponentInfo): boolean =>
+  state !== 'down' && ['leader', 'follower'].includes(standing)
 
 function dataLossRejection({ hit }: ResolvedFault, topology: FaultTopology): string | undefined {
   const members = storeMembersOf(topology)
-  const intactCount = members.filter(member => isKnownIntact(member) && !hit.machines.includes(machineOf(member.address))).length
+  const intactCount = members.filter(
+    member => isKnownIntact(member) && !hit.machines.includes(machineOf(member.address))
+  ).length
   if (2 * intactCount > members.length) return undefined
   const canWait = 2 * (members.length - hit.machines.length) > members.length
   const suggestion = canWait
@@ -88,6 +98,8 @@ function dataLossRejection({ hit }: ResolvedFault, topology: FaultTopology): str
       ? 'start a cluster with --stores 3'
       : 'name fewer members'
   const reason =
-    members.length === 1 ? 'it is the only member' : `only ${intactCount} of ${members.length} members would be known to be intact`
+    members.length === 1
+      ? 'it is the only member'
+      : `only ${intactCount} of ${members.length} members would be known to be intact`
   return `the store could lose acknowledged writes permanently, because ${reason}: ${suggestion}, or add --accept-loss`
 }

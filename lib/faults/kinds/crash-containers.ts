@@ -1,8 +1,16 @@
-// The `crash` fault makes a pod's containers exit now and after every start. The kubelet backs off as it does for any crash.
+// The `crash` fault makes a pod's containers exit now and after every start. The kubelet backs off as it does for any
+// crash.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'
-import { addPodConditions, type ContainerFilter, container, containerWarnings, describePodTargets, podsRejection } from './pod-faults.js'
+import {
+  addPodConditions,
+  type ContainerFilter,
+  container,
+  containerWarnings,
+  describePodTargets,
+  podsRejection
+} from './pod-faults.js'
 
 export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: number }> = {
   name: 'crash',
@@ -10,11 +18,20 @@ export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: nu
   targetType: 'pod',
   options: {
     container,
-    exitCode: { type: 'integer', flag: 'exit-code', help: 'the exit code of the containers', min: 0, max: 255, default: 1 }
+    exitCode: {
+      type: 'integer',
+      flag: 'exit-code',
+      help: 'the exit code of the containers',
+      min: 0,
+      max: 255,
+      default: 1
+    }
   },
   rejection: podsRejection,
   warnings: containerWarnings,
-  addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'crash', exitCode: resolved.fault.exitCode }),
-  resultMessage: resolved => `${describePodTargets(resolved)} crashes with exit code ${resolved.fault.exitCode} ${formatUntil(resolved)}`,
+  addConditions: (conditions, resolved) =>
+    addPodConditions(conditions, resolved, { effect: 'crash', exitCode: resolved.fault.exitCode }),
+  resultMessage: resolved =>
+    `${describePodTargets(resolved)} crashes with exit code ${resolved.fault.exitCode} ${formatUntil(resolved)}`,
   sentence: ({ targets: [target] }) => `You make ${target} crash`
 }

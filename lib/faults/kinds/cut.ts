@@ -21,6 +21,8 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   sentence(fault) {
     const [first, other] = fault.targets
     if (fault.oneWay === true) return `You cut traffic from ${first} to ${other ?? 'all others'}`
-    return other === undefined ? `You cut ${first} off from all others` : `You cut the link between ${formatLinkEnds(fault)}`
+    return other === undefined
+      ? `You cut ${first} off from all others`
+      : `You cut the link between ${formatLinkEnds(fault)}`
   }
 }

@@ -1,4 +1,5 @@
-// Code shared by the disk faults. They affect the data of store members and of a user's actors, and the faulty volumes of pods.
+// Code shared by the disk faults. They affect the data of store members and of a user's actors, and the faulty volumes
+// of pods.
 
 import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
@@ -18,7 +19,8 @@ export const storeMembersOf = ({ parts }: FaultTopology): readonly ComponentInfo
 
 export function diskRejection({ hit }: ResolvedFault, topology: FaultTopology): string | undefined {
   const storeMachines = storeMembersOf(topology).map(({ address }) => machineOf(address))
-  const hasDisk = (machine: string): boolean => topology.machines.some(({ name, hasDisk }) => name === machine && hasDisk === true)
+  const hasDisk = (machine: string): boolean =>
+    topology.machines.some(({ name, hasDisk }) => name === machine && hasDisk === true)
   const diskless = hit.machines.find(machine => !storeMachines.includes(machine) && !hasDisk(machine))
   if (diskless === undefined) return undefined
   const isNode = topology.machines.some(({ name, isNode }) => name === diskless && isNode)
@@ -42,7 +44,9 @@ export function diskOrVolumeRejection(resolved: ResolvedFault, topology: FaultTo
     return `${describePodTargets(resolved)} has mounted no faulty volume: give it a claim of the StorageClass faulty${runtimeAdvice}`
   const rejection = diskRejection(resolved, topology)
   const pod = topology.faultyVolumes?.find(({ machine }) => machines.includes(machine))?.pods[0]
-  return rejection === undefined || pod === undefined ? rejection : `${rejection}; or name ${formatPodTarget(pod.namespace, pod.name)}`
+  return rejection === undefined || pod === undefined
+    ? rejection
+    : `${rejection}; or name ${formatPodTarget(pod.namespace, pod.name)}`
 }
 
 export const missingVolumeWarnings = (resolved: ResolvedFault, topology: FaultTopology): string[] =>
@@ -55,7 +59,11 @@ const combineConditions = (earlier: DiskCondition, { delayMs, failShare, isFull 
   ...(isFull === true && { isFull })
 })
 
-export function addDiskConditions({ disks, volumes }: FaultConditions, { hit }: ResolvedFault, condition: DiskCondition): void {
+export function addDiskConditions(
+  { disks, volumes }: FaultConditions,
+  { hit }: ResolvedFault,
+  condition: DiskCondition
+): void {
   for (const machine of hit.machines) setOwn(disks, machine, combineConditions(getOwn(disks, machine) ?? {}, condition))
   if (hit.selections.length > 0) volumes.push({ pods: hit.selections.map(podKeyOf), condition })
 }

@@ -1,4 +1,5 @@
-// The `duplicate` fault delivers a fraction of the messages and datagrams between machines or pods twice. TCP hides the duplicates.
+// The `duplicate` fault delivers a fraction of the messages and datagrams between machines or pods twice. TCP hides the
+// duplicates.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { probabilisticLinkFault, type ShareOptions } from './link-options.js'

@@ -21,7 +21,9 @@ export const exhaust: FaultKind<'exhaust'> = {
     ),
   addConditions({ exhausted }, { fault, hit }) {
     for (const machine of hit.machines)
-      setOwn(exhausted, machine, [...new Set([...(getOwn(exhausted, machine) ?? []), fault.targets[1] as StarvedResource])])
+      setOwn(exhausted, machine, [
+        ...new Set([...(getOwn(exhausted, machine) ?? []), fault.targets[1] as StarvedResource])
+      ])
   },
   resultMessage(resolved) {
     const lines = resolved.hit.machines.map(machine => {

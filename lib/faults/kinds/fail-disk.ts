@@ -1,5 +1,5 @@
-// The `fail-disk` fault makes a store member's syncs fail with an I/O error. The member exits, and its supervisor restarts it.
-// For a pod, the syncs of its faulty volumes fail.
+// The `fail-disk` fault makes a store member's syncs fail with an I/O error. The member exits, and its supervisor
+// restarts it. For a pod, the syncs of its faulty volumes fail.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'
@@ -15,7 +15,9 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   rejection: diskOrVolumeRejection,
   warnings: (resolved, topology) => [
     ...missingVolumeWarnings(resolved, topology),
-    ...(resolved.hit.pods.length > 0 ? ['unlike on ext4, retrying a failed sync saves all of its data, and sync and syncfs succeed'] : [])
+    ...(resolved.hit.pods.length > 0
+      ? ['unlike on ext4, retrying a failed sync saves all of its data, and sync and syncfs succeed']
+      : [])
   ],
   addConditions: (conditions, resolved) => addDiskConditions(conditions, resolved, { failShare: resolved.fault.share }),
   resultMessage: resolved =>

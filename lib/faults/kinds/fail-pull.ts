@@ -1,4 +1,5 @@
-// The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they restart.
+// The `fail-pull` fault simulates a registry outage with no cached images. Running containers are unaffected until they
+// restart.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'
@@ -20,7 +21,9 @@ export const failPull: FaultKind<'fail-pull', ContainerFilter> = {
   rejection: podsRejection,
   addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'pull' }),
   warnings(resolved) {
-    const isAnyRunning = resolved.hit.pods.some(pod => selectedContainers(pod, resolved.fault).some(({ isRunning }) => isRunning))
+    const isAnyRunning = resolved.hit.pods.some(pod =>
+      selectedContainers(pod, resolved.fault).some(({ isRunning }) => isRunning)
+    )
     return [
       ...containerWarnings(resolved),
       ...(isAnyRunning ? ['running containers are not affected: roll out or kill the pod to force a pull'] : [])

@@ -1,5 +1,5 @@
-// The `fill-disk` fault leaves a store member no free space. The member raises the NOSPACE alarm and gives up leadership.
-// For a pod, it fills its faulty volumes.
+// The `fill-disk` fault leaves a store member no free space. The member raises the NOSPACE alarm and gives up
+// leadership. For a pod, it fills its faulty volumes.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'

@@ -1,5 +1,6 @@
-// The `kill` fault stops a machine, thread or actor immediately. Its supervisor restarts it unless it must stay down. For a pod, the
-// running containers get SIGKILL. The kubelet restarts them, so a kill with a duration also kills each new container.
+// The `kill` fault stops a machine, thread or actor immediately. Its supervisor restarts it unless it must stay down.
+// For a pod, the running containers get SIGKILL. The kubelet restarts them, so a kill with a duration also kills each
+// new container.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
@@ -46,14 +47,21 @@ export const kill: FaultKind<'kill', KillOptions> = {
   warnings(resolved, topology) {
     const { fault, hit } = resolved
     if (hit.parts.length > 0)
-      return [...realContainerWarnings(hit, topology), ...(fault.power === true ? volumeWarnings(resolved, topology) : [])]
+      return [
+        ...realContainerWarnings(hit, topology),
+        ...(fault.power === true ? volumeWarnings(resolved, topology) : [])
+      ]
     if (isRepeatedPodKill(resolved)) return containerWarnings(resolved)
     const running = new Set(runningPodsOf(resolved))
     const unaffected = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
-    return podWarnings(unaffected, fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`)
+    return podWarnings(
+      unaffected,
+      fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`
+    )
   },
   needsRunningComponent: ({ stayDown, forMs }) => stayDown !== true && forMs === undefined,
-  staysActive: resolved => isRepeatedPodKill(resolved) || resolved.fault.stayDown === true || downtimeMsOf(resolved.fault) !== undefined,
+  staysActive: resolved =>
+    isRepeatedPodKill(resolved) || resolved.fault.stayDown === true || downtimeMsOf(resolved.fault) !== undefined,
   heldComponents: ({ hit }) => (hit.parts.length === 0 ? undefined : hit.parts.map(({ name }) => name)),
   addConditions(conditions, resolved) {
     const { fault, hit } = resolved
@@ -61,7 +69,8 @@ export const kill: FaultKind<'kill', KillOptions> = {
     addEffect(conditions.parts, hit.held, 'isDown')
     if (fault.power !== true) return
     addEffect(conditions.parts, hit.held, 'hasNoPower')
-    for (const { kind, name } of hit.parts) if (kind === 'machine' && !conditions.unpowered.includes(name)) conditions.unpowered.push(name)
+    for (const { kind, name } of hit.parts)
+      if (kind === 'machine' && !conditions.unpowered.includes(name)) conditions.unpowered.push(name)
   },
   endsAfterMs: downtimeMsOf,
   actions(resolved) {
@@ -70,7 +79,11 @@ export const kill: FaultKind<'kill', KillOptions> = {
     return [
       ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'kill', target: name, power, stayDown, forMs })),
       ...pods.map(
-        ({ namespace, name, node }): HostAction => ({ act: 'killPod', node, pod: { namespace, name, ...(container && { container }) } })
+        ({ namespace, name, node }): HostAction => ({
+          act: 'killPod',
+          node,
+          pod: { namespace, name, ...(container && { container }) }
+        })
       )
     ]
   },
@@ -81,8 +94,15 @@ export const kill: FaultKind<'kill', KillOptions> = {
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
 }
 
-/** Returns how long the target stays down. Returns undefined if it restarts immediately or stays down until it is resumed. */
-export function downtimeMsOf({ stayDown, forMs, power }: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
+/**
+ * Returns how long the target stays down. Returns undefined if it restarts immediately or stays down until it is
+ * resumed.
+ */
+export function downtimeMsOf({
+  stayDown,
+  forMs,
+  power
+}: KillOptions & { readonly forMs?: number | undefined }): number | undefined {
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
 

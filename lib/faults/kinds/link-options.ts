@@ -11,27 +11,43 @@ export interface OneWayOptions {
   readonly oneWay?: boolean
 }
 
-export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'affect only traffic from the first target to the other' }
+export const oneWay: FaultOption = {
+  type: 'flag',
+  flag: 'one-way',
+  help: 'affect only traffic from the first target to the other'
+}
 
 export type ShareOptions = { readonly share: number } & OneWayOptions
 
-/** Builds a catalogue entry, except for its name and summary. `participle` describes what happens to the messages, such as `lost`. */
+/**
+ * Builds a catalogue entry, except for its name and summary. `participle` describes what happens to the messages, such
+ * as `lost`.
+ */
 export function probabilisticLinkFault(
   field: 'loss' | 'duplicate' | 'reorder',
   participle: string
 ): Omit<FaultKind<string, ShareOptions>, 'name' | 'summary'> {
-  const describeMessages = ({ share, oneWay }: FaultBase & ShareOptions, [first, other = 'all others']: readonly string[]): string =>
+  const describeMessages = (
+    { share, oneWay }: FaultBase & ShareOptions,
+    [first, other = 'all others']: readonly string[]
+  ): string =>
     `${formatPercent(share)} of the messages ${oneWay === true ? `from ${first} to` : `between ${first} and`} ${other}`
   return {
     targetType: 'link',
-    options: { share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${participle}`, default: 0.1 }, oneWay },
+    options: {
+      share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${participle}`, default: 0.1 },
+      oneWay
+    },
     warnings: (resolved, topology) => [
       ...linkWarnings(resolved, topology),
-      ...(field === 'loss' ? [] : [...datagramWarnings(resolved, topology), ...firstPacketWarnings(resolved, topology)]),
+      ...(field === 'loss'
+        ? []
+        : [...datagramWarnings(resolved, topology), ...firstPacketWarnings(resolved, topology)]),
       ...(field === 'loss' && resolved.fault.share < 1 ? nodePortWarnings(resolved, topology) : [])
     ],
     addConditions: (conditions, { fault, hit }) => addLinkConditions(conditions, hit, { [field]: fault.share }),
-    resultMessage: resolved => `${describeMessages(resolved.fault, formatSides(resolved.hit))} are ${participle} ${formatUntil(resolved)}`,
+    resultMessage: resolved =>
+      `${describeMessages(resolved.fault, formatSides(resolved.hit))} are ${participle} ${formatUntil(resolved)}`,
     sentence: fault => `You cause ${describeMessages(fault, fault.targets)} to be ${participle}`
   }
 }

@@ -30,7 +30,10 @@ export const datagramWarnings = ({ hit }: ResolvedFault, topology: FaultTopology
     containers => `TCP hides this fault, and ${containers} may not see it over UDP either: use real containers`
   )
 
-/** The kernel must see a connection's first packet to masquerade it, so that packet skips the tunnel that delays the others. */
+/**
+ * The kernel must see a connection's first packet to masquerade it, so that packet skips the tunnel that delays the
+ * others.
+ */
 export const firstPacketWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
   hit.sides[1].length > 0
     ? []
@@ -45,25 +48,48 @@ export const firstPacketWarnings = ({ hit }: ResolvedFault, topology: FaultTopol
 export const nodePortWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
   isPodLink(hit)
     ? []
-    : runtimeWarnings(hit, topology, ['runc'], containers => `if faults hit both hops of a NodePort call, ${containers} see only one`)
+    : runtimeWarnings(
+        hit,
+        topology,
+        ['runc'],
+        containers => `if faults hit both hops of a NodePort call, ${containers} see only one`
+      )
 
-/** Warns about traffic that bypasses the fault, if its sender is at either end of the link. "All others" includes every sender. */
-export function bypassWarnings({ sides }: AffectedTargets, { bypasses = [] }: Pick<FaultTopology, 'bypasses'>): string[] {
+/**
+ * Warns about traffic that bypasses the fault, if its sender is at either end of the link. "All others" includes every
+ * sender.
+ */
+export function bypassWarnings(
+  { sides }: AffectedTargets,
+  { bypasses = [] }: Pick<FaultTopology, 'bypasses'>
+): string[] {
   const ends = sides.flat()
   const matches = selectionMatcher(ends)
-  const relevant = bypasses.filter(({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0))
+  const relevant = bypasses.filter(
+    ({ node, pod }) => sides[1].length === 0 || ends.includes(node) || (pod && matches(pod).length > 0)
+  )
   return [...new Set(relevant.map(({ traffic }) => traffic))].map(traffic => {
-    const senders = relevant.filter(bypass => bypass.traffic === traffic).map(({ node, pod }) => (pod === undefined ? node : podKeyOf(pod)))
+    const senders = relevant
+      .filter(bypass => bypass.traffic === traffic)
+      .map(({ node, pod }) => (pod === undefined ? node : podKeyOf(pod)))
     return `the fault misses ${traffic}: ${formatNames(senders)}`
   })
 }
 
-/** A duplicated write is handled twice. If its first reply is lost or overtaken, the client gets the copy's conflict. */
-export function duplicateWriteWarnings(added: ResolvedFault, active: readonly ResolvedFault[], { runtimes }: FaultTopology): string[] {
+/**
+ * A duplicated write is handled twice. If its first reply is lost or overtaken, the client gets the copy's conflict.
+ */
+export function duplicateWriteWarnings(
+  added: ResolvedFault,
+  active: readonly ResolvedFault[],
+  { runtimes }: FaultTopology
+): string[] {
   const affectsMessages = ({ hit }: ResolvedFault): boolean => hit.ways.length > 0 && !isPodLink(hit)
   const isDuplicate = ({ fault }: ResolvedFault): boolean => fault.action === 'duplicate'
   const isKubernetes = runtimes !== undefined
-  return isKubernetes && affectsMessages(added) && active.some(other => affectsMessages(other) && isDuplicate(other) !== isDuplicate(added))
+  return isKubernetes &&
+    affectsMessages(added) &&
+    active.some(other => affectsMessages(other) && isDuplicate(other) !== isDuplicate(added))
     ? ['with duplicate and another link fault, a stored write may get a 409']
     : []
 }

@@ -1,4 +1,5 @@
-// The `lose` fault drops a fraction of the messages and datagrams between machines or pods. TCP retransmits, and so slows down.
+// The `lose` fault drops a fraction of the messages and datagrams between machines or pods. TCP retransmits, and so
+// slows down.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { probabilisticLinkFault, type ShareOptions } from './link-options.js'

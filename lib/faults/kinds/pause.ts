@@ -1,5 +1,5 @@
-// The `pause` fault freezes a machine, thread, actor or pod like a hung process. It later continues where it stopped. A pod is frozen by
-// its kubelet, which also freezes the containers that start while the fault is active.
+// The `pause` fault freezes a machine, thread, actor or pod like a hung process. It later continues where it stopped. A
+// pod is frozen by its kubelet, which also freezes the containers that start while the fault is active.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
@@ -59,7 +59,11 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
     return [
       ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'pause', target: name })),
       ...runningPodsOf(resolved).map(
-        ({ namespace, name, node }): HostAction => ({ act: 'pausePod', node, pod: { namespace, name, ...(container && { container }) } })
+        ({ namespace, name, node }): HostAction => ({
+          act: 'pausePod',
+          node,
+          pod: { namespace, name, ...(container && { container }) }
+        })
       )
     ]
   },

@@ -12,17 +12,24 @@ export interface ContainerFilter {
   readonly container?: string
 }
 
-export const container: FaultOption = { type: 'text', flag: 'container', help: 'only the container with this name in each pod' }
+export const container: FaultOption = {
+  type: 'text',
+  flag: 'container',
+  help: 'only the container with this name in each pod'
+}
 
 export const selectedContainers = ({ containers }: PodInfo, { container }: ContainerFilter): readonly ContainerInfo[] =>
   containers.filter(({ name }) => (container ?? name) === name)
 
 /** Formats a pod in target syntax, omitting the default namespace. */
-export const formatPodTarget = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
+export const formatPodTarget = (namespace: string, rest: string): string =>
+  `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
 
 /** Describes the targets of a pod fault, such as `pod/web-0` or `container app of pod/app=web`. */
 export function describePodTargets({ fault, hit }: ResolvedFault<ContainerFilter>): string {
-  const pods = formatNames(hit.selections.map(({ namespace, name, selector }) => formatPodTarget(namespace, name ?? selector ?? '')))
+  const pods = formatNames(
+    hit.selections.map(({ namespace, name, selector }) => formatPodTarget(namespace, name ?? selector ?? ''))
+  )
   return fault.container === undefined ? pods : `container ${fault.container} of ${pods}`
 }
 
@@ -53,7 +60,10 @@ export const runningPodsOf = ({ fault, hit }: ResolvedFault<ContainerFilter>): r
   hit.pods.filter(pod => selectedContainers(pod, fault).some(({ isRunning }) => isRunning))
 
 /** Rejects a fault that needs running containers if none is running, or if one of their kubelets is not. */
-export function notRunningRejection(resolved: ResolvedFault<ContainerFilter>, { parts }: FaultTopology): string | undefined {
+export function notRunningRejection(
+  resolved: ResolvedFault<ContainerFilter>,
+  { parts }: FaultTopology
+): string | undefined {
   const [pods, subject] = [runningPodsOf(resolved), describePodTargets(resolved)]
   if (pods.length === 0) return `${subject} is not running: \`kubectl describe pod\` shows why`
   const running = new Set(parts.flatMap(({ address, state }) => (state === 'running' ? [address] : [])))
@@ -68,7 +78,8 @@ export function addPodConditions(
   { id, fault: { container }, hit }: ResolvedFault<ContainerFilter>,
   effect: PodEffect
 ): void {
-  for (const choice of choicesOf(hit)) pods.push({ ...effect, id, pods: choice, ...(container !== undefined && { container }) })
+  for (const choice of choicesOf(hit))
+    pods.push({ ...effect, id, pods: choice, ...(container !== undefined && { container }) })
 }
 
 /** Groups pod names by namespace to keep the list short, because every kubelet receives all of it. */

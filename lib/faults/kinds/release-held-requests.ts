@@ -1,4 +1,5 @@
-// `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in `healing.ts`.
+// `release` lets requests and watches that are held by API rules continue. The rules stay active. It is implemented in
+// `healing.ts`.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 

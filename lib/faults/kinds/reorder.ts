@@ -1,4 +1,5 @@
-// The `reorder` fault lets later messages and datagrams overtake a fraction of the earlier ones. TCP hides the reordering.
+// The `reorder` fault lets later messages and datagrams overtake a fraction of the earlier ones. TCP hides the
+// reordering.
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { probabilisticLinkFault, type ShareOptions } from './link-options.js'

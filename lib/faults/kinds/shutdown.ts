@@ -1,5 +1,5 @@
-// The `shutdown` fault makes a node terminate its pods in priority order and then power off. `hit.machines` lists the nodes that are still
-// terminating pods. Once a node is off, the injector moves it to `hit.parts` and `hit.held`.
+// The `shutdown` fault makes a node terminate its pods in priority order and then power off. `hit.machines` lists the
+// nodes that are still terminating pods. Once a node is off, the injector moves it to `hit.parts` and `hit.held`.
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
@@ -28,7 +28,8 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
       placeholder: 'times',
       help: 'grace periods by minimum pod priority; default: 0=20s,2000000000=10s',
       read: readGraces,
-      format: (graces: readonly ShutdownGrace[]) => graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
+      format: (graces: readonly ShutdownGrace[]) =>
+        graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
     }
   },
   endsAfterMs: () => undefined, // The injector starts a separate timer for each machine once it is powered off.
@@ -56,7 +57,8 @@ function readGraces(value: unknown): readonly ShutdownGrace[] {
     seconds >= 0 &&
     seconds <= secondsMax &&
     Object.keys(extraFields).length === 0
-  if (Array.isArray(list) && list.length > 0 && list.length <= gracesMax && list.every(item => isGrace(item ?? {}))) return list
+  if (Array.isArray(list) && list.length > 0 && list.length <= gracesMax && list.every(item => isGrace(item ?? {})))
+    return list
   return throwExpected('priorities with durations such as 0=20s,1000000=1m')
 }
 

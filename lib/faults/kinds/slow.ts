@@ -13,25 +13,42 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
   summary: 'delay the traffic of machines or pods',
   targetType: 'link',
   options: {
-    delayMs: { type: 'duration', flag: 'by', help: 'the delay added to each message', min: 0.001, max: durationMsMax, default: 50 },
-    jitterMs: { type: 'duration', flag: 'jitter', help: 'add a random delay of up to this much', min: 0.001, max: durationMsMax },
+    delayMs: {
+      type: 'duration',
+      flag: 'by',
+      help: 'the delay added to each message',
+      min: 0.001,
+      max: durationMsMax,
+      default: 50
+    },
+    jitterMs: {
+      type: 'duration',
+      flag: 'jitter',
+      help: 'add a random delay of up to this much',
+      min: 0.001,
+      max: durationMsMax
+    },
     oneWay
   },
   random: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
-  warnings: (resolved, topology) => [linkWarnings, firstPacketWarnings, nodePortWarnings].flatMap(warn => warn(resolved, topology)),
+  warnings: (resolved, topology) =>
+    [linkWarnings, firstPacketWarnings, nodePortWarnings].flatMap(warn => warn(resolved, topology)),
   addConditions(conditions, { fault: { delayMs, jitterMs }, hit }) {
     addLinkConditions(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
   },
   resultMessage({ id, fault, hit }) {
     const { delayMs, jitterMs } = fault
-    const subject = fault.oneWay === true ? `traffic from ${formatSides(hit).join(' to ')}` : formatSides(hit).join(' and ')
+    const subject =
+      fault.oneWay === true ? `traffic from ${formatSides(hit).join(' to ')}` : formatSides(hit).join(' and ')
     const upperBound = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
     return `slowed ${subject} by ${formatDuration(delayMs)}${upperBound} ${formatUntil({ id, fault, hit })}`
   },
   sentence(fault) {
     const { targets, delayMs, jitterMs } = fault
     const subject =
-      fault.oneWay === true ? `traffic from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${formatLinkEnds(fault)}`
+      fault.oneWay === true
+        ? `traffic from ${targets[0]} to ${targets[1] ?? 'all others'}`
+        : `the link between ${formatLinkEnds(fault)}`
     return `You slow ${subject} by ${delayMs}${jitterMs === undefined ? '' : ` to ${delayMs + jitterMs}`} ms`
   }
 }

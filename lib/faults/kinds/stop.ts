@@ -1,5 +1,5 @@
-// The `stop` fault shuts a component down gracefully, as SIGTERM or `systemctl stop` does, and keeps it down. The component
-// decides what its shutdown involves, and may keep running for a while after the fault has begun.
+// The `stop` fault shuts a component down gracefully, as SIGTERM or `systemctl stop` does, and keeps it down. The
+// component decides what its shutdown involves, and may keep running for a while after the fault has begun.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
@@ -14,7 +14,8 @@ export const stop: FaultKind<'stop'> = {
   summary: 'stop a component gracefully, as SIGTERM does, and keep it down',
   targetType: 'component',
   options: {},
-  rejection: ({ hit }, topology) => hit.parts.map(target => rejectionOf(target, topology)).find(reason => reason !== undefined),
+  rejection: ({ hit }, topology) =>
+    hit.parts.map(target => rejectionOf(target, topology)).find(reason => reason !== undefined),
   heldComponents: ({ hit }) => hit.parts.map(({ name }) => name),
   addConditions({ parts }, { hit }) {
     addEffect(parts, hit.held, 'isDown')
@@ -23,7 +24,9 @@ export const stop: FaultKind<'stop'> = {
   actions: ({ hit }) => hit.parts.map(({ name }) => ({ act: 'stop', target: name })),
   resultMessage({ fault: { forMs }, hit }) {
     const downtimeOf = (name: string): string =>
-      forMs === undefined ? `it stays down until \`kabuki chaos resume ${name}\`` : `it restarts in ${formatDuration(forMs)}`
+      forMs === undefined
+        ? `it stays down until \`kabuki chaos resume ${name}\``
+        : `it restarts in ${formatDuration(forMs)}`
     return formatLines(hit.parts.map(({ name }) => `stopping ${name}; ${downtimeOf(name)}`))
   },
   sentence: ({ targets: [target] }) => `You stop ${target}`,

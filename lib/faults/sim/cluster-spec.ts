@@ -1,4 +1,5 @@
-// Describes the actors of a simulated cluster. The caller passes them in, because this folder imports no actors and reads no files.
+// Describes the actors of a simulated cluster. The caller passes them in, because this folder imports no actors and
+// reads no files.
 
 import type { AnyActor, Ref, RestartPolicy } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'

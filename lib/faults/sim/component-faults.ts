@@ -1,6 +1,6 @@
-// Kills simulated machines, threads and actors, and keeps them down or paused as the conditions require. A supervisor restarts a killed
-// actor unless it is held, and a machine takes a while to boot. Meanwhile, requests to it fail at once as unreachable, or get no response
-// at all if it has no power.
+// Kills simulated machines, threads and actors, and keeps them down or paused as the conditions require. A supervisor
+// restarts a killed actor unless it is held, and a machine takes a while to boot. Meanwhile, requests to it fail at
+// once as unreachable, or get no response at all if it has no power.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { changeWorld, powerLostReason, type SimClient, type World } from '../../runtime/sim/index.js'
@@ -30,14 +30,18 @@ interface Target {
 }
 
 const machineStartMs = 500
-/** A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these delays. */
+/**
+ * A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these
+ * delays.
+ */
 const recheckDelaysMs = [1, 3, 6, 12, 25, 50]
 
 export class SimulatedComponentFaults {
   readonly #world: World
   readonly #client: SimClient
   readonly #listComponents: () => readonly ComponentInfo[]
-  readonly #booting = new Set<readonly ComponentInfo[]>() // The components of each machine that was killed and is starting again.
+  /** The components of each machine that was killed and is starting again. */
+  readonly #booting = new Set<readonly ComponentInfo[]>()
   #conditions = emptyConditions()
   #lastSent: ComponentConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
@@ -52,7 +56,9 @@ export class SimulatedComponentFaults {
   all(): readonly ComponentInfo[] {
     return this.#listComponents().map(component => {
       const { isPaused, isDown } = this.#conditions.parts[component.address] ?? {}
-      return component.state === 'down' && isPaused === true && isDown !== true ? { ...component, state: 'paused' } : component
+      return component.state === 'down' && isPaused === true && isDown !== true
+        ? { ...component, state: 'paused' }
+        : component
     })
   }
 
@@ -66,7 +72,8 @@ export class SimulatedComponentFaults {
     this.#setPauses()
     for (const machine of before.unpowered) if (!conditions.unpowered.includes(machine)) world.restartMachine(machine)
     for (const { address, thread, hasNoPower } of Object.values(before.parts))
-      if (hasNoPower === true && conditions.parts[address]?.hasNoPower !== true) world.exitNotifier.handlePowerRestored(thread)
+      if (hasNoPower === true && conditions.parts[address]?.hasNoPower !== true)
+        world.exitNotifier.handlePowerRestored(thread)
     this.#notifySupervisors()
     for (const ms of recheckDelaysMs) world.at(world.nowMs + ms, () => this.#catchLateStarts())
   }
@@ -77,7 +84,9 @@ export class SimulatedComponentFaults {
     // because an earlier message would change the run that a seed produces.
     const canDeferHold = ({ address, manager, isDown }: ComponentConditions[string]): boolean =>
       isDown !== true && manager === undefined && this.#lastSent[address] === undefined && world.isRunning(address)
-    const parts = Object.fromEntries(Object.entries(this.#conditions.parts).filter(([, component]) => !canDeferHold(component)))
+    const parts = Object.fromEntries(
+      Object.entries(this.#conditions.parts).filter(([, component]) => !canDeferHold(component))
+    )
     for (const components of this.#booting) addEffect(parts, components, 'isDown')
     const commands = supervisorCommands(this.#lastSent, parts)
     this.#lastSent = parts
@@ -87,7 +96,8 @@ export class SimulatedComponentFaults {
   #catchLateStarts(): void {
     const world = this.#world
     for (const { address, manager, isDown, exitsByItself } of Object.values(this.#conditions.parts))
-      if (isDown === true && exitsByItself !== true && manager === undefined && world.isRunning(address)) world.killActor(address)
+      if (isDown === true && exitsByItself !== true && manager === undefined && world.isRunning(address))
+        world.killActor(address)
     if (this.#pauses.threads.size + this.#pauses.actors.size > 0) this.#setPauses()
   }
 
@@ -119,8 +129,11 @@ export class SimulatedComponentFaults {
   /** For a controller that has not been started yet, returns the manager that can start it now, if any. */
   managerToStart(name: string): string | undefined {
     const all = this.#listComponents()
-    const manager = all.find(({ address, state, leads }) => address === name && state === 'not started' && leads === true)?.manager
-    const canStart = this.#lastSent[name] === undefined && all.some(({ address, state }) => address === manager && state === 'running')
+    const manager = all.find(
+      ({ address, state, leads }) => address === name && state === 'not started' && leads === true
+    )?.manager
+    const canStart =
+      this.#lastSent[name] === undefined && all.some(({ address, state }) => address === manager && state === 'running')
     return canStart ? manager : undefined
   }
 
@@ -160,7 +173,9 @@ export class SimulatedComponentFaults {
   #resolveTarget(name: string): Target {
     const all = this.all()
     const kind = name === machineOf(name) ? 'machine' : all.some(({ thread }) => thread === name) ? 'thread' : 'actor'
-    const parts = all.filter(({ address, thread, manager }) => [machineOf(address), thread, address, manager].includes(name))
+    const parts = all.filter(({ address, thread, manager }) =>
+      [machineOf(address), thread, address, manager].includes(name)
+    )
     return { kind, parts, holdable: parts.filter(({ address, manager }) => manager === undefined || address === name) }
   }
 }

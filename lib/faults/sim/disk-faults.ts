@@ -10,8 +10,15 @@ interface Member {
   checkRoom(): void
 }
 
-/** `hasMember` returns whether a machine's `store` actor is a store member, rather than a user's actor with that name. */
-export function setDisks(world: World, client: SimClient, disks: FaultConditions['disks'], hasMember: (machine: string) => boolean): void {
+/**
+ * `hasMember` returns whether a machine's `store` actor is a store member, rather than a user's actor with that name.
+ */
+export function setDisks(
+  world: World,
+  client: SimClient,
+  disks: FaultConditions['disks'],
+  hasMember: (machine: string) => boolean
+): void {
   for (const { name, disk } of world.machines.values()) {
     const wasFull = disk.full
     disk.setCondition(getOwn(disks, name))

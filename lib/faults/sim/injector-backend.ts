@@ -2,7 +2,13 @@
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
 import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
-import { type ClientContext, rootMachine, type SimClient, setLinkConditions, type World } from '../../runtime/sim/index.js'
+import {
+  type ClientContext,
+  rootMachine,
+  type SimClient,
+  setLinkConditions,
+  type World
+} from '../../runtime/sim/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import type { FaultEntry } from '../../runtime/trace/index.js'
 import {
@@ -67,8 +73,13 @@ export class SimulatedHost implements FaultHost {
     const { world, client, powerOff } = options
     this.#options = options
     this.#machines = options.spec.machines.filter(({ name }) => name !== rootMachine)
-    const targets = options.spec.machines.map(machine => ({ ...machine, children: machine.children.filter(isFaultTarget) }))
-    this.#components = new SimulatedComponentFaults(world, client, () => componentsOf(world, { ...options.spec, machines: targets }))
+    const targets = options.spec.machines.map(machine => ({
+      ...machine,
+      children: machine.children.filter(isFaultTarget)
+    }))
+    this.#components = new SimulatedComponentFaults(world, client, () =>
+      componentsOf(world, { ...options.spec, machines: targets })
+    )
     this.#rules = new SimulatedApiRules(world, client, this.#machines)
     this.#kubelets = new KubeletConditions({
       after: (delayMs, steps) => this.after(delayMs, steps),
@@ -109,13 +120,18 @@ export class SimulatedHost implements FaultHost {
     if (!pods) return snapshot()
     return this.#runFlow(function* (ctx): Flow<FaultTopology> {
       const list = yield* apiOf(ctx).list(resources.pods, { timeoutMs: replyTimeoutMs })
-      return list.ok ? { ...snapshot(), pods: list.value.items.map(podInfoOf) } : { ...snapshot(), podsProblem: list.error.message }
+      return list.ok
+        ? { ...snapshot(), pods: list.value.items.map(podInfoOf) }
+        : { ...snapshot(), podsProblem: list.error.message }
     })
   }
 
   rejectionOf(action: HostAction): string | undefined {
     if (action.act === 'kill') return this.#components.killRejection(action)
-    if (action.act !== 'terminate' || this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined))
+    if (
+      action.act !== 'terminate' ||
+      this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined)
+    )
       return undefined
     return `${action.machine} is not a cloud instance: use a cluster with zones`
   }
@@ -127,7 +143,9 @@ export class SimulatedHost implements FaultHost {
     if (manager === undefined) return undefined
     return this.#runFlow(function* () {
       const { ok } = yield* ask(manager, replyTimeoutMs, 'need', { address })
-      return ok ? undefined : new FaultError(`${address} cannot be started for the fault: ${manager} does not respond`, ['targets', 0])
+      return ok
+        ? undefined
+        : new FaultError(`${address} cannot be started for the fault: ${manager} does not respond`, ['targets', 0])
     })
   }
 
@@ -141,14 +159,20 @@ export class SimulatedHost implements FaultHost {
     setLinkConditions(world, conditions.links)
     world.setClocks(conditions.clocks)
     for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
-    setDisks(world, client, conditions.disks, machine => !this.#machines.some(candidate => candidate.name === machine && candidate.hasDisk))
+    setDisks(
+      world,
+      client,
+      conditions.disks,
+      machine => !this.#machines.some(candidate => candidate.name === machine && candidate.hasDisk)
+    )
     if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPodFaults(conditions.pods)
     return this.#rules.enforce(conditions.api)
   }
 
   perform(action: HostAction): HostResult<string> {
     const boot = bootRequestFor(action, this.#machines)
-    if (boot !== undefined) this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
+    if (boot !== undefined)
+      this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
     switch (action.act) {
       case 'kill':
         return this.#components.kill(action)
@@ -181,7 +205,10 @@ export class SimulatedHost implements FaultHost {
     const faults = pods.length === 0 ? undefined : pods
     for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
       if (actor === 'kubelet')
-        this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults })
+        this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', {
+          address,
+          faults
+        })
   }
 
   #stop(target: string): HostResult<string> {
@@ -195,7 +222,8 @@ export class SimulatedHost implements FaultHost {
 
   #terminate(machine: string): string {
     this.#components.kill({ act: 'kill', target: machine, power: false, stayDown: true })
-    for (const { address } of this.#childrenOf(machine)) this.#options.client.tell(supervisorOf(machine), 'drop', { address })
+    for (const { address } of this.#childrenOf(machine))
+      this.#options.client.tell(supervisorOf(machine), 'drop', { address })
     return `${machine} is terminated: its node is deleted once it counts as NotReady`
   }
 

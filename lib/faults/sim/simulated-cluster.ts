@@ -64,13 +64,17 @@ export class SimulatedCluster {
   readonly #apiOf: (ctx: ClientContext) => ApiClient
   readonly #spec: SimulatedClusterSpec
   readonly #observer: WorldObserver | undefined
-  /** Trace records are buffered here during an injection, so that the observer learns of the fault before its consequences. */
+  /**
+   * Trace records are buffered here during an injection, so that the observer learns of the fault before its
+   * consequences.
+   */
   #bufferedRecords: TraceRecord[] | undefined
   #sentenceOverride: string | undefined
 
   constructor({ cast: spec, seed, observer, onHistory, onMessage }: SimulatedClusterOptions) {
     const { machines, supervisor, resources, policy } = spec
-    const record = (traceRecord: TraceRecord): void => void (this.#bufferedRecords?.push(traceRecord) ?? observer?.record(traceRecord))
+    const record = (traceRecord: TraceRecord): void =>
+      void (this.#bufferedRecords?.push(traceRecord) ?? observer?.record(traceRecord))
     const sockets = new SimulatedSockets()
     const world = new World({
       seed,
@@ -83,9 +87,12 @@ export class SimulatedCluster {
       onMessage,
       observer: observer && { ...observer, record }
     })
-    for (const { name, children } of machines) world.start(`root/${name}`, supervisor, { children, ...(policy && { policy }) }, 'root/main')
+    for (const { name, children } of machines)
+      world.start(`root/${name}`, supervisor, { children, ...(policy && { policy }) }, 'root/main')
     const children = machines.flatMap(machine => machine.children)
-    const apiservers = children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address as string as ApiRef)
+    const apiservers = children
+      .filter(({ actor }) => actor === 'apiserver')
+      .map(({ address }) => address as string as ApiRef)
     this.world = world
     this.network = sockets.network
     this.#spec = spec
@@ -103,7 +110,8 @@ export class SimulatedCluster {
     this.injector.listen(({ type, record: { fault, sentence, targets } }) => {
       const text = this.#sentenceOverride ?? sentence
       const isHarm = faultKindOf(fault).endsFaults !== true
-      if (type === 'began') observer?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
+      if (type === 'began')
+        observer?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
     })
     spec.watch?.(world, this.injector)
   }
@@ -124,7 +132,8 @@ export class SimulatedCluster {
    */
   inject(fault: unknown, sentence?: string): PendingResult<FaultOutcome> {
     const rejection = this.#spec.rejectionOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
-    if (rejection !== undefined) return { done: true, value: { ok: false, text: rejection, error: new FaultError(rejection) } }
+    if (rejection !== undefined)
+      return { done: true, value: { ok: false, text: rejection, error: new FaultError(rejection) } }
     const pending: PendingResult<FaultOutcome> = { done: false, value: undefined }
     const startedMs = this.world.nowMs
     const attempt = (): void => {

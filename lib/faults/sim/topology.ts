@@ -19,16 +19,22 @@ export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine
 
 export function componentsOf(world: World, { machines, controllersOf }: SimulatedClusterSpec): ComponentInfo[] {
   const threads = machines.flatMap(({ name }) => [...(world.findMachine(name)?.threads.values() ?? [])])
-  const actors = new Map(threads.flatMap(thread => thread.dispatcher?.metrics() ?? []).map(metrics => [metrics.address, metrics]))
+  const actors = new Map(
+    threads.flatMap(thread => thread.dispatcher?.metrics() ?? []).map(metrics => [metrics.address, metrics])
+  )
   const factsOf = (address: string): ActorFacts => actors.get(address)?.facts ?? {}
   const stateOf = (address: string): ComponentInfo['state'] => {
     if (!world.isRunning(address)) return 'down'
     return world.threadOf(address)?.isPaused === true || actors.get(address)?.paused === true ? 'paused' : 'running'
   }
   const children = machines.flatMap(machine => machine.children)
-  // A component that is paused or partitioned may still claim to be the leader. Prefer the highest term, and then a running component.
-  const rankOf = ({ address }: PlannedChild): number => Number(factsOf(address).term ?? 0) * 2 + (stateOf(address) === 'running' ? 1 : 0)
-  const claimedLeaders = children.filter(({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true)
+  // A component that is paused or partitioned may still claim to be the leader. Prefer the highest term, and then a
+  // running component.
+  const rankOf = ({ address }: PlannedChild): number =>
+    Number(factsOf(address).term ?? 0) * 2 + (stateOf(address) === 'running' ? 1 : 0)
+  const claimedLeaders = children.filter(
+    ({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true
+  )
   claimedLeaders.sort((a, b) => rankOf(b) - rankOf(a))
   return children.flatMap(child => {
     const { address, actor: role, thread } = child
@@ -47,7 +53,8 @@ export function componentsOf(world: World, { machines, controllersOf }: Simulate
     const { selected = [] } = controllersOf((child.args as { readonly controllers: readonly string[] }).controllers)
     const controllers = selected.map(({ name }): ComponentInfo => {
       const controllerAddress = `${machineOf(address)}/${name}`
-      const hasStarted = world.isRunning(controllerAddress) || state === 'down' || String(down).split(' ').includes(controllerAddress)
+      const hasStarted =
+        world.isRunning(controllerAddress) || state === 'down' || String(down).split(' ').includes(controllerAddress)
       return {
         address: controllerAddress,
         role: name,

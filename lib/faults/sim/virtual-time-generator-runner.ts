@@ -1,4 +1,5 @@
-// Runs the injector's steps in the simulator. Steps that need no message finish at once; the others need virtual time to pass.
+// Runs the injector's steps in the simulator. Steps that need no message finish at once; the others need virtual time
+// to pass.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ClientContext, SimClient, World } from '../../runtime/sim/index.js'
@@ -8,7 +9,11 @@ import { type DeferredResult, FaultError, type FaultSteps } from '../index.js'
  * Runs a flow and passes its result to the injector's steps. If the flow returns a `FaultError`, the error is thrown
  * inside the steps. The steps resume between actor turns, which is when faults are applied.
  */
-export const deferFlow = <T>(world: World, client: SimClient, work: (ctx: ClientContext) => Flow<T | FaultError>): DeferredResult<T> => ({
+export const deferFlow = <T>(
+  world: World,
+  client: SimClient,
+  work: (ctx: ClientContext) => Flow<T | FaultError>
+): DeferredResult<T> => ({
   later: callback =>
     void client.run(function* (ctx) {
       const value = yield* work(ctx)
@@ -19,7 +24,11 @@ export const deferFlow = <T>(world: World, client: SimClient, work: (ctx: Client
 const isDeferred = (result: unknown): result is DeferredResult<unknown> =>
   typeof (result as Partial<DeferredResult<unknown>> | undefined)?.later === 'function'
 
-export function runSteps<T>(steps: FaultSteps<T>, onDone: (outcome: T | FaultError) => void, results: readonly unknown[] = []): void {
+export function runSteps<T>(
+  steps: FaultSteps<T>,
+  onDone: (outcome: T | FaultError) => void,
+  results: readonly unknown[] = []
+): void {
   const step = advance(steps, results)
   if (step.done === true) return onDone(step.value)
   const values = [...step.value]
@@ -33,7 +42,10 @@ export function runSteps<T>(steps: FaultSteps<T>, onDone: (outcome: T | FaultErr
       })
 }
 
-function advance<T>(steps: FaultSteps<T>, results: readonly unknown[]): IteratorResult<readonly unknown[], T | FaultError> {
+function advance<T>(
+  steps: FaultSteps<T>,
+  results: readonly unknown[]
+): IteratorResult<readonly unknown[], T | FaultError> {
   const rejection = results.find(result => result instanceof FaultError)
   try {
     return rejection === undefined ? steps.next(results) : steps.throw(rejection)

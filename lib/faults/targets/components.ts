@@ -28,15 +28,22 @@ const listHint = '`kabuki chaos list` shows all targets'
  * Returns the matches without duplicates, and without any that another match contains. Throws a `FaultError` if a name
  * matches nothing.
  */
-export function resolveComponents(names: readonly string[], topology: FaultTopology, search: ComponentSearch): ComponentTarget[] {
+export function resolveComponents(
+  names: readonly string[],
+  topology: FaultTopology,
+  search: ComponentSearch
+): ComponentTarget[] {
   const found = new Set(names.flatMap(name => resolveName(name, topology, search)))
   const machines = new Set(topology.machines.map(({ name }) => name))
   const threads = new Set(topology.parts.map(({ thread }) => thread))
   const enclosing = new Map(topology.parts.map(({ address, thread, manager }) => [address, [thread, manager]]))
   const isCovered = (name: string): boolean =>
-    [machineOf(name), ...(enclosing.get(name) ?? [])].some(outer => outer !== undefined && outer !== name && found.has(outer))
+    [machineOf(name), ...(enclosing.get(name) ?? [])].some(
+      outer => outer !== undefined && outer !== name && found.has(outer)
+    )
   const controllersByManager = new Map<string, string[]>()
-  for (const { manager, address } of topology.parts) if (manager !== undefined) addToMultimap(controllersByManager, manager, address)
+  for (const { manager, address } of topology.parts)
+    if (manager !== undefined) addToMultimap(controllersByManager, manager, address)
   const targetOf = (name: string): ComponentTarget => {
     const kind = machines.has(name) ? 'machine' : threads.has(name) ? 'thread' : 'actor'
     const controllers = controllersByManager.get(name)
@@ -55,13 +62,19 @@ export function checkManagerLeads(name: string, { parts }: FaultTopology): void 
 
 /** Returns whether this is the exact name of a machine, a thread or an actor. */
 export const isExactName = (name: string, { machines, parts }: FaultTopology): boolean =>
-  machines.some(machine => machine.name === name) || parts.some(({ address, thread }) => address === name || thread === name)
+  machines.some(machine => machine.name === name) ||
+  parts.some(({ address, thread }) => address === name || thread === name)
 
-/** Returns whether a name can only refer to a machine that is not in the topology, or to something on such a machine. */
+/**
+ * Returns whether a name can only refer to a machine that is not in the topology, or to something on such a machine.
+ */
 export function isUnknownName(name: string, { machines, parts }: FaultTopology): boolean {
   const first = machineOf(name)
   if (isGlob(name) || /:|^(zone|leader|follower|root)$/.test(first)) return false
-  return !machines.some(machine => machine.name === first) && !parts.some(({ role }) => role === first || `kube-${role}` === first)
+  return (
+    !machines.some(machine => machine.name === first) &&
+    !parts.some(({ role }) => role === first || `kube-${role}` === first)
+  )
 }
 
 function resolveName(name: string, topology: FaultTopology, search: ComponentSearch): string[] {
@@ -70,7 +83,9 @@ function resolveName(name: string, topology: FaultTopology, search: ComponentSea
   if (isGlob(name)) return resolveGlob(name, topology, search)
   const legacy = resolveLegacyThread(name, topology, search)
   if (legacy.length > 0) return legacy
-  const [roleName = '', qualifier, ...more] = (name === 'leader' || name === 'follower' ? `store:${name}` : name).split(':')
+  const [roleName = '', qualifier, ...more] = (name === 'leader' || name === 'follower' ? `store:${name}` : name).split(
+    ':'
+  )
   const withRole = (role: string): ComponentInfo[] => topology.parts.filter(component => component.role === role)
   const all = withRole(roleName).length > 0 ? withRole(roleName) : withRole(roleName.replace(/^kube-/, ''))
   if (all.length === 0 || more.length > 0 || !['leader', 'follower', undefined].includes(qualifier))
@@ -78,12 +93,19 @@ function resolveName(name: string, topology: FaultTopology, search: ComponentSea
   return resolveRole(all, qualifier, search).map(({ address }) => address)
 }
 
-function resolveZone(zone: string, { machines }: FaultTopology, { includesDown, outlastsRestart }: ComponentSearch): string[] {
+function resolveZone(
+  zone: string,
+  { machines }: FaultTopology,
+  { includesDown, outlastsRestart }: ComponentSearch
+): string[] {
   const zones = [...new Set(machines.flatMap(machine => machine.zone ?? []))]
   if (zones.length === 0)
-    throw new FaultError('no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone')
+    throw new FaultError(
+      'no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone'
+    )
   const found = machines.filter(machine => machine.zone !== undefined && matchesGlob(zone, machine.zone))
-  if (found.length === 0) throw new FaultError(`there is no zone ${JSON.stringify(zone)}: the zones are ${formatNames(zones)}`)
+  if (found.length === 0)
+    throw new FaultError(`there is no zone ${JSON.stringify(zone)}: the zones are ${formatNames(zones)}`)
   const eligible = found.filter(({ isGone }) => includesDown || outlastsRestart || isGone !== true)
   return (eligible.length > 0 ? eligible : found).map(({ name }) => name)
 }
@@ -94,12 +116,17 @@ const isUp = ({ state }: ComponentInfo): boolean => state === 'running' || state
  * Earlier releases ran the kubelets and kube-proxies of several nodes in a thread such as `root/nodes-1-3`. Such a name
  * still resolves to those actors.
  */
-function resolveLegacyThread(name: string, { parts }: FaultTopology, { includesDown, outlastsRestart }: ComponentSearch): string[] {
+function resolveLegacyThread(
+  name: string,
+  { parts }: FaultTopology,
+  { includesDown, outlastsRestart }: ComponentSearch
+): string[] {
   const [, threadKind, first, last] = /^root\/(nodes|kubelet|kube-proxy)-(\d+)-(\d+)$/.exec(name) ?? []
   const roles = threadKind === 'nodes' ? ['kubelet', 'kube-proxy'] : [threadKind]
   const numberOf = ({ address }: ComponentInfo): number => Number(/worker-(\d+)\//.exec(address)?.[1])
   const all = parts.filter(
-    component => roles.includes(component.role) && numberOf(component) >= Number(first) && numberOf(component) <= Number(last)
+    component =>
+      roles.includes(component.role) && numberOf(component) >= Number(first) && numberOf(component) <= Number(last)
   )
   return (includesDown || outlastsRestart || !all.some(isUp) ? all : all.filter(isUp)).map(({ address }) => address)
 }
@@ -107,25 +134,36 @@ function resolveLegacyThread(name: string, { parts }: FaultTopology, { includesD
 /** The actors on `root` supervise the others, so they are only matched by an explicit name or role. */
 function resolveGlob(glob: string, { machines, parts }: FaultTopology, search: ComponentSearch): string[] {
   const all = parts.filter(
-    component => machineOf(component.address) !== 'root' || (isFaultTarget(component) && glob.endsWith(`/${component.role}`))
+    component =>
+      machineOf(component.address) !== 'root' || (isFaultTarget(component) && glob.endsWith(`/${component.role}`))
   )
   const isEligible = (component: ComponentInfo): boolean =>
     isUp(component) || machineOf(component.address) === 'root' || (search.outlastsRestart && component.state === 'down')
   const running = new Set(all.filter(isEligible).flatMap(({ address }) => [address, machineOf(address)]))
   const names = [...machines.map(({ name }) => name), ...all.map(({ address }) => address)]
   const found = names.filter(name => matchesGlob(glob, name))
-  if (found.length === 0) throw new FaultError(`nothing matches ${JSON.stringify(glob)}: ${formatSuggestions(glob, names)}; ${listHint}`)
+  if (found.length === 0)
+    throw new FaultError(`nothing matches ${JSON.stringify(glob)}: ${formatSuggestions(glob, names)}; ${listHint}`)
   const eligible = found.filter(name => search.includesDown || search.machinesOnly || running.has(name))
-  if (eligible.length === 0) throw new FaultError(`nothing that matches ${JSON.stringify(glob)} is running: ${listHint}`)
+  if (eligible.length === 0)
+    throw new FaultError(`nothing that matches ${JSON.stringify(glob)} is running: ${listHint}`)
   return eligible
 }
 
-function resolveRole(all: readonly ComponentInfo[], qualifier: string | undefined, search: ComponentSearch): readonly ComponentInfo[] {
+function resolveRole(
+  all: readonly ComponentInfo[],
+  qualifier: string | undefined,
+  search: ComponentSearch
+): readonly ComponentInfo[] {
   const { role, address, leads, manager } = all[0] as ComponentInfo
-  if (qualifier !== undefined && leads === undefined) throw new FaultError(`${role} has no leader election: name one, such as ${address}`)
+  if (qualifier !== undefined && leads === undefined)
+    throw new FaultError(`${role} has no leader election: name one, such as ${address}`)
   if (qualifier === 'follower') {
-    const followers = all.filter(component => component.leads === false && isUp(component) && component.standing !== 'learner')
-    if (followers.length === 0) throw new FaultError(`there is no ${role} follower: ${all.length === 1 ? 'there is only one' : listHint}`)
+    const followers = all.filter(
+      component => component.leads === false && isUp(component) && component.standing !== 'learner'
+    )
+    if (followers.length === 0)
+      throw new FaultError(`there is no ${role} follower: ${all.length === 1 ? 'there is only one' : listHint}`)
     if (!all.some(component => component.leads === true))
       throw new NoLeaderError(role, `there is no ${role} leader now, and so no follower: name one, such as ${address}`)
     return search.matchesAllInRole ? followers : followers.slice(0, 1)
@@ -135,13 +173,20 @@ function resolveRole(all: readonly ComponentInfo[], qualifier: string | undefine
   if (qualifier === undefined && search.matchesAllInRole && (search.includesDown || manager === undefined))
     return search.includesDown || !all.some(isUp) ? all : all.filter(isUp)
   if (leads === undefined)
-    throw new FaultError(`${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`)
+    throw new FaultError(
+      `${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`
+    )
   const leader = all.find(component => component.leads === true)
-  if (leader === undefined) throw new NoLeaderError(role, `there is no ${role} leader now: name one, such as ${address}`)
+  if (leader === undefined)
+    throw new NoLeaderError(role, `there is no ${role} leader now: name one, such as ${address}`)
   return [leader]
 }
 
-function unknownTargetError(name: string, { machines, parts }: FaultTopology, { machinesOnly }: ComponentSearch): FaultError {
+function unknownTargetError(
+  name: string,
+  { machines, parts }: FaultTopology,
+  { machinesOnly }: ComponentSearch
+): FaultError {
   const targetable = parts.filter(isFaultTarget)
   const elected = targetable.filter(({ leads, manager }) => leads !== undefined && manager === undefined)
   const machineNames = machines.map(machine => machine.name)

@@ -46,7 +46,9 @@ const rejectionOf = ({ name, isOfKabuki }: ExternalNode, { action }: FaultBase):
       `\`kabuki chaos cut ${name}\` cuts it from the API, and \`kabuki chaos api ${name} …\` adds a rule for its requests`
 
 export const externalPodError = ({ namespace, name, node }: PodInfo): FaultError =>
-  new FaultError(`pod/${namespace}/${name} is on ${node}, whose kubelet runs outside this process: faults cannot reach its containers`)
+  new FaultError(
+    `pod/${namespace}/${name} is on ${node}, whose kubelet runs outside this process: faults cannot reach its containers`
+  )
 
 /** The links between the ends of a fault. */
 interface Links {
@@ -56,7 +58,11 @@ interface Links {
 }
 
 /** Throws a `FaultError` if an external node is paired with a machine that runs no apiserver. */
-export function reachableLinksOf({ foreign = [], parts }: FaultTopology, firstSide: readonly string[], others: readonly string[]): Links {
+export function reachableLinksOf(
+  { foreign = [], parts }: FaultTopology,
+  firstSide: readonly string[],
+  others: readonly string[]
+): Links {
   const externalNames = new Set(foreign.map(({ name }) => name))
   const servers = parts.filter(({ role }) => role === 'apiserver').map(({ address }) => machineOf(address))
   const has = (a: string, b: string): boolean =>

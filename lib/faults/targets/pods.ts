@@ -18,7 +18,11 @@ export interface ResolvedPods {
  * Pods on external nodes are skipped. Throws a `FaultError` if a term matches only such pods. It also throws if a term
  * matches no pod, unless future pods are allowed and the term is not a glob.
  */
-export function resolvePods(terms: readonly PodTerm[], { pods, podsProblem }: FaultTopology, allowsFuturePods: boolean): ResolvedPods {
+export function resolvePods(
+  terms: readonly PodTerm[],
+  { pods, podsProblem }: FaultTopology,
+  allowsFuturePods: boolean
+): ResolvedPods {
   if (podsProblem !== undefined) throw new FaultError(`cannot list the pods: ${podsProblem}`)
   const found = terms.map(term => {
     const matching = pods.filter(pod => matchesPodTerm(term, pod))
@@ -28,7 +32,9 @@ export function resolvePods(terms: readonly PodTerm[], { pods, podsProblem }: Fa
     if (localPods.length === 0 && (!allowsFuturePods || isPattern)) throw unknownPodError(term, pods)
     return { localPods, selections: isPattern ? localPods.map(selectionOf) : [selectionOf(term)] }
   })
-  const selections = new Map(found.flatMap(match => match.selections).map(selection => [podKeyOf(selection), selection]))
+  const selections = new Map(
+    found.flatMap(match => match.selections).map(selection => [podKeyOf(selection), selection])
+  )
   return { pods: [...new Set(found.flatMap(({ localPods }) => localPods))], selections: [...selections.values()] }
 }
 
@@ -38,7 +44,9 @@ export const matchesPodTerm = (term: PodTerm, { namespace, name, labels }: Label
   term.namespace === namespace && ('name' in term ? matchesGlob(term.name, name) : matchesLabels(term.parsed, labels))
 
 export const selectionOf = (term: PodTerm): PodSelection =>
-  'name' in term ? { namespace: term.namespace, name: term.name } : { namespace: term.namespace, selector: term.selector }
+  'name' in term
+    ? { namespace: term.namespace, name: term.name }
+    : { namespace: term.namespace, selector: term.selector }
 
 /** Returns the key of a selection in target syntax, such as `pod/default/web-0`. */
 export const podKeyOf = ({ namespace, name, selector }: PodSelection): string => `pod/${namespace}/${name ?? selector}`
@@ -49,17 +57,24 @@ export const isPodKey = (name: string): boolean => name.startsWith('pod/')
 export function selectionMatcher(names: readonly string[]): (pod: LabelledPod) => string[] {
   const selections = names.filter(isPodKey).map(key => ({ key, target: parseTarget(key) }))
   return pod =>
-    selections.flatMap(({ key, target }) => (target.of === 'pods' && target.pods.some(term => matchesPodTerm(term, pod)) ? [key] : []))
+    selections.flatMap(({ key, target }) =>
+      target.of === 'pods' && target.pods.some(term => matchesPodTerm(term, pod)) ? [key] : []
+    )
 }
 
 function unknownPodError(term: PodTerm, pods: readonly PodInfo[]): FaultError {
-  const formatTarget = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
+  const formatTarget = (namespace: string, rest: string): string =>
+    `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
   const names = pods.flatMap(({ namespace, name, labels }) =>
-    ('name' in term ? [name] : Object.entries(labels).map(label => label.join('='))).map(rest => formatTarget(namespace, rest))
+    ('name' in term ? [name] : Object.entries(labels).map(label => label.join('='))).map(rest =>
+      formatTarget(namespace, rest)
+    )
   )
   const targetText = formatTarget(term.namespace, 'name' in term ? term.name : term.selector)
   const elsewhere = pods
     .filter(pod => matchesPodTerm({ ...term, namespace: pod.namespace }, pod))
     .map(pod => formatTarget(pod.namespace, pod.name))
-  return new FaultError(`there is no ${targetText}: ${formatSuggestions(targetText, elsewhere.length > 0 ? elsewhere : names)}`)
+  return new FaultError(
+    `there is no ${targetText}: ${formatSuggestions(targetText, elsewhere.length > 0 ? elsewhere : names)}`
+  )
 }

@@ -15,7 +15,10 @@ import type { FaultTopology, PodInfo, TopologyQuery } from './topology.js'
 export const linksMax = 100_000
 
 type TargetedFault = FaultBase & { readonly oneWay?: boolean; readonly stayDown?: boolean }
-type TargetingRules = Pick<FaultKind, 'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive' | 'needsRunningComponent'>
+type TargetingRules = Pick<
+  FaultKind,
+  'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive' | 'needsRunningComponent'
+>
 
 export const topologyQueryFor = ({ targets }: FaultBase): TopologyQuery => ({
   pods: targets.some(text => parseTarget(text).of === 'pods'),
@@ -24,14 +27,24 @@ export const topologyQueryFor = ({ targets }: FaultBase): TopologyQuery => ({
 })
 
 /** Throws a `FaultError` if a target cannot be resolved. */
-export function resolveTargets(kind: TargetingRules, fault: TargetedFault, localTopology: FaultTopology): AffectedTargets {
+export function resolveTargets(
+  kind: TargetingRules,
+  fault: TargetedFault,
+  localTopology: FaultTopology
+): AffectedTargets {
   if (fault.targets.length === 0) return noTargets
   const topology = withExternalNodes(kind, fault, localTopology)
-  const machinesAt = (index: number): string[] => withTargetPath(index, () => resolveMachines(kind, fault, index, topology))
+  const machinesAt = (index: number): string[] =>
+    withTargetPath(index, () => resolveMachines(kind, fault, index, topology))
   if (kind.targetType === 'link') {
-    const sides = fault.targets.map((_, index) => withTargetPath(index, () => resolveLinkSide(kind, fault, index, topology)))
+    const sides = fault.targets.map((_, index) =>
+      withTargetPath(index, () => resolveLinkSide(kind, fault, index, topology))
+    )
     const [firstSide = [], others = []] = sides.map(({ names }) => names)
-    return { ...resolveLinks(fault, firstSide, others, topology), pods: [...new Set(sides.flatMap(({ pods }) => pods))] }
+    return {
+      ...resolveLinks(fault, firstSide, others, topology),
+      pods: [...new Set(sides.flatMap(({ pods }) => pods))]
+    }
   }
   if (kind.targetType === 'machine' || kind.targetType === 'node') return { ...noTargets, machines: machinesAt(0) }
   return withTargetPath(0, () => {
@@ -96,13 +109,17 @@ function resolveMachines(kind: TargetingRules, fault: TargetedFault, index: numb
     const machine = machinesByName.get(name)
     if (machine === undefined)
       return `${fault.targets[index]} is not on a machine that can fail: name one of ${formatNames([...machinesByName.keys()])}`
-    if (machine.isGone === true && isPicked) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
-    return targetType === 'node' && !machine.isNode ? `${name} is not a node: \`kubectl get nodes\` lists them` : undefined
+    if (machine.isGone === true && isPicked)
+      return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
+    return targetType === 'node' && !machine.isNode
+      ? `${name} is not a node: \`kubectl get nodes\` lists them`
+      : undefined
   }
   const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
   const eligible = found.filter(name => rejectionOf(name) === undefined)
   // A glob skips the machines that the fault cannot target.
-  const rejection = eligible.length > 0 && names.every(isGlob) ? undefined : found.map(rejectionOf).find(item => item !== undefined)
+  const rejection =
+    eligible.length > 0 && names.every(isGlob) ? undefined : found.map(rejectionOf).find(item => item !== undefined)
   if (rejection !== undefined) throw new FaultError(rejection)
   return isPicked ? applyPick(fault, eligible, name => name) : eligible
 }
@@ -117,7 +134,8 @@ function resolveLinkSide(
   const text = fault.targets[index] as string
   const target = parseTarget(text)
   if (target.of === 'parts') return { names: resolveMachines(kind, fault, index, topology), pods: [] }
-  if (text.includes('>')) throw new FaultError(`${fault.action} does not support the operator > in a selector: use = or in`)
+  if (text.includes('>'))
+    throw new FaultError(`${fault.action} does not support the operator > in a selector: use = or in`)
   const { pods, selections } =
     index === 0 ? resolvePodTargets(kind, fault, target.pods, topology) : resolvePods(target.pods, topology, false)
   if (pods.every(({ hostNetwork }) => hostNetwork === true))
@@ -135,15 +153,23 @@ function resolveLinks(
 ): AffectedTargets {
   const { machines } = topology
   const inside = new Set(firstSide)
-  const rest = firstSide.some(isPodKey) ? [allOthers] : machines.map(({ name }) => name).filter(name => !inside.has(name))
+  const rest = firstSide.some(isPodKey)
+    ? [allOthers]
+    : machines.map(({ name }) => name).filter(name => !inside.has(name))
   const ends = others.length > 0 ? others : rest
   const count = firstSide.length * ends.length * (oneWay === true ? 1 : 2)
   if (count > linksMax)
-    throw new FaultError(`this affects ${count} one-way links, and the limit is ${linksMax}: name fewer targets`, ['targets'])
+    throw new FaultError(`this affects ${count} one-way links, and the limit is ${linksMax}: name fewer targets`, [
+      'targets'
+    ])
   const links = reachableLinksOf(topology, firstSide, others)
   const ways = firstSide.flatMap(a =>
     ends.flatMap(b =>
-      (a === b && !isLabelTarget(a)) || !links.has(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]
+      (a === b && !isLabelTarget(a)) || !links.has(a, b)
+        ? []
+        : oneWay === true
+          ? [`${a}>${b}`]
+          : [`${a}>${b}`, `${b}>${a}`]
     )
   )
   if (ways.length > 0) return { ...noTargets, ways: [...new Set(ways)], sides: [firstSide, links.others] }
@@ -161,9 +187,12 @@ function resolveLinks(
 function applyPick<T>({ pick, seed = 0, targets }: FaultBase, all: readonly T[], nameOf: (item: T) => string): T[] {
   if (pick === undefined) return [...all]
   const count = typeof pick === 'number' ? pick : Math.max(1, Math.round((Number.parseFloat(pick) * all.length) / 100))
-  if (count > all.length) throw new FaultError(`cannot pick ${count}: ${targets[0]} matches only ${all.length}`, ['pick'])
+  if (count > all.length)
+    throw new FaultError(`cannot pick ${count}: ${targets[0]} matches only ${all.length}`, ['pick'])
   const remaining = all.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   const random = seededRandom(seed)
-  const chosen = new Set(Array.from({ length: count }, () => remaining.splice(integerBelow(random, remaining.length), 1)[0]))
+  const chosen = new Set(
+    Array.from({ length: count }, () => remaining.splice(integerBelow(random, remaining.length), 1)[0])
+  )
   return all.filter(item => chosen.has(item))
 }

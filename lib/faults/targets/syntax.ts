@@ -29,12 +29,14 @@ export function parseTarget(text: string): ParsedTarget {
     )
   const pods = names.filter(name => podPrefix.test(name))
   if (pods.length === 0) return { of: 'parts', names: names.map(toPartName) }
-  if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or use two faults`)
+  if (pods.length < names.length)
+    throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or use two faults`)
   return { of: 'pods', pods: pods.map(splitNamespace).map(([namespace, name]) => ({ namespace, name })) }
 }
 
 /** Accepts a node as kubectl names it, and a component as the `holderIdentity` of its Lease names it. */
-const toPartName = (name: string): string => name.replace(/^nodes?\//, '').replace(/(?<=\/(scheduler|controller-manager))_[\w-]+$/, '')
+const toPartName = (name: string): string =>
+  name.replace(/^nodes?\//, '').replace(/(?<=\/(scheduler|controller-manager))_[\w-]+$/, '')
 
 function splitNamespace(text: string): readonly [namespace: string, rest: string] {
   const rest = text.replace(podPrefix, '')

@@ -14,7 +14,10 @@ export interface FaultTopology {
   readonly pods: readonly PodInfo[]
   /** Why the requested pods could not be listed. */
   readonly podsProblem?: string
-  /** Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were requested. */
+  /**
+   * Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were
+   * requested.
+   */
   readonly foreign?: readonly ExternalNode[]
   readonly bypasses?: readonly LinkBypass[]
   /** The mounted volumes of the StorageClass `faulty`. */
@@ -64,11 +67,16 @@ export interface MachineInfo {
 
 export interface ComponentInfo {
   readonly address: string
-  /** The name of the actor's definition, such as `store` or `kubelet`. For a controller, it is the controller's name. */
+  /**
+   * The name of the actor's definition, such as `store` or `kubelet`. For a controller, it is the controller's name.
+   */
   readonly role: string
   readonly thread: string
   readonly state: 'running' | 'paused' | 'down' | 'not started'
-  /** Whether the component is the leader. Present only for roles with leader election. A controller inherits this from its manager. */
+  /**
+   * Whether the component is the leader. Present only for roles with leader election. A controller inherits this from
+   * its manager.
+   */
   readonly leads?: boolean
   /** The address of a controller's manager. */
   readonly manager?: string
@@ -115,7 +123,11 @@ interface Pod {
     readonly containers: readonly Container[]
     readonly initContainers?: readonly Container[]
   }
-  readonly status?: { readonly phase?: string; readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
+  readonly status?: {
+    readonly phase?: string
+    readonly containerStatuses?: Statuses
+    readonly initContainerStatuses?: Statuses
+  }
 }
 
 /** Converts a Pod object from the API. */

@@ -63,7 +63,8 @@ export class ComponentFaults {
   /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
   stateOf(address: string): ComponentInfo['state'] {
     const { where } = this.#options.runtime
-    if (where.threadOf(address) !== undefined) return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
+    if (where.threadOf(address) !== undefined)
+      return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
     if (this.isHeld(address)) return 'down'
     if (!where.hasStarted(address)) return 'not started'
     return this.#conditions.parts[address]?.isPaused === true ? 'paused' : 'down'
@@ -76,7 +77,8 @@ export class ComponentFaults {
     const isPowerChanged = String(conditions.unpowered) !== String(this.#conditions.unpowered)
     const isIdle = Object.keys({ ...this.#lastSent, ...conditions.parts }).length === 0
     this.#conditions = conditions
-    // Do not release anything yet. An actor without power still occupies its address, and cannot be restarted until it has been killed.
+    // Do not release anything yet. An actor without power still occupies its address, and cannot be restarted until it
+    // has been killed.
     this.#notifySupervisors({ ...this.#lastSent, ...conditions.parts })
     await this.#restorePower()
     if (isIdle) return
@@ -92,7 +94,9 @@ export class ComponentFaults {
    */
   async #silenceUnpoweredMachines(): Promise<void> {
     const { runtime, silenced } = this.#options
-    const runcThreads = this.#conditions.unpowered.map(machine => `${machine}/runc`).filter(thread => !this.#hasNoPower(thread))
+    const runcThreads = this.#conditions.unpowered
+      .map(machine => `${machine}/runc`)
+      .filter(thread => !this.#hasNoPower(thread))
     await runtime.outages.begin(runcThreads, [])
     await silenced?.(this.#conditions.unpowered)
   }
@@ -106,7 +110,8 @@ export class ComponentFaults {
     const before = new Set(where.threads)
     await apply()
     await nextTurn()
-    if (where.threads.some(thread => !before.has(thread) && thread.actors.get(thread.name)?.actor === 'controller')) await apply()
+    if (where.threads.some(thread => !before.has(thread) && thread.actors.get(thread.name)?.actor === 'controller'))
+      await apply()
   }
 
   /** Kills the actors that have no power, so that they cannot wake up and shut down cleanly. */
@@ -116,20 +121,33 @@ export class ComponentFaults {
   }
 
   #notifySupervisors(parts: ComponentConditions): void {
-    for (const { machine, type, body } of supervisorCommands(this.#lastSent, parts)) this.tellSupervisor(machine, type, body)
+    for (const { machine, type, body } of supervisorCommands(this.#lastSent, parts))
+      this.tellSupervisor(machine, type, body)
     this.#lastSent = parts
   }
 
   tellSupervisor(machine: string, type: string, body: unknown): void {
     const { runtime, supervisorOf } = this.#options
-    runtime.deliver({ kind: 'tell', from: 'root/control', to: supervisorOf(machine), life: 0, id: 0, type, body, count: 0, stamp: 0 })
+    runtime.deliver({
+      kind: 'tell',
+      from: 'root/control',
+      to: supervisorOf(machine),
+      life: 0,
+      id: 0,
+      type,
+      body,
+      count: 0,
+      stamp: 0
+    })
   }
 
   /** Kills the silent actors whose power has been restored. Only then do other actors learn that they died. */
   async #restorePower(): Promise<void> {
     const { where } = this.#options.runtime
     const restored = where.parts.filter(
-      component => where.isSilent(component.address) && !hasEffect(this.#conditions.parts, this.targets.placeOf(component), 'hasNoPower')
+      component =>
+        where.isSilent(component.address) &&
+        !hasEffect(this.#conditions.parts, this.targets.placeOf(component), 'hasNoPower')
     )
     const isThreadUnpowered = ({ thread }: ActorPlacement): boolean => this.#hasNoPower(thread)
     const threads = [...new Set(restored.filter(isThreadUnpowered).map(({ thread }) => thread))]
@@ -143,7 +161,10 @@ export class ComponentFaults {
     return handle !== undefined && where.hasNoPower(handle)
   }
 
-  /** Pauses before it resumes, so that an actor that switches between a thread pause and an actor pause cannot run in between. */
+  /**
+   * Pauses before it resumes, so that an actor that switches between a thread pause and an actor pause cannot run in
+   * between.
+   */
   async #setPauses(): Promise<void> {
     const { runtime } = this.#options
     const { where } = runtime
@@ -151,10 +172,15 @@ export class ComponentFaults {
     const { threads, actors } = pausesOf(this.#conditions.parts, this.targets.parts().map(this.targets.placeOf))
     this.#pauses = { threads, actors }
     const pauseActor = (actor: string): Promise<void> =>
-      this.#retryUntilStarted(actor, async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor)))
+      this.#retryUntilStarted(
+        actor,
+        async () => !this.isPaused(actor) || where.isSilent(actor) || (await runtime.pauseActor(actor))
+      )
     const pausing = [
       ...[...actors].filter(actor => !before.actors.has(actor)).map(pauseActor),
-      ...[...threads].filter(thread => where.named(thread)?.isPausedBy('fault') === false).map(thread => runtime.pauseThread(thread))
+      ...[...threads]
+        .filter(thread => where.named(thread)?.isPausedBy('fault') === false)
+        .map(thread => runtime.pauseThread(thread))
     ]
     const resuming = [...before.actors].filter(actor => !actors.has(actor)).map(actor => runtime.resumeActor(actor))
     for (const thread of before.threads) if (!threads.has(thread)) runtime.resumeThread(thread)
@@ -171,7 +197,9 @@ export class ComponentFaults {
     if (parts.some(({ thread }) => thread === mainThread))
       throw new Error(`${name} supervises the others and cannot be killed: name a machine or a component`)
     if (action.power && !kept.some(component => this.targets.isComponent(component)))
-      throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` powers off its machine`)
+      throw new Error(
+        `${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` powers off its machine`
+      )
     if (staysDown && kept.length === 0)
       throw new Error(
         `the container ${name} cannot be kept down, because its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
@@ -188,7 +216,9 @@ export class ComponentFaults {
     if (component.actor !== 'container') return
     const report = await this.#options.runtime.where.of(name)?.report()
     if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
-      throw new Error(`the shell or program of ${name} cannot be paused alone: name its pod, as in \`kabuki chaos pause pod/NAME\``)
+      throw new Error(
+        `the shell or program of ${name} cannot be paused alone: name its pod, as in \`kabuki chaos pause pod/NAME\``
+      )
   }
 
   /** Waits up to `startMsMax` for a restarting target to run again. */
@@ -197,9 +227,13 @@ export class ComponentFaults {
       const { parts } = this.targets.named(name)
       const states = parts.map(({ address }) => this.stateOf(address))
       if (states.includes('running') || states.includes('paused')) return false
-      return states.includes('down') && !parts.some(component => hasEffect(this.#lastSent, this.targets.placeOf(component), 'isDown'))
+      return (
+        states.includes('down') &&
+        !parts.some(component => hasEffect(this.#lastSent, this.targets.placeOf(component), 'isDown'))
+      )
     }
-    for (const deadlineMs = performance.now() + startMsMax; isRestarting() && performance.now() < deadlineMs; ) await sleep(pollMs)
+    for (const deadlineMs = performance.now() + startMsMax; isRestarting() && performance.now() < deadlineMs; )
+      await sleep(pollMs)
   }
 
   /** Kills the target and returns a description of what was done. Actors that already have no power stay silent. */
@@ -214,7 +248,9 @@ export class ComponentFaults {
     return `killed ${target.kind} ${target.name}${lost}; ${this.#describeRestart(target, action)}`
   }
 
-  /** Returns once the graceful shutdown has begun. If a component is slow to respond, its supervisor keeps asking it. */
+  /**
+   * Returns once the graceful shutdown has begun. If a component is slow to respond, its supervisor keeps asking it.
+   */
   async shutDown(name: string): Promise<string> {
     const { runtime, supervisorOf } = this.#options
     const begin = ({ address }: ActorPlacement): Promise<unknown> =>
@@ -225,7 +261,10 @@ export class ComponentFaults {
 
   #poweredIn(name: string): [threads: string[], actors: string[]] {
     const { threads, actors } = this.targets.named(name)
-    return [threads.filter(thread => !this.#hasNoPower(thread)), actors.filter(actor => !this.#options.runtime.where.isSilent(actor))]
+    return [
+      threads.filter(thread => !this.#hasNoPower(thread)),
+      actors.filter(actor => !this.#options.runtime.where.isSilent(actor))
+    ]
   }
 
   #describeRestart({ name, kept }: Target, action: KillAction): string {
@@ -270,7 +309,9 @@ export class ComponentFaults {
     ])
   }
 
-  /** Retries `attempt` while the actor is starting, because an actor is assigned to a thread before its code is loaded. */
+  /**
+   * Retries `attempt` while the actor is starting, because an actor is assigned to a thread before its code is loaded.
+   */
   async #retryUntilStarted(actor: string, attempt: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + startMsMax
     const { where } = this.#options.runtime

@@ -1,4 +1,5 @@
-// `Chaos` is a deprecated export for programs that have their own runtime. It implements kills and pauses with an injector.
+// `Chaos` is a deprecated export for programs that have their own runtime. It implements kills and pauses with an
+// injector.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { ActorPlacement } from '../../runtime/threads/index.js'
@@ -26,7 +27,11 @@ export class Chaos {
   readonly #labels = new Map<string, Label | undefined>() // Keyed by fault ID.
   #count = 0
 
-  constructor(options: (ThreadsHostOptions | ChaosOptions) & { /** Called when a fault has ended. */ readonly released?: () => void }) {
+  constructor(
+    options: (ThreadsHostOptions | ChaosOptions) & {
+      /** Called when a fault has ended. */ readonly released?: () => void
+    }
+  ) {
     const hostOptions = toHostOptions(options)
     this.#runtime = hostOptions.runtime
     this.#host = new ThreadsHost(hostOptions)
@@ -145,7 +150,8 @@ export class Chaos {
 
   #links(a: string, b: string | undefined): string[] {
     const links = this.targets.ways(a, b)
-    if (links.length === 0) throw new Error(`${a} has no link to ${b === undefined ? 'another machine: it is the only one' : 'itself'}`)
+    if (links.length === 0)
+      throw new Error(`${a} has no link to ${b === undefined ? 'another machine: it is the only one' : 'itself'}`)
     return links
   }
 }

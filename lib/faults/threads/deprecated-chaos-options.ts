@@ -9,8 +9,13 @@ export interface ChaosOptions extends Pick<ThreadsHostOptions, 'runtime' | 'mach
 
 export function toHostOptions(options: ThreadsHostOptions | ChaosOptions): ThreadsHostOptions {
   if (isHostOptions(options)) return options
-  const components = [...options.components].map(([address, thread]) => ({ address, actor: address.split('/').at(-1) as string, thread }))
+  const components = [...options.components].map(([address, thread]) => ({
+    address,
+    actor: address.split('/').at(-1) as string,
+    thread
+  }))
   return { ...options, components }
 }
 
-const isHostOptions = (options: ThreadsHostOptions | ChaosOptions): options is ThreadsHostOptions => Array.isArray(options.components)
+const isHostOptions = (options: ThreadsHostOptions | ChaosOptions): options is ThreadsHostOptions =>
+  Array.isArray(options.components)

@@ -1,4 +1,5 @@
-// The fault host for actors on threads. It handles components, links, clocks and disks, and knows nothing about Kubernetes.
+// The fault host for actors on threads. It handles components, links, clocks and disks, and knows nothing about
+// Kubernetes.
 
 import { networkFaultsOf, setDiskConditions } from '../../runtime/threads/index.js'
 import type { FaultEntry } from '../../runtime/trace/index.js'
@@ -71,7 +72,10 @@ export class ThreadsHost implements FaultHost {
     )
   }
 
-  /** Throws if the action cannot be performed. `willBeStarted` means that the target is not running but will be started first. */
+  /**
+   * Throws if the action cannot be performed. `willBeStarted` means that the target is not running but will be started
+   * first.
+   */
   protected async checkAction(action: HostAction, willBeStarted = false): Promise<void> {
     if (action.act === 'pause') await this.components.checkPause(action.target)
     else if (action.act === 'kill') await this.components.checkKill(action, willBeStarted)
@@ -82,13 +86,18 @@ export class ThreadsHost implements FaultHost {
     if (needsRunningTarget(action)) await this.components.waitForRestart(action.target)
   }
 
-  /** Applies all kinds of condition concurrently, because a paused thread must be resumed before it can receive the other changes. */
+  /**
+   * Applies all kinds of condition concurrently, because a paused thread must be resumed before it can receive the
+   * other changes.
+   */
   async applyConditions(conditions: FaultConditions): Promise<void> {
     const before = this.#applied
     this.#applied = conditions
     const appliers = this.appliers()
     const applyIfChanged = <Field extends keyof FaultConditions>(field: Field): unknown =>
-      JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : appliers[field]?.(conditions[field], before[field])
+      JSON.stringify(before[field]) === JSON.stringify(conditions[field])
+        ? undefined
+        : appliers[field]?.(conditions[field], before[field])
     await Promise.all([
       ...(Object.keys(appliers) as (keyof FaultConditions)[]).map(applyIfChanged),
       this.components.applyConditions(conditions)

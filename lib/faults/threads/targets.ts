@@ -1,4 +1,5 @@
-// Resolves a name to a machine, thread or actor of the threads runtime, together with the actors that currently belong to it.
+// Resolves a name to a machine, thread or actor of the threads runtime, together with the actors that currently belong
+// to it.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { firstNames } from '../../runtime/std/index.js'
@@ -22,7 +23,10 @@ export interface Target {
   readonly name: string
   /** All actors of the target, including those that are down. */
   readonly parts: readonly ActorPlacement[]
-  /** The actors that can be kept from restarting. These are the target's components, or a controller that is named directly. */
+  /**
+   * The actors that can be kept from restarting. These are the target's components, or a controller that is named
+   * directly.
+   */
   readonly kept: readonly ActorPlacement[]
   /** The running threads that are affected as a whole. */
   readonly threads: readonly string[]
@@ -44,7 +48,8 @@ const listedMax = 12
 
 export class Targets {
   readonly #options: ThreadsHostOptions
-  readonly #stableActors = new Map<string, ActorPlacement>() // The actors that keep their address across restarts, unlike containers.
+  /** The actors that keep their address across restarts, unlike containers. */
+  readonly #stableActors = new Map<string, ActorPlacement>()
   readonly #everPlanned = new Set<string>()
   #index: TargetIndex | undefined
 
@@ -58,11 +63,17 @@ export class Targets {
     const { machines, onMachine, inThread } = this.#currentIndex()
     const running = (parts: readonly ActorPlacement[]): ActorPlacement[] =>
       parts.filter(({ address }) => runtime.where.of(address) !== undefined)
-    const target = (kind: Target['kind'], parts: readonly ActorPlacement[], isWholeThread: (thread: string) => boolean): Target => ({
+    const target = (
+      kind: Target['kind'],
+      parts: readonly ActorPlacement[],
+      isWholeThread: (thread: string) => boolean
+    ): Target => ({
       kind,
       name,
       parts,
-      kept: parts.filter(component => this.isComponent(component) || (component.address === name && this.#stableActors.has(name))),
+      kept: parts.filter(
+        component => this.isComponent(component) || (component.address === name && this.#stableActors.has(name))
+      ),
       threads: [...new Set(running(parts).map(({ thread }) => thread))].filter(isWholeThread),
       actors: running(parts).flatMap(({ address, thread }) => (isWholeThread(thread) ? [] : [address]))
     })
@@ -71,7 +82,8 @@ export class Targets {
     const threadActors = inThread.get(name)
     if (threadActors !== undefined) return target('thread', withControllers(threadActors, machineActors), () => true)
     const actor = machineActors.find(({ address }) => address === name)
-    if (actor !== undefined) return target('actor', withControllers([actor], machineActors), thread => thread !== actor.thread)
+    if (actor !== undefined)
+      return target('actor', withControllers([actor], machineActors), thread => thread !== actor.thread)
     throw new Error(`there is no actor, thread or machine ${JSON.stringify(name)}: \`kabuki status\` lists them`)
   }
 
@@ -85,7 +97,8 @@ export class Targets {
    */
   readonly placeOf = (component: ActorPlacement): PlacedComponent => {
     const { address, actor, thread, parent } = component
-    if (this.isComponent(component) || machineOf(parent) !== machineOf(address) || machineOf(address) === 'root') return { address, thread }
+    if (this.isComponent(component) || machineOf(parent) !== machineOf(address) || machineOf(address) === 'root')
+      return { address, thread }
     return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
   }
 
@@ -129,12 +142,18 @@ export class Targets {
       if (!this.#stableActors.has(address))
         this.#stableActors.set(address, { address, actor, thread, parent: supervisorOf(machineOf(address)) })
     for (const component of running)
-      if (this.isComponent(component) || component.actor === 'controller') this.#stableActors.set(component.address, component)
+      if (this.isComponent(component) || component.actor === 'controller')
+        this.#stableActors.set(component.address, component)
     // Forget the components that have left the topology because their node was removed.
     for (const address of this.#everPlanned) if (!planned.has(address)) this.#stableActors.delete(address)
     const parts = [...this.#stableActors.values(), ...running.filter(({ address }) => !this.#stableActors.has(address))]
-    const machines = new Set([...this.#options.machines, ...[...this.#stableActors.keys()].map(machineOf)].filter(name => name !== 'root'))
-    const [onMachine, inThread] = [groupBy(parts, ({ address }) => machineOf(address)), groupBy(parts, ({ thread }) => thread)]
+    const machines = new Set(
+      [...this.#options.machines, ...[...this.#stableActors.keys()].map(machineOf)].filter(name => name !== 'root')
+    )
+    const [onMachine, inThread] = [
+      groupBy(parts, ({ address }) => machineOf(address)),
+      groupBy(parts, ({ thread }) => thread)
+    ]
     this.#index = { running, components, parts, machines, onMachine, inThread }
     return this.#index
   }
@@ -148,13 +167,19 @@ function withControllers(parts: readonly ActorPlacement[], onMachine: readonly A
   const addresses = new Set(parts.map(({ address }) => address))
   return [
     ...parts,
-    ...onMachine.filter(({ address, actor, parent }) => actor === 'controller' && addresses.has(parent) && !addresses.has(address))
+    ...onMachine.filter(
+      ({ address, actor, parent }) => actor === 'controller' && addresses.has(parent) && !addresses.has(address)
+    )
   ]
 }
 
-function groupBy(parts: readonly ActorPlacement[], keyOf: (component: ActorPlacement) => string): Map<string, ActorPlacement[]> {
+function groupBy(
+  parts: readonly ActorPlacement[],
+  keyOf: (component: ActorPlacement) => string
+): Map<string, ActorPlacement[]> {
   const groups = new Map<string, ActorPlacement[]>()
-  for (const component of parts) if (groups.get(keyOf(component))?.push(component) === undefined) groups.set(keyOf(component), [component])
+  for (const component of parts)
+    if (groups.get(keyOf(component))?.push(component) === undefined) groups.set(keyOf(component), [component])
   return groups
 }
 

@@ -1,5 +1,5 @@
-// Stores users' controllers in the data directory, so that they start with the cluster. Each has two files in `controllers/`: `NAME.json`
-// lists what it watches, and `NAME.mjs` is its compiled code.
+// Stores users' controllers in the data directory, so that they start with the cluster. Each has two files in
+// `controllers/`: `NAME.json` lists what it watches, and `NAME.mjs` is its compiled code.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -8,7 +8,8 @@ import type { AddedController } from '../../kubernetes/topology/index.js'
 import { needsSync, replaceFile } from '../../runtime/platform/index.js'
 
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
-const fileOf = (dataDir: string, name: string, extension: 'json' | 'mjs'): string => path.join(folderIn(dataDir), `${name}.${extension}`)
+const fileOf = (dataDir: string, name: string, extension: 'json' | 'mjs'): string =>
+  path.join(folderIn(dataDir), `${name}.${extension}`)
 
 /** If a file is damaged, throws an error that tells the user how to fix it. */
 export function readAddedControllers(dataDir: string): AddedController[] {
@@ -20,14 +21,21 @@ function readController(dataDir: string, name: string): AddedController {
   const [file, module] = [fileOf(dataDir, name, 'json'), fileOf(dataDir, name, 'mjs')]
   try {
     const { watched } = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedController
-    if (watched[0]?.plural !== undefined && fs.existsSync(module)) return { name, url: pathToFileURL(module).href, watched }
+    if (watched[0]?.plural !== undefined && fs.existsSync(module))
+      return { name, url: pathToFileURL(module).href, watched }
   } catch {
     // Fall through to the error below.
   }
-  throw new Error(`${file} is damaged, or its module is gone: remove it, and add that controller again with \`kabuki controller add\``)
+  throw new Error(
+    `${file} is damaged, or its module is gone: remove it, and add that controller again with \`kabuki controller add\``
+  )
 }
 
-export function writeAddedController(dataDir: string, { name, watched }: Omit<AddedController, 'url'>, module: string): void {
+export function writeAddedController(
+  dataDir: string,
+  { name, watched }: Omit<AddedController, 'url'>,
+  module: string
+): void {
   const write = (file: string, text: string): void => {
     fs.writeFileSync(`${file}.tmp`, text, { mode: 0o600, flush: needsSync(file) })
     replaceFile(`${file}.tmp`, file)

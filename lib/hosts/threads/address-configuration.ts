@@ -28,7 +28,8 @@ const hasRealPods = ({ runtime }: ClusterConfig): boolean => runtime === 'runc'
 export function withServiceRange(stored: StoredCluster, config: ClusterConfig): StoredCluster {
   const { facts } = stored
   const isAdvertised = config.advertiseAddress !== undefined
-  if (facts.isNew === true) return { ...stored, facts: { ...facts, hasRoutedServices: hasRealPods(config) || isAdvertised || undefined } }
+  if (facts.isNew === true)
+    return { ...stored, facts: { ...facts, hasRoutedServices: hasRealPods(config) || isAdvertised || undefined } }
   if (!isAdvertised || facts.hasRoutedServices === true || config.serviceCidr !== '') return stored
   throw new Error(
     'the Services in this data directory have permanent loopback addresses, which other machines cannot reach: start it without --advertise-address, or choose another --data-dir'
@@ -49,14 +50,24 @@ export async function checkAdvertised(config: ClusterConfig, port: number): Prom
   if (hasRealPods(config) && cidrContains(uplinkRange, address))
     throw advertiseError(`it is in ${uplinkRange}, which --runtime runc reserves: give an address of another network`)
   if (isOpenToAll(config))
-    throw advertiseError('AlwaysAllow would give everybody on the network all rights: leave it out, or add --anonymous-auth=false')
+    throw advertiseError(
+      'AlwaysAllow would give everybody on the network all rights: leave it out, or add --anonymous-auth=false'
+    )
   if (!(await canListen(address, 0, true)))
     throw advertiseError('this machine does not have that address: `ip -brief address` lists those that it has')
-  if (!(await canListen(address, port, true))) throw advertiseError(`its port ${port} is taken: free it, or choose another with --port`)
+  if (!(await canListen(address, port, true)))
+    throw advertiseError(`its port ${port} is taken: free it, or choose another with --port`)
 }
 
-/** With real containers, the API listens in the cluster's namespace. The outer process relays other machines to it until the cluster exits. */
-export async function relayAdvertised({ advertiseAddress: address }: ClusterConfig, port: number, addresses: AddressTable): Promise<void> {
+/**
+ * With real containers, the API listens in the cluster's namespace. The outer process relays other machines to it until
+ * the cluster exits.
+ */
+export async function relayAdvertised(
+  { advertiseAddress: address }: ClusterConfig,
+  port: number,
+  addresses: AddressTable
+): Promise<void> {
   if (address === undefined || !hasOwnNetwork()) return
   setClientAddressTable(addresses)
   await listenOnHost({ transport: 'TCP', places: [{ address, port }], target: { address, port }, isAdvertised: true })
@@ -71,7 +82,9 @@ export function routedRangesOf({ hasRoutedServices }: ClusterFacts, config: Clus
 
 /** Returns the addresses at which pods reach the API. */
 export function apiAddressesOf(addressing: AddressConfig, config: ClusterConfig): readonly string[] {
-  const endpoints = Array.from({ length: hasRealPods(config) ? config.apiservers : 0 }, (_, index) => apiserverAddress(addressing, index))
+  const endpoints = Array.from({ length: hasRealPods(config) ? config.apiservers : 0 }, (_, index) =>
+    apiserverAddress(addressing, index)
+  )
   return [
     serviceAddress(addressing, config.serviceCidr, 1),
     ...endpoints,
@@ -85,6 +98,7 @@ export async function openNetwork(addressing: AddressConfig, config: ClusterConf
   const problem = validateRoutedServiceRange(config.serviceCidr)
   if (problem !== undefined) throw new Error(problem)
   // We must not change the host's routes and firewall rules, so this needs a separate network namespace.
-  if (!hasOwnNetwork()) throw new Error('real containers need a process of their own: use `kabuki up --runtime runc`, or startCluster')
+  if (!hasOwnNetwork())
+    throw new Error('real containers need a process of their own: use `kabuki up --runtime runc`, or startCluster')
   return (await import('./set-up-network-namespace.js')).openRoutedNetwork(addressing, config)
 }

@@ -18,7 +18,14 @@ import {
 } from '../../kubernetes/topology/index.js'
 import { requireUnix } from '../../runtime/platform/index.js'
 import { readAddedControllers } from './added-controllers.js'
-import { apiAddressesOf, checkAdvertised, openNetwork, relayAdvertised, routedRangesOf, withServiceRange } from './address-configuration.js'
+import {
+  apiAddressesOf,
+  checkAdvertised,
+  openNetwork,
+  relayAdvertised,
+  routedRangesOf,
+  withServiceRange
+} from './address-configuration.js'
 import { checkAllowedPorts } from './allowed-host-ports.js'
 import { catalogUrl, monitoredCatalogUrl, workerUrl } from './bundle-urls.js'
 import { checkVersionedSettings } from './check-settings-against-kubernetes-version.js'
@@ -66,8 +73,13 @@ export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
     throw new Error(
       `${options.dataDir} belongs to a member of a cluster on an external etcd: pass its --etcd-servers, or choose another --data-dir`
     )
-  const initialStores = options.dataDir === undefined || requested.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
-  const config: ClusterConfig = { ...requested, stores: initialStores || requested.stores, images: loadDirectoryImages(requested.images) }
+  const initialStores =
+    options.dataDir === undefined || requested.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+  const config: ClusterConfig = {
+    ...requested,
+    stores: initialStores || requested.stores,
+    images: loadDirectoryImages(requested.images)
+  }
   if (config.stores !== requested.stores)
     options.onProgress?.(
       `this store was created with --stores ${initialStores} and keeps its size: \`kabuki store\` adds and removes members`
@@ -120,7 +132,9 @@ export async function assembleCluster(
   const [credentials, kernel, runc] = await Promise.all([
     resolveCredentials(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, config), membership?.keys),
     openNetwork(addresses, config),
-    config.runtime === 'runc' ? import('./runc-node-info.js').then(({ readRuncNodeInfo }) => readRuncNodeInfo()) : undefined
+    config.runtime === 'runc'
+      ? import('./runc-node-info.js').then(({ readRuncNodeInfo }) => readRuncNodeInfo())
+      : undefined
   ])
   progress('certificates ready')
   signal.throwIfAborted()
@@ -138,7 +152,11 @@ export async function assembleCluster(
     ...(runc !== undefined && { runc })
   }
   const topologyOf = (nodeChanges: NodeChanges): ClusterTopology =>
-    buildTopology(withAddedImages(config, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
+    buildTopology(withAddedImages(config, dataDir), {
+      ...provided,
+      nodeChanges,
+      controllers: readAddedControllers(dataDir)
+    })
   const topology = topologyOf(metadata.nodes ?? noNodeChanges)
   for (const line of nodeChangeLines(config, metadata.nodes)) progress(line)
   makeDriverFolders(topology, config.kubeletRoot)
@@ -153,12 +171,28 @@ export async function assembleCluster(
   await relayAdvertised(config, port, runtime.addresses)
   if (config.allowHostPorts.length > 0) await allowHostPorts(runtime, config.allowHostPorts)
   const updated = { ...stored, facts: metadata }
-  return { stored: updated, resources, pki, signingKeyPem, token, membership, runtime, config, topology, buildTopology: topologyOf }
+  return {
+    stored: updated,
+    resources,
+    pki,
+    signingKeyPem,
+    token,
+    membership,
+    runtime,
+    config,
+    topology,
+    buildTopology: topologyOf
+  }
 }
 
 /** Notifies the user if the host could not provide the requested port or a range of loopback addresses. */
-function reportAddressFallbacks({ port, addresses }: HostResources, options: ClusterOptions, progress: (line: string) => void): void {
-  if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
+function reportAddressFallbacks(
+  { port, addresses }: HostResources,
+  options: ClusterOptions,
+  progress: (line: string) => void
+): void {
+  if (port !== (options.port ?? portDefault))
+    progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
   if (addresses.loopback === 'many') return
   progress('note: on this system, the host cannot reach the addresses that kubectl shows')
   progress('note: use 127.0.0.1 with a NodePort, or a moved port from `kabuki status`')
@@ -186,8 +220,15 @@ function environmentOf(
     rootCaPem,
     signingKeyPem,
     issuers,
-    ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
-    page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
+    ...(pki && {
+      authority: pki.authority,
+      kubelets: { server: pki.kubelet, client: pki.kubeletClient },
+      frontProxy: pki.frontProxy
+    }),
+    page:
+      pagePort === undefined
+        ? undefined
+        : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
   }
 }
 

@@ -24,7 +24,8 @@ export const monitoredCatalogUrl = new URL(`${bundle}monitored-catalog.js`, impo
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
   containers: ['containers', 'container'],
-  dashboard: ['dashboard', 'prober', 'workload-clients'], // They start on demand, and one bundle keeps the package smaller.
+  // They start on demand, and one bundle keeps the package smaller.
+  dashboard: ['dashboard', 'prober', 'workload-clients'],
   kubelet: ['kubelet', 'kube-proxy'],
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
@@ -45,4 +46,7 @@ const needsCatalog = (actor: string, { metricsPort = 0 }: Layout): boolean =>
   actor.includes(':') || (metricsPort > 0 && (isMonitoredActor(actor) || actor === 'controller'))
 
 export const workerUrl = (actor: string, layout: Layout = {}): string =>
-  new URL(needsCatalog(actor, layout) ? `${bundle}worker-main.js` : `${bundle}thread-${bundleOf(actor, layout)}.cjs`, import.meta.url).href
+  new URL(
+    needsCatalog(actor, layout) ? `${bundle}worker-main.js` : `${bundle}thread-${bundleOf(actor, layout)}.cjs`,
+    import.meta.url
+  ).href

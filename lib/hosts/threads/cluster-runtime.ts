@@ -42,7 +42,10 @@ import { ports } from './io-port-adapters.js'
 
 export class ClusterRuntime extends Runtime {
   readonly addresses = new AddressTable(this.portMemory)
-  /** This is set if pods are real containers. Every network rule that is sent to the threads is then also applied in the kernel. */
+  /**
+   * This is set if pods are real containers. Every network rule that is sent to the threads is then also applied in the
+   * kernel.
+   */
   kernel: KernelRules | undefined
   /** The pods that have an address of their own, as their kubelets report them. */
   readonly pods = new Map<string, NonNullable<AddressAssignment['pod']>>()
@@ -85,9 +88,16 @@ export class ClusterRuntime extends Runtime {
     await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linkConditionsOf(faults) })])
   }
 
-  /** After publishing the traffic rules we resend the network faults, which makes the threads re-evaluate their open connections. */
+  /**
+   * After publishing the traffic rules we resend the network faults, which makes the threads re-evaluate their open
+   * connections.
+   */
   async setTraffic(traffic: PodTraffic): Promise<void> {
-    await Promise.all([super.publish(trafficName, traffic), super.setFaults(this.faults), this.kernel?.set({ traffic })])
+    await Promise.all([
+      super.publish(trafficName, traffic),
+      super.setFaults(this.faults),
+      this.kernel?.set({ traffic })
+    ])
   }
 
   async #assign({ address, pod }: AddressAssignment): Promise<void> {
@@ -123,7 +133,8 @@ export class ClusterRuntime extends Runtime {
       this.#movedListeners.set(name, value as readonly MovedListener[])
       return this.kernel?.set({ moved: [...this.#movedListeners.values()].flat() })
     }
-    const kernelUpdate = name === firewallName ? this.kernel?.set({ firewall: (value as Firewall | undefined) ?? noFirewall }) : undefined
+    const kernelUpdate =
+      name === firewallName ? this.kernel?.set({ firewall: (value as Firewall | undefined) ?? noFirewall }) : undefined
     await Promise.all([super.publish(name, value), kernelUpdate])
   }
 }

@@ -14,7 +14,13 @@ import {
 } from '../../kubernetes/topology/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { errorWithCode, waitTimeoutCode } from '../../runtime/std/index.js'
-import { assembleCluster, type ClusterAssembly, historyAddress, portDefault, resolveClusterConfig } from './assemble-cluster.js'
+import {
+  assembleCluster,
+  type ClusterAssembly,
+  historyAddress,
+  portDefault,
+  resolveClusterConfig
+} from './assemble-cluster.js'
 import { type ClusterOptions, describeExternalEtcd, etcdPortsOf } from './cluster-options.js'
 import type { ClusterRuntime } from './cluster-runtime.js'
 import type { ClockFollowers } from './control/clock-follower-coordinator.js'
@@ -125,7 +131,8 @@ export class Cluster implements ControlledCluster {
       import('./kabuki-api-objects/api-group.js')
     ])
     this.#faults ??= new FaultDriver(this)
-    this.#objects ??= new KabukiApiGroup(this, this.#faults) // This is created here so that even the first fault is recorded in Events.
+    // This is created here so that even the first fault is recorded in Events.
+    this.#objects ??= new KabukiApiGroup(this, this.#faults)
     return this.#faults
   }
 
@@ -154,7 +161,9 @@ export class Cluster implements ControlledCluster {
 
   /** The current endpoints of the etcd API, one per store member. The list is empty unless that API is enabled. */
   get etcdUrls(): readonly string[] {
-    const endpoints = runningStoreMembers(this).map(store => this.runtime.facts.of(`${machineOf(store)}/etcd`)?.endpoint)
+    const endpoints = runningStoreMembers(this).map(
+      store => this.runtime.facts.of(`${machineOf(store)}/etcd`)?.endpoint
+    )
     return endpoints.filter(endpoint => typeof endpoint === 'string')
   }
 
@@ -188,10 +197,18 @@ export class Cluster implements ControlledCluster {
         handleControl: request => handleControlDuringStartup(request, created, stop),
         async beforeWriting() {
           if (config.etcd === undefined || options.isUnrecorded === true) return
-          membership = await (await import('./members/membership.js')).Membership.prepareJoin(config.etcd, config, options, stopping.signal)
+          membership = await (await import('./members/membership.js')).Membership.prepareJoin(
+            config.etcd,
+            config,
+            options,
+            stopping.signal
+          )
         }
       })
-      cluster = new Cluster(await assembleCluster(resources, membership?.shape ?? config, options, stopping.signal, membership), stopping)
+      cluster = new Cluster(
+        await assembleCluster(resources, membership?.shape ?? config, options, stopping.signal, membership),
+        stopping
+      )
       resolveCreated(cluster)
       if (options.keepsHistory === true) await cluster.#startHistory()
       await cluster.#startActors()
@@ -241,12 +258,20 @@ export class Cluster implements ControlledCluster {
   /**
    * Resolves when the API serves, the controllers and the scheduler have leaders, and every node is Ready. Rejects
    * immediately if a component reports that it cannot start. The timeout only counts time without progress, because
-   * clusters are merely slow when many start at once. It also resolves if the API serves, but a webhook blocks the rest.
+   * clusters are merely slow when many start at once. It also resolves if the API serves, but a webhook blocks the
+   * rest.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
     const machines = this.topology.machines.filter(({ name }) => this.#faults?.host.isTerminated(name) !== true)
     const { knownMembers } = this.#stored
-    const waiting = { board: this.runtime.facts, machines, knownMembers, stores: () => runningStoreMembers(this), onProgress, timeoutMs }
+    const waiting = {
+      board: this.runtime.facts,
+      machines,
+      knownMembers,
+      stores: () => runningStoreMembers(this),
+      onProgress,
+      timeoutMs
+    }
     const failure = await waitUntilReady({ ...waiting, signal: this.#stopping.signal })
     if (this.isStopping) throw new ClusterStopped()
     if (failure === undefined) return this.#markServed()
@@ -271,7 +296,9 @@ export class Cluster implements ControlledCluster {
   }
 
   /** Issues a client certificate or, without `client`, a serving certificate for a user's server, such as a webhook. */
-  async certify(client?: ClientIdentity): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
+  async certify(
+    client?: ClientIdentity
+  ): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
     if (this.#pki === undefined) throw new Error('this cluster has no CA of its own')
     const { certPem: cert, keyPem: key } = client
       ? issueClientCertificate(this.#pki, client, Date.now())
@@ -287,7 +314,10 @@ export class Cluster implements ControlledCluster {
     return this.#stored.facts.nodes ?? noNodeChanges
   }
 
-  /** Saves the node changes for the next start, and returns the resulting topology. This does not start or stop any actor. */
+  /**
+   * Saves the node changes for the next start, and returns the resulting topology. This does not start or stop any
+   * actor.
+   */
   updateTopology(nodes: NodeChanges): ClusterTopology {
     const topology = this.#buildTopology(nodes)
     makeDriverFolders(topology, this.config.kubeletRoot)
@@ -329,7 +359,10 @@ export class Cluster implements ControlledCluster {
     }
   }
 
-  /** Stops the cluster cleanly, and removes the data directory if it is temporary. Repeated calls wait for the same shutdown. */
+  /**
+   * Stops the cluster cleanly, and removes the data directory if it is temporary. Repeated calls wait for the same
+   * shutdown.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop()
     this.#stopping.abort()
@@ -352,7 +385,11 @@ export class Cluster implements ControlledCluster {
 }
 
 /** While the cluster is being created, only `ping` and `down` are handled. All other requests wait until it exists. */
-async function handleControlDuringStartup(request: ControlRequest, created: Promise<Cluster>, stop: () => void): Promise<unknown> {
+async function handleControlDuringStartup(
+  request: ControlRequest,
+  created: Promise<Cluster>,
+  stop: () => void
+): Promise<unknown> {
   const existing = await Promise.race([created, undefined])
   if (existing === undefined && request.method === 'down') setImmediate(stop)
   if (existing === undefined && (request.method === 'down' || request.method === 'ping')) return { pid: clusterPid() }

@@ -1,4 +1,5 @@
-// Creates the directories that CSI and DRA drivers expect below a kubelet's `--root-dir`, and the one for device descriptions.
+// Creates the directories that CSI and DRA drivers expect below a kubelet's `--root-dir`, and the one for device
+// descriptions.
 
 import { mkdirSync } from 'node:fs'
 import * as path from 'node:path'

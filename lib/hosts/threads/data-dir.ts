@@ -33,9 +33,14 @@ export interface ClusterFacts {
   readonly clockOffsetMs: number
   /** The last saved cluster time. It keeps the cluster's clock from running backwards if the machine's clock does. */
   readonly clusterMs: number
-  /** The number of initial store members, or 0 if the cluster uses an external etcd. Earlier releases did not write this. */
+  /**
+   * The number of initial store members, or 0 if the cluster uses an external etcd. Earlier releases did not write
+   * this.
+   */
   readonly stores?: number
-  /** Set until the store has served for the first time. Until then, an initial member without files may simply be new. */
+  /**
+   * Set until the store has served for the first time. Until then, an initial member without files may simply be new.
+   */
   readonly isNew?: true
   /**
    * Set if the cluster was created with real containers or an advertised address. By default, its Services then do not
@@ -101,7 +106,8 @@ async function withDirectory<V>(dataDir: string, action: () => Promise<V>): Prom
  * same for every path to it.
  */
 function prepareDirectory(dataDir: string): string {
-  if (dataDir === '') throw new Error('the data directory is an empty string: set it with --data-dir, or use --ephemeral')
+  if (dataDir === '')
+    throw new Error('the data directory is an empty string: set it with --data-dir, or use --ephemeral')
   try {
     makeDirectory(path.resolve(dataDir))
     fs.accessSync(dataDir, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK)
@@ -113,7 +119,9 @@ function prepareDirectory(dataDir: string): string {
     return `data directory ${dev} ${ino}`
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new Error(`${dataDir} cannot be used as a data directory (${code}): choose another with --data-dir, or use --ephemeral`)
+    throw new Error(
+      `${dataDir} cannot be used as a data directory (${code}): choose another with --data-dir, or use --ephemeral`
+    )
   }
 }
 
@@ -133,7 +141,9 @@ function restrictAccessList(dataDir: string): void {
   if (!needsAccessList(dataDir)) return
   const names = fs.readdirSync(dataDir)
   const isOwn =
-    path.basename(dataDir) === path.basename(dataDirDefault) || names.includes(metadataFile) || names.every(name => earlyEntry.test(name))
+    path.basename(dataDir) === path.basename(dataDirDefault) ||
+    names.includes(metadataFile) ||
+    names.every(name => earlyEntry.test(name))
   const reason = isOwn ? restrictToOwner(dataDir) : 'it has unrelated files, whose permissions must stay'
   if (reason !== undefined)
     throw new Error(
@@ -143,7 +153,8 @@ function restrictAccessList(dataDir: string): void {
 
 /** Returns a warning if the drive has ignored the mode of a private file, as FAT and some shared folders do. */
 export function ignoredModeWarning(file: string): string | undefined {
-  if (!hasFileModes || ((fs.statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o4) === 0 || needsAccessList(file)) return undefined
+  if (!hasFileModes || ((fs.statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o4) === 0 || needsAccessList(file))
+    return undefined
   return `other users can read the cluster's keys, because the drive of ${path.dirname(file)} ignores permissions: choose another with --data-dir`
 }
 
@@ -161,7 +172,9 @@ function checkFreeSpace(dataDir: string): void {
 async function checkNotRunning(dataDir: string): Promise<void> {
   const socket = controlSocketPath(dataDir)
   if (!fs.existsSync(socket)) return removeControlSocket(dataDir)
-  const running = await callControl(socket, { method: 'ping', params: {} }, probeTimeoutMs).catch((error: Error) => error)
+  const running = await callControl(socket, { method: 'ping', params: {} }, probeTimeoutMs).catch(
+    (error: Error) => error
+  )
   if (running instanceof NotRunning) return removeControlSocket(dataDir)
   const pid = (running as { pid?: number }).pid
   throw new Error(
@@ -185,7 +198,9 @@ function makeDirectory(directory: string): void {
 export function readFacts(dataDir: string): ClusterFacts | undefined {
   try {
     const metadata = JSON.parse(fs.readFileSync(path.join(dataDir, metadataFile), 'utf8')) as Partial<ClusterFacts>
-    return typeof metadata.id === 'string' ? { clockOffsetMs: 0, clusterMs: 0, ...metadata, id: metadata.id } : undefined
+    return typeof metadata.id === 'string'
+      ? { clockOffsetMs: 0, clusterMs: 0, ...metadata, id: metadata.id }
+      : undefined
   } catch {
     return undefined
   }

@@ -33,7 +33,8 @@ export class FaultyVolumes {
 
   update(volume: MountedFaultyVolume): Promise<void> {
     const { socket } = volume
-    const control = this.#bySocket.get(socket)?.control ?? new VolumeControl(socket, () => this.#bySocket.delete(socket))
+    const control =
+      this.#bySocket.get(socket)?.control ?? new VolumeControl(socket, () => this.#bySocket.delete(socket))
     this.#bySocket.set(socket, { volume, control })
     return this.applyConditions()
   }
@@ -48,19 +49,28 @@ export class FaultyVolumes {
     if (conditionOf === undefined) return
     const seedOf = this.#seeds(this.#faultCount)
     await Promise.all(
-      [...this.#bySocket.values()].map(({ volume, control }) => control.setCondition(conditionOf(this.#podsOf(volume)), seedOf(volume)))
+      [...this.#bySocket.values()].map(({ volume, control }) =>
+        control.setCondition(conditionOf(this.#podsOf(volume)), seedOf(volume))
+      )
     )
   }
 
   /** A volume without pods was unmounted, which syncs it. */
   cutPower(machine: string): Promise<VolumeOutcome[]> {
     const seedOf = this.#seeds(++this.#faultCount)
-    const affected = [...this.#bySocket.values()].filter(({ volume }) => volume.machine === machine && volume.pods.length > 0)
-    return Promise.all(affected.map(async ({ volume, control }) => ({ ...volume, changes: await control.cutPower(seedOf(volume)) })))
+    const affected = [...this.#bySocket.values()].filter(
+      ({ volume }) => volume.machine === machine && volume.pods.length > 0
+    )
+    return Promise.all(
+      affected.map(async ({ volume, control }) => ({ ...volume, changes: await control.cutPower(seedOf(volume)) }))
+    )
   }
 
   /** A volume that several of the pods share is damaged once. */
-  corrupt(pods: readonly Pick<Pod, 'namespace' | 'name'>[], options: Omit<Corruption, 'mounts'>): Promise<VolumeOutcome[]> {
+  corrupt(
+    pods: readonly Pick<Pod, 'namespace' | 'name'>[],
+    options: Omit<Corruption, 'mounts'>
+  ): Promise<VolumeOutcome[]> {
     const seedOf = this.#seeds(++this.#faultCount)
     const outcomes = [...this.#bySocket.values()].flatMap(({ volume, control }) => {
       const { claim } = volume
@@ -81,6 +91,8 @@ export class FaultyVolumes {
 
   #podsOf({ pods }: MountedFaultyVolume): readonly Pod[] {
     const current = [...this.#currentPods.values()]
-    return pods.map(pod => current.findLast(({ namespace, name }) => namespace === pod.namespace && name === pod.name) ?? pod)
+    return pods.map(
+      pod => current.findLast(({ namespace, name }) => namespace === pod.namespace && name === pod.name) ?? pod
+    )
   }
 }

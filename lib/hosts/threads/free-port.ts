@@ -1,7 +1,8 @@
 // Finds and reserves free ports.
 //
-// A free port may be taken before it is bound. A reservation keeps other clusters away until this process exits, even while an API server
-// restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away programs that listen on all addresses.
+// A free port may be taken before it is bound. A reservation keeps other clusters away until this process exits, even
+// while an API server restarts. Port N is reserved by a socket on port N of a dedicated address, which also keeps away
+// programs that listen on all addresses.
 
 import { type ClaimedPort, holdUdpPort } from '../../io/network/index.js'
 import { wouldShadowListener } from '../../runtime/platform/index.js'
@@ -15,7 +16,8 @@ const claimAddress = '127.251.255.254'
 
 /** Returns the first free port, starting at `first`. Throws if it finds none. */
 export async function freePort(address: string, first: number): Promise<number> {
-  for (let port = first; port < Math.min(first + triesMax, 65_536); port++) if (await canListen(address, port)) return port
+  for (let port = first; port < Math.min(first + triesMax, 65_536); port++)
+    if (await canListen(address, port)) return port
   throw noFreePortError(address, first)
 }
 
@@ -28,7 +30,10 @@ export async function claimFreePort(first: number): Promise<ClaimedPort> {
   throw noFreePortError('127.0.0.1', first)
 }
 
-/** Returns undefined if the port is already reserved, or in use on 127.0.0.1. Throws if this user is not allowed to bind it. */
+/**
+ * Returns undefined if the port is already reserved, or in use on 127.0.0.1. Throws if this user is not allowed to bind
+ * it.
+ */
 export async function claimPort(port: number, listen: Listen = listenExclusively): Promise<Release | undefined> {
   let release: Release
   try {
@@ -54,4 +59,6 @@ export const canListen = async (host: string, port: number, isAdvertised = false
   )
 
 const noFreePortError = (address: string, first: number): Error =>
-  new Error(`none of the ports ${first} to ${Math.min(first + triesMax, 65_536) - 1} of ${address} is free: choose another with --port`)
+  new Error(
+    `none of the ports ${first} to ${Math.min(first + triesMax, 65_536) - 1} of ${address} is free: choose another with --port`
+  )

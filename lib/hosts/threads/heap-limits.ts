@@ -1,5 +1,5 @@
-// Chooses the heap limits of a thread from the actor that it runs. The limits match the store's quota, so the store rejects writes before a
-// thread runs out of memory.
+// Chooses the heap limits of a thread from the actor that it runs. The limits match the store's quota, so the store
+// rejects writes before a thread runs out of memory.
 
 import type { ClusterConfig } from '../../kubernetes/topology/index.js'
 import type { HeapLimits } from '../../runtime/threads/index.js'
@@ -46,17 +46,21 @@ const allocationHeavyActors = ['apiserver', 'scheduler', 'dashboard']
 /** Doubling the young generation makes an idle API server use 10 MB more. */
 const youngBytes = { small: 12 << 20, large: 24 << 20 }
 
-/** These actors also get a larger young generation in large clusters, where a hundred or more kubelets share a thread. */
+/**
+ * These actors also get a larger young generation in large clusters, where a hundred or more kubelets share a thread.
+ */
 const allocationHeavyIfLarge = ['store', 'controller-manager', 'kubelet']
 const smallNodesMax = 100
 
 export function heapLimitsOf(config: ClusterConfig, actor: string): Partial<HeapLimits> {
-  // With `threads: 'one'`, the store's thread also runs the API server and all controllers. Without nodes, they have little to do.
+  // With `threads: 'one'`, the store's thread also runs the API server and all controllers. Without nodes, they have
+  // little to do.
   const isControlPlane = actor === 'store' && config.threads === 'one' && config.nodes > 0
   const isLarge = isControlPlane || (config.runtime === 'simulated' && config.nodes > smallNodesMax)
   const isAllocationHeavy = allocationHeavyActors.includes(actor) || (isLarge && allocationHeavyIfLarge.includes(actor))
   const budgetBytes =
-    config.threadMemoryBytes || (objectHolders.includes(actor) ? Math.max(holderBudgetBytesMin, neededBudgetOf(config)) : 0)
+    config.threadMemoryBytes ||
+    (objectHolders.includes(actor) ? Math.max(holderBudgetBytesMin, neededBudgetOf(config)) : 0)
   return {
     ...(budgetBytes > 0 && { budgetBytes }),
     ...(isAllocationHeavy && { youngBytes: isLarge ? youngBytes.large : youngBytes.small })
@@ -74,7 +78,8 @@ export function storeQuotaOf(config: ClusterConfig, memoryBytes: number): number
       `--store-quota-bytes ${storeQuotaBytes} needs --thread-memory-bytes ${neededBudgetOf(config)} or more: raise it, or leave out one of the two`
     )
   if (storeQuotaBytes > 0) return storeQuotaBytes
-  const inThread = threadMemoryBytes > 0 ? (threadMemoryBytes - threadBaseBytes) / budgetPerQuota[threads] : quotaBytesDefault
+  const inThread =
+    threadMemoryBytes > 0 ? (threadMemoryBytes - threadBaseBytes) / budgetPerQuota[threads] : quotaBytesDefault
   const inProcess = Math.max(quotaBytesMin, (memoryBytes - processBaseBytes) / (memoryPerQuota * (stores + apiservers)))
   return Math.floor(Math.min(quotaBytesDefault, inThread, inProcess) / mib) * mib
 }

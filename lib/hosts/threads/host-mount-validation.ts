@@ -1,6 +1,7 @@
 // Checks the directories that `--mount` grants, and finds kabuki's own directories inside them.
 //
-// Guarantee: mounts come only from the options of this start. They are never stored, so no data directory or backup can grant one.
+// Guarantee: mounts come only from the options of this start. They are never stored, so no data directory or backup can
+// grant one.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -25,33 +26,59 @@ const claimsPath = '/var/local-path-provisioner'
 /** Validates the mounts without changing anything. `dataDir` is undefined if it will be a temporary directory. */
 export function checkMounts({ mounts: texts, runtime }: MountOptions, dataDir: string | undefined): readonly Mount[] {
   if (texts.length === 0) return []
-  if (texts.length > mountsMax) throw new Error(`--mount can be given at most ${mountsMax} times: mount a common parent directory`)
+  if (texts.length > mountsMax)
+    throw new Error(`--mount can be given at most ${mountsMax} times: mount a common parent directory`)
   const mounts = texts.map(parseMount).sort((a, b) => a.node.length - b.node.length)
-  const privateFolders = { ...(dataDir !== undefined && { 'the data directory': path.resolve(dataDir) }), "kabuki's cache": cacheFolder() }
+  const privateFolders = {
+    ...(dataDir !== undefined && { 'the data directory': path.resolve(dataDir) }),
+    "kabuki's cache": cacheFolder()
+  }
   for (const [index, mount] of mounts.entries()) {
     for (const [label, folder] of Object.entries(privateFolders))
       if (fs.existsSync(folder) && isWithin(mount.host, fs.realpathSync(folder)))
-        rejectMount(mount.text, `${mount.given} is inside ${label}, which pods must not see: choose a directory outside ${folder}`)
+        rejectMount(
+          mount.text,
+          `${mount.given} is inside ${label}, which pods must not see: choose a directory outside ${folder}`
+        )
     checkNesting(mount, mounts.slice(0, index))
     if (!mount.isReadOnly)
-      for (const other of [...Object.values(privateFolders), ...mounts.map(({ given }) => given)]) checkLinks(mount, other)
+      for (const other of [...Object.values(privateFolders), ...mounts.map(({ given }) => given)])
+        checkLinks(mount, other)
   }
-  if (runtime !== 'runc') throw new Error(`--mount needs --runtime runc: ${runtime} containers cannot use directories of the host`)
+  if (runtime !== 'runc')
+    throw new Error(`--mount needs --runtime runc: ${runtime} containers cannot use directories of the host`)
   return mounts
 }
 
-/** Call this once the data directory exists. In the result, a nested mount comes after the mounts that contain it on the node. */
+/**
+ * Call this once the data directory exists. In the result, a nested mount comes after the mounts that contain it on the
+ * node.
+ */
 export function grantMounts(options: MountOptions, dataDir: string): readonly HostMount[] {
   const mounts = checkMounts(options, dataDir)
-  fs.mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 }) // The cache folder must exist before it can be hidden by a mount.
+  // The cache folder must exist before it can be hidden by a mount.
+  fs.mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 })
   const socketFolder = path.dirname(controlSocketPath(dataDir))
-  // Also hide the default data directories. A project often contains one from another cluster, while its tests use temporary ones.
+  // Also hide the default data directories. A project often contains one from another cluster, while its tests use
+  // temporary ones.
   const defaultDataDirs = ['.', ...mounts.map(({ host }) => host)].map(folder => path.resolve(folder, dataDirDefault))
-  const privateFolders = [dataDir, cacheFolder(), ...(isControlFolder(socketFolder) ? [socketFolder] : []), ...defaultDataDirs]
-  const real = [...new Set(privateFolders.filter(folder => fs.existsSync(`${folder}/`)).map(folder => fs.realpathSync(folder)))]
+  const privateFolders = [
+    dataDir,
+    cacheFolder(),
+    ...(isControlFolder(socketFolder) ? [socketFolder] : []),
+    ...defaultDataDirs
+  ]
+  const real = [
+    ...new Set(privateFolders.filter(folder => fs.existsSync(`${folder}/`)).map(folder => fs.realpathSync(folder)))
+  ]
   return mounts.map(({ host, node, isReadOnly }) => {
     const inside = real.filter(folder => folder !== host && isWithin(folder, host))
-    return { host, node, isReadOnly, hidden: inside.filter(folder => !inside.some(other => other !== folder && isWithin(folder, other))) }
+    return {
+      host,
+      node,
+      isReadOnly,
+      hidden: inside.filter(folder => !inside.some(other => other !== folder && isWithin(folder, other)))
+    }
   })
 }
 
@@ -72,7 +99,10 @@ function parseMount(text: string): Mount {
   }
   const host = fs.realpathSync(given)
   if (/^\/(proc|sys|dev(?!\/shm\/)|)(\/|$)/.test(host))
-    rejectMount(text, '/, /proc, /sys and /dev would let pods leave their containers: choose a directory of ordinary files')
+    rejectMount(
+      text,
+      '/, /proc, /sys and /dev would let pods leave their containers: choose a directory of ordinary files'
+    )
   return { text, given, host, node, isReadOnly: access === 'ro' }
 }
 

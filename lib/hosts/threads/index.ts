@@ -2,7 +2,15 @@
 
 export { restoreBackup } from './backup/restore.js'
 export { saveBackup } from './backup/save.js'
-export { bundleOf, catalogUrl, clockPreloadUrl, clusterProcessUrl, outerProcessUrl, programRelayUrl, sharedBundles } from './bundle-urls.js'
+export {
+  bundleOf,
+  catalogUrl,
+  clockPreloadUrl,
+  clusterProcessUrl,
+  outerProcessUrl,
+  programRelayUrl,
+  sharedBundles
+} from './bundle-urls.js'
 export { Cluster, ClusterStopped } from './cluster.js'
 export type { ClusterOptions } from './cluster-options.js'
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './cluster-runtime.js'
@@ -26,11 +34,26 @@ export type { MembersParams, ReplacementProgress, ReplaceParams } from './contro
 export type { SettleParams, SettleReply } from './control/wait-until-idle.js'
 export type { WhyAnswer } from './control/why.js'
 export type { FirstWrite } from './control/write-recovery-time.js'
-export { type ClusterFacts, claimDataDir, holdDataDir, ignoredModeWarning, readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
+export {
+  type ClusterFacts,
+  claimDataDir,
+  holdDataDir,
+  ignoredModeWarning,
+  readFacts,
+  resumeClusterMs,
+  writeFacts
+} from './data-dir.js'
 export { addDataDirToCommands, dataDirDefault, kabukiCommand, quoteShellArg } from './format-shell-command.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { checkMounts } from './host-mount-validation.js'
 export { versionInEnvironment, versionToStart } from './kubernetes-version.js'
-export { type ClaimedAddresses, claimAddresses, hasFullLoopbackRange, nodeAddress, podCidr, serviceCidr } from './loopback-ranges.js'
+export {
+  type ClaimedAddresses,
+  claimAddresses,
+  hasFullLoopbackRange,
+  nodeAddress,
+  podCidr,
+  serviceCidr
+} from './loopback-ranges.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
 export { certifyServer, ensurePki, issueClientCertificate, type Pki } from './pki/pki.js'

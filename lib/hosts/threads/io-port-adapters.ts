@@ -15,7 +15,9 @@ export const ports: PortTable = {
   'local-grpc': async () => (await import('../../io/local-grpc/node/port.js')).createLocalGrpcPort,
   manifests: async () => (await import('../../io/text-files/node/port.js')).createTextFilesPort,
   module: async () => (await import('../../containers/js-module/node/port.js')).module,
-  'named-files': immediatePort(async () => (await import('../../io/config-and-log-files/node/port.js')).createNamedFilesPort),
+  'named-files': immediatePort(
+    async () => (await import('../../io/config-and-log-files/node/port.js')).createNamedFilesPort
+  ),
   'pod-disk': async () => (await import('../../containers/runtime/node/port.js')).podDisk,
   process: immediatePort(async () => (await import('../../io/process/node/port.js')).createProcessPort),
   program: async () => (await import('../../containers/host-program/node/port.js')).program,

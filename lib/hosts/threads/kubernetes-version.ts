@@ -26,7 +26,8 @@ export function versionToStart({ kubernetesVersion, dataDir, etcd }: ClusterOpti
   const metadata = dataDir === undefined ? undefined : readFacts(dataDir)
   if (metadata === undefined) return requested ?? defaultVersion
   const stored = String(metadata.kubernetesVersion ?? defaultVersion)
-  // With an external etcd, the data is not in this directory, so the cluster record in etcd decides instead (see `members/membership-record-and-join-rules.ts`).
+  // With an external etcd, the data is not in this directory, so the cluster record in etcd decides instead (see
+  // `members/membership-record-and-join-rules.ts`).
   const problem = etcd === undefined ? upgradeError(stored, requested ?? stored) : undefined
   if (problem !== undefined) throw new Error(`${dataDir} ${problem}. For a new cluster, choose another --data-dir`)
   return requested ?? parseVersion(stored)

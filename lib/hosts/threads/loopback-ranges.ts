@@ -5,7 +5,8 @@
 // `changed`.
 //
 // On a system with only 127.0.0.1 (macOS), `loopback` is 'one', and pod and Service addresses are aliases for ports
-// (see `address-table.ts`). A claim is then a UDP port, so that the members of one cluster still get different addresses.
+// (see `address-table.ts`). A claim is then a UDP port, so that the members of one cluster still get different
+// addresses.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -27,7 +28,10 @@ export interface ClaimOptions {
   readonly dataDir: string
   /** A random number from 0 to 1 that selects where the search for a free range starts. */
   readonly startAt: number
-  /** Listens on an address and resolves to a function that closes the socket. Tests replace it to emulate other operating systems. */
+  /**
+   * Listens on an address and resolves to a function that closes the socket. Tests replace it to emulate other
+   * operating systems.
+   */
   readonly tryListen?: Listen
 }
 
@@ -36,16 +40,22 @@ const claimPort = 40_404
 const claimHost = '255.254'
 
 /** Rejects if fewer than two /16 ranges are free, or if the claim cannot be saved. */
-export async function claimAddresses({ dataDir, startAt, tryListen = listenExclusively }: ClaimOptions): Promise<ClaimedAddresses> {
+export async function claimAddresses({
+  dataDir,
+  startAt,
+  tryListen = listenExclusively
+}: ClaimOptions): Promise<ClaimedAddresses> {
   const file = path.join(dataDir, fileName)
   const loopback = (await hasFullLoopbackRange(tryListen)) ? 'many' : 'one'
   // Before 0.5.0, a cluster on macOS always had the first two ranges, and did not save them.
   const hasUnsavedRanges = loopback === 'one' && fs.existsSync(path.join(dataDir, 'disks'))
-  const previous = readClaim(file) ?? (hasUnsavedRanges ? { podOctet: octetFirst, serviceOctet: octetFirst + 1 } : undefined)
+  const previous =
+    readClaim(file) ?? (hasUnsavedRanges ? { podOctet: octetFirst, serviceOctet: octetFirst + 1 } : undefined)
   const held = new Map<number, () => Promise<void>>()
   const claim = async (octet: number): Promise<boolean> => {
     if (held.has(octet)) return false
-    const lock = loopback === 'many' ? tryListen(`127.${octet}.${claimHost}`, claimPort) : holdUdpPort(claimPort + octet)
+    const lock =
+      loopback === 'many' ? tryListen(`127.${octet}.${claimHost}`, claimPort) : holdUdpPort(claimPort + octet)
     const stop = await lock.catch(() => undefined)
     if (stop !== undefined) held.set(octet, stop)
     return stop !== undefined
@@ -71,8 +81,10 @@ export async function claimAddresses({ dataDir, startAt, tryListen = listenExclu
   return { loopback, podOctet, serviceOctet, changed, release }
 }
 
-export const nodeAddress = ({ podOctet }: { readonly podOctet: number }, node: number): string => nodeAddressIn(`127.${podOctet}.${node}`)
-export const podCidr = ({ podOctet }: { readonly podOctet: number }, node: number): string => `127.${podOctet}.${node}.0/24`
+export const nodeAddress = ({ podOctet }: { readonly podOctet: number }, node: number): string =>
+  nodeAddressIn(`127.${podOctet}.${node}`)
+export const podCidr = ({ podOctet }: { readonly podOctet: number }, node: number): string =>
+  `127.${podOctet}.${node}.0/24`
 export const serviceCidr = ({ serviceOctet }: { readonly serviceOctet: number }): string => `127.${serviceOctet}.0.0/16`
 
 interface Octets {
@@ -83,8 +95,11 @@ interface Octets {
 function readClaim(file: string): Octets | undefined {
   try {
     const { podOctet, serviceOctet } = JSON.parse(fs.readFileSync(file, 'utf8'))
-    const usable = (octet: unknown): boolean => Number.isInteger(octet) && Number(octet) >= octetFirst && Number(octet) <= octetLast
-    return usable(podOctet) && usable(serviceOctet) && podOctet !== serviceOctet ? { podOctet, serviceOctet } : undefined
+    const usable = (octet: unknown): boolean =>
+      Number.isInteger(octet) && Number(octet) >= octetFirst && Number(octet) <= octetLast
+    return usable(podOctet) && usable(serviceOctet) && podOctet !== serviceOctet
+      ? { podOctet, serviceOctet }
+      : undefined
   } catch {
     return undefined // A missing or unreadable file is treated like a first start.
   }

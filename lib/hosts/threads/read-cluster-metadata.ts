@@ -20,7 +20,8 @@ export interface StoredCluster {
   readonly knownMembers: readonly string[]
 }
 
-export const initialMembersOf = (stores: number): string[] => Array.from({ length: stores }, (_, at) => `control-${at}/store`)
+export const initialMembersOf = (stores: number): string[] =>
+  Array.from({ length: stores }, (_, at) => `control-${at}/store`)
 
 /**
  * `requestedSize` is the number of members for a new store. It is 0 for an external etcd, and undefined if the caller
@@ -31,7 +32,8 @@ export function readStoredCluster(dataDir: string, requestedSize?: number): Stor
   const existing = readFacts(dataDir)
   const marked = membersIn(marksFolder(dataDir)).filter(member => fs.existsSync(markFileOf(dataDir, member)))
   const withFiles = membersIn(path.join(dataDir, 'disks')).filter(member => filesOf(dataDir, member).length > 0)
-  if (existing === undefined && marked.length + withFiles.length > 0) throw new Error(missingMetadataMessage(dataDir, withFiles))
+  if (existing === undefined && marked.length + withFiles.length > 0)
+    throw new Error(missingMetadataMessage(dataDir, withFiles))
   if (existing === undefined || existing.stores === 0) {
     const stores = requestedSize ?? 0
     const facts = { ...(existing ?? { id: nanoid(12), clockOffsetMs: 0, clusterMs: 0 }), stores, isNew: true } as const
@@ -40,7 +42,11 @@ export function readStoredCluster(dataDir: string, requestedSize?: number): Stor
   if (requestedSize === 0) return { facts: existing, founders: [], knownMembers: [] }
   const founders = initialMembersOf(existing.stores ?? requestedSize ?? guessInitialSize(dataDir))
   if (existing.stores !== undefined)
-    return { facts: existing, founders, knownMembers: [...new Set([...(existing.isNew === true ? [] : founders), ...marked])] }
+    return {
+      facts: existing,
+      founders,
+      knownMembers: [...new Set([...(existing.isNew === true ? [] : founders), ...marked])]
+    }
   // Earlier releases wrote neither marker files nor the number of initial members. We record that number once the files
   // on disk confirm it.
   const knownMembers = [...new Set([...founders, ...marked, ...withFiles])]
@@ -66,7 +72,8 @@ function guessInitialSize(dataDir: string): number {
 
 /** Returns advice for the user when the store's members cannot form a quorum. */
 export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
-  const prefix = facts.stores === undefined ? 'If this cluster was made with another --stores, give that. Otherwise put' : 'Put'
+  const prefix =
+    facts.stores === undefined ? 'If this cluster was made with another --stores, give that. Otherwise put' : 'Put'
   return (
     `${prefix} the files under ${path.join(dataDir, 'disks')} back, or start from a backup (\`kabuki store restore\`). ` +
     `\`${kabukiCommand('store save FILE --accept-loss', dataDir)}\` makes a backup of what is left. To start an empty cluster, delete ${dataDir}`
@@ -98,7 +105,9 @@ function namesIn(folder: string): string[] {
 }
 
 function missingMetadataMessage(dataDir: string, members: readonly string[]): string {
-  const files = members.flatMap(member => filesOf(dataDir, member).map(name => path.join(dataDir, 'disks', member, name)))
+  const files = members.flatMap(member =>
+    filesOf(dataDir, member).map(name => path.join(dataDir, 'disks', member, name))
+  )
   const id = files.map(file => clusterIdOf(readSegmentHeader(file))).find(candidate => candidate !== undefined)
   const repairHint =
     id === undefined
@@ -134,5 +143,7 @@ export function withRuntime(stored: StoredCluster, { runtime }: ClusterConfig, d
   if (!namesIn().some(machine => namesIn(machine, 'volumes').length > 0))
     return { ...stored, facts: { ...stored.facts, hasRealVolumes: isReal || undefined } }
   const [owners, preposition] = isReal ? ['stand-ins', 'without'] : ['real containers', 'with']
-  throw new Error(`${dataDir} holds volumes of ${owners}: start it ${preposition} --runtime runc, or choose another --data-dir`)
+  throw new Error(
+    `${dataDir} holds volumes of ${owners}: start it ${preposition} --runtime runc, or choose another --data-dir`
+  )
 }

@@ -1,4 +1,5 @@
-// The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its own file.
+// The read-only views of a running cluster that its request handlers take. A handler that needs more declares it in its
+// own file.
 
 import type { ClusterConfig, ClusterTopology } from '../../kubernetes/topology/index.js'
 import type { ClusterRuntime } from './cluster-runtime.js'

@@ -7,7 +7,12 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlRequest, controlSocketPath, isControlFolder } from '../../io/control/node/index.js'
 import { hasOwnNetwork } from '../../io/network/index.js'
-import { createProcessGuard, makePrivateTempFolder, type ProcessGuard, skipSyncsIn } from '../../runtime/platform/index.js'
+import {
+  createProcessGuard,
+  makePrivateTempFolder,
+  type ProcessGuard,
+  skipSyncsIn
+} from '../../runtime/platform/index.js'
 import { janitorUrl } from './bundle-urls.js'
 import { holdDataDir, removeTree } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
@@ -22,7 +27,8 @@ export interface HostResourceOptions {
   readonly port: number // The first port to try for the API.
   readonly isPortFixed: boolean // If set, no other port is tried.
   readonly pagePort: number | undefined // The first port to try for the dashboard, or undefined for no dashboard.
-  readonly etcdPorts: readonly number[] // Exactly these ports must be free, because etcd clients are configured with them.
+  /** Exactly these ports must be free, because etcd clients are configured with them. */
+  readonly etcdPorts: readonly number[]
   readonly metricsPorts: readonly number[] // These must be free too, because Prometheus is configured with them.
   /** Handles requests on the control socket, from the moment the directory is locked. */
   handleControl(request: ControlRequest): Promise<unknown>
@@ -40,9 +46,15 @@ export interface HostResources {
   readonly port: number
   readonly pagePort: number | undefined
   readonly addresses: ClaimedAddresses
-  /** Returns the log folder and preserves it even in a temporary directory, so that an error message can point the user to it. */
+  /**
+   * Returns the log folder and preserves it even in a temporary directory, so that an error message can point the user
+   * to it.
+   */
   keepLogs(): string
-  /** Releases the resources in reverse order, so that the addresses and ports are free by the time the control socket closes. */
+  /**
+   * Releases the resources in reverse order, so that the addresses and ports are free by the time the control socket
+   * closes.
+   */
   release(): Promise<void>
 }
 
@@ -81,8 +93,10 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
     releasers.push(api.release)
     const dashboard = options.pagePort === undefined ? undefined : await claimFreePort(options.pagePort)
     if (dashboard !== undefined) releasers.push(dashboard.release)
-    for (const etcdPort of etcdPorts) releasers.push(await claimPortOfRange(etcdPort, etcdPorts, "etcd's API needs", '--etcd-port'))
-    for (const port of metricsPorts) releasers.push(await claimPortOfRange(port, metricsPorts, 'the metrics need', '--metrics-port'))
+    for (const etcdPort of etcdPorts)
+      releasers.push(await claimPortOfRange(etcdPort, etcdPorts, "etcd's API needs", '--etcd-port'))
+    for (const port of metricsPorts)
+      releasers.push(await claimPortOfRange(port, metricsPorts, 'the metrics need', '--metrics-port'))
     const logs = path.resolve(dataDir, 'logs')
     const keepLogs = (): string => {
       fs.mkdirSync(logs, { recursive: true })
@@ -138,8 +152,10 @@ class TemporaryDirectory {
   }
 
   remove(): void {
-    if (temporaryDirectories.delete(this) && temporaryDirectories.size === 0) process.off('exit', removeTemporaryDirectories)
-    const toRemove = this.preservedEntry === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.preservedEntry)
+    if (temporaryDirectories.delete(this) && temporaryDirectories.size === 0)
+      process.off('exit', removeTemporaryDirectories)
+    const toRemove =
+      this.preservedEntry === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.preservedEntry)
     for (const name of toRemove) removeTree(path.join(this.path, name))
   }
 }

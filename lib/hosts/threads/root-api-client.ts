@@ -52,7 +52,10 @@ export async function callApi<T>(
 export function requireSuccess<T>({ status, body }: ApiCallResponse<T>, errorPrefix: string): Partial<T> {
   if ((status >= 200 && status < 300) || status === 404) return body
   const advice = status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''
-  throw errorWithCode(`${errorPrefix}: ${body.message}${advice}`, status === 0 || status === 504 ? noResponseCode : undefined)
+  throw errorWithCode(
+    `${errorPrefix}: ${body.message}${advice}`,
+    status === 0 || status === 504 ? noResponseCode : undefined
+  )
 }
 
 /** Formats a time as in API objects, which use RFC 3339 with whole seconds. */

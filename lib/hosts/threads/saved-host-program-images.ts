@@ -17,7 +17,10 @@ export function readAddedImages(dataDir: string): AddedImages {
   if (!fs.existsSync(file)) return {}
   try {
     const images = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedImages
-    if (Object.values(images).every(({ command, cwd, env }) => Array.isArray(command) && typeof cwd === 'string' && env)) return images
+    if (
+      Object.values(images).every(({ command, cwd, env }) => Array.isArray(command) && typeof cwd === 'string' && env)
+    )
+      return images
   } catch {
     // Fall through to the error below.
   }

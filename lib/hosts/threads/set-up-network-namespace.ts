@@ -16,7 +16,11 @@ import { allowedPortRules } from './allowed-host-ports.js'
 /** Throws an error with advice for the user if this host cannot set up the network. */
 export async function openRoutedNetwork(addressing: AddressConfig, config: ClusterConfig): Promise<KernelRules> {
   const { serviceCidr: configuredCidr, apiservers, allowHostPorts } = config
-  const ranges = [addressing.routed?.pods ?? routedRanges.pods, balancerRange(addressing), ...serviceRanges(addressing, configuredCidr)]
+  const ranges = [
+    addressing.routed?.pods ?? routedRanges.pods,
+    balancerRange(addressing),
+    ...serviceRanges(addressing, configuredCidr)
+  ]
   if (allowHostPorts.length > 0) ranges.push(`${hostAlias.address}/32`)
   // The API also listens on the advertised address inside this namespace.
   if (config.advertiseAddress !== undefined) ranges.push(`${config.advertiseAddress}/32`)
@@ -27,7 +31,8 @@ export async function openRoutedNetwork(addressing: AddressConfig, config: Clust
     loopback: ranges.filter(isLoopback),
     uplink: uplinkRange
   })
-  const names = (count: number, nameOf: (index: number) => string): string[] => Array.from({ length: count }, (_, index) => nameOf(index))
+  const names = (count: number, nameOf: (index: number) => string): string[] =>
+    Array.from({ length: count }, (_, index) => nameOf(index))
   const controls = names(apiservers, index => `control-${index}`)
   await Promise.all([routes, rules.services.open().catch(throwUnsupported)])
   if (allowHostPorts.length > 0) await loadRules(allowedPortRules(allowHostPorts))

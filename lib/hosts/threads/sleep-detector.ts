@@ -11,14 +11,18 @@ const sleepMsMin = 2_000
 export class SleepDetector {
   readonly #runtime: ClusterRuntime
   readonly #timer = setInterval(() => this.#catchUp(), checkEveryMs).unref()
-  /** The wall time at which `performance.now()` was 0, as far as the cluster's clock has caught up. It never decreases. */
+  /**
+   * The wall time at which `performance.now()` was 0, as far as the cluster's clock has caught up. It never decreases.
+   */
   #originMs = Date.now() - performance.now()
 
   constructor(runtime: ClusterRuntime) {
     this.#runtime = runtime
   }
 
-  /** How far the cluster's clock has been moved on purpose. A sleep does not change this, even before it is detected. */
+  /**
+   * How far the cluster's clock has been moved on purpose. A sleep does not change this, even before it is detected.
+   */
   get clockOffsetMs(): number {
     return this.#runtime.clock.nowMs() - performance.now() - this.#originMs
   }

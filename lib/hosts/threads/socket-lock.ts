@@ -1,5 +1,5 @@
-// A lock between processes, implemented as a listening socket on an unused loopback address. The kernel releases it when the process exits
-// for any reason.
+// A lock between processes, implemented as a listening socket on an unused loopback address. The kernel releases it
+// when the process exits for any reason.
 
 import { createHash } from 'node:crypto'
 import * as net from 'node:net'
@@ -7,7 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { hasOwnNetwork, holdUdpPort, listenOnHost } from '../../io/network/index.js'
 
 export type Release = () => Promise<void>
-/** Listens exclusively on an address and port. Rejects with the system's error, which is EADDRINUSE if the port is taken. */
+/**
+ * Listens exclusively on an address and port. Rejects with the system's error, which is EADDRINUSE if the port is
+ * taken.
+ */
 export type Listen = (address: string, port: number) => Promise<Release>
 
 /** Listens in the host's network, even if the cluster runs in its own network namespace. */
@@ -47,7 +50,8 @@ export async function withProcessLock<V>(name: string, work: () => Promise<V>): 
       // macOS has only 127.0.0.1, where a TCP listener could take another program's clients.
       if ((error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL') lock = () => holdUdpPort(port)
       // Windows reserves ranges of ports, for example for Hyper-V.
-      else if ((error as NodeJS.ErrnoException).code === 'EACCES') port = portFirst + ((port + 1) % (65_536 - portFirst))
+      else if ((error as NodeJS.ErrnoException).code === 'EACCES')
+        port = portFirst + ((port + 1) % (65_536 - portFirst))
       else await sleep(retryMs)
     }
   }

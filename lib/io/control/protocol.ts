@@ -1,4 +1,5 @@
-// The protocol of the control port. It sends a running cluster the same requests as CLI commands such as `kabuki chaos`.
+// The protocol of the control port. It sends a running cluster the same requests as CLI commands such as
+// `kabuki chaos`.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 

@@ -13,7 +13,10 @@ export interface JwsProtocol {
    * one of their 384 and 512 variants.
    */
   isSignedBy(request: JwkVerifyRequest): boolean
-  /** Returns the public key that verifies the signatures of a private key. Rejects with `invalid` if the key is not valid. */
+  /**
+   * Returns the public key that verifies the signatures of a private key. Rejects with `invalid` if the key is not
+   * valid.
+   */
   publicKey(request: { readonly keyPem: string }): PublicKey
 }
 

@@ -6,7 +6,10 @@
 export interface PasswordProtocol {
   /** Hashes a password. Rejects with `overloaded` while `concurrentHashesMax` hashes are in progress. */
   hash(secret: { readonly password: string }): string
-  /** Checks a password against a hash. Returns false if the hash is malformed. Rejects with `overloaded`, as `hash` does. */
+  /**
+   * Checks a password against a hash. Returns false if the hash is malformed. Rejects with `overloaded`, as `hash`
+   * does.
+   */
   matches(secret: { readonly password: string; readonly hash: string }): boolean
   /** Generates a token of random letters, with at least 96 bits of entropy. */
   token(): string
@@ -15,4 +18,5 @@ export interface PasswordProtocol {
 /** The limit on hashes in progress. Each takes about 50 ms of CPU time and 16 MiB. */
 export const concurrentHashesMax = 64
 export const tokenLength = 20
-export const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ' // Each letter adds 5.7 bits of entropy.
+/** Each letter adds 5.7 bits of entropy. */
+export const tokenAlphabet = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ'

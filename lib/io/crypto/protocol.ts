@@ -7,6 +7,7 @@ import type { JwsProtocol } from './jws.js'
 import type { PasswordProtocol } from './passwords.js'
 import type { X509Protocol } from './x509.js'
 
-export const cryptoPort: PortKind<CryptoProtocol> = { name: 'secrets' } // Traces and actor catalogs refer to the port as "secrets".
+/** Traces and actor catalogs refer to the port as "secrets". */
+export const cryptoPort: PortKind<CryptoProtocol> = { name: 'secrets' }
 
 export interface CryptoProtocol extends PasswordProtocol, JwsProtocol, CipherProtocol, X509Protocol {}

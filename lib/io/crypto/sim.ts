@@ -31,7 +31,9 @@ export function createSimulatedCryptoPort(): Actor<CryptoProtocol, void, null> {
       seal: () => reject('not supported', 'a simulated world encrypts nothing'),
       unseal: () => reject('not supported', 'a simulated world encrypts nothing'),
       token: ctx =>
-        Array.from({ length: tokenLength }, () => tokenAlphabet.charAt(Math.floor(ctx.random() * tokenAlphabet.length))).join(''),
+        Array.from({ length: tokenLength }, () =>
+          tokenAlphabet.charAt(Math.floor(ctx.random() * tokenAlphabet.length))
+        ).join(''),
       sign: (_ctx, _state, { keyPem, text }) => signatureOf(keyPem, text),
       isSigned: (_ctx, _state, { keyPem, text, signature }) => signature === signatureOf(keyPem, text),
       isSignedBy: () => false,

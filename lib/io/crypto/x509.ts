@@ -1,4 +1,5 @@
-// Defines the messages of the crypto port that issue and inspect X.509 certificates and certificate signing requests (CSRs).
+// Defines the messages of the crypto port that issue and inspect X.509 certificates and certificate signing requests
+// (CSRs).
 
 export interface X509Protocol {
   /** Generates a key and a certificate for these host names and addresses. No trusted CA signs the certificate. */
@@ -10,7 +11,10 @@ export interface X509Protocol {
   issue(spec: IssueCertificateRequest): IssuedCertificate
   /** Parses a certificate. Rejects with `invalid` if it is malformed or does not match the private key. */
   examine(request: ExamineCertificateRequest): CertificateInfo
-  /** Signs a CSR and returns the certificate in PEM. Rejects with `invalid` if the CSR is malformed or is not signed by its own key. */
+  /**
+   * Signs a CSR and returns the certificate in PEM. Rejects with `invalid` if the CSR is malformed or is not signed by
+   * its own key.
+   */
   certify(request: SignCsrRequest): string
   /**
    * Returns true if a CSR in PEM is not signed by its own key. For an unsupported algorithm it returns false, because

@@ -57,7 +57,10 @@ export interface DiskProtocol {
    * `offset` is not its current length, or if the chunk exceeds `fileChunkBytesMax`.
    */
   appendFile(chunk: { readonly name: string; readonly offset: number; readonly bytes: Uint8Array }): void
-  /** Atomically replaces the file with the appended chunks. Rejects with `invalid` if they do not add up to `length` bytes. */
+  /**
+   * Atomically replaces the file with the appended chunks. Rejects with `invalid` if they do not add up to `length`
+   * bytes.
+   */
   commitFile(file: { readonly name: string; readonly length: number }): void
   /** Discards the uncommitted content of the file, if there is any. */
   abandonFile(file: { readonly name: string }): void

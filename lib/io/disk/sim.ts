@@ -72,14 +72,16 @@ const fileHandlers = (disk: MachineDisk, volume: SimVolume): Omit<Handlers, Jour
     return syncChange(disk, () => {})
   },
   appendFile(_ctx, _state, { name, offset, bytes }) {
-    if (volume.partialFileBytes(name) !== offset) return reject(invalid, `${name} was not begun, or does not end at ${offset}`)
+    if (volume.partialFileBytes(name) !== offset)
+      return reject(invalid, `${name} was not begun, or does not end at ${offset}`)
     if (bytes.length > fileChunkBytesMax) return reject(invalid, `a part of ${bytes.length} bytes is too large`)
     if (!disk.fits(bytes.length)) return reject(noSpace, 'no space left on device')
     volume.appendTo(name, bytes)
     return syncChange(disk, () => {})
   },
   commitFile(_ctx, _state, { name, length }) {
-    if (volume.partialFileBytes(name) !== length) return reject(invalid, `${name} was not begun, or is not of ${length} bytes`)
+    if (volume.partialFileBytes(name) !== length)
+      return reject(invalid, `${name} was not begun, or is not of ${length} bytes`)
     return syncChange(disk, volume.commit(name))
   },
   *abandonFile(_ctx, _state, { name }) {
@@ -100,7 +102,13 @@ const fileHandlers = (disk: MachineDisk, volume: SimVolume): Omit<Handlers, Jour
   }
 })
 
-function* readPart(disk: MachineDisk, volume: SimVolume, name: string, offset: number, length: number): Flow<FileChunk | null> {
+function* readPart(
+  disk: MachineDisk,
+  volume: SimVolume,
+  name: string,
+  offset: number,
+  length: number
+): Flow<FileChunk | null> {
   yield* waitForDisk(disk)
   const file = volume.file(name)
   return file === null ? null : { bytes: file.slice(offset, offset + length), fileBytes: file.length }

@@ -21,9 +21,17 @@ export function writeQuery(id: number, { name, type }: DnsQuestion): Uint8Array 
   const labels = (name === '' ? [] : name.split('.')).map(label => new TextEncoder().encode(label))
   const bytes = [...labels.flatMap(label => [label.length, ...label]), 0]
   const number = typeNumbers.get(type)
-  if (number === undefined || bytes.length > nameBytesMax || labels.some(({ length }) => length === 0 || length > labelBytesMax))
+  if (
+    number === undefined ||
+    bytes.length > nameBytesMax ||
+    labels.some(({ length }) => length === 0 || length > labelBytesMax)
+  )
     return undefined
-  return Uint8Array.from([...encodeUint16s(id, flags.recursionDesired, 1, 0, 0, 0), ...bytes, ...encodeUint16s(number, 1)])
+  return Uint8Array.from([
+    ...encodeUint16s(id, flags.recursionDesired, 1, 0, 0, 0),
+    ...bytes,
+    ...encodeUint16s(number, 1)
+  ])
 }
 
 /**
@@ -51,7 +59,13 @@ export function readResponse(id: number, bytes: Uint8Array): DnsResponse | 'trun
   }
 }
 
-function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefined, offset: number, end: number): DnsRecord | undefined {
+function recordAt(
+  view: DataView,
+  name: string,
+  type: DnsRecord['type'] | undefined,
+  offset: number,
+  end: number
+): DnsRecord | undefined {
   const word = (index: number): number => view.getUint32(offset + 4 * index)
   switch (type) {
     case 'A':
@@ -67,7 +81,13 @@ function recordAt(view: DataView, name: string, type: DnsRecord['type'] | undefi
       return { type, name, target: server.name, mailbox: nameAt(view, server.end).name }
     }
     case 'SRV':
-      return { type, name, target: nameAt(view, offset + 6).name, port: view.getUint16(offset + 4), weight: view.getUint16(offset + 2) }
+      return {
+        type,
+        name,
+        target: nameAt(view, offset + 6).name,
+        port: view.getUint16(offset + 4),
+        weight: view.getUint16(offset + 2)
+      }
     case 'TXT': {
       let text = ''
       for (let next = offset; next < end; next += 1 + view.getUint8(next)) text += stringAt(view, next)

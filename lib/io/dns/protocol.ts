@@ -10,9 +10,23 @@ import type { SocketAddress } from '../sockets/index.js'
 export const dnsPort: PortKind<DnsProtocol> = { name: 'dns' }
 
 export const nameServerPort = 53
-export const dnsTypes = { A: 1, NS: 2, CNAME: 5, SOA: 6, PTR: 12, MX: 15, TXT: 16, AAAA: 28, SRV: 33, ANY: 255 } as const
+export const dnsTypes = {
+  A: 1,
+  NS: 2,
+  CNAME: 5,
+  SOA: 6,
+  PTR: 12,
+  MX: 15,
+  TXT: 16,
+  AAAA: 28,
+  SRV: 33,
+  ANY: 255
+} as const
 
-/** When the cluster has its own network namespace, slirp4netns and pasta forward queries for this address to the host's name server. */
+/**
+ * When the cluster has its own network namespace, slirp4netns and pasta forward queries for this address to the host's
+ * name server.
+ */
 export const forwardingNameserver = '10.0.2.3'
 
 export interface DnsProtocol {
@@ -31,10 +45,16 @@ export interface DnsQuestion {
 }
 
 export interface DnsResponse {
-  /** NXDOMAIN means that the name does not exist. NOERROR without records means that the name has no records of that type. */
+  /**
+   * NXDOMAIN means that the name does not exist. NOERROR without records means that the name has no records of that
+   * type.
+   */
   readonly status: 'NOERROR' | 'NXDOMAIN' | 'REFUSED' | 'SERVFAIL'
   readonly records: readonly DnsRecord[]
-  /** In a negative response, this holds the zone's SOA record, which says how long to cache the response (RFC 2308, section 3). */
+  /**
+   * In a negative response, this holds the zone's SOA record, which says how long to cache the response (RFC 2308,
+   * section 3).
+   */
   readonly authority?: readonly DnsRecord[]
   /** Records that the client would otherwise query next. */
   readonly additional: readonly DnsRecord[]
@@ -49,7 +69,13 @@ export type DnsRecord =
   | { readonly type: 'A' | 'AAAA'; readonly name: string; readonly address: string }
   | { readonly type: 'CNAME' | 'NS' | 'PTR'; readonly name: string; readonly target: string }
   | { readonly type: 'SOA'; readonly name: string; readonly target: string; readonly mailbox: string }
-  | { readonly type: 'SRV'; readonly name: string; readonly target: string; readonly port: number; readonly weight: number }
+  | {
+      readonly type: 'SRV'
+      readonly name: string
+      readonly target: string
+      readonly port: number
+      readonly weight: number
+    }
   | { readonly type: 'TXT'; readonly name: string; readonly text: string }
 
 const [reverseSuffixV4, reverseSuffixV6] = ['.in-addr.arpa', '.ip6.arpa']

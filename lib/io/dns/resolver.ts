@@ -40,7 +40,12 @@ export class StubResolver {
     return lastResponse
   }
 
-  *#exchange(transport: Transport, address: string, id: number, query: Uint8Array): Flow<ReturnType<typeof readResponse>> {
+  *#exchange(
+    transport: Transport,
+    address: string,
+    id: number,
+    query: Uint8Array
+  ): Flow<ReturnType<typeof readResponse>> {
     const length = transport === 'TCP' ? [query.length >> 8, query.length & 255] : []
     const timeoutMs = lookupTimeoutMs / this.#attempts.length
     const bytes = Uint8Array.of(...length, ...query)

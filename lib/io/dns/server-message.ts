@@ -4,12 +4,23 @@
 // To bound the work, a query is read in a single pass and its compression pointers are never followed.
 
 import { concatBytes, parseIp } from '../../runtime/std/index.js'
-import { type DnsQuestion, type DnsRecord, type DnsResponse, dnsSoaTimes, dnsSrvPriority, dnsTtlSeconds, dnsTypes } from './protocol.js'
+import {
+  type DnsQuestion,
+  type DnsRecord,
+  type DnsResponse,
+  dnsSoaTimes,
+  dnsSrvPriority,
+  dnsTtlSeconds,
+  dnsTypes
+} from './protocol.js'
 
 export interface DnsQuery {
   readonly id: number
   readonly flags: number
-  /** The question section exactly as received, because resolvers compare it byte by byte. This is empty if the query is malformed. */
+  /**
+   * The question section exactly as received, because resolvers compare it byte by byte. This is empty if the query is
+   * malformed.
+   */
   readonly questionBytes: Uint8Array
   readonly edns: { readonly datagramBytes: number; readonly flags: number } | undefined
   /** The question to send to the port's owner, or the response code that rejects the query. */
@@ -26,7 +37,14 @@ const optBytes = 11
 const labelBytesMax = 63
 const nameBytesMax = 255
 const pointer = 0xc000
-const flags = { response: 0x8000, opcode: 0x7800, authoritative: 0x400, truncated: 0x200, echoed: 0x110, dnssecOk: 0x8000 } as const
+const flags = {
+  response: 0x8000,
+  opcode: 0x7800,
+  authoritative: 0x400,
+  truncated: 0x200,
+  echoed: 0x110,
+  dnssecOk: 0x8000
+} as const
 const codes = { NOERROR: 0, FORMERR: 1, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5, BADVERS: 16 } as const
 const types = { ...dnsTypes, OPT: 41, IXFR: 251, AXFR: 252 } as const
 const typeNames = new Map<number, string>(Object.entries(types).map(([name, number]) => [number, name]))
@@ -41,7 +59,8 @@ function uint8At(bytes: Uint8Array, offset: number): number {
   return byte
 }
 
-const uint16At = (bytes: Uint8Array, offset: number): number => (uint8At(bytes, offset) << 8) | uint8At(bytes, offset + 1)
+const uint16At = (bytes: Uint8Array, offset: number): number =>
+  (uint8At(bytes, offset) << 8) | uint8At(bytes, offset + 1)
 
 /** Returns undefined if the message must be ignored, because it has no header or is itself a response. */
 export function readQuery(bytes: Uint8Array): DnsQuery | undefined {
@@ -53,7 +72,8 @@ export function readQuery(bytes: Uint8Array): DnsQuery | undefined {
     const { name, end } = nameOfQuestion(bytes)
     const [type, queryClass] = [uint16At(bytes, end), uint16At(bytes, end + 2)]
     const edns = ednsOf(bytes, end + 4)
-    const isServed = (queryClass === classes.internet || queryClass === classes.any) && type !== types.AXFR && type !== types.IXFR
+    const isServed =
+      (queryClass === classes.internet || queryClass === classes.any) && type !== types.AXFR && type !== types.IXFR
     const question = { name, type: typeNames.get(type) ?? `TYPE${type}` }
     const questionOrError = (edns?.version ?? 0) > 0 ? 'BADVERS' : !isQuery ? 'NOTIMP' : isServed ? question : 'REFUSED'
     return { ...head, questionBytes: Uint8Array.from(bytes.subarray(headerBytes, end + 4)), edns, questionOrError }
@@ -90,7 +110,11 @@ function ednsOf(bytes: Uint8Array, from: number): (DnsQuery['edns'] & { readonly
     if (uint16At(bytes, offset) === types.OPT) {
       // See RFC 6891, 6.1.1.
       if (edns !== undefined || !isRoot || index < recordsBeforeAdditional) throw new RangeError('a misplaced OPT')
-      edns = { datagramBytes: uint16At(bytes, offset + 2), version: uint8At(bytes, offset + 5), flags: uint16At(bytes, offset + 6) }
+      edns = {
+        datagramBytes: uint16At(bytes, offset + 2),
+        version: uint8At(bytes, offset + 5),
+        flags: uint16At(bytes, offset + 6)
+      }
     }
     offset += 10 + uint16At(bytes, offset + 8)
     if (offset > bytes.length) throw new RangeError('it ends within a record')
@@ -118,13 +142,17 @@ export function encodeResponse(query: DnsQuery, response: DnsResponse | Response
   try {
     counts = [records, authority, additional].map(section => writer.add(section))
   } catch {
-    return encodeResponse(query, 'SERVFAIL', bytesMax) // An ExternalName Service may have a label that cannot be encoded.
+    // An ExternalName Service may have a label that cannot be encoded.
+    return encodeResponse(query, 'SERVFAIL', bytesMax)
   }
   const [answers = 0, authorities = 0, additionals = 0] = counts
   const isTruncated = answers < records.length || authorities < authority.length
   const isAuthoritative = status === 'NOERROR' || status === 'NXDOMAIN'
   const responseFlags =
-    flags.response | (isAuthoritative ? flags.authoritative : 0) | (isTruncated ? flags.truncated : 0) | (codes[status] & 15)
+    flags.response |
+    (isAuthoritative ? flags.authoritative : 0) |
+    (isTruncated ? flags.truncated : 0) |
+    (codes[status] & 15)
   const { id, edns, questionBytes } = query
   const sizes = [Math.min(1, questionBytes.length), answers, authorities, additionals + (edns === undefined ? 0 : 1)]
   const header = encodeUint16s(id, responseFlags | (query.flags & (flags.opcode | flags.echoed)), ...sizes)
@@ -158,7 +186,8 @@ class RecordWriter {
   constructor({ questionOrError, questionBytes }: DnsQuery, bytesMax: number) {
     this.#bytesMax = bytesMax
     this.#length = headerBytes + questionBytes.length
-    const labels = typeof questionOrError === 'string' || questionOrError.name === '' ? [] : questionOrError.name.split('.')
+    const labels =
+      typeof questionOrError === 'string' || questionOrError.name === '' ? [] : questionOrError.name.split('.')
     for (let index = 0, offset = 0; index < labels.length; index++, offset += 1 + uint8At(questionBytes, offset))
       this.#nameOffsets.set(labels.slice(index).join('.'), headerBytes + offset)
   }
@@ -195,10 +224,17 @@ class RecordWriter {
         return encodeWithLength(record.text, nameBytesMax)
       case 'SRV':
         // The target of an SRV record must not be compressed (RFC 2782).
-        return concatBytes([encodeUint16s(dnsSrvPriority, record.weight, record.port), this.#encodeName(record.target, offset + 6, false)])
+        return concatBytes([
+          encodeUint16s(dnsSrvPriority, record.weight, record.port),
+          this.#encodeName(record.target, offset + 6, false)
+        ])
       case 'SOA': {
         const server = this.#encodeName(record.target, offset)
-        return concatBytes([server, this.#encodeName(record.mailbox, offset + server.length), encodeUint32s(...dnsSoaTimes)])
+        return concatBytes([
+          server,
+          this.#encodeName(record.mailbox, offset + server.length),
+          encodeUint32s(...dnsSoaTimes)
+        ])
       }
       default:
         return this.#encodeName(record.target, offset)
@@ -211,7 +247,8 @@ class RecordWriter {
     for (let index = 0, offset = from; index < labels.length; index++) {
       const suffix = labels.slice(index).join('.')
       const suffixOffset = this.#nameOffsets.get(suffix)
-      if (suffixOffset !== undefined && canCompress) return concatBytes([...chunks, encodeUint16s(pointer | suffixOffset)])
+      if (suffixOffset !== undefined && canCompress)
+        return concatBytes([...chunks, encodeUint16s(pointer | suffixOffset)])
       if (suffixOffset === undefined && offset < 1 << 14) this.#nameOffsets.set(suffix, offset)
       const label = encodeWithLength(labels[index] as string, labelBytesMax)
       chunks.push(label)

@@ -10,7 +10,11 @@ import { datagramBytesOf, encodeResponse, messageBytesMax, readQuery } from './s
 /** Over TCP, each message is prefixed with its length (RFC 1035, 4.2.2). */
 const lengthBytes = 2
 
-export function createSimulatedDnsPort(network: SimulatedNetwork, owner: string, { isAlive }: SimPortServices): AnyActor {
+export function createSimulatedDnsPort(
+  network: SimulatedNetwork,
+  owner: string,
+  { isAlive }: SimPortServices
+): AnyActor {
   let isOpen = true
   const server = {
     isOpen: () => isOpen && isAlive(),
@@ -21,7 +25,9 @@ export function createSimulatedDnsPort(network: SimulatedNetwork, owner: string,
     on: {
       serve(_ctx, _state, { address, port }) {
         const isBound = (['UDP', 'TCP'] as const).every(transport => network.bind({ transport, address, port }, server))
-        return isBound ? { address, port, moved: false } : reject('EADDRINUSE', `address already in use ${address}:${port}`)
+        return isBound
+          ? { address, port, moved: false }
+          : reject('EADDRINUSE', `address already in use ${address}:${port}`)
       }
     },
     stopping() {

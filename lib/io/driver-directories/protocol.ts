@@ -8,7 +8,10 @@ export const foldersPort: PortKind<FoldersProtocol> = { name: 'folders' }
 export interface FoldersProtocol {
   /** Creates the directory and its parents. Rejects with `io` on failure. */
   make(folder: { readonly path: string }): void
-  /** Removes an empty directory, a file or a link, but never a directory with content. Returns true if the path no longer exists. */
+  /**
+   * Removes an empty directory, a file or a link, but never a directory with content. Returns true if the path no
+   * longer exists.
+   */
   remove(folder: { readonly path: string }): boolean
   /** Writes the file atomically. Rejects with `io` on failure. */
   write(file: { readonly path: string; readonly text: string }): void

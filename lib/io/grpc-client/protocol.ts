@@ -18,7 +18,9 @@ export interface GrpcClientProtocol {
   connect(options: GrpcConnectOptions): void
   /** Sends one request and returns the response. The call inherits the caller's deadline. */
   unary(call: GrpcUnaryCall): Uint8Array
-  /** Opens a stream of the server's messages, which ends with the server's status. Closing the stream cancels the call. */
+  /**
+   * Opens a stream of the server's messages, which ends with the server's status. Closing the stream cancels the call.
+   */
   stream(call: GrpcStreamCall): Stream<Uint8Array>
   /** Sends another message on a stream. The message is dropped if the stream has ended. */
   send(message: { readonly stream: number; readonly message: Uint8Array }): void
@@ -31,7 +33,9 @@ export type GrpcConnectionState = 'idle' | 'connecting' | 'ready' | 'failing'
 export interface GrpcConnectOptions {
   /** Each endpoint is `http://host:port` or `https://host:port`. */
   readonly endpoints: readonly string[]
-  /** The TLS settings for https endpoints. By default, the system's CAs are trusted and no client certificate is sent. */
+  /**
+   * The TLS settings for https endpoints. By default, the system's CAs are trusted and no client certificate is sent.
+   */
   readonly tls?: { readonly caPem?: string; readonly certPem?: string; readonly keyPem?: string }
   /** Metadata to send with every call, such as a token. */
   readonly metadata?: Readonly<Record<string, string>>

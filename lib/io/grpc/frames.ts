@@ -70,9 +70,13 @@ export class FrameReader {
   // The error messages match grpc-go's, because etcd clients recognize them.
   #checkHeader(compressed: number, length: number): GrpcStatus | undefined {
     if (length > this.#messageBytesMax)
-      return { code: grpcCodes.resourceExhausted, text: `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})` }
+      return {
+        code: grpcCodes.resourceExhausted,
+        text: `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})`
+      }
     if (compressed === 0) return undefined
-    if (compressed === 1) return { code: grpcCodes.unimplemented, text: 'grpc: Decompressor is not installed for grpc-encoding' }
+    if (compressed === 1)
+      return { code: grpcCodes.unimplemented, text: 'grpc: Decompressor is not installed for grpc-encoding' }
     return { code: grpcCodes.internal, text: `grpc: received unexpected payload format ${compressed}` }
   }
 }

@@ -14,7 +14,10 @@ import type { ListeningProtocol, ServerOptions } from '../sockets/index.js'
 
 export const grpcPort: PortKind<GrpcProtocol> = { name: 'grpc' }
 
-/** The messages that the owner sends to the port. They identify a call by its `id`, and are ignored if the call has ended. */
+/**
+ * The messages that the owner sends to the port. They identify a call by its `id`, and are ignored if the call has
+ * ended.
+ */
 export interface GrpcProtocol extends ListeningProtocol<GrpcListenOptions> {
   /** Sends a single response message and ends the call with status OK. */
   respond(response: { readonly id: number; readonly frame: Uint8Array }): void
@@ -37,9 +40,14 @@ export interface GrpcStatus {
   readonly text: string
 }
 
-/** If `clientCaPem` is set, clients must present a certificate signed by one of its CAs. Other connections are closed. */
+/**
+ * If `clientCaPem` is set, clients must present a certificate signed by one of its CAs. Other connections are closed.
+ */
 export interface GrpcListenOptions extends ServerOptions {
-  /** The served methods by path, such as `/etcdserverpb.KV/Put`. The port responds to any other method with Unimplemented. */
+  /**
+   * The served methods by path, such as `/etcdserverpb.KV/Put`. The port responds to any other method with
+   * Unimplemented.
+   */
   readonly methods: Readonly<Record<string, { readonly requestStream: boolean }>>
   readonly messageBytesMax: number // The size limit for a received message. A larger message ends its call.
 }
@@ -63,7 +71,8 @@ export interface GrpcCall {
   /** The request of a unary or server-streaming method. Null for other methods, whose messages follow. */
   readonly message: Uint8Array | null
   readonly timeoutMs: number // The port ends the call after this time. Infinity means that there is no deadline.
-  readonly metadata: Readonly<Record<string, string>> // The client's custom headers, excluding those of HTTP/2 and gRPC.
+  /** The client's custom headers, excluding those of HTTP/2 and gRPC. */
+  readonly metadata: Readonly<Record<string, string>>
   /** The common name of a verified client certificate. */
   readonly client: string | null
 }
@@ -94,5 +103,8 @@ export const grpcCodeName = (code: number): string | undefined => Object.keys(gr
 
 export const bufferedMessageBytesMax = 4 << 20
 
-/** The number of unread stream messages that a client port buffers for its owner before it applies backpressure to the server. */
+/**
+ * The number of unread stream messages that a client port buffers for its owner before it applies backpressure to the
+ * server.
+ */
 export const grpcStreamMessagesMax = 64

@@ -4,7 +4,13 @@
 // bytes. A stream that buffers more than `bufferedBytesMax` is reported once as stalled, and may be aborted.
 
 import type { PortKind } from '../../runtime/actor/index.js'
-import type { HeaderFields, ListeningProtocol, OutgoingHeaders, ServerOptions, SocketAddress } from '../sockets/index.js'
+import type {
+  HeaderFields,
+  ListeningProtocol,
+  OutgoingHeaders,
+  ServerOptions,
+  SocketAddress
+} from '../sockets/index.js'
 import type { HttpStreamsProtocol } from './upgrade-protocol.js'
 
 export const httpPort: PortKind<HttpProtocol> = { name: 'http' }
@@ -18,7 +24,10 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
    * Returns how many connections are still open, and may be repeated for that purpose.
    */
   drain(): { readonly connections: number }
-  /** Sends a complete response. With `ask`, the reply comes once the client has received the response or has disconnected. */
+  /**
+   * Sends a complete response. With `ask`, the reply comes once the client has received the response or has
+   * disconnected.
+   */
   respond(response: HttpResponse): void
   /** Sends the response headers. The body follows with `write` and `end`. */
   begin(response: Omit<HttpResponse, 'body'>): void
@@ -37,7 +46,10 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   authenticated(request: { readonly id: number }): void
   /** Resets the TCP connection on which that request came, with all other requests on it. */
   resetConnection(request: { readonly id: number }): void
-  /** Leaves the connection on which that request came open, but sends nothing more on it and ignores what arrives, even pings. */
+  /**
+   * Leaves the connection on which that request came open, but sends nothing more on it and ignores what arrives, even
+   * pings.
+   */
   dropConnection(request: { readonly id: number }): void
 }
 
@@ -50,11 +62,14 @@ export interface HttpListenOptions extends ServerOptions {
    */
   readonly upgrades?: true
   /**
-   * Applies strict limits (`unauthenticated-connections.ts`) to connections from other machines, until a client certificate is accepted
-   * or the owner sends `authenticated`.
+   * Applies strict limits (`unauthenticated-connections.ts`) to connections from other machines, until a client
+   * certificate is accepted or the owner sends `authenticated`.
    */
   readonly awaitsProof?: true
-  /** Applies the faults of the link between the owner's machine and the outside, so that the host cannot reach an isolated machine. */
+  /**
+   * Applies the faults of the link between the owner's machine and the outside, so that the host cannot reach an
+   * isolated machine.
+   */
   readonly facesOutside?: true
 }
 
@@ -82,7 +97,10 @@ export interface HttpRequest extends HeaderFields {
   readonly method: string
   readonly path: string // The raw path, including the query string.
   readonly body: Uint8Array
-  /** The common name and organizations of the verified client certificate, its SHA-256 digest in hex, and when it expires. */
+  /**
+   * The common name and organizations of the verified client certificate, its SHA-256 digest in hex, and when it
+   * expires.
+   */
   readonly client: {
     readonly commonName: string
     readonly organizations: readonly string[]

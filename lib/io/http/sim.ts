@@ -1,4 +1,5 @@
-// Implements the HTTP port for the simulator. Simulated clients are actors that send messages, so no HTTP request ever arrives.
+// Implements the HTTP port for the simulator. Simulated clients are actors that send messages, so no HTTP request ever
+// arrives.
 
 import type { Actor, Rejection } from '../../runtime/actor/index.js'
 import { reject } from '../../runtime/actor/index.js'

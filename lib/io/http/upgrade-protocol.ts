@@ -24,7 +24,10 @@ export interface HttpStreamsProtocol {
   /** Waits for the client's next input. */
   hear(session: { readonly id: number }): SessionInput
   say(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** Ends the session and reports the result as a `Status`. Clients whose protocol has no `Status` receive `text` instead. */
+  /**
+   * Ends the session and reports the result as a `Status`. Clients whose protocol has no `Status` receive `text`
+   * instead.
+   */
   conclude(result: { readonly id: number; readonly status: object; readonly text: string }): void
   /**
    * Forwards the client's connections to TCP ports at `address`, until the client disconnects. `ports` is for clients
@@ -38,7 +41,10 @@ export interface PortForwardRequest {
   readonly address: string
   readonly pod: string
   readonly ports: readonly number[]
-  /** The path of the pod's network namespace. If it is set, connections go to localhost in that namespace instead of `address`. */
+  /**
+   * The path of the pod's network namespace. If it is set, connections go to localhost in that namespace instead of
+   * `address`.
+   */
   readonly networkNamespace?: string | undefined
 }
 
@@ -98,13 +104,19 @@ export interface SessionRef {
 /** The limit on client input that has been received but not yet read. */
 export const bufferedInputBytesMax = 256 << 10
 
-/** Builds the `Status` that upstream reports when a command ends. `result` is the exit code, or an error message if there is none. */
+/**
+ * Builds the `Status` that upstream reports when a command ends. `result` is the exit code, or an error message if
+ * there is none.
+ */
 export function commandExitStatus(result: number | string): { readonly status: object; readonly text: string } {
   if (result === 0) return { status: { metadata: {}, status: 'Success' }, text: '' }
   if (typeof result === 'string') {
     const message = `Internal error occurred: error executing command in container: ${result}`
     const details = { causes: [{ message: message.slice('Internal error occurred: '.length) }] }
-    return { status: { metadata: {}, status: 'Failure', message, reason: 'InternalError', details, code: 500 }, text: message }
+    return {
+      status: { metadata: {}, status: 'Failure', message, reason: 'InternalError', details, code: 500 },
+      text: message
+    }
   }
   const text = `command terminated with non-zero exit code: exit status ${result}`
   const details = { causes: [{ reason: 'ExitCode', message: String(result) }] }

@@ -16,7 +16,16 @@
 // pod that is not listening.
 
 import type { Socket } from 'node:net'
-import { formatIp, type Ip, type IpRange, ipAt, isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import {
+  formatIp,
+  type Ip,
+  type IpRange,
+  ipAt,
+  isInRange,
+  isIpv4,
+  parseIp,
+  parseIpRange
+} from '../../runtime/std/index.js'
 import type { AddressRangeSpec, Listener, SocketAddress, Transport } from '../sockets/index.js'
 import { LoopbackPortOwners, portOwnerWords } from './loopback-port-owners.js'
 import { Handshakes, handshakeWords } from './transparent-proxy-handshakes.js'
@@ -61,7 +70,10 @@ const generationMax = 2047
 
 /** The one loopback address that every system has. */
 export const loopback = '127.0.0.1'
-/** An alias of `loopback` that distinguishes clients inside the cluster from host programs (see `host-client-link-faults.ts`). */
+/**
+ * An alias of `loopback` that distinguishes clients inside the cluster from host programs (see
+ * `host-client-link-faults.ts`).
+ */
 export const internalClientAddress = '127.0.0.254'
 
 export type SocketEnds = Partial<Pick<Socket, 'remoteAddress' | 'remotePort' | 'localAddress' | 'localPort'>>
@@ -87,14 +99,22 @@ export class AddressTable {
   }
 
   /** Returns the address that an accepted client would have if the system had all loopback addresses. */
-  remoteAddressOf({ remoteAddress = '', remotePort = 0, localPort = 0 }: SocketEnds, transport: Transport = 'TCP'): string {
-    return (remoteAddress === loopback && this.isConfined && this.portOwners.findClient(transport, remotePort, localPort)) || remoteAddress
+  remoteAddressOf(
+    { remoteAddress = '', remotePort = 0, localPort = 0 }: SocketEnds,
+    transport: Transport = 'TCP'
+  ): string {
+    return (
+      (remoteAddress === loopback && this.isConfined && this.portOwners.findClient(transport, remotePort, localPort)) ||
+      remoteAddress
+    )
   }
 
   /** Returns the address that a TCP server would have if the system had all loopback addresses. */
   localAddressOf({ localAddress = '', localPort = 0 }: SocketEnds): string {
     const last = localAddress === loopback && this.isConfined ? this.portOwners.findListener(localPort) : undefined
-    return last !== undefined && this.wayTo('TCP', last.address, last.port)?.port === localPort ? last.address : localAddress
+    return last !== undefined && this.wayTo('TCP', last.address, last.port)?.port === localPort
+      ? last.address
+      : localAddress
   }
 
   /**
@@ -109,7 +129,10 @@ export class AddressTable {
     return Atomics.load(this.#words, routedOffset) === 1
   }
 
-  /** Whether the routable addresses of pods and nodes are configured on this machine, so that connections can originate from them. */
+  /**
+   * Whether the routable addresses of pods and nodes are configured on this machine, so that connections can originate
+   * from them.
+   */
   get isExposed(): boolean {
     return Atomics.load(this.#words, exposedOffset) === 1
   }
@@ -146,7 +169,8 @@ export class AddressTable {
     const ip = parseIp(address)
     if (!this.hasGuests || ip === undefined || !isIpv4(ip) || ip[3] === 0) return undefined
     const word = ip[3] | 0
-    const aliasOfSlot = (slot: number): string => formatIp([0, 0, 0xffff, Atomics.load(this.#words, remoteRangeOffset) + 1 + slot])
+    const aliasOfSlot = (slot: number): string =>
+      formatIp([0, 0, 0xffff, Atomics.load(this.#words, remoteRangeOffset) + 1 + slot])
     const homeSlot = homeSlotOf([word])
     for (let i = 0, slot = homeSlot; i < remoteProbesMax; i++, slot = (slot + 1) % remoteClientsMax) {
       const before = Atomics.compareExchange(this.#words, remoteClientsOffset + slot, 0, word)
@@ -181,13 +205,16 @@ export class AddressTable {
   placeOf(transport: Transport, address: string, port: number): SocketAddress | undefined {
     const state = this.#stateOf(transport, address, port)
     const bound = state & portMask
-    return bound === 0 ? undefined : { address: (state & boundOnLoopbackFlag) === 0 ? this.twinOf(address) : loopback, port: bound }
+    return bound === 0
+      ? undefined
+      : { address: (state & boundOnLoopbackFlag) === 0 ? this.twinOf(address) : loopback, port: bound }
   }
 
   /** Returns the real destination of a connection, if a listener was recorded for the address or one of its aliases. */
   wayTo(transport: Transport, address: string, port: number): SocketAddress | undefined {
     const direct = this.placeOf(transport, address, port)
-    if (direct !== undefined || (!address.includes(':') && Atomics.load(this.#words, hasAliasesOffset) === 0)) return direct
+    if (direct !== undefined || (!address.includes(':') && Atomics.load(this.#words, hasAliasesOffset) === 0))
+      return direct
     return this.placeOf(transport, this.twinOf(address), port) ?? this.placeOf(transport, this.nameOf(address), port)
   }
 
@@ -236,7 +263,9 @@ export class AddressTable {
       this.portOwners.recordListener(bound, { address: this.twinOf(address), port })
     const isRecorded = this.#write(
       key,
-      bound === 'refused' ? refusedFlag : (bound ?? 0) | (boundAddress === this.twinOf(address) ? 0 : boundOnLoopbackFlag)
+      bound === 'refused'
+        ? refusedFlag
+        : (bound ?? 0) | (boundAddress === this.twinOf(address) ? 0 : boundOnLoopbackFlag)
     )
     Atomics.add(this.#words, changeCountOffset, 1)
     Atomics.notify(this.#words, changeCountOffset)
@@ -247,7 +276,8 @@ export class AddressTable {
   noteProxy(address: string, port: number): void {
     const key = keyOf('TCP', address, port)
     const existing = key && this.#find(key)
-    if (existing !== undefined) Atomics.compareExchange(this.#words, existing.offset, existing.state, existing.state | proxyFlag)
+    if (existing !== undefined)
+      Atomics.compareExchange(this.#words, existing.offset, existing.state, existing.state | proxyFlag)
   }
 
   isProxy(address: string, port: number): boolean {
@@ -275,12 +305,18 @@ export class AddressTable {
     return false
   }
 
-  /** Registers a range, or updates it if it already exists. Returns false if the range is invalid or the table is full. */
+  /**
+   * Registers a range, or updates it if it already exists. Returns false if the range is invalid or the table is full.
+   */
   place({ range, machine = '', twin: alias, isFirst = false, isForGuests = false }: AddressRangeSpec): boolean {
     const parsed = parseIpRange(range)
     const name = new TextEncoder().encode(machine)
     const other = alias === undefined ? undefined : parseIpRange(alias)
-    if (parsed === undefined || name.length > nameBytesMax || (alias !== undefined && (other === undefined || !isIpv4(other.first))))
+    if (
+      parsed === undefined ||
+      name.length > nameBytesMax ||
+      (alias !== undefined && (other === undefined || !isIpv4(other.first)))
+    )
       return false
     const offset = this.#rangeAt(parsed)
     if (offset === undefined) return false
@@ -317,7 +353,11 @@ export class AddressTable {
     if (remoteIp !== 0) return formatIp([0, 0, 0xffff, remoteIp >>> 0])
     for (let offset = rangesOffset; offset < this.#rangesEnd(); offset += rangeWords) {
       const index = (ip[3] - ((this.#words[offset + 6] as number) >>> 0)) >>> 0
-      if (Atomics.load(this.#words, offset) !== primaryRange || index >= 2 ** (128 - (this.#words[offset + 5] as number))) continue
+      if (
+        Atomics.load(this.#words, offset) !== primaryRange ||
+        index >= 2 ** (128 - (this.#words[offset + 5] as number))
+      )
+        continue
       return formatIp(ipAt({ first: this.#ipAt(offset), bits: 0 }, index))
     }
     return alias
@@ -344,7 +384,11 @@ export class AddressTable {
       const offset = slot * listenerWords
       const state = Atomics.load(this.#words, offset)
       if (state === 0) return undefined
-      if ((state & lockedFlag) !== 0 || !key.every((word, index) => Atomics.load(this.#words, offset + 1 + index) === word)) continue
+      if (
+        (state & lockedFlag) !== 0 ||
+        !key.every((word, index) => Atomics.load(this.#words, offset + 1 + index) === word)
+      )
+        continue
       // A changed state means that the slot was reused while we read it.
       if (Atomics.load(this.#words, offset) === state) return { offset, state }
     }
@@ -403,7 +447,8 @@ function keyOf(transport: Transport, address: string, port: number): ListenerKey
   return [...ip.map(word => word | 0), (transports[transport] << 16) | port]
 }
 
-// Uses the top bits of a multiplicative hash. The low bits of keys are similar, because neighbouring pods listen on the same port.
+// Uses the top bits of a multiplicative hash. The low bits of keys are similar, because neighbouring pods listen on the
+// same port.
 function homeSlotOf(key: ListenerKey): number {
   let hash = 0
   for (const word of key) hash = Math.imul(hash ^ word ^ (hash >>> 15), 0x9e3779b1)

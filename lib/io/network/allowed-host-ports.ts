@@ -19,7 +19,8 @@ export function resolveHostAlias(
   transport: Transport,
   { address, port }: SocketAddress
 ): DialTarget | undefined {
-  const ports = address === hostAlias.address ? (published.get(publishedName) as readonly number[] | undefined) : undefined
+  const ports =
+    address === hostAlias.address ? (published.get(publishedName) as readonly number[] | undefined) : undefined
   if (ports === undefined) return undefined
   if (transport !== 'TCP' || !ports.includes(port)) return 'refused'
   return { host: loopback, port, ...(hasOwnNetwork() && { isRelayed: true }) }

@@ -6,7 +6,13 @@
 // port. An IPv6 address with a loopback alias is bound on the alias.
 
 import { wouldShadowListener } from '../../runtime/platform/index.js'
-import { balancerHostPort, candidateHostPorts, type Listener, realNodePorts, type SocketAddress } from '../sockets/index.js'
+import {
+  balancerHostPort,
+  candidateHostPorts,
+  type Listener,
+  realNodePorts,
+  type SocketAddress
+} from '../sockets/index.js'
 import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { socketError } from './network.js'
 
@@ -35,7 +41,9 @@ export async function bind<S extends { close(): unknown }>(
   const exact = { address: addresses.standIn(address), port }
   // This machine may join its own cluster as a real node, which needs these ports.
   const isForRealNode = addresses.hasGuests && realNodePorts.includes(port)
-  const alternatives = mayMove ? candidateEndpoints(addresses, addresses.twinOf(address), port, isHostFacing && !isForRealNode) : []
+  const alternatives = mayMove
+    ? candidateEndpoints(addresses, addresses.twinOf(address), port, isHostFacing && !isForRealNode)
+    : []
   // Real pods do not use the address table, so they connect to the exact port.
   const prefersExact = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
   const candidates = recorded !== undefined ? [recorded] : prefersExact ? [exact, ...alternatives] : alternatives
@@ -53,7 +61,10 @@ export async function bind<S extends { close(): unknown }>(
         }
       }
       socket.close()
-      throw socketError('overloaded', `the cluster has reached its limit of listening ports: cannot add ${address}:${port}`)
+      throw socketError(
+        'overloaded',
+        `the cluster has reached its limit of listening ports: cannot add ${address}:${port}`
+      )
     } catch (error) {
       const { code = '' } = error as NodeJS.ErrnoException
       if (index === candidates.length - 1 || !unavailableCodes.includes(code)) throw error
@@ -69,12 +80,22 @@ const unavailableCodes = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT
  * Returns the endpoints to try, in order. Only listeners that are meant for host programs may bind a non-loopback
  * address. A Service whose address happens to be the host's must not be exposed to the host's network.
  */
-function candidateEndpoints(addresses: AddressTable, address: string, port: number, isHostFacing: boolean): SocketAddress[] {
+function candidateEndpoints(
+  addresses: AddressTable,
+  address: string,
+  port: number,
+  isHostFacing: boolean
+): SocketAddress[] {
   const anyLoopbackPort = { address: loopback, port: 0 }
   if (addresses.standIn(address) !== address) {
     const isBalancer = isHostFacing && port !== 0 && addresses.machineOf(address) === undefined
-    return isBalancer ? [{ address: loopback, port: balancerHostPort({ address, port }) }, anyLoopbackPort] : [anyLoopbackPort]
+    return isBalancer
+      ? [{ address: loopback, port: balancerHostPort({ address, port }) }, anyLoopbackPort]
+      : [anyLoopbackPort]
   }
-  const endpoints = candidateHostPorts(port, isHostFacing || address === loopback).map(candidate => ({ address, port: candidate }))
+  const endpoints = candidateHostPorts(port, isHostFacing || address === loopback).map(candidate => ({
+    address,
+    port: candidate
+  }))
   return isLoopback(address) ? endpoints : isHostFacing ? [...endpoints, anyLoopbackPort] : [anyLoopbackPort]
 }

@@ -1,4 +1,5 @@
-// Makes the connections that this process opens during a partition wait until it heals, as TCP does by retransmitting its SYN.
+// Makes the connections that this process opens during a partition wait until it heals, as TCP does by retransmitting
+// its SYN.
 
 import type * as net from 'node:net'
 import type { PortServices } from '../../runtime/threads/index.js'
@@ -7,9 +8,13 @@ import type { RouteConditions } from './link-faults.js'
 /** How long Linux tries to connect (net.ipv4.tcp_syn_retries). */
 export const synTimeoutMs = 127_000
 
-const isPartitioned = (route: RouteConditions | undefined): boolean => route?.out.silent === true || route?.back.silent === true
+const isPartitioned = (route: RouteConditions | undefined): boolean =>
+  route?.out.silent === true || route?.back.silent === true
 
-/** Calls `done` once: immediately if there is no partition, else when it heals or the time is up. Returns a function that cancels. */
+/**
+ * Calls `done` once: immediately if there is no partition, else when it heals or the time is up. Returns a function
+ * that cancels.
+ */
 export function afterPartition(
   services: Pick<PortServices, 'onFaults'>,
   currentRoute: () => RouteConditions | undefined,

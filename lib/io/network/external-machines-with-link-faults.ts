@@ -16,7 +16,10 @@ export interface ExternalMachine {
 const publishedName = 'foreign machines'
 
 /** Addresses of the local host are omitted, because other programs use them too. */
-export function publishExternalMachines(directory: PortServices['directory'], machines: readonly ExternalMachine[]): Promise<void> {
+export function publishExternalMachines(
+  directory: PortServices['directory'],
+  machines: readonly ExternalMachine[]
+): Promise<void> {
   const filtered = machines.map(machine => ({
     ...machine,
     ranges: machine.ranges.filter(range => range.includes('/') || !isHostAddress(range))
@@ -24,13 +27,19 @@ export function publishExternalMachines(directory: PortServices['directory'], ma
   return directory.publish(publishedName, filtered.length === 0 ? undefined : filtered)
 }
 
-export function findExternalMachine({ published }: PortServices, address: string, commonName?: string): string | undefined {
+export function findExternalMachine(
+  { published }: PortServices,
+  address: string,
+  commonName?: string
+): string | undefined {
   const machines = published.get(publishedName) as readonly ExternalMachine[] | undefined
   const ip = machines && parseIp(address)
   const containsAddress = (text: string): boolean => {
     const range = parseIpRange(text)
     return ip !== undefined && range !== undefined && isInRange(range, ip)
   }
-  return (machines?.find(machine => machine.commonName === commonName) ?? machines?.find(({ ranges }) => ranges.some(containsAddress)))
-    ?.name
+  return (
+    machines?.find(machine => machine.commonName === commonName) ??
+    machines?.find(({ ranges }) => ranges.some(containsAddress))
+  )?.name
 }

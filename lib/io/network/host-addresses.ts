@@ -18,7 +18,8 @@ function rangeMatcher(...texts: readonly string[]): (ip: Ip) => boolean {
  */
 export const isLocalhost = rangeMatcher('127.0.0.0/16', '0.0.0.0', '::1', '::')
 
-// `::/96` holds the deprecated IPv4-compatible addresses. Multicast and broadcast reach any program that listens on all addresses.
+// `::/96` holds the deprecated IPv4-compatible addresses. Multicast and broadcast reach any program that listens on all
+// addresses.
 const isAlwaysLocal = rangeMatcher('127.0.0.0/8', '0.0.0.0/8', '::/96', '224.0.0.0/4', '255.255.255.255', 'ff00::/8')
 
 /** Also returns true if it cannot be determined whether the address is the host's. */
@@ -26,7 +27,9 @@ export function isHostAddress(address: string): boolean {
   const ip = parseIp(address)
   if (ip === undefined || isAlwaysLocal(ip)) return true
   try {
-    return Object.values(networkInterfaces()).some((entries = []) => entries.some(entry => isSameIp(ip, parseIp(entry.address) ?? ip)))
+    return Object.values(networkInterfaces()).some((entries = []) =>
+      entries.some(entry => isSameIp(ip, parseIp(entry.address) ?? ip))
+    )
   } catch {
     return true // Some sandboxes do not list their interfaces.
   }

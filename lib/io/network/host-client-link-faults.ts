@@ -19,8 +19,13 @@ export const isLoopbackPod = (addresses: AddressTable, address: string): boolean
   !addresses.isRouted && address !== loopback && !isGateway(address) && addresses.machineOf(address) !== undefined
 
 /** Returns the faults between a datagram's sender and the pod that received it, if the sender is a host program. */
-export function hostDatagramRoute({ addresses, routes }: Network, ends: SocketEnds, to: SocketAddress): RouteConditions | undefined {
-  const isFromHost = routes.hasFaults && addresses.remoteAddressOf(ends, 'UDP') === loopback && isLoopbackPod(addresses, to.address)
+export function hostDatagramRoute(
+  { addresses, routes }: Network,
+  ends: SocketEnds,
+  to: SocketAddress
+): RouteConditions | undefined {
+  const isFromHost =
+    routes.hasFaults && addresses.remoteAddressOf(ends, 'UDP') === loopback && isLoopbackPod(addresses, to.address)
   return isFromHost ? routes.to(to, undefined, outside) : undefined
 }
 
@@ -30,7 +35,9 @@ let isWatching = false
 export function watchHostClients(network: Network): void {
   if (isMainThread || isWatching) return
   isWatching = true
-  subscribe('net.server.socket', message => applyFaultsToHostClient(network, (message as { readonly socket: net.Socket }).socket))
+  subscribe('net.server.socket', message =>
+    applyFaultsToHostClient(network, (message as { readonly socket: net.Socket }).socket)
+  )
 }
 
 /** TLS bypasses the TCP socket's stream, so a server also calls this for its TLS socket. */

@@ -2,8 +2,8 @@
 // network (see `host-relay.ts`).
 //
 // The host can reach listeners on loopback addresses, such as load balancers and Ingresses, and ports that are meant
-// for host programs. On the host, ports are remapped as described in lib/io/sockets/host-port-mapping.ts. The host cannot reach
-// the addresses of nodes, pods and Services.
+// for host programs. On the host, ports are remapped as described in lib/io/sockets/host-port-mapping.ts. The host
+// cannot reach the addresses of nodes, pods and Services.
 //
 // A user who can create pods or Services can only bind the host's 127.0.0.1 and the cluster's own addresses, and no
 // port below 1024 on 127.0.0.1.
@@ -36,13 +36,20 @@ export async function serveOnHost(
   const { transport, address, port, promised: isHostFacing = false } = requested
   const alias = addresses.twinOf(address)
   if (!hasOwnNetwork()) return bound
-  if (!isLoopback(alias) && (!isHostFacing || addresses.isPlaced(alias))) return { ...bound, address, port, moved: false }
+  if (!isLoopback(alias) && (!isHostFacing || addresses.isPlaced(alias)))
+    return { ...bound, address, port, moved: false }
   const isAllowedAddress = alias === loopback || addresses.isPlaced(alias)
   const ports = candidateHostPorts(port, isHostFacing).filter(
     candidate => alias !== loopback || candidate === 0 || candidate > privilegedPortMax
   )
-  const places = isAllowedAddress ? ports.map(candidate => ({ address: alias, port: candidate })) : [{ address: loopback, port: 0 }]
-  const hostListener = await listenOnHost({ transport, places, target: { address: bound.address, port: bound.port } }).catch(error => {
+  const places = isAllowedAddress
+    ? ports.map(candidate => ({ address: alias, port: candidate }))
+    : [{ address: loopback, port: 0 }]
+  const hostListener = await listenOnHost({
+    transport,
+    places,
+    target: { address: bound.address, port: bound.port }
+  }).catch(error => {
     bound.close()
     throw error
   })
@@ -62,11 +69,17 @@ export async function serveOnHost(
 export function connectionOptionsFor(target: Extract<DialTarget, object>, isSecure: boolean): ClientRequestArgs {
   if (target.isRelayed !== true)
     return { ...target, agent: target.identify !== undefined && createIdentifyingAgent(target.identify, isSecure) }
-  const createConnection = (options: ClientRequestArgs, done: (error: Error | null, socket: Duplex) => void): undefined =>
+  const createConnection = (
+    options: ClientRequestArgs,
+    done: (error: Error | null, socket: Duplex) => void
+  ): undefined =>
     void dialHost(target.host, target.port).then(
       socket => {
         try {
-          done(null, isSecure ? asNewConnection(connectSecurely({ ...(options as ConnectionOptions), socket })) : socket)
+          done(
+            null,
+            isSecure ? asNewConnection(connectSecurely({ ...(options as ConnectionOptions), socket })) : socket
+          )
         } catch (error) {
           done(error as Error, socket.destroy()) // For example, the client certificate cannot be parsed.
         }

@@ -21,7 +21,10 @@ export interface HostListenRequest {
   readonly places: readonly SocketAddress[]
   /** Where to forward connections inside the cluster's namespace. Without a target, the port is only reserved. */
   readonly target?: SocketAddress
-  /** Set only for the API's advertised address. It allows a non-loopback endpoint, and passes each client's address to the target. */
+  /**
+   * Set only for the API's advertised address. It allows a non-loopback endpoint, and passes each client's address to
+   * the target.
+   */
   readonly isAdvertised?: boolean
 }
 
@@ -78,8 +81,13 @@ export function dialHost(host: string, port: number, signal?: AbortSignal): Prom
  * Works like `dialHost` with the caller's socket, which is destroyed with the error on failure. Do not write to the
  * socket before `connected` is called.
  */
-export function connectToHost(socket: net.Socket, { host, port }: { host: string; port: number }, connected: () => void): void {
-  if (!hasOwnNetwork()) return void socket.connect({ host, port, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
+export function connectToHost(
+  socket: net.Socket,
+  { host, port }: { host: string; port: number },
+  connected: () => void
+): void {
+  if (!hasOwnNetwork())
+    return void socket.connect({ host, port, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
   socket.resetAndDestroy = () => socket.destroy() // A Unix socket cannot be reset.
   request(socket, { dial: { host, port } }, connected)
 }
@@ -103,10 +111,15 @@ export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
   })
 }
 
-/** Forwards these TCP ports of `address` to the host's 127.0.0.1, for as long as the cluster runs. Requires `hasOwnNetwork`. */
+/**
+ * Forwards these TCP ports of `address` to the host's 127.0.0.1, for as long as the cluster runs. Requires
+ * `hasOwnNetwork`.
+ */
 export function forwardToHost(address: string, ports: readonly number[]): Promise<void> {
   const socket = new net.Socket()
-  const granted = new Promise<void>((resolve, reject) => request(socket.on('error', reject), { forward: { address, ports } }, resolve))
+  const granted = new Promise<void>((resolve, reject) =>
+    request(socket.on('error', reject), { forward: { address, ports } }, resolve)
+  )
   return granted.finally(() => socket.destroy())
 }
 
@@ -116,7 +129,9 @@ export function forwardToHost(address: string, ports: readonly number[]): Promis
  */
 export function runOnHost(argv: readonly string[], input: string): Promise<CommandResult> {
   const socket = new net.Socket()
-  const result = new Promise<CommandResult>((resolve, reject) => request(socket.on('error', reject), { run: { argv, input } }, resolve))
+  const result = new Promise<CommandResult>((resolve, reject) =>
+    request(socket.on('error', reject), { run: { argv, input } }, resolve)
+  )
   return result.finally(() => socket.destroy())
 }
 
@@ -130,10 +145,14 @@ function request<V>(socket: net.Socket, message: RelayRequest, onSuccess: (value
   })
 }
 
-/** Reads one line and leaves the remaining data in the socket. If no complete line arrives, the socket is destroyed with an error. */
+/**
+ * Reads one line and leaves the remaining data in the socket. If no complete line arrives, the socket is destroyed with
+ * an error.
+ */
 export function readLine(socket: net.Socket, onLine: (line: string) => void): void {
   let bytes = Buffer.alloc(0)
-  const fail = (): void => void socket.destroy(Object.assign(new Error('the relay to the host hung up'), { code: 'ECONNRESET' }))
+  const fail = (): void =>
+    void socket.destroy(Object.assign(new Error('the relay to the host hung up'), { code: 'ECONNRESET' }))
   const onReadable = (): void => {
     const chunk = socket.read() as Buffer | null
     if (chunk !== null) bytes = Buffer.concat([bytes, chunk])

@@ -5,10 +5,14 @@ import type { IncomingMessage } from 'node:http'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { HeaderFields, OutgoingHeaders } from '../sockets/index.js'
 
-const decodeValue = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
+const decodeValue = (value: string): string =>
+  /[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value
 
 /** `decode` converts the raw bytes of a value to text. */
-export function readHeaderFields(message: IncomingMessage, decode: (bytes: string) => string = decodeValue): HeaderFields {
+export function readHeaderFields(
+  message: IncomingMessage,
+  decode: (bytes: string) => string = decodeValue
+): HeaderFields {
   const headers: Record<string, string> = {}
   let count = 0
   for (const name in message.headers) {

@@ -23,7 +23,13 @@ export {
 } from './host-relay.js'
 export { encodeHeaders, readHeaderFields } from './http-header-encoding.js'
 export { joinSockets, joinStreams, resetSocket } from './join-streams.js'
-export { assignmentName, bypassName, publishServerMachines, stoppedNodesName, trafficName } from './link-fault-lookup.js'
+export {
+  assignmentName,
+  bypassName,
+  publishServerMachines,
+  stoppedNodesName,
+  trafficName
+} from './link-fault-lookup.js'
 export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'
 export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listeners.js'
 export {

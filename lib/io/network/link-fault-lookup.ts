@@ -1,6 +1,7 @@
 // Finds the link faults between a client and its destination. Each of them is a pod, a machine or the outside.
 //
-// The address of a Service or an Ingress is not an end of any link. Its proxy applies the faults between the client and the endpoint.
+// The address of a Service or an Ingress is not an end of any link. Its proxy applies the faults between the client and
+// the endpoint.
 
 import { addConditions, conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
 import { joinHostPort, parseIp } from '../../runtime/std/index.js'
@@ -22,8 +23,10 @@ export const stoppedNodesName = 'stopped nodes'
 const serversName = 'servers'
 
 /** Publishes the machine of each server whose address does not identify one, keyed by `address:port`. */
-export const publishServerMachines = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
-  directory.publish(serversName, machines)
+export const publishServerMachines = (
+  directory: PortServices['directory'],
+  machines: Readonly<Record<string, string>>
+): Promise<void> => directory.publish(serversName, machines)
 
 export class Routes {
   readonly #services: PortServices
@@ -57,7 +60,10 @@ export class Routes {
     return (this.#services.published.get(stoppedNodesName) as readonly string[] | undefined) ?? []
   }
 
-  /** Returns undefined if no fault applies. `machine` is the client's machine, for when its address does not identify one. */
+  /**
+   * Returns undefined if no fault applies. `machine` is the client's machine, for when its address does not identify
+   * one.
+   */
   to(to: Destination, from: string | undefined, machine?: string): RouteConditions | undefined {
     if (!this.hasFaults) return undefined
     const direct = this.#hop(to, from, machine)
@@ -67,10 +73,10 @@ export class Routes {
     const entry = this.#endAt(client) === undefined && this.#hop(listener, undefined, machine)
     // Only a node's address is a hop of its own. The other routes overlap, so their faults count once.
     const joinHops = isGateway(listener.address) && this.#endAt(to.address) !== undefined ? addRoutes : worstRoute
-    return [this.#hop(to, client, machine), joinHops(entry || undefined, this.#hop(to, listener.address, undefined))].reduce(
-      worstRoute,
-      direct
-    )
+    return [
+      this.#hop(to, client, machine),
+      joinHops(entry || undefined, this.#hop(to, listener.address, undefined))
+    ].reduce(worstRoute, direct)
   }
 
   /** Returns the route from a server on `machine` to a client, if the client is on a real node. */
@@ -89,7 +95,12 @@ export class Routes {
     const addresses = this.#addresses
     if (from !== undefined && addresses.twinOf(from) === addresses.twinOf(to.address)) return undefined
     const { dnsAddress, dnsClients } = this.#traffic
-    if (from !== undefined && dnsClients?.includes(addresses.twinOf(from)) && addresses.twinOf(to.address) === dnsAddress) return undefined
+    if (
+      from !== undefined &&
+      dnsClients?.includes(addresses.twinOf(from)) &&
+      addresses.twinOf(to.address) === dnsAddress
+    )
+      return undefined
     const [sender, receiver] = [this.#endAt(from), this.#endAt(to.address)]
     const source: LinkEnd | undefined = sender ?? (machine === undefined ? undefined : [machine])
     if (source === undefined) return undefined
@@ -119,7 +130,8 @@ export class Routes {
 
   #between(source: LinkEnd, target: LinkEnd): RouteConditions | undefined {
     const links = linkConditionsOf(this.#services.faults)
-    const conditionOf = (from: LinkEnd, to: LinkEnd) => conditionBetween(links.get(`${from[0]}>${to[0]}`), this.#traffic.rules, from, to)
+    const conditionOf = (from: LinkEnd, to: LinkEnd) =>
+      conditionBetween(links.get(`${from[0]}>${to[0]}`), this.#traffic.rules, from, to)
     const [out, back] = [conditionOf(source, target), conditionOf(target, source)]
     return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
   }
@@ -128,7 +140,9 @@ export class Routes {
 const combineRoutes =
   (combine: typeof worstCondition) =>
   (first: RouteConditions | undefined, second: RouteConditions | undefined): RouteConditions | undefined =>
-    first && second ? { out: combine(first.out, second.out), back: combine(first.back, second.back) } : (first ?? second)
+    first && second
+      ? { out: combine(first.out, second.out), back: combine(first.back, second.back) }
+      : (first ?? second)
 
 const worstRoute = combineRoutes(worstCondition)
 const addRoutes = combineRoutes(addConditions)

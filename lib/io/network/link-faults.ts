@@ -30,7 +30,10 @@ let delayedDatagrams = 0
 
 export const dropsAllTraffic = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
 
-/** Calls `deliver` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a duplicated one. */
+/**
+ * Calls `deliver` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a
+ * duplicated one.
+ */
 export function applyFaultsToDatagram(link: LinkCondition | undefined, deliver: () => void): void {
   if (link === undefined) return deliver()
   for (const { delayMs } of randomDeliveries(link, Math.random)) {
@@ -44,7 +47,10 @@ export function applyFaultsToDatagram(link: LinkCondition | undefined, deliver: 
   }
 }
 
-/** Applies the route's current and future faults to a socket that is about to connect. Returns the delay of its handshake. */
+/**
+ * Applies the route's current and future faults to a socket that is about to connect. Returns the delay of its
+ * handshake.
+ */
 export function applyFaultsToOutgoing(
   socket: net.Socket,
   currentRoute: () => RouteConditions | undefined,
@@ -62,7 +68,10 @@ export function applyFaultsToOutgoing(
   return handshakeMs
 }
 
-/** Applies faults to an established connection that another process opened. The route's `out` is the link to that process. */
+/**
+ * Applies faults to an established connection that another process opened. The route's `out` is the link to that
+ * process.
+ */
 export function applyFaultsToAccepted(
   socket: net.Socket,
   currentRoute: () => RouteConditions | undefined,
@@ -76,9 +85,11 @@ export function applyFaultsToAccepted(
     // Node's HTTP/1 parser bypasses the stream until a `data` listener is added.
     if ((socket as { parser?: unknown }).parser) socket.on('data', () => undefined)
     reroute = interceptTraffic(socket, route, 0)
-    // Discard the data of a client that gives up during a partition. Otherwise all its retries would arrive when the partition heals.
+    // Discard the data of a client that gives up during a partition. Otherwise all its retries would arrive when the
+    // partition heals.
     const { push } = socket
-    socket.push = chunk => (chunk === null && dropsAllTraffic(currentRoute()?.back ?? {}) ? socket.destroy().readable : push(chunk))
+    socket.push = chunk =>
+      chunk === null && dropsAllTraffic(currentRoute()?.back ?? {}) ? socket.destroy().readable : push(chunk)
   }
   onFaultsChanged()
   socket.once('close', services.onFaults(onFaultsChanged))
@@ -87,12 +98,17 @@ export function applyFaultsToAccepted(
 /** Returns a random delay for one TCP segment, including retransmissions. */
 function segmentDelayMs(link: LinkCondition): number {
   let delayMs = randomLinkDelayMs(link, Math.random)
-  for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && Math.random() < (link.loss ?? 0); waitMs *= 2) delayMs += waitMs
+  for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && Math.random() < (link.loss ?? 0); waitMs *= 2)
+    delayMs += waitMs
   return delayMs
 }
 
 /** Intercepts the socket's reads and writes. Returns a function that updates the link conditions. */
-function interceptTraffic(socket: net.Socket, { out, back }: RouteConditions, handshakeMs: number): (route: RouteConditions) => void {
+function interceptTraffic(
+  socket: net.Socket,
+  { out, back }: RouteConditions,
+  handshakeMs: number
+): (route: RouteConditions) => void {
   const sent = new Direction(out, back, handshakeMs)
   const received = new Direction(back, out, handshakeMs)
   interceptWrites(socket, sent)
@@ -118,14 +134,18 @@ function interceptWrites(socket: net.Socket, direction: Direction): void {
   let written = Promise.resolve()
   // Run one write at a time, because TLS does not allow concurrent writes.
   const serialize = (operation: (done: WriteCallback) => void, then: WriteCallback) => (): void => {
-    written = written.then(() => new Promise<Error | null | undefined>(done => void (socket.destroyed || operation(done)))).then(then, then)
+    written = written
+      .then(() => new Promise<Error | null | undefined>(done => void (socket.destroyed || operation(done))))
+      .then(then, then)
   }
   const send = (
     chunks: readonly { readonly chunk: Uint8Array | string; readonly encoding: BufferEncoding }[],
     done: WriteCallback
   ): void => {
     // Copy the data, because the writer may reuse its buffer after `done`.
-    const bytes = Buffer.concat(chunks.map(({ chunk, encoding }) => (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)))
+    const bytes = Buffer.concat(
+      chunks.map(({ chunk, encoding }) => (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk))
+    )
     const size = Math.max(bytes.length, chunkBytesMin)
     const onFlushed: WriteCallback = error => {
       if (error) return void socket.destroy(error)
@@ -192,7 +212,8 @@ class Direction {
   send(bytes: number, deliver: () => void): void {
     const areAcksDropped = dropsAllTraffic(this.#opposite)
     const isWindowFull = areAcksDropped && this.#unacknowledgedBytes + bytes > unacknowledgedBytesMax
-    if (this.#stalled.length > 0 || dropsAllTraffic(this.#link) || isWindowFull) return void this.#stalled.push({ bytes, deliver })
+    if (this.#stalled.length > 0 || dropsAllTraffic(this.#link) || isWindowFull)
+      return void this.#stalled.push({ bytes, deliver })
     this.#unacknowledgedBytes = areAcksDropped ? this.#unacknowledgedBytes + bytes : 0
     const delayMs = Math.max(0, this.#handshakeEndMs - performance.now()) + segmentDelayMs(this.#link)
     if (delayMs === 0 && this.#line.empty) deliver()

@@ -32,7 +32,10 @@ process.on('exit', () => {
 export const registerListener = (listener: ClosableListener): void => void openListeners.add(listener)
 export const unregisterListener = (listener: ClosableListener): void => void openListeners.delete(listener)
 
-/** Limits the server's connections and returns a live set of them. An error on one connection closes only that connection. */
+/**
+ * Limits the server's connections and returns a live set of them. An error on one connection closes only that
+ * connection.
+ */
 export function trackConnections(server: NetServer): ReadonlySet<Socket> {
   const sockets = new Set<Socket>()
   server.maxConnections = connectionsMax
@@ -74,14 +77,19 @@ export class Listeners<L extends ClosableListener> {
    * Binds the listener and reports the bound port. Port 0 means any free port, and an address that is a path means a
    * Unix socket. On failure, the listener is closed and the rejection has the system's error code.
    */
-  listen(listener: L, { address, port }: SocketAddress, done: (outcome: { readonly port: number } | Rejection) => void): void {
+  listen(
+    listener: L,
+    { address, port }: SocketAddress,
+    done: (outcome: { readonly port: number } | Rejection) => void
+  ): void {
     const { server } = listener
     const onError = (error: NodeJS.ErrnoException): void => {
       listener.close()
       done(reject(error.code ?? 'invalid', error.message))
     }
     server.once('error', onError)
-    const table = this.#addresses?.isConfined === true && this.#addresses.isPlaced(address) ? this.#addresses : undefined
+    const table =
+      this.#addresses?.isConfined === true && this.#addresses.isPlaced(address) ? this.#addresses : undefined
     const endpoint = table === undefined ? { port, host: address } : { port: 0, host: loopback }
     server.listen(address.startsWith('/') ? { path: address } : endpoint, () => {
       server.off('error', onError)
@@ -91,7 +99,10 @@ export class Listeners<L extends ClosableListener> {
       const boundPort = port || hostPort
       if (table !== undefined) {
         table.note('TCP', address, boundPort, hostPort)
-        server.once('close', () => table.boundAt('TCP', address, boundPort) === hostPort && table.note('TCP', address, boundPort, null))
+        server.once(
+          'close',
+          () => table.boundAt('TCP', address, boundPort) === hostPort && table.note('TCP', address, boundPort, null)
+        )
       }
       this.#byEndpoint.set(keyOf({ address, port: boundPort }), listener)
       if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: boundPort })

@@ -1,4 +1,5 @@
-// Records which cluster address each port of 127.0.0.1 stands for, on a system without other loopback addresses (macOS).
+// Records which cluster address each port of 127.0.0.1 stands for, on a system without other loopback addresses
+// (macOS).
 //
 // A client cannot connect from its pod's address there. So it binds a source port and records its address under that
 // port before it sends anything, and the server looks it up. A client without a record is a program of the host.
@@ -26,7 +27,10 @@ export class LoopbackPortOwners {
     this.#words = words
   }
 
-  /** Call this before the socket is bound. A TCP socket must then connect with a `localAddress`, so that Node binds it first. */
+  /**
+   * Call this before the socket is bound. A TCP socket must then connect with a `localAddress`, so that Node binds it
+   * first.
+   */
   recordClient(transport: Transport, socket: net.Socket | dgram.Socket, address: string, serverPort: number): void {
     const events: NodeJS.EventEmitter = socket
     events.prependOnceListener(transport === 'TCP' ? 'connectionAttempt' : 'listening', () => {
@@ -61,6 +65,8 @@ export class LoopbackPortOwners {
 
   #read(offset: number): SocketAddress | undefined {
     const port = Atomics.load(this.#words, offset) & portMask
-    return port === 0 ? undefined : { address: formatIp([0, 0, 0xffff, Atomics.load(this.#words, offset + 1) >>> 0]), port }
+    return port === 0
+      ? undefined
+      : { address: formatIp([0, 0, 0xffff, Atomics.load(this.#words, offset + 1) >>> 0]), port }
   }
 }

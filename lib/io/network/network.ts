@@ -84,7 +84,12 @@ export class Network {
    * Resolves a connection from `from` to the destination. Every client inside the cluster must call this before it
    * dials. `machine` is the client's machine, for when its address does not identify one.
    */
-  resolveTarget(transport: Transport, destination: Destination, from: string | undefined, machine?: string): DialTarget {
+  resolveTarget(
+    transport: Transport,
+    destination: Destination,
+    from: string | undefined,
+    machine?: string
+  ): DialTarget {
     const { allowsHost = false } = destination
     const to = allowsHost ? destination : this.#canonicalize(transport, destination, from)
     if (to === undefined) return 'unknown'
@@ -93,16 +98,22 @@ export class Network {
     const route = this.routeTo({ ...destination, ...to }, from, machine)
     if (isCut(route)) return 'cut'
     // A handshake needs both directions. If only one is down, the client gets no error and times out.
-    if (transport === 'TCP' && route !== undefined && (dropsAllTraffic(route.out) || dropsAllTraffic(route.back))) return 'dropped'
+    if (transport === 'TCP' && route !== undefined && (dropsAllTraffic(route.out) || dropsAllTraffic(route.back)))
+      return 'dropped'
     if (this.#hasNoListener(transport, to)) return 'refused'
     const { firewall, addresses } = this
     if (firewall !== noFirewall) {
-      const [client, server] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
-      if (isBlockedByFirewall(firewall, transport, client, server, client !== undefined && addresses.isGuest(client))) return 'dropped'
+      const [client, server] = [
+        from && addresses.nameOf(from),
+        { address: addresses.nameOf(to.address), port: to.port }
+      ]
+      if (isBlockedByFirewall(firewall, transport, client, server, client !== undefined && addresses.isGuest(client)))
+        return 'dropped'
     }
     const toHost = resolveHostAlias(this.services, transport, to)
     if (toHost !== undefined) return toHost
-    // An administrator who specifies 127.0.0.1 means the program that holds the port, not a pod whose port of that number was remapped.
+    // An administrator who specifies 127.0.0.1 means the program that holds the port, not a pod whose port of that
+    // number was remapped.
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
     const isClusterTarget = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
     if (!allowsHost && !isClusterTarget && isHostAddress(host)) return 'refused'
@@ -112,7 +123,9 @@ export class Network {
       return this.#resolveRemoteTarget(host, port, from, allowsHost)
     const server = addresses.isConfined ? addresses.twinOf(to.address) : host
     const defaultSource =
-      (transport === 'UDP' || this.routes.hasFaults) && isLoopbackPod(addresses, server) ? internalClientAddress : undefined
+      (transport === 'UDP' || this.routes.hasFaults) && isLoopbackPod(addresses, server)
+        ? internalClientAddress
+        : undefined
     const localAddress = net.isIPv6(host) ? undefined : (this.localAddress(from, host) ?? defaultSource)
     if (localAddress === undefined) return { host, port }
     if (!addresses.isConfined) return { host, port, localAddress }
@@ -131,7 +144,8 @@ export class Network {
    */
   #resolveRemoteTarget(host: string, port: number, from: string, allowsHost: boolean): DialTarget {
     if (!allowsHost && (host.includes(':') || cidrContains(linkLocalRange, host))) return 'refused'
-    if (this.machineOf(from) === undefined || (allowsHost && !cidrContains(clusterPodRange, host))) return { host, port }
+    if (this.machineOf(from) === undefined || (allowsHost && !cidrContains(clusterPodRange, host)))
+      return { host, port }
     return this.addresses.isExposed ? { host, port, localAddress: this.addresses.nameOf(from) } : 'cut'
   }
 
@@ -140,10 +154,15 @@ export class Network {
    * pod or node, although a node also reaches what the cluster serves on 127.0.0.1. Returns undefined for a host name,
    * because only the host could resolve it, and the result could be any address.
    */
-  #canonicalize(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
+  #canonicalize(
+    transport: Transport,
+    { address, port }: SocketAddress,
+    from: string | undefined
+  ): SocketAddress | undefined {
     const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
     if (ip === undefined) return undefined
-    if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined) return { address: formatIp(ip), port }
+    if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined)
+      return { address: formatIp(ip), port }
     const isServed = isGateway(from) && this.addresses.boundAt(transport, loopback, port) !== undefined
     return { address: isServed ? loopback : from, port }
   }
@@ -166,14 +185,18 @@ export class Network {
   /** Whether the address belongs to the cluster, or the cluster serves that endpoint. */
   isClusterEndpoint(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
-    if (isInClaimableRange(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
-    return (addresses.placeOf(transport, address, port) ?? resolveHostAlias(this.services, transport, { address, port })) !== undefined
+    if (isInClaimableRange(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port))
+      return true
+    return (
+      (addresses.placeOf(transport, address, port) ?? resolveHostAlias(this.services, transport, { address, port })) !==
+      undefined
+    )
   }
 
   /**
-   * Returns the source address that the server should see, or undefined for the system's default. With real pods, a client
-   * with a loopback address uses the default to reach other kinds of address, because a loopback source can only reach
-   * loopback.
+   * Returns the source address that the server should see, or undefined for the system's default. With real pods, a
+   * client with a loopback address uses the default to reach other kinds of address, because a loopback source can only
+   * reach loopback.
    */
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this
@@ -181,7 +204,9 @@ export class Network {
     if (!isLoopback(source) && addresses.isRouted && addresses.isPlaced(source)) return source
     // A remote client's alias is a loopback address, which real pods and other machines cannot respond to.
     if (!isLoopback(source))
-      return addresses.isRouted && (this.machineOf(to) !== undefined || addresses.isGuest(to)) ? undefined : addresses.lend(source)
+      return addresses.isRouted && (this.machineOf(to) !== undefined || addresses.isGuest(to))
+        ? undefined
+        : addresses.lend(source)
     return source === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : source
   }
 
@@ -190,13 +215,18 @@ export class Network {
    * traffic uses the node's address, as with kube-proxy.
    */
   sourceFor(client: string, { address }: SocketAddress): string {
-    return this.addresses.isRouted && client === address && this.machineOf(client) !== undefined ? client.replace(/\d+$/, '1') : client
+    return this.addresses.isRouted && client === address && this.machineOf(client) !== undefined
+      ? client.replace(/\d+$/, '1')
+      : client
   }
 
   /** Returns the cluster address and the port of a socket's peer. */
   clientOf(socket: SocketEnds, transport: Transport = 'TCP'): SocketAddress {
     const { addresses } = this
-    return { address: addresses.nameOf(plainAddress(addresses.remoteAddressOf(socket, transport))), port: socket.remotePort ?? 0 }
+    return {
+      address: addresses.nameOf(plainAddress(addresses.remoteAddressOf(socket, transport))),
+      port: socket.remotePort ?? 0
+    }
   }
 
   machineOf(address: string | undefined): string | undefined {
@@ -234,7 +264,10 @@ export class Network {
     return afterPartition(services, currentRoute, start, timeoutMs)
   }
 
-  /** A server on `machine` calls this for each accepted connection, so that link faults apply to clients outside this process. */
+  /**
+   * A server on `machine` calls this for each accepted connection, so that link faults apply to clients outside this
+   * process.
+   */
   accept(socket: net.Socket, commonName: string | undefined, machine: string): void {
     const { address } = this.clientOf(socket)
     applyFaultsToAccepted(socket, () => this.routes.toExternal(machine, address, commonName), this.services)
@@ -256,7 +289,13 @@ export class Network {
    * Opens a TCP connection from `from`, using the address table. `machine` is the client's machine, for when its
    * address does not identify one.
    */
-  connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: ConnectCallback): net.Socket {
+  connect(
+    to: Destination,
+    from: string | undefined,
+    machine: string | undefined,
+    timeoutMs: number,
+    done: ConnectCallback
+  ): net.Socket {
     const timers: NodeJS.Timeout[] = []
     const socket = new net.Socket({ allowHalfOpen: true })
     let isPending = true
@@ -278,7 +317,8 @@ export class Network {
       if (!isPending || socket.destroyed) return
       const handshakeMs = typeof target === 'string' ? 0 : Math.min(applyFaults(socket), synTimeoutMs)
       // A proxy may be waiting for a partition to heal, and has its own timeouts.
-      if (typeof target === 'string' || !this.addresses.isProxy(to.address, to.port)) timeOutIn(connectTimeoutMs + handshakeMs)
+      if (typeof target === 'string' || !this.addresses.isProxy(to.address, to.port))
+        timeOutIn(connectTimeoutMs + handshakeMs)
       if (target === 'dropped') return
       if (typeof target === 'string') return void setImmediate(() => finish(dialError(target, to)))
       const connected = (): void => {
@@ -295,15 +335,23 @@ export class Network {
   }
 }
 
-/** If the system picks the closed port that is dialled as the source port, TCP connects the socket to itself (RFC 9293, section 3.5). */
+/**
+ * If the system picks the closed port that is dialled as the source port, TCP connects the socket to itself (RFC 9293,
+ * section 3.5).
+ */
 const isSelfConnected = (socket: net.Socket): boolean =>
-  socket.localPort !== undefined && socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress
+  socket.localPort !== undefined &&
+  socket.localPort === socket.remotePort &&
+  socket.localAddress === socket.remoteAddress
 
 /** Whether the route is cut in both directions, in which case a dial fails immediately. */
 export const isCut = (route: RouteConditions | undefined): boolean => isRejecting(route?.out, route?.back)
 
 export const firewallName = 'firewall'
-/** An actor publishes its remapped listeners under this prefix plus its address, so that the kernel can redirect real pods to them. */
+/**
+ * An actor publishes its remapped listeners under this prefix plus its address, so that the kernel can redirect real
+ * pods to them.
+ */
 export const movedListenersPrefix = 'moved '
 /** A `NatUpdate` that is published under this name goes to the kernel, not to the threads. */
 export const natName = 'nat'
@@ -323,7 +371,10 @@ export type ConnectCallback = (error: NodeJS.ErrnoException | undefined, socket:
  * Returns the system error for a failed dial. A cut link gives EHOSTUNREACH. Dropped packets, as under a network
  * policy, give ETIMEDOUT.
  */
-export function dialError(target: Exclude<DialTarget, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
+export function dialError(
+  target: Exclude<DialTarget, object>,
+  { address, port }: SocketAddress
+): NodeJS.ErrnoException {
   const hostPort = joinHostPort(address, port)
   if (target === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${hostPort}`)
   if (target === 'unknown') return socketError('ENOTFOUND', `lookup ${address}: no such host`)
@@ -338,7 +389,8 @@ export function socketError(code: string, detail: string): NodeJS.ErrnoException
  * The error for an unexpected status below 200, which any pod could send. Relaying that status would make Node throw,
  * or leave the client waiting for a final one.
  */
-export const informationalStatusError = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
+export const informationalStatusError = (status: number): Error =>
+  socketError('EPROTO', `it answered with the status ${status}`)
 
 /** Converts an error to a definite failure, which means that nothing was sent. */
 export function errorToRejection(error: unknown): Rejection {

@@ -5,8 +5,13 @@ import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 import type { TlsTrust } from '../sockets/index.js'
 
-/** The trusted certificate need not be a CA, because people who test a webhook often provide the server's own certificate. */
-export function tlsOptionsFor(trust: TlsTrust | undefined): RequestOptions & { readonly allowPartialTrustChain?: boolean } {
+/**
+ * The trusted certificate need not be a CA, because people who test a webhook often provide the server's own
+ * certificate.
+ */
+export function tlsOptionsFor(
+  trust: TlsTrust | undefined
+): RequestOptions & { readonly allowPartialTrustChain?: boolean } {
   if (trust === undefined) return { rejectUnauthorized: false }
   const { serverName, caPem, client } = trust
   return {
@@ -22,14 +27,18 @@ const verificationOptions = ({ serverName, commonNames }: TlsTrust, caPem: strin
   // As in Go, the common name is never used as a fallback for the server name.
   checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
     certificate.subjectaltname === undefined
-      ? Object.assign(new Error('certificate relies on legacy Common Name field, use SANs instead'), { code: nameMismatchCode })
+      ? Object.assign(new Error('certificate relies on legacy Common Name field, use SANs instead'), {
+          code: nameMismatchCode
+        })
       : (checkServerIdentity(serverName, certificate) ?? checkCommonName(commonNames, certificate))
 })
 
 function checkCommonName(names: TlsTrust['commonNames'], { subject }: PeerCertificate): Error | undefined {
   const commonName = String(subject?.CN ?? '')
   if (names === undefined || names.includes(commonName)) return undefined
-  return Object.assign(new Error(`certificate is for ${JSON.stringify(commonName)}, not ${names[0]}`), { code: nameMismatchCode })
+  return Object.assign(new Error(`certificate is for ${JSON.stringify(commonName)}, not ${names[0]}`), {
+    code: nameMismatchCode
+  })
 }
 
 const nameMismatchCode = 'ERR_TLS_CERT_ALTNAME_INVALID'
@@ -37,4 +46,6 @@ const nameMismatchCode = 'ERR_TLS_CERT_ALTNAME_INVALID'
 const certificateErrorPattern = /^(?:ERR_TLS_CERT_|CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|INVALID_(?:CA|PURPOSE))/
 
 export const normalizeCertificateError = (error: NodeJS.ErrnoException): Error =>
-  certificateErrorPattern.test(error.code ?? '') ? Object.assign(new Error(error.message), { code: 'untrusted' }) : error
+  certificateErrorPattern.test(error.code ?? '')
+    ? Object.assign(new Error(error.message), { code: 'untrusted' })
+    : error

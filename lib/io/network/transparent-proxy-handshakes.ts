@@ -1,7 +1,8 @@
 // Lets a client in the cluster connect through a proxy as if there were none.
 //
-// The system completes a handshake before the proxy has even chosen an endpoint. So the proxy records in shared memory each client whose
-// endpoint has accepted, and the client's socket reports `connect` only then. A reset before that is reported as a refusal.
+// The system completes a handshake before the proxy has even chosen an endpoint. So the proxy records in shared memory
+// each client whose endpoint has accepted, and the client's socket reports `connect` only then. A reset before that is
+// reported as a refusal.
 
 /// <reference lib="es2024.sharedmemory" />
 
@@ -79,7 +80,8 @@ export class Handshakes {
   #has(key: number, since: number): boolean {
     const { count } = this
     const newer = Math.min((count - since) >>> 0, recordsMax)
-    for (let back = 1; back <= newer; back++) if (Atomics.load(this.#words, (count - back) & (recordsMax - 1)) === key) return true
+    for (let back = 1; back <= newer; back++)
+      if (Atomics.load(this.#words, (count - back) & (recordsMax - 1)) === key) return true
     return false
   }
 }

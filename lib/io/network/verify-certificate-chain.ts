@@ -15,9 +15,12 @@ export function verifyPeerChain(socket: TLSSocket, caPem: string): X509Certifica
   try {
     const roots = readPem(caPem).map(block => new X509Certificate(formatPem(block)))
     const leadsToRoot = (certificate: X509Certificate, stepsLeft: number): boolean => {
-      const signs = (issuer: X509Certificate): boolean => issuer.ca && isCurrent(issuer) && certificate.verify(issuer.publicKey)
+      const signs = (issuer: X509Certificate): boolean =>
+        issuer.ca && isCurrent(issuer) && certificate.verify(issuer.publicKey)
       const next = certificate.issuerCertificate
-      return roots.some(signs) || (stepsLeft > 0 && next !== undefined && signs(next) && leadsToRoot(next, stepsLeft - 1))
+      return (
+        roots.some(signs) || (stepsLeft > 0 && next !== undefined && signs(next) && leadsToRoot(next, stepsLeft - 1))
+      )
     }
     const leaf = socket.getPeerX509Certificate()
     return leaf !== undefined && isCurrent(leaf) && leadsToRoot(leaf, chainLengthMax) ? leaf : undefined

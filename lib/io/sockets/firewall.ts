@@ -16,7 +16,9 @@ export interface Firewall {
   readonly services: Readonly<Record<string, readonly SocketAddress[]>>
 }
 
-/** The rules that allow a connection, as indexes into `Firewall.gates`. If a direction is absent, it is unrestricted. */
+/**
+ * The rules that allow a connection, as indexes into `Firewall.gates`. If a direction is absent, it is unrestricted.
+ */
 export interface Isolation {
   readonly into?: readonly number[]
   readonly out?: readonly number[]
@@ -59,19 +61,26 @@ export function isBlockedByFirewall(
   if (endpoints !== undefined)
     return (
       endpoints.length > 0 &&
-      endpoints.every(endpoint => isBlockedByFirewall({ ...firewall, services: {} }, transport, from, endpoint, isRemote))
+      endpoints.every(endpoint =>
+        isBlockedByFirewall({ ...firewall, services: {} }, transport, from, endpoint, isRemote)
+      )
     )
   if (from === to.address) return false
   const egressRules = from === undefined ? undefined : pods[from]?.out
   // According to upstream's documentation of network policies, a node can always reach its own pods. Here it can reach
   // the pods of other nodes too.
-  const ingressRules = from === undefined || ((isGateway(from) || isProbeClient(from)) && !isRemote) ? undefined : pods[to.address]?.into
+  const ingressRules =
+    from === undefined || ((isGateway(from) || isProbeClient(from)) && !isRemote) ? undefined : pods[to.address]?.into
   return (
-    !isAllowed(firewall, egressRules, transport, to.address, to.port) || !isAllowed(firewall, ingressRules, transport, from ?? '', to.port)
+    !isAllowed(firewall, egressRules, transport, to.address, to.port) ||
+    !isAllowed(firewall, ingressRules, transport, from ?? '', to.port)
   )
 }
 
-/** Whether any of the rules at the given indexes allows the peer and port. If `ruleIndexes` is undefined, all traffic is allowed. */
+/**
+ * Whether any of the rules at the given indexes allows the peer and port. If `ruleIndexes` is undefined, all traffic is
+ * allowed.
+ */
 export function isAllowed(
   { gates: rules }: Firewall,
   ruleIndexes: readonly number[] | undefined,
@@ -82,8 +91,15 @@ export function isAllowed(
   if (ruleIndexes === undefined) return true
   return ruleIndexes.some(index => {
     const { peers, blocks, ports } = rules[index] ?? {}
-    const isPeer = (peers === undefined && blocks === undefined) || peers?.includes(peer) || blocks?.some(block => isWithin(peer, block))
-    return isPeer && (ports === undefined || ports.some(span => span.transport === transport && span.first <= port && port <= span.last))
+    const isPeer =
+      (peers === undefined && blocks === undefined) ||
+      peers?.includes(peer) ||
+      blocks?.some(block => isWithin(peer, block))
+    return (
+      isPeer &&
+      (ports === undefined ||
+        ports.some(span => span.transport === transport && span.first <= port && port <= span.last))
+    )
   })
 }
 
@@ -95,7 +111,10 @@ export function cidrContains(cidr: string, address: string): boolean {
   return range !== undefined && ip !== undefined && isIpv4(range.first) === isIpv4(ip) && isInRange(range, ip)
 }
 
-/** The last byte of the source address of probes on each node. No pod gets that address, and NetworkPolicies do not apply to it. */
+/**
+ * The last byte of the source address of probes on each node. No pod gets that address, and NetworkPolicies do not
+ * apply to it.
+ */
 export const probeClientByte = 255
 const isProbeClient = (address: string): boolean =>
   address.endsWith(address.includes(':') ? `:${probeClientByte.toString(16)}` : `.${probeClientByte}`)

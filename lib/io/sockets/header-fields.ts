@@ -21,7 +21,9 @@ export function fieldValues({ headers, repeated }: HeaderFields, name: string): 
 
 // See RFC 9110, 7.6.1 and 11.7. `Expect` is included because the port that received the request has already handled it.
 const hopByHop: ReadonlySet<string> = new Set(
-  'connection expect keep-alive proxy-authenticate proxy-authorization proxy-connection te trailer transfer-encoding upgrade'.split(' ')
+  'connection expect keep-alive proxy-authenticate proxy-authorization proxy-connection te trailer transfer-encoding upgrade'.split(
+    ' '
+  )
 )
 
 /**
@@ -33,6 +35,7 @@ export function endToEndHeaders(
   isExcluded: (name: string) => boolean = () => false
 ): Record<string, string | readonly string[]> {
   const listedInConnection = new Set((headers.connection ?? '').split(',').map(name => name.trim().toLowerCase()))
-  const isForwarded = (name: string): boolean => !hopByHop.has(name) && !listedInConnection.has(name) && !isExcluded(name)
+  const isForwarded = (name: string): boolean =>
+    !hopByHop.has(name) && !listedInConnection.has(name) && !isExcluded(name)
   return Object.fromEntries(Object.entries({ ...headers, ...repeated }).filter(([name]) => isForwarded(name)))
 }

@@ -26,7 +26,12 @@ export {
   remappedPortMessage,
   unavailableAddressMessage
 } from './host-port-mapping.js'
-export { type AddressAssignment, type FaultBypass, noPodTraffic, type PodTraffic } from './pod-addresses-for-link-faults.js'
+export {
+  type AddressAssignment,
+  type FaultBypass,
+  noPodTraffic,
+  type PodTraffic
+} from './pod-addresses-for-link-faults.js'
 export * from './protocol.js'
 export type { ListeningProtocol, ServerOptions } from './server-options.js'
 export type { NatRule, NatTarget, NatUpdate } from './service-nat-rules.js'

@@ -5,7 +5,11 @@ import type { TrafficRule } from '../../runtime/actor/index.js'
 export interface AddressAssignment {
   readonly address: string
   /** Absent if the address was released. */
-  readonly pod?: { readonly namespace: string; readonly name: string; readonly labels: Readonly<Record<string, string>> }
+  readonly pod?: {
+    readonly namespace: string
+    readonly name: string
+    readonly labels: Readonly<Record<string, string>>
+  }
 }
 
 /** Reports traffic of the pod at this address that link faults cannot reach. */
@@ -24,7 +28,10 @@ export interface PodTraffic {
   readonly pods: Readonly<Record<string, readonly string[]>>
   /** The address of the built-in DNS server, which link faults treat as outside the cluster. */
   readonly dnsAddress?: string
-  /** The addresses of workload clients that still reach it from an isolated node, because they stand for connected clients. */
+  /**
+   * The addresses of workload clients that still reach it from an isolated node, because they stand for connected
+   * clients.
+   */
   readonly dnsClients?: readonly string[]
 }
 

@@ -61,18 +61,24 @@ export interface AddressRangeSpec {
   readonly twin?: string
   /** If true, the cluster identifies a pod or node by its address in `range`, not by the alias in `twin`. */
   readonly isFirst?: boolean
-  /** Marks a loopback /16 that provides aliases for clients on other machines. Setting it makes other machines part of the cluster. */
+  /**
+   * Marks a loopback /16 that provides aliases for clients on other machines. Setting it makes other machines part of
+   * the cluster.
+   */
   readonly isForGuests?: boolean
 }
 
-/** The range of all reachable pods in a multi-machine cluster. It is kubeadm's `podSubnet` and kube-proxy's `clusterCIDR`. */
+/**
+ * The range of all reachable pods in a multi-machine cluster. It is kubeadm's `podSubnet` and kube-proxy's
+ * `clusterCIDR`.
+ */
 export const clusterPodRange = '10.192.0.0/10'
 
 export interface SocketsProtocol {
   /**
    * Listens, and asks the owner (`SocketsOwner.connection`) where to send each connection or UDP session. The port may
-   * be remapped to avoid conflicts with host programs (see `host-port-mapping.ts`). The real port is recorded in the address
-   * table and returned.
+   * be remapped to avoid conflicts with host programs (see `host-port-mapping.ts`). The real port is recorded in the
+   * address table and returned.
    *
    * Rejects with `EADDRINUSE` (also if this cluster already uses the port), `EADDRNOTAVAIL`, `EACCES`, `invalid`, or
    * `overloaded` if the table is full.
@@ -108,7 +114,9 @@ export interface SocketsProtocol {
   assign(assignment: AddressAssignment): void
   /** Sets the firewall for all new connections in this cluster. */
   fence(firewall: Firewall): void
-  /** Writes a node's rules to the kernel, where they outlive the owner. Only clusters with real pods have such rules. */
+  /**
+   * Writes a node's rules to the kernel, where they outlive the owner. Only clusters with real pods have such rules.
+   */
   translate(update: NatUpdate): void
   /**
    * Makes the listeners in the range reachable from other machines, while the range is configured on this machine. Send
@@ -127,7 +135,10 @@ export interface SocketsProtocol {
    * reached. Over UDP, it sends one datagram and returns the first response, or rejects with `ETIMEDOUT`.
    */
   exchange(request: ExchangeRequest): Uint8Array
-  /** Resets the open connections between two addresses, in either direction, and returns their number. Null matches any address. */
+  /**
+   * Resets the open connections between two addresses, in either direction, and returns their number. Null matches any
+   * address.
+   */
   sever(between: { readonly from: string | null; readonly to: string | null }): number
   metrics(): SocketsMetrics
 }
@@ -154,7 +165,10 @@ export interface ExposureStatus {
 
 export interface ListenOptions extends Listener {
   readonly mayMove?: boolean // Defaults to true. If false, the request is rejected unless the exact port is available.
-  /** Set if host programs rely on this port, so it is only remapped if it cannot be bound. This always applies on 127.0.0.1. */
+  /**
+   * Set if host programs rely on this port, so it is only remapped if it cannot be bound. This always applies on
+   * 127.0.0.1.
+   */
   readonly promised?: boolean
   /**
    * Serves connections directly instead of proxying them. 'echo' sends the input back. A byte array is sent as a fixed
@@ -164,7 +178,10 @@ export interface ListenOptions extends Listener {
   readonly serves?: 'echo' | 'owner' | Uint8Array
 }
 
-/** A datagram, or a chunk that the client of a connection sent. A connection's first chunk is empty and signals that it is open. */
+/**
+ * A datagram, or a chunk that the client of a connection sent. A connection's first chunk is empty and signals that it
+ * is open.
+ */
 export interface ReceivedChunk {
   readonly connection: number // The connection's id, or 0 for a datagram.
   readonly transport: Transport
@@ -179,7 +196,11 @@ export interface SocketDataHandler {
    * Returns the bytes to send to the client. To send more later, the owner sets `goesOnAfterMs`, and is called again
    * after that delay with an empty chunk. The client's input is not read in the meantime.
    */
-  heard(chunk: ReceivedChunk): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
+  heard(chunk: ReceivedChunk): {
+    readonly bytes: Uint8Array
+    readonly hangsUp?: boolean | 'reset'
+    readonly goesOnAfterMs?: number
+  }
 }
 
 export interface FetchRequest extends Destination {
@@ -202,7 +223,10 @@ export interface FetchRequest extends Destination {
 export interface TlsTrust {
   /** The name or address that the server's certificate must be valid for. */
   readonly serverName: string
-  /** The CA, or the certificate itself. If empty, the system's CAs are used. If absent, neither signer nor name is verified. */
+  /**
+   * The CA, or the certificate itself. If empty, the system's CAs are used. If absent, neither signer nor name is
+   * verified.
+   */
   readonly caPem?: string
   /** If `caPem` is set, the certificate's common name must also be one of these. */
   readonly commonNames?: readonly string[]
@@ -238,7 +262,12 @@ export interface SocketsOwner {
     readonly isolated?: readonly string[]
     /** The nodes that are down or paused as a whole. */
     readonly stopped?: readonly string[]
-  }): { readonly endpoints: readonly Destination[]; readonly from?: string; readonly isFewest?: true; readonly isDropped?: true }
+  }): {
+    readonly endpoints: readonly Destination[]
+    readonly from?: string
+    readonly isFewest?: true
+    readonly isDropped?: true
+  }
 }
 
 export interface SocketsMetrics {
@@ -250,5 +279,8 @@ export interface SocketsMetrics {
 
 /** How long a new connection waits for the port's owner to choose its endpoints. */
 export const decisionTimeoutMs = 10_000
-/** The limit on one owner's waiting or proxied connections, for TCP and UDP separately. Further connections are rejected. */
+/**
+ * The limit on one owner's waiting or proxied connections, for TCP and UDP separately. Further connections are
+ * rejected.
+ */
 export const connectionsMax = 8192

@@ -17,13 +17,16 @@ export interface ServerOptions extends SocketAddress {
     readonly keyPem: string
     /** A second certificate, for clients that request one of its names through SNI. */
     readonly other?: { readonly certPem: string; readonly keyPem: string } | undefined
-    /** The CAs for client certificates. If this is set, a gRPC server requires a certificate, and an HTTP server only requests one. */
+    /**
+     * The CAs for client certificates. If this is set, a gRPC server requires a certificate, and an HTTP server only
+     * requests one.
+     */
     readonly clientCaPem?: string
     /** The CAs for front proxies, which make requests on behalf of users. They may be the same as `clientCaPem`. */
     readonly proxyCaPem?: string
     /**
-     * The CAs for pod certificates, which contain a URI (see `verify-certificate-chain.ts`). This is for HTTP only, and replaces
-     * the two options above.
+     * The CAs for pod certificates, which contain a URI (see `verify-certificate-chain.ts`). This is for HTTP only, and
+     * replaces the two options above.
      */
     readonly podCaPem?: string
   }

@@ -35,7 +35,13 @@ export class SimulatedConnection {
   readonly payload: SimulatedPayload
   readonly caller: SimulatedClient
 
-  constructor(listener: Listener, client: SocketAddress, origin: string, payload: SimulatedPayload, caller: SimulatedClient) {
+  constructor(
+    listener: Listener,
+    client: SocketAddress,
+    origin: string,
+    payload: SimulatedPayload,
+    caller: SimulatedClient
+  ) {
     this.listener = listener
     this.client = client
     this.origin = origin
@@ -44,7 +50,12 @@ export class SimulatedConnection {
   }
 
   /** Returns the hop from a proxy to one of its endpoints. */
-  forwardTo({ address, port }: SocketAddress, origin: string, source = this.client.address, payload = this.payload): SimulatedConnection {
+  forwardTo(
+    { address, port }: SocketAddress,
+    origin: string,
+    source = this.client.address,
+    payload = this.payload
+  ): SimulatedConnection {
     const endpoint = { transport: this.listener.transport, address, port }
     return new SimulatedConnection(endpoint, { address: source, port: this.client.port }, origin, payload, this.caller)
   }

@@ -1,7 +1,14 @@
 // Holds what the kernels of a simulated world know: who listens where, and the firewall. It carries each connection to
 // its server, and applies NetworkPolicies and link faults as the real ports do.
 
-import { type Flow, isRejecting, type LinkCondition, type Rejection, randomLinkDelayMs, sleep } from '../../runtime/actor/index.js'
+import {
+  type Flow,
+  isRejecting,
+  type LinkCondition,
+  type Rejection,
+  randomLinkDelayMs,
+  sleep
+} from '../../runtime/actor/index.js'
 import { type Firewall, isBlockedByFirewall, noFirewall } from './firewall.js'
 import type { FetchResponse, Listener, SocketAddress, SocketsOwner } from './protocol.js'
 import type { SimulatedConnection, SimulatedResponse, SimulatedRoute } from './sim-connection.js'
@@ -22,7 +29,10 @@ export interface SimulatedPeers {
   unavailableNodes(): Pick<Parameters<SocketsOwner['connection']>[0], 'isolated' | 'stopped'>
   /** Called for each attempt to reach an address at which no actor listens, whether or not it arrives. */
   onAttempt(connection: SimulatedConnection): void
-  /** Responds for a server that is not an actor. A `silent` machine drops packets, whereas a `paused` process still completes a handshake. */
+  /**
+   * Responds for a server that is not an actor. A `silent` machine drops packets, whereas a `paused` process still
+   * completes a handshake.
+   */
   accept(connection: SimulatedConnection): FetchResponse | 'refused' | 'silent' | 'paused'
 }
 
@@ -61,7 +71,8 @@ export class SimulatedNetwork {
     const { listener, client, payload } = connection
     const server = this.#serverAt(listener)
     if (server === undefined) this.peers?.onAttempt(connection)
-    if (isBlockedByFirewall(this.firewall, listener.transport, client.address, listener)) return yield* connection.timeOut()
+    if (isBlockedByFirewall(this.firewall, listener.transport, client.address, listener))
+      return yield* connection.timeOut()
     const isTcp = listener.transport === 'TCP'
     const failure = yield* this.#roundTrip(connection, isTcp ? resendMs.handshake : Number.POSITIVE_INFINITY)
     if (failure !== undefined) return failure
@@ -87,7 +98,9 @@ export class SimulatedNetwork {
     return kind === 'fetch' ? response : response.body
   }
 
-  /** Waits for a packet and its reply, and resends it while it is lost. Returns a failure if the client gives up first. */
+  /**
+   * Waits for a packet and its reply, and resends it while it is lost. Returns a failure if the client gives up first.
+   */
   *#roundTrip(connection: SimulatedConnection, firstResendMs: number): Flow<Rejection | undefined> {
     const random = (): number => connection.caller.ctx.random()
     const isLost = ({ cut, loss = 0 }: LinkCondition): boolean => cut === true || random() < loss

@@ -57,11 +57,15 @@ export class SimulatedSockets {
 
   /** Registers the actor that serves HTTP at the address. */
   serve({ address, port }: SocketAddress, actor: Ref<SimulatedServer>): void {
-    this.network.bind({ transport: 'TCP', address, port }, { isOpen: () => true, accept: connection => askServer(actor, connection) })
+    this.network.bind(
+      { transport: 'TCP', address, port },
+      { isOpen: () => true, accept: connection => askServer(actor, connection) }
+    )
   }
 
   /** The port factory to pass in `WorldOptions.ports`. */
-  readonly port: SimPortFactory = (owner, _post, { isAlive }) => this.#actor(owner as Owner, isAlive) as unknown as AnyActor
+  readonly port: SimPortFactory = (owner, _post, { isAlive }) =>
+    this.#actor(owner as Owner, isAlive) as unknown as AnyActor
 
   #actor(owner: Owner, isAlive: () => boolean): Actor<SocketsProtocol, void, OwnListeners> {
     const { network } = this
@@ -76,7 +80,8 @@ export class SimulatedSockets {
           return bound
         },
         closeListener: (_ctx, ownListeners, listener) => this.#close(ownListeners, listenerKey(listener)),
-        probe: (_ctx, _ownListeners, listener) => !network.isBound(listener) && !this.taken.has(`${listener.address}:${listener.port}`),
+        probe: (_ctx, _ownListeners, listener) =>
+          !network.isBound(listener) && !this.taken.has(`${listener.address}:${listener.port}`),
         locate: (_ctx, _ownListeners, listener) => network.locate(listener),
         moved: (_ctx, _ownListeners, { from, to }) => {
           if (typeof to === 'number') network.moved.set(listenerKey(from), to)
@@ -95,7 +100,8 @@ export class SimulatedSockets {
         translate: () => reject('not supported', 'a simulated network has no real pods'),
         expose: () => reject('not supported', 'a simulated network has no other machines'),
         dial: (ctx, _ownListeners, request) => this.#connect(ctx, 'TCP', request, { kind: 'dial' }) as Flow<undefined>,
-        fetch: (ctx, _ownListeners, request) => this.#connect(ctx, 'TCP', request, { kind: 'fetch', request }) as Flow<FetchResponse>,
+        fetch: (ctx, _ownListeners, request) =>
+          this.#connect(ctx, 'TCP', request, { kind: 'fetch', request }) as Flow<FetchResponse>,
         exchange: (ctx, _ownListeners, request) =>
           this.#connect(ctx, request.transport, request, { kind: 'bytes', bytes: request.bytes }) as Flow<Uint8Array>,
         sever: () => 0,
@@ -114,7 +120,9 @@ export class SimulatedSockets {
     const requested = { address, port: options.port === 0 ? this.#nextPort() : options.port }
     const { port, moved } = this.#choosePort(requested)
     const accept = (connection: SimulatedConnection): Flow<SimulatedResponse> =>
-      serves === undefined ? this.#proxy(owner, requested, connection) : serveDirectly(owner, requested, serves, connection)
+      serves === undefined
+        ? this.#proxy(owner, requested, connection)
+        : serveDirectly(owner, requested, serves, connection)
     const bound = { transport, address, port }
     if ((moved && !mayMove) || !this.network.bind(bound, { isOpen, accept }))
       return reject('EADDRINUSE', `address already in use ${address}:${requested.port}`)
@@ -150,20 +158,29 @@ export class SimulatedSockets {
   ): Flow<SimulatedResponse> {
     const client = { address: from ?? loopback, port: this.#nextPort() }
     const caller = { ctx, deadlineMs: ctx.nowMs + timeoutMs, tag }
-    return this.network.send(new SimulatedConnection({ transport, address, port }, client, from ?? machineOf(ctx.self), payload, caller))
+    return this.network.send(
+      new SimulatedConnection({ transport, address, port }, client, from ?? machineOf(ctx.self), payload, caller)
+    )
   }
 
   /** Asks the listener's owner for endpoints, and tries them in turn. */
   *#proxy(owner: Owner, listener: SocketAddress, connection: SimulatedConnection): Flow<SimulatedResponse> {
     const { peers } = this.network
-    const request = { transport: connection.listener.transport, listener, client: connection.client, ...peers?.unavailableNodes() }
+    const request = {
+      transport: connection.listener.transport,
+      listener,
+      client: connection.client,
+      ...peers?.unavailableNodes()
+    }
     const decision = yield* ask(owner, connection.remainingMs(), 'connection', request)
     if (!decision.ok) return failureOf(connection, decision.error)
     const { endpoints, from, isFewest, isDropped } = decision.value
     if (isDropped === true) return yield* connection.timeOut()
     // No connection stays open, so every endpoint has the fewest.
     const candidates =
-      isFewest === true ? endpoints.slice(Math.floor(connection.caller.ctx.random() * endpoints.length)).slice(0, 1) : endpoints
+      isFewest === true
+        ? endpoints.slice(Math.floor(connection.caller.ctx.random() * endpoints.length)).slice(0, 1)
+        : endpoints
     // Only a node's address is a hop of its own.
     const origin = peers?.isNode(listener.address) === true ? listener.address : connection.origin
     for (const endpoint of candidates) {
@@ -186,7 +203,14 @@ function* serveDirectly(
   if (payload.kind === 'dial') return undefined
   if (payload.kind === 'fetch') return reject('ECONNRESET', 'it does not speak HTTP')
   if (serves !== 'owner') return serves === 'echo' ? payload.bytes : serves
-  const chunk = { connection: 0, transport: connection.listener.transport, listener, client, bytes: payload.bytes, isOver: true }
+  const chunk = {
+    connection: 0,
+    transport: connection.listener.transport,
+    listener,
+    client,
+    bytes: payload.bytes,
+    isOver: true
+  }
   const reply = yield* ask(owner, connection.remainingMs(), 'heard', chunk)
   return reply.ok ? reply.value.bytes : reject('ECONNRESET', 'read ECONNRESET')
 }

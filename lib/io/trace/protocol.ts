@@ -28,6 +28,9 @@ export interface TraceProtocol {
    * faults, which may still be active. With a `sinceUs` of Infinity, the cost does not depend on the cluster's age.
    */
   pastHistory(query: { readonly count: number; readonly sinceUs: number }): readonly HistoryRecord[]
-  /** Turns the recording of message bodies on or off. It is expensive, so it should only be on while someone is viewing the trace. */
+  /**
+   * Turns the recording of message bodies on or off. It is expensive, so it should only be on while someone is viewing
+   * the trace.
+   */
   watch(watch: { readonly isWatched: boolean }): void
 }

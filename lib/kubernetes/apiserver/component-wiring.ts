@@ -1,4 +1,5 @@
-// Creates all components of an apiserver and wires up their dependencies. Each is created once at startup, never per request.
+// Creates all components of an apiserver and wires up their dependencies. Each is created once at startup, never per
+// request.
 
 import { ParallelFlows } from '../../runtime/actor/index.js'
 import { AdmissionChain } from './admission/chain.js'
@@ -43,7 +44,16 @@ import { enabledVirtualResources, type VirtualContext } from './virtual/virtual-
 export type ApiServerComponents = ReturnType<typeof createComponents>
 
 export function createComponents(ctx: ServerContext, options: ServerOptions) {
-  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, controlSocket, isShared = false, settings = {} } = options
+  const {
+    gates,
+    ranges,
+    kubeletClient,
+    frontProxy,
+    clientCaPem,
+    controlSocket,
+    isShared = false,
+    settings = {}
+  } = options
   const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
 
   const { schemas, reader, metrics, storage, scheme } = createStorage(ctx, options)
@@ -106,8 +116,31 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   const bootstrap: BootstrapContext = { ...storage, serviceCidrs: ranges.serviceCidrs, trust, isPlain, hasLease }
 
   const failingRequests = new FailingRequests(ctx)
-  const filterDependencies = { ...auth, audit, flowControl, metrics, failingRequests, aggregation, registry, virtual, paths }
-  return { ...filterDependencies, ctx, gates, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins, expiry, shutdown }
+  const filterDependencies = {
+    ...auth,
+    audit,
+    flowControl,
+    metrics,
+    failingRequests,
+    aggregation,
+    registry,
+    virtual,
+    paths
+  }
+  return {
+    ...filterDependencies,
+    ctx,
+    gates,
+    settings,
+    storage,
+    schemas,
+    bootstrap,
+    pluginContext,
+    keyedQueue,
+    joins,
+    expiry,
+    shutdown
+  }
 }
 
 /** Creates the components that decode, store and cache objects. */
@@ -122,7 +155,13 @@ function createStorage(ctx: ServerContext, options: ServerOptions) {
   const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
   const metrics = new Metrics()
   const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
-  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue, gates) }
+  const scheme: Scheme = {
+    ...reader,
+    kubeletClient,
+    schemas: schemas.schemas,
+    decoders,
+    definitions: new CrdRegistry(catalogue, gates)
+  }
   return { schemas, reader, metrics, storage, scheme }
 }
 
@@ -141,7 +180,11 @@ function createAuth(reader: CacheReader, options: ServerOptions) {
   }
   const authenticator = new RequestAuthenticator(ctx, settings)
   const authorizers = authorizersOf(ctx, options)
-  const authorization: AuthorizationContext = { authorizers, roles: new RoleIndex(cache, gates), relations: new PodRelations(cache) }
+  const authorization: AuthorizationContext = {
+    authorizers,
+    roles: new RoleIndex(cache, gates),
+    relations: new PodRelations(cache)
+  }
   return { authenticator, authentication, authorization }
 }
 
@@ -149,7 +192,12 @@ function createAuth(reader: CacheReader, options: ServerOptions) {
  * Returns the flags that the user passed, plus the effective token issuer and Service range. The authorization mode is
  * also added, unless the settings list the authorizers.
  */
-const flagsOf = ({ ranges, issuers = [issuerDefault], allowsAll, settings }: ServerOptions): MonitoringContext['flags'] => ({
+const flagsOf = ({
+  ranges,
+  issuers = [issuerDefault],
+  allowsAll,
+  settings
+}: ServerOptions): MonitoringContext['flags'] => ({
   ...(settings?.authorizers === undefined && { 'authorization-mode': allowsAll ? 'AlwaysAllow' : 'Node,RBAC' }),
   'service-account-issuer': issuers.join(),
   'service-cluster-ip-range': ranges.serviceCidrs.join(),

@@ -1,7 +1,8 @@
 // The API server's shutdown after SIGTERM, with upstream's default flags (RunWithContext in genericapiserver.go).
 //
 // The server fails `/readyz` and leaves the Endpoints of the Service `kubernetes`. Then it refuses new connections and
-// requests, and exits when the open ones have ended. It ends watches only at the timeout, so they usually keep it alive.
+// requests, and exits when the open ones have ended. It ends watches only at the timeout, so they usually keep it
+// alive.
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Rejection, reject, sleep } from '../../runtime/actor/index.js'
@@ -33,7 +34,10 @@ export class GracefulShutdown {
     return this.#phase !== 'serving'
   }
 
-  /** Returns the equivalent of a refused connection. A ping passes, because it stands for one on a connection that is open. */
+  /**
+   * Returns the equivalent of a refused connection. A ping passes, because it stands for one on a connection that is
+   * open.
+   */
   rejectionOf({ path }: ApiRequest): Rejection | undefined {
     if (this.#phase !== 'draining' || path === pingPath) return undefined
     return reject('unreachable', `${this.#ctx.self} is shutting down`)

@@ -8,7 +8,13 @@ export { parseTokenFile, type StaticToken } from './authentication/token-file.js
 export { parseAuthorizationConfig } from './authorization/configuration.js'
 export type { ServerProtocol, ServerTimer } from './context/actor-protocol.js'
 export type { ApiFaults, ApiRule, RuleCounterProtocol } from './context/api-fault-rule.js'
-export type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, RequestAttributes } from './context/request-history-entry.js'
+export type {
+  HistoryEntry,
+  HistoryProtocol,
+  OpenRequest,
+  RecordedRequest,
+  RequestAttributes
+} from './context/request-history-entry.js'
 export type { ApiserverSettings, ServerOptions } from './options.js'
 export type { ConfiguredServer } from './remote/kubeconfig-webhook-client.js'
 export { ApiServer } from './server.js'

@@ -1,4 +1,5 @@
-// Defines all options of an apiserver. No subfolder imports them, because `component-wiring.ts` passes each component only what it needs.
+// Defines all options of an apiserver. No subfolder imports them, because `component-wiring.ts` passes each component
+// only what it needs.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
@@ -28,7 +29,10 @@ export interface ServerOptions {
   readonly ranges: ServiceRanges
   /** The key that signs service account tokens. Without it, no tokens are issued. */
   readonly signingKeyPem?: string | undefined
-  /** The accepted issuers of service account tokens. New tokens use the first. The default is upstream's usual URL of the API. */
+  /**
+   * The accepted issuers of service account tokens. New tokens use the first. The default is upstream's usual URL of
+   * the API.
+   */
   readonly issuers?: readonly string[] | undefined
   /** The client certificate that the server presents to kubelets. */
   readonly kubeletClient?: KubeletAccess | undefined

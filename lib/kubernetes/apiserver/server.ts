@@ -5,7 +5,14 @@
 // disconnects.
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
-import { type Flow, type FlowHandle, failIndefinitely, type HandlerContext, type Rejection, sleep } from '../../runtime/actor/index.js'
+import {
+  type Flow,
+  type FlowHandle,
+  failIndefinitely,
+  type HandlerContext,
+  type Rejection,
+  sleep
+} from '../../runtime/actor/index.js'
 import type { ApiRequest, ApiResponse } from '../client/index.js'
 import { customResourceDefinitionKind, eventKind, type Kind } from '../kinds/index.js'
 import { errors } from '../object/index.js'
@@ -56,7 +63,10 @@ const watchFaultPollMs = 5
 
 type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
 
-const advertisedBy = ({ endpoint, advertised = endpoint.address }: BootstrapEnvironment) => ({ address: advertised, port: endpoint.port })
+const advertisedBy = ({ endpoint, advertised = endpoint.address }: BootstrapEnvironment) => ({
+  address: advertised,
+  port: endpoint.port
+})
 
 export class ApiServer {
   readonly components: ApiServerComponents
@@ -127,7 +137,14 @@ export class ApiServer {
     })
     this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
     const { reflector, broadcast, recorder } = this
-    this.#chain = new FilterChain({ ...this.components, reflector, broadcast, recorder, watches: this.#watches, loaded: this.#loaded })
+    this.#chain = new FilterChain({
+      ...this.components,
+      reflector,
+      broadcast,
+      recorder,
+      watches: this.#watches,
+      loaded: this.#loaded
+    })
   }
 
   start(): void {
@@ -175,15 +192,20 @@ export class ApiServer {
   /** Removes this server from the Endpoints of the Service `kubernetes`, even if it is the last one. */
   *withdraw(): Flow<void> {
     yield* this.releaseLease()
-    if (this.#environment !== undefined) yield* leaveEndpoints(this.components.storage, this.#send, advertisedBy(this.#environment))
+    if (this.#environment !== undefined)
+      yield* leaveEndpoints(this.components.storage, this.#send, advertisedBy(this.#environment))
   }
 
-  /** Creates the objects that nodes need, when the first node is added. Returns false if this server has not finished bootstrapping. */
+  /**
+   * Creates the objects that nodes need, when the first node is added. Returns false if this server has not finished
+   * bootstrapping.
+   */
   *bootstrapForNodes(nodes: Pick<BootstrapEnvironment, 'nameServer' | 'hasNodes'>): Flow<boolean> {
     const before = this.#environment
     if (before === undefined || !this.#loaded.isBootstrapped) return false
     const after = { ...before, ...nodes }
-    if (before.nameServer === undefined || !before.hasNodes) yield* bootstrap(this.components.bootstrap, this.#send, after)
+    if (before.nameServer === undefined || !before.hasNodes)
+      yield* bootstrap(this.components.bootstrap, this.#send, after)
     if (before.nameServer === undefined && after.nameServer !== undefined) yield* this.#maintainDns(after.nameServer)
     this.#environment = after
     return true
@@ -196,16 +218,29 @@ export class ApiServer {
     yield* this.#defaults.write()
     new FlowControlReconciler(this.components.storage, this.#send).start()
     const { member, advertised } = this.#environment ?? {}
-    const sendMerge: LoopbackClient = (method, path, object) => this.#loopbackRequest(method, path, object, patchTypes.merge)
-    if (member !== undefined && advertised !== undefined) new RealNodeReconciler(this.components.storage, sendMerge, advertised).start()
+    const sendMerge: LoopbackClient = (method, path, object) =>
+      this.#loopbackRequest(method, path, object, patchTypes.merge)
+    if (member !== undefined && advertised !== undefined)
+      new RealNodeReconciler(this.components.storage, sendMerge, advertised).start()
   }
 
-  readonly #send: LoopbackClient = (method, path, object) => this.#loopbackRequest(method, path, object, patchTypes.apply);
+  readonly #send: LoopbackClient = (method, path, object) =>
+    this.#loopbackRequest(method, path, object, patchTypes.apply);
 
-  *#loopbackRequest(method: ApiRequest['method'], path: string, object: object | undefined, patchType: string): Flow<number> {
+  *#loopbackRequest(
+    method: ApiRequest['method'],
+    path: string,
+    object: object | undefined,
+    patchType: string
+  ): Flow<number> {
     const contentType = method === 'PATCH' ? patchType : 'application/json'
     const body = object === undefined ? new Uint8Array(0) : new TextEncoder().encode(JSON.stringify(object))
-    const response = yield* this.request(this.#ctx.self, { method, path, contentType, body }, requestTimeoutMs, 'loopback')
+    const response = yield* this.request(
+      this.#ctx.self,
+      { method, path, contentType, body },
+      requestTimeoutMs,
+      'loopback'
+    )
     const { status } = response as ApiResponse
     this.components.metrics.recordClientRequest(method, 'localhost', status)
     return status
@@ -215,8 +250,16 @@ export class ApiServer {
 
   httpRequest(request: HttpRequest): void {
     if (this.#activeRequests.size >= requestsMax) {
-      this.components.failingRequests.record({ status: 429, example: `over the limit of ${requestsMax} open requests and watches` })
-      sendResponseNow(this.#ctx, request, { reply: errorReply(this.#ctx, errors.tooManyRequests()), warnings: [] }, undefined)
+      this.components.failingRequests.record({
+        status: 429,
+        example: `over the limit of ${requestsMax} open requests and watches`
+      })
+      sendResponseNow(
+        this.#ctx,
+        request,
+        { reply: errorReply(this.#ctx, errors.tooManyRequests()), warnings: [] },
+        undefined
+      )
       return
     }
     const handle = this.#ctx.run(this.#serveHttp(request))
@@ -229,7 +272,9 @@ export class ApiServer {
     this.#activeRequests.delete(id)
   }
 
-  /** As upstream, a watch whose client has stopped reading ends normally, so the client can resume it without a list. */
+  /**
+   * As upstream, a watch whose client has stopped reading ends normally, so the client can resume it without a list.
+   */
   httpStalled(id: number): void {
     this.#watchOutput.end([id])
   }
@@ -237,7 +282,9 @@ export class ApiServer {
   *#serveHttp(request: HttpRequest): Flow<void> {
     const stream = new ResponseStream(this.#ctx, request.id)
     try {
-      yield* this.#chain.serve(new Exchange({ by: 'http', request, stream }, requestFromHttp(request, requestTimeoutMs)))
+      yield* this.#chain.serve(
+        new Exchange({ by: 'http', request, stream }, requestFromHttp(request, requestTimeoutMs))
+      )
     } finally {
       this.#activeRequests.delete(request.id)
     }
@@ -245,7 +292,12 @@ export class ApiServer {
 
   // Messages ----------------------------------------------------------------------------------------
 
-  *request(from: string, request: ApiRequest, remainingMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse | Rejection> {
+  *request(
+    from: string,
+    request: ApiRequest,
+    remainingMs: number,
+    by: 'message' | 'loopback' = 'message'
+  ): Flow<ApiResponse | Rejection> {
     const { shutdown } = this.components
     const refusal = by === 'message' ? shutdown.rejectionOf(request) : undefined
     if (refusal !== undefined) return refusal
@@ -268,7 +320,9 @@ export class ApiServer {
     const incoming = requestFromMessage(from, request, requestTimeoutMs)
     shutdown.openMessages++
     try {
-      const rejection = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
+      const rejection = yield* this.#chain.serve(
+        new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming)
+      )
       return rejection && statusRejection(rejection.reply)
     } finally {
       shutdown.openMessages--
@@ -290,7 +344,10 @@ export class ApiServer {
     }
   }
 
-  /** Waits until the rules have been applied to the open watches, which deliver events until the rule counter has replied. */
+  /**
+   * Waits until the rules have been applied to the open watches, which deliver events until the rule counter has
+   * replied.
+   */
   *awaitWatchFaults(): Flow<void> {
     while (this.#watchFaultFlows.some(({ done }) => !done)) yield* sleep('real', watchFaultPollMs)
     this.#watchFaultFlows = []
@@ -316,7 +373,10 @@ export class ApiServer {
     for (const watchGroup of this.broadcast.watcherGroups()) this.broadcast.end(watchGroup, this.#watchOutput)
   }
 
-  /** Like upstream, ends the watches of a resource that was removed or redefined. Clients that still need one open it again. */
+  /**
+   * Like upstream, ends the watches of a resource that was removed or redefined. Clients that still need one open it
+   * again.
+   */
   #endWatchesOf(removed: readonly Resource[]): void {
     for (const watchGroup of this.broadcast.watcherGroups())
       if (removed.includes(watchGroup.serializer.resource)) this.broadcast.end(watchGroup, this.#watchOutput)

@@ -1,4 +1,5 @@
-// Polls configuration files and applies them when they change, as upstream does. An invalid file is logged and changes nothing.
+// Polls configuration files and applies them when they change, as upstream does. An invalid file is logged and changes
+// nothing.
 
 import { namedFilesPort } from '../../io/config-and-log-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
@@ -21,7 +22,8 @@ export function watchSettingsFiles(
   authenticator: RequestAuthenticator,
   { encryption, authentication }: ApiserverSettings
 ): void {
-  const watch = (path: string | undefined, apply: ApplySettings): void => void (path !== undefined && ctx.run(pollFile(ctx, path, apply)))
+  const watch = (path: string | undefined, apply: ApplySettings): void =>
+    void (path !== undefined && ctx.run(pollFile(ctx, path, apply)))
   watch(encryption?.file, value => {
     const result = parseEncryptionConfig(value)
     if (result.ok) transformer.configure(result.encryptedResources)

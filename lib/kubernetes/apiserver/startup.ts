@@ -56,7 +56,11 @@ const listenTimeoutMs = 5_000
 const listenRetryMs = 50
 const listenTriesMax = 100
 
-export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, options: ApiServerStartupOptions): Flow<void> {
+export function* runApiServerStartup(
+  ctx: ServerContext,
+  server: ApiServer,
+  options: ApiServerStartupOptions
+): Flow<void> {
   let facts: ActorFacts = { ready: false }
   let failureFacts: ActorFacts = {}
   let webhookFacts: ActorFacts = {}
@@ -73,7 +77,8 @@ export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, opti
     webhookFacts = newFacts
     publish({})
   }
-  server.components.registry.newerFeatures.onChange = (laterVersion, names) => publish({ laterVersion, laterFeatures: names.join(' ') })
+  server.components.registry.newerFeatures.onChange = (laterVersion, names) =>
+    publish({ laterVersion, laterFeatures: names.join(' ') })
 
   // The schemas are loaded before the server listens, because an earlier request would not be checked against them.
   const name = versionedResourceName(versionOf(server.components.gates), 'schemas.json')
@@ -84,7 +89,11 @@ export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, opti
   const endpoint = options.listen === undefined ? undefined : yield* openListeners(ctx, options.listen, options)
   if (options.listen !== undefined && endpoint === undefined) return
 
-  const problem = yield* checkStoredServiceRanges(server.components.bootstrap, options.isRouted === true, options.network !== undefined)
+  const problem = yield* checkStoredServiceRanges(
+    server.components.bootstrap,
+    options.isRouted === true,
+    options.network !== undefined
+  )
   if (problem !== undefined) return publish({ ...endpoint, ready: false, fatal: true, problem })
 
   const { rootCaPem, nameServer, hasNodes = true, advertised, runtimeClasses, network } = options
@@ -108,7 +117,11 @@ export function* runApiServerStartup(ctx: ServerContext, server: ApiServer, opti
  * Listens at the primary address, and also at the advertised address if clients connect to it directly. Returns the
  * primary endpoint, or undefined if either listener failed.
  */
-function* openListeners(ctx: ServerContext, primary: ListenOptions, options: ApiServerStartupOptions): Flow<SocketAddress | undefined> {
+function* openListeners(
+  ctx: ServerContext,
+  primary: ListenOptions,
+  options: ApiServerStartupOptions
+): Flow<SocketAddress | undefined> {
   const proxyCaPem = options.settings?.proxies?.caPem
   const endpoint = yield* listen(ctx, primary, proxyCaPem)
   const advertised = options.advertised ?? primary.address
@@ -144,7 +157,11 @@ function* listen(
     }
     if (reply.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
       const problem = `cannot listen on ${address}:${port}: ${reply.error.code} ${reply.error.detail}`
-      ctx.show({ ready: false, fatal: true, problem: `${ctx.self} ${problem}. Free that port, or choose another with --port` })
+      ctx.show({
+        ready: false,
+        fatal: true,
+        problem: `${ctx.self} ${problem}. Free that port, or choose another with --port`
+      })
       ctx.stop(problem)
       return undefined
     }

@@ -33,7 +33,9 @@ const variableTypes = {
   user: objectType('UserInfo', { username: string, uid: string, groups: stringList, extra }),
   request: objectType('SubjectAccessReviewSpec', {
     resourceAttributes: objectType('ResourceAttributes', {
-      ...Object.fromEntries(['namespace', 'verb', 'group', 'version', 'resource', 'subresource', 'name'].map(name => [name, string])),
+      ...Object.fromEntries(
+        ['namespace', 'verb', 'group', 'version', 'resource', 'subresource', 'name'].map(name => [name, string])
+      ),
       fieldSelector: selector,
       labelSelector: selector
     }),
@@ -67,7 +69,9 @@ export function compileAuthConfigExpression(
   return {
     evaluate(input) {
       try {
-        const value = valueToJson(program.run({ [variableName]: untypedJsonToValue(input) }, new CostMeter(evaluationCostMax)))
+        const value = valueToJson(
+          program.run({ [variableName]: untypedJsonToValue(input) }, new CostMeter(evaluationCostMax))
+        )
         return value instanceof ErrorValue ? { fault: value.text } : { value }
       } catch (error) {
         if (error instanceof CostExceeded) return { fault: error.message }

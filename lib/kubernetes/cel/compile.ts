@@ -21,7 +21,9 @@ export interface CompiledExpression {
   readonly variables: ReadonlySet<string>
 }
 
-export type CompileResult = { readonly ok: true; readonly compiled: CompiledExpression } | { readonly ok: false; readonly error: string }
+export type CompileResult =
+  | { readonly ok: true; readonly compiled: CompiledExpression }
+  | { readonly ok: false; readonly error: string }
 
 export interface CompileOptions {
   readonly variables: VariableTypes
@@ -59,12 +61,18 @@ function compile(
   const errors = typeErrors.length > 0 ? typeErrors : validateLiterals(checked)
   if (errors.length > 0) return { ok: false, error: `compilation failed: ${formatSourceErrors(source, errors)}` }
   if (resultKind !== undefined && checked.type.kind !== resultKind) {
-    return { ok: false, error: resultKind === 'bool' ? 'cel expression must evaluate to a bool' : `must evaluate to a ${resultKind}` }
+    return {
+      ok: false,
+      error: resultKind === 'bool' ? 'cel expression must evaluate to a bool' : `must evaluate to a ${resultKind}`
+    }
   }
   const regexError = findRegexError(checked)
   if (regexError !== undefined) return { ok: false, error: `program instantiation failed: ${regexError}` }
   const program = compileProgram(checked, Object.keys(variables))
-  return { ok: true, compiled: { program, type: checked.type, costMax: estimateCost(checked, sizeAt), variables: checked.variables } }
+  return {
+    ok: true,
+    compiled: { program, type: checked.type, costMax: estimateCost(checked, sizeAt), variables: checked.variables }
+  }
 }
 
 function tryParse(source: string, hasBindings: boolean, gates: Gates | undefined): Expression | string {
@@ -84,7 +92,8 @@ function findRegexError({ overloads }: CheckedExpression): string | undefined {
   for (const call of overloads.keys()) {
     if (call.kind !== 'call' || (call.name !== 'find' && call.name !== 'findAll')) continue
     const [pattern] = call.args
-    const compiled = pattern?.kind === 'literal' && typeof pattern.value === 'string' ? compilePattern(pattern.value) : undefined
+    const compiled =
+      pattern?.kind === 'literal' && typeof pattern.value === 'string' ? compilePattern(pattern.value) : undefined
     if (typeof compiled === 'string') return compiled
   }
   return undefined

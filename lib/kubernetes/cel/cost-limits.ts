@@ -27,6 +27,7 @@ export function costLimitError(label: string, cost: number, max: number): string
   if (cost <= max) return undefined
   const factor = cost / max
   const times = factor > 100 ? 'more than 100x' : `${factor.toFixed(factor < 1.5 ? 6 : 1)}x`
-  const advice = 'try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared'
+  const advice =
+    'try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared'
   return `${label} exceeds budget by factor of ${times} (${advice})`
 }

@@ -9,7 +9,9 @@ import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, type ValidationRuleSpe
 import { compileRule, type ValidationRule } from './validation-rule.js'
 
 const reasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
-/** How many of the costliest rules are reported. A rule is reported only if it costs at least 1% of the total budget. */
+/**
+ * How many of the costliest rules are reported. A rule is reported only if it costs at least 1% of the total budget.
+ */
 const reportedRulesMax = 4
 
 /** A node of the schema, with its position in the schema tree. */
@@ -27,9 +29,11 @@ interface SchemaLocation {
 export function validateCrdRules(schema: RuleSchema, path: string, gates?: Gates): readonly FieldError[] {
   const validator = new RuleValidator()
   const locations = [...walkSchema({ schema, path, isRoot: true, countMax: 1, uncorrelatablePath: undefined })]
-  for (const location of locations) for (const [index, rule] of rulesAt(location).entries()) validator.validateFields(rule, location, index)
+  for (const location of locations)
+    for (const [index, rule] of rulesAt(location).entries()) validator.validateFields(rule, location, index)
   if (validator.errors.length > 0) return validator.errors
-  for (const location of locations) for (const [index, rule] of rulesAt(location).entries()) validator.compile(rule, location, index, gates)
+  for (const location of locations)
+    for (const [index, rule] of rulesAt(location).entries()) validator.compile(rule, location, index, gates)
   validator.checkTotalCost(path)
   return validator.errors
 }
@@ -39,11 +43,19 @@ const rulesAt = ({ schema }: SchemaLocation): readonly ValidationRuleSpec[] => s
 function* walkSchema(location: SchemaLocation): Generator<SchemaLocation> {
   yield location
   const { schema, path } = location
-  const childLocation = (childSchema: RuleSchema, name: string, max: number | undefined, isCorrelated: boolean): SchemaLocation => ({
+  const childLocation = (
+    childSchema: RuleSchema,
+    name: string,
+    max: number | undefined,
+    isCorrelated: boolean
+  ): SchemaLocation => ({
     schema: childSchema,
     path: `${path}.${name}`,
     isRoot: false,
-    countMax: location.countMax === undefined || max === undefined ? undefined : saturatingMultiply(location.countMax, Math.max(0, max)),
+    countMax:
+      location.countMax === undefined || max === undefined
+        ? undefined
+        : saturatingMultiply(location.countMax, Math.max(0, max)),
     uncorrelatablePath: location.uncorrelatablePath ?? (isCorrelated ? undefined : path)
   })
   for (const [name, childSchema] of Object.entries(schema.properties ?? {}))
@@ -51,7 +63,8 @@ function* walkSchema(location: SchemaLocation): Generator<SchemaLocation> {
   const values = mapValueSchemaOf(schema)
   if (values !== undefined) yield* walkSchema(childLocation(values, 'additionalProperties', schema.maxProperties, true))
   const items = itemSchemaOf(schema)
-  if (items !== undefined) yield* walkSchema(childLocation(items, 'items', schema.maxItems, schema['x-kubernetes-list-type'] === 'map'))
+  if (items !== undefined)
+    yield* walkSchema(childLocation(items, 'items', schema.maxItems, schema['x-kubernetes-list-type'] === 'map'))
 }
 
 class RuleValidator {
@@ -68,16 +81,21 @@ class RuleValidator {
     const hasLineBreak = (text: string): boolean => /[\n\r]/.test(text)
     const isBlank = (text: string): boolean => text !== '' && text.trim() === ''
     if (rule.trim() === '') this.errors.push(field.required(pathOf('rule'), 'rule is not specified'))
-    else if (isBlank(message)) this.errors.push(field.invalid(pathOf('message'), message, 'must be non-empty if specified'))
-    else if (hasLineBreak(message.trim())) this.errors.push(field.invalid(pathOf('message'), message, 'must not contain line breaks'))
+    else if (isBlank(message))
+      this.errors.push(field.invalid(pathOf('message'), message, 'must be non-empty if specified'))
+    else if (hasLineBreak(message.trim()))
+      this.errors.push(field.invalid(pathOf('message'), message, 'must not contain line breaks'))
     else if (hasLineBreak(rule.trim()) && message === '') {
       this.errors.push(field.required(pathOf('message'), 'message must be specified if rule contains line breaks'))
     }
     if (isBlank(messageExpression))
       this.errors.push(field.required(pathOf('messageExpression'), 'messageExpression must be non-empty if specified'))
-    if (reason !== undefined && !reasons.includes(reason)) this.errors.push(field.notSupported(pathOf('reason'), reason, reasons))
-    if (isBlank(fieldPath)) this.errors.push(field.invalid(pathOf('fieldPath'), fieldPath, 'must be non-empty if specified'))
-    if (hasLineBreak(fieldPath)) this.errors.push(field.invalid(pathOf('fieldPath'), fieldPath, 'must not contain line breaks'))
+    if (reason !== undefined && !reasons.includes(reason))
+      this.errors.push(field.notSupported(pathOf('reason'), reason, reasons))
+    if (isBlank(fieldPath))
+      this.errors.push(field.invalid(pathOf('fieldPath'), fieldPath, 'must be non-empty if specified'))
+    if (hasLineBreak(fieldPath))
+      this.errors.push(field.invalid(pathOf('fieldPath'), fieldPath, 'must not contain line breaks'))
     if (fieldPath !== '' && parseFieldPath(fieldPath, location.schema) === undefined) {
       this.errors.push(field.invalid(pathOf('fieldPath'), fieldPath, 'must be a valid path'))
     }
@@ -102,7 +120,13 @@ class RuleValidator {
       this.errors.push(field.invalid(`${rulePath}.rule`, text.rule, detail))
     }
     if (!rule.isTransition && text.optionalOldSelf !== undefined) {
-      this.errors.push(field.invalid(`${rulePath}.optionalOldSelf`, text.optionalOldSelf, 'may not be set if oldSelf is not used in rule'))
+      this.errors.push(
+        field.invalid(
+          `${rulePath}.optionalOldSelf`,
+          text.optionalOldSelf,
+          'may not be set if oldSelf is not used in rule'
+        )
+      )
     }
   }
 
@@ -120,12 +144,19 @@ class RuleValidator {
 
   checkTotalCost(path: string): void {
     const total = this.#costs.reduce((sum, { cost }) => sum + cost, 0)
-    const error = costLimitError('x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema', total, crdCostMax)
+    const error = costLimitError(
+      'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema',
+      total,
+      crdCostMax
+    )
     if (error === undefined) return
     const costly = this.#costs.filter(({ cost }) => cost >= crdCostMax / 100).sort((a, b) => b.cost - a.cost)
     for (const { path: location } of costly.slice(0, reportedRulesMax)) {
       this.errors.push(
-        field.forbidden(location, 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema')
+        field.forbidden(
+          location,
+          'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema'
+        )
       )
     }
     this.errors.push(field.forbidden(path, error))

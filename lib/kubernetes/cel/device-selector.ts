@@ -39,15 +39,26 @@ const fields: Readonly<Record<string, Type>> = {
   attributes: mapOf(string, mapOf(string, dyn)),
   capacity: mapOf(string, mapOf(string, typesByName.Quantity as Type))
 }
-const deviceType: Type = { kind: 'object', name: 'kubernetes.DRADevice', parameters: [], field: name => getOwn(fields, name) }
-const shareableType: Type = { ...deviceType, field: name => (name === 'allowMultipleAllocations' ? types.bool : getOwn(fields, name)) }
+const deviceType: Type = {
+  kind: 'object',
+  name: 'kubernetes.DRADevice',
+  parameters: [],
+  field: name => getOwn(fields, name)
+}
+const shareableType: Type = {
+  ...deviceType,
+  field: name => (name === 'allowMultipleAllocations' ? types.bool : getOwn(fields, name))
+}
 
 // The size limits that the API enforces on a device.
 const driverCharactersMax = 63
 const valueCharactersMax = 64
 const propertiesMax = 32
 
-/** Returns the maximum size of the value at a path. The path consists of `device`, a field name, and any nested segments. */
+/**
+ * Returns the maximum size of the value at a path. The path consists of `device`, a field name, and any nested
+ * segments.
+ */
 function sizeAt([, field, ...inner]: readonly string[]): number | undefined {
   if (field === 'driver') return driverCharactersMax
   if (field === 'attributes' && inner.length >= 2) return valueCharactersMax
@@ -61,8 +72,10 @@ export function compileDeviceSelector(expression: string, gates?: Gates): Device
   if (!result.ok) return result
   const { compiled } = result
   const { kind, name } = compiled.type
-  if (kind !== 'bool' && kind !== 'dyn') return { ok: false, error: `must evaluate to bool or the unknown type, not ${name}` }
-  if (compiled.costMax > evaluationCostMax) return { ok: false, error: 'too complex, exceeds cost limit', exceedsCostLimit: true }
+  if (kind !== 'bool' && kind !== 'dyn')
+    return { ok: false, error: `must evaluate to bool or the unknown type, not ${name}` }
+  if (compiled.costMax > evaluationCostMax)
+    return { ok: false, error: 'too complex, exceeds cost limit', exceedsCostLimit: true }
   return { ok: true, selector: new CompiledDeviceSelector(compiled) }
 }
 
@@ -74,7 +87,10 @@ export class CompiledDeviceSelector {
   }
 
   /** Returns whether the device matches, or an error message if the evaluation fails. */
-  matches(driver: string, { attributes = {}, capacity = {}, allowMultipleAllocations = false }: SelectableDevice): boolean | string {
+  matches(
+    driver: string,
+    { attributes = {}, capacity = {}, allowMultipleAllocations = false }: SelectableDevice
+  ): boolean | string {
     const device = dictionary({
       driver,
       allowMultipleAllocations,
@@ -104,7 +120,11 @@ function attributeValue({ bool, int, string: text, version }: DeviceValue): Valu
  * Groups attributes or capacities by domain. An unqualified name belongs to the driver's domain. Looking up an unknown
  * domain yields an empty map instead of an error.
  */
-function groupByDomain<T>(driver: string, properties: Readonly<Record<string, T>>, read: (property: T) => Value): MapValue {
+function groupByDomain<T>(
+  driver: string,
+  properties: Readonly<Record<string, T>>,
+  read: (property: T) => Value
+): MapValue {
   const domains: Record<string, Record<string, Value>> = {}
   for (const [name, property] of Object.entries(properties)) {
     const slashIndex = name.indexOf('/')
@@ -114,7 +134,9 @@ function groupByDomain<T>(driver: string, properties: Readonly<Record<string, T>
     setOwn(domains, domain, domainValues)
   }
   return new DomainMap(
-    entriesOf(Object.fromEntries(Object.entries(domains).map(([domain, domainValues]) => [domain, dictionary(domainValues)])))
+    entriesOf(
+      Object.fromEntries(Object.entries(domains).map(([domain, domainValues]) => [domain, dictionary(domainValues)]))
+    )
   )
 }
 

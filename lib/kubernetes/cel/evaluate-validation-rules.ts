@@ -38,7 +38,12 @@ export function rulesOf(schema: RuleSchema, gates?: Gates): ObjectRules | undefi
   return {
     evaluate: ({ object, old, budget, path = '' }) => {
       const visitor = new RuleVisitor(budget)
-      visitor.value(node, { value: object, old: old ?? undefined, path, isUnchanged: () => old !== undefined && deepEqual(object, old) })
+      visitor.value(node, {
+        value: object,
+        old: old ?? undefined,
+        path,
+        isUnchanged: () => old !== undefined && deepEqual(object, old)
+      })
       return { errors: visitor.errors, warnings: visitor.warnings, budget: visitor.budget }
     }
   }
@@ -78,7 +83,10 @@ interface VisitedValue {
   /** The previous value, or undefined if the value is new or cannot be matched to a previous one. */
   readonly old: unknown
   readonly path: string
-  /** Returns whether the update left this value unchanged. If there is no previous value, the enclosing value is compared instead. */
+  /**
+   * Returns whether the update left this value unchanged. If there is no previous value, the enclosing value is
+   * compared instead.
+   */
   readonly isUnchanged: () => boolean
 }
 
@@ -105,7 +113,8 @@ class RuleVisitor {
     for (const rule of node.rules()) {
       if (this.budget < 0) return
       if (!('evaluate' in rule)) {
-        for (const { message } of rule) this.errors.push(field.invalid(path, node.schema.type ?? '', `rule compile error: ${message}`))
+        for (const { message } of rule)
+          this.errors.push(field.invalid(path, node.schema.type ?? '', `rule compile error: ${message}`))
         continue
       }
       const { error, budget, isViolated } = rule.evaluate({ self: value, oldSelf: old, budget: this.budget, path })
@@ -136,7 +145,8 @@ class RuleVisitor {
   #visitItems({ schema, items }: RuleNode, value: readonly unknown[], { old, path, isUnchanged }: VisitedValue): void {
     if (items === undefined) return
     const keys = schema['x-kubernetes-list-type'] === 'map' ? schema['x-kubernetes-list-map-keys'] : undefined
-    const identity = (item: unknown): string => writeJson((keys ?? []).map(key => (isMap(item) ? (getOwn(item, key) ?? null) : null)))
+    const identity = (item: unknown): string =>
+      writeJson((keys ?? []).map(key => (isMap(item) ? (getOwn(item, key) ?? null) : null)))
     const before = new Map(keys === undefined || !Array.isArray(old) ? [] : old.map(item => [identity(item), item]))
     for (const [index, item] of value.entries()) {
       const oldValue = before.size === 0 ? undefined : before.get(identity(item))

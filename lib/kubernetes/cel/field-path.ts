@@ -5,7 +5,15 @@ import { getOwn } from '../../runtime/std/index.js'
 import { mapValueSchemaOf, type RuleSchema } from './schema/json-schema.js'
 
 const segmentPattern = /^(?:\.([^.[\]]+)|\['((?:[^'\\]|\\['\\abfnrtv])*)'\])/
-const controlEscapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const controlEscapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v'
+}
 
 /** Returns the path in the notation of field errors, or undefined if the schema has no such field. */
 export function parseFieldPath(text: string, schema: RuleSchema): string | undefined {

@@ -60,7 +60,13 @@ export interface RuleOutcome {
   readonly budget: number
 }
 
-export function compileRule({ schema, rule, isObject = false, path = '', gates = defaultGates }: RuleCompileOptions): RuleCompileResult {
+export function compileRule({
+  schema,
+  rule,
+  isObject = false,
+  path = '',
+  gates = defaultGates
+}: RuleCompileOptions): RuleCompileResult {
   const invalid = (name: string, detail: string): RuleCompileResult => ({
     ok: false,
     errors: [field.invalid(field.child(path, name), withGoFieldNames(rule), detail)]
@@ -77,10 +83,14 @@ export function compileRule({ schema, rule, isObject = false, path = '', gates =
   const compiled = compileExpression(rule.rule, { ...options, resultKind: 'bool' })
   if (!compiled.ok) return invalid('rule', compiled.error)
   const { messageExpression = '' } = rule
-  const message = messageExpression === '' ? undefined : compileExpression(messageExpression, { ...options, resultKind: 'string' })
+  const message =
+    messageExpression === '' ? undefined : compileExpression(messageExpression, { ...options, resultKind: 'string' })
   if (message?.ok === false) return invalid('messageExpression', `messageExpression ${message.error}`)
   const countMax = Math.floor(requestBytesMax / (declaration.bytesMin + 1))
-  return { ok: true, rule: new CompiledRule({ schema, rule, isObject, gates }, compiled.compiled, message?.compiled, countMax) }
+  return {
+    ok: true,
+    rule: new CompiledRule({ schema, rule, isObject, gates }, compiled.compiled, message?.compiled, countMax)
+  }
 }
 
 /** Uses the field names of the Go struct, which appear in upstream's error messages. */
@@ -159,7 +169,9 @@ class CompiledRule implements ValidationRule {
       const isMismatch = value.text.startsWith('no such overload')
       const detail = 'call arguments did not match a supported operator, function or macro signature for rule'
       return failed(
-        isMismatch ? `'${value.text}': ${detail}: ${ruleDescription}` : `${value.text} evaluating rule: ${ruleDescription}`,
+        isMismatch
+          ? `'${value.text}': ${detail}: ${ruleDescription}`
+          : `${value.text} evaluating rule: ${ruleDescription}`,
         remainingBudget
       )
     }
@@ -181,9 +193,14 @@ class CompiledRule implements ValidationRule {
     const { message = '', rule, reason, fieldPath = '' } = this.#spec
     const relativePath = fieldPath === '' ? undefined : parseFieldPath(fieldPath, this.#schema)
     const errorPath = relativePath === undefined ? path : field.child(path, relativePath)
-    const evaluatedMessage = this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget, this.#gates)
+    const evaluatedMessage =
+      this.#message === undefined ? undefined : evaluateMessage(this.#message, variables, budget, this.#gates)
     if (evaluatedMessage !== undefined && evaluatedMessage.budget < 0) {
-      return { isViolated: true, budget: -1, error: field.invalid(errorPath, this.#schema.type ?? '', evaluatedMessage.text ?? '') }
+      return {
+        isViolated: true,
+        budget: -1,
+        error: field.invalid(errorPath, this.#schema.type ?? '', evaluatedMessage.text ?? '')
+      }
     }
     const detail = evaluatedMessage?.text ?? (message === '' ? `failed rule: ${rule.trim()}` : message.trim())
     const { type = '' } = this.#schema
@@ -198,20 +215,32 @@ class CompiledRule implements ValidationRule {
 }
 
 /** `displayedValue` is the value to print in the message. If it is undefined, the message has no value. */
-function createFieldError(reason: string | undefined, path: string, displayedValue: unknown, detail: string): FieldError {
+function createFieldError(
+  reason: string | undefined,
+  path: string,
+  displayedValue: unknown,
+  detail: string
+): FieldError {
   if (reason === 'FieldValueForbidden') return field.forbidden(path, detail)
   if (reason === 'FieldValueRequired') return field.required(path, detail)
   const isDuplicate = reason === 'FieldValueDuplicate'
   const error = isDuplicate ? field.duplicate(path, displayedValue) : field.invalid(path, displayedValue, detail)
-  return displayedValue === undefined ? { ...error, message: isDuplicate ? 'Duplicate value' : `Invalid value: ${detail}` } : error
+  return displayedValue === undefined
+    ? { ...error, message: isDuplicate ? 'Duplicate value' : `Invalid value: ${detail}` }
+    : error
 }
 
-function evaluate({ program }: CompiledExpression, variables: Readonly<Record<string, Value>>, gates?: Gates): EvaluationResult {
+function evaluate(
+  { program }: CompiledExpression,
+  variables: Readonly<Record<string, Value>>,
+  gates?: Gates
+): EvaluationResult {
   const meter = new CostMeter(evaluationCostMax, gates)
   try {
     return { value: program.run(variables, meter), cost: meter.cost, isTooCostly: false }
   } catch (error) {
-    if (error instanceof CostExceeded) return { value: new ErrorValue(error.message), cost: meter.cost, isTooCostly: true }
+    if (error instanceof CostExceeded)
+      return { value: new ErrorValue(error.message), cost: meter.cost, isTooCostly: true }
     throw error
   }
 }
@@ -230,7 +259,10 @@ function evaluateMessage(
   const remainingBudget = budget - cost
   if (remainingBudget < 0) return { budget: -1, text: `messageExpression evaluation failed due to ${outOfBudget}` }
   if (isTooCostly)
-    return { budget: -1, text: 'no further validation rules will be run due to call cost exceeds limit for messageExpression' }
+    return {
+      budget: -1,
+      text: 'no further validation rules will be run due to call cost exceeds limit for messageExpression'
+    }
   const text = typeof value === 'string' ? value.trim() : ''
   const isUsable = text !== '' && text.length <= messageBytesMax && !text.includes('\n')
   return isUsable ? { text, budget: remainingBudget } : { budget: remainingBudget }

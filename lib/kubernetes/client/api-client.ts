@@ -4,7 +4,16 @@
 // As in client-go, a write is resent only if it definitely had no effect, so the caller must handle a failure with an
 // unknown outcome. Also as in client-go, Retry-After is honoured on 429 and 5xx responses.
 
-import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source, unattributed } from '../../runtime/actor/index.js'
+import {
+  ask,
+  type Context,
+  type Failure,
+  type Flow,
+  type Outcome,
+  open,
+  type Source,
+  unattributed
+} from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
 import { pingPath } from '../names/index.js'
 import {
@@ -96,7 +105,10 @@ export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue'> {
 export interface WriteOptions extends CallOptions {
   readonly subresource?: string
   readonly dryRun?: boolean
-  /** Only these response fields and the metadata (without managedFields) are parsed. Other fields are missing, despite the type. */
+  /**
+   * Only these response fields and the metadata (without managedFields) are parsed. Other fields are missing, despite
+   * the type.
+   */
   readonly responseFields?: readonly string[]
 }
 
@@ -122,9 +134,11 @@ const serializeBody = (body: unknown, contentType: string | undefined): string =
 const callTimeoutMs = 30_000
 const attemptTimeoutMs = 10_000
 const livezTimeoutMs = 5_000
-const connectionTimeoutMs = 45_000 // client-go pings a connection after 30 s of silence, and waits 15 s for the response.
+// client-go pings a connection after 30 s of silence, and waits 15 s for the response.
+const connectionTimeoutMs = 45_000
 const retryAfterAttemptsMax = 10 // How many times a Retry-After is obeyed, as in client-go.
-// The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a second.
+// The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a
+// second.
 const retryLimits = { baseMs: 5, maxMs: 100 }
 
 const encoder = new TextEncoder()
@@ -205,7 +219,11 @@ export class ApiClient {
   }
 
   /** The namespace, and the name in the case of a subresource, are taken from the object's metadata. */
-  create<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>, options: WriteOptions = {}): Flow<ApiResult<T>> {
+  create<T extends ApiObject>(
+    resource: Resource<T>,
+    object: ObjectInput<T>,
+    options: WriteOptions = {}
+  ): Flow<ApiResult<T>> {
     const { namespace, name } = object.metadata
     const target = options.subresource === undefined ? { namespace } : { namespace, name }
     const path = resourcePath(resource, target, options.subresource) + this.#writeQuery(options)
@@ -218,7 +236,11 @@ export class ApiClient {
     return this.call('POST', path, withTypeMeta(resource, object), { discardsBody: true })
   }
 
-  update<T extends ApiObject>(resource: Resource<T>, object: ObjectInput<T>, options: WriteOptions = {}): Flow<ApiResult<T>> {
+  update<T extends ApiObject>(
+    resource: Resource<T>,
+    object: ObjectInput<T>,
+    options: WriteOptions = {}
+  ): Flow<ApiResult<T>> {
     const path = resourcePath(resource, object.metadata, options.subresource) + this.#writeQuery(options)
     const body = options.subresource === 'scale' ? object : withTypeMeta(resource, object)
     return this.#recordWrite(resource, object.metadata, options, this.call('PUT', path, body, options))
@@ -232,11 +254,21 @@ export class ApiClient {
     return this.update(resource, object, { ...options, subresource: 'status' })
   }
 
-  patch<T extends ApiObject>(resource: Resource<T>, target: ObjectName, patch: unknown, options: PatchOptions = {}): Flow<ApiResult<T>> {
+  patch<T extends ApiObject>(
+    resource: Resource<T>,
+    target: ObjectName,
+    patch: unknown,
+    options: PatchOptions = {}
+  ): Flow<ApiResult<T>> {
     const type = options.type ?? 'merge'
     const query = Object.assign(this.#query(options), { force: type === 'apply' ? options.force : undefined })
     const path = resourcePath(resource, target, options.subresource) + formatQuery(query)
-    return this.#recordWrite(resource, target, options, this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options }))
+    return this.#recordWrite(
+      resource,
+      target,
+      options,
+      this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options })
+    )
   }
 
   /**
@@ -259,7 +291,11 @@ export class ApiClient {
    * Returns the deleted objects, with a continue token if a limit was set. Other API server implementations may respond
    * with a Status, in which case the list is empty.
    */
-  *deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<ApiResult<ApiList<ApiObject>>> {
+  *deleteCollection(
+    resource: Resource,
+    selection: ListOptions,
+    deletion: DeleteOptions = {}
+  ): Flow<ApiResult<ApiList<ApiObject>>> {
     const { namespace, timeoutMs: _, heads: _heads, ...query } = selection
     const deleted = yield* this.#delete(resourcePath(resource, { namespace }) + formatQuery(query), deletion, selection)
     return deleted.ok ? ok({ metadata: {}, items: [], ...deleted.value } as ApiList<ApiObject>) : deleted
@@ -268,7 +304,12 @@ export class ApiClient {
   /** Binds a pod to a node. `target` may include the UID, so that a different pod with the same name is not bound. */
   bind(target: ObjectName, nodeName: string): Flow<ApiResult<undefined>> {
     const { namespace, name, uid } = target
-    const body = { apiVersion: 'v1', kind: 'Binding', metadata: { namespace, name, uid }, target: { kind: 'Node', name: nodeName } }
+    const body = {
+      apiVersion: 'v1',
+      kind: 'Binding',
+      metadata: { namespace, name, uid },
+      target: { kind: 'Node', name: nodeName }
+    }
     return this.call('POST', resourcePath(resources.pods, target, 'binding'), body, { discardsBody: true })
   }
 
@@ -279,7 +320,12 @@ export class ApiClient {
   }
 
   /** Sends an arbitrary request, such as one for discovery, `/livez` or a subresource with its own body type. */
-  *call<V>(method: ApiRequest['method'], path: string, body?: unknown, options: RequestOptions = {}): Flow<ApiResult<V>> {
+  *call<V>(
+    method: ApiRequest['method'],
+    path: string,
+    body?: unknown,
+    options: RequestOptions = {}
+  ): Flow<ApiResult<V>> {
     const { contentType, heads = false, light = false } = options
     const why = method === 'GET' || !this.#ctx.keepsHistory ? unattributed : this.#ctx.attribution
     const request: ApiRequest = {
@@ -291,7 +337,11 @@ export class ApiClient {
       ...(why === unattributed ? {} : { why }),
       ...(body === undefined ? {} : { body: encoder.encode(serializeBody(body, contentType)) })
     }
-    const result = yield* this.#sendWithRetries(request, options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs, options)
+    const result = yield* this.#sendWithRetries(
+      request,
+      options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs,
+      options
+    )
     return result as ApiResult<V>
   }
 
@@ -299,12 +349,19 @@ export class ApiClient {
    * Makes a single attempt to open a watch, and returns the stream with the API server that serves it. The informer
    * decides whether to retry, and from which revision.
    */
-  *watch(resource: Resource, options: WatchOptions): Flow<ApiResult<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
+  *watch(
+    resource: Resource,
+    options: WatchOptions
+  ): Flow<ApiResult<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const { namespace, timeoutMs, heads = false, light = false, ...query } = options
-    return yield* this.watchPath(resourcePath(resource, { namespace }) + formatQuery({ watch: true, ...query }), timeoutMs, {
-      heads,
-      light
-    })
+    return yield* this.watchPath(
+      resourcePath(resource, { namespace }) + formatQuery({ watch: true, ...query }),
+      timeoutMs,
+      {
+        heads,
+        light
+      }
+    )
   }
 
   /** Like `watch`, but takes a request path. */
@@ -340,9 +397,16 @@ export class ApiClient {
   }
 
   /** A removal is recorded only if the UID is known, because another object may already have the same name. */
-  #recordRemoval(resource: Resource, { namespace = '', name = '', uid }: ObjectName, outcome: 'deleted' | 'missing'): void {
+  #recordRemoval(
+    resource: Resource,
+    { namespace = '', name = '', uid }: ObjectName,
+    outcome: 'deleted' | 'missing'
+  ): void {
     if (uid !== undefined)
-      this.#options.writes?.record(resource, { outcome, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
+      this.#options.writes?.record(resource, {
+        outcome,
+        metadata: { ...(namespace === '' ? {} : { namespace }), name, uid }
+      })
   }
 
   *#sendWithRetries(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<ApiResult<unknown>> {
@@ -411,7 +475,8 @@ export class ApiClient {
 const hasLostStore = ({ message }: ApiError): boolean => message === errors.storageInitializingMessage
 
 /** An object to write. `apiVersion` and `kind` are optional because the client fills them in from the resource. */
-export type ObjectInput<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
+export type ObjectInput<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> &
+  Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
 
 const withTypeMeta = (resource: Resource, object: object): object => ({
   ...object,
@@ -430,12 +495,20 @@ function isMissing(result: ApiResult<unknown>, { plural }: Resource, { name }: O
 
 const transportCodes: ReadonlySet<string> = new Set(['timeout', 'cancelled', 'overloaded', 'unreachable', 'down'])
 
-/** Returns true if the request did not reach a handler or no reply came back. Any other failure comes from the API server itself. */
+/**
+ * Returns true if the request did not reach a handler or no reply came back. Any other failure comes from the API
+ * server itself.
+ */
 const isTransportFailure = (failure: Failure): boolean => transportCodes.has(failure.code)
 
-function decodeResponse({ status, body }: ApiResponse, { discardsBody, responseFields }: RequestOptions): ApiResult<unknown> {
+function decodeResponse(
+  { status, body }: ApiResponse,
+  { discardsBody, responseFields }: RequestOptions
+): ApiResult<unknown> {
   if (discardsBody && status < 400) return ok(undefined)
-  const text = decoder.decode(responseFields === undefined || status >= 400 ? body : excerptOf(new JsonMembers(body), responseFields))
+  const text = decoder.decode(
+    responseFields === undefined || status >= 400 ? body : excerptOf(new JsonMembers(body), responseFields)
+  )
   let value: unknown
   try {
     value = text === '' ? undefined : withoutNulls(JSON.parse(text), text)

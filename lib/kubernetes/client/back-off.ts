@@ -7,7 +7,9 @@ export interface BackOffLimits {
   readonly maxMs: number
 }
 
-/** As in client-go, each delay is extended by up to 100%, so that clients that failed together do not retry together. */
+/**
+ * As in client-go, each delay is extended by up to 100%, so that clients that failed together do not retry together.
+ */
 export class BackOff {
   readonly #limits: BackOffLimits
   readonly #random: Random

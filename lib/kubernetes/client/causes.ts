@@ -1,5 +1,5 @@
-// Builds the causes that a component gives for its decisions. A cause names the state that the decision rested on, so it
-// is the same however the component learned of that state.
+// Builds the causes that a component gives for its decisions. A cause names the state that the decision rested on, so
+// it is the same however the component learned of that state.
 
 import type { Cause } from '../../runtime/actor/index.js'
 import { type ApiObject, historyNameOf } from '../object/index.js'
@@ -15,4 +15,8 @@ export const lastChangeOf = ({ metadata }: Pick<ApiObject, 'metadata'>, ...aspec
 })
 
 /** Returns the removal of an object. With a UID in its metadata, only the removal of that very object counts. */
-export const deletionOf = (object: ApiObject): Cause => ({ type: 'deletion', object: historyNameOf(object), uid: object.metadata.uid })
+export const deletionOf = (object: ApiObject): Cause => ({
+  type: 'deletion',
+  object: historyNameOf(object),
+  uid: object.metadata.uid
+})

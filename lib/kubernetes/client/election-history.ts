@@ -36,7 +36,11 @@ interface FailedRenewal {
 }
 
 /** `lease` is the last state that the leader saw. */
-export function attributeLoss(lease: Lease, candidate: Candidate, { servers, deadlineMs, rejection }: FailedRenewal): Attribution {
+export function attributeLoss(
+  lease: Lease,
+  candidate: Candidate,
+  { servers, deadlineMs, rejection }: FailedRenewal
+): Attribution {
   const holder = lease.spec?.holderIdentity ?? ''
   if (holder !== '' && holder !== candidate.identity)
     return { reason: `${candidate.addressOf(holder) ?? holder} had taken it`, causes: [lastChangeOf(lease, 'holder')] }

@@ -30,7 +30,8 @@ const similarWindowMs = 600_000
 const burstEvents = 25
 const refillMs = 300_000 // The time in which the rate limiter regains one token.
 const cacheEntriesMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
-const queuedEventsMax = 4_000 // A component's real work takes priority over its events, so events queue up during a burst.
+// A component's real work takes priority over its events, so events queue up during a burst.
+const queuedEventsMax = 4_000
 const messageBytesMax = 1024
 const concurrentSendsMax = 16 // The maximum number of objects that have an event in flight.
 
@@ -69,7 +70,10 @@ export class EventRecorder {
     this.#nameCounter = crc32c(new TextEncoder().encode(`${options.component} ${options.host}`)) % 500_000
   }
 
-  /** Pass the start time of the action as `atMs` if other components may report its consequences before this event is recorded. */
+  /**
+   * Pass the start time of the action as `atMs` if other components may report its consequences before this event is
+   * recorded.
+   */
   event(
     object: ApiObject | ObjectReference,
     type: 'Normal' | 'Warning',
@@ -152,13 +156,15 @@ export class EventRecorder {
   *#createEvent(key: string, event: Event): Flow<void> {
     const { name, namespace } = event.metadata as { name: string; namespace: string }
     const result = yield* this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
-    if (result.ok) setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
+    if (result.ok)
+      setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
     else this.dropped++
   }
 
   /**
    * As in upstream, an event's name is the object's name plus the time in hexadecimal, so that lists are in time order.
-   * The counter distinguishes events within one millisecond. It starts elsewhere in each component, or two could choose one name.
+   * The counter distinguishes events within one millisecond. It starts elsewhere in each component, or two could choose
+   * one name.
    */
   #nameOf(regarding: ObjectReference, atMs: number): string {
     const nanos = BigInt(Math.floor(atMs)) * 1_000_000n + BigInt(++this.#nameCounter % 1_000_000)

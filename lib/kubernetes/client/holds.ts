@@ -6,7 +6,9 @@ import { type ApiObject, historyNameOf } from '../object/index.js'
 import type { ClientContext } from './api-client.js'
 
 export interface Hold {
-  /** The words that follow the component's name, with `{}` for the object: `cannot place {}: no node has enough CPU`. */
+  /**
+   * The words that follow the component's name, with `{}` for the object: `cannot place {}: no node has enough CPU`.
+   */
   readonly text: string
   /** The changes that led to the hold. */
   readonly causes?: readonly Cause[] | undefined
@@ -44,7 +46,15 @@ export class Holds {
     const summary = `${object.metadata.uid} ${text} ${waitsFor}`
     if (this.#published.get(name) === summary) return
     this.#published.set(name, summary)
-    this.#ctx.record({ type: 'hold', holder: this.#holder, object: name, text, author: hold.author, causes: hold.causes, waitsFor })
+    this.#ctx.record({
+      type: 'hold',
+      holder: this.#holder,
+      object: name,
+      text,
+      author: hold.author,
+      causes: hold.causes,
+      waitsFor
+    })
     if (this.#published.size > holdsMax) this.#release(this.#published.keys().next().value as string)
   }
 

@@ -1,4 +1,5 @@
-// The cache of an informer, with lookup by key and by index. Cached objects are frozen, so clone an object before changing it.
+// The cache of an informer, with lookup by key and by index. Cached objects are frozen, so clone an object before
+// changing it.
 
 import { type ApiObject, controllerOf, objectKey } from '../object/index.js'
 
@@ -35,7 +36,8 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
   readonly #indexes = new Map<string, { readonly indexer: Indexer<T>; readonly objects: Map<string, Map<string, T>> }>()
 
   constructor(indexersByName: Readonly<Record<string, Indexer<T>>> = {}) {
-    for (const [name, indexer] of Object.entries(indexersByName)) this.#indexes.set(name, { indexer, objects: new Map() })
+    for (const [name, indexer] of Object.entries(indexersByName))
+      this.#indexes.set(name, { indexer, objects: new Map() })
   }
 
   get size(): number {
@@ -68,7 +70,8 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
     this.#objects.set(key, object)
     for (const { indexer, objects } of this.#indexes.values()) {
       const values = indexer(object)
-      if (old !== undefined) for (const value of indexer(old)) if (!values.includes(value)) removeFrom(objects, value, key)
+      if (old !== undefined)
+        for (const value of indexer(old)) if (!values.includes(value)) removeFrom(objects, value, key)
       for (const value of values) {
         const bucket = objects.get(value)
         if (bucket === undefined) objects.set(value, new Map([[key, object]]))
@@ -82,7 +85,8 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
     const old = this.#objects.get(key)
     if (old === undefined) return undefined
     this.#objects.delete(key)
-    for (const { indexer, objects } of this.#indexes.values()) for (const value of indexer(old)) removeFrom(objects, value, key)
+    for (const { indexer, objects } of this.#indexes.values())
+      for (const value of indexer(old)) removeFrom(objects, value, key)
     return old
   }
 }

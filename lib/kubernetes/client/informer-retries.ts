@@ -20,7 +20,8 @@ const lastingCodes: readonly number[] = [400, 401, 403, 500]
 const retryAfterAttemptsMax = 10 // How many times in a row a Retry-After is obeyed, as in client-go.
 const quickLimits = { baseMs: 10, maxMs: 1_000 }
 
-export const isCausedByOutage = (error: ApiError | undefined): boolean => error === undefined || !lastingCodes.includes(error.code)
+export const isCausedByOutage = (error: ApiError | undefined): boolean =>
+  error === undefined || !lastingCodes.includes(error.code)
 
 export class InformerRetries {
   readonly #ctx: ClientContext
@@ -58,7 +59,10 @@ export class InformerRetries {
     yield* sleepBeforeRetry(this.#backOff.nextMs(isCausedByOutage(error) ? outageBackOffMsMax : limits.maxMs))
   }
 
-  /** Waits before a watch is opened again. `hasChangedServer` is true if the client has moved on from the server that failed. */
+  /**
+   * Waits before a watch is opened again. `hasChangedServer` is true if the client has moved on from the server that
+   * failed.
+   */
   *waitToWatch(error: ApiError | undefined, hasChangedServer: boolean): Flow<void> {
     // A load balancer would have chosen a working server, so the wait begins only when all have failed.
     if (hasChangedServer && ++this.#failedServers < this.#client.apiserverCount) return

@@ -18,8 +18,22 @@
 //
 // There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
-import { type Flow, type FlowHandle, type Inspector, type Source, type StreamBatch, unattributed } from '../../runtime/actor/index.js'
-import { type ApiList, type ApiObject, apiVersionOf, formatHistoryKind, hasOwnerOrDeletionState, objectKey } from '../object/index.js'
+import {
+  type Flow,
+  type FlowHandle,
+  type Inspector,
+  type Source,
+  type StreamBatch,
+  unattributed
+} from '../../runtime/actor/index.js'
+import {
+  type ApiList,
+  type ApiObject,
+  apiVersionOf,
+  formatHistoryKind,
+  hasOwnerOrDeletionState,
+  objectKey
+} from '../object/index.js'
 import type { ApiClient, ClientContext, ListOptions } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { deletionOf } from './causes.js'
@@ -29,7 +43,12 @@ import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
 import { type ApiError, type ApiResult, isExpired, isTooLargeRevision, statusError } from './result.js'
 import { ObjectDeduplicator } from './structural-sharing.js'
-import { decodeInformerEvents, decodeMetadataEvents, type InformerEvent, withoutManagedFields } from './watch-decoder.js'
+import {
+  decodeInformerEvents,
+  decodeMetadataEvents,
+  type InformerEvent,
+  withoutManagedFields
+} from './watch-decoder.js'
 
 export interface ResourceEventHandler<T> {
   /** `initial` is true if the object was part of the informer's initial list. */
@@ -49,7 +68,9 @@ export interface InformerOptions<T extends ApiObject> {
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
   readonly indexers?: Readonly<Record<string, Indexer<T>>>
-  /** Caches only `{apiVersion, kind, metadata}` of each object, without `managedFields`, like a PartialObjectMetadata. */
+  /**
+   * Caches only `{apiVersion, kind, metadata}` of each object, without `managedFields`, like a PartialObjectMetadata.
+   */
   readonly metadataOnly?: boolean
   /**
    * Together with `metadataOnly`, caches only objects that have an owner reference or a finalizer, or are being
@@ -82,7 +103,8 @@ const watchMsMin = 1_000
 const listTimeoutMs = 60_000
 /** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
 const watchSecondsMin = 300
-const idleMs = 15_000 // If a watch receives nothing for this long, the informer checks whether the API server is still alive.
+// If a watch receives nothing for this long, the informer checks whether the API server is still alive.
+const idleMs = 15_000
 
 const metadataModeOf = ({
   metadataOnly = false,
@@ -140,7 +162,9 @@ export class Informer<T extends ApiObject> {
   /** Whether the informer receives all changes to all objects of its kind. */
   get isUnfiltered(): boolean {
     const { namespace, labelSelector, fieldSelector, gcRelevantOnly } = this.#options
-    return namespace === undefined && labelSelector === undefined && fieldSelector === undefined && gcRelevantOnly !== true
+    return (
+      namespace === undefined && labelSelector === undefined && fieldSelector === undefined && gcRelevantOnly !== true
+    )
   }
 
   get resourceVersion(): string {
@@ -236,7 +260,8 @@ export class Informer<T extends ApiObject> {
     }
     if (error === undefined) return undefined
     const { reason, message } = error
-    if (message !== this.#failure?.error.message) this.#ctx.log('list failed', { resource: this.resource.plural, reason, message })
+    if (message !== this.#failure?.error.message)
+      this.#ctx.log('list failed', { resource: this.resource.plural, reason, message })
     this.#recordFailure(error, startedMs)
     return error
   }
@@ -281,7 +306,8 @@ export class Informer<T extends ApiObject> {
         limit = undefined
         continue
       }
-      for (const item of result.value.items) items.push(deduplicator.deduplicate(this.#toCachedForm(withoutManagedFields(item))))
+      for (const item of result.value.items)
+        items.push(deduplicator.deduplicate(this.#toCachedForm(withoutManagedFields(item))))
       continueToken = result.value.metadata.continue
       if (continueToken === undefined || continueToken === '') {
         this.#needsList = false
@@ -375,7 +401,11 @@ export class Informer<T extends ApiObject> {
       if (type === 'ERROR') {
         const error = statusError((object as { code?: number }).code ?? 500, object)
         if (!isExpired(error))
-          this.#ctx.log('watch failed', { resource: this.resource.plural, reason: error.reason, message: error.message })
+          this.#ctx.log('watch failed', {
+            resource: this.resource.plural,
+            reason: error.reason,
+            message: error.message
+          })
         return endAfter(error)
       }
       const revision = object.metadata.resourceVersion
@@ -431,7 +461,8 @@ export class Informer<T extends ApiObject> {
     for (const handler of this.#handlers) handler.delete?.(deletedObject, finalState !== undefined)
   }
 
-  // Fills in `apiVersion` and `kind`, which list items lack. With `metadataOnly`, it also drops all other fields but the metadata.
+  // Fills in `apiVersion` and `kind`, which list items lack. With `metadataOnly`, it also drops all other fields but
+  // the metadata.
   #toCachedForm(object: T): T {
     const { kind } = this.resource
     const apiVersion = object.apiVersion ?? apiVersionOf(this.resource)
@@ -452,7 +483,10 @@ export class Informer<T extends ApiObject> {
   }
 }
 
-/** Compares resource versions as decimal numbers, as upstream does since 1.34. If either is missing, the object counts as newer. */
+/**
+ * Compares resource versions as decimal numbers, as upstream does since 1.34. If either is missing, the object counts
+ * as newer.
+ */
 function isNewer(object: ApiObject, old: ApiObject): boolean {
   const revision = object.metadata.resourceVersion
   const oldRevision = old.metadata.resourceVersion

@@ -1,14 +1,24 @@
 // Elects a leader among several candidates through a coordination.k8s.io Lease, like client-go's leader election.
 //
-// A candidate takes over when a full lease duration has passed on its own real clock since it observed the last renewal. A
-// leader stops when its renewals have failed for `renewDeadlineMs`, which is sooner if it runs all the time.
+// A candidate takes over when a full lease duration has passed on its own real clock since it observed the last
+// renewal. A leader stops when its renewals have failed for `renewDeadlineMs`, which is sooner if it runs all the time.
 //
-// As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its renewals
-// have failed for that long.
+// As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its
+// renewals have failed for that long.
 //
 // The Lease of a holder that is known to be dead also expires on the cluster clock, so that tests need not wait for it.
 
-import { ask, because, type Context, delay, type Flow, type FlowHandle, type Ref, sleep, unattributed } from '../../runtime/actor/index.js'
+import {
+  ask,
+  because,
+  type Context,
+  delay,
+  type Flow,
+  type FlowHandle,
+  type Ref,
+  sleep,
+  unattributed
+} from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
 import type { Lease, LeaseSpec } from '../kinds/index.js'
 import type { Candidate } from '../names/index.js'
@@ -31,7 +41,9 @@ export interface ElectionTiming {
   readonly leaseDurationMs?: number // This must be a whole number of seconds.
   readonly renewDeadlineMs?: number
   readonly retryPeriodMs?: number
-  /** How long a restarted candidate waits for the Lease of its earlier incarnation. The default is the Lease's duration. */
+  /**
+   * How long a restarted candidate waits for the Lease of its earlier incarnation. The default is the Lease's duration.
+   */
   readonly restartWaitMs?: number
 }
 
@@ -46,7 +58,10 @@ export interface LeaderElectorOptions extends ElectionTiming {
    * incarnation of this candidate.
    */
   readonly onStartedLeading: (isFailover: boolean) => void
-  /** Called on losing leadership, where upstream's components exit. The elector campaigns again only after `start` is called. */
+  /**
+   * Called on losing leadership, where upstream's components exit. The elector campaigns again only after `start` is
+   * called.
+   */
   readonly onStoppedLeading: (reason: string) => void
   readonly onNewLeader?: (leader: string) => void
   /** Called when `awaitedHolder` has changed. */
@@ -60,7 +75,8 @@ const backOffBaseMs = 20
 /** Admission and authorization refuse a write with these. */
 const rejectionCodes = [400, 403, 500]
 const identityTimeoutMs = 1_000
-const jitterFactor = 1.2 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
+// As in client-go, a candidate's retry period is extended by up to this multiple of the period.
+const jitterFactor = 1.2
 
 /** As in client-go, only a change of the spec counts as a renewal. */
 const recordOf = ({ spec }: Lease): string => JSON.stringify(spec ?? {})
@@ -89,8 +105,13 @@ export class LeaderElector {
   constructor(ctx: ElectorContext, client: ApiClient, options: LeaderElectorOptions) {
     const resolved = { ...electionDefaults, ...options } as LeaderElectorOptions & typeof electionDefaults
     assert(resolved.leaseDurationMs > resolved.renewDeadlineMs, 'leaseDuration must be greater than renewDeadline')
-    assert(resolved.renewDeadlineMs > jitterFactor * resolved.retryPeriodMs, 'renewDeadline must be greater than retryPeriod*JitterFactor')
-    assert(resolved.leaseDurationMs % 1000 === 0, 'a Lease counts whole seconds', { leaseDurationMs: resolved.leaseDurationMs })
+    assert(
+      resolved.renewDeadlineMs > jitterFactor * resolved.retryPeriodMs,
+      'renewDeadline must be greater than retryPeriod*JitterFactor'
+    )
+    assert(resolved.leaseDurationMs % 1000 === 0, 'a Lease counts whole seconds', {
+      leaseDurationMs: resolved.leaseDurationMs
+    })
     this.#ctx = ctx
     this.#client = client
     this.#options = resolved
@@ -133,7 +154,8 @@ export class LeaderElector {
   }
 
   start(): void {
-    if (this.#campaignFlow === undefined || this.#campaignFlow.done) this.#campaignFlow = this.#ctx.run(this.#campaign())
+    if (this.#campaignFlow === undefined || this.#campaignFlow.done)
+      this.#campaignFlow = this.#ctx.run(this.#campaign())
   }
 
   /**
@@ -150,8 +172,8 @@ export class LeaderElector {
   }
 
   /**
-   * Like `stop`, but reads the lease first and waits for the release, as client-go does, so that a renewal in flight cannot
-   * make it fail. It calls `onDone` within the renew deadline.
+   * Like `stop`, but reads the lease first and waits for the release, as client-go does, so that a renewal in flight
+   * cannot make it fail. It calls `onDone` within the renew deadline.
    */
   resign(onDone: () => void): void {
     this.#resignation ??= this.#ctx.run(this.#resign(onDone))
@@ -164,7 +186,9 @@ export class LeaderElector {
     this.#leading = false
     this.#campaignFlow?.cancel()
     this.#ctx.attribution = attributeRelease(this.#ctx.self)
-    const read = wasLeading ? yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(deadlineMs)) : undefined
+    const read = wasLeading
+      ? yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(deadlineMs))
+      : undefined
     if (read?.ok === true && read.value.spec?.holderIdentity === candidate.identity)
       yield* this.#client.update(resources.leases, this.#released(read.value), this.#callOptions(deadlineMs))
     onDone()
@@ -208,7 +232,8 @@ export class LeaderElector {
         this.#followHolder()
         yield* this.#standBy(Math.min(this.#expiresInMs(), retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
       } else {
-        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the cluster starts.
+        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the
+        // cluster starts.
         this.#setAwaitedHolder('')
         yield* sleep('real', backOff.nextMs())
       }
@@ -243,12 +268,25 @@ export class LeaderElector {
   }
 
   /**
-   * Waits for a dead holder's Lease on the cluster clock, beside the campaign, so that `settled()` and `clock advance` pass
-   * that time. This cannot depose a live leader, because it applies only to a record that was read before its holder was found dead.
+   * Waits for a dead holder's Lease on the cluster clock, beside the campaign, so that `settled()` and `clock advance`
+   * pass that time. This cannot depose a live leader, because it applies only to a record that was read before its
+   * holder was found dead.
    */
   *#outwaitDeadHolder(): Flow<void> {
-    const { namespace, name, candidate, retryPeriodMs, renewDeadlineMs, leaseDurationMs, restartWaitMs = leaseDurationMs } = this.#options
-    const read = yield* this.#client.get(resources.leases, { namespace, name }, this.#callOptions(this.#ctx.nowMs + renewDeadlineMs))
+    const {
+      namespace,
+      name,
+      candidate,
+      retryPeriodMs,
+      renewDeadlineMs,
+      leaseDurationMs,
+      restartWaitMs = leaseDurationMs
+    } = this.#options
+    const read = yield* this.#client.get(
+      resources.leases,
+      { namespace, name },
+      this.#callOptions(this.#ctx.nowMs + renewDeadlineMs)
+    )
     if (!read.ok) return
     const holder = read.value.spec?.holderIdentity ?? ''
     if (holder !== '' && !(yield* this.#isDead(holder))) return
@@ -271,7 +309,10 @@ export class LeaderElector {
     return reply.ok ? reply.value !== holder : reply.error.code === 'unreachable'
   }
 
-  /** As in client-go, the deadline counts from the first attempt, and the leader keeps trying even if another candidate holds the lease. */
+  /**
+   * As in client-go, the deadline counts from the first attempt, and the leader keeps trying even if another candidate
+   * holds the lease.
+   */
   *#renewBeforeDeadline(): Flow<boolean> {
     const { retryPeriodMs, renewDeadlineMs, candidate } = this.#options
     const deadlineMs = this.#ctx.nowMs + renewDeadlineMs
@@ -292,7 +333,10 @@ export class LeaderElector {
     return false
   }
 
-  /** As in client-go, the leader optimistically updates its cached copy of the lease, and reads it only if that has expired or the write fails. */
+  /**
+   * As in client-go, the leader optimistically updates its cached copy of the lease, and reads it only if that has
+   * expired or the write fails.
+   */
   *#renew(deadlineMs: number): Flow<boolean> {
     const isHolder = this.leader === this.#options.candidate.identity
     if (isHolder && this.#expiresInMs() > 0 && (yield* this.#write(this.#observedLease?.lease, deadlineMs))) return true
@@ -322,7 +366,9 @@ export class LeaderElector {
     return { timeoutMs: Math.min(this.#options.renewDeadlineMs / 2, deadlineMs - this.#ctx.nowMs) }
   }
 
-  /** Writes our identity to the lease if it is unchanged since `old` was read. Creates the lease if `old` is undefined. */
+  /**
+   * Writes our identity to the lease if it is unchanged since `old` was read. Creates the lease if `old` is undefined.
+   */
   *#write(old: Lease | undefined, deadlineMs: number): Flow<boolean> {
     const { namespace, name } = this.#options
     if (this.#ctx.nowMs >= deadlineMs) return false
@@ -347,7 +393,9 @@ export class LeaderElector {
 
   #expiresInMs(): number {
     if (this.#observedLease === undefined) return 0
-    return this.#observedLease.atMs + (this.#observedLease.lease.spec?.leaseDurationSeconds ?? 0) * 1000 - this.#ctx.nowMs
+    return (
+      this.#observedLease.atMs + (this.#observedLease.lease.spec?.leaseDurationSeconds ?? 0) * 1000 - this.#ctx.nowMs
+    )
   }
 
   #buildLeaseSpec(old: LeaseSpec | undefined): LeaseSpec {
@@ -381,13 +429,21 @@ export class LeaderElector {
     if (lease === undefined) return
     const body = encoder.encode(JSON.stringify(this.#released(lease)))
     const path = resourcePath(resources.leases, lease.metadata)
-    this.#ctx.tell(this.#client.apiserver, 'request', { method: 'PUT', path, body, why: attributeRelease(this.#ctx.self) })
+    this.#ctx.tell(this.#client.apiserver, 'request', {
+      method: 'PUT',
+      path,
+      body,
+      why: attributeRelease(this.#ctx.self)
+    })
   }
 
   /** As in client-go, a released lease has no holder and expires after one second. */
   #released(lease: Lease): Lease {
     const now = formatMicroTime(this.#ctx.clusterMs)
     const leaseTransitions = lease.spec?.leaseTransitions ?? 0
-    return { ...lease, spec: { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: now, renewTime: now, leaseTransitions } }
+    return {
+      ...lease,
+      spec: { holderIdentity: '', leaseDurationSeconds: 1, acquireTime: now, renewTime: now, leaseTransitions }
+    }
   }
 }

@@ -84,7 +84,8 @@ export const groupResource = ({ group, plural }: Pick<Resource, 'group' | 'plura
 export function resourcePath(resource: Resource, target: ObjectName = {}, subresource?: string): string {
   const { group, version, plural, namespaced } = resource
   let path = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
-  if (namespaced && target.namespace !== undefined && target.namespace !== '') path += `/namespaces/${encodeURIComponent(target.namespace)}`
+  if (namespaced && target.namespace !== undefined && target.namespace !== '')
+    path += `/namespaces/${encodeURIComponent(target.namespace)}`
   path += `/${plural}`
   if (target.name !== undefined) path += `/${encodeURIComponent(target.name)}`
   return subresource === undefined ? path : `${path}/${subresource}`

@@ -15,7 +15,10 @@ export interface ApiError {
    */
   readonly reason: string
   readonly message: string
-  /** Whether the same request may succeed later. This is true after a missing response, overload, a timeout or a server error. */
+  /**
+   * Whether the same request may succeed later. This is true after a missing response, overload, a timeout or a server
+   * error.
+   */
   readonly retryable: boolean
   /** Whether it is certain that the request had no effect and never will. */
   readonly definite: boolean
@@ -40,7 +43,14 @@ export function statusError(code: number, body: unknown): ApiError {
   const reason = status.reason ?? ''
   // A timeout (504) or an internal error can occur after the write was committed.
   const indefinite = code >= 500 && reason !== 'ServerTimeout' && code !== 503
-  return { status, code, reason, message: status.message ?? '', retryable: code === 429 || code >= 500, definite: !indefinite }
+  return {
+    status,
+    code,
+    reason,
+    message: status.message ?? '',
+    retryable: code === 429 || code >= 500,
+    definite: !indefinite
+  }
 }
 
 /** Builds the error for a request that got no response. */
@@ -55,7 +65,8 @@ export const isStatus = (body: unknown): body is Status =>
 
 export const isNotFound = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'NotFound'
 export const isConflict = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'Conflict'
-export const isAlreadyExists = (result: ApiResult<unknown>): boolean => !result.ok && result.error.reason === 'AlreadyExists'
+export const isAlreadyExists = (result: ApiResult<unknown>): boolean =>
+  !result.ok && result.error.reason === 'AlreadyExists'
 
 /** Nothing can be created in a terminating namespace, so controllers neither report this error nor retry. */
 export const isNamespaceTerminating = ({ status }: ApiError): boolean =>

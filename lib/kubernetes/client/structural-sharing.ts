@@ -54,7 +54,8 @@ function deduplicateStruct(struct: Struct, previous: Struct | undefined): unknow
   for (const name in struct) {
     const isSamePosition = count < names.length && names[count] === name
     count++
-    const other = previous !== undefined && (isSamePosition || Object.hasOwn(previous, name)) ? previous[name] : undefined
+    const other =
+      previous !== undefined && (isSamePosition || Object.hasOwn(previous, name)) ? previous[name] : undefined
     const child = deduplicateValue(struct[name], other)
     const isEqual = Object.is(child, other)
     // Equal strings are also separate copies in memory, unless they are short enough for `JSON.parse` to intern them.

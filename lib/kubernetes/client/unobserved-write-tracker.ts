@@ -16,14 +16,21 @@ import type { Resource } from './resource.js'
 /** The outcome that the server reported for a write of one object. */
 export type TrackedWrite =
   | { readonly outcome: 'stored'; readonly object: ApiObject }
-  /** `deleted` means that the object was deleted or is terminating. `missing` means that the server has no such object. */
-  | { readonly outcome: 'deleted' | 'missing'; readonly metadata: Pick<ApiObject['metadata'], 'namespace' | 'name' | 'uid'> }
+  /**
+   * `deleted` means that the object was deleted or is terminating. `missing` means that the server has no such object.
+   */
+  | {
+      readonly outcome: 'deleted' | 'missing'
+      readonly metadata: Pick<ApiObject['metadata'], 'namespace' | 'name' | 'uid'>
+    }
 
 interface UnobservedWrite {
   readonly write: TrackedWrite
   readonly sequence: number
   readonly expiresAtMs: number
-  /** The number of consistent lists that the informer had started by the time of the write. Any later one reflects it. */
+  /**
+   * The number of consistent lists that the informer had started by the time of the write. Any later one reflects it.
+   */
   readonly listCount: number
 }
 
@@ -42,7 +49,9 @@ export class WriteTracker {
     if (!informer.isUnfiltered) return
     this.#unobserved.set(informer, [])
     const listed = (): void => {
-      const stillPending = this.#unobserved.get(informer)?.filter(({ listCount }) => listCount >= informer.counters.consistentLists)
+      const stillPending = this.#unobserved
+        .get(informer)
+        ?.filter(({ listCount }) => listCount >= informer.counters.consistentLists)
       this.#unobserved.set(informer, stillPending ?? [])
     }
     informer.addHandler({ listed })
@@ -75,7 +84,9 @@ export class WriteTracker {
     for (const [informer, unobserved] of this.#unobserved) {
       // Writes are checked in order, because an object that is missing from the cache may be one whose creation has not
       // been observed yet.
-      const first = unobserved.findIndex(({ write, expiresAtMs }) => this.#clock.nowMs < expiresAtMs && !isReflectedIn(informer, write))
+      const first = unobserved.findIndex(
+        ({ write, expiresAtMs }) => this.#clock.nowMs < expiresAtMs && !isReflectedIn(informer, write)
+      )
       unobserved.splice(0, first < 0 ? unobserved.length : first)
     }
   }
@@ -94,7 +105,8 @@ function isReflectedIn({ store, resourceVersion }: Informer<ApiObject>, write: T
   const cached = found?.metadata.uid === metadata.uid ? found : undefined
   if (write.outcome !== 'stored') return cached === undefined || (write.outcome === 'deleted' && isBeingDeleted(cached))
   if (Number(resourceVersion) < Number(write.object.metadata.resourceVersion)) return false
-  // A write that removes the last finalizer deletes the object, and its response may have the revision of the previous state.
+  // A write that removes the last finalizer deletes the object, and its response may have the revision of the previous
+  // state.
   return cached === undefined || !isBeingDeleted(write.object) || hasFinalizers(write.object) || !hasFinalizers(cached)
 }
 

@@ -39,7 +39,9 @@ export class InformerEvent<T extends ApiObject> {
   }
 }
 
-/** Longer lines are not deduplicated, because the large object would stay in memory as the most recent one of its kind. */
+/**
+ * Longer lines are not deduplicated, because the large object would stay in memory as the most recent one of its kind.
+ */
 const sharedLengthMax = 32 << 10
 const decoder = new TextDecoder()
 
@@ -74,7 +76,8 @@ function createInformerDecoder(): InformerDecoder {
   return createDecoder(line => {
     const { type, object, since } = JSON.parse(line) as WatchEvent<ApiObject> & { readonly since?: string }
     const stripped = withoutNulls(withoutManagedFields(object), line)
-    if (type === 'BOOKMARK' || line.length > sharedLengthMax) return new InformerEvent(type, deepFreeze(stripped), since)
+    if (type === 'BOOKMARK' || line.length > sharedLengthMax)
+      return new InformerEvent(type, deepFreeze(stripped), since)
     return new InformerEvent(type, (since === undefined ? fullObjects : deltas).deduplicate(stripped), since)
   }) as InformerDecoder
 }

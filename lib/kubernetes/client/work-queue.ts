@@ -6,7 +6,8 @@
 //
 // Each delay runs on the clock that the caller specifies. The backoff of a key grows until `forget` is called.
 //
-// A key carries the causes of all the calls that added it, also through delays. Taking it makes them the current attribution.
+// A key carries the causes of all the calls that added it, also through delays. Taking it makes them the current
+// attribution.
 
 import {
   type Attribution,
@@ -80,7 +81,8 @@ export class WorkQueue<K extends string = string> {
   }
 
   add(key: K, attribution: Attribution = this.#ctx.attribution ?? unattributed): void {
-    if (attribution.causes.length > 0) this.#attributions.set(key, mergeAttributions(this.#attributions.get(key), attribution))
+    if (attribution.causes.length > 0)
+      this.#attributions.set(key, mergeAttributions(this.#attributions.get(key), attribution))
     this.observer?.added(key)
     if (this.#processing.has(key)) this.#dirty.add(key)
     else this.#queued.add(key)

@@ -54,8 +54,13 @@ function formatMap(map: Readonly<Record<string, string>> | undefined): string {
     .join('\n')
 }
 
-/** Returns the limits for a container that sets none: the pod-level limits, or else the node's allocatable resources. */
-export const fallbackLimits = ({ spec }: Pod, { allocatable }: Pick<DownwardApiContext, 'allocatable'>): ResourceList => ({
+/**
+ * Returns the limits for a container that sets none: the pod-level limits, or else the node's allocatable resources.
+ */
+export const fallbackLimits = (
+  { spec }: Pod,
+  { allocatable }: Pick<DownwardApiContext, 'allocatable'>
+): ResourceList => ({
   ...allocatable,
   ...spec.resources?.limits
 })

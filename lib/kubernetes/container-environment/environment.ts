@@ -19,7 +19,10 @@ export type EnvironmentResult =
 class MissingValueError extends Error {}
 
 /** Returns the names of the ConfigMaps and Secrets that a container's environment refers to. */
-export function environmentSources(container: Container): { readonly configMaps: Set<string>; readonly secrets: Set<string> } {
+export function environmentSources(container: Container): {
+  readonly configMaps: Set<string>
+  readonly secrets: Set<string>
+} {
   const configMaps = new Set<string>()
   const secrets = new Set<string>()
   const add = (to: Set<string>, name: string | undefined): void => {
@@ -47,7 +50,10 @@ export function buildEnvironment(
     const env: Record<string, string> = { ...services, ...fromSources(container, sources) }
     for (const variable of container.env ?? []) {
       const { name, value, valueFrom } = variable
-      const found = valueFrom === undefined ? expandVariables(value ?? '', env) : variableValue(pod, container, variable, sources, facts)
+      const found =
+        valueFrom === undefined
+          ? expandVariables(value ?? '', env)
+          : variableValue(pod, container, variable, sources, facts)
       if (found !== undefined) setOwn(env, name, found)
     }
     return { ok: true, env }
@@ -61,19 +67,29 @@ function fromSources(container: Container, sources: EnvSourceLookup): Record<str
   const env: Record<string, string> = {}
   for (const { configMapRef, secretRef, prefix = '' } of container.envFrom ?? []) {
     const data =
-      configMapRef !== undefined ? configMapData(configMapRef, sources) : secretRef !== undefined ? secretData(secretRef, sources) : {}
+      configMapRef !== undefined
+        ? configMapData(configMapRef, sources)
+        : secretRef !== undefined
+          ? secretData(secretRef, sources)
+          : {}
     for (const [name, value] of Object.entries(data)) setOwn(env, prefix + name, value)
   }
   return env
 }
 
-function configMapData({ name = '', optional }: { name?: string; optional?: boolean }, sources: EnvSourceLookup): Record<string, string> {
+function configMapData(
+  { name = '', optional }: { name?: string; optional?: boolean },
+  sources: EnvSourceLookup
+): Record<string, string> {
   const found = sources.configMap(name)
   if (found === undefined && optional !== true) throw new MissingValueError(`configmap "${name}" not found`)
   return found?.data ?? {}
 }
 
-function secretData({ name = '', optional }: { name?: string; optional?: boolean }, sources: EnvSourceLookup): Record<string, string> {
+function secretData(
+  { name = '', optional }: { name?: string; optional?: boolean },
+  sources: EnvSourceLookup
+): Record<string, string> {
   const found = sources.secret(name)
   if (found === undefined && optional !== true) throw new MissingValueError(`secret "${name}" not found`)
   return Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, utf8(value)]))
@@ -96,11 +112,18 @@ function variableValue(
     const referenced = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(
       ({ name }) => name === resourceFieldRef.containerName
     )
-    const value = resourceValue(referenced ?? container, resourceFieldRef.resource, resourceFieldRef.divisor, fallbackLimits(pod, facts))
-    if (value === undefined) throw new MissingValueError(`unsupported container resource : ${resourceFieldRef.resource}`)
+    const value = resourceValue(
+      referenced ?? container,
+      resourceFieldRef.resource,
+      resourceFieldRef.divisor,
+      fallbackLimits(pod, facts)
+    )
+    if (value === undefined)
+      throw new MissingValueError(`unsupported container resource : ${resourceFieldRef.resource}`)
     return value
   }
-  if (configMapKeyRef !== undefined) return keyOf('ConfigMap', configMapKeyRef, configMapData(configMapKeyRef, sources), pod)
+  if (configMapKeyRef !== undefined)
+    return keyOf('ConfigMap', configMapKeyRef, configMapData(configMapKeyRef, sources), pod)
   if (secretKeyRef !== undefined) return keyOf('Secret', secretKeyRef, secretData(secretKeyRef, sources), pod)
   return sources.fileValues?.get(variable)
 }
@@ -113,10 +136,15 @@ function keyOf(
 ): string | undefined {
   const value = Object.hasOwn(data, reference.key) ? data[reference.key] : undefined
   if (value !== undefined || reference.optional === true) return value
-  throw new MissingValueError(`couldn't find key ${reference.key} in ${kind} ${pod.metadata.namespace}/${reference.name}`)
+  throw new MissingValueError(
+    `couldn't find key ${reference.key} in ${kind} ${pod.metadata.namespace}/${reference.name}`
+  )
 }
 
-/** Replaces `$(NAME)` with the variable's value, and `$$(NAME)` with the literal `$(NAME)`. Unknown variables are left unchanged. */
+/**
+ * Replaces `$(NAME)` with the variable's value, and `$$(NAME)` with the literal `$(NAME)`. Unknown variables are left
+ * unchanged.
+ */
 export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
   return text.replace(/\$\$|\$\(([^()]*)\)/g, (whole, name: string | undefined) => {
     if (name === undefined) return '$'
@@ -128,13 +156,23 @@ export function expandVariables(text: string, env: Readonly<Record<string, strin
  * Returns variables in the style of Docker links for the `kubernetes` Service and, if `enableLinks` is true, for the
  * Services in the pod's namespace. Services without a cluster IP or ports are skipped.
  */
-export function serviceVariables(services: Iterable<Service>, enableLinks: boolean, namespace: string): Record<string, string> {
+export function serviceVariables(
+  services: Iterable<Service>,
+  enableLinks: boolean,
+  namespace: string
+): Record<string, string> {
   const env: Record<string, string> = {}
   for (const service of services) {
     const { name = '', namespace: serviceNamespace } = service.metadata
     const isApiService = serviceNamespace === 'default' && name === 'kubernetes'
     const ip = service.spec?.clusterIP
-    if ((!isApiService && !(enableLinks && serviceNamespace === namespace)) || ip === undefined || ip === '' || ip === 'None') continue
+    if (
+      (!isApiService && !(enableLinks && serviceNamespace === namespace)) ||
+      ip === undefined ||
+      ip === '' ||
+      ip === 'None'
+    )
+      continue
     const prefix = name.toUpperCase().replaceAll('-', '_')
     const ports = service.spec?.ports ?? []
     const first = ports[0]

@@ -9,5 +9,11 @@ export {
   expandVariables,
   serviceVariables
 } from './environment.js'
-export { hookMs, isHookTimeKnown, listenAfterAnnotation, needsListener, unknownHookSeconds } from './modelled-program.js'
+export {
+  hookMs,
+  isHookTimeKnown,
+  listenAfterAnnotation,
+  needsListener,
+  unknownHookSeconds
+} from './modelled-program.js'
 export { isClusterFirst, resolvConf } from './resolv-conf.js'

@@ -16,4 +16,5 @@ export function hookMs({ sleep, exec }: LifecycleHandler): number {
 }
 
 /** Whether a liveness probe fails until its program listens. A command does only if it names the pod itself. */
-export const needsListener = ({ exec }: Probe): boolean => exec === undefined || /localhost|127\.0\.0\.1/.test(String(exec.command))
+export const needsListener = ({ exec }: Probe): boolean =>
+  exec === undefined || /localhost|127\.0\.0\.1/.test(String(exec.command))

@@ -16,7 +16,9 @@ export function resolvConf({ metadata, spec }: Pod, clusterDns: string, nodeDns 
   const { nameservers = [], searches = [], options = [] } = spec.dnsConfig ?? {}
   const clusterFirst = isClusterFirst(spec)
   const policyServers = spec.dnsPolicy === 'None' ? [] : [clusterFirst ? clusterDns : nodeDns]
-  const clusterSearches = clusterFirst ? [`${metadata.namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain] : []
+  const clusterSearches = clusterFirst
+    ? [`${metadata.namespace}.svc.${clusterDomain}`, `svc.${clusterDomain}`, clusterDomain]
+    : []
   const servers = unique([...policyServers, ...nameservers]).slice(0, nameserversMax)
   const domains = unique([...clusterSearches, ...searches]).slice(0, searchesMax)
   const optionsByName = new Map(clusterFirst ? [['ndots', '5']] : [])

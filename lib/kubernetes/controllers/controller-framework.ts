@@ -47,7 +47,8 @@ import type { ControllerOptions } from './options.js'
 import { ProblemTracker } from './report-blocked-controllers.js'
 
 export interface ControllerDefinition {
-  readonly name: string // The name of the controller's actor and the source of its events, such as `replicaset-controller`.
+  /** The name of the controller's actor and the source of its events, such as `replicaset-controller`. */
+  readonly name: string
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
   /** The controller is started when an object that matches one of these triggers appears. */
@@ -98,7 +99,10 @@ export interface StartTrigger {
   readonly initialListOnly?: true
 }
 
-/** `retry` requeues the key with backoff. `blockedBy` does the same, and gives a reason that may need a person to resolve it. */
+/**
+ * `retry` requeues the key with backoff. `blockedBy` does the same, and gives a reason that may need a person to
+ * resolve it.
+ */
 export type ReconcileResult = 'done' | 'retry' | { readonly blockedBy: string }
 
 /**
@@ -234,7 +238,11 @@ export class ControllerScope {
       if (filter(object)) queue.add(objectKey(object.metadata))
     }
     informer.addHandler({ add: enqueue, update: (_, object) => enqueue(object) })
-    return { store: informer.store, informer, requeue: (key, afterMs = 0, clock = 'cluster') => queue.addAfter(key, afterMs, clock) }
+    return {
+      store: informer.store,
+      informer,
+      requeue: (key, afterMs = 0, clock = 'cluster') => queue.addAfter(key, afterMs, clock)
+    }
   }
 
   get queues(): WorkQueue[] {
@@ -245,7 +253,10 @@ export class ControllerScope {
     return this.#requiredInformers.every(informer => informer.synced)
   }
 
-  /** Starts workers for the queued keys. Call it after every batch of messages, and when the time from `dueMs` is reached. */
+  /**
+   * Starts workers for the queued keys. Call it after every batch of messages, and when the time from `dueMs` is
+   * reached.
+   */
   settled(): void {
     // Keys that are due are queued even if no worker is free, so that `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
@@ -276,12 +287,18 @@ export class ControllerScope {
     return this.joins.all(flows)
   }
 
-  /** Runs a flow, and gives its writes this reason and these causes. Without `causes`, the changes that queued the key remain. */
+  /**
+   * Runs a flow, and gives its writes this reason and these causes. Without `causes`, the changes that queued the key
+   * remain.
+   */
   because<R>(why: Partial<Attribution>, flow: Flow<R>): Flow<R> {
     return because(this.ctx, why, flow)
   }
 
-  /** Queues a key for a run that only the passing of time causes, so that it does not inherit the causes of the current work. */
+  /**
+   * Queues a key for a run that only the passing of time causes, so that it does not inherit the causes of the current
+   * work.
+   */
   addPeriodic(queue: Pick<WorkQueue, 'addAfter'>, key: string, delayMs: number, clock: Clock): void {
     const outer = this.ctx.attribution
     this.ctx.attribution = unattributed
@@ -296,7 +313,8 @@ export class ControllerScope {
 
   #publishProblems(): void {
     const current = this.#problems.summaryAt(this.ctx.nowMs)
-    if (current.text !== this.#publishedProblem.text) this.ctx.show(current.text === '' ? {} : { problem: current.text })
+    if (current.text !== this.#publishedProblem.text)
+      this.ctx.show(current.text === '' ? {} : { problem: current.text })
     this.#publishedProblem = current
   }
 

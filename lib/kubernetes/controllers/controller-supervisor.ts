@@ -76,7 +76,8 @@ export class ControllerSupervisor {
   setHeld(addresses: readonly string[], spared: readonly string[]): void {
     const previouslyHeld = [...this.#desired].filter(definition => this.#held.includes(this.addressOf(definition)))
     this.#held = addresses
-    for (const address of addresses) if (this.#running.has(address) && !spared.includes(address)) this.#ctx.stopActor(address, 'killed')
+    for (const address of addresses)
+      if (this.#running.has(address) && !spared.includes(address)) this.#ctx.stopActor(address, 'killed')
     for (const definition of previouslyHeld) {
       this.#backOffsByName.delete(definition.name)
       this.start(definition)

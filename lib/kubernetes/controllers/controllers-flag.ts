@@ -7,7 +7,10 @@ export type ControllerSelection =
   | { readonly ok: true; readonly selected: readonly ControllerDefinition[] }
   | { readonly ok: false; readonly problem: string }
 
-export function select(definitions: readonly ControllerDefinition[], requested: readonly string[]): ControllerSelection {
+export function select(
+  definitions: readonly ControllerDefinition[],
+  requested: readonly string[]
+): ControllerSelection {
   const knownNames = new Set(definitions.map(({ name }) => normalizeName(name)))
   const unknown = requested.find(entry => entry !== '*' && !knownNames.has(normalizeName(entry.replace(/^-/, ''))))
   if (unknown !== undefined) {
@@ -15,7 +18,9 @@ export function select(definitions: readonly ControllerDefinition[], requested: 
     return { ok: false, problem: `no controller is called ${unknown}; there are ${names.join(', ')}` }
   }
   const isEnabled = ({ name }: ControllerDefinition): boolean => {
-    const explicit = requested.find(entry => entry !== '*' && normalizeName(entry.replace(/^-/, '')) === normalizeName(name))
+    const explicit = requested.find(
+      entry => entry !== '*' && normalizeName(entry.replace(/^-/, '')) === normalizeName(name)
+    )
     return explicit === undefined ? requested.includes('*') : !explicit.startsWith('-')
   }
   return { ok: true, selected: definitions.filter(isEnabled) }

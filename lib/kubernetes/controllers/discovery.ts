@@ -53,7 +53,10 @@ type GroupVersion = Pick<Resource, 'group' | 'version'>
 const groupTimeoutMs = 5_000
 
 /** Queries the groups for which `includesGroup` returns true. Subresources are omitted. */
-export function* discover(client: ApiClient, includesGroup: (group: string) => boolean = () => true): Flow<DiscoveryResult> {
+export function* discover(
+  client: ApiClient,
+  includesGroup: (group: string) => boolean = () => true
+): Flow<DiscoveryResult> {
   const resources = new Map<string, DiscoveredResource>()
   const failures: DiscoveryFailure[] = []
   const groupVersions: GroupVersion[] = [{ group: '', version: 'v1' }]
@@ -88,7 +91,14 @@ function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): 
   const topLevel = (list.value.resources ?? []).filter(({ name }) => !name.includes('/'))
   return {
     ok: true,
-    value: topLevel.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs }))
+    value: topLevel.map(({ name, kind, namespaced, verbs }) => ({
+      group,
+      version,
+      kind,
+      plural: name,
+      namespaced,
+      verbs
+    }))
   }
 }
 
@@ -111,7 +121,10 @@ const isSameResource = (resource: Resource, other: Resource): boolean =>
 
 /** Returns whether discovery shows that the resource was removed, or that its version, kind or scope changed. */
 export function isNoLongerServed(discovery: DiscoveryResult, resource: Resource): boolean {
-  return !isGroupIncomplete(discovery, resource.group) && !discovery.resources.some(candidate => isSameResource(candidate, resource))
+  return (
+    !isGroupIncomplete(discovery, resource.group) &&
+    !discovery.resources.some(candidate => isSameResource(candidate, resource))
+  )
 }
 
 /**
@@ -133,14 +146,17 @@ export class RestMapper {
       const apiVersion = apiVersionOf(resource)
       addToMultimap(served, apiVersion, resource)
     }
-    const retained = [...this.#served].filter(([, [first]]) => first !== undefined && isGroupIncomplete(discovery, first.group))
+    const retained = [...this.#served].filter(
+      ([, [first]]) => first !== undefined && isGroupIncomplete(discovery, first.group)
+    )
     this.#served = new Map([...retained, ...served])
   }
 
   /** Returns undefined if the kind is not served or the lookup failed. */
   *find(apiVersion: string, kind: string): Flow<Resource | undefined> {
     // Upstream's mapper also accepts the kind in lower case.
-    const matchesKind = (candidate: DiscoveredResource): boolean => candidate.kind === kind || candidate.kind.toLowerCase() === kind
+    const matchesKind = (candidate: DiscoveredResource): boolean =>
+      candidate.kind === kind || candidate.kind.toLowerCase() === kind
     const cached = this.#served.get(apiVersion)?.find(matchesKind)
     if (cached !== undefined) return cached
     const slash = apiVersion.indexOf('/')

@@ -22,7 +22,9 @@ export function findEnabledControllers(
   const gates = gatesOf(options?.gates)
   const isEnabled = ({ gate }: Pick<ControllerDefinition, 'gate'>): boolean => gate === undefined || gates.has(gate)
   const withEnabledInterests = (definition: ControllerDefinition): ControllerDefinition =>
-    definition.startTriggers.every(isEnabled) ? definition : { ...definition, startTriggers: definition.startTriggers.filter(isEnabled) }
+    definition.startTriggers.every(isEnabled)
+      ? definition
+      : { ...definition, startTriggers: definition.startTriggers.filter(isEnabled) }
   const all = selected.filter(isEnabled).map(withEnabledInterests)
   // A controller that has a start trigger behind a disabled gate is never started as a dependency.
   const fullyEnabled = all.filter(definition => selected.includes(definition))
@@ -30,6 +32,7 @@ export function findEnabledControllers(
   return {
     all,
     needsLease: ({ runsInEveryProcess }) => !(hasOwnNetwork && runsInEveryProcess === true),
-    dependenciesOf: ({ alsoStarts }) => alsoStarts.flatMap(name => fullyEnabled.find(definition => definition.name === name) ?? [])
+    dependenciesOf: ({ alsoStarts }) =>
+      alsoStarts.flatMap(name => fullyEnabled.find(definition => definition.name === name) ?? [])
   }
 }

@@ -94,7 +94,8 @@ export const controllers: readonly ControllerDefinition[] = [
 /** Returns the controllers that the `--controllers` flag selects. */
 export const selectControllers = (requested: readonly string[]): ControllerSelection => select(controllers, requested)
 
-export const findController = (name: string): ControllerDefinition | undefined => controllers.find(controller => controller.name === name)
+export const findController = (name: string): ControllerDefinition | undefined =>
+  controllers.find(controller => controller.name === name)
 
 export { type ControllerDefinition, ControllerScope, type ReconcileResult } from './controller-framework.js'
 export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'

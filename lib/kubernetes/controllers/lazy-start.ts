@@ -1,11 +1,18 @@
 // Determines which controllers are needed, using as few metadata watches as possible, so that unused controllers cost
 // nothing.
 //
-// The `onNeeded` callback is called once per controller, after an object that matches one of its triggers exists. A kind
-// is watched only while it can still trigger a controller that has not started.
+// The `onNeeded` callback is called once per controller, after an object that matches one of its triggers exists. A
+// kind is watched only while it can still trigger a controller that has not started.
 
 import type { Delay, Flow, FlowHandle } from '../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, groupResource, Informer, type Resource, resources } from '../client/index.js'
+import {
+  type ApiClient,
+  type ClientContext,
+  groupResource,
+  Informer,
+  type Resource,
+  resources
+} from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { ControllerDefinition, StartTrigger } from './controller-framework.js'
 import { discover, isCollectable, isNoLongerServed } from './discovery.js'
@@ -48,7 +55,8 @@ export class LazyControllerStarter {
 
   /** `isFailover` is true if another controller manager was leader before this one. */
   start(isFailover: boolean): void {
-    if (isFailover) for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#markNeeded(definition)
+    if (isFailover)
+      for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#markNeeded(definition)
     for (const definition of this.#definitions) {
       for (const trigger of definition.startTriggers) {
         if (trigger.resource !== 'discovered') this.#watch(trigger.resource, definition, trigger)
@@ -82,8 +90,10 @@ export class LazyControllerStarter {
   /** Stops the watches that are no longer needed. It must not be called from one of their handlers. */
   settled(): void {
     for (const [name, watch] of this.#watches) {
-      const isFinished = ({ initialListOnly: atStart }: StartTrigger): boolean => atStart === true && watch.informer.synced
-      if (watch.watchers.some(({ definition, trigger }) => !this.#triggered.has(definition) && !isFinished(trigger))) continue
+      const isFinished = ({ initialListOnly: atStart }: StartTrigger): boolean =>
+        atStart === true && watch.informer.synced
+      if (watch.watchers.some(({ definition, trigger }) => !this.#triggered.has(definition) && !isFinished(trigger)))
+        continue
       watch.informer.stop()
       this.#watches.delete(name)
     }
@@ -114,7 +124,11 @@ export class LazyControllerStarter {
     })
     if (resource.group !== crdGroup) return watch
     const rediscover = (): void => this.#rediscover()
-    informer.addHandler({ add: (_, initial) => (initial ? undefined : rediscover()), update: rediscover, delete: rediscover })
+    informer.addHandler({
+      add: (_, initial) => (initial ? undefined : rediscover()),
+      update: rediscover,
+      delete: rediscover
+    })
     return watch
   }
 
@@ -127,7 +141,13 @@ export class LazyControllerStarter {
     this.#discoveryState = 'outdated'
   }
 
-  #checkTrigger(definition: ControllerDefinition, trigger: StartTrigger, object: ApiObject, deleted: boolean, updated = false): void {
+  #checkTrigger(
+    definition: ControllerDefinition,
+    trigger: StartTrigger,
+    object: ApiObject,
+    deleted: boolean,
+    updated = false
+  ): void {
     if (this.#triggered.has(definition)) return
     const isTriggered = trigger.filter === undefined ? !deleted : trigger.filter(object, deleted, updated)
     if (!isTriggered) return
@@ -152,7 +172,10 @@ export class LazyControllerStarter {
   }
 
   get #isSynced(): boolean {
-    return this.#hasDiscovered && [...this.#watches.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
+    return (
+      this.#hasDiscovered &&
+      [...this.#watches.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
+    )
   }
 
   *#objects(): Generator<ApiObject> {
@@ -164,25 +187,33 @@ export class LazyControllerStarter {
    * when nodes exist and the watched objects stop changing, or after `settleWaitMsMax`.
    */
   *#discoverAfterStartup(): Flow<void> {
-    const currentRevisions = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
+    const currentRevisions = (): string =>
+      [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
     for (let waitedMs = 0; waitedMs < settleWaitMsMax; waitedMs += settleMs) {
       const before = currentRevisions()
       yield { step: 'sleep', clock: 'real', delayMs: settleMs }
-      if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && currentRevisions() === before) break
+      if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && currentRevisions() === before)
+        break
     }
     yield* this.#discover(0)
   }
 
   *#discover(delayMs: number): Flow<void> {
     const discoveryTriggers = this.#definitions.flatMap(definition =>
-      definition.startTriggers.filter(({ resource }) => resource === 'discovered').map(trigger => ({ definition, interest: trigger }))
+      definition.startTriggers
+        .filter(({ resource }) => resource === 'discovered')
+        .map(trigger => ({ definition, interest: trigger }))
     )
     yield { step: 'sleep', clock: 'real', delayMs }
     while (discoveryTriggers.some(({ definition }) => !this.#triggered.has(definition))) {
       this.#discoveryState = 'running'
       const discovery = yield* discover(this.#client)
       for (const [name, { informer, watchers }] of this.#watches) {
-        if (!watchers.every(({ trigger }) => trigger.resource === 'discovered') || !isNoLongerServed(discovery, informer.resource)) continue
+        if (
+          !watchers.every(({ trigger }) => trigger.resource === 'discovered') ||
+          !isNoLongerServed(discovery, informer.resource)
+        )
+          continue
         informer.stop()
         this.#watches.delete(name)
       }

@@ -1,7 +1,7 @@
 // Ties the controllers to the controller manager's leader election, and publishes the manager's status.
 //
-// While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). Like upstream's process,
-// the manager stops if it loses the Lease, and its supervisor restarts it.
+// While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). Like upstream's
+// process, the manager stops if it loses the Lease, and its supervisor restarts it.
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
 import { ApiClient, type ApiRef, type ElectionTiming, LeaderElector } from '../client/index.js'
@@ -36,8 +36,17 @@ export class LeaderElectedControllers {
   /** The identity of the leader, if the leader runs in another kabuki process. */
   #remoteLeader: string | undefined
 
-  constructor(ctx: Context<unknown>, config: ControllerManagerConfig, selection: ControllerSelection, spawn: SpawnController) {
-    const client = new ApiClient(ctx, { apiservers: config.apiservers, fieldManager: 'kube-controller-manager', keepsConnection: true })
+  constructor(
+    ctx: Context<unknown>,
+    config: ControllerManagerConfig,
+    selection: ControllerSelection,
+    spawn: SpawnController
+  ) {
+    const client = new ApiClient(ctx, {
+      apiservers: config.apiservers,
+      fieldManager: 'kube-controller-manager',
+      keepsConnection: true
+    })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx
     this.#selection = selection
@@ -85,7 +94,8 @@ export class LeaderElectedControllers {
     if (!this.#selection.ok) return this.#ctx.show({ leader: false, fatal: true, problem: this.#selection.problem })
     this.#ctx.show({ leader: false })
     this.#elector.start()
-    for (const definition of this.#enabled.all) if (!this.#enabled.needsLease(definition)) this.#supervisor.start(definition)
+    for (const definition of this.#enabled.all)
+      if (!this.#enabled.needsLease(definition)) this.#supervisor.start(definition)
   }
 
   stop(reason: string): void {

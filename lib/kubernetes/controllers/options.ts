@@ -21,7 +21,8 @@ export interface ControllerOptions {
   readonly nodeRangesMax: number // The maximum number of node CIDRs, which follows from the size of --cluster-cidr.
   /** The IP families of --cluster-cidr, if --allocate-node-cidrs is set. If the list is empty, nodes get no CIDRs. */
   readonly nodeRangeFamilies: readonly IpFamily[]
-  readonly nodeEvictionPerSecond: number // The number of nodes per second and zone whose pods may be evicted (--node-eviction-rate).
+  /** The number of nodes per second and zone whose pods may be evicted (--node-eviction-rate). */
+  readonly nodeEvictionPerSecond: number
   readonly secondaryNodeEvictionPerSecond: number // The eviction rate in a large zone that is partly down.
   readonly largeClusterNodes: number // Corresponds to --large-cluster-size-threshold.
   readonly unhealthyZoneFraction: number // Corresponds to --unhealthy-zone-threshold.
@@ -39,11 +40,17 @@ export interface ControllerOptions {
   readonly isShared?: boolean
   /** The network fabric. It is absent if containers are simulated. */
   readonly fabric?: Ref<ControllerNetworkProtocol>
-  /** Whether external machines can join. A node that does not have one of kabuki's node names is then treated as a real node. */
+  /**
+   * Whether external machines can join. A node that does not have one of kabuki's node names is then treated as a real
+   * node.
+   */
   readonly isAdvertised?: boolean
   /** The zone of each machine, if the cluster has a cloud provider. */
   readonly cloud?: { readonly zones: Readonly<Record<string, string>> }
-  /** Address prefixes for load balancers, one per IP family: `127.9.255`, `fd00:10:244:ff::`. If empty, there are no load balancers. */
+  /**
+   * Address prefixes for load balancers, one per IP family: `127.9.255`, `fd00:10:244:ff::`. If empty, there are no
+   * load balancers.
+   */
   readonly balancerPrefixes: readonly string[]
 }
 

@@ -19,4 +19,5 @@ export const objectOf = (resource: Resource, metadata: Pick<ObjectMeta, 'namespa
 })
 
 /** Drops the generated name from a rejection, so that every attempt gives the same text. */
-export const withoutRejectedName = (message: string): string => message.replace(/^\S+ "[^"]*" is (?:forbidden|invalid): /, '')
+export const withoutRejectedName = (message: string): string =>
+  message.replace(/^\S+ "[^"]*" is (?:forbidden|invalid): /, '')

@@ -31,7 +31,10 @@ export class ProblemTracker {
     else this.#blocked.set(key, { text, sinceMs: this.#blocked.get(key)?.sinceMs ?? nowMs })
   }
 
-  /** Returns the text to report ('' if there is no problem), and the time at which the next problem becomes old enough to report. */
+  /**
+   * Returns the text to report ('' if there is no problem), and the time at which the next problem becomes old enough
+   * to report.
+   */
   summaryAt(nowMs: number): { readonly text: string; readonly dueMs: number } {
     const problems = [...this.#blocked.values()]
     for (const [{ resource, synced, failure }, startedMs] of this.#informers) {
@@ -41,7 +44,8 @@ export class ProblemTracker {
     }
     const [first, ...others] = problems.filter(({ sinceMs }) => sinceMs + reportAfterMs <= nowMs)
     const dueMs = problems.reduce(
-      (soonest, { sinceMs }) => (sinceMs + reportAfterMs > nowMs ? Math.min(soonest, sinceMs + reportAfterMs) : soonest),
+      (soonest, { sinceMs }) =>
+        sinceMs + reportAfterMs > nowMs ? Math.min(soonest, sinceMs + reportAfterMs) : soonest,
       Number.POSITIVE_INFINITY
     )
     const more = others.length === 0 ? '' : ` (and ${others.length} more)`

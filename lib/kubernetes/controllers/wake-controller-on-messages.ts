@@ -1,4 +1,5 @@
-// The actor handlers that drive a `ControllerScope`. They wake the scope after each batch of messages, and when delayed work is due.
+// The actor handlers that drive a `ControllerScope`. They wake the scope after each batch of messages, and when delayed
+// work is due.
 
 import type { Actor, Clock, Context, JoinProtocol } from '../../runtime/actor/index.js'
 import type { ControllerScope } from './controller-framework.js'

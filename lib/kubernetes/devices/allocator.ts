@@ -37,7 +37,9 @@ export interface AllocationInput extends DevicesInUse {
  * One allocation per claim, in order, or undefined if the claims cannot be satisfied. An error means that the search
  * could not be carried out.
  */
-export type AllocationOutcome = { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly error: string }
+export type AllocationOutcome =
+  | { readonly allocations: readonly DeviceAllocation[] | undefined }
+  | { readonly error: string }
 
 const stepsMax = 100_000
 const devicesMax = 32 // The maximum number of devices per claim.
@@ -121,7 +123,9 @@ class Allocator {
       const nodeSelector = nodeSelectorOf(assignments, this.#input.nodeName)
       return {
         devices: {
-          results: assignments.map((assignment, position) => resultOf(assignment, shareIdOf(claim, position), this.#gates)),
+          results: assignments.map((assignment, position) =>
+            resultOf(assignment, shareIdOf(claim, position), this.#gates)
+          ),
           ...(config.length > 0 && { config })
         },
         ...(nodeSelector !== undefined && { nodeSelector })
@@ -129,7 +133,10 @@ class Allocator {
     })
   }
 
-  #alternativesOf({ name = '', exactly, firstAvailable = [] }: DeviceRequest, claim: number): readonly RequestAlternative[] {
+  #alternativesOf(
+    { name = '', exactly, firstAvailable = [] }: DeviceRequest,
+    claim: number
+  ): readonly RequestAlternative[] {
     if (exactly !== undefined) return [this.#resolveAlternative(name, exactly, claim)]
     return firstAvailable.map(subRequest => this.#resolveAlternative(`${name}/${subRequest.name}`, subRequest, claim))
   }
@@ -137,9 +144,12 @@ class Allocator {
   #resolveAlternative(name: string, request: ExactRequest, claimIndex: number): RequestAlternative {
     const key = keyOf(this.#input.claims[claimIndex] as ResourceClaim)
     const deviceClass = this.#input.classes.get(request.deviceClassName ?? '')
-    if (deviceClass === undefined) throw new AllocationError(`request ${name}: device class ${request.deviceClassName} does not exist`)
+    if (deviceClass === undefined)
+      throw new AllocationError(`request ${name}: device class ${request.deviceClassName} does not exist`)
     if (request.capacity !== undefined && !this.#gates.has('DRAConsumableCapacity'))
-      throw new AllocationError(`claim ${key}, request ${name}: has capacity requests, but the DRAConsumableCapacity feature is disabled`)
+      throw new AllocationError(
+        `claim ${key}, request ${name}: has capacity requests, but the DRAConsumableCapacity feature is disabled`
+      )
     const base = { claimIndex, name, request, class: deviceClass }
     if (request.allocationMode !== 'All') return { ...base, count: request.count ?? 1, requiredDevices: undefined }
     for (const { name: pool, isIncomplete, error } of this.#input.pools) {
@@ -160,8 +170,19 @@ class Allocator {
     const { device } = poolDevice
     if (device.bindingConditions?.length && !this.#gates.has('DRADeviceBindingConditions')) return false
     if (device.consumesCounters?.length && !this.#gates.has('DRAPartitionableDevices')) return false
-    if (!matchesRequest(poolDevice, deviceClass, request, keyOf(this.#input.claims[claimIndex] as ResourceClaim), this.#gates)) return false
-    return (request.capacity === undefined && !this.#isShared(poolDevice)) || consumptionOf(device, request) !== undefined
+    if (
+      !matchesRequest(
+        poolDevice,
+        deviceClass,
+        request,
+        keyOf(this.#input.claims[claimIndex] as ResourceClaim),
+        this.#gates
+      )
+    )
+      return false
+    return (
+      (request.capacity === undefined && !this.#isShared(poolDevice)) || consumptionOf(device, request) !== undefined
+    )
   }
 
   #isShared({ device }: PoolDevice): boolean {
@@ -171,7 +192,9 @@ class Allocator {
   #isTainted({ driver, pool, device }: PoolDevice, { tolerations }: ExactRequest): boolean {
     if (!this.#gates.has('DRADeviceTaints')) return false
     const rules = (this.#input.rules ?? []).filter(rule => ruleSelects(rule, driver, pool, device.name))
-    return [...(device.taints ?? []), ...rules.map(({ spec }) => spec.taint)].some(taint => preventsAllocation(taint, tolerations))
+    return [...(device.taints ?? []), ...rules.map(({ spec }) => spec.taint)].some(taint =>
+      preventsAllocation(taint, tolerations)
+    )
   }
 
   /**
@@ -230,8 +253,11 @@ class Allocator {
     const { taken, shares } = this.#input
     const holdsExclusively = (assignments: readonly DeviceAssignment[]): boolean =>
       assignments.some(({ poolDevice, share }) => poolDevice.id === id && share === undefined)
-    if (request.adminAccess === true) return holdsExclusively(this.#assignments[claimIndex] as readonly DeviceAssignment[])
-    return taken.has(id) || this.#assignments.some(holdsExclusively) || (shares?.has(id) === true && !this.#isShared(device))
+    if (request.adminAccess === true)
+      return holdsExclusively(this.#assignments[claimIndex] as readonly DeviceAssignment[])
+    return (
+      taken.has(id) || this.#assignments.some(holdsExclusively) || (shares?.has(id) === true && !this.#isShared(device))
+    )
   }
 
   #constraintsOf({ claimIndex, name }: RequestAlternative): readonly Constraint[] {
@@ -251,7 +277,9 @@ class Allocator {
     const isSatisfied = constraints.every(
       ({ values: assignedValues, isDistinct }, i) =>
         values[i] !== undefined &&
-        (isDistinct ? assignedValues : assignedValues.slice(0, 1)).every(value => semanticEqual(value, values[i]) !== isDistinct)
+        (isDistinct ? assignedValues : assignedValues.slice(0, 1)).every(
+          value => semanticEqual(value, values[i]) !== isDistinct
+        )
     )
     if (isSatisfied) for (const [i, constraint] of constraints.entries()) constraint.values.push(values[i])
     return isSatisfied
@@ -280,7 +308,8 @@ const resultOf = (
   pool,
   ...(device.name !== undefined && { device: device.name }),
   ...(alternative.request.adminAccess === true && { adminAccess: true }),
-  ...(alternative.request.tolerations && gates.has('DRARevisedStrategies') && { tolerations: alternative.request.tolerations }),
+  ...(alternative.request.tolerations &&
+    gates.has('DRARevisedStrategies') && { tolerations: alternative.request.tolerations }),
   ...(device.bindingConditions && { bindingConditions: device.bindingConditions }),
   ...(device.bindingFailureConditions && { bindingFailureConditions: device.bindingFailureConditions }),
   ...(share && { shareID }),

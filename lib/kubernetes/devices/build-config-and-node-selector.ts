@@ -10,10 +10,15 @@ type NodeSelector = NonNullable<DeviceAllocation['nodeSelector']>
  * Returns the configuration from each device class, once for all requests of that class, followed by the configuration
  * from the claim.
  */
-export function configurationOf({ spec }: ResourceClaim, assignments: readonly DeviceAssignment[], isCompact: boolean): Configuration[] {
+export function configurationOf(
+  { spec }: ResourceClaim,
+  assignments: readonly DeviceAssignment[],
+  isCompact: boolean
+): Configuration[] {
   const alternatives = [...new Set(assignments.map(assignment => assignment.alternative))]
   const byClass = new Map<DeviceClass, string[]>()
-  for (const alternative of alternatives) byClass.set(alternative.class, [...(byClass.get(alternative.class) ?? []), alternative.name])
+  for (const alternative of alternatives)
+    byClass.set(alternative.class, [...(byClass.get(alternative.class) ?? []), alternative.name])
   const classConfigs = [...byClass].flatMap(([{ spec: classSpec }, requests]) =>
     (classSpec.config ?? []).map(config => ({ ...config, requests, source: 'FromClass' }))
   )
@@ -21,7 +26,8 @@ export function configurationOf({ spec }: ResourceClaim, assignments: readonly D
     requests.includes(name) || requests.includes(parentRequestName(name))
   const claimConfigs = (spec.devices?.config ?? []).flatMap(config => {
     const { requests = [] } = config
-    const times = requests.length === 0 ? 1 : alternatives.filter(alternative => appliesTo(requests, alternative)).length
+    const times =
+      requests.length === 0 ? 1 : alternatives.filter(alternative => appliesTo(requests, alternative)).length
     return Array.from({ length: isCompact ? Math.min(1, times) : times }, () => ({ ...config, source: 'FromClaim' }))
   })
   return [...classConfigs, ...claimConfigs].map(config => {
@@ -50,6 +56,8 @@ export function nodeSelectorOf(assignments: readonly DeviceAssignment[], chosenN
   const matchExpressions = unique(terms.flatMap(term => term.matchExpressions ?? []))
   if (matchFields.length + matchExpressions.length === 0) return undefined
   return {
-    nodeSelectorTerms: [{ ...(matchExpressions.length > 0 && { matchExpressions }), ...(matchFields.length > 0 && { matchFields }) }]
+    nodeSelectorTerms: [
+      { ...(matchExpressions.length > 0 && { matchExpressions }), ...(matchFields.length > 0 && { matchFields }) }
+    ]
   }
 }

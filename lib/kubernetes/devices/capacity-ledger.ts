@@ -23,7 +23,9 @@ const nanoOf = (amount = '0'): bigint => quantity(amount).nano
 
 const countersOf = ({ driver, pool, device }: PoolDevice): LedgerEntries =>
   (device.consumesCounters ?? []).flatMap(({ counterSet, counters = {} }) =>
-    Object.entries(counters).map(([name, { value }]) => [`${driver}/${pool} ${counterSet} ${name}`, nanoOf(value)] as const)
+    Object.entries(counters).map(
+      ([name, { value }]) => [`${driver}/${pool} ${counterSet} ${name}`, nanoOf(value)] as const
+    )
   )
 
 const capacityOf = (id: string, amounts: CapacityAmounts = {}): LedgerEntries =>
@@ -36,19 +38,24 @@ export class CapacityLedger {
   constructor(pools: readonly DevicePool[], { taken, shares }: DevicesInUse) {
     for (const { name: pool, counterSets, allDevices } of pools) {
       for (const [set, counters] of counterSets)
-        for (const [name, { value }] of Object.entries(counters)) this.#remaining.set(`${pool} ${set} ${name}`, nanoOf(value))
+        for (const [name, { value }] of Object.entries(counters))
+          this.#remaining.set(`${pool} ${set} ${name}`, nanoOf(value))
       for (const poolDevice of allDevices) {
         const { id, device } = poolDevice
         if (taken.has(id) || shares?.has(id)) this.#adjust(countersOf(poolDevice), -1n)
         if (device.allowMultipleAllocations !== true) continue
-        for (const [name, { value }] of Object.entries(device.capacity ?? {})) this.#remaining.set(`${id} ${name}`, nanoOf(value))
+        for (const [name, { value }] of Object.entries(device.capacity ?? {}))
+          this.#remaining.set(`${id} ${name}`, nanoOf(value))
         for (const share of shares?.get(id) ?? []) this.#adjust(capacityOf(id, share), -1n)
         if (shares?.has(id)) this.#shared.add(id)
       }
     }
   }
 
-  /** Reserves the device, or a share of it. Returns a function that undoes the reservation, or undefined if not enough remains. */
+  /**
+   * Reserves the device, or a share of it. Returns a function that undoes the reservation, or undefined if not enough
+   * remains.
+   */
   take(device: PoolDevice, share: CapacityAmounts | undefined): (() => void) | undefined {
     const isFirst = !this.#shared.has(device.id)
     const entries = [...(isFirst ? countersOf(device) : []), ...capacityOf(device.id, share)]
@@ -62,18 +69,23 @@ export class CapacityLedger {
   }
 
   #adjust(entries: LedgerEntries, sign: bigint): void {
-    for (const [account, nano] of entries) this.#remaining.set(account, (this.#remaining.get(account) ?? 0n) + sign * nano)
+    for (const [account, nano] of entries)
+      this.#remaining.set(account, (this.#remaining.get(account) ?? 0n) + sign * nano)
   }
 }
 
-/** Returns how much of each capacity of a device the request consumes, or undefined if even an unused device could not satisfy it. */
+/**
+ * Returns how much of each capacity of a device the request consumes, or undefined if even an unused device could not
+ * satisfy it.
+ */
 export function consumptionOf({ capacity = {} }: Device, request: ExactRequest): CapacityAmounts | undefined {
   const requests = request.capacity?.requests ?? {}
   if (Object.keys(requests).some(name => !Object.hasOwn(capacity, name))) return undefined
   const amounts: [string, string][] = []
   for (const [name, { value = '0', requestPolicy = {} }] of Object.entries(capacity)) {
     const requested = getOwn(requests, name)
-    const amount = requested === undefined ? (requestPolicy.default ?? value) : roundUpToPolicy(requested, requestPolicy)
+    const amount =
+      requested === undefined ? (requestPolicy.default ?? value) : roundUpToPolicy(requested, requestPolicy)
     if (amount === undefined || nanoOf(amount) < 0n || nanoOf(amount) > nanoOf(value)) return undefined
     amounts.push([name, amount])
   }
@@ -83,7 +95,10 @@ export function consumptionOf({ capacity = {} }: Device, request: ExactRequest):
 const nanosPerUnit = 1_000_000_000n
 const roundUpToMultiple = (nano: bigint, step: bigint): bigint => ((nano + step - 1n) / step) * step
 
-function roundUpToPolicy(requested: string, { validValues = [], validRange: { min, max, step } = {} }: RequestPolicy): string | undefined {
+function roundUpToPolicy(
+  requested: string,
+  { validValues = [], validRange: { min, max, step } = {} }: RequestPolicy
+): string | undefined {
   if (validValues.length > 0) return validValues.find(value => nanoOf(value) >= nanoOf(requested))
   if (min === undefined) return requested
   if (nanoOf(requested) < nanoOf(min)) return min

@@ -14,7 +14,9 @@ const extendedResourcesClaimName = '<extended-resources>' // No claim in a spec 
 /** Returns the claims in the pod's spec, plus the claim that the scheduler created for its extended resources. */
 export function podClaimsOf({ spec: { resourceClaims = [] }, status }: Pod): readonly PodClaim[] {
   const resourceClaimName = status?.extendedResourceClaimStatus?.resourceClaimName
-  return resourceClaimName === undefined ? resourceClaims : [...resourceClaims, { name: extendedResourcesClaimName, resourceClaimName }]
+  return resourceClaimName === undefined
+    ? resourceClaims
+    : [...resourceClaims, { name: extendedResourcesClaimName, resourceClaimName }]
 }
 
 /** Returns the claims from `podClaimsOf` that a container uses. */
@@ -22,8 +24,12 @@ export function containerClaimsOf(
   { status }: Pod,
   { name, resources }: Container
 ): readonly { name: string; request?: string | undefined }[] {
-  const mappings = status?.extendedResourceClaimStatus?.requestMappings?.filter(({ containerName }) => containerName === name) ?? []
-  return [...(resources?.claims ?? []), ...mappings.map(({ requestName }) => ({ name: extendedResourcesClaimName, request: requestName }))]
+  const mappings =
+    status?.extendedResourceClaimStatus?.requestMappings?.filter(({ containerName }) => containerName === name) ?? []
+  return [
+    ...(resources?.claims ?? []),
+    ...mappings.map(({ requestName }) => ({ name: extendedResourcesClaimName, request: requestName }))
+  ]
 }
 
 /** Returns whether the pod gets the extended resource through a claim rather than from its node. */
@@ -48,4 +54,5 @@ export const isReservedFor = ({ metadata }: Pod, { status }: ResourceClaim): boo
   status?.reservedFor?.some(({ uid }) => uid === metadata.uid) === true
 
 /** Returns whether the claim was created for this pod, and not for another pod with the same name. */
-export const isCreatedFor = ({ metadata }: Pod, claim: ResourceClaim): boolean => controllerOf(claim)?.uid === metadata.uid
+export const isCreatedFor = ({ metadata }: Pod, claim: ResourceClaim): boolean =>
+  controllerOf(claim)?.uid === metadata.uid

@@ -72,12 +72,14 @@ export class DevicePools {
   within(node: DeviceNode, gates = defaultGates): readonly DevicePool[] {
     const isAccessible = ({ allNodes, nodeName, nodeSelector }: DeviceNodeSelection): boolean =>
       allNodes === true || nodeName === node.name || (nodeSelector !== undefined && node.isSelected(nodeSelector))
-    const isPerDevice = ({ spec }: ResourceSlice): boolean => spec.perDeviceNodeSelection === true && gates.has('DRAPartitionableDevices')
+    const isPerDevice = ({ spec }: ResourceSlice): boolean =>
+      spec.perDeviceNodeSelection === true && gates.has('DRAPartitionableDevices')
     const shared = [...this.#multiNodeSlices].filter(slice =>
       isPerDevice(slice) ? slice.spec.devices?.some(isAccessible) : isAccessible(slice.spec)
     )
     const accessibleByPool = new Map<string, ResourceSlice[]>()
-    for (const slice of [...(this.#slicesByNode.get(node.name) ?? []), ...shared]) addToMultimap(accessibleByPool, poolNameOf(slice), slice)
+    for (const slice of [...(this.#slicesByNode.get(node.name) ?? []), ...shared])
+      addToMultimap(accessibleByPool, poolNameOf(slice), slice)
     const pools = [...accessibleByPool].flatMap(([name, slices]): DevicePool[] => {
       const nodeSlices = newestOf(slices)
       const allSlices = isComplete(nodeSlices) || !gates.has('DRACompletePools') ? nodeSlices : this.#newest(name)
@@ -86,7 +88,12 @@ export class DevicePools {
       const isIncomplete = !isComplete(allSlices)
       const pool = isIncomplete && gates.has('DRACompletePools') ? buildPool([], []) : buildPool(nodeSlices, allSlices)
       return [
-        { ...pool, name, isIncomplete, devices: pool.devices.filter(({ slice, device }) => !isPerDevice(slice) || isAccessible(device)) }
+        {
+          ...pool,
+          name,
+          isIncomplete,
+          devices: pool.devices.filter(({ slice, device }) => !isPerDevice(slice) || isAccessible(device))
+        }
       ]
     })
     const bindingConditionRank = ({ devices }: DevicePool): number =>
@@ -97,20 +104,32 @@ export class DevicePools {
 
 const poolNameOf = ({ spec }: ResourceSlice): string => `${spec.driver}/${spec.pool?.name}`
 const generationOf = ({ spec }: ResourceSlice): number => spec.pool?.generation ?? 0
-const isComplete = (slices: readonly ResourceSlice[]): boolean => slices.length === slices[0]?.spec.pool?.resourceSliceCount
+const isComplete = (slices: readonly ResourceSlice[]): boolean =>
+  slices.length === slices[0]?.spec.pool?.resourceSliceCount
 
 function newestOf(slices: readonly ResourceSlice[]): ResourceSlice[] {
   const newest = slices.reduce((max, slice) => Math.max(max, generationOf(slice)), 0)
-  return slices.filter(slice => generationOf(slice) === newest).sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
+  return slices
+    .filter(slice => generationOf(slice) === newest)
+    .sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
 }
 
 const devicesIn = (slices: readonly ResourceSlice[]): PoolDevice[] =>
   slices.flatMap(slice => {
     const { driver = '', pool, devices = [] } = slice.spec
-    return devices.map(device => ({ id: `${poolNameOf(slice)}/${device.name}`, driver, pool: pool?.name ?? '', device, slice }))
+    return devices.map(device => ({
+      id: `${poolNameOf(slice)}/${device.name}`,
+      driver,
+      pool: pool?.name ?? '',
+      device,
+      slice
+    }))
   })
 
-function buildPool(nodeSlices: readonly ResourceSlice[], allSlices: readonly ResourceSlice[]): Omit<DevicePool, 'name' | 'isIncomplete'> {
+function buildPool(
+  nodeSlices: readonly ResourceSlice[],
+  allSlices: readonly ResourceSlice[]
+): Omit<DevicePool, 'name' | 'isIncomplete'> {
   const devices = devicesIn(nodeSlices)
   const allDevices = nodeSlices === allSlices ? devices : devicesIn(allSlices)
   const sets = allSlices.flatMap(({ spec }) => spec.sharedCounters ?? [])
@@ -121,7 +140,8 @@ function buildPool(nodeSlices: readonly ResourceSlice[], allSlices: readonly Res
     )
   const seen = new Set<string>()
   const duplicate = devices.find(({ id }) => seen.size === seen.add(id).size)
-  const counterError = counterSets.size < sets.length || allDevices.some(lacksCounter) ? 'duplicate or missing counters' : undefined
+  const counterError =
+    counterSets.size < sets.length || allDevices.some(lacksCounter) ? 'duplicate or missing counters' : undefined
   return {
     devices,
     allDevices,

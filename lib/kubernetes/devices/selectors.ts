@@ -8,7 +8,8 @@ import { AllocationError } from './allocation-error.js'
 import type { PoolDevice } from './pools.js'
 
 const cacheEntriesMax = 1000 // A cache is cleared when it reaches this size.
-const keyHint = '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields'
+const keyHint =
+  '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields'
 
 const selectorCache = new Map<string, CompiledDeviceSelector | string>()
 const resultCache = new WeakMap<Device, Map<string, boolean | string>>()
@@ -22,7 +23,8 @@ export function matchesRequest(
   gates: Gates
 ): boolean {
   return (
-    isSelected(device, spec.selectors, `class ${metadata.name}`, gates) && isSelected(device, request.selectors, `claim ${claim}`, gates)
+    isSelected(device, spec.selectors, `class ${metadata.name}`, gates) &&
+    isSelected(device, request.selectors, `claim ${claim}`, gates)
   )
 }
 
@@ -30,12 +32,19 @@ export function matchesRequest(
 export const isOfClass = ({ device, driver }: PoolDevice, { spec: { selectors = [] } }: DeviceClass): boolean =>
   selectors.every(({ cel }) => evaluateSelector(device, driver, cel?.expression ?? '') === true)
 
-function isSelected({ id, device, driver }: PoolDevice, selectors: ExactRequest['selectors'] = [], source: string, gates: Gates): boolean {
+function isSelected(
+  { id, device, driver }: PoolDevice,
+  selectors: ExactRequest['selectors'] = [],
+  source: string,
+  gates: Gates
+): boolean {
   return selectors.every(({ cel }, index) => {
     const result = evaluateSelector(device, driver, cel?.expression ?? '')
     if (typeof result !== 'string') return result
     if (!gates.has('DRASelectorHints')) throw new AllocationError(`${source}: selector #${index}: ${result}`)
-    throw new AllocationError(`${source}: selector #${index} on device ${id}: ${result}${result.includes('no such key:') ? keyHint : ''}`)
+    throw new AllocationError(
+      `${source}: selector #${index} on device ${id}: ${result}${result.includes('no such key:') ? keyHint : ''}`
+    )
   })
 }
 

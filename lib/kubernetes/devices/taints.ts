@@ -18,10 +18,13 @@ export function ruleSelects(
 }
 
 const tolerates = ({ effect, key, operator, value = '' }: DeviceToleration, taint: DeviceTaint): boolean =>
-  (!effect || effect === taint.effect) && (!key || key === taint.key) && (operator === 'Exists' || value === (taint.value ?? ''))
+  (!effect || effect === taint.effect) &&
+  (!key || key === taint.key) &&
+  (operator === 'Exists' || value === (taint.value ?? ''))
 
 export const preventsAllocation = (taint: DeviceTaint, tolerations: readonly DeviceToleration[] = []): boolean =>
-  (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !tolerations.some(toleration => tolerates(toleration, taint))
+  (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') &&
+  !tolerations.some(toleration => tolerates(toleration, taint))
 
 /**
  * Returns when the pods that use the device must be evicted, or Infinity for never. As in upstream, only a toleration

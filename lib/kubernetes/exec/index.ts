@@ -3,7 +3,10 @@
 
 import { isMap } from '../object/index.js'
 
-/** A canned result that a command in a pod returns instead of running. With no fields, every command succeeds and prints nothing. */
+/**
+ * A canned result that a command in a pod returns instead of running. With no fields, every command succeeds and prints
+ * nothing.
+ */
 export interface ExecAnswer {
   /** Matches command lines that contain this text, with arguments joined by spaces. Default: every command. */
   readonly command?: string
@@ -39,14 +42,20 @@ export function validateExecAnswers(value: unknown): readonly ExecAnswer[] {
 
 function validateField([name, value]: [string, unknown]): string | undefined {
   if (value === undefined) return undefined
-  if (textFields.includes(name)) return typeof value === 'string' ? undefined : `${name} must be a string: put it in quotes`
-  if (name !== 'exitCode') return `unknown field ${JSON.stringify(name)}: the fields are ${textFields.join(', ')} and exitCode`
+  if (textFields.includes(name))
+    return typeof value === 'string' ? undefined : `${name} must be a string: put it in quotes`
+  if (name !== 'exitCode')
+    return `unknown field ${JSON.stringify(name)}: the fields are ${textFields.join(', ')} and exitCode`
   const isCode = typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= exitCodeMax
   return isCode ? undefined : `exitCode must be a whole number from 0 to ${exitCodeMax}`
 }
 
 /** Returns the first canned result that matches the command and the container. */
-export function findExecAnswer(answers: readonly ExecAnswer[], argv: readonly string[], container: string): ExecAnswer | undefined {
+export function findExecAnswer(
+  answers: readonly ExecAnswer[],
+  argv: readonly string[],
+  container: string
+): ExecAnswer | undefined {
   const line = argv.join(' ')
   return answers.find(answer => line.includes(answer.command ?? '') && (answer.container ?? container) === container)
 }

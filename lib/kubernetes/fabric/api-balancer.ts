@@ -8,7 +8,10 @@ import { rotate, UnresponsivePeers } from './round-robin-over-responsive-servers
 import { peerFailuresMax, peerTimeoutMs } from './timeouts-and-failure-limits.js'
 
 interface ApiBackend {
-  /** The server replies to `reach` once its cache has caught up with the given revision, so revision 0 serves as a health check. */
+  /**
+   * The server replies to `reach` once its cache has caught up with the given revision, so revision 0 serves as a
+   * health check.
+   */
   readonly actor: Ref<{ reach(target: { readonly revision: number }): unknown }>
   readonly at: SocketAddress
 }

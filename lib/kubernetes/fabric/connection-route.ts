@@ -1,4 +1,5 @@
-// Describes a new connection as the socket I/O layer (`socketsPort`) reports it, and the route that the fabric replies with.
+// Describes a new connection as the socket I/O layer (`socketsPort`) reports it, and the route that the fabric replies
+// with.
 
 import type { Destination, SocketAddress, SocketsOwner } from '../../io/sockets/index.js'
 
@@ -8,4 +9,8 @@ export type IncomingConnection = Parameters<SocketsOwner['connection']>[0]
 export type ConnectionRoute = ReturnType<SocketsOwner['connection']>
 
 /** The API servers and the dashboard listen like any program on the host, so they are not in the address table. */
-export const toHostDestination = (address: SocketAddress): Destination => ({ ...address, allowsHost: true, isOwn: true })
+export const toHostDestination = (address: SocketAddress): Destination => ({
+  ...address,
+  allowsHost: true,
+  isOwn: true
+})

@@ -79,7 +79,9 @@ export class ListenerReconciler {
       for (;;) {
         const desired = this.#computeDesired()
         this.#applyRefused(desired)
-        const missing = [...desired].filter(([name]) => !this.#open.has(name) && !(attempted.has(name) && this.#failing.has(name)))
+        const missing = [...desired].filter(
+          ([name]) => !this.#open.has(name) && !(attempted.has(name) && this.#failing.has(name))
+        )
         const surplus = [...this.#open.values()].filter(listener => !desired.has(ruleName(listener)))
         for (const [name, listener] of desired) if (this.#open.has(name)) this.#open.set(name, listener)
         for (const name of this.#failing) if (!desired.has(name)) this.#failing.delete(name)

@@ -24,7 +24,11 @@ const dnsStartTimeoutMs = 5_000
 const retryMs = 20
 
 /** Asks for the dashboard's address on every connection, because the dashboard may be restarting. */
-export function* routeToDashboard(ctx: Context<unknown>, dashboard: DashboardRef, supervisor: SupervisorRef): Flow<ConnectionRoute> {
+export function* routeToDashboard(
+  ctx: Context<unknown>,
+  dashboard: DashboardRef,
+  supervisor: SupervisorRef
+): Flow<ConnectionRoute> {
   ctx.tell(supervisor, 'need', { address: dashboard })
   const deadlineMs = ctx.nowMs + dashboardStartTimeoutMs
   while (ctx.nowMs < deadlineMs) {

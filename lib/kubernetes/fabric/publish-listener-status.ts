@@ -27,7 +27,9 @@ export class FabricFacts {
   }
 
   setIngressMoves(address: string, moved: readonly { readonly from: number; readonly to: SocketAddress }[]): void {
-    const moves = moved.map(({ from, to }) => `Ingress ${joinHostPort(address, from)} at ${joinHostPort(to.address, to.port)}`)
+    const moves = moved.map(
+      ({ from, to }) => `Ingress ${joinHostPort(address, from)} at ${joinHostPort(to.address, to.port)}`
+    )
     if (moves.join() === this.#ingressMoves.join()) return
     this.#ingressMoves = moves
     this.publish()
@@ -35,7 +37,10 @@ export class FabricFacts {
 
   publish(): void {
     const { openCount, failingCount, moved, hostFacing } = this.#listenerStatus()
-    const moves = [...this.#ingressMoves, ...[...new Set([...hostFacing, ...moved.keys()])].map(name => `${name} at ${moved.get(name)}`)]
+    const moves = [
+      ...this.#ingressMoves,
+      ...[...new Set([...hostFacing, ...moved.keys()])].map(name => `${name} at ${moved.get(name)}`)
+    ]
     // `kabuki status` always shows this many entries from the start of the list.
     const hostFacingMoves = Math.min(hostFacingListedMax, this.#ingressMoves.length + hostFacing.length)
     this.#ctx.show({

@@ -2,7 +2,9 @@
 
 const skipMs = 2_000
 
-/** Remembers for a short time which peers failed to reply, so that new connections can be routed through other peers. */
+/**
+ * Remembers for a short time which peers failed to reply, so that new connections can be routed through other peers.
+ */
 export class UnresponsivePeers {
   readonly #skipUntilMs = new Map<string, number>()
 

@@ -1,6 +1,13 @@
 // Holds the rules that one node's kube-proxy last wrote, as that node's kernel would, and routes connections by them.
 
-import { Balancer, DecisionLog, type ProxyMode, type ProxyRule, type RuleWrite, type ServiceListener } from '../proxy/index.js'
+import {
+  Balancer,
+  DecisionLog,
+  type ProxyMode,
+  type ProxyRule,
+  type RuleWrite,
+  type ServiceListener
+} from '../proxy/index.js'
 import type { ConnectionRoute } from './connection-route.js'
 
 export interface NodeRuleWrite extends RuleWrite {
@@ -33,7 +40,8 @@ export class RuleTable {
   write({ services, isComplete, revision }: NodeRuleWrite): boolean {
     const written = new Map(services)
     const keys = new Set([...(isComplete ? this.#byService.keys() : []), ...written.keys()])
-    const describeListeners = (): string => JSON.stringify([...keys].flatMap(key => this.#byService.get(key) ?? []).flatMap(listenersOf))
+    const describeListeners = (): string =>
+      JSON.stringify([...keys].flatMap(key => this.#byService.get(key) ?? []).flatMap(listenersOf))
     const before = describeListeners()
     for (const key of keys) this.#replace(key, written.get(key)?.rules ?? [], written.get(key)?.revision ?? 0)
     this.#revision = revision

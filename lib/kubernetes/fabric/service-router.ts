@@ -33,24 +33,31 @@ export class ServiceRouter {
     const name = ruleName({ ...listener, transport })
     const clientNode = this.#nodes.findByAddress(client.address)
     const entryNode = this.#nodes.findByAddress(listener.address) ?? clientNode
-    const { node, rule } = (entryNode?.rules.isWritten ? lookUp(entryNode, name) : this.#balance(name, connection)) ?? {}
+    const { node, rule } =
+      (entryNode?.rules.isWritten ? lookUp(entryNode, name) : this.#balance(name, connection)) ?? {}
     if (node === undefined || rule === undefined) return { endpoints: [] }
     // As in kube-proxy's rules, a client that dials another node's address counts as external on that node.
     const isInternal = clientNode !== undefined && clientNode === entryNode
     if (!isInternal && stopped.includes(node.name)) return { endpoints: [] }
     // kube-proxy rejects a connection if the Service has no endpoints, but drops it if only the node has none.
-    if (isInternal && rule.hasOnlyRemote === true && rule.endpointsInside.length === 0) return { endpoints: [], isDropped: true }
+    if (isInternal && rule.hasOnlyRemote === true && rule.endpointsInside.length === 0)
+      return { endpoints: [], isDropped: true }
 
     // The DNS server of this process is preferred to those of other kabuki processes, which may not be routable.
-    const localDns = (isInternal ? rule.endpointsInside : rule.endpoints).find(({ address }) => address === dns?.address)
-    if (dns === undefined || localDns === undefined) return node.rules.route(rule, client.address, isInternal, this.#ctx.clusterMs)
+    const localDns = (isInternal ? rule.endpointsInside : rule.endpoints).find(
+      ({ address }) => address === dns?.address
+    )
+    if (dns === undefined || localDns === undefined)
+      return node.rules.route(rule, client.address, isInternal, this.#ctx.clusterMs)
     if (!this.#hasDnsStarted) yield* startDnsServer(this.#ctx, dns)
     this.#hasDnsStarted = true
     return { endpoints: [localDns] }
   }
 
   #balance(name: string, { client, stopped = [], isolated = [] }: IncomingConnection): ChosenRule | undefined {
-    const running = this.#nodes.all.filter(node => node.rules.isWritten && !stopped.includes(node.name)).map(node => lookUp(node, name))
+    const running = this.#nodes.all
+      .filter(node => node.rules.isWritten && !stopped.includes(node.name))
+      .map(node => lookUp(node, name))
     const hasAffinity = running.some(({ rule }) => rule !== undefined && rule.affinityMs > 0)
     // Isolated nodes come last, because a load balancer would not reach them.
     const rankOf = ({ node }: ChosenRule): number => Number(isolated.includes(node.name))

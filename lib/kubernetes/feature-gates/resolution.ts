@@ -24,7 +24,11 @@ export interface GateResolution {
 }
 
 const stageSwitches: Readonly<Partial<Record<GateState['stage'], string>>> = { alpha: 'AllAlpha', beta: 'AllBeta' }
-const apiVersionPatterns: Readonly<Record<string, RegExp>> = { 'api/all': /./, 'api/beta': /beta/, 'api/alpha': /alpha/ }
+const apiVersionPatterns: Readonly<Record<string, RegExp>> = {
+  'api/all': /./,
+  'api/beta': /beta/,
+  'api/alpha': /alpha/
+}
 
 /** The last result is cached, so that the thousands of kubelets in a thread share one set. */
 let cached: { readonly key: string; readonly enabled: Gates } | undefined
@@ -35,7 +39,9 @@ export function gatesOf(input: GateConfig = {}): Gates {
   const key = JSON.stringify(config)
   if (cached?.key === key) return cached.enabled
   const versions = kubernetesVersions.filter(version => minorOf(version) <= minorOf(config.kubernetesVersion))
-  const changed = Object.entries(ungatedChanges).flatMap(([name, since]) => (versions.includes(since) ? (name as Feature) : []))
+  const changed = Object.entries(ungatedChanges).flatMap(([name, since]) =>
+    versions.includes(since) ? (name as Feature) : []
+  )
   cached = { key, enabled: new Set([...versions, ...changed, ...allGates.filter(name => isEnabled(name, config))]) }
   return cached.enabled
 }
@@ -93,7 +99,9 @@ function validateGateSetting(name: string, isOn: boolean, version: KubernetesVer
   const state = gateStateOf(name, version)
   if (state?.stage === 'removed') return `unrecognized feature gate: ${name} (Kubernetes ${version} no longer has it)`
   if (state !== undefined)
-    return state.isLocked && state.isOn !== isOn ? `cannot set feature gate ${name} to ${isOn}, feature is locked to ${!isOn}` : undefined
+    return state.isLocked && state.isOn !== isOn
+      ? `cannot set feature gate ${name} to ${isOn}, feature is locked to ${!isOn}`
+      : undefined
   const first = kubernetesVersions.find(later => gateStateOf(name, later) !== undefined)
   return `unrecognized feature gate: ${name}${first === undefined ? '' : ` (it is new in Kubernetes ${first})`}`
 }
@@ -102,7 +110,9 @@ function unmetDependencies(config: CompleteGateConfig): string[] {
   const isOn = (name: string): boolean => isEnabledUpstream(name, gateStateOf(name, config.kubernetesVersion), config)
   return allGates.filter(isOn).flatMap(name => {
     const missing = gateStateOf(name, config.kubernetesVersion)?.needs.filter(needed => !isOn(needed)) ?? []
-    return missing.length === 0 ? [] : `${name} is enabled, but depends on features that are disabled: [${missing.join(' ')}]`
+    return missing.length === 0
+      ? []
+      : `${name} is enabled, but depends on features that are disabled: [${missing.join(' ')}]`
   })
 }
 
@@ -148,7 +158,9 @@ export function parseBooleanSettings(text: string, defaultValue?: 'true'): Boole
     const value = equalsIndex < 0 ? defaultValue : entry.slice(equalsIndex + 1).trim()
     if (value === undefined) throw new Error(`missing bool value for ${name}`)
     if (!trueStrings.includes(value) && !falseStrings.includes(value))
-      throw new Error(`invalid value of ${entry}, err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`)
+      throw new Error(
+        `invalid value of ${entry}, err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
+      )
     setOwn(switches, name, trueStrings.includes(value))
   }
   return switches

@@ -18,7 +18,10 @@ export interface Gate {
   readonly switches?: 'always' | 'off'
   /** The fields that the gate enables, as `MODEL.FIELD` without the prefix `io.k8s.api.`. */
   readonly fields?: readonly string[]
-  /** Until the feature is stable, the gate is enabled only if this group version, which is off by default, is also served. */
+  /**
+   * Until the feature is stable, the gate is enabled only if this group version, which is off by default, is also
+   * served.
+   */
   readonly version?: string
 }
 
@@ -41,7 +44,11 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   AuthorizePodWebsocketUpgradeCreatePermission: { switches: 'off' },
   CSIServiceAccountTokenSecrets: { switches: 'off', fields: ['storage.v1.CSIDriverSpec.serviceAccountTokenInSecrets'] },
   CSIVolumeHealth: {
-    fields: ['core.v1.PersistentVolumeClaimStatus.healthStatus', 'core.v1.PodStatus.volumeHealth', 'storage.v1.CSINodeStatus.storageHealth']
+    fields: [
+      'core.v1.PersistentVolumeClaimStatus.healthStatus',
+      'core.v1.PodStatus.volumeHealth',
+      'storage.v1.CSINodeStatus.storageHealth'
+    ]
   },
   ClearingNominatedNodeNameAfterBinding: { switches: 'off' },
   ClusterTrustBundle: { switches: 'off' },
@@ -58,7 +65,9 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
     ]
   },
   ContainerStopSignals: { switches: 'always', fields: ['core.v1.Lifecycle.stopSignal'] },
-  CoordinatedLeaderElection: { fields: ['coordination.v1.LeaseSpec.preferredHolder', 'coordination.v1.LeaseSpec.strategy'] },
+  CoordinatedLeaderElection: {
+    fields: ['coordination.v1.LeaseSpec.preferredHolder', 'coordination.v1.LeaseSpec.strategy']
+  },
   DRAConsumableCapacity: {
     switches: 'off',
     fields: [
@@ -72,7 +81,9 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
       'resource.v1.ExactDeviceRequest.capacity'
     ]
   },
-  DRADerivedAttributes: { fields: ['resource.v1.DeviceSubRequest.derivedAttributes', 'resource.v1.ExactDeviceRequest.derivedAttributes'] },
+  DRADerivedAttributes: {
+    fields: ['resource.v1.DeviceSubRequest.derivedAttributes', 'resource.v1.ExactDeviceRequest.derivedAttributes']
+  },
   DRADeviceBindingConditions: {
     switches: 'off',
     fields: [
@@ -107,7 +118,10 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
     ]
   },
   DRAOptionalNodeOperations: {
-    fields: ['resource.v1.DeviceRequestAllocationResult.skipNodeOperations', 'resource.v1.ResourceSliceSpec.skipNodeOperations']
+    fields: [
+      'resource.v1.DeviceRequestAllocationResult.skipNodeOperations',
+      'resource.v1.ResourceSliceSpec.skipNodeOperations'
+    ]
   },
   DRAPartitionableDevices: {
     switches: 'off',
@@ -148,7 +162,10 @@ export const gates: Readonly<Partial<Record<GateName, Gate>>> = {
   KubeletEnsureSecretPulledImages: { switches: 'off' },
   KubeletInUserNamespace: { fields: ['core.v1.NodeSystemInfo.runningInUserNamespace'] },
   ManifestBasedAdmissionControlConfig: { switches: 'off' },
-  MaxUnavailableStatefulSet: { switches: 'always', fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable'] },
+  MaxUnavailableStatefulSet: {
+    switches: 'always',
+    fields: ['apps.v1.RollingUpdateStatefulSetStrategy.maxUnavailable']
+  },
   MutableCSINodeAllocatableCount: {
     switches: 'off',
     fields: ['storage.v1.CSIDriverSpec.nodeAllocatableUpdatePeriodSeconds', 'storage.v1.VolumeError.errorCode']
@@ -192,11 +209,15 @@ export const versionOf = (enabled: Gates): KubernetesVersion =>
   kubernetesVersions.findLast(version => enabled.has(version)) ?? defaultVersion
 
 /** The gates that can be switched in some version. */
-export const switchableGateNames = (Object.keys(gates) as GateName[]).filter(name => gates[name]?.switches !== undefined)
+export const switchableGateNames = (Object.keys(gates) as GateName[]).filter(
+  name => gates[name]?.switches !== undefined
+)
 
 /** Maps each gated field, such as `io.k8s.api.core.v1.PodSpec.hostnameOverride`, to its gate. */
 export const gatedFields: ReadonlyMap<string, string> = new Map([
-  ...Object.entries(gates).flatMap(([gate, { fields = [] }]) => fields.map(field => [`io.k8s.api.${field}`, gate] as const)),
+  ...Object.entries(gates).flatMap(([gate, { fields = [] }]) =>
+    fields.map(field => [`io.k8s.api.${field}`, gate] as const)
+  ),
   // No gate enables this field. It exists in v1 only to preserve data from older API versions.
   ['io.k8s.api.discovery.v1.Endpoint.deprecatedTopology', 'topology']
 ])

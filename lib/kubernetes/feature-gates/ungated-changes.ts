@@ -4,7 +4,8 @@
 import type { KubernetesVersion } from './supported-versions.js'
 
 export const ungatedChanges = {
-  InitRestartRulesNeedPolicy: '1.35', // An init container with restart rules needs a restart policy, like other containers.
+  // An init container with restart rules needs a restart policy, like other containers.
+  InitRestartRulesNeedPolicy: '1.35',
   // The toleration operators Lt and Gt are still rejected, but the error lists them among the supported values.
   TolerationComparisonsKnown: '1.35',
   PodResizeNamesGate: '1.35', // The error for resizing a pod with pod-level resources names the feature gate.
@@ -17,14 +18,16 @@ export const ungatedChanges = {
   PodStatusFullUserRange: '1.37', // A user ID in a container status may use all 32 bits.
   PodStatusAddressesAgree: '1.37', // `podIPs` requires `podIP` to be set.
   PodHostFieldsInSpec: '1.37', // Errors about `shareProcessNamespace` are reported at the field's actual path.
-  TemplateImageVolumeNeedsReference: '1.37', // An image volume needs a reference in a pod template, as it does in a pod.
+  // An image volume needs a reference in a pod template, as it does in a pod.
+  TemplateImageVolumeNeedsReference: '1.37',
   NodeProviderIDSetOnce: '1.37', // Changing the provider ID is reported as Invalid instead of Forbidden.
   PodResizeValidator: '1.36', // Admission rejects a resize that can never fit on the node.
   ContainerEventsWithoutName: '1.35', // The event messages are just "Container created" and "Container started".
   ResizeEventsWithGeneration: '1.35', // Adds the ResizeStarted event, and all resize events include the resources.
   SandboxConditionReason: '1.37', // The PodReadyToStartContainers condition has a reason when it is false.
   PullSecretWarningAfterFailure: '1.37', // A missing pull secret is reported only if the pull fails.
-  BindingMetadataValidated: '1.35', // The labels and annotations of a Binding, which are copied to the pod, are validated.
+  // The labels and annotations of a Binding, which are copied to the pod, are validated.
+  BindingMetadataValidated: '1.35',
   BindingNodeNameValidated: '1.37', // The target of a Binding must be a valid node name.
   EvictionExplainsBudget: '1.35', // A rejected eviction quotes the condition of the disruption budget.
   EvictionForbiddenCauses: '1.37', // A 403 response to an eviction also has the cause DisruptionBudget.
@@ -37,7 +40,8 @@ export const ungatedChanges = {
   DRARevisedAttributes: '1.36', // An invalid key is reported on its map, and attribute values have a limit.
   // Generated validation rules apply, with their own messages. Request policies and results have additional rules.
   DRADeclarativeValidation: '1.37',
-  DRACompactConfiguration: '1.37', // An allocation lists each configuration once, and omits `requests` if it applies to all requests.
+  // An allocation lists each configuration once, and omits `requests` if it applies to all requests.
+  DRACompactConfiguration: '1.37',
   DRASelectorHints: '1.37',
   DRAExtendedResourceHealth: '1.37',
   DRAAdvertisedHealthService: '1.37',

@@ -1,5 +1,5 @@
-// History: every feature gate of upstream, and from which minor version it has which stage, is on by default, is locked, and needs
-// other gates. `npm run releases` writes this file.
+// History: every feature gate of upstream, and from which minor version it has which stage, is on by default, is
+// locked, and needs other gates. `npm run releases` writes this file.
 
 // biome-ignore format: one line for each gate
 export const history = {

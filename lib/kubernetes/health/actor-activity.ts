@@ -57,7 +57,8 @@ function cacheLines({ caches, apiservers }: ActorInspection, countMissed: Missed
     const scope = [cache.namespace && `in ${cache.namespace}`, cache.selector].filter(Boolean).join(', ')
     const name = scope === '' ? cache.kind : `${cache.kind} (${scope})`
     const lag = describeLag(cache, countMissed)
-    const server = cache.apiserver === undefined || apiservers.includes(cache.apiserver) ? '' : `, from ${cache.apiserver}`
+    const server =
+      cache.apiserver === undefined || apiservers.includes(cache.apiserver) ? '' : `, from ${cache.apiserver}`
     const error = cache.error === undefined ? '' : `; ${cache.error.slice(0, errorCharsMax)}`
     return {
       text: `${name}: ${formatCount(cache.objects, 'object')}, ${lag}${server}${error}`,
@@ -94,7 +95,13 @@ function queryOf({ kind: kindAndGroup, namespace = '', selector, revision }: Cac
   }
 }
 
-function queueLines({ processing, queued, queuedCount, delayed, delayedCount }: ActorInspection['queues'][number]): string[] {
+function queueLines({
+  processing,
+  queued,
+  queuedCount,
+  delayed,
+  delayedCount
+}: ActorInspection['queues'][number]): string[] {
   const rest = (count: number, state: string): string[] => (count > 0 ? [`and ${count} more ${state}`] : [])
   return [
     ...processing.map(key => `${key}: in progress`),
@@ -105,7 +112,9 @@ function queueLines({ processing, queued, queuedCount, delayed, delayedCount }: 
   ]
 }
 
-/** The deadlines of streams and of the requests that the actor serves are left out, because it does not wait for them. */
+/**
+ * The deadlines of streams and of the requests that the actor serves are left out, because it does not wait for them.
+ */
 function timerLines({ name, kind, clock, inMs }: ActorInspection['timers'][number]): string[] {
   if (!Number.isFinite(inMs)) return []
   const due = clock === 'cluster' ? `${formatDue(inMs)} (cluster clock)` : formatDue(inMs)

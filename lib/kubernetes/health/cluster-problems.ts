@@ -5,10 +5,22 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Problem } from './cluster-status.js'
-import { type ComponentState, componentProblems, expectedComponents, missingLeaderProblems, quorumLoss } from './component-problems.js'
+import {
+  type ComponentState,
+  componentProblems,
+  expectedComponents,
+  missingLeaderProblems,
+  quorumLoss
+} from './component-problems.js'
 import { deletedPodProblem, deletionTestOf, type RunningPod, runningPodsOf } from './deleted-pods.js'
 import { describeLinks, linkPhrases } from './link-fault-descriptions.js'
-import { buildOwnershipGraph, isWorkload, type OwnershipNode, type StoredObject, worstHealthOf } from './ownership-tree.js'
+import {
+  buildOwnershipGraph,
+  isWorkload,
+  type OwnershipNode,
+  type StoredObject,
+  worstHealthOf
+} from './ownership-tree.js'
 import { requestProblems } from './request-problems.js'
 
 export interface ClusterObservation {
@@ -18,7 +30,9 @@ export interface ClusterObservation {
   readonly slowMs: Readonly<Record<string, number>>
   /** Nodes, workloads, pods and events, or the reason why they cannot be read. */
   readonly objects: readonly StoredObject[] | string
-  /** Returns true only if the pod is known to be gone. The default suits `objects` that are as recent as `components`. */
+  /**
+   * Returns true only if the pod is known to be gone. The default suits `objects` that are as recent as `components`.
+   */
   readonly isPodDeleted?: (pod: RunningPod) => boolean
 }
 
@@ -30,7 +44,10 @@ export function problemsOf(observation: ClusterObservation): Problem[] {
   const { cuts, slowMs, objects, isPodDeleted = deletionTestOf(objects) } = observation
   const components = expectedComponents(observation.components)
   const machines = [...new Set(components.map(({ address }) => machineOf(address)))].filter(name => name !== 'root')
-  const links = [...describeLinks(machines, cuts, linkPhrases.cut), ...describeLinks(machines, Object.keys(slowMs), linkPhrases.slow)]
+  const links = [
+    ...describeLinks(machines, cuts, linkPhrases.cut),
+    ...describeLinks(machines, Object.keys(slowMs), linkPhrases.slow)
+  ]
   return [
     ...storeProblems(components, cuts),
     ...requestProblems(components),
@@ -46,7 +63,9 @@ function storeProblems(components: readonly ComponentState[], cuts: readonly str
   const loss = quorumLoss(components, cuts)
   if (loss === undefined) return missingLeaderProblems(components, 'store')
   const detail = 'Writes fail, and the state of objects may be out of date.'
-  return [{ kind: 'store', subject: quorumSubject, level: 'bad', text: `the store has lost its quorum: ${loss}`, detail }]
+  return [
+    { kind: 'store', subject: quorumSubject, level: 'bad', text: `the store has lost its quorum: ${loss}`, detail }
+  ]
 }
 
 const unreadableObjectsProblem = (detail: string): Problem => ({
@@ -59,9 +78,15 @@ const unreadableObjectsProblem = (detail: string): Problem => ({
 
 function objectProblems(objects: readonly StoredObject[]): Problem[] {
   const items = [...buildOwnershipGraph(objects).values()]
-  const nodes = items.filter(({ object, health }) => object.kind === 'Node' && health.level === 'bad').map(node => problemOf(node, node))
+  const nodes = items
+    .filter(({ object, health }) => object.kind === 'Node' && health.level === 'bad')
+    .map(node => problemOf(node, node))
   const workloads = items.filter(isWorkload).flatMap(item => workloadProblem(item) ?? [])
-  return [...nodes, ...workloads.filter(({ level }) => level === 'bad'), ...workloads.filter(({ level }) => level !== 'bad')]
+  return [
+    ...nodes,
+    ...workloads.filter(({ level }) => level === 'bad'),
+    ...workloads.filter(({ level }) => level !== 'bad')
+  ]
 }
 
 function workloadProblem(item: OwnershipNode): Problem | undefined {
@@ -69,9 +94,13 @@ function workloadProblem(item: OwnershipNode): Problem | undefined {
   return level === 'bad' || (level === 'waiting' && !isExpectedWait(cause)) ? problemOf(item, cause) : undefined
 }
 
-const isExpectedWait = ({ object }: OwnershipNode): boolean => object.kind === 'Job' || object.metadata.deletionTimestamp !== undefined
+const isExpectedWait = ({ object }: OwnershipNode): boolean =>
+  object.kind === 'Job' || object.metadata.deletionTimestamp !== undefined
 
-function problemOf({ key, object: { kind, metadata } }: OwnershipNode, { key: causeKey, object, health }: OwnershipNode): Problem {
+function problemOf(
+  { key, object: { kind, metadata } }: OwnershipNode,
+  { key: causeKey, object, health }: OwnershipNode
+): Problem {
   const name = metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`
   const causePrefix = causeKey === key ? '' : `${object.kind} ${object.metadata.name}: `
   return {

@@ -10,12 +10,15 @@ export interface ClusterStatus {
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string
-  /** The API address for other machines, and this machine's routes to them. Both are absent in a cluster on one machine. */
+  /**
+   * The API address for other machines, and this machine's routes to them. Both are absent in a cluster on one machine.
+   */
   readonly advertised?: string
   readonly network?: NetworkStatus | undefined
   readonly etcd: readonly string[] // The endpoints that serve etcd's API.
   readonly keptIn: string // The real etcd and prefix that store the cluster; empty with the built-in store.
-  readonly members?: readonly MemberLine[] // The kabuki processes in this cluster. Absent if its keys were never exported.
+  /** The kabuki processes in this cluster. Absent if its keys were never exported. */
+  readonly members?: readonly MemberLine[]
   readonly uptimeMs: number
   readonly clusterTime: string // The time on the cluster clock, in RFC 3339 format.
   readonly timeScale: number
@@ -23,10 +26,14 @@ export interface ClusterStatus {
   readonly machines: readonly MachineStatus[]
   readonly threads: readonly ThreadLine[]
   readonly actors: readonly ActorLine[]
-  readonly leaders: Readonly<Record<string, string>> // Maps each component that elects a leader to the address of its leader.
+  /** Maps each component that elects a leader to the address of its leader. */
+  readonly leaders: Readonly<Record<string, string>>
   readonly faults?: readonly FaultLine[] // The active faults. Absent if an earlier release started the cluster.
   readonly cuts: readonly string[] // The cut links, as `from>to`.
-  /** The jitter and the rates of loss, duplication and reordering of each link, keyed by `from>to`. This is absent when `slowMs` is. */
+  /**
+   * The jitter and the rates of loss, duplication and reordering of each link, keyed by `from>to`. This is absent when
+   * `slowMs` is.
+   */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
   /** The added delay of each link, keyed by `from>to`. This is absent if an earlier release started the cluster. */
   readonly slowMs?: Readonly<Record<string, number>>
@@ -64,10 +71,20 @@ export interface ExternalNodeLine {
 
 export interface Problem {
   /** A list that is too long shows some problems of each kind. */
-  readonly kind: 'store' | 'webhook' | 'requests' | 'component' | 'leader' | 'network' | 'api' | 'node' | 'deleted-pod' | 'workload'
+  readonly kind:
+    | 'store'
+    | 'webhook'
+    | 'requests'
+    | 'component'
+    | 'leader'
+    | 'network'
+    | 'api'
+    | 'node'
+    | 'deleted-pod'
+    | 'workload'
   /**
-   * The affected machine, actor, component or object (such as `deployments/default/web`), or one of `quorum`, `network`,
-   * `webhook`, `flow-control`, `requests` and `api`.
+   * The affected machine, actor, component or object (such as `deployments/default/web`), or one of `quorum`,
+   * `network`, `webhook`, `flow-control`, `requests` and `api`.
    */
   readonly subject: string
   /** A `bad` problem does not resolve by itself; a `waiting` one may. */

@@ -45,7 +45,15 @@ export function componentProblems(components: readonly ComponentState[]): Proble
       return onMachine.flatMap(component => problemsWith(component, onMachine))
     const state = onMachine.some(isUp) ? 'paused' : 'down'
     const canResume = onMachine.some(component => component.state !== 'down')
-    return [{ kind: 'component', subject: name, level: 'bad', text: `${name} is ${state}`, ...(canResume && { resume: name }) }]
+    return [
+      {
+        kind: 'component',
+        subject: name,
+        level: 'bad',
+        text: `${name} is ${state}`,
+        ...(canResume && { resume: name })
+      }
+    ]
   })
 }
 
@@ -56,9 +64,16 @@ const stateDescriptions = {
   'given up': 'crashed too often and is no longer restarted'
 } as const
 
-function problemsWith({ address, actor, state, facts }: ComponentState, neighbours: readonly ComponentState[]): Problem[] {
+function problemsWith(
+  { address, actor, state, facts }: ComponentState,
+  neighbours: readonly ComponentState[]
+): Problem[] {
   const { alarms = '', problem = '', down = '', ready } = facts
-  if (state === 'paused' && neighbours.some(other => parentsByActor[actor]?.includes(other.actor) && other.state === 'paused')) return []
+  if (
+    state === 'paused' &&
+    neighbours.some(other => parentsByActor[actor]?.includes(other.actor) && other.state === 'paused')
+  )
+    return []
   const createProblem = (level: Problem['level'], text: string, subject = address): Problem => ({
     kind: 'component',
     subject,
@@ -82,11 +97,14 @@ export function missingLeaderProblems(components: readonly ComponentState[], act
   const replicas = components.filter(({ actor }) => actor === actorName)
   const hasLeader = replicas.some(
     ({ address, state, facts }) =>
-      state === 'running' && (facts.role === 'leader' || facts.leader === true || isHeldByOtherMember(facts.holder, address))
+      state === 'running' &&
+      (facts.role === 'leader' || facts.leader === true || isHeldByOtherMember(facts.holder, address))
   )
   if (replicas.length === 0 || hasLeader) return []
-  const holder = replicas.find(({ state, facts }) => state === 'running' && facts.waitsFor !== undefined)?.facts.waitsFor
-  const detail = holder === undefined ? {} : { detail: `${holder} still holds the Lease; a new leader follows when it expires` }
+  const holder = replicas.find(({ state, facts }) => state === 'running' && facts.waitsFor !== undefined)?.facts
+    .waitsFor
+  const detail =
+    holder === undefined ? {} : { detail: `${holder} still holds the Lease; a new leader follows when it expires` }
   return [{ kind: 'leader', subject: actorName, level: 'waiting', text: `${actorName} has no leader`, ...detail }]
 }
 
@@ -104,5 +122,7 @@ export function quorumLoss(components: readonly ComponentState[], cuts: readonly
     activeVoters.filter(other => !cuts.includes(`${machine}>${other}`) && !cuts.includes(`${other}>${machine}`))
   if (voters.length === 0 || activeVoters.some(machine => reachableFrom(machine).length >= majority)) return undefined
   if (activeVoters.length >= majority) return `no ${majority} of its ${voters.length} members can reach each other`
-  return voters.length === 1 ? 'its only member cannot vote' : `${activeVoters.length} of its ${voters.length} members can vote`
+  return voters.length === 1
+    ? 'its only member cannot vote'
+    : `${activeVoters.length} of its ${voters.length} members can vote`
 }

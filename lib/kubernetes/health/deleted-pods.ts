@@ -1,4 +1,5 @@
-// Finds containers that still run although their pod is gone from the API, as after a forced deletion during a partition.
+// Finds containers that still run although their pod is gone from the API, as after a forced deletion during a
+// partition.
 //
 // It relies on the facts of the containers themselves, because they outlive a kubelet that is down or cut off.
 
@@ -45,5 +46,6 @@ export const deletedPodProblem = ({ name, node }: RunningPod): Problem => ({
   subject: `${node}/pods/${name}`,
   level: 'waiting',
   text: `${node} still runs the deleted pod ${name}`,
-  detail: 'Its kubelet stops the containers once it learns of the deletion. Until then, they may run beside a replacement.'
+  detail:
+    'Its kubelet stops the containers once it learns of the deletion. Until then, they may run beside a replacement.'
 })

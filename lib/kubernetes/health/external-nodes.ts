@@ -6,7 +6,10 @@ import type { ClusterStatus, ExternalNodeLine } from './cluster-status.js'
 import type { StoredObject } from './ownership-tree.js'
 
 /** Excludes Node objects left over from this process's own nodes. */
-export function externalNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly StoredObject[]): ExternalNodeLine[] {
+export function externalNodesOf(
+  { machines }: Pick<ClusterStatus, 'machines'>,
+  objects: readonly StoredObject[]
+): ExternalNodeLine[] {
   const members = new Set(machines.filter(({ name }) => name !== 'root').map(({ name }) => memberOf(name)))
   const pods = new Map<string, number>()
   for (const { object } of objects) {

@@ -16,6 +16,12 @@ export { type RunningPod, runningPodsOf } from './deleted-pods.js'
 export { externalNodesOf } from './external-nodes.js'
 export { describeLinks, linkPhrases } from './link-fault-descriptions.js'
 export { containerHealth, type Health, type HealthLevel, healthOf } from './object-health.js'
-export { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode, worstHealthOf } from './ownership-tree.js'
+export {
+  buildOwnershipGraph,
+  createOwnershipNode,
+  isWorkload,
+  type OwnershipNode,
+  worstHealthOf
+} from './ownership-tree.js'
 export { selectProblems } from './select-problems.js'
 export { versionHint } from './suggest-newer-kubernetes-version.js'

@@ -48,7 +48,8 @@ export function describeLinks(machines: readonly string[], links: readonly strin
 
 function peersOf(links: readonly string[]): Peers {
   const peers: Peers = new Map()
-  const add = (name: string, peer: string): void => void peers.set(name, (peers.get(name) ?? new Set<string>()).add(peer))
+  const add = (name: string, peer: string): void =>
+    void peers.set(name, (peers.get(name) ?? new Set<string>()).add(peer))
   for (const link of links) {
     const [from = '', to = ''] = link.split('>')
     add(from, to)

@@ -1,4 +1,5 @@
-// Describes whether an object has reached its desired state. Its conditions take precedence over what its other fields suggest.
+// Describes whether an object has reached its desired state. Its conditions take precedence over what its other fields
+// suggest.
 
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { findCondition, isBeingDeleted } from '../object/index.js'
@@ -33,12 +34,19 @@ export function healthOf(object: TracedObject): Health {
   return found
 }
 
-const kindsWithObservedGeneration = new Set(['Deployment', 'ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
+const kindsWithObservedGeneration = new Set([
+  'Deployment',
+  'ReplicaSet',
+  'ReplicationController',
+  'StatefulSet',
+  'DaemonSet'
+])
 
 function healthByKind(object: TracedObject): Health {
   const { kind, metadata, status } = object
   const found = ((Object.hasOwn(checksByKind, kind) && checksByKind[kind]) || genericHealth)(object)
-  const isUnobserved = kindsWithObservedGeneration.has(kind) && Number(status?.observedGeneration ?? 0) < Number(metadata.generation ?? 0)
+  const isUnobserved =
+    kindsWithObservedGeneration.has(kind) && Number(status?.observedGeneration ?? 0) < Number(metadata.generation ?? 0)
   return isUnobserved && found.level !== 'bad' ? health('waiting', 'not yet observed by its controller') : found
 }
 
@@ -47,7 +55,8 @@ function terminatingHealth({ metadata }: TracedObject): Health {
   return health('waiting', 'terminating', finalizers.length === 0 ? '' : `waiting for ${finalizers.join(', ')}`)
 }
 
-const conditionsOf = ({ status }: TracedObject): readonly Condition[] => (Array.isArray(status?.conditions) ? status.conditions : [])
+const conditionsOf = ({ status }: TracedObject): readonly Condition[] =>
+  Array.isArray(status?.conditions) ? status.conditions : []
 const condition = (object: TracedObject, type: string): Condition | undefined =>
   findCondition(conditionsOf(object) as never, type) as Condition | undefined
 const messageOf = (found: Condition | undefined): string => found?.message || found?.reason || ''
@@ -62,7 +71,9 @@ const checksByKind: Readonly<Record<string, (object: TracedObject) => Health>> =
   DaemonSet: ({ status }) => readyCountHealth(status?.desiredNumberScheduled ?? 0, status?.numberReady),
   Job: jobHealth,
   PersistentVolumeClaim: ({ status }) =>
-    status?.phase === 'Bound' ? health('good', 'bound') : health(status?.phase === 'Lost' ? 'bad' : 'waiting', 'waiting for a volume')
+    status?.phase === 'Bound'
+      ? health('good', 'bound')
+      : health(status?.phase === 'Lost' ? 'bad' : 'waiting', 'waiting for a volume')
 }
 
 // Pods ------------------------------------------------------------------------------------------------
@@ -88,7 +99,8 @@ const containersOf = ({ status }: TracedObject): readonly ContainerStatus[] => [
 function podHealth(pod: TracedObject): Health {
   const { spec, status } = pod
   if (status?.phase === 'Succeeded') return health('over', 'finished')
-  if (status?.phase === 'Failed') return health('bad', status.reason ?? 'failed', status.message ?? describeFailedContainers(pod))
+  if (status?.phase === 'Failed')
+    return health('bad', status.reason ?? 'failed', status.message ?? describeFailedContainers(pod))
   for (const container of containersOf(pod)) {
     const result = containerHealth(container)
     if (result.level === 'bad') return result
@@ -105,7 +117,9 @@ function podHealth(pod: TracedObject): Health {
 
 const describeFailedContainers = (pod: TracedObject): string =>
   containersOf(pod)
-    .flatMap(({ name, state }) => (state?.terminated?.exitCode ? [`${name} exited with ${state.terminated.exitCode}`] : []))
+    .flatMap(({ name, state }) =>
+      state?.terminated?.exitCode ? [`${name} exited with ${state.terminated.exitCode}`] : []
+    )
     .join(', ')
 
 export function containerHealth({ ready = false, state = {} }: ContainerStatus): Health {
@@ -159,9 +173,13 @@ function jobHealth(job: TracedObject): Health {
 function nodeHealth(node: TracedObject): Health {
   const ready = condition(node, 'Ready')
   if (ready === undefined) return health('waiting', 'has not reported yet')
-  if (ready.status !== 'True') return health('bad', ready.status === 'Unknown' ? 'stopped reporting' : 'is not ready', messageOf(ready))
-  const pressures = conditionsOf(node).filter(({ type, status }) => status === 'True' && /Pressure$|^NetworkUnavailable$/.test(type))
-  if (pressures.length > 0) return health('bad', pressures.map(({ type }) => type).join(', '), pressures.map(messageOf).join('; '))
+  if (ready.status !== 'True')
+    return health('bad', ready.status === 'Unknown' ? 'stopped reporting' : 'is not ready', messageOf(ready))
+  const pressures = conditionsOf(node).filter(
+    ({ type, status }) => status === 'True' && /Pressure$|^NetworkUnavailable$/.test(type)
+  )
+  if (pressures.length > 0)
+    return health('bad', pressures.map(({ type }) => type).join(', '), pressures.map(messageOf).join('; '))
   return node.spec?.unschedulable === true ? health('waiting', 'ready, cordoned') : health('good', 'ready')
 }
 
@@ -170,7 +188,9 @@ function genericHealth(object: TracedObject): Health {
   for (const type of ['Ready', 'Available', 'Synced', 'Established']) {
     const found = condition(object, type)
     if (found === undefined) continue
-    return found.status === 'True' ? health('good', type.toLowerCase()) : health('waiting', `not ${type.toLowerCase()}`, messageOf(found))
+    return found.status === 'True'
+      ? health('good', type.toLowerCase())
+      : health('waiting', `not ${type.toLowerCase()}`, messageOf(found))
   }
   return health('good', '')
 }

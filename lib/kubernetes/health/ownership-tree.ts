@@ -28,7 +28,10 @@ export interface WorstHealth {
 /** The depth is limited because owner references may form a cycle. */
 const depthMax = 8
 
-/** Maps the reason of a warning event to a problem that only the event reveals. The object's status looks like normal progress. */
+/**
+ * Maps the reason of a warning event to a problem that only the event reveals. The object's status looks like normal
+ * progress.
+ */
 const problemsByEventReason: ReadonlyMap<unknown, string> = new Map([
   ['FailedMount', 'cannot mount a volume'],
   ['FailedMapVolume', 'cannot map a volume'],
@@ -64,7 +67,8 @@ export function buildOwnershipGraph(objects: readonly StoredObject[]): Map<strin
   for (const { reason, involvedObject, regarding, message, note } of events) {
     const text = problemsByEventReason.get(reason)
     const item = text === undefined ? undefined : items.get((involvedObject ?? regarding)?.uid)
-    if (text !== undefined && item !== undefined && hasNotStarted(item)) item.health = { level: 'bad', text, reason: message ?? note ?? '' }
+    if (text !== undefined && item !== undefined && hasNotStarted(item))
+      item.health = { level: 'bad', text, reason: message ?? note ?? '' }
   }
   return items
 }
@@ -78,7 +82,9 @@ function hasNotStarted({ object: { kind, metadata, spec, status }, health }: Own
 }
 
 function ownerUid({ metadata }: TracedObject): string {
-  const owners = metadata.ownerReferences as readonly { readonly uid: string; readonly controller?: boolean }[] | undefined
+  const owners = metadata.ownerReferences as
+    | readonly { readonly uid: string; readonly controller?: boolean }[]
+    | undefined
   if (!Array.isArray(owners)) return ''
   return (owners.find(({ controller }) => controller === true) ?? owners[0])?.uid ?? ''
 }
@@ -105,11 +111,24 @@ const podReplacingKinds = new Set(['ReplicaSet', 'ReplicationController', 'State
 /** Returns whether the dependent is a failed pod or Job that has been replaced and is kept only for inspection. */
 function isSuperseded(dependent: OwnershipNode, owner: OwnershipNode): boolean {
   const { kind } = owner.object
-  if (kind === 'CronJob') return dependent.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(dependent))
-  return dependent.object.status?.phase === 'Failed' && (podReplacingKinds.has(kind) || (kind === 'Job' && owner.health.level === 'over'))
+  if (kind === 'CronJob')
+    return dependent.health.text === 'failed' && owner.owned.some(other => createdOf(other) > createdOf(dependent))
+  return (
+    dependent.object.status?.phase === 'Failed' &&
+    (podReplacingKinds.has(kind) || (kind === 'Job' && owner.health.level === 'over'))
+  )
 }
 
-const workloadKinds = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob', 'ReplicationController', 'Pod'])
+const workloadKinds = new Set([
+  'Deployment',
+  'ReplicaSet',
+  'StatefulSet',
+  'DaemonSet',
+  'Job',
+  'CronJob',
+  'ReplicationController',
+  'Pod'
+])
 
 /** A workload runs pods, or owns something that does, and has no owner except a Node (as a static pod has). */
 export const isWorkload = (item: OwnershipNode): boolean =>

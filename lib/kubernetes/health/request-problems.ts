@@ -1,12 +1,15 @@
 // Reports the requests that the API servers are currently failing, from the facts that they publish. All servers
-// together make one problem for each cause. Its text stays the same while the failures go on, and its detail counts them.
+// together make one problem for each cause. Its text stays the same while the failures go on, and its detail counts
+// them.
 
 import type { ActorFacts } from '../../runtime/actor/index.js'
 import type { Problem } from './cluster-status.js'
 import type { ComponentState } from './component-problems.js'
 
 export function requestProblems(components: readonly ComponentState[]): Problem[] {
-  const servers = components.filter(({ actor, state }) => actor === 'apiserver' && state === 'running').map(({ facts }) => facts)
+  const servers = components
+    .filter(({ actor, state }) => actor === 'apiserver' && state === 'running')
+    .map(({ facts }) => facts)
   return [...webhookProblems(servers), ...throttlingProblems(servers), ...serverErrorProblems(servers)]
 }
 
@@ -15,7 +18,15 @@ function webhookProblems(servers: readonly ActorFacts[]): Problem[] {
   const reports = servers.filter(({ webhookProblem }) => webhookProblem !== undefined)
   const worst = reports.find(({ webhookBlocksStart }) => webhookBlocksStart === true) ?? reports[0]
   if (worst === undefined) return []
-  return [{ kind: 'webhook', subject: 'webhook', level: 'bad', text: String(worst.webhookProblem), detail: String(worst.webhookError) }]
+  return [
+    {
+      kind: 'webhook',
+      subject: 'webhook',
+      level: 'bad',
+      text: String(worst.webhookProblem),
+      detail: String(worst.webhookError)
+    }
+  ]
 }
 
 function throttlingProblems(servers: readonly ActorFacts[]): Problem[] {
@@ -43,7 +54,8 @@ function serverErrorProblems(servers: readonly ActorFacts[]): Problem[] {
 const reportsWith = (servers: readonly ActorFacts[], count: string): ActorFacts[] =>
   servers.filter(facts => facts[count] !== undefined).sort((a, b) => Number(b[count]) - Number(a[count]))
 
-const totalOf = (reports: readonly ActorFacts[], count: string): number => reports.reduce((sum, facts) => sum + Number(facts[count]), 0)
+const totalOf = (reports: readonly ActorFacts[], count: string): number =>
+  reports.reduce((sum, facts) => sum + Number(facts[count]), 0)
 
 function wordsOf(reports: readonly ActorFacts[], name: string): string[] {
   const words = reports.flatMap(facts => String(facts[name]).split(' '))

@@ -2,7 +2,9 @@
 
 import type { Problem } from './cluster-status.js'
 
-/** Returns at most `max` problems in their original order. The kinds take turns, so that no kind crowds out the others. */
+/**
+ * Returns at most `max` problems in their original order. The kinds take turns, so that no kind crowds out the others.
+ */
 export function selectProblems(problems: readonly Problem[], max: number): Problem[] {
   const countByKind = new Map<Problem['kind'], number>()
   const ranked = problems.map(problem => {

@@ -4,7 +4,9 @@
 import type { ActorFacts } from '../../runtime/actor/index.js'
 
 export function versionHint(servers: readonly Partial<ActorFacts>[]): string | undefined {
-  const names = new Set(servers.flatMap(({ laterFeatures }) => (typeof laterFeatures === 'string' ? laterFeatures.split(' ') : [])))
+  const names = new Set(
+    servers.flatMap(({ laterFeatures }) => (typeof laterFeatures === 'string' ? laterFeatures.split(' ') : []))
+  )
   const version = servers
     .flatMap(({ laterVersion }) => laterVersion ?? [])
     .sort()

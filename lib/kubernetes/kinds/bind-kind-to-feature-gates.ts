@@ -1,4 +1,5 @@
-// Binds a kind to the feature gates of one cluster. The kind's functions that take a `gates` argument then receive those gates.
+// Binds a kind to the feature gates of one cluster. The kind's functions that take a `gates` argument then receive
+// those gates.
 
 import type { Gates } from '../feature-gates/index.js'
 import type { KindNames } from '../names/index.js'
@@ -13,7 +14,9 @@ export function withGates(definition: Kind, gates: Gates): Kind {
     ...kind,
     gates,
     subresources: kind.subresources.map(subresource =>
-      subresource.part === undefined ? subresource : { ...subresource, part: strategyWithGates(subresource.part, gates) }
+      subresource.part === undefined
+        ? subresource
+        : { ...subresource, part: strategyWithGates(subresource.part, gates) }
     ),
     validateName: (name, isPrefix, object) => kind.validateName(name, isPrefix, object, gates),
     defaults: object => kind.defaults(object, gates),
@@ -38,8 +41,15 @@ const strategyWithGates = (strategy: SubresourceStrategy, gates: Gates): Subreso
   validate: (object, old) => strategy.validate?.(object, old, gates) ?? []
 })
 
-/** Serves a kind under a later version that has the same fields. Its objects stay stored as they were, so an upgrade need not rewrite them. */
+/**
+ * Serves a kind under a later version that has the same fields. Its objects stay stored as they were, so an upgrade
+ * need not rewrite them.
+ */
 export function serveAsVersion<T extends ApiObject>(stored: Kind<T>, names: KindNames): Partial<Kind<T>> {
-  const convertTo = (version: string) => (object: ApiObject) => ({ ...object, apiVersion: `${names.group}/${version}` }) as T
-  return { ...names, viewOf: { kind: stored as Kind, toStored: convertTo(stored.version), fromStored: convertTo(names.version) } }
+  const convertTo = (version: string) => (object: ApiObject) =>
+    ({ ...object, apiVersion: `${names.group}/${version}` }) as T
+  return {
+    ...names,
+    viewOf: { kind: stored as Kind, toStored: convertTo(stored.version), fromStored: convertTo(names.version) }
+  }
 }

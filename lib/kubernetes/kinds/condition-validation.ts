@@ -1,4 +1,5 @@
-// Validates standard status conditions, like upstream's `ValidateConditions` (k8s.io/apimachinery, pkg/apis/meta/v1/validation).
+// Validates standard status conditions, like upstream's `ValidateConditions` (k8s.io/apimachinery,
+// pkg/apis/meta/v1/validation).
 
 import { byteLength, type Condition, conditionReasonErrors, qualifiedNameErrors } from '../object/index.js'
 import type { FieldValidator } from './field-validator.js'
@@ -18,7 +19,8 @@ export function checkConditions(validator: FieldValidator, conditions: readonly 
     else validator.match('type', type, qualifiedNameErrors)
     if (requiresFields && status === '') validator.required('status')
     else if (!conditionStates.includes(status)) validator.notSupported('status', status, conditionStates)
-    if (observedGeneration < 0) validator.invalid('observedGeneration', observedGeneration, 'must be greater than or equal to zero')
+    if (observedGeneration < 0)
+      validator.invalid('observedGeneration', observedGeneration, 'must be greater than or equal to zero')
     if (lastTransitionTime === undefined) validator.required('lastTransitionTime')
     if (reason === '') validator.required('reason')
     else {

@@ -39,7 +39,11 @@ export function defineKind<T extends ApiObject>(definition: KindDefinition<T>): 
   }
 }
 
-export const statusSubresource = (kind: string): Subresource => ({ name: 'status', kind, verbs: ['get', 'patch', 'update'] })
+export const statusSubresource = (kind: string): Subresource => ({
+  name: 'status',
+  kind,
+  verbs: ['get', 'patch', 'update']
+})
 
 export const scaleSubresource: Subresource = {
   name: 'scale',
@@ -69,8 +73,10 @@ export function keepStatus(object: ApiObject, old: ApiObject): void {
 export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
   const target = object as unknown as Record<string, unknown>
   const source = old as unknown as Record<string, unknown>
-  for (const name of Object.keys(target)) if (!['status', 'metadata'].includes(name) && !Object.hasOwn(source, name)) delete target[name]
-  for (const name of Object.keys(source)) if (name !== 'status' && name !== 'metadata') setOwn(target, name, source[name])
+  for (const name of Object.keys(target))
+    if (!['status', 'metadata'].includes(name) && !Object.hasOwn(source, name)) delete target[name]
+  for (const name of Object.keys(source))
+    if (name !== 'status' && name !== 'metadata') setOwn(target, name, source[name])
 }
 
 /**

@@ -4,7 +4,14 @@
 // write and nearly all objects are valid, so a valid field causes no string building and no allocation.
 
 import { defaultGates, type Gates } from '../feature-gates/index.js'
-import { type FieldError, field, type LabelSelector, labelValueErrors, type NameCheck, qualifiedNameErrors } from '../object/index.js'
+import {
+  type FieldError,
+  field,
+  type LabelSelector,
+  labelValueErrors,
+  type NameCheck,
+  qualifiedNameErrors
+} from '../object/index.js'
 import { FieldWalker } from './field-walker.js'
 
 export const nonNegativeMessage = 'must be greater than or equal to 0'
@@ -24,11 +31,15 @@ export class FieldValidator extends FieldWalker {
     return field.isErrorListFull(this.errors)
   }
 
-  /** Returns whether an earlier item has the same key, which by default is the item itself. Each list is scanned only once. */
+  /**
+   * Returns whether an earlier item has the same key, which by default is the item itself. Each list is scanned only
+   * once.
+   */
   isRepeated<T>(items: readonly T[], index: number, keyOf: (item: T) => unknown = item => item): boolean {
     if (index === 0) return false
     this.#firstIndexes ??= new Map()
-    const firstIndexes = this.#firstIndexes.get(items) ?? new Map(items.map((item, at) => [keyOf(item), at] as const).reverse())
+    const firstIndexes =
+      this.#firstIndexes.get(items) ?? new Map(items.map((item, at) => [keyOf(item), at] as const).reverse())
     this.#firstIndexes.set(items, firstIndexes)
     return firstIndexes.get(keyOf(items[index] as T)) !== index
   }
@@ -47,7 +58,11 @@ export class FieldValidator extends FieldWalker {
 
   /** Reports an invalid field where upstream does not show the value. */
   invalidWithoutValue(name: string, detail: string): void {
-    field.addError(this.errors, () => ({ reason: 'FieldValueInvalid', field: this.path(name), message: `Invalid value: ${detail}` }))
+    field.addError(this.errors, () => ({
+      reason: 'FieldValueInvalid',
+      field: this.path(name),
+      message: `Invalid value: ${detail}`
+    }))
   }
 
   duplicate(name: string, value: unknown, detail = ''): void {
@@ -140,11 +155,15 @@ interface Requirement {
   readonly values?: readonly string[]
 }
 
-function validateRequirement(validator: FieldValidator, { key = '', operator = '', values = noValues }: Requirement): void {
+function validateRequirement(
+  validator: FieldValidator,
+  { key = '', operator = '', values = noValues }: Requirement
+): void {
   if (operator === 'In' || operator === 'NotIn') {
     if (values.length === 0) validator.required('values', "must be specified when `operator` is 'In' or 'NotIn'")
   } else if (operator === 'Exists' || operator === 'DoesNotExist') {
-    if (values.length > 0) validator.forbidden('values', "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
+    if (values.length > 0)
+      validator.forbidden('values', "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
   } else validator.invalid('operator', operator, 'not a valid selector operator')
   validator.match('key', key, qualifiedNameErrors)
   validator.each('values', values, validateLabelValue)

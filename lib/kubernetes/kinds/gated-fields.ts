@@ -13,7 +13,10 @@ import type { Kind } from './kind.js'
 
 const gatedFieldIndexOf = schemaIndexer((_, declaration) => gatedFields.get(declaration))
 
-/** Modifies `object` in place. Returns the gates to validate it with, which are the enabled gates plus those that `old` uses. */
+/**
+ * Modifies `object` in place. Returns the gates to validate it with, which are the enabled gates plus those that `old`
+ * uses.
+ */
 export function dropGatedFields(
   schemas: Schemas,
   enabled: Gates,
@@ -55,9 +58,10 @@ const podSpecPaths: Readonly<Record<string, readonly string[]>> = {
 }
 
 const podSpecOf = ({ kind }: Kind, object: ApiObject): PodSpec | undefined =>
-  podSpecPaths[kind]?.reduce<unknown>((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], object) as
-    | PodSpec
-    | undefined
+  podSpecPaths[kind]?.reduce<unknown>(
+    (parent, name) => (parent as Record<string, unknown> | undefined)?.[name],
+    object
+  ) as PodSpec | undefined
 
 function podGatesOf(spec: PodSpec | undefined): GateName[] {
   const used: GateName[] = []
@@ -73,7 +77,8 @@ const containersOf = (spec: PodSpec): Container[] => [
 ]
 
 function dropStopSignals(spec: PodSpec): void {
-  for (const container of containersOf(spec)) if (Object.keys(container.lifecycle ?? {}).join() === 'stopSignal') delete container.lifecycle
+  for (const container of containersOf(spec))
+    if (Object.keys(container.lifecycle ?? {}).join() === 'stopSignal') delete container.lifecycle
 }
 
 function dropImageVolumes(spec: PodSpec): void {

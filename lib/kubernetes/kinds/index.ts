@@ -3,14 +3,23 @@
 
 export { apiVersionOf } from '../object/index.js'
 export type { MatchCondition, NamedRule as MatchRule } from './admissionregistration/match-rules.js'
-export { type MutatingAdmissionPolicy, mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
+export {
+  type MutatingAdmissionPolicy,
+  mutatingAdmissionPolicyKind
+} from './admissionregistration/mutating-admission-policy.js'
 export {
   type MutatingAdmissionPolicyBinding,
   mutatingAdmissionPolicyBindingKind
 } from './admissionregistration/mutating-admission-policy-binding.js'
-export { type MutatingWebhook, mutatingWebhookConfigurationKind } from './admissionregistration/mutating-webhook-configuration.js'
+export {
+  type MutatingWebhook,
+  mutatingWebhookConfigurationKind
+} from './admissionregistration/mutating-webhook-configuration.js'
 export type { ParamRef } from './admissionregistration/policy-binding.js'
-export { type ValidatingAdmissionPolicy, validatingAdmissionPolicyKind } from './admissionregistration/validating-admission-policy.js'
+export {
+  type ValidatingAdmissionPolicy,
+  validatingAdmissionPolicyKind
+} from './admissionregistration/validating-admission-policy.js'
 export {
   type ValidatingAdmissionPolicyBinding,
   validatingAdmissionPolicyBindingKind
@@ -18,7 +27,13 @@ export {
 export { validatingWebhookConfigurationKind } from './admissionregistration/validating-webhook-configuration.js'
 export type { Webhook, WebhookConfiguration } from './admissionregistration/webhooks.js'
 export { updateAcceptedNames } from './apiextensions/accepted-names.js'
-export { type CustomResourceDefinition, cleanupFinalizer, isServed, servedVersions, withCondition } from './apiextensions/crd-model.js'
+export {
+  type CustomResourceDefinition,
+  cleanupFinalizer,
+  isServed,
+  servedVersions,
+  withCondition
+} from './apiextensions/crd-model.js'
 export { customResourceDefinitionKind } from './apiextensions/custom-resource-definition.js'
 export { customKinds } from './apiextensions/custom-resources/custom-kind.js'
 export { updateApprovalCondition } from './apiextensions/protected-group-approval.js'
@@ -41,7 +56,10 @@ export { type Scale, scaleTable } from './autoscaling/scale.js'
 export type { CronJob } from './batch/cron-job.js'
 export { type CronSchedule, parseSchedule } from './batch/cron-schedule.js'
 export type { Job, JobSpec, JobStatus, PodFailurePolicyRule } from './batch/job.js'
-export { type CertificateSigningRequest, certificateSigningRequestKind } from './certificates/certificate-signing-request.js'
+export {
+  type CertificateSigningRequest,
+  certificateSigningRequestKind
+} from './certificates/certificate-signing-request.js'
 export type { ClusterTrustBundle } from './certificates/cluster-trust-bundle.js'
 export { validateIssuedCertificate } from './certificates/issued-certificate-validation.js'
 export { parseCertificateRequest } from './certificates/pkcs10.js'
@@ -74,7 +92,10 @@ export { type Endpoint, type EndpointPort, type EndpointSlice, endpointSliceKind
 export { eventsEventKind, toCoreEvent, toEventsEvent } from './events/event.js'
 export { FieldValidator } from './field-validator.js'
 export { type FlowSchema, flowSchemaKind, type PolicyRules } from './flowcontrol/flow-schema.js'
-export { type PriorityLevelConfiguration, priorityLevelConfigurationKind } from './flowcontrol/priority-level-configuration.js'
+export {
+  type PriorityLevelConfiguration,
+  priorityLevelConfigurationKind
+} from './flowcontrol/priority-level-configuration.js'
 export { dropGatedFields } from './gated-fields.js'
 export type { Kind, KindView, Subresource, SubresourceStrategy, TerminationStrategy, Verb } from './kind.js'
 export type { Ingress } from './networking/ingress.js'
@@ -84,7 +105,11 @@ export { type IPAddress, ipAddressKind } from './networking/ip-address.js'
 export type { NetworkPolicy } from './networking/network-policy.js'
 export { type ServiceCIDR, serviceCIDRKind } from './networking/service-cidr.js'
 export { type RuntimeClass, runtimeClassKind } from './node/runtime-class.js'
-export { type PodDisruptionBudget, type PodDisruptionBudgetStatus, podDisruptionBudgetKind } from './policy/pod-disruption-budget.js'
+export {
+  type PodDisruptionBudget,
+  type PodDisruptionBudgetStatus,
+  podDisruptionBudgetKind
+} from './policy/pod-disruption-budget.js'
 export {
   beforeCreate,
   beforeStatusUpdate,
@@ -111,11 +136,21 @@ export type { DeviceTaintRule } from './resource/device-taint-rule.js'
 export type { AllocatedDevice, DeviceAllocation, ResourceClaim } from './resource/resource-claim.js'
 export type { ResourceClaimTemplate } from './resource/resource-claim-template.js'
 export type { Device, DeviceNodeSelection, ResourceSlice } from './resource/resource-slice.js'
-export { defaultPreemptionPolicy, type PriorityClass, priorityClassKind, systemPriorityClasses } from './scheduling/priority-class.js'
+export {
+  defaultPreemptionPolicy,
+  type PriorityClass,
+  priorityClassKind,
+  systemPriorityClasses
+} from './scheduling/priority-class.js'
 export type { CSIDriver } from './storage/csi-driver.js'
 export type { CSINode, CSINodeDriver } from './storage/csi-node.js'
 export type { CSIStorageCapacity } from './storage/csi-storage-capacity.js'
-export { faultyStorageClass, type StorageClass, standardStorageClass, storageClassKind } from './storage/storage-class.js'
+export {
+  faultyStorageClass,
+  type StorageClass,
+  standardStorageClass,
+  storageClassKind
+} from './storage/storage-class.js'
 export type { VolumeAttachment } from './storage/volume-attachment.js'
 export type { VolumeAttributesClass } from './storage/volume-attributes-class.js'
 export type { StorageVersionMigration } from './storagemigration/storage-version-migration.js'

@@ -9,7 +9,15 @@
 // Without that argument they use the default gates.
 
 import type { Feature, Gates } from '../feature-gates/index.js'
-import type { ApiObject, FieldError, FieldSet, Schema, SchemaValidator, TableCell, TableColumn } from '../object/index.js'
+import type {
+  ApiObject,
+  FieldError,
+  FieldSet,
+  Schema,
+  SchemaValidator,
+  TableCell,
+  TableColumn
+} from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {
   /** The kind is served only if this feature is enabled. */
@@ -36,7 +44,10 @@ export interface Kind<T extends ApiObject = ApiObject> {
    * demand and cached.
    */
   readonly schema?: () => Schema
-  /** Returns the OpenAPI v3 schema to publish for the kind, if that has more detail than `schema`. The result is not cached. */
+  /**
+   * Returns the OpenAPI v3 schema to publish for the kind, if that has more detail than `schema`. The result is not
+   * cached.
+   */
   readonly openApi?: () => Readonly<Record<string, unknown>> | undefined
   /**
    * Returns a custom decoder, for a kind whose objects are not decoded like Go structs. `metadataDecoder` is the
@@ -73,9 +84,15 @@ export interface Kind<T extends ApiObject = ApiObject> {
    * do not count as a change.
    */
   storedDefaults?(object: T): void
-  /** Resets the fields that a client may not set on create, which for most kinds is the status. `beforeCreate` handles the metadata. */
+  /**
+   * Resets the fields that a client may not set on create, which for most kinds is the status. `beforeCreate` handles
+   * the metadata.
+   */
   prepareForCreate(object: T, gates?: Gates): void
-  /** Copies from `old` the fields that an update of the main resource may not change, which for most kinds is the status. */
+  /**
+   * Copies from `old` the fields that an update of the main resource may not change, which for most kinds is the
+   * status.
+   */
   prepareForUpdate(object: T, old: T, gates?: Gates): void
   /**
    * Copies from `old` the fields that an update of `/status` may not change. These are all fields but the status, with
@@ -149,7 +166,10 @@ export interface Kind<T extends ApiObject = ApiObject> {
    * Unsupported).
    */
   readonly ownsNothing?: true
-  /** A deletion without a propagation policy orphans the dependents (upstream's GarbageCollectionPolicy OrphanDependents). */
+  /**
+   * A deletion without a propagation policy orphans the dependents (upstream's GarbageCollectionPolicy
+   * OrphanDependents).
+   */
   readonly orphansDependents?: true
   readonly scale?: ScaleMapping<T>
   /** The default time to live in the store, for kinds that expire, such as events. */
@@ -165,7 +185,10 @@ export interface ConversionWebhook {
   readonly conversionReviewVersions?: readonly string[]
 }
 
-/** Serves the objects of a stored kind under another version or group. A converted object may share subtrees with the input. */
+/**
+ * Serves the objects of a stored kind under another version or group. A converted object may share subtrees with the
+ * input.
+ */
 export interface KindView<T extends ApiObject = ApiObject> {
   readonly kind: Kind
   toStored(object: T): ApiObject
@@ -213,7 +236,9 @@ export interface SubresourceStrategy {
   prepare(object: ApiObject, old: ApiObject, gates?: Gates): void
   /** Returns errors in addition to those from the kind's `validate`. */
   validate?(object: ApiObject, old: ApiObject, gates?: Gates): readonly FieldError[]
-  /** The fields that a field manager cannot own through this subresource, if they differ from the kind's `resetFields`. */
+  /**
+   * The fields that a field manager cannot own through this subresource, if they differ from the kind's `resetFields`.
+   */
   readonly resetFields?: FieldSet
 }
 

@@ -48,7 +48,11 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, cont
   kind.prepareForCreate(object)
   const { namespaced, gates } = kind
   const errors = [
-    ...validateMetadata(meta, { namespaced, gates, nameErrors: (name, isPrefix) => kind.validateName(name, isPrefix, object) }),
+    ...validateMetadata(meta, {
+      namespaced,
+      gates,
+      nameErrors: (name, isPrefix) => kind.validateName(name, isPrefix, object)
+    }),
     ...validateFinalizers(kind, meta.finalizers, undefined),
     ...kind.validate(object),
     ...(kind.validateNew?.(object) ?? [])
@@ -57,7 +61,13 @@ export function beforeCreate<T extends ApiObject>(kind: Kind<T>, object: T, cont
   return errors.length > 0 ? (kind.finalizeErrors?.(errors) ?? errors) : validateNames(meta, pathSegmentErrors)
 }
 
-const systemFields = ['creationTimestamp', 'deletionGracePeriodSeconds', 'deletionTimestamp', 'selfLink', 'uid'] as const
+const systemFields = [
+  'creationTimestamp',
+  'deletionGracePeriodSeconds',
+  'deletionTimestamp',
+  'selfLink',
+  'uid'
+] as const
 
 /** Removes the metadata fields that only the server sets, so that the client is not recorded as their manager. */
 export function wipeSystemFields({ metadata }: ApiObject): void {
@@ -102,7 +112,12 @@ export function beforeUpdate<T extends ApiObject>(
  * Returns only the errors that the old object did not have. Validation becomes stricter over time, and objects that are
  * already stored must remain updatable and deletable.
  */
-function newlyIntroducedErrors<T extends ApiObject>(kind: Kind<T>, object: T, old: T, gates: Gates | undefined): readonly FieldError[] {
+function newlyIntroducedErrors<T extends ApiObject>(
+  kind: Kind<T>,
+  object: T,
+  old: T,
+  gates: Gates | undefined
+): readonly FieldError[] {
   const errors = kind.validate(object, gates)
   if (errors.length === 0) return errors
   const existing = new Set(kind.validate(old, gates).map(errorKeyOf))
@@ -113,7 +128,8 @@ function newlyIntroducedErrors<T extends ApiObject>(kind: Kind<T>, object: T, ol
  * A CIDR error is compared without its path, so that a CIDR that was stored before validation became strict may move
  * within its object.
  */
-const errorKeyOf = (error: FieldError): string => (isStrictCidrError(error) ? error.message : field.fieldErrorText(error))
+const errorKeyOf = (error: FieldError): string =>
+  isStrictCidrError(error) ? error.message : field.fieldErrorText(error)
 
 const standardFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion']
 const noErrors: readonly FieldError[] = []
@@ -128,7 +144,13 @@ function validateFinalizers(
   const existing = new Set(old)
   return finalizers.flatMap((name, index) => {
     if (name.includes('/') || standardFinalizers.includes(name) || existing.has(name)) return []
-    return [field.invalid(`metadata.finalizers[${index}]`, name, 'name is neither a standard finalizer name nor is it fully qualified')]
+    return [
+      field.invalid(
+        `metadata.finalizers[${index}]`,
+        name,
+        'name is neither a standard finalizer name nor is it fully qualified'
+      )
+    ]
   })
 }
 
@@ -145,7 +167,9 @@ export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T
   kind.prepareForStatusUpdate(object, old, nowMs)
   return [
     ...validateMetadataUpdate(object.metadata, old.metadata, kind.gates),
-    ...(kind.allowsUnqualifiedFinalizers ? noErrors : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
+    ...(kind.allowsUnqualifiedFinalizers
+      ? noErrors
+      : validateFinalizers(kind, object.metadata.finalizers, old.metadata.finalizers)),
     ...kind.validateStatusUpdate(object, old)
   ]
 }
@@ -192,7 +216,9 @@ export function toScale<T extends ApiObject>(kind: Kind<T>, object: T): Scale | 
   if (scale === undefined) return undefined
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata
   const metadata = Object.fromEntries(
-    Object.entries({ name, namespace, uid, resourceVersion, creationTimestamp }).filter(([, value]) => value !== undefined)
+    Object.entries({ name, namespace, uid, resourceVersion, creationTimestamp }).filter(
+      ([, value]) => value !== undefined
+    )
   )
   return {
     apiVersion: 'autoscaling/v1',

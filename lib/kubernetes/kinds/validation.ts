@@ -4,7 +4,16 @@
 // parsers read a leading zero as octal and others ignore it. CIDRs in older API fields are checked strictly only if the
 // gate is on.
 
-import { familyOf, formatIp, type Ip, ipScopeOf, isIpv4, isSameIp, parseCidr, parseIp } from '../../runtime/std/index.js'
+import {
+  familyOf,
+  formatIp,
+  type Ip,
+  ipScopeOf,
+  isIpv4,
+  isSameIp,
+  parseCidr,
+  parseIp
+} from '../../runtime/std/index.js'
 import {
   dns1123SubdomainErrors,
   type FieldError,
@@ -64,8 +73,14 @@ export function checkAtMost100Percent(validator: FieldValidator, name: string, v
 }
 
 /** Reports a counter that an update has decreased or removed. */
-export function checkNotDecremented(validator: FieldValidator, name: string, value: number | undefined, old: number | undefined): void {
-  if (old !== undefined && (value === undefined || value < old)) validator.invalid(name, value ?? 0, 'cannot be decremented')
+export function checkNotDecremented(
+  validator: FieldValidator,
+  name: string,
+  value: number | undefined,
+  old: number | undefined
+): void {
+  if (old !== undefined && (value === undefined || value < old))
+    validator.invalid(name, value ?? 0, 'cannot be decremented')
 }
 
 const pathFormat = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+"
@@ -76,9 +91,11 @@ export function checkDomainPath(validator: FieldValidator, name: string, text = 
   if (text === '') return validator.required(name)
   const slash = text.indexOf('/')
   const [host, path] = [text.slice(0, Math.max(0, slash)), text.slice(slash + 1)]
-  if (host === '' || path === '') return validator.invalid(name, text, 'must be a domain-prefixed path (such as "acme.io/foo")')
+  if (host === '' || path === '')
+    return validator.invalid(name, text, 'must be a domain-prefixed path (such as "acme.io/foo")')
   validator.match(name, host, dns1123SubdomainErrors)
-  if (!pathPattern.test(path)) validator.invalid(name, path, `Invalid path (regex used for validation is '${pathFormat}')`)
+  if (!pathPattern.test(path))
+    validator.invalid(name, path, `Invalid path (regex used for validation is '${pathFormat}')`)
 }
 
 const dottedQuadPattern = /^\d{1,3}(?:\.\d{1,3}){3}$/
@@ -104,14 +121,16 @@ export function checkIP(validator: FieldValidator, name: string, address = ''): 
     return
   }
   const octets = dottedQuadPattern.test(address) ? address.split('.') : []
-  if (octets.length === 4 && octets.every(octet => Number(octet) < 256)) validator.invalid(name, address, 'must not have leading 0s')
+  if (octets.length === 4 && octets.every(octet => Number(octet) < 256))
+    validator.invalid(name, address, 'must not have leading 0s')
   else validator.invalid(name, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')
 }
 
 /** Newer API fields accept an address only in its canonical form. */
 export function checkCanonicalIP(validator: FieldValidator, name: string, address: string): void {
   const canonical = canonicalIP(address)
-  if (canonical !== address) validator.invalid(name, address, `must be in canonical form (${JSON.stringify(canonical)})`)
+  if (canonical !== address)
+    validator.invalid(name, address, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
 // Upstream also rejects loopback addresses. We cannot, because our pods have addresses in 127.0.0.0/8.
@@ -132,7 +151,8 @@ export function checkNonSpecialIP(validator: FieldValidator, name: string, addre
 
 export function checkCidr(validator: FieldValidator, name: string, range: string): void {
   const cidr = parseCidr(range)
-  if (cidr === undefined) return validator.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
+  if (cidr === undefined)
+    return validator.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
   if (!validator.gates.has('StrictIPCIDRValidation')) return
   if (/[./]0\d|\b0\d+\./.test(range)) validator.invalid(name, range, strictCidrMessages.zeros)
   else if (range.includes(':') && isIpv4(cidr.address)) validator.invalid(name, range, strictCidrMessages.mapped)
@@ -153,15 +173,18 @@ export function checkStrictCidr(validator: FieldValidator, name: string, range: 
   const cidr = parseCidr(range)
   if (cidr === undefined) return checkCidr(validator, name, range)
   const canonical = `${formatIp(cidr.first, cidr.family)}/${cidr.size}`
-  if (cidr.family === 'IPv4' && !isIPv4(range.slice(0, range.indexOf('/')))) validator.invalid(name, range, strictCidrMessages.zeros)
+  if (cidr.family === 'IPv4' && !isIPv4(range.slice(0, range.indexOf('/'))))
+    validator.invalid(name, range, strictCidrMessages.zeros)
   else if (!isSameIp(cidr.first, cidr.address)) validator.invalid(name, range, strictCidrMessages.hostBits)
-  else if (canonical !== range) validator.invalid(name, range, `must be in canonical form (${JSON.stringify(canonical)})`)
+  else if (canonical !== range)
+    validator.invalid(name, range, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
 /** Checks for an address with a prefix length, in canonical form, like upstream's `IsValidInterfaceAddress`. */
 export function checkInterfaceAddress(validator: FieldValidator, text: string): void {
   const cidr = parseCidr(text)
-  if (cidr === undefined) return validator.invalid('', text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')
+  if (cidr === undefined)
+    return validator.invalid('', text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')
   const canonical = `${formatIp(cidr.address, cidr.family)}/${cidr.size}`
   if (canonical !== text) validator.invalid('', text, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
@@ -170,7 +193,8 @@ export function checkInterfaceAddress(validator: FieldValidator, text: string): 
 export function checkFamilies(validator: FieldValidator, name: string, texts: readonly string[], noun: string): void {
   if (texts.length < 2) return
   const ipv6Count = texts.filter(text => text.includes(':')).length
-  if (texts.length > 2 || ipv6Count !== 1) validator.invalid(name, texts, `may specify no more than one ${noun} for each IP family`)
+  if (texts.length > 2 || ipv6Count !== 1)
+    validator.invalid(name, texts, `may specify no more than one ${noun} for each IP family`)
   texts.forEach((text, index) => {
     if (validator.isRepeated(texts, index)) validator.duplicate(`${name}[${index}]`, text)
   })
@@ -186,5 +210,6 @@ export function base64Bytes(text: string): number {
 export function checkTemplateMetadata(validator: FieldValidator, metadata: ObjectMeta): void {
   validator.errors.push(...validateAnnotations(metadata.annotations, validator.path('annotations')))
   validator.labels('labels', metadata.labels)
-  for (const name of Object.keys(metadata)) if (name !== 'labels' && name !== 'annotations') validator.forbidden(name, 'cannot be set')
+  for (const name of Object.keys(metadata))
+    if (name !== 'labels' && name !== 'annotations') validator.forbidden(name, 'cannot be set')
 }

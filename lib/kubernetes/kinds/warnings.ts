@@ -53,12 +53,17 @@ export class WarningCollector extends FieldWalker {
     const range = `${formatIp(cidr.first)}/${family === 'IPv4' ? cidr.bits - 96 : cidr.bits}`
     if (!isSameIp(cidr.first, cidr.address)) {
       const single = `${formatIp(cidr.address, family)}/${text.includes(':') ? 128 : 32}`
-      this.warn(name, `CIDR value ${quote(text)} is ambiguous in this context (should be ${quote(range)} or ${quote(single)}?)`)
+      this.warn(
+        name,
+        `CIDR value ${quote(text)} is ambiguous in this context (should be ${quote(range)} or ${quote(single)}?)`
+      )
     } else if (isStandard && range !== text) {
       this.warn(name, `IPv6 CIDR value ${quote(text)} should be in RFC 5952 canonical format (${quote(range)})`)
     }
     if (isStandard) return
-    const verdict = gates?.has('NonStandardCIDRCalledInvalid') ? 'is invalid' : 'will be considered invalid in a future Kubernetes release'
+    const verdict = gates?.has('NonStandardCIDRCalledInvalid')
+      ? 'is invalid'
+      : 'will be considered invalid in a future Kubernetes release'
     this.warn(name, `non-standard CIDR value ${quote(text)} ${verdict}: use ${quote(range)}`)
   }
 }

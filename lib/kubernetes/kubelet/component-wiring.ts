@@ -38,7 +38,16 @@ import { SyncLoop } from './sync-loop.js'
 import { ObjectWatches } from './volumes/configmap-secret-watches.js'
 
 /** The kinds of I/O port that the kubelet's components use. */
-export const kubeletPortKinds = [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort, cryptoPort]
+export const kubeletPortKinds = [
+  socketsPort,
+  grpcHealthPort,
+  httpPort,
+  textFilesPort,
+  localGrpcPort,
+  foldersPort,
+  grpcPort,
+  cryptoPort
+]
 
 /** The components that the kubelet actor's handlers call. */
 export interface KubeletComponents {
@@ -73,7 +82,10 @@ export function assembleKubelet(
   createRuntimes: (listener: RuntimeListener) => NodeRuntimes
 ): KubeletComponents {
   const { node, tls } = options
-  const facts = resolveNodeConfig(options, { version: versionOf(gatesOf(options.gates)), ...(tls !== undefined && { port: kubeletPort }) })
+  const facts = resolveNodeConfig(options, {
+    version: versionOf(gatesOf(options.gates)),
+    ...(tls !== undefined && { port: kubeletPort })
+  })
   const startsFromCache = !gatesOf(options.gates).has('WatchListClient')
   const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet', startsFromCache })
 
@@ -99,7 +111,13 @@ export function assembleKubelet(
   const runtimeMonitor = new RuntimeMonitor(ctx, workers)
   const containerRequests = new ContainerRequests(workers)
 
-  const evictionDependencies = { ctx, recorder, pressure, workers: () => [...workers.values()], onStatusChange: statusChanged }
+  const evictionDependencies = {
+    ctx,
+    recorder,
+    pressure,
+    workers: () => [...workers.values()],
+    onStatusChange: statusChanged
+  }
   const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureUsage })
   const shutdown = new NodeShutdown({ ...evictionDependencies, node })
   const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor })
@@ -127,7 +145,18 @@ export function assembleKubelet(
     if (tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, tls))
     ctx.run(syncLoop.run())
   }
-  return { workers, syncLoop, runtimeMonitor, containerRequests, server, evictor, shutdown, plugins, measureUsage, start }
+  return {
+    workers,
+    syncLoop,
+    runtimeMonitor,
+    containerRequests,
+    server,
+    evictor,
+    shutdown,
+    plugins,
+    measureUsage,
+    start
+  }
 }
 
 /** Creates the clients, caches and settings that all pod workers of the node share. */

@@ -32,7 +32,10 @@ export interface SandboxReport {
   readonly events?: readonly RuntimeEvent[]
 }
 
-/** A notice for the user about a sandbox or container, such as a limit that is not enforced. The kubelet records it as an Event. */
+/**
+ * A notice for the user about a sandbox or container, such as a limit that is not enforced. The kubelet records it as
+ * an Event.
+ */
 export interface RuntimeEvent {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string
@@ -47,13 +50,18 @@ export interface ImageStatus {
    */
   readonly imageId: string
   readonly sizeBytes?: number
-  /** The image's user, in the syntax of a Dockerfile's USER. An empty string means root, and undefined means unknown. */
+  /**
+   * The image's user, in the syntax of a Dockerfile's USER. An empty string means root, and undefined means unknown.
+   */
   readonly user?: string | undefined
 }
 
 export interface ImagePull {
   readonly image: string // The normalised image name.
-  /** The credentials from an image pull secret. If they are absent, the runtime uses the user's Docker configuration, if any. */
+  /**
+   * The credentials from an image pull secret. If they are absent, the runtime uses the user's Docker configuration, if
+   * any.
+   */
   readonly auth?: RegistryAuth
 }
 
@@ -77,7 +85,10 @@ export interface ListedImage {
 
 /** The state in which a volume was found on disk. */
 export interface OpenedVolume {
-  /** `lost` means that the volume existed earlier but had to be recreated. `new` means that there is no record of an earlier one. */
+  /**
+   * `lost` means that the volume existed earlier but had to be recreated. `new` means that there is no record of an
+   * earlier one.
+   */
   readonly was: 'there' | 'lost' | 'new'
   readonly missingCount: number // The number of files that are missing although no container removed them.
   readonly missing: readonly string[] // The paths of the first few missing files.
@@ -96,7 +107,12 @@ export interface ContainerReport {
     readonly imageAsked?: string
   }
   readonly phase: 'running' | 'exited'
-  readonly process?: { readonly uid: number; readonly gid?: number; readonly groups?: readonly number[]; readonly command: string }
+  readonly process?: {
+    readonly uid: number
+    readonly gid?: number
+    readonly groups?: readonly number[]
+    readonly command: string
+  }
   readonly startedAtMs: number
   readonly isPaused?: boolean
   readonly exit?: ContainerExit
@@ -194,12 +210,19 @@ export interface PulledImage extends ImageStatus {
 
 export type PullResult =
   | PulledImage
-  | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ImageInspectError' | 'ErrImagePull'; readonly message: string }
+  | {
+      readonly ok: false
+      readonly reason: 'InvalidImageName' | 'ImageInspectError' | 'ErrImagePull'
+      readonly message: string
+    }
 
 export interface PullOptions {
   /** The Docker configurations in the pod's imagePullSecrets. */
   readonly secrets: readonly string[]
-  /** Called several times per second during the pull, with the progress if there is an update. Returning false cancels the pull. */
+  /**
+   * Called several times per second during the pull, with the progress if there is an update. Returning false cancels
+   * the pull.
+   */
   watch(progress: PullProgress | undefined): boolean
 }
 
@@ -217,11 +240,17 @@ export interface RuntimeStatus {
 }
 
 export interface RuntimeCapabilities {
-  /** Whether containers run programs, which have a sandbox and an environment, respond to probes, run commands and write logs. */
+  /**
+   * Whether containers run programs, which have a sandbox and an environment, respond to probes, run commands and write
+   * logs.
+   */
   readonly programs: boolean
   /** Whether volumes are mounted into containers. */
   readonly volumes: boolean
-  /** Whether images have real content and are pulled from registries. Otherwise all available images are present from the start. */
+  /**
+   * Whether images have real content and are pulled from registries. Otherwise all available images are present from
+   * the start.
+   */
   readonly registries: boolean
   /** Whether containers are processes in kernel namespaces that their sandbox holds. Their usage is then measured. */
   readonly namespaces: boolean
@@ -233,7 +262,10 @@ export function* resolvedFlow<const T>(value: T): Flow<T> {
   return value
 }
 
-/** Stands for the programs of a runtime that runs none. With a model, a kubelet also checks their environment and volumes. */
+/**
+ * Stands for the programs of a runtime that runs none. With a model, a kubelet also checks their environment and
+ * volumes.
+ */
 export interface ProgramModel {
   isListening(id: string): boolean
   /** Returns how long a lifecycle hook takes. */
@@ -245,7 +277,10 @@ export interface ContainerRuntime {
   readonly name: string
   readonly capabilities: RuntimeCapabilities
   readonly model?: ProgramModel
-  /** Whether the images that are not simulated are mocks. Whatever needs the real image then succeeds, as in a simulated pod. */
+  /**
+   * Whether the images that are not simulated are mocks. Whatever needs the real image then succeeds, as in a simulated
+   * pod.
+   */
   readonly runsMocks?: boolean
   /** This is absent if the runtime has no status to report, or has not run yet. */
   readonly status?: RuntimeStatus | undefined
@@ -267,7 +302,10 @@ export interface ContainerRuntime {
   // The node's disk.
   /** Whether the disk had a record of that container when the kubelet started. */
   isOnDisk(id: string): boolean
-  /** Returns the UIDs of the pods that had files on disk when the kubelet started. This is absent without the capability `programs`. */
+  /**
+   * Returns the UIDs of the pods that had files on disk when the kubelet started. This is absent without the capability
+   * `programs`.
+   */
   podsOnDisk?(): readonly string[]
   /** Removes a pod's logs and emptyDirs. */
   removePodFiles?(uid: string): void

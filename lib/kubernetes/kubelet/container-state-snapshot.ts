@@ -5,7 +5,14 @@
 // retain them.
 
 import type { Attribution } from '../../runtime/actor/index.js'
-import { type Container, type ContainerStatus, mayRestartAll, type Pod, restartsAll, shouldRestart } from '../kinds/index.js'
+import {
+  type Container,
+  type ContainerStatus,
+  mayRestartAll,
+  type Pod,
+  restartsAll,
+  shouldRestart
+} from '../kinds/index.js'
 import type { PodAllocation } from './pods/resize.js'
 
 /** One run of a container, from its start to its removal. */
@@ -29,7 +36,10 @@ export interface ContainerView {
   readonly run: ContainerRun | undefined
   readonly previousRun: ContainerRun | undefined // The run before `run`, which has exited.
   readonly restartCount: number
-  /** The reason why the container is waiting, such as CrashLoopBackOff. This is undefined if there is no specific reason to report. */
+  /**
+   * The reason why the container is waiting, such as CrashLoopBackOff. This is undefined if there is no specific reason
+   * to report.
+   */
   readonly waiting: { readonly reason: string; readonly message?: string } | undefined
   /** The operation in progress. No other operation may start until it has finished. */
   readonly pendingOperation: 'starting' | 'stopping' | undefined
@@ -37,7 +47,8 @@ export interface ContainerView {
   readonly retryAtMs: number
   readonly started: boolean // True if the startup probe has passed, or the container has none.
   readonly ready: boolean // True if the readiness probe passes, or the container has none.
-  readonly failedProbe: 'liveness' | 'startup' | undefined // The probe that has reached its failure threshold during this run.
+  /** The probe that has reached its failure threshold during this run. */
+  readonly failedProbe: 'liveness' | 'startup' | undefined
 }
 
 export const newContainerView: ContainerView = {
@@ -72,7 +83,8 @@ export interface PodView {
   /** The views by container name, including init containers. Names are unique within a pod. */
   readonly containers: ReadonlyMap<string, ContainerView>
   readonly podIp: string | undefined
-  readonly startedAtMs: number | undefined // When this kubelet first accepted the pod, which is reported as `status.startTime`.
+  /** When this kubelet first accepted the pod, which is reported as `status.startTime`. */
+  readonly startedAtMs: number | undefined
   /**
    * The resources allocated to the pod's containers, and why they differ from the requested ones. This is absent if
    * they do not differ.
@@ -87,7 +99,8 @@ export interface PodTermination {
   readonly reason?: string // For example DeadlineExceeded, Preempting or OutOfcpu.
   readonly message?: string
   readonly isRejected?: true // The pod was never admitted, so it has no container statuses.
-  readonly disruption?: string // The message of the pod's DisruptionTarget condition. If it is absent, the condition is not set.
+  /** The message of the pod's DisruptionTarget condition. If it is absent, the condition is not set. */
+  readonly disruption?: string
   readonly graceSeconds?: number // Overrides the pod's own termination grace period.
 }
 
@@ -100,7 +113,10 @@ export const isSidecar = (container: Container): boolean => container.restartPol
 
 export const viewOf = (view: PodView, name: string): ContainerView => view.containers.get(name) ?? newContainerView
 
-/** Returns the init, regular and ephemeral containers. Ephemeral containers run only once, and the pod does not wait for them. */
+/**
+ * Returns the init, regular and ephemeral containers. Ephemeral containers run only once, and the pod does not wait for
+ * them.
+ */
 export const containersOf = ({ spec }: Pod): readonly Container[] =>
   spec.initContainers === undefined && spec.ephemeralContainers === undefined
     ? spec.containers
@@ -110,7 +126,8 @@ export const isEphemeral = ({ spec }: Pod, name: string): boolean =>
   spec.ephemeralContainers?.some(container => container.name === name) === true
 
 /** Returns whether the spec names a different image than the one that the container is running. */
-export const isImageOutdated = ({ image = '' }: Container, { imageAsked = image }: ContainerRun): boolean => imageAsked !== image
+export const isImageOutdated = ({ image = '' }: Container, { imageAsked = image }: ContainerRun): boolean =>
+  imageAsked !== image
 
 /** Returns whether the container is restarted after exiting with this code, under the pod's current spec. */
 export function willRestart(pod: Pod, container: Container, exitCode: number): boolean {
@@ -134,7 +151,8 @@ export function findRestartAllCause(pod: Pod, views: PodView['containers']): Con
   if (!mayRestartAll(pod.spec)) return undefined
   for (const container of containersOf(pod)) {
     const run = views.get(container.name)?.run
-    if (run?.phase === 'exited' && restartsAll(container, run.exitCode ?? 0) && !isEphemeral(pod, container.name)) return run
+    if (run?.phase === 'exited' && restartsAll(container, run.exitCode ?? 0) && !isEphemeral(pod, container.name))
+      return run
   }
   return undefined
 }

@@ -19,7 +19,8 @@ export const defaultBackOff: BackOffConfig = { baseMs: 10_000, maxMs: 300_000 }
 /** The crash back-off under the feature gate ReduceDefaultCrashLoopBackOffDecay. */
 export const reducedBackOff: BackOffConfig = { baseMs: 1_000, maxMs: 60_000 }
 
-const hasExpired = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffConfig): boolean => atMs - entry.updatedAtMs > 2 * maxMs
+const hasExpired = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffConfig): boolean =>
+  atMs - entry.updatedAtMs > 2 * maxMs
 
 /** The earliest time for another try after a failure at `failedAtMs`. */
 export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, config = defaultBackOff): number {
@@ -27,8 +28,13 @@ export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, c
 }
 
 /** Returns the updated entry after a retry of a failure at `failedAtMs`. */
-export function nextBackOffEntry(entry: BackOffEntry | undefined, failedAtMs: number, config = defaultBackOff): BackOffEntry {
-  if (entry === undefined || hasExpired(entry, failedAtMs, config)) return { delayMs: config.baseMs, updatedAtMs: failedAtMs }
+export function nextBackOffEntry(
+  entry: BackOffEntry | undefined,
+  failedAtMs: number,
+  config = defaultBackOff
+): BackOffEntry {
+  if (entry === undefined || hasExpired(entry, failedAtMs, config))
+    return { delayMs: config.baseMs, updatedAtMs: failedAtMs }
   return { delayMs: Math.min(2 * entry.delayMs, config.maxMs), updatedAtMs: failedAtMs }
 }
 

@@ -1,4 +1,5 @@
-// The kubelet plans the actions for each pod on its node, starts and stops containers accordingly, and reports their status.
+// The kubelet plans the actions for each pod on its node, starts and stops containers accordingly, and reports their
+// status.
 
 export { assembleKubelet, type KubeletComponents, kubeletPortKinds, type RuntimeListener } from './component-wiring.js'
 export * from './container-runtime-interface.js'

@@ -26,7 +26,9 @@ export type PodEffect =
 /** Without `container`, a crash affects the regular containers, and the other faults affect init containers too. */
 export type PodFault = PodEffect & { readonly pods: PodSelection; readonly container?: string; readonly id?: string }
 
-/** This text ends the logs and events that a fault causes, so that users do not look for the cause in their own program. */
+/**
+ * This text ends the logs and events that a fault causes, so that users do not look for the cause in their own program.
+ */
 export const injectedFaultNotice = 'a fault of `kabuki chaos` is in force'
 
 export class PodFaults {
@@ -89,7 +91,9 @@ function selectorOf({ selector }: PodSelection): Selector {
 }
 
 const affectsPod = ({ namespace, names }: PodSelection, selector: Selector, { metadata }: Pod): boolean =>
-  metadata.namespace === namespace && names?.includes(metadata.name ?? '') !== false && matchesLabels(selector, metadata.labels)
+  metadata.namespace === namespace &&
+  names?.includes(metadata.name ?? '') !== false &&
+  matchesLabels(selector, metadata.labels)
 
 function affectsContainer({ effect, container }: PodFault, { spec }: Pod, name: string): boolean {
   if (container !== undefined) return container === name

@@ -1,5 +1,5 @@
-// Records why the kubelet stops, fails or restarts a pod's containers, and attributes the pod's status to those decisions.
-// It also publishes why a pod is not ready.
+// Records why the kubelet stops, fails or restarts a pod's containers, and attributes the pod's status to those
+// decisions. It also publishes why a pod is not ready.
 //
 // The output of a container is never recorded, because it may contain a Secret.
 
@@ -7,7 +7,13 @@ import { type Attribution, type Cause, machineOf, unattributed } from '../../run
 import { type Hold, lastChangeOf } from '../client/index.js'
 import type { Container, Pod, PodStatus, Probe } from '../kinds/index.js'
 import { findCondition, historyNameOf, isBeingDeleted } from '../object/index.js'
-import { type ContainerRun, type ContainerView, containersOf, isEphemeral, isSidecar } from './container-state-snapshot.js'
+import {
+  type ContainerRun,
+  type ContainerView,
+  containersOf,
+  isEphemeral,
+  isSidecar
+} from './container-state-snapshot.js'
 import type { ContainerStop } from './pod-sync-plan.js'
 import type { PodHost } from './pod-worker-dependencies.js'
 import type { HandlerOutcome } from './probes/handler-outcome.js'
@@ -24,7 +30,8 @@ const detailLengthMax = 300
 /** The start time in a pod's status is rounded down to the second. */
 const startTimeErrorMs = 1_000
 
-const isReady = (status: PodStatus | undefined): boolean => findCondition(status?.conditions, 'Ready')?.status === 'True'
+const isReady = (status: PodStatus | undefined): boolean =>
+  findCondition(status?.conditions, 'Ready')?.status === 'True'
 const formatTimes = (count: number): string => (count === 1 ? 'once' : `${count} times`)
 
 /** Turns the message of a pod's status into a clause. */
@@ -65,7 +72,8 @@ export class PodHistory {
     if (!this.#host.ctx.keepsHistory) return unattributed
     const isExplained = this.#hasUnwrittenDecision || this.#isStarting
     if (isBeingDeleted(stored)) return { causes: [lastChangeOf(stored, 'terminating')] }
-    if (!isExplained && stored.spec.readinessGates !== undefined) return { causes: [Number(stored.metadata.resourceVersion)] }
+    if (!isExplained && stored.spec.readinessGates !== undefined)
+      return { causes: [Number(stored.metadata.resourceVersion)] }
     if (!isExplained && isReady(status) && !isReady(stored.status))
       return { reason: 'its containers had kept running', causes: [lastChangeOf(stored, 'Ready')] }
     return { causes: this.#decisions ?? [lastChangeOf(stored, 'node')] }
@@ -80,7 +88,8 @@ export class PodHistory {
 
   started({ name }: Container): void {
     this.#isStarting = true
-    for (const key of this.#probeFailures?.keys() ?? []) if (key.startsWith(`${name}/`)) this.#probeFailures?.delete(key)
+    for (const key of this.#probeFailures?.keys() ?? [])
+      if (key.startsWith(`${name}/`)) this.#probeFailures?.delete(key)
   }
 
   stopping({ container, stopReason }: ContainerStop): void {
@@ -115,7 +124,8 @@ export class PodHistory {
     const { id, exitCode = 0 } = run
     const { pod } = this.#owner
     const isKilled = this.#killedRuns?.delete(id) === true
-    if (exitCode === 0 && !pod.spec.containers.some(({ name }) => name === container.name) && !isSidecar(container)) return
+    if (exitCode === 0 && !pod.spec.containers.some(({ name }) => name === container.name) && !isSidecar(container))
+      return
     const target = `pod/${pod.metadata.namespace}/${pod.metadata.name}`
     const causes: readonly Cause[] = isKilled
       ? [{ type: 'machineFault', machine: target, action: 'kill' }]
@@ -130,14 +140,19 @@ export class PodHistory {
     const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'containers'}`
     const withinMs = ctx.clusterMs - startedAtMs + startTimeErrorMs
     const reason = 'the container runtime or the machine had stopped'
-    this.decide(`found the container ${name} of {} gone`, { reason, causes: [{ type: 'exit', address, withinMs }, ...otherCauses] })
+    this.decide(`found the container ${name} of {} gone`, {
+      reason,
+      causes: [{ type: 'exit', address, withinMs }, ...otherCauses]
+    })
   }
 
   /** Records that a container is missing, although it runs according to the pod that this kubelet has just read. */
   missing(name: string, startedAtMs: number): void {
     const { ctx, client, startedMs } = this.#host
     const { uid = '' } = this.#owner.pod.metadata
-    this.lost(name, startedAtMs, [{ type: 'cache', server: client.apiserver, uid, withinMs: ctx.clusterMs - startedMs }])
+    this.lost(name, startedAtMs, [
+      { type: 'cache', server: client.apiserver, uid, withinMs: ctx.clusterMs - startedMs }
+    ])
   }
 
   // Probes ---------------------------------------------------------------------------------------------
@@ -153,7 +168,8 @@ export class PodHistory {
 
   /** Called when a readiness probe has changed whether a running container is ready. */
   readinessChanged(name: string, isNowReady: boolean): void {
-    if (!isNowReady) return this.decide(`found the container ${name} of {} not ready`, this.#probeAttribution(name, 'readiness'))
+    if (!isNowReady)
+      return this.decide(`found the container ${name} of {} not ready`, this.#probeAttribution(name, 'readiness'))
     this.#probeFailures?.delete(`${name}/readiness`)
     if (!this.#isStarting)
       this.decide(`found the container ${name} of {} ready`, { reason: 'its readiness probe passed again', causes: [] })
@@ -173,7 +189,8 @@ export class PodHistory {
   }
 
   publishHold(views: ReadonlyMap<string, ContainerView>, isEnding: boolean): void {
-    if (this.#host.ctx.keepsHistory) this.#host.holds.set(this.#owner.pod, isEnding ? this.#endingHold(views) : this.#startingHold(views))
+    if (this.#host.ctx.keepsHistory)
+      this.#host.holds.set(this.#owner.pod, isEnding ? this.#endingHold(views) : this.#startingHold(views))
   }
 
   withdrawHold(): void {
@@ -185,7 +202,9 @@ export class PodHistory {
     const running = containersOf(pod).find(({ name }) => views.get(name)?.run?.phase === 'running')
     if (running === undefined) return undefined
     const hook = running.lifecycle?.preStop === undefined ? '' : 'run its preStop hook and '
-    return { text: `waits for the container ${running.name} of {} to ${hook}exit, and sends SIGKILL when the grace period ends` }
+    return {
+      text: `waits for the container ${running.name} of {} to ${hook}exit, and sends SIGKILL when the grace period ends`
+    }
   }
 
   #startingHold(views: ReadonlyMap<string, ContainerView>): Hold | undefined {
@@ -193,7 +212,8 @@ export class PodHistory {
     if (this.#sandboxProblem !== undefined) return { text: `cannot start {}: ${this.#sandboxProblem}` }
     for (const container of containersOf(pod)) {
       const view = views.get(container.name)
-      const hold = view === undefined || isEphemeral(pod, container.name) ? undefined : this.#containerHold(container, view)
+      const hold =
+        view === undefined || isEphemeral(pod, container.name) ? undefined : this.#containerHold(container, view)
       if (hold !== undefined) return hold
     }
     const gate = pod.spec.readinessGates?.find(
@@ -231,7 +251,9 @@ function describeExit({ resources }: Container, { reason, message = '' }: Contai
     return `its program could not be started: ${message.replace(/^.*?(?=exec: )/s, '').slice(0, detailLengthMax)}`
   if (reason !== 'OOMKilled') return undefined
   const limit = resources?.limits?.memory
-  return limit === undefined ? 'it ran out of memory (OOMKilled)' : `it used more memory than its limit of ${limit} (OOMKilled)`
+  return limit === undefined
+    ? 'it ran out of memory (OOMKilled)'
+    : `it used more memory than its limit of ${limit} (OOMKilled)`
 }
 
 /** The output of a command may hold a Secret, and so may its arguments. */
@@ -242,5 +264,7 @@ function describeProbeFailure({ ports = [] }: Container, probe: Probe, { result,
   if (isUnknownName) return `the container has no port named ${port}`
   if (exec === undefined) return output.slice(0, detailLengthMax)
   if (result === 'error') return 'its command could not be run'
-  return output.startsWith('command timed out: ') ? `its command took longer than timeoutSeconds (${timeoutSeconds})` : 'its command failed'
+  return output.startsWith('command timed out: ')
+    ? `its command took longer than timeoutSeconds (${timeoutSeconds})`
+    : 'its command failed'
 }

@@ -73,7 +73,8 @@ export function planPod(pod: Pod, view: PodView, nowMs: number): PodPlan {
   const isDeadlineExceeded = view.termination === undefined && nowMs >= deadlineMs
   if (view.termination === undefined && !isDeadlineExceeded) {
     const cause = findRestartAllCause(pod, view.containers)
-    if (cause !== undefined) return planRestartAll(pod, view, nowMs, (cause.finishedAtMs ?? cause.startedAtMs) + restartAllDelayMs)
+    if (cause !== undefined)
+      return planRestartAll(pod, view, nowMs, (cause.finishedAtMs ?? cause.startedAtMs) + restartAllDelayMs)
     const finished = isFinished(pod, view)
     if (finished) stopAll(pod, view, draft)
     else planRunning(pod, view, nowMs, draft)
@@ -125,7 +126,9 @@ export function isFinished(pod: Pod, view: PodView): boolean {
  */
 export function isInitialized(pod: Pod, view: PodView): boolean {
   if (pod.spec.containers.some(({ name }) => viewOf(view, name).run !== undefined)) return true
-  return (pod.spec.initContainers ?? []).every(initContainer => isInitStepComplete(initContainer, viewOf(view, initContainer.name)))
+  return (pod.spec.initContainers ?? []).every(initContainer =>
+    isInitStepComplete(initContainer, viewOf(view, initContainer.name))
+  )
 }
 
 function isInitStepComplete(container: Container, { run, started }: ContainerView): boolean {
@@ -146,7 +149,14 @@ function planRunning(pod: Pod, view: PodView, nowMs: number, draft: DraftPlan): 
   for (const container of pod.spec.containers) planContainer(pod, container, view, nowMs, draft)
 }
 
-function planContainer(pod: Pod, container: Container, view: PodView, nowMs: number, draft: DraftPlan, runsOnce = false): void {
+function planContainer(
+  pod: Pod,
+  container: Container,
+  view: PodView,
+  nowMs: number,
+  draft: DraftPlan,
+  runsOnce = false
+): void {
   const state = viewOf(view, container.name)
   const { run, pendingOperation, failedProbe } = state
   if (pendingOperation !== undefined) return

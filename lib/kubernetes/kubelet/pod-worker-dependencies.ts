@@ -26,7 +26,10 @@ import type { ObjectWatches } from './volumes/configmap-secret-watches.js'
 import type { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
 export interface PodHost extends NodeHost {
-  /** The runtime that runs this pod. The pod's sandbox may switch to another runtime until the first container has been created. */
+  /**
+   * The runtime that runs this pod. The pod's sandbox may switch to another runtime until the first container has been
+   * created.
+   */
   runtime: ContainerRuntime
 }
 
@@ -62,7 +65,9 @@ export interface NodeHost {
   readonly startedMs: number
   readonly leftoverVolumes: LocalVolumeCleaner
   readonly probeCounts: ProbeMetrics
-  /** Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible. */
+  /**
+   * Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible.
+   */
   resize(pod: Pod): ResizeRejection | undefined
   /** Schedules another sync of the pod no later than `atMs`, on the cluster clock. */
   wakeAt(uid: string, atMs: number): void
@@ -82,7 +87,8 @@ export function eventReferenceOf({ pod, container, init }: EventSubject): Object
   const reference: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace, name, uid }
   if (resourceVersion !== undefined) reference.resourceVersion = resourceVersion
   if (container === undefined) return reference
-  const list = init === true ? 'initContainers' : isEphemeral(pod, container.name) ? 'ephemeralContainers' : 'containers'
+  const list =
+    init === true ? 'initContainers' : isEphemeral(pod, container.name) ? 'ephemeralContainers' : 'containers'
   reference.fieldPath = `spec.${list}{${container.name}}`
   return reference
 }

@@ -1,4 +1,5 @@
-// Defines the configuration of sandboxes, containers and volumes that a kubelet passes to a runtime. All of it is plain data.
+// Defines the configuration of sandboxes, containers and volumes that a kubelet passes to a runtime. All of it is plain
+// data.
 
 /** The configuration that the containers of one pod share. A sandbox is identified by the pod's UID. */
 export interface SandboxConfig {
@@ -37,7 +38,8 @@ export interface ContainerConfig {
   readonly imageId: string
   /** The images of all containers in the pod, as written in the spec. */
   readonly podImages?: readonly string[]
-  readonly imageAsked: string // The image name as written in the pod's spec. If that changes, the container is replaced.
+  /** The image name as written in the pod's spec. If that changes, the container is replaced. */
+  readonly imageAsked: string
   readonly command: readonly string[] | undefined // Overrides the image's ENTRYPOINT.
   readonly args: readonly string[] | undefined // Overrides the image's CMD.
   readonly env: Readonly<Record<string, string>>
@@ -61,7 +63,12 @@ export interface ContainerConfig {
    * Absent values come from the image's USER, /etc/passwd and /etc/group. With `isStrict`, no supplementary groups are
    * taken from the image.
    */
-  readonly runAs: { readonly uid?: number; readonly gid?: number; readonly groups?: readonly number[]; readonly isStrict?: boolean }
+  readonly runAs: {
+    readonly uid?: number
+    readonly gid?: number
+    readonly groups?: readonly number[]
+    readonly isStrict?: boolean
+  }
   readonly mayEscalate: boolean // The container's `allowPrivilegeEscalation` setting.
   readonly stopSignal?: string // Overrides the image's stop signal.
   /** The resource limits at the time the container started. */
@@ -83,7 +90,10 @@ export interface ContainerConfig {
   readonly script: ExitScript | undefined
   /** Set by an injected fault, to make the container exit with this code before its program starts. */
   readonly crashCode?: number | undefined
-  /** For a simulated container: the kubelet's certificate, which tells the API server on whose behalf the container acts. */
+  /**
+   * For a simulated container: the kubelet's certificate, which tells the API server on whose behalf the container
+   * acts.
+   */
   readonly kubeletCertificate?: KeyPair | undefined
 }
 
@@ -112,7 +122,8 @@ export interface ProcessVisibility {
 }
 
 export interface Privileges {
-  readonly capabilities: readonly string[] // The resulting capabilities after `add` and `drop`, without the CAP_ prefix.
+  /** The resulting capabilities after `add` and `drop`, without the CAP_ prefix. */
+  readonly capabilities: readonly string[]
   /** Whether a seccomp profile applies. It is the runtime's default profile unless `localProfile` names one. */
   readonly isFiltered: boolean
   readonly localProfile?: string
@@ -126,7 +137,8 @@ export interface KeyPair {
 
 export interface Mount {
   readonly path: string
-  readonly volume: string // The volume's node-wide name. It consists of the pod UID and the volume name, unless pods share the volume.
+  /** The volume's node-wide name. It consists of the pod UID and the volume name, unless pods share the volume. */
+  readonly volume: string
   /**
    * The volume's name in the pod's spec. All hostPath volumes of a pod share one backing volume.
    * `ContainerConfig.volumes` lists that volume once per hostPath volume, each time with its own subdirectory in `at`.
@@ -142,7 +154,10 @@ export interface Mount {
   readonly propagation?: 'slave' | 'shared'
 }
 
-/** A directory of the host that `--mount` puts on every node. All paths are absolute, and those of the host contain no links. */
+/**
+ * A directory of the host that `--mount` puts on every node. All paths are absolute, and those of the host contain no
+ * links.
+ */
 export interface HostMount {
   readonly host: string
   readonly node: string
@@ -168,7 +183,8 @@ export interface VolumeFiles {
   readonly of?: string // The volume's name in the pod's spec.
   readonly at?: string // The subdirectory of the volume that the pod uses. The default is the whole volume.
   readonly rootMode?: number // The mode of the root directory. Default: writable by everybody.
-  readonly files: Readonly<Record<string, Uint8Array | string>> // The file contents, by path relative to the volume's root.
+  /** The file contents, by path relative to the volume's root. */
+  readonly files: Readonly<Record<string, Uint8Array | string>>
   readonly modes?: Readonly<Record<string, number>> // Permission bits, by path.
   /**
    * True for volumes that containers write to, such as an emptyDir. They are created once and then left alone, whereas
@@ -184,17 +200,23 @@ export interface VolumeFiles {
    */
   readonly lasts?: boolean
   readonly faulty?: FaultyClaim
-  readonly isOnPodDisk?: boolean // True for an emptyDir without a medium, which stays on the node's disk until its pod is removed.
-  /** Writes beyond this size fail with ENOSPC. A persistent volume holds at least as much as a volume without a limit. */
+  /** True for an emptyDir without a medium, which stays on the node's disk until its pod is removed. */
+  readonly isOnPodDisk?: boolean
+  /**
+   * Writes beyond this size fail with ENOSPC. A persistent volume holds at least as much as a volume without a limit.
+   */
   readonly bytesMax?: number
-  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // The filesystem type that /proc/mounts shows. The default is ext4.
+  /** The filesystem type that /proc/mounts shows. The default is ext4. */
+  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2'
   readonly isHugePages?: boolean // True for an emptyDir whose `medium` is huge pages.
   readonly isNode?: boolean // True for the node's root filesystem, into which the node mounts what it needs at startup.
-  readonly hostMounts?: readonly HostMount[] // The host directories that are mounted in the node's root filesystem, outermost first.
+  /** The host directories that are mounted in the node's root filesystem, outermost first. */
+  readonly hostMounts?: readonly HostMount[]
   readonly nodePath?: string // The volume's path on the node.
   /** A host directory that backs the volume, for both reads and writes. If the path is a file, it is a block device. */
   readonly folder?: string
-  readonly imageId?: string // For an image volume under a runtime that pulls: the image to mount. `files` is then empty.
+  /** For an image volume under a runtime that pulls: the image to mount. `files` is then empty. */
+  readonly imageId?: string
   /** The block devices that the volume initially contains, with their sizes in bytes. */
   readonly devices?: Readonly<Record<string, number>>
   /**

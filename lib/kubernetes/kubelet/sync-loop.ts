@@ -60,7 +60,10 @@ export class SyncLoop {
 
   #watchPods(): void {
     const { ctx, client, node, workers, runtimes, plugins } = this.#dependencies
-    const informer = new Informer<Pod>(ctx, client, { resource: resources.pods, fieldSelector: `spec.nodeName=${node}` })
+    const informer = new Informer<Pod>(ctx, client, {
+      resource: resources.pods,
+      fieldSelector: `spec.nodeName=${node}`
+    })
     const initialPods: Pod[] = []
     informer.addHandler({
       add: (pod, isInitial) => (isInitial ? void initialPods.push(pod) : workers.add(pod)),
@@ -81,6 +84,10 @@ export class SyncLoop {
   #publishFacts(): void {
     const { ctx, workers, runtimes } = this.#dependencies
     this.#publishedPodCount = workers.size
-    ctx.show({ ready: this.#isNodeRegistered && this.#isSynced, pods: workers.size, runtime: runtimes.defaultRuntime.name })
+    ctx.show({
+      ready: this.#isNodeRegistered && this.#isSynced,
+      pods: workers.size,
+      runtime: runtimes.defaultRuntime.name
+    })
   }
 }

@@ -26,12 +26,29 @@ type Overrides = Partial<Pick<KindNames, 'shortNames' | 'categories' | 'schemaNa
 const none: readonly string[] = []
 
 /** The schema name uses the first label of the group, which is the directory of its Go package. */
-const row = (namespaced: boolean, groupVersion: string, kind: string, plural: string, overrides: Overrides): KindNames => {
+const row = (
+  namespaced: boolean,
+  groupVersion: string,
+  kind: string,
+  plural: string,
+  overrides: Overrides
+): KindNames => {
   const slash = groupVersion.indexOf('/')
   const group = groupVersion.slice(0, Math.max(0, slash))
   const version = groupVersion.slice(slash + 1)
   const schemaName = `io.k8s.api.${group.split('.')[0] || 'core'}.${version}.${kind}`
-  return { group, version, kind, plural, namespaced, shortNames: none, categories: none, schemaName, storagePrefix: plural, ...overrides }
+  return {
+    group,
+    version,
+    kind,
+    plural,
+    namespaced,
+    shortNames: none,
+    categories: none,
+    schemaName,
+    storagePrefix: plural,
+    ...overrides
+  }
 }
 
 const namespacedKind = (groupVersion: string, kind: string, plural: string, overrides: Overrides = {}): KindNames =>
@@ -49,12 +66,17 @@ export const names = {
   bindings: namespacedKind('v1', 'Binding', 'bindings'),
   componentStatuses: clusterKind('v1', 'ComponentStatus', 'componentstatuses', { shortNames: ['cs'] }),
   configMaps: namespacedKind('v1', 'ConfigMap', 'configmaps', { shortNames: ['cm'] }),
-  endpoints: namespacedKind('v1', 'Endpoints', 'endpoints', { shortNames: ['ep'], storagePrefix: 'services/endpoints' }),
+  endpoints: namespacedKind('v1', 'Endpoints', 'endpoints', {
+    shortNames: ['ep'],
+    storagePrefix: 'services/endpoints'
+  }),
   events: namespacedKind('v1', 'Event', 'events', { shortNames: ['ev'] }),
   limitRanges: namespacedKind('v1', 'LimitRange', 'limitranges', { shortNames: ['limits'] }),
   namespaces: clusterKind('v1', 'Namespace', 'namespaces', { shortNames: ['ns'] }),
   nodes: clusterKind('v1', 'Node', 'nodes', { shortNames: ['no'], storagePrefix: 'minions' }),
-  persistentVolumeClaims: namespacedKind('v1', 'PersistentVolumeClaim', 'persistentvolumeclaims', { shortNames: ['pvc'] }),
+  persistentVolumeClaims: namespacedKind('v1', 'PersistentVolumeClaim', 'persistentvolumeclaims', {
+    shortNames: ['pvc']
+  }),
   persistentVolumes: clusterKind('v1', 'PersistentVolume', 'persistentvolumes', { shortNames: ['pv'] }),
   pods: namespacedKind('v1', 'Pod', 'pods', { shortNames: ['po'], categories: all }),
   podTemplates: namespacedKind('v1', 'PodTemplate', 'podtemplates'),
@@ -66,37 +88,73 @@ export const names = {
   resourceQuotas: namespacedKind('v1', 'ResourceQuota', 'resourcequotas', { shortNames: ['quota'] }),
   secrets: namespacedKind('v1', 'Secret', 'secrets'),
   serviceAccounts: namespacedKind('v1', 'ServiceAccount', 'serviceaccounts', { shortNames: ['sa'] }),
-  services: namespacedKind('v1', 'Service', 'services', { shortNames: ['svc'], categories: all, storagePrefix: 'services/specs' }),
+  services: namespacedKind('v1', 'Service', 'services', {
+    shortNames: ['svc'],
+    categories: all,
+    storagePrefix: 'services/specs'
+  }),
 
-  mutatingAdmissionPolicies: clusterKind(admission, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', { categories: extensions }),
-  mutatingAdmissionPolicyBindings: clusterKind(admission, 'MutatingAdmissionPolicyBinding', 'mutatingadmissionpolicybindings', {
+  mutatingAdmissionPolicies: clusterKind(admission, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', {
     categories: extensions
   }),
+  mutatingAdmissionPolicyBindings: clusterKind(
+    admission,
+    'MutatingAdmissionPolicyBinding',
+    'mutatingadmissionpolicybindings',
+    {
+      categories: extensions
+    }
+  ),
   mutatingAdmissionPoliciesBeta: clusterKind(admissionBeta, 'MutatingAdmissionPolicy', 'mutatingadmissionpolicies', {
     categories: extensions
   }),
-  mutatingAdmissionPolicyBindingsBeta: clusterKind(admissionBeta, 'MutatingAdmissionPolicyBinding', 'mutatingadmissionpolicybindings', {
-    categories: extensions
-  }),
-  mutatingWebhookConfigurations: clusterKind(admission, 'MutatingWebhookConfiguration', 'mutatingwebhookconfigurations', {
-    categories: extensions
-  }),
+  mutatingAdmissionPolicyBindingsBeta: clusterKind(
+    admissionBeta,
+    'MutatingAdmissionPolicyBinding',
+    'mutatingadmissionpolicybindings',
+    {
+      categories: extensions
+    }
+  ),
+  mutatingWebhookConfigurations: clusterKind(
+    admission,
+    'MutatingWebhookConfiguration',
+    'mutatingwebhookconfigurations',
+    {
+      categories: extensions
+    }
+  ),
   validatingAdmissionPolicies: clusterKind(admission, 'ValidatingAdmissionPolicy', 'validatingadmissionpolicies', {
     categories: extensions
   }),
-  validatingAdmissionPolicyBindings: clusterKind(admission, 'ValidatingAdmissionPolicyBinding', 'validatingadmissionpolicybindings', {
-    categories: extensions
-  }),
-  validatingWebhookConfigurations: clusterKind(admission, 'ValidatingWebhookConfiguration', 'validatingwebhookconfigurations', {
-    categories: extensions
-  }),
+  validatingAdmissionPolicyBindings: clusterKind(
+    admission,
+    'ValidatingAdmissionPolicyBinding',
+    'validatingadmissionpolicybindings',
+    {
+      categories: extensions
+    }
+  ),
+  validatingWebhookConfigurations: clusterKind(
+    admission,
+    'ValidatingWebhookConfiguration',
+    'validatingwebhookconfigurations',
+    {
+      categories: extensions
+    }
+  ),
 
-  customResourceDefinitions: clusterKind('apiextensions.k8s.io/v1', 'CustomResourceDefinition', 'customresourcedefinitions', {
-    shortNames: ['crd', 'crds'],
-    categories: extensions,
-    schemaName: `${apiextensionsPackage}.CustomResourceDefinition`,
-    storagePrefix: 'apiextensions.k8s.io/customresourcedefinitions'
-  }),
+  customResourceDefinitions: clusterKind(
+    'apiextensions.k8s.io/v1',
+    'CustomResourceDefinition',
+    'customresourcedefinitions',
+    {
+      shortNames: ['crd', 'crds'],
+      categories: extensions,
+      schemaName: `${apiextensionsPackage}.CustomResourceDefinition`,
+      storagePrefix: 'apiextensions.k8s.io/customresourcedefinitions'
+    }
+  ),
 
   apiServices: clusterKind('apiregistration.k8s.io/v1', 'APIService', 'apiservices', {
     categories: extensions,
@@ -112,8 +170,16 @@ export const names = {
 
   selfSubjectReviews: clusterKind('authentication.k8s.io/v1', 'SelfSubjectReview', 'selfsubjectreviews'),
   tokenReviews: clusterKind('authentication.k8s.io/v1', 'TokenReview', 'tokenreviews'),
-  localSubjectAccessReviews: namespacedKind('authorization.k8s.io/v1', 'LocalSubjectAccessReview', 'localsubjectaccessreviews'),
-  selfSubjectAccessReviews: clusterKind('authorization.k8s.io/v1', 'SelfSubjectAccessReview', 'selfsubjectaccessreviews'),
+  localSubjectAccessReviews: namespacedKind(
+    'authorization.k8s.io/v1',
+    'LocalSubjectAccessReview',
+    'localsubjectaccessreviews'
+  ),
+  selfSubjectAccessReviews: clusterKind(
+    'authorization.k8s.io/v1',
+    'SelfSubjectAccessReview',
+    'selfsubjectaccessreviews'
+  ),
   selfSubjectRulesReviews: clusterKind('authorization.k8s.io/v1', 'SelfSubjectRulesReview', 'selfsubjectrulesreviews'),
   subjectAccessReviews: clusterKind('authorization.k8s.io/v1', 'SubjectAccessReview', 'subjectaccessreviews'),
 
@@ -128,25 +194,41 @@ export const names = {
 
   cronJobs: namespacedKind('batch/v1', 'CronJob', 'cronjobs', { shortNames: ['cj'], categories: all }),
   jobs: namespacedKind('batch/v1', 'Job', 'jobs', { categories: all }),
-  certificateSigningRequests: clusterKind('certificates.k8s.io/v1', 'CertificateSigningRequest', 'certificatesigningrequests', {
-    shortNames: ['csr']
-  }),
+  certificateSigningRequests: clusterKind(
+    'certificates.k8s.io/v1',
+    'CertificateSigningRequest',
+    'certificatesigningrequests',
+    {
+      shortNames: ['csr']
+    }
+  ),
   clusterTrustBundles: clusterKind('certificates.k8s.io/v1', 'ClusterTrustBundle', 'clustertrustbundles'),
   podCertificateRequests: namespacedKind('certificates.k8s.io/v1', 'PodCertificateRequest', 'podcertificaterequests'),
   leases: namespacedKind('coordination.k8s.io/v1', 'Lease', 'leases'),
   endpointSlices: namespacedKind('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices'),
   eventsEvents: namespacedKind('events.k8s.io/v1', 'Event', 'events', { shortNames: ['ev'] }),
   flowSchemas: clusterKind('flowcontrol.apiserver.k8s.io/v1', 'FlowSchema', 'flowschemas'),
-  priorityLevelConfigurations: clusterKind('flowcontrol.apiserver.k8s.io/v1', 'PriorityLevelConfiguration', 'prioritylevelconfigurations'),
+  priorityLevelConfigurations: clusterKind(
+    'flowcontrol.apiserver.k8s.io/v1',
+    'PriorityLevelConfiguration',
+    'prioritylevelconfigurations'
+  ),
 
   ingressClasses: clusterKind('networking.k8s.io/v1', 'IngressClass', 'ingressclasses'),
-  ingresses: namespacedKind('networking.k8s.io/v1', 'Ingress', 'ingresses', { shortNames: ['ing'], storagePrefix: 'ingress' }),
+  ingresses: namespacedKind('networking.k8s.io/v1', 'Ingress', 'ingresses', {
+    shortNames: ['ing'],
+    storagePrefix: 'ingress'
+  }),
   ipAddresses: clusterKind('networking.k8s.io/v1', 'IPAddress', 'ipaddresses', { shortNames: ['ip'] }),
-  networkPolicies: namespacedKind('networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies', { shortNames: ['netpol'] }),
+  networkPolicies: namespacedKind('networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies', {
+    shortNames: ['netpol']
+  }),
   serviceCIDRs: clusterKind('networking.k8s.io/v1', 'ServiceCIDR', 'servicecidrs'),
 
   runtimeClasses: clusterKind('node.k8s.io/v1', 'RuntimeClass', 'runtimeclasses'),
-  podDisruptionBudgets: namespacedKind('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets', { shortNames: ['pdb'] }),
+  podDisruptionBudgets: namespacedKind('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets', {
+    shortNames: ['pdb']
+  }),
   clusterRoleBindings: clusterKind('rbac.authorization.k8s.io/v1', 'ClusterRoleBinding', 'clusterrolebindings'),
   clusterRoles: clusterKind('rbac.authorization.k8s.io/v1', 'ClusterRole', 'clusterroles'),
   roleBindings: namespacedKind('rbac.authorization.k8s.io/v1', 'RoleBinding', 'rolebindings'),
@@ -159,13 +241,19 @@ export const names = {
   resourceSlices: clusterKind('resource.k8s.io/v1', 'ResourceSlice', 'resourceslices'),
 
   priorityClasses: clusterKind('scheduling.k8s.io/v1', 'PriorityClass', 'priorityclasses', { shortNames: ['pc'] }),
-  storageVersionMigrations: clusterKind('storagemigration.k8s.io/v1', 'StorageVersionMigration', 'storageversionmigrations'),
+  storageVersionMigrations: clusterKind(
+    'storagemigration.k8s.io/v1',
+    'StorageVersionMigration',
+    'storageversionmigrations'
+  ),
   csiDrivers: clusterKind('storage.k8s.io/v1', 'CSIDriver', 'csidrivers'),
   csiNodes: clusterKind('storage.k8s.io/v1', 'CSINode', 'csinodes'),
   csiStorageCapacities: namespacedKind('storage.k8s.io/v1', 'CSIStorageCapacity', 'csistoragecapacities'),
   storageClasses: clusterKind('storage.k8s.io/v1', 'StorageClass', 'storageclasses', { shortNames: ['sc'] }),
   volumeAttachments: clusterKind('storage.k8s.io/v1', 'VolumeAttachment', 'volumeattachments'),
-  volumeAttributesClasses: clusterKind('storage.k8s.io/v1', 'VolumeAttributesClass', 'volumeattributesclasses', { shortNames: ['vac'] })
+  volumeAttributesClasses: clusterKind('storage.k8s.io/v1', 'VolumeAttributesClass', 'volumeattributesclasses', {
+    shortNames: ['vac']
+  })
 } as const satisfies Readonly<Record<string, KindNames>>
 
 /** Kinds that are only ever the body of a subresource. */
@@ -187,8 +275,20 @@ export {
 export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns-server-names.js'
 export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
 export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
-export { type Candidate, type CandidateStart, candidateOf, isHeldByOtherMember, memberName, memberOf } from './member-machine-names.js'
-export { clusterDnsIndex, defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from './reserved-service-addresses.js'
+export {
+  type Candidate,
+  type CandidateStart,
+  candidateOf,
+  isHeldByOtherMember,
+  memberName,
+  memberOf
+} from './member-machine-names.js'
+export {
+  clusterDnsIndex,
+  defaultServiceCidrName,
+  serviceRangeFinalizer,
+  serviceRangeReady
+} from './reserved-service-addresses.js'
 
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'

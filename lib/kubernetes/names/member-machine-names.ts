@@ -1,8 +1,8 @@
 // Several kabuki processes that share one etcd form one cluster. Each of these members has a number, which prefixes the
 // names of its machines.
 //
-// This makes an actor's address, with which its identity in a Lease begins, unique in the whole cluster. Member 0 uses the
-// same names as a standalone cluster.
+// This makes an actor's address, with which its identity in a Lease begins, unique in the whole cluster. Member 0 uses
+// the same names as a standalone cluster.
 
 /** Prefixes a machine name with its member, so that `worker-1` of member 2 becomes `m2-worker-1`. */
 export const memberName = (name: string, member = 0): string => (member === 0 ? name : `m${member}-${name}`)

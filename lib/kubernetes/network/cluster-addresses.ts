@@ -46,7 +46,9 @@ export function validateRoutedServiceRange(serviceCidrs: string): string | undef
     [uplinkRange, 'the way out of the cluster'],
     ['127.0.0.0/16', "each pod's own loopback"]
   ].find(([other = '']) => overlaps(serviceCidrs, other))
-  return conflict && `the Services' range ${serviceCidrs} overlaps ${conflict[0]}, which is for ${conflict[1]}: ${advice}`
+  return (
+    conflict && `the Services' range ${serviceCidrs} overlaps ${conflict[0]}, which is for ${conflict[1]}: ${advice}`
+  )
 }
 
 // The subnets 127.P.N.0/24 that belong to no node, and the fixed host indexes in them.
@@ -65,7 +67,11 @@ export const nodePrefix = (config: AddressConfig, index: number): string =>
 export const apiserverAddress = (config: AddressConfig, index: number): string =>
   addressIn(netPrefix(config, apiserversNet), firstApiserverIndex + index)
 /** Maps each control plane machine to its API server's address, and each node to its address range. */
-export const machineRanges = (config: AddressConfig, controls: readonly string[], nodes: readonly string[]): Record<string, string> =>
+export const machineRanges = (
+  config: AddressConfig,
+  controls: readonly string[],
+  nodes: readonly string[]
+): Record<string, string> =>
   Object.fromEntries([
     ...controls.map((machine, index) => [machine, apiserverAddress(config, index)]),
     ...nodes.map((machine, index) => [machine, `${nodePrefix(config, index)}.0/24`])
@@ -79,7 +85,10 @@ export const balancerRange = ({ podOctet }: AddressConfig): string => `127.${pod
 export const serviceRanges = ({ serviceOctet, routed }: AddressConfig, serviceCidrs: string): readonly string[] =>
   serviceCidrs === '' ? [routed?.services ?? `127.${serviceOctet}.0.0/16`] : serviceCidrs.split(',')
 
-/** Returns the address with the given index in the primary Service range. The first address belongs to the `kubernetes` Service. */
+/**
+ * Returns the address with the given index in the primary Service range. The first address belongs to the `kubernetes`
+ * Service.
+ */
 export function serviceAddress(config: AddressConfig, serviceCidrs: string, index: number): string {
   const range = parseIpRange(serviceRanges(config, serviceCidrs)[0] as string)
   assert(range !== undefined, 'services have no range', { given: serviceCidrs })
@@ -101,7 +110,11 @@ export const dnsAddress = (config: AddressConfig, serviceCidrs: string): string 
   addressIn(nodePrefixes(serviceCidrs, nodePrefix(config, -1), -1)[0] as string, dnsIndex)
 
 export const balancerPrefixes = ({ podOctet, isAdvertised }: AddressConfig, serviceCidrs: string): readonly string[] =>
-  prefixesOf(serviceCidrs, `${isAdvertised === true ? standInPrefix(0) : `127.${podOctet}`}.${balancersNet}`, balancersNet)
+  prefixesOf(
+    serviceCidrs,
+    `${isAdvertised === true ? standInPrefix(0) : `127.${podOctet}`}.${balancersNet}`,
+    balancersNet
+  )
 
 /** The Ingress router has the first of the load balancers' addresses. */
 export const ingressAddressIn = (balancerPrefix: string): string => addressIn(balancerPrefix, 1)
@@ -134,7 +147,10 @@ export function clusterRanges(
     range: `${netPrefix(config, net)}.0/24`,
     ...location
   }))
-  const services = serviceCidrs === '' && config.routed === undefined ? [] : serviceRanges(config, serviceCidrs).map(range => ({ range }))
+  const services =
+    serviceCidrs === '' && config.routed === undefined
+      ? []
+      : serviceRanges(config, serviceCidrs).map(range => ({ range }))
   // Services do not use 127.S.0.0/16 in this mode, so it is free for clients from other machines.
   const guests = config.isAdvertised === true ? [{ range: `127.${config.serviceOctet}.0.0/16`, isForGuests: true }] : []
   if (config.routed?.pods !== undefined)
@@ -150,14 +166,25 @@ export function clusterRanges(
       isFirst
     })
   )
-  const apiserverAlias = isFirst && api !== undefined ? [{ range: apiserverClusterAddress(serviceCidrs, api, 0), twin: api }] : []
+  const apiserverAlias =
+    isFirst && api !== undefined ? [{ range: apiserverClusterAddress(serviceCidrs, api, 0), twin: api }] : []
   return [...subnets, ...services, ...ipv6Aliases, ...apiserverAlias]
 }
 
-/** Returns the alias ranges of a cluster that spans machines. Load balancers have the same addresses whichever member assigns them. */
-function advertisedRanges(config: AddressConfig, nets: readonly { readonly net: number; readonly machine: string }[]): AddressRangeSpec[] {
+/**
+ * Returns the alias ranges of a cluster that spans machines. Load balancers have the same addresses whichever member
+ * assigns them.
+ */
+function advertisedRanges(
+  config: AddressConfig,
+  nets: readonly { readonly net: number; readonly machine: string }[]
+): AddressRangeSpec[] {
   const { podOctet, member = 0 } = config
-  const aliasOf = (prefix: string, net: number) => ({ range: `${prefix}.${net}.0/24`, twin: `127.${podOctet}.${net}.0/24`, isFirst: true })
+  const aliasOf = (prefix: string, net: number) => ({
+    range: `${prefix}.${net}.0/24`,
+    twin: `127.${podOctet}.${net}.0/24`,
+    isFirst: true
+  })
   return [
     ...nets.map(({ net, machine }) => ({ ...aliasOf(standInPrefix(member), net), machine })),
     aliasOf(standInPrefix(0), balancersNet),

@@ -28,7 +28,9 @@ export interface NetworkStatus {
    * describe that namespace.
    */
   readonly namespacePid?: number
-  /** The ports that other machines cannot reach, each with the system's error code, such as `UDP 10.208.1.1:53 EACCES`. */
+  /**
+   * The ports that other machines cannot reach, each with the system's error code, such as `UDP 10.208.1.1:53 EACCES`.
+   */
   readonly failing: readonly string[]
   /**
    * The ranges that this machine has routes to, without the default route. It is absent if the operating system does
@@ -60,7 +62,9 @@ export function routedMachines(
   nodes: readonly RoutedNode[]
 ): RoutedMachine[] {
   const addressed = nodes.flatMap(node => {
-    const ips = (node.status?.addresses ?? []).map(({ type, address }) => (type === 'InternalIP' ? parseIp(address) : undefined))
+    const ips = (node.status?.addresses ?? []).map(({ type, address }) =>
+      type === 'InternalIP' ? parseIp(address) : undefined
+    )
     const ip = ips.find(candidate => candidate !== undefined && isIpv4(candidate))
     return ip === undefined ? [] : [{ node, address: formatIp(ip) }]
   })
@@ -75,16 +79,22 @@ export function routedMachines(
   )
   const real = addressed.flatMap(({ node, address }): RoutedMachine[] => {
     const range = realRangeOf(node)
-    const isReal = range !== undefined && ![range, allStandInsRange, '127.0.0.0/8'].some(candidate => cidrContains(candidate, address))
+    const isReal =
+      range !== undefined &&
+      ![range, allStandInsRange, '127.0.0.0/8'].some(candidate => cidrContains(candidate, address))
     return isReal ? [{ name: node.metadata.name ?? '', address, isKabuki: false, range }] : []
   })
   return [...kabukiMachines, ...real]
 }
 
-/** Returns a real node's pod range if it is valid. A node could register with any range, even one that covers the whole internet. */
+/**
+ * Returns a real node's pod range if it is valid. A node could register with any range, even one that covers the whole
+ * internet.
+ */
 function realRangeOf({ spec }: RoutedNode): string | undefined {
   const parsed = parseIpRange(spec?.podCIDR ?? '')
-  if (parsed === undefined || parsed.bits < rangeBitsMin || !cidrContains(clusterPodRange, formatIp(parsed.first))) return undefined
+  if (parsed === undefined || parsed.bits < rangeBitsMin || !cidrContains(clusterPodRange, formatIp(parsed.first)))
+    return undefined
   const range = `${formatIp(parsed.first)}/${parsed.bits - 96}`
   return overlaps(range, allStandInsRange) ? undefined : range
 }
@@ -106,7 +116,8 @@ export function findNetworkProblems(network: NetworkStatus, nodes: readonly Rout
   const localMachine = machines.find(({ address }) => address === network.address)
   const hasNamespace = network.namespacePid !== undefined
   const others = machines.filter(({ address, isKabuki }) => (hasNamespace ? !isKabuki : address !== network.address))
-  const isRouted = (range: string): boolean => network.routes?.some(route => cidrContains(route, range.split('/')[0] as string)) ?? true
+  const isRouted = (range: string): boolean =>
+    network.routes?.some(route => cidrContains(route, range.split('/')[0] as string)) ?? true
   const unrouted = others.filter(({ range }) => !isRouted(range))
   const [first] = unrouted
   const more = unrouted.length > 1 ? ` and ${unrouted.length - 1} more` : ''
@@ -126,7 +137,9 @@ export function findNetworkProblems(network: NetworkStatus, nodes: readonly Rout
 
 function findPortProblems(failing: readonly string[]): string[] {
   const portsOf = (isLow: boolean): string =>
-    failing.flatMap(candidate => (candidate.endsWith(' EACCES') === isLow ? candidate.replace(/ \S+$/, '') : [])).join(', ')
+    failing
+      .flatMap(candidate => (candidate.endsWith(' EACCES') === isLow ? candidate.replace(/ \S+$/, '') : []))
+      .join(', ')
   const [low, taken] = [portsOf(true), portsOf(false)]
   return [
     ...(low === '' ? [] : [`the right to ports below 1024: other machines cannot reach ${low}`]),

@@ -1,9 +1,10 @@
-// The commands that connect the network namespace of a cluster with real containers to its machine, and through it to real nodes. Pure.
+// The commands that connect the network namespace of a cluster with real containers to its machine, and through it to
+// real nodes. Pure.
 //
 //   cluster: podhost ── veth ── host: kabuki0 ── LAN ── real nodes
 //
-// Only root can create the link, and it disappears with the cluster. The cluster routes nothing but real nodes and their pods to it, and
-// drops packets from other sources. The host accepts no connection from it.
+// Only root can create the link, and it disappears with the cluster. The cluster routes nothing but real nodes and
+// their pods to it, and drops packets from other sources. The host accepts no connection from it.
 
 import { ipScopeOf, parseIp } from '../../runtime/std/index.js'
 import { uplinkRange } from './cluster-addresses.js'
@@ -28,7 +29,10 @@ const firewallRules = [
   `add rule ip kabuki input iifname ${hostEnd} ct state != { established, related } reject`
 ].join('; ')
 
-/** `pid` is a process in the cluster's network namespace. `destinations` lists the addresses and pod ranges of real nodes. */
+/**
+ * `pid` is a process in the cluster's network namespace. `destinations` lists the addresses and pod ranges of real
+ * nodes.
+ */
 export function hostLinkCommands(pid: number, destinations: readonly string[]): string[] {
   const inside = `nsenter -t ${pid} -n ip`
   const route = (to: string): string => `${inside} route replace ${to} dev ${hostLinkName} src ${controlAddress}`

@@ -30,7 +30,10 @@ export function simulatedPrefix(member: number, index: number): string {
   return `10.${first + ((index + 1) >> 8)}.${(index + 1) & 255}`
 }
 
-/** Returns the pod range of a real node. The first 256 are in 10.244.0.0/16, which is usual with kubeadm and which flannel expects. */
+/**
+ * Returns the pod range of a real node. The first 256 are in 10.244.0.0/16, which is usual with kubeadm and which
+ * flannel expects.
+ */
 export const realNodeRange = (index: number): string => `10.${224 + ((20 + (index >> 8)) % 32)}.${index & 255}.0/24`
 
 const rangeOf = (text: string): IpRange => parseIpRange(text) as IpRange
@@ -40,7 +43,10 @@ export function overlaps(range: string, other: string): boolean {
   return a !== undefined && b !== undefined && (isInRange(a, b.first) || isInRange(b, a.first))
 }
 
-/** Upstream rejects the same addresses in Endpoints (`ValidateNonSpecialIP`), so its API server does not start with them either. */
+/**
+ * Upstream rejects the same addresses in Endpoints (`ValidateNonSpecialIP`), so its API server does not start with them
+ * either.
+ */
 const specialRanges = [
   ['0.0.0.0/8', 'unspecified'],
   ['127.0.0.0/8', 'a loopback address'],
@@ -62,7 +68,8 @@ export function validateAdvertisedAddress(address: string, services: readonly st
     if (overlaps(range, '127.0.0.0/8')) return `other machines cannot reach Services in ${range}: ${otherRange}`
     if (overlaps(range, clusterPodRange))
       return `the Services' range ${range} overlaps ${clusterPodRange}, which is for pods: ${otherRange}`
-    if (overlaps(range, address)) return `it is in ${range}, which is for Services: choose another range with --service-cluster-ip-range`
+    if (overlaps(range, address))
+      return `it is in ${range}, which is for Services: choose another range with --service-cluster-ip-range`
   }
   const pods = [allStandInsRange, '10.244.0.0/16'].find(range => overlaps(range, address))
   return pods && `it is in ${pods}, which is for pods: give an address of another network`

@@ -14,7 +14,8 @@ export const addressIn = (prefix: string, index: number): string =>
 export const prefixOf = (address: string): string =>
   isIpv6(address) ? address.slice(0, address.lastIndexOf(':') + 1) : address.slice(0, address.lastIndexOf('.'))
 
-export const hostIndexOf = (address: string): number => Number.parseInt(address.slice(address.search(/[^.:]*$/)), isIpv6(address) ? 16 : 10)
+export const hostIndexOf = (address: string): number =>
+  Number.parseInt(address.slice(address.search(/[^.:]*$/)), isIpv6(address) ? 16 : 10)
 
 export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 

@@ -82,7 +82,9 @@ export interface LabelSelectorRequirement {
   values?: string[]
 }
 
-/** Covers metav1.Condition and the older condition types, which lack observedGeneration and have their own probe times. */
+/**
+ * Covers metav1.Condition and the older condition types, which lack observedGeneration and have their own probe times.
+ */
 export interface Condition {
   type: string
   status: string // One of True, False and Unknown.

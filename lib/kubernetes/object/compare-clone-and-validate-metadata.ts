@@ -15,14 +15,17 @@ const emptyMessage = 'must not be empty'
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
-  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, index) => deepEqual(item, b[index]))
+  if (Array.isArray(a))
+    return Array.isArray(b) && a.length === b.length && a.every((item, index) => deepEqual(item, b[index]))
   if (Array.isArray(b)) return false
   const left = a as Record<string, unknown>
   const right = b as Record<string, unknown>
   for (const name of Object.keys(left)) {
     if (left[name] !== undefined && !(Object.hasOwn(right, name) && deepEqual(left[name], right[name]))) return false
   }
-  return Object.keys(right).every(name => right[name] === undefined || (Object.hasOwn(left, name) && left[name] !== undefined))
+  return Object.keys(right).every(
+    name => right[name] === undefined || (Object.hasOwn(left, name) && left[name] !== undefined)
+  )
 }
 
 /** A deep copy of JSON, several times faster than structuredClone. `__proto__` stays an ordinary property. */
@@ -37,7 +40,10 @@ export function cloneJson<T>(value: T): T {
   return copy as T
 }
 
-/** Like `{ ...value }`, but for a copy that will get more properties. V8 is slow to add properties to the result of a spread. */
+/**
+ * Like `{ ...value }`, but for a copy that will get more properties. V8 is slow to add properties to the result of a
+ * spread.
+ */
 export function shallowCopy<T extends object>(value: T): T {
   const copy: Record<string, unknown> = {}
   for (const name in value) setOwn(copy, name, value[name])
@@ -81,7 +87,8 @@ export interface MetadataRule {
 export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'metadata'): FieldError[] {
   const errors = validateNames(meta, rule.nameErrors, path)
   if (rule.namespaced) {
-    if (meta.namespace === undefined || meta.namespace === '') addError(errors, () => required(child(path, 'namespace')))
+    if (meta.namespace === undefined || meta.namespace === '')
+      addError(errors, () => required(child(path, 'namespace')))
     else
       for (const message of labelName(meta.namespace, false))
         addError(errors, () => invalid(child(path, 'namespace'), meta.namespace, message))
@@ -91,15 +98,21 @@ export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'm
   return [...errors, ...validateCommon(meta, path, rule.gates)]
 }
 
-export function validateNames(meta: ObjectMeta, nameErrors: MetadataRule['nameErrors'], path = 'metadata'): FieldError[] {
+export function validateNames(
+  meta: ObjectMeta,
+  nameErrors: MetadataRule['nameErrors'],
+  path = 'metadata'
+): FieldError[] {
   const errors: FieldError[] = []
   const { name, generateName } = meta
   if (generateName !== undefined && generateName !== '') {
     for (const message of nameErrors(generateName, true))
       addError(errors, () => invalid(child(path, 'generateName'), generateName, message))
   }
-  if (name === undefined || name === '') addError(errors, () => required(child(path, 'name'), 'name or generateName is required'))
-  else for (const message of nameErrors(name, false)) addError(errors, () => invalid(child(path, 'name'), name, message))
+  if (name === undefined || name === '')
+    addError(errors, () => required(child(path, 'name'), 'name or generateName is required'))
+  else
+    for (const message of nameErrors(name, false)) addError(errors, () => invalid(child(path, 'name'), name, message))
   return errors
 }
 
@@ -126,10 +139,12 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, gates?
     addError(errors, () => invalid(child(path, 'generation'), meta.generation ?? 0, 'must not be decremented'))
   }
   for (const field of ['name', 'namespace', 'uid'] as const) {
-    if ((meta[field] ?? '') !== (old[field] ?? '')) addError(errors, () => invalid(child(path, field), meta[field] ?? '', immutableMessage))
+    if ((meta[field] ?? '') !== (old[field] ?? ''))
+      addError(errors, () => invalid(child(path, field), meta[field] ?? '', immutableMessage))
   }
   for (const field of ['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const) {
-    if (!sameTime(meta[field], old[field])) addError(errors, () => invalid(child(path, field), meta[field], immutableMessage))
+    if (!sameTime(meta[field], old[field]))
+      addError(errors, () => invalid(child(path, field), meta[field], immutableMessage))
   }
   return [...errors, ...validateCommon(meta, path, gates)]
 }
@@ -150,7 +165,10 @@ export function carryOverMetadata(meta: ObjectMeta, old: ObjectMeta): void {
   delete meta.selfLink
 }
 
-export function validateAnnotations(annotations: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
+export function validateAnnotations(
+  annotations: Readonly<Record<string, string>> | undefined,
+  path: string
+): FieldError[] {
   const errors: FieldError[] = []
   let bytes = 0
   for (const [key, value] of Object.entries(annotations ?? {})) {
@@ -170,9 +188,11 @@ function validateCommon(meta: ObjectMeta, path: string, gates: Gates | undefined
   const { labels, annotations, ownerReferences } = meta
   if (labels !== undefined) validateLabels(labels, child(path, 'labels')).forEach(add)
   if (annotations !== undefined) validateAnnotations(annotations, child(path, 'annotations')).forEach(add)
-  if (ownerReferences !== undefined) validateOwnerReferences(ownerReferences, child(path, 'ownerReferences'), gates).forEach(add)
+  if (ownerReferences !== undefined)
+    validateOwnerReferences(ownerReferences, child(path, 'ownerReferences'), gates).forEach(add)
   for (const finalizer of meta.finalizers ?? []) {
-    for (const message of qualifiedNameErrors(finalizer)) addError(errors, () => invalid(child(path, 'finalizers'), finalizer, message))
+    for (const message of qualifiedNameErrors(finalizer))
+      addError(errors, () => invalid(child(path, 'finalizers'), finalizer, message))
   }
   if (meta.finalizers?.includes('orphan') && meta.finalizers.includes('foregroundDeletion')) {
     const detail = 'finalizer orphan and foregroundDeletion cannot be both set'
@@ -181,7 +201,11 @@ function validateCommon(meta: ObjectMeta, path: string, gates: Gates | undefined
   return errors
 }
 
-function validateOwnerReferences(references: readonly OwnerReference[], path: string, gates: Gates | undefined): FieldError[] {
+function validateOwnerReferences(
+  references: readonly OwnerReference[],
+  path: string,
+  gates: Gates | undefined
+): FieldError[] {
   const isIndexed = gates?.has('IndexedOwnerReferenceErrors')
   const errors: FieldError[] = []
   let controller: string | undefined
@@ -189,7 +213,8 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
     const referencePath = isIndexed ? at(path, index) : path
     const parts = reference.apiVersion?.split('/') ?? []
     const version = parts.length > 2 ? '' : (parts.at(-1) ?? '')
-    if (isIndexed && !reference.apiVersion) addError(errors, () => required(child(referencePath, 'apiVersion'), emptyMessage))
+    if (isIndexed && !reference.apiVersion)
+      addError(errors, () => required(child(referencePath, 'apiVersion'), emptyMessage))
     else if (version === '') {
       const detail = isIndexed ? 'must be <group>/<version> or <version>' : `version ${emptyMessage}`
       addError(errors, () => invalid(child(referencePath, 'apiVersion'), reference.apiVersion ?? '', detail))
@@ -197,7 +222,9 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
     for (const field of ['kind', 'name', 'uid'] as const) {
       if (reference[field]) continue
       addError(errors, () =>
-        isIndexed ? required(child(referencePath, field), emptyMessage) : invalid(child(referencePath, field), '', emptyMessage)
+        isIndexed
+          ? required(child(referencePath, field), emptyMessage)
+          : invalid(child(referencePath, field), '', emptyMessage)
       )
     }
     if (reference.apiVersion === 'v1' && reference.kind === 'Event') {

@@ -12,12 +12,19 @@ export const isConditionTrue = (conditions: readonly Condition[] | undefined, ty
   findCondition(conditions, type)?.status === 'True'
 
 /** Returns the list with the condition set, or the same list if nothing would change. */
-export function setCondition(conditions: readonly Condition[] | undefined, condition: Condition, nowMs: number): readonly Condition[] {
+export function setCondition(
+  conditions: readonly Condition[] | undefined,
+  condition: Condition,
+  nowMs: number
+): readonly Condition[] {
   const old = findCondition(conditions, condition.type)
   const changed = old === undefined || old.status !== condition.status
   const lastTransitionTime = changed ? (condition.lastTransitionTime ?? formatTime(nowMs)) : old.lastTransitionTime
   const next: Condition = { ...old, ...condition, ...(lastTransitionTime === undefined ? {} : { lastTransitionTime }) }
-  if (old !== undefined && Object.keys(next).every(name => next[name as keyof Condition] === old[name as keyof Condition])) {
+  if (
+    old !== undefined &&
+    Object.keys(next).every(name => next[name as keyof Condition] === old[name as keyof Condition])
+  ) {
     return conditions ?? []
   }
   if (old === undefined) return [...(conditions ?? []), next]

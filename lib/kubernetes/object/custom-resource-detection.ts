@@ -1,4 +1,5 @@
-// Distinguishes custom resources from built-in objects by their API group alone, for code that has no discovery information.
+// Distinguishes custom resources from built-in objects by their API group alone, for code that has no discovery
+// information.
 
 /**
  * The kind is not checked, because a custom kind may share its name with a built-in one, as Knative's Service does.

@@ -44,7 +44,10 @@ export class WalkState {
   readonly #fields: string[] = []
   #struct = ''
   #failure: DecodeFailure | undefined
-  /** True once a type with a custom JSON decoder has failed. Go's decoder stops there, but continues after any other error. */
+  /**
+   * True once a type with a custom JSON decoder has failed. Go's decoder stops there, but continues after any other
+   * error.
+   */
   stopped = false
 
   get failure(): DecodeFailure | undefined {
@@ -198,7 +201,8 @@ export class MapNode implements SchemaNode {
     if (!isMap(value)) return state.failMismatch(value, this.goType, 'map')
     const result: Record<string, unknown> = {}
     for (const key of Object.keys(value)) {
-      const item = value[key] === null ? this.#element.zero : state.inElement(key, () => this.#element.walk(value[key], state))
+      const item =
+        value[key] === null ? this.#element.zero : state.inElement(key, () => this.#element.walk(value[key], state))
       if (state.stopped) return undefined
       if (item !== undefined) setOwn(result, key, item)
     }
@@ -274,7 +278,8 @@ export class IntegerNode implements SchemaNode {
 
   walk(value: unknown, state: WalkState): unknown {
     if (this.isClean(value)) return value
-    if (typeof value === 'bigint' && this.#limit > 2 ** 31) return state.fail(`${value}: whole numbers of built-in kinds end at 2^53 here`)
+    if (typeof value === 'bigint' && this.#limit > 2 ** 31)
+      return state.fail(`${value}: whole numbers of built-in kinds end at 2^53 here`)
     const text = isNumber(value) ? `number ${value}` : jsonTypeNameOf(value)
     return state.failMismatch(value, this.goType, this.#limit > 2 ** 31 ? 'int64' : 'int32', text)
   }

@@ -30,7 +30,8 @@ export function excerptOf(object: JsonMembers, included?: readonly string[]): Ui
   for (let member = 0; member < object.count; member = object.next(member)) {
     if (member === metadata && managed >= 0) {
       out.open(member)
-      for (let inner = member + 1, end = object.next(member); inner < end; inner++) if (inner !== managed) out.add(inner)
+      for (let inner = member + 1, end = object.next(member); inner < end; inner++)
+        if (inner !== managed) out.add(inner)
       out.close()
     } else if (isIncluded(object, member, included)) out.add(member)
   }
@@ -70,14 +71,24 @@ export function applyDelta<T extends ApiObject>(old: T, delta: ApiObject): T {
 
 type Struct = Record<string, unknown>
 
-const isStruct = (value: unknown): value is Struct => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isStruct = (value: unknown): value is Struct =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Spreading frozen objects is slower than `Object.assign`, but only a spread preserves a key named `__proto__`. */
 const shallowMerge = (a: object, b: object): object =>
   Object.hasOwn(a, '__proto__') || Object.hasOwn(b, '__proto__') ? { ...a, ...b } : Object.assign({}, a, b)
 
-/** Adds the differences within a member that is an object in both versions. Returns false if a delta cannot express them. */
-function addInner(out: MemberWriter, before: JsonMembers, oldOuter: number, after: JsonMembers, outer: number): boolean {
+/**
+ * Adds the differences within a member that is an object in both versions. Returns false if a delta cannot express
+ * them.
+ */
+function addInner(
+  out: MemberWriter,
+  before: JsonMembers,
+  oldOuter: number,
+  after: JsonMembers,
+  outer: number
+): boolean {
   const isMetadata = after.isNamed(outer, 'metadata')
   const managed = isMetadata ? after.findIn(outer, 'managedFields') : -1
   const oldManaged = isMetadata ? before.findIn(oldOuter, 'managedFields') : -1
@@ -90,7 +101,10 @@ function addInner(out: MemberWriter, before: JsonMembers, oldOuter: number, afte
     const oldMember = old < oldEnd ? old++ : -1
     if (after.isSame(member, before, oldMember)) {
       if (!isMetadata || !(after.isNamed(member, 'name') || after.isNamed(member, 'namespace'))) continue
-    } else if (after.isNull(member) || (oldMember >= 0 && (before.isNull(oldMember) || !after.hasSameName(member, before, oldMember))))
+    } else if (
+      after.isNull(member) ||
+      (oldMember >= 0 && (before.isNull(oldMember) || !after.hasSameName(member, before, oldMember)))
+    )
       return false
     if (!isOpen) out.open(outer)
     isOpen = true

@@ -8,7 +8,10 @@ import { endOfJsonString } from '../../runtime/std/index.js'
 import { pathText } from './field-errors.js'
 
 const duplicatesMax = 100
-/** The total number of path segments that may be formatted. When this budget runs out, the search returns what it has found. */
+/**
+ * The total number of path segments that may be formatted. When this budget runs out, the search returns what it has
+ * found.
+ */
 const stepsMax = 1_000_000
 /** This many characters of a path count as one segment against the budget. */
 const stepCharacters = 32
@@ -20,7 +23,9 @@ const [space, quoteMark, backslash] = [0x20, 0x22, 0x5c]
  */
 export const mayHaveDuplicates = (text: string, value: unknown): boolean => keyCountUpperBound(text) > countKeys(value)
 
-/** Counts the colons that follow a closing quote or white space. Every key has one, but a few string values may as well. */
+/**
+ * Counts the colons that follow a closing quote or white space. Every key has one, but a few string values may as well.
+ */
 function keyCountUpperBound(text: string): number {
   let count = 0
   for (let at = text.indexOf(':'); at >= 0; at = text.indexOf(':', at + 1)) {
@@ -49,7 +54,9 @@ export const findDuplicateFields = (text: string): string[] => {
   return found
 }
 
-/** Returns the `unknown` paths and the duplicate keys in the order in which Go's strict decoder would encounter them. */
+/**
+ * Returns the `unknown` paths and the duplicate keys in the order in which Go's strict decoder would encounter them.
+ */
 export function strictErrorsInOrder(
   text: string,
   unknown: readonly string[]
@@ -62,7 +69,8 @@ export function strictErrorsInOrder(
     if (!isDuplicate && remaining.size === 0) return
     const fieldPath = path()
     if (remaining.delete(fieldPath)) found.set(`unknown ${fieldPath}`, { path: fieldPath, isUnknown: true })
-    else if (isDuplicate && found.size < duplicatesMax && !isSkipped(fieldPath)) found.set(fieldPath, { path: fieldPath, isUnknown: false })
+    else if (isDuplicate && found.size < duplicatesMax && !isSkipped(fieldPath))
+      found.set(fieldPath, { path: fieldPath, isUnknown: false })
   })
   return [...found.values(), ...[...remaining].map(path => ({ path, isUnknown: true }))]
 }

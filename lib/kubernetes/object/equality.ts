@@ -2,9 +2,9 @@
 //
 // Upstream compares Go values, where an empty list or map equals a missing one, but a pointer to an empty struct does
 // not. For example, `namespaceSelector: {}` selects all namespaces. Maps and structs look the same in JSON, so the
-// schema is used to distinguish them before any comparison. Decoding drops empty maps (`decoders-for-schema-validation.ts`), and
-// storing fills in non-pointer structs (`zero-values.ts`). A `{}` that appears in only one of two such objects is therefore a
-// real difference.
+// schema is used to distinguish them before any comparison. Decoding drops empty maps
+// (`decoders-for-schema-validation.ts`), and storing fills in non-pointer structs (`zero-values.ts`). A `{}` that
+// appears in only one of two such objects is therefore a real difference.
 
 import { deepEqual, isMap, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
 import { parseQuantity } from './quantity.js'
@@ -14,14 +14,16 @@ import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'
 /** Compares parts of decoded objects. A null and an empty list equal a missing value. */
 export function semanticEqual(a: unknown, b: unknown): boolean {
   if (a === b || (isNil(a) && isNil(b))) return true
-  if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((item, index) => semanticEqual(item, b[index]))
+  if (Array.isArray(a))
+    return Array.isArray(b) && a.length === b.length && a.every((item, index) => semanticEqual(item, b[index]))
   if (!isMap(a) || !isMap(b)) return false
   for (const name in a) if (!semanticEqual(a[name], Object.hasOwn(b, name) ? b[name] : undefined)) return false
   for (const name in b) if (!Object.hasOwn(a, name) && !isNil(b[name])) return false
   return true
 }
 
-const isNil = (value: unknown): boolean => value === undefined || value === null || (Array.isArray(value) && value.length === 0)
+const isNil = (value: unknown): boolean =>
+  value === undefined || value === null || (Array.isArray(value) && value.length === 0)
 
 type StringMap = Readonly<Record<string, string>>
 
@@ -40,7 +42,10 @@ export const sameQuantities = (a: StringMap = {}, b: StringMap = {}): boolean =>
 
 const quantitiesOf = schemaIndexer(({ ref }) => ref === 'io.k8s.apimachinery.pkg.api.resource.Quantity' || undefined)
 
-/** Returns `old` with every unchanged quantity spelled as in `object`, so that `semanticEqual` finds them equal. Neither is changed. */
+/**
+ * Returns `old` with every unchanged quantity spelled as in `object`, so that `semanticEqual` finds them equal. Neither
+ * is changed.
+ */
 export function withSpellingOf<T extends object>(schemas: Schemas, model: string, old: T, object: T): T {
   const index = quantitiesOf(schemas, model)
   return index === undefined ? old : (respell(old, object, index) as T)

@@ -24,9 +24,11 @@ export type FieldErrorReason =
   | 'FieldValueTypeInvalid'
   | 'InternalError'
 
-export const required = (field: string, detail = ''): FieldError => fieldError('FieldValueRequired', field, 'Required value', detail)
+export const required = (field: string, detail = ''): FieldError =>
+  fieldError('FieldValueRequired', field, 'Required value', detail)
 
-export const forbidden = (field: string, detail: string): FieldError => fieldError('FieldValueForbidden', field, 'Forbidden', detail)
+export const forbidden = (field: string, detail: string): FieldError =>
+  fieldError('FieldValueForbidden', field, 'Forbidden', detail)
 
 export const invalid = (field: string, value: unknown, detail: string): FieldError =>
   fieldError('FieldValueInvalid', field, `Invalid value: ${render(value)}`, detail)
@@ -44,13 +46,19 @@ export const notSupported = (field: string, value: unknown, supported: readonly 
   fieldError(
     'FieldValueNotSupported',
     field,
-    `Unsupported value: ${typeof value === 'string' ? JSON.stringify(value) : render(value)}`, // Upstream prints typed strings as JSON.
+    // Upstream prints typed strings as JSON.
+    `Unsupported value: ${typeof value === 'string' ? JSON.stringify(value) : render(value)}`,
     supported.length === 0 ? '' : `supported values: ${supported.map(quote).join(', ')}`
   )
 
 /** If `maxLength` is negative, the message does not mention the limit. */
 export const tooLong = (field: string, maxLength: number): FieldError =>
-  fieldError('FieldValueTooLong', field, 'Too long', maxLength < 0 ? 'value is too long' : `may not be more than ${maxLength} bytes`)
+  fieldError(
+    'FieldValueTooLong',
+    field,
+    'Too long',
+    maxLength < 0 ? 'value is too long' : `may not be more than ${maxLength} bytes`
+  )
 
 export const tooMany = (field: string, count: number, max: number): FieldError =>
   fieldError(
@@ -60,12 +68,17 @@ export const tooMany = (field: string, count: number, max: number): FieldError =
     max < 0 ? 'has too many items' : `must have at most ${max} ${max === 1 ? 'item' : 'items'}`
   )
 
-// Errors are limited, because a one-megabyte object can have a million errors that each quote all of it. Upstream lists them all.
+// Errors are limited, because a one-megabyte object can have a million errors that each quote all of it. Upstream lists
+// them all.
 const errorsMax = 1000
 const errorCharactersMax = 16 << 10
 
 /** A placeholder for an error that is omitted from the list. */
-const omittedError: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
+const omittedError: FieldError = {
+  reason: 'FieldValueTooMany',
+  field: '<nil>',
+  message: 'Too many: further faults are not listed'
+}
 
 /** Returns whether further errors would only be counted, in which case validation may stop. */
 export const isErrorListFull = (errors: readonly FieldError[]): boolean => errors.at(-1) === omittedError
@@ -73,7 +86,8 @@ export const isErrorListFull = (errors: readonly FieldError[]): boolean => error
 /** Adds an error. Once the list is full or an error is very long, further errors are counted but not formatted. */
 export function addError(errors: FieldError[], make: () => FieldError): void {
   const last = errors.at(-1)
-  const isFull = last === omittedError || (last !== undefined && last.field.length + last.message.length > errorCharactersMax)
+  const isFull =
+    last === omittedError || (last !== undefined && last.field.length + last.message.length > errorCharactersMax)
   errors.push(isFull || errors.length >= errorsMax ? omittedError : make())
 }
 
@@ -113,7 +127,10 @@ export const at = (path: string, key: number | string): string => `${path}[${key
 
 const pathCharactersMax = 2048
 
-/** Formats a path such as `spec.containers[0].name`. Long paths are truncated, because one long key can appear in many errors. */
+/**
+ * Formats a path such as `spec.containers[0].name`. Long paths are truncated, because one long key can appear in many
+ * errors.
+ */
 export function pathText(steps: readonly (string | number)[]): string {
   let text = ''
   for (const step of steps) {
@@ -143,7 +160,8 @@ function controlText(escaped: string, _rest: string, code: string | undefined): 
   return code === '07' ? '\\a' : code === '0b' ? '\\v' : `\\x${code}`
 }
 
-// As in upstream since 1.32, strings are quoted, numbers and booleans are printed as they are, and structures are printed as JSON.
+// As in upstream since 1.32, strings are quoted, numbers and booleans are printed as they are, and structures are
+// printed as JSON.
 function render(value: unknown): string {
   if (value === undefined || value === null) return 'null'
   if (typeof value === 'string') return quote(value)

@@ -11,7 +11,9 @@ export interface FieldSelector {
   readonly requirements: readonly FieldRequirement[]
 }
 
-export type FieldSelectorResult = { readonly ok: true; readonly selector: FieldSelector } | { readonly ok: false; readonly fault: string }
+export type FieldSelectorResult =
+  | { readonly ok: true; readonly selector: FieldSelector }
+  | { readonly ok: false; readonly fault: string }
 
 export const emptyFieldSelector: FieldSelector = { requirements: [] }
 
@@ -33,13 +35,16 @@ export interface SelectableFields {
 
 /** `fields` is undefined if the kind has no selectable fields of its own. Errors use upstream's BadRequest messages. */
 export function parseFieldSelector(text: string, fields: SelectableFields | undefined): FieldSelectorResult {
-  const supported = fields === undefined ? commonFields : [...(fields.namespaced ? commonFields : ['metadata.name']), ...fields.names]
+  const supported =
+    fields === undefined ? commonFields : [...(fields.namespaced ? commonFields : ['metadata.name']), ...fields.names]
   const requirements: FieldRequirement[] = []
   for (const term of text.split(',').sort()) {
     if (term === '') continue
     const requirement = parseRequirement(term)
-    if (requirement === undefined) return { ok: false, fault: `invalid selector: '${text}'; can't understand '${term}'` }
-    if (!supported.includes(requirement.field)) return { ok: false, fault: unsupportedFieldMessage(requirement.field, fields) }
+    if (requirement === undefined)
+      return { ok: false, fault: `invalid selector: '${text}'; can't understand '${term}'` }
+    if (!supported.includes(requirement.field))
+      return { ok: false, fault: unsupportedFieldMessage(requirement.field, fields) }
     requirements.push(requirement)
   }
   return { ok: true, selector: { requirements } }
@@ -53,7 +58,9 @@ export function matchesFields(selector: FieldSelector, object: { field(name: str
   return true
 }
 
-/** Returns the value that the selector requires for a field, if any. This allows watches to be indexed by node or name. */
+/**
+ * Returns the value that the selector requires for a field, if any. This allows watches to be indexed by node or name.
+ */
 export function exactField(selector: FieldSelector, field: string): string | undefined {
   return selector.requirements.find(requirement => requirement.field === field && requirement.operator === '=')?.value
 }

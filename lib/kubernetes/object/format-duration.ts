@@ -1,8 +1,11 @@
-// Formats durations as `kubectl get` shows them, with two or three significant figures (apimachinery's duration.HumanDuration).
+// Formats durations as `kubectl get` shows them, with two or three significant figures (apimachinery's
+// duration.HumanDuration).
 
 import { parseTime } from './timestamp.js'
 
-/** Returns a duration such as `5m` or `3d4h`. A negative duration of less than two seconds is tolerated as clock skew. */
+/**
+ * Returns a duration such as `5m` or `3d4h`. A negative duration of less than two seconds is tolerated as clock skew.
+ */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / 1000)
   if (seconds < -1) return '<invalid>'

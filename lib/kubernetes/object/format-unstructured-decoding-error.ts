@@ -5,7 +5,8 @@
 import type { DecodeFailure } from './validate-against-schema.js'
 
 export function formatConversionError({ message, mismatch }: DecodeFailure): string {
-  if (mismatch === undefined) return message.startsWith('illegal base64') ? `error decoding from json: ${message}` : message
+  if (mismatch === undefined)
+    return message.startsWith('illegal base64') ? `error decoding from json: ${message}` : message
   const { goKind, goType } = mismatch
   const actualKind = kindOf(mismatch.value)
   if (goKind === 'struct') return `cannot restore struct from: ${actualKind}`
@@ -13,7 +14,9 @@ export function formatConversionError({ message, mismatch }: DecodeFailure): str
   // Go could convert an integer to a one-character string, or one numeric type to another. The converter rejects these
   // cases with a different message.
   const isConvertible =
-    goKind === 'string' ? actualKind === 'int64' : goKind !== 'bool' && (actualKind === 'int64' || actualKind === 'float64')
+    goKind === 'string'
+      ? actualKind === 'int64'
+      : goKind !== 'bool' && (actualKind === 'int64' || actualKind === 'float64')
   return isConvertible ? `cannot convert ${actualKind} to ${goType}` : `unrecognized type: ${goKind}`
 }
 

@@ -24,6 +24,7 @@ export function generateName(base: string, random: Random): string {
  */
 export function safeEncode(text: string): string {
   let encoded = ''
-  for (let index = 0; index < text.length; index++) encoded += nameAlphabet[text.charCodeAt(index) % nameAlphabet.length]
+  for (let index = 0; index < text.length; index++)
+    encoded += nameAlphabet[text.charCodeAt(index) % nameAlphabet.length]
   return encoded
 }

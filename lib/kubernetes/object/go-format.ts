@@ -6,7 +6,8 @@ import { writeJson } from './json-with-big-integers.js'
 export function goText(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`
-  if (typeof value === 'object') return `map[${entriesOf(value, ([name, item]) => `${name}:${goText(item)}`).join(' ')}]`
+  if (typeof value === 'object')
+    return `map[${entriesOf(value, ([name, item]) => `${name}:${goText(item)}`).join(' ')}]`
   return String(value)
 }
 

@@ -26,7 +26,13 @@ export { findDuplicateFields, mayHaveDuplicates, strictErrorsInOrder } from './d
 export { sameMap, sameQuantities, sameQuantity, semanticEqual, withSpellingOf } from './equality.js'
 export type { FieldError } from './field-errors.js'
 export * as field from './field-errors.js'
-export { emptyFieldSelector, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './field-selector.js'
+export {
+  emptyFieldSelector,
+  exactField,
+  type FieldSelector,
+  matchesFields,
+  parseFieldSelector
+} from './field-selector.js'
 export { age, humanDuration } from './format-duration.js'
 export { formatConversionError } from './format-unstructured-decoding-error.js'
 export { generateName, nameAlphabet, safeEncode } from './generate-name.js'

@@ -100,7 +100,9 @@ class Scanner {
       default:
         if (character === ']' && expected === 'first value') return this.#close()
         if (character !== '{' && character !== '[') {
-          return this.#skip(stringPattern) || this.#skip(numberPattern) || this.#skip(literalPattern) ? 'next' : undefined
+          return this.#skip(stringPattern) || this.#skip(numberPattern) || this.#skip(literalPattern)
+            ? 'next'
+            : undefined
         }
         this.#open.push(character)
         this.#at++
@@ -156,7 +158,8 @@ class Scanner {
         at++
         const found = this.#text[at]
         if (found === undefined) return endOfInput
-        if (!hexDigit.test(found)) return `invalid character ${quoteCharacter(found)} in \\u hexadecimal character escape`
+        if (!hexDigit.test(found))
+          return `invalid character ${quoteCharacter(found)} in \\u hexadecimal character escape`
       }
     }
     return endOfInput

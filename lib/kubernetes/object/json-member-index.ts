@@ -36,7 +36,9 @@ export class JsonMembers {
     return this.#ranges[2 * member] as number
   }
 
-  /** Returns the offset at which the member's value ends, or the length of the bytes if they are truncated within it. */
+  /**
+   * Returns the offset at which the member's value ends, or the length of the bytes if they are truncated within it.
+   */
   to(member: number): number {
     return this.#ranges[2 * member + 1] as number
   }
@@ -66,7 +68,8 @@ export class JsonMembers {
   /** Like `find`, but searches within the member `outer`, which may itself be -1. */
   findIn(outer: number, name: string): number {
     if (outer < 0) return -1
-    for (let member = outer + 1, end = this.next(outer); member < end; member++) if (this.isNamed(member, name)) return member
+    for (let member = outer + 1, end = this.next(outer); member < end; member++)
+      if (this.isNamed(member, name)) return member
     return -1
   }
 
@@ -91,7 +94,10 @@ export class JsonMembers {
     return member < 0 ? 'null' : decoder.decode(this.bytes.subarray(this.valueFrom(member), this.to(member)))
   }
 
-  /** Returns whether two members have the same bytes in name and value. A missing member (-1) equals only another missing member. */
+  /**
+   * Returns whether two members have the same bytes in name and value. A missing member (-1) equals only another
+   * missing member.
+   */
   isSame(member: number, other: JsonMembers, otherMember: number): boolean {
     if (member < 0 || otherMember < 0) return member === otherMember
     const length = this.to(member) - this.from(member)

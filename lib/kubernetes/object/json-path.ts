@@ -80,13 +80,17 @@ function readBracket(text: string): PathStep | undefined {
   if (quoted !== null) return { kind: 'field', name: (quoted[1] ?? quoted[2] ?? '').replace(/\\(.)/g, '$1') }
   if (text.includes(',')) {
     const paths = text.split(',').map(part => readSteps(`[${part.trim()}]`))
-    return paths.some(path => path === undefined) ? undefined : { kind: 'either', paths: paths as (readonly PathStep[])[] }
+    return paths.some(path => path === undefined)
+      ? undefined
+      : { kind: 'either', paths: paths as (readonly PathStep[])[] }
   }
   const slice = text === '' ? null : slicePattern.exec(text)
   if (slice === null) return undefined
   const [, from, to, by] = slice
-  if (!text.includes(':')) return { kind: 'slice', from: Number(from), to: from === '-1' ? undefined : Number(from) + 1, by: 1 }
-  const numberOf = (digits: string | undefined): number | undefined => (digits === undefined ? undefined : Number(digits))
+  if (!text.includes(':'))
+    return { kind: 'slice', from: Number(from), to: from === '-1' ? undefined : Number(from) + 1, by: 1 }
+  const numberOf = (digits: string | undefined): number | undefined =>
+    digits === undefined ? undefined : Number(digits)
   return { kind: 'slice', from: numberOf(from), to: numberOf(to), by: Math.max(1, Number(by ?? 1)) }
 }
 
@@ -143,6 +147,7 @@ function matchesFilter({ left, operator, right }: Extract<PathStep, { kind: 'fil
   if (operator === '==') return a === b
   if (operator === '!=') return a !== b
   if (typeof a !== typeof b || (typeof a !== 'number' && typeof a !== 'string')) return false
-  const [x, y] = [a as string, b as string] // The cast is safe, because the same operators work for numbers and strings.
+  // The cast is safe, because the same operators work for numbers and strings.
+  const [x, y] = [a as string, b as string]
   return operator === '<' ? x < y : operator === '>' ? x > y : operator === '<=' ? x <= y : x >= y
 }

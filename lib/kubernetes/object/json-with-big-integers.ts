@@ -13,7 +13,10 @@ const digitsMin = 16 // The number of digits in 2^53.
 /** Like `JSON.parse`, but returns large integers as bigints. */
 export const readJson = (text: string): unknown => (hasLongNumber(text) ? readExactly(text) : JSON.parse(text))
 
-/** Returns whether the text may contain an integer that is too large. Checking every sixteenth character is enough to find one. */
+/**
+ * Returns whether the text may contain an integer that is too large. Checking every sixteenth character is enough to
+ * find one.
+ */
 function hasLongNumber(text: string): boolean {
   const { length } = text
   for (let at = digitsMin - 1; at < length; at += digitsMin) {
@@ -21,7 +24,12 @@ function hasLongNumber(text: string): boolean {
     let [first, end] = [at, at + 1]
     while (isDigit(text.charCodeAt(first - 1))) first--
     while (isDigit(text.charCodeAt(end))) end++
-    if (end - first >= digitsMin && charsAfterNumber.has(text.charAt(end)) && charsBeforeNumber.has(text.charAt(first - 1))) return true
+    if (
+      end - first >= digitsMin &&
+      charsAfterNumber.has(text.charAt(end)) &&
+      charsBeforeNumber.has(text.charAt(first - 1))
+    )
+      return true
     at = end
   }
   return false
@@ -95,5 +103,7 @@ const writeExactly = (value: unknown): string =>
   JSON.stringify(value, function (this: Record<string, unknown>, name: string, serialized: unknown) {
     const original = this[name]
     if (typeof original === 'bigint') return bigintMarker + original
-    return typeof serialized === 'string' && serialized.startsWith(bigintMarker) ? `\ufffd${serialized.slice(1)}` : serialized
+    return typeof serialized === 'string' && serialized.startsWith(bigintMarker)
+      ? `\ufffd${serialized.slice(1)}`
+      : serialized
   }).replace(markedBigintPattern, '$1')

@@ -22,7 +22,9 @@ export interface Selector {
   readonly nothing?: true
 }
 
-export type SelectorResult = { readonly ok: true; readonly selector: Selector } | { readonly ok: false; readonly fault: string }
+export type SelectorResult =
+  | { readonly ok: true; readonly selector: Selector }
+  | { readonly ok: false; readonly fault: string }
 
 export const everything: Selector = { requirements: [] }
 export const nothing: Selector = { requirements: [], nothing: true }
@@ -38,20 +40,32 @@ export function matchesLabels(selector: Selector, labels: Readonly<Record<string
  * a missing map means.
  */
 export function selectorOfMap(labels: Readonly<Record<string, string>> | undefined): Selector {
-  return { requirements: sortByKey(Object.entries(labels ?? {}).map(([key, value]) => ({ key, operator: '=', values: [value] }))) }
+  return {
+    requirements: sortByKey(
+      Object.entries(labels ?? {}).map(([key, value]) => ({ key, operator: '=', values: [value] }))
+    )
+  }
 }
 
 /** Converts a valid LabelSelector. An absent selector selects nothing, and an empty one selects everything. */
 export function selectorOf(object: LabelSelector | undefined): Selector {
   if (object === undefined) return nothing
-  const operators: Readonly<Record<string, LabelOperator>> = { In: 'in', NotIn: 'notin', Exists: 'exists', DoesNotExist: '!' }
+  const operators: Readonly<Record<string, LabelOperator>> = {
+    In: 'in',
+    NotIn: 'notin',
+    Exists: 'exists',
+    DoesNotExist: '!'
+  }
   const expressions = (object.matchExpressions ?? []).map(({ key, operator, values }) => {
     const mapped = Object.hasOwn(operators, operator) ? operators[operator] : undefined
     return mapped === undefined ? undefined : { key, operator: mapped, values: values ?? [] }
   })
   if (expressions.includes(undefined)) return nothing
   return {
-    requirements: sortByKey([...selectorOfMap(object.matchLabels).requirements, ...expressions.filter(found => found !== undefined)])
+    requirements: sortByKey([
+      ...selectorOfMap(object.matchLabels).requirements,
+      ...expressions.filter(found => found !== undefined)
+    ])
   }
 }
 
@@ -70,16 +84,19 @@ export function formatLabelSelector(object: LabelSelector | undefined): string {
 export function formatSelectorAsGo(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil'
   const { matchLabels = {}, matchExpressions = [] } = selector
-  const labels = Object.keys(matchLabels).sort().map(key => `${key}: ${getOwn(matchLabels, key)},`) // biome-ignore format: one thought
+  // biome-ignore format: one thought
+  const labels = Object.keys(matchLabels).sort().map(key => `${key}: ${getOwn(matchLabels, key)},`)
   const expressions = matchExpressions.map(
-    ({ key, operator, values = [] }) => `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`
+    ({ key, operator, values = [] }) =>
+      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`
   )
   return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`
 }
 
 export function parseLabelSelector(text: string): SelectorResult {
   if (text === '') return { ok: true, selector: everything }
-  if (text.length > selectorTextMax) return { ok: false, fault: `selector is longer than ${selectorTextMax} characters` }
+  if (text.length > selectorTextMax)
+    return { ok: false, fault: `selector is longer than ${selectorTextMax} characters` }
   const parser = new SelectorParser(tokenize(text))
   try {
     return { ok: true, selector: { requirements: sortByKey(parser.selector()) } }
@@ -89,7 +106,8 @@ export function parseLabelSelector(text: string): SelectorResult {
   }
 }
 
-export const selectorTextMax = 65536 // The limit is in characters. A longer URL is rejected before it reaches the parser.
+/** The limit is in characters. A longer URL is rejected before it reaches the parser. */
+export const selectorTextMax = 65536
 
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = []
@@ -101,7 +119,10 @@ export function validateLabels(labels: Readonly<Record<string, string>> | undefi
   return errors
 }
 
-function matchesRequirement({ key, operator, values }: LabelRequirement, labels: Readonly<Record<string, string>> | undefined): boolean {
+function matchesRequirement(
+  { key, operator, values }: LabelRequirement,
+  labels: Readonly<Record<string, string>> | undefined
+): boolean {
   const value = getOwn(labels, key)
   switch (operator) {
     case '=':
@@ -158,7 +179,8 @@ interface Token {
 
 const symbols = '=!(),><'
 const blanks = ' \t\r\n'
-const isToken = (text: string): text is Token['kind'] => ['=', '==', '!=', '!', '<', '>', '(', ')', ',', 'in', 'notin'].includes(text)
+const isToken = (text: string): text is Token['kind'] =>
+  ['=', '==', '!=', '!', '<', '>', '(', ')', ',', 'in', 'notin'].includes(text)
 
 function tokenize(text: string): Token[] {
   const found: Token[] = []
@@ -210,7 +232,8 @@ class SelectorParser {
       if (after.kind === 'end') return requirements
       if (after.kind !== ',') throw new SelectorError(`found '${after.text}', expected: ',' or 'end of string'`)
       const next = this.#peek()
-      if (!isIdentifier(next) && next.kind !== '!') throw new SelectorError(`found '${next.text}', expected: identifier after ','`)
+      if (!isIdentifier(next) && next.kind !== '!')
+        throw new SelectorError(`found '${next.text}', expected: identifier after ','`)
     }
   }
 
@@ -257,7 +280,8 @@ class SelectorParser {
       this.#take()
       return ['']
     }
-    if (!isIdentifier(first) && first.kind !== ',') throw new SelectorError(`found '${first.text}', expected: ',', ')' or identifier`)
+    if (!isIdentifier(first) && first.kind !== ',')
+      throw new SelectorError(`found '${first.text}', expected: ',', ')' or identifier`)
     const values = new Set<string>()
     let expectValue = true
     for (;;) {
@@ -298,13 +322,16 @@ class SelectorParser {
 }
 
 /** `in` and `notin` are identifiers wherever no operator is expected. */
-const isIdentifier = (token: Token): boolean => token.kind === 'identifier' || token.kind === 'in' || token.kind === 'notin'
+const isIdentifier = (token: Token): boolean =>
+  token.kind === 'identifier' || token.kind === 'in' || token.kind === 'notin'
 
 function validateValues(key: string, operator: LabelOperator, values: readonly string[]): void {
   const errors: FieldError[] = []
   values.forEach((value, index) => {
     if ((operator === 'gt' || operator === 'lt') && !isInteger(value)) {
-      addError(errors, () => invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer"))
+      addError(errors, () =>
+        invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer")
+      )
     }
     const messages = labelValueErrors(value)
     if (messages.length > 0) addError(errors, () => invalid(at(at('values', index), key), value, messages.join('; ')))

@@ -2,8 +2,8 @@
 // (k8s.io/apimachinery/pkg/util/managedfields).
 //
 // An update makes its manager the owner of the fields that it changed. An apply makes its manager an owner of the
-// fields in the configuration, and takes fields from other managers only if it is forced (`server-side-apply.ts`). The fields
-// that identify an object have no owner.
+// fields in the configuration, and takes fields from other managers only if it is forced (`server-side-apply.ts`). The
+// fields that identify an object have no owner.
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
 import { deepEqual, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
@@ -29,7 +29,10 @@ export interface FieldManager {
   readonly apiVersion: string
   readonly subresource?: string
   readonly time: string // A timestamp in RFC 3339 format.
-  /** The fields, including their children, that this kind of request cannot write. The request does not affect their ownership. */
+  /**
+   * The fields, including their children, that this kind of request cannot write. The request does not affect their
+   * ownership.
+   */
   readonly reset?: FieldSet
 }
 
@@ -55,14 +58,21 @@ export function updateManagedFields(
   entries: ManagedFieldsEntry[] = old?.metadata.managedFields ?? []
 ): ManagedFieldsEntry[] {
   if (entries.length === 0) return old === undefined ? firstEntries(object, manager, typed) : entries
-  const { changed, lost } = changesOf(old ?? {}, withZeros(typed.schemas, typed.schemaName, object, false), typed, manager.reset)
+  const { changed, lost } = changesOf(
+    old ?? {},
+    withZeros(typed.schemas, typed.schemaName, object, false),
+    typed,
+    manager.reset
+  )
   if (isEmptySet(lost)) return entries
   const gained = ownableFields(changed)
-  const withoutLost = (entry: ManagedFieldsEntry) => (entry.apiVersion === manager.apiVersion ? withoutLostFields(entry, lost) : [entry])
+  const withoutLost = (entry: ManagedFieldsEntry) =>
+    entry.apiVersion === manager.apiVersion ? withoutLostFields(entry, lost) : [entry]
   if (isEmptySet(gained)) return entries.flatMap(withoutLost)
   const newEntry = entryOf(manager, 'Update', gained)
   const ownEntry = entries.find(entry => isSameManager(entry, newEntry))
-  // Fields that the manager gains are not removed first, so a manager that rewrites the same fields keeps the identical set object.
+  // Fields that the manager gains are not removed first, so a manager that rewrites the same fields keeps the identical
+  // set object.
   if (ownEntry !== undefined)
     newEntry.fieldsV1 = sortFieldSet(union(difference(ownEntry.fieldsV1 ?? emptySet, difference(lost, gained)), gained))
   return sortEntries(capUpdateEntries([...entries.filter(entry => entry !== ownEntry).flatMap(withoutLost), newEntry]))
@@ -79,7 +89,13 @@ export interface FieldChanges {
  * Compares two states of an object in the same API version, ignoring managedFields and the fields in `reset`.
  * Server-side apply sets `isLiteral`.
  */
-export function changesOf(before: object, after: object, typed: ObjectSchemaRef, reset = emptySet, isLiteral = false): FieldChanges {
+export function changesOf(
+  before: object,
+  after: object,
+  typed: ObjectSchemaRef,
+  reset = emptySet,
+  isLiteral = false
+): FieldChanges {
   const { changed, removed } = compareObjects(before, after, typed, skippedWith(reset).onUpdate, isLiteral)
   return { changed, lost: union(changed, removed) }
 }
@@ -91,12 +107,22 @@ const compareObjects = (
   skipped: FieldSet,
   isLiteral = false
 ): Comparison =>
-  compare(before as Record<string, unknown>, after as Record<string, unknown>, schemas.get(schemaName) ?? {}, schemas, skipped, isLiteral)
+  compare(
+    before as Record<string, unknown>,
+    after as Record<string, unknown>,
+    schemas.get(schemaName) ?? {},
+    schemas,
+    skipped,
+    isLiteral
+  )
 
 /** Returns the entries of a new object, whose creator owns all its fields. */
 function firstEntries(object: ApiObject, manager: FieldManager, typed: ObjectSchemaRef): ManagedFieldsEntry[] {
-  // A field that Go always writes is compared with its zero value, so the creator owns it only where it differs from that value.
-  const gained = ownableFields(compareObjects({}, object, typed, skippedWith(manager.reset ?? emptySet).onCreate).changed)
+  // A field that Go always writes is compared with its zero value, so the creator owns it only where it differs from
+  // that value.
+  const gained = ownableFields(
+    compareObjects({}, object, typed, skippedWith(manager.reset ?? emptySet).onCreate).changed
+  )
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
 }
 
@@ -127,7 +153,14 @@ export function withoutLostFields(entry: ManagedFieldsEntry, lost: FieldSet): Ma
 /** `fieldsV1` must already be in the order of `sortFieldSet`. */
 export function entryOf(manager: FieldManager, operation: 'Apply' | 'Update', fieldsV1: FieldSet): ManagedFieldsEntry {
   const { apiVersion, time, subresource } = manager
-  const entry: ManagedFieldsEntry = { manager: manager.manager, operation, apiVersion, time, fieldsType: 'FieldsV1', fieldsV1 }
+  const entry: ManagedFieldsEntry = {
+    manager: manager.manager,
+    operation,
+    apiVersion,
+    time,
+    fieldsType: 'FieldsV1',
+    fieldsV1
+  }
   if (subresource !== undefined && subresource !== '') entry.subresource = subresource
   return entry
 }
@@ -143,15 +176,24 @@ export const isSameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boo
 export function withoutManagedFields(object: ApiObject): Record<string, unknown> {
   if (object.metadata.managedFields === undefined) return object as unknown as Record<string, unknown>
   const metadata: Record<string, unknown> = {}
-  for (const name in object.metadata) if (name !== 'managedFields') setOwn(metadata, name, object.metadata[name as keyof ObjectMeta])
+  for (const name in object.metadata)
+    if (name !== 'managedFields') setOwn(metadata, name, object.metadata[name as keyof ObjectMeta])
   return Object.assign(shallowCopy(object), { metadata }) as unknown as Record<string, unknown>
 }
 
 // The metadata fields that identify the object or that only the server writes.
 const unownedMetadata: FieldSet = Object.fromEntries(
-  ['name', 'namespace', 'creationTimestamp', 'selfLink', 'uid', 'clusterName', 'generation', 'managedFields', 'resourceVersion'].map(
-    name => [`f:${name}`, {}]
-  )
+  [
+    'name',
+    'namespace',
+    'creationTimestamp',
+    'selfLink',
+    'uid',
+    'clusterName',
+    'generation',
+    'managedFields',
+    'resourceVersion'
+  ].map(name => [`f:${name}`, {}])
 )
 const identity: FieldSet = { 'f:apiVersion': {}, 'f:kind': {}, 'f:metadata': unownedMetadata }
 const unowned = union(identity, { 'f:metadata': {} })
@@ -160,7 +202,8 @@ const unowned = union(identity, { 'f:metadata': {} })
 export const ownableFields = (fields: FieldSet): FieldSet => difference(fields, unowned)
 
 /** Sorts entries by operation, time and manager name, as upstream does. */
-export const sortEntries = (entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] => (entries.length < 2 ? entries : entries.sort(byRank))
+export const sortEntries = (entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] =>
+  entries.length < 2 ? entries : entries.sort(byRank)
 
 const byRank = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): number =>
   byText(a.operation ?? 'Update', b.operation ?? 'Update') ||
@@ -187,7 +230,11 @@ function capUpdateEntries(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
       apiVersion,
       first === undefined
         ? entry
-        : entryOf({ manager: 'ancient-changes', apiVersion, time }, 'Update', sortFieldSet(union(first.fieldsV1 ?? {}, fieldsV1)))
+        : entryOf(
+            { manager: 'ancient-changes', apiVersion, time },
+            'Update',
+            sortFieldSet(union(first.fieldsV1 ?? {}, fieldsV1))
+          )
     )
     merged.add(entry)
     if (first !== undefined) excess--
@@ -199,9 +246,16 @@ function capUpdateEntries(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
  * Returns the entries to use when a client's update includes managedFields. The requested entries replace the live
  * ones, and `[]` or `[{}]` clears them. If any requested entry is invalid, the live entries are kept.
  */
-export function resolveRequestedEntries(requested: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+export function resolveRequestedEntries(
+  requested: ManagedFieldsEntry[] | undefined,
+  live: ManagedFieldsEntry[]
+): ManagedFieldsEntry[] {
   if (requested === undefined || deepEqual(requested, live)) return live
-  if (requested.length === 0 || (requested.length === 1 && Object.values(requested[0] as object).every(value => value === ''))) return []
+  if (
+    requested.length === 0 ||
+    (requested.length === 1 && Object.values(requested[0] as object).every(value => value === ''))
+  )
+    return []
   if (checkManagedFieldsEntries(requested) !== undefined) return live
   const byManager = new Map<string, ManagedFieldsEntry>() // The last entry of each manager wins.
   for (const entry of requested)
@@ -218,7 +272,8 @@ export function checkManagedFieldsEntries(entries: readonly ManagedFieldsEntry[]
     if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`'
     if (!apiVersion) return 'apiVersion must not be empty'
     if (!fieldsType) return `missing fieldsType in managed fields entry ${index}`
-    if (fieldsType !== 'FieldsV1') return `invalid fieldsType ${JSON.stringify(fieldsType)} in managed fields entry ${index}`
+    if (fieldsType !== 'FieldsV1')
+      return `invalid fieldsType ${JSON.stringify(fieldsType)} in managed fields entry ${index}`
     if (readFieldSet(fieldsV1 ?? {}) === undefined) return `error decoding set of managed fields entry ${index}`
   }
   return undefined
@@ -232,9 +287,11 @@ export function keepTimesIfUnchanged(object: ApiObject, old: ApiObject): void {
   const { managedFields: entries } = object.metadata
   const { managedFields: before } = old.metadata
   if (entries === undefined || before === undefined || entries.length !== before.length) return
-  if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameExceptManagedFields(object, old)) return
+  if (entries.every((entry, index) => entry.time === before[index]?.time) || !isSameExceptManagedFields(object, old))
+    return
   // As in upstream, the write does count as a change if the new time reorders the entries.
-  const isSame = (entry: ManagedFieldsEntry, index: number): boolean => deepEqual({ ...entry, time: '' }, { ...before[index], time: '' })
+  const isSame = (entry: ManagedFieldsEntry, index: number): boolean =>
+    deepEqual({ ...entry, time: '' }, { ...before[index], time: '' })
   if (entries.every(isSame)) object.metadata.managedFields = before
 }
 
@@ -266,7 +323,9 @@ export function validateFieldManager(manager: string, path: string, errors: Fiel
   if (byteLength(manager) > managerBytesMax) addError(errors, () => tooLong(path, managerBytesMax))
   for (const { 0: character, index } of manager.matchAll(unprintable)) {
     const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-    addError(errors, () => invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`))
+    addError(errors, () =>
+      invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`)
+    )
   }
   return errors
 }

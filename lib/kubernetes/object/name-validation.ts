@@ -30,7 +30,8 @@ const dns1035Label = /^[a-z](?:[-a-z0-9]*[a-z0-9])?$/
 const qualifiedName = /^[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?$/
 const dns1123Subdomain = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*$/
 const subdomainWithUnderscore = /^_?[a-z0-9](?:[-_a-z0-9]*[a-z0-9])?(?:\._?[a-z0-9](?:[-_a-z0-9]*[a-z0-9])?)*$/
-const prefixedName = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*\/[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?$/
+const prefixedName =
+  /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?(?:\.[a-z0-9](?:[-a-z0-9]*[a-z0-9])?)*\/[A-Za-z0-9](?:[-A-Za-z0-9_.]*[A-Za-z0-9])?$/
 const configKey = /^[-._a-zA-Z0-9]+$/
 const envName = /^[ -<>-~]+$/
 const portName = /^[-a-z0-9]+$/
@@ -127,7 +128,8 @@ export function qualifiedNameErrors(text: string): readonly string[] {
   if (text.length - slash - 1 <= labelValueBytesMax) {
     if (slash < 0 ? qualifiedName.test(text) : slash <= dnsSubdomainBytesMax && prefixedName.test(text)) return noErrors
   }
-  const rule = "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
+  const rule =
+    "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
   const errors: string[] = []
   const parts = text.split('/')
   if (parts.length > 2) {
@@ -161,7 +163,8 @@ export function labelValueErrors(text: string): readonly string[] {
 
 /** Validates a key of a ConfigMap or Secret. */
 export function configKeyErrors(text: string): readonly string[] {
-  if (text.length <= dnsSubdomainBytesMax && configKey.test(text) && !text.startsWith('..') && text !== '.') return noErrors
+  if (text.length <= dnsSubdomainBytesMax && configKey.test(text) && !text.startsWith('..') && text !== '.')
+    return noErrors
   const errors = lengthErrors(text, dnsSubdomainBytesMax)
   if (!configKey.test(text)) {
     const rule = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'"
@@ -173,7 +176,10 @@ export function configKeyErrors(text: string): readonly string[] {
   return errors
 }
 
-/** Allows any printable ASCII character except '='. This is upstream's relaxed rule, which is generally available since 1.34. */
+/**
+ * Allows any printable ASCII character except '='. This is upstream's relaxed rule, which is generally available since
+ * 1.34.
+ */
 export function envNameErrors(text: string): readonly string[] {
   if (text === '') return ['environment variable name must be non-empty']
   if (envName.test(text)) return noErrors
@@ -189,16 +195,30 @@ export function portNameErrors(text: string): readonly string[] {
   return errors
 }
 
-export const portNumberErrors = (port: number): readonly string[] => (port >= 1 && port <= 65535 ? noErrors : [rangeMessage(1, 65535)])
+export const portNumberErrors = (port: number): readonly string[] =>
+  port >= 1 && port <= 65535 ? noErrors : [rangeMessage(1, 65535)]
 
 export function percentErrors(text: string): readonly string[] {
   if (percent.test(text)) return noErrors
-  return [regexMessage("a valid percent string must be a numeric string followed by an ending '%'", percentFormat, '1%', '93%')]
+  return [
+    regexMessage(
+      "a valid percent string must be a numeric string followed by an ending '%'",
+      percentFormat,
+      '1%',
+      '93%'
+    )
+  ]
 }
 
 export function httpHeaderErrors(text: string): readonly string[] {
   if (httpHeader.test(text)) return noErrors
-  return [regexMessage("a valid HTTP header must consist of alphanumeric characters or '-'", httpHeaderFormat, 'X-Header-Name')]
+  return [
+    regexMessage(
+      "a valid HTTP header must consist of alphanumeric characters or '-'",
+      httpHeaderFormat,
+      'X-Header-Name'
+    )
+  ]
 }
 
 const conditionReason = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/

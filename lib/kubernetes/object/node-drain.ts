@@ -8,7 +8,14 @@ export const isDrained = (pod: ApiObject): boolean =>
   controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata.annotations?.['kubernetes.io/config.mirror'] === undefined
 
 /** The precondition spares a new pod with the same name. */
-export const evictionOf = ({ metadata: { namespace, name, uid } }: ApiObject): { readonly path: string; readonly body: object } => ({
+export const evictionOf = ({
+  metadata: { namespace, name, uid }
+}: ApiObject): { readonly path: string; readonly body: object } => ({
   path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
-  body: { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
+  body: {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
+    deleteOptions: { preconditions: { uid } }
+  }
 })

@@ -14,9 +14,12 @@ export interface Quantity {
   readonly format: QuantityFormat
 }
 
-export type QuantityResult = { readonly ok: true; readonly quantity: Quantity } | { readonly ok: false; readonly fault: string }
+export type QuantityResult =
+  | { readonly ok: true; readonly quantity: Quantity }
+  | { readonly ok: false; readonly fault: string }
 
-export const quantityTextMax = 256 // The limit is in characters. Upstream has none, but no realistic quantity is longer.
+/** The limit is in characters. Upstream has none, but no realistic quantity is longer. */
+export const quantityTextMax = 256
 const exponentMax = 64 // With a larger absolute exponent, every amount overflows or underflows.
 
 const formatMessage = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -27,7 +30,18 @@ const nanoPerUnit = 1_000_000_000n
 // more than 18 digits.
 const unitsMax = (1n << 63n) - 1n
 
-const decimalExponents: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3, '': 0, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 }
+const decimalExponents: Readonly<Record<string, number>> = {
+  n: -9,
+  u: -6,
+  m: -3,
+  '': 0,
+  k: 3,
+  M: 6,
+  G: 9,
+  T: 12,
+  P: 15,
+  E: 18
+}
 const decimalSuffixes = new Map(Object.entries(decimalExponents).map(([suffix, exponent]) => [exponent, suffix]))
 const binarySuffixes = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 
@@ -69,7 +83,10 @@ export function formatQuantity({ nano, format }: Quantity): string {
   return sign + (binary ? formatBinary(amount / nanoPerUnit) : formatDecimal(amount, format === 'DecimalExponent'))
 }
 
-/** A fast check that accepts most canonical quantities and no others. It accepts no quantity that is finer than thousandths. */
+/**
+ * A fast check that accepts most canonical quantities and no others. It accepts no quantity that is finer than
+ * thousandths.
+ */
 export const isCanonicalQuantity = (text: string): boolean => canonicalPattern.test(text)
 
 /** Returns the canonical form of the text, or the text itself if it cannot be parsed. */
@@ -103,9 +120,15 @@ export const milliValue = (q: Quantity): number => Number(divideUp(q.nano, 1_000
  */
 export const unitValue = (q: Quantity): number => Number(divideUp(q.nano, nanoPerUnit))
 
-export const fromMilli = (milli: number, format: QuantityFormat = 'DecimalSI'): Quantity => ({ nano: BigInt(milli) * 1_000_000n, format })
+export const fromMilli = (milli: number, format: QuantityFormat = 'DecimalSI'): Quantity => ({
+  nano: BigInt(milli) * 1_000_000n,
+  format
+})
 
-export const fromUnits = (units: number, format: QuantityFormat = 'DecimalSI'): Quantity => ({ nano: BigInt(units) * nanoPerUnit, format })
+export const fromUnits = (units: number, format: QuantityFormat = 'DecimalSI'): Quantity => ({
+  nano: BigInt(units) * nanoPerUnit,
+  format
+})
 
 interface Unit {
   readonly binary: boolean
@@ -117,7 +140,11 @@ function unitOf(letters: string, exponentText: string): Unit | undefined {
   if ((letters === 'e' || letters === 'E') && exponentText !== '') {
     const exponent = Number(exponentText)
     if (!Number.isInteger(exponent)) return undefined
-    return { binary: false, exponent: Math.max(-exponentMax, Math.min(exponentMax, exponent)), format: 'DecimalExponent' }
+    return {
+      binary: false,
+      exponent: Math.max(-exponentMax, Math.min(exponentMax, exponent)),
+      format: 'DecimalExponent'
+    }
   }
   if (exponentText !== '') return undefined
   const binary = binarySuffixes.indexOf(letters)

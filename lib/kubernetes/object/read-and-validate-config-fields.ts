@@ -103,7 +103,9 @@ export class ConfigReader {
     return this.#list(name).map((value, index) => new ConfigReader(value, `${this.at(name)}[${index}]`, this.faults))
   }
 
-  /** Accepts only values that match kabuki's fixed behaviour, because files that upstream writes spell out all defaults. */
+  /**
+   * Accepts only values that match kabuki's fixed behaviour, because files that upstream writes spell out all defaults.
+   */
   fixed(name: string, values: readonly unknown[], message: string): void {
     const value = this.raw(name)
     if (value !== undefined && !values.includes(value)) this.fault(name, message)

@@ -24,8 +24,13 @@ type Fields<Mark> = SchemaIndex<Mark>['fields']
 
 const noFields: Fields<never> = new Map()
 
-/** Returns a function that builds and caches the index of a model. The index is undefined if the model has no marked field. */
-export function schemaIndexer<Mark>(markOf: MarkOf<Mark>): (schemas: Schemas, model: string) => SchemaIndex<Mark> | undefined {
+/**
+ * Returns a function that builds and caches the index of a model. The index is undefined if the model has no marked
+ * field.
+ */
+export function schemaIndexer<Mark>(
+  markOf: MarkOf<Mark>
+): (schemas: Schemas, model: string) => SchemaIndex<Mark> | undefined {
   const models = new WeakMap<Schema, SchemaIndex<Mark> | undefined>()
 
   function indexModel(schemas: Schemas, model: string): SchemaIndex<Mark> | undefined {

@@ -5,7 +5,8 @@
 
 export interface Schema {
   readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
-  readonly format?: string // One of int32, int64, double, byte, date-time, date-time-micro, duration, quantity and int-or-string.
+  /** One of int32, int64, double, byte, date-time, date-time-micro, duration, quantity and int-or-string. */
+  readonly format?: string
   readonly ref?: string
   readonly properties?: Readonly<Record<string, Schema>>
   readonly additionalProperties?: Schema

@@ -51,8 +51,10 @@ export interface ApplyConflict {
 type Configuration = Record<string, unknown>
 
 /** Returns an error message if the configuration does not match its schema. */
-export const checkApplySchema = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): string | undefined =>
-  faultOf(applied, { ref: schemaName }, schemas)
+export const checkApplySchema = (
+  applied: Configuration,
+  { schemaName, schemas }: ObjectSchemaRef
+): string | undefined => faultOf(applied, { ref: schemaName }, schemas)
 
 /** Returns the paths in the configuration whose values would replace the live value as a whole. */
 export const atomicPathsIn = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): readonly string[] =>
@@ -63,12 +65,18 @@ export const mergeBase = (live: ApiObject, { schemaName, schemas }: ObjectSchema
   withZeros(schemas, schemaName, withoutManagedFields(live))
 
 /** Merges the configuration into the live object, ignoring field ownership. */
-export const mergeApplied = (live: Configuration, applied: Configuration, { schemaName, schemas }: ObjectSchemaRef): Configuration =>
-  merge(live, applied, { ref: schemaName }, schemas)
+export const mergeApplied = (
+  live: Configuration,
+  applied: Configuration,
+  { schemaName, schemas }: ObjectSchemaRef
+): Configuration => merge(live, applied, { ref: schemaName }, schemas)
 
 /** Returns the fields that an applier owns after applying the configuration. */
-export const appliedFields = (applied: Configuration, { schemaName, schemas }: ObjectSchemaRef, reset: FieldSet = {}): FieldSet =>
-  withoutSubtrees(fieldsOf(applied, { ref: schemaName }, schemas), reset)
+export const appliedFields = (
+  applied: Configuration,
+  { schemaName, schemas }: ObjectSchemaRef,
+  reset: FieldSet = {}
+): FieldSet => withoutSubtrees(fieldsOf(applied, { ref: schemaName }, schemas), reset)
 
 /**
  * Removes the fields in `dropped` from the object, except those in one of the `retained` sets. All sets must use the
@@ -114,7 +122,10 @@ export function applyConfiguration(
   return { object, entries: sortEntries([...applierEntries, ...updated.entries]), conflicts: updated.conflicts }
 }
 
-/** Removes changed fields from the entries of one API version, and reports the conflicts. Entries of other versions are unchanged. */
+/**
+ * Removes changed fields from the entries of one API version, and reports the conflicts. Entries of other versions are
+ * unchanged.
+ */
 export function applyChangesToEntries(
   entries: readonly ManagedFieldsEntry[],
   apiVersion: string,
@@ -133,10 +144,15 @@ const identity: FieldSet = { 'f:metadata': { 'f:name': {} } }
 
 /** If an object has no managed fields yet, all its fields belong to the manager `before-first-apply`. */
 const entriesOf = (live: ApiObject, applier: FieldManager, typed: ObjectSchemaRef): ManagedFieldsEntry[] =>
-  live.metadata.managedFields ?? updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
+  live.metadata.managedFields ??
+  updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
 
 /** Returns the fields of an earlier configuration that still have the same values in the live object. */
-export function unchangedAppliedFields(applied: Configuration, live: ApiObject, { schemaName, schemas }: ObjectSchemaRef): FieldSet {
+export function unchangedAppliedFields(
+  applied: Configuration,
+  live: ApiObject,
+  { schemaName, schemas }: ObjectSchemaRef
+): FieldSet {
   const schema = { ref: schemaName }
   const { changed, removed } = compare(applied, withoutManagedFields(live), schema, schemas)
   return [changed, removed].reduce(difference, fieldsOf(applied, schema, schemas))

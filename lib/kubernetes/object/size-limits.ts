@@ -6,7 +6,10 @@
  * and compare objects.
  */
 export const nestingMax = 1000
-/** The maximum number of values in one object, counting maps and lists. The largest CRDs that fit in the store have about 100,000. */
+/**
+ * The maximum number of values in one object, counting maps and lists. The largest CRDs that fit in the store have
+ * about 100,000.
+ */
 export const valuesMax = 400_000
 
 /** Returns an error message if the value exceeds a limit. The check stops there, so its own cost is bounded too. */

@@ -83,9 +83,11 @@ export interface GroupKind {
 }
 
 /** Formats a resource as in `deployments.apps`. The core group has no suffix. */
-export const resourceText = ({ group, resource }: GroupResource): string => (group === '' ? resource : `${resource}.${group}`)
+export const resourceText = ({ group, resource }: GroupResource): string =>
+  group === '' ? resource : `${resource}.${group}`
 
-export const staleObjectMessage = 'the object has been modified; please apply your changes to the latest version and try again'
+export const staleObjectMessage =
+  'the object has been modified; please apply your changes to the latest version and try again'
 
 export function notFound(resource: GroupResource, name: string): StatusError {
   return failure(404, 'NotFound', `${resourceText(resource)} ${quote(name)} not found`, detailsOf(resource, name))
@@ -97,7 +99,12 @@ export function unknownPath(): StatusError {
 }
 
 export function alreadyExists(resource: GroupResource, name: string): StatusError {
-  return failure(409, 'AlreadyExists', `${resourceText(resource)} ${quote(name)} already exists`, detailsOf(resource, name))
+  return failure(
+    409,
+    'AlreadyExists',
+    `${resourceText(resource)} ${quote(name)} already exists`,
+    detailsOf(resource, name)
+  )
 }
 
 export function generateNameConflict(resource: GroupResource, name: string, retryAfterSeconds = 1): StatusError {
@@ -156,7 +163,9 @@ export function denied(request: DeniedRequest, reason = ''): StatusError {
   }
   const resource = request.subresource === undefined ? request.resource : `${request.resource}/${request.subresource}`
   const scope =
-    request.namespace === undefined || request.namespace === '' ? 'at the cluster scope' : `in the namespace ${quote(request.namespace)}`
+    request.namespace === undefined || request.namespace === ''
+      ? 'at the cluster scope'
+      : `in the namespace ${quote(request.namespace)}`
   const detail = `${user} cannot ${request.verb} resource ${quote(resource)} in API group ${quote(request.group)} ${scope}${tail}`
   return forbidden({ group: request.group, resource: request.resource }, request.name ?? '', detail)
 }
@@ -204,7 +213,8 @@ const continueExpired = 'The provided continue parameter is too old to display a
  * continue with an inconsistent list.
  */
 export function continueTooOld(token?: string): StatusError {
-  if (token === undefined) return expired(`${continueExpired} You must start a new list without the continue parameter.`)
+  if (token === undefined)
+    return expired(`${continueExpired} You must start a new list without the continue parameter.`)
   const error = expired(
     `${continueExpired} You can start a new list without the continue parameter, or use the continue token in this response to ` +
       'retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were ' +
@@ -237,11 +247,17 @@ export function serverTimeout(resource: GroupResource, operation: string, retryA
   })
 }
 
-export function tooManyRequests(message = 'Too many requests, please try again later.', retryAfterSeconds = 1): StatusError {
+export function tooManyRequests(
+  message = 'Too many requests, please try again later.',
+  retryAfterSeconds = 1
+): StatusError {
   return failure(429, 'TooManyRequests', message, { retryAfterSeconds })
 }
 
-/** Returns the error for an eviction that a PodDisruptionBudget forbids. If `retryAfterSeconds` is 0, no retry time is given. */
+/**
+ * Returns the error for an eviction that a PodDisruptionBudget forbids. If `retryAfterSeconds` is 0, no retry time is
+ * given.
+ */
 export function disruptionBudget(detail: string, retryAfterSeconds = 10): StatusError {
   return failure(429, 'TooManyRequests', "Cannot evict pod as it would violate the pod's disruption budget.", {
     causes: [{ reason: 'DisruptionBudget', message: detail }],

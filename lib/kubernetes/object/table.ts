@@ -102,7 +102,10 @@ export const wideColumn = (name: string, description: string, type: ColumnType =
   priority: 1
 })
 
-export const nameColumn: TableColumn = { ...column('Name', 'The name of the object, unique within its namespace.'), format: 'name' }
+export const nameColumn: TableColumn = {
+  ...column('Name', 'The name of the object, unique within its namespace.'),
+  format: 'name'
+}
 export const ageColumn: TableColumn = column('Age', 'The time since the object was created.')
 /** The default column for kinds that have no printer of their own in upstream. */
 export const createdColumn: TableColumn = column('Created At', 'When the object was created.', 'date')

@@ -9,9 +9,15 @@ import { sameQuantity, semanticEqual } from './equality.js'
 
 /** The zero values of the non-pointer Go fields that a valid template may omit, keyed by `parent.field`. */
 const zeros = new Map<string, unknown>([
-  ...['template.metadata', 'volumeClaimTemplate.metadata', 'preferredDuringSchedulingIgnoredDuringExecution.preference'].map(zero({})),
+  ...[
+    'template.metadata',
+    'volumeClaimTemplate.metadata',
+    'preferredDuringSchedulingIgnoredDuringExecution.preference'
+  ].map(zero({})),
   ...['containers.resources', 'initContainers.resources', 'metadata.labels', 'metadata.annotations'].map(zero({})),
-  ...['ownerReferences.apiVersion', 'ownerReferences.kind', 'ownerReferences.name', 'ownerReferences.uid'].map(zero('')),
+  ...['ownerReferences.apiVersion', 'ownerReferences.kind', 'ownerReferences.name', 'ownerReferences.uid'].map(
+    zero('')
+  ),
   ...['httpHeaders.value', 'sysctls.value'].map(zero('')),
   ...['iscsi.lun', 'sleep.seconds'].map(zero(0)),
   ['resourceFieldRef.divisor', '0']
@@ -32,14 +38,16 @@ const quantities = new Set(['emptyDir.sizeLimit', 'resourceFieldRef.divisor'])
  */
 export type TemplateEquality = 'semantic' | 'serialized' | 'legacy'
 
-export const templatesEqual = (a: object, b: object, equality: TemplateEquality): boolean => equal(a, b, '', 'template', equality)
+export const templatesEqual = (a: object, b: object, equality: TemplateEquality): boolean =>
+  equal(a, b, '', 'template', equality)
 
 function equal(a: unknown, b: unknown, parent: string, name: string, equality: TemplateEquality): boolean {
   if (a === b) return true
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, at) => equal(item, b[at], parent, name, equality))
   if (isMap(a) && isMap(b)) {
-    for (const key in a) if (!equal(a[key], Object.hasOwn(b, key) ? b[key] : undefined, name, key, equality)) return false
+    for (const key in a)
+      if (!equal(a[key], Object.hasOwn(b, key) ? b[key] : undefined, name, key, equality)) return false
     for (const key in b) if (!Object.hasOwn(a, key) && !equal(undefined, b[key], name, key, equality)) return false
     return true
   }

@@ -36,8 +36,8 @@ const formats = new Map<string, Intl.DateTimeFormat>()
 const formatsMax = 64
 
 /**
- * Returns the offset at that moment, or undefined for an unknown zone. It also accepts names that only Intl knows: earlier releases stored
- * CronJobs with them, and those keep running. Check new input with `checkZoneName`.
+ * Returns the offset at that moment, or undefined for an unknown zone. It also accepts names that only Intl knows:
+ * earlier releases stored CronJobs with them, and those keep running. Check new input with `checkZoneName`.
  */
 export function zoneOffsetMinutes(zone: string, ms: number): number | undefined {
   if (zone === '' || zone === 'UTC') return 0
@@ -51,7 +51,10 @@ export function zoneOffsetMinutes(zone: string, ms: number): number | undefined 
 function formatOf(zone: string): Intl.DateTimeFormat | undefined {
   const name = zone.replace(copyPrefix, '')
   try {
-    const format = new Intl.DateTimeFormat('en-US', { timeZone: substitutes.get(name) ?? name, timeZoneName: 'longOffset' })
+    const format = new Intl.DateTimeFormat('en-US', {
+      timeZone: substitutes.get(name) ?? name,
+      timeZoneName: 'longOffset'
+    })
     if (formats.size >= formatsMax) formats.clear()
     formats.set(zone, format)
     return format

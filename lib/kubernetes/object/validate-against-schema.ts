@@ -65,7 +65,8 @@ export function createValidators(schemas: Schemas): { get(model: string): Schema
       const cached = validators.get(model)
       if (cached || !schemas.get(model)) return cached
       const node = compiler.model(model)
-      const validate: SchemaValidator = object => (node.isClean(object) ? { object, unknown: noUnknown } : validateSlowly(node, object))
+      const validate: SchemaValidator = object =>
+        node.isClean(object) ? { object, unknown: noUnknown } : validateSlowly(node, object)
       validators.set(model, validate)
       return validate
     }
@@ -157,7 +158,8 @@ class Compiler {
   #object(schema: Schema): SchemaNode {
     if (schema.properties) {
       const struct = new StructNode('', schema.goType ?? 'struct', schema.preserveUnknownFields === true)
-      for (const [field, property] of Object.entries(schema.properties)) struct.add(field, this.node(property), property.omitEmpty === true)
+      for (const [field, property] of Object.entries(schema.properties))
+        struct.add(field, this.node(property), property.omitEmpty === true)
       return struct
     }
     if (!schema.additionalProperties) return anyNode

@@ -1,4 +1,5 @@
-// Validates and canonicalizes base64 like Go's encoding/base64: it is padded, uses the standard alphabet, and line breaks are ignored.
+// Validates and canonicalizes base64 like Go's encoding/base64: it is padded, uses the standard alphabet, and line
+// breaks are ignored.
 
 import type { CanonicalResult } from './result-of-normalizing-string.js'
 
@@ -15,7 +16,10 @@ export function canonicalBase64(text: string): CanonicalResult {
   return { text: btoa(atob(text.replace(/[\r\n]/g, ''))) }
 }
 
-/** Returns the byte offset that Go's decoder reports in its error. Everything before it is ASCII, so it equals the character offset. */
+/**
+ * Returns the byte offset that Go's decoder reports in its error. Everything before it is ASCII, so it equals the
+ * character offset.
+ */
 function findCorruption(text: string): number | undefined {
   let digits = 0
   for (let at = 0; at < text.length; at++) {

@@ -27,7 +27,8 @@ export function canonicalTime(text: string, precision: TimePrecision): Canonical
   let rest = text
   for (const [element, pattern] of elements[precision]) {
     const match = pattern.exec(rest)
-    if (!match) return { error: `parsing time ${quote(text)} as "${layout}": cannot parse ${quote(rest)} as "${element}"` }
+    if (!match)
+      return { error: `parsing time ${quote(text)} as "${layout}": cannot parse ${quote(rest)} as "${element}"` }
     rest = rest.slice(match[0].length)
   }
   if (rest !== '') return { error: `parsing time ${quote(text)}: extra text: ${quote(rest)}` }
@@ -90,7 +91,8 @@ function rangeError(year: number, { month, day, hour, minute, second }: TimeFiel
 
 const isLeap = (year: number): boolean => year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
 
-const daysIn = (year: number, month: number): number => (month === 2 ? (isLeap(year) ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31)
+const daysIn = (year: number, month: number): number =>
+  month === 2 ? (isLeap(year) ? 29 : 28) : [4, 6, 9, 11].includes(month) ? 30 : 31
 
 function inUtc(text: string, year: number, precision: TimePrecision): string {
   const suffix = precision === 'micros' ? `${text.slice(19, 26)}Z` : 'Z'
@@ -98,7 +100,8 @@ function inUtc(text: string, year: number, precision: TimePrecision): string {
   if (!offset) return text.slice(0, 19) + suffix
   const { month, day, hour, minute, second } = fieldsOf(text)
   const shiftMinutes = (Number(offset[2]) * 60 + Number(offset[3])) * (offset[1] === '-' ? 1 : -1)
-  // Applying the offset can cross into another day, or several days for an extreme offset. That can also change the month and year.
+  // Applying the offset can cross into another day, or several days for an extreme offset. That can also change the
+  // month and year.
   let minutes = hour * 60 + minute + shiftMinutes
   let at = { year, month, day }
   for (; minutes < 0; minutes += 1440) at = dayBefore(at)

@@ -44,7 +44,8 @@ function dropNulls(value: unknown): void {
       if (child === null) nulls = [name, ...(nulls ?? [])]
       else if (typeof child === 'object' && !opaqueFields.has(name)) dropNulls(child)
     }
-    // Nulls are deleted in reverse order. They are written last, and V8 keeps an object fast if only its last property is deleted.
+    // Nulls are deleted in reverse order. They are written last, and V8 keeps an object fast if only its last property
+    // is deleted.
     if (nulls !== undefined) for (const name of nulls) delete struct[name]
   }
 }
@@ -54,7 +55,8 @@ const plans = new WeakMap<Schema, ZeroPlan | undefined>()
 function planOf(schemas: Schemas, model: string): ZeroPlan | undefined {
   const schema = schemas.get(model)
   if (schema === undefined || plans.has(schema)) return schema && plans.get(schema)
-  // This ends the recursion for the self-referential schema in a CustomResourceDefinition, which has no zero values that matter.
+  // This ends the recursion for the self-referential schema in a CustomResourceDefinition, which has no zero values
+  // that matter.
   plans.set(schema, undefined)
   const children = Object.entries(schema.properties ?? {}).flatMap(([name, { ref, items, additionalProperties }]) => {
     const inner = ref ?? items?.ref ?? additionalProperties?.ref
@@ -89,7 +91,8 @@ function fillZeros(value: object, plan: ZeroPlan, writesNulls: boolean): object 
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }
   if (plan.children.size === 0) return struct
-  // The loop covers the fields that are present instead of all possible ones. A volume, for example, has only one of thirty.
+  // The loop covers the fields that are present instead of all possible ones. A volume, for example, has only one of
+  // thirty.
   for (const name in struct) {
     const child = struct[name]
     const inner = typeof child === 'object' && child !== null ? plan.children.get(name) : undefined

@@ -19,7 +19,8 @@ export function aggregatedFragmentOf(ours: Json, other: Json, prefix: string): S
   const paths = Object.entries((other.paths ?? {}) as Json).filter(([path]) => path.startsWith(prefix))
   const theirs = (other.definitions ?? {}) as Json
   const names = new Map<string, string>()
-  for (const name of referencedDefinitions(Object.fromEntries(paths), theirs)) names.set(name, uniqueNameFor(name, theirs[name], ours))
+  for (const name of referencedDefinitions(Object.fromEntries(paths), theirs))
+    names.set(name, uniqueNameFor(name, theirs[name], ours))
   const rewriteRefs = (value: unknown): unknown =>
     JSON.parse(JSON.stringify(value), (key, text: unknown) =>
       key === '$ref' && typeof text === 'string' && text.startsWith(definitionPrefix)
@@ -35,7 +36,11 @@ export function aggregatedFragmentOf(ours: Json, other: Json, prefix: string): S
 function uniqueNameFor(name: string, schema: unknown, taken: Json): string {
   const text = JSON.stringify(schema)
   let localName = name
-  for (let number = 2; getOwn(taken, localName) !== undefined && JSON.stringify(getOwn(taken, localName)) !== text; number++)
+  for (
+    let number = 2;
+    getOwn(taken, localName) !== undefined && JSON.stringify(getOwn(taken, localName)) !== text;
+    number++
+  )
     localName = `${name}_v${number}`
   return localName
 }

@@ -5,7 +5,13 @@
 
 import type { Schema } from '../object/index.js'
 import type { SwaggerFragment } from './aggregation.js'
-import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './named-schema-with-descriptions.js'
+import {
+  type DocumentedKind,
+  type Json,
+  type Model,
+  type Models,
+  reachableModels
+} from './named-schema-with-descriptions.js'
 import type { Operation } from './operation.js'
 import { patchModel, patchTypes, selectServedOperations } from './shared-by-v2-and-v3.js'
 import { buildSwagger } from './version-2.js'
@@ -33,11 +39,19 @@ const kindName = 'Deployment'
 // As in upstream, custom kinds do not support strategic merge patches, which need a Go type.
 const customPatchTypes = patchTypes.filter(type => !type.includes('strategic'))
 const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta'
-const scale = { group: 'autoscaling', version: 'v1', kind: 'Scale', plural: '', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
+const scale = {
+  group: 'autoscaling',
+  version: 'v1',
+  kind: 'Scale',
+  plural: '',
+  schemaName: 'io.k8s.api.autoscaling.v1.Scale'
+}
 
 /** Extracts the operations and models that the build must store for custom kinds. */
 export function buildCustomKindTemplate(models: Models, operations: readonly Operation[]): CustomKindTemplate {
-  const roots = ['DeleteOptions', 'ListMeta', 'ObjectMeta', 'Status'].map(name => `io.k8s.apimachinery.pkg.apis.meta.v1.${name}`)
+  const roots = ['DeleteOptions', 'ListMeta', 'ObjectMeta', 'Status'].map(
+    name => `io.k8s.apimachinery.pkg.apis.meta.v1.${name}`
+  )
   const sharedModels = reachableModels(models, [...roots, scale.schemaName])
   const names = new Set(sharedModels.map(({ name }) => name))
   return {
@@ -67,7 +81,10 @@ function documentInputs(template: CustomKindTemplate, kinds: readonly CustomKind
   const models: Models = {
     version: template.version,
     byName: new Map([...template.models, ...customModels].map(model => [model.name, model])),
-    nameOfClass: new Map([...Object.entries(template.classes), ...customModels.map(({ name }) => [name, name] as const)])
+    nameOfClass: new Map([
+      ...Object.entries(template.classes),
+      ...customModels.map(({ name }) => [name, name] as const)
+    ])
   }
   const operations = kinds
     .flatMap(kind => operationsFromTemplate(kind, template))
@@ -79,13 +96,19 @@ function modelsOf(
   { schemaName, schema, openApi, kind, listKind = `${kind}List`, plural: resource }: CustomKind,
   { models }: CustomKindTemplate
 ): Model[] {
-  const { apiVersion = '', kind: kindText = '' } = models.find(({ name }) => name === scale.schemaName)?.descriptions ?? {}
+  const { apiVersion = '', kind: kindText = '' } =
+    models.find(({ name }) => name === scale.schemaName)?.descriptions ?? {}
   const descriptions = { apiVersion, kind: kindText }
   const text: Schema = { type: 'string' }
   const list: Schema = {
     type: 'object',
     required: ['items'],
-    properties: { apiVersion: text, items: { type: 'array', items: { ref: schemaName } }, kind: text, metadata: { ref: listMeta } }
+    properties: {
+      apiVersion: text,
+      items: { type: 'array', items: { ref: schemaName } },
+      kind: text,
+      metadata: { ref: listMeta }
+    }
   }
   return [
     {
@@ -107,13 +130,19 @@ function modelsOf(
 }
 
 /** Returns the template's operations, renamed for the given kind. */
-export function operationsFromTemplate(kind: Omit<CustomKind, 'schema' | 'openApi'>, { operations }: CustomKindTemplate): Operation[] {
+export function operationsFromTemplate(
+  kind: Omit<CustomKind, 'schema' | 'openApi'>,
+  { operations }: CustomKindTemplate
+): Operation[] {
   const { group: kindGroup, version, kind: name, plural: resource, namespaced, subresources, schemaName } = kind
   const classOf = (type: string): string => type.replace(/^V1Deployment(?=List$|$)/, schemaName)
   return operations.flatMap(operation => {
     const [, subresource = ''] = operation.path.split(`${plural}/{name}/`)
     const isAllNamespaces = operation.path === `${group}${plural}`
-    if ((subresource !== '' && !subresources.some(candidate => candidate.name === subresource)) || (isAllNamespaces && !namespaced))
+    if (
+      (subresource !== '' && !subresources.some(candidate => candidate.name === subresource)) ||
+      (isAllNamespaces && !namespaced)
+    )
       return []
     const path = operation.path.replace(group, `/apis/${kindGroup}/${version}/`).replace(`/${plural}`, `/${resource}`)
     const operationName = operation.name.replace(kindName, name)

@@ -232,7 +232,10 @@ export const openApiV3: MessageMappings = {
     extensions: 14
   },
   RequestBodyOrReference: orReference('RequestBody', 'Reference'),
-  RequestBody: { keys: { description: [1, 'string'], content: [2, 'MediaTypes'], required: [3, 'bool'] }, extensions: 4 },
+  RequestBody: {
+    keys: { description: [1, 'string'], content: [2, 'MediaTypes'], required: [3, 'bool'] },
+    extensions: 4
+  },
   MediaTypes: { named: [1, 'MediaType'] },
   MediaType: { keys: { schema: [1, 'SchemaOrReference'] }, extensions: 5 },
   Responses: { named: [2, 'ResponseOrReference'], extensions: 3 },

@@ -44,7 +44,8 @@ export class OpenApiEncoder {
     const extensions: Values[] = []
     const named: Values[] = []
     for (const [key, inner] of Object.entries(value as object)) {
-      if (key.startsWith('x-') && mapping.extensions !== undefined) extensions.push({ name: key, value: this.#message('any', inner) })
+      if (key.startsWith('x-') && mapping.extensions !== undefined)
+        extensions.push({ name: key, value: this.#message('any', inner) })
       else if ('named' in mapping) named.push({ name: key, value: this.#message(mapping.named[1], inner) })
       else {
         const field = mapping.keys[key]
@@ -67,7 +68,8 @@ export class OpenApiEncoder {
 function fieldsOf(mapping: MessageMapping, messages: Record<string, WireField[]>): WireField[] {
   // The fields of a oneof are named by their numbers, and are written even if they are zero.
   if ('oneOf' in mapping) return mapping.oneOf.map(([number, type]) => fieldOf(String(number), number, type, 'one of'))
-  const fields = 'keys' in mapping ? Object.entries(mapping.keys).map(([key, [number, type]]) => fieldOf(key, number, type)) : []
+  const fields =
+    'keys' in mapping ? Object.entries(mapping.keys).map(([key, [number, type]]) => fieldOf(key, number, type)) : []
   const addPairs = (name: string, [number, type]: ProtoField): void => {
     messages[`Named ${type}`] = [fieldOf('name', 1, 'string'), fieldOf('value', 2, type)]
     fields.push(fieldOf(name, number, `[]Named ${type}`))
@@ -81,5 +83,7 @@ function fieldOf(name: string, number: number, type: ProtoFieldType, single: 0 |
   const isList = type.startsWith('[]')
   const item = isList ? type.slice(2) : type
   const cardinality = isList ? 1 : single
-  return scalars.has(item) ? [number, name, item as WireType, cardinality] : [number, name, 'message', cardinality, item]
+  return scalars.has(item)
+    ? [number, name, item as WireType, cardinality]
+    : [number, name, 'message', cardinality, item]
 }

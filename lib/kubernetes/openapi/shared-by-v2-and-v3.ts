@@ -1,4 +1,5 @@
-// The code that OpenAPI v2 and v3 documents share. It selects the served operations, finds their kinds, and renders models.
+// The code that OpenAPI v2 and v3 documents share. It selects the served operations, finds their kinds, and renders
+// models.
 
 import type { Schema } from '../object/index.js'
 import type { DocumentedKind, Json, Model, Models } from './named-schema-with-descriptions.js'
@@ -43,15 +44,23 @@ export function selectServedOperations(
       )
     if (!match) continue
     const [, document = '', group = '', version = 'v1', resource = '', subresource] = match
-    const kind = kinds.find(candidate => candidate.group === group && candidate.version === version && candidate.plural === resource)
+    const kind = kinds.find(
+      candidate => candidate.group === group && candidate.version === version && candidate.plural === resource
+    )
     if (!kind) continue
     const gvk = subresource === undefined ? kind : kindOfSubresource(operation, kind, subresource, models, groups)
-    served.push({ ...operation, document, action: actionOf(operation), gvk: { group: gvk.group, version: gvk.version, kind: gvk.kind } })
+    served.push({
+      ...operation,
+      document,
+      action: actionOf(operation),
+      gvk: { group: gvk.group, version: gvk.version, kind: gvk.kind }
+    })
   }
   return served
 }
 
-// The option kinds of the connect subresources. They are listed here because no operation has them as its body or response.
+// The option kinds of the connect subresources. They are listed here because no operation has them as its body or
+// response.
 const connectKinds: Readonly<Record<string, string>> = {
   attach: 'PodAttachOptions',
   exec: 'PodExecOptions',
@@ -68,7 +77,9 @@ function kindOfSubresource(
   if (subresource === 'proxy') return { ...kind, kind: `${kind.kind}ProxyOptions` }
   if (connectKinds[subresource] !== undefined) return { ...kind, kind: connectKinds[subresource] }
   const type =
-    operation.body !== undefined && operation.body !== 'any' ? operation.body : (operation.answers['200'] ?? operation.answers['201'])
+    operation.body !== undefined && operation.body !== 'any'
+      ? operation.body
+      : (operation.answers['200'] ?? operation.answers['201'])
   return groups.get(models.nameOfClass.get(type ?? '') ?? '') ?? kind
 }
 
@@ -102,7 +113,15 @@ export function groupVersionKinds(kinds: readonly DocumentedKind[]): Map<string,
     found.set(name, { group, version, kind })
     if (plural !== '') found.set(`${name}List`, { group, version, kind: `${kind}List` })
   }
-  for (const kind of ['APIGroup', 'APIGroupList', 'APIResourceList', 'APIVersions', 'DeleteOptions', 'Status', 'WatchEvent']) {
+  for (const kind of [
+    'APIGroup',
+    'APIGroupList',
+    'APIResourceList',
+    'APIVersions',
+    'DeleteOptions',
+    'Status',
+    'WatchEvent'
+  ]) {
     found.set(`io.k8s.apimachinery.pkg.apis.meta.v1.${kind}`, { group: '', version: 'v1', kind })
   }
   return found
@@ -172,11 +191,16 @@ function schemaDocument(schema: Schema, dialect: Dialect): Json {
   if (schema.ref !== undefined) return { ...dialect.reference(schema.ref), ...extensions(schema) }
   const special = dialect.specialForm(schema)
   return {
-    ...(special ?? { ...(schema.type ? { type: schema.type } : {}), ...(schema.format ? { format: schema.format } : {}) }),
+    ...(special ?? {
+      ...(schema.type ? { type: schema.type } : {}),
+      ...(schema.format ? { format: schema.format } : {})
+    }),
     ...(schema.enum ? { enum: schema.enum } : {}),
     ...(schema.required ? { required: schema.required } : {}),
     ...(schema.items ? { items: elementDocument(schema.items, dialect) } : {}),
-    ...(schema.additionalProperties ? { additionalProperties: elementDocument(schema.additionalProperties, dialect) } : {}),
+    ...(schema.additionalProperties
+      ? { additionalProperties: elementDocument(schema.additionalProperties, dialect) }
+      : {}),
     ...extensions(schema)
   }
 }
@@ -184,7 +208,11 @@ function schemaDocument(schema: Schema, dialect: Dialect): Json {
 // Upstream also declares the zero value of list and map elements as their default.
 function elementDocument(schema: Schema, dialect: Dialect): Json {
   const zero =
-    schema.type === 'string' && schema.format !== 'byte' ? '' : schema.type === 'integer' || schema.type === 'number' ? 0 : undefined
+    schema.type === 'string' && schema.format !== 'byte'
+      ? ''
+      : schema.type === 'integer' || schema.type === 'number'
+        ? 0
+        : undefined
   return { ...schemaDocument(schema, dialect), ...(zero === undefined ? {} : { default: zero }) }
 }
 

@@ -16,12 +16,18 @@ import {
   tagOf
 } from './shared-by-v2-and-v3.js'
 
-export function buildSwagger(models: Models, operations: readonly ServedOperation[], kinds: readonly DocumentedKind[]): Json {
+export function buildSwagger(
+  models: Models,
+  operations: readonly ServedOperation[],
+  kinds: readonly DocumentedKind[]
+): Json {
   const gvks = groupVersionKinds(kinds)
   const roots = new Set(operations.flatMap(operation => [...modelsOfOperation(operation, models)]))
-  for (const kind of kinds) for (const name of [kind.schemaName, `${kind.schemaName}List`]) if (models.byName.has(name)) roots.add(name)
+  for (const kind of kinds)
+    for (const name of [kind.schemaName, `${kind.schemaName}List`]) if (models.byName.has(name)) roots.add(name)
   const definitions: Record<string, Json> = {}
-  for (const model of reachableModels(models, roots)) definitions[model.name] = modelDocument(model, models, dialect, gvks.get(model.name))
+  for (const model of reachableModels(models, roots))
+    definitions[model.name] = modelDocument(model, models, dialect, gvks.get(model.name))
   definitions[patchModel] = { description: patchDescription, type: 'object' }
   const paths: Record<string, Record<string, unknown>> = {}
   for (const operation of operations) {
@@ -31,7 +37,14 @@ export function buildSwagger(models: Models, operations: readonly ServedOperatio
   const securityDefinitions = {
     BearerToken: { description: 'Bearer Token authentication', in: 'header', name: 'authorization', type: 'apiKey' }
   }
-  return { swagger: '2.0', info: infoOf(models), paths, definitions, securityDefinitions, security: [{ BearerToken: [] }] }
+  return {
+    swagger: '2.0',
+    info: infoOf(models),
+    paths,
+    definitions,
+    securityDefinitions,
+    security: [{ BearerToken: [] }]
+  }
 }
 
 function pathItem(operation: ServedOperation): Record<string, unknown> {
@@ -55,7 +68,8 @@ function operationDocument(operation: ServedOperation, models: Models): Json {
     uniqueItems: true
   }))
   if (operation.body !== undefined) {
-    const schema = operation.method === 'patch' ? reference(patchModel) : schemaOfClass(operation.body, models, reference)
+    const schema =
+      operation.method === 'patch' ? reference(patchModel) : schemaOfClass(operation.body, models, reference)
     parameters.push({ in: 'body', name: 'body', ...(operation.method === 'delete' ? {} : { required: true }), schema })
   }
   const responses: Record<string, Json> = {}
@@ -71,7 +85,11 @@ function operationDocument(operation: ServedOperation, models: Models): Json {
     description: operation.description,
     operationId: operationIdOf(operation),
     parameters,
-    produces: ['application/json', 'application/yaml', ...(operation.action === 'list' ? ['application/json;stream=watch'] : [])],
+    produces: [
+      'application/json',
+      'application/yaml',
+      ...(operation.action === 'list' ? ['application/json;stream=watch'] : [])
+    ],
     responses: { ...responses, '401': { description: 'Unauthorized' } },
     schemes: ['https'],
     tags: [tagOf(operation)],
@@ -97,7 +115,8 @@ function toV2Schema(document: Json): Json {
   const converted = entries.map(([keyword, value]) => {
     if (keyword === 'required') return [keyword, requiredOf(document)]
     if (keyword === 'properties') return [keyword, toV2Properties(value as Json)]
-    const isSchema = (keyword === 'items' || keyword === 'additionalProperties') && typeof value === 'object' && value !== null
+    const isSchema =
+      (keyword === 'items' || keyword === 'additionalProperties') && typeof value === 'object' && value !== null
     return [keyword, isSchema ? toV2Schema(value as Json) : value]
   })
   return Object.fromEntries(converted.filter(([, value]) => value !== undefined))

@@ -3,7 +3,13 @@
 // kubectl reads them for `explain`, to find out whether a PATCH accepts `fieldValidation`, and to compute strategic
 // merge patches.
 
-import { type DocumentedKind, type Json, type Model, type Models, reachableModels } from './named-schema-with-descriptions.js'
+import {
+  type DocumentedKind,
+  type Json,
+  type Model,
+  type Models,
+  reachableModels
+} from './named-schema-with-descriptions.js'
 import type { Parameter } from './operation.js'
 import {
   type Dialect,
@@ -29,7 +35,8 @@ export function buildDocuments(
 ): Map<string, Json> {
   const gvks = groupVersionKinds(kinds)
   const documents = new Map<string, Json>()
-  // A kind that is only the body of a subresource appears in that subresource's document, and gets no document of its own.
+  // A kind that is only the body of a subresource appears in that subresource's document, and gets no document of its
+  // own.
   for (const name of new Set(kinds.filter(kind => kind.plural !== '').map(documentOf))) {
     const documentOperations = operations.filter(operation => operation.document === name)
     const roots = new Set(documentOperations.flatMap(operation => [...modelsOfOperation(operation, models)]))
@@ -72,14 +79,20 @@ function buildDocument(
 }
 
 function pathItem(operation: ServedOperation): Record<string, unknown> {
-  const parameters = operation.pathParameters.map(parameter => ({ ...parameterDocument(parameter, 'path'), required: true }))
+  const parameters = operation.pathParameters.map(parameter => ({
+    ...parameterDocument(parameter, 'path'),
+    required: true
+  }))
   return parameters.length > 0 ? { parameters } : {}
 }
 
 function operationDocument(operation: ServedOperation, models: Models): Json {
   const responses: Record<string, Json> = {}
   for (const [status, type] of Object.entries(operation.answers)) {
-    responses[status] = { description: descriptions[status] ?? 'OK', content: contentOf(type, operation.action === 'list', models) }
+    responses[status] = {
+      description: descriptions[status] ?? 'OK',
+      content: contentOf(type, operation.action === 'list', models)
+    }
   }
   if (Object.keys(responses).length === 0) responses['200'] = { description: 'OK' }
   return {
@@ -98,7 +111,8 @@ const descriptions: Readonly<Record<string, string>> = { '200': 'OK', '201': 'Cr
 
 function requestBody(operation: ServedOperation, models: Models): Json {
   const content: Record<string, Json> = {}
-  if (operation.method === 'patch') for (const type of operation.patchTypes ?? patchTypes) content[type] = { schema: reference(patchModel) }
+  if (operation.method === 'patch')
+    for (const type of operation.patchTypes ?? patchTypes) content[type] = { schema: reference(patchModel) }
   else content['*/*'] = { schema: schemaOfClass(operation.body as string, models, reference) }
   return { content, ...(operation.method === 'delete' ? {} : { required: true }) }
 }

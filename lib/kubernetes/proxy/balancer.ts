@@ -6,15 +6,19 @@ import { crc32c, type Random } from '../../runtime/std/index.js'
 import type { ProxyRule } from './service-routing-rules.js'
 
 /**
- * `userspace` is round-robin and tries the next endpoint if one does not respond. `iptables` picks at random, and a dead endpoint fails the
- * connection. `ipvs-…` follow the IPVS schedulers: round-robin, least connections, destination hashing and source hashing.
+ * `userspace` is round-robin and tries the next endpoint if one does not respond. `iptables` picks at random, and a
+ * dead endpoint fails the connection. `ipvs-…` follow the IPVS schedulers: round-robin, least connections, destination
+ * hashing and source hashing.
  */
 export type ProxyMode = 'userspace' | 'iptables' | 'ipvs-rr' | 'ipvs-lc' | 'ipvs-dh' | 'ipvs-sh'
 
 export interface EndpointChoice {
   /** The endpoints in the order in which to try them. If the list is empty, the connection is refused. */
   readonly endpoints: readonly Destination[]
-  /** If set, the code that forwards the connection picks the endpoint with the fewest connections, because only it has the counts. */
+  /**
+   * If set, the code that forwards the connection picks the endpoint with the fewest connections, because only it has
+   * the counts.
+   */
   readonly usesLeastConnections?: true
   readonly why: string
 }
@@ -53,7 +57,8 @@ export class Balancer {
       affinity !== undefined && affinity.untilMs > nowMs
         ? endpoints.find(endpoint => isSameEndpoint(endpoint, affinity.endpoint))
         : undefined
-    const choice = sticky !== undefined ? this.#chooseSticky(sticky, endpoints) : this.#chooseByMode(rule, client, endpoints)
+    const choice =
+      sticky !== undefined ? this.#chooseSticky(sticky, endpoints) : this.#chooseByMode(rule, client, endpoints)
     if (affinityMs > 0) {
       this.#affinities.delete(key)
       this.#affinities.set(key, { endpoint: choice.endpoints[0] as Destination, untilMs: nowMs + affinityMs })
@@ -71,7 +76,11 @@ export class Balancer {
     return { endpoints: [endpoint, ...others].slice(0, triesMax), why: 'its client had it before (session affinity)' }
   }
 
-  #chooseByMode({ servicePort, listener, affinityMs }: ProxyRule, client: string, endpoints: readonly Destination[]): EndpointChoice {
+  #chooseByMode(
+    { servicePort, listener, affinityMs }: ProxyRule,
+    client: string,
+    endpoints: readonly Destination[]
+  ): EndpointChoice {
     const pick = (index: number, reason: string): EndpointChoice => ({
       endpoints: [endpoints[index % endpoints.length] as Destination],
       why: reason
@@ -92,7 +101,10 @@ export class Balancer {
           : { endpoints, usesLeastConnections: true, why: 'it had the fewest connections' }
       default: {
         const first = this.#nextIndex(servicePort) % endpoints.length
-        return { endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)].slice(0, triesMax), why: 'its turn' }
+        return {
+          endpoints: [...endpoints.slice(first), ...endpoints.slice(0, first)].slice(0, triesMax),
+          why: 'its turn'
+        }
       }
     }
   }

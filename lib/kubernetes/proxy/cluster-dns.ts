@@ -11,7 +11,13 @@
 // NXDOMAIN means that nothing exists at or below a name (RFC 8020). A name that only has children therefore exists,
 // without records.
 
-import { type DnsQuestion, type DnsRecord, type DnsResponse, parseReverseName, reverseNameOf } from '../../io/dns/index.js'
+import {
+  type DnsQuestion,
+  type DnsRecord,
+  type DnsResponse,
+  parseReverseName,
+  reverseNameOf
+} from '../../io/dns/index.js'
 import { hostAlias } from '../../io/sockets/index.js'
 import { formatIp, parseIp } from '../../runtime/std/index.js'
 import { clusterDomain, type EndpointSlice, type Service } from '../kinds/index.js'
@@ -50,7 +56,9 @@ export function resolveClusterName(question: DnsQuestion, source: ClusterDnsSour
   const name = (isAlias ? last.target : question.name).toLowerCase()
   const enclosingZone = zones.find(candidate => isWithin(name, candidate))
   // An alias that points outside the cluster gets no negative response, so the client can resolve it elsewhere.
-  return enclosingZone === undefined && isAlias ? response : { ...response, authority: [authorityOf(enclosingZone ?? '')] }
+  return enclosingZone === undefined && isAlias
+    ? response
+    : { ...response, authority: [authorityOf(enclosingZone ?? '')] }
 }
 
 /**
@@ -67,7 +75,12 @@ export function shouldForward({ name }: DnsQuestion, { status, records }: DnsRes
 const isWithin = (name: string, parent: string): boolean => name === parent || name.endsWith(`.${parent}`)
 const isHostAlias = (name: string, source: ClusterDnsSource): boolean =>
   source.hasHostAlias === true && name.toLowerCase() === hostAlias.name
-const authorityOf = (name: string): DnsRecord => ({ type: 'SOA', name, target: nameServer, mailbox: `hostmaster${zone}` })
+const authorityOf = (name: string): DnsRecord => ({
+  type: 'SOA',
+  name,
+  target: nameServer,
+  mailbox: `hostmaster${zone}`
+})
 
 /** Builds the response for a name that exists and has these records. */
 const responseWith = (type: string, records: readonly DnsRecord[]): DnsResponse => ({
@@ -77,12 +90,14 @@ const responseWith = (type: string, records: readonly DnsRecord[]): DnsResponse 
 
 function recordsOf({ name, type }: DnsQuestion, source: ClusterDnsSource): DnsResponse {
   const queriedName = name.toLowerCase()
-  if (zones.includes(queriedName)) return responseWith(type, [authorityOf(name), { type: 'NS', name, target: nameServer }])
+  if (zones.includes(queriedName))
+    return responseWith(type, [authorityOf(name), { type: 'NS', name, target: nameServer }])
   if (queriedName === '' || zones.some(candidate => isWithin(candidate, queriedName))) return noData
   if (parseReverseName(queriedName) !== undefined) return resolveReverse(name, type, source)
   if (isHostAlias(queriedName, source)) return addressResponse(name, type, [hostAlias.address])
   if (!queriedName.endsWith(zone)) return nxDomain
-  if (queriedName === nameServer) return addressResponse(name, type, clusterIpsOf(source.service('kube-system/kube-dns')))
+  if (queriedName === nameServer)
+    return addressResponse(name, type, clusterIpsOf(source.service('kube-system/kube-dns')))
   const inner = queriedName.slice(0, -zone.length)
   if (/^(svc|dns|([^.]+\.)?pod)$/.test(inner)) return noData
   if (inner === 'dns-version') return responseWith(type, [{ type: 'TXT', name, text: schemaVersion }])
@@ -91,22 +106,30 @@ function recordsOf({ name, type }: DnsQuestion, source: ClusterDnsSource): DnsRe
     const ip = parseIp((pod[1] as string).replaceAll('-', /^\d+(-\d+){3}$/.test(pod[1] as string) ? '.' : ':'))
     return ip === undefined ? nxDomain : addressResponse(name, type, [formatIp(ip)])
   }
-  return inner.endsWith('.svc') ? resolveService(name, type, inner.slice(0, -'.svc'.length).split('.'), source) : nxDomain
+  return inner.endsWith('.svc')
+    ? resolveService(name, type, inner.slice(0, -'.svc'.length).split('.'), source)
+    : nxDomain
 }
 
 function resolveService(name: string, type: string, labels: readonly string[], source: ClusterDnsSource): DnsResponse {
   const [namespace, serviceName, first, second, ...more] = [...labels].reverse()
-  if (serviceName === undefined) return [...source.services()].some(({ metadata }) => metadata.namespace === namespace) ? noData : nxDomain
+  if (serviceName === undefined)
+    return [...source.services()].some(({ metadata }) => metadata.namespace === namespace) ? noData : nxDomain
   const service = source.service(`${namespace}/${serviceName}`)
   if (service === undefined || more.length > 0) return nxDomain
   const { spec } = service
-  if (spec.type === 'ExternalName') return first === undefined ? resolveAlias(name, type, spec.externalName ?? '', source) : nxDomain
+  if (spec.type === 'ExternalName')
+    return first === undefined ? resolveAlias(name, type, spec.externalName ?? '', source) : nxDomain
   if (first?.startsWith('_') === true) {
     // Unnamed ports have no SRV record (Kubernetes DNS specification, 2.3.2).
     const matchesPort: PortFilter = ({ name: port = '', protocol = 'TCP' }) =>
       port !== '' && first === `_${protocol.toLowerCase()}` && (second === undefined || second === `_${port}`)
     const found = srvTargetsOf(service, source, undefined, matchesPort)
-    return found.length === 0 ? nxDomain : second !== undefined && (type === 'SRV' || type === 'ANY') ? srvResponse(name, found) : noData
+    return found.length === 0
+      ? nxDomain
+      : second !== undefined && (type === 'SRV' || type === 'ANY')
+        ? srvResponse(name, found)
+        : noData
   }
   if (second !== undefined) return nxDomain
   const addresses = isClusterIpName(service, first)
@@ -123,7 +146,8 @@ function resolveService(name: string, type: string, labels: readonly string[], s
 }
 
 /** Returns whether the name resolves to the cluster IP and not to endpoints. */
-const isClusterIpName = ({ spec }: Service, hostname: string | undefined): boolean => hostname === undefined && spec.clusterIP !== 'None'
+const isClusterIpName = ({ spec }: Service, hostname: string | undefined): boolean =>
+  hostname === undefined && spec.clusterIP !== 'None'
 
 const clusterIpsOf = (service: Service | undefined): readonly string[] =>
   (service?.spec.clusterIPs ?? []).filter(address => address !== '' && address !== 'None')
@@ -163,10 +187,9 @@ interface SrvTarget {
 
 /** Builds an SRV response. An endpoint appears in one slice per IP family, but gets only one record. */
 function srvResponse(name: string, srvTargets: readonly SrvTarget[]): DnsResponse {
-  const found = [...new Map(srvTargets.map(candidate => [`${candidate.target} ${candidate.port}`, candidate])).values()].slice(
-    0,
-    recordsMax
-  )
+  const found = [
+    ...new Map(srvTargets.map(candidate => [`${candidate.target} ${candidate.port}`, candidate])).values()
+  ].slice(0, recordsMax)
   const weight = Math.max(1, Math.floor(100 / found.length))
   const addresses = srvTargets.flatMap(({ target, addresses }) =>
     addresses.map(address => [`${target} ${address}`, { type: typeOf(address), name: target, address }] as const)
@@ -183,14 +206,21 @@ type PortFilter = (port: { name?: string; protocol?: string }) => boolean
 const nameOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.namespace}.svc${zone}`
 
 /** Returns one SRV target per port of a Service, or one per port and endpoint of a headless Service. */
-function srvTargetsOf(service: Service, source: ClusterDnsSource, onlyHostname: string | undefined, matchesPort: PortFilter): SrvTarget[] {
+function srvTargetsOf(
+  service: Service,
+  source: ClusterDnsSource,
+  onlyHostname: string | undefined,
+  matchesPort: PortFilter
+): SrvTarget[] {
   const serviceName = nameOf(service)
   if (isClusterIpName(service, onlyHostname))
     return (service.spec.ports ?? [])
       .filter(matchesPort)
       .map(({ port }) => ({ target: serviceName, port, addresses: clusterIpsOf(service) }))
   return endpointsOf(service, source, onlyHostname).flatMap(({ hostname, address, ports }) =>
-    ports.filter(matchesPort).map(({ port = 0 }) => ({ target: `${hostname}.${serviceName}`, port, addresses: [address] }))
+    ports
+      .filter(matchesPort)
+      .map(({ port = 0 }) => ({ target: `${hostname}.${serviceName}`, port, addresses: [address] }))
   )
 }
 
@@ -203,14 +233,23 @@ interface Endpoint {
 
 /** Returns the Service's ready endpoints, limited to one hostname if `onlyHostname` is set. */
 function endpointsOf({ metadata, spec }: Service, source: ClusterDnsSource, onlyHostname?: string): Endpoint[] {
-  const slices = source.slices(`${metadata.namespace}/${metadata.name}`).filter(({ addressType }) => addressType !== 'FQDN')
+  const slices = source
+    .slices(`${metadata.namespace}/${metadata.name}`)
+    .filter(({ addressType }) => addressType !== 'FQDN')
   return slices.flatMap(({ endpoints, ports }) =>
     (endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false || spec.publishNotReadyAddresses === true)
       .flatMap(({ addresses: [address], hostname }) =>
         address === undefined
           ? []
-          : [{ hostname: hostname || address.replace(/[.:]/g, '-'), hasHostname: Boolean(hostname), address, ports: ports ?? [] }]
+          : [
+              {
+                hostname: hostname || address.replace(/[.:]/g, '-'),
+                hasHostname: Boolean(hostname),
+                address,
+                ports: ports ?? []
+              }
+            ]
       )
       .filter(({ hostname }) => onlyHostname === undefined || hostname === onlyHostname)
   )

@@ -20,7 +20,11 @@ export interface ProxyDecision {
 export interface ProxyExplanation {
   readonly node: string
   readonly mode: ProxyMode
-  readonly rules: readonly { readonly name: string; readonly service: string; readonly endpoints: readonly SocketAddress[] }[]
+  readonly rules: readonly {
+    readonly name: string
+    readonly service: string
+    readonly endpoints: readonly SocketAddress[]
+  }[]
   readonly decisions: readonly ProxyDecision[]
   /** The requested Services that have no rules, each with the reason. */
   readonly others: readonly { readonly service: string; readonly why: string }[]
@@ -29,7 +33,12 @@ export interface ProxyExplanation {
 export class DecisionLog {
   readonly #latest: ProxyDecision[] = []
 
-  record(atMs: number, client: string, rule: ProxyRule, { endpoints, why, usesLeastConnections }: EndpointChoice): void {
+  record(
+    atMs: number,
+    client: string,
+    rule: ProxyRule,
+    { endpoints, why, usesLeastConnections }: EndpointChoice
+  ): void {
     const [endpoint] = endpoints
     const to =
       endpoint === undefined
@@ -56,7 +65,11 @@ export function explainRules(
   const matchesTarget = ruleFilterOf(target)
   const rules = [...applied]
     .flatMap(service => service.rules.filter(matchesTarget))
-    .map(({ name, service, endpoints }) => ({ name, service, endpoints: endpoints.map(({ address, port }) => ({ address, port })) }))
+    .map(({ name, service, endpoints }) => ({
+      name,
+      service,
+      endpoints: endpoints.map(({ address, port }) => ({ address, port }))
+    }))
   const others = services.flatMap(service => {
     const key = `${service.metadata.namespace}/${service.metadata.name}`
     const reason = matchesTarget({ name: '', service: key }) ? explainUnproxied(service) : undefined
@@ -76,6 +89,9 @@ function ruleFilterOf(target: string): (rule: Pick<ProxyRule, 'name' | 'service'
   const isAddress = isIpv6 || /^[\d.]+$/.test(host)
   return rule => {
     const [, address = '', number = ''] = /^\S+ \[?(.*?)\]?:(\d+)$/.exec(rule.name) ?? []
-    return (isAddress ? address === host : rule.service === `${namespace}/${name}`) && (port === undefined || number === port)
+    return (
+      (isAddress ? address === host : rule.service === `${namespace}/${name}`) &&
+      (port === undefined || number === port)
+    )
   }
 }

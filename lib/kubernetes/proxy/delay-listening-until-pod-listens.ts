@@ -20,10 +20,14 @@ export class ListenerGate {
 
   admit(names: readonly string[]): void {
     for (const name of names) this.#admitted.add(name)
-    this.#awaited = '' // The sockets port has removed these names from its list, so the next merge must send the list again.
+    // The sockets port has removed these names from its list, so the next merge must send the list again.
+    this.#awaited = ''
   }
 
-  /** Merges what all kube-proxies report, by name. Until a listener is admitted, it is treated like one without endpoints. */
+  /**
+   * Merges what all kube-proxies report, by name. Until a listener is admitted, it is treated like one without
+   * endpoints.
+   */
   merge(reported: readonly ServiceListener[]): Map<string, ServiceListener> {
     const byName = new Map<string, ServiceListener[]>()
     for (const listener of reported) addToMultimap(byName, ruleName(listener), listener)
@@ -35,7 +39,8 @@ export class ListenerGate {
       const listener = served.at(-1) ?? (all[0] as ServiceListener)
       if (served.length === 0) this.#admitted.delete(name)
       else if (served.some(({ backends }) => backends === undefined)) this.#admitted.add(name)
-      else if (!this.#admitted.has(name)) awaited.push({ name, address: listener.address, backends: backendsOf(served) })
+      else if (!this.#admitted.has(name))
+        awaited.push({ name, address: listener.address, backends: backendsOf(served) })
       if (this.#admitted.has(name)) desired.set(name, listener)
       else if (!listener.address.startsWith('127.')) desired.set(name, { ...listener, isRefused: true })
     }
@@ -47,5 +52,7 @@ export class ListenerGate {
 }
 
 const backendsOf = (listeners: readonly ServiceListener[]): AwaitedBackends['backends'] => [
-  ...new Map(listeners.flatMap(({ backends = [] }) => backends).map(to => [joinHostPort(to.address, to.port), to])).values()
+  ...new Map(
+    listeners.flatMap(({ backends = [] }) => backends).map(to => [joinHostPort(to.address, to.port), to])
+  ).values()
 ]

@@ -24,7 +24,8 @@ const plainTextHeaders = { 'Content-Type': 'text/plain; charset=utf-8' }
 
 /** A node is not eligible while it is being deleted, or after the cluster autoscaler has tainted it for removal. */
 export const isEligible = ({ metadata, spec }: Node): boolean =>
-  metadata.deletionTimestamp === undefined && !(spec?.taints ?? []).some(({ key }) => key === 'ToBeDeletedByClusterAutoscaler')
+  metadata.deletionTimestamp === undefined &&
+  !(spec?.taints ?? []).some(({ key }) => key === 'ToBeDeletedByClusterAutoscaler')
 
 /** Returns the path of an HTTP GET or HEAD request, or undefined if the bytes are not such a request. */
 export const pathOf = (bytes: Uint8Array): string | undefined =>
@@ -36,28 +37,39 @@ export function proxyStatusResponse(
   status: ProxyStatus
 ): ReturnType<SocketDataHandler['heard']> {
   const handler = path === undefined ? undefined : handlers[port][path]
-  return handler === undefined ? rawHttpResponse('404 Not Found', plainTextHeaders, '404 page not found\n') : handler(status)
+  return handler === undefined
+    ? rawHttpResponse('404 Not Found', plainTextHeaders, '404 page not found\n')
+    : handler(status)
 }
 
 type StatusHandler = (status: ProxyStatus) => ReturnType<SocketDataHandler['heard']>
 
 const handlers: Readonly<Record<keyof typeof statusPorts, Readonly<Record<string, StatusHandler>>>> = {
   healthz: {
-    '/healthz': status => health(status.isEligible, { ...times(status), nodeEligible: status.isEligible, healthy: true }),
+    '/healthz': status =>
+      health(status.isEligible, { ...times(status), nodeEligible: status.isEligible, healthy: true }),
     '/livez': status => health(true, { ...times(status), healthy: true })
   },
   metrics: {
     '/healthz': () => rawHttpResponse('200 OK', plainTextHeaders, 'ok'),
     '/proxyMode': ({ mode }) => rawHttpResponse('200 OK', plainTextHeaders, mode.replace(/-.*/, '')),
-    '/metrics': status => rawHttpResponse('200 OK', { 'Content-Type': prometheusContentType }, formatFamilies(familiesOf(status)))
+    '/metrics': status =>
+      rawHttpResponse('200 OK', { 'Content-Type': prometheusContentType }, formatFamilies(familiesOf(status)))
   }
 }
 
 const health = (isHealthy: boolean, body: object): ReturnType<StatusHandler> =>
-  rawHttpResponse(isHealthy ? '200 OK' : '503 Service Unavailable', { 'Content-Type': 'application/json' }, JSON.stringify(body))
+  rawHttpResponse(
+    isHealthy ? '200 OK' : '503 Service Unavailable',
+    { 'Content-Type': 'application/json' },
+    JSON.stringify(body)
+  )
 
 /** Like a healthy upstream proxy with no pending changes, we report the current time as the last update. */
-const times = ({ nowMs }: ProxyStatus): object => ({ lastUpdated: formatMicroTime(nowMs), currentTime: formatMicroTime(nowMs) })
+const times = ({ nowMs }: ProxyStatus): object => ({
+  lastUpdated: formatMicroTime(nowMs),
+  currentTime: formatMicroTime(nowMs)
+})
 
 function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): MetricFamily[] {
   const family = (type: MetricFamily['type'], name: string, help: string, value: number): MetricFamily => ({

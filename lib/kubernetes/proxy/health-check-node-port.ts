@@ -10,7 +10,9 @@ import { rawHttpResponse } from './health-port-listeners.js'
  * the choice of node matter.
  */
 export const healthPortOf = ({ spec }: Service): number | undefined =>
-  spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local' ? spec.healthCheckNodePort || undefined : undefined
+  spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
+    ? spec.healthCheckNodePort || undefined
+    : undefined
 
 /** Builds kube-proxy's response, which is 200 if the node has ready endpoints and 503 otherwise. */
 export function serviceHealthResponse(
@@ -23,7 +25,11 @@ export function serviceHealthResponse(
   )
   const localEndpoints = new Set(local.map(({ addresses }) => addresses[0])).size
   const [namespace, name] = service.split('/')
-  const body = JSON.stringify({ service: { namespace, name }, localEndpoints, serviceProxyHealthy: true }, undefined, '\t')
+  const body = JSON.stringify(
+    { service: { namespace, name }, localEndpoints, serviceProxyHealthy: true },
+    undefined,
+    '\t'
+  )
   const headers = { 'Content-Type': 'application/json', 'X-Load-Balancing-Endpoint-Weight': localEndpoints }
   return rawHttpResponse(localEndpoints > 0 ? '200 OK' : '503 Service Unavailable', headers, body)
 }

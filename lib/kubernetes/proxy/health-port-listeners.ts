@@ -44,7 +44,11 @@ export class ServedPorts {
         yield* ask(this.#ctx.port(socketsPort), listenMs, 'closeListener', listener)
         continue
       }
-      const reply = yield* ask(this.#ctx.port(socketsPort), listenMs, 'listen', { ...listener, promised: true, serves: 'owner' })
+      const reply = yield* ask(this.#ctx.port(socketsPort), listenMs, 'listen', {
+        ...listener,
+        promised: true,
+        serves: 'owner'
+      })
       if (reply.ok) this.#open.add(port)
       else {
         this.#ctx.log('cannot serve a port of the node', { port, code: reply.error.code, detail: reply.error.detail })
@@ -68,7 +72,12 @@ export function rawHttpResponse(
   headers: Readonly<Record<string, string | number>>,
   body: string
 ): ReturnType<SocketDataHandler['heard']> {
-  const allHeaders = { ...headers, 'X-Content-Type-Options': 'nosniff', 'Content-Length': encoder.encode(body).length, Connection: 'close' }
+  const allHeaders = {
+    ...headers,
+    'X-Content-Type-Options': 'nosniff',
+    'Content-Length': encoder.encode(body).length,
+    Connection: 'close'
+  }
   const lines = Object.entries(allHeaders).map(([name, value]) => `${name}: ${value}\r\n`)
   return { bytes: encoder.encode(`HTTP/1.1 ${status}\r\n${lines.join('')}\r\n${body}`), hangsUp: true }
 }

@@ -53,7 +53,9 @@ export class ProxyHealthServer {
   *#respondWithStatus(portName: keyof typeof statusPorts, path: string | undefined): Flow<SocketResponse> {
     const { ctx, client, services, node, mode } = this.#options
     const isHealthCheck = path === '/healthz' && portName === 'healthz'
-    const result = isHealthCheck ? yield* client.get(resources.nodes, { name: node }, { timeoutMs: nodeTimeoutMs }) : undefined
+    const result = isHealthCheck
+      ? yield* client.get(resources.nodes, { name: node }, { timeoutMs: nodeTimeoutMs })
+      : undefined
     return proxyStatusResponse(portName, path, {
       mode,
       nowMs: ctx.clusterMs,

@@ -38,17 +38,33 @@ export function natRulesOf(rules: readonly ProxyRule[], view: NatView): NatRule[
     })
 }
 
-/** As in upstream, connections are rejected if the Service has no endpoints, and dropped if it only lacks local ones. */
-function targetOf({ listener, hasOnlyRemote }: ProxyRule, endpoints: readonly Destination[], { podRange, mode }: NatView): NatTarget {
+/**
+ * As in upstream, connections are rejected if the Service has no endpoints, and dropped if it only lacks local ones.
+ */
+function targetOf(
+  { listener, hasOnlyRemote }: ProxyRule,
+  endpoints: readonly Destination[],
+  { podRange, mode }: NatView
+): NatTarget {
   if (endpoints.length === 0) return hasOnlyRemote === true ? 'drop' : 'reject'
-  if (endpoints.length > endpointsMax || !endpoints.every(({ address }) => cidrContains(podRange, address))) return 'proxy'
+  if (endpoints.length > endpointsMax || !endpoints.every(({ address }) => cidrContains(podRange, address)))
+    return 'proxy'
   if (mode === 'ipvs-lc' && endpoints.length > 1) return 'proxy' // nftables cannot compare numbers of connections.
   const all = endpoints.map(({ address, port }) => ({ address, port }))
   return mode === 'ipvs-dh' ? all.splice(addressHash(listener.address) % all.length, 1) : all
 }
 
-export function writeNatRules(ctx: Pick<Context<unknown>, 'port'>, view: NatView, write: RuleWrite): Flow<Outcome<unknown>> {
+export function writeNatRules(
+  ctx: Pick<Context<unknown>, 'port'>,
+  view: NatView,
+  write: RuleWrite
+): Flow<Outcome<unknown>> {
   const { node, nodeAddress } = view
   const services = Object.fromEntries(write.services.map(([key, { rules }]) => [key, natRulesOf(rules, view)]))
-  return ask(ctx.port(socketsPort), writeTimeoutMs, 'translate', { node, nodeAddress, services, isComplete: write.isComplete })
+  return ask(ctx.port(socketsPort), writeTimeoutMs, 'translate', {
+    node,
+    nodeAddress,
+    services,
+    isComplete: write.isComplete
+  })
 }

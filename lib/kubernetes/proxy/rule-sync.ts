@@ -9,7 +9,10 @@ import type { Context, Delay } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { ProxyRule, ServiceRules } from './service-routing-rules.js'
 
-/** The shortest time between the end of a sync and the start of the next, on the cluster clock. It is upstream's default for iptables. */
+/**
+ * The shortest time between the end of a sync and the start of the next, on the cluster clock. It is upstream's default
+ * for iptables.
+ */
 export const minSyncPeriodMs = 1_000
 /** How long a sync takes, on the cluster clock. Upstream's took 90 ms on average in the benchmark `outages`. */
 export const syncDurationMs = 100
@@ -25,13 +28,19 @@ export class RuleSync {
   #phase: 'idle' | 'syncing' | 'resting' = 'idle'
   #isRequested = false
 
-  constructor(ctx: Pick<Context<unknown, 'sync'>, 'timer'>, durationMs: number, onApplied: (keys: readonly string[]) => void) {
+  constructor(
+    ctx: Pick<Context<unknown, 'sync'>, 'timer'>,
+    durationMs: number,
+    onApplied: (keys: readonly string[]) => void
+  ) {
     this.#ctx = ctx
     this.#durationMs = durationMs
     this.#onApplied = onApplied
   }
 
-  /** A live view of the rules in effect, by the `namespace/name` of their Service. Services without rules are omitted. */
+  /**
+   * A live view of the rules in effect, by the `namespace/name` of their Service. Services without rules are omitted.
+   */
   get applied(): ReadonlyMap<string, ServiceRules> {
     return this.#applied
   }
@@ -66,7 +75,10 @@ export class RuleSync {
     } else this.#phase = 'idle'
   }
 
-  /** A delay of zero makes `settled()` skip it even with `skipWaits: false`, so a settled cluster always has current rules. */
+  /**
+   * A delay of zero makes `settled()` skip it even with `skipWaits: false`, so a settled cluster always has current
+   * rules.
+   */
   delays(): Delay[] {
     const skip = (): void => {
       this.#apply(this.#syncing)
@@ -90,7 +102,9 @@ export class RuleSync {
 const removesEndpoint = (before: readonly ProxyRule[], after: readonly ProxyRule[]): boolean =>
   after.some(({ name, endpoints, endpointsInside }) => {
     const old = before.find(rule => rule.name === name)
-    return old !== undefined && !(includesAll(endpoints, old.endpoints) && includesAll(endpointsInside, old.endpointsInside))
+    return (
+      old !== undefined && !(includesAll(endpoints, old.endpoints) && includesAll(endpointsInside, old.endpointsInside))
+    )
   })
 
 function includesAll(endpoints: readonly Destination[], wanted: readonly Destination[]): boolean {

@@ -47,7 +47,9 @@ export class RuleWriter {
   *#write(): Flow<void> {
     while (!this.#isSynced || this.#changed.size > 0) {
       const isComplete = !this.#isSynced
-      const services = isComplete ? [...this.#rules] : [...this.#changed].map(key => [key, this.#rules.get(key) ?? deleted] as const)
+      const services = isComplete
+        ? [...this.#rules]
+        : [...this.#changed].map(key => [key, this.#rules.get(key) ?? deleted] as const)
       this.#changed.clear()
       const reply = yield* this.#send({ services, isComplete })
       this.#isSynced = reply.ok

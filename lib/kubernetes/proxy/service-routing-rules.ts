@@ -13,7 +13,8 @@ import { endpointAt } from '../network/index.js'
 export interface ProxyRule {
   readonly name: string // For example `TCP 127.9.0.10:80`.
   readonly service: string // The Service's namespace/name.
-  readonly servicePort: string // The key for round-robin and session affinity, in the form namespace/name:port/protocol.
+  /** The key for round-robin and session affinity, in the form namespace/name:port/protocol. */
+  readonly servicePort: string
   readonly listener: ServiceListener
   readonly endpoints: readonly Destination[]
   /** The endpoints for connections from pods and nodes, unless they connect to another node's address. */
@@ -23,7 +24,10 @@ export interface ProxyRule {
   readonly sources?: readonly string[]
   /** `endpoints` is empty only because of the traffic policy Local. */
   readonly hasOnlyRemote?: true
-  /** The node's own endpoints are all terminating. They still get connections, but the node fails a load balancer's health check. */
+  /**
+   * The node's own endpoints are all terminating. They still get connections, but the node fails a load balancer's
+   * health check.
+   */
   readonly isDraining?: true
 }
 
@@ -41,7 +45,10 @@ export interface ServiceListener extends Listener {
    * itself only on loopback addresses.
    */
   readonly isRefused?: true
-  /** The endpoints, if they are a small number of TCP ports of pods. The listener opens only once one of them is listening. */
+  /**
+   * The endpoints, if they are a small number of TCP ports of pods. The listener opens only once one of them is
+   * listening.
+   */
   readonly backends?: readonly Destination[]
 }
 
@@ -56,17 +63,22 @@ export const serviceNameLabel = 'kubernetes.io/service-name'
 const otherProxyLabel = 'service.kubernetes.io/service-proxy-name'
 const headlessLabel = 'service.kubernetes.io/headless'
 const affinitySecondsDefault = 10_800
-/** Limits the endpoints that a listener lists as `backends`, because every node reports each change of them to the fabric. */
+/**
+ * Limits the endpoints that a listener lists as `backends`, because every node reports each change of them to the
+ * fabric.
+ */
 const backendsMax = 16
 
-export const ruleName = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
+export const ruleName = ({ transport, address, port }: Listener): string =>
+  `${transport} ${joinHostPort(address, port)}`
 
 /** Returns the reason why kube-proxy does not handle a Service, or undefined if it does. */
 export function explainUnproxied({ metadata, spec }: Service): string | undefined {
   const labels = metadata.labels ?? {}
   if (spec.type === 'ExternalName') return `is of type ExternalName: its name stands for ${spec.externalName}`
   if (spec.clusterIP === 'None') return 'is headless: its name leads to its pods, and no kube-proxy is between'
-  if (otherProxyLabel in labels) return `is left to the proxy ${labels[otherProxyLabel]} by its label ${otherProxyLabel}`
+  if (otherProxyLabel in labels)
+    return `is left to the proxy ${labels[otherProxyLabel]} by its label ${otherProxyLabel}`
   if (headlessLabel in labels) return `has the label ${headlessLabel}: no kube-proxy serves it`
   return spec.clusterIP === '' ? 'has no address yet' : undefined
 }
@@ -76,14 +88,19 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
   const { spec, metadata } = service
   if (spec.clusterIP === undefined || explainUnproxied(service) !== undefined) return []
   const affinityMs =
-    spec.sessionAffinity === 'ClientIP' ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault) * 1000 : 0
+    spec.sessionAffinity === 'ClientIP'
+      ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? affinitySecondsDefault) * 1000
+      : 0
   const clusterIPs = spec.clusterIPs ?? [spec.clusterIP]
   const sources = spec.loadBalancerSourceRanges ?? []
   const families = clusterIPs.map(familyOf)
   const rules: ProxyRule[] = []
   for (const port of spec.ports ?? []) {
     if (port.protocol === 'SCTP') continue
-    const byFamily = families.map(family => ({ family, ...selectEndpoints(service, candidatesOf(port, slices, family), view) }))
+    const byFamily = families.map(family => ({
+      family,
+      ...selectEndpoints(service, candidatesOf(port, slices, family), view)
+    }))
     const servicePort = `${metadata.namespace}/${metadata.name}:${port.name ?? ''}/${port.protocol ?? 'TCP'}`
     const add = (
       address: string,
@@ -93,7 +110,8 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
       family = familyOf(address)
     ) => {
       const familyEndpoints = byFamily.find(entry => entry.family === family)
-      if (familyEndpoints === undefined) return // As in upstream, an address is ignored if the Service does not have its IP family.
+      // As in upstream, an address is ignored if the Service does not have its IP family.
+      if (familyEndpoints === undefined) return
       const promised = kind === 'external'
       const [endpoints, endpointsInside] = promised
         ? [familyEndpoints.external, familyEndpoints.all]
@@ -141,9 +159,14 @@ function selectEndpoints({ spec }: Service, candidates: Candidate[], view: Proxy
   }
 }
 
-function backendsOf(external: readonly Destination[], internal: readonly Destination[]): Pick<ServiceListener, 'backends'> {
+function backendsOf(
+  external: readonly Destination[],
+  internal: readonly Destination[]
+): Pick<ServiceListener, 'backends'> {
   const backends = external === internal ? internal : [...external, ...internal]
-  return backends.length > 0 && internal.length <= backendsMax && !backends.some(({ allowsHost }) => allowsHost) ? { backends } : {}
+  return backends.length > 0 && internal.length <= backendsMax && !backends.some(({ allowsHost }) => allowsHost)
+    ? { backends }
+    : {}
 }
 
 interface Candidate extends Destination {
@@ -178,10 +201,13 @@ function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], famil
       if (candidates.get(key)?.ready !== true) candidates.set(key, candidate)
     }
   }
-  return [...candidates.values()].sort((a, b) => (a.address < b.address ? -1 : a.address > b.address ? 1 : a.port - b.port))
+  return [...candidates.values()].sort((a, b) =>
+    a.address < b.address ? -1 : a.address > b.address ? 1 : a.port - b.port
+  )
 }
 
-const namesOf = (hints: readonly { readonly name: string }[] | undefined): readonly string[] => (hints ?? []).map(({ name }) => name)
+const namesOf = (hints: readonly { readonly name: string }[] | undefined): readonly string[] =>
+  (hints ?? []).map(({ name }) => name)
 
 export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
   endpoints?.some(({ hints }) => hints?.forZones !== undefined) === true
@@ -190,7 +216,10 @@ export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
  * Returns the ready endpoints that are hinted for this node, or else for its zone. Returns all endpoints if a ready one
  * has no hints or none matches.
  */
-function applyTopologyHints(candidates: readonly Candidate[], { node, zone = '' }: ProxyNodeView): readonly Candidate[] {
+function applyTopologyHints(
+  candidates: readonly Candidate[],
+  { node, zone = '' }: ProxyNodeView
+): readonly Candidate[] {
   const ready = candidates.filter(candidate => candidate.ready)
   const hinted = (hintsOf: (candidate: Candidate) => readonly string[], name: string): readonly Candidate[] =>
     ready.every(entry => hintsOf(entry).length > 0) ? ready.filter(entry => hintsOf(entry).includes(name)) : []

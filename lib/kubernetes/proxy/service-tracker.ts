@@ -20,7 +20,10 @@ export class ServiceTracker {
   constructor(ctx: ClientContext, client: ApiClient, view: ProxyNodeView) {
     this.#view = view
     this.#services = new Informer(ctx, client, { resource: resources.services })
-    this.#slices = new Informer<EndpointSlice>(ctx, client, { resource: resources.endpointSlices, indexers: { service: serviceOf } })
+    this.#slices = new Informer<EndpointSlice>(ctx, client, {
+      resource: resources.endpointSlices,
+      indexers: { service: serviceOf }
+    })
     this.#ownNode = new Informer(ctx, client, {
       resource: resources.nodes,
       fieldSelector: `metadata.name=${view.node}`,
@@ -47,7 +50,11 @@ export class ServiceTracker {
         if (zoneOf(old) !== zoneOf(node)) handleZoneChange()
       }
     })
-    this.#services.addHandler({ add: handleService, update: (_old, service) => handleService(service), delete: handleService })
+    this.#services.addHandler({
+      add: handleService,
+      update: (_old, service) => handleService(service),
+      delete: handleService
+    })
     this.#slices.addHandler({ add: handleSlice, update: (_old, slice) => handleSlice(slice), delete: handleSlice })
     this.#services.start()
     this.#slices.start()

@@ -1,4 +1,5 @@
-// Lists the kinds of object that the scheduler watches, and how each updates its cache. To watch another kind, add one entry.
+// Lists the kinds of object that the scheduler watches, and how each updates its cache. To watch another kind, add one
+// entry.
 
 import { type Resource, resources } from '../client/index.js'
 import type { Gates } from '../feature-gates/index.js'
@@ -16,11 +17,13 @@ export interface EventHandler<T extends ApiObject = ApiObject> {
   readonly delete: (scheduler: Scheduler, object: T, nowMs: number) => void
 }
 
-const handler = <T extends ApiObject>(definition: EventHandler<T>): EventHandler => definition as unknown as EventHandler
+const handler = <T extends ApiObject>(definition: EventHandler<T>): EventHandler =>
+  definition as unknown as EventHandler
 
 /** Wraps a cache update so that it also requeues the pods that wait for volumes. */
 const onStorageChange =
-  (change: (scheduler: Scheduler, name: string) => unknown) => (scheduler: Scheduler, object: ApiObject, nowMs: number) => {
+  (change: (scheduler: Scheduler, name: string) => unknown) =>
+  (scheduler: Scheduler, object: ApiObject, nowMs: number) => {
     change(scheduler, object.metadata.name ?? '')
     scheduler.handleEvent({ type: 'storageUpdated' }, nowMs)
   }
@@ -49,12 +52,21 @@ const hasVolumeClaims = ({ spec }: Pod): boolean =>
 const isControlledBy = (kind: string) => (pod: Pod) => controllerOf(pod)?.kind === kind
 
 /** Caches the selectors of one kind of controller, for default topology spreading. */
-const ownerHandler = <T extends ApiObject>(resource: Resource<T>, selectorOf: (owner: T) => LabelSelector | undefined): EventHandler =>
+const ownerHandler = <T extends ApiObject>(
+  resource: Resource<T>,
+  selectorOf: (owner: T) => LabelSelector | undefined
+): EventHandler =>
   handler({
     resource,
     set: ({ cluster }, owner) =>
-      cluster.workloads.setOwner(resource.kind, owner.metadata.namespace ?? '', owner.metadata.name ?? '', selectorOf(owner)),
-    delete: ({ cluster }, { metadata }) => cluster.workloads.deleteOwner(resource.kind, metadata.namespace ?? '', metadata.name ?? '')
+      cluster.workloads.setOwner(
+        resource.kind,
+        owner.metadata.namespace ?? '',
+        owner.metadata.name ?? '',
+        selectorOf(owner)
+      ),
+    delete: ({ cluster }, { metadata }) =>
+      cluster.workloads.deleteOwner(resource.kind, metadata.namespace ?? '', metadata.name ?? '')
   })
 
 export const eventHandlers: readonly EventHandler[] = [
@@ -79,8 +91,10 @@ export const eventHandlers: readonly EventHandler[] = [
   }),
   handler({
     resource: resources.services,
-    set: ({ cluster }, { metadata, spec }) => cluster.workloads.setService(metadata.namespace ?? '', metadata.name ?? '', spec.selector),
-    delete: ({ cluster }, { metadata }) => cluster.workloads.deleteService(metadata.namespace ?? '', metadata.name ?? '')
+    set: ({ cluster }, { metadata, spec }) =>
+      cluster.workloads.setService(metadata.namespace ?? '', metadata.name ?? '', spec.selector),
+    delete: ({ cluster }, { metadata }) =>
+      cluster.workloads.deleteService(metadata.namespace ?? '', metadata.name ?? '')
   }),
   ownerHandler(resources.replicaSets, ({ spec }) => spec.selector),
   { ...ownerHandler(resources.statefulSets, ({ spec }) => spec.selector), neededBy: isControlledBy('StatefulSet') },
@@ -117,14 +131,19 @@ export const eventHandlers: readonly EventHandler[] = [
   handler({
     resource: resources.csiNodes,
     neededBy: hasVolumeClaims,
-    set: (scheduler, node, nowMs) => onStorageChange(({ cluster }) => cluster.storage.attachments.setNode(node))(scheduler, node, nowMs),
+    set: (scheduler, node, nowMs) =>
+      onStorageChange(({ cluster }) => cluster.storage.attachments.setNode(node))(scheduler, node, nowMs),
     delete: onStorageChange(({ cluster }, name) => cluster.storage.attachments.deleteNode(name))
   }),
   handler({
     resource: resources.csiDrivers,
     neededBy: hasVolumeClaims,
     set: (scheduler, object, nowMs) =>
-      onStorageChange(({ cluster }, name) => cluster.storage.capacities.drivers.set(name, object))(scheduler, object, nowMs),
+      onStorageChange(({ cluster }, name) => cluster.storage.capacities.drivers.set(name, object))(
+        scheduler,
+        object,
+        nowMs
+      ),
     delete: onStorageChange(({ cluster }, name) => cluster.storage.capacities.drivers.delete(name))
   }),
   handler({

@@ -32,9 +32,15 @@ export interface SchedulingExplanation {
   readonly totals: ReadonlyMap<string, number>
 }
 
-export function explain(pod: PodInfo, cluster: Cluster, plugins: readonly Plugin[] = defaultPlugins): SchedulingExplanation {
+export function explain(
+  pod: PodInfo,
+  cluster: Cluster,
+  plugins: readonly Plugin[] = defaultPlugins
+): SchedulingExplanation {
   const filtered = plugins.map(plugin => ({ plugin, rejections: rejectionsOf(plugin, pod, cluster) }))
-  const feasible = cluster.nodes.filter(({ name }) => !filtered.some(({ rejections }) => rejections?.has(name) === true))
+  const feasible = cluster.nodes.filter(
+    ({ name }) => !filtered.some(({ rejections }) => rejections?.has(name) === true)
+  )
   const totals = new Map<string, number>(feasible.map(({ name }) => [name, 0]))
   const scores: number[] = new Array(feasible.length).fill(0)
   const verdicts = filtered.map(({ plugin, rejections }) => {
@@ -60,7 +66,8 @@ function rejectionsOf(plugin: Plugin, pod: PodInfo, cluster: Cluster): Map<strin
   const search = new NodeSearch(pod, cluster, [plugin], prepared)
   const rejectionFor = (node: NodeInfo): Rejection | undefined => {
     if (rejectedBy !== undefined) return rejectedBy.rejection
-    if (only?.has(node.name) === false) return { reasons: [`node(s) didn't satisfy plugin(s) [${plugin.name}]`], resolvable: false }
+    if (only?.has(node.name) === false)
+      return { reasons: [`node(s) didn't satisfy plugin(s) [${plugin.name}]`], resolvable: false }
     return search.rejects(node)
   }
   const reasonsByNode = new Map<string, readonly string[]>()

@@ -4,12 +4,21 @@ import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'
 import type { Diagnosis } from './framework/diagnosis.js'
 import type { NodeInfo } from './framework/node-info.js'
-import { type FilterStart, type NodeScorer, type Plugin, PluginError, type Rejection, rejection } from './framework/plugin.js'
+import {
+  type FilterStart,
+  type NodeScorer,
+  type Plugin,
+  PluginError,
+  type Rejection,
+  rejection
+} from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
 
 export interface ScheduleOptions {
-  /** The index of the first node to examine. Continuing where the previous search ended gives all nodes an equal chance. */
+  /**
+   * The index of the first node to examine. Continuing where the previous search ended gives all nodes an equal chance.
+   */
   readonly start: number
   readonly plugins?: readonly Plugin[]
   /**
@@ -45,11 +54,16 @@ export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptio
   }
   const search = new NodeSearch(pod, cluster, plugins, prepared, options.batch)
   const nominatedNode = cluster.node(cluster.nominationOf(pod.uid) ?? '')
-  // The nominated node is tried first, because preemption freed capacity there and it is probably the only node that fits.
+  // The nominated node is tried first, because preemption freed capacity there and it is probably the only node that
+  // fits.
   const diagnosis = (): Diagnosis => search.diagnosis(nodesTotal)
-  if (nominatedNode !== undefined && search.accepts(nominatedNode)) return { visited: 1, nodes: [nominatedNode], diagnosis }
+  if (nominatedNode !== undefined && search.accepts(nominatedNode))
+    return { visited: 1, nodes: [nominatedNode], diagnosis }
   search.reset()
-  const visited = search.run(options.start, feasibleNodesToFind(search.candidates.length, options.percentageOfNodesToScore ?? 0))
+  const visited = search.run(
+    options.start,
+    feasibleNodesToFind(search.candidates.length, options.percentageOfNodesToScore ?? 0)
+  )
   return { visited, nodes: search.feasible, diagnosis }
 }
 
@@ -97,7 +111,14 @@ export function runPreFilters(pod: PodInfo, cluster: Cluster, plugins: readonly 
     const prepared = filter?.(pod, cluster)
     if (prepared === undefined) continue
     if (prepared.rejected !== undefined)
-      return { names, filters, areLocal, only, restrictedBy, rejectedBy: { plugin: name, rejection: prepared.rejected } }
+      return {
+        names,
+        filters,
+        areLocal,
+        only,
+        restrictedBy,
+        rejectedBy: { plugin: name, rejection: prepared.rejected }
+      }
     if (prepared.only !== undefined) {
       const allowed: ReadonlySet<string> = prepared.only
       only = only === undefined ? allowed : new Set([...only].filter(node => allowed.has(node)))
@@ -129,7 +150,8 @@ export class NodeSearch {
     this.#allPlugins = plugins
     this.#prepared = prepared
     const { only } = prepared
-    this.candidates = only === undefined ? cluster.nodes : [...only].map(name => cluster.node(name)).filter(node => node !== undefined)
+    this.candidates =
+      only === undefined ? cluster.nodes : [...only].map(name => cluster.node(name)).filter(node => node !== undefined)
   }
 
   reset(): void {
@@ -158,7 +180,8 @@ export class NodeSearch {
   rejects(node: NodeInfo): Rejection | undefined {
     if (!this.#cluster.hasNominations) return this.#runFilters(this.#prepared, node)
     for (const nominated of this.#cluster.nominatedTo(node.name)) {
-      if (nominated.priority >= this.#pod.priority && nominated.uid !== this.#pod.uid) return this.#runFiltersWithNominated(node)
+      if (nominated.priority >= this.#pod.priority && nominated.uid !== this.#pod.uid)
+        return this.#runFiltersWithNominated(node)
     }
     return this.#runFilters(this.#prepared, node)
   }
@@ -174,7 +197,8 @@ export class NodeSearch {
     for (const other of others) cluster.addTo(node, other)
     try {
       const prepared = runPreFilters(pod, cluster, this.#allPlugins)
-      const rejected = prepared.rejectedBy === undefined ? this.#runFilters(prepared, node) : prepared.rejectedBy.rejection
+      const rejected =
+        prepared.rejectedBy === undefined ? this.#runFilters(prepared, node) : prepared.rejectedBy.rejection
       if (rejected !== undefined) return rejected
     } finally {
       for (const other of others) cluster.removeFrom(node, other)
@@ -197,10 +221,20 @@ export class NodeSearch {
 
   diagnosis(nodesTotal: number): Diagnosis {
     const { only, restrictedBy } = this.#prepared
-    const found = { nodesTotal, rejections: this.#rejections, plugins: new Set([...this.#rejectingPlugins, ...restrictedBy]) }
+    const found = {
+      nodesTotal,
+      rejections: this.#rejections,
+      plugins: new Set([...this.#rejectingPlugins, ...restrictedBy])
+    }
     return only === undefined
       ? found
-      : { ...found, unexaminedRejection: rejection(`node(s) didn't satisfy plugin(s) [${[...restrictedBy].sort().join(' ')}]`, false) }
+      : {
+          ...found,
+          unexaminedRejection: rejection(
+            `node(s) didn't satisfy plugin(s) [${[...restrictedBy].sort().join(' ')}]`,
+            false
+          )
+        }
   }
 }
 
@@ -242,7 +276,8 @@ export function scoreNodes(
     for (let i = 0; i < nodes.length; i++) totals[i] = (totals[i] as number) + (scores[i] as number) * weight
   }
   if (locals.length > 0)
-    for (let i = 0; i < nodes.length; i++) totals[i] = (totals[i] as number) + localScore(nodes[i] as NodeInfo, locals, batch)
+    for (let i = 0; i < nodes.length; i++)
+      totals[i] = (totals[i] as number) + localScore(nodes[i] as NodeInfo, locals, batch)
   return totals
 }
 
@@ -260,7 +295,13 @@ function localScore(node: NodeInfo, scorers: readonly WeightedScorer[], batch: n
 }
 
 /** Writes one plugin's unweighted score for each node to `scores`. Returns false if the plugin skips this pod. */
-export function scoreBy({ score }: Plugin, pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[], scores: number[]): boolean {
+export function scoreBy(
+  { score }: Plugin,
+  pod: PodInfo,
+  cluster: Cluster,
+  nodes: readonly NodeInfo[],
+  scores: number[]
+): boolean {
   const scorer = score?.(pod, cluster, nodes)
   if (scorer !== undefined) scoreAll(scorer, nodes, scores)
   return scorer !== undefined

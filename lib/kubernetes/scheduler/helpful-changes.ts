@@ -26,7 +26,8 @@ export class HelpfulChanges {
   #count = 0
 
   recordEvent(event: ClusterEvent): void {
-    if (this.#waiting.size > 0 && this.current !== undefined) this.#log[this.#count++ % changesMax] = { event, cause: this.current }
+    if (this.#waiting.size > 0 && this.current !== undefined)
+      this.#log[this.#count++ % changesMax] = { event, cause: this.current }
   }
 
   recordFailure(uid: string, plugins: ReadonlySet<string>): void {

@@ -5,7 +5,12 @@ export { type ElectionSettings, parseSchedulerSettings, type SchedulerSettings }
 export { defaultSchedulerName } from './config/profile.js'
 export { eventHandlers } from './event-handlers.js'
 export { explain, type SchedulingExplanation } from './explanation.js'
-export { type PluginHostProtocol, type PluginRequest, pluginErrorCode, type UserPlugin } from './extenders/call-user-plugin.js'
+export {
+  type PluginHostProtocol,
+  type PluginRequest,
+  pluginErrorCode,
+  type UserPlugin
+} from './extenders/call-user-plugin.js'
 export { createExtenders } from './extenders/create-extenders.js'
 export { runPluginFilter, runPluginScore } from './extenders/user-plugin-runner.js'
 export { checkNode, feasibleNodesToFind } from './filter-and-score.js'
@@ -21,4 +26,9 @@ export { defaultPlugins } from './plugins/index.js'
 export { amountOf } from './plugins/resource-allocation.js'
 export { type QueuedPod, SchedulingQueue } from './queue.js'
 export { Scheduler } from './scheduler.js'
-export type { BindDecision, ExtenderNodesRequest, SchedulingDecision, UnschedulableDecision } from './scheduling-attempt-result.js'
+export type {
+  BindDecision,
+  ExtenderNodesRequest,
+  SchedulingDecision,
+  UnschedulableDecision
+} from './scheduling-attempt-result.js'

@@ -31,7 +31,9 @@ export class SchedulerInformers {
 
   /** Returns whether these informers have caught up with the revisions that another thread has seen. */
   hasSeen(seen: Readonly<Record<string, number>>): boolean {
-    return this.#informers.every(({ resource, resourceVersion }) => Number(resourceVersion) >= (seen[resource.kind] ?? 0))
+    return this.#informers.every(
+      ({ resource, resourceVersion }) => Number(resourceVersion) >= (seen[resource.kind] ?? 0)
+    )
   }
 
   get synced(): boolean {

@@ -14,7 +14,12 @@ import { type Rejection, rejection } from './framework/plugin.js'
 import type { PodInfo } from './framework/pod-info.js'
 
 export type Preemption =
-  | { readonly node: string; readonly victims: readonly PodInfo[]; readonly message: ''; readonly clearNomination: false }
+  | {
+      readonly node: string
+      readonly victims: readonly PodInfo[]
+      readonly message: ''
+      readonly clearNomination: false
+    }
   | { readonly node?: undefined; readonly message: string; readonly clearNomination: boolean }
 
 /** A node and the pods that would have to be preempted on it. */
@@ -64,7 +69,11 @@ export function findVictims(
   const candidates: PreemptionCandidate[] = []
   const rejections = new Map<string, Rejection>()
   // The search continues until it has found at least one node where no budget is violated.
-  for (let i = 0, nonViolating = 0; i < potential.length && (candidates.length < candidatesNeeded || nonViolating === 0); i++) {
+  for (
+    let i = 0, nonViolating = 0;
+    i < potential.length && (candidates.length < candidatesNeeded || nonViolating === 0);
+    i++
+  ) {
     const node = potential[(offset + i) % potential.length] as NodeInfo
     const found = selectVictims(pod, node, cluster, profile)
     if ('reasons' in found) rejections.set(node.name, found)
@@ -73,14 +82,18 @@ export function findVictims(
       if (found.violations === 0) nonViolating++
     }
   }
-  const text = formatFitError({ nodesTotal: diagnosis.nodesTotal, rejections, unexaminedRejection: notHelpful, plugins: new Set() }, '')
+  const text = formatFitError(
+    { nodesTotal: diagnosis.nodesTotal, rejections, unexaminedRejection: notHelpful, plugins: new Set() },
+    ''
+  )
   return { ...none(`preemption: ${text}`, true), candidates }
 }
 
 function checkEligibility(pod: PodInfo, cluster: Cluster, diagnosis: Diagnosis): string | undefined {
   if (pod.pod.spec.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.'
   const nominatedNode = cluster.node(cluster.nominationOf(pod.uid) ?? '')
-  if (nominatedNode === undefined || diagnosis.rejections.get(nominatedNode.name)?.resolvable === false) return undefined
+  if (nominatedNode === undefined || diagnosis.rejections.get(nominatedNode.name)?.resolvable === false)
+    return undefined
   for (const other of nominatedNode.pods.values()) {
     if (other.priority < pod.priority && (cluster.condemned.has(other.uid) || isBeingPreempted(other)))
       return 'not eligible due to a terminating pod on the nominated node.'
@@ -97,7 +110,12 @@ function isBeingPreempted({ terminating, pod }: PodInfo): boolean {
  * Removes all pods with a lower priority, and then adds back as many as still fit. Pods that a budget protects are
  * added back first, and each group is tried in order of importance.
  */
-function selectVictims(pod: PodInfo, node: NodeInfo, cluster: Cluster, { plugins }: SchedulerProfile): PreemptionCandidate | Rejection {
+function selectVictims(
+  pod: PodInfo,
+  node: NodeInfo,
+  cluster: Cluster,
+  { plugins }: SchedulerProfile
+): PreemptionCandidate | Rejection {
   const lower = [...node.pods.values()].filter(({ priority }) => priority < pod.priority).sort(byImportance)
   if (lower.length === 0) return noVictims
   for (const other of lower) cluster.removeFrom(node, other)

@@ -61,7 +61,10 @@ export class SchedulingQueue {
   #orderLast = 0
 
   /** `gatingPluginOf` returns the name of the plugin that currently gates a pod, if any. */
-  constructor(limits: BackOffLimits = queueLimits, gatingPluginOf: (pod: PodInfo) => string | undefined = () => undefined) {
+  constructor(
+    limits: BackOffLimits = queueLimits,
+    gatingPluginOf: (pod: PodInfo) => string | undefined = () => undefined
+  ) {
     this.#limits = limits
     this.#gatingPluginOf = gatingPluginOf
   }
@@ -109,7 +112,10 @@ export class SchedulingQueue {
     this.#entries.delete(uid)
   }
 
-  /** Takes the next pod. The caller must hand it back with `unschedulable` or `failed`, or call `delete` once it has a node. */
+  /**
+   * Takes the next pod. The caller must hand it back with `unschedulable` or `failed`, or call `delete` once it has a
+   * node.
+   */
   pop(nowMs: number): QueuedPod | undefined {
     this.#flushDue(nowMs)
     const entry = this.#ready.peek() ?? this.#backOff.peek()
@@ -198,7 +204,8 @@ export class SchedulingQueue {
 
   #flushDue(nowMs: number): void {
     for (const heap of [this.#backOff, this.#errorBackOff]) {
-      for (let first = heap.peek(); first !== undefined && first.dueMs <= nowMs; first = heap.peek()) this.#retry(first, nowMs)
+      for (let first = heap.peek(); first !== undefined && first.dueMs <= nowMs; first = heap.peek())
+        this.#retry(first, nowMs)
     }
     for (const entry of this.#unschedulable) {
       if (entry.sinceMs + queueLimits.unschedulableMaxMs > nowMs) break

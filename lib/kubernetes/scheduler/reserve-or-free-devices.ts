@@ -13,7 +13,12 @@ import type { UnschedulableDecision } from './scheduling-attempt-result.js'
  * Returns undefined if the pod needs no devices, if none can be chosen, or if all are already reserved for it and have
  * no binding conditions.
  */
-export function reserveDevices({ devices, gates }: Cluster, pod: PodInfo, node: NodeFacts, timeoutMs: number): DeviceBinding | undefined {
+export function reserveDevices(
+  { devices, gates }: Cluster,
+  pod: PodInfo,
+  node: NodeFacts,
+  timeoutMs: number
+): DeviceBinding | undefined {
   if (pod.pod.spec.resourceClaims === undefined && devices.classesFor(pod).length === 0) return undefined
   const claims = devices.claimsOf(pod.pod)
   const choice = typeof claims === 'string' ? '' : devices.choose(pod, claims, node)
@@ -28,17 +33,29 @@ export function reserveDevices({ devices, gates }: Cluster, pod: PodInfo, node: 
 
 type ClaimRelease = Pick<UnschedulableDecision, 'idleClaim' | 'isLeftOver' | 'message'>
 
-/** Finds a claim that blocks the pod from nodes and that no other pod uses. Returns it, if any, with upstream's message. */
-export function claimToFree(cluster: Cluster, pod: PodInfo, { rejections, plugins, preFilterRejection }: Diagnosis): ClaimRelease {
+/**
+ * Finds a claim that blocks the pod from nodes and that no other pod uses. Returns it, if any, with upstream's message.
+ */
+export function claimToFree(
+  cluster: Cluster,
+  pod: PodInfo,
+  { rejections, plugins, preFilterRejection }: Diagnosis
+): ClaimRelease {
   const { devices, gates } = cluster
   const none = (message: string): ClaimRelease => ({ message: gates.has('RevisedPostFilterMessages') ? '' : message })
-  if (preFilterRejection !== undefined || (!pod.pod.spec.resourceClaims?.length && devices.classesFor(pod).length === 0))
+  if (
+    preFilterRejection !== undefined ||
+    (!pod.pod.spec.resourceClaims?.length && devices.classesFor(pod).length === 0)
+  )
     return none('no new claims to deallocate')
   const leftOver = devices.leftOver(pod)
-  if (leftOver !== undefined) return { idleClaim: leftOver, isLeftOver: true, message: 'deletion of ResourceClaim completed' }
+  if (leftOver !== undefined)
+    return { idleClaim: leftOver, isLeftOver: true, message: 'deletion of ResourceClaim completed' }
   const nodes = [...rejections].flatMap(
     ([name, { reasons }]) => (reasons.includes(claimUnavailableReason) && cluster.node(name)?.facts) || []
   )
   const idleClaim = plugins.has('DynamicResources') ? devices.idle(pod.pod, nodes) : undefined
-  return idleClaim === undefined ? none('still not schedulable') : { idleClaim, message: 'deallocation of ResourceClaim completed' }
+  return idleClaim === undefined
+    ? none('still not schedulable')
+    : { idleClaim, message: 'deallocation of ResourceClaim completed' }
 }

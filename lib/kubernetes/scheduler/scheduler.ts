@@ -53,7 +53,8 @@ export interface PendingPodObserver {
   podLeft(pod: Pod): void
 }
 
-const inFlightEventsMax = 1_000 // If more events occur during an extender request, we assume that one of them may have helped the pod.
+// If more events occur during an extender request, we assume that one of them may have helped the pod.
+const inFlightEventsMax = 1_000
 
 interface IndexedProfile {
   readonly profile: SchedulerProfile
@@ -79,7 +80,10 @@ export class Scheduler {
     this.#random = random
     this.#hasExtenders = hasExtenders
     this.#profiles = new Map(
-      profiles.map(profile => [profile.schedulerName, { profile, plugins: new Map(profile.plugins.map(plugin => [plugin.name, plugin])) }])
+      profiles.map(profile => [
+        profile.schedulerName,
+        { profile, plugins: new Map(profile.plugins.map(plugin => [plugin.name, plugin])) }
+      ])
     )
     this.queue = new SchedulingQueue(backOff, pod => this.#gatingPluginOf(pod))
   }
@@ -99,13 +103,19 @@ export class Scheduler {
     const { pod } = queued
     const { cluster } = this
     const nodesTotal = cluster.nodes.length
-    // Upstream retries repeatedly when there are no nodes. Here the pod waits for an event, because only a new node can help.
+    // Upstream retries repeatedly when there are no nodes. Here the pod waits for an event, because only a new node can
+    // help.
     if (nodesTotal === 0) return this.#unschedulable(pod, noNodesMessage, new Set(), nowMs)
     const { plugins, percentageOfNodesToScore } = (this.#profileFor(pod.pod) as IndexedProfile).profile
     // Pods that use a DeviceClass are not batched, because a node's devices can change without any change to the node.
     const batch = cluster.devices.classesFor(pod).length > 0 ? 0 : this.#batches.next(pod)
     return this.#try(pod, nowMs, () => {
-      const { visited, nodes, diagnosis } = findNodes(pod, cluster, { plugins, percentageOfNodesToScore, start: this.#start, batch })
+      const { visited, nodes, diagnosis } = findNodes(pod, cluster, {
+        plugins,
+        percentageOfNodesToScore,
+        start: this.#start,
+        batch
+      })
       this.#start = (this.#start + visited) % nodesTotal
       if (nodes.length === 0) return this.#runPostFilter(pod, diagnosis(), visited, nowMs)
       if (this.#hasExtenders(pod)) {
@@ -127,8 +137,15 @@ export class Scheduler {
     }
   }
 
-  /** Continues scheduling with the extenders' result. Returns undefined if the pod was deleted or another client bound it. */
-  handleExtenderNodes(request: ExtenderNodesRequest, result: ExtenderResult, nowMs: number): SchedulingDecision | undefined {
+  /**
+   * Continues scheduling with the extenders' result. Returns undefined if the pod was deleted or another client bound
+   * it.
+   */
+  handleExtenderNodes(
+    request: ExtenderNodesRequest,
+    result: ExtenderResult,
+    nowMs: number
+  ): SchedulingDecision | undefined {
     return this.#finishExtenderRequest(request, this.#decideWithExtenders(request, result, nowMs), nowMs)
   }
 
@@ -145,7 +162,9 @@ export class Scheduler {
     const plugins = new Set([...diagnosis.plugins, ...result.rejectedBy])
     let remaining = nodes.filter(node => !result.rejections.has(node.name) && cluster.node(node.name) === node)
     const totals = scoreNodes(pod, cluster, remaining, profile.plugins)
-    const totalOf = new Map(remaining.map((node, i) => [node, (totals[i] as number) + (result.scores.get(node.name) ?? 0)]))
+    const totalOf = new Map(
+      remaining.map((node, i) => [node, (totals[i] as number) + (result.scores.get(node.name) ?? 0)])
+    )
     const nominatedNode = cluster.nominationOf(pod.uid)
     while (remaining.length > 0) {
       const node =
@@ -172,9 +191,14 @@ export class Scheduler {
   ): SchedulingDecision | undefined {
     const { pod, diagnosis, visited } = request
     if (this.queue.get(pod.uid)?.queueState !== 'taken') return undefined
-    if (typeof victims === 'string') return this.#finishExtenderRequest(request, this.#failed(pod, victims, visited, nowMs), nowMs)
+    if (typeof victims === 'string')
+      return this.#finishExtenderRequest(request, this.#failed(pod, victims, visited, nowMs), nowMs)
     const preemption = preempt({ ...request.victims, candidates: victims })
-    return this.#finishExtenderRequest(request, this.#applyPreemption(pod, diagnosis, preemption, visited, nowMs), nowMs)
+    return this.#finishExtenderRequest(
+      request,
+      this.#applyPreemption(pod, diagnosis, preemption, visited, nowMs),
+      nowMs
+    )
   }
 
   /** Ends an extender request. An unschedulable pod is requeued if an event during the request may have helped it. */
@@ -189,13 +213,17 @@ export class Scheduler {
     if (this.#awaitingExtenders.size === 0) this.#inFlightEvents = []
     if (decision?.kind !== 'unschedulable') return decision
     const isHelped = ({ pod: waiting, plugins }: QueuedPod): boolean =>
-      waiting.uid === pod.uid && (events.length >= inFlightEventsMax || events.some(event => this.#helps(event, waiting, plugins)))
+      waiting.uid === pod.uid &&
+      (events.length >= inFlightEventsMax || events.some(event => this.#helps(event, waiting, plugins)))
     this.queue.wake(isHelped, nowMs)
     return decision
   }
 
   #bind(pod: PodInfo, node: NodeInfo, visited: number, nowMs: number): BindDecision {
-    const helpedBy = this.helpfulChanges.find(pod.uid, (event, plugins) => plugins.size === 0 || this.#helps(event, pod, plugins))
+    const helpedBy = this.helpfulChanges.find(
+      pod.uid,
+      (event, plugins) => plugins.size === 0 || this.#helps(event, pod, plugins)
+    )
     // Volumes and devices are reserved before the pod is assumed on the node.
     const volumes = pod.claims.length === 0 ? undefined : this.#reserveVolumes(pod, node.facts)
     const devices = reserveDevices(this.cluster, pod, node.facts, this.#bindingTimeoutMs(pod))
@@ -273,14 +301,24 @@ export class Scheduler {
     return this.#applyPreemption(pod, diagnosis, preempt(victims), visited, nowMs)
   }
 
-  #applyPreemption(pod: PodInfo, diagnosis: Diagnosis, preemption: Preemption, visited: number, nowMs: number): SchedulingDecision {
+  #applyPreemption(
+    pod: PodInfo,
+    diagnosis: Diagnosis,
+    preemption: Preemption,
+    visited: number,
+    nowMs: number
+  ): SchedulingDecision {
     const { profile } = this.#profileFor(pod.pod) as IndexedProfile
-    const { message: claimMessage = '', ...claimRelease } = profile.deallocates ? claimToFree(this.cluster, pod, diagnosis) : {}
+    const { message: claimMessage = '', ...claimRelease } = profile.deallocates
+      ? claimToFree(this.cluster, pod, diagnosis)
+      : {}
     let postFilterMessage = ''
-    if (preemption.node === undefined) postFilterMessage = [claimMessage, preemption.message].filter(text => text !== '').join(', ')
+    if (preemption.node === undefined)
+      postFilterMessage = [claimMessage, preemption.message].filter(text => text !== '').join(', ')
     else if (this.cluster.gates.has('RevisedPostFilterMessages'))
       postFilterMessage = `preemption: found a potential placement for pod on node ${preemption.node}, preempting ${preemption.victims.length} victims`
-    // Nominations are updated before the pod is requeued, so that the resulting events wake other pods but not this one.
+    // Nominations are updated before the pod is requeued, so that the resulting events wake other pods but not this
+    // one.
     const nominations = this.#renominate(pod, preemption, nowMs)
     return {
       ...this.#unschedulable(pod, formatFitError(diagnosis, postFilterMessage), diagnosis.plugins, nowMs),
@@ -349,7 +387,10 @@ export class Scheduler {
     this.queue.set(pod, nowMs)
     if (this.queue.get(pod.uid)?.queueState === 'gated' && !isGated(pod)) this.#observer?.podLacksClaims(object)
     if (before === undefined || this.#isWaiting(pod.uid)) return
-    this.helpfulChanges.recordOwnChange(pod.uid, isGated(before) ? lastChangeOf(object, 'gates') : this.helpfulChanges.current)
+    this.helpfulChanges.recordOwnChange(
+      pod.uid,
+      isGated(before) ? lastChangeOf(object, 'gates') : this.helpfulChanges.current
+    )
   }
 
   #isWaiting(uid: string): boolean {
@@ -421,7 +462,8 @@ export class Scheduler {
     if (before === undefined || before.assumed) this.#endWait(pod.pod, pod.uid)
     cluster.setPod(pod, nodeName)
     this.#unnominate(pod, nowMs, nodeName)
-    if (before === undefined || previous === undefined || before.assumed) this.handleEvent({ type: 'podAssigned', pod }, nowMs)
+    if (before === undefined || previous === undefined || before.assumed)
+      this.handleEvent({ type: 'podAssigned', pod }, nowMs)
     else if (hasRelevantChange(pod, previous)) this.handleEvent({ type: 'podUpdated', pod, before: previous }, nowMs)
   }
 
@@ -437,7 +479,8 @@ export class Scheduler {
 
   /** Requeues the pods that the event may help. */
   handleEvent(event: ClusterEvent, nowMs: number): void {
-    if (this.#awaitingExtenders.size > 0 && this.#inFlightEvents.length < inFlightEventsMax) this.#inFlightEvents.push(event)
+    if (this.#awaitingExtenders.size > 0 && this.#inFlightEvents.length < inFlightEventsMax)
+      this.#inFlightEvents.push(event)
     this.helpfulChanges.recordEvent(event)
     this.queue.wake(({ pod, plugins }) => this.#helps(event, pod, plugins), nowMs)
   }

@@ -9,7 +9,12 @@ import type { PodInfo } from './framework/pod-info.js'
 import type { PreemptionCandidates } from './preemption.js'
 import type { VolumeChoice } from './volumes/storage-cache.js'
 
-export type SchedulingDecision = BindDecision | UnschedulableDecision | FailedDecision | ExtenderNodesRequest | ExtenderVictimsRequest
+export type SchedulingDecision =
+  | BindDecision
+  | UnschedulableDecision
+  | FailedDecision
+  | ExtenderNodesRequest
+  | ExtenderVictimsRequest
 
 export interface BindDecision {
   readonly kind: 'bind'
@@ -36,7 +41,10 @@ interface ExtenderRequest {
   readonly news: number
 }
 
-/** A request for the extenders to filter and score the feasible nodes. The result must be passed to `handleExtenderNodes`. */
+/**
+ * A request for the extenders to filter and score the feasible nodes. The result must be passed to
+ * `handleExtenderNodes`.
+ */
 export interface ExtenderNodesRequest extends ExtenderRequest {
   readonly kind: 'whichNode'
   readonly pod: PodInfo
@@ -45,7 +53,10 @@ export interface ExtenderNodesRequest extends ExtenderRequest {
   readonly visited: number
 }
 
-/** A request for the extenders to review the preemption candidates. The result must be passed to `handleExtenderVictims`. */
+/**
+ * A request for the extenders to review the preemption candidates. The result must be passed to
+ * `handleExtenderVictims`.
+ */
 export interface ExtenderVictimsRequest extends ExtenderRequest {
   readonly kind: 'whichVictims'
   readonly pod: PodInfo

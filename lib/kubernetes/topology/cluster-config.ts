@@ -12,7 +12,9 @@ export interface ClusterConfig {
   readonly nodes: number
   /** The resources of each initial node that differ from the default, such as `{ cpu: '32' }`. */
   readonly nodeCapacity?: Readonly<Record<string, string>> | undefined
-  /** The zones of a simulated cloud, over which the nodes are spread in order. If the list is empty, there is no cloud. */
+  /**
+   * The zones of a simulated cloud, over which the nodes are spread in order. If the list is empty, there is no cloud.
+   */
   readonly zones: readonly string[]
   readonly stores: number
   /** A real etcd that replaces the built-in store. */
@@ -34,8 +36,9 @@ export interface ClusterConfig {
   readonly runtime: 'stand-in' | 'simulated' | 'runc'
   readonly unknownImages: 'fail' | 'simulate'
   /**
-   * With the simulated runtime, gives pods addresses in 127.0.0.0/8, so that a program that dials a pod stays on this machine.
-   * Otherwise, and from the 255th node on, pods get addresses in 10.0.0.0/8, which has room for thousands of nodes.
+   * With the simulated runtime, gives pods addresses in 127.0.0.0/8, so that a program that dials a pod stays on this
+   * machine. Otherwise, and from the 255th node on, pods get addresses in 10.0.0.0/8, which has room for thousands of
+   * nodes.
    */
   readonly loopbackPods: boolean
   /** Extra cluster time that a pod takes to start and a container takes to stop. */
@@ -44,7 +47,10 @@ export interface ClusterConfig {
   readonly images: readonly ModuleImage[]
   /** Directories of the host that every node has, as `HOST:NODE` or `HOST:NODE:ro`. They need the runtime `runc`. */
   readonly mounts: readonly string[]
-  /** The class of claims that name none. `faulty` needs the runtime `runc`. If undefined, an existing cluster keeps its default. */
+  /**
+   * The class of claims that name none. `faulty` needs the runtime `runc`. If undefined, an existing cluster keeps its
+   * default.
+   */
   readonly defaultStorageClass?: 'standard' | 'faulty' | undefined
   /** A directory of static pod manifests. The pods run on every node. */
   readonly podManifests: string | undefined
@@ -88,8 +94,8 @@ export interface ClusterConfig {
   /** Allows every request that is not explicitly denied, even from users without a role. */
   readonly allowsAll: boolean
   /**
-   * The address range for Services: `10.96.0.0/16`, `fd00:10:96::/112`, or both separated by a comma. '' selects loopback addresses
-   * that only this cluster uses. The ranges set the cluster's IP families and their order.
+   * The address range for Services: `10.96.0.0/16`, `fd00:10:96::/112`, or both separated by a comma. '' selects
+   * loopback addresses that only this cluster uses. The ranges set the cluster's IP families and their order.
    */
   readonly serviceCidr: string
   /** The local address at which other machines reach the API. If undefined, the cluster listens only on loopback. */
@@ -101,9 +107,15 @@ export interface ClusterConfig {
    * do less in parallel.
    */
   readonly threads: 'each' | 'one'
-  /** With `one`, the first eight nodes' kubelets and kube-proxies share a thread. This saves memory, but a hang stops them all. */
+  /**
+   * With `one`, the first eight nodes' kubelets and kube-proxies share a thread. This saves memory, but a hang stops
+   * them all.
+   */
   readonly nodeThreads: 'each' | 'one'
-  /** With `each`, every controller has its own thread instead of its manager's. Controllers then run in parallel, and use more memory. */
+  /**
+   * With `each`, every controller has its own thread instead of its manager's. Controllers then run in parallel, and
+   * use more memory.
+   */
   readonly controllerThreads: 'each' | 'one'
 }
 

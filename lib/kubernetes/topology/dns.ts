@@ -6,7 +6,10 @@ import type { ClusterConfig } from './cluster-config.js'
 import { hasNodes, hasPodNetwork } from './nodes.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 
-/** A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join later. */
+/**
+ * A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join
+ * later.
+ */
 export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): boolean =>
   environment.isAdvertised === true || (hasPodNetwork(config, environment) && hasNodes(config, environment))
 
@@ -14,8 +17,13 @@ export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): 
  * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not
  * trigger its start. In the simulator, an early start costs no thread.
  */
-export const dnsStartMode = ({ runtime }: ClusterConfig, environment: ClusterEnvironment): { readonly onDemand?: true } =>
-  runtime === 'runc' || environment.isAdvertised === true || environment.hasSimulatedSockets === true ? {} : { onDemand: true }
+export const dnsStartMode = (
+  { runtime }: ClusterConfig,
+  environment: ClusterEnvironment
+): { readonly onDemand?: true } =>
+  runtime === 'runc' || environment.isAdvertised === true || environment.hasSimulatedSockets === true
+    ? {}
+    : { onDemand: true }
 
 export const dnsArgs = (
   { serviceCidr, allowHostPorts }: ClusterConfig,

@@ -1,8 +1,15 @@
-// Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no side effects.
+// Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no
+// side effects.
 
 export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'
-export { isMonitoredActor, type MetricsArgs, type MonitoredActor, metricsPortOf, metricsPortsOf } from './metrics-ports.js'
+export {
+  isMonitoredActor,
+  type MetricsArgs,
+  type MonitoredActor,
+  metricsPortOf,
+  metricsPortsOf
+} from './metrics-ports.js'
 export {
   type AddedNode,
   controlMachineName,
@@ -21,6 +28,13 @@ export { proberArgsOf } from './prober.js'
 export { networkedEnvironment, simulatedEnvironment } from './settings-provided-by-host.js'
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
-export { buildTopology, clusterSupervisor, dashboard, isSharedCluster, rootSupervisor, supervisorSpec } from './topology.js'
+export {
+  buildTopology,
+  clusterSupervisor,
+  dashboard,
+  isSharedCluster,
+  rootSupervisor,
+  supervisorSpec
+} from './topology.js'
 export { type AddedController, controllerMachine } from './user-controllers.js'
 export type { ModuleImage, ProgramImage } from './user-images.js'

@@ -13,7 +13,10 @@ const leaseDurationDefaultMs = 15_000
 const renewDeadlineDefaultMs = 10_000
 
 /** Returns undefined if neither option is set. */
-export function leaderElectionTimingOf({ leaderElectLeaseDurationMs, leaderElectRenewDeadlineMs }: LeaderElectionConfig) {
+export function leaderElectionTimingOf({
+  leaderElectLeaseDurationMs,
+  leaderElectRenewDeadlineMs
+}: LeaderElectionConfig) {
   if (leaderElectLeaseDurationMs === undefined && leaderElectRenewDeadlineMs === undefined) return undefined
   return {
     leaseDurationMs: leaderElectLeaseDurationMs ?? leaseDurationDefaultMs,
@@ -28,7 +31,12 @@ export function leaderElectionError(config: LeaderElectionConfig): string | unde
   const deadline = `--leader-elect-renew-deadline (${timing.renewDeadlineMs / 1000}s)`
   if (timing.leaseDurationMs % 1000 !== 0) return `${lease} must be a whole number of seconds`
   if (timing.leaseDurationMs <= timing.renewDeadlineMs) return `${lease} must be greater than ${deadline}`
-  const { leaderElection } = (config.schedulerConfiguration ?? {}) as { readonly leaderElection?: Record<string, unknown> | null }
+  const { leaderElection } = (config.schedulerConfiguration ?? {}) as {
+    readonly leaderElection?: Record<string, unknown> | null
+  }
   const field = ['leaseDuration', 'renewDeadline', 'retryPeriod'].find(name => leaderElection?.[name])
-  return field && `the --leader-elect flags also apply to the scheduler, whose configuration sets leaderElection.${field}: remove one`
+  return (
+    field &&
+    `the --leader-elect flags also apply to the scheduler, whose configuration sets leaderElection.${field}: remove one`
+  )
 }

@@ -15,7 +15,8 @@ export interface MetricsArgs {
   readonly metrics: { readonly firstPort: number; readonly tls: ClusterEnvironment['tls'] }
 }
 
-export const isMonitoredActor = (actor: string): actor is MonitoredActor => (monitoredActors as readonly string[]).includes(actor)
+export const isMonitoredActor = (actor: string): actor is MonitoredActor =>
+  (monitoredActors as readonly string[]).includes(actor)
 
 /** `address` is that of a component, such as `control-1/scheduler`. */
 export function metricsPortOf(firstPort: number, address: string): number {
@@ -24,7 +25,14 @@ export function metricsPortOf(firstPort: number, address: string): number {
 }
 
 /** Returns the ports of the components with which a cluster starts, in ascending order. */
-export function metricsPortsOf({ metricsPort, etcd, stores, apiservers, controllerManagers, schedulers }: ClusterConfig): number[] {
+export function metricsPortsOf({
+  metricsPort,
+  etcd,
+  stores,
+  apiservers,
+  controllerManagers,
+  schedulers
+}: ClusterConfig): number[] {
   if (metricsPort === 0) return []
   const counts = {
     store: etcd === undefined ? stores : 0,
@@ -32,11 +40,17 @@ export function metricsPortsOf({ metricsPort, etcd, stores, apiservers, controll
     'controller-manager': controllerManagers,
     scheduler: schedulers
   }
-  const addresses = monitoredActors.flatMap(actor => Array.from({ length: counts[actor] }, (_, index) => `control-${index}/${actor}`))
+  const addresses = monitoredActors.flatMap(actor =>
+    Array.from({ length: counts[actor] }, (_, index) => `control-${index}/${actor}`)
+  )
   return addresses.map(address => metricsPortOf(metricsPort, address)).sort((a, b) => a - b)
 }
 
-export function withMetrics({ metricsPort }: ClusterConfig, { tls, kubelets }: ClusterEnvironment, child: ChildSpec): ChildSpec {
+export function withMetrics(
+  { metricsPort }: ClusterConfig,
+  { tls, kubelets }: ClusterEnvironment,
+  child: ChildSpec
+): ChildSpec {
   if (metricsPort === 0 || !isMonitoredActor(child.actor)) return child
   // The kubelets' certificate covers 127.0.0.1. Unlike the API's, it is never the user's, and its key signs no tokens.
   const added: MetricsArgs = { metrics: { firstPort: metricsPort, tls: { ...tls, ...kubelets?.server } } }

@@ -28,22 +28,34 @@ export const zoneLabel = 'topology.kubernetes.io/zone'
  * The node limit for each runtime. With stand-ins, node N has the address 127.P.N.1, and the ranges below and above the
  * nodes belong to API servers and load balancers.
  */
-export const nodesMax: Readonly<Record<ClusterConfig['runtime'], number>> = { 'stand-in': 254, runc: 254, simulated: 5_000 }
+export const nodesMax: Readonly<Record<ClusterConfig['runtime'], number>> = {
+  'stand-in': 254,
+  runc: 254,
+  simulated: 5_000
+}
 
 export const controlMachineName = (index: number, member?: number): string => memberName(`control-${index}`, member)
 export const workerMachineName = (index: number, member?: number): string => memberName(`worker-${index + 1}`, member)
 /** Returns the zero-based index of a node among those of its kabuki process, or NaN for an invalid node name. */
 export const workerIndex = (name: string): number => Number(/^(?:m[1-9]-)?worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
 
-/** Returns the indexes of all nodes in ascending order. Added nodes beyond the runtime's limit have no addresses and are omitted. */
-export function nodeIndexes({ nodes, runtime }: NodeCountConfig, { added, removed }: NodeChanges = noNodeChanges): number[] {
+/**
+ * Returns the indexes of all nodes in ascending order. Added nodes beyond the runtime's limit have no addresses and are
+ * omitted.
+ */
+export function nodeIndexes(
+  { nodes, runtime }: NodeCountConfig,
+  { added, removed }: NodeChanges = noNodeChanges
+): number[] {
   const indexes = new Set(Array.from({ length: nodes }, (_, index) => index))
   for (const name of removed) indexes.delete(workerIndex(name))
   for (const { name } of added) if (workerIndex(name) < nodesMax[runtime]) indexes.add(workerIndex(name))
   return [...indexes].sort((a, b) => a - b)
 }
 
-/** Removed nodes still count here, so that a cluster keeps its network even if all its configured nodes were removed. */
+/**
+ * Removed nodes still count here, so that a cluster keeps its network even if all its configured nodes were removed.
+ */
 export const hasNodes = (config: NodeCountConfig, { nodeChanges }: WithNodeChanges): boolean =>
   config.nodes + (nodeChanges?.added.length ?? 0) > 0
 /** Whether pods can be called. On real sockets, simulated containers cannot, because they have no real addresses. */
@@ -74,7 +86,11 @@ export const withNode = ({ added, removed }: NodeChanges, node: AddedNode): Node
 })
 
 /** Removes a node. Only nodes within the configured count need an entry in `removed`. */
-export const withoutNode = ({ nodes }: NodeCountConfig, { added, removed }: NodeChanges, name: string): NodeChanges => ({
+export const withoutNode = (
+  { nodes }: NodeCountConfig,
+  { added, removed }: NodeChanges,
+  name: string
+): NodeChanges => ({
   added: added.filter(node => node.name !== name),
   removed: workerIndex(name) < nodes ? [...removed, name] : removed
 })

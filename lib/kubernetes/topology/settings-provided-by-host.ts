@@ -1,4 +1,5 @@
-// Describes the environment that the host process provides to a cluster, such as addresses, certificates and saved state.
+// Describes the environment that the host process provides to a cluster, such as addresses, certificates and saved
+// state.
 
 import type { HostMount } from '../kubelet/index.js'
 import type { AddressConfig } from '../network/index.js'
@@ -17,7 +18,10 @@ export interface ClusterEnvironment extends AddressConfig {
    * the `runc` runtime.
    */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
-  /** Whether all machines share one clock, as they do in one process. The store's leader can then serve reads from its lease. */
+  /**
+   * Whether all machines share one clock, as they do in one process. The store's leader can then serve reads from its
+   * lease.
+   */
   readonly hasOneClock?: boolean
   /** Distinguishes this process from any other that could run at the same time, even from a copy of its data. */
   readonly startId?: string | undefined
@@ -31,17 +35,24 @@ export interface ClusterEnvironment extends AddressConfig {
   readonly issuers?: readonly string[] | undefined
   /** Signs the certificates that clients request. If absent, none are signed. */
   readonly authority?: KeyPair
-  /** The kubelets' serving certificate, and the API servers' client certificate for them. If absent, kubelets have no servers. */
+  /**
+   * The kubelets' serving certificate, and the API servers' client certificate for them. If absent, kubelets have no
+   * servers.
+   */
   readonly kubelets?: { readonly server: KeyPair; readonly client: KeyPair }
   /** The API servers' client certificate for aggregated API servers, and its CA. */
   readonly frontProxy?: KeyPair & { readonly caPem: string }
   /** If this is set, simulated containers model a server that listens this long after its start. */
   readonly listenAfterMs?: number
-  /** Whether sockets are simulated. Simulated containers can then be called, so their cluster has kube-proxies and DNS. */
+  /**
+   * Whether sockets are simulated. Simulated containers can then be called, so their cluster has kube-proxies and DNS.
+   */
   readonly hasSimulatedSockets?: true
   /** If true, leaders without a standby renew their Leases rarely. That is most of the work of an idle simulation. */
   readonly hasLongLeases?: boolean
-  /** Whether actors run on real threads. These cost memory and startup time, so all but the first few nodes share them. */
+  /**
+   * Whether actors run on real threads. These cost memory and startup time, so all but the first few nodes share them.
+   */
   readonly hasThreads?: true
   /** Whether the control plane and the kubelets run in the main thread. */
   readonly usesMainThread?: true
@@ -53,7 +64,12 @@ export interface ClusterEnvironment extends AddressConfig {
   readonly history?: string
   /** The dashboard, if there is one. `client` is its API client certificate for logs and terminals. */
   readonly page?:
-    | { readonly port: number; readonly token: string; readonly controlSocket: string; readonly client?: KeyPair | undefined }
+    | {
+        readonly port: number
+        readonly token: string
+        readonly controlSocket: string
+        readonly client?: KeyPair | undefined
+      }
     | undefined
 }
 
@@ -67,7 +83,10 @@ export const simulatedEnvironment: ClusterEnvironment = {
   authority: { certPem: '', keyPem: '' }
 }
 
-/** The playground and experiments run the cluster's network too. The seeds of `kabuki sim` call no Service, so they do not. */
+/**
+ * The playground and experiments run the cluster's network too. The seeds of `kabuki sim` call no Service, so they do
+ * not.
+ */
 export const networkedEnvironment: ClusterEnvironment = { ...simulatedEnvironment, hasSimulatedSockets: true }
 
 export interface KeyPair {

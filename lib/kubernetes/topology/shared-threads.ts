@@ -1,12 +1,14 @@
 // Decides which components share a thread.
 //
-// By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does not affect another.
-// Further nodes share threads, because each thread takes about 13 MB and 60 ms to start. The actors that run containers never share a
-// thread: a paused machine must stop its containers' programs, which are not actors.
+// By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does
+// not affect another. Further nodes share threads, because each thread takes about 13 MB and 60 ms to start. The actors
+// that run containers never share a thread: a paused machine must stop its containers' programs, which are not actors.
 
 import type { ClusterConfig } from './cluster-config.js'
 
-/** Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these. */
+/**
+ * Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these.
+ */
 const firstNodes = 8
 /**
  * The number of later nodes whose kubelets share a thread, and likewise their kube-proxies. Even a thousand simulated
@@ -36,7 +38,10 @@ export function threadGroupOf(
   return { first, last: Math.min(first + count, nodes) - 1 }
 }
 
-export function withSharedThread<Child extends { readonly actor: string }>(child: Child, group: ThreadGroup | undefined): Child {
+export function withSharedThread<Child extends { readonly actor: string }>(
+  child: Child,
+  group: ThreadGroup | undefined
+): Child {
   if (group === undefined) return child
   return { ...child, thread: `root/${group.first === 0 ? 'nodes' : child.actor}-${group.first + 1}-${group.last + 1}` }
 }

@@ -1,4 +1,5 @@
-// Resolves etcd's --heartbeat-interval and --election-timeout. A cluster that sets neither keeps the store's own, faster timing.
+// Resolves etcd's --heartbeat-interval and --election-timeout. A cluster that sets neither keeps the store's own,
+// faster timing.
 
 import type { ClusterConfig } from './cluster-config.js'
 

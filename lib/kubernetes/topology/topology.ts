@@ -83,10 +83,16 @@ const leaseRenewMsMax = 10_000
 const leaseRenewalGroupMax = 100
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
-const etcdStorage = (index: number, { member }: ClusterEnvironment): string => `${controlMachineName(index, member)}/etcd-storage`
+const etcdStorage = (index: number, { member }: ClusterEnvironment): string =>
+  `${controlMachineName(index, member)}/etcd-storage`
 /** The topology knows an actor's address but not its protocol, so this reference fits any protocol. */
 const refTo = (address: string) => address as Ref<never>
-const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
+const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec => ({
+  address,
+  actor,
+  args,
+  thread: address
+})
 /** A component that stands for election needs a new identity at each restart. */
 const candidate = (address: string, actor: string, args: unknown): ChildSpec => ({
   ...inOwnThread(address, actor, args),
@@ -94,7 +100,12 @@ const candidate = (address: string, actor: string, args: unknown): ChildSpec => 
 })
 
 export function buildTopology(config: ClusterConfig, environment: ClusterEnvironment): ClusterTopology {
-  const controlMachineCount = Math.max(storesOf(config).length, config.apiservers, config.controllerManagers, config.schedulers)
+  const controlMachineCount = Math.max(
+    storesOf(config).length,
+    config.apiservers,
+    config.controllerManagers,
+    config.schedulers
+  )
   const machines: MachineSpec[] = [
     ...upTo(controlMachineCount).map(index => ({
       name: controlMachineName(index, environment.member),
@@ -107,9 +118,13 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
       }),
       children: workerActors(config, environment, index)
     })),
-    ...(environment.controllers ?? []).map(controller => controllerMachineSpec(controller, apiserversOf(config, environment)))
+    ...(environment.controllers ?? []).map(controller =>
+      controllerMachineSpec(controller, apiserversOf(config, environment))
+    )
   ]
-  const placed = environment.usesMainThread ? machines.map(each => ({ ...each, children: each.children.map(inMainThread) })) : machines
+  const placed = environment.usesMainThread
+    ? machines.map(each => ({ ...each, children: each.children.map(inMainThread) }))
+    : machines
   return {
     machines: [...placed, { name: 'root', children: rootActors(config, environment) }],
     addressRanges: addressRangesOf(config, environment)
@@ -120,7 +135,9 @@ const addressRangesOf = (config: ClusterConfig, environment: ClusterEnvironment)
   clusterRanges(
     environment,
     config.serviceCidr,
-    upTo((networkedNodeIndexes(config, environment).at(-1) ?? -1) + 1).map(index => workerMachineName(index, environment.member)),
+    upTo((networkedNodeIndexes(config, environment).at(-1) ?? -1) + 1).map(index =>
+      workerMachineName(index, environment.member)
+    ),
     config.apiservers === 1 ? apiHost(environment) : undefined
   )
 
@@ -166,15 +183,26 @@ function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironme
   // Each API server has its own connection to a real etcd, so a fault in one does not affect the others.
   if (config.etcd !== undefined && index < config.apiservers)
     children.push(inOwnThread(etcdStorage(index, environment), 'etcd-storage', config.etcd))
-  if (index < config.apiservers) children.push(inOwnThread(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
+  if (index < config.apiservers)
+    children.push(inOwnThread(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
   if (index < config.controllerManagers)
-    children.push(candidate(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(config, environment, index)))
-  if (index < config.schedulers) children.push(candidate(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment, index)))
+    children.push(
+      candidate(
+        `${machine}/controller-manager`,
+        'controller-manager',
+        controllerManagerArgs(config, environment, index)
+      )
+    )
+  if (index < config.schedulers)
+    children.push(candidate(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment, index)))
   const placed = config.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < config.schedulers ? config.schedulerPlugins : []
   const apiservers = apiserversOf(config, environment)
   // A scheduler plugin is user code that may hang, so it always gets its own thread.
-  return [...placed, ...plugins.map(({ url }, at) => inOwnThread(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
+  return [
+    ...placed,
+    ...plugins.map(({ url }, at) => inOwnThread(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))
+  ]
 }
 
 const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
@@ -206,8 +234,16 @@ export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: Cluster
 const startIdOf = ({ etcd }: ClusterConfig, { isAdvertised, startId }: ClusterEnvironment) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
-/** Only a component's own restart waits for a Lease without a standby. It waits the usual 15 s, so the long Lease changes no recovery. */
-const longElection = { leaseDurationMs: 450_000, renewDeadlineMs: 300_000, retryPeriodMs: 60_000, restartWaitMs: 15_000 }
+/**
+ * Only a component's own restart waits for a Lease without a standby. It waits the usual 15 s, so the long Lease
+ * changes no recovery.
+ */
+const longElection = {
+  leaseDurationMs: 450_000,
+  renewDeadlineMs: 300_000,
+  retryPeriodMs: 60_000,
+  restartWaitMs: 15_000
+}
 function electionOf(config: ClusterConfig, candidates: number, { hasLongLeases }: ClusterEnvironment) {
   const election = leaderElectionTimingOf(config)
   if (election !== undefined) return { election }
@@ -216,14 +252,18 @@ function electionOf(config: ClusterConfig, candidates: number, { hasLongLeases }
 
 function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
   const hasFabric = hasPodNetwork(config, environment) && hasNodes(config, environment)
-  // The cluster can have pods without local nodes, because the leading controller manager also manages the nodes on other machines.
+  // The cluster can have pods without local nodes, because the leading controller manager also manages the nodes on
+  // other machines.
   const hasPods = hasNodes(config, environment) || environment.isAdvertised === true || isSharedCluster(config)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(config),
     gates: withGateDefaults(config),
-    nodeRangeFamilies: hasPods ? config.serviceCidr.split(',').map(familyOf) : [], // A cluster without nodes has no pod network.
+    // A cluster without nodes has no pod network.
+    nodeRangeFamilies: hasPods ? config.serviceCidr.split(',').map(familyOf) : [],
     ...(hasFabric && { fabric: refTo('root/fabric') }),
-    ...((hasFabric || isSharedCluster(config)) && { balancerPrefixes: balancerPrefixes(environment, config.serviceCidr) }),
+    ...((hasFabric || isSharedCluster(config)) && {
+      balancerPrefixes: balancerPrefixes(environment, config.serviceCidr)
+    }),
     ...(isSharedCluster(config) && { isShared: true }),
     ...(environment.isAdvertised === true && { nodeRangesMax: realNodesMax }),
     rootCaPem: environment.rootCaPem ?? environment.tls.clientCaPem,
@@ -231,7 +271,8 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
     ...(environment.isAdvertised && { isAdvertised: true }),
     ...(environment.authority && { authority: environment.authority })
   }
-  const threads = environment.hasThreads === true && config.controllerThreads === 'each' && { controllerThreads: config.controllerThreads }
+  const threads = environment.hasThreads === true &&
+    config.controllerThreads === 'each' && { controllerThreads: config.controllerThreads }
   return {
     apiservers: localApiserverFirst(config, environment, index),
     controllers: config.controllers,
@@ -258,7 +299,8 @@ const apiHost = ({ apiHost = '127.0.0.1' }: ClusterEnvironment): string => apiHo
  * and the fabric forwards connections to them.
  */
 function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
-  const addressOf = (at: number): string => (config.apiservers === 1 ? apiHost(environment) : apiserverAddress(environment, at))
+  const addressOf = (at: number): string =>
+    config.apiservers === 1 ? apiHost(environment) : apiserverAddress(environment, at)
   const isRouted = environment.routed?.pods !== undefined
   const advertisedOf = (at: number): string =>
     config.advertiseAddress ??
@@ -271,7 +313,9 @@ function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, i
     ...(config.apiservers > 1 && { replicas: upTo(config.apiservers).map(advertisedOf) }),
     isRouted,
     ...(isSharedCluster(config) && { isShared: true }),
-    ...(config.advertiseAddress !== undefined && { network: { isListening: config.apiservers === 1, member: environment.member ?? 0 } }),
+    ...(config.advertiseAddress !== undefined && {
+      network: { isListening: config.apiservers === 1, member: environment.member ?? 0 }
+    }),
     ranges: { serviceCidrs: serviceRanges(environment, config.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(config, environment),
     storageClasses: { hasFaulty: config.runtime === 'runc', defaultName: config.defaultStorageClass },
@@ -300,7 +344,9 @@ function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, i
 }
 
 function settingsOf({ settings, schedulerConfiguration }: ClusterConfig): ClusterConfig['settings'] {
-  const { leaderElection } = (schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
+  const { leaderElection } = (schedulerConfiguration ?? {}) as {
+    readonly leaderElection?: { readonly resourceName?: string } | null
+  }
   return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
 }
 
@@ -310,7 +356,8 @@ function prefixesOf(
   environment: ClusterEnvironment,
   index: number
 ): readonly string[] {
-  const isLoopback = runtime !== 'simulated' || (loopbackPods && environment.isAdvertised !== true && index < nodesMax['stand-in'])
+  const isLoopback =
+    runtime !== 'simulated' || (loopbackPods && environment.isAdvertised !== true && index < nodesMax['stand-in'])
   const ipv4Prefix = isLoopback ? nodePrefix(environment, index) : simulatedPrefix(environment.member ?? 0, index)
   return nodePrefixes(serviceCidr, ipv4Prefix, index)
 }
@@ -321,7 +368,10 @@ const nodeIp = (config: ClusterConfig, environment: ClusterEnvironment, index: n
 function workerActors(config: ClusterConfig, environment: ClusterEnvironment, index: number): ChildSpec[] {
   const machine = workerMachineName(index, environment.member)
   const threadGroup = threadGroupOf(config, environment, index)
-  const kubelet = withSharedThread(inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)), threadGroup)
+  const kubelet = withSharedThread(
+    inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)),
+    threadGroup
+  )
   if (!hasPodNetwork(config, environment)) return [kubelet]
   const kubeProxy = withSharedThread(
     inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, index)),
@@ -368,14 +418,20 @@ function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, ind
     ...(config.zones.length > 0 && { isOfCloud: true }),
     gates: withGateDefaults(config),
     ...(config.podManifests !== undefined && { manifests: config.podManifests }),
-    ...(config.manifestUrl !== undefined && { manifestUrl: { url: config.manifestUrl, headers: config.manifestUrlHeaders } }),
+    ...(config.manifestUrl !== undefined && {
+      manifestUrl: { url: config.manifestUrl, headers: config.manifestUrlHeaders }
+    }),
     ...(config.kubeletRoot !== undefined && { root: `${config.kubeletRoot}/${machine}` }),
     ...(environment.kubelets !== undefined &&
-      config.runtime !== 'simulated' && { tls: { ...environment.kubelets.server, clientCaPem: environment.tls.clientCaPem } }),
+      config.runtime !== 'simulated' && {
+        tls: { ...environment.kubelets.server, clientCaPem: environment.tls.clientCaPem }
+      }),
     leaseRenewMs,
     // Groups of nodes renew their leases in turn.
     ...(threadGroup !== undefined && {
-      togetherAtMs: Math.round((leaseRenewMs * (index - ((index - threadGroup.first) % leaseRenewalGroupMax))) / config.nodes)
+      togetherAtMs: Math.round(
+        (leaseRenewMs * (index - ((index - threadGroup.first) % leaseRenewalGroupMax))) / config.nodes
+      )
     })
   }
 }
@@ -395,9 +451,15 @@ function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, i
 }
 
 /** A controller gets its own machine, so that it can be cut off alone. */
-function controllerMachineSpec({ name, url, watched }: AddedController, apiservers: readonly Ref<never>[]): MachineSpec {
+function controllerMachineSpec(
+  { name, url, watched }: AddedController,
+  apiservers: readonly Ref<never>[]
+): MachineSpec {
   const machine = controllerMachine(name)
-  return { name: machine, children: [inOwnThread(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
+  return {
+    name: machine,
+    children: [inOwnThread(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })]
+  }
 }
 
 /** Returns the actors of the root machine, which cannot fail: the network fabric, the DNS server and the dashboard. */
@@ -409,7 +471,9 @@ function rootActors(config: ClusterConfig, environment: ClusterEnvironment): Chi
     ...dnsStartMode(config, environment)
   }
   return [
-    ...(needsFabric || page !== undefined ? [inOwnThread('root/fabric', 'fabric', fabricArgs(config, environment))] : []),
+    ...(needsFabric || page !== undefined
+      ? [inOwnThread('root/fabric', 'fabric', fabricArgs(config, environment))]
+      : []),
     ...(hasDns(config, environment) ? [dns] : []),
     ...(page === undefined
       ? []
@@ -432,7 +496,10 @@ function dashboardArgs(
     token,
     title: `kabuki up: ${count(config.nodes, 'node')}, ${config.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
     controlSocket,
-    stores: (config.etcd === undefined ? stores : upTo(config.apiservers).map(index => etcdStorage(index, environment))).map(refTo),
+    stores: (config.etcd === undefined
+      ? stores
+      : upTo(config.apiservers).map(index => etcdStorage(index, environment))
+    ).map(refTo),
     ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     apiservers: apiserversOf(config, environment),
     ...(client && {
@@ -453,7 +520,8 @@ function fabricArgs(config: ClusterConfig, environment: ClusterEnvironment) {
       prefix: prefixesOf(config, environment, index)[0] as string
     })),
     ...(config.apiservers === 1 ? {} : { api: apiListeners(config, environment) }),
-    ...(environment.isAdvertised === true && config.runtime !== 'runc' && { exposed: standInRange(environment.member ?? 0) }),
+    ...(environment.isAdvertised === true &&
+      config.runtime !== 'runc' && { exposed: standInRange(environment.member ?? 0) }),
     ...(hasDns(config, environment) && { dns: { ...dnsStart, address: dnsAddress(environment, config.serviceCidr) } }),
     ...(environment.page && {
       page: { listen: { address: '127.0.0.1', port: environment.page.port }, dashboard, supervisor: rootSupervisor }

@@ -1,7 +1,14 @@
 // Supports extended resources that are backed by DRA. It maps a resource name to its DeviceClass, and computes how much
 // ResourceClaims use of a quota on that name.
 
-import { type ApiObject, addQuantities, controllerOf, fromUnits, type Quantity, subtractQuantities } from '../object/index.js'
+import {
+  type ApiObject,
+  addQuantities,
+  controllerOf,
+  fromUnits,
+  type Quantity,
+  subtractQuantities
+} from '../object/index.js'
 import { deviceClassQuotaSuffix, deviceClassResourcePrefix, type Usage, usageOf } from './quota-usage.js'
 
 export const extendedClaimAnnotation = 'resource.kubernetes.io/extended-resource-claim'
@@ -25,13 +32,18 @@ export function classOfResource<T extends ClassLike>(classes: Iterable<T>, resou
     const { name = '', creationTimestamp = '' } = deviceClass.metadata
     if (resource !== deviceClass.spec?.extendedResourceName && resource !== deviceClassResourcePrefix + name) continue
     const { name: other = '', creationTimestamp: otherTimestamp = '' } = found?.metadata ?? {}
-    if (found === undefined || creationTimestamp > otherTimestamp || (creationTimestamp === otherTimestamp && name < other))
+    if (
+      found === undefined ||
+      creationTimestamp > otherTimestamp ||
+      (creationTimestamp === otherTimestamp && name < other)
+    )
       found = deviceClass
   }
   return found
 }
 
-export const isExtendedLimit = (resourceName: string): boolean => resourceName.startsWith('requests.') && resourceName.includes('/')
+export const isExtendedLimit = (resourceName: string): boolean =>
+  resourceName.startsWith('requests.') && resourceName.includes('/')
 
 /** All classes, and the pods and claims of the claim's namespace. */
 interface ClaimContext {
@@ -51,7 +63,8 @@ export function extendedUsageOf(claim: ApiObject, context: ClaimContext): Usage 
     const count = devices.get(`${metadata.name}${deviceClassQuotaSuffix}`)
     if (count === undefined) continue
     for (const name of [deviceClassResourcePrefix + metadata.name, spec?.extendedResourceName])
-      if (name !== undefined) usage.set(`requests.${name}`, addQuantities(usage.get(`requests.${name}`) ?? fromUnits(0), count))
+      if (name !== undefined)
+        usage.set(`requests.${name}`, addQuantities(usage.get(`requests.${name}`) ?? fromUnits(0), count))
   }
   const pod = countedOwnerOf(claim, context)
   for (const [name, amount] of pod === undefined ? [] : usageOf({ group: '', plural: 'pods' }, pod, true)) {
@@ -73,6 +86,7 @@ function countedOwnerOf(claim: ApiObject, context: ClaimContext): ApiObject | un
   const statusClaimName = pod.status?.extendedResourceClaimStatus?.resourceClaimName
   if (statusClaimName !== undefined) return statusClaimName === claim.metadata.name ? pod : undefined
   // A claim that is not stored yet sorts as the newest.
-  const rank = ({ metadata }: ApiObject): string => (metadata.resourceVersion ? `${metadata.creationTimestamp} ${metadata.name}` : '~')
+  const rank = ({ metadata }: ApiObject): string =>
+    metadata.resourceVersion ? `${metadata.creationTimestamp} ${metadata.name}` : '~'
   return context.claims().some(other => extendedOwnerOf(other) === uid && rank(other) < rank(claim)) ? undefined : pod
 }

@@ -1,4 +1,5 @@
-// Partial types of API objects, with only the fields that determine resource usage. The kind definitions have the complete types.
+// Partial types of API objects, with only the fields that determine resource usage. The kind definitions have the
+// complete types.
 
 import type { ApiObject } from '../object/index.js'
 
@@ -65,7 +66,11 @@ interface DevicesLike {
 }
 
 export interface ClaimLike extends ApiObject {
-  readonly spec: { readonly resources?: Resources; readonly storageClassName?: string; readonly volumeAttributesClassName?: string }
+  readonly spec: {
+    readonly resources?: Resources
+    readonly storageClassName?: string
+    readonly volumeAttributesClassName?: string
+  }
   readonly status?: {
     readonly allocatedResources?: ResourceAmounts
     readonly currentVolumeAttributesClassName?: string

@@ -30,7 +30,10 @@ export function computeQosClass(spec: PodSpecLike): QosClass {
   return guaranteed ? 'Guaranteed' : 'Burstable'
 }
 
-/** The effect of pod-level resources depends on the gates at the pod's creation, so a stored pod that has them is classed by its status. */
+/**
+ * The effect of pod-level resources depends on the gates at the pod's creation, so a stored pod that has them is
+ * classed by its status.
+ */
 export const storedQosClass = ({ spec, status }: Pick<PodLike, 'spec' | 'status'>): string =>
   (spec.resources && status?.qosClass) || computeQosClass(spec)
 

@@ -6,18 +6,24 @@ import type { PodSpecLike, ResourceAmounts } from './object-fields-affecting-usa
 type Sums = Map<string, Quantity>
 type Container = PodSpecLike['containers'][number]
 
-/** Returns the sum of the requests of the containers that run concurrently, or the peak during initialization if that is higher. */
-export const podRequests = (spec: PodSpecLike): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.requests)
+/**
+ * Returns the sum of the requests of the containers that run concurrently, or the peak during initialization if that is
+ * higher.
+ */
+export const podRequests = (spec: PodSpecLike): ReadonlyMap<string, Quantity> =>
+  sumOf(spec, container => container.resources?.requests)
 
 /** Like `podRequests`, but for limits. */
-export const podLimits = (spec: PodSpecLike): ReadonlyMap<string, Quantity> => sumOf(spec, container => container.resources?.limits)
+export const podLimits = (spec: PodSpecLike): ReadonlyMap<string, Quantity> =>
+  sumOf(spec, container => container.resources?.limits)
 
 /** Pod-level amounts replace the sums over the containers, and the pod's overhead is added. */
 export function podTotals(spec: PodSpecLike, kind: 'requests' | 'limits'): ReadonlyMap<string, Quantity> {
   const sums = sumOf(spec, container => container.resources?.[kind])
   for (const name in spec.resources?.[kind]) sums.delete(name)
   add(sums, spec.resources?.[kind])
-  for (const name in spec.overhead) if (kind === 'requests' || sums.get(name)?.nano) add(sums, { [name]: spec.overhead[name] as string })
+  for (const name in spec.overhead)
+    if (kind === 'requests' || sums.get(name)?.nano) add(sums, { [name]: spec.overhead[name] as string })
   return sums
 }
 

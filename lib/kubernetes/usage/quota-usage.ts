@@ -1,6 +1,15 @@
-// Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object (pkg/quota/v1/evaluator/core).
+// Computes how much of a ResourceQuota an object uses, and whether the quota's scopes match the object
+// (pkg/quota/v1/evaluator/core).
 
-import { type ApiObject, addQuantities, compareQuantities, fromUnits, parseQuantity, parseTime, type Quantity } from '../object/index.js'
+import {
+  type ApiObject,
+  addQuantities,
+  compareQuantities,
+  fromUnits,
+  parseQuantity,
+  parseTime,
+  type Quantity
+} from '../object/index.js'
 import type {
   ClaimLike,
   DeviceClaimLike,
@@ -71,7 +80,9 @@ export function isStuckTerminating({ metadata }: ApiObject, nowMs: number): bool
 /** Like `usageOf`, but a pod that is stuck terminating counts only toward `count/pods`, so that it can be replaced. */
 export function usageAt(nowMs: number, kind: GroupResource, object: ApiObject, countsClasses: boolean): Usage {
   const isPod = kind.group === '' && kind.plural === 'pods'
-  return isPod && isStuckTerminating(object, nowMs) ? new Map([['count/pods', one]]) : usageOf(kind, object, countsClasses)
+  return isPod && isStuckTerminating(object, nowMs)
+    ? new Map([['count/pods', one]])
+    : usageOf(kind, object, countsClasses)
 }
 
 function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsClasses: boolean): void {
@@ -81,7 +92,8 @@ function addPod(usage: Map<string, Quantity>, { spec, status }: PodLike, countsC
   const requests = podTotalOf(spec, 'requests')
   addCompute(usage, requests, podTotalOf(spec, 'limits'))
   if (countsClasses)
-    for (const [name, amount] of requests) if (name.startsWith(deviceClassResourcePrefix)) usage.set(`requests.${name}`, amount)
+    for (const [name, amount] of requests)
+      if (name.startsWith(deviceClassResourcePrefix)) usage.set(`requests.${name}`, amount)
 }
 
 function addCompute(usage: Map<string, Quantity>, requests: Usage, limits: Usage): void {
@@ -102,7 +114,8 @@ function podTotalOf(spec: PodSpecLike, list: 'limits' | 'requests'): Usage {
   for (const [name, amount] of amountsOf(spec.overhead)) {
     const current = total.get(name)
     // Overhead is added to a limit only if that limit is set.
-    if (current !== undefined || list === 'requests') total.set(name, current === undefined ? amount : addQuantities(current, amount))
+    if (current !== undefined || list === 'requests')
+      total.set(name, current === undefined ? amount : addQuantities(current, amount))
   }
   return total
 }
@@ -120,7 +133,10 @@ function addService(usage: Map<string, Quantity>, { spec }: ServiceLike): void {
   const hasPorts = spec.type === 'NodePort' || spec.type === 'LoadBalancer'
   if (!hasPorts) return
   const countsExplicitPortsOnly = spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts === false
-  usage.set('services.nodeports', fromUnits(countsExplicitPortsOnly ? ports.filter(({ nodePort }) => nodePort).length : ports.length))
+  usage.set(
+    'services.nodeports',
+    fromUnits(countsExplicitPortsOnly ? ports.filter(({ nodePort }) => nodePort).length : ports.length)
+  )
 }
 
 function addClaim(usage: Map<string, Quantity>, { metadata, spec, status }: ClaimLike): void {
@@ -140,11 +156,14 @@ function addClaim(usage: Map<string, Quantity>, { metadata, spec, status }: Clai
 function addDevices(usage: Map<string, Quantity>, { spec }: DeviceClaimLike): void {
   for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {
     const counts = new Map<string, number>()
-    for (const { deviceClassName = '', allocationMode, count = 0 } of exactly === undefined ? firstAvailable : [exactly]) {
+    for (const { deviceClassName = '', allocationMode, count = 0 } of exactly === undefined
+      ? firstAvailable
+      : [exactly]) {
       const name = `${deviceClassName}${deviceClassQuotaSuffix}`
       counts.set(name, Math.max(counts.get(name) ?? 0, allocationMode === 'All' ? devicesMax : count))
     }
-    for (const [name, count] of counts) usage.set(name, addQuantities(usage.get(name) ?? fromUnits(0), fromUnits(count)))
+    for (const [name, count] of counts)
+      usage.set(name, addQuantities(usage.get(name) ?? fromUnits(0), fromUnits(count)))
   }
 }
 
@@ -162,14 +181,20 @@ export function matchesQuotaScopes({ spec }: QuotaLike, { group, plural }: Group
   if (plural !== 'persistentvolumeclaims') return false
   const names = attributesClassesOf(object as ClaimLike)
   return requirements.every(
-    requirement => requirement.scopeName === 'VolumeAttributesClass' && names.some(name => matchesRequirement(name, requirement))
+    requirement =>
+      requirement.scopeName === 'VolumeAttributesClass' && names.some(name => matchesRequirement(name, requirement))
   )
 }
 
-/** Returns the claim's current and requested VolumeAttributesClasses. All of them count while the volume is being modified. */
+/**
+ * Returns the claim's current and requested VolumeAttributesClasses. All of them count while the volume is being
+ * modified.
+ */
 function attributesClassesOf({ spec, status }: ClaimLike): readonly string[] {
   const { currentVolumeAttributesClassName: current, modifyVolumeStatus } = status ?? {}
-  const names = [spec.volumeAttributesClassName, current, modifyVolumeStatus?.targetVolumeAttributesClassName].filter(name => !!name)
+  const names = [spec.volumeAttributesClassName, current, modifyVolumeStatus?.targetVolumeAttributesClassName].filter(
+    name => !!name
+  )
   return names.length === 0 ? [''] : (names as string[])
 }
 
@@ -205,7 +230,9 @@ function hasCrossNamespaceAffinity({ affinity }: PodSpecLike): boolean {
     ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(rules?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm)
   ])
-  return terms.some(({ namespaces = [], namespaceSelector }) => namespaces.length > 0 || namespaceSelector !== undefined)
+  return terms.some(
+    ({ namespaces = [], namespaceSelector }) => namespaces.length > 0 || namespaceSelector !== undefined
+  )
 }
 
 // Mandatory requests and limits
@@ -221,7 +248,9 @@ export function describeMissingResources({ spec }: PodLike, limited: readonly st
   if (required.length === 0 || spec.resources !== undefined) return undefined
   const containers = [...spec.containers, ...(spec.initContainers ?? [])]
   const texts = required.flatMap(name => {
-    const missingIn = containers.filter(container => !computeUsageOf(container).has(name)).map(container => container.name)
+    const missingIn = containers
+      .filter(container => !computeUsageOf(container).has(name))
+      .map(container => container.name)
     return missingIn.length === 0 ? [] : [`${name} for: ${missingIn.sort().join(',')}`]
   })
   return texts.length === 0 ? undefined : texts.join('; ')

@@ -1,4 +1,5 @@
-// Computes the volume and attachment names that the attach/detach controller, kubelets and CSI drivers must agree on (pkg/volume/csi).
+// Computes the volume and attachment names that the attach/detach controller, kubelets and CSI drivers must agree on
+// (pkg/volume/csi).
 
 import { hexOf, sha256 } from '../../runtime/std/index.js'
 import type { CSIDriver, PersistentVolume } from '../kinds/index.js'

@@ -22,7 +22,10 @@ export const volumeAnnotations = {
 export const localVolumesPath = '/var/local-path-provisioner'
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
-const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
+const defaultAnnotations = [
+  'storageclass.kubernetes.io/is-default-class',
+  'storageclass.beta.kubernetes.io/is-default-class'
+]
 
 export const claimKeyOf = ({ metadata }: PersistentVolumeClaim): string => `${metadata.namespace}/${metadata.name}`
 
@@ -34,18 +37,33 @@ export const classNameOf = ({ metadata, spec }: PersistentVolumeClaim | Persiste
 export const isDelayedBinding = (storageClass: StorageClass | undefined): boolean =>
   storageClass?.volumeBindingMode === 'WaitForFirstConsumer'
 
-/** Returns the class for claims that specify none. If several are marked as default, the newest wins, and then the first by name. */
+/**
+ * Returns the class for claims that specify none. If several are marked as default, the newest wins, and then the first
+ * by name.
+ */
 export function findDefaultStorageClass(classes: Iterable<StorageClass>): StorageClass | undefined {
   const createdAt = ({ metadata }: StorageClass): string => metadata.creationTimestamp ?? ''
-  const defaults = [...classes].filter(({ metadata }) => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true'))
+  const defaults = [...classes].filter(({ metadata }) =>
+    defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true')
+  )
   return defaults.sort((a, b) =>
-    createdAt(a) === createdAt(b) ? ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1) : createdAt(a) < createdAt(b) ? 1 : -1
+    createdAt(a) === createdAt(b)
+      ? (a.metadata.name ?? '') < (b.metadata.name ?? '')
+        ? -1
+        : 1
+      : createdAt(a) < createdAt(b)
+        ? 1
+        : -1
   )[0]
 }
 
 /** Whether the volume is bound or pre-bound to the claim. */
-export function isVolumeBoundToClaim({ spec: { claimRef } }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
-  if (claimRef === undefined || claimRef.name !== metadata.name || claimRef.namespace !== metadata.namespace) return false
+export function isVolumeBoundToClaim(
+  { spec: { claimRef } }: PersistentVolume,
+  { metadata }: PersistentVolumeClaim
+): boolean {
+  if (claimRef === undefined || claimRef.name !== metadata.name || claimRef.namespace !== metadata.namespace)
+    return false
   return (claimRef.uid ?? '') === '' || claimRef.uid === metadata.uid
 }
 

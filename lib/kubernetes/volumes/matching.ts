@@ -18,7 +18,8 @@ export interface VolumeSearch {
 
 const sizeOf = (list: Readonly<Record<string, string>> | undefined): Quantity => quantity(list?.storage ?? '0')
 const modeOf = ({ spec }: PersistentVolume | PersistentVolumeClaim): string => spec.volumeMode ?? 'Filesystem'
-const attributesOf = ({ spec }: PersistentVolume | PersistentVolumeClaim): string => spec.volumeAttributesClassName ?? ''
+const attributesOf = ({ spec }: PersistentVolume | PersistentVolumeClaim): string =>
+  spec.volumeAttributesClassName ?? ''
 
 const hasAccessModes = ({ spec }: PersistentVolume, claim: PersistentVolumeClaim): boolean =>
   (claim.spec.accessModes ?? []).every(mode => spec.accessModes?.includes(mode))
@@ -42,7 +43,12 @@ export function findMatchingVolume({
     if (modeOf(volume) !== modeOf(claim) || attributesOf(volume) !== attributesOf(claim)) continue
     if (metadata.deletionTimestamp !== undefined) continue
     if (isPrebound) return fits(volume) ? volume : undefined
-    if (onlyPrebound || status?.phase !== 'Available' || classNameOf(volume) !== classNameOf(claim) || !hasAccessModes(volume, claim))
+    if (
+      onlyPrebound ||
+      status?.phase !== 'Available' ||
+      classNameOf(volume) !== classNameOf(claim) ||
+      !hasAccessModes(volume, claim)
+    )
       continue
     if (selector !== undefined && !matchesLabels(selector, metadata.labels)) continue
     if (best !== undefined && !isBetter(volume, best)) continue
@@ -62,8 +68,10 @@ function isBetter({ spec }: PersistentVolume, { spec: best }: PersistentVolume):
  * `checkVolumeSatisfyClaim`).
  */
 export function checkVolumeSatisfiesClaim(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
-  if (volume.metadata.deletionTimestamp !== undefined) return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
-  if (compareQuantities(sizeOf(volume.spec.capacity), sizeOf(claim.spec.resources?.requests)) < 0) return 'requested PV is too small'
+  if (volume.metadata.deletionTimestamp !== undefined)
+    return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
+  if (compareQuantities(sizeOf(volume.spec.capacity), sizeOf(claim.spec.resources?.requests)) < 0)
+    return 'requested PV is too small'
   if (classNameOf(volume) !== classNameOf(claim)) return 'storageClassName does not match'
   if (attributesOf(volume) !== attributesOf(claim)) return 'volumeAttributesClassName does not match'
   if (modeOf(volume) !== modeOf(claim)) return 'incompatible volumeMode'

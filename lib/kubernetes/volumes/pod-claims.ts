@@ -15,4 +15,5 @@ export const claimNamesOf = (pod: Pod): readonly string[] =>
   })
 
 /** Whether the claim was created for this pod, and not for another pod with the same name. */
-export const isClaimOwnedBy = (claim: PersistentVolumeClaim, { metadata }: Pod): boolean => controllerOf(claim)?.uid === metadata.uid
+export const isClaimOwnedBy = (claim: PersistentVolumeClaim, { metadata }: Pod): boolean =>
+  controllerOf(claim)?.uid === metadata.uid

@@ -41,13 +41,18 @@ export type YamlNode = ScalarNode | CollectionNode | AliasNode
 export type ListItemListener = (item: YamlNode, ancestors: readonly CollectionNode[]) => void
 
 /** Parses the documents lazily. Throws at the first syntax error, with its line number. */
-export function* parseYamlTrees(text: string, dialect: YamlDialect = 'file', onListItem?: ListItemListener): Generator<YamlNode> {
+export function* parseYamlTrees(
+  text: string,
+  dialect: YamlDialect = 'file',
+  onListItem?: ListItemListener
+): Generator<YamlNode> {
   const scanner = new Scanner(text, dialect)
   for (let isFirst = true; ; isFirst = false) {
     while (!isFirst && scanner.peek().type === '...') scanner.take()
     if (scanner.peek().type === 'end') return
     const tree = new Parser(scanner, onListItem).parseDocument(isFirst)
-    scanner.peek() // Scan one more token, because a document that seems to end early is often followed by a syntax error.
+    // Scan one more token, because a document that seems to end early is often followed by a syntax error.
+    scanner.peek()
     yield tree
   }
 }
@@ -95,7 +100,8 @@ class Parser {
 
   #parseDirective({ text }: Token): void {
     const [name, handle, prefix] = text.split(/[ \t]+/, 3)
-    if (name === '%TAG' && handle !== undefined && prefix !== undefined) this.#tagHandles.set(handle, prefix.slice(0, prefixCharactersMax))
+    if (name === '%TAG' && handle !== undefined && prefix !== undefined)
+      this.#tagHandles.set(handle, prefix.slice(0, prefixCharactersMax))
   }
 
   #parseNode(context: NodeContext): YamlNode {
@@ -111,11 +117,15 @@ class Parser {
     const tag = tagToken && this.#tagOf(tagToken)
     const { type, line, text } = this.#scanner.peek()
     const isBlock = context !== 'flow' && (type === 'list' || type === 'map')
-    if (isBlock || type === '[' || type === '{' || (type === '-' && context === 'value')) return this.#parseCollection(type, line, anchor)
+    if (isBlock || type === '[' || type === '{' || (type === '-' && context === 'value'))
+      return this.#parseCollection(type, line, anchor)
     const isScalar = type === 'plain' || type === 'text'
     if (isScalar) this.#scanner.take()
-    else if (anchor === undefined && tag === undefined) throw YamlError.fromParser(line, 'did not find expected node content')
-    const node: ScalarNode = isScalar ? { type: 'scalar', line, text, isPlain: type === 'plain', tag } : emptyScalar(line, tag)
+    else if (anchor === undefined && tag === undefined)
+      throw YamlError.fromParser(line, 'did not find expected node content')
+    const node: ScalarNode = isScalar
+      ? { type: 'scalar', line, text, isPlain: type === 'plain', tag }
+      : emptyScalar(line, tag)
     if (anchor !== undefined) this.#anchors.set(anchor, node)
     return node
   }
@@ -124,16 +134,22 @@ class Parser {
     if (text.startsWith('!<')) return text.slice(2, -1)
     const handle = /^![\w-]*!/.exec(text)?.[0] ?? '!'
     if (handle !== '!' && text === handle) throw YamlError.fromScanner(line, 'did not find expected tag URI')
-    const prefix = this.#tagHandles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
+    const prefix =
+      this.#tagHandles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
     if (prefix === undefined) throw YamlError.fromParser(line, 'found undefined tag handle')
     return text === '!' ? text : prefix + text.slice(handle.length)
   }
 
   /** `opening` is the collection's first token. It is `?` for a single key-value pair inside a flow sequence. */
   #parseCollection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
-    if (this.#openCollections.length >= nestingMax) throw YamlError.fromScanner(line, `exceeded max depth of ${nestingMax}`)
+    if (this.#openCollections.length >= nestingMax)
+      throw YamlError.fromScanner(line, `exceeded max depth of ${nestingMax}`)
     const items: YamlNode[] = []
-    const node: CollectionNode = { type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list', line, items }
+    const node: CollectionNode = {
+      type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list',
+      line,
+      items
+    }
     if (anchor !== undefined) this.#anchors.set(anchor, node)
     this.#openCollections.push(node)
     if (opening !== '-') this.#scanner.take()
@@ -143,7 +159,8 @@ class Parser {
       while (this.#accept('?')) this.#parsePair(items, 'value', pairEnds)
       this.#expect('outdent', 'key')
     } else {
-      while (this.#accept('-')) this.#add(items, this.#parseOptionalNode('block', opening === '-' ? unindentedItemEnds : itemEnds))
+      while (this.#accept('-'))
+        this.#add(items, this.#parseOptionalNode('block', opening === '-' ? unindentedItemEnds : itemEnds))
       if (opening === 'list') this.#expect('outdent', "'-' indicator")
     }
     this.#openCollections.pop()
@@ -153,7 +170,8 @@ class Parser {
   #parseFlowItems(items: YamlNode[], closing: ']' | '}'): void {
     while (!this.#accept(closing)) {
       const { type, line } = this.#scanner.peek()
-      if (closing === ']') this.#add(items, type === '?' ? this.#parseCollection('?', line, undefined) : this.#parseNode('flow'))
+      if (closing === ']')
+        this.#add(items, type === '?' ? this.#parseCollection('?', line, undefined) : this.#parseNode('flow'))
       else if (this.#accept('?')) this.#parsePair(items, 'flow', flowEnds)
       else {
         items.push(this.#parseNode('flow'))
@@ -170,7 +188,8 @@ class Parser {
   }
 
   #add(items: YamlNode[], value: YamlNode): void {
-    if (++this.#valueCount > valuesMax) throw YamlError.fromScanner(value.line, `exceeded max number of ${valuesMax} values`)
+    if (++this.#valueCount > valuesMax)
+      throw YamlError.fromScanner(value.line, `exceeded max number of ${valuesMax} values`)
     items.push(value)
     if (this.#openCollections.at(-1)?.type === 'list') this.#onListItem?.(value, this.#openCollections)
   }
@@ -186,6 +205,7 @@ class Parser {
   }
 
   #expect(type: Token['type'], expected: string): void {
-    if (this.#accept(type) === undefined) throw YamlError.fromParser(this.#scanner.peek().line, `did not find expected ${expected}`)
+    if (this.#accept(type) === undefined)
+      throw YamlError.fromParser(this.#scanner.peek().line, `did not find expected ${expected}`)
   }
 }

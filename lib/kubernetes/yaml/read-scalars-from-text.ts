@@ -6,8 +6,8 @@
 import { YamlError } from './error.js'
 
 /**
- * A request `body` is read exactly as go-yaml reads it. A `file` may also be JSON, as for kubectl: `\/` and escaped surrogates are valid
- * in it, and only ASCII characters end its lines.
+ * A request `body` is read exactly as go-yaml reads it. A `file` may also be JSON, as for kubectl: `\/` and escaped
+ * surrogates are valid in it, and only ASCII characters end its lines.
  */
 export type YamlDialect = 'body' | 'file'
 
@@ -21,7 +21,10 @@ export const isSeparator = (character: string | undefined): boolean =>
   character === ' ' || character === '\n' || character === '\t' || character === undefined
 
 const escapes = new Map(
-  [...'0abt\tnvfre "\'/\\N_LP'].map((name, index) => [name, '\0\x07\b\t\t\n\v\f\r\x1b "\'/\\\x85\xa0\u2028\u2029'[index]])
+  [...'0abt\tnvfre "\'/\\N_LP'].map((name, index) => [
+    name,
+    '\0\x07\b\t\t\n\v\f\r\x1b "\'/\\\x85\xa0\u2028\u2029'[index]
+  ])
 )
 const hexDigitsByEscape = new Map([['x', 2], ['u', 4], ['U', 8]]) // biome-ignore format: one thought
 const codePointMax = 0x10ffff
@@ -85,7 +88,11 @@ export class YamlCursor {
   /** Whether the cursor is at a `---` or `...` that starts a line. */
   isAtDocumentMark(): boolean {
     const { text, offset } = this
-    return this.column === 0 && (text.startsWith('---', offset) || text.startsWith('...', offset)) && isSeparator(text[offset + 3])
+    return (
+      this.column === 0 &&
+      (text.startsWith('---', offset) || text.startsWith('...', offset)) &&
+      isSeparator(text[offset + 3])
+    )
   }
 
   /**
@@ -120,7 +127,11 @@ export class YamlCursor {
   /** Consumes the whitespace between two words and returns its folded value. */
   #readWhitespace(indent: number): string {
     const { text, offset: start, line } = this
-    for (let character = text[this.offset]; character !== undefined && isSeparator(character); character = text[this.offset]) {
+    for (
+      let character = text[this.offset];
+      character !== undefined && isSeparator(character);
+      character = text[this.offset]
+    ) {
       if (character === '\t' && this.line > line && this.column < indent)
         throw this.createError('found a tab character that violates indentation')
       if (character === '\n') this.nextLine()
@@ -138,7 +149,8 @@ export class YamlCursor {
       if (this.isAtDocumentMark()) throw this.createError('found unexpected document indicator')
       const start = this.offset
       let character = text[start]
-      while (character !== quote && !isSeparator(character) && (character !== '\\' || quote === "'")) character = text[++this.offset]
+      while (character !== quote && !isSeparator(character) && (character !== '\\' || quote === "'"))
+        character = text[++this.offset]
       value += text.slice(start, this.offset)
       if (character === undefined) throw this.createError('found unexpected end of stream')
       if (character === '\\') value += this.#readEscape()
@@ -160,13 +172,16 @@ export class YamlCursor {
     this.offset += 1 + digits
     if (digits === 0) {
       const character = escapes.get(name)
-      if (character === undefined || (name === '/' && this.#isBody)) throw this.createError('found unknown escape character')
+      if (character === undefined || (name === '/' && this.#isBody))
+        throw this.createError('found unknown escape character')
       return character
     }
-    if (code.length < digits || !/^[0-9a-fA-F]+$/.test(code)) throw this.createError('did not find expected hexdecimal number')
+    if (code.length < digits || !/^[0-9a-fA-F]+$/.test(code))
+      throw this.createError('did not find expected hexdecimal number')
     const point = Number.parseInt(code, 16)
     const isSurrogate = point >= 0xd800 && point <= 0xdfff
-    if (point > codePointMax || (isSurrogate && this.#isBody)) throw this.createError('found invalid Unicode character escape code')
+    if (point > codePointMax || (isSurrogate && this.#isBody))
+      throw this.createError('found invalid Unicode character escape code')
     return String.fromCodePoint(point)
   }
 
@@ -181,7 +196,8 @@ export class YamlCursor {
     const [chomping, indentIndicator] = [header[1] ?? header[4], header[2] ?? header[3]]
     if (this.offset < this.text.length) this.nextLine()
     let lastLine = this.line // The first line whose line break has not been added to the value yet.
-    const explicitIndent = indentIndicator === undefined ? undefined : Math.max(parentIndent, 0) + Number(indentIndicator)
+    const explicitIndent =
+      indentIndicator === undefined ? undefined : Math.max(parentIndent, 0) + Number(indentIndicator)
     const widest = this.#skipEmptyLines(explicitIndent ?? Number.POSITIVE_INFINITY)
     const indent = explicitIndent ?? Math.max(widest, parentIndent + 1, 1)
     let value = ''
@@ -209,7 +225,8 @@ export class YamlCursor {
       while (this.column < indent && this.text[this.offset] === ' ') this.offset++
       widest = Math.max(widest, this.column)
       const character = this.text[this.offset]
-      if (character === '\t' && this.column < indent) throw this.createError('found a tab character where an indentation space is expected')
+      if (character === '\t' && this.column < indent)
+        throw this.createError('found a tab character where an indentation space is expected')
       if (character !== '\n') return widest
     }
   }

@@ -1,4 +1,5 @@
-// Resolves the type and value of a YAML scalar like go-yaml v2 (resolve.go), and converts it to a string for use as a map key.
+// Resolves the type and value of a YAML scalar like go-yaml v2 (resolve.go), and converts it to a string for use as a
+// map key.
 
 import { decodeBase64, decodeUtf8 } from '../../runtime/std/index.js'
 import { narrowInt64 } from '../object/index.js'
@@ -13,7 +14,12 @@ export interface ScalarValue {
 const tagPrefix = 'tag:yaml.org,2002:'
 
 const keywords = new Map<string, ScalarValue>()
-const defineKeyword = (kind: ScalarValue['kind'], value: ScalarValue['value'], asKey: string, ...texts: readonly string[]): void => {
+const defineKeyword = (
+  kind: ScalarValue['kind'],
+  value: ScalarValue['value'],
+  asKey: string,
+  ...texts: readonly string[]
+): void => {
   for (const text of texts) keywords.set(text, { kind, value, asKey })
 }
 const caseVariants = (...texts: readonly string[]): string[] =>
@@ -29,7 +35,8 @@ const stringScalar = (value: string): ScalarValue => ({ kind: 'string', value, a
 
 /** Throws if the text is not valid for its tag. */
 export function resolveScalar(text: string, plain: boolean, tag: string | undefined): ScalarValue {
-  if (tag === undefined || tag === '!') return plain && tag === undefined ? resolvePlainScalar(text) : stringScalar(text)
+  if (tag === undefined || tag === '!')
+    return plain && tag === undefined ? resolvePlainScalar(text) : stringScalar(text)
   if (tag === `${tagPrefix}binary`) return stringScalar(decodeBinaryScalar(text))
   if (tag === `${tagPrefix}str` || !resolvableTags.has(tag)) return stringScalar(text)
   const scalar = resolvePlainScalar(text)
@@ -44,7 +51,8 @@ const resolvableTags = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map
 const integer = /^([-+]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/
 const smallInteger = /^[1-9]\d{0,14}$/ // A fast path that covers nearly all integers.
 const float = /^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$/
-const integerCharactersMax = 256 // No 64-bit number needs more characters, and parsing a million digits would take seconds.
+// No 64-bit number needs more characters, and parsing a million digits would take seconds.
+const integerCharactersMax = 256
 const unsignedMax = 2n ** 64n
 const signedMin = -(2n ** 63n)
 
@@ -96,7 +104,9 @@ function formatDecimal(mantissa: string, power: number): string {
 }
 
 const isTimestamp = (text: string): boolean =>
-  /^\d{4}-\d{1,2}-\d{1,2}(?:[Tt]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?(?:Z|[-+]\d\d:\d\d)| \d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?)?$/.test(text)
+  /^\d{4}-\d{1,2}-\d{1,2}(?:[Tt]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?(?:Z|[-+]\d\d:\d\d)| \d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?)?$/.test(
+    text
+  )
 
 function decodeBinaryScalar(text: string): string {
   try {

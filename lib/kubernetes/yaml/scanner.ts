@@ -13,7 +13,18 @@ type Indicator = '[' | ']' | '{' | '}' | ',' | '-' | '?' | ':' | '---' | '...'
 
 export interface Token {
   /** `map` and `list` start an indented collection, and `outdent` ends one. `text` is a quoted or block scalar. */
-  readonly type: Indicator | 'map' | 'list' | 'outdent' | 'plain' | 'text' | 'alias' | 'anchor' | 'tag' | 'directive' | 'end'
+  readonly type:
+    | Indicator
+    | 'map'
+    | 'list'
+    | 'outdent'
+    | 'plain'
+    | 'text'
+    | 'alias'
+    | 'anchor'
+    | 'tag'
+    | 'directive'
+    | 'end'
   readonly text: string
   readonly line: number
 }
@@ -53,7 +64,8 @@ export class Scanner {
   }
 
   peek(): Token {
-    while (this.#queue.length === 0 || this.#isKeyStillPossible(this.#keysByIndex.get(this.#consumedCount))) this.#scan()
+    while (this.#queue.length === 0 || this.#isKeyStillPossible(this.#keysByIndex.get(this.#consumedCount)))
+      this.#scan()
     return this.#queue[0] as Token
   }
 
@@ -77,7 +89,8 @@ export class Scanner {
     this.#outdent(cursor.column)
     const { text, offset } = cursor
     const character = text[offset]
-    if (character === undefined || cursor.isAtDocumentMark() || (character === '%' && cursor.column === 0)) return this.#scanBoundary()
+    if (character === undefined || cursor.isAtDocumentMark() || (character === '%' && cursor.column === 0))
+      return this.#scanBoundary()
     const isBeforeSeparator = isSeparator(text[offset + 1])
     if (character === '-' && isBeforeSeparator) return this.#scanEntry('-', 'list', 'block sequence entries')
     if (character === '?' && (isBeforeSeparator || this.#isInFlow)) return this.#scanEntry('?', 'map', 'mapping keys')
@@ -220,7 +233,8 @@ export class Scanner {
   }
 
   #dropKey(key: PossibleKey | undefined): void {
-    if (key?.isRequired === true) throw YamlError.fromScanner(key.line, "could not find expected ':'", this.#cursor.line)
+    if (key?.isRequired === true)
+      throw YamlError.fromScanner(key.line, "could not find expected ':'", this.#cursor.line)
     if (key !== undefined) this.#forget(key)
   }
 

@@ -7,7 +7,14 @@ import { Document, type Tags, visit } from 'yaml'
 import { escapeForYaml } from '../../runtime/std/index.js'
 import { checkSizeLimits, nestingMax, setOwn } from '../object/index.js'
 import { YamlError } from './error.js'
-import { type AliasNode, type CollectionNode, type ListItemListener, parseYamlTrees, type ScalarNode, type YamlNode } from './parser.js'
+import {
+  type AliasNode,
+  type CollectionNode,
+  type ListItemListener,
+  parseYamlTrees,
+  type ScalarNode,
+  type YamlNode
+} from './parser.js'
 import type { YamlDialect } from './read-scalars-from-text.js'
 import { resolveScalar, type ScalarValue } from './scalar.js'
 
@@ -35,7 +42,8 @@ export function* readYamlDocuments(
 ): Generator<LocatedDocument> {
   const text = input.includes('\r') ? input.replace(/\r\n?/g, '\n') : input // Both CR and CRLF are line breaks in YAML.
   const invalidIndex = text.search(invalidCharacter)
-  if (invalidIndex >= 0) throw new YamlError(text.slice(0, invalidIndex).split('\n').length, 'control characters are not allowed')
+  if (invalidIndex >= 0)
+    throw new YamlError(text.slice(0, invalidIndex).split('\n').length, 'control characters are not allowed')
   for (const tree of parseYamlTrees(text, dialect, onListItem)) {
     const reader = new YamlReader()
     const value = reader.value(tree)
@@ -45,7 +53,10 @@ export function* readYamlDocuments(
     yield {
       value,
       line: tree.line,
-      duplicates: duplicateKeys.length === 0 ? undefined : `yaml: unmarshal errors:\n${duplicateKeys.map(line => `  ${line}`).join('\n')}`
+      duplicates:
+        duplicateKeys.length === 0
+          ? undefined
+          : `yaml: unmarshal errors:\n${duplicateKeys.map(line => `  ${line}`).join('\n')}`
     }
   }
 }
@@ -62,7 +73,9 @@ export function formatYaml(value: unknown): string {
       if (!isText || isBadBlock || escapeForYaml(node.value) !== node.value) node.type = 'QUOTE_DOUBLE'
     }
   })
-  return escapeForYaml(document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false }))
+  return escapeForYaml(
+    document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false })
+  )
 }
 
 /** Removes the merge tag, because with it the library never quotes the string `<<`. */
@@ -130,7 +143,9 @@ class YamlReader {
       const name = this.#keyOf(key)
       const inner = this.value(value)
       if (Object.hasOwn(map, name) && this.duplicateKeys.length < duplicateKeysMax) {
-        this.duplicateKeys.push(`line ${value.line}: key ${JSON.stringify(name.slice(0, reportedKeyCharactersMax))} already set in map`)
+        this.duplicateKeys.push(
+          `line ${value.line}: key ${JSON.stringify(name.slice(0, reportedKeyCharactersMax))} already set in map`
+        )
       }
       setOwn(map, name, inner)
     }
@@ -172,7 +187,8 @@ class YamlReader {
       this.#aliasedCount > ratioCheckAliasedMin &&
       this.#valueCount > ratioCheckValuesMin &&
       this.#aliasedCount / this.#valueCount > allowedAliasRatio(this.#valueCount)
-    if (exceedsRatio || this.#aliasedBytes > aliasedBytesMax) throw new Error('yaml: document contains excessive aliasing')
+    if (exceedsRatio || this.#aliasedBytes > aliasedBytesMax)
+      throw new Error('yaml: document contains excessive aliasing')
   }
 }
 

@@ -46,7 +46,8 @@ const queueNames: Readonly<Record<string, string>> = {
   'ttl-after-finished-controller': 'ttl_jobs_to_delete'
 }
 
-const queueNameOf = (controller: string): string => getOwn(queueNames, controller) ?? controller.replace(/-controller$/, '')
+const queueNameOf = (controller: string): string =>
+  getOwn(queueNames, controller) ?? controller.replace(/-controller$/, '')
 
 interface ControllerMeters {
   readonly requests: ApiRequestMeter
@@ -62,14 +63,23 @@ export const monitoredController = <A extends { readonly name: string }>(
       for (const queue of scope.queues) queue.observer = queues.createObserver()
       return { requests: new ApiRequestMeter(), queues }
     },
-    on: { measure: (_ctx, { requests, queues }): ComponentMetrics => ({ families: queues.families(), apiRequests: requests.samples() }) },
+    on: {
+      measure: (_ctx, { requests, queues }): ComponentMetrics => ({
+        families: queues.families(),
+        apiRequests: requests.samples()
+      })
+    },
     meter: ({ requests }) => requests
   })
 
 export const monitoredControllerManager = (
   manager: Extensible<LeaderElectedControllers>
 ): Extensible<LeaderElectedControllers, ManagerArgs> =>
-  extendActor<ManagerArgs, LeaderElectedControllers, { readonly endpoint: Endpoint; readonly requests: ApiRequestMeter }>(manager, {
+  extendActor<
+    ManagerArgs,
+    LeaderElectedControllers,
+    { readonly endpoint: Endpoint; readonly requests: ApiRequestMeter }
+  >(manager, {
     ports: [httpPort],
     init(ctx, controllers, args) {
       const requests = new ApiRequestMeter()
@@ -79,10 +89,21 @@ export const monitoredControllerManager = (
         // The sum keeps the last counts of a controller that does not reply, because a drop would look like a restart.
         for (const [address, { apiRequests }] of measured) latestRequests.set(address, apiRequests)
         const total = new CounterVector()
-        for (const { labels, value } of [requests.samples(), ...latestRequests.values()].flat()) total.add(labels, value)
-        return { families: mergeFamilies([...measured.values()].flatMap(({ families }) => families)), apiRequests: total.samples() }
+        for (const { labels, value } of [requests.samples(), ...latestRequests.values()].flat())
+          total.add(labels, value)
+        return {
+          families: mergeFamilies([...measured.values()].flatMap(({ families }) => families)),
+          apiRequests: total.samples()
+        }
       }
-      return { requests, endpoint: startSecureEndpoint(ctx, args, { election: controllers.election, gates: args.options?.gates, measure }) }
+      return {
+        requests,
+        endpoint: startSecureEndpoint(ctx, args, {
+          election: controllers.election,
+          gates: args.options?.gates,
+          measure
+        })
+      }
     },
     on: endpointHandlers,
     meter: ({ requests }) => requests

@@ -55,15 +55,25 @@ export class DelegatedAuth {
     const { path } = parseTarget(request.path)
     if (openPaths.includes(path) || user.groups?.includes('system:masters')) return undefined
     const verb = request.method.toLowerCase()
-    const review = yield* this.#review('SubjectAccessReview', { user: username, ...identity, nonResourceAttributes: { path, verb } })
-    if (!review.ok) return textResponse(500, `Internal Server Error: ${JSON.stringify(request.path)}: ${review.error.message}\n`)
+    const review = yield* this.#review('SubjectAccessReview', {
+      user: username,
+      ...identity,
+      nonResourceAttributes: { path, verb }
+    })
+    if (!review.ok)
+      return textResponse(500, `Internal Server Error: ${JSON.stringify(request.path)}: ${review.error.message}\n`)
     if (review.value.allowed === true) return undefined
-    return failureResponse(403, 'Forbidden', `forbidden: User ${JSON.stringify(username)} cannot ${verb} path ${JSON.stringify(path)}`)
+    return failureResponse(
+      403,
+      'Forbidden',
+      `forbidden: User ${JSON.stringify(username)} cannot ${verb} path ${JSON.stringify(path)}`
+    )
   }
 
   /** Returns undefined if the request has credentials that are invalid or cannot be checked. */
   *#authenticate({ client, refusedCertificate, headers }: HttpRequest): Flow<User | undefined> {
-    if (client !== null) return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
+    if (client !== null)
+      return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
     const token = /^\s*bearer +(\S+)/i.exec(headers.authorization ?? '')?.[1]
     if (token === undefined) return refusedCertificate === true ? undefined : anonymous
     const review = yield* this.#review('TokenReview', { token })
@@ -76,9 +86,14 @@ export class DelegatedAuth {
     if (cached !== undefined && cached.untilMs > this.#clock.nowMs) return { ok: true, value: cached.status }
     const { apiVersion, plural } = reviewPaths[kind]
     const review = { apiVersion, kind, metadata: {}, spec }
-    const result = yield* this.#client.call<{ status?: ReviewStatus }>('POST', `/apis/${apiVersion}/${plural}`, review, {
-      timeoutMs: reviewTimeoutMs
-    })
+    const result = yield* this.#client.call<{ status?: ReviewStatus }>(
+      'POST',
+      `/apis/${apiVersion}/${plural}`,
+      review,
+      {
+        timeoutMs: reviewTimeoutMs
+      }
+    )
     if (!result.ok) return result
     const { status = {} } = result.value
     if (this.#cache.size >= cacheEntriesMax) this.#cache.clear()

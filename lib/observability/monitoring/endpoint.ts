@@ -17,7 +17,11 @@ const listenRetryMs = { first: 50, max: 5_000 } // The previous incarnation's so
 const requestsMax = 256
 const bodyBytesMax = 1 << 16
 
-export const textResponse = (status: number, body: string): EndpointResponse => ({ status, contentType: 'text/plain; charset=utf-8', body })
+export const textResponse = (status: number, body: string): EndpointResponse => ({
+  status,
+  contentType: 'text/plain; charset=utf-8',
+  body
+})
 export const jsonResponse = (status: number, value: object): EndpointResponse => ({
   status,
   contentType: 'application/json',
@@ -38,7 +42,11 @@ export function parseTarget(target: string): { readonly path: string; readonly v
 }
 
 /** Keeps trying until the port is free. The component works without its endpoint meanwhile. */
-export function* listenForScrapes(ctx: AnyContext, firstPort: number, options: Partial<HttpListenOptions> = {}): Flow<void> {
+export function* listenForScrapes(
+  ctx: AnyContext,
+  firstPort: number,
+  options: Partial<HttpListenOptions> = {}
+): Flow<void> {
   const port = metricsPortOf(firstPort, ctx.self)
   const listener = { address: '127.0.0.1', port, bodyBytesMax, facesOutside: true as const, ...options }
   for (let waitMs = listenRetryMs.first; ; waitMs = Math.min(2 * waitMs, listenRetryMs.max)) {
@@ -78,7 +86,12 @@ export class Endpoint {
 
   #respond({ id, method }: HttpRequest, { status, contentType, body }: EndpointResponse): void {
     const bytes = new TextEncoder().encode(method === 'HEAD' ? '' : body)
-    this.#ctx.tell(this.#ctx.port(httpPort), 'respond', { id, status, headers: { 'content-type': contentType }, body: bytes })
+    this.#ctx.tell(this.#ctx.port(httpPort), 'respond', {
+      id,
+      status,
+      headers: { 'content-type': contentType },
+      body: bytes
+    })
   }
 }
 
@@ -89,5 +102,6 @@ interface HasEndpoint {
 /** The handlers of the http port's messages. No response is streamed, so none can stall. */
 export const endpointHandlers = {
   httpRequest: (_ctx: unknown, { endpoint }: HasEndpoint, request: HttpRequest) => endpoint.handleRequest(request),
-  httpClosed: (_ctx: unknown, { endpoint }: HasEndpoint, { id }: { readonly id: number }) => endpoint.handleDisconnect(id)
+  httpClosed: (_ctx: unknown, { endpoint }: HasEndpoint, { id }: { readonly id: number }) =>
+    endpoint.handleDisconnect(id)
 }

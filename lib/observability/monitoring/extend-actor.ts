@@ -8,7 +8,10 @@ import type { Actor, ActorMeter, Context, HandlerContext, PortKind } from '../..
 export type AnyContext = Context<any, string>
 
 /** An actor with any protocol and any timers. */
-export type Extensible<S, A = any> = Omit<Actor<any, A, S, any>, 'on' | 'timers'> & { readonly on: any; readonly timers?: any }
+export type Extensible<S, A = any> = Omit<Actor<any, A, S, any>, 'on' | 'timers'> & {
+  readonly on: any
+  readonly timers?: any
+}
 
 /** `A` and `S` are the arguments and the state of the actor, and `E` is the state that the extension adds. */
 export interface Extension<A, S, E> {
@@ -23,7 +26,10 @@ export interface Extension<A, S, E> {
   readonly meter?: (added: E) => ActorMeter
 }
 
-export function extendActor<A, S extends object, E>(actor: Extensible<S>, extension: Extension<A, S, E>): Extensible<S, A> {
+export function extendActor<A, S extends object, E>(
+  actor: Extensible<S>,
+  extension: Extension<A, S, E>
+): Extensible<S, A> {
   const { ports = [], on = {}, timers = {}, settled, meter } = extension
   // The actor's own handlers receive their state unchanged, so the added state is kept beside it.
   const addedByState = new WeakMap<S, E>()

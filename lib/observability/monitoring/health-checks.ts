@@ -46,11 +46,19 @@ export function* serveHealthChecks(
 }
 
 /** The format of k8s.io/apiserver's pkg/server/healthz. */
-export function formatKubernetesHealth({ group, results, isHealthy, isVerbose, isSingle }: HealthReport): EndpointResponse {
+export function formatKubernetesHealth({
+  group,
+  results,
+  isHealthy,
+  isVerbose,
+  isSingle
+}: HealthReport): EndpointResponse {
   if (isHealthy && (isSingle || !isVerbose)) return textResponse(200, 'ok')
   if (isSingle) return textResponse(500, `internal server error: ${results[0]?.failure}\n`)
   const lines = results.map(({ name, failure, isExcluded }) =>
-    failure === undefined ? `[+]${name} ${isExcluded ? 'excluded: ok' : 'ok'}\n` : `[-]${name} failed: reason withheld\n`
+    failure === undefined
+      ? `[+]${name} ${isExcluded ? 'excluded: ok' : 'ok'}\n`
+      : `[-]${name} failed: reason withheld\n`
   )
   return textResponse(isHealthy ? 200 : 500, `${lines.join('')}${group} check ${isHealthy ? 'passed' : 'failed'}\n`)
 }

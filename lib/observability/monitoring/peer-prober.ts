@@ -69,8 +69,16 @@ export class PeerProber {
 
   families(): MetricFamily[] {
     return [
-      histogramFamily('etcd_network_peer_round_trip_time_seconds', 'The round-trip time to each other member.', this.#roundTrips.samples()),
-      counterFamily('etcd_network_peer_sent_failures_total', 'Probes to which another member did not reply.', this.#failures.samples())
+      histogramFamily(
+        'etcd_network_peer_round_trip_time_seconds',
+        'The round-trip time to each other member.',
+        this.#roundTrips.samples()
+      ),
+      counterFamily(
+        'etcd_network_peer_sent_failures_total',
+        'Probes to which another member did not reply.',
+        this.#failures.samples()
+      )
     ]
   }
 

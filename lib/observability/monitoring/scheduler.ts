@@ -22,20 +22,25 @@ interface SchedulerState {
 }
 
 export const monitoredScheduler = (scheduler: Extensible<SchedulerState>): Extensible<SchedulerState, SchedulerArgs> =>
-  extendActor<SchedulerArgs, SchedulerState, { readonly endpoint: Endpoint; readonly requests: ApiRequestMeter }>(scheduler, {
-    ports: [httpPort],
-    init(ctx, { core, loop, elector, informers }, args) {
-      const requests = new ApiRequestMeter()
-      const scheduling = new SchedulingMeter(ctx, core.queue)
-      loop.observer = scheduling
-      const endpoint = startSecureEndpoint(ctx, args, {
-        election: elector,
-        gates: args.gates,
-        readiness: { 'sched-handler-sync': () => (informers.synced ? undefined : 'handlers are not fully synchronized') },
-        measure: () => ({ families: scheduling.families(), apiRequests: requests.samples() })
-      })
-      return { endpoint, requests }
-    },
-    on: endpointHandlers,
-    meter: ({ requests }) => requests
-  })
+  extendActor<SchedulerArgs, SchedulerState, { readonly endpoint: Endpoint; readonly requests: ApiRequestMeter }>(
+    scheduler,
+    {
+      ports: [httpPort],
+      init(ctx, { core, loop, elector, informers }, args) {
+        const requests = new ApiRequestMeter()
+        const scheduling = new SchedulingMeter(ctx, core.queue)
+        loop.observer = scheduling
+        const endpoint = startSecureEndpoint(ctx, args, {
+          election: elector,
+          gates: args.gates,
+          readiness: {
+            'sched-handler-sync': () => (informers.synced ? undefined : 'handlers are not fully synchronized')
+          },
+          measure: () => ({ families: scheduling.families(), apiRequests: requests.samples() })
+        })
+        return { endpoint, requests }
+      },
+      on: endpointHandlers,
+      meter: ({ requests }) => requests
+    }
+  )

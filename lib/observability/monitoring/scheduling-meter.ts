@@ -1,6 +1,12 @@
 // Measures the scheduler's attempts and its queue, with the names, labels and buckets of pkg/scheduler/metrics.
 
-import type { AttemptObserver, PodInfo, QueuedPod, SchedulingDecision, SchedulingQueue } from '../../kubernetes/scheduler/index.js'
+import type {
+  AttemptObserver,
+  PodInfo,
+  QueuedPod,
+  SchedulingDecision,
+  SchedulingQueue
+} from '../../kubernetes/scheduler/index.js'
 import {
   CounterVector,
   counterFamily,
@@ -44,7 +50,8 @@ export class SchedulingMeter implements AttemptObserver {
 
   decided({ kind, pod }: SchedulingDecision): void {
     const attempt = this.#attemptOf(pod)
-    if (attempt === undefined || kind === 'whichNode' || kind === 'whichVictims') return // The attempt waits for an extender.
+    // The attempt waits for an extender.
+    if (attempt === undefined || kind === 'whichNode' || kind === 'whichVictims') return
     this.#algorithmDurations.observe(this.#clock.nowMs - attempt.startMs)
     this.#unfinished.set(pod, attempt)
     if (kind === 'unschedulable') this.#finish(pod, 'unschedulable')
@@ -67,7 +74,11 @@ export class SchedulingMeter implements AttemptObserver {
     const pending = Object.entries(byQueue).map(([queue, value]) => ({ labels: { queue }, value }))
     return [
       gaugeFamily('scheduler_pending_pods', 'Pods that wait for a node, by their queue.', pending),
-      counterFamily('scheduler_schedule_attempts_total', 'Attempts to schedule a pod, by their result.', this.#attempts.samples()),
+      counterFamily(
+        'scheduler_schedule_attempts_total',
+        'Attempts to schedule a pod, by their result.',
+        this.#attempts.samples()
+      ),
       histogramFamily(
         'scheduler_scheduling_attempt_duration_seconds',
         'How long attempts took, including the binding.',

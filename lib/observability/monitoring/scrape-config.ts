@@ -1,4 +1,5 @@
-// Builds Prometheus's `scrape_configs`, with the job names and labels that kube-prometheus's rules and etcd's mixin select.
+// Builds Prometheus's `scrape_configs`, with the job names and labels that kube-prometheus's rules and etcd's mixin
+// select.
 
 import type { MonitoredActor } from '../../kubernetes/topology/index.js'
 
@@ -27,8 +28,14 @@ const jobs: readonly { readonly actor: ScrapeTarget['actor']; readonly name: str
 /** A short interval makes alerts follow a fault within seconds. */
 const scrapeInterval = '5s'
 
-export function scrapeConfigOf(targets: readonly ScrapeTarget[], { caFile, certFile, keyFile }: ScrapeCredentials): object {
-  const secure = { scheme: 'https', tls_config: { ca_file: caFile, cert_file: certFile, key_file: keyFile, server_name: 'localhost' } }
+export function scrapeConfigOf(
+  targets: readonly ScrapeTarget[],
+  { caFile, certFile, keyFile }: ScrapeCredentials
+): object {
+  const secure = {
+    scheme: 'https',
+    tls_config: { ca_file: caFile, cert_file: certFile, key_file: keyFile, server_name: 'localhost' }
+  }
   const configs = jobs.map(({ actor, name, isSecure }) => ({
     job_name: name,
     scrape_interval: scrapeInterval,
@@ -38,7 +45,10 @@ export function scrapeConfigOf(targets: readonly ScrapeTarget[], { caFile, certF
   return { scrape_configs: configs.filter(({ static_configs }) => static_configs.length > 0) }
 }
 
-/** The machine's name is the `instance`. etcd's rules aggregate without that label, so a label of its own would break them. */
+/**
+ * The machine's name is the `instance`. etcd's rules aggregate without that label, so a label of its own would break
+ * them.
+ */
 const staticConfigOf = ({ actor, machine, endpoint }: ScrapeTarget) => ({
   targets: [endpoint],
   labels: { instance: machine, ...(actor === 'kubelet' && { node: machine, metrics_path: '/metrics' }) }

@@ -32,11 +32,17 @@ interface ElectedComponent {
 /** Both components tolerate a Lease that expired this long ago (`NewLeaderHealthzAdaptor`). */
 const overdueMsMax = 20_000
 
-export function startSecureEndpoint(ctx: AnyContext, { apiservers, metrics }: SecureEndpointArgs, component: ElectedComponent): Endpoint {
+export function startSecureEndpoint(
+  ctx: AnyContext,
+  { apiservers, metrics }: SecureEndpointArgs,
+  component: ElectedComponent
+): Endpoint {
   const { election } = component
   const auth = new DelegatedAuth(ctx, new ApiClient(ctx, { apiservers }))
   const leaderElection: HealthCheck = () =>
-    election.overdueMs > overdueMsMax ? `failed election to renew leadership on lease kube-system/${election.leaseName}` : undefined
+    election.overdueMs > overdueMsMax
+      ? `failed election to renew leadership on lease kube-system/${election.leaseName}`
+      : undefined
   const checks: HealthChecks = {
     healthz: { leaderElection },
     livez: { ping: () => undefined },

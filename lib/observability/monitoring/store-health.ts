@@ -16,7 +16,8 @@ const recovering = 'the member is recovering'
 
 export function serveStoreHealth(member: CheckedMember, target: string): Flow<EndpointResponse> {
   const { path, valuesOf } = parseTarget(target)
-  if (path === '/health') return serveLegacyHealth(member, valuesOf('exclude'), valuesOf('serializable').includes('true'))
+  if (path === '/health')
+    return serveLegacyHealth(member, valuesOf('exclude'), valuesOf('serializable').includes('true'))
   const { status, read } = member
   const serializableRead = (): string | undefined => (status === undefined ? recovering : undefined)
   const checks: HealthChecks = {
@@ -33,7 +34,11 @@ export function serveStoreHealth(member: CheckedMember, target: string): Flow<En
 
 const alarmsOf = ({ status }: CheckedMember): string[] => (status?.alarms ?? []).map(({ alarm }) => alarm.toUpperCase())
 
-function* serveLegacyHealth(member: CheckedMember, excludedAlarms: readonly string[], isSerializable: boolean): Flow<EndpointResponse> {
+function* serveLegacyHealth(
+  member: CheckedMember,
+  excludedAlarms: readonly string[],
+  isSerializable: boolean
+): Flow<EndpointResponse> {
   const unhealthy = (reason: string): EndpointResponse => jsonResponse(503, { health: 'false', reason })
   const alarm = alarmsOf(member).find(name => !excludedAlarms.includes(name))
   if (alarm !== undefined) return unhealthy(`ALARM ${alarm}`)

@@ -55,8 +55,11 @@ const openRequestsMax = 200_000
 const deadlineSlackMs = 100
 
 function codeOf(failure: Failure): string {
-  // The store's own rejection for a full quota has no entry in the gateway's table, because etcd's clients never get it.
-  const name = grpcCodeName(grpcStatusOf(failure.code === 'over quota' ? { ...failure, code: 'no space' } : failure).code) ?? 'unknown'
+  // The store's own rejection for a full quota has no entry in the gateway's table, because etcd's clients never get
+  // it.
+  const name =
+    grpcCodeName(grpcStatusOf(failure.code === 'over quota' ? { ...failure, code: 'no space' } : failure).code) ??
+    'unknown'
   return name.charAt(0).toUpperCase() + name.slice(1)
 }
 
@@ -110,7 +113,8 @@ export class StoreRequestMeter {
 
   #cancel(key: string): void {
     const request = this.#open.get(key)
-    if (request !== undefined) this.#end(key, this.#clock.nowMs >= request.deadlineMs - deadlineSlackMs ? 'DeadlineExceeded' : 'Canceled')
+    if (request !== undefined)
+      this.#end(key, this.#clock.nowMs >= request.deadlineMs - deadlineSlackMs ? 'DeadlineExceeded' : 'Canceled')
   }
 
   #end(key: string, code: string): void {

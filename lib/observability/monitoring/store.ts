@@ -13,8 +13,20 @@ import {
   type MetricFamily
 } from '../../runtime/std/index.js'
 import { grpcStatusOf, memberIdOf } from '../../store/etcd/index.js'
-import { type Member, type MemberConfig, quotaBytesDefault, type StoreMemberProtocol } from '../../store/member/index.js'
-import { Endpoint, type EndpointResponse, endpointHandlers, listenForScrapes, metricsResponse, parseTarget } from './endpoint.js'
+import {
+  type Member,
+  type MemberConfig,
+  quotaBytesDefault,
+  type StoreMemberProtocol
+} from '../../store/member/index.js'
+import {
+  Endpoint,
+  type EndpointResponse,
+  endpointHandlers,
+  listenForScrapes,
+  metricsResponse,
+  parseTarget
+} from './endpoint.js'
 import { type AnyContext, type Extensible, extendActor } from './extend-actor.js'
 import { type PeerProbe, type PeerProbeProtocol, PeerProber } from './peer-prober.js'
 import { serveStoreHealth } from './store-health.js'
@@ -103,9 +115,13 @@ class StoreMonitor implements ActorMeter {
     for (const peer of peers) this.#ctx.tell(peer as Ref<PeerProbeProtocol>, 'probe', { ...probe })
   }
 
-  /** A member that is still starting does not reply, because the probe has waited for its thread and not for the network. */
+  /**
+   * A member that is still starting does not reply, because the probe has waited for its thread and not for the
+   * network.
+   */
   handleProbe(peer: string, probe: PeerProbe): void {
-    if (this.#state.member !== undefined) this.#ctx.tell(peer as Ref<PeerProbeProtocol>, 'probed', this.#prober.replyTo(probe))
+    if (this.#state.member !== undefined)
+      this.#ctx.tell(peer as Ref<PeerProbeProtocol>, 'probed', this.#prober.replyTo(probe))
   }
 
   #idOf(address: string): string {
@@ -114,7 +130,10 @@ class StoreMonitor implements ActorMeter {
 
   *#serve({ path: target }: HttpRequest): Flow<EndpointResponse> {
     if (parseTarget(target).path === '/metrics') return metricsResponse(this.#families())
-    return yield* serveStoreHealth({ status: this.#state.member?.status.current(this.#ctx), read: () => this.#read() }, target)
+    return yield* serveStoreHealth(
+      { status: this.#state.member?.status.current(this.#ctx), read: () => this.#read() },
+      target
+    )
   }
 
   *#read(): Flow<string | undefined> {
@@ -126,23 +145,64 @@ class StoreMonitor implements ActorMeter {
     const { config, member } = this.#state
     const status = member?.status.current(this.#ctx)
     // A recovering member has no value for what is in its log or its keyspace.
-    const single = (value: number | boolean | undefined) => (value === undefined ? [] : [{ labels: {}, value: Number(value) }])
+    const single = (value: number | boolean | undefined) =>
+      value === undefined ? [] : [{ labels: {}, value: Number(value) }]
     const id = { labels: { server_id: this.#idOf(this.#ctx.self) }, value: 1 }
     return [
       gaugeFamily('etcd_server_id', 'The ID of this member; always 1.', [id]),
-      gaugeFamily('etcd_server_has_leader', 'Whether this member knows a leader.', single((status?.leader ?? null) !== null)),
+      gaugeFamily(
+        'etcd_server_has_leader',
+        'Whether this member knows a leader.',
+        single((status?.leader ?? null) !== null)
+      ),
       gaugeFamily('etcd_server_is_leader', 'Whether this member leads.', single(member?.raft.isLeader === true)),
       gaugeFamily('etcd_server_is_learner', 'Whether this member is a learner.', single(status?.isLearner)),
-      counterFamily('etcd_server_leader_changes_seen_total', 'New leaders that this member has seen.', single(this.#leaderChanges)),
-      gaugeFamily('etcd_server_proposals_committed_total', 'The index of the last committed log entry.', single(status?.raftIndex)),
-      gaugeFamily('etcd_server_proposals_applied_total', 'The index of the last applied log entry.', single(status?.appliedIndex)),
-      gaugeFamily('etcd_server_proposals_pending', 'Writes that wait to be committed.', single(member?.proposals.pendingCount)),
-      gaugeFamily('etcd_server_quota_backend_bytes', 'How much the store may hold.', single(config.quotaBytes ?? quotaBytesDefault)),
-      gaugeFamily('etcd_mvcc_db_total_size_in_bytes', 'The size of all keys with their history.', single(status?.dbBytes)),
-      gaugeFamily('etcd_mvcc_db_total_size_in_use_in_bytes', 'The part of that size that is in use.', single(status?.dbBytesInUse)),
+      counterFamily(
+        'etcd_server_leader_changes_seen_total',
+        'New leaders that this member has seen.',
+        single(this.#leaderChanges)
+      ),
+      gaugeFamily(
+        'etcd_server_proposals_committed_total',
+        'The index of the last committed log entry.',
+        single(status?.raftIndex)
+      ),
+      gaugeFamily(
+        'etcd_server_proposals_applied_total',
+        'The index of the last applied log entry.',
+        single(status?.appliedIndex)
+      ),
+      gaugeFamily(
+        'etcd_server_proposals_pending',
+        'Writes that wait to be committed.',
+        single(member?.proposals.pendingCount)
+      ),
+      gaugeFamily(
+        'etcd_server_quota_backend_bytes',
+        'How much the store may hold.',
+        single(config.quotaBytes ?? quotaBytesDefault)
+      ),
+      gaugeFamily(
+        'etcd_mvcc_db_total_size_in_bytes',
+        'The size of all keys with their history.',
+        single(status?.dbBytes)
+      ),
+      gaugeFamily(
+        'etcd_mvcc_db_total_size_in_use_in_bytes',
+        'The part of that size that is in use.',
+        single(status?.dbBytesInUse)
+      ),
       gaugeFamily('etcd_debugging_mvcc_current_revision', 'The current revision.', single(status?.revision)),
-      gaugeFamily('etcd_debugging_mvcc_compact_revision', 'The revision of the last compaction.', single(status?.compactRevision)),
-      histogramFamily('etcd_disk_wal_fsync_duration_seconds', 'How long it took to write and sync the log.', this.#syncs.samples({})),
+      gaugeFamily(
+        'etcd_debugging_mvcc_compact_revision',
+        'The revision of the last compaction.',
+        single(status?.compactRevision)
+      ),
+      histogramFamily(
+        'etcd_disk_wal_fsync_duration_seconds',
+        'How long it took to write and sync the log.',
+        this.#syncs.samples({})
+      ),
       ...this.requests.families(),
       ...this.#prober.families()
     ]

@@ -12,7 +12,10 @@ import {
 
 const boundsSeconds = exponentialBounds(1e-8, 10, 10)
 
-/** When each key of one queue was added, and when it was taken. A key that is added again while it is processed is in both. */
+/**
+ * When each key of one queue was added, and when it was taken. A key that is added again while it is processed is in
+ * both.
+ */
 interface KeyTimes {
   readonly waiting: Map<string, number>
   readonly processing: Map<string, number>
@@ -59,17 +62,39 @@ export class WorkQueueMeter {
     const labels = { name: this.#name }
     const single = (value: number) => [{ labels, value }]
     const depth = this.#queues.reduce((sum, { waiting }) => sum + waiting.size, 0)
-    const runningSeconds = this.#queues.flatMap(({ processing }) => [...processing.values()].map(startMs => (nowMs - startMs) / 1000))
+    const runningSeconds = this.#queues.flatMap(({ processing }) =>
+      [...processing.values()].map(startMs => (nowMs - startMs) / 1000)
+    )
     const unfinishedSeconds = runningSeconds.reduce((sum, seconds) => sum + seconds, 0)
     const longestSeconds = runningSeconds.reduce((longest, seconds) => Math.max(longest, seconds), 0)
     return [
       gaugeFamily('workqueue_depth', 'Keys that wait for a worker.', single(depth)),
       counterFamily('workqueue_adds_total', 'Keys that were added.', single(this.#adds)),
-      counterFamily('workqueue_retries_total', 'Keys that were added with a delay, as after a failure.', single(this.#retries)),
-      histogramFamily('workqueue_queue_duration_seconds', 'How long keys waited for a worker.', this.#waits.samples(labels)),
-      histogramFamily('workqueue_work_duration_seconds', 'How long it took to process keys.', this.#work.samples(labels)),
-      gaugeFamily('workqueue_unfinished_work_seconds', 'The total time spent on the keys in progress.', single(unfinishedSeconds)),
-      gaugeFamily('workqueue_longest_running_processor_seconds', 'The time spent on the oldest key in progress.', single(longestSeconds))
+      counterFamily(
+        'workqueue_retries_total',
+        'Keys that were added with a delay, as after a failure.',
+        single(this.#retries)
+      ),
+      histogramFamily(
+        'workqueue_queue_duration_seconds',
+        'How long keys waited for a worker.',
+        this.#waits.samples(labels)
+      ),
+      histogramFamily(
+        'workqueue_work_duration_seconds',
+        'How long it took to process keys.',
+        this.#work.samples(labels)
+      ),
+      gaugeFamily(
+        'workqueue_unfinished_work_seconds',
+        'The total time spent on the keys in progress.',
+        single(unfinishedSeconds)
+      ),
+      gaugeFamily(
+        'workqueue_longest_running_processor_seconds',
+        'The time spent on the oldest key in progress.',
+        single(longestSeconds)
+      )
     ]
   }
 

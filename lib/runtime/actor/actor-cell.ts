@@ -112,10 +112,13 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'open':
         return this.#handleMessage(envelope)
       case 'answer':
-        if (envelope.life === this.incarnation) this.#outgoingRequests.resume(envelope.id, { ok: true, value: envelope.body })
+        if (envelope.life === this.incarnation)
+          this.#outgoingRequests.resume(envelope.id, { ok: true, value: envelope.body })
         return
       case 'failure':
-        return envelope.life === this.incarnation ? this.#outgoingRequests.handleFailure(envelope.id, envelope.body as Failure) : undefined
+        return envelope.life === this.incarnation
+          ? this.#outgoingRequests.handleFailure(envelope.id, envelope.body as Failure)
+          : undefined
       case 'opened':
         return envelope.life === this.incarnation ? this.#outgoingRequests.handleOpened(envelope) : undefined
       case 'items':
@@ -126,7 +129,9 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'cancel':
         return this.#handleCancel(envelope)
       case 'down':
-        return this.#runTurn(undefined, () => this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string))
+        return this.#runTurn(undefined, () =>
+          this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string)
+        )
       case 'lost':
         return this.#handlePeerLost(envelope)
       default:
@@ -197,7 +202,10 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       this.attribution = unattributed
       const handler = getOwn(this.actor.on, envelope.type)
       if (handler === undefined)
-        this.#sendReply(envelope, new Rejection('unknown message', `${this.actor.name} does not accept ${envelope.type}`))
+        this.#sendReply(
+          envelope,
+          new Rejection('unknown message', `${this.actor.name} does not accept ${envelope.type}`)
+        )
       else if (envelope.kind === 'open') this.#handleOpen(envelope, handler)
       else {
         const result = handler(this.#ctx, this.#state, envelope.body)
@@ -220,12 +228,14 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   // A turn is atomic. If it throws, its effects are dropped and its changes to the cell are undone. Cancellations and
   // stream credits are still sent, because the flows that caused them cannot be rewound.
   #handleThrow(error: unknown, effectsBefore: number, request: Envelope | undefined): void {
-    if (this.#undoLog.dirty) this.#undoLog.rollback(this.#incomingRequests, this.waits, run => this.#cancelFlowSafely(run))
+    if (this.#undoLog.dirty)
+      this.#undoLog.rollback(this.#incomingRequests, this.waits, run => this.#cancelFlowSafely(run))
     for (const effect of this.effects.splice(effectsBefore))
       if (effect.kind === 'cancel' || effect.kind === 'credit') this.effects.push(effect)
     if (this.actor.guarded === undefined) {
       // Register the request so that the caller gets a failure when the actor exits.
-      if (request !== undefined && request.id !== 0 && !this.#incomingRequests.has(request)) this.#incomingRequests.add(request)
+      if (request !== undefined && request.id !== 0 && !this.#incomingRequests.has(request))
+        this.#incomingRequests.add(request)
       throw error
     }
     this.guardedThrows++
@@ -235,7 +245,10 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     this.failRequest(request, String(error))
   }
 
-  /** Fails an incoming request after a guarded handler threw. The failure is indefinite, because the handler may have changed state. */
+  /**
+   * Fails an incoming request after a guarded handler threw. The failure is indefinite, because the handler may have
+   * changed state.
+   */
   failRequest(request: RequestKey, detail: string): void {
     const pending = this.#takeRequest(request)
     if (pending?.sink !== undefined) pending.sink.open = false
@@ -300,7 +313,11 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   #finishStream(request: Envelope, result: unknown): void {
     const sink = this.#takeRequest(request)?.sink
     if (sink !== undefined) sink.end(result instanceof Rejection ? result : undefined)
-    else this.#sendReply(request, result instanceof Rejection ? result : new Rejection('no stream', `${request.type} opened no stream`))
+    else
+      this.#sendReply(
+        request,
+        result instanceof Rejection ? result : new Rejection('no stream', `${request.type} opened no stream`)
+      )
   }
 
   #replyEnvelope(kind: 'answer' | 'failure', request: RequestKey, body: unknown): Envelope {
@@ -326,7 +343,17 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   cancelEnvelope(to: string, id: number): Envelope {
-    return { kind: 'cancel', from: this.address, to, life: this.incarnation, id, type: '', body: undefined, count: 0, stamp: 0 }
+    return {
+      kind: 'cancel',
+      from: this.address,
+      to,
+      life: this.incarnation,
+      id,
+      type: '',
+      body: undefined,
+      count: 0,
+      stamp: 0
+    }
   }
 
   // Flows and timers --------------------------------------------------------------------------------
@@ -397,7 +424,14 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   run(flow: Flow<void>): FlowRun {
-    const run: FlowRun = { flow, request: undefined, wait: undefined, done: false, isRunning: false, attribution: this.attribution }
+    const run: FlowRun = {
+      flow,
+      request: undefined,
+      wait: undefined,
+      done: false,
+      isRunning: false,
+      attribution: this.attribution
+    }
     const request = this.request
     this.#flows.advance(run, undefined)
     this.request = request

@@ -35,7 +35,8 @@ export type StreamItem<P, K extends keyof P> = Reply<P, K> extends Stream<infer 
 
 /** The message names that `ask` and `tell` accept. See `StreamName` for those that `open` accepts. */
 export type AskName<P> = { [K in keyof P & string]: Reply<P, K> extends Stream<unknown> ? never : K }[keyof P & string]
-export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Stream<unknown> ? K : never }[keyof P & string]
+export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Stream<unknown> ? K : never }[keyof P &
+  string]
 
 /**
  * Why a request failed. `definite` guarantees that it has had no effect and never will. Otherwise it may have.
@@ -61,7 +62,10 @@ export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly o
  */
 const rejectionBrand = Symbol.for('kabuki refusal')
 
-/** What a handler returns to fail a request. Create it with `reject` (nothing happened) or `failIndefinitely` (something may have). */
+/**
+ * What a handler returns to fail a request. Create it with `reject` (nothing happened) or `failIndefinitely` (something
+ * may have).
+ */
 export class Rejection {
   static {
     Object.defineProperty(Rejection.prototype, rejectionBrand, { value: true })
@@ -113,7 +117,10 @@ export interface Sink<I> {
 
 /** The consumer's end of a stream. The producer can be at most `window` items ahead of what the consumer has read. */
 export interface Source<I> {
-  /** Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs` of real time. */
+  /**
+   * Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs` of real
+   * time.
+   */
   next(timeoutMs?: number): Flow<StreamBatch<I>>
   close(): void
 }
@@ -134,7 +141,10 @@ export interface PortKind<Q> {
 }
 
 export interface SpawnOptions {
-  /** The thread to run the child in, as `machine/thread`. It is started if necessary. The default is the parent's thread. */
+  /**
+   * The thread to run the child in, as `machine/thread`. It is started if necessary. The default is the parent's
+   * thread.
+   */
   readonly thread?: string
 }
 
@@ -145,9 +155,13 @@ export interface SpawnOptions {
  */
 export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
-  readonly incarnation: number // The incarnation number, which changes at each restart. It is unique among all actors of the thread.
+  /** The incarnation number, which changes at each restart. It is unique among all actors of the thread. */
+  readonly incarnation: number
   readonly nowMs: number // The real clock, which is monotonic and never scaled.
-  /** The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it backwards. */
+  /**
+   * The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it
+   * backwards.
+   */
   readonly clusterMs: number
   readonly clocksAgree: boolean // False while any machine has a clock fault.
   random(): number // Each incarnation has a seeded generator, so the same seed reproduces the same run.
@@ -161,7 +175,9 @@ export interface Context<P, T extends string = never> {
   spawn<Q extends Protocol<Q>, A>(name: string, actor: Actor<Q, A, any, any>, args: A, options?: SpawnOptions): Ref<Q>
   /** Asks an actor to stop. If it has a parent, the parent's `down` hook is called when it has exited. */
   stopActor(actor: string, reason: string): void
-  /** Monitors another actor. The `down` hook is called once when that actor exits, or immediately if it is not running. */
+  /**
+   * Monitors another actor. The `down` hook is called once when that actor exits, or immediately if it is not running.
+   */
   monitor(actor: string): void
   demonitor(actor: string): void
   port<Q>(kind: PortKind<Q>): Ref<Q>
@@ -173,7 +189,10 @@ export interface Context<P, T extends string = never> {
    */
   save(bytes: Uint8Array, segment?: number): void
   stop(reason: string): void
-  /** Publishes the actor's facts, such as its role, term and leader, for `kabuki status`. They replace the facts published before. */
+  /**
+   * Publishes the actor's facts, such as its role, term and leader, for `kabuki status`. They replace the facts
+   * published before.
+   */
   show(facts: Readonly<Record<string, string | number | boolean>>): void
   log(event: string, fields?: Readonly<Record<string, unknown>>): void
   /** Why the current work is done. Each flow has its own value, and a message starts without one. */
@@ -223,14 +242,24 @@ export interface ActorDetails {
   readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
 }
 
-/** The definition of an actor. `P` is its protocol, `A` its start arguments, `S` its state and `T` the names of its timers. */
+/**
+ * The definition of an actor. `P` is its protocol, `A` its start arguments, `S` its state and `T` the names of its
+ * timers.
+ */
 export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly name: string
   /** Creates the initial state. It runs again at each restart, without access to the previous state. */
   readonly init: (ctx: Context<P, T>, args: A) => S
-  /** The message handlers. Each returns a reply, a deferred reply, a rejection, a stream sink, or a flow that returns the reply. */
+  /**
+   * The message handlers. Each returns a reply, a deferred reply, a rejection, a stream sink, or a flow that returns
+   * the reply.
+   */
   readonly on: {
-    readonly [K in keyof P]: (ctx: HandlerContext<P, T, Reply<P, K>>, state: S, ...body: MessageBody<P, K>) => HandlerReturn<Reply<P, K>>
+    readonly [K in keyof P]: (
+      ctx: HandlerContext<P, T, Reply<P, K>>,
+      state: S,
+      ...body: MessageBody<P, K>
+    ) => HandlerReturn<Reply<P, K>>
   }
   readonly timers?: { readonly [K in T]: (ctx: Context<P, T>, state: S) => void }
   /** Called when a child or a monitored actor has exited. */
@@ -239,11 +268,16 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly sink?: (ctx: Context<P, T>, state: S, sink: Sink<any>, event: 'credit' | 'closed') => void
   /** Called once after the last message of a batch, before the thread waits for more work. */
   readonly settled?: (ctx: Context<P, T>, state: S) => void
-  /** Returns the actor's pending delays, other than those of its flows. It is called between turns and must have no side effects. */
+  /**
+   * Returns the actor's pending delays, other than those of its flows. It is called between turns and must have no side
+   * effects.
+   */
   readonly delays?: (ctx: Context<P, T>, state: S) => readonly Delay[]
   /** Returns extra state for an observer of the simulator. It is called between turns and must have no side effects. */
   readonly details?: (state: S) => ActorDetails
-  /** Returns the meter that the host tells of this incarnation's messages and saves. It is called once, after `init`. */
+  /**
+   * Returns the meter that the host tells of this incarnation's messages and saves. It is called once, after `init`.
+   */
   readonly meter?: (state: S) => ActorMeter
   /** Called when the actor is asked to stop. It can still send messages and save. */
   readonly stopping?: (ctx: Context<P, T>, state: S, reason: string) => void
@@ -252,9 +286,15 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    * `internal`. The actor's state must be consistent at every point where a handler can throw.
    */
   readonly guarded?: true
-  /** The capacity of the mailbox. When it is full, an `ask` is rejected with `overloaded` and a `tell` becomes a dead letter. */
+  /**
+   * The capacity of the mailbox. When it is full, an `ask` is rejected with `overloaded` and a `tell` becomes a dead
+   * letter.
+   */
   readonly mailboxMax?: number
-  /** The short timers on the real clock that run even in an idle cluster. An advance of the cluster clock does not wait for them. */
+  /**
+   * The short timers on the real clock that run even in an idle cluster. An advance of the cluster clock does not wait
+   * for them.
+   */
   readonly backgroundTimers?: readonly string[]
   /** The kinds of port that the actor uses. The host loads them before it starts the actor. */
   readonly ports?: readonly PortKind<any>[]
@@ -267,7 +307,13 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
 export type Flow<R> = Generator<FlowStep, R, any>
 
 export type FlowStep =
-  | { readonly step: 'ask'; readonly to: string; readonly type: string; readonly body: unknown; readonly timeoutMs: number }
+  | {
+      readonly step: 'ask'
+      readonly to: string
+      readonly type: string
+      readonly body: unknown
+      readonly timeoutMs: number
+    }
   | {
       readonly step: 'open'
       readonly to: string

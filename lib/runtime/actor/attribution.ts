@@ -1,5 +1,5 @@
-// Carries the causes of work through an actor. `ctx.attribution` says why the current work is done. A flow keeps its own
-// value while it waits, and a flow or timer starts with the value of the code that started it.
+// Carries the causes of work through an actor. `ctx.attribution` says why the current work is done. A flow keeps its
+// own value while it waits, and a flow or timer starts with the value of the code that started it.
 
 import type { Attribution, Cause } from '../trace/index.js'
 import type { Flow } from './actor-definition.js'
@@ -9,9 +9,13 @@ export const unattributed: Attribution = { causes: [] }
 /** A batch keeps its first cause and its latest ones. */
 const batchCausesMax = 4
 
-/** Combines the causes of two pieces of work that will be done as one. A reason belongs to one decision, so it is dropped. */
+/**
+ * Combines the causes of two pieces of work that will be done as one. A reason belongs to one decision, so it is
+ * dropped.
+ */
 export function mergeAttributions(earlier: Attribution | undefined, later: Attribution): Attribution {
-  if (earlier === undefined || earlier.causes.length === 0) return later.reason === undefined ? later : { causes: later.causes }
+  if (earlier === undefined || earlier.causes.length === 0)
+    return later.reason === undefined ? later : { causes: later.causes }
   const added = later.causes.filter(cause => !earlier.causes.includes(cause))
   if (added.length === 0) return earlier
   const causes: Cause[] = earlier.causes.concat(added)
@@ -19,7 +23,10 @@ export function mergeAttributions(earlier: Attribution | undefined, later: Attri
   return { causes, isBatch: true }
 }
 
-/** Runs a flow, and gives its writes this reason and these causes. Without `causes`, the causes of the current work remain. */
+/**
+ * Runs a flow, and gives its writes this reason and these causes. Without `causes`, the causes of the current work
+ * remain.
+ */
 export function* because<R>(ctx: { attribution: Attribution }, why: Partial<Attribution>, flow: Flow<R>): Flow<R> {
   const outer = ctx.attribution
   ctx.attribution = why.causes === undefined ? { ...outer, ...why, causes: outer.causes } : (why as Attribution)

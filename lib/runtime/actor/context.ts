@@ -7,7 +7,15 @@
 import type { Random } from '../std/index.js'
 import type { Attribution, HistoryEntry, HistoryTier } from '../trace/index.js'
 import type { Cell } from './actor-cell.js'
-import type { Clock, DeferredReply, Flow, FlowHandle, HandlerContext, PortKind, SpawnOptions } from './actor-definition.js'
+import type {
+  Clock,
+  DeferredReply,
+  Flow,
+  FlowHandle,
+  HandlerContext,
+  PortKind,
+  SpawnOptions
+} from './actor-definition.js'
 import { type ActorFacts, type AnyActor, machineOf } from './envelope.js'
 import type { Inspector } from './inspection.js'
 import type { FlowRun } from './pending-deadlines.js'

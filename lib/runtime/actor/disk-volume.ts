@@ -42,7 +42,8 @@ export const corruptByte = (byte: number): number => (byte % 255) + 1
  */
 export const fileChunkBytesMax = 4 << 20
 
-export const sectorBytes = 512 // The unit that a disk writes atomically. In a power cut, each sector is either kept or lost as a whole.
+/** The unit that a disk writes atomically. In a power cut, each sector is either kept or lost as a whole. */
+export const sectorBytes = 512
 
 /**
  * Returns whether a name is allowed for a file in a volume. It must not escape the directory, or clash with a segment

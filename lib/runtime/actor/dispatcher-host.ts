@@ -1,4 +1,5 @@
-// Defines the interface between a dispatcher and its host: the services that the host provides, and the events that it is notified of.
+// Defines the interface between a dispatcher and its host: the services that the host provides, and the events that it
+// is notified of.
 
 import type { Random } from '../std/index.js'
 import type { HistoryEntry, HistoryTier } from '../trace/index.js'
@@ -41,12 +42,15 @@ export interface DispatcherHost extends Clocks {
   readonly shouldDivert?: ((envelope: Envelope) => boolean) | undefined
   nextIncarnation(): number
   random(address: string): Random
-  /** Sends an envelope that the dispatcher does not deliver itself, usually to another thread. Returns false if the link is full. */
+  /**
+   * Sends an envelope that the dispatcher does not deliver itself, usually to another thread. Returns false if the link
+   * is full.
+   */
   send(envelope: Envelope): boolean
   /**
    * Appends to an actor's journal and syncs it. A segment number above the latest one starts a new segment. Returns
-   * true if the bytes are already durable, or false if the host will call `Dispatcher.completeSave` later. Throws if the save
-   * fails.
+   * true if the bytes are already durable, or false if the host will call `Dispatcher.completeSave` later. Throws if
+   * the save fails.
    */
   save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean
   /** Starts an actor in another thread. The parent receives a `down` envelope when that actor exits. */
@@ -80,7 +84,12 @@ export type PortFactory = (owner: string, post: (type: string, body: unknown) =>
  * Creates the port for an address, or returns an error message. An error thrown by the factory must reach the owner
  * instead of crashing the dispatcher.
  */
-export function createPort(host: DispatcherHost, address: string, owner: string, post: Parameters<PortFactory>[1]): AnyActor | string {
+export function createPort(
+  host: DispatcherHost,
+  address: string,
+  owner: string,
+  post: Parameters<PortFactory>[1]
+): AnyActor | string {
   try {
     return host.port(address.slice(owner.length + 1))?.(owner, post) ?? `no port ${address}`
   } catch (error) {

@@ -46,9 +46,12 @@ export class ActorEntry {
   readonly parentIncarnation: number // The parent's incarnation number, or 0 if there is no parent in this thread.
   readonly children = new Set<string>()
   readonly monitoredBy = new Set<string>() // The actors to notify when this incarnation exits.
-  readonly monitoring = new Set<string>() // The actors that this incarnation monitors and whose exit has not been reported yet.
+  /** The actors that this incarnation monitors and whose exit has not been reported yet. */
+  readonly monitoring = new Set<string>()
   readonly wakeups: { readonly real: Wakeup; readonly cluster: Wakeup }
-  /** The actor's nodes in two queues: the actors with messages to handle, and the actors whose `settled` hook is due. */
+  /**
+   * The actor's nodes in two queues: the actors with messages to handle, and the actors whose `settled` hook is due.
+   */
   readonly runQueueNode = new ActorQueueNode(this)
   readonly settleQueueNode = new ActorQueueNode(this)
   paused = false

@@ -13,7 +13,13 @@
 
 import { Cell } from './actor-cell.js'
 import type { Clock } from './actor-definition.js'
-import { type ActorMetrics, createPort, type DispatcherCounters, type DispatcherHost, type TurnTrigger } from './dispatcher-host.js'
+import {
+  type ActorMetrics,
+  createPort,
+  type DispatcherCounters,
+  type DispatcherHost,
+  type TurnTrigger
+} from './dispatcher-host.js'
 import { ActorEntry, ActorQueue, type ActorQueueNode, WakeupQueue } from './dispatcher-state-per-actor.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
 import { EnvelopeRouter, type RouterOwner } from './envelope-router.js'
@@ -23,7 +29,8 @@ import { type ActorInspection, inspectActor } from './inspection.js'
 import { MachineClocks } from './machine-clock.js'
 
 const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.
-const settleRoundsMax = 16 // After this many rounds, `settle` returns so that messages from other threads can be handled.
+// After this many rounds, `settle` returns so that messages from other threads can be handled.
+const settleRoundsMax = 16
 const firingsPerWakeMax = 1024
 const isRunnable = ({ entry }: ActorQueueNode): boolean => !entry.isSuspended
 const settle = (cell: Cell): void => cell.settle()
@@ -110,11 +117,19 @@ export class Dispatcher implements RouterOwner {
     this.#router.handleActorsLost(addresses, reason)
   }
 
-  /** Called when an envelope cannot be serialized for another thread. This is treated as a failure of the turn that sent it. */
+  /**
+   * Called when an envelope cannot be serialized for another thread. This is treated as a failure of the turn that sent
+   * it.
+   */
   handleUnsendable(envelope: Envelope, detail: string): void {
     const { kind, from, to, type } = envelope
     if (kind === 'answer' || kind === 'items' || kind === 'end' || kind === 'failure')
-      this.#router.route({ ...envelope, kind: 'failure', body: { code: 'internal', definite: false, detail }, count: 0 })
+      this.#router.route({
+        ...envelope,
+        kind: 'failure',
+        body: { code: 'internal', definite: false, detail },
+        count: 0
+      })
     const entry = this.#actors.get(from)
     if (entry === undefined) return
     const error = new Error(`cannot send ${type || `an ${kind}`} to ${to}: ${detail}`)
@@ -193,7 +208,10 @@ export class Dispatcher implements RouterOwner {
     return entry !== undefined
   }
 
-  /** Pauses or resumes the message handling and timers of an actor and its ports. Returns false if there is no such actor. */
+  /**
+   * Pauses or resumes the message handling and timers of an actor and its ports. Returns false if there is no such
+   * actor.
+   */
   setPaused(address: string, isPaused: boolean): boolean {
     const entry = this.#actors.get(address)
     if (entry === undefined) return false
@@ -359,7 +377,8 @@ export class Dispatcher implements RouterOwner {
     entry.children.add(spawn.address)
     if (isAlreadyChild) {
       this.deliver(downNotice(spawn.address, address, 'runs already'))
-      entry.children.add(spawn.address) // Delivering the notification removed the child, but the running actor is still a child.
+      // Delivering the notification removed the child, but the running actor is still a child.
+      entry.children.add(spawn.address)
       return
     }
     if (spawn.thread !== undefined) return this.#host.spawn(address, spawn, spawn.thread)
@@ -392,7 +411,8 @@ export class Dispatcher implements RouterOwner {
     this.#finishTurn(entry, false)
   }
 
-  // Stops a port synchronously and runs its `stopping` hook, so that its resources are released before the owner restarts.
+  // Stops a port synchronously and runs its `stopping` hook, so that its resources are released before the owner
+  // restarts.
   #closePort(address: string, reason: string): void {
     const port = this.#actors.get(address)
     if (port === undefined) return
@@ -413,12 +433,14 @@ export class Dispatcher implements RouterOwner {
     this.#wakeups.remove(entry)
     for (const child of entry.children) if (isPort(child)) this.#closePort(child, reason)
     for (const envelope of exitNotifications(entry, reason)) this.#router.route(envelope)
-    if (entry.parent !== undefined && !entry.monitoredBy.has(entry.parent)) this.#notifyParent(entry, entry.parent, reason)
+    if (entry.parent !== undefined && !entry.monitoredBy.has(entry.parent))
+      this.#notifyParent(entry, entry.parent, reason)
     this.#host.onActorExited(cell.address, cell.incarnation, reason)
   }
 
   #notifyParent({ cell, parentIncarnation: incarnation }: ActorEntry, parent: string, reason: string): void {
-    // If a port exits along with its owner, send no notification, because the owner's next incarnation must not receive it.
+    // If a port exits along with its owner, send no notification, because the owner's next incarnation must not receive
+    // it.
     if (isPort(cell.address) && !this.#actors.has(parent)) return
     this.#router.route({ ...downNotice(cell.address, parent, reason), life: incarnation })
   }

@@ -35,10 +35,14 @@ export class EnvelopeRouter {
     if (entry !== undefined && shouldDivert?.(envelope) !== true) this.#deliverTo(entry, envelope)
     else if (entry === undefined && isPort(envelope.to) && this.actorEntries.has(ownerOf(envelope.to)))
       this.#dispatcher.openPort(envelope, ownerOf(envelope.to))
-    else if (!this.#host.send(envelope)) this.handleUndeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
+    else if (!this.#host.send(envelope))
+      this.handleUndeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
   }
 
-  /** Puts an incoming envelope in the recipient's mailbox. Returns false if it was rejected, after notifying a sender that waits. */
+  /**
+   * Puts an incoming envelope in the recipient's mailbox. Returns false if it was rejected, after notifying a sender
+   * that waits.
+   */
   deliver(envelope: Envelope): boolean {
     const entry = this.actorEntries.get(envelope.to)
     if (entry !== undefined) return this.#deliverTo(entry, envelope)
@@ -66,7 +70,10 @@ export class EnvelopeRouter {
     return false
   }
 
-  /** Notifies local actors that the given actors have died with their thread, or that their thread has become unreachable. */
+  /**
+   * Notifies local actors that the given actors have died with their thread, or that their thread has become
+   * unreachable.
+   */
   handleActorsLost(addresses: readonly string[], reason: string): void {
     // The notifications go through the mailbox, so they are handled after the dead actors' last messages, and not while
     // the recipient is paused or waiting for a save.
@@ -94,7 +101,8 @@ export class EnvelopeRouter {
       case 'tell':
       case 'ask':
       case 'open':
-        if (entry.mailbox.full) return this.handleUndeliverable(envelope, 'overloaded', `the mailbox of ${envelope.to} is full`)
+        if (entry.mailbox.full)
+          return this.handleUndeliverable(envelope, 'overloaded', `the mailbox of ${envelope.to} is full`)
         // Reading the clock is the most expensive step here, so do it only for requests with a timeout.
         entry.mailbox.push(envelope, envelope.count > 0 ? this.#host.nowMs() : 0)
         break

@@ -11,7 +11,8 @@ import type { ActorMeter } from './actor-meter.js'
  * - `answer`, `failure`: complete an ask. A producer also uses `failure` to close a stream.
  * - `cancel`: the caller has stopped waiting, or the consumer has closed its stream.
  * - `opened`, `items`, `end`: a stream's acceptance, items and end. `credit`: the consumer has taken items.
- * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost` stays within a thread and says that `from` died with its thread.
+ * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost` stays within a thread and says that `from` died with
+ *   its thread.
  */
 export type EnvelopeKind =
   | 'tell'
@@ -70,7 +71,8 @@ export interface SpawnEffect {
 export type Effect =
   | Envelope
   | SpawnEffect
-  | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly segment: number } // Segment 0 means the latest segment.
+  // Segment 0 means the latest segment.
+  | { readonly kind: 'save'; readonly bytes: Uint8Array; readonly segment: number }
   | { readonly kind: 'exit'; readonly reason: string }
   | { readonly kind: 'record'; readonly entry: HistoryEntry; readonly tier: HistoryTier }
   | { readonly kind: 'show'; readonly facts: ActorFacts }

@@ -1,4 +1,5 @@
-// Builds the notifications that other actors receive when an actor exits, in the order in which they are sent. It does no I/O.
+// Builds the notifications that other actors receive when an actor exits, in the order in which they are sent. It does
+// no I/O.
 
 import type { Failure } from './actor-definition.js'
 import type { ActorEntry } from './dispatcher-state-per-actor.js'
@@ -7,7 +8,10 @@ import { downNotice, type Effect, type Envelope, failureFor, isPort } from './en
 export function exitNotifications(entry: ActorEntry, reason: string): Envelope[] {
   const { cell, children, monitoredBy } = entry
   const detail = `${cell.address}: ${reason}`
-  const stop = (child: string): Envelope => ({ ...downNotice(cell.address, child, `parent ended: ${reason}`), kind: 'stop' })
+  const stop = (child: string): Envelope => ({
+    ...downNotice(cell.address, child, `parent ended: ${reason}`),
+    kind: 'stop'
+  })
   return [
     ...(cell.abortOpenRequests(reason) as Envelope[]),
     ...(entry.blockedEffects ?? []).flatMap(effect => abortBlockedEffect(effect, detail)),
@@ -17,7 +21,10 @@ export function exitNotifications(entry: ActorEntry, reason: string): Envelope[]
   ]
 }
 
-/** Handles an effect of a turn that was waiting for its save: responses become failures, and cancellations are still sent. */
+/**
+ * Handles an effect of a turn that was waiting for its save: responses become failures, and cancellations are still
+ * sent.
+ */
 function abortBlockedEffect(effect: Effect, detail: string): Envelope[] {
   switch (effect.kind) {
     case 'cancel':

@@ -8,7 +8,9 @@ import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { isPort } from './envelope.js'
 import type { Clocks, Wait } from './pending-deadlines.js'
 
-/** Either a short wait, which is probably a retry or a poll, or a request to an I/O port, which may reply at any moment. */
+/**
+ * Either a short wait, which is probably a retry or a poll, or a request to an I/O port, which may reply at any moment.
+ */
 export interface BriefWait {
   readonly address: string
   /** The timer's name, or empty for other waits. */
@@ -38,18 +40,26 @@ export class ActivityInspector {
   readonly #actors: ReadonlyMap<string, ActorEntry>
   readonly #runTurn: (entry: ActorEntry, body: (cell: Cell) => void) => void
 
-  constructor(host: Clocks, actors: ReadonlyMap<string, ActorEntry>, turn: (entry: ActorEntry, body: (cell: Cell) => void) => void) {
+  constructor(
+    host: Clocks,
+    actors: ReadonlyMap<string, ActorEntry>,
+    turn: (entry: ActorEntry, body: (cell: Cell) => void) => void
+  ) {
     this.#host = host
     this.#actors = actors
     this.#runTurn = turn
   }
 
-  /** Returns the current activity of the thread. `hostWaits` are the waits of the host itself, which are included in the result. */
+  /**
+   * Returns the current activity of the thread. `hostWaits` are the waits of the host itself, which are included in the
+   * result.
+   */
   snapshot(hostWaits: readonly BriefWait[]): Activity {
     const actors = this.#unpausedActors()
     if (
       actors.some(
-        ({ mailbox, blockedEffects, settleQueueNode }) => mailbox.size > 0 || blockedEffects !== undefined || settleQueueNode.isQueued
+        ({ mailbox, blockedEffects, settleQueueNode }) =>
+          mailbox.size > 0 || blockedEffects !== undefined || settleQueueNode.isQueued
       )
     )
       return busyActivity
@@ -64,15 +74,24 @@ export class ActivityInspector {
       for (const delay of cell.delays()) if (first === undefined || delay.inMs < first.inMs) first = delay
     }
     const isBackingOff = actors.some(({ cell }) => cell.waits.on('cluster').some(({ kind }) => kind === 'backOff'))
-    return { isMoving: false, waits, delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined }, isBackingOff }
+    return {
+      isMoving: false,
+      waits,
+      delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined },
+      isBackingOff
+    }
   }
 
-  /** Whether an actor waits for something that takes real time: a save, a reply, or a short timer such as that of a retry. */
+  /**
+   * Whether an actor waits for something that takes real time: a save, a reply, or a short timer such as that of a
+   * retry.
+   */
   get needsRealTime(): boolean {
     for (const { cell, paused, blockedEffects } of this.#actors.values()) {
       if (paused) continue
       if (blockedEffects !== undefined) return true
-      for (const wait of cell.waits.on('real')) if (mayEndSoon(wait) && !cell.actor.backgroundTimers?.includes(wait.name)) return true
+      for (const wait of cell.waits.on('real'))
+        if (mayEndSoon(wait) && !cell.actor.backgroundTimers?.includes(wait.name)) return true
     }
     return false
   }
@@ -109,7 +128,8 @@ export class ActivityInspector {
   reportDetails(report: (address: string, details: ActorDetails, toHostMs: (ms: number) => number) => void): void {
     for (const { cell } of this.#actors.values()) {
       const { details } = cell
-      if (details !== undefined) report(cell.address, details, ms => this.#host.nowMs() + cell.waits.toHostMs(ms - cell.clocks.nowMs()))
+      if (details !== undefined)
+        report(cell.address, details, ms => this.#host.nowMs() + cell.waits.toHostMs(ms - cell.clocks.nowMs()))
     }
   }
 
@@ -118,7 +138,8 @@ export class ActivityInspector {
     let first: ReturnType<ActivityInspector['firstWait']>
     for (const { cell, isSuspended } of this.#actors.values()) {
       const wait = isSuspended ? undefined : cell.waits.first('real')
-      if (wait !== undefined && (first === undefined || wait.atMs < first.wait.atMs)) first = { address: cell.address, wait }
+      if (wait !== undefined && (first === undefined || wait.atMs < first.wait.atMs))
+        first = { address: cell.address, wait }
     }
     return first
   }

@@ -84,12 +84,16 @@ export class IncomingRequests {
   all(): IncomingRequest[] {
     const all: IncomingRequest[] = []
     for (const first of this.#byHash.values())
-      for (let pending: IncomingRequest | undefined = first; pending !== undefined; pending = pending.next) all.push(pending)
+      for (let pending: IncomingRequest | undefined = first; pending !== undefined; pending = pending.next)
+        all.push(pending)
     return all
   }
 }
 
-/** Returns a 32-bit hash. Incarnation numbers and request IDs both count up, so the former are scrambled to avoid collisions. */
+/**
+ * Returns a 32-bit hash. Incarnation numbers and request IDs both count up, so the former are scrambled to avoid
+ * collisions.
+ */
 const hashOf = ({ life: incarnation, id }: RequestKey): number => Math.imul(incarnation, 0x9e3779b1) ^ id
 
 const hasKey = ({ request }: IncomingRequest, { from, life: incarnation, id }: RequestKey): boolean =>

@@ -57,10 +57,15 @@ export class IncomingStreams {
     if (stream === undefined || stream.buffer.ended !== undefined) return
     const { buffer } = stream
     const isEnd = envelope.kind === 'end'
-    if (isEnd ? buffer.hasReceivedAll(envelope.count) : buffer.append(envelope.body as readonly unknown[], envelope.count)) {
+    if (
+      isEnd ? buffer.hasReceivedAll(envelope.count) : buffer.append(envelope.body as readonly unknown[], envelope.count)
+    ) {
       if (isEnd) buffer.ended = { kind: 'end' }
     } else {
-      buffer.ended = { kind: 'failed', error: { code: 'gap', definite: false, detail: 'items of the stream were lost' } }
+      buffer.ended = {
+        kind: 'failed',
+        error: { code: 'gap', definite: false, detail: 'items of the stream were lost' }
+      }
       this.#consumer.effects.push(this.#consumer.cancelEnvelope(envelope.from, envelope.id))
     }
     this.#wakeReader(stream)
@@ -135,7 +140,17 @@ export class IncomingStreams {
   #sendCredit(id: number, buffer: ReceiveBuffer, isIdle?: true): void {
     const { address: from, incarnation, effects } = this.#consumer
     const count = buffer.markReported()
-    effects.push({ kind: 'credit', from, to: buffer.producer, life: incarnation, id, type: '', body: isIdle, count, stamp: 0 })
+    effects.push({
+      kind: 'credit',
+      from,
+      to: buffer.producer,
+      life: incarnation,
+      id,
+      type: '',
+      body: isIdle,
+      count,
+      stamp: 0
+    })
   }
 }
 

@@ -42,7 +42,14 @@ export {
   sectorBytes
 } from './disk-volume.js'
 export { Dispatcher } from './dispatcher.js'
-export type { ActorMetrics, DispatcherCounters, DispatcherHost, PortFactory, Tracer, TurnTrigger } from './dispatcher-host.js'
+export type {
+  ActorMetrics,
+  DispatcherCounters,
+  DispatcherHost,
+  PortFactory,
+  Tracer,
+  TurnTrigger
+} from './dispatcher-host.js'
 export {
   type ActorFacts,
   type AnyActor,
@@ -90,5 +97,11 @@ export {
   waitForCredit
 } from './operations-generators-wait-for.js'
 export { definePort, rejectOnThrow } from './port.js'
-export { type CrashHistory, decideRestart, emptyCrashHistory, type RestartPolicy, restartPolicyDefault } from './restart-policy.js'
+export {
+  type CrashHistory,
+  decideRestart,
+  emptyCrashHistory,
+  type RestartPolicy,
+  restartPolicyDefault
+} from './restart-policy.js'
 export { type JoinProtocol, ParallelFlows } from './run-generators-concurrently.js'

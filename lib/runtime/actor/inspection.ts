@@ -62,7 +62,17 @@ export function inspectActor({ cell, mailbox }: ActorEntry, nowMs: Readonly<Reco
   for (const inspector of cell.inspectors) inspector(report)
   const timers = cell.waits
     .all()
-    .map(({ kind, name, to, clock, atMs }) => ({ name: name || to || kind, kind, clock, inMs: Math.round(atMs - nowMs[clock]) }))
+    .map(({ kind, name, to, clock, atMs }) => ({
+      name: name || to || kind,
+      kind,
+      clock,
+      inMs: Math.round(atMs - nowMs[clock])
+    }))
     .sort((a, b) => a.inMs - b.inMs)
-  return { ...report, apiservers: [...new Set(report.apiservers)], mailbox: mailbox.size, timers: timers.slice(0, inspectedItemsMax) }
+  return {
+    ...report,
+    apiservers: [...new Set(report.apiservers)],
+    mailbox: mailbox.size,
+    timers: timers.slice(0, inspectedItemsMax)
+  }
 }

@@ -44,17 +44,26 @@ export interface LinkDelivery {
   readonly isInOrder: boolean
 }
 
-/** The base delay for reordering. A real link has almost no delay, but a reordered message must be late enough to be overtaken. */
+/**
+ * The base delay for reordering. A real link has almost no delay, but a reordered message must be late enough to be
+ * overtaken.
+ */
 const usualDelayMs = 1
 
-export const randomLinkDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, random: Random): number => delayMs + jitterMs * random()
+export const randomLinkDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, random: Random): number =>
+  delayMs + jitterMs * random()
 
-/** Randomly decides whether a message or datagram on a real link is delivered never, once or twice, and with what delay. */
+/**
+ * Randomly decides whether a message or datagram on a real link is delivered never, once or twice, and with what delay.
+ */
 export function randomDeliveries(link: LinkCondition, random: Random): readonly LinkDelivery[] {
   const { cut, loss = 0, duplicate = 0, reorder = 0 } = link
   if (cut === true || random() < loss) return []
   const isInOrder = random() >= reorder
   const delayMs = randomLinkDelayMs(link, random)
-  const delivery = { delayMs: isInOrder ? delayMs : (delayMs + usualDelayMs) * reorderDelayFactor * random(), isInOrder }
+  const delivery = {
+    delayMs: isInOrder ? delayMs : (delayMs + usualDelayMs) * reorderDelayFactor * random(),
+    isInOrder
+  }
   return random() < duplicate ? [delivery, delivery] : [delivery]
 }

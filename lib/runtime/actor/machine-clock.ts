@@ -26,9 +26,14 @@ export interface ClockCondition {
 }
 
 export interface ClockSetting extends ClockCondition {
-  /** The cluster time at which this rate took effect, so that all threads of a machine show the same wall clock time. */
+  /**
+   * The cluster time at which this rate took effect, so that all threads of a machine show the same wall clock time.
+   */
   readonly sinceMs: number
-  /** The drift that the wall clock accumulated at earlier rates, up to `sinceMs`. It is kept until the last drift fault ends. */
+  /**
+   * The drift that the wall clock accumulated at earlier rates, up to `sinceMs`. It is kept until the last drift fault
+   * ends.
+   */
   readonly gainedMs?: number
 }
 
@@ -36,14 +41,20 @@ export interface ClockSetting extends ClockCondition {
 export type ClockSettings = Readonly<Record<string, ClockSetting>>
 
 /** Computes the settings that a host sends to its threads when the clock faults change at `clusterMs`. */
-export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>, before: ClockSettings, clusterMs: number): ClockSettings {
+export function clockSettingsOf(
+  clocks: Readonly<Record<string, ClockCondition>>,
+  before: ClockSettings,
+  clusterMs: number
+): ClockSettings {
   const settingOf = (clock: ClockCondition, old: ClockSetting | undefined): ClockSetting => {
     if (old?.rate === undefined || clock.rate === undefined) return { ...clock, sinceMs: clusterMs }
     const { rate, sinceMs, gainedMs = 0 } = old
     if (rate === clock.rate) return { ...clock, sinceMs, gainedMs }
     return { ...clock, sinceMs: clusterMs, gainedMs: gainedMs + (clusterMs - sinceMs) * (rate - 1) }
   }
-  return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, getOwn(before, machine))]))
+  return Object.fromEntries(
+    Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, getOwn(before, machine))])
+  )
 }
 
 const healthySetting: ClockSetting = { sinceMs: 0 }
@@ -90,7 +101,10 @@ export class MachineClocks {
   readonly #host: Clocks
   readonly #actors: ReadonlyMap<string, ActorEntry>
   readonly #wakeups: WakeupQueue
-  /** A machine stays in this map after its fault is healed, because its real clock must keep the time that it has gained. */
+  /**
+   * A machine stays in this map after its fault is healed, because its real clock must keep the time that it has
+   * gained.
+   */
   readonly #clocks = new Map<string, MachineClock>()
   #clocksAgree = true
 
@@ -128,8 +142,11 @@ export class MachineClocks {
   /** Applies new settings. Call this between turns. The host must then check again when the next timers are due. */
   set(settings: ClockSettings): void {
     this.#clocksAgree = Object.keys(settings).length === 0
-    for (const machine of Object.keys(settings)) if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
-    const jumpsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(getOwn(settings, machine) ?? healthySetting)]))
+    for (const machine of Object.keys(settings))
+      if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
+    const jumpsMs = new Map(
+      [...this.#clocks].map(([machine, clock]) => [clock, clock.set(getOwn(settings, machine) ?? healthySetting)])
+    )
     for (const entry of this.#actors.values()) {
       const { cell } = entry
       cell.clocksAgree = this.#clocksAgree

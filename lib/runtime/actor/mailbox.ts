@@ -6,7 +6,8 @@
 import type { Envelope } from './envelope.js'
 
 export const mailboxMaxDefault = 4096
-const waitedMsMin = 1 // A shorter wait is not subtracted from a request's timeout, because that requires copying the envelope.
+// A shorter wait is not subtracted from a request's timeout, because that requires copying the envelope.
+const waitedMsMin = 1
 const retainedSlotsMax = 1024 // The most array slots that an empty mailbox keeps allocated.
 
 export class Mailbox {
@@ -39,7 +40,10 @@ export class Mailbox {
     this.#urgent.push(envelope)
   }
 
-  /** Removes and returns the next envelope to handle. Requests that have timed out by `nowMs` are skipped and passed to `onExpired`. */
+  /**
+   * Removes and returns the next envelope to handle. Requests that have timed out by `nowMs` are skipped and passed to
+   * `onExpired`.
+   */
   shift(nowMs: number, onExpired: (envelope: Envelope) => void): Envelope | undefined {
     if (this.#urgent.length > 0) return this.#urgent.shift()
     while (this.#head < this.#tail) {

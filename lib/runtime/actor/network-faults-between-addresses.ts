@@ -4,7 +4,9 @@
 
 import type { LinkCondition } from './link-condition.js'
 
-/** Stands for a link end that is on none of the cluster's machines, such as the host, the DNS server or the internet. */
+/**
+ * Stands for a link end that is on none of the cluster's machines, such as the host, the DNS server or the internet.
+ */
 export const outside = '(outside)'
 /** In a rule, this stands for every end that is not one of the rule's targets. */
 export const allOthers = '*'
@@ -21,7 +23,10 @@ export interface TrafficRule {
 /** The names of a sender or receiver: its machine or `outside`, followed by the groups that it belongs to. */
 export type LinkEnd = readonly [machine: string, ...groups: string[]]
 
-/** Returns the condition of the traffic from one end to another, given the `link` between their machines. Each rule applies at most once. */
+/**
+ * Returns the condition of the traffic from one end to another, given the `link` between their machines. Each rule
+ * applies at most once.
+ */
 export function conditionBetween(
   link: LinkCondition | undefined,
   rules: readonly TrafficRule[],
@@ -29,7 +34,8 @@ export function conditionBetween(
   to: LinkEnd
 ): LinkCondition | undefined {
   return rules.reduce((sum, { ways, targets, condition }) => {
-    const namesOf = (end: LinkEnd): readonly string[] => (end.some(name => targets.includes(name)) ? end : [...end, allOthers])
+    const namesOf = (end: LinkEnd): readonly string[] =>
+      end.some(name => targets.includes(name)) ? end : [...end, allOthers]
     const receivers = namesOf(to)
     return namesOf(from).some(a => receivers.some(b => ways[`${a}>${b}`])) ? addConditions(sum, condition) : sum
   }, link)
@@ -48,11 +54,17 @@ export const addConditions = (first: LinkCondition | undefined, second: LinkCond
  * Combines the conditions of two links by taking the worse value of each field, so that a fault that affects both is
  * not counted twice.
  */
-export const worstCondition = (first: LinkCondition, second: LinkCondition): LinkCondition => combine(first, second, Math.max, Math.max)
+export const worstCondition = (first: LinkCondition, second: LinkCondition): LinkCondition =>
+  combine(first, second, Math.max, Math.max)
 
 type Combine = (first: number, second: number) => number
 
-function combine(first: LinkCondition, second: LinkCondition, combineDelays: Combine, combineFractions: Combine): LinkCondition {
+function combine(
+  first: LinkCondition,
+  second: LinkCondition,
+  combineDelays: Combine,
+  combineFractions: Combine
+): LinkCondition {
   const sum = { ...first, ...second }
   for (const field of ['delayMs', 'jitterMs', 'loss', 'duplicate', 'reorder'] as const) {
     const [a, b] = [first[field], second[field]]

@@ -1,4 +1,5 @@
-// Provides the operations that a flow can wait for with `yield*`, and functions for failing a request. Waiting ends the current turn.
+// Provides the operations that a flow can wait for with `yield*`, and functions for failing a request. Waiting ends the
+// current turn.
 
 import type {
   AskName,
@@ -29,7 +30,10 @@ export function* ask<Q, K extends AskName<Q>>(
   return yield { step: 'ask', to, type, body: body[0], timeoutMs }
 }
 
-/** Opens a stream. `timeoutMs` limits the wait for the producer to accept it, and does not limit how long the stream stays open. */
+/**
+ * Opens a stream. `timeoutMs` limits the wait for the producer to accept it, and does not limit how long the stream
+ * stays open.
+ */
 export function* open<Q, K extends StreamName<Q>>(
   to: Ref<Q>,
   timeoutMs: number,
@@ -44,12 +48,18 @@ export function* sleep(clock: Clock, delayMs: number): Flow<void> {
   yield { step: 'sleep', clock, delayMs }
 }
 
-/** Sleeps on the cluster clock to simulate work, such as starting a container. It counts as a `Delay`, so a test can skip it. */
+/**
+ * Sleeps on the cluster clock to simulate work, such as starting a container. It counts as a `Delay`, so a test can
+ * skip it.
+ */
 export function* delay(delayMs: number): Flow<void> {
   yield { step: 'sleep', clock: 'cluster', delayMs, kind: 'delay' }
 }
 
-/** Sleeps on the cluster clock after a failure. A test can end the wait, and does so apart from the delays of simulated work. */
+/**
+ * Sleeps on the cluster clock after a failure. A test can end the wait, and does so apart from the delays of simulated
+ * work.
+ */
 export function* sleepBeforeRetry(delayMs: number): Flow<void> {
   yield { step: 'sleep', clock: 'cluster', delayMs, kind: 'backOff' }
 }
@@ -61,17 +71,22 @@ export function* waitForCredit(sink: Sink<any>): Flow<boolean> {
   return yield { step: 'credit', sink }
 }
 
-/** Rejects a request. The caller receives a definite failure with this code, which means that the request had no effect. */
+/**
+ * Rejects a request. The caller receives a definite failure with this code, which means that the request had no effect.
+ */
 export const reject = (code: string, detail: string): Rejection => new Rejection(code, detail)
 
 /** Fails a request that may have taken effect or may still do so. */
 export const failIndefinitely = (code: string, detail: string): Rejection => new Rejection(code, detail, false)
 
 /** Fails a request with the failure of a downstream request, preserving whether it is definite. */
-export const propagateFailure = ({ code, detail, definite }: Failure): Rejection => new Rejection(code, detail, definite)
+export const propagateFailure = ({ code, detail, definite }: Failure): Rejection =>
+  new Rejection(code, detail, definite)
 
 // A dummy constructor with the prototype that all generators inherit from, so that `instanceof` can detect a flow.
 const GeneratorBase = function GeneratorBase() {} as unknown as new () => Flow<unknown>
-Object.defineProperty(GeneratorBase, 'prototype', { value: Object.getPrototypeOf(Object.getPrototypeOf(function* () {}).prototype) })
+Object.defineProperty(GeneratorBase, 'prototype', {
+  value: Object.getPrototypeOf(Object.getPrototypeOf(function* () {}).prototype)
+})
 /** Returns whether a handler's result is a flow rather than a reply. */
 export const isFlow = (value: unknown): value is Flow<unknown> => value instanceof GeneratorBase

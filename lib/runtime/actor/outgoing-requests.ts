@@ -24,7 +24,12 @@ export class OutgoingRequests {
     return this.#pending.size
   }
 
-  send(run: FlowRun, { step: kind, to, type, timeoutMs }: FlowStep & { step: 'ask' | 'open' }, window: number, body: unknown): void {
+  send(
+    run: FlowRun,
+    { step: kind, to, type, timeoutMs }: FlowStep & { step: 'ask' | 'open' },
+    window: number,
+    body: unknown
+  ): void {
     const { address: from, incarnation, effects } = this.#caller
     const id = ++this.lastRequestId
     const wait = this.#waits.arm(kind, 'real', timeoutMs, run, id, to, '', window)
@@ -48,7 +53,8 @@ export class OutgoingRequests {
   /** Handles the notification that the callee has accepted a request to open a stream. */
   handleOpened({ id, from }: Envelope): void {
     const wait = this.#pending.get(id)
-    if (wait !== undefined) this.resume(id, { ok: true, value: this.#incomingStreams.register(id, wait.to, wait.window) })
+    if (wait !== undefined)
+      this.resume(id, { ok: true, value: this.#incomingStreams.register(id, wait.to, wait.window) })
     // The callee accepted the stream after we stopped waiting, so close it.
     else if (!this.#incomingStreams.has(id)) this.#caller.effects.push(this.#caller.cancelEnvelope(from, id))
   }

@@ -26,7 +26,17 @@ export class OutgoingStreams {
     // flow ends when the consumer leaves.
     const pending = this.#requests.get(request) ?? this.#requests.add(request)
     pending.sink = sink
-    this.#owner.record({ kind: 'opened', from: this.#owner.address, to, life: incarnation, id, type: '', body: undefined, count: 0, stamp })
+    this.#owner.record({
+      kind: 'opened',
+      from: this.#owner.address,
+      to,
+      life: incarnation,
+      id,
+      type: '',
+      body: undefined,
+      count: 0,
+      stamp
+    })
     return sink
   }
 

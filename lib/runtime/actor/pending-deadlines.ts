@@ -28,7 +28,8 @@ export type WaitKind = 'timer' | 'sleep' | 'delay' | 'backOff' | 'ask' | 'open' 
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind
-  readonly order: number // Breaks ties, so that waits with the same deadline fire in the order in which they were armed.
+  /** Breaks ties, so that waits with the same deadline fire in the order in which they were armed. */
+  readonly order: number
   atMs: number // The deadline, on the host's clock.
   readonly delayMs: number // The duration that the actor requested.
   readonly clock: Clock
@@ -109,7 +110,16 @@ export class Waits {
   }
 
   /** Adds a wait that is due in `delayMs`. Pass Infinity to wait without a deadline. */
-  arm(kind: WaitKind, clock: Clock, delayMs: number, run: FlowRun | undefined, id = 0, to = '', name = '', window = 0): Wait {
+  arm(
+    kind: WaitKind,
+    clock: Clock,
+    delayMs: number,
+    run: FlowRun | undefined,
+    id = 0,
+    to = '',
+    name = '',
+    window = 0
+  ): Wait {
     const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
     const atMs = nowMs + this.toHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
@@ -219,7 +229,9 @@ export class Waits {
     this.#rate = rate
   }
 
-  /** Shifts the deadlines after the host's cluster clock was set back by `byMs`, so that every wait keeps its duration. */
+  /**
+   * Shifts the deadlines after the host's cluster clock was set back by `byMs`, so that every wait keeps its duration.
+   */
   setBack(byMs: number): void {
     for (const wait of this.#due.cluster.members) wait.atMs -= byMs
   }

@@ -31,7 +31,10 @@ export const emptyCrashHistory: CrashHistory = { atMs: [], streak: 0 }
 
 export type RestartDecision = { readonly action: 'restart'; readonly delayMs: number } | { readonly action: 'give up' }
 
-/** Decides whether to restart a child that ran from `upSinceMs` and died at `nowMs`. `jitter` is a random number in [0, 1). */
+/**
+ * Decides whether to restart a child that ran from `upSinceMs` and died at `nowMs`. `jitter` is a random number in [0,
+ * 1).
+ */
 export function decideRestart(
   policy: RestartPolicy,
   deaths: CrashHistory,

@@ -72,7 +72,8 @@ export class FlowRunner {
   cancel(run: FlowRun): void {
     if (run.done) return
     run.done = true
-    // Code that a flow calls may cancel it. A running generator cannot be stopped, so `advance` does that at its next step.
+    // Code that a flow calls may cancel it. A running generator cannot be stopped, so `advance` does that at its next
+    // step.
     if (run.isRunning) return
     const wait = run.wait
     if (wait !== undefined) {

@@ -33,14 +33,19 @@ export class ParallelFlows {
     this.#replyToJoin = reply
   }
 
-  /** Returns the results in the order of `flows`. A flow that throws leaves no result, so each flow must record its own errors. */
+  /**
+   * Returns the results in the order of `flows`. A flow that throws leaves no result, so each flow must record its own
+   * errors.
+   */
   *all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
     if (flows.length <= 1) return flows.length === 0 ? [] : [yield* flows[0] as Flow<R>]
     const id = ++this.#lastId
     const join: Join = { remaining: flows.length }
     this.#joins.set(id, join)
     const results: R[] = new Array(flows.length)
-    const handles = flows.map((flow, index) => this.#host.run(this.#runBranch(join, flow, result => (results[index] = result))))
+    const handles = flows.map((flow, index) =>
+      this.#host.run(this.#runBranch(join, flow, result => (results[index] = result)))
+    )
     try {
       if (join.remaining > 0) yield* ask(this.#host.self as unknown as Ref<JoinProtocol>, joinTimeoutMs, 'join', id)
     } finally {

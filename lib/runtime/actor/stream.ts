@@ -162,7 +162,10 @@ export class ReceiveBuffer {
     return items
   }
 
-  /** Whether to send credit to the producer. This is done once per half window, to avoid a credit message for every item. */
+  /**
+   * Whether to send credit to the producer. This is done once per half window, to avoid a credit message for every
+   * item.
+   */
   get creditDue(): boolean {
     return this.taken - this.#reported >= Math.max(1, this.window >> 1)
   }

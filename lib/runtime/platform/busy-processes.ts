@@ -1,5 +1,5 @@
-// Checks whether any thread of a program or of its descendants is runnable. On a busy machine, a silent program may just
-// be waiting for a CPU.
+// Checks whether any thread of a program or of its descendants is runnable. On a busy machine, a silent program may
+// just be waiting for a CPU.
 
 import { ProcessGroups } from './linux-thread-states.js'
 import { hasLinuxKernel, isWindows } from './operating-system.js'
@@ -19,7 +19,10 @@ export async function isProgramBusy(leader: number): Promise<boolean | undefined
 export const busyDetectionWarning = (): string =>
   `kabuki cannot run ${isWindows ? 'PowerShell' : 'ps'}, so a busy program that sends no requests looks idle.`
 
-/** The `ps` of macOS shows the state of a process's most active thread: R if it is runnable, and U if it waits for the disk. */
+/**
+ * The `ps` of macOS shows the state of a process's most active thread: R if it is runnable, and U if it waits for the
+ * disk.
+ */
 function askPs(leader: number): Promise<boolean | undefined> {
   const { execFile } = process.getBuiltinModule('node:child_process')
   return new Promise<boolean | undefined>(resolve =>

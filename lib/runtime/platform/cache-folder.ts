@@ -33,19 +33,25 @@ function canCreateFilesIn(folder: string): boolean {
   }
 }
 
-/** The name is fixed, so that later commands find the files. The cache holds programs, so nobody else may have access. */
+/**
+ * The name is fixed, so that later commands find the files. The cache holds programs, so nobody else may have access.
+ */
 function temporaryCacheFolder(): string {
   const folder = path.join(os.tmpdir(), `kabuki-cache-${isWindows ? '0' : hostUserId()}`)
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
   const stats = fs.lstatSync(folder)
   // On Windows, each user has a temporary directory of their own.
   if (isWindows || (stats.isDirectory() && stats.uid === process.getuid?.() && (stats.mode & 0o77) === 0)) return folder
-  throw new Error(`your home directory is not writable, and ${folder} is not private: set XDG_CACHE_HOME to a folder of your own`)
+  throw new Error(
+    `your home directory is not writable, and ${folder} is not private: set XDG_CACHE_HOME to a folder of your own`
+  )
 }
 
 /** With real containers, kabuki is root in a user namespace, and must still find the folder of the user outside. */
 function hostUserId(): string {
   const uid = String(process.getuid?.())
   const mapFile = '/proc/self/uid_map'
-  return (uid === '0' && fs.existsSync(mapFile) && /^ *0 +(\d+) +1$/m.exec(fs.readFileSync(mapFile, 'latin1'))?.[1]) || uid
+  return (
+    (uid === '0' && fs.existsSync(mapFile) && /^ *0 +(\d+) +1$/m.exec(fs.readFileSync(mapFile, 'latin1'))?.[1]) || uid
+  )
 }

@@ -27,7 +27,8 @@ function inFolder<T>(action: (folder: string) => T): T | undefined {
   }
 }
 
-export const readCodeCache = (name: string): Buffer | undefined => inFolder(folder => fs.readFileSync(path.join(folder, name)))
+export const readCodeCache = (name: string): Buffer | undefined =>
+  inFolder(folder => fs.readFileSync(path.join(folder, name)))
 
 /** Several threads run the same code, so only the first saves its cache, unless V8 has rejected the saved one. */
 export function saveCodeCache(name: string, script: Script, isRejected: boolean): void {
@@ -45,5 +46,6 @@ export function saveCodeCache(name: string, script: Script, isRejected: boolean)
 function removeOldest(folder: string): void {
   const files = fs.readdirSync(folder).map(name => path.join(folder, name))
   const dated = files.map(file => ({ file, writtenMs: fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
-  for (const { file } of dated.sort((a, b) => b.writtenMs - a.writtenMs).slice(filesMax - 1)) fs.rmSync(file, { force: true })
+  for (const { file } of dated.sort((a, b) => b.writtenMs - a.writtenMs).slice(filesMax - 1))
+    fs.rmSync(file, { force: true })
 }

@@ -17,7 +17,10 @@ export interface DiskEntry {
 }
 
 const escapedPrefix = '%=%'
-/** Marks a plain file that holds a symlink's target. Windows needs a privilege for real symlinks, and rewrites their targets. */
+/**
+ * Marks a plain file that holds a symlink's target. Windows needs a privilege for real symlinks, and rewrites their
+ * targets.
+ */
 const linkPrefix = '%@%'
 const nameLengthMax = 255
 // See "Naming Files, Paths, and Namespaces" in the Win32 documentation.
@@ -26,12 +29,16 @@ const forbiddenOnWindows = /[<>:"\\|?*\p{Cc}]|[. ]$|^(con|conin\$|conout\$|prn|a
 /** Whether the host treats the name as one ordinary file name, and not as a path, a device or a stream. */
 export const isAllowedFileName = (name: string): boolean => !isWindows || !forbiddenOnWindows.test(name)
 
-/** Linux has folding filesystems too, such as `/mnt/c` in WSL. They also find the directory by its name in another case. */
+/**
+ * Linux has folding filesystems too, such as `/mnt/c` in WSL. They also find the directory by its name in another case.
+ */
 export function fileNameRulesOf(directory: string): FileNameRules {
   if (!hasLinuxKernel) return isWindows ? 'windows' : 'folding'
   const name = path.basename(directory)
   const otherCase = name === name.toUpperCase() ? name.toLowerCase() : name.toUpperCase()
-  return otherCase !== name && lstat(path.join(directory, '..', otherCase))?.ino === fs.lstatSync(directory).ino ? 'folding' : 'exact'
+  return otherCase !== name && lstat(path.join(directory, '..', otherCase))?.ino === fs.lstatSync(directory).ino
+    ? 'folding'
+    : 'exact'
 }
 
 const lstat = (file: string): fs.Stats | undefined => fs.lstatSync(file, { throwIfNoEntry: false })
@@ -42,7 +49,9 @@ const foldName = (name: string): string => name.toLowerCase().toUpperCase().norm
 
 function unescapeName(diskName: string): string {
   if (!hasPrefix(diskName)) return diskName
-  return diskName.slice(escapedPrefix.length).replace(/(%[\da-f]{2})+/g, run => Buffer.from(run.replaceAll('%', ''), 'hex').toString())
+  return diskName
+    .slice(escapedPrefix.length)
+    .replace(/(%[\da-f]{2})+/g, run => Buffer.from(run.replaceAll('%', ''), 'hex').toString())
 }
 
 /** Maps the names in one directory. Methods take the directory's path, because it may be moved. */
@@ -56,7 +65,9 @@ export class DiskNames {
   }
 
   list(directory: string): readonly string[] {
-    return this.rules === 'exact' ? fs.readdirSync(directory) : [...new Set(this.#readSpellings(directory).map(unescapeName))]
+    return this.rules === 'exact'
+      ? fs.readdirSync(directory)
+      : [...new Set(this.#readSpellings(directory).map(unescapeName))]
   }
 
   find(directory: string, name: string): DiskEntry | undefined {
@@ -85,7 +96,8 @@ export class DiskNames {
       }
     }
     const diskName = (isLinkFile ? linkPrefix : escapedPrefix) + escapeName(name)
-    if (diskName.length > nameLengthMax) throw Object.assign(new Error('the escaped name is too long'), { code: 'ENAMETOOLONG' })
+    if (diskName.length > nameLengthMax)
+      throw Object.assign(new Error('the escaped name is too long'), { code: 'ENAMETOOLONG' })
     return diskName
   }
 

@@ -9,9 +9,12 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { isWindows } from './operating-system.js'
 
 const environmentKey = 'kabuki directories without syncs'
-const directoriesWithoutSyncs = (): readonly string[] => (getEnvironmentData(environmentKey) as string[] | undefined) ?? []
+const directoriesWithoutSyncs = (): readonly string[] =>
+  (getEnvironmentData(environmentKey) as string[] | undefined) ?? []
 
-/** Skips all syncs in an existing directory, in this thread and those that it starts later, until the result is called. */
+/**
+ * Skips all syncs in an existing directory, in this thread and those that it starts later, until the result is called.
+ */
 export function skipSyncsIn(directory: string): () => void {
   const prefixes = [path.resolve(directory), fs.realpathSync(directory)].map(spelling => spelling + path.sep)
   setEnvironmentData(environmentKey, [...directoriesWithoutSyncs(), ...prefixes])
@@ -40,7 +43,9 @@ export async function syncPath(file: string): Promise<void> {
   const descriptor = openForSync(file)
   if (descriptor === undefined) return
   try {
-    await new Promise<void>((resolve, reject) => fs.fsync(descriptor, error => (error === null ? resolve() : reject(error))))
+    await new Promise<void>((resolve, reject) =>
+      fs.fsync(descriptor, error => (error === null ? resolve() : reject(error)))
+    )
   } finally {
     fs.closeSync(descriptor)
   }

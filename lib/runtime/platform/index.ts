@@ -23,7 +23,13 @@ export { browserCommand, openBrowser } from './open-browser.js'
 export { hasLinuxKernel } from './operating-system.js'
 export { wouldShadowListener } from './port-shadowing.js'
 export { hasFileModes, makePrivateTempFolder, needsAccessList, restrictToOwner } from './private-files.js'
-export { createProcessGuard, type ProcessExit, type ProcessGuard, type ProcessTree, type TreeOptions } from './process-trees.js'
+export {
+  createProcessGuard,
+  type ProcessExit,
+  type ProcessGuard,
+  type ProcessTree,
+  type TreeOptions
+} from './process-trees.js'
 export { baseVariables, isWindowsSystemVariable, programEnvironment } from './program-environment.js'
 export {
   type CommandLine,

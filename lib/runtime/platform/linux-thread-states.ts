@@ -12,7 +12,9 @@ export class ProcessGroups {
   /** Caches the process group of each process on the machine. */
   #groups = new Map<string, number | undefined>()
   #listedVersion: string | undefined
-  /** For each group leader, the thread that was runnable at the last check. It most likely still is, so we try it first. */
+  /**
+   * For each group leader, the thread that was runnable at the last check. It most likely still is, so we try it first.
+   */
   readonly #lastRunnable = new Map<number, string>()
 
   /** `leader` is the pid of the group's leader. */
@@ -50,7 +52,8 @@ export class ProcessGroups {
 
 /**
  * Returns a text that changes whenever a process starts, which is far cheaper than listing /proc. Some kernels cannot
- * provide it. A pid is allocated before its process is listed, so the text also has the link count, which counts processes.
+ * provide it. A pid is allocated before its process is listed, so the text also has the link count, which counts
+ * processes.
  */
 function processListVersion(): string | undefined {
   try {

@@ -61,7 +61,11 @@ export async function listenOnLocalSocket(
   return listenElsewhere(file, accept, options)
 }
 
-async function listen(address: string, accept: (socket: net.Socket) => void, options: ListenOptions): Promise<CloseLocalSocket> {
+async function listen(
+  address: string,
+  accept: (socket: net.Socket) => void,
+  options: ListenOptions
+): Promise<CloseLocalSocket> {
   const server = net.createServer(accept)
   if (options.connectionsMax !== undefined) server.maxConnections = options.connectionsMax
   const mask = process.umask(0o177)
@@ -77,7 +81,11 @@ async function listen(address: string, accept: (socket: net.Socket) => void, opt
   return () => new Promise(resolve => server.close(() => resolve()))
 }
 
-async function listenElsewhere(file: string, accept: (socket: net.Socket) => void, options: ListenOptions): Promise<CloseLocalSocket> {
+async function listenElsewhere(
+  file: string,
+  accept: (socket: net.Socket) => void,
+  options: ListenOptions
+): Promise<CloseLocalSocket> {
   const [name, clientSecret, serverSecret] = [`kabuki-${randomHex()}`, randomHex(), randomHex()]
   const address = isWindows ? `\\\\.\\pipe\\${name}` : temporarySocketPath(name)
   const unauthenticated = new Set<net.Socket>()
@@ -90,7 +98,10 @@ async function listenElsewhere(file: string, accept: (socket: net.Socket) => voi
     socket.write(serverSecret)
     accept(socket)
   }
-  const close = await listen(address, authenticate, { ...options, connectionsMax: (options.connectionsMax ?? 0) + 2 * unauthenticatedMax })
+  const close = await listen(address, authenticate, {
+    ...options,
+    connectionsMax: (options.connectionsMax ?? 0) + 2 * unauthenticatedMax
+  })
   try {
     fs.writeFileSync(file, `${address}\n${clientSecret}\n${serverSecret}\n`, { flag: 'wx', mode: 0o600 })
   } catch (error) {
@@ -122,7 +133,8 @@ function receivesSecret(socket: net.Socket, secret: string): Promise<boolean> {
 function readAddressFile(file: string): { address: string; clientSecret: string; serverSecret: string } | undefined {
   try {
     if (!fs.statSync(file).isFile()) return undefined
-    const [, address, clientSecret = '', serverSecret = ''] = addressFilePattern.exec(fs.readFileSync(file, 'utf8')) ?? []
+    const [, address, clientSecret = '', serverSecret = ''] =
+      addressFilePattern.exec(fs.readFileSync(file, 'utf8')) ?? []
     return address === undefined ? undefined : { address, clientSecret, serverSecret }
   } catch (error) {
     if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
@@ -149,6 +161,7 @@ export async function connectToLocalSocket(file: string, socket = new net.Socket
 /** Removes what a killed server has left behind. */
 export function removeLocalSocket(file: string): void {
   const address = hasUnixSockets ? readAddressFile(file)?.address : undefined
-  if (address !== undefined && fs.lstatSync(address, { throwIfNoEntry: false })?.uid === process.getuid?.()) fs.unlinkSync(address)
+  if (address !== undefined && fs.lstatSync(address, { throwIfNoEntry: false })?.uid === process.getuid?.())
+    fs.unlinkSync(address)
   if (fs.existsSync(file)) fs.rmSync(file)
 }

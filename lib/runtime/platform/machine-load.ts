@@ -1,7 +1,8 @@
 // Measures the load of this machine. It never reads the load average, which ignores a container's quota.
 //
-// `watchForOverload` only observes, so it can run beside calls that are being timed. `detectOverload` asks for CPU time, so it also works
-// in a thread that has been idle. Both notice load only when it does harm, so `hasSpareCores` decides whether to add more.
+// `watchForOverload` only observes, so it can run beside calls that are being timed. `detectOverload` asks for CPU
+// time, so it also works in a thread that has been idle. Both notice load only when it does harm, so `hasSpareCores`
+// decides whether to add more.
 
 import { readFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
@@ -35,7 +36,8 @@ function processBusyMs(): number {
   return (user + system) / 1_000
 }
 
-const machineBusyMs = (): number => cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0)
+const machineBusyMs = (): number =>
+  cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0)
 
 /** Returns a function that tells how much a counter has grown since this call, and in what time. */
 function startMeter(readMs: () => number): () => { readonly countedMs: number; readonly elapsedMs: number } {
@@ -60,11 +62,21 @@ export function watchForOverload(signal: AbortSignal): () => readonly Overload[]
     const nowMs = performance.now()
     if (nowMs - window.sinceMs >= windowMs) {
       if (window.read().countedMs > waitingShareMax * windowMs)
-        overloads.push({ text: 'spent most of its time waiting for a core', fromMs: window.sinceMs, untilMs: nowMs, isStall: false })
+        overloads.push({
+          text: 'spent most of its time waiting for a core',
+          fromMs: window.sinceMs,
+          untilMs: nowMs,
+          isStall: false
+        })
       window = { sinceMs: nowMs, read: startMeter(threadWaitedMs) }
     }
     if (nowMs - lastMs > stallMsMax)
-      overloads.push({ text: `stood still for ${formatDuration(nowMs - lastMs)}`, fromMs: lastMs, untilMs: nowMs, isStall: true })
+      overloads.push({
+        text: `stood still for ${formatDuration(nowMs - lastMs)}`,
+        fromMs: lastMs,
+        untilMs: nowMs,
+        isStall: true
+      })
     overloads.splice(0, overloads.length - overloadsMax)
     lastMs = nowMs
     return overloads
@@ -80,7 +92,9 @@ export function detectOverload(): string | undefined {
   let usage = read()
   while (usage.countedMs < workMs && usage.elapsedMs < measureMsMax) usage = read()
   const share = usage.countedMs / usage.elapsedMs
-  return share < coreShareMin ? `The machine is overloaded: a process gets only ${Math.ceil(100 * share)}% of a core.` : undefined
+  return share < coreShareMin
+    ? `The machine is overloaded: a process gets only ${Math.ceil(100 * share)}% of a core.`
+    : undefined
 }
 
 export async function hasSpareCores(): Promise<boolean> {

@@ -26,7 +26,10 @@ export function openBrowser(url: string): boolean {
 }
 
 /** The command that opens the URL. Undefined without a terminal, over SSH, or on Linux without a display. */
-export function browserCommand(url: string, session: UserSession): readonly [program: string, ...args: string[]] | undefined {
+export function browserCommand(
+  url: string,
+  session: UserSession
+): readonly [program: string, ...args: string[]] | undefined {
   const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = session.environment
   if (!session.isTerminal || SSH_CONNECTION) return undefined
   if (session.platform === 'darwin') return ['open', url]

@@ -33,7 +33,9 @@ export function restrictToOwner(file: string): string | undefined {
   if (!needsAccessList(file)) return undefined
   // WSL translates a Windows program's working directory, but not its arguments.
   const isFolder = fs.statSync(file).isDirectory()
-  const [cwd, name, rights] = isFolder ? [file, '.', '(OI)(CI)(F)'] : [path.dirname(file), `.\\${path.basename(file)}`, '(F)']
+  const [cwd, name, rights] = isFolder
+    ? [file, '.', '(OI)(CI)(F)']
+    : [path.dirname(file), `.\\${path.basename(file)}`, '(F)']
   try {
     const identity = runTool('whoami.exe', ['/user', '/fo', 'csv', '/nh'], cwd)
     const user = /S-1-[\d-]+(?="$)/.exec(identity)?.[0].replace(/^/, '*') ?? identity
@@ -42,7 +44,8 @@ export function restrictToOwner(file: string): string | undefined {
     // On FAT, the change succeeds without an effect. Wine prints nothing.
     const list = runTool('icacls.exe', [name], cwd)
     // Only `/reset` removes what was granted explicitly to other accounts.
-    if ((list.match(/:\(/g) ?? []).length > 2) for (const args of [[name, '/reset'], restriction]) runTool('icacls.exe', args, cwd)
+    if ((list.match(/:\(/g) ?? []).length > 2)
+      for (const args of [[name, '/reset'], restriction]) runTool('icacls.exe', args, cwd)
     return list === '' || list.includes(rights) ? undefined : 'its drive has no permissions'
   } catch (error) {
     return (error as Error).message
@@ -52,7 +55,12 @@ export function restrictToOwner(file: string): string | undefined {
 function runTool(name: string, args: readonly string[], cwd: string): string {
   const tool = isWindows ? windowsTool(name) : findExecutable(name, `/mnt/c/Windows/System32:${process.env.PATH}`, '/')
   if (tool === undefined) throw new Error(`${name} was not found`)
-  const { status, stdout, stderr, error } = spawnSync(tool, args, { cwd, encoding: 'utf8', timeout: toolTimeoutMs, windowsHide: true })
+  const { status, stdout, stderr, error } = spawnSync(tool, args, {
+    cwd,
+    encoding: 'utf8',
+    timeout: toolTimeoutMs,
+    windowsHide: true
+  })
   if (status !== 0) throw new Error(`${name} failed: ${error?.message ?? stderr.trim()}`)
   return stdout.trim()
 }
@@ -63,5 +71,7 @@ export function makePrivateTempFolder(prefix: string): string {
   const reason = restrictToOwner(folder)
   if (reason === undefined) return folder
   fs.rmdirSync(folder)
-  throw new Error(`other users could read keys in ${os.tmpdir()} (${reason}): set ${isWindows ? 'TEMP' : 'TMPDIR'} to another folder`)
+  throw new Error(
+    `other users could read keys in ${os.tmpdir()} (${reason}): set ${isWindows ? 'TEMP' : 'TMPDIR'} to another folder`
+  )
 }

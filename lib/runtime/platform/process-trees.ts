@@ -33,7 +33,10 @@ export interface ProcessTree {
   signal(signal: NodeJS.Signals, to: 'group' | 'leader'): void
 }
 
-/** When this process or thread ends, the guard kills its trees and removes its folder. It does not keep this process alive. */
+/**
+ * When this process or thread ends, the guard kills its trees and removes its folder. It does not keep this process
+ * alive.
+ */
 export interface ProcessGuard {
   /** Rejects with the system's error. */
   start(command: CommandLine, options: TreeOptions): Promise<ProcessTree>

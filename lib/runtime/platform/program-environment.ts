@@ -13,14 +13,21 @@ const windowsSystemVariables =
 /** Whether a variable decides which code Windows loads. On other systems, these names are ordinary. */
 export const isWindowsSystemVariable = (name: string): boolean => isWindows && windowsSystemVariables.test(name)
 
-/** The variables with which a program that inherits nothing finds its home, its temporary folder and the system's shell. */
+/**
+ * The variables with which a program that inherits nothing finds its home, its temporary folder and the system's shell.
+ */
 export function baseVariables(home: string, temporary: string): Record<string, string> {
   if (!isWindows) return { HOME: home, TMPDIR: temporary }
   return {
     ...(Object.fromEntries(
       Object.entries(process.env).filter(([name]) => /^(COMSPEC|PATHEXT|PROGRAM(DATA|FILES.*))$/i.test(name))
     ) as object),
-    ...{ HOME: home, USERPROFILE: home, APPDATA: path.join(home, 'AppData/Roaming'), LOCALAPPDATA: path.join(home, 'AppData/Local') },
+    ...{
+      HOME: home,
+      USERPROFILE: home,
+      APPDATA: path.join(home, 'AppData/Roaming'),
+      LOCALAPPDATA: path.join(home, 'AppData/Local')
+    },
     ...{ TMPDIR: temporary, TEMP: temporary, TMP: temporary }
   }
 }
@@ -36,5 +43,7 @@ export function programEnvironment(env: Env, platform = process.platform): Env {
     const hosts = listed.includes('*') ? '*' : [...new Set([...listed, ...loopbackHosts])].join(',')
     entries.push(['no_proxy', hosts], ['NO_PROXY', hosts])
   }
-  return Object.fromEntries(platform === 'win32' ? new Map(entries.map(entry => [entry[0].toUpperCase(), entry])).values() : entries)
+  return Object.fromEntries(
+    platform === 'win32' ? new Map(entries.map(entry => [entry[0].toUpperCase(), entry])).values() : entries
+  )
 }

@@ -21,14 +21,22 @@ export class UnixProcessGuard implements ProcessGuard {
 
   constructor(folder = '') {
     // The shell runs in its own session, so that Ctrl-C does not reach it.
-    this.#shell = spawn('/bin/sh', ['-c', guardScript, 'kabuki-guard', folder], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
+    this.#shell = spawn('/bin/sh', ['-c', guardScript, 'kabuki-guard', folder], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore']
+    })
     this.#ended = new Promise(resolve => this.#shell.once('exit', resolve).once('error', resolve))
     ;(this.#shell.stdin?.on('error', () => undefined) as Socket | undefined)?.unref()
     this.#shell.unref()
   }
 
   async start({ file, args }: CommandLine, { env, cwd, hasInput }: TreeOptions): Promise<ProcessTree> {
-    const child = spawn(file, args, { env, cwd, detached: true, stdio: [hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe'] })
+    const child = spawn(file, args, {
+      env,
+      cwd,
+      detached: true,
+      stdio: [hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe']
+    })
     const { pid } = child
     if (pid === undefined) throw (await once(child, 'error'))[0]
     const signal: ProcessTree['signal'] = (name, to) => {

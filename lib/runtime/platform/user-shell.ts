@@ -9,7 +9,8 @@ export type Shell = 'posix' | 'powershell' | 'cmd'
 export function detectShell(env: NodeJS.ProcessEnv = process.env, platform = process.platform): Shell {
   if (platform !== 'win32') return env.SHELL?.endsWith('/pwsh') === true ? 'powershell' : 'posix'
   if (env.MSYSTEM) return 'posix'
-  const isUserFolder = (folder: string): boolean => /PowerShell\\Modules\\?$/i.test(folder) && !/\\Program Files/i.test(folder)
+  const isUserFolder = (folder: string): boolean =>
+    /PowerShell\\Modules\\?$/i.test(folder) && !/\\Program Files/i.test(folder)
   return env.PROMPT === undefined || env.PSModulePath?.split(';').some(isUserFolder) === true ? 'powershell' : 'cmd'
 }
 
@@ -20,7 +21,9 @@ const powerShellString = (text: string): string => `'${text.replace(/['‘-‛]/
 export function quoteForShell(text: string, shell = detectShell()): string {
   if (shell === 'posix') return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
   if (/^[\w+=:./\\-]+$/.test(text)) return text
-  return shell === 'powershell' ? powerShellString(text) : `"${text.replace(/\\+(?="|$)/g, '$&$&').replaceAll('"', '""')}"`
+  return shell === 'powershell'
+    ? powerShellString(text)
+    : `"${text.replace(/\\+(?="|$)/g, '$&$&').replaceAll('"', '""')}"`
 }
 
 export function setVariableCommand(name: string, value: string, shell = detectShell()): string {

@@ -32,17 +32,26 @@ export const listsWildcardListener = (netstatText: string, transport: Transport,
 
 function readNetstat(): string {
   if (netstat === undefined || performance.now() - netstat.atMs > netstatAgeMsMax) {
-    const { stdout } = spawnSync(windowsTool('netstat.exe'), ['-an'], { encoding: 'latin1', timeout: netstatTimeoutMs, windowsHide: true })
+    const { stdout } = spawnSync(windowsTool('netstat.exe'), ['-an'], {
+      encoding: 'latin1',
+      timeout: netstatTimeoutMs,
+      windowsHide: true
+    })
     netstat = { text: stdout || (netstat?.text ?? ''), atMs: performance.now() }
   }
   return netstat.text
 }
 
-// A line such as `0: 00000000:1F90 00000000:0000 0A …` has the local address, the remote address and the state (proc_net_tcp(5)).
+// A line such as `0: 00000000:1F90 00000000:0000 0A …` has the local address, the remote address and the state
+// (proc_net_tcp(5)).
 function isWildcard(line: string, transport: Transport, port: number): boolean {
   const [, local = '', , state] = line.trim().split(/\s+/, 4)
   const [address = '', hex = ''] = local.split(':')
-  return state === (transport === 'TCP' ? listenState : boundState) && Number.parseInt(hex, 16) === port && anyAddress.test(address)
+  return (
+    state === (transport === 'TCP' ? listenState : boundState) &&
+    Number.parseInt(hex, 16) === port &&
+    anyAddress.test(address)
+  )
 }
 
 function readTable(name: string): string[] {

@@ -13,7 +13,10 @@ import { type CommandLine, windowsTool } from './program-lookup.js'
 
 type LauncherReply = { readonly pid: number } | { readonly error: object }
 
-/** A launcher that killed its command exits with this plus the signal's number. Windows leaves this range to applications. */
+/**
+ * A launcher that killed its command exits with this plus the signal's number. Windows leaves this range to
+ * applications.
+ */
 const signalExitBase = 0x206b_6200
 const removalOptions = { recursive: true, force: true, maxRetries: 5 }
 
@@ -78,7 +81,10 @@ export class WindowsProcessGuard implements ProcessGuard {
     this.#folder = folder
   }
 
-  async start({ file, args, ...quoting }: CommandLine, { env, cwd, hasInput, expectsSignals }: TreeOptions): Promise<ProcessTree> {
+  async start(
+    { file, args, ...quoting }: CommandLine,
+    { env, cwd, hasInput, expectsSignals }: TreeOptions
+  ): Promise<ProcessTree> {
     const preload = expectsSignals === true && /\\node\.exe$/i.test(file) ? this.#writeSignalReceiver() : []
     const receivesSignals = preload.length > 0
     const child = spawn(process.execPath, ['-e', launcherScript], {

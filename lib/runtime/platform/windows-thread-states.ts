@@ -1,5 +1,5 @@
-// Reads the thread states of a process tree on Windows. PowerShell starts slowly, so one process answers all queries. It
-// exits when this process does, because its input ends.
+// Reads the thread states of a process tree on Windows. PowerShell starts slowly, so one process answers all queries.
+// It exits when this process does, because its input ends.
 
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -50,12 +50,14 @@ export class WindowsThreadStates {
     const { createInterface } = process.getBuiltinModule('node:readline')
     const args = ['-NoProfile', '-NonInteractive', '-Command', script.replace(/\s+/g, ' ')]
     // PowerShell 5.1 cannot load the modules on the path that PowerShell 7 sets. Without the variable, it uses its own.
-    const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => name.toUpperCase() !== 'PSMODULEPATH'))
-    const shell = spawn(program, args, { env, stdio: ['pipe', 'pipe', 'ignore'], windowsHide: true }) as ChildProcessByStdio<
-      Socket,
-      Socket,
-      null
-    >
+    const env = Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => name.toUpperCase() !== 'PSMODULEPATH')
+    )
+    const shell = spawn(program, args, {
+      env,
+      stdio: ['pipe', 'pipe', 'ignore'],
+      windowsHide: true
+    }) as ChildProcessByStdio<Socket, Socket, null>
     shell.on('error', () => this.#fail()).on('exit', () => this.#fail())
     shell.stdin.on('error', () => this.#fail())
     createInterface(shell.stdout).on('line', line => {

@@ -1,4 +1,5 @@
-// Reuses resources that are slow to start, such as clusters. Each has one user at a time, and the caller limits how many are in use.
+// Reuses resources that are slow to start, such as clusters. Each has one user at a time, and the caller limits how
+// many are in use.
 
 export class ResourcePool<R extends { stop(): Promise<void> }> {
   readonly #idle: R[] = []

@@ -33,7 +33,10 @@ export class ProtobufReader {
     throw new WireFormatError('a number is too long')
   }
 
-  /** Reads a signed 64-bit varint. Values beyond 53 bits are rounded, which callers can detect with `Number.isSafeInteger`. */
+  /**
+   * Reads a signed 64-bit varint. Values beyond 53 bits are rounded, which callers can detect with
+   * `Number.isSafeInteger`.
+   */
   int64(): number {
     const { bytes, offset, end } = this
     let value = 0

@@ -40,9 +40,15 @@ export type WorldChange =
   | { readonly fault: 'failDisk'; readonly machine: string; readonly share: number }
   /** Makes the next power loss tear the write that is in progress. */
   | { readonly fault: 'tearDisk'; readonly machine: string }
-  /** Flips one bit of synced data, in the actor's volume if one is given, and otherwise in a random volume of the machine. */
+  /**
+   * Flips one bit of synced data, in the actor's volume if one is given, and otherwise in a random volume of the
+   * machine.
+   */
   | { readonly fault: 'corruptDisk'; readonly machine: string; readonly actor?: string }
-  /** Deletes or truncates files on a machine that is down, in the actor's volume if one is given, and otherwise in a random volume. */
+  /**
+   * Deletes or truncates files on a machine that is down, in the actor's volume if one is given, and otherwise in a
+   * random volume.
+   */
   | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: FileLossKind; readonly actor?: string }
 
 /** Applies a change and reports it to the trace and the observer. */
@@ -133,7 +139,10 @@ export function healWorld(world: World, unhealedMachines: readonly string[] = []
 
 type NetworkChange = Extract<WorldChange, LinkDirection>
 type ClockChange = Extract<WorldChange, { readonly fault: 'drift' | 'jump' | 'skew' }>
-type DiskChange = Extract<WorldChange, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }>
+type DiskChange = Extract<
+  WorldChange,
+  { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }
+>
 
 function assertNotRoot(machine: string): void {
   if (machine === rootMachine) throw new Error(`machine ${rootMachine} is exempt from faults`)

@@ -5,7 +5,16 @@
 // `root` machine is not affected by faults, and neither are its messages.
 
 import type { Reply } from '../actor/index.js'
-import { type Actor, type AskName, ask, type Context, type Flow, type MessageBody, type Outcome, type Ref } from '../actor/index.js'
+import {
+  type Actor,
+  type AskName,
+  ask,
+  type Context,
+  type Flow,
+  type MessageBody,
+  type Outcome,
+  type Ref
+} from '../actor/index.js'
 import { SimEvent } from './timeline.js'
 import type { World } from './world.js'
 
@@ -66,12 +75,22 @@ export class SimClient {
     this.perform(ctx => ctx.tell(to, type, ...body))
   }
 
-  ask<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): PendingResult<Outcome<Reply<Q, K>>> {
+  ask<Q, K extends AskName<Q>>(
+    to: Ref<Q>,
+    timeoutMs: number,
+    type: K,
+    ...body: MessageBody<Q, K>
+  ): PendingResult<Outcome<Reply<Q, K>>> {
     return this.run(() => ask(to, timeoutMs, type, ...body))
   }
 
   /** Sends a request and runs the simulation until it succeeds or fails. */
-  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): Outcome<Reply<Q, K>> {
+  call<Q, K extends AskName<Q>>(
+    to: Ref<Q>,
+    timeoutMs: number,
+    type: K,
+    ...body: MessageBody<Q, K>
+  ): Outcome<Reply<Q, K>> {
     const pending = this.ask(to, timeoutMs, type, ...body)
     const limitMs = this.#world.nowMs + timeoutMs + callGraceMs
     if (!this.#world.runUntil(() => pending.done, limitMs)) throw new Error(`${this.address} does not run`)

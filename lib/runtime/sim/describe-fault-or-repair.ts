@@ -3,9 +3,15 @@
 import { unreachable } from '../std/index.js'
 import type { WorldChange } from './apply-and-heal-faults.js'
 
-const lossTexts = { folder: 'a folder is deleted', missing: 'a file is deleted', cut: 'a file is cut short', emptied: 'a file is emptied' }
+const lossTexts = {
+  folder: 'a folder is deleted',
+  missing: 'a file is deleted',
+  cut: 'a file is cut short',
+  emptied: 'a file is emptied'
+}
 const formatMachine = (machine: string): string => (machine === '*' ? 'all others' : machine)
-const formatPercent = (share: number): string => `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
+const formatPercent = (share: number): string =>
+  `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
 const formatFactor = (factor: number): string => `${Number(factor.toPrecision(2))} times`
 
 /** Returns true if a change starts a fault, and false if it heals one. */
@@ -50,7 +56,10 @@ export function describeWorldChange(fault: WorldChange): string {
 
 type ResourceChange = Extract<
   WorldChange,
-  { from: string } | { fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }
+  | { from: string }
+  | {
+      fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles'
+    }
 >
 
 function describeRecovery(fault: ResourceChange): string {

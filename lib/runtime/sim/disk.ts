@@ -22,7 +22,10 @@ export const diskDefaults: DiskOptions = { syncUs: 200, capacityBytes: 1 << 30 }
 
 const slowSyncShare = 0.005
 
-/** The ways in which files can be lost externally: the whole folder is deleted, or one file is deleted, truncated or emptied. */
+/**
+ * The ways in which files can be lost externally: the whole folder is deleted, or one file is deleted, truncated or
+ * emptied.
+ */
 export const fileLossKinds = ['folder', 'missing', 'cut', 'emptied'] as const
 export type FileLossKind = (typeof fileLossKinds)[number]
 
@@ -35,7 +38,8 @@ export class MachineDisk {
   delayMs = 0 // This is added to the duration of a sync.
   full = false
   failShare = 0 // The fraction of syncs that fail.
-  tearsOnPowerLoss = false // If set, the next power loss always tears the write in progress. Otherwise it does so only sometimes.
+  // If set, the next power loss always tears the write in progress. Otherwise it does so only sometimes.
+  tearsOnPowerLoss = false
 
   constructor(options: DiskOptions, random: Random) {
     this.#options = options
@@ -65,7 +69,11 @@ export class MachineDisk {
   syncUs(): number {
     const roll = this.#random()
     const factor = roll > 1 - slowSyncShare ? 20 : 0.5 + roll
-    return 1 + Math.min(syncUsMax, Math.floor(this.#options.syncUs * factor * this.slowFactor)) + Math.floor(this.delayMs * 1000)
+    return (
+      1 +
+      Math.min(syncUsMax, Math.floor(this.#options.syncUs * factor * this.slowFactor)) +
+      Math.floor(this.delayMs * 1000)
+    )
   }
 
   fits(bytes: number): boolean {
@@ -77,13 +85,19 @@ export class MachineDisk {
     return this.failShare > 0 && this.#random() < this.failShare
   }
 
-  /** Simulates a machine crash. Unless power is lost, the page cache survives and only a write in progress may be truncated. */
+  /**
+   * Simulates a machine crash. Unless power is lost, the page cache survives and only a write in progress may be
+   * truncated.
+   */
   crash(isPowerLoss: boolean): void {
     for (const volume of this.#volumes.values()) volume.crash(isPowerLoss, this.tearsOnPowerLoss)
     if (isPowerLoss) this.tearsOnPowerLoss = false
   }
 
-  /** Flips a bit in the journal or a file of `owner`, or of a random volume if no owner is given. Returns false if there is no data. */
+  /**
+   * Flips a bit in the journal or a file of `owner`, or of a random volume if no owner is given. Returns false if there
+   * is no data.
+   */
   corrupt(owner?: string): boolean {
     return this.#pickVolume(owner)?.corrupt() ?? false
   }
@@ -94,7 +108,8 @@ export class MachineDisk {
   }
 
   #pickVolume(owner: string | undefined): SimVolume | undefined {
-    const volumes = owner === undefined ? [...this.#volumes.values()].filter(volume => volume.usedBytes > 0) : [this.volume(owner)]
+    const volumes =
+      owner === undefined ? [...this.#volumes.values()].filter(volume => volume.usedBytes > 0) : [this.volume(owner)]
     return volumes[integerBelow(this.#random, volumes.length)]
   }
 
@@ -176,8 +191,11 @@ export class SimVolume {
   crash(isPowerLoss: boolean, torn: boolean): void {
     for (const name of [...this.#partialFiles.keys()]) this.abandon(name)
     this.#crashJournal(isPowerLoss, torn)
-    const survivingCount = isPowerLoss ? integerBelow(this.#random, this.#unsyncedOperations.length + 1) : this.#unsyncedOperations.length
-    for (const { name, before } of this.#unsyncedOperations.splice(0).slice(survivingCount).reverse()) this.#put(name, before)
+    const survivingCount = isPowerLoss
+      ? integerBelow(this.#random, this.#unsyncedOperations.length + 1)
+      : this.#unsyncedOperations.length
+    for (const { name, before } of this.#unsyncedOperations.splice(0).slice(survivingCount).reverse())
+      this.#put(name, before)
   }
 
   #crashJournal(isPowerLoss: boolean, torn: boolean): void {
@@ -199,12 +217,15 @@ export class SimVolume {
   // because a sector is overwritten atomically.
   #loseSectors(segment: SegmentBuffer, from: number): void {
     for (let sector = Math.floor(from / sectorBytes) * sectorBytes; sector < segment.length; sector += sectorBytes) {
-      if (this.#random() < 0.5) segment.bytes.fill(0, Math.max(sector, from), Math.min(sector + sectorBytes, segment.length))
+      if (this.#random() < 0.5)
+        segment.bytes.fill(0, Math.max(sector, from), Math.min(sector + sectorBytes, segment.length))
     }
   }
 
   corrupt(): boolean {
-    const journals = this.#segments.filter(journal => journal.length > 0).map(({ bytes, length }) => bytes.subarray(0, length))
+    const journals = this.#segments
+      .filter(journal => journal.length > 0)
+      .map(({ bytes, length }) => bytes.subarray(0, length))
     const files = [...this.#files].filter(([, bytes]) => bytes.length > 0)
     const targetIndex = integerBelow(this.#random, journals.length + files.length)
     const bytes = journals[targetIndex] ?? this.#unshareFile(files[targetIndex - journals.length]?.[0])
@@ -232,8 +253,10 @@ export class SimVolume {
     const remainingLength = (length: number): number => (loss === 'cut' ? integerBelow(this.#random, length) : 0)
     const isDeleted = loss === 'folder' || loss === 'missing'
     for (const [index, [name, bytes]] of [...this.#files].entries())
-      if (isAffected(this.#segments.length + index)) this.#put(name, isDeleted ? undefined : bytes.slice(0, remainingLength(bytes.length)))
-    for (const journal of this.#segments.filter((_, index) => isAffected(index))) this.#truncate(journal, remainingLength(journal.length))
+      if (isAffected(this.#segments.length + index))
+        this.#put(name, isDeleted ? undefined : bytes.slice(0, remainingLength(bytes.length)))
+    for (const journal of this.#segments.filter((_, index) => isAffected(index)))
+      this.#truncate(journal, remainingLength(journal.length))
     if (isDeleted) this.#segments = this.#segments.filter((_, index) => !isAffected(index))
   }
 
@@ -243,7 +266,10 @@ export class SimVolume {
     journal.length = length
   }
 
-  /** Replaces a file's bytes with a copy before they are corrupted, because the sender may still hold the original array. */
+  /**
+   * Replaces a file's bytes with a copy before they are corrupted, because the sender may still hold the original
+   * array.
+   */
   #unshareFile(name: string | undefined): Uint8Array | undefined {
     const copy = name === undefined ? undefined : this.#files.get(name)?.slice()
     if (name !== undefined && copy !== undefined) this.#files.set(name, copy)

@@ -13,4 +13,11 @@ export type { WorldObserver } from './observer.js'
 export type { SimThread } from './thread.js'
 export { powerLostReason } from './thread-exit-notifier.js'
 export type { LogRecord } from './trace-hash.js'
-export { type MessagePassingOptions, rootMachine, type SimPortFactory, type SimPortServices, World, type WorldOptions } from './world.js'
+export {
+  type MessagePassingOptions,
+  rootMachine,
+  type SimPortFactory,
+  type SimPortServices,
+  World,
+  type WorldOptions
+} from './world.js'

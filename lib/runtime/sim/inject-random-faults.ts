@@ -105,7 +105,8 @@ export class Nemesis {
     const random = seededRandom(options.seed)
     this.#random = random
     this.#strandRandom = seededRandom(forkSeed(random))
-    const allowedKinds = options.faultKinds ?? nemesisFaultKinds.filter(kind => !isDiskDamage(kind) && kind !== 'duplicate')
+    const allowedKinds =
+      options.faultKinds ?? nemesisFaultKinds.filter(kind => !isDiskDamage(kind) && kind !== 'duplicate')
     let enabledKinds = allowedKinds.filter(() => random() < enabledShare)
     while (enabledKinds.length < Math.min(options.kindsMin ?? 1, allowedKinds.length))
       enabledKinds = allowedKinds.filter(kind => enabledKinds.includes(kind) || random() < enabledShare)
@@ -151,7 +152,11 @@ export class Nemesis {
       { fault: 'cut', from: name, to: machine } as const
     ])
     const faults: readonly WorldChange[] =
-      roll < 0.3 ? [{ fault: 'pauseMachine', machine }] : roll < 0.6 ? cuts : [{ fault: 'crashMachine', machine, power: roll < 0.8 }]
+      roll < 0.3
+        ? [{ fault: 'pauseMachine', machine }]
+        : roll < 0.6
+          ? cuts
+          : [{ fault: 'crashMachine', machine, power: roll < 0.8 }]
     for (const fault of faults) injectChange(this.#world, fault)
     log.add({ number, atMs: this.#world.nowMs, kind: 'strand', faults, lastsMs: Number.POSITIVE_INFINITY })
     return true
@@ -176,7 +181,13 @@ export class Nemesis {
     if (!log.isEnabled(number)) return
     const { faults, recoveries } = this.#generate(kind, random)
     if (faults.length === 0) return
-    log.add({ number, atMs: world.nowMs, kind, faults, lastsMs: recoveries.length === 0 ? Number.POSITIVE_INFINITY : lastsMs })
+    log.add({
+      number,
+      atMs: world.nowMs,
+      kind,
+      faults,
+      lastsMs: recoveries.length === 0 ? Number.POSITIVE_INFINITY : lastsMs
+    })
     for (const fault of faults) injectChange(world, fault)
     world.at(world.nowMs + lastsMs, () => {
       if (this.#active) for (const recovery of recoveries) injectChange(world, recovery)
@@ -198,7 +209,9 @@ export class Nemesis {
     const isEligible = this.#options.actors ?? (() => true)
     return pickStable(
       random,
-      [...this.#world.addresses()].filter(address => machines.has(address.split('/')[0] as string) && isEligible(address))
+      [...this.#world.addresses()].filter(
+        address => machines.has(address.split('/')[0] as string) && isEligible(address)
+      )
     )
   }
 
@@ -216,13 +229,19 @@ export class Nemesis {
       case 'pauseActor': {
         const actor = this.#pickActor(random)
         if (actor === undefined) return noFaults
-        return singleFault({ fault: kind, actor }, { fault: kind === 'crashActor' ? 'restartActor' : 'resumeActor', actor })
+        return singleFault(
+          { fault: kind, actor },
+          { fault: kind === 'crashActor' ? 'restartActor' : 'resumeActor', actor }
+        )
       }
       case 'crashThread':
       case 'pauseThread': {
         const thread = this.#pickThread(random)
         if (thread === undefined) return noFaults
-        return singleFault({ fault: kind, thread }, { fault: kind === 'crashThread' ? 'restartThread' : 'resumeThread', thread })
+        return singleFault(
+          { fault: kind, thread },
+          { fault: kind === 'crashThread' ? 'restartThread' : 'resumeThread', thread }
+        )
       }
       case 'isolate':
       case 'partition':
@@ -241,7 +260,9 @@ export class Nemesis {
   #generatePartition(kind: 'isolate' | 'partition' | 'oneWay', random: Random): GeneratedFaults {
     const machines = this.#machines()
     const left =
-      kind === 'partition' ? machines.filter(() => random() < 0.5) : [this.#pickMachine(random)].filter(machine => machine !== undefined)
+      kind === 'partition'
+        ? machines.filter(() => random() < 0.5)
+        : [this.#pickMachine(random)].filter(machine => machine !== undefined)
     const right = kind === 'oneWay' ? [pickStable(random, machines)].filter(machine => machine !== undefined) : machines
     const directions = left.flatMap(a => right.filter(b => !left.includes(b)).map(b => ({ from: a, to: b })))
     const cuts =
@@ -279,12 +300,16 @@ export class Nemesis {
         return singleFault({ fault: 'crashMachine', machine, power: false }, { fault: 'restartMachine', machine })
       case 'powerLoss':
         return {
-          faults: [...(roll < 0.5 ? [{ fault: 'tearDisk', machine } as const] : []), { fault: 'crashMachine', machine, power: true }],
+          faults: [
+            ...(roll < 0.5 ? [{ fault: 'tearDisk', machine } as const] : []),
+            { fault: 'crashMachine', machine, power: true }
+          ],
           recoveries: [{ fault: 'restartMachine', machine }]
         }
       case 'pauseMachine':
         return singleFault({ fault: 'pauseMachine', machine }, { fault: 'resumeMachine', machine })
-      case 'drift': // The clock is either off by up to 20% or up to ten times slower, which makes leases and timeouts unreliable.
+      // The clock is either off by up to 20% or up to ten times slower, which makes leases and timeouts unreliable.
+      case 'drift':
         return singleFault(
           { fault: 'drift', machine, rate: roll < 0.5 ? 0.8 + 0.8 * roll : 0.1 ** (2 * roll - 1) },
           { fault: 'drift', machine, rate: 1 }
@@ -292,19 +317,33 @@ export class Nemesis {
       case 'jump':
         return singleFault({ fault: 'jump', machine, byMs: Math.ceil(5000 * roll ** 2) })
       case 'skew':
-        return singleFault({ fault: 'skew', machine, byMs: Math.ceil(60_000 * (roll - 0.5)) }, { fault: 'skew', machine, byMs: 0 })
+        return singleFault(
+          { fault: 'skew', machine, byMs: Math.ceil(60_000 * (roll - 0.5)) },
+          { fault: 'skew', machine, byMs: 0 }
+        )
       case 'slowDisk':
-        return singleFault({ fault: 'slowDisk', machine, factor: 10 ** (3 * roll) }, { fault: 'slowDisk', machine, factor: 1 })
+        return singleFault(
+          { fault: 'slowDisk', machine, factor: 10 ** (3 * roll) },
+          { fault: 'slowDisk', machine, factor: 1 }
+        )
       case 'fullDisk':
         return singleFault({ fault: 'fullDisk', machine, full: true }, { fault: 'fullDisk', machine, full: false })
       case 'failDisk':
         return singleFault({ fault: 'failDisk', machine, share: roll ** 2 }, { fault: 'failDisk', machine, share: 0 })
       case 'loseFiles': {
-        const lose = { fault: 'loseFiles', machine, loss: fileLossKinds[Math.floor(roll * fileLossKinds.length)] as FileLossKind } as const
-        return { faults: [{ fault: 'crashMachine', machine, power: false }, lose], recoveries: [{ fault: 'restartMachine', machine }] }
+        const lose = {
+          fault: 'loseFiles',
+          machine,
+          loss: fileLossKinds[Math.floor(roll * fileLossKinds.length)] as FileLossKind
+        } as const
+        return {
+          faults: [{ fault: 'crashMachine', machine, power: false }, lose],
+          recoveries: [{ fault: 'restartMachine', machine }]
+        }
       }
       default: {
-        // Corruption is only noticed when the disk is read. Usually crash the machine to force that, but sometimes let it run on first.
+        // Corruption is only noticed when the disk is read. Usually crash the machine to force that, but sometimes let
+        // it run on first.
         const corruption = { fault: 'corruptDisk', machine } as const
         if (roll < 0.3) return singleFault(corruption)
         return {

@@ -41,7 +41,10 @@ export class InjectionLog {
   }
 }
 
-/** Picks a random name by rendezvous hashing. Adding or removing a name changes the result only if that name has the highest score. */
+/**
+ * Picks a random name by rendezvous hashing. Adding or removing a name changes the result only if that name has the
+ * highest score.
+ */
 export function pickStable(random: Random, names: readonly string[]): string | undefined {
   const salt = forkSeed(random)
   let best: string | undefined

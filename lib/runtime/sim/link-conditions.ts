@@ -9,7 +9,14 @@ export function setLinkConditions(world: World, links: Readonly<Record<string, L
   // Links are created on first use, so make sure that the affected ones exist.
   for (const direction of Object.keys(links)) network.machineLink(...(direction.split('>') as [string, string]))
   for (const machineLink of network.machineLinks()) {
-    const { cut, delayMs = 0, jitterMs = 0, loss = 0, duplicate = 0, reorder = 0 } = links[`${machineLink.from}>${machineLink.to}`] ?? {}
+    const {
+      cut,
+      delayMs = 0,
+      jitterMs = 0,
+      loss = 0,
+      duplicate = 0,
+      reorder = 0
+    } = links[`${machineLink.from}>${machineLink.to}`] ?? {}
     Object.assign(machineLink, {
       slowFactor: 1 + (delayMs * 1000) / machineLink.baseDelayUs,
       jitterUs: jitterMs * 1000,

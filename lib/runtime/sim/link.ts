@@ -20,7 +20,10 @@ export interface ThreadLink {
 
 export const inFlightMax = 16384 // A link with this many messages in flight rejects further user messages.
 
-/** A delivery that waits for a cut to heal. `onTimeout` is called if it is still waiting after the failure detection timeout. */
+/**
+ * A delivery that waits for a cut to heal. `onTimeout` is called if it is still waiting after the failure detection
+ * timeout.
+ */
 export interface HeldDelivery {
   readonly link: ThreadLink
   readonly onArrival: () => void // Performs the delivery.

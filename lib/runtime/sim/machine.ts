@@ -6,7 +6,8 @@ import { type DiskOptions, MachineDisk } from './disk.js'
 import { SimThread } from './thread.js'
 import type { World } from './world.js'
 
-const originMsMax = 1_000_000 // A monotonic clock has an arbitrary origin, so actors must not compare readings from different machines.
+// A monotonic clock has an arbitrary origin, so actors must not compare readings from different machines.
+const originMsMax = 1_000_000
 const driftMax = 50e-6 // The typical drift of a quartz clock.
 
 export class SimMachine {

@@ -7,7 +7,10 @@ const isPlain = (value: object): boolean => {
   return prototype === Object.prototype || prototype === null
 }
 
-/** Returns the value deeply frozen, copying the parts that contain bytes or maps. Functions and class instances are left unchanged. */
+/**
+ * Returns the value deeply frozen, copying the parts that contain bytes or maps. Functions and class instances are left
+ * unchanged.
+ */
 export function freezeOrCopy<V>(value: V): V {
   if (typeof value !== 'object' || value === null) return value
   return freezeOrCopyObject(value) as V
@@ -15,7 +18,8 @@ export function freezeOrCopy<V>(value: V): V {
 
 function freezeOrCopyObject(value: object): unknown {
   if (value instanceof Uint8Array) return value.slice()
-  if (value instanceof Map) return new Map([...value].map(([key, child]) => [freezeOrCopy(key), freezeOrCopy(child)] as const))
+  if (value instanceof Map)
+    return new Map([...value].map(([key, child]) => [freezeOrCopy(key), freezeOrCopy(child)] as const))
   if (Array.isArray(value)) return freezeOrCopyArray(value)
   if (!isPlain(value)) return value
   let copy: Record<string, unknown> | undefined
@@ -44,7 +48,10 @@ function freezeOrCopyArray(value: readonly unknown[]): unknown {
   return Object.freeze(copy ?? value)
 }
 
-/** Deeply freezes plain objects and arrays. It is used for messages that are passed by reference, such as those within a thread. */
+/**
+ * Deeply freezes plain objects and arrays. It is used for messages that are passed by reference, such as those within a
+ * thread.
+ */
 export function deepFreeze(value: unknown): void {
   if (typeof value === 'object' && value !== null) freezeObject(value)
 }

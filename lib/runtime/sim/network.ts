@@ -1,4 +1,5 @@
-// The simulated network decides whether each envelope arrives and how long it takes. All its randomness comes from one generator.
+// The simulated network decides whether each envelope arrives and how long it takes. All its randomness comes from one
+// generator.
 
 import { downNotice, type Envelope, failureDetectionMs, isSupervision, reorderDelayFactor } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
@@ -38,7 +39,14 @@ export class SimNetwork {
   readonly #rootMachine: string
   readonly #hooks: NetworkHooks
 
-  constructor(options: NetworkOptions, random: Random, timeline: Timeline, trace: SimTrace, rootMachine: string, hooks: NetworkHooks) {
+  constructor(
+    options: NetworkOptions,
+    random: Random,
+    timeline: Timeline,
+    trace: SimTrace,
+    rootMachine: string,
+    hooks: NetworkHooks
+  ) {
     this.#options = options
     this.#random = random
     this.#timeline = timeline
@@ -93,7 +101,11 @@ export class SimNetwork {
       )
       return true
     }
-    const dropReason = machineLink.cut ? 'cut off' : machineLink.loss > 0 && this.#random() < machineLink.loss ? 'lost' : undefined
+    const dropReason = machineLink.cut
+      ? 'cut off'
+      : machineLink.loss > 0 && this.#random() < machineLink.loss
+        ? 'lost'
+        : undefined
     if (dropReason === undefined) this.#transmit(link, machineLink, envelope, departUs)
     else {
       this.#trace.increment(`network: ${dropReason}`)
@@ -146,11 +158,17 @@ export class SimNetwork {
 
   #scheduleArrival(link: ThreadLink, envelope: Envelope, atUs: number, inOrder: boolean): void {
     link.inFlight++
-    const arrival = this.#timeline.schedule(new SimEvent(link, envelope, undefined), inOrder ? this.#orderedArrivalUs(link, atUs) : atUs)
+    const arrival = this.#timeline.schedule(
+      new SimEvent(link, envelope, undefined),
+      inOrder ? this.#orderedArrivalUs(link, atUs) : atUs
+    )
     this.#hooks.onSend?.(envelope, this.#drop.bind(this, link, envelope, arrival))
   }
 
-  /** Drops a message in flight, and reports the loss at the time it would have arrived. Returns false if it has already arrived. */
+  /**
+   * Drops a message in flight, and reports the loss at the time it would have arrived. Returns false if it has already
+   * arrived.
+   */
   #drop(link: ThreadLink, envelope: Envelope, arrival: SimEvent): boolean {
     if (arrival.heapIndex < 0) return false
     this.#timeline.remove(arrival)
@@ -172,7 +190,8 @@ export class SimNetwork {
     return (
       1 +
       Math.floor(
-        machineLink.baseDelayUs * factor * machineLink.slowFactor + (machineLink.jitterUs > 0 ? machineLink.jitterUs * this.#random() : 0)
+        machineLink.baseDelayUs * factor * machineLink.slowFactor +
+          (machineLink.jitterUs > 0 ? machineLink.jitterUs * this.#random() : 0)
       )
     )
   }

@@ -1,4 +1,5 @@
-// An observer receives a record of everything that happens in a simulated world. Observing does not change the run or its hash.
+// An observer receives a record of everything that happens in a simulated world. Observing does not change the run or
+// its hash.
 
 import type { ActorFacts, Envelope, Tracer, TurnTrigger } from '../actor/index.js'
 import {
@@ -18,7 +19,9 @@ import { WorldChangeHistory } from './world-change-history.js'
 
 export interface WorldObserver {
   record(record: TraceRecord): void
-  /** Called in addition to `record` with the full envelope of a delivered message. The envelope must not be modified. */
+  /**
+   * Called in addition to `record` with the full envelope of a delivered message. The envelope must not be modified.
+   */
   message?(record: MessageRecord, envelope: Envelope): void
   /** If set, the observer receives an actor's `details` after each turn that changes them. */
   readonly wantsDetails?: boolean
@@ -34,7 +37,10 @@ interface InFlightMessage {
   readonly cause: number
 }
 
-/** Limits the number of tracked messages, because those left in the mailbox of a dead actor are never reported and would accumulate. */
+/**
+ * Limits the number of tracked messages, because those left in the mailbox of a dead actor are never reported and would
+ * accumulate.
+ */
 const inFlightMessagesMax = 100_000
 
 /** Converts the events of a world into records for its observer. */
@@ -42,9 +48,11 @@ export class ObserverFeed {
   readonly changes = new WorldChangeHistory(entry => this.#world.record('nemesis', entry))
   readonly #observer: WorldObserver
   #inFlight = new Map<number, InFlightMessage>() // The messages in flight, by stamp.
-  #olderInFlight = new Map<number, InFlightMessage>() // Older messages, dropped all at once because deleting them one by one makes a Map slow.
+  // Older messages, dropped all at once because deleting them one by one makes a Map slow.
+  #olderInFlight = new Map<number, InFlightMessage>()
   readonly #causes = new Map<string, number>() // The message that each actor handled last.
-  readonly #spawnCauses = new Map<string, number>() // For each actor that is about to start, the message that its parent handled last.
+  /** For each actor that is about to start, the message that its parent handled last. */
+  readonly #spawnCauses = new Map<string, number>()
   readonly #actors = new Map<string, ActorRecord>()
   readonly #details = new Map<string, string>() // The last reported details of each actor, as JSON.
   readonly #world: World
@@ -93,7 +101,9 @@ export class ObserverFeed {
     else this.#causes.delete(address)
   }
 
-  /** Records that an actor will start in another thread, so that its first turn inherits the cause of its parent's turn. */
+  /**
+   * Records that an actor will start in another thread, so that its first turn inherits the cause of its parent's turn.
+   */
   spawned(parent: string, address: string): void {
     const cause = this.#causes.get(parent)
     if (cause !== undefined) this.#spawnCauses.set(address, cause)
@@ -109,7 +119,18 @@ export class ObserverFeed {
     // An immediate loss can be reported before the message's departure time, so clamp the time.
     const times = { atUs: Math.max(atUs, sentUs), sentUs }
     const text = this.#summarize(envelope)
-    const baseRecord = { what: 'message', ...times, id, cause, from, to, kind, type, text, ...streamOf(kind, request) } as const
+    const baseRecord = {
+      what: 'message',
+      ...times,
+      id,
+      cause,
+      from,
+      to,
+      kind,
+      type,
+      text,
+      ...streamOf(kind, request)
+    } as const
     const record: MessageRecord = isLost ? { ...baseRecord, isLost } : baseRecord
     this.#observer.record(record)
     if (!isLost) this.#observer.message?.(record, envelope)
@@ -117,14 +138,24 @@ export class ObserverFeed {
   }
 
   #summarize({ from, to, kind, body }: Envelope): string {
-    const isBetweenUserActors = kind !== 'failure' && [from, to].every(address => this.#actors.get(address)?.actor.startsWith('own:'))
+    const isBetweenUserActors =
+      kind !== 'failure' && [from, to].every(address => this.#actors.get(address)?.actor.startsWith('own:'))
     return isBetweenUserActors ? summarizeJsonMessage(body) : summarizeMessage(body)
   }
 
   // State changes ---------------------------------------------------------------------------------------
 
   started(address: string, actor: string, thread: string): void {
-    this.#reportActor({ what: 'actor', atUs: this.#nowUs, address, actor, thread, state: 'running', reason: '', facts: {} })
+    this.#reportActor({
+      what: 'actor',
+      atUs: this.#nowUs,
+      address,
+      actor,
+      thread,
+      state: 'running',
+      reason: '',
+      facts: {}
+    })
   }
 
   factsPublished(address: string, facts: ActorFacts): void {
@@ -146,19 +177,28 @@ export class ObserverFeed {
       this.#details.set(address, text)
       const { facts, timeout } = details
       const usOf = (ms: number): number => thread.machine.real.virtualUsOf(toHostMs(ms))
-      const span = timeout && { timeout: { sinceUs: usOf(timeout.dueMs - timeout.lengthMs), untilUs: usOf(timeout.dueMs) } }
+      const span = timeout && {
+        timeout: { sinceUs: usOf(timeout.dueMs - timeout.lengthMs), untilUs: usOf(timeout.dueMs) }
+      }
       this.#observer.record({ what: 'detail', atUs: thread.departUs(), address, facts, ...span })
     })
   }
 
   reportClock(): void {
     const { cluster } = this.#world
-    this.#observer.record({ what: 'clock', atUs: this.#nowUs, clusterMs: cluster.readAt(this.#nowUs), scale: cluster.rate })
+    this.#observer.record({
+      what: 'clock',
+      atUs: this.#nowUs,
+      clusterMs: cluster.readAt(this.#nowUs),
+      scale: cluster.rate
+    })
   }
 
   reportChange(fault: WorldChange): void {
     this.changes.add(fault)
-    const targets = ['actor', 'thread', 'machine', 'from'].flatMap(name => (name in fault ? [String((fault as never)[name])] : []))
+    const targets = ['actor', 'thread', 'machine', 'from'].flatMap(name =>
+      name in fault ? [String((fault as never)[name])] : []
+    )
     const action = 'from' in fault ? `${fault.fault}Way` : fault.fault
     this.reportAction(action, describeWorldChange(fault), targets, isHarmful(fault))
   }

@@ -9,7 +9,8 @@ import type { SimThread } from './thread.js'
 import type { World } from './world.js'
 
 export const powerLostReason = 'power lost'
-const notificationDelayUs = 400 // The time until a thread is notified that another has died, as measured on real worker threads.
+// The time until a thread is notified that another has died, as measured on real worker threads.
+const notificationDelayUs = 400
 const supervisorsThread = 'root/main'
 
 export class ThreadExitNotifier {
@@ -41,7 +42,12 @@ export class ThreadExitNotifier {
     return false
   }
 
-  #notify(thread: SimThread, addresses: readonly string[], reason: string, shouldNotify: (other: SimThread) => boolean): void {
+  #notify(
+    thread: SimThread,
+    addresses: readonly string[],
+    reason: string,
+    shouldNotify: (other: SimThread) => boolean
+  ): void {
     const { machines, network, timeline } = this.#world
     for (const machine of machines.values()) {
       for (const other of machine.threads.values()) {

@@ -40,7 +40,9 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   generation = 0
   starting = false
   isPaused = false // Whether a fault has paused the thread.
-  /** Set by an interceptor that is about to kill the thread. From then on, nothing that the thread does has an effect. */
+  /**
+   * Set by an interceptor that is about to kill the thread. From then on, nothing that the thread does has an effect.
+   */
   isHalted = false
   isScheduled = false
   next: SimThread | undefined // The next thread in the world's queue of scheduled threads.
@@ -67,7 +69,9 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     this.machine = machine
     this.name = name
     this.tracer = world.observerFeed?.tracer(() => this.departUs())
-    this.record = world.keepsHistory ? (address, entry) => void (this.isHalted || world.record(address, entry, this.departUs())) : undefined
+    this.record = world.keepsHistory
+      ? (address, entry) => void (this.isHalted || world.record(address, entry, this.departUs()))
+      : undefined
     this.#wakeup = new SimEvent(undefined, undefined, () => {
       this.#armedReal = -1
       this.#schedule()
@@ -85,7 +89,8 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     }
     if (event.link !== undefined) event.link.inFlight--
     if (event.envelope === undefined) return
-    if (this.machine.up && !this.#world.exitNotifier.isPoweredOff(event.envelope.to)) this.#rejectUndeliverable(event.envelope)
+    if (this.machine.up && !this.#world.exitNotifier.isPoweredOff(event.envelope.to))
+      this.#rejectUndeliverable(event.envelope)
     else this.#world.observerFeed?.lost(event.envelope)
   }
 
@@ -119,7 +124,9 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     })
   }
 
-  /** Ends the current generation immediately. Returns the addresses of the actors that were running or about to start. */
+  /**
+   * Ends the current generation immediately. Returns the addresses of the actors that were running or about to start.
+   */
   kill(): string[] {
     const addresses = [...this.pendingStarts.keys()]
     for (const address of this.dispatcher?.addresses() ?? []) if (!isPort(address)) addresses.push(address)
@@ -157,7 +164,9 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     this.#schedule()
   }
 
-  /** Returns what an actor is doing. Its mailbox includes the messages that a paused or busy thread has not read yet. */
+  /**
+   * Returns what an actor is doing. Its mailbox includes the messages that a paused or busy thread has not read yet.
+   */
   inspect(address: string): ActorInspection | undefined {
     const inspection = this.dispatcher?.inspect(address)
     const unread = this.#inbox.count(({ envelope }) => envelope?.to === address)

@@ -20,7 +20,8 @@ export interface SimActorListener {
   onActorExited(address: string, reason: string): void
 }
 
-const cachedHashesMax = 65536 // The maximum number of cached hashes of addresses, message names and other short strings.
+// The maximum number of cached hashes of addresses, message names and other short strings.
+const cachedHashesMax = 65536
 
 export class SimTrace {
   actorListener: SimActorListener | undefined
@@ -67,7 +68,8 @@ export class SimTrace {
     this.#mixTime(nowUs)
     this.#mix(this.#cachedHash(address))
     this.#mix(this.#cachedHash(event))
-    // A `failed` record contains a stack trace, whose files and lines differ between builds, so its fields are not hashed.
+    // A `failed` record contains a stack trace, whose files and lines differ between builds, so its fields are not
+    // hashed.
     if (event !== 'failed') this.#mixValue(fields, 2)
     if (this.#listeners.length === 0) return
     const record: LogRecord = { atUs: nowUs, address, event, fields }

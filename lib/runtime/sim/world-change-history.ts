@@ -48,7 +48,15 @@ export class WorldChangeHistory {
     const effect = effects[change.fault]
     if (effect === undefined || !isHarmful(change)) return
     const text = describeWorldChange(change)
-    const entry: FaultEntry = { type: 'fault', phase: 'began', id: `${action}-${++this.#count}`, action, text, effect, targets: [target] }
+    const entry: FaultEntry = {
+      type: 'fault',
+      phase: 'began',
+      id: `${action}-${++this.#count}`,
+      action,
+      text,
+      effect,
+      targets: [target]
+    }
     this.#active.set(key, entry)
     this.#record(entry)
     if (instantChanges.has(change.fault)) this.#end(key)
@@ -57,7 +65,8 @@ export class WorldChangeHistory {
   /** Ends the faults that involve none of these machines. */
   heal(unhealedMachines: readonly string[]): void {
     for (const [key, { targets }] of this.#active)
-      if (!targets.flatMap(target => target.split('>')).some(end => unhealedMachines.includes(machineOf(end)))) this.#end(key)
+      if (!targets.flatMap(target => target.split('>')).some(end => unhealedMachines.includes(machineOf(end))))
+        this.#end(key)
   }
 
   #end(key: string): void {

@@ -44,7 +44,11 @@ export interface SimPortServices {
 }
 
 /** Creates a simulated port for an actor. `post` sends a message to the port from outside a turn. */
-export type SimPortFactory = (owner: string, post: (type: string, body: unknown) => void, services: SimPortServices) => AnyActor
+export type SimPortFactory = (
+  owner: string,
+  post: (type: string, body: unknown) => void,
+  services: SimPortServices
+) => AnyActor
 
 /**
  * Controls how message bodies are passed between actors. Each run picks one mode at random. The mode makes no
@@ -56,7 +60,10 @@ export interface MessagePassingOptions {
    * frozen are copied.
    */
   readonly wireCopy?: (body: unknown) => unknown
-  /** The fraction of seeds in which all bodies between threads are copied with `wireCopy` and frozen. The default is 0.1. */
+  /**
+   * The fraction of seeds in which all bodies between threads are copied with `wireCopy` and frozen. The default is
+   * 0.1.
+   */
   readonly wireCopyShare?: number
   /**
    * The share of seeds in which bodies are frozen without `wireCopy`. The default is 0.2. Seeds in neither share pass
@@ -128,8 +135,19 @@ export class World {
     this.cluster = new SimClock(options.clusterStartMs ?? clusterStartMsDefault)
     this.observerFeed = options.observer === undefined ? undefined : new ObserverFeed(options.observer, this)
     const network = { ...networkDefaults, ...options.network }
-    const hooks = { isRunning: this.isRunning.bind(this), lost: this.observerFeed?.lost, onSend: options.observer?.onSend }
-    this.network = new SimNetwork(network, seededRandom(forkSeed(this.random)), this.timeline, this.trace, rootMachine, hooks)
+    const hooks = {
+      isRunning: this.isRunning.bind(this),
+      lost: this.observerFeed?.lost,
+      onSend: options.observer?.onSend
+    }
+    this.network = new SimNetwork(
+      network,
+      seededRandom(forkSeed(this.random)),
+      this.timeline,
+      this.trace,
+      rootMachine,
+      hooks
+    )
     this.#turnRandom = seededRandom(forkSeed(this.random))
     const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.messagePassing ?? {}
     const roll = this.random()
@@ -166,7 +184,10 @@ export class World {
     if (this.timeline.nowUs < untilUs) this.timeline.nowUs = untilUs
   }
 
-  /** Runs until the predicate is true, checking it after every instant. Returns false if virtual time reaches `limitMs` first. */
+  /**
+   * Runs until the predicate is true, checking it after every instant. Returns false if virtual time reaches `limitMs`
+   * first.
+   */
   runUntil(predicate: () => boolean, limitMs: number): boolean {
     const limitUs = Math.round(limitMs * 1000)
     this.#runScheduledThreads()
@@ -217,7 +238,8 @@ export class World {
     this.cluster.jump(Math.min(byMs, advanceStepMs))
     this.clocksChanged()
     this.observerFeed?.reportClock()
-    if (byMs > advanceStepMs) this.timeline.scheduleCall(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
+    if (byMs > advanceStepMs)
+      this.timeline.scheduleCall(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
   }
 
   /**
@@ -241,7 +263,14 @@ export class World {
     let machine = this.machines.get(name)
     if (machine === undefined) {
       const disk = { ...diskDefaults, ...this.options.disk }
-      machine = new SimMachine(this, name, seededRandom(forkSeed(this.random)), this.cluster, disk, name === rootMachine)
+      machine = new SimMachine(
+        this,
+        name,
+        seededRandom(forkSeed(this.random)),
+        this.cluster,
+        disk,
+        name === rootMachine
+      )
       this.machines.set(name, machine)
     }
     return machine
@@ -262,7 +291,8 @@ export class World {
   /** Restarts the matching top-level actors (those started with `start`) that are not running. */
   restart(matches: (root: { readonly address: string; readonly thread: string }) => boolean): void {
     for (const root of this.#roots.values()) {
-      if (matches(root) && !this.#threadsByAddress.has(root.address) && this.machine(machineOf(root.thread)).up) this.#startRoot(root)
+      if (matches(root) && !this.#threadsByAddress.has(root.address) && this.machine(machineOf(root.thread)).up)
+        this.#startRoot(root)
     }
   }
 
@@ -347,7 +377,8 @@ export class World {
   }
 
   #handleThreadExit(thread: SimThread, addresses: readonly string[], reason: string): void {
-    for (const address of addresses) if (this.#threadsByAddress.get(address) === thread) this.#threadsByAddress.delete(address)
+    for (const address of addresses)
+      if (this.#threadsByAddress.get(address) === thread) this.#threadsByAddress.delete(address)
     for (const address of addresses) this.observerFeed?.ended(address, reason)
     this.exitNotifier.reportExit(thread, addresses, reason)
   }
@@ -384,7 +415,8 @@ export class World {
 
   onActorStarted(address: string, actor: string, thread: SimThread): void {
     const other = this.#threadsByAddress.get(address)
-    if (other !== undefined && other !== thread) throw new Error(`${address} was started in ${thread.name} and runs in ${other.name}`)
+    if (other !== undefined && other !== thread)
+      throw new Error(`${address} was started in ${thread.name} and runs in ${other.name}`)
     this.#threadsByAddress.set(address, thread)
     this.observerFeed?.started(address, actor, thread.name)
   }

@@ -5,7 +5,11 @@ export class AssertionError extends Error {
 }
 
 /** Throws unless `condition` is truthy. `details` are added to the error message to help with debugging. */
-export function assert(condition: unknown, invariant: string, details?: Readonly<Record<string, unknown>>): asserts condition {
+export function assert(
+  condition: unknown,
+  invariant: string,
+  details?: Readonly<Record<string, unknown>>
+): asserts condition {
   if (condition) return
   throw new AssertionError(details === undefined ? invariant : `${invariant}: ${describe(details)}`)
 }
@@ -16,5 +20,8 @@ export function unreachable(value: never): never {
 }
 
 function describe(value: unknown): string {
-  return JSON.stringify(value, (_key, child: unknown) => (typeof child === 'bigint' ? String(child) : child)) ?? String(value)
+  return (
+    JSON.stringify(value, (_key, child: unknown) => (typeof child === 'bigint' ? String(child) : child)) ??
+    String(value)
+  )
 }

@@ -5,7 +5,8 @@
 import { toBinaryString } from './bytes.js'
 
 /** A string argument is treated as one byte per character. */
-export const encodeBase64 = (bytes: Uint8Array | string): string => btoa(typeof bytes === 'string' ? bytes : toBinaryString(bytes))
+export const encodeBase64 = (bytes: Uint8Array | string): string =>
+  btoa(typeof bytes === 'string' ? bytes : toBinaryString(bytes))
 
 /** Encodes with the URL-safe alphabet and without padding, as tokens require. */
 export const encodeBase64Url = (bytes: Uint8Array | string): string =>
@@ -20,7 +21,8 @@ export function decodeBase64(text: string): Uint8Array {
   return bytes
 }
 
-export const decodeBase64Url = (text: string): Uint8Array => decodeBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
+export const decodeBase64Url = (text: string): Uint8Array =>
+  decodeBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
 
 /** Works like `atob`, but returns undefined if the text is not valid Base64. */
 export function tryAtob(text: string): string | undefined {

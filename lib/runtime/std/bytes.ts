@@ -21,15 +21,18 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Math.sign(a.length - b.length)
 }
 
-export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => a === b || (a.length === b.length && compareBytes(a, b) === 0)
+export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean =>
+  a === b || (a.length === b.length && compareBytes(a, b) === 0)
 
-export const hexOf = (bytes: Uint8Array): string => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
+export const hexOf = (bytes: Uint8Array): string =>
+  Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
 
 const chunkBytes = 8192 // The stack size limits the number of arguments in one call.
 
 /** Returns a string with one character per byte, which is the format that `atob` and `btoa` use. */
 export function toBinaryString(bytes: Uint8Array): string {
   let text = ''
-  for (let at = 0; at < bytes.length; at += chunkBytes) text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
+  for (let at = 0; at < bytes.length; at += chunkBytes)
+    text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
   return text
 }

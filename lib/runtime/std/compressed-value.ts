@@ -32,7 +32,8 @@ export function isPacked(value: Uint8Array): boolean {
 }
 
 /** Decompresses a packed value. A value that is not compressed is returned unchanged. */
-export const decodePackedValue = (value: Uint8Array): Uint8Array => (isPacked(value) ? lzDecompress(value, magicPrefix.length) : value)
+export const decodePackedValue = (value: Uint8Array): Uint8Array =>
+  isPacked(value) ? lzDecompress(value, magicPrefix.length) : value
 
 /** Returns at most the first `bytes` bytes of the unpacked value. */
 export const unpackPrefix = (value: Uint8Array, bytes: number): Uint8Array =>

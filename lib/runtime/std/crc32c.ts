@@ -28,7 +28,10 @@ export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length,
   return ~crc >>> 0
 }
 
-/** Builds the eight lookup tables. Table k starts at index 256 * k and holds the CRC of each byte followed by k zero bytes. */
+/**
+ * Builds the eight lookup tables. Table k starts at index 256 * k and holds the CRC of each byte followed by k zero
+ * bytes.
+ */
 function buildTables(): Int32Array {
   const built = new Int32Array(8 * 256)
   for (let byte = 0; byte < 256; byte++) {

@@ -1,4 +1,5 @@
-// Parses DER (ITU-T X.690), the encoding of certificates and certificate requests. Each value has a tag, a length and content.
+// Parses DER (ITU-T X.690), the encoding of certificates and certificate requests. Each value has a tag, a length and
+// content.
 
 export interface DerValue<Bytes extends Uint8Array = Uint8Array> {
   readonly tag: number
@@ -20,7 +21,8 @@ export const derTags = {
   set: 0x31
 } as const
 
-const longForm = 0x80 // If this bit of the first length byte is set, the other bits give the number of length bytes that follow.
+// If this bit of the first length byte is set, the other bits give the number of length bytes that follow.
+const longForm = 0x80
 const lengthBytesMax = 4
 
 /** Parses consecutive values. Returns undefined unless they fill the input exactly. */
@@ -31,9 +33,15 @@ export function readDer<Bytes extends Uint8Array>(bytes: Bytes): DerValue<Bytes>
     const lengthBytes = Math.max(0, first - longForm)
     if (first === longForm || lengthBytes > lengthBytesMax) return undefined
     const from = at + 2 + lengthBytes
-    const to = from + (lengthBytes === 0 ? first : bytes.subarray(at + 2, from).reduce((length, digit) => length * 256 + digit, 0))
+    const to =
+      from +
+      (lengthBytes === 0 ? first : bytes.subarray(at + 2, from).reduce((length, digit) => length * 256 + digit, 0))
     if (to > bytes.length) return undefined
-    values.push({ tag: bytes[at] as number, content: bytes.subarray(from, to) as Bytes, bytes: bytes.subarray(at, to) as Bytes })
+    values.push({
+      tag: bytes[at] as number,
+      content: bytes.subarray(from, to) as Bytes,
+      bytes: bytes.subarray(at, to) as Bytes
+    })
     at = to
   }
   return values

@@ -2,7 +2,10 @@
 
 import { goDurationMs, goUnits } from './go-duration.js'
 
-/** Parses a Go duration into milliseconds, and also accepts `d` for days. Returns undefined if the text is invalid or negative. */
+/**
+ * Parses a Go duration into milliseconds, and also accepts `d` for days. Returns undefined if the text is invalid or
+ * negative.
+ */
 export const parseDuration = (text: string): number | undefined =>
   text.startsWith('-') ? undefined : goDurationMs(text, { ...goUnits, d: 86_400e9 })
 

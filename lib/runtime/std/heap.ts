@@ -1,4 +1,5 @@
-// A binary min-heap whose elements store their own index, so that any element can be removed in O(log n) without a search.
+// A binary min-heap whose elements store their own index, so that any element can be removed in O(log n) without a
+// search.
 
 export interface HeapMember {
   heapIndex: number // This is -1 while the element is not in a heap.

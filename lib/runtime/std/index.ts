@@ -1,9 +1,17 @@
-// General-purpose functions and data structures that JavaScript's standard library lacks. This module imports no other kabuki code.
+// General-purpose functions and data structures that JavaScript's standard library lacks. This module imports no other
+// kabuki code.
 
 export { assert, unreachable } from './assert.js'
 export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url, tryAtob } from './base64.js'
 export { compareBytes, concatBytes, equalBytes, hexOf, toBinaryString } from './bytes.js'
-export { decodePackedValue, isPacked, packThresholdBytes, packValue, unpackedLength, unpackPrefix } from './compressed-value.js'
+export {
+  decodePackedValue,
+  isPacked,
+  packThresholdBytes,
+  packValue,
+  unpackedLength,
+  unpackPrefix
+} from './compressed-value.js'
 export { crc32c } from './crc32c.js'
 export { definedFieldsOf } from './defined-fields.js'
 export { type DerValue, derTags, readDer } from './der.js'

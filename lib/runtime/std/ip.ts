@@ -19,7 +19,8 @@ export type IpFamily = 'IPv4' | 'IPv6'
 export const familyOf = (text: string): IpFamily => (text.includes(':') ? 'IPv6' : 'IPv4')
 
 /** Returns an address such as `10.0.0.1:80` or `[fd00::1]:80`. */
-export const joinHostPort = (host: string, port: number | string): string => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)
+export const joinHostPort = (host: string, port: number | string): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
 /** The inverse of `joinHostPort`. A missing port is returned as an empty string. */
 export function splitHostPort(text: string): readonly [host: string, port: string] {
@@ -45,7 +46,9 @@ export function formatIp(ip: Ip, family?: IpFamily): string {
   return count < 2 ? text(groups) : `${text(groups.slice(0, from))}::${text(groups.slice(from + count))}`
 }
 
-/** Parses a range such as `10.0.0.0/16` or `fd00::/108`, or a single address. Returns undefined if the text is invalid. */
+/**
+ * Parses a range such as `10.0.0.0/16` or `fd00::/108`, or a single address. Returns undefined if the text is invalid.
+ */
 export function parseIpRange(text: string): IpRange | undefined {
   const [address = '', size, ...more] = text.split('/')
   const ip = parseIp(address)
@@ -73,7 +76,9 @@ export function parseCidr(text: string): Cidr | undefined {
   const plain = text.replace(/(?<=^|[./])0+(?=\d+(?:[./]|$))|(?<=:)0+(?=\d+\.)/g, '')
   const [host = '', size] = plain.split('/')
   const [address, range] = [parseIp(host), parseIpRange(plain)]
-  return address && range && size !== undefined ? { ...range, address, family: familyOf(text), size: Number(size) } : undefined
+  return address && range && size !== undefined
+    ? { ...range, address, family: familyOf(text), size: Number(size) }
+    : undefined
 }
 
 /** Returns the address at `index` in a range. The index must be less than both 2^32 and the size of the range. */
@@ -82,11 +87,19 @@ export const ipAt = ({ first }: IpRange, index: number): Ip => [first[0], first[
 export const isSameIp = (a: Ip, b: Ip): boolean => a.every((word, index) => word === b[index])
 
 /** Returns the special purpose that an address is reserved for, if any (RFC 6890). */
-export function ipScopeOf(ip: Ip): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
+export function ipScopeOf(
+  ip: Ip
+): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
   const [first, , , last] = ip
   if (isIpv4(ip)) {
     if (last >>> 28 === 0xe) return last >>> 8 === 0xe00000 ? 'linkLocalMulticast' : 'multicast'
-    return last >>> 24 === 0 ? 'unspecified' : last >>> 24 === 127 ? 'loopback' : last >>> 16 === 0xa9fe ? 'linkLocal' : undefined
+    return last >>> 24 === 0
+      ? 'unspecified'
+      : last >>> 24 === 127
+        ? 'loopback'
+        : last >>> 16 === 0xa9fe
+          ? 'linkLocal'
+          : undefined
   }
   if (first >>> 24 === 0xff) return ((first >>> 16) & 0xf) === 2 ? 'linkLocalMulticast' : 'multicast'
   if (first >>> 22 === 0xfe80 >>> 6) return 'linkLocal'
@@ -125,7 +138,11 @@ function parseIpv6(text: string): Ip | undefined {
   const [head = [], rest] = halves.map(half => (half === '' ? [] : half.split(':')))
   const omittedGroups = 8 - head.length - (rest?.length ?? 0)
   if (rest === undefined ? omittedGroups !== 0 : omittedGroups < 1) return undefined
-  const groups = [...head, ...Array.from({ length: rest === undefined ? 0 : omittedGroups }, () => '0'), ...(rest ?? [])]
+  const groups = [
+    ...head,
+    ...Array.from({ length: rest === undefined ? 0 : omittedGroups }, () => '0'),
+    ...(rest ?? [])
+  ]
   if (!groups.every(group => hexGroup.test(group))) return undefined
   const word = (index: number): number =>
     Number.parseInt(groups[2 * index] as string, 16) * 0x10000 + Number.parseInt(groups[2 * index + 1] as string, 16)

@@ -1,6 +1,7 @@
 // Compares absolute POSIX paths by their text.
 
-const segmentsOf = (path: string): readonly string[] => path.split('/').filter(segment => segment !== '' && segment !== '.')
+const segmentsOf = (path: string): readonly string[] =>
+  path.split('/').filter(segment => segment !== '' && segment !== '.')
 
 /** Whether `path` is `directory` or lies below it. Neither may contain `..`. */
 export function isWithin(path: string, directory: string): boolean {

@@ -30,7 +30,10 @@ export class LinkedQueue<M extends LinkedQueueNode<M>> {
     this.#last = node
   }
 
-  /** Empties the queue and returns the first of the removed nodes. Walk them with `unlink`. New nodes can be pushed meanwhile. */
+  /**
+   * Empties the queue and returns the first of the removed nodes. Walk them with `unlink`. New nodes can be pushed
+   * meanwhile.
+   */
   takeAll(): M | undefined {
     const first = this.#first
     this.#first = undefined

@@ -46,10 +46,15 @@ export function lzCompress(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the uncompressed length without decompressing the data. */
-export const lzDecompressedLength = (compressed: Uint8Array, from = 0): number => new Input(compressed, from).readVarint()
+export const lzDecompressedLength = (compressed: Uint8Array, from = 0): number =>
+  new Input(compressed, from).readVarint()
 
 /** Decompresses the data that starts at offset `from`. The output stops after `bytesMax` bytes. */
-export function lzDecompress(compressed: Uint8Array, from = 0, bytesMax: number = Number.POSITIVE_INFINITY): Uint8Array {
+export function lzDecompress(
+  compressed: Uint8Array,
+  from = 0,
+  bytesMax: number = Number.POSITIVE_INFINITY
+): Uint8Array {
   const input = new Input(compressed, from)
   const totalLength = input.readVarint()
   const bytes = new Uint8Array(Math.min(totalLength, bytesMax))

@@ -12,6 +12,7 @@ export function getOwn<T>(map: Readonly<Record<string, T>> | null | undefined, k
 
 /** Sets `map[key]`, even if the key is `__proto__`. */
 export function setOwn<T>(map: Record<string, T>, key: string, value: NoInfer<T>): void {
-  if (key === '__proto__') Object.defineProperty(map, key, { value, writable: true, enumerable: true, configurable: true })
+  if (key === '__proto__')
+    Object.defineProperty(map, key, { value, writable: true, enumerable: true, configurable: true })
   else map[key] = value
 }

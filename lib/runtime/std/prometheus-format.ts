@@ -34,7 +34,8 @@ function formatLabels(labels: MetricLabels): string {
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
 
-const escapeLabelValue = (value: string): string => value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
+const escapeLabelValue = (value: string): string =>
+  value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 
 export const counterFamily = (name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({
   name,
@@ -80,11 +81,17 @@ export class DurationHistogram {
       count += bucketCount
       return { suffix: '_bucket', labels: { ...labels, le: formatBound(this.#boundsSeconds[bucket]) }, value: count }
     })
-    return [...buckets, { suffix: '_sum', labels, value: this.#sumMs / 1000 }, { suffix: '_count', labels, value: count }]
+    return [
+      ...buckets,
+      { suffix: '_sum', labels, value: this.#sumMs / 1000 },
+      { suffix: '_count', labels, value: count }
+    ]
   }
 }
 
-const requestBoundsSeconds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60]
+const requestBoundsSeconds = [
+  0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60
+]
 
 /** Formats a bucket's bound as Go does, because rules may select a bucket by the text of its label. */
 function formatBound(bound: number | undefined): string {
@@ -114,7 +121,8 @@ class LabelledSeries<V> {
   /** Every call must list the labels in the same order. */
   at(labels: MetricLabels): V | undefined {
     const key = Object.values(labels).join('\n')
-    if (!this.#series.has(key) && this.#series.size < labelSetsMax) this.#series.set(key, { labels, value: this.#create() })
+    if (!this.#series.has(key) && this.#series.size < labelSetsMax)
+      this.#series.set(key, { labels, value: this.#create() })
     return this.#series.get(key)?.value
   }
 

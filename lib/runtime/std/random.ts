@@ -2,7 +2,9 @@
 
 export type Random = () => number
 
-/** Returns a xoshiro128** generator seeded by splitmix32. Its values are uniform in [0, 1), with 32 bits of resolution. */
+/**
+ * Returns a xoshiro128** generator seeded by splitmix32. Its values are uniform in [0, 1), with 32 bits of resolution.
+ */
 export function seededRandom(seed: number): Random {
   let s = seed >>> 0
   const split = (): number => {

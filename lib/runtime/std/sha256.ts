@@ -12,4 +12,5 @@ interface Sha256 {
 export const newSha256 = (): Sha256 => hash.create()
 
 /** Hashes bytes, or the UTF-8 encoding of a string. */
-export const sha256 = (data: Uint8Array | string): Uint8Array => hash(typeof data === 'string' ? new TextEncoder().encode(data) : data)
+export const sha256 = (data: Uint8Array | string): Uint8Array =>
+  hash(typeof data === 'string' ? new TextEncoder().encode(data) : data)

@@ -1,4 +1,5 @@
-// Gives kabuki's timeouts a `code`, so that no decision depends on their wording. Unlike a class, a code can be sent to another process.
+// Gives kabuki's timeouts a `code`, so that no decision depends on their wording. Unlike a class, a code can be sent to
+// another process.
 
 /** A part of kabuki did not respond in time. */
 export const noResponseCode = 'KABUKI_NO_RESPONSE'
@@ -7,7 +8,8 @@ export const waitTimeoutCode = 'KABUKI_WAIT_TIMEOUT'
 
 export type TimeoutCode = typeof noResponseCode | typeof waitTimeoutCode
 
-export const errorWithCode = (message: string, code: TimeoutCode | undefined): Error => Object.assign(new Error(message), code && { code })
+export const errorWithCode = (message: string, code: TimeoutCode | undefined): Error =>
+  Object.assign(new Error(message), code && { code })
 
 /** Takes an error, or the failure of a request to an actor, whose code for a missing reply is `timeout`. */
 export function timeoutCodeOf(failure: unknown): TimeoutCode | undefined {

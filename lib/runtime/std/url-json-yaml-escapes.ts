@@ -33,4 +33,7 @@ export function endOfJsonString(text: string, start: number): number {
  * server-side apply patch, which is parsed as YAML.
  */
 export const escapeForYaml = (text: string): string =>
-  text.replace(/[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  text.replace(
+    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  )

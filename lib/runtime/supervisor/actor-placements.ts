@@ -16,7 +16,8 @@ interface MachineSupervisor {
 const addressesMax = 10_000
 const supervisorsThread = 'root/main'
 
-const machineSupervisorOf = (address: string): Ref<MachineSupervisor> => `root/${machineOf(address)}` as Ref<MachineSupervisor>
+const machineSupervisorOf = (address: string): Ref<MachineSupervisor> =>
+  `root/${machineOf(address)}` as Ref<MachineSupervisor>
 
 export class Placements {
   readonly #ctx: SupervisorContext

@@ -42,7 +42,10 @@ export type BootMode = 'restarted' | 'replaced'
  */
 export interface NestedSupervisor {
   /** Replaces the set of actors that must not be started. Running ones are stopped, unless they are in `runningOn`. */
-  keepDown(held: { readonly addresses: readonly string[]; readonly runningOn?: readonly string[] }): Record<string, never>
+  keepDown(held: {
+    readonly addresses: readonly string[]
+    readonly runningOn?: readonly string[]
+  }): Record<string, never>
 }
 
 /** The protocol of a child that injects faults itself. Each incarnation receives them in its `faults` argument. */
@@ -51,9 +54,15 @@ export interface FaultInjectable<Faults = unknown> {
   setFaults(active: { readonly faults: Faults | undefined }): Record<string, never>
 }
 
-/** The protocol of a child that has work to do before it exits. The `stopping` hook is too short for that, because it is one turn. */
+/**
+ * The protocol of a child that has work to do before it exits. The `stopping` hook is too short for that, because it is
+ * one turn.
+ */
 export interface GracefullyStoppable {
-  /** The equivalent of SIGTERM. The child replies at once, and stops itself when it is done. The message may be repeated. */
+  /**
+   * The equivalent of SIGTERM. The child replies at once, and stops itself when it is done. The message may be
+   * repeated.
+   */
   sigterm(): void
 }
 

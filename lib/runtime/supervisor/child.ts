@@ -117,7 +117,10 @@ export class Child {
     this.#state = 'down' // This ends the flows that are still retrying a message to the child.
   }
 
-  /** Returns once the graceful shutdown has begun, or the child has died. A child that is not `GracefullyStoppable` is just stopped. */
+  /**
+   * Returns once the graceful shutdown has begun, or the child has died. A child that is not `GracefullyStoppable` is
+   * just stopped.
+   */
   *shutDown(): Flow<void> {
     const { address } = this.#spec
     this.#isShuttingDown = this.isUp
@@ -149,7 +152,10 @@ export class Child {
 
   /** Prevents some of this child's own children from being started until they are released. */
   holdNested(addresses: readonly string[], mayKeepRunning: boolean): void {
-    this.#sparedNested = [...this.#sparedNested.filter(address => !addresses.includes(address)), ...(mayKeepRunning ? addresses : [])]
+    this.#sparedNested = [
+      ...this.#sparedNested.filter(address => !addresses.includes(address)),
+      ...(mayKeepRunning ? addresses : [])
+    ]
     this.#setHeldNested([...new Set([...this.#heldNested, ...addresses])])
   }
 
@@ -161,7 +167,8 @@ export class Child {
   #setHeldNested(addresses: readonly string[]): void {
     this.#heldNested = addresses
     const actor = this.#spec.address as Ref<NestedSupervisor>
-    const send = () => ask(actor, childTimeoutMs, 'keepDown', { addresses: this.#heldNested, runningOn: this.#sparedNested })
+    const send = () =>
+      ask(actor, childTimeoutMs, 'keepDown', { addresses: this.#heldNested, runningOn: this.#sparedNested })
     this.#ctx.run(this.#retryWhileUp(send))
   }
 

@@ -16,7 +16,12 @@ export class SupervisedChildren {
   readonly #nextBoots = new Map<string, BootMode>()
   #isStopping = false
 
-  constructor(ctx: SupervisorContext, specs: readonly ChildSpec[], policy: RestartPolicy, findActor: (name: string) => AnyActor) {
+  constructor(
+    ctx: SupervisorContext,
+    specs: readonly ChildSpec[],
+    policy: RestartPolicy,
+    findActor: (name: string) => AnyActor
+  ) {
     this.#ctx = ctx
     this.#policy = policy
     this.#findActor = findActor
@@ -56,7 +61,8 @@ export class SupervisedChildren {
     this.#ctx.log('child died', { address, reason })
     const willRestart = child.recordDeath(this.#policy, reason)
     if (willRestart && this.#policy.strategy === 'one-for-all') {
-      for (const sibling of this.#byAddress.values()) if (sibling.isUp) this.#ctx.stopActor(sibling.spec.address, `${address} died`)
+      for (const sibling of this.#byAddress.values())
+        if (sibling.isUp) this.#ctx.stopActor(sibling.spec.address, `${address} died`)
     }
     this.#setRestartTimer()
   }
@@ -101,7 +107,9 @@ export class SupervisedChildren {
     else for (const address of addresses ?? this.#byAddress.keys()) this.#held.add(address)
   }
 
-  /** Replies once the shutdown has begun. A child that is not held is left alone, because its fault has ended already. */
+  /**
+   * Replies once the shutdown has begun. A child that is not held is left alone, because its fault has ended already.
+   */
   shutDown(address: string, reply: DeferredReply<void>): void {
     // The flow is not tied to the request, so that a slow child is still stopped after the caller has given up.
     this.#ctx.run(this.#shutDown(address, reply))

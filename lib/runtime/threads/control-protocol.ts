@@ -4,7 +4,14 @@
 // All calls are asynchronous. They go through comlink between a worker and the main thread, and are direct within the
 // main thread.
 
-import type { Activity, ActorFacts, ActorInspection, ActorMetrics, ClockSettings, DispatcherCounters } from '../actor/index.js'
+import type {
+  Activity,
+  ActorFacts,
+  ActorInspection,
+  ActorMetrics,
+  ClockSettings,
+  DispatcherCounters
+} from '../actor/index.js'
 import type { LinkSide } from './links/link.js'
 import type { NetworkFaults } from './links/network-faults.js'
 import type { TraceCursor, TraceUpdate } from './trace/archive.js'
@@ -63,7 +70,9 @@ export interface ThreadControl {
   setFaults(faults: NetworkFaults): Promise<void>
   setClocks(clocks: ClockSettings): Promise<void>
   setPublished(name: string, value: unknown): Promise<void>
-  /** Parks the thread if its pause flag is set. A busy thread sees the flag by itself, but an idle one needs this call. */
+  /**
+   * Parks the thread if its pause flag is set. A busy thread sees the flag by itself, but an idle one needs this call.
+   */
   hold(): Promise<void>
   /** Resolves once everything that became due through a change of the cluster clock has run. */
   clockMoved(): Promise<void>
@@ -87,7 +96,8 @@ export interface ThreadReport {
  * constants below index it.
  */
 export const controlBytes = 40
-export const pauseSlot = 0 // The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit.
+/** The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit. */
+export const pauseSlot = 0
 export const parkedSlot = 1 // This word is 1 while the thread is paused.
 export const turnCountSlot = 2 // The number of turns started, modulo 2^32.
 export const busySlot = 3 // This word is 1 while the thread is running a batch of turns.

@@ -26,7 +26,9 @@ export const launchEnv = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv =>
     ? { ...env, [trimThresholdVariable]: String(trimThresholdBytes), [tunedVariable]: '1' }
     : { ...env }
 
-/** Removes what `launchEnv` added. glibc has read it by now, and it would slow down a user's program that inherited it. */
+/**
+ * Removes what `launchEnv` added. glibc has read it by now, and it would slow down a user's program that inherited it.
+ */
 export function restoreCallerEnv(): void {
   if (process.env[tunedVariable] === undefined) return
   delete process.env[tunedVariable]
@@ -39,7 +41,9 @@ export const launchOptions = (processors = availableParallelism()): string[] =>
 
 /** V8 spends most of its compile time on inlining, and inlining large functions gains little. */
 const compilerOptions = ['--max-inlined-bytecode-size-cumulative=200', '--no-flush-bytecode']
-/** V8 aborts if this limit drops while a background thread is inlining a larger function, so it is set only at launch. */
+/**
+ * V8 aborts if this limit drops while a background thread is inlining a larger function, so it is set only at launch.
+ */
 const inliningLimit = '--max-inlined-bytecode-size=100'
 
 /**
@@ -59,15 +63,19 @@ export function tuneForSustainedLoad(): void {
 }
 
 /**
- * Each thread optimizes the same code again, so V8 should wait a little longer than it does by default on Node 20. If it
- * waits much longer, most of a run stays unoptimized. Later versions have a cheaper compiler.
+ * Each thread optimizes the same code again, so V8 should wait a little longer than it does by default on Node 20. If
+ * it waits much longer, most of a run stays unoptimized. Later versions have a cheaper compiler.
  */
 export function tuneForShortSimulations(): void {
   tuneForSustainedLoad()
   if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=200000')
 }
 
-/** Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word. */
-export const launchText = (node: string): string => `export ${trimThresholdVariable}="\${${trimThresholdVariable}:-${trimThresholdBytes}}"
+/**
+ * Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word.
+ */
+export const launchText = (
+  node: string
+): string => `export ${trimThresholdVariable}="\${${trimThresholdVariable}:-${trimThresholdBytes}}"
 [ "$(getconf _NPROCESSORS_ONLN 2>/dev/null || echo ${defaultPoolProcessorsMin})" -ge ${defaultPoolProcessorsMin} ] || set -- ${autoPoolSizeOption} "$@"
 exec ${node} "$@"`

@@ -26,13 +26,18 @@ export function expose(object: object, port: MessagePort): void {
  * `notifications` are one-way and resolve immediately, because an unused response would wake the caller's thread
  * needlessly.
  */
-export function createRemoteProxy<T extends object>(port: MessagePort | Worker, notifications: readonly (keyof T & string)[] = []): T {
+export function createRemoteProxy<T extends object>(
+  port: MessagePort | Worker,
+  notifications: readonly (keyof T & string)[] = []
+): T {
   const notify =
     (method: string) =>
     async (...args: unknown[]): Promise<void> =>
       port.postMessage({ notified: method, args } satisfies Notification)
   const notifiers = new Map<PropertyKey, unknown>(notifications.map(name => [name, notify(name)]))
-  return new Proxy(wrap(nodeEndpoint(port)) as T, { get: (wrapped, name) => notifiers.get(name) ?? Reflect.get(wrapped, name) })
+  return new Proxy(wrap(nodeEndpoint(port)) as T, {
+    get: (wrapped, name) => notifiers.get(name) ?? Reflect.get(wrapped, name)
+  })
 }
 
 /** Marks `value` so that `port`, which it holds, is moved rather than copied. */

@@ -25,7 +25,13 @@ import type {
 import { ask, clockSettingsOf, isPort, ownerOf } from '../actor/index.js'
 import { ClockController } from './clocks/clock-controller.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/cluster-clock.js'
-import { controlBytes, type SpawnRequest, type ThreadDirectory, type ThreadExit, type ThreadReport } from './control-protocol.js'
+import {
+  controlBytes,
+  type SpawnRequest,
+  type ThreadDirectory,
+  type ThreadExit,
+  type ThreadReport
+} from './control-protocol.js'
 import { undoUnsynced } from './disk/journal.js'
 import { collectAfterThreadExit } from './garbage-collection.js'
 import { historyMemoryBytes } from './history/shared-history.js'
@@ -50,7 +56,10 @@ export interface ThreadStatus extends ThreadReport {
 }
 
 const heapBudgetDefault = 1 << 30
-/** A young generation of 12 MB, or V8's default of 48 MB, does not make most threads faster, and costs a busy cluster 70 MB more. */
+/**
+ * A young generation of 12 MB, or V8's default of 48 MB, does not make most threads faster, and costs a busy cluster 70
+ * MB more.
+ */
 const youngBytesDefault = 3 << 20
 export const mainThread = 'root/main'
 const threadExitsMax = 1024
@@ -128,14 +137,21 @@ export class Runtime implements ThreadDirectory {
     if (exitReason !== undefined) throw new Error(`${address} did not start: ${exitReason}`)
   }
 
-  /** Starts a root actor that is not in the actor catalog. It runs in the main thread, so the caller may read its state. */
+  /**
+   * Starts a root actor that is not in the actor catalog. It runs in the main thread, so the caller may read its state.
+   */
   startInMain(address: string, actor: AnyActor): Promise<void> {
     this.#inlineActors.set(actor.name, actor)
     return this.startActor(address, actor.name, undefined)
   }
 
   /** Sends a request to an actor in any thread. */
-  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: MessageBody<Q, K>): Promise<Outcome<Reply<Q, K>>> {
+  call<Q, K extends AskName<Q>>(
+    to: Ref<Q>,
+    timeoutMs: number,
+    type: K,
+    ...body: MessageBody<Q, K>
+  ): Promise<Outcome<Reply<Q, K>>> {
     return this.perform(() => ask(to, timeoutMs, type, ...body))
   }
 
@@ -359,12 +375,25 @@ export class Runtime implements ThreadDirectory {
     return path.join(this.dataDir, 'logs', `${thread}.log`)
   }
 
-  /** Allocates an ordinal and trace memory for a new thread, and returns the setup that both workers and the main thread need. */
-  #newThreadSetup(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'history' | 'portMemory'> {
+  /**
+   * Allocates an ordinal and trace memory for a new thread, and returns the setup that both workers and the main thread
+   * need.
+   */
+  #newThreadSetup(
+    name: string
+  ): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'history' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
     const trace = this.archive && { memory: this.archive.memoryFor(ordinal, name), beganMs: this.beganMs }
     const journalRoot = path.join(this.dataDir, 'disks')
-    return { ordinal, name, journalRoot, seed: this.seed, trace, history: this.historyMemory, portMemory: this.portMemory }
+    return {
+      ordinal,
+      name,
+      journalRoot,
+      seed: this.seed,
+      trace,
+      history: this.historyMemory,
+      portMemory: this.portMemory
+    }
   }
 
   #createThread(name: string, actor: string): ThreadHandle {
@@ -376,14 +405,18 @@ export class Runtime implements ThreadDirectory {
       logFile: this.#logFile(name),
       heap: { budgetBytes: heapBudgetBytes, youngBytes: youngBytesDefault, ...this.#options.heapLimitsOf?.(actor) }
     }
-    const handle = ThreadHandle.start(setup, typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl, this, ended =>
-      this.#handleThreadExit(ended)
+    const handle = ThreadHandle.start(
+      setup,
+      typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl,
+      this,
+      ended => this.#handleThreadExit(ended)
     )
     this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
     if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
     if (Object.keys(this.#clocks).length > 0) void handle.remote.setClocks(this.#clocks).catch(() => undefined)
-    for (const [name, value] of this.#main.published) void handle.remote.setPublished(name, value).catch(() => undefined)
+    for (const [name, value] of this.#main.published)
+      void handle.remote.setPublished(name, value).catch(() => undefined)
     return handle
   }
 
@@ -422,7 +455,8 @@ export class Runtime implements ThreadDirectory {
     const dead = new Map(handle.actors)
     this.archive?.threadEnded(handle.ordinal, reason, dead.keys())
     this.#threadExits.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
-    if (this.#threadExits.size > threadExitsMax) this.#threadExits.delete(this.#threadExits.keys().next().value as number)
+    if (this.#threadExits.size > threadExitsMax)
+      this.#threadExits.delete(this.#threadExits.keys().next().value as number)
     for (const address of dead.keys()) this.#unregisterActor(handle, address, reason)
     if (!this.#stopping) collectAfterThreadExit()
     if (this.#stopping || reason === 'empty') return

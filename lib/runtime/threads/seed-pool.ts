@@ -56,7 +56,10 @@ export class SeedPool {
   }
 
   /** Calls `onResult` as each run finishes, in any order. Returns the tasks that threw or whose worker died. */
-  async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
+  async runAll<R>(
+    tasks: Iterable<SeedTask>,
+    onResult: (result: R, task: SeedTask) => void
+  ): Promise<readonly SeedFailure[]> {
     const failures: SeedFailure[] = []
     const remaining = tasks[Symbol.iterator]()
     // One loop per thread pulls tasks, so the queue stays bounded however many seeds there are.
@@ -65,7 +68,10 @@ export class SeedPool {
         try {
           onResult(await this.run<R>(next.value), next.value)
         } catch (error) {
-          failures.push({ task: next.value, error: error instanceof Error ? (error.stack ?? error.message) : String(error) })
+          failures.push({
+            task: next.value,
+            error: error instanceof Error ? (error.stack ?? error.message) : String(error)
+          })
         }
       }
     }

@@ -42,4 +42,5 @@ export interface PortLoader<S = PortServices> {
 /** The ports that are passed to a host, by kind. */
 export type PortTable = Readonly<Record<string, PortLoader>>
 
-export const immediatePort = (load: () => ReturnType<PortLoader>): PortLoader => Object.assign(load, { isImmediate: true as const })
+export const immediatePort = (load: () => ReturnType<PortLoader>): PortLoader =>
+  Object.assign(load, { isImmediate: true as const })

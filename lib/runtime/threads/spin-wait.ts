@@ -24,7 +24,10 @@ export class SpinWait {
     this.#wasShort = this.#nowMs() - this.#idleSinceMs <= shortWaitMsMax
   }
 
-  /** Call this when the thread is idle. It returns as soon as a message is available, or when the thread should go to sleep. */
+  /**
+   * Call this when the thread is idle. It returns as soon as a message is available, or when the thread should go to
+   * sleep.
+   */
   spin(hasMessage: () => boolean): void {
     let nowMs = this.#nowMs()
     this.#idleSinceMs = nowMs

@@ -20,7 +20,10 @@ export interface ThreadOptions {
   readonly seed: number
   readonly log: { write(line: string): void; flush(): void }
   readonly heapBudgetBytes: number
-  /** Whether the thread may busy-wait for messages. That requires more than one processor, and a thread that runs only actors. */
+  /**
+   * Whether the thread may busy-wait for messages. That requires more than one processor, and a thread that runs only
+   * actors.
+   */
   readonly maySpin: boolean
   /** This is undefined if tracing is off. */
   readonly trace: TraceSetup | undefined

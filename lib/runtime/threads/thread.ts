@@ -46,7 +46,8 @@ import type { ThreadOptions } from './thread-options.js'
 import { createTraceWriter, type TraceWriter, threadLoadOf } from './trace/trace-writer.js'
 
 const incarnationsPerThread = 2 ** 24
-const turnsPerDrain = 20_000 // After this many turns, the thread yields to the event loop so that sockets and timers are served.
+// After this many turns, the thread yields to the event loop so that sockets and timers are served.
+const turnsPerDrain = 20_000
 
 export class Thread implements DispatcherHost, ThreadControl, PortServices, NetworkEvents {
   readonly dispatcher = new Dispatcher(this)
@@ -98,9 +99,12 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#wakeupTimer = new WakeupTimer(options.clock, () => this.#schedule())
     this.tracer =
       options.trace &&
-      createTraceWriter(options.trace, options.clock, () => threadLoadOf(this.dispatcher, this.#control[turnCountSlot] as number))
+      createTraceWriter(options.trace, options.clock, () =>
+        threadLoadOf(this.dispatcher, this.#control[turnCountSlot] as number)
+      )
     const history = options.history && new HistoryWriter(options.history)
-    this.record = history && ((address, entry, tier) => history.append(tier, this.#nowUs, this.clusterMs(), address, entry))
+    this.record =
+      history && ((address, entry, tier) => history.append(tier, this.#nowUs, this.clusterMs(), address, entry))
     this.#lastClockReading = this.tracer?.clockReadings ?? new Float64Array(1)
   }
 
@@ -146,13 +150,17 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.tracer?.spawned(parent, address)
     const request: SpawnRequest = { address, actor: actor.name, args, thread, parent }
     this.#options.directory.spawn(request).catch(error => {
-      this.dispatcher.deliver(downNotice(address, parent, `not started: ${error instanceof Error ? error.message : String(error)}`))
+      this.dispatcher.deliver(
+        downNotice(address, parent, `not started: ${error instanceof Error ? error.message : String(error)}`)
+      )
       this.#schedule()
     })
   }
 
   onActorStarted(address: string, actor: string, parent: string | undefined): void {
-    void this.#options.directory.started(this.#options.ordinal, address, actor, parent ?? '', this.#nowUs).catch(() => undefined)
+    void this.#options.directory
+      .started(this.#options.ordinal, address, actor, parent ?? '', this.#nowUs)
+      .catch(() => undefined)
   }
 
   onFactsPublished(address: string, facts: ActorFacts): void {
@@ -304,7 +312,9 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
 
   async activity(): Promise<Activity> {
     const { isMoving, waits } = this.#network.activity
-    return isMoving || this.#isTickScheduled || !this.#startupBuffer.isEmpty ? busyActivity : this.dispatcher.activities.snapshot(waits)
+    return isMoving || this.#isTickScheduled || !this.#startupBuffer.isEmpty
+      ? busyActivity
+      : this.dispatcher.activities.snapshot(waits)
   }
 
   skipDelays(withinMs: number): Promise<void> {

@@ -46,7 +46,8 @@ export function runWorker<R extends ActorCatalog>(
   const log = new LogFile(logFile)
   nameThread(setup.name)
 
-  // Exit immediately, so that no further turn runs. The main thread reads the reason from shared memory when it sees the exit.
+  // Exit immediately, so that no further turn runs. The main thread reads the reason from shared memory when it sees
+  // the exit.
   const exit = (reason: ThreadExitReason): void => {
     Atomics.store(new Int32Array(setup.control), exitReasonSlot, threadExitReasons.indexOf(reason))
     log.flush()
@@ -62,10 +63,16 @@ export function runWorker<R extends ActorCatalog>(
     maySpin: availableParallelism() > 1,
     exit
   }
-  expose(listener === undefined ? new Thread(options) : new ThreadWithListener(options, listener), parentPort as MessagePort)
+  expose(
+    listener === undefined ? new Thread(options) : new ThreadWithListener(options, listener),
+    parentPort as MessagePort
+  )
 }
 
-/** Sets the thread's name on Linux, for `top -H` and benchmarks. Linux keeps only 15 characters, so the machine name is omitted. */
+/**
+ * Sets the thread's name on Linux, for `top -H` and benchmarks. Linux keeps only 15 characters, so the machine name is
+ * omitted.
+ */
 function nameThread(name: string): void {
   try {
     if (hasLinuxKernel) writeFileSync('/proc/thread-self/comm', name.slice(name.indexOf('/') + 1))

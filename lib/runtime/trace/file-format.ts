@@ -72,7 +72,8 @@ const depthMax = 100
 
 type Fields = Readonly<Record<string, unknown>>
 
-const isRecord = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 const isScalar = (value: unknown): boolean => typeof value === 'string' || typeof value === 'boolean' || isNumber(value)
 
 function hasType(value: unknown, type: FieldType): boolean {
@@ -110,9 +111,11 @@ const isOwnerReferenceList = (value: unknown): boolean => Array.isArray(value) &
 
 /** Checks the metadata that every view reads. The other fields depend on the kind. */
 function isTracedObject(value: unknown): boolean {
-  if (!isRecord(value) || !isString(value.kind) || !isString(value.apiVersion) || !isRecord(value.metadata)) return false
+  if (!isRecord(value) || !isString(value.kind) || !isString(value.apiVersion) || !isRecord(value.metadata))
+    return false
   const { name, namespace, labels, annotations, ownerReferences } = value.metadata
-  if (!isString(name) || !isAbsentOr(isString, namespace) || !isAbsentOr(isOwnerReferenceList, ownerReferences)) return false
+  if (!isString(name) || !isAbsentOr(isString, namespace) || !isAbsentOr(isOwnerReferenceList, ownerReferences))
+    return false
   return isAbsentOr(isStringMap, labels) && isAbsentOr(isStringMap, annotations) && isWithinDepth(value, depthMax)
 }
 
@@ -132,7 +135,8 @@ export class TraceReader {
   parseChunk(text: string): TraceRecord[] {
     const lines = (this.#partialLine + text).split('\n')
     this.#partialLine = lines.pop() ?? ''
-    if (this.#partialLine.length > lineLengthMax) throw this.head === undefined ? notATraceError() : this.#lineError('has no end')
+    if (this.#partialLine.length > lineLengthMax)
+      throw this.head === undefined ? notATraceError() : this.#lineError('has no end')
     return lines.flatMap(line => this.#parseLine(line))
   }
 
@@ -160,7 +164,8 @@ export class TraceReader {
       Object.hasOwn(recordSchemas, value.what) &&
       recordSchemas[value.what as keyof typeof recordSchemas]
     if (!schema || !isRecord(value) || !isTime(value.atUs)) throw this.#lineError('is not a trace record')
-    for (const [name, kind] of Object.entries(schema)) if (!hasType(value[name], kind)) throw this.#lineError(`has no valid ${name}`)
+    for (const [name, kind] of Object.entries(schema))
+      if (!hasType(value[name], kind)) throw this.#lineError(`has no valid ${name}`)
     for (const [name, kind] of Object.entries(optionalFields))
       if (value[name] !== undefined && !hasType(value[name], kind)) throw this.#lineError(`has an invalid ${name}`)
     return [value as unknown as TraceRecord]
@@ -180,12 +185,15 @@ export class TraceReader {
   }
 }
 
-const notATraceError = (): TraceError => new TraceError('this is not a trace: `kabuki trace save` and `kabuki sim --trace` write one')
+const notATraceError = (): TraceError =>
+  new TraceError('this is not a trace: `kabuki trace save` and `kabuki sim --trace` write one')
 
 function parseHeader(value: unknown): TraceHeader {
   if (!isRecord(value) || value.what !== 'trace' || !isNumber(value.version)) throw notATraceError()
   if (value.version > traceVersion)
-    throw new TraceError(`this trace was written by a newer kabuki (format ${value.version}, not ${traceVersion}): upgrade to open it`)
+    throw new TraceError(
+      `this trace was written by a newer kabuki (format ${value.version}, not ${traceVersion}): upgrade to open it`
+    )
   const isKnown = value.version >= 1 && (value.source === 'simulator' || value.source === 'cluster')
   const isComplete = isString(value.title) && isNumber(value.beganMs) && isAbsentOr(isSpan, value.shown)
   if (!isKnown || !isComplete) throw new TraceError('the first line is damaged; save the trace again')

@@ -44,7 +44,9 @@ export interface MachineFaultCause {
   readonly action: string
 }
 
-/** The first exit of an actor in the last `withinMs`. Without a time, it is the last exit, and there need not be one. */
+/**
+ * The first exit of an actor in the last `withinMs`. Without a time, it is the last exit, and there need not be one.
+ */
 export interface ExitCause {
   readonly type: 'exit'
   readonly address: string
@@ -56,7 +58,10 @@ export interface SilenceCause {
   readonly type: 'silence'
   readonly address: string
   readonly forMs: number
-  /** The Lease that carries the heartbeat, and its last revision that the author saw. Without it, heartbeats are messages. */
+  /**
+   * The Lease that carries the heartbeat, and its last revision that the author saw. Without it, heartbeats are
+   * messages.
+   */
   readonly lease?: { readonly object: string; readonly revision: number } | undefined
   /** The object under which the sender records why it stops. The default is the Lease. */
   readonly reportedOn?: string | undefined
@@ -69,7 +74,10 @@ export interface RequestCause {
   readonly forMs: number
 }
 
-/** The author has read the object from an API server's cache. That is a cause only if the object had been removed before. */
+/**
+ * The author has read the object from an API server's cache. That is a cause only if the object had been removed
+ * before.
+ */
 export interface CacheCause {
   readonly type: 'cache'
   readonly server: string
@@ -85,7 +93,9 @@ export interface Attribution {
   readonly reason?: string | undefined
   /** The name of the controller that decided, if its actor runs several. */
   readonly author?: string | undefined
-  /** Set if the causes are several changes that were handled together. Any one of them may have been the deciding one. */
+  /**
+   * Set if the causes are several changes that were handled together. Any one of them may have been the deciding one.
+   */
   readonly isBatch?: true | undefined
 }
 
@@ -123,7 +133,9 @@ export interface DecisionEntry {
   readonly why: Attribution
 }
 
-/** The reason why a component holds back its work on an object. It lasts until the holder's next entry on that object. */
+/**
+ * The reason why a component holds back its work on an object. It lasts until the holder's next entry on that object.
+ */
 export interface HoldEntry {
   readonly type: 'hold'
   /** The name of a controller or the address of a kubelet. */

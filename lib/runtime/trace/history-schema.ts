@@ -6,7 +6,8 @@ import { isNumber } from './message-batch.js'
 type Check = (value: unknown) => boolean
 type Fields = Readonly<Record<string, unknown>>
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 const isText: Check = value => typeof value === 'string'
 const isTextMap: Check = value => isFields(value) && Object.values(value).every(isText)
 

@@ -33,7 +33,14 @@ function encodeBatch(messages: readonly MessageRecord[]): string {
   let lastId = firstId
   for (const { atUs, sentUs, id, cause, from, to, kind, type, text, isLost = false, stream = -1 } of messages) {
     numbers.push(atUs - lastUs, atUs - sentUs, id - lastId, cause === 0 ? 0 : id - cause)
-    numbers.push(intern(from), intern(to), intern(kind), intern(type), intern(text), 2 * (stream + 1) + (isLost ? 1 : 0))
+    numbers.push(
+      intern(from),
+      intern(to),
+      intern(kind),
+      intern(type),
+      intern(text),
+      2 * (stream + 1) + (isLost ? 1 : 0)
+    )
     lastUs = atUs
     lastId = id
   }
@@ -62,14 +69,26 @@ export const isNumber = (value: unknown): value is number => Number.isFinite(val
 export const isTime = (value: unknown): value is number => isNumber(value) && value >= 0 && value <= timeUsMax
 const isString = (value: unknown): value is string => typeof value === 'string'
 
-function decodeMessage(words: readonly string[], numbers: readonly number[], offset: number, last: Pick<MessageRecord, 'atUs' | 'id'>) {
+function decodeMessage(
+  words: readonly string[],
+  numbers: readonly number[],
+  offset: number,
+  last: Pick<MessageRecord, 'atUs' | 'id'>
+) {
   const number = (column: number): number => numbers[offset + column] as number
   const atUs = last.atUs + number(0)
   const sentUs = atUs - number(1)
   const id = last.id + number(2)
   const cause = number(3) === 0 ? 0 : id - number(3)
-  const [from, to, kind, type, text] = [words[number(4)], words[number(5)], words[number(6)], words[number(7)], words[number(8)]]
-  if (from === undefined || to === undefined || kind === undefined || type === undefined || text === undefined) return undefined
+  const [from, to, kind, type, text] = [
+    words[number(4)],
+    words[number(5)],
+    words[number(6)],
+    words[number(7)],
+    words[number(8)]
+  ]
+  if (from === undefined || to === undefined || kind === undefined || type === undefined || text === undefined)
+    return undefined
   const flags = number(9)
   if (!isTime(atUs) || !isTime(sentUs) || flags < 0) return undefined
   const message: MessageRecord = { what: 'message', atUs, sentUs, id, cause, from, to, kind, type, text }

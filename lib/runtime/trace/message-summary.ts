@@ -7,7 +7,10 @@ import { summarizeRaftBatch } from './raft-summary.js'
 import { summarizeWatchEvents } from './watch-event-summary.js'
 
 export const summaryLengthMax = 160
-/** The suffix for a request that only concerns owner references, finalizers and deletions, such as those of the garbage collector. */
+/**
+ * The suffix for a request that only concerns owner references, finalizers and deletions, such as those of the garbage
+ * collector.
+ */
 export const ownershipOnlySuffix = ' (ties only)'
 const textLengthMax = 60
 const keyLengthMax = 140
@@ -29,7 +32,10 @@ export function summarizeMessage(body: unknown): string {
 
 /** Formats the JSON body of a message between user actors, for example `term 2, entries [{term 1, value "x"}]`. */
 export const summarizeJsonMessage = (body: unknown): string =>
-  truncate(isRecord(body) ? formatLiteralFields(body, literalDepthMax) : formatLiteral(body, literalDepthMax), summaryLengthMax)
+  truncate(
+    isRecord(body) ? formatLiteralFields(body, literalDepthMax) : formatLiteral(body, literalDepthMax),
+    summaryLengthMax
+  )
 
 function formatLiteral(value: unknown, depth: number): string {
   if (typeof value === 'string') return JSON.stringify(truncate(value, textLengthMax))
@@ -53,14 +59,16 @@ function formatLiteralFields(fields: Fields, depth: number): string {
  */
 function summarizeRequest({ method, path, id, headers, heads }: Request): string {
   const requestLine = `${method} ${path}`
-  if (heads === 'tied') return truncate(requestLine, summaryLengthMax - ownershipOnlySuffix.length) + ownershipOnlySuffix
+  if (heads === 'tied')
+    return truncate(requestLine, summaryLengthMax - ownershipOnlySuffix.length) + ownershipOnlySuffix
   if (typeof id !== 'number' || !isRecord(headers)) return truncate(requestLine, summaryLengthMax)
   const [agent = ''] = /^[^/\s]+/.exec(String(headers['user-agent'] ?? '')) ?? []
   const callerSuffix = ` by ${truncate(agent === '' ? 'somebody' : agent, textLengthMax)} (${id})`
   return truncate(requestLine, summaryLengthMax - callerSuffix.length) + callerSuffix
 }
 
-const truncate = (text: string, lengthMax: number): string => (text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text)
+const truncate = (text: string, lengthMax: number): string =>
+  text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text
 
 interface Request {
   readonly method: string
@@ -70,7 +78,8 @@ interface Request {
   readonly heads?: unknown
 }
 
-const isRequest = (body: unknown): body is Request => isRecord(body) && typeof body.method === 'string' && typeof body.path === 'string'
+const isRequest = (body: unknown): body is Request =>
+  isRecord(body) && typeof body.method === 'string' && typeof body.path === 'string'
 
 /** The message that opens a stream is a pair of the flow-control window and the request. */
 const isStreamOpenBody = (body: unknown): body is readonly [number, unknown] =>
@@ -109,7 +118,8 @@ function summarizeList(values: readonly unknown[], depth: number): string {
   if (values.length === 0) return 'none'
   if (values.length === 1 && depth > 0) return summarizeValue(values[0], depth)
   const types = new Map<string, number>()
-  for (const value of values) if (isRecord(value) && typeof value.type === 'string') types.set(value.type, (types.get(value.type) ?? 0) + 1)
+  for (const value of values)
+    if (isRecord(value) && typeof value.type === 'string') types.set(value.type, (types.get(value.type) ?? 0) + 1)
   if (types.size === 0) return values.length === 1 ? '1 item' : `${values.length} items`
   return [...types].map(([type, count]) => (count === 1 ? type : `${count} ${type}`)).join(', ')
 }

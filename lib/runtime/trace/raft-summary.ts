@@ -1,4 +1,5 @@
-// Formats and parses one-line summaries of the Raft messages between store members, such as `vote term 2 lastIndex 30 lastTerm 1`.
+// Formats and parses one-line summaries of the Raft messages between store members, such as
+// `vote term 2 lastIndex 30 lastTerm 1`.
 
 const messagesMax = 6 // How many messages of one batch are described.
 
@@ -11,7 +12,10 @@ export interface RaftMessageSummary {
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** The term is printed separately. The other fields only match a response to its request, which is of no interest to a reader. */
+/**
+ * The term is printed separately. The other fields only match a response to its request, which is of no interest to a
+ * reader.
+ */
 const omittedFields = new Set(['term', 'campaign', 'batch'])
 
 /** Returns undefined if the body is not a batch of Raft messages. */
@@ -24,12 +28,17 @@ export function summarizeRaftBatch(body: unknown): string | undefined {
 
 /** Whether the batch starts with a vote request or response. These are rare and always worth recording. */
 export const isElectionBatch = (body: unknown): boolean =>
-  electionMessageTypes.has((body as { readonly messages?: readonly [{ readonly type?: unknown }] } | null | undefined)?.messages?.[0]?.type)
+  electionMessageTypes.has(
+    (body as { readonly messages?: readonly [{ readonly type?: unknown }] } | null | undefined)?.messages?.[0]?.type
+  )
 
 const electionMessageTypes = new Set<unknown>(['preVote', 'preVoteResponse', 'vote', 'voteResponse'])
 
 const isRaftMessage = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && typeof (value as Fields).type === 'string' && typeof (value as Fields).term === 'number'
+  typeof value === 'object' &&
+  value !== null &&
+  typeof (value as Fields).type === 'string' &&
+  typeof (value as Fields).term === 'number'
 
 function summarizeRaftMessage(message: Fields): string {
   const parts = [`${message.type} term ${message.term}`]
@@ -53,7 +62,9 @@ export function parseRaftSummary(text: string): readonly RaftMessageSummary[] {
       fields[tokens[at] as string] = value === 'true' ? true : value === 'false' ? false : Number(value)
     }
     const { term } = fields
-    return typePattern.test(type) && typeof term === 'number' && Object.values(fields).every(value => !Number.isNaN(value))
+    return typePattern.test(type) &&
+      typeof term === 'number' &&
+      Object.values(fields).every(value => !Number.isNaN(value))
       ? [{ type, term, fields }]
       : []
   })

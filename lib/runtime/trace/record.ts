@@ -34,7 +34,10 @@ export interface TraceHeader {
   readonly shown?: { readonly fromUs: number; readonly toUs: number }
 }
 
-/** A message, from the turn that sent it to the turn that handles it. It is recorded once it is handled or known to be lost. */
+/**
+ * A message, from the turn that sent it to the turn that handles it. It is recorded once it is handled or known to be
+ * lost.
+ */
 export interface MessageRecord {
   readonly what: 'message'
   /** When the turn that handled the message began, or when it was known to be lost. */
@@ -42,7 +45,10 @@ export interface MessageRecord {
   readonly sentUs: number
   /** A positive number that is unique within the trace. */
   readonly id: number
-  /** The message that caused this one: a response's request, or else the message that the sender was handling. 0 if none is known. */
+  /**
+   * The message that caused this one: a response's request, or else the message that the sender was handling. 0 if none
+   * is known.
+   */
   readonly cause: number
   readonly from: string
   readonly to: string
@@ -71,7 +77,10 @@ export interface ActorRecord {
   readonly facts: Readonly<Record<string, string | number | boolean>>
 }
 
-/** An actor's details from this moment on. Only a simulation reports them, to an observer that asks. Trace files never contain them. */
+/**
+ * An actor's details from this moment on. Only a simulation reports them, to an observer that asks. Trace files never
+ * contain them.
+ */
 export interface DetailRecord {
   readonly what: 'detail'
   readonly atUs: number
@@ -105,7 +114,12 @@ export interface ObjectRecord {
 export interface TracedObject {
   readonly apiVersion: string
   readonly kind: string
-  readonly metadata: { readonly name: string; readonly namespace?: string; readonly uid?: string; readonly [field: string]: unknown }
+  readonly metadata: {
+    readonly name: string
+    readonly namespace?: string
+    readonly uid?: string
+    readonly [field: string]: unknown
+  }
   readonly [field: string]: any
 }
 
@@ -186,8 +200,8 @@ export interface GapRecord {
 }
 
 /**
- * Calls of one probe that had the same result, from `sinceUs` to `untilUs`. It is recorded once no such call has followed for a while.
- * A probe's records overlap if its calls have different results in turn.
+ * Calls of one probe that had the same result, from `sinceUs` to `untilUs`. It is recorded once no such call has
+ * followed for a while. A probe's records overlap if its calls have different results in turn.
  */
 export interface CallsRecord {
   readonly what: 'calls'
@@ -204,7 +218,10 @@ export interface CallsRecord {
   readonly succeeded: number
   /** The nodes from which the calls were made. */
   readonly clientNodes: readonly string[]
-  /** The address to which the calls were sent, its pod as `NAMESPACE/NAME`, and that pod's node. Each is empty if it is unknown. */
+  /**
+   * The address to which the calls were sent, its pod as `NAMESPACE/NAME`, and that pod's node. Each is empty if it is
+   * unknown.
+   */
   readonly endpoint: string
   readonly pod: string
   readonly podNode: string

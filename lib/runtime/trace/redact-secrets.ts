@@ -2,7 +2,9 @@
 
 import type { ObjectRecord } from './record.js'
 
-/** Keeps only the key names of a Secret's data. It also removes the annotations, which may hold a copy of the values. */
+/**
+ * Keeps only the key names of a Secret's data. It also removes the annotations, which may hold a copy of the values.
+ */
 export function redactSecret(record: ObjectRecord): ObjectRecord {
   const { object } = record
   if (object?.kind !== 'Secret') return record

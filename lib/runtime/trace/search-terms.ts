@@ -1,4 +1,5 @@
-// Matches messages and log events against search terms. A record matches if every term occurs in its addresses, kind, name or summary.
+// Matches messages and log events against search terms. A record matches if every term occurs in its addresses, kind,
+// name or summary.
 
 import type { MessageRecord, NoteRecord } from './record.js'
 

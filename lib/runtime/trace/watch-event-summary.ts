@@ -3,7 +3,8 @@
 // Some chunks do not reveal the watched kind: Tables, bare metadata, protobuf and very large ones. Over HTTP, their
 // summary names a stream instead, as in `revision 43 for stream 7: MODIFIED Table`.
 
-const bytesMax = 64 << 10 // A larger chunk, such as the initial state of a watch, is not parsed. Only its size is shown.
+// A larger chunk, such as the initial state of a watch, is not parsed. Only its size is shown.
+const bytesMax = 64 << 10
 const eventsMax = 3 // How many events of one message are described.
 /** Clients can ask for these kinds instead of the kind that they watch. */
 const wrapperKinds = ['Table', 'PartialObjectMetadata']
@@ -66,7 +67,9 @@ export function parseWatchEventSummary(text: string): WatchEventSummary | undefi
 
 const eventPrefix = '{"type":'
 const isEventChunk = (value: unknown): value is Uint8Array =>
-  value instanceof Uint8Array && value.length <= bytesMax && [...eventPrefix].every((letter, at) => value[at] === letter.charCodeAt(0))
+  value instanceof Uint8Array &&
+  value.length <= bytesMax &&
+  [...eventPrefix].every((letter, at) => value[at] === letter.charCodeAt(0))
 
 const decoder = new TextDecoder()
 /** Parsed events are cached because many watchers receive the same bytes. */
@@ -88,7 +91,9 @@ function parseEvent(line: string): WatchEvent | undefined {
   if (line === '') return undefined
   try {
     const event = JSON.parse(line) as WatchEvent | null
-    return typeof event?.type === 'string' && typeof event.object === 'object' && event.object !== null ? event : undefined
+    return typeof event?.type === 'string' && typeof event.object === 'object' && event.object !== null
+      ? event
+      : undefined
   } catch {
     return undefined // A log line can start with the same prefix as a watch event.
   }

@@ -1,4 +1,5 @@
-// Defines the replicated changes to users and roles, the identity of a command's caller, and the codes of auth failures.
+// Defines the replicated changes to users and roles, the identity of a command's caller, and the codes of auth
+// failures.
 
 import type { Permission } from './permission.js'
 
@@ -14,14 +15,22 @@ export type AuthChange =
   | { readonly type: 'addRole'; readonly name: string }
   | { readonly type: 'deleteRole'; readonly name: string }
   | { readonly type: 'grantPermission'; readonly role: string; readonly permission: Permission }
-  | { readonly type: 'revokePermission'; readonly role: string; readonly key: string; readonly end?: string | undefined }
+  | {
+      readonly type: 'revokePermission'
+      readonly role: string
+      readonly key: string
+      readonly end?: string | undefined
+    }
   /**
    * Records that a password was verified at `authRevision`. This does not change the auth state, because each member
    * stores tokens itself and expires them by its own clock.
    */
   | { readonly type: 'authenticate'; readonly user: string; readonly token: string; readonly authRevision: number }
 
-/** The user who made a request, and the auth revision at that time. An unauthenticated caller is `anonymous`, with revision 0. */
+/**
+ * The user who made a request, and the auth revision at that time. An unauthenticated caller is `anonymous`, with
+ * revision 0.
+ */
 export interface Caller {
   readonly user: string
   readonly authRevision: number

@@ -189,13 +189,15 @@ export class Auth {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
     if (user.hash !== undefined) this.#users.set(name, { ...user, hash })
-    return this.#bumpRevision() // As in etcd, the revision increases even for a passwordless user, who is left unchanged.
+    // As in etcd, the revision increases even for a passwordless user, who is left unchanged.
+    return this.#bumpRevision()
   }
 
   #grantRole(name: string, role: string): AuthFailureCode | undefined {
     const user = this.#users.get(name)
     if (user === undefined) return 'userNotFound'
-    if (role !== rootName && !this.#roles.has(role)) return 'roleNotFound' // The root role can be granted without being created first.
+    // The root role can be granted without being created first.
+    if (role !== rootName && !this.#roles.has(role)) return 'roleNotFound'
     if (user.roles.includes(role)) return undefined
     if (user.roles.length >= authLimits.rolesPerUserMax) return 'tooManyOfAuth'
     this.#users.set(name, { ...user, roles: [...user.roles, role].sort() })
@@ -223,7 +225,8 @@ export class Auth {
     if (this.#isEnabled && name === rootName) return 'invalidAuthManagement'
     if (!this.#roles.delete(name)) return 'roleNotFound'
     for (const user of this.#users.values()) {
-      if (user.roles.includes(name)) this.#users.set(user.name, { ...user, roles: user.roles.filter(role => role !== name) })
+      if (user.roles.includes(name))
+        this.#users.set(user.name, { ...user, roles: user.roles.filter(role => role !== name) })
     }
     return this.#bumpRevision()
   }
@@ -240,7 +243,10 @@ export class Auth {
     return this.#bumpRevision()
   }
 
-  #revokePermission(name: string, keys: { readonly key: string; readonly end?: string | undefined }): AuthFailureCode | undefined {
+  #revokePermission(
+    name: string,
+    keys: { readonly key: string; readonly end?: string | undefined }
+  ): AuthFailureCode | undefined {
     const role = this.#roles.get(name)
     if (role === undefined) return 'roleNotFound'
     const permissions = role.permissions.filter(other => !hasSameKeyRange(other, keys))

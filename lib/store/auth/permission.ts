@@ -1,4 +1,5 @@
-// A permission grants read or write access to a key or a key range. `PermittedKeys` is the union of the ranges of several permissions.
+// A permission grants read or write access to a key or a key range. `PermittedKeys` is the union of the ranges of
+// several permissions.
 
 import { binarySearch } from '../../runtime/std/index.js'
 
@@ -24,7 +25,8 @@ interface Interval {
 const openEnd = '\0'
 
 /** Whether the range contains at least one key. etcd's isValidPermissionRange has the same rule. */
-export const isValidPermissionRange = ({ key, end = '' }: KeyRange): boolean => key !== '' && (end === '' || end === openEnd || key < end)
+export const isValidPermissionRange = ({ key, end = '' }: KeyRange): boolean =>
+  key !== '' && (end === '' || end === openEnd || key < end)
 
 export const hasSameKeyRange = (a: KeyRange, b: KeyRange): boolean => a.key === b.key && (a.end ?? '') === (b.end ?? '')
 
@@ -47,7 +49,8 @@ export class PermittedKeys {
   }
 
   #intervalContaining(key: string): Interval | undefined {
-    const before = this.#intervals[binarySearch(this.#intervals.length, at => (this.#intervals[at] as Interval).begin > key) - 1]
+    const before =
+      this.#intervals[binarySearch(this.#intervals.length, at => (this.#intervals[at] as Interval).begin > key) - 1]
     return before === undefined || (before.end !== undefined && before.end <= key) ? undefined : before
   }
 }
@@ -58,7 +61,8 @@ function intervalOf({ key, end = '' }: KeyRange): Interval {
   return { begin: key, end: end === openEnd ? undefined : end }
 }
 
-const isBefore = (a: string | undefined, b: string | undefined): boolean => a !== undefined && (b === undefined || a < b)
+const isBefore = (a: string | undefined, b: string | undefined): boolean =>
+  a !== undefined && (b === undefined || a < b)
 
 function mergeIntervals(intervals: readonly Interval[]): Interval[] {
   const ascending = [...intervals].sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0))

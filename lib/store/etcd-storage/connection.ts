@@ -1,14 +1,23 @@
 // Sends calls to an external etcd cluster and fails over between its members.
 //
-// - A member is verified before its first use and again after a failure (`member-verification.ts`). It gets no requests until
-//   it passes.
+// - A member is verified before its first use and again after a failure (`member-verification.ts`). It gets no requests
+//   until it passes.
 // - A read is retried on the next member after any member failure. A write is retried only if it definitely had no
 //   effect.
 // - A write that may have taken effect is reported as indefinite and is never sent twice.
 // - Once etcd is found to have been restored from a backup, every call is rejected with `restored`.
 
 import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/index.js'
-import { ask, type Context, type Flow, failIndefinitely, type Outcome, Rejection, reject, sleep } from '../../runtime/actor/index.js'
+import {
+  ask,
+  type Context,
+  type Flow,
+  failIndefinitely,
+  type Outcome,
+  Rejection,
+  reject,
+  sleep
+} from '../../runtime/actor/index.js'
 import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
 import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
 import { KeyPrefix } from './key-prefix.js'
@@ -80,10 +89,18 @@ export class EtcdConnection {
     this.#ctx = ctx
     this.#config = config
     this.#methods = descriptor.methods
-    this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, isInOtherCluster: false, version: '' }))
+    this.#members = config.servers.map(endpoint => ({
+      endpoint,
+      isVerified: false,
+      isInOtherCluster: false,
+      version: ''
+    }))
   }
 
-  /** Waits until a member is usable, and meanwhile publishes why none is. Returns false if the gRPC client cannot be set up. */
+  /**
+   * Waits until a member is usable, and meanwhile publishes why none is. Returns false if the gRPC client cannot be set
+   * up.
+   */
   *start(): Flow<boolean> {
     const { servers, tls } = this.#config
     const options = { endpoints: servers, metadata: requireLeader, ...(tls === undefined ? {} : { tls }) }
@@ -96,7 +113,9 @@ export class EtcdConnection {
     for (;;) {
       const failures: VerificationFailure[] = []
       for (const member of this.#members) {
-        const result = (yield* this.#verify(member)) ?? (yield* checkPermissions(member.endpoint, this.#createCall(member), this.prefix))
+        const result =
+          (yield* this.#verify(member)) ??
+          (yield* checkPermissions(member.endpoint, this.#createCall(member), this.prefix))
         if ('problem' in result) {
           failures.push(result)
           continue
@@ -108,7 +127,11 @@ export class EtcdConnection {
         return true
       }
       const hasTimedOut = failures.every(({ kind }) => this.#ctx.nowMs - startedMs >= startTimeoutsMs[kind])
-      this.#ctx.show({ ready: false, problem: failures.map(({ problem }) => problem).join('; '), ...(hasTimedOut ? { fatal: true } : {}) })
+      this.#ctx.show({
+        ready: false,
+        problem: failures.map(({ problem }) => problem).join('; '),
+        ...(hasTimedOut ? { fatal: true } : {})
+      })
       yield* sleep('real', retryMs)
     }
   }
@@ -131,7 +154,10 @@ export class EtcdConnection {
       let rejection = verifyRejection
       if (rejection !== undefined) this.failOverFrom(member)
       else {
-        const response = yield* this.#suspectIfAbandoned(member, this.#unary<T>(member, method, request, attemptTimeoutMs()))
+        const response = yield* this.#suspectIfAbandoned(
+          member,
+          this.#unary<T>(member, method, request, attemptTimeoutMs())
+        )
         if (response.ok) return this.#recordResponse(response.value)
         rejection = toStorageRejection(response.error)
         if (!isMemberFailure(response.error)) return rejection
@@ -178,8 +204,12 @@ export class EtcdConnection {
    * caller's request has not been sent.
    */
   *ensureVerified(member: EtcdMember, timeoutMs?: number): Flow<Rejection | undefined> {
-    const failure = member.isVerified || this.#restoredRejection !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
-    return this.#restoredRejection ?? (failure && reject(failure.isDenied === true ? 'denied' : 'unavailable', failure.problem))
+    const failure =
+      member.isVerified || this.#restoredRejection !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
+    return (
+      this.#restoredRejection ??
+      (failure && reject(failure.isDenied === true ? 'denied' : 'unavailable', failure.problem))
+    )
   }
 
   get #port() {
@@ -212,7 +242,11 @@ export class EtcdConnection {
 
   *#unary<T>({ endpoint }: EtcdMember, method: string, request: object, timeoutMs: number): Flow<Outcome<T>> {
     const names = this.#methods[method] as ProtobufDescriptor['methods'][string]
-    const response = yield* ask(this.#port, timeoutMs, 'unary', { endpoint, method, message: this.codec.encode(names.request, request) })
+    const response = yield* ask(this.#port, timeoutMs, 'unary', {
+      endpoint,
+      method,
+      message: this.codec.encode(names.request, request)
+    })
     if (!response.ok) return response
     const value = this.decode<T>(names.response, response.value)
     return value instanceof Rejection ? { ok: false, error: value } : { ok: true, value }
@@ -252,6 +286,8 @@ export class EtcdConnection {
     if (!this.#isStarted) return
     const facts = { endpoint: this.current.endpoint, version: this.current.version }
     const fatal = this.#restoredRejection !== undefined && { fatal: true }
-    this.#ctx.show(this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem, ...fatal })
+    this.#ctx.show(
+      this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem, ...fatal }
+    )
   }
 }

@@ -27,7 +27,9 @@ export class KeyPrefix {
     return `${this.#prefix}/health`
   }
 
-  /** The key that we write to advance our watches to the latest revision, if etcd does not support progress requests. */
+  /**
+   * The key that we write to advance our watches to the latest revision, if etcd does not support progress requests.
+   */
   get progressKey(): string {
     return `${this.#prefix}/progress`
   }
@@ -37,14 +39,18 @@ export class KeyPrefix {
     return { key: `${this.#prefix}/`, end: `${this.#prefix}0` }
   }
 
-  /** Returns undefined for a key outside `/registry`. The empty key is passed through, so that etcd reports the error. */
+  /**
+   * Returns undefined for a key outside `/registry`. The empty key is passed through, so that etcd reports the error.
+   */
   toEtcd(key: string): string | undefined {
     if (key === '') return key
     return key.startsWith(registryPrefix) ? this.#prefix + key.slice(registryPrefix.length) : undefined
   }
 
   fromEtcd(key: string): string | undefined {
-    return key.startsWith(this.#prefix) && key[this.#prefix.length] === '/' ? registryPrefix + key.slice(this.#prefix.length) : undefined
+    return key.startsWith(this.#prefix) && key[this.#prefix.length] === '/'
+      ? registryPrefix + key.slice(this.#prefix.length)
+      : undefined
   }
 
   /** Returns undefined unless both bounds are under `/registry` or the range is `everyKey`. */

@@ -55,16 +55,21 @@ export function* verifyMember(
   if (versionError !== undefined) return unusable('unfit', versionError)
   const read = yield* call<EtcdRangeResponse>(etcdMethods.range, { key: prefix.healthKey, keysOnly: true })
   if (!read.ok)
-    return isDenial(read.error) ? accessDeniedFailure(endpoint, 'read', prefix, read.error) : toVerificationFailure(endpoint, read.error)
+    return isDenial(read.error)
+      ? accessDeniedFailure(endpoint, 'read', prefix, read.error)
+      : toVerificationFailure(endpoint, read.error)
   const { header } = read.value
   if (header === undefined) return unusable('unfit', 'it does not report its cluster ID')
-  if (clusterId !== undefined && header.clusterId !== clusterId) return unusable('other', 'it belongs to another cluster')
-  if (header.revision < revision) return { kind: 'restored', problem: `its revision went back from ${revision} to ${header.revision}` }
+  if (clusterId !== undefined && header.clusterId !== clusterId)
+    return unusable('other', 'it belongs to another cluster')
+  if (header.revision < revision)
+    return { kind: 'restored', problem: `its revision went back from ${revision} to ${header.revision}` }
   if (lastEvent !== undefined) {
     const { key, modRevision } = lastEvent.kv
     const reread = yield* call<EtcdRangeResponse>(etcdMethods.range, { key, revision: modRevision })
     // If the revision is compacted, the check can be skipped, because watches fail too and their clients relist.
-    if (!reread.ok && toStorageRejection(reread.error).code !== 'compacted') return toVerificationFailure(endpoint, reread.error)
+    if (!reread.ok && toStorageRejection(reread.error).code !== 'compacted')
+      return toVerificationFailure(endpoint, reread.error)
     if (reread.ok && !matchesSeenEvent(lastEvent, reread.value))
       return { kind: 'restored', problem: `its revision ${modRevision} has different content now` }
   }
@@ -83,18 +88,30 @@ export function* checkPermissions(
     return isDenial(prefixRead.error)
       ? accessDeniedFailure(endpoint, 'read', prefix, prefixRead.error)
       : toVerificationFailure(endpoint, prefixRead.error)
-  // etcd authorizes both branches of a transaction. This one has no comparison, so the put is checked but never executed.
+  // etcd authorizes both branches of a transaction. This one has no comparison, so the put is checked but never
+  // executed.
   const write = yield* call(etcdMethods.txn, { failure: [{ requestPut: { key: prefix.healthKey } }] })
   if (!write.ok)
     return isDenial(write.error)
       ? accessDeniedFailure(endpoint, 'write', prefix, write.error)
       : toVerificationFailure(endpoint, write.error)
-  const fullRead = yield* call(etcdMethods.range, { key: everyKey.key, rangeEnd: everyKey.end, limit: 1, keysOnly: true })
-  return fullRead.ok || isDenial(fullRead.error) ? { mayReadAll: fullRead.ok } : toVerificationFailure(endpoint, fullRead.error)
+  const fullRead = yield* call(etcdMethods.range, {
+    key: everyKey.key,
+    rangeEnd: everyKey.end,
+    limit: 1,
+    keysOnly: true
+  })
+  return fullRead.ok || isDenial(fullRead.error)
+    ? { mayReadAll: fullRead.ok }
+    : toVerificationFailure(endpoint, fullRead.error)
 }
 
 /** Runs all checks for a client that has not used this etcd before. Returns undefined if the member is usable. */
-export function* verifyAtStartup(endpoint: string, call: Call, prefix: KeyPrefix): Flow<VerificationFailure | undefined> {
+export function* verifyAtStartup(
+  endpoint: string,
+  call: Call,
+  prefix: KeyPrefix
+): Flow<VerificationFailure | undefined> {
   const verified = yield* verifyMember(endpoint, call, { prefix, clusterId: undefined, history: new ObservedHistory() })
   const result = 'problem' in verified ? verified : yield* checkPermissions(endpoint, call, prefix)
   return 'problem' in result ? result : undefined
@@ -102,7 +119,12 @@ export function* verifyAtStartup(endpoint: string, call: Call, prefix: KeyPrefix
 
 const isDenial = (error: Failure): boolean => toStorageRejection(error).code === 'denied'
 
-const accessDeniedFailure = (endpoint: string, access: 'read' | 'write', { all }: KeyPrefix, { detail }: Failure): VerificationFailure => ({
+const accessDeniedFailure = (
+  endpoint: string,
+  access: 'read' | 'write',
+  { all }: KeyPrefix,
+  { detail }: Failure
+): VerificationFailure => ({
   kind: 'unfit',
   isDenied: true,
   problem: `etcd at ${endpoint} denies ${access} access to the keys under ${all.key}: ${detail}. Grant readwrite on that prefix to the user of --etcd-certfile`
@@ -115,9 +137,15 @@ function toVerificationFailure(endpoint: string, error: Failure): VerificationFa
     case 'no leader':
       return { kind: 'busy', problem: `${subject} has no leader: check that a majority of its members is running` }
     case 'no space':
-      return { kind: 'unfit', problem: `${subject} is over its quota and rejects writes: compact and defragment it, then disarm its alarm` }
+      return {
+        kind: 'unfit',
+        problem: `${subject} is over its quota and rejects writes: compact and defragment it, then disarm its alarm`
+      }
     case 'corrupt':
-      return { kind: 'unfit', problem: `${subject} has the alarm CORRUPT: replace the member that \`etcdctl alarm list\` names` }
+      return {
+        kind: 'unfit',
+        problem: `${subject} has the alarm CORRUPT: replace the member that \`etcdctl alarm list\` names`
+      }
   }
   if (isTlsFailure(error))
     return {
@@ -125,6 +153,9 @@ function toVerificationFailure(endpoint: string, error: Failure): VerificationFa
       problem: `the certificates do not work with etcd at ${endpoint}: ${code} ${detail}. Check --etcd-cafile and --etcd-certfile`
     }
   if (!error.definite && (isTimeout(error) || detail.startsWith('etcdserver:')))
-    return { kind: 'busy', problem: `${subject} does not respond (${detail}): check that a majority of its members is running` }
+    return {
+      kind: 'busy',
+      problem: `${subject} does not respond (${detail}): check that a majority of its members is running`
+    }
   return { kind: 'absent', problem: `cannot reach ${subject}: ${code} ${detail}. Start it, or correct --etcd-servers` }
 }

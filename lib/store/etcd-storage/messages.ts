@@ -1,4 +1,5 @@
-// Declares the etcd v3 API messages that this module uses, in their decoded form (api/etcdserverpb/rpc.proto, mvccpb/kv.proto).
+// Declares the etcd v3 API messages that this module uses, in their decoded form (api/etcdserverpb/rpc.proto,
+// mvccpb/kv.proto).
 
 export interface EtcdHeader {
   readonly clusterId: bigint

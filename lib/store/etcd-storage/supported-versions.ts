@@ -15,7 +15,10 @@ const reliableProgressReleases: ReleaseRanges = [
   ],
   [[3, 5, 13], undefined]
 ]
-/** In earlier releases, a watch that started at the compaction revision missed a deletion at that revision (etcd-io/etcd#18089). */
+/**
+ * In earlier releases, a watch that started at the compaction revision missed a deletion at that revision
+ * (etcd-io/etcd#18089).
+ */
 const deletionFixReleases: ReleaseRanges = [
   [
     [3, 4, 34],
@@ -30,7 +33,9 @@ type Version = readonly [number, number, number]
 export function checkEtcdVersion(version: string): string | undefined {
   const parsed = parseVersion(version)
   if (parsed === undefined) return `it reports the unrecognized version ${JSON.stringify(version)}`
-  return isBelow(parsed, oldestSupported) ? `it is version ${version}, and at least ${oldestSupported.join('.')} is needed` : undefined
+  return isBelow(parsed, oldestSupported)
+    ? `it is version ${version}, and at least ${oldestSupported.join('.')} is needed`
+    : undefined
 }
 
 export const hasReliableProgress = (version: string): boolean => isInRanges(reliableProgressReleases, version)

@@ -40,7 +40,8 @@ const codeOf = (detail: string): string | undefined =>
 export function toStorageRejection({ code, detail, definite }: Failure): Rejection {
   const storageCode = codeOf(detail)
   // etcd applies the write that exceeds its quota but still returns this error (quotaApplierV3 in etcdserver/apply.go).
-  if (storageCode !== undefined) return storageCode === 'no space' ? failIndefinitely(storageCode, detail) : reject(storageCode, detail)
+  if (storageCode !== undefined)
+    return storageCode === 'no space' ? failIndefinitely(storageCode, detail) : reject(storageCode, detail)
   if (detail === noLeader) return reject('no leader', detail)
   if (code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED') return reject('denied', detail)
   return definite ? reject('unavailable', `${code}: ${detail}`) : failIndefinitely('unavailable', `${code}: ${detail}`)

@@ -24,12 +24,29 @@ const compareTargets = { version: 0, create: 1, mod: 2, value: 3, lease: 4 } as 
 const sortOrders = { none: 0, ascend: 1, descend: 2 } as const
 const sortTargets = { key: 0, version: 1, create: 2, mod: 3, value: 4 } as const
 const filters = { noPut: 0, noDelete: 1 } as const
-const compareOperands = { version: 'version', create: 'createRevision', mod: 'modRevision', value: 'value', lease: 'lease' } as const
+const compareOperands = {
+  version: 'version',
+  create: 'createRevision',
+  mod: 'modRevision',
+  value: 'value',
+  lease: 'lease'
+} as const
 
-const rejectOutsidePrefix = (key: string): Rejection => reject('invalid', `${JSON.stringify(key)} is not under the prefix of this storage`)
-const emptyKeyValue: EtcdKeyValue = { key: '', createRevision: 0, modRevision: 0, version: 0, value: new Uint8Array(0), lease: 0 }
+const rejectOutsidePrefix = (key: string): Rejection =>
+  reject('invalid', `${JSON.stringify(key)} is not under the prefix of this storage`)
+const emptyKeyValue: EtcdKeyValue = {
+  key: '',
+  createRevision: 0,
+  modRevision: 0,
+  version: 0,
+  value: new Uint8Array(0),
+  lease: 0
+}
 
-/** This is an exception because the key may be nested deep in a transaction. The public methods convert it to a rejection. */
+/**
+ * This is an exception because the key may be nested deep in a transaction. The public methods convert it to a
+ * rejection.
+ */
 class OutsidePrefixError extends Error {
   readonly key: string
   constructor(key: string) {
@@ -51,7 +68,8 @@ function buildOrReject(build: () => object): object | Rejection {
  * Another etcd client may have written a value that happens to look packed. We pack such a value, so that the caller
  * gets the original bytes when it unpacks it.
  */
-const escapeIfLooksPacked = (kv: StoreKeyValue): StoreKeyValue => (isPacked(kv.value) ? { ...kv, value: packValue(kv.value) } : kv)
+const escapeIfLooksPacked = (kv: StoreKeyValue): StoreKeyValue =>
+  isPacked(kv.value) ? { ...kv, value: packValue(kv.value) } : kv
 
 export class EtcdTranslator {
   readonly #prefix: KeyPrefix
@@ -78,16 +96,36 @@ export class EtcdTranslator {
     return { succeeded, revision: header?.revision ?? 0, results: responses.map(response => this.#result(response)) }
   }
 
-  /** If `watchAllKeys` is set, the watch covers all of etcd rather than only our prefix, so that it sees every revision. */
-  watchRequest({ key, end, startRevision, prevKv = false, noPut, noDelete }: StoreWatch, watchAllKeys: boolean): object | Rejection {
+  /**
+   * If `watchAllKeys` is set, the watch covers all of etcd rather than only our prefix, so that it sees every revision.
+   */
+  watchRequest(
+    { key, end, startRevision, prevKv = false, noPut, noDelete }: StoreWatch,
+    watchAllKeys: boolean
+  ): object | Rejection {
     return buildOrReject(() => {
-      const eventFilters = [...(noPut === true ? [filters.noPut] : []), ...(noDelete === true ? [filters.noDelete] : [])]
+      const eventFilters = [
+        ...(noPut === true ? [filters.noPut] : []),
+        ...(noDelete === true ? [filters.noDelete] : [])
+      ]
       const range = watchAllKeys ? everyKey : this.#rangeOf(key, end)
-      return { createRequest: { key: range.key, rangeEnd: range.end, startRevision, prevKv, filters: eventFilters, progressNotify: true } }
+      return {
+        createRequest: {
+          key: range.key,
+          rangeEnd: range.end,
+          startRevision,
+          prevKv,
+          filters: eventFilters,
+          progressNotify: true
+        }
+      }
     })
   }
 
-  /** etcd never splits a revision, so a response with events is complete up to its last one. An empty response reports progress. */
+  /**
+   * etcd never splits a revision, so a response with events is complete up to its last one. An empty response reports
+   * progress.
+   */
   watchBatch({ events, header }: EtcdWatchResponse, packed = false): StoreWatchBatch {
     const last = events.at(-1)?.kv?.modRevision
     const storeEvents = events.flatMap(event => this.#event(event))
@@ -105,7 +143,13 @@ export class EtcdTranslator {
 
   #range({ key, end, sortOrder = 'none', sortTarget = 'key', ...rest }: StoreRange): object {
     const range = this.#rangeOf(key, end)
-    return { ...rest, key: range.key, rangeEnd: range.end, sortOrder: sortOrders[sortOrder], sortTarget: sortTargets[sortTarget] }
+    return {
+      ...rest,
+      key: range.key,
+      rangeEnd: range.end,
+      sortOrder: sortOrders[sortOrder],
+      sortTarget: sortTargets[sortTarget]
+    }
   }
 
   #compare(compare: StoreCompare): object {

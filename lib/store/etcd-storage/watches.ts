@@ -64,21 +64,32 @@ export class EtcdWatches {
   #targetRevision = 0
   #isWriting = false
 
-  constructor(ctx: EtcdContext, connection: EtcdConnection, translation: EtcdTranslator, methods: ProtobufDescriptor['methods']) {
+  constructor(
+    ctx: EtcdContext,
+    connection: EtcdConnection,
+    translation: EtcdTranslator,
+    methods: ProtobufDescriptor['methods']
+  ) {
     this.#ctx = ctx
     this.#connection = connection
     this.#translation = translation
     this.#messageNames = methods[etcdMethods.watch] as ProtobufDescriptor['methods'][string]
   }
 
-  /** Advances the watches to `revision`. The store has reached that revision, and a reader is waiting for them to catch up. */
+  /**
+   * Advances the watches to `revision`. The store has reached that revision, and a reader is waiting for them to catch
+   * up.
+   */
   advanceTo(revision: number): void {
     if (revision <= this.#targetRevision) return
     this.#targetRevision = revision
     for (const openWatch of this.#open) if (this.#isBehind(openWatch)) this.#requestProgress(openWatch)
   }
 
-  *serve(ctx: HandlerContext<StorageProtocol, never, Stream<StoreWatchBatch>>, watch: StoreWatch): Flow<Rejection | undefined> {
+  *serve(
+    ctx: HandlerContext<StorageProtocol, never, Stream<StoreWatchBatch>>,
+    watch: StoreWatch
+  ): Flow<Rejection | undefined> {
     const connection = this.#connection
     const member = connection.current
     const rejection = yield* connection.ensureVerified(member)
@@ -88,7 +99,8 @@ export class EtcdWatches {
     }
     const coversPrefix = watch.key === everyKey.key && watch.end === everyKey.end
     const watchAllKeys = coversPrefix && !hasReliableProgress(member.version) && connection.mayReadAll
-    const progress = !coversPrefix || watchAllKeys ? undefined : hasReliableProgress(member.version) ? 'asked' : 'written'
+    const progress =
+      !coversPrefix || watchAllKeys ? undefined : hasReliableProgress(member.version) ? 'asked' : 'written'
     // An older etcd silently drops a deletion at the compaction revision. Starting one revision earlier makes it report
     // the compaction instead.
     const from = watch.startRevision
@@ -110,12 +122,21 @@ export class EtcdWatches {
     )
     if (!opened.ok) return toStorageRejection(opened.error)
     const source = opened.value
-    const openWatch: OpenWatch = { stream, member, progress, startRevision: from, sentRevision: 0, packed: watch.packed }
+    const openWatch: OpenWatch = {
+      stream,
+      member,
+      progress,
+      startRevision: from,
+      sentRevision: 0,
+      packed: watch.packed
+    }
     try {
       const created = yield* source.next(openTimeoutMs)
       if (created.kind !== 'items') {
         connection.failOverFrom(member)
-        return created.kind === 'failed' ? toStorageRejection(created.error) : reject('unavailable', 'etcd does not begin to watch')
+        return created.kind === 'failed'
+          ? toStorageRejection(created.error)
+          : reject('unavailable', 'etcd does not begin to watch')
       }
       this.#open.add(openWatch)
       const end = yield* this.#forwardEvents(ctx, openWatch, source, created.items)
@@ -181,9 +202,11 @@ export class EtcdWatches {
     const targetRevision = this.#targetRevision
     yield* sleep('real', writeAfterMs)
     const success = [{ requestPut: { key: this.#connection.prefix.progressKey } }]
-    if (openWatch.sentRevision < targetRevision) yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)
+    if (openWatch.sentRevision < targetRevision)
+      yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)
     this.#isWriting = false
-    if (this.#targetRevision > targetRevision) for (const other of this.#open) if (this.#isBehind(other)) this.#requestProgress(other)
+    if (this.#targetRevision > targetRevision)
+      for (const other of this.#open) if (this.#isBehind(other)) this.#requestProgress(other)
   }
 }
 

@@ -4,7 +4,13 @@
 import type { GrpcCall } from '../../io/grpc/index.js'
 import { grpcCodes } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreAuthResponse, StorePermission } from '../storage/index.js'
+import type {
+  StoreAccess,
+  StoreAuthChange,
+  StoreAuthQuery,
+  StoreAuthResponse,
+  StorePermission
+} from '../storage/index.js'
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
@@ -26,7 +32,10 @@ interface ChangePasswordRequest {
 }
 
 const accessTypes: readonly StoreAccess[] = ['read', 'write', 'readwrite'] // The order matches etcd's enum values.
-const unknownAccess = new RpcError({ code: grpcCodes.invalidArgument, text: 'a permission is 0 (READ), 1 (WRITE) or 2 (READWRITE)' })
+const unknownAccess = new RpcError({
+  code: grpcCodes.invalidArgument,
+  text: 'a permission is 0 (READ), 1 (WRITE) or 2 (READWRITE)'
+})
 const hashedPasswordUnsupported = new RpcError({
   code: grpcCodes.unimplemented,
   text: 'kabuki hashes passwords itself: send the password, not its bcrypt hash'
@@ -43,10 +52,16 @@ export const authService: Readonly<Record<string, UnaryHandler>> = {
   },
   *Authenticate(gateway, { name, password }: { name: string; password: string }, call) {
     const response = yield* gateway.ask(call, 'write', 'authenticate', { name, password })
-    return response.ok ? { header: gateway.header(response.value.revision), token: response.value.token } : toRpcError(response.error)
+    return response.ok
+      ? { header: gateway.header(response.value.revision), token: response.value.token }
+      : toRpcError(response.error)
   },
   UserAdd: (gateway, { name, password, options }: UserAddRequest, call) =>
-    changeAuth(gateway, call, { type: 'addUser', name, ...(options?.noPassword === true ? { noPassword: true } : { password }) }),
+    changeAuth(gateway, call, {
+      type: 'addUser',
+      name,
+      ...(options?.noPassword === true ? { noPassword: true } : { password })
+    }),
   *UserGet(gateway, { name }: { name: string }, call) {
     const response = yield* queryAuth(gateway, call, { type: 'user', name })
     return response instanceof RpcError ? response : { ...withHeader(gateway, response), roles: response.roles }
@@ -75,12 +90,17 @@ export const authService: Readonly<Record<string, UnaryHandler>> = {
     const response = yield* queryAuth(gateway, call, { type: 'roles' })
     return response instanceof RpcError ? response : { ...withHeader(gateway, response), roles: response.roles }
   },
-  RoleDelete: (gateway, { role: name }: { role: string }, call) => changeAuth(gateway, call, { type: 'deleteRole', name }),
+  RoleDelete: (gateway, { role: name }: { role: string }, call) =>
+    changeAuth(gateway, call, { type: 'deleteRole', name }),
   *RoleGrantPermission(gateway, { name: role, perm }: { name: string; perm?: PermissionMessage }, call) {
     if (perm === undefined) return new RpcError(etcdErrors.permissionNotGiven)
     const access = accessTypes[perm.permType]
     if (access === undefined) return unknownAccess
-    return yield* changeAuth(gateway, call, { type: 'grantPermission', role, permission: { access, ...keyRangeOf(perm) } })
+    return yield* changeAuth(gateway, call, {
+      type: 'grantPermission',
+      role,
+      permission: { access, ...keyRangeOf(perm) }
+    })
   },
   RoleRevokePermission: (gateway, request: { role: string; key: string; rangeEnd: string }, call) =>
     changeAuth(gateway, call, { type: 'revokePermission', role: request.role, ...keyRangeOf(request) })

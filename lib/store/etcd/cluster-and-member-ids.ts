@@ -5,7 +5,8 @@
 
 const fnvOffset = 0xcbf29ce484222325n
 const fnvPrime = 0x100000001b3n
-const peerPort = 2380 // etcd's default peer port. Nothing listens on it, because members communicate through actor messages.
+// etcd's default peer port. Nothing listens on it, because members communicate through actor messages.
+const peerPort = 2380
 
 /**
  * Computes 64-bit FNV-1a with a final mix from MurmurHash3, because names differ only in their last characters. Never

@@ -6,7 +6,16 @@
 import { type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
 import type { Failure } from '../../runtime/actor/index.js'
 
-const { invalidArgument, notFound, outOfRange, resourceExhausted, failedPrecondition, unavailable, dataLoss, unimplemented } = grpcCodes
+const {
+  invalidArgument,
+  notFound,
+  outOfRange,
+  resourceExhausted,
+  failedPrecondition,
+  unavailable,
+  dataLoss,
+  unimplemented
+} = grpcCodes
 const { permissionDenied, unauthenticated, unknown } = grpcCodes
 
 const status = (code: number, text: string): GrpcStatus => ({ code, text })
@@ -59,7 +68,10 @@ const statusByRejectionCode: Readonly<Record<string, GrpcStatus>> = {
   'too many learners': etcdStatus(failedPrecondition, 'too many learner members in cluster'),
   'not learner': etcdStatus(failedPrecondition, 'can only promote a learner member'),
   unhealthy: etcdStatus(unavailable, 'unhealthy cluster'),
-  'not enough started members': etcdStatus(failedPrecondition, 're-configuration failed due to not enough started members'),
+  'not enough started members': etcdStatus(
+    failedPrecondition,
+    're-configuration failed due to not enough started members'
+  ),
   'bad leader transferee': etcdErrors.badTransferee,
   'transfer timeout': etcdStatus(unavailable, 'request timed out, leader transfer took too long'),
   'root user not found': etcdStatus(failedPrecondition, 'root user does not exist'),
@@ -81,8 +93,12 @@ const statusByRejectionCode: Readonly<Record<string, GrpcStatus>> = {
   'auth revision old': etcdStatus(invalidArgument, 'revision of auth store is old'),
   'invalid auth token': etcdStatus(unauthenticated, 'invalid auth token'),
   'invalid auth management': etcdStatus(invalidArgument, 'invalid auth management'),
-  'too many of auth': status(resourceExhausted, 'more users, roles or permissions, or longer names, than the store keeps'),
-  // etcd returns the same error for a proposal that was pending when the leader failed. The write may have taken effect.
+  'too many of auth': status(
+    resourceExhausted,
+    'more users, roles or permissions, or longer names, than the store keeps'
+  ),
+  // etcd returns the same error for a proposal that was pending when the leader failed. The write may have taken
+  // effect.
   'leader lost': etcdStatus(unavailable, 'request timed out, possibly due to previous leader failure'),
   'no leader': etcdErrors.timedOut, // The gateway has already retried the request until its deadline.
   down: etcdErrors.stopped,
@@ -116,7 +132,8 @@ export function watchDenialOf({ code }: Failure): string | undefined {
   }
 }
 
-const formatRpcError = (name: string, code: string): string => `rpc error: code = ${name} desc = ${statusByRejectionCode[code]?.text}`
+const formatRpcError = (name: string, code: string): string =>
+  `rpc error: code = ${name} desc = ${statusByRejectionCode[code]?.text}`
 
 /**
  * Whether the request can be retried, because it had no effect and the cause may be temporary.
@@ -128,4 +145,5 @@ export const isRetryable = ({ code, definite }: Failure): boolean =>
   definite && (code === 'no leader' || code === 'down' || code === 'unreachable' || code === 'auth revision old')
 
 /** Like `isRetryable`, but a read can also be retried after an indefinite failure. */
-export const isRetryableRead = (error: Failure): boolean => isRetryable(error) || error.code === 'down' || error.code === 'leader lost'
+export const isRetryableRead = (error: Failure): boolean =>
+  isRetryable(error) || error.code === 'down' || error.code === 'leader lost'

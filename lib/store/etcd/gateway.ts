@@ -28,7 +28,12 @@ import {
   type Source,
   sleep
 } from '../../runtime/actor/index.js'
-import { type MethodDescriptor, ProtobufCodec, type ProtobufDescriptor, WireFormatError } from '../../runtime/protobuf/index.js'
+import {
+  type MethodDescriptor,
+  ProtobufCodec,
+  type ProtobufDescriptor,
+  WireFormatError
+} from '../../runtime/protobuf/index.js'
 import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { callerOf } from './caller-identity.js'
@@ -37,7 +42,13 @@ import { etcdErrors, isRetryable, isRetryableRead } from './errors.js'
 import { streamHandlers, unaryHandlers } from './grpc-method-table.js'
 import type { ResponseHeader } from './messages.js'
 import { type OpenStream, RpcError, type StreamHandler, type UnaryHandler } from './method-handler.js'
-import { deliveryTimeoutMs, estimateResponseBytes, isLargeRead, ResponseLimiter, smallResponseBytesMax } from './response-limiter.js'
+import {
+  deliveryTimeoutMs,
+  estimateResponseBytes,
+  isLargeRead,
+  ResponseLimiter,
+  smallResponseBytesMax
+} from './response-limiter.js'
 import { WatchGroups } from './watch.js'
 
 export type EtcdProtocol = GrpcOwner
@@ -56,7 +67,10 @@ export interface GatewayOptions {
 /** This matches etcd, which allows five seconds plus twice its election timeout of one second. */
 export const requestTimeoutMs = 7_000
 export const requestBytesMax = 1_572_864 // The default of etcd's --max-request-bytes.
-/** As in etcd, the transport accepts this much more than `requestBytesMax`, so that the error can name the limit that was exceeded. */
+/**
+ * As in etcd, the transport accepts this much more than `requestBytesMax`, so that the error can name the limit that
+ * was exceeded.
+ */
 export const requestOverheadBytes = 512 << 10
 const retryMs = 20
 const deliverySlackMs = 10_000 // Extra time that lets the gRPC server's own delivery timeout expire first.
@@ -69,7 +83,8 @@ const writeMethods = new Set(['Put', 'DeleteRange', 'Txn', 'LeaseGrant'])
  * As in etcd, a range end that is present but empty means no upper bound. Watches and requests that go through the Raft
  * log treat it as absent.
  */
-const emptyKey = (message: string, field: string): string => (message === 'etcdserverpb.RangeRequest' && field === 'rangeEnd' ? '\0' : '')
+const emptyKey = (message: string, field: string): string =>
+  message === 'etcdserverpb.RangeRequest' && field === 'rangeEnd' ? '\0' : ''
 const isKeyField = (field: string): boolean => field === 'key' || field === 'rangeEnd' || field === 'keys'
 
 interface Method {
@@ -98,7 +113,10 @@ export class Gateway {
    */
   isMemberDown = true
   readonly #methods = new Map<string, Method>()
-  readonly #streams = new Map<number, { readonly stream: OpenStream; readonly method: Method; readonly needsLeader: boolean }>()
+  readonly #streams = new Map<
+    number,
+    { readonly stream: OpenStream; readonly method: Method; readonly needsLeader: boolean }
+  >()
   #revision = 0
 
   constructor(ctx: EtcdContext, options: GatewayOptions) {
@@ -114,7 +132,13 @@ export class Gateway {
     for (const [path, method] of Object.entries(descriptor.methods)) {
       const name = path.slice(path.lastIndexOf('/') + 1)
       const bytesMax = writeMethods.has(name) ? requestBytesMax : requestBytesMax + requestOverheadBytes
-      this.#methods.set(path, { name, descriptor: method, unary: unaryHandlers[path], streaming: streamHandlers[path], bytesMax })
+      this.#methods.set(path, {
+        name,
+        descriptor: method,
+        unary: unaryHandlers[path],
+        streaming: streamHandlers[path],
+        bytesMax
+      })
     }
   }
 
@@ -140,7 +164,10 @@ export class Gateway {
   handleCall(call: GrpcCall): void {
     const method = this.#methods.get(call.method)
     if (method === undefined || (method.unary === undefined && method.streaming === undefined))
-      return this.finish(call.id, { code: grpcCodes.unimplemented, text: `${call.method.slice(1)} is not part of kabuki's etcd API` })
+      return this.finish(call.id, {
+        code: grpcCodes.unimplemented,
+        text: `${call.method.slice(1)} is not part of kabuki's etcd API`
+      })
     const needsLeader = call.metadata.hasleader === 'true'
     if (needsLeader && this.leader === null && !this.isMemberDown) return this.finish(call.id, etcdErrors.noLeader)
     const request = call.message === null ? undefined : this.#decode(call.id, method, call.message)
@@ -203,7 +230,10 @@ export class Gateway {
   ): Flow<Outcome<Reply<StoreMemberProtocol, K>>> {
     const deadlineMs = this.ctx.nowMs + Math.min(requestTimeoutMs, call.timeoutMs)
     const canRetry = kind === 'read' ? isRetryableRead : isRetryable
-    const request = [{ ...(body[0] as object | undefined), caller: callerOf(call) }] as unknown as MessageBody<StoreMemberProtocol, K>
+    const request = [{ ...(body[0] as object | undefined), caller: callerOf(call) }] as unknown as MessageBody<
+      StoreMemberProtocol,
+      K
+    >
     for (;;) {
       const remainingMs = deadlineMs - this.ctx.nowMs
       const outcome = yield* ask(this.store, Math.max(1, remainingMs), type, ...request)

@@ -18,7 +18,9 @@ const tables: readonly (readonly [service: string, table: Readonly<Record<string
 ]
 
 export const unaryHandlers: Readonly<Record<string, UnaryHandler>> = Object.fromEntries(
-  tables.flatMap(([service, table]) => Object.entries(table).map(([method, unary]) => [`/etcdserverpb.${service}/${method}`, unary]))
+  tables.flatMap(([service, table]) =>
+    Object.entries(table).map(([method, unary]) => [`/etcdserverpb.${service}/${method}`, unary])
+  )
 )
 
 export const streamHandlers: Readonly<Record<string, StreamHandler>> = {

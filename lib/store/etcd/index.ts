@@ -2,4 +2,11 @@
 
 export { clusterIdOf, indexOfMachine, memberIdOf } from './cluster-and-member-ids.js'
 export { grpcStatusOf } from './errors.js'
-export { type EtcdProtocol, type EtcdTimer, Gateway, leaderlessTimeoutMs, requestBytesMax, requestOverheadBytes } from './gateway.js'
+export {
+  type EtcdProtocol,
+  type EtcdTimer,
+  Gateway,
+  leaderlessTimeoutMs,
+  requestBytesMax,
+  requestOverheadBytes
+} from './gateway.js'

@@ -1,8 +1,17 @@
-// Implements etcd's KV service: Range, Put, DeleteRange, Txn and Compact. Every change to a key is sent to the store as a transaction.
+// Implements etcd's KV service: Range, Put, DeleteRange, Txn and Compact. Every change to a key is sent to the store as
+// a transaction.
 
 import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { StoreCompare, StoreOp, StoreOpResult, StorePut, StoreRange, StoreTxn, StoreTxnResponse } from '../storage/index.js'
+import type {
+  StoreCompare,
+  StoreOp,
+  StoreOpResult,
+  StorePut,
+  StoreRange,
+  StoreTxn,
+  StoreTxnResponse
+} from '../storage/index.js'
 import { etcdErrors } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { CompareMessage, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
@@ -10,7 +19,8 @@ import { RpcError, toRpcError, type UnaryHandler } from './method-handler.js'
 
 const opsMax = 128 // The default of etcd's --max-txn-ops. It applies separately to the compares and to each branch.
 const depthMax = 16 // The maximum nesting depth of transactions. This limit is specific to kabuki.
-const emptyOpError = new RpcError(etcdErrors.keyNotFound) // etcd returns the same error for an operation that contains no request.
+// etcd returns the same error for an operation that contains no request.
+const emptyOpError = new RpcError(etcdErrors.keyNotFound)
 
 export const kvService: Readonly<Record<string, UnaryHandler>> = {
   *Range(gateway, request: RangeRequest, call) {
@@ -45,7 +55,11 @@ export const kvService: Readonly<Record<string, UnaryHandler>> = {
     const response = yield* gateway.ask(call, kind, 'txn', txn)
     if (!response.ok) return toRpcError(response.error)
     const { succeeded, revision, results } = response.value
-    return { header: gateway.header(revision), succeeded, responses: results.map(result => responseOf(result, revision)) }
+    return {
+      header: gateway.header(revision),
+      succeeded,
+      responses: results.map(result => responseOf(result, revision))
+    }
   },
   *Compact(gateway, { revision }: { revision: number }, call) {
     const response = yield* gateway.ask(call, 'write', 'compact', { revision })
@@ -78,7 +92,11 @@ export function toStoreRange(request: RangeRequest): StoreRange | RpcError {
     ...(keysOnly ? { keysOnly } : {}),
     ...(countOnly ? { countOnly } : {})
   }
-  if (sortOrder === 0 && sortTarget === 0 && (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) === 0)
+  if (
+    sortOrder === 0 &&
+    sortTarget === 0 &&
+    (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) === 0
+  )
     return query
   const target = targets[sortTarget]
   const order = orders[sortOrder]
@@ -88,7 +106,8 @@ export function toStoreRange(request: RangeRequest): StoreRange | RpcError {
     // As in etcd, the order defaults to ascending if the sort target is not the key.
     sortOrder: order === 'none' && target !== 'key' ? 'ascend' : order,
     sortTarget: target,
-    // Revisions are never negative, so a negative lower bound has no effect and a negative upper bound excludes every key.
+    // Revisions are never negative, so a negative lower bound has no effect and a negative upper bound excludes every
+    // key.
     minModRevision: maxModRevision < 0 || maxCreateRevision < 0 ? Number.MAX_SAFE_INTEGER : Math.max(0, minModRevision),
     maxModRevision: Math.max(0, maxModRevision),
     minCreateRevision: Math.max(0, minCreateRevision),
@@ -140,7 +159,10 @@ function toStoreOps(requests: readonly RequestOp[], depth: number): readonly Sto
   return ops
 }
 
-function toStoreOp({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp, depth: number): StoreOp | RpcError {
+function toStoreOp(
+  { requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp,
+  depth: number
+): StoreOp | RpcError {
   if (requestPut !== undefined) return toStorePut(requestPut)
   if (requestDeleteRange !== undefined) return toStoreDelete(requestDeleteRange)
   if (requestRange !== undefined) {
@@ -193,7 +215,11 @@ function responseOf(result: StoreOpResult, revision: number): object {
       return { responseRange: { header, kvs: result.kvs, more: result.more, count: result.count } }
     default:
       return {
-        responseTxn: { header, succeeded: result.succeeded, responses: result.results.map(inner => responseOf(inner, revision)) }
+        responseTxn: {
+          header,
+          succeeded: result.succeeded,
+          responses: result.results.map(inner => responseOf(inner, revision))
+        }
       }
   }
 }

@@ -39,7 +39,13 @@ export const leaseService: Readonly<Record<string, UnaryHandler>> = {
       return { header: gateway.header(gateway.lastKnownRevision), ...notFound }
     }
     const { grantedTtlSeconds, remainingTtlSeconds, keys: attachedKeys, revision } = response.value
-    return { header: gateway.header(revision), ID, TTL: remainingTtlSeconds, grantedTTL: grantedTtlSeconds, keys: attachedKeys }
+    return {
+      header: gateway.header(revision),
+      ID,
+      TTL: remainingTtlSeconds,
+      grantedTTL: grantedTtlSeconds,
+      keys: attachedKeys
+    }
   },
   *LeaseLeases(gateway, _request: object, call) {
     const response = yield* gateway.ask(call, 'read', 'leases')
@@ -81,5 +87,8 @@ function* keepAliveOnce(gateway: Gateway, call: GrpcCall, ID: number, queue: Ser
       return gateway.finish(call.id, grpcStatusOf(response.error))
     }
   }
-  gateway.send([call.id], gateway.frame('etcdserverpb.LeaseKeepAliveResponse', { header: gateway.header(revision), ID, TTL }))
+  gateway.send(
+    [call.id],
+    gateway.frame('etcdserverpb.LeaseKeepAliveResponse', { header: gateway.header(revision), ID, TTL })
+  )
 }

@@ -15,7 +15,8 @@ export const maintenanceService: Readonly<Record<string, UnaryHandler>> = {
   *Status(gateway, _request: object, call) {
     const response = yield* gateway.ask(call, 'read', 'status')
     if (!response.ok) return toRpcError(response.error)
-    const { leader, term, raftIndex, appliedIndex, revision, dbBytes, dbBytesInUse, isLearner, alarms, errors } = response.value
+    const { leader, term, raftIndex, appliedIndex, revision, dbBytes, dbBytesInUse, isLearner, alarms, errors } =
+      response.value
     return {
       header: { ...gateway.header(revision), raftTerm: term },
       version,
@@ -31,7 +32,9 @@ export const maintenanceService: Readonly<Record<string, UnaryHandler>> = {
   },
   *Hash(gateway, _request: object, call) {
     const response = yield* gateway.ask(call, 'read', 'hash', { revision: 0 })
-    return response.ok ? { header: gateway.header(response.value.revision), hash: response.value.hash } : toRpcError(response.error)
+    return response.ok
+      ? { header: gateway.header(response.value.revision), hash: response.value.hash }
+      : toRpcError(response.error)
   },
   *HashKV(gateway, { revision }: { revision: number }, call) {
     const response = yield* gateway.ask(call, 'read', 'hash', { revision: Math.max(0, revision) })
@@ -49,7 +52,11 @@ export const maintenanceService: Readonly<Record<string, UnaryHandler>> = {
       member = findMemberAddress(gateway, members.value, memberID)
       if (member === undefined) return new RpcError(etcdErrors.memberNotFound)
     }
-    const request = { action: actionName, ...(member === undefined ? {} : { member }), ...(type === undefined ? {} : { alarm: type }) }
+    const request = {
+      action: actionName,
+      ...(member === undefined ? {} : { member }),
+      ...(type === undefined ? {} : { alarm: type })
+    }
     const response = yield* gateway.ask(call, actionName === 'get' ? 'read' : 'write', 'alarms', request)
     if (!response.ok) return toRpcError(response.error)
     const alarms = response.value.alarms.map(raised => ({

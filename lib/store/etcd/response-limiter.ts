@@ -9,7 +9,9 @@ import { valueBytesOf } from '../mvcc/index.js'
 import type { StoreKeyValue } from '../storage/index.js'
 import type { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } from './messages.js'
 
-/** Responses up to this size are neither counted nor queued. It takes a thousand of them to equal `inFlightBytesMax`. */
+/**
+ * Responses up to this size are neither counted nor queued. It takes a thousand of them to equal `inFlightBytesMax`.
+ */
 export const smallResponseBytesMax = 64 << 10
 const inFlightBytesMax = 64 << 20
 /** The limit on concurrent large reads. The store builds a list of all matching keys for each of them. */
@@ -62,7 +64,10 @@ export class ResponseLimiter {
     if (this.#activeReads.delete(id)) this.#admitNext()
   }
 
-  /** Drops the queued work of a client that has disconnected. A request that was already sent to the store still completes. */
+  /**
+   * Drops the queued work of a client that has disconnected. A request that was already sent to the store still
+   * completes.
+   */
   cancel(id: number): void {
     this.#queuedReads.delete(id)
     if (this.#queuedResponses.delete(id)) this.release(id)
@@ -112,11 +117,14 @@ export function isLargeRead(method: string, request: object): boolean {
 
 /** Returns an upper bound on the number of keys that the operation returns. */
 function maxKeysRead({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): number {
-  if (requestRange !== undefined) return requestRange.countOnly ? 0 : requestRange.rangeEnd === '' ? 1 : Number.POSITIVE_INFINITY
+  if (requestRange !== undefined)
+    return requestRange.countOnly ? 0 : requestRange.rangeEnd === '' ? 1 : Number.POSITIVE_INFINITY
   if (requestPut !== undefined) return requestPut.prevKv ? 1 : 0
   if (requestDeleteRange !== undefined)
     return !requestDeleteRange.prevKv ? 0 : requestDeleteRange.rangeEnd === '' ? 1 : Number.POSITIVE_INFINITY
-  return requestTxn === undefined ? 0 : Math.max(maxKeysReadByAll(requestTxn.success), maxKeysReadByAll(requestTxn.failure))
+  return requestTxn === undefined
+    ? 0
+    : Math.max(maxKeysReadByAll(requestTxn.success), maxKeysReadByAll(requestTxn.failure))
 }
 
 function maxKeysReadByAll(ops: readonly RequestOp[]): number {
@@ -139,7 +147,8 @@ export function estimateResponseBytes({ kvs, prevKvs, prevKv, responses }: KvRes
   if (kvs !== undefined) for (const pair of kvs) bytes += bytesOfPair(pair)
   if (prevKvs !== undefined) for (const pair of prevKvs) bytes += bytesOfPair(pair)
   if (responses !== undefined)
-    for (const response of responses) for (const name in response) bytes += estimateResponseBytes(response[name] as KvResponse)
+    for (const response of responses)
+      for (const name in response) bytes += estimateResponseBytes(response[name] as KvResponse)
   return bytes
 }
 

@@ -67,7 +67,8 @@ export class SerialQueue<T> {
 
   *#drain(): Flow<void> {
     try {
-      for (let item = this.#waiting.shift(); item !== undefined && !this.#isStopped; item = this.#waiting.shift()) yield* this.#handle(item)
+      for (let item = this.#waiting.shift(); item !== undefined && !this.#isStopped; item = this.#waiting.shift())
+        yield* this.#handle(item)
     } finally {
       this.#isBusy = false
     }

@@ -36,7 +36,11 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
   const send = (blob: Uint8Array, remainingBytes: number): void =>
     gateway.send(
       [call.id],
-      gateway.frame('etcdserverpb.SnapshotResponse', { header: gateway.header(gateway.lastKnownRevision), remainingBytes, blob })
+      gateway.frame('etcdserverpb.SnapshotResponse', {
+        header: gateway.header(gateway.lastKnownRevision),
+        remainingBytes,
+        blob
+      })
     )
   let { index } = fresh.value
   for (let offset = 0, fileBytes = 1; offset < fileBytes; ) {
@@ -46,7 +50,8 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
     const { bytes } = chunk.value
     index = chunk.value.index // At offset 0, the member may return a newer snapshot than the one requested.
     fileBytes = chunk.value.fileBytes
-    if (bytes.length === 0) return gateway.finish(call.id, { code: grpcCodes.dataLoss, text: `the snapshot at ${index} ends early` })
+    if (bytes.length === 0)
+      return gateway.finish(call.id, { code: grpcCodes.dataLoss, text: `the snapshot at ${index} ends early` })
     hash.update(bytes)
     for (let at = 0; at < bytes.length; at += blobBytesMax) {
       const blob = bytes.subarray(at, at + blobBytesMax)

@@ -67,7 +67,11 @@ export class WatchGroup {
 
   *#follow(): Flow<void> {
     while (!this.#isClosed) {
-      const opened = yield* this.#gateway.openWatch({ ...this.#spec, startRevision: this.revision + 1, group: this.#gateway.ctx.self })
+      const opened = yield* this.#gateway.openWatch({
+        ...this.#spec,
+        startRevision: this.revision + 1,
+        group: this.#gateway.ctx.self
+      })
       const error = opened.ok ? yield* this.#read(opened.value) : opened.error
       if (this.#isClosed) return
       if (error.code === 'compacted') return yield* this.#endAsCompacted()
@@ -107,7 +111,8 @@ export class WatchGroup {
     if (events.length > 0) {
       const callsByWatchId = new Map<number, number[]>()
       for (const subscriber of this.subscribers) {
-        if (subscriber.startRevision > first || subscriber.fragment) this.#sendIndividually(subscriber, revision, events)
+        if (subscriber.startRevision > first || subscriber.fragment)
+          this.#sendIndividually(subscriber, revision, events)
         else {
           addToMultimap(callsByWatchId, subscriber.watchId, subscriber.callId)
         }
@@ -127,7 +132,9 @@ export class WatchGroup {
     }
   }
 
-  /** Encodes a batch separately for a subscriber that starts after the batch's first event or that requested fragments. */
+  /**
+   * Encodes a batch separately for a subscriber that starts after the batch's first event or that requested fragments.
+   */
   #sendIndividually(subscriber: WatchSubscriber, revision: number, events: readonly StoreEvent[]): void {
     const { callId, watchId, startRevision, fragment } = subscriber
     const messages = events.filter(event => event.kv.modRevision >= startRevision).map(toEventMessage)
@@ -138,15 +145,27 @@ export class WatchGroup {
   }
 
   #send(calls: readonly number[], revision: number, message: Omit<WatchResponse, 'header'>): void {
-    this.#gateway.send(calls, this.#gateway.frame('etcdserverpb.WatchResponse', { header: this.#gateway.header(revision), ...message }))
+    this.#gateway.send(
+      calls,
+      this.#gateway.frame('etcdserverpb.WatchResponse', { header: this.#gateway.header(revision), ...message })
+    )
   }
 }
 
 /** Whether the failure is temporary, for example because the member is restarting or has no leader. */
 const isRetryable = ({ code }: Failure): boolean =>
-  code === 'down' || code === 'unreachable' || code === 'no leader' || code === 'timeout' || code === 'gap' || code === 'overloaded'
+  code === 'down' ||
+  code === 'unreachable' ||
+  code === 'no leader' ||
+  code === 'timeout' ||
+  code === 'gap' ||
+  code === 'overloaded'
 
-const toEventMessage = ({ type, kv, prev }: StoreEvent): EventMessage => ({ type: type === 'put' ? 0 : 1, kv, prevKv: prev })
+const toEventMessage = ({ type, kv, prev }: StoreEvent): EventMessage => ({
+  type: type === 'put' ? 0 : 1,
+  kv,
+  prevKv: prev
+})
 
 function splitIntoFragments(events: readonly EventMessage[]): EventMessage[][] {
   const fragments: EventMessage[][] = []
@@ -154,7 +173,11 @@ function splitIntoFragments(events: readonly EventMessage[]): EventMessage[][] {
   let bytes = 0
   for (const event of events) {
     const { kv, prevKv } = event
-    const size = kv.key.length + kv.value.length + (prevKv === undefined ? 0 : prevKv.key.length + prevKv.value.length) + eventOverheadBytes
+    const size =
+      kv.key.length +
+      kv.value.length +
+      (prevKv === undefined ? 0 : prevKv.key.length + prevKv.value.length) +
+      eventOverheadBytes
     if (bytes + size > fragmentBytesMax && chunk.length > 0) {
       fragments.push(chunk)
       chunk = []

@@ -25,7 +25,10 @@ interface ClientWatch {
 
 export const serveWatch: StreamHandler = (gateway, call) => new WatchStream(gateway, call)
 
-/** The watch groups that new client watches can join, indexed by key range and options. Each shares one watch on the store. */
+/**
+ * The watch groups that new client watches can join, indexed by key range and options. Each shares one watch on the
+ * store.
+ */
 export class WatchGroups {
   readonly #open = new Map<string, WatchGroup>()
   readonly #gateway: Gateway
@@ -139,13 +142,17 @@ class WatchStream implements OpenStream {
     if (this.#isClosed) return
     if (!authorized.ok) {
       const denial = watchDenialOf(authorized.error)
-      return denial === undefined ? this.#finish(grpcStatusOf(authorized.error)) : reject(denial, this.#gateway.lastKnownRevision)
+      return denial === undefined
+        ? this.#finish(grpcStatusOf(authorized.error))
+        : reject(denial, this.#gateway.lastKnownRevision)
     }
     const { revision } = authorized.value
     const { watchId: requested } = request
-    if (spec.end !== undefined && spec.end !== unbounded && spec.key >= spec.end) return reject('mvcc: watcher range is empty', revision)
+    if (spec.end !== undefined && spec.end !== unbounded && spec.key >= spec.end)
+      return reject('mvcc: watcher range is empty', revision)
     // The message matches etcd's.
-    if (requested !== 0 && this.#watches.has(requested)) return reject('mvcc: duplicate watch ID provided on the WatchStream', revision)
+    if (requested !== 0 && this.#watches.has(requested))
+      return reject('mvcc: duplicate watch ID provided on the WatchStream', revision)
     if (this.#watches.size >= watchesPerStreamMax) return this.#finish(etcdErrors.tooManyRequests)
     while (requested === 0 && this.#watches.has(this.#nextId)) this.#nextId++
     const watchId = requested === 0 ? this.#nextId++ : requested
@@ -169,7 +176,11 @@ class WatchStream implements OpenStream {
     this.#send({ watchId, canceled: true }, this.#gateway.lastKnownRevision)
   }
 
-  #createSubscriber(watchId: number, startRevision: number, { fragment, progressNotify }: WatchCreateRequest): WatchSubscriber {
+  #createSubscriber(
+    watchId: number,
+    startRevision: number,
+    { fragment, progressNotify }: WatchCreateRequest
+  ): WatchSubscriber {
     return {
       callId: this.#call.id,
       watchId,
@@ -202,7 +213,10 @@ class WatchStream implements OpenStream {
 
   #send(message: Omit<WatchResponse, 'header'>, revision: number): void {
     const { id } = this.#call
-    this.#gateway.send([id], this.#gateway.frame('etcdserverpb.WatchResponse', { header: this.#gateway.header(revision), ...message }))
+    this.#gateway.send(
+      [id],
+      this.#gateway.frame('etcdserverpb.WatchResponse', { header: this.#gateway.header(revision), ...message })
+    )
   }
 
   #finish(status: { readonly code: number; readonly text: string }): void {

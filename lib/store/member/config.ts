@@ -18,7 +18,9 @@ export interface MemberConfig {
   /** The actors that are started and stopped with each member, on its machine. */
   readonly beside?: readonly SidecarActor[]
   readonly tickMs?: number
-  /** These two replace the default timing with etcd's, in which a tick is one heartbeat interval. Set both or neither. */
+  /**
+   * These two replace the default timing with etcd's, in which a tick is one heartbeat interval. Set both or neither.
+   */
   readonly heartbeatIntervalMs?: number
   readonly electionTimeoutMs?: number
   readonly raft?: Partial<Omit<RaftConfig, 'random' | 'membership'>>
@@ -38,7 +40,9 @@ export interface MemberConfig {
    * At this interval the leader compacts the history that is older than one interval, as kube-apiserver makes etcd do.
    */
   readonly compactEveryMs?: number
-  /** The size limit for the values in the history. Above it, the leader compacts the history to a quarter of this size. */
+  /**
+   * The size limit for the values in the history. Above it, the leader compacts the history to a quarter of this size.
+   */
   readonly historyBytesMax?: number
   /**
    * How often the remaining time of leases is written to the log, so that a new leader does not restart them in full.
@@ -116,7 +120,13 @@ export function electionTimeoutMsOf(config: MemberConfig): number {
 }
 
 export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
-  const raft = { ...raftLimitsOf(config), ...config.raft, id: ctx.self, membership: initialMembership(config.members), random: ctx.random }
+  const raft = {
+    ...raftLimitsOf(config),
+    ...config.raft,
+    id: ctx.self,
+    membership: initialMembership(config.members),
+    random: ctx.random
+  }
   if (config.leaseReads !== true) return raft
   const leaseMs = leaderLeaseShare * (raft.electionTicks - 1) * tickMsOf(config)
   return { ...raft, leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }

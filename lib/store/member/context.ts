@@ -1,6 +1,15 @@
 // The types of the store actor's context and handlers, as the member's components use them.
 
-import type { Context, DeferredReply, Flow, HandlerContext, HandlerReturn, Ref, Rejection, Reply } from '../../runtime/actor/index.js'
+import type {
+  Context,
+  DeferredReply,
+  Flow,
+  HandlerContext,
+  HandlerReturn,
+  Ref,
+  Rejection,
+  Reply
+} from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =

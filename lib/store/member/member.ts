@@ -65,7 +65,16 @@ export function createMember(config: MemberConfig, recovered: RecoveredState, pe
   const lessor = new Lessor({ config, raft, stateMachine, proposals })
   const snapshotter = new Snapshotter({ config, raft, stateMachine, log })
   const snapshotReceiver = new SnapshotReceiver({ config, raft, stateMachine, ticker })
-  const applier = new Applier({ stateMachine, configChanges, lessor, quota, tokens, watches, snapshotter, snapshotReceiver })
+  const applier = new Applier({
+    stateMachine,
+    configChanges,
+    lessor,
+    quota,
+    tokens,
+    watches,
+    snapshotter,
+    snapshotReceiver
+  })
 
   return {
     raft,

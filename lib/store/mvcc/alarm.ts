@@ -41,7 +41,9 @@ export class Alarms {
     return cleared
   }
 
-  /** Returns a failure if an alarm blocks the command. A corrupt store must not change, and a full store must not grow. */
+  /**
+   * Returns a failure if an alarm blocks the command. A corrupt store must not change, and a full store must not grow.
+   */
   checkCommand(command: Command): Failure | undefined {
     if (this.has('corrupt') && isBlockedWhenCorrupt(command)) return failed('corrupt')
     return this.has('noSpace') && canGrowStore(command) ? failed('noSpace') : undefined
@@ -55,7 +57,9 @@ const matches = (raised: Alarm, member: string | undefined, alarm: AlarmType | u
   (member === undefined || raised.member === member) && (alarm === undefined || raised.alarm === alarm)
 
 const canGrowStore = (command: Command): boolean =>
-  command.type === 'put' || command.type === 'leaseGrant' || (command.type === 'txn' && hasOp(command, op => op.type === 'put'))
+  command.type === 'put' ||
+  command.type === 'leaseGrant' ||
+  (command.type === 'txn' && hasOp(command, op => op.type === 'put'))
 
 function isBlockedWhenCorrupt(command: Command): boolean {
   if (command.type === 'txn') return hasOp(command, op => op.type === 'put' || op.type === 'delete')
@@ -78,7 +82,10 @@ function costOfOp(op: Op): number {
   return Math.max(sum(op.success), sum(op.failure))
 }
 
-/** Searches both branches at any depth. etcd checks only top-level puts, so it lets the puts of nested transactions through. */
+/**
+ * Searches both branches at any depth. etcd checks only top-level puts, so it lets the puts of nested transactions
+ * through.
+ */
 function hasOp(
   { success, failure }: { readonly success: readonly Op[]; readonly failure: readonly Op[] },
   predicate: (op: Op) => boolean

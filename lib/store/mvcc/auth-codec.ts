@@ -135,7 +135,10 @@ function readPermission(reader: ByteReader): Permission {
 }
 
 /** An absent range end is encoded in the same way as an empty one. */
-function writeKeys(writer: ByteWriter, { key, end = '' }: { readonly key: string; readonly end?: string | undefined }): void {
+function writeKeys(
+  writer: ByteWriter,
+  { key, end = '' }: { readonly key: string; readonly end?: string | undefined }
+): void {
   writer.key(key)
   writer.key(end)
 }

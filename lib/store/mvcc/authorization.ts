@@ -75,14 +75,24 @@ function checkOpAccess(store: AuthorizationState, caller: Caller, op: Op): AuthF
 }
 
 /** A caller may attach a key only to a lease that it could also revoke, because the key is deleted with the lease. */
-function checkPutAccess(store: AuthorizationState, caller: Caller, { key, lease = 0, prevKv }: Put): AuthFailureCode | undefined {
+function checkPutAccess(
+  store: AuthorizationState,
+  caller: Caller,
+  { key, lease = 0, prevKv }: Put
+): AuthFailureCode | undefined {
   const error =
-    store.auth.checkKeyAccess(caller, { key }, 'write') ?? (lease === 0 ? undefined : checkLeaseAccess(store, caller, lease, 'write'))
+    store.auth.checkKeyAccess(caller, { key }, 'write') ??
+    (lease === 0 ? undefined : checkLeaseAccess(store, caller, lease, 'write'))
   return error ?? (prevKv === true ? store.auth.checkKeyAccess(caller, { key }, 'read') : undefined)
 }
 
-const checkDeleteAccess = ({ auth }: AuthorizationState, caller: Caller, { key, end, prevKv }: Delete): AuthFailureCode | undefined =>
-  auth.checkKeyAccess(caller, { key, end }, 'write') ?? (prevKv === true ? auth.checkKeyAccess(caller, { key, end }, 'read') : undefined)
+const checkDeleteAccess = (
+  { auth }: AuthorizationState,
+  caller: Caller,
+  { key, end, prevKv }: Delete
+): AuthFailureCode | undefined =>
+  auth.checkKeyAccess(caller, { key, end }, 'write') ??
+  (prevKv === true ? auth.checkKeyAccess(caller, { key, end }, 'read') : undefined)
 
 /** Checks all the lease's keys. Root may use any lease, and anybody may use one that has no keys or does not exist. */
 export function checkLeaseAccess(

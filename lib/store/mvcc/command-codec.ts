@@ -15,7 +15,16 @@ import { anonymous, type Caller } from '../auth/index.js'
 import { alarmTypes } from './alarm.js'
 import { readAuthChange, readText, writeAuthChange, writeText } from './auth-codec.js'
 import { ByteReader, ByteWriter, createKeyCache } from './byte-reader-writer.js'
-import { type ClearAlarm, type Command, type Compare, compareResults, type Op, type Put, type RaiseAlarm, type Txn } from './command.js'
+import {
+  type ClearAlarm,
+  type Command,
+  type Compare,
+  compareResults,
+  type Op,
+  type Put,
+  type RaiseAlarm,
+  type Txn
+} from './command.js'
 import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
 
 /**
@@ -256,7 +265,10 @@ export class CommandReader {
     let operation = reader.byte()
     while (operation === opcodes.life) {
       const version = reader.byte()
-      assert(version > 0 && version <= formatVersion, 'commands are of a format this program reads', { version, formatVersion })
+      assert(version > 0 && version <= formatVersion, 'commands are of a format this program reads', {
+        version,
+        formatVersion
+      })
       this.#compareMin = version === 1 ? 0 : compareMin
       this.incarnation = reader.key()
       this.number = 0

@@ -1,4 +1,5 @@
-// Defines the commands that change the store, and their results. Every member applies the same commands in the order of the Raft log.
+// Defines the commands that change the store, and their results. Every member applies the same commands in the order of
+// the Raft log.
 
 import type { AuthChange } from '../auth/index.js'
 import type { Alarm, AlarmType } from './alarm.js'

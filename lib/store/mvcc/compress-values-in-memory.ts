@@ -16,7 +16,10 @@ const slash = '/'.charCodeAt(0)
 const groupsMax = 256
 /** Values drift away from their base, so a base is replaced once its deltas add up to this multiple of its length. */
 const deltasPerBaseMax = 16
-/** Comparisons back off exponentially, up to this many skipped values, when the values are dissimilar, as encrypted ones are. */
+/**
+ * Comparisons back off exponentially, up to this many skipped values, when the values are dissimilar, as encrypted ones
+ * are.
+ */
 const skipsMax = 63
 /** A value shorter than this uses less memory as a string than as a Uint8Array with its own buffer. */
 const ownBufferBytesMin = 256
@@ -47,7 +50,8 @@ export class ValueShrinker {
     if (group.skipsLeft > 0) return --group.skipsLeft > 0 ? withOwnValue(kv) : this.#useAsBase(id, kv, group.skips, 0)
     group.base ??= new DeltaBase(group.bytes)
     const delta = group.base.deltaOf(value, value.length / 2)
-    if (delta === undefined) return this.#useAsBase(id, kv, group.deltaBytes > 0 ? 0 : Math.min(skipsMax, 2 * group.skips + 1))
+    if (delta === undefined)
+      return this.#useAsBase(id, kv, group.deltaBytes > 0 ? 0 : Math.min(skipsMax, 2 * group.skips + 1))
     group.deltaBytes += delta.length
     return new DeltaKeyValue(kv, group.bytes, delta)
   }
@@ -64,17 +68,23 @@ export class ValueShrinker {
 
 /** This function and the next two inspect a value without decoding its delta. */
 export const hasPackedValue = (kv: KeyValue): boolean => !(kv instanceof DeltaKeyValue) && isPacked(kv.value)
-export const valueBytesOf = (kv: KeyValue): number => (kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : kv.value.length)
+export const valueBytesOf = (kv: KeyValue): number =>
+  kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : kv.value.length
 export const unpackedValueBytesOf = (kv: KeyValue): number =>
   kv instanceof DeltaKeyValue ? DeltaKeyValue.bytesOf(kv) : unpackedLength(kv.value)
 
 const scratch = new Uint8Array(deltaValueBytesMax)
 
-/** Returns the value, possibly in a shared buffer that the next call overwrites. The caller must copy it immediately. */
+/**
+ * Returns the value, possibly in a shared buffer that the next call overwrites. The caller must copy it immediately.
+ */
 export const borrowValue = (kv: KeyValue): Uint8Array =>
   kv instanceof DeltaKeyValue ? DeltaKeyValue.fill(kv, scratch.subarray(0, DeltaKeyValue.bytesOf(kv))) : kv.value
 
-/** A newly written value is a view into its Raft entry. This copies the value if the view would keep too much other data alive. */
+/**
+ * A newly written value is a view into its Raft entry. This copies the value if the view would keep too much other data
+ * alive.
+ */
 export function withOwnValue(kv: KeyValue): KeyValue {
   if (kv instanceof DeltaKeyValue) return kv
   const { key, value, createRevision, modRevision, version, lease } = kv

@@ -22,7 +22,8 @@ const output = new Uint8Array(deltaValueBytesMax + numberBytes)
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 const slotOf = (view: DataView, at: number): number =>
-  (Math.imul(view.getInt32(at, true), 0x9e3779b1) ^ Math.imul(view.getInt32(at + 4, true), 0x85ebca6b)) >>> (32 - slotBits)
+  (Math.imul(view.getInt32(at, true), 0x9e3779b1) ^ Math.imul(view.getInt32(at + 4, true), 0x85ebca6b)) >>>
+  (32 - slotBits)
 
 /** A base value with a hash index of its 8-byte sequences. */
 export class DeltaBase {
@@ -82,7 +83,8 @@ export class DeltaBase {
 }
 
 /** Returns a delta that contains only literals and therefore needs no base. */
-export const literalDeltaOf = (value: Uint8Array): string => keyOfBytes(output, 0, writeLiterals(0, value, 0, value.length))
+export const literalDeltaOf = (value: Uint8Array): string =>
+  keyOfBytes(output, 0, writeLiterals(0, value, 0, value.length))
 
 /** Decodes the delta into `value`, which must have the length of the original value. */
 export function applyDelta(base: Uint8Array, delta: string, value: Uint8Array): void {

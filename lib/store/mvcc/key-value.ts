@@ -1,8 +1,12 @@
-// Defines key-value pairs, watch events and store failures. They are immutable plain data and can be sent between threads.
+// Defines key-value pairs, watch events and store failures. They are immutable plain data and can be sent between
+// threads.
 
 export interface KeyValue {
   readonly key: string
-  /** The value in packed form (lib/runtime/std/compressed-value.ts). The log, snapshots and other members use the same form. */
+  /**
+   * The value in packed form (lib/runtime/std/compressed-value.ts). The log, snapshots and other members use the same
+   * form.
+   */
   readonly value: Uint8Array
   readonly createRevision: number
   readonly modRevision: number

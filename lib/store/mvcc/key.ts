@@ -37,7 +37,8 @@ export function keyOfBytes(bytes: Uint8Array, start = 0, end: number = bytes.len
     return String.fromCharCode.apply(null, codes)
   }
   let key = ''
-  for (let at = start; at < end; at += charactersPerCall) key += keyOfBytes(bytes, at, Math.min(end, at + charactersPerCall))
+  for (let at = start; at < end; at += charactersPerCall)
+    key += keyOfBytes(bytes, at, Math.min(end, at + charactersPerCall))
   return key
 }
 

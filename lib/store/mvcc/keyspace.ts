@@ -63,7 +63,8 @@ export class KeyHistory {
   at(revision: number): KeyValue | undefined {
     const versions = this.versions
     let index = versions.length - 1
-    if (index >= 0 && (versions[index] as KeyValue).modRevision > revision) index = lowerBound(versions, revision + 1) - 1
+    if (index >= 0 && (versions[index] as KeyValue).modRevision > revision)
+      index = lowerBound(versions, revision + 1) - 1
     const kv = index < 0 ? undefined : versions[index]
     return kv === undefined || isTombstone(kv) ? undefined : kv
   }
@@ -205,7 +206,10 @@ export class Keyspace {
   }
 
   /** Visits every key in the range in order, including deleted keys that have not been compacted yet. */
-  visit(range: { readonly key: string; readonly end?: string | undefined }, visitor: (history: KeyHistory) => void): void {
+  visit(
+    range: { readonly key: string; readonly end?: string | undefined },
+    visitor: (history: KeyHistory) => void
+  ): void {
     const { key, end } = range
     if (end === undefined || end === '') {
       const history = this.#byKey.get(key)
@@ -231,7 +235,9 @@ export class Keyspace {
     return buildRangeResult(query, kvs, count)
   }
 
-  /** The cost is proportional to the number of changes since the previous compaction, not to the size of the keyspace. */
+  /**
+   * The cost is proportional to the number of changes since the previous compaction, not to the size of the keyspace.
+   */
   compact(revision: number): void {
     const end = lowerBound(this.#log, revision + 1)
     for (let at = 0; at < end; at++) this.#trim((this.#log[at] as KeyValue).key, revision)
@@ -254,9 +260,11 @@ export class Keyspace {
       this.#sortedKeys.delete(key)
       return
     }
-    // A version that leaves the change log gets its own copy of its value, so that it does not keep its Raft entry alive.
+    // A version that leaves the change log gets its own copy of its value, so that it does not keep its Raft entry
+    // alive.
     const first = latest.modRevision < revision && !isTombstone(latest) ? withOwnValue(latest) : latest
-    if (obsoleteCount === 0 && first === latest) return // This method runs once per change, so the key may already be trimmed.
+    // This method runs once per change, so the key may already be trimmed.
+    if (obsoleteCount === 0 && first === latest) return
     const retained = versions.slice(obsoleteCount)
     if (first !== latest) retained[0] = first
     history.versions = retained

@@ -77,7 +77,10 @@ export class LeaseClock {
     this.#deadlines.delete(id)
   }
 
-  /** Returns 0 for an expired lease. The result is capped at the TTL, although a lease may have slightly longer after an election. */
+  /**
+   * Returns 0 for an expired lease. The result is capped at the TTL, although a lease may have slightly longer after an
+   * election.
+   */
   remainingMs(id: number, nowMs: number): number | undefined {
     const deadline = this.#deadlines.get(id)
     if (deadline === undefined) return undefined
@@ -88,7 +91,10 @@ export class LeaseClock {
     return this.#heap.peek()?.atMs
   }
 
-  /** Returns up to `max` expired leases, the longest overdue first. Each is returned again every `retryMs` until `revoke` is called. */
+  /**
+   * Returns up to `max` expired leases, the longest overdue first. Each is returned again every `retryMs` until
+   * `revoke` is called.
+   */
   takeExpired(nowMs: number, max: number, retryMs: number): number[] {
     const ids: number[] = []
     while (ids.length < max) {
@@ -108,13 +114,23 @@ export class LeaseClock {
    * neither renewed nor checkpointed for a fraction of its TTL, or for `everyMs`. The remaining TTL is rounded up to
    * whole seconds.
    */
-  takeCheckpoints(nowMs: number, everyMs: number, max: number): { readonly id: number; readonly remainingTtlSeconds: number }[] {
+  takeCheckpoints(
+    nowMs: number,
+    everyMs: number,
+    max: number
+  ): { readonly id: number; readonly remainingTtlSeconds: number }[] {
     const found: { id: number; remainingTtlSeconds: number }[] = []
     for (const deadline of this.#deadlines.values()) {
       if (found.length === max) break
       const { id, ttlSeconds, overdue, renewedOrCheckpointedMs, atMs, isKeptAlive } = deadline
-      const intervalMs = ttlSeconds * 1000 * (isKeptAlive ? checkpointTtlFraction.keptAlive : checkpointTtlFraction.notRenewed)
-      if (overdue || nowMs - renewedOrCheckpointedMs < Math.min(everyMs, Math.max(checkpointMsMin, intervalMs)) || atMs <= nowMs) continue
+      const intervalMs =
+        ttlSeconds * 1000 * (isKeptAlive ? checkpointTtlFraction.keptAlive : checkpointTtlFraction.notRenewed)
+      if (
+        overdue ||
+        nowMs - renewedOrCheckpointedMs < Math.min(everyMs, Math.max(checkpointMsMin, intervalMs)) ||
+        atMs <= nowMs
+      )
+        continue
       deadline.renewedOrCheckpointedMs = nowMs
       deadline.isKeptAlive = false
       // Move the lease to the end of the map, so that none is starved when more than `max` need a checkpoint.
@@ -131,7 +147,10 @@ export class LeaseClock {
     return this.#deadlines.get(id)?.checkpoint ?? 0
   }
 
-  /** Records that the checkpoint has been cleared through the log. A checkpoint that was proposed later remains in effect. */
+  /**
+   * Records that the checkpoint has been cleared through the log. A checkpoint that was proposed later remains in
+   * effect.
+   */
   clearCheckpoint(id: number, checkpoint: number): void {
     const deadline = this.#deadlines.get(id)
     if (deadline?.checkpoint === checkpoint) deadline.checkpoint = 0

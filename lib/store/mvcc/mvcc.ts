@@ -12,7 +12,19 @@ import { unreachable } from '../../runtime/std/index.js'
 import { Auth, type Caller } from '../auth/index.js'
 import { Alarms } from './alarm.js'
 import { checkCommandAccess } from './authorization.js'
-import type { Command, CommandResult, Delete, DeleteResult, Op, OpResult, Put, PutResult, RangeOp, Txn, TxnResult } from './command.js'
+import type {
+  Command,
+  CommandResult,
+  Delete,
+  DeleteResult,
+  Op,
+  OpResult,
+  Put,
+  PutResult,
+  RangeOp,
+  Txn,
+  TxnResult
+} from './command.js'
 import { CommandReader } from './command-codec.js'
 import { type Failure, failed, type KeyValue } from './key-value.js'
 import { Keyspace } from './keyspace.js'
@@ -21,7 +33,10 @@ import type { RangeQuery, RangeResult } from './range-query.js'
 import { evaluateCompare, txnOpsMaxDefault, validateTxnOps } from './validate-transactions-and-evaluate-compares.js'
 
 export interface MvccOptions {
-  /** The maximum number of compares, and of operations in each branch of a transaction. It must be the same on every member. */
+  /**
+   * The maximum number of compares, and of operations in each branch of a transaction. It must be the same on every
+   * member.
+   */
   readonly txnOpsMax?: number
 }
 export type CommandResultListener = (incarnation: string, number: number, result: CommandResult) => void
@@ -109,7 +124,8 @@ export class Mvcc {
     if (put.ignoreValue === true && put.value.length > 0) return failed('valueProvided')
     const lease = put.lease ?? 0
     if (put.ignoreLease === true && lease !== 0) return failed('leaseProvided')
-    if ((put.ignoreValue === true || put.ignoreLease === true) && this.keyspace.current(put.key) === undefined) return failed('keyNotFound')
+    if ((put.ignoreValue === true || put.ignoreLease === true) && this.keyspace.current(put.key) === undefined)
+      return failed('keyNotFound')
     return lease !== 0 && !this.leases.has(lease) ? failed('leaseNotFound') : undefined
   }
 
@@ -131,7 +147,8 @@ export class Mvcc {
         this.leases.checkpoint(command.id, command.remainingTtlSeconds)
         return command
       case 'alarm':
-        if (command.action === 'activate') return { type: 'alarm', alarms: [this.alarms.raise(command.member, command.alarm)] }
+        if (command.action === 'activate')
+          return { type: 'alarm', alarms: [this.alarms.raise(command.member, command.alarm)] }
         return { type: 'alarm', alarms: this.alarms.clear(command.member, command.alarm) }
       case 'auth': {
         const failure = this.auth.apply(command.change)
@@ -202,7 +219,9 @@ export class Mvcc {
     const results: OpResult[] = []
     // This avoids `map`, which V8 recompiles for each array elements kind. An empty array has a different kind.
     for (const op of ops)
-      results.push(op.type === 'txn' ? this.#executeBranch(nested[nestedIndex++] as SelectedBranch) : this.#executeOp(op))
+      results.push(
+        op.type === 'txn' ? this.#executeBranch(nested[nestedIndex++] as SelectedBranch) : this.#executeOp(op)
+      )
     return { type: 'txn', succeeded, results }
   }
 

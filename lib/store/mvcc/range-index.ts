@@ -66,8 +66,8 @@ export class RangeIndex<R extends KeyRange> {
   }
 
   #rebuild(): void {
-    this.#sorted = [...this.#sorted.filter(range => !this.#pendingRemovals.has(range)), ...this.#pendingAdds].sort((a, b) =>
-      a.key < b.key ? -1 : a.key > b.key ? 1 : 0
+    this.#sorted = [...this.#sorted.filter(range => !this.#pendingRemovals.has(range)), ...this.#pendingAdds].sort(
+      (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)
     )
     this.#pendingRemovals.clear()
     this.#pendingAdds.clear()
@@ -79,7 +79,8 @@ export class RangeIndex<R extends KeyRange> {
     if (low >= high) return ''
     const middle = (low + high) >>> 1
     let max = endOf(this.#sorted[middle] as R)
-    for (const other of [this.#fillMaxEnds(low, middle), this.#fillMaxEnds(middle + 1, high)]) if (other > max) max = other
+    for (const other of [this.#fillMaxEnds(low, middle), this.#fillMaxEnds(middle + 1, high)])
+      if (other > max) max = other
     this.#maxEnds[middle] = max
     return max
   }

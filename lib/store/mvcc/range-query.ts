@@ -1,4 +1,5 @@
-// Defines range queries, and filters, sorts and limits their results exactly as etcd does (Range in server/etcdserver/apply.go).
+// Defines range queries, and filters, sorts and limits their results exactly as etcd does (Range in
+// server/etcdserver/apply.go).
 
 import { compareBytes, decodePackedValue, unreachable } from '../../runtime/std/index.js'
 import { emptyValue, type KeyValue } from './key-value.js'
@@ -50,10 +51,15 @@ export function buildRangeResult(query: RangeQuery, kvs: KeyValue[], count: numb
   }
   const matching = sortKeyValues(query, kvs.filter(revisionFilterOf(query)))
   const limited = matching.slice(0, limitOf(query))
-  return { kvs: query.keysOnly === true ? limited.map(withoutValue) : limited, count, more: matching.length > limited.length }
+  return {
+    kvs: query.keysOnly === true ? limited.map(withoutValue) : limited,
+    count,
+    more: matching.length > limited.length
+  }
 }
 
-const limitOf = ({ limit }: RangeQuery): number => (limit === undefined || limit === 0 ? Number.POSITIVE_INFINITY : limit)
+const limitOf = ({ limit }: RangeQuery): number =>
+  limit === undefined || limit === 0 ? Number.POSITIVE_INFINITY : limit
 const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyValue): KeyValue => ({
   key,
   value: emptyValue,
@@ -63,13 +69,20 @@ const withoutValue = ({ key, createRevision, modRevision, version, lease }: KeyV
   lease
 })
 
-const isSortedOrFiltered = (query: RangeQuery): boolean => needsFullRange(query) || (query.sortTarget ?? 'key') !== 'key'
+const isSortedOrFiltered = (query: RangeQuery): boolean =>
+  needsFullRange(query) || (query.sortTarget ?? 'key') !== 'key'
 
 /**
  * Whether the whole range must be filtered and sorted before the limit applies. If a query has a sort target but no
  * order, etcd sorts only the first limit + 1 keys.
  */
-const needsFullRange = ({ sortOrder, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeQuery): boolean =>
+const needsFullRange = ({
+  sortOrder,
+  minModRevision,
+  maxModRevision,
+  minCreateRevision,
+  maxCreateRevision
+}: RangeQuery): boolean =>
   (sortOrder ?? 'none') !== 'none' ||
   (minModRevision ?? 0) !== 0 ||
   (maxModRevision ?? 0) !== 0 ||

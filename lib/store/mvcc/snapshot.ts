@@ -28,10 +28,21 @@ import { Mvcc, type MvccOptions } from './mvcc.js'
 
 const formatVersion = 4
 const chunkBytesMin = 1 << 20
-const chunkBytesSpare = 1 << 16 // Spare capacity, which is usually enough for the last version of a chunk to run past `chunkBytesMin`.
+// Spare capacity, which is usually enough for the last version of a chunk to run past `chunkBytesMin`.
+const chunkBytesSpare = 1 << 16
 const frameBytes = 8
 const versionOverheadBytesMax = 48 // A version stores six numbers in addition to its key and value.
-const chunkKinds = { header: 1, leases: 2, base: 3, changes: 4, end: 5, alarms: 6, auth: 7, users: 8, roles: 9 } as const
+const chunkKinds = {
+  header: 1,
+  leases: 2,
+  base: 3,
+  changes: 4,
+  end: 5,
+  alarms: 6,
+  auth: 7,
+  users: 8,
+  roles: 9
+} as const
 
 export interface StoreHash {
   readonly hash: number
@@ -49,9 +60,14 @@ interface CapturedState {
   readonly changes: readonly KeyValue[]
 }
 
-/** Captures the store at the time of the call and yields it in chunks of about 1 MiB. The caller may consume them over many turns. */
+/**
+ * Captures the store at the time of the call and yields it in chunks of about 1 MiB. The caller may consume them over
+ * many turns.
+ */
 export function snapshot(store: Mvcc): Generator<Uint8Array, void, undefined> {
-  const leases = store.leases.list().map(({ id, ttlSeconds, remainingTtlSeconds }) => [id, ttlSeconds, remainingTtlSeconds])
+  const leases = store.leases
+    .list()
+    .map(({ id, ttlSeconds, remainingTtlSeconds }) => [id, ttlSeconds, remainingTtlSeconds])
   const header = [formatVersion, store.revision, store.compactRevision]
   return chunksOf({
     header,
@@ -104,7 +120,11 @@ export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}
     assert(at + frameBytes <= bytes.length, 'a snapshot ends with its end')
     const start = at + frameBytes
     const end = start + view.getUint32(at, true)
-    assert(end <= bytes.length && crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', { at })
+    assert(
+      end <= bytes.length && crc32c(bytes, start, end) === view.getUint32(at + 4, true),
+      'a chunk of a snapshot is whole',
+      { at }
+    )
     restorer.add(bytes, start, end)
     at = end
   }
@@ -148,7 +168,14 @@ function baseVersionsOf(store: Mvcc): KeyValue[] {
   return base
 }
 
-function* chunksOf({ header, leases, alarms, auth, base, changes }: CapturedState): Generator<Uint8Array, void, undefined> {
+function* chunksOf({
+  header,
+  leases,
+  alarms,
+  auth,
+  base,
+  changes
+}: CapturedState): Generator<Uint8Array, void, undefined> {
   const writer = new ByteWriter(capacityFor(base, changes))
   writer.byte(chunkKinds.header)
   for (const number of header) writer.number(number)
@@ -238,7 +265,10 @@ function restoreChunk(state: RestoreState, reader: ByteReader): void {
   switch (chunkKind) {
     case chunkKinds.header: {
       const version = reader.number()
-      assert(version > 0 && version <= formatVersion, 'a snapshot is of a format this program reads', { version, formatVersion })
+      assert(version > 0 && version <= formatVersion, 'a snapshot is of a format this program reads', {
+        version,
+        formatVersion
+      })
       const revision = reader.number()
       store.restoreRevisions(revision, reader.number())
       return

@@ -9,12 +9,17 @@ import type { Keyspace } from './keyspace.js'
 /** The default of etcd's --max-txn-ops. */
 export const txnOpsMaxDefault = 128
 
-/** Runs the checks that do not depend on the store's state. Callers should also run them before they propose a transaction. */
+/**
+ * Runs the checks that do not depend on the store's state. Callers should also run them before they propose a
+ * transaction.
+ */
 export function validateTxnOps(txn: Txn, opsMax: number): Failure | undefined {
   return checkTxnRequest(txn, opsMax) ?? checkDuplicateKeys(txn)
 }
 
-/** As in etcd's checkTxnRequest, the operations of a transaction count against the limit for its nested transactions. */
+/**
+ * As in etcd's checkTxnRequest, the operations of a transaction count against the limit for its nested transactions.
+ */
 function checkTxnRequest({ compares, success, failure }: Txn, opsMax: number): Failure | undefined {
   const used = Math.max(compares.length, success.length, failure.length)
   if (used > opsMax) return failed('tooManyOps')
@@ -52,7 +57,10 @@ interface WriteSet {
   readonly deletes: KeyRange[]
 }
 
-/** Most branches have a single operation that is not a nested transaction. They cannot have duplicate keys and are skipped. */
+/**
+ * Most branches have a single operation that is not a nested transaction. They cannot have duplicate keys and are
+ * skipped.
+ */
 function checkDuplicateKeys({ success, failure }: Txn): Failure | undefined {
   for (const ops of [success, failure]) {
     if (ops.length > 1 || ops[0]?.type === 'txn') if (writeSetOf(ops) === undefined) return failed('duplicateKey')
@@ -88,8 +96,10 @@ function writeSetOf(ops: readonly Op[]): WriteSet | undefined {
 }
 
 function hasConflict(writes: WriteSet, { puts, deletes }: WriteSet): boolean {
-  for (const key of puts) if (writes.puts.has(key) || writes.deletes.some(range => rangeContains(range, key))) return true
-  if (deletes.length > 0) for (const key of writes.puts) if (deletes.some(range => rangeContains(range, key))) return true
+  for (const key of puts)
+    if (writes.puts.has(key) || writes.deletes.some(range => rangeContains(range, key))) return true
+  if (deletes.length > 0)
+    for (const key of writes.puts) if (deletes.some(range => rangeContains(range, key))) return true
   return false
 }
 

@@ -48,7 +48,10 @@ interface CatchUpBatch {
   readonly ids: string[]
 }
 
-/** A catch-up delivery ends once its values reach this size. Otherwise a thousand large events could make a message of a gigabyte. */
+/**
+ * A catch-up delivery ends once its values reach this size. Otherwise a thousand large events could make a message of a
+ * gigabyte.
+ */
 const catchUpBytesMax = 4 << 20
 
 const noDeliveries: readonly never[] = []
@@ -131,7 +134,10 @@ export class WatchHub {
     this.#reclassify(watcher)
   }
 
-  /** Returns a revision up to which these watchers have received all their events, or undefined while one of them is behind. */
+  /**
+   * Returns a revision up to which these watchers have received all their events, or undefined while one of them is
+   * behind.
+   */
   progress(ids: readonly string[]): number | undefined {
     for (const id of ids) {
       const watcher = this.#watchers.get(id)
@@ -156,7 +162,10 @@ export class WatchHub {
     this.#collect()
     this.#store.beforeCompaction = undefined
     const next = this.#revision + 1
-    assert(store.revision >= this.#revision, 'a restored store is not older', { revision: store.revision, before: this.#revision })
+    assert(store.revision >= this.#revision, 'a restored store is not older', {
+      revision: store.revision,
+      before: this.#revision
+    })
     this.#attach(store)
     for (const watcher of this.#watchers.values()) {
       if (watcher.synced) watcher.nextRevision = next
@@ -172,7 +181,10 @@ export class WatchHub {
     store.beforeCompaction = () => this.#collect()
   }
 
-  /** Distributes new changes to the synced watchers. A paused watcher becomes unsynced at the first event that it misses. */
+  /**
+   * Distributes new changes to the synced watchers. A paused watcher becomes unsynced at the first event that it
+   * misses.
+   */
   #collect(): void {
     const { keyspace, revision } = this.#store
     if (revision === this.#revision) return
@@ -246,10 +258,14 @@ export class WatchHub {
     for (const { ids, events, nextRevision } of batches.values()) {
       if (events.length > 0) deliveries.push({ type: 'events', ids, events, revision: nextRevision - 1 })
     }
-    if (compacted.length > 0) deliveries.push({ type: 'compacted', ids: compacted, compactRevision: this.#store.compactRevision })
+    if (compacted.length > 0)
+      deliveries.push({ type: 'compacted', ids: compacted, compactRevision: this.#store.compactRevision })
   }
 
-  /** Reads a group's past events, starting at revision `from`, until the history ends or a size or scan limit is reached. */
+  /**
+   * Reads a group's past events, starting at revision `from`, until the history ends or a size or scan limit is
+   * reached.
+   */
   #readHistory(group: WatcherGroup, from: number, budget: { changes: number }): CatchUpBatch {
     const { keyspace } = this.#store
     const events: Event[] = []
@@ -262,7 +278,8 @@ export class WatchHub {
     for (; at < end; at++) {
       const kv = isSingleKey ? (versions[at] as KeyValue) : keyspace.changeAt(at)
       const isFull = events.length >= this.#limits.deliveryEventsMax || budget.changes <= 0 || bytes >= catchUpBytesMax
-      if (isFull && kv.modRevision !== previousRevision && previousRevision !== 0) return { events, nextRevision: kv.modRevision, ids: [] }
+      if (isFull && kv.modRevision !== previousRevision && previousRevision !== 0)
+        return { events, nextRevision: kv.modRevision, ids: [] }
       previousRevision = kv.modRevision
       budget.changes--
       if ((isSingleKey || rangeContains(group, kv.key)) && group.accepts(kv)) {

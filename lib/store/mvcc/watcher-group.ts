@@ -1,4 +1,5 @@
-// Groups the watchers that receive the same events. They share one event list, so that it is built and serialized only once.
+// Groups the watchers that receive the same events. They share one event list, so that it is built and serialized only
+// once.
 
 import { type Event, isTombstone, type KeyValue } from './key-value.js'
 import type { KeyHistory } from './keyspace.js'

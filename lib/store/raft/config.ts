@@ -18,20 +18,25 @@ export interface RaftLimits {
    * and how long a leader lasts without a quorum.
    */
   readonly electionTicks: number
-  readonly electionJitterTicks: number // A follower's timeout is `electionTicks` plus a random number of ticks below this value.
+  /** A follower's timeout is `electionTicks` plus a random number of ticks below this value. */
+  readonly electionJitterTicks: number
   readonly retryTicks: number // A candidate waits one to three times this long before it tries again.
   /** When `peerDown` reports the leader, a follower campaigns after a random delay of at most this many ticks. */
   readonly hintJitterTicksMax: number
   readonly snapshotTicksMax: number // A snapshot that is not acknowledged within this time is considered lost.
-  readonly appendBytesMax: number // The size limit of an append message. A larger entry is sent in a message of its own.
+  /** The size limit of an append message. A larger entry is sent in a message of its own. */
+  readonly appendBytesMax: number
   readonly inflightMessagesMax: number // The maximum number of unacknowledged appends per follower.
   readonly inflightBytesMax: number
-  readonly uncommittedBytesMax: number // Proposals beyond this limit are rejected, unless there is no uncommitted data at all.
-  readonly committedBytesMax: number // The size limit of the committed entries in one `Ready`. A single entry may exceed it.
+  /** Proposals beyond this limit are rejected, unless there is no uncommitted data at all. */
+  readonly uncommittedBytesMax: number
+  /** The size limit of the committed entries in one `Ready`. A single entry may exceed it. */
+  readonly committedBytesMax: number
   readonly readsMax: number // The maximum number of reads that wait for a read index.
   readonly tailEntriesMax: number // How many entries before a snapshot stay in memory for slow followers.
   readonly tailBytesMax: number
-  readonly logBytesMin: number // Above this size, the log drops the entries that all members have, without waiting for a snapshot.
+  /** Above this size, the log drops the entries that all members have, without waiting for a snapshot. */
+  readonly logBytesMin: number
 }
 
 /**
@@ -60,7 +65,10 @@ export interface LeaseReads {
 
 export interface RaftConfig extends Partial<RaftLimits> {
   readonly id: string
-  /** The founding membership, which is the same on all members and never changes. Snapshots and the log apply later changes to it. */
+  /**
+   * The founding membership, which is the same on all members and never changes. Snapshots and the log apply later
+   * changes to it.
+   */
   readonly membership: Membership
   readonly random: () => number // Returns a uniformly distributed number in [0, 1).
   readonly leaseReads?: LeaseReads | undefined
@@ -92,12 +100,16 @@ export const defaultLimits: RaftLimits = {
 export type RaftSettings = RaftConfig & RaftLimits
 
 export function resolveSettings(config: RaftConfig): RaftSettings {
-  // Two object spreads would give each member's settings a different hidden class in V8, which slows down all code that reads them.
+  // Two object spreads would give each member's settings a different hidden class in V8, which slows down all code that
+  // reads them.
   const settings: RaftSettings = Object.assign({}, defaultLimits, config)
   const members = membersOf(config.membership)
   assert(new Set(members).size === members.length, 'a member is listed once', { members })
   assert(config.membership.voters.length > 0, 'a group has a voter')
-  assert(settings.heartbeatTicks > 0 && settings.electionTicks > settings.heartbeatTicks, 'an election timeout spans heartbeats')
+  assert(
+    settings.heartbeatTicks > 0 && settings.electionTicks > settings.heartbeatTicks,
+    'an election timeout spans heartbeats'
+  )
   assert(settings.electionJitterTicks > 0 && settings.retryTicks > 0, 'timeouts are random')
   return settings
 }

@@ -26,10 +26,21 @@ export function tickElection(core: RaftCore): void {
   else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null)
 }
 
-/** Computes `idleTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick. */
-export function idleElectionTicks({ timeoutTicks, electionElapsed, earlyElectionTicks, forwardedReads, ticks }: RaftCore): number {
+/**
+ * Computes `idleTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick.
+ */
+export function idleElectionTicks({
+  timeoutTicks,
+  electionElapsed,
+  earlyElectionTicks,
+  forwardedReads,
+  ticks
+}: RaftCore): number {
   const ticksToEarlyElection = earlyElectionTicks >= 0 ? earlyElectionTicks : Number.POSITIVE_INFINITY
-  return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, ticksToEarlyElection, forwardedReads.deadline - ticks - 1))
+  return Math.max(
+    0,
+    Math.min(timeoutTicks - electionElapsed - 1, ticksToEarlyElection, forwardedReads.deadline - ticks - 1)
+  )
 }
 
 /**
@@ -63,7 +74,8 @@ export function canCampaign(core: RaftCore): boolean {
   return !hasUnappliedChange(core)
 }
 
-const hasUnappliedChange = ({ log, appliedIndex }: RaftCore): boolean => log.hasMembershipChange(appliedIndex, log.commit)
+const hasUnappliedChange = ({ log, appliedIndex }: RaftCore): boolean =>
+  log.hasMembershipChange(appliedIndex, log.commit)
 
 export function campaign(core: RaftCore): void {
   if (core.settings.preVote === false) {
@@ -75,7 +87,10 @@ export function campaign(core: RaftCore): void {
   recordVote(core, core.id, true)
 }
 
-/** The leader is transferring leadership to this member. The election skips the pre-vote and overrides the other members' leases. */
+/**
+ * The leader is transferring leadership to this member. The election skips the pre-vote and overrides the other
+ * members' leases.
+ */
 export function handleTimeoutNow(core: RaftCore): void {
   if (core.role === 'leader' || !core.isVoter || core.pendingSnapshot !== null) return
   if (hasUnappliedChange(core)) return
@@ -86,13 +101,17 @@ export function handleTimeoutNow(core: RaftCore): void {
 
 /** Call this once the member's own vote has been saved to disk. */
 export function handleOwnVoteSaved(core: RaftCore): void {
-  if (core.role === 'candidate' && core.savedTerm === core.term && core.savedVote === core.id) recordVote(core, core.id, true)
+  if (core.role === 'candidate' && core.savedTerm === core.term && core.savedVote === core.id)
+    recordVote(core, core.id, true)
 }
 
 export function handleVoteRequest(core: RaftCore, request: VoteRequest): void {
   if (core.settings.leaseReads !== undefined && core.isInLease && request.force !== true) return
   const isPreVote = request.type === 'preVote'
-  const canVote = core.vote === request.from || (core.vote === null && core.leader === null) || (isPreVote && request.term > core.term)
+  const canVote =
+    core.vote === request.from ||
+    (core.vote === null && core.leader === null) ||
+    (isPreVote && request.term > core.term)
   const granted = canVote && core.log.isBehindOrEqual({ index: request.lastIndex, term: request.lastTerm })
   const type = isPreVote ? 'preVoteResponse' : 'voteResponse'
   // A granted pre-vote carries the requested term. A rejection carries our current term.
@@ -128,7 +147,8 @@ function recordVote(core: RaftCore, from: string, granted: boolean): void {
   if (result === 'lost') core.becomeFollower(core.term, null)
   if (result !== 'won') return
   if (core.role === 'candidate') {
-    // The other voters can form a majority while our own vote is still being written. We become leader only once it is saved.
+    // The other voters can form a majority while our own vote is still being written. We become leader only once it is
+    // saved.
     if (core.savedTerm === core.term && core.savedVote === core.id) core.becomeLeader()
     return
   }
@@ -146,6 +166,15 @@ function requestVotes(core: RaftCore, type: VoteRequest['type'], term: number, f
   const { lastIndex, lastTerm } = core.log
   for (const to of votersOf(core.membership)) {
     if (to === core.id) continue
-    core.send({ type, from: core.id, to, term, campaign: core.campaignId, lastIndex, lastTerm, ...(force ? { force } : {}) })
+    core.send({
+      type,
+      from: core.id,
+      to,
+      term,
+      campaign: core.campaignId,
+      lastIndex,
+      lastTerm,
+      ...(force ? { force } : {})
+    })
   }
 }

@@ -23,7 +23,8 @@ export function handleAppend(core: RaftCore, append: Append): void {
   }
   const last = log.maybeAppend({ index: append.prevIndex, term: append.prevTerm }, append.entries)
   if (last === undefined) {
-    // The hint lets the leader skip a whole term of conflicting entries at a time (the optimization at the end of Raft §5.3).
+    // The hint lets the leader skip a whole term of conflicting entries at a time (the optimization at the end of Raft
+    // §5.3).
     const hint = log.findConflictByTerm(append.prevIndex, append.prevTerm)
     core.send({
       type: 'appendResponse',
@@ -80,5 +81,14 @@ export function forwardReads(core: RaftCore): void {
 }
 
 export function acknowledge(core: RaftCore, to: string, index: number): void {
-  core.send({ type: 'appendResponse', from: core.id, to, term: core.term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
+  core.send({
+    type: 'appendResponse',
+    from: core.id,
+    to,
+    term: core.term,
+    index,
+    rejected: false,
+    hintIndex: 0,
+    hintTerm: 0
+  })
 }

@@ -42,11 +42,16 @@ export function tickLeader(core: RaftCore): void {
 /** Computes `idleTicks` for a leader. */
 export function idleLeaderTicks(core: RaftCore): number {
   const { settings, peers, membership, transfer } = core
-  if (membership.outgoing !== undefined) return 0 // The leader checks on every tick whether it can leave the joint membership.
+  // The leader checks on every tick whether it can leave the joint membership.
+  if (membership.outgoing !== undefined) return 0
   if (peers.length === 0) return Number.POSITIVE_INFINITY
-  let dueTicks = Math.min(settings.electionTicks - core.electionElapsed, settings.heartbeatTicks - core.heartbeatElapsed)
+  let dueTicks = Math.min(
+    settings.electionTicks - core.electionElapsed,
+    settings.heartbeatTicks - core.heartbeatElapsed
+  )
   if (transfer !== null) dueTicks = Math.min(dueTicks, transfer.ticks)
-  for (const progress of core.progress.values()) if (progress.state === 'snapshot') dueTicks = Math.min(dueTicks, progress.snapshotTicks)
+  for (const progress of core.progress.values())
+    if (progress.state === 'snapshot') dueTicks = Math.min(dueTicks, progress.snapshotTicks)
   return Math.max(0, dueTicks - 1)
 }
 
@@ -122,7 +127,9 @@ export function maybeCommit(core: RaftCore): void {
 function reachedByQuorum(core: RaftCore, reachedBy: (core: RaftCore, voter: string) => number): number {
   const { voters, outgoing } = core.membership
   const reached = reachedByMajority(voters.map(voter => reachedBy(core, voter)))
-  return outgoing === undefined ? reached : Math.min(reached, reachedByMajority(outgoing.map(voter => reachedBy(core, voter))))
+  return outgoing === undefined
+    ? reached
+    : Math.min(reached, reachedByMajority(outgoing.map(voter => reachedBy(core, voter))))
 }
 
 const matchOf = (core: RaftCore, voter: string): number => (core.progress.get(voter) as Progress).match
@@ -139,7 +146,8 @@ export function addRead(core: RaftCore, from: string, token: number): void {
 
 export function handleReadIndexRequest(core: RaftCore, { from, batch }: ReadIndexRequest): void {
   if (core.role !== 'leader') return
-  if (core.hasCommittedInTerm && formsQuorumWith(core, from)) respondToReads(core, core.log.commit, [{ from, token: batch }])
+  if (core.hasCommittedInTerm && formsQuorumWith(core, from))
+    respondToReads(core, core.log.commit, [{ from, token: batch }])
   else if (core.reads.count < core.settings.readsMax) addRead(core, from, batch)
 }
 
@@ -175,7 +183,8 @@ export function flush(core: RaftCore): void {
     const progress = core.progress.get(id) as Progress
     while (canSend(core, progress)) sendAppend(core, progress)
     // A heartbeat of round 0 only announces the commit index.
-    if (needsRound || needsCommitUpdate(core, progress)) sendHeartbeat(core, progress, needsRound ? core.reads.round : 0)
+    if (needsRound || needsCommitUpdate(core, progress))
+      sendHeartbeat(core, progress, needsRound ? core.reads.round : 0)
   }
   if (needsRound) confirmReads(core)
 }
@@ -188,12 +197,16 @@ function canSend(core: RaftCore, progress: Progress): boolean {
     case 'probe':
       return !progress.probeSent
     case 'replicate':
-      return progress.needsRecheck || (progress.next <= core.log.lastIndex && !progress.isFull(inflightMessagesMax, inflightBytesMax))
+      return (
+        progress.needsRecheck ||
+        (progress.next <= core.log.lastIndex && !progress.isFull(inflightMessagesMax, inflightBytesMax))
+      )
   }
 }
 
 /** Whether the follower has acknowledged entries that it does not yet know to be committed. */
-const needsCommitUpdate = (core: RaftCore, progress: Progress): boolean => Math.min(progress.match, core.log.commit) > progress.commitSent
+const needsCommitUpdate = (core: RaftCore, progress: Progress): boolean =>
+  Math.min(progress.match, core.log.commit) > progress.commitSent
 
 function sendAppend(core: RaftCore, progress: Progress): void {
   const { log, settings } = core
@@ -271,7 +284,12 @@ function startRound(core: RaftCore): void {
 /** Whether the leader may serve reads without a heartbeat round. See `LeaseReads` and Raft thesis §6.4.1. */
 function hasLease(core: RaftCore): boolean {
   const { leaseReads } = core.settings
-  return leaseReads !== undefined && !core.isLeaseRevoked && leaseReads.clocksAgree?.() !== false && leaseReads.nowMs() < core.leaseUntilMs
+  return (
+    leaseReads !== undefined &&
+    !core.isLeaseRevoked &&
+    leaseReads.clocksAgree?.() !== false &&
+    leaseReads.nowMs() < core.leaseUntilMs
+  )
 }
 
 export function confirmReads(core: RaftCore): void {

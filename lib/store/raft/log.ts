@@ -34,11 +34,18 @@ export class RaftLog {
     this.#applied = applied
     for (const entry of entries) if (entry.index > base.index) this.#push(entry)
     this.#saved = this.#submitted = this.#saving = this.lastIndex
-    assert(this.#commit <= this.lastIndex, 'the recovered log holds what was committed', { commit, last: this.lastIndex })
-    assert(applied >= base.index && applied <= this.#commit, 'what was applied is committed and no older than the snapshot', {
-      applied,
-      commit
+    assert(this.#commit <= this.lastIndex, 'the recovered log holds what was committed', {
+      commit,
+      last: this.lastIndex
     })
+    assert(
+      applied >= base.index && applied <= this.#commit,
+      'what was applied is committed and no older than the snapshot',
+      {
+        applied,
+        commit
+      }
+    )
   }
 
   get base(): LogPosition {
@@ -128,7 +135,10 @@ export class RaftLog {
     return false
   }
 
-  /** Returns the entries from `index` to `last`, limited to `bytesMax`. The first entry is included even if it is larger. */
+  /**
+   * Returns the entries from `index` to `last`, limited to `bytesMax`. The first entry is included even if it is
+   * larger.
+   */
   slice(index: number, bytesMax: number, last = this.lastIndex): Entry[] {
     const start = index - this.#base.index - 1
     const end = last - this.#base.index

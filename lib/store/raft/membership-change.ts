@@ -9,8 +9,8 @@
 // 1. A member whose log contains e(k+1) counts votes and acknowledgements using C(k) or later. A leader proposes a
 //    change only after it has applied all earlier changes and committed an entry in its own term, so e(k+1) exists only
 //    if e(k) is committed. Every member that has e(k+1) knows this, from the append that carried it or, after a
-//    restart, from its log (`state-and-role-transitions.ts`). It does not campaign until it has applied the changes that it knows to be
-//    committed (`election.ts`).
+//    restart, from its log (`state-and-role-transitions.ts`). It does not campaign until it has applied the changes
+//    that it knows to be committed (`election.ts`).
 //
 // 2. Every quorum of C(k) overlaps every quorum of C(k+1). If they differ by one member, any two majorities overlap. A
 //    quorum of the joint membership of C and C' contains a majority of C, which covers entering it, and a majority of
@@ -70,13 +70,17 @@ export interface AppliedChange {
   readonly removedMembers: readonly string[]
 }
 
-const isChangePending = (core: RaftCore): boolean => core.pendingChangeIndex > core.appliedIndex || !core.hasCommittedInTerm
+const isChangePending = (core: RaftCore): boolean =>
+  core.pendingChangeIndex > core.appliedIndex || !core.hasCommittedInTerm
 
 /**
  * Returns the reason why the leader cannot propose the change, or undefined if it can. A joint membership must be left
  * before any other change.
  */
-export function validateChangeProposal(core: RaftCore, change: ProposedChange): MembershipChangeError | 'a change is pending' | undefined {
+export function validateChangeProposal(
+  core: RaftCore,
+  change: ProposedChange
+): MembershipChangeError | 'a change is pending' | undefined {
   if (isChangePending(core) || core.membership.outgoing !== undefined) return 'a change is pending'
   return validateMembershipChange(core.membership, change)
 }
@@ -125,7 +129,12 @@ export function applyChange(core: RaftCore, entry: Entry): AppliedChange {
   core.setMembership(membershipAfter(core.membership, change))
   if (core.role === 'leader') updateLeaderAfterChange(core, change)
   else if (core.role !== 'follower' && !core.isVoter) core.becomeFollower(core.term, null)
-  return { change, context, membership: core.membership, removedMembers: before.filter(member => !isMember(core.membership, member)) }
+  return {
+    change,
+    context,
+    membership: core.membership,
+    removedMembers: before.filter(member => !isMember(core.membership, member))
+  }
 }
 
 function updateLeaderAfterChange(core: RaftCore, change: ConfigChange): void {
@@ -142,7 +151,8 @@ function updateLeaderAfterChange(core: RaftCore, change: ConfigChange): void {
   for (const member of core.peers) {
     if (core.progress.has(member)) continue
     const progress = new Progress(member, core.log.lastIndex + 1)
-    progress.active = true // A new member has had no chance to respond, so it counts as active for the next quorum check.
+    // A new member has had no chance to respond, so it counts as active for the next quorum check.
+    progress.active = true
     core.progress.set(member, progress)
   }
   // Delay any leadership transfer until a heartbeat has told the incoming voters that they may campaign.
@@ -156,7 +166,10 @@ function updateLeaderAfterChange(core: RaftCore, change: ConfigChange): void {
 
 export type TransferResult =
   | { readonly accepted: true }
-  | { readonly accepted: false; readonly reason: 'not leader' | 'is no voter' | 'leads already' | 'a transfer is under way' }
+  | {
+      readonly accepted: false
+      readonly reason: 'not leader' | 'is no voter' | 'leads already' | 'a transfer is under way'
+    }
 
 /**
  * Starts a transfer, which is abandoned after an election timeout. The target cannot be a voter that leaves with the

@@ -40,7 +40,10 @@ export interface MembershipChange {
   readonly member: string
 }
 
-/** Changes several distinct members at once. The resulting membership is joint until the leader's `leave` change is applied. */
+/**
+ * Changes several distinct members at once. The resulting membership is joint until the leader's `leave` change is
+ * applied.
+ */
 export interface JointChange {
   readonly kind: 'joint'
   readonly changes: readonly MembershipChange[]
@@ -76,9 +79,11 @@ export const jointChangesMax = 32
 
 export const initialMembership = (voters: readonly string[]): Membership => ({ voters, learners: [], removed: [] })
 
-export const isVoterOf = ({ voters, outgoing }: Membership, id: string): boolean => voters.includes(id) || outgoing?.includes(id) === true
+export const isVoterOf = ({ voters, outgoing }: Membership, id: string): boolean =>
+  voters.includes(id) || outgoing?.includes(id) === true
 
-export const isMember = (membership: Membership, id: string): boolean => isVoterOf(membership, id) || membership.learners.includes(id)
+export const isMember = (membership: Membership, id: string): boolean =>
+  isVoterOf(membership, id) || membership.learners.includes(id)
 
 /** Returns the incoming and outgoing voters, without duplicates. */
 export function votersOf({ voters, outgoing }: Membership): readonly string[] {
@@ -86,10 +91,16 @@ export function votersOf({ voters, outgoing }: Membership): readonly string[] {
 }
 
 /** Returns the voters, outgoing voters and learners, without duplicates. */
-export const membersOf = (membership: Membership): readonly string[] => [...votersOf(membership), ...membership.learners]
+export const membersOf = (membership: Membership): readonly string[] => [
+  ...votersOf(membership),
+  ...membership.learners
+]
 
 /** Returns the reason why the change is invalid for this membership, or undefined if it is valid. */
-export function validateMembershipChange(membership: Membership, change: ConfigChange): MembershipChangeError | undefined {
+export function validateMembershipChange(
+  membership: Membership,
+  change: ConfigChange
+): MembershipChangeError | undefined {
   const isJoint = membership.outgoing !== undefined
   if (change.kind === 'leave') return isJoint ? undefined : 'is not joint'
   if (isJoint) return 'is joint'
@@ -112,7 +123,10 @@ function validateJointChange(membership: Membership, { changes }: JointChange): 
   return removed.length + removalCount > removedMax ? 'too many were removed' : undefined
 }
 
-function validateSingleChange(membership: Membership, { kind, member }: MembershipChange): MembershipChangeError | undefined {
+function validateSingleChange(
+  membership: Membership,
+  { kind, member }: MembershipChange
+): MembershipChangeError | undefined {
   const { voters, learners, removed } = membership
   const isOnlyVoter = voters.length === 1 && voters[0] === member
   switch (kind) {
@@ -133,10 +147,16 @@ function validateSingleChange(membership: Membership, { kind, member }: Membersh
   }
 }
 
-/** Returns the membership that results from a change, which must be valid. Members are listed in the order in which they were added. */
+/**
+ * Returns the membership that results from a change, which must be valid. Members are listed in the order in which they
+ * were added.
+ */
 export function membershipAfter(membership: Membership, change: ConfigChange): Membership {
   const error = validateMembershipChange(membership, change)
-  assert(error === undefined, 'a change fits the membership it was proposed on', { change: JSON.stringify(change), misfit: error ?? '' })
+  assert(error === undefined, 'a change fits the membership it was proposed on', {
+    change: JSON.stringify(change),
+    misfit: error ?? ''
+  })
   switch (change.kind) {
     case 'joint':
       return enterJoint(membership, change.changes)
@@ -152,7 +172,8 @@ export function membershipAfter(membership: Membership, change: ConfigChange): M
  * and removed immediately.
  */
 function enterJoint(membership: Membership, changes: readonly MembershipChange[]): Membership {
-  const membersWith = (...kinds: ChangeKind[]): string[] => changes.filter(({ kind }) => kinds.includes(kind)).map(({ member }) => member)
+  const membersWith = (...kinds: ChangeKind[]): string[] =>
+    changes.filter(({ kind }) => kinds.includes(kind)).map(({ member }) => member)
   const [newVoters, removals, demotions, newLearners] = [
     membersWith('addVoter', 'promote'),
     membersWith('remove'),
@@ -161,7 +182,10 @@ function enterJoint(membership: Membership, changes: readonly MembershipChange[]
   ]
   const { voters: outgoing, removed, returning = [] } = membership
   const voters = [...outgoing.filter(voter => !removals.includes(voter) && !demotions.includes(voter)), ...newVoters]
-  const learners = [...membership.learners.filter(learner => !removals.includes(learner) && !newVoters.includes(learner)), ...newLearners]
+  const learners = [
+    ...membership.learners.filter(learner => !removals.includes(learner) && !newVoters.includes(learner)),
+    ...newLearners
+  ]
   return omitEmptyLists({
     voters,
     learners,
@@ -191,7 +215,8 @@ function applySingleChange(membership: Membership, change: MembershipChange): Me
   const { kind, member } = change
   const { returning = [], ...others } = membership
   const stillReturning = returning.filter(other => other !== member)
-  if (kind === 'demote' && (membership.voters.includes(member) || returning.includes(member))) stillReturning.push(member)
+  if (kind === 'demote' && (membership.voters.includes(member) || returning.includes(member)))
+    stillReturning.push(member)
   const next = moveMember(others, change)
   return stillReturning.length === 0 ? next : { ...next, returning: stillReturning }
 }
@@ -213,7 +238,10 @@ function moveMember(membership: Membership, { kind, member }: MembershipChange):
 
 const singleKinds: ReadonlySet<string> = new Set<ChangeKind>(['addVoter', 'addLearner', 'promote', 'demote', 'remove'])
 const normalizeSingleChange = ({ kind, member }: MembershipChange): MembershipChange => ({ kind, member })
-const normalizeJointChange = ({ kind, changes }: JointChange): JointChange => ({ kind, changes: changes.map(normalizeSingleChange) })
+const normalizeJointChange = ({ kind, changes }: JointChange): JointChange => ({
+  kind,
+  changes: changes.map(normalizeSingleChange)
+})
 
 /** Encodes the data of a `config` entry. `context` is opaque to Raft and is returned when the change is applied. */
 export function encodeChange(change: ConfigChange, context: string): Uint8Array {

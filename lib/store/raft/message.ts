@@ -49,7 +49,10 @@ interface MessageHeader {
  */
 export interface VoteRequest extends MessageHeader {
   readonly type: 'preVote' | 'vote'
-  /** Set during a leadership transfer. The receiver may vote even if it has recently heard from the leader (Raft thesis §4.2.3). */
+  /**
+   * Set during a leadership transfer. The receiver may vote even if it has recently heard from the leader (Raft thesis
+   * §4.2.3).
+   */
   readonly force?: true
   readonly campaign: number
   readonly lastIndex: number
@@ -115,7 +118,10 @@ export interface InstallSnapshot extends MessageHeader {
   readonly snapshot: Snapshot
 }
 
-/** Requests one read index for all of a follower's reads since its last `Ready`. `batch` matches the response to the request. */
+/**
+ * Requests one read index for all of a follower's reads since its last `Ready`. `batch` matches the response to the
+ * request.
+ */
 export interface ReadIndexRequest extends MessageHeader {
   readonly type: 'readIndex'
   readonly batch: number
@@ -127,7 +133,10 @@ export interface ReadIndexResponse extends MessageHeader {
   readonly index: number
 }
 
-/** Tells the target of a leadership transfer, which has the whole log, to start an election immediately (Raft thesis §3.10). */
+/**
+ * Tells the target of a leadership transfer, which has the whole log, to start an election immediately (Raft thesis
+ * §3.10).
+ */
 export interface TimeoutNow extends MessageHeader {
   readonly type: 'timeoutNow'
 }

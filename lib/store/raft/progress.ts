@@ -15,15 +15,18 @@ export class Progress {
   match = 0
   next = 1
   active = false // Whether the member has responded since the last quorum check.
-  lastContactTick: number | null = null // The tick of the member's last response, or null if it has not responded in this term.
+  // The tick of the member's last response, or null if it has not responded in this term.
+  lastContactTick: number | null = null
   probeSent = false // In the `probe` state, whether the single allowed append has been sent.
-  // In the `replicate` state, whether an append may have been lost. The leader then sends another, even an empty one, to find out.
+  // In the `replicate` state, whether an append may have been lost. The leader then sends another, even an empty one,
+  // to find out.
   needsRecheck = false
   commitSent = 0
   round = 0 // The highest heartbeat round that the member has acknowledged.
   snapshotIndex = 0
   snapshotTicks = 0
-  #inflightLastIndexes: number[] = [] // The last index of each append in flight. `#inflightSizes` holds the corresponding sizes.
+  /** The last index of each append in flight. `#inflightSizes` holds the corresponding sizes. */
+  #inflightLastIndexes: number[] = []
   #inflightSizes: number[] = []
   #inflightBytes = 0
 

@@ -3,7 +3,10 @@
 
 export const majority = (members: number): number => Math.floor(members / 2) + 1
 
-/** Returns the greatest value that a majority has reached. It sorts `values` in place, by insertion sort because there are few. */
+/**
+ * Returns the greatest value that a majority has reached. It sorts `values` in place, by insertion sort because there
+ * are few.
+ */
 export function reachedByMajority(values: number[]): number {
   for (let i = 1; i < values.length; i++) {
     const value = values[i] as number
@@ -16,7 +19,11 @@ export function reachedByMajority(values: number[]): number {
 
 export type VoteResult = 'won' | 'lost' | 'open'
 
-export function voteResult(votes: ReadonlyMap<string, boolean>, voters: readonly string[], outgoing?: readonly string[]): VoteResult {
+export function voteResult(
+  votes: ReadonlyMap<string, boolean>,
+  voters: readonly string[],
+  outgoing?: readonly string[]
+): VoteResult {
   const incomingResult = majorityVoteResult(votes, voters)
   if (outgoing === undefined) return incomingResult
   const outgoingResult = majorityVoteResult(votes, outgoing)

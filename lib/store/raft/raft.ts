@@ -84,14 +84,24 @@ export type ProposalResult =
   | { readonly accepted: true; readonly index: number; readonly term: number }
   | {
       readonly accepted: false
-      readonly reason: 'not leader' | 'too much uncommitted' | 'leadership moves' | 'a change is pending' | MembershipChangeError
+      readonly reason:
+        | 'not leader'
+        | 'too much uncommitted'
+        | 'leadership moves'
+        | 'a change is pending'
+        | MembershipChangeError
       readonly leader: string | null
     }
 
-export type ReadIndexResult = { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
+export type ReadIndexResult =
+  | { readonly accepted: true }
+  | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
 
 const none: readonly never[] = []
-/** Most lists are usually empty. The core keeps using an empty list, so the application gets a shared constant in its place. */
+/**
+ * Most lists are usually empty. The core keeps using an empty list, so the application gets a shared constant in its
+ * place.
+ */
 const orSharedEmpty = <V>(list: readonly V[]): readonly V[] => (list.length === 0 ? none : list)
 
 export class Raft {
@@ -159,9 +169,14 @@ export class Raft {
     return { accepted: true, index: proposeChange(core, change, context), term: core.term }
   }
 
-  /** Call this for each committed config entry, in log order and before saved(). The new membership takes effect from here on. */
+  /**
+   * Call this for each committed config entry, in log order and before saved(). The new membership takes effect from
+   * here on.
+   */
   applyChange(entry: Entry): AppliedChange {
-    assert(this.#saving !== null && this.#saving.changes > 0, 'a change is applied once, when it is committed', { index: entry.index })
+    assert(this.#saving !== null && this.#saving.changes > 0, 'a change is applied once, when it is committed', {
+      index: entry.index
+    })
     this.#saving.changes--
     return applyChange(this.#core, entry)
   }
@@ -177,14 +192,19 @@ export class Raft {
    */
   readIndex(context: number): ReadIndexResult {
     const core = this.#core
-    if (core.leader === null || (core.role === 'follower' && !core.isMember)) return { accepted: false, reason: 'no leader' }
-    if (core.reads.count + core.forwardedReads.count >= core.settings.readsMax) return { accepted: false, reason: 'too many reads' }
+    if (core.leader === null || (core.role === 'follower' && !core.isMember))
+      return { accepted: false, reason: 'no leader' }
+    if (core.reads.count + core.forwardedReads.count >= core.settings.readsMax)
+      return { accepted: false, reason: 'too many reads' }
     if (core.role === 'leader') addRead(core, core.id, context)
     else core.forwardedReads.add(context)
     return { accepted: true }
   }
 
-  /** Reports that the transport has lost its link to `id`. This is only a hint, and safety does not depend on its accuracy. */
+  /**
+   * Reports that the transport has lost its link to `id`. This is only a hint, and safety does not depend on its
+   * accuracy.
+   */
   peerDown(id: string): void {
     const core = this.#core
     if (core.role === 'leader') {
@@ -214,7 +234,9 @@ export class Raft {
     return this.#core.isInLease
   }
 
-  /** Reports that a snapshot could not be delivered to `id`. The leader tries again after the next heartbeat response. */
+  /**
+   * Reports that a snapshot could not be delivered to `id`. The leader tries again after the next heartbeat response.
+   */
   snapshotFailed(id: string): void {
     const progress = this.#core.progress.get(id)
     if (progress?.state !== 'snapshot') return
@@ -292,7 +314,9 @@ export class Raft {
   saved(): void {
     const core = this.#core
     assert(this.#saving !== null, 'a ready is saved once')
-    assert(this.#saving.changes === 0, 'committed changes are applied before the ready is done with', { left: this.#saving.changes })
+    assert(this.#saving.changes === 0, 'committed changes are applied before the ready is done with', {
+      left: this.#saving.changes
+    })
     core.appliedIndex = this.#saving.applied
     core.savedTerm = this.#saving.hardState.term
     core.savedVote = this.#saving.hardState.vote
@@ -324,7 +348,10 @@ export class Raft {
   snapshotMeta(index = this.#core.log.applied): SnapshotMeta {
     const { log, membership } = this.#core
     const term = log.termAt(index)
-    assert(term !== undefined && index <= log.applied, 'a snapshot is of what was applied', { index, applied: log.applied })
+    assert(term !== undefined && index <= log.applied, 'a snapshot is of what was applied', {
+      index,
+      applied: log.applied
+    })
     return { index, term, membership }
   }
 
@@ -372,7 +399,10 @@ export class Raft {
     return this.#core.log.commit
   }
 
-  /** Returns the in-memory entries starting at `from`, limited to `bytesMax`. The first entry is included even if it is larger. */
+  /**
+   * Returns the in-memory entries starting at `from`, limited to `bytesMax`. The first entry is included even if it is
+   * larger.
+   */
   entries(from: number, bytesMax: number): readonly Entry[] {
     const { log } = this.#core
     return log.slice(Math.max(from, log.base.index + 1), bytesMax)

@@ -93,7 +93,9 @@ export class ForwardedReads {
   #batch: number
   #count = 0
 
-  /** Batch IDs start at a random value, so that a response meant for a previous incarnation does not match a new batch. */
+  /**
+   * Batch IDs start at a random value, so that a response meant for a previous incarnation does not match a new batch.
+   */
   constructor(random: number) {
     this.#batch = Math.floor(random * batchIdRange)
   }

@@ -12,7 +12,10 @@ export interface ElectionDetails {
   readonly commit: number
   /** The terms of the last entries, oldest first. */
   readonly terms: readonly number[]
-  /** The length of the election timeout, and the ticks until the member campaigns. This is undefined for a leader or a non-voter. */
+  /**
+   * The length of the election timeout, and the ticks until the member campaigns. This is undefined for a leader or a
+   * non-voter.
+   */
   readonly timeout: { readonly ticks: number; readonly remainingTicks: number } | undefined
 }
 
@@ -21,7 +24,10 @@ export function electionDetailsOf(core: RaftCore, entriesMax: number): ElectionD
   const terms: number[] = []
   for (let index = Math.max(1, log.base.index, log.lastIndex - entriesMax + 1); index <= log.lastIndex; index++)
     terms.push(log.termAt(index) as number)
-  const remainingTicks = Math.max(1, Math.min(ticks - electionElapsed, earlyElectionTicks >= 0 ? earlyElectionTicks + 1 : ticks))
+  const remainingTicks = Math.max(
+    1,
+    Math.min(ticks - electionElapsed, earlyElectionTicks >= 0 ? earlyElectionTicks + 1 : ticks)
+  )
   return {
     role,
     vote,

@@ -64,19 +64,25 @@ export class RaftCore {
   earlyElectionTicks = noTicks
   campaignId = 0 // The random ID of the latest round of vote requests.
   uncommittedBytes = 0
-  /** The last index that the application has confirmed as applied. In contrast, `log.applied` is the last index handed to it. */
+  /**
+   * The last index that the application has confirmed as applied. In contrast, `log.applied` is the last index handed
+   * to it.
+   */
   appliedIndex: number
   pendingChangeIndex = 0 // A leader proposes no membership change until this index is applied.
   transfer: LeadershipTransfer | null = null
-  // If a joint change removes the leader, this is the earliest tick at which it may transfer leadership to a remaining voter.
+  // If a joint change removes the leader, this is the earliest tick at which it may transfer leadership to a remaining
+  // voter.
   nextTransferTick = 0
   leaseUntilMs = 0
-  // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest of the term.
+  // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest
+  // of the term.
   isLeaseRevoked = false
   leaderContactTick = 0 // The tick at which this member last heard from any leader, or at which it started.
   snapshotMeta: SnapshotMeta | null
   fullyReplicatedIndex = 0 // Every member had the log on disk up to this index when a leader last checked.
-  needsSnapshot = false // Whether a follower needs entries that have been dropped from memory and that no snapshot covers yet.
+  // Whether a follower needs entries that have been dropped from memory and that no snapshot covers yet.
+  needsSnapshot = false
   pendingSnapshot: Snapshot | null = null
   messagesBeforeSave: Message[] = []
   messagesAfterSave: Message[] = []
@@ -86,13 +92,22 @@ export class RaftCore {
   constructor(config: RaftConfig, recovered: PersistedRaftState | null, applied: number) {
     this.settings = resolveSettings(config)
     this.id = config.id
-    const { hardState, entries, snapshot } = recovered ?? { hardState: { term: 0, vote: null, commit: 0 }, entries: [], snapshot: null }
+    const { hardState, entries, snapshot } = recovered ?? {
+      hardState: { term: 0, vote: null, commit: 0 },
+      entries: [],
+      snapshot: null
+    }
     this.snapshotMeta = snapshot
     this.membership = snapshot?.membership ?? config.membership
     this.peers = this.#otherMembers()
     const base = snapshot ?? { index: 0, term: 0 }
     this.appliedIndex = Math.max(applied, base.index)
-    this.log = new RaftLog(base, entries, Math.max(hardState.commit, commitImpliedByChanges(entries)), this.appliedIndex)
+    this.log = new RaftLog(
+      base,
+      entries,
+      Math.max(hardState.commit, commitImpliedByChanges(entries)),
+      this.appliedIndex
+    )
     // A torn write can persist entries without the hard state that came with them. Adopting their term is safe, because
     // no vote or acknowledgement was sent in it yet.
     const isTornWrite = this.log.lastTerm > hardState.term
@@ -160,10 +175,15 @@ export class RaftCore {
         this.messagesAfterSave.push(message)
         return
       case 'appendResponse': {
-        // Acknowledgements are cumulative within a term, so consecutive ones to the same leader are merged into the highest.
+        // Acknowledgements are cumulative within a term, so consecutive ones to the same leader are merged into the
+        // highest.
         const last = this.messagesAfterSave.at(-1)
         const canMerge =
-          last?.type === 'appendResponse' && !last.rejected && !message.rejected && last.to === message.to && last.term === message.term
+          last?.type === 'appendResponse' &&
+          !last.rejected &&
+          !message.rejected &&
+          last.to === message.to &&
+          last.term === message.term
         if (!canMerge) this.messagesAfterSave.push(message)
         else if (message.index > last.index) this.messagesAfterSave[this.messagesAfterSave.length - 1] = message
         return
@@ -181,7 +201,10 @@ export class RaftCore {
     if (!isSameLeader) this.#failPendingReads()
   }
 
-  /** This changes neither the term nor the vote, so a member that cannot win does not disrupt the cluster (Raft thesis §9.6). */
+  /**
+   * This changes neither the term nor the vote, so a member that cannot win does not disrupt the cluster (Raft thesis
+   * §9.6).
+   */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'a leader does not campaign')
     this.role = 'preCandidate'
@@ -219,7 +242,8 @@ export class RaftCore {
       for (const entry of page) this.uncommittedBytes += entry.data.length
       index += page.length
     }
-    // A new leader appends an empty entry. Committing it tells the leader which earlier entries are committed (Raft §8).
+    // A new leader appends an empty entry. Committing it tells the leader which earlier entries are committed (Raft
+    // §8).
     this.appendAsLeader('normal', noData)
   }
 
@@ -240,7 +264,8 @@ export class RaftCore {
   commitTo(index: number): void {
     const { log } = this
     if (this.role === 'leader' && index > log.commit)
-      for (const entry of log.slice(log.commit + 1, Number.POSITIVE_INFINITY, index)) this.uncommittedBytes -= entry.data.length
+      for (const entry of log.slice(log.commit + 1, Number.POSITIVE_INFINITY, index))
+        this.uncommittedBytes -= entry.data.length
     log.commitTo(index)
   }
 
@@ -260,7 +285,10 @@ export class RaftCore {
     if (this.log.termAt(index) === term) this.commitTo(index)
   }
 
-  /** A leader must not serve reads until this is true, because only then does it know what earlier leaders committed (Raft §8). */
+  /**
+   * A leader must not serve reads until this is true, because only then does it know what earlier leaders committed
+   * (Raft §8).
+   */
   get hasCommittedInTerm(): boolean {
     return this.log.termAt(this.log.commit) === this.term
   }

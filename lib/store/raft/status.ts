@@ -12,7 +12,8 @@ export interface PeerStatus {
   readonly next: number
   readonly inflight: number
   readonly active: boolean
-  readonly silentTicks: number | null // The ticks since the peer's last response, or null if it has not responded in this term.
+  /** The ticks since the peer's last response, or null if it has not responded in this term. */
+  readonly silentTicks: number | null
 }
 
 export interface RaftStatus {

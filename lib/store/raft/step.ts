@@ -5,13 +5,21 @@
 
 import { unreachable } from '../../runtime/std/index.js'
 import { commitHintOf, handleTimeoutNow, handleVoteRequest, handleVoteResponse } from './election.js'
-import { acknowledge, handleAppend, handleHeartbeat, handleReadIndexResponse, handleSnapshot, recordLeaderContact } from './follower.js'
+import {
+  acknowledge,
+  handleAppend,
+  handleHeartbeat,
+  handleReadIndexResponse,
+  handleSnapshot,
+  recordLeaderContact
+} from './follower.js'
 import { handleAppendResponse, handleHeartbeatResponse, handleReadIndexRequest } from './leader.js'
 import type { Message } from './message.js'
 import type { RaftCore } from './state-and-role-transitions.js'
 
 export function step(core: RaftCore, message: Message): void {
-  if (message.to !== core.id || message.from === core.id || (requiresKnownPeer(message) && !core.isPeer(message.from))) return
+  if (message.to !== core.id || message.from === core.id || (requiresKnownPeer(message) && !core.isPeer(message.from)))
+    return
   if (message.term > core.term) {
     if (!handleHigherTerm(core, message)) return
   } else if (message.term < core.term) {
@@ -68,11 +76,20 @@ function handleHigherTerm(core: RaftCore, message: Message): boolean {
 function handleLowerTerm(core: RaftCore, message: Message): void {
   // Respond to a stale leader so that it learns our term, as etcd-io/raft does. With check-quorum, its followers ignore
   // our vote requests, so we could otherwise never rejoin the group.
-  if (message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot') acknowledge(core, message.from, 0)
+  if (message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot')
+    acknowledge(core, message.from, 0)
   // Reject the pre-vote explicitly, so that the sender learns the current term.
   if (message.type === 'preVote') {
     const { from, campaign } = message
-    core.send({ type: 'preVoteResponse', from: core.id, to: from, term: core.term, campaign, granted: false, ...commitHintOf(core) })
+    core.send({
+      type: 'preVoteResponse',
+      from: core.id,
+      to: from,
+      term: core.term,
+      campaign,
+      granted: false,
+      ...commitHintOf(core)
+    })
   }
 }
 

@@ -35,7 +35,12 @@ export type StoreAuthChange =
   /** Requires a user named root who has the root role. */
   | { readonly type: 'enable' }
   | { readonly type: 'disable' }
-  | { readonly type: 'addUser'; readonly name: string; readonly password?: string | undefined; readonly noPassword?: boolean | undefined }
+  | {
+      readonly type: 'addUser'
+      readonly name: string
+      readonly password?: string | undefined
+      readonly noPassword?: boolean | undefined
+    }
   | { readonly type: 'deleteUser'; readonly name: string }
   | { readonly type: 'changePassword'; readonly name: string; readonly password: string }
   | { readonly type: 'grantRole'; readonly user: string; readonly role: string }
@@ -43,7 +48,12 @@ export type StoreAuthChange =
   | { readonly type: 'addRole'; readonly name: string }
   | { readonly type: 'deleteRole'; readonly name: string }
   | { readonly type: 'grantPermission'; readonly role: string; readonly permission: StorePermission }
-  | { readonly type: 'revokePermission'; readonly role: string; readonly key: string; readonly end?: string | undefined }
+  | {
+      readonly type: 'revokePermission'
+      readonly role: string
+      readonly key: string
+      readonly end?: string | undefined
+    }
 
 /** These queries are linearizable. */
 export type StoreAuthQuery =

@@ -12,7 +12,13 @@
 // roles changed in the meantime, and the request can be retried.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
-import type { StoreAuthRequest, StoreAuthResponse, StoreCredentials, StoreToken, WithStoreCaller } from './store-auth.js'
+import type {
+  StoreAuthRequest,
+  StoreAuthResponse,
+  StoreCredentials,
+  StoreToken,
+  WithStoreCaller
+} from './store-auth.js'
 
 export interface StoreProtocol extends StoreAuthProtocol {
   /** The read is linearizable unless `serializable` is set. */
@@ -42,14 +48,26 @@ export interface StoreProtocol extends StoreAuthProtocol {
    * `lease exists` or `lease ttl too large`.
    */
   grantLease(grant: { readonly id: number; readonly ttlSeconds: number } & WithStoreCaller): StoreLeaseGrant
-  /** Deletes the lease and its keys in one revision. The caller needs write access to every key. Can fail with `lease not found`. */
+  /**
+   * Deletes the lease and its keys in one revision. The caller needs write access to every key. Can fail with
+   * `lease not found`.
+   */
   revokeLease(lease: { readonly id: number } & WithStoreCaller): { readonly revision: number }
-  /** Renews the lease and returns its TTL. A TTL of 0 means that the lease does not exist, and will not unless it is granted again. */
-  keepAliveLease(lease: { readonly id: number } & WithStoreCaller): { readonly ttlSeconds: number; readonly revision: number }
+  /**
+   * Renews the lease and returns its TTL. A TTL of 0 means that the lease does not exist, and will not unless it is
+   * granted again.
+   */
+  keepAliveLease(lease: { readonly id: number } & WithStoreCaller): {
+    readonly ttlSeconds: number
+    readonly revision: number
+  }
   lease(query: { readonly id: number; readonly keys?: boolean } & WithStoreCaller): StoreLease
   leases(request?: WithStoreCaller): { readonly ids: readonly number[]; readonly revision: number }
 
-  alarms(request: StoreAlarmRequest & WithStoreCaller): { readonly alarms: readonly StoreAlarm[]; readonly revision: number }
+  alarms(request: StoreAlarmRequest & WithStoreCaller): {
+    readonly alarms: readonly StoreAlarm[]
+    readonly revision: number
+  }
   /**
    * Returns the hash of this member's state at a revision, or at the latest one for 0. Members with the same compaction
    * revision return the same hash (etcd's HashKV).
@@ -145,7 +163,9 @@ export interface StoreRange {
   readonly end?: string | undefined // The exclusive end of the range. If it is absent, only `key` is read.
   readonly revision?: number | undefined // If this is 0 or absent, the latest revision is read.
   readonly limit?: number | undefined
-  /** Once the values reach this size, the response is cut off and `more` is set. An external etcd ignores this limit. */
+  /**
+   * Once the values reach this size, the response is cut off and `more` is set. An external etcd ignores this limit.
+   */
   readonly bytesMax?: number | undefined
   readonly keysOnly?: boolean | undefined
   readonly countOnly?: boolean | undefined
@@ -165,7 +185,8 @@ export interface StoreRange {
    * (lib/runtime/std/compressed-value.ts). Otherwise they are unpacked.
    */
   readonly packed?: boolean | undefined
-  readonly serializable?: boolean | undefined // Reads from this member's local state, which may be stale but never moves backward.
+  /** Reads from this member's local state, which may be stale but never moves backward. */
+  readonly serializable?: boolean | undefined
 }
 
 export interface StoreRangeResponse {
@@ -216,7 +237,10 @@ export interface StoreTxn {
   readonly compares: readonly StoreCompare[]
   readonly success: readonly StoreOp[]
   readonly failure: readonly StoreOp[]
-  /** Whether the values of the puts are packed (lib/runtime/std/compressed-value.ts). Compare operands and returned values are not packed. */
+  /**
+   * Whether the values of the puts are packed (lib/runtime/std/compressed-value.ts). Compare operands and returned
+   * values are not packed.
+   */
   readonly packed?: boolean | undefined
   /**
    * Marks a write that the cluster needs to keep running. A store that has reached its quota still accepts the write if
@@ -280,7 +304,10 @@ export interface StoreLeaseGrant {
 export interface StoreLease {
   readonly id: number
   readonly grantedTtlSeconds: number // This is 0 if the lease does not exist.
-  /** The whole seconds until the lease expires. This is 0 if it has expired and is being revoked, and -1 if it does not exist. */
+  /**
+   * The whole seconds until the lease expires. This is 0 if it has expired and is being revoked, and -1 if it does not
+   * exist.
+   */
   readonly remainingTtlSeconds: number
   readonly keys: readonly string[] // The attached keys in ascending order. This is empty unless they were requested.
   readonly revision: number

@@ -23,8 +23,8 @@
 import { crc32c, decodeUtf8 } from '../../runtime/std/index.js'
 
 /**
- * Version 2 allows packed values in commands (lib/runtime/std/compressed-value.ts). An older program would return them without
- * unpacking them.
+ * Version 2 allows packed values in commands (lib/runtime/std/compressed-value.ts). An older program would return them
+ * without unpacking them.
  */
 export const formatVersion = 2
 export const sectorBytes = 512
@@ -96,7 +96,8 @@ export function getU64(view: DataView, offset: number): number {
 /** Returns the total size of a batch, including its header, padding and end mark. */
 export const batchBytes = (recordsLength: number): number => (batchHeaderBytes + recordsLength + 8) & ~7
 
-export const checksumSeed = (sequence: number, offset: number): number => (Math.imul(sequence, 0x9e3779b1) ^ offset) >>> 0
+export const checksumSeed = (sequence: number, offset: number): number =>
+  (Math.imul(sequence, 0x9e3779b1) ^ offset) >>> 0
 
 export function writeSegmentHeader(bytes: Uint8Array, header: Omit<SegmentHeader, 'version'>): void {
   const view = viewOf(bytes)
@@ -117,10 +118,12 @@ export function writeSegmentHeader(bytes: Uint8Array, header: Omit<SegmentHeader
 export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   if (bytes.length < segmentHeaderBytes) return 'the segment header is incomplete'
   const view = viewOf(bytes)
-  if (view.getUint32(0, true) !== segmentMagic[0] || view.getUint32(4, true) !== segmentMagic[1]) return 'not a segment of a log'
+  if (view.getUint32(0, true) !== segmentMagic[0] || view.getUint32(4, true) !== segmentMagic[1])
+    return 'not a segment of a log'
   if (view.getUint32(segmentHeaderBytes - 8, true) !== crc32c(bytes, 0, segmentHeaderBytes - 8))
     return 'the segment header has a bad checksum'
-  if (view.getUint32(segmentHeaderBytes - 4, true) >>> 0 !== endMark * 0x1000000) return 'the segment header has no end mark'
+  if (view.getUint32(segmentHeaderBytes - 4, true) >>> 0 !== endMark * 0x1000000)
+    return 'the segment header has no end mark'
   return {
     version: view.getUint32(8, true),
     sequence: getU64(view, 16),
@@ -138,7 +141,13 @@ export function clusterIdOf(head: Uint8Array): string | undefined {
   return typeof header === 'string' ? undefined : header.clusterId
 }
 
-export function writeBatchHeader(view: DataView, bytes: Uint8Array, offset: number, header: BatchHeader, seed: number): void {
+export function writeBatchHeader(
+  view: DataView,
+  bytes: Uint8Array,
+  offset: number,
+  header: BatchHeader,
+  seed: number
+): void {
   view.setUint32(offset, batchMagic, true)
   view.setUint32(offset + 4, header.length, true)
   setU64(view, offset + 8, header.number)
@@ -149,9 +158,15 @@ export function writeBatchHeader(view: DataView, bytes: Uint8Array, offset: numb
 }
 
 /** Returns undefined unless the bytes are a valid batch header for this segment and offset. */
-export function readBatchHeader(view: DataView, bytes: Uint8Array, offset: number, sequence: number): BatchHeader | undefined {
+export function readBatchHeader(
+  view: DataView,
+  bytes: Uint8Array,
+  offset: number,
+  sequence: number
+): BatchHeader | undefined {
   if (offset + batchHeaderBytes > bytes.length || view.getUint32(offset, true) !== batchMagic) return undefined
-  if (view.getUint32(offset + 28, true) !== crc32c(bytes, offset, offset + 28, checksumSeed(sequence, offset))) return undefined
+  if (view.getUint32(offset + 28, true) !== crc32c(bytes, offset, offset + 28, checksumSeed(sequence, offset)))
+    return undefined
   return {
     length: view.getUint32(offset + 4, true),
     number: getU64(view, offset + 8),

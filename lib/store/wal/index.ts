@@ -4,4 +4,11 @@
 export type { WalEntry, WalIdentity } from './format.js'
 export { clusterIdOf, sectorBytes, segmentHeaderBytes } from './format.js'
 export { type WalDamaged, type WalIncompatible, type WalRecovered, WalRecovery, type WalSegment } from './recover.js'
-export { emptyTail, removableSegments, type WalBatch, type WalSave, WalWriter, type WalWriterOptions } from './writer.js'
+export {
+  emptyTail,
+  removableSegments,
+  type WalBatch,
+  type WalSave,
+  WalWriter,
+  type WalWriterOptions
+} from './writer.js'

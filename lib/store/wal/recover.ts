@@ -77,7 +77,9 @@ interface ScanState {
   /** The end of the last complete batch. The tail may be further on, in an empty segment. */
   lastBatchEnd?: WalPosition
 }
-/** Describes how the log ends. `otherwise` returns the damage to report if a later segment turns out not to be empty. */
+/**
+ * Describes how the log ends. `otherwise` returns the damage to report if a later segment turns out not to be empty.
+ */
 interface LogEnd {
   readonly verdict: 'clean' | 'torn'
   readonly otherwise: (later: number) => WalDamaged
@@ -85,7 +87,11 @@ interface LogEnd {
 
 export class WalRecovery {
   readonly #identity: WalIdentity | undefined
-  readonly #scan: ScanState = { replay: new Replay(), segments: [], tail: { sequence: 1, length: 0, nextBatch: 1, chain: 0 } }
+  readonly #scan: ScanState = {
+    replay: new Replay(),
+    segments: [],
+    tail: { sequence: 1, length: 0, nextBatch: 1, chain: 0 }
+  }
   #nextSequence = 0 // The expected sequence number of the next segment, or 0 before the first one.
   #end: LogEnd | undefined
   #failure: WalDamaged | WalIncompatible | undefined
@@ -117,9 +123,14 @@ export class WalRecovery {
 
   #truncationError({ sequence, length }: WalPosition): WalDamaged {
     const { lastBatchEnd } = this.#scan
-    if (lastBatchEnd === undefined) return damaged(sequence, 0, this.#nextSequence === 0 ? 'the log is missing' : 'the log was emptied')
+    if (lastBatchEnd === undefined)
+      return damaged(sequence, 0, this.#nextSequence === 0 ? 'the log is missing' : 'the log was emptied')
     if (lastBatchEnd.sequence < sequence) return damaged(sequence, 0, `segment ${sequence} is missing or empty`)
-    return damaged(sequence, lastBatchEnd.length, `segment ${sequence} was cut short, from ${length} bytes to ${lastBatchEnd.length}`)
+    return damaged(
+      sequence,
+      lastBatchEnd.length,
+      `segment ${sequence} was cut short, from ${length} bytes to ${lastBatchEnd.length}`
+    )
   }
 
   #add(sequence: number, bytes: Uint8Array, header: SegmentHeader | string): WalDamaged | undefined {
@@ -133,7 +144,8 @@ export class WalRecovery {
       // This segment was preallocated, so all later ones must be empty too. Writing continues at its start, because
       // only the last segment can be truncated or appended to.
       scan.tail = { ...scan.tail, sequence, length: 0 }
-      const otherwise = (later: number): WalDamaged => damaged(sequence, 0, `the segment is empty and segment ${later} is not`)
+      const otherwise = (later: number): WalDamaged =>
+        damaged(sequence, 0, `the segment is empty and segment ${later} is not`)
       this.#end = { verdict: 'clean', otherwise }
       return undefined
     }
@@ -159,7 +171,8 @@ function readSegment(
   header: SegmentHeader | string
 ): LogEnd | WalDamaged | undefined {
   if (typeof header === 'string') {
-    if (!isTornSegmentHeader(bytes) || hasBatch(bytes, 0, sequence, scan.tail.nextBatch)) return damaged(sequence, 0, header)
+    if (!isTornSegmentHeader(bytes) || hasBatch(bytes, 0, sequence, scan.tail.nextBatch))
+      return damaged(sequence, 0, header)
     scan.tail = { ...scan.tail, sequence, length: 0 }
     return tornEnd(sequence, 0, header)
   }
@@ -193,9 +206,12 @@ function dropHeaderOnlySegment(scan: ScanState): void {
 
 function findIncompatibility(header: SegmentHeader, identity: WalIdentity | undefined): string | undefined {
   const { version, clusterId, memberId } = header
-  if (version > formatVersion) return `it has format version ${version}, this program reads versions up to ${formatVersion}`
-  if (identity !== undefined && clusterId !== identity.clusterId) return `it belongs to cluster ${clusterId}, not ${identity.clusterId}`
-  if (identity !== undefined && memberId !== identity.memberId) return `it belongs to member ${memberId}, not ${identity.memberId}`
+  if (version > formatVersion)
+    return `it has format version ${version}, this program reads versions up to ${formatVersion}`
+  if (identity !== undefined && clusterId !== identity.clusterId)
+    return `it belongs to cluster ${clusterId}, not ${identity.clusterId}`
+  if (identity !== undefined && memberId !== identity.memberId)
+    return `it belongs to member ${memberId}, not ${identity.memberId}`
   return undefined
 }
 
@@ -208,7 +224,9 @@ function checkContinuity(scan: ScanState, header: SegmentHeader, sequence: numbe
   return header.chain === chain ? undefined : 'the segment does not continue the one before'
 }
 
-/** Reads the batch at the tail and advances the tail past it. `last` is the offset of the segment's last non-zero byte. */
+/**
+ * Reads the batch at the tail and advances the tail past it. `last` is the offset of the segment's last non-zero byte.
+ */
 function readBatch(scan: ScanState, view: DataView, bytes: Uint8Array, last: number): 'torn' | WalDamaged | undefined {
   const { sequence, length: at, nextBatch, chain } = scan.tail
   const header = readBatchHeader(view, bytes, at, sequence)
@@ -216,7 +234,8 @@ function readBatch(scan: ScanState, view: DataView, bytes: Uint8Array, last: num
     const isTorn = isTornBatchHeader(bytes, at, last) && !hasBatch(bytes, at + 8, sequence, nextBatch + 1)
     return isTorn ? 'torn' : damaged(sequence, at, `the header of batch ${nextBatch} is bad`)
   }
-  if (header.number !== nextBatch) return damaged(sequence, at, `batch ${header.number} stands where batch ${nextBatch} belongs`)
+  if (header.number !== nextBatch)
+    return damaged(sequence, at, `batch ${header.number} stands where batch ${nextBatch} belongs`)
   if (header.chain !== chain) return damaged(sequence, at, `batch ${nextBatch} does not continue the one before`)
   const end = at + batchBytes(header.length)
   if (end > bytes.length || crc32c(bytes, at + batchHeaderBytes, end) !== header.bodyChecksum) {
@@ -226,7 +245,13 @@ function readBatch(scan: ScanState, view: DataView, bytes: Uint8Array, last: num
   return replayBatch(scan, bytes, at, end, header)
 }
 
-function replayBatch(scan: ScanState, bytes: Uint8Array, at: number, end: number, header: BatchHeader): WalDamaged | undefined {
+function replayBatch(
+  scan: ScanState,
+  bytes: Uint8Array,
+  at: number,
+  end: number,
+  header: BatchHeader
+): WalDamaged | undefined {
   const start = at + batchHeaderBytes
   const error = scan.replay.applyBatch(bytes, start, start + header.length, header.records)
   if (error !== undefined) return damaged(scan.tail.sequence, at, error)
@@ -237,7 +262,9 @@ function replayBatch(scan: ScanState, bytes: Uint8Array, at: number, end: number
 
 /** The header fits in the first sector, so a torn write either left that sector zeroed or stopped inside the header. */
 function isTornSegmentHeader(bytes: Uint8Array): boolean {
-  return bytes.length < segmentHeaderBytes || lastNonZero(bytes, 0) < segmentHeaderBytes || isZero(bytes, 0, sectorBytes)
+  return (
+    bytes.length < segmentHeaderBytes || lastNonZero(bytes, 0) < segmentHeaderBytes || isZero(bytes, 0, sectorBytes)
+  )
 }
 
 function isTornBatchHeader(bytes: Uint8Array, at: number, last: number): boolean {
@@ -279,4 +306,9 @@ function lastNonZero(bytes: Uint8Array, from: number): number {
   return at >= from ? at : -1
 }
 
-const damaged = (sequence: number, offset: number, reason: string): WalDamaged => ({ verdict: 'damaged', sequence, offset, reason })
+const damaged = (sequence: number, offset: number, reason: string): WalDamaged => ({
+  verdict: 'damaged',
+  sequence,
+  offset,
+  reason
+})

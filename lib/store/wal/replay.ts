@@ -1,7 +1,16 @@
-// Replays the records of the write-ahead log in order, to rebuild the hard state, the latest snapshot marker and the entries.
+// Replays the records of the write-ahead log in order, to rebuild the hard state, the latest snapshot marker and the
+// entries.
 
 import { allocateReleasable, decodeUtf8 } from '../../runtime/std/index.js'
-import { getU64, recordHeaderBytes, recordType, viewOf, type WalEntry, type WalHardState, type WalSnapshot } from './format.js'
+import {
+  getU64,
+  recordHeaderBytes,
+  recordType,
+  viewOf,
+  type WalEntry,
+  type WalHardState,
+  type WalSnapshot
+} from './format.js'
 
 /** A larger entry gets its own buffer, which the store can keep as a value without another copy. */
 const sharedEntryBytesMax = 16 << 10
@@ -41,7 +50,8 @@ export class Replay {
    * get another arena each time.
    */
   detach(segment: Uint8Array): void {
-    const isShared = ({ data }: WalEntry): boolean => data.buffer === segment.buffer && data.length <= sharedEntryBytesMax
+    const isShared = ({ data }: WalEntry): boolean =>
+      data.buffer === segment.buffer && data.length <= sharedEntryBytesMax
     const shared = allocateReleasable(this.entries.filter(isShared).reduce((sum, { data }) => sum + data.length, 0))
     let end = 0
     this.entries = this.entries.map(entry => {
@@ -59,11 +69,19 @@ export class Replay {
     const base = this.snapshot?.index ?? 0
     const last = this.entries.at(-1)?.index ?? base
     if (this.#missingUpTo > base) return `entries up to ${this.#missingUpTo} are missing and no snapshot covers them`
-    if ((this.hardState?.commit ?? 0) > last) return `the log ends at entry ${last}, before the committed entry ${this.hardState?.commit}`
+    if ((this.hardState?.commit ?? 0) > last)
+      return `the log ends at entry ${last}, before the committed entry ${this.hardState?.commit}`
     return undefined
   }
 
-  #applyRecord(type: number, first: number, second: number, bytes: Uint8Array, dataStart: number, end: number): string | undefined {
+  #applyRecord(
+    type: number,
+    first: number,
+    second: number,
+    bytes: Uint8Array,
+    dataStart: number,
+    end: number
+  ): string | undefined {
     switch (type) {
       case recordType.normal:
       case recordType.config:
@@ -111,7 +129,10 @@ export class Replay {
     return undefined
   }
 
-  /** Discards the entries that the snapshot covers. Later entries are retained unless the log conflicts with the snapshot (Raft §7). */
+  /**
+   * Discards the entries that the snapshot covers. Later entries are retained unless the log conflicts with the
+   * snapshot (Raft §7).
+   */
   #applySnapshotMarker(snapshot: WalSnapshot): void {
     if (this.snapshot !== undefined && snapshot.index < this.snapshot.index) return
     this.snapshot = snapshot

@@ -101,7 +101,13 @@ export class WalWriter {
     const bytes = new Uint8Array(end)
     const view = viewOf(bytes)
     if (startsSegment)
-      writeSegmentHeader(bytes, { ...this.#options, sequence, firstIndex: this.#lastIndex + 1, firstBatch: nextBatch, chain })
+      writeSegmentHeader(bytes, {
+        ...this.#options,
+        sequence,
+        firstIndex: this.#lastIndex + 1,
+        firstBatch: nextBatch,
+        chain
+      })
     const records = writeRecords(view, bytes, start + batchHeaderBytes, written, vote, fileName)
     bytes[end - 1] = endMark
     const bodyChecksum = crc32c(bytes, start + batchHeaderBytes, end)
@@ -132,9 +138,13 @@ export class WalWriter {
  * Returns the segments that can be deleted once a snapshot at `snapshotIndex` is durable and its marker is saved.
  * `segments` must be in sequence order.
  */
-export function removableSegments(segments: readonly { sequence: number; firstIndex: number }[], snapshotIndex: number): number[] {
+export function removableSegments(
+  segments: readonly { sequence: number; firstIndex: number }[],
+  snapshotIndex: number
+): number[] {
   let firstNeeded = segments.length - 1
-  while (firstNeeded > 0 && (segments[firstNeeded] as { firstIndex: number }).firstIndex > snapshotIndex + 1) firstNeeded--
+  while (firstNeeded > 0 && (segments[firstNeeded] as { firstIndex: number }).firstIndex > snapshotIndex + 1)
+    firstNeeded--
   return segments.slice(0, Math.max(0, firstNeeded)).map(segment => segment.sequence)
 }
 
@@ -151,7 +161,14 @@ function recordsLengthOf(batch: WalBatch, vote: Uint8Array, fileName: Uint8Array
  * The snapshot marker is written first, because a follower can receive a snapshot and the entries after it in the same
  * batch (Raft §7).
  */
-function writeRecords(view: DataView, bytes: Uint8Array, start: number, batch: WalBatch, vote: Uint8Array, fileName: Uint8Array): number {
+function writeRecords(
+  view: DataView,
+  bytes: Uint8Array,
+  start: number,
+  batch: WalBatch,
+  vote: Uint8Array,
+  fileName: Uint8Array
+): number {
   let at = start
   let records = 0
   const writeRecord = (type: number, first: number, second: number, rest: Uint8Array, extra = 0): void => {
@@ -165,7 +182,8 @@ function writeRecords(view: DataView, bytes: Uint8Array, start: number, batch: W
   }
   const { snapshot, hardState, entries } = batch
   if (snapshot !== undefined) writeRecord(recordType.snapshot, snapshot.index, snapshot.term, fileName)
-  if (entries !== undefined) for (const entry of entries) writeRecord(recordType[entry.kind], entry.index, entry.term, entry.data)
+  if (entries !== undefined)
+    for (const entry of entries) writeRecord(recordType[entry.kind], entry.index, entry.term, entry.data)
   if (hardState !== undefined) {
     bytes[at + 21] = hardState.vote === null ? 0 : 1
     writeRecord(recordType.hardState, hardState.term, hardState.commit, vote, 1)

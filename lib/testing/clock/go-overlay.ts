@@ -1,4 +1,5 @@
-// Creates the overlay for `go build -overlay`, with which a Go program follows a cluster's clock. It changes neither Go nor the program.
+// Creates the overlay for `go build -overlay`, with which a Go program follows a cluster's clock. It changes neither Go
+// nor the program.
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -23,7 +24,9 @@ export function goClockFlag(): string {
   const nameOf = (at: number): string => `${at}.go.txt`
   const folder = ensureCachedFolder('go-clock', files, path => ({
     ...Object.fromEntries(files.map(([, text], at) => [nameOf(at), text])),
-    'overlay.json': JSON.stringify({ Replace: Object.fromEntries(files.map(([file], at) => [file, join(path, nameOf(at))])) })
+    'overlay.json': JSON.stringify({
+      Replace: Object.fromEntries(files.map(([file], at) => [file, join(path, nameOf(at))]))
+    })
   }))
   return `-overlay=${join(folder, 'overlay.json')}`
 }
@@ -34,12 +37,19 @@ function detectGoToolchain(): GoToolchain {
     return JSON.parse(execFileSync('go', args, { encoding: 'utf8', stdio: 'pipe', timeout: goTimeoutMs }))
   } catch (error) {
     const { code, stderr, message } = error as NodeJS.ErrnoException & { readonly stderr?: string }
-    throw new Error(code === 'ENOENT' ? 'go not found on the PATH: install Go first' : `\`go env\` failed: ${stderr?.trim() || message}`)
+    throw new Error(
+      code === 'ENOENT'
+        ? 'go not found on the PATH: install Go first'
+        : `\`go env\` failed: ${stderr?.trim() || message}`
+    )
   }
 }
 
 /** Returns the new text of each file, by its absolute path. Throws if the clock cannot work with this toolchain. */
-export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE, GOOS }: GoToolchain, read: (path: string) => string): Record<string, string> {
+export function buildOverlay(
+  { GOVERSION, GOROOT, GOMODCACHE, GOOS }: GoToolchain,
+  read: (path: string) => string
+): Record<string, string> {
   const release = /^go(\d+\.\d+)/.exec(GOVERSION)?.[1] ?? ''
   const supported = `Go ${goReleases.join(' or ')}`
   if (!goReleases.includes(release))
@@ -55,7 +65,9 @@ export function buildOverlay({ GOVERSION, GOROOT, GOMODCACHE, GOOS }: GoToolchai
   for (const { file, old, replacement } of [...goEdits, ...(GOOS === 'windows' ? goEditsForWindows : [])]) {
     const parts = (files[pathOf(file)] ?? read(pathOf(file))).split(old)
     if (parts.length !== 2)
-      throw new Error(`${pathOf(file)} is not the file that kabuki knows: use an unmodified ${supported}, or upgrade kabuki`)
+      throw new Error(
+        `${pathOf(file)} is not the file that kabuki knows: use an unmodified ${supported}, or upgrade kabuki`
+      )
     files[pathOf(file)] = parts.join(replacement)
   }
   return files

@@ -1,6 +1,8 @@
-// The Go code that makes a program follow a cluster's clock: files that are added to the standard library, and lines that are changed in it.
+// The Go code that makes a program follow a cluster's clock: files that are added to the standard library, and lines
+// that are changed in it.
 //
-// lib/hosts/threads/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0 and the program behaves as usual.
+// lib/hosts/threads/control/connect-program-to-clock.ts describes the protocol. Without a cluster, both offsets stay 0
+// and the program behaves as usual.
 
 import { httpCalls, runtimeCalls, socketCalls } from './go-call-sources.js'
 import { dialOnUnix, dialOnWindows } from './go-socket-sources.js'
@@ -23,7 +25,11 @@ export interface GoEdit {
 const append = (file: string, old: string, added: string): GoEdit => ({ file, old, replacement: `${old} ${added}` })
 const socketEdits = (file: string, buffer: string, connect: string): GoEdit[] => [
   append(file, 'type FD struct {', 'kabuki kabukiSocket;'),
-  append(file, `func (fd *FD) Read(${buffer} []byte) (int, error) {`, 'if !fd.isFile { defer kabukiEndRead(fd.kabuki.beginRead()) }'),
+  append(
+    file,
+    `func (fd *FD) Read(${buffer} []byte) (int, error) {`,
+    'if !fd.isFile { defer kabukiEndRead(fd.kabuki.beginRead()) }'
+  ),
   append(file, `func (fd *FD) Write(${buffer} []byte) (int, error) {`, 'if !fd.isFile { defer fd.kabuki.endWrite() }'),
   append(file, `func (fd *FD) ${connect} error {`, 'defer kabukiEndCall(fd.kabuki.beginConnect())')
 ]
@@ -38,19 +44,35 @@ export const goEdits: readonly GoEdit[] = [
     'if ns >= 1e9 && kabukiOnSleep != nil && getg().bubble == nil { kabukiOnSleep(ns) }'
   ),
   ...socketEdits('internal/poll/fd_unix.go', 'p', 'WaitWrite()'),
-  { file: 'net/http/client.go', old: 'resp, err = rt.RoundTrip(req)', replacement: 'resp, err = kabukiRoundTrip(rt, req)' },
+  {
+    file: 'net/http/client.go',
+    old: 'resp, err = rt.RoundTrip(req)',
+    replacement: 'resp, err = kabukiRoundTrip(rt, req)'
+  },
   // TLS must use real time, because the API server issues and checks certificates in real time, and envtest's
   // certificates are valid for only a week.
   { file: 'crypto/tls/common.go', old: 't = time.Now\n', replacement: 't = kabukiRealNow\n' },
-  append('testing/testing.go', 'm.timer = time.AfterFunc(*timeout, func() {', 'if kabukiPostponed(m, deadline) { return }'),
-  { file: 'testing/testing.go', old: 'deadline = t.tstate.deadline', replacement: 'deadline = kabukiPostpone(t.tstate.deadline)' },
+  append(
+    'testing/testing.go',
+    'm.timer = time.AfterFunc(*timeout, func() {',
+    'if kabukiPostponed(m, deadline) { return }'
+  ),
+  {
+    file: 'testing/testing.go',
+    old: 'deadline = t.tstate.deadline',
+    replacement: 'deadline = kabukiPostpone(t.tstate.deadline)'
+  },
   // Benchmarks and the durations of tests are measured in real time.
   { file: 'testing/testing_other.go', old: 'now: time.Now()', replacement: 'now: kabukiRealNow()' },
   { file: 'testing/testing_other.go', old: 'time.Since(b.now)', replacement: 'kabukiRealNow().Sub(b.now)' }
 ]
 
 /** These edits are needed only to build for Windows. */
-export const goEditsForWindows: readonly GoEdit[] = socketEdits('internal/poll/fd_windows.go', 'buf', 'ConnectEx(ra syscall.Sockaddr)')
+export const goEditsForWindows: readonly GoEdit[] = socketEdits(
+  'internal/poll/fd_windows.go',
+  'buf',
+  'ConnectEx(ra syscall.Sockaddr)'
+)
 
 const runtime = `package runtime
 

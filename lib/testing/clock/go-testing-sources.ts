@@ -1,4 +1,5 @@
-// The Go code that is added to the package `testing`. It skips a test's sleeps, and keeps timeouts and measurements in real time.
+// The Go code that is added to the package `testing`. It skips a test's sleeps, and keeps timeouts and measurements in
+// real time.
 
 export const testing = `package testing
 

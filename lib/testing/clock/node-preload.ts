@@ -1,4 +1,5 @@
-// Makes a Node program follow a cluster's clock. It is loaded with `--import`, and does nothing unless KABUKI_CLOCK names a socket.
+// Makes a Node program follow a cluster's clock. It is loaded with `--import`, and does nothing unless KABUKI_CLOCK
+// names a socket.
 //
 // lib/hosts/threads/control/connect-program-to-clock.ts describes the protocol.
 
@@ -17,7 +18,10 @@ const activeWorkPattern = /^(Immediate|FSReq|Get\w+InfoReq|ConnectWrap|CloseReq)
 
 /** The real time at which each HTTP request without a response began. */
 const requests = new Map<unknown, number>()
-/** For each open connection, its byte count when the clock was last moved, and the time since which that count has not changed. */
+/**
+ * For each open connection, its byte count when the clock was last moved, and the time since which that count has not
+ * changed.
+ */
 const sockets = new Map<Socket, { bytes: number; sinceMs: number }>()
 /** For each connection, when it first wrote after its last read, and how many bytes it had read by then. */
 const writes = new Map<Socket, { readonly bytesRead: number; readonly atMs: number }>()
@@ -29,11 +33,19 @@ const transferCount = (): number => [...sockets.keys()].reduce((sum, socket) => 
 function watchNetwork(): void {
   const on = (name: string, handler: (request: unknown) => void): void =>
     subscribe(name, message => handler((message as { request: unknown }).request))
-  for (const name of ['http.client.request.start', 'undici:request:create']) on(name, request => requests.set(request, realTime.nowMs()))
-  for (const name of ['http.client.response.finish', 'http.client.request.error', 'undici:request:headers', 'undici:request:error'])
+  for (const name of ['http.client.request.start', 'undici:request:create'])
+    on(name, request => requests.set(request, realTime.nowMs()))
+  for (const name of [
+    'http.client.response.finish',
+    'http.client.request.error',
+    'undici:request:headers',
+    'undici:request:error'
+  ])
     on(name, request => requests.delete(request))
   // An upgraded request, such as an exec, has no response.
-  on('http.client.request.start', request => (request as NodeJS.EventEmitter).once('close', () => requests.delete(request)))
+  on('http.client.request.start', request =>
+    (request as NodeJS.EventEmitter).once('close', () => requests.delete(request))
+  )
   const realConnect = Socket.prototype.connect
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]) {
     sockets.set(this, { bytes: -1, sinceMs: 0 })
@@ -47,7 +59,8 @@ function watchNetwork(): void {
   const realWrite = Socket.prototype.write
   Socket.prototype.write = function (this: Socket, ...args: unknown[]) {
     const { bytesRead } = this
-    if (sockets.has(this) && writes.get(this)?.bytesRead !== bytesRead) writes.set(this, { bytesRead, atMs: realTime.nowMs() })
+    if (sockets.has(this) && writes.get(this)?.bytesRead !== bytesRead)
+      writes.set(this, { bytesRead, atMs: realTime.nowMs() })
     return Reflect.apply(realWrite, this, args)
   }
 }
@@ -101,7 +114,11 @@ async function followClusterClock(path: string): Promise<void> {
   return new Promise(resolve => {
     cluster.on('error', () => undefined).on('close', () => resolve(moveClock(0, 0)))
     cluster.on('data', bytes => {
-      for (received = Buffer.concat([received, bytes]); received.length >= commandBytes; received = received.subarray(commandBytes)) {
+      for (
+        received = Buffer.concat([received, bytes]);
+        received.length >= commandBytes;
+        received = received.subarray(commandBytes)
+      ) {
         const command = received
         queue = queue.then(async () => {
           cluster.unref().write(`${await handleCommand(command)}\n`)

@@ -1,4 +1,5 @@
-// Replaces the clocks and timers of a Node program with ones that can be moved forward. Node's own timers still do the waiting.
+// Replaces the clocks and timers of a Node program with ones that can be moved forward. Node's own timers still do the
+// waiting.
 
 import { AsyncResource } from 'node:async_hooks'
 import { syncBuiltinESMExports } from 'node:module'
@@ -95,7 +96,8 @@ class Timer {
 }
 
 function clear(timer: unknown): void {
-  const movableTimer = timer instanceof Timer ? timer : typeof timer === 'object' ? undefined : pending.get(Number(timer))
+  const movableTimer =
+    timer instanceof Timer ? timer : typeof timer === 'object' ? undefined : pending.get(Number(timer))
   if (movableTimer === undefined) realTime.clearTimeout(timer as NodeJS.Timeout)
   else movableTimer.close()
 }
@@ -109,7 +111,12 @@ function sleep<V>(delay?: number, value?: V, { signal, ref = true }: SleepOption
   return new Promise((resolve, reject) => {
     const abort = (): void => {
       timer.close()
-      reject(Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), { name: 'AbortError', code: 'ABORT_ERR' }))
+      reject(
+        Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), {
+          name: 'AbortError',
+          code: 'ABORT_ERR'
+        })
+      )
     }
     const wake = (): void => {
       signal?.removeEventListener('abort', abort)
@@ -123,7 +130,8 @@ function sleep<V>(delay?: number, value?: V, { signal, ref = true }: SleepOption
 }
 
 async function* ticks<V>(delay = 1, value?: V, options?: SleepOptions): AsyncGenerator<V | undefined> {
-  for (let dueMs = nowMs() + delay; ; dueMs = Math.max(dueMs + delay, nowMs())) yield await sleep(dueMs - nowMs(), value, options)
+  for (let dueMs = nowMs() + delay; ; dueMs = Math.max(dueMs + delay, nowMs()))
+    yield await sleep(dueMs - nowMs(), value, options)
 }
 
 export function replaceTimers(): void {
@@ -138,7 +146,10 @@ export function replaceTimers(): void {
   promises.scheduler.wait = (delay, options) => sleep<void>(delay, undefined, options as SleepOptions)
   AbortSignal.timeout = delay => {
     const controller = new AbortController()
-    setTimeout(() => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), delay).unref()
+    setTimeout(
+      () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+      delay
+    ).unref()
     return controller.signal
   }
   replaceClocks()
@@ -158,7 +169,8 @@ function replaceClocks(): void {
   performance.now = nowMs
   realTime.Date.now = () => realDateMs() + aheadMs
   globalThis.Date = new Proxy(realTime.Date, {
-    construct: (target, args, subclass) => Reflect.construct(target, args.length === 0 ? [target.now()] : args, subclass),
+    construct: (target, args, subclass) =>
+      Reflect.construct(target, args.length === 0 ? [target.now()] : args, subclass),
     apply: target => new target(target.now()).toString()
   })
   realTime.Date.prototype.constructor = globalThis.Date

@@ -9,7 +9,11 @@ const checksumOffset = 148
 export function createEnvtestArchive(programs: EnvtestScripts): Buffer {
   const files = Object.entries(programs).map(([name, text]) => {
     const content = Buffer.from(text)
-    return Buffer.concat([tarHeader(`controller-tools/envtest/${name}`, content.length), content, padding(content.length)])
+    return Buffer.concat([
+      tarHeader(`controller-tools/envtest/${name}`, content.length),
+      content,
+      padding(content.length)
+    ])
   })
   return gzipSync(Buffer.concat([...files, Buffer.alloc(2 * blockBytes)]))
 }

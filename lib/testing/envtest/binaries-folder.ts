@@ -7,7 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { launchText } from '../../runtime/threads/index.js'
 import { ensureCachedFolder } from '../cached-folder.js'
 
-const bundleDirectory = fileURLToPath(new URL(import.meta.url.includes('/bundle/') ? './' : '../../../bundle/', import.meta.url))
+const bundleDirectory = fileURLToPath(
+  new URL(import.meta.url.includes('/bundle/') ? './' : '../../../bundle/', import.meta.url)
+)
 
 /** Maps each file name to its script. */
 export type EnvtestScripts = Readonly<Record<string, string>>
@@ -15,10 +17,17 @@ export type EnvtestScripts = Readonly<Record<string, string>>
 const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /**
- * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as upstream's does. Without a
- * `version`, the API server takes it from its environment. With `needsClock`, it starts only for a test that follows its clock.
+ * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as
+ * upstream's does. Without a `version`, the API server takes it from its environment. With `needsClock`, it starts only
+ * for a test that follows its clock.
  */
-export function buildEnvtestScripts(node: string, bundle: string, isPlain = false, version?: string, needsClock = false): EnvtestScripts {
+export function buildEnvtestScripts(
+  node: string,
+  bundle: string,
+  isPlain = false,
+  version?: string,
+  needsClock = false
+): EnvtestScripts {
   const launcherScript = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
 node=${shellQuote(node)}
@@ -28,8 +37,14 @@ set -- ${shellQuote(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
   const flags =
-    (isPlain ? ' --plain' : '') + (needsClock ? ' --clock' : '') + (version === undefined ? '' : ` --kubernetes-version=${version}`)
-  return { etcd: launcherScript('envtest-etcd.cjs'), 'kube-apiserver': launcherScript('envtest-apiserver.cjs', flags), kubectl }
+    (isPlain ? ' --plain' : '') +
+    (needsClock ? ' --clock' : '') +
+    (version === undefined ? '' : ` --kubernetes-version=${version}`)
+  return {
+    etcd: launcherScript('envtest-etcd.cjs'),
+    'kube-apiserver': launcherScript('envtest-apiserver.cjs', flags),
+    kubectl
+  }
 }
 
 const kubectl = `#!/bin/sh

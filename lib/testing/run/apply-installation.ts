@@ -1,4 +1,5 @@
-// Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's group.
+// Applies an installation to a cluster. It points the webhooks at the program, and binds the roles to the program's
+// group.
 
 import { ApiError, type Client, type KubernetesObject } from '../client.js'
 import { applyPrerequisite } from '../prerequisites.js'
@@ -23,13 +24,19 @@ export interface WebhookAddress {
 
 interface Hook {
   readonly name?: string
-  readonly clientConfig?: { readonly url?: string; readonly service?: { readonly name?: string; readonly path?: string } }
+  readonly clientConfig?: {
+    readonly url?: string
+    readonly service?: { readonly name?: string; readonly path?: string }
+  }
 }
 
 const rbac = 'rbac.authorization.k8s.io'
-const aggregationTimeoutMs = 5_000 // The wait for an aggregated role's rules is limited, because its selector may match no role at all.
+// The wait for an aggregated role's rules is limited, because its selector may match no role at all.
+const aggregationTimeoutMs = 5_000
 
-/** Resolves to the group's roles once the CRDs are served. An error names the file and the object that the API rejected. */
+/**
+ * Resolves to the group's roles once the CRDs are served. An error names the file and the object that the API rejected.
+ */
 export async function install(
   client: Client,
   { namespace, objects, grants }: Installation,
@@ -42,10 +49,20 @@ export async function install(
   const isWebhook = ({ object }: SourcedObject): boolean => hasKindIn(webhookKinds)(object)
   const services = address?.services ?? []
   const isAliased = ({ object }: SourcedObject): boolean =>
-    hasKindIn(['Service'])(object) && object.metadata.namespace === namespace && services.includes(object.metadata.name ?? '')
+    hasKindIn(['Service'])(object) &&
+    object.metadata.namespace === namespace &&
+    services.includes(object.metadata.name ?? '')
   for (const name of services) {
-    const metadata = objects.filter(isAliased).find(({ object }) => object.metadata.name === name)?.object.metadata ?? { name, namespace }
-    await client.apply({ apiVersion: 'v1', kind: 'Service', metadata, spec: { type: 'ExternalName', externalName: '127.0.0.1' } })
+    const metadata = objects.filter(isAliased).find(({ object }) => object.metadata.name === name)?.object.metadata ?? {
+      name,
+      namespace
+    }
+    await client.apply({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { type: 'ExternalName', externalName: '127.0.0.1' }
+    })
   }
   const others = objects.filter(item => !isWebhook(item) && !isAliased(item))
   await applyAll(client, others, address)
@@ -56,13 +73,19 @@ export async function install(
   return roles
 }
 
-async function applyAll(client: Client, objects: readonly SourcedObject[], address: WebhookAddress | undefined): Promise<void> {
+async function applyAll(
+  client: Client,
+  objects: readonly SourcedObject[],
+  address: WebhookAddress | undefined
+): Promise<void> {
   for (const { source, object } of objects)
     try {
       await applyPrerequisite(client, address === undefined ? object : withWebhookAddress(object, address))
     } catch (error) {
       const isUnknown = error instanceof ApiError && error.status === 404
-      const reason = isUnknown ? `${object.apiVersion} is not served by this Kubernetes version` : (error as Error).message
+      const reason = isUnknown
+        ? `${object.apiVersion} is not served by this Kubernetes version`
+        : (error as Error).message
       throw new Error(`${source}: ${kindAndName(object)}: ${reason}`, { cause: error })
     }
 }
@@ -84,7 +107,9 @@ async function bindRoles(client: Client, grants: readonly RoleGrant[], group: st
     // As in any cluster, a binding may name a role that is not there.
     let role = await client.read(reference).catch(ignoreStatus(404))
     if (role?.aggregationRule !== undefined)
-      role = await client.until(reference, item => item?.rules?.length > 0, { timeoutMs: aggregationTimeoutMs }).catch(() => undefined)
+      role = await client
+        .until(reference, item => item?.rules?.length > 0, { timeoutMs: aggregationTimeoutMs })
+        .catch(() => undefined)
     roles.push({ ...grant, rules: role?.rules ?? [] })
   }
   return roles
@@ -95,10 +120,15 @@ export const webhooksOf = (object: KubernetesObject): readonly string[] =>
 
 export function hooksOf(object: KubernetesObject): readonly Hook[] {
   if (hasKindIn(webhookKinds)(object)) return object.webhooks ?? []
-  return object.kind === 'CustomResourceDefinition' && object.spec?.conversion?.webhook ? [object.spec.conversion.webhook] : []
+  return object.kind === 'CustomResourceDefinition' && object.spec?.conversion?.webhook
+    ? [object.spec.conversion.webhook]
+    : []
 }
 
-function withWebhookAddress(original: KubernetesObject, { port, ca, namespace, services }: WebhookAddress): KubernetesObject {
+function withWebhookAddress(
+  original: KubernetesObject,
+  { port, ca, namespace, services }: WebhookAddress
+): KubernetesObject {
   const object = structuredClone(original)
   for (const hook of hooksOf(object)) {
     const { service, url = '' } = hook.clientConfig ?? {}

@@ -36,7 +36,8 @@ const accountPattern = /^(\/var)?\/run\/secrets\/kubernetes\.io\/serviceaccount/
 export function volumesOf({ workload, container }: OperatorDeployment): DeploymentVolume[] {
   const volumes: readonly (Volume | null)[] = [workload.spec.template.spec.volumes ?? []].flat()
   const mounts = (container.volumeMounts ?? []).map(({ name, mountPath, subPath, subPathExpr }): DeploymentVolume => {
-    const { name: _, ...volume } = volumes.find(item => item?.name === name) ?? ({ name, persistentVolumeClaim: {} } as Volume)
+    const { name: _, ...volume } =
+      volumes.find(item => item?.name === name) ?? ({ name, persistentVolumeClaim: {} } as Volume)
     const parts = subPathExpr ? [{ subPathExpr }] : [volume.projected?.sources ?? volume].flat()
     const entries = parts.flatMap(part => Object.entries(part ?? {}))
     return {
@@ -56,11 +57,13 @@ function toSource(type: string, value: unknown): VolumeSource | undefined {
   return type === 'configMap' ? { ...source, kind: 'ConfigMap' } : undefined
 }
 
-export const isProvided = ({ sources, unsupported }: DeploymentVolume): boolean => sources.length > 0 || unsupported.length === 0
+export const isProvided = ({ sources, unsupported }: DeploymentVolume): boolean =>
+  sources.length > 0 || unsupported.length === 0
 
 /**
- * Returns the object in the manifests, or else a Secret with `certificate` if an issuer such as cert-manager would create it. An operator
- * that issues its own certificate must be able to start without it, so its Secret is optional or is in the manifests.
+ * Returns the object in the manifests, or else a Secret with `certificate` if an issuer such as cert-manager would
+ * create it. An operator that issues its own certificate must be able to start without it, so its Secret is optional or
+ * is in the manifests.
  */
 export function initialObjectOf(
   { sources, issuedSecrets }: OperatorDeployment,
@@ -69,7 +72,8 @@ export function initialObjectOf(
   certificate: Readonly<Record<string, string>>
 ): KubernetesObject | undefined {
   const found = sources.find(item => item.kind === kind && item.metadata.name === name)
-  const looksIssued = found === undefined && !optional && /(^|[^a-z])(cert(ificate)?s?|tls)([^a-z]|$)/.test(`${name} ${path}`)
+  const looksIssued =
+    found === undefined && !optional && /(^|[^a-z])(cert(ificate)?s?|tls)([^a-z]|$)/.test(`${name} ${path}`)
   const isIssued = kind === 'Secret' && (issuedSecrets.includes(name) || looksIssued)
   return isIssued ? { apiVersion: 'v1', kind, metadata: { name }, stringData: certificate } : found
 }
@@ -86,7 +90,9 @@ export function projectVolume(
     if (object === undefined && !source.optional) missing.push(`${source.kind} ${source.name}`)
     if (object === undefined) continue
     const data = dataOf(object)
-    const items: readonly KeyToPath[] = source.items?.length ? source.items : [...data.keys()].map(key => ({ key, path: key }))
+    const items: readonly KeyToPath[] = source.items?.length
+      ? source.items
+      : [...data.keys()].map(key => ({ key, path: key }))
     for (const { key, path, mode } of items) {
       const content = data.get(key)
       if (content !== undefined) files.set(path, { content, mode: mode ?? defaultMode })
@@ -105,5 +111,9 @@ export function missingFromManifests(deployment: OperatorDeployment, volume: Dep
 function dataOf({ kind, data, binaryData, stringData }: KubernetesObject): Map<string, Buffer> {
   const decode = (values: object | undefined, encoding: BufferEncoding) =>
     Object.entries(values ?? {}).map(([key, value]) => [key, Buffer.from(String(value ?? ''), encoding)] as const)
-  return new Map([...decode(data, kind === 'Secret' ? 'base64' : 'utf8'), ...decode(binaryData, 'base64'), ...decode(stringData, 'utf8')])
+  return new Map([
+    ...decode(data, kind === 'Secret' ? 'base64' : 'utf8'),
+    ...decode(binaryData, 'base64'),
+    ...decode(stringData, 'utf8')
+  ])
 }

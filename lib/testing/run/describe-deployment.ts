@@ -10,9 +10,13 @@ import { programPodName } from './program-pod.js'
 import { noMountNamespace } from './program-volumes.js'
 import { kindAndName } from './read-installation.js'
 
-const list = (label: string, names: readonly string[]): string[] => (names.length === 0 ? [] : [`${label}: ${names.join(', ')}.`])
+const list = (label: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${label}: ${names.join(', ')}.`]
 
-export function describeDeployment(deployment: OperatorDeployment | undefined, env: Readonly<Record<string, string>> = {}): string[] {
+export function describeDeployment(
+  deployment: OperatorDeployment | undefined,
+  env: Readonly<Record<string, string>> = {}
+): string[] {
   if (deployment === undefined) return []
   const { workload, container, alternatives } = deployment
   const { paths, problems } = describeVolumes(deployment)
@@ -32,7 +36,9 @@ export function describeDeployment(deployment: OperatorDeployment | undefined, e
 /** Returns the subcommand and the flags, without their values. */
 function argumentNames({ container }: OperatorDeployment): string[] {
   const words = [container.args ?? []].flat().map(String)
-  return words.flatMap((word, at) => (at === 0 && /^[a-z]+$/.test(word) ? word : (/^--?[a-z][-a-z.\d]*(?==|$)/.exec(word) ?? [])))
+  return words.flatMap((word, at) =>
+    at === 0 && /^[a-z]+$/.test(word) ? word : (/^--?[a-z][-a-z.\d]*(?==|$)/.exec(word) ?? [])
+  )
 }
 
 function describeVolumes(deployment: OperatorDeployment): { readonly paths: string[]; readonly problems: string[] } {
@@ -41,10 +47,12 @@ function describeVolumes(deployment: OperatorDeployment): { readonly paths: stri
   for (const volume of volumesOf(deployment)) {
     const missing = missingFromManifests(deployment, volume)
     const subject = `The volume at ${volume.path}`
-    if (volume.unsupported.length > 0) problems.push(`${subject} needs ${volume.unsupported.join(', ')}, which kabuki does not provide.`)
+    if (volume.unsupported.length > 0)
+      problems.push(`${subject} needs ${volume.unsupported.join(', ')}, which kabuki does not provide.`)
     else if (volume.sources.length === 0) continue
     else if (!canMount()) problems.push(`${subject} is missing, because ${noMountNamespace}.`)
-    else if (isWithin(process.cwd(), volume.path)) problems.push(`${subject} is missing, because it would hide the working directory.`)
+    else if (isWithin(process.cwd(), volume.path))
+      problems.push(`${subject} is missing, because it would hide the working directory.`)
     else if (missing.length > 0)
       problems.push(`${subject} lacks ${missing.join(', ')}. If the operator needs that, add it to the --crds files.`)
     else paths.push(volume.path)

@@ -1,4 +1,5 @@
-// Names the files that a project's Dockerfile puts in the operator's image, and that the operator will not find on this machine.
+// Names the files that a project's Dockerfile puts in the operator's image, and that the operator will not find on this
+// machine.
 //
 // It only gives a hint, so it understands no more than plain COPY and ADD instructions in the last stage.
 
@@ -22,7 +23,8 @@ export function describeMissingImageFiles(root: string, cwd = '.'): string[] {
     if (irrelevantPattern.test(words.join()) || words.some(isCommand)) return []
     // Another instruction may name the file that matters in a copied folder.
     const folder = posix.join(target, '/')
-    const named = folder.length > 2 ? instructions.flat().find(word => word.startsWith(folder) && !words.includes(word)) : undefined
+    const named =
+      folder.length > 2 ? instructions.flat().find(word => word.startsWith(folder) && !words.includes(word)) : undefined
     const path = named ?? target
     return existsSync(posix.isAbsolute(path) ? path : join(cwd, path)) ? [] : `${path} (from ${sources.join(' ')})`
   })

@@ -1,4 +1,5 @@
-// Lists the kinds that are installed for a program that runs outside the cluster, and moves such objects between namespaces.
+// Lists the kinds that are installed for a program that runs outside the cluster, and moves such objects between
+// namespaces.
 
 import { isCustomResource } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
@@ -35,20 +36,34 @@ export const hasKindIn =
 export const subjectsOf = (object: KubernetesObject): readonly RbacSubject[] =>
   hasKindIn(bindingKinds)(object) ? (object.subjects ?? []) : []
 
-/** controller-gen gives a Role a namespace that its binding lacks, and leaves it to kustomize to move both. Returns such namespaces. */
+/**
+ * controller-gen gives a Role a namespace that its binding lacks, and leaves it to kustomize to move both. Returns such
+ * namespaces.
+ */
 export function placeholderRoleNamespaces(objects: readonly KubernetesObject[]): string[] {
   const bindings = objects.filter(hasKindIn(['RoleBinding']))
   const isBoundIn = (role: KubernetesObject, namespace: string | undefined): boolean =>
     bindings.some(
-      ({ metadata, roleRef }) => metadata.namespace === namespace && roleRef?.kind === 'Role' && roleRef.name === role.metadata.name
+      ({ metadata, roleRef }) =>
+        metadata.namespace === namespace && roleRef?.kind === 'Role' && roleRef.name === role.metadata.name
     )
-  const roles = objects.filter(hasKindIn(['Role'])).filter(role => isBoundIn(role, undefined) && !isBoundIn(role, role.metadata.namespace))
+  const roles = objects
+    .filter(hasKindIn(['Role']))
+    .filter(role => isBoundIn(role, undefined) && !isBoundIn(role, role.metadata.namespace))
   return roles.flatMap(({ metadata }) => metadata.namespace ?? [])
 }
 
-/** Moves an object, and the service accounts that it binds, to the namespace `to` if they are in one of `from` or name none. */
-export function moveToNamespace(object: KubernetesObject, from: readonly (string | undefined)[], to: string): KubernetesObject {
-  const mapNamespace = (namespace: string | undefined): string => (!namespace || from.includes(namespace) ? to : namespace)
+/**
+ * Moves an object, and the service accounts that it binds, to the namespace `to` if they are in one of `from` or name
+ * none.
+ */
+export function moveToNamespace(
+  object: KubernetesObject,
+  from: readonly (string | undefined)[],
+  to: string
+): KubernetesObject {
+  const mapNamespace = (namespace: string | undefined): string =>
+    !namespace || from.includes(namespace) ? to : namespace
   const { namespace, ...metadata } = object.metadata
   if (object.kind === 'Namespace') metadata.name = mapNamespace(metadata.name)
   const subjects = subjectsOf(object).map(subject =>

@@ -15,7 +15,9 @@ export interface KubebuilderProject {
 
 const configDepthMax = 4 // This is deep enough for a path such as config/components/crd/bases/shops.yaml.
 
-/** Returns the settings that `make deploy` would add, if one of the paths is inside a kubebuilder project's `config`. */
+/**
+ * Returns the settings that `make deploy` would add, if one of the paths is inside a kubebuilder project's `config`.
+ */
 export function findKubebuilderProject(manifests: readonly (string | KubernetesObject)[]): KubebuilderProject {
   const ancestors = (path: string, depth: number): readonly string[] =>
     depth === 0 ? [] : [dirname(path), ...ancestors(dirname(path), depth - 1)]
@@ -24,8 +26,12 @@ export function findKubebuilderProject(manifests: readonly (string | KubernetesO
   if (config === undefined) return { folders: [] }
   const path = join(config, 'default', 'kustomization.yaml')
   const [deployed] = tryReadDocuments(path)
-  const listed = [deployed?.resources ?? [], deployed?.bases ?? []].flat().map(item => resolve(dirname(path), String(item)))
-  const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(folder => basename(folder) === 'webhook')
+  const listed = [deployed?.resources ?? [], deployed?.bases ?? []]
+    .flat()
+    .map(item => resolve(dirname(path), String(item)))
+  const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(
+    folder => basename(folder) === 'webhook'
+  )
   const webhooks = candidates.find(folder => existsSync(join(folder, 'manifests.yaml')))
   return {
     folders: folders.slice(0, folders.indexOf(config) + 1),
@@ -37,11 +43,14 @@ export function findKubebuilderProject(manifests: readonly (string | KubernetesO
 export const readUnpatchedManager = ({ folders }: KubebuilderProject): readonly KubernetesObject[] =>
   folders.flatMap(folder => tryReadDocuments(join(folder, 'manager', 'manager.yaml')))
 
-/** Returns the manager's Deployment as `make deploy` would patch it, with the ConfigMaps and Secrets that come with it. */
+/**
+ * Returns the manager's Deployment as `make deploy` would patch it, with the ConfigMaps and Secrets that come with it.
+ */
 export function readManager({ folders }: KubebuilderProject, reader: ManifestReader): readonly KubernetesObject[] {
   for (const path of folders.flatMap(folder => [findDefaultOverlay(folder) ?? [], join(folder, 'manager')].flat())) {
     const objects = reader.tryRead(path).map(({ object }) => object)
-    if (objects.some(hasKindIn(workloadKinds))) return objects.filter(hasKindIn([...workloadKinds, 'ConfigMap', 'Secret']))
+    if (objects.some(hasKindIn(workloadKinds)))
+      return objects.filter(hasKindIn([...workloadKinds, 'ConfigMap', 'Secret']))
   }
   return []
 }

@@ -1,4 +1,5 @@
-// Finds the operator's own Deployment and container in its manifests, and computes the variables that the container would get.
+// Finds the operator's own Deployment and container in its manifests, and computes the variables that the container
+// would get.
 //
 // The program runs on the host, so variables that describe the container's files or network are left out.
 
@@ -45,7 +46,10 @@ const loopback = '127.0.0.1'
 const defaultAllocatable: ResourceList = { cpu: '1', memory: '1Gi', 'ephemeral-storage': '1Gi' }
 
 /** Without a `name`, it prefers a workload that has permissions on the CRDs, and then goes by the workloads' names. */
-export function findOperatorDeployment(objects: readonly KubernetesObject[], name?: string): OperatorDeployment | undefined {
+export function findOperatorDeployment(
+  objects: readonly KubernetesObject[],
+  name?: string
+): OperatorDeployment | undefined {
   const workloads = objects.filter(hasKindIn(workloadKinds)).filter(workload => containersOf(workload).length > 0)
   const groups = objects.filter(hasKindIn(['CustomResourceDefinition'])).map(({ spec }) => spec?.group)
   const score = (workload: KubernetesObject): number => {
@@ -55,14 +59,22 @@ export function findOperatorDeployment(objects: readonly KubernetesObject[], nam
   }
   const [workload, ...others] = workloads
     .filter(item =>
-      name === undefined ? item.metadata.annotations?.['helm.sh/hook'] === undefined : workloadsNamed(workloads, name).includes(item)
+      name === undefined
+        ? item.metadata.annotations?.['helm.sh/hook'] === undefined
+        : workloadsNamed(workloads, name).includes(item)
     )
     .sort((a, b) => score(b) - score(a) || nameOf(a).length - nameOf(b).length)
   if (workload === undefined && name !== undefined)
-    throw new Error(`deployment: ${name} is not in the manifests, which have ${workloads.map(nameOf).join(', ') || 'no Deployment'}`)
+    throw new Error(
+      `deployment: ${name} is not in the manifests, which have ${workloads.map(nameOf).join(', ') || 'no Deployment'}`
+    )
   if (workload === undefined) return undefined
-  const sources = objects.filter(hasKindIn(['ConfigMap', 'Secret'])).filter(item => item.metadata.namespace === workload.metadata.namespace)
-  const issuedSecrets = objects.filter(({ kind }) => kind === 'Certificate').flatMap(({ spec }) => spec?.secretName ?? [])
+  const sources = objects
+    .filter(hasKindIn(['ConfigMap', 'Secret']))
+    .filter(item => item.metadata.namespace === workload.metadata.namespace)
+  const issuedSecrets = objects
+    .filter(({ kind }) => kind === 'Certificate')
+    .flatMap(({ spec }) => spec?.secretName ?? [])
   return { workload, container: chooseContainer(workload), sources, issuedSecrets, alternatives: others.map(nameOf) }
 }
 
@@ -78,7 +90,8 @@ const scoreName = (name = ''): number => (auxiliaryPattern.test(name) ? 0 : 2) +
 
 /** Templates often render an empty list as null, and a number or boolean without quotes. */
 export function containersOf({ spec }: KubernetesObject): readonly Container[] {
-  const listOf = <T>(list: readonly T[] | undefined): T[] => (Array.isArray(list) ? list.filter(item => Boolean(isMap(item))) : [])
+  const listOf = <T>(list: readonly T[] | undefined): T[] =>
+    Array.isArray(list) ? list.filter(item => Boolean(isMap(item))) : []
   return listOf<Container>(spec?.template?.spec?.containers).map(container => ({
     ...container,
     env: listOf(container.env).map(({ name, value, valueFrom }) =>
@@ -91,7 +104,8 @@ export function containersOf({ spec }: KubernetesObject): readonly Container[] {
 
 function chooseContainer(workload: KubernetesObject): Container {
   const preferred = workload.spec.template.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
-  const score = ({ name }: Container): number => (name === preferred ? 8 : 0) + (name === 'manager' ? 4 : 0) + scoreName(name)
+  const score = ({ name }: Container): number =>
+    (name === preferred ? 8 : 0) + (name === 'manager' ? 4 : 0) + scoreName(name)
   return containersOf(workload).reduce((best, container) => (score(container) > score(best) ? container : best))
 }
 
@@ -100,14 +114,17 @@ export const variablesFromField = ({ env = [] }: Container, path: string): strin
   env.filter(({ valueFrom }) => valueFrom?.fieldRef?.fieldPath === path).map(({ name }) => name)
 
 /**
- * `overrides` replace the container's variables, also where `$(NAME)` refers to them. They are not part of the result. A path in a volume
- * is left out unless the volume is one of `mountedPaths`.
+ * `overrides` replace the container's variables, also where `$(NAME)` refers to them. They are not part of the result.
+ * A path in a volume is left out unless the volume is one of `mountedPaths`.
  */
 export function resolveVariables(
   { workload, container, sources }: OperatorDeployment,
   overrides: Variables,
   mountedPaths: readonly string[] = [],
-  pod: KubernetesObject = { ...workload.spec.template, metadata: { ...workload.metadata, ...workload.spec.template.metadata } },
+  pod: KubernetesObject = {
+    ...workload.spec.template,
+    metadata: { ...workload.metadata, ...workload.spec.template.metadata }
+  },
   node?: KubernetesObject
 ): DeploymentVariables {
   const find = (kind: string, name = '') => sources.find(source => source.kind === kind && nameOf(source) === name)
@@ -130,20 +147,32 @@ export function resolveVariables(
     return ok
   }
   const envFrom = (container.envFrom ?? []).filter(source =>
-    isAvailable(source.secretRef ? `Secret ${source.secretRef.name}` : `ConfigMap ${source.configMapRef?.name}`, { envFrom: [source] })
+    isAvailable(source.secretRef ? `Secret ${source.secretRef.name}` : `ConfigMap ${source.configMapRef?.name}`, {
+      envFrom: [source]
+    })
   )
-  const own = (container.env ?? []).filter(item => !Object.hasOwn(overrides, item.name) && isAvailable(item.name, { env: [item] }))
+  const own = (container.env ?? []).filter(
+    item => !Object.hasOwn(overrides, item.name) && isAvailable(item.name, { env: [item] })
+  )
   const given = Object.entries(overrides).map(([name, value]): EnvVar => ({ name, value: value.split('$').join('$$') }))
   const result = build({ envFrom, env: [...given, ...own] })
   if (!result.ok) throw new Error(result.message)
   const entries = Object.entries(result.env).filter(([name]) => !Object.hasOwn(overrides, name))
-  const omitted = entries.filter(([name, value]) => isContainerOnly(container, mountedPaths, name, value)).map(([name]) => name)
+  const omitted = entries
+    .filter(([name, value]) => isContainerOnly(container, mountedPaths, name, value))
+    .map(([name]) => name)
   return { values: Object.fromEntries(entries.filter(([name]) => !omitted.includes(name))), omitted, missing }
 }
 
-const isContainerOnly = ({ volumeMounts = [] }: Container, mountedPaths: readonly string[], name: string, value: string): boolean =>
+const isContainerOnly = (
+  { volumeMounts = [] }: Container,
+  mountedPaths: readonly string[],
+  name: string,
+  value: string
+): boolean =>
   containerOnlyPatterns.some(pattern => pattern.test(name)) ||
-  (volumeMounts.some(({ mountPath }) => isPathIn(value, String(mountPath))) && !mountedPaths.some(path => isPathIn(value, path)))
+  (volumeMounts.some(({ mountPath }) => isPathIn(value, String(mountPath))) &&
+    !mountedPaths.some(path => isPathIn(value, path)))
 
 const isPathIn = (value: string, folder: string): boolean => `${value}/`.startsWith(folder.replace(/\/*$/, '/'))
 
@@ -152,6 +181,9 @@ export const secretsOf = ({ sources }: OperatorDeployment): Secret[] =>
   sources.filter(hasKindIn(['Secret'])).flatMap(secret => toStoredSecret(secret) ?? [])
 
 function toStoredSecret(secret: KubernetesObject | undefined): Secret | undefined {
-  const encoded = Object.entries(secret?.stringData ?? {}).map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')])
+  const encoded = Object.entries(secret?.stringData ?? {}).map(([key, value]) => [
+    key,
+    Buffer.from(String(value)).toString('base64')
+  ])
   return secret && ({ ...secret, data: { ...secret.data, ...Object.fromEntries(encoded) } } as Secret)
 }

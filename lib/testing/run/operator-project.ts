@@ -1,6 +1,8 @@
-// Reads a kubebuilder or operator-sdk project as it is deployed, and completes the manifests that the user named with it.
+// Reads a kubebuilder or operator-sdk project as it is deployed, and completes the manifests that the user named with
+// it.
 //
-// An option that the user has set decides which objects of its kinds are used. The project decides their names, namespace and patches.
+// An option that the user has set decides which objects of its kinds are used. The project decides their names,
+// namespace and patches.
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
@@ -24,14 +26,20 @@ export const fromProject = Symbol('fromProject')
 
 export interface OperatorProject {
   readonly root: string
-  /** Set if the user did not ask for the project. It then limits neither the operator's permissions nor what the operator watches. */
+  /**
+   * Set if the user did not ask for the project. It then limits neither the operator's permissions nor what the
+   * operator watches.
+   */
   readonly isImplicit?: boolean
 }
 
 export interface SourcedObject {
   readonly source: string
   readonly object: KubernetesObject
-  /** Identifies the place in a file from which the object was built. It is absent if an overlay of the user's has built it. */
+  /**
+   * Identifies the place in a file from which the object was built. It is absent if an overlay of the user's has built
+   * it.
+   */
   readonly origin?: string | undefined
 }
 
@@ -82,7 +90,10 @@ export function originOf({ file, line, object, base = object }: Manifest, path =
   return isInside(file, folder) ? [resolve(file), line, base.kind, base.metadata.name].join() : undefined
 }
 
-/** Returns undefined if the project is implicit, and the named manifests describe another operator or another way to install it. */
+/**
+ * Returns undefined if the project is implicit, and the named manifests describe another operator or another way to
+ * install it.
+ */
 export function completeFromProject(
   { root, isImplicit }: OperatorProject,
   named: NamedManifests,
@@ -90,12 +101,15 @@ export function completeFromProject(
   reader: ManifestReader
 ): CompletedManifests | undefined {
   const deployed = readProject(root, reader)
-  const deployedForm = (entry: SourcedObject): SourcedObject | undefined => deployed.find(({ origin }) => origin === entry.origin)
+  const deployedForm = (entry: SourcedObject): SourcedObject | undefined =>
+    deployed.find(({ origin }) => origin === entry.origin)
   const asDeployed = (entry: SourcedObject): SourcedObject => deployedForm(entry) ?? entry
   const given = [named.crds ?? [], named.rbac ?? [], named.webhooks ?? []].flat()
   const hasOtherWorkload = given.some(entry => isWorkload(entry) && deployedForm(entry) === undefined)
   if (isImplicit && (hasOtherWorkload || hasOnlyOtherCrds(given, deployed))) return undefined
-  const choices = isImplicit ? [`Using the names, namespace and patches of ${findDefaultOverlay(join(root, 'config'))}.`] : []
+  const choices = isImplicit
+    ? [`Using the names, namespace and patches of ${findDefaultOverlay(join(root, 'config'))}.`]
+    : []
   const take = (label: string, isWanted: (entry: Entry) => boolean): Entries | undefined => {
     const taken = deployed.filter(isWanted)
     if (taken.length === 0) return undefined
@@ -103,15 +117,19 @@ export function completeFromProject(
     return taken
   }
   // The overlay may add a conversion webhook, which an operator without webhooks would not serve.
-  const needsServer = (entry: SourcedObject): boolean => isCrd(entry) && Boolean(asDeployed(entry).object.spec?.conversion?.webhook)
-  const crds = named.crds?.map(entry => (!servesWebhooks && needsServer(entry) ? entry : asDeployed(entry))) ?? take('CRDs', isCrd)
+  const needsServer = (entry: SourcedObject): boolean =>
+    isCrd(entry) && Boolean(asDeployed(entry).object.spec?.conversion?.webhook)
+  const crds =
+    named.crds?.map(entry => (!servesWebhooks && needsServer(entry) ? entry : asDeployed(entry))) ?? take('CRDs', isCrd)
   // A binding that the overlay lacks refers to its role by the name in the file, so that name must stay.
   const keepsRoleNames = named.rbac?.some(entry => isOfKind(bindingKinds)(entry) && deployedForm(entry) === undefined)
   const rbac =
     named.rbac?.map(entry => (keepsRoleNames && !isWorkload(entry) ? entry : asDeployed(entry))) ??
     (isImplicit ? undefined : take('roles', isRbac))
   if (rbac === undefined && !isImplicit) choices.push('The project has no roles, so the operator has full access.')
-  const webhooks = named.webhooks?.map(asDeployed) ?? (servesWebhooks && !given.some(isWebhook) ? take('webhooks', isWebhook) : undefined)
+  const webhooks =
+    named.webhooks?.map(asDeployed) ??
+    (servesWebhooks && !given.some(isWebhook) ? take('webhooks', isWebhook) : undefined)
   const rest = hasOtherWorkload
     ? []
     : deployed.filter(entry => !isCrd(entry) && !isWebhook(entry) && (rbac === undefined || !isRbac(entry)))
@@ -128,7 +146,8 @@ function readProject(root: string, reader: ManifestReader): readonly (SourcedObj
   const config = readConfig(join(root, 'config'), reader)
   const manifests = config.length > 0 ? config : readDeploy(join(root, 'deploy'), reader)
   const ownNamespace = manifests.find(isWorkload)?.object.metadata.namespace
-  const namespace = ownNamespace === undefined || namespacePlaceholders.includes(ownNamespace) ? 'default' : ownNamespace
+  const namespace =
+    ownNamespace === undefined || namespacePlaceholders.includes(ownNamespace) ? 'default' : ownNamespace
   const from = [...namespacePlaceholders, ...placeholderRoleNamespaces(manifests.map(({ object }) => object))]
   return manifests.map(manifest => ({
     file: manifest.file,
@@ -143,8 +162,16 @@ function readConfig(config: string, reader: ManifestReader): readonly Manifest[]
   const overlay = findDefaultOverlay(config)
   const deployed = overlay === undefined ? [] : reader.tryRead(overlay)
   const { webhooks } = findKubebuilderProject([join(config, 'default')])
-  const folders = ['crd', 'crds', 'rbac', ...(deployed.some(isWorkload) ? [] : ['manager']), ...(webhooks === undefined ? [] : ['webhook'])]
-  const omitted = folders.map(name => join(config, name)).filter(folder => !deployed.some(({ file }) => isInside(file, folder)))
+  const folders = [
+    'crd',
+    'crds',
+    'rbac',
+    ...(deployed.some(isWorkload) ? [] : ['manager']),
+    ...(webhooks === undefined ? [] : ['webhook'])
+  ]
+  const omitted = folders
+    .map(name => join(config, name))
+    .filter(folder => !deployed.some(({ file }) => isInside(file, folder)))
   return [...omitted.flatMap(folder => reader.tryRead(folder)), ...deployed]
 }
 

@@ -28,24 +28,36 @@ export function findOperatorGrants(
   const boundTo = (isOperator: (subject: RbacSubject) => boolean): readonly RoleGrant[] =>
     objects
       .filter(item => subjectsOf(item).some(isOperator))
-      .map(({ roleRef, metadata }) => grant(roleRef?.kind, unprefixedName(roles, roleRef?.kind, roleRef?.name), metadata))
+      .map(({ roleRef, metadata }) =>
+        grant(roleRef?.kind, unprefixedName(roles, roleRef?.kind, roleRef?.name), metadata)
+      )
   const choices = [
     boundTo(subject => accounts.some(account => includes(subject, account))),
     boundTo(subject => subject.kind === 'ServiceAccount'),
-    ...[roles.filter(role => !isForUsers(role)), roles].map(list => list.map(item => grant(item.kind, item.metadata.name, item.metadata)))
+    ...[roles.filter(role => !isForUsers(role)), roles].map(list =>
+      list.map(item => grant(item.kind, item.metadata.name, item.metadata))
+    )
   ]
   const grants = choices.find(list => boundOnly || list.length > 0) ?? []
   return [...new Map(grants.map(item => [JSON.stringify(item), item])).values()]
 }
 
-/** A binding may spell out the prefix that kustomize gives to a scaffolded role, which we install without the prefix. */
+/**
+ * A binding may spell out the prefix that kustomize gives to a scaffolded role, which we install without the prefix.
+ */
 function unprefixedName(roles: readonly KubernetesObject[], kind = '', name = ''): string {
   const names = roles.filter(role => role.kind === kind).map(({ metadata }) => metadata.name ?? '')
-  return names.includes(name) ? name : (names.find(other => other.endsWith('-role') && name.endsWith(`-${other}`)) ?? name)
+  return names.includes(name)
+    ? name
+    : (names.find(other => other.endsWith('-role') && name.endsWith(`-${other}`)) ?? name)
 }
 
 /** Returns whether the role may allow requests to an API group. That includes `cluster-admin` and aggregated roles. */
-export function isGroupGranted(objects: readonly KubernetesObject[], { kind, name }: RoleGrant, group: string): boolean {
+export function isGroupGranted(
+  objects: readonly KubernetesObject[],
+  { kind, name }: RoleGrant,
+  group: string
+): boolean {
   const role = objects.filter(hasKindIn([kind])).find(({ metadata }) => metadata.name === name)
   if (role === undefined) return name === 'cluster-admin'
   const groups = [role.rules ?? []].flat().flatMap(rule => rule?.apiGroups ?? [])
@@ -60,7 +72,11 @@ const grant = (kind = '', name = '', { namespace }: KubernetesObject['metadata']
 
 function accountOf({ metadata, spec }: KubernetesObject): RbacSubject {
   const pod = spec?.template?.spec
-  return { kind: 'ServiceAccount', name: pod?.serviceAccountName || pod?.serviceAccount || 'default', namespace: metadata.namespace ?? '' }
+  return {
+    kind: 'ServiceAccount',
+    name: pod?.serviceAccountName || pod?.serviceAccount || 'default',
+    namespace: metadata.namespace ?? ''
+  }
 }
 
 function includes(subject: RbacSubject, { name, namespace }: RbacSubject): boolean {

@@ -1,9 +1,20 @@
-// Builds a root directory in which a program sees the host's files, and also mounts at paths that the host does not have.
+// Builds a root directory in which a program sees the host's files, and also mounts at paths that the host does not
+// have.
 //
-// A mount needs a mount point, and we must not create one on the host. So each directory above a mount is replaced by one of our own,
-// whose other entries lead to the host's. Only the given folder is written to, and the mounts exist only in the program's namespace.
+// A mount needs a mount point, and we must not create one on the host. So each directory above a mount is replaced by
+// one of our own, whose other entries lead to the host's. Only the given folder is written to, and the mounts exist
+// only in the program's namespace.
 
-import { existsSync, mkdirSync, readdirSync, readlinkSync, realpathSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
+} from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 
 export interface Mount {
@@ -19,7 +30,9 @@ export const isWithin = (path: string, folder: string): boolean => join(path, '/
 export const realPathOf = (path: string): string =>
   existsSync(path) ? realpathSync(path) : join(realPathOf(dirname(path)), basename(path))
 
-/** Returns where this process finds what the program sees at a real path. `runFolder` takes the place of /var/run there. */
+/**
+ * Returns where this process finds what the program sees at a real path. `runFolder` takes the place of /var/run there.
+ */
 export function pathOnHost(path: string, runFolder: string): string {
   const run = realPathOf('/var/run')
   return isWithin(path, join(run, 'secrets')) || path === run ? join(runFolder, relative(run, path)) : path
@@ -35,10 +48,16 @@ export function entriesOf(folder: string) {
 }
 
 /**
- * Fills `root`, and returns the mounts that complete it, in order. Targets must be real paths. Most entries become symbolic links, because
- * each mount costs a process. Top-level directories and those that lead to `keptPaths` are mounted, so that their real paths stay the same.
+ * Fills `root`, and returns the mounts that complete it, in order. Targets must be real paths. Most entries become
+ * symbolic links, because each mount costs a process. Top-level directories and those that lead to `keptPaths` are
+ * mounted, so that their real paths stay the same.
  */
-export function buildPrivateRoot(root: string, volumes: readonly Mount[], keptPaths: readonly string[], runFolder: string): Mount[] {
+export function buildPrivateRoot(
+  root: string,
+  volumes: readonly Mount[],
+  keptPaths: readonly string[],
+  runFolder: string
+): Mount[] {
   const mounts: Mount[] = []
   const mountHostFolder = (source: string, target: string): void => {
     mkdirSync(join(root, target), { recursive: true })
@@ -52,18 +71,23 @@ export function buildPrivateRoot(root: string, volumes: readonly Mount[], keptPa
       if (path === hostRoot || volumes.some(({ target }) => target === path)) continue
       if (volumes.some(({ target }) => isWithin(target, path))) replaceFolder(path)
       else if (entry.isSymbolicLink()) symlinkSync(readlinkSync(join(original, entry.name)), join(root, path))
-      else if (entry.isDirectory() && (folder === '/' || keptPaths.some(kept => isWithin(kept, path)))) mountHostFolder(path, path)
+      else if (entry.isDirectory() && (folder === '/' || keptPaths.some(kept => isWithin(kept, path))))
+        mountHostFolder(path, path)
       else symlinkSync(join(hostRoot, path), join(root, path))
     }
   }
   replaceFolder('/')
-  // The folder that contains `root` is mounted first. Otherwise a program that empties /tmp would find all the other mounts in it.
+  // The folder that contains `root` is mounted first. Otherwise a program that empties /tmp would find all the other
+  // mounts in it.
   const containsRoot = ({ source }: Mount): number => Number(isWithin(realPathOf(root), source))
   mounts.sort((a, b) => containsRoot(b) - containsRoot(a))
   mountHostFolder('/', hostRoot)
   const ordered = volumes.toSorted((a, b) => a.target.length - b.target.length)
   for (const [at, { source, target }] of ordered.entries()) {
-    const parent = ordered.slice(0, at).findLast(other => isWithin(target, other.target)) ?? { source: root, target: '/' }
+    const parent = ordered.slice(0, at).findLast(other => isWithin(target, other.target)) ?? {
+      source: root,
+      target: '/'
+    }
     const point = join(parent.source, relative(parent.target, target))
     const isFile = statSync(source).isFile()
     mkdirSync(isFile ? dirname(point) : point, { recursive: true })

@@ -14,7 +14,10 @@ export interface ClockHost {
 }
 
 const pollIntervalMs = 25
-/** A program connects to the clock before its first request, so this timeout only matters for a program that sends no request. */
+/**
+ * A program connects to the clock before its first request, so this timeout only matters for a program that sends no
+ * request.
+ */
 const connectMsMax = 10_000
 
 /** The error's name is `ClockError`. */

@@ -1,4 +1,5 @@
-// Programs get an RSA key, as kubeadm's users do, because version 6 of fabric8's Java client cannot read an EC key by itself.
+// Programs get an RSA key, as kubeadm's users do, because version 6 of fabric8's Java client cannot read an EC key by
+// itself.
 //
 // Such a key is slow to generate, so the programs of one process share it. Each has its own certificate.
 

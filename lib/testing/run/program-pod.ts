@@ -1,7 +1,8 @@
 // Creates the Pod that a program would be in a real cluster, with the ReplicaSet and the Deployment that own it.
 //
-// The Pod names a scheduler that does not exist, and we write its status. It is therefore on no node: no kubelet runs its image, and
-// nothing evicts it. It has no address, so no Service leads to it. Its name is the same in every cluster.
+// The Pod names a scheduler that does not exist, and we write its status. It is therefore on no node: no kubelet runs
+// its image, and nothing evicts it. It has no address, so no Service leads to it. Its name is the same in every
+// cluster.
 
 import { controllerReference, safeEncode } from '../../kubernetes/object/index.js'
 import { getOwn } from '../../runtime/std/index.js'
@@ -27,9 +28,11 @@ const baseNameLengthMax = 46
 
 /** Returns whether the object is a program's Pod or one of its owners. */
 export const isProgramObject = ({ metadata, spec }: KubernetesObject): boolean =>
-  metadata.annotations?.[programAnnotation] !== undefined && (spec?.template?.spec ?? spec)?.schedulerName === schedulerName
+  metadata.annotations?.[programAnnotation] !== undefined &&
+  (spec?.template?.spec ?? spec)?.schedulerName === schedulerName
 
-const replicaSetName = ({ metadata }: KubernetesObject): string => `${metadata.name?.slice(0, baseNameLengthMax)}-${templateHash}`
+const replicaSetName = ({ metadata }: KubernetesObject): string =>
+  `${metadata.name?.slice(0, baseNameLengthMax)}-${templateHash}`
 
 /** If `env` sets the variable that holds the Pod's name, the Pod gets that name. */
 export function programPodName({ workload, container }: OperatorDeployment, env: Variables, ordinal = 0): string {
@@ -49,9 +52,12 @@ export function createProgramPod(client: Client, deployment: OperatorDeployment,
     const name = programPodName(deployment, env, ordinal)
     const prepare = async (overrides: Variables, mountedPaths?: readonly string[]): Promise<Variables> => {
       const pod = await ensurePod(client, workload, name, ordinal > 0).catch((error: Error) => {
-        throw new Error(`deployment: the Pod of ${workload.kind} ${workload.metadata.name} cannot be created: ${error.message}`, {
-          cause: error
-        })
+        throw new Error(
+          `deployment: the Pod of ${workload.kind} ${workload.metadata.name} cannot be created: ${error.message}`,
+          {
+            cause: error
+          }
+        )
       })
       const [node] = await client.list('v1', 'Node')
       return { HOSTNAME: name, ...resolveVariables(deployment, overrides, mountedPaths, pod, node).values }
@@ -65,7 +71,10 @@ export function createProgramPod(client: Client, deployment: OperatorDeployment,
 function templateOf(workload: KubernetesObject): Pick<KubernetesObject, 'metadata' | 'spec'> {
   const { template, volumeClaimTemplates } = workload.spec
   const { nodeName: _, priorityClassName: _priority, runtimeClassName: _runtime, ...spec } = template.spec
-  const claims = (volumeClaimTemplates ?? []).map(({ metadata }: KubernetesObject) => ({ name: metadata.name, emptyDir: {} }))
+  const claims = (volumeClaimTemplates ?? []).map(({ metadata }: KubernetesObject) => ({
+    name: metadata.name,
+    emptyDir: {}
+  }))
   return {
     metadata: {
       // The labels may be left to kustomize, and a selector must not be empty.
@@ -76,8 +85,16 @@ function templateOf(workload: KubernetesObject): Pick<KubernetesObject, 'metadat
   }
 }
 
-/** Each object is created before its owner, because the owner's controller would otherwise create one with a random name. */
-async function ensurePod(client: Client, workload: KubernetesObject, name: string, isReplica: boolean): Promise<KubernetesObject> {
+/**
+ * Each object is created before its owner, because the owner's controller would otherwise create one with a random
+ * name.
+ */
+async function ensurePod(
+  client: Client,
+  workload: KubernetesObject,
+  name: string,
+  isReplica: boolean
+): Promise<KubernetesObject> {
   const { namespace = 'default' } = workload.metadata
   const reference = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace } }
   const existing = await client.read(reference).catch(ignoreStatus(404))
@@ -109,12 +126,27 @@ async function ensureOwners(client: Client, workload: KubernetesObject): Promise
   const owner = (kind: string, metadata: object, labels: Variables, spec = {}): KubernetesObject => ({
     apiVersion: 'apps/v1',
     kind,
-    metadata: { ...workload.metadata, annotations: { ...workload.metadata.annotations, [programAnnotation]: 'true' }, ...metadata },
-    spec: { ...spec, replicas: 1, selector: { matchLabels: labels }, template: { ...template, metadata: { ...template.metadata, labels } } }
+    metadata: {
+      ...workload.metadata,
+      annotations: { ...workload.metadata.annotations, [programAnnotation]: 'true' },
+      ...metadata
+    },
+    spec: {
+      ...spec,
+      replicas: 1,
+      selector: { matchLabels: labels },
+      template: { ...template, metadata: { ...template.metadata, labels } }
+    }
   })
   const labels = { ...template.metadata.labels, 'pod-template-hash': templateHash }
-  const replicaSet = await ensure(client, owner('ReplicaSet', { name: replicaSetName(workload), labels, ownerReferences: [] }, labels))
-  const deployment = await ensure(client, owner('Deployment', { ownerReferences: [] }, template.metadata.labels, { paused: true }))
+  const replicaSet = await ensure(
+    client,
+    owner('ReplicaSet', { name: replicaSetName(workload), labels, ownerReferences: [] }, labels)
+  )
+  const deployment = await ensure(
+    client,
+    owner('Deployment', { ownerReferences: [] }, template.metadata.labels, { paused: true })
+  )
   await setOwner(client, replicaSet, deployment, true)
   return replicaSet
 }
@@ -122,10 +154,19 @@ async function ensureOwners(client: Client, workload: KubernetesObject): Promise
 const ensure = async (client: Client, object: KubernetesObject): Promise<KubernetesObject> =>
   (await client.create(object).catch(ignoreStatus(409))) ?? client.read(object)
 
-function setOwner(client: Client, object: KubernetesObject, owner: KubernetesObject, controller: boolean): Promise<unknown> {
+function setOwner(
+  client: Client,
+  object: KubernetesObject,
+  owner: KubernetesObject,
+  controller: boolean
+): Promise<unknown> {
   const { name = '', namespace = '' } = object.metadata
   const ownerReferences = [{ ...controllerReference(owner), controller }]
-  return client.patch({ apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, ownerReferences } })
+  return client.patch({
+    apiVersion: object.apiVersion,
+    kind: object.kind,
+    metadata: { name, namespace, ownerReferences }
+  })
 }
 
 function runningStatus({ metadata, spec }: KubernetesObject): object {
@@ -134,7 +175,11 @@ function runningStatus({ metadata, spec }: KubernetesObject): object {
   return {
     phase: 'Running',
     startTime: startedAt,
-    conditions: ['Initialized', 'ContainersReady', 'Ready'].map(type => ({ type, status: 'True', lastTransitionTime: startedAt })),
+    conditions: ['Initialized', 'ContainersReady', 'Ready'].map(type => ({
+      type,
+      status: 'True',
+      lastTransitionTime: startedAt
+    })),
     containerStatuses: spec.containers.map(({ name, image }: Variables) => ({ name, image, ...running }))
   }
 }

@@ -1,7 +1,7 @@
 // Runs a local command, such as an operator under test, as a client of a cluster.
 //
-// The program gets its own user, ports and folder, and inherits only PATH from this process. It never outlives this process, and it is
-// never restarted automatically.
+// The program gets its own user, ports and folder, and inherits only PATH from this process. It never outlives this
+// process, and it is never restarted automatically.
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -34,7 +34,10 @@ import { type WebhookBackend, type WebhookRelay, webhookPortDefault } from './we
 export interface ReplicaOptions {
   /** If false, the program is prepared but does not run until you call `start()`. */
   readonly start?: boolean
-  /** Called when the program exits on its own, after `log` has its last output. If set, a running program keeps this process alive. */
+  /**
+   * Called when the program exits on its own, after `log` has its last output. If set, a running program keeps this
+   * process alive.
+   */
   readonly onExit?: (exit: ProcessExit) => void
 }
 
@@ -63,8 +66,15 @@ export interface ProgramTemplate {
   readonly volumes: VolumeOrigin | undefined
   readonly programs: Programs
   readonly clock: ClockHost
-  /** Creates a user. Returns its name, the text of its kubeconfig and, with `inCluster`, the files of its service account. */
-  identity(): Promise<{ readonly user: string; readonly kubeconfig: string; readonly login: Readonly<Record<string, string>> | undefined }>
+  /**
+   * Creates a user. Returns its name, the text of its kubeconfig and, with `inCluster`, the files of its service
+   * account.
+   */
+  identity(): Promise<{
+    readonly user: string
+    readonly kubeconfig: string
+    readonly login: Readonly<Record<string, string>> | undefined
+  }>
   network(): Promise<ProgramNetwork>
   freeLeases(user: string): Promise<number>
 }
@@ -177,7 +187,8 @@ export class Program {
 
   /** Simulates a crash: sends SIGKILL and leaves the Leases in place. Resolves when the process has exited. */
   kill(): Promise<void> {
-    // Kill immediately instead of waiting in the queue, because the caller may be holding one of the program's requests.
+    // Kill immediately instead of waiting in the queue, because the caller may be holding one of the program's
+    // requests.
     const killed = this.#kill()
     return this.#enqueue(() => killed.then(() => this.#kill()))
   }
@@ -227,15 +238,16 @@ export class Program {
   }
 
   /**
-   * Runs another copy of the command, with the same permissions and webhooks but its own user, ports and folder. With `command`, the copy
-   * runs that instead, such as another version of the program.
+   * Runs another copy of the command, with the same permissions and webhooks but its own user, ports and folder. With
+   * `command`, the copy runs that instead, such as another version of the program.
    */
   async replica(options: ReplicaOptions & { readonly command?: readonly string[] } = {}): Promise<Program> {
     this.#throwIfStopped()
     checkOptions('replica', options, { ...replicaOptionTypes, command: undefined })
     const template = this.#template
     // Another version takes the program's place, so it keeps the Pod and any lock that the Pod owns.
-    const changes = options.command === undefined ? { pod: template.pod?.replica() } : { words: template.wordsOf(options.command) }
+    const changes =
+      options.command === undefined ? { pod: template.pod?.replica() } : { words: template.wordsOf(options.command) }
     return Program.of({ ...template, ...changes }, options)
   }
 
@@ -245,7 +257,10 @@ export class Program {
     return listeningPortsOf(this.pid).filter(port => port < ephemeralPortFirst && !this.ports.includes(port))
   }
 
-  /** Lists the connections and lookups since `clear()` that failed because the program is isolated or their target is simulated. */
+  /**
+   * Lists the connections and lookups since `clear()` that failed because the program is isolated or their target is
+   * simulated.
+   */
   async failedCalls(): Promise<readonly FailedCall[]> {
     this.#throwIfStopped()
     return this.#network.failedCalls()
@@ -258,11 +273,14 @@ export class Program {
     this.#exits = []
   }
 
-  /** Kills the program permanently, and releases its Leases, ports and folder. It is safe to call this more than once. */
+  /**
+   * Kills the program permanently, and releases its Leases, ports and folder. It is safe to call this more than once.
+   */
   stop(): Promise<void> {
     this.#stopped ??= this.kill().then(async () => {
       const { programs, relay } = this.#template
-      // A stopping cluster has already removed the program. If the cluster does not respond, the Leases are left to expire.
+      // A stopping cluster has already removed the program. If the cluster does not respond, the Leases are left to
+      // expire.
       if (programs.delete(this) && this.#hasRun) await this.freeLeases().catch(() => undefined)
       relay?.backends.delete(this.#backend)
       if (relay?.backends.size === 0) relay.close()
@@ -280,7 +298,8 @@ export class Program {
 
   async #prepare(login: Readonly<Record<string, string>> | undefined): Promise<void> {
     const { words: args, env, namespace } = this.#template
-    for (const _ of [...args, ...Object.values(env)].join(' ').matchAll(/\{port\}/g)) this.#claims.push(await claimProgramPort())
+    for (const _ of [...args, ...Object.values(env)].join(' ').matchAll(/\{port\}/g))
+      this.#claims.push(await claimProgramPort())
     this.#network = await this.#template.network()
     if (this.#stopped === undefined) this.#template.programs.set(this, this.#network.pids)
     await this.#clock.offer(this.group, this.#network.pids)
@@ -325,7 +344,9 @@ export class Program {
         name === 'port' ? `${ports.shift()}` : this[name]
       )
     const command = this.#template.words.map(fillPlaceholders)
-    const templateEnv = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, fillPlaceholders(value)]))
+    const templateEnv = Object.fromEntries(
+      Object.entries(this.#template.env).map(([name, value]) => [name, fillPlaceholders(value)])
+    )
     const podEnv = await this.#template.pod?.prepare(templateEnv, volumes?.completePaths)
     const env = {
       ...podEnv,
@@ -353,7 +374,9 @@ export class Program {
       this.#exits = [...this.#exits, exit].slice(-exitsMax)
       this.#onExit?.(exit)
     })
-    await this.#clock.confirm(() => this.#process === started).catch(error => this.#kill().then(() => Promise.reject(error)))
+    await this.#clock
+      .confirm(() => this.#process === started)
+      .catch(error => this.#kill().then(() => Promise.reject(error)))
   }
 
   async #kill(): Promise<void> {
@@ -387,7 +410,8 @@ export class Program {
   }
 
   readonly #backend: WebhookBackend = {
-    state: () => (this.#process === undefined || this.#killed === this.#process ? undefined : this.#isPaused ? 'paused' : 'running'),
+    state: () =>
+      this.#process === undefined || this.#killed === this.#process ? undefined : this.#isPaused ? 'paused' : 'running',
     ports: () => {
       const found = this.pid === undefined ? [] : listeningPortsOf(this.pid)
       // Only Linux is sure to list all of them.

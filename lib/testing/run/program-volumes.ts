@@ -1,12 +1,21 @@
-// Gives one process the volumes of its Deployment, and updates their files when the Secrets and ConfigMaps change, as a kubelet does.
+// Gives one process the volumes of its Deployment, and updates their files when the Secrets and ConfigMaps change, as a
+// kubelet does.
 //
-// The files are stored in the program's private folder. A volume that cannot be mounted is named, and never prevents the start.
+// The files are stored in the program's private folder. A volume that cannot be mounted is named, and never prevents
+// the start.
 
 import { existsSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, KubernetesObject } from '../client.js'
-import { type DeploymentVolume, initialObjectOf, isProvided, projectVolume, type VolumeFile, volumesOf } from './deployment-volumes.js'
+import {
+  type DeploymentVolume,
+  initialObjectOf,
+  isProvided,
+  projectVolume,
+  type VolumeFile,
+  volumesOf
+} from './deployment-volumes.js'
 import { privateRootPrefix } from './linux-namespaces.js'
 import type { OperatorDeployment } from './operator-deployment.js'
 import { buildPrivateRoot, entriesOf, isWithin, type Mount, pathOnHost, realPathOf } from './private-root.js'
@@ -40,7 +49,8 @@ interface StoredVolume extends DeploymentVolume {
 const relistMs = 200
 export const noMountNamespace = 'mounting it needs Linux, `unshare` and permission to create a mount namespace'
 
-const isInWebhookFolder = ({ path, subPath }: DeploymentVolume): boolean => subPath === '' && isWithin(path, `/tmp/${webhookFolder}`)
+const isInWebhookFolder = ({ path, subPath }: DeploymentVolume): boolean =>
+  subPath === '' && isWithin(path, `/tmp/${webhookFolder}`)
 
 /** A path from a manifest cannot leave the folder, whatever it contains. */
 const inside = (folder: string, path: string): string => join(folder, join('/', path))
@@ -59,14 +69,18 @@ export class ProgramVolumes {
     this.#volumes = volumesOf(origin.deployment)
       .filter(isProvided)
       .map((volume, at) => {
-        const folder = isInWebhookFolder(volume) ? join(home, relative('/tmp', volume.path)) : join(this.#folder, String(at))
+        const folder = isInWebhookFolder(volume)
+          ? join(home, relative('/tmp', volume.path))
+          : join(this.#folder, String(at))
         return { ...volume, folder, files: new Map(), missing: [] }
       })
   }
 
   /** The paths at which the process finds all the files of Secrets and ConfigMaps that it has in a pod. */
   get completePaths(): string[] {
-    const complete = this.#volumes.filter(({ missing, unsupported, obstacle }) => missing.length + unsupported.length === 0 && !obstacle)
+    const complete = this.#volumes.filter(
+      ({ missing, unsupported, obstacle }) => missing.length + unsupported.length === 0 && !obstacle
+    )
     return complete.filter(({ sources }) => sources.length > 0).map(({ path }) => path)
   }
 
@@ -81,17 +95,26 @@ export class ProgramVolumes {
   async mount(layout: ProcessLayout): Promise<readonly string[]> {
     const { prefix, runFolder, mountsWebhookFolder, cwd, program } = layout
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 })
-    for (const folder of [this.#folder, ...this.#volumes.map(volume => volume.folder)]) mkdirSync(folder, { recursive: true })
+    for (const folder of [this.#folder, ...this.#volumes.map(volume => volume.folder)])
+      mkdirSync(folder, { recursive: true })
     for (const kind of new Set(this.#volumes.flatMap(({ sources }) => sources.map(source => source.kind))))
       void this.#follow(kind, await this.#list(kind))
     const keptPaths = [cwd, program, this.#folder].map(realPathOf)
-    const pending = this.#volumes.filter(volume => prefix.length === 0 || !(mountsWebhookFolder && isInWebhookFolder(volume)))
-    for (const volume of pending) volume.obstacle = prefix.length === 0 ? noMountNamespace : findObstacle(volume, keptPaths, runFolder)
+    const pending = this.#volumes.filter(
+      volume => prefix.length === 0 || !(mountsWebhookFolder && isInWebhookFolder(volume))
+    )
+    for (const volume of pending)
+      volume.obstacle = prefix.length === 0 ? noMountNamespace : findObstacle(volume, keptPaths, runFolder)
     const mountable = pending.filter(({ obstacle }) => obstacle === undefined)
     if (mountable.length === 0) return prefix
     try {
       const root = join(this.#folder, 'root')
-      return await privateRootPrefix(prefix, root, buildPrivateRoot(root, mountable.map(toMount), keptPaths, runFolder), cwd)
+      return await privateRootPrefix(
+        prefix,
+        root,
+        buildPrivateRoot(root, mountable.map(toMount), keptPaths, runFolder),
+        cwd
+      )
     } catch (error) {
       for (const volume of mountable) volume.obstacle = `it could not be mounted: ${(error as Error).message}`
       return prefix
@@ -108,7 +131,10 @@ export class ProgramVolumes {
 
   /** Resolves to the version of the list. */
   async #list(kind: 'ConfigMap' | 'Secret'): Promise<string> {
-    const { items, metadata } = await this.#origin.client.request('GET', `/api/v1/namespaces/${this.#namespace}/${kind.toLowerCase()}s`)
+    const { items, metadata } = await this.#origin.client.request(
+      'GET',
+      `/api/v1/namespaces/${this.#namespace}/${kind.toLowerCase()}s`
+    )
     this.#objects[kind] = new Map(items.map((item: KubernetesObject) => [item.metadata.name, { ...item, kind }]))
     this.#writeFiles()
     return metadata.resourceVersion
@@ -130,7 +156,10 @@ export class ProgramVolumes {
       }
   }
 
-  /** Each file is replaced in one step. A file that is mounted by `subPath` therefore keeps its content, as it does in a pod. */
+  /**
+   * Each file is replaced in one step. A file that is mounted by `subPath` therefore keeps its content, as it does in a
+   * pod.
+   */
   #writeFiles(): void {
     if (this.#closed.signal.aborted) return
     const { deployment, certificate } = this.#origin
@@ -155,7 +184,11 @@ export class ProgramVolumes {
 }
 
 /** Users may have put files at the path themselves, so an empty volume does not cover them. */
-function findObstacle({ path, files }: StoredVolume, keptPaths: readonly string[], runFolder: string): string | undefined {
+function findObstacle(
+  { path, files }: StoredVolume,
+  keptPaths: readonly string[],
+  runFolder: string
+): string | undefined {
   const target = realPathOf(path)
   if (keptPaths.some(kept => isWithin(kept, target))) return 'it would hide the program or its folders'
   const original = pathOnHost(target, runFolder)

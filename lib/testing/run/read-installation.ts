@@ -1,6 +1,7 @@
 // Reads an operator's manifests to find what a cluster needs when the operator runs outside it.
 //
-// They can be kubebuilder's `config`, a release file or `helm template` output. Bad files are reported before a cluster starts.
+// They can be kubebuilder's `config`, a release file or `helm template` output. Bad files are reported before a cluster
+// starts.
 
 import { isCustomResource, isMap } from '../../kubernetes/object/index.js'
 import { locationOf, toManifests, withoutServerFields } from '../../tools/manifests/index.js'
@@ -19,9 +20,26 @@ import {
   webhookKinds,
   workloadKinds
 } from './installed-kinds.js'
-import { findKubebuilderProject, type KubebuilderProject, readManager, readUnpatchedManager } from './kubebuilder-project.js'
-import { containersOf, findOperatorDeployment, type OperatorDeployment, variablesFromField, workloadsNamed } from './operator-deployment.js'
-import { completeFromProject, fromProject, type OperatorProject, originOf, type SourcedObject } from './operator-project.js'
+import {
+  findKubebuilderProject,
+  type KubebuilderProject,
+  readManager,
+  readUnpatchedManager
+} from './kubebuilder-project.js'
+import {
+  containersOf,
+  findOperatorDeployment,
+  type OperatorDeployment,
+  variablesFromField,
+  workloadsNamed
+} from './operator-deployment.js'
+import {
+  completeFromProject,
+  fromProject,
+  type OperatorProject,
+  originOf,
+  type SourcedObject
+} from './operator-project.js'
 import { findOperatorGrants, type RoleGrant } from './operator-roles.js'
 
 /** The key of an internal option, through which all clusters of an exploration share what was read and rendered. */
@@ -35,15 +53,18 @@ export interface InstallOptions {
   readonly crds?: Manifests
   /** The program's roles and bindings. It gets no other permissions. By default, it runs as an administrator. */
   readonly rbac?: Manifests
-  /** The program's webhook configurations. Default: any found in `crds` and `rbac`, or else kubebuilder's `config/webhook`. */
+  /**
+   * The program's webhook configurations. Default: any found in `crds` and `rbac`, or else kubebuilder's
+   * `config/webhook`.
+   */
   readonly webhooks?: Manifests
   /** The values files for a Helm chart among the manifests. */
   readonly values?: readonly string[]
   /** The program's namespace. Default: the one in its manifests, or else `default`. */
   readonly namespace?: string
   /**
-   * Gives the program the variables and volumes of its Deployment, and creates its Pod. A name chooses among several Deployments.
-   * Default: false for `run`, and true for `explore`.
+   * Gives the program the variables and volumes of its Deployment, and creates its Pod. A name chooses among several
+   * Deployments. Default: false for `run`, and true for `explore`.
    */
   readonly deployment?: boolean | string
   /** Environment variables to set in addition to PATH, HOME, TMPDIR and KUBECONFIG. */
@@ -62,7 +83,10 @@ export interface Installation {
   readonly skipped: readonly string[]
   /** Undefined unless the option `deployment` is set and the manifests have one. */
   readonly deployment: OperatorDeployment | undefined
-  /** Whether the user chose the manifests that have the Deployment. Otherwise it must not narrow what the operator watches. */
+  /**
+   * Whether the user chose the manifests that have the Deployment. Otherwise it must not narrow what the operator
+   * watches.
+   */
   readonly isDeploymentNamed: boolean
   /** Sentences that say what was taken from a project. The list is empty if none was used. */
   readonly projectChoices: readonly string[]
@@ -85,9 +109,11 @@ const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 export function readInstallation(options: InstallOptions & ProjectOptions, kubernetesVersion?: string): Installation {
   if (options.namespace !== undefined && !namespacePattern.test(options.namespace))
     throw new Error(`namespace: ${JSON.stringify(options.namespace)} is not a valid namespace name`)
-  if (!['undefined', 'boolean', 'string'].includes(typeof options.deployment)) throw new TypeError('deployment must be a boolean or a name')
+  if (!['undefined', 'boolean', 'string'].includes(typeof options.deployment))
+    throw new TypeError('deployment must be a boolean or a name')
   const reader =
-    options[sharedReader] ?? new ManifestReader({ namespace: options.namespace, values: [options.values ?? []].flat(), kubernetesVersion })
+    options[sharedReader] ??
+    new ManifestReader({ namespace: options.namespace, values: [options.values ?? []].flat(), kubernetesVersion })
   const readFor = (option: keyof typeof expectedKinds) =>
     options[option] === undefined ? undefined : readOption(option, options[option], reader)
   const given = { crds: readFor('crds'), rbac: readFor('rbac'), webhooks: readFor('webhooks') }
@@ -111,8 +137,15 @@ export function readInstallation(options: InstallOptions & ProjectOptions, kuber
     name === undefined || !isWorkload(object) || named.some(({ metadata }) => metadata.name === object.metadata.name)
   const manifestNamespace = namespaceIn(entries.map(({ object }) => object).filter(isCandidate))
   const namespace =
-    options.namespace ?? (manifestNamespace === namespacePlaceholder ? project.namespace : undefined) ?? manifestNamespace ?? 'default'
-  const from = [manifestNamespace, namespacePlaceholder, ...placeholderRoleNamespaces((rbac ?? []).map(({ object }) => object))]
+    options.namespace ??
+    (manifestNamespace === namespacePlaceholder ? project.namespace : undefined) ??
+    manifestNamespace ??
+    'default'
+  const from = [
+    manifestNamespace,
+    namespacePlaceholder,
+    ...placeholderRoleNamespaces((rbac ?? []).map(({ object }) => object))
+  ]
   const relocate = ({ object }: SourcedObject): KubernetesObject => moveToNamespace(object, from, namespace)
   const relocated = entries.map(item => ({ ...item, object: relocate(item) }))
   const distinct = [...new Map(relocated.map(item => [keyOf(item.object), item])).values()]
@@ -120,7 +153,10 @@ export function readInstallation(options: InstallOptions & ProjectOptions, kuber
   const unnamed = options.deployment && !all.some(isWorkload) ? readManager(project, reader) : []
   const manager = unnamed.map(object => moveToNamespace(object, [object.metadata.namespace], namespace))
   const found = options.deployment ? findOperatorDeployment([...all, ...manager], name) : undefined
-  const deployment = found && { ...found, workload: moveToNamespace(found.workload, [found.workload.metadata.namespace], namespace) }
+  const deployment = found && {
+    ...found,
+    workload: moveToNamespace(found.workload, [found.workload.metadata.namespace], namespace)
+  }
   return {
     namespace,
     deployment,
@@ -128,7 +164,9 @@ export function readInstallation(options: InstallOptions & ProjectOptions, kuber
     projectChoices: completed?.choices ?? [],
     objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => hasKindIn([kind])(object))),
     grants: rbac && findOperatorGrants(rbac.map(relocate), all.filter(isWorkload).filter(isCandidate)),
-    env: Object.fromEntries(namespaceVariables(all, project, deployment, isDeploymentNamed).map(variable => [variable, namespace])),
+    env: Object.fromEntries(
+      namespaceVariables(all, project, deployment, isDeploymentNamed).map(variable => [variable, namespace])
+    ),
     skipped: all.filter(object => !hasKindIn(installedKinds)(object)).map(kindAndName)
   }
 }
@@ -137,13 +175,21 @@ export const kindAndName = ({ kind, metadata }: KubernetesObject): string => `${
 
 const isWorkload = hasKindIn(workloadKinds)
 
-const keyOf = (object: KubernetesObject): string => `${kindAndName(object)} ${object.metadata.namespace} ${isCustomResource(object)}`
+const keyOf = (object: KubernetesObject): string =>
+  `${kindAndName(object)} ${object.metadata.namespace} ${isCustomResource(object)}`
 
-function readOption(option: keyof typeof expectedKinds, manifests: Manifests | undefined, reader: ManifestReader): SourcedObject[] {
+function readOption(
+  option: keyof typeof expectedKinds,
+  manifests: Manifests | undefined,
+  reader: ManifestReader
+): SourcedObject[] {
   const list = [manifests ?? []].flat()
   const entries = list.flatMap((item): readonly SourcedObject[] => {
     if (typeof item !== 'string')
-      return toManifests(item, { file: option }).map(manifest => ({ source: option, object: withoutServerFields(manifest).object }))
+      return toManifests(item, { file: option }).map(manifest => ({
+        source: option,
+        object: withoutServerFields(manifest).object
+      }))
     return readPrerequisites(option, item, reader).map(manifest => ({
       source: `${option}: ${locationOf(manifest)}`,
       object: manifest.object,
@@ -153,8 +199,13 @@ function readOption(option: keyof typeof expectedKinds, manifests: Manifests | u
   for (const item of entries) validateObject(item)
   const { kinds, text } = expectedKinds[option]
   // An empty `rbac` list is also an error, because the program would have no permissions at all.
-  if ((list.length > 0 || (option === 'rbac' && manifests !== undefined)) && !entries.some(({ object }) => hasKindIn(kinds)(object)))
-    throw new Error(`${option}: there is no ${text} in ${list.filter(item => typeof item === 'string').join(', ') || 'the given objects'}`)
+  if (
+    (list.length > 0 || (option === 'rbac' && manifests !== undefined)) &&
+    !entries.some(({ object }) => hasKindIn(kinds)(object))
+  )
+    throw new Error(
+      `${option}: there is no ${text} in ${list.filter(item => typeof item === 'string').join(', ') || 'the given objects'}`
+    )
   return entries
 }
 
@@ -166,18 +217,23 @@ function validateObject({ source, object }: SourcedObject): void {
   if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} has no metadata.name`)
   for (const field of ['subjects', 'webhooks']) {
     const list = object[field] ?? []
-    if (!Array.isArray(list) || !list.every(isMap)) throw new Error(`${source}: ${kindAndName(object)}: ${field} must be a list of objects`)
+    if (!Array.isArray(list) || !list.every(isMap))
+      throw new Error(`${source}: ${kindAndName(object)}: ${field} must be a list of objects`)
   }
 }
 
 /** Returns the namespace in which the manifests place the operator. */
 function namespaceIn(objects: readonly KubernetesObject[]): string | undefined {
-  const ofKinds = (kinds: readonly string[]) => objects.filter(hasKindIn(kinds)).map(({ metadata }) => metadata.namespace)
+  const ofKinds = (kinds: readonly string[]) =>
+    objects.filter(hasKindIn(kinds)).map(({ metadata }) => metadata.namespace)
   const ofSubjects = objects.flatMap(subjectsOf).map(({ namespace }) => namespace)
   return [...ofKinds(workloadKinds), ...ofKinds(['ServiceAccount']), ...ofSubjects, ...ofKinds(['Role'])].find(Boolean)
 }
 
-/** Returns the variables that any container sets to its namespace, unless the operator's container has another value for them. */
+/**
+ * Returns the variables that any container sets to its namespace, unless the operator's container has another value for
+ * them.
+ */
 function namespaceVariables(
   objects: readonly KubernetesObject[],
   project: KubebuilderProject,

@@ -8,7 +8,11 @@ import { ignoreStatus } from './apply-installation.js'
  * is an object that the program manages. The holder identity cannot identify the user, because programs choose it
  * freely. `writers` is keyed by `namespace/name`.
  */
-export async function freeLeases(client: Client, user: string, writers: Readonly<Record<string, string>>): Promise<number> {
+export async function freeLeases(
+  client: Client,
+  user: string,
+  writers: Readonly<Record<string, string>>
+): Promise<number> {
   if (!Object.values(writers).includes(user)) return 0
   const held = (await client.list('coordination.k8s.io/v1', 'Lease')).filter(
     ({ metadata, spec }) =>

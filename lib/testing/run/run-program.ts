@@ -22,13 +22,19 @@ import { certifyHosts, webhookServicesOf } from './webhook-services.js'
 export interface RunOptions extends InstallOptions, ReplicaOptions {
   /** The program's working directory. Default: the working directory of this process. */
   readonly cwd?: string
-  /** Runs the program in its own network, where it reaches only the API, Services and pods, and its ports cannot collide. Linux only. */
+  /**
+   * Runs the program in its own network, where it reaches only the API, Services and pods, and its ports cannot
+   * collide. Linux only.
+   */
   readonly isolate?: boolean
-  /** Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount namespace. */
+  /**
+   * Gives the program the token, CA and variables with which it would log in from a pod. This needs Linux and a mount
+   * namespace.
+   */
   readonly inCluster?: boolean
   /**
-   * `true` makes a Node program follow the cluster's clock, and rejects a program that does not. `false` keeps real time. By default, a
-   * Go program follows if it was built with the flag from `kabuki clock go-flag`.
+   * `true` makes a Node program follow the cluster's clock, and rejects a program that does not. `false` keeps real
+   * time. By default, a Go program follows if it was built with the flag from `kabuki clock go-flag`.
    */
   readonly clock?: boolean
 }
@@ -52,7 +58,15 @@ export interface ProgramHost {
 }
 
 const optionTypes: OptionTypes = {
-  ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
+  ...{
+    crds: undefined,
+    rbac: undefined,
+    webhooks: undefined,
+    namespace: 'string',
+    env: undefined,
+    cwd: 'string',
+    isolate: 'boolean'
+  },
   inCluster: 'boolean',
   clock: 'boolean',
   deployment: undefined,
@@ -86,10 +100,10 @@ export async function run(
   const identity = async () => {
     const user = `program-${host.count('users')}`
     const groups = grants === undefined ? [group, 'system:masters'] : [group]
-    const kubeconfig = readFileSync(await host.kubeconfigFor({ user, groups, namespace }, await keyPem), 'utf8').replace(
-      new URL(host.api).origin,
-      api.origin
-    )
+    const kubeconfig = readFileSync(
+      await host.kubeconfigFor({ user, groups, namespace }, await keyPem),
+      'utf8'
+    ).replace(new URL(host.api).origin, api.origin)
     return {
       user,
       kubeconfig,
@@ -105,7 +119,9 @@ export async function run(
       {
         ...{ words, cwd, group, namespace, roles, webhooks, skipped, relay, identity, pod },
         env: { PATH: process.env.PATH ?? '', ...service, ...installation.env, ...options.env },
-        files: Object.fromEntries(certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))),
+        files: Object.fromEntries(
+          certificateFolders.flatMap(folder => certificates.map(([name, text]) => [`${folder}/${name}`, text]))
+        ),
         volumes: installation.deployment && { client, deployment: installation.deployment, certificate },
         wordsOf: other => readCommand(other, { ...options, cwd }).words,
         programs: host.programs,
@@ -137,7 +153,10 @@ export async function run(
 }
 
 /** Validates the command and the options, and finds the program's absolute path. This needs no cluster. */
-export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
+export function readCommand(
+  command: readonly string[],
+  options: RunOptions
+): { readonly words: readonly string[]; readonly cwd: string } {
   if (!Array.isArray(command) || !command[0] || command.some(arg => typeof arg !== 'string'))
     throw new TypeError("the command must be an array of strings, such as ['./bin/manager', '--leader-elect']")
   checkOptions('run', options, optionTypes)
@@ -154,8 +173,10 @@ export function readCommand(command: readonly string[], options: RunOptions): { 
 
 function notRunnableMessage(name: string, cwd: string): string {
   const exists = existsSync(resolve(cwd, name))
-  if (!exists && /\s/.test(name)) return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
-  if (!isProgramPath(name)) return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
+  if (!exists && /\s/.test(name))
+    return `program ${JSON.stringify(name)} not found: pass each argument as a separate string`
+  if (!isProgramPath(name))
+    return `program ${name} not found on the PATH${exists ? `: write ./${name} for the one in ${cwd}` : ''}`
   if (!exists) return `program ${name} not found in ${cwd}: build it first`
   return `${name} is not executable: put its interpreter before it, or ${makeExecutableAdvice}`
 }

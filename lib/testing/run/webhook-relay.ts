@@ -1,6 +1,8 @@
-// Acts as the Service for an operator's webhooks: one stable address that forwards bytes to whichever operator process is running.
+// Acts as the Service for an operator's webhooks: one stable address that forwards bytes to whichever operator process
+// is running.
 //
-// A call waits if a process is running but not listening yet, so tests need no readiness check. It fails at once if none is running.
+// A call waits if a process is running but not listening yet, so tests need no readiness check. It fails at once if
+// none is running.
 
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -22,7 +24,9 @@ export interface WebhookBackend {
 export const webhookPortDefault = 9443
 /** Where controller-runtime looks for certificates, below TMPDIR. */
 export const webhookFolder = 'k8s-webhook-server'
-/** The key of an internal option of `run`. Its function is called when a running program leaves a webhook call waiting. */
+/**
+ * The key of an internal option of `run`. Its function is called when a running program leaves a webhook call waiting.
+ */
 export const onUnservedWebhook = Symbol('onUnservedWebhook')
 const unservedWebhookNote = 'a webhook call is waiting, but no port of this program serves the certificate in {dir}'
 const retryMs = 50
@@ -88,8 +92,13 @@ export class WebhookRelay {
     if (socket !== undefined) return socket
     const ports = backend.ports()
     // Try the default port first, so that a metrics port does not log a failed handshake.
-    for (const candidates of [ports.filter(port => port === webhookPortDefault), ports.filter(port => port !== webhookPortDefault)]) {
-      const port = await Promise.any(candidates.map(candidate => this.#verify(backend, candidate))).catch(() => undefined)
+    for (const candidates of [
+      ports.filter(port => port === webhookPortDefault),
+      ports.filter(port => port !== webhookPortDefault)
+    ]) {
+      const port = await Promise.any(candidates.map(candidate => this.#verify(backend, candidate))).catch(
+        () => undefined
+      )
       if (port === undefined) continue
       this.#servingPorts.set(backend, port)
       return backend.connect(port)
@@ -97,14 +106,21 @@ export class WebhookRelay {
     return undefined
   }
 
-  /** Resolves to the port if the server on it presents kabuki's certificate, or one for a Service. The API server verifies it later. */
+  /**
+   * Resolves to the port if the server on it presents kabuki's certificate, or one for a Service. The API server
+   * verifies it later.
+   */
   async #verify(backend: WebhookBackend, port: number): Promise<number> {
     const socket = await backend.connect(port)
     if (socket === undefined) throw new Error('nobody listens')
-    const secured = tls.connect({ socket, ca: this.#ca, servername: 'localhost', rejectUnauthorized: false }).on('error', () => undefined)
+    const secured = tls
+      .connect({ socket, ca: this.#ca, servername: 'localhost', rejectUnauthorized: false })
+      .on('error', () => undefined)
     try {
       await once(secured, 'secureConnect', { signal: AbortSignal.timeout(handshakeTimeoutMs) })
-      const isForService = this.#hosts.some(host => tls.checkServerIdentity(host, secured.getPeerCertificate()) === undefined)
+      const isForService = this.#hosts.some(
+        host => tls.checkServerIdentity(host, secured.getPeerCertificate()) === undefined
+      )
       if (!secured.authorized && !isForService) throw new Error('the port serves another certificate')
       secured.end().resume().unref()
       return port

@@ -37,7 +37,8 @@ function hasEvidence({ kind, history }: DecodedHistory): boolean {
       history.operations.some(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed') ||
       history.sessions.some(({ watches }) => watches.some(({ events }) => events.length > 0))
     )
-  const isWatched = kind === 'store' && history.watches.some(({ batches }) => batches.some(({ events }) => events.length > 0))
+  const isWatched =
+    kind === 'store' && history.watches.some(({ batches }) => batches.some(({ events }) => events.length > 0))
   return isWatched || history.operations.some(({ outcome }) => outcome?.ok === true)
 }
 
@@ -51,12 +52,20 @@ function checkByKind(decoded: DecodedHistory): HistoryVerdict {
     return { verdict: violations.length > 0 ? 'violated' : 'passed', violations, unknown: undefined }
   }
   const { violations, unknown } = checkBySearch(decoded)
-  return { verdict: violations.length > 0 ? 'violated' : unknown === undefined ? 'passed' : 'unknown', violations, unknown }
+  return {
+    verdict: violations.length > 0 ? 'violated' : unknown === undefined ? 'passed' : 'unknown',
+    violations,
+    unknown
+  }
 }
 
-function checkBySearch(decoded: DecodedHistory & { readonly kind: 'store' | 'register' | 'auth' }): Omit<HistoryVerdict, 'verdict'> {
+function checkBySearch(
+  decoded: DecodedHistory & { readonly kind: 'store' | 'register' | 'auth' }
+): Omit<HistoryVerdict, 'verdict'> {
   if (decoded.kind === 'auth') return checkAuth(decoded.history)
-  return decoded.kind === 'store' ? checkStore(buildStoreCheckInput(decoded.history, decoded.header)) : checkRegisters(decoded.history)
+  return decoded.kind === 'store'
+    ? checkStore(buildStoreCheckInput(decoded.history, decoded.header))
+    : checkRegisters(decoded.history)
 }
 
 /** Builds the store checker's input from only a history and its header. */
@@ -85,7 +94,8 @@ function fullRangeWatchPredicate({ operations, watches }: StoreHistory): (watch:
     if (key > last) last = key
   }
   for (const operation of operations) {
-    if (operation.kind === 'range' && operation.outcome?.ok === true) for (const { key } of operation.outcome.value.kvs) includeKey(key)
+    if (operation.kind === 'range' && operation.outcome?.ok === true)
+      for (const { key } of operation.outcome.value.kvs) includeKey(key)
     if (operation.kind !== 'txn') continue
     for (const op of possibleOpsOf(operation.txn)) if (op.type === 'put') includeKey(op.key)
   }

@@ -9,7 +9,8 @@ const valueCharactersMax = 24
 const textLengthMax = 400
 const decoder = new TextDecoder()
 
-export const formatTimeUs = (us: number): string => (us === Number.POSITIVE_INFINITY ? 'never' : `${(us / 1000).toFixed(3)} ms`)
+export const formatTimeUs = (us: number): string =>
+  us === Number.POSITIVE_INFINITY ? 'never' : `${(us / 1000).toFixed(3)} ms`
 
 /** Describes the outcome of an operation. `formatValue` formats the value of a successful response. */
 export function describeOutcome<V>(
@@ -17,7 +18,9 @@ export function describeOutcome<V>(
   formatValue: (value: V) => string = value => JSON.stringify(value)
 ): string {
   if (outcome === undefined) return 'no response'
-  return outcome.ok ? formatValue(outcome.value) : `${outcome.error.definite ? 'rejected' : 'in doubt'}: ${outcome.error.code}`
+  return outcome.ok
+    ? formatValue(outcome.value)
+    : `${outcome.error.definite ? 'rejected' : 'in doubt'}: ${outcome.error.code}`
 }
 
 export function describeOperation(operation: StoreOperation): string {
@@ -25,7 +28,16 @@ export function describeOperation(operation: StoreOperation): string {
   return `${client} > ${to} [${formatTimeUs(invokedUs)}, ${formatTimeUs(returnedUs)}] ${describeRequest(operation)} = ${describeOutcome<unknown>(outcome, formatBriefly)}`
 }
 
-export function describeRegister({ client, key, kind, value, expected, outcome, invokedUs, returnedUs }: RegisterOperation): string {
+export function describeRegister({
+  client,
+  key,
+  kind,
+  value,
+  expected,
+  outcome,
+  invokedUs,
+  returnedUs
+}: RegisterOperation): string {
   const formatValue = (registerValue: string | null): string =>
     registerValue === null ? 'nothing' : registerValue.slice(0, valueCharactersMax)
   const request =
@@ -73,13 +85,17 @@ const describeKeyValue = (kv: StoreKeyValue): string =>
 export const describeEvents = (events: readonly StoreEvent[]): string =>
   events.length === 0
     ? 'nothing'
-    : events.map(({ type, kv }) => (type === 'put' ? describeKeyValue(kv) : `delete ${kv.key} (mod ${kv.modRevision})`)).join(', ')
+    : events
+        .map(({ type, kv }) => (type === 'put' ? describeKeyValue(kv) : `delete ${kv.key} (mod ${kv.modRevision})`))
+        .join(', ')
 
 export const describeWatch = ({ client, to, request, openedUs }: WatchRecord): string =>
   `${client} > ${to} at ${formatTimeUs(openedUs)} watch ${request.key}..${request.end ?? ''} from ${request.startRevision}`
 
 export function formatBriefly(value: unknown): string {
-  const json = JSON.stringify(value, (_key, field: unknown) => (field instanceof Uint8Array ? decodePrefix(field) : field))
+  const json = JSON.stringify(value, (_key, field: unknown) =>
+    field instanceof Uint8Array ? decodePrefix(field) : field
+  )
   return (json ?? String(value)).slice(0, textLengthMax)
 }
 

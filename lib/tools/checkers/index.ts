@@ -17,7 +17,13 @@ export {
 } from './api/history.js'
 export { ApiRecorder, counterField, markAnnotation } from './api/recorder.js'
 export { type AuthVerdict, checkAuth } from './auth/check-auth.js'
-export { type AuthCaller, type AuthHistory, type AuthOperation, type RequiredPermission, rejectionCodeOf } from './auth/history.js'
+export {
+  type AuthCaller,
+  type AuthHistory,
+  type AuthOperation,
+  type RequiredPermission,
+  rejectionCodeOf
+} from './auth/history.js'
 export { shrinkAuth } from './auth/minimize-failing-history.js'
 export { buildStoreCheckInput, checkHistory, type HistoryVerdict } from './check-recorded-history.js'
 export { historyRecords } from './html-report/playground-trace-export.js'
@@ -54,4 +60,11 @@ export {
 export { checkOperations } from './store/linearizability.js'
 export { StoreModel } from './store/model.js'
 export { sampleHistory } from './store/sample-history.js'
-export { countViolations, firstViolations, type Guarantee, guarantees, type Violation, violation } from './store-guarantees.js'
+export {
+  countViolations,
+  firstViolations,
+  type Guarantee,
+  guarantees,
+  type Violation,
+  violation
+} from './store-guarantees.js'

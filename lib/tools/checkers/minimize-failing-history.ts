@@ -1,8 +1,8 @@
 // Shrinks a history, within a budget, to a small part that still violates the same guarantee.
 //
-// Usually two or three responses contradict each other directly (see `store/contradictions.ts`), and the rest is dropped.
-// Otherwise we drop only what no other response depends on: everything after some instant, and reads and watches.
-// Writes stay, because without them their values would appear to come from nowhere.
+// Usually two or three responses contradict each other directly (see `store/contradictions.ts`), and the rest is
+// dropped. Otherwise we drop only what no other response depends on: everything after some instant, and reads and
+// watches. Writes stay, because without them their values would appear to come from nowhere.
 
 import { addToMultimap } from '../../runtime/std/index.js'
 import { describeOperation, describeWatch } from './format-store-operations.js'
@@ -24,14 +24,23 @@ interface TargetViolation {
   readonly excerpt: string
 }
 
-/** Returns a smaller history that violates the same guarantee as the input. If the result may have gaps, its `partial` field is set. */
+/**
+ * Returns a smaller history that violates the same guarantee as the input. If the result may have gaps, its `partial`
+ * field is set.
+ */
 export function shrinkHistory(input: StoreCheckInput, target: TargetViolation): StoreHistory {
   const budget = new Budget()
   return shrinkToContradiction(input.history, target, budget) ?? shrinkToPrefix(input, target, budget)
 }
 
-/** Keeps only the responses that contradict each other directly. Returns undefined if there is no direct contradiction. */
-function shrinkToContradiction(history: StoreHistory, { guarantee, excerpt }: TargetViolation, budget: Budget): StoreHistory | undefined {
+/**
+ * Keeps only the responses that contradict each other directly. Returns undefined if there is no direct contradiction.
+ */
+function shrinkToContradiction(
+  history: StoreHistory,
+  { guarantee, excerpt }: TargetViolation,
+  budget: Budget
+): StoreHistory | undefined {
   type Unit = { readonly operation: StoreOperation } | { readonly watch: WatchRecord }
   const toPartialHistory = (units: readonly Unit[]): StoreHistory => ({
     operations: units.flatMap(unit => ('operation' in unit ? [unit.operation] : [])),
@@ -40,7 +49,10 @@ function shrinkToContradiction(history: StoreHistory, { guarantee, excerpt }: Ta
   })
   const stillViolates = (subset: StoreHistory): boolean =>
     budget.take(sizeOf(subset)) && hasViolationOf(findContradictions(subset), guarantee)
-  const all: Unit[] = [...history.operations.map(operation => ({ operation })), ...history.watches.map(watch => ({ watch }))]
+  const all: Unit[] = [
+    ...history.operations.map(operation => ({ operation })),
+    ...history.watches.map(watch => ({ watch }))
+  ]
   const isInExcerpt = (unit: Unit): boolean =>
     excerpt.includes('operation' in unit ? describeOperation(unit.operation) : describeWatch(unit.watch))
   const inExcerpt = all.filter(isInExcerpt)
@@ -63,7 +75,10 @@ function shrinkToContradiction(history: StoreHistory, { guarantee, excerpt }: Ta
 function shrinkToPrefix(input: StoreCheckInput, { guarantee }: TargetViolation, budget: Budget): StoreHistory {
   const stillViolates = (history: StoreHistory): boolean =>
     budget.take(sizeOf(history)) &&
-    hasViolationOf(checkStore({ ...input, history, isSettled: input.isSettled && history === input.history }).violations, guarantee)
+    hasViolationOf(
+      checkStore({ ...input, history, isSettled: input.isSettled && history === input.history }).violations,
+      guarantee
+    )
   const { operations, watches, ...rest } = findShortestPrefix(input.history, stillViolates)
   const isReader = (operation: StoreOperation): boolean => operation.kind === 'range' || operation.kind === 'revision'
   const retained = minimizeSubset(operations.filter(isReader), readers =>
@@ -182,7 +197,10 @@ export function shrinkLeases(history: LeaseHistory, { guarantee, excerpt }: Targ
   const retained = minimizeSubset(leaseOperations.filter(isDroppable), subset =>
     stillViolates(leaseOperations.filter(operation => !isDroppable(operation) || subset.includes(operation)))
   )
-  return { ...history, operations: leaseOperations.filter(operation => !isDroppable(operation) || retained.includes(operation)) }
+  return {
+    ...history,
+    operations: leaseOperations.filter(operation => !isDroppable(operation) || retained.includes(operation))
+  }
 }
 
 /** Keeps only the violating key, then drops as many of its operations as possible. */
@@ -194,7 +212,9 @@ export function shrinkRegisters(history: RegisterHistory): RegisterHistory {
   if (violating === undefined) return history
   const isRead = ({ kind }: RegisterOperation): boolean => kind === 'read'
   const hasFailedCas = violating.some(({ outcome }) => outcome === 'differed')
-  const grouped = hasFailedCas ? violating : minimizeSubset(groupByValue(violating), subset => stillViolates(subset.flat())).flat()
+  const grouped = hasFailedCas
+    ? violating
+    : minimizeSubset(groupByValue(violating), subset => stillViolates(subset.flat())).flat()
   const rest = grouped.filter(operation => !isRead(operation))
   const reads = minimizeSubset(grouped.filter(isRead), subset => stillViolates([...rest, ...subset]))
   return { ...history, operations: [...rest, ...reads].sort((a, b) => a.invokedUs - b.invokedUs) }
@@ -209,11 +229,13 @@ function groupByValue(operations: readonly RegisterOperation[]): RegisterOperati
   const parents = new Map<string, string>()
   const findRoot = (name: string): string => {
     let current = name
-    for (let parent = parents.get(current); parent !== undefined && parent !== current; parent = parents.get(current)) current = parent
+    for (let parent = parents.get(current); parent !== undefined && parent !== current; parent = parents.get(current))
+      current = parent
     return current
   }
   const nameOf = (value: string | null): string => (value === null ? 'nothing' : `=${value}`)
-  for (const { kind, value, expected } of operations) if (kind === 'cas') parents.set(findRoot(nameOf(value)), findRoot(nameOf(expected)))
+  for (const { kind, value, expected } of operations)
+    if (kind === 'cas') parents.set(findRoot(nameOf(value)), findRoot(nameOf(expected)))
   const groups = new Map<string, RegisterOperation[]>()
   for (const operation of operations) {
     const name = findRoot(nameOf(operation.value))

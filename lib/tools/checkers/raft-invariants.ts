@@ -1,7 +1,8 @@
-// Checks the invariants between store members, regardless of what clients saw: one leader per term, equal states, and Raft's log matching,
-// leader completeness and state machine safety (figure 3 of the paper).
+// Checks the invariants between store members, regardless of what clients saw: one leader per term, equal states, and
+// Raft's log matching, leader completeness and state machine safety (figure 3 of the paper).
 //
-// Logs are sampled: each sample is a run of consecutive entries and a commit index. Entries that were never sampled prove nothing.
+// Logs are sampled: each sample is a run of consecutive entries and a commit index. Entries that were never sampled
+// prove nothing.
 
 import { firstViolations, guarantees, type Violation, violation } from './store-guarantees.js'
 
@@ -11,7 +12,10 @@ export interface LeaderObservation {
   readonly atUs: number
 }
 
-/** The state of a member that has caught up. The hash covers every version of every key, as serialised by mvcc's `hashStore`. */
+/**
+ * The state of a member that has caught up. The hash covers every version of every key, as serialised by mvcc's
+ * `hashStore`.
+ */
 export interface MemberState {
   readonly member: string
   readonly hash: number
@@ -57,7 +61,10 @@ function checkLeaders(leaders: readonly LeaderObservation[]): Violation[] {
     if (other === undefined) leaderByTerm.set(leader.term, leader)
     else
       violations.push(
-        violation(guarantees.oneLeader, `term ${leader.term}: ${other.member} at ${other.atUs} us, ${leader.member} at ${leader.atUs} us`)
+        violation(
+          guarantees.oneLeader,
+          `term ${leader.term}: ${other.member} at ${other.atUs} us, ${leader.member} at ${leader.atUs} us`
+        )
       )
   }
   return violations
@@ -92,13 +99,17 @@ class LogChecker {
   check(): Violation[] {
     const violations: Violation[] = []
     for (const sample of this.#samples) {
-      const found = this.#checkLogMatching(sample) ?? this.#checkLeaderCompleteness(sample) ?? this.#checkStateMachineSafety(sample)
+      const found =
+        this.#checkLogMatching(sample) ?? this.#checkLeaderCompleteness(sample) ?? this.#checkStateMachineSafety(sample)
       if (found !== undefined) violations.push(found)
     }
     return violations
   }
 
-  /** Checks log matching (Raft §5.3): entries with the same index and term are identical, and so are all entries before them. */
+  /**
+   * Checks log matching (Raft §5.3): entries with the same index and term are identical, and so are all entries before
+   * them.
+   */
   #checkLogMatching(sample: LogSample): Violation | undefined {
     for (const [index, entry] of sample.entries.entries()) {
       const before = index === 0 ? undefined : sample.entries[index - 1]
@@ -120,7 +131,10 @@ class LogChecker {
     return undefined
   }
 
-  /** Checks leader completeness (Raft §5.4): an entry committed in a term is in the log of the leader of every later term. */
+  /**
+   * Checks leader completeness (Raft §5.4): an entry committed in a term is in the log of the leader of every later
+   * term.
+   */
   #checkLeaderCompleteness(sample: LogSample): Violation | undefined {
     if (!sample.isLeader) return undefined
     const missing = (committed: ObservedEntry, leaderEntry: SampledLogEntry | undefined): Violation =>
@@ -129,10 +143,12 @@ class LogChecker {
         `committed: ${describeSample(committed.sample, committed.entry)}\nleads without it: ${describeSample(sample, leaderEntry)}`
       )
     for (const committed of this.#lastCommittedByTerm.values())
-      if (committed.sample.term < sample.term && committed.entry.index > sample.lastIndex) return missing(committed, undefined)
+      if (committed.sample.term < sample.term && committed.entry.index > sample.lastIndex)
+        return missing(committed, undefined)
     for (const leaderEntry of sample.entries) {
       const committed = this.#committed.get(leaderEntry.index)
-      // The entry was committed no later than the term of the member that reported it, so only leaders of later terms must have it.
+      // The entry was committed no later than the term of the member that reported it, so only leaders of later terms
+      // must have it.
       if (committed !== undefined && committed.sample.term < sample.term && !equalEntries(committed.entry, leaderEntry))
         return missing(committed, leaderEntry)
     }
@@ -145,20 +161,32 @@ class LogChecker {
       if (entry.index > sample.commit) break
       const other = this.#committed.get(entry.index)
       const last = this.#lastCommittedByTerm.get(sample.term)
-      if (last === undefined || last.entry.index < entry.index) this.#lastCommittedByTerm.set(sample.term, { entry, sample: sample })
+      if (last === undefined || last.entry.index < entry.index)
+        this.#lastCommittedByTerm.set(sample.term, { entry, sample: sample })
       if (other === undefined) this.#committed.set(entry.index, { entry, sample: sample })
       else if (!equalEntries(other.entry, entry))
-        return violation(guarantees.committedSame, `${describeSample(other.sample, other.entry)}\n${describeSample(sample, entry)}`)
+        return violation(
+          guarantees.committedSame,
+          `${describeSample(other.sample, other.entry)}\n${describeSample(sample, entry)}`
+        )
     }
     return undefined
   }
 }
 
-const equalEntries = (a: SampledLogEntry, b: SampledLogEntry): boolean => a.index === b.index && a.term === b.term && a.hash === b.hash
+const equalEntries = (a: SampledLogEntry, b: SampledLogEntry): boolean =>
+  a.index === b.index && a.term === b.term && a.hash === b.hash
 
-function describeSample({ member, atUs, term, commit, lastIndex }: LogSample, entry?: SampledLogEntry, before?: SampledLogEntry): string {
-  const formatEntry = (logEntry: SampledLogEntry): string => `${logEntry.index} of term ${logEntry.term}, hash ${logEntry.hash}`
+function describeSample(
+  { member, atUs, term, commit, lastIndex }: LogSample,
+  entry?: SampledLogEntry,
+  before?: SampledLogEntry
+): string {
+  const formatEntry = (logEntry: SampledLogEntry): string =>
+    `${logEntry.index} of term ${logEntry.term}, hash ${logEntry.hash}`
   const contents =
-    entry === undefined ? 'nothing there' : `entry ${formatEntry(entry)}${before === undefined ? '' : `, after ${formatEntry(before)}`}`
+    entry === undefined
+      ? 'nothing there'
+      : `entry ${formatEntry(entry)}${before === undefined ? '' : `, after ${formatEntry(before)}`}`
   return `${member} at ${atUs} us, in term ${term}, committed to ${commit}, last ${lastIndex}: ${contents}`
 }

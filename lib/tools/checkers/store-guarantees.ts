@@ -1,5 +1,6 @@
-// The store's guarantees, each identified by the sentence that states it. A violation names one, and shows the smallest part of the history
-// that contradicts it. Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings from it.
+// The store's guarantees, each identified by the sentence that states it. A violation names one, and shows the smallest
+// part of the history that contradicts it. Never reword a sentence: programs match the `guarantee` field, and `explore`
+// derives the IDs of findings from it.
 
 import { authGuarantees } from './auth/guarantee.js'
 import { leaseGuarantees } from './lease/guarantee.js'
@@ -22,7 +23,8 @@ export const guarantees = {
   watchUnique: 'unique: a watch sees an event once',
   watchAtomic: 'atomic: a watch sees all events of a revision together',
   watchReliable: 'reliable: a watch that sees an event has seen every event of its range between it and the one before',
-  watchResumable: 'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
+  watchResumable:
+    'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it',
   watchBookmarkable: 'bookmarkable: once a watch tells a revision, everything up to it has been sent',
   watchFiltered: 'filtered: a watch sees nothing outside its range',
   watchTrue: 'true: a watch sees only what happened, as it happened',
@@ -64,8 +66,12 @@ interface ListedViolation {
 export function firstViolations<V extends ListedViolation>(all: readonly V[], max = violationsMax): V[] {
   const [last, omitted] = [all[max - 1], all.length - max]
   if (last === undefined || omitted === 0) return [...all]
-  return [...all.slice(0, max - 1), { ...last, omitted, excerpt: `${last.excerpt}\n(${max} of ${all.length} such violations are listed)` }]
+  return [
+    ...all.slice(0, max - 1),
+    { ...last, omitted, excerpt: `${last.excerpt}\n(${max} of ${all.length} such violations are listed)` }
+  ]
 }
 
 /** Counts the violations, including those that `firstViolations` omitted. */
-export const countViolations = (listed: readonly ListedViolation[]): number => listed.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)
+export const countViolations = (listed: readonly ListedViolation[]): number =>
+  listed.reduce((sum, { omitted = 0 }) => sum + 1 + omitted, 0)

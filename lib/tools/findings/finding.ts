@@ -35,7 +35,9 @@ const partLengthMax = 80
 const hashLength = 6
 const evidenceMax = 12
 
-/** Joins the parts to an id that needs no quotes in a shell or an accept file. A hash stands for the end of a long part. */
+/**
+ * Joins the parts to an id that needs no quotes in a shell or an accept file. A hash stands for the end of a long part.
+ */
 export const findingId = (...parts: readonly string[]): string =>
   parts
     .map(
@@ -47,7 +49,9 @@ export const findingId = (...parts: readonly string[]): string =>
           .replaceAll(':-', ':') ?? ''
     )
     .map(part =>
-      part.length > partLengthMax ? `${[...part].slice(0, partLengthMax / 2).join('')}-${hexOf(sha256(part)).slice(0, hashLength)}` : part
+      part.length > partLengthMax
+        ? `${[...part].slice(0, partLengthMax / 2).join('')}-${hexOf(sha256(part)).slice(0, hashLength)}`
+        : part
     )
     .join(':')
 
@@ -56,7 +60,10 @@ export function mergeFindings(findings: readonly Finding[]): Finding[] {
   const byId = new Map<string, Finding>()
   for (const finding of findings) {
     const first = byId.get(finding.id) ?? finding
-    byId.set(finding.id, { ...first, evidence: [...new Set([...first.evidence, ...finding.evidence])].slice(0, evidenceMax) })
+    byId.set(finding.id, {
+      ...first,
+      evidence: [...new Set([...first.evidence, ...finding.evidence])].slice(0, evidenceMax)
+    })
   }
   return [...byId.values()]
 }

@@ -19,8 +19,12 @@ function causeHtml(findings: readonly [Finding, ...Finding[]]): string {
     ({ id, evidence, lostPod }) =>
       `<tr><td><code>${escapeHtml(id)}</code></td><td>${escapeHtml(evidence.join('; '))}${chainHtml(lostPod)}</td></tr>`
   )
-  const command = (label: string, text?: string): string => (text === undefined ? '' : `<p>${label}: <code>${escapeHtml(text)}</code></p>`)
-  const advice = patch === undefined ? '' : `<p><b>${patch.isOffered ? 'Patch' : 'No patch'}:</b> ${escapeHtml(patchText(patch))}</p>`
+  const command = (label: string, text?: string): string =>
+    text === undefined ? '' : `<p>${label}: <code>${escapeHtml(text)}</code></p>`
+  const advice =
+    patch === undefined
+      ? ''
+      : `<p><b>${patch.isOffered ? 'Patch' : 'No patch'}:</b> ${escapeHtml(patchText(patch))}</p>`
   const commands = command('Repeat it', replay) + command('Watch it', watch)
   return `<article class="finding"><h3>${escapeHtml(title)}</h3><table>${rows.join('')}</table>${advice}${commands}</article>`
 }

@@ -3,7 +3,9 @@
 import { toPrintable } from '../../runtime/std/index.js'
 
 export interface TestCase {
-  /** The XML attributes, which must include `classname` and `name`. CI systems merge test cases that have the same name. */
+  /**
+   * The XML attributes, which must include `classname` and `name`. CI systems merge test cases that have the same name.
+   */
   readonly attributes: Attributes
   readonly result: 'passed' | 'failure' | 'error' | 'skipped'
   /** A one-line summary. It is not used for a test case that passed. */
@@ -20,7 +22,9 @@ export function formatJunitXml(name: string, tookMs: number, cases: readonly Tes
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites${formatAttributes(totals)}>`,
     `  <testsuite${formatAttributes({ name, ...totals, skipped: count('skipped') })}>`,
-    ...cases.map(testCase => `    <testcase${formatAttributes(testCase.attributes)}>${formatCaseBody(testCase)}</testcase>`),
+    ...cases.map(
+      testCase => `    <testcase${formatAttributes(testCase.attributes)}>${formatCaseBody(testCase)}</testcase>`
+    ),
     ...(output === '' ? [] : [`    <system-out>${escapeXml(output)}</system-out>`]),
     '  </testsuite>',
     '</testsuites>',

@@ -34,7 +34,12 @@ export class SecretFilter {
     const forms = pairs.flatMap(({ plain, encoded }) =>
       plain.length < valueLengthMin
         ? []
-        : [encoded, JSON.stringify(plain).slice(1, -1), encodeURIComponent(plain.replace(/\p{Cs}/gu, '')), ...plain.split('\n')]
+        : [
+            encoded,
+            JSON.stringify(plain).slice(1, -1),
+            encodeURIComponent(plain.replace(/\p{Cs}/gu, '')),
+            ...plain.split('\n')
+          ]
     )
     this.#values = [...new Set(forms.map(form => form.trim()))]
       .filter(form => form.length >= valueLengthMin)

@@ -1,7 +1,14 @@
 // Formats findings as text, 80 columns wide. Ids, paths and commands are never wrapped, so they can be pasted.
 // User-supplied text never starts a line.
 
-import { addToMultimap, firstLines, firstNames, formatCount, toPrintableLine, wrapText } from '../../runtime/std/index.js'
+import {
+  addToMultimap,
+  firstLines,
+  firstNames,
+  formatCount,
+  toPrintableLine,
+  wrapText
+} from '../../runtime/std/index.js'
 import { type Finding, groupByCause } from './finding.js'
 
 const width = 80
@@ -78,4 +85,6 @@ function ordinaryLines(heading: string, findings: readonly Finding[]): string[] 
 }
 
 export const acceptedLines = (accepted: readonly Finding[]): string[] =>
-  accepted.length === 0 ? [] : hangingIndent('', `Accepted ${formatCount(accepted.length, 'finding')}: ${listIds(accepted)}`, 2)
+  accepted.length === 0
+    ? []
+    : hangingIndent('', `Accepted ${formatCount(accepted.length, 'finding')}: ${listIds(accepted)}`, 2)

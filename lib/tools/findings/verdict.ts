@@ -18,7 +18,11 @@ export const verdictOf = (findings: readonly Finding[], isUndecided: boolean): V
 
 export function judge(all: readonly Finding[], acceptedIds: readonly string[], isUndecided: boolean): Judgement {
   const findings = all.filter(({ id }) => !acceptedIds.includes(id))
-  return { result: verdictOf(findings, isUndecided), findings, accepted: all.filter(({ id }) => acceptedIds.includes(id)) }
+  return {
+    result: verdictOf(findings, isUndecided),
+    findings,
+    accepted: all.filter(({ id }) => acceptedIds.includes(id))
+  }
 }
 
 /** The commands were released with different codes for a run without a verdict. */

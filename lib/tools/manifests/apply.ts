@@ -1,5 +1,6 @@
-// Chooses the requests that apply an object. Server-side apply comes first. It rejects a list with a repeated key, such as a
-// variable that a chart overrides, although `kubectl apply` accepts it. Such an object is created, or patched if it exists.
+// Chooses the requests that apply an object. Server-side apply comes first. It rejects a list with a repeated key, such
+// as a variable that a chart overrides, although `kubectl apply` accepts it. Such an object is created, or patched if
+// it exists.
 
 export type ApplyMethod = 'apply' | 'create' | 'merge'
 
@@ -10,9 +11,11 @@ export function applyRequestOf(
   fieldManager: string
 ): { readonly method: 'PATCH' | 'POST'; readonly path: string; readonly contentType: string } {
   const query = `?fieldManager=${fieldManager}`
-  if (method === 'apply') return { method: 'PATCH', path: `${path}${query}&force=true`, contentType: 'application/apply-patch+yaml' }
+  if (method === 'apply')
+    return { method: 'PATCH', path: `${path}${query}&force=true`, contentType: 'application/apply-patch+yaml' }
   const strict = `${query}&fieldValidation=Strict`
-  if (method === 'create') return { method: 'POST', path: path.replace(/\/[^/]*$/, '') + strict, contentType: 'application/json' }
+  if (method === 'create')
+    return { method: 'POST', path: path.replace(/\/[^/]*$/, '') + strict, contentType: 'application/json' }
   return { method: 'PATCH', path: path + strict, contentType: 'application/merge-patch+json' }
 }
 

@@ -1,4 +1,5 @@
-// Parses manifests, and decides how they are installed. This folder does no I/O; `node` reads files and runs the renderers.
+// Parses manifests, and decides how they are installed. This folder does no I/O; `node` reads files and runs the
+// renderers.
 
 export { type ApplyMethod, applyRequestOf, fallbackAfter } from './apply.js'
 export { hasDeletePolicy, inInstallOrder, isInstalled, isTransientHook } from './install-order.js'

@@ -1,5 +1,5 @@
-// Orders manifests as `helm install` does (https://helm.sh/docs/topics/charts_hooks/). Objects other than hooks keep their
-// order, which is the one that `kubectl apply` uses, and the one in which both renderers print them.
+// Orders manifests as `helm install` does (https://helm.sh/docs/topics/charts_hooks/). Objects other than hooks keep
+// their order, which is the one that `kubectl apply` uses, and the one in which both renderers print them.
 
 import { getOwn } from '../../runtime/std/index.js'
 
@@ -29,7 +29,8 @@ export const hasDeletePolicy = (manifest: Annotated, policy: string): boolean =>
 
 /** Whether the object is a hook that has ended, or is gone, once the installation is complete. */
 export const isTransientHook = (manifest: Annotated): boolean =>
-  hookPhasesOf(manifest).length > 0 && (['Job', 'Pod'].includes(manifest.object.kind) || hasDeletePolicy(manifest, 'hook-succeeded'))
+  hookPhasesOf(manifest).length > 0 &&
+  (['Job', 'Pod'].includes(manifest.object.kind) || hasDeletePolicy(manifest, 'hook-succeeded'))
 
 function hooksOf<M extends Annotated>(manifests: readonly M[], phase: 'pre-install' | 'post-install'): M[] {
   const weightOf = (manifest: M): number => Number(annotationList(manifest, 'helm.sh/hook-weight')[0]) || 0
@@ -40,7 +41,9 @@ function hooksOf<M extends Annotated>(manifests: readonly M[], phase: 'pre-insta
 }
 
 /** Returns the stages of an installation. Namespaces and CRDs come first, because any other object may need them. */
-export function inInstallOrder<M extends Annotated>(manifests: readonly M[]): [first: M[], preInstall: M[], main: M[], postInstall: M[]] {
+export function inInstallOrder<M extends Annotated>(
+  manifests: readonly M[]
+): [first: M[], preInstall: M[], main: M[], postInstall: M[]] {
   const isFirst = ({ object }: M): boolean => object.kind === 'Namespace' || object.kind === 'CustomResourceDefinition'
   const others = manifests.filter(manifest => !isFirst(manifest))
   const main = others.filter(manifest => hookPhasesOf(manifest).length === 0)

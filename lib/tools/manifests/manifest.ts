@@ -32,16 +32,21 @@ export interface ManifestFile {
 
 type Place = Pick<Manifest, 'file' | 'line'>
 
-export const locationOf = ({ file, line }: Place): string => (line === undefined ? file : file === '' ? `line ${line}` : `${file}:${line}`)
+export const locationOf = ({ file, line }: Place): string =>
+  line === undefined ? file : file === '' ? `line ${line}` : `${file}:${line}`
 
-export const errorAt = (place: Place, text: string): Error => new Error([locationOf(place) || [], text].flat().join(': '))
+export const errorAt = (place: Place, text: string): Error =>
+  new Error([locationOf(place) || [], text].flat().join(': '))
 
 /** Adds the object's place to a message of the API, and the line that caused it if that is known. */
 export function describeRejection({ object, suspects = [], ...place }: Manifest, message: string): string {
   const words = new Set(message.match(/\w+/g))
   const cause = suspects.find(({ found }) => message.includes(found)) ?? suspects.find(({ key }) => words.has(key))
   const text = `${object.kind} ${object.metadata.name}: ${message}`
-  return errorAt(place, cause === undefined ? text : `${text}\n${locationOf({ ...place, line: cause.line })}: ${cause.text}`).message
+  return errorAt(
+    place,
+    cause === undefined ? text : `${text}\n${locationOf({ ...place, line: cause.line })}: ${cause.text}`
+  ).message
 }
 
 export function requireName(manifest: Manifest): Manifest {
@@ -54,15 +59,24 @@ export function requireName(manifest: Manifest): Manifest {
 }
 
 export function requireObjects(manifests: readonly Manifest[], source: string): readonly Manifest[] {
-  if (manifests.length === 0) throw new Error(`there are no manifests in ${source}: it is empty, or has no Kubernetes objects`)
+  if (manifests.length === 0)
+    throw new Error(`there are no manifests in ${source}: it is empty, or has no Kubernetes objects`)
   return manifests
 }
 
-/** Removes what `kubectl get -o yaml` saves and another cluster rejects. That includes the address that a Service was given. */
+/**
+ * Removes what `kubectl get -o yaml` saves and another cluster rejects. That includes the address that a Service was
+ * given.
+ */
 export function withoutServerFields(manifest: Manifest): Manifest {
   const { uid, resourceVersion: _, managedFields: __, creationTimestamp: ___, ...metadata } = manifest.object.metadata
   const object: ManifestObject = { ...manifest.object, metadata }
-  if (uid !== undefined && object.apiVersion === 'v1' && object.kind === 'Service' && object.spec?.clusterIP !== 'None') {
+  if (
+    uid !== undefined &&
+    object.apiVersion === 'v1' &&
+    object.kind === 'Service' &&
+    object.spec?.clusterIP !== 'None'
+  ) {
     const { clusterIP: _ip, clusterIPs: _ips, ...spec } = object.spec ?? {}
     object.spec = spec
   }

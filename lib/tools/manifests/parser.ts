@@ -1,4 +1,5 @@
-// Turns YAML or JSON into manifests, as kubectl does. Every error names its cause, and its file and line where it has them.
+// Turns YAML or JSON into manifests, as kubectl does. Every error names its cause, and its file and line where it has
+// them.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { iterateNonEmptyDocuments, type ListItemListener, type LocatedDocument } from '../../kubernetes/yaml/index.js'
@@ -7,7 +8,8 @@ import { isListedObject, type ObjectLimit, TooManyObjectsError } from './object-
 import { describeSyntaxError, findMistakes, splitLines } from './text-mistakes.js'
 
 /** kubectl also reads JSON objects that follow each other, as jq prints them. The separators add no line. */
-const separateJsonObjects = (text: string): string => (/^\s*\{\s*"/.test(text) ? text.replace(/(\}[ \r]*\n)\{(?=\s*")/g, '$1--- {') : text)
+const separateJsonObjects = (text: string): string =>
+  /^\s*\{\s*"/.test(text) ? text.replace(/(\}[ \r]*\n)\{(?=\s*")/g, '$1--- {') : text
 
 const isList = (value: unknown): value is { apiVersion: unknown; kind: unknown; items: unknown[] | null } =>
   isMap(value) && /List$/.test(String(value.kind)) && (Array.isArray(value.items) || value.items === null)
@@ -53,7 +55,8 @@ export function toManifests(value: unknown, place: Omit<Manifest, 'object'>): Ma
   if (Array.isArray(value)) return value.flatMap(item => toManifests(item, place))
   if (isList(value)) {
     // The API leaves the type out of the items of a list such as a PodList.
-    const type = value.kind === 'List' ? {} : { apiVersion: value.apiVersion, kind: String(value.kind).slice(0, -'List'.length) }
+    const type =
+      value.kind === 'List' ? {} : { apiVersion: value.apiVersion, kind: String(value.kind).slice(0, -'List'.length) }
     return (value.items ?? []).flatMap(item => toManifests(isMap(item) ? { ...type, ...item } : item, place))
   }
   const problem = problemOf(value)

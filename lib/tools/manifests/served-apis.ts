@@ -1,7 +1,7 @@
 // Lists a cluster's APIs as Helm's `.Capabilities.APIVersions` does: each group version, and each of its kinds.
 //
-// A command that reads manifests should not have to load the API server, so the list comes from the table of names. A test compares it
-// with what the server serves.
+// A command that reads manifests should not have to load the API server, so the list comes from the table of names. A
+// test compares it with what the server serves.
 
 import { type GateName, gatesOf, type KubernetesVersion } from '../../kubernetes/feature-gates/index.js'
 import { type KindNames, names } from '../../kubernetes/names/index.js'
@@ -45,14 +45,19 @@ export function servedApis(kubernetesVersion: KubernetesVersion): string[] {
     .filter(isServed)
     .map(({ group, version, kind }) => [group, version, kind].filter(part => part !== '').join('/'))
   const metricsVersions = gates.has('ResourceMetricsV1') ? ['v1', 'v1beta1'] : ['v1beta1']
-  const metrics = metricsVersions.flatMap(version => [`metrics.k8s.io/${version}/NodeMetrics`, `metrics.k8s.io/${version}/PodMetrics`])
+  const metrics = metricsVersions.flatMap(version => [
+    `metrics.k8s.io/${version}/NodeMetrics`,
+    `metrics.k8s.io/${version}/PodMetrics`
+  ])
   return withGroupVersions([...kinds, ...subresourceKinds, ...metrics])
 }
 
 /** Returns the APIs that a CustomResourceDefinition adds, and none for any other object. */
 export function apisDefinedBy({ kind, spec }: ManifestObject): string[] {
   if (kind !== 'CustomResourceDefinition' || !Array.isArray(spec?.versions)) return []
-  const served = (spec.versions as ({ name?: string; served?: boolean } | null)[]).filter(version => version?.served === true)
+  const served = (spec.versions as ({ name?: string; served?: boolean } | null)[]).filter(
+    version => version?.served === true
+  )
   const kinds = served.map(version => `${spec.group}/${version?.name}/${spec.names?.kind}`)
   // The API server will reject a name with other characters. Helm would misread it.
   return withGroupVersions(kinds.filter(name => /^[\w./-]+$/.test(name)))

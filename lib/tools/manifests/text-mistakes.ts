@@ -10,7 +10,8 @@ export interface TextMistake {
   readonly text: string
 }
 
-const placeholder = /\{\{[^{}]{1,200}\}\}|\{%[^%]{1,200}%\}|\$\{[^{}]{1,200}\}|\$[A-Z_][A-Z\d_]{1,200}|<[A-Za-z][\w -]{1,60}>/
+const placeholder =
+  /\{\{[^{}]{1,200}\}\}|\{%[^%]{1,200}%\}|\$\{[^{}]{1,200}\}|\$[A-Z_][A-Z\d_]{1,200}|<[A-Za-z][\w -]{1,60}>/
 const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [
   [/^ *\t/, () => 'this line is indented with a tab: YAML allows only spaces'],
   [/^```/, () => 'this line is a Markdown code fence: remove it'],
@@ -19,7 +20,10 @@ const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [
   [/[\u00a0\u202f]/, () => 'this line has a non-breaking space, perhaps copied from a web page: use a normal space'],
   [/[\u200b\u2060]/, () => 'this line has a zero-width space, perhaps copied from a web page: remove it'],
   [/: [\u2018\u201c]/, () => 'this line has typographic quotes: use straight ones'],
-  [placeholder, found => `${found} is an unrendered placeholder: render the template first, or pass the folder of its Helm chart`]
+  [
+    placeholder,
+    found => `${found} is an unrendered placeholder: render the template first, or pass the folder of its Helm chart`
+  ]
 ]
 const suspectsMax = 50
 
@@ -30,7 +34,8 @@ export function findMistakes(lines: readonly string[], first: number, last: numb
   const all: TextMistake[] = []
   for (let line = first; line <= last && all.length < suspectsMax; line++) {
     const source = lines[line - 1] ?? ''
-    const [pattern, describe] = (/^ *#/.test(source) ? undefined : mistakes.find(([candidate]) => candidate.test(source))) ?? []
+    const [pattern, describe] =
+      (/^ *#/.test(source) ? undefined : mistakes.find(([candidate]) => candidate.test(source))) ?? []
     const found = pattern?.exec(source)?.[0]
     if (found !== undefined && describe !== undefined)
       all.push({ line, key: /^[\s-]*(\w+):/.exec(source)?.[1] ?? '', found, text: describe(found) })

@@ -1,5 +1,5 @@
-// The format of a compiled user file: one ES module, written by node/compile.ts, that includes the file's relative imports. It imports
-// nothing, so the same text runs in the simulator, on threads and in a browser.
+// The format of a compiled user file: one ES module, written by node/compile.ts, that includes the file's relative
+// imports. It imports nothing, so the same text runs in the simulator, on threads and in a browser.
 
 /**
  * The name of the compiled module in stack frames. It is the module's `sourceURL`, and the file name under which it
@@ -18,7 +18,11 @@ export interface CodeProbes {
 }
 
 /** Evaluates a file, like a CommonJS module wrapper. Returns a function that reads the file's top-level variables. */
-export type FileBody = (module: { exports: unknown }, exports: unknown, require: (name: string) => unknown) => () => readonly unknown[]
+export type FileBody = (
+  module: { exports: unknown },
+  exports: unknown,
+  require: (name: string) => unknown
+) => () => readonly unknown[]
 
 export interface CompiledFile {
   /** The file name that error messages use. */

@@ -1,7 +1,8 @@
 // Holds the flows of one actor that wait in `until`, and resumes each when its condition is true or its time is up.
 //
-// Guarantee: a flow resumes before any other turn can make its condition false again, and its effects follow all effects of the turn that
-// made the condition true, including that turn's response. While no flow waits, this adds no timers and no turns.
+// Guarantee: a flow resumes before any other turn can make its condition false again, and its effects follow all
+// effects of the turn that made the condition true, including that turn's response. While no flow waits, this adds no
+// timers and no turns.
 
 import { type Context, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
 

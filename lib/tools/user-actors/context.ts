@@ -1,7 +1,14 @@
-// The `ctx` that a user's handlers receive. It validates each argument, because JavaScript callers and casts bypass the type checker, and
-// then calls the internal context.
+// The `ctx` that a user's handlers receive. It validates each argument, because JavaScript callers and casts bypass the
+// type checker, and then calls the internal context.
 
-import { type Flow, type FlowStep, type HandlerContext, isFlow, type Outcome, type Ref } from '../../runtime/actor/index.js'
+import {
+  type Flow,
+  type FlowStep,
+  type HandlerContext,
+  isFlow,
+  type Outcome,
+  type Ref
+} from '../../runtime/actor/index.js'
 import { isUnchanged, toScalarFacts, type UserFacts } from './convert-published-state-to-scalars.js'
 import { copyPlainData } from './copy-plain-data.js'
 import { rules } from './determinism-rules.js'
@@ -67,7 +74,11 @@ export class UserContext implements Context {
     )
 
   readonly timer = (name: string, delayMs: number): void =>
-    this.#incarnation.runtimeCtx.timer(this.#validateTimerName(name), 'real', this.#validateDuration(delayMs, `set the timer ${name} to`))
+    this.#incarnation.runtimeCtx.timer(
+      this.#validateTimerName(name),
+      'real',
+      this.#validateDuration(delayMs, `set the timer ${name} to`)
+    )
 
   readonly run = (flow: unknown): void =>
     isFlow(flow)
@@ -112,7 +123,8 @@ export class UserContext implements Context {
   }
 
   validateStep(step: FlowStep & { readonly step: 'ask' | 'sleep' }): FlowStep {
-    if (step.step === 'sleep') return { step: 'sleep', clock: 'real', delayMs: this.#validateDuration(step.delayMs, 'slept for') }
+    if (step.step === 'sleep')
+      return { step: 'sleep', clock: 'real', delayMs: this.#validateDuration(step.delayMs, 'slept for') }
     const { to, type, timeoutMs, body } = step
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
       this.#throwViolation(
@@ -147,7 +159,10 @@ export class UserContext implements Context {
 
   recordReturn({ id, isRead }: PendingOperation, result: Outcome<unknown> | undefined): void {
     if (result?.ok !== true && typeof result?.error?.definite !== 'boolean')
-      this.#throwViolation(`recorded a request that returned ${formatUserValue(result)}`, 'The request must return the outcome of an ask')
+      this.#throwViolation(
+        `recorded a request that returned ${formatUserValue(result)}`,
+        'The request must return the outcome of an ask'
+      )
     const outcome = result.ok ? 'ok' : result.error.definite ? 'failed' : 'unknown'
     this.#incarnation.report({
       what: 'returned',
@@ -178,7 +193,10 @@ export class UserContext implements Context {
       this.#throwViolation(`${action}, where there is no actor,`, `The addresses are ${[...actors.keys()].join(', ')}`)
     const { on = {} } = receiver
     if (!Object.hasOwn(on, type))
-      this.#throwViolation(`${action}, which has no such handler,`, `It handles ${Object.keys(on).join(', ') || 'nothing'}`)
+      this.#throwViolation(
+        `${action}, which has no such handler,`,
+        `It handles ${Object.keys(on).join(', ') || 'nothing'}`
+      )
     return this.#copy(body, action)
   }
 

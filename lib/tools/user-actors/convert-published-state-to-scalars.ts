@@ -10,10 +10,16 @@ import type { ThrowViolation } from './determinism-rules.js'
 /** The facts that one actor publishes with `ctx.show`. Each is a JSON value. */
 export type UserFacts = Readonly<Record<string, unknown>>
 
-/** The maximum JSON length of one array or object. It is limited because every change of a fact is copied, checked and traced. */
+/**
+ * The maximum JSON length of one array or object. It is limited because every change of a fact is copied, checked and
+ * traced.
+ */
 const factLengthMax = 16_384
 
-/** Scalar facts keep the original values under this key, which is not enumerable and so does not reach a trace or another thread. */
+/**
+ * Scalar facts keep the original values under this key, which is not enumerable and so does not reach a trace or
+ * another thread.
+ */
 const sourceKey = Symbol('shown')
 
 export function toScalarFacts(facts: UserFacts, throwViolation: ThrowViolation): ActorFacts {
@@ -33,7 +39,8 @@ export function toScalarFacts(facts: UserFacts, throwViolation: ThrowViolation):
 }
 
 /** Reverses `toScalarFacts`, for the same object on the same thread. */
-export const toUserFacts = (scalars: ActorFacts): UserFacts => (scalars as { readonly [sourceKey]?: UserFacts })[sourceKey] ?? scalars
+export const toUserFacts = (scalars: ActorFacts): UserFacts =>
+  (scalars as { readonly [sourceKey]?: UserFacts })[sourceKey] ?? scalars
 
 /**
  * Returns whether a plain copy of `value` would equal `copy`, with keys in the same order. Most turns change no fact,
@@ -58,6 +65,7 @@ export function isUnchanged(value: any, copy: any): boolean {
 
 export function deepFreeze<Value>(value: Value): Value {
   if (typeof value !== 'object' || value === null) return value
-  for (const child of Array.isArray(value) ? value : Object.values(value)) if (typeof child === 'object') deepFreeze(child)
+  for (const child of Array.isArray(value) ? value : Object.values(value))
+    if (typeof child === 'object') deepFreeze(child)
   return Object.freeze(value)
 }

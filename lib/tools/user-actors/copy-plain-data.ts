@@ -23,7 +23,8 @@ export function copyPlainData(value: unknown, action: string, throwViolation: Th
     return value === undefined ? undefined : copyOf(value, 0, { remaining: valuesMax })
   } catch (error) {
     if (!(error instanceof NotPlainError)) throw error
-    const location = error.path.length === 0 || error.path.length > depthMax / 2 ? '' : ` in ${error.path.join('').replace(/^\./, '')}`
+    const location =
+      error.path.length === 0 || error.path.length > depthMax / 2 ? '' : ` in ${error.path.join('').replace(/^\./, '')}`
     return throwViolation(`${action} with ${error.description}${location}`, rules.plain)
   }
 }
@@ -37,7 +38,8 @@ function copyOf(value: unknown, depth: number, budget: { remaining: number }): u
   if (depth > depthMax) throw new NotPlainError(`an object that contains itself, or is over ${depthMax} levels deep`)
   let key: string | number = 0
   const prototype: unknown = Object.getPrototypeOf(value)
-  if (!Array.isArray(value) && prototype !== Object.prototype && prototype !== null) throw new NotPlainError(describeInstance(value))
+  if (!Array.isArray(value) && prototype !== Object.prototype && prototype !== null)
+    throw new NotPlainError(describeInstance(value))
   try {
     if (Array.isArray(value)) {
       const items: unknown[] = []

@@ -4,7 +4,14 @@
 // Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes
 // things.
 
-import { type Fault, type FaultName, faultKindOf, findFaultKind, powerLossName, readFaultNames } from '../../faults/index.js'
+import {
+  type Fault,
+  type FaultName,
+  faultKindOf,
+  findFaultKind,
+  powerLossName,
+  readFaultNames
+} from '../../faults/index.js'
 import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { System } from './entry-point/index.js'
 import type { LoadedSystem, SystemMachine } from './system-definition-validation.js'
@@ -26,8 +33,13 @@ export interface ScheduleOptions {
 
 const shares = [0.1, 0.3, 0.6].map(share => ({ share }))
 
-/** The faults that work without Kubernetes. Each maps to the options to choose from at random if the fault catalogue specifies none. */
-const supportedFaults: Readonly<Record<Exclude<NonNullable<System['faults']>[number], 'partition'>, readonly object[]>> = {
+/**
+ * The faults that work without Kubernetes. Each maps to the options to choose from at random if the fault catalogue
+ * specifies none.
+ */
+const supportedFaults: Readonly<
+  Record<Exclude<NonNullable<System['faults']>[number], 'partition'>, readonly object[]>
+> = {
   kill: [{}, { power: true }],
   pause: [{}],
   cut: [{}],
@@ -57,15 +69,19 @@ const seedMask = 0x5bd1e995 // Gives the schedule its own random sequence, becau
 
 /** Returns the reason why a fault action cannot be applied to a user's system, or undefined if it can. */
 export function unsupportedFaultMessage(action: string): string | undefined {
-  if (Object.hasOwn(supportedFaults, canonicalFaultName(action)) || action === 'heal' || action === 'resume') return undefined
-  const reason = findFaultKind(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : unsupportedReason(action)
+  if (Object.hasOwn(supportedFaults, canonicalFaultName(action)) || action === 'heal' || action === 'resume')
+    return undefined
+  const reason =
+    findFaultKind(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : unsupportedReason(action)
   return `${reason}. A system of actors supports ${faultNames.join(', ')}`
 }
 
 function unsupportedReason(name: string): string {
   if (name === 'skew') return 'skew sets the time of day, which these actors do not have'
   if (name === 'crash') return 'crash needs Kubernetes, where it hits containers; to crash an actor, use kill'
-  return findFaultKind(name) === undefined ? `${name} is not supported for a system of actors` : `${name} needs Kubernetes`
+  return findFaultKind(name) === undefined
+    ? `${name} is not supported for a system of actors`
+    : `${name} needs Kubernetes`
 }
 
 /** Parses `--faults`. Returns undefined if the faults in the system's definition should be used. */
@@ -73,10 +89,15 @@ export function parseFaultsFlag(text: string): readonly string[] | undefined {
   if (text === 'all') return undefined
   return text === 'none'
     ? []
-    : readFaultNames(text, { supported: [...faultNames, powerLossName, 'partition'], unsupportedReason }).map(canonicalFaultName)
+    : readFaultNames(text, { supported: [...faultNames, powerLossName, 'partition'], unsupportedReason }).map(
+        canonicalFaultName
+      )
 }
 
-/** Returns the faults in chronological order. The last entry heals everything, and the run continues for `settleMs` after it. */
+/**
+ * Returns the faults in chronological order. The last entry heals everything, and the run continues for `settleMs`
+ * after it.
+ */
 export function generateFaultSchedule(system: LoadedSystem, seed: number, options: ScheduleOptions = {}): Strike[] {
   const { forMs = system.forMs, faults = system.faults, strikes: selectedNumbers } = options
   const random = seededRandom(seed ^ seedMask)
@@ -98,10 +119,17 @@ export function generateFaultSchedule(system: LoadedSystem, seed: number, option
   return [...strikes, { number: 0, atUs: Math.round(forMs * 1000), deed: { action: 'heal', targets: [], all: true } }]
 }
 
-function generateFault(random: Random, action: FaultName, machines: readonly SystemMachine[], isPowerOnly: boolean): Fault {
+function generateFault(
+  random: Random,
+  action: FaultName,
+  machines: readonly SystemMachine[],
+  isPowerOnly: boolean
+): Fault {
   const { targetType, random: draws } = faultKindOf({ action })
   const choices =
-    action === 'kill' && isPowerOnly ? [{ power: true }] : (draws?.options ?? supportedFaults[action as keyof typeof supportedFaults])
+    action === 'kill' && isPowerOnly
+      ? [{ power: true }]
+      : (draws?.options ?? supportedFaults[action as keyof typeof supportedFaults])
   const options: { readonly power?: boolean } = pick(random, choices)
   const forMs = 10 * Math.round((faultDurationMsMin * (faultDurationMsMax / faultDurationMsMin) ** random()) / 10)
   const machine = pick(random, machines)
@@ -111,6 +139,7 @@ function generateFault(random: Random, action: FaultName, machines: readonly Sys
     const targets = random() < 0.5 ? [machine.name] : [machine.name, pick(random, others).name]
     return { ...fault, targets, ...(random() < oneWayShare && { oneWay: true }) }
   }
-  const targetsActor = !targetType.endsWith('machine') && options.power !== true && machine.children.length > 1 && random() < 0.5
+  const targetsActor =
+    !targetType.endsWith('machine') && options.power !== true && machine.children.length > 1 && random() < 0.5
   return targetsActor ? { ...fault, targets: [pick(random, machine.children).address] } : fault
 }

@@ -11,20 +11,33 @@ const timer = ['used a real timer', rules.timers] as const
 const host = ['accessed the host', rules.host] as const
 const promise = ['used a promise', rules.promises] as const
 
-const forbidAll = (names: string, kind: readonly [string, string]) => names.split(' ').map(name => [name, kind] as const)
+const forbidAll = (names: string, kind: readonly [string, string]) =>
+  names.split(' ').map(name => [name, kind] as const)
 
 const forbidden = [
   ...forbidAll('performance Temporal', clock),
   ...forbidAll('crypto', randomness),
-  ...forbidAll('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate requestAnimationFrame', timer),
+  ...forbidAll(
+    'setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate requestAnimationFrame',
+    timer
+  ),
   ...forbidAll('Promise queueMicrotask', promise),
-  ...forbidAll('process Buffer fetch WebSocket XMLHttpRequest Worker MessageChannel BroadcastChannel AbortSignal navigator', host),
+  ...forbidAll(
+    'process Buffer fetch WebSocket XMLHttpRequest Worker MessageChannel BroadcastChannel AbortSignal navigator',
+    host
+  ),
   ...forbidAll('Atomics SharedArrayBuffer WeakRef FinalizationRegistry Intl', host)
 ]
 const globalObjects = ['globalThis', 'global', 'window', 'self']
 
 /** The names of all globals that the compiler shadows in a user's code. */
-export const shadowedGlobalNames: readonly string[] = [...forbidden.map(([name]) => name), ...globalObjects, 'Date', 'Math', 'console']
+export const shadowedGlobalNames: readonly string[] = [
+  ...forbidden.map(([name]) => name),
+  ...globalObjects,
+  'Date',
+  'Math',
+  'console'
+]
 
 /** Returns the replacements that hold no state. They are slow to create, so all instances can share them. */
 export function createForbiddenGlobals(throwViolation: ThrowViolation): object {
@@ -43,10 +56,13 @@ export function createGlobals(shared: object, throwViolation: ThrowViolation, lo
     __proto__: shared,
     Date: new Proxy(Date, {
       apply: clockTrap('Date()'),
-      construct: (target, args, kind) => (args.length === 0 ? clockTrap('new Date()')() : Reflect.construct(target, args, kind)),
+      construct: (target, args, kind) =>
+        args.length === 0 ? clockTrap('new Date()')() : Reflect.construct(target, args, kind),
       get: (target, key) => (key === 'now' ? clockTrap('Date.now') : Reflect.get(target, key))
     }),
-    Math: Object.create(Math, { random: { value: () => throwViolation(`${randomness[0]} (Math.random)`, randomness[1]) } }),
+    Math: Object.create(Math, {
+      random: { value: () => throwViolation(`${randomness[0]} (Math.random)`, randomness[1]) }
+    }),
     console: new Proxy({}, { get: () => logValues })
   }
   const globalObject = new Proxy(globals, {

@@ -42,7 +42,9 @@ const moduleObject: FrozenValueMessage = { description: 'a module-level object',
 
 /** The instance whose guarded call is under way. */
 let currentInstance: ModuleInstance | undefined
-const forbidden = createForbiddenGlobals((action, rule) => (currentInstance as ModuleInstance).throwViolation(action, rule))
+const forbidden = createForbiddenGlobals((action, rule) =>
+  (currentInstance as ModuleInstance).throwViolation(action, rule)
+)
 const entryPointExports = Object.freeze({ ...entryPoint, __esModule: true })
 /** The replacements for forbidden globals are shared by all instances and do not need to be frozen. */
 const exemptFromFreezing = new WeakSet<object>(Object.values(forbidden))
@@ -65,8 +67,16 @@ export class ModuleInstance {
     this.exported = this.runGuarded(`${name}, while loading,`, () => this.#evaluate(log), 'Fix that line')
   }
 
-  /** Calls into the user's code. `callLabel` is the prefix of any error message, such as `a/store, handling put,`. Calls may nest. */
-  runGuarded<Result>(callLabel: string, call: () => Result, throwRule: string = rules.throws, frozen = moduleObject): Result {
+  /**
+   * Calls into the user's code. `callLabel` is the prefix of any error message, such as `a/store, handling put,`. Calls
+   * may nest.
+   */
+  runGuarded<Result>(
+    callLabel: string,
+    call: () => Result,
+    throwRule: string = rules.throws,
+    frozen = moduleObject
+  ): Result {
     const outer = this.#callLabel
     if (outer === undefined) this.#stepsLeft = stepsMax
     const caller = currentInstance
@@ -113,9 +123,12 @@ export class ModuleInstance {
     const globals = createGlobals(forbidden, this.throwViolation, log)
     const probes: CodeProbes = {
       step: () =>
-        --this.#stepsLeft < 0 ? this.throwViolation(`did not return within ${stepsMax / 1e6} million steps`, rules.returns) : undefined,
+        --this.#stepsLeft < 0
+          ? this.throwViolation(`did not return within ${stepsMax / 1e6} million steps`, rules.returns)
+          : undefined,
       // We only record the violation, because throwing inside an async function would cause an unhandled rejection.
-      promise: () => Boolean(this.#recordViolation('called an async function', rules.promises, new Error().stack)) as true
+      promise: () =>
+        Boolean(this.#recordViolation('called an async function', rules.promises, new Error().stack)) as true
     }
     const modules = new Map<number, { exports: unknown }>()
     const variables: Omit<ModuleVariables, 'initialValues'>[] = []
@@ -148,7 +161,10 @@ export class ModuleInstance {
       get: (target, key) => {
         if (key in target || typeof key === 'symbol') return Reflect.get(target, key)
         const names = Object.keys(target).filter(exportName => exportName !== esModule)
-        return this.throwViolation(`used ${key}, which ${name} does not export,`, `It exports ${names.join(', ') || 'nothing yet'}`)
+        return this.throwViolation(
+          `used ${key}, which ${name} does not export,`,
+          `It exports ${names.join(', ') || 'nothing yet'}`
+        )
       }
     })
   }
@@ -157,15 +173,18 @@ export class ModuleInstance {
     if (exemptFromFreezing.has(value as object)) return
     const isClass = typeof value === 'function' && Function.prototype.toString.call(value).startsWith('class')
     if ((typeof value !== 'object' && !isClass) || value === null || seen.has(value)) return
-    if (value instanceof RegExp || ArrayBuffer.isView(value)) return // Regular expressions and typed arrays do not work when frozen.
+    // Regular expressions and typed arrays do not work when frozen.
+    if (value instanceof RegExp || ArrayBuffer.isView(value)) return
     seen.add(value)
     if ((value instanceof Map || value instanceof Set) && !Object.isFrozen(value)) {
-      const change = (): never => this.throwViolation(`changed a module-level ${value instanceof Map ? 'Map' : 'Set'}`, rules.shared)
+      const change = (): never =>
+        this.throwViolation(`changed a module-level ${value instanceof Map ? 'Map' : 'Set'}`, rules.shared)
       for (const method of ['set', 'add', 'delete', 'clear']) Object.defineProperty(value, method, { value: change })
       for (const child of value.values()) this.#freeze(child, seen)
     }
     Object.freeze(value)
-    for (const key of Object.keys(value as object)) this.#freeze(Object.getOwnPropertyDescriptor(value, key)?.value, seen)
+    for (const key of Object.keys(value as object))
+      this.#freeze(Object.getOwnPropertyDescriptor(value, key)?.value, seen)
   }
 
   #checkVariables(): void {

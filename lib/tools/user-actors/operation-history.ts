@@ -56,20 +56,27 @@ export class OperationHistory {
     const started = this.#operations.get(name)
     if (started === undefined || event.outcome === 'unknown') return
     this.hasSuccess ||= event.outcome === 'ok'
-    Object.assign(started, { outcome: event.outcome, returnedUs: ++this.#eventCount, untilUs: atUs }, started.kind === 'read' && { value })
+    Object.assign(
+      started,
+      { outcome: event.outcome, returnedUs: ++this.#eventCount, untilUs: atUs },
+      started.kind === 'read' && { value }
+    )
   }
 
   check(): { readonly failure: RunFailure | undefined; readonly unknown: string | undefined } {
     const byKey = new Map<string, Operation[]>()
     for (const operation of this.#operations.values()) addToMultimap(byKey, operation.key, operation)
-    let unknown = this.#isTruncated ? `only the first ${operationsMax} operations were checked: record fewer` : undefined
+    let unknown = this.#isTruncated
+      ? `only the first ${operationsMax} operations were checked: record fewer`
+      : undefined
     let failure: RunFailure | undefined
     for (const [key, operations] of byKey) {
       const { verdict, stuck, placedLast } = searchRegister(operations, neverWritten)
       if (verdict === 'unknown')
         unknown ??= `the ${operations.length} operations on ${key} have too many orders to try: use more keys, or fewer clients`
       const last = stuck as Operation | undefined
-      if (verdict !== 'violated' || last === undefined || (failure !== undefined && failure.atUs <= last.untilUs)) continue
+      if (verdict !== 'violated' || last === undefined || (failure !== undefined && failure.atUs <= last.untilUs))
+        continue
       const before = (placedLast as readonly Operation[]).slice(-precedingOperationsMax).map(formatOperation)
       const excerpt = [...before, `${formatOperation(last)}: no order of the operations explains this`].join('\n')
       failure = { atUs: last.untilUs, guarantee: 'reads and writes are linearizable', excerpt }

@@ -102,7 +102,9 @@ export class RunChecker {
     this.#checkEventually(endUs)
     const { count: operations, hasSuccess } = this.#operations
     const linearizability = this.#operations.check()
-    const [failure] = [this.failure, linearizability.failure].filter(candidate => candidate !== undefined).sort((a, b) => a.atUs - b.atUs)
+    const [failure] = [this.failure, linearizability.failure]
+      .filter(candidate => candidate !== undefined)
+      .sort((a, b) => a.atUs - b.atUs)
     if (failure !== undefined) return { failure, operations }
     const hasEventually = Object.keys(this.#eventually).length > 0
     const hasInvariants = hasEventually || Object.keys(this.#always).length > 0
@@ -119,7 +121,8 @@ export class RunChecker {
     let facts: Facts | undefined
     for (const [name, holds] of Object.entries(this.#always)) {
       facts ??= this.#facts()
-      if (!this.#evaluateInvariant(atUs, `always: ${name}`, () => holds(facts as Facts))) this.#fail(atUs, `always: ${name}`)
+      if (!this.#evaluateInvariant(atUs, `always: ${name}`, () => holds(facts as Facts)))
+        this.#fail(atUs, `always: ${name}`)
     }
   }
 
@@ -131,7 +134,9 @@ export class RunChecker {
     if (this.#factsByAddress.size === this.#system.actors.size)
       settling.unmet = settling.unmet.filter(
         name =>
-          !this.#evaluateInvariant(atUs, `eventually: ${name}`, () => this.#eventually[name]?.(this.#facts(), settling.factsAtHealing))
+          !this.#evaluateInvariant(atUs, `eventually: ${name}`, () =>
+            this.#eventually[name]?.(this.#facts(), settling.factsAtHealing)
+          )
       )
     if (nowUs < settling.untilUs) return
     this.#settling = undefined
@@ -159,7 +164,10 @@ export class RunChecker {
     const width = Math.max(...addresses.map(({ length }) => length))
     const lines = addresses.flatMap(address => {
       const facts = this.#factsByAddress.get(address)
-      const fields = facts === undefined ? ['is down'] : Object.entries(facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+      const fields =
+        facts === undefined
+          ? ['is down']
+          : Object.entries(facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
       return fields.length === 0 ? [] : [`${address.padEnd(width)}  ${fields.join(' ')}`]
     })
     this.failure ??= { atUs, guarantee, excerpt: lines.join('\n') || 'no actor shows anything' }
@@ -177,7 +185,10 @@ export class RunChecker {
       get: (_, key) =>
         key in all || typeof key === 'symbol' || key === 'toJSON'
           ? Reflect.get(all, key)
-          : this.#instance.throwViolation(`read the facts of ${key}, where there is no actor,`, `The addresses are ${addresses.join(', ')}`)
+          : this.#instance.throwViolation(
+              `read the facts of ${key}, where there is no actor,`,
+              `The addresses are ${addresses.join(', ')}`
+            )
     })
   }
 }

@@ -1,4 +1,5 @@
-// Stores a user actor's saved state. Each save is one journal record (length, CRC-32C and JSON), and the last complete record wins.
+// Stores a user actor's saved state. Each save is one journal record (length, CRC-32C and JSON), and the last complete
+// record wins.
 //
 // Guarantee: after any crash, the actor finds the last durable save or a later one.
 
@@ -56,7 +57,8 @@ export class SavedStateJournal {
 }
 
 /** Returns the value in a record that `save` wrote. */
-export const decodeSavedState = (record: Uint8Array): unknown => JSON.parse(decodeUtf8(record.subarray(headerBytes))).saved
+export const decodeSavedState = (record: Uint8Array): unknown =>
+  JSON.parse(decodeUtf8(record.subarray(headerBytes))).saved
 
 /** Returns the last complete record and the offset of its end. Any bytes after it are a torn write or zeros. */
 function findLastRecord(bytes: Uint8Array): { readonly last: Uint8Array | undefined; readonly length: number } {

@@ -16,7 +16,9 @@ import { decodeSavedState } from './saved-state.js'
 import { actorNameOf, type LoadedSystem, restartPolicy } from './system-definition-validation.js'
 import { wrapUserActor } from './user-actor-adapter.js'
 
-/** Creates the supervisor of `actors/supervisor.ts`. Callers pass it in, because that file belongs to a higher layer. */
+/**
+ * Creates the supervisor of `actors/supervisor.ts`. Callers pass it in, because that file belongs to a higher layer.
+ */
 export type SupervisorFactory = (find: (name: string) => AnyActor) => AnyActor
 
 /**
@@ -38,9 +40,13 @@ export function createSimulatedActors(
     const now = Math.floor(timeline.nowUs / 1e6)
     turns = now === second && turns <= turnsPerSecondMax ? turns + 1 : 1
     second = now
-    return turns > turnsPerSecondMax ? `kept the system busy: it took over ${turnsPerSecondMax} turns within a second` : undefined
+    return turns > turnsPerSecondMax
+      ? `kept the system busy: it took over ${turnsPerSecondMax} turns within a second`
+      : undefined
   }
-  const actors = new Map(system.addresses.map(address => [actorNameOf(address), wrapUserActor(system, address, { checkTurnRate })]))
+  const actors = new Map(
+    system.addresses.map(address => [actorNameOf(address), wrapUserActor(system, address, { checkTurnRate })])
+  )
   return {
     supervisor: createSupervisor(name => actors.get(name) as AnyActor),
     machines: system.machines,
@@ -51,7 +57,8 @@ export function createSimulatedActors(
     watch(world, injector) {
       timeline = world.timeline
       world.trace.actorListener = {
-        onFactsPublished: (address, facts) => onEvent({ what: 'shown', atUs: timeline.nowUs, address, facts: toUserFacts(facts) }),
+        onFactsPublished: (address, facts) =>
+          onEvent({ what: 'shown', atUs: timeline.nowUs, address, facts: toUserFacts(facts) }),
         onActorExited: (address, reason) => onEvent({ what: 'down', atUs: timeline.nowUs, address, reason })
       }
       world.onLog(({ atUs, address, event, fields }) => {
@@ -106,7 +113,11 @@ export function simulate(
   options: SimulateOptions = {}
 ): SimulatedRun {
   const { steps = [], createGuide, endUs: lastUs = Number.POSITIVE_INFINITY } = options
-  const { observer, onLog, runWithWatchdog = (world, isOver, untilMs) => void world.runUntil(isOver, untilMs) } = options
+  const {
+    observer,
+    onLog,
+    runWithWatchdog = (world, isOver, untilMs) => void world.runUntil(isOver, untilMs)
+  } = options
   const checker = new RunChecker(system)
   const cluster = new SimulatedCluster({
     cast: createSimulatedActors(system, createSupervisor, event => checker.handleEvent(event)),
@@ -120,7 +131,8 @@ export function simulate(
   const hasFailed = (): boolean => checker.failure !== undefined
   const failsBy = (untilUs: number): boolean => {
     const excerpt = runWithWatchdog(world, hasFailed, Math.min(untilUs, lastUs) / 1000)
-    if (excerpt !== undefined) checker.failure ??= { atUs: world.timeline.nowUs, guarantee: actorRulesGuarantee, excerpt }
+    if (excerpt !== undefined)
+      checker.failure ??= { atUs: world.timeline.nowUs, guarantee: actorRulesGuarantee, excerpt }
     return hasFailed()
   }
   const strikes: Strike[] = []

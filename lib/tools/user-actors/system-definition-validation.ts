@@ -25,7 +25,12 @@ export interface SystemMachine {
    * The child specs for the machine's supervisor. `args` is undefined because each incarnation reads its arguments from
    * the user's file.
    */
-  readonly children: readonly { readonly address: string; readonly actor: string; readonly args: undefined; readonly thread: string }[]
+  readonly children: readonly {
+    readonly address: string
+    readonly actor: string
+    readonly args: undefined
+    readonly thread: string
+  }[]
 }
 
 export interface LoadedSystem {
@@ -51,10 +56,14 @@ export interface LoadedSystem {
 export const restartPolicy: Partial<RestartPolicy> = { delayMsMax: 500, restartsMax: 10_000 }
 
 const userActorPrefix = 'own:'
-/** Returns the name of a user's actor in actor catalogs and traces. The prefix keeps a user's `store` distinct from kabuki's own. */
+/**
+ * Returns the name of a user's actor in actor catalogs and traces. The prefix keeps a user's `store` distinct from
+ * kabuki's own.
+ */
 export const actorNameOf = (address: string): string => userActorPrefix + address
 
-export const handlerKey = (address: string, table: 'on' | 'timers', name: string): string => `${address} ${table}.${name}`
+export const handlerKey = (address: string, table: 'on' | 'timers', name: string): string =>
+  `${address} ${table}.${name}`
 
 const durationMsDefault = 5_000
 /** The limit for `forMs` and for `settleMs`. Their sum stays within the duration that a playground link can encode. */
@@ -78,16 +87,27 @@ export function loadSystem(compiled: CompiledModule): LoadedSystem {
 }
 
 /** Requires a system that `loadSystem` has already validated. */
-export function findActorSpec(exported: unknown, address: string): { readonly actor: UserActor; readonly args: unknown } {
+export function findActorSpec(
+  exported: unknown,
+  address: string
+): { readonly actor: UserActor; readonly args: unknown } {
   const [machine = '', name = ''] = address.split('/')
   return (exported as System).machines[machine]?.[name] as never
 }
 
 function parseSystem(exported: unknown, file: string): Omit<LoadedSystem, 'name' | 'compiled'> {
-  if (isObject(exported) && 'reconcile' in exported) fail(`it is a controller, which joins a cluster: \`kabuki controller add ${file}\``)
+  if (isObject(exported) && 'reconcile' in exported)
+    fail(`it is a controller, which joins a cluster: \`kabuki controller add ${file}\``)
   if (!isObject(exported) || !('machines' in exported))
     fail('it exports no system: end it with `export default defineSystem({ machines: … })`')
-  const system = rejectUnknownFields(exported, 'the system', ['machines', 'faults', 'always', 'eventually', 'forMs', 'settleMs'])
+  const system = rejectUnknownFields(exported, 'the system', [
+    'machines',
+    'faults',
+    'always',
+    'eventually',
+    'forMs',
+    'settleMs'
+  ])
   checkFunctionTable(system.always, 'always')
   checkFunctionTable(system.eventually, 'eventually')
   const actors = new Map<string, UserActor>()
@@ -101,13 +121,25 @@ function parseSystem(exported: unknown, file: string): Omit<LoadedSystem, 'name'
   })
   if (machines.length > machinesMax || actors.size > actorsMax)
     fail(`a system can have at most ${machinesMax} machines and ${actorsMax} actors`)
-  const [forMs, settleMs] = [parseDuration('forMs', forMsMin, system.forMs), parseDuration('settleMs', 1, system.settleMs)]
+  const [forMs, settleMs] = [
+    parseDuration('forMs', forMsMin, system.forMs),
+    parseDuration('settleMs', 1, system.settleMs)
+  ]
   const hasEventually = Object.keys(system.eventually ?? {}).length > 0
-  return { hasEventually, machines, actors, addresses: [...actors.keys()], faults: parseFaults(system.faults), forMs, settleMs }
+  return {
+    hasEventually,
+    machines,
+    actors,
+    addresses: [...actors.keys()],
+    faults: parseFaults(system.faults),
+    forMs,
+    settleMs
+  }
 }
 
 function parseActor(spec: unknown, address: string): UserActor {
-  if (!isObject(spec) || !isObject(spec.actor)) fail(`${address} must be an actor with its arguments: write start(actor, args)`)
+  if (!isObject(spec) || !isObject(spec.actor))
+    fail(`${address} must be an actor with its arguments: write start(actor, args)`)
   const actor = rejectUnknownFields(spec.actor, `the actor at ${address}`, ['init', 'on', 'timers'])
   if (typeof actor.init !== 'function') fail(`the actor at ${address} needs an init function, which creates its state`)
   checkFunctionTable(actor.on, `\`on\` of ${address}`)
@@ -127,12 +159,15 @@ function parseFaults(faults: unknown): readonly FaultName[] {
 
 function parseDuration(field: string, minMs: number, ms: unknown = durationMsDefault): number {
   if (typeof ms === 'number' && Number.isInteger(ms) && ms >= minMs && ms <= durationMsMax) return ms
-  return fail(`${field} must be a whole number of milliseconds from ${minMs} to ${durationMsMax}, not ${formatUserValue(ms)}`)
+  return fail(
+    `${field} must be a whole number of milliseconds from ${minMs} to ${durationMsMax}, not ${formatUserValue(ms)}`
+  )
 }
 
 function parseNamedEntries(table: unknown, field: string, reserved: string): [string, unknown][] {
   const entries = isObject(table) ? Object.entries(table) : []
-  if (entries.length === 0) fail(`${field} must be an object with at least one entry: machines: { a: { store: start(store) } }`)
+  if (entries.length === 0)
+    fail(`${field} must be an object with at least one entry: machines: { a: { store: start(store) } }`)
   for (const [name] of entries) {
     if (name === reserved) fail(`${field}: kabuki uses the name ${reserved} itself, so choose another`)
     if (!namePattern.test(name))
@@ -157,7 +192,8 @@ function rejectUnknownFields(object: Fields, label: string, fields: readonly str
     : fail(`${label} has an unknown field ${JSON.stringify(unknownField)}. The fields are ${fields.join(', ')}`)
 }
 
-const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isObject = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 function fail(text: string): never {
   throw new DefinitionError(text)

@@ -2,8 +2,8 @@
 // and dispatcher.
 //
 // Guarantee: `init` gets the saved state, and messages wait until it has run. Everything sent, returned or saved is
-// copied, so an actor may modify it afterwards. Breaking a rule of `determinism-rules.ts` stops the actor, with the full error
-// message as the reason.
+// copied, so an actor may modify it afterwards. Breaking a rule of `determinism-rules.ts` stops the actor, with the
+// full error message as the reason.
 
 import { disk } from '../../io/disk/index.js'
 import {
@@ -25,7 +25,13 @@ import { formatUserValue } from './forbidden-globals.js'
 import { ModuleInstance } from './module-instance.js'
 import type { ActorReport } from './run-events.js'
 import { SavedStateJournal } from './saved-state.js'
-import { actorNameOf, findActorSpec, handlerKey, type LoadedSystem, type UserActor } from './system-definition-validation.js'
+import {
+  actorNameOf,
+  findActorSpec,
+  handlerKey,
+  type LoadedSystem,
+  type UserActor
+} from './system-definition-validation.js'
 
 type RuntimeContext = HandlerContext<any, string, any>
 
@@ -138,7 +144,10 @@ class Incarnation implements ContextHost {
     this.#runTurn(this.origin, () => {
       this.#state = this.actor.init(this.#ctx, this.#copy(args, 'was started'), recovered.saved)
       if (isFlow(this.#state))
-        this.instance.throwViolation('returned a flow', 'init must return the state directly: start flows with ctx.run(…)')
+        this.instance.throwViolation(
+          'returned a flow',
+          'init must return the state directly: start flows with ctx.run(…)'
+        )
       this.#ctx.markStarted()
     })
     for (const [message, deferredReply] of waiting) {
@@ -151,7 +160,8 @@ class Incarnation implements ContextHost {
     const { runtimeCtx } = this
     const message = { type, body, from: runtimeCtx.from, expectsReply: Number.isFinite(runtimeCtx.leftMs) }
     if (this.#pendingMessages === undefined) return this.#handle(message, () => runtimeCtx.defer())
-    if (this.#pendingMessages.length >= pendingMessagesMax) return reject('overloaded', `${runtimeCtx.self} is still starting`)
+    if (this.#pendingMessages.length >= pendingMessagesMax)
+      return reject('overloaded', `${runtimeCtx.self} is still starting`)
     const deferredReply = runtimeCtx.defer()
     this.#pendingMessages.push([message, deferredReply])
     return deferredReply
@@ -291,7 +301,8 @@ class Incarnation implements ContextHost {
       else if (step?.step === 'until') {
         if (typeof step.condition !== 'function' || !Number.isFinite(step.timeoutMs))
           this.#throwViolationInFlow(flow, 'called until without a condition or a timeout', rules.until)
-        if (!this.#evaluateCondition(flow, step.condition)) return { value: { ...step, timeoutMs: Math.max(0, step.timeoutMs) } }
+        if (!this.#evaluateCondition(flow, step.condition))
+          return { value: { ...step, timeoutMs: Math.max(0, step.timeoutMs) } }
         next = flow.next(true)
       } else
         this.instance.throwViolation(

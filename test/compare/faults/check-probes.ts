@@ -7,7 +7,11 @@ const recording = readRecording()
 
 export function checkProbes(t, experiment: string, results: Results, compareDelays = delaysMatch): void {
   const recorded = probesOf(recording, experiment)
-  t.strictSame(Object.keys(results).sort(), recorded.map(([name]) => name).sort(), 'upstream has a result for each probe')
+  t.strictSame(
+    Object.keys(results).sort(),
+    recorded.map(([name]) => name).sort(),
+    'upstream has a result for each probe'
+  )
   for (const [name, upstream] of recorded) {
     if (knownDifferences.includes(name)) continue
     t.ok(matchesSomeRun(results[name], upstream, compareDelays), name, { upstream, kabuki: results[name] })

@@ -3,8 +3,8 @@
 // - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
 // - `--recorded` uses upstream's recorded results instead of its programs.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
-// - `--record` adds a run to upstream's recorded results, and does not run kabuki. With `--replace` it discards the older
-//   runs, and with `--varying` it selects the experiments whose runs disagree.
+// - `--record` adds a run to upstream's recorded results, and does not run kabuki. With `--replace` it discards the
+//   older runs, and with `--varying` it selects the experiments whose runs disagree.
 // - `--verbose` also prints the probes that match.
 
 import { parseArgs } from 'node:util'
@@ -14,7 +14,15 @@ import { knownDifferences } from './known-differences.js'
 import { SimulatedPlane } from './planes/simulator.js'
 import { ThreadsPlane } from './planes/threads.js'
 import { requireUpstream, runOnUpstream } from './record-upstream.js'
-import { isVarying, matchesSomeRun, probesOf, type Recording, type Results, readRecording, writeRecording } from './results.js'
+import {
+  isVarying,
+  matchesSomeRun,
+  probesOf,
+  type Recording,
+  type Results,
+  readRecording,
+  writeRecording
+} from './results.js'
 
 const options = {
   only: { type: 'string', default: '' },
@@ -30,8 +38,15 @@ const options = {
 
 type Runner = (experiment: Experiment, onStarted: () => void) => Promise<Results>
 
-/** Only one cluster starts at a time, because a start takes all processors. Resolves to false if an experiment failed. */
-async function runAll(selected: Experiment[], jobs: number, run: Runner, onResults: (experiment: Experiment, results: Results) => void) {
+/**
+ * Only one cluster starts at a time, because a start takes all processors. Resolves to false if an experiment failed.
+ */
+async function runAll(
+  selected: Experiment[],
+  jobs: number,
+  run: Runner,
+  onResults: (experiment: Experiment, results: Results) => void
+) {
   const running = new Set<Promise<void>>()
   let hasFailed = false
   for (const experiment of selected) {
@@ -53,8 +68,10 @@ async function runAll(selected: Experiment[], jobs: number, run: Runner, onResul
 }
 
 function addRun(recording: Recording, experiment: Experiment, results: Results, replaces = false): void {
-  for (const [name] of probesOf(recording, experiment.name)) if (replaces || !(name in results)) delete recording.probes[name]
-  for (const [name, result] of Object.entries(results)) recording.probes[name] = [...(recording.probes[name] ?? []), result]
+  for (const [name] of probesOf(recording, experiment.name))
+    if (replaces || !(name in results)) delete recording.probes[name]
+  for (const [name, result] of Object.entries(results))
+    recording.probes[name] = [...(recording.probes[name] ?? []), result]
   console.log(`ran on upstream: ${experiment.name}`)
 }
 
@@ -81,15 +98,27 @@ export async function compareFaults(args: string[]): Promise<boolean> {
   }
   // A new run joins the recorded ones, because one run does not show every result of a probe that varies.
   if (!values.recorded) requireUpstream()
-  const hasUpstreamRun = values.recorded || (await runAll(selected, jobs, onUpstream, (...run) => addRun(recording, ...run)))
+  const hasUpstreamRun =
+    values.recorded || (await runAll(selected, jobs, onUpstream, (...run) => addRun(recording, ...run)))
 
   const counts = { matches: 0, known: 0, differs: 0 }
   const onKabuki: Runner = (experiment, onStarted) =>
-    Probes.run(experiment, values.sim ? new SimulatedPlane(experiment, Number(values.seed ?? 1)) : new ThreadsPlane(experiment), onStarted)
+    Probes.run(
+      experiment,
+      values.sim ? new SimulatedPlane(experiment, Number(values.seed ?? 1)) : new ThreadsPlane(experiment),
+      onStarted
+    )
   const hasKabukiRun = await runAll(selected, jobs, onKabuki, (experiment, results) => {
-    for (const name of new Set([...probesOf(recording, experiment.name).map(([name]) => name), ...Object.keys(results)])) {
+    for (const name of new Set([
+      ...probesOf(recording, experiment.name).map(([name]) => name),
+      ...Object.keys(results)
+    ])) {
       const runs = recording.probes[name] ?? []
-      const verdict = matchesSomeRun(results[name], runs) ? 'matches' : knownDifferences.includes(name) ? 'known' : 'differs'
+      const verdict = matchesSomeRun(results[name], runs)
+        ? 'matches'
+        : knownDifferences.includes(name)
+          ? 'known'
+          : 'differs'
       counts[verdict]++
       if (verdict === 'matches' && !values.verbose) continue
       console.log(`${verdict}: ${name}`)

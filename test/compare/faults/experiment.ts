@@ -1,8 +1,16 @@
 // An experiment gets a new cluster, injects faults, and records what clients see. Each recorded result is one probe.
 //
-// A probe asserts nothing, because upstream's result is what is expected. Its delays count from the last fault or healing.
+// A probe asserts nothing, because upstream's result is what is expected. Its delays count from the last fault or
+// healing.
 
-import { type Plane, type PlaneFault, type PlaneOptions, type Status, type WatchEnd, waitUntil } from './planes/plane.js'
+import {
+  type Plane,
+  type PlaneFault,
+  type PlaneOptions,
+  type Status,
+  type WatchEnd,
+  waitUntil
+} from './planes/plane.js'
 import { delay, type Results } from './results.js'
 
 export interface Experiment extends PlaneOptions {
@@ -110,7 +118,9 @@ export class Probes {
     return { status, body: text.startsWith('{') ? JSON.parse(text) : text, seconds: this.plane.nowS() - startedS }
   }
 
-  /** Resolves to the object, or to undefined if the request fails. One that hangs is repeated, because another may not. */
+  /**
+   * Resolves to the object, or to undefined if the request fails. One that hangs is repeated, because another may not.
+   */
   async get(path: string, { server = 1, timeoutS = 10 }: SendOptions = {}): Promise<any> {
     for (let leftS = timeoutS; leftS > 0; leftS -= attemptS) {
       const { status, body } = await this.send('GET', path, undefined, { server, timeoutS: Math.min(leftS, attemptS) })
@@ -126,7 +136,8 @@ export class Probes {
   /** Sends a request that must succeed, and resolves to the object. */
   async request(method, path: string, body?: unknown, server = 1): Promise<any> {
     const response = await this.send(method, path, body, { server, timeoutS: 60 })
-    if (!(Number(response.status) < 300)) throw new Error(`${method} ${path}: ${response.status} ${response.body?.message}`)
+    if (!(Number(response.status) < 300))
+      throw new Error(`${method} ${path}: ${response.status} ${response.body?.message}`)
     return response.body
   }
 

@@ -10,19 +10,28 @@ import type { Results } from './results.js'
 
 const program = fileURLToPath(new URL('run-on-upstream.js', import.meta.url))
 
-/** Throws an error that says what is missing if upstream cannot run here. Otherwise returns the versions of its programs. */
+/**
+ * Throws an error that says what is missing if upstream cannot run here. Otherwise returns the versions of its
+ * programs.
+ */
 export function requireUpstream(): string[] {
   const reason = Lab.unavailableReason(upstreamPrograms) ?? Lab.nodeUnavailableReason()
-  if (reason !== undefined) throw new Error(`${reason}\nWith --recorded, kabuki is compared with upstream's recorded results instead.`)
-  const versions = ['kube-apiserver', 'etcd'].map(name => execFileSync(name, ['--version'], { encoding: 'utf8' }).split('\n')[0])
-  if (!versions[0].includes('v1.34.')) throw new Error(`the probes need Kubernetes 1.34, but the PATH has ${versions[0]}`)
+  if (reason !== undefined)
+    throw new Error(`${reason}\nWith --recorded, kabuki is compared with upstream's recorded results instead.`)
+  const versions = ['kube-apiserver', 'etcd'].map(
+    name => execFileSync(name, ['--version'], { encoding: 'utf8' }).split('\n')[0]
+  )
+  if (!versions[0].includes('v1.34.'))
+    throw new Error(`the probes need Kubernetes 1.34, but the PATH has ${versions[0]}`)
   // With an older etcd, the API server cannot serve consistent lists from its cache.
   if (!versions[1].includes(' 3.6.')) throw new Error(`the probes need etcd 3.6, but the PATH has ${versions[1]}`)
   return versions
 }
 
 export async function runOnUpstream(experiment: string, onStarted: () => void): Promise<Results> {
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', process.execPath, program, experiment], { stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn('setpriv', ['--pdeathsig', 'KILL', process.execPath, program, experiment], {
+    stdio: ['ignore', 'pipe', 'pipe']
+  })
   const errors = text(child.stderr)
   for await (const line of createInterface({ input: child.stdout })) {
     if (line !== 'started') return JSON.parse(line)

@@ -27,7 +27,9 @@ export function resultsMatch(one: unknown, other: unknown, compareDelays = delay
   if (!isObject(one) || !isObject(other)) return one === other
   const keys = Object.keys(one)
   if (!isDeepStrictEqual(keys.toSorted(), Object.keys(other).sort())) return false
-  return keys.every(key => (key === 'seconds' ? compareDelays(one[key], other[key]) : resultsMatch(one[key], other[key], compareDelays)))
+  return keys.every(key =>
+    key === 'seconds' ? compareDelays(one[key], other[key]) : resultsMatch(one[key], other[key], compareDelays)
+  )
 }
 
 /** A probe whose result varies upstream matches if one whole run does. */
@@ -45,6 +47,9 @@ export const readRecording = (): Recording => JSON.parse(readFileSync(file, 'utf
 export function writeRecording({ programs, probes }: Recording): void {
   const entries = Object.keys(probes)
     .sort()
-    .map(name => `    ${JSON.stringify(name)}: [\n${probes[name].map(run => `      ${JSON.stringify(run)}`).join(',\n')}\n    ]`)
+    .map(
+      name =>
+        `    ${JSON.stringify(name)}: [\n${probes[name].map(run => `      ${JSON.stringify(run)}`).join(',\n')}\n    ]`
+    )
   writeFileSync(file, `{\n  "programs": ${JSON.stringify(programs)},\n  "probes": {\n${entries.join(',\n')}\n  }\n}\n`)
 }

@@ -11,7 +11,10 @@ import { isInAtomic } from './schema-fields.js'
 import { shrink } from './shrink-failing-trial.js'
 
 const concurrency = 12
-/** Trials of these kinds run one at a time, because Services compete for node ports, and only one PriorityClass can be the default. */
+/**
+ * Trials of these kinds run one at a time, because Services compete for node ports, and only one PriorityClass can be
+ * the default.
+ */
 const sequentialKinds = ['Service', 'PriorityClass']
 const progressMs = 30_000
 
@@ -24,7 +27,10 @@ export async function compareFields(servers: Pair<Server>, report: Report, trial
     const { namespace, collection, kind } = subject
     await create('/api/v1/namespaces', { metadata: { name: namespace } })
     for (const name of ['default', 'a']) {
-      await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name }, automountServiceAccountToken: false })
+      await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, {
+        metadata: { name },
+        automountServiceAccountToken: false
+      })
     }
     await new ScenarioContext(servers, report, namespace).until(collection, ({ items }) => items !== undefined)
     const queue = trials.filter(trial => trial.subject === subject).values()
@@ -74,7 +80,8 @@ class TrialRunner {
 
   async #evaluate(trial: Trial, first: TrialResult): Promise<void> {
     const location = locationOf(trial, first)
-    const signatureIn = ({ views }: TrialResult) => signatureOf(trial, views === undefined ? [] : this.#report.unknown(location, views))
+    const signatureIn = ({ views }: TrialResult) =>
+      signatureOf(trial, views === undefined ? [] : this.#report.unknown(location, views))
     const signature = signatureIn(first)
     if (signature === '') return this.#report.compare(location, first.views ?? [null, null])
     if (this.#seen.has(signature)) return
@@ -93,7 +100,9 @@ class TrialRunner {
 /** Returns a location such as `fields: v1 Pod.spec.hostname: empty by apply to status`. */
 function locationOf(trial: Trial, { isNoOp }: TrialResult): string {
   const { value, method, subresource } = trial.steps.at(-1) ?? { ...trial.creation, method: 'create', subresource: '' }
-  const remark = isNoOp ? `, a no-op${isInAtomic(trial.subject.schema, trial.field.path) ? ' in an atomic value' : ''}` : ''
+  const remark = isNoOp
+    ? `, a no-op${isInAtomic(trial.subject.schema, trial.field.path) ? ' in an atomic value' : ''}`
+    : ''
   return `${trial.countsRevisions ? 'rollouts' : 'fields'}: ${titleOf(trial)}: ${value} by ${method}${subresource && ` to ${subresource}`}${remark}`
 }
 

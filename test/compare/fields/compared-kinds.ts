@@ -52,7 +52,10 @@ const widgetKind = {
 /** Objects that must exist before the samples, with their collections. */
 export const fixtures: readonly (readonly [string, object])[] = [
   ['/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name: 'a' }, value: 1 }],
-  ['/apis/node.k8s.io/v1/runtimeclasses', { metadata: { name: 'a' }, handler: 'a', overhead: { podFixed: { memory: '1Ki' } } }],
+  [
+    '/apis/node.k8s.io/v1/runtimeclasses',
+    { metadata: { name: 'a' }, handler: 'a', overhead: { podFixed: { memory: '1Ki' } } }
+  ],
   [
     '/apis/apiextensions.k8s.io/v1/customresourcedefinitions',
     {
@@ -67,7 +70,10 @@ export const fixtures: readonly (readonly [string, object])[] = [
             served: true,
             storage: true,
             schema: { openAPIV3Schema: widgetSchema },
-            subresources: { status: {}, scale: { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' } }
+            subresources: {
+              status: {},
+              scale: { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' }
+            }
           }
         ]
       }
@@ -77,7 +83,9 @@ export const fixtures: readonly (readonly [string, object])[] = [
 
 function subjectsOf(kind: Kind, schema: Schema): Subject[] {
   const namespace = `fields-${kind.plural}`
-  const writable = kind.subresources.filter(({ name, verbs }) => verbs.includes('update') && name !== 'proxy').map(({ name }) => name)
+  const writable = kind.subresources
+    .filter(({ name, verbs }) => verbs.includes('update') && name !== 'proxy')
+    .map(({ name }) => name)
   const subresources = ['', ...writable.filter(name => name !== 'scale')]
   const subject = {
     apiVersion: apiVersionOf(kind),
@@ -87,7 +95,12 @@ function subjectsOf(kind: Kind, schema: Schema): Subject[] {
     collection: collectionOf(kind, namespace),
     subresources
   }
-  const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', schema: { ref: 'io.k8s.api.autoscaling.v1.Scale' }, subresources: ['scale'] }
+  const scale = {
+    apiVersion: 'autoscaling/v1',
+    kind: 'Scale',
+    schema: { ref: 'io.k8s.api.autoscaling.v1.Scale' },
+    subresources: ['scale']
+  }
   return writable.includes('scale') ? [subject, { ...subject, ...scale, parent: subject }] : [subject]
 }
 
@@ -98,7 +111,13 @@ export const subjects: readonly Subject[] = [
   ...kinds.filter(({ verbs }) => verbs.includes('update')).flatMap(kind => subjectsOf(kind, { ref: kind.schemaName })),
   ...subjectsOf(widgetKind, {
     required: ['spec'],
-    properties: { apiVersion: text, kind: text, metadata, status: widgetPart, spec: { ...widgetPart, required: ['replicas'] } }
+    properties: {
+      apiVersion: text,
+      kind: text,
+      metadata,
+      status: widgetPart,
+      spec: { ...widgetPart, required: ['replicas'] }
+    }
   } as Schema)
 ]
 
@@ -110,13 +129,23 @@ export function primarySubresourceOf({ kind, subresources }: Subject, [outer, in
 }
 
 /** A controller inside the API server writes the status of these kinds. */
-export const isReconciled = ({ kind }: Subject): boolean => ['APIService', 'CustomResourceDefinition', 'FlowSchema'].includes(kind)
+export const isReconciled = ({ kind }: Subject): boolean =>
+  ['APIService', 'CustomResourceDefinition', 'FlowSchema'].includes(kind)
 
 /** Sets a sample's `apiVersion` and `kind`, and a name that is derived from `number`. */
 export function withIdentity({ apiVersion, kind, namespace }: Subject, sample: any, number: number): any {
   const group = `g${number}.example.com`
   const groupBasedName = { APIService: `v1.${group}`, CustomResourceDefinition: `as.${group}` }[kind]
-  const name = kind === 'IPAddress' ? `198.${18 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}` : (groupBasedName ?? `o${number}`)
+  const name =
+    kind === 'IPAddress'
+      ? `198.${18 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`
+      : (groupBasedName ?? `o${number}`)
   const objectMeta = { ...sample.metadata, name, ...(sample.metadata?.namespace && { namespace }) }
-  return { ...sample, apiVersion, kind, metadata: objectMeta, ...(groupBasedName && { spec: { ...sample.spec, group } }) }
+  return {
+    ...sample,
+    apiVersion,
+    kind,
+    metadata: objectMeta,
+    ...(groupBasedName && { spec: { ...sample.spec, group } })
+  }
 }

@@ -8,7 +8,16 @@
 ObjectMeta:
   - {}
   - finalizers: [example.com/a]
-  - managedFields: [{ manager: a, operation: Update, apiVersion: v1, fieldsType: FieldsV1, fieldsV1: { "f:metadata": { "f:labels": {} } } }]
+  - managedFields:
+      [
+        {
+          manager: a,
+          operation: Update,
+          apiVersion: v1,
+          fieldsType: FieldsV1,
+          fieldsV1: { "f:metadata": { "f:labels": {} } },
+        },
+      ]
 OwnerReference: [{ apiVersion: v1 }]
 LabelSelector: [{ matchLabels: { a: a } }]
 LabelSelectorRequirement: [{ operator: In, values: [a] }]
@@ -106,7 +115,8 @@ DownwardAPIVolumeFile: [{ fieldRef: {} }, { fieldRef: null, resourceFieldRef: {}
 EphemeralVolumeSource: [{ volumeClaimTemplate: {} }]
 FCVolumeSource: [{ wwids: [a] }, { wwids: null, targetWWNs: [a], lun: 1 }]
 FlockerVolumeSource: [{ datasetName: a }, { datasetName: null, datasetUUID: a }]
-ISCSIVolumeSource: &iscsi [{ iqn: "iqn.2001-04.com.example:a", secretRef: {} }, { initiatorName: "iqn.2001-04.com.example:a" }]
+ISCSIVolumeSource:
+  &iscsi [{ iqn: "iqn.2001-04.com.example:a", secretRef: {} }, { initiatorName: "iqn.2001-04.com.example:a" }]
 ISCSIPersistentVolumeSource: *iscsi
 ImageVolumeSource: [{ reference: a }]
 NFSVolumeSource: [{ path: /a }]
@@ -120,7 +130,8 @@ PersistentVolumeClaimSpec:
   - { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Ki } } }
   - dataSource: { apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot }
   - dataSourceRef: { apiGroup: example.com }
-PersistentVolumeClaimStatus: [{}, { allocatedResources: { storage: 1Ki } }, { allocatedResourceStatuses: { storage: NodeResizePending } }]
+PersistentVolumeClaimStatus:
+  [{}, { allocatedResources: { storage: 1Ki } }, { allocatedResourceStatuses: { storage: NodeResizePending } }]
 PersistentVolume: [{ spec: {} }]
 PersistentVolumeSpec:
   - { accessModes: [ReadWriteOnce], capacity: { storage: 1Ki }, csi: {} }
@@ -156,7 +167,8 @@ CSIDriverSpec:
   - { serviceAccountTokenInSecrets: true, tokenRequests: [{}] }
 storage.v1.TokenRequest: [{}, { expirationSeconds: 600 }]
 TopologySelectorTerm: [{ matchLabelExpressions: [{}] }]
-VolumeAttachmentSource: [{ persistentVolumeName: a }, { persistentVolumeName: null, inlineVolumeSpec: { capacity: null } }]
+VolumeAttachmentSource:
+  [{ persistentVolumeName: a }, { persistentVolumeName: null, inlineVolumeSpec: { capacity: null } }]
 VolumeAttributesClass: [{ parameters: { a: a } }]
 
 # Workloads
@@ -181,10 +193,14 @@ Job:
   - spec:
       {
         suspend: true,
-        template: { metadata: { annotations: { a: a } }, spec: { nodeSelector: { a: a }, affinity: {}, tolerations: [{}] } },
+        template:
+          { metadata: { annotations: { a: a } }, spec: { nodeSelector: { a: a }, affinity: {}, tolerations: [{}] } },
       }
   - spec: { manualSelector: true, selector: {} }
-  - { status: { completedIndexes: "0", failedIndexes: "1" }, spec: { completionMode: Indexed, completions: 3, backoffLimitPerIndex: 1 } }
+  - {
+      status: { completedIndexes: "0", failedIndexes: "1" },
+      spec: { completionMode: Indexed, completions: 3, backoffLimitPerIndex: 1 },
+    }
 JobSpec:
   - template: { spec: { restartPolicy: Never } }
   - { completionMode: Indexed, completions: 3 }
@@ -252,7 +268,16 @@ core.v1.Event:
   - involvedObject: { namespace: fields-events }
   - { eventTime: "2001-01-01T00:00:00.000000Z", reportingComponent: a, reportingInstance: a, action: a, reason: a }
 events.v1.Event:
-  [{ regarding: { namespace: fields-events }, reportingController: a, reportingInstance: a, action: a, reason: a, type: Normal }]
+  [
+    {
+      regarding: { namespace: fields-events },
+      reportingController: a,
+      reportingInstance: a,
+      action: a,
+      reason: a,
+      type: Normal,
+    },
+  ]
 events.v1.EventSeries: [{ count: 2 }]
 ServiceAccount: [{}, { secrets: [{ name: a }] }]
 LimitRangeItem: [{ type: Container }]
@@ -261,7 +286,12 @@ NodeStatus: [{}, { declaredFeatures: [A] }]
 NodeSpec: [{}, { podCIDR: 192.0.2.0/24, podCIDRs: [192.0.2.0/24] }]
 NodeConfigSource: [{ configMap: {} }]
 NodeConfigStatus:
-  [{}, { active: &config { configMap: { uid: a, resourceVersion: "1" } } }, { assigned: *config }, { lastKnownGood: *config }]
+  [
+    {},
+    { active: &config { configMap: { uid: a, resourceVersion: "1" } } },
+    { assigned: *config },
+    { lastKnownGood: *config },
+  ]
 ScopedResourceSelectorRequirement: [{ scopeName: PriorityClass, operator: In, values: [a] }]
 
 # Access and admission. No rule matches a resource that exists, so no server calls a webhook.
@@ -289,7 +319,8 @@ MutatingWebhook: [&webhook { name: a.example.com, admissionReviewVersions: [v1] 
 ValidatingWebhook: [*webhook]
 WebhookClientConfig: [{ service: {} }, { service: null, url: "https://a.invalid" }]
 admissionregistration.v1.ServiceReference: &path [{}, { path: /a }]
-RuleWithOperations: &rule [{ apiGroups: [a], apiVersions: [a], resources: [a], operations: [CREATE] }, { scope: Cluster }]
+RuleWithOperations:
+  &rule [{ apiGroups: [a], apiVersions: [a], resources: [a], operations: [CREATE] }, { scope: Cluster }]
 NamedRuleWithOperations: *rule
 MatchCondition: &true [{ expression: "true" }]
 Variable: *true
@@ -297,11 +328,16 @@ Validation: [{ expression: "true" }, { messageExpression: '"a"' }, { reason: For
 AuditAnnotation: [{ valueExpression: '"a"' }]
 ValidatingAdmissionPolicy: [{ spec: { matchConstraints: { resourceRules: [{}] }, validations: [{}] } }]
 ValidatingAdmissionPolicyBinding: [{ spec: { policyName: a, validationActions: [Audit] } }]
-MutatingAdmissionPolicy: [{ spec: { matchConstraints: { resourceRules: [{}] }, mutations: [{}], reinvocationPolicy: Never } }]
+MutatingAdmissionPolicy:
+  [{ spec: { matchConstraints: { resourceRules: [{}] }, mutations: [{}], reinvocationPolicy: Never } }]
 MutatingAdmissionPolicyBinding: [{ spec: { policyName: a } }]
 Mutation:
   - { patchType: ApplyConfiguration, applyConfiguration: { expression: "Object{}" } }
-  - { patchType: JSONPatch, applyConfiguration: null, jsonPatch: { expression: '[JSONPatch{op: "remove", path: "/a"}]' } }
+  - {
+      patchType: JSONPatch,
+      applyConfiguration: null,
+      jsonPatch: { expression: '[JSONPatch{op: "remove", path: "/a"}]' },
+    }
 ParamKind: [{ apiVersion: v1, kind: ConfigMap }]
 ParamRef: [{ name: a, parameterNotFoundAction: Allow }, { name: null, selector: {} }]
 FlowSchema: [{ spec: { matchingPrecedence: 2000 } }]
@@ -310,13 +346,23 @@ FlowSchemaCondition: &typed [{ type: a }]
 PolicyRulesWithSubjects: [{ nonResourceRules: [{ nonResourceURLs: [/a], verbs: [get] }] }]
 ResourcePolicyRule: [{ verbs: [get], clusterScope: true }]
 flowcontrol.v1.Subject:
-  [{ kind: User, user: {} }, { kind: Group, user: null, group: {} }, { kind: ServiceAccount, user: null, serviceAccount: {} }]
-PriorityLevelConfiguration: [{ spec: { type: Limited, limited: { limitResponse: { type: Queue, queuing: { handSize: 1 } } } } }]
+  [
+    { kind: User, user: {} },
+    { kind: Group, user: null, group: {} },
+    { kind: ServiceAccount, user: null, serviceAccount: {} },
+  ]
+PriorityLevelConfiguration:
+  [{ spec: { type: Limited, limited: { limitResponse: { type: Queue, queuing: { handSize: 1 } } } } }]
 PriorityLevelConfigurationCondition: *typed
 
 # Extensions. The services that they name do not exist.
 APIService: [{ spec: { version: v1 } }]
-APIServiceSpec: [{}, { service: &service { namespace: a, name: a }, insecureSkipTLSVerify: true }, { service: *service, caBundle: YQ== }]
+APIServiceSpec:
+  [
+    {},
+    { service: &service { namespace: a, name: a }, insecureSkipTLSVerify: true },
+    { service: *service, caBundle: YQ== },
+  ]
 APIServiceCondition: [{ status: "True" }]
 CustomResourceDefinitionSpec: [{ scope: Cluster, names: { plural: as, kind: A } }, { preserveUnknownFields: false }]
 CustomResourceDefinitionStatus: [{ storedVersions: [a] }]
@@ -325,12 +371,21 @@ CustomResourceDefinitionVersion:
   - schema: { openAPIV3Schema: { type: object, properties: { a: { type: string } } } }
   - { deprecated: true, deprecationWarning: a }
 CustomResourceColumnDefinition: [{ type: string, jsonPath: .a }, { format: byte }]
-CustomResourceConversion: [{ strategy: None }, { strategy: Webhook, webhook: { conversionReviewVersions: [v1], clientConfig: {} } }]
-CustomResourceSubresourceScale: [{ specReplicasPath: .spec.a, statusReplicasPath: .status.a }, { labelSelectorPath: .status.b }]
+CustomResourceConversion:
+  [{ strategy: None }, { strategy: Webhook, webhook: { conversionReviewVersions: [v1], clientConfig: {} } }]
+CustomResourceSubresourceScale:
+  [{ specReplicasPath: .spec.a, statusReplicasPath: .status.a }, { labelSelectorPath: .status.b }]
 apiextensions.v1.ServiceReference: *path
 SelectableField: [{ jsonPath: .a }]
-JSONSchemaProps: [{}, { x-kubernetes-map-type: granular }, { nullable: false }, { uniqueItems: false }, { items: { type: string } }]
-ValidationRule: [{ rule: "true" }, { messageExpression: '"a"' }, { fieldPath: .a }, { rule: "oldSelf.hasValue()", optionalOldSelf: true }]
+JSONSchemaProps:
+  [{}, { x-kubernetes-map-type: granular }, { nullable: false }, { uniqueItems: false }, { items: { type: string } }]
+ValidationRule:
+  [
+    { rule: "true" },
+    { messageExpression: '"a"' },
+    { fieldPath: .a },
+    { rule: "oldSelf.hasValue()", optionalOldSelf: true },
+  ]
 
 # Devices
 DeviceSelector: [{ cel: { expression: "true" } }]

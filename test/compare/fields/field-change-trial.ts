@@ -78,7 +78,13 @@ export async function runTrial(servers: Pair<Server>, trial: Trial): Promise<Tri
     differs = !areEquivalent(...views)
   }
   await onBoth(sides, side => side.remove())
-  return { last, acceptedValid: real.acceptedValid, isNoOp: real.isNoOp, requests: real.requests, ...(differs && { views }) }
+  return {
+    last,
+    acceptedValid: real.acceptedValid,
+    isNoOp: real.isNoOp,
+    requests: real.requests,
+    ...(differs && { views })
+  }
 }
 
 interface Result {
@@ -121,7 +127,9 @@ class Side {
   }
 
   get managers(): string {
-    return String(this.#stored?.metadata.managedFields?.map((entry: any) => [entry.manager, entry.operation, entry.subresource]))
+    return String(
+      this.#stored?.metadata.managedFields?.map((entry: any) => [entry.manager, entry.operation, entry.subresource])
+    )
   }
 
   get isNoOp(): boolean {
@@ -136,8 +144,10 @@ class Side {
     const { subject, field, creation } = this.#trial
     const { parent = subject, collection } = subject
     const primarySubresource = primarySubresourceOf(subject, field.path)
-    // A trial of `metadata` or `metadata.name` also starts from the bare object, which has the name that later steps need.
-    const isBare = creation.value === 'bare' || parent !== subject || ['metadata', 'metadata.name'].includes(field.path.join('.'))
+    // A trial of `metadata` or `metadata.name` also starts from the bare object, which has the name that later steps
+    // need.
+    const isBare =
+      creation.value === 'bare' || parent !== subject || ['metadata', 'metadata.name'].includes(field.path.join('.'))
     let body = isBare
       ? withIdentity(parent, sampleOf(parent.schema), this.#number)
       : withValue(this.#sample, field.path, this.#value(creation.value as ValueName))
@@ -151,7 +161,9 @@ class Side {
     if (response.status >= 300) return failure(response)
     this.acceptedValid = primarySubresource === '' && creation.value === 'valid'
     this.#stored =
-      isReconciled(subject) && !response.body.metadata.deletionTimestamp ? await this.#until(hasFinalConditions) : response.body
+      isReconciled(subject) && !response.body.metadata.deletionTimestamp
+        ? await this.#until(hasFinalConditions)
+        : response.body
     return await this.#success(response, { object: response.body })
   }
 
@@ -184,7 +196,8 @@ class Side {
   }
 
   async remove(): Promise<void> {
-    if (this.isCreated) await this.#server.send({ method: 'DELETE', path: `${this.#path}?propagationPolicy=Background` })
+    if (this.isCreated)
+      await this.#server.send({ method: 'DELETE', path: `${this.#path}?propagationPolicy=Background` })
   }
 
   #value(name: ValueName): unknown {
@@ -192,7 +205,11 @@ class Side {
     // The server chooses the values of these fields.
     const isServerAssigned = path.length === 2 && ['metadata.uid', 'metadata.resourceVersion'].includes(path.join('.'))
     if (isServerAssigned && name === 'other') return '1'
-    return valueByName(name, schema, isServerAssigned ? (valueAt(this.#stored, path) ?? '') : valueAt(this.#sample, path))
+    return valueByName(
+      name,
+      schema,
+      isServerAssigned ? (valueAt(this.#stored, path) ?? '') : valueAt(this.#sample, path)
+    )
   }
 
   async #success({ status }: ServerResponse, view: object): Promise<Result> {
@@ -235,9 +252,17 @@ class Side {
 }
 
 const hasFinalConditions = ({ kind, status: { conditions } }: any): boolean =>
-  conditions?.some((entry: any) => kind !== 'CustomResourceDefinition' || (entry.type === 'Established' && entry.reason !== 'Installing'))
+  conditions?.some(
+    (entry: any) =>
+      kind !== 'CustomResourceDefinition' || (entry.type === 'Established' && entry.reason !== 'Installing')
+  )
 
 function failure({ status, body }: ServerResponse): Result {
-  const conflicts = status === 409 ? body.details?.causes?.map(({ field, message }: any) => `${field}: ${message}`) : undefined
-  return { status, message: body?.message ?? '', view: conflicts === undefined ? {} : { conflicts: conflicts.sort().join(', ') } }
+  const conflicts =
+    status === 409 ? body.details?.causes?.map(({ field, message }: any) => `${field}: ${message}`) : undefined
+  return {
+    status,
+    message: body?.message ?? '',
+    view: conflicts === undefined ? {} : { conflicts: conflicts.sort().join(', ') }
+  }
 }

@@ -9,7 +9,10 @@ import { shrink } from './shrink-failing-trial.js'
 
 const trials = [1, 2, 3].flatMap(seed => fieldTrials({ seed, kind: undefined, field: undefined, isExhaustive: false }))
 
-/** Groups the trials by `keyOf`, and returns the keys of the groups that have fewer distinct steps than `countOf` requires. */
+/**
+ * Groups the trials by `keyOf`, and returns the keys of the groups that have fewer distinct steps than `countOf`
+ * requires.
+ */
 function incomplete(keyOf, stepOf, countOf): string[] {
   const seen = new Map()
   for (const trial of trials) {
@@ -38,12 +41,20 @@ t.test('the API field tests generated from three seeds cover every kind of value
 })
 
 t.test('a failing API field test shrinks to the steps and fields that reproduce the failure', async t => {
-  const trial = { field: { path: ['spec', 'a'] }, sample: { spec: { a: 1, b: 1, c: 1 }, status: {} }, steps: [1, 2, 3, 4, 5, 6] }
-  const { steps, sample } = await shrink(trial, async candidate => candidate.steps.includes(2) && candidate.sample.spec.c === 1)
+  const trial = {
+    field: { path: ['spec', 'a'] },
+    sample: { spec: { a: 1, b: 1, c: 1 }, status: {} },
+    steps: [1, 2, 3, 4, 5, 6]
+  }
+  const { steps, sample } = await shrink(
+    trial,
+    async candidate => candidate.steps.includes(2) && candidate.sample.spec.c === 1
+  )
   t.strictSame([steps, sample], [[2, 6], { spec: { a: 1, c: 1 } }])
 })
 
 t.test('the fast comparison ignores only server-generated values', async t => {
   t.ok(areEquivalent({ metadata: { resourceVersion: '1' } }, { metadata: { resourceVersion: '2' } }))
-  for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }]) t.notOk(areEquivalent({ a: {} }, other), JSON.stringify(other))
+  for (const other of [{}, { a: null }, { a: [] }, { a: { b: 1 } }])
+    t.notOk(areEquivalent({ a: {} }, other), JSON.stringify(other))
 })

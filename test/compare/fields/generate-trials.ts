@@ -40,12 +40,15 @@ export function fieldTrials(selection: Selection): Trial[] {
   const random = seededRandom(seed)
   const targets = targetsOf(subjects)
   const thorough = onePerDeclaration(targets, random)
-  const share = <T>(all: readonly T[], offset: number) => all.filter((_, index) => isExhaustive || (index + offset + seed) % 3 === 0)
+  const share = <T>(all: readonly T[], offset: number) =>
+    all.filter((_, index) => isExhaustive || (index + offset + seed) % 3 === 0)
   const trials = targets.flatMap((target, number) => {
     const primarySubresource = primarySubresourceOf(target.subject, target.field.path)
     const isThorough = isExhaustive || thorough.has(target) || target.field.declaration.includes('ScaleSpec')
-    const allSteps = (to: string) => valueNames.flatMap((value, index) => share(methods, index).map(by => stepOf(value, by, to, random)))
-    const randomStep = (to: string, value = pick(valueNames, random)) => stepOf(value, pick(methods, random), to, random)
+    const allSteps = (to: string) =>
+      valueNames.flatMap((value, index) => share(methods, index).map(by => stepOf(value, by, to, random)))
+    const randomStep = (to: string, value = pick(valueNames, random)) =>
+      stepOf(value, pick(methods, random), to, random)
     const mainSteps = isThorough
       ? allSteps(primarySubresource)
       : share(valueNames, number).map(value => randomStep(primarySubresource, value))
@@ -58,9 +61,14 @@ export function fieldTrials(selection: Selection): Trial[] {
       random
     )
     if (!isThorough) return [trialOf(target, steps, random)]
-    // An immutable field can get its valid value only at creation, so the first trial creates the object with that value.
-    const setUp = primarySubresource === '' ? [] : [{ ...stepOf('valid', 'apply', primarySubresource, random), force: true }]
-    return [trialOf(target, [...setUp, ...steps.splice(steps.length >> 1)], random, 'valid'), trialOf(target, steps, random)]
+    // An immutable field can get its valid value only at creation, so the first trial creates the object with that
+    // value.
+    const setUp =
+      primarySubresource === '' ? [] : [{ ...stepOf('valid', 'apply', primarySubresource, random), force: true }]
+    return [
+      trialOf(target, [...setUp, ...steps.splice(steps.length >> 1)], random, 'valid'),
+      trialOf(target, steps, random)
+    ]
   })
   return filterTrials(trials, selection)
 }
@@ -68,9 +76,9 @@ export function fieldTrials(selection: Selection): Trial[] {
 /** One trial for each declaration in a pod template, on a workload that the seed chooses. */
 export function rolloutTrials(selection: Selection): Trial[] {
   const random = seededRandom(selection.seed)
-  const targets = targetsOf(subjects.filter(({ kind }) => ['DaemonSet', 'Deployment', 'StatefulSet'].includes(kind))).filter(
-    ({ field: { path } }) => path[1] === 'template' && !path.includes('ephemeralContainers')
-  )
+  const targets = targetsOf(
+    subjects.filter(({ kind }) => ['DaemonSet', 'Deployment', 'StatefulSet'].includes(kind))
+  ).filter(({ field: { path } }) => path[1] === 'template' && !path.includes('ephemeralContainers'))
   const stepsOf = () => valueNames.map(value => ({ ...stepOf(value, pick(methods, random), '', random), force: true }))
   return filterTrials(
     [...onePerDeclaration(targets, random)].map(target => ({
@@ -95,7 +103,12 @@ function onePerDeclaration(targets: readonly FieldTarget[], random: Random): Set
   return new Set(new Map(candidates.map(target => [target.field.declaration, target])).values())
 }
 
-function trialOf({ subject, field }: FieldTarget, steps: readonly TrialStep[], random: Random, value = pick(valueNames, random)): Trial {
+function trialOf(
+  { subject, field }: FieldTarget,
+  steps: readonly TrialStep[],
+  random: Random,
+  value = pick(valueNames, random)
+): Trial {
   const creation = { value, isApplied: random() < 0.5 }
   return {
     subject,

@@ -1,11 +1,13 @@
-// Lists the intentional differences that the field comparison finds. They are included in test/compare/known-differences.ts.
+// Lists the intentional differences that the field comparison finds. They are included in
+// test/compare/known-differences.ts.
 
 import type { KnownDifference } from '../known-differences.js'
 
 export const knownFieldDifferences: readonly KnownDifference[] = [
   // Values that differ in Go although their JSON is the same.
   {
-    location: /(: (absent|null|empty)|resourceFieldRef.*|downwardAPI.*) by (update|\S+-patch).*, a no-op in an atomic value$/,
+    location:
+      /(: (absent|null|empty)|resourceFieldRef.*|downwardAPI.*) by (update|\S+-patch).*, a no-op in an atomic value$/,
     pattern: /^object\.metadata\.managedFields/,
     rationale:
       'inside an atomic value, upstream takes an empty list for a change of a missing one, and an unset quantity for a change of "0", and moves its ownership; kabuki compares what is stored'
@@ -27,12 +29,15 @@ export const knownFieldDifferences: readonly KnownDifference[] = [
   {
     location: /CustomResourceDefinition\.status\.conditions/,
     pattern: /^object\.status\.conditions: \[\] \| null$/,
-    rationale: 'upstream stores a CustomResourceDefinition as JSON, which keeps an empty list; its controllers fill this one at once'
+    rationale:
+      'upstream stores a CustomResourceDefinition as JSON, which keeps an empty list; its controllers fill this one at once'
   },
   {
     location: /PodDisruptionBudget\.status\.disruptedPods\.a: /,
-    pattern: /^answer: "200" \| "4(22 the server rejected|09 Apply)|f:disruptedPods|disruptedPods(\.a)?: (null|\{"a":null\}) \| /,
-    rationale: 'upstream keeps a null in this map as the zero time; kabuki reads every null in a built-in kind as absent'
+    pattern:
+      /^answer: "200" \| "4(22 the server rejected|09 Apply)|f:disruptedPods|disruptedPods(\.a)?: (null|\{"a":null\}) \| /,
+    rationale:
+      'upstream keeps a null in this map as the zero time; kabuki reads every null in a built-in kind as absent'
   },
   {
     location: /(Secret\.data|ConfigMap\.binaryData)\.a: null by /,
@@ -56,8 +61,10 @@ export const knownFieldDifferences: readonly KnownDifference[] = [
   },
   {
     location: / (Deployment|DaemonSet)\.status\.conditions\.0(\.\w+)?: \w+ by apply/,
-    pattern: /^object\.(status\.conditions|metadata\.managedFields.*): absent \| (.*"f:conditions":)?\{"(\[\]|k:\{\\"type\\":\\"\\"\})":/,
-    rationale: 'when one of two managers stops applying a condition without a type, upstream removes it; kabuki keeps it for the other'
+    pattern:
+      /^object\.(status\.conditions|metadata\.managedFields.*): absent \| (.*"f:conditions":)?\{"(\[\]|k:\{\\"type\\":\\"\\"\})":/,
+    rationale:
+      'when one of two managers stops applying a condition without a type, upstream removes it; kabuki keeps it for the other'
   },
   {
     location: / CronJob\.metadata\.finalizers/,
@@ -68,14 +75,16 @@ export const knownFieldDifferences: readonly KnownDifference[] = [
   {
     location: / Job\.status\.conditions\.0\.type: /,
     pattern: /^answer: "200" \| "422 .*cannot disable the SuccessCriteriaMet/,
-    rationale: 'a strategic patch puts an item whose key is null in another place upstream, so the next step changes another condition'
+    rationale:
+      'a strategic patch puts an item whose key is null in another place upstream, so the next step changes another condition'
   },
 
   // Unintended behaviour in upstream.
   {
     location: /Widget\.metadata\.\w+Timestamp: empty by /,
     pattern: /^answer: "20\d" \| "500 .*parsing time/,
-    rationale: 'an apply with an empty time fails for every kind here; upstream overlooks it in the metadata of a custom object'
+    rationale:
+      'an apply with an empty time fails for every kind here; upstream overlooks it in the metadata of a custom object'
   },
   {
     location: /\.metadata\.managedFields\.0/,
@@ -138,7 +147,8 @@ export const knownFieldDifferences: readonly KnownDifference[] = [
   {
     location: /Widget\.metadata\.managedFields/,
     pattern: /^object\.metadata\.managedFields: absent \| /,
-    rationale: 'an entry of another group makes upstream drop all managedFields of a custom object; kabuki drops that entry'
+    rationale:
+      'an entry of another group makes upstream drop all managedFields of a custom object; kabuki drops that entry'
   },
   {
     location: /Widget\.metadata\.managedFields\.0.* by /,
@@ -162,14 +172,16 @@ export const knownFieldDifferences: readonly KnownDifference[] = [
   {
     location: / ResourceSlice\.spec\..*, a no-op/,
     pattern: /^object\.metadata\.generation: \d+ \| \d+$/,
-    rationale: 'upstream raises the generation of a ResourceSlice before it drops the fields of a closed gate; the stored spec is the same'
+    rationale:
+      'upstream raises the generation of a ResourceSlice before it drops the fields of a closed gate; the stored spec is the same'
   },
 
   // Differences in timing.
   {
     location: /CustomResourceDefinition\.spec\.(names|conversion)/,
     pattern: /acceptedNames|conditions\[Established\]/,
-    rationale: "changed names and CA bundles are accepted in the same write; upstream's controller accepts them a moment later"
+    rationale:
+      "changed names and CA bundles are accepted in the same write; upstream's controller accepts them a moment later"
   },
   {
     location: / by apply/,

@@ -39,9 +39,12 @@ const patches = {
     const op = value === undefined ? 'remove' : valueAt(change.current, path) === undefined ? 'add' : 'replace'
     return [{ op, path: `/${path.join('/')}`, value }]
   },
-  'merge-patch': (change: FieldChange) => branchOf(desiredObject(change), change.schema, reachable(change), null, () => undefined),
+  'merge-patch': (change: FieldChange) =>
+    branchOf(desiredObject(change), change.schema, reachable(change), null, () => undefined),
   'strategic-merge-patch': (change: FieldChange) =>
-    branchOf(desiredObject(change), change.schema, reachable(change), null, ({ patchMergeKey: key }) => (key === undefined ? key : [key])),
+    branchOf(desiredObject(change), change.schema, reachable(change), null, ({ patchMergeKey: key }) =>
+      key === undefined ? key : [key]
+    ),
   apply: ({ sample, path, value }: FieldChange) => withValue(sample, path, value),
   'apply-field'({ sample, path, value, schema }: FieldChange) {
     const { apiVersion, kind, metadata } = sample
@@ -51,11 +54,19 @@ const patches = {
 }
 
 /** Keeps only the values along the path. A list without keys is kept whole, and a missing field becomes `absent`. */
-function branchOf(value: any, schema: Schema, path: Path, absent: unknown, keysOf: (list: Schema) => readonly string[] | undefined): any {
+function branchOf(
+  value: any,
+  schema: Schema,
+  path: Path,
+  absent: unknown,
+  keysOf: (list: Schema) => readonly string[] | undefined
+): any {
   const [step, ...rest] = path
   if (step === undefined) return value === undefined ? absent : value
   const keys = keysOf(schema)
   if (Array.isArray(value) && (keys === undefined || !isMap(value[0]))) return value
   const branch = branchOf(value[step], childOf(schema, step), rest, absent, keysOf)
-  return Array.isArray(value) ? [{ ...Object.fromEntries((keys ?? []).map(key => [key, value[0][key]])), ...branch }] : { [step]: branch }
+  return Array.isArray(value)
+    ? [{ ...Object.fromEntries((keys ?? []).map(key => [key, value[0][key]])), ...branch }]
+    : { [step]: branch }
 }

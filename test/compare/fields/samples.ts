@@ -25,14 +25,25 @@ function choicesOf(schema: Schema): readonly unknown[] | undefined {
   return values?.filter(Boolean) ?? scalars[format] ?? scalars[type]
 }
 
-/** Builds a valid value that has the field at `path`. `preset` comes from an enclosing example, and takes precedence. */
+/**
+ * Builds a valid value that has the field at `path`. `preset` comes from an enclosing example, and takes precedence.
+ */
 export function sampleOf(schema: Schema, path: Path = [], preset?: any): any {
   const { properties, items, additionalProperties, required = [] } = resolveRef(schema)
   const [step, ...rest] = path
-  if (items) return (preset ?? [undefined]).map((item: unknown, index: number) => sampleOf(items, index === step ? rest : [], item))
+  if (items)
+    return (preset ?? [undefined]).map((item: unknown, index: number) =>
+      sampleOf(items, index === step ? rest : [], item)
+    )
   if (!properties && !additionalProperties) return preset ?? choicesOf(schema)?.[0] ?? { a: 'a' }
-  const value = properties ? deepMerge(exampleFor(schema, path), preset) : (preset ?? { [step ?? keyOf(schema)]: undefined })
-  const names = new Set([...required, ...Object.keys(value).filter(name => value[name] !== null), ...(step === undefined ? [] : [step])])
+  const value = properties
+    ? deepMerge(exampleFor(schema, path), preset)
+    : (preset ?? { [step ?? keyOf(schema)]: undefined })
+  const names = new Set([
+    ...required,
+    ...Object.keys(value).filter(name => value[name] !== null),
+    ...(step === undefined ? [] : [step])
+  ])
   return Object.fromEntries(
     [...names].map(name => [name, sampleOf(childOf(schema, name), name === step ? rest : [], value[name] ?? undefined)])
   )
@@ -42,7 +53,8 @@ export function sampleOf(schema: Schema, path: Path = [], preset?: any): any {
 function exampleFor(schema: Schema, path: Path): object {
   const model = modelOf(schema)
   const [first = {}, ...others] = examples[model] ?? examples[model.split('.').at(-1) ?? ''] ?? []
-  const depthIn = (example: object) => path.filter((_, index) => (valueAt(example, path.slice(0, index + 1)) ?? null) !== null).length
+  const depthIn = (example: object) =>
+    path.filter((_, index) => (valueAt(example, path.slice(0, index + 1)) ?? null) !== null).length
   return deepMerge(
     first,
     others.reduce((best, example) => (depthIn(example) > depthIn(best) ? example : best), first)
@@ -51,7 +63,9 @@ function exampleFor(schema: Schema, path: Path): object {
 
 function deepMerge(base: any, override: any): any {
   if (!isMap(base) || !isMap(override)) return override === undefined ? base : override
-  return Object.fromEntries(Object.keys({ ...base, ...override }).map(name => [name, deepMerge(base[name], override[name])]))
+  return Object.fromEntries(
+    Object.keys({ ...base, ...override }).map(name => [name, deepMerge(base[name], override[name])])
+  )
 }
 
 /** `other` differs from `valid`, and is often valid too: it shows whether a field may change. */

@@ -13,7 +13,8 @@ export interface Field {
   readonly declaration: string
 }
 
-export const resolveRef = (schema: Schema): Schema => (schema.ref === undefined ? schema : (models[schema.ref] as Schema))
+export const resolveRef = (schema: Schema): Schema =>
+  schema.ref === undefined ? schema : (models[schema.ref] as Schema)
 
 export function childOf(parent: Schema, step: string | number): Schema {
   const { items, properties, additionalProperties } = resolveRef(parent)
@@ -26,7 +27,9 @@ export const modelOf = ({ ref = '' }: Schema): string => ref.split('.').slice(-3
 /** Returns the key to use for a sample entry in a map. */
 export const keyOf = ({ goType }: Schema): string => (goType === 'v1.ResourceList' ? 'memory' : 'a')
 
-/** Lists every field below a schema, and one item of each list and map. A model that contains itself is entered once. */
+/**
+ * Lists every field below a schema, and one item of each list and map. A model that contains itself is entered once.
+ */
 export function fieldsOf(schema: Schema, path: Path = [], declaration = '', outer: readonly string[] = []): Field[] {
   if (schema.ref !== undefined && outer.includes(schema.ref)) return []
   const { properties, items, additionalProperties } = resolveRef(schema)
@@ -34,7 +37,11 @@ export function fieldsOf(schema: Schema, path: Path = [], declaration = '', oute
   const key = isStorage && /Volume/.test(declaration) ? 'storage' : keyOf(schema)
   const steps = items ? [0] : additionalProperties ? [key] : Object.keys(properties ?? {})
   return steps.flatMap(step => {
-    const field = { path: [...path, step], schema: childOf(schema, step), declaration: `${modelOf(schema) || declaration}.${step}` }
+    const field = {
+      path: [...path, step],
+      schema: childOf(schema, step),
+      declaration: `${modelOf(schema) || declaration}.${step}`
+    }
     return [field, ...fieldsOf(field.schema, field.path, field.declaration, [...outer, schema.ref ?? ''])]
   })
 }
@@ -46,7 +53,8 @@ export function withValue(object: any, [step, ...rest]: Path, value: unknown, sa
   if (step === undefined) return value
   const parent = object ?? sample ?? (typeof step === 'number' ? [] : {})
   const child = withValue(parent[step], rest, value, sample?.[step])
-  if (typeof step === 'number') return [...parent.slice(0, step), ...(child === undefined ? [] : [child]), ...parent.slice(step + 1)]
+  if (typeof step === 'number')
+    return [...parent.slice(0, step), ...(child === undefined ? [] : [child]), ...parent.slice(step + 1)]
   const { [step]: _, ...others } = parent
   return child === undefined ? others : { ...parent, [step]: child }
 }
@@ -63,5 +71,7 @@ export function pathsIn(value: unknown, path: Path = []): Path[] {
 /** Returns true if the field is an atomic list or struct, or is inside one. */
 export function isInAtomic(schema: Schema, [step, ...rest]: Path): boolean {
   const { listType, mapType } = { ...resolveRef(schema), ...schema }
-  return listType === 'atomic' || mapType === 'atomic' || (step !== undefined && isInAtomic(childOf(schema, step), rest))
+  return (
+    listType === 'atomic' || mapType === 'atomic' || (step !== undefined && isInAtomic(childOf(schema, step), rest))
+  )
 }

@@ -18,6 +18,7 @@ export async function shrink(original: Trial, fails: (trial: Trial) => Promise<b
   }
   const { path } = trial.field
   const isSibling = (other: typeof path) => other.findIndex((step, index) => step !== path[index]) === other.length - 1
-  for (const other of pathsIn(trial.sample).filter(isSibling)) await attempt({ sample: withValue(trial.sample, other, undefined) })
+  for (const other of pathsIn(trial.sample).filter(isSibling))
+    await attempt({ sample: withValue(trial.sample, other, undefined) })
   return trial
 }

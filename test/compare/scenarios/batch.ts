@@ -26,7 +26,10 @@ export const batchScenarios: readonly Scenario<ClusterScenarioContext>[] = [
     name: 'job-indexed',
     async play(s) {
       const successPolicy = { rules: [{ succeededIndexes: '0-1' }] }
-      await s.post('jobs', job('succeeds', { completionMode: 'Indexed', completions: 2, parallelism: 2, successPolicy }))
+      await s.post(
+        'jobs',
+        job('succeeds', { completionMode: 'Indexed', completions: 2, parallelism: 2, successPolicy })
+      )
       await s.compareState('begun')
       await s.runPodsAndCompare('complete')
     }
@@ -41,7 +44,10 @@ export const batchScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'job-failed-indexes',
     async play(s) {
-      await s.post('jobs', job('fails', { completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimitPerIndex: 0 }))
+      await s.post(
+        'jobs',
+        job('fails', { completionMode: 'Indexed', completions: 2, parallelism: 2, backoffLimitPerIndex: 0 })
+      )
       await s.runPodsAndCompare('failed')
     }
   },
@@ -78,7 +84,10 @@ export const batchScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'job-refused',
     async play(s) {
-      await s.post('jobs', job('v1', { template: template('v1', { restartPolicy: 'Never', serviceAccountName: 'none' }) }))
+      await s.post(
+        'jobs',
+        job('v1', { template: template('v1', { restartPolicy: 'Never', serviceAccountName: 'none' }) })
+      )
       await s.compareState("the Job's pod is rejected")
     }
   },
@@ -88,8 +97,13 @@ export const batchScenarios: readonly Scenario<ClusterScenarioContext>[] = [
       // The CronJob runs hourly, and its status is patched so that it has missed its last run.
       const schedule = `${(new Date().getUTCMinutes() + 58) % 60} * * * *`
       const jobTemplate = { metadata: { labels: { of: 'job' }, annotations: { a: 'b' } }, spec: jobSpec('succeeds') }
-      await s.post('cronjobs', { metadata: { name: 'hourly' }, spec: { schedule, timeZone: 'UTC', suspend: true, jobTemplate } })
-      await s.patch('cronjobs/hourly/status', { status: { lastScheduleTime: new Date(Date.now() - 5 * 3_600_000).toISOString() } })
+      await s.post('cronjobs', {
+        metadata: { name: 'hourly' },
+        spec: { schedule, timeZone: 'UTC', suspend: true, jobTemplate }
+      })
+      await s.patch('cronjobs/hourly/status', {
+        status: { lastScheduleTime: new Date(Date.now() - 5 * 3_600_000).toISOString() }
+      })
       await s.compareState('suspended')
       await s.patch('cronjobs/hourly', { spec: { suspend: false } })
       await s.compareState('resumed')

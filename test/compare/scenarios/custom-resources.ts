@@ -27,7 +27,8 @@ const definition = ({ namespace }: ScenarioContext, plural: string, versions: ob
   metadata: { name: `${plural}.${namespace}.example.com` },
   spec: { group: `${namespace}.example.com`, scope: 'Namespaced', names: { plural, kind: 'Widget' }, versions }
 })
-const definitionPath = ({ namespace }: ScenarioContext, plural: string) => `customresourcedefinitions/${plural}.${namespace}.example.com`
+const definitionPath = ({ namespace }: ScenarioContext, plural: string) =>
+  `customresourcedefinitions/${plural}.${namespace}.example.com`
 const widgetsPath = ({ namespace }: ScenarioContext, versionName = 'v1') =>
   `/apis/${namespace}.example.com/${versionName}/namespaces/${namespace}/widgets`
 const widget = ({ namespace }: ScenarioContext, name: string, widgetSpec: object, versionName = 'v1') => ({
@@ -53,7 +54,10 @@ export const customResourceScenarios: readonly Scenario[] = [
       await s.get(definitionPath(s, 'gadgets'))
       await s.delete(definitionPath(s, 'gadgets'))
       await s.until(definitionPath(s, 'gadgets'), isGone)
-      await s.post(widgetsPath(s), { ...widget(s, 'held', { size: 1 }), metadata: { name: 'held', finalizers: ['example.com/hold'] } })
+      await s.post(widgetsPath(s), {
+        ...widget(s, 'held', { size: 1 }),
+        metadata: { name: 'held', finalizers: ['example.com/hold'] }
+      })
       await s.delete(definitionPath(s, 'widgets'))
       await s.until(`${widgetsPath(s)}/held`, ({ metadata }) => metadata.deletionTimestamp !== undefined)
       await s.post(widgetsPath(s), widget(s, 'late', { size: 1 }))
@@ -66,7 +70,10 @@ export const customResourceScenarios: readonly Scenario[] = [
     name: 'custom-objects',
     async play(s) {
       const [widgets, old] = [widgetsPath(s), widgetsPath(s, 'v1beta1')]
-      await s.post('customresourcedefinitions', definition(s, 'widgets', [version('v1'), version('v1beta1', { deprecated: true })]))
+      await s.post(
+        'customresourcedefinitions',
+        definition(s, 'widgets', [version('v1'), version('v1beta1', { deprecated: true })])
+      )
       await s.until(widgets, isServed)
       const compareEvents = await s.watch(widgets)
       await s.post(widgets, widget(s, 'a', { size: 1, owner: 'me', unknown: 1 }))

@@ -3,21 +3,27 @@
 import { collectionOf, type Scenario } from '../scenario-context.js'
 import { kinds } from '../version.js'
 
-const keyBy = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, project: (item: T) => unknown = item => item) =>
-  Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, project(item)]))
+const keyBy = <T>(
+  items: readonly T[] | undefined,
+  nameOf: (item: T) => string,
+  project: (item: T) => unknown = item => item
+) => Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, project(item)]))
 
-const nameOf = ({ metadata: { namespace, name } }: any): string => (namespace === undefined ? name : `${namespace}/${name}`)
+const nameOf = ({ metadata: { namespace, name } }: any): string =>
+  namespace === undefined ? name : `${namespace}/${name}`
 const versions = [...new Set(kinds.map(kind => collectionOf(kind).replace(/\/[^/]+$/, '')))]
 
 /** Flattens RBAC rules into single permissions, so that their grouping does not matter. */
 function flattenRules(rules: any[] | null | undefined): Record<string, true> {
-  const permissions = (rules ?? []).flatMap(({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
-    const targets = [
-      ...nonResourceURLs,
-      ...apiGroups.flatMap((group: string) => resources.map((resource: string) => `${group}/${resource}`))
-    ]
-    return targets.flatMap(target => verbs.map((verb: string) => `[${[verb, target, ...resourceNames].join(' ')}]`))
-  })
+  const permissions = (rules ?? []).flatMap(
+    ({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
+      const targets = [
+        ...nonResourceURLs,
+        ...apiGroups.flatMap((group: string) => resources.map((resource: string) => `${group}/${resource}`))
+      ]
+      return targets.flatMap(target => verbs.map((verb: string) => `[${[verb, target, ...resourceNames].join(' ')}]`))
+    }
+  )
   return Object.fromEntries(permissions.map(permission => [permission, true]))
 }
 
@@ -27,7 +33,9 @@ function comparableObject({ metadata: { managedFields: _, ...metadata }, ...obje
 
 /** Extracts an OpenAPI document's schemas without descriptions, and the methods of each resource. */
 function comparableOpenApi({ components, paths }: any): unknown {
-  const models = Object.entries<any>(components.schemas).filter(([name]) => !name.includes('.apimachinery.') || name.endsWith('Meta'))
+  const models = Object.entries<any>(components.schemas).filter(
+    ([name]) => !name.includes('.apimachinery.') || name.endsWith('Meta')
+  )
   const project = (key: string, value: any) => {
     if (key === 'description' && typeof value === 'string') return undefined
     if (key === 'required' && Array.isArray(value)) return value.toSorted()
@@ -64,9 +72,20 @@ export const discoveryScenarios: readonly Scenario[] = [
     async play(s) {
       await s.view('/apis', ({ groups }) => keyBy<any>(groups, ({ name }) => name))
       for (const path of [...versions, '/apis/authentication.k8s.io/v1', '/apis/authorization.k8s.io/v1']) {
-        await s.view(path, ({ resources, ...list }) => ({ ...list, resources: keyBy<any>(resources, ({ name }) => name) }))
+        await s.view(path, ({ resources, ...list }) => ({
+          ...list,
+          resources: keyBy<any>(resources, ({ name }) => name)
+        }))
       }
-      for (const path of ['/apis/apps', '/apis/apps/v2', '/apis/none', '/api/v1/none', '/none', '/livez/ping', '/readyz/none'])
+      for (const path of [
+        '/apis/apps',
+        '/apis/apps/v2',
+        '/apis/none',
+        '/api/v1/none',
+        '/none',
+        '/livez/ping',
+        '/readyz/none'
+      ])
         await s.get(path)
       await s.get('/.well-known/openid-configuration')
     }
@@ -79,6 +98,7 @@ export const discoveryScenarios: readonly Scenario[] = [
   },
   {
     name: 'gates',
-    play: s => s.view('/metrics', (text: string) => keyBy(text.match(/^kubernetes_feature_enabled.*/gm) ?? [], String, Boolean))
+    play: s =>
+      s.view('/metrics', (text: string) => keyBy(text.match(/^kubernetes_feature_enabled.*/gm) ?? [], String, Boolean))
   }
 ]

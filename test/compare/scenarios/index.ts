@@ -10,5 +10,11 @@ import { kindScenarios } from './validation-and-defaults-per-kind.js'
 import { verbScenarios } from './verbs.js'
 import { workloadScenarios } from './workloads.js'
 
-export const requestScenarios = [...discoveryScenarios, ...verbScenarios, ...kindScenarios, ...customResourceScenarios, updateScenario]
+export const requestScenarios = [
+  ...discoveryScenarios,
+  ...verbScenarios,
+  ...kindScenarios,
+  ...customResourceScenarios,
+  updateScenario
+]
 export const controllerScenarios = [...workloadScenarios, ...batchScenarios, ...namespaceScenarios]

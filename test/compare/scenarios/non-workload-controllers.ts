@@ -14,10 +14,16 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
     name: 'service-endpoints',
     async play(s) {
       const ports = [{ name: 'http', containerPort: 8080 }]
-      await s.post('services', service('web', { selector, ports: [{ name: 'http', port: 80, targetPort: 'http', appProtocol: 'http' }] }))
+      await s.post(
+        'services',
+        service('web', { selector, ports: [{ name: 'http', port: 80, targetPort: 'http', appProtocol: 'http' }] })
+      )
       await s.post('services', service('headless', { selector, clusterIP: 'None', publishNotReadyAddresses: true }))
       await s.compareState('without pods')
-      await s.post('pods', pod('ready', { containers: [container('v1', { ports })], hostname: 'one', subdomain: 'headless' }))
+      await s.post(
+        'pods',
+        pod('ready', { containers: [container('v1', { ports })], hostname: 'one', subdomain: 'headless' })
+      )
       await s.post('pods', pod('unready', { containers: [container('unready', { ports })] }))
       await s.runPodsAndCompare('with pods')
       await s.delete('pods/ready')
@@ -30,7 +36,9 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
     name: 'service-mirrored',
     async play(s) {
       await s.post('services', service('outside'))
-      const subsets = [{ addresses: [{ ip: '192.0.2.1' }], notReadyAddresses: [{ ip: '192.0.2.2' }], ports: [{ port: 80 }] }]
+      const subsets = [
+        { addresses: [{ ip: '192.0.2.1' }], notReadyAddresses: [{ ip: '192.0.2.2' }], ports: [{ port: 80 }] }
+      ]
       await s.post('endpoints', { metadata: { name: 'outside', labels: { a: 'b' }, annotations: { c: 'd' } }, subsets })
       await s.compareState('mirrored')
       await s.delete('endpoints/outside')
@@ -40,7 +48,10 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'budget',
     async play(s) {
-      await s.post('poddisruptionbudgets', { metadata: { name: 'web' }, spec: { selector: { matchLabels: selector }, maxUnavailable: 1 } })
+      await s.post('poddisruptionbudgets', {
+        metadata: { name: 'web' },
+        spec: { selector: { matchLabels: selector }, maxUnavailable: 1 }
+      })
       await s.compareState('without pods')
       await s.post('statefulsets', workload({ replicas: 2 }))
       await s.runPodsAndCompare('one disruption is allowed')
@@ -62,7 +73,13 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'quota',
     async play(s) {
-      const hard = { pods: '2', 'requests.cpu': '1', 'count/configmaps': '5', 'requests.storage': '1Gi', 'services.nodeports': '1' }
+      const hard = {
+        pods: '2',
+        'requests.cpu': '1',
+        'count/configmaps': '5',
+        'requests.storage': '1Gi',
+        'services.nodeports': '1'
+      }
       await s.post('resourcequotas', { metadata: { name: 'all' }, spec: { hard } })
       await s.compareState('counted')
       await s.post('pods', pod('silent'))
@@ -80,7 +97,10 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
     async play(s) {
       await s.post('pods', pod('large', withCpuRequest('100')))
       await s.post('pods', pod('gated', { schedulingGates: [{ name: 'example.com/wait' }] }))
-      await s.post('pods', pod('ephemeral', { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] }))
+      await s.post(
+        'pods',
+        pod('ephemeral', { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] })
+      )
       await s.compareState('none is scheduled')
       await s.patch('pods/gated', { spec: { schedulingGates: null } })
       await s.compareState('the scheduling gate is removed')
@@ -101,8 +121,10 @@ export const namespaceScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'garbage',
     async play(s) {
-      for (const name of ['background', 'foreground', 'orphan', 'stays']) await s.post('configmaps', { metadata: { name } })
-      for (const name of ['background', 'orphan']) await s.post('configmaps', ownedConfigMap(`of-${name}`, [`configmaps/${name}`]))
+      for (const name of ['background', 'foreground', 'orphan', 'stays'])
+        await s.post('configmaps', { metadata: { name } })
+      for (const name of ['background', 'orphan'])
+        await s.post('configmaps', ownedConfigMap(`of-${name}`, [`configmaps/${name}`]))
       await s.post('configmaps', ownedConfigMap('of-foreground', ['configmaps/foreground'], withFinalizer))
       await s.post('configmaps', ownedConfigMap('of-two', ['configmaps/background', 'configmaps/stays']))
       await s.compareState('owned')

@@ -30,25 +30,38 @@ export const workload = (spec: object = {}) => ({
 /** The patch that gives a workload another image. */
 export const image = (name: string) => ({ spec: { template: { spec: { containers: [container(name)] } } } })
 
-export const jobSpec = (name: string, more: object = {}) => ({ template: template(name, { restartPolicy: 'Never' }), ...more })
+export const jobSpec = (name: string, more: object = {}) => ({
+  template: template(name, { restartPolicy: 'Never' }),
+  ...more
+})
 
-export const service = (name: string, spec: object = {}) => ({ metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } })
+export const service = (name: string, spec: object = {}) => ({
+  metadata: { name },
+  spec: { ports: [{ port: 80 }], ...spec }
+})
 
 export const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
 
-export const eviction = (name: string, more: object = {}) => ({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, ...more })
+export const eviction = (name: string, more: object = {}) => ({
+  apiVersion: 'policy/v1',
+  kind: 'Eviction',
+  metadata: { name },
+  ...more
+})
 
 /** A ConfigMap that the objects at these paths own. */
 export const ownedConfigMap =
   (name: string, owners: readonly string[], metadata: object = {}) =>
   async (read: ObjectReader) => {
-    const ownerReferences = (await Promise.all(owners.map(read))).map(({ apiVersion, kind, metadata: { name: ownerName, uid } }) => ({
-      apiVersion,
-      kind,
-      name: ownerName,
-      uid,
-      blockOwnerDeletion: true
-    }))
+    const ownerReferences = (await Promise.all(owners.map(read))).map(
+      ({ apiVersion, kind, metadata: { name: ownerName, uid } }) => ({
+        apiVersion,
+        kind,
+        name: ownerName,
+        uid,
+        blockOwnerDeletion: true
+      })
+    )
     return { metadata: { name, ownerReferences, ...metadata } }
   }
 

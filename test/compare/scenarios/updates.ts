@@ -10,7 +10,12 @@ export const updateScenario: Scenario = {
     for (const row of updateCases) {
       await s.compute(row[0], server =>
         runUpdateCase(row, s.namespace, (method, path, body, type) =>
-          server.send({ method: method as Request['method'], path, body, ...(type && { headers: { 'content-type': type } }) })
+          server.send({
+            method: method as Request['method'],
+            path,
+            body,
+            ...(type && { headers: { 'content-type': type } })
+          })
         )
       )
     }

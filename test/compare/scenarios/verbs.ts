@@ -40,8 +40,10 @@ export const verbScenarios: readonly Scenario[] = [
     name: 'bodies',
     async play(s) {
       const malformed = '{"metadata":{"name":"a","name":"a"},"date":{"k":"v","k":"w"}}'
-      for (const mode of ['Ignore', 'Warn', 'Strict', 'Other']) await s.post(`configmaps?dryRun=All&fieldValidation=${mode}`, malformed)
-      for (const body of ['', '{', '[]', 'null', '{"kind":"Secret","apiVersion":"v1"}', '{"data":1}']) await s.post('configmaps', body)
+      for (const mode of ['Ignore', 'Warn', 'Strict', 'Other'])
+        await s.post(`configmaps?dryRun=All&fieldValidation=${mode}`, malformed)
+      for (const body of ['', '{', '[]', 'null', '{"kind":"Secret","apiVersion":"v1"}', '{"data":1}'])
+        await s.post('configmaps', body)
       await s.post('configmaps?dryRun=Some', named('a'))
       await s.post('configmaps', 'metadata: {name: yaml}\ndata: {a: "1"}', { 'content-type': 'application/yaml' })
       await s.post('configmaps', 'a', { 'content-type': 'text/plain' })
@@ -56,8 +58,20 @@ export const verbScenarios: readonly Scenario[] = [
     async play(s) {
       for (const name of ['a', 'b', 'c']) await s.post('configmaps', named(name, {}, { labels: { name } }))
       const queries = [
-        ...['limit=2', 'limit=2&resourceVersion=0', 'limit=x', 'labelSelector=name in (a,c)', 'labelSelector=a b', 'continue=x'],
-        ...['fieldSelector=metadata.name!=a', 'fieldSelector=data=a', 'resourceVersion=x', 'resourceVersionMatch=Exact'],
+        ...[
+          'limit=2',
+          'limit=2&resourceVersion=0',
+          'limit=x',
+          'labelSelector=name in (a,c)',
+          'labelSelector=a b',
+          'continue=x'
+        ],
+        ...[
+          'fieldSelector=metadata.name!=a',
+          'fieldSelector=data=a',
+          'resourceVersion=x',
+          'resourceVersionMatch=Exact'
+        ],
         ...[
           'sendInitialEvents=true',
           'watch=1&resourceVersion=x',
@@ -76,7 +90,8 @@ export const verbScenarios: readonly Scenario[] = [
         columnDefinitions.map(({ description: _, ...column }: any) => column),
         rows.length
       ]
-      for (const plural of ['configmaps', 'pods', 'deployments', 'services', 'nodes', 'jobs']) await s.view(plural, columns, meta('Table'))
+      for (const plural of ['configmaps', 'pods', 'deployments', 'services', 'nodes', 'jobs'])
+        await s.view(plural, columns, meta('Table'))
     }
   },
   {
@@ -118,7 +133,10 @@ export const verbScenarios: readonly Scenario[] = [
       await s.delete(`namespaces/${s.namespace}`)
       await s.delete(`namespaces/${s.namespace}`)
       await s.post('configmaps', named('late'))
-      await s.put(`namespaces/${s.namespace}/finalize`, async read => ({ ...(await read(`namespaces/${s.namespace}`)), spec: {} }))
+      await s.put(`namespaces/${s.namespace}/finalize`, async read => ({
+        ...(await read(`namespaces/${s.namespace}`)),
+        spec: {}
+      }))
       await s.get(`namespaces/${s.namespace}`)
     }
   },
@@ -147,14 +165,19 @@ export const verbScenarios: readonly Scenario[] = [
       await s.post('pods', pod('a', sized('1')))
       await s.get('pods/a/log')
       await s.get('pods/a/log?container=none')
-      for (const _ of [1, 2]) await s.post('pods/a/binding', { metadata: { name: 'a', annotations: { a: 'b' } }, target: { name: 'n' } })
+      for (const _ of [1, 2])
+        await s.post('pods/a/binding', { metadata: { name: 'a', annotations: { a: 'b' } }, target: { name: 'n' } })
       await s.patch('pods/a', { spec: { containers: [container('v2')] } }, strategic)
       await s.patch('pods/a', { spec: { activeDeadlineSeconds: 0 } })
       const containerStatuses = [{ name: 'c', state: { running: {} }, resources: {} }]
       await s.patch('pods/a/status', {
         status: { phase: 'Running', podIP: '192.0.2.1', conditions: [{ type: 'Ready' }], containerStatuses }
       })
-      await s.patch('pods/a/resize', { spec: { containers: [{ name: 'c', resources: { requests: { cpu: '2' } } }] } }, strategic)
+      await s.patch(
+        'pods/a/resize',
+        { spec: { containers: [{ name: 'c', resources: { requests: { cpu: '2' } } }] } },
+        strategic
+      )
       await s.patch('pods/a/ephemeralcontainers', { spec: { ephemeralContainers: [{ name: 'debug', image: 'v1' }] } })
       await s.patch('pods/a/ephemeralcontainers', { spec: { ephemeralContainers: null } })
       await s.post('pods/a/eviction', eviction('a'))
@@ -167,7 +190,10 @@ export const verbScenarios: readonly Scenario[] = [
       for (const plural of ['deployments', 'replicasets', 'statefulsets']) {
         await s.post(plural, workload())
         await s.get(`${plural}/web/scale`)
-        await s.put(`${plural}/web/scale`, named('web', { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 0 } }))
+        await s.put(
+          `${plural}/web/scale`,
+          named('web', { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 0 } })
+        )
         await s.patch(`${plural}/web/scale`, { spec: { replicas: -1 } })
         await s.patch(`${plural}/web/status`, { spec: { replicas: 9 }, status: { replicas: 1, readyReplicas: 2 } })
         await s.patch(`${plural}/web/status`, { spec: { replicas: 9 }, status: { replicas: 1 } })
@@ -189,8 +215,16 @@ export const verbScenarios: readonly Scenario[] = [
       await s.patch('configmaps/a', { metadata: { managedFields: [{}] } })
       await s.apply('configmaps/a', 'one', applied({ b: '3' }))
       await s.apply('deployments/web', 'one', { apiVersion: 'apps/v1', kind: 'Deployment', ...workload() })
-      await s.apply('deployments/web/scale', 'two', named('web', { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 3 } }))
-      await s.apply('deployments/web/status', 'two', named('web', { apiVersion: 'apps/v1', kind: 'Deployment', status: { replicas: 1 } }))
+      await s.apply(
+        'deployments/web/scale',
+        'two',
+        named('web', { apiVersion: 'autoscaling/v1', kind: 'Scale', spec: { replicas: 3 } })
+      )
+      await s.apply(
+        'deployments/web/status',
+        'two',
+        named('web', { apiVersion: 'apps/v1', kind: 'Deployment', status: { replicas: 1 } })
+      )
     }
   },
   {
@@ -198,24 +232,36 @@ export const verbScenarios: readonly Scenario[] = [
     async play(s) {
       const reviews = '/apis/authorization.k8s.io/v1'
       const rules = [{ apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'list'] }]
-      const binding = (role: string) => named(role, { roleRef: { kind: 'Role', name: role }, subjects: [{ kind: 'User', name: 'jane' }] })
+      const binding = (role: string) =>
+        named(role, { roleRef: { kind: 'Role', name: role }, subjects: [{ kind: 'User', name: 'jane' }] })
       await s.get('configmaps', asJane)
       await s.get('/metrics', asJane)
       await s.post('roles', named('reader', { rules }))
       await s.post('roles', named('empty'))
       await s.post('rolebindings', binding('reader'))
       await s.patch('rolebindings/reader', { roleRef: { name: 'empty' } })
-      for (const more of [{}, { verb: 'delete' }, { labelSelector: { rawSelector: 'a=b' } }, { fieldSelector: { requirements: [{}] } }]) {
+      for (const more of [
+        {},
+        { verb: 'delete' },
+        { labelSelector: { rawSelector: 'a=b' } },
+        { fieldSelector: { requirements: [{}] } }
+      ]) {
         const resourceAttributes = { namespace: s.namespace, verb: 'list', resource: 'configmaps', ...more }
         await s.post(`${reviews}/subjectaccessreviews`, { spec: { user: 'jane', resourceAttributes } })
       }
       await s.post(`${reviews}/subjectaccessreviews`, { spec: {} })
-      await s.post(`${reviews}/selfsubjectaccessreviews`, { spec: { nonResourceAttributes: { path: '/healthz', verb: 'get' } } }, asJane)
+      await s.post(
+        `${reviews}/selfsubjectaccessreviews`,
+        { spec: { nonResourceAttributes: { path: '/healthz', verb: 'get' } } },
+        asJane
+      )
       await s.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, { ...asJane, 'impersonate-group': 'a, b' })
       await s.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'none' } })
       await s.post('serviceaccounts/default/token', { spec: { audiences: ['a'] } })
       await s.post('serviceaccounts/default/token', { spec: { expirationSeconds: 1 } })
-      await s.post('serviceaccounts/default/token', { spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'none' } } })
+      await s.post('serviceaccounts/default/token', {
+        spec: { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'none' } }
+      })
     }
   }
 ]

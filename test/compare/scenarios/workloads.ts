@@ -86,7 +86,9 @@ export const workloadScenarios: readonly Scenario<ClusterScenarioContext>[] = [
       await s.post('statefulsets', workload({ replicas: 2, serviceName: 'web' }))
       await s.compareState('the first pod')
       await s.runPodsAndCompare('available')
-      await s.patch('statefulsets/web', { spec: { ...image('v2').spec, updateStrategy: { rollingUpdate: { partition: 1 } } } })
+      await s.patch('statefulsets/web', {
+        spec: { ...image('v2').spec, updateStrategy: { rollingUpdate: { partition: 1 } } }
+      })
       await s.runPodsAndCompare('rolled out down to its partition')
       await s.patch('statefulsets/web', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } })
       await s.runPodsAndCompare('rolled out')
@@ -97,9 +99,16 @@ export const workloadScenarios: readonly Scenario<ClusterScenarioContext>[] = [
   {
     name: 'statefulset-claims',
     async play(s) {
-      const volumeClaimTemplates = [{ metadata: { name: 'data', labels: { of: 'claim' }, annotations: { a: 'b' } }, spec: claimSpec }]
+      const volumeClaimTemplates = [
+        { metadata: { name: 'data', labels: { of: 'claim' }, annotations: { a: 'b' } }, spec: claimSpec }
+      ]
       const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' }
-      const spec = { replicas: 2, podManagementPolicy: 'Parallel', volumeClaimTemplates, persistentVolumeClaimRetentionPolicy }
+      const spec = {
+        replicas: 2,
+        podManagementPolicy: 'Parallel',
+        volumeClaimTemplates,
+        persistentVolumeClaimRetentionPolicy
+      }
       await s.post('statefulsets', workload(spec))
       await s.compareState('its claims wait for volumes')
       await s.patch('statefulsets/web', { spec: { replicas: 1 } })

@@ -18,17 +18,24 @@ t.test('the simulated runtime passes the runtime contract', { skip: skipUnlessLo
 )
 
 t.test('the stand-in runtime passes the runtime contract', t => {
-  const server = { image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', command: ['/agnhost', 'serve-hostname', '--port=8080'] }
+  const server = {
+    image: 'registry.k8s.io/e2e-test-images/agnhost:2.53',
+    command: ['/agnhost', 'serve-hostname', '--port=8080']
+  }
   return runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1', server })
 })
 
-t.test('the runc runtime passes the runtime contract', { skip: (skipUnlessLong || registrySkipReason()) ?? false }, async t => {
-  const registry = await startRegistry(['busybox'])
-  const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-contract-'))
-  t.teardown(async () => {
-    await registry.stop()
-    fs.rmSync(cache, { recursive: true, force: true })
-  })
-  const env = { XDG_CACHE_HOME: cache }
-  await runtimeContract(t, { name: 'runc', capabilities: runcCapabilities, busybox: registry.image('busybox'), env })
-})
+t.test(
+  'the runc runtime passes the runtime contract',
+  { skip: (skipUnlessLong || registrySkipReason()) ?? false },
+  async t => {
+    const registry = await startRegistry(['busybox'])
+    const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-contract-'))
+    t.teardown(async () => {
+      await registry.stop()
+      fs.rmSync(cache, { recursive: true, force: true })
+    })
+    const env = { XDG_CACHE_HOME: cache }
+    await runtimeContract(t, { name: 'runc', capabilities: runcCapabilities, busybox: registry.image('busybox'), env })
+  }
+)

@@ -27,7 +27,8 @@ type Case = readonly [
 
 const sh = (script: string) => ({ command: ['sh', '-c', script] })
 const idle = 'trap "exit 0" TERM; while true; do sleep 1 & wait; done'
-const serve = (at: string): string => `mkdir -p /tmp/www; hostname >/tmp/www/index.html; exec httpd -f -p ${at} -h /tmp/www`
+const serve = (at: string): string =>
+  `mkdir -p /tmp/www; hostname >/tmp/www/index.html; exec httpd -f -p ${at} -h /tmp/www`
 
 class TestPod {
   readonly cluster: TestCluster
@@ -43,7 +44,10 @@ class TestPod {
   async create(container: object = {}, spec: object = {}): Promise<void> {
     const containers = [{ name: 'main', image: this.image, ...sh(idle), ...container }]
     const file = path.join(this.cluster.dataDir, `${this.name}.json`)
-    fs.writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: this.name }, spec: { containers, ...spec } }))
+    fs.writeFileSync(
+      file,
+      JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: this.name }, spec: { containers, ...spec } })
+    )
     await this.cluster.kubectlOk('create', '-f', file)
   }
 
@@ -123,9 +127,17 @@ const cases: readonly Case[] = [
     async (t, pod, server) => {
       const probes = { startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, failureThreshold: 200 } }
       const lifecycle = { postStart: { exec: sh('echo hooked >/tmp/hook') } }
-      await pod.start({ ...server, ...probes, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }, lifecycle })
+      await pod.start({
+        ...server,
+        ...probes,
+        readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 },
+        lifecycle
+      })
       t.equal(await until('the hook has run', () => pod.run('cat /tmp/hook')), 'hooked')
-      t.hasStrict(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), { code: 7, stdout: 'out\n' })
+      t.hasStrict(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), {
+        code: 7,
+        stdout: 'out\n'
+      })
       t.equal(await pod.fetchViaPortForward(8080), pod.name)
     }
   ],
@@ -160,7 +172,8 @@ const cases: readonly Case[] = [
       const { imageID } = await pod.start({ imagePullPolicy: 'Always' })
       t.match(imageID, /\/test\/busybox@sha256:[0-9a-f]{64}$/)
       t.match(await pod.event(/^Pulled: /), /Image size: [1-9]\d+ bytes/)
-      const listed = async () => JSON.stringify((await pod.cluster.get('node', 'worker-1')).status.images).includes(pod.image)
+      const listed = async () =>
+        JSON.stringify((await pod.cluster.get('node', 'worker-1')).status.images).includes(pod.image)
       await until('the node lists it', listed)
       await pod.cluster.kubectlOk('set', 'image', `pod/${pod.name}`, `main=${pod.image}0`)
       t.ok(await pod.until('backs off', ({ state }) => state?.waiting?.reason === 'ImagePullBackOff'))
@@ -170,7 +183,10 @@ const cases: readonly Case[] = [
     'port-forward reaches a server that listens only on localhost',
     'namespaces',
     async (t, pod) => {
-      await pod.start({ ...sh(serve('127.0.0.1:80')), readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 } })
+      await pod.start({
+        ...sh(serve('127.0.0.1:80')),
+        readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 }
+      })
       t.equal(await pod.fetchViaPortForward(80), pod.name)
     }
   ]
@@ -189,20 +205,32 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
     { name: 'memory', emptyDir: { medium: 'Memory' } }
   ]
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
-  const initContainers = [{ name: 'init', image: pod.image, ...sh('for v in disk host memory; do printf x >>/$v/f; done'), volumeMounts }]
+  const initContainers = [
+    { name: 'init', image: pod.image, ...sh('for v in disk host memory; do printf x >>/$v/f; done'), volumeMounts }
+  ]
   const main = { ...sh(`echo $(cat /disk/f),$(cat /host/f),$(cat /memory/f); ${idle}`), volumeMounts }
   await pod.start(main, { volumes, initContainers, restartPolicy: 'OnFailure' })
   const log = (...flags: string[]): Promise<string> =>
     until('it has a log', async () => (await cluster.kubectlOk('logs', pod.name, ...flags)) || undefined)
   const runtime = capabilities.programs ? [`kill worker-1/${name === 'runc' ? 'runc' : 'containers'}`] : []
-  const faults = ['kill worker-1', ...(isLong ? ['kill worker-1 --power', ...runtime, 'terminate worker-1 --for 1s'] : [])]
+  const faults = [
+    'kill worker-1',
+    ...(isLong ? ['kill worker-1 --power', ...runtime, 'terminate worker-1 --for 1s'] : [])
+  ]
   for (const [index, fault] of faults.entries()) {
     const before = capabilities.programs ? await log() : ''
     await cluster.kabukiOk('chaos', ...fault.split(' '))
-    const { lastState } = await pod.until(`restarts after ${fault}`, ({ restartCount, ready }) => restartCount === index + 1 && ready)
+    const { lastState } = await pod.until(
+      `restarts after ${fault}`,
+      ({ restartCount, ready }) => restartCount === index + 1 && ready
+    )
     const isWiped = fault.startsWith('terminate')
     t.equal(lastState?.terminated?.exitCode, isWiped || runtime.includes(fault) ? 137 : 255, fault)
-    t.equal((await cluster.get('pod', pod.name)).status.initContainerStatuses[0].restartCount, index + 1, 'the init container runs again')
+    t.equal(
+      (await cluster.get('pod', pod.name)).status.initContainerStatuses[0].restartCount,
+      index + 1,
+      'the init container runs again'
+    )
     if (!capabilities.programs) continue
     const persisted = 'x'.repeat(isWiped ? 1 : index + 2)
     t.equal(await log(), `${persisted},${persisted},x\n`)
@@ -217,12 +245,18 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
     t.equal(await log(), before, 'a pod keeps its log after a graceful node shutdown')
   }
   await cluster.kubectlOk('delete', 'pod', pod.name)
-  await until('the files of deleted pods are removed', async () => fs.readdirSync(`${cluster.dataDir}/disks/worker-1/pods`).length === 0)
+  await until(
+    'the files of deleted pods are removed',
+    async () => fs.readdirSync(`${cluster.dataDir}/disks/worker-1/pods`).length === 0
+  )
 }
 
 export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promise<void> {
   const { name, capabilities, busybox, server = sh(serve('8080')), env = {} } = runtime
-  const cluster = await TestCluster.up({ args: ['--runtime', name, '--nodes', '1', ...(isLong ? ['--zones', 'a'] : [])], env })
+  const cluster = await TestCluster.up({
+    args: ['--runtime', name, '--nodes', '1', ...(isLong ? ['--zones', 'a'] : [])],
+    env
+  })
   t.teardown(async () => {
     await cluster.end()
     cluster.remove()
@@ -243,5 +277,7 @@ export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promi
     const [survivor, newcomer] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
     t.not(survivor.status.podIP, newcomer.status.podIP)
   })
-  await t.test('a restarted node keeps its on-disk volumes and logs', t => restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime))
+  await t.test('a restarted node keeps its on-disk volumes and logs', t =>
+    restartNode(t, new TestPod(cluster, 'keeper', busybox), runtime)
+  )
 }

@@ -12,8 +12,13 @@ const mounts = [{ path: '/data', subPath: 'mine' }]
 
 t.test('a glob selects among the files that the pod sees', async t => {
   for (const path of [undefined, '/data', '/data/wal/', '/data/*/1.log', '*.log', 'wal', './wal/?.log'])
-    t.strictSame([isSelected('mine/wal/1.log', { path, mounts }), isSelected('other/wal/1.log', { path, mounts })], [true, false], path)
-  for (const path of ['/wal', '/data/*.log', 'mine', '../wal', 'wal/1.log/*']) t.notOk(isSelected('mine/wal/1.log', { path, mounts }), path)
+    t.strictSame(
+      [isSelected('mine/wal/1.log', { path, mounts }), isSelected('other/wal/1.log', { path, mounts })],
+      [true, false],
+      path
+    )
+  for (const path of ['/wal', '/data/*.log', 'mine', '../wal', 'wal/1.log/*'])
+    t.notOk(isSelected('mine/wal/1.log', { path, mounts }), path)
 })
 
 t.test('the damage always changes a file, and is limited', async t => {
@@ -25,10 +30,17 @@ t.test('the damage always changes a file, and is limited', async t => {
 })
 
 t.test('the damage reaches cached files, survives a power loss and follows no symlink', { skip }, async t => {
-  const setup = 'seq 9000 | tee a b >"$PLAIN/f"; ln a a2; ln -s "$PLAIN/f" link; ln -s "$PLAIN" linked; mkfifo lifo; : >lean; cmp a b'
+  const setup =
+    'seq 9000 | tee a b >"$PLAIN/f"; ln a a2; ln -s "$PLAIN/f" link; ln -s "$PLAIN" linked; mkfifo lifo; : >lean; cmp a b'
   const check = 'cmp -l a "$PLAIN/f" | wc -l; cat b | wc -c; seq 9000 | cmp - "$PLAIN/f"'
-  const faults = [{ path: '/v/a*', bits: 3 }, { path: 'b', truncate: true }, { path: 'l*' }].map(corrupt => ({ corrupt }))
+  const faults = [{ path: '/v/a*', bits: 3 }, { path: 'b', truncate: true }, { path: 'l*' }].map(corrupt => ({
+    corrupt
+  }))
   const { outputs, reports } = await perform(t, setup, ...faults, check, totalLoss, check)
-  t.hasStrict(reports, [{ fileCount: 1, files: [{ change: 'flipped', bits: 3 }] }, { files: [{ change: 'truncated' }] }, { fileCount: 0 }])
+  t.hasStrict(reports, [
+    { fileCount: 1, files: [{ change: 'flipped', bits: 3 }] },
+    { files: [{ change: 'truncated' }] },
+    { fileCount: 0 }
+  ])
   t.strictSame(outputs.slice(1), new Array(2).fill(`3\n${reports[1].files[0].offset}\n`))
 })

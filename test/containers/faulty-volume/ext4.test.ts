@@ -23,7 +23,9 @@ function cutExt4(script: string): Listing {
   const lines = `PATH=$PATH:/usr/sbin:/sbin; rm -f disk; truncate -s 16M disk; mkfs.ext4 -q -b 4096 disk
     mount -o loop,commit=600 disk live; (cd live; ${script.replaceAll('\n', '; sleep 0.015\n')}; sleep 0.015)
     cp disk cut; umount live; mount -o loop cut copy; cd copy; ${listingScript}`
-  return parseListing(execFileSync('unshare', ['--mount', 'sh', '-ec', lines], { cwd: folder, encoding: 'utf8', stdio: 'pipe' }))
+  return parseListing(
+    execFileSync('unshare', ['--mount', 'sh', '-ec', lines], { cwd: folder, encoding: 'utf8', stdio: 'pipe' })
+  )
 }
 
 /**
@@ -32,7 +34,8 @@ function cutExt4(script: string): Listing {
  */
 const losesAsMuch = (listing: Listing, ext4: Listing): boolean =>
   Object.keys({ ...listing, ...ext4 }).every(
-    path => listing[path]?.length === ext4[path]?.length && [...listing[path]].every((letter, at) => letter <= ext4[path][at])
+    path =>
+      listing[path]?.length === ext4[path]?.length && [...listing[path]].every((letter, at) => letter <= ext4[path][at])
   )
 
 function ext4SkipReason(): string | undefined {
@@ -44,7 +47,8 @@ function ext4SkipReason(): string | undefined {
   }
 }
 
-const skip = skipUnlessLong || skipUnlessRoot || (containerSkipReason() ?? fuseSkipReason() ?? ext4SkipReason() ?? false)
+const skip =
+  skipUnlessLong || skipUnlessRoot || (containerSkipReason() ?? fuseSkipReason() ?? ext4SkipReason() ?? false)
 
 for (let seed = 0; seed < sequenceCount; seed++)
   t.test(`sequence ${seed} keeps what was synced, and can lose what ext4 lost`, { skip }, async t => {
@@ -52,7 +56,15 @@ for (let seed = 0; seed < sequenceCount; seed++)
     const { script } = sequence
     for (let attempt = 1; ; attempt++) {
       const ext4 = cutExt4(script)
-      const { outputs } = await perform(t, script, totalLoss, listingScript, script, { restart: 'power', seed }, listingScript)
+      const { outputs } = await perform(
+        t,
+        script,
+        totalLoss,
+        listingScript,
+        script,
+        { restart: 'power', seed },
+        listingScript
+      )
       const [worst, seeded] = [outputs[1], outputs[3]].map(parseListing)
       t.equal(outputs[0] + outputs[2], '', 'every operation succeeds')
       for (const [name, listing] of Object.entries({ ext4, worst, seeded }))

@@ -1,8 +1,12 @@
-// Generates sequences of file operations as shell scripts, and checks that a power loss after one has kept what was synced.
+// Generates sequences of file operations as shell scripts, and checks that a power loss after one has kept what was
+// synced.
 
 import { integerBelow, pick, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
-/** Each step writes its own letter into whole blocks, so a file is a string with one letter for each block. A hole is `0`. */
+/**
+ * Each step writes its own letter into whole blocks, so a file is a string with one letter for each block. A hole is
+ * `0`.
+ */
 interface File {
   /** Every content since the last sync of the file. A directory has `/`, and a symlink `@`. */
   versions: string[]
@@ -18,14 +22,17 @@ const setup = `${write}; rm -rf ./*; mkdir d; : >a; : >b; w a 0 3 A; w b 0 2 B; 
 export const listingScript = `find . -mindepth 1 -printf '%P\\n' | perl -nle '$name = $_;
   if (-l) { $_ = "@" } elsif (-d) { $_ = "/" } else { open F, $_; read F, $_, 1e6; tr/\\0/0/; s/(.)\\1{4095}/$1/g } print "$name=$_"'`
 
-export const parseListing = (text: string): Listing => Object.fromEntries((text.match(/.+/g) ?? []).map(line => line.split('=')))
+export const parseListing = (text: string): Listing =>
+  Object.fromEntries((text.match(/.+/g) ?? []).map(line => line.split('=')))
 
 const contentOf = ({ versions }: File): string => versions.at(-1) as string
 
 export class OperationSequence {
   readonly script: string
   readonly #random: Random
-  readonly #names: Names = new Map(Object.entries({ a: { versions: ['AAA'] }, b: { versions: ['BB'] }, d: { versions: ['/'] } }))
+  readonly #names: Names = new Map(
+    Object.entries({ a: { versions: ['AAA'] }, b: { versions: ['BB'] }, d: { versions: ['/'] } })
+  )
   /** Every state of the names since the last sync of a directory. */
   #history: Names[] = [new Map(this.#names)]
 
@@ -41,14 +48,19 @@ export class OperationSequence {
     this.script = [setup, ...lines].join('\n')
   }
 
-  /** The names must be those of one moment since their last sync, and no block may be older than the last sync of its file. */
+  /**
+   * The names must be those of one moment since their last sync, and no block may be older than the last sync of its
+   * file.
+   */
   keepsSynced(listing: Listing): boolean {
     const isPossible = ({ versions }: File, content: string | undefined): boolean =>
       content !== undefined &&
       versions.some(({ length }) => length <= content.length) &&
       [...content].every((letter, at) => versions.some(version => (version[at] ?? '0') === letter))
     const count = Object.keys(listing).length
-    return this.#history.some(names => names.size === count && [...names].every(([path, file]) => isPossible(file, listing[path])))
+    return this.#history.some(
+      names => names.size === count && [...names].every(([path, file]) => isPossible(file, listing[path]))
+    )
   }
 
   #pickPath(): string {

@@ -72,7 +72,10 @@ t.test('a power loss undoes unsynced names and modes, and lists the files', { sk
 
 t.test('the seed decides how writes are torn', { skip: skip || skipUnlessLong }, async t => {
   const script = 'for f in $(seq 10); do : >$f; done; sync .; for f in *; do head -c 64K /dev/urandom >>$f; done'
-  const { outputs } = await perform(t, ...[1, 1, 2].flatMap(seed => [script, { restart: 'power', seed } as const, 'stat -c %s *']))
+  const { outputs } = await perform(
+    t,
+    ...[1, 1, 2].flatMap(seed => [script, { restart: 'power', seed } as const, 'stat -c %s *'])
+  )
   t.ok(outputs[1].split('\n').some(size => Number(size) > 0 && Number(size) < 65_536))
   t.equal(outputs[3], outputs[1])
   t.not(outputs[5], outputs[1])
@@ -83,10 +86,19 @@ t.test('killing the node loses nothing, not even mapped pages', { skip }, async 
   t.equal(outputs[1], 'new\nnew\n')
 })
 
-t.test('unsynced writes and mapped pages are written back after 30 s', { skip: skip || skipUnlessLong, timeout: 120_000 }, async t => {
-  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file; sleep 36`, totalLoss, 'cat *')
-  t.equal(outputs[1], 'new\nnew\n')
-})
+t.test(
+  'unsynced writes and mapped pages are written back after 30 s',
+  { skip: skip || skipUnlessLong, timeout: 120_000 },
+  async t => {
+    const { outputs } = await perform(
+      t,
+      `${writeMapped('mapped', false)}; echo new >file; sleep 36`,
+      totalLoss,
+      'cat *'
+    )
+    t.equal(outputs[1], 'new\nnew\n')
+  }
+)
 
 t.test('a volume holds its size, and faults take its space and fail its syncs', { skip }, async t => {
   const { outputs } = await perform(
@@ -99,7 +111,12 @@ t.test('a volume holds its size, and faults take its space and fail its syncs', 
     {},
     'echo x >>more; sync big'
   )
-  t.match(outputs, [/No space.*\n8\tbig/, /^2048 0\n.*No space.*\nfits/, /^overwritten\n.*No space.*\n.*Input\/output error/, /^$/])
+  t.match(outputs, [
+    /No space.*\n8\tbig/,
+    /^2048 0\n.*No space.*\nfits/,
+    /^overwritten\n.*No space.*\n.*Input\/output error/,
+    /^$/
+  ])
 })
 
 t.test('opening and closing a file does not save its mapped pages', { skip }, async t => {
@@ -107,21 +124,45 @@ t.test('opening and closing a file does not save its mapped pages', { skip }, as
   t.strictSame(outputs, ['new\n', 'old\n'])
 })
 
-t.test('a full volume takes writes to the reserved blocks of a sparse file, but not to its holes', { skip }, async t => {
-  const write = 'for at in 3 300 300; do echo x | dd of=f bs=4K seek=$at conv=notrunc status=none && echo fits; done; du -k f'
-  const { outputs } = await perform(t, 'truncate -s 8M f; fallocate -l 1M f', { restart: 'kill' }, { isFull: true }, write)
-  t.match(outputs[1], /^fits\n(.*No space.*\n){2}1024\tf/)
-})
+t.test(
+  'a full volume takes writes to the reserved blocks of a sparse file, but not to its holes',
+  { skip },
+  async t => {
+    const write =
+      'for at in 3 300 300; do echo x | dd of=f bs=4K seek=$at conv=notrunc status=none && echo fits; done; du -k f'
+    const { outputs } = await perform(
+      t,
+      'truncate -s 8M f; fallocate -l 1M f',
+      { restart: 'kill' },
+      { isFull: true },
+      write
+    )
+    t.match(outputs[1], /^fits\n(.*No space.*\n){2}1024\tf/)
+  }
+)
 
 t.test('direct writes fail on a failed disk, and wait for a slow one', { skip }, async t => {
   const write = 'echo new | dd of=f oflag=direct conv=notrunc,sync status=none'
   const slowWrite = `(${write}; touch written) & sleep 0.2; ls`
-  const { outputs } = await perform(t, 'echo old >f', { failShare: 1 }, `${write}; cat f`, { delayMs: 3_600_000 }, slowWrite)
+  const { outputs } = await perform(
+    t,
+    'echo old >f',
+    { failShare: 1 },
+    `${write}; cat f`,
+    { delayMs: 3_600_000 },
+    slowWrite
+  )
   t.match(outputs, [/^$/, /Input\/output error\nold\n$/, /^f\n$/])
 })
 
 t.test('mapped pages that were dirty before the volume filled up are kept', { skip }, async t => {
-  const { outputs } = await perform(t, writeMapped('sparse', false, 'truncate -s 4 '), { isFull: true }, { restart: 'kill' }, 'cat sparse')
+  const { outputs } = await perform(
+    t,
+    writeMapped('sparse', false, 'truncate -s 4 '),
+    { isFull: true },
+    { restart: 'kill' },
+    'cat sparse'
+  )
   t.equal(outputs[1], 'new\n')
 })
 
@@ -134,18 +175,27 @@ t.test('the space of a deleted file is free as soon as it is closed', { skip }, 
 })
 
 t.test('a slow sync holds up neither other files nor the end of the node', { skip }, async t => {
-  const { outputs } = await perform(t, { delayMs: 3_600_000 }, 'touch a; (sync a; touch synced) & sleep 0.2; echo b >b; ls')
+  const { outputs } = await perform(
+    t,
+    { delayMs: 3_600_000 },
+    'touch a; (sync a; touch synced) & sleep 0.2; echo b >b; ls'
+  )
   t.equal(outputs[0], 'a\nb\n')
 })
 
 t.test('a rollback does not follow a symlink that has replaced a directory', { skip }, async t => {
-  const script = 'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch; sync .'
+  const script =
+    'echo outside >"$PLAIN/f"; mkdir d; echo new >d/f; mv d moved; ln -s "$PLAIN" d; seq 300 | xargs touch; sync .'
   const { outputs } = await perform(t, script, totalLoss, 'cat "$PLAIN/f" moved/f')
   t.equal(outputs[1], 'outside\n')
 })
 
 t.test('the seed decides which syncs fail', { skip }, async t => {
   const random = seededRandom(1)
-  const { outputs } = await perform(t, { failShare: 0.5 }, 'touch f; for i in $(seq 20); do sync f 2>/dev/null; printf $?; done')
+  const { outputs } = await perform(
+    t,
+    { failShare: 0.5 },
+    'touch f; for i in $(seq 20); do sync f 2>/dev/null; printf $?; done'
+  )
   t.equal(outputs[0].trim(), Array.from({ length: 20 }, () => Number(random() < 0.5)).join(''))
 })

@@ -1,5 +1,5 @@
-// Mounts a faulty volume of 8 MiB in a node, performs steps on it, and prints their results as JSON. It must run as root
-// of a user namespace.
+// Mounts a faulty volume of 8 MiB in a node, performs steps on it, and prints their results as JSON. It must run as
+// root of a user namespace.
 
 import * as fs from 'node:fs'
 import type { Corruption } from '../../../lib/containers/faulty-volume/index.js'
@@ -38,7 +38,8 @@ const reports: unknown[] = []
 for (const step of steps) {
   if (typeof step === 'string')
     outputs.push(await running.node.script(`set +e; exec 2>&1; PLAIN='${plain}'; cd '${mountPoint}'\n${step}\n:`))
-  else if ('corrupt' in step) reports.push(await running.control.corrupt({ ...step.corrupt, mounts: [{ path: '/v', subPath: '' }] }, 1))
+  else if ('corrupt' in step)
+    reports.push(await running.control.corrupt({ ...step.corrupt, mounts: [{ path: '/v', subPath: '' }] }, 1))
   else if ('restart' in step) {
     if (step.restart === 'power') reports.push(await running.control.cutPower(step.seed))
     await running.stop()

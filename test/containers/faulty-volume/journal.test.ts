@@ -30,7 +30,10 @@ class MemoryFile {
 class MemoryJournal extends Journal<MemoryFile, string> {
   constructor(limits?: ConstructorParameters<typeof Journal>[1]) {
     const readPage = (file: MemoryFile, offset: number): Buffer => resized(file.content.subarray(offset), pageBytes)
-    super({ readPage, retain: file => file.references++, release: file => file.references--, onCommitted: () => undefined }, limits)
+    super(
+      { readPage, retain: file => file.references++, release: file => file.references--, onCommitted: () => undefined },
+      limits
+    )
   }
 
   fill(file: MemoryFile, value: string | number, from: number, to: number): void {
@@ -45,8 +48,8 @@ class MemoryJournal extends Journal<MemoryFile, string> {
 }
 
 /**
- * Runs a script on a file with the two blocks `oo`, and returns all outcomes. An outcome has a letter for each block, and
- * a `+` for each change of a name that survived. `rename` concerns that file, and `other` a different one.
+ * Runs a script on a file with the two blocks `oo`, and returns all outcomes. An outcome has a letter for each block,
+ * and a `+` for each change of a name that survived. `rename` concerns that file, and `other` a different one.
  */
 function outcomesOf(script: string): string[] {
   const outcomes = seeds.map(seed => {
@@ -67,10 +70,13 @@ function outcomesOf(script: string): string[] {
       commit: () => journal.commit(),
       syncfs: () => journal.syncAll()
     }
-    for (const word of script.split(' ')) (operations[word] ?? (() => journal.advanceTo(1000 * Number.parseInt(word, 10))))()
+    for (const word of script.split(' '))
+      (operations[word] ?? (() => journal.advanceTo(1000 * Number.parseInt(word, 10))))()
     const { changes, rollbacks } = journal.cutPower(seededRandom(seed))
     const content = file.after(rollbacks.get(file))
-    const blocks = Array.from({ length: content.length / pageBytes }, (_, at) => String.fromCharCode(content[at * pageBytes] || 48))
+    const blocks = Array.from({ length: content.length / pageBytes }, (_, at) =>
+      String.fromCharCode(content[at * pageBytes] || 48)
+    )
     return (blocks.join('') || '-') + '+'.repeat((script.match(/rename|other/g)?.length ?? 0) - changes.length)
   })
   return [...new Set(outcomes)].sort()
@@ -104,7 +110,11 @@ for (const [title, script, expected] of cases) t.test(title, async t => t.equal(
 for (const limits of [undefined, { savedPagesMax: 3, recordsMax: 4 }])
   t.test(`no byte is older than the last sync of its file${limits ? ', even if memory runs short' : ''}`, async t => {
     const failing = seeds.filter(seed => {
-      const [random, journal, files] = [seededRandom(seed), new MemoryJournal(limits), [new MemoryFile('oo'), new MemoryFile()]]
+      const [random, journal, files] = [
+        seededRandom(seed),
+        new MemoryJournal(limits),
+        [new MemoryFile('oo'), new MemoryFile()]
+      ]
       const versions = new Map(files.map(file => [file, [file.content]]))
       for (let step = 1, nowMs = 0; step < 40; step++) {
         const [file, from] = [pick(random, files), integerBelow(random, 4 * pageBytes)]
@@ -123,7 +133,8 @@ for (const limits of [undefined, { savedPagesMax: 3, recordsMax: 4 }])
       const savedPages = [...rollbacks.values()].reduce((sum, { pages }) => sum + pages.size, 0)
       const isIntact = [...versions].every(([file, all]) => {
         const content = file.after(rollbacks.get(file))
-        const isKnown = (byte: number, at: number): boolean => at % 61 > 0 || all.some(version => (version[at] ?? 0) === byte)
+        const isKnown = (byte: number, at: number): boolean =>
+          at % 61 > 0 || all.some(version => (version[at] ?? 0) === byte)
         return all.some(({ length }) => length <= content.length) && content.every(isKnown)
       })
       return !isIntact || savedPages > (limits?.savedPagesMax ?? savedPages)

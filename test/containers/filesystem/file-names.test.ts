@@ -1,4 +1,5 @@
-// Tests that a volume stores any Linux file name. On Linux, it also runs on an imitation of the other systems' filesystems.
+// Tests that a volume stores any Linux file name. On Linux, it also runs on an imitation of the other systems'
+// filesystems.
 
 import '../../slow.js'
 import { deepStrictEqual } from 'node:assert'
@@ -16,7 +17,8 @@ import { DiskNames, skipSyncsIn } from '../../../lib/runtime/platform/index.js'
 const nowMs = () => 1_700_000_000_000
 const emptyTree = () => new FileTree(2 ** 30, nowMs, 0o777)
 const viewOf = tree => rootViewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
-const diskIn = folder => new VolumeDisk({ volumes: path.join(folder, 'volumes'), marks: path.join(folder, 'marks') }, 'host/claim')
+const diskIn = folder =>
+  new VolumeDisk({ volumes: path.join(folder, 'volumes'), marks: path.join(folder, 'marks') }, 'host/claim')
 const open = disk => disk.open(2 ** 30, nowMs, emptyTree)
 const listOf = tree =>
   Array.from(walkTree(tree.root), ([at, node]) =>
@@ -45,7 +47,9 @@ function imitateFolding(t: Test, root: string): void {
     const names = real.lstatSync(parent, { throwIfNoEntry: false })?.isDirectory() ? real.readdirSync(parent) : []
     return `${parent}/${names.find(other => fold(other) === fold(name)) ?? name}`
   }
-  const calls = 'lstat open mkdir readdir readlink rename link symlink unlink rmdir lutimes'.split(' ').map(name => `${name}Sync`)
+  const calls = 'lstat open mkdir readdir readlink rename link symlink unlink rmdir lutimes'
+    .split(' ')
+    .map(name => `${name}Sync`)
   for (const call of calls) fs[call] = (...args) => real[call](...args.map(resolve))
   syncBuiltinESMExports()
   t.teardown(() => {
@@ -78,7 +82,8 @@ t.test('random operations on awkward names give the same result as in memory, an
     const { tree } = await open(disk)
     const apply = async target => {
       const codes = []
-      for (const [operation, a, b] of steps) codes.push(await operations[operation](viewOf(target), a, b).catch(({ code }) => code))
+      for (const [operation, a, b] of steps)
+        codes.push(await operations[operation](viewOf(target), a, b).catch(({ code }) => code))
       return codes
     }
     deepStrictEqual(await apply(tree), await apply(model))
@@ -109,8 +114,10 @@ t.test('under the rules of Windows, every name becomes one ordinary file and is 
   })
   const names = [...new Set([...similarNames.flat(), ...random])]
   const diskNames = new DiskNames('windows')
-  for (const [at, name] of names.entries()) fs.writeFileSync(path.join(directory, diskNames.choose(directory, name, at % 5 === 4)), '')
-  const isSpecial = name => /[\\:*?"<>|\n]|[. ]$/.test(name) || /^(con|conin\$|nul|aux|com1|lpt.)$/i.test(name.split('.')[0].trimEnd())
+  for (const [at, name] of names.entries())
+    fs.writeFileSync(path.join(directory, diskNames.choose(directory, name, at % 5 === 4)), '')
+  const isSpecial = name =>
+    /[\\:*?"<>|\n]|[. ]$/.test(name) || /^(con|conin\$|nul|aux|com1|lpt.)$/i.test(name.split('.')[0].trimEnd())
   t.strictSame(fs.readdirSync(directory).filter(isSpecial), [])
   t.strictSame(diskNames.list(directory).toSorted(), names.toSorted())
   t.ok(names.every((name, at) => diskNames.find(directory, name).stats.isSymbolicLink() === (at % 5 === 4)))

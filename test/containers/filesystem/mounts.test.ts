@@ -72,7 +72,11 @@ t.test('a bind mount can include submounts, be read-only and stop its propagatio
   copy.stopPropagation()
   mountAtPath(Mount.of(filesystem('later')), node, '/data/later')
   t.notMatch(paths(copy), /later/)
-  t.equal(rootViewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'releasing a copy does not affect the original mounts')
+  t.equal(
+    rootViewOf(node).nodeAt('/data/in/deep')?.kind,
+    'file',
+    'releasing a copy does not affect the original mounts'
+  )
   mountAtPath(Mount.of(filesystem()), node, '/data/in')
   t.throws(() => deep.unmount(), { code: 'EBUSY' })
   deep.unmount(true)

@@ -30,13 +30,20 @@ async function open(folder: string, bytesMax = 2 ** 30) {
 
 const listOf = (tree: FileTree): string[] =>
   Array.from(walkTree(tree.root), ([at, node]) => {
-    const content = node.kind === 'file' ? `${node.special ?? ''}${Buffer.from(contentOf(node))}` : node.kind === 'link' ? node.target : ''
+    const content =
+      node.kind === 'file'
+        ? `${node.special ?? ''}${Buffer.from(contentOf(node))}`
+        : node.kind === 'link'
+          ? node.target
+          : ''
     return `${at || '/'} ${node.kind} ${node.mode.toString(8)} ${node.uid}:${node.gid} ${content}`.trim()
   }).sort()
 
 type Call = (...args: never[]) => unknown
 
-/** Replaces the named `node:fs` functions with `replacement`, until the returned function is called or the test ends. */
+/**
+ * Replaces the named `node:fs` functions with `replacement`, until the returned function is called or the test ends.
+ */
 function intercept(
   t: Test,
   names: readonly string[],
@@ -44,7 +51,8 @@ function intercept(
 ): () => void {
   const functions = fs as unknown as Record<string, Call>
   const real = Object.fromEntries(names.map(name => [name, functions[name] as Call]))
-  for (const [name, call] of Object.entries(real)) functions[name] = (...args) => replacement(name, () => call(...args), args)
+  for (const [name, call] of Object.entries(real))
+    functions[name] = (...args) => replacement(name, () => call(...args), args)
   syncBuiltinESMExports()
   const restore = (): void => {
     Object.assign(fs, real)
@@ -66,7 +74,9 @@ const mutatingFunctions = [
   'rmSync'
 ]
 
-/** Simulates a crash by failing every disk change after the first `count`. Returns false if `work` finished before that. */
+/**
+ * Simulates a crash by failing every disk change after the first `count`. Returns false if `work` finished before that.
+ */
 async function crashAt(t: Test, count: number, work: () => Promise<unknown>): Promise<boolean> {
   let remaining = count
   const restore = intercept(t, mutatingFunctions, (_, call) => {
@@ -125,7 +135,10 @@ t.test('random changes give the same result on disk as in memory, including afte
   for (let round = 0; round < 12; round++) {
     for (let step = 0; step < 60; step++) {
       const change = pick(changes)()
-      const [real, expected] = [await change(volume.files).catch(({ code }) => code), await change(viewIn(model)).catch(({ code }) => code)]
+      const [real, expected] = [
+        await change(volume.files).catch(({ code }) => code),
+        await change(viewIn(model)).catch(({ code }) => code)
+      ]
       if (real !== expected) t.equal(real, expected, String(change))
     }
     t.equal(volume.tree.bytes, model.bytes)
@@ -158,7 +171,8 @@ t.test('a change is atomic wherever a crash interrupts it', async t => {
   }
   const fill = async (view: FileView): Promise<void> => {
     await view.mkdir('/d')
-    for (const [uid, at] of ['/b', '/d/a'].entries()) await view.writeFile(at, at).then(() => view.chown(at, { uid: uid + 7 }))
+    for (const [uid, at] of ['/b', '/d/a'].entries())
+      await view.writeFile(at, at).then(() => view.chown(at, { uid: uid + 7 }))
   }
   const top = t.testdir()
   for (const [name, change] of Object.entries(changes)) {
@@ -237,7 +251,9 @@ t.test(
     said.push(last, await tried(open()), await tried(files.rm('/large')), await tried(files.writeFile('/new', 'x')), await tried(files.sync()))
     console.log(...said, await (await open()).readFile('/kept'))`
     const inside = 'mount -t tmpfs -o size=1m x "$2" && exec "$0" --input-type=module -e "$1" "$2"'
-    const { stdout, stderr } = spawnSync('unshare', ['-Urm', 'sh', '-c', inside, process.execPath, script, folder], { encoding: 'utf8' })
+    const { stdout, stderr } = spawnSync('unshare', ['-Urm', 'sh', '-c', inside, process.execPath, script, folder], {
+      encoding: 'utf8'
+    })
     t.equal(stdout, 'ENOSPC ENOSPC ok ok ok ok precious\n', stderr)
   }
 )
@@ -249,7 +265,10 @@ t.test('no operation can reach a file outside the volume', { skip: skipUnlessSym
   const { files, tree, disk } = await open(path.join(top, 'volumes'))
   await files.mkdir('/d')
   await files.writeFile('/d/secret', 'mine')
-  const [directory, file] = ['/d', '/d/secret'].map(at => rootViewOf(Mount.copy(files.locate(at) as never))) as [FileView, FileView]
+  const [directory, file] = ['/d', '/d/secret'].map(at => rootViewOf(Mount.copy(files.locate(at) as never))) as [
+    FileView,
+    FileView
+  ]
   await files.symlink(outside, '/whole')
   await files.symlink('../../outside', '/up')
   // Replace a mounted directory with a symlink on the host. Existing mounts must not follow it.
@@ -260,11 +279,27 @@ t.test('no operation can reach a file outside the volume', { skip: skipUnlessSym
     ...[[directory, '/secret'] as const, [file, '/'] as const]
   ]
   for (const [view, at] of targets) {
-    const tries = [view.readFile(at), view.writeFile(at, 'x'), view.truncate(at, 0), view.chmod(at, 0o777), view.link(at, '/hard')]
-    const more = [view.utimes(at, new Date(0), new Date(0)), view.mv(at, '/taken'), view.rm(at), view.mkdir(`${at}-new`)]
-    t.strictSame(new Set((await Promise.allSettled([...tries, ...more])).map(({ status }) => status)), new Set(['rejected']), at)
+    const tries = [
+      view.readFile(at),
+      view.writeFile(at, 'x'),
+      view.truncate(at, 0),
+      view.chmod(at, 0o777),
+      view.link(at, '/hard')
+    ]
+    const more = [
+      view.utimes(at, new Date(0), new Date(0)),
+      view.mv(at, '/taken'),
+      view.rm(at),
+      view.mkdir(`${at}-new`)
+    ]
+    t.strictSame(
+      new Set((await Promise.allSettled([...tries, ...more])).map(({ status }) => status)),
+      new Set(['rejected']),
+      at
+    )
   }
-  for (const name of ['..', 'a/b', '']) t.throws(() => tree.enter(tree.root, name, tree.newFile(tree.root, 0o644)), { code: 'EINVAL' })
+  for (const name of ['..', 'a/b', ''])
+    t.throws(() => tree.enter(tree.root, name, tree.newFile(tree.root, 0o644)), { code: 'EINVAL' })
   await files.writeFile('/tool', 'x')
   await files.chmod('/tool', 0o6055)
   t.equal(fs.statSync(path.join(disk.directory, 'tool')).mode & 0o7777, 0o655, 'the file on the host has no setuid bit')
@@ -287,12 +322,19 @@ t.test('a move is rejected if the resulting path would be too deep for the host'
 
 t.test('a damaged volume is rejected with advice, and is left unchanged', async t => {
   const top = t.testdir()
-  const edit = (file: string, change: (bytes: Buffer) => Uint8Array): void => fs.writeFileSync(file, change(fs.readFileSync(file)))
+  const edit = (file: string, change: (bytes: Buffer) => Uint8Array): void =>
+    fs.writeFileSync(file, change(fs.readFileSync(file)))
   const rows: readonly (readonly [damage: (index: string, directory: string) => void, said: RegExp])[] = [
-    [index => edit(index, bytes => bytes.subarray(0, -100)), /is damaged: it has 65436 bytes instead of 65536\. Restore a copy, or move/],
+    [
+      index => edit(index, bytes => bytes.subarray(0, -100)),
+      /is damaged: it has 65436 bytes instead of 65536\. Restore a copy, or move/
+    ],
     [index => edit(index, bytes => bytes.subarray(0, 0)), /is damaged: it is truncated/],
     [index => edit(index, bytes => bytes.fill('X', 60, 61)), /is damaged: the checksum of line 2 is wrong/],
-    [index => edit(index, bytes => bytes.fill('X', 50_000, 50_001)), /is damaged: it has extra bytes after its last line/],
+    [
+      index => edit(index, bytes => bytes.fill('X', 50_000, 50_001)),
+      /is damaged: it has extra bytes after its last line/
+    ],
     [index => edit(index, bytes => bytes.fill('3', 14, 15)), /has format 3: use the later release/],
     [index => fs.rmSync(index), /damaged: .*volume-\w+ is missing/],
     [(_, directory) => fs.rmSync(directory, { recursive: true }), /damaged: .*claim-\w+ is missing/]
@@ -313,7 +355,11 @@ t.test('a damaged volume is rejected with advice, and is left unchanged', async 
   const reopened = await open(folder)
   t.strictSame([was, reopened.was, reopened.missing], ['new', 'there', ['/a']])
   fs.rmSync(disk.directory, { recursive: true })
-  await t.rejects(reopened.files.readdir('/'), { code: 'EIO' }, 'reads fail with EIO if the directory disappears while it is mounted')
+  await t.rejects(
+    reopened.files.readdir('/'),
+    { code: 'EIO' },
+    'reads fail with EIO if the directory disappears while it is mounted'
+  )
   fs.rmSync(folder, { recursive: true })
   t.equal((await open(folder)).was, 'lost')
   await disk.remove()
@@ -354,7 +400,9 @@ t.test('a volume in the legacy single-file format is migrated', async t => {
     )
   }
   const bytes = pack(saved)
-  const truncated = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length => bytes.subarray(0, length))
+  const truncated = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length =>
+    bytes.subarray(0, length)
+  )
   const malformed = [
     {},
     [],

@@ -1,4 +1,5 @@
-// A layer of 600 MiB is pulled and unpacked in bounded memory. Half of it is random, and the other half expands a thousandfold.
+// A layer of 600 MiB is pulled and unpacked in bounded memory. Half of it is random, and the other half expands a
+// thousandfold.
 
 import { execFile, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -21,7 +22,9 @@ for (const [tool, flags] of Object.entries({ gzip: '-1', zstd: '-1 --zstd=wlog=2
   t.test(tool, { skip: skipUnlessLong || skip || missing() }, async t => {
     const { home, env } = createTestStore(t)
     const make = `head -c 300M /dev/urandom >big; truncate -s 600M big; tar -c big | sha256sum; tar -c big | ${tool} ${flags} | tee layer | sha256sum; rm big`
-    const [diffId, digest] = (await run('sh', ['-ec', make], { cwd: home })).stdout.match(/\w{64}/g).map(hex => `sha256:${hex}`)
+    const [diffId, digest] = (await run('sh', ['-ec', make], { cwd: home })).stdout
+      .match(/\w{64}/g)
+      .map(hex => `sha256:${hex}`)
     const config = json({ rootfs: { diff_ids: [diffId] } })
     const manifest = json({
       schemaVersion: 2,
@@ -35,7 +38,9 @@ for (const [tool, flags] of Object.entries({ gzip: '-1', zstd: '-1 --zstd=wlog=2
       { 1: image },
       ({ url }, response) => url.includes(digest) && fs.createReadStream(`${home}/layer`).pipe(response)
     )
-    const { stdout: root, stderr } = await run(process.execPath, ['--import', reporter, fixture, `${host}/big:1`], { env })
+    const { stdout: root, stderr } = await run(process.execPath, ['--import', reporter, fixture, `${host}/big:1`], {
+      env
+    })
     t.equal(fs.statSync(`${root}/big`).size, 600 << 20)
     const peakMib = Math.round(Number(stderr) / 1024)
     t.ok(peakMib > 0 && peakMib < peakMibMax, `the peak RSS of ${peakMib} MiB is within the limit`)

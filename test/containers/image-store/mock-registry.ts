@@ -11,7 +11,12 @@ import type { SampleImage } from './samples.js'
 /** Returns a truthy value if it has handled the request, which skips the default response. */
 export type Handler = (request: http.IncomingMessage & { url: string }, response: http.ServerResponse) => unknown
 
-export async function mockRegistry(t: Test, tags: Record<string, SampleImage>, intercept?: Handler, tls?: https.ServerOptions) {
+export async function mockRegistry(
+  t: Test,
+  tags: Record<string, SampleImage>,
+  intercept?: Handler,
+  tls?: https.ServerOptions
+) {
   const requests: string[] = []
   const serve = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
     const url = request.url ?? ''
@@ -31,5 +36,11 @@ export async function mockRegistry(t: Test, tags: Record<string, SampleImage>, i
   await once(server, 'listening')
   t.teardown(() => void server.close().closeAllConnections())
   const { port } = server.address() as AddressInfo
-  return { server, port, host: `127.0.0.1:${port}`, requests, count: (part: string) => requests.filter(line => line.includes(part)).length }
+  return {
+    server,
+    port,
+    host: `127.0.0.1:${port}`,
+    requests,
+    count: (part: string) => requests.filter(line => line.includes(part)).length
+  }
 }

@@ -30,45 +30,54 @@ function logIn(home: string, config: object): void {
   fs.writeFileSync(`${home}/.docker/config.json`, json(config))
 }
 
-t.test('a pull from Docker Hub works with a proxy, a credential helper, expiring tokens and a CDN', { skip }, async t => {
-  const period = { notBefore: new Date(0), notAfter: new Date(Date.now() + 1e7) }
-  const authority = makeAuthority(period)
-  const hosts = ['registry-1.docker.io', 'auth.hub.test', 'cdn.hub.test']
-  const { certPem: cert, keyPem: key } = makeLeaf(authority, { commonName: 'hub', organizations: [], hosts }, period)
-  const seen = new Set<string>()
-  let token = 'first'
-  const handler: Handler = ({ url, headers: { host, authorization } }, response) => {
-    seen.add(`${host} ${authorization}`)
-    if (host === 'auth.hub.test') return response.end(json({ token }))
-    if (host === 'cdn.hub.test') return false
-    if (url.includes(layer)) token = 'second'
-    const challenge = 'Bearer realm="https://auth.hub.test/token",service="hub",scope="repository:library/app:pull"'
-    if (authorization !== `Bearer ${token}`) return response.writeHead(401, { 'www-authenticate': challenge }).end()
-    return url.includes('/blobs/') && response.writeHead(307, { location: `https://cdn.hub.test${url}?signature=1` }).end()
+t.test(
+  'a pull from Docker Hub works with a proxy, a credential helper, expiring tokens and a CDN',
+  { skip },
+  async t => {
+    const period = { notBefore: new Date(0), notAfter: new Date(Date.now() + 1e7) }
+    const authority = makeAuthority(period)
+    const hosts = ['registry-1.docker.io', 'auth.hub.test', 'cdn.hub.test']
+    const { certPem: cert, keyPem: key } = makeLeaf(authority, { commonName: 'hub', organizations: [], hosts }, period)
+    const seen = new Set<string>()
+    let token = 'first'
+    const handler: Handler = ({ url, headers: { host, authorization } }, response) => {
+      seen.add(`${host} ${authorization}`)
+      if (host === 'auth.hub.test') return response.end(json({ token }))
+      if (host === 'cdn.hub.test') return false
+      if (url.includes(layer)) token = 'second'
+      const challenge = 'Bearer realm="https://auth.hub.test/token",service="hub",scope="repository:library/app:pull"'
+      if (authorization !== `Bearer ${token}`) return response.writeHead(401, { 'www-authenticate': challenge }).end()
+      return (
+        url.includes('/blobs/') && response.writeHead(307, { location: `https://cdn.hub.test${url}?signature=1` }).end()
+      )
+    }
+    const hub = await mockRegistry(t, { latest: app }, handler, { cert, key })
+    const proxy = await mockRegistry(t, {})
+    proxy.server.on('connect', ({ headers }, socket) => {
+      if (headers['proxy-authorization'] !== basic('me:p@ss')) return void socket.end('HTTP/1.1 407 No\r\n\r\n')
+      socket.write('HTTP/1.1 200 OK\r\n\r\n')
+      const onward = connect(hub.port, '127.0.0.1').on('error', () => socket.destroy())
+      socket
+        .on('error', () => onward.destroy())
+        .pipe(onward)
+        .pipe(socket)
+    })
+    const { store, home, env } = createTestStore(t, { env: { HTTPS_PROXY: `http://me:p%40ss@${proxy.host}` } })
+    await t.rejects(store.pull('app'), /failed to verify certificate.*NODE_EXTRA_CA_CERTS/)
+    logIn(home, { credsStore: 'test' })
+    const helper =
+      '#!/bin/sh\n[ "$1 $(cat)" = "get https://index.docker.io/v1/" ] && echo \'{"Username":"user","Secret":"secret"}\''
+    fs.writeFileSync(`${home}/docker-credential-test`, helper, { mode: 0o755 })
+    fs.writeFileSync(`${home}/ca.pem`, authority.certPem)
+    await promisify(execFile)(process.execPath, [fixture, 'app'], {
+      env: { ...env, NODE_EXTRA_CA_CERTS: `${home}/ca.pem` }
+    })
+    t.hasStrict(store.status('app'), { id: app.id, imageRef: `docker.io/library/app@${app.digest}` })
+    t.ok(hub.count('GET /token?service=hub&scope=repository%3Alibrary%2Fapp%3Apull'))
+    const atHub = ['Bearer first', 'Bearer second', 'undefined'].map(header => `registry-1.docker.io ${header}`)
+    t.strictSame([...seen].sort(), [`auth.hub.test ${basic('user:secret')}`, 'cdn.hub.test undefined', ...atHub])
   }
-  const hub = await mockRegistry(t, { latest: app }, handler, { cert, key })
-  const proxy = await mockRegistry(t, {})
-  proxy.server.on('connect', ({ headers }, socket) => {
-    if (headers['proxy-authorization'] !== basic('me:p@ss')) return void socket.end('HTTP/1.1 407 No\r\n\r\n')
-    socket.write('HTTP/1.1 200 OK\r\n\r\n')
-    const onward = connect(hub.port, '127.0.0.1').on('error', () => socket.destroy())
-    socket
-      .on('error', () => onward.destroy())
-      .pipe(onward)
-      .pipe(socket)
-  })
-  const { store, home, env } = createTestStore(t, { env: { HTTPS_PROXY: `http://me:p%40ss@${proxy.host}` } })
-  await t.rejects(store.pull('app'), /failed to verify certificate.*NODE_EXTRA_CA_CERTS/)
-  logIn(home, { credsStore: 'test' })
-  const helper = '#!/bin/sh\n[ "$1 $(cat)" = "get https://index.docker.io/v1/" ] && echo \'{"Username":"user","Secret":"secret"}\''
-  fs.writeFileSync(`${home}/docker-credential-test`, helper, { mode: 0o755 })
-  fs.writeFileSync(`${home}/ca.pem`, authority.certPem)
-  await promisify(execFile)(process.execPath, [fixture, 'app'], { env: { ...env, NODE_EXTRA_CA_CERTS: `${home}/ca.pem` } })
-  t.hasStrict(store.status('app'), { id: app.id, imageRef: `docker.io/library/app@${app.digest}` })
-  t.ok(hub.count('GET /token?service=hub&scope=repository%3Alibrary%2Fapp%3Apull'))
-  const atHub = ['Bearer first', 'Bearer second', 'undefined'].map(header => `registry-1.docker.io ${header}`)
-  t.strictSame([...seen].sort(), [`auth.hub.test ${basic('user:secret')}`, 'cdn.hub.test undefined', ...atHub])
-})
+)
 
 t.test("a pull tries the pod's credentials, then the user's, and then anonymous access", { skip }, async t => {
   const tried: (string | undefined)[] = []
@@ -77,17 +86,26 @@ t.test("a pull tries the pod's credentials, then the user's, and then anonymous 
     if (url.startsWith('/token')) {
       const refresh = new URLSearchParams(await text(request)).get('refresh_token')
       tried.push(refresh ?? headers.authorization)
-      return headers.authorization ? response.writeHead(401).end() : response.end(json({ access_token: refresh ?? 'anonymous' }))
+      return headers.authorization
+        ? response.writeHead(401).end()
+        : response.end(json({ access_token: refresh ?? 'anonymous' }))
     }
     const [, name] = url.split('/').slice(1)
     if (headers.authorization === (name === 'basic' ? basic('user:right') : `Bearer ${name}`)) return false
-    const challenge = name === 'basic' ? 'Basic realm="x"' : `Bearer realm="http://${headers.host}/token",error="insufficient_scope"`
+    const challenge =
+      name === 'basic' ? 'Basic realm="x"' : `Bearer realm="http://${headers.host}/token",error="insufficient_scope"`
     return response.writeHead(401, { 'www-authenticate': challenge }).end()
   })
   const { store, home } = createTestStore(t)
   logIn(home, { credsStore: 'absent' })
-  await t.rejects(store.pull(`${host}/basic:1`), /no basic auth credentials \(docker-credential-absent, .* is not on the PATH\)$/)
-  await t.rejects(store.pull(`${host}/private:1`), /pull access denied, repository does not exist .*: insufficient_scope/)
+  await t.rejects(
+    store.pull(`${host}/basic:1`),
+    /no basic auth credentials \(docker-credential-absent, .* is not on the PATH\)$/
+  )
+  await t.rejects(
+    store.pull(`${host}/private:1`),
+    /pull access denied, repository does not exist .*: insufficient_scope/
+  )
   logIn(home, { auths: { [host]: { auth: btoa('user:right') } } })
   const credentials = [{ username: 'pod', password: 'wrong' }]
   await store.pull(`${host}/basic:1`, { credentials })
@@ -108,7 +126,10 @@ t.test("a mirror is tried first, and never receives the registry's credentials",
   const { store, home } = createTestStore(t, { env: { KABUKI_REGISTRY_MIRRORS: `*=http://${mirror.host}/cache` } })
   logIn(home, { auths: { [origin.host]: { auth: btoa('user:secret') } } })
   await store.pull(`${origin.host}/app:1`)
-  t.strictSame([mirror.requests[0], origin.requests], [`HEAD /v2/cache/app/manifests/1?ns=${encodeURIComponent(origin.host)}`, []])
+  t.strictSame(
+    [mirror.requests[0], origin.requests],
+    [`HEAD /v2/cache/app/manifests/1?ns=${encodeURIComponent(origin.host)}`, []]
+  )
   await store.pull(`${origin.host}/app:2`, { credentials: [{ username: 'pod', password: 'secret' }] })
   t.strictSame(received.filter(Boolean), [])
   await t.rejects(store.pull(`${origin.host}/app:3`), /app:3: not found; mirror 127/)
@@ -125,7 +146,8 @@ t.test('a download resumes after a broken connection, a stall and a Retry-After'
     response.write(layerBytes.subarray(0, attempt * 1000), () => attempt === 1 && response.socket?.end())
     return true
   })
-  // Only the read that follows the second response's bytes gets the short timeout. A busy machine could miss it in other steps.
+  // Only the read that follows the second response's bytes gets the short timeout. A busy machine could miss it in
+  // other steps.
   const stallMs = 501
   let isStalled = false
   const realSetTimeout = setTimeout
@@ -154,19 +176,31 @@ t.test('invalid or unsafe registry responses are rejected', { skip }, async t =>
     [layer, (_, out) => out.end(Buffer.alloc(layerBytes.length + 1)), /unexpected commit size/],
     [app.digest, (_, out) => out.end('{}'), /unexpected commit digest/],
     [layer, ({ url }, out) => out.writeHead(302, { location: url }).end(), /stopped after 10 redirects/],
-    [layer, ({ url }, out) => out.writeHead(302, { location: `http://${otherRegistry.host}${url}` }).end(), /KABUKI_INSECURE_REGISTRIES/],
+    [
+      layer,
+      ({ url }, out) => out.writeHead(302, { location: `http://${otherRegistry.host}${url}` }).end(),
+      /KABUKI_INSECURE_REGISTRIES/
+    ],
     [
       '/',
       (_, out) => out.writeHead(401, { 'www-authenticate': `Bearer realm="http://${otherRegistry.host}"` }).end(),
       /local or plain HTTP/
     ],
-    ['/', (_, out) => out.writeHead(429, { 'retry-after': '3600' }).end(limit), /retry after 3600s - .* toomanyrequests: rate limit$/],
+    [
+      '/',
+      (_, out) => out.writeHead(429, { 'retry-after': '3600' }).end(limit),
+      /retry after 3600s - .* toomanyrequests: rate limit$/
+    ],
     ['/', (_, out) => out.writeHead(400, 'secret').end('secret'), /: 400 Bad Request$/],
     ['/', (_, out) => out.end(Buffer.alloc(5 << 20)), /is larger than/]
   ]
   const { store, filesIn } = createTestStore(t)
   for (const [part, respond, error] of cases) {
-    const { host } = await mockRegistry(t, { 1: app }, (request, response) => request.url.includes(part) && respond(request, response))
+    const { host } = await mockRegistry(
+      t,
+      { 1: app },
+      (request, response) => request.url.includes(part) && respond(request, response)
+    )
     await t.rejects(store.pull(`${host}/app:1`), error)
   }
   t.strictSame([otherRegistry.requests, ...['images', 'names', 'work', 'turns', 'holds'].flatMap(filesIn)], [[]])
@@ -212,57 +246,66 @@ t.test('an interrupted pull leaves no image, and a terminated thread releases it
   t.strictSame(['images', 'holds', 'blobs'].flatMap(filesIn), [])
 })
 
-t.test("a registry behind a redirect gets its own token, and not the first registry's credentials", { skip }, async t => {
-  const seen = new Set<string>()
-  const requireToken =
-    (name: string, next: () => string): Handler =>
-    ({ url, headers: { host, authorization } }, response) => {
-      if (authorization !== undefined) seen.add(`${name} ${authorization}`)
-      if (url.startsWith('/token')) {
-        const isDenied = authorization === basic('me:stale') || (url.includes('private') && authorization === undefined)
-        return response.writeHead(isDenied ? 401 : 200).end(json({ token: name }))
+t.test(
+  "a registry behind a redirect gets its own token, and not the first registry's credentials",
+  { skip },
+  async t => {
+    const seen = new Set<string>()
+    const requireToken =
+      (name: string, next: () => string): Handler =>
+      ({ url, headers: { host, authorization } }, response) => {
+        if (authorization !== undefined) seen.add(`${name} ${authorization}`)
+        if (url.startsWith('/token')) {
+          const isDenied =
+            authorization === basic('me:stale') || (url.includes('private') && authorization === undefined)
+          return response.writeHead(isDenied ? 401 : 200).end(json({ token: name }))
+        }
+        if (authorization !== `Bearer ${name}`)
+          return response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token"` }).end()
+        return response.writeHead(307, { location: `http://${next()}${url.replace('/v2/', '/v2/moved/')}` }).end()
       }
-      if (authorization !== `Bearer ${name}`)
-        return response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${host}/token"` }).end()
-      return response.writeHead(307, { location: `http://${next()}${url.replace('/v2/', '/v2/moved/')}` }).end()
+    const cdn = await mockRegistry(t, { 1: app }, ({ headers }) => void (headers.authorization && seen.add('cdn')))
+    const second = await mockRegistry(
+      t,
+      {},
+      requireToken('second', () => cdn.host)
+    )
+    const first = await mockRegistry(
+      t,
+      {},
+      requireToken('first', () => second.host)
+    )
+    const { store, home } = createTestStore(t, { env: { KABUKI_INSECURE_REGISTRIES: `${second.host},${cdn.host}` } })
+    const pull = (name: string) =>
+      store.pull(`${first.host}/${name}:1`, { credentials: [{ username: 'pod', password: 'secret' }] })
+    logIn(home, { auths: { [first.host]: { auth: btoa('pod:secret') } } })
+    await pull('app')
+    t.equal(second.count('/token?scope=repository%3Amoved%2Fapp%3Apull'), 1)
+    await t.rejects(pull('private'), new RegExp(`redirected to ${second.host}: .*docker login ${second.host}`))
+    t.strictSame([...seen], [`first ${basic('pod:secret')}`, 'first Bearer first', 'second Bearer second'])
+    for (const [name, pair] of Object.entries({ app: 'me:stale', private: 'me:right' })) {
+      logIn(home, { auths: { [second.host]: { auth: btoa(pair) } } })
+      await t.resolves(pull(name), pair)
     }
-  const cdn = await mockRegistry(t, { 1: app }, ({ headers }) => void (headers.authorization && seen.add('cdn')))
-  const second = await mockRegistry(
-    t,
-    {},
-    requireToken('second', () => cdn.host)
-  )
-  const first = await mockRegistry(
-    t,
-    {},
-    requireToken('first', () => second.host)
-  )
-  const { store, home } = createTestStore(t, { env: { KABUKI_INSECURE_REGISTRIES: `${second.host},${cdn.host}` } })
-  const pull = (name: string) => store.pull(`${first.host}/${name}:1`, { credentials: [{ username: 'pod', password: 'secret' }] })
-  logIn(home, { auths: { [first.host]: { auth: btoa('pod:secret') } } })
-  await pull('app')
-  t.equal(second.count('/token?scope=repository%3Amoved%2Fapp%3Apull'), 1)
-  await t.rejects(pull('private'), new RegExp(`redirected to ${second.host}: .*docker login ${second.host}`))
-  t.strictSame([...seen], [`first ${basic('pod:secret')}`, 'first Bearer first', 'second Bearer second'])
-  for (const [name, pair] of Object.entries({ app: 'me:stale', private: 'me:right' })) {
-    logIn(home, { auths: { [second.host]: { auth: btoa(pair) } } })
-    await t.resolves(pull(name), pair)
   }
-})
+)
 
 t.test('a CDN download resumes with a newly signed URL and a Range header', { skip }, async t => {
   const entries: string[] = []
   const cdn = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
     if (url.includes('expired')) return response.writeHead(401).end()
     if (entries.push(`${url.split('?')[1]} ${headers.range}`) > 1) return false
-    response.writeHead(200, { 'content-length': layerBytes.length }).write(layerBytes.subarray(0, 1000), () => response.socket?.end())
+    response
+      .writeHead(200, { 'content-length': layerBytes.length })
+      .write(layerBytes.subarray(0, 1000), () => response.socket?.end())
     return true
   })
   const { host } = await mockRegistry(
     t,
     { 1: app },
     ({ url }, response) =>
-      url.includes(layer) && response.writeHead(302, { location: `//${cdn.host}${url}?signature=%2F${entries.length}` }).end()
+      url.includes(layer) &&
+      response.writeHead(302, { location: `//${cdn.host}${url}?signature=%2F${entries.length}` }).end()
   )
   const { store } = createTestStore(t, { env: { KABUKI_INSECURE_REGISTRIES: cdn.host } })
   await t.rejects(store.pull(`${host}/expired:1`), /request to [^?]*: 401 Unauthorized$/)
@@ -276,9 +319,13 @@ t.test('a pull retries after a rate limit on a token or manifest request', { ski
     [app.digest, { 'retry-after': new Date(0).toUTCString() }]
   ])
   const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
-    for (const [part, entries] of limits) if (url.includes(part) && limits.delete(part)) return response.writeHead(429, entries).end()
+    for (const [part, entries] of limits)
+      if (url.includes(part) && limits.delete(part)) return response.writeHead(429, entries).end()
     if (url.startsWith('/token')) return response.end(json({ token: 't' }))
-    return !headers.authorization && response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
+    return (
+      !headers.authorization &&
+      response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
+    )
   })
   await createTestStore(t).store.pull(`${host}/app:1`)
   t.equal(limits.size, 0)
@@ -291,7 +338,10 @@ t.test('a pull handles each kind of credential helper output', { skip }, async t
       const isKnown = headers.authorization === basic('me:word') || (await text(request)).includes('refresh_token=word')
       return response.writeHead(isKnown ? 200 : 401).end(json({ token: 't' }))
     }
-    return !headers.authorization && response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
+    return (
+      !headers.authorization &&
+      response.writeHead(401, { 'www-authenticate': `Bearer realm="http://${headers.host}/token"` }).end()
+    )
   })
   const { store, home } = createTestStore(t)
   logIn(home, { credsStore: 'absent', credHelpers: { [host]: 'test' } })

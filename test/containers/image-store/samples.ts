@@ -13,7 +13,10 @@ import { digestOf } from '../../../lib/containers/registry/node/index.js'
 import { dialHost } from '../../../lib/io/network/index.js'
 import { skipUnlessLinux } from '../../prerequisites.js'
 
-/** A string such as `dir/`, `file`, `symlink -> target` or `link => target`, or an object with such a name and more attributes. */
+/**
+ * A string such as `dir/`, `file`, `symlink -> target` or `link => target`, or an object with such a name and more
+ * attributes.
+ */
 export type TarEntrySpec = string | { name: string; body?: string | Buffer; flag?: string; mode?: number; uid?: number }
 
 export const skip = skipUnlessLinux
@@ -59,7 +62,11 @@ export interface SampleImage {
 }
 
 /** Builds an index with one image and one attestation. `more` adds fields to the image's configuration. */
-export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Buffer) => Buffer = gzipSync): SampleImage {
+export function imageOf(
+  layers: readonly Buffer[],
+  more = {},
+  compress: (tar: Buffer) => Buffer = gzipSync
+): SampleImage {
   const blobs = new Map<string, Buffer>()
   const add = (kind: string, bytes: Buffer) => {
     blobs.set(digestOf(bytes), bytes)
@@ -72,21 +79,32 @@ export function imageOf(layers: readonly Buffer[], more = {}, compress: (tar: Bu
     layers: layers.map(layer => add('layer.v1.tar+gzip', compress(layer)))
   }
   const manifest = add('manifest.v1+json', json({ schemaVersion: 2, ...image }))
-  const attestation = { ...manifest, digest: digestOf('absent'), annotations: { 'vnd.docker.reference.type': 'attestation-manifest' } }
+  const attestation = {
+    ...manifest,
+    digest: digestOf('absent'),
+    annotations: { 'vnd.docker.reference.type': 'attestation-manifest' }
+  }
   const { digest } = add('index.v1+json', json({ schemaVersion: 2, manifests: [attestation, manifest] }))
   return { id: image.config.digest, digest, layers: image.layers.map(layer => layer.digest), blobs }
 }
 
 /** Builds a tar archive of an OCI layout. */
 export function layoutOf({ digest, blobs }: SampleImage, name: string): Buffer {
-  const entry = { mediaType: `${oci}.index.v1+json`, digest, size: 0, annotations: { 'org.opencontainers.image.ref.name': name } }
+  const entry = {
+    mediaType: `${oci}.index.v1+json`,
+    digest,
+    size: 0,
+    annotations: { 'org.opencontainers.image.ref.name': name }
+  }
   const files = [...blobs].map(([digest, body]) => ({ name: `blobs/${digest.replace(':', '/')}`, body }))
   return tarOf(...files, { name: 'index.json', body: json({ schemaVersion: 2, manifests: [entry] }) })
 }
 
 /** Streams bytes in chunks of an odd size, as a pipe might. */
 export const chunksOf = (bytes: Buffer): Readable =>
-  Readable.from(Array.from({ length: Math.ceil(bytes.length / 777) }, (_, at) => bytes.subarray(at * 777, (at + 1) * 777)))
+  Readable.from(
+    Array.from({ length: Math.ceil(bytes.length / 777) }, (_, at) => bytes.subarray(at * 777, (at + 1) * 777))
+  )
 
 /** Creates an image store with its own home directory and environment. It can only connect to 127.0.0.1. */
 export function createTestStore(t: Test, { env: more, ...options }: ImageStoreOptions = {}) {
@@ -99,11 +117,15 @@ export function createTestStore(t: Test, { env: more, ...options }: ImageStoreOp
 }
 
 export const loopbackOnly: typeof dialHost = (host, port, signal) =>
-  host === '127.0.0.1' ? dialHost(host, port, signal) : Promise.reject(Object.assign(new Error(host), { code: 'ENOTFOUND' }))
+  host === '127.0.0.1'
+    ? dialHost(host, port, signal)
+    : Promise.reject(Object.assign(new Error(host), { code: 'ENOTFOUND' }))
 
 /** Lists a directory's entries in the notation of `tarOf`. */
 export const treeOf = (root: string): string[] =>
-  execFileSync('find', [root, '-mindepth', '1', '-type', 'd', '-printf', '%P/\\n', '-o', '-printf', '%P -> %l\\n'], { encoding: 'latin1' })
+  execFileSync('find', [root, '-mindepth', '1', '-type', 'd', '-printf', '%P/\\n', '-o', '-printf', '%P -> %l\\n'], {
+    encoding: 'latin1'
+  })
     .split('\n')
     .flatMap(line => line.replace(/ -> $/, '') || [])
     .sort()

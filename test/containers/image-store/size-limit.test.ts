@@ -16,36 +16,40 @@ t.test('KABUKI_IMAGE_CACHE_SIZE accepts sizes with units and rejects invalid val
   for (const text of ['0', '-1', 'big', '1X']) t.throws(() => parse(text), /expected a size/)
 })
 
-t.test('the cache evicts the least recently used image, but keeps images in use and images from archives', { skip }, async t => {
-  const tags = { a: sample(), b: sample(), c: sample(), d: sample(), e: sample() }
-  const { host } = await mockRegistry(t, tags)
-  const { store, folder, filesIn } = createTestStore(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })
-  const cachedTags = () =>
-    store
-      .list()
-      .map(({ names }) => names[0]?.at(-1))
-      .join('')
-  const run = async (tag: string) => store.pins.add((await store.pull(`${host}/app:${tag}`)).id, tag)
-  for (const tag of 'ab') await run(tag)
-  for (const tag of 'ab') store.pins.removePod(tag)
-  fs.utimesSync(`${folder}/images/${tags.a.id.replace(':', '-')}`, 1, 1)
-  fs.utimesSync(`${folder}/images/${tags.b.id.replace(':', '-')}`, 2, 2)
-  await store.use(tags.a.id).then(used => used.release())
-  fs.writeFileSync(`${folder}/pins/dead.pod.${tags.b.id.replace(':', '-')}`, '')
-  await run('c')
-  t.strictSame([cachedTags(), filesIn('images').length, filesIn('blobs').length], ['ac', 2, 2])
+t.test(
+  'the cache evicts the least recently used image, but keeps images in use and images from archives',
+  { skip },
+  async t => {
+    const tags = { a: sample(), b: sample(), c: sample(), d: sample(), e: sample() }
+    const { host } = await mockRegistry(t, tags)
+    const { store, folder, filesIn } = createTestStore(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '50k' } })
+    const cachedTags = () =>
+      store
+        .list()
+        .map(({ names }) => names[0]?.at(-1))
+        .join('')
+    const run = async (tag: string) => store.pins.add((await store.pull(`${host}/app:${tag}`)).id, tag)
+    for (const tag of 'ab') await run(tag)
+    for (const tag of 'ab') store.pins.removePod(tag)
+    fs.utimesSync(`${folder}/images/${tags.a.id.replace(':', '-')}`, 1, 1)
+    fs.utimesSync(`${folder}/images/${tags.b.id.replace(':', '-')}`, 2, 2)
+    await store.use(tags.a.id).then(used => used.release())
+    fs.writeFileSync(`${folder}/pins/dead.pod.${tags.b.id.replace(':', '-')}`, '')
+    await run('c')
+    t.strictSame([cachedTags(), filesIn('images').length, filesIn('blobs').length], ['ac', 2, 2])
 
-  const running = await store.use(tags.a.id)
-  await store.pull(`${host}/app:d`)
-  await store.load(chunksOf(layoutOf(sample(), 'localhost/app:z')))
-  t.equal(cachedTags(), 'acdz', 'images are kept while they are running (a), pinned by a pod (c) or just pulled (d)')
-  running.release()
-  await run('d')
-  for (const tag of 'cd') store.pins.removePod(tag)
-  await run('e')
-  t.equal(cachedTags(), 'ez')
-  t.strictSame(store.similar('docker.io/library/app:e'), ['localhost/app:z'], 'only loaded images are suggested')
-})
+    const running = await store.use(tags.a.id)
+    await store.pull(`${host}/app:d`)
+    await store.load(chunksOf(layoutOf(sample(), 'localhost/app:z')))
+    t.equal(cachedTags(), 'acdz', 'images are kept while they are running (a), pinned by a pod (c) or just pulled (d)')
+    running.release()
+    await run('d')
+    for (const tag of 'cd') store.pins.removePod(tag)
+    await run('e')
+    t.equal(cachedTags(), 'ez')
+    t.strictSame(store.similar('docker.io/library/app:e'), ['localhost/app:z'], 'only loaded images are suggested')
+  }
+)
 
 t.test('similar image names are suggested, with the same tag first', async t => {
   const loaded = ['docker.io/library/app:2', 'localhost/app:1', 'localhost/other:1']

@@ -1,4 +1,5 @@
-// Tests unpacking layers and loading archives. An entry that escapes the root must be rejected without leaving any files.
+// Tests unpacking layers and loading archives. An entry that escapes the root must be rejected without leaving any
+// files.
 
 import '../../slow.js'
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -7,7 +8,17 @@ import * as fs from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { digestOf } from '../../../lib/containers/registry/node/index.js'
-import { chunksOf, createTestStore, imageOf, json, layoutOf, skip, type TarEntrySpec, tarOf, treeOf } from './samples.js'
+import {
+  chunksOf,
+  createTestStore,
+  imageOf,
+  json,
+  layoutOf,
+  skip,
+  type TarEntrySpec,
+  tarOf,
+  treeOf
+} from './samples.js'
 
 async function unpacked(t: Test, ...image: Parameters<typeof imageOf>) {
   const { store } = createTestStore(t)
@@ -42,19 +53,36 @@ t.test('layers are applied in order', { skip }, async t => {
     t.strictSame(treeOf((await unpacked(t, [tarOf(...lower), tarOf(...upper)])).root), tree, name)
 })
 
-t.test('unpacking preserves hard links, modes, times and FIFOs, and warns about lost capabilities', { skip }, async t => {
-  const capability = { name: 'pax', flag: 'x', body: '38 SCHILY.xattr.security.capability=\x01\n' }
-  const lower = tarOf({ name: 'ro/', mode: 0o555 }, { name: 'ro/a', body: 'old', mode: 0o4711 }, 'b => ro/a', 'c => b', capability, 'ping')
-  const { root, notes } = await unpacked(t, [lower, tarOf({ name: 'ro/a', body: 'new' }, { name: 'pipe', flag: '6' })])
-  const stat = (name: string) => fs.lstatSync(`${root}/${name}`)
-  t.strictSame(
-    ['ro/a', 'b'].map(name => fs.readFileSync(`${root}/${name}`, 'utf8')),
-    ['new', 'old']
-  )
-  t.strictSame([stat('c').ino, stat('b').mode, stat('ro').mode, stat('ro').mtimeMs], [stat('b').ino, 0o104711, 0o40555, 1e12])
-  t.ok(stat('pipe').isFIFO())
-  t.match(notes, [/lost their capabilities.*"\/ping"/])
-})
+t.test(
+  'unpacking preserves hard links, modes, times and FIFOs, and warns about lost capabilities',
+  { skip },
+  async t => {
+    const capability = { name: 'pax', flag: 'x', body: '38 SCHILY.xattr.security.capability=\x01\n' }
+    const lower = tarOf(
+      { name: 'ro/', mode: 0o555 },
+      { name: 'ro/a', body: 'old', mode: 0o4711 },
+      'b => ro/a',
+      'c => b',
+      capability,
+      'ping'
+    )
+    const { root, notes } = await unpacked(t, [
+      lower,
+      tarOf({ name: 'ro/a', body: 'new' }, { name: 'pipe', flag: '6' })
+    ])
+    const stat = (name: string) => fs.lstatSync(`${root}/${name}`)
+    t.strictSame(
+      ['ro/a', 'b'].map(name => fs.readFileSync(`${root}/${name}`, 'utf8')),
+      ['new', 'old']
+    )
+    t.strictSame(
+      [stat('c').ino, stat('b').mode, stat('ro').mode, stat('ro').mtimeMs],
+      [stat('b').ino, 0o104711, 0o40555, 1e12]
+    )
+    t.ok(stat('pipe').isFIFO())
+    t.match(notes, [/lost their capabilities.*"\/ping"/])
+  }
+)
 
 t.test('long names are read in the ustar, GNU and PAX formats', { skip }, async t => {
   const { home } = createTestStore(t)
@@ -113,7 +141,9 @@ t.test('invalid images are rejected without leaving any files behind', { skip },
   ]
   for (const [image, error] of cases) await t.rejects(store.load(chunksOf(layoutOf(imageOf(...image), 'bad:1'))), error)
   t.strictSame(['images', 'names', 'work', 'holds'].flatMap(filesIn), [])
-  await store.load(chunksOf(layoutOf(imageOf([tarOf(`l -> ${home}`, `f -> ${home}/outside`), tarOf('l/outside', 'f')]), 'inside:1')))
+  await store.load(
+    chunksOf(layoutOf(imageOf([tarOf(`l -> ${home}`, `f -> ${home}/outside`), tarOf('l/outside', 'f')]), 'inside:1'))
+  )
   t.strictSame([fs.readdirSync(home), fs.readFileSync(`${home}/outside`, 'utf8')], [['.cache', 'outside'], 'mine'])
 })
 
@@ -132,8 +162,12 @@ t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejec
         body: json([{ Config, RepoTags, Layers: ['a/layer.tar', 'b/layer.tar'] }])
       }
     )
-  const names = async (archive: Buffer, tag?: string) => (await store.load(chunksOf(archive), { tag })).map(({ name }) => name)
-  t.strictSame(await names(gzipSync(saved(['app:1', 'r.example/app']))), ['docker.io/library/app:1', 'r.example/app:latest'])
+  const names = async (archive: Buffer, tag?: string) =>
+    (await store.load(chunksOf(archive), { tag })).map(({ name }) => name)
+  t.strictSame(await names(gzipSync(saved(['app:1', 'r.example/app']))), [
+    'docker.io/library/app:1',
+    'r.example/app:latest'
+  ])
   t.strictSame(await names(saved(null), 'mine:2'), ['docker.io/library/mine:2'])
   t.hasStrict(store.status('mine:2'), { id, imageRef: id, config: { cmd: ['sh'] } })
   await t.rejects(names(saved(null)), /has no name/)
@@ -141,7 +175,8 @@ t.test('Docker archives are loaded, and invalid Docker or OCI archives are rejec
   await t.rejects(names(saved([`nginx@${digestOf('')}`])), /is not a valid image name/)
   await t.rejects(names(saved(['a:1'], `${config} `)), /unexpected commit digest/)
   await t.rejects(names(saved(['a:1']).subarray(0, 2000)), /it is truncated/)
-  for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')]) await t.rejects(names(archive), /not an image archive/)
+  for (const archive of [Buffer.alloc(0), Buffer.from('text'), tarOf('bin/sh')])
+    await t.rejects(names(archive), /not an image archive/)
 })
 
 t.test("removing an image's last name deletes its files, unless a container is using it", { skip }, async t => {
@@ -150,7 +185,9 @@ t.test("removing an image's last name deletes its files, unless a container is u
   for (const name of ['a:1', 'b:1']) await store.load(chunksOf(layoutOf(first, name)))
   const used = await store.use('a:1')
   await t.rejects(store.remove(['a:1', 'none']), /there is no image none/)
-  t.strictSame((await store.remove(['a:1'])).removed, [{ id: first.id, names: ['docker.io/library/a:1'], keptFor: 'names' }])
+  t.strictSame((await store.remove(['a:1'])).removed, [
+    { id: first.id, names: ['docker.io/library/a:1'], keptFor: 'names' }
+  ])
   t.equal((await store.remove([first.id.slice(7, 19)])).removed[0]?.keptFor, 'containers')
   t.strictSame([store.status('b:1'), treeOf(used.root)], [undefined, ['first']])
   used.release()

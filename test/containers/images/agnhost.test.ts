@@ -32,16 +32,25 @@ t.test('the agnhost server subcommands respond to requests', async t => {
   t.match(alive.get('/healthz'), /^500 error: 10/)
 
   const health = runProgram(agnhost, undefined, ['grpc-health-checking', '--service', 'a'])
-  t.strictSame([health.recorded.ports, health.running.health?.('a'), health.running.health?.('')], [[8080, 5000], true, undefined])
+  t.strictSame(
+    [health.recorded.ports, health.running.health?.('a'), health.running.health?.('')],
+    [[8080, 5000], true, undefined]
+  )
   health.get('/make-not-serving')
   t.equal(health.running.health?.('a'), false)
 
   const book = runProgram(agnhost, undefined, ['guestbook', '--http-port', '6379'])
-  t.strictSame([book.get('/set?key=a&value=b%20c'), book.get('/get?key=a')], ['200 {"message":"Updated"}', '200 {"data":"b c"}'])
+  t.strictSame(
+    [book.get('/set?key=a&value=b%20c'), book.get('/get?key=a')],
+    ['200 {"message":"Updated"}', '200 {"data":"b c"}']
+  )
   t.match(runProgram(agnhost, undefined, ['guestbook']).get('/guestbook?cmd=get&key=a'), /^417 /)
 
   const files = runProgram('registry.k8s.io/test-webserver', undefined, undefined, { '/test-pd/a.txt': 'a' })
-  t.strictSame([files.get('/test-pd/a.txt'), files.get('/test-pd').slice(0, 3), files.get('/none').slice(0, 3)], ['200 a', '301', '404'])
+  t.strictSame(
+    [files.get('/test-pd/a.txt'), files.get('/test-pd').slice(0, 3), files.get('/none').slice(0, 3)],
+    ['200 a', '301', '404']
+  )
   t.strictSame(runProgram(agnhost, undefined, ['serve-hostname']).recorded.ports, [9376])
   t.strictSame(runProgram('docker.io/library/busybox:1', undefined, ['sleep', '5']).recorded.shell, ['sleep', '5'])
 })

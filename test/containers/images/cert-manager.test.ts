@@ -39,7 +39,11 @@ t.test("the issuing parameters follow the Certificate's spec", async t => {
     untilMs: nowMs + 24 * hourMs
   })
   t.equal(order({ duration: undefined }).untilMs, nowMs + 90 * 24 * hourMs)
-  t.strictSame(order({ privateKey: { algorithm: 'ECDSA' } }).key, { algorithm: 'ECDSA', sizeBits: 256, encoding: 'PKCS1' })
+  t.strictSame(order({ privateKey: { algorithm: 'ECDSA' } }).key, {
+    algorithm: 'ECDSA',
+    sizeBits: 256,
+    encoding: 'PKCS1'
+  })
   t.equal(order({ privateKey: { rotationPolicy: 'Never' } }).key.keyPem, 'OLD')
   t.hasStrict(order({ commonName: 'x', subject: { organizations: ['o'], serialNumber: '7' } }).subject, {
     commonName: ['x'],
@@ -59,9 +63,21 @@ t.test('a certificate is issued when it is missing, invalid, out of date or due 
     metadata: { ...secret.metadata, annotations: { ...secret.metadata.annotations, ...annotations } }
   })
   const renewedAtMs = nowMs + 16 * hourMs
-  const rows: [what: string, of: Certificate, kept: Parameters<typeof reasonToIssue>[1], atMs: number, reason: string | undefined][] = [
+  const rows: [
+    what: string,
+    of: Certificate,
+    kept: Parameters<typeof reasonToIssue>[1],
+    atMs: number,
+    reason: string | undefined
+  ][] = [
     ['a missing Secret triggers issuance', certificate, { secret: undefined, facts: undefined }, nowMs, 'DoesNotExist'],
-    ['an empty Secret triggers issuance', certificate, { secret: { ...secret, data: {} }, facts: undefined }, nowMs, 'MissingData'],
+    [
+      'an empty Secret triggers issuance',
+      certificate,
+      { secret: { ...secret, data: {} }, facts: undefined },
+      nowMs,
+      'MissingData'
+    ],
     ['an invalid key pair triggers issuance', certificate, { secret, facts: 'it is none' }, nowMs, 'InvalidKeyPair'],
     ['an up-to-date certificate is kept', ready, { secret, facts }, nowMs, undefined],
     [
@@ -78,8 +94,20 @@ t.test('a certificate is issued when it is missing, invalid, out of date or due 
       nowMs,
       'IncorrectCertificate'
     ],
-    ['a different key type triggers issuance', ready, { secret, facts: { ...facts, differs: ['key'] } }, nowMs, 'SecretMismatch'],
-    ['different names trigger issuance', ready, { secret, facts: { ...facts, differs: ['names'] } }, nowMs, 'RequestChanged'],
+    [
+      'a different key type triggers issuance',
+      ready,
+      { secret, facts: { ...facts, differs: ['key'] } },
+      nowMs,
+      'SecretMismatch'
+    ],
+    [
+      'different names trigger issuance',
+      ready,
+      { secret, facts: { ...facts, differs: ['names'] } },
+      nowMs,
+      'RequestChanged'
+    ],
     [
       'a new spec with a different duration triggers issuance',
       certificate,
@@ -90,14 +118,25 @@ t.test('a certificate is issued when it is missing, invalid, out of date or due 
     ['a certificate is kept until its renewal time', ready, { secret, facts }, renewedAtMs - 1, undefined],
     ['a certificate is renewed after two thirds of its lifetime', ready, { secret, facts }, renewedAtMs, 'Renewing']
   ]
-  for (const [title, object, stored, atMs, reason] of rows) t.equal(reasonToIssue(object, stored, atMs)?.reason, reason, title)
-  const renewed = (spec: object): number => (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
+  for (const [title, object, stored, atMs, reason] of rows)
+    t.equal(reasonToIssue(object, stored, atMs)?.reason, reason, title)
+  const renewed = (spec: object): number =>
+    (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
   t.strictSame(
-    [renewed({}), renewed({ renewBefore: '1h' }), renewed({ renewBefore: '25h' }), renewed({ renewBeforePercentage: 25 })],
+    [
+      renewed({}),
+      renewed({ renewBefore: '1h' }),
+      renewed({ renewBefore: '25h' }),
+      renewed({ renewBeforePercentage: 25 })
+    ],
     [8, 1, 8, 6]
   )
   const early = { ...facts, fromMs: nowMs - 1000 * hourMs }
-  t.equal(renewalMs(certificate.spec, early), renewedAtMs, 'a certificate issued while the clock was ahead is not renewed endlessly')
+  t.equal(
+    renewalMs(certificate.spec, early),
+    renewedAtMs,
+    'a certificate issued while the clock was ahead is not renewed endlessly'
+  )
   t.equal(checkUnsupportedFields(certificate.spec), undefined)
   const more = { keystores: {}, literalSubject: 'CN=x' }
   t.match(checkUnsupportedFields({ ...certificate.spec, ...more }), {
@@ -131,15 +170,27 @@ t.test('the Secret and the status describe the issued certificate', async t => {
     type: 'Opaque',
     metadata: { labels: { a: 'b' }, annotations: { 'cert-manager.io/subject-organizations': '"a, b",c' } }
   })
-  t.strictSame([atob(withExtras.data['tls-combined.pem'] ?? ''), withExtras.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
-  t.strictSame([isSecretUpToDate(secret, desiredSecret(certificate, issued)), isSecretUpToDate(secret, withExtras)], [true, false])
+  t.strictSame(
+    [atob(withExtras.data['tls-combined.pem'] ?? ''), withExtras.data['key.der']],
+    [`${issued.keyPem}\nC`, 'Sw==']
+  )
+  t.strictSame(
+    [isSecretUpToDate(secret, desiredSecret(certificate, issued)), isSecretUpToDate(secret, withExtras)],
+    [true, false]
+  )
 
   t.hasStrict(ready.status, {
     revision: 1,
     renewalTime: '2026-01-01T16:00:00Z',
     conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
   })
-  const pending = certificateStatusOf(ready, undefined, { reason: 'DoesNotExist', message: 'why' }, false, nowMs + hourMs)
+  const pending = certificateStatusOf(
+    ready,
+    undefined,
+    { reason: 'DoesNotExist', message: 'why' },
+    false,
+    nowMs + hourMs
+  )
   t.hasStrict(pending, {
     revision: 1,
     conditions: [
@@ -155,20 +206,30 @@ t.test('the Secret and the status describe the issued certificate', async t => {
 t.test('an annotated Ingress gets a Certificate for each TLS Secret', async t => {
   const tls = [{ hosts: ['a.example', '10.0.0.1'], secretName: 'a-tls' }, { hosts: ['b.example'] }]
   const requestedBy = (annotations: object) =>
-    certificatesFor({ metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } }, spec: { tls } })
+    certificatesFor({
+      metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } },
+      spec: { tls }
+    })
   const prefix = 'cert-manager.io'
-  t.hasStrict(requestedBy({ [`${prefix}/cluster-issuer`]: 'own', [`${prefix}/duration`]: '24h', [`${prefix}/private-key-size`]: '4096' }), [
-    {
-      metadata: { name: 'a-tls', ownerReferences: [{ uid: 'u', controller: true }] },
-      spec: {
-        issuerRef: { name: 'own', kind: 'ClusterIssuer' },
-        dnsNames: ['a.example'],
-        ipAddresses: ['10.0.0.1'],
-        duration: '24h',
-        privateKey: { size: 4096 }
+  t.hasStrict(
+    requestedBy({
+      [`${prefix}/cluster-issuer`]: 'own',
+      [`${prefix}/duration`]: '24h',
+      [`${prefix}/private-key-size`]: '4096'
+    }),
+    [
+      {
+        metadata: { name: 'a-tls', ownerReferences: [{ uid: 'u', controller: true }] },
+        spec: {
+          issuerRef: { name: 'own', kind: 'ClusterIssuer' },
+          dnsNames: ['a.example'],
+          ipAddresses: ['10.0.0.1'],
+          duration: '24h',
+          privateKey: { size: 4096 }
+        }
       }
-    }
-  ])
+    ]
+  )
   t.hasStrict(requestedBy({ [`${prefix}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
   t.equal(requestedBy({}), undefined)
   t.equal(
@@ -180,7 +241,12 @@ t.test('an annotated Ingress gets a Certificate for each TLS Secret', async t =>
 
 t.test('only self-signed issuers and CA issuers with a valid key pair are ready', async t => {
   const ca = { ca: { secretName: 'root' } }
-  const rows: [spec: object, secret: TlsSecret | undefined, facts: Parameters<typeof issuerReadinessOf>[2], expected: string][] = [
+  const rows: [
+    spec: object,
+    secret: TlsSecret | undefined,
+    facts: Parameters<typeof issuerReadinessOf>[2],
+    expected: string
+  ][] = [
     [{ selfSigned: {} }, undefined, undefined, 'true IsReady'],
     [ca, undefined, undefined, 'false ErrGetKeyPair'],
     [ca, secret, 'bad', 'false ErrGetKeyPair'],
@@ -213,10 +279,15 @@ t.test('the CA bundle is injected into webhooks, APIServices and CRD conversion 
     undefined,
     'an object that already has the bundle is not patched'
   )
-  t.strictSame(caBundlePatch(object('APIService', { spec: {} }), 'CA'), patch({ kind: 'APIService', spec: { caBundle: 'CA' } }))
+  t.strictSame(
+    caBundlePatch(object('APIService', { spec: {} }), 'CA'),
+    patch({ kind: 'APIService', spec: { caBundle: 'CA' } })
+  )
   t.equal(caBundlePatch(object('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
   const converts = (strategy: string) =>
     object('CustomResourceDefinition', { spec: { conversion: { strategy, webhook: { clientConfig: {} } } } })
-  t.hasStrict(caBundlePatch(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
+  t.hasStrict(caBundlePatch(converts('Webhook'), 'CA'), {
+    spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } }
+  })
   t.equal(caBundlePatch(converts('None'), 'CA'), undefined)
 })

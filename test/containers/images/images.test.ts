@@ -1,7 +1,13 @@
 // Tests image names, command overrides, and the stand-in programs that have no test file of their own.
 
 import t from 'tap'
-import { argvOf, imageOf, parseImage, resolveImage, withoutEntrypointScript } from '../../../lib/containers/images/index.js'
+import {
+  argvOf,
+  imageOf,
+  parseImage,
+  resolveImage,
+  withoutEntrypointScript
+} from '../../../lib/containers/images/index.js'
 import { commandKind } from '../../../lib/containers/images/redis/commands.js'
 import { formatReply } from '../../../lib/containers/images/redis/protocol.js'
 import { bootstrapObjectsFor } from '../../../lib/containers/images/unknown/create-install-time-secrets.js'
@@ -50,7 +56,11 @@ t.test("an image name resolves to a stand-in, a user's module, a simulated image
     ['nginx:-', 'simulate', { ok: false, reason: 'InvalidImageName' }]
   ]
   for (const [text, unknown, expected] of cases)
-    t.hasStrict(resolveImage(text, modules, unknown), expected, `${text} resolves correctly with --unknown-images ${unknown}`)
+    t.hasStrict(
+      resolveImage(text, modules, unknown),
+      expected,
+      `${text} resolves correctly with --unknown-images ${unknown}`
+    )
 })
 
 t.test('all mirrored names of an image resolve to the same stand-in', async t => {
@@ -59,10 +69,12 @@ t.test('all mirrored names of an image resolve to the same stand-in', async t =>
       'docker.io/busybox index.docker.io/library/busybox registry.k8s.io/busybox:1.27.2 k8s.gcr.io/busybox gcr.io/google_containers/busybox ' +
       'gcr.io/google-containers/busybox:latest registry.k8s.io/e2e-test-images/busybox:1.29-4 public.ecr.aws/docker/library/busybox ' +
       'mirror.gcr.io/library/busybox:1 harbor.example.com/hub/library/busybox',
-    nginx: 'registry.k8s.io/nginx-slim:0.8 k8s.gcr.io/nginx-slim:0.8 mirror.gcr.io/library/nginx nginxinc/nginx-unprivileged',
+    nginx:
+      'registry.k8s.io/nginx-slim:0.8 k8s.gcr.io/nginx-slim:0.8 mirror.gcr.io/library/nginx nginxinc/nginx-unprivileged',
     pause: 'registry.k8s.io/pause:3.10 k8s.gcr.io/pause-amd64:3.1 gcr.io/google_containers/pause',
     'quay.io/jetstack/cert-manager-startupapicheck': 'quay.io/jetstack/cert-manager-ctl:v1.14.0',
-    agnhost: 'registry.k8s.io/e2e-test-images/agnhost:2.47 k8s.gcr.io/e2e-test-images/agnhost gcr.io/kubernetes-e2e-test-images/agnhost'
+    agnhost:
+      'registry.k8s.io/e2e-test-images/agnhost:2.47 k8s.gcr.io/e2e-test-images/agnhost gcr.io/kubernetes-e2e-test-images/agnhost'
   }
   for (const [name, texts] of Object.entries(cases)) {
     const expected = imageOf(name === 'pause' || name === 'agnhost' ? `registry.k8s.io/${name}:1` : name, [])
@@ -125,7 +137,11 @@ t.test('a simulated unknown image listens on its declared and well-known ports',
     '/tmp/serving/tls.key': 'k'
   }
   const mounting = runProgram('example.com/operator:1', undefined, [], mounts)
-  t.strictSame(mounting.recorded.ports, [8080], 'a simulated container serves TLS with the certificate in a mounted Secret')
+  t.strictSame(
+    mounting.recorded.ports,
+    [8080],
+    'a simulated container serves TLS with the certificate in a mounted Secret'
+  )
   runSync(mounting.running.onVolumeChanged?.() ?? {})
   t.strictSame(mounting.recorded.socketEvents, [], 'an unchanged certificate is not reloaded')
   mounts['/tmp/serving/tls.crt'] = 'newer'
@@ -216,14 +232,32 @@ t.test('kube-webhook-certgen sets the CA bundle of webhooks, and fails without t
 
 t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP protocols', async t => {
   const client = { address: '127.9.2.7', port: 4000 }
-  const exchange = (running: ReturnType<typeof runProgram>['running'], port: number, input: string, connection = 1): string => {
+  const exchange = (
+    running: ReturnType<typeof runProgram>['running'],
+    port: number,
+    input: string,
+    connection = 1
+  ): string => {
     const bytes = new TextEncoder().encode(input)
-    const chunk = { connection, transport: 'TCP' as const, listener: { address: '', port }, client, bytes, isOver: false }
+    const chunk = {
+      connection,
+      transport: 'TCP' as const,
+      listener: { address: '', port },
+      client,
+      bytes,
+      isOver: false
+    }
     const response = runSync(running.onData?.(chunk) ?? { bytes: new Uint8Array() })
     return new TextDecoder().decode(response.bytes) + (response.hangsUp === undefined ? '' : ` ${response.hangsUp}`)
   }
   const { running } = runProgram(agnhost, undefined, ['netexec'])
-  const datagrams = { hostname: 'web-1', 'echo a b': 'a b', clientip: '127.9.2.7:4000', serverport: '8081', what: ' reset' }
+  const datagrams = {
+    hostname: 'web-1',
+    'echo a b': 'a b',
+    clientip: '127.9.2.7:4000',
+    serverport: '8081',
+    what: ' reset'
+  }
   for (const [line, response] of Object.entries(datagrams)) t.equal(exchange(running, 8081, line), response, line)
 
   const expecting = { BIND_PORT: '80', EXPECTED_CLIENT_DATA: 'abc', CHUNKS: '1', CHUNK_SIZE: '1', CHUNK_INTERVAL: '1' }
@@ -237,13 +271,28 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     isOver: true
   }
   runSync(tester.running.onData?.(endOfInput) ?? { bytes: new Uint8Array() })
-  t.strictSame(tester.recorded.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
-  const chunked = runProgram(agnhost, undefined, ['port-forward-tester'], {}, { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' })
-  const next = (text: string) => chunked.running.onData?.({ ...endOfInput, isOver: false, bytes: new TextEncoder().encode(text) })
+  t.strictSame(tester.recorded.out, [
+    'Accepted client connection',
+    'Expected to read 3 bytes from client, but got 0 instead. err=EOF'
+  ])
+  const chunked = runProgram(
+    agnhost,
+    undefined,
+    ['port-forward-tester'],
+    {},
+    { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' }
+  )
+  const next = (text: string) =>
+    chunked.running.onData?.({ ...endOfInput, isOver: false, bytes: new TextEncoder().encode(text) })
   t.hasStrict([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'the chunks are sent one at a time')
 
   const config = { '/etc/redis.conf': '# mine\nmaxmemory 2mb\nrequirepass "secret"\n' }
-  const redis = runProgram('docker.io/library/redis:7', undefined, ['redis-server', '/etc/redis.conf', '--port', '7000'], config)
+  const redis = runProgram(
+    'docker.io/library/redis:7',
+    undefined,
+    ['redis-server', '/etc/redis.conf', '--port', '7000'],
+    config
+  )
   t.strictSame(redis.recorded.socketEvents, ['TCP 7000'])
   const rows: [string, string][] = [
     ['get a\r\n', '-NOAUTH Authentication required.\r\n'],
@@ -265,7 +314,10 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
   const cache: [string, string][] = [
     ['set a 5 0 3\r\nab', ''],
     ['c\r\nget a b\r\n', 'STORED\r\nVALUE a 5 3\r\nabc\r\nEND\r\n'],
-    ['add a 0 0 1\r\nx\r\nappend a 0 0 1\r\nd\r\ngets a\r\n', 'NOT_STORED\r\nSTORED\r\nVALUE a 5 4 2\r\nabcd\r\nEND\r\n'],
+    [
+      'add a 0 0 1\r\nx\r\nappend a 0 0 1\r\nd\r\ngets a\r\n',
+      'NOT_STORED\r\nSTORED\r\nVALUE a 5 4 2\r\nabcd\r\nEND\r\n'
+    ],
     ['cas a 0 0 1 1\r\nx\r\ncas a 0 0 1 2\r\n7\r\nincr a 5\r\ndecr a 99\r\n', 'EXISTS\r\nSTORED\r\n12\r\n0\r\n'],
     ['set t 0 10 1 noreply\r\nx\r\ndelete a\r\ndelete a\r\nmg a\r\n', 'DELETED\r\nNOT_FOUND\r\nERROR\r\n'],
     ['quit\r\n', ' true']
@@ -281,7 +333,12 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
   redis.recorded.passedMs = 10_001
   t.equal(exchange(redis.running, 7000, 'get t\n'), '$-1\r\n', 'an expired Redis key is gone')
   const configFiles = { '/a.conf': 'requirepass x\ninclude /b.conf\n', '/b.conf': 'masterauth y\n' }
-  const replica = runProgram('redis', undefined, ['redis-server', '--include', '/a.conf', '--replicaof', 'hello', '7000'], configFiles)
+  const replica = runProgram(
+    'redis',
+    undefined,
+    ['redis-server', '--include', '/a.conf', '--replicaof', 'hello', '7000'],
+    configFiles
+  )
   const replicaCases: [string, string | RegExp][] = [
     ['get a\n', '-NOAUTH Authentication required.\r\n'],
     ['auth x\nping\n', '+OK\r\n+PONG\r\n'],
@@ -295,16 +352,28 @@ t.test('the agnhost, Redis and memcached stand-ins handle their TCP and UDP prot
     '/s.conf': 'port 26379\nsentinel monitor main 10.0.0.1 6379 2\n'
   })
   t.strictSame(sentinel.recorded.socketEvents, ['TCP 26379'])
-  t.equal(exchange(sentinel.running, 26_379, 'SENTINEL get-master-addr-by-name main\n'), '*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6379\r\n')
+  t.equal(
+    exchange(sentinel.running, 26_379, 'SENTINEL get-master-addr-by-name main\n'),
+    '*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6379\r\n'
+  )
   t.equal(exchange(sentinel.running, 26_379, 'sentinel get-master-addr-by-name other\n'), '$-1\r\n')
   t.match(exchange(sentinel.running, 26_379, 'sentinel failover main\n'), /^-NOGOODSLAVE/)
-  const withPasswordFile = runProgram('bitnami/redis', undefined, undefined, { '/secret': 'x' }, { REDIS_PASSWORD_FILE: '/secret' })
+  const withPasswordFile = runProgram(
+    'bitnami/redis',
+    undefined,
+    undefined,
+    { '/secret': 'x' },
+    { REDIS_PASSWORD_FILE: '/secret' }
+  )
   t.equal(exchange(withPasswordFile.running, 6379, 'ping\nauth x\n'), '-NOAUTH Authentication required.\r\n+OK\r\n')
   t.match(runProgram('bitnami/redis').recorded, { out: [/ALLOW_EMPTY_PASSWORD=yes/], exits: [1] })
   t.match(runProgram('redis', undefined, ['redis-server', '--include', '/none.conf']).recorded.out, [
     /can't open config file '\/none.conf'/
   ])
-  t.match(runProgram('redis', undefined, ['redis-cli', '-h', 'nowhere', 'ping']).recorded, { out: [/Could not connect/], exits: [1] })
+  t.match(runProgram('redis', undefined, ['redis-cli', '-h', 'nowhere', 'ping']).recorded, {
+    out: [/Could not connect/],
+    exits: [1]
+  })
   t.equal(formatReply('*2\r\n$1\r\na\r\n*1\r\n:5\r\n', true), '1) "a"\n2) 1) (integer) 5')
 
   const consumer = runProgram('registry.k8s.io/e2e-test-images/resource-consumer:1.13')
@@ -326,14 +395,32 @@ t.test('the stand-ins for tutorial images listen on the right ports and respond'
     ['traefik/whoami', ['--port=8000', '--name', 'me'], 8000, '/api', /^200 {"hostname":"web-1".*"name":"me"/],
     ['hashicorp/http-echo', ['-text=hello world', '-listen=:80'], 80, '/', '200 hello world\n'],
     ['hashicorp/http-echo:1.0', ['-text', 'x'], 5678, '/health', '200 {"status":"ok"}\n'],
-    ['jocatalin/kubernetes-bootcamp:v2', undefined, 8080, '/', '200 Hello Kubernetes bootcamp! | Running on: web-1 | v=2\n'],
-    ['gcr.io/google-samples/hello-app:2.0', undefined, 8080, '/', '200 Hello, world!\nVersion: 2.0.0\nHostname: web-1\n'],
+    [
+      'jocatalin/kubernetes-bootcamp:v2',
+      undefined,
+      8080,
+      '/',
+      '200 Hello Kubernetes bootcamp! | Running on: web-1 | v=2\n'
+    ],
+    [
+      'gcr.io/google-samples/hello-app:2.0',
+      undefined,
+      8080,
+      '/',
+      '200 Hello, world!\nVersion: 2.0.0\nHostname: web-1\n'
+    ],
     ['registry.k8s.io/hpa-example', undefined, 80, '/', '200 OK!'],
     ['kicbase/echo-server:1.0', undefined, 8080, '/x', /^200 Request served by web-1\n\nGET \/x HTTP/],
     ['registry.k8s.io/echoserver:1.10', undefined, 8080, '/x', /real path=\/x/],
     ['dgkanatsios/simpleapp', undefined, 8080, '/', '200 Hello world from web-1 and version 2.0\n'],
     ['gcr.io/google-samples/gb-frontend:v5', undefined, 80, '/', /<h2>Guestbook/],
-    ['gcr.io/google-samples/gb-frontend:v5', undefined, 80, '/guestbook.php?cmd=get', /^500 no answer from redis-follower/],
+    [
+      'gcr.io/google-samples/gb-frontend:v5',
+      undefined,
+      80,
+      '/guestbook.php?cmd=get',
+      /^500 no answer from redis-follower/
+    ],
     ['kennethreitz/httpbin', undefined, 80, '/status/418', '418 '],
     ['mccutchen/go-httpbin', undefined, 8080, '/get?a=1', /^200 {"args":{"a":"1"},"headers":{"User-Agent":"curl\/8"/],
     [
@@ -343,7 +430,13 @@ t.test('the stand-ins for tutorial images listen on the right ports and respond'
       '/',
       /"version":"6.5.0","color":"#34577c","message":"hi"/
     ],
-    ['python:3.12', ['python', '-m', 'http.server', '8080'], 8080, '/', /^200 (.|\n)*Directory listing for \/(.|\n)*notes.txt/],
+    [
+      'python:3.12',
+      ['python', '-m', 'http.server', '8080'],
+      8080,
+      '/',
+      /^200 (.|\n)*Directory listing for \/(.|\n)*notes.txt/
+    ],
     ['python:3.12', ['python3', '-m', 'http.server', '80', '--directory', '/other'], 80, '/x', /^404/]
   ]
   for (const [image, args, port, path, expected] of cases) {
@@ -354,14 +447,23 @@ t.test('the stand-ins for tutorial images listen on the right ports and respond'
   }
   t.strictSame(runProgram('hashicorp/http-echo').recorded.exits, [127])
   t.match(runProgram('hello-world').recorded, { out: [/^Hello/], exits: [0] })
-  t.match(runProgram('python:3.12', undefined, ['python', 'app.py']).recorded, { out: [/--image python:3.12=/], exits: [1] })
+  t.match(runProgram('python:3.12', undefined, ['python', 'app.py']).recorded, {
+    out: [/--image python:3.12=/],
+    exits: [1]
+  })
   t.strictSame(runProgram('python:3.12', undefined, ['python', '--version']).recorded.out, ['Python 3.12'])
   const releases = ['ubuntu:22.04', 'ubuntu', 'debian:bookworm-slim', 'alpine:3.19'].map(name => {
-    const file = imageOf(name, []).files?.({ image: name, pod: { namespace: '', name: '', uid: '', node: '', ip: '', hostname: '' } })
+    const file = imageOf(name, []).files?.({
+      image: name,
+      pod: { namespace: '', name: '', uid: '', node: '', ip: '', hostname: '' }
+    })
     return /VERSION_ID="(.*)"/.exec(String(file?.['/etc/os-release']))?.[1]
   })
   t.strictSame(releases, ['22.04', '24.04', '12', '3.19'])
   const job = runProgram('perl:5.34.0', ['perl', '-Mbignum=bpi', '-wle', 'print bpi(60)'])
-  t.strictSame([job.recorded.out, job.recorded.exits], [['3.14159265358979323846264338327950288419716939937510582097494'], [0]])
+  t.strictSame(
+    [job.recorded.out, job.recorded.exits],
+    [['3.14159265358979323846264338327950288419716939937510582097494'], [0]]
+  )
   t.strictSame(runProgram('perl', ['perl', '-e', 'print 1']).recorded.exits, [2])
 })

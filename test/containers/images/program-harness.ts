@@ -15,7 +15,13 @@ export function runSync<V extends object>(value: V | Flow<V>): V {
   return step.value
 }
 
-export function runProgram(image: string, command?: string[], args?: string[], mounted: ShellFiles = {}, env: ProgramContext['env'] = {}) {
+export function runProgram(
+  image: string,
+  command?: string[],
+  args?: string[],
+  mounted: ShellFiles = {},
+  env: ProgramContext['env'] = {}
+) {
   const recorded = {
     out: [] as string[],
     exits: [] as number[],
@@ -89,7 +95,10 @@ export function runProgram(image: string, command?: string[], args?: string[], m
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
     *exec(argv) {
-      return { ok: true, value: { code: 0, stdout: new TextEncoder().encode(argv.join(' ')), stderr: new Uint8Array(), timedOut: false } }
+      return {
+        ok: true,
+        value: { code: 0, stdout: new TextEncoder().encode(argv.join(' ')), stderr: new Uint8Array(), timedOut: false }
+      }
     },
     // biome-ignore lint/correctness/useYield: a flow that need not wait.
     *readEntry(path) {

@@ -26,7 +26,9 @@ t.test('every form of dns.lookup tries the cluster first and then the host', asy
   routeLookups(async (name, family) => (name === 'web' ? [family === 6 ? ipv6.address : ipv4.address] : []))
 
   const callWithCallback = (lookupWith, ...args) =>
-    new Promise(resolve => lookupWith(...args, (_error, address, family) => resolve(family === undefined ? address : { address, family })))
+    new Promise(resolve =>
+      lookupWith(...args, (_error, address, family) => resolve(family === undefined ? address : { address, family }))
+    )
   const forms = {
     'dns.lookup': (...args) => callWithCallback(dns.lookup, ...args),
     'imported by name': (...args) => callWithCallback(lookup, ...args),

@@ -15,7 +15,9 @@ const service = { 'TCP 10.96.0.5:80': [{ address: server, port: 80 }] }
 const rulesOf = (change: Partial<FaultedNetwork>): string[] =>
   faultRules({ ...healthy, ...change })
     .definitions.slice(1)
-    .map(part => part.replace(/^set (\w+) .*elements = (.*); \}$/, '$1 $2').replace(/^chain (\w+) \{ (.*); \}$/, '$1: $2'))
+    .map(part =>
+      part.replace(/^set (\w+) .*elements = (.*); \}$/, '$1 $2').replace(/^chain (\w+) \{ (.*); \}$/, '$1: $2')
+    )
 
 const cases: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
   ['a machine without addresses needs no rules', links({ 'a>store': { cut: true } }), []],
@@ -61,7 +63,10 @@ const cases: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     "a pod's outgoing packets are dropped, except those to proxies",
     {
       proxied: ['10.96.0.0/16'],
-      traffic: { rules: [{ ways: { 'pod>*': true }, targets: ['pod'], condition: { cut: true } }], pods: { [client]: ['pod'] } }
+      traffic: {
+        rules: [{ ways: { 'pod>*': true }, targets: ['pod'], condition: { cut: true } }],
+        pods: { [client]: ['pod'] }
+      }
     },
     [
       'link_0: goto lost',
@@ -86,7 +91,10 @@ const cases: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     'CIDR blocks are normalized, and malformed and IPv6 entries are left out of the rules',
     policy({
       gates: [
-        { peers: ['x }'], blocks: ['10.1.2.3/8', 'fd00::/8', '; flush ruleset'].map(cidr => ({ cidr, except: ['10.2.0.0/16', '}'] })) }
+        {
+          peers: ['x }'],
+          blocks: ['10.1.2.3/8', 'fd00::/8', '; flush ruleset'].map(cidr => ({ cidr, except: ['10.2.0.0/16', '}'] }))
+        }
       ],
       pods: { [client]: { out: [0] }, 'fd00::1': { out: [] }, '10.0.0.0/8': { out: [] } },
       services: { 'SCTP 10.96.0.5:80': [], 'TCP fd00::5:80': [] }

@@ -6,40 +6,49 @@ import {
   rewriteServiceAddresses
 } from '../../../lib/containers/host-program/index.js'
 
-t.test("a pod can change a host program's command, arguments and environment only as far as the image allows", async t => {
-  type Requested = Partial<Parameters<typeof checkProgramPermissions>[1]>
-  const cases: [string, Requested, Partial<ProgramImage>, RegExp | undefined][] = [
-    ['node server.js', {}, {}, undefined],
-    ['node server.js', { args: ['--eval', '1'] }, {}, undefined],
-    ['node server.js', { command: ['node', 'server.js', '-v'] }, {}, undefined],
-    ['node server.js', { command: ['node'], args: ['server.js'] }, {}, undefined],
-    ['node server.js', { command: ['node'] }, {}, /cannot run another command.*--trust-pods/],
-    ['node server.js', { command: ['sh', '-c', 'true'] }, {}, /cannot run another command/],
-    ['node server.js', { command: ['sh'], env: { PATH: '/x' } }, { trustPods: true }, undefined],
-    ['node', { args: ['--eval', '1'] }, {}, /takes no args.*--allow-args/],
-    ['python3 -m http.server', { args: ['--directory', '/'] }, {}, /takes no args/],
-    ['npm start', { args: ['--script-shell=x'] }, {}, /takes no args/],
-    ['./server', { args: ['-v'] }, { allowArgs: true }, undefined],
-    ['./server', { env: { NODE_OPTIONS: '-r x' } }, { allowArgs: true }, /may not set its NODE_OPTIONS/],
-    ['./server', { env: { NODE_OPTIONS: '-r x' } }, { env: { NODE_OPTIONS: '-r x' } }, undefined]
-  ]
-  for (const name of 'PATH HOME LD_PRELOAD DYLD_INSERT_LIBRARIES BASH_ENV BASH_FUNC_a%% PYTHONPATH npm_config_node_options KUBECONFIG'.split(
-    ' '
-  ))
-    cases.push(['./server', { env: { [name]: 'x' } }, {}, /may not set/])
-  for (const name of 'NODE_ENV NODE_NAME ENV PYTHONUNBUFFERED PYTHON_APP_SERVICE_HOST PYTHON_PORT_80_TCP_ADDR GOMAXPROCS GIT_SHA'.split(
-    ' '
-  ))
-    cases.push(['./server', { env: { [name]: 'x' } }, {}, undefined])
-  for (const [command, requested, options, expected] of cases) {
-    const program = { command: command.split(' '), cwd: '/', env: {}, allowArgs: false, trustPods: false, ...options }
-    const rejection = checkProgramPermissions(program, { image: 'app', command: undefined, args: undefined, env: {}, ...requested })
-    t.ok(
-      expected === undefined ? rejection === undefined : expected.test(rejection ?? ''),
-      `${command} with ${JSON.stringify(requested)} gets the expected decision: ${rejection}`
-    )
+t.test(
+  "a pod can change a host program's command, arguments and environment only as far as the image allows",
+  async t => {
+    type Requested = Partial<Parameters<typeof checkProgramPermissions>[1]>
+    const cases: [string, Requested, Partial<ProgramImage>, RegExp | undefined][] = [
+      ['node server.js', {}, {}, undefined],
+      ['node server.js', { args: ['--eval', '1'] }, {}, undefined],
+      ['node server.js', { command: ['node', 'server.js', '-v'] }, {}, undefined],
+      ['node server.js', { command: ['node'], args: ['server.js'] }, {}, undefined],
+      ['node server.js', { command: ['node'] }, {}, /cannot run another command.*--trust-pods/],
+      ['node server.js', { command: ['sh', '-c', 'true'] }, {}, /cannot run another command/],
+      ['node server.js', { command: ['sh'], env: { PATH: '/x' } }, { trustPods: true }, undefined],
+      ['node', { args: ['--eval', '1'] }, {}, /takes no args.*--allow-args/],
+      ['python3 -m http.server', { args: ['--directory', '/'] }, {}, /takes no args/],
+      ['npm start', { args: ['--script-shell=x'] }, {}, /takes no args/],
+      ['./server', { args: ['-v'] }, { allowArgs: true }, undefined],
+      ['./server', { env: { NODE_OPTIONS: '-r x' } }, { allowArgs: true }, /may not set its NODE_OPTIONS/],
+      ['./server', { env: { NODE_OPTIONS: '-r x' } }, { env: { NODE_OPTIONS: '-r x' } }, undefined]
+    ]
+    for (const name of 'PATH HOME LD_PRELOAD DYLD_INSERT_LIBRARIES BASH_ENV BASH_FUNC_a%% PYTHONPATH npm_config_node_options KUBECONFIG'.split(
+      ' '
+    ))
+      cases.push(['./server', { env: { [name]: 'x' } }, {}, /may not set/])
+    for (const name of 'NODE_ENV NODE_NAME ENV PYTHONUNBUFFERED PYTHON_APP_SERVICE_HOST PYTHON_PORT_80_TCP_ADDR GOMAXPROCS GIT_SHA'.split(
+      ' '
+    ))
+      cases.push(['./server', { env: { [name]: 'x' } }, {}, undefined])
+    for (const [command, requested, options, expected] of cases) {
+      const program = { command: command.split(' '), cwd: '/', env: {}, allowArgs: false, trustPods: false, ...options }
+      const rejection = checkProgramPermissions(program, {
+        image: 'app',
+        command: undefined,
+        args: undefined,
+        env: {},
+        ...requested
+      })
+      t.ok(
+        expected === undefined ? rejection === undefined : expected.test(rejection ?? ''),
+        `${command} with ${JSON.stringify(requested)} gets the expected decision: ${rejection}`
+      )
+    }
   }
-})
+)
 
 t.test("a program's main port is the pod's PORT variable, or else its first container port", async t => {
   const ports = [8080, 9090].map(containerPort => ({ containerPort, protocol: 'TCP' }))

@@ -1,4 +1,5 @@
-// Tests the parsing of Docker's configuration, pull Secrets, authentication challenges, manifests and environment variables.
+// Tests the parsing of Docker's configuration, pull Secrets, authentication challenges, manifests and environment
+// variables.
 
 import t from 'tap'
 import {
@@ -22,7 +23,11 @@ t.test("a user's login is used only for its own registry", async t => {
     'a.example:5000': authFor('port'),
     'b.example': {}
   }
-  const text = JSON.stringify({ auths, credsStore: 'desktop', credHelpers: { 'b.example': 'ecr-login', 'a.example': '' } })
+  const text = JSON.stringify({
+    auths,
+    credsStore: 'desktop',
+    credHelpers: { 'b.example': 'ecr-login', 'a.example': '' }
+  })
   const cases = [
     ['docker.io', 'hub', 'desktop https://index.docker.io/v1/'],
     ['a.example', 'a', undefined],
@@ -36,7 +41,9 @@ t.test("a user's login is used only for its own registry", async t => {
     t.strictSame([credentials?.username, helper && `${helper.name} ${helper.server}`], expected, registry)
   }
   t.strictSame(loginFor(text, 'a.example').credentials, { username: 'a', password: 'se:cret' })
-  t.throws(() => loginFor('{"auths": {"a": {"auth": "secret"},}}', 'a'), { message: /^it is not valid JSON at position 35$/ })
+  t.throws(() => loginFor('{"auths": {"a": {"auth": "secret"},}}', 'a'), {
+    message: /^it is not valid JSON at position 35$/
+  })
   t.throws(() => loginFor('{"auths": {"a": {"auth": "me:secret"}}}', 'a'), /not user:password in base64/)
 })
 
@@ -47,7 +54,11 @@ t.test("pull Secrets match an image as in the kubelet's keyring", async t => {
     'r.example.com/team': authFor('path'),
     'docker.io': authFor('hub')
   }
-  const secrets = ['{', JSON.stringify({ auths }), JSON.stringify({ 'https://r.example.com:5000': { username: 'old', password: 'p' } })]
+  const secrets = [
+    '{',
+    JSON.stringify({ auths }),
+    JSON.stringify({ 'https://r.example.com:5000': { username: 'old', password: 'p' } })
+  ]
   const cases = [
     ['r.example.com/team/app', 'path host glob'],
     ['r.example.com/app', 'host glob'],
@@ -82,7 +93,12 @@ t.test("the best manifest for this machine's platform is selected from an index"
   const chosen = (arch: string, platforms: string): string => {
     const entries = platforms.split(' ').map(text => {
       const [os = '', architecture = '', variant = ''] = text.split('/')
-      return { mediaType: '', digest: text, size: 0, ...(text !== 'any' && { platform: { os, architecture, variant } }) }
+      return {
+        mediaType: '',
+        digest: text,
+        size: 0,
+        ...(text !== 'any' && { platform: { os, architecture, variant } })
+      }
     })
     return selectManifest(entries, platformOf(arch)).digest
   }
@@ -91,7 +107,10 @@ t.test("the best manifest for this machine's platform is selected from an index"
   t.equal(chosen('arm64', 'linux/arm/v7 linux/arm64/v8'), 'linux/arm64/v8')
   t.equal(chosen('arm', 'linux/arm/v5 linux/arm/v7'), 'linux/arm/v7')
   t.equal(chosen('arm64', 'linux/amd64 any'), 'any')
-  t.throws(() => chosen('arm64', 'linux/amd64 unknown/unknown'), /no match for platform in manifest: .* is for linux\/amd64$/)
+  t.throws(
+    () => chosen('arm64', 'linux/amd64 unknown/unknown'),
+    /no match for platform in manifest: .* is for linux\/amd64$/
+  )
 })
 
 t.test('invalid manifests and non-image artifacts are rejected', async t => {
@@ -106,7 +125,8 @@ t.test('invalid manifests and non-image artifacts are rejected', async t => {
     [{ config, layers: [{ ...layer, digest: 'sha256:../../x' }] }, /no SHA-256 or SHA-512 digest/],
     [{ config, layers: [{ ...layer, size: -1 }] }, /no size/]
   ] as const
-  for (const [fields, error] of cases) t.throws(() => parseManifest(JSON.stringify({ schemaVersion: 2, ...fields })), error)
+  for (const [fields, error] of cases)
+    t.throws(() => parseManifest(JSON.stringify({ schemaVersion: 2, ...fields })), error)
   t.throws(() => parseImageConfig('{"rootfs": {"diff_ids": []}}', 1), /mismatched image rootfs and manifest layers/)
   t.throws(() => parseImageConfig('{"config": {"Cmd": "sh"}}', 0), /must be a list/)
   t.strictSame(parseImageConfig('{"config": {"Cmd": null, "Volumes": {"/data": {}}}}', 0).config.volumes, ['/data'])
@@ -138,16 +158,32 @@ t.test('endpoints follow the mirror and insecure registry settings, and unsafe r
     )
   for (const from of ['r.example', 'localhost:5000'].flatMap(registry => endpointsOf(registry, env))) {
     for (const url of ['https://cdn.example/x', 'http://lan.example:5000/x']) t.ok(checkTarget(new URL(url), from, env))
-    for (const url of ['http://r.example', 'http://localhost:1', 'https://0x7f.1', 'https://[::ffff:127.0.0.1]', 'https://0', 'file:///x'])
+    for (const url of [
+      'http://r.example',
+      'http://localhost:1',
+      'https://0x7f.1',
+      'https://[::ffff:127.0.0.1]',
+      'https://0',
+      'file:///x'
+    ])
       t.throws(() => checkTarget(new URL(url), from, env), /the registry points to/, url)
   }
 })
 
 t.test('the proxy is chosen from HTTPS_PROXY and NO_PROXY', async t => {
-  const env = { https_proxy: 'proxy.example:3128', NO_PROXY: 'a.example, .b.example,*.c.example,d.example:5000,10.0.0.0/8' }
-  const direct = 'a.example x.a.example x.b.example x.c.example d.example:5000 10.1.1.1 localhost:5000 127.0.0.2'.split(' ')
+  const env = {
+    https_proxy: 'proxy.example:3128',
+    NO_PROXY: 'a.example, .b.example,*.c.example,d.example:5000,10.0.0.0/8'
+  }
+  const direct = 'a.example x.a.example x.b.example x.c.example d.example:5000 10.1.1.1 localhost:5000 127.0.0.2'.split(
+    ' '
+  )
   for (const host of direct) t.equal(proxyFor(new URL(`https://${host}`), env), undefined, host)
-  for (const host of ['xa.example', 'b.example', 'd.example']) t.equal(proxyFor(new URL(`https://${host}`), env)?.port, '3128', host)
+  for (const host of ['xa.example', 'b.example', 'd.example'])
+    t.equal(proxyFor(new URL(`https://${host}`), env)?.port, '3128', host)
   t.equal(proxyFor(new URL('http://e.example'), env), undefined)
-  t.throws(() => proxyFor(new URL('https://e.example'), { HTTPS_PROXY: 'socks5://p' }), /HTTPS_PROXY must be a URL that begins with http/)
+  t.throws(
+    () => proxyFor(new URL('https://e.example'), { HTTPS_PROXY: 'socks5://p' }),
+    /HTTPS_PROXY must be a URL that begins with http/
+  )
 })

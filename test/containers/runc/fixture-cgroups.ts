@@ -1,4 +1,5 @@
-// Runs containers with the host's shell in cgroups, and prints the results as JSON. It must run as root of a user namespace.
+// Runs containers with the host's shell in cgroups, and prints the results as JSON. It must run as root of a user
+// namespace.
 
 import * as fs from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
@@ -35,7 +36,15 @@ async function run(id: string, script: string) {
   }
   fs.writeFileSync(`${bundle}/config.json`, JSON.stringify(spec))
   const flags = ['--keep', '--no-new-keyring', '--pid-file', `${bundle}/pid`, '--bundle', bundle]
-  const { exited, stdout, stderr } = await node.start(['runc', '--root', `${node.runFolder}/runc`, '--rootless=true', 'run', ...flags, id])
+  const { exited, stdout, stderr } = await node.start([
+    'runc',
+    '--root',
+    `${node.runFolder}/runc`,
+    '--rootless=true',
+    'run',
+    ...flags,
+    id
+  ])
   stdout.resume()
   stderr.pipe(process.stderr)
   return { cgroup, exited, bundle }
@@ -55,7 +64,9 @@ if (busy.cgroup.events.length === 0) {
   await greedy.cgroup.remove()
 }
 
-/** Returns a check that the container has written nothing for three polls, which is longer than one CPU quota period. */
+/**
+ * Returns a check that the container has written nothing for three polls, which is longer than one CPU quota period.
+ */
 function isStill(): () => boolean {
   const counts: number[] = []
   return () => counts.push(count()) > 3 && counts.at(-4) === counts.at(-1)
@@ -69,4 +80,6 @@ const isThawed = await until(() => count() > before)
 cgroups.freezer.setNodeFrozen(true) // A machine may be killed while it is paused.
 node.close()
 await node.ended
-console.log(JSON.stringify({ path: busy.cgroup.path, events: busy.cgroup.events, isMeasured, killed, isFrozen, isThawed }))
+console.log(
+  JSON.stringify({ path: busy.cgroup.path, events: busy.cgroup.events, isMeasured, killed, isFrozen, isThawed })
+)

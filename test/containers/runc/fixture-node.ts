@@ -1,4 +1,5 @@
-// Opens a node's namespaces in a thread, kills the thread, and prints the results as JSON. It must run in a user namespace.
+// Opens a node's namespaces in a thread, kills the thread, and prints the results as JSON. It must run in a user
+// namespace.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'

@@ -1,4 +1,5 @@
-// Mounts a pod's volumes in a node's namespaces, and prints what the node sees. It must run as root of a user namespace.
+// Mounts a pod's volumes in a node's namespaces, and prints what the node sees. It must run as root of a user
+// namespace.
 
 import * as fs from 'node:fs'
 import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
@@ -26,8 +27,16 @@ let containers = 0
 
 async function sourcesOf(...specs: readonly (Partial<VolumeFiles> & Pick<Mount, 'subPath'>)[]): Promise<string[]> {
   const listed = specs.map((spec, index) => ({ name: 'u/a', of: String(index), files: {}, kept: true, ...spec }))
-  const mounts = listed.map(({ name, of, at, subPath = at }) => ({ path: `/${of}`, volume: name, of, ...(subPath && { subPath }) }))
-  const ociMounts = await volumes.prepareMounts({ id: String(++containers), name: 'main', pod, mounts, volumes: listed }, async () => '')
+  const mounts = listed.map(({ name, of, at, subPath = at }) => ({
+    path: `/${of}`,
+    volume: name,
+    of,
+    ...(subPath && { subPath })
+  }))
+  const ociMounts = await volumes.prepareMounts(
+    { id: String(++containers), name: 'main', pod, mounts, volumes: listed },
+    async () => ''
+  )
   return ociMounts.map(({ source }) => source)
 }
 
@@ -40,7 +49,9 @@ const [claim, part, memory, secret, hostname, tmp] = await sourcesOf(
   { ...nodeVolume, at: '/etc/hostname' },
   { ...nodeVolume, at: '/tmp' }
 )
-const seen = await node.script(`echo kept >${part}/file; cat ${hostname}; ls ${tmp}; stat -fc ' %T' ${secret}; stat -fc '%T %b' ${memory}`)
+const seen = await node.script(
+  `echo kept >${part}/file; cat ${hostname}; ls ${tmp}; stat -fc ' %T' ${secret}; stat -fc '%T %b' ${memory}`
+)
 
 // Simulate a container that swaps in a symlink between the kubelet's check and the mount.
 fs.mkdirSync(`${dataDir}/outside`)

@@ -18,7 +18,8 @@ t.test('the symlinks of an image are resolved inside it', { skip: skipUnlessSyml
   t.equal(resolveInImage(root, '/etc/devices/../secret/below'), '/secret/below')
   t.throws(() => readImageText(root, '/etc/loop'), /too many levels/)
 
-  const mountAt = (destination: string) => () => checkMountPoints(root, [{ destination, type: 'bind', source: '', options: [] }])
+  const mountAt = (destination: string) => () =>
+    checkMountPoints(root, [{ destination, type: 'bind', source: '', options: [] }])
   t.doesNotThrow(mountAt('/etc/devices/shm'))
   t.throws(mountAt('/etc/devices'), /cannot mount at \/etc\/devices/)
   t.throws(mountAt('/etc/../proc/sys'), /cannot mount/)

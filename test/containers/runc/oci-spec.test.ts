@@ -22,10 +22,26 @@ const oneId = { uids: 1, gids: 1 }
 const user = (uid: number, ...groups: number[]) => ({ uid, gid: groups[0] ?? 0, groups })
 
 function tryBuild({ config, image, sandbox, ...rest }: Overrides) {
-  const defaults = { name: 'main', pod: { hostname: 'web' }, env: {}, runAs: {}, mayEscalate: true, privileges: privileges('KILL') }
+  const defaults = {
+    name: 'main',
+    pod: { hostname: 'web' },
+    env: {},
+    runAs: {},
+    mayEscalate: true,
+    privileges: privileges('KILL')
+  }
   return buildOciSpec({
     config: { ...defaults, readOnlyRootFilesystem: false, ...config } as ContainerConfig,
-    image: { user: '', env: [], entrypoint: ['entry'], cmd: ['cmd'], workingDir: '', stopSignal: '', volumes: [], ...image },
+    image: {
+      user: '',
+      env: [],
+      entrypoint: ['entry'],
+      cmd: ['cmd'],
+      workingDir: '',
+      stopSignal: '',
+      volumes: [],
+      ...image
+    },
     sandbox: { sysctls: [], hostNetwork: false, ...sandbox } as SandboxConfig,
     user: user(0, 0),
     ids: { uids: 65_536, gids: 65_536 },
@@ -49,7 +65,12 @@ t.test('the process spec combines the settings of the image and the container', 
     ["the image's ENTRYPOINT and CMD are the default", {}, 'args', ['entry', 'cmd']],
     ['args replace CMD', { config: { args: ['a'] } }, 'args', ['entry', 'a']],
     ['a command drops CMD', { config: { command: ['c'] } }, 'args', ['c']],
-    ['command and args replace both ENTRYPOINT and CMD', { config: { command: ['c'], args: ['a'] } }, 'args', ['c', 'a']],
+    [
+      'command and args replace both ENTRYPOINT and CMD',
+      { config: { command: ['c'], args: ['a'] } },
+      'args',
+      ['c', 'a']
+    ],
     ['an empty command and empty args count as unset', { config: { command: [], args: [] } }, 'args', ['entry', 'cmd']],
     ['ENTRYPOINT [""]', { image: { entrypoint: [''] } }, 'args', ['cmd']],
     [
@@ -61,13 +82,34 @@ t.test('the process spec combines the settings of the image and the container', 
     ['a terminal sets TERM', { image: { env: ['PATH='] }, config: { tty: true } }, 'env', ['PATH=', 'TERM=xterm']],
     ['the working directory defaults to /', {}, 'cwd', '/'],
     ["the image's working directory is made absolute", { image: { workingDir: 'app' } }, 'cwd', '/app'],
-    ["the pod's working directory overrides the image's", { image: { workingDir: '/app' }, config: { cwd: '/own' } }, 'cwd', '/own'],
-    ['forbidding privilege escalation sets noNewPrivileges', { config: { mayEscalate: false } }, 'noNewPrivileges', true],
-    ["the OOM score cannot be lower than the cluster's", { config: { oomScore: -997 }, oomScoreMin: 100 }, 'oomScoreAdj', 100],
+    [
+      "the pod's working directory overrides the image's",
+      { image: { workingDir: '/app' }, config: { cwd: '/own' } },
+      'cwd',
+      '/own'
+    ],
+    [
+      'forbidding privilege escalation sets noNewPrivileges',
+      { config: { mayEscalate: false } },
+      'noNewPrivileges',
+      true
+    ],
+    [
+      "the OOM score cannot be lower than the cluster's",
+      { config: { oomScore: -997 }, oomScoreMin: 100 },
+      'oomScoreAdj',
+      100
+    ],
     ['supplemental groups are passed on', { user: user(5, 6, 7) }, 'user', { uid: 5, gid: 6, additionalGids: [6, 7] }],
-    ['a container runs as root if the namespace has one ID', { user: user(5, 6, 7), ids: oneId }, 'user', { uid: 0, gid: 0 }]
+    [
+      'a container runs as root if the namespace has one ID',
+      { user: user(5, 6, 7), ids: oneId },
+      'user',
+      { uid: 0, gid: 0 }
+    ]
   ]
-  for (const [name, overrides, field, expected] of rows) t.strictSame(build(overrides).spec.process[field], expected, name)
+  for (const [name, overrides, field, expected] of rows)
+    t.strictSame(build(overrides).spec.process[field], expected, name)
 })
 
 t.test('an Event is reported if a container cannot get its requested capabilities or user', async t => {
@@ -81,7 +123,10 @@ t.test('an Event is reported if a container cannot get its requested capabilitie
   ]
   for (const [overrides, capabilities, reasons] of rows) {
     const { spec, events } = build(overrides)
-    t.strictSame([spec.process.capabilities.bounding.join(' '), events.map(({ reason }) => reason).join()], [capabilities, reasons])
+    t.strictSame(
+      [spec.process.capabilities.bounding.join(' '), events.map(({ reason }) => reason).join()],
+      [capabilities, reasons]
+    )
   }
   const { linux } = build({ config: { ...all, isPrivileged: true } }).spec
   t.strictSame(linux, build({}).spec.linux, 'a privileged container has the same masked paths and seccomp filter')
@@ -94,22 +139,39 @@ t.test('unsupported settings, reserved mount paths and vulnerable runc versions 
   t.match(tryBuild({ config: { privileges: { ...privileges(), localProfile: 'own.json' } } }), /Localhost/)
   const paths = '/ /proc /proc/sys /processes /sys /sys/fs/x /dev /dev/null /dev/pts/0 /dev/shm /devel'.split(' ')
   t.strictSame(paths.filter(isReservedPath), ['/', '/proc', '/proc/sys', '/sys', '/dev', '/dev/null', '/dev/pts/0'])
-  t.strictSame(['1.1.5+ds1', '1.2.7', '1.2.8', '1.3.2', '1.3.3', '1.4.1'].filter(hasKnownRaces), ['1.1.5+ds1', '1.2.7', '1.3.2'])
+  t.strictSame(['1.1.5+ds1', '1.2.7', '1.2.8', '1.3.2', '1.3.3', '1.4.1'].filter(hasKnownRaces), [
+    '1.1.5+ds1',
+    '1.2.7',
+    '1.3.2'
+  ])
 })
 
 t.test('the spec has the right mount order, namespaces and sysctls', async t => {
   const mount = (destination: string, source = '') => ({ destination, source, type: 'bind', options: [] })
-  const { mounts } = build({ mounts: [mount('/dev/shm', 'pod'), mount('/a/b'), mount('/a'), mount('/dev/shm', 'volume')] }).spec
-  t.equal(mounts.map(({ destination }) => destination).join(' '), '/a /a/b /proc /dev /dev/pts /dev/mqueue /sys /dev/shm')
+  const { mounts } = build({
+    mounts: [mount('/dev/shm', 'pod'), mount('/a/b'), mount('/a'), mount('/dev/shm', 'volume')]
+  }).spec
+  t.equal(
+    mounts.map(({ destination }) => destination).join(' '),
+    '/a /a/b /proc /dev /dev/pts /dev/mqueue /sys /dev/shm'
+  )
   t.equal(mounts.at(-1)?.source, 'volume')
   const sysctls = [{ name: 'net/ipv4/conf/a.1/x', value: '1' }]
   const { linux } = build({ namespaces: { uts: '/uts', pid: '/pid' }, sandbox: { hostNetwork: true, sysctls } }).spec
-  t.strictSame(linux.namespaces, [{ type: 'mount' }, { type: 'cgroup' }, { type: 'uts', path: '/uts' }, { type: 'pid', path: '/pid' }])
+  t.strictSame(linux.namespaces, [
+    { type: 'mount' },
+    { type: 'cgroup' },
+    { type: 'uts', path: '/uts' },
+    { type: 'pid', path: '/pid' }
+  ])
   t.strictSame(linux.sysctl, { 'net.ipv4.conf.a/1.x': '1' }, 'the default network sysctls are not set with hostNetwork')
 })
 
 t.test('the user and groups are resolved from the pod and the image', async t => {
-  const files = { passwd: 'root:x:0:0::/:\n# note\napp:x:10:20::/:\n', group: 'root:x:0:\nown:x:20:\nstaff:x:30:other,app\n' }
+  const files = {
+    passwd: 'root:x:0:0::/:\n# note\napp:x:10:20::/:\n',
+    group: 'root:x:0:\nown:x:20:\nstaff:x:30:other,app\n'
+  }
   const rows: readonly [string, ContainerConfig['runAs'], object | RegExp][] = [
     ['', {}, user(0, 0)],
     ['app', {}, user(10, 20, 30)],

@@ -1,4 +1,5 @@
-// Tests that no volume operation follows a symlink out of the volume, even while another thread swaps a directory for a symlink.
+// Tests that no volume operation follows a symlink out of the volume, even while another thread swaps a directory for a
+// symlink.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -29,7 +30,8 @@ function folders(t: Test) {
   fs.mkdirSync(`${volume}/a/b`, { recursive: true })
   fs.mkdirSync(outside)
   fs.writeFileSync(`${outside}/secret`, Buffer.alloc(1 << 20, 1), { mode: 0o600 })
-  const listOutside = () => fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
+  const listOutside = () =>
+    fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
   return { volume, outside, assertUntouched: () => t.strictSame(listOutside(), ['secret 100600']) }
 }
 
@@ -46,7 +48,15 @@ t.test('an env file cannot be read from outside its volume', { skip }, async t =
 
 t.test('a subPath resolves inside its volume or is rejected', { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
-  const links = { near: 'a/b', up: '../outside', far: outside, loop: 'loop', 'a/back': '..', 'a/own': '/a/b', 'a/gone': '../new' }
+  const links = {
+    near: 'a/b',
+    up: '../outside',
+    far: outside,
+    loop: 'loop',
+    'a/back': '..',
+    'a/own': '/a/b',
+    'a/gone': '../new'
+  }
   for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${volume}/${name}`)
   const node = (at: string) => ({ isNode: true, at })
   const rows: [place: object, subPath: string, leadsTo: string | RegExp][] = [
@@ -124,7 +134,10 @@ t.test('operations stay inside the volume while a directory is repeatedly swappe
 
 t.test("replacing a directory with a symlink does not redirect a stand-in's writes", { skip }, async t => {
   const { volume, outside, assertUntouched } = folders(t)
-  const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).placeFor('written', false).hostPath
+  const at = (openSharedTree(volume, Date.now).root.entries.get('a') as HostDirectory).placeFor(
+    'written',
+    false
+  ).hostPath
   fs.renameSync(`${volume}/a`, `${volume}/moved`)
   fs.symlinkSync(outside, `${volume}/a`)
   fs.writeFileSync(at, '')
@@ -144,19 +157,29 @@ t.test('projected files are replaced atomically through the ..data symlink', { s
 
 t.test('an unmapped fsGroup is ignored in a single-ID user namespace, and rejected otherwise', async t => {
   const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
-  t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is outside .*subgid/)
+  t.throws(
+    () => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }),
+    /fsGroup 70000 is outside .*subgid/
+  )
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
 })
 
-t.test("a pod's volumes are mounted safely in the kernel and removed afterwards", { skip: containerSkipReason() ?? false }, async t => {
-  const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
-  const { seen: output, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
-  t.match(output, /^node tmpfs\ntmpfs [12]\n$/)
-  t.strictSame(rest, {
-    raced: 'failed to prepare subPath for volumeMount "0" of container "main": it could not be mounted, or was replaced meanwhile',
-    rerouted: rest.raced,
-    mountsLeft: [],
-    kept: 'kept\n',
-    isReclaimed: true
-  })
-})
+t.test(
+  "a pod's volumes are mounted safely in the kernel and removed afterwards",
+  { skip: containerSkipReason() ?? false },
+  async t => {
+    const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
+    const { seen: output, ...rest } = JSON.parse(
+      await runInUserNamespace([process.execPath, fixture, folders(t).volume])
+    )
+    t.match(output, /^node tmpfs\ntmpfs [12]\n$/)
+    t.strictSame(rest, {
+      raced:
+        'failed to prepare subPath for volumeMount "0" of container "main": it could not be mounted, or was replaced meanwhile',
+      rerouted: rest.raced,
+      mountsLeft: [],
+      kept: 'kept\n',
+      isReclaimed: true
+    })
+  }
+)

@@ -1,4 +1,5 @@
-// Tests interactive sessions with a container, as in `kubectl exec` and `kubectl attach`, both over pipes and on a terminal.
+// Tests interactive sessions with a container, as in `kubectl exec` and `kubectl attach`, both over pipes and on a
+// terminal.
 
 import t from 'tap'
 import type { ShellProtocol, ShellSessionRequest } from '../../../lib/containers/shell/index.js'
@@ -56,7 +57,8 @@ const port = await PortHarness.start('shell', loadShell, {
       return
     }
     const batch = yield* opened.value.next()
-    client.end = batch.kind === 'items' ? String(batch.items[0]?.code) : batch.kind === 'failed' ? batch.error.detail : batch.kind
+    client.end =
+      batch.kind === 'items' ? String(batch.items[0]?.code) : batch.kind === 'failed' ? batch.error.detail : batch.kind
   }
 })
 const logs: Record<number, string> = {}
@@ -104,10 +106,22 @@ const container = await run(['sleep', 'infinity'])
 const end: SessionInput = { kind: 'end' }
 
 t.test('an exec session without a terminal passes input, output and the exit code', async t => {
-  const rows: [name: string, argv: readonly string[], sent: readonly (string | SessionInput)[], said: string, code: string][] = [
+  const rows: [
+    name: string,
+    argv: readonly string[],
+    sent: readonly (string | SessionInput)[],
+    said: string,
+    code: string
+  ][] = [
     ['output and exit code', ['sh', '-c', 'echo out; echo err >&2; exit 3'], [], 'out\nerr\n', '3'],
     ['cat', ['cat'], ['one\n', 'two', end], 'one\ntwo', '0'],
-    ['stdin can be redirected to a file', ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'], ['1234', '5678', end], '8\n', '0'],
+    [
+      'stdin can be redirected to a file',
+      ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'],
+      ['1234', '5678', end],
+      '8\n',
+      '0'
+    ],
     [
       'read consumes one line and leaves the rest',
       ['sh', '-c', 'read a b; echo "[$a][$b]"; while read l; do echo "<$l>"; done'],
@@ -122,7 +136,13 @@ t.test('an exec session without a terminal passes input, output and the exit cod
       'f5\n1 /tmp\n',
       '4'
     ],
-    ['a command can span several lines', ['sh'], ['for i in 1 2\ndo\necho $i\n', 'done\ncat <<E\nhere\nE\n', end], '1\n2\nhere\n', '0'],
+    [
+      'a command can span several lines',
+      ['sh'],
+      ['for i in 1 2\ndo\necho $i\n', 'done\ncat <<E\nhere\nE\n', end],
+      '1\n2\nhere\n',
+      '0'
+    ],
     [
       'an unknown command fails the exec',
       ['nosuch'],
@@ -194,7 +214,8 @@ t.test('a terminal session supports resizing, line editing, history, completion 
   client.send({ kind: 'resize', columns: 111, rows: 33 })
   await type('stty size\r', '33 111\r\n/ # ')
   await type('x=1; cd /tmp; echo abX\x7fc\r', 'abc\r\n/tmp # ')
-  await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // These keys are Up, Home, Right and Enter, which repeat the last command.
+  // These keys are Up, Home, Right and Enter, which repeat the last command.
+  await type('\x1b[A\x01\x1b[C\r', '/tmp # ')
   await type('export a=1; export; cd /nowhere\r', 'No such file or directory\r\n/tmp # ')
   t.match(client.output, /export a='1'\r\n/, 'the output of builtins appears immediately')
   await type('sleep 1000\r', 'sleep 1000\r\n')

@@ -25,7 +25,8 @@ t.test('a container and its exec commands see the mounted volumes', async t => {
   const result = await shell.until(id, ({ stdout }) => stdout.endsWith('up\n'))
   t.equal(result.stdout, 'onea.txt\nsub\ntwoup\n')
   t.match(result.stderr, /[Rr]ead-only file system/)
-  const within = (timeoutMs: number, ...argv: string[]): Promise<ExecResult> => shell.port.askOrThrow('exec', { id, argv, timeoutMs })
+  const within = (timeoutMs: number, ...argv: string[]): Promise<ExecResult> =>
+    shell.port.askOrThrow('exec', { id, argv, timeoutMs })
   const exec = (...argv: string[]): Promise<ExecResult> => within(testTimeoutMs, ...argv)
   const text = ({ code, stdout, timedOut }: ExecResult) => [code, Buffer.from(stdout).toString(), timedOut]
   t.strictSame(text(await exec('cat', '/data/ready')), [0, '', false])
@@ -33,7 +34,11 @@ t.test('a container and its exec commands see the mounted volumes', async t => {
   t.strictSame(text(await exec('cat', '/none')).slice(0, 1), [1])
   t.strictSame(text(await exec('nosuch')).slice(0, 1), [127])
   t.strictSame(text(await within(300, 'sleep', '100')), [137, '', true])
-  t.strictSame(text(await within(300, 'sh', '-c', 'while :; do :; done')), [137, '', true], 'an infinite loop is killed at the timeout')
+  t.strictSame(
+    text(await within(300, 'sh', '-c', 'while :; do :; done')),
+    [137, '', true],
+    'an infinite loop is killed at the timeout'
+  )
   const other = await shell.runToExit('ls /data; printf "%02000d" 0 > /data/big; echo $?', { mounts })
   t.match(other.stdout, /^ready\n/, 'containers share a volume')
   t.notMatch(other.stdout, /\n0\n$/, 'a volume enforces its size limit')
@@ -46,11 +51,17 @@ t.test('a container and its exec commands see the mounted volumes', async t => {
   const token = await shell.runToExit(`cat ${at}/a.txt; ls ${at} /var/run/secrets`, {
     mounts: [{ path: at, volume: 'config', readOnly: true }]
   })
-  t.match(token, { stdout: /^one(.|\n)*kubernetes.io\n/, exit: { code: 0 } }, 'the parent directories of a deep mount are listed')
+  t.match(
+    token,
+    { stdout: /^one(.|\n)*kubernetes.io\n/, exit: { code: 0 } },
+    'the parent directories of a deep mount are listed'
+  )
   await shell.port.askOrThrow('volume', { name: 'config', files: { 'a.txt': 'changed' } })
   t.strictSame(text(await exec('cat', '/etc/config/a.txt')), [0, 'changed', false], 'a ConfigMap update is visible')
   t.strictSame(
-    await shell.port.askOrThrow('readFile', { id, path: '/etc/config/a.txt' }).then(bytes => Buffer.from(bytes as Uint8Array).toString()),
+    await shell.port
+      .askOrThrow('readFile', { id, path: '/etc/config/a.txt' })
+      .then(bytes => Buffer.from(bytes as Uint8Array).toString()),
     'changed'
   )
   t.equal(await shell.port.askOrThrow('readFile', { id, path: '/none' }), null)
@@ -61,9 +72,16 @@ t.test('a container and its exec commands see the mounted volumes', async t => {
     uid: 0,
     gid: 0
   })
-  t.hasStrict(await shell.port.askOrThrow('look', { id, path: '/etc/config/a.txt' }), { kind: 'file', bytes: Buffer.from('changed') })
+  t.hasStrict(await shell.port.askOrThrow('look', { id, path: '/etc/config/a.txt' }), {
+    kind: 'file',
+    bytes: Buffer.from('changed')
+  })
   await t.rejects(shell.port.askOrThrow('look', { id, path: '/none' }), /open \/none: no such file or directory/)
-  t.equal(await shell.port.askOrThrow('written', { id }), 0, "writes to volumes do not count towards the container's own usage")
+  t.equal(
+    await shell.port.askOrThrow('written', { id }),
+    0,
+    "writes to volumes do not count towards the container's own usage"
+  )
   await shell.port.askOrThrow('exec', { id, argv: ['sh', '-c', 'echo 12345 > /tmp/own'], timeoutMs: testTimeoutMs })
   t.equal(await shell.port.askOrThrow('written', { id }), 6)
   await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
@@ -71,10 +89,16 @@ t.test('a container and its exec commands see the mounted volumes', async t => {
 
 t.test("a projected volume has upstream's symlinks and modes, and is updated atomically", async t => {
   const project = (files: Record<string, string>): Promise<unknown> =>
-    shell.port.askOrThrow('volume', { name: 'projected', isProjected: true, files, modes: { a: 0o400, 'sub/b': 0o640 } })
+    shell.port.askOrThrow('volume', {
+      name: 'projected',
+      isProjected: true,
+      files,
+      modes: { a: 0o400, 'sub/b': 0o640 }
+    })
   await project({ a: '1', 'sub/b': '1' })
   const mounts = [{ path: '/conf', volume: 'projected', readOnly: true }]
-  const inspect = 'readlink /conf/a /conf/sub; stat -L -c %a /conf/a /conf/sub/b; cat /conf/a /conf/sub/b /conf/..data/a; ls /conf'
+  const inspect =
+    'readlink /conf/a /conf/sub; stat -L -c %a /conf/a /conf/sub/b; cat /conf/a /conf/sub/b /conf/..data/a; ls /conf'
   t.equal((await shell.runToExit(inspect, { mounts })).stdout, '..data/a\n..data/sub\n400\n640\n111a\nsub\n')
   const id = await shell.startScript(
     'while :; do set -- $(cat /conf/a) $(cat /conf/..data/a); readlink /conf/..data; [ -n "$1" ] || echo gap; done',
@@ -83,10 +107,16 @@ t.test("a projected volume has upstream's symlinks and modes, and is updated ato
     }
   )
   for (const next of ['2', '3', '4', '5']) await project({ a: next, c: next })
-  await shell.until(id, ({ stdout }) => new Set(stdout.split('\n').slice(0, -1)).size > 1 || stdout.split('\n').length > 9)
+  await shell.until(
+    id,
+    ({ stdout }) => new Set(stdout.split('\n').slice(0, -1)).size > 1 || stdout.split('\n').length > 9
+  )
   await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
   t.notMatch(shell.outputOf(id).stdout + shell.outputOf(id).stderr, /gap|No such file/)
-  t.equal((await shell.runToExit('cat /conf/a /conf/c; ls -A /conf | grep -vc "^\\.\\."; ls /conf/sub', { mounts })).stdout, '552\n')
+  t.equal(
+    (await shell.runToExit('cat /conf/a /conf/c; ls -A /conf | grep -vc "^\\.\\."; ls /conf/sub', { mounts })).stdout,
+    '552\n'
+  )
   await shell.port.askOrThrow('volume', { name: 'projected', ifAbsent: true, files: {} })
   t.equal((await shell.runToExit('cat /conf/a', { mounts })).stdout, '5')
 })
@@ -109,13 +139,22 @@ t.test('file ownership and permissions are enforced', async t => {
   const rows: [string, string | RegExp][] = [
     ['cd /home/u; echo z >> mine; cat mine; cat secret || echo no; echo z > secret || echo no', /^xz\nno\nno\n$/],
     ['stat -c "%a %A %u:%g" /home/u/mine /team', '644 -rw-r--r-- 1000:0\n2777 drwxrwsrwx 0:2000\n'],
-    ['echo t > /team/t; umask 077; mkdir /team/d; stat -c "%a %u:%g" /team/t /team/d', '644 1000:2000\n2700 1000:2000\n'],
-    ['chmod 600 /home/u/mine && chown 5 /home/u/mine || chgrp 2000 /home/u/mine; stat -c "%a %u:%g" /home/u/mine', '600 1000:2000\n'],
+    [
+      'echo t > /team/t; umask 077; mkdir /team/d; stat -c "%a %u:%g" /team/t /team/d',
+      '644 1000:2000\n2700 1000:2000\n'
+    ],
+    [
+      'chmod 600 /home/u/mine && chown 5 /home/u/mine || chgrp 2000 /home/u/mine; stat -c "%a %u:%g" /home/u/mine',
+      '600 1000:2000\n'
+    ],
     [
       'touch /etc/x || echo no; rm /etc/passwd || echo no; echo x > /tmp/x && ls -l /tmp/x',
       /^no\nno\n-rw-r--r-- 1 1000 3000 2 .* \/tmp\/x\n$/
     ],
-    ['ls /team /team/deep; cat /team/deep/inner/a; echo b > /team/deep/inner/b || echo no', /deep\n.*\/team\/deep:\ninner\ninno\n$/s]
+    [
+      'ls /team /team/deep; cat /team/deep/inner/a; echo b > /team/deep/inner/b || echo no',
+      /deep\n.*\/team\/deep:\ninner\ninno\n$/s
+    ]
   ]
   for (const [script, expected] of rows) {
     const { stdout } = await shell.runToExit(script, user)
@@ -144,15 +183,21 @@ t.test("hostPath types are checked against the node's files", async t => {
     const provided = await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path, type })
     t.equal(provided.ok ? undefined : provided.error.detail, error, `the type ${type} is checked for ${path}`)
   }
-  await shell.runToExit('echo 12345 > /n/kept; ln -s /tmp/b /n/link', { mounts: [{ path: '/n', volume: 'node', subPath: 'tmp' }] })
+  await shell.runToExit('echo 12345 > /n/kept; ln -s /tmp/b /n/link', {
+    mounts: [{ path: '/n', volume: 'node', subPath: 'tmp' }]
+  })
   t.ok(
-    (await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' })).ok,
+    (await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' }))
+      .ok,
     'a symlink to a directory counts as a directory'
   )
   t.strictSame(await shell.port.askOrThrow('measure', { names: ['node', 'none'] }), { node: 7, none: 0 })
   const read = async (path: string, bytesMax: number) =>
     (await shell.port.askOrThrow('readVolumeFile', { volume: 'node', path, bytesMax }))?.length
-  t.strictSame([await read('tmp/kept', 6), await read('tmp/kept', 5), await read('tmp', 9999)], [6, undefined, undefined])
+  t.strictSame(
+    [await read('tmp/kept', 6), await read('tmp/kept', 5), await read('tmp', 9999)],
+    [6, undefined, undefined]
+  )
 })
 
 t.test('a subPath that escapes its volume through a symlink is rejected', async t => {
@@ -161,7 +206,8 @@ t.test('a subPath that escapes its volume through a symlink is rejected', async 
   const script =
     'cd /v; ln -s in ok; ln -s /v/in whole; ln -s ../.. up; ln -s gone broken; ln -s ../in in/back; ln -s ../d in/out; mkdir -m 700 d; mkdir -pm 711 p/q'
   t.equal(
-    (await shell.runToExit(`${script}; stat -c=%a d; stat -c %a p/q`, { mounts: [{ path: '/v', volume: 'linked' }] })).stdout,
+    (await shell.runToExit(`${script}; stat -c=%a d; stat -c %a p/q`, { mounts: [{ path: '/v', volume: 'linked' }] }))
+      .stdout,
     '=700\n711\n'
   )
   const rows: [base: string, subPath: string, isOut: boolean][] = [
@@ -203,62 +249,80 @@ t.test('a read-only root rejects writes but still allows a termination message',
   t.equal(decode((await shell.runToExit('exit 1', run)).exit?.lastWords), '')
   const inside = { ...run, lastWordsPath: '/tmp/scratch/words' }
   t.equal(decode((await shell.runToExit('echo x >> /tmp/scratch/words', inside)).exit?.lastWords), 'x\n')
-  t.equal(decode((await shell.runToExit('true', inside)).exit?.lastWords), '', 'each run starts with an empty termination log')
+  t.equal(
+    decode((await shell.runToExit('true', inside)).exit?.lastWords),
+    '',
+    'each run starts with an empty termination log'
+  )
 })
 
-t.test('a host-backed volume shares changes both ways, and its symlinks cannot escape', { skip: skipUnlessSymlinks }, async t => {
-  const top = t.testdir({ data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
-  const data = join(top, 'data')
-  symlinkSync(data, join(top, 'target')) // A driver that cannot mount publishes its volume as a symlink.
-  symlinkSync('../outside', join(data, 'up'))
-  await shell.port.askOrThrow('volume', { name: 'host', files: {}, folder: join(top, 'target') })
-  const mounts = [
-    { path: '/data', volume: 'host' },
-    { path: '/deep', volume: 'host', subPath: 'sub' }
-  ]
-  const script = [
-    'cat /data/old; ls /data; cat /data/up/secret; cat /deep/deep',
-    'echo new > /data/new; echo more >> /data/new; mkdir /data/dir; mv /data/new /data/dir/moved; chown 1000:7 /data/dir/moved',
-    'chmod 600 /data/dir/moved; cp -r /data/sub /data/copy; rm -r /data/sub/deep; ln -s old /data/link; ln /data/old /data/same; cat /data/link',
-    'mv /data/dir /data/other; stat -c "%a %u %g %s" /data/other/moved; [ $(stat -c %Y /data) -gt 1000 ] && echo new'
-  ]
-  const ran = await shell.runToExit(script.join('; '), { mounts })
-  t.equal(ran.stdout, 'from the host\nold\nsub\nup\n1from the host\n600 1000 7 9\nnew\n')
-  t.match(ran.stderr, /up\/secret: No such file/, 'a symlink is resolved inside the container')
-  t.equal(readFileSync(join(data, 'other/moved'), 'utf8'), 'new\nmore\n')
-  t.strictSame(readdirSync(data).sort(), ['copy', 'link', 'old', 'other', 'same', 'sub', 'up'])
-  t.equal(readFileSync(join(data, 'copy/deep'), 'utf8'), '1')
-  t.equal(readlinkSync(join(data, 'link')), 'old')
-  writeFileSync(join(data, 'old'), 'changed')
-  const swap =
-    'cat /data/same; cat /data/other/moved; rm -r /data/sub; ln -s ../outside /data/sub; ls /deep; cat /deep/secret; echo 1 > /deep/x'
-  const other = await shell.runToExit(swap, { mounts, uid: 7 })
-  t.equal(other.stdout, 'changed', "another user's files stay protected")
-  t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
-  const root = await shell.runToExit(swap, { mounts })
-  t.equal(root.stdout, 'changednew\nmore\n', 'a symlink that replaces a mounted directory is not followed')
-  t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
-  await shell.port.askOrThrow('removeVolume', { name: 'host' })
-  t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', "removing the volume keeps the host's files")
-})
+t.test(
+  'a host-backed volume shares changes both ways, and its symlinks cannot escape',
+  { skip: skipUnlessSymlinks },
+  async t => {
+    const top = t.testdir({ data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
+    const data = join(top, 'data')
+    symlinkSync(data, join(top, 'target')) // A driver that cannot mount publishes its volume as a symlink.
+    symlinkSync('../outside', join(data, 'up'))
+    await shell.port.askOrThrow('volume', { name: 'host', files: {}, folder: join(top, 'target') })
+    const mounts = [
+      { path: '/data', volume: 'host' },
+      { path: '/deep', volume: 'host', subPath: 'sub' }
+    ]
+    const script = [
+      'cat /data/old; ls /data; cat /data/up/secret; cat /deep/deep',
+      'echo new > /data/new; echo more >> /data/new; mkdir /data/dir; mv /data/new /data/dir/moved; chown 1000:7 /data/dir/moved',
+      'chmod 600 /data/dir/moved; cp -r /data/sub /data/copy; rm -r /data/sub/deep; ln -s old /data/link; ln /data/old /data/same; cat /data/link',
+      'mv /data/dir /data/other; stat -c "%a %u %g %s" /data/other/moved; [ $(stat -c %Y /data) -gt 1000 ] && echo new'
+    ]
+    const ran = await shell.runToExit(script.join('; '), { mounts })
+    t.equal(ran.stdout, 'from the host\nold\nsub\nup\n1from the host\n600 1000 7 9\nnew\n')
+    t.match(ran.stderr, /up\/secret: No such file/, 'a symlink is resolved inside the container')
+    t.equal(readFileSync(join(data, 'other/moved'), 'utf8'), 'new\nmore\n')
+    t.strictSame(readdirSync(data).sort(), ['copy', 'link', 'old', 'other', 'same', 'sub', 'up'])
+    t.equal(readFileSync(join(data, 'copy/deep'), 'utf8'), '1')
+    t.equal(readlinkSync(join(data, 'link')), 'old')
+    writeFileSync(join(data, 'old'), 'changed')
+    const swap =
+      'cat /data/same; cat /data/other/moved; rm -r /data/sub; ln -s ../outside /data/sub; ls /deep; cat /deep/secret; echo 1 > /deep/x'
+    const other = await shell.runToExit(swap, { mounts, uid: 7 })
+    t.equal(other.stdout, 'changed', "another user's files stay protected")
+    t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
+    const root = await shell.runToExit(swap, { mounts })
+    t.equal(root.stdout, 'changednew\nmore\n', 'a symlink that replaces a mounted directory is not followed')
+    t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
+    await shell.port.askOrThrow('removeVolume', { name: 'host' })
+    t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', "removing the volume keeps the host's files")
+  }
+)
 
 t.test('block devices, character devices and FIFOs behave as special files', { skip: skipUnlessSymlinks }, async t => {
   const disk = { name: 'disk', files: {}, devices: { device: 8192 }, lasts: true, ifAbsent: true }
   await shell.port.askOrThrow('volume', disk)
   const mounts = [{ path: '/dev/xvda', volume: 'disk', subPath: 'device' }]
   const rows: [script: string, said: string][] = [
-    ['[ -b /dev/xvda ] && echo yes; test ! -b /etc && echo no; [ -e /dev/xvda -a -f /dev/xvda ] || echo no file', 'yes\nno\nno file\n'],
+    [
+      '[ -b /dev/xvda ] && echo yes; test ! -b /etc && echo no; [ -e /dev/xvda -a -f /dev/xvda ] || echo no file',
+      'yes\nno\nno file\n'
+    ],
     ['blockdev --getsize64 --getss /dev/xvda', '8192\n512\n'],
     ['ls -l /dev/xvda | cut -c1; stat -c %F /dev/xvda /dev/null', 'b\nblock special file\ncharacter special file\n'],
-    ['echo hello | dd of=/dev/xvda status=none; printf J | dd of=/dev/xvda status=none; head -c 6 /dev/xvda', 'Jello\n'],
+    [
+      'echo hello | dd of=/dev/xvda status=none; printf J | dd of=/dev/xvda status=none; head -c 6 /dev/xvda',
+      'Jello\n'
+    ],
     ['dd if=/dev/xvda bs=4096 count=9 status=none | wc -c', '8192\n'],
     ['dd if=/dev/xvda bs=1 skip=8190 status=none | od -An -tx1', ' 00 00\n'],
-    ['dd if=/dev/zero of=/dev/xvda bs=1024 count=9 2>&1 | head -1', "dd: error writing '/dev/xvda': No space left on device\n"],
+    [
+      'dd if=/dev/zero of=/dev/xvda bs=1024 count=9 2>&1 | head -1',
+      "dd: error writing '/dev/xvda': No space left on device\n"
+    ],
     ['echo x > /dev/xvda/file || echo failed', 'failed\n'],
     ['mknod /tmp/c c 1 3; [ -c /tmp/c ] && mkfifo /tmp/p && [ -p /tmp/p ] && echo made', 'made\n'],
     ['head -c 100 /dev/urandom | wc -c; head -c 3 /dev/zero | od -An -tx1', '100\n 00 00 00\n']
   ]
-  for (const [script, expectedOutput] of rows) t.equal((await shell.runToExit(script, { mounts })).stdout, expectedOutput, script)
+  for (const [script, expectedOutput] of rows)
+    t.equal((await shell.runToExit(script, { mounts })).stdout, expectedOutput, script)
   t.match((await shell.runToExit('mknod /tmp/b b 1 1', { uid: 7 })).stderr, /Operation not permitted/)
   const top = t.testdir({ image: 'raw data' })
   symlinkSync(join(top, 'image'), join(top, 'target'))
@@ -283,11 +347,18 @@ t.test("chroot and nsenter switch to the node's root filesystem", async t => {
       'chroot /host sh -c "mkdir /made; echo x > /made/file; ls /"; cat /host/made/file; ls /made',
       /^(bin\n)?(.|\n)*etc\nmade\n(.|\n)*x\n$/ as never
     ],
-    ['x=$(chroot /host cat /etc/hostname); echo "<$x>"; echo "cat /etc/hostname" | chroot /host', '<worker-1>\nworker-1\n'],
-    ['nsenter -t 1 -m -u -i -n -- cat /etc/hostname; nsenter --target 1 --mount sh -c "exit 3"; echo $?', 'worker-1\n3\n'],
+    [
+      'x=$(chroot /host cat /etc/hostname); echo "<$x>"; echo "cat /etc/hostname" | chroot /host',
+      '<worker-1>\nworker-1\n'
+    ],
+    [
+      'nsenter -t 1 -m -u -i -n -- cat /etc/hostname; nsenter --target 1 --mount sh -c "exit 3"; echo $?',
+      'worker-1\n3\n'
+    ],
     ['nsenter --mount=/rootfs/proc/1/ns/mnt -- sh -c "echo y > /made/file"; cat /host/made/file', 'y\n'],
     ['chroot /none ls; echo $?; chroot /rootfs sh -c "echo z > /made/file"; cat /host/made/file', '125\ny\n']
   ]
-  for (const [script, expectedOutput] of rows) t.match((await shell.runToExit(script, { mounts, files })).stdout, expectedOutput, script)
+  for (const [script, expectedOutput] of rows)
+    t.match((await shell.runToExit(script, { mounts, files })).stdout, expectedOutput, script)
   t.match((await shell.runToExit('nsenter -t 1 -m ls')).stderr, /Permission denied/, 'nsenter fails without privileges')
 })

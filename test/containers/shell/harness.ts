@@ -18,7 +18,10 @@ export class ShellTest {
   readonly outputs = new Map<number, RunOutput>()
   port!: PortHarness
   names: Record<string, string[]> = {}
-  /** Each call of the image's program with the output that preceded it, and each stop or signal that the program received. */
+  /**
+   * Each call of the image's program with the output that preceded it, and each stop or signal that the program
+   * received.
+   */
   readonly programCalls: string[] = []
   #idLast = 0
 
@@ -37,7 +40,8 @@ export class ShellTest {
       shellProgram: (ctx, _, { id, call, argv, env }) => {
         const suffix = env.GIVEN === undefined ? '' : ` given ${env.GIVEN}`
         test.programCalls.push(`${test.outputOf(id).stdout}: ${argv.join(' ')}${suffix}`)
-        if (argv[1] !== 'c') ctx.tell(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, 'programEnded', { id, call, code: 3 })
+        if (argv[1] !== 'c')
+          ctx.tell(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, 'programEnded', { id, call, code: 3 })
       },
       shellProgramStopped: () => void test.programCalls.push('stop'),
       shellProgramSignal: (_, __, { signal }) => void test.programCalls.push(signal),
@@ -70,7 +74,8 @@ export class ShellTest {
       const poll = (): void => {
         const output = this.outputOf(id)
         if (condition(output)) resolve(output)
-        else if (performance.now() - startMs > testTimeoutMs) reject(new Error(`run ${id} is at ${JSON.stringify(output)}`))
+        else if (performance.now() - startMs > testTimeoutMs)
+          reject(new Error(`run ${id} is at ${JSON.stringify(output)}`))
         else setTimeout(poll, 2)
       }
       poll()

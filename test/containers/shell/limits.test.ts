@@ -20,7 +20,8 @@ t.test('every shell program that takes options rejects an unknown one', async t 
   for (const name of [...programs.keys()].filter(name => !withoutOptions.has(name))) {
     const { stderr, exit } = await shell.runToExit([name, '--no-such-option', '1'])
     const isAbsent = exit?.code === 127 && /: (there is no|nothing here)/.test(stderr)
-    if (!isAbsent && (exit?.code !== 2 || !stderr.includes('--no-such-option is not supported'))) ignoring.push(`${name}: ${stderr}`)
+    if (!isAbsent && (exit?.code !== 2 || !stderr.includes('--no-such-option is not supported')))
+      ignoring.push(`${name}: ${stderr}`)
   }
   t.strictSame(ignoring, [])
 })
@@ -50,44 +51,55 @@ t.test('an unsupported feature fails with an error that names it', async t => {
   ]
   for (const [script, feature] of rows) {
     const { stderr, exit } = await shell.runToExit(['bash', '-c', script])
-    t.strictSame([exit?.code, stderr.includes(`${feature} is not supported by kabuki's simulated shell`) || stderr], [2, true], script)
+    t.strictSame(
+      [exit?.code, stderr.includes(`${feature} is not supported by kabuki's simulated shell`) || stderr],
+      [2, true],
+      script
+    )
   }
 })
 
-t.test('a script that exceeds its memory limit is killed without affecting others', { skip: skipUnlessLong }, async t => {
-  const bystander = await shell.startScript('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
-  await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
-  const greedy = [
-    'x=a; while :; do x=$x$x; done',
-    `x=$(yes | head -c 200000); for i in $(seq 200); do eval "v$i=\\\${x^^}"; done`,
-    'x=$(yes | head -c 20000); while :; do a+=("$x"); done',
-    'x=$(yes)',
-    'f() { f "$1$1"; }; f a',
-    'printf "%999999999d" 1',
-    'yes 0123456789012345678901234567890123456789 | sort',
-    'tail -n 1 /dev/zero',
-    'awk "BEGIN { s = 1; while (1) s = s s }"',
-    'echo a | sed ":a; h; G; ba"'
-  ]
-  for (const script of greedy) {
-    const { exit, stderr } = await shell.runToExit(['bash', '-c', script], { memoryBytesMax: 1 << 20 })
-    t.hasStrict(exit, { code: 137, isOutOfMemory: true }, script)
-    t.match(stderr, /^Out of memory: .* 1 MiB, the container's limit\n$/)
+t.test(
+  'a script that exceeds its memory limit is killed without affecting others',
+  { skip: skipUnlessLong },
+  async t => {
+    const bystander = await shell.startScript('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
+    await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
+    const greedy = [
+      'x=a; while :; do x=$x$x; done',
+      `x=$(yes | head -c 200000); for i in $(seq 200); do eval "v$i=\\\${x^^}"; done`,
+      'x=$(yes | head -c 20000); while :; do a+=("$x"); done',
+      'x=$(yes)',
+      'f() { f "$1$1"; }; f a',
+      'printf "%999999999d" 1',
+      'yes 0123456789012345678901234567890123456789 | sort',
+      'tail -n 1 /dev/zero',
+      'awk "BEGIN { s = 1; while (1) s = s s }"',
+      'echo a | sed ":a; h; G; ba"'
+    ]
+    for (const script of greedy) {
+      const { exit, stderr } = await shell.runToExit(['bash', '-c', script], { memoryBytesMax: 1 << 20 })
+      t.hasStrict(exit, { code: 137, isOutOfMemory: true }, script)
+      t.match(stderr, /^Out of memory: .* 1 MiB, the container's limit\n$/)
+    }
+    const probe = await shell.port.askOrThrow('exec', {
+      id: bystander,
+      argv: ['sh', '-c', 'printf "%999999999d" 1'],
+      timeoutMs: testTimeoutMs
+    })
+    t.equal(probe.code, 137, 'an exec that runs out of memory is killed without its container')
+    t.match(Buffer.from(probe.stderr).toString(), /128 MiB, what kabuki's simulated shell allows/)
+    await shell.port.askOrThrow('signal', { id: bystander, signal: 'SIGTERM' })
+    t.equal((await shell.until(bystander, ({ exit }) => exit !== undefined)).stdout, 'up\nkept\n')
+    const steady = await shell.runToExit(
+      'x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done',
+      {
+        memoryBytesMax: 4 << 20
+      }
+    )
+    t.strictSame(steady.exit, { code: 0 }, 'freed memory does not count towards the limit')
   }
-  const probe = await shell.port.askOrThrow('exec', {
-    id: bystander,
-    argv: ['sh', '-c', 'printf "%999999999d" 1'],
-    timeoutMs: testTimeoutMs
-  })
-  t.equal(probe.code, 137, 'an exec that runs out of memory is killed without its container')
-  t.match(Buffer.from(probe.stderr).toString(), /128 MiB, what kabuki's simulated shell allows/)
-  await shell.port.askOrThrow('signal', { id: bystander, signal: 'SIGTERM' })
-  t.equal((await shell.until(bystander, ({ exit }) => exit !== undefined)).stdout, 'up\nkept\n')
-  const steady = await shell.runToExit('x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done', {
-    memoryBytesMax: 4 << 20
-  })
-  t.strictSame(steady.exit, { code: 0 }, 'freed memory does not count towards the limit')
-})
+)
 
 t.test('a runaway script fails with an error or can be killed', { skip: skipUnlessLong }, async t => {
   const rows: [script: string, said: RegExp][] = [
@@ -104,7 +116,12 @@ t.test('a runaway script fails with an error or can be killed', { skip: skipUnle
     t.match(stderr, expected)
     t.not(exit?.code, 0)
   }
-  for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
+  for (const script of [
+    'while :; do :; done',
+    'awk "BEGIN { for (;;); }"',
+    'echo | sed ":a; ba"',
+    'cat /dev/zero > /dev/null'
+  ]) {
     const id = await shell.startScript(`echo up; ${script}`)
     await shell.until(id, ({ stdout }) => stdout === 'up\n')
     await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
@@ -126,7 +143,10 @@ t.test('a filesystem in memory has a bounded number of files', async t => {
 t.test("envsubst, jq, special files and signals to the image's program work", async t => {
   const rows: [script: string, stdout: string][] = [
     [`export A=1 B=2; echo '$A \${B} $C' | envsubst; echo '$A $B' | envsubst '$A'`, '1 2 \n1 $B\n'],
-    [`echo '{"a":{"b":"é"}}' | jq -r .a.b; jq -nc --arg v '"x' --argjson n 1 '{v: $v, n: $n}'`, 'é\n{"v":"\\"x","n":1}\n'],
+    [
+      `echo '{"a":{"b":"é"}}' | jq -r .a.b; jq -nc --arg v '"x' --argjson n 1 '{v: $v, n: $n}'`,
+      'é\n{"v":"\\"x","n":1}\n'
+    ],
     ['echo hook > /proc/1/fd/1; ln -s /dev/stdout /tmp/log; echo linked >> /tmp/log', 'hook\nlinked\n'],
     ['exec > >(tee /tmp/log) 2>&1; echo first; echo last', 'first\nlast\n'],
     ['echo x > /dev/full || echo failed', 'failed\n']
@@ -134,7 +154,11 @@ t.test("envsubst, jq, special files and signals to the image's program work", as
   for (const [script, stdout] of rows) t.equal((await shell.runToExit(['bash', '-c', script])).stdout, stdout, script)
   const id = await shell.startScript(['sleep', 'infinity'], { standsFor: ['nginx'] })
   const hook = await shell.port.askOrThrow('exec', { id, argv: ['pkill', '-HUP', 'nginx'], timeoutMs: testTimeoutMs })
-  t.strictSame([hook.code, shell.programCalls, shell.outputOf(id).exit], [0, ['SIGHUP'], undefined], "a signal reaches the image's program")
+  t.strictSame(
+    [hook.code, shell.programCalls, shell.outputOf(id).exit],
+    [0, ['SIGHUP'], undefined],
+    "a signal reaches the image's program"
+  )
   const probes = Array.from({ length: 30 }, () =>
     shell.port.askOrThrow('exec', { id, argv: ['sh', '-c', 'sleep 0.01 & sleep 0.01'], timeoutMs: testTimeoutMs })
   )

@@ -26,7 +26,9 @@ t.test('a volume whose directory was deleted fails reads and writes, and cannot 
   const volume = { name: 'gone', files: { a: 'x' }, lasts: true }
   await shell.port.askOrThrow('openVolume', volume)
   const folder = path.join(shell.port.dataDir, 'disks/worker-1/volumes')
-  fs.rmSync(path.join(folder, fs.readdirSync(folder).find(name => name.startsWith('gone-')) as string), { recursive: true })
+  fs.rmSync(path.join(folder, fs.readdirSync(folder).find(name => name.startsWith('gone-')) as string), {
+    recursive: true
+  })
   const script = 'ls /data || echo 1; echo x > /data/b || echo 2; sync || echo 3'
   t.equal((await shell.runToExit(script, mountsOf('gone'))).stdout, '1\n2\n3\n')
   const again = await shell.port.ask('volume', volume)

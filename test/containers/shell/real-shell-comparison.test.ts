@@ -30,10 +30,14 @@ interface Snippet {
 
 const folder = fileURLToPath(new URL('../../../../test/containers/shell/snippets/', import.meta.url))
 const recordFile = join(folder, 'record.jsonl')
-const scripts = ['language.txt', 'programs.txt'].flatMap(name => readFileSync(join(folder, name), 'utf8').trimEnd().split('\n\n'))
+const scripts = ['language.txt', 'programs.txt'].flatMap(name =>
+  readFileSync(join(folder, name), 'utf8').trimEnd().split('\n\n')
+)
 const snippets = scripts.flatMap(text => {
   const [mark = '', only] = /^# (bash|ash)\n/.exec(text) ?? []
-  return (only === undefined ? ['bash', 'ash'] : [only]).map(shell => ({ shell, script: text.slice(mark.length) }) as Snippet)
+  return (only === undefined ? ['bash', 'ash'] : [only]).map(
+    shell => ({ shell, script: text.slice(mark.length) }) as Snippet
+  )
 })
 
 function record(busybox: string): void {
@@ -41,7 +45,8 @@ function record(busybox: string): void {
   const before = readFileSync(recordFile, 'utf8').split('\n')
   const applets = join(top, 'bin')
   mkdirSync(applets)
-  for (const name of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')) symlinkSync(busybox, join(applets, name))
+  for (const name of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n'))
+    symlinkSync(busybox, join(applets, name))
   const lines = snippets.map(({ shell, script }, at) => {
     const existing = before.find(line => line.startsWith(JSON.stringify({ shell, script }).slice(0, -1)))
     if (existing !== undefined) return `${existing}\n`
@@ -49,7 +54,10 @@ function record(busybox: string): void {
     const [out, err] = [join(top, `${at}.out`), join(top, `${at}.err`)]
     const files = [openSync(out, 'a'), openSync(err, 'a')]
     const options = { cwd: mkdtempSync(join(top, 'run-')), env, timeout: testTimeoutMs }
-    const { status } = spawnSync(shell === 'bash' ? 'bash' : 'sh', ['-c', script], { ...options, stdio: ['ignore', ...files] })
+    const { status } = spawnSync(shell === 'bash' ? 'bash' : 'sh', ['-c', script], {
+      ...options,
+      stdio: ['ignore', ...files]
+    })
     for (const file of files) closeSync(file)
     return `${JSON.stringify({ shell, script, stdout: readFileSync(out, 'utf8'), code: status, complains: readFileSync(err).length > 0 })}\n`
   })
@@ -64,7 +72,10 @@ t.teardown(() => shell.port.kill())
 
 async function runSimulated({ shell: dialect, script }: Snippet): Promise<Result & { readonly stderr: string }> {
   const files = { '/etc/os-release': `ID=${dialect === 'bash' ? 'debian' : 'alpine'}\n` }
-  const { stdout, stderr, exit } = await shell.runToExit([dialect === 'bash' ? 'bash' : 'sh', '-c', script], { cwd: '/work', files })
+  const { stdout, stderr, exit } = await shell.runToExit([dialect === 'bash' ? 'bash' : 'sh', '-c', script], {
+    cwd: '/work',
+    files
+  })
   return { stdout, code: exit?.code, complains: stderr !== '', stderr }
 }
 

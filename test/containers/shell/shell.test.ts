@@ -13,12 +13,22 @@ t.teardown(() => shell.port.kill())
 const archiveWithSymlinks =
   'H4sIAAAAAAACA+3WzQoCIRiFYdddhVfg55g/11NRTJuCNOjys1kOQzELJZj32SiuxMP50IhqzlYphGmt5uvCPlrvlA6qg2cuh4fWaqOMHK83+bv840D+HfO/tM8/pRX5p/2n/86Yxjcj/w4vPGUbvf+Sv5v339Ujbel/c6+dwoYZGfv8/9bM/8EOLtb5L+dykvGeS6b/AAAAAAAAAAAAAPDDG1oqx3wAKAAA'
 
-const scripts: [name: string, script: string | string[], stdout: string | RegExp, code?: number, stderr?: string | RegExp][] = [
+const scripts: [
+  name: string,
+  script: string | string[],
+  stdout: string | RegExp,
+  code?: number,
+  stderr?: string | RegExp
+][] = [
   ['echo', 'echo hello; echo world', 'hello\nworld\n'],
   ['exit code', 'echo a; exit 3; echo b', 'a\n', 3],
   ['the exit code is that of the last command', 'false', '', 1],
   ['an unknown command returns 127', 'nosuch; echo $?', '127\n', 0, 'sh: nosuch: not found\n'],
-  ['&& and ||', 'true && echo yes || echo no; false && echo yes || echo no; [ -f /none ] && echo f || echo nf', 'yes\nno\nnf\n'],
+  [
+    '&& and ||',
+    'true && echo yes || echo no; false && echo yes || echo no; [ -f /none ] && echo f || echo nf',
+    'yes\nno\nnf\n'
+  ],
   ['variables and $( )', 'x=$(echo sub); y="<$x>"; echo $y $((2*3)) `echo bt`', '<sub> 6 bt\n'],
   [
     'loops',
@@ -31,7 +41,11 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     'f a\n4\n[f b]\nf C\nf d\n'
   ],
   ['nested functions', 'g() { f; }; f() { echo f; }; g; echo "<$(g)>"; g | cat', 'f\n<f>\nf\n'],
-  ['pipes', 'for i in 3 1 2; do echo $i; done | sort | while read l; do echo "l$l"; done; ls /etc | grep -c passwd', 'l1\nl2\nl3\n1\n'],
+  [
+    'pipes',
+    'for i in 3 1 2; do echo $i; done | sort | while read l; do echo "l$l"; done; ls /etc | grep -c passwd',
+    'l1\nl2\nl3\n1\n'
+  ],
   [
     'redirections',
     'echo out > /tmp/f; echo more >> /tmp/f; cat < /tmp/f; { echo a; echo b; } > /tmp/g; wc -l < /tmp/g; echo e >&2',
@@ -77,11 +91,19 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['set -e', 'set -e; false || true; echo on; false; echo off', 'on\n', 1],
   ['sh -ec', ['sh', '-ec', 'echo on; false; echo off'], 'on\n', 1],
   ['arguments', ['/bin/sh', '-c', 'echo $0 $1 $#', 'name', 'a b', 'c'], 'name a b 2\n'],
-  ['$0', 'f() { echo $0; }; f; sh -c "echo \\$0" job; sh /opt/run.sh x; echo "echo \\$0 \\$1" | sh -s y', 'sh\njob\nran x\nsh y\n'],
+  [
+    '$0',
+    'f() { echo $0; }; f; sh -c "echo \\$0" job; sh /opt/run.sh x; echo "echo \\$0 \\$1" | sh -s y',
+    'sh\njob\nran x\nsh y\n'
+  ],
   ['env', 'A=1; export B=2; env', /^(?=.*^B=2$)(?=.*^HOME=\/root$)(?!.*(^A=|IFS|OPTIND|SHELLOPTS|kabuki|\?=)).*$/ms],
   ['env lists HOME last, because runtimes append it', 'export A=1; env', /^A=1$(.|\n)*^HOME=\/root\n$/m],
   ['env as the command', ['env', '-i', 'A=1', 'sh', '-c', 'echo $A; env | grep -v -e PWD -e SHLVL'], '1\nA=1\n'],
-  ['printenv', 'export A=1; printenv A NONE; echo $?; env -u A printenv A; echo $?; A=3 sh -c "printenv A"', '1\n1\n1\n3\n'],
+  [
+    'printenv',
+    'export A=1; printenv A NONE; echo $?; env -u A printenv A; echo $?; A=3 sh -c "printenv A"',
+    '1\n1\n1\n3\n'
+  ],
   ['set and export -p', 'A=1; set | grep -c kabuki; set | grep ^A=; export -p | grep -c "A="', "0\nA='1'\n0\n", 1],
   ['processes', 'echo $$ $PPID; sh -c "echo \\$\\$ \\$PPID"; sh -c "kill \\$\\$; echo no"; echo $?', '1 0\n2 1\n143\n'],
   [
@@ -109,7 +131,11 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['timeout', 'timeout 0.05 sleep 10; echo $?', '143\n'],
   ['seq, awk, sed', `seq 2 | awk '{print $1*2}' | sed s/4/four/`, '2\nfour\n'],
   ['hexdump', 'printf "hi\\n" | hexdump -C', `00000000  68 69 0a${' '.repeat(42)}|hi.|\n00000003\n`],
-  ['hexdump -e', `printf 'ab\\001' | hexdump -n 100 -e '100 "%_p"'; printf 'ab' | hexdump -e '1/1 "%02x "'`, 'ab.61 62 '],
+  [
+    'hexdump -e',
+    `printf 'ab\\001' | hexdump -n 100 -e '100 "%_p"'; printf 'ab' | hexdump -e '1/1 "%02x "'`,
+    'ab.61 62 '
+  ],
   [
     'binary output is not corrupted by stderr messages',
     `echo //79 | base64 -d > /tmp/b; dd if=/tmp/b 2>/dev/null | od -An -tx1; dd if=/tmp/b | wc -c`,
@@ -139,10 +165,18 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     1,
     /unknown key/
   ],
-  ['sysctl -w', 'sysctl -w kernel.shm_rmid_forced=0; cat /proc/sys/kernel/shm_rmid_forced', 'kernel.shm_rmid_forced = 0\n0\n'],
+  [
+    'sysctl -w',
+    'sysctl -w kernel.shm_rmid_forced=0; cat /proc/sys/kernel/shm_rmid_forced',
+    'kernel.shm_rmid_forced = 0\n0\n'
+  ],
   ['ulimit', 'ulimit -n 65536 && ulimit -n; ulimit -u', '65536\nunlimited\n'],
   ['free', `free -m | awk '/Mem/ {print $2}'`, '16384\n'],
-  ['df and mount', 'df /etc | tail -n1; mount', /^overlay +32768 +\d+ .*\/\noverlay on \/ type overlay \(rw,relatime\)\n/],
+  [
+    'df and mount',
+    'df /etc | tail -n1; mount',
+    /^overlay +32768 +\d+ .*\/\noverlay on \/ type overlay \(rw,relatime\)\n/
+  ],
   [
     'package managers accept only built-in packages',
     'apt-get update && apt-get install -y curl && apk add --no-cache bind-tools; apt-get install mysql-client; echo $?',
@@ -150,16 +184,32 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     0,
     /Unable to locate package mysql-client(.|\n)*downloads nothing/
   ],
-  ['less, top and watch in a pipe', 'seq 2 | less; top -b | grep -c "0:00 top -b$"; watch -n 9 echo x & sleep 0.01; kill $!', /^1\n2\n1\n/],
+  [
+    'less, top and watch in a pipe',
+    'seq 2 | less; top -b | grep -c "0:00 top -b$"; watch -n 9 echo x & sleep 0.01; kill $!',
+    /^1\n2\n1\n/
+  ],
   [
     'truncate and fallocate set file sizes',
     'truncate -s 3M /tmp/a; fallocate -l 10 /tmp/b; wc -c < /tmp/a; wc -c < /tmp/b; ls -lh /tmp/a | grep -c 3.0M',
     '3145728\n10\n1\n'
   ],
   ['xargs', 'printf "a b c" | xargs -n1 echo x; echo d | xargs -I{} echo {}{}', 'x a\nx b\nx c\ndd\n'],
-  ['od and xxd', 'echo hi | od -An -c; echo hi | od -tx1; echo hi | xxd -p | xxd -r -p', '   h   i  \\n\n0000000 68 69 0a\n0000003\nhi\n'],
-  ['/proc/1 describes the main process', `tr '\\0' ' ' < /proc/1/cmdline; tr '\\0' '\\n' < /proc/1/environ | wc -l`, /^sh -c tr .* 0\n$/],
-  ['nc creates a Unix socket', 'nc -lU /tmp/s & until [ -S /tmp/s ]; do sleep 0.01; done; kill $!; stat -c %F /tmp/s', 'socket\n'],
+  [
+    'od and xxd',
+    'echo hi | od -An -c; echo hi | od -tx1; echo hi | xxd -p | xxd -r -p',
+    '   h   i  \\n\n0000000 68 69 0a\n0000003\nhi\n'
+  ],
+  [
+    '/proc/1 describes the main process',
+    `tr '\\0' ' ' < /proc/1/cmdline; tr '\\0' '\\n' < /proc/1/environ | wc -l`,
+    /^sh -c tr .* 0\n$/
+  ],
+  [
+    'nc creates a Unix socket',
+    'nc -lU /tmp/s & until [ -S /tmp/s ]; do sleep 0.01; done; kill $!; stat -c %F /tmp/s',
+    'socket\n'
+  ],
   ['an unavailable command suggests an alternative', 'ping -c1 a; echo $?', '127\n', 0, /nc -zv/],
   ['sleep, wrongly', 'sleep abc; echo $?', '1\n', 0, /invalid number/]
 ]
@@ -184,15 +234,22 @@ t.test('commands run as the given user, and sh and cat wait for input while stdi
   const cases: [string, string, number][] = [
     ['ip -4 addr show eth0 | grep -o "inet [0-9.]*"; ip route', 'inet 127.0.0.1\ndefault via 127.0.0.1 dev eth0\n', 0],
     ['ip link add dummy0 type dummy', '', 2],
-    ['id; id -G; id -u; hostname -i; echo $HOME', 'uid=1000 gid=3000 groups=3000,2000\n3000 2000\n1000\n127.0.0.1\n/\n', 0],
+    [
+      'id; id -G; id -u; hostname -i; echo $HOME',
+      'uid=1000 gid=3000 groups=3000,2000\n3000 2000\n1000\n127.0.0.1\n/\n',
+      0
+    ],
     ['whoami', '', 1]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script, user), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases)
+    t.hasStrict(await shell.runToExit(script, user), { stdout, exit: { code } }, script)
   for (const argv of [['sh'], ['/bin/bash', '-i'], ['cat']]) {
     t.hasStrict((await shell.runToExit(argv)).exit, { code: 0 }, `${argv} exits when stdin is closed`)
     const id = await shell.startScript(argv, { stdin: true })
     t.strictSame(
-      await shell.port.askOrThrow('exec', { id, argv: ['echo'], timeoutMs: testTimeoutMs }).then(result => (result as ExecResult).code),
+      await shell.port
+        .askOrThrow('exec', { id, argv: ['echo'], timeoutMs: testTimeoutMs })
+        .then(result => (result as ExecResult).code),
       0
     )
     t.equal(shell.outputOf(id).exit, undefined, `${argv} waits for input`)
@@ -211,7 +268,12 @@ t.test("a script can run the image's program and get its exit code", async t => 
   await shell.until(id, () => shell.programCalls.length === 3)
   await shell.port.askOrThrow('volume', { ...volume, files: { go: '' } })
   const result = await shell.until(id, ({ exit }) => exit !== undefined)
-  t.strictSame(shell.programCalls, ['before\n: serve a', 'before\n3\n: serve b given 1', 'before\n3\n: serve c given 2', 'stop'])
+  t.strictSame(shell.programCalls, [
+    'before\n: serve a',
+    'before\n3\n: serve b given 1',
+    'before\n3\n: serve c given 2',
+    'stop'
+  ])
   t.hasStrict(result, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
 })
 
@@ -237,7 +299,8 @@ t.test('a command name can come from a variable', async t => {
     ['set -- echo "a  b"; exec "$@"', 'a  b\n', 0],
     ['x="sh -c"; $x "echo in; exit 3"; echo $?', 'in\n3\n', 0]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases)
+    t.hasStrict(await shell.runToExit(script), { stdout, exit: { code } }, script)
   t.hasStrict(await shell.runToExit(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
 })
 
@@ -260,10 +323,25 @@ t.test('signals terminate a script or run its traps', async t => {
   const cases: [string, string, string, object][] = [
     ['echo up; sleep infinity', 'SIGKILL', 'up\n', { code: 137, signal: 'SIGKILL' }],
     ['echo up; while :; do :; done', 'SIGTERM', 'up\n', { code: 143, signal: 'SIGTERM' }],
-    ['trap "echo bye; exit 7" TERM; echo up; while true; do sleep 0.01; done', 'SIGTERM', 'up\nbye\n', { code: 7, signal: undefined }],
+    [
+      'trap "echo bye; exit 7" TERM; echo up; while true; do sleep 0.01; done',
+      'SIGTERM',
+      'up\nbye\n',
+      { code: 7, signal: undefined }
+    ],
     ['trap "echo bye; exit 0" TERM INT; echo up; sleep 1000 & wait', 'SIGINT', 'up\nbye\n', { code: 0 }],
-    ['f() { echo bye; exit 4; }; trap f TERM; echo up; while true; do sleep 0.01; done', 'SIGTERM', 'up\nbye\n', { code: 4 }],
-    ['trap "n=1" TERM; echo up; while [ -z "$n" ]; do sleep 0.01; done; echo went on', 'SIGTERM', 'up\nwent on\n', { code: 0 }],
+    [
+      'f() { echo bye; exit 4; }; trap f TERM; echo up; while true; do sleep 0.01; done',
+      'SIGTERM',
+      'up\nbye\n',
+      { code: 4 }
+    ],
+    [
+      'trap "n=1" TERM; echo up; while [ -z "$n" ]; do sleep 0.01; done; echo went on',
+      'SIGTERM',
+      'up\nwent on\n',
+      { code: 0 }
+    ],
     ['echo up; tail -f /dev/null', 'SIGTERM', 'up\n', { code: 143 }]
   ]
   for (const [script, signal, stdout, exit] of cases) {
@@ -274,10 +352,15 @@ t.test('signals terminate a script or run its traps', async t => {
     t.equal(result.stdout, stdout, script)
     t.hasStrict(result.exit, exit, script)
   }
-  const ignoring = await shell.startScript('trap "" TERM; trap "n=1" INT; echo up; while [ -z "$n" ]; do sleep 0.01; done; echo still')
+  const ignoring = await shell.startScript(
+    'trap "" TERM; trap "n=1" INT; echo up; while [ -z "$n" ]; do sleep 0.01; done; echo still'
+  )
   await shell.until(ignoring, result => result.stdout === 'up\n')
   for (const signal of ['SIGTERM', 'SIGINT']) await shell.port.askOrThrow('signal', { id: ignoring, signal })
-  t.hasStrict(await shell.until(ignoring, result => result.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
+  t.hasStrict(await shell.until(ignoring, result => result.exit !== undefined), {
+    stdout: 'up\nstill\n',
+    exit: { code: 0 }
+  })
   t.strictSame(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
 })
 
@@ -295,13 +378,23 @@ t.test("sleep follows the cluster's clock", async t => {
 t.test('a sidecar can follow a log file with tail -F', async t => {
   await shell.port.askOrThrow('volume', { name: 'logs', files: {} })
   const mounts = [{ path: '/var/log', volume: 'logs' }]
-  const writer = await shell.startScript('i=0; while true; do echo "line $i" >> /var/log/1.log; i=$((i+1)); sleep 0.02; done', { mounts })
+  const writer = await shell.startScript(
+    'i=0; while true; do echo "line $i" >> /var/log/1.log; i=$((i+1)); sleep 0.02; done',
+    { mounts }
+  )
   const reader = await shell.startScript(['/bin/sh', '-c', 'tail -n+1 -F /var/log/1.log'], { mounts })
-  const adapter = await shell.startScript('tail -n+2 -F /var/log/1.log | grep 1 | while read -r a b; do echo "$b: $a"; done', { mounts })
+  const adapter = await shell.startScript(
+    'tail -n+2 -F /var/log/1.log | grep 1 | while read -r a b; do echo "$b: $a"; done',
+    { mounts }
+  )
   const result = await shell.until(reader, ({ stdout }) => stdout.includes('line 12\n'))
   t.match(result.stdout, /^line 0\nline 1\n/)
   const adapted = await shell.until(adapter, ({ stdout }) => stdout.includes('21: line\n'))
-  t.match(adapted.stdout, /^1: line\n10: line\n11: line\n(1\d: line\n){8}21: line\n/, 'each line passes through the pipeline exactly once')
+  t.match(
+    adapted.stdout,
+    /^1: line\n10: line\n11: line\n(1\d: line\n){8}21: line\n/,
+    'each line passes through the pipeline exactly once'
+  )
   for (const id of [writer, reader, adapter]) await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
 })
 
@@ -318,7 +411,8 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
   t.teardown(() => shell.port.addresses.note('TCP', '127.0.0.1', port, null))
   shell.names['web.default.svc.cluster.local'] = ['127.0.0.1']
   const files = {
-    '/etc/resolv.conf': 'nameserver 10.96.0.10\nsearch default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n'
+    '/etc/resolv.conf':
+      'nameserver 10.96.0.10\nsearch default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n'
   }
   const cases: [string, string | RegExp, number, string | RegExp][] = [
     [`wget -qO- http://web:${port}`, 'hello web GET', 0, ''],
@@ -338,7 +432,12 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
     [`timeout 30 bash -c '</dev/tcp/web/${port}' && echo open`, 'open\n', 0, ''],
     ['bash -c "echo > /dev/tcp/web/1"', '', 1, /\/dev\/tcp\/web\/1: Connection refused/],
     ['bash -c ": < /dev/tcp/nowhere/80"', '', 1, /Name or service not known/],
-    [`bash -c 'exec 3<>/dev/tcp/web/${port}; printf "GET / HTTP/1.0\\r\\nHost: h\\r\\n\\r\\n" >&3; tail -n1 <&3'`, 'hello h GET', 0, ''],
+    [
+      `bash -c 'exec 3<>/dev/tcp/web/${port}; printf "GET / HTTP/1.0\\r\\nHost: h\\r\\n\\r\\n" >&3; tail -n1 <&3'`,
+      'hello h GET',
+      0,
+      ''
+    ],
     [`: < /dev/tcp/web/${port}`, '', 1, /can't open \/dev\/tcp/],
     [
       `curl -sf http://web:${port}/missing; echo $?; curl -sL -o f -w '%{http_code} ' web:${port}/redirect; cat f`,
@@ -346,14 +445,24 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
       0,
       ''
     ],
-    [`curl -sI web:${port}/redirect | tr -d '\r' | grep -e ^HTTP -e ^Location`, 'HTTP/1.1 302 Found\nLocation: /\n', 0, ''],
+    [
+      `curl -sI web:${port}/redirect | tr -d '\r' | grep -e ^HTTP -e ^Location`,
+      'HTTP/1.1 302 Found\nLocation: /\n',
+      0,
+      ''
+    ],
     [`curl -g -q -s --connect-timeout 2 -H 'Host: other' -d a=1 http://web:${port}/`, 'hello other POST', 0, ''],
     [`wget -q --spider -T 5 web:${port} && wget -nv -O f --post-data a web:${port} && cat f`, 'hello web POST', 0, ''],
     ['check="$(dig +notcp +noall +answer +search web A)" && test -n "$check" && echo OK', 'OK\n', 0, ''],
     [`printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -v -t -w 30 web ${port} | grep -c hello`, '1\n', 0, /open/],
     [`nc -zv web ${port}`, '', 0, `web (127.0.0.1:${port}) open\n`],
     ['nc -z web 1', '', 1, /Connection refused/],
-    ['nc -lk -p 8099 -e echo hello & until nc 127.0.0.1 8099 2>/dev/null; do sleep 0.01; done; kill $!', 'hello\n', 0, ''],
+    [
+      'nc -lk -p 8099 -e echo hello & until nc 127.0.0.1 8099 2>/dev/null; do sleep 0.01; done; kill $!',
+      'hello\n',
+      0,
+      ''
+    ],
     [
       'echo GET | nc -l 8098 > /tmp/x & until echo mine | nc 127.0.0.1 8098 2>/dev/null; do sleep 0.01; done; wait; cat /tmp/x',
       'GET\nmine\n',
@@ -363,7 +472,12 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
     [`printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc web ${port} | head -n1`, /^HTTP\/1.1 200/, 0, ''],
     ['nslookup web', /Server:\t\t10.96.0.10\n(.|\n)*Name:\tweb.default.svc.cluster.local\nAddress: 127.0.0.1\n/, 0, ''],
     ['getent hosts web; getent hosts nowhere; echo $?', '127.0.0.1       web.default.svc.cluster.local\n2\n', 0, ''],
-    ['dig +short web; dig +short +search web; host web', '127.0.0.1\nweb.default.svc.cluster.local has address 127.0.0.1\n', 0, ''],
+    [
+      'dig +short web; dig +short +search web; host web',
+      '127.0.0.1\nweb.default.svc.cluster.local has address 127.0.0.1\n',
+      0,
+      ''
+    ],
     [
       'dig +short +search _http._tcp.web SRV; dig +search +noall +answer web SRV',
       /^web\.default\S*\t30\tIN\tSRV\t0 100 80 web\.default\S*\.\n$/,
@@ -371,7 +485,12 @@ t.test('wget, curl, nc and the DNS tools reach servers in the cluster', async t 
       ''
     ],
     ['host nowhere; dig +short nowhere MX', 'Host nowhere not found: 3(NXDOMAIN)\n', 0, ''],
-    ['until nslookup other > /dev/null; do echo waiting; sleep 0.01; done; echo there', /^(waiting\n){2,}there\n$/, 0, '']
+    [
+      'until nslookup other > /dev/null; do echo waiting; sleep 0.01; done; echo there',
+      /^(waiting\n){2,}there\n$/,
+      0,
+      ''
+    ]
   ]
   for (const [script, stdout, code, stderr] of cases) {
     const id = await shell.startScript(script, { files })
@@ -401,10 +520,16 @@ t.test("ss and netstat list the pod's listening ports", async t => {
     ['ss -tln dst 10.0.0.1 || echo refused', 'refused\n']
   ]
   const script = cases.map(([command]) => `${command} 2>/dev/null | tr -s ' '; echo --`).join('\n')
-  const id = await shell.startScript(`nc -lk -p 8097 -e echo & until nc 127.0.0.1 8097 > /dev/null 2>&1; do sleep 0.01; done; ${script}`, {
-    podIp: '127.0.0.1'
-  })
-  const { stdout } = await shell.until(id, result => result.exit !== undefined || result.stdout.split('--\n').length > cases.length)
+  const id = await shell.startScript(
+    `nc -lk -p 8097 -e echo & until nc 127.0.0.1 8097 > /dev/null 2>&1; do sleep 0.01; done; ${script}`,
+    {
+      podIp: '127.0.0.1'
+    }
+  )
+  const { stdout } = await shell.until(
+    id,
+    result => result.exit !== undefined || result.stdout.split('--\n').length > cases.length
+  )
   const result = stdout.split('--\n')
   for (const [i, [command, expected]] of cases.entries()) t.equal(result[i], expected, command)
   await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
@@ -423,7 +548,8 @@ t.test('a container with NET_ADMIN can add dummy interfaces', async t => {
     ['ip link add name b type bridge', '', 2],
     ['ip addr add 10.0.0.1/24 dev eth0', '', 2]
   ]
-  for (const [script, stdout, code] of cases) t.hasStrict(await shell.runToExit(script, { files }), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases)
+    t.hasStrict(await shell.runToExit(script, { files }), { stdout, exit: { code } }, script)
 })
 
 t.test('output is rate-limited, and invalid run requests are rejected', async t => {

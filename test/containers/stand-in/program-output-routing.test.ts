@@ -20,7 +20,12 @@ function callProgram(start: (process: ProgramContext) => object, isExec: boolean
     }
   } as unknown as ProgramEnvironment
   const image: Image = { repositories: ['x'], entrypoint: [], cmd: [], stopSignal: 'SIGTERM', program: { start } }
-  const programs = new ContainerPrograms(ctx as never, { http: 'h', grpc: 'g', shell: 's' } as never, image, environment)
+  const programs = new ContainerPrograms(
+    ctx as never,
+    { http: 'h', grpc: 'g', shell: 's' } as never,
+    image,
+    environment
+  )
   programs.call({ id: 1, call: 7, argv: ['x'], cwd: '/', env: {}, isExec })
   return recorded
 }
@@ -32,7 +37,10 @@ t.test('the output of a program that exits goes to the shell, as in x=$(redis-cl
     return {}
   }
   for (const isExec of [false, true])
-    t.match(callProgram(printsAndExits, isExec), { log: /^$/, ended: [{ id: 1, call: 7, code: 0, stdout: 'PONG\n', stderr: /^$/ }] })
+    t.match(callProgram(printsAndExits, isExec), {
+      log: /^$/,
+      ended: [{ id: 1, call: 7, code: 0, stdout: 'PONG\n', stderr: /^$/ }]
+    })
 })
 
 t.test('the output of a long-running program goes to the log, unless it was started by exec', async t => {

@@ -14,7 +14,8 @@ const debianPackages = { runc: 'runc', ip: 'iproute2', bridge: 'iproute2', nft: 
 /** Returns the reason to skip a test if real containers cannot run on this host, or undefined if they can. */
 export function containerSkipReason(): string | undefined {
   if (skipUnlessLinux) return skipUnlessLinux
-  if (spawnSync('unshare', ['--user', '--map-root-user', '--mount', '--net', 'true']).status !== 0) return 'NO USER NAMESPACES HERE'
+  if (spawnSync('unshare', ['--user', '--map-root-user', '--mount', '--net', 'true']).status !== 0)
+    return 'NO USER NAMESPACES HERE'
   process.env.PATH = withSystemPath(process.env).PATH
   for (const [tool, name] of Object.entries(debianPackages)) {
     if (spawnSync(tool, ['--help']).error === undefined) continue
@@ -51,7 +52,9 @@ const createToolWrapper = (tool: string, name: string): string =>
   ensureCacheFolder(`tool-${tool}`, folder => {
     const root = unpackDebianPackage(name, dependency => /^lib(?!c6$)/.test(dependency))
     const files = fs.readdirSync(root, { recursive: true, encoding: 'utf8' }).map(file => path.join(root, file))
-    const libraries = new Set(files.filter(file => /-linux-gnu\/[^/]+\.so\./.test(file)).map(file => path.dirname(file)))
+    const libraries = new Set(
+      files.filter(file => /-linux-gnu\/[^/]+\.so\./.test(file)).map(file => path.dirname(file))
+    )
     const program = files.find(file => file.endsWith(`bin/${tool}`) && fs.lstatSync(file).isFile())
     const script = `#!/bin/sh\nLD_LIBRARY_PATH='${[...libraries].join(':')}' exec '${program}' "$@"\n`
     fs.writeFileSync(path.join(folder, tool), script, { mode: 0o755 })

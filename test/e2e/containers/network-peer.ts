@@ -16,8 +16,13 @@ export const peer = {
     const server = net.createServer(socket =>
       socket.on('error', () => undefined).on('data', () => socket.write(name ?? `${socket.remoteAddress}`))
     )
-    const udpServer = dgram.createSocket('udp4', (_bytes, from) => udpServer.send(name ?? from.address, from.port, from.address))
-    await Promise.all([once(server.listen(port, host).unref(), 'listening'), once(udpServer.bind(port, host).unref(), 'listening')])
+    const udpServer = dgram.createSocket('udp4', (_bytes, from) =>
+      udpServer.send(name ?? from.address, from.port, from.address)
+    )
+    await Promise.all([
+      once(server.listen(port, host).unref(), 'listening'),
+      once(udpServer.bind(port, host).unref(), 'listening')
+    ])
     return ''
   },
   async dial(host: string, port: number, waitMs: number, localAddress?: string): Promise<string> {
@@ -30,7 +35,9 @@ export const peer = {
     socket.connect(port, host, () => socket.send('?'))
     return awaitResponse(socket, 'message', waitMs).finally(() => socket.close())
   },
-  /** Sends a request on a TCP connection that stays open between calls. If `payload` is empty, it only waits for data. */
+  /**
+   * Sends a request on a TCP connection that stays open between calls. If `payload` is empty, it only waits for data.
+   */
   async ask(host: string, port: number, waitMs: number, payload = '?'): Promise<string> {
     const key = `${host}:${port}`
     const socket = openConnections.get(key) ?? net.connect(port, host).on('error', () => openConnections.delete(key))

@@ -4,8 +4,8 @@
 // A component calls only the API server of its own member, so the log that contains a request identifies the member
 // that sent it.
 //
-// A Lease is no fence, so this holds only for faults that kill the leader or keep it from writing until it has exited. A
-// leader that is paused and resumed does write beside its successor.
+// A Lease is no fence, so this holds only for faults that kill the leader or keep it from writing until it has exited.
+// A leader that is paused and resumed does write beside its successor.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -19,7 +19,10 @@ export const auditPolicy = {
   apiVersion: 'audit.k8s.io/v1',
   kind: 'Policy',
   omitStages: ['RequestReceived'],
-  rules: [{ users: leaderRoles.map(role => `system:${role}`) }, { userGroups: ['system:serviceaccounts:kube-system'] }].map(subjects => ({
+  rules: [
+    { users: leaderRoles.map(role => `system:${role}`) },
+    { userGroups: ['system:serviceaccounts:kube-system'] }
+  ].map(subjects => ({
     ...subjects,
     level: 'Metadata',
     verbs: ['create', 'update', 'patch', 'delete']

@@ -5,7 +5,9 @@ import type { ApiError, ApiResult } from '../../../lib/kubernetes/client/index.j
 import { ApiConnection, type HttpProtocol } from '../../../lib/tools/chaos/runner/api-connection.js'
 import type { AdminCredentials } from '../../../lib/tools/chaos/runner/credentials.js'
 
-/** How long the client avoids a server that did not respond. Without this, timeouts would take up most of a test run. */
+/**
+ * How long the client avoids a server that did not respond. Without this, timeouts would take up most of a test run.
+ */
 const backoffMs = 5_000
 
 export class LoadBalancingClient {
@@ -13,7 +15,10 @@ export class LoadBalancingClient {
   #pickCount = 0
 
   constructor(servers: readonly AdminCredentials[], protocol: HttpProtocol) {
-    this.#servers = servers.map(credentials => ({ connection: new ApiConnection(credentials, protocol), backoffUntilMs: 0 }))
+    this.#servers = servers.map(credentials => ({
+      connection: new ApiConnection(credentials, protocol),
+      backoffUntilMs: 0
+    }))
   }
 
   async request(request: ApiRequest, timeoutMs: number): Promise<ApiResult<unknown>> {

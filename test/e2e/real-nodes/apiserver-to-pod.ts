@@ -1,4 +1,5 @@
-// Tests that the API server can call a pod on a real node: as a webhook, as an aggregated API, and through `pods/proxy`.
+// Tests that the API server can call a pod on a real node: as a webhook, as an aggregated API, and through
+// `pods/proxy`.
 
 import type { Test } from 'tap'
 import { nodeImage } from '../../../build/emulated-machines/index.js'
@@ -8,7 +9,11 @@ const groupVersion = 'far.example/v1'
 const name = 'called.default.svc'
 // nginx cannot parse an AdmissionReview, so it responds with a fixed UID. The API server rejects the mismatched UID and
 // quotes it in the error, which proves that the pod responded.
-const review = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response: { uid: 'from-the-real-pod', allowed: true } }
+const review = {
+  apiVersion: 'admission.k8s.io/v1',
+  kind: 'AdmissionReview',
+  response: { uid: 'from-the-real-pod', allowed: true }
+}
 const resources = { apiVersion: 'v1', kind: 'APIResourceList', groupVersion, resources: [] }
 const nginxConfig = `user nginx; pid /tmp/nginx.pid; events {}
 http { server { listen 443 ssl; ssl_certificate /own/crt; ssl_certificate_key /own/key; default_type application/json;
@@ -45,7 +50,14 @@ export async function testApiserverCallsToPod(t: Test, site: LabCluster): Promis
     sideEffects: 'None',
     admissionReviewVersions: ['v1']
   }
-  const spec = { group: 'far.example', version: 'v1', groupPriorityMinimum: 100, versionPriority: 1, caBundle, service: serviceRef }
+  const spec = {
+    group: 'far.example',
+    version: 'v1',
+    groupPriorityMinimum: 100,
+    versionPriority: 1,
+    caBundle,
+    service: serviceRef
+  }
   await site.apply(
     {
       apiVersion: 'admissionregistration.k8s.io/v1',
@@ -63,7 +75,15 @@ export async function testApiserverCallsToPod(t: Test, site: LabCluster): Promis
     metadata: { name: 'asks' },
     template: { spec: pod('asks', { image: 'x' }).spec }
   }
-  const { stderr } = await site.tryKubectl(['create', '--dry-run=server', '-f', '-'], { input: JSON.stringify(template) })
+  const { stderr } = await site.tryKubectl(['create', '--dry-run=server', '-f', '-'], {
+    input: JSON.stringify(template)
+  })
   t.match(stderr, /from-the-real-pod/, 'the API server calls the webhook')
-  await site.kubectl('delete', 'validatingwebhookconfiguration/called', 'apiservice/v1.far.example', 'pod/called', 'service/called')
+  await site.kubectl(
+    'delete',
+    'validatingwebhookconfiguration/called',
+    'apiservice/v1.far.example',
+    'pod/called',
+    'service/called'
+  )
 }

@@ -14,12 +14,25 @@ export async function testBadCredentials(t: Test, site: LabCluster): Promise<voi
   const valid = credentialsOf(await site.joinCommand())
   const statusFor = (...credentials: string[]): Promise<string> =>
     node.run([
-      ...['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}', '--cacert', `${site.dataDir}/pki/ca.crt`, ...credentials],
+      ...[
+        'curl',
+        '-s',
+        '-o',
+        '/dev/null',
+        '-w',
+        '%{http_code}',
+        '--cacert',
+        `${site.dataDir}/pki/ca.crt`,
+        ...credentials
+      ],
       `${site.url}/apis/certificates.k8s.io/v1/certificatesigningrequests`
     ])
   const bearer = (token: string): string[] => ['-H', `Authorization: Bearer ${token}`]
   await site.until('the valid token is accepted', async () => (await statusFor(...bearer(valid.token))) === '200')
-  await site.until('the short-lived token has expired', async () => (await statusFor(...bearer(expired.token))) === '401')
+  await site.until(
+    'the short-lived token has expired',
+    async () => (await statusFor(...bearer(expired.token))) === '401'
+  )
 
   const wrongSecret = valid.token.replace(/\..*/, '.0123456789abcdef')
   t.equal(await statusFor(...bearer(wrongSecret)), '401', 'the API server rejects a wrong token')
@@ -32,17 +45,25 @@ export async function testBadCredentials(t: Test, site: LabCluster): Promise<voi
     ['a wrong secret', { ...valid, token: wrongSecret }, /failed to verify JWS signature/],
     ['an unknown token', { ...valid, token: 'abcdef.0123456789abcdef' }, /could not find a JWS signature/],
     ['an expired token', expired, /could not find a JWS signature|Unauthorized/],
-    ['the hash of another authority', { ...valid, hash: `sha256:${'0'.repeat(64)}` }, /none of the public keys .* are pinned/]
+    [
+      'the hash of another authority',
+      { ...valid, hash: `sha256:${'0'.repeat(64)}` },
+      /none of the public keys .* are pinned/
+    ]
   ] as const
   for (const [description, { token, hash }, expectedError] of cases) {
     // kubeadm's discovery timeout of five minutes can be shortened only in a configuration file.
     const config = {
       apiVersion: 'kubeadm.k8s.io/v1beta4',
       kind: 'JoinConfiguration',
-      discovery: { bootstrapToken: { apiServerEndpoint: `${site.controlPlane.address}:${port}`, token, caCertHashes: [hash] } },
+      discovery: {
+        bootstrapToken: { apiServerEndpoint: `${site.controlPlane.address}:${port}`, token, caCertHashes: [hash] }
+      },
       timeouts: { discovery: '8s' }
     }
-    const { status, stderr } = await node.attempt('cat >join.json; kubeadm join --config join.json', { input: JSON.stringify(config) })
+    const { status, stderr } = await node.attempt('cat >join.json; kubeadm join --config join.json', {
+      input: JSON.stringify(config)
+    })
     t.match([status, stderr], [1, expectedError], `kubeadm rejects ${description}`)
   }
   t.equal(await node.run('find /etc/kubernetes -type f'), '', 'the machine has no credentials')

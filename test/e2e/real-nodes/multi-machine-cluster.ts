@@ -138,23 +138,37 @@ export class LabCluster {
     }
   }
 
-  /** Polls like the `until` function. On a timeout, the error also lists the nodes, pods, CSRs and recent kubelet errors. */
+  /**
+   * Polls like the `until` function. On a timeout, the error also lists the nodes, pods, CSRs and recent kubelet
+   * errors.
+   */
   async until<T>(description: string, check: () => Promise<T | undefined | false>): Promise<T> {
     try {
       return await until(description, check, Number(process.env.WAIT_S ?? 240) * 1000)
     } catch (error) {
       const { stdout } = await this.tryKubectl(['get', 'nodes,pods,csr', '-A', '-o', 'wide'])
       const errorsOf = ({ directory }: Machine) =>
-        (fs.readFileSync(path.join(directory, 'log/kubelet.log'), 'utf8').match(/^[EF]\d.{0,400}/gm) ?? []).slice(-logLinesMax)
-      throw new Error([(error as Error).message, stdout, ...this.nodes.flatMap(node => [`${node.name}:`, ...errorsOf(node)])].join('\n'))
+        (fs.readFileSync(path.join(directory, 'log/kubelet.log'), 'utf8').match(/^[EF]\d.{0,400}/gm) ?? []).slice(
+          -logLinesMax
+        )
+      throw new Error(
+        [(error as Error).message, stdout, ...this.nodes.flatMap(node => [`${node.name}:`, ...errorsOf(node)])].join(
+          '\n'
+        )
+      )
     }
   }
 
   waitForNode(name: string, expected: 'Ready' | 'NotReady'): Promise<unknown> {
-    return this.until(`${name} is ${expected}`, async () => isReady(await this.get('node', name)) === (expected === 'Ready'))
+    return this.until(
+      `${name} is ${expected}`,
+      async () => isReady(await this.get('node', name)) === (expected === 'Ready')
+    )
   }
 
-  /** Waits until exactly `count` pods with the given `app` label are Ready and satisfy `predicate`, and returns them. */
+  /**
+   * Waits until exactly `count` pods with the given `app` label are Ready and satisfy `predicate`, and returns them.
+   */
   waitForReadyPods(app: string, count = 1, predicate: (pods: any[]) => boolean = () => true): Promise<any[]> {
     return this.until(`${count} pods of ${app} are Ready`, async () => {
       const pods = (await this.get('pods', '-l', `app=${app}`)).items.filter(isReady)
@@ -180,13 +194,23 @@ export class LabCluster {
       'web',
       { image: nodeImage('nginx'), readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2, timeoutSeconds: 10 } },
       {
-        terminationGracePeriodSeconds: 30, // Without a grace period, the Pod object is deleted before its container has stopped.
-        affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
-        tolerations: [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }]
+        // Without a grace period, the Pod object is deleted before its container has stopped.
+        terminationGracePeriodSeconds: 30,
+        affinity: {
+          podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] }
+        },
+        tolerations: [
+          { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }
+        ]
       }
     )
     const template = { metadata: { labels: metadata.labels }, spec }
-    const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2, selector, template } }
+    const deployment = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas: 2, selector, template }
+    }
     await this.apply(deployment, service('web', { type: 'NodePort' }))
     return this.waitForReadyPods('web', 2)
   }

@@ -17,7 +17,10 @@ export async function testLogs(t: Test, site: LabCluster): Promise<void> {
   await site.kubectl('exec', 'box', '--', 'sh', '-c', 'echo three >/proc/1/fd/1')
   t.ok(await follower.waitForOutput(/three/), 'logs -f streams new lines')
   await follower.stop()
-  t.match(await site.tryKubectl(['logs', 'box', '--previous']), { status: 1, stderr: /previous terminated container .* not found/ })
+  t.match(await site.tryKubectl(['logs', 'box', '--previous']), {
+    status: 1,
+    stderr: /previous terminated container .* not found/
+  })
 }
 
 export async function testExec(t: Test, site: LabCluster): Promise<void> {
@@ -29,14 +32,18 @@ export async function testExec(t: Test, site: LabCluster): Promise<void> {
   ]) {
     const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: websockets }
     const script = 'wc -c; echo aside >&2; exit 3'
-    const result = await site.tryKubectl(['exec', '-v=6', '-i', 'box', '--', 'sh', '-c', script], { env, input: 'x'.repeat(300_000) })
+    const result = await site.tryKubectl(['exec', '-v=6', '-i', 'box', '--', 'sh', '-c', script], {
+      env,
+      input: 'x'.repeat(300_000)
+    })
     t.match(
       result,
       { status: 3, stdout: /^300000\n$/, stderr: /aside\n/ },
       `${protocol}: exec delivers all of stdin, and returns stdout, stderr and the exit code`
     )
     t.notMatch(result.stderr, /fallback/, `${protocol}: exec does not fall back to another protocol`)
-    // The kubelet closes the connection right after it sends the exit status, so a race in a proxy could lose the status.
+    // The kubelet closes the connection right after it sends the exit status, so a race in a proxy could lose the
+    // status.
     const shortCommands = `for i in $(seq 20); do ${site.kubectlCommand('exec', 'box', '--', 'echo', 'brief').join(' ')}; done`
     t.equal(
       await site.controlPlane.run(shortCommands, { env }),
@@ -84,6 +91,14 @@ export async function testTop(t: Test, site: LabCluster): Promise<void> {
   await site.deployWeb()
   const table = (...args: string[]): Promise<string> => site.kubectl('top', ...args, '--no-headers')
   const hasTwo = (text: string, line: RegExp): boolean => text.match(line)?.length === 2
-  t.ok(await site.until('kubectl top lists both nodes', async () => hasTwo(await table('nodes'), /^far-\d +\d+m +\d+% +[1-9]\d*Mi/gm)))
-  t.ok(await site.until('kubectl top lists both pods', async () => hasTwo(await table('pods'), /^web-\S+ +\d+m +[1-9]\d*Mi/gm)))
+  t.ok(
+    await site.until('kubectl top lists both nodes', async () =>
+      hasTwo(await table('nodes'), /^far-\d +\d+m +\d+% +[1-9]\d*Mi/gm)
+    )
+  )
+  t.ok(
+    await site.until('kubectl top lists both pods', async () =>
+      hasTwo(await table('pods'), /^web-\S+ +\d+m +[1-9]\d*Mi/gm)
+    )
+  )
 }

@@ -1,4 +1,5 @@
-// Tests traffic between real pods, the API server, DNS and stand-in pods, once the routes from `kabuki node routes` have been applied.
+// Tests traffic between real pods, the API server, DNS and stand-in pods, once the routes from `kabuki node routes`
+// have been applied.
 
 import type { Test } from 'tap'
 import { type LabCluster, onStandIn, pod, service } from './multi-machine-cluster.js'
@@ -30,7 +31,11 @@ export async function testServices(t: Test, site: LabCluster): Promise<void> {
   )
   const { clusterIP, ports } = (await site.get('service', 'web')).spec
   for (const node of site.nodes) {
-    t.ok(await waitUntilServedBy(site, pods, `the Service on ${node.name}`, () => node.run(repeatCommand(`curl -sSm5 ${clusterIP}`))))
+    t.ok(
+      await waitUntilServedBy(site, pods, `the Service on ${node.name}`, () =>
+        node.run(repeatCommand(`curl -sSm5 ${clusterIP}`))
+      )
+    )
     const nodePort = repeatCommand(`curl -sSm5 ${node.address}:${ports[0].nodePort}`)
     t.ok(await waitUntilServedBy(site, pods, `the NodePort on ${node.name}`, () => site.controlPlane.run(nodePort)))
   }
@@ -56,7 +61,11 @@ export async function testTrafficWithStandIns(t: Test, site: LabCluster): Promis
   const wgetCommand = (host: string): string => `timeout 5 wget -qO- http://${host}/`
   const apiAddress = (await site.get('service', 'kubernetes')).spec.clusterIP
 
-  await assertOutput('box', 'nslookup -type=a kubernetes.default.svc.cluster.local.', new RegExp(`Address: ${apiAddress}\\b`))
+  await assertOutput(
+    'box',
+    'nslookup -type=a kubernetes.default.svc.cluster.local.',
+    new RegExp(`Address: ${apiAddress}\\b`)
+  )
   await assertOutput('box', wgetCommand(standInPod.status.podIP), /Welcome to nginx/)
   await assertOutput('box', wgetCommand('own'), /Welcome to nginx/)
   for (const { status } of web) {
@@ -64,14 +73,22 @@ export async function testTrafficWithStandIns(t: Test, site: LabCluster): Promis
     await assertOutput('shell', wgetCommand(status.podIP), new RegExp(`sees ${shell.status.podIP}\n`))
   }
   for (const name of ['box', 'shell'])
-    t.ok(await waitUntilServedBy(site, web, `the Service web, called from ${name},`, () => execIn(name, repeatCommand(wgetCommand('web')))))
+    t.ok(
+      await waitUntilServedBy(site, web, `the Service web, called from ${name},`, () =>
+        execIn(name, repeatCommand(wgetCommand('web')))
+      )
+    )
 
-  // BusyBox does not verify certificates, so we run the node's curl in the pod's network namespace, with the pod's credentials.
+  // BusyBox does not verify certificates, so we run the node's curl in the pod's network namespace, with the pod's
+  // credentials.
   const [node] = site.nodes
   const account = 'root/var/run/secrets/kubernetes.io/serviceaccount'
   const review = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' })
   const reviewScript = `cd /proc/$(ctr -n k8s.io task ls | awk '/^${box.status.containerStatuses[0].containerID.split('//')[1]}/ { print $2 }')
     nsenter --net=ns/net curl -sSm10 --cacert ${account}/ca.crt -H "Authorization: Bearer $(cat ${account}/token)" \\
       -H 'Content-Type: application/json' -d '${review}' https://${apiAddress}/apis/authentication.k8s.io/v1/selfsubjectreviews`
-  t.match(await site.until('a pod reaches the API', () => node.run(reviewScript)), /system:serviceaccount:default:default/)
+  t.match(
+    await site.until('a pod reaches the API', () => node.run(reviewScript)),
+    /system:serviceaccount:default:default/
+  )
 }

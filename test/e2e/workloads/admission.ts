@@ -21,7 +21,12 @@ const server = {
       {
         name,
         image: 'registry.k8s.io/e2e-test-images/agnhost:2.56',
-        args: ['webhook', `--tls-cert-file=${certDir}/tls.crt`, `--tls-private-key-file=${certDir}/tls.key`, '--port=8443'],
+        args: [
+          'webhook',
+          `--tls-cert-file=${certDir}/tls.crt`,
+          `--tls-private-key-file=${certDir}/tls.key`,
+          '--port=8443'
+        ],
         volumeMounts: [{ name: 'certificate', mountPath: certDir }],
         readinessProbe: { httpGet: { scheme: 'HTTPS', port: 8443, path: '/readyz' }, periodSeconds: 1 }
       }
@@ -59,7 +64,9 @@ const policy = (namespace: string) => [
     metadata: { name: 'short-names' },
     spec: {
       matchConstraints: { resourceRules: [rule] },
-      validations: [{ expression: 'size(object.metadata.name) < 10', messageExpression: '"shorter than " + object.metadata.name' }]
+      validations: [
+        { expression: 'size(object.metadata.name) < 10', messageExpression: '"shorter than " + object.metadata.name' }
+      ]
     }
   },
   {
@@ -80,9 +87,14 @@ export const admission: WorkloadScenario = {
   async run(t, { cluster, namespace, kubectl, apply }) {
     const directory = mkdtempSync(join(tmpdir(), 'kabuki-hook-'))
     t.teardown(() => rmSync(directory, { recursive: true, force: true }))
-    const { certPem, keyPem } = (await ensurePki({ directory, hosts: [`${name}.${namespace}.svc`], nowMs: Date.now() })).server
+    const { certPem, keyPem } = (await ensurePki({ directory, hosts: [`${name}.${namespace}.svc`], nowMs: Date.now() }))
+      .server
     const data = { 'tls.crt': base64(certPem), 'tls.key': base64(keyPem) }
-    await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'kubernetes.io/tls', data }, server, service)
+    await apply(
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'kubernetes.io/tls', data },
+      server,
+      service
+    )
     await kubectl('wait', `pod/${name}`, '--for=condition=Ready')
     await apply(
       webhookConfiguration('Mutating', namespace, 'mutating-configmaps', certPem),
@@ -90,7 +102,14 @@ export const admission: WorkloadScenario = {
       ...policy(namespace)
     )
     const create = (configMapName: string, ...literals: string[]) =>
-      cluster.kubectl('-n', namespace, 'create', 'configmap', configMapName, ...literals.map(literal => `--from-literal=${literal}`))
+      cluster.kubectl(
+        '-n',
+        namespace,
+        'create',
+        'configmap',
+        configMapName,
+        ...literals.map(literal => `--from-literal=${literal}`)
+      )
     await until('the webhooks are called', async () =>
       /unwanted key/.test((await create('refused', 'webhook-e2e-test=webhook-disallow')).stderr)
     )

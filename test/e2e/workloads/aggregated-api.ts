@@ -17,14 +17,19 @@ const group = 'play.example.com'
 const base = `/apis/${group}/v1`
 const gadget = (name: string) => ({ apiVersion: `${group}/v1`, kind: 'Gadget', metadata: { name } })
 const verbs = ['get', 'list', 'watch']
-const resources = [{ name: 'gadgets', singularName: 'gadget', namespaced: false, kind: 'Gadget', shortNames: ['gg'], verbs }]
+const resources = [
+  { name: 'gadgets', singularName: 'gadget', namespaced: false, kind: 'Gadget', shortNames: ['gg'], verbs }
+]
 
 function handleRequest(request: IncomingMessage, response: ServerResponse): void {
   const { pathname, searchParams } = new URL(request.url ?? '', 'https://here')
-  const sendJson = (value: object): void => void response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
+  const sendJson = (value: object): void =>
+    void response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
   const isTrusted = (request.socket as TLSSocket).authorized
-  if (pathname === base) return sendJson({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${group}/v1`, resources })
-  if (pathname === `${base}/whoami`) return sendJson({ isTrusted, fields: request.rawHeaders.filter((_, index) => index % 2 === 1) })
+  if (pathname === base)
+    return sendJson({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${group}/v1`, resources })
+  if (pathname === `${base}/whoami`)
+    return sendJson({ isTrusted, fields: request.rawHeaders.filter((_, index) => index % 2 === 1) })
   if (!pathname.endsWith('/gadgets')) return void response.writeHead(404).end()
   if (searchParams.get('watch') === null)
     return sendJson({ kind: 'GadgetList', apiVersion: `${group}/v1`, metadata: {}, items: [gadget('first')] })
@@ -54,7 +59,14 @@ export const aggregatedApi: WorkloadScenario = {
     const { port } = listener.address() as AddressInfo
     const name = 'gadgets'
     const service = { name, namespace }
-    const spec = { group, version: 'v1', groupPriorityMinimum: 1000, versionPriority: 10, service, caBundle: btoa(caPem) }
+    const spec = {
+      group,
+      version: 'v1',
+      groupPriorityMinimum: 1000,
+      versionPriority: 10,
+      service,
+      caBundle: btoa(caPem)
+    }
     await apply(
       { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { ports: [{ port: 443 }] } },
       {
@@ -74,7 +86,8 @@ export const aggregatedApi: WorkloadScenario = {
       await kubectl('get', '--raw', `${base}/whoami`, '--as', 'jane', '--as-group', 'system:masters', '--as-group', 'b')
     )
     t.equal(identity.isTrusted, true, 'the API server presents a trusted client certificate')
-    for (const field of ['jane', 'system:masters', 'b', 'system:authenticated']) t.ok(identity.fields.includes(field), field)
+    for (const field of ['jane', 'system:masters', 'b', 'system:authenticated'])
+      t.ok(identity.fields.includes(field), field)
     t.match((await cluster.kubectl('get', '--raw', `${base}/whoami`, '-v=8')).stderr, /X-Kubernetes-Pf-Flowschema-Uid/i)
     const watchProcess = cluster.kubectlProcess('get', 'gadgets', '--watch-only', '-o', 'name')
     t.teardown(() => watchProcess.kill())

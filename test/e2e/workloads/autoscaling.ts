@@ -13,7 +13,10 @@ const deployment = {
     selector: { matchLabels: { app: 'busy' } },
     template: {
       metadata: { labels: { app: 'busy' }, annotations: { [memoryUsageAnnotation]: '300Mi' } },
-      spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', image: 'busybox', command: ['sleep', '100000'] }] }
+      spec: {
+        terminationGracePeriodSeconds: 1,
+        containers: [{ name: 'main', image: 'busybox', command: ['sleep', '100000'] }]
+      }
     }
   }
 }
@@ -24,9 +27,12 @@ const autoscaler = {
   kind: 'HorizontalPodAutoscaler',
   metadata: { name: 'busy' },
   spec: {
-    // Each new pod uses as much memory as the first, so on a slow machine the count would keep growing without this limit.
+    // Each new pod uses as much memory as the first, so on a slow machine the count would keep growing without this
+    // limit.
     maxReplicas: 3,
-    metrics: [{ type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '100Mi' } } }],
+    metrics: [
+      { type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: '100Mi' } } }
+    ],
     // This API version is not served. The reference still works, because only the group matters.
     scaleTargetRef: { apiVersion: 'apps/v1beta2', kind: 'Deployment', name: 'busy' },
     behavior: { scaleDown: { stabilizationWindowSeconds: 0 } }
@@ -43,7 +49,8 @@ export const autoscaling: WorkloadScenario = {
         const lines = stdout.trim().split('\n')
         return code === 0 && lines.every(line => line.trim().endsWith(memory))
       })
-    const waitForReplicas = (count: number) => kubectl('wait', 'deploy/busy', `--for=jsonpath={.spec.replicas}=${count}`)
+    const waitForReplicas = (count: number) =>
+      kubectl('wait', 'deploy/busy', `--for=jsonpath={.spec.replicas}=${count}`)
     await apply(deployment)
     await waitForMemoryUsage('300Mi')
     await apply(autoscaler)

@@ -35,7 +35,8 @@ const lookupPod = (namespace: string) => ({
           'sh',
           '-c',
           [
-            'until wget -qO page web; do sleep 0.1; done', // The Service gets its endpoint a moment after the pod is Ready.
+            // The Service gets its endpoint a moment after the pod is Ready.
+            'until wget -qO page web; do sleep 0.1; done',
             `dig +short _http._tcp.web.${namespace}.svc.cluster.local SRV`,
             'cat /etc/resolv.conf',
             "wget -qO- web | grep -o '<title>.*</title>'",
@@ -66,7 +67,10 @@ export const clusterDns: WorkloadScenario = {
       'the Service is reachable by name, and by an external IP that the host does not have'
     )
 
-    t.match(await cluster.kabukiOk('route', `web.${namespace}:80`), new RegExp(`^${namespace}/web: a random endpoint(.|\\n)*: by chance`))
+    t.match(
+      await cluster.kabukiOk('route', `web.${namespace}:80`),
+      new RegExp(`^${namespace}/web: a random endpoint(.|\\n)*: by chance`)
+    )
     if (skipUnlessLoopbackRange) return t.pass('the host can use the cluster DNS', { skip: skipUnlessLoopbackRange })
     const resolver = new Resolver({ timeout: 2_000 })
     resolver.setServers([`${server}:${canBindLowPorts ? 53 : 50_053}`])

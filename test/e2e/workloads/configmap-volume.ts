@@ -1,7 +1,12 @@
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 
-const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { greeting: 'hello from a file' } }
+const configMap = {
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name: 'settings' },
+  data: { greeting: 'hello from a file' }
+}
 
 const pod = {
   apiVersion: 'v1',

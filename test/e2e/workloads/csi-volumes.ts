@@ -34,7 +34,12 @@ const storage = (namespace: string) => [
       accessModes: ['ReadWriteOnce'],
       capacity: { storage: '1Gi' },
       claimRef: { namespace, name: 'driven' },
-      csi: { driver: name, volumeHandle: 'one', nodeStageSecretRef: { namespace, name: 'key' }, volumeAttributes: { speed: 'high' } },
+      csi: {
+        driver: name,
+        volumeHandle: 'one',
+        nodeStageSecretRef: { namespace, name: 'key' },
+        volumeAttributes: { speed: 'high' }
+      },
       persistentVolumeReclaimPolicy: 'Retain',
       storageClassName: ''
     }
@@ -43,7 +48,12 @@ const storage = (namespace: string) => [
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { name: 'driven' },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName: '', volumeName: 'driven' }
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+      storageClassName: '',
+      volumeName: 'driven'
+    }
   }
 ]
 
@@ -81,7 +91,12 @@ async function run(t: Test, { cluster, kubectl, apply, namespace }: ScenarioCont
   t.teardown(() => driver.stop())
   await driver.start(join(kubeletRoots(cluster.dataDir), node))
   await apply(csiDriver, secret, ...storage(namespace), consumerPod)
-  const attachmentNameArgs = ['get', 'volumeattachments', '-o', `jsonpath={.items[?(@.spec.attacher=="${name}")].metadata.name}`]
+  const attachmentNameArgs = [
+    'get',
+    'volumeattachments',
+    '-o',
+    `jsonpath={.items[?(@.spec.attacher=="${name}")].metadata.name}`
+  ]
   await until('a VolumeAttachment exists', async () => (await kubectl(...attachmentNameArgs)) !== '')
   const attached = { status: { attached: true, attachmentMetadata: { disk: 'sda' } } }
   const patch = ['--subresource=status', '--type=merge', '-p', JSON.stringify(attached)]
@@ -101,9 +116,18 @@ async function run(t: Test, { cluster, kubectl, apply, namespace }: ScenarioCont
   })
   t.match(publish, { name: 'NodePublishVolume', csiRequest: { volumeContext: [{ key: 'speed', value: 'high' }] } })
   const ephemeralCall = driver.calls.find(({ csiRequest }) => csiRequest.volumeId !== 'one')
-  const volumeContext = Object.fromEntries((ephemeralCall?.csiRequest.volumeContext ?? []).map(({ key, value }) => [key, value]))
-  t.match(volumeContext, { size: 'small', 'csi.storage.k8s.io/pod.name': 'user', 'csi.storage.k8s.io/ephemeral': 'true' })
-  t.match(await kubectl('get', 'csinode', node, '-o', 'jsonpath={.spec.drivers}'), /"count":5.*node-of-mine.*example.com\/rack/)
+  const volumeContext = Object.fromEntries(
+    (ephemeralCall?.csiRequest.volumeContext ?? []).map(({ key, value }) => [key, value])
+  )
+  t.match(volumeContext, {
+    size: 'small',
+    'csi.storage.k8s.io/pod.name': 'user',
+    'csi.storage.k8s.io/ephemeral': 'true'
+  })
+  t.match(
+    await kubectl('get', 'csinode', node, '-o', 'jsonpath={.spec.drivers}'),
+    /"count":5.*node-of-mine.*example.com\/rack/
+  )
   const metrics = await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/metrics`)
   t.match(metrics, `kubelet_volume_stats_used_bytes{namespace="${namespace}",persistentvolumeclaim="driven"} 30`)
   await kubectl('delete', 'pod', 'user')

@@ -4,7 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as grpc from '@grpc/grpc-js'
 import type { Test } from 'tap'
-import { deviceCodec, deviceMethods, registerPath } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/messages.js'
+import {
+  deviceCodec,
+  deviceMethods,
+  registerPath
+} from '../../../lib/kubernetes/kubelet/plugins/device-plugins/messages.js'
 import { podResourcesCodec, podResourcesMethods } from '../../../lib/kubernetes/kubelet/plugins/pod-resources-api.js'
 import { skipUnlessUnixSockets } from '../../prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
@@ -49,7 +53,12 @@ const podWithDevice = (name: string) => ({
   spec: {
     terminationGracePeriodSeconds: 1,
     containers: [
-      { name, image: 'busybox', command: ['sh', '-c', 'echo $DONGLE; cat /dongle; sleep 1000'], resources: { limits: { [resource]: '1' } } }
+      {
+        name,
+        image: 'busybox',
+        command: ['sh', '-c', 'echo $DONGLE; cat /dongle; sleep 1000'],
+        resources: { limits: { [resource]: '1' } }
+      }
     ]
   }
 })

@@ -1,4 +1,5 @@
-// Tests the encryption of Secrets at rest, and audit logging. Both are also enabled for all other scenarios, which share the cluster.
+// Tests the encryption of Secrets at rest, and audit logging. Both are also enabled for all other scenarios, which
+// share the cluster.
 
 import { lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -52,9 +53,15 @@ export const encryptionAndAudit: WorkloadScenario = {
     )
     const event = await until('the audit log records the creation of the Secret', async () => {
       const lines = readFileSync(auditLogPath(cluster.dataDir), 'utf8').trim().split('\n')
-      return lines.map(line => JSON.parse(line)).find(({ verb, objectRef }) => verb === 'create' && objectRef?.name === 'quiet')
+      return lines
+        .map(line => JSON.parse(line))
+        .find(({ verb, objectRef }) => verb === 'create' && objectRef?.name === 'quiet')
     })
-    t.hasStrict(event, { user: { groups: ['system:masters'] }, objectRef: { resource: 'secrets' }, responseStatus: { code: 201 } })
+    t.hasStrict(event, {
+      user: { groups: ['system:masters'] },
+      objectRef: { resource: 'secrets' },
+      responseStatus: { code: 201 }
+    })
     t.notOk(JSON.stringify(event).includes(btoa(secretValue)))
   }
 }

@@ -1,4 +1,5 @@
-// A CSI driver for tests that needs no permission to mount. It publishes a volume as a symbolic link to one of its own directories.
+// A CSI driver for tests that needs no permission to mount. It publishes a volume as a symbolic link to one of its own
+// directories.
 
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

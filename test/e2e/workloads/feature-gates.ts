@@ -4,7 +4,9 @@ import type { WorkloadScenario } from './scenario.js'
 
 const image = 'example.com/site:1'
 
-/** Returns the `kabuki up` flags that enable features which are off by default, and that register a folder as an image. */
+/**
+ * Returns the `kabuki up` flags that enable features which are off by default, and that register a folder as an image.
+ */
 export function featureGateArgs(directory: string): string[] {
   const folder = join(directory, 'site')
   mkdirSync(join(folder, 'pages'), { recursive: true })

@@ -30,7 +30,11 @@ export class GrpcPluginServer {
   }
 
   /** Registers a server-streaming method. */
-  serveStream(codec: ProtobufCodec, { path, response }: Methods[string], onOpen: (write: (value: object) => void) => void): void {
+  serveStream(
+    codec: ProtobufCodec,
+    { path, response }: Methods[string],
+    onOpen: (write: (value: object) => void) => void
+  ): void {
     const handler: grpc.handleServerStreamingCall<unknown, object> = call => onOpen(value => call.write(value))
     const serialize = (value: object) => Buffer.from(codec.encode(response, value))
     this.#server.register(path, handler, serialize, bytes => bytes, 'serverStream')

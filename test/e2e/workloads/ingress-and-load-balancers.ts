@@ -15,7 +15,12 @@ const app = (name: string) => [
     metadata: { name, labels: { app: name } },
     spec: {
       containers: [
-        { name, image: 'hashicorp/http-echo', args: [`-text=this is ${name}`, '-listen=:5678'], ports: [{ containerPort: 5678 }] }
+        {
+          name,
+          image: 'hashicorp/http-echo',
+          args: [`-text=this is ${name}`, '-listen=:5678'],
+          ports: [{ containerPort: 5678 }]
+        }
       ]
     }
   },
@@ -23,11 +28,19 @@ const app = (name: string) => [
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name },
-    spec: { type: name === 'shop' ? 'LoadBalancer' : 'ClusterIP', selector: { app: name }, ports: [{ port: 80, targetPort: 5678 }] }
+    spec: {
+      type: name === 'shop' ? 'LoadBalancer' : 'ClusterIP',
+      selector: { app: name },
+      ports: [{ port: 80, targetPort: 5678 }]
+    }
   }
 ]
 
-const path = (prefix: string, name: string) => ({ path: prefix, pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } })
+const path = (prefix: string, name: string) => ({
+  path: prefix,
+  pathType: 'Prefix',
+  backend: { service: { name, port: { number: 80 } } }
+})
 
 const ingress = {
   apiVersion: 'networking.k8s.io/v1',
@@ -51,10 +64,13 @@ export const ingressAndLoadBalancers: WorkloadScenario = {
     await writeSelfSigned({ key, certificate }, { commonName: ['safe.test'] }, ['safe.test'])
     await kubectl('create', 'secret', 'tls', 'certificate', `--cert=${certificate}`, `--key=${key}`)
     await apply(...app('shop'), ...app('help'), ingress)
-    if (skipUnlessLoopbackRange) return t.pass('load balancer and Ingress addresses are reachable', { skip: skipUnlessLoopbackRange })
+    if (skipUnlessLoopbackRange)
+      return t.pass('load balancer and Ingress addresses are reachable', { skip: skipUnlessLoopbackRange })
 
     const waitForAddress = async (resource: string) =>
-      until(`${resource} has an address`, () => kubectl('get', resource, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'))
+      until(`${resource} has an address`, () =>
+        kubectl('get', resource, '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}')
+      )
     const fetchText = (host: string, address: string, url = '/', isSecure = false): Promise<string> =>
       new Promise((resolve, reject) => {
         const port = (isSecure ? 443 : 80) + (canBindLowPorts ? 0 : 50_000)
@@ -76,7 +92,10 @@ export const ingressAndLoadBalancers: WorkloadScenario = {
     const waitForResponse = (text: string, ...args: Parameters<typeof fetchText>) =>
       until(text, async () => (await fetchText(...args)) === text, 60_000)
 
-    t.ok(await waitForResponse('200 this is shop', 'any', await waitForAddress('service/shop')), 'the load balancer routes to its pod')
+    t.ok(
+      await waitForResponse('200 this is shop', 'any', await waitForAddress('service/shop')),
+      'the load balancer routes to its pod'
+    )
     await kubectl('patch', 'service', 'shop', '-p', '{"spec":{"externalTrafficPolicy":"Local"}}')
     const healthPort = await kubectl('get', 'service', 'shop', '-o', 'jsonpath={.spec.healthCheckNodePort}')
     const podHostIp = await kubectl('get', 'pod', 'shop', '-o', 'jsonpath={.status.hostIP}')

@@ -20,7 +20,12 @@ const clientPod = (name: string) => {
 
 const shop = [
   labelledPod('shop', [{ name: 'shop', image: 'nginx', ports: [{ name: 'http', containerPort: 80 }] }]),
-  { apiVersion: 'v1', kind: 'Service', metadata: { name: 'shop' }, spec: { selector: { app: 'shop' }, ports: [{ port: 80 }] } }
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'shop' },
+    spec: { selector: { app: 'shop' }, ports: [{ port: 80 }] }
+  }
 ]
 
 const onlyFriends = {
@@ -37,7 +42,8 @@ export const networkPolicies: WorkloadScenario = {
   name: 'network-policies',
   title: 'NetworkPolicies restrict the traffic between pods',
   async run(t, { kubectl, apply }) {
-    const waitForReadiness = (name: string, isReady: boolean) => kubectl('wait', `pod/${name}`, `--for=condition=Ready=${isReady}`)
+    const waitForReadiness = (name: string, isReady: boolean) =>
+      kubectl('wait', `pod/${name}`, `--for=condition=Ready=${isReady}`)
     await apply(...shop)
     await kubectl('wait', 'pod/shop', '--for=condition=Ready')
     await apply(clientPod('stranger'), clientPod('friend'))

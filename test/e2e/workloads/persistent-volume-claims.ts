@@ -14,7 +14,9 @@ const pod = (name: string, script: string) => ({
   spec: {
     restartPolicy: 'Never',
     volumes: [{ name: 'diary', persistentVolumeClaim: { claimName: 'diary' } }],
-    containers: [{ name, image: 'busybox', command: ['sh', '-c', script], volumeMounts: [{ name: 'diary', mountPath: '/diary' }] }]
+    containers: [
+      { name, image: 'busybox', command: ['sh', '-c', script], volumeMounts: [{ name: 'diary', mountPath: '/diary' }] }
+    ]
   }
 })
 
@@ -31,7 +33,11 @@ const blockDevicePod = {
       {
         name: 'driller',
         image: 'busybox',
-        command: ['sh', '-c', '[ -b /dev/raw ] && blockdev --getsize64 /dev/raw && echo core | dd of=/dev/raw && head -c 4 /dev/raw'],
+        command: [
+          'sh',
+          '-c',
+          '[ -b /dev/raw ] && blockdev --getsize64 /dev/raw && echo core | dd of=/dev/raw && head -c 4 /dev/raw'
+        ],
         volumeDevices: [{ name: 'raw', devicePath: '/dev/raw' }]
       }
     ]

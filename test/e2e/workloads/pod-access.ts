@@ -24,10 +24,16 @@ function spawnKubectl(
   args: readonly string[],
   websockets = true
 ): ChildProcess & { output: string } {
-  const protocolEnv = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(websockets), KUBECTL_PORT_FORWARD_WEBSOCKETS: String(websockets) }
+  const protocolEnv = {
+    KUBECTL_REMOTE_COMMAND_WEBSOCKETS: String(websockets),
+    KUBECTL_PORT_FORWARD_WEBSOCKETS: String(websockets)
+  }
   const env = { ...process.env, ...kubectlEnv(cluster.dataDir), ...protocolEnv }
   const child = Object.assign(
-    spawn(kubectlPath(), [`--kubeconfig=${cluster.kubeconfig}`, '-n', namespace, ...args], { env, cwd: cluster.dataDir }),
+    spawn(kubectlPath(), [`--kubeconfig=${cluster.kubeconfig}`, '-n', namespace, ...args], {
+      env,
+      cwd: cluster.dataDir
+    }),
     {
       output: ''
     }
@@ -58,17 +64,26 @@ async function testStreamingCommands(t: Test, context: ScenarioContext, websocke
     [3, 'x is 5\ncommand terminated with exit code 3\n'],
     protocol
   )
-  const [uploadDir, downloadDir] = ['there', 'back'].map(name => join(context.cluster.dataDir, `${name}-${protocol}`)) as [string, string]
+  const [uploadDir, downloadDir] = ['there', 'back'].map(name =>
+    join(context.cluster.dataDir, `${name}-${protocol}`)
+  ) as [string, string]
   mkdirSync(uploadDir)
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, i) => (i * i) >> 3))
   writeFileSync(join(uploadDir, 'file'), bytes)
   // kubectl would take the drive of an absolute Windows path for a pod.
   await runKubectl(context, ['cp', basename(uploadDir), `box:/tmp/${protocol}`], '', websockets)
   await runKubectl(context, ['cp', `box:/tmp/${protocol}`, basename(downloadDir)], '', websockets)
-  t.ok(readFileSync(join(downloadDir, 'file')).equals(bytes), `${protocol}: a file is unchanged after cp to the pod and back`)
+  t.ok(
+    readFileSync(join(downloadDir, 'file')).equals(bytes),
+    `${protocol}: a file is unchanged after cp to the pod and back`
+  )
   const forward = spawnKubectl(context, ['port-forward', 'pod/web', ':80', '-v=6'], websockets)
   const port = await until('port-forward is listening', async () => /127\.0\.0\.1:(\d+) ->/.exec(forward.output)?.[1])
-  t.match(await (await fetch(`http://127.0.0.1:${port}/`)).text(), /Welcome to nginx/, `${protocol}: port-forward reaches the pod`)
+  t.match(
+    await (await fetch(`http://127.0.0.1:${port}/`)).text(),
+    /Welcome to nginx/,
+    `${protocol}: port-forward reaches the pod`
+  )
   t.notMatch(forward.output, /fallback/, `${protocol}: port-forward does not fall back to another protocol`)
   forward.kill()
 }
@@ -103,7 +118,11 @@ export const podAccess: WorkloadScenario = {
     const logs = await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/logs/containers/`)
     t.match(logs, `>web_${context.namespace}_web-`, "the node lists the pod's log file")
     const [output, status] = await execWithClientNode(context, ['sh', '-c', 'echo hello; exit 2'])
-    t.hasStrict([output, status.reason], ['hello\n', 'NonZeroExitCode'], 'client-node receives the output and the exit status')
+    t.hasStrict(
+      [output, status.reason],
+      ['hello\n', 'NonZeroExitCode'],
+      'client-node receives the output and the exit status'
+    )
     const runOnceArgs = [
       'run',
       'once',
@@ -117,13 +136,21 @@ export const podAccess: WorkloadScenario = {
       '-c',
       'read x; echo "<$x>"'
     ]
-    t.match(await runKubectl(context, runOnceArgs, 'given\n'), [0, /<given>/], 'kubectl run -i --rm passes stdin to the pod')
+    t.match(
+      await runKubectl(context, runOnceArgs, 'given\n'),
+      [0, /<given>/],
+      'kubectl run -i --rm passes stdin to the pod'
+    )
     const debugArgs = ['--image=busybox', '--profile=sysadmin', '--']
     await kubectl('debug', 'box', '-c', 'looker', '--target=box', ...debugArgs, 'sh', '-c', 'ps | grep -v ps')
     const processList = await until('the ephemeral container has listed the processes', async () =>
       /COMMAND\n.+\n/.exec(await kubectl('logs', 'box', '-c', 'looker'))
     )
-    t.match(processList, /^COMMAND\n +1 root +0:00 sleep infinity\n$/, 'an ephemeral container sees the processes of its target')
+    t.match(
+      processList,
+      /^COMMAND\n +1 root +0:00 sleep infinity\n$/,
+      'an ephemeral container sees the processes of its target'
+    )
     const debugOutput = await kubectl('debug', 'node/worker-1', ...debugArgs, 'chroot', '/host', 'cat', '/etc/hostname')
     const [debuggerPod = ''] = /node-debugger-\S+/.exec(debugOutput) ?? []
     t.equal(
@@ -131,6 +158,10 @@ export const podAccess: WorkloadScenario = {
       'worker-1\n',
       "a node debug pod sees the node's files"
     )
-    t.match(await kubectl('top', 'pod', 'box', '--no-headers'), /^box +250m +64Mi/, "kubectl top reports the pod's CPU and memory usage")
+    t.match(
+      await kubectl('top', 'pod', 'box', '--no-headers'),
+      /^box +250m +64Mi/,
+      "kubectl top reports the pod's CPU and memory usage"
+    )
   }
 }

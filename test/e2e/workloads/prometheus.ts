@@ -41,7 +41,12 @@ function prometheusConfig(server: string, nodes: readonly string[], token: strin
     ...access,
     static_configs: [{ targets: nodes.map(node => `${node}:10250`) }]
   })
-  const api = { job_name: 'apiserver', scheme: 'https', ...access, static_configs: [{ targets: [server.replace('https://', '')] }] }
+  const api = {
+    job_name: 'apiserver',
+    scheme: 'https',
+    ...access,
+    static_configs: [{ targets: [server.replace('https://', '')] }]
+  }
   return {
     global: { scrape_interval: '1s' },
     scrape_configs: [...['/metrics', '/metrics/cadvisor', '/metrics/probes', '/metrics/resource'].map(kubeletJob), api]
@@ -68,14 +73,19 @@ export const prometheusScraping: WorkloadScenario = {
     const [file, data] = [join(cluster.dataDir, 'prometheus.json'), join(cluster.dataDir, 'prometheus')] as const
     writeFileSync(file, JSON.stringify(prometheusConfig(server, nodes, token)))
     const address = `127.0.0.1:${reservePorts()}`
-    const child = spawn(program, [`--config.file=${file}`, `--storage.tsdb.path=${data}`, `--web.listen-address=${address}`], {
-      stdio: 'ignore'
-    })
+    const child = spawn(
+      program,
+      [`--config.file=${file}`, `--storage.tsdb.path=${data}`, `--web.listen-address=${address}`],
+      {
+        stdio: 'ignore'
+      }
+    )
     t.teardown(() => {
       child.kill('SIGKILL')
       rmSync(data, { recursive: true, force: true, maxRetries: 3 })
     })
-    const queryApi = async (path: string) => ((await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: never }).data
+    const queryApi = async (path: string) =>
+      ((await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: never }).data
     const up = await until('all targets are up', async () => {
       const { activeTargets = [] } = (await queryApi('targets')) as { activeTargets?: Target[] }
       const down = activeTargets.find(({ health }) => health !== 'up')
@@ -89,7 +99,9 @@ export const prometheusScraping: WorkloadScenario = {
       '/metrics/resource',
       'apiserver'
     ])
-    const { result } = (await queryApi('query?query=sum(node_memory_working_set_bytes)')) as { result: { value: [number, string] }[] }
+    const { result } = (await queryApi('query?query=sum(node_memory_working_set_bytes)')) as {
+      result: { value: [number, string] }[]
+    }
     t.ok(Number(result[0]?.value[1]) > 1 << 20, 'Prometheus has the memory usage of the nodes')
   }
 }

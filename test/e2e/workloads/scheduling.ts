@@ -17,7 +17,9 @@ profiles:
     args: { scoringStrategy: { type: MostAllocated, resources: [{ name: example.com/seat, weight: 1 }] } }
 `
 
-/** Returns the `kabuki up` flags that load the scheduler profiles above and the example plugin from the documentation. */
+/**
+ * Returns the `kabuki up` flags that load the scheduler profiles above and the example plugin from the documentation.
+ */
 export function schedulerArgs(dataDir: string): readonly string[] {
   const docs = readFileSync(new URL('../../../../docs/reference/scheduling.md', import.meta.url), 'utf8')
   const plugin = /```js\n([\s\S]+?)```/.exec(docs)?.[1] ?? ''
@@ -60,8 +62,11 @@ export const scheduling: WorkloadScenario = {
           'jsonpath={.items[0].source.component}'
         )
       )
-    const seats = JSON.stringify({ status: { capacity: { 'example.com/seat': '4' }, allocatable: { 'example.com/seat': '4' } } })
-    for (const node of ['worker-1', 'worker-2']) await cluster.kubectlOk('patch', 'node', node, '--subresource=status', '-p', seats)
+    const seats = JSON.stringify({
+      status: { capacity: { 'example.com/seat': '4' }, allocatable: { 'example.com/seat': '4' } }
+    })
+    for (const node of ['worker-1', 'worker-2'])
+      await cluster.kubectlOk('patch', 'node', node, '--subresource=status', '-p', seats)
     await apply(priorityClass('low', 10), priorityClass('middle', 20), priorityClass('high', 30))
     const gate = { schedulingGates: [{ name: 'example.com/wait' }] }
     await apply(
@@ -85,7 +90,9 @@ export const scheduling: WorkloadScenario = {
 
     await apply(podWithSeats('lucky', 'low', 0, { schedulerName: 'lucky' }))
     const conditionMessageArgs = ['get', 'pod', 'lucky', '-o', 'jsonpath={.status.conditions[0].message}']
-    await until('the example plugin rejects every node', async () => /3 node\(s\) had no luck/.test(await kubectl(...conditionMessageArgs)))
+    await until('the example plugin rejects every node', async () =>
+      /3 node\(s\) had no luck/.test(await kubectl(...conditionMessageArgs))
+    )
     await cluster.kubectlOk('label', 'node', 'worker-3', 'luck=once')
     await kubectl('wait', 'pod/lucky', '--for=condition=Ready')
     t.equal(await nodeOf('lucky'), 'worker-3')

@@ -17,7 +17,9 @@ const kind = (kind: string, plural: string, scope = 'Namespaced') => ({
     group,
     scope,
     names: { kind, plural },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: openSchema }, subresources: { status: {} } }]
+    versions: [
+      { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: openSchema }, subresources: { status: {} } }
+    ]
   }
 })
 
@@ -39,7 +41,12 @@ const webhookPod = {
       {
         name: 'hook',
         image: 'registry.k8s.io/e2e-test-images/agnhost:2.56',
-        args: ['webhook', `--tls-cert-file=${certDir}/tls.crt`, `--tls-private-key-file=${certDir}/tls.key`, '--port=9443'],
+        args: [
+          'webhook',
+          `--tls-cert-file=${certDir}/tls.crt`,
+          `--tls-private-key-file=${certDir}/tls.key`,
+          '--port=9443'
+        ],
         volumeMounts: [{ name: 'cert', mountPath: certDir, readOnly: true }]
       }
     ]
@@ -63,7 +70,10 @@ const certificateObjects = (namespace: string) => [
   {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
-    metadata: { name: 'certified.example.com', annotations: { [`${group}/inject-ca-from`]: `${namespace}/serving-cert` } },
+    metadata: {
+      name: 'certified.example.com',
+      annotations: { [`${group}/inject-ca-from`]: `${namespace}/serving-cert` }
+    },
     webhooks: [
       {
         name: 'certified.example.com',
@@ -81,11 +91,24 @@ export const issuedCertificates: WorkloadScenario = {
   name: 'webhook-certificates',
   title: 'cert-manager issues a webhook certificate that the API server trusts',
   async run(t, { cluster, namespace, kubectl, apply }) {
-    await apply(kind('Issuer', 'issuers'), kind('ClusterIssuer', 'clusterissuers', 'Cluster'), kind('Certificate', 'certificates'))
+    await apply(
+      kind('Issuer', 'issuers'),
+      kind('ClusterIssuer', 'clusterissuers', 'Cluster'),
+      kind('Certificate', 'certificates')
+    )
     await apply(kind('CertificateRequest', 'certificaterequests'))
-    await kubectl('create', 'clusterrolebinding', namespace, '--clusterrole=cluster-admin', `--serviceaccount=${namespace}:default`)
+    await kubectl(
+      'create',
+      'clusterrolebinding',
+      namespace,
+      '--clusterrole=cluster-admin',
+      `--serviceaccount=${namespace}:default`
+    )
     await apply(certManagerPod('controller'), certManagerPod('cainjector'), webhookPod, service)
-    await until('the cert-manager kinds are served', async () => (await cluster.kubectl('-n', namespace, 'get', 'issuers')).code === 0)
+    await until(
+      'the cert-manager kinds are served',
+      async () => (await cluster.kubectl('-n', namespace, 'get', 'issuers')).code === 0
+    )
     await apply(...certificateObjects(namespace))
     await kubectl('wait', 'certificate/serving-cert', '--for=condition=Ready')
     await kubectl('wait', 'pod/hook', '--for=condition=Ready')

@@ -21,8 +21,12 @@ const statefulSet = {
     serviceName: 'store',
     replicas: replicaCount,
     selector: { matchLabels: { app: 'store' } },
-    template: template('store', { command: ['sh', '-c', appendHostnameScript], volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
-    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }] // biome-ignore format: one thought
+    template: template('store', {
+      command: ['sh', '-c', appendHostnameScript],
+      volumeMounts: [{ name: 'data', mountPath: '/data' }]
+    }),
+    // biome-ignore format: one thought
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }]
   }
 }
 
@@ -41,7 +45,12 @@ const indexedJob = {
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'parts' },
-  spec: { completions: 3, parallelism: 3, completionMode: 'Indexed', ...jobSpec('parts', 'echo part $JOB_COMPLETION_INDEX') }
+  spec: {
+    completions: 3,
+    parallelism: 3,
+    completionMode: 'Indexed',
+    ...jobSpec('parts', 'echo part $JOB_COMPLETION_INDEX')
+  }
 }
 
 const cronJob = {
@@ -95,7 +104,13 @@ export const workloadControllers: WorkloadScenario = {
       const name = await kubectl('get', 'pods', '-l', 'app=guarded', '-o', 'jsonpath={.items[0].metadata.name}')
       const file = join(cluster.dataDir, `${name}.json`)
       writeFileSync(file, JSON.stringify({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } }))
-      const { stderr } = await cluster.kubectl('create', '--raw', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, '-f', file)
+      const { stderr } = await cluster.kubectl(
+        'create',
+        '--raw',
+        `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
+        '-f',
+        file
+      )
       return stderr
     }
     t.match(await evict(), /disruption budget/)
@@ -106,12 +121,22 @@ export const workloadControllers: WorkloadScenario = {
     await kubectl('set', 'env', 'sts/store', 'ROUND=2')
     await kubectl('rollout', 'status', 'sts/store')
     const names = async () => (await kubectl('exec', 'store-0', '--', 'cat', '/data/names')).trim().split('\n')
-    t.strictSame(await until('the new pod has appended to the file', async () => ((await names()).length > 1 ? names() : undefined)), [
-      'store-0',
-      'store-0'
-    ])
+    t.strictSame(
+      await until('the new pod has appended to the file', async () =>
+        (await names()).length > 1 ? names() : undefined
+      ),
+      ['store-0', 'store-0']
+    )
     t.equal(
-      await kubectl('get', 'controllerrevisions', '-l', 'app=store', '--sort-by=.revision', '-o', 'jsonpath={.items[*].revision}'),
+      await kubectl(
+        'get',
+        'controllerrevisions',
+        '-l',
+        'app=store',
+        '--sort-by=.revision',
+        '-o',
+        'jsonpath={.items[*].revision}'
+      ),
       '1 2'
     )
   }

@@ -1,6 +1,18 @@
-// Lists the effects that each fault has on each kind of target in a real cluster. All runtimes share these expectations.
+// Lists the effects that each fault has on each kind of target in a real cluster. All runtimes share these
+// expectations.
 
-import { duplicates, fails, isAhead, isNotImplemented, isStale, reorders, reports, type Symptom, stops, timerFires } from './symptoms.js'
+import {
+  duplicates,
+  fails,
+  isAhead,
+  isNotImplemented,
+  isStale,
+  reorders,
+  reports,
+  type Symptom,
+  stops,
+  timerFires
+} from './symptoms.js'
 
 export const targets = {
   node: 'worker-1',
@@ -41,7 +53,10 @@ export interface Variant {
 
 const onNode = (expectation: Expectation) => ({ node: expectation, 'hostNetwork node': expectation })
 const onPod = (expectation: Expectation) => {
-  const sparing = { ...expectation, unaffected: [...(expectation.unaffected ?? []), 'neighbour.service', 'peer.neighbour'] }
+  const sparing = {
+    ...expectation,
+    unaffected: [...(expectation.unaffected ?? []), 'neighbour.service', 'peer.neighbour']
+  }
   return { pod: sparing, label: sparing, 'hostNetwork pod': sparing }
 }
 
@@ -59,7 +74,10 @@ const apiFails = { symptoms: [fails('victim.api'), fails('host.api')], unaffecte
 const staleFiles = isStale('victim.config', 'peer.config', 'files')
 const staleRules = isStale('victim.canary', 'peer.canary', 'Service rules', /kube-proxy/)
 const staleComponents = {
-  kubelet: { symptoms: [staleFiles, isStale('status.newPod', 'host.change', 'status')], unaffected: ['victim.service', 'peer.service'] },
+  kubelet: {
+    symptoms: [staleFiles, isStale('status.newPod', 'host.change', 'status')],
+    unaffected: ['victim.service', 'peer.service']
+  },
   'kube-proxy': { symptoms: [staleRules], unaffected: ['victim.direct', 'peer.service'] }
 }
 const stoppedComponents = {
@@ -69,7 +87,10 @@ const stoppedComponents = {
 }
 
 const isolation = {
-  ...onNode({ symptoms: [...incoming, ...outgoing, notReady], unaffected: ['victim.neighbour', 'peer.canary', 'peer.lookup'] }),
+  ...onNode({
+    symptoms: [...incoming, ...outgoing, notReady],
+    unaffected: ['victim.neighbour', 'peer.canary', 'peer.lookup']
+  }),
   ...onPod({
     symptoms: [...incoming, ...outgoing, fails('victim.neighbour'), { ...notReady, warning: /have no traffic/ }],
     unaffected: ['victim.time']
@@ -98,11 +119,18 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
         ...{ kubelet: inComponents, 'kube-proxy': inComponents, DNS: inComponents, 'control plane': inComponents }
       }
     },
-    { flags: '--stay-down', options: { stayDown: true }, on: { ...onNode({ ...isDown, afterwards: restarts }), ...stoppedComponents } },
+    {
+      flags: '--stay-down',
+      options: { stayDown: true },
+      on: { ...onNode({ ...isDown, afterwards: restarts }), ...stoppedComponents }
+    },
     {
       flags: '--power',
       options: { stayDown: true, power: true },
-      on: { ...onNode({ ...isDown, symptoms: [...isDown.symptoms, unsyncedData], afterwards: restarts }), ...stoppedComponents }
+      on: {
+        ...onNode({ ...isDown, symptoms: [...isDown.symptoms, unsyncedData], afterwards: restarts }),
+        ...stoppedComponents
+      }
     }
   ],
   stop: [{ on: staleComponents }],
@@ -130,7 +158,9 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
   'fail-disk': [{ options: { share: 1 }, on: { 'control plane': apiFails } }],
   'corrupt-disk': [{ options: { acceptLoss: true }, isFinal: true, on: { 'control plane': apiFails } }],
   crash: [{ on: onPod(isDown) }],
-  'fail-probe': [{ on: onPod({ symptoms: [fails('peer.service'), notReady], unaffected: ['peer.direct', 'victim.service'] }) }],
+  'fail-probe': [
+    { on: onPod({ symptoms: [fails('peer.service'), notReady], unaffected: ['peer.direct', 'victim.service'] }) }
+  ],
   'fail-pull': [{ trigger: { action: 'kill', targets: ['pod/victim'] }, on: onPod(isDown) }],
   api: [
     {

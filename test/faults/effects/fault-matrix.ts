@@ -50,12 +50,21 @@ const allCells: readonly MatrixCell[] = (Object.keys(targets) as TargetKind[]).f
         name: `${action} ${variant.flags ?? ''}`.trim(),
         target,
         variant,
-        fault: { action, targets: [targets[target], ...(variant.extraArgument ? [variant.extraArgument] : [])], ...variant.options }
+        fault: {
+          action,
+          targets: [targets[target], ...(variant.extraArgument ? [variant.extraArgument] : [])],
+          ...variant.options
+        }
       }))
     )
 )
 
-export async function runFaultMatrix(t: Test, runtime: string, start: () => Promise<Backend>, selected = /^/): Promise<void> {
+export async function runFaultMatrix(
+  t: Test,
+  runtime: string,
+  start: () => Promise<Backend>,
+  selected = /^/
+): Promise<void> {
   let testbed: Testbed | undefined
   let isUntouched = false // A fault may have ended the victim, and the next one would be rejected for that reason.
   const prepareTestbed = async ({ target }: MatrixCell): Promise<Testbed> => {
@@ -71,9 +80,12 @@ export async function runFaultMatrix(t: Test, runtime: string, start: () => Prom
   for (const cell of allCells) {
     const title = `${runtime}: ${cell.name} on ${cell.target}`
     if (!selected.test(title) || !new RegExp(process.env.ONLY ?? '').test(title)) continue
-    const outcome = await runCell(cell, prepareTestbed, isUntouched ? testbed : undefined).catch((error: Error) => error)
+    const outcome = await runCell(cell, prepareTestbed, isUntouched ? testbed : undefined).catch(
+      (error: Error) => error
+    )
     if (outcome !== 'rejected') isUntouched = false
-    if (outcome instanceof Error) t.fail(`${title}: ${outcome.message}`, { events: await testbed?.describeWarnings().catch(String) })
+    if (outcome instanceof Error)
+      t.fail(`${title}: ${outcome.message}`, { events: await testbed?.describeWarnings().catch(String) })
     else {
       if (process.env.KABUKI_RECORD === '1') record(runtime, cell.name, cell.target, outcome)
       t.equal(outcome, outcomeOf(runtime, cell.name, cell.target), `${title}: ${outcome}`)
@@ -106,22 +118,26 @@ export async function runCell(
     throw error
   })
   if (injected === undefined) return 'rejected'
-  if (expectation === undefined) throw new Error('the cell is empty: the fault was accepted, and expectations.ts does not say what it does')
+  if (expectation === undefined)
+    throw new Error('the cell is empty: the fault was accepted, and expectations.ts does not say what it does')
   if (variant.trigger) await backend.inject(variant.trigger)
   if (expectation !== inComponents) return observe(testbed, expectation, injected.warnings ?? [])
   await backend.inject({ action: 'heal', all: true })
-  if (!rows.some(row => row.fault.action === fault.action)) throw new Error('the cell is empty: no row of ../table observes this fault')
+  if (!rows.some(row => row.fault.action === fault.action))
+    throw new Error('the cell is empty: no row of ../table observes this fault')
   return 'components'
 }
 
 async function observe(testbed: Testbed, expectation: Expectation, warnings: readonly string[]): Promise<Outcome> {
   const { unaffected = [], afterwards = [] } = expectation
   const isExcused = ({ warning }: Symptom): boolean => warnings.some(text => warning?.test(text))
-  const isShown = (symptom: Symptom): boolean => symptom.isPresent(testbed.observations(symptom.key), testbed.observations)
+  const isShown = (symptom: Symptom): boolean =>
+    symptom.isPresent(testbed.observations(symptom.key), testbed.observations)
   const isObservable = ({ key }: Symptom): boolean => testbed.has(key)
   const keysOf = (symptoms: readonly Symptom[]): string[] => symptoms.map(({ key }) => key)
   const problems: string[] = []
-  const addProblem = (message: string, keys: readonly string[]) => keys.length > 0 && problems.push(`${message} ${testbed.describe(keys)}`)
+  const addProblem = (message: string, keys: readonly string[]) =>
+    keys.length > 0 && problems.push(`${message} ${testbed.describe(keys)}`)
 
   const symptoms = expectation.symptoms.filter(isObservable)
   if (symptoms.length === 0 && !expectation.symptoms.some(isExcused))
@@ -139,7 +155,9 @@ async function observe(testbed: Testbed, expectation: Expectation, warnings: rea
     )
   )
   const missed =
-    symptoms.length === 0 ? expectation.symptoms.filter(isExcused) : late.filter(symptom => isExcused(symptom) && !isShown(symptom))
+    symptoms.length === 0
+      ? expectation.symptoms.filter(isExcused)
+      : late.filter(symptom => isExcused(symptom) && !isShown(symptom))
   addProblem(
     'it also hit',
     await testbed.unhealthy(
@@ -151,8 +169,13 @@ async function observe(testbed: Testbed, expectation: Expectation, warnings: rea
   testbed.clear()
   await testbed.backend.inject({ action: 'heal', all: true })
   // A value was stale only if the change arrives once the fault has ended.
-  const arrivals = symptoms.filter(({ needsChange }) => needsChange).map(({ key, subject }) => reports(key, 'failed', subject))
-  addProblem('after the fault:', keysOf(await testbed.unmet([...afterwards.filter(isObservable), ...arrivals], isShown, 4 * roundsMax)))
+  const arrivals = symptoms
+    .filter(({ needsChange }) => needsChange)
+    .map(({ key, subject }) => reports(key, 'failed', subject))
+  addProblem(
+    'after the fault:',
+    keysOf(await testbed.unmet([...afterwards.filter(isObservable), ...arrivals], isShown, 4 * roundsMax))
+  )
   if (problems.length > 0) throw new Error(problems.join('; '))
   return missed.length === 0 ? 'effect' : `warning: ${[...new Set(missed.map(({ subject }) => subject))].join(', ')}`
 }

@@ -27,9 +27,16 @@ const send = (url: string, options: https.RequestOptions = {}, body = ''): Promi
 
 function writeToApi(): Promise<string> {
   const account = `${root}/var/run/secrets/kubernetes.io/serviceaccount`
-  const headers = { authorization: `Bearer ${fs.readFileSync(`${account}/token`)}`, 'content-type': 'application/merge-patch+json' }
+  const headers = {
+    authorization: `Bearer ${fs.readFileSync(`${account}/token`)}`,
+    'content-type': 'application/merge-patch+json'
+  }
   const url = `https://${env.KUBERNETES_SERVICE_HOST}:${env.KUBERNETES_SERVICE_PORT}/api/v1/namespaces/default/configmaps/written`
-  return send(url, { method: 'PATCH', headers, ca: fs.readFileSync(`${account}/ca.crt`) }, `{"data":{"at":"${Date.now()}"}}`)
+  return send(
+    url,
+    { method: 'PATCH', headers, ca: fs.readFileSync(`${account}/ca.crt`) },
+    `{"data":{"at":"${Date.now()}"}}`
+  )
 }
 
 async function echoDigits(): Promise<string> {
@@ -45,14 +52,18 @@ const checks = {
   time: async () => Math.floor(Date.now() / 1000),
   timer: () => sleep(1_800_000, 'fired'),
   config: async () => fs.readFileSync(`${root}/config/value`, 'utf8'),
-  lookup: () => Promise.race([lookup('canary-pods.default.svc.cluster.local', 4).then(() => 'ok'), sleep(timeoutMs, 'failed')]),
+  lookup: () =>
+    Promise.race([lookup('canary-pods.default.svc.cluster.local', 4).then(() => 'ok'), sleep(timeoutMs, 'failed')]),
   api: writeToApi,
   udp: echoDigits
 }
 
 async function repeat(key: string): Promise<void> {
   // A prefix such as `@WEB` is replaced with the address from that Service's environment variables.
-  const url = env[`URL_${key}`]?.replace(/^@(\w+)/, (_, name) => `http://${env[`${name}_SERVICE_HOST`]}:${env[`${name}_SERVICE_PORT`]}`)
+  const url = env[`URL_${key}`]?.replace(
+    /^@(\w+)/,
+    (_, name) => `http://${env[`${name}_SERVICE_HOST`]}:${env[`${name}_SERVICE_PORT`]}`
+  )
   for (;;) {
     const value = await (url === undefined ? checks[key]() : send(url)).catch(() => 'failed')
     report(key, value)

@@ -13,9 +13,11 @@ export type Outcome = 'effect' | 'components' | 'rejected' | `warning: ${string}
 type Outcomes = Record<string, Record<string, Outcome>>
 
 const fileOf = (runtime: string): string => `test/faults/effects/outcomes/${runtime}.yaml`
-const read = (runtime: string): Outcomes => (existsSync(fileOf(runtime)) ? parse(readFileSync(fileOf(runtime), 'utf8')) : {})
+const read = (runtime: string): Outcomes =>
+  existsSync(fileOf(runtime)) ? parse(readFileSync(fileOf(runtime), 'utf8')) : {}
 
-export const outcomeOf = (runtime: string, fault: string, target: string): Outcome => read(runtime)[fault]?.[target] ?? 'rejected'
+export const outcomeOf = (runtime: string, fault: string, target: string): Outcome =>
+  read(runtime)[fault]?.[target] ?? 'rejected'
 
 export function record(runtime: string, fault: string, target: string, outcome: Outcome): void {
   const all = read(runtime)
@@ -23,13 +25,20 @@ export function record(runtime: string, fault: string, target: string, outcome: 
   writeFileSync(fileOf(runtime), stringify(all, { sortMapEntries: true }))
 }
 
-const headings = { 'stand-in': 'Stand-ins', module: 'JS modules', program: 'Own programs', runc: 'Real containers', simulated: 'Simulated' }
+const headings = {
+  'stand-in': 'Stand-ins',
+  module: 'JS modules',
+  program: 'Own programs',
+  runc: 'Real containers',
+  simulated: 'Simulated'
+}
 
 /** Faults and targets with the same outcomes share a row. */
 export function effectsTable(): string {
   const columns = [...runtimeNames, 'simulator'].map(read)
   const faults = catalogue.flatMap(({ name }) => Object.keys(columns[0]).filter(fault => fault.split(' ')[0] === name))
-  const textOf = (outcome: Outcome = 'rejected'): string => outcome.replace(/^(effect|components)$/, '✓').replace('warning:', '⚠')
+  const textOf = (outcome: Outcome = 'rejected'): string =>
+    outcome.replace(/^(effect|components)$/, '✓').replace('warning:', '⚠')
   const rows = faults.flatMap(fault => {
     const accepted = Object.keys(targets).filter(target => columns.some(column => isDistinct(column[fault], target)))
     const cells = accepted.map(target => [target, columns.map(column => textOf(column[fault]?.[target])).join('|')])

@@ -1,4 +1,5 @@
-// The program of in-pod-observer.ts as a bash script, for stand-ins. An agnhost container beside it serves HTTP and echoes UDP.
+// The program of in-pod-observer.ts as a bash script, for stand-ins. An agnhost container beside it serves HTTP and
+// echoes UDP.
 
 export const shellObserver = String.raw`
 account=/var/run/secrets/kubernetes.io/serviceaccount

@@ -1,4 +1,5 @@
-// Runs the testbed in the simulator. Simulated pods run no program, so the probes of chaos experiments make the calls instead.
+// Runs the testbed in the simulator. Simulated pods run no program, so the probes of chaos experiments make the calls
+// instead.
 
 import type { Fault } from '../../../lib/faults/index.js'
 import { SimulatedHost } from '../../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
@@ -13,12 +14,29 @@ const lookup = { name: 'canary-pods', port: ports.peer }
 
 /** The probes of each observer, by their keys. */
 const probes: Record<string, Record<string, Partial<Probe> & { name: string }>> = {
-  victim: { service: call('peer'), direct: call('peer-pods'), neighbour: call('neighbour'), canary: call('canary'), lookup },
-  peer: { service: call('victim'), direct: call('victim-pods'), neighbour: call('neighbour'), canary: call('canary'), lookup },
+  victim: {
+    service: call('peer'),
+    direct: call('peer-pods'),
+    neighbour: call('neighbour'),
+    canary: call('canary'),
+    lookup
+  },
+  peer: {
+    service: call('victim'),
+    direct: call('victim-pods'),
+    neighbour: call('neighbour'),
+    canary: call('canary'),
+    lookup
+  },
   neighbour: { service: call('peer') },
-  host: { nodePort: { name: 'victim', via: 'nodePort' }, ingress: { name: 'victim', via: 'ingress', path: ingressPaths.victim } }
+  host: {
+    nodePort: { name: 'victim', via: 'nodePort' },
+    ingress: { name: 'victim', via: 'ingress', path: ingressPaths.victim }
+  }
 }
-const probeKeys = Object.entries(probes).flatMap(([observer, byKey]) => Object.keys(byKey).map(key => `${observer}.${key}`))
+const probeKeys = Object.entries(probes).flatMap(([observer, byKey]) =>
+  Object.keys(byKey).map(key => `${observer}.${key}`)
+)
 
 const succeeded = (key: string, { isAnswered, failedAt }: ProbeCallResult): boolean =>
   isAnswered || (key.endsWith('.lookup') && failedAt === 'connection')
@@ -30,7 +48,8 @@ export function simulatorBackend(): Backend {
   })
   const { world } = host.cluster
   const resultOf = <V>(pending: PendingResult<V>): V => {
-    if (!world.runUntil(() => pending.done, world.nowMs + 60_000) || pending.error) throw new Error(pending.error ?? 'timed out')
+    if (!world.runUntil(() => pending.done, world.nowMs + 60_000) || pending.error)
+      throw new Error(pending.error ?? 'timed out')
     return pending.value
   }
   const startCall = (text: string): PendingResult<ProbeCallResult> => {

@@ -1,4 +1,5 @@
-// Defines the symptoms of faults as predicates on the observers' reports. `testbed.ts` explains the observers and their keys.
+// Defines the symptoms of faults as predicates on the observers' reports. `testbed.ts` explains the observers and their
+// keys.
 
 /** The values that were reported under `OBSERVER.KEY` since a fault began or ended, oldest first. */
 export type Observations = (key: string) => readonly string[]
@@ -36,7 +37,12 @@ const callSubjects: Readonly<Record<string, readonly [string, RegExp]>> = {
 /** A single failure may be a timeout on a busy machine, so this needs three in a row. */
 export function fails(key: string): Symptom {
   const [subject, warning] = callSubjects[key.split('.')[1]] ?? ['calls']
-  return { key, subject, warning, isPresent: values => values.length >= 3 && !values.slice(-3).some(value => isHealthy(key, value)) }
+  return {
+    key,
+    subject,
+    warning,
+    isPresent: values => values.length >= 3 && !values.slice(-3).some(value => isHealthy(key, value))
+  }
 }
 
 /** `key` still reports its old value, although `controlKey` has already seen the change. */
@@ -70,7 +76,10 @@ export const isAhead = (seconds: number): Symptom[] =>
 
 export const timerFires: Symptom = { ...reports('victim.timer', 'fired', 'clock'), warning: /true time/ }
 
-export const duplicates: Symptom = { ...fails('victim.udp'), isPresent: values => values.some(value => value.length > digits.length) }
+export const duplicates: Symptom = {
+  ...fails('victim.udp'),
+  isPresent: values => values.some(value => value.length > digits.length)
+}
 
 export const reorders: Symptom = {
   ...fails('victim.udp'),

@@ -1,5 +1,5 @@
-// A cluster with observers in it. The pods `victim` and `neighbour` run on worker-1, and `peer` runs on worker-2. The test itself observes
-// as `host`, and reads `status` from the API. Each observer reports values under keys:
+// A cluster with observers in it. The pods `victim` and `neighbour` run on worker-1, and `peer` runs on worker-2. The
+// test itself observes as `host`, and reads `status` from the API. Each observer reports values under keys:
 //
 //   service, direct, ingress   a call between `victim` and `peer`: by Service, by address, or by Ingress
 //   neighbour, host, nodePort  a call to the neighbour's Service, to a server on the host, or to the victim's NodePort
@@ -30,7 +30,8 @@ export const ingresses = '/apis/networking.k8s.io/v1/namespaces/default/ingresse
 export const ports = { victim: 8090, neighbour: 8080, peer: 8080 }
 /** agnhost serves both paths. */
 export const ingressPaths = { victim: '/hostname', peer: '/clientip' }
-const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name=canary'
+const slices =
+  '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name=canary'
 const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker-1'
 const setupRoundsMax = 90
 const events = /\.(start|emptyDir|timer)$/
@@ -59,13 +60,17 @@ export class Testbed {
   async deploy(): Promise<void> {
     const { request } = this.backend
     const expose = (name: string, app: string, overrides = {}) =>
-      request('POST', `${core}/services`, { metadata: { name }, spec: { selector: { app }, ports: [{ port: ports[app] }], ...overrides } })
+      request('POST', `${core}/services`, {
+        metadata: { name },
+        spec: { selector: { app }, ports: [{ port: ports[app] }], ...overrides }
+      })
     await expose('victim', 'victim', { type: 'NodePort' })
     await expose('victim-pods', 'victim', { clusterIP: 'None', publishNotReadyAddresses: true })
     for (const name of ['peer-pods', 'canary-pods']) await expose(name, 'peer', { clusterIP: 'None' })
     await expose('canary', 'peer')
     for (const name of ['peer', 'neighbour']) await expose(name, name)
-    for (const name of ['config', 'written']) await request('POST', `${core}/configmaps`, { metadata: { name }, data: { value: 'ok' } })
+    for (const name of ['config', 'written'])
+      await request('POST', `${core}/configmaps`, { metadata: { name }, data: { value: 'ok' } })
     const paths = ['victim', 'peer'].map(name => ({
       path: ingressPaths[name],
       pathType: 'Prefix',
@@ -75,12 +80,17 @@ export class Testbed {
     await this.#createPod('peer', { nodeName: 'worker-2' })
   }
 
-  /** Replaces the pods that an earlier fault has touched, so that no back-off is left, and waits until every observer is healthy. */
+  /**
+   * Replaces the pods that an earlier fault has touched, so that no back-off is left, and waits until every observer is
+   * healthy.
+   */
   async prepare(hostNetwork: boolean): Promise<void> {
     await this.#until('the API to accept a write', () => this.change(false).then(() => true))
     for (const [name, isOnHost] of Object.entries({ neighbour: false, victim: hostNetwork })) {
       const pod = await this.backend.request('GET', `${core}/pods/${name}`).catch(() => undefined)
-      const isUnharmed = pod?.status.containerStatuses?.every(({ restartCount, state }) => restartCount === 0 && state.running)
+      const isUnharmed = pod?.status.containerStatuses?.every(
+        ({ restartCount, state }) => restartCount === 0 && state.running
+      )
       if (isUnharmed && (pod.spec.hostNetwork ?? false) === isOnHost) continue
       await this.#until(`${name} to be deleted`, () =>
         this.backend.request('DELETE', `${core}/pods/${name}`).then(
@@ -89,7 +99,12 @@ export class Testbed {
         )
       )
       const priorityClassName = name === 'victim' ? '' : 'system-node-critical' // A kubelet evicts the victim first.
-      await this.#createPod(name, { nodeName: 'worker-1', priorityClassName, hostNetwork: isOnHost, dnsPolicy: 'ClusterFirstWithHostNet' })
+      await this.#createPod(name, {
+        nodeName: 'worker-1',
+        priorityClassName,
+        hostNetwork: isOnHost,
+        dnsPolicy: 'ClusterFirstWithHostNet'
+      })
     }
     await this.observe()
     const unhealthy = await this.unhealthy(
@@ -122,7 +137,9 @@ export class Testbed {
   /** Lists the latest warning Events, which show whether a probe or a node failed. */
   async describeWarnings(): Promise<string> {
     const { items } = await this.backend.request('GET', `${core}/events?fieldSelector=type=Warning`)
-    const lines = items.map(event => `${event.lastTimestamp ?? event.eventTime} ${event.involvedObject.name}: ${event.message}`)
+    const lines = items.map(
+      event => `${event.lastTimestamp ?? event.eventTime} ${event.involvedObject.name}: ${event.message}`
+    )
     return lines.sort().slice(-20).join('\n')
   }
 
@@ -155,10 +172,14 @@ export class Testbed {
     const victim = async () => (await request('GET', `${core}/pods/victim`)).status
     return {
       'host.change': async () => !this.#isChanged,
-      'host.api': () => request('PATCH', `${core}/configmaps/written`, { data: { count: `${this.#writes++}` } }).then(() => true),
-      'status.newPod': async () => !this.#isChanged || (await request('GET', `${core}/pods/new`)).status.startTime === undefined,
-      'status.endpoints': async () => (await request('GET', slices)).items.some(({ endpoints }) => endpoints?.length > 0),
-      'status.ready': async () => (await victim()).conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
+      'host.api': () =>
+        request('PATCH', `${core}/configmaps/written`, { data: { count: `${this.#writes++}` } }).then(() => true),
+      'status.newPod': async () =>
+        !this.#isChanged || (await request('GET', `${core}/pods/new`)).status.startTime === undefined,
+      'status.endpoints': async () =>
+        (await request('GET', slices)).items.some(({ endpoints }) => endpoints?.length > 0),
+      'status.ready': async () =>
+        (await victim()).conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
       'status.start': async () => ((await victim()).containerStatuses[0].restartCount > 0 ? 'yes' : undefined),
       'status.time': async () => {
         const { metadata, spec } = await request('GET', lease)
@@ -170,10 +191,17 @@ export class Testbed {
   }
 
   async #createPod(name: string, placement: object): Promise<void> {
-    const { containers, ...rest } = await this.#until(`the addresses that ${name} calls`, () => this.backend.podSpec(name, ports[name]))
+    const { containers, ...rest } = await this.#until(`the addresses that ${name} calls`, () =>
+      this.backend.podSpec(name, ports[name])
+    )
     const readinessProbe = { httpGet: { port: ports[name] }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 3 }
     const server = { ...containers.at(-1), ports: [{ containerPort: ports[name] }], readinessProbe }
-    const spec = { ...rest, ...placement, containers: [...containers.slice(0, -1), server], terminationGracePeriodSeconds: 1 }
+    const spec = {
+      ...rest,
+      ...placement,
+      containers: [...containers.slice(0, -1), server],
+      terminationGracePeriodSeconds: 1
+    }
     await this.backend.request('POST', `${core}/pods`, { metadata: { name, labels: { app: name } }, spec })
   }
 

@@ -13,7 +13,9 @@ import { canBindLowPorts } from '../../host.js'
 import { shellObserver } from './shell-observer.js'
 import { apiKeys, type Backend, core, ingresses, ingressPaths, ports } from './testbed.js'
 
-const { startCluster } = (await import(new URL('../../../bundle/index.js', import.meta.url).href)) as typeof import('../../../lib/index.js')
+const { startCluster } = (await import(
+  new URL('../../../bundle/index.js', import.meta.url).href
+)) as typeof import('../../../lib/index.js')
 const observer = fileURLToPath(new URL('in-pod-observer.js', import.meta.url))
 const timeoutMs = 1_500
 
@@ -64,9 +66,16 @@ export class ThreadsBackend implements Backend {
   }
 
   readonly request: Backend['request'] = (method, path, body) => {
-    const response = this.#cluster.client.request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined)
+    const response = this.#cluster.client.request(
+      method,
+      path,
+      body,
+      method === 'PATCH' ? 'application/merge-patch+json' : undefined
+    )
     const isObservation = method === 'GET' || path.endsWith('/written')
-    return isObservation ? Promise.race([response, sleep(timeoutMs).then(() => Promise.reject(new Error('timed out')))]) : response
+    return isObservation
+      ? Promise.race([response, sleep(timeoutMs).then(() => Promise.reject(new Error('timed out')))])
+      : response
   }
 
   inject(fault: object) {
@@ -93,8 +102,13 @@ export class ThreadsBackend implements Backend {
       volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
     }
     if (isOnHost) return { volumes, containers: [{ ...main, image: 'observer:1' }] }
-    if (this.#runtime === 'runc') return { volumes, containers: [{ ...main, image: this.#realImage, args: ['/out/observer.mjs'] }] }
-    const server = { name: 'server', image: 'registry.k8s.io/e2e-test-images/agnhost:2.56', args: ['netexec', `--http-port=${port}`] }
+    if (this.#runtime === 'runc')
+      return { volumes, containers: [{ ...main, image: this.#realImage, args: ['/out/observer.mjs'] }] }
+    const server = {
+      name: 'server',
+      image: 'registry.k8s.io/e2e-test-images/agnhost:2.56',
+      args: ['netexec', `--http-port=${port}`]
+    }
     return { volumes, containers: [{ ...main, image: 'bash', command: ['bash', '-c', shellObserver] }, server] }
   }
 
@@ -114,7 +128,10 @@ export class ThreadsBackend implements Backend {
     return observerKeys[name].split(' ').filter(key => !unavailable[this.#runtime]?.includes(key))
   }
 
-  /** Rejects until all addresses are assigned. Calls use IP addresses, so that a failed lookup is not mistaken for a failed call. */
+  /**
+   * Rejects until all addresses are assigned. Calls use IP addresses, so that a failed lookup is not mistaken for a
+   * failed call.
+   */
   async #addressesFor(name: string): Promise<Record<string, string>> {
     const isProgram = this.#runtime === 'program'
     const other = name === 'peer' ? 'victim' : 'peer'
@@ -123,7 +140,8 @@ export class ThreadsBackend implements Backend {
     const urlOf = (service: string) =>
       isProgram ? `@${service.toUpperCase()}` : `http://${specOf(service).clusterIP}:${specOf(service).ports[0].port}/`
     const ingress = (await this.request('GET', `${ingresses}/all`)).status.loadBalancer.ingress[0].ip
-    const direct = name === 'peer' ? 'victim-pods' : (await this.request('GET', `${core}/pods/peer`)).status.podIPs[0].ip
+    const direct =
+      name === 'peer' ? 'victim-pods' : (await this.request('GET', `${core}/pods/peer`)).status.podIPs[0].ip
     const ingressPort = canBindLowPorts ? 80 : 50_080
     this.#hostUrls = {
       'host.nodePort': `http://127.0.0.1:${specOf('victim').ports[0].nodePort}/`,
@@ -136,7 +154,10 @@ export class ThreadsBackend implements Backend {
       URL_service: urlOf(other),
       URL_neighbour: urlOf('neighbour'),
       URL_canary: urlOf('canary'),
-      ...(!isProgram && { URL_direct: `http://${direct}:${ports[other]}/`, URL_ingress: `http://${ingress}${ingressPaths[other]}` }),
+      ...(!isProgram && {
+        URL_direct: `http://${direct}:${ports[other]}/`,
+        URL_ingress: `http://${ingress}${ingressPaths[other]}`
+      }),
       URL_host: `http://${isProgram ? '127.0.0.1' : 'host.kabuki.internal'}:${(this.#server.address() as AddressInfo).port}/`
     }
   }

@@ -44,7 +44,8 @@ export class FaultModel {
   /** Returns the minimum round-trip time, or undefined if a round trip never completes. */
   roundTripMs(first: string, other: string): number | undefined {
     const links = [`${machineOf(first)}>${machineOf(other)}`, `${machineOf(other)}>${machineOf(first)}`]
-    if (!this.isRunning(first) || !this.isRunning(other) || links.some(link => this.#sum('cut', link) > 0)) return undefined
+    if (!this.isRunning(first) || !this.isRunning(other) || links.some(link => this.#sum('cut', link) > 0))
+      return undefined
     return links.reduce((sum, link) => sum + this.#sum('delay', link), 0)
   }
 
@@ -68,10 +69,23 @@ export class FaultModel {
     const id = `f${this.#step}`
     const steps = this.#pick([1, 1, 2, 4, undefined])
     const add = (effect: Cause['effect'], affected: readonly string[], amount = 1): void => {
-      for (const on of affected) this.#causes.push({ id, untilStep: this.#step + (steps ?? Number.POSITIVE_INFINITY), effect, on, amount })
+      for (const on of affected)
+        this.#causes.push({ id, untilStep: this.#step + (steps ?? Number.POSITIVE_INFINITY), effect, on, amount })
     }
     const common = { id, ...(steps !== undefined && { forMs: steps * stepMs - 1_000 }) }
-    const action = this.#pick(['kill', 'kill', 'pause', 'pause', 'cut', 'lose', 'slow', 'skew', 'jump', 'fill-disk', 'fail-disk'])
+    const action = this.#pick([
+      'kill',
+      'kill',
+      'pause',
+      'pause',
+      'cut',
+      'lose',
+      'slow',
+      'skew',
+      'jump',
+      'fill-disk',
+      'fail-disk'
+    ])
     if (action === 'kill' || action === 'pause') {
       const target = this.#pickTarget()
       add(action === 'kill' ? 'down' : 'paused', this.#actorsIn(target))
@@ -81,7 +95,14 @@ export class FaultModel {
     if (action === 'cut' || action === 'lose' || action === 'slow') {
       const [targets, oneWay, delayMs] = [this.#pickLinkEnds(), this.#random() < 0.3, this.#pick([20, 40])]
       add(action === 'slow' ? 'delay' : 'cut', this.#linksBetween(targets, oneWay), action === 'slow' ? delayMs : 1)
-      return { ...common, action, targets, oneWay, ...(action === 'slow' && { delayMs }), ...(action === 'lose' && { share: 1 }) }
+      return {
+        ...common,
+        action,
+        targets,
+        oneWay,
+        ...(action === 'slow' && { delayMs }),
+        ...(action === 'lose' && { share: 1 })
+      }
     }
     const machine = this.#pick(this.#machines)
     if (action === 'skew' || action === 'jump') {
@@ -93,7 +114,10 @@ export class FaultModel {
     return { ...common, action, targets: [machine] }
   }
 
-  /** A restart does not end any fault. Returns undefined if the target is already down, because the restart would be rejected. */
+  /**
+   * A restart does not end any fault. Returns undefined if the target is already down, because the restart would be
+   * rejected.
+   */
   #randomRestart(): object | undefined {
     const target = this.#pickTarget()
     if (this.#actorsIn(target).every(address => this.#sum('down', address) > 0)) return undefined
@@ -113,7 +137,10 @@ export class FaultModel {
     }
     if (method === 'resume') {
       const target = this.#pickTarget()
-      return end({ action: 'resume', targets: [target] }, cause => stopsActor(cause) && this.#actorsIn(target).includes(cause.on))
+      return end(
+        { action: 'resume', targets: [target] },
+        cause => stopsActor(cause) && this.#actorsIn(target).includes(cause.on)
+      )
     }
     if (method === 'heal') {
       const targets = this.#pickLinkEnds()
@@ -131,7 +158,9 @@ export class FaultModel {
   }
 
   #actorsIn(name: string): string[] {
-    return this.#actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(name)).map(({ address }) => address)
+    return this.#actors
+      .filter(({ address, thread }) => [address, thread, machineOf(address)].includes(name))
+      .map(({ address }) => address)
   }
 
   #pickLinkEnds(): string[] {

@@ -34,12 +34,22 @@ const baseActors: readonly ActorPlacement[] = [
 function machinesOf(actors: readonly ActorPlacement[]) {
   const children = actors.map(placed => ({ ...placed, actor: 'probe', args: undefined }))
   const names = [...new Set(actors.map(({ address }) => machineOf(address)))]
-  return names.map(name => ({ name, hasDisk: true, children: children.filter(({ address }) => machineOf(address) === name) }))
+  return names.map(name => ({
+    name,
+    hasDisk: true,
+    children: children.filter(({ address }) => machineOf(address) === name)
+  }))
 }
 
 export function simulatedHost(seed: number): StackingHost {
   const actors = [...baseActors, { address: 'c/one', thread: 'c/one' }]
-  const cast = { supervisor, policy, machines: machinesOf(actors), resources: new Map(), controllersOf: () => ({ ok: true }) }
+  const cast = {
+    supervisor,
+    policy,
+    machines: machinesOf(actors),
+    resources: new Map(),
+    controllersOf: () => ({ ok: true })
+  }
   const cluster = new SimulatedCluster({ cast, seed })
   const { world } = cluster
   return {
@@ -70,12 +80,22 @@ class SteppedHost extends ThreadsHost {
 
 /** Two machines also share a thread here, as the nodes of a large cluster do. */
 export async function threadsHost(bundle: Bundle): Promise<StackingHost> {
-  const actors = [...baseActors, { address: 'c/one', thread: 'root/shared' }, { address: 'd/one', thread: 'root/shared' }]
+  const actors = [
+    ...baseActors,
+    { address: 'c/one', thread: 'root/shared' },
+    { address: 'd/one', thread: 'root/shared' }
+  ]
   const machines = machinesOf(actors)
   const runtime = await ClusterRuntime.start(bundle)
-  for (const { name, children } of machines) await runtime.startActor(`root/${name}`, 'supervisor', { children, policy })
+  for (const { name, children } of machines)
+    await runtime.startActor(`root/${name}`, 'supervisor', { children, policy })
   const components = machines.flatMap(({ children }) => children)
-  const host = new SteppedHost({ runtime, machines: machines.map(({ name }) => name), components, supervisorOf: name => `root/${name}` })
+  const host = new SteppedHost({
+    runtime,
+    machines: machines.map(({ name }) => name),
+    components,
+    supervisorOf: name => `root/${name}`
+  })
   const injector = new Injector(host)
   return {
     actors,
@@ -84,7 +104,9 @@ export async function threadsHost(bundle: Bundle): Promise<StackingHost> {
     async advanceTo(ms) {
       host.passedMs = ms
       await Promise.all(
-        [...host.timers].filter(timer => timer.dueMs <= ms && host.timers.delete(timer)).map(({ steps }) => runSteps(steps()))
+        [...host.timers]
+          .filter(timer => timer.dueMs <= ms && host.timers.delete(timer))
+          .map(({ steps }) => runSteps(steps()))
       )
     },
     ask: (address, timeoutMs, type, body) => runtime.call(address as Ref<any>, timeoutMs, type, body),

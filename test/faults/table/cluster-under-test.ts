@@ -4,7 +4,10 @@ import type { Injected } from '../../../lib/faults/index.js'
 import type { SimulatedCluster } from '../../../lib/faults/sim/index.js'
 import type { RunningCluster } from '../../../lib/testing/index.js'
 
-/** `worker-1` and `worker-3` are in zone a. A node renews its Lease every second, and becomes NotReady after 4 s without a renewal. */
+/**
+ * `worker-1` and `worker-3` are in zone a. A node renews its Lease every second, and becomes NotReady after 4 s without
+ * a renewal.
+ */
 export const clusterConfig = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000 } as const
 
 export interface ApiResult {

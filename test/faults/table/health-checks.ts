@@ -18,7 +18,9 @@ async function createAndAwait(
 ): Promise<boolean> {
   const name = nextName()
   if ((await cluster.request('POST', path, { metadata: { name }, ...object })).code !== 201) return false
-  const done = await eventually(cluster, async () => isExpected((await cluster.request('GET', `${path}/${name}`)).body?.status ?? {}))
+  const done = await eventually(cluster, async () =>
+    isExpected((await cluster.request('GET', `${path}/${name}`)).body?.status ?? {})
+  )
   await cluster.request('DELETE', `${path}/${name}?gracePeriodSeconds=0&propagationPolicy=Background`)
   return done
 }
@@ -34,7 +36,8 @@ const workload = { spec: { replicas: 0, selector: { matchLabels: { app: 'work' }
 const isObserved = ({ observedGeneration }: any): boolean => observedGeneration === 1
 
 async function canResolve(cluster: ClusterUnderTest): Promise<boolean> {
-  const address = (await cluster.request('GET', '/api/v1/namespaces/kube-system/services/kube-dns')).body.spec?.clusterIP
+  const address = (await cluster.request('GET', '/api/v1/namespaces/kube-system/services/kube-dns')).body.spec
+    ?.clusterIP
   if (address === undefined) return false
   const resolver = new Resolver({ timeout: cluster.timeoutMs, tries: 1 })
   resolver.setServers([address, `${address}:50053`])
@@ -44,15 +47,30 @@ async function canResolve(cluster: ClusterUnderTest): Promise<boolean> {
 const components: Readonly<Record<string, (cluster: ClusterUnderTest) => Promise<boolean>>> = {
   dns: canResolve,
   scheduler: cluster =>
-    createAndAwait(cluster, podsPath, { spec: { ...podSpec, nodeSelector: { no: 'where' } } }, ({ conditions }) => conditions),
-  'deployment-controller': cluster => createAndAwait(cluster, '/apis/apps/v1/namespaces/default/deployments', workload, isObserved),
-  'statefulset-controller': cluster => createAndAwait(cluster, '/apis/apps/v1/namespaces/default/statefulsets', workload, isObserved),
+    createAndAwait(
+      cluster,
+      podsPath,
+      { spec: { ...podSpec, nodeSelector: { no: 'where' } } },
+      ({ conditions }) => conditions
+    ),
+  'deployment-controller': cluster =>
+    createAndAwait(cluster, '/apis/apps/v1/namespaces/default/deployments', workload, isObserved),
+  'statefulset-controller': cluster =>
+    createAndAwait(cluster, '/apis/apps/v1/namespaces/default/statefulsets', workload, isObserved),
   'daemonset-controller': cluster => {
-    const spec = { selector: workload.spec.selector, template: { ...template, spec: { ...podSpec, nodeSelector: { no: 'where' } } } }
+    const spec = {
+      selector: workload.spec.selector,
+      template: { ...template, spec: { ...podSpec, nodeSelector: { no: 'where' } } }
+    }
     return createAndAwait(cluster, '/apis/apps/v1/namespaces/default/daemonsets', { spec }, isObserved)
   },
   'replication-controller': cluster =>
-    createAndAwait(cluster, '/api/v1/namespaces/default/replicationcontrollers', { spec: { replicas: 0, template } }, isObserved)
+    createAndAwait(
+      cluster,
+      '/api/v1/namespaces/default/replicationcontrollers',
+      { spec: { replicas: 0, template } },
+      isObserved
+    )
 }
 
 /** Whether the node, component or store machine is doing its work. */

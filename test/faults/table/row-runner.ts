@@ -1,5 +1,5 @@
-// Runs one fault of the table against one kind of target. The cluster starts healthy, the fault takes effect and outlasts a shorter fault
-// of the same kind, and the cluster recovers when it ends.
+// Runs one fault of the table against one kind of target. The cluster starts healthy, the fault takes effect and
+// outlasts a shorter fault of the same kind, and the cluster recovers when it ends.
 
 import { type ClusterUnderTest, eventually } from './cluster-under-test.js'
 import { podsPath } from './health-checks.js'
@@ -38,7 +38,10 @@ const shortMs = 200
 /** Most victims would recover within this time if the end of the short fault had wrongly healed them. */
 const recoveryMs = 1_500
 
-/** Rejects with a description of the step that failed. `knownHealthy` holds the victims that were healthy at this row's last check. */
+/**
+ * Rejects with a description of the step that failed. `knownHealthy` holds the victims that were healthy at this row's
+ * last check.
+ */
 export async function runRow(
   cluster: ClusterUnderTest,
   row: FaultRow,
@@ -60,12 +63,18 @@ export async function runRow(
   const forMs = row.forMs ?? 6 * cluster.timeoutMs
   const fault = { ...row.fault, ...selector, targets: [...selector.targets, ...(row.extraArguments ?? [])] }
   const { id, targets } = await cluster.inject(isTimed ? { ...fault, forMs } : { ...fault, ...row.untimed })
-  const affected = selector.pick === undefined ? victims : victims.filter(name => targets.some(target => target.split('/').includes(name)))
+  const affected =
+    selector.pick === undefined
+      ? victims
+      : victims.filter(name => targets.some(target => target.split('/').includes(name)))
   if (affected.length !== (selector.pick ?? victims.length)) throw new Error(`drawn were ${targets.join(', ')}`)
   await expect(affected, false, 'is not affected by the fault')
   if (!isTimed && row.isOnce !== true && row.fault.forMs === undefined) {
     const short = { ...row.fault, ...selector, pick: undefined, forMs: shortMs }
-    await cluster.inject({ ...short, targets: [...(targets.length > 0 ? [targets.join(',')] : []), ...(row.extraArguments ?? [])] })
+    await cluster.inject({
+      ...short,
+      targets: [...(targets.length > 0 ? [targets.join(',')] : []), ...(row.extraArguments ?? [])]
+    })
     await cluster.sleep(2 * shortMs)
     await row.recover?.(cluster, affected)
     // A pod that fails its liveness probe is briefly healthy after each restart, so the effect only has to reappear.
@@ -86,5 +95,9 @@ export async function runRow(
 /** Heals all faults and deletes all pods after a row, even if the row failed. */
 export async function cleanUp(cluster: ClusterUnderTest): Promise<void> {
   await cluster.inject({ action: 'heal', all: true })
-  await eventually(cluster, async () => (await cluster.request('DELETE', `${podsPath}?gracePeriodSeconds=0`)).code === 200, limitMs)
+  await eventually(
+    cluster,
+    async () => (await cluster.request('DELETE', `${podsPath}?gracePeriodSeconds=0`)).code === 200,
+    limitMs
+  )
 }

@@ -45,8 +45,12 @@ function isInShortRun(row: FaultRow, caseIndex: number, count: number): boolean 
   return row.isCostly !== true && caseIndex === (rowIndex % 2 === 1 ? 0 : rowIndex % count)
 }
 
-/** The simulator tries every kind of target. On threads, where a case takes seconds, the rows take turns with all but the first. */
-const isInRunOnThreads = (row: FaultRow, caseIndex: number): boolean => caseIndex === 0 || (caseIndex + rows.indexOf(row)) % 4 === 0
+/**
+ * The simulator tries every kind of target. On threads, where a case takes seconds, the rows take turns with all but
+ * the first.
+ */
+const isInRunOnThreads = (row: FaultRow, caseIndex: number): boolean =>
+  caseIndex === 0 || (caseIndex + rows.indexOf(row)) % 4 === 0
 
 export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterable<FaultRow> = rows): Promise<void> {
   // Wait until the cluster is ready, because any row may run first.
@@ -62,7 +66,9 @@ export async function runTable(t: Test, cluster: ClusterUnderTest, queue: Iterab
       if (cluster.threads !== undefined && !(kind in dns) && !isInRunOnThreads(row, caseIndex)) continue
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = caseIndex === 0 && row.healAction === undefined && row.isOnce !== true
-      const failure = await runRow(cluster, row, await buildCase(cluster), isTimed, knownHealthy).catch((error: Error) => error.message)
+      const failure = await runRow(cluster, row, await buildCase(cluster), isTimed, knownHealthy).catch(
+        (error: Error) => error.message
+      )
       t.equal(failure, undefined, title, failure && { status: await cluster.describe?.() })
       await cleanUp(cluster)
     }

@@ -7,7 +7,10 @@ import { canWrite, nextName, podsPath } from './health-checks.js'
 export interface TargetCase {
   /** The fields of the fault that select its target. */
   readonly selector: { readonly targets: readonly string[]; readonly pick?: number; readonly user?: string }
-  /** The machines, components or pods that must be affected. With `pick`, only that many are, and the others must stay healthy. */
+  /**
+   * The machines, components or pods that must be affected. With `pick`, only that many are, and the others must stay
+   * healthy.
+   */
   readonly victims: readonly string[]
   readonly unaffected?: readonly string[]
   /** Skips the health check before the fault, because that check would start the controller. */
@@ -22,7 +25,10 @@ const targeting = (target: string, victims: readonly string[], unaffected: reado
   victims,
   unaffected
 })
-const pickingOne = (target: string, victims: readonly string[]): TargetCase => ({ selector: { targets: [target], pick: 1 }, victims })
+const pickingOne = (target: string, victims: readonly string[]): TargetCase => ({
+  selector: { targets: [target], pick: 1 },
+  victims
+})
 
 export const namedNodes: TargetCases = {
   'a machine': () => targeting('worker-1', ['worker-1'], ['worker-2']),
@@ -56,7 +62,10 @@ export const unstarted = (name: string): TargetCases => ({
  * Returns the machines of the store's leader and of a follower. With `isEachNeeded`, the third member is killed, so
  * that every write needs both.
  */
-async function membersOf(cluster: ClusterUnderTest, isEachNeeded: boolean): Promise<{ leader: string; follower: string }> {
+async function membersOf(
+  cluster: ClusterUnderTest,
+  isEachNeeded: boolean
+): Promise<{ leader: string; follower: string }> {
   if (isEachNeeded) await cluster.inject({ action: 'kill', targets: ['control-2/store'], stayDown: true })
   await eventually(cluster, () => canWrite(cluster), 60_000)
   const leader = (await cluster.storeLeader())?.split('/')[0] as string
@@ -64,15 +73,18 @@ async function membersOf(cluster: ClusterUnderTest, isEachNeeded: boolean): Prom
 }
 
 function storeTargets(isEachNeeded: boolean): TargetCases {
-  const withMembers = (buildCase: (members: { leader: string; follower: string }) => TargetCase) => async (cluster: ClusterUnderTest) =>
-    buildCase(await membersOf(cluster, isEachNeeded))
+  const withMembers =
+    (buildCase: (members: { leader: string; follower: string }) => TargetCase) => async (cluster: ClusterUnderTest) =>
+      buildCase(await membersOf(cluster, isEachNeeded))
   return {
     'a machine of the store': withMembers(() => targeting('control-1', ['control-1'])),
     'a member': withMembers(() => targeting('control-1/store', ['control-1'])),
     'the leader': withMembers(({ leader }) => targeting('store:leader', [leader])),
     'a follower': withMembers(({ follower }) => targeting('store:follower', [follower])),
     'a glob of members': withMembers(() => targeting('c*-1/store', ['control-1'])),
-    'a random member of a group': withMembers(() => pickingOne('control-0/store,control-1/store', ['control-0', 'control-1']))
+    'a random member of a group': withMembers(() =>
+      pickingOne('control-0/store,control-1/store', ['control-0', 'control-1'])
+    )
   }
 }
 
@@ -82,7 +94,10 @@ export const neededMembers = storeTargets(true)
 /** All store members run in these cases, for faults that are rejected while a member is down. */
 export const members = storeTargets(false)
 
-/** The components that have a graceful stop. test/failures/graceful-stop.test.ts covers the API server, which the checks here need. */
+/**
+ * The components that have a graceful stop. test/failures/graceful-stop.test.ts covers the API server, which the checks
+ * here need.
+ */
 export const stoppable: TargetCases = {
   'a kubelet': () => targeting('worker-2/kubelet', ['worker-2'], ['worker-3']),
   'a random kubelet': () => pickingOne('kubelet', ['worker-1', 'worker-2', 'worker-3']),
@@ -100,7 +115,10 @@ const withPods = (buildCase: (name: string) => TargetCase) => async (cluster: Cl
   const name = nextName()
   for (const [index, suffix] of ['0', '1', 'other'].entries()) {
     const metadata = { name: `${name}-${suffix}`, labels: { app: suffix === 'other' ? suffix : name } }
-    await cluster.request('POST', podsPath, { metadata, spec: { nodeName: `worker-${index + 1}`, containers: [container] } })
+    await cluster.request('POST', podsPath, {
+      metadata,
+      spec: { nodeName: `worker-${index + 1}`, containers: [container] }
+    })
   }
   return buildCase(name)
 }
@@ -112,7 +130,10 @@ export const pods: TargetCases = {
   'a random pod': withPods(name => pickingOne(`pod/app=${name}`, [`${name}-0`, `${name}-1`]))
 }
 
-/** The case for faults without targets. The row's health check receives the names "hit" and "spared", and defines their meaning. */
+/**
+ * The case for faults without targets. The row's health check receives the names "hit" and "spared", and defines their
+ * meaning.
+ */
 export const noTarget: TargetCases = {
   'no target': ({ simulated }) => ({
     selector: { targets: [], user: simulated ? 'system:root' : 'kubernetes-admin' },

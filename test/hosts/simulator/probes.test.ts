@@ -4,9 +4,23 @@ import t from 'tap'
 import { runInSimulator } from '../../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { formatJunitReport, readExperiment } from '../../../lib/tools/chaos/experiment/index.js'
 import { skipUnlessLong } from '../../long.js'
-import { faultSteps, halfSucceed, manifestsOf, mostSucceed, problemsOf, scenarios, webProbe } from '../../tools/chaos/probe/scenarios.js'
+import {
+  faultSteps,
+  halfSucceed,
+  manifestsOf,
+  mostSucceed,
+  problemsOf,
+  scenarios,
+  webProbe
+} from '../../tools/chaos/probe/scenarios.js'
 
-function runExperiment(probes: readonly object[], steps: readonly object[], cluster = {}, container = {}, sidecars: object[] = []) {
+function runExperiment(
+  probes: readonly object[],
+  steps: readonly object[],
+  cluster = {},
+  container = {},
+  sidecars: object[] = []
+) {
   const text = JSON.stringify({
     cluster: { nodes: 2, stores: 1, ...cluster },
     manifests: manifestsOf({ image: 'nginx', ...container }, sidecars),
@@ -28,7 +42,9 @@ for (const { title, probes, steps, warnings } of scenarios)
   })
 
 t.test('the userspace proxy mode retries a failed call on another endpoint', async t => {
-  const report = await runExperiment([webProbe], faultSteps('kill', 'worker-1', { stayDown: true }), { proxyMode: 'userspace' })
+  const report = await runExperiment([webProbe], faultSteps('kill', 'worker-1', { stayDown: true }), {
+    proxyMode: 'userspace'
+  })
   t.hasStrict(report.probes[0], { share: 1, nodes: ['worker-1', 'worker-2'] })
 })
 
@@ -38,7 +54,10 @@ t.test('a node that cannot reach the API keeps calling an endpoint that was remo
     { ...webProbe, node: 'worker-2', ...mostSucceed }
   ]
   const onlyFirst = {
-    spec: { template: { spec: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } } }, updateStrategy: { type: 'OnDelete' } }
+    spec: {
+      template: { spec: { nodeSelector: { 'kubernetes.io/hostname': 'worker-1' } } },
+      updateStrategy: { type: 'OnDelete' }
+    }
   }
   const steps = [
     { fault: { action: 'partition', targets: ['worker-1', 'control-0'] } },
@@ -49,7 +68,10 @@ t.test('a node that cannot reach the API keeps calling an endpoint that was remo
 })
 
 t.test('a probe warns that the pods of a rollout listened at once', { skip: skipUnlessLong }, async t => {
-  const steps = [{ patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } }, { wait: '5s' }]
+  const steps = [
+    { patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } },
+    { wait: '5s' }
+  ]
   t.match((await runExperiment([webProbe], steps)).warnings.join(), /listened at once/)
 })
 
@@ -59,14 +81,20 @@ t.test('a probe option that the simulator does not support gives an error or a w
     (await runExperiment([{ call: 'pod/web-*', command: 'true' }], steps)).errors[0],
     /probes\[0\].call: simulated containers run no command/
   )
-  t.match((await runExperiment([{ ...webProbe, body: 'hello' }], steps)).warnings[0], /did not check the port, path, status or body/)
+  t.match(
+    (await runExperiment([{ ...webProbe, body: 'hello' }], steps)).warnings[0],
+    /did not check the port, path, status or body/
+  )
 })
 
 t.test('a probe that makes only one call ends with an error, and warns about the fault it missed', async t => {
   const steps = [{ fault: { action: 'partition', targets: ['worker-1'], for: '1s' } }, { wait: '1s' }]
   const report = await runExperiment([{ ...webProbe, ...mostSucceed, every: '10s' }], steps)
   t.match(report, { result: 'error', errors: [/before its second call/] })
-  t.match(formatJunitReport(report), /<system-out>warning: .*no call was made during `partition worker-1.*\n *<\/testsuite>/)
+  t.match(
+    formatJunitReport(report),
+    /<system-out>warning: .*no call was made during `partition worker-1.*\n *<\/testsuite>/
+  )
 })
 
 const keepDown = (target: string) => ({ fault: { action: 'kill', targets: [target], stayDown: true } })

@@ -34,15 +34,26 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
   t.hasStrict(b, { podOctet: 128, serviceOctet: 129 }, 'a second cluster gets different ranges')
   await a.release()
   await b.release()
-  t.hasStrict(await claim('b'), { podOctet: 128, serviceOctet: 129, changed: false }, 'a restarted cluster gets the same ranges')
+  t.hasStrict(
+    await claim('b'),
+    { podOctet: 128, serviceOctet: 129, changed: false },
+    'a restarted cluster gets the same ranges'
+  )
   taken.add('127.127.255.254')
-  t.hasStrict(await claim('a'), { podOctet: 126, serviceOctet: 130, changed: true }, 'a range that was taken in the meantime is replaced')
+  t.hasStrict(
+    await claim('a'),
+    { podOctet: 126, serviceOctet: 130, changed: true },
+    'a range that was taken in the meantime is replaced'
+  )
   fs.writeFileSync(path.join(dir, 'a/addresses.json'), '{"podOctet": 700')
   t.hasStrict(await claim('a'), { changed: false }, 'an unreadable addresses.json is treated as missing')
   for (let octet = 2; octet <= 250; octet++) taken.add(`127.${octet}.255.254`)
   await t.rejects(claim('c'), /no \/16/)
   const singleAddress = fakeLoopback(address => address === '127.0.0.1')
-  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0.7, tryListen: singleAddress.tryListen }), { loopback: 'one' })
+  t.hasStrict(
+    await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0.7, tryListen: singleAddress.tryListen }),
+    { loopback: 'one' }
+  )
   fs.mkdirSync(path.join(dir, 'old/disks'), { recursive: true })
   const old = await claimAddresses({ dataDir: path.join(dir, 'old'), startAt: 0.5, tryListen: singleAddress.tryListen })
   t.hasStrict(old, { podOctet: 2, serviceOctet: 3 }, 'a cluster of an earlier release on macOS keeps its ranges')
@@ -81,8 +92,15 @@ t.test('concurrent claims get distinct ports, which stay reserved until they are
   await new Promise(resolve => otherServer.close(resolve))
   for (const claim of claims.slice(1)) await claim.release()
   const failingWith = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
-  const [one, two] = [await claimPort(first, failingWith('EADDRNOTAVAIL')), await claimPort(first, failingWith('EADDRNOTAVAIL'))]
-  t.strictSame([typeof one, two], ['function', undefined], 'claims are also exclusive on a host with one loopback address')
+  const [one, two] = [
+    await claimPort(first, failingWith('EADDRNOTAVAIL')),
+    await claimPort(first, failingWith('EADDRNOTAVAIL'))
+  ]
+  t.strictSame(
+    [typeof one, two],
+    ['function', undefined],
+    'claims are also exclusive on a host with one loopback address'
+  )
   await one?.()
   await t.rejects(claimPort(443, failingWith('EACCES')), /port 443 needs root: choose 1024 or higher/)
 })
@@ -105,7 +123,11 @@ t.test('the address table maps the IPv6 addresses of pods to loopback addresses'
     [hostAddress, hostAddress],
     'the listener is reachable through both addresses'
   )
-  t.equal(table.placeOf('TCP', '127.9.1.5', 8080), undefined, 'a listener on the IPv6 address is not registered for the IPv4 address')
+  t.equal(
+    table.placeOf('TCP', '127.9.1.5', 8080),
+    undefined,
+    'a listener on the IPv6 address is not registered for the IPv4 address'
+  )
   table.confine()
   t.equal(table.standIn('fd00:10:244:1::5'), '127.0.0.1')
 })
@@ -138,13 +160,15 @@ t.test('the address table shares listeners and ranges between threads', async t 
   const open: [string, number][] = []
   for (let i = 0; i < 40_000; i++) {
     const listener: [string, number] = [`127.9.${i % 250}.${(i >> 8) % 250}`, 1 + (i % 60_000)]
-    if (!one.note('TCP', ...listener, 1 + (i % 9000))) return t.fail(`the table should reuse slots, but was full at listener ${i}`)
+    if (!one.note('TCP', ...listener, 1 + (i % 9000)))
+      return t.fail(`the table should reuse slots, but was full at listener ${i}`)
     open.push(listener)
     if (open.length > 500) one.note('TCP', ...(open.shift() as [string, number]), null)
   }
   t.ok(open.every(listener => two.boundAt('TCP', ...listener) !== undefined))
   for (let i = 0; i < 5000; i++)
-    if (!one.note('TCP', `127.8.${i >> 8}.${i & 255}`, 80, 80)) return t.fail(`the table should hold 5000 listeners, but was full at ${i}`)
+    if (!one.note('TCP', `127.8.${i >> 8}.${i & 255}`, 80, 80))
+      return t.fail(`the table should hold 5000 listeners, but was full at ${i}`)
   t.equal(two.boundAt('TCP', '127.8.19.1', 80), 80, 'thousands of pods can listen on the same port')
   t.ok(one.place({ range: '127.9.1.0/24', machine: 'worker-1' }))
   t.ok(one.place({ range: '127.9.0.10', machine: 'control-0' }))
@@ -153,7 +177,11 @@ t.test('the address table shares listeners and ranges between threads', async t 
   t.ok(one.place({ range: 'fd00:10:244:1::/120', machine: 'worker-3', twin: '127.9.1.0/24' }))
   t.notOk(one.place({ range: '10.96.0.0/33' }))
   t.strictSame(
-    ['10.96.3.4', '10.97.0.1', 'fd00:10:244:1::5'].map(address => [two.isPlaced(address), two.machineOf(address), two.twinOf(address)]),
+    ['10.96.3.4', '10.97.0.1', 'fd00:10:244:1::5'].map(address => [
+      two.isPlaced(address),
+      two.machineOf(address),
+      two.twinOf(address)
+    ]),
     [
       [true, undefined, '10.96.3.4'],
       [false, undefined, '10.97.0.1'],

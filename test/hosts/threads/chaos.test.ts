@@ -32,7 +32,13 @@ function fakeCluster(nodes: number) {
     killThread() {},
     setFaults: faults => Object.assign(runtime, { faults })
   }
-  const chaos = new Chaos({ runtime, machines, components, supervisorOf: machine => `root/${machine}`, released: () => spy.onRelease() })
+  const chaos = new Chaos({
+    runtime,
+    machines,
+    components,
+    supervisorOf: machine => `root/${machine}`,
+    released: () => spy.onRelease()
+  })
   // A fault's timer does not keep the process alive, so this timer has to.
   const waitForRelease = (): Promise<void> =>
     new Promise((resolve, reject) => {

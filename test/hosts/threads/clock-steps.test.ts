@@ -5,7 +5,10 @@ import { chooseStepMs, TimerHistory } from '../../../lib/hosts/threads/control/c
 
 const dayMs = 86_400_000
 
-/** Simulates a day of timers with these periods. Returns the number of clock steps, and the times at which each timer fired. */
+/**
+ * Simulates a day of timers with these periods. Returns the number of clock steps, and the times at which each timer
+ * fired.
+ */
 function simulateDay(periodsMs: number[], { isBusy = false } = {}) {
   const timers = periodsMs.map(periodMs => ({ periodMs, dueMs: periodMs, fired: [] as number[] }))
   const history = new TimerHistory()
@@ -52,22 +55,25 @@ for (const [periodMs, sleepMs, sleeps, timeoutMs] of [
   [10_000, 50, 2, 30_000],
   [600_000, 5_000, 3, 300_000]
 ])
-  t.test(`${sleeps} sleeps of ${sleepMs} ms end on time, every ${periodMs} ms and with the timeout ${timeoutMs}`, async t => {
-    const history = new TimerHistory()
-    let [steps, tickMs, wakeMs, beganMs, sleepsLeft, longestMs] = [0, 500, periodMs, 0, 0, 0]
-    for (let nowMs = 0; nowMs < dayMs; steps++) {
-      history.observe(nowMs, [tickMs, wakeMs, ...(sleepsLeft > 0 && timeoutMs ? [beganMs + timeoutMs] : [])])
-      nowMs += chooseStepMs({ quietMs: nowMs, steps, stepMsMax: dayMs / 100 }, [history.latest])
-      history.recordStep()
-      if (tickMs <= nowMs) tickMs = nowMs + 500
-      if (wakeMs > nowMs) continue
-      if (sleepsLeft-- === 0) [beganMs, sleepsLeft] = [nowMs, sleeps]
-      longestMs = Math.max(longestMs, nowMs - beganMs)
-      wakeMs = nowMs + (sleepsLeft > 0 ? sleepMs : periodMs)
+  t.test(
+    `${sleeps} sleeps of ${sleepMs} ms end on time, every ${periodMs} ms and with the timeout ${timeoutMs}`,
+    async t => {
+      const history = new TimerHistory()
+      let [steps, tickMs, wakeMs, beganMs, sleepsLeft, longestMs] = [0, 500, periodMs, 0, 0, 0]
+      for (let nowMs = 0; nowMs < dayMs; steps++) {
+        history.observe(nowMs, [tickMs, wakeMs, ...(sleepsLeft > 0 && timeoutMs ? [beganMs + timeoutMs] : [])])
+        nowMs += chooseStepMs({ quietMs: nowMs, steps, stepMsMax: dayMs / 100 }, [history.latest])
+        history.recordStep()
+        if (tickMs <= nowMs) tickMs = nowMs + 500
+        if (wakeMs > nowMs) continue
+        if (sleepsLeft-- === 0) [beganMs, sleepsLeft] = [nowMs, sleeps]
+        longestMs = Math.max(longestMs, nowMs - beganMs)
+        wakeMs = nowMs + (sleepsLeft > 0 ? sleepMs : periodMs)
+      }
+      t.ok(longestMs >= sleeps * sleepMs && longestMs <= sleeps * (sleepMs + 5), `the longest took ${longestMs} ms`)
+      t.ok(steps < 6_000, `a day takes ${steps} steps`)
     }
-    t.ok(longestMs >= sleeps * sleepMs && longestMs <= sleeps * (sleepMs + 5), `the longest took ${longestMs} ms`)
-    t.ok(steps < 6_000, `a day takes ${steps} steps`)
-  })
+  )
 
 t.test('a long timer fires on time although it was nearly due when the steps grew again', async t => {
   for (let periodMs = 100; periodMs <= 1_000; periodMs += 50) {

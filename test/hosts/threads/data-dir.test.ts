@@ -67,7 +67,11 @@ const sendRaw = async (
 t.test('the control socket is private to its owner and responds to each line', async t => {
   const { socket, close } = await startControlServer(newDirectory())
   assertMode(t, socket, 0o600)
-  t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
+  t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), {
+    method: 'ping',
+    params: { a: 1 },
+    pid: 4711
+  })
   await t.rejects(callControl(socket, { method: 'fail', params: {} }, timeoutMs), /^it failed$/)
   const lines = (count: number) => (received: string) => received.split('\n').length > count
   const { received } = await sendRaw(socket, 'garbage\n{"method":"one"}\nnull\n{"met', lines(3))
@@ -126,7 +130,9 @@ t.test(
     t.ok(socket.length <= 100)
     t.equal(path.dirname(socket), os.tmpdir())
     t.not(socket, controlSocketPath(`${long}2`))
-    t.hasStrict(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), { method: 'ping' })
+    t.hasStrict(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), {
+      method: 'ping'
+    })
     await t.rejects(claimDataDir(long), /already runs/)
     await close()
   }
@@ -153,7 +159,11 @@ t.test("a cluster leaves nothing in the temporary directory, and other users' fi
   t.notOk(fs.existsSync(scratch), 'the scratch files of a killed cluster are removed')
   fs.mkdirSync(scratch, { recursive: true })
   process.env.TMPDIR = newDirectory()
-  await t.rejects(claimDataDir(long), /already runs .*pid 7/, 'the running cluster is detected even with a different TMPDIR')
+  await t.rejects(
+    claimDataDir(long),
+    /already runs .*pid 7/,
+    'the running cluster is detected even with a different TMPDIR'
+  )
   await release()
   t.strictSame([fs.readdirSync(temporary), fs.readdirSync(long)], [others, []])
 })
@@ -179,8 +189,12 @@ t.test('only one cluster can run in a data directory', async t => {
 t.test('exactly one of several concurrent claims gets a data directory, and the others are rejected', async t => {
   const dataDir = path.join(newDirectory(), 'below', 'it')
   for (const state of ['new', 'exactly one claim succeeds after a killed cluster']) {
-    const attempts = await Promise.allSettled(Array.from({ length: 8 }, (_, at) => holdDataDir(dataDir, async () => ({ pid: at }))))
-    const held = attempts.flatMap((attempt, at) => (attempt.status === 'fulfilled' ? [{ at, release: attempt.value }] : []))
+    const attempts = await Promise.allSettled(
+      Array.from({ length: 8 }, (_, at) => holdDataDir(dataDir, async () => ({ pid: at })))
+    )
+    const held = attempts.flatMap((attempt, at) =>
+      attempt.status === 'fulfilled' ? [{ at, release: attempt.value }] : []
+    )
     t.equal(held.length, 1, state)
     const rejection = new RegExp(`a cluster already runs on .* \\(pid ${held[0]?.at}\\)`)
     for (const attempt of attempts) if (attempt.status === 'rejected') t.match(attempt.reason.message, rejection)

@@ -1,4 +1,5 @@
-// Tests which processes may join a cluster in an external etcd, the member numbers they get, and the rejection messages.
+// Tests which processes may join a cluster in an external etcd, the member numbers they get, and the rejection
+// messages.
 
 import t from 'tap'
 import {
@@ -49,14 +50,32 @@ const otherGrace = { settings: { ...settings, agreed: { '--node-grace': '8s' } }
 const otherRange = { settings: { ...settings, fixed: { '--service-cluster-ip-range': '10.97.0.0/16' } } }
 const keys = (...secrets: string[]) => ({ encryption: { secrets } })
 
-const cases: readonly (readonly [name: string, record: ClusterRecord | undefined, running: number[], JoinCandidate, number | RegExp])[] = [
+const cases: readonly (readonly [
+  name: string,
+  record: ClusterRecord | undefined,
+  running: number[],
+  JoinCandidate,
+  number | RegExp
+])[] = [
   ['a process becomes member 0 if the prefix has no record', undefined, [], withoutKeys(), 0],
   ['a member becomes member 0 after etcd was emptied', undefined, [], withoutKeys({ memberOf: 'c' }), 0],
   ['keys are rejected if no cluster is stored', undefined, [], joiner(), /no cluster is stored there/],
   ['a new data directory replaces the only member if it is stopped', single, [], withoutKeys(), 0],
-  ['the old data directory can replace that member again', single, [], withoutKeys({ authority: 'old', memberOf: 'c' }), 0],
+  [
+    'the old data directory can replace that member again',
+    single,
+    [],
+    withoutKeys({ authority: 'old', memberOf: 'c' }),
+    0
+  ],
   ['a process without keys cannot join a running cluster', single, [0], withoutKeys(), /has not exported its keys/],
-  ['a data directory of another cluster is rejected', single, [], withoutKeys({ authority: 'x', memberOf: 'x' }), /belongs to cluster x/],
+  [
+    'a data directory of another cluster is rejected',
+    single,
+    [],
+    withoutKeys({ authority: 'x', memberOf: 'x' }),
+    /belongs to cluster x/
+  ],
   ['the keys of another cluster are rejected', pair, [], joiner({}, { keysOf: 'x' }), /keys belong to cluster x/],
   ['a process without keys is rejected after the keys were exported', pair, [], withoutKeys(), /has a different CA/],
   [
@@ -68,8 +87,20 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
   ],
   ['a new member gets the next number', pair, [0], joiner(), 2],
   ['a new member reuses a freed number', shared(member(0), member(2)), [0], joiner(), 1],
-  ['a new member takes the number of a stopped ephemeral member', shared(member(0), member(1, { isEphemeral: true })), [0], joiner(), 1],
-  ['a running ephemeral member keeps its number', shared(member(0), member(1, { isEphemeral: true })), [1], joiner(), 2],
+  [
+    'a new member takes the number of a stopped ephemeral member',
+    shared(member(0), member(1, { isEphemeral: true })),
+    [0],
+    joiner(),
+    1
+  ],
+  [
+    'a running ephemeral member keeps its number',
+    shared(member(0), member(1, { isEphemeral: true })),
+    [1],
+    joiner(),
+    2
+  ],
   [
     'a number is not reused while its nodes are being deleted',
     shared(member(0), member(1, { isEphemeral: true, isRemoved: true })),
@@ -77,11 +108,23 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
     joiner(),
     2
   ],
-  ['a ninth member is rejected', shared(...[0, 1, 2, 3, 4, 5, 6, 7].map(at => member(at))), [], joiner(), /at most 8 members/],
+  [
+    'a ninth member is rejected',
+    shared(...[0, 1, 2, 3, 4, 5, 6, 7].map(at => member(at))),
+    [],
+    joiner(),
+    /at most 8 members/
+  ],
   ['a restarted member keeps its number', pair, [0], memberOne(), 1],
   ['a copy of a running member is rejected', pair, [1], memberOne(), /is already running from a copy/],
   ['a removed member cannot rejoin', shared(member(0)), [0], memberOne(), /was removed/],
-  ['a member that is being removed cannot rejoin', shared(member(0), member(1, { isRemoved: true })), [0], memberOne(), /was removed/],
+  [
+    'a member that is being removed cannot rejoin',
+    shared(member(0), member(1, { isRemoved: true })),
+    [0],
+    memberOne(),
+    /was removed/
+  ],
   [
     'a different setting is rejected while another member runs',
     pair,
@@ -99,7 +142,13 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
     joiner(),
     /clock was advanced/
   ],
-  ['a member with a scaled clock is rejected', pair, [], memberOne({ aloneBecause: clockMovedReason }), /clock was advanced/],
+  [
+    'a member with a scaled clock is rejected',
+    pair,
+    [],
+    memberOne({ aloneBecause: clockMovedReason }),
+    /clock was advanced/
+  ],
   ['the only member may scale its clock', shared(member(1)), [], memberOne({ aloneBecause: clockMovedReason }), 1],
   [
     'an upgrade is rejected while another member runs',
@@ -123,8 +172,20 @@ const cases: readonly (readonly [name: string, record: ClusterRecord | undefined
     memberOne(),
     /cannot go back to 1.34/
   ],
-  ['the only member cannot skip a version', shared(member(1)), [], memberOne({}, { kubernetesMinor: 36 }), /cannot skip to 1.36/],
-  ['a member on another machine needs an advertised address', pair, [0], joiner({ host: 'there' }), /with --advertise-address/],
+  [
+    'the only member cannot skip a version',
+    shared(member(1)),
+    [],
+    memberOne({}, { kubernetesMinor: 36 }),
+    /cannot skip to 1.36/
+  ],
+  [
+    'a member on another machine needs an advertised address',
+    pair,
+    [0],
+    joiner({ host: 'there' }),
+    /with --advertise-address/
+  ],
   ['a member may add an encryption key for reading only', pair, [0], memberOne({}, keys('', 'k')), 1],
   [
     'a member may not write with a key that another member lacks',
@@ -154,7 +215,8 @@ t.test('a request to join a cluster gets the right member number or rejection me
     const admitted = admitMember({ record, running: new Set(running) }, candidate)
     if (expected instanceof RegExp) t.match(typeof admitted === 'string' && admitted, expected, name)
     else {
-      const entry = typeof admitted === 'string' ? admitted : admitted.record.members.filter(({ number }) => number === expected)
+      const entry =
+        typeof admitted === 'string' ? admitted : admitted.record.members.filter(({ number }) => number === expected)
       t.strictSame(entry, [{ ...candidate.member, number: expected }], name)
     }
   }

@@ -15,7 +15,10 @@ t.test('mounts are checked before anything starts', { skip: skipUnlessLinux }, a
   fs.symlinkSync('data/pki', `${home}/keys`)
   fs.symlinkSync('data2', `${home}/link`)
   const check = (texts: string, dataDir = 'data') =>
-    checkMounts({ runtime: 'runc', mounts: texts.split(' ').map(text => text.replace('~', home)) }, `${home}/${dataDir}`)
+    checkMounts(
+      { runtime: 'runc', mounts: texts.split(' ').map(text => text.replace('~', home)) },
+      `${home}/${dataDir}`
+    )
   t.hasStrict(check('~/a:b:/a/b/:ro ~/link:/a'), [
     { host: `${home}/data2`, node: '/a', isReadOnly: false },
     { host: `${home}/a:b`, node: '/a/b', isReadOnly: true }

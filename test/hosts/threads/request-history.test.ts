@@ -10,7 +10,11 @@ const many = (count: number, more: Partial<RecordedRequest>): RecordedRequest[] 
 
 t.test('recorded reads do not evict recorded writes from the history', async t => {
   const history = newHistory()
-  history.add([...many(1, { verb: 'create' }), ...many(50_001, { verb: 'get' }), ...many(1, { verb: 'get', subresource: 'exec' })])
+  history.add([
+    ...many(1, { verb: 'create' }),
+    ...many(50_001, { verb: 'get' }),
+    ...many(1, { verb: 'get', subresource: 'exec' })
+  ])
   const sequences = async (options: object) => (await history.read(options)).map(({ sequence }) => sequence)
   t.strictSame(await sequences({}), [1, 50_003])
   await t.rejects(sequences({ reads: true }), /has dropped older ones: .* \{ after: 2 \}/)

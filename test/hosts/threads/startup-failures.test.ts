@@ -8,7 +8,12 @@ import { WalWriter } from '../../../lib/store/wal/index.js'
 
 const [a, b, c, d] = ['control-0/store', 'control-1/store', 'control-2/store', 'control-3/store']
 const planned = [a, b, c, 'control-0/apiserver', 'control-0/scheduler', 'control-1/scheduler', 'root/dashboard']
-const children = planned.map(address => ({ address, actor: address.split('/')[1] as string, args: {}, thread: address }))
+const children = planned.map(address => ({
+  address,
+  actor: address.split('/')[1] as string,
+  args: {},
+  thread: address
+}))
 
 /** In each step an actor either publishes facts or crashes with a reason. */
 type Step = readonly [address: string, what: ActorFacts | string]
@@ -30,7 +35,10 @@ function replay(steps: readonly Step[], known: readonly string[] = []): StartupF
 
 const crashes = (address: string, times = 3): Step[] => Array.from({ length: times }, () => [address, 'no luck'])
 const lost = (address: string): Step => [address, { role: 'rejoining', problem: 'the log is missing' }]
-const waiting = (address: string, voters = [a, b, c]): Step => [address, { role: 'follower', appliedIndex: 1, voters: voters.join(' ') }]
+const waiting = (address: string, voters = [a, b, c]): Step => [
+  address,
+  { role: 'follower', appliedIndex: 1, voters: voters.join(' ') }
+]
 
 t.test("startup fails only if an essential component fails, and reports that component's message", async t => {
   const rows: readonly (readonly [string, readonly Step[], RegExp | undefined, (readonly string[])?])[] = [
@@ -39,7 +47,11 @@ t.test("startup fails only if an essential component fails, and reports that com
     ['three crashes fail the start', crashes('control-0/apiserver'), /^control-0\/apiserver cannot start: no luck$/],
     [
       'becoming ready resets the crash count',
-      [...crashes('control-0/apiserver', 2), ['control-0/apiserver', { ready: true }], ...crashes('control-0/apiserver', 2)],
+      [
+        ...crashes('control-0/apiserver', 2),
+        ['control-0/apiserver', { ready: true }],
+        ...crashes('control-0/apiserver', 2)
+      ],
       undefined
     ],
     ['one of two schedulers may fail', crashes('control-0/scheduler'), undefined],
@@ -56,7 +68,11 @@ t.test("startup fails only if an essential component fails, and reports that com
     ['the dashboard may fail', crashes('root/dashboard'), undefined],
     ['one of three store members may lose its log', [lost(a), waiting(b), waiting(c)], undefined],
     ['the start does not fail before every store member has reported', [lost(a), lost(c)], undefined],
-    ['two', [lost(a), lost(c), waiting(b)], /control-0\/store, control-2\/store: the log is missing\. That leaves control-1\/store/],
+    [
+      'two',
+      [lost(a), lost(c), waiting(b)],
+      /control-0\/store, control-2\/store: the log is missing\. That leaves control-1\/store/
+    ],
     [
       'the start fails if one member lost its log and another keeps crashing',
       [lost(a), waiting(b), ...crashes(c)],
@@ -64,7 +80,12 @@ t.test("startup fails only if an essential component fails, and reports that com
     ],
     ['all', [lost(a), lost(b), lost(c)], /^the store cannot start/],
     ['the start does not fail before an added member has reported', [lost(a), lost(b), lost(c)], undefined, [d]],
-    ['initial members that no longer vote are ignored', [lost(a), lost(b), waiting(c, [c, d]), waiting(d, [c, d])], undefined, [d]],
+    [
+      'initial members that no longer vote are ignored',
+      [lost(a), lost(b), waiting(c, [c, d]), waiting(d, [c, d])],
+      undefined,
+      [d]
+    ],
     [
       'a removed member does not count towards the majority',
       [[a, { role: 'removed' }], ...crashes(a), lost(b), lost(c)],
@@ -105,7 +126,14 @@ t.test('a data directory records the initial store size and the members that hav
     ['released', 3, undefined, [a, b, c]]
   ] as const) {
     const { facts, knownMembers } = readStoredCluster(`${directory}/${name}`, requested)
-    t.strictSame([facts.stores, knownMembers], [stores, known], `the ${name} directory is read correctly with --stores ${requested}`)
+    t.strictSame(
+      [facts.stores, knownMembers],
+      [stores, known],
+      `the ${name} directory is read correctly with --stores ${requested}`
+    )
   }
-  t.throws(() => readStoredCluster(`${directory}/nameless`, 3), /cluster\.json is missing or damaged.*write \{"id":"old"\} into it/)
+  t.throws(
+    () => readStoredCluster(`${directory}/nameless`, 3),
+    /cluster\.json is missing or damaged.*write \{"id":"old"\} into it/
+  )
 })

@@ -7,10 +7,17 @@ import { type ClusterConfig, defaultClusterConfig } from '../../../lib/kubernete
 
 const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`
 const check = (kubernetesVersion: string, settings: object) => () =>
-  checkVersionedSettings({ ...defaultClusterConfig, kubernetesVersion, settings } as ClusterConfig, pem('AAAA') + pem('BBBB'))
+  checkVersionedSettings(
+    { ...defaultClusterConfig, kubernetesVersion, settings } as ClusterConfig,
+    pem('AAAA') + pem('BBBB')
+  )
 
 t.test('a wildcard group in an audit policy requires Kubernetes 1.36', async t => {
-  const audit = parseAuditPolicy({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', rules: [{ level: 'None', resources: [{ group: '*' }] }] })
+  const audit = parseAuditPolicy({
+    apiVersion: 'audit.k8s.io/v1',
+    kind: 'Policy',
+    rules: [{ level: 'None', resources: [{ group: '*' }] }]
+  })
   t.throws(check('1.35', { audit }), /1\.36 or later/)
   t.doesNotThrow(check('1.36', { audit }))
 })

@@ -11,7 +11,9 @@ t.test('each change gets a revision, and a new UID counts as a deletion and a cr
   journal.sync([object('b', '1'), object('a', '2'), object('c', '3')])
   t.strictSame([journal.revision, journal.changesSince(103)], [103, []])
   journal.sync([object('b', '1', 'Paused'), object('a', '4')])
-  const changes = journal.changesSince(103).map(({ before, after, revision }) => [revision, before?.metadata.uid, after?.metadata.uid])
+  const changes = journal
+    .changesSince(103)
+    .map(({ before, after, revision }) => [revision, before?.metadata.uid, after?.metadata.uid])
   t.strictSame(changes, [
     [104, '2', undefined],
     [105, '3', undefined],

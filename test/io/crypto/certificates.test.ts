@@ -45,23 +45,41 @@ t.test('a generated CA signs valid server and client certificates', async t => {
   t.ok(certificate.checkPrivateKey(createPrivateKey(server.keyPem)))
   t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1'])
   for (const host of hosts)
-    t.ok(host.includes(':') || host === '127.0.0.1' ? certificate.checkIP(host) : certificate.checkHost(host.replace('*', 'a')), host)
+    t.ok(
+      host.includes(':') || host === '127.0.0.1'
+        ? certificate.checkIP(host)
+        : certificate.checkHost(host.replace('*', 'a')),
+      host
+    )
   t.notOk(certificate.checkIP('::2'))
-  const client = new X509Certificate(makeLeaf(authority, { commonName: 'me', organizations: [], hosts: [] }, period).certPem)
+  const client = new X509Certificate(
+    makeLeaf(authority, { commonName: 'me', organizations: [], hosts: [] }, period).certPem
+  )
   t.strictSame([client.subject, client.subjectAltName, client.keyUsage], ['CN=me', undefined, ['1.3.6.1.5.5.7.3.2']])
 })
 
 t.test('a certificate keeps the subject and alternative names of its CSR', async t => {
   const authority = makeAuthority(period)
-  const request = { authority, requestPem, usages: ['digital signature', 'server auth', 'client auth'], fromMs: 0, untilMs: 1e12 }
+  const request = {
+    authority,
+    requestPem,
+    usages: ['digital signature', 'server auth', 'client auth'],
+    fromMs: 0,
+    untilMs: 1e12
+  }
   const certificate = new X509Certificate(signCsr(request))
-  t.hasStrict(certificate, { subject: 'O=system:nodes\nCN=system:node:a', subjectAltName: 'DNS:a.test, IP Address:10.0.0.7' })
+  t.hasStrict(certificate, {
+    subject: 'O=system:nodes\nCN=system:node:a',
+    subjectAltName: 'DNS:a.test, IP Address:10.0.0.7'
+  })
   t.ok(certificate.verify(createPublicKey(authority.certPem)))
   t.equal(Date.parse(certificate.validTo), 1e12)
   const body = requestPem.split('\n').slice(1, -1).join('')
   const bytes = Buffer.from(body, 'base64')
   bytes[40] = (bytes[40] as number) ^ 1 // Corrupts the subject.
-  t.throws(() => signCsr({ ...request, requestPem: bytes.toString('base64') }), { message: 'the request is not signed by its own key' })
+  t.throws(() => signCsr({ ...request, requestPem: bytes.toString('base64') }), {
+    message: 'the request is not signed by its own key'
+  })
   for (const text of ['', 'MAA=', authority.certPem]) t.throws(() => signCsr({ ...request, requestPem: text }), text)
 })
 

@@ -53,30 +53,41 @@ for (const [name, askPort] of [
   ['real', real],
   ['simulated', simulated(1)]
 ] as const) {
-  t.test(`${name}: a password hash matches only its password, is salted, and does not contain the password`, async t => {
-    const call = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
-      const outcome = await askPort<T>(type, body)
-      if (!outcome.ok) throw new Error(outcome.error.detail)
-      return outcome.value
+  t.test(
+    `${name}: a password hash matches only its password, is salted, and does not contain the password`,
+    async t => {
+      const call = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
+        const outcome = await askPort<T>(type, body)
+        if (!outcome.ok) throw new Error(outcome.error.detail)
+        return outcome.value
+      }
+      // A random hash could contain a short password by chance, but never one with a space.
+      for (const password of ['', 'p w', 'ü\u{1f600}', 'x'.repeat(1_000)]) {
+        const [first, second] = [await call<string>('hash', { password }), await call<string>('hash', { password })]
+        t.not(first, second)
+        t.match(first, /^[\x21-\x7e]+$/)
+        if (password !== '') t.notOk(first.includes(password))
+        t.equal(await call('matches', { password, hash: first }), true)
+        t.equal(await call('matches', { password: `${password}.`, hash: first }), false)
+      }
+      for (const hash of [
+        '',
+        'x',
+        '$2a$10$abcdefghijklmnopqrstuv',
+        'scrypt$16384$8$1$AAAA$',
+        'scrypt$999999$99$9$AAAA$AAAA'
+      ])
+        t.equal(await call('matches', { password: '', hash }), false, hash)
+      const tokens = await Promise.all(Array.from({ length: 100 }, () => call<string>('token')))
+      t.equal(new Set(tokens).size, 100)
+      for (const token of tokens.slice(0, 5)) t.match(token, /^[a-zA-Z]{20}$/)
     }
-    // A random hash could contain a short password by chance, but never one with a space.
-    for (const password of ['', 'p w', 'ü\u{1f600}', 'x'.repeat(1_000)]) {
-      const [first, second] = [await call<string>('hash', { password }), await call<string>('hash', { password })]
-      t.not(first, second)
-      t.match(first, /^[\x21-\x7e]+$/)
-      if (password !== '') t.notOk(first.includes(password))
-      t.equal(await call('matches', { password, hash: first }), true)
-      t.equal(await call('matches', { password: `${password}.`, hash: first }), false)
-    }
-    for (const hash of ['', 'x', '$2a$10$abcdefghijklmnopqrstuv', 'scrypt$16384$8$1$AAAA$', 'scrypt$999999$99$9$AAAA$AAAA'])
-      t.equal(await call('matches', { password: '', hash }), false, hash)
-    const tokens = await Promise.all(Array.from({ length: 100 }, () => call<string>('token')))
-    t.equal(new Set(tokens).size, 100)
-    for (const token of tokens.slice(0, 5)) t.match(token, /^[a-zA-Z]{20}$/)
-  })
+  )
 }
 
-const keyPem = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+const keyPem = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  .privateKey.export({ type: 'pkcs8', format: 'pem' })
+  .toString()
 for (const [name, askPort] of [
   ['real', real],
   ['simulated', simulated(1)]
@@ -97,15 +108,24 @@ t.test('real: RSA keys can sign, and unsupported curves are rejected', async t =
   const pemOf = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
   const rsa = pemOf(generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey)
   const signed = await real<string>('sign', { keyPem: rsa, text: 'a' })
-  t.strictSame(await real('isSigned', { keyPem: rsa, text: 'a', signature: signed.ok ? signed.value : '' }), { ok: true, value: true })
+  t.strictSame(await real('isSigned', { keyPem: rsa, text: 'a', signature: signed.ok ? signed.value : '' }), {
+    ok: true,
+    value: true
+  })
   const publicPem = createPublicKey(rsa).export({ type: 'spki', format: 'pem' })
   t.strictSame(
     await real('isSigned', { keyPem: publicPem, text: 'b', signature: 'x' }),
     { ok: true, value: false },
     'a signature can be checked with the public key alone'
   )
-  t.match(await real('certificate', { hosts: ['web', '127.0.0.1'] }), { ok: true, value: { certPem: /BEGIN CERT/, keyPem: /PRIVATE/ } })
-  t.hasStrict(await real('publicKey', { keyPem: rsa }), { ok: true, value: { algorithm: 'RS256', jwk: { kty: 'RSA', e: 'AQAB' } } })
+  t.match(await real('certificate', { hosts: ['web', '127.0.0.1'] }), {
+    ok: true,
+    value: { certPem: /BEGIN CERT/, keyPem: /PRIVATE/ }
+  })
+  t.hasStrict(await real('publicKey', { keyPem: rsa }), {
+    ok: true,
+    value: { algorithm: 'RS256', jwk: { kty: 'RSA', e: 'AQAB' } }
+  })
   const other = pemOf(generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey)
   t.hasStrict(await real('publicKey', { keyPem: other }), { ok: false, error: { code: 'invalid' } })
 })
@@ -160,8 +180,14 @@ t.test('real: an issued certificate matches its spec and chains to its CA', asyn
   const facts = { fromMs, untilMs: order.untilMs, isAuthority: false }
   const selfSigned = await issue({})
   t.match(selfSigned, { keyPem: /BEGIN RSA/, caPem: selfSigned.certPem })
-  t.hasStrict(new X509Certificate(selfSigned.certPem), { subject: 'O=a + O=b\nCN=web', keyUsage: ['1.3.6.1.5.5.7.3.1'] })
-  t.equal(new X509Certificate(selfSigned.certPem).subjectAltName, 'DNS:web.shop.svc, IP Address:127.0.0.1, URI:spiffe://shop/web')
+  t.hasStrict(new X509Certificate(selfSigned.certPem), {
+    subject: 'O=a + O=b\nCN=web',
+    keyUsage: ['1.3.6.1.5.5.7.3.1']
+  })
+  t.equal(
+    new X509Certificate(selfSigned.certPem).subjectAltName,
+    'DNS:web.shop.svc, IP Address:127.0.0.1, URI:spiffe://shop/web'
+  )
   t.strictSame(await real('examine', { ...selfSigned, order }), { ok: true, value: { ...facts, differs: [] } })
 
   const others: Record<string, object> = {
@@ -197,18 +223,31 @@ t.test('real: an issued certificate matches its spec and chains to its CA', asyn
     t.equal(leaf.caPem, root.certPem, 'caPem is the root certificate')
     t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(selfSigned.certPem)), true, 'a provided key is reused')
   }
-  for (const invalidSpec of [{ usages: ['flying'] }, { key: { algorithm: 'ECDSA', sizeBits: 1 } }, { names: [{ kind: 'ip', value: 'x' }] }])
+  for (const invalidSpec of [
+    { usages: ['flying'] },
+    { key: { algorithm: 'ECDSA', sizeBits: 1 } },
+    { names: [{ kind: 'ip', value: 'x' }] }
+  ])
     t.hasStrict(await real('issue', { ...order, ...invalidSpec }), { ok: false, error: { code: 'invalid' } })
   const other = await issue({})
-  t.hasStrict(await real('examine', { certPem: selfSigned.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await real('examine', { certPem: selfSigned.certPem, keyPem: other.keyPem }), {
+    ok: false,
+    error: { code: 'invalid' }
+  })
 })
 
 t.test('real: hashes beyond the concurrency limit are rejected', async t => {
-  const outcomes = await Promise.all(Array.from({ length: concurrentHashesMax + 3 }, () => real<string>('hash', { password: 'pw' })))
+  const outcomes = await Promise.all(
+    Array.from({ length: concurrentHashesMax + 3 }, () => real<string>('hash', { password: 'pw' }))
+  )
   t.equal(outcomes.filter(({ ok }) => ok).length, concurrentHashesMax)
   for (const outcome of outcomes.slice(concurrentHashesMax))
     t.hasStrict(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
-  t.hasStrict(await real('hash', { password: 'pw' }), { ok: true }, 'hashing works again once the earlier hashes are done')
+  t.hasStrict(
+    await real('hash', { password: 'pw' }),
+    { ok: true },
+    'hashing works again once the earlier hashes are done'
+  )
 })
 
 t.test('simulated: the seed determines the generated tokens', async t => {

@@ -7,8 +7,13 @@ import { fileChunkBytesMax } from '../../../lib/runtime/actor/index.js'
 
 /** Drives the test actor of `request-forwarding-actor.ts`, which has its own, initially empty disk. */
 export interface DiskHarness {
-  call<K extends keyof DiskProtocol>(type: K, body?: Parameters<DiskProtocol[K]>[0]): Promise<Outcome<ReturnType<DiskProtocol[K]>>>
-  /** Resolves once the bytes are durable, and rejects if the save killed the actor. `segment` is passed to `ctx.save`. */
+  call<K extends keyof DiskProtocol>(
+    type: K,
+    body?: Parameters<DiskProtocol[K]>[0]
+  ): Promise<Outcome<ReturnType<DiskProtocol[K]>>>
+  /**
+   * Resolves once the bytes are durable, and rejects if the save killed the actor. `segment` is passed to `ctx.save`.
+   */
   save(bytes: Uint8Array, segment?: number): Promise<void>
   /** Kills the actor, or cuts its machine's power, and then restarts it. */
   crash(power: boolean): Promise<void>
@@ -35,7 +40,8 @@ async function unwrap<V>(outcome: Promise<Outcome<V>>): Promise<V> {
 async function readJournal(disk: DiskHarness): Promise<Record<number, string>> {
   const { segments } = await unwrap(disk.call('recover'))
   const sequences = segments.map(segment => segment.sequence)
-  if (sequences.some((sequence, i) => i > 0 && sequence <= (sequences[i - 1] as number))) throw new Error(`not ascending: ${sequences}`)
+  if (sequences.some((sequence, i) => i > 0 && sequence <= (sequences[i - 1] as number)))
+    throw new Error(`not ascending: ${sequences}`)
   const text: [number, string][] = []
   for (const { sequence } of segments) {
     const content = (await unwrap(disk.call('readSegment', { sequence }))) as Uint8Array
@@ -45,12 +51,15 @@ async function readJournal(disk: DiskHarness): Promise<Record<number, string>> {
   return Object.fromEntries(text.filter(([, content]) => content !== ''))
 }
 
-/** Runs the sequence that every owner must run at startup, which is to recover, find the end of the data, and repair. */
+/**
+ * Runs the sequence that every owner must run at startup, which is to recover, find the end of the data, and repair.
+ */
 async function reopen(disk: DiskHarness): Promise<Record<number, string>> {
   const found = await readJournal(disk)
   const { segments } = await unwrap(disk.call('recover'))
   const last = segments.at(-1)
-  if (last !== undefined) await unwrap(disk.call('repair', { sequence: last.sequence, length: bytes(found[last.sequence] ?? '').length }))
+  if (last !== undefined)
+    await unwrap(disk.call('repair', { sequence: last.sequence, length: bytes(found[last.sequence] ?? '').length }))
   return found
 }
 
@@ -137,7 +146,11 @@ const cases: Readonly<Record<string, Case>> = {
       { sequence: 2, length: -1 },
       { sequence: 2, length: 1 << 30 }
     ]) {
-      t.hasStrict(await disk.call('repair', at), { ok: false, error: { code: invalid, definite: true } }, JSON.stringify(at))
+      t.hasStrict(
+        await disk.call('repair', at),
+        { ok: false, error: { code: invalid, definite: true } },
+        JSON.stringify(at)
+      )
     }
     t.strictSame(await readJournal(disk), { 1: 'x', 2: 'y' })
   },
@@ -182,7 +195,10 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame((await unwrap(disk.call('files'))).files.map(file => file.name).sort(), names)
     t.strictSame(Buffer.from((await unwrap(disk.call('readFile', { name: 'meta' }))) as Uint8Array).toString(), 'new')
     t.equal(
-      Buffer.compare(Buffer.from((await unwrap(disk.call('readFile', { name: 'snapshot-1.db' }))) as Uint8Array), Buffer.from(big)),
+      Buffer.compare(
+        Buffer.from((await unwrap(disk.call('readFile', { name: 'snapshot-1.db' }))) as Uint8Array),
+        Buffer.from(big)
+      ),
       0
     )
     t.equal((await unwrap(disk.call('readFile', { name: 'empty' })))?.length, 0)
@@ -197,7 +213,11 @@ const cases: Readonly<Record<string, Case>> = {
     const append = (i: number): Promise<Outcome<void>> =>
       disk.call('appendFile', { name, offset: i * 70_000, bytes: parts[i] as Uint8Array })
     await unwrap(disk.call('writeFile', { name, bytes: bytes('old') }))
-    t.hasStrict(await append(0), { ok: false, error: { code: invalid, definite: true } }, 'appending before beginFile is rejected')
+    t.hasStrict(
+      await append(0),
+      { ok: false, error: { code: invalid, definite: true } },
+      'appending before beginFile is rejected'
+    )
     await begin()
     for (let i = 0; i < 3; i++) await unwrap(append(i))
     t.hasStrict(await append(4), { ok: false, error: { code: invalid } }, 'skipping a chunk is rejected')
@@ -228,7 +248,10 @@ const cases: Readonly<Record<string, Case>> = {
     t.ok(whole.subarray(340_000).equals(Buffer.from(part?.bytes ?? [])), 'a read stops at the end of the file')
     t.equal((await unwrap(disk.call('readPart', { name, offset: 350_000, length: 10 })))?.bytes.length, 0)
     t.equal(await unwrap(disk.call('readPart', { name: 'none', offset: 0, length: 10 })), null)
-    t.hasStrict(await disk.call('readPart', { name, offset: 0, length: fileChunkBytesMax + 1 }), { ok: false, error: { code: invalid } })
+    t.hasStrict(await disk.call('readPart', { name, offset: 0, length: fileChunkBytesMax + 1 }), {
+      ok: false,
+      error: { code: invalid }
+    })
     await begin()
     await unwrap(append(0))
     await unwrap(disk.call('abandonFile', { name }))
@@ -273,18 +296,26 @@ const cases: Readonly<Record<string, Case>> = {
   },
   async 'invalid file names are rejected'(t, disk) {
     for (const name of ['', '../x', 'a/b', '.hidden', 'UPPER', 'segment-00000001', 'x.tmp', 'a'.repeat(200)]) {
-      t.hasStrict(await disk.call('writeFile', { name, bytes: bytes('x') }), { ok: false, error: { code: invalid, definite: true } }, name)
+      t.hasStrict(
+        await disk.call('writeFile', { name, bytes: bytes('x') }),
+        { ok: false, error: { code: invalid, definite: true } },
+        name
+      )
       t.hasStrict(await disk.call('beginFile', { name }), { ok: false, error: { code: invalid, definite: true } }, name)
     }
     t.strictSame((await unwrap(disk.call('recover'))).files, [])
   },
   async 'a full disk rejects file writes and fails saves, but retains existing data'(t, disk) {
-    if (disk.fill === undefined) return void t.pass('a full disk rejects writes', { skip: 'this host cannot fill its disk' })
+    if (disk.fill === undefined)
+      return void t.pass('a full disk rejects writes', { skip: 'this host cannot fill its disk' })
     await reopen(disk)
     await disk.save(bytes('kept'))
     await unwrap(disk.call('writeFile', { name: 'meta', bytes: bytes('kept') }))
     await disk.fill(true)
-    t.hasStrict(await disk.call('writeFile', { name: 'meta', bytes: bytes('lost') }), { ok: false, error: { code: noSpace } })
+    t.hasStrict(await disk.call('writeFile', { name: 'meta', bytes: bytes('lost') }), {
+      ok: false,
+      error: { code: noSpace }
+    })
     await t.rejects(disk.save(new Uint8Array(oversizedBytes).fill(120)))
     await disk.fill(false)
     await disk.crash(false)

@@ -33,7 +33,10 @@ class SimDisk implements DiskHarness {
   async crash(power: boolean): Promise<void> {
     const world = this.#world
     if (world.isRunning(address))
-      injectChange(world, power ? { fault: 'crashMachine', machine: 'm', power } : { fault: 'crashActor', actor: address })
+      injectChange(
+        world,
+        power ? { fault: 'crashMachine', machine: 'm', power } : { fault: 'crashActor', actor: address }
+      )
     injectChange(world, power ? { fault: 'restartMachine', machine: 'm' } : { fault: 'restartActor', actor: address })
     this.#waitUntilRunning()
   }

@@ -16,7 +16,9 @@ const zone = {
       { type: 'A', name: 'web.test', address: '127.9.0.10' }
     ]
   },
-  'SRV _http._tcp.web.test': { records: [{ type: 'SRV', name: '_http._tcp.web.test', target: 'web.test', port: 80, weight: 100 }] },
+  'SRV _http._tcp.web.test': {
+    records: [{ type: 'SRV', name: '_http._tcp.web.test', target: 'web.test', port: 80, weight: 100 }]
+  },
   'TXT web.test': { records: [{ type: 'TXT', name: 'web.test', text: '1.1.0' }] },
   'PTR 10.0.9.127.in-addr.arpa': { records: [{ type: 'PTR', name: '10.0.9.127.in-addr.arpa', target: 'web.test' }] },
   'AAAA web.test': { records: [] }
@@ -44,7 +46,8 @@ t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
     ['none.test', 'A', 'ENOTFOUND']
   ]
   // Since Node 24, an SRV result also has a `type` field.
-  const plain = (record: string | { readonly type?: string }) => (typeof record === 'string' ? record : { ...record, type: undefined })
+  const plain = (record: string | { readonly type?: string }) =>
+    typeof record === 'string' ? record : { ...record, type: undefined }
   const ask = async (name: string, type: string) => {
     const found = await resolver.resolve(name, type).catch(error => error.code)
     return type === 'SRV' ? found.map(plain) : found
@@ -53,8 +56,13 @@ t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
     t.strictSame(await ask(name, type), expected, `the ${type} lookup of ${name} has the expected result`)
 
   const socket = dgram.createSocket('udp4')
-  for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)]) socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
-  t.strictSame(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'the server keeps working after malformed datagrams')
+  for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)])
+    socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
+  t.strictSame(
+    await resolver.resolve('web.test', 'A'),
+    ['127.9.0.10'],
+    'the server keeps working after malformed datagrams'
+  )
   socket.close()
 
   const ids = Array.from({ length: 40 }, (_, id) => id)

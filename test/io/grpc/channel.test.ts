@@ -10,7 +10,11 @@ import { Channel } from '../../../lib/io/grpc/client/channel.js'
 const neverMs = 3_600_000
 const request = { method: '/t.S/Call', message: new Uint8Array(0), responseBytesMax: 16, timeoutMs: 20_000 }
 
-async function channelTo(t: Test, server: net.Server, timing: { pingEveryMs: number; pingTimeoutMs: number; connectTimeoutMs: number }) {
+async function channelTo(
+  t: Test,
+  server: net.Server,
+  timing: { pingEveryMs: number; pingTimeoutMs: number; connectTimeoutMs: number }
+) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const sockets: net.Socket[] = []
   const dial = (): net.Socket =>
@@ -34,7 +38,9 @@ t.test('a ping that was due between calls is sent with the next call', async t =
   const received: string[] = []
   const server = http2.createServer()
   server.on('session', session => session.on('ping', () => received.push('ping')))
-  server.on('stream', stream => stream.respond({ 'content-type': 'application/grpc', 'grpc-status': '0' }, { endStream: true }))
+  server.on('stream', stream =>
+    stream.respond({ 'content-type': 'application/grpc', 'grpc-status': '0' }, { endStream: true })
+  )
   const call = await channelTo(t, server, { pingEveryMs, pingTimeoutMs: neverMs, connectTimeoutMs: neverMs })
   await call()
   await sleep(1.5 * pingEveryMs)

@@ -34,7 +34,10 @@ const service = {
   talk: method('/t.S/Talk', true)
 }
 const floodCount = 5_000
-/** This is slightly more than the port buffers, so some messages are still in the HTTP/2 stream when the server's status arrives. */
+/**
+ * This is slightly more than the port buffers, so some messages are still in the HTTP/2 stream when the server's status
+ * arrives.
+ */
 const burstCount = grpcStreamMessagesMax + 10
 
 interface TestServer {
@@ -49,8 +52,10 @@ async function serve(t: Test, credentials: grpc.ServerCredentials, scheme = 'htt
   const server = new grpc.Server()
   const testServer = { server, url: '', received: [] as string[], written: 0 }
   server.addService(service as never, {
-    echo: (call: any, callback: any) => callback(null, Buffer.concat([call.request, Buffer.from(String(call.metadata.get('token')))])),
-    fail: (call: any, callback: any) => callback({ code: grpc.status[call.request.toString()], details: `it is ${call.request}` }),
+    echo: (call: any, callback: any) =>
+      callback(null, Buffer.concat([call.request, Buffer.from(String(call.metadata.get('token')))])),
+    fail: (call: any, callback: any) =>
+      callback({ code: grpc.status[call.request.toString()], details: `it is ${call.request}` }),
     hang: (call: any) => {
       testServer.received.push('hang')
       call.on('cancelled', () => testServer.received.push('cancelled'))
@@ -124,19 +129,36 @@ async function until(description: string, condition: () => boolean | Promise<boo
 }
 
 const bytes = (text: string): Uint8Array => Buffer.from(text)
-const unary = (endpoint: string, name: string, text = '') => ({ endpoint, method: `/t.S/${name}`, message: bytes(text) })
+const unary = (endpoint: string, name: string, text = '') => ({
+  endpoint,
+  method: `/t.S/${name}`,
+  message: bytes(text)
+})
 
 t.test('a unary call returns the response, and each failure is classified as definite or indefinite', async t => {
   const { url, server, received } = await serve(t, insecure)
   const { harness } = await startPort(t)
-  t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
+  t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), {
+    ok: false,
+    error: { code: 'invalid', definite: true }
+  })
   t.hasStrict(await harness.ask('connect', { endpoints: ['unix://a'] }), { ok: false, error: { code: 'invalid' } })
   const closedEndpoint = 'http://127.0.0.1:1'
   await harness.askOrThrow('connect', { endpoints: [url, closedEndpoint], metadata: { token: 'secret' } })
-  t.equal(Buffer.from(await harness.askOrThrow<Uint8Array>('unary', unary(url, 'Echo', 'hello '))).toString(), 'hello secret')
+  t.equal(
+    Buffer.from(await harness.askOrThrow<Uint8Array>('unary', unary(url, 'Echo', 'hello '))).toString(),
+    'hello secret'
+  )
   t.hasStrict(await harness.askOrThrow('state'), [{ endpoint: url, state: 'ready' }, { endpoint: closedEndpoint }])
   t.hasStrict(await harness.ask('unary', unary('http://other', 'Echo')), { error: { code: 'invalid', definite: true } })
-  const definite = ['INVALID_ARGUMENT', 'NOT_FOUND', 'PERMISSION_DENIED', 'RESOURCE_EXHAUSTED', 'FAILED_PRECONDITION', 'OUT_OF_RANGE']
+  const definite = [
+    'INVALID_ARGUMENT',
+    'NOT_FOUND',
+    'PERMISSION_DENIED',
+    'RESOURCE_EXHAUSTED',
+    'FAILED_PRECONDITION',
+    'OUT_OF_RANGE'
+  ]
   for (const code of [...definite, 'UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'ABORTED', 'DEADLINE_EXCEEDED', 'CANCELLED']) {
     const failure = { code, detail: `it is ${code}`, definite: definite.includes(code) }
     t.strictSame(await harness.ask('unary', unary(url, 'Fail', code)), { ok: false, error: failure })
@@ -174,73 +196,94 @@ t.test('a server that comes back is reached again', async t => {
   await harness.askOrThrow('connect', { endpoints: [first.url] })
   await harness.askOrThrow('unary', unary(first.url, 'Echo'))
   first.server.forceShutdown()
-  await until('calls to the stopped server fail', async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok)
+  await until(
+    'calls to the stopped server fail',
+    async () => !(await harness.ask('unary', unary(first.url, 'Echo'))).ok
+  )
   await serve(t, insecure, 'http', port)
-  await until('calls to the restarted server succeed', async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok)
+  await until(
+    'calls to the restarted server succeed',
+    async () => (await harness.ask('unary', unary(first.url, 'Echo'))).ok
+  )
   t.equal((await harness.askOrThrow<{ state: string }[]>('state'))[0]?.state, 'ready')
 })
 
-t.test('a bidirectional stream ends when the server finishes it, the client closes it, or the client exits', async t => {
-  const { url, received } = await serve(t, insecure)
-  const talk = (stream: number, text: string) => ({
-    call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },
-    window: 16
-  })
-  const { harness, items, ends, tell } = await startPort(t)
-  await harness.askOrThrow('connect', { endpoints: [url] })
-  tell('open', talk(1, 'one'))
-  await until('the first stream is open', () => received.includes('one'))
-  tell('read')
-  tell('send', { stream: 1, message: bytes('two') })
-  await until('both responses arrive', () => items.length === 2)
-  t.strictSame(items.map(String), ['re one', 're two'])
-  tell('open', talk(1, 'again'))
-  await until('the duplicate stream id is rejected', () => ends.length === 1)
-  t.hasStrict(ends, [{ code: 'invalid' }])
-  tell('send', { stream: 1, message: bytes('bye') })
-  await until('the server ends the stream', () => ends.length === 2)
-  t.hasStrict(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
-  tell('open', talk(2, 'three'))
-  await until('the second stream is open', () => received.includes('three'))
-  tell('close')
-  await until('the server sees the cancellation', () => received.filter(event => event === 'cancelled').length === 2)
-  tell('open', talk(3, 'four'))
-  await until('the third stream is open', () => received.includes('four'))
-  harness.kill()
-  await until('the stream is cancelled when its owner exits', () => received.filter(event => event === 'cancelled').length === 3)
-})
+t.test(
+  'a bidirectional stream ends when the server finishes it, the client closes it, or the client exits',
+  async t => {
+    const { url, received } = await serve(t, insecure)
+    const talk = (stream: number, text: string) => ({
+      call: { stream, endpoint: url, method: '/t.S/Talk', message: bytes(text) },
+      window: 16
+    })
+    const { harness, items, ends, tell } = await startPort(t)
+    await harness.askOrThrow('connect', { endpoints: [url] })
+    tell('open', talk(1, 'one'))
+    await until('the first stream is open', () => received.includes('one'))
+    tell('read')
+    tell('send', { stream: 1, message: bytes('two') })
+    await until('both responses arrive', () => items.length === 2)
+    t.strictSame(items.map(String), ['re one', 're two'])
+    tell('open', talk(1, 'again'))
+    await until('the duplicate stream id is rejected', () => ends.length === 1)
+    t.hasStrict(ends, [{ code: 'invalid' }])
+    tell('send', { stream: 1, message: bytes('bye') })
+    await until('the server ends the stream', () => ends.length === 2)
+    t.hasStrict(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
+    tell('open', talk(2, 'three'))
+    await until('the second stream is open', () => received.includes('three'))
+    tell('close')
+    await until('the server sees the cancellation', () => received.filter(event => event === 'cancelled').length === 2)
+    tell('open', talk(3, 'four'))
+    await until('the third stream is open', () => received.includes('four'))
+    harness.kill()
+    await until(
+      'the stream is cancelled when its owner exits',
+      () => received.filter(event => event === 'cancelled').length === 3
+    )
+  }
+)
 
-t.test('a client that does not read its stream blocks the server, and later receives all messages in order', async t => {
-  const testServer = await serve(t, insecure)
-  const { harness, items, ends, tell } = await startPort(t)
-  await harness.askOrThrow('connect', { endpoints: [testServer.url] })
-  tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('flood') }, window: 4 })
-  let before = -1
-  await until('the server waits', async () => {
-    const isBlocked = testServer.written > 0 && testServer.written === before
-    before = testServer.written
-    await new Promise(resolve => setTimeout(resolve, 100))
-    return isBlocked
-  })
-  // HTTP/2's windows absorb some of the messages. Without backpressure, the server would have written all of them.
-  t.ok(
-    testServer.written < floodCount / 2,
-    `the server is blocked after ${testServer.written} of ${floodCount} messages, with a buffer of ${grpcStreamMessagesMax}`
-  )
-  tell('read')
-  await until('the stream ends', () => ends.length === 1)
-  t.strictSame(ends, ['end'])
-  t.strictSame(
-    items.map(item => Buffer.from(item).readUInt32BE()),
-    Array.from({ length: floodCount }, (_, at) => at)
-  )
-})
+t.test(
+  'a client that does not read its stream blocks the server, and later receives all messages in order',
+  async t => {
+    const testServer = await serve(t, insecure)
+    const { harness, items, ends, tell } = await startPort(t)
+    await harness.askOrThrow('connect', { endpoints: [testServer.url] })
+    tell('open', {
+      call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('flood') },
+      window: 4
+    })
+    let before = -1
+    await until('the server waits', async () => {
+      const isBlocked = testServer.written > 0 && testServer.written === before
+      before = testServer.written
+      await new Promise(resolve => setTimeout(resolve, 100))
+      return isBlocked
+    })
+    // HTTP/2's windows absorb some of the messages. Without backpressure, the server would have written all of them.
+    t.ok(
+      testServer.written < floodCount / 2,
+      `the server is blocked after ${testServer.written} of ${floodCount} messages, with a buffer of ${grpcStreamMessagesMax}`
+    )
+    tell('read')
+    await until('the stream ends', () => ends.length === 1)
+    t.strictSame(ends, ['end'])
+    t.strictSame(
+      items.map(item => Buffer.from(item).readUInt32BE()),
+      Array.from({ length: floodCount }, (_, at) => at)
+    )
+  }
+)
 
 t.test('a late reader receives all messages before the end of the stream', async t => {
   const testServer = await serve(t, insecure)
   const { harness, items, ends, tell } = await startPort(t)
   await harness.askOrThrow('connect', { endpoints: [testServer.url] })
-  tell('open', { call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('burst') }, window: 4 })
+  tell('open', {
+    call: { stream: 1, endpoint: testServer.url, method: '/t.S/Talk', message: bytes('burst') },
+    window: 4
+  })
   await until('the server is done', () => testServer.received.includes('burst'))
   // These calls follow the stream on the same connection.
   for (let round = 0; round < 20; round++) await harness.askOrThrow('unary', unary(testServer.url, 'Echo'))
@@ -259,13 +302,20 @@ t.test('a TLS call requires a trusted server certificate and a trusted client ce
     await harness.askOrThrow('connect', { endpoints: [url], tls })
     return harness.ask('unary', unary(url, 'Echo'))
   }
-  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), { ok: true })
+  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), {
+    ok: true
+  })
   t.match(await callWithTls({ caPem: other.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), {
     error: { code: 'UNAVAILABLE', definite: true, detail: /certificate/ }
   })
-  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
-  t.hasStrict(await callWithTls({ caPem: pki.caPem }), { ok: false }, 'a call without a client certificate fails')
-  t.hasStrict(await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }), {
-    error: { code: 'invalid', definite: true }
+  t.hasStrict(await callWithTls({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), {
+    ok: false
   })
+  t.hasStrict(await callWithTls({ caPem: pki.caPem }), { ok: false }, 'a call without a client certificate fails')
+  t.hasStrict(
+    await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }),
+    {
+      error: { code: 'invalid', definite: true }
+    }
+  )
 })

@@ -81,7 +81,13 @@ async function startServer(tls?: GrpcListenOptions['tls']) {
     }
   }
   const harness = await PortHarness.start('grpc', async () => createGrpcPort, on as never)
-  const options: GrpcListenOptions = { address: '127.0.0.1', port: 0, methods, messageBytesMax, ...(tls === undefined ? {} : { tls }) }
+  const options: GrpcListenOptions = {
+    address: '127.0.0.1',
+    port: 0,
+    methods,
+    messageBytesMax,
+    ...(tls === undefined ? {} : { tls })
+  }
   const { port } = await harness.askOrThrow<{ port: number }>('listen', options)
   return { harness, events, calls, port, options }
 }
@@ -110,12 +116,22 @@ function clientOf(port: number, credentials = grpcJs.credentials.createInsecure(
     },
     'test.Service'
   )
-  return new Client(`localhost:${port}`, credentials, { 'grpc.use_local_subchannel_pool': 1, 'grpc.max_send_message_length': -1 })
+  return new Client(`localhost:${port}`, credentials, {
+    'grpc.use_local_subchannel_pool': 1,
+    'grpc.max_send_message_length': -1
+  })
 }
 
-const unary = (client: Any, method: string, body: Uint8Array, options = {}): Promise<{ value?: Buffer; error?: grpcJs.ServiceError }> =>
+const unary = (
+  client: Any,
+  method: string,
+  body: Uint8Array,
+  options = {}
+): Promise<{ value?: Buffer; error?: grpcJs.ServiceError }> =>
   new Promise(resolve =>
-    client[method](body, options, (error: grpcJs.ServiceError | null, value: Buffer) => resolve({ ...(error ? { error } : {}), value }))
+    client[method](body, options, (error: grpcJs.ServiceError | null, value: Buffer) =>
+      resolve({ ...(error ? { error } : {}), value })
+    )
   )
 
 async function until(description: string, condition: () => boolean): Promise<void> {
@@ -139,7 +155,10 @@ t.test('unary calls carry messages and statuses, and honor deadlines, cancellati
   const rejected = await unary(client, 'refuse', Buffer.from('x'))
   t.hasStrict(rejected.error, { code: grpcCodes.outOfRange, details: statusText }, 'a status keeps its text')
   const unknown = await unary(client, 'unknown', Buffer.from('x'))
-  t.hasStrict(unknown.error, { code: grpcCodes.unimplemented, details: 'unknown method Unknown for service test.Service' })
+  t.hasStrict(unknown.error, {
+    code: grpcCodes.unimplemented,
+    details: 'unknown method Unknown for service test.Service'
+  })
   const large = await unary(client, 'echo', Buffer.alloc(messageBytesMax + 1))
   t.hasStrict(large.error, {
     code: grpcCodes.resourceExhausted,
@@ -156,13 +175,17 @@ t.test('unary calls carry messages and statuses, and honor deadlines, cancellati
   }
   const hung = calls.find(isHung) as GrpcCall
   t.ok(hung.timeoutMs <= deadlineMs, 'the owner receives the timeout of the call')
-  await until('the owner is notified of the deadline', () => events.some(([type, id]) => type === 'closed' && id === hung.id))
+  await until('the owner is notified of the deadline', () =>
+    events.some(([type, id]) => type === 'closed' && id === hung.id)
+  )
 
   const before = calls.length
   const call = client.hang(Buffer.from('x'), () => undefined)
   await until('the owner receives the call', () => calls.length > before)
   call.cancel()
-  await until('the owner is notified of the cancellation', () => events.some(([type, id]) => type === 'closed' && id === calls.at(-1)?.id))
+  await until('the owner is notified of the cancellation', () =>
+    events.some(([type, id]) => type === 'closed' && id === calls.at(-1)?.id)
+  )
   const again = await harness.ask('listen', { ...options, port })
   t.hasStrict(again, { ok: false, error: { code: 'EADDRINUSE', definite: true } })
   client.close()
@@ -200,7 +223,11 @@ t.test('a stream delivers messages in order in both directions, and either side 
   const aborted = new Promise<grpcJs.StatusObject>(resolve => other.on('status', resolve))
   other.write(Buffer.from('one'))
   other.write(Buffer.from('bye'))
-  t.hasStrict(await aborted, { code: grpcCodes.aborted, details: 'bye' }, 'the server can end a stream while the client is still sending')
+  t.hasStrict(
+    await aborted,
+    { code: grpcCodes.aborted, details: 'bye' },
+    'the server can end a stream while the client is still sending'
+  )
   t.equal((await unary(client, 'echo', Buffer.from('still'))).value?.toString(), 'still')
   client.close()
   harness.kill()
@@ -234,7 +261,11 @@ t.test('`deliver` replies once the client has received the response, has disconn
   const deliver = (name: string, id: number, withinMs: number): void =>
     void harness.ask('deliver', { id, frame: large, withinMs }, long).then(({ ok }) => delivered.push(`${name} ${ok}`))
   const hang = async (): Promise<readonly [ClientHttp2Stream, number]> => {
-    const stream = session.request({ ':method': 'POST', ':path': '/test.Service/Hang', 'content-type': 'application/grpc' })
+    const stream = session.request({
+      ':method': 'POST',
+      ':path': '/test.Service/Hang',
+      'content-type': 'application/grpc'
+    })
     stream.on('error', () => undefined)
     stream.end(frame(Buffer.from('x')))
     const count = calls.length
@@ -280,7 +311,11 @@ t.test('a client that resets many streams at once does not affect other connecti
   const many = 1500
   const ends: number[] = []
   const streams = Array.from({ length: many }, () => {
-    const stream = session.request({ ':method': 'POST', ':path': '/test.Service/Talk', 'content-type': 'application/grpc' })
+    const stream = session.request({
+      ':method': 'POST',
+      ':path': '/test.Service/Talk',
+      'content-type': 'application/grpc'
+    })
     stream.on('error', () => undefined)
     stream.on('close', () => ends.push(stream.rstCode))
     stream.write(frame(Buffer.from('hello')))
@@ -302,7 +337,10 @@ t.test('a TLS listener accepts only clients with a certificate from its CA', asy
   const pki = await ensurePki({ directory: join(directory, 'pki'), nowMs: Date.now() })
   const { harness, calls, port } = await startServer({ ...pki.server, clientCaPem: pki.caPem })
   const ca = Buffer.from(pki.caPem)
-  const client = clientOf(port, grpcJs.credentials.createSsl(ca, Buffer.from(pki.admin.keyPem), Buffer.from(pki.admin.certPem)))
+  const client = clientOf(
+    port,
+    grpcJs.credentials.createSsl(ca, Buffer.from(pki.admin.keyPem), Buffer.from(pki.admin.certPem))
+  )
   t.equal((await unary(client, 'echo', Buffer.from('hello'))).value?.toString(), 'hello')
   t.equal(calls.at(-1)?.client, 'kubernetes-admin')
   const anonymous = clientOf(port, grpcJs.credentials.createSsl(ca))
@@ -312,7 +350,11 @@ t.test('a TLS listener accepts only clients with a certificate from its CA', asy
     'a client without a certificate is rejected'
   )
   const plain = clientOf(port)
-  t.equal((await unary(plain, 'echo', Buffer.from('hello'))).error?.code, grpcCodes.unavailable, 'a client without TLS is rejected')
+  t.equal(
+    (await unary(plain, 'echo', Buffer.from('hello'))).error?.code,
+    grpcCodes.unavailable,
+    'a client without TLS is rejected'
+  )
   t.equal(calls.length, 1)
   for (const item of [client, anonymous, plain]) item.close()
   const invalid = await harness.ask('listen', {

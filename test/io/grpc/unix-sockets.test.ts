@@ -25,7 +25,9 @@ t.test(
       rmSync(path, { force: true })
       const server = createServer().on('stream', stream => {
         stream.resume().respond({ ':status': 200 }, { waitForTrailers: true })
-        stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).end(Buffer.from([0, 0, 0, 0, 1, response]))
+        stream
+          .on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }))
+          .end(Buffer.from([0, 0, 0, 0, 1, response]))
       })
       await once(server.listen(path).unref(), 'listening')
     }
@@ -41,7 +43,12 @@ t.test(
         [socket]
       )
       for (const { file } of found) files.add(file)
-      const response = await port.askOrThrow<Uint8Array>('call', { socket, method: '/a/b', message: new Uint8Array(), timeoutMs: 50_000 })
+      const response = await port.askOrThrow<Uint8Array>('call', {
+        socket,
+        method: '/a/b',
+        message: new Uint8Array(),
+        timeoutMs: 50_000
+      })
       t.strictSame([...response], [instance])
     }
     t.equal(files.size, 2)

@@ -7,7 +7,14 @@ import { constants, deflateSync } from 'node:zlib'
 import { decode, encode } from 'dns-packet'
 import t from 'tap'
 import { datagramBytesOf, encodeResponse, readQuery } from '../../../lib/io/dns/server-message.js'
-import { errorCodes, flags, frameTypes, Http2ConnectionError, settingsFrame, uint32Frame } from '../../../lib/io/http/node/http2/frames.js'
+import {
+  errorCodes,
+  flags,
+  frameTypes,
+  Http2ConnectionError,
+  settingsFrame,
+  uint32Frame
+} from '../../../lib/io/http/node/http2/frames.js'
 import { HpackDecoder } from '../../../lib/io/http/node/http2/hpack-decoder.js'
 import { SpdySession } from '../../../lib/io/http/node/streams/spdy.js'
 import { SpdyCommandSession } from '../../../lib/io/http/node/streams/spdy-command-session.js'
@@ -30,12 +37,17 @@ function mutate(chunks: readonly Buffer[], random: Random): Buffer {
   const below = (count: number): number => Math.floor(random() * count)
   const any = (): Buffer => chunks[below(chunks.length)] as Buffer
   const bytes = concat(...chunks.flatMap(chunk => [[], [chunk, any()]][below(12)] ?? [chunk]))
-  for (let remaining = below(4); remaining > 0; remaining--) bytes[below(bytes.length)] = [0, 1, 127, 128, 255][below(10)] ?? below(256)
+  for (let remaining = below(4); remaining > 0; remaining--)
+    bytes[below(bytes.length)] = [0, 1, 127, 128, 255][below(10)] ?? below(256)
   return below(8) === 0 ? bytes.subarray(0, below(bytes.length)) : bytes
 }
 
 /** `check` returns a description of the problem, or undefined if there is none. */
-function fuzz(name: string, chunks: readonly Buffer[], check: (bytes: Buffer, random: Random) => Promise<string | undefined>): void {
+function fuzz(
+  name: string,
+  chunks: readonly Buffer[],
+  check: (bytes: Buffer, random: Random) => Promise<string | undefined>
+): void {
   t.test(name, async t => {
     const untilMs = performance.now() + eachLongMs
     let seed = 0
@@ -90,38 +102,55 @@ fuzz('an HTTP/2 connection survives mutated input', http2Frames, async (bytes, r
   await closed(wire)
   const output = concat(...wire.written)
   const outputFrames = parseFrames(output)
-  if (outputFrames.reduce((sum, { body }) => sum + 9 + body.length, 0) !== output.length) return 'it said what is no frame'
-  if (outputFrames.some(({ type, body }) => type === frameTypes.goaway && body.readUInt32BE(4) === errorCodes.internal)) return 'it threw'
+  if (outputFrames.reduce((sum, { body }) => sum + 9 + body.length, 0) !== output.length)
+    return 'it said what is no frame'
+  if (outputFrames.some(({ type, body }) => type === frameTypes.goaway && body.readUInt32BE(4) === errorCodes.internal))
+    return 'it threw'
   return bodies.remainingBytes === 1000 && connection.isIdle ? undefined : 'a request outlives its connection'
 })
 
 const closed = (wire: FakeSocket): Promise<unknown> =>
   wire.closed ? Promise.resolve() : new Promise(resolve => wire.destroy().on('close', resolve))
 
-const dnsQuery = encode({ type: 'query', questions: [{ name: 'web.test', type: 'A' }], additionals: [{ type: 'OPT', name: '.' } as never] })
-
-fuzz('the DNS parser survives mutated input', [dnsQuery.subarray(0, 12), dnsQuery.subarray(12, 26), dnsQuery.subarray(26)], async bytes => {
-  const query = readQuery(bytes)
-  if (query === undefined) return undefined
-  const { questionOrError } = query
-  const records =
-    typeof questionOrError === 'string' ? [] : Array(300).fill({ type: 'A', name: questionOrError.name, address: '127.9.0.1' })
-  const response = encodeResponse(
-    query,
-    typeof questionOrError === 'string' ? questionOrError : { status: 'NOERROR', records, additional: [] },
-    datagramBytesOf(query)
-  )
-  return response.length <= datagramBytesOf(query) && decode(Buffer.from(response)).id === query.id ? undefined : 'a wrong response'
+const dnsQuery = encode({
+  type: 'query',
+  questions: [{ name: 'web.test', type: 'A' }],
+  additionals: [{ type: 'OPT', name: '.' } as never]
 })
+
+fuzz(
+  'the DNS parser survives mutated input',
+  [dnsQuery.subarray(0, 12), dnsQuery.subarray(12, 26), dnsQuery.subarray(26)],
+  async bytes => {
+    const query = readQuery(bytes)
+    if (query === undefined) return undefined
+    const { questionOrError } = query
+    const records =
+      typeof questionOrError === 'string'
+        ? []
+        : Array(300).fill({ type: 'A', name: questionOrError.name, address: '127.9.0.1' })
+    const response = encodeResponse(
+      query,
+      typeof questionOrError === 'string' ? questionOrError : { status: 'NOERROR', records, additional: [] },
+      datagramBytesOf(query)
+    )
+    return response.length <= datagramBytesOf(query) && decode(Buffer.from(response)).id === query.id
+      ? undefined
+      : 'a wrong response'
+  }
+)
 
 const control = (type: number, ...body: readonly Buffer[]): Buffer =>
   concat(Buffer.of(0x80, 3, 0, type), uint32(concat(...body).length), ...body)
-const spdyData = (id: number, text: string, flag = 0): Buffer => concat(uint32(id), uint32(text.length + flag * 2 ** 24), Buffer.from(text))
+const spdyData = (id: number, text: string, flag = 0): Buffer =>
+  concat(uint32(id), uint32(text.length + flag * 2 ** 24), Buffer.from(text))
 const lengthPrefixed = (text: string): Buffer => concat(uint32(text.length), Buffer.from(text))
 
 /** Only the first header block of a connection has the zlib header. */
 function synStreamFrame(id: number, type: string): Buffer {
-  const block = deflateSync(concat(uint32(1), lengthPrefixed('streamtype'), lengthPrefixed(type)), { finishFlush: constants.Z_SYNC_FLUSH })
+  const block = deflateSync(concat(uint32(1), lengthPrefixed('streamtype'), lengthPrefixed(type)), {
+    finishFlush: constants.Z_SYNC_FLUSH
+  })
   return control(1, uint32(id), Buffer.alloc(6), block.subarray(id === 1 ? 0 : 2))
 }
 
@@ -152,7 +181,8 @@ async function overSpdy(bytes: Buffer): Promise<string[]> {
 fuzz('a SPDY session survives mutated input', spdyFrames, async bytes => void (await overSpdy(bytes)))
 
 /** Builds a WebSocket frame with an all-zero mask. */
-const message = (lead: number, text: string): Buffer => concat(Buffer.of(lead, 0x80 | text.length), uint32(0), Buffer.from(text, 'latin1'))
+const message = (lead: number, text: string): Buffer =>
+  concat(Buffer.of(lead, 0x80 | text.length), uint32(0), Buffer.from(text, 'latin1'))
 const messages = [
   message(0x82, '\0typed'),
   message(0x02, '\x04{"Width":80,'),

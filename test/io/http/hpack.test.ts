@@ -69,7 +69,11 @@ const examples: readonly (readonly [section: string, blocks: readonly string[], 
 t.test('the examples of RFC 7541 appendix C decode correctly', async t => {
   for (const [section, blocks, fields] of examples)
     for (const [at, expected] of fields.entries())
-      t.equal(decodeBlocks(...blocks.slice(0, at + 1).map(hex)), expected, `${section}: block ${at + 1} decodes correctly`)
+      t.equal(
+        decodeBlocks(...blocks.slice(0, at + 1).map(hex)),
+        expected,
+        `${section}: block ${at + 1} decodes correctly`
+      )
 })
 
 const indexedLiteral = (name: string, value = ''): Buffer => field(name, value, 0x40)
@@ -86,7 +90,11 @@ const rows: readonly (readonly [what: string, blocks: readonly Buffer[], fields:
   ],
   ['2.3.3 an index beyond both tables is an error', [indexedLiteral('a'), at(63)], 'error'],
   ['2.3.3 a name index beyond both tables is an error', [concat(integer(0x40, 6, 62), text('a'))], 'error'],
-  ['4.1 an entry that exactly fits the table is stored', [concat(resize(34), indexedLiteral('a', 'b')), at(62)], 'a: b'],
+  [
+    '4.1 an entry that exactly fits the table is stored',
+    [concat(resize(34), indexedLiteral('a', 'b')), at(62)],
+    'a: b'
+  ],
   [
     '4.1 the size of an entry counts raw bytes, even if they are not UTF-8',
     [concat(resize(68), indexedLiteral('a', 'b'), indexedLiteral('c', '\xff')), at(63)],
@@ -98,9 +106,21 @@ const rows: readonly (readonly [what: string, blocks: readonly Buffer[], fields:
     'error'
   ],
   ['4.2 a size update after a field is an error', [concat(at(2), resize(0))], 'error'],
-  ['4.3 a shrunken table keeps its newest entry', [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(62))], 'b: '],
-  ['4.3 a shrunken table evicts its oldest entry', [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(63))], 'error'],
-  ['4.4 an oversized entry empties the table', [indexedLiteral('a'), indexedLiteral('b', 'c'.repeat(4064)), at(62)], 'error'],
+  [
+    '4.3 a shrunken table keeps its newest entry',
+    [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(62))],
+    'b: '
+  ],
+  [
+    '4.3 a shrunken table evicts its oldest entry',
+    [concat(indexedLiteral('a'), indexedLiteral('b')), concat(resize(33), at(63))],
+    'error'
+  ],
+  [
+    '4.4 an oversized entry empties the table',
+    [indexedLiteral('a'), indexedLiteral('b', 'c'.repeat(4064)), at(62)],
+    'error'
+  ],
   [
     '4.4 an entry can take its name from the entry that it evicts',
     [concat(resize(34), indexedLiteral('a'), integer(0x40, 6, 62), text('b')), at(62)],
@@ -133,7 +153,11 @@ t.test('the Huffman code of every byte in UTF-8 text decodes correctly', async t
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   t.teardown(() => [session.destroy(), server.close()])
-  const points = [9, ...Array.from({ length: 0x7e0 }, (_, n) => 0x20 + n), ...Array.from({ length: 272 }, (_, n) => 0x801 + 0x1000 * n)]
+  const points = [
+    9,
+    ...Array.from({ length: 0x7e0 }, (_, n) => 0x20 + n),
+    ...Array.from({ length: 272 }, (_, n) => 0x801 + 0x1000 * n)
+  ]
   // The trailing zeros are needed because Node only uses Huffman coding if it shortens the string.
   const value = `${String.fromCodePoint(...points.filter(point => point !== 0x7f && point !== 0xd801))}${'0'.repeat(30_000)}`
   const stream = session.request({ ':path': '/', said: Buffer.from(value).toString('latin1') })

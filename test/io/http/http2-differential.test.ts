@@ -14,7 +14,13 @@ const seeds = isLong ? 1500 : 60
 const { endHeaders, endStream, padded, priority } = flags
 
 const summary = (method: string, path: string, headers: object, body: Uint8Array): string =>
-  JSON.stringify([method, path, Object.entries(headers).filter(([name]) => name.startsWith('x-')), body.length, crc32c(body)])
+  JSON.stringify([
+    method,
+    path,
+    Object.entries(headers).filter(([name]) => name.startsWith('x-')),
+    body.length,
+    crc32c(body)
+  ])
 
 const ourServer = net.createServer({ noDelay: true }, socket =>
   serveOn(
@@ -114,7 +120,10 @@ class RandomClient {
   }
 
   #data(id: number, flag: number): void {
-    const bytes = Buffer.alloc(Math.min(Math.max(0, this.#bodyBytesLeft >> 1), this.pick([0, 1, 100, 16_000])), this.below(256))
+    const bytes = Buffer.alloc(
+      Math.min(Math.max(0, this.#bodyBytesLeft >> 1), this.pick([0, 1, 100, 16_000])),
+      this.below(256)
+    )
     this.#bodyBytesLeft -= bytes.length + 20
     this.sent.push(this.#padded(frameTypes.data, flag, id, bytes))
   }
@@ -133,7 +142,10 @@ class RandomClient {
     const variant = this.below(3)
     if (variant === 0) this.sent.push(headerFrames(id, block, flag, Math.ceil(block.length / (1 + this.below(5)))))
     else if (variant === 1) this.sent.push(this.#padded(frameTypes.headers, flag | endHeaders, id, block))
-    else this.sent.push(this.#padded(frameTypes.headers, flag | endHeaders | priority, id, Buffer.of(0, 0, 0, 0, 7), block))
+    else
+      this.sent.push(
+        this.#padded(frameTypes.headers, flag | endHeaders | priority, id, Buffer.of(0, 0, 0, 0, 7), block)
+      )
   }
 
   #field([name, value]: readonly [string, string]): Buffer {
@@ -143,12 +155,15 @@ class RandomClient {
     const lead = this.pick([0x40, 0x40, 0, 0x10])
     if (lead === 0x40) this.#table.unshift([name, value])
     this.#resize(this.#tableBytes)
-    return nameIndex < 0 ? field(name, value, lead) : Buffer.concat([integer(lead, lead === 0x40 ? 6 : 4, 62 + nameIndex), text(value)])
+    return nameIndex < 0
+      ? field(name, value, lead)
+      : Buffer.concat([integer(lead, lead === 0x40 ? 6 : 4, 62 + nameIndex), text(value)])
   }
 
   #resize(bytes: number): Buffer {
     this.#tableBytes = bytes
-    while (this.#table.reduce((sum, [name, value]) => sum + name.length + value.length + 32, 0) > bytes) this.#table.pop()
+    while (this.#table.reduce((sum, [name, value]) => sum + name.length + value.length + 32, 0) > bytes)
+      this.#table.pop()
     return integer(0x20, 5, bytes)
   }
 }
@@ -156,12 +171,16 @@ class RandomClient {
 /** Returns byte sequences that each violate the protocol. `id` must be a stream that has not been opened. */
 function violationsAt(id: number): readonly Buffer[] {
   const fields = Buffer.concat([Buffer.of(0x82, 0x87, 0x84), field(':authority', 'a')])
-  const request = (flag: number, ...extra: readonly Buffer[]): Buffer => headerFrames(id, Buffer.concat([fields, ...extra]), flag)
-  const afterHeaders = (violation: Buffer, ...extra: readonly Buffer[]): Buffer => Buffer.concat([request(0, ...extra), violation])
+  const request = (flag: number, ...extra: readonly Buffer[]): Buffer =>
+    headerFrames(id, Buffer.concat([fields, ...extra]), flag)
+  const afterHeaders = (violation: Buffer, ...extra: readonly Buffer[]): Buffer =>
+    Buffer.concat([request(0, ...extra), violation])
   return [
     ...[frameTypes.data, frameTypes.headers, frameTypes.continuation].map(type => frame(type, 0, 0, Buffer.alloc(1))),
     ...[frameTypes.ping, frameTypes.goaway].map(type => frame(type, 0, id, Buffer.alloc(8))),
-    ...[frameTypes.ping, frameTypes.goaway, frameTypes.settings, frameTypes.window].map(type => frame(type, 0, 0, Buffer.alloc(7))),
+    ...[frameTypes.ping, frameTypes.goaway, frameTypes.settings, frameTypes.window].map(type =>
+      frame(type, 0, 0, Buffer.alloc(7))
+    ),
     uint32Frame(frameTypes.window, 0, 0),
     ...[frameTypes.reset, frameTypes.window].map(type => uint32Frame(type, id, 1)),
     ...(
@@ -171,7 +190,9 @@ function violationsAt(id: number): readonly Buffer[] {
         [5, 1]
       ] as const
     ).map(value => settingsFrame([value])),
-    ...[Buffer.of(0x80), Buffer.of(0xff, 0x7f), Buffer.of(0x20), Buffer.of(0, 1, 97, 0x81, 0x18)].map(bytes => request(endStream, bytes)),
+    ...[Buffer.of(0x80), Buffer.of(0xff, 0x7f), Buffer.of(0x20), Buffer.of(0, 1, 97, 0x81, 0x18)].map(bytes =>
+      request(endStream, bytes)
+    ),
     ...[field('A', 'b'), field('connection', 'a'), field('te', 'a'), field(':a', 'b'), Buffer.of(0x82)].map(entry =>
       request(endStream, entry)
     ),
@@ -190,7 +211,10 @@ interface ServerOutput {
   /** The statuses and the body received on each stream. */
   readonly answers: Record<number, string>
   readonly ended: readonly number[]
-  /** The code of the first RST_STREAM or GOAWAY. nghttp2 closes the connection for some stream errors, as RFC 9113, 5.4.1 allows. */
+  /**
+   * The code of the first RST_STREAM or GOAWAY. nghttp2 closes the connection for some stream errors, as RFC 9113,
+   * 5.4.1 allows.
+   */
   readonly code: number | undefined
 }
 
@@ -239,9 +263,12 @@ t.test(`our HTTP/2 server behaves like Node's on ${seeds} random connections`, a
     const client = new RandomClient(seed)
     const violations = violationsAt(client.lastId + 2)
     const violation = violations[seed % violations.length] as Buffer
-    const [ourResult, nodeResult] = await Promise.all([ourServer, nodeServer].map(server => replay(server, client, violation)))
+    const [ourResult, nodeResult] = await Promise.all(
+      [ourServer, nodeServer].map(server => replay(server, client, violation))
+    )
     const ended = [...client.requestIds].sort((a, b) => a - b)
-    // Node reports INTERNAL_ERROR for many violations, whatever nghttp2 found. `http2.test.ts` checks those codes against the RFC.
+    // Node reports INTERNAL_ERROR for many violations, whatever nghttp2 found. `http2.test.ts` checks those codes
+    // against the RFC.
     const code = (nodeResult?.code === errorCodes.internal ? ourResult?.code : nodeResult?.code) ?? 'some code'
     t.strictSame(
       ourResult,

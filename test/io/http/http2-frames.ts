@@ -25,10 +25,12 @@ export function integer(lead: number, bits: number, value: number): Buffer {
 }
 
 /** Encodes an HPACK string, with one byte per character. */
-export const text = (value: string): Buffer => Buffer.concat([integer(0, 7, value.length), Buffer.from(value, 'latin1')])
+export const text = (value: string): Buffer =>
+  Buffer.concat([integer(0, 7, value.length), Buffer.from(value, 'latin1')])
 
 /** Encodes a literal header field. A `lead` of 0x40 also adds it to the dynamic table. */
-export const field = (name: string, value: string, lead = 0): Buffer => Buffer.concat([Buffer.of(lead), text(name), text(value)])
+export const field = (name: string, value: string, lead = 0): Buffer =>
+  Buffer.concat([Buffer.of(lead), text(name), text(value)])
 
 /** Splits a header block into a HEADERS frame and as many CONTINUATION frames as it needs. */
 export function headerFrames(id: number, block: Buffer, flag: number = flags.endStream, bytesMax = 16_000): Buffer {
@@ -36,7 +38,12 @@ export function headerFrames(id: number, block: Buffer, flag: number = flags.end
   for (let offset = 0; offset === 0 || offset < block.length; offset += bytesMax) {
     const frameFlags = (offset === 0 ? flag : 0) | (offset + bytesMax >= block.length ? flags.endHeaders : 0)
     parts.push(
-      frame(offset === 0 ? frameTypes.headers : frameTypes.continuation, frameFlags, id, block.subarray(offset, offset + bytesMax))
+      frame(
+        offset === 0 ? frameTypes.headers : frameTypes.continuation,
+        frameFlags,
+        id,
+        block.subarray(offset, offset + bytesMax)
+      )
     )
   }
   return Buffer.concat(parts)
@@ -56,7 +63,12 @@ export function parseFrames(bytes: Buffer): Frame[] {
     const end = offset + frameHeadBytes + bytes.readUIntBE(offset, 3)
     if (end > bytes.length) break
     const body = bytes.subarray(offset + frameHeadBytes, end)
-    found.push({ type: bytes.readUInt8(offset + 3), flag: bytes.readUInt8(offset + 4), id: bytes.readUInt32BE(offset + 5), body })
+    found.push({
+      type: bytes.readUInt8(offset + 3),
+      flag: bytes.readUInt8(offset + 4),
+      id: bytes.readUInt32BE(offset + 5),
+      body
+    })
     offset = end
   }
   return found
@@ -90,7 +102,8 @@ export class FakeSocket extends Duplex {
 
   /** Sends bytes to the server, and resolves once it has processed them. */
   async send(bytes: Uint8Array, chunkBytes = Number.POSITIVE_INFINITY): Promise<void> {
-    for (let offset = 0; offset < bytes.length; offset += chunkBytes) this.push(bytes.subarray(offset, offset + chunkBytes))
+    for (let offset = 0; offset < bytes.length; offset += chunkBytes)
+      this.push(bytes.subarray(offset, offset + chunkBytes))
     await new Promise(resolve => setImmediate(resolve))
   }
 }

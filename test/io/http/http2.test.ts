@@ -3,7 +3,13 @@
 
 import '../../slow.js'
 import t from 'tap'
-import { flags, frameHeadBytes, frameTypes, settingsFrame, uint32Frame } from '../../../lib/io/http/node/http2/frames.js'
+import {
+  flags,
+  frameHeadBytes,
+  frameTypes,
+  settingsFrame,
+  uint32Frame
+} from '../../../lib/io/http/node/http2/frames.js'
 import { HpackDecoder } from '../../../lib/io/http/node/http2/hpack-decoder.js'
 import { encodeHeaderBlock } from '../../../lib/io/http/node/http2/hpack-encoder.js'
 import {
@@ -22,12 +28,14 @@ import {
 const { endHeaders, endStream, padded, priority, ack } = flags
 const hello = Buffer.concat([preface, settingsFrame([])])
 const concat = (...parts: readonly Uint8Array[]): Buffer => Buffer.concat(parts)
-const times = (count: number, build: (n: number) => Buffer): Buffer => Buffer.concat(Array.from({ length: count }, (_, n) => build(n)))
+const times = (count: number, build: (n: number) => Buffer): Buffer =>
+  Buffer.concat(Array.from({ length: count }, (_, n) => build(n)))
 const zeros = (count: number): Buffer => Buffer.alloc(count)
 
 const [get, https] = [Buffer.of(0x82), Buffer.of(0x87)]
 const fields = (path = '/a', method = 'GET'): Buffer => concat(field(':method', method), https, field(':path', path))
-const head = (id: number, flag: number, ...block: readonly Buffer[]): Buffer => frame(frameTypes.headers, endHeaders | flag, id, ...block)
+const head = (id: number, flag: number, ...block: readonly Buffer[]): Buffer =>
+  frame(frameTypes.headers, endHeaders | flag, id, ...block)
 const completeRequest = (...block: readonly Buffer[]): Buffer => head(1, endStream, ...block)
 const request = (id: number, path = '/a'): Buffer => head(id, endStream, fields(path))
 const open = (id: number, ...extra: readonly Buffer[]): Buffer => head(id, 0, fields(), ...extra)
@@ -94,7 +102,12 @@ function statusOf(block: Buffer): string {
 }
 
 const served = (id: number, bytes = 2): string => `200 on ${id}, DATA ${id} ${bytes} end`
-const [protocol, size, flow, calm] = ['protocol', 'size', 'flow', 'calm'].map(code => `GOAWAY ${code}`) as [string, string, string, string]
+const [protocol, size, flow, calm] = ['protocol', 'size', 'flow', 'calm'].map(code => `GOAWAY ${code}`) as [
+  string,
+  string,
+  string,
+  string
+]
 const malformed = 'RESET 1 protocol'
 
 type Row = readonly [what: string, steps: readonly Uint8Array[], answer: string]
@@ -106,13 +119,21 @@ const framing: readonly Row[] = [
   ['4.2 an oversized frame is rejected', [open(1), data(1, endStream, 16_385)], size],
   ['4.3 an undecodable header block is rejected', [completeRequest(Buffer.of(0x80))], 'GOAWAY compression'],
   ['4.3 another frame within a header block is rejected', [frame(frameTypes.headers, 0, 1, get), ping], protocol],
-  ['4.3 an unknown frame within a header block is rejected', [frame(frameTypes.headers, 0, 1, get), frame(99, 0, 1)], protocol],
+  [
+    '4.3 an unknown frame within a header block is rejected',
+    [frame(frameTypes.headers, 0, 1, get), frame(99, 0, 1)],
+    protocol
+  ],
   [
     '4.3 a later request can reference the dynamic table',
     [completeRequest(indexedPath), head(3, endStream, fromTable)],
     `${served(1, 5)}, ${served(3, 5)}`
   ],
-  ['4.3.1 a reduced table size is signalled once', [setting(1, 0), request(1), request(3)], `empty table, ${served(1)}, ${served(3)}`],
+  [
+    '4.3.1 a reduced table size is signalled once',
+    [setting(1, 0), request(1), request(3)],
+    `empty table, ${served(1)}, ${served(3)}`
+  ],
   [
     '4.3.1 a table size reduced after the first request is signalled',
     [request(1), setting(1, 4095), request(3)],
@@ -131,7 +152,11 @@ const framing: readonly Row[] = [
     [open(1, field('content-length', '1')), frame(frameTypes.data, padded | endStream, 1, Buffer.of(3), zeros(4))],
     served(1)
   ],
-  ['6.1 DATA with more padding than payload is rejected', [open(1), frame(frameTypes.data, padded, 1, Buffer.of(4), zeros(3))], protocol],
+  [
+    '6.1 DATA with more padding than payload is rejected',
+    [open(1), frame(frameTypes.data, padded, 1, Buffer.of(4), zeros(3))],
+    protocol
+  ],
   ['6.1 padded DATA without a pad length is rejected', [open(1), frame(frameTypes.data, padded, 1)], size],
   ['6.2 HEADERS on stream 0 is rejected', [request(0)], protocol],
   [
@@ -139,11 +164,19 @@ const framing: readonly Row[] = [
     [head(1, endStream | padded | priority, Buffer.of(2), parent(0), fields(), zeros(2))],
     served(1)
   ],
-  ['6.2 HEADERS with more padding than payload is rejected', [head(1, endStream | padded, Buffer.of(200), fields())], protocol],
+  [
+    '6.2 HEADERS with more padding than payload is rejected',
+    [head(1, endStream | padded, Buffer.of(200), fields())],
+    protocol
+  ],
   ['6.2 HEADERS that is too short for its priority is rejected', [head(1, endStream | priority, zeros(4))], size],
   ['6.3 PRIORITY on stream 0 is rejected', [frame(frameTypes.priority, 0, 0, parent(1))], protocol],
   ['6.3 PRIORITY does not open a stream', [frame(frameTypes.priority, 0, 5, parent(0)), request(1)], served(1)],
-  ['6.3 PRIORITY of the wrong length resets the stream', [open(1), frame(frameTypes.priority, 0, 1, zeros(4))], 'RESET 1 size'],
+  [
+    '6.3 PRIORITY of the wrong length resets the stream',
+    [open(1), frame(frameTypes.priority, 0, 1, zeros(4))],
+    'RESET 1 size'
+  ],
   ['6.4 an error on an idle stream closes the connection', [frame(frameTypes.priority, 0, 1, zeros(4))], size],
   ['6.4 RST_STREAM on stream 0 is rejected', [reset(0)], protocol],
   ['6.4 RST_STREAM of the wrong length is rejected', [open(1), frame(frameTypes.reset, 0, 1, zeros(3))], size],
@@ -155,9 +188,17 @@ const framing: readonly Row[] = [
   ['6.5.2 a frame size limit below the minimum is rejected', [setting(5, 16_383)], protocol],
   ['6.5.2 a frame size limit above the maximum is rejected', [setting(5, 2 ** 24)], protocol],
   ['6.5.2 an unknown setting is ignored', [setting(99, 1), request(1)], served(1)],
-  ['6.5.2 a raised frame size limit is used', [setting(5, 40_000), request(1, '/large')], '200 on 1, DATA 1 40000, DATA 1 25535'],
+  [
+    '6.5.2 a raised frame size limit is used',
+    [setting(5, 40_000), request(1, '/large')],
+    '200 on 1, DATA 1 40000, DATA 1 25535'
+  ],
   ['6.6 PUSH_PROMISE from a client is rejected', [open(1), frame(frameTypes.push, endHeaders, 1, zeros(4))], protocol],
-  ['6.7 a PING is acknowledged, and an acknowledgement is not', [ping, frame(frameTypes.ping, ack, 0, zeros(8))], 'PING'],
+  [
+    '6.7 a PING is acknowledged, and an acknowledgement is not',
+    [ping, frame(frameTypes.ping, ack, 0, zeros(8))],
+    'PING'
+  ],
   ['6.7 PING on a stream is rejected', [frame(frameTypes.ping, 0, 1, zeros(8))], protocol],
   ['6.7 PING of the wrong length is rejected', [frame(frameTypes.ping, 0, 0, zeros(7))], size],
   [
@@ -169,7 +210,11 @@ const framing: readonly Row[] = [
   ['6.8 a truncated GOAWAY is rejected', [frame(frameTypes.goaway, 0, 0, zeros(7))], size],
   ['6.10 a header block can span many frames', [headerFrames(1, fields(), endStream, 1)], served(1)],
   ['6.10 long response headers use CONTINUATION', [request(1, '/long-head')], '200 on 1 end, CONTINUATION 1'],
-  ['6.10 CONTINUATION without an open header block is rejected', [open(1), frame(frameTypes.continuation, endHeaders, 1)], protocol],
+  [
+    '6.10 CONTINUATION without an open header block is rejected',
+    [open(1), frame(frameTypes.continuation, endHeaders, 1)],
+    protocol
+  ],
   [
     '6.10 CONTINUATION on another stream is rejected',
     [frame(frameTypes.headers, 0, 1, get), frame(frameTypes.continuation, endHeaders, 3)],
@@ -192,7 +237,11 @@ const streams: readonly Row[] = [
   ['5.1 a closed stream ignores WINDOW_UPDATE and RST_STREAM', [request(1), window(1, 1), reset(1)], served(1)],
   ['5.1 closed: data', [request(1), data(1, 0, 1), data(1, 0, 1)], `${served(1)}, RESET 1 closed`],
   ['5.1 closed: fields', [request(1), request(1)], `${served(1)}, ${protocol}`],
-  ['5.1 trailers after a client reset are a stream error', [open(1), reset(1), trailer(1), request(3)], `RESET 1 closed, ${served(3)}`],
+  [
+    '5.1 trailers after a client reset are a stream error',
+    [open(1), reset(1), trailer(1), request(3)],
+    `RESET 1 closed, ${served(3)}`
+  ],
   [
     '5.1 frames after a server reset are ignored',
     [open(1, field('A', '')), data(1, 0, 5), trailer(1), request(3)],
@@ -224,11 +273,23 @@ const streams: readonly Row[] = [
     ],
     `${malformed}, ${served(3, 5)}`
   ],
-  ['5.3 PRIORITY with a self-dependency resets the stream', [open(1), frame(frameTypes.priority, 0, 1, parent(1))], malformed],
-  ['5.4.2 an aborted response resets only its stream', [request(1, '/abort'), request(3)], `RESET 1 internal, ${served(3)}`],
+  [
+    '5.3 PRIORITY with a self-dependency resets the stream',
+    [open(1), frame(frameTypes.priority, 0, 1, parent(1))],
+    malformed
+  ],
+  [
+    '5.4.2 an aborted response resets only its stream',
+    [request(1, '/abort'), request(3)],
+    `RESET 1 internal, ${served(3)}`
+  ],
   ['6.9 WINDOW_UPDATE of the wrong length is rejected', [frame(frameTypes.window, 0, 0, zeros(3))], size],
   ['6.9 a window increment of zero is rejected', [open(1), window(1, 0), window(0, 0)], `${malformed}, ${protocol}`],
-  ['6.9.1 a window overflow is rejected', [open(1), window(1, 2 ** 31 - 1), window(0, 2 ** 31 - 1)], `RESET 1 flow, ${flow}`],
+  [
+    '6.9.1 a window overflow is rejected',
+    [open(1), window(1, 2 ** 31 - 1), window(0, 2 ** 31 - 1)],
+    `RESET 1 flow, ${flow}`
+  ],
   [
     '6.9.1 a client with a small window gets the rest after each update',
     [setting(4, 3), request(1, '/abcdefg'), request(3), window(1, 4), window(1, 9)],
@@ -245,18 +306,28 @@ const streams: readonly Row[] = [
     [setting(4, 3), request(1, '/abcdefg'), setting(4, 1), window(1, 2), window(1, 1)],
     '200 on 1, DATA 1 3, DATA 1 1'
   ],
-  ['6.9.2 SETTINGS that overflows a window is rejected', [open(1), window(1, 2 ** 31 - 65_536), setting(4, 65_536)], flow]
+  [
+    '6.9.2 SETTINGS that overflows a window is rejected',
+    [open(1), window(1, 2 ** 31 - 65_536), setting(4, 65_536)],
+    flow
+  ]
 ]
 
 const malformedRequests: readonly (readonly [what: string, ...block: Buffer[]])[] = [
   ['8.1.1 a content-length without a body is malformed', fields(), field('content-length', '1')],
   ['8.1.1 an invalid content-length is malformed', fields(), field('content-length', '-0')],
-  ['8.1.1 conflicting content-lengths are malformed', fields(), field('content-length', '0'), field('content-length', '1')],
+  [
+    '8.1.1 conflicting content-lengths are malformed',
+    fields(),
+    field('content-length', '0'),
+    field('content-length', '1')
+  ],
   ['8.2.1 an upper-case header name is malformed', fields(), field('Accept', '')],
   ['8.2.1 an empty header name is malformed', fields(), field('', 'a')],
   ['8.2.1 a colon in a header name is malformed', fields(), field('a:b', '')],
   ...['\0', '\r', '\n', '\x7f'].map(
-    item => [`8.2.1 ${encodeURIComponent(item)} in a header value is malformed`, fields(), field('a', `b${item}c`)] as const
+    item =>
+      [`8.2.1 ${encodeURIComponent(item)} in a header value is malformed`, fields(), field('a', `b${item}c`)] as const
   ),
   ...['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade', 'te'].map(
     name => [`8.2.2 ${name}`, fields(), field(name, 'chunked')] as const
@@ -278,11 +349,17 @@ const malformedRequests: readonly (readonly [what: string, ...block: Buffer[]])[
 
 const tooLarge = field('content-length', String(bodyBytesMax + 1))
 const messages: readonly Row[] = [
-  ...malformedRequests.map(([title, ...block]): Row => [title, [completeRequest(...block), request(3)], `${malformed}, ${served(3)}`]),
+  ...malformedRequests.map(
+    ([title, ...block]): Row => [title, [completeRequest(...block), request(3)], `${malformed}, ${served(3)}`]
+  ),
   ['8.1 trailers', [open(1), data(1, 0, 3), trailer(1)], served(1)],
   ['8.1 trailers without END_STREAM are malformed', [open(1), head(1, 0, field('a', 'b'))], malformed],
   ['8.1 trailers with a pseudo-header are malformed', [open(1), completeRequest(get)], malformed],
-  ['8.1 100 Continue is sent before the body', [open(1, expects), ping, data(1, endStream, 3)], `100 on 1, PING, ${served(1)}`],
+  [
+    '8.1 100 Continue is sent before the body',
+    [open(1, expects), ping, data(1, endStream, 3)],
+    `100 on 1, PING, ${served(1)}`
+  ],
   ['8.1 100 Continue is not sent for a request without a body', [completeRequest(fields(), expects)], served(1)],
   ['8.1 100 Continue is not sent for an oversized body', [open(1, expects, tooLarge)], served(1)],
   [
@@ -290,7 +367,11 @@ const messages: readonly Row[] = [
     [open(1, tooLarge), data(1, 0, 1500), request(3)],
     `${served(1)}, ${served(3)}`
   ],
-  ['8.1.1 a body longer than its content-length is malformed', [open(1, field('content-length', '1')), data(1, 0, 2)], malformed],
+  [
+    '8.1.1 a body longer than its content-length is malformed',
+    [open(1, field('content-length', '1')), data(1, 0, 2)],
+    malformed
+  ],
   [
     '8.1.1 a body shorter than its content-length is malformed',
     [open(1, field('content-length', '3')), data(1, 0, 2), trailer(1)],
@@ -305,7 +386,11 @@ const messages: readonly Row[] = [
   ['8.3.1 OPTIONS * is accepted', [completeRequest(fields('*', 'OPTIONS'))], served(1, 1)],
   ['HEAD', [completeRequest(fields('/a', 'HEAD'))], '200 on 1 end'],
   ['a streamed response to HEAD has no body', [completeRequest(fields('/pieces/200', 'HEAD'))], '200 on 1 end'],
-  ['a streamed response ends with an empty DATA frame', [request(1, '/pieces/200')], '200 on 1, DATA 1 3, DATA 1 0 end'],
+  [
+    'a streamed response ends with an empty DATA frame',
+    [request(1, '/pieces/200')],
+    '200 on 1, DATA 1 3, DATA 1 0 end'
+  ],
   [
     'responses with status 204 and 304 have no body',
     [request(1, '/whole/204'), request(3, '/pieces/304')],
@@ -316,13 +401,21 @@ const messages: readonly Row[] = [
 const large = field('large', 'a'.repeat(4000), 0x40)
 const tableReferences = (count: number): Buffer => Buffer.alloc(count, 0xbe)
 const bounds: readonly Row[] = [
-  ['10.5.1 headers within the size limit are accepted', [headerFrames(1, fields(`/${'a'.repeat(60_000)}`))], served(1, 100)],
+  [
+    '10.5.1 headers within the size limit are accepted',
+    [headerFrames(1, fields(`/${'a'.repeat(60_000)}`))],
+    served(1, 100)
+  ],
   [
     '10.5.1 oversized headers get 431',
     [headerFrames(1, fields(`/${'a'.repeat(70_000)}`)), request(3)],
     `431 on 1, DATA 1 68 end, ${served(3)}`
   ],
-  ['10.5.1 headers of over twice the limit close the connection', [headerFrames(1, fields(`/${'a'.repeat(140_000)}`)), request(3)], calm],
+  [
+    '10.5.1 headers of over twice the limit close the connection',
+    [headerFrames(1, fields(`/${'a'.repeat(140_000)}`)), request(3)],
+    calm
+  ],
   [
     '10.5.1 headers that expand to 400 MB get 431',
     [headerFrames(1, concat(fields(), large, tableReferences(100_000)))],
@@ -338,7 +431,11 @@ const bounds: readonly Row[] = [
     [frame(frameTypes.headers, 0, 1), times(2000, () => frame(frameTypes.continuation, 0, 1))],
     calm
   ],
-  ['10.5 a flood of client resets closes the connection', [times(60_000, n => concat(open(2 * n + 1), reset(2 * n + 1)))], calm],
+  [
+    '10.5 a flood of client resets closes the connection',
+    [times(60_000, n => concat(open(2 * n + 1), reset(2 * n + 1)))],
+    calm
+  ],
   [
     '10.5 a flood of stream errors closes the connection',
     [times(60_000, n => concat(open(2 * n + 1), window(2 * n + 1, 0)))],
@@ -407,18 +504,21 @@ t.test('a body that is sent byte by byte is reassembled', async t => {
   t.ok(sent.equals(body))
 })
 
-t.test('a cached header block is copied for each response, and only reused for the same status and headers', async t => {
-  const headers = { 'content-type': 'application/json', 'x-other': 'ä' }
-  const first = encodeHeaderBlock(200, headers, 0)
-  const fields = Buffer.from(first.subarray(frameHeadBytes))
-  first.fill(1, 0, frameHeadBytes)
-  const again = encodeHeaderBlock(200, headers, 1)
-  again.fill(2, 0, frameHeadBytes)
-  t.ok(fields.equals(again.subarray(frameHeadBytes)))
-  t.equal(first[0], 1)
-  t.notOk(fields.equals(encodeHeaderBlock(200, { ...headers, 'x-other': 'b' }, 2).subarray(frameHeadBytes)))
-  t.notOk(fields.equals(encodeHeaderBlock(201, headers, 3).subarray(frameHeadBytes)))
-})
+t.test(
+  'a cached header block is copied for each response, and only reused for the same status and headers',
+  async t => {
+    const headers = { 'content-type': 'application/json', 'x-other': 'ä' }
+    const first = encodeHeaderBlock(200, headers, 0)
+    const fields = Buffer.from(first.subarray(frameHeadBytes))
+    first.fill(1, 0, frameHeadBytes)
+    const again = encodeHeaderBlock(200, headers, 1)
+    again.fill(2, 0, frameHeadBytes)
+    t.ok(fields.equals(again.subarray(frameHeadBytes)))
+    t.equal(first[0], 1)
+    t.notOk(fields.equals(encodeHeaderBlock(200, { ...headers, 'x-other': 'b' }, 2).subarray(frameHeadBytes)))
+    t.notOk(fields.equals(encodeHeaderBlock(201, headers, 3).subarray(frameHeadBytes)))
+  }
+)
 
 t.test('an error of the socket, such as a reset by the client, does not end the thread', async t => {
   const wire = new FakeSocket()

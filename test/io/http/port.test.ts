@@ -46,7 +46,12 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
     init: () => state,
     on: {
       *serve(ctx) {
-        const tls = pki && { certPem: pki.server.certPem, keyPem: pki.server.keyPem, clientCaPem: pki.caPem, other: pki.kubelet }
+        const tls = pki && {
+          certPem: pki.server.certPem,
+          keyPem: pki.server.keyPem,
+          clientCaPem: pki.caPem,
+          other: pki.kubelet
+        }
         const listened = yield* ask(ctx.port(httpPort), 60_000, 'listen', {
           address: '127.0.0.1',
           port: 0,
@@ -70,14 +75,26 @@ function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, vo
       httpRequest(ctx, ownerState, request) {
         ownerState.requests.push(request)
         const serverPort = ctx.port(httpPort)
-        if (request.path === '/watch') return ctx.tell(serverPort, 'begin', { id: request.id, status: 200, headers: { 'x-kind': 'watch' } })
+        if (request.path === '/watch')
+          return ctx.tell(serverPort, 'begin', { id: request.id, status: 200, headers: { 'x-kind': 'watch' } })
         if (request.path === '/hang') return
         if (request.path === '/parts')
           return ctx.tell(serverPort, 'respond', { id: request.id, status: 200, headers: {}, body: bodyChunks })
         if (request.path === '/huge')
-          return ctx.tell(serverPort, 'respond', { id: request.id, status: 200, headers: {}, body: Buffer.alloc(64 << 20) })
+          return ctx.tell(serverPort, 'respond', {
+            id: request.id,
+            status: 200,
+            headers: {},
+            body: Buffer.alloc(64 << 20)
+          })
         if (request.path === '/large') return ctx.run(deliver(ctx, ownerState, request.id))
-        const body = { method: request.method, path: request.path, client: request.client, body: text(request.body), fault: request.fault }
+        const body = {
+          method: request.method,
+          path: request.path,
+          client: request.client,
+          body: text(request.body),
+          fault: request.fault
+        }
         ctx.tell(serverPort, 'respond', {
           id: request.id,
           status: request.fault === undefined ? 200 : 413,
@@ -95,7 +112,12 @@ const bodyChunks = [1, 70_000, 0, 3, 16_384, 200_000, 9].map((length, index) => 
 
 /** Sends a response that is larger than the client's flow-control window. */
 function* deliver(ctx: Context<OwnerProtocol>, ownerState: OwnerState, id: number): Flow<void> {
-  const result = yield* ask(ctx.port(httpPort), 60_000, 'respond', { id, status: 200, headers: {}, body: Buffer.alloc(4 << 20) })
+  const result = yield* ask(ctx.port(httpPort), 60_000, 'respond', {
+    id,
+    status: 200,
+    headers: {},
+    body: Buffer.alloc(4 << 20)
+  })
   if (result.ok) ownerState.taken.push(id)
 }
 
@@ -150,7 +172,13 @@ interface TestResponse {
   readonly body: string
 }
 
-function h2(session: ClientHttp2Session, method: string, path: string, body?: Uint8Array, headers = {}): Promise<TestResponse> {
+function h2(
+  session: ClientHttp2Session,
+  method: string,
+  path: string,
+  body?: Uint8Array,
+  headers = {}
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: body === undefined })
     const chunks: Uint8Array[] = []
@@ -160,12 +188,21 @@ function h2(session: ClientHttp2Session, method: string, path: string, body?: Ui
     })
     stream.on('data', chunk => chunks.push(chunk))
     stream.on('error', reject)
-    stream.on('end', () => resolve({ status: Number(head[':status']), headers: head, body: Buffer.concat(chunks).toString() }))
+    stream.on('end', () =>
+      resolve({ status: Number(head[':status']), headers: head, body: Buffer.concat(chunks).toString() })
+    )
     if (body !== undefined) stream.end(body)
   })
 }
 
-function h1(port: number, tls: object, method: string, path: string, body?: Uint8Array, headers = {}): Promise<TestResponse> {
+function h1(
+  port: number,
+  tls: object,
+  method: string,
+  path: string,
+  body?: Uint8Array,
+  headers = {}
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const options: RequestOptions = { host: '127.0.0.1', port, method, path, agent: false, headers, ...tls }
     const request = httpsRequest(options, response => {
@@ -182,27 +219,37 @@ function h1(port: number, tls: object, method: string, path: string, body?: Uint
 
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-t.test('certificates are created once with private permissions, and renewed when they are about to expire or lack a name', async t => {
-  const pki = join(directory, 'pki')
-  const first = await ensurePki({ directory: pki, nowMs })
-  assertMode(t, pki, 0o700)
-  for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) assertMode(t, join(pki, file), 0o600, file)
-  t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'existing certificates are reused')
-  const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
-  t.equal(wider.caPem, first.caPem)
-  t.strictSame(wider.admin, first.admin)
-  t.not(wider.server.certPem, first.server.certPem)
-  const nextYear = await ensurePki({ directory: pki, nowMs: nowMs + 364 * 86_400_000 })
-  t.equal(nextYear.caPem, first.caPem, 'the CA outlives the certificates that it signed')
-  t.not(nextYear.admin.certPem, first.admin.certPem)
-  for (const renewed of [wider, nextYear]) t.equal(renewed.server.keyPem, first.server.keyPem, 'a renewal keeps the key that signs tokens')
-  rmSync(join(pki, 'ca.key'))
-  t.not(ensurePki({ directory: pki, nowMs }).server.keyPem, first.server.keyPem, 'a new CA replaces that key')
-  const file = join(directory, 'kubeconfig')
-  writeKubeconfig(file, { cluster: 'kabuki', user: 'admin', server: 'https://127.0.0.1:1', caPem: first.caPem, client: first.admin })
-  assertMode(t, file, 0o600)
-  t.equal(JSON.parse(readFileSync(file, 'utf8'))['current-context'], 'admin@kabuki')
-})
+t.test(
+  'certificates are created once with private permissions, and renewed when they are about to expire or lack a name',
+  async t => {
+    const pki = join(directory, 'pki')
+    const first = await ensurePki({ directory: pki, nowMs })
+    assertMode(t, pki, 0o700)
+    for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) assertMode(t, join(pki, file), 0o600, file)
+    t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'existing certificates are reused')
+    const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
+    t.equal(wider.caPem, first.caPem)
+    t.strictSame(wider.admin, first.admin)
+    t.not(wider.server.certPem, first.server.certPem)
+    const nextYear = await ensurePki({ directory: pki, nowMs: nowMs + 364 * 86_400_000 })
+    t.equal(nextYear.caPem, first.caPem, 'the CA outlives the certificates that it signed')
+    t.not(nextYear.admin.certPem, first.admin.certPem)
+    for (const renewed of [wider, nextYear])
+      t.equal(renewed.server.keyPem, first.server.keyPem, 'a renewal keeps the key that signs tokens')
+    rmSync(join(pki, 'ca.key'))
+    t.not(ensurePki({ directory: pki, nowMs }).server.keyPem, first.server.keyPem, 'a new CA replaces that key')
+    const file = join(directory, 'kubeconfig')
+    writeKubeconfig(file, {
+      cluster: 'kabuki',
+      user: 'admin',
+      server: 'https://127.0.0.1:1',
+      caPem: first.caPem,
+      client: first.admin
+    })
+    assertMode(t, file, 0o600)
+    t.equal(JSON.parse(readFileSync(file, 'utf8'))['current-context'], 'admin@kabuki')
+  }
+)
 
 // Waiting for `drain` and `close` must leave no listener behind.
 t.test('onceDrained calls back once and removes its listeners', async t => {
@@ -223,7 +270,10 @@ t.test('onceDrained calls back once and removes its listeners', async t => {
 t.test('a large body waits for earlier ones, but is admitted eventually', async t => {
   const admitted: string[] = []
   const queuedBody = (name: string) => ({ resumeBody: () => void admitted.push(name) })
-  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(queuedBody) as [ReturnType<typeof queuedBody>, ...ReturnType<typeof queuedBody>[]]
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(queuedBody) as [
+    ReturnType<typeof queuedBody>,
+    ...ReturnType<typeof queuedBody>[]
+  ]
   const queue = new BodyQueue(10, 10)
   t.ok(queue.enter(a, 100), 'an oversized body is admitted when the queue is empty')
   for (const [one, bytes] of [
@@ -278,7 +328,11 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     t.hasStrict(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
     const forged = { ca: pki.caPem, cert: otherPki.admin.certPem, key: otherPki.admin.keyPem }
     t.equal(state.requests.at(-1)?.refusedCertificate, undefined)
-    t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'a certificate from another CA is not trusted')
+    t.hasStrict(
+      JSON.parse((await h1(port, forged, 'GET', '/')).body),
+      { client: null },
+      'a certificate from another CA is not trusted'
+    )
     t.equal(state.requests.at(-1)?.refusedCertificate, true)
     t.equal(state.requests.at(-1)?.headers.host, `127.0.0.1:${port}`)
   })
@@ -324,7 +378,8 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
 
   await t.test('a response given as chunks arrives as one body', async t => {
     const whole = text(Buffer.concat(bodyChunks))
-    for (const { body } of [await h2(session, 'GET', '/parts'), await h1(port, admin, 'GET', '/parts')]) t.ok(body === whole)
+    for (const { body } of [await h2(session, 'GET', '/parts'), await h1(port, admin, 'GET', '/parts')])
+      t.ok(body === whole)
   })
 
   await t.test('long paths are accepted, and oversized ones are rejected with an explanation', async t => {
@@ -334,7 +389,10 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
       t.equal(JSON.parse((await h1(port, admin, 'GET', path(length))).body).path.length, length)
     }
     t.equal((await h1(port, admin, 'GET', path(1_000_000))).status, 200)
-    t.match(await h1(port, admin, 'GET', path(1_100_000)), { status: 431, body: /header fields of a request have at most 1048576 bytes/ })
+    t.match(await h1(port, admin, 'GET', path(1_100_000)), {
+      status: 431,
+      body: /header fields of a request have at most 1048576 bytes/
+    })
     t.equal(session.remoteSettings.maxHeaderListSize, 1 << 20, 'the limit is advertised to HTTP/2 clients')
   })
 
@@ -367,41 +425,46 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     state.closed.length = 0
   })
 
-  await t.test('one write reaches every stream, and a stalled reader is reported once without blocking the others', async t => {
-    const readers: { stream: ClientHttp2Stream; bytes: number }[] = []
-    const earlierRequests = state.requests.length
-    const lazySession = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
-    lazySession.on('error', () => undefined)
-    for (let index = 0; index < 50; index++) {
-      const reader = { stream: session.request({ ':path': '/watch' }), bytes: 0 }
-      reader.stream.on('data', chunk => {
-        reader.bytes += chunk.length
-      })
-      readers.push(reader)
+  await t.test(
+    'one write reaches every stream, and a stalled reader is reported once without blocking the others',
+    async t => {
+      const readers: { stream: ClientHttp2Stream; bytes: number }[] = []
+      const earlierRequests = state.requests.length
+      const lazySession = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
+      lazySession.on('error', () => undefined)
+      for (let index = 0; index < 50; index++) {
+        const reader = { stream: session.request({ ':path': '/watch' }), bytes: 0 }
+        reader.stream.on('data', chunk => {
+          reader.bytes += chunk.length
+        })
+        readers.push(reader)
+      }
+      await until('all streams are open', () => state.requests.length === earlierRequests + 50)
+      const lazy = lazySession.request({ ':path': '/watch' })
+      lazy.pause()
+      await until('the lazy stream is open', () => state.requests.length === earlierRequests + 51)
+      const ids = state.requests.slice(earlierRequests).map(request => request.id)
+      const lazyId = ids.at(-1) as number
+      const chunk = Buffer.alloc(1 << 16, 'x')
+      const writes = bufferedBytesMax / chunk.length + 12
+      for (let index = 1; index <= writes; index++) {
+        await call('fan', { ids, bytes: chunk })
+        await until('every reader has received all bytes', () =>
+          readers.every(reader => reader.bytes === index * chunk.length)
+        )
+      }
+      t.strictSame(state.stalled, [lazyId])
+      const flood = call<{ taken: boolean }>('flood', { id: ids[0], bytes: Buffer.alloc(4 << 20) })
+      t.strictSame(await flood, { taken: true }, 'a write sent with ask replies once the client has read it')
+      t.strictSame(state.stalled, [lazyId], 'a write sent with ask does not stall the stream')
+      lazySession.destroy()
+      await until('the owner is notified that the lazy stream closed', () => state.closed.includes(lazyId))
+      for (const reader of readers) reader.stream.close()
+      await until('the owner is notified that all streams closed', () => state.closed.length === 51)
+      t.equal((await h2(session, 'GET', '/')).status, 200)
+      t.equal(state.closed.length, 51, 'a completed request is not reported as closed')
     }
-    await until('all streams are open', () => state.requests.length === earlierRequests + 50)
-    const lazy = lazySession.request({ ':path': '/watch' })
-    lazy.pause()
-    await until('the lazy stream is open', () => state.requests.length === earlierRequests + 51)
-    const ids = state.requests.slice(earlierRequests).map(request => request.id)
-    const lazyId = ids.at(-1) as number
-    const chunk = Buffer.alloc(1 << 16, 'x')
-    const writes = bufferedBytesMax / chunk.length + 12
-    for (let index = 1; index <= writes; index++) {
-      await call('fan', { ids, bytes: chunk })
-      await until('every reader has received all bytes', () => readers.every(reader => reader.bytes === index * chunk.length))
-    }
-    t.strictSame(state.stalled, [lazyId])
-    const flood = call<{ taken: boolean }>('flood', { id: ids[0], bytes: Buffer.alloc(4 << 20) })
-    t.strictSame(await flood, { taken: true }, 'a write sent with ask replies once the client has read it')
-    t.strictSame(state.stalled, [lazyId], 'a write sent with ask does not stall the stream')
-    lazySession.destroy()
-    await until('the owner is notified that the lazy stream closed', () => state.closed.includes(lazyId))
-    for (const reader of readers) reader.stream.close()
-    await until('the owner is notified that all streams closed', () => state.closed.length === 51)
-    t.equal((await h2(session, 'GET', '/')).status, 200)
-    t.equal(state.closed.length, 51, 'a completed request is not reported as closed')
-  })
+  )
 
   await t.test('`respond` replies only once the client has read a large response', async t => {
     const slow = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
@@ -435,7 +498,10 @@ t.test('a large request over TLS arrives while the previous response is still be
   socket.write('GET /huge HTTP/1.1\r\nhost: a\r\n\r\n')
   await until('the response begins', () => socket.readableLength > 0)
   socket.write(`POST / HTTP/1.1\r\nhost: a\r\ncontent-length: 100000\r\n\r\n${'x'.repeat(100_000)}`)
-  await until('the request arrives or the connection fails', () => state.requests.length > 1 || state.closed.length > 0 || socket.destroyed)
+  await until(
+    'the request arrives or the connection fails',
+    () => state.requests.length > 1 || state.closed.length > 0 || socket.destroyed
+  )
   t.equal(state.requests[1]?.body.length, 100_000)
 })
 

@@ -53,38 +53,67 @@ const exchange = { transport: 'TCP', bytes: new Uint8Array(), timeoutMs, bodyByt
 
 const addresses = ['127.0.0.1', 'localhost', 'LOCALHOST', '0.0.0.0', '::', '::1', '0:0:0:0:0:0:0:1', 'fd00:10:244::a']
 addresses.push('::ffff:127.0.0.1', '::ffff:7f00:1', '0:0:0:0:0:FFFF:7F00:0001', '::ffff:0.0.0.0', '::127.0.0.1')
-const names = ['127.1', '2130706433', '0x7f000001', '0177.0.0.1', '127.000.000.001', '0', '', 'localhost.', '::1%lo', '[::1]']
+const names = [
+  '127.1',
+  '2130706433',
+  '0x7f000001',
+  '0177.0.0.1',
+  '127.000.000.001',
+  '0',
+  '',
+  'localhost.',
+  '::1%lo',
+  '[::1]'
+]
 
-t.test('without allowsHost, a host program is unreachable through every form of the loopback address', { skip }, async t => {
-  const target = await startHostProgram('127.0.0.1')
-  const rows = [...addresses.map(spelling => [spelling, 'ECONNREFUSED']), ...names.map(spelling => [spelling, 'ENOTFOUND'])]
-  for (const [address, code] of rows) {
-    const codes = new Set<string>()
-    for (const from of [pod, node, undefined]) {
-      const to = { address, port: target, from }
-      codes.add(await resultOf('fetch', { ...get, ...to }))
-      codes.add(await resultOf('dial', { ...to, timeoutMs }))
-      codes.add(await resultOf('exchange', { ...exchange, ...to }))
+t.test(
+  'without allowsHost, a host program is unreachable through every form of the loopback address',
+  { skip },
+  async t => {
+    const target = await startHostProgram('127.0.0.1')
+    const rows = [
+      ...addresses.map(spelling => [spelling, 'ECONNREFUSED']),
+      ...names.map(spelling => [spelling, 'ENOTFOUND'])
+    ]
+    for (const [address, code] of rows) {
+      const codes = new Set<string>()
+      for (const from of [pod, node, undefined]) {
+        const to = { address, port: target, from }
+        codes.add(await resultOf('fetch', { ...get, ...to }))
+        codes.add(await resultOf('dial', { ...to, timeoutMs }))
+        codes.add(await resultOf('exchange', { ...exchange, ...to }))
+      }
+      t.strictSame([...codes], [code], `"${address}" does not reach the host`)
     }
-    t.strictSame([...codes], [code], `"${address}" does not reach the host`)
+    t.equal(connections, 0)
+    t.equal(await resultOf('fetch', { ...get, address: '127.0.0.1', port: target, allowsHost: true }), 'host')
   }
-  t.equal(connections, 0)
-  t.equal(await resultOf('fetch', { ...get, address: '127.0.0.1', port: target, allowsHost: true }), 'host')
-})
+)
 
-t.test('a connection to a closed port is refused even if the system picks that port as the source port', { skip }, async t => {
-  const target = await startHostProgram('127.0.0.1')
-  const { connect } = Socket.prototype
-  t.teardown(() => void Object.assign(Socket.prototype, { connect }))
-  Socket.prototype.connect = function (options: any, ...rest: any[]) {
-    return Reflect.apply(connect, this, [options?.port === target ? { ...options, localPort: target } : options, ...rest])
+t.test(
+  'a connection to a closed port is refused even if the system picks that port as the source port',
+  { skip },
+  async t => {
+    const target = await startHostProgram('127.0.0.1')
+    const { connect } = Socket.prototype
+    t.teardown(() => void Object.assign(Socket.prototype, { connect }))
+    Socket.prototype.connect = function (options: any, ...rest: any[]) {
+      return Reflect.apply(connect, this, [
+        options?.port === target ? { ...options, localPort: target } : options,
+        ...rest
+      ])
+    }
+    t.equal(await resultOf('dial', { address: pod, port: target, from: pod, timeoutMs }), 'ECONNREFUSED')
   }
-  t.equal(await resultOf('dial', { address: pod, port: target, from: pod, timeoutMs }), 'ECONNREFUSED')
-})
+)
 
 t.test("a pod cannot reach loopback addresses outside the cluster's ranges", { skip }, async t => {
   for (const address of ['127.0.0.2', `127.${claimed.serviceOctet}.7.7`])
-    t.equal(await resultOf('fetch', { ...get, address, port: await startHostProgram(address), from: pod }), 'ECONNREFUSED', address)
+    t.equal(
+      await resultOf('fetch', { ...get, address, port: await startHostProgram(address), from: pod }),
+      'ECONNREFUSED',
+      address
+    )
 })
 
 t.test('a pod cannot send datagrams to a host program', { skip }, async t => {
@@ -99,7 +128,10 @@ t.test('a pod cannot send datagrams to a host program', { skip }, async t => {
   const to = { ...exchange, transport: 'UDP', port: server.address().port, from: pod }
   const send = (address: string) => resultOf('exchange', { ...to, address, bytes: Buffer.from(address), timeoutMs: 50 })
   await Promise.all([...addresses, ...names].map(send))
-  t.equal(await resultOf('exchange', { ...to, address: '127.0.0.1', bytes: Buffer.from('allowed'), allowsHost: true }), 'host')
+  t.equal(
+    await resultOf('exchange', { ...to, address: '127.0.0.1', bytes: Buffer.from('allowed'), allowsHost: true }),
+    'host'
+  )
   t.strictSame(received, ['allowed'])
 })
 
@@ -125,7 +157,10 @@ t.test('localhost resolves to the pod or node that connects', { skip }, async t 
 
 t.test("a network policy also applies to the IPv4-mapped form of a pod's address", { skip }, async t => {
   await port.askOrThrow('fence', { gates: [], pods: { [pod]: { into: [] } }, services: {} })
-  t.equal(await resultOf('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }), 'ETIMEDOUT')
+  t.equal(
+    await resultOf('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }),
+    'ETIMEDOUT'
+  )
 })
 
 t.test('a Service endpoint can point to a host program, unless the endpoint belongs to a pod', async t => {
@@ -137,14 +172,18 @@ t.test('a Service endpoint can point to a host program, unless the endpoint belo
   t.equal(await resultOf('fetch', { ...get, ...service }), 'host')
 })
 
-t.test('traffic for a host program still reaches it after a listener in the cluster requests the same port', async t => {
-  const target = { address: '127.0.0.1', port: await startHostProgram('127.0.0.1') }
-  await port.askOrThrow('listen', { ...target, transport: 'TCP', serves: 'echo' })
-  t.equal(await resultOf('fetch', { ...get, ...target, allowsHost: true }), 'host')
-})
+t.test(
+  'traffic for a host program still reaches it after a listener in the cluster requests the same port',
+  async t => {
+    const target = { address: '127.0.0.1', port: await startHostProgram('127.0.0.1') }
+    await port.askOrThrow('listen', { ...target, transport: 'TCP', serves: 'echo' })
+    t.equal(await resultOf('fetch', { ...get, ...target, allowsHost: true }), 'host')
+  }
+)
 
 t.test('isHostAddress recognizes interface, multicast and broadcast addresses', async t => {
   const interfaceAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
-  for (const address of [...interfaceAddresses, '224.0.0.1', '255.255.255.255', 'ff02::1', '0.1.2.3']) t.ok(isHostAddress(address), address)
+  for (const address of [...interfaceAddresses, '224.0.0.1', '255.255.255.255', 'ff02::1', '0.1.2.3'])
+    t.ok(isHostAddress(address), address)
   for (const address of ['203.0.113.80', '2001:db8::80']) t.notOk(isHostAddress(address), address)
 })

@@ -1,4 +1,5 @@
-// Tests the effect of link faults on real sockets. The client is on worker-1, and 127.0.0.1 represents a server on control-0.
+// Tests the effect of link faults on real sockets. The client is on worker-1, and 127.0.0.1 represents a server on
+// control-0.
 
 import { randomBytes } from 'node:crypto'
 import * as dgram from 'node:dgram'
@@ -30,10 +31,14 @@ async function setUpLink(t: Test, server: net.Server | dgram.Socket) {
   t.teardown(() => [port.kill(), server.close()])
   await publishServerMachines(port.directory, { [`${to.address}:${to.port}`]: 'control-0' })
   const set = (out?: LinkCondition, back?: LinkCondition): void =>
-    port.setFaults(networkFaultsOf({ ...(out && { 'worker-1>control-0': out }), ...(back && { 'control-0>worker-1': back }) }))
+    port.setFaults(
+      networkFaultsOf({ ...(out && { 'worker-1>control-0': out }), ...(back && { 'control-0>worker-1': back }) })
+    )
   const connect = (): Promise<net.Socket> =>
     new Promise((resolve, reject) => {
-      new Network(port).connect(to, undefined, 'worker-1', limitMs, (error, socket) => (error ? reject(error) : resolve(socket)))
+      new Network(port).connect(to, undefined, 'worker-1', limitMs, (error, socket) =>
+        error ? reject(error) : resolve(socket)
+      )
     })
   return { to, port, set, connect }
 }
@@ -51,25 +56,31 @@ function countBytes(socket: net.Socket): () => number {
   return () => bytes
 }
 
-t.test('a one-way `cut` fault stalls an open connection until the fault ends, and a new connection times out', async t => {
-  const server = net.createServer()
-  const { to, port, set, connect } = await setUpLink(t, server)
-  const [[serverSocket], clientSocket] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
-  const [serverBytes, clientBytes] = [countBytes(serverSocket), countBytes(clientSocket)]
-  set({ cut: true })
-  clientSocket.write('held')
-  serverSocket.write('a')
-  await until(() => clientBytes() === 1)
-  serverSocket.write(Buffer.alloc(100_000))
-  await sleep(quietMs)
-  t.equal(serverBytes(), 0, 'nothing passes the cut')
-  t.ok(clientBytes() < 15_000, 'the opposite direction stalls without acknowledgements')
-  t.hasStrict(await port.ask('dial', { ...to, timeoutMs: quietMs }), { error: { code: 'ETIMEDOUT' } })
-  set()
-  await until(() => serverBytes() === 4 && clientBytes() === 100_001)
-  clientSocket.destroy()
-  serverSocket.destroy()
-})
+t.test(
+  'a one-way `cut` fault stalls an open connection until the fault ends, and a new connection times out',
+  async t => {
+    const server = net.createServer()
+    const { to, port, set, connect } = await setUpLink(t, server)
+    const [[serverSocket], clientSocket] = (await Promise.all([once(server, 'connection'), connect()])) as [
+      [net.Socket],
+      net.Socket
+    ]
+    const [serverBytes, clientBytes] = [countBytes(serverSocket), countBytes(clientSocket)]
+    set({ cut: true })
+    clientSocket.write('held')
+    serverSocket.write('a')
+    await until(() => clientBytes() === 1)
+    serverSocket.write(Buffer.alloc(100_000))
+    await sleep(quietMs)
+    t.equal(serverBytes(), 0, 'nothing passes the cut')
+    t.ok(clientBytes() < 15_000, 'the opposite direction stalls without acknowledgements')
+    t.hasStrict(await port.ask('dial', { ...to, timeoutMs: quietMs }), { error: { code: 'ETIMEDOUT' } })
+    set()
+    await until(() => serverBytes() === 4 && clientBytes() === 100_001)
+    clientSocket.destroy()
+    serverSocket.destroy()
+  }
+)
 
 t.test('all bytes and the end of the stream arrive in order over a slow and lossy link', async t => {
   const { set, connect } = await setUpLink(
@@ -92,7 +103,14 @@ t.test('a delayed request arrives as soon as the delay is healed', async t => {
     http.createServer((_, response) => response.end(`answer ${++requests}`))
   )
   set({ delayMs: hourMs })
-  const fetched = port.askOrThrow('fetch', { ...to, scheme: 'http', method: 'GET', path: '/', timeoutMs: limitMs, bodyBytesMax: 100 })
+  const fetched = port.askOrThrow('fetch', {
+    ...to,
+    scheme: 'http',
+    method: 'GET',
+    path: '/',
+    timeoutMs: limitMs,
+    bodyBytesMax: 100
+  })
   await sleep(quietMs)
   t.equal(requests, 0)
   set()
@@ -117,26 +135,31 @@ t.test('datagrams are lost or duplicated only in the direction that has the faul
   t.equal(await getsResponse(limitMs), true)
 })
 
-t.test('a connection attempt waits while packets are silently dropped, and fails with EHOSTUNREACH once they are rejected', async t => {
-  const { set, connect } = await setUpLink(
-    t,
-    net.createServer(socket => socket.resume())
-  )
-  const partition = { cut: true, silent: true } as const
-  set(partition, partition)
-  const waiting = connect()
-  t.equal(await Promise.race([waiting, sleep(quietMs, 'waits')]), 'waits')
-  set()
-  ;(await waiting).destroy()
-  set(partition, partition)
-  const failing = connect()
-  set({ cut: true }, { cut: true })
-  await t.rejects(failing, { code: 'EHOSTUNREACH' })
-})
+t.test(
+  'a connection attempt waits while packets are silently dropped, and fails with EHOSTUNREACH once they are rejected',
+  async t => {
+    const { set, connect } = await setUpLink(
+      t,
+      net.createServer(socket => socket.resume())
+    )
+    const partition = { cut: true, silent: true } as const
+    set(partition, partition)
+    const waiting = connect()
+    t.equal(await Promise.race([waiting, sleep(quietMs, 'waits')]), 'waits')
+    set()
+    ;(await waiting).destroy()
+    set(partition, partition)
+    const failing = connect()
+    set({ cut: true }, { cut: true })
+    await t.rejects(failing, { code: 'EHOSTUNREACH' })
+  }
+)
 
 t.test('a client connects through the proxy only if the endpoint accepts', async t => {
   const endpoint = { address: '127.0.0.1', port: await reservePorts(), allowsHost: true }
-  const server = net.createServer(socket => socket.on('error', () => undefined).resume()).listen(endpoint.port, endpoint.address)
+  const server = net
+    .createServer(socket => socket.on('error', () => undefined).resume())
+    .listen(endpoint.port, endpoint.address)
   await once(server, 'listening')
   const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints: [endpoint] }) })
   t.teardown(() => port.kill())
@@ -165,7 +188,12 @@ async function setUpNodes(t: Test) {
 
 t.test("a fault hits the host's datagrams to a stand-in's own address", { skip: skipUnlessLoopbackRange }, async t => {
   const { port, setFromHost } = await setUpNodes(t)
-  const echo = await port.askOrThrow<net.AddressInfo>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
+  const echo = await port.askOrThrow<net.AddressInfo>('listen', {
+    transport: 'UDP',
+    address: '127.77.1.9',
+    port: 0,
+    serves: 'echo'
+  })
   const client = dgram.createSocket('udp4')
   t.teardown(() => client.close())
   const reply = once(client, 'message')
@@ -184,7 +212,8 @@ t.test("the faults of the links to and from a NodePort's node add up", async t =
   await setFromHost(condition)
   port.setFaults(networkFaultsOf({ 'worker-1>worker-2': condition }))
   const via = { client: '127.0.0.1', listener: { address: '127.77.1.1', port: 30_000 } }
-  const conditionTo = (address: string) => new Network(port).routeTo({ address, port: 80, via }, via.listener.address, outside)?.out
+  const conditionTo = (address: string) =>
+    new Network(port).routeTo({ address, port: 80, via }, via.listener.address, outside)?.out
   t.hasStrict(conditionTo('127.77.2.2'), { loss: 0.75, delayMs: 20 })
   t.hasStrict(conditionTo('127.77.1.2'), condition, 'an endpoint on that node is one hop away')
 })

@@ -17,12 +17,16 @@ import { type Decide, type SocketsHarness, socketsConformance } from './conforma
 
 const listening = (server: net.Server): Promise<SocketAddress> =>
   new Promise(resolve =>
-    server.listen(0, '127.0.0.1', () => resolve({ address: '127.0.0.1', port: (server.address() as net.AddressInfo).port }))
+    server.listen(0, '127.0.0.1', () =>
+      resolve({ address: '127.0.0.1', port: (server.address() as net.AddressInfo).port })
+    )
   )
 
 socketsConformance('real', async (decide): Promise<SocketsHarness> => {
   const servers: net.Server[] = []
-  const port = await PortHarness.start('sockets', loadSockets, { connection: (_, __, connection) => decide(connection) })
+  const port = await PortHarness.start('sockets', loadSockets, {
+    connection: (_, __, connection) => decide(connection)
+  })
   const startServer = (server: net.Server): Promise<SocketAddress> => {
     servers.push(server)
     return listening(server)
@@ -49,7 +53,12 @@ const ownerOf = (decide: Decide): Actor<OwnerProtocol, void, null> => ({
   on: {
     connection: (_ctx, _state, connection) => decide(connection),
     *ask(ctx, _state, { type, body }) {
-      return (yield* ask(ctx.port(socketsPort) as Ref<SocketsProtocol>, 10_000, type as 'listen', body as never)) as Outcome<unknown>
+      return (yield* ask(
+        ctx.port(socketsPort) as Ref<SocketsProtocol>,
+        10_000,
+        type as 'listen',
+        body as never
+      )) as Outcome<unknown>
     }
   }
 })
@@ -58,7 +67,11 @@ const server: Actor<SimulatedServer, void, null> = {
   name: 'server',
   init: () => null,
   on: {
-    serveFetch: (_ctx, _state, { method, path }) => ({ status: 200, headers: {}, body: new TextEncoder().encode(`${method} ${path}`) })
+    serveFetch: (_ctx, _state, { method, path }) => ({
+      status: 200,
+      headers: {},
+      body: new TextEncoder().encode(`${method} ${path}`)
+    })
   }
 }
 

@@ -48,16 +48,29 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
           const bound = await unwrap(port.ask<SocketAddress & { moved: boolean }>('listen', listener))
           t.equal(bound.moved, false)
           t.equal(
-            text(await unwrap(port.ask<Uint8Array>('exchange', { ...anyPort, ...bound, bytes, timeoutMs, bodyBytesMax: 100 }))),
+            text(
+              await unwrap(
+                port.ask<Uint8Array>('exchange', { ...anyPort, ...bound, bytes, timeoutMs, bodyBytesMax: 100 })
+              )
+            ),
             'ping'
           )
           t.hasStrict(await port.ask('dial', { ...bound, timeoutMs }), { ok: true })
-          t.hasStrict(await port.ask('listen', { ...anyPort, ...bound }), { ok: false, error: { code: 'EADDRINUSE', definite: true } })
+          t.hasStrict(await port.ask('listen', { ...anyPort, ...bound }), {
+            ok: false,
+            error: { code: 'EADDRINUSE', definite: true }
+          })
           t.strictSame(await port.ask('probe', { ...anyPort, ...bound }), { ok: true, value: false })
           await unwrap(port.ask('closeListener', { ...anyPort, ...bound }))
-          t.hasStrict(await port.ask('dial', { ...bound, timeoutMs }), { ok: false, error: { code: 'ECONNREFUSED', definite: true } })
+          t.hasStrict(await port.ask('dial', { ...bound, timeoutMs }), {
+            ok: false,
+            error: { code: 'ECONNREFUSED', definite: true }
+          })
           t.strictSame(await port.ask('probe', { ...anyPort, ...bound }), { ok: true, value: true })
-          t.hasStrict(await port.ask('listen', { ...anyPort, address: 'nowhere' }), { ok: false, error: { code: 'invalid' } })
+          t.hasStrict(await port.ask('listen', { ...anyPort, address: 'nowhere' }), {
+            ok: false,
+            error: { code: 'invalid' }
+          })
         }
       )
     )
@@ -110,10 +123,17 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
             value: { address: bound.address, port: bound.port }
           })
           t.equal(
-            text(await unwrap(port.ask<Uint8Array>('exchange', { ...anyPort, ...taken, bytes, timeoutMs, bodyBytesMax: 100 }))),
+            text(
+              await unwrap(
+                port.ask<Uint8Array>('exchange', { ...anyPort, ...taken, bytes, timeoutMs, bodyBytesMax: 100 })
+              )
+            ),
             'ping'
           )
-          t.hasStrict(await port.ask('listen', { ...anyPort, ...taken, mayMove: false }), { ok: false, error: { code: 'EADDRINUSE' } })
+          t.hasStrict(await port.ask('listen', { ...anyPort, ...taken, mayMove: false }), {
+            ok: false,
+            error: { code: 'EADDRINUSE' }
+          })
         }
       )
     )

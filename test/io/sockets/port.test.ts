@@ -24,14 +24,22 @@ const limitMs = 60_000
 const noEndpoints: Decide = () => ({ endpoints: [] })
 
 const start = (decide: Decide = noEndpoints, owner?: string, addresses?: SharedArrayBuffer): Promise<PortHarness> =>
-  PortHarness.start('sockets', loadSockets, { connection: (_: unknown, __: unknown, request) => decide(request) }, owner, addresses)
+  PortHarness.start(
+    'sockets',
+    loadSockets,
+    { connection: (_: unknown, __: unknown, request) => decide(request) },
+    owner,
+    addresses
+  )
 
 const table = (): SharedArrayBuffer => new SharedArrayBuffer(addressTableBytes)
 
 /** Starts a host program, and returns it as a destination that an administrator specified. */
 const listening = (server: net.Server, address = '127.0.0.1', port = 0): Promise<Destination> =>
   new Promise(resolve =>
-    server.listen(port, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true }))
+    server.listen(port, address, () =>
+      resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true })
+    )
   )
 
 const connect = (to: SocketAddress, from = '127.0.0.1'): net.Socket =>
@@ -93,7 +101,9 @@ t.test(
     socket.end('hello')
     t.equal(await readAll(socket), 'heard hello', "data sent after the client's half-close arrives")
     t.strictSame(clients, ['127.77.1.3'])
-    t.hasStrict(requests, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: bound.port }, client: { address: '127.77.1.3' } }])
+    t.hasStrict(requests, [
+      { transport: 'TCP', listener: { address: '127.77.0.5', port: bound.port }, client: { address: '127.77.1.3' } }
+    ])
     t.ok(
       await eventually(async () => (await port.askOrThrow<SocketsMetrics>('metrics')).connections === 0),
       'the closed connection is no longer counted'
@@ -104,7 +114,11 @@ t.test(
 t.test('a connection that no endpoint accepts is reset', async t => {
   const port = await start(() => ({ endpoints: [{ address: '127.0.0.1', port: 1 }] }))
   t.teardown(() => port.kill())
-  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: await reservePorts() })
+  const bound = await port.askOrThrow<SocketAddress>('listen', {
+    transport: 'TCP',
+    address: '127.0.0.1',
+    port: await reservePorts()
+  })
   t.equal(await closedWith(connect(bound)), 'ECONNRESET')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { accepted: 1, refused: 1 } })
   await port.ask('closeListener', { transport: 'TCP', ...bound })
@@ -163,7 +177,10 @@ t.test('a listener is remapped when its port is not available', async t => {
     const opened = await port.askOrThrow<SocketAddress>('listen', { ...listener, serves: Buffer.from('inside') })
     t.hasStrict(opened, { address: '127.0.0.1', moved: true })
     t.equal(opened.port, taken.port + portRemapOffset)
-    t.strictSame(await elsewhere.ask('locate', listener), { ok: true, value: { address: '127.0.0.1', port: opened.port } })
+    t.strictSame(await elsewhere.ask('locate', listener), {
+      ok: true,
+      value: { address: '127.0.0.1', port: opened.port }
+    })
     const body = { transport: 'TCP', ...taken, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
     const response = await elsewhere.ask<Uint8Array>('exchange', body)
     t.equal(response.ok && Buffer.from(response.value).toString(), 'inside', 'the table is shared by the threads')
@@ -173,11 +190,17 @@ t.test('a listener is remapped when its port is not available', async t => {
       'a second listener in the cluster is rejected'
     )
     port.kill()
-    t.hasStrict(await elsewhere.ask('listen', { ...listener, mayMove: false }), { ok: false, error: { code: 'EADDRINUSE' } })
+    t.hasStrict(await elsewhere.ask('listen', { ...listener, mayMove: false }), {
+      ok: false,
+      error: { code: 'EADDRINUSE' }
+    })
   })
   t.test('a port that the cluster holds is unavailable until its owner dies', async t => {
     const addresses = table()
-    const [one, two] = [await start(noEndpoints, 'worker-1/a', addresses), await start(noEndpoints, 'worker-1/b', addresses)]
+    const [one, two] = [
+      await start(noEndpoints, 'worker-1/a', addresses),
+      await start(noEndpoints, 'worker-1/b', addresses)
+    ]
     t.teardown(() => two.kill())
     const same = { transport: 'TCP', address: '127.0.0.1', port: await reservePorts() }
     await one.askOrThrow('listen', same)
@@ -185,14 +208,18 @@ t.test('a listener is remapped when its port is not available', async t => {
     one.kill()
     t.hasStrict(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
   })
-  t.test('root can bind a privileged port', { skip: !root && (skipUnlessRoot || 'this host cannot bind low ports') }, async t => {
-    const port = await start()
-    t.teardown(() => port.kill())
-    t.hasStrict(await port.ask('listen', { transport: 'TCP', address: ownAddress, port: 997 }), {
-      ok: true,
-      value: { port: 997, moved: false }
-    })
-  })
+  t.test(
+    'root can bind a privileged port',
+    { skip: !root && (skipUnlessRoot || 'this host cannot bind low ports') },
+    async t => {
+      const port = await start()
+      t.teardown(() => port.kill())
+      t.hasStrict(await port.ask('listen', { transport: 'TCP', address: ownAddress, port: 997 }), {
+        ok: true,
+        value: { port: 997, moved: false }
+      })
+    }
+  )
   t.test('a privileged port is remapped for non-root users', async t => {
     const port = await start()
     t.teardown(() => port.kill())
@@ -228,7 +255,11 @@ t.test('each cluster port maps to the expected candidate host ports', async t =>
     [0, true, [0]]
   ]
   for (const [port, isHostFacing, tried] of cases)
-    t.strictSame(candidateHostPorts(port, isHostFacing), tried, `port ${port} has the expected candidates (host-facing: ${isHostFacing})`)
+    t.strictSame(
+      candidateHostPorts(port, isHostFacing),
+      tried,
+      `port ${port} has the expected candidates (host-facing: ${isHostFacing})`
+    )
 })
 
 t.test('a pod and a host program can use the same port number', { skip: skipOneAddress }, async t => {
@@ -243,11 +274,20 @@ t.test('a pod and a host program can use the same port number', { skip: skipOneA
     const port = await start()
     const pod = { transport: 'TCP', address: '127.77.1.4', port: freePort }
     const exchangeWith = async (to: object = pod): Promise<unknown> => {
-      const result = await port.ask<Uint8Array>('exchange', { ...to, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 })
+      const result = await port.ask<Uint8Array>('exchange', {
+        ...to,
+        bytes: new Uint8Array(),
+        timeoutMs: limitMs,
+        bodyBytesMax: 100
+      })
       return result.ok ? Buffer.from(result.value).toString() : result.error.code
     }
     const before = await startHostProgram(host)
-    t.equal(await exchangeWith(), 'ECONNREFUSED', `${host}: a host program does not receive connections for a pod that is not listening`)
+    t.equal(
+      await exchangeWith(),
+      'ECONNREFUSED',
+      `${host}: a host program does not receive connections for a pod that is not listening`
+    )
     const expected = { address: pod.address, port: freePort + portRemapOffset, moved: true }
     t.strictSame(
       await port.askOrThrow('listen', { ...pod, serves: Buffer.from('the pod') }),
@@ -255,11 +295,18 @@ t.test('a pod and a host program can use the same port number', { skip: skipOneA
       `${host}: a pod can listen after the host program`
     )
     t.equal(await exchangeWith(), 'the pod')
-    t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'a pod cannot listen twice on one port')
+    t.hasStrict(
+      await port.ask('listen', pod),
+      { ok: false, error: { code: 'EADDRINUSE' } },
+      'a pod cannot listen twice on one port'
+    )
     await new Promise(resolve => before.close(resolve))
     const after = await startHostProgram(host)
     t.equal(await exchangeWith(), 'the pod', `${host}: a host program can listen after the pod`)
-    t.equal(await exchangeWith({ transport: 'TCP', address: '127.0.0.1', port: freePort, allowsHost: true }), 'a program of the host')
+    t.equal(
+      await exchangeWith({ transport: 'TCP', address: '127.0.0.1', port: freePort, allowsHost: true }),
+      'a program of the host'
+    )
     await new Promise(resolve => after.close(resolve))
     port.kill()
   }
@@ -268,7 +315,11 @@ t.test('a pod and a host program can use the same port number', { skip: skipOneA
 t.test('with a single loopback address, all other addresses map to ports of 127.0.0.1', async t => {
   const addresses = table()
   new AddressTable(addresses).confine()
-  const port = await start(({ listener }) => ({ endpoints: [{ address: '127.77.1.4', port: listener.port }] }), 'root/fabric', addresses)
+  const port = await start(
+    ({ listener }) => ({ endpoints: [{ address: '127.77.1.4', port: listener.port }] }),
+    'root/fabric',
+    addresses
+  )
   t.teardown(() => port.kill())
   const bound = await Promise.all(
     ['127.77.1.4', '127.77.1.5'].map(address =>
@@ -277,9 +328,22 @@ t.test('with a single loopback address, all other addresses map to ports of 127.
   )
   for (const endpoint of bound) t.hasStrict(endpoint, { address: '127.0.0.1', moved: true })
   await port.askOrThrow('listen', { transport: 'TCP', address: '127.78.0.10', port: 80 })
-  const cases = { '127.77.1.4': '127.77.1.4', '127.77.1.5': '127.77.1.5', '127.78.0.10': '127.77.1.4', '127.77.1.6': 'ECONNREFUSED' }
+  const cases = {
+    '127.77.1.4': '127.77.1.4',
+    '127.77.1.5': '127.77.1.5',
+    '127.78.0.10': '127.77.1.4',
+    '127.77.1.6': 'ECONNREFUSED'
+  }
   for (const [address, expected] of Object.entries(cases)) {
-    const body = { transport: 'TCP', address, port: 80, from: '127.77.1.9', bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
+    const body = {
+      transport: 'TCP',
+      address,
+      port: 80,
+      from: '127.77.1.9',
+      bytes: new Uint8Array(),
+      timeoutMs: limitMs,
+      bodyBytesMax: 100
+    }
     const response = await port.ask<Uint8Array>('exchange', body)
     t.equal(response.ok ? Buffer.from(response.value).toString() : response.error.code, expected, address)
   }
@@ -305,7 +369,14 @@ t.test('with a single loopback address, a client keeps its address through a pro
     await port.askOrThrow('exchange', { ...request, transport, from: '127.77.1.9', bytes: Buffer.from('ping') })
     t.strictSame(clients.splice(0), ['127.77.1.9', '127.77.1.9'], transport)
   }
-  await port.askOrThrow('fetch', { ...request, from: '127.77.2.3', scheme: 'http', method: 'GET', path: '/', headers: {} })
+  await port.askOrThrow('fetch', {
+    ...request,
+    from: '127.77.2.3',
+    scheme: 'http',
+    method: 'GET',
+    path: '/',
+    headers: {}
+  })
   t.strictSame(clients.splice(0), ['127.77.2.3', '127.77.2.3'], 'HTTP')
   await port.ask('fetch', { ...request, from: '127.77.2.4', scheme: 'https', method: 'GET', path: '/', headers: {} })
   t.strictSame(clients.splice(0), ['127.77.2.4', '127.77.2.4'], 'HTTPS')
@@ -317,10 +388,22 @@ t.test('with a single loopback address, a client keeps its address through a pro
 
 t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAddress }, async t => {
   const port = await start(() => ({ endpoints: [echo] }))
-  const echo = await port.askOrThrow<SocketAddress>('listen', { transport: 'UDP', address: '127.77.1.9', port: 0, serves: 'echo' })
+  const echo = await port.askOrThrow<SocketAddress>('listen', {
+    transport: 'UDP',
+    address: '127.77.1.9',
+    port: 0,
+    serves: 'echo'
+  })
   const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'UDP', address: '127.77.0.5', port: 0 })
   t.teardown(() => port.kill())
-  const request = { transport: 'UDP', ...bound, from: '127.77.1.3', bytes: Buffer.from('ping'), timeoutMs: limitMs, bodyBytesMax: 100 }
+  const request = {
+    transport: 'UDP',
+    ...bound,
+    from: '127.77.1.3',
+    bytes: Buffer.from('ping'),
+    timeoutMs: limitMs,
+    bodyBytesMax: 100
+  }
   const response = await port.ask<Uint8Array>('exchange', request)
   t.equal(response.ok && Buffer.from(response.value).toString(), 'ping')
   t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1 } })
@@ -331,7 +414,11 @@ t.test('UDP datagrams are proxied in one session per client', { skip: skipOneAdd
   client.on('message', bytes => replies.push(bytes.toString()))
   for (const word of ['a', 'b', 'c']) client.send(word, bound.port, bound.address)
   t.ok(await eventually(() => replies.length === 3), 'datagrams that arrive before an endpoint is chosen are buffered')
-  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'each client has one session')
+  t.hasStrict(
+    await port.ask('metrics'),
+    { ok: true, value: { connections: 1, accepted: 2 } },
+    'each client has one session'
+  )
   client.close()
   const silent = { ...request, address: '127.0.0.1', port: 9, timeoutMs: 200 }
   t.hasStrict(await port.ask('exchange', silent), { ok: false })
@@ -350,19 +437,38 @@ t.test('`fetch` and `dial` return a result or the system error code', async t =>
   const port = await start()
   t.teardown(() => [port.kill(), server.closeAllConnections(), server.close()])
   const base = { scheme: 'http', method: 'GET', headers: {}, ...bound, timeoutMs: limitMs, bodyBytesMax: 100 }
-  t.hasStrict(await port.ask('fetch', { ...base, path: '/a?b' }), { ok: true, value: { status: 200, headers: { 'x-one': 'a' } } })
+  t.hasStrict(await port.ask('fetch', { ...base, path: '/a?b' }), {
+    ok: true,
+    value: { status: 200, headers: { 'x-one': 'a' } }
+  })
   const cut = await port.ask<{ body: Uint8Array }>('fetch', { ...base, path: '/' })
   t.equal(cut.ok && cut.value.body.length, 100, 'the body is truncated to the limit')
-  t.hasStrict(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
+  t.hasStrict(
+    await port.ask('fetch', { ...base, path: '/moved' }),
+    { ok: true, value: { status: 302 } },
+    'redirects are not followed'
+  )
   t.hasStrict(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), {
     ok: false,
     error: { code: 'ETIMEDOUT', definite: true }
   })
   t.hasStrict(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
-  for (const invalid of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
-    t.equal((await port.ask('fetch', { ...base, ...invalid })).ok, false, 'an invalid request or response status is rejected')
+  for (const invalid of [
+    { path: '/odd' },
+    { path: '/a b' },
+    { path: '/', headers: { 'a b': '' } },
+    { path: '/', port: 70_000 }
+  ])
+    t.equal(
+      (await port.ask('fetch', { ...base, ...invalid })).ok,
+      false,
+      'an invalid request or response status is rejected'
+    )
   t.strictSame(await port.ask('dial', { ...bound, timeoutMs: limitMs }), { ok: true, value: undefined })
-  t.hasStrict(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
+  t.hasStrict(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), {
+    ok: false,
+    error: { code: 'ECONNREFUSED' }
+  })
   if (!hasSingleLoopback) {
     await port.ask('fetch', { ...base, path: '/from', from: '127.77.1.3' })
     t.strictSame(seen.at(-1), ['GET', '/from', `127.0.0.1:${bound.port}`, '127.77.1.3'])
@@ -406,7 +512,12 @@ t.test('a cut between two machines breaks their connections until it heals', { s
 
 t.test('the sockets port closes its listeners and connections when its owner exits', async t => {
   const port = await start()
-  const bound = await port.askOrThrow<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0, serves: 'echo' })
+  const bound = await port.askOrThrow<SocketAddress>('listen', {
+    transport: 'TCP',
+    address: '127.0.0.1',
+    port: 0,
+    serves: 'echo'
+  })
   const socket = connect(bound)
   await new Promise(resolve => socket.on('connect', resolve))
   const closed = closedWith(socket)

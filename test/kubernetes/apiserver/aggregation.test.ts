@@ -22,7 +22,12 @@ const list = {
 const reference = (name: string) => ({ schema: { $ref: `#/definitions/${name}` } })
 const documents: Readonly<Record<string, object>> = {
   [base]: list,
-  '/openapi/v3': { paths: { [base.slice(1)]: { serverRelativeURL: `/openapi/v3${base}?hash=ABC` }, version: { serverRelativeURL: '/x' } } },
+  '/openapi/v3': {
+    paths: {
+      [base.slice(1)]: { serverRelativeURL: `/openapi/v3${base}?hash=ABC` },
+      version: { serverRelativeURL: '/x' }
+    }
+  },
   '/openapi/v2': {
     paths: { [`${base}/flunders`]: { get: { responses: { 200: reference('Flunder') } } }, '/version/': { get: {} } },
     definitions: {
@@ -44,7 +49,11 @@ const sockets = (): AnyActor =>
         requests.push(request)
         if (!isUp) return reject('ECONNREFUSED', '')
         const response = documents[request.path] ?? { kind: 'FlunderList', items: [], path: request.path }
-        return { status: 200, headers: { 'content-type': 'application/json' }, body: Buffer.from(JSON.stringify(response)) }
+        return {
+          status: 200,
+          headers: { 'content-type': 'application/json' },
+          body: Buffer.from(JSON.stringify(response))
+        }
       }
     }
   }) as AnyActor
@@ -90,7 +99,9 @@ t.test('an APIService reports each missing prerequisite until it becomes availab
   isUp = false
   t.hasStrict(await cluster.put(`${slices}/api`, slice(true)), { status: 200 })
   await waitForReason('FailedDiscoveryCheck')
-  t.match(await condition(), { message: /^failing or missing response from .*: dial tcp 10.1.2.3:7443: connect: connection refused$/ })
+  t.match(await condition(), {
+    message: /^failing or missing response from .*: dial tcp 10.1.2.3:7443: connect: connection refused$/
+  })
   isUp = true
   await waitForReason('Passed')
   t.hasStrict(await condition(), { status: 'True', message: 'all checks passed' })
@@ -104,15 +115,26 @@ t.test("a request is proxied to the aggregated server with the user's identity",
   t.hasStrict({ address, port }, { address: '10.1.2.3', port: 7443 })
   t.hasStrict(headers, { 'x-remote-user': 'system:root', 'x-remote-group': ['system:masters', 'system:authenticated'] })
   t.match(trust, { serverName: 'api.default.svc', caPem: /^$/ })
-  t.strictSame((await cluster.get(base)).body.resources[0].verbs, ['get', 'list'], 'the watch verb is hidden from built-in components')
-  t.hasStrict(await cluster.get(`${base}/flunders`, 'nobody/there'), { status: 403 }, 'an unauthorized request is not proxied')
+  t.strictSame(
+    (await cluster.get(base)).body.resources[0].verbs,
+    ['get', 'list'],
+    'the watch verb is hidden from built-in components'
+  )
+  t.hasStrict(
+    await cluster.get(`${base}/flunders`, 'nobody/there'),
+    { status: 403 },
+    'an unauthorized request is not proxied'
+  )
 })
 
 t.test("an aggregated server's OpenAPI documents are merged with the built-in ones", async t => {
   const index = await cluster.get('/openapi/v3')
   t.equal(index.body.paths[base.slice(1)].serverRelativeURL, `/openapi/v3${base}?hash=ABC`)
   t.ok(index.body.paths['apis/apps/v1'])
-  t.hasStrict(await cluster.get(`/openapi/v3${base}?hash=ABC`), { status: 200, body: { path: `/openapi/v3${base}?hash=ABC` } })
+  t.hasStrict(await cluster.get(`/openapi/v3${base}?hash=ABC`), {
+    status: 200,
+    body: { path: `/openapi/v3${base}?hash=ABC` }
+  })
   const { paths, definitions } = (await cluster.get('/openapi/v2')).body
   t.hasStrict(paths[`${base}/flunders`].get.responses[200], reference('Flunder'))
   const renamed = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta_v2'
@@ -128,7 +150,12 @@ t.test('the built-in metrics API is served while its aggregated server is unavai
   t.equal(await usage(), 'NodeMetricsList')
   const service = { name: 'metrics-server', namespace: 'kube-system' }
   const spec = { group: 'metrics.k8s.io', version: 'v1beta1', service, groupPriorityMinimum: 100, versionPriority: 100 }
-  const apiService = { apiVersion: 'apiregistration.k8s.io/v1', kind: 'APIService', metadata: { name: 'v1beta1.metrics.k8s.io' }, spec }
+  const apiService = {
+    apiVersion: 'apiregistration.k8s.io/v1',
+    kind: 'APIService',
+    metadata: { name: 'v1beta1.metrics.k8s.io' },
+    spec
+  }
   t.equal((await cluster.post(services, apiService)).status, 201)
   await cluster.until(
     'the APIService is unavailable',
@@ -139,12 +166,15 @@ t.test('the built-in metrics API is served while its aggregated server is unavai
   t.equal(await usage(), 'NodeMetricsList')
 })
 
-t.test('an aggregated API returns 503 after its Service is deleted, and 404 after its APIService is deleted', async t => {
-  isUp = false
-  await cluster.remove('/api/v1/namespaces/default/services/api')
-  await waitForReason('ServiceNotFound')
-  t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
-  await cluster.remove(`${services}/${name}`)
-  await cluster.until('the group is removed', async () => (await cluster.get(base)).status === 404)
-  t.notOk((await cluster.get('/apis')).body.groups.some((entry: { name: string }) => entry.name === group))
-})
+t.test(
+  'an aggregated API returns 503 after its Service is deleted, and 404 after its APIService is deleted',
+  async t => {
+    isUp = false
+    await cluster.remove('/api/v1/namespaces/default/services/api')
+    await waitForReason('ServiceNotFound')
+    t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
+    await cluster.remove(`${services}/${name}`)
+    await cluster.until('the group is removed', async () => (await cluster.get(base)).status === 404)
+    t.notOk((await cluster.get('/apis')).body.groups.some((entry: { name: string }) => entry.name === group))
+  }
+)

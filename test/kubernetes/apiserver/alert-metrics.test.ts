@@ -10,7 +10,15 @@ import { TestCluster } from './fixture-cluster.js'
 import { configMap, configMaps } from './sample-objects-and-paths.js'
 
 const incoming = { method: 'POST', url: '/' }
-const createTarget = () => ({ verb: 'create', group: '', version: 'v1', resource: 'pods', subresource: '', name: '', namespace: 'a' })
+const createTarget = () => ({
+  verb: 'create',
+  group: '',
+  version: 'v1',
+  resource: 'pods',
+  subresource: '',
+  name: '',
+  namespace: 'a'
+})
 const labels = 'verb="POST",group="",version="v1",resource="pods",subresource="",scope="resource",component="apiserver"'
 const linesOf = (metrics: Metrics, prefix: string): string[] =>
   formatFamilies(metrics.families(0))
@@ -38,7 +46,12 @@ t.test('throttled and timed-out requests are terminations, and each request repo
   const filter = metricsFilter({ ctx: { nowMs: 0, clusterMs: 1_000_000 }, metrics })
   const origin = { by: 'http', request: { client: { expiresMs: 1_060_000 } } }
   for (const error of [new TooManyRequests({}, 1), errors.timeout('late'), errors.internalError('broken')])
-    filter.end({ origin, incoming, target: { resource: createTarget() }, answer: { error, reply: { status: error.code } } })
+    filter.end({
+      origin,
+      incoming,
+      target: { resource: createTarget() },
+      answer: { error, reply: { status: error.code } }
+    })
   t.strictSame(
     linesOf(metrics, 'apiserver_request_terminations_total'),
     [429, 504].map(code => `apiserver_request_terminations_total{${labels},code="${code}"} 1`)
@@ -49,15 +62,28 @@ t.test('throttled and timed-out requests are terminations, and each request repo
 })
 
 t.test('a failing webhook and an aggregated API that loses its Service are reported', async t => {
-  const fetch = (_ctx, _state, { path }) => ({ status: path.startsWith('/hook') ? 500 : 200, headers: {}, body: Buffer.from('{}') })
-  const cluster = await TestCluster.start({ ports: { sockets: () => ({ name: 'sockets', init: () => null, on: { fetch } }) } })
+  const fetch = (_ctx, _state, { path }) => ({
+    status: path.startsWith('/hook') ? 500 : 200,
+    headers: {},
+    body: Buffer.from('{}')
+  })
+  const cluster = await TestCluster.start({
+    ports: { sockets: () => ({ name: 'sockets', init: () => null, on: { fetch } }) }
+  })
   t.teardown(() => cluster.close())
   const reports = (line: string): Promise<void> =>
     cluster.until(line, async () => (await cluster.get('/metrics')).body.includes(`\n${line}\n`))
 
   const services = '/api/v1/namespaces/default/services'
   const service = { name: 'api', namespace: 'default' }
-  const spec = { group: 'a.io', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, insecureSkipTLSVerify: true, service }
+  const spec = {
+    group: 'a.io',
+    version: 'v1',
+    groupPriorityMinimum: 1,
+    versionPriority: 1,
+    insecureSkipTLSVerify: true,
+    service
+  }
   await cluster.post(services, { metadata: service, spec: { type: 'ExternalName', externalName: 'api.example.com' } })
   await cluster.post('/apis/apiregistration.k8s.io/v1/apiservices', { metadata: { name: 'v1.a.io' }, spec })
   await t.resolves(reports('aggregator_unavailable_apiservice{name="v1.a.io"} 0'))
@@ -77,6 +103,9 @@ t.test('a failing webhook and an aggregated API that loses its Service are repor
     metadata: { name: 'a' },
     webhooks: [webhook]
   })
-  await cluster.until('the webhook fails', async () => (await cluster.post(`${configMaps}?dryRun=All`, configMap('a'))).status === 500)
+  await cluster.until(
+    'the webhook fails',
+    async () => (await cluster.post(`${configMaps}?dryRun=All`, configMap('a'))).status === 500
+  )
   await t.resolves(reports('rest_client_requests_total{code="500",host="hook:8443",method="POST"} 1'))
 })

@@ -27,13 +27,18 @@ t.test('an invalid audit policy is reported with the path of the invalid field',
     [{ ...head, rules: [{ level: 'None', omitStages: ['End'] }] }, /^rules\[0\]\.omitStages\[0\]: allowed stages are/],
     [{ ...head, rules: [{ level: 'None', nonResourceURLs: ['/a*b'] }] }, /wildcard/],
     [{ ...head, rules: [{ level: 'None', nonResourceURLs: ['a'] }] }, /must begin with/],
-    [{ ...head, rules: [{ level: 'None', nonResourceURLs: ['/a'], namespaces: ['b'] }] }, /both resources and other URLs/],
+    [
+      { ...head, rules: [{ level: 'None', nonResourceURLs: ['/a'], namespaces: ['b'] }] },
+      /both resources and other URLs/
+    ],
     [{ ...head, rules: [{ level: 'None', resources: [{ group: 'apps/v1' }] }] }, /^rules\[0\]\.resources\[0\]\.group/],
     [{ ...head, rules: [{ level: 'None', resources: [{ resourceNames: ['a'] }] }] }, /needs at least one of resources/]
   ] as const) {
     const parsed = parseAuditPolicy(value)
     const problems = parsed.ok ? [] : parsed.faults
-    const isReported = problems.some(problem => (typeof expected === 'string' ? problem === expected : expected.test(problem)))
+    const isReported = problems.some(problem =>
+      typeof expected === 'string' ? problem === expected : expected.test(problem)
+    )
     t.ok(isReported, `${JSON.stringify(value)} gives the expected error among: ${problems}`)
   }
 })
@@ -73,7 +78,11 @@ t.test('an audit rule matches by user, group, verb, namespace, resource and URL'
   ] as const) {
     const policy = policyOf([{ level: 'Request', ...rule }])
     const { level } = evaluateAuditPolicy(policy, bob, attributesFor(verb, path))
-    t.equal(level, matches ? 'Request' : 'None', `the rule ${JSON.stringify(rule)} gives the expected level for ${verb} ${path}`)
+    t.equal(
+      level,
+      matches ? 'Request' : 'None',
+      `the rule ${JSON.stringify(rule)} gives the expected level for ${verb} ${path}`
+    )
   }
 })
 
@@ -133,10 +142,18 @@ t.test('audit events have the same stages and fields as upstream', async t => {
 
   await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'a' }, data: { k: 'v' } })
   const [created] = await takeEvents(1)
-  t.match(created, { requestObject: { kind: 'ConfigMap', data: { k: 'v' } }, responseObject: { metadata: { uid: /./ } } })
+  t.match(created, {
+    requestObject: { kind: 'ConfigMap', data: { k: 'v' } },
+    responseObject: { metadata: { uid: /./ } }
+  })
   t.equal(created.responseObject.metadata.managedFields, undefined)
 
-  await cluster.patch('/api/v1/namespaces/default/configmaps/a', 'merge-patch+json', { data: { k: 'w' } }, 'worker-1/kube-proxy')
+  await cluster.patch(
+    '/api/v1/namespaces/default/configmaps/a',
+    'merge-patch+json',
+    { data: { k: 'w' } },
+    'worker-1/kube-proxy'
+  )
   t.hasStrict(await takeEvents(1), [
     {
       user: { username: 'system:kube-proxy' },
@@ -153,8 +170,13 @@ t.test('audit events have the same stages and fields as upstream', async t => {
 
   isFull = true
   await cluster.get('/version')
-  await cluster.until('the lost event is logged', () => cluster.host.logged.some(({ event }) => event === 'audit events lost'))
-  t.hasStrict(cluster.host.logged.find(({ event }) => event === 'audit events lost')?.fields, { count: 1, why: 'no space left' })
+  await cluster.until('the lost event is logged', () =>
+    cluster.host.logged.some(({ event }) => event === 'audit events lost')
+  )
+  t.hasStrict(cluster.host.logged.find(({ event }) => event === 'audit events lost')?.fields, {
+    count: 1,
+    why: 'no space left'
+  })
   t.match((await cluster.get('/metrics')).body, /apiserver_audit_error_total\{plugin="log"\} 1\n/)
 })
 
@@ -203,11 +225,22 @@ t.test('in blocking-strict mode, a request fails if every attempt to call the au
     }
   } as unknown as AnyActor
   const trust = { serverName: 'audit.example', caPem: 'those' }
-  const server = { scheme: 'https', host: 'audit.example', port: 443, path: '/events', trust, authorization: 'Bearer me' } as const
+  const server = {
+    scheme: 'https',
+    host: 'audit.example',
+    port: 443,
+    path: '/events',
+    trust,
+    authorization: 'Bearer me'
+  } as const
   const truncation = { eventBytesMax: 4_000, batchBytesMax: 100_000 }
   const webhook = { server, retryMs: 1, delivery: { ...delivery, mode: 'blocking-strict', truncation } } as const
   const policy = policyOf([{ level: 'RequestResponse', resources: [{ resources: ['configmaps'] }] }])
-  const cluster = await TestCluster.start({ listen: true, settings: { audit: { policy, webhook } }, ports: { sockets: () => sockets } })
+  const cluster = await TestCluster.start({
+    listen: true,
+    settings: { audit: { policy, webhook } },
+    ports: { sockets: () => sockets }
+  })
   t.teardown(() => cluster.close())
   const path = '/api/v1/namespaces/default/configmaps'
   const create = async (name: string, value = 'v'): Promise<number> => {
@@ -217,7 +250,11 @@ t.test('in blocking-strict mode, a request fails if every attempt to call the au
   t.equal(await create('a'), 500, 'a request that cannot be audited fails')
   t.equal(posts.length, 5, 'the delivery was attempted five times')
   t.hasStrict(posts[0], { method: 'POST', path: '/events', headers: { authorization: 'Bearer me' }, trust })
-  t.hasStrict(posts[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived', verb: 'create' }] })
+  t.hasStrict(posts[0], {
+    kind: 'EventList',
+    apiVersion: 'audit.k8s.io/v1',
+    items: [{ stage: 'RequestReceived', verb: 'create' }]
+  })
   status = 200
   posts.length = 0
   t.equal(await create('a'), 201)

@@ -1,8 +1,20 @@
 // Tests which serving certificates an external kubelet gets, and which kubelet versions are accepted.
 
 import t from 'tap'
-import { contextSpecific, der, encodePem, octetString, oid, sequence, set, tags } from '../../../lib/io/crypto/node/x509/der.js'
-import { recordCsrSourceAddress, reviewServingCsr } from '../../../lib/kubernetes/apiserver/real-nodes/serving-csr-approval.js'
+import {
+  contextSpecific,
+  der,
+  encodePem,
+  octetString,
+  oid,
+  sequence,
+  set,
+  tags
+} from '../../../lib/io/crypto/node/x509/der.js'
+import {
+  recordCsrSourceAddress,
+  reviewServingCsr
+} from '../../../lib/kubernetes/apiserver/real-nodes/serving-csr-approval.js'
 import { checkKubeletVersionSkew } from '../../../lib/kubernetes/apiserver/real-nodes/version-skew.js'
 import { gatesOf } from '../../../lib/kubernetes/feature-gates/index.js'
 
@@ -26,9 +38,15 @@ function request(
 ): any {
   const name = (id: string, value: string): Buffer => set(sequence(oid(id), der(tags.text, Buffer.from(value))))
   const subject = sequence(name('2.5.4.10', 'system:nodes'), ...commonNames.map(value => name('2.5.4.3', value)))
-  const extensions = [hosts, ...(extraHosts ? [extraHosts] : [])].map(all => sequence(oid('2.5.29.17'), octetString(sequence(...all))))
+  const extensions = [hosts, ...(extraHosts ? [extraHosts] : [])].map(all =>
+    sequence(oid('2.5.29.17'), octetString(sequence(...all)))
+  )
   const attributes = contextSpecific(0, sequence(oid('1.2.840.113549.1.9.14'), set(sequence(...extensions))))
-  const bytes = sequence(sequence(der(tags.integer, Buffer.of(0)), subject, sequence(), attributes), sequence(), der(tags.bits))
+  const bytes = sequence(
+    sequence(der(tags.integer, Buffer.of(0)), subject, sequence(), attributes),
+    sequence(),
+    der(tags.bits)
+  )
   return {
     metadata: {},
     spec: {
@@ -46,26 +64,61 @@ const node = (name: string, ...addresses: string[]): any => ({
 })
 const service = (name: string, spec = {}): any => ({ metadata: { name, namespace: 'shop' }, spec })
 // The node "far" lists every address that it requests below, except 192.0.2.9.
-const claimedAddresses = ['192.0.2.2', '2001:db8:0::2', '192.0.2.1', '192.0.2.3', '192.0.2.4', '10.96.0.1', '10.244.3.3', '127.0.0.1']
+const claimedAddresses = [
+  '192.0.2.2',
+  '2001:db8:0::2',
+  '192.0.2.1',
+  '192.0.2.3',
+  '192.0.2.4',
+  '10.96.0.1',
+  '10.244.3.3',
+  '127.0.0.1'
+]
 const reservedNames = ['kubernetes', 'kubelet', 'web.shop', 'web.shop.svc', 'new.shop.svc.cluster.local']
 const cluster = {
-  nodes: [node('far', ...claimedAddresses), node('other', '192.0.2.3'), node('web'), ...reservedNames.map(name => node(name))],
+  nodes: [
+    node('far', ...claimedAddresses),
+    node('other', '192.0.2.3'),
+    node('web'),
+    ...reservedNames.map(name => node(name))
+  ],
   services: [service('web'), service('edge', { externalIPs: ['192.0.2.4'] })],
   apiAddresses: ['192.0.2.1'],
   ranges: ['10.96.0.0/16', '10.192.0.0/10']
 }
 
 const requests: readonly (readonly [what: string, hosts: readonly Buffer[], verdict: RegExp, asked?: CsrOptions])[] = [
-  ["a node's own name and addresses are approved", [dns('far'), ip('192.0.2.2'), ipv6('20010db8000000000000000000000002')], /^approve/],
-  ['the subject of another node is denied', [dns('far')], /^deny .*CN=system:node:far/, { commonNames: ['system:node:other'] }],
-  ['a second common name is denied', [ip('192.0.2.2')], /^deny .*subject/, { commonNames: ['kubernetes', 'system:node:far'] }],
+  [
+    "a node's own name and addresses are approved",
+    [dns('far'), ip('192.0.2.2'), ipv6('20010db8000000000000000000000002')],
+    /^approve/
+  ],
+  [
+    'the subject of another node is denied',
+    [dns('far')],
+    /^deny .*CN=system:node:far/,
+    { commonNames: ['system:node:other'] }
+  ],
+  [
+    'a second common name is denied',
+    [ip('192.0.2.2')],
+    /^deny .*subject/,
+    { commonNames: ['kubernetes', 'system:node:far'] }
+  ],
   ['the client auth usage is denied', [dns('far')], /^deny .*client auth/, { usages: ['server auth', 'client auth'] }],
   ['a request without names is denied', [], /^deny .*nothing else/],
   ['a URI is denied', [dns('far'), uri('spiffe://far')], /^deny .*nothing else/],
-  ['a reserved name in a second extension is denied', [dns('far')], /^deny kubernetes is/, { extraHosts: [dns('kubernetes')] }],
+  [
+    'a reserved name in a second extension is denied',
+    [dns('far')],
+    /^deny kubernetes is/,
+    { extraHosts: [dns('kubernetes')] }
+  ],
   ['the name of another node is denied', [dns('OTHER')], /^deny .*another node/],
   ["a name reserved for kabuki's nodes is denied", [dns('worker-9')], /^deny .*kabuki's own/, { by: 'worker-9' }],
-  ...reservedNames.map(by => [`a node called ${by} is denied`, [dns(by)], /^deny .*of the API, of a Service/, { by }] as const),
+  ...reservedNames.map(
+    by => [`a node called ${by} is denied`, [dns(by)], /^deny .*of the API, of a Service/, { by }] as const
+  ),
   ["the API's address is denied", [dns('far'), ip('192.0.2.1')], /^deny .*of the API/],
   ["the API's address in IPv4-mapped form is denied", [ipv6('00000000000000000000ffffc0000201')], /^deny .*of the API/],
   ["another node's address is denied", [ip('192.0.2.3')], /^deny .*the node other/],
@@ -99,7 +152,8 @@ t.test("a kubelet's CSR for the API server's address is approved only if it was 
 
 t.test('a kubelet may be up to three minor versions older than the server, but not newer', async t => {
   t.match(checkKubeletVersionSkew('v1.33.0', gatesOf({ kubernetesVersion: '1.37' })), /1\.34 to 1\.37$/)
-  for (const version of ['v1.34.3', 'v1.31.0-eks-1', '']) t.equal(checkKubeletVersionSkew(version, gatesOf()), undefined, version)
+  for (const version of ['v1.34.3', 'v1.31.0-eks-1', ''])
+    t.equal(checkKubeletVersionSkew(version, gatesOf()), undefined, version)
   for (const version of ['v1.35.0-alpha.1', 'v1.30.14', 'v2.34.0', 'v1.3.4'])
     t.match(checkKubeletVersionSkew(version, gatesOf()), /1\.31 to 1\.34$/, version)
 })

@@ -1,4 +1,5 @@
-// Tests API fault rules: which requests they match, when they fire, and how each effect appears to HTTPS and actor clients.
+// Tests API fault rules: which requests they match, when they fire, and how each effect appears to HTTPS and actor
+// clients.
 
 import { once } from 'node:events'
 import { connect } from 'node:http2'
@@ -30,7 +31,16 @@ const until = (description: string, condition: () => boolean): Promise<void> =>
   cluster.until(description, () => condition() || sleep(10, false))
 
 async function tell(type: string, body: object): Promise<void> {
-  cluster.host.dispatcher.deliver({ kind: 'tell', from: 'root/test', to: ruleCounterAddress, life: 0, id: 0, type, body, count: 0 })
+  cluster.host.dispatcher.deliver({
+    kind: 'tell',
+    from: 'root/test',
+    to: ruleCounterAddress,
+    life: 0,
+    id: 0,
+    type,
+    body,
+    count: 0
+  })
   cluster.host.scheduleDrain()
   await cluster.settle()
 }
@@ -39,11 +49,15 @@ const enforce = (...rules: Omit<ApiRule, 'id'>[]): Promise<void> => {
   const withIds = rules.map((rule, at) => ({ ...rule, id: at === 0 ? ruleId : `${ruleId}-${at}` }))
   return tell('enforce', { rules: withIds, apiservers: ['control-0/apiserver', 'control-1/apiserver'] })
 }
-const waitUntilHeld = (count: number): Promise<void> => until(`${count} held`, () => counter.counts[ruleId]?.held === count)
+const waitUntilHeld = (count: number): Promise<void> =>
+  until(`${count} held`, () => counter.counts[ruleId]?.held === count)
 const create = (name: string) => requestOverHttps(cluster, { path, body: { metadata: { name } } })
 const store = (name: string) => cluster.post(path, { metadata: { name } })
 const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
-/** Closes the watches, then sends a request from each client actor, because an actor reports a closed watch only when it next runs. */
+/**
+ * Closes the watches, then sends a request from each client actor, because an actor reports a closed watch only when it
+ * next runs.
+ */
 async function close(...watches: TestWatch[]): Promise<void> {
   for (const each of watches) each.close()
   for (const from of [component, 'root/test']) await cluster.get('/version', from)
@@ -70,7 +84,11 @@ test("an injected failure returns upstream's Status and stores nothing", async t
   ] as const) {
     await enforce({ user: admin, effect: fail(code) })
     t.hasStrict(await create('refused'), { status: code, body })
-    t.equal((await requestOverHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read fails too, except with 409')
+    t.equal(
+      (await requestOverHttps(cluster, { path })).status,
+      code === 409 ? 200 : code,
+      'a read fails too, except with 409'
+    )
   }
   t.equal(await isStored('refused'), false)
   await enforce({ effect: { is: 'fail', code: 429, retryAfterSeconds: 7 } })
@@ -126,8 +144,13 @@ test('a fault rule matches only requests that satisfy all its conditions', async
     'a rule matches the name in the body of a create'
   )
   await enforce({ name: 'web-?????', effect: fail(500) })
-  const generate = async (generateName: string) => (await requestOverHttps(cluster, { path, body: { metadata: { generateName } } })).status
-  t.strictSame([await generate('web-'), await generate('web-a-')], [500, 201], 'a rule matches a name that is yet to be generated')
+  const generate = async (generateName: string) =>
+    (await requestOverHttps(cluster, { path, body: { metadata: { generateName } } })).status
+  t.strictSame(
+    [await generate('web-'), await generate('web-a-')],
+    [500, 201],
+    'a rule matches a name that is yet to be generated'
+  )
   await enforce({ effect: fail(500) })
   t.equal((await cluster.get(path)).status, 200, "kabuki's own tools are not affected")
   t.equal((await cluster.get(path, 'worker-1/stranger')).status, 403, 'authorization runs before fault rules')
@@ -176,7 +199,10 @@ for (const at of ['before', 'after'] as const)
     await tell('release', { id: ruleId })
     t.equal((await creating).status, 201)
     await waitUntilHeld(0)
-    const late = requestOverHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
+    const late = requestOverHttps(cluster, {
+      path: `${path}?timeout=200ms`,
+      body: { metadata: { name: `late-${at}` } }
+    })
     await cluster.host.withClockStopped(() => waitUntilHeld(1))
     t.hasStrict(await late, { status: 504, body: { reason: 'Timeout' } })
     t.equal(await isStored(`late-${at}`), at === 'after')
@@ -223,7 +249,8 @@ test('a delayed request succeeds after the delay', async t => {
   t.ok(performance.now() - startMs >= 50)
 })
 
-const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] => items.map(({ metadata }) => metadata.name)
+const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] =>
+  items.map(({ metadata }) => metadata.name)
 
 test('the `stale` fault serves a list with resourceVersion=0 from an older revision', async t => {
   await store('stale-gone')
@@ -234,7 +261,10 @@ test('the `stale` fault serves a list with resourceVersion=0 from an older revis
   await store('stale-new')
   await enforce({ effect: { is: 'stale', changes: 3 } })
   t.strictSame((await requestOverHttps(cluster, { path: `${path}?resourceVersion=0&limit=1` })).body, before)
-  t.ok(namesOf((await requestOverHttps(cluster, { path })).body).includes('stale-new'), 'a consistent list is not stale')
+  t.ok(
+    namesOf((await requestOverHttps(cluster, { path })).body).includes('stale-new'),
+    'a consistent list is not stale'
+  )
   t.equal((await requestOverHttps(cluster, { path: '/api/v1/secrets?resourceVersion=0' })).status, 200)
   t.equal(counter.counts[ruleId]?.hits, 1)
   await enforce({ effect: { is: 'stale', revision: Number(before.metadata.resourceVersion) } })
@@ -265,7 +295,8 @@ test('the `hold` fault withholds watch events, and `release` delivers all of the
   await tell('release', {})
   await store('w3')
   await until('the released watches receive all events', () => early.events.length + later.events.length === 6)
-  for (const each of [early, later]) t.strictSame([each.types, each.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
+  for (const each of [early, later])
+    t.strictSame([each.types, each.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
   await close(early, later, unaffected)
 })
 
@@ -312,7 +343,10 @@ test('with overlapping `hold` faults, watch events are withheld until the last f
 
 test('a request that one fault rule delays is still subject to later rules', async t => {
   for (const changes of [false, true]) {
-    await enforce({ user: admin, changes, effect: { is: 'wait', at: 'before', delayMs: 1 } }, { user: admin, changes, effect: fail(500) })
+    await enforce(
+      { user: admin, changes, effect: { is: 'wait', at: 'before', delayMs: 1 } },
+      { user: admin, changes, effect: fail(500) }
+    )
     t.equal((await create('hidden')).status, 500)
     await enforce(
       { user: admin, changes, effect: { is: 'wait', at: 'after', delayMs: 1 } },
@@ -380,10 +414,13 @@ test('the `expire` fault sends 410 only to watches that start before the given r
   const old = await watchFromNow()
   const before = Number((await store('compacted')).body.metadata.resourceVersion)
   await enforce({ effect: { is: 'watch', how: 'expire', before } })
-  const from = (version: number | string) => cluster.watch(`${path}?watch=true&resourceVersion=${version}`, { from: component })
+  const from = (version: number | string) =>
+    cluster.watch(`${path}?watch=true&resourceVersion=${version}`, { from: component })
   const [again, unaffected] = [from(before - 1), [from(before), from(0), from('')]]
   await store('heard')
-  await until('the newer watches receive the event', () => unaffected.every(({ types }) => types.includes('ADDED heard')))
+  await until('the newer watches receive the event', () =>
+    unaffected.every(({ types }) => types.includes('ADDED heard'))
+  )
   for (const each of [old, again]) t.strictSame([each.events.at(-1)?.object.code, each.ended], [410, 'end'])
   await close(...unaffected)
 })

@@ -12,7 +12,10 @@ const hookCalls: string[] = []
 let failingHook: 'before' | 'after' | undefined
 let isHeld = false
 
-function* step(hook: typeof failingHook, { incoming, attributes: { verb, resource, name }, responseMode }: Exchange): Flow<void> {
+function* step(
+  hook: typeof failingHook,
+  { incoming, attributes: { verb, resource, name }, responseMode }: Exchange
+): Flow<void> {
   hookCalls.push(`${hook} ${incoming.user?.name} ${verb} ${resource}/${name} ${responseMode}`)
   if (failingHook !== hook) return
   while (isHeld) yield* sleep('real', 1)
@@ -80,12 +83,16 @@ t.test('policy expressions can use an asynchronous authorizer, which is called o
   const decide = (_user: unknown, { resource, verb }: { resource: string; verb: string }) =>
     resource === 'slow' ? verdict(verb) : { decision: 'no opinion' }
   const authorization = cluster.servers[0]?.components.authorization
-  Object.assign(authorization as object, { authorizers: [{ name: 'Slow', decide }, ...(authorization?.authorizers ?? [])] })
+  Object.assign(authorization as object, {
+    authorizers: [{ name: 'Slow', decide }, ...(authorization?.authorizers ?? [])]
+  })
   const checkExpression = (verb: string): string => `authorizer.group("").resource("slow").check(${verb}).allowed()`
   const registration = '/apis/admissionregistration.k8s.io/v1'
   const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]
   const validations = [
-    { expression: `${checkExpression('"yes"')} ? ${checkExpression('object.metadata.name')} : ${checkExpression('"never"')}` }
+    {
+      expression: `${checkExpression('"yes"')} ? ${checkExpression('object.metadata.name')} : ${checkExpression('"never"')}`
+    }
   ]
   const metadata = { name: 'slow' }
   await cluster.post(`${registration}/validatingadmissionpolicies`, {

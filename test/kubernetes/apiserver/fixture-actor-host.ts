@@ -1,6 +1,12 @@
 // A host for tests, which runs one `Dispatcher` and its ports on this thread in real time.
 
-import { type AnyActor, Dispatcher, type DispatcherHost, type Envelope, type PortFactory } from '../../../lib/runtime/actor/index.js'
+import {
+  type AnyActor,
+  Dispatcher,
+  type DispatcherHost,
+  type Envelope,
+  type PortFactory
+} from '../../../lib/runtime/actor/index.js'
 import { type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 
 const virtualStepMs = 5
@@ -23,7 +29,9 @@ export class TestHost implements DispatcherHost {
   nowMs(): number {
     return this.#stoppedAtMs ?? performance.now() - this.#behindMs
   }
-  /** Stops the actors' real clock while `work` runs, so that a short timeout cannot expire however slow the machine is. */
+  /**
+   * Stops the actors' real clock while `work` runs, so that a short timeout cannot expire however slow the machine is.
+   */
   async withClockStopped<V>(work: () => Promise<V>): Promise<V> {
     this.#stoppedAtMs = this.nowMs()
     try {
@@ -35,8 +43,9 @@ export class TestHost implements DispatcherHost {
     }
   }
   /**
-   * Runs `work` on a virtual real clock, which takes a small step whenever the actors are idle. Timers therefore fire in
-   * the same order however slow the machine is. The clock does not wait for I/O, so `work` must only depend on actors.
+   * Runs `work` on a virtual real clock, which takes a small step whenever the actors are idle. Timers therefore fire
+   * in the same order however slow the machine is. The clock does not wait for I/O, so `work` must only depend on
+   * actors.
    */
   withVirtualClock<V>(work: () => Promise<V>): Promise<V> {
     return this.withClockStopped(async () => {

@@ -62,7 +62,13 @@ const caller: Actor<CallerProtocol, void, null> = {
       done(yield* ask(to as Ref<ApiProtocol>, 60_000, 'request', request))
     },
     *watch(_ctx, _state, { request, watching: testWatch, to, slow }) {
-      const opened: Outcome<Source<Uint8Array>> = yield* open(to as Ref<ApiProtocol>, 60_000, 'watch', request, slow ? 2 : 256)
+      const opened: Outcome<Source<Uint8Array>> = yield* open(
+        to as Ref<ApiProtocol>,
+        60_000,
+        'watch',
+        request,
+        slow ? 2 : 256
+      )
       if (!opened.ok) {
         const { code, detail } = opened.error
         const body = detail.startsWith('{') ? JSON.parse(detail) : detail
@@ -106,7 +112,10 @@ export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'kabuki-server-'))
   readonly stores: readonly StoreRef[]
   pki: Pki | undefined
-  readonly #serverArgs: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'>
+  readonly #serverArgs: Pick<
+    ApiserverArgs,
+    'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges' | 'limits'
+  >
   port = 0
   /** The apiserver instances, for tests of internal state that the API does not expose. */
   readonly servers: ApiServer[] = []
@@ -122,7 +131,14 @@ export class TestCluster {
     limits,
     admissionPlugins = []
   }: ClusterOptions) {
-    this.#serverArgs = { listedTokens, settings, limits, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
+    this.#serverArgs = {
+      listedTokens,
+      settings,
+      limits,
+      ...(gates && { gates }),
+      ...(ranges && { ranges }),
+      admissionPlugins
+    }
     this.host = new TestHost({
       http: createHttpPort(),
       process: createProcessPort(),
@@ -193,7 +209,10 @@ export class TestCluster {
   }
 
   /** Runs the real kubectl and returns its standard output and standard error. */
-  kubectl(args: readonly string[], { cwd, input = '' }: { readonly cwd?: string; readonly input?: string } = {}): Promise<string> {
+  kubectl(
+    args: readonly string[],
+    { cwd, input = '' }: { readonly cwd?: string; readonly input?: string } = {}
+  ): Promise<string> {
     // Garbage collection would take a third of the CPU time of this short-lived process.
     const env = { HOME: this.directory, GOGC: 'off' }
     return new Promise(resolve => {
@@ -210,7 +229,8 @@ export class TestCluster {
     parse = JSON.parse
   ): Promise<TestResponse> {
     const { body, ...rest } = request
-    const bytes = body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
+    const bytes =
+      body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
     return new Promise((resolve, reject) => {
       const done = (outcome: Outcome<ApiResponse>): void => {
         if (!outcome.ok) return reject(new Error(`${outcome.error.code}: ${outcome.error.detail}`))
@@ -222,16 +242,27 @@ export class TestCluster {
   }
 
   get = (path: string, from?: string): Promise<TestResponse> => this.request({ method: 'GET', path }, from)
-  post = (path: string, body: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'POST', path, body }, from)
-  put = (path: string, body: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'PUT', path, body }, from)
-  remove = (path: string, body?: unknown, from?: string): Promise<TestResponse> => this.request({ method: 'DELETE', path, body }, from)
+  post = (path: string, body: unknown, from?: string): Promise<TestResponse> =>
+    this.request({ method: 'POST', path, body }, from)
+  put = (path: string, body: unknown, from?: string): Promise<TestResponse> =>
+    this.request({ method: 'PUT', path, body }, from)
+  remove = (path: string, body?: unknown, from?: string): Promise<TestResponse> =>
+    this.request({ method: 'DELETE', path, body }, from)
   patch = (path: string, type: string, body: unknown, from?: string): Promise<TestResponse> =>
     this.request({ method: 'PATCH', path, contentType: `application/${type}`, body }, from)
 
-  watch(path: string, options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'light'> = {}): TestWatch {
+  watch(
+    path: string,
+    options: { from?: string; server?: number; slow?: boolean } & Pick<ApiRequest, 'heads' | 'light'> = {}
+  ): TestWatch {
     const testWatch = new TestWatch()
     const { from = 'root/test', server = 0, slow = false, ...form } = options
-    this.#tell(from, 'watch', { request: { method: 'GET', path, ...form }, watching: testWatch, to: `control-${server}/apiserver`, slow })
+    this.#tell(from, 'watch', {
+      request: { method: 'GET', path, ...form },
+      watching: testWatch,
+      to: `control-${server}/apiserver`,
+      slow
+    })
     return testWatch
   }
 

@@ -72,7 +72,10 @@ export class FakeKmsPlugin {
       const annotations = [{ key: 'way.keys.example', value: Buffer.from('turned') }]
       return kmsCodec.encode('EncryptResponse', { ciphertext: xorWithKeyId(plaintext, keyId), keyId, annotations })
     }
-    const request = kmsCodec.decode<{ ciphertext: Uint8Array; keyId: string; annotations: readonly object[] }>('DecryptRequest', message)
+    const request = kmsCodec.decode<{ ciphertext: Uint8Array; keyId: string; annotations: readonly object[] }>(
+      'DecryptRequest',
+      message
+    )
     if (request.annotations.length !== 1 || !request.keyId.startsWith('key-')) return undefined
     return kmsCodec.encode('DecryptResponse', { plaintext: xorWithKeyId(request.ciphertext, request.keyId) })
   }

@@ -24,7 +24,10 @@ export async function requestOverHttps(
       { host: '127.0.0.1', port, path, method, ca: pki?.caPem, agent: false, headers: fields, ...credentials },
       async response => {
         const responseText = await text(response)
-        resolve({ status: response.statusCode ?? 0, body: responseText.startsWith('{') ? JSON.parse(responseText) : responseText })
+        resolve({
+          status: response.statusCode ?? 0,
+          body: responseText.startsWith('{') ? JSON.parse(responseText) : responseText
+        })
       }
     )
     outgoing.on('error', reject)

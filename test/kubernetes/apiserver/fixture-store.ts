@@ -36,7 +36,8 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
     range(_ctx, { store }, query) {
       const result = store.mvcc.range(query)
       if ('code' in result) return toRejection(result)
-      const kvs = query.packed === true ? result.kvs : result.kvs.map(kv => ({ ...kv, value: decodePackedValue(kv.value) }))
+      const kvs =
+        query.packed === true ? result.kvs : result.kvs.map(kv => ({ ...kv, value: decodePackedValue(kv.value) }))
       return { ...result, kvs, revision: store.mvcc.revision }
     },
     revision: (_ctx, { store }) => ({ revision: store.mvcc.revision }),
@@ -61,7 +62,8 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
       return response
     },
     watch(ctx, state, request) {
-      if (request.startRevision > 0 && request.startRevision <= state.store.mvcc.compactRevision) return reject('compacted', 'compacted')
+      if (request.startRevision > 0 && request.startRevision <= state.store.mvcc.compactRevision)
+        return reject('compacted', 'compacted')
       const id = String(++state.watchLast)
       const sink = ctx.stream()
       state.sinks.set(id, sink)

@@ -1,4 +1,5 @@
-// Sends the request lines of forbidden-requests.txt and versions.txt to one server, each as the user that the line names.
+// Sends the request lines of forbidden-requests.txt and versions.txt to one server, each as the user that the line
+// names.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
@@ -48,7 +49,9 @@ export class TranscriptClient {
   #authorizationFor(credential: string): Record<string, string> {
     if (credential === 'nobody') return {}
     if (credential.startsWith("'")) return { authorization: credential.slice(1, -1) }
-    return { authorization: `Bearer ${credential.startsWith('$') ? this.#tokens.get(credential) : `${credential}-token`}` }
+    return {
+      authorization: `Bearer ${credential.startsWith('$') ? this.#tokens.get(credential) : `${credential}-token`}`
+    }
   }
 
   async #send(requestLine: string, headers: Record<string, string>): Promise<TestResponse> {
@@ -67,7 +70,10 @@ export class TranscriptClient {
   }
 }
 
-/** Parses `alice,devs` (a user and a group), `,devs` (a group only) or `alice;uid=1;scopes=all` (a uid and extra values). */
+/**
+ * Parses `alice,devs` (a user and a group), `,devs` (a group only) or `alice;uid=1;scopes=all` (a uid and extra
+ * values).
+ */
 function impersonationHeaders(impersonated: string | undefined): Record<string, string> {
   if (impersonated === undefined) return {}
   const [names = '', ...pairs] = impersonated.split(';')
@@ -76,6 +82,8 @@ function impersonationHeaders(impersonated: string | undefined): Record<string, 
   return {
     ...(user === '' ? {} : { 'impersonate-user': user }),
     ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }),
-    ...Object.fromEntries(extra.map(([key, value]) => [key === 'uid' ? 'impersonate-uid' : `impersonate-extra-${key}`, value]))
+    ...Object.fromEntries(
+      extra.map(([key, value]) => [key === 'uid' ? 'impersonate-uid' : `impersonate-extra-${key}`, value])
+    )
   }
 }

@@ -4,7 +4,10 @@
 import t from 'tap'
 import type { FetchRequest } from '../../../lib/io/sockets/index.js'
 import type { AuthorizationAttributes } from '../../../lib/kubernetes/apiserver/authorization/authorizer.js'
-import { defaultFlowSchemas, defaultPriorityLevels } from '../../../lib/kubernetes/apiserver/flowcontrol/default-configuration.js'
+import {
+  defaultFlowSchemas,
+  defaultPriorityLevels
+} from '../../../lib/kubernetes/apiserver/flowcontrol/default-configuration.js'
 import { QueueSet, type SeatRequest } from '../../../lib/kubernetes/apiserver/flowcontrol/fair-queuing.js'
 import { matchesFlowSchema, sortByPrecedence } from '../../../lib/kubernetes/apiserver/flowcontrol/flow-schemas.js'
 import { RetryAfterTracker } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
@@ -32,14 +35,21 @@ t.test('each request matches the expected default FlowSchema', async t => {
     ['catch-all', 'jane', '', { ...none, verb: 'get', path: '/readyz' }],
     ['system-leader-election', 'system:kube-scheduler', 'system:authenticated', lease],
     ['kube-scheduler', 'system:kube-scheduler', 'system:authenticated', { ...lease, verb: 'delete' }],
-    ['system-node-high', 'system:node:a', 'system:nodes', { ...none, resource: 'nodes', subresource: 'status', verb: 'patch' }],
+    [
+      'system-node-high',
+      'system:node:a',
+      'system:nodes',
+      { ...none, resource: 'nodes', subresource: 'status', verb: 'patch' }
+    ],
     ['system-nodes', 'system:node:a', 'system:nodes', pods],
     ['kube-system-service-accounts', account, 'system:serviceaccounts', pods],
     ['service-accounts', 'system:serviceaccount:a:b', 'system:serviceaccounts', pods],
     ['global-default', 'jane', 'system:authenticated', pods]
   ]
   for (const [expected, name, groups, attributes] of cases) {
-    const found = schemas.find(schema => matchesFlowSchema(schema, { name, groups: groups.split(' ') }, attributes)) ?? schemas.at(-1)
+    const found =
+      schemas.find(schema => matchesFlowSchema(schema, { name, groups: groups.split(' ') }, attributes)) ??
+      schemas.at(-1)
     t.equal(
       found?.metadata.name,
       expected,
@@ -70,7 +80,11 @@ t.test('seats are divided among priority levels by their shares and their demand
   t.ok((busy['leader-election'] ?? 0) >= 25, 'a level keeps the seats that it does not lend')
   const all = seats(Object.fromEntries(names.map(name => [name, name === 'exempt' ? 0 : 1000])))
   t.hasStrict(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'no level borrows when all are busy')
-  t.hasStrict(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'exempt requests take precedence')
+  t.hasStrict(
+    seats({ exempt: 600, 'workload-low': 1000 }),
+    { exempt: 600, 'workload-low': 24 },
+    'exempt requests take precedence'
+  )
 })
 
 t.test('a priority level dispatches queued requests fairly', async t => {
@@ -109,20 +123,23 @@ t.test('a priority level dispatches queued requests fairly', async t => {
     t.strictSame(level.release(all[2] as SeatRequest), [])
     t.ok(level.isIdle)
   })
-  t.test('a request that needs several seats waits for all of them, and smaller requests do not overtake it', async t => {
-    const level = new QueueSet(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
-    const [first, wide, last] = [newRequest('a', 2), newRequest('a', 4), newRequest('a')]
-    for (const item of [first, wide, last]) level.admit(item)
-    t.strictSame([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
-    level.release(first)
-    t.strictSame([wide.state, last.state], ['served', 'waiting'])
-    level.release(wide)
-    t.equal(last.state, 'served')
-    const huge = newRequest('a', 10)
-    level.release(last)
-    level.admit(huge)
-    t.equal(huge.state, 'served', 'a request that is wider than the level runs when the level is idle')
-  })
+  t.test(
+    'a request that needs several seats waits for all of them, and smaller requests do not overtake it',
+    async t => {
+      const level = new QueueSet(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
+      const [first, wide, last] = [newRequest('a', 2), newRequest('a', 4), newRequest('a')]
+      for (const item of [first, wide, last]) level.admit(item)
+      t.strictSame([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
+      level.release(first)
+      t.strictSame([wide.state, last.state], ['served', 'waiting'])
+      level.release(wide)
+      t.equal(last.state, 'served')
+      const huge = newRequest('a', 10)
+      level.release(last)
+      level.admit(huge)
+      t.equal(huge.state, 'served', 'a request that is wider than the level runs when the level is idle')
+    }
+  )
   t.test('without queues, a request that finds no seat is rejected', async t => {
     const level = new QueueSet(clock, 1)
     t.strictSame([level.admit(newRequest('a')), level.admit(newRequest('b'))], [true, false])
@@ -153,7 +170,9 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
     return { status: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(review)) }
   }
   const on = { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
-  const cluster = await TestCluster.start({ ports: { sockets: () => ({ name: 'sockets', init: () => null, on }) as AnyActor } })
+  const cluster = await TestCluster.start({
+    ports: { sockets: () => ({ name: 'sockets', init: () => null, on }) as AnyActor }
+  })
   t.teardown(() => cluster.close())
   const flowControl = '/apis/flowcontrol.apiserver.k8s.io/v1'
   const schema = {
@@ -164,7 +183,9 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
       rules: [
         {
           subjects: [{ kind: 'User', user: { name: 'system:kube-controller-manager' } }],
-          resourceRules: [{ verbs: ['*'], apiGroups: [''], resources: ['secrets'], namespaces: ['*'], clusterScope: true }]
+          resourceRules: [
+            { verbs: ['*'], apiGroups: [''], resources: ['secrets'], namespaces: ['*'], clusterScope: true }
+          ]
         }
       ]
     }
@@ -179,7 +200,8 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
   const narrow = { nominalConcurrencyShares: 1, borrowingLimitPercent: 0, limitResponse: { type: 'Queue', queuing } }
   const wide = { nominalConcurrencyShares: 1_000_000, limitResponse: { type: 'Reject' } }
   const levelsPath = `${flowControl}/prioritylevelconfigurations`
-  for (const item of [level('narrow', narrow), level('wide', wide)]) t.equal((await cluster.post(levelsPath, item)).status, 201)
+  for (const item of [level('narrow', narrow), level('wide', wide)])
+    t.equal((await cluster.post(levelsPath, item)).status, 201)
   await cluster.until('the schema is no longer dangling', async () => (await condition())?.status === 'False')
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }]
   const clientConfig = { url: 'https://127.0.0.1:9443/' }
@@ -202,9 +224,17 @@ t.test('requests are queued and rejected according to FlowSchema and PriorityLev
   await cluster.until('the second request is queued', () => gate?.stateOf('narrow')?.waiting === 1)
   t.hasStrict(await create('third'), {
     status: 429,
-    body: { reason: 'TooManyRequests', message: 'Too many requests, please try again later.', details: { retryAfterSeconds: 1 } }
+    body: {
+      reason: 'TooManyRequests',
+      message: 'Too many requests, please try again later.',
+      details: { retryAfterSeconds: 1 }
+    }
   })
-  t.hasStrict(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'other priority levels are not affected')
+  t.hasStrict(
+    await cluster.get('/api/v1/namespaces/default/secrets'),
+    { status: 200 },
+    'other priority levels are not affected'
+  )
   isHeld = false
   t.hasStrict(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
   await cluster.until('the level is idle', () => gate?.stateOf('narrow')?.isIdle === true)
@@ -232,18 +262,26 @@ t.test('an overloaded API server serves leader election first, and then alternat
   }
   Object.assign(authorization, { authorizers: [slow] })
   const [manager, scheduler] = ['control-0/controller-manager', 'control-0/scheduler']
-  const many = (count: number) => Array.from({ length: count }, () => cluster.get('/api/v1/namespaces/default/pods/a', manager))
+  const many = (count: number) =>
+    Array.from({ length: count }, () => cluster.get('/api/v1/namespaces/default/pods/a', manager))
   const responses = await Promise.all([
     ...many(30),
     cluster.get('/api/v1/nodes/a', scheduler),
     cluster.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/a', manager)
   ])
   t.strictSame(new Set(responses.map(({ status }) => status)), new Set([404]), 'all requests are served')
-  t.ok(started.indexOf('system:kube-controller-manager leases') <= 3, 'the Lease request waits for at most one time slice')
+  t.ok(
+    started.indexOf('system:kube-controller-manager leases') <= 3,
+    'the Lease request waits for at most one time slice'
+  )
   t.ok(started.indexOf('system:kube-scheduler nodes') <= 5, 'another user waits for at most one round')
 
   costMs = 5_000
   const rejected = (await Promise.all(many(12))).filter(({ status }) => status === 429)
-  t.hasStrict(rejected[0]?.body, { details: { retryAfterSeconds: 1 } }, 'a request that would start too late is rejected early')
+  t.hasStrict(
+    rejected[0]?.body,
+    { details: { retryAfterSeconds: 1 } },
+    'a request that would start too late is rejected early'
+  )
   await cluster.until('the level is idle', () => flowControl.stateOf('workload-high')?.isIdle === true)
 })

@@ -1,5 +1,5 @@
-// Replays the forbidden requests in forbidden-requests.txt in order, and compares the responses with those recorded there. The
-// syntax is:
+// Replays the forbidden requests in forbidden-requests.txt in order, and compares the responses with those recorded
+// there. The syntax is:
 //
 //     ned: GET /path                       sends as a user from users.csv; the default is the administrator
 //     ivy as alice,devs: GET /path         impersonates a user and groups
@@ -28,7 +28,10 @@ t.test('forbidden requests get the responses recorded in forbidden-requests.txt'
   const listedTokens = users.ok ? users.tokens : []
   const admissionPlugins = ['OwnerReferencesPermissionEnforcement']
   const settings = { bootstrapTokens: true }
-  const cluster = upstream === undefined ? await TestCluster.start({ listen: true, listedTokens, admissionPlugins, settings }) : undefined
+  const cluster =
+    upstream === undefined
+      ? await TestCluster.start({ listen: true, listedTokens, admissionPlugins, settings })
+      : undefined
   const player = new TranscriptClient(upstream ?? `https://127.0.0.1:${cluster?.port}`)
   t.teardown(() => {
     player.close()

@@ -1,5 +1,5 @@
-// Replays the invalid requests in invalid-requests.txt in order, for all kinds, and compares the responses with upstream's. The
-// syntax is:
+// Replays the invalid requests in invalid-requests.txt in order, for all kinds, and compares the responses with
+// upstream's. The syntax is:
 //
 //     POST /path {a: b}            the body is YAML; `PATCH merge /path …` selects the patch type
 //       422 Invalid jobs.batch/a   the status, reason and object, then the message or causes
@@ -18,7 +18,12 @@ const file = 'test/kubernetes/apiserver/invalid-requests.txt'
 const crdReadyMs = 3_000 // Upstream needs a moment to start serving a new CRD.
 const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
-async function sendToUpstream({ method, path, body, contentType = 'application/json' }: TranscriptRequest): Promise<TestResponse> {
+async function sendToUpstream({
+  method,
+  path,
+  body,
+  contentType = 'application/json'
+}: TranscriptRequest): Promise<TestResponse> {
   const response = await fetch(`${upstream}${path}`, {
     method,
     ...(body === undefined ? {} : { body }),

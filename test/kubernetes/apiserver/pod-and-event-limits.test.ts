@@ -20,20 +20,32 @@ t.test('a cluster at or above its pod limit rejects only new pods', async t => {
   limits.podsMax = 3
   cluster.host.kill('control-0/apiserver')
   cluster.startServer(0)
-  await cluster.until('the server restarts with more pods than its limit', () => cluster.facts('control-0/apiserver').ready === true)
+  await cluster.until(
+    'the server restarts with more pods than its limit',
+    () => cluster.facts('control-0/apiserver').ready === true
+  )
   t.equal((await cluster.get(pods)).body.items.length, 4)
-  t.equal((await cluster.patch(`${pods}/a`, 'merge-patch+json', { metadata: { labels: { still: 'changes' } } })).status, 200)
+  t.equal(
+    (await cluster.patch(`${pods}/a`, 'merge-patch+json', { metadata: { labels: { still: 'changes' } } })).status,
+    200
+  )
   t.equal((await cluster.remove(`${pods}/a`)).status, 200)
   t.equal((await cluster.post(pods, pod('e'))).status, 403)
   t.equal((await cluster.remove(`${pods}/b`)).status, 200)
-  t.equal((await cluster.post(pods, pod('e'))).status, 201, 'a pod can be created as soon as a deletion is acknowledged')
+  t.equal(
+    (await cluster.post(pods, pod('e'))).status,
+    201,
+    'a pod can be created as soon as a deletion is acknowledged'
+  )
 })
 
 t.test('above the event limit, the least recently written events are deleted', async t => {
   const cluster = await TestCluster.start({ limits: { eventsMax: 20 } })
   t.teardown(() => cluster.close())
-  const createEvent = (name: string) => cluster.post(events, { metadata: { name }, involvedObject: { kind: 'Pod', namespace: 'default' } })
-  const names = async (): Promise<string[]> => (await cluster.get(events)).body.items.map((event: any) => event.metadata.name)
+  const createEvent = (name: string) =>
+    cluster.post(events, { metadata: { name }, involvedObject: { kind: 'Pod', namespace: 'default' } })
+  const names = async (): Promise<string[]> =>
+    (await cluster.get(events)).body.items.map((event: any) => event.metadata.name)
   for (let n = 10; n < 30; n++) t.equal((await createEvent(`e${n}`)).status, 201)
   await cluster.patch(`${events}/e10`, 'merge-patch+json', { count: 2 })
   t.equal((await names()).length, 20)

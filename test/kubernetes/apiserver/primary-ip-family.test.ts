@@ -52,7 +52,10 @@ const cases: [string, string | undefined, readonly string[] | undefined, readonl
 t.test('with `--runtime runc`, the stored Services must be inside the configured Service IP range', async t => {
   t.equal(checkServiceRange(undefined, undefined, userRange), undefined)
   t.equal(checkServiceRange('10.96.0.1', userRange, ['10.96.0.0/12']), undefined)
-  t.match(checkServiceRange('127.20.0.1', loopbackRange, userRange), 'start it with --service-cluster-ip-range 127.20.0.0/16, or ')
+  t.match(
+    checkServiceRange('127.20.0.1', loopbackRange, userRange),
+    'start it with --service-cluster-ip-range 127.20.0.0/16, or '
+  )
   t.match(checkServiceRange('fd00:10:96::1', ipv6Range, userRange), 'start it without --runtime runc, or ')
 })
 

@@ -1,4 +1,5 @@
-// Tests the proxy subresources of pods and Services: where a request goes, what it looks like there, and how the response is rewritten.
+// Tests the proxy subresources of pods and Services: where a request goes, what it looks like there, and how the
+// response is rewritten.
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../lib/io/sockets/index.js'
@@ -13,14 +14,25 @@ const proxied: FetchRequest[] = []
 function fetch(request: FetchRequest): FetchResponse | ReturnType<typeof reject> {
   proxied.push(request)
   if (request.port === 81) return reject('ECONNREFUSED', '')
-  if (request.path === '/page') return { status: 200, headers: { 'content-type': 'text/html' }, body: encoder.encode(page) }
-  if (request.path === '/json') return { status: 200, headers: { 'content-type': 'application/json' }, body: encoder.encode(notQuiteJson) }
-  if (request.path === '/away') return { status: 302, headers: { location: '/page', 'x-own': 'yes' }, body: encoder.encode('') }
-  return { status: 418, headers: { 'content-type': 'text/plain' }, body: encoder.encode(`${request.method} ${request.path}`) }
+  if (request.path === '/page')
+    return { status: 200, headers: { 'content-type': 'text/html' }, body: encoder.encode(page) }
+  if (request.path === '/json')
+    return { status: 200, headers: { 'content-type': 'application/json' }, body: encoder.encode(notQuiteJson) }
+  if (request.path === '/away')
+    return { status: 302, headers: { location: '/page', 'x-own': 'yes' }, body: encoder.encode('') }
+  return {
+    status: 418,
+    headers: { 'content-type': 'text/plain' },
+    body: encoder.encode(`${request.method} ${request.path}`)
+  }
 }
 
 const sockets = (): AnyActor =>
-  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+  ({
+    name: 'sockets',
+    init: () => null,
+    on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  }) as AnyActor
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
 t.teardown(() => cluster.close())
 
@@ -51,7 +63,11 @@ function send(method: string, path: string, body = ''): Promise<{ status: number
       const chunks: Buffer[] = []
       response.on('data', chunk => chunks.push(chunk))
       response.on('end', () =>
-        resolve({ status: response.statusCode ?? 0, location: response.headers.location ?? '', text: Buffer.concat(chunks).toString() })
+        resolve({
+          status: response.statusCode ?? 0,
+          location: response.headers.location ?? '',
+          text: Buffer.concat(chunks).toString()
+        })
       )
     })
       .on('error', reject)
@@ -71,16 +87,36 @@ t.test('a proxy request reaches the right endpoint, and its response is relayed'
   })
   // The pod and the Service named "away" have an address outside the cluster. It is reserved for documentation, and
   // this test never contacts it.
-  await cluster.post(`${base}/pods`, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'away' }, spec: { containers } })
+  await cluster.post(`${base}/pods`, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'away' },
+    spec: { containers }
+  })
   await cluster.patch(`${base}/pods/away/status`, 'merge-patch+json', { status: { podIP: '192.0.2.1' } })
   const elsewhere = [{ addresses: [{ ip: '192.0.2.1' }], ports: [{ port: 80 }] }]
-  await cluster.post(`${base}/services`, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'away' }, spec: { ports: [{ port: 80 }] } })
-  await cluster.post(`${base}/endpoints`, { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'away' }, subsets: elsewhere })
+  await cluster.post(`${base}/services`, {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'away' },
+    spec: { ports: [{ port: 80 }] }
+  })
+  await cluster.post(`${base}/endpoints`, {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { name: 'away' },
+    subsets: elsewhere
+  })
   const ports = [
     { name: 'main', port: 80, targetPort: 8080 },
     { name: 'shut', port: 82 }
   ]
-  await cluster.post(`${base}/services`, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports } })
+  await cluster.post(`${base}/services`, {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web' },
+    spec: { ports }
+  })
   const subsets = [
     {
       addresses: [{ ip: '127.9.2.3' }],
@@ -91,7 +127,12 @@ t.test('a proxy request reaches the right endpoint, and its response is relayed'
     }
   ]
   await cluster.post(`${base}/endpoints`, { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'web' }, subsets })
-  await cluster.post(`${base}/services`, { apiVersion: 'v1', kind: 'Service', metadata: { name: 'idle' }, spec: { ports: [{ port: 80 }] } })
+  await cluster.post(`${base}/services`, {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'idle' },
+    spec: { ports: [{ port: 80 }] }
+  })
   const cases: [request: string, status: number, text: string | RegExp, to?: string][] = [
     ['GET /pods/web/proxy/', 418, 'GET /', 'http 127.9.2.2:8080'],
     ['GET /pods/web:90/proxy/a%2Fb?watch=1&limit=x', 418, 'GET /a%2Fb?watch=1&limit=x', 'http 127.9.2.2:90'],
@@ -100,7 +141,11 @@ t.test('a proxy request reaches the right endpoint, and its response is relayed'
     ['GET /services/web:80/proxy/a', 418, 'GET /a', 'http 127.9.2.3:8080'],
     ['GET /services/web:80/proxy/page', 200, page.replace('"/next', `"${base}/services/web:80/proxy/next`)],
     ['GET /pods/web/proxy/json', 200, notQuiteJson],
-    ['GET /services/web:shut/proxy/', 503, /error trying to reach service: dial tcp 127.9.2.3:81: connect: connection refused/],
+    [
+      'GET /services/web:shut/proxy/',
+      503,
+      /error trying to reach service: dial tcp 127.9.2.3:81: connect: connection refused/
+    ],
     ['GET /services/web:7/proxy/', 503, /no service port 7 found for service \\"web\\"/],
     ['GET /services/web/proxy/', 503, /no endpoints available for service \\"web\\"/],
     ['GET /services/idle/proxy/', 503, /no endpoints available for service \\"idle\\"/],

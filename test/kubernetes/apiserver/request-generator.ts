@@ -19,19 +19,36 @@ const contactsOtherServers =
 
 export function operationsOf({ paths }: any): OpenApiOperation[] {
   return Object.entries<any>(paths).flatMap(([path, { parameters = [], ...methods }]) =>
-    Object.entries<any>(methods).flatMap(([method, { parameters: operationParameters = [], 'x-kubernetes-group-version-kind': gvk }]) => {
-      if (contactsOtherServers.test(path) || path.includes('/watch/')) return []
-      const query = [...parameters, ...operationParameters]
-        .filter(candidate => candidate.in === 'query')
-        .map(candidate => candidate.name as string)
-      const apiVersion = [gvk?.group, gvk?.version].filter(Boolean).join('/')
-      return [{ method: method.toUpperCase() as OpenApiOperation['method'], path, query, apiVersion, kind: gvk?.kind ?? '' }]
-    })
+    Object.entries<any>(methods).flatMap(
+      ([method, { parameters: operationParameters = [], 'x-kubernetes-group-version-kind': gvk }]) => {
+        if (contactsOtherServers.test(path) || path.includes('/watch/')) return []
+        const query = [...parameters, ...operationParameters]
+          .filter(candidate => candidate.in === 'query')
+          .map(candidate => candidate.name as string)
+        const apiVersion = [gvk?.group, gvk?.version].filter(Boolean).join('/')
+        return [
+          { method: method.toUpperCase() as OpenApiOperation['method'], path, query, apiVersion, kind: gvk?.kind ?? '' }
+        ]
+      }
+    )
   )
 }
 
 /** Methods are repeated to weight the random choice. */
-const methods = ['POST', 'POST', 'POST', 'POST', 'PUT', 'PUT', 'PATCH', 'PATCH', 'PATCH', 'PATCH', 'GET', 'DELETE'] as const
+const methods = [
+  'POST',
+  'POST',
+  'POST',
+  'POST',
+  'PUT',
+  'PUT',
+  'PATCH',
+  'PATCH',
+  'PATCH',
+  'PATCH',
+  'GET',
+  'DELETE'
+] as const
 const names = ['a', 'a', 'a', 'a', 'b', 'b', 'web', 'default', 'system:basic-user', 'A_b', '%00', 'a%2Fb']
 const namespaces = ['default', 'default', 'default', 'kube-system', 'none']
 const values = [
@@ -79,7 +96,11 @@ export class RequestGenerator {
     const url = queryParts.length === 0 ? path : `${path}?${queryParts.join('&')}`
     if (method === 'GET') return { method, path: url }
     if (method === 'DELETE')
-      return { method, path: url, ...(this.#withProbability(0.2) ? { body: this.#object('meta.k8s.io/v1', 'DeleteOptions') } : {}) }
+      return {
+        method,
+        path: url,
+        ...(this.#withProbability(0.2) ? { body: this.#object('meta.k8s.io/v1', 'DeleteOptions') } : {})
+      }
     if (method !== 'PATCH') return { method, path: url, body: this.#object(operation.apiVersion, operation.kind, path) }
     const type = this.#pick(patches)
     const isApply = type === 'apply-patch+yaml'
@@ -100,7 +121,8 @@ export class RequestGenerator {
   #pathOf(template: string): string {
     const [collection = '', rest] = template.split('/{name}')
     const pattern = new RegExp(`^${collection.replace('{namespace}', '[^/]+')}/[^/]+$`)
-    const existing = rest === undefined || this.#withProbability(0.2) ? [] : this.#existingPaths.filter(path => pattern.test(path))
+    const existing =
+      rest === undefined || this.#withProbability(0.2) ? [] : this.#existingPaths.filter(path => pattern.test(path))
     if (existing.length > 0) return this.#pick(existing) + rest
     return template.replace('{namespace}', this.#pick(namespaces)).replace(/\{\w+\}/g, () => this.#pick(names))
   }

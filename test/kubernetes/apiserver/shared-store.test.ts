@@ -12,7 +12,9 @@ import { ask, type Flow, open, type Ref } from '../../../lib/runtime/actor/index
 import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
-const resources = new Map([['schemas.json', new Uint8Array(readFileSync(new URL('../../../resources/schemas.json', import.meta.url)))]])
+const resources = new Map([
+  ['schemas.json', new Uint8Array(readFileSync(new URL('../../../resources/schemas.json', import.meta.url)))]
+])
 const hourMs = 3_600_000
 const skewsMs = [0, 2 * hourMs, -2 * hourMs]
 const server = (index: number) => `m${index}/apiserver` as Ref<ServerProtocol>
@@ -24,7 +26,12 @@ class Servers {
     const { world } = this
     world.start('etcd/store', memberActor, new MemoryStore())
     for (const [index, port] of ports.entries()) {
-      const args = { stores: ['etcd/store' as Ref<never>], isShared: true, advertised: `192.0.2.${index + 1}`, signingKeyPem: 'key' }
+      const args = {
+        stores: ['etcd/store' as Ref<never>],
+        isShared: true,
+        advertised: `192.0.2.${index + 1}`,
+        signingKeyPem: 'key'
+      }
       world.start(server(index), apiserver, { ...args, listen: { address: `127.0.0.${index + 1}`, port } })
       injectChange(world, { fault: 'skew', machine: `m${index}`, byMs: skewsMs[index] as number })
       this.advance(500)
@@ -51,8 +58,13 @@ class Servers {
 
   /** Describes the Endpoints of the Service `kubernetes`, and also its EndpointSlice if the two differ. */
   endpoints(index = 0): string {
-    const [{ addresses, ports }] = this.request(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
-    const slice = this.request(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body
+    const [{ addresses, ports }] = this.request(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body
+      .subsets
+    const slice = this.request(
+      index,
+      'GET',
+      '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes'
+    ).body
     const fromEndpoints = `${addresses.map(({ ip }: any) => ip.at(-1))} at ${ports[0].port}`
     const fromSlice = `${slice.endpoints.map(({ addresses }: any) => addresses[0].at(-1))} at ${slice.ports[0].port}`
     return fromEndpoints === fromSlice ? fromEndpoints : `${fromEndpoints}, but ${fromSlice}`
@@ -71,7 +83,8 @@ class Servers {
 t.test('the endpoints of the `kubernetes` Service are exactly the live API servers', async t => {
   const servers = new Servers()
   const { world } = servers
-  const version = (): string => servers.request(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
+  const version = (): string =>
+    servers.request(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
   t.equal(servers.endpoints(), '1,2,3 at 6443')
   const before = version()
   servers.advance(60_000)
@@ -109,7 +122,8 @@ t.test('the `kubernetes` Service lists only API servers that use the same port a
 
 t.test('a server becomes unready and ends its watches during a store outage, and recovers afterwards', async t => {
   const servers = new Servers()
-  const probes = (): number[] => ['livez', 'readyz', 'healthz'].map(probe => servers.request(1, 'GET', `/${probe}`).status)
+  const probes = (): number[] =>
+    ['livez', 'readyz', 'healthz'].map(probe => servers.request(1, 'GET', `/${probe}`).status)
   const watching = servers.world.client.run(function* () {
     const opened = yield* open(server(1), 1_000, 'watch', { method: 'GET', path: '/api/v1/secrets?watch=1' }, 16)
     return opened.ok ? (yield* opened.value.next()).kind : opened.error.code
@@ -132,7 +146,8 @@ t.test('an Event expires after an hour regardless of clock skew', async t => {
   const events = '/api/v1/namespaces/default/events'
   const names = (): string[] => servers.request(0, 'GET', events).body.items.map(({ metadata }: any) => metadata.name)
   const involvedObject = { kind: 'Pod', namespace: 'default', name: 'p' }
-  for (const index of [1, 2]) servers.request(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
+  for (const index of [1, 2])
+    servers.request(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
   servers.advance(hourMs - 60_000)
   t.strictSame(names(), ['by-1', 'by-2'])
   servers.advance(180_000)
@@ -144,13 +159,24 @@ t.test('a token from a server whose clock is ahead is valid immediately', async 
   const accounts = '/api/v1/namespaces/default/serviceaccounts'
   servers.request(1, 'POST', accounts, { metadata: { name: 'robot' } })
   const { token } = servers.request(1, 'POST', `${accounts}/robot/token`, { spec: {} }).body.status
-  t.equal(servers.request(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
+  t.equal(
+    servers.request(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status
+      .authenticated,
+    true
+  )
 })
 
 t.test('a scheduler is reported healthy until its Lease expires, regardless of clock skew', async t => {
   const servers = new Servers()
-  const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.readAt(0)) }
-  servers.request(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })
+  const spec = {
+    holderIdentity: 'm0/scheduler',
+    leaseDurationSeconds: 15,
+    renewTime: formatMicroTime(servers.world.cluster.readAt(0))
+  }
+  servers.request(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', {
+    metadata: { name: 'kube-scheduler' },
+    spec
+  })
   const health = (): string[] =>
     [1, 2].map(index => servers.request(index, 'GET', '/api/v1/componentstatuses/scheduler').body.conditions[0].status)
   t.strictSame(health(), ['True', 'True'])

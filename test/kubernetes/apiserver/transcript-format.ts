@@ -1,4 +1,5 @@
-// Parses and formats the transcripts in invalid-requests.txt and forbidden-requests.txt. Each request is one line, and its response is indented below it.
+// Parses and formats the transcripts in invalid-requests.txt and forbidden-requests.txt. Each request is one line, and
+// its response is indented below it.
 
 import { parse } from 'yaml'
 import type { TestResponse } from './fixture-cluster.js'
@@ -43,7 +44,11 @@ export function formatResponse({ status, body }: TestResponse): string[] {
   const { name, kind, group, causes } = body.details ?? {}
   const subject = [[kind, group].filter(Boolean).join('.'), name].filter(Boolean).join('/')
   const message = causes === undefined ? body.message : body.message.replace(/( is invalid): .*$/s, '$1')
-  const lines = (causes ?? []).map(({ field, reason, message }: any) => `  ${field ?? ''}: ${reason}: ${message}`).sort()
+  const lines = (causes ?? [])
+    .map(({ field, reason, message }: any) => `  ${field ?? ''}: ${reason}: ${message}`)
+    .sort()
   // Upstream may report the same cause twice.
-  return [...new Set([`${status} ${[body.reason, subject].filter(Boolean).join(' ')}: ${message}`, ...lines].map(normalize))]
+  return [
+    ...new Set([`${status} ${[body.reason, subject].filter(Boolean).join(' ')}: ${message}`, ...lines].map(normalize))
+  ]
 }

@@ -103,7 +103,10 @@ const failingExpressions: readonly (readonly [rule: string, fault: string])[] = 
   ['self.time.getHours("a:00") == 3', 'strconv.Atoi: parsing "a": invalid syntax'],
   ['self.int', 'cel expression must evaluate to a bool'],
   ['[1, "a"] == []', "ERROR: <input>:1:5: expected type 'int' but found 'string'"],
-  ['self.int.all(x, true)', "expression of type 'int' cannot be range of a comprehension (must be list, map, or dynamic)"],
+  [
+    'self.int.all(x, true)',
+    "expression of type 'int' cannot be range of a comprehension (must be list, map, or dynamic)"
+  ],
   ['duration("1d") == self.duration', 'invalid duration argument'],
   ['self.text.matches("(")', 'invalid matches argument'],
   ['self.text.find(")") == ""', 'program instantiation failed: error parsing regexp: unexpected ): `)`'],
@@ -117,7 +120,10 @@ const failingExpressions: readonly (readonly [rule: string, fault: string])[] = 
   ['self.ints[3] == 1', 'index out of bounds: 3'],
   ['self.int / 0 == 1', 'division by zero'],
   ['9223372036854775807 + self.int > 0', 'integer overflow'],
-  ['self.either > 1', "'no such overload': call arguments did not match a supported operator, function or macro signature for rule"],
+  [
+    'self.either > 1',
+    "'no such overload': call arguments did not match a supported operator, function or macro signature for rule"
+  ],
   ['[].min() == 1', 'min called on empty list'],
   ['self.ints.all(x, self.objects.all(y, y.size > 0))', 'no such key: size'],
   ['self.int == 8', 'Invalid value: "object": failed rule: self.int == 8']
@@ -139,9 +145,19 @@ t.test('field names that are not CEL identifiers are escaped', async t => {
     int: 'int'
   }
   for (const [name, escaped] of Object.entries(names)) {
-    t.equal(evaluate(`self.${escaped} == 1`, { type: 'object', properties: { [name]: { type: 'integer' } } }, { [name]: 1 }), 'holds')
+    t.equal(
+      evaluate(`self.${escaped} == 1`, { type: 'object', properties: { [name]: { type: 'integer' } } }, { [name]: 1 }),
+      'holds'
+    )
   }
-  t.equal(evaluate('self.namespace == 1', { type: 'object', properties: { namespace: { type: 'integer' } } }, { namespace: 1 }), 'holds')
+  t.equal(
+    evaluate(
+      'self.namespace == 1',
+      { type: 'object', properties: { namespace: { type: 'integer' } } },
+      { namespace: 1 }
+    ),
+    'holds'
+  )
 })
 
 const list = (items: RuleSchema, maxItems?: number): RuleSchema => ({
@@ -188,7 +204,10 @@ const actualCosts: readonly (readonly [rule: string, cost: number])[] = [
 ]
 
 t.test('the runtime cost of a rule matches that of upstream', async t => {
-  const ruleSchema = { type: 'object', properties: { array: list(integer), val: { type: 'object', additionalProperties: integer } } }
+  const ruleSchema = {
+    type: 'object',
+    properties: { array: list(integer), val: { type: 'object', additionalProperties: integer } }
+  }
   const data = { array: [1, 1, 2, 2, 3, 3, 4, 5], val: { b: 1, d: 2 } }
   for (const [rule, cost] of actualCosts) {
     const result = compileRule({ schema: ruleSchema, rule: { rule } })
@@ -212,7 +231,10 @@ t.test('evaluation stops at the cost limit, even for operations that look cheap'
     const result = compileRule({ schema: unboundedSchema, rule: { rule } })
     const evaluation = result.ok ? result.rule.evaluate({ self: data, budget }) : undefined
     t.equal(evaluation?.budget, -1, rule)
-    t.match(evaluation?.error?.message, "'operation cancelled: actual cost limit exceeded': no further validation rules will be run")
+    t.match(
+      evaluation?.error?.message,
+      "'operation cancelled: actual cost limit exceeded': no further validation rules will be run"
+    )
   }
 })
 

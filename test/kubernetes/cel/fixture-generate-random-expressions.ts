@@ -77,8 +77,10 @@ const macros = [
 export function randomExpression(random: Random, depth: number): string {
   const pick = <T>(choices: readonly T[]): T => choices[integerBelow(random, choices.length)] as T
   // The type checker accepts anything that is wrapped in dyn(), so operands of all types get combined at run time.
-  const operand = (): string => (random() < 0.5 ? `dyn(${randomExpression(random, depth - 1)})` : randomExpression(random, depth - 1))
-  const operandList = (countMax: number): string => Array.from({ length: integerBelow(random, countMax + 1) }, operand).join(', ')
+  const operand = (): string =>
+    random() < 0.5 ? `dyn(${randomExpression(random, depth - 1)})` : randomExpression(random, depth - 1)
+  const operandList = (countMax: number): string =>
+    Array.from({ length: integerBelow(random, countMax + 1) }, operand).join(', ')
   if (depth === 0) return pick([() => pick(leaves), () => `self.${pick(fields)}`])()
   return pick([
     operand,

@@ -1,7 +1,14 @@
-// Tests CEL validation rules in a CRD: how the rules in a schema are checked, and how they are evaluated on creates and updates.
+// Tests CEL validation rules in a CRD: how the rules in a schema are checked, and how they are evaluated on creates and
+// updates.
 
 import t from 'tap'
-import { compileRule, type RuleSchema, rulesOf, type ValidationRuleSpec, validateCrdRules } from '../../../lib/kubernetes/cel/index.js'
+import {
+  compileRule,
+  type RuleSchema,
+  rulesOf,
+  type ValidationRuleSpec,
+  validateCrdRules
+} from '../../../lib/kubernetes/cel/index.js'
 import { field } from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { randomExpression, schema, self } from './fixture-generate-random-expressions.js'
@@ -16,11 +23,19 @@ const withRules = (inputSchema: RuleSchema, ...rules: readonly ValidationRuleSpe
 const object = (properties: Readonly<Record<string, RuleSchema>>): RuleSchema => ({ type: 'object', properties })
 
 t.test('a CRD with an invalid rule is rejected with the path of that rule', async t => {
-  const advice = '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)'
+  const advice =
+    '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)'
   const nested = (rule: string, limits = {}): RuleSchema =>
     object({ a: { type: 'array', ...limits, items: withRules({ type: 'array', ...limits, items: text }, { rule }) } })
   const table: readonly (readonly [RuleSchema, ...string[]])[] = [
-    [withRules(object({ a: integer }), { rule: 'self.a > 0', message: 'must be positive', reason: 'FieldValueInvalid', fieldPath: '.a' })],
+    [
+      withRules(object({ a: integer }), {
+        rule: 'self.a > 0',
+        message: 'must be positive',
+        reason: 'FieldValueInvalid',
+        fieldPath: '.a'
+      })
+    ],
     [withRules(object({}), { rule: ' ' }), 's.x-kubernetes-validations[0].rule: Required value: rule is not specified'],
     [
       withRules(object({}), { rule: 'true\n' }, { rule: 'true &&\ntrue' }),
@@ -58,7 +73,8 @@ t.test('a CRD with an invalid rule is rejected with the path of that rule', asyn
     ],
     [nested('self.all(x, true)', { maxItems: 100 })]
   ]
-  for (const [inputSchema, ...errors] of table) t.strictSame(validateCrdRules(inputSchema, 's').map(field.fieldErrorText), errors)
+  for (const [inputSchema, ...errors] of table)
+    t.strictSame(validateCrdRules(inputSchema, 's').map(field.fieldErrorText), errors)
 })
 
 t.test('a failed rule is reported according to its message, messageExpression, reason and fieldPath', async t => {
@@ -79,17 +95,27 @@ t.test('a failed rule is reported according to its message, messageExpression, r
     t.equal(error && field.fieldErrorText(error), expected)
   }
   const result = compileRule({ schema: integer, rule: { rule: 'self > 1' } })
-  t.equal(result.ok && result.rule.evaluate({ self: 1, budget }).error?.message, 'Invalid value: "integer": failed rule: self > 1')
+  t.equal(
+    result.ok && result.rule.evaluate({ self: 1, budget }).error?.message,
+    'Invalid value: "integer": failed rule: self > 1'
+  )
 })
 
 t.test('transition rules and ratcheting compare an object with its old state', async t => {
   const mapList = { type: 'array', 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] }
-  const growOnlyItem = withRules(object({ name: text, size: integer }), { rule: 'self.size >= oldSelf.size', message: 'may not shrink' })
+  const growOnlyItem = withRules(object({ name: text, size: integer }), {
+    rule: 'self.size >= oldSelf.size',
+    message: 'may not shrink'
+  })
   const rules = rulesOf(
     withRules(
       object({
         list: { ...mapList, items: growOnlyItem },
-        once: withRules(text, { rule: 'oldSelf.hasValue() || self == "new"', optionalOldSelf: true, message: 'must begin as new' })
+        once: withRules(text, {
+          rule: 'oldSelf.hasValue() || self == "new"',
+          optionalOldSelf: true,
+          message: 'must begin as new'
+        })
       }),
       {
         rule: "self.metadata.name.startsWith('a')",
@@ -98,8 +124,15 @@ t.test('transition rules and ratcheting compare an object with its old state', a
     )
   )
   const named = (name: string, rest: object) => ({ apiVersion: 'v1', kind: 'A', metadata: { name }, ...rest })
-  const list = (...sizes: readonly (readonly [string, number])[]) => ({ list: sizes.map(([name, size]) => ({ name, size })) })
-  const table: readonly (readonly [old: object | undefined, now: object, faults: readonly string[], warnings?: readonly string[]])[] = [
+  const list = (...sizes: readonly (readonly [string, number])[]) => ({
+    list: sizes.map(([name, size]) => ({ name, size }))
+  })
+  const table: readonly (readonly [
+    old: object | undefined,
+    now: object,
+    faults: readonly string[],
+    warnings?: readonly string[]
+  ])[] = [
     [undefined, named('a', list(['x', 1])), []],
     [undefined, named('b', {}), ['<nil>: Invalid value: "object": must be called a']],
     [
@@ -124,7 +157,9 @@ t.test('all rule evaluations for one object share a cost budget', async t => {
   const rules = rulesOf(object({ a: { type: 'array', items: withRules(integer, { rule: 'self > 0' }) } }))
   const evaluation = rules?.evaluate({ object: { a: [1, 1, 1] }, budget: 5 })
   t.equal(evaluation?.budget, -1)
-  t.match(evaluation?.errors, [{ field: 'a[2]', message: /running out of cost budget, no further validation rules will be run/ }])
+  t.match(evaluation?.errors, [
+    { field: 'a[2]', message: /running out of cost budget, no further validation rules will be run/ }
+  ])
 })
 
 t.test('compiling and evaluating random expressions never throws', async t => {

@@ -17,7 +17,10 @@ import { kindOfResource } from '../kinds/kind-lookup.js'
 import { FakeStore, type FakeStoreEvent, fakeApiserver } from './fake-api.js'
 
 const servers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]
-const configMap = (name: string, value = ''): { metadata: { namespace: string; name: string }; data: Record<string, string> } => ({
+const configMap = (
+  name: string,
+  value = ''
+): { metadata: { namespace: string; name: string }; data: Record<string, string> } => ({
   metadata: { namespace: 'default', name },
   data: { value }
 })
@@ -53,7 +56,10 @@ t.test('the client creates, reads, updates, patches, lists and deletes objects',
   t.ok(world.runUntil(() => pending.done, 5000))
   const result = pending.value
   t.hasStrict(result?.created, { ok: true, value: { metadata: { name: 'a' }, data: { value: '1' } } })
-  t.hasStrict(result?.again, { ok: false, error: { reason: 'AlreadyExists', code: 409, retryable: false, definite: true } })
+  t.hasStrict(result?.again, {
+    ok: false,
+    error: { reason: 'AlreadyExists', code: 409, retryable: false, definite: true }
+  })
   t.hasStrict(result?.updated, { ok: true })
   t.hasStrict(result?.stale, { ok: false, error: { reason: 'Conflict' } })
   t.hasStrict(result?.patched, { ok: true, value: { data: { value: '2', other: 'x' } } })
@@ -89,7 +95,8 @@ t.test('if the server dies before it responds, the client retries a read but not
   history.intercept = request => {
     if (!request.path.includes('configmaps') || lost >= 2) return undefined
     lost++
-    world.at(world.nowMs, () => world.killThread('control-0/apiserver')) // The server dies before it sends its response.
+    // The server dies before it sends its response.
+    world.at(world.nowMs, () => world.killThread('control-0/apiserver'))
     throw new Error('never answered')
   }
   const pending = world.client.run(function* (ctx) {
@@ -113,8 +120,15 @@ t.test('if the server dies before it responds, the client retries a read but not
 t.test('the client obeys Retry-After and stops retrying at its deadline', async t => {
   const { world, history, apiservers } = startCluster(4, 1)
   let rejectionsRemaining = 3
-  const body = { kind: 'Status', status: 'Failure', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }
-  history.intercept = () => (rejectionsRemaining-- > 0 ? { status: 429, body: new TextEncoder().encode(JSON.stringify(body)) } : undefined)
+  const body = {
+    kind: 'Status',
+    status: 'Failure',
+    code: 429,
+    reason: 'TooManyRequests',
+    details: { retryAfterSeconds: 1 }
+  }
+  history.intercept = () =>
+    rejectionsRemaining-- > 0 ? { status: 429, body: new TextEncoder().encode(JSON.stringify(body)) } : undefined
   const call = (timeoutMs?: number) =>
     world.client.run(function* (ctx) {
       const client = new ApiClient(ctx, { apiservers })
@@ -155,7 +169,12 @@ function startInformer(
     const client = new ApiClient(ctx, { apiservers, skipsBackOff: true })
     const informer = new Informer<ConfigMap>(ctx, client, { resource: resources.configMaps })
     const record = (type: ObservedEvent['type'], { metadata }: ConfigMap, isFinalStateKnown = true): void =>
-      void observed.push({ type, name: metadata.name ?? '', revision: Number(metadata.resourceVersion), known: isFinalStateKnown })
+      void observed.push({
+        type,
+        name: metadata.name ?? '',
+        revision: Number(metadata.resourceVersion),
+        known: isFinalStateKnown
+      })
     informer.addHandler({
       add: object => record('add', object),
       update: (_, object) => record('update', object),
@@ -226,52 +245,58 @@ t.test('an informer sees every event once and in order while apiservers die and 
   }
 })
 
-t.test('after 410 Expired an informer relists and reaches the latest state without duplicate or stale events', async t => {
-  for (let seed = 30; seed < 40; seed++) {
-    const { world, history, apiservers } = startCluster(seed)
-    const observed: ObservedEvent[] = []
-    const holder = startInformer(world, apiservers, observed)
-    churn(world, history, 10_000)
-    for (let ms = 300; ms < 9000; ms += 500 + integerBelow(world.random, 900)) {
-      world.at(ms, () => {
+t.test(
+  'after 410 Expired an informer relists and reaches the latest state without duplicate or stale events',
+  async t => {
+    for (let seed = 30; seed < 40; seed++) {
+      const { world, history, apiservers } = startCluster(seed)
+      const observed: ObservedEvent[] = []
+      const holder = startInformer(world, apiservers, observed)
+      churn(world, history, 10_000)
+      for (let ms = 300; ms < 9000; ms += 500 + integerBelow(world.random, 900)) {
+        world.at(ms, () => {
+          for (const address of apiservers) world.killThread(address)
+        })
+        world.at(ms + 200, () => {
+          history.compact() // After the compaction, a watch can no longer deliver the events that the informer missed.
+          world.restart(() => true)
+        })
+      }
+      world.at(11_000, () => {
         for (const address of apiservers) world.killThread(address)
-      })
-      world.at(ms + 200, () => {
-        history.compact() // After the compaction, a watch can no longer deliver the events that the informer missed.
+        for (const [key, object] of [...history.objects])
+          if (object.metadata.name !== 'a') history.write(key, undefined, object)
+        history.compact()
         world.restart(() => true)
       })
+      world.run(30_000)
+      t.ok(
+        (holder.informer?.counters.lists ?? 0) > 3,
+        `seed ${seed}: the informer lists more than three times (actual: ${holder.informer?.counters.lists})`
+      )
+      const last = new Map<string, ObservedEvent>()
+      for (const event of observed) {
+        const before = last.get(event.name)
+        const ordered =
+          before === undefined || event.revision > before.revision || (event.type === 'delete' && !event.known)
+        if (!ordered) t.fail(`seed ${seed}: ${JSON.stringify(before)} must not be followed by ${JSON.stringify(event)}`)
+        const isNew = before === undefined || before.type === 'delete'
+        if ((event.type === 'add') !== isNew)
+          t.fail(`seed ${seed}: ${event.type} of ${event.name} must not follow ${before?.type}`)
+        last.set(event.name, event)
+      }
+      const alive = [...last.values()].filter(({ type }) => type !== 'delete').map(({ revision }) => String(revision))
+      t.strictSame(
+        alive.sort(),
+        history
+          .all(resources.configMaps)
+          .map(({ metadata }) => metadata.resourceVersion)
+          .sort(),
+        `seed ${seed}: the final state of the informer matches the store`
+      )
     }
-    world.at(11_000, () => {
-      for (const address of apiservers) world.killThread(address)
-      for (const [key, object] of [...history.objects]) if (object.metadata.name !== 'a') history.write(key, undefined, object)
-      history.compact()
-      world.restart(() => true)
-    })
-    world.run(30_000)
-    t.ok(
-      (holder.informer?.counters.lists ?? 0) > 3,
-      `seed ${seed}: the informer lists more than three times (actual: ${holder.informer?.counters.lists})`
-    )
-    const last = new Map<string, ObservedEvent>()
-    for (const event of observed) {
-      const before = last.get(event.name)
-      const ordered = before === undefined || event.revision > before.revision || (event.type === 'delete' && !event.known)
-      if (!ordered) t.fail(`seed ${seed}: ${JSON.stringify(before)} must not be followed by ${JSON.stringify(event)}`)
-      const isNew = before === undefined || before.type === 'delete'
-      if ((event.type === 'add') !== isNew) t.fail(`seed ${seed}: ${event.type} of ${event.name} must not follow ${before?.type}`)
-      last.set(event.name, event)
-    }
-    const alive = [...last.values()].filter(({ type }) => type !== 'delete').map(({ revision }) => String(revision))
-    t.strictSame(
-      alive.sort(),
-      history
-        .all(resources.configMaps)
-        .map(({ metadata }) => metadata.resourceVersion)
-        .sort(),
-      `seed ${seed}: the final state of the informer matches the store`
-    )
   }
-})
+)
 
 t.test('an informer merges deltas, ignores a duplicate delta, and relists after a gap', async t => {
   const { world, history, apiservers } = startCluster(4, 1)
@@ -289,7 +314,11 @@ t.test('an informer merges deltas, ignores a duplicate delta, and relists after 
     for (const ref of history.apiservers) world.client.tell(ref as Ref<{ changed(): void }>, 'changed')
     world.run(world.nowMs + 100)
   }
-  const states = () => [firstHolder, secondHolder].map(({ informer }) => [informer?.counters.lists, informer?.store.get('default/a')?.data])
+  const states = () =>
+    [firstHolder, secondHolder].map(({ informer }) => [
+      informer?.counters.lists,
+      informer?.store.get('default/a')?.data
+    ])
   add('b', 1)
   add('c', 2)
   t.strictSame(states(), Array(2).fill([1, { value: '', b: '', c: '' }]))
@@ -327,7 +356,11 @@ t.test('a metadata-only informer lists in pages and fails over from a paused API
 
   world.machine('control-0').thread('control-0/apiserver').pause()
   world.run(world.nowMs + 100)
-  history.write('/configmaps/default/late', { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('late') } as never, undefined)
+  history.write(
+    '/configmaps/default/late',
+    { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('late') } as never,
+    undefined
+  )
   world.client.tell('control-1/apiserver' as Ref<{ changed(): void }>, 'changed')
   t.ok(
     world.runUntil(() => informer?.store.get('default/late') !== undefined, world.nowMs + 25_000),
@@ -365,7 +398,9 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
   t.strictSame(failed.slice(8), ['1 attempt 8', '5 (combined from similar events): attempt 13'])
   t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'events beyond the burst limit are dropped')
   t.equal(recorder?.dropped, 5)
-  const late = events.filter(({ involvedObject }) => involvedObject.name === 'late').sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+  const late = events
+    .filter(({ involvedObject }) => involvedObject.name === 'late')
+    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   t.strictSame(
     late.map(({ reason }) => reason),
     ['Scheduled', 'Started'],
@@ -396,12 +431,19 @@ t.test('a burst of events about many objects is recorded completely, and in orde
     for (const name of pulled) recorder.event({ ...objectRef, name }, 'Normal', 'Pulled', 'it has an image')
   })
   const storedEvents = (): readonly Event[] => history.all<Event>(resources.events)
-  for (let attemptsRemaining = 100; storedEvents().length < scheduled.length + pulled.length && attemptsRemaining > 0; attemptsRemaining--)
+  for (
+    let attemptsRemaining = 100;
+    storedEvents().length < scheduled.length + pulled.length && attemptsRemaining > 0;
+    attemptsRemaining--
+  )
     world.run(world.nowMs + 500)
   t.equal(storedEvents().length, scheduled.length + pulled.length)
   t.equal(recorder?.dropped, 0)
   const revisionOf = new Map(
-    storedEvents().map(({ involvedObject, reason, metadata }) => [`${involvedObject.name} ${reason}`, metadata.resourceVersion])
+    storedEvents().map(({ involvedObject, reason, metadata }) => [
+      `${involvedObject.name} ${reason}`,
+      metadata.resourceVersion
+    ])
   )
   t.ok(pulled.every(name => Number(revisionOf.get(`${name} Scheduled`)) < Number(revisionOf.get(`${name} Pulled`))))
 })
@@ -409,7 +451,11 @@ t.test('a burst of events about many objects is recorded completely, and in orde
 t.test('the resource table of the client matches the kind definitions', async t => {
   for (const { kind, ...resource } of Object.values(resources)) {
     if (kind === 'Binding') continue
-    t.hasStrict(kindOfResource(resource.group, resource.version, resource.plural), { kind, namespaced: resource.namespaced }, kind)
+    t.hasStrict(
+      kindOfResource(resource.group, resource.version, resource.plural),
+      { kind, namespaced: resource.namespaced },
+      kind
+    )
   }
 })
 

@@ -58,7 +58,9 @@ function startElection(seed: number, count: number) {
   const addresses = Array.from({ length: count }, (_, i) => `machine-${i}/candidate`)
   for (const address of addresses) world.start(address, candidate(candidates))
   const leaders = (): string[] =>
-    [...candidates.values()].filter(({ address, elector }) => world.isRunning(address) && elector.leading).map(({ address }) => address)
+    [...candidates.values()]
+      .filter(({ address, elector }) => world.isRunning(address) && elector.leading)
+      .map(({ address }) => address)
   return { world, history, living: candidates, addresses, leaders }
 }
 
@@ -84,7 +86,9 @@ t.test('creating the Lease is retried quickly at first, and then with backoff', 
   const candidates = new Map<string, Candidate>()
   const notFoundResponse = {
     status: 404,
-    body: new TextEncoder().encode(JSON.stringify({ kind: 'Status', code: 404, reason: 'NotFound', message: 'no namespace' }))
+    body: new TextEncoder().encode(
+      JSON.stringify({ kind: 'Status', code: 404, reason: 'NotFound', message: 'no namespace' })
+    )
   }
   history.intercept = ({ method }) => (method === 'POST' ? notFoundResponse : undefined)
   for (const address of apiservers) world.start(address, fakeApiserver(history))
@@ -92,7 +96,10 @@ t.test('creating the Lease is retried quickly at first, and then with backoff', 
   const isLeading = (): boolean => candidates.get('machine-0/candidate')?.elector.leading === true
   world.run(300)
   history.intercept = undefined
-  t.ok(world.runUntil(isLeading, 1000), `the candidate leads soon after the Lease becomes writable (${world.nowMs - 300} ms)`)
+  t.ok(
+    world.runUntil(isLeading, 1000),
+    `the candidate leads soon after the Lease becomes writable (${world.nowMs - 300} ms)`
+  )
   world.killThread('machine-0/candidate')
   history.objects.clear()
   history.requests = []
@@ -103,33 +110,36 @@ t.test('creating the Lease is retried quickly at first, and then with backoff', 
   t.ok(tries > 5 && tries < 20, `the retries back off (${tries} attempts in 20 s)`)
 })
 
-t.test('a released Lease is taken over at the next attempt, but that of a dead leader only after it expires', async t => {
-  const { world, history, addresses, leaders } = startElection(2, 2)
-  world.runUntil(() => leaders().length === 1, 500)
-  world.run(5000)
-  const first = leaders()[0] as string
-  const other = addresses.find(address => address !== first) as string
-  world.stop(first, 'test')
-  const stoppedMs = world.nowMs
-  t.ok(world.runUntil(() => leaders().includes(other), stoppedMs + 5000))
-  t.ok(
-    world.nowMs - stoppedMs < 4_500,
-    `a clean handover takes at most one retry period with jitter (actual: ${world.nowMs - stoppedMs} ms)`
-  )
-  t.equal(
-    history.all<Lease>(resources.leases)[0]?.spec?.leaseTransitions,
-    1,
-    'the takeover counts as a transition, but the release does not'
-  )
+t.test(
+  'a released Lease is taken over at the next attempt, but that of a dead leader only after it expires',
+  async t => {
+    const { world, history, addresses, leaders } = startElection(2, 2)
+    world.runUntil(() => leaders().length === 1, 500)
+    world.run(5000)
+    const first = leaders()[0] as string
+    const other = addresses.find(address => address !== first) as string
+    world.stop(first, 'test')
+    const stoppedMs = world.nowMs
+    t.ok(world.runUntil(() => leaders().includes(other), stoppedMs + 5000))
+    t.ok(
+      world.nowMs - stoppedMs < 4_500,
+      `a clean handover takes at most one retry period with jitter (actual: ${world.nowMs - stoppedMs} ms)`
+    )
+    t.equal(
+      history.all<Lease>(resources.leases)[0]?.spec?.leaseTransitions,
+      1,
+      'the takeover counts as a transition, but the release does not'
+    )
 
-  world.restart(() => true)
-  world.run(world.nowMs + 5000)
-  world.killThread(other)
-  const killedMs = world.nowMs
-  t.ok(world.runUntil(() => leaders().length > 0, killedMs + 60_000))
-  const tookMs = world.nowMs - killedMs
-  t.ok(tookMs >= 12_900 && tookMs <= 18_500, `the takeover waits for the Lease to expire (${tookMs} ms)`)
-})
+    world.restart(() => true)
+    world.run(world.nowMs + 5000)
+    world.killThread(other)
+    const killedMs = world.nowMs
+    t.ok(world.runUntil(() => leaders().length > 0, killedMs + 60_000))
+    const tookMs = world.nowMs - killedMs
+    t.ok(tookMs >= 12_900 && tookMs <= 18_500, `the takeover waits for the Lease to expire (${tookMs} ms)`)
+  }
+)
 
 t.test('a leader that cannot renew stops leading before anyone else may start', async t => {
   const { world, leaders } = startElection(3, 2)
@@ -140,7 +150,10 @@ t.test('a leader that cannot renew stops leading before anyone else may start', 
   const outageStartMs = world.nowMs
   t.ok(world.runUntil(() => leaders().length === 0, outageStartMs + 60_000))
   const lostMs = world.nowMs - outageStartMs
-  t.ok(lostMs >= 9_900 && lostMs <= 12_100, `the leader steps down at renewDeadline after its first failed attempt (${lostMs} ms)`)
+  t.ok(
+    lostMs >= 9_900 && lostMs <= 12_100,
+    `the leader steps down at renewDeadline after its first failed attempt (${lostMs} ms)`
+  )
   world.restart(() => true)
   t.ok(world.runUntil(() => leaders().length === 1, world.nowMs + 60_000))
   t.ok(first)
@@ -156,7 +169,11 @@ t.test('a leader keeps its Lease while each response takes less than half of the
     world.at(ms + 4_499.9, () => injectChange(world, { fault: 'resumeThread', thread: first as string }))
   }
   t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
-  t.strictSame(new Set(history.requests.map(line => line.split(' ')[0])), new Set(['PUT']), 'the leader renews without reading the Lease')
+  t.strictSame(
+    new Set(history.requests.map(line => line.split(' ')[0])),
+    new Set(['PUT']),
+    'the leader renews without reading the Lease'
+  )
 })
 
 t.test('a leader that was paused past its Lease works beside its successor until its renew deadline', async t => {
@@ -218,7 +235,8 @@ t.test('two running candidates lead at once only briefly, and only after a late 
       overlapSinceMs = length > 1 ? (overlapSinceMs ?? world.nowMs) : undefined
       return false
     }, 300_000)
-    // A leader works for 12 s after a response, which can be 5 s late. Its successor waits 15 s. The drift adds up to 1.6 s.
+    // A leader works for 12 s after a response, which can be 5 s late. Its successor waits 15 s. The drift adds up to
+    // 1.6 s.
     t.ok(overlapMsMax <= (pausesServers ? 3_600 : 0), `seed ${seed}: two candidates led for ${overlapMsMax} ms`)
     for (const machine of world.machines.values()) for (const thread of machine.threads.values()) thread.resume()
     world.restart(() => true)

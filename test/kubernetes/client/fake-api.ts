@@ -6,7 +6,13 @@
 
 import type { ApiProtocol, ApiRequest, ApiResponse, Resource } from '../../../lib/kubernetes/client/index.js'
 import { resources } from '../../../lib/kubernetes/client/index.js'
-import { type ApiObject, formatTime, hasOwnerOrDeletionState, type Json, semanticEqual } from '../../../lib/kubernetes/object/index.js'
+import {
+  type ApiObject,
+  formatTime,
+  hasOwnerOrDeletionState,
+  type Json,
+  semanticEqual
+} from '../../../lib/kubernetes/object/index.js'
 import type { Actor, HandlerContext, HandlerReturn, Ref, Sink, Stream } from '../../../lib/runtime/actor/index.js'
 import { reject } from '../../../lib/runtime/actor/index.js'
 
@@ -18,7 +24,10 @@ export interface FakeStoreEvent {
   readonly revision: number
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly collection: string // The group and resource, such as `apps/deployments`.
-  /** Whether the event is sent to watches that only follow owner references, finalizers and deletion (see `MetadataOnlyMode`). */
+  /**
+   * Whether the event is sent to watches that only follow owner references, finalizers and deletion (see
+   * `MetadataOnlyMode`).
+   */
   readonly affectsOwnership: boolean
   readonly text: string
   readonly object: ApiObject
@@ -86,7 +95,14 @@ export class FakeStore {
       candidate => candidate.group === group && candidate.version === version && candidate.plural === plural
     )
     if (resource === undefined) return undefined
-    return { resource, collection: `${group}/${plural}`, namespace, name, subresource, query: new URLSearchParams(query) }
+    return {
+      resource,
+      collection: `${group}/${plural}`,
+      namespace,
+      name,
+      subresource,
+      query: new URLSearchParams(query)
+    }
   }
 
   write(key: string, object: StoredObject | undefined, last: StoredObject | undefined): StoredObject {
@@ -116,7 +132,9 @@ export class FakeStore {
 
 const ownershipOf = ({ metadata }: ApiObject): object | undefined => {
   const { ownerReferences = [], finalizers = [], deletionTimestamp = '' } = metadata
-  return hasOwnerOrDeletionState({ metadata } as ApiObject) ? { ownerReferences, finalizers, deletionTimestamp } : undefined
+  return hasOwnerOrDeletionState({ metadata } as ApiObject)
+    ? { ownerReferences, finalizers, deletionTimestamp }
+    : undefined
 }
 
 interface Watcher {
@@ -135,7 +153,16 @@ type Ctx = { readonly clusterMs: number }
 
 export const errorResponse = (code: number, reason: string, message: string, details?: object): ApiResponse => ({
   status: code,
-  body: encodeJson({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message, details })
+  body: encodeJson({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    code,
+    reason,
+    message,
+    details
+  })
 })
 const jsonResponse = (value: unknown, code = 200): ApiResponse => ({ status: code, body: encodeJson(value) })
 
@@ -181,12 +208,22 @@ function watch(
   const from = Number(route.query.get('resourceVersion') ?? 0)
   const sink = ctx.stream()
   if (from < history.compacted) {
-    sink.push(encodeJson({ type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: 'too old resource version' } }))
+    sink.push(
+      encodeJson({
+        type: 'ERROR',
+        object: { kind: 'Status', code: 410, reason: 'Expired', message: 'too old resource version' }
+      })
+    )
     sink.end()
     return sink
   }
   const next = history.events.findIndex(({ revision }) => revision > from)
-  watchers.add({ sink, route, isOwnershipOnly: request.heads === 'tied', next: next < 0 ? history.events.length : next })
+  watchers.add({
+    sink,
+    route,
+    isOwnershipOnly: request.heads === 'tied',
+    next: next < 0 ? history.events.length : next
+  })
   deliverEvents(state)
   return sink
 }
@@ -196,13 +233,21 @@ function deliverEvents({ history, watchers }: ServerState, includeLagging = fals
     if (!includeLagging && history.lag?.collection === watcher.route.collection) continue
     for (; watcher.next < history.events.length; watcher.next++) {
       const event = history.events[watcher.next] as FakeStoreEvent
-      if (!matchesRoute(watcher.route, event.collection, event.object) || (watcher.isOwnershipOnly && !event.affectsOwnership)) continue
+      if (
+        !matchesRoute(watcher.route, event.collection, event.object) ||
+        (watcher.isOwnershipOnly && !event.affectsOwnership)
+      )
+        continue
       if (!watcher.sink.push(encoder.encode(event.text))) break
     }
   }
 }
 
-function matchesRoute({ collection, namespace, query }: Route, objectCollection: string, { metadata }: ApiObject): boolean {
+function matchesRoute(
+  { collection, namespace, query }: Route,
+  objectCollection: string,
+  { metadata }: ApiObject
+): boolean {
   if (objectCollection !== collection || (namespace !== undefined && metadata.namespace !== namespace)) return false
   const field = query.get('fieldSelector')
   return field === null || field === `metadata.name=${metadata.name}`
@@ -216,11 +261,13 @@ function serve(ctx: Ctx, history: FakeStore, request: ApiRequest): ApiResponse {
   const body = request.body === undefined ? undefined : (JSON.parse(decoder.decode(request.body)) as StoredObject)
   const namespace = route.namespace ?? (route.resource.namespaced ? body?.metadata?.namespace : undefined)
   const key = `${route.collection}/${namespace === undefined ? '' : `${namespace}/`}${route.name ?? ''}`
-  if (method === 'POST' && route.subresource === undefined) return create(ctx, history, route, namespace, body as StoredObject)
+  if (method === 'POST' && route.subresource === undefined)
+    return create(ctx, history, route, namespace, body as StoredObject)
   if (route.name === undefined) {
     if (method === 'GET') return list(history, route, request.heads === 'tied' ? hasOwnerOrDeletionState : () => true)
     for (const [objectKey, object] of [...history.objects]) {
-      if (matchesRoute(route, objectKey.split('/').slice(0, 2).join('/'), object)) remove(ctx, history, objectKey, object, body as object)
+      if (matchesRoute(route, objectKey.split('/').slice(0, 2).join('/'), object))
+        remove(ctx, history, objectKey, object, body as object)
     }
     return jsonResponse({ kind: 'Status', status: 'Success' })
   }
@@ -242,7 +289,11 @@ function serve(ctx: Ctx, history: FakeStore, request: ApiRequest): ApiResponse {
         history,
         key,
         old,
-        applyPatch(old as unknown as Json, body as unknown as Json, request.contentType ?? '') as unknown as StoredObject,
+        applyPatch(
+          old as unknown as Json,
+          body as unknown as Json,
+          request.contentType ?? ''
+        ) as unknown as StoredObject,
         route.subresource
       )
     default:
@@ -254,15 +305,20 @@ function discovery(history: FakeStore, path: string): ApiResponse {
   const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
   const groups = [...new Set(history.served.map(({ group }) => group))].filter(group => group !== '')
   if (path === '/apis') {
-    const versionsOf = (name: string) => history.served.filter(({ group }) => group === name).map(({ version }) => ({ version }))
-    return jsonResponse({ groups: groups.map(name => ({ name, preferredVersion: versionsOf(name)[0], versions: versionsOf(name) })) })
+    const versionsOf = (name: string) =>
+      history.served.filter(({ group }) => group === name).map(({ version }) => ({ version }))
+    return jsonResponse({
+      groups: groups.map(name => ({ name, preferredVersion: versionsOf(name)[0], versions: versionsOf(name) }))
+    })
   }
   const [group, version] = path.startsWith('/api/') ? ['', path.split('/')[2]] : path.split('/').slice(2)
   const served = history.served.filter(
     candidate => candidate.group === group && candidate.version === version && candidate.plural !== 'bindings'
   )
   if (served.length === 0) return errorResponse(404, 'NotFound', 'the server could not find the requested resource')
-  return jsonResponse({ resources: served.map(({ plural, kind, namespaced }) => ({ name: plural, kind, namespaced, verbs })) })
+  return jsonResponse({
+    resources: served.map(({ plural, kind, namespaced }) => ({ name: plural, kind, namespaced, verbs }))
+  })
 }
 
 function list(history: FakeStore, route: Route, isListed: (object: ApiObject) => boolean): ApiResponse {
@@ -273,23 +329,38 @@ function list(history: FakeStore, route: Route, isListed: (object: ApiObject) =>
   const start = Number(route.query.get('continue') ?? 0)
   const page = limit > 0 ? items.slice(start, start + limit) : items
   const hasMore = limit > 0 && start + limit < items.length
-  const metadata = { resourceVersion: String(history.revision), ...(hasMore ? { continue: String(start + limit) } : {}) }
+  const metadata = {
+    resourceVersion: String(history.revision),
+    ...(hasMore ? { continue: String(start + limit) } : {})
+  }
   // Upstream also omits `apiVersion` and `kind` from the items of a list.
   const itemsWithoutKind = page.map(([, { apiVersion: _, kind: __, ...rest }]) => rest)
   return jsonResponse({ kind: `${route.resource.kind}List`, apiVersion: 'v1', metadata, items: itemsWithoutKind })
 }
 
-function create(ctx: Ctx, history: FakeStore, route: Route, namespace: string | undefined, object: StoredObject): ApiResponse {
+function create(
+  ctx: Ctx,
+  history: FakeStore,
+  route: Route,
+  namespace: string | undefined,
+  object: StoredObject
+): ApiResponse {
   const { collection } = route
   const name = object.metadata.name ?? `${object.metadata.generateName}${history.revision}`
   const namespaceObject = namespace === undefined ? undefined : history.objects.get(`/namespaces/${namespace}`)
   if (namespaceObject?.metadata.deletionTimestamp !== undefined) {
-    return errorResponse(403, 'Forbidden', `unable to create new content in namespace ${namespace} because it is being terminated`, {
-      causes: [{ reason: 'NamespaceTerminating' }]
-    })
+    return errorResponse(
+      403,
+      'Forbidden',
+      `unable to create new content in namespace ${namespace} because it is being terminated`,
+      {
+        causes: [{ reason: 'NamespaceTerminating' }]
+      }
+    )
   }
   const key = `${collection}/${namespace === undefined ? '' : `${namespace}/`}${name}`
-  if (history.objects.has(key)) return errorResponse(409, 'AlreadyExists', `${route.resource.plural} "${name}" already exists`)
+  if (history.objects.has(key))
+    return errorResponse(409, 'AlreadyExists', `${route.resource.plural} "${name}" already exists`)
   const creationTimestamp = formatTime(ctx.clusterMs)
   const metadata = {
     ...object.metadata,
@@ -302,7 +373,13 @@ function create(ctx: Ctx, history: FakeStore, route: Route, namespace: string | 
   return jsonResponse(history.write(key, { ...object, metadata }, undefined), 201)
 }
 
-function update(history: FakeStore, key: string, old: StoredObject, sent: StoredObject, subresource: string | undefined): ApiResponse {
+function update(
+  history: FakeStore,
+  key: string,
+  old: StoredObject,
+  sent: StoredObject,
+  subresource: string | undefined
+): ApiResponse {
   const { resourceVersion, uid } = sent.metadata
   if (resourceVersion !== undefined && resourceVersion !== old.metadata.resourceVersion) {
     return errorResponse(409, 'Conflict', 'the object has been modified')
@@ -315,12 +392,21 @@ function update(history: FakeStore, key: string, old: StoredObject, sent: Stored
   if (next.status === undefined) delete next.status
   const { deletionTimestamp, creationTimestamp, generation, uid: existingUid } = old.metadata
   const changed = !isStatus && !semanticEqual(next.spec, old.spec)
-  const preservedMetadata = omitUndefined({ uid: existingUid, creationTimestamp, deletionTimestamp }) as Partial<ApiObject['metadata']>
+  const preservedMetadata = omitUndefined({ uid: existingUid, creationTimestamp, deletionTimestamp }) as Partial<
+    ApiObject['metadata']
+  >
   next.metadata = { ...next.metadata, ...preservedMetadata, generation: (generation ?? 1) + Number(changed) }
   if (old.metadata.resourceVersion !== undefined) next.metadata.resourceVersion = old.metadata.resourceVersion
   if (semanticEqual(next, old)) return jsonResponse(old)
-  const finalizers = [...(next.metadata.finalizers ?? []), ...((next.spec as { finalizers?: string[] } | undefined)?.finalizers ?? [])]
-  if (deletionTimestamp !== undefined && finalizers.length === 0 && next.metadata.deletionGracePeriodSeconds === undefined) {
+  const finalizers = [
+    ...(next.metadata.finalizers ?? []),
+    ...((next.spec as { finalizers?: string[] } | undefined)?.finalizers ?? [])
+  ]
+  if (
+    deletionTimestamp !== undefined &&
+    finalizers.length === 0 &&
+    next.metadata.deletionGracePeriodSeconds === undefined
+  ) {
     return jsonResponse(history.write(key, undefined, next))
   }
   return jsonResponse(history.write(key, next, old))
@@ -334,7 +420,8 @@ interface DeleteOptions {
 
 function remove(ctx: Ctx, history: FakeStore, key: string, old: StoredObject, deletion: DeleteOptions): ApiResponse {
   const { propagationPolicy, preconditions } = deletion
-  if (preconditions?.uid !== undefined && preconditions.uid !== old.metadata.uid) return errorResponse(409, 'Conflict', 'uid mismatch')
+  if (preconditions?.uid !== undefined && preconditions.uid !== old.metadata.uid)
+    return errorResponse(409, 'Conflict', 'uid mismatch')
   if (preconditions?.resourceVersion !== undefined && preconditions.resourceVersion !== old.metadata.resourceVersion) {
     return errorResponse(409, 'Conflict', 'the object has been modified')
   }
@@ -349,7 +436,8 @@ function remove(ctx: Ctx, history: FakeStore, key: string, old: StoredObject, de
     history.write(key, undefined, old)
     return jsonResponse({ kind: 'Status', status: 'Success' })
   }
-  if (old.metadata.deletionTimestamp === undefined) next.metadata.deletionTimestamp = formatTime(ctx.clusterMs + grace * 1000)
+  if (old.metadata.deletionTimestamp === undefined)
+    next.metadata.deletionTimestamp = formatTime(ctx.clusterMs + grace * 1000)
   if (grace > 0) next.metadata.deletionGracePeriodSeconds = grace
   else delete next.metadata.deletionGracePeriodSeconds
   return jsonResponse(semanticEqual(next, old) ? old : history.write(key, next, old))
@@ -385,7 +473,8 @@ function mergeList(old: Json[], patch: Json[], key: string): Json[] {
   for (const item of patch as { [name: string]: Json }[]) {
     const index = next.findIndex(candidate => candidate[key] === item[key])
     if (item.$patch === 'delete') next = next.filter(candidate => candidate[key] !== item[key])
-    else if (index >= 0) next = next.map((candidate, position) => (position === index ? { ...candidate, ...item } : candidate))
+    else if (index >= 0)
+      next = next.map((candidate, position) => (position === index ? { ...candidate, ...item } : candidate))
     else next = [...next, item]
   }
   return next

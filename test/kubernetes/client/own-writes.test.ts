@@ -17,7 +17,11 @@ function start(metadata: object = {}, labelSelector?: string) {
   const history = new FakeStore()
   const wait = (ms: number): void => world.run(world.nowMs + ms)
   const writes = new WriteTracker(world)
-  const a = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'default', name: 'a', uid: 'a', generation: 1, ...metadata } }
+  const a = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { namespace: 'default', name: 'a', uid: 'a', generation: 1, ...metadata }
+  }
   history.write('/configmaps/default/a', a, undefined)
   world.start(address, fakeApiserver(history))
   wait(50)
@@ -69,7 +73,10 @@ t.test('a client does not wait for its informer after a write that may produce n
     ['a write that changes nothing', (client, existing) => client.update(configMaps, existing)],
     ['a rejected write', (client, existing) => client.create(configMaps, existing)],
     ['a dry run', (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } }, { dryRun: true })],
-    ['a write to another kind', client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })],
+    [
+      'a write to another kind',
+      client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })
+    ],
     ['an informer with a selector', creation, 'app=web']
   ]
   for (const [title, action, labelSelector] of table) {

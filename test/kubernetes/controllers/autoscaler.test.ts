@@ -17,7 +17,8 @@ const targetMiB = 100 // The target memory usage of each pod.
  */
 function serveScale(cluster: ControllerTestCluster, load: () => number): void {
   const { history } = cluster
-  const pods = (): Pod[] => cluster.all<Pod>(resources.pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+  const pods = (): Pod[] =>
+    cluster.all<Pod>(resources.pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
   const respond = (body: object) => ({ status: 200, body: encodeJson(body) })
   history.intercept = ({ method, path, body }) => {
     if (path.startsWith('/apis/metrics.k8s.io/')) {
@@ -50,45 +51,66 @@ function serveScale(cluster: ControllerTestCluster, load: () => number): void {
   }
 }
 
-t.test('an autoscaler matches the replicas to the load within its bounds while control plane threads are killed', async t => {
-  for (let seed = 400; seed < 404; seed++) {
-    const cluster = new ControllerTestCluster({ seed, managers: 2 })
-    const { world, history } = cluster
-    let load = 200
-    serveScale(cluster, () => load)
-    cluster.createDeployment(cluster.deployment(name, { replicas: 2 }))
-    const spec = {
-      minReplicas: 2,
-      maxReplicas: 9,
-      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
-      metrics: [{ type: 'Resource', resource: { name: 'memory', target: { type: 'AverageValue', averageValue: `${targetMiB}Mi` } } }]
+t.test(
+  'an autoscaler matches the replicas to the load within its bounds while control plane threads are killed',
+  async t => {
+    for (let seed = 400; seed < 404; seed++) {
+      const cluster = new ControllerTestCluster({ seed, managers: 2 })
+      const { world, history } = cluster
+      let load = 200
+      serveScale(cluster, () => load)
+      cluster.createDeployment(cluster.deployment(name, { replicas: 2 }))
+      const spec = {
+        minReplicas: 2,
+        maxReplicas: 9,
+        scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
+        metrics: [
+          {
+            type: 'Resource',
+            resource: { name: 'memory', target: { type: 'AverageValue', averageValue: `${targetMiB}Mi` } }
+          }
+        ]
+      }
+      const metadata = { namespace: 'default', name }
+      cluster.call(client =>
+        client.create<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers, { metadata, spec })
+      )
+      const replicas = (): number => cluster.all<Deployment>(resources.deployments)[0]?.spec.replicas ?? 0
+      killRandomThreads(cluster, 20, () => {
+        if (world.random() < 0.4) load = 50 + Math.round(world.random() * 1000)
+        t.ok(replicas() >= 2 && replicas() <= 9, `seed ${seed}: ${replicas()} replicas are within the bounds`)
+      })
+      const desired = Math.min(9, Math.max(2, Math.ceil(load / targetMiB)))
+      const isWithinTolerance = (): boolean => Math.abs(load / replicas() / targetMiB - 1) <= 0.1
+      // Scaling down waits for the five-minute stabilization window.
+      world.run(world.nowMs + 400_000)
+      t.ok(
+        replicas() === desired || isWithinTolerance(),
+        `seed ${seed}: ${replicas()} replicas match a load of ${load}`
+      )
+      const countWrites = (): number =>
+        history.events.filter(({ collection }) => /deployments|autoscalers/.test(collection)).length
+      const before = countWrites()
+      world.run(world.nowMs + 120_000)
+      t.equal(countWrites(), before, `seed ${seed}: nothing is written once the replicas are stable`)
     }
-    const metadata = { namespace: 'default', name }
-    cluster.call(client => client.create<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers, { metadata, spec }))
-    const replicas = (): number => cluster.all<Deployment>(resources.deployments)[0]?.spec.replicas ?? 0
-    killRandomThreads(cluster, 20, () => {
-      if (world.random() < 0.4) load = 50 + Math.round(world.random() * 1000)
-      t.ok(replicas() >= 2 && replicas() <= 9, `seed ${seed}: ${replicas()} replicas are within the bounds`)
-    })
-    const desired = Math.min(9, Math.max(2, Math.ceil(load / targetMiB)))
-    const isWithinTolerance = (): boolean => Math.abs(load / replicas() / targetMiB - 1) <= 0.1
-    // Scaling down waits for the five-minute stabilization window.
-    world.run(world.nowMs + 400_000)
-    t.ok(replicas() === desired || isWithinTolerance(), `seed ${seed}: ${replicas()} replicas match a load of ${load}`)
-    const countWrites = (): number => history.events.filter(({ collection }) => /deployments|autoscalers/.test(collection)).length
-    const before = countWrites()
-    world.run(world.nowMs + 120_000)
-    t.equal(countWrites(), before, `seed ${seed}: nothing is written once the replicas are stable`)
   }
-})
+)
 
 t.test('in 1.37 an autoscaler scales up from zero only if it scaled the target to zero itself', async t => {
   const cluster = new ControllerTestCluster({ seed: 1, manager: { options: { gates: { kubernetesVersion: '1.37' } } } })
   let load = 0
   serveScale(cluster, () => load)
   cluster.createDeployment(cluster.deployment(name, { replicas: 1 }))
-  const metrics = [{ type: 'External', external: { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '1' } } }]
-  const spec = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, metrics }
+  const metrics = [
+    { type: 'External', external: { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '1' } } }
+  ]
+  const spec = {
+    minReplicas: 0,
+    maxReplicas: 2,
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
+    metrics
+  }
   const metadata = { namespace: 'default', name, generation: 1 }
   cluster.call(client => client.create<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers, { metadata, spec }))
   const status = () => cluster.all<HorizontalPodAutoscaler>(resources.horizontalPodAutoscalers)[0]?.status

@@ -1,4 +1,5 @@
-// Runs the table tests for the decisions of controllers. Each controller has its own file, and they all run in this one process.
+// Runs the table tests for the decisions of controllers. Each controller has its own file, and they all run in this one
+// process.
 
 import './decision-tables/deployment.js'
 import './decision-tables/replica-set.js'

@@ -22,13 +22,19 @@ t.test('the EndpointSlices and Endpoints of a Service track its pods', async t =
   cluster.until('three endpoints are ready', () => ready() === 3 && endpoints()?.subsets?.[0]?.addresses?.length === 3)
   t.equal(slices().length, 1)
   t.hasStrict(slices()[0]?.metadata, {
-    labels: { 'kubernetes.io/service-name': 'web', 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' },
+    labels: {
+      'kubernetes.io/service-name': 'web',
+      'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io'
+    },
     ownerReferences: [{ kind: 'Service', name: 'web' }]
   })
   cluster.patchDeployment('web', { replicas: 0 })
   cluster.until(
     'no endpoints remain',
-    () => ready() === 0 && (endpoints()?.subsets ?? []).length === 0 && slices().every(slice => (slice.endpoints ?? []).length === 0)
+    () =>
+      ready() === 0 &&
+      (endpoints()?.subsets ?? []).length === 0 &&
+      slices().every(slice => (slice.endpoints ?? []).length === 0)
   )
   t.equal(slices().length, 1, 'an empty slice is kept as a placeholder')
   cluster.call(client => client.delete(resources.services, service.metadata))
@@ -49,8 +55,12 @@ t.test('Endpoints stay correct when the controller has not yet seen its own last
   cluster.history.lag = { collection: '/endpoints', ms: 300 }
   const [pod] = cluster.all<Pod>(resources.pods)
   const setReady = (status: string): void => {
-    const conditions = (pod?.status?.conditions ?? []).map(condition => (condition.type === 'Ready' ? { ...condition, status } : condition))
-    cluster.call(client => client.patch(resources.pods, pod?.metadata ?? {}, { status: { conditions } }, { subresource: 'status' }))
+    const conditions = (pod?.status?.conditions ?? []).map(condition =>
+      condition.type === 'Ready' ? { ...condition, status } : condition
+    )
+    cluster.call(client =>
+      client.patch(resources.pods, pod?.metadata ?? {}, { status: { conditions } }, { subresource: 'status' })
+    )
   }
   setReady('False')
   cluster.until('there are two addresses', () => addresses() === 2)
@@ -75,7 +85,10 @@ t.test('managed Endpoints without a Service are deleted, and unmanaged Endpoints
     metadata: { name, namespace: 'default', labels }
   })
   cluster.call(function* (client) {
-    yield* client.create(resources.endpoints, endpointsNamed('left', { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }))
+    yield* client.create(
+      resources.endpoints,
+      endpointsNamed('left', { 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' })
+    )
     yield* client.create(resources.endpoints, endpointsNamed('own', {}))
   })
   cluster.until('the leftover Endpoints are deleted', () =>
@@ -89,14 +102,18 @@ t.test('manually written Endpoints of a Service without a selector are mirrored 
   const metadata = { namespace: 'default', name: 'database' }
   const subset = (...ips: string[]) => [{ addresses: ips.map(ip => ({ ip })), ports: [{ port: 5432 }] }]
   const slices = (): EndpointSlice[] => cluster.all<EndpointSlice>(resources.endpointSlices)
-  const addresses = (): (string | undefined)[] => slices().flatMap(({ endpoints }) => endpoints.map(endpoint => endpoint.addresses[0]))
+  const addresses = (): (string | undefined)[] =>
+    slices().flatMap(({ endpoints }) => endpoints.map(endpoint => endpoint.addresses[0]))
   cluster.world.run(cluster.world.nowMs + 3000)
   t.notOk(
     cluster.world.isRunning('control-0/endpointslicemirroring-controller'),
     'the mirroring controller does not start before it is needed'
   )
   cluster.call(function* (client) {
-    yield* client.create(resources.endpoints, { metadata: { ...metadata, labels: { team: 'a' } }, subsets: subset('10.0.0.1', 'fd00::1') })
+    yield* client.create(resources.endpoints, {
+      metadata: { ...metadata, labels: { team: 'a' } },
+      subsets: subset('10.0.0.1', 'fd00::1')
+    })
     yield* client.create(resources.services, { metadata, spec: { ports: [{ port: 5432 }], clusterIP: '127.2.0.9' } })
   })
   cluster.until('there is one slice for each IP family', () => slices().length === 2)
@@ -118,7 +135,9 @@ t.test('manually written Endpoints of a Service without a selector are mirrored 
   cluster.call(client => client.patch(resources.endpoints, metadata, { subsets: subset('10.0.0.2') }))
   cluster.until('the slices have the updated addresses', () => addresses().join() === '10.0.0.2')
   cluster.call(client =>
-    client.patch(resources.endpoints, metadata, { metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } } })
+    client.patch(resources.endpoints, metadata, {
+      metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } }
+    })
   )
   cluster.until('the skip-mirror label removes the slices', () => slices().length === 0)
   cluster.call(client => client.patch(resources.endpoints, metadata, { metadata: { labels: null } }))

@@ -35,7 +35,11 @@ export const fakeNode: Actor<FakeNodeProtocol, FakeNodeArgs, FakeNodeState> = {
   name: 'fake-node',
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers })
-    const pods = new Informer<Pod>(ctx, client, { resource: resources.pods, indexers: { node: indexers.node }, resyncMs: 5_000 })
+    const pods = new Informer<Pod>(ctx, client, {
+      resource: resources.pods,
+      indexers: { node: indexers.node },
+      resyncMs: 5_000
+    })
     const state: FakeNodeState = { client, args, silent: new Set(), pods, counter: 0 }
     const startSync = (pod: Pod): void => void ctx.run(syncPod(ctx, state, pod))
     pods.addHandler({ add: startSync, update: (_, pod) => startSync(pod) })
@@ -55,15 +59,23 @@ export const fakeNode: Actor<FakeNodeProtocol, FakeNodeArgs, FakeNodeState> = {
 type Ctx = Context<FakeNodeProtocol>
 
 function* runHeartbeats(ctx: Ctx, { client, silent }: FakeNodeState, name: string): Flow<void> {
-  const conditions = [{ type: 'Ready', status: 'True', reason: 'KubeletReady', lastTransitionTime: formatTime(ctx.clusterMs) }]
+  const conditions = [
+    { type: 'Ready', status: 'True', reason: 'KubeletReady', lastTransitionTime: formatTime(ctx.clusterMs) }
+  ]
   yield* client.create(resources.nodes, { metadata: { name }, status: { conditions } })
-  yield* client.create(resources.leases, { metadata: { namespace: 'kube-node-lease', name }, spec: { holderIdentity: name } })
+  yield* client.create(resources.leases, {
+    metadata: { namespace: 'kube-node-lease', name },
+    spec: { holderIdentity: name }
+  })
   for (;;) {
     if (!silent.has(name)) {
       const renewTime = formatMicroTime(ctx.clusterMs)
       yield* client.patch(resources.leases, { namespace: 'kube-node-lease', name }, { spec: { renewTime } })
       const node = yield* client.get(resources.nodes, { name })
-      if (node.ok && node.value.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True') === true) {
+      if (
+        node.ok &&
+        node.value.status?.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True') === true
+      ) {
         yield* client.updateStatus(resources.nodes, { ...node.value, status: { conditions } })
       }
     }
@@ -78,7 +90,8 @@ function* syncPod(ctx: Ctx, state: FakeNodeState, pod: Pod): Flow<void> {
     if (pod.metadata.deletionTimestamp !== undefined) return
     const alive = args.nodes.filter(name => !silent.has(name))
     const requiredNode = targetNodeOf(pod) // A DaemonSet pod is created for a specific node.
-    const target = requiredNode === undefined ? alive[state.counter++ % alive.length] : alive.find(name => name === requiredNode)
+    const target =
+      requiredNode === undefined ? alive[state.counter++ % alive.length] : alive.find(name => name === requiredNode)
     if (target !== undefined) yield* client.bind(pod.metadata, target)
     return
   }

@@ -41,7 +41,10 @@ export class ControllerTestCluster {
       }
     })
     for (let i = 0; i < managers; i++) {
-      this.world.start(`control-${i}/controller-manager`, controllerManager, { apiservers: this.apiservers, ...manager })
+      this.world.start(`control-${i}/controller-manager`, controllerManager, {
+        apiservers: this.apiservers,
+        ...manager
+      })
     }
     this.world.start('worker/node', fakeNode, { apiservers: this.apiservers, nodes: ['n1', 'n2', 'n3'], ...node })
     this.until('controllers run', () => this.all(resources.serviceAccounts).length === 3)
@@ -64,7 +67,11 @@ export class ControllerTestCluster {
     return this.world.nowMs - fromMs
   }
 
-  deployment(name: string, spec: Partial<Deployment['spec']> = {}, image = 'nginx'): Omit<Deployment, 'apiVersion' | 'kind'> {
+  deployment(
+    name: string,
+    spec: Partial<Deployment['spec']> = {},
+    image = 'nginx'
+  ): Omit<Deployment, 'apiVersion' | 'kind'> {
     return {
       metadata: { name, namespace: 'default' },
       spec: {
@@ -98,7 +105,9 @@ export class ControllerTestCluster {
   isRolledOut(name: string): boolean {
     const { spec, status } = this.all(resources.deployments).find(({ metadata }) => metadata.name === name) ?? {}
     const counts = [status?.updatedReplicas, status?.availableReplicas, status?.replicas]
-    return this.conditionReason(name) === 'NewReplicaSetAvailable' && counts.every(count => (count ?? 0) === spec?.replicas)
+    return (
+      this.conditionReason(name) === 'NewReplicaSetAvailable' && counts.every(count => (count ?? 0) === spec?.replicas)
+    )
   }
 
   images(): string[] {

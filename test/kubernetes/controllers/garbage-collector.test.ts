@@ -12,14 +12,20 @@ t.test('the garbage collector implements Background, Foreground and Orphan delet
     cluster.createDeployment(cluster.deployment('web'))
     cluster.until('rolled out', () => cluster.isRolledOut('web'))
     let deploymentGoneFirst = false
-    cluster.call(client => client.delete(resources.deployments, { namespace: 'default', name: 'web' }, { propagationPolicy }))
+    cluster.call(client =>
+      client.delete(resources.deployments, { namespace: 'default', name: 'web' }, { propagationPolicy })
+    )
     const count = (resource: Resource): number => cluster.all(resource).length
     cluster.until('the deployment is gone', () => count(resources.deployments) === 0)
     deploymentGoneFirst = count(resources.replicaSets) > 0
     if (propagationPolicy === 'Orphan') {
       cluster.world.run(cluster.world.nowMs + 10_000)
       t.equal(count(resources.pods), 3)
-      t.equal(controllerOf(cluster.all(resources.replicaSets)[0] as ReplicaSet), undefined, 'the orphaned ReplicaSet has no controller')
+      t.equal(
+        controllerOf(cluster.all(resources.replicaSets)[0] as ReplicaSet),
+        undefined,
+        'the orphaned ReplicaSet has no controller'
+      )
       continue
     }
     t.equal(
@@ -27,7 +33,10 @@ t.test('the garbage collector implements Background, Foreground and Orphan delet
       propagationPolicy === 'Background',
       `${propagationPolicy}: the owner and its dependents are deleted in the right order`
     )
-    const tookMs = cluster.until('all dependents are deleted', () => count(resources.replicaSets) === 0 && count(resources.pods) === 0)
+    const tookMs = cluster.until(
+      'all dependents are deleted',
+      () => count(resources.replicaSets) === 0 && count(resources.pods) === 0
+    )
     t.ok(tookMs < 3000, `${propagationPolicy}: the dependents are deleted within 3 s (${tookMs} ms)`)
   }
 })
@@ -41,7 +50,9 @@ t.test('the garbage collector starts promptly when a cluster first has something
     const owner = cluster.call(client => client.create(resources.configMaps, { metadata }))
     const uid = owner.ok ? (owner.value.metadata.uid ?? '') : ''
     const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid }]
-    cluster.call(client => client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'child', ownerReferences } }))
+    cluster.call(client =>
+      client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'child', ownerReferences } })
+    )
     cluster.world.run(cluster.world.nowMs + pauseMs)
     cluster.call(client => client.delete(resources.configMaps, metadata))
     t.ok(cluster.until('the owner and its dependent are deleted', () => remaining() === 0) < 1000, deadlineMessage)
@@ -64,7 +75,10 @@ t.test('the garbage collector starts promptly when a cluster first has something
   cluster.world.run(cluster.world.nowMs + 2000)
   cluster.call(client => client.delete(resources.configMaps, metadata))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.notOk(cluster.world.isRunning('control-0/garbage-collector'), 'deleting an object without dependents does not start the collector')
+  t.notOk(
+    cluster.world.isRunning('control-0/garbage-collector'),
+    'deleting an object without dependents does not start the collector'
+  )
 })
 
 t.test('the collector reads an uncached owner from the server before it deletes a dependent', async t => {
@@ -73,12 +87,15 @@ t.test('the collector reads an uncached owner from the server before it deletes 
   cluster.until('the collector runs', () => cluster.world.isRunning('control-0/garbage-collector'))
   cluster.world.run(cluster.world.nowMs + 1000)
   cluster.history.lag = { collection: '/configmaps', ms: 5000 }
-  const makeObject = (name: string, ownerReferences: object[]) => ({ metadata: { namespace: 'default', name, ownerReferences } }) as never
+  const makeObject = (name: string, ownerReferences: object[]) =>
+    ({ metadata: { namespace: 'default', name, ownerReferences } }) as never
   const owner = cluster.call(client => client.create(resources.configMaps, makeObject('owner', [])))
   const uid = owner.ok ? owner.value.metadata.uid : ''
   const reference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner' }
   cluster.call(client => client.create(resources.secrets, makeObject('child', [{ ...reference, uid }])))
-  cluster.call(client => client.create(resources.secrets, makeObject('stray', [{ ...reference, uid: 'of another life' }])))
+  cluster.call(client =>
+    client.create(resources.secrets, makeObject('stray', [{ ...reference, uid: 'of another life' }]))
+  )
   cluster.call(client =>
     client.create(
       resources.secrets,
@@ -136,19 +153,27 @@ t.test('invalid references to an owner do not cause its valid dependents to be d
     ['none-lives', [referenceTo('other', owner), referenceTo('owner', 'nobody')], 'gone'],
     ['one-is-unknown', [referenceTo('other', owner), referenceTo('owner', owner, { kind: 'Nothing' })], 'kept']
   ]
-  // Create the objects with invalid references first. Failed lookups of their owners must not affect the objects with valid references.
+  // Create the objects with invalid references first. Failed lookups of their owners must not affect the objects with
+  // valid references.
   for (const [name, owners] of [...table].reverse()) makeObject(name, owners)
   const remaining = (): string[] => cluster.all(resources.configMaps).map(({ metadata }) => metadata.name ?? '')
   const expectedDeleted = table.filter(([, , outcome]) => outcome === 'gone').map(([name]) => name)
-  cluster.until('the objects without a live owner are deleted', () => expectedDeleted.every(name => !remaining().includes(name)), 10_000)
+  cluster.until(
+    'the objects without a live owner are deleted',
+    () => expectedDeleted.every(name => !remaining().includes(name)),
+    10_000
+  )
   makeObject('late', [validReference])
-  cluster.call(client => client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [validReference] } } as never))
+  cluster.call(client =>
+    client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [validReference] } } as never)
+  )
   cluster.world.run(cluster.world.nowMs + 10_000)
   t.strictSame(
     remaining().sort(),
     ['foreign', 'late', 'owner', ...table.flatMap(([name, , outcome]) => (outcome === 'kept' ? [name] : []))].sort()
   )
-  const owners = cluster.all(resources.configMaps).find(({ metadata }) => metadata.name === 'one-lives')?.metadata.ownerReferences
+  const owners = cluster.all(resources.configMaps).find(({ metadata }) => metadata.name === 'one-lives')
+    ?.metadata.ownerReferences
   t.strictSame(owners, [validReference], 'an object with one live owner loses its dangling references')
   const warnings = cluster.all<Event>(resources.events).filter(({ reason }) => reason === 'OwnerRefInvalidNamespace')
   t.hasStrict(
@@ -178,7 +203,9 @@ t.test('the collector fetches an uncached owner only once and still notices its 
     const cluster = new ControllerTestCluster({ seed })
     const objectRef = (name: string) => ({ namespace: 'default', name })
     const makeObject = (resource: Resource, name: string, ownerReferences: object[] = []): string => {
-      const result = cluster.call(client => client.create(resource, { metadata: { ...objectRef(name), ownerReferences } } as never))
+      const result = cluster.call(client =>
+        client.create(resource, { metadata: { ...objectRef(name), ownerReferences } } as never)
+      )
       return result.ok ? (result.value.metadata.uid ?? '') : ''
     }
     const ownedBy = (name: string, uid: string): object[] => [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid }]
@@ -223,10 +250,17 @@ t.test('the collector fetches an uncached owner only once and still notices its 
     const key = '/configmaps/default/owner'
     last = history.objects.get(key) as ApiObject
     history.write(key, undefined, last as never)
-    return { status: 429, body: encode({ kind: 'Status', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } }) }
+    return {
+      status: 429,
+      body: encode({ kind: 'Status', code: 429, reason: 'TooManyRequests', details: { retryAfterSeconds: 1 } })
+    }
   }
   staleReadCase.makeObject(resources.secrets, 'child', staleReadCase.ownedBy('owner', owner))
-  staleReadCase.cluster.until('the dependent is deleted despite the stale response', () => staleReadCase.remaining() === 0, 3000)
+  staleReadCase.cluster.until(
+    'the dependent is deleted despite the stale response',
+    () => staleReadCase.remaining() === 0,
+    3000
+  )
 
   // No watch event reports the deletion of the owner, because the history is compacted while the API servers are down.
   const compactedCase = start(23)
@@ -247,7 +281,11 @@ t.test('the collector fetches an uncached owner only once and still notices its 
   history.write(key, undefined, history.objects.get(key))
   history.compact()
   world.restart(() => true)
-  compactedCase.cluster.until('the dependent of the deleted owner is deleted', () => compactedCase.remaining() === 1, 10_000)
+  compactedCase.cluster.until(
+    'the dependent of the deleted owner is deleted',
+    () => compactedCase.remaining() === 1,
+    10_000
+  )
   world.run(world.nowMs + 10_000)
   t.equal(compactedCase.remaining(), 1, 'the dependent of the other owner is kept')
 })
@@ -259,7 +297,9 @@ t.test('an object is kept if it is adopted while the delete request of the colle
     name: 'child',
     ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'no', uid: 'no' }]
   }
-  const owner = cluster.call(client => client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'owner' } }))
+  const owner = cluster.call(client =>
+    client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'owner' } })
+  )
   const uid = owner.ok ? owner.value.metadata.uid : ''
   let adopted = false
   cluster.history.intercept = ({ method, path }) => {
@@ -282,7 +322,9 @@ t.test('deleting a namespace deletes all of its objects and waits for their fina
   cluster.createDeployment(cluster.deployment('web'))
   cluster.until('rolled out', () => cluster.isRolledOut('web'))
   cluster.call(client =>
-    client.create(resources.configMaps, { metadata: { namespace: 'default', name: 'c', finalizers: ['example.com/hold'] } })
+    client.create(resources.configMaps, {
+      metadata: { namespace: 'default', name: 'c', finalizers: ['example.com/hold'] }
+    })
   )
   cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
   const namespace = (): Namespace | undefined =>
@@ -293,10 +335,15 @@ t.test('deleting a namespace deletes all of its objects and waits for their fina
   )
   cluster.until(
     'the namespace reports the remaining finalizers',
-    () => namespace()?.status?.conditions?.some(({ type, status }) => type === 'NamespaceFinalizersRemaining' && status === 'True') === true
+    () =>
+      namespace()?.status?.conditions?.some(
+        ({ type, status }) => type === 'NamespaceFinalizersRemaining' && status === 'True'
+      ) === true
   )
   t.equal(namespace()?.status?.phase, 'Terminating')
-  cluster.call(client => client.patch(resources.configMaps, { namespace: 'default', name: 'c' }, { metadata: { finalizers: null } }))
+  cluster.call(client =>
+    client.patch(resources.configMaps, { namespace: 'default', name: 'c' }, { metadata: { finalizers: null } })
+  )
   cluster.until('the namespace is deleted', () => namespace() === undefined)
   t.strictSame(keysInNamespace(), [])
 })

@@ -1,4 +1,5 @@
-// Tests controller behavior that changed in later versions of Kubernetes. Each test also runs on 1.34, to show the difference.
+// Tests controller behavior that changed in later versions of Kubernetes. Each test also runs on 1.34, to show the
+// difference.
 
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
@@ -17,7 +18,13 @@ function testOnBothVersions(
 ): void {
   t.test(name, async t => {
     const results = (['1.34', '1.37'] as const).map(kubernetesVersion =>
-      scenario(new ControllerTestCluster({ seed: 1, manager: { options: { gates: { kubernetesVersion } } }, node: { broken: 'broken' } }))
+      scenario(
+        new ControllerTestCluster({
+          seed: 1,
+          manager: { options: { gates: { kubernetesVersion } } },
+          node: { broken: 'broken' }
+        })
+      )
     )
     t.strictSame(results, [expectedOld, expectedNew])
   })
@@ -33,7 +40,9 @@ function countTerminatingPods(cluster: ControllerTestCluster): unknown {
   const count = () => cluster.all(resources.deployments)[0]?.status?.terminatingReplicas
   callAndSettle(cluster, client => client.create(resources.deployments, cluster.deployment('a', { replicas: 1 })))
   const pod = cluster.all(resources.pods)[0]?.metadata ?? {}
-  callAndSettle(cluster, client => client.patch(resources.pods, pod, { metadata: { finalizers: ['example.com/hold'] } }))
+  callAndSettle(cluster, client =>
+    client.patch(resources.pods, pod, { metadata: { finalizers: ['example.com/hold'] } })
+  )
   callAndSettle(cluster, client => client.patch(resources.deployments, metadata, { spec: { replicas: 0 } }))
   const countWithFinalizer = count()
   callAndSettle(cluster, client => client.patch(resources.pods, pod, { metadata: { finalizers: null } }))
@@ -74,9 +83,12 @@ testOnBothVersions(
 function completeOnDeleteUpdate(cluster: ControllerTestCluster): unknown {
   createSet(cluster, 'old', { type: 'OnDelete' })
   const conditions = [{ type: 'Mine', status: 'True' }]
-  callAndSettle(cluster, client => client.patch(resources.statefulSets, metadata, { status: { conditions } }, { subresource: 'status' }))
+  callAndSettle(cluster, client =>
+    client.patch(resources.statefulSets, metadata, { status: { conditions } }, { subresource: 'status' })
+  )
   callAndSettle(cluster, client => client.patch(resources.statefulSets, metadata, { spec: setImage('a', 'new') }))
-  for (const pod of cluster.all(resources.pods)) callAndSettle(cluster, client => client.delete(resources.pods, pod.metadata))
+  for (const pod of cluster.all(resources.pods))
+    callAndSettle(cluster, client => client.delete(resources.pods, pod.metadata))
   const { status } = cluster.all(resources.statefulSets)[0] ?? {}
   const event = cluster.all(resources.events).find(({ reason }) => reason === 'SuccessfulCreate')
   return [status?.currentRevision === status?.updateRevision, status?.conditions?.length, event?.message?.split(' ')[0]]
@@ -90,27 +102,36 @@ testOnBothVersions(
 
 function trackUnusedCondition(cluster: ControllerTestCluster): unknown {
   const [accessModes, size] = [['ReadWriteOnce'], { storage: '1Gi' }]
-  const spec = { containers: [{ name: 'c', image: 'nginx' }], volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'a' } }] }
+  const spec = {
+    containers: [{ name: 'c', image: 'nginx' }],
+    volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'a' } }]
+  }
   const conditionAfter = (work: Parameters<ControllerTestCluster['call']>[0]): string => {
     callAndSettle(cluster, work)
     return findCondition(cluster.all(resources.persistentVolumeClaims)[0]?.status?.conditions, 'Unused')?.status ?? '-'
   }
   return [
     conditionAfter(client =>
-      client.create(resources.persistentVolumeClaims, { metadata, spec: { accessModes, resources: { requests: size } } })
+      client.create(resources.persistentVolumeClaims, {
+        metadata,
+        spec: { accessModes, resources: { requests: size } }
+      })
     ),
     conditionAfter(client =>
       client.create(resources.persistentVolumes, { metadata: { name: 'v' }, spec: { accessModes, capacity: size } })
     ),
     conditionAfter(client => client.create(resources.pods, { metadata, spec })),
-    conditionAfter(client => client.patch(resources.pods, metadata, { status: { phase: 'Succeeded' } }, { subresource: 'status' }))
+    conditionAfter(client =>
+      client.patch(resources.pods, metadata, { status: { phase: 'Succeeded' } }, { subresource: 'status' })
+    )
   ].join(' ')
 }
 testOnBothVersions('a bound claim reports the Unused condition', trackUnusedCondition, '- - - -', '- True False True')
 
 function detectUnreachableNodes(cluster: ControllerTestCluster): unknown {
   const { history, world } = cluster
-  const hasUnknownNode = (): boolean => cluster.all(resources.nodes).some(({ status }) => status?.conditions?.[0]?.status === 'Unknown')
+  const hasUnknownNode = (): boolean =>
+    cluster.all(resources.nodes).some(({ status }) => status?.conditions?.[0]?.status === 'Unknown')
   world.run(world.nowMs + 10_000)
   history.lag = { collection: 'coordination.k8s.io/leases', ms: 100_000 }
   const whileLagging = world.runUntil(hasUnknownNode, world.nowMs + 90_000)
@@ -118,4 +139,9 @@ function detectUnreachableNodes(cluster: ControllerTestCluster): unknown {
   world.client.tell('worker/node' as Ref<FakeNodeProtocol>, 'silence', ['n1'])
   return [whileLagging, world.runUntil(hasUnknownNode, world.nowMs + 300_000)]
 }
-testOnBothVersions('a lagging watch of Leases does not make a node unreachable', detectUnreachableNodes, [true, true], [false, true])
+testOnBothVersions(
+  'a lagging watch of Leases does not make a node unreachable',
+  detectUnreachableNodes,
+  [true, true],
+  [false, true]
+)

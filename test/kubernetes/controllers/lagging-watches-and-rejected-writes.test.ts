@@ -23,7 +23,9 @@ const initialObjects: readonly (readonly [resource: Resource<never>, name: strin
   [
     resources.statefulSets,
     'db',
-    { spec: { ...workloadSpec('db'), replicas: 2, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] } }
+    {
+      spec: { ...workloadSpec('db'), replicas: 2, volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }] }
+    }
   ],
   [
     resources.statefulSets,
@@ -38,33 +40,70 @@ const initialObjects: readonly (readonly [resource: Resource<never>, name: strin
       }
     }
   ],
-  [resources.daemonSets, 'agent', { spec: { ...workloadSpec('agent'), updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} } } }],
+  [
+    resources.daemonSets,
+    'agent',
+    { spec: { ...workloadSpec('agent'), updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} } } }
+  ],
   [
     resources.jobs,
     'once',
     { spec: { ...workloadSpec('once', { restartPolicy: 'Never' }), parallelism: 2, completions: 2, backoffLimit: 6 } }
   ],
-  [resources.replicationControllers, 'old', { spec: { ...workloadSpec('old'), selector: { app: 'old' }, replicas: 2 } }],
+  [
+    resources.replicationControllers,
+    'old',
+    { spec: { ...workloadSpec('old'), selector: { app: 'old' }, replicas: 2 } }
+  ],
   [
     resources.services,
     'web',
-    { spec: { selector: { app: 'web' }, ports, clusterIP: '127.1.1.1', clusterIPs: ['127.1.1.1'], ipFamilies: ['IPv4'] } }
+    {
+      spec: { selector: { app: 'web' }, ports, clusterIP: '127.1.1.1', clusterIPs: ['127.1.1.1'], ipFamilies: ['IPv4'] }
+    }
   ],
-  [resources.services, 'mirrored', { spec: { ports, clusterIP: '127.1.1.2', clusterIPs: ['127.1.1.2'], ipFamilies: ['IPv4'] } }],
+  [
+    resources.services,
+    'mirrored',
+    { spec: { ports, clusterIP: '127.1.1.2', clusterIPs: ['127.1.1.2'], ipFamilies: ['IPv4'] } }
+  ],
   [resources.endpoints, 'mirrored', { subsets: [{ addresses: [{ ip: '10.1.1.1' }], ports }] }],
   [resources.resourceClaimTemplates, 'gpu', { spec: { spec: { devices } } }],
-  [resources.pods, 'gpu', { spec: { containers, resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] } }],
-  [resources.pods, 'scratch', { spec: { containers, volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: claim } } }] } }],
+  [
+    resources.pods,
+    'gpu',
+    { spec: { containers, resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] } }
+  ],
+  [
+    resources.pods,
+    'scratch',
+    { spec: { containers, volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: claim } } }] } }
+  ],
   [resources.podDisruptionBudgets, 'web', { spec: { minAvailable: 1, selector: { matchLabels: { app: 'web' } } } }],
-  [resources.storageClasses, 'local', { provisioner: 'rancher.io/local-path', volumeBindingMode: 'Immediate', reclaimPolicy: 'Delete' }],
+  [
+    resources.storageClasses,
+    'local',
+    { provisioner: 'rancher.io/local-path', volumeBindingMode: 'Immediate', reclaimPolicy: 'Delete' }
+  ],
   [resources.persistentVolumeClaims, 'made', { spec: { ...claim, storageClassName: 'local' } }],
   [
     resources.persistentVolumes,
     'found',
-    { spec: { capacity: { storage: '2Mi' }, accessModes: claim.accessModes, storageClassName: 'by-hand', hostPath: { path: '/tmp/x' } } }
+    {
+      spec: {
+        capacity: { storage: '2Mi' },
+        accessModes: claim.accessModes,
+        storageClassName: 'by-hand',
+        hostPath: { path: '/tmp/x' }
+      }
+    }
   ],
   [resources.persistentVolumeClaims, 'found', { spec: { ...claim, storageClassName: 'by-hand' } }],
-  [resources.clusterRoles, 'whole', { aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'yes' } }] }, rules: [] }],
+  [
+    resources.clusterRoles,
+    'whole',
+    { aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'yes' } }] }, rules: [] }
+  ],
   [
     resources.services,
     'outside',
@@ -82,7 +121,8 @@ const initialObjects: readonly (readonly [resource: Resource<never>, name: strin
   [resources.resourceQuotas, 'few', { spec: { hard: { pods: '100' } } }]
 ] as never
 
-const objectRef = ({ namespaced }: Resource<never>, name: string) => (namespaced ? { namespace: 'default', name } : { name })
+const objectRef = ({ namespaced }: Resource<never>, name: string) =>
+  namespaced ? { namespace: 'default', name } : { name }
 
 /**
  * Creates, updates and deletes the objects. Returns how many objects were created in each collection, how many writes
@@ -102,7 +142,10 @@ function runScenario(injectFault: (cluster: ControllerTestCluster) => void = () 
   injectFault(cluster)
   call(function* (client: ApiClient): Flow<void> {
     for (const [resource, name, rest] of initialObjects) {
-      const created = yield* client.create(resource as unknown as Resource<ApiObject>, { metadata: objectRef(resource, name), ...rest })
+      const created = yield* client.create(resource as unknown as Resource<ApiObject>, {
+        metadata: objectRef(resource, name),
+        ...rest
+      })
       if (!created.ok) throw new Error(created.error.message)
     }
   })
@@ -114,7 +157,11 @@ function runScenario(injectFault: (cluster: ControllerTestCluster) => void = () 
       [resources.daemonSets, 'agent']
     ] as const) {
       const template = { spec: { containers: [{ name: 'c', image: 'next' }] } }
-      yield* client.patch(resource as unknown as Resource<ApiObject>, { namespace: 'default', name }, { spec: { template } })
+      yield* client.patch(
+        resource as unknown as Resource<ApiObject>,
+        { namespace: 'default', name },
+        { spec: { template } }
+      )
     }
   })
   call(function* (client: ApiClient): Flow<void> {
@@ -131,12 +178,16 @@ function runScenario(injectFault: (cluster: ControllerTestCluster) => void = () 
   const idleWrites = writes() - before
   call(function* (client: ApiClient): Flow<void> {
     for (const [resource, name] of [[resources.deployments, 'web'] as const, ...initialObjects]) {
-      yield* client.delete(resource as unknown as Resource<ApiObject>, objectRef(resource, name), { propagationPolicy: 'Background' })
+      yield* client.delete(resource as unknown as Resource<ApiObject>, objectRef(resource, name), {
+        propagationPolicy: 'Background'
+      })
     }
   })
   world.run(world.nowMs + 60_000)
   // The claims of the StatefulSet "db" are expected to remain, because the default retention policy keeps them.
-  const remaining = [...history.objects.keys()].filter(key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key))
+  const remaining = [...history.objects.keys()].filter(
+    key => !/leases|events|nodes|namespaces|serviceaccounts/.test(key)
+  )
   return [
     ...[...created].map(([collection, count]) => `${collection} ${count}`).sort(),
     `${idleWrites} writes at rest`,
@@ -149,7 +200,9 @@ const noIdleWrites = '0 writes at rest'
 
 t.test('with any one watch lagging, controllers create no duplicates and eventually stop writing', async t => {
   t.ok(baseline.includes(noIdleWrites), baseline.join())
-  const collections = baseline.slice(0, baseline.indexOf(noIdleWrites)).map(line => line.slice(0, line.lastIndexOf(' ')))
+  const collections = baseline
+    .slice(0, baseline.indexOf(noIdleWrites))
+    .map(line => line.slice(0, line.lastIndexOf(' ')))
   t.ok(collections.length > 15, collections.join())
   for (const collection of collections.filter(name => isLong || /pods|replicasets|jobs/.test(name))) {
     const delay = ({ history }: ControllerTestCluster): void => {
@@ -167,10 +220,21 @@ t.test('controllers retry rejected writes and reach the same result', async t =>
   ] as const
   for (const [code, reason, message] of rejections) {
     const rejectWrites = ({ history, world }: ControllerTestCluster): void => {
-      const body = encodeJson({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
-      // Node Leases are exempt, because a node that fails to renew its Lease several times in a row would correctly lose its pods.
+      const body = encodeJson({
+        kind: 'Status',
+        apiVersion: 'v1',
+        metadata: {},
+        status: 'Failure',
+        code,
+        reason,
+        message
+      })
+      // Node Leases are exempt, because a node that fails to renew its Lease several times in a row would correctly
+      // lose its pods.
       history.intercept = ({ method, path }) =>
-        method !== 'GET' && !path.includes('/kube-node-lease/') && world.random() < 0.3 ? { status: code, body } : undefined
+        method !== 'GET' && !path.includes('/kube-node-lease/') && world.random() < 0.3
+          ? { status: code, body }
+          : undefined
     }
     t.strictSame(runScenario(rejectWrites), baseline, reason)
   }

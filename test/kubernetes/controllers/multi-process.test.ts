@@ -8,7 +8,8 @@ import { injectChange } from '../../../lib/runtime/sim/index.js'
 import { ControllerTestCluster } from './fixture-cluster.js'
 
 const holderOf = (cluster: ControllerTestCluster): string | undefined =>
-  cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager')?.spec?.holderIdentity
+  cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager')?.spec
+    ?.holderIdentity
 
 t.test(
   'a new controller manager process waits for the Lease of its predecessor to expire, because the predecessor may still be running',
@@ -16,7 +17,9 @@ t.test(
     const cluster = new ControllerTestCluster({ seed: 1, manager: { startId: 'first' } })
     const { world, apiservers } = cluster
     const address = 'control-0/controller-manager'
-    const old = cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager') as Lease
+    const old = cluster
+      .all<Lease>(resources.leases)
+      .find(({ metadata }) => metadata.name === 'kube-controller-manager') as Lease
     t.equal(old.spec?.holderIdentity, `${address}_first`)
     injectChange(world, { fault: 'crashActor', actor: address })
     world.start(address, controllerManager, { apiservers, startId: 'second' })
@@ -41,7 +44,10 @@ t.test(
       world.run(world.nowMs + 20_000)
       notified.clear()
       cluster.call(client =>
-        client.create(resources.networkPolicies, { metadata: { namespace: 'default', name }, spec: { podSelector: {} } })
+        client.create(resources.networkPolicies, {
+          metadata: { namespace: 'default', name },
+          spec: { podSelector: {} }
+        })
       )
       world.run(world.nowMs + 1_000)
       return ['a/fabric', 'b/fabric'].map(fabric => notified.has(fabric))

@@ -22,7 +22,11 @@ const addresses = {
   cat: 'fd00:9:1::5',
   fox: 'fd00:9:1::d'
 }
-const pods = [pod('shop', 'web', addresses.web), pod('shop', 'db', addresses.db, 5432), pod('other', 'spy', addresses.spy)]
+const pods = [
+  pod('shop', 'web', addresses.web),
+  pod('shop', 'db', addresses.db, 5432),
+  pod('other', 'spy', addresses.spy)
+]
 pods.push(pod('other', 'cat', addresses.cat), pod('other', 'fox', addresses.fox))
 const namespaces = ['shop', 'other'].map(name => ({ metadata: { name, labels: { team: name } } }))
 const clusterIPs = [addresses.vip, addresses.six]
@@ -64,7 +68,11 @@ const cases: [name: string, specs: object[], ways: string][] = [
     [{ ...selectsWeb, ingress: [{ from: [{ ...team('other'), podSelector: { matchLabels: { app: 'x' } } }] }] }],
     '!spy>web:80'
   ],
-  ['a port rule allows only that port', [{ ...selectsWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
+  [
+    'a port rule allows only that port',
+    [{ ...selectsWeb, ingress: [{ ports: [{ port: 81 }] }] }],
+    '!spy>web:80 spy>web:81'
+  ],
   [
     'endPort allows a range of ports',
     [{ ...selectsWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }],
@@ -75,7 +83,11 @@ const cases: [name: string, specs: object[], ways: string][] = [
     [{ podSelector: {}, ingress: [{ ports: [{ port: 'http' }] }] }],
     'spy>web:80 spy>db:5432 !spy>db:80'
   ],
-  ['a UDP rule does not allow TCP', [{ ...selectsWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
+  [
+    'a UDP rule does not allow TCP',
+    [{ ...selectsWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }],
+    '!spy>web:80'
+  ],
   [
     'policies are additive',
     [{ podSelector: {} }, { ...selectsWeb, ingress: [{ from: [team('other')] }] }],
@@ -109,7 +121,10 @@ t.test('network policies allow and block the expected connections', t => {
     const firewall = planNetworkPolicies({ policies, pods, namespaces, services, slices })
     const actual = connections.split(' ').map(connection => {
       const [, from, to, port] = /^!?(\w+)>(\w+):(\d+)$/.exec(connection)
-      const isBlocked = isBlockedByFirewall(firewall, 'TCP', addresses[from], { address: addresses[to], port: Number(port) })
+      const isBlocked = isBlockedByFirewall(firewall, 'TCP', addresses[from], {
+        address: addresses[to],
+        port: Number(port)
+      })
       return `${isBlocked ? '!' : ''}${from}>${to}:${port}`
     })
     t.equal(actual.join(' '), connections, name)
@@ -154,7 +169,14 @@ t.test('a request is routed to the Ingress backend that best matches its host an
       rules: [
         {
           host: 'a.test',
-          http: { paths: [path('/', 'root'), path('/foo', 'foo'), path('/foo/bar', 'exact', 'Exact'), path('/foo/bar', 'longer')] }
+          http: {
+            paths: [
+              path('/', 'root'),
+              path('/foo', 'foo'),
+              path('/foo/bar', 'exact', 'Exact'),
+              path('/foo/bar', 'longer')
+            ]
+          }
         },
         { host: '*.wild.test', http: { paths: [path('/', 'wild')] } },
         { host: 'own.wild.test', http: { paths: [path('/x', 'own')] } },
@@ -166,7 +188,9 @@ t.test('a request is routed to the Ingress backend that best matches its host an
     ingress({ ingressClassName: 'nginx', rules: [{ host: 'c.test', http: { paths: [path('/', 'nginx')] } }] })
   ]
   const serviceNames = ['root', 'foo', 'exact', 'longer', 'wild', 'own', 'any', 'rest', 'foreign', 'nginx']
-  const services = new Map(serviceNames.map(name => [`shop/${name}`, { metadata: {}, spec: { ports: [{ name: 'web', port: 80 }] } }]))
+  const services = new Map(
+    serviceNames.map(name => [`shop/${name}`, { metadata: {}, spec: { ports: [{ name: 'web', port: 80 }] } }])
+  )
   const slices = serviceNames.map(name => ({
     metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
     ports: [{ name: 'web', port: 8080 }],
@@ -187,7 +211,8 @@ t.test('a request is routed to the Ingress backend that best matches its host an
     ['b.test', '/', 'rest'],
     ['c.test', '/deep', 'nginx']
   ]
-  for (const [host, url, to] of rows) t.equal(routeOf(hosts, host, url)?.path.endpoints[0]?.address, to, `${host}${url}`)
+  for (const [host, url, to] of rows)
+    t.equal(routeOf(hosts, host, url)?.path.endpoints[0]?.address, to, `${host}${url}`)
   t.equal(routeOf([], 'a.test', '/'), undefined)
 
   const rewrite = (target: string, pattern = '/api', url = '/api/x?y=1') => {

@@ -17,7 +17,10 @@ const statefulSetSpec = {
   podManagementPolicy: 'Parallel',
   updateStrategy: { type: 'RollingUpdate', rollingUpdate: {} }
 }
-const daemonSetSpec = { ...workloadSpec, updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } } }
+const daemonSetSpec = {
+  ...workloadSpec,
+  updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } }
+}
 const imagePatch = (image: string) => ({ template: { spec: { containers: [{ name: 'c', image }] } } })
 const webRef = { namespace: 'default', name: 'web' }
 
@@ -33,7 +36,8 @@ function start() {
     wait,
     create: (resource: Resource, spec: object, name = webRef.name) =>
       settle(cluster.call(client => client.create(resource, { metadata: { ...webRef, name }, spec } as ApiObject))),
-    patch: (resource: Resource, spec: object) => settle(cluster.call(client => client.patch(resource, webRef, { spec }))),
+    patch: (resource: Resource, spec: object) =>
+      settle(cluster.call(client => client.patch(resource, webRef, { spec }))),
     names: (resource: Resource) =>
       cluster
         .all(resource)
@@ -57,7 +61,8 @@ t.test('a recreated workload adopts its orphaned pods and revisions, even if a w
   for (const [resource, spec, revisionResource] of table) {
     for (const laggingResource of [resource, revisionResource]) {
       const { cluster, create, wait } = start()
-      const uids = () => [...cluster.all(resources.pods), ...cluster.all(revisionResource)].map(({ metadata }) => metadata.uid)
+      const uids = () =>
+        [...cluster.all(resources.pods), ...cluster.all(revisionResource)].map(({ metadata }) => metadata.uid)
       create(resource, spec)
       const before = uids()
       cluster.history.lag = { collection: `apps/${laggingResource.plural}`, ms: 300 }
@@ -65,7 +70,11 @@ t.test('a recreated workload adopts its orphaned pods and revisions, even if a w
       cluster.until('the workload is deleted', () => cluster.all(resource).length === 0)
       const recreated = create(resource, spec)
       wait()
-      t.strictSame(uids(), before, `the ${resource.kind} keeps its objects while the watch of ${laggingResource.plural} lags`)
+      t.strictSame(
+        uids(),
+        before,
+        `the ${resource.kind} keeps its objects while the watch of ${laggingResource.plural} lags`
+      )
       t.strictSame(
         cluster.all(revisionResource).map(revision => controllerOf(revision)?.uid),
         [recreated.ok && recreated.value.metadata.uid]
@@ -94,32 +103,42 @@ t.test('the pods and claims of a StatefulSet get the expected names and metadata
   })
 })
 
-t.test('a StatefulSet that fails to create or update a pod deletes no other pod, and still reports its status', async t => {
-  const failingCreate = start()
-  failingCreate.create(resources.statefulSets, statefulSetSpec)
-  failingCreate.reject('POST', 'pods')
-  failingCreate.patch(resources.statefulSets, { ordinals: { start: 5 } })
-  t.strictSame(failingCreate.names(resources.pods), ['web-0', 'web-1'])
-  t.strictSame(
-    failingCreate.eventsWithReason('FailedCreate').map(({ message }) => message),
-    ['create Pod web-5 in StatefulSet web failed error: no']
-  )
-  t.hasStrict(failingCreate.cluster.all(resources.statefulSets)[0]?.status, { observedGeneration: 2, replicas: 2 })
+t.test(
+  'a StatefulSet that fails to create or update a pod deletes no other pod, and still reports its status',
+  async t => {
+    const failingCreate = start()
+    failingCreate.create(resources.statefulSets, statefulSetSpec)
+    failingCreate.reject('POST', 'pods')
+    failingCreate.patch(resources.statefulSets, { ordinals: { start: 5 } })
+    t.strictSame(failingCreate.names(resources.pods), ['web-0', 'web-1'])
+    t.strictSame(
+      failingCreate.eventsWithReason('FailedCreate').map(({ message }) => message),
+      ['create Pod web-5 in StatefulSet web failed error: no']
+    )
+    t.hasStrict(failingCreate.cluster.all(resources.statefulSets)[0]?.status, { observedGeneration: 2, replicas: 2 })
 
-  const { cluster, create, patch, names, eventsWithReason, reject } = start()
-  create(resources.statefulSets, statefulSetSpec)
-  reject('PUT', 'pods')
-  patch(resources.statefulSets, { ...imagePatch('two'), volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }] })
-  t.strictSame(
-    [cluster.images(), names(resources.persistentVolumeClaims), eventsWithReason('FailedUpdate').length],
-    [['one', 'one'], ['data-web-0'], 1]
-  )
-})
+    const { cluster, create, patch, names, eventsWithReason, reject } = start()
+    create(resources.statefulSets, statefulSetSpec)
+    reject('PUT', 'pods')
+    patch(resources.statefulSets, {
+      ...imagePatch('two'),
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }]
+    })
+    t.strictSame(
+      [cluster.images(), names(resources.persistentVolumeClaims), eventsWithReason('FailedUpdate').length],
+      [['one', 'one'], ['data-web-0'], 1]
+    )
+  }
+)
 
 t.test('a DaemonSet prunes unused revisions beyond its history limit, including one with empty data', async t => {
   const { cluster, create, patch } = start()
   cluster.call(client =>
-    client.create(resources.controllerRevisions, { metadata: { ...webRef, name: 'odd', labels }, revision: 0, data: {} })
+    client.create(resources.controllerRevisions, {
+      metadata: { ...webRef, name: 'odd', labels },
+      revision: 0,
+      data: {}
+    })
   )
   create(resources.daemonSets, { ...daemonSetSpec, revisionHistoryLimit: 1 })
   patch(resources.daemonSets, imagePatch('two'))
@@ -134,7 +153,8 @@ t.test('a ReplicaSet lets the server name its pods, and reports a failed pod del
   const { cluster, create, patch, reject } = start()
   const names: unknown[] = []
   cluster.history.intercept = ({ method, path, body }) => {
-    if (method === 'POST' && path.includes('/pods?')) names.push(JSON.parse(new TextDecoder().decode(body)).metadata.name)
+    if (method === 'POST' && path.includes('/pods?'))
+      names.push(JSON.parse(new TextDecoder().decode(body)).metadata.name)
     return undefined
   }
   create(resources.replicaSets, { ...workloadSpec, replicas: 1 })
@@ -167,7 +187,11 @@ t.test('a CronJob removes a replaced Job from its active list even if creating t
 
 t.test('a pod that is created with a nodeName gets the claim for its ephemeral volume', async t => {
   const { create, names, wait } = start()
-  create(resources.pods, { containers, nodeName: 'n1', volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: {} } } }] })
+  create(resources.pods, {
+    containers,
+    nodeName: 'n1',
+    volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: {} } } }]
+  })
   wait()
   t.strictSame(names(resources.persistentVolumeClaims), ['web-v'])
 })

@@ -1,4 +1,5 @@
-// Tests the user-visible behavior of Deployment rollouts, including the first rollout of a cluster and rollouts that get stuck.
+// Tests the user-visible behavior of Deployment rollouts, including the first rollout of a cluster and rollouts that
+// get stuck.
 
 import '../../slow.js'
 import t from 'tap'
@@ -13,9 +14,15 @@ t.test('the first Deployment starts its two controllers on demand and rolls out 
   t.notOk(world.isRunning('control-0/replicaset-controller'))
   cluster.createDeployment(cluster.deployment('web'))
   const tookMs = cluster.until('rolled out', () => cluster.isRolledOut('web'))
-  t.ok(tookMs < 200, `the rollout takes less than 200 ms of virtual time, including thread startup (actual: ${tookMs.toFixed(1)} ms)`)
+  t.ok(
+    tookMs < 200,
+    `the rollout takes less than 200 ms of virtual time, including thread startup (actual: ${tookMs.toFixed(1)} ms)`
+  )
   t.ok(world.isRunning('control-0/replicaset-controller'))
-  t.notOk(world.isRunning('control-0/endpointslice-controller'), 'the EndpointSlice controller does not start before it is needed')
+  t.notOk(
+    world.isRunning('control-0/endpointslice-controller'),
+    'the EndpointSlice controller does not start before it is needed'
+  )
   const [replicaSet] = cluster.all<ReplicaSet>(resources.replicaSets)
   t.hasStrict(replicaSet?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '1',
@@ -50,7 +57,10 @@ t.test('no extra pods are created or deleted while the watch of pods lags', asyn
   t.equal(pods.filter(({ type }) => type === 'ADDED').length, 6)
   cluster.until('four pods are deleted', () => cluster.all(resources.pods).length === 2)
   cluster.world.run(cluster.world.nowMs + 5000)
-  t.equal(cluster.history.events.filter(({ collection, type }) => collection === '/pods' && type === 'DELETED').length, 4)
+  t.equal(
+    cluster.history.events.filter(({ collection, type }) => collection === '/pods' && type === 'DELETED').length,
+    4
+  )
   t.equal(cluster.all(resources.replicaSets).length, 1)
 })
 
@@ -64,7 +74,9 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
     const pods = cluster.all<Pod>(resources.pods).filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     const ready = pods.filter(
       ({ status }) =>
-        status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True') === true
+        status?.conditions?.some(
+          ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'
+        ) === true
     )
     mostPods = Math.max(mostPods, pods.length)
     fewestReady = Math.min(fewestReady, ready.length)
@@ -88,7 +100,10 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
   t.strictSame(revisions(), ['3', '4', '5'], 'two old ReplicaSets are kept')
 
   cluster.patchDeployment('web', setImage('web', 'v4')) // This is what `kubectl rollout undo` does.
-  cluster.until('the rollback completes', () => cluster.isRolledOut('web') && cluster.images().every(image => image === 'v4'))
+  cluster.until(
+    'the rollback completes',
+    () => cluster.isRolledOut('web') && cluster.images().every(image => image === 'v4')
+  )
   t.strictSame(revisions(), ['3', '5', '6'], 'the reused ReplicaSet gets the newest revision')
 
   cluster.patchDeployment('web', { paused: true })
@@ -96,7 +111,11 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
   cluster.patchDeployment('web', { replicas: 6, ...setImage('web', 'v7') })
   cluster.until('scaled while paused', () => cluster.images().length === 6)
   cluster.world.run(cluster.world.nowMs + 2000)
-  t.strictSame(new Set(cluster.images()), new Set(['v4']), 'a paused Deployment scales but does not roll out a new template')
+  t.strictSame(
+    new Set(cluster.images()),
+    new Set(['v4']),
+    'a paused Deployment scales but does not roll out a new template'
+  )
   cluster.patchDeployment('web', { paused: false })
   cluster.until('resumed', () => cluster.isRolledOut('web') && cluster.images().every(image => image === 'v7'))
 })
@@ -138,7 +157,10 @@ t.test('a Deployment with a million replicas reports rejected pods, backs off, a
     return { status: 403, body }
   }
   cluster.createDeployment(cluster.deployment('web', { replicas: 1_000_000 }))
-  cluster.until('the Deployment reports FailedCreate', () => cluster.conditionReason('web', 'ReplicaFailure') === 'FailedCreate')
+  cluster.until(
+    'the Deployment reports FailedCreate',
+    () => cluster.conditionReason('web', 'ReplicaFailure') === 'FailedCreate'
+  )
   world.run(world.nowMs + 60_000)
   const warning = cluster.all<Event>(resources.events).find(({ reason }) => reason === 'FailedCreate')
   t.equal(
@@ -150,5 +172,8 @@ t.test('a Deployment with a million replicas reports rejected pods, backs off, a
   world.run(world.nowMs + 120_000)
   t.ok(rejections <= 2, `the retries back off (${rejections} attempts in two minutes)`)
   cluster.patchDeployment('web', { replicas: 3 })
-  cluster.until('scaled down', () => cluster.isRolledOut('web') && cluster.conditionReason('web', 'ReplicaFailure') === undefined)
+  cluster.until(
+    'scaled down',
+    () => cluster.isRolledOut('web') && cluster.conditionReason('web', 'ReplicaFailure') === undefined
+  )
 })

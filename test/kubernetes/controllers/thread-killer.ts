@@ -3,7 +3,10 @@
 import { integerBelow } from '../../../lib/runtime/std/index.js'
 import type { ControllerTestCluster } from './fixture-cluster.js'
 
-/** Each round may kill one thread, runs for up to a minute of virtual time, and then restarts everything that is still down. */
+/**
+ * Each round may kill one thread, runs for up to a minute of virtual time, and then restarts everything that is still
+ * down.
+ */
 export function killRandomThreads({ world }: ControllerTestCluster, rounds: number, afterRound: () => void): void {
   for (let round = 0; round < rounds; round++) {
     const victims = [...world.addresses()].filter(address => address.startsWith('control-') && !address.includes(':'))

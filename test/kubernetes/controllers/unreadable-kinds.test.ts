@@ -1,4 +1,5 @@
-// Tests that when kinds appear, disappear or cannot be read, controllers continue their other work and report what blocks them.
+// Tests that when kinds appear, disappear or cannot be read, controllers continue their other work and report what
+// blocks them.
 
 import '../../slow.js'
 import t from 'tap'
@@ -20,7 +21,10 @@ const failureModes = [
 
 function start(failure?: (typeof failureModes)[number]) {
   const problems = new Map<string, unknown>()
-  const cluster = new ControllerTestCluster({ seed: 1, onProblem: (address, problem) => problems.set(address, problem) })
+  const cluster = new ControllerTestCluster({
+    seed: 1,
+    onProblem: (address, problem) => problems.set(address, problem)
+  })
   cluster.history.served.push(widgets, gadgets)
   const failingPath = new RegExp(`^/apis/example.com${failure?.path}(\\?|$)`)
   cluster.history.intercept = ({ path }) =>
@@ -60,9 +64,13 @@ t.test('all three propagation policies work while another kind is unreadable', a
 t.test('orphan deletion waits for dependents of a kind that is slow to list', async t => {
   const { cluster, wait } = start()
   const owner = cluster.call(client => client.create(resources.configMaps, { metadata: objectRef('nobody') }))
-  const references = ownerReferences.map(reference => ({ ...reference, uid: owner.ok ? (owner.value.metadata.uid ?? '') : '' }))
+  const references = ownerReferences.map(reference => ({
+    ...reference,
+    uid: owner.ok ? (owner.value.metadata.uid ?? '') : ''
+  }))
   const throttled = errorResponse(429, 'TooManyRequests', 'later', { retryAfterSeconds: 1 })
-  cluster.history.intercept = ({ method, path }) => (method === 'GET' && path.includes('/widgets?') ? throttled : undefined)
+  cluster.history.intercept = ({ method, path }) =>
+    method === 'GET' && path.includes('/widgets?') ? throttled : undefined
   cluster.call(client => client.create(widgets, { metadata: { ...objectRef('child'), ownerReferences: references } }))
   cluster.call(client => client.delete(resources.configMaps, objectRef('nobody'), { propagationPolicy: 'Orphan' }))
   wait(5000)
@@ -102,7 +110,10 @@ t.test('a quota still counts the other kinds while one kind is unreadable', asyn
     t.match(problemOf('resourcequota-controller'), /^cannot count quota default\/few: .*: no$/)
     cluster.history.intercept = undefined
     wait(31_000)
-    t.strictSame([quotaStatus()?.used, problemOf('resourcequota-controller')], [{ pods: '0', 'count/widgets.example.com': '0' }, undefined])
+    t.strictSame(
+      [quotaStatus()?.used, problemOf('resourcequota-controller')],
+      [{ pods: '0', 'count/widgets.example.com': '0' }, undefined]
+    )
   }
 })
 
@@ -110,14 +121,19 @@ t.test('a blocked namespace deletion removes the objects that it can and retries
   for (const failure of [undefined, ...failureModes.slice(1)]) {
     const { cluster, wait, problemOf } = start(failure)
     const finalizers = failure === undefined ? ['example.com/held'] : []
-    cluster.call(client => client.create(resources.configMaps, { metadata: { ...objectRef('held'), finalizers: finalizers } }))
+    cluster.call(client =>
+      client.create(resources.configMaps, { metadata: { ...objectRef('held'), finalizers: finalizers } })
+    )
     cluster.call(client => client.create(resources.secrets, { metadata: objectRef('other') }))
     cluster.call(client => client.delete(resources.namespaces, { name: 'default' }))
     wait(60_000)
     cluster.history.requests = []
     wait(60_000)
     const requestCount = cluster.history.requests.filter(request => request.includes('/namespaces/default')).length
-    t.ok(requestCount <= 50, `${failure?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${requestCount})`)
+    t.ok(
+      requestCount <= 50,
+      `${failure?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${requestCount})`
+    )
     t.strictSame([cluster.all(resources.secrets), cluster.all(resources.namespaces).length], [[], 3])
     if (failure !== undefined) t.match(problemOf('namespace-controller'), /^cannot empty namespace default: .*no$/)
     cluster.history.intercept = undefined

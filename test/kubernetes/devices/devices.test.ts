@@ -3,7 +3,13 @@ import { compileDeviceSelector } from '../../../lib/kubernetes/cel/index.js'
 import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/dra/claim-plan.js'
 import { parseDeviceCounts } from '../../../lib/kubernetes/controllers/dra/simulated-device-publisher.js'
 import { allocate, DevicePools } from '../../../lib/kubernetes/devices/index.js'
-import type { DeviceClass, ExactRequest, Pod, ResourceClaim, ResourceSlice } from '../../../lib/kubernetes/kinds/index.js'
+import type {
+  DeviceClass,
+  ExactRequest,
+  Pod,
+  ResourceClaim,
+  ResourceSlice
+} from '../../../lib/kubernetes/kinds/index.js'
 import { claimDeviceVariables } from '../../../lib/kubernetes/kubelet/inputs/device-env-variables.js'
 import { pod } from '../scheduler/fixtures.js'
 
@@ -33,7 +39,10 @@ t.test('a CEL device selector matches devices by driver, attributes and capacity
     [`device.attributes['nobody'].x == 1`, 'no such key: x'],
     [`${own}.model`, 'CEL result could not be converted to bool'],
     [`'A'`, 'must evaluate to bool or the unknown type, not string'],
-    [`device.name == 'a'`, "compilation failed: ERROR: <input>:1:7: undefined field 'name'\n | device.name == 'a'\n | ......^"]
+    [
+      `device.name == 'a'`,
+      "compilation failed: ERROR: <input>:1:7: undefined field 'name'\n | device.name == 'a'\n | ......^"
+    ]
   ]
   for (const [expression, expected] of rows) {
     const result = compileDeviceSelector(expression)
@@ -56,7 +65,12 @@ const slice = (name: string, models: readonly string[], spec: object = {}): Reso
   }
 })
 
-const gpus = (more: ExactRequest = {}): ExactRequest => ({ deviceClassName: 'gpu', allocationMode: 'ExactCount', count: 1, ...more })
+const gpus = (more: ExactRequest = {}): ExactRequest => ({
+  deviceClassName: 'gpu',
+  allocationMode: 'ExactCount',
+  count: 1,
+  ...more
+})
 const model = (name: string): ExactRequest =>
   gpus({ selectors: [{ cel: { expression: `device.attributes['${driver}'].model == '${name}'` } }] })
 const claim = (devices: ResourceClaim['spec']['devices'], name = 'c'): ResourceClaim => ({
@@ -97,7 +111,13 @@ t.test("the allocator assigns devices that satisfy each claim's requests and con
     ['a request for more devices than exist gets none', mixed, [one(gpus({ count: 4 }))], 'none'],
     ['an allocated device is skipped', mixed, [one(gpus())], 'r=a1', `${driver}/n/a0`],
     ['all', mixed, [one(gpus({ allocationMode: 'All' }))], 'r=a0 r=a1 r=a2'],
-    ['a request for all devices fails if one is allocated', mixed, [one(gpus({ allocationMode: 'All' }))], 'none', `${driver}/n/a0`],
+    [
+      'a request for all devices fails if one is allocated',
+      mixed,
+      [one(gpus({ allocationMode: 'All' }))],
+      'none',
+      `${driver}/n/a0`
+    ],
     ['admin access can use an allocated device', mixed, [one(gpus({ adminAccess: true }))], 'r=a0', `${driver}/n/a0`],
     ['two claims get distinct devices', mixed, [one(gpus({ count: 2 })), one(model('y'))], 'r=a0 r=a1 | r=a2'],
     ['the allocator backtracks when the greedy choice fails', mixed, [one(gpus()), one(model('x'))], 'r=a1 | r=a0'],
@@ -136,16 +156,28 @@ t.test("the allocator assigns devices that satisfy each claim's requests and con
       [one(gpus({ selectors: [{ cel: { expression: `device.attributes['${driver}'].none == 1` } }] }))],
       'claim default/c: selector #0: CEL runtime error: no such key: none'
     ],
-    ['a missing device class is reported', mixed, [one(gpus({ deviceClassName: 'none' }))], 'request r: device class none does not exist']
+    [
+      'a missing device class is reported',
+      mixed,
+      [one(gpus({ deviceClassName: 'none' }))],
+      'request r: device class none does not exist'
+    ]
   ]
   for (const [title, slices, claims, expected, taken = ''] of rows) {
     const pools = new DevicePools()
     for (const one of slices) pools.set(one)
-    const result = allocate({ claims, classes, taken: new Set([taken]), pools: pools.within({ name: 'n', isSelected: () => false }) })
+    const result = allocate({
+      claims,
+      classes,
+      taken: new Set([taken]),
+      pools: pools.within({ name: 'n', isSelected: () => false })
+    })
     const text = (results: readonly { request?: string; device?: string }[] = []): string =>
       results.map(({ request, device }) => `${request}=${device}`).join(' ')
     const found =
-      'error' in result ? result.error : (result.allocations?.map(({ devices }) => text(devices?.results)).join(' | ') ?? 'none')
+      'error' in result
+        ? result.error
+        : (result.allocations?.map(({ devices }) => text(devices?.results)).join(' | ') ?? 'none')
     t.equal(found, expected, title)
   }
 })
@@ -159,7 +191,12 @@ t.test('an allocation includes the node selector and the configuration of its cl
     requests: ['r', 's'].map(name => ({ name, exactly: gpus() })),
     config: [{ opaque }, { requests: ['s'], opaque }]
   })
-  const result = allocate({ claims: [requested], classes, taken: new Set(), pools: pools.within({ name: 'n', isSelected: () => true }) })
+  const result = allocate({
+    claims: [requested],
+    classes,
+    taken: new Set(),
+    pools: pools.within({ name: 'n', isSelected: () => true })
+  })
   const [allocation] = 'error' in result ? [] : (result.allocations ?? [])
   t.strictSame(allocation?.nodeSelector, { nodeSelectorTerms: [term] })
   t.strictSame(allocation?.devices?.config, [
@@ -181,7 +218,11 @@ t.test('the claim controller creates, reserves, releases and deletes the claims 
   const podClaims = [{ name: 'gpu', resourceClaimTemplateName: 't' }]
   const generated = {
     ...claim({}, 'made'),
-    metadata: { ...claim({}, 'made').metadata, ownerReferences: [owner], annotations: { 'resource.kubernetes.io/pod-claim-name': 'gpu' } }
+    metadata: {
+      ...claim({}, 'made').metadata,
+      ownerReferences: [owner],
+      annotations: { 'resource.kubernetes.io/pod-claim-name': 'gpu' }
+    }
   }
   const claimStatus = { resourceClaimStatuses: [{ name: 'gpu', resourceClaimName: 'made' }] }
   const plan = (one: Pod, ownedClaims: readonly ResourceClaim[]): string => {
@@ -217,8 +258,18 @@ t.test('the claim controller creates, reserves, releases and deletes the claims 
   const finished = pod('p', { status: { phase: 'Succeeded' } })
   const rows: [string, ResourceClaim, Pod | undefined, object][] = [
     ['the claim of a running pod is kept', reserved, running, { removeFinalizer: false, remove: false }],
-    ['the claim of a finished pod is released and deleted', reserved, finished, { status: {}, removeFinalizer: true, remove: true }],
-    ['the claim of a deleted pod is released', reserved, undefined, { status: {}, removeFinalizer: true, remove: false }],
+    [
+      'the claim of a finished pod is released and deleted',
+      reserved,
+      finished,
+      { status: {}, removeFinalizer: true, remove: true }
+    ],
+    [
+      'the claim of a deleted pod is released',
+      reserved,
+      undefined,
+      { status: {}, removeFinalizer: true, remove: false }
+    ],
     [
       'a claim is deleted when its pod is replaced by one with the same name',
       reserved,

@@ -15,7 +15,8 @@ const gpu = (more: object = {}) => ({ deviceClassName: 'gpu', ...more })
 function start(kubernetesVersion: KubernetesVersion = '1.37') {
   const world = new World({ seed: 1, ports: clusterPorts(clusterActors.resources), messagePassing: clusterActors })
   const machines = clusterActors.topology({ nodes: 2, stores: 1, runtime: 'simulated', kubernetesVersion } as never)
-  for (const { name, children } of machines) world.start(`root/${name}`, clusterActors.supervisor, { children }, 'root/main')
+  for (const { name, children } of machines)
+    world.start(`root/${name}`, clusterActors.supervisor, { children }, 'root/main')
   const apiservers = machines.flatMap(({ children }) =>
     children.filter(item => item.actor === 'apiserver').map(item => item.address as unknown as ApiRef)
   )
@@ -32,7 +33,9 @@ function start(kubernetesVersion: KubernetesVersion = '1.37') {
     call(client => client.create<any>(resources[kind], { metadata: keyOf(kind, name), spec }))
   const get = (kind: Plural, name: string) => call(client => client.get<any>(resources[kind], keyOf(kind, name)))
   const patch = (kind: Plural, name: string, change: object) => {
-    call(client => client.patch<any>(resources[kind], keyOf(kind, name), change, 'status' in change ? { subresource: 'status' } : {}))
+    call(client =>
+      client.patch<any>(resources[kind], keyOf(kind, name), change, 'status' in change ? { subresource: 'status' } : {})
+    )
     advance()
   }
   const remove = (kind: Plural, name: string) => call(client => client.delete<any>(resources[kind], keyOf(kind, name)))
@@ -61,7 +64,10 @@ t.test('a device taint blocks claims and evicts a pod when its toleration expire
   const { slice, use, advance, get } = start('1.36')
   slice('s', { allNodes: true, devices: [{ name: 'a', taints: [{ key: 'hot', effect: 'NoExecute' }] }] })
   t.equal(use('strict'), '')
-  t.equal(use('patient', { exactly: gpu({ tolerations: [{ key: 'hot', effect: 'NoExecute', tolerationSeconds: 10 }] }) }), 'a')
+  t.equal(
+    use('patient', { exactly: gpu({ tolerations: [{ key: 'hot', effect: 'NoExecute', tolerationSeconds: 10 }] }) }),
+    'a'
+  )
   t.equal(get('pods', 'patient').status.phase, 'Running')
   advance(10_000)
   t.equal(get('pods', 'patient'), undefined)
@@ -71,14 +77,24 @@ t.test('a DeviceTaintRule previews its evictions with effect None and performs t
   const { slice, use, advance, get, create, patch, remove, results } = start()
   slice('s', { allNodes: true, devices: [{ name: 'a' }, { name: 'b' }] })
   t.strictSame([use('one'), use('two')], ['a', 'b'])
-  const { timeAdded } = create('deviceTaintRules', 'r', { deviceSelector: { device: 'a' }, taint: { key: 'k', effect: 'None' } }).spec.taint
+  const { timeAdded } = create('deviceTaintRules', 'r', {
+    deviceSelector: { device: 'a' },
+    taint: { key: 'k', effect: 'None' }
+  }).spec.taint
   advance()
   const condition = () => get('deviceTaintRules', 'r').status.conditions[0]
-  t.match(condition().message, '1 published device selected. 1 allocated device selected. 1 pod would be evicted in 1 namespace')
+  t.match(
+    condition().message,
+    '1 published device selected. 1 allocated device selected. 1 pod would be evicted in 1 namespace'
+  )
   patch('deviceTaintRules', 'r', { spec: { taint: { effect: 'NoExecute' } } })
   t.ok(get('deviceTaintRules', 'r').spec.taint.timeAdded > timeAdded)
   advance(11_000)
-  t.match(condition(), { status: 'False', reason: 'Completed', message: '1 pod evicted since starting the controller.' })
+  t.match(condition(), {
+    status: 'False',
+    reason: 'Completed',
+    message: '1 pod evicted since starting the controller.'
+  })
   t.strictSame([get('pods', 'one'), get('pods', 'two').status.phase, use('three')], [undefined, 'Running', ''])
   remove('deviceTaintRules', 'r')
   advance()
@@ -101,7 +117,11 @@ t.test('device partitions on different nodes are allocated within the limit of t
     2
   )
   t.equal(use('one'), '')
-  slice('counters', { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] }, 2)
+  slice(
+    'counters',
+    { perDeviceNodeSelection: true, sharedCounters: [{ name: 'card', counters: { memory: { value: '8' } } }] },
+    2
+  )
   advance()
   const second = use('two')
   t.strictSame(
@@ -113,10 +133,17 @@ t.test('device partitions on different nodes are allocated within the limit of t
 
 t.test('claims share a device until their rounded-up requests use up its capacity', async t => {
   const { slice, use, results } = start()
-  const capacity = { memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } } }
+  const capacity = {
+    memory: { value: '8Gi', requestPolicy: { default: '2Gi', validRange: { min: '2Gi', step: '2Gi' } } }
+  }
   slice('s', {
     allNodes: true,
-    devices: [0, 0, 1].map((int, index) => ({ name: `d${index}`, allowMultipleAllocations: true, capacity, attributes: { bus: { int } } }))
+    devices: [0, 0, 1].map((int, index) => ({
+      name: `d${index}`,
+      allowMultipleAllocations: true,
+      capacity,
+      attributes: { bus: { int } }
+    }))
   })
   const requestMemory = (memory: string) => ({ exactly: gpu({ capacity: { requests: { memory } } }) })
   t.strictSame(
@@ -136,7 +163,9 @@ t.test('a pod is bound to its nominated node only once its device is ready', asy
   })
   t.equal(use('one'), 'a')
   const report = (type: string) => {
-    const conditions = [{ type, status: 'True', reason: 'Test', message: '', lastTransitionTime: '2020-01-01T00:00:00Z' }]
+    const conditions = [
+      { type, status: 'True', reason: 'Test', message: '', lastTransitionTime: '2020-01-01T00:00:00Z' }
+    ]
     patch('resourceClaims', 'one', { status: { devices: [{ driver, pool: 'p', device: 'a', conditions }] } })
   }
   const { allocationTimestamp } = get('resourceClaims', 'one').status.allocation
@@ -147,16 +176,28 @@ t.test('a pod is bound to its nominated node only once its device is ready', asy
   t.equal(spec.nodeName, undefined)
   t.match(status.nominatedNodeName, /^worker/)
   report('Ready')
-  t.strictSame([get('pods', 'one').spec.nodeName, get('pods', 'one').status.nominatedNodeName], [status.nominatedNodeName, undefined])
+  t.strictSame(
+    [get('pods', 'one').spec.nodeName, get('pods', 'one').status.nominatedNodeName],
+    [status.nominatedNodeName, undefined]
+  )
 })
 
 t.test('a request for an extended resource gets a ResourceClaim and counts only once against a quota', async t => {
   const { slice, use, get, create, remove, advance, results, call } = start()
-  create('resourceQuotas', 'q', { hard: { 'requests.example.com/gpu': '3', 'requests.deviceclass.resource.kubernetes.io/gpu': '9' } })
+  create('resourceQuotas', 'q', {
+    hard: { 'requests.example.com/gpu': '3', 'requests.deviceclass.resource.kubernetes.io/gpu': '9' }
+  })
   advance()
   const used = () => Object.values(get('resourceQuotas', 'q').status.used).join()
-  const container = (name: string, count: string) => ({ name, image: 'i', resources: { limits: { 'example.com/gpu': count } } })
-  const { uid } = create('pods', 'p', { initContainers: [container('i', '2')], containers: [container('c', '1')] }).metadata
+  const container = (name: string, count: string) => ({
+    name,
+    image: 'i',
+    resources: { limits: { 'example.com/gpu': count } }
+  })
+  const { uid } = create('pods', 'p', {
+    initContainers: [container('i', '2')],
+    containers: [container('c', '1')]
+  }).metadata
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller: true }]
   const metadata = {
     namespace: 'default',

@@ -6,19 +6,28 @@ import { describeActivity } from '../../../lib/kubernetes/health/index.js'
 const idle = { mailbox: 0, queues: [], caches: [], apiservers: [], timers: [] }
 const cache = (kind: string, more = {}) => ({ kind, selector: '', revision: 5, objects: 1, ...more })
 
-t.test('an idle actor without an API client has nothing to show', async t => t.strictSame(describeActivity(idle, Number), {}))
+t.test('an idle actor without an API client has nothing to show', async t =>
+  t.strictSame(describeActivity(idle, Number), {})
+)
 
 t.test("a cache's lag is counted for its own kind, namespace and selectors", async t => {
   const queries = []
   const selector = 'tier in (a,b),spec.nodeName=w1,with owners or finalizers'
-  describeActivity({ ...idle, caches: [cache('Ingress.networking.k8s.io', { namespace: 'shop', selector })] }, query => queries.push(query))
+  describeActivity({ ...idle, caches: [cache('Ingress.networking.k8s.io', { namespace: 'shop', selector })] }, query =>
+    queries.push(query)
+  )
   const selectors = { labelSelector: 'tier in (a,b)', fieldSelector: 'spec.nodeName=w1', isOwnershipOnly: true }
   t.strictSame(queries, [{ kind: 'Ingress', group: 'networking.k8s.io', namespace: 'shop', ...selectors, revision: 5 }])
 })
 
 t.test('a long list of caches starts with those that are not up to date', async t => {
   const current = Array.from({ length: 20 }, () => cache('Job'))
-  const caches = [...current, cache('Pod'), cache('Node'), cache('Secret', { revision: 0, objects: 0, error: 'forbidden' })]
+  const caches = [
+    ...current,
+    cache('Pod'),
+    cache('Node'),
+    cache('Secret', { revision: 0, objects: 0, error: 'forbidden' })
+  ]
   const lines = describeActivity({ ...idle, caches }, ({ kind }) => ({ Job: 0, Pod: 2 })[kind]).caches
   t.strictSame(lines.slice(0, 4), [
     'Pod: 1 object, 2 changes behind',
@@ -30,7 +39,13 @@ t.test('a long list of caches starts with those that are not up to date', async 
 })
 
 t.test('queued keys and timers say what they wait for', async t => {
-  const queue = { processing: ['a'], queued: ['b'], queuedCount: 3, delayed: [{ key: 'c', inMs: 1500 }], delayedCount: 1 }
+  const queue = {
+    processing: ['a'],
+    queued: ['b'],
+    queuedCount: 3,
+    delayed: [{ key: 'c', inMs: 1500 }],
+    delayedCount: 1
+  }
   const timers = [
     { name: 'c0/apiserver', kind: 'ask', clock: 'real', inMs: 20 },
     { name: 'next', kind: 'next', clock: 'real', inMs: 30 },

@@ -66,7 +66,12 @@ const componentCases: [what: string, changed: ComponentState[], cuts: string[], 
     [],
     ['a/apiserver is not ready']
   ],
-  ['a store alarm is reported', [component('b/store', 'running', { alarms: 'NOSPACE' })], [], ['b/store has raised the alarm NOSPACE']],
+  [
+    'a store alarm is reported',
+    [component('b/store', 'running', { alarms: 'NOSPACE' })],
+    [],
+    ['b/store has raised the alarm NOSPACE']
+  ],
   [
     "a controller's own problem is reported",
     [component('a/gc', 'running', { problem: 'cannot list gears' }, 'controller')],
@@ -108,7 +113,8 @@ t.test('one network fault is one problem, however many links it cuts', async t =
   const components = machines.map(name => component(`${name}/kubelet`))
   const between = (side: string, otherSide: string): string[] =>
     [...side].flatMap(one => [...otherSide].filter(other => other !== one).flatMap(other => bothDirections(one, other)))
-  const textsOf = (cuts: string[]): string[] => problemsOf({ components, cuts, slowMs: {}, objects: [] }).map(({ text }) => text)
+  const textsOf = (cuts: string[]): string[] =>
+    problemsOf({ components, cuts, slowMs: {}, objects: [] }).map(({ text }) => text)
   t.strictSame(textsOf(between('abc', 'defghij')), ['a, b and c are cut off from the other 7 machines'])
   t.strictSame(textsOf(between('abc', 'defghi')), ['a, b and c are cut off from d, e, f and 3 more'])
   t.strictSame(textsOf(between('j', 'ab')), ['j is cut off from a and b'])
@@ -118,13 +124,22 @@ t.test('one network fault is one problem, however many links it cuts', async t =
     'b and c are cut off from d, e and f'
   ])
   const ring = machines.flatMap((name, at) => between(name, machines[(at + 1) % machines.length]))
-  t.match(textsOf(ring).slice(3), ['4 more pairs of machines are cut off from each other'], 'an irregular fault takes few lines')
+  t.match(
+    textsOf(ring).slice(3),
+    ['4 more pairs of machines are cut off from each other'],
+    'an irregular fault takes few lines'
+  )
 })
 
 const withConditions = (...types: string[]) => ({ conditions: types.map(type => ({ type, status: 'True' })) })
-const replicaSet = (ready: number) => object('ReplicaSet', 'web', { spec: { replicas: 1 }, status: { readyReplicas: ready } })
-const pod = (status: object, more = {}) => object('Pod', 'p', { spec: { nodeName: 'w' }, status: status as never, ...more })
-const waiting = (reason: string) => ({ phase: 'Pending', containerStatuses: [{ name: 'c', state: { waiting: { reason } } }] })
+const replicaSet = (ready: number) =>
+  object('ReplicaSet', 'web', { spec: { replicas: 1 }, status: { readyReplicas: ready } })
+const pod = (status: object, more = {}) =>
+  object('Pod', 'p', { spec: { nodeName: 'w' }, status: status as never, ...more })
+const waiting = (reason: string) => ({
+  phase: 'Pending',
+  containerStatuses: [{ name: 'c', state: { waiting: { reason } } }]
+})
 const running = { phase: 'Running', ...withConditions('Ready') }
 const failedMount = { ...object('Event', 'e'), reason: 'FailedMount', involvedObject: { uid: pod({}).metadata.uid } }
 const cronJob = object('CronJob', 'nightly')
@@ -145,11 +160,23 @@ const objectCases: [what: string, objects: TracedObject[], says: string[]][] = [
     [node, pod(waiting('CrashLoopBackOff'), { owner: node })],
     ['Pod default/p: CrashLoopBackOff']
   ],
-  ['an unscheduled pod is reported', [pod({ conditions: [{ type: 'PodScheduled', status: 'False' }] })], ['Pod default/p: has no node']],
-  ['a failed mount is reported', [pod(waiting('ContainerCreating')), failedMount], ['Pod default/p: cannot mount a volume']],
+  [
+    'an unscheduled pod is reported',
+    [pod({ conditions: [{ type: 'PodScheduled', status: 'False' }] })],
+    ['Pod default/p: has no node']
+  ],
+  [
+    'a failed mount is reported',
+    [pod(waiting('ContainerCreating')), failedMount],
+    ['Pod default/p: cannot mount a volume']
+  ],
   ['a failed mount is not reported once the pod runs', [pod(running), failedMount], []],
   ['too few ready replicas are reported', [replicaSet(0)], ['ReplicaSet default/web: 0 of 1 ready']],
-  ['an evicted pod that was replaced is not reported', [replicaSet(1), pod({ phase: 'Failed' }, { owner: replicaSet(1) })], []],
+  [
+    'an evicted pod that was replaced is not reported',
+    [replicaSet(1), pod({ phase: 'Failed' }, { owner: replicaSet(1) })],
+    []
+  ],
   ['a terminating pod is not reported', [pod(running, { metadata: { deletionTimestamp: 'now' } })], []],
   ['a running Job is not reported', [object('Job', 'j', { status: { active: 1 } })], []],
   [
@@ -158,7 +185,11 @@ const objectCases: [what: string, objects: TracedObject[], says: string[]][] = [
     ['CronJob default/nightly: Job 2: failed']
   ],
   ['the failure of an earlier Job is not reported', [cronJob, job('1', 'Failed'), job('2', 'Complete')], []],
-  ['node pressure is reported', [{ ...node, status: withConditions('Ready', 'DiskPressure', 'IsVoter') }], ['Node w: DiskPressure']],
+  [
+    'node pressure is reported',
+    [{ ...node, status: withConditions('Ready', 'DiskPressure', 'IsVoter') }],
+    ['Node w: DiskPressure']
+  ],
   [
     'a node that stopped reporting its status is reported',
     [{ ...node, status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }],

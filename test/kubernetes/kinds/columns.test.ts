@@ -51,7 +51,13 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
     ['one not ready', { spec, status: status(up, { ...up, ready: false }) }, '1/2', 'Running', '0'],
     [
       'creating',
-      { spec, status: { phase: 'Pending', containerStatuses: [{ restartCount: 0, state: { waiting: { reason: 'ContainerCreating' } } }] } },
+      {
+        spec,
+        status: {
+          phase: 'Pending',
+          containerStatuses: [{ restartCount: 0, state: { waiting: { reason: 'ContainerCreating' } } }]
+        }
+      },
       '0/2',
       'ContainerCreating',
       '0'
@@ -70,8 +76,20 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
       'CrashLoopBackOff',
       '3 (90s ago)'
     ],
-    ['exit code', { spec, status: status({ restartCount: 0, state: { terminated: { exitCode: 7 } } }) }, '0/2', 'ExitCode:7', '0'],
-    ['signal', { spec, status: status({ restartCount: 0, state: { terminated: { exitCode: 137, signal: 9 } } }) }, '0/2', 'Signal:9', '0'],
+    [
+      'exit code',
+      { spec, status: status({ restartCount: 0, state: { terminated: { exitCode: 7 } } }) },
+      '0/2',
+      'ExitCode:7',
+      '0'
+    ],
+    [
+      'signal',
+      { spec, status: status({ restartCount: 0, state: { terminated: { exitCode: 137, signal: 9 } } }) },
+      '0/2',
+      'Signal:9',
+      '0'
+    ],
     [
       'completed',
       {
@@ -122,17 +140,30 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
     ],
     [
       'on a lost node',
-      { metadata: { ...metadata, deletionTimestamp: '1970-01-01T00:59:00Z' }, spec, status: { phase: 'Running', reason: 'NodeLost' } },
+      {
+        metadata: { ...metadata, deletionTimestamp: '1970-01-01T00:59:00Z' },
+        spec,
+        status: { phase: 'Running', reason: 'NodeLost' }
+      },
       '0/2',
       'Unknown',
       '0'
     ],
-    ['initializing', { spec: withInit, status: init({ name: 'i', restartCount: 0, state: running }) }, '0/2', 'Init:0/2', '0'],
+    [
+      'initializing',
+      { spec: withInit, status: init({ name: 'i', restartCount: 0, state: running }) },
+      '0/2',
+      'Init:0/2',
+      '0'
+    ],
     [
       'second init',
       {
         spec: withInit,
-        status: init({ name: 'i', restartCount: 0, state: { terminated: { exitCode: 0 } } }, { name: 'j', restartCount: 0, state: running })
+        status: init(
+          { name: 'i', restartCount: 0, state: { terminated: { exitCode: 0 } } },
+          { name: 'j', restartCount: 0, state: running }
+        )
       },
       '0/2',
       'Init:1/2',
@@ -147,7 +178,10 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
     ],
     [
       'init waits',
-      { spec: withInit, status: init({ name: 'i', restartCount: 0, state: { waiting: { reason: 'ImagePullBackOff' } } }) },
+      {
+        spec: withInit,
+        status: init({ name: 'i', restartCount: 0, state: { waiting: { reason: 'ImagePullBackOff' } } })
+      },
       '0/2',
       'Init:ImagePullBackOff',
       '0'
@@ -156,7 +190,10 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
       'a sidecar counts',
       {
         spec: withSidecar,
-        status: { ...status(up, up), initContainerStatuses: [{ name: 'i', started: true, ready: true, restartCount: 1, state: running }] }
+        status: {
+          ...status(up, up),
+          initContainerStatuses: [{ name: 'i', started: true, ready: true, restartCount: 1, state: running }]
+        }
       },
       '3/3',
       'Running',
@@ -164,13 +201,17 @@ t.test("a pod's READY, STATUS and RESTARTS columns reflect its containers", asyn
     ],
     [
       'gated',
-      { spec, status: { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] } },
+      {
+        spec,
+        status: { phase: 'Pending', conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] }
+      },
       '0/2',
       'SchedulingGated',
       '0'
     ]
   ]
-  for (const [name, body, ready, text, restarts] of table) t.strictSame(cells(podKind, body).slice(1, 4), [ready, text, restarts], name)
+  for (const [name, body, ready, text, restarts] of table)
+    t.strictSame(cells(podKind, body).slice(1, 4), [ready, text, restarts], name)
   const wide = cells(podKind, {
     spec: { ...spec, nodeName: 'n1', readinessGates: [{ conditionType: 'g' }, { conditionType: 'h' }] },
     status: { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'g', status: 'True' }] }
@@ -198,10 +239,19 @@ t.test("a Service's row shows its type, addresses, ports and selector", async t 
       { clusterIP: '10.0.0.1', ports: [{ port: 80 }, { port: 53, protocol: 'UDP' }], selector: { b: '2', a: '1' } },
       ['ClusterIP', '10.0.0.1', '<none>', '80/TCP,53/UDP', '5m', 'a=1,b=2']
     ],
-    [{ type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] }, ['NodePort', '<none>', '<none>', '80:30080/TCP', '5m', '<none>']],
-    [{ type: 'LoadBalancer', ports: [{ port: 80 }] }, ['LoadBalancer', '<none>', '<pending>', '80/TCP', '5m', '<none>']],
+    [
+      { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] },
+      ['NodePort', '<none>', '<none>', '80:30080/TCP', '5m', '<none>']
+    ],
+    [
+      { type: 'LoadBalancer', ports: [{ port: 80 }] },
+      ['LoadBalancer', '<none>', '<pending>', '80/TCP', '5m', '<none>']
+    ],
     [{ type: 'ExternalName', externalName: 'a.b' }, ['ExternalName', '<none>', 'a.b', '<none>', '5m', '<none>']],
-    [{ clusterIP: 'None', externalIPs: ['1.1.1.1'], ports: [{ port: 80 }] }, ['ClusterIP', 'None', '1.1.1.1', '80/TCP', '5m', '<none>']]
+    [
+      { clusterIP: 'None', externalIPs: ['1.1.1.1'], ports: [{ port: 80 }] },
+      ['ClusterIP', 'None', '1.1.1.1', '80/TCP', '5m', '<none>']
+    ]
   ]
   for (const [body, expected] of table) t.strictSame(cells(serviceKind, { spec: body }).slice(1), expected)
   const balanced = cells(serviceKind, {
@@ -212,11 +262,23 @@ t.test("a Service's row shows its type, addresses, ports and selector", async t 
 })
 
 t.test("a node's row shows its status, roles, addresses and versions", async t => {
-  const nodeInfo = { kubeletVersion: 'v1.34.0', osImage: 'Linux', kernelVersion: '6.1', containerRuntimeVersion: 'kabuki://1' }
+  const nodeInfo = {
+    kubeletVersion: 'v1.34.0',
+    osImage: 'Linux',
+    kernelVersion: '6.1',
+    containerRuntimeVersion: 'kabuki://1'
+  }
   const row = cells(nodeKind, {
-    metadata: { ...metadata, labels: { 'node-role.kubernetes.io/worker': '', 'node-role.kubernetes.io/control-plane': '' } },
+    metadata: {
+      ...metadata,
+      labels: { 'node-role.kubernetes.io/worker': '', 'node-role.kubernetes.io/control-plane': '' }
+    },
     spec: { unschedulable: true },
-    status: { nodeInfo, conditions: [{ type: 'Ready', status: 'True' }], addresses: [{ type: 'InternalIP', address: '10.0.0.5' }] }
+    status: {
+      nodeInfo,
+      conditions: [{ type: 'Ready', status: 'True' }],
+      addresses: [{ type: 'InternalIP', address: '10.0.0.5' }]
+    }
   })
   t.strictSame(row, [
     'x',
@@ -230,7 +292,10 @@ t.test("a node's row shows its status, roles, addresses and versions", async t =
     '6.1',
     'kabuki://1'
   ])
-  t.strictSame(cells(nodeKind, { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }).slice(1, 3), ['NotReady', '<none>'])
+  t.strictSame(cells(nodeKind, { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }).slice(1, 3), [
+    'NotReady',
+    '<none>'
+  ])
   t.equal(cells(nodeKind, {})[1], 'Unknown')
 })
 
@@ -258,7 +323,11 @@ t.test("endpoint rows abbreviate long address lists, and a namespace's row shows
   const subsets = [{ addresses: [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }], ports: [{ port: 80 }, { port: 81 }] }]
   t.equal(cells(endpointsKind, { subsets })[1], '10.0.0.1:80,10.0.0.2:80,10.0.0.1:81 + 1 more...')
   t.equal(cells(endpointsKind, {})[1], '<none>')
-  const slice = { addressType: 'IPv4', ports: [{ port: 80 }], endpoints: ['1', '2', '3', '4'].map(n => ({ addresses: [`10.0.0.${n}`] })) }
+  const slice = {
+    addressType: 'IPv4',
+    ports: [{ port: 80 }],
+    endpoints: ['1', '2', '3', '4'].map(n => ({ addresses: [`10.0.0.${n}`] }))
+  }
   t.strictSame(cells(endpointSliceKind, slice), ['x', 'IPv4', '80', '10.0.0.1,10.0.0.2,10.0.0.3 + 1 more...', '5m'])
   t.strictSame(cells(namespaceKind, {}), ['x', 'Active', '5m'])
 })

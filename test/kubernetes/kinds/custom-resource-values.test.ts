@@ -10,12 +10,23 @@ import { runInNewContext } from 'node:vm'
 import t from 'tap'
 import { parse } from 'yaml'
 import { beforeCreate, beforeUpdate, customKinds, type Kind } from '../../../lib/kubernetes/kinds/index.js'
-import { type ApiObject, cloneJson, createValidators, deepEqual, field, type Schema } from '../../../lib/kubernetes/object/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  createValidators,
+  deepEqual,
+  field,
+  type Schema
+} from '../../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
 const path = 'test/kubernetes/kinds/custom-values.txt'
-const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
-const validateObjectMeta = createValidators({ get: name => models[name] }).get('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
+const models: Record<string, Schema> = JSON.parse(
+  readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8')
+)
+const validateObjectMeta = createValidators({ get: name => models[name] }).get(
+  'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
+)
 const creation = { namespace: 'ns', nowMs: 0, uid: 'u', random: seededRandom(1) }
 
 function kindOf(schema: object): Kind {
@@ -50,7 +61,8 @@ function evaluate(kind: Kind, text: string): string[] {
   const decoded = validateObjectMeta === undefined ? undefined : kind.decoder?.(validateObjectMeta)(object)
   if (decoded?.failure !== undefined) return [`refused: ${decoded.failure.message}`]
   kind.defaults(object)
-  const errors = before === undefined ? beforeCreate(kind, object, creation) : beforeUpdate(kind, object, objectOf(before))
+  const errors =
+    before === undefined ? beforeCreate(kind, object, creation) : beforeUpdate(kind, object, objectOf(before))
   return [
     ...(deepEqual(object.v, input) ? [] : [`= ${JSON.stringify(object.v)}`]),
     ...(decoded?.unknown ?? []).map(name => `unknown: ${name}`),
@@ -73,7 +85,9 @@ t.test('custom resource values are stored and validated as recorded in custom-va
   const lines = text.split('\n').flatMap(line => {
     if (line.startsWith('schema ')) kind = kindOf(parse(line.slice('schema '.length)) as object)
     if (line.startsWith('    ')) return []
-    return line.startsWith('  ') && kind !== undefined ? [line, ...evaluate(kind, line.trim()).map(item => `    ${item}`)] : [line]
+    return line.startsWith('  ') && kind !== undefined
+      ? [line, ...evaluate(kind, line.trim()).map(item => `    ${item}`)]
+      : [line]
   })
   const result = lines.join('\n')
   if (process.env.KABUKI_RECORD === '1') writeFileSync(path, result)

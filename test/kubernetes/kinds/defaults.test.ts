@@ -41,7 +41,12 @@ function defaulted<T extends ApiObject>(kind: Kind<T>, body: object, meta?: obje
   return object
 }
 
-const creation = { namespace: 'ns', nowMs: parseTime('2025-01-01T00:00:00Z') ?? 0, uid: 'uid-1', random: seededRandom(1) }
+const creation = {
+  namespace: 'ns',
+  nowMs: parseTime('2025-01-01T00:00:00Z') ?? 0,
+  uid: 'uid-1',
+  random: seededRandom(1)
+}
 const errorTexts = (errors: readonly { field: string; message: string }[]): string[] =>
   errors.map(error => `${error.field}: ${error.message}`)
 
@@ -106,7 +111,10 @@ t.test("a pod gets upstream's defaults", async t => {
       { name: 'e', emptyDir: {} },
       { name: 'c', configMap: { name: 'm', defaultMode: 420 } },
       { name: 'h', hostPath: { path: '/', type: '' } },
-      { name: 't', projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 3600 } }], defaultMode: 420 } }
+      {
+        name: 't',
+        projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 3600 } }], defaultMode: 420 }
+      }
     ],
     dnsPolicy: 'ClusterFirst',
     restartPolicy: 'Always',
@@ -120,7 +128,9 @@ t.test("a pod gets upstream's defaults", async t => {
   t.strictSame(again, pod, 'defaults are idempotent')
   const zero = defaulted(podKind, { spec: { terminationGracePeriodSeconds: 0, containers: [] } })
   t.equal(zero.spec.terminationGracePeriodSeconds, 0, 'an explicit grace period of zero is kept')
-  const host = defaulted(podKind, { spec: { hostNetwork: true, containers: [{ name: 'a', ports: [{ containerPort: 80 }] }] } })
+  const host = defaulted(podKind, {
+    spec: { hostNetwork: true, containers: [{ name: 'a', ports: [{ containerPort: 80 }] }] }
+  })
   t.equal(host.spec.containers[0]?.ports?.[0]?.hostPort, 80)
 })
 
@@ -157,7 +167,9 @@ t.test("a pod's QoS class follows from its requests and limits", async t => {
 t.test('a pod gets the default tolerations unless it already tolerates those taints', async t => {
   t.equal(defaultTolerations(undefined).length, 2)
   t.strictSame(
-    defaultTolerations([{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }])[1],
+    defaultTolerations([
+      { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }
+    ])[1],
     {
       key: 'node.kubernetes.io/unreachable',
       operator: 'Exists',
@@ -184,9 +196,13 @@ t.test("workloads, Services and EndpointSlices get upstream's defaults", async t
   })
   t.equal(full.spec.restartPolicy, 'Always')
   t.equal(full.spec.enableServiceLinks, undefined, 'enableServiceLinks is not defaulted in pod templates')
-  t.strictSame(defaulted(deploymentKind, { spec: { selector, template, strategy: { type: 'Recreate' }, replicas: 0 } }).spec.strategy, {
-    type: 'Recreate'
-  })
+  t.strictSame(
+    defaulted(deploymentKind, { spec: { selector, template, strategy: { type: 'Recreate' }, replicas: 0 } }).spec
+      .strategy,
+    {
+      type: 'Recreate'
+    }
+  )
   t.equal(defaulted(replicaSetKind, { spec: { selector, template } }).spec.replicas, 1)
 
   const service = (spec: object): unknown => defaulted(serviceKind, { spec }).spec
@@ -206,7 +222,9 @@ t.test("workloads, Services and EndpointSlices get upstream's defaults", async t
     externalName: 'a.b',
     sessionAffinity: 'None'
   })
-  t.strictSame(defaulted(endpointSliceKind, { addressType: 'IPv4', ports: [{ port: 1 }] }).ports, [{ port: 1, name: '', protocol: 'TCP' }])
+  t.strictSame(defaulted(endpointSliceKind, { addressType: 'IPv4', ports: [{ port: 1 }] }).ports, [
+    { port: 1, name: '', protocol: 'TCP' }
+  ])
 })
 
 t.test("a Secret's stringData is merged into its data", async t => {
@@ -223,9 +241,14 @@ t.test('creating an object sets its server-owned metadata and initial status', a
     { name: undefined, generateName: 'web-', uid: 'mine', generation: 7, resourceVersion: '9' }
   )
   t.match(pod.metadata.name, /^web-.{5}$/)
-  t.strictSame([pod.metadata.uid, pod.metadata.generation, pod.metadata.creationTimestamp], ['uid-1', 1, '2025-01-01T00:00:00Z'])
+  t.strictSame(
+    [pod.metadata.uid, pod.metadata.generation, pod.metadata.creationTimestamp],
+    ['uid-1', 1, '2025-01-01T00:00:00Z']
+  )
   t.strictSame(pod.status, { phase: 'Pending', qosClass: 'BestEffort' })
-  const gated = created(podKind, { spec: { schedulingGates: [{ name: 'a' }], containers: [{ name: 'c', image: 'i' }] } })
+  const gated = created(podKind, {
+    spec: { schedulingGates: [{ name: 'a' }], containers: [{ name: 'c', image: 'i' }] }
+  })
   t.hasStrict(gated.status?.conditions, [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }])
   const namespace = created(namespaceKind, {}, { labels: { a: 'b' } })
   t.strictSame(
@@ -270,7 +293,12 @@ t.test('an update increments the generation only for relevant changes and keeps 
 
 t.test('updating a Service keeps its allocated cluster IP and node ports', async t => {
   const old = created(serviceKind, { spec: { type: 'NodePort', ports: [{ port: 80 }] } })
-  Object.assign(old.spec, { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' })
+  Object.assign(old.spec, {
+    clusterIP: '10.0.0.1',
+    clusterIPs: ['10.0.0.1'],
+    ipFamilies: ['IPv4'],
+    ipFamilyPolicy: 'SingleStack'
+  })
   if (old.spec.ports?.[0]) old.spec.ports[0].nodePort = 30000
   const put = (spec: object): unknown => {
     const next = defaulted(serviceKind, { spec }, { resourceVersion: '1' })
@@ -283,9 +311,10 @@ t.test('updating a Service keeps its allocated cluster IP and node ports', async
     ipFamilies: ['IPv4'],
     ports: [{ nodePort: 30000 }]
   })
-  t.strictSame((put({ ...old.spec, type: 'ClusterIP', externalTrafficPolicy: undefined }) as { ports: unknown }).ports, [
-    { port: 80, protocol: 'TCP', targetPort: 80 }
-  ])
+  t.strictSame(
+    (put({ ...old.spec, type: 'ClusterIP', externalTrafficPolicy: undefined }) as { ports: unknown }).ports,
+    [{ port: 80, protocol: 'TCP', targetPort: 80 }]
+  )
   t.strictSame(put({ type: 'NodePort', clusterIP: '10.0.0.2', ports: [{ port: 80 }] }), [
     'spec.clusterIPs[0]: Invalid value: ["10.0.0.2"]: may not change once set'
   ])
@@ -311,7 +340,11 @@ t.test("a pod's deletion grace period depends on the request, its node and its p
 
 t.test('kinds support scaling, selectable fields, lookup by name and conversion between the Event APIs', async t => {
   const deployment = created(deploymentKind, { spec: { selector, template, replicas: 3 } })
-  t.hasStrict(toScale(deploymentKind, deployment), { kind: 'Scale', spec: { replicas: 3 }, status: { replicas: 0, selector: 'app=x' } })
+  t.hasStrict(toScale(deploymentKind, deployment), {
+    kind: 'Scale',
+    spec: { replicas: 3 },
+    status: { replicas: 0, selector: 'app=x' }
+  })
   deploymentKind.scale?.setReplicas(deployment, 7)
   t.equal(deployment.spec.replicas, 7)
   t.equal(toScale(podKind as Kind, deployment), undefined)
@@ -334,7 +367,15 @@ t.test('kinds support scaling, selectable fields, lookup by name and conversion 
     )
     t.match(kind.schemaName, new RegExp(`\\.v[12]\\.${kind.kind}$`))
   }
-  const stored = { apiVersion: 'v1', kind: 'Event', metadata: {}, involvedObject: { name: 'p' }, message: 'm', count: 2, reason: 'r' }
+  const stored = {
+    apiVersion: 'v1',
+    kind: 'Event',
+    metadata: {},
+    involvedObject: { name: 'p' },
+    message: 'm',
+    count: 2,
+    reason: 'r'
+  }
   t.strictSame(toEventsEvent(stored) as unknown, {
     apiVersion: 'events.k8s.io/v1',
     kind: 'Event',

@@ -1,4 +1,5 @@
-// Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a subject.
+// Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a
+// subject.
 
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { contextSpecific, derTrue, sequence } from '../../../lib/io/crypto/node/x509/der.js'
@@ -8,7 +9,10 @@ import { formatTime } from '../../../lib/kubernetes/object/index.js'
 
 const emptyNames = { issuer: sequence(), subject: sequence() }
 
-/** Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a generated `KeyObject`. */
+/**
+ * Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a
+ * generated `KeyObject`.
+ */
 export function generatePrivateKey(type: 'ec' | 'rsa' | 'ed25519' | 'ed448', options: object = {}): KeyObject {
   const { privateKey } = generateKeyPairSync(type as 'ed25519', {
     ...options,

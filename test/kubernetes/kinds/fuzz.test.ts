@@ -15,7 +15,13 @@ import {
   toScale,
   warningsOf
 } from '../../../lib/kubernetes/kinds/index.js'
-import { type ApiObject, cloneJson, createValidators, errors, StatusError } from '../../../lib/kubernetes/object/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  createValidators,
+  errors,
+  StatusError
+} from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { isLong } from '../../long.js'
 import { kindOf } from './kind-lookup.js'
@@ -82,7 +88,8 @@ function runTrial(seed: number, seen: Map<string, number>): void {
   try {
     for (let step = 0; step < steps; step++) {
       sent = stored ?? sent
-      for (let changes = integerBelow(random, 4); changes >= 0; changes--) sent = mutator.change(sent, { ref: kind.schemaName })
+      for (let changes = integerBelow(random, 4); changes >= 0; changes--)
+        sent = mutator.change(sent, { ref: kind.schemaName })
       const object = tryDecode(kind, sent)
       if (object === undefined) return
       const name = `${base.apiVersion}/${kind.kind} ${stored === undefined ? 'created' : 'updated'}`
@@ -99,7 +106,11 @@ function runTrial(seed: number, seen: Map<string, number>): void {
 }
 
 t.test('no randomly mutated object makes decoding, defaulting or validation throw', async t => {
-  t.strictSame(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind has a base object')
+  t.strictSame(
+    new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))),
+    new Set(kinds),
+    'every kind has a base object'
+  )
   const seen = new Map<string, number>()
   for (let trial = 0; trial < trials; trial++) runTrial(firstSeed + trial, seen)
   t.comment(Object.fromEntries([...seen].sort()))

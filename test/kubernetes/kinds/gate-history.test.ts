@@ -15,7 +15,8 @@ import {
 t.test('a Kubernetes version is parsed from its common spellings', async t => {
   for (const text of ['1.36', 1.36, 'v1.36', 'V1.36.2', ' 1.36.x\r']) t.equal(parseVersion(text), '1.36')
   t.equal(parseVersion('Latest'), kubernetesVersions.at(-1))
-  for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null]) t.throws(() => parseVersion(text), /choose 1\.34, /)
+  for (const text of ['', '36', '1.3', '1.360', '2.36', '1,36', null])
+    t.throws(() => parseVersion(text), /choose 1\.34, /)
 })
 
 t.test('the Kubernetes version determines which gated features are on by default', async t => {
@@ -33,7 +34,11 @@ t.test('setting a feature gate is accepted or rejected according to the Kubernet
     ['1.34', 'ConstrainedImpersonation=true', /unrecognized feature gate: .*new in Kubernetes 1.35/],
     ['1.37', 'AuthorizeNodeWithSelectors=true', /unrecognized feature gate: .*no longer/],
     ['1.37', 'GenericWorkload=true', /^feature gate GenericWorkload is always off in kabuki$/],
-    ['1.36', 'ContainerRestartRules=false', /RestartAllContainersOnContainerExits is enabled, but depends on .*\[ContainerRestartRules\]/],
+    [
+      '1.36',
+      'ContainerRestartRules=false',
+      /RestartAllContainersOnContainerExits is enabled, but depends on .*\[ContainerRestartRules\]/
+    ],
     ['1.37', 'constructor=true', /^unrecognized feature gate: constructor$/]
   ] as const
   for (const [kubernetesVersion, text, expected] of table) {

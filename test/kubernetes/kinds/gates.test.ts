@@ -18,14 +18,24 @@ import type { Schema } from '../../../lib/kubernetes/object/index.js'
 import { kindOf } from './kind-lookup.js'
 import { modelsOf } from './random-objects.js'
 
-const models: Record<string, Schema> = JSON.parse(readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8'))
+const models: Record<string, Schema> = JSON.parse(
+  readFileSync(new URL('../../../resources/schemas.json', import.meta.url), 'utf8')
+)
 const byDefault = switchableGateNames.filter(name => defaultGates.has(name))
-const alphas = switchableGateNames.filter(name => gates[name]?.switches === 'always' && gateStateOf(name, '1.34')?.stage === 'alpha')
+const alphas = switchableGateNames.filter(
+  name => gates[name]?.switches === 'always' && gateStateOf(name, '1.34')?.stage === 'alpha'
+)
 const mutation = 'MutatingAdmissionPolicy'
 const version = 'admissionregistration.k8s.io/v1beta1'
 
 t.test('--feature-gates and --runtime-config determine the enabled gates or produce an error', async t => {
-  const table: [gates: string, versions: string, opened: readonly GateName[], closed: readonly GateName[], said: string][] = [
+  const table: [
+    gates: string,
+    versions: string,
+    opened: readonly GateName[],
+    closed: readonly GateName[],
+    said: string
+  ][] = [
     ['', '', [], [], ''],
     ['ImageVolume=true', '', ['ImageVolume'], [], ''],
     ['ImageVolume=T, JobManagedBy=0', '', ['ImageVolume'], ['JobManagedBy'], ''],
@@ -34,7 +44,13 @@ t.test('--feature-gates and --runtime-config determine the enabled gates or prod
     ['WatchList=true,CBORServingAndStorage=false', 'apps/v1', [], [], ''],
     [`${mutation}=true`, version, [mutation], [], ''],
     [`${mutation}=true`, 'api/beta=true', [mutation], [], ''],
-    [`${mutation}=true`, `api/all=true,${version}=false`, [], [], `feature gate ${mutation} needs --runtime-config ${version}=true`],
+    [
+      `${mutation}=true`,
+      `api/all=true,${version}=false`,
+      [],
+      [],
+      `feature gate ${mutation} needs --runtime-config ${version}=true`
+    ],
     ['', version, [], [], `${version} needs --feature-gates ${mutation}=true`],
     ['', 'apps/v1=false', [], [], 'kabuki always serves what it has of apps/v1'],
     ['CBORServingAndStorage=true', '', [], [], 'feature gate CBORServingAndStorage is always off in kabuki'],
@@ -53,7 +69,11 @@ t.test('--feature-gates and --runtime-config determine the enabled gates or prod
       runtimeConfig: parseBooleanSettings(versions, 'true')
     })
     const expected = [...byDefault, ...enabled].filter(name => !disabled.includes(name)).sort()
-    t.strictSame([[...open].sort(), [...errors, ...ignored].join()], [expected, expectedMessage], `${features} ${versions}`)
+    t.strictSame(
+      [[...open].sort(), [...errors, ...ignored].join()],
+      [expected, expectedMessage],
+      `${features} ${versions}`
+    )
     t.strictSame(
       resolveGates(effective),
       { enabled: open, errors, ignored: [], effective },
@@ -81,7 +101,9 @@ t.test('the fields of a disabled gate are dropped, unless the stored object uses
     HostnameOverride: { ...bare, hostnameOverride: 'b' },
     ImageVolume: { ...bare, volumes: [{ name: 'v', image: { reference: 'x' } }] },
     PodLevelResources: { ...bare, resources: { limits: { cpu: '1' } } },
-    ContainerRestartRules: { containers: [{ name: 'c', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart' }] }] },
+    ContainerRestartRules: {
+      containers: [{ name: 'c', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart' }] }]
+    },
     ContainerStopSignals: { containers: [{ name: 'c', lifecycle: { stopSignal: 'SIGINT' } }] }
   }
   const deployment = spec => spec && { metadata: {}, spec: { template: { spec: structuredClone(spec) } } }
@@ -103,30 +125,35 @@ t.test('the fields of a disabled gate are dropped, unless the stored object uses
   }
 })
 
-t.test('image volumes and the restart policies of non-sidecar containers are dropped when their gates are disabled', async t => {
-  const defaulted = (open: readonly GateName[]) => {
-    const volumes = [
-      { name: 'v', image: { reference: 'nginx' } },
-      { name: 'e', emptyDir: {} }
-    ]
-    const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
-    const spec = {
-      volumes,
-      containers: [{ name: 'c', restartPolicy: 'Never', volumeMounts }],
-      initContainers: [
-        { name: 'i', restartPolicy: 'Never' },
-        { name: 's', restartPolicy: 'Always' }
+t.test(
+  'image volumes and the restart policies of non-sidecar containers are dropped when their gates are disabled',
+  async t => {
+    const defaulted = (open: readonly GateName[]) => {
+      const volumes = [
+        { name: 'v', image: { reference: 'nginx' } },
+        { name: 'e', emptyDir: {} }
       ]
+      const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
+      const spec = {
+        volumes,
+        containers: [{ name: 'c', restartPolicy: 'Never', volumeMounts }],
+        initContainers: [
+          { name: 'i', restartPolicy: 'Never' },
+          { name: 's', restartPolicy: 'Always' }
+        ]
+      }
+      const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: {}, spec: { template: { spec } } }
+      dropGatedFields(schemas, new Set(open), kindOf('batch/v1', 'Job'), job)
+      const names = (list: readonly { name: string }[]) => list.map(({ name }) => name).join()
+      const policies = [...spec.containers, ...spec.initContainers]
+        .map(({ restartPolicy }) => restartPolicy ?? 'none')
+        .join()
+      return [names(spec.volumes), names(spec.containers[0]?.volumeMounts ?? []), policies]
     }
-    const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: {}, spec: { template: { spec } } }
-    dropGatedFields(schemas, new Set(open), kindOf('batch/v1', 'Job'), job)
-    const names = (list: readonly { name: string }[]) => list.map(({ name }) => name).join()
-    const policies = [...spec.containers, ...spec.initContainers].map(({ restartPolicy }) => restartPolicy ?? 'none').join()
-    return [names(spec.volumes), names(spec.containers[0]?.volumeMounts ?? []), policies]
+    t.strictSame(defaulted([]), ['e', 'e', 'none,none,Always'])
+    t.strictSame(defaulted(['ImageVolume', 'ContainerRestartRules']), ['v,e', 'v,e', 'Never,Never,Always'])
   }
-  t.strictSame(defaulted([]), ['e', 'e', 'none,none,Always'])
-  t.strictSame(defaulted(['ImageVolume', 'ContainerRestartRules']), ['v,e', 'v,e', 'Never,Never,Always'])
-})
+)
 
 t.test('a gated kind is served only when its gate is enabled', async t => {
   const namesWith = (gates: readonly GateName[]) => kindsForGates(new Set(gates)).map(({ kind }) => kind)

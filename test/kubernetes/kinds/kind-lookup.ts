@@ -9,4 +9,6 @@ export const kindOfResource = (group: string, version: string, plural: string): 
 
 /** Finds a kind by apiVersion and name, such as `apps/v1` and `Deployment`. */
 export const kindOf = (apiVersion: string, name: string): Kind | undefined =>
-  kinds.find(({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion)
+  kinds.find(
+    ({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion
+  )

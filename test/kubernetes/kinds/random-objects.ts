@@ -1,4 +1,5 @@
-// Generates unusual objects for fuzzing. It takes the valid base objects in rules/ and mutates them at random, guided by their schemas.
+// Generates unusual objects for fuzzing. It takes the valid base objects in rules/ and mutates them at random, guided
+// by their schemas.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -60,7 +61,21 @@ const formats: Readonly<Record<string, readonly string[]>> = {
   byte: ['', 'eA==', 'e30=']
 }
 const numbers = [0, 1, -1, 2, 80, 443, 70_000, 2 ** 31 - 1, -(2 ** 31), 2 ** 53, 1.5]
-const wrongTypeValues: readonly unknown[] = [null, '', 0, -1, 1e300, true, [], {}, [null], { a: null }, 'text', [[]], [{}]]
+const wrongTypeValues: readonly unknown[] = [
+  null,
+  '',
+  0,
+  -1,
+  1e300,
+  true,
+  [],
+  {},
+  [null],
+  { a: null },
+  'text',
+  [[]],
+  [{}]
+]
 const keys = ['', 'a', 'a.b/c', 'cpu', 'memory', 'example.com/gpu', 'hugepages-2Mi', 'constructor', '__proto__', 'A B']
 
 export class Mutator {
@@ -83,7 +98,11 @@ export class Mutator {
     const name = names.length === 0 || this.#withProbability(0.2) ? this.#pick(keys) : this.#pick(names)
     const members = new Map(Object.entries(value))
     if (members.has(name) && this.#withProbability(0.15)) members.delete(name)
-    else members.set(name, this.change(members.get(name), schema.properties?.[name] ?? schema.additionalProperties, depth + 1))
+    else
+      members.set(
+        name,
+        this.change(members.get(name), schema.properties?.[name] ?? schema.additionalProperties, depth + 1)
+      )
     return Object.fromEntries(members)
   }
 
@@ -106,7 +125,9 @@ export class Mutator {
       case 'boolean':
         return this.#withProbability(0.5)
       case 'array':
-        return Array.from({ length: integerBelow(this.#random, 3) }, () => this.change(undefined, schema.items, depth + 1))
+        return Array.from({ length: integerBelow(this.#random, 3) }, () =>
+          this.change(undefined, schema.items, depth + 1)
+        )
       default:
         return this.#generateObject(schema, depth)
     }

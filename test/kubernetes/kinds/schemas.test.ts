@@ -41,7 +41,12 @@ t.test('defaulting sets only fields that the schema declares', async t => {
   for (const kind of kinds) {
     t.ok(models[kind.schemaName], kind.schemaName)
     const validate = validators.get(kind.schemaName)
-    const object = { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata: { name: 'x' }, ...cloneJson(bodies[kind.kind] ?? {}) }
+    const object = {
+      apiVersion: apiVersionOf(kind),
+      kind: kind.kind,
+      metadata: { name: 'x' },
+      ...cloneJson(bodies[kind.kind] ?? {})
+    }
     kind.defaults(object)
     kind.prepareForCreate(object)
     const before = JSON.stringify(object)
@@ -57,7 +62,13 @@ t.test('a strategic merge patch follows the generated Deployment schema', async 
       template: {
         spec: {
           containers: [
-            { name: 'a', image: 'x:1', ports: [{ containerPort: 80, protocol: 'TCP' }], env: [{ name: 'E', value: '1' }], args: ['1'] },
+            {
+              name: 'a',
+              image: 'x:1',
+              ports: [{ containerPort: 80, protocol: 'TCP' }],
+              env: [{ name: 'E', value: '1' }],
+              args: ['1']
+            },
             { name: 'b' }
           ],
           tolerations: [{ key: 'k' }],
@@ -73,7 +84,13 @@ t.test('a strategic merge patch follows the generated Deployment schema', async 
         spec: {
           '$setElementOrder/containers': [{ name: 'a' }, { name: 'b' }],
           containers: [
-            { name: 'a', image: 'x:2', ports: [{ containerPort: 80, name: 'http' }], env: [{ name: 'F', value: '2' }], args: ['2'] }
+            {
+              name: 'a',
+              image: 'x:2',
+              ports: [{ containerPort: 80, name: 'http' }],
+              env: [{ name: 'F', value: '2' }],
+              args: ['2']
+            }
           ],
           tolerations: [{ key: 'l' }],
           volumes: [{ name: 'v', $retainKeys: ['name', 'configMap'], configMap: { name: 'm' } }]
@@ -121,7 +138,12 @@ t.test('managed fields follow the generated Pod schema', async t => {
     'f:metadata': { 'f:labels': { '.': {}, 'f:a': {} } },
     'f:spec': {
       'f:containers': {
-        'k:{"name":"c"}': { '.': {}, 'f:image': {}, 'f:name': {}, 'f:resources': { '.': {}, 'f:limits': { '.': {}, 'f:cpu': {} } } }
+        'k:{"name":"c"}': {
+          '.': {},
+          'f:image': {},
+          'f:name': {},
+          'f:resources': { '.': {}, 'f:limits': { '.': {}, 'f:cpu': {} } }
+        }
       },
       'f:nodeSelector': {}
     }
@@ -129,7 +151,12 @@ t.test('managed fields follow the generated Pod schema', async t => {
 })
 
 t.test('a field without `omitempty` in Go appears in managedFields once it has a value', async t => {
-  const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'Role', metadata: { name: 'x' }, rules: [{ verbs: ['get'] }] }
+  const role = {
+    apiVersion: 'rbac.authorization.k8s.io/v1',
+    kind: 'Role',
+    metadata: { name: 'x' },
+    rules: [{ verbs: ['get'] }]
+  }
   const manager = { manager: 'kubectl', apiVersion: role.apiVersion, time: '2025-01-01T00:00:00Z' }
   const [entry] = updateManagedFields(role, undefined, manager, { schemas, schemaName: roleKind.schemaName })
   t.strictSame(entry?.fieldsV1, { 'f:rules': {} })

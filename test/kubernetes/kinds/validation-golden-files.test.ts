@@ -71,14 +71,17 @@ let schemas = { get: (name: string) => models[name] }
 function useVersion(kubernetesVersion: KubernetesVersion, enabled: readonly GateName[] = []): void {
   if (kubernetesVersion !== versionOf(gates)) {
     models = modelsOf(kubernetesVersion)
-    schemas = { ...schemas } // A new object is needed, because data derived from the schemas is cached by object identity.
+    // A new object is needed, because data derived from the schemas is cached by object identity.
+    schemas = { ...schemas }
   }
   gates = new Set([...gatesOf({ kubernetesVersion }), ...enabled])
   served = kindsForGates(gates)
 }
 
 const kindOf = (apiVersion: string, name: string): Kind | undefined =>
-  served.find(({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion)
+  served.find(
+    ({ group, version, kind }) => kind === name && (group === '' ? version : `${group}/${version}`) === apiVersion
+  )
 
 const creation = { namespace: 'ns', nowMs: 0, uid: 'u', random: seededRandom(1) }
 
@@ -97,8 +100,11 @@ function tryUpdate(object: ApiObject, old: ApiObject, isStatusUpdate: boolean): 
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
   dropGatedFields(schemas, gates, kind, object, old)
-  const errors = (isStatusUpdate ? beforeStatusUpdate(kind, object, old, 0) : beforeUpdate(kind, object, old)).map(field.fieldErrorText)
-  const warnings = (): readonly string[] => (isStatusUpdate ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old))
+  const errors = (isStatusUpdate ? beforeStatusUpdate(kind, object, old, 0) : beforeUpdate(kind, object, old)).map(
+    field.fieldErrorText
+  )
+  const warnings = (): readonly string[] =>
+    isStatusUpdate ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old)
   return errors.length > 0 ? errors : warnings().map(text => `warning: ${text}`)
 }
 
@@ -119,9 +125,12 @@ function withChange(base: ApiObject, fieldPath: string, change: object): ApiObje
 
 /** Lists every leaf value of an object with its path, such as `spec.ports[0].protocol: "TCP"`. */
 function valuesOf(value: unknown, fieldPath = ''): string[] {
-  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) return [`${fieldPath}: ${JSON.stringify(value)}`]
+  if (typeof value !== 'object' || value === null || Object.keys(value).length === 0)
+    return [`${fieldPath}: ${JSON.stringify(value)}`]
   if (Array.isArray(value)) return value.flatMap((item, index) => valuesOf(item, `${fieldPath}[${index}]`))
-  return Object.entries(value).flatMap(([name, item]) => valuesOf(item, fieldPath === '' ? name : `${fieldPath}.${name}`))
+  return Object.entries(value).flatMap(([name, item]) =>
+    valuesOf(item, fieldPath === '' ? name : `${fieldPath}.${name}`)
+  )
 }
 
 function defaultedValues(object: ApiObject): string[] {
@@ -130,7 +139,8 @@ function defaultedValues(object: ApiObject): string[] {
   return valuesOf(object).filter(item => !original.includes(item))
 }
 
-const rowOf = (object: ApiObject): string => kindOf(object.apiVersion, object.kind)?.cells(object, 60_000).join(' | ') ?? ''
+const rowOf = (object: ApiObject): string =>
+  kindOf(object.apiVersion, object.kind)?.cells(object, 60_000).join(' | ') ?? ''
 
 /** Runs each command of a rules file, and returns the file's text with the actual results. */
 function run(text: string): string {
@@ -151,7 +161,9 @@ function run(text: string): string {
       stored.metadata.resourceVersion = '1'
     } else if (verb === 'defaults') {
       const baseDefaults = defaultedValues(cloneJson(base))
-      output = defaultedValues(withChange(base, fieldPath, change)).filter(item => fieldPath === 'object' || !baseDefaults.includes(item))
+      output = defaultedValues(withChange(base, fieldPath, change)).filter(
+        item => fieldPath === 'object' || !baseDefaults.includes(item)
+      )
     } else if (verb === 'row') output = [rowOf(withChange(stored, fieldPath, change))]
     else if (verb === '') output = tryCreate(withChange(base, fieldPath, change))
     else output = tryUpdate(withChange(stored, fieldPath, change), cloneJson(stored), verb === 'status')

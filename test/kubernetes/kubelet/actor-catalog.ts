@@ -8,7 +8,9 @@ export interface TestDriverProtocol {
   perform(work: (ctx: Context<TestDriverProtocol>) => void): void
 }
 
-/** Runs a function of the test inside an actor turn. It lives in the main thread, so that functions can be sent to it. */
+/**
+ * Runs a function of the test inside an actor turn. It lives in the main thread, so that functions can be sent to it.
+ */
 const testDriver: Actor<TestDriverProtocol, object, null> = {
   name: 'hand',
   init: () => null,

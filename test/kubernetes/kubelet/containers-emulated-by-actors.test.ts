@@ -9,7 +9,8 @@ import { simulatedPorts } from './fake-network-and-shell.js'
 import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
 
 const specWith = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })
-const script = (text: string, more: Partial<Container> = {}) => specWith('busybox', { command: ['sh', '-c', text], ...more })
+const script = (text: string, more: Partial<Container> = {}) =>
+  specWith('busybox', { command: ['sh', '-c', text], ...more })
 const decoder = new TextDecoder()
 
 /** Opens a container's log. The returned `lines` grows as output arrives. */
@@ -48,7 +49,10 @@ t.test('an nginx pod becomes ready through its probe, logs requests and terminat
     cluster.events('web').join('\n'),
     /Port 80 of container app cannot be bound on this host and is served on 127.9.2.2:50080; the cluster finds it there/
   )
-  cluster.until('annotated', () => cluster.pod('web')?.metadata.annotations?.['kabuki.dev/port-80'] === '127.9.2.2:50080')
+  cluster.until(
+    'annotated',
+    () => cluster.pod('web')?.metadata.annotations?.['kabuki.dev/port-80'] === '127.9.2.2:50080'
+  )
   const log = readLog(cluster, { follow: true, timestamps: true })
   cluster.until('access log', () => /"GET \/ HTTP\/1.1" 200 \d+ "-" "kube-probe\/1.34"/.test(log.lines))
   t.match(log.lines, /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z /)
@@ -73,7 +77,9 @@ t.test('a crash loop doubles the back-off, counts restarts and keeps the previou
   t.strictSame(gaps, [1, 2, 4, 8])
   t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 7, reason: 'Error' } })
   t.ok(
-    cluster.events('web').some(text => /^BackOff: Back-off restarting failed container app in pod web_default\(uid-web-\d+\)$/.test(text))
+    cluster
+      .events('web')
+      .some(text => /^BackOff: Back-off restarting failed container app in pod web_default\(uid-web-\d+\)$/.test(text))
   )
   const previous = readLog(cluster, { previous: true })
   cluster.until('log', () => previous.end !== '')
@@ -97,7 +103,10 @@ t.test('a container that cannot start goes into back-off', async t => {
   cluster.create('web', specWith('busybox', { command: ['nonsense'] }))
   cluster.until('back-off', () => cluster.status('web')?.state?.waiting?.reason === 'CrashLoopBackOff', 5_000)
   cluster.advance(5_000)
-  t.hasStrict(cluster.status('web'), { restartCount: 1, lastState: { terminated: { reason: 'StartError', exitCode: 128 } } })
+  t.hasStrict(cluster.status('web'), {
+    restartCount: 1,
+    lastState: { terminated: { reason: 'StartError', exitCode: 128 } }
+  })
   t.match(cluster.events('web').join('\n'), /Failed: Error: failed to create containerd task: exec: "nonsense"/)
   t.notOk(cluster.events('web').some(text => text.startsWith('Started')))
 })
@@ -107,10 +116,16 @@ t.test('logs support tailLines, limitBytes and follow, and an unknown container 
   cluster.create('web', script('echo one; echo two; sleep 5; echo three; sleep 5; exit 0', {}), {})
   cluster.until('running', () => cluster.status('web')?.state?.running !== undefined)
   cluster.advance(500)
-  const [tail, limited, follow, missing] = [{ tailLines: 1 }, { limitBytes: 5 }, { follow: true }, { container: 'other' }].map(query =>
-    readLog(cluster, query)
+  const [tail, limited, follow, missing] = [
+    { tailLines: 1 },
+    { limitBytes: 5 },
+    { follow: true },
+    { container: 'other' }
+  ].map(query => readLog(cluster, query))
+  cluster.until(
+    'the log requests have finished',
+    () => tail?.end === 'end' && limited?.end === 'end' && missing?.end !== ''
   )
-  cluster.until('the log requests have finished', () => tail?.end === 'end' && limited?.end === 'end' && missing?.end !== '')
   t.equal(tail?.lines, 'two\n')
   t.equal(limited?.lines, 'one\nt')
   t.match(missing?.end, /bad request: container "other" in pod "web" is waiting to start/)
@@ -143,13 +158,21 @@ t.test('init containers run in order and share volumes, and a sidecar keeps runn
       { name: 'first', image: 'busybox', command: ['sh', '-c', 'write /shared/note hello; sleep 2'], ...mount },
       { name: 'side', image: 'busybox', command: ['sleep', '1000'], restartPolicy: 'Always' }
     ],
-    containers: [{ name: 'app', image: 'busybox', command: ['sh', '-c', 'cat /shared/note; sleep 3; exit 0'], ...mount }],
+    containers: [
+      { name: 'app', image: 'busybox', command: ['sh', '-c', 'cat /shared/note; sleep 3; exit 0'], ...mount }
+    ],
     restartPolicy: 'Never',
     volumes: [{ name: 'shared', emptyDir: {} }]
   })
-  cluster.until('initializing', () => cluster.pod('web')?.status?.initContainerStatuses?.[0]?.state?.running !== undefined)
+  cluster.until(
+    'initializing',
+    () => cluster.pod('web')?.status?.initContainerStatuses?.[0]?.state?.running !== undefined
+  )
   t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'PodInitializing' } })
-  t.hasStrict(cluster.pod('web')?.status?.conditions?.[1], { status: 'False', message: 'containers with incomplete status: [first side]' })
+  t.hasStrict(cluster.pod('web')?.status?.conditions?.[1], {
+    status: 'False',
+    message: 'containers with incomplete status: [first side]'
+  })
   cluster.until('running', () => cluster.pod('web')?.status?.phase === 'Running')
   const log = readLog(cluster, { follow: true })
   cluster.until('succeeded', () => cluster.pod('web')?.status?.phase === 'Succeeded')
@@ -166,7 +189,10 @@ t.test('an invalid image name fails, and an unknown image runs only with `--unkn
   cluster.create('unknown', specWith('example.com/own/thing:1', { imagePullPolicy: 'Always' }))
   cluster.create('broken', specWith('nginx:not a tag'))
   cluster.until('ErrImagePull', () => cluster.status('unknown')?.state?.waiting?.reason === 'ErrImagePull')
-  t.match(cluster.status('unknown')?.state?.waiting?.message, /--image example.com\/own\/thing:1=.*--unknown-images simulate/)
+  t.match(
+    cluster.status('unknown')?.state?.waiting?.message,
+    /--image example.com\/own\/thing:1=.*--unknown-images simulate/
+  )
   cluster.until('ImagePullBackOff', () => cluster.status('unknown')?.state?.waiting?.reason === 'ImagePullBackOff')
   cluster.until('InvalidImageName', () => cluster.status('broken')?.state?.waiting?.reason === 'InvalidImageName')
   t.equal(cluster.pod('unknown')?.status?.phase, 'Pending')
@@ -175,8 +201,14 @@ t.test('an invalid image name fails, and an unknown image runs only with `--unkn
   lenient.until('ready', () => lenient.ready('unknown'))
   t.match(lenient.events('unknown').join('\n'), /simulated/)
   lenient.create('waiting', specWith('nginx', { envFrom: [{ secretRef: { name: 'made-by-it' } }] }))
-  lenient.until('the pod waits for the Secret', () => lenient.status('waiting')?.state?.waiting?.reason === 'CreateContainerConfigError')
-  t.match(lenient.status('waiting')?.state?.waiting?.message, /not found: if .*: kubectl create secret generic made-by-it -n default$/)
+  lenient.until(
+    'the pod waits for the Secret',
+    () => lenient.status('waiting')?.state?.waiting?.reason === 'CreateContainerConfigError'
+  )
+  t.match(
+    lenient.status('waiting')?.state?.waiting?.message,
+    /not found: if .*: kubectl create secret generic made-by-it -n default$/
+  )
 })
 
 t.test('changing the image restarts a container under any restart policy and resets its back-offs', async t => {
@@ -209,7 +241,12 @@ t.test('a container waits for a missing ConfigMap and then gets its environment'
   cluster.create('web', script('env COLOUR; env TEXT; env NODE; sleep 1000', { env, args: [] }))
   cluster.until('a config error', () => cluster.status('web')?.state?.waiting?.reason === 'CreateContainerConfigError')
   t.equal(cluster.status('web')?.state?.waiting?.message, 'configmap "settings" not found')
-  const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'default' }, data: { colour: 'red' } }
+  const settings = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'settings', namespace: 'default' },
+    data: { colour: 'red' }
+  }
   cluster.call('POST', '/api/v1/namespaces/default/configmaps', settings)
   cluster.until('ready', () => cluster.ready('web'))
   const log = readLog(cluster, {})
@@ -217,34 +254,39 @@ t.test('a container waits for a missing ConfigMap and then gets its environment'
   t.equal(log.lines, 'red\nred on $(NODE) $(NODE)\nworker-1\n')
 })
 
-t.test('a startup probe delays the other probes, readiness follows its probe, and a liveness failure restarts the container', async t => {
-  const cluster = new Cluster()
-  const mount = { volumeMounts: [{ name: 'state', mountPath: '/state' }] }
-  const exec = (path: string) => ({ exec: { command: ['cat', path] }, periodSeconds: 1, failureThreshold: 2 })
-  cluster.create('web', {
-    ...script('sleep 2; write /state/up 1; sleep 3; write /state/ok 1; sleep 1000', {
-      ...mount,
-      startupProbe: { ...exec('/state/up'), failureThreshold: 10 },
-      readinessProbe: exec('/state/ok')
-    }),
-    volumes: [{ name: 'state', emptyDir: {} }]
-  })
-  cluster.until('running', () => cluster.status('web')?.state?.running !== undefined)
-  t.equal(cluster.status('web')?.started, false)
-  cluster.until('started', () => cluster.status('web')?.started === true)
-  t.equal(cluster.ready('web'), false)
-  cluster.until('ready', () => cluster.ready('web'))
-  t.ok(cluster.events('web').some(text => text.startsWith('Unhealthy: Startup probe failed: cat: /state/up')))
-  const liveness = { tcpSocket: { port: 81 }, periodSeconds: 1 }
-  cluster.create('dead', specWith('nginx', { livenessProbe: liveness }))
-  cluster.until('restarted', () => (cluster.status('dead')?.restartCount ?? 0) > 0)
-  t.ok(cluster.events('dead').includes('Killing: Container app failed liveness probe, will be restarted'))
-  t.ok(
-    cluster
-      .events('dead')
-      .some(text => /^Unhealthy: Liveness probe failed: dial tcp 127.9.2.\d+:81: connect: connection refused$/.test(text))
-  )
-})
+t.test(
+  'a startup probe delays the other probes, readiness follows its probe, and a liveness failure restarts the container',
+  async t => {
+    const cluster = new Cluster()
+    const mount = { volumeMounts: [{ name: 'state', mountPath: '/state' }] }
+    const exec = (path: string) => ({ exec: { command: ['cat', path] }, periodSeconds: 1, failureThreshold: 2 })
+    cluster.create('web', {
+      ...script('sleep 2; write /state/up 1; sleep 3; write /state/ok 1; sleep 1000', {
+        ...mount,
+        startupProbe: { ...exec('/state/up'), failureThreshold: 10 },
+        readinessProbe: exec('/state/ok')
+      }),
+      volumes: [{ name: 'state', emptyDir: {} }]
+    })
+    cluster.until('running', () => cluster.status('web')?.state?.running !== undefined)
+    t.equal(cluster.status('web')?.started, false)
+    cluster.until('started', () => cluster.status('web')?.started === true)
+    t.equal(cluster.ready('web'), false)
+    cluster.until('ready', () => cluster.ready('web'))
+    t.ok(cluster.events('web').some(text => text.startsWith('Unhealthy: Startup probe failed: cat: /state/up')))
+    const liveness = { tcpSocket: { port: 81 }, periodSeconds: 1 }
+    cluster.create('dead', specWith('nginx', { livenessProbe: liveness }))
+    cluster.until('restarted', () => (cluster.status('dead')?.restartCount ?? 0) > 0)
+    t.ok(cluster.events('dead').includes('Killing: Container app failed liveness probe, will be restarted'))
+    t.ok(
+      cluster
+        .events('dead')
+        .some(text =>
+          /^Unhealthy: Liveness probe failed: dial tcp 127.9.2.\d+:81: connect: connection refused$/.test(text)
+        )
+    )
+  }
+)
 
 t.test('a restarted kubelet adopts the containers that kept running', async t => {
   const cluster = new Cluster()
@@ -288,7 +330,10 @@ t.test('after a power loss pods restart, except those that were deleted in the m
   cluster.create('late', script('sleep 1000'))
   cluster.advance(3000)
   cluster.world.restartMachine('worker-1')
-  cluster.until('back', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web') && cluster.ready('late'))
+  cluster.until(
+    'back',
+    () => cluster.status('web')?.restartCount === 1 && cluster.ready('web') && cluster.ready('late')
+  )
   t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
   t.equal(cluster.pod('gone'), undefined)
 })

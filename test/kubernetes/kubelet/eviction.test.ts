@@ -4,7 +4,11 @@
 import t from 'tap'
 import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { NodePressure } from '../../../lib/kubernetes/kubelet/eviction/node-pressure.js'
-import { evictionMessage, type PodConsumption, rankForEviction } from '../../../lib/kubernetes/kubelet/eviction/ranking.js'
+import {
+  evictionMessage,
+  type PodConsumption,
+  rankForEviction
+} from '../../../lib/kubernetes/kubelet/eviction/ranking.js'
 import { findShortfalls, type Pressure, thresholds } from '../../../lib/kubernetes/kubelet/eviction/thresholds.js'
 import { type ShutdownGrace, shutdownGroups } from '../../../lib/kubernetes/kubelet/node/shutdown.js'
 import { Cluster, kubeletAddress } from './single-node-cluster.js'
@@ -62,10 +66,15 @@ t.test("crossing a threshold causes node pressure and an eviction message with t
   const low = 'The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. '
   const rows: [pod: Pod, usedBytes: number, more: string][] = [
     [podOf('a', { memory: '64Mi' }), 64 * mebi, ''],
-    [podOf('a', { memory: '64Mi' }), 65 * mebi, 'Container app was using 65Mi, request is 64Mi, has larger consumption of memory. '],
+    [
+      podOf('a', { memory: '64Mi' }),
+      65 * mebi,
+      'Container app was using 65Mi, request is 64Mi, has larger consumption of memory. '
+    ],
     [podOf('a'), mebi, 'Container app was using 1Mi, request is 0, has larger consumption of memory. ']
   ]
-  for (const [pod, usedBytes, suffix] of rows) t.equal(evictionMessage(consumption(pod, usedBytes), shortfall), low + suffix)
+  for (const [pod, usedBytes, suffix] of rows)
+    t.equal(evictionMessage(consumption(pod, usedBytes), shortfall), low + suffix)
   t.end()
 })
 
@@ -107,7 +116,10 @@ t.test('node shutdown groups pods by ascending priority', t => {
     podOf('edge', { priority: 1000 }),
     podOf('system', { priority: 2_000_001_000 })
   ]
-  const groups = shutdownGroups(graces, pods).map(group => [group.seconds, ...group.pods.map(({ metadata }) => metadata.name)])
+  const groups = shutdownGroups(graces, pods).map(group => [
+    group.seconds,
+    ...group.pods.map(({ metadata }) => metadata.name)
+  ])
   t.strictSame(groups, [
     [20, 'low', 'none'],
     [5, 'edge'],
@@ -120,7 +132,10 @@ t.test('node shutdown groups pods by ascending priority', t => {
 const web = { containers: [{ name: 'web', image: 'nginx' }] }
 const conditionsOf = (cluster: Cluster): Record<string, string> =>
   Object.fromEntries(
-    (cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions ?? []).map(({ type, status, reason }) => [type, `${status} ${reason}`])
+    (cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions ?? []).map(({ type, status, reason }) => [
+      type,
+      `${status} ${reason}`
+    ])
   )
 
 t.test('a node that runs out of memory evicts only as many pods as needed, and then recovers', async t => {
@@ -128,7 +143,8 @@ t.test('a node that runs out of memory evicts only as many pods as needed, and t
   cluster.create('small', web, { annotations: { 'kabuki.dev/memory-usage': '10Mi' } })
   cluster.create('large', web, { annotations: { 'kabuki.dev/memory-usage': '500Mi' } })
   cluster.until('both run', () => cluster.ready('small') && cluster.ready('large'))
-  const exhaust = (resources: readonly 'memory'[]) => cluster.world.client.call(kubeletAddress, 5_000, 'exhaust', { resources })
+  const exhaust = (resources: readonly 'memory'[]) =>
+    cluster.world.client.call(kubeletAddress, 5_000, 'exhaust', { resources })
   t.ok(exhaust(['memory']).ok)
   cluster.until('one is evicted', () => cluster.pod('large')?.status?.phase === 'Failed')
   t.match(cluster.pod('large')?.status, {
@@ -139,7 +155,10 @@ t.test('a node that runs out of memory evicts only as many pods as needed, and t
     cluster.pod('large')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget'),
     { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet' }
   )
-  cluster.until('the node reports memory pressure', () => conditionsOf(cluster).MemoryPressure === 'True KubeletHasInsufficientMemory')
+  cluster.until(
+    'the node reports memory pressure',
+    () => conditionsOf(cluster).MemoryPressure === 'True KubeletHasInsufficientMemory'
+  )
   t.match(cluster.events('worker-1').join('\n'), /EvictionThresholdMet: Attempting to reclaim memory/)
   cluster.create('late', web)
   cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'Evicted')
@@ -149,7 +168,10 @@ t.test('a node that runs out of memory evicts only as many pods as needed, and t
   cluster.advance(240_000)
   t.match(conditionsOf(cluster).MemoryPressure, /True/)
   cluster.advance(80_000)
-  cluster.until('the memory pressure clears', () => conditionsOf(cluster).MemoryPressure === 'False KubeletHasSufficientMemory')
+  cluster.until(
+    'the memory pressure clears',
+    () => conditionsOf(cluster).MemoryPressure === 'False KubeletHasSufficientMemory'
+  )
 })
 
 t.test('a node that shuts down terminates its pods in priority order', async t => {
@@ -172,6 +194,9 @@ t.test('a node that shuts down terminates its pods in priority order', async t =
   cluster.create('late', web)
   cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'NodeShutdown')
   cluster.world.client.call(kubeletAddress, 5_000, 'shutDown', { graces: undefined })
-  cluster.until('the node is ready after the shutdown is cancelled', () => conditionsOf(cluster).Ready === 'True KubeletReady')
+  cluster.until(
+    'the node is ready after the shutdown is cancelled',
+    () => conditionsOf(cluster).Ready === 'True KubeletReady'
+  )
   t.match(cluster.events('worker-1').join('\n'), /Shutdown: Shutdown manager detected shutdown cancellation/)
 })

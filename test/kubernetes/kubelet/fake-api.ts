@@ -32,7 +32,12 @@ interface FieldFilter {
 interface FakeApiState {
   readonly objects: Map<string, ApiObject>
   readonly watchers: Watcher[]
-  readonly history: { readonly revision: number; readonly at: string; readonly object: ApiObject; readonly line: Uint8Array }[]
+  readonly history: {
+    readonly revision: number
+    readonly at: string
+    readonly object: ApiObject
+    readonly line: Uint8Array
+  }[]
   revision: number
 }
 
@@ -40,10 +45,17 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 // The minimal schema that a strategic merge needs for the status of pods and nodes.
-const byKey = (patchMergeKey: string): Schema => ({ type: 'array', items: { type: 'object' }, patchStrategy: ['merge'], patchMergeKey })
+const byKey = (patchMergeKey: string): Schema => ({
+  type: 'array',
+  items: { type: 'object' },
+  patchStrategy: ['merge'],
+  patchMergeKey
+})
 const schema: Schema = {
   type: 'object',
-  properties: { status: { type: 'object', properties: { conditions: byKey('type'), podIPs: byKey('ip'), hostIPs: byKey('ip') } } }
+  properties: {
+    status: { type: 'object', properties: { conditions: byKey('type'), podIPs: byKey('ip'), hostIPs: byKey('ip') } }
+  }
 }
 const schemas: Schemas = { get: () => schema }
 
@@ -61,11 +73,13 @@ export const fakeApi: Actor<FakeApiProtocol, { readonly objects: readonly ApiObj
       state.watchers.push(watcher)
       const from = Number(/resourceVersion=(\d+)/.exec(query)?.[1] ?? 0)
       for (const { revision, at: objectPath, object, line } of state.history) {
-        if (revision > from && isInCollection(objectPath, collection) && matches(object, watcher.filter)) watcher.sink.push(line)
+        if (revision > from && isInCollection(objectPath, collection) && matches(object, watcher.filter))
+          watcher.sink.push(line)
       }
       return watcher.sink
     },
-    objects: (_ctx, state, { prefix }) => [...state.objects].filter(([path]) => path.startsWith(prefix)).map(([, object]) => object)
+    objects: (_ctx, state, { prefix }) =>
+      [...state.objects].filter(([path]) => path.startsWith(prefix)).map(([, object]) => object)
   }
 }
 
@@ -74,7 +88,10 @@ const filterOf = (query: string): FieldFilter => ({
   name: /metadata\.name(?:=|%3D)([^&]*)/.exec(query)?.[1]
 })
 
-const response = (status: number, body: unknown): ApiResponse => ({ status, body: encoder.encode(JSON.stringify(body)) })
+const response = (status: number, body: unknown): ApiResponse => ({
+  status,
+  body: encoder.encode(JSON.stringify(body))
+})
 
 const failure = (code: number, reason: string, message: string): ApiResponse =>
   response(code, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', reason, code, message })
@@ -93,7 +110,12 @@ function handle(state: FakeApiState, request: ApiRequest, nowMs: number): ApiRes
       const uid = object.metadata.uid ?? `uid-${object.metadata.name}-${state.revision}`
       return response(
         201,
-        put(state, objectPath, { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } }, 'ADDED')
+        put(
+          state,
+          objectPath,
+          { ...object, metadata: { ...object.metadata, uid, creationTimestamp: formatTime(nowMs) } },
+          'ADDED'
+        )
       )
     }
     case 'PUT': // A PUT can be treated as a patch, because kubelets never use it to remove a field.
@@ -110,7 +132,8 @@ function read(state: FakeApiState, path: string, query: string): ApiResponse {
   const object = state.objects.get(path)
   if (object !== undefined) return response(200, object)
   const last = path.slice(path.lastIndexOf('/') + 1)
-  if (!/^(pods|services|nodes|events|configmaps|secrets)$/.test(last)) return failure(404, 'NotFound', `${path} not found`)
+  if (!/^(pods|services|nodes|events|configmaps|secrets)$/.test(last))
+    return failure(404, 'NotFound', `${path} not found`)
   const filter = filterOf(query)
   const items = [...state.objects]
     .filter(([objectPath, candidate]) => isInCollection(objectPath, path) && matches(candidate, filter))
@@ -143,9 +166,12 @@ function patch(state: FakeApiState, objectPath: string, body: Json, contentType:
   const old = state.objects.get(objectPath)
   if (old === undefined) return failure(404, 'NotFound', `${objectPath} not found`)
   const uid = (body as { metadata?: { uid?: string } }).metadata?.uid
-  if (uid !== undefined && uid !== old.metadata.uid) return failure(409, 'Conflict', 'the uid in the precondition does not match')
+  if (uid !== undefined && uid !== old.metadata.uid)
+    return failure(409, 'Conflict', 'the uid in the precondition does not match')
   const target = old as unknown as Json
-  const result = contentType.includes('strategic') ? applyStrategicMergePatch(target, body, 'any', schemas) : applyMergePatch(target, body)
+  const result = contentType.includes('strategic')
+    ? applyStrategicMergePatch(target, body, 'any', schemas)
+    : applyMergePatch(target, body)
   if (!result.ok) return failure(400, 'BadRequest', result.error.message)
   return response(200, put(state, objectPath, result.value as unknown as ApiObject, 'MODIFIED'))
 }
@@ -159,10 +185,14 @@ function remove(
   const old = state.objects.get(objectPath)
   if (old === undefined) return failure(404, 'NotFound', `${objectPath} not found`)
   const uid = options?.preconditions?.uid
-  if (uid !== undefined && uid !== old.metadata.uid) return failure(409, 'Conflict', 'the uid in the precondition does not match')
+  if (uid !== undefined && uid !== old.metadata.uid)
+    return failure(409, 'Conflict', 'the uid in the precondition does not match')
   const seconds = options?.gracePeriodSeconds ?? 30
   if (seconds === 0 || old.kind !== 'Pod') {
-    return response(200, put(state, objectPath, { ...old, metadata: { ...old.metadata, deletionGracePeriodSeconds: 0 } }, 'DELETED'))
+    return response(
+      200,
+      put(state, objectPath, { ...old, metadata: { ...old.metadata, deletionGracePeriodSeconds: 0 } }, 'DELETED')
+    )
   }
   const deletionTimestamp = formatTime(nowMs + seconds * 1000)
   const metadata = { ...old.metadata, deletionTimestamp, deletionGracePeriodSeconds: seconds }

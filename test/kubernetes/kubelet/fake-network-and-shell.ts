@@ -1,6 +1,12 @@
 // Fake ports for a simulated node: a loopback network of HTTP servers, and a shell with a few commands.
 
-import type { ShellOwner, ShellProtocol, ShellRun, ShellSignal, ShellVolume } from '../../../lib/containers/shell/index.js'
+import type {
+  ShellOwner,
+  ShellProtocol,
+  ShellRun,
+  ShellSignal,
+  ShellVolume
+} from '../../../lib/containers/shell/index.js'
 import type { GrpcHealthProtocol, GrpcHealthResponse } from '../../../lib/io/grpc-health/index.js'
 import type { HttpListenOptions, HttpOwner, HttpProtocol, HttpResponse } from '../../../lib/io/http/index.js'
 import type { FetchRequest, FetchResponse } from '../../../lib/io/sockets/index.js'
@@ -34,7 +40,10 @@ const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
 /** Creates a separate network on each call. Listening on a TCP port from 1 to `privilegedMax` fails with EACCES. */
-export function simulatedPorts(privilegedMax = 0): { readonly ports: Record<string, SimPortFactory>; readonly loopback: Loopback } {
+export function simulatedPorts(privilegedMax = 0): {
+  readonly ports: Record<string, SimPortFactory>
+  readonly loopback: Loopback
+} {
   const loopback: Loopback = { servers: new Map(), moved: new Map(), pages: new Map(), health: new Map() }
   const volumes = new Map<string, Map<string, string>>()
   const ports: Record<string, SimPortFactory> = {
@@ -103,7 +112,8 @@ function healthActor({ health }: Loopback): AnyActor {
 }
 
 function socketsActor({ servers, moved, pages }: Loopback, privilegedMax: number): AnyActor {
-  const find = (address: string, port: number): string | undefined => servers.get(`${address}:${moved.get(`${address}:${port}`) ?? port}`)
+  const find = (address: string, port: number): string | undefined =>
+    servers.get(`${address}:${moved.get(`${address}:${port}`) ?? port}`)
   const on = {
     listen: (_ctx: unknown, _state: unknown, at: { address: string; port: number }) => ({ ...at, moved: false }),
     reserve(_ctx: unknown, _state: unknown, { address, port }: { address: string; port: number }) {
@@ -221,7 +231,9 @@ function shellActor(owner: string, volumes: Map<string, Map<string, string>>): A
       removeVolume: (_ctx, _state, { name }) => void volumes.delete(name),
       volume(_ctx, _state, { name, files, ifAbsent = false }: ShellVolume) {
         if (ifAbsent && volumes.has(name)) return
-        const texts = Object.entries(files).map(([at, value]) => [at, typeof value === 'string' ? value : decoder.decode(value)] as const)
+        const texts = Object.entries(files).map(
+          ([at, value]) => [at, typeof value === 'string' ? value : decoder.decode(value)] as const
+        )
         volumes.set(name, new Map(texts))
       },
       run(ctx, _state, run) {
@@ -245,7 +257,8 @@ function shellActor(owner: string, volumes: Map<string, Map<string, string>>): A
       signal(ctx, _state, { id, signal }) {
         const state = runs.get(id)
         if (state === undefined) return false
-        if (!state.trap || signal === 'SIGKILL') end(ctx as ShellContext, state, id, 128 + (signalNumbers[signal] ?? 0), signal)
+        if (!state.trap || signal === 'SIGKILL')
+          end(ctx as ShellContext, state, id, 128 + (signalNumbers[signal] ?? 0), signal)
         return true
       }
     }

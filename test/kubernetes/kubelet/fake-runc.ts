@@ -3,7 +3,12 @@
 
 import { similarNames } from '../../../lib/containers/image-store/index.js'
 import type { RuntimeProtocol } from '../../../lib/containers/runtime/index.js'
-import type { ContainerConfig, ContainerReport, ImageStatus, SandboxReport } from '../../../lib/kubernetes/kubelet/index.js'
+import type {
+  ContainerConfig,
+  ContainerReport,
+  ImageStatus,
+  SandboxReport
+} from '../../../lib/kubernetes/kubelet/index.js'
 import { type Actor, type AnyActor, reject, sleep } from '../../../lib/runtime/actor/index.js'
 
 export interface FakeRunc {
@@ -61,7 +66,9 @@ export function fakeRunc(): FakeRunc {
         calls.push(`start ${config.name}`)
         configs.push(config)
         const running = { config, phase: 'running', startedAtMs: ctx.clusterMs, notes: [] } as const
-        const report: ContainerReport = config.init ? { ...running, phase: 'exited', exit: { atMs: ctx.clusterMs, exitCode: 0 } } : running
+        const report: ContainerReport = config.init
+          ? { ...running, phase: 'exited', exit: { atMs: ctx.clusterMs, exitCode: 0 } }
+          : running
         containers.push(report)
         return report
       },

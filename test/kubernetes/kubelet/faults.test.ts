@@ -18,7 +18,10 @@ const byName = { namespace: 'default', names: ['a'] }
 
 function setFaults(cluster: Cluster, ...faults: PodFault[]): void {
   const supervisor = 'root/worker-1' as Ref<SupervisorProtocol>
-  cluster.world.client.tell(supervisor, 'setFaults', { address: kubeletAddress, faults: faults.length === 0 ? undefined : faults })
+  cluster.world.client.tell(supervisor, 'setFaults', {
+    address: kubeletAddress,
+    faults: faults.length === 0 ? undefined : faults
+  })
   cluster.advance(100)
 }
 
@@ -26,7 +29,8 @@ const awaitWaitingReason = (cluster: Cluster, name: string, reason: string): voi
   cluster.until(`${name}: ${reason}`, () => cluster.status(name)?.state?.waiting?.reason === reason)
 
 for (const runtime of ['simulated', 'stand-in'] as const) {
-  const clusterOf = (): Cluster => new Cluster({ args: runtime === 'simulated' ? { runtime } : { unknownImages: 'simulate' } })
+  const clusterOf = (): Cluster =>
+    new Cluster({ args: runtime === 'simulated' ? { runtime } : { unknownImages: 'simulate' } })
 
   t.test(`${runtime}: a killed container is restarted, or fails its pod`, async t => {
     const cluster = clusterOf()
@@ -45,28 +49,34 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     t.hasStrict(kill('nobody'), { ok: false, error: { code: 'not found' } })
   })
 
-  t.test(`${runtime}: a crash fault that selects by label also affects later pods and survives a kubelet restart`, async t => {
-    const cluster = clusterOf()
-    cluster.create('a', { containers: [main] }, web)
-    cluster.create('other', { containers: [main] })
-    cluster.until('ready', () => cluster.ready('a') && cluster.ready('other'))
-    setFaults(cluster, { effect: 'crash', exitCode: 3, pods: byLabel })
-    awaitWaitingReason(cluster, 'a', 'CrashLoopBackOff')
-    t.hasStrict(cluster.status('a')?.lastState, { terminated: { exitCode: 3, reason: 'Error' } })
-    t.ok(cluster.events('a').some(event => event.startsWith('BackOff: Back-off restarting failed container main')))
-    const restarts = cluster.status('a')?.restartCount ?? 0
-    injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
-    cluster.create('later', { containers: [main] }, web)
-    let wasReady = false
-    cluster.until('both crash', () => {
-      wasReady ||= cluster.ready('a') || cluster.ready('later')
-      return (cluster.status('a')?.restartCount ?? 0) > restarts && cluster.status('later')?.state?.waiting?.reason === 'CrashLoopBackOff'
-    })
-    t.equal(wasReady, false)
-    t.hasStrict(cluster.status('other'), { ready: true, restartCount: 0 })
-    setFaults(cluster)
-    cluster.until('healed', () => cluster.ready('a') && cluster.ready('later'))
-  })
+  t.test(
+    `${runtime}: a crash fault that selects by label also affects later pods and survives a kubelet restart`,
+    async t => {
+      const cluster = clusterOf()
+      cluster.create('a', { containers: [main] }, web)
+      cluster.create('other', { containers: [main] })
+      cluster.until('ready', () => cluster.ready('a') && cluster.ready('other'))
+      setFaults(cluster, { effect: 'crash', exitCode: 3, pods: byLabel })
+      awaitWaitingReason(cluster, 'a', 'CrashLoopBackOff')
+      t.hasStrict(cluster.status('a')?.lastState, { terminated: { exitCode: 3, reason: 'Error' } })
+      t.ok(cluster.events('a').some(event => event.startsWith('BackOff: Back-off restarting failed container main')))
+      const restarts = cluster.status('a')?.restartCount ?? 0
+      injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+      cluster.create('later', { containers: [main] }, web)
+      let wasReady = false
+      cluster.until('both crash', () => {
+        wasReady ||= cluster.ready('a') || cluster.ready('later')
+        return (
+          (cluster.status('a')?.restartCount ?? 0) > restarts &&
+          cluster.status('later')?.state?.waiting?.reason === 'CrashLoopBackOff'
+        )
+      })
+      t.equal(wasReady, false)
+      t.hasStrict(cluster.status('other'), { ready: true, restartCount: 0 })
+      setFaults(cluster)
+      cluster.until('healed', () => cluster.ready('a') && cluster.ready('later'))
+    }
+  )
 
   t.test(`${runtime}: a paused pod fails its probes, except over TCP, and only SIGKILL ends it`, async t => {
     const timing = { periodSeconds: 1, failureThreshold: 2 }
@@ -91,20 +101,32 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
 
   t.test(`${runtime}: a readiness fault makes a pod unready, and liveness and startup faults restart it`, async t => {
     const probe = { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 }
-    const probed = { ...main, image: 'example.com/unknown:1', readinessProbe: probe, livenessProbe: probe, startupProbe: probe }
+    const probed = {
+      ...main,
+      image: 'example.com/unknown:1',
+      readinessProbe: probe,
+      livenessProbe: probe,
+      startupProbe: probe
+    }
     const cluster = clusterOf()
     cluster.create('a', { containers: [probed], terminationGracePeriodSeconds: 1 })
     cluster.until('ready', () => cluster.ready('a'))
     setFaults(cluster, { effect: 'probe', probe: 'readiness', pods: byName })
     cluster.advance(5_000)
     t.hasStrict(cluster.status('a'), { ready: false, restartCount: 0 })
-    setFaults(cluster, { effect: 'probe', probe: 'liveness', pods: byName }, { effect: 'probe', probe: 'startup', pods: byName })
+    setFaults(
+      cluster,
+      { effect: 'probe', probe: 'liveness', pods: byName },
+      { effect: 'probe', probe: 'startup', pods: byName }
+    )
     awaitWaitingReason(cluster, 'a', 'CrashLoopBackOff')
     const events = cluster.events('a').filter(event => /^(Unhealthy|Killing)/.test(event))
     t.strictSame(events.sort(), [
       'Killing: Container main failed liveness probe, will be restarted',
       'Killing: Container main failed startup probe, will be restarted',
-      ...['Liveness', 'Readiness', 'Startup'].map(kind => `Unhealthy: ${kind} probe failed: a fault of \`kabuki chaos\` is in force`)
+      ...['Liveness', 'Readiness', 'Startup'].map(
+        kind => `Unhealthy: ${kind} probe failed: a fault of \`kabuki chaos\` is in force`
+      )
     ])
     setFaults(cluster)
     cluster.until('healed', () => cluster.ready('a'))

@@ -18,14 +18,19 @@ t.test('an env file yields the first value of a key, and malformed files are rej
     ["A='1'\nnonsense", '1'],
     ["A= '1'", ''],
     ["B='1'", ''],
-    ...['A=1', 'A=', 'A="1"', "A ='1'", "='1'", "A='1", "A='1' 2", "B\nA='1'"].map((file): [string, undefined] => [file, undefined])
+    ...['A=1', 'A=', 'A="1"', "A ='1'", "='1'", "A='1", "A='1' 2", "B\nA='1'"].map((file): [string, undefined] => [
+      file,
+      undefined
+    ])
   ]
   for (const [file, value] of rows) t.equal(envFileValue(file, 'A'), value, JSON.stringify(file))
 })
 
 t.test('a node declares its enabled features', async t => {
   const featureGates = { RestartAllContainersOnContainerExits: false }
-  const { status } = new Cluster({ args: { gates: { ...gates, featureGates } } }).get<Node>('/api/v1/nodes/worker-1') as Node
+  const { status } = new Cluster({ args: { gates: { ...gates, featureGates } } }).get<Node>(
+    '/api/v1/nodes/worker-1'
+  ) as Node
   t.strictSame(status?.declaredFeatures, [
     'ExtendWebSocketsToKubelet',
     'InPlacePodLevelResourcesVerticalScaling',
@@ -43,7 +48,9 @@ const restarting: PodSpec = {
   ],
   containers: [{ name: 'main', image: 'example.com/work', restartPolicy: 'Never', restartPolicyRules }]
 }
-const exiting = (code: number) => ({ annotations: { 'kabuki.dev/run-seconds': '3', 'kabuki.dev/exit-code': String(code) } })
+const exiting = (code: number) => ({
+  annotations: { 'kabuki.dev/run-seconds': '3', 'kabuki.dev/exit-code': String(code) }
+})
 
 for (const runtime of ['stand-in', 'simulated'] as const) {
   t.test(`${runtime}: a rule restarts all containers, once for each exit`, async t => {
@@ -51,8 +58,14 @@ for (const runtime of ['stand-in', 'simulated'] as const) {
     cluster.create('p', restarting, exiting(42))
     cluster.create('other', restarting, exiting(1))
     for (const round of [1, 2]) {
-      cluster.until('the containers are being stopped', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
-      cluster.until('the containers wait for the restart', () => cluster.status('p')?.state?.waiting?.reason === 'RestartingAllContainers')
+      cluster.until(
+        'the containers are being stopped',
+        () => condition(cluster, 'AllContainersRestarting')?.status === 'True'
+      )
+      cluster.until(
+        'the containers wait for the restart',
+        () => cluster.status('p')?.state?.waiting?.reason === 'RestartingAllContainers'
+      )
       t.strictSame([cluster.pod('p')?.status?.phase, condition(cluster, 'Initialized')?.status], ['Running', 'True'])
       if (round === 2)
         cluster.world.client.call(kubeletAddress, 1000, 'exec', {
@@ -63,12 +76,21 @@ for (const runtime of ['stand-in', 'simulated'] as const) {
           timeoutMs: 1
         })
       cluster.until('the pod is ready again', () => cluster.ready('p'))
-      const restarted = { restartCount: round, lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } } }
-      t.hasStrict(cluster.pod('p')?.status, { initContainerStatuses: [restarted, restarted], containerStatuses: [restarted] })
+      const restarted = {
+        restartCount: round,
+        lastState: { terminated: { exitCode: 137, reason: 'RestartingAllContainers' } }
+      }
+      t.hasStrict(cluster.pod('p')?.status, {
+        initContainerStatuses: [restarted, restarted],
+        containerStatuses: [restarted]
+      })
       t.equal(condition(cluster, 'AllContainersRestarting')?.status, 'False')
     }
     t.equal(cluster.pod('other')?.status?.phase, 'Failed')
-    cluster.until('the containers are being stopped', () => condition(cluster, 'AllContainersRestarting')?.status === 'True')
+    cluster.until(
+      'the containers are being stopped',
+      () => condition(cluster, 'AllContainersRestarting')?.status === 'True'
+    )
     cluster.call('DELETE', path)
     cluster.until('the pod is gone', () => cluster.pod('p') === undefined)
   })

@@ -1,10 +1,16 @@
 // Tests how static pod manifests from a file or a URL become mirror pods.
 
 import t from 'tap'
-import { hashOf, mirrorsOf, type PodSource, withNodeOwner } from '../../../lib/kubernetes/kubelet/static-pods/mirror-pod.js'
+import {
+  hashOf,
+  mirrorsOf,
+  type PodSource,
+  withNodeOwner
+} from '../../../lib/kubernetes/kubelet/static-pods/mirror-pod.js'
 
 const pod = (name: string, more = ''): string => `kind: Pod\nmetadata: {name: ${name}}\nspec: {containers: []${more}}\n`
-const list = (...items: string[]): string => `kind: PodList\nitems: [${items.map(item => `{metadata: {name: ${item}}, spec: {}}`)}]`
+const list = (...items: string[]): string =>
+  `kind: PodList\nitems: [${items.map(item => `{metadata: {name: ${item}}, spec: {}}`)}]`
 const read = (text: string, source: PodSource = 'file') => mirrorsOf({ file: '/m/web.yaml', text }, source, 'worker-1')
 
 t.test('a manifest yields its mirror pods or an error', async t => {
@@ -27,17 +33,26 @@ t.test('a manifest yields its mirror pods or an error', async t => {
   ]
   for (const [text, source, names, error] of rows) {
     const found = read(text, source)
-    t.strictSame([found.mirrors.map(({ metadata }) => metadata.name).join(' '), found.fault], [names, error], JSON.stringify(text))
+    t.strictSame(
+      [found.mirrors.map(({ metadata }) => metadata.name).join(' '), found.fault],
+      [names, error],
+      JSON.stringify(text)
+    )
   }
 })
 
 t.test('a mirror pod gets its node, owner, namespace and source annotation', async t => {
-  const [fromFile, fromUrl] = [read(pod('a', ', priority: 0400, hostPID: yes')).mirrors[0], read(pod('a'), 'http').mirrors[0]]
+  const [fromFile, fromUrl] = [
+    read(pod('a', ', priority: 0400, hostPID: yes')).mirrors[0],
+    read(pod('a'), 'http').mirrors[0]
+  ]
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute' }]
   t.strictSame(fromFile?.spec, { containers: [], priority: 256, hostPID: true, nodeName: 'worker-1', tolerations })
   t.strictSame(fromUrl?.spec, { containers: [], nodeName: 'worker-1' })
   const { metadata } = withNodeOwner(fromUrl as never, { metadata: { name: 'worker-1', uid: 'n1' } } as never, 0)
-  t.strictSame(metadata.ownerReferences, [{ apiVersion: 'v1', kind: 'Node', name: 'worker-1', uid: 'n1', controller: true }])
+  t.strictSame(metadata.ownerReferences, [
+    { apiVersion: 'v1', kind: 'Node', name: 'worker-1', uid: 'n1', controller: true }
+  ])
   t.equal(metadata.annotations?.['kubernetes.io/config.source'], 'http')
   t.equal(metadata.namespace, 'default')
 })

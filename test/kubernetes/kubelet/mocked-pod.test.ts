@@ -1,7 +1,11 @@
 // Tests which container of a pod runs a mock, and what the pod then needs in order to start.
 
 import t from 'tap'
-import { runsMock, withMockVolumes, withOptionalReferences } from '../../../lib/kubernetes/kubelet/containers/mocked-pod.js'
+import {
+  runsMock,
+  withMockVolumes,
+  withOptionalReferences
+} from '../../../lib/kubernetes/kubelet/containers/mocked-pod.js'
 
 const runtime = { standInFor: (image: string) => ({ simulated: image !== 'mock', isMock: image === 'mock' }) }
 const podOf = (spec: object) => ({ metadata: { name: 'p' }, spec: { restartPolicy: 'Always', ...spec } })

@@ -1,4 +1,5 @@
-// Tests a node on real worker threads, with containers that listen on sockets, a shell, a user's module and a kubelet that gets killed.
+// Tests a node on real worker threads, with containers that listen on sockets, a shell, a user's module and a kubelet
+// that gets killed.
 
 import '../../slow.js'
 import { writeFileSync } from 'node:fs'
@@ -55,7 +56,13 @@ class TestNode {
     })
     const children = [
       inOwnThread(api, 'apiserver', {}),
-      inOwnThread(kubelet, 'kubelet', { node: 'worker-1', podPrefix, apiservers: [api], supervisor: 'root/all', images: modules }),
+      inOwnThread(kubelet, 'kubelet', {
+        node: 'worker-1',
+        podPrefix,
+        apiservers: [api],
+        supervisor: 'root/all',
+        images: modules
+      }),
       inOwnThread('worker-1/containers', 'containers', { modules }, { onDemand: true })
     ]
     await runtime.startActor('root/hand', 'hand', {})
@@ -131,7 +138,8 @@ class TestNode {
   }
 }
 
-const isReady = (pod: Pod | undefined): boolean => pod?.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
+const isReady = (pod: Pod | undefined): boolean =>
+  pod?.status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
 
 const fetchText = (host: string, port: number, path: string): Promise<string> =>
   new Promise((resolve, reject) => {
@@ -155,9 +163,17 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
 
   const hostPort = await reservePorts()
   const exposed = [{ containerPort: 80, hostPort }]
-  await node.create('web', { image: 'nginx:1.27', ports: exposed, readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } })
+  await node.create('web', {
+    image: 'nginx:1.27',
+    ports: exposed,
+    readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 }
+  })
   await node.create('own', { image: 'example.com/own:2', args: ['a', 'b'], env: [{ name: 'COLOUR', value: 'red' }] })
-  await node.create('shell', { image: 'busybox', command: ['sh', '-c', 'echo one; echo two; exit 3'] }, { restartPolicy: 'Never' })
+  await node.create(
+    'shell',
+    { image: 'busybox', command: ['sh', '-c', 'echo one; echo two; exit 3'] },
+    { restartPolicy: 'Never' }
+  )
   const web = await node.until(t, 'web', isReady)
   const ip = web?.status?.podIP ?? ''
 
@@ -169,7 +185,8 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
   })
 
   t.test("a hostPort is reachable on 127.0.0.1 and on the node's address", async t => {
-    for (const host of ['127.0.0.1', `${podPrefix}.1`]) t.match(await fetchText(host, hostPort, '/'), /^200 .*Welcome to nginx!/s, host)
+    for (const host of ['127.0.0.1', `${podPrefix}.1`])
+      t.match(await fetchText(host, hostPort, '/'), /^200 .*Welcome to nginx!/s, host)
   })
 
   t.test('a shell container reports its output and exit code', async t => {
@@ -178,34 +195,53 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
     t.equal(await node.log('shell'), 'one\ntwo\n')
   })
 
-  t.test("a container that runs a user's JavaScript module serves HTTP, writes logs and connects to other pods", async t => {
-    const pod = await node.until(t, 'own', isReady)
-    t.equal(await node.awaitLog('own', /hello/), 'hello from own a+b red\n')
-    const moduleIp = pod?.status?.podIP ?? ''
-    t.equal(await fetchText(moduleIp, 58_080, '/x'), '200 you asked for /x', 'programs on the host reach the module on its remapped port')
-    t.equal(
-      await fetchText(moduleIp, 58_080, `/through?to=${moduleIp}:8080/y`),
-      '200 you asked for /y',
-      "the module's own connections are translated to the remapped port"
-    )
-    t.match(await fetchText(moduleIp, 58_080, `/through?to=${ip}`), /^200 .*Welcome to nginx!/s)
-    t.equal(await fetchText(moduleIp, 58_080, `/through?to=${ip}:8080`), '200 ECONNREFUSED')
-    t.match(
-      await node.awaitLog('web', new RegExp(`^${moduleIp} `, 'm')),
-      `${moduleIp} - - [`,
-      "the module's connections come from its pod's address"
-    )
-    const countPortEvents = async (): Promise<number> => {
-      const { items } = (await node.call('GET', '/api/v1/namespaces/default/events')) as { items: { message: string }[] }
-      const text = `Port 8080 of container app is left to programs of this host and is served on ${moduleIp}:58080`
-      return items.filter(({ message }) => message.startsWith(text)).length
+  t.test(
+    "a container that runs a user's JavaScript module serves HTTP, writes logs and connects to other pods",
+    async t => {
+      const pod = await node.until(t, 'own', isReady)
+      t.equal(await node.awaitLog('own', /hello/), 'hello from own a+b red\n')
+      const moduleIp = pod?.status?.podIP ?? ''
+      t.equal(
+        await fetchText(moduleIp, 58_080, '/x'),
+        '200 you asked for /x',
+        'programs on the host reach the module on its remapped port'
+      )
+      t.equal(
+        await fetchText(moduleIp, 58_080, `/through?to=${moduleIp}:8080/y`),
+        '200 you asked for /y',
+        "the module's own connections are translated to the remapped port"
+      )
+      t.match(await fetchText(moduleIp, 58_080, `/through?to=${ip}`), /^200 .*Welcome to nginx!/s)
+      t.equal(await fetchText(moduleIp, 58_080, `/through?to=${ip}:8080`), '200 ECONNREFUSED')
+      t.match(
+        await node.awaitLog('web', new RegExp(`^${moduleIp} `, 'm')),
+        `${moduleIp} - - [`,
+        "the module's connections come from its pod's address"
+      )
+      const countPortEvents = async (): Promise<number> => {
+        const { items } = (await node.call('GET', '/api/v1/namespaces/default/events')) as {
+          items: { message: string }[]
+        }
+        const text = `Port 8080 of container app is left to programs of this host and is served on ${moduleIp}:58080`
+        return items.filter(({ message }) => message.startsWith(text)).length
+      }
+      for (
+        const untilMs = performance.now() + limitMs;
+        (await countPortEvents()) === 0 && performance.now() < untilMs;
+      )
+        await pause(10)
+      t.equal(await countPortEvents(), 1, 'an event reports the remapped port')
     }
-    for (const untilMs = performance.now() + limitMs; (await countPortEvents()) === 0 && performance.now() < untilMs; ) await pause(10)
-    t.equal(await countPortEvents(), 1, 'an event reports the remapped port')
-  })
+  )
 
   t.test('exec runs a shell command in an nginx container', async t => {
-    const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['sh', '-c', 'echo $HOSTNAME'], timeoutMs: limitMs }
+    const command = {
+      namespace: 'default',
+      pod: 'web',
+      container: 'app',
+      argv: ['sh', '-c', 'echo $HOSTNAME'],
+      timeoutMs: limitMs
+    }
     const outcome = await node.run(() => ask(kubelet, 2 * limitMs, 'exec', command))
     t.ok(outcome.ok && new TextDecoder().decode(outcome.value.stdout) === 'web\n', JSON.stringify(outcome))
   })

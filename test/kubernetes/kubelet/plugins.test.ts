@@ -1,4 +1,5 @@
-// Tests DRA drivers, CSI drivers and device plugins as they register with the kubelet, prepare resources for pods, fail and restart.
+// Tests DRA drivers, CSI drivers and device plugins as they register with the kubelet, prepare resources for pods, fail
+// and restart.
 
 import t from 'tap'
 import type { FoldersProtocol } from '../../../lib/io/driver-directories/index.js'
@@ -8,7 +9,12 @@ import type { GateConfig } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { CSINode, PersistentVolume, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
 import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
 import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/pool.js'
-import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
+import {
+  type ClaimName,
+  driverCodec,
+  driverMethods,
+  methodOf
+} from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/plugins/env-variables-from-cdi-specs.js'
 import { attachmentName } from '../../../lib/kubernetes/volumes/index.js'
 import { type Actor, type AnyActor, type Rejection, reject } from '../../../lib/runtime/actor/index.js'
@@ -33,9 +39,14 @@ class FakeDraDriver {
   respond(method: string, message: Uint8Array): Uint8Array {
     const rpc = Object.values(driverMethods).find(candidate => methodOf(candidate, this.service).path === method)
     if (rpc === undefined) throw new Error(method)
-    const request = driverCodec.decode<{ readonly claims?: readonly ClaimName[]; readonly error?: string }>(rpc.request, message)
+    const request = driverCodec.decode<{ readonly claims?: readonly ClaimName[]; readonly error?: string }>(
+      rpc.request,
+      message
+    )
     const name = method.slice(method.lastIndexOf('/') + 1)
-    this.calls.push([name, ...(request.claims ?? []).map(claim => claim.name), ...(request.error ? [request.error] : [])].join(' '))
+    this.calls.push(
+      [name, ...(request.claims ?? []).map(claim => claim.name), ...(request.error ? [request.error] : [])].join(' ')
+    )
     if (name === 'GetInfo') {
       return driverCodec.encode(rpc.response, {
         type: this.type,
@@ -44,9 +55,13 @@ class FakeDraDriver {
         supportedVersions: [this.service]
       })
     }
-    const devices = [{ requestNames: ['one'], poolName: 'p', deviceName: 'fpga-0', cdiDeviceIds: ['example.com/fpga=zero'] }]
+    const devices = [
+      { requestNames: ['one'], poolName: 'p', deviceName: 'fpga-0', cdiDeviceIds: ['example.com/fpga=zero'] }
+    ]
     const result = name === 'NodePrepareResources' && this.error === '' ? { devices } : { error: this.error }
-    return driverCodec.encode(rpc.response, { claims: (request.claims ?? []).map(({ uid }) => ({ key: uid, value: result })) })
+    return driverCodec.encode(rpc.response, {
+      claims: (request.claims ?? []).map(({ uid }) => ({ key: uid, value: result }))
+    })
   }
 }
 
@@ -58,11 +73,15 @@ function clusterWith(fake: FakeDraDriver, more: object = {}): Cluster {
     name: 'local-grpc',
     init: () => undefined,
     on: {
-      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(fake) : reject('not found', directory)),
-      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : fake.respond(method, message)),
+      sockets: (_ctx, _state, { directory }) =>
+        directory === '/root/plugins_registry' ? filesOf(fake) : reject('not found', directory),
+      call: (ctx, _state, { socket, method, message }) =>
+        socket.endsWith('stale.sock') ? ctx.defer() : fake.respond(method, message),
       follow: ctx => {
         const sink = ctx.stream()
-        const devices = [{ device: { poolName: 'p', deviceName: 'fpga-0' }, health: 2, timeoutSeconds: 20, message: 'too hot' }]
+        const devices = [
+          { device: { poolName: 'p', deviceName: 'fpga-0' }, health: 2, timeoutSeconds: 20, message: 'too hot' }
+        ]
         sink.push(driverCodec.encode('HealthReport', { devices }))
         return sink
       }
@@ -75,11 +94,28 @@ function clusterWith(fake: FakeDraDriver, more: object = {}): Cluster {
 
 function claim(cluster: Cluster, pod: string): void {
   const results = [{ driver, pool: 'p', device: 'fpga-0', request: 'one' }]
-  const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name: pod, uid: `uid-${pod}` }] }
-  const claimed = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata: { name: 'card', namespace: 'default' }, status }
+  const status = {
+    allocation: { devices: { results } },
+    reservedFor: [{ resource: 'pods', name: pod, uid: `uid-${pod}` }]
+  }
+  const claimed = {
+    apiVersion: 'resource.k8s.io/v1',
+    kind: 'ResourceClaim',
+    metadata: { name: 'card', namespace: 'default' },
+    status
+  }
   cluster.call('POST', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims', claimed)
-  const container = { name: 'app', image: 'busybox', command: ['sh', '-c', 'sleep 1000'], resources: { claims: [{ name: 'c' }] } }
-  cluster.create(pod, { resourceClaims: [{ name: 'c', resourceClaimName: 'card' }], containers: [container] }, { uid: `uid-${pod}` })
+  const container = {
+    name: 'app',
+    image: 'busybox',
+    command: ['sh', '-c', 'sleep 1000'],
+    resources: { claims: [{ name: 'c' }] }
+  }
+  cluster.create(
+    pod,
+    { resourceClaims: [{ name: 'c', resourceClaimName: 'card' }], containers: [container] },
+    { uid: `uid-${pod}` }
+  )
 }
 
 t.test("the device health that a driver reports appears in the pod's status until it expires", async t => {
@@ -91,7 +127,9 @@ t.test("the device health that a driver reports appears in the pod's status unti
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   const resourceStatus = () => cluster.pod('web')?.status?.containerStatuses?.[0]?.allocatedResourcesStatus
   const resourceID = 'example.com/fpga=zero'
-  t.strictSame(resourceStatus(), [{ name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }])
+  t.strictSame(resourceStatus(), [
+    { name: 'claim:c', resources: [{ resourceID, health: 'Unhealthy', message: 'too hot' }] }
+  ])
   cluster.advance(25_000)
   t.strictSame(resourceStatus()?.[0]?.resources, [{ resourceID, health: 'Unknown' }])
 })
@@ -105,7 +143,10 @@ t.test('a pod starts only after its devices are prepared, and is removed only af
   claim(cluster, 'web')
   const hasEvent = (text: string) => () =>
     cluster.events('web').includes(`FailedPrepareDynamicResources: Failed to prepare dynamic resources: ${text}`)
-  cluster.until('the missing driver is reported', hasEvent(`prepare dynamic resources: DRA driver ${driver} is not registered`))
+  cluster.until(
+    'the missing driver is reported',
+    hasEvent(`prepare dynamic resources: DRA driver ${driver} is not registered`)
+  )
   fake.error = 'no power'
   fake.sockets = [socket]
   cluster.until(
@@ -123,9 +164,15 @@ t.test('a pod starts only after its devices are prepared, and is removed only af
     argv: ['sh', '-c', 'env CARD'],
     timeoutMs: 1_000
   })
-  t.equal(outcome.ok && new TextDecoder().decode(outcome.value.stdout), '0\n', "the container has the variable from the driver's CDI file")
+  t.equal(
+    outcome.ok && new TextDecoder().decode(outcome.value.stdout),
+    '0\n',
+    "the container has the variable from the driver's CDI file"
+  )
   cluster.world.killThread(kubeletAddress)
-  cluster.until('the restarted kubelet prepares the claim again', () => fake.calls.includes('NodePrepareResources card'))
+  cluster.until('the restarted kubelet prepares the claim again', () =>
+    fake.calls.includes('NodePrepareResources card')
+  )
   fake.error = 'busy'
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
   cluster.until('the driver is asked to unprepare the claim', () => fake.calls.includes('NodeUnprepareResources card'))
@@ -146,8 +193,11 @@ t.test('a force-deleted pod holds its devices until they are unprepared', async 
   cluster.call('DELETE', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims/card', {})
   t.notOk(cluster.pod('web'))
   claim(cluster, 'next')
-  const waitingEvent = /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
-  cluster.until('another claim of that name waits', () => cluster.events('next').some(event => waitingEvent.test(event)))
+  const waitingEvent =
+    /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
+  cluster.until('another claim of that name waits', () =>
+    cluster.events('next').some(event => waitingEvent.test(event))
+  )
   fake.error = ''
   cluster.until('the next pod runs', () => cluster.pod('next')?.status?.phase === 'Running')
 })
@@ -161,20 +211,23 @@ t.test('the kubelet rejects a plugin of an unknown type and does not retry its r
   t.strictSame(fake.calls, ['GetInfo', `NotifyRegistrationStatus ${error}`])
 })
 
-t.test('a driver that restarts between two polls is registered again, and an unresponsive driver does not block others', async t => {
-  const fake = new FakeDraDriver()
-  fake.service = 'v0.Wrong'
-  fake.sockets = ['/root/plugins_registry/stale.sock', socket]
-  const cluster = clusterWith(fake)
-  cluster.advance(3_000)
-  t.match(fake.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
-  fake.service = 'v1.DRAPlugin'
-  for (const incarnation of [2, 3]) {
-    fake.incarnation = incarnation
+t.test(
+  'a driver that restarts between two polls is registered again, and an unresponsive driver does not block others',
+  async t => {
+    const fake = new FakeDraDriver()
+    fake.service = 'v0.Wrong'
+    fake.sockets = ['/root/plugins_registry/stale.sock', socket]
+    const cluster = clusterWith(fake)
     cluster.advance(3_000)
-    t.strictSame(fake.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
+    t.match(fake.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
+    fake.service = 'v1.DRAPlugin'
+    for (const incarnation of [2, 3]) {
+      fake.incarnation = incarnation
+      cluster.advance(3_000)
+      t.strictSame(fake.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
+    }
   }
-})
+)
 
 t.test('CDI device IDs resolve to environment variables', async t => {
   const files = [
@@ -208,7 +261,12 @@ class FakeCsiDriver {
   respond(path: string, message: Uint8Array): Uint8Array | Rejection {
     const name = path.slice(path.lastIndexOf('/') + 1)
     if (name === 'GetInfo')
-      return driverCodec.encode('PluginInfo', { type: 'CSIPlugin', name: 'd.io', endpoint: '/d.sock', supportedVersions: ['1.5.0'] })
+      return driverCodec.encode('PluginInfo', {
+        type: 'CSIPlugin',
+        name: 'd.io',
+        endpoint: '/d.sock',
+        supportedVersions: ['1.5.0']
+      })
     if (name === 'NotifyRegistrationStatus') return new Uint8Array()
     const rpc = Object.values(csiMethods).find(method => method.path === path)
     if (rpc === undefined) throw new Error(path)
@@ -240,9 +298,16 @@ class FakeCsiDriver {
         read: (_ctx, _state, { path }) => this.files.get(path) ?? null
       }
     }
-    const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, folders: () => folders as AnyActor }
+    const ports = {
+      ...simulatedPorts().ports,
+      'local-grpc': () => local as AnyActor,
+      folders: () => folders as AnyActor
+    }
     const cluster = new Cluster({ ports, args: { root: '/root', gates } })
-    const spec = { claimRef: { namespace: 'default', name: 'data', uid: 'c' }, csi: { driver: 'd.io', volumeHandle: 'h' } }
+    const spec = {
+      claimRef: { namespace: 'default', name: 'data', uid: 'c' },
+      csi: { driver: 'd.io', volumeHandle: 'h' }
+    }
     const done = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } }
     cluster.call('POST', '/apis/storage.k8s.io/v1/csidrivers', {
       metadata: { name: 'd.io' },
@@ -266,7 +331,10 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   const cluster = driver.cluster()
   driver.use(cluster, 'web')
   const hasEvent = (name: string, text: string) => () => cluster.events(name).includes(`FailedMount: ${text}`)
-  cluster.until('the mount failure is reported', hasEvent('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
+  cluster.until(
+    'the mount failure is reported',
+    hasEvent('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`)
+  )
   driver.error = ''
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
   driver.calls.length = 0
@@ -276,7 +344,10 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   const claimPath = '/api/v1/namespaces/default/persistentvolumeclaims/data'
   cluster.call('PATCH', `${claimPath}/status`, { status: { capacity: { storage: '1Gi' } } })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { capacity: { storage: '2Gi' } } })
-  cluster.until('the volume is expanded', () => cluster.get<PersistentVolumeClaim>(claimPath)?.status?.capacity?.storage === '2Gi')
+  cluster.until(
+    'the volume is expanded',
+    () => cluster.get<PersistentVolumeClaim>(claimPath)?.status?.capacity?.storage === '2Gi'
+  )
   t.ok(driver.calls.includes('NodeExpandVolume'))
   driver.use(cluster, 'own', { csi: { driver: 'd.io' } })
   const mode = 'volume mode "Ephemeral" not supported by driver d.io (only supports ["Persistent"])'
@@ -284,9 +355,14 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   cluster.until('an inline volume is rejected', hasEvent('own', `MountVolume.SetUp failed for volume "v" : ${error}`))
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Block' } })
   const raw = { name: 'app', image: 'busybox', volumeMounts: [{ name: 'v', mountPath: '/v' }] }
-  cluster.create('raw', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [raw] }, { uid: 'uid-raw' })
+  cluster.create(
+    'raw',
+    { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [raw] },
+    { uid: 'uid-raw' }
+  )
   const block = 'volume v has volumeMode Block, but is specified in volumeMounts'
-  const unprocessed = 'Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]'
+  const unprocessed =
+    'Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]'
   cluster.until('a block volume in volumeMounts is rejected', hasEvent('raw', `${unprocessed}: ${block}`))
   const deviceContainer = { name: 'app', image: 'busybox', volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }
   cluster.create(
@@ -295,9 +371,13 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
     { uid: 'uid-drill' }
   )
   const target = '/root/plugins/kubernetes.io/csi/volumeDevices/publish/pv/uid-drill'
-  cluster.until('the block volume is published as a device', () => (driver.published as { targetPath?: string }).targetPath === target)
+  cluster.until(
+    'the block volume is published as a device',
+    () => (driver.published as { targetPath?: string }).targetPath === target
+  )
   t.hasStrict(driver.published, { volumeCapability: { block: {} } })
-  for (const name of ['raw', 'own', 'drill']) cluster.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, { gracePeriodSeconds: 0 })
+  for (const name of ['raw', 'own', 'drill'])
+    cluster.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, { gracePeriodSeconds: 0 })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Filesystem' } })
   cluster.world.killThread(kubeletAddress)
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/second', { gracePeriodSeconds: 0 })
@@ -322,7 +402,8 @@ const emptyResponse = { envs: [], mounts: [], cdiDevices: [] }
 t.test('a CSI driver that restarts immediately stays in the CSINode', async t => {
   const driver = new FakeCsiDriver()
   const cluster = driver.cluster()
-  const names = () => cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
+  const names = () =>
+    cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
   cluster.until('the driver is registered', () => names()?.length === 1)
   driver.incarnation++
   cluster.advance(5_000)
@@ -334,7 +415,11 @@ t.test("since 1.35 a CSI driver can receive tokens as secrets and change the nod
   const cluster = driver.cluster({ kubernetesVersion: '1.35' })
   const storage = '/apis/storage.k8s.io/v1'
   const count = () => cluster.get<CSINode>(`${storage}/csinodes/worker-1`)?.spec.drivers?.[0]?.allocatable?.count
-  const spec = { tokenRequests: [{ audience: 'a' }], serviceAccountTokenInSecrets: true, nodeAllocatableUpdatePeriodSeconds: 10 }
+  const spec = {
+    tokenRequests: [{ audience: 'a' }],
+    serviceAccountTokenInSecrets: true,
+    nodeAllocatableUpdatePeriodSeconds: 10
+  }
   cluster.call('PATCH', `${storage}/csidrivers/d.io`, { spec })
   driver.use(cluster, 'web')
   cluster.until('the pod runs', () => cluster.pod('web')?.status?.phase === 'Running')
@@ -373,10 +458,14 @@ t.test('the device pool offers only healthy devices that are free or reusable', 
     [3, [], `${unavailablePrefix}3, Available: 2`],
     [1, ['b'], { free: ['c', 'd'], required: [] }] // The reusable device has become unhealthy.
   ]
-  for (const [count, reusable, expected] of rows) t.strictSame(pool.candidates(resource, count, reusable), expected, `${count} ${reusable}`)
+  for (const [count, reusable, expected] of rows)
+    t.strictSame(pool.candidates(resource, count, reusable), expected, `${count} ${reusable}`)
   t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
   const requested = (limits: Record<string, string>) => pool.requestedBy({ name: 'app', resources: { limits } })
-  t.strictSame([requested({ [resource]: '2', cpu: '1' }), requested({ 'example.com/other': '1' })], [[[resource, 2]], []])
+  t.strictSame(
+    [requested({ [resource]: '2', cpu: '1' }), requested({ 'example.com/other': '1' })],
+    [[[resource, 2]], []]
+  )
   t.ok(pool.release('other'))
   t.strictSame(
     new DevicePool(pool.state).counts.get(resource),

@@ -62,10 +62,23 @@ t.test("a gRPC health response maps to upstream's probe result and message", asy
     [0, 1, '', 'success', 'service healthy'],
     [0, 2, '', 'failure', 'service unhealthy (responded with "NOT_SERVING")'],
     [0, 0, '', 'failure', 'service unhealthy (responded with "UNKNOWN")'],
-    [5, 0, 'unknown service', 'failure', 'error: health rpc probe failed: rpc error: code = NotFound desc = unknown service'],
-    [12, 0, 'no', 'failure', 'error: this server does not implement the grpc health protocol (grpc.health.v1.Health): no']
+    [
+      5,
+      0,
+      'unknown service',
+      'failure',
+      'error: health rpc probe failed: rpc error: code = NotFound desc = unknown service'
+    ],
+    [
+      12,
+      0,
+      'no',
+      'failure',
+      'error: this server does not implement the grpc health protocol (grpc.health.v1.Health): no'
+    ]
   ]
-  for (const [code, status, text, result, output] of cases) t.strictSame(healthOutcome({ code, status, text }), { result, output })
+  for (const [code, status, text, result, output] of cases)
+    t.strictSame(healthOutcome({ code, status, text }), { result, output })
 })
 
 t.test('an annotation selects which probes of simulated containers fail', async t => {
@@ -77,7 +90,9 @@ t.test('an annotation selects which probes of simulated containers fail', async 
     ['ready', 'app/startup app/readiness app/liveness side/startup side/readiness side/liveness']
   ]
   for (const [text, failing] of cases) {
-    const pod = { metadata: text === undefined ? {} : { annotations: { 'kabuki.dev/failing-probes': text } } } as unknown as Pod
+    const pod = {
+      metadata: text === undefined ? {} : { annotations: { 'kabuki.dev/failing-probes': text } }
+    } as unknown as Pod
     const found = ['app', 'side'].flatMap(name =>
       (['startup', 'readiness', 'liveness'] as const)
         .filter(kind => simulatedOutcome(pod, name, kind).result === 'failure')
@@ -108,7 +123,9 @@ t.test('a simulated image passes every probe and hook until a pod annotation mak
   })
   cluster.until('ready', () => cluster.ready('web'))
   const annotate = (value: string | null): unknown =>
-    cluster.call('PATCH', '/api/v1/namespaces/default/pods/web', { metadata: { annotations: { 'kabuki.dev/failing-probes': value } } })
+    cluster.call('PATCH', '/api/v1/namespaces/default/pods/web', {
+      metadata: { annotations: { 'kabuki.dev/failing-probes': value } }
+    })
   annotate('readiness')
   cluster.until('unready', () => !cluster.ready('web'))
   annotate(null)
@@ -116,7 +133,11 @@ t.test('a simulated image passes every probe and hook until a pod annotation mak
   t.equal(cluster.status('web')?.restartCount, 0)
   annotate('app/liveness')
   cluster.until('restarted', () => cluster.status('web')?.restartCount === 1)
-  t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[0], { restartCount: 0, ready: true, state: { running: {} } })
+  t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[0], {
+    restartCount: 0,
+    ready: true,
+    state: { running: {} }
+  })
 })
 
 t.test("failed gRPC probes, redirects and probe errors produce upstream's events", async t => {
@@ -133,20 +154,32 @@ t.test("failed gRPC probes, redirects and probe errors produce upstream's events
   loopback.pages.set(':82/', page(301, 'http://shop.example/'))
   loopback.pages.set(':83/', page(302, '/'))
   const events: [name: string, probe: Probe, event: string][] = [
-    ['grpc', { grpc: { port: 5000 } }, 'Unhealthy: Readiness probe failed: service unhealthy (responded with "NOT_SERVING")'],
+    [
+      'grpc',
+      { grpc: { port: 5000 } },
+      'Unhealthy: Readiness probe failed: service unhealthy (responded with "NOT_SERVING")'
+    ],
     [
       'closed',
       { grpc: { port: 5001 }, timeoutSeconds: 2 },
       'Unhealthy: Readiness probe failed: timeout: failed to connect service "IP:5001" within 2s: context deadline exceeded'
     ],
     ['within', { httpGet: { port: 81 } }, 'Unhealthy: Readiness probe failed: HTTP probe failed with statuscode: 503'],
-    ['around', { httpGet: { port: 83 } }, 'Unhealthy: Readiness probe failed: Get "http://IP:83/": stopped after 10 redirects'],
+    [
+      'around',
+      { httpGet: { port: 83 } },
+      'Unhealthy: Readiness probe failed: Get "http://IP:83/": stopped after 10 redirects'
+    ],
     [
       'nameless',
       { httpGet: { port: 'web' } },
       'Unhealthy: Readiness probe errored and resulted in unknown state: strconv.Atoi: parsing "web": invalid syntax'
     ],
-    ['away', { httpGet: { port: 82 } }, 'ProbeWarning: Readiness probe warning: Probe terminated redirects, Response body: moved']
+    [
+      'away',
+      { httpGet: { port: 82 } },
+      'ProbeWarning: Readiness probe warning: Probe terminated redirects, Response body: moved'
+    ]
   ]
   for (const [name, probe] of events) {
     cluster.create(name, { containers: [{ name: 'app', image: 'pause', readinessProbe: { ...ready, ...probe } }] })
@@ -160,37 +193,43 @@ t.test("failed gRPC probes, redirects and probe errors produce upstream's events
   cluster.until('the gRPC pod is ready', () => cluster.ready('grpc'))
 })
 
-t.test('a terminating pod runs only readiness probes, and its containers and sidecars share one grace period', async t => {
-  const { ports, loopback } = simulatedPorts()
-  const cluster = new Cluster({ ports })
-  loopback.health.set(1, { code: 0, status: 1, text: '' })
-  const grpc = { ...ready, grpc: { port: 1 } }
-  const ignoringSigterm = (name: string, more: Partial<Container> = {}): Container => ({
-    name,
-    image: 'busybox',
-    command: ['sh', '-c', 'trap; sleep 1000'],
-    ...more
-  })
-  cluster.create('web', {
-    initContainers: [ignoringSigterm('first', { restartPolicy: 'Always' }), ignoringSigterm('second', { restartPolicy: 'Always' })],
-    containers: [ignoringSigterm('app', { readinessProbe: grpc, livenessProbe: grpc })],
-    terminationGracePeriodSeconds: 10
-  })
-  cluster.until('ready', () => cluster.ready('web'))
-  const fromMs = cluster.world.nowMs
-  cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 10 })
-  cluster.advance(1500)
-  t.equal(cluster.ready('web'), true)
-  loopback.health.set(1, { code: 0, status: 2, text: '' })
-  cluster.until('unready', () => !cluster.ready('web'), 3_000)
-  cluster.until('gone', () => cluster.pod('web') === undefined)
-  const tookMs = cluster.world.nowMs - fromMs
-  t.ok(
-    tookMs >= 12_000 && tookMs < 13_000,
-    `termination takes the shared 10 s plus 2 s for containers that were not signalled yet: ${tookMs} ms`
-  )
-  t.notOk(cluster.events('web').some(text => text.includes('Liveness')))
-})
+t.test(
+  'a terminating pod runs only readiness probes, and its containers and sidecars share one grace period',
+  async t => {
+    const { ports, loopback } = simulatedPorts()
+    const cluster = new Cluster({ ports })
+    loopback.health.set(1, { code: 0, status: 1, text: '' })
+    const grpc = { ...ready, grpc: { port: 1 } }
+    const ignoringSigterm = (name: string, more: Partial<Container> = {}): Container => ({
+      name,
+      image: 'busybox',
+      command: ['sh', '-c', 'trap; sleep 1000'],
+      ...more
+    })
+    cluster.create('web', {
+      initContainers: [
+        ignoringSigterm('first', { restartPolicy: 'Always' }),
+        ignoringSigterm('second', { restartPolicy: 'Always' })
+      ],
+      containers: [ignoringSigterm('app', { readinessProbe: grpc, livenessProbe: grpc })],
+      terminationGracePeriodSeconds: 10
+    })
+    cluster.until('ready', () => cluster.ready('web'))
+    const fromMs = cluster.world.nowMs
+    cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 10 })
+    cluster.advance(1500)
+    t.equal(cluster.ready('web'), true)
+    loopback.health.set(1, { code: 0, status: 2, text: '' })
+    cluster.until('unready', () => !cluster.ready('web'), 3_000)
+    cluster.until('gone', () => cluster.pod('web') === undefined)
+    const tookMs = cluster.world.nowMs - fromMs
+    t.ok(
+      tookMs >= 12_000 && tookMs < 13_000,
+      `termination takes the shared 10 s plus 2 s for containers that were not signalled yet: ${tookMs} ms`
+    )
+    t.notOk(cluster.events('web').some(text => text.includes('Liveness')))
+  }
+)
 
 t.test('a liveness probe uses its own grace period, and a failed postStart hook restarts the container', async t => {
   const { ports, loopback } = simulatedPorts()
@@ -198,8 +237,13 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   loopback.pages.set(':81/', { status: 500, headers: {}, body: encoder.encode('') })
   const ignoringSigterm = { image: 'busybox', command: ['sh', '-c', 'trap; sleep 1000'] }
   const livenessProbe = { ...ready, tcpSocket: { port: 1 }, terminationGracePeriodSeconds: 4 }
-  cluster.create('brief', { containers: [{ name: 'app', ...ignoringSigterm, livenessProbe }], terminationGracePeriodSeconds: 100 })
-  cluster.until('killing', () => cluster.events('brief').includes('Killing: Container app failed liveness probe, will be restarted'))
+  cluster.create('brief', {
+    containers: [{ name: 'app', ...ignoringSigterm, livenessProbe }],
+    terminationGracePeriodSeconds: 100
+  })
+  cluster.until('killing', () =>
+    cluster.events('brief').includes('Killing: Container app failed liveness probe, will be restarted')
+  )
   const fromMs = cluster.world.nowMs
   cluster.until('restarted', () => cluster.status('brief')?.restartCount === 1)
   t.ok(Math.abs(cluster.world.nowMs - fromMs - 4_000) < 500)
@@ -213,7 +257,11 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   cluster.until('the hook failed', () => cluster.events('unheard').includes('Killing: FailedPostStartHook'))
   t.ok(cluster.events('unheard').includes('FailedPostStartHook: PostStartHook failed'))
   cluster.until('restarted', () => cluster.status('unheard')?.restartCount === 1)
-  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'an HTTP 500 response counts as success for a hook')
+  t.hasStrict(
+    cluster.status('answered'),
+    { ready: true, restartCount: 0 },
+    'an HTTP 500 response counts as success for a hook'
+  )
 })
 
 t.test('main containers stop first, and then sidecars in reverse order', async t => {
@@ -249,7 +297,9 @@ t.test('a pod does not reach Succeeded until its sidecar has exited', async t =>
   const cluster = new Cluster()
   cluster.create('job', {
     restartPolicy: 'Never',
-    initContainers: [{ name: 'side', image: 'busybox', command: ['sh', '-c', 'trap; sleep 1000'], restartPolicy: 'Always' }],
+    initContainers: [
+      { name: 'side', image: 'busybox', command: ['sh', '-c', 'trap; sleep 1000'], restartPolicy: 'Always' }
+    ],
     containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1'] }],
     terminationGracePeriodSeconds: 5
   })

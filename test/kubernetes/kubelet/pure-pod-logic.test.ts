@@ -1,4 +1,5 @@
-// Table-driven tests of the kubelet's pure logic: plans, phases, conditions, back-off, probes, environment, volumes and logs.
+// Table-driven tests of the kubelet's pure logic: plans, phases, conditions, back-off, probes, environment, volumes and
+// logs.
 
 import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
@@ -20,8 +21,16 @@ import {
   type Probe,
   podKind
 } from '../../../lib/kubernetes/kinds/index.js'
-import { type ContainerConfig, type ContainerResize, resolvedFlow } from '../../../lib/kubernetes/kubelet/container-runtime-interface.js'
-import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-state-snapshot.js'
+import {
+  type ContainerConfig,
+  type ContainerResize,
+  resolvedFlow
+} from '../../../lib/kubernetes/kubelet/container-runtime-interface.js'
+import {
+  type ContainerView,
+  newContainerView,
+  type PodView
+} from '../../../lib/kubernetes/kubelet/container-state-snapshot.js'
 import { resourcesOf } from '../../../lib/kubernetes/kubelet/containers/cgroup-resources.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
 import { recoverContainerViews } from '../../../lib/kubernetes/kubelet/containers/pod-state-recovery.js'
@@ -93,11 +102,19 @@ const viewOf = (states: Record<string, State>, more: Partial<PodView> = {}): Pod
 
 /** Returns a pod spec whose container restarts on exit code 1 (`In`) or on any other code (`NotIn`). */
 const restarts = (operator: string): Partial<PodSpec> => ({
-  containers: [{ name: 'app', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }] }]
+  containers: [
+    {
+      name: 'app',
+      restartPolicy: 'Never',
+      restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }]
+    }
+  ]
 })
 
 t.test('the kubelet chooses the right containers to start and stop for each state of a pod', async t => {
-  const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }] }
+  const init: Partial<PodSpec> = {
+    initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }]
+  }
   const deleted = { termination: { cause: 'deleted' as const } }
   const cases: [
     string,
@@ -122,7 +139,13 @@ t.test('the kubelet chooses the right containers to start and stop for each stat
       {},
       { stop: 'app image' }
     ],
-    ['a container with an unchanged image is left alone', { containers: [{ name: 'app', image: 'nginx:1' }] }, { app: 'old' }, {}, {}],
+    [
+      'a container with an unchanged image is left alone',
+      { containers: [{ name: 'app', image: 'nginx:1' }] },
+      { app: 'old' },
+      {},
+      {}
+    ],
     [
       'a running init container is not stopped when its image changes',
       { initContainers: [{ name: 'a', image: 'nginx:2' }] },
@@ -143,8 +166,20 @@ t.test('the kubelet chooses the right containers to start and stop for each stat
     ['a sidecar starts after the preceding init container', init, { a: 'done' }, {}, { start: 'side' }],
     ['nothing else starts until the sidecar has started', init, { a: 'done', side: 'unstarted' }, {}, {}],
     ['the next init container starts after the sidecar', init, { a: 'done', side: 'running' }, {}, { start: 'b' }],
-    ['the main container starts after all init containers', init, { a: 'done', side: 'running', b: 'done' }, {}, { start: 'app' }],
-    ['a sidecar that exited is restarted', init, { a: 'done', side: 'failed', b: 'done', app: 'running' }, {}, { start: 'side' }],
+    [
+      'the main container starts after all init containers',
+      init,
+      { a: 'done', side: 'running', b: 'done' },
+      {},
+      { start: 'app' }
+    ],
+    [
+      'a sidecar that exited is restarted',
+      init,
+      { a: 'done', side: 'failed', b: 'done', app: 'running' },
+      {},
+      { start: 'side' }
+    ],
     [
       'sidecars are stopped after the main container has finished',
       { ...init, restartPolicy: 'Never' },
@@ -159,7 +194,13 @@ t.test('the kubelet chooses the right containers to start and stop for each stat
       deleted,
       { stop: 'side pod app pod' }
     ],
-    ['deleted, stopping', init, { a: 'done', side: 'running', b: 'done', app: 'stopping' }, deleted, { stop: 'side pod' }],
+    [
+      'deleted, stopping',
+      init,
+      { a: 'done', side: 'running', b: 'done', app: 'stopping' },
+      deleted,
+      { stop: 'side pod' }
+    ],
     ['a deleted pod is finished once its containers have exited', {}, { app: 'failed' }, deleted, { over: true }],
     ['a pod that is deleted before it starts is finished', {}, {}, deleted, { over: true }],
     [
@@ -183,7 +224,13 @@ t.test('the kubelet chooses the right containers to start and stop for each stat
       {},
       { start: 'app' }
     ],
-    ['a sync is scheduled for the active deadline', { activeDeadlineSeconds: 20 }, { app: 'running' }, {}, { wake: nowMs + 10_000 }]
+    [
+      'a sync is scheduled for the active deadline',
+      { activeDeadlineSeconds: 20 },
+      { app: 'running' },
+      {},
+      { wake: nowMs + 10_000 }
+    ]
   ]
   for (const [name, spec, states, more, expected] of cases) {
     const plan = planPod(podOf(spec), viewOf(states, more), nowMs)
@@ -207,7 +254,14 @@ t.test("a pod's phase and conditions follow from its containers' states", async 
   const cases: [string, Partial<PodSpec>, Record<string, State>, boolean, string, string][] = [
     ['new', {}, {}, false, 'Pending', 'True True False:ContainersNotReady False:ContainersNotReady True'],
     ['running', {}, { app: 'running' }, false, 'Running', 'True True True True True'],
-    ['not ready', {}, { app: 'unready' }, false, 'Running', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    [
+      'not ready',
+      {},
+      { app: 'unready' },
+      false,
+      'Running',
+      'True True False:ContainersNotReady False:ContainersNotReady True'
+    ],
     [
       'initializing',
       init,
@@ -224,9 +278,30 @@ t.test("a pod's phase and conditions follow from its containers' states", async 
       'Pending',
       'True True False:ContainersNotReady False:ContainersNotReady True'
     ],
-    ['crash loop', {}, { app: 'backOff' }, false, 'Running', 'True True False:ContainersNotReady False:ContainersNotReady True'],
-    ['succeeded', { restartPolicy: 'Never' }, { app: 'done' }, true, 'Succeeded', 'True True False:PodCompleted False:PodCompleted True'],
-    ['failed', { restartPolicy: 'Never' }, { app: 'failed' }, true, 'Failed', 'True True False:PodFailed False:PodFailed True'],
+    [
+      'crash loop',
+      {},
+      { app: 'backOff' },
+      false,
+      'Running',
+      'True True False:ContainersNotReady False:ContainersNotReady True'
+    ],
+    [
+      'succeeded',
+      { restartPolicy: 'Never' },
+      { app: 'done' },
+      true,
+      'Succeeded',
+      'True True False:PodCompleted False:PodCompleted True'
+    ],
+    [
+      'failed',
+      { restartPolicy: 'Never' },
+      { app: 'failed' },
+      true,
+      'Failed',
+      'True True False:PodFailed False:PodFailed True'
+    ],
     [
       'an init container failed permanently',
       { ...init, restartPolicy: 'Never' },
@@ -247,7 +322,11 @@ t.test("a pod's phase and conditions follow from its containers' states", async 
   for (const [name, spec, states, isFinished, phase, conditions] of cases) {
     const status = podStatus(podOf(spec), viewOf(states), { hostIp: '127.9.2.1', nowMs, isFinished })
     t.equal(status.phase, phase, name)
-    t.equal(status.conditions?.map(item => item.status + (item.reason === undefined ? '' : `:${item.reason}`)).join(' '), conditions, name)
+    t.equal(
+      status.conditions?.map(item => item.status + (item.reason === undefined ? '' : `:${item.reason}`)).join(' '),
+      conditions,
+      name
+    )
   }
   const gated = podOf({ readinessGates: [{ conditionType: 'example.com/gate' }] })
   const status = podStatus(gated, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, isFinished: false })
@@ -257,13 +336,19 @@ t.test("a pod's phase and conditions follow from its containers' states", async 
     message: 'corresponding condition of pod readiness gate "example.com/gate" does not exist.'
   })
   const open: Pod = { ...gated, status: { conditions: [{ type: 'example.com/gate', status: 'True' }] } }
-  t.equal(podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, isFinished: false }).conditions?.[2]?.status, 'True')
+  t.equal(
+    podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, isFinished: false }).conditions?.[2]?.status,
+    'True'
+  )
 })
 
 t.test('a status patch contains only the fields that changed', async t => {
   const before = podStatus(podOf({}), viewOf({}), { hostIp: 'h', nowMs, isFinished: false })
   t.equal(statusPatch(before, before), undefined)
-  const conditions = ['PodResizePending', 'PodResizeInProgress', 'example.com/theirs'].map(type => ({ type, status: 'True' as const }))
+  const conditions = ['PodResizePending', 'PodResizeInProgress', 'example.com/theirs'].map(type => ({
+    type,
+    status: 'True' as const
+  }))
   const deletions = [
     { $patch: 'delete', type: 'PodResizePending' },
     { $patch: 'delete', type: 'PodResizeInProgress' }
@@ -300,9 +385,20 @@ t.test('the crash back-off doubles up to its maximum', async t => {
       entry = nextBackOffEntry(entry, atMs, schedule)
       atMs = dueMs + 1000
     }
-    t.equal(retryAtMs(entry, atMs + 700_000, schedule), atMs + 700_000, 'the back-off resets after a long successful run')
+    t.equal(
+      retryAtMs(entry, atMs + 700_000, schedule),
+      atMs + 700_000,
+      'the back-off resets after a long successful run'
+    )
   }
-  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(formatGoDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
+  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(formatGoDuration), [
+    '10s',
+    '1m20s',
+    '5m0s',
+    '1h0m0s',
+    '250ms',
+    '1.5s'
+  ])
 })
 
 t.test('probes respect their thresholds and delays, and the startup probe runs first', async t => {
@@ -331,10 +427,19 @@ t.test('probes respect their thresholds and delays, and the startup probe runs f
   ]
   for (const [kinds, success, ready, failedProbe] of results) {
     for (const kind of kinds)
-      probes = recordProbeResult(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
+      probes = recordProbeResult(
+        probes,
+        kind,
+        kind === 'readiness' ? probe : { ...probe, successThreshold: 1 },
+        success
+      )
     t.hasStrict(healthOf(probes), { started: true, ready, failedProbe }, `${kinds} ${success}`)
   }
-  t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'a liveness probe stops after reaching its failure threshold')
+  t.strictSame(
+    dueProbes(probes, nowMs + 60_000).due,
+    ['readiness'],
+    'a liveness probe stops after reaching its failure threshold'
+  )
 })
 
 t.test("a container's environment resolves references, pod fields, Secrets and Services", async t => {
@@ -356,17 +461,31 @@ t.test("a container's environment resolves references, pod fields, Secrets and S
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { k: btoa('value') } }
   const sources = { configMap: () => undefined, secret: (name: string) => (name === 's' ? secret : undefined) }
   const pod = podOf({}, { labels: { app: 'web' } })
-  t.strictSame(buildEnvironment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
+  t.strictSame(buildEnvironment(pod, container, {}, sources, facts), {
+    ok: true,
+    env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' }
+  })
   const missing: [Container, string][] = [
     [{ name: 'app', envFrom: [{ configMapRef: { name: 'c' } }] }, 'configmap "c" not found'],
-    [{ name: 'app', env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key: 'z' } } }] }, "couldn't find key z in Secret default/s"]
+    [
+      { name: 'app', env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key: 'z' } } }] },
+      "couldn't find key z in Secret default/s"
+    ]
   ]
-  for (const [item, message] of missing) t.strictSame(buildEnvironment(pod, item, {}, sources, facts), { ok: false, message })
+  for (const [item, message] of missing)
+    t.strictSame(buildEnvironment(pod, item, {}, sources, facts), { ok: false, message })
   t.equal(resourceValue(container, 'limits.memory', '1Mi', facts.allocatable), '1024')
   const limited = podOf({ resources: { limits: { memory: '64Mi' } } })
-  const limitVariables = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
+  const limitVariables = ['cpu', 'memory'].map(name => ({
+    name,
+    valueFrom: { resourceFieldRef: { resource: `limits.${name}` } }
+  }))
   const known = buildEnvironment(limited, { name: 'app', env: limitVariables }, {}, sources, facts)
-  t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, "a pod-level limit takes precedence over the node's capacity")
+  t.strictSame(
+    known,
+    { ok: true, env: { cpu: '8', memory: '67108864' } },
+    "a pod-level limit takes precedence over the node's capacity"
+  )
   const service = (name: string, namespace: string) => ({
     apiVersion: 'v1',
     kind: 'Service',
@@ -443,14 +562,27 @@ t.test('a running container that is missing after a kubelet restart is recovered
     state: { running: { startedAt: '2026-01-01T00:00:00Z' } }
   })
   const recoverWith = (policy: string) =>
-    recoverContainerViews({ ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } }, [], nowMs).get('app')
-  t.hasStrict(recoverWith('Always'), { run: undefined, restartCount: 3, previousRun: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
+    recoverContainerViews(
+      { ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } },
+      [],
+      nowMs
+    ).get('app')
+  t.hasStrict(recoverWith('Always'), {
+    run: undefined,
+    restartCount: 3,
+    previousRun: { exitCode: 137, reason: 'ContainerStatusUnknown' }
+  })
   t.hasStrict(recoverWith('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
 })
 
 t.test("resolv.conf follows the pod's dnsPolicy and dnsConfig", t => {
-  const cluster = 'search shop.svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.9.2.1\noptions ndots:5\n'
-  const dnsConfig = { nameservers: ['10.0.0.1'], searches: ['shop.example'], options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }] }
+  const cluster =
+    'search shop.svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.9.2.1\noptions ndots:5\n'
+  const dnsConfig = {
+    nameservers: ['10.0.0.1'],
+    searches: ['shop.example'],
+    options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }]
+  }
   const cases: [spec: Partial<PodSpec>, expected: string][] = [
     [{}, cluster],
     [{ dnsPolicy: 'ClusterFirst' }, cluster],
@@ -513,7 +645,13 @@ t.test('a pod is evicted when its containers exceed their ephemeral storage limi
 })
 
 t.test("a container's cgroup files reflect its requests and limits", async t => {
-  const rows: [of: Container['resources'], cpuMax: string, weight: string, memoryMax: string, pod?: Container['resources']][] = [
+  const rows: [
+    of: Container['resources'],
+    cpuMax: string,
+    weight: string,
+    memoryMax: string,
+    pod?: Container['resources']
+  ][] = [
     [undefined, 'max 100000', '1', 'max'],
     [{ requests: { cpu: '1' }, limits: { cpu: '1500m', memory: '64Mi' } }, '150000 100000', '39', '67108864'],
     [{ limits: { cpu: '500m' } }, '50000 100000', '20', 'max'],
@@ -523,7 +661,9 @@ t.test("a container's cgroup files reflect its requests and limits", async t => 
   for (const [resources, ...expected] of rows) {
     const [cpuMax, weight, memoryMax, pod] = expected
     const files = cgroupFiles(
-      resourcesOf(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), { ...(resources && { resources }) })
+      resourcesOf(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), {
+        ...(resources && { resources })
+      })
     )
     const lines = { 'cpu.max': `${cpuMax}\n`, 'cpu.weight': `${weight}\n`, 'memory.max': `${memoryMax}\n` }
     t.hasStrict(files, lines, JSON.stringify(resources))
@@ -540,24 +680,43 @@ t.test("a container's OOM score depends on its QoS class and memory request", as
     [{ containers: [{ name: 'app', resources: requesting('1Gi') }] }, 900],
     [{ containers: [{ name: 'app', resources: requesting('1Ki') }] }, 999],
     [{ containers: [{ name: 'app', resources: requesting('10Gi') }] }, 3],
-    [{ resources: requesting('4Gi'), containers: [{ name: 'app', resources: requesting('1Gi') }, { name: 'other' }] }, 750],
-    [{ containers: [{ name: 'other', resources: requesting('2Gi') }], initContainers: [{ name: 'app', restartPolicy: 'Always' }] }, 800]
+    [
+      { resources: requesting('4Gi'), containers: [{ name: 'app', resources: requesting('1Gi') }, { name: 'other' }] },
+      750
+    ],
+    [
+      {
+        containers: [{ name: 'other', resources: requesting('2Gi') }],
+        initContainers: [{ name: 'app', restartPolicy: 'Always' }]
+      },
+      800
+    ]
   ]
   for (const [spec, score] of rows) {
     const pod = podOf({ containers: [{ name: 'app' }], ...spec })
-    const container = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(({ name }) => name === 'app') as Container
+    const container = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(
+      ({ name }) => name === 'app'
+    ) as Container
     t.equal(oomScore(pod, container, 10 * 2 ** 30), score, JSON.stringify(spec))
   }
 })
 
 t.test('a pod with a user namespace gets its own UID range', async t => {
   const mapOf = (uid: string, hasOwnUsers: boolean): string[] => {
-    const config = { pod: { uid }, hasOwnUsers, runAs: {}, sysctls: [], mounts: [], volumes: [] } as unknown as ContainerConfig
+    const config = {
+      pod: { uid },
+      hasOwnUsers,
+      runAs: {},
+      sysctls: [],
+      mounts: [],
+      volumes: []
+    } as unknown as ContainerConfig
     return (containerSystemFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
   }
   t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "a pod without a user namespace uses the node's UIDs")
   const [a, b] = [mapOf('a', true), mapOf('b', true)]
-  for (const [first, node, count] of [a, b]) t.strictSame([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
+  for (const [first, node, count] of [a, b])
+    t.strictSame([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
   t.not(a[1], b[1], 'two pods get different UID ranges')
 })
 
@@ -575,7 +734,8 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
     recorder: { event: (_about: unknown, _type: string, reason: string) => events.push(reason) },
     ctx: { run: (flow: Generator) => flow.next() },
     runtime: {
-      resize: ({ resources }: ContainerResize) => resolvedFlow({ ok: appliedWeights.push(cgroupFiles(resources)['cpu.weight']) > 0 })
+      resize: ({ resources }: ContainerResize) =>
+        resolvedFlow({ ok: appliedWeights.push(cgroupFiles(resources)['cpu.weight']) > 0 })
     }
   }
   const run = { phase: 'running', id: 'first' } as ContainerView['run']
@@ -596,11 +756,19 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
   const policy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]
   t.strictSame(appliedWeights, ['79\n'], "the container's cgroup is updated immediately")
   const restarted = sized('3', { resizePolicy: policy })
-  t.hasStrict(allocation.sync(restarted, runs), [{ name: 'app' }], 'the container restarts if its resize policy requires it')
+  t.hasStrict(
+    allocation.sync(restarted, runs),
+    [{ name: 'app' }],
+    'the container restarts if its resize policy requires it'
+  )
   const statusOf = (id: string): unknown => {
     const containers = new Map([['app', { ...newContainerView, run: { ...run, id } as ContainerView['run'] }]])
     const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, termination: undefined, allocation }
-    const { containerStatuses: [app] = [], conditions = [] } = podStatus(restarted, view, { hostIp: '127.8.1.1', nowMs, isFinished: false })
+    const { containerStatuses: [app] = [], conditions = [] } = podStatus(restarted, view, {
+      hostIp: '127.8.1.1',
+      nowMs,
+      isFinished: false
+    })
     const isResized = conditions.some(({ type }) => type === 'PodResizeInProgress')
     return [app?.resources?.requests?.cpu, app?.allocatedResources?.cpu, isResized]
   }
@@ -613,7 +781,9 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
     'the old run reports its old resources until it exits'
   )
   t.equal(appliedWeights.length, 1)
-  const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
+  const known = {
+    containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }]
+  } as unknown as Pod['status']
   t.equal(
     new PodAllocation(host as never, sized('2', {}, known), () => undefined).allocatedTo('app')?.requests?.cpu,
     '1',
@@ -628,13 +798,21 @@ t.test('an in-place resize is validated, and is then deferred, applied or comple
     [{ name: 'other' }, /containers may not be renamed or reordered on resize/]
   ]
   for (const [change, expectedError] of rows) {
-    const old = podOf({ containers: [{ name: 'app', image: 'a', resources: { requests: { cpu: '1' } } }] }, { generation: 4 })
+    const old = podOf(
+      { containers: [{ name: 'app', image: 'a', resources: { requests: { cpu: '1' } } }] },
+      { generation: 4 }
+    )
     const pod = podOf({ containers: [{ name: 'app', image: 'b', resources: { requests: { cpu: '1' } }, ...change }] })
     for (const item of [pod, old]) podKind.defaults(item)
     pod.metadata.resourceVersion = '1'
     const errors = beforeSubresourceUpdate(podKind, resizeStrategy, pod, old)
     if (expectedError !== undefined) t.match(errors.map(({ message }) => message).join(), expectedError)
-    else t.strictSame([errors, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'a resize changes no other fields')
+    else
+      t.strictSame(
+        [errors, pod.spec.containers[0]?.image, pod.metadata.generation],
+        [[], 'a', 5],
+        'a resize changes no other fields'
+      )
   }
   t.end()
 })

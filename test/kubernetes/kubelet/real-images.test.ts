@@ -1,4 +1,5 @@
-// Tests the kubelet's handling of real containers in the simulator: slow pulls, credentials, sandboxes and runtime selection.
+// Tests the kubelet's handling of real containers in the simulator: slow pulls, credentials, sandboxes and runtime
+// selection.
 
 import t from 'tap'
 import type { KubeletArgs } from '../../../actors/kubelet.js'
@@ -24,7 +25,10 @@ t.test('a long pull reports its progress, size and duration, and the node lists 
   const events = cluster.events('web')
   t.equal(events.filter(line => line === 'Noted: by the runtime').length, 1)
   t.match(events.join('\n'), /^Pulling: Pulling image "slow": (39|40)\.0 of 60\.0 MB after 40s$/m)
-  t.match(events.join('\n'), /^Pulled: Successfully pulled image "slow" in 1m0[.\d]*s .* Image size: 60000000 bytes\.$/m)
+  t.match(
+    events.join('\n'),
+    /^Pulled: Successfully pulled image "slow" in 1m0[.\d]*s .* Image size: 60000000 bytes\.$/m
+  )
   t.hasStrict(cluster.get<Node>('/api/v1/nodes/worker-1')?.status, {
     images: [{ names: ['docker.io/library/slow:latest'] }],
     nodeInfo: { containerRuntimeVersion: 'runc://1.2.3' }
@@ -47,8 +51,16 @@ t.test('a kubelet restart during a pull keeps the sandbox, and deleting the pod 
 t.test('a container sees ConfigMap changes made during its pull, and unenforced settings cause a warning', async t => {
   const { cluster, calls, configs } = startNode()
   const path = '/api/v1/namespaces/default/configmaps'
-  cluster.call('POST', path, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default' }, data: { key: 'old' } })
-  const container = { volumeMounts: [{ name: 'c', mountPath: '/c' }], securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } }
+  cluster.call('POST', path, {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'c', namespace: 'default' },
+    data: { key: 'old' }
+  })
+  const container = {
+    volumeMounts: [{ name: 'c', mountPath: '/c' }],
+    securityContext: { appArmorProfile: { type: 'RuntimeDefault' } }
+  }
   cluster.create('web', { ...specWith('slow', container), volumes: [{ name: 'c', configMap: { name: 'c' } }] })
   cluster.until('it pulls', () => calls.length === 2)
   cluster.call('PATCH', `${path}/c`, { data: { key: 'new' } })
@@ -61,13 +73,24 @@ t.test('an image pull tries the matching credentials from dockerconfigjson and d
   const { cluster, calls } = startNode()
   const secret = (name: string, type: string, content: object): void => {
     const data = { [`.${type}`]: btoa(JSON.stringify(content)) }
-    const object = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'default' }, type: `kubernetes.io/${type}`, data }
+    const object = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace: 'default' },
+      type: `kubernetes.io/${type}`,
+      data
+    }
     cluster.call('POST', '/api/v1/namespaces/default/secrets', object)
   }
   const user = (password: string) => ({ username: 'me', password })
-  secret('new', 'dockerconfigjson', { auths: { 'hub.example.com/private': user('wrong'), 'other.example.com': user('foreign') } })
+  secret('new', 'dockerconfigjson', {
+    auths: { 'hub.example.com/private': user('wrong'), 'other.example.com': user('foreign') }
+  })
   secret('old', 'dockercfg', { '*.example.com': user('right') })
-  cluster.create('web', { ...specWith('hub.example.com/private'), imagePullSecrets: ['new', 'missing', 'old'].map(name => ({ name })) })
+  cluster.create('web', {
+    ...specWith('hub.example.com/private'),
+    imagePullSecrets: ['new', 'missing', 'old'].map(name => ({ name }))
+  })
   cluster.until('it is ready', () => cluster.ready('web'))
   t.strictSame(calls.slice(1), ['pull wrong', 'pull right', 'start app'])
   t.match(cluster.events('web').join('\n'), /^FailedToRetrieveImagePullSecret: .*\(missing\)/m)
@@ -84,7 +107,10 @@ t.test('since 1.35 a private image on the node can be used only by pods that hav
     data
   }
   cluster.call('POST', '/api/v1/namespaces/default/secrets', secret)
-  const spec = (...names: string[]) => ({ ...specWith('hub.example.com/private'), imagePullSecrets: names.map(name => ({ name })) })
+  const spec = (...names: string[]) => ({
+    ...specWith('hub.example.com/private'),
+    imagePullSecrets: names.map(name => ({ name }))
+  })
   for (const name of ['first', 'second']) {
     cluster.create(name, spec('key', 'missing'))
     cluster.until('it is ready', () => cluster.ready(name))
@@ -115,7 +141,12 @@ t.test('a pod in back-off starts soon after its image was loaded', async t => {
 
 t.test('a RuntimeClass chooses the runtime', async t => {
   const { cluster, calls } = startNode()
-  const standIn = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'played' }, handler: 'stand-in' }
+  const standIn = {
+    apiVersion: 'node.k8s.io/v1',
+    kind: 'RuntimeClass',
+    metadata: { name: 'played' },
+    handler: 'stand-in'
+  }
   cluster.call('POST', '/apis/node.k8s.io/v1/runtimeclasses', standIn)
   cluster.create('web', { ...specWith('nginx'), runtimeClassName: 'played' })
   cluster.until('it is ready', () => cluster.ready('web'))

@@ -17,28 +17,45 @@ const podWith = (annotations: Record<string, string>, requests?: Record<string, 
   }) as unknown as Pod
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
 
-t.test("a container's reported resource usage comes from annotations, or from a fraction of its requests plus measured usage", async t => {
-  const cpu = (pod: Pod, container = 0, work = noWork): number => usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
-  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m' })), 0.25)
-  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1), 0.01, 'an annotation can set usage per container')
-  t.equal(usageOf(podWith({ 'kabuki.dev/memory-usage': 'app=64Mi' }), { name: 'app' } as never, noWork).memoryBytes, 64 << 20)
-  const baseline = cpu(podWith({}, { cpu: '1' }))
-  t.ok(baseline >= 0.1 && baseline <= 0.3, 'the baseline is a fraction of the request')
-  t.equal(cpu(podWith({}, { cpu: '1' })), baseline, 'the baseline is constant')
-  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }), baseline + 2, 'observed work is added to the baseline')
-  t.equal(
-    cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }),
-    2,
-    'a complete measurement replaces the baseline'
-  )
-  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': 'much' })) < 0.02, true, 'an invalid annotation is ignored')
+t.test(
+  "a container's reported resource usage comes from annotations, or from a fraction of its requests plus measured usage",
+  async t => {
+    const cpu = (pod: Pod, container = 0, work = noWork): number =>
+      usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
+    t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m' })), 0.25)
+    t.equal(
+      cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1),
+      0.01,
+      'an annotation can set usage per container'
+    )
+    t.equal(
+      usageOf(podWith({ 'kabuki.dev/memory-usage': 'app=64Mi' }), { name: 'app' } as never, noWork).memoryBytes,
+      64 << 20
+    )
+    const baseline = cpu(podWith({}, { cpu: '1' }))
+    t.ok(baseline >= 0.1 && baseline <= 0.3, 'the baseline is a fraction of the request')
+    t.equal(cpu(podWith({}, { cpu: '1' })), baseline, 'the baseline is constant')
+    t.equal(
+      cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }),
+      baseline + 2,
+      'observed work is added to the baseline'
+    )
+    t.equal(
+      cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }),
+      2,
+      'a complete measurement replaces the baseline'
+    )
+    t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': 'much' })) < 0.02, true, 'an invalid annotation is ignored')
 
-  const meter = new UsageMeter()
-  const view = (name: string) => (name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined)
-  const sample = (atMs: number) => meter.sample([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], new Map(), atMs)
-  t.equal(sample(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
-  t.equal(sample(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
-})
+    const meter = new UsageMeter()
+    const view = (name: string) =>
+      name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined
+    const sample = (atMs: number) =>
+      meter.sample([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], new Map(), atMs)
+    t.equal(sample(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
+    t.equal(sample(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
+  }
+)
 
 t.test('the CPU meter reports recent CPU usage', async t => {
   const work = new CpuMeter()

@@ -23,7 +23,8 @@ t.test('a node registers and then periodically renews its lease and its status',
   const first = renewed()
   cluster.advance(10_500)
   t.not(renewed(), first)
-  const heartbeat = (): string | undefined => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.[0]?.lastHeartbeatTime
+  const heartbeat = (): string | undefined =>
+    cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.conditions?.[0]?.lastHeartbeatTime
   const before = heartbeat()
   cluster.advance(100_000)
   t.equal(heartbeat(), before, 'an unchanged node status is not written again within 100 s')
@@ -58,7 +59,12 @@ t.test('a pod becomes Running and Ready', async t => {
     pod?.status?.conditions?.map(({ type, status }) => `${type}=${status}`),
     ['PodReadyToStartContainers=True', 'Initialized=True', 'Ready=True', 'ContainersReady=True', 'PodScheduled=True']
   )
-  t.hasStrict(cluster.status('web'), { ready: true, started: true, restartCount: 0, image: 'docker.io/library/nginx:1.27' })
+  t.hasStrict(cluster.status('web'), {
+    ready: true,
+    started: true,
+    restartCount: 0,
+    image: 'docker.io/library/nginx:1.27'
+  })
 })
 
 t.test('a pod becomes unready during an image change only if the new container starts slowly', async t => {
@@ -88,28 +94,36 @@ t.test('a deleted pod is stopped gracefully and its object is then removed', asy
   cluster.until('gone', () => cluster.pod('web') === undefined)
   t.ok(cluster.events('web').includes('Killing: Stopping container web'))
   t.equal(
-    cluster.world.client.call(kubeletAddress, 1000, 'exec', { namespace: 'default', pod: 'web', container: 'web', argv: [], timeoutMs: 1 })
-      .ok,
+    cluster.world.client.call(kubeletAddress, 1000, 'exec', {
+      namespace: 'default',
+      pod: 'web',
+      container: 'web',
+      argv: [],
+      timeoutMs: 1
+    }).ok,
     false
   )
 })
 
-t.test('the `kabuki.dev/exit-code` annotation makes a pod succeed, fail or restart according to its restart policy', async t => {
-  const cluster = simulated()
-  const annotated = (seconds: number, code: number) => ({
-    annotations: { 'kabuki.dev/run-seconds': String(seconds), 'kabuki.dev/exit-code': String(code) }
-  })
-  cluster.create('good', { ...web, restartPolicy: 'Never' }, annotated(1, 0))
-  cluster.create('bad', { ...web, restartPolicy: 'Never' }, annotated(1, 3))
-  cluster.create('again', { ...web, restartPolicy: 'OnFailure' }, annotated(1, 3))
-  cluster.until('done', () => cluster.pod('good')?.status?.phase === 'Succeeded')
-  cluster.until('failed', () => cluster.pod('bad')?.status?.phase === 'Failed')
-  t.hasStrict(cluster.status('bad')?.state, { terminated: { exitCode: 3, reason: 'Error' } })
-  cluster.until('back-off', () => cluster.status('again')?.state?.waiting?.reason === 'CrashLoopBackOff')
-  t.equal(cluster.status('again')?.restartCount, 1, 'the first restart is immediate')
-  t.hasStrict(cluster.status('again')?.lastState, { terminated: { exitCode: 3 } })
-  cluster.until('the container restarts after its back-off', () => cluster.status('again')?.restartCount === 2)
-})
+t.test(
+  'the `kabuki.dev/exit-code` annotation makes a pod succeed, fail or restart according to its restart policy',
+  async t => {
+    const cluster = simulated()
+    const annotated = (seconds: number, code: number) => ({
+      annotations: { 'kabuki.dev/run-seconds': String(seconds), 'kabuki.dev/exit-code': String(code) }
+    })
+    cluster.create('good', { ...web, restartPolicy: 'Never' }, annotated(1, 0))
+    cluster.create('bad', { ...web, restartPolicy: 'Never' }, annotated(1, 3))
+    cluster.create('again', { ...web, restartPolicy: 'OnFailure' }, annotated(1, 3))
+    cluster.until('done', () => cluster.pod('good')?.status?.phase === 'Succeeded')
+    cluster.until('failed', () => cluster.pod('bad')?.status?.phase === 'Failed')
+    t.hasStrict(cluster.status('bad')?.state, { terminated: { exitCode: 3, reason: 'Error' } })
+    cluster.until('back-off', () => cluster.status('again')?.state?.waiting?.reason === 'CrashLoopBackOff')
+    t.equal(cluster.status('again')?.restartCount, 1, 'the first restart is immediate')
+    t.hasStrict(cluster.status('again')?.lastState, { terminated: { exitCode: 3 } })
+    cluster.until('the container restarts after its back-off', () => cluster.status('again')?.restartCount === 2)
+  }
+)
 
 t.test('a restarted kubelet adopts its pods and keeps their addresses', async t => {
   const cluster = simulated()

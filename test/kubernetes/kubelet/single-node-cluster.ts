@@ -39,22 +39,40 @@ const actors: Readonly<Record<string, AnyActor>> = {
 export class Cluster {
   readonly world: World
 
-  constructor({ seed = 1, args = {}, containers: containersArgs = {}, ports = simulatedPorts().ports, runc }: ClusterOptions = {}) {
+  constructor({
+    seed = 1,
+    args = {},
+    containers: containersArgs = {},
+    ports = simulatedPorts().ports,
+    runc
+  }: ClusterOptions = {}) {
     this.world = new World({ seed, ports: { ...storePorts, ...ports } })
     this.world.start(apiAddress, fakeApi as AnyActor)
     this.world.run(100)
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }
     const children = [
       { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress },
-      { address: containersAddress, actor: 'containers', args: containersArgs, thread: containersAddress, onDemand: true as const },
+      {
+        address: containersAddress,
+        actor: 'containers',
+        args: containersArgs,
+        thread: containersAddress,
+        onDemand: true as const
+      },
       { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }
     ]
-    this.world.start('root/worker-1', supervisorOf(name => (actors[name] ?? runc) as AnyActor) as AnyActor, { children })
+    this.world.start('root/worker-1', supervisorOf(name => (actors[name] ?? runc) as AnyActor) as AnyActor, {
+      children
+    })
     this.until('the node is registered', () => this.get('/api/v1/nodes/worker-1') !== undefined)
   }
 
   call(method: ApiRequest['method'], path: string, body?: unknown): unknown {
-    const request: ApiRequest = { method, path, ...(body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) }) }
+    const request: ApiRequest = {
+      method,
+      path,
+      ...(body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) })
+    }
     const outcome = this.world.client.call(apiAddress, 5_000, 'request', request)
     if (!outcome.ok) throw new Error(JSON.stringify(outcome.error))
     return outcome.value.status < 400 ? JSON.parse(decoder.decode(outcome.value.body)) : undefined
@@ -72,7 +90,12 @@ export class Cluster {
       ...spec,
       containers: spec.containers ?? []
     }
-    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default', generation: 1, ...metadata }, spec: fullSpec }
+    const pod = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name, namespace: 'default', generation: 1, ...metadata },
+      spec: fullSpec
+    }
     this.call('POST', '/api/v1/namespaces/default/pods', pod)
   }
 
@@ -90,7 +113,9 @@ export class Cluster {
 
   events(name: string): string[] {
     const events = (this.call('GET', '/api/v1/namespaces/default/events') as { items: Event[] }).items
-    return events.filter(({ involvedObject }) => involvedObject.name === name).map(({ reason, message }) => `${reason}: ${message}`)
+    return events
+      .filter(({ involvedObject }) => involvedObject.name === name)
+      .map(({ reason, message }) => `${reason}: ${message}`)
   }
 
   /** Advances virtual time until the condition holds. The limit can be generous, because nothing waits in real time. */

@@ -41,12 +41,18 @@ t.test("each kind of volume yields its files and modes, or upstream's error", as
     [{ name: 'v', secret: { secretName: 's' } }, 'secret "s" not found'],
     [{ name: 'v', emptyDir: {} }, {}],
     [{ name: 'v', image: { reference: 'site' } }, { '/index.html': 'hello' }],
-    [{ name: 'v', downwardAPI: { items: [{ path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } }] } }, { labels: 'app="web"' }],
+    [
+      { name: 'v', downwardAPI: { items: [{ path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } }] } },
+      { labels: 'app="web"' }
+    ],
     [
       { name: 'v', projected: { sources: [{ configMap: { name: 'c' } }, { serviceAccountToken: { path: 'token' } }] } },
       { a: '1', b: '2', token: 'tok' }
     ],
-    [{ name: 'v', configMap: { name: 'c', items: [{ key: 'z', path: 'z' }] } }, 'configmap references non-existent config key: z'],
+    [
+      { name: 'v', configMap: { name: 'c', items: [{ key: 'z', path: 'z' }] } },
+      'configmap references non-existent config key: z'
+    ],
     [{ name: 'v', nfs: {} }, "volumes of kind nfs are not supported by this node's runtime"]
   ]
   for (const [volume, expected] of cases) {
@@ -56,7 +62,9 @@ t.test("each kind of volume yields its files and modes, or upstream's error", as
   const modes = (volume: NonNullable<PodSpec['volumes']>[number], fsGroup?: number): unknown => {
     const security = fsGroup === undefined ? {} : { securityContext: { fsGroup } }
     const result = buildPodVolumes(podOf({ volumes: [volume], ...security }), sources, facts)
-    return result.ok && Object.entries(result.volumes[0]?.modes ?? {}).map(([path, mode]) => `${path} ${mode.toString(8)}`)
+    return (
+      result.ok && Object.entries(result.volumes[0]?.modes ?? {}).map(([path, mode]) => `${path} ${mode.toString(8)}`)
+    )
   }
   const items = [
     { key: 'a', path: 'a' },
@@ -85,7 +93,10 @@ t.test("a pod's hostname follows its spec and is limited in length", async t => 
   ]
   for (const [spec, hostname] of cases) t.equal(hostnameOf(podOf(spec), 'worker-1'), hostname, JSON.stringify(spec))
   const full = { setHostnameAsFQDN: true, subdomain: 'db' }
-  t.match(hostsFile(podOf(full), ['1.2.3.4'], 'web.db.shop.svc.cluster.local'), /^1\.2\.3\.4\tweb\.db\.shop\.svc\.cluster\.local\tweb$/m)
+  t.match(
+    hostsFile(podOf(full), ['1.2.3.4'], 'web.db.shop.svc.cluster.local'),
+    /^1\.2\.3\.4\tweb\.db\.shop\.svc\.cluster\.local\tweb$/m
+  )
 })
 
 t.test("/etc/hosts lists the pod's own name and its host aliases", async t => {
@@ -115,12 +126,20 @@ t.test('runAsNonRoot rejects root and non-numeric users', async t => {
     [undefined, '', `container has runAsNonRoot and image will run as root ${where}`],
     [undefined, '0:0', `container has runAsNonRoot and image will run as root ${where}`],
     [undefined, '65535:65535', undefined],
-    [undefined, 'app', `container has runAsNonRoot and image has non-numeric user (app), cannot verify user is non-root ${where}`],
+    [
+      undefined,
+      'app',
+      `container has runAsNonRoot and image has non-numeric user (app), cannot verify user is non-root ${where}`
+    ],
     [undefined, undefined, undefined]
   ]
   for (const [runAsUser, user, error] of cases) {
     const container: Container = { name: 'app', securityContext: runAsUser === undefined ? {} : { runAsUser } }
-    t.equal(verifyRunAsNonRoot(podOf({ securityContext: { runAsNonRoot: true } }), container, user), error, `${runAsUser} ${user}`)
+    t.equal(
+      verifyRunAsNonRoot(podOf({ securityContext: { runAsNonRoot: true } }), container, user),
+      error,
+      `${runAsUser} ${user}`
+    )
     t.equal(verifyRunAsNonRoot(podOf({}), container, user), undefined)
   }
 })
@@ -134,7 +153,11 @@ t.test('a subPathExpr must expand to a relative path inside its volume', async t
     ['$(OTHER)/$(EMPTY)/$(NAME)', 'missing value for EMPTY, OTHER']
   ]
   for (const [subPathExpr, error] of cases) {
-    t.equal(validateSubPathExprs({ name: 'app', volumeMounts: [{ name: 'v', mountPath: '/v', subPathExpr }] }, env), error, subPathExpr)
+    t.equal(
+      validateSubPathExprs({ name: 'app', volumeMounts: [{ name: 'v', mountPath: '/v', subPathExpr }] }, env),
+      error,
+      subPathExpr
+    )
   }
 })
 
@@ -155,12 +178,21 @@ t.test('a termination message comes from its file or the end of the log, and is 
     [fallback, 1, '', long, `${'é'.repeat(1023)}x\n`]
   ]
   for (const [terminationMessagePolicy, exitCode, file, written, message] of cases) {
-    const exit = withTerminationMessage({ atMs: 1, exitCode }, { terminationMessagePolicy }, encoder.encode(file), written)
+    const exit = withTerminationMessage(
+      { atMs: 1, exitCode },
+      { terminationMessagePolicy },
+      encoder.encode(file),
+      written
+    )
     t.equal(exit.message, message, `${terminationMessagePolicy} ${exitCode} ${file}`)
   }
   t.equal(
-    withTerminationMessage({ atMs: 1, exitCode: 1, message: 'why' }, { terminationMessagePolicy: 'File' }, encoder.encode('x'), log)
-      .message,
+    withTerminationMessage(
+      { atMs: 1, exitCode: 1, message: 'why' },
+      { terminationMessagePolicy: 'File' },
+      encoder.encode('x'),
+      log
+    ).message,
     'why: x'
   )
   t.equal(truncateTerminationMessage('x'.repeat(5000), 2).length, 5000)
@@ -201,7 +233,10 @@ t.test('mounted files follow changes of their objects, except for subPaths and i
         { name: 'live', configMap: { name: 'live' } },
         { name: 'fixed', configMap: { name: 'fixed' } },
         { name: 'late', configMap: { name: 'late', optional: true } },
-        { name: 'labels', downwardAPI: { items: [{ path: 'labels', fieldRef: { fieldPath: "metadata.labels['app']" } }] } }
+        {
+          name: 'labels',
+          downwardAPI: { items: [{ path: 'labels', fieldRef: { fieldPath: "metadata.labels['app']" } }] }
+        }
       ]
     },
     { labels: { app: 'web' } }
@@ -209,7 +244,12 @@ t.test('mounted files follow changes of their objects, except for subPaths and i
   cluster.until('ready', () => cluster.ready('web'))
   const read = (path: string): string => {
     const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['cat', path], timeoutMs: 1000 }
-    const outcome = cluster.world.client.call('worker-1/kubelet' as never, 5000, 'exec' as never, command as never) as unknown
+    const outcome = cluster.world.client.call(
+      'worker-1/kubelet' as never,
+      5000,
+      'exec' as never,
+      command as never
+    ) as unknown
     const { value } = outcome as { value?: { stdout: Uint8Array } }
     return new TextDecoder().decode(value?.stdout)
   }
@@ -241,13 +281,20 @@ t.test("a running pod's token is renewed after 80% of its lifetime", async t => 
   const cluster = new Cluster()
   const serviceAccountToken = { path: 'token', expirationSeconds: 600 }
   cluster.create('web', {
-    containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'me', mountPath: '/me' }] }],
+    containers: [
+      { name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'me', mountPath: '/me' }] }
+    ],
     volumes: [{ name: 'me', projected: { sources: [{ serviceAccountToken }] } }]
   })
   cluster.until('ready', () => cluster.ready('web'))
   const tokenIssuedAt = (): number => {
     const command = { namespace: 'default', pod: 'web', container: 'app', argv: ['cat', '/me/token'], timeoutMs: 1000 }
-    const outcome = cluster.world.client.call('worker-1/kubelet' as never, 5000, 'exec' as never, command as never) as unknown
+    const outcome = cluster.world.client.call(
+      'worker-1/kubelet' as never,
+      5000,
+      'exec' as never,
+      command as never
+    ) as unknown
     return Number(/\d+/.exec(new TextDecoder().decode((outcome as { value?: { stdout: Uint8Array } }).value?.stdout)))
   }
   const first = tokenIssuedAt()
@@ -263,7 +310,9 @@ t.test("a running pod's token is renewed after 80% of its lifetime", async t => 
 t.test('a pod starts as soon as its missing Secret is created, even after a long wait', async t => {
   const cluster = new Cluster()
   cluster.create('web', {
-    containers: [{ name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'key', mountPath: '/key' }] }],
+    containers: [
+      { name: 'app', image: 'busybox', command: ['sleep', '1000'], volumeMounts: [{ name: 'key', mountPath: '/key' }] }
+    ],
     volumes: [{ name: 'key', secret: { secretName: 'key' } }]
   })
   const event = 'FailedMount: MountVolume.SetUp failed for volume "key" : secret "key" not found'
@@ -272,13 +321,23 @@ t.test('a pod starts as soon as its missing Secret is created, even after a long
   t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
   t.hasStrict(cluster.pod('web')?.status?.conditions?.[0], { type: 'PodReadyToStartContainers', status: 'False' })
   t.equal(cluster.pod('web')?.status?.podIP, undefined)
-  cluster.call('POST', `${api}/secrets`, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key', namespace: 'default' }, data: {} })
+  cluster.call('POST', `${api}/secrets`, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'key', namespace: 'default' },
+    data: {}
+  })
   cluster.until('ready', () => cluster.ready('web'), 1_000)
 })
 
 t.test("a container's status has the termination message from its file or its log", async t => {
   const cluster = new Cluster()
-  const app = (name: string, text: string, more = {}): Container => ({ name, image: 'busybox', command: ['sh', '-c', text], ...more })
+  const app = (name: string, text: string, more = {}): Container => ({
+    name,
+    image: 'busybox',
+    command: ['sh', '-c', text],
+    ...more
+  })
   const containers = [
     app('file', 'write /dev/termination-log out of paper; exit 1'),
     app('log', 'echo jammed; exit 1', { terminationMessagePolicy: 'FallbackToLogsOnError' }),
@@ -293,8 +352,15 @@ t.test("a container's status has the termination message from its file or its lo
 t.test('a container with runAsNonRoot does not start if its image runs as root', async t => {
   const cluster = new Cluster()
   cluster.create('web', { containers: [{ name: 'app', image: 'nginx', securityContext: { runAsNonRoot: true } }] })
-  cluster.until('the container is rejected', () => cluster.status('web')?.state?.waiting?.reason === 'CreateContainerConfigError')
-  t.ok(cluster.events('web').some(text => text.startsWith('Failed: Error: container has runAsNonRoot and image will run as root')))
+  cluster.until(
+    'the container is rejected',
+    () => cluster.status('web')?.state?.waiting?.reason === 'CreateContainerConfigError'
+  )
+  t.ok(
+    cluster
+      .events('web')
+      .some(text => text.startsWith('Failed: Error: container has runAsNonRoot and image will run as root'))
+  )
 })
 
 t.test('a pod stays pending until its node has the handler of its RuntimeClass', async t => {
@@ -309,7 +375,8 @@ t.test('a pod stays pending until its node has the handler of its RuntimeClass',
   createRuntimeClass('usual', 'runc')
   createRuntimeClass('gvisor', 'runsc')
   const containers = [{ name: 'app', image: 'pause' }]
-  for (const runtimeClassName of ['usual', 'gvisor', 'none']) cluster.create(runtimeClassName, { runtimeClassName, containers })
+  for (const runtimeClassName of ['usual', 'gvisor', 'none'])
+    cluster.create(runtimeClassName, { runtimeClassName, containers })
   cluster.until('the pod with the default handler runs', () => cluster.ready('usual'))
   const errors = {
     gvisor:
@@ -322,9 +389,12 @@ t.test('a pod stays pending until its node has the handler of its RuntimeClass',
     cluster.until(`${name} gets a sandbox failure event`, () => cluster.events(name).includes(event))
     t.equal(cluster.pod(name)?.status?.phase, 'Pending')
   }
-  cluster.call('PATCH', '/api/v1/nodes/worker-1', { metadata: { annotations: { 'kabuki.dev/runtime-handlers': 'kata, runsc' } } })
+  cluster.call('PATCH', '/api/v1/nodes/worker-1', {
+    metadata: { annotations: { 'kabuki.dev/runtime-handlers': 'kata, runsc' } }
+  })
   cluster.until('the pod runs once the node has the handler', () => cluster.ready('gvisor'))
-  const handlers = (): unknown => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.runtimeHandlers?.map(({ name }) => name)
+  const handlers = (): unknown =>
+    cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.runtimeHandlers?.map(({ name }) => name)
   cluster.until(
     "the node's status lists the new handlers",
     () => JSON.stringify(handlers()) === JSON.stringify(['', 'runc', 'test-handler', 'kata', 'runsc'])

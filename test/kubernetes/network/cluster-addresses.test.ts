@@ -101,5 +101,6 @@ t.test('when pods and Services have routable IP ranges, only load balancers keep
     ['10.0.0.0/16', /the way out/],
     ['127.0.0.0/24', /loopback/]
   ]
-  for (const [serviceCidrs, expectedError] of cases) t.match(validateRoutedServiceRange(serviceCidrs), expectedError, serviceCidrs)
+  for (const [serviceCidrs, expectedError] of cases)
+    t.match(validateRoutedServiceRange(serviceCidrs), expectedError, serviceCidrs)
 })

@@ -2,7 +2,10 @@
 
 import * as http from 'node:http'
 import t from 'tap'
-import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
+import {
+  routeOptionsOf,
+  unsupportedAnnotations
+} from '../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
 import { buildRoutes } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { verifyPassword } from '../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
 import { PortHarness } from '../../io/port-harness.js'
@@ -24,14 +27,19 @@ t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`
 
-/** Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. It never responds to `/slow`. */
+/**
+ * Starts a backend that responds with its name and the request's Host and X-Forwarded-Prefix headers. It never responds
+ * to `/slow`.
+ */
 const backend = (name: string): Promise<http.Server & { readonly port: number }> =>
   new Promise(resolve => {
     const server = http.createServer(({ url, headers }, response) => {
       if (url === '/slow') return
       response.end(`${name} ${headers.host} ${headers['x-forwarded-prefix'] ?? ''}`.trim())
     })
-    server.listen(0, '127.0.0.1', () => resolve(Object.assign(server, { port: (server.address() as { port: number }).port })))
+    server.listen(0, '127.0.0.1', () =>
+      resolve(Object.assign(server, { port: (server.address() as { port: number }).port }))
+    )
   })
 
 const prefix = 'nginx.ingress.kubernetes.io/'
@@ -42,7 +50,14 @@ const ingress = (host: string, service: string, annotations: Record<string, stri
     annotations: Object.fromEntries(Object.entries(annotations).map(([name, value]) => [`${prefix}${name}`, value]))
   },
   spec: {
-    rules: [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: service, port: { number: 80 } } } }] } }]
+    rules: [
+      {
+        host,
+        http: {
+          paths: [{ path: '/', pathType: 'Prefix', backend: { service: { name: service, port: { number: 80 } } } }]
+        }
+      }
+    ]
   }
 })
 
@@ -104,18 +119,29 @@ t.test("the router handles requests according to their Ingress's annotations", {
   })
   const ingresses = rows.map(([annotations], at) => ingress(`row${at}.test`, 'old', annotations))
   for (const [at, [annotations]] of canaries.entries())
-    ingresses.push(ingress(`canary${at}.test`, 'old', {}), ingress(`canary${at}.test`, 'new', { canary: 'true', ...annotations }))
-  ingresses.push(ingress('sticky.test', 'both', { affinity: 'cookie' }), ingress('alias.test', 'old', { 'server-alias': 'other.test' }))
+    ingresses.push(
+      ingress(`canary${at}.test`, 'old', {}),
+      ingress(`canary${at}.test`, 'new', { canary: 'true', ...annotations })
+    )
+  ingresses.push(
+    ingress('sticky.test', 'both', { affinity: 'cookie' }),
+    ingress('alias.test', 'old', { 'server-alias': 'other.test' })
+  )
   const servicePorts: [string, number[]][] = [
     ['old', [old.port]],
     ['new', [fresh.port]],
     ['both', [old.port, fresh.port]]
   ]
-  const users = { metadata: { namespace: 'shop', name: 'users' }, data: { auth: btoa('foo:$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/\n') } }
+  const users = {
+    metadata: { namespace: 'shop', name: 'users' },
+    data: { auth: btoa('foo:$apr1$r31.....$HqJZimcKQFAMYayBlzkrA/\n') }
+  }
   const routes = buildRoutes({
     ingresses,
     classes: [],
-    services: new Map(servicePorts.map(([name]) => [`shop/${name}`, { metadata: {}, spec: { ports: [{ port: 80 }] } }])),
+    services: new Map(
+      servicePorts.map(([name]) => [`shop/${name}`, { metadata: {}, spec: { ports: [{ port: 80 }] } }])
+    ),
     slices: servicePorts.flatMap(([name, ports]) =>
       ports.map(port => ({
         metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
@@ -131,13 +157,16 @@ t.test("the router handles requests according to their Ingress's annotations", {
   const send = (host: string, request: string, headers: object): Promise<string> =>
     new Promise((resolve, reject) => {
       const [method, path] = request.split(' ')
-      const outgoing = http.request({ host: address, port, method, path, agent: false, headers: { host, ...headers } }, response => {
-        let text = ''
-        response.on('data', data => {
-          text += data
-        })
-        response.on('end', () => resolve(`${response.statusCode} ${text} ${JSON.stringify(response.headers)}`))
-      })
+      const outgoing = http.request(
+        { host: address, port, method, path, agent: false, headers: { host, ...headers } },
+        response => {
+          let text = ''
+          response.on('data', data => {
+            text += data
+          })
+          response.on('end', () => resolve(`${response.statusCode} ${text} ${JSON.stringify(response.headers)}`))
+        }
+      )
       outgoing.on('error', reject)
       outgoing.end()
     })
@@ -145,7 +174,8 @@ t.test("the router handles requests according to their Ingress's annotations", {
     t.match(await send(`row${at}.test`, request, headers), response, `${request} ${JSON.stringify(annotations)}`)
   for (const [at, [annotations, headers, requestCount, canaryCount]] of canaries.entries()) {
     let found = 0
-    for (let i = 0; i < requestCount; i++) if (/^200 new/.test(await send(`canary${at}.test`, 'GET /', headers))) found++
+    for (let i = 0; i < requestCount; i++)
+      if (/^200 new/.test(await send(`canary${at}.test`, 'GET /', headers))) found++
     t.equal(found, canaryCount, `canary ${JSON.stringify(annotations)} ${JSON.stringify(headers)}`)
   }
   t.match(await send('other.test', 'GET /', {}), /^200 old/, 'a server alias routes to the same backend')
@@ -159,7 +189,13 @@ t.test("the router handles requests according to their Ingress's annotations", {
 })
 
 t.test('unsupported annotations are reported by name', t => {
-  const annotations = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
+  const annotations = {
+    affinity: 'ip',
+    'backend-protocol': 'GRPC',
+    'auth-url': 'http://x',
+    'enable-cors': 'true',
+    'limit-rps': '5'
+  }
   t.strictSame(
     unsupportedAnnotations(ingress('a', 'b', annotations)),
     ['affinity', 'backend-protocol', 'auth-url', 'limit-rps'].map(name => prefix + name)

@@ -31,7 +31,12 @@ async function respond(request: http.IncomingMessage, response: http.ServerRespo
   if (request.url === '/unasked') return void request.socket.end(switching)
   if (request.url === '/huge') return void response.end(Buffer.alloc(64 << 20))
   if (request.url === '/odd') return void request.socket.end('HTTP/1.1 099 Odd\r\n\r\n')
-  const extraHeaders = { 'set-cookie': cookies, 'www-authenticate': ['Basic', 'Bearer a="b, c"'], connection: 'x-hop', 'x-hop': '1' }
+  const extraHeaders = {
+    'set-cookie': cookies,
+    'www-authenticate': ['Basic', 'Bearer a="b, c"'],
+    connection: 'x-hop',
+    'x-hop': '1'
+  }
   response.writeHead(200, extraHeaders).end(request.url === '/large' ? `${'a'.repeat(300_000)}\n` : '')
 }
 
@@ -93,7 +98,8 @@ async function exchange(texts: readonly string[], until?: RegExp): Promise<strin
   await new Promise(resolve => socket.on('close', resolve))
   return received
 }
-const statusesIn = (text: string): string[] => [...text.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => status as string)
+const statusesIn = (text: string): string[] =>
+  [...text.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => status as string)
 
 const smuggled = request('GET /admin')
 const chunked = (text: string): string => `${text.length.toString(16)}\r\n${text}\r\n0\r\n\r\n`
@@ -165,10 +171,14 @@ t.test("only requests that pass the router's checks reach a backend", { skip }, 
     t.strictSame([statusesIn(await exchange(sent)).join(' '), seen], [statuses, requests], title)
 })
 
-t.test('an upgraded connection forwards bytes both ways, including those sent before the 101 response', { skip }, async t => {
-  const received = await exchange([request('GET /echo', upgradeHeaders('echo'), 'early '), 'late'], /late$/)
-  t.equal(received, `${switching}hello early late`)
-})
+t.test(
+  'an upgraded connection forwards bytes both ways, including those sent before the 101 response',
+  { skip },
+  async t => {
+    const received = await exchange([request('GET /echo', upgradeHeaders('echo'), 'early '), 'late'], /late$/)
+    t.equal(received, `${switching}hello early late`)
+  }
+)
 
 t.test('repeated headers stay separate, and hop-by-hop headers are not forwarded', { skip }, async t => {
   const extraHeaders = ['X-Twice: a, b', 'X-Twice: c', 'X-Hop: 1', 'Keep-Alive: 5', 'Proxy-Authorization: secret']
@@ -184,26 +194,39 @@ t.test('repeated headers stay separate, and hop-by-hop headers are not forwarded
   )
 })
 
-t.test('a large request over TLS is forwarded while the previous response is still being written', { skip }, async t => {
-  const until = async (condition: () => boolean): Promise<void> => {
-    for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs; ) await sleep(5)
+t.test(
+  'a large request over TLS is forwarded while the previous response is still being written',
+  { skip },
+  async t => {
+    const until = async (condition: () => boolean): Promise<void> => {
+      for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs; ) await sleep(5)
+    }
+    const { server } = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+    const { moved } = await harness.askOrThrow<typeof routed>('route', {
+      address,
+      hosts,
+      certificates: [{ host: 'shop', ...server }]
+    })
+    let accepted: net.Socket | undefined
+    subscribe('http.server.request.start', ({ socket }) => (accepted ??= socket))
+    const socket = tls.connect({
+      host: address,
+      port: moved[1]?.to.port ?? 443,
+      servername: 'shop',
+      rejectUnauthorized: false
+    })
+    t.teardown(() => socket.destroy())
+    seen.length = 0
+    // The client does not read, so this response fills the router's buffer.
+    socket.on('error', () => undefined).write(request('GET /huge'))
+    let written = 0
+    await until(() => {
+      const before = written
+      written = accepted?.bytesWritten ?? 0
+      return accepted?.writableNeedDrain === true && written === before
+    })
+    socket.write(request('POST /a', ['Content-Length: 100000'], 'x'.repeat(100_000)))
+    await until(() => seen.length > 1 || accepted.destroyed)
+    t.equal(seen[1]?.length, 'POST /a '.length + 100_000)
   }
-  const { server } = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
-  const { moved } = await harness.askOrThrow<typeof routed>('route', { address, hosts, certificates: [{ host: 'shop', ...server }] })
-  let accepted: net.Socket | undefined
-  subscribe('http.server.request.start', ({ socket }) => (accepted ??= socket))
-  const socket = tls.connect({ host: address, port: moved[1]?.to.port ?? 443, servername: 'shop', rejectUnauthorized: false })
-  t.teardown(() => socket.destroy())
-  seen.length = 0
-  // The client does not read, so this response fills the router's buffer.
-  socket.on('error', () => undefined).write(request('GET /huge'))
-  let written = 0
-  await until(() => {
-    const before = written
-    written = accepted?.bytesWritten ?? 0
-    return accepted?.writableNeedDrain === true && written === before
-  })
-  socket.write(request('POST /a', ['Content-Length: 100000'], 'x'.repeat(100_000)))
-  await until(() => seen.length > 1 || accepted.destroyed)
-  t.equal(seen[1]?.length, 'POST /a '.length + 100_000)
-})
+)

@@ -18,7 +18,10 @@ t.test("the address ranges of the cluster's machines, nodes and Services never o
   const owners = [
     ['10.96.0.0/16'],
     upTo(realNodesMax).map(realNodeRange),
-    ...upTo(membersMax).flatMap(member => [[standInRange(member)], upTo(5000).map(index => simulatedPrefix(member, index))])
+    ...upTo(membersMax).flatMap(member => [
+      [standInRange(member)],
+      upTo(5000).map(index => simulatedPrefix(member, index))
+    ])
   ]
   const octets = owners.flatMap(ranges => [...new Set(ranges.map(range => Number(range.split('.')[1])))])
   t.equal(new Set(octets).size, octets.length)
@@ -72,7 +75,10 @@ const nodes = [
 
 t.test('each machine gets a route to the pods of every other machine', async t => {
   const machines = routedMachines({ kabukis }, nodes)
-  const [toOwn, toFar] = ['ip route replace 10.208.0.0/16 via 192.168.1.1', 'ip route replace 10.244.0.0/24 via 192.168.1.3']
+  const [toOwn, toFar] = [
+    'ip route replace 10.208.0.0/16 via 192.168.1.1',
+    'ip route replace 10.244.0.0/24 via 192.168.1.3'
+  ]
   const toOther = 'ip route replace 10.209.0.0/16 via 192.168.1.2'
   t.strictSame(Object.fromEntries(machines.map(machine => [machine.name, routeCommands(machine, machines)])), {
     'kabuki-0': ['ip route replace local 10.208.0.0/16 dev lo', toOther, toFar],
@@ -82,7 +88,13 @@ t.test('each machine gets a route to the pods of every other machine', async t =
 })
 
 t.test('missing routes and ports that cannot be bound are reported', async t => {
-  const complete = { address: '192.168.1.1', kabukis, isRouted: true, failing: [], routes: ['10.244.0.0/16', '10.209.0.0/16'] }
+  const complete = {
+    address: '192.168.1.1',
+    kabukis,
+    isRouted: true,
+    failing: [],
+    routes: ['10.244.0.0/16', '10.209.0.0/16']
+  }
   t.strictSame(findNetworkProblems(complete, nodes), [])
   t.match(findNetworkProblems({ ...complete, isRouted: false, routes: ['10.209.0.0/16'] }, nodes), [
     /^the local route 10.208/,

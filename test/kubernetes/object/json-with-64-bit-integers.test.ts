@@ -38,12 +38,16 @@ const hasNoLongNumber = (json: string): boolean => !/\d{16}/.test(json)
 
 t.test('values other than large integers are parsed as by JSON.parse', async t => {
   fc.assert(
-    fc.property(fc.json({ maxDepth: 5 }).filter(hasNoLongNumber), fc.bigInt(2n ** 53n, 2n ** 63n - 1n), (json, large) => {
-      t.strictSame(readJson(json), JSON.parse(json))
-      const both = `{"a":${json},"b":[${large}]}`
-      t.strictSame(readJson(both), { a: JSON.parse(json), b: [large] })
-      t.equal(writeJson(readJson(both)), `{"a":${JSON.stringify(JSON.parse(json))},"b":[${large}]}`)
-    }),
+    fc.property(
+      fc.json({ maxDepth: 5 }).filter(hasNoLongNumber),
+      fc.bigInt(2n ** 53n, 2n ** 63n - 1n),
+      (json, large) => {
+        t.strictSame(readJson(json), JSON.parse(json))
+        const both = `{"a":${json},"b":[${large}]}`
+        t.strictSame(readJson(both), { a: JSON.parse(json), b: [large] })
+        t.equal(writeJson(readJson(both)), `{"a":${JSON.stringify(JSON.parse(json))},"b":[${large}]}`)
+      }
+    ),
     { seed: 1, numRuns: 200 }
   )
 })

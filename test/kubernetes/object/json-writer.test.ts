@@ -16,7 +16,8 @@ function write(value: unknown): Uint8Array {
   return writer.take()
 }
 
-const check = (value: unknown): void => assert.deepEqual(Buffer.from(write(value)), Buffer.from(writeJson({ a: value, b: 1 })))
+const check = (value: unknown): void =>
+  assert.deepEqual(Buffer.from(write(value)), Buffer.from(writeJson({ a: value, b: 1 })))
 
 t.test('JsonWriter matches writeJson for edge-case values', async t => {
   const rows: Readonly<Record<string, unknown>> = {

@@ -148,7 +148,11 @@ t.test("a condition's transition time changes only with its status", async t => 
 
 t.test('a controller reference identifies its owner by UID', async t => {
   const owner: ApiObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'r', uid: '1' } }
-  const owned: ApiObject = { apiVersion: 'v1', kind: 'Pod', metadata: { ownerReferences: [controllerReference(owner)] } }
+  const owned: ApiObject = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ownerReferences: [controllerReference(owner)] }
+  }
   t.strictSame(controllerOf(owned), {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
@@ -166,7 +170,10 @@ t.test('a controller reference identifies its owner by UID', async t => {
 })
 
 t.test('table rows include nothing, the metadata or the whole object, as requested', async t => {
-  const source = { columns: [nameColumn, column('N', '', 'integer')], cells: (object: ApiObject) => [object.metadata.name ?? '', 1] }
+  const source = {
+    columns: [nameColumn, column('N', '', 'integer')],
+    cells: (object: ApiObject) => [object.metadata.name ?? '', 1]
+  }
   const object: ApiObject = { apiVersion: 'v1', kind: 'X', metadata: { name: 'a' } }
   const metadata = { resourceVersion: '5' }
   t.strictSame(table(source, [object], metadata, 'None', 0).rows, [{ cells: ['a', 1] }])
@@ -183,7 +190,11 @@ const schemas: Record<string, Schema> = {
   X: {
     type: 'object',
     zeros: { metadata: {}, spec: {} },
-    properties: { metadata: { ref: 'M' }, spec: { ref: 'S' }, status: { type: 'object', properties: { n: { type: 'integer' } } } }
+    properties: {
+      metadata: { ref: 'M' },
+      spec: { ref: 'S' },
+      status: { type: 'object', properties: { n: { type: 'integer' } } }
+    }
   },
   M: {
     type: 'object',
@@ -260,7 +271,10 @@ t.test('an update gives its manager ownership of the fields that it changed', as
           'f:spec': { 'f:list': { '.': {}, 'k:{"name":"p"}': { '.': {}, 'f:name': {}, 'f:value': {} } } }
         }
       ],
-      ['bob', { 'f:spec': { 'f:list': { 'k:{"name":"q"}': { '.': {}, 'f:name': {}, 'f:value': {} } }, 'f:replicas': {} } }]
+      [
+        'bob',
+        { 'f:spec': { 'f:list': { 'k:{"name":"q"}': { '.': {}, 'f:name': {}, 'f:value': {} } }, 'f:replicas': {} } }
+      ]
     ],
     'bob owns the fields that he changed, and removed fields have no owner'
   )
@@ -268,8 +282,16 @@ t.test('an update gives its manager ownership of the fields that it changed', as
   t.equal(updateManagedFields(second, second, by('carol'), typed), after, 'an update without changes adds no entry')
   let current: X = second
   for (let index = 0; index < 30; index++) {
-    const next: X = object({ ...current.spec, replicas: 100 + index }, { ...current.metadata.labels, [`k${index}`]: 'x' })
-    next.metadata.managedFields = updateManagedFields(next, current, { ...by(`m${index}`), time: `t${100 + index}` }, typed)
+    const next: X = object(
+      { ...current.spec, replicas: 100 + index },
+      { ...current.metadata.labels, [`k${index}`]: 'x' }
+    )
+    next.metadata.managedFields = updateManagedFields(
+      next,
+      current,
+      { ...by(`m${index}`), time: `t${100 + index}` },
+      typed
+    )
     current = next
   }
   t.equal(current.metadata.managedFields?.length, 10, 'the number of managers is capped')

@@ -14,7 +14,8 @@ import {
 } from '../../../lib/kubernetes/object/index.js'
 
 /** Returns the patched value, or the error's code and message. */
-const outcome = (result: PatchResult): Json => (result.ok ? result.value : `${result.error.code} ${result.error.message}`)
+const outcome = (result: PatchResult): Json =>
+  result.ok ? result.value : `${result.error.code} ${result.error.message}`
 const unprocessable = '422 the server rejected our request due to an error in our request'
 
 t.test('a JSON merge patch gives the results in RFC 7386, appendix A', async t => {
@@ -111,7 +112,11 @@ t.test("a JSON patch applies its operations like upstream's library", async t =>
   const many = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/a', value: 1 }))
   t.match(outcome(applyJsonPatch({ a: 1 }, many)), /^413 .*maximum operations in a JSON patch is 10000, got 10001/)
   const bomb = Array.from({ length: 40 }, (_, index) => ({ op: 'copy', from: '/a', path: `/a/x${index}` }))
-  t.equal(outcome(applyJsonPatch({ a: { seed: 'x'.repeat(100) } }, bomb)), unprocessable, 'growth through repeated copies is limited')
+  t.equal(
+    outcome(applyJsonPatch({ a: { seed: 'x'.repeat(100) } }, bomb)),
+    unprocessable,
+    'growth through repeated copies is limited'
+  )
 })
 
 const schemas: Record<string, Schema> = {
@@ -180,9 +185,24 @@ t.test('a strategic merge patch merges lists by key and obeys its directives', a
       { spec: { '$setElementOrder/containers': [c('b'), c('a')] } },
       containers(c('s'), c('b'), c('a'))
     ],
-    ['$patch delete removes an item', containers(c('a'), c('b')), containers({ name: 'a', $patch: 'delete' }), containers(c('b'))],
-    ['$patch delete ignores a missing item', containers(c('a')), containers({ name: 'x', $patch: 'delete' }), containers(c('a'))],
-    ['$patch replace replaces a list', containers(c('a'), c('b')), containers({ $patch: 'replace' }, c('z')), containers(c('z'))],
+    [
+      '$patch delete removes an item',
+      containers(c('a'), c('b')),
+      containers({ name: 'a', $patch: 'delete' }),
+      containers(c('b'))
+    ],
+    [
+      '$patch delete ignores a missing item',
+      containers(c('a')),
+      containers({ name: 'x', $patch: 'delete' }),
+      containers(c('a'))
+    ],
+    [
+      '$patch replace replaces a list',
+      containers(c('a'), c('b')),
+      containers({ $patch: 'replace' }, c('z')),
+      containers(c('z'))
+    ],
     [
       '$patch replace replaces a map',
       { metadata: { labels: { a: '1' } } },
@@ -235,7 +255,13 @@ t.test('a strategic merge patch merges lists by key and obeys its directives', a
     [
       'add and delete with order',
       { metadata: { finalizers: ['a', 'b'] } },
-      { metadata: { '$deleteFromPrimitiveList/finalizers': ['a'], '$setElementOrder/finalizers': ['c', 'b'], finalizers: ['c'] } },
+      {
+        metadata: {
+          '$deleteFromPrimitiveList/finalizers': ['a'],
+          '$setElementOrder/finalizers': ['c', 'b'],
+          finalizers: ['c']
+        }
+      },
       { metadata: { finalizers: ['c', 'b'] } }
     ],
     [
@@ -250,7 +276,12 @@ t.test('a strategic merge patch merges lists by key and obeys its directives', a
       { spec: { strategy: { $retainKeys: [], type: 'x' } } },
       '400 invalid patch format of retainKeys'
     ],
-    ['replace strategy takes the patch whole', { spec: { whole: { a: 1 } } }, { spec: { whole: { b: 2 } } }, { spec: { whole: { b: 2 } } }],
+    [
+      'replace strategy takes the patch whole',
+      { spec: { whole: { a: 1 } } },
+      { spec: { whole: { b: 2 } } },
+      { spec: { whole: { b: 2 } } }
+    ],
     [
       'directives do not leak into new values',
       {},
@@ -263,7 +294,12 @@ t.test('a strategic merge patch merges lists by key and obeys its directives', a
       },
       { spec: { containers: [c('a')], strategy: { type: 'x' } } }
     ],
-    ['nulls in new values are dropped', {}, { metadata: { labels: { a: null, b: '1' } } }, { metadata: { labels: { b: '1' } } }],
+    [
+      'nulls in new values are dropped',
+      {},
+      { metadata: { labels: { a: null, b: '1' } } },
+      { metadata: { labels: { b: '1' } } }
+    ],
     [
       'a value of another type is replaced',
       { spec: { strategy: 'x' } },
@@ -282,8 +318,18 @@ t.test('a strategic merge patch merges lists by key and obeys its directives', a
       containers({ name: 'a', $patch: 'burn' }),
       '500 unknown patch type: burn in map: map[$patch:burn name:a]'
     ],
-    ['$patch is ignored for a missing map', {}, { metadata: { labels: { $patch: 'replace', z: '1' } } }, { metadata: {} }],
-    ['lists of lists are rejected', { metadata: { finalizers: ['a'] } }, { metadata: { finalizers: [['b']] } }, unprocessable],
+    [
+      '$patch is ignored for a missing map',
+      {},
+      { metadata: { labels: { $patch: 'replace', z: '1' } } },
+      { metadata: {} }
+    ],
+    [
+      'lists of lists are rejected',
+      { metadata: { finalizers: ['a'] } },
+      { metadata: { finalizers: [['b']] } },
+      unprocessable
+    ],
     [
       'an order that contradicts the patch is rejected',
       containers(c('a')),
@@ -327,9 +373,16 @@ t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches
   const leaf = fc.constantFrom<Json>(1, 'x', null, true)
   const plain = { noNullPrototype: true }
   const { tree } = fc.letrec<{ tree: Json }>(tie => ({
-    tree: fc.oneof({ maxDepth: 3 }, leaf, fc.array(tie('tree'), { maxLength: 3 }), fc.dictionary(names, tie('tree'), plain))
+    tree: fc.oneof(
+      { maxDepth: 3 },
+      leaf,
+      fc.array(tie('tree'), { maxLength: 3 }),
+      fc.dictionary(names, tie('tree'), plain)
+    )
   }))
-  const path = fc.array(fc.constantFrom('a', 'b', 'c', '0', '1', '-'), { minLength: 1, maxLength: 3 }).map(tokens => `/${tokens.join('/')}`)
+  const path = fc
+    .array(fc.constantFrom('a', 'b', 'c', '0', '1', '-'), { minLength: 1, maxLength: 3 })
+    .map(tokens => `/${tokens.join('/')}`)
   const operation = fc.oneof(
     fc.record({ op: fc.constantFrom('add', 'replace', 'test'), path, value: tree }),
     fc.record({ op: fc.constant('remove'), path }),
@@ -359,8 +412,12 @@ t.test('a strategic merge patch is idempotent and handles large lists', async t 
       const patch = containers(...added.map(name => c(name, { image: 'new' })))
       const once = strategic(containers(...old.map(name => c(name))), patch)
       t.strictSame(strategic(once, patch), once)
-      const resultNames = (once as { spec: { containers: { name: string }[] } }).spec.containers.map(container => container.name)
-      return new Set(resultNames).size === resultNames.length && [...old, ...added].every(name => resultNames.includes(name))
+      const resultNames = (once as { spec: { containers: { name: string }[] } }).spec.containers.map(
+        container => container.name
+      )
+      return (
+        new Set(resultNames).size === resultNames.length && [...old, ...added].every(name => resultNames.includes(name))
+      )
     }),
     { seed: 1 }
   )

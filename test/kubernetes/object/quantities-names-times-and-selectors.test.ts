@@ -1,4 +1,5 @@
-// Tests the parsing and formatting of quantities, names, times, selectors and errors. The expected values come from upstream.
+// Tests the parsing and formatting of quantities, names, times, selectors and errors. The expected values come from
+// upstream.
 
 import fc from 'fast-check'
 import t from 'tap'
@@ -115,7 +116,11 @@ t.test('formatting a canonical quantity leaves it unchanged', async () => {
       const texts = [input]
       for (let round = 0; round < 3; round++) texts.push(formatQuantity(quantity(texts[round] as string)))
       const keepsFormat = !input.includes('i') || texts[1]?.includes('i')
-      return texts[3] === texts[2] && (!keepsFormat || texts[2] === texts[1]) && (!isCanonicalQuantity(input) || texts[1] === input)
+      return (
+        texts[3] === texts[2] &&
+        (!keepsFormat || texts[2] === texts[1]) &&
+        (!isCanonicalQuantity(input) || texts[1] === input)
+      )
     }),
     { seed: 1, numRuns: 2000 }
   )
@@ -146,7 +151,8 @@ t.test("an invalid quantity is rejected with upstream's message", async t => {
     ['1Kim', suffix],
     ['9'.repeat(257), regexp]
   ]
-  for (const [text, expectedError] of table) t.strictSame(parseQuantity(text), { ok: false, fault: expectedError }, text)
+  for (const [text, expectedError] of table)
+    t.strictSame(parseQuantity(text), { ok: false, fault: expectedError }, text)
 })
 
 t.test('quantity arithmetic is exact', async t => {
@@ -218,7 +224,11 @@ t.test("invalid names are rejected with upstream's messages", async t => {
     [configKeyErrors, '..', ["must not be '..'"]],
     [configKeyErrors, '..a', ["must not start with '..'"]],
     [envNameErrors, 'my var!', []],
-    [envNameErrors, 'a=b', ["a valid environment variable name must consist only of printable ASCII characters other than '='"]],
+    [
+      envNameErrors,
+      'a=b',
+      ["a valid environment variable name must consist only of printable ASCII characters other than '='"]
+    ],
     [portNameErrors, 'http', []],
     [portNameErrors, '80', ['must contain at least one letter (a-z)']],
     [portNameErrors, 'a--b', ['must not contain consecutive hyphens']],
@@ -241,13 +251,23 @@ t.test('timestamps are formatted and parsed as by Date', async t => {
   fc.assert(
     fc.property(fc.integer({ min: -62_135_596_800_000, max: 253_402_300_799_999 }), ms => {
       const iso = new Date(ms).toISOString()
-      return formatTime(ms) === iso.replace(/\.\d+Z$/, 'Z') && formatMicroTime(ms) === iso.replace('Z', '000Z') && parseTime(iso) === ms
+      return (
+        formatTime(ms) === iso.replace(/\.\d+Z$/, 'Z') &&
+        formatMicroTime(ms) === iso.replace('Z', '000Z') &&
+        parseTime(iso) === ms
+      )
     }),
     { seed: 1 }
   )
   t.equal(parseTime('2025-01-31T12:00:00+01:30'), Date.parse('2025-01-31T12:00:00+01:30'))
   t.equal(parseTime('2025-01-31T12:00:00.123456Z'), Date.parse('2025-01-31T12:00:00.123Z') + 0.456)
-  for (const text of ['', '2025-02-29T00:00:00Z', '2025-13-01T00:00:00Z', '2025-01-01 00:00:00Z', '2025-01-01T24:00:00Z']) {
+  for (const text of [
+    '',
+    '2025-02-29T00:00:00Z',
+    '2025-13-01T00:00:00Z',
+    '2025-01-01 00:00:00Z',
+    '2025-01-01T24:00:00Z'
+  ]) {
     t.equal(parseTime(text), undefined, text)
   }
 })
@@ -319,12 +339,17 @@ t.test('label selectors are parsed, formatted and matched', async t => {
   t.equal(matchesLabels(selectorOf({}), undefined), true, 'an empty selector selects everything')
   t.equal(matchesLabels(selectorOf(undefined), {}), false, 'an absent selector selects nothing')
   t.equal(
-    formatSelector(selectorOf({ matchLabels: { b: '1' }, matchExpressions: [{ key: 'a', operator: 'In', values: ['y', 'x'] }] })),
+    formatSelector(
+      selectorOf({ matchLabels: { b: '1' }, matchExpressions: [{ key: 'a', operator: 'In', values: ['y', 'x'] }] })
+    ),
     'a in (x,y),b=1'
   )
   t.equal(formatSelectorAsGo(undefined), 'nil')
   t.equal(
-    formatSelectorAsGo({ matchLabels: { b: '1', a: '2' }, matchExpressions: [{ key: 'c', operator: 'In', values: ['y', 'x'] }] }),
+    formatSelectorAsGo({
+      matchLabels: { b: '1', a: '2' },
+      matchExpressions: [{ key: 'c', operator: 'In', values: ['y', 'x'] }]
+    }),
     '&LabelSelector{MatchLabels:map[string]string{a: 2,b: 1,},MatchExpressions:[]LabelSelectorRequirement{LabelSelectorRequirement{Key:c,Operator:In,Values:[y x],},},}'
   )
   t.equal(matchesLabels(selectorOf({ matchLabels: { toString: 'x' } }), {}), false)
@@ -340,10 +365,14 @@ t.test("an invalid label selector is rejected with upstream's message", async t 
     ['a in (b', "unable to parse requirement: found '', expected: ',' or ')'"],
     ['a in (b c)', "unable to parse requirement: found 'c', expected: ',' or ')'"],
     ['!', "unable to parse requirement: found '', expected: identifier"],
-    ['a>x', "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"],
+    [
+      'a>x',
+      "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"
+    ],
     ['/a=b', 'unable to parse requirement: <nil>: Invalid value: "/a": prefix part must be non-empty']
   ]
-  for (const [text, expectedError] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault: expectedError }, text)
+  for (const [text, expectedError] of table)
+    t.strictSame(parseLabelSelector(text), { ok: false, fault: expectedError }, text)
 })
 
 t.test('field selectors match supported fields and reject others', async t => {
@@ -384,7 +413,16 @@ t.test("API errors have upstream's codes, reasons and messages", async t => {
       'Deployment.apps "x" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0'
     ],
     [
-      () => errors.denied({ user: 'u', verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace: 'ns', name: 'x' }),
+      () =>
+        errors.denied({
+          user: 'u',
+          verb: 'get',
+          group: '',
+          resource: 'pods',
+          subresource: 'log',
+          namespace: 'ns',
+          name: 'x'
+        }),
       403,
       'Forbidden',
       'pods "x" is forbidden: User "u" cannot get resource "pods/log" in API group "" in the namespace "ns"'
@@ -401,11 +439,21 @@ t.test("API errors have upstream's codes, reasons and messages", async t => {
       'Forbidden',
       'forbidden: User "u" cannot get path "/metrics"'
     ],
-    [() => errors.methodNotAllowed(pods, 'patch'), 405, 'MethodNotAllowed', 'patch is not supported on resources of kind "pods"'],
+    [
+      () => errors.methodNotAllowed(pods, 'patch'),
+      405,
+      'MethodNotAllowed',
+      'patch is not supported on resources of kind "pods"'
+    ],
     [() => errors.watchTooOld(), 410, 'Expired', 'The resourceVersion for the provided watch is too old.'],
     [() => errors.tooLargeResourceVersion(9, 5), 504, 'Timeout', 'Timeout: Too large resource version: 9, current: 5'],
     [() => errors.internalError('boom'), 500, 'InternalError', 'Internal error occurred: boom'],
-    [() => errors.requestEntityTooLarge('limit is 3145728'), 413, 'RequestEntityTooLarge', 'Request entity too large: limit is 3145728'],
+    [
+      () => errors.requestEntityTooLarge('limit is 3145728'),
+      413,
+      'RequestEntityTooLarge',
+      'Request entity too large: limit is 3145728'
+    ],
     [
       () => errors.serverTimeout(pods, 'get'),
       500,

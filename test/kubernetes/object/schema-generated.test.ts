@@ -26,28 +26,31 @@ t.test('every served kind has a schema with apiVersion, kind and metadata', asyn
   for (const name of metaModels) t.ok(models[name], name)
 })
 
-t.test('every schema reference resolves, and lists have a list type, except for items fields and meta/v1 types', async t => {
-  const dangling: string[] = []
-  const withoutListType: string[] = []
-  let references = 0
-  const visit = (schema: Schema, where: string): void => {
-    if (schema.ref !== undefined) {
-      references++
-      if (!models[schema.ref]) dangling.push(`${where} → ${schema.ref}`)
+t.test(
+  'every schema reference resolves, and lists have a list type, except for items fields and meta/v1 types',
+  async t => {
+    const dangling: string[] = []
+    const withoutListType: string[] = []
+    let references = 0
+    const visit = (schema: Schema, where: string): void => {
+      if (schema.ref !== undefined) {
+        references++
+        if (!models[schema.ref]) dangling.push(`${where} → ${schema.ref}`)
+      }
+      for (const [name, child] of Object.entries(schema.properties ?? {})) {
+        visit(child, `${where}.${name}`)
+        if (child.type === 'array' && child.listType === undefined && name !== 'items' && !where.startsWith(meta))
+          withoutListType.push(`${where}.${name}`)
+      }
+      if (schema.items) visit(schema.items, `${where}[]`)
+      if (schema.additionalProperties) visit(schema.additionalProperties, `${where}{}`)
     }
-    for (const [name, child] of Object.entries(schema.properties ?? {})) {
-      visit(child, `${where}.${name}`)
-      if (child.type === 'array' && child.listType === undefined && name !== 'items' && !where.startsWith(meta))
-        withoutListType.push(`${where}.${name}`)
-    }
-    if (schema.items) visit(schema.items, `${where}[]`)
-    if (schema.additionalProperties) visit(schema.additionalProperties, `${where}{}`)
+    for (const [name, schema] of Object.entries(models)) visit(schema, name)
+    t.ok(references > 500)
+    t.strictSame(dangling, [])
+    t.strictSame(withoutListType, [])
   }
-  for (const [name, schema] of Object.entries(models)) visit(schema, name)
-  t.ok(references > 500)
-  t.strictSame(dangling, [])
-  t.strictSame(withoutListType, [])
-})
+)
 
 t.test('every list map key is required or has a default, with four known exceptions', async t => {
   const violations: string[] = []
@@ -57,7 +60,8 @@ t.test('every list map key is required or has a default, with four known excepti
       const element = models[items?.ref ?? '']
       for (const key of listMapKeys ?? ['(none)']) {
         const found = element?.properties?.[key]
-        if (!found || !(element?.required?.includes(key) || found.default !== undefined)) violations.push(`${name}.${field} by ${key}`)
+        if (!found || !(element?.required?.includes(key) || found.default !== undefined))
+          violations.push(`${name}.${field} by ${key}`)
       }
     }
   }
@@ -125,18 +129,27 @@ t.test("the generated schemas match upstream's merge strategies, types and defau
     ['io.k8s.api.coordination.v1.LeaseSpec', 'renewTime', { ref: `${meta}.MicroTime` }],
     ['io.k8s.api.discovery.v1.Endpoint', 'addresses', { listType: 'set' }],
     ['io.k8s.api.discovery.v1.EndpointSlice', 'ports', { listType: 'atomic' }],
-    ['io.k8s.api.apps.v1.DeploymentSpec', 'strategy', { patchStrategy: ['retainKeys'], ref: 'io.k8s.api.apps.v1.DeploymentStrategy' }],
+    [
+      'io.k8s.api.apps.v1.DeploymentSpec',
+      'strategy',
+      { patchStrategy: ['retainKeys'], ref: 'io.k8s.api.apps.v1.DeploymentStrategy' }
+    ],
     ['io.k8s.api.apps.v1.DeploymentSpec', 'replicas', { type: 'integer', format: 'int32' }],
     ['io.k8s.api.apps.v1.DeploymentStatus', 'conditions', mergeBy('type')],
     ['io.k8s.api.batch.v1.JobStatus', 'conditions', { patchMergeKey: 'type', listType: 'atomic' }],
-    ['io.k8s.api.apps.v1.RollingUpdateDeployment', 'maxSurge', { ref: 'io.k8s.apimachinery.pkg.util.intstr.IntOrString' }],
+    [
+      'io.k8s.api.apps.v1.RollingUpdateDeployment',
+      'maxSurge',
+      { ref: 'io.k8s.apimachinery.pkg.util.intstr.IntOrString' }
+    ],
     ['io.k8s.api.apps.v1.ControllerRevision', 'data', { ref: 'io.k8s.apimachinery.pkg.runtime.RawExtension' }],
     [`${meta}.ObjectMeta`, 'finalizers', { patchStrategy: ['merge'], listType: 'set' }],
     [`${meta}.ObjectMeta`, 'ownerReferences', mergeBy('uid')],
     [`${meta}.ObjectMeta`, 'managedFields', { listType: 'atomic' }],
     [`${meta}.ObjectMeta`, 'creationTimestamp', { ref: `${meta}.Time` }]
   ]
-  for (const [model, field, expected] of expectations) t.hasStrict(property(model, field), expected, `${model}.${field}`)
+  for (const [model, field, expected] of expectations)
+    t.hasStrict(property(model, field), expected, `${model}.${field}`)
   const leaves: Record<string, Schema> = {
     [`${meta}.Time`]: { type: 'string', format: 'date-time' },
     [`${meta}.MicroTime`]: { type: 'string', format: 'date-time-micro' },

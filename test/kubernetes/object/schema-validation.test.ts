@@ -47,7 +47,10 @@ const models: Record<string, Schema> = {
       data: { type: 'object', additionalProperties: { type: 'string', format: 'byte' } }
     }
   },
-  'x.v1.Part': { type: 'object', properties: { name: { type: 'string' }, parts: { type: 'array', items: { ref: 'x.v1.Part' } } } },
+  'x.v1.Part': {
+    type: 'object',
+    properties: { name: { type: 'string' }, parts: { type: 'array', items: { ref: 'x.v1.Part' } } }
+  },
   'x.Raw': { type: 'object', preserveUnknownFields: true },
   'x.Quantity': { type: 'string', format: 'quantity' },
   'x.IntOrString': { format: 'int-or-string', intOrString: true },
@@ -137,7 +140,12 @@ t.test("a type mismatch is reported with Go's message", async t => {
     `json: cannot unmarshal ${value} into Go struct field ${where} of type ${type}`
   // The last column is the message of the unstructured converter, if it differs.
   const cases: readonly (readonly [input: unknown, message: string, path: string, converted?: string])[] = [
-    [{ spec: { replicas: '3' } }, field('string', 'ThingSpec.spec.replicas', 'int32'), 'spec.replicas', 'unrecognized type: int32'],
+    [
+      { spec: { replicas: '3' } },
+      field('string', 'ThingSpec.spec.replicas', 'int32'),
+      'spec.replicas',
+      'unrecognized type: int32'
+    ],
     [
       { spec: { replicas: 1.5 } },
       field('number 1.5', 'ThingSpec.spec.replicas', 'int32'),
@@ -156,17 +164,42 @@ t.test("a type mismatch is reported with Go's message", async t => {
       'spec.big',
       'cannot convert float64 to int64'
     ],
-    [{ spec: { paused: 'yes' } }, field('string', 'ThingSpec.spec.paused', 'bool'), 'spec.paused', 'unrecognized type: bool'],
-    [{ spec: { policy: 1 } }, field('number', 'ThingSpec.spec.policy', 'v1.Policy'), 'spec.policy', 'cannot convert int64 to v1.Policy'],
-    [{ spec: { ratio: true } }, field('bool', 'ThingSpec.spec.ratio', 'float64'), 'spec.ratio', 'unrecognized type: float64'],
-    [{ spec: { parts: {} } }, field('object', 'ThingSpec.spec.parts', '[]v1.Part'), 'spec.parts', 'cannot restore slice from map'],
+    [
+      { spec: { paused: 'yes' } },
+      field('string', 'ThingSpec.spec.paused', 'bool'),
+      'spec.paused',
+      'unrecognized type: bool'
+    ],
+    [
+      { spec: { policy: 1 } },
+      field('number', 'ThingSpec.spec.policy', 'v1.Policy'),
+      'spec.policy',
+      'cannot convert int64 to v1.Policy'
+    ],
+    [
+      { spec: { ratio: true } },
+      field('bool', 'ThingSpec.spec.ratio', 'float64'),
+      'spec.ratio',
+      'unrecognized type: float64'
+    ],
+    [
+      { spec: { parts: {} } },
+      field('object', 'ThingSpec.spec.parts', '[]v1.Part'),
+      'spec.parts',
+      'cannot restore slice from map'
+    ],
     [
       { spec: { parts: [{}, { name: 7 }] } },
       field('number', 'Part.spec.parts.name', 'string'),
       'spec.parts[1].name',
       'cannot convert int64 to string'
     ],
-    [{ spec: { parts: ['a'] } }, field('string', 'ThingSpec.spec.parts', 'v1.Part'), 'spec.parts[0]', 'cannot restore struct from: string'],
+    [
+      { spec: { parts: ['a'] } },
+      field('string', 'ThingSpec.spec.parts', 'v1.Part'),
+      'spec.parts[0]',
+      'cannot restore struct from: string'
+    ],
     [
       { spec: { amounts: [] } },
       field('array', 'ThingSpec.spec.amounts', 'v1.ResourceList'),
@@ -259,7 +292,11 @@ t.test("timestamps are converted to UTC or rejected with Go's message", async t 
 })
 
 t.test('converting any time zone offset to UTC agrees with Date', async () => {
-  const moment = fc.date({ min: new Date('0100-01-02T00:00:00Z'), max: new Date('9998-12-30T00:00:00Z'), noInvalidDate: true })
+  const moment = fc.date({
+    min: new Date('0100-01-02T00:00:00Z'),
+    max: new Date('9998-12-30T00:00:00Z'),
+    noInvalidDate: true
+  })
   fc.assert(
     fc.property(moment, fc.integer({ min: -14 * 60, max: 14 * 60 }), (date, offset) => {
       const local = new Date(date.getTime() + offset * 60_000).toISOString().slice(0, 19)

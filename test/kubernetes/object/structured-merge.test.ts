@@ -1,4 +1,5 @@
-// Tests server-side apply with several managers, using tables and properties that must hold for any sequence of applies.
+// Tests server-side apply with several managers, using tables and properties that must hold for any sequence of
+// applies.
 
 import '../../slow.js'
 import assert from 'node:assert/strict'
@@ -84,8 +85,11 @@ t.test('a merged list follows the applied order, and keeps live-only items in th
     ['abcd', 'dc', 'abdc']
   ]
   for (const [live, applied, merged] of table) {
-    const tags = (merge({ spec: { tags: [...live] } }, { spec: { tags: [...applied] } }, root, schemas) as { spec: { tags: string[] } })
-      .spec.tags
+    const tags = (
+      merge({ spec: { tags: [...live] } }, { spec: { tags: [...applied] } }, root, schemas) as {
+        spec: { tags: string[] }
+      }
+    ).spec.tags
     t.equal(tags.join(''), merged, `applying ${applied} to ${live}`)
   }
   const ports = merge(
@@ -118,13 +122,19 @@ t.test("a configuration that violates its schema is rejected with upstream's mes
     [{ sepc: {} }, '.sepc: field not declared in schema'],
     [{ spec: { deep: { x: 1 } } }, '.spec.deep.x: field not declared in schema'],
     [{ spec: { tags: ['a', 'b', 'a'] } }, '.spec.tags: duplicate entries for key [="a"]'],
-    [{ spec: { ports: [{ port: 1 }, { port: 1, protocol: 'TCP' }] } }, '.spec.ports: duplicate entries for key [port=1,protocol="TCP"]'],
+    [
+      { spec: { ports: [{ port: 1 }, { port: 1, protocol: 'TCP' }] } },
+      '.spec.ports: duplicate entries for key [port=1,protocol="TCP"]'
+    ],
     [{ spec: { atoms: ['a', 'a'] } }, undefined],
     [{ spec: { size: '1' } }, '.spec.size: expected numeric (int or float), got string'],
     [{ metadata: { name: 5 } }, '.metadata.name: expected string, got &value.valueUnstructured{Value:5}'],
     [{ metadata: { labels: ['a'] } }, '.metadata.labels: expected map, got &{[a]}'],
     [{ spec: { tags: { b: 1, a: 'x' } } }, '.spec.tags: expected list, got &{map[a:x b:1]}'],
-    [{ spec: { tags: [null] } }, ".spec.tags: element 0: associative list without keys has an element that's an explicit null"],
+    [
+      { spec: { tags: [null] } },
+      ".spec.tags: element 0: associative list without keys has an element that's an explicit null"
+    ],
     [
       { spec: { size: true, atoms: [1] } },
       'errors:\n  .spec.size: expected numeric (int or float), got bool\n  .spec.atoms[0]: expected string, got &value.valueUnstructured{Value:1}'
@@ -135,12 +145,18 @@ t.test("a configuration that violates its schema is rejected with upstream's mes
 
 t.test("a configuration's field set contains its leaves, map keys and list items", async t => {
   const table: readonly [Config, FieldSet][] = [
-    [{ spec: { size: 1, atoms: ['a'], choice: { a: 'x' } } }, { 'f:spec': { 'f:size': {}, 'f:atoms': {}, 'f:choice': {} } }],
+    [
+      { spec: { size: 1, atoms: ['a'], choice: { a: 'x' } } },
+      { 'f:spec': { 'f:size': {}, 'f:atoms': {}, 'f:choice': {} } }
+    ],
     [{ metadata: { labels: { a: '1' } } }, { 'f:metadata': { 'f:labels': { 'f:a': {} } } }],
     [{ metadata: { labels: {} } }, { 'f:metadata': { 'f:labels': {} } }],
     [{ spec: { tags: [] } }, {}],
     [{ spec: { tags: ['a'] } }, { 'f:spec': { 'f:tags': { 'v:"a"': {} } } }],
-    [{ spec: { ports: [{ port: 1 }] } }, { 'f:spec': { 'f:ports': { 'k:{"port":1,"protocol":"TCP"}': { '.': {}, 'f:port': {} } } } }]
+    [
+      { spec: { ports: [{ port: 1 }] } },
+      { 'f:spec': { 'f:ports': { 'k:{"port":1,"protocol":"TCP"}': { '.': {}, 'f:port': {} } } } }
+    ]
   ]
   for (const [applied, fields] of table) t.strictSame(fieldsOf(applied, root, schemas), fields, JSON.stringify(applied))
 })
@@ -156,22 +172,35 @@ function apply(live: ApiObject | undefined, manager: string, applied: Config): S
   const { object, entries, conflicts } = applyConfiguration(live, applied, applier, typed)
   const stored = JSON.parse(JSON.stringify(object), (_name, value) => (value === null ? undefined : value)) as ApiObject
   stored.metadata = { ...stored.metadata, managedFields: entries }
-  return { object: stored, conflicts: conflicts.flatMap(({ entry, fields }) => pathTexts(fields).map(path => `${entry.manager} ${path}`)) }
+  return {
+    object: stored,
+    conflicts: conflicts.flatMap(({ entry, fields }) => pathTexts(fields).map(path => `${entry.manager} ${path}`))
+  }
 }
 
 const specOf = (object: ApiObject): unknown => (object as ApiObject & { spec?: unknown }).spec
 const ownersOf = (object: ApiObject): unknown =>
-  Object.fromEntries((object.metadata.managedFields ?? []).map(entry => [entry.manager, pathTexts(entry.fieldsV1 ?? {})]))
+  Object.fromEntries(
+    (object.metadata.managedFields ?? []).map(entry => [entry.manager, pathTexts(entry.fieldsV1 ?? {})])
+  )
 
 t.test('several appliers share fields, conflict on them and release them', async t => {
   const one = apply(undefined, 'one', config({ size: 1, tags: ['a', 'b'], ports: [{ port: 1, name: 'x' }] })).object
   const two = apply(one, 'two', config({ tags: ['b', 'c'], size: 1 }))
   t.strictSame(two.conflicts, [], 'applying the same value causes no conflict')
   const three = apply(two.object, 'three', config({ size: 3, ports: [{ port: 1, name: 'y' }] }))
-  t.strictSame(three.conflicts.toSorted(), ['one .spec.ports[port=1,protocol="TCP"].name', 'one .spec.size', 'two .spec.size'])
+  t.strictSame(three.conflicts.toSorted(), [
+    'one .spec.ports[port=1,protocol="TCP"].name',
+    'one .spec.size',
+    'two .spec.size'
+  ])
   const reduced = apply(two.object, 'one', config()).object
   t.strictSame(specOf(reduced), { size: 1, tags: ['b', 'c'] }, 'fields that another manager owns are kept')
-  t.strictSame(ownersOf(reduced), { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] }, 'a manager without fields has no entry')
+  t.strictSame(
+    ownersOf(reduced),
+    { two: ['.spec.size', '.spec.tags[="b"]', '.spec.tags[="c"]'] },
+    'a manager without fields has no entry'
+  )
   const withNulls = config({ size: 1, tags: null, atoms: null })
   t.strictSame(
     apply(apply(undefined, 'one', withNulls).object, 'two', withNulls).conflicts,
@@ -191,10 +220,13 @@ const { spec } = fc.letrec<{ spec: Config }>(tie => ({
       tags: fc.uniqueArray(word, { minLength: 1 }),
       atoms: fc.array(word, { minLength: 1, maxLength: 2 }),
       choice: fc.record({ a: word }),
-      ports: fc.uniqueArray(fc.record({ port: fc.constantFrom(1, 2), name: word, tags: fc.uniqueArray(word, { minLength: 1 }) }), {
-        minLength: 1,
-        selector: port => port.port
-      })
+      ports: fc.uniqueArray(
+        fc.record({ port: fc.constantFrom(1, 2), name: word, tags: fc.uniqueArray(word, { minLength: 1 }) }),
+        {
+          minLength: 1,
+          selector: port => port.port
+        }
+      )
     },
     { requiredKeys: [], noNullPrototype: true }
   )
@@ -210,7 +242,10 @@ const fields = (object: ApiObject): FieldSet => {
   return difference(rest, { 'f:metadata': { 'f:name': {} } })
 }
 const run = (sequence: readonly (readonly [string, Config])[]): ApiObject =>
-  sequence.reduce<ApiObject | undefined>((live, [manager, applied]) => apply(live, manager, applied).object, undefined) as ApiObject
+  sequence.reduce<ApiObject | undefined>(
+    (live, [manager, applied]) => apply(live, manager, applied).object,
+    undefined
+  ) as ApiObject
 
 t.test("apply is idempotent, tracks every field's owner and commutes for disjoint fields", async () => {
   const bare = ['one', 'two', 'three'].map(name => [name, config()] as const)
@@ -222,11 +257,19 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
       const managed = (object.metadata.managedFields ?? []).map(entry => entry.fieldsV1 ?? {}).reduce(union, {})
       assert.deepEqual(managed, fields(object), 'exactly the existing fields have an owner')
       const remaining = run([...sequence, ...bare])
-      assert.deepEqual([fields(remaining), remaining.metadata.managedFields], [{}, []], 'a field is removed when its last owner drops it')
+      assert.deepEqual(
+        [fields(remaining), remaining.metadata.managedFields],
+        [{}, []],
+        'a field is removed when its last owner drops it'
+      )
     }),
     { seed, numRuns: 100 }
   )
-  const disjointConfig = (letters: readonly string[], port: number, more: Record<string, fc.Arbitrary<unknown>>): fc.Arbitrary<Config> => {
+  const disjointConfig = (
+    letters: readonly string[],
+    port: number,
+    more: Record<string, fc.Arbitrary<unknown>>
+  ): fc.Arbitrary<Config> => {
     const some = fc.uniqueArray(fc.constantFrom(...letters), { minLength: 1 })
     const ports = fc.record({ port: fc.constant(port), name: word }).map(generated => [generated])
     return fc
@@ -239,14 +282,24 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
   fc.assert(
     fc.property(firstConfig, secondConfig, (a, b) => {
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
-      assert.deepEqual(difference, { changed: {}, removed: {} }, 'applies of disjoint fields give the same result in any order')
+      assert.deepEqual(
+        difference,
+        { changed: {}, removed: {} },
+        'applies of disjoint fields give the same result in any order'
+      )
     }),
     { seed, numRuns: 100 }
   )
 })
 
 t.test("field sets are sorted in upstream's order", async t => {
-  const ports = { 'k:{"port":80}': {}, 'k:{"port":9}': { 'f:port': {}, '.': {}, 'f:name': {} }, 'f:b': {}, 'v:"x"': {}, 'f:a': {} }
+  const ports = {
+    'k:{"port":80}': {},
+    'k:{"port":9}': { 'f:port': {}, '.': {}, 'f:name': {} },
+    'f:b': {},
+    'v:"x"': {},
+    'f:a': {}
+  }
   t.equal(
     JSON.stringify(sortFieldSet({ 'f:spec': ports, 'f:data': {} })),
     '{"f:data":{},"f:spec":{"f:a":{},"f:b":{},"k:{\\"port\\":9}":{".":{},"f:name":{},"f:port":{}},"k:{\\"port\\":80}":{},"v:\\"x\\"":{}}}'
@@ -281,7 +334,11 @@ t.test('managedFields from a client replace or clear the live entries, unless th
       [entry({ fieldsV1: { 'k:{"b": 1, "a": 2}': { '.': {} }, 'z:1': {} } })],
       [entry({ fieldsV1: { 'k:{"a":2,"b":1}': {} } })]
     ],
-    ['the last entry of a manager wins', [entry(), entry({ fieldsV1: { 'f:kind': {} } })], [entry({ fieldsV1: { 'f:kind': {} } })]]
+    [
+      'the last entry of a manager wins',
+      [entry(), entry({ fieldsV1: { 'f:kind': {} } })],
+      [entry({ fieldsV1: { 'f:kind': {} } })]
+    ]
   ]
   for (const [name, applied, expected] of table)
     t.strictSame(resolveRequestedEntries(applied as ManagedFieldsEntry[], live), expected, name)
@@ -289,14 +346,25 @@ t.test('managedFields from a client replace or clear the live entries, unless th
   for (let level = 0; level < 200; level++) deep = { 'f:a': deep }
   t.equal(readFieldSet(deep), undefined, 'a field set that is nested too deeply is rejected')
   t.strictSame(
-    ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name => validateFieldManager(name, 'p').map(error => error.message)),
-    [[], [], [], ['Too long: may not be more than 128 bytes'], ['Invalid value: "a\\ab": invalid character U+0007 (at position 1)']]
+    ['kubectl', 'a b', 'ö', 'x'.repeat(129), 'a\u0007b'].map(name =>
+      validateFieldManager(name, 'p').map(error => error.message)
+    ),
+    [
+      [],
+      [],
+      [],
+      ['Too long: may not be more than 128 bytes'],
+      ['Invalid value: "a\\ab": invalid character U+0007 (at position 1)']
+    ]
   )
 })
 
 t.test('comparing two objects returns the changed and removed fields, without the skipped ones', async () => {
   const tags = fc.shuffledSubarray(['a', 'a b', 'b', 'é"'])
-  const port = fc.record({ port: fc.constantFrom(9, 80, 443), name: fc.constantFrom('x', 'y'), tags }, { requiredKeys: ['port'] })
+  const port = fc.record(
+    { port: fc.constantFrom(9, 80, 443), name: fc.constantFrom('x', 'y'), tags },
+    { requiredKeys: ['port'] }
+  )
   const ports = fc.uniqueArray(port, { selector: one => one.port })
   const spec = fc.record({ tags, size: fc.constantFrom(1, 2), ports, deep: fc.record({ ports }) }, { requiredKeys: [] })
   const labels = fc.dictionary(fc.string({ maxLength: 2 }), fc.constantFrom('x', 'y'), { maxKeys: 40, size: 'max' })
@@ -330,5 +398,8 @@ t.test('list items with the same key change as one atomic value', async t => {
     [state('a', 'y', 'b'), { [single]: { 'f:name': {} } }]
   ] as const
   for (const [now, ports] of cases)
-    t.strictSame(compare(state('a', 'x', 'b'), now, root, schemas), { changed: { 'f:spec': { 'f:ports': ports } }, removed: {} })
+    t.strictSame(compare(state('a', 'x', 'b'), now, root, schemas), {
+      changed: { 'f:spec': { 'f:ports': ports } },
+      removed: {}
+    })
 })

@@ -16,7 +16,20 @@ t.test('every valid time zone name has an offset on this version of Node', async
 })
 
 t.test("an invalid time zone name is rejected with Go's error", async t => {
-  for (const zone of ['PST', 'IST', 'utc', 'america/new_york', '+0100', 'SystemV/EST5', 'US/Pacific-New', 'constructor'])
+  for (const zone of [
+    'PST',
+    'IST',
+    'utc',
+    'america/new_york',
+    '+0100',
+    'SystemV/EST5',
+    'US/Pacific-New',
+    'constructor'
+  ])
     t.equal(checkZoneName(zone), `unknown time zone ${zone}`)
-  t.strictSame(['America', 'UTC/x', 'a..b'].map(checkZoneName), ['is a directory', 'not a directory', 'time: invalid location name'])
+  t.strictSame(['America', 'UTC/x', 'a..b'].map(checkZoneName), [
+    'is a directory',
+    'not a directory',
+    'time: invalid location name'
+  ])
 })

@@ -1,4 +1,5 @@
-// Tests that YAML is parsed like go-yaml. Every expected value and error comes from running sigs.k8s.io/yaml 1.6 on the same text.
+// Tests that YAML is parsed like go-yaml. Every expected value and error comes from running sigs.k8s.io/yaml 1.6 on the
+// same text.
 
 import t from 'tap'
 import { formatYaml, readDocuments, readYaml } from '../../../lib/kubernetes/yaml/index.js'
@@ -13,7 +14,10 @@ const validCases: readonly [text: string, value: unknown][] = [
   ['? a\n: b\n? c', { a: 'b', c: null }],
   ['[a: b, {c, "d":e}, f:g]', [{ a: 'b' }, { c: null, d: 'e' }, 'f:g']],
   ['a: "\\x41\\u00e9\\U0001F600\\t\\0\\\n  b"', { a: 'Aé😀\t\0b' }],
-  ['a: |\n\n  b\n   c\n\nd: |-\n  e\nf: |+\n  g\n\nh: |1 # comment\n  i', { a: '\nb\n c\n', d: 'e', f: 'g\n\n', h: ' i' }],
+  [
+    'a: |\n\n  b\n   c\n\nd: |-\n  e\nf: |+\n  g\n\nh: |1 # comment\n  i',
+    { a: '\nb\n c\n', d: 'e', f: 'g\n\n', h: ' i' }
+  ],
   ['a: >\n  b\n  c\n\n  d\n    e\n  f\n', { a: 'b c\nd\n  e\nf\n' }],
   ['a: &x {b: 1}\nc:\n  <<: *x\n  d: &x 2\ne: *x', { a: { b: 1 }, c: { b: 1, d: 2 }, e: 2 }],
   ['%YAML 1.1\n%TAG !e! tag:yaml.org,2002:\n--- [!!str 1, !e!int "2", !other 3, !!str ]', ['1', 2, '3', '']],
@@ -39,7 +43,8 @@ t.test('valid YAML is parsed to the same values as in go-yaml', async t => {
 })
 
 t.test("invalid YAML is rejected with go-yaml's message", async t => {
-  for (const [text, message] of invalidCases) t.throws(() => readYaml(text), new Error(`yaml: ${message}`), JSON.stringify(text))
+  for (const [text, message] of invalidCases)
+    t.throws(() => readYaml(text), new Error(`yaml: ${message}`), JSON.stringify(text))
   t.throws(
     () => readDocuments('  a: "1"\nb: 2'),
     /line 2: did not find expected <document start>/,

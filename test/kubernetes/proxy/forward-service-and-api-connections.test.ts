@@ -14,7 +14,11 @@ t.teardown(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const [podPrefix, servicePrefix] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
 
-const nodes = [1, 2].map(node => ({ machine: `worker-${node}`, prefix: `${podPrefix}.${node}`, proxy: `worker-${node}/kube-proxy` }))
+const nodes = [1, 2].map(node => ({
+  machine: `worker-${node}`,
+  prefix: `${podPrefix}.${node}`,
+  proxy: `worker-${node}/kube-proxy`
+}))
 const servicePort = 8_000
 /** Every user gets this port, whereas only root would get a Service's port 80 unchanged. */
 const hostPort = servicePort + portRemapOffset
@@ -38,7 +42,12 @@ function apiserver(objects: Objects, events: string[]): AnyActor {
           events.push(JSON.parse(new TextDecoder().decode(body)).message)
           return { status: 201, body }
         }
-        const list = { kind: 'List', apiVersion: 'v1', metadata: { resourceVersion: '1' }, items: objects[kindOf(path)] }
+        const list = {
+          kind: 'List',
+          apiVersion: 'v1',
+          metadata: { resourceVersion: '1' },
+          items: objects[kindOf(path)]
+        }
         return { status: 200, body: encoder.encode(JSON.stringify(list)) }
       },
       watch: (ctx, _, { path }) => {
@@ -50,7 +59,8 @@ function apiserver(objects: Objects, events: string[]): AnyActor {
         const plural = object.kind === 'EndpointSlice' ? 'endpointslices' : 'services'
         const name = (item: { metadata?: { name?: string } }): string | undefined => item.metadata?.name
         objects[plural] = objects[plural].map(item => (name(item) === name(object) ? object : item))
-        for (const sink of sinks.get(plural) ?? []) sink.push(encoder.encode(`${JSON.stringify({ type: 'MODIFIED', object })}\n`))
+        for (const sink of sinks.get(plural) ?? [])
+          sink.push(encoder.encode(`${JSON.stringify({ type: 'MODIFIED', object })}\n`))
       }
     }
   }
@@ -63,10 +73,21 @@ const service = (name: string, ip: string, more: object = {}) => ({
   spec: { type: 'ClusterIP', clusterIP: ip, clusterIPs: [ip], ports: [{ port: servicePort, protocol: 'TCP' }], ...more }
 })
 
-const slice = (name: string, port: number, endpoints: [address: string, nodeName: string][], resourceVersion = '1') => ({
+const slice = (
+  name: string,
+  port: number,
+  endpoints: [address: string, nodeName: string][],
+  resourceVersion = '1'
+) => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
-  metadata: { name, namespace: 'default', resourceVersion, uid: `s-${name}`, labels: { 'kubernetes.io/service-name': name } },
+  metadata: {
+    name,
+    namespace: 'default',
+    resourceVersion,
+    uid: `s-${name}`,
+    labels: { 'kubernetes.io/service-name': name }
+  },
   addressType: 'IPv4',
   ports: [{ name: '', port, protocol: 'TCP' }],
   endpoints: endpoints.map(([address, nodeName]) => ({
@@ -83,7 +104,9 @@ const backend = (address: string, port = 0): Promise<net.Server & { readonly at:
       socket.on('error', () => undefined).end(`${address.slice(podPrefix.length)} sees ${socket.remoteAddress}`)
     )
     server.on('error', reject)
-    server.listen(port, address, () => resolve(Object.assign(server, { at: (server.address() as net.AddressInfo).port })))
+    server.listen(port, address, () =>
+      resolve(Object.assign(server, { at: (server.address() as net.AddressInfo).port }))
+    )
   })
 
 const readFrom = (address: string, port: number, from = '127.0.0.1'): Promise<string> =>
@@ -123,7 +146,10 @@ t.test("connections to a Service reach its pods and keep the client's address", 
   const nodePort = await reservePorts(2)
   const objects: Objects = {
     services: [
-      service('web', `${servicePrefix}.0.10`, { type: 'NodePort', ports: [{ port: servicePort, nodePort, protocol: 'TCP' }] }),
+      service('web', `${servicePrefix}.0.10`, {
+        type: 'NodePort',
+        ports: [{ port: servicePort, nodePort, protocol: 'TCP' }]
+      }),
       service('local', `${servicePrefix}.0.11`, {
         type: 'NodePort',
         externalTrafficPolicy: 'Local',
@@ -164,16 +190,29 @@ t.test("connections to a Service reach its pods and keep the client's address", 
 
   await eventually(() => readFrom(`${servicePrefix}.0.10`, hostPort, `${podPrefix}.1.7`), / sees /)
   const seen = new Set<string>()
-  for (let i = 0; i < 60 && seen.size < 2; i++) seen.add(await readFrom(`${servicePrefix}.0.10`, hostPort, `${podPrefix}.1.7`))
+  for (let i = 0; i < 60 && seen.size < 2; i++)
+    seen.add(await readFrom(`${servicePrefix}.0.10`, hostPort, `${podPrefix}.1.7`))
   t.strictSame(
     [...seen].sort(),
     [`.1.5 sees ${podPrefix}.1.7`, `.2.5 sees ${podPrefix}.1.7`],
     "both endpoints are used, and each sees the client's address"
   )
-  t.match(await eventually(() => readFrom('127.0.0.1', nodePort), / sees /), /sees 127\.0\.0\.1/, 'a NodePort is reachable on 127.0.0.1')
+  t.match(
+    await eventually(() => readFrom('127.0.0.1', nodePort), / sees /),
+    /sees 127\.0\.0\.1/,
+    'a NodePort is reachable on 127.0.0.1'
+  )
   t.match(await readFrom(`${podPrefix}.2.1`, nodePort), / sees /, "a NodePort is reachable on a node's address")
-  t.match(await readFrom(`${podPrefix}.2.1`, nodePort, `${podPrefix}.1.7`), / sees /, 'a NodePort is reachable from a pod on another node')
-  t.equal(await readFrom(`${servicePrefix}.0.12`, hostPort), 'ECONNREFUSED', 'a Service without endpoints refuses connections')
+  t.match(
+    await readFrom(`${podPrefix}.2.1`, nodePort, `${podPrefix}.1.7`),
+    / sees /,
+    'a NodePort is reachable from a pod on another node'
+  )
+  t.equal(
+    await readFrom(`${servicePrefix}.0.12`, hostPort),
+    'ECONNREFUSED',
+    'a Service without endpoints refuses connections'
+  )
   t.match(
     await eventually(() => readFrom(`${servicePrefix}.0.13`, 58_080), / sees /),
     / sees /,
@@ -202,7 +241,11 @@ t.test("connections to a Service reach its pods and keep the client's address", 
     "with policy Local, that node also resets connections from other nodes' pods"
   )
   for (let i = 0; i < 3; i++)
-    t.match(await readFrom('127.0.0.1', nodePort + 1), /^\.2\.5/, 'with policy Local, 127.0.0.1 reaches the node that has an endpoint')
+    t.match(
+      await readFrom('127.0.0.1', nodePort + 1),
+      /^\.2\.5/,
+      'with policy Local, 127.0.0.1 reaches the node that has an endpoint'
+    )
   t.match(
     await readFrom(`${podPrefix}.1.1`, nodePort + 1, `${podPrefix}.1.7`),
     /^\.2\.5/,
@@ -221,8 +264,16 @@ t.test("connections to a Service reach its pods and keep the client's address", 
     return responses.join()
   }
   t.match(await eventually(many, onlySecond), onlySecond, 'a removed endpoint is no longer used')
-  harness.tell('control-0/apiserver', 'change', slice('empty', firstBackend.at, [[`${podPrefix}.1.5`, 'worker-1']], '2'))
-  t.match(await eventually(() => readFrom(`${servicePrefix}.0.12`, hostPort), / sees /), /^\.1\.5/, 'a new endpoint is used')
+  harness.tell(
+    'control-0/apiserver',
+    'change',
+    slice('empty', firstBackend.at, [[`${podPrefix}.1.5`, 'worker-1']], '2')
+  )
+  t.match(
+    await eventually(() => readFrom(`${servicePrefix}.0.12`, hostPort), / sees /),
+    /^\.1\.5/,
+    'a new endpoint is used'
+  )
   harness.tell('control-0/apiserver', 'change', slice('empty', firstBackend.at, [], '3'))
   t.equal(await eventually(() => readFrom(`${servicePrefix}.0.12`, hostPort), 'ECONNREFUSED'), 'ECONNREFUSED')
 
@@ -242,7 +293,11 @@ t.test("connections to a Service reach its pods and keep the client's address", 
   )
   harness.setFaults({ cut: [], slowMs: {} })
   harness.dispatcher.kill('root/fabric', 'test')
-  t.equal(await readFrom(`${servicePrefix}.0.10`, hostPort), 'ECONNREFUSED', 'Services refuse connections while the fabric is down')
+  t.equal(
+    await readFrom(`${servicePrefix}.0.10`, hostPort),
+    'ECONNREFUSED',
+    'Services refuse connections while the fabric is down'
+  )
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
   t.match(
     await eventually(() => readFrom(`${servicePrefix}.0.10`, hostPort, `${podPrefix}.1.7`), / sees /),
@@ -251,25 +306,33 @@ t.test("connections to a Service reach its pods and keep the client's address", 
   )
 })
 
-t.test('connections to the API port are balanced across API servers, skipping one that refuses them', { skip }, async t => {
-  const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
-  const firstBackend = await backend(`${podPrefix}.0.10`)
-  const secondBackend = await backend(`${podPrefix}.0.11`, firstBackend.at)
-  const port = await reservePorts()
-  const targets = [10, 11].map(host => ({
-    actor: `control-${host}/apiserver`,
-    at: { address: `${podPrefix}.0.${host}`, port: firstBackend.at }
-  }))
-  const args = { nodes: [], api: { listen: { address: '127.0.0.1', port }, apiservers: targets } } as unknown as FabricArgs
-  harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
-  t.teardown(() => {
-    harness.dispatcher.kill('root/fabric', 'test')
-    harness.kill()
-    secondBackend.close()
-  })
-  await eventually(() => readFrom('127.0.0.1', port), / sees /)
-  const seen = new Set([await readFrom('127.0.0.1', port), await readFrom('127.0.0.1', port)])
-  t.strictSame([...seen].sort(), ['.0.10 sees 127.0.0.1', '.0.11 sees 127.0.0.1'])
-  await new Promise(resolve => firstBackend.close(resolve))
-  for (let i = 0; i < 3; i++) t.match(await readFrom('127.0.0.1', port), /^\.0\.11/, 'an API server that refuses connections is skipped')
-})
+t.test(
+  'connections to the API port are balanced across API servers, skipping one that refuses them',
+  { skip },
+  async t => {
+    const harness = await PortHarness.start('sockets', loadSockets, {}, 'root/test')
+    const firstBackend = await backend(`${podPrefix}.0.10`)
+    const secondBackend = await backend(`${podPrefix}.0.11`, firstBackend.at)
+    const port = await reservePorts()
+    const targets = [10, 11].map(host => ({
+      actor: `control-${host}/apiserver`,
+      at: { address: `${podPrefix}.0.${host}`, port: firstBackend.at }
+    }))
+    const args = {
+      nodes: [],
+      api: { listen: { address: '127.0.0.1', port }, apiservers: targets }
+    } as unknown as FabricArgs
+    harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
+    t.teardown(() => {
+      harness.dispatcher.kill('root/fabric', 'test')
+      harness.kill()
+      secondBackend.close()
+    })
+    await eventually(() => readFrom('127.0.0.1', port), / sees /)
+    const seen = new Set([await readFrom('127.0.0.1', port), await readFrom('127.0.0.1', port)])
+    t.strictSame([...seen].sort(), ['.0.10 sees 127.0.0.1', '.0.11 sees 127.0.0.1'])
+    await new Promise(resolve => firstBackend.close(resolve))
+    for (let i = 0; i < 3; i++)
+      t.match(await readFrom('127.0.0.1', port), /^\.0\.11/, 'an API server that refuses connections is skipped')
+  }
+)

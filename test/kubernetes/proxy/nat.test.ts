@@ -4,7 +4,12 @@ import t from 'tap'
 import { ListenerGate, natRulesOf, type ProxyMode, rulesOf } from '../../../lib/kubernetes/proxy/index.js'
 
 const [local, remote, host] = ['10.244.1.2', '10.244.2.2', '192.0.2.1']
-const view = { node: 'worker-1', nodeAddress: '10.244.1.1', nodeAddresses: ['127.0.0.1', '10.244.1.1'], podRange: '10.244.0.0/16' }
+const view = {
+  node: 'worker-1',
+  nodeAddress: '10.244.1.1',
+  nodeAddresses: ['127.0.0.1', '10.244.1.1'],
+  podRange: '10.244.0.0/16'
+}
 
 function rules(addresses: readonly string[], spec: object = {}, labels = {}) {
   const service = {
@@ -16,7 +21,11 @@ function rules(addresses: readonly string[], spec: object = {}, labels = {}) {
     nodeName: address === local ? 'worker-1' : 'worker-2',
     ...(address !== host && { targetRef: { kind: 'Pod' } })
   }))
-  return rulesOf(service as never, [{ metadata: { labels }, addressType: 'IPv4', ports: [{ port: 8080 }], endpoints }] as never, view)
+  return rulesOf(
+    service as never,
+    [{ metadata: { labels }, addressType: 'IPv4', ports: [{ port: 8080 }], endpoints }] as never,
+    view
+  )
 }
 
 t.test('the NAT targets of a cluster IP and a NodePort follow the traffic policies and the proxy mode', async t => {

@@ -25,16 +25,21 @@ const service = (spec: Partial<Service['spec']>, labels: Record<string, string> 
     spec: { clusterIP: '127.9.0.10', clusterIPs: ['127.9.0.10'], ports: [{ port: 80, protocol: 'TCP' }], ...spec }
   }) as Service
 
-const slice = (endpoints: [address: string, node: string, conditions?: Conditions][], more: Partial<EndpointSlice> = {}): EndpointSlice =>
+const slice = (
+  endpoints: [address: string, node: string, conditions?: Conditions][],
+  more: Partial<EndpointSlice> = {}
+): EndpointSlice =>
   ({
     metadata: { name: 'web-1', namespace: 'default' },
     addressType: 'IPv4',
     ports: [{ name: '', port: 8080, protocol: 'TCP' }],
-    endpoints: endpoints.map(([address, nodeName, conditions = { ready: true, serving: true, terminating: false }]) => ({
-      addresses: [address],
-      nodeName,
-      conditions
-    })),
+    endpoints: endpoints.map(
+      ([address, nodeName, conditions = { ready: true, serving: true, terminating: false }]) => ({
+        addresses: [address],
+        nodeName,
+        conditions
+      })
+    ),
     ...more
   }) as EndpointSlice
 
@@ -44,24 +49,40 @@ const two: [string, string][] = [
   ['127.8.1.5', 'worker-1'],
   ['127.8.2.5', 'worker-2']
 ]
-const nodePort: Partial<Service['spec']> = { type: 'NodePort', ports: [{ port: 80, nodePort: 30_080, protocol: 'TCP' }] }
+const nodePort: Partial<Service['spec']> = {
+  type: 'NodePort',
+  ports: [{ port: 80, nodePort: 30_080, protocol: 'TCP' }]
+}
 
 const hint = (...names) => names.map(name => ({ name }))
-const hinted = (...hints) => [{ ...slice(two), endpoints: slice(two).endpoints.map((endpoint, at) => ({ ...endpoint, hints: hints[at] })) }]
+const hinted = (...hints) => [
+  { ...slice(two), endpoints: slice(two).endpoints.map((endpoint, at) => ({ ...endpoint, hints: hints[at] })) }
+]
 
-// Each case lists the expected endpoints of every listener. If internal clients get different endpoints, they follow after a `|`.
+// Each case lists the expected endpoints of every listener. If internal clients get different endpoints, they follow
+// after a `|`.
 const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Record<string, string>][] = [
   ['ready endpoints', service({}), [slice(two)], { 'TCP 127.9.0.10:80': '1.5 2.5' }],
   ['no slices', service({}), [], { 'TCP 127.9.0.10:80': '' }],
   ['unknown ready is ready', service({}), [slice([['127.8.1.5', 'worker-1', {}]])], { 'TCP 127.9.0.10:80': '1.5' }],
-  ['not ready', service({}), [slice([['127.8.1.5', 'worker-1', { ready: false, serving: false }]])], { 'TCP 127.9.0.10:80': '' }],
+  [
+    'not ready',
+    service({}),
+    [slice([['127.8.1.5', 'worker-1', { ready: false, serving: false }]])],
+    { 'TCP 127.9.0.10:80': '' }
+  ],
   [
     'ready before terminating',
     service({}),
     [slice([...two.slice(0, 1), ['127.8.2.5', 'worker-2', terminating]] as never)],
     { 'TCP 127.9.0.10:80': '1.5' }
   ],
-  ['terminating if none is ready', service({}), [slice([['127.8.2.5', 'worker-2', terminating]])], { 'TCP 127.9.0.10:80': '2.5' }],
+  [
+    'terminating if none is ready',
+    service({}),
+    [slice([['127.8.2.5', 'worker-2', terminating]])],
+    { 'TCP 127.9.0.10:80': '2.5' }
+  ],
   ...[
     ['hints for zones', [{ forZones: hint('b') }, { forZones: hint('a', 'c') }], '2.5'],
     ['hints are ignored if an endpoint has none', [{ forZones: hint('b') }, {}], '1.5 2.5'],
@@ -114,7 +135,12 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
   ['SCTP', service({ ports: [{ port: 53, protocol: 'SCTP' }] }), [slice(two)], {}],
   ['headless', service({ clusterIP: 'None', clusterIPs: ['None'] }), [slice(two)], {}],
   ['ExternalName', service({ type: 'ExternalName', externalName: 'x' }), [slice(two)], {}],
-  ['a Service of another proxy has no rules', service({}, { 'service.kubernetes.io/service-proxy-name': 'other' }), [slice(two)], {}],
+  [
+    'a Service of another proxy has no rules',
+    service({}, { 'service.kubernetes.io/service-proxy-name': 'other' }),
+    [slice(two)],
+    {}
+  ],
   [
     'an endpoint in two slices is listed once',
     service({}),
@@ -134,7 +160,12 @@ const cases: [name: string, service: Service, slices: EndpointSlice[], rules: Re
       'TCP 127.8.1.1:30080': '1.5 2.5'
     }
   ],
-  ['an external IP of another family is ignored', service({ externalIPs: ['fd00::b'] }), [slice(two)], { 'TCP 127.9.0.10:80': '1.5 2.5' }],
+  [
+    'an external IP of another family is ignored',
+    service({ externalIPs: ['fd00::b'] }),
+    [slice(two)],
+    { 'TCP 127.9.0.10:80': '1.5 2.5' }
+  ],
   [
     'named ports',
     service({
@@ -168,33 +199,51 @@ t.test("a Service's rules list the usable endpoints for each of its listeners", 
 })
 
 t.test('the health check node port reports whether the node has ready endpoints', async t => {
-  const balanced: Partial<Service['spec']> = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 30_001 }
+  const balanced: Partial<Service['spec']> = {
+    type: 'LoadBalancer',
+    externalTrafficPolicy: 'Local',
+    healthCheckNodePort: 30_001
+  }
   t.equal(healthPortOf(service(balanced)), 30_001)
   t.equal(healthPortOf(service({ ...balanced, externalTrafficPolicy: 'Cluster' })), undefined)
   const rows: [string, EndpointSlice[], string][] = [
     ['a local endpoint gives 200', [slice(two)], '200 OK'],
     ['an endpoint in two slices counts once', [slice(two), slice(two)], '200 OK'],
     ['only remote endpoints give 503', [slice(two.slice(1))], '503 Service Unavailable'],
-    ['a terminating local endpoint gives 503', [slice([['127.8.1.5', 'worker-1', terminating]])], '503 Service Unavailable']
+    [
+      'a terminating local endpoint gives 503',
+      [slice([['127.8.1.5', 'worker-1', terminating]])],
+      '503 Service Unavailable'
+    ]
   ]
   for (const [name, slices, status] of rows) {
     const [head = '', body = ''] = new TextDecoder()
       .decode(serviceHealthResponse('default/web', slices, 'worker-1').bytes)
       .split('\r\n\r\n')
     t.ok(head.startsWith(`HTTP/1.1 ${status}`), name)
-    t.hasStrict(JSON.parse(body), { service: { namespace: 'default', name: 'web' }, localEndpoints: status === '200 OK' ? 1 : 0 })
+    t.hasStrict(JSON.parse(body), {
+      service: { namespace: 'default', name: 'web' },
+      localEndpoints: status === '200 OK' ? 1 : 0
+    })
   }
 })
 
 t.test("kube-proxy serves its health, mode and metrics on upstream's paths", async t => {
   const isHealthy = { isEligible: true, nowMs: 0, mode: 'ipvs-rr', serviceChanges: 3, endpointChanges: 4 } as const
   const send = (port: keyof typeof statusPorts, request: string, status: Partial<ProxyStatus> = {}): string => {
-    const { bytes, hangsUp } = proxyStatusResponse(port, pathOf(new TextEncoder().encode(request)), { ...isHealthy, ...status })
+    const { bytes, hangsUp } = proxyStatusResponse(port, pathOf(new TextEncoder().encode(request)), {
+      ...isHealthy,
+      ...status
+    })
     t.ok(hangsUp)
     return new TextDecoder().decode(bytes)
   }
   const rows: [port: keyof typeof statusPorts, request: string, answer: RegExp, status?: Partial<ProxyStatus>][] = [
-    ['healthz', 'GET /healthz HTTP/1.1\r\n\r\n', /^HTTP\/1.1 200 OK.*"lastUpdated":"1970-01-01T00:00:00.000000Z".*"nodeEligible":true/s],
+    [
+      'healthz',
+      'GET /healthz HTTP/1.1\r\n\r\n',
+      /^HTTP\/1.1 200 OK.*"lastUpdated":"1970-01-01T00:00:00.000000Z".*"nodeEligible":true/s
+    ],
     ['healthz', 'GET /healthz HTTP/1.1\r\n\r\n', /^HTTP\/1.1 503 .*"nodeEligible":false/s, { isEligible: false }],
     ['healthz', 'GET /livez HTTP/1.1\r\n\r\n', /^HTTP\/1.1 200 OK/, { isEligible: false }],
     ['metrics', 'GET /healthz?verbose HTTP/1.1\r\n\r\n', /\r\n\r\nok$/],
@@ -206,13 +255,17 @@ t.test("kube-proxy serves its health, mode and metrics on upstream's paths", asy
   ]
   for (const [port, request, expectedResponse, status] of rows)
     t.match(send(port, request, status), expectedResponse, `${port}: ${request.slice(0, 20)}`)
-  const node = (spec: Node['spec'], more = {}): Node => ({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', ...more }, spec }) as Node
+  const node = (spec: Node['spec'], more = {}): Node =>
+    ({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'n', ...more }, spec }) as Node
   t.ok(isEligible(node({ taints: [{ key: 'other', effect: 'NoSchedule' }] })))
   t.notOk(
     isEligible(node({ taints: [{ key: 'ToBeDeletedByClusterAutoscaler', effect: 'NoSchedule' }] })),
     'a node that the autoscaler is about to delete is not eligible'
   )
-  t.notOk(isEligible(node({}, { deletionTimestamp: '2025-01-01T00:00:00Z' })), 'a node that is being deleted is not eligible')
+  t.notOk(
+    isEligible(node({}, { deletionTimestamp: '2025-01-01T00:00:00Z' })),
+    'a node that is being deleted is not eligible'
+  )
 })
 
 t.test('userspace mode picks endpoints round-robin', async t => {
@@ -221,7 +274,11 @@ t.test('userspace mode picks endpoints round-robin', async t => {
   const balancer = new Balancer('userspace', seededRandom(1))
   const first = (client = '127.8.1.7', at = 0) => balancer.choose(rule, client, true, at).endpoints[0]?.address
   t.strictSame([first(), first(), first()], ['127.8.1.5', '127.8.2.5', '127.8.1.5'], 'endpoints are picked in turn')
-  t.equal(balancer.choose(rule, '127.8.1.7', true, 0).endpoints.length, 2, 'the other endpoint is offered as a fallback')
+  t.equal(
+    balancer.choose(rule, '127.8.1.7', true, 0).endpoints.length,
+    2,
+    'the other endpoint is offered as a fallback'
+  )
 })
 
 t.test('each proxy mode distributes connections by its own algorithm', async t => {
@@ -240,7 +297,8 @@ t.test('each proxy mode distributes connections by its own algorithm', async t =
   ]
   for (const [mode, tries, byAll, byOne] of rows) {
     const balancer = new Balancer(mode, seededRandom(7))
-    const firsts = (names: string[]) => new Set(names.map(name => balancer.choose(rule, name, true, 0).endpoints[0]?.address)).size
+    const firsts = (names: string[]) =>
+      new Set(names.map(name => balancer.choose(rule, name, true, 0).endpoints[0]?.address)).size
     t.strictSame(
       [balancer.choose(rule, 'a', true, 0).endpoints.length, firsts(clients), firsts(clients.map(() => 'a'))],
       [tries, byAll, byOne],
@@ -255,7 +313,9 @@ t.test("loadBalancerSourceRanges restricts access to the load balancer's address
   const rules = rulesOf(object, [slice(two)], nodeView)
   const balancer = new Balancer('userspace', seededRandom(1))
   const reaches = (client: string): string[] =>
-    rules.filter(rule => balancer.choose(rule, client, true, 0).endpoints.length > 0).map(({ listener }) => listener.address)
+    rules
+      .filter(rule => balancer.choose(rule, client, true, 0).endpoints.length > 0)
+      .map(({ listener }) => listener.address)
   t.ok(reaches('127.8.1.5').includes('127.8.255.2'))
   const others = reaches('127.0.0.1')
   t.notOk(others.includes('127.8.255.2'), 'a client outside the ranges cannot reach the load balancer')
@@ -336,23 +396,39 @@ t.test('session affinity keeps a client on one endpoint until it times out', asy
 /** Returns the object with its namespace, name and Service label set from `key`. */
 const withKey = <T extends { metadata: object }>(key: string, object: T): T => {
   const [namespace, name] = key.split('/')
-  return { ...object, metadata: { ...object.metadata, namespace, name, labels: { 'kubernetes.io/service-name': name } } }
+  return {
+    ...object,
+    metadata: { ...object.metadata, namespace, name, labels: { 'kubernetes.io/service-name': name } }
+  }
 }
 
 t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
   const ports = [{ name: 'sql', port: 5432 }]
-  const twin = (address: string) => slice([], { ports, endpoints: [{ addresses: [address], hostname: 'twin', conditions: {} }] })
+  const twin = (address: string) =>
+    slice([], { ports, endpoints: [{ addresses: [address], hostname: 'twin', conditions: {} }] })
   const objects = new Map<string, [Service, EndpointSlice[]]>([
     ['default/web', [service({}), [slice(two)]]],
-    ['default/named', [service({ clusterIP: '127.9.0.11', clusterIPs: ['127.9.0.11'], ports: [{ name: 'http', port: 80 }] }), []]],
+    [
+      'default/named',
+      [service({ clusterIP: '127.9.0.11', clusterIPs: ['127.9.0.11'], ports: [{ name: 'http', port: 80 }] }), []]
+    ],
     ['default/both', [service({ clusterIPs: ['127.9.0.12', 'fd00::a'] }), []]],
     ['default/none', [service({ clusterIP: 'None', clusterIPs: ['None'] }), []]],
     ['default/outside', [service({ type: 'ExternalName', externalName: 'example.com', clusterIPs: [] }), []]],
-    ['default/alias', [service({ type: 'ExternalName', externalName: 'peers.db.svc.cluster.local.', clusterIPs: [] }), []]],
-    ['default/dangling', [service({ type: 'ExternalName', externalName: 'gone.db.svc.cluster.local', clusterIPs: [] }), []]],
+    [
+      'default/alias',
+      [service({ type: 'ExternalName', externalName: 'peers.db.svc.cluster.local.', clusterIPs: [] }), []]
+    ],
+    [
+      'default/dangling',
+      [service({ type: 'ExternalName', externalName: 'gone.db.svc.cluster.local', clusterIPs: [] }), []]
+    ],
     ['kube-system/kube-dns', [service({ clusterIPs: ['127.9.0.53'] }), []]],
     ['db/twins', [service({ clusterIP: 'None', clusterIPs: ['None'] }), ['127.8.3.1', 'fd00::31'].map(twin)]],
-    ['default/circle', [service({ type: 'ExternalName', externalName: 'circle.default.svc.cluster.local', clusterIPs: [] }), []]],
+    [
+      'default/circle',
+      [service({ type: 'ExternalName', externalName: 'circle.default.svc.cluster.local', clusterIPs: [] }), []]
+    ],
     [
       'db/peers',
       [
@@ -421,7 +497,11 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
     ['A', 'dangling.default.svc.cluster.local', 'NXDOMAIN gone.db.svc.cluster.local'],
     ['A', 'circle.default.svc.cluster.local', 'SERVFAIL'],
     ['SRV', '_._tcp.web.default.svc.cluster.local', 'NXDOMAIN'],
-    ['SRV', '_SQL._TCP.twins.db.svc.cluster.local', 'NOERROR 5432 twin.twins.db.svc.cluster.local +127.8.3.1 +fd00::31'],
+    [
+      'SRV',
+      '_SQL._TCP.twins.db.svc.cluster.local',
+      'NOERROR 5432 twin.twins.db.svc.cluster.local +127.8.3.1 +fd00::31'
+    ],
     ['SRV', 'peer-0.peers.db.svc.cluster.local', 'NOERROR 8080 peer-0.peers.db.svc.cluster.local +127.8.1.7'],
     ['SRV', 'nobody.peers.db.svc.cluster.local', 'NXDOMAIN'],
     ['PTR', '5.2.8.127.in-addr.arpa', 'NOERROR 127-8-2-5.peers.db.svc.cluster.local'],
@@ -444,7 +524,13 @@ t.test('cluster DNS resolves the names of Services, endpoints and pods', t => {
   for (const [type, name, expected] of records) {
     const { status, records: found, additional } = resolveClusterName({ name, type }, source)
     const texts = found.map(one =>
-      'port' in one ? `${one.port} ${one.target}` : 'target' in one ? one.target : 'text' in one ? one.text : one.address
+      'port' in one
+        ? `${one.port} ${one.target}`
+        : 'target' in one
+          ? one.target
+          : 'text' in one
+            ? one.text
+            : one.address
     )
     const more = additional.map(one => ('address' in one ? `+${one.address}` : ''))
     t.equal([status, ...texts, ...more].join(' '), expected, `${type} ${name}`)

@@ -15,7 +15,9 @@ const web = { name: 'web', namespace: 'default' }
 const clusterIP = '127.9.0.10'
 const quietMs = 3 * minSyncPeriodMs
 
-/** Starts two nodes and a Service. Its endpoints are named by the last byte of their address, and are 2 and 3 at first. */
+/**
+ * Starts two nodes and a Service. Its endpoints are named by the last byte of their address, and are 2 and 3 at first.
+ */
 function start(spec = {}) {
   const world = new World({ seed: 5 })
   const wait = ms => world.run(world.nowMs + ms)
@@ -26,7 +28,13 @@ function start(spec = {}) {
   }
   const startProxy = index => {
     const [node, address] = [`n${index}`, `127.8.${index}.1`]
-    world.start(`${node}/kube-proxy`, kubeProxy, { apiservers, fabric: 'root/fabric', node, nodeAddresses: [host, address], address })
+    world.start(`${node}/kube-proxy`, kubeProxy, {
+      apiservers,
+      fabric: 'root/fabric',
+      node,
+      nodeAddresses: [host, address],
+      address
+    })
   }
   const endpointsOf = bytes => bytes.map(byte => ({ addresses: [`127.8.1.${byte}`], nodeName: 'n1' }))
   world.start(apiservers[0], fakeApiserver(new FakeStore()))
@@ -35,9 +43,17 @@ function start(spec = {}) {
   for (const index of [1, 2]) startProxy(index)
   wait(30)
   call(function* (client) {
-    yield* client.create(resources.services, { metadata: web, spec: { clusterIP, ports: [{ port: 80, nodePort: 30_080 }], ...spec } })
+    yield* client.create(resources.services, {
+      metadata: web,
+      spec: { clusterIP, ports: [{ port: 80, nodePort: 30_080 }], ...spec }
+    })
     const metadata = { ...web, labels: { 'kubernetes.io/service-name': 'web' } }
-    yield* client.create(resources.endpointSlices, { metadata, addressType: 'IPv4', ports: [{ port: 80 }], endpoints: endpointsOf([2, 3]) })
+    yield* client.create(resources.endpointSlices, {
+      metadata,
+      addressType: 'IPv4',
+      ports: [{ port: 80 }],
+      endpoints: endpointsOf([2, 3])
+    })
   })
   wait(quietMs)
   const setEndpoints = (...bytes) => {
@@ -45,8 +61,15 @@ function start(spec = {}) {
     wait(syncDurationMs / 2)
   }
   const connect = (address, more = {}) => {
-    const connection = { transport: 'TCP', listener: { address: clusterIP, port: 80 }, client: { address, port: 1 }, ...more }
-    return call(() => ask('root/fabric', 1_000, 'connection', connection)).value.endpoints.map(to => to.address.split('.')[3])
+    const connection = {
+      transport: 'TCP',
+      listener: { address: clusterIP, port: 80 },
+      client: { address, port: 1 },
+      ...more
+    }
+    return call(() => ask('root/fabric', 1_000, 'connection', connection)).value.endpoints.map(
+      to => to.address.split('.')[3]
+    )
   }
   const reach = (address, more = {}) => connect(address, more).sort().join()
   const killProxy = index => world.killActor(`n${index}/kube-proxy`)

@@ -39,7 +39,9 @@ t.test("kube-proxy uses the endpoints that are hinted for its node's zone", asyn
   }
   world.run(world.nowMs + 2_000)
   t.equal(endpointAddresses(), '127.8.0.5')
-  call(client => client.patch(resources.nodes, { name: 'n1' }, { metadata: { labels: { 'topology.kubernetes.io/zone': 'b' } } }))
+  call(client =>
+    client.patch(resources.nodes, { name: 'n1' }, { metadata: { labels: { 'topology.kubernetes.io/zone': 'b' } } })
+  )
   world.run(world.nowMs + 2_000)
   t.equal(endpointAddresses(), '127.8.1.5', "the endpoints change with the node's zone label")
 })

@@ -29,12 +29,18 @@ function setUp(seed: number, schedulers: readonly string[] = [first]): Fixture {
     const name = object.metadata.name as string
     world.client.tell(api, 'put', { path: object.kind === 'Node' ? `/api/v1/nodes/${name}` : podPath(name), object })
   }
-  return { world, store, put, remove: name => world.client.tell(api, 'put', { path: podPath(name), object: undefined }) }
+  return {
+    world,
+    store,
+    put,
+    remove: name => world.client.tell(api, 'put', { path: podPath(name), object: undefined })
+  }
 }
 
 const boundCount = (store: FakeStore): number => store.bindings.length
 const holder = (store: FakeStore): string =>
-  store.objects.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler')?.spec.holderIdentity ?? ''
+  store.objects.get('/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler')?.spec.holderIdentity ??
+  ''
 const messages = (store: FakeStore, reason: string): string[] =>
   eventsOf(store)
     .filter(event => event.reason === reason)
@@ -56,7 +62,8 @@ t.test('the scheduler binds each pod once and records an event', async t => {
     t.equal(new Set(store.bindings.map(text => text.split(' ')[0])).size, 200)
     t.equal(store.objects.get(podPath('foreign')).spec.nodeName, undefined, 'a pod of another scheduler is not bound')
     const counts = new Map<string, number>()
-    for (const { spec } of podsOf(store)) if (spec.nodeName) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1)
+    for (const { spec } of podsOf(store))
+      if (spec.nodeName) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1)
     t.strictSame([...counts.values()], Array(10).fill(20), 'pods are spread evenly')
     const scheduled = messages(store, 'Scheduled')
     t.equal(scheduled.length, 200)
@@ -102,7 +109,10 @@ t.test('the PodScheduled condition is not written again while its message stays 
     world.run(world.nowMs + 5000)
   }
   t.equal(writes(), before)
-  t.equal(eventsOf(store).find(event => event.reason === 'FailedScheduling' && event.involvedObject.name === 'r')?.count, 4)
+  t.equal(
+    eventsOf(store).find(event => event.reason === 'FailedScheduling' && event.involvedObject.name === 'r')?.count,
+    4
+  )
 })
 
 t.test('after the leader dies, another scheduler binds every remaining pod exactly once', async t => {
@@ -116,7 +126,10 @@ t.test('after the leader dies, another scheduler binds every remaining pod exact
     world.killActor(leader)
     const before = boundCount(store)
     world.run(world.nowMs + 5000)
-    t.ok(boundCount(store) < 300 && boundCount(store) - before <= 64, 'only in-flight bindings complete before the lease expires')
+    t.ok(
+      boundCount(store) < 300 && boundCount(store) - before <= 64,
+      'only in-flight bindings complete before the lease expires'
+    )
     t.ok(
       world.runUntil(() => boundCount(store) === 300, world.nowMs + 40_000),
       `seed ${seed}: ${boundCount(store)} bound`
@@ -162,7 +175,11 @@ t.test('a failed binding is retried, unless it actually took effect', async t =>
       const failed = messages(store, 'FailedScheduling')
       if (!isApplied) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
       else if (code === 500)
-        t.strictSame([failed, messages(store, 'Scheduled').length], [[], 1], 'the scheduler finds out that the binding took effect')
+        t.strictSame(
+          [failed, messages(store, 'Scheduled').length],
+          [[], 1],
+          'the scheduler finds out that the binding took effect'
+        )
     }
   }
 })
@@ -181,7 +198,9 @@ t.test('preemption marks and deletes the victims, and then binds the pod to thei
   world.run(world.nowMs + 1000)
   t.strictSame(store.bindings, ['default/high x'])
   t.strictSame(messages(store, 'Preempted'), ['Preempted by pod uid-high on node x'])
-  const disruptionUpdate = store.changes.map(({ line }) => new TextDecoder().decode(line)).find(line => line.includes('DisruptionTarget'))
+  const disruptionUpdate = store.changes
+    .map(({ line }) => new TextDecoder().decode(line))
+    .find(line => line.includes('DisruptionTarget'))
   t.match(
     disruptionUpdate,
     /"reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"/

@@ -44,7 +44,11 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
       { extenders: [one({ bindVerb: 'b' }), one({ bindVerb: 'b' })] },
       'extenders: only one extender can implement bind'
     ],
-    ['a TLS file path instead of data', extender({ tlsConfig: { caFile: 'ca' } }), `extenders[0].tlsConfig.caFile: ${notRead}`],
+    [
+      'a TLS file path instead of data',
+      extender({ tlsConfig: { caFile: 'ca' } }),
+      `extenders[0].tlsConfig.caFile: ${notRead}`
+    ],
     [
       'a client connection setting',
       { clientConnection: { kubeconfig: '/k' } },
@@ -60,7 +64,11 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
       { leaderElection: { leaseDuration: '5s' } },
       'leaderElection.leaseDuration: must be greater than renewDeadline'
     ],
-    ['an invalid duration', { leaderElection: { retryPeriod: 'soon' } }, 'leaderElection.retryPeriod: must be a duration, such as 15s'],
+    [
+      'an invalid duration',
+      { leaderElection: { retryPeriod: 'soon' } },
+      'leaderElection.retryPeriod: must be a duration, such as 15s'
+    ],
     [
       'a maximum back-off below the initial one',
       { podMaxBackoffSeconds: 2, podInitialBackoffSeconds: 3 },
@@ -71,7 +79,11 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
       profile({ percentageOfNodesToScore: 101 }),
       'profiles[0].percentageOfNodesToScore: must be a whole number from 0 to 100'
     ],
-    ['an unnamed profile among several', { profiles: [{}, { schedulerName: 'b' }] }, 'profiles[0].schedulerName: is missing'],
+    [
+      'an unnamed profile among several',
+      { profiles: [{}, { schedulerName: 'b' }] },
+      'profiles[0].schedulerName: is missing'
+    ],
     [
       'a duplicate profile name',
       { profiles: [{ schedulerName: 'b' }, { schedulerName: 'b' }] },
@@ -98,8 +110,16 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
       profile({ plugins: { preFilter: { disabled: [{ name: 'NodePorts' }] } } }),
       'profiles[0].plugins.preFilter: NodePorts needs it for its filter: disable it there, too'
     ],
-    ['arguments for a plugin that takes none', args('NodeName', {}), 'profiles[0].pluginConfig[0].name: NodeName takes no arguments'],
-    ['an unknown plugin argument', args('InterPodAffinity', { weight: 1 }), 'profiles[0].pluginConfig[0].args.weight: is not known'],
+    [
+      'arguments for a plugin that takes none',
+      args('NodeName', {}),
+      'profiles[0].pluginConfig[0].name: NodeName takes no arguments'
+    ],
+    [
+      'an unknown plugin argument',
+      args('InterPodAffinity', { weight: 1 }),
+      'profiles[0].pluginConfig[0].args.weight: is not known'
+    ],
     [
       'an unknown scoring strategy',
       args('NodeResourcesFit', { scoringStrategy: { type: 'Best' } }),
@@ -112,7 +132,9 @@ t.test('an invalid, unsupported or unknown scheduler setting is rejected with it
     ],
     [
       'defaultConstraints with system defaulting',
-      args('PodTopologySpread', { defaultConstraints: [{ topologyKey: 'zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }] }),
+      args('PodTopologySpread', {
+        defaultConstraints: [{ topologyKey: 'zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }]
+      }),
       'profiles[0].pluginConfig[0].args.defaultingType: must be List when there are defaultConstraints'
     ]
   ]
@@ -129,7 +151,11 @@ t.test("a profile's configuration determines its plugins, their order and their 
     'VolumeBinding:f VolumeZone:f PodTopologySpread:f2 InterPodAffinity:f2 DynamicResources:f NodeResourcesBalancedAllocation:1 ImageLocality:1'
   const rows: [string, object, string][] = [
     ['the default plugins', {}, all],
-    ['all scoring is disabled', { preScore: off('*'), score: off('*') }, all.replace(/:f\d/g, ':f').replace(/ \w+:\d/g, '')],
+    [
+      'all scoring is disabled',
+      { preScore: off('*'), score: off('*') },
+      all.replace(/:f\d/g, ':f').replace(/ \w+:\d/g, '')
+    ],
     [
       'plugins are disabled at all points',
       { multiPoint: off('ImageLocality', 'NodeVolumeLimits') },
@@ -150,7 +176,14 @@ t.test("a profile's configuration determines its plugins, their order and their 
       {
         multiPoint: {
           ...off('*'),
-          enabled: ['ImageLocality', 'NodeResourcesFit', 'NodeName', 'PrioritySort', 'DefaultBinder', 'SchedulingGates'].map(name => ({
+          enabled: [
+            'ImageLocality',
+            'NodeResourcesFit',
+            'NodeName',
+            'PrioritySort',
+            'DefaultBinder',
+            'SchedulingGates'
+          ].map(name => ({
             name
           }))
         }
@@ -165,22 +198,38 @@ t.test("a profile's configuration determines its plugins, their order and their 
   ]
   for (const [title, plugins, expected] of rows) {
     const [profile] = settingsOf({ profiles: [{ plugins }] }).profiles
-    const found = profile?.plugins.map(({ name, filter, score, weight }) => `${name}:${filter ? 'f' : ''}${score ? weight : ''}`)
+    const found = profile?.plugins.map(
+      ({ name, filter, score, weight }) => `${name}:${filter ? 'f' : ''}${score ? weight : ''}`
+    )
     t.equal(found?.join(' '), expected, title)
   }
 })
 
 t.test('plugin arguments change how nodes are filtered and scored', async t => {
   const zone = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
-  const busy = pod('busy', { requests: { cpu: '3', memory: '2Gi', 'example.com/gpu': '1' }, metadata: { labels: { app: 'a' } } })
+  const busy = pod('busy', {
+    requests: { cpu: '3', memory: '2Gi', 'example.com/gpu': '1' },
+    metadata: { labels: { app: 'a' } }
+  })
   const nodes = [zone('x', 'a'), zone('y', 'b'), node('z', { allocatable: { 'example.com/gpu': '2' } })]
-  const evaluate = (name: string, args: object, options: PodOptions, on: Record<string, Pod[]> = { x: [busy] }): string => {
+  const evaluate = (
+    name: string,
+    args: object,
+    options: PodOptions,
+    on: Record<string, Pod[]> = { x: [busy] }
+  ): string => {
     const { profiles } = settingsOf({ profiles: [{ pluginConfig: [{ name, args }] }] })
     const cluster = clusterOf(nodes, on)
     cluster.workloads.setService('default', 's', { app: 'a' })
-    const plugin = explain(info(pod('p', options)), cluster, profiles[0]?.plugins).plugins.find(one => one.name === name)
+    const plugin = explain(info(pod('p', options)), cluster, profiles[0]?.plugins).plugins.find(
+      one => one.name === name
+    )
     return ['x', 'y', 'z']
-      .map(at => plugin?.rejections.get(at)?.[0]?.replace(/.*(enforced|constraints|Insufficient).*/, '$1') ?? plugin?.points.get(at))
+      .map(
+        at =>
+          plugin?.rejections.get(at)?.[0]?.replace(/.*(enforced|constraints|Insufficient).*/, '$1') ??
+          plugin?.points.get(at)
+      )
       .join(' ')
   }
   const half = { requests: { cpu: '1', memory: '4Gi' } }
@@ -227,7 +276,9 @@ t.test('plugin arguments change how nodes are filtered and scored', async t => {
       {
         addedAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: {
-            nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['x', 'y'] }] }]
+            nodeSelectorTerms: [
+              { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['x', 'y'] }] }
+            ]
           }
         }
       },
@@ -239,7 +290,9 @@ t.test('plugin arguments change how nodes are filtered and scored', async t => {
       'PodTopologySpread',
       {
         defaultingType: 'List',
-        defaultConstraints: [{ topologyKey: 'topology.kubernetes.io/zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }]
+        defaultConstraints: [
+          { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }
+        ]
       },
       a,
       'constraints  constraints'
@@ -260,7 +313,10 @@ t.test('each pod is scheduled with the profile that it names', async t => {
     podInitialBackoffSeconds: 3,
     profiles: [
       {},
-      { schedulerName: 'packer', pluginConfig: [{ name: 'NodeResourcesFit', args: { scoringStrategy: { type: 'MostAllocated' } } }] },
+      {
+        schedulerName: 'packer',
+        pluginConfig: [{ name: 'NodeResourcesFit', args: { scoringStrategy: { type: 'MostAllocated' } } }]
+      },
       { schedulerName: 'polite', plugins: { postFilter: { disabled: [{ name: '*' }] } } }
     ].map((one, i) => (i === 0 ? { schedulerName: 'default-scheduler' } : one))
   })

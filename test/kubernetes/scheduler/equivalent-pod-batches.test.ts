@@ -21,19 +21,36 @@ const podVariants: readonly PodOptions[] = [
   { spec: { containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] } },
   { spec: { tolerations: [{ operator: 'Exists' }] } },
   { spec: { nodeSelector: { [zone]: 'b' } } },
-  { spec: { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [inZone] } } } } },
-  { spec: { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 5, preference: inZone }] } } } },
+  {
+    spec: {
+      affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [inZone] } } }
+    }
+  },
+  {
+    spec: {
+      affinity: {
+        nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 5, preference: inZone }] }
+      }
+    }
+  },
   { spec: { topologySpreadConstraints: [{ ...spread, whenUnsatisfiable: 'DoNotSchedule' }] } },
   { spec: { topologySpreadConstraints: [{ ...spread, whenUnsatisfiable: 'ScheduleAnyway' }] } }
 ]
-const taints: readonly Taint[][] = [[], [], [{ key: 'k', effect: 'NoSchedule' }], [{ key: 'k', effect: 'PreferNoSchedule' }]]
+const taints: readonly Taint[][] = [
+  [],
+  [],
+  [{ key: 'k', effect: 'NoSchedule' }],
+  [{ key: 'k', effect: 'PreferNoSchedule' }]
+]
 
 function verdicts(name: string, options: PodOptions, cluster: Cluster, batch: number) {
   const incoming = info(pod(name, options))
   const { nodes, diagnosis } = findNodes(incoming, cluster, { start: 0, batch })
   const scores = scoreNodes(incoming, cluster, nodes, defaultPlugins, batch)
   const rows = nodes.map((item, at) => `${item.name} ${scores[at]}`)
-  return [...rows, ...[...diagnosis().rejections].map(([nodeName, { reasons }]) => `${nodeName} ${reasons}`)].sort().join('\n')
+  return [...rows, ...[...diagnosis().rejections].map(([nodeName, { reasons }]) => `${nodeName} ${reasons}`)]
+    .sort()
+    .join('\n')
 }
 
 /** Returns a cluster with the same nodes and pods, but without cached results. */
@@ -56,7 +73,8 @@ t.test('scheduling results that are cached for equivalent pods equal those compu
       const name = `n${integerBelow(random, 6)}`
       const allocatable = { cpu: pick(['2', '4']), 'example.com/gpu': pick(['0', '2']) }
       const spec = { taints: pick(taints), unschedulable: random() < 0.1 }
-      if (random() < 0.4) cluster.setNode(node(name, { labels: pick([{}, { [zone]: 'a' }, { [zone]: 'b' }]), allocatable, spec }))
+      if (random() < 0.4)
+        cluster.setNode(node(name, { labels: pick([{}, { [zone]: 'a' }, { [zone]: 'b' }]), allocatable, spec }))
       if (random() < 0.05) cluster.deleteNode(name)
       if (random() < 0.6) cluster.deletePod(`uid-p${integerBelow(random, step + 1)}`)
       if (random() < 0.3) variant = pick(podVariants)

@@ -11,8 +11,14 @@ import { node, type PodOptions, pod } from './fixtures.js'
 
 type ExtenderHandler = (request: any) => unknown
 
-/** A fake extender with one handler per path. It responds with 500 if there is no handler or the handler returns undefined. */
-const extender = (handlers: Readonly<Record<string, ExtenderHandler>>, calledPaths: string[]): Actor<SimulatedServer, void, null> => ({
+/**
+ * A fake extender with one handler per path. It responds with 500 if there is no handler or the handler returns
+ * undefined.
+ */
+const extender = (
+  handlers: Readonly<Record<string, ExtenderHandler>>,
+  calledPaths: string[]
+): Actor<SimulatedServer, void, null> => ({
   name: 'extender',
   init: () => null,
   on: {
@@ -56,7 +62,8 @@ function runScenario(
     world.client.tell(api, 'put', { path: `/api/v1/${path}/${object.metadata.name}`, object })
   for (const name of ['a', 'b', 'c']) put(node(name), 'nodes')
   if (existing !== undefined)
-    for (const name of ['a', 'b']) put(pod(`on-${name}`, { ...existing, spec: { nodeName: name } }), 'namespaces/default/pods')
+    for (const name of ['a', 'b'])
+      put(pod(`on-${name}`, { ...existing, spec: { nodeName: name } }), 'namespaces/default/pods')
   world.start('control-0/scheduler', scheduler, { apiservers: [api as unknown as Ref<any>], configuration })
   world.run(2500)
   put(pod('p', options), 'namespaces/default/pods')
@@ -67,7 +74,9 @@ function runScenario(
 
 t.test('an extender filters and scores nodes, and its errors are reported', async t => {
   const filter = { filterVerb: 'filter' }
-  const only = (...names: string[]) => ({ '/x/filter': () => ({ NodeNames: names, FailedNodes: { a: 'no luck', b: 'no luck' } }) })
+  const only = (...names: string[]) => ({
+    '/x/filter': () => ({ NodeNames: names, FailedNodes: { a: 'no luck', b: 'no luck' } })
+  })
   const gpu = { requests: { 'example.com/gpu': '1' } }
   const managed = { managedResources: [{ name: 'example.com/gpu', ignoredByScheduler: true }] }
   const rows: [string, object, Record<string, ExtenderHandler>, PodOptions, string, string?][] = [
@@ -75,7 +84,9 @@ t.test('an extender filters and scores nodes, and its errors are reported', asyn
     [
       'the extender filters full node objects',
       { ...filter, nodeCacheCapable: false },
-      { '/x/filter': ({ Nodes }) => ({ Nodes: { items: Nodes.items.filter(({ metadata }) => metadata.name === 'b') } }) },
+      {
+        '/x/filter': ({ Nodes }) => ({ Nodes: { items: Nodes.items.filter(({ metadata }) => metadata.name === 'b') } })
+      },
       {},
       'default/p b'
     ],
@@ -89,12 +100,25 @@ t.test('an extender filters and scores nodes, and its errors are reported', asyn
     [
       'the extender rejects all nodes',
       filter,
-      { '/x/filter': () => ({ NodeNames: [], FailedNodes: { a: 'no luck', b: 'no luck' }, FailedAndUnresolvableNodes: { c: 'cursed' } }) },
+      {
+        '/x/filter': () => ({
+          NodeNames: [],
+          FailedNodes: { a: 'no luck', b: 'no luck' },
+          FailedAndUnresolvableNodes: { c: 'cursed' }
+        })
+      },
       {},
       '',
       '0/3 nodes are available: 1 cursed, 2 no luck. no new claims to deallocate, preemption: 0/3 nodes are available: 1 Preemption is not helpful for scheduling, 2 No preemption victims found for incoming pod.'
     ],
-    ['the extender responds with 500', filter, {}, {}, '', 'failed filter with extender at URL http://127.0.0.1:8888/x/filter, code 500'],
+    [
+      'the extender responds with 500',
+      filter,
+      {},
+      {},
+      '',
+      'failed filter with extender at URL http://127.0.0.1:8888/x/filter, code 500'
+    ],
     ['the extender returns an error message', filter, { '/x/filter': () => ({ Error: 'tired' }) }, {}, '', 'tired'],
     ['an ignorable extender fails', { ...filter, ignorable: true }, {}, {}, 'default/p any'],
     [
@@ -130,12 +154,21 @@ t.test('an extender can bind pods and choose preemption victims', async t => {
   const cordon = { '/x/filter': ({ NodeNames }) => ({ NodeNames: NodeNames.filter(name => name !== 'c') }) }
   const spare = { '/x/preempt': ({ NodeNameToMetaVictims: { b } }) => ({ NodeNameToMetaVictims: { b } }) }
   const important = { ...full, spec: { priority: 9 } }
-  const { bound } = runScenario({ filterVerb: 'filter', preemptVerb: 'preempt' }, { ...cordon, ...spare }, important, full)
+  const { bound } = runScenario(
+    { filterVerb: 'filter', preemptVerb: 'preempt' },
+    { ...cordon, ...spare },
+    important,
+    full
+  )
   t.strictSame(bound, ['default/p b'], 'the pod is bound to the node whose victim the extender chose')
 })
 
 t.test('a cluster event during an extender call requeues the pod', async t => {
-  const result = { rejections: new Map([['a', { reasons: ['no'], resolvable: false }]]), scores: new Map(), rejectedBy: ['Luck'] }
+  const result = {
+    rejections: new Map([['a', { reasons: ['no'], resolvable: false }]]),
+    scores: new Map(),
+    rejectedBy: ['Luck']
+  }
   for (const [title, labels, queueState] of [
     ['the pod stays unschedulable if nothing changed', {}, 'unschedulable'],
     ['the pod is requeued if a node label changed', { luck: 'once' }, 'backOff']

@@ -1,4 +1,5 @@
-// A minimal fake API server with objects by path, optimistic concurrency and watches. As in upstream, a pod can be bound only once.
+// A minimal fake API server with objects by path, optimistic concurrency and watches. As in upstream, a pod can be
+// bound only once.
 
 import type { ApiProtocol, ApiRequest, ApiResponse } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, type Condition, type Json } from '../../../lib/kubernetes/object/index.js'
@@ -121,17 +122,23 @@ function serve(store: FakeStore, state: State, { method, path: full, body }: Api
     case 'GET': {
       if (old !== undefined) return response(old)
       if (/\/(leases|pods|nodes)\/[^/]+$/.test(path)) return errorResponse(404, 'NotFound', `${path} not found`)
-      const items = [...store.objects].filter(([objectPath]) => isInCollection(objectPath, path)).map(([, object]) => object)
+      const items = [...store.objects]
+        .filter(([objectPath]) => isInCollection(objectPath, path))
+        .map(([, object]) => object)
       return response({ metadata: { resourceVersion: String(store.changes.length) }, items })
     }
     case 'DELETE':
-      return old === undefined ? errorResponse(404, 'NotFound', 'gone') : response(write(store, state, target, undefined))
+      return old === undefined
+        ? errorResponse(404, 'NotFound', 'gone')
+        : response(write(store, state, target, undefined))
     case 'PUT':
       if (old?.metadata.resourceVersion !== sent.metadata.resourceVersion)
         return errorResponse(409, 'Conflict', 'the object has been modified')
       return response(write(store, state, target, sent))
     case 'PATCH':
-      return old === undefined ? errorResponse(404, 'NotFound', 'gone') : response(write(store, state, target, applyPatch(old, sent)))
+      return old === undefined
+        ? errorResponse(404, 'NotFound', 'gone')
+        : response(write(store, state, target, applyPatch(old, sent)))
   }
 }
 
@@ -141,7 +148,8 @@ function bind(store: FakeStore, state: State, path: string, { target }: { target
   const { failing } = state
   const fails = failing.bindings > 0
   if (fails) failing.bindings--
-  if (fails && !failing.made) return errorResponse(failing.code, failing.code === 500 ? 'InternalError' : 'Forbidden', 'no')
+  if (fails && !failing.made)
+    return errorResponse(failing.code, failing.code === 500 ? 'InternalError' : 'Forbidden', 'no')
   const { name, namespace } = pod.metadata
   if ((pod.spec.nodeName ?? '') !== '') {
     return errorResponse(
@@ -152,7 +160,9 @@ function bind(store: FakeStore, state: State, path: string, { target }: { target
   }
   store.bindings.push(`${namespace}/${name} ${target.name}`)
   write(store, state, path, { ...pod, spec: { ...pod.spec, nodeName: target.name } })
-  return fails ? errorResponse(failing.code, 'InternalError', 'lost') : response({ kind: 'Status', status: 'Success' }, 201)
+  return fails
+    ? errorResponse(failing.code, 'InternalError', 'lost')
+    : response({ kind: 'Status', status: 'Success' }, 201)
 }
 
 function applyPatch(old: any, patch: any): any {

@@ -54,10 +54,15 @@ export function clusterOf(nodes: readonly Node[], pods: Readonly<Record<string, 
 export const info = (object: Pod): PodInfo => podInfo(object)
 
 /** Returns the node that the default plugins choose, and the number of nodes examined. */
-export function schedule(incoming: PodInfo, cluster: Cluster, { random, start }: { random: () => number; start: number }) {
+export function schedule(
+  incoming: PodInfo,
+  cluster: Cluster,
+  { random, start }: { random: () => number; start: number }
+) {
   const { visited, nodes } = findNodes(incoming, cluster, { start })
   return {
     visited,
-    node: nodes.length <= 1 ? nodes[0] : selectBestNode(nodes, scoreNodes(incoming, cluster, nodes, defaultPlugins), random)
+    node:
+      nodes.length <= 1 ? nodes[0] : selectBestNode(nodes, scoreNodes(incoming, cluster, nodes, defaultPlugins), random)
   }
 }

@@ -7,7 +7,9 @@ import { scoreNodes } from '../../../lib/kubernetes/scheduler/filter-and-score.j
 import { Cluster, checkNode, defaultPlugins, parseSchedulerSettings } from '../../../lib/kubernetes/scheduler/index.js'
 import { info, node, pod } from './fixtures.js'
 
-const claimPod = info(pod('p', { requests: { cpu: '2' }, spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] } }))
+const claimPod = info(
+  pod('p', { requests: { cpu: '2' }, spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }] } })
+)
 
 function clusterOf(kubernetesVersion: KubernetesVersion): Cluster {
   const cluster = new Cluster(gatesOf({ kubernetesVersion }))
@@ -55,7 +57,11 @@ t.test('a plugin argument is rejected unless its feature gate is enabled', async
     { name: 'DynamicResources', args: { bindingTimeout: '5s' } },
     { name: 'VolumeBinding', args: { shape: [{ utilization: 0, score: 0 }] } }
   ]
-  const file = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration', profiles: [{ pluginConfig }] }
+  const file = {
+    apiVersion: 'kubescheduler.config.k8s.io/v1',
+    kind: 'KubeSchedulerConfiguration',
+    profiles: [{ pluginConfig }]
+  }
   const read = (['1.35', '1.36', '1.37'] as const).map(kubernetesVersion =>
     parseSchedulerSettings(file, [], gatesOf({ kubernetesVersion }))
   )
@@ -66,7 +72,13 @@ t.test('a plugin argument is rejected unless its feature gate is enabled', async
 })
 
 t.test("waiting for a device's binding conditions times out", async t => {
-  const allocation = { allocationTimestamp: '1970-01-01T00:00:05Z', devices: { results: [{ bindingConditions: ['Ready'] }] } }
+  const allocation = {
+    allocationTimestamp: '1970-01-01T00:00:05Z',
+    devices: { results: [{ bindingConditions: ['Ready'] }] }
+  }
   const claim = { metadata: { name: 'c' }, status: { allocation } } as never
-  t.strictSame([checkDeviceReadiness(claim, 5000), checkDeviceReadiness(claim, 5001)], [false, 'device binding timeout: claim=c'])
+  t.strictSame(
+    [checkDeviceReadiness(claim, 5000), checkDeviceReadiness(claim, 5001)],
+    [false, 'device binding timeout: claim=c']
+  )
 })

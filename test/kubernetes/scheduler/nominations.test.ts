@@ -7,7 +7,10 @@ import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { node, pod } from './fixtures.js'
 
 const waiting = (name: string, priority: number, cpu: string, nominatedNodeName?: string): Pod => {
-  const object = pod(name, { requests: { cpu }, ...(nominatedNodeName !== undefined && { status: { nominatedNodeName } }) })
+  const object = pod(name, {
+    requests: { cpu },
+    ...(nominatedNodeName !== undefined && { status: { nominatedNodeName } })
+  })
   return { ...object, spec: { ...object.spec, priority } }
 }
 const placed = (name: string, priority: number, cpu: string, nodeName: string): Pod => {
@@ -24,7 +27,8 @@ const schedulerOf = (nodes: readonly string[], pods: readonly Pod[]): Scheduler 
 /** Schedules until no pod is ready, and returns a summary of each binding, preemption or failure. */
 function decisions(scheduler: Scheduler, nowMs: number): string[] {
   const summaries: string[] = []
-  for (let next = scheduler.next(nowMs); next !== undefined; next = scheduler.next(nowMs)) summaries.push(summarize(next))
+  for (let next = scheduler.next(nowMs); next !== undefined; next = scheduler.next(nowMs))
+    summaries.push(summarize(next))
   return summaries
 }
 function summarize(decision: SchedulingDecision): string {
@@ -75,7 +79,10 @@ t.test('clearing a nomination requeues the pods that it blocked', async t => {
     ]
   ]
   for (const [title, act, expected] of rows) {
-    const scheduler = schedulerOf(['x', 'y'], [placed('vip', 9, '4', 'y'), placed('victim', 1, '4', 'x'), waiting('holder', 5, '2')])
+    const scheduler = schedulerOf(
+      ['x', 'y'],
+      [placed('vip', 9, '4', 'y'), placed('victim', 1, '4', 'x'), waiting('holder', 5, '2')]
+    )
     t.strictSame(decisions(scheduler, 0), ['holder instead of victim'])
     scheduler.podSet(holder, 0)
     scheduler.podSet(waiting('other', 3, '4'), 0)
@@ -86,7 +93,10 @@ t.test('clearing a nomination requeues the pods that it blocked', async t => {
 })
 
 t.test('a stale nomination from the informer does not override a newer decision', async t => {
-  const scheduler = schedulerOf(['x'], [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x'), waiting('medium', 5, '2')])
+  const scheduler = schedulerOf(
+    ['x'],
+    [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x'), waiting('medium', 5, '2')]
+  )
   decisions(scheduler, 0)
   scheduler.podSet(waiting('high', 9, '4'), 10)
   t.strictSame(decisions(scheduler, 10), ['high instead of low-1 low-2', 'medium waits'])

@@ -47,13 +47,22 @@ interface Row {
   readonly expected: Record<string, string>
 }
 
-const taint = (key: string, effect: string, value?: string) => ({ key, effect, ...(value === undefined ? {} : { value }) })
+const taint = (key: string, effect: string, value?: string) => ({
+  key,
+  effect,
+  ...(value === undefined ? {} : { value })
+})
 const required = (...terms: object[]): Partial<Pod['spec']> => ({
   affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms as [] } } }
 })
 const port = (hostPort: number, protocol?: string, hostIP?: string) => ({
   spec: {
-    containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort, ...(protocol ? { protocol } : {}), ...(hostIP ? { hostIP } : {}) }] }]
+    containers: [
+      {
+        name: 'c',
+        ports: [{ containerPort: 80, hostPort, ...(protocol ? { protocol } : {}), ...(hostIP ? { hostIP } : {}) }]
+      }
+    ]
   }
 })
 const labelled = (name: string, labels: Record<string, string>, options: PodOptions = {}): Pod =>
@@ -66,7 +75,11 @@ const affinityTo = (
   more: object = {}
 ): Partial<Pod['spec']> => ({
   affinity: {
-    [side]: { requiredDuringSchedulingIgnoredDuringExecution: [{ labelSelector: { matchLabels: { app } }, topologyKey, ...more }] }
+    [side]: {
+      requiredDuringSchedulingIgnoredDuringExecution: [
+        { labelSelector: { matchLabels: { app } }, topologyKey, ...more }
+      ]
+    }
   }
 })
 const spread = (topologyKey: string, maxSkew: number, more: object = {}) => ({
@@ -123,9 +136,16 @@ const rows: readonly Row[] = [
     description: 'nodeSelector and affinity must both hold',
     plugin: 'NodeAffinity',
     pod: {
-      spec: { nodeSelector: { disk: 'ssd' }, ...required({ matchExpressions: [{ key: 'zone', operator: 'In', values: ['1', '2'] }] }) }
+      spec: {
+        nodeSelector: { disk: 'ssd' },
+        ...required({ matchExpressions: [{ key: 'zone', operator: 'In', values: ['1', '2'] }] })
+      }
     },
-    nodes: [node('x', { labels: { disk: 'ssd', zone: '1' } }), node('y', { labels: { disk: 'ssd', zone: '3' } }), zone('z', '1')],
+    nodes: [
+      node('x', { labels: { disk: 'ssd', zone: '1' } }),
+      node('y', { labels: { disk: 'ssd', zone: '3' } }),
+      zone('z', '1')
+    ],
     expected: { x: '', y: affinityMismatch, z: affinityMismatch }
   },
   {
@@ -138,7 +158,11 @@ const rows: readonly Row[] = [
         { matchExpressions: [{ key: 'gpu', operator: 'Exists' }] }
       )
     },
-    nodes: [node('x', { labels: { cores: '8' } }), node('y', { labels: { cores: '7' } }), node('z', { labels: { gpu: '' } })],
+    nodes: [
+      node('x', { labels: { cores: '8' } }),
+      node('y', { labels: { cores: '7' } }),
+      node('z', { labels: { gpu: '' } })
+    ],
     expected: { x: '', y: affinityMismatch, z: '' }
   },
   {
@@ -167,7 +191,12 @@ const rows: readonly Row[] = [
     plugin: 'NodePorts',
     pod: port(80),
     nodes: ['x', 'y', 'z', 'w'].map(name => node(name)),
-    on: { x: [pod('p', port(80))], y: [pod('q', port(80, 'UDP'))], z: [pod('r', port(80, 'TCP', '127.0.0.1'))], w: [pod('s', port(81))] },
+    on: {
+      x: [pod('p', port(80))],
+      y: [pod('q', port(80, 'UDP'))],
+      z: [pod('r', port(80, 'TCP', '127.0.0.1'))],
+      w: [pod('s', port(81))]
+    },
     expected: { x: noPorts, y: '', z: noPorts, w: '' }
   },
   {
@@ -194,7 +223,10 @@ const rows: readonly Row[] = [
     description: 'a pod without requests needs only a free pod slot',
     plugin: 'NodeResourcesFit',
     pod: {},
-    nodes: [node('x', { allocatable: { cpu: '0', memory: '0', pods: '1' } }), node('y', { allocatable: { pods: '1' } })],
+    nodes: [
+      node('x', { allocatable: { cpu: '0', memory: '0', pods: '1' } }),
+      node('y', { allocatable: { pods: '1' } })
+    ],
     on: { y: [pod('p')] },
     expected: { x: '', y: 'Too many pods' }
   },
@@ -246,7 +278,12 @@ const rows: readonly Row[] = [
     pod: { spec: affinityTo('podAffinity', 'db', 'zone') },
     nodes: [zone('x', '1'), zone('y', '1'), zone('z', '2'), node('w')],
     on: { x: [labelled('p', { app: 'db' })] },
-    expected: { x: '', y: '', z: "node(s) didn't match pod affinity rules!", w: "node(s) didn't match pod affinity rules!" }
+    expected: {
+      x: '',
+      y: '',
+      z: "node(s) didn't match pod affinity rules!",
+      w: "node(s) didn't match pod affinity rules!"
+    }
   },
   {
     description: 'the first pod with affinity to itself may use any node that has the topology label',
@@ -260,7 +297,10 @@ const rows: readonly Row[] = [
     plugin: 'InterPodAffinity',
     pod: { spec: affinityTo('podAntiAffinity', 'db', 'kubernetes.io/hostname') },
     nodes: [node('x'), node('y')],
-    on: { x: [labelled('p', { app: 'db' })], y: [pod('q', { metadata: { namespace: 'other', labels: { app: 'db' } } })] },
+    on: {
+      x: [labelled('p', { app: 'db' })],
+      y: [pod('q', { metadata: { namespace: 'other', labels: { app: 'db' } } })]
+    },
     expected: { x: "node(s) didn't match pod anti-affinity rules", y: '' }
   },
   {
@@ -287,7 +327,11 @@ const rows: readonly Row[] = [
 
 t.test("filter plugins reject nodes with upstream's reasons", async t => {
   for (const row of rows) {
-    t.strictSame(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.expected, `${row.plugin}: ${row.description}`)
+    t.strictSame(
+      verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)),
+      row.expected,
+      `${row.plugin}: ${row.description}`
+    )
   }
 })
 
@@ -309,18 +353,25 @@ interface ScoreRow extends Omit<Row, 'expected'> {
 
 const scoreRows: readonly ScoreRow[] = [
   {
-    // The numbers come from upstream's tests. On node x, (4000-3000)/4000 of the CPU and (10000-5000)/10000 of the memory remain free.
+    // The numbers come from upstream's tests. On node x, (4000-3000)/4000 of the CPU and (10000-5000)/10000 of the
+    // memory remain free.
     description: 'the score is the mean share of CPU and memory that remains free',
     plugin: 'NodeResourcesFit',
     pod: { requests: { cpu: '3', memory: '5000' } },
-    nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
+    nodes: [
+      node('x', { allocatable: { cpu: '4', memory: '10000' } }),
+      node('y', { allocatable: { cpu: '6', memory: '10000' } })
+    ],
     expected: { x: 37, y: 50 }
   },
   {
     description: 'containers that ask for nothing count as 100m and 200 MiB',
     plugin: 'NodeResourcesFit',
     pod: {},
-    nodes: [node('x', { allocatable: { cpu: '1', memory: '400Mi' } }), node('y', { allocatable: { cpu: '1', memory: '400Mi' } })],
+    nodes: [
+      node('x', { allocatable: { cpu: '1', memory: '400Mi' } }),
+      node('y', { allocatable: { cpu: '1', memory: '400Mi' } })
+    ],
     on: { y: [pod('p')] },
     expected: { x: 70, y: 40 }
   },
@@ -328,7 +379,10 @@ const scoreRows: readonly ScoreRow[] = [
     description: 'balanced CPU and memory shares score higher',
     plugin: 'NodeResourcesBalancedAllocation',
     pod: { requests: { cpu: '3', memory: '5000' } },
-    nodes: [node('x', { allocatable: { cpu: '4', memory: '10000' } }), node('y', { allocatable: { cpu: '6', memory: '10000' } })],
+    nodes: [
+      node('x', { allocatable: { cpu: '4', memory: '10000' } }),
+      node('y', { allocatable: { cpu: '6', memory: '10000' } })
+    ],
     expected: { x: 87, y: 100 }
   },
   {
@@ -385,7 +439,13 @@ const scoreRows: readonly ScoreRow[] = [
           },
           podAntiAffinity: {
             preferredDuringSchedulingIgnoredDuringExecution: [
-              { weight: 5, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'db' } } } }
+              {
+                weight: 5,
+                podAffinityTerm: {
+                  topologyKey: 'kubernetes.io/hostname',
+                  labelSelector: { matchLabels: { app: 'db' } }
+                }
+              }
             ]
           }
         }
@@ -399,31 +459,53 @@ const scoreRows: readonly ScoreRow[] = [
 
 t.test('score plugins give the same scores as upstream', async t => {
   for (const row of scoreRows) {
-    t.strictSame(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.expected, `${row.plugin}: ${row.description}`)
+    t.strictSame(
+      scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)),
+      row.expected,
+      `${row.plugin}: ${row.description}`
+    )
   }
 })
 
 t.test('the replicas of a ReplicaSet are spread over nodes and zones by default', async t => {
   const replica = (name: string): Pod =>
     pod(name, {
-      metadata: { ...a, ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'u', controller: true }] }
+      metadata: {
+        ...a,
+        ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'u', controller: true }]
+      }
     })
   const zoned = (name: string, value: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': value } })
   const cluster = clusterOf([zoned('x', '1'), zoned('y', '1'), zoned('z', '2')], { x: [replica('p')] })
-  t.equal(scores('PodTopologySpread', replica('new'), cluster), undefined, 'pods are not spread while their ReplicaSet is unknown')
+  t.equal(
+    scores('PodTopologySpread', replica('new'), cluster),
+    undefined,
+    'pods are not spread while their ReplicaSet is unknown'
+  )
   cluster.workloads.setOwner('ReplicaSet', 'default', 'web', { matchLabels: { app: 'a' } })
   const found = scores('PodTopologySpread', replica('new'), cluster)
-  t.ok(found !== undefined && (found.z as number) > (found.y as number) && (found.y as number) > (found.x as number), JSON.stringify(found))
+  t.ok(
+    found !== undefined && (found.z as number) > (found.y as number) && (found.y as number) > (found.x as number),
+    JSON.stringify(found)
+  )
   t.equal(scores('PodTopologySpread', pod('alone'), cluster), undefined)
   cluster.workloads.setService('default', 'svc', { app: 'lone' })
-  t.not(scores('PodTopologySpread', labelled('served', { app: 'lone' }), cluster), undefined, 'pods that a Service selects are spread too')
+  t.not(
+    scores('PodTopologySpread', labelled('served', { app: 'lone' }), cluster),
+    undefined,
+    'pods that a Service selects are spread too'
+  )
 })
 
 t.test("a pod's requests combine its containers, init containers, sidecars and overhead", async t => {
   const container = (cpu: string, more: object = {}) => ({ name: cpu, resources: { requests: { cpu } }, ...more })
   const rows: [string, Partial<Pod['spec']>, number][] = [
     ['containers add up', { containers: [container('1'), container('500m')] }, 1500],
-    ['the largest init container counts', { containers: [container('1')], initContainers: [container('3'), container('2')] }, 3000],
+    [
+      'the largest init container counts',
+      { containers: [container('1')], initContainers: [container('3'), container('2')] },
+      3000
+    ],
     [
       'a sidecar adds to the containers',
       { containers: [container('1')], initContainers: [container('2', { restartPolicy: 'Always' })] },
@@ -435,12 +517,22 @@ t.test("a pod's requests combine its containers, init containers, sidecars and o
       6000
     ],
     ['overhead', { containers: [container('1')], overhead: { cpu: '250m' } }, 1250],
-    ['pod-level requests replace those of the containers', { containers: [container('1')], resources: { requests: { cpu: '5' } } }, 5000],
+    [
+      'pod-level requests replace those of the containers',
+      { containers: [container('1')], resources: { requests: { cpu: '5' } } },
+      5000
+    ],
     ['a request below one millicore is rounded up', { containers: [container('100u')] }, 1]
   ]
-  for (const [title, spec, expected] of rows) t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, expected, title)
-  const { requests } = podRequests(pod('p', { requests: { memory: '1Ki', 'ephemeral-storage': '1k', 'hugepages-2Mi': '2Mi' } }).spec)
-  t.strictSame([requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')], [1024, 1000, 2097152])
+  for (const [title, spec, expected] of rows)
+    t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, expected, title)
+  const { requests } = podRequests(
+    pod('p', { requests: { memory: '1Ki', 'ephemeral-storage': '1k', 'hugepages-2Mi': '2Mi' } }).spec
+  )
+  t.strictSame(
+    [requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')],
+    [1024, 1000, 2097152]
+  )
 })
 
 t.test("a node accepts no more volumes than its CSI driver's limit", async t => {
@@ -492,7 +584,10 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
     pod: info(labelled('p', after)),
     before: info(labelled('p', before))
   })
-  const terms = [{ app: 'a' }, { tier: 'b' }].map(matchLabels => ({ topologyKey: 'zone', labelSelector: { matchLabels } }))
+  const terms = [{ app: 'a' }, { tier: 'b' }].map(matchLabels => ({
+    topologyKey: 'zone',
+    labelSelector: { matchLabels }
+  }))
   const both = (kind: 'podAffinity' | 'podAntiAffinity') => ({
     affinity: { [kind]: { requiredDuringSchedulingIgnoredDuringExecution: terms } }
   })
@@ -504,17 +599,37 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
     ['NodeResourcesFit', { requests: { cpu: '2' } }, added('x'), false],
     ['NodeResourcesFit', { requests: { cpu: '2' } }, gone(pod('p')), true],
     ['NodeResourcesFit', { requests: { cpu: '2' } }, assigned(pod('p')), false],
-    ['NodeResourcesFit', { requests: { cpu: '2' } }, updated(node('n', { allocatable: { cpu: '1' } }), node('n')), true],
+    [
+      'NodeResourcesFit',
+      { requests: { cpu: '2' } },
+      updated(node('n', { allocatable: { cpu: '1' } }), node('n')),
+      true
+    ],
     ['NodeResourcesFit', { requests: { cpu: '2' } }, updated(node('n'), node('n', { labels: { l: '' } })), false],
     ['TaintToleration', {}, updated(node('n', { spec: { taints: [taint('k', 'NoSchedule')] } }), node('n')), true],
     ['TaintToleration', {}, updated(node('n'), node('n')), false],
     ['NodeUnschedulable', {}, updated(node('n', { spec: { unschedulable: true } }), node('n')), true],
-    ['NodeAffinity', { spec: { nodeSelector: { l: '1' } } }, updated(node('n'), node('n', { labels: { l: '1' } })), true],
+    [
+      'NodeAffinity',
+      { spec: { nodeSelector: { l: '1' } } },
+      updated(node('n'), node('n', { labels: { l: '1' } })),
+      true
+    ],
     ['NodeAffinity', { spec: { nodeSelector: { l: '1' } } }, added('big'), false],
     ['NodePorts', port(80), gone(pod('p', port(80))), true],
     ['NodePorts', port(80), gone(pod('p', port(81))), false],
-    ['InterPodAffinity', { spec: affinityTo('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'db' })), true],
-    ['InterPodAffinity', { spec: affinityTo('podAffinity', 'db', 'zone') }, assigned(labelled('p', { app: 'other' })), false],
+    [
+      'InterPodAffinity',
+      { spec: affinityTo('podAffinity', 'db', 'zone') },
+      assigned(labelled('p', { app: 'db' })),
+      true
+    ],
+    [
+      'InterPodAffinity',
+      { spec: affinityTo('podAffinity', 'db', 'zone') },
+      assigned(labelled('p', { app: 'other' })),
+      false
+    ],
     ['InterPodAffinity', { metadata: a }, gone(pod('p', { spec: affinityTo('podAntiAffinity', 'a', 'zone') })), true],
     ['PodTopologySpread', { metadata: a, spec: spread('zone', 1) }, assigned(labelled('p', { app: 'a' })), true],
     ['PodTopologySpread', { metadata: a, spec: spread('zone', 1) }, gone(labelled('p', { app: 'b' })), false],
@@ -526,7 +641,11 @@ t.test('each plugin requeues a pod only for events that may help it', async t =>
     ['PodTopologySpread', { spec: spreadByBoth }, relabelled({ app: 'a' }, { app: 'a', other: '' }), false]
   ]
   for (const [name, options, event, expected] of rows) {
-    t.equal(plugin(name).helpedBy?.(event, info(pod('new', options)), cluster), expected, `${name} ${event.type} ${expected}`)
+    t.equal(
+      plugin(name).helpedBy?.(event, info(pod('new', options)), cluster),
+      expected,
+      `${name} ${event.type} ${expected}`
+    )
   }
 })
 
@@ -536,7 +655,13 @@ t.test('a pod with a RestartAllContainers rule fits only nodes that declare that
     node('old'),
     { ...capable, status: { ...capable.status, declaredFeatures: ['RestartAllContainersOnContainerExits'] } }
   ])
-  const restartAllPod = { ...pod('p'), spec: { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] } }
-  t.strictSame(verdicts('NodeDeclaredFeatures', restartAllPod, cluster), { old: "node(s) didn't match Pod's required features!", able: '' })
+  const restartAllPod = {
+    ...pod('p'),
+    spec: { containers: [{ name: 'c', restartPolicyRules: [{ action: 'RestartAllContainers' }] }] }
+  }
+  t.strictSame(verdicts('NodeDeclaredFeatures', restartAllPod, cluster), {
+    old: "node(s) didn't match Pod's required features!",
+    able: ''
+  })
   t.strictSame(verdicts('NodeDeclaredFeatures', pod('p'), cluster), { old: '', able: '' })
 })

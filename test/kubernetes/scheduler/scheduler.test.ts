@@ -14,7 +14,8 @@ import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { clusterOf, info, node, type PodOptions, pod, schedule } from './fixtures.js'
 
 const newScheduler = (seed = 1): Scheduler => new Scheduler({ random: seededRandom(seed) })
-const tainted = (name: string, key: string): Node => node(name, { spec: { taints: [{ key, effect: 'NoSchedule', value: 'v' }] } })
+const tainted = (name: string, key: string): Node =>
+  node(name, { spec: { taints: [{ key, effect: 'NoSchedule', value: 'v' }] } })
 const withPriority = (object: Pod, priority: number): Pod => ({ ...object, spec: { ...object.spec, priority } })
 
 function expectUnschedulable(decision: SchedulingDecision | undefined): UnschedulableDecision {
@@ -22,12 +23,17 @@ function expectUnschedulable(decision: SchedulingDecision | undefined): Unschedu
   return decision
 }
 function expectBind(decision: SchedulingDecision | undefined): BindDecision {
-  if (decision?.kind !== 'bind') throw new Error(`not bound: ${decision === undefined ? 'nothing' : JSON.stringify(decision)}`)
+  if (decision?.kind !== 'bind')
+    throw new Error(`not bound: ${decision === undefined ? 'nothing' : JSON.stringify(decision)}`)
   return decision
 }
 
 /** Returns the FailedScheduling message for a pod that fits no node. */
-function messageOf(options: PodOptions, nodes: readonly Node[], on: Readonly<Record<string, readonly Pod[]>> = {}): string {
+function messageOf(
+  options: PodOptions,
+  nodes: readonly Node[],
+  on: Readonly<Record<string, readonly Pod[]>> = {}
+): string {
   const scheduler = newScheduler()
   for (const item of nodes) scheduler.nodeSet(item, 0)
   for (const [name, placed] of Object.entries(on)) {
@@ -39,7 +45,8 @@ function messageOf(options: PodOptions, nodes: readonly Node[], on: Readonly<Rec
 
 t.test('FailedScheduling messages match upstream', async t => {
   const big = pod('big', { requests: { cpu: '4' } })
-  const postFilterMessage = (counts: string): string => `no new claims to deallocate, preemption: 0/3 nodes are available: ${counts}.`
+  const postFilterMessage = (counts: string): string =>
+    `no new claims to deallocate, preemption: 0/3 nodes are available: ${counts}.`
   const nodes = ['x', 'y', 'z'].map(name => node(name))
   const daemon = {
     affinity: {
@@ -51,11 +58,13 @@ t.test('FailedScheduling messages match upstream', async t => {
     }
   }
   const impossible = structuredClone(daemon)
-  impossible.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0]?.matchFields.push({
-    key: 'metadata.name',
-    operator: 'In',
-    values: ['y']
-  })
+  impossible.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0]?.matchFields.push(
+    {
+      key: 'metadata.name',
+      operator: 'In',
+      values: ['y']
+    }
+  )
   const rows: [string, string, string][] = [
     ['no nodes', messageOf({}, []), 'no nodes available to schedule pods'],
     [
@@ -93,7 +102,9 @@ t.test('FailedScheduling messages match upstream', async t => {
     ],
     [
       'a pod that never preempts',
-      messageOf({ requests: { cpu: '1' }, spec: { preemptionPolicy: 'Never', priority: 5 } }, [node('x')], { x: [big] }),
+      messageOf({ requests: { cpu: '1' }, spec: { preemptionPolicy: 'Never', priority: 5 } }, [node('x')], {
+        x: [big]
+      }),
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.'
     ]
   ]
@@ -104,7 +115,8 @@ t.test('the queue orders pods by priority and age, and handles back-off, events 
   const queue = new SchedulingQueue()
   const names = (nowMs: number): string[] => {
     const found: string[] = []
-    for (let next = queue.pop(nowMs); next !== undefined; next = queue.pop(nowMs)) found.push(next.pod.pod.metadata.name as string)
+    for (let next = queue.pop(nowMs); next !== undefined; next = queue.pop(nowMs))
+      found.push(next.pod.pod.metadata.name as string)
     return found
   }
   const fitPlugin = new Set(['NodeResourcesFit'])
@@ -219,7 +231,8 @@ t.test('a volume that was reserved for a failed binding becomes available to oth
     spec: { ...common, capacity: { storage: '1Gi' } },
     status: { phase: 'Available' }
   })
-  const using = (name: string): Pod => pod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: name } }] } })
+  const using = (name: string): Pod =>
+    pod(name, { spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: name } }] } })
   scheduler.nodeSet(node('x'), 0)
   for (const name of ['p', 'q']) {
     storage.claims.set(`default/${name}`, {
@@ -229,8 +242,14 @@ t.test('a volume that was reserved for a failed binding becomes available to oth
     scheduler.podSet(using(name), 0)
   }
   t.equal(expectBind(scheduler.next(0)).volumes?.bind.length, 1)
-  t.match(expectUnschedulable(scheduler.next(0)).message, /1 node\(s\) didn't find available persistent volumes to bind/)
-  scheduler.podSet({ ...using('p'), metadata: { ...using('p').metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } }, 1)
+  t.match(
+    expectUnschedulable(scheduler.next(0)).message,
+    /1 node\(s\) didn't find available persistent volumes to bind/
+  )
+  scheduler.podSet(
+    { ...using('p'), metadata: { ...using('p').metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } },
+    1
+  )
   scheduler.bindFailed('uid-p', 2)
   t.equal(expectBind(scheduler.next(2)).pod.key, 'default/q')
 })
@@ -276,7 +295,10 @@ t.test('a new node triggers a retry immediately, but a node heartbeat does not',
   t.match(expectUnschedulable(scheduler.next(1000)).message, /1 Insufficient cpu/)
   scheduler.nodeSet(node('small'), 2000)
   scheduler.nodeSet(
-    { ...node('small'), metadata: { name: 'small', labels: { 'kubernetes.io/hostname': 'small' }, resourceVersion: '9' } },
+    {
+      ...node('small'),
+      metadata: { name: 'small', labels: { 'kubernetes.io/hostname': 'small' }, resourceVersion: '9' }
+    },
     2000
   )
   t.equal(scheduler.next(2000), undefined)
@@ -306,7 +328,11 @@ t.test('preemption picks the least important victims and reserves the freed capa
     ['y', ['default/y2']],
     'the victim with the lowest priority is chosen'
   )
-  t.equal(decision.message, '0/3 nodes are available: 3 Insufficient cpu.', 'a successful preemption adds nothing to the message')
+  t.equal(
+    decision.message,
+    '0/3 nodes are available: 3 Insufficient cpu.',
+    'a successful preemption adds nothing to the message'
+  )
   t.equal(scheduler.cluster.podCount, 5, 'victims stay in the cache until they are deleted')
 
   scheduler.podDeleted(victims[2] as Pod, 1)
@@ -345,9 +371,27 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
   // Each row lists the pods on each node in the form `app priority cpu`.
   const rows: [string, Record<string, string[]>, PodDisruptionBudget[], string, string][] = [
     ['without budgets, the lowest priority is preempted', { x: ['a 1 4'], y: ['b 2 4'] }, [], '4', 'x: x0'],
-    ['a budget that allows no disruption protects its pod', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
-    ['a budget that allows a disruption does not protect its pod', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'x: x0'],
-    ['a node whose victims exceed the budget is avoided', { x: ['a 1 2', 'a 1 2'], y: ['b 2 4'] }, [budget('a', 'a', 1)], '4', 'y: y0'],
+    [
+      'a budget that allows no disruption protects its pod',
+      { x: ['a 1 4'], y: ['b 2 4'] },
+      [budget('a', 'a', 0)],
+      '4',
+      'y: y0'
+    ],
+    [
+      'a budget that allows a disruption does not protect its pod',
+      { x: ['a 1 4'], y: ['b 2 4'] },
+      [budget('a', 'a', 1)],
+      '4',
+      'x: x0'
+    ],
+    [
+      'a node whose victims exceed the budget is avoided',
+      { x: ['a 1 2', 'a 1 2'], y: ['b 2 4'] },
+      [budget('a', 'a', 1)],
+      '4',
+      'y: y0'
+    ],
     [
       'a pod whose eviction was already granted is not protected',
       { x: ['a 1 4'], y: ['b 2 4'] },
@@ -357,8 +401,20 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
     ],
     ['an empty selector selects none', { x: ['a 1 4'], y: ['b 2 4'] }, [budget('a', '', 0)], '4', 'x: x0'],
     ['a budget is violated if there is no alternative', { x: ['a 1 4'] }, [budget('a', 'a', 0)], '4', 'x: x0'],
-    ['removeFinalizered pods on the node are preempted first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '2', 'x: x1'],
-    ['the node with the fewest violations is chosen', { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] }, [budget('a', 'a', 0)], '4', 'y: y0'],
+    [
+      'removeFinalizered pods on the node are preempted first',
+      { x: ['a 1 2', 'b 3 2'] },
+      [budget('a', 'a', 0)],
+      '2',
+      'x: x1'
+    ],
+    [
+      'the node with the fewest violations is chosen',
+      { x: ['a 1 2', 'a 1 2'], y: ['a 5 4'] },
+      [budget('a', 'a', 0)],
+      '4',
+      'y: y0'
+    ],
     ['the most important victim is listed first', { x: ['a 1 2', 'b 3 2'] }, [budget('a', 'a', 0)], '4', 'x: x1 x0']
   ]
   for (const [title, nodes, budgets, cpu, expected] of rows) {
@@ -367,7 +423,11 @@ t.test('preemption respects PodDisruptionBudgets where possible', async t => {
       scheduler.nodeSet(node(name), 0)
       pods.forEach((text, index) => {
         const [app = '', priority, requested = ''] = text.split(' ')
-        const object = pod(`${name}${index}`, { requests: { cpu: requested }, metadata: { labels: { app } }, spec: { nodeName: name } })
+        const object = pod(`${name}${index}`, {
+          requests: { cpu: requested },
+          metadata: { labels: { app } },
+          spec: { nodeName: name }
+        })
         scheduler.podSet(
           withPriority(
             { ...object, metadata: { ...object.metadata, name: `${name}${index}`, uid: `uid-${name}${index}` } },
@@ -402,7 +462,8 @@ t.test('in a large cluster, each search stops once enough nodes fit, and the nex
     [1000, 40, 400],
     [1000, 1, 100]
   ]
-  for (const [nodes, percentage, expected] of rows) t.equal(feasibleNodesToFind(nodes, percentage), expected, `${percentage} % of ${nodes}`)
+  for (const [nodes, percentage, expected] of rows)
+    t.equal(feasibleNodesToFind(nodes, percentage), expected, `${percentage} % of ${nodes}`)
   const cluster = clusterOf(Array.from({ length: 1000 }, (_, i) => node(`n${i}`)))
   const seen = new Set<string>()
   const random = seededRandom(7)
@@ -466,7 +527,9 @@ t.test("after any sequence of changes, the cache's totals match a full recount",
         // Querying the counts here makes the cache maintain them incrementally from now on.
         for (const group of cluster.groups.all()) cluster.groups.countsBy(group, 'zone')
         if (item.kind === 'assume' || item.kind === 'set') {
-          const object = info(pod(`p${item.pod}`, { requests: { cpu: String(item.cpu) }, metadata: { labels: { l: String(item.cpu) } } }))
+          const object = info(
+            pod(`p${item.pod}`, { requests: { cpu: String(item.cpu) }, metadata: { labels: { l: String(item.cpu) } } })
+          )
           if (item.kind === 'assume') cluster.assume(object, `n${item.node}`)
           else cluster.setPod(object, `n${item.node}`)
           model.set(object.uid, { node: `n${item.node}`, cpu: item.cpu, assumed: item.kind === 'assume' })
@@ -490,7 +553,9 @@ t.test("after any sequence of changes, the cache's totals match a full recount",
         t.equal(requested.milliCpu, 1000 * podsOnNode.reduce((sum, { cpu }) => sum + cpu, 0))
         t.equal(pods.size, podsOnNode.length)
       }
-      const grouped = [...cluster.groups.all()].flatMap(({ nodes: at }) => [...at.values()]).reduce((sum, count) => sum + count, 0)
+      const grouped = [...cluster.groups.all()]
+        .flatMap(({ nodes: at }) => [...at.values()])
+        .reduce((sum, count) => sum + count, 0)
       t.equal(grouped, model.size)
       for (const group of cluster.groups.all()) {
         const counts = new Map<string, number>()

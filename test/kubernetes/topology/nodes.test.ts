@@ -21,7 +21,11 @@ t.test('added and removed nodes are applied on top of the configured node count'
   t.strictSame(nodeIndexes(threeNodes, changes), [0, 2, 4])
   t.strictSame(nodeIndexes({ ...threeNodes, nodes: 1 }, changes), [0, 4])
   t.strictSame(nodeIndexes({ ...threeNodes, nodes: 6 }, changes), [0, 2, 3, 4, 5])
-  t.strictSame(nodeIndexes(threeNodes, withNode(changes, node('worker-2'))), [0, 1, 2, 4], 'the name of a removed node can be reused')
+  t.strictSame(
+    nodeIndexes(threeNodes, withNode(changes, node('worker-2'))),
+    [0, 1, 2, 4],
+    'the name of a removed node can be reused'
+  )
   t.strictSame(
     withoutNode(threeNodes, changes, 'worker-5'),
     { added: [], removed: ['worker-2'] },
@@ -45,18 +49,24 @@ t.test('a new node gets the next number, or the lowest free one if the maximum i
   for (const [taken, name] of cases) t.equal(nextNodeName(threeNodes, taken), name)
 })
 
-t.test('when nodes are added or removed, the network actor `root/fabric` is the only existing actor whose spec changes', async t => {
-  const argsOf = (nodeChanges: NodeChanges) =>
-    new Map(
-      buildTopology({ ...defaultClusterConfig, nodes: 12, zones: ['a', 'b'] }, { ...simulatedEnvironment, hasThreads: true, nodeChanges })
-        .machines.flatMap(({ children }) => children)
-        .map(child => [child.address, JSON.stringify(child)])
+t.test(
+  'when nodes are added or removed, the network actor `root/fabric` is the only existing actor whose spec changes',
+  async t => {
+    const argsOf = (nodeChanges: NodeChanges) =>
+      new Map(
+        buildTopology(
+          { ...defaultClusterConfig, nodes: 12, zones: ['a', 'b'] },
+          { ...simulatedEnvironment, hasThreads: true, nodeChanges }
+        )
+          .machines.flatMap(({ children }) => children)
+          .map(child => [child.address, JSON.stringify(child)])
+      )
+    const [before, after] = [argsOf(noNodeChanges), argsOf({ added: [node('worker-13')], removed: ['worker-10'] })]
+    const changed = [...after].filter(([address, text]) => before.has(address) && before.get(address) !== text)
+    t.strictSame(
+      changed.map(([address]) => address),
+      ['root/fabric']
     )
-  const [before, after] = [argsOf(noNodeChanges), argsOf({ added: [node('worker-13')], removed: ['worker-10'] })]
-  const changed = [...after].filter(([address, text]) => before.has(address) && before.get(address) !== text)
-  t.strictSame(
-    changed.map(([address]) => address),
-    ['root/fabric']
-  )
-  t.equal(JSON.parse(after.get('worker-13/kubelet')).thread, 'worker-13/kubelet')
-})
+    t.equal(JSON.parse(after.get('worker-13/kubelet')).thread, 'worker-13/kubelet')
+  }
+)

@@ -1,13 +1,22 @@
-// Tests the assignment of actors to threads in small and large clusters, their memory limits, and the progress messages at startup.
+// Tests the assignment of actors to threads in small and large clusters, their memory limits, and the progress messages
+// at startup.
 
 import t from 'tap'
 import { heapLimitsOf, storeQuotaOf } from '../../../lib/hosts/threads/heap-limits.js'
 import { ClusterReadiness } from '../../../lib/hosts/threads/start/readiness.js'
-import { buildTopology, type ClusterConfig, defaultClusterConfig, simulatedEnvironment } from '../../../lib/kubernetes/topology/index.js'
+import {
+  buildTopology,
+  type ClusterConfig,
+  defaultClusterConfig,
+  simulatedEnvironment
+} from '../../../lib/kubernetes/topology/index.js'
 import type { ActorFacts } from '../../../lib/runtime/actor/index.js'
 
 const topologyFor = (config: Partial<ClusterConfig>, hasThreads = true) =>
-  buildTopology({ ...defaultClusterConfig, ...config }, { ...simulatedEnvironment, ...(hasThreads && { hasThreads: true }) })
+  buildTopology(
+    { ...defaultClusterConfig, ...config },
+    { ...simulatedEnvironment, ...(hasThreads && { hasThreads: true }) }
+  )
 
 t.test('nodes share threads depending on the cluster size and the thread options', async t => {
   const threadOf = (config: Partial<ClusterConfig>, address: string, hasThreads = true): string | undefined =>
@@ -37,7 +46,11 @@ t.test('nodes share threads depending on the cluster size and the thread options
   ]
   for (const [config, address, thread] of cases)
     t.equal(threadOf(config, address), thread, `the thread of ${address} with ${config.nodes} nodes`)
-  t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'the simulator gives every node its own thread')
+  t.equal(
+    threadOf({ nodes: 20 }, 'worker-20/kubelet', false),
+    'worker-20/kubelet',
+    'the simulator gives every node its own thread'
+  )
 })
 
 t.test('the heap limits of a thread depend on its actor and the cluster size', async t => {
@@ -79,7 +92,11 @@ t.test('the store quota and the heap budget are sized to fit each other', async 
     const config = { ...defaultClusterConfig, ...overrides }
     const storeQuotaBytes = storeQuotaOf(config, memoryGib * gib)
     const { budgetBytes = 0 } = heapLimitsOf({ ...config, storeQuotaBytes }, 'store')
-    t.strictSame([storeQuotaBytes / mib, budgetBytes / mib], expected, `${JSON.stringify(overrides)} in ${memoryGib} GiB`)
+    t.strictSame(
+      [storeQuotaBytes / mib, budgetBytes / mib],
+      expected,
+      `${JSON.stringify(overrides)} in ${memoryGib} GiB`
+    )
   }
   const tooSmall = { ...defaultClusterConfig, storeQuotaBytes: gib, threadMemoryBytes: gib }
   t.throws(() => storeQuotaOf(tooSmall, 16 * gib), /needs --thread-memory-bytes 4026531840 or more/)

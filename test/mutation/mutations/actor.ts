@@ -9,7 +9,10 @@ export const actorMutations: readonly Mutation[] = [
       '[RFC 9293](https://www.rfc-editor.org/rfc/rfc9293#section-3.4.1) §3.4.1: segments of an earlier incarnation of a connection',
     file: 'lib/runtime/actor/actor-cell.ts',
     replace: [
-      ['if (envelope.life === this.incarnation) this.#outgoingRequests.resume(', 'if (envelope.life > 0) this.#outgoingRequests.resume(']
+      [
+        'if (envelope.life === this.incarnation) this.#outgoingRequests.resume(',
+        'if (envelope.life > 0) this.#outgoingRequests.resume('
+      ]
     ],
     workload: 'requestReply',
     caught: { seeds: 10, of: 30 },

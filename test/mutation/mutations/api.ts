@@ -5,7 +5,8 @@ import type { Mutation } from '../mutation.js'
 export const apiMutations: readonly Mutation[] = [
   {
     name: 'the watch cache advances to the store’s revision before it receives the events',
-    modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',
+    modelledOn:
+      'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
@@ -24,7 +25,8 @@ export const apiMutations: readonly Mutation[] = [
   },
   {
     name: 'the cache resumes its watch one revision late',
-    modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
+    modelledOn:
+      'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [['const startRevision = this.#cache.revision + 1', 'const startRevision = this.#cache.revision + 2']],
     workload: 'cluster',
@@ -72,7 +74,8 @@ export const apiMutations: readonly Mutation[] = [
   },
   {
     name: 'a watch from an expired revision gets no error',
-    modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), events lost between a watch and the next',
+    modelledOn:
+      'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), events lost between a watch and the next',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
       ['export const historyEventsMax = 1024', 'export const historyEventsMax = 8'],
@@ -88,7 +91,10 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
-      ['if ((history[middle] as CacheEvent).revision <= revision) low', 'if ((history[middle] as CacheEvent).revision < revision) low']
+      [
+        'if ((history[middle] as CacheEvent).revision <= revision) low',
+        'if ((history[middle] as CacheEvent).revision < revision) low'
+      ]
     ],
     workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
@@ -101,7 +107,8 @@ export const apiMutations: readonly Mutation[] = [
   },
   {
     name: 'the API server reports an indeterminate write as a definite failure',
-    modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
+    modelledOn:
+      '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/kubernetes/apiserver/storage/store-client.ts',
     replace: [['uncertain ||= !outcome.error.definite', 'uncertain ||= false']],
     workload: 'apiservers',
@@ -114,7 +121,8 @@ export const apiMutations: readonly Mutation[] = [
   },
   {
     name: 'a consistent read is served from the cache without checking the store’s revision',
-    modelledOn: 'Kubernetes [#97294](https://github.com/kubernetes/kubernetes/issues/97294), a watch cache out of date for long',
+    modelledOn:
+      'Kubernetes [#97294](https://github.com/kubernetes/kubernetes/issues/97294), a watch cache out of date for long',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
@@ -154,7 +162,10 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), as bookmarks of the API',
     file: 'lib/kubernetes/apiserver/verbs/watch.ts',
     replace: [
-      ['    resourceVersion: String(revision),\n    creationTimestamp', '    resourceVersion: String(revision + 1),\n    creationTimestamp']
+      [
+        '    resourceVersion: String(revision),\n    creationTimestamp',
+        '    resourceVersion: String(revision + 1),\n    creationTimestamp'
+      ]
     ],
     workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
@@ -170,7 +181,9 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [KEP-365](https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/365-paginated-lists): all pages of a list are of one revision',
     file: 'lib/kubernetes/apiserver/verbs/list-pagination.ts',
-    replace: [['if (cacher.lastRevision <= revision) return readPageFromCache(', 'if (revision > 0) return readPageFromCache(']],
+    replace: [
+      ['if (cacher.lastRevision <= revision) return readPageFromCache(', 'if (revision > 0) return readPageFromCache(']
+    ],
     workload: 'apiservers',
     caught: { seeds: 6, of: 12 },
     seedsMax: 20,
@@ -203,7 +216,9 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): time traveling, where an object is deleted in place of an earlier one with the same name',
     file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
-    replace: [['if (uid !== undefined && uid !== actualUid) {', "if (uid !== undefined && uid === '' && uid !== actualUid) {"]],
+    replace: [
+      ['if (uid !== undefined && uid !== actualUid) {', "if (uid !== undefined && uid === '' && uid !== actualUid) {"]
+    ],
     workload: 'sharedObjects',
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,

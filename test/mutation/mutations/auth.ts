@@ -8,7 +8,8 @@ const authQueriesAccurate = 'what is told of users and roles is what the changes
 const membersAgree = 'members that are at one auth revision hold the same users and roles'
 const anonymousRejected = 'while auth is on, who shows nothing is let in nowhere; while it is off, everybody is'
 const authRevisionMonotonic = 'the auth revision never goes back, and grows by one with each change'
-const staleTokensRejected = 'a token is good for nothing once its user has another password or is gone, or auth was turned off'
+const staleTokensRejected =
+  'a token is good for nothing once its user has another password or is gone, or auth was turned off'
 const permittedNeverDenied = 'who has the permission all the while is not denied it'
 
 export const authMutations: readonly Mutation[] = [
@@ -43,11 +44,23 @@ export const authMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#11651](https://github.com/etcd-io/etcd/issues/11651), members whose auth stores differ after a restart: what was applied and what was kept did not agree',
     file: 'lib/store/mvcc/snapshot.ts',
-    replace: [['auth.restoreStatus(reader.byte() === 1, reader.number())', 'auth.restoreStatus(reader.byte() === 2, reader.number())']],
+    replace: [
+      [
+        'auth.restoreStatus(reader.byte() === 1, reader.number())',
+        'auth.restoreStatus(reader.byte() === 2, reader.number())'
+      ]
+    ],
     workload: 'permissions',
     caught: { seeds: 18, of: 20 },
     seedsMax: 6,
-    caughtBy: [authRevisionMonotonic, authQueriesAccurate, membersAgree, anonymousRejected, writesAuthorized, readsAuthorized]
+    caughtBy: [
+      authRevisionMonotonic,
+      authQueriesAccurate,
+      membersAgree,
+      anonymousRejected,
+      writesAuthorized,
+      readsAuthorized
+    ]
   },
   {
     name: 'cached permissions remain valid after they are revoked',

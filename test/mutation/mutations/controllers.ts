@@ -43,7 +43,12 @@ export const controllerMutations: readonly Mutation[] = [
     modelledOn:
       'client-go’s [informers](https://pkg.go.dev/k8s.io/client-go/tools/cache#SharedInformer): a client’s handlers are notified of the states of an object in order',
     file: 'lib/kubernetes/client/informer.ts',
-    replace: [['!isNewer(object, old) && !(isListed && isNewer(old, object))) return', '!isListed && isNewer(old, object)) return']],
+    replace: [
+      [
+        '!isNewer(object, old) && !(isListed && isNewer(old, object))) return',
+        '!isListed && isNewer(old, object)) return'
+      ]
+    ],
     workload: 'informers',
     caught: { seeds: 7, of: 8 },
     seedsMax: 10,
@@ -51,7 +56,8 @@ export const controllerMutations: readonly Mutation[] = [
   },
   {
     name: 'a controller does not wait for its own writes to reach its cache',
-    modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
+    modelledOn:
+      'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
     file: 'lib/kubernetes/client/unobserved-write-tracker.ts',
     replace: [['first.sequence <= sequence', 'first.sequence < 0']],
     workload: 'rollouts',

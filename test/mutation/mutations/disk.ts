@@ -46,7 +46,11 @@ export const diskMutations: readonly Mutation[] = [
     file: 'lib/store/member/consensus/raft-inbox.ts',
     replace: [
       ['this.#held.length === 0 && reserve.checkSpace(bytes)', 'reserve.isDiskFull || reserve.checkSpace(bytes)'],
-      ['if (!mustSync) return', 'if (!mustSync || this.#deps.reserve.isDiskFull) return', 'lib/store/member/disk/durable-log.ts']
+      [
+        'if (!mustSync) return',
+        'if (!mustSync || this.#deps.reserve.isDiskFull) return',
+        'lib/store/member/disk/durable-log.ts'
+      ]
     ],
     workload: 'fullDisks',
     caught: { seeds: 17, of: 20 },

@@ -80,7 +80,10 @@ export const managedKindMutations: readonly Mutation[] = [
       'Kubernetes [force deletion](https://kubernetes.io/docs/tasks/run-application/force-delete-stateful-set-pod/) of StatefulSet pods: at most one pod with a given identity runs at any time',
     file: 'lib/kubernetes/controllers/nodes/taint-eviction.ts',
     replace: [
-      ["{ preconditions: { uid: pod.metadata.uid ?? '' } }", "{ gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }"]
+      [
+        "{ preconditions: { uid: pod.metadata.uid ?? '' } }",
+        "{ gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }"
+      ]
     ],
     workload: 'nodeOutages',
     caught: { seeds: 3, of: 5 },

@@ -20,10 +20,14 @@ export const leaseMutations: readonly Mutation[] = [
   },
   {
     name: 'a deposed leader reports the remaining TTL of leases',
-    modelledOn: 'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), the remaining TTL was wrong during a leader change',
+    modelledOn:
+      'etcd [#17642](https://github.com/etcd-io/etcd/pull/17642), the remaining TTL was wrong during a leader change',
     file: 'lib/store/member/leases/lease-service.ts',
     replace: [
-      ['reads.confirm(ctx, reply => ctx.reply(reply, this.#readLease(', `${skipLeadershipCheck}reply => ctx.reply(reply, this.#readLease(`]
+      [
+        'reads.confirm(ctx, reply => ctx.reply(reply, this.#readLease(',
+        `${skipLeadershipCheck}reply => ctx.reply(reply, this.#readLease(`
+      ]
     ],
     workload: 'isolatedLeaseLeaders',
     caught: { seeds: 7, of: 20 },
@@ -43,7 +47,9 @@ export const leaseMutations: readonly Mutation[] = [
     workload: 'leaseCheckpoints',
     caught: { seeds: 6, of: 20 },
     seedsMax: 17,
-    caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
+    caughtBy: [
+      'a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked'
+    ]
   },
   {
     name: 'a lease is reported as expired before its revocation is committed',
@@ -67,8 +73,12 @@ export const leaseMutations: readonly Mutation[] = [
       'etcd [#9888](https://github.com/etcd-io/etcd/issues/9888) and its lessor: an expired lease cannot be renewed, because its revocation is pending',
     file: 'lib/store/mvcc/lease-clock.ts',
     replace: [
-      ['deadline === undefined || deadline.overdue || deadline.atMs <= nowMs', 'deadline === undefined || (deadline.overdue = false)'],
-      // Checkpoints would hide the bug. A renewal that clears a checkpoint enters the log after the revocation, and is still rejected.
+      [
+        'deadline === undefined || deadline.overdue || deadline.atMs <= nowMs',
+        'deadline === undefined || (deadline.overdue = false)'
+      ],
+      // Checkpoints would hide the bug. A renewal that clears a checkpoint enters the log after the revocation, and is
+      // still rejected.
       ['const checkpointMsMin = 1_000', 'const checkpointMsMin = 1e9'],
       // Allow one-second leases, so that enough leases expire during a run.
       ['const ttlSecondsMinDefault = 2', 'const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lessor.ts']
@@ -76,7 +86,9 @@ export const leaseMutations: readonly Mutation[] = [
     workload: 'leases',
     caught: { seeds: 9, of: 20 },
     seedsMax: 15,
-    caughtBy: ['a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked']
+    caughtBy: [
+      'a lease lives for its time to live from its last acknowledged grant or renewal, less what clocks err, unless it is revoked'
+    ]
   },
   {
     name: 'a key is left behind when its lease ends',

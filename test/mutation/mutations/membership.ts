@@ -1,4 +1,5 @@
-// Planted bugs in membership changes, such as counting the wrong members towards a quorum, and one in the leader's read lease.
+// Planted bugs in membership changes, such as counting the wrong members towards a quorum, and one in the leader's read
+// lease.
 
 import type { Mutation } from '../mutation.js'
 
@@ -8,7 +9,9 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn:
       '[Raft thesis](https://github.com/ongardie/dissertation) §4.2.1: a server that catches up is not counted for a majority yet',
     file: 'lib/store/raft/leader.ts',
-    replace: [['voters.map(voter => reachedBy(core, voter))', '[core.id, ...core.peers].map(voter => reachedBy(core, voter))']],
+    replace: [
+      ['voters.map(voter => reachedBy(core, voter))', '[core.id, ...core.peers].map(voter => reachedBy(core, voter))']
+    ],
     workload: 'raftMembership',
     caught: { seeds: 23, of: 300 },
     seedsMax: 100,
@@ -19,7 +22,9 @@ export const membershipMutations: readonly Mutation[] = [
     modelledOn:
       '[raft-dev](https://groups.google.com/g/raft-dev/c/t4xj6dJTP6E), the bug in single-server membership changes: a leader that changes members before the change before is committed',
     file: 'lib/store/raft/membership-change.ts',
-    replace: [["  if (isChangePending(core) || core.membership.outgoing !== undefined) return 'a change is pending'\n", '']],
+    replace: [
+      ["  if (isChangePending(core) || core.membership.outgoing !== undefined) return 'a change is pending'\n", '']
+    ],
     workload: 'raftMembership',
     caught: { seeds: 292, of: 300 },
     seedsMax: 15,
@@ -47,10 +52,14 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     name: 'a joint configuration elects a leader with one majority of the combined voters',
-    modelledOn: '[Raft](https://raft.github.io/raft.pdf) §6: separate majorities, not one of the union, also for elections',
+    modelledOn:
+      '[Raft](https://raft.github.io/raft.pdf) §6: separate majorities, not one of the union, also for elections',
     file: 'lib/store/raft/election.ts',
     replace: [
-      ['voteResult(core.votes, voters, outgoing)', 'voteResult(core.votes, outgoing === undefined ? voters : votersOf(core.membership))']
+      [
+        'voteResult(core.votes, voters, outgoing)',
+        'voteResult(core.votes, outgoing === undefined ? voters : votersOf(core.membership))'
+      ]
     ],
     workload: 'raftJointConsensus',
     caught: { seeds: 9, of: 1000 },
@@ -94,23 +103,37 @@ export const membershipMutations: readonly Mutation[] = [
   },
   {
     name: 'a snapshot file omits the outgoing voters',
-    modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration, be it a joint one',
+    modelledOn:
+      '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration, be it a joint one',
     file: 'lib/store/member/snapshots/file-format.ts',
-    replace: [['[voters, learners, removed, returning, outgoing, learnersNext]', '[voters, learners, removed, returning, [], []]']],
+    replace: [
+      [
+        '[voters, learners, removed, returning, outgoing, learnersNext]',
+        '[voters, learners, removed, returning, [], []]'
+      ]
+    ],
     workload: 'memberReplacements',
     caught: { seeds: 18, of: 60 },
     seedsMax: 25,
-    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
+    caughtBy: [
+      'no member fails by a fault of its own',
+      'once all faults have ended, every member takes writes again within the bound'
+    ]
   },
   {
     name: 'a restarted member ignores the membership in its snapshot',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: a snapshot includes the latest configuration',
     file: 'lib/store/raft/state-and-role-transitions.ts',
-    replace: [['    this.membership = snapshot?.membership ?? config.membership\n', '    this.membership = config.membership\n']],
+    replace: [
+      ['    this.membership = snapshot?.membership ?? config.membership\n', '    this.membership = config.membership\n']
+    ],
     workload: 'membershipChanges',
     caught: { seeds: 10, of: 20 },
     seedsMax: 20,
-    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
+    caughtBy: [
+      'no member fails by a fault of its own',
+      'once all faults have ended, every member takes writes again within the bound'
+    ]
   },
   {
     name: 'a removed member is not notified and keeps running',

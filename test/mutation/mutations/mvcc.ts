@@ -30,11 +30,15 @@ export const mvccMutations: readonly Mutation[] = [
     workload: 'store',
     caught: { seeds: 9, of: 20 },
     seedsMax: 20,
-    caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'whatever is seen was written by somebody']
+    caughtBy: [
+      'an answer is what the writes up to its revision, in their order, give',
+      'whatever is seen was written by somebody'
+    ]
   },
   {
     name: 'a range in a transaction misses the transaction’s earlier writes',
-    modelledOn: 'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a transaction is atomic, its operations in order',
+    modelledOn:
+      'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a transaction is atomic, its operations in order',
     file: 'lib/store/mvcc/mvcc.ts',
     replace: [['this.#revision + (this.#changeCount > 0 ? 1 : 0)', 'this.#revision']],
     workload: 'store',
@@ -46,7 +50,12 @@ export const mvccMutations: readonly Mutation[] = [
     name: 'a rejected command increments the revision',
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), a transaction that fails leaves traces',
     file: 'lib/store/mvcc/mvcc.ts',
-    replace: [['if (this.#changeCount > 0) this.#revision++', "if (this.#changeCount > 0 || result.type === 'failed') this.#revision++"]],
+    replace: [
+      [
+        'if (this.#changeCount > 0) this.#revision++',
+        "if (this.#changeCount > 0 || result.type === 'failed') this.#revision++"
+      ]
+    ],
     workload: 'store',
     caught: { seeds: 7, of: 20 },
     seedsMax: 40,
@@ -62,7 +71,10 @@ export const mvccMutations: readonly Mutation[] = [
       'etcd [#19179](https://github.com/etcd-io/etcd/issues/19179), the delete event is missing in a watch from the compacted revision; [#18089](https://github.com/etcd-io/etcd/issues/18089)',
     file: 'lib/store/mvcc/keyspace.ts',
     replace: [
-      ['    const droppedCount = lowerBound(this.#log, revision)\n', '    const droppedCount = lowerBound(this.#log, revision + 1)\n']
+      [
+        '    const droppedCount = lowerBound(this.#log, revision)\n',
+        '    const droppedCount = lowerBound(this.#log, revision + 1)\n'
+      ]
     ],
     workload: 'compactions',
     caught: { seeds: 4, of: 20 },
@@ -77,7 +89,12 @@ export const mvccMutations: readonly Mutation[] = [
     name: 'a read at a compacted revision succeeds',
     modelledOn: 'etcd [#18667](https://github.com/etcd-io/etcd/issues/18667), reads of compacted revisions',
     file: 'lib/store/mvcc/mvcc.ts',
-    replace: [["    return revision !== 0 && revision < this.#compactRevision ? failed('compacted') : undefined", '    return undefined']],
+    replace: [
+      [
+        "    return revision !== 0 && revision < this.#compactRevision ? failed('compacted') : undefined",
+        '    return undefined'
+      ]
+    ],
     workload: 'compactions',
     caught: { seeds: 13, of: 20 },
     seedsMax: 15,
@@ -85,7 +102,8 @@ export const mvccMutations: readonly Mutation[] = [
   },
   {
     name: 'a compaction drops a version that is still visible at the compacted revision',
-    modelledOn: 'etcd [#22376](https://github.com/etcd-io/etcd/issues/22376), compaction deleted a value that was still read',
+    modelledOn:
+      'etcd [#22376](https://github.com/etcd-io/etcd/issues/22376), compaction deleted a value that was still read',
     file: 'lib/store/mvcc/keyspace.ts',
     replace: [
       [
@@ -96,7 +114,10 @@ export const mvccMutations: readonly Mutation[] = [
     workload: 'compactions',
     caught: { seeds: 10, of: 20 },
     seedsMax: 16,
-    caughtBy: ['an answer is what the writes up to its revision, in their order, give', 'an acknowledged write is never lost or changed']
+    caughtBy: [
+      'an answer is what the writes up to its revision, in their order, give',
+      'an acknowledged write is never lost or changed'
+    ]
   },
   {
     name: 'the comparisons of a nested transaction see the outer transaction’s writes',
@@ -127,7 +148,8 @@ export const mvccMutations: readonly Mutation[] = [
   },
   {
     name: 'a snapshot omits the alarms',
-    modelledOn: 'etcd [#14382](https://github.com/etcd-io/etcd/issues/14382): an alarm was applied, and what was saved did not know of it',
+    modelledOn:
+      'etcd [#14382](https://github.com/etcd-io/etcd/issues/14382): an alarm was applied, and what was saved did not know of it',
     file: 'lib/store/mvcc/snapshot.ts',
     replace: [['alarms: store.alarms.list()', 'alarms: []']],
     workload: 'alarms',

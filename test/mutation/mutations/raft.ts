@@ -15,7 +15,8 @@ export const raftMutations: readonly Mutation[] = [
   },
   {
     name: 'a vote is sent before it is saved',
-    modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2: persistent state is on stable storage before a response leaves',
+    modelledOn:
+      '[Raft](https://raft.github.io/raft.pdf) figure 2: persistent state is on stable storage before a response leaves',
     file: 'lib/store/raft/state-and-role-transitions.ts',
     replace: [
       [
@@ -49,7 +50,12 @@ export const raftMutations: readonly Mutation[] = [
     name: 'a leader commits with a minority',
     modelledOn: '[Jepsen: Redis-Raft](https://jepsen.io/analyses/redis-raft-1b3fbf6): split brain, and updates lost',
     file: 'lib/store/raft/quorum.ts',
-    replace: [['return values[majority(values.length) - 1] ?? 0', 'return values[Math.max(0, majority(values.length) - 2)] ?? 0']],
+    replace: [
+      [
+        'return values[majority(values.length) - 1] ?? 0',
+        'return values[Math.max(0, majority(values.length) - 2)] ?? 0'
+      ]
+    ],
     workload: 'leaderFailures',
     caught: { seeds: 7, of: 20 },
     seedsMax: 29,
@@ -76,7 +82,8 @@ export const raftMutations: readonly Mutation[] = [
   },
   {
     name: 'an append truncates later entries even without a conflict',
-    modelledOn: '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 3: only what conflicts is deleted',
+    modelledOn:
+      '[Raft](https://raft.github.io/raft.pdf) figure 2, AppendEntries step 3: only what conflicts is deleted',
     file: 'lib/store/raft/log.ts',
     replace: [['      if (localTerm === entry.term) continue\n', '']],
     workload: 'raftFaults',
@@ -90,7 +97,10 @@ export const raftMutations: readonly Mutation[] = [
     file: 'lib/store/raft/log.ts',
     replace: [
       ['      if (localTerm === entry.term) continue\n', ''],
-      ["    assert(index > this.#commit, 'what is committed is never truncated', { index, commit: this.#commit })\n", ''],
+      [
+        "    assert(index > this.#commit, 'what is committed is never truncated', { index, commit: this.#commit })\n",
+        ''
+      ],
       [
         '  if (append.prevIndex < log.commit) {\n    acknowledge(core, append.from, log.commit)\n    return\n  }\n',
         '',
@@ -106,7 +116,12 @@ export const raftMutations: readonly Mutation[] = [
     name: 'a follower appends after an entry it does not have',
     modelledOn: '[Raft](https://raft.github.io/raft.pdf) §5.3, the consistency check',
     file: 'lib/store/raft/log.ts',
-    replace: [['if (this.termAt(prev.index) !== prev.term) return undefined', 'if (prev.index > this.lastIndex) return undefined']],
+    replace: [
+      [
+        'if (this.termAt(prev.index) !== prev.term) return undefined',
+        'if (prev.index > this.lastIndex) return undefined'
+      ]
+    ],
     workload: 'raftLeaderFailures',
     caught: { seeds: 222, of: 300 },
     seedsMax: 15,
@@ -125,7 +140,8 @@ export const raftMutations: readonly Mutation[] = [
   },
   {
     name: 'a heartbeat carries a commit index beyond the follower’s match index',
-    modelledOn: 'TiKV [#994](https://github.com/tikv/tikv/issues/994), a heartbeat’s commit index beyond the log of a follower',
+    modelledOn:
+      'TiKV [#994](https://github.com/tikv/tikv/issues/994), a heartbeat’s commit index beyond the log of a follower',
     file: 'lib/store/raft/leader.ts',
     replace: [['const commit = Math.min(progress.match, core.log.commit)', 'const commit = core.log.commit']],
     workload: 'raftFaults',
@@ -135,7 +151,8 @@ export const raftMutations: readonly Mutation[] = [
   },
   {
     name: 'a leader serves reads without confirming its leadership',
-    modelledOn: 'd-engine [#381](https://github.com/deventlab/d-engine/issues/381), stale reads of a leader in the minority',
+    modelledOn:
+      'd-engine [#381](https://github.com/deventlab/d-engine/issues/381), stale reads of a leader in the minority',
     file: 'lib/store/raft/leader.ts',
     replace: [['  const confirmed = reachedByQuorum(core, roundOf)', '  const confirmed = core.reads.round']],
     workload: 'isolatedLeaders',
@@ -145,7 +162,8 @@ export const raftMutations: readonly Mutation[] = [
   },
   {
     name: 'a leader treats one follower’s read request as confirmation by a quorum',
-    modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a majority is heard before a read is answered',
+    modelledOn:
+      '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a majority is heard before a read is answered',
     file: 'lib/store/raft/leader.ts',
     replace: [
       [

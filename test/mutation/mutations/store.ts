@@ -5,7 +5,8 @@ import type { Mutation } from '../mutation.js'
 export const storeMutations: readonly Mutation[] = [
   {
     name: 'linearizable reads are served from local state without a read index',
-    modelledOn: '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
+    modelledOn:
+      '[Jepsen: etcd and Consul](https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul), reads were not linearizable',
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [['if (query.serializable === true && reads.hasCaughtUp) return', "if (query.key !== '') return"]],
     workload: 'store',
@@ -19,10 +20,14 @@ export const storeMutations: readonly Mutation[] = [
   },
   {
     name: 'a read is served before its read index is applied',
-    modelledOn: '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a read waits until the state machine has reached its index',
+    modelledOn:
+      '[Raft thesis](https://github.com/ongardie/dissertation) §6.4: a read waits until the state machine has reached its index',
     file: 'lib/store/member/consensus/linearizable-reads.ts',
     replace: [
-      ['    if (batch.index > appliedIndex) waiting.push(batch)', '    if (batch.index > appliedIndex + readsMax) waiting.push(batch)']
+      [
+        '    if (batch.index > appliedIndex) waiting.push(batch)',
+        '    if (batch.index > appliedIndex + readsMax) waiting.push(batch)'
+      ]
     ],
     workload: 'store',
     caught: { seeds: 1, of: 20 },
@@ -31,7 +36,8 @@ export const storeMutations: readonly Mutation[] = [
   },
   {
     name: 'entries are not saved',
-    modelledOn: 'etcd [#14143](https://github.com/etcd-io/etcd/issues/14143), committed writes lost with data that was not synced',
+    modelledOn:
+      'etcd [#14143](https://github.com/etcd-io/etcd/issues/14143), committed writes lost with data that was not synced',
     file: 'lib/store/raft/raft.ts',
     replace: [
       [
@@ -61,7 +67,10 @@ export const storeMutations: readonly Mutation[] = [
     workload: 'largeWritePowerLoss',
     caught: { seeds: 6, of: 20 },
     seedsMax: 20,
-    caughtBy: ['no member fails by a fault of its own', 'once all faults have ended, every member takes writes again within the bound']
+    caughtBy: [
+      'no member fails by a fault of its own',
+      'once all faults have ended, every member takes writes again within the bound'
+    ]
   },
   {
     name: 'an entry is applied again after a restart',
@@ -85,7 +94,8 @@ export const storeMutations: readonly Mutation[] = [
   },
   {
     name: 'an indeterminate write is forwarded to the leader again',
-    modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction that was retried took effect twice',
+    modelledOn:
+      '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction that was retried took effect twice',
     file: 'lib/store/member/consensus/forwarding.ts',
     replace: [
       [
@@ -100,7 +110,8 @@ export const storeMutations: readonly Mutation[] = [
   },
   {
     name: 'the store reports an indeterminate write as a definite failure',
-    modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
+    modelledOn:
+      '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/store/member/consensus/proposals.ts',
     replace: [["failIndefinitely('leader lost',", "reject('leader lost',"]],
     workload: 'store',

@@ -5,10 +5,14 @@ import type { Mutation } from '../mutation.js'
 export const watchMutations: readonly Mutation[] = [
   {
     name: 'a watch is resumed one revision late',
-    modelledOn: 'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), a watch off by one misses an event',
+    modelledOn:
+      'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), a watch off by one misses an event',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
-      ['startRevision === 0 ? this.#revision + 1 : startRevision\n', 'startRevision === 0 ? this.#revision + 1 : startRevision + 1\n']
+      [
+        'startRevision === 0 ? this.#revision + 1 : startRevision\n',
+        'startRevision === 0 ? this.#revision + 1 : startRevision + 1\n'
+      ]
     ],
     workload: 'store',
     caught: { seeds: 20, of: 20 },
@@ -20,7 +24,8 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'watch events are dropped when the stream is full',
-    modelledOn: 'etcd [#17529](https://github.com/etcd-io/etcd/issues/17529), watch events lost while a stream was starved',
+    modelledOn:
+      'etcd [#17529](https://github.com/etcd-io/etcd/issues/17529), watch events lost while a stream was starved',
     file: 'lib/store/member/kv/watches.ts',
     replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id)']],
     workload: 'store',
@@ -32,7 +37,12 @@ export const watchMutations: readonly Mutation[] = [
     name: 'a watch event is repeated after a full stream drains',
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
     file: 'lib/store/member/kv/watches.ts',
-    replace: [['this.#hub.pause(id, events[0]?.kv.modRevision)', 'this.#hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))']],
+    replace: [
+      [
+        'this.#hub.pause(id, events[0]?.kv.modRevision)',
+        'this.#hub.pause(id, Math.max(1, (events[0]?.kv.modRevision ?? 1) - 1))'
+      ]
+    ],
     workload: 'store',
     caught: { seeds: 2, of: 20 },
     seedsMax: 100,
@@ -40,9 +50,12 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'a watch goes back in time when its member catches up by a snapshot',
-    modelledOn: 'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), a watch travelled back in time after a partition',
+    modelledOn:
+      'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), a watch travelled back in time after a partition',
     file: 'lib/store/mvcc/watch-hub.ts',
-    replace: [['    const next = this.#revision + 1\n    assert(store', '    const next = this.#revision\n    assert(store']],
+    replace: [
+      ['    const next = this.#revision + 1\n    assert(store', '    const next = this.#revision\n    assert(store']
+    ],
     workload: 'snapshotPowerLoss',
     caught: { seeds: 15, of: 20 },
     seedsMax: 16,
@@ -53,7 +66,8 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'a watch misses the changes that its member received in a snapshot',
-    modelledOn: 'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), its opposite: watchers of a member that was behind',
+    modelledOn:
+      'etcd [#15271](https://github.com/etcd-io/etcd/issues/15271), its opposite: watchers of a member that was behind',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
       [
@@ -71,7 +85,8 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'a watch reports progress ahead of its events',
-    modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), progress notifications that overtook events',
+    modelledOn:
+      'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), progress notifications that overtook events',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
       ['deliveryEventsMax: 1000,', 'deliveryEventsMax: 5,'],
@@ -87,7 +102,8 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'a revision is split over two deliveries',
-    modelledOn: 'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a watch is atomic, a revision is never split',
+    modelledOn:
+      'etcd [API](https://etcd.io/docs/v3.6/learning/api_guarantees/): a watch is atomic, a revision is never split',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
       ['deliveryEventsMax: 1000,', 'deliveryEventsMax: 1,'],
@@ -103,7 +119,8 @@ export const watchMutations: readonly Mutation[] = [
   },
   {
     name: 'a watch from a future revision receives earlier events',
-    modelledOn: 'etcd [#20221](https://github.com/etcd-io/etcd/issues/20221), a watch on a future revision returned old events',
+    modelledOn:
+      'etcd [#20221](https://github.com/etcd-io/etcd/issues/20221), a watch on a future revision returned old events',
     file: 'lib/store/mvcc/watch-hub.ts',
     replace: [
       [
@@ -114,6 +131,8 @@ export const watchMutations: readonly Mutation[] = [
     workload: 'store',
     caught: { seeds: 12, of: 20 },
     seedsMax: 13,
-    caughtBy: ['resumable: a watch from a revision on sees every event of its range from there on, and nothing before it']
+    caughtBy: [
+      'resumable: a watch from a revision on sees every event of its range from there on, and nothing before it'
+    ]
   }
 ]

@@ -2,7 +2,10 @@
 
 import type { Mutation } from '../mutation.js'
 
-const skipDurablePositionCheck = ['if (durable !== undefined && isBefore(lastBatchEnd, durable))', 'if (durable === null)'] as const
+const skipDurablePositionCheck = [
+  'if (durable !== undefined && isBefore(lastBatchEnd, durable))',
+  'if (durable === null)'
+] as const
 
 export const logMutations: readonly Mutation[] = [
   {
@@ -10,7 +13,10 @@ export const logMutations: readonly Mutation[] = [
     modelledOn: 'etcd [#5230](https://github.com/etcd-io/etcd/issues/5230), writes torn at a page’s end',
     file: 'lib/store/wal/recover.ts',
     replace: [
-      ['  if (end > bytes.length || crc32c(bytes, at + batchHeaderBytes, end) !== header.bodyChecksum) {', '  if (end > bytes.length) {']
+      [
+        '  if (end > bytes.length || crc32c(bytes, at + batchHeaderBytes, end) !== header.bodyChecksum) {',
+        '  if (end > bytes.length) {'
+      ]
     ],
     workload: 'largeWritePowerLoss',
     caught: { seeds: 5, of: 20 },
@@ -26,7 +32,10 @@ export const logMutations: readonly Mutation[] = [
     modelledOn:
       'etcd [#6191](https://github.com/etcd-io/etcd/issues/6191), a checksum that does not fit: data was lost, and cutting it off would lose acknowledged entries',
     file: 'lib/store/wal/recover.ts',
-    replace: [['const isTorn = last < end && isTornBody(bytes, at, end)', 'const isTorn = last < bytes.length'], skipDurablePositionCheck],
+    replace: [
+      ['const isTorn = last < end && isTornBody(bytes, at, end)', 'const isTorn = last < bytes.length'],
+      skipDurablePositionCheck
+    ],
     workload: 'diskCorruption',
     caught: { seeds: 12, of: 30 },
     seedsMax: 50,
@@ -50,7 +59,10 @@ export const logMutations: readonly Mutation[] = [
     file: 'lib/store/member/snapshots/snapshotter.ts',
     replace: [
       ['    log.save(ctx, { snapshot: { index, term, fileName } })\n', ''],
-      ["    ctx.log('snapshot taken'", "    log.save(ctx, { snapshot: { index, term, fileName } })\n    ctx.log('snapshot taken'"]
+      [
+        "    ctx.log('snapshot taken'",
+        "    log.save(ctx, { snapshot: { index, term, fileName } })\n    ctx.log('snapshot taken'"
+      ]
     ],
     workload: 'snapshotPowerLoss',
     caught: { seeds: 12, of: 20 },
@@ -63,7 +75,8 @@ export const logMutations: readonly Mutation[] = [
   },
   {
     name: 'a segment is released one entry too early',
-    modelledOn: '[Raft](https://raft.github.io/raft.pdf) §7: the log is discarded up to the snapshot’s last entry, not beyond',
+    modelledOn:
+      '[Raft](https://raft.github.io/raft.pdf) §7: the log is discarded up to the snapshot’s last entry, not beyond',
     file: 'lib/store/wal/writer.ts',
     replace: [
       [

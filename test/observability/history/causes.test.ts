@@ -10,10 +10,21 @@ const controller = 'control-0/node-lifecycle-controller'
 const components = [
   { address: 'control-0/apiserver', actor: 'apiserver', state: 'running', isLeader: false },
   { address: 'control-0/controller-manager', actor: 'controller-manager', state: 'running', isLeader: true },
-  ...[0, 1, 2].map(index => ({ address: `control-${index}/store`, actor: 'store', state: 'running', isLeader: index === 0 }))
+  ...[0, 1, 2].map(index => ({
+    address: `control-${index}/store`,
+    actor: 'store',
+    state: 'running',
+    isLeader: index === 0
+  }))
 ]
 
-const at = (seconds, entry, address = 'control-0/apiserver') => ({ what: 'history', atUs: 0, clusterMs: seconds * 1000, address, entry })
+const at = (seconds, entry, address = 'control-0/apiserver') => ({
+  what: 'history',
+  atUs: 0,
+  clusterMs: seconds * 1000,
+  address,
+  entry
+})
 const write = (object, revision, previous, fields) => ({
   type: 'write',
   object,
@@ -26,7 +37,10 @@ const write = (object, revision, previous, fields) => ({
 
 function fault(id, fromSeconds, toSeconds, effect, ...targets) {
   const entry = { type: 'fault', phase: 'began', id, action: 'kill', text: `You kill ${id}`, effect, targets }
-  return [at(fromSeconds, entry), ...(toSeconds > 150 ? [] : [at(toSeconds, { ...entry, phase: 'ended', targets: [] })])]
+  return [
+    at(fromSeconds, entry),
+    ...(toSeconds > 150 ? [] : [at(toSeconds, { ...entry, phase: 'ended', targets: [] })])
+  ]
 }
 
 function ask(records, object) {
@@ -39,7 +53,10 @@ const silence = { type: 'silence', address: 'worker-1/kubelet', forMs: 50_000, l
 const unreachable = [
   at(1, write(node, 1, 0, { from: 'worker-1/kubelet', changes: ['created'], state: { Ready: 'True' } })),
   at(100, write(lease, 2, 0, { from: 'worker-1/kubelet' })),
-  at(150, write(node, 9, 1, { from: controller, changes: ['Ready'], state: { Ready: 'Unknown' }, why: { causes: [silence] } }))
+  at(
+    150,
+    write(node, 9, 1, { from: controller, changes: ['Ready'], state: { Ready: 'Unknown' }, why: { causes: [silence] } })
+  )
 ]
 const request = { type: 'request', servers: ['control-0/apiserver'], forMs: 10_000 }
 const failedRenewal = at(
@@ -57,8 +74,16 @@ const silences = [
   ['no fault on another machine', [fault('a', 102, never, 'down', 'worker-2')], []],
   ['no fault on another actor', [fault('a', 102, never, 'down', 'worker-1/kube-proxy')], []],
   ['no fault that had ended', [fault('a', 10, 90, 'down', 'worker-1')], []],
-  ['no brief stop beside a lasting one', [fault('a', 101, 102, 'down', 'worker-1'), fault('b', 105, never, 'down', 'worker-1')], ['b']],
-  ['the cut link on which a renewal failed', [fault('a', 102, never, 'cut', 'control-0>worker-1'), failedRenewal], ['a']],
+  [
+    'no brief stop beside a lasting one',
+    [fault('a', 101, 102, 'down', 'worker-1'), fault('b', 105, never, 'down', 'worker-1')],
+    ['b']
+  ],
+  [
+    'the cut link on which a renewal failed',
+    [fault('a', 102, never, 'cut', 'control-0>worker-1'), failedRenewal],
+    ['a']
+  ],
   ['no link that the kubelet does not use', [fault('a', 102, never, 'cut', 'worker-1>worker-2'), failedRenewal], []],
   [
     'no lossy link beside a cut',
@@ -82,11 +107,21 @@ for (const [name, records, faults] of silences)
   t.test(`a missed heartbeat leads to ${name}`, async t => {
     const answer = ask([...unreachable, ...records], node)
     t.strictSame(answer.faults, faults)
-    t.equal(/No recorded fault explains/.test(answer.steps.map(({ gap }) => gap).join()), faults.length === 0, 'only a gap is called one')
+    t.equal(
+      /No recorded fault explains/.test(answer.steps.map(({ gap }) => gap).join()),
+      faults.length === 0,
+      'only a gap is called one'
+    )
   })
 
-const tainted = at(2, write(node, 2, 1, { user: 'ann', program: 'kubectl', changes: ['NoExecute'], state: { NoExecute: 'x' } }))
-const labelled = at(3, write(node, 3, 2, { user: 'bob', program: 'kubectl', changes: ['labels'], state: { NoExecute: 'x' } }))
+const tainted = at(
+  2,
+  write(node, 2, 1, { user: 'ann', program: 'kubectl', changes: ['NoExecute'], state: { NoExecute: 'x' } })
+)
+const labelled = at(
+  3,
+  write(node, 3, 2, { user: 'bob', program: 'kubectl', changes: ['labels'], state: { NoExecute: 'x' } })
+)
 const byTaint = { causes: [{ type: 'state', revision: 3, aspects: ['NoExecute'] }] }
 const deleted = at(4, write(pod, 5, 4, { from: controller, changes: ['deleted'], why: byTaint }))
 
@@ -99,23 +134,38 @@ t.test('a decision leads to the write that made the state, and not to the last w
 
 t.test('a write that the record lacks is reported, and no older write takes its place', async t => {
   const older = at(1, write(node, 1, 0, { user: 'eve', changes: ['created'], state: { NoExecute: 'x' } }))
-  t.match(ask([older, labelled, deleted], pod).steps, [{ causes: { length: 0 }, gap: 'The record does not have the write at revision 2.' }])
+  t.match(ask([older, labelled, deleted], pod).steps, [
+    { causes: { length: 0 }, gap: 'The record does not have the write at revision 2.' }
+  ])
 })
 
 t.test('an answer says that it cannot tell which change of a batch decided', async t => {
   const other = at(3, write('Node//worker-2', 3, 0, { user: 'bob', changes: ['created'] }))
-  const batched = at(4, write(pod, 5, 4, { from: controller, changes: ['deleted'], why: { causes: [2, 3], isBatch: true } }))
+  const batched = at(
+    4,
+    write(pod, 5, 4, { from: controller, changes: ['deleted'], why: { causes: [2, 3], isBatch: true } })
+  )
   t.match(ask([tainted, other, batched], pod).steps.at(-1).gap, /handled several changes at once/)
 })
 
 t.test('a long chain fits one screen, and keeps its origin and its end', async t => {
   const links = Array.from({ length: 300 }, (_, index) =>
-    at(5, write(`ConfigMap/default/c${index}`, 11 + index, 0, { from: controller, changes: ['created'], why: { causes: [10 + index] } }))
+    at(
+      5,
+      write(`ConfigMap/default/c${index}`, 11 + index, 0, {
+        from: controller,
+        changes: ['created'],
+        why: { causes: [10 + index] }
+      })
+    )
   )
   const origin = at(4, write('ConfigMap/default/first', 10, 0, { user: 'ann', program: 'helm', changes: ['created'] }))
   const lines = ask([origin, ...links], 'ConfigMap/default/c40').text.split('\n')
   t.ok(lines.length <= 22 && lines.every(line => line.length <= 80))
-  t.match([lines[0], ...lines.slice(-2)], [/helm \(user ann\) created ConfigMap first/, /created the ConfigMap/, /has 21 more steps/])
+  t.match(
+    [lines[0], ...lines.slice(-2)],
+    [/helm \(user ann\) created ConfigMap first/, /created the ConfigMap/, /has 21 more steps/]
+  )
   t.match(ask([origin, ...links], 'ConfigMap/default/c299').steps[0].gap, /cut off after 100 steps/)
 })
 
@@ -132,7 +182,13 @@ t.test('the names that users choose cannot control a terminal', async t => {
 
 t.test('a kind can be spelled in every way that kubectl accepts', async t => {
   const crd = 'CustomResourceDefinition.apiextensions.k8s.io//gears.example.com'
-  const objects = ['Deployment.apps/default/web', 'Service.serving.knative.dev/default/web', 'Service/default/web', 'Pod/shop/till', node]
+  const objects = [
+    'Deployment.apps/default/web',
+    'Service.serving.knative.dev/default/web',
+    'Service/default/web',
+    'Pod/shop/till',
+    node
+  ]
   const history = new History([
     ...objects.map((object, index) => at(1, write(object, index + 1, 0, { resource: 'services' }))),
     at(1, write(crd, 8, 0, { state: { shortNames: 'gr' } })),
@@ -144,7 +200,8 @@ t.test('a kind can be spelled in every way that kubectl accepts', async t => {
   }
   for (const kind of ['deploy', 'Deployment', 'deployments', 'deployment.apps', 'DEPLOYMENTS.APPS'])
     t.equal(find(`${kind}/web`), objects[0])
-  for (const kind of ['gear', 'gears', 'gr', 'gears.example.com']) t.equal(find(`${kind} one`), 'Gear.example.com/default/one')
+  for (const kind of ['gear', 'gears', 'gr', 'gears.example.com'])
+    t.equal(find(`${kind} one`), 'Gear.example.com/default/one')
   t.equal(find('service/web'), 'Service/default/web')
   t.equal(find('services.serving.knative.dev/web'), objects[1])
   t.equal(find('no/worker-1', 'shop'), node)

@@ -23,7 +23,9 @@ const podSpec = (node: string) => ({
     effect: 'NoExecute',
     tolerationSeconds: 20
   })),
-  containers: [{ name: 'main', image: 'nginx', readinessProbe: probe, livenessProbe: { httpGet: { port: 80 }, periodSeconds: 5 } }]
+  containers: [
+    { name: 'main', image: 'nginx', readinessProbe: probe, livenessProbe: { httpGet: { port: 80 }, periodSeconds: 5 } }
+  ]
 })
 
 /** Each of these strikes one node, or a pod on it. */
@@ -68,7 +70,9 @@ export function planFaults(seed: number) {
   const faults = Array.from({ length: count }, (_, index) => {
     const [node] = free.splice(integerBelow(random, free.length), 1)
     const fault =
-      index === 0 && hasControlPlaneFault ? pick(random, controlPlaneFaults)(duration()) : pick(random, nodeFaults)(node, duration())
+      index === 0 && hasControlPlaneFault
+        ? pick(random, controlPlaneFaults)(duration())
+        : pick(random, nodeFaults)(node, duration())
     return { atSeconds: integerBelow(random, 40), fault: { ...fault, id: `fault-${index}` } }
   })
   return faults.sort((a, b) => a.atSeconds - b.atSeconds)
@@ -79,9 +83,13 @@ function createPods(cluster): void {
     cluster.createPod(`bare-${node}`, podSpec(node))
     const labels = { app: `set-${node}` }
     const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec(node) } }
-    cluster.request('POST', '/apis/apps/v1/namespaces/default/statefulsets', { metadata: { name: `set-${node}` }, spec })
+    cluster.request('POST', '/apis/apps/v1/namespaces/default/statefulsets', {
+      metadata: { name: `set-${node}` },
+      spec
+    })
   }
-  const readyCount = () => cluster.get(`${inDefault}/pods`).items.filter(pod => conditionOf(pod, 'Ready') === 'True').length
+  const readyCount = () =>
+    cluster.get(`${inDefault}/pods`).items.filter(pod => conditionOf(pod, 'Ready') === 'True').length
   cluster.until('all pods are ready', () => readyCount() === 2 * nodes.length)
 }
 
@@ -93,7 +101,9 @@ function observeChanges(cluster) {
     if (!changes.has(key)) changes.set(key, { pod: metadata.name, revision: Number(metadata.resourceVersion) })
   }
   cluster.world.client.run(function* (ctx) {
-    const apiservers = cluster.components.flatMap(({ actor, address }) => (actor === 'apiserver' ? [address] : [])).reverse()
+    const apiservers = cluster.components
+      .flatMap(({ actor, address }) => (actor === 'apiserver' ? [address] : []))
+      .reverse()
     const informer = new Informer(ctx, new ApiClient(ctx, { apiservers, skipsBackOff: true }), {
       resource: resources.pods,
       namespace: 'default'
@@ -101,7 +111,8 @@ function observeChanges(cluster) {
     informer.addHandler({
       update(old, pod) {
         if (conditionOf(old, 'Ready') === 'True' && conditionOf(pod, 'Ready') !== 'True') add(pod, 'unready')
-        if (old.metadata.deletionTimestamp === undefined && pod.metadata.deletionTimestamp !== undefined) add(pod, 'deleted')
+        if (old.metadata.deletionTimestamp === undefined && pod.metadata.deletionTimestamp !== undefined)
+          add(pod, 'deleted')
       },
       delete: pod => add(pod, 'deleted')
     })
@@ -138,10 +149,16 @@ function run(seed: number, faults) {
 function askAt(cluster, pod: string, revision: number) {
   const end = cluster.records.findIndex(({ entry }) => entry.type === 'write' && entry.revision === revision)
   const records = cluster.records.slice(0, end < 0 ? undefined : end + 1)
-  return explain(new History(records), `Pod/default/${pod}`, { components: cluster.components, nowMs: records.at(-1).clusterMs })
+  return explain(new History(records), `Pod/default/${pod}`, {
+    components: cluster.components,
+    nowMs: records.at(-1).clusterMs
+  })
 }
 
-/** Returns one verdict for each answer. `when` says whether it was given right after the change, or at the end of the run. */
+/**
+ * Returns one verdict for each answer. `when` says whether it was given right after the change, or at the end of the
+ * run.
+ */
 export function checkSeed(seed: number) {
   const faults = planFaults(seed)
   const { cluster, changes, rejections } = run(seed, faults)
@@ -158,9 +175,20 @@ export function checkSeed(seed: number) {
   const judge = (when: string, change: string, answer) => {
     const isNecessary = !changesWith(id => !answer.faults.includes(id)).has(change)
     const isSufficient = changesWith(id => answer.faults.includes(id)).has(change)
-    return { seed, when, change, isNecessary, isSufficient, named: answer.faults, faults, text: formatExplanation(answer) }
+    return {
+      seed,
+      when,
+      change,
+      isNecessary,
+      isSufficient,
+      named: answer.faults,
+      faults,
+      text: formatExplanation(answer)
+    }
   }
-  const atChange = [...changes].map(([change, { pod, revision }]) => judge('change', change, askAt(cluster, pod, revision)))
+  const atChange = [...changes].map(([change, { pod, revision }]) =>
+    judge('change', change, askAt(cluster, pod, revision))
+  )
   const lastChanges = new Map([...changes].map(([change, { pod }]) => [pod, change]))
   return [...atChange, ...[...lastChanges].map(([pod, change]) => judge('end', change, cluster.why(`pod/${pod}`)))]
 }

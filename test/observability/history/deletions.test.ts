@@ -140,7 +140,10 @@ t.test('a victim of preemption names the preemptor, whose binding follows from t
     'You created pod urgent.',
     'scheduler deleted the pod, because pod urgent needed its place on worker-1 and had a higher priority, 1000 against 0.'
   ])
-  t.equal(cluster.waits('pod/urgent')[0], 'scheduler places the pod on NODE once the pods that it preempts there are gone.')
+  t.equal(
+    cluster.waits('pod/urgent')[0],
+    'scheduler places the pod on NODE once the pods that it preempts there are gone.'
+  )
   cluster.inject('resume', 'worker-1/kubelet')
   cluster.wait(8)
   t.strictSame(cluster.steps('pod/urgent'), [
@@ -163,7 +166,10 @@ t.test('the eviction for a tainted device names the rule', async t => {
   cluster.request('POST', `${dra}/namespaces/default/resourceclaims`, { metadata: { name: 'gpu' }, spec: { devices } })
   cluster.wait(5)
   t.strictSame(cluster.waits('pod/trainer'), [])
-  const spec = { deviceSelector: { driver: 'gpu.example.com' }, taint: { key: 'example.com/broken', effect: 'NoExecute' } }
+  const spec = {
+    deviceSelector: { driver: 'gpu.example.com' },
+    taint: { key: 'example.com/broken', effect: 'NoExecute' }
+  }
   cluster.request('POST', `${dra}/devicetaintrules`, { metadata: { name: 'broken' }, spec })
   cluster.wait(5)
   t.strictSame(cluster.steps('pod/trainer'), [
@@ -176,7 +182,10 @@ t.test('a refused eviction is recorded once a minute, with the numbers of its bu
   const cluster = new WorkloadCluster()
   cluster.create('deployments', 'web', { replicas: 2 })
   const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets'
-  cluster.request('POST', budgets, { metadata: { name: 'web' }, spec: { minAvailable: 2, selector: { matchLabels: { app: 'web' } } } })
+  cluster.request('POST', budgets, {
+    metadata: { name: 'web' },
+    spec: { minAvailable: 2, selector: { matchLabels: { app: 'web' } } }
+  })
   cluster.wait(3)
   const [name] = cluster.pods('web')
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }
@@ -193,7 +202,11 @@ t.test('a refused eviction is recorded once a minute, with the numbers of its bu
   cluster.wait(61)
   evict()
   t.equal(countRefusals(), 2)
-  t.match(cluster.waits(`node/${nodeName}`), [/^apiserver refused to evict pod web-/], 'the cordoned node names the refusal')
+  t.match(
+    cluster.waits(`node/${nodeName}`),
+    [/^apiserver refused to evict pod web-/],
+    'the cordoned node names the refusal'
+  )
   cluster.patch(`${budgets}/web`, { spec: { minAvailable: 1 } })
   t.equal(evict(), 201)
   t.strictSame(cluster.steps(`pod/${name}`), ['You evicted the pod.'])

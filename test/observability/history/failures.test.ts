@@ -5,7 +5,8 @@ import t from 'tap'
 import { inDefault } from '../../failures/simulated-cluster.js'
 import { ExplainedCluster } from './explained-cluster.js'
 
-const sentencesOf = ({ steps, waiting }) => [...steps, ...waiting].map(({ text, gap }) => (gap === undefined ? text : `${text} (${gap})`))
+const sentencesOf = ({ steps, waiting }) =>
+  [...steps, ...waiting].map(({ text, gap }) => (gap === undefined ? text : `${text} (${gap})`))
 const waitsOf = ({ waiting }) => waiting.map(({ text }) => text).join(' ')
 const container = fields => ({ containers: [{ name: 'main', image: 'nginx', ...fields }] })
 
@@ -76,7 +77,10 @@ t.test('the kubelet says why it restarts a container, and why a pod is not ready
   ])
   t.strictSame(cluster.why('pod/probed').waiting, [])
   t.match(waitsOf(cluster.why('pod/unpulled')), /cannot start the container main of the pod \(InvalidImageName\)/)
-  t.match(waitsOf(cluster.why('pod/misnamed')), /waits for the readiness probe .* which fails: the container has no port named web/)
+  t.match(
+    waitsOf(cluster.why('pod/misnamed')),
+    /waits for the readiness probe .* which fails: the container has no port named web/
+  )
   t.match(waitsOf(cluster.why('pod/unmounted')), /its volume settings cannot be mounted: configmap "absent" not found/)
 })
 
@@ -86,9 +90,15 @@ t.test('a component that is paused, dead or behind on its watch is the answer', 
   cluster.createPod('web')
   cluster.wait(3)
   const { waiting } = cluster.why('pod/web')
-  t.match(waiting.at(-1), { text: /^control-0\/scheduler has not seen the last change of web yet/, steps: [{ fault: 'held' }] })
+  t.match(waiting.at(-1), {
+    text: /^control-0\/scheduler has not seen the last change of web yet/,
+    steps: [{ fault: 'held' }]
+  })
   cluster.inject('pause', 'control-0/scheduler')
-  t.equal(waitsOf(cluster.why('pod/web')), 'The pod stays Pending until the scheduler assigns it to a node. control-0/scheduler is paused.')
+  t.equal(
+    waitsOf(cluster.why('pod/web')),
+    'The pod stays Pending until the scheduler assigns it to a node. control-0/scheduler is paused.'
+  )
   cluster.inject('kill', 'control-0/scheduler', { stayDown: true })
   t.match(waitsOf(cluster.why('pod/web')), 'control-0/scheduler is down.')
 })
@@ -96,23 +106,39 @@ t.test('a component that is paused, dead or behind on its watch is the answer', 
 t.test('the history has the author of a write to a Secret, and none of its values', async t => {
   const cluster = new ExplainedCluster({ nodes: 1, stores: 1 })
   const finalizers = ['example.com/keep']
-  cluster.request('POST', `${inDefault}/secrets`, { metadata: { name: 'key', finalizers }, stringData: { password: 'hunter2' } })
+  cluster.request('POST', `${inDefault}/secrets`, {
+    metadata: { name: 'key', finalizers },
+    stringData: { password: 'hunter2' }
+  })
   cluster.request('PATCH', `${inDefault}/secrets/key`, { stringData: { password: 'hunter3' } })
   t.strictSame(sentencesOf(cluster.why('secret/key')), ['You changed the Secret.'])
   cluster.request('DELETE', `${inDefault}/secrets/key`)
-  t.match(waitsOf(cluster.why('secret/key')), /until its finalizer example.com\/keep is removed. No built-in controller does that/)
+  t.match(
+    waitsOf(cluster.why('secret/key')),
+    /until its finalizer example.com\/keep is removed. No built-in controller does that/
+  )
   t.notMatch(JSON.stringify(cluster.records), /hunter|aHVudGVy/)
 })
 
 const leaderFaults = [
-  ['kill', 'store', { stayDown: true }, /^You killed (\S+)\. \S+ became the leader for term 2, because \1 had exited\.$/],
+  [
+    'kill',
+    'store',
+    { stayDown: true },
+    /^You killed (\S+)\. \S+ became the leader for term 2, because \1 had exited\.$/
+  ],
   [
     'pause',
     'store',
     {},
     /^You paused (\S+)\. \S+ became the leader for term 2, because it had not heard from \1 for an election timeout\.$/
   ],
-  ['stop', 'store', {}, /^You stopped (\S+)\. \1 handed the leadership over to (\S+), because it was stopping\. \2 became the leader/],
+  [
+    'stop',
+    'store',
+    {},
+    /^You stopped (\S+)\. \1 handed the leadership over to (\S+), because it was stopping\. \2 became the leader/
+  ],
   ['kill', 'scheduler', {}, /^You killed \S+ \S+ took Lease kube-scheduler, because .* had not renewed it for 15 s\.$/],
   [
     'stop',
@@ -142,7 +168,10 @@ t.test('a store without a quorum says which faults keep it from having a leader'
   cluster.wait(3)
   const answer = cluster.why('store')
   t.strictSame(answer.faults, ['kill-1', 'kill-2'])
-  t.match(answer.text.replace(/\s+/g, ' '), /stepped down, because it had not heard from a majority.* No store is the leader at the moment/)
+  t.match(
+    answer.text.replace(/\s+/g, ' '),
+    /stepped down, because it had not heard from a majority.* No store is the leader at the moment/
+  )
 })
 
 t.test('a rebooted kubelet’s list counts as stale only if it has a pod that had been removed', async t => {

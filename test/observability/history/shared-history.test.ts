@@ -1,14 +1,19 @@
 // Tests the shared memory that holds a cluster's history on threads.
 
 import t from 'tap'
-import { HistoryReader, HistoryWriter, historyMemoryBytes } from '../../../lib/runtime/threads/history/shared-history.js'
+import {
+  HistoryReader,
+  HistoryWriter,
+  historyMemoryBytes
+} from '../../../lib/runtime/threads/history/shared-history.js'
 
 function setUp() {
   const memory = new SharedArrayBuffer(historyMemoryBytes)
   const reader = new HistoryReader(memory)
   const newWriter = () => {
     const writer = new HistoryWriter(memory)
-    return (id, tier = 'changes', client = '') => writer.append(tier as never, 0, 0, 'a/b', { type: 'hit', id: String(id), client })
+    return (id, tier = 'changes', client = '') =>
+      writer.append(tier as never, 0, 0, 'a/b', { type: 'hit', id: String(id), client })
   }
   return { newWriter, read: () => reader.read().map(({ entry }) => (entry as { id: string }).id) }
 }

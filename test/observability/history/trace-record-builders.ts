@@ -13,11 +13,19 @@ export interface ObjectFields {
 }
 
 export function object(kind: string, name: string, { owner, metadata, ...rest }: ObjectFields = {}): TracedObject {
-  const ownerReferences = owner && [{ kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid, controller: true }]
+  const ownerReferences = owner && [
+    { kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid, controller: true }
+  ]
   return {
     apiVersion: 'v1',
     kind,
-    metadata: { name, namespace: 'default', uid: `uid-${kind}-${name}`, ...(ownerReferences && { ownerReferences }), ...metadata },
+    metadata: {
+      name,
+      namespace: 'default',
+      uid: `uid-${kind}-${name}`,
+      ...(ownerReferences && { ownerReferences }),
+      ...metadata
+    },
     ...rest
   }
 }

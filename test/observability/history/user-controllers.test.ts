@@ -54,7 +54,9 @@ export default defineController({
 
 t.test('a cause lasts through one delay, but not through the polls that follow', async t => {
   const cluster = await startWith(t, 'poller', poller, [resources.configMaps])
-  const { resourceVersion } = cluster.request('POST', `${inDefault}/configmaps`, { metadata: { name: 'polled' } }).metadata
+  const { resourceVersion } = cluster.request('POST', `${inDefault}/configmaps`, {
+    metadata: { name: 'polled' }
+  }).metadata
   cluster.wait(3.5)
   const writes = cluster.records.filter(({ entry }) => entry.object?.startsWith('Secret/default/run-'))
   const creation = [Number(resourceVersion)]

@@ -53,7 +53,10 @@ t.test('a new leader of the schedulers publishes the reasons again', async t => 
 t.test('a pod waits for its claim, which says why it is unbound', async t => {
   const cluster = new WorkloadCluster()
   cluster.request('POST', claims, { metadata: { name: 'fast' }, spec: { ...claimSpec, storageClassName: 'ssd' } })
-  cluster.request('POST', claims, { metadata: { name: 'shared' }, spec: { ...claimSpec, accessModes: ['ReadWriteMany'] } })
+  cluster.request('POST', claims, {
+    metadata: { name: 'shared' },
+    spec: { ...claimSpec, accessModes: ['ReadWriteMany'] }
+  })
   cluster.createPod('a', usingClaim('fast'))
   cluster.createPod('b', usingClaim('shared'))
   cluster.wait(3)
@@ -65,7 +68,10 @@ t.test('a pod waits for its claim, which says why it is unbound', async t => {
     'scheduler places the pod on NODE once its claims are bound.',
     'local-path-provisioner cannot create a volume for PersistentVolumeClaim shared: NodePath only supports ReadWriteOnce and ReadWriteOncePod (1.22+) access modes.'
   ])
-  cluster.request('POST', '/apis/storage.k8s.io/v1/storageclasses', { metadata: { name: 'ssd' }, provisioner: 'rancher.io/local-path' })
+  cluster.request('POST', '/apis/storage.k8s.io/v1/storageclasses', {
+    metadata: { name: 'ssd' },
+    provisioner: 'rancher.io/local-path'
+  })
   cluster.wait(8)
   t.strictSame(cluster.waits('pod/a'), [])
   t.strictSame(cluster.waits('pvc/fast'), [])
@@ -108,7 +114,11 @@ t.test('a volume on a dead node is detached by force, which leads to the fault',
   cluster.wait(3)
   const [attachment] = cluster.get(attachments).items
   cluster.inject('kill', 'worker-1', { stayDown: true })
-  cluster.patch('/api/v1/nodes/worker-1/status', { status: { volumesInUse: ['kubernetes.io/csi/disk.example.com^one'] } }, 60)
+  cluster.patch(
+    '/api/v1/nodes/worker-1/status',
+    { status: { volumesInUse: ['kubernetes.io/csi/disk.example.com^one'] } },
+    60
+  )
   cluster.delete(`${inDefault}/pods/first`, { gracePeriodSeconds: 0 })
   cluster.createPod('second', { ...usingClaim('data'), nodeName: 'worker-2' })
   cluster.wait(3)
@@ -139,7 +149,9 @@ t.test('a stuck rollout leads to the pod that is not ready, to a quota, or to th
     'replicaset-controller waits until pod web-*-* is ready.'
   ])
   cluster.patch(web, { spec: { paused: true } })
-  t.strictSame(cluster.waits('deployment/web'), ['deployment-controller does not roll out the Deployment, because it is paused.'])
+  t.strictSame(cluster.waits('deployment/web'), [
+    'deployment-controller does not roll out the Deployment, because it is paused.'
+  ])
   cluster.patch(web, { spec: { ...reverted.spec, paused: false } }, 8)
   t.strictSame(cluster.waits('deployment/web'), [])
   cluster.request('POST', `${inDefault}/resourcequotas`, { metadata: { name: 'small' }, spec: { hard: { pods: '2' } } })
@@ -149,7 +161,11 @@ t.test('a stuck rollout leads to the pod that is not ready, to a quota, or to th
     'deployment-controller waits until all pods of ReplicaSet web-* are available.',
     'replicaset-controller cannot create pods for ReplicaSet web-*: exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2.'
   ])
-  t.equal(cluster.records.filter(({ entry }) => entry.text?.includes('exceeded quota')).length, 1, 'retries add no records')
+  t.equal(
+    cluster.records.filter(({ entry }) => entry.text?.includes('exceeded quota')).length,
+    1,
+    'retries add no records'
+  )
   cluster.delete(`${inDefault}/resourcequotas/small`)
   cluster.wait(10)
   t.strictSame(cluster.waits('deployment/web'), [])
@@ -172,7 +188,9 @@ t.test('a healthy rollout publishes few holds', async t => {
   const cluster = new WorkloadCluster()
   cluster.create('deployments', 'web', { replicas: 40 })
   cluster.until('the pods are available', () => cluster.get(`${apps}/deployments/web`).status.availableReplicas === 40)
-  const holds = cluster.records.filter(({ entry }) => entry.type === 'hold' && /^(Deployment|ReplicaSet)/.test(entry.object))
+  const holds = cluster.records.filter(
+    ({ entry }) => entry.type === 'hold' && /^(Deployment|ReplicaSet)/.test(entry.object)
+  )
   t.ok(holds.length < 20, `there are ${holds.length} records`)
 })
 
@@ -182,7 +200,9 @@ t.test('a StatefulSet waits for a pod, also after a revert, and for its partitio
   cluster.create('statefulsets', 'db', { replicas: 2 })
   cluster.wait(5)
   cluster.patch(db, withAnnotations(neverReady), 8)
-  t.strictSame(cluster.waits('sts/db'), ['statefulset-controller does not go on with the StatefulSet until pod db-1 is ready.'])
+  t.strictSame(cluster.waits('sts/db'), [
+    'statefulset-controller does not go on with the StatefulSet until pod db-1 is ready.'
+  ])
   cluster.patch(db, reverted)
   t.strictSame(cluster.waits('sts/db'), [
     'statefulset-controller does not go on with the StatefulSet until pod db-1 is ready. That pod has an earlier template, and gets the present one only if you delete it.'
@@ -190,8 +210,14 @@ t.test('a StatefulSet waits for a pod, also after a revert, and for its partitio
   cluster.delete(`${inDefault}/pods/db-1`)
   cluster.wait(5)
   t.strictSame(cluster.waits('sts/db'), [])
-  cluster.patch(db, { spec: { ...withAnnotations({ version: '2' }).spec, updateStrategy: { rollingUpdate: { partition: 1 } } } }, 8)
-  t.strictSame(cluster.waits('sts/db'), ['statefulset-controller does not update the pods of the StatefulSet below its partition of 1.'])
+  cluster.patch(
+    db,
+    { spec: { ...withAnnotations({ version: '2' }).spec, updateStrategy: { rollingUpdate: { partition: 1 } } } },
+    8
+  )
+  t.strictSame(cluster.waits('sts/db'), [
+    'statefulset-controller does not update the pods of the StatefulSet below its partition of 1.'
+  ])
   cluster.patch(db, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }, 8)
   t.strictSame(cluster.steps('pod/db-0'), [
     'You changed the pod template of StatefulSet db.',

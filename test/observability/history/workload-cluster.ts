@@ -26,7 +26,10 @@ export class WorkloadCluster extends ExplainedCluster {
 
   create(plural, name, spec = {}) {
     const selector = { matchLabels: { app: name } }
-    this.request('POST', `${apps}/${plural}`, { metadata: { name }, spec: { selector, template: templateOf(name), ...spec } })
+    this.request('POST', `${apps}/${plural}`, {
+      metadata: { name },
+      spec: { selector, template: templateOf(name), ...spec }
+    })
     this.wait(3)
   }
 
@@ -42,14 +45,18 @@ export class WorkloadCluster extends ExplainedCluster {
 
   /** Returns the names of an app's pods that are not terminating, oldest first. */
   pods(app) {
-    const pods = this.get(`${inDefault}/pods?labelSelector=app%3D${app}`).items.filter(pod => !pod.metadata.deletionTimestamp)
+    const pods = this.get(`${inDefault}/pods?labelSelector=app%3D${app}`).items.filter(
+      pod => !pod.metadata.deletionTimestamp
+    )
     pods.sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
     return pods.map(pod => pod.metadata.name)
   }
 
   /** Returns the printed steps with their gaps. What kubelets did is left out, because other tests cover that. */
   steps(target, namespace = undefined) {
-    const steps = shortChainOf({ ...this.why(target, namespace), waiting: [] }).filter(({ author }) => !author.endsWith('kubelet'))
+    const steps = shortChainOf({ ...this.why(target, namespace), waiting: [] }).filter(
+      ({ author }) => !author.endsWith('kubelet')
+    )
     return steps.map(({ text, gap }) => withoutChoices(gap === undefined ? text : `${text} (${gap})`))
   }
 

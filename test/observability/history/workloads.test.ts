@@ -84,7 +84,9 @@ t.test('two pods that are deleted at once each cause one replacement', async t =
 
 t.test('the replacement of an evicted pod leads to the fault on its node, and to no other', async t => {
   const cluster = new WorkloadCluster({ nodes: 3 })
-  const tolerations = [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }]
+  const tolerations = [
+    { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }
+  ]
   cluster.create('replicasets', 'web', { template: templateOf('web', {}, { tolerations }) })
   const [old] = cluster.pods('web')
   const { nodeName } = cluster.get(`${inDefault}/pods/${old}`).spec
@@ -134,8 +136,14 @@ t.test('the strategy Recreate is the reason for scaling down', async t => {
 t.test('a StatefulSet explains new replicas, replacements, updates and the loss of a claim', async t => {
   const cluster = new WorkloadCluster()
   const db = `${apps}/statefulsets/db`
-  const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
-  cluster.create('statefulsets', 'db', { volumeClaimTemplates: [claim], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
+  const claim = {
+    metadata: { name: 'data' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  }
+  cluster.create('statefulsets', 'db', {
+    volumeClaimTemplates: [claim],
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' }
+  })
   cluster.patch(db, { spec: { replicas: 2 } }, 10)
   t.strictSame(cluster.steps('pod/db-1'), [
     'You scaled StatefulSet db from 1 to 2.',
@@ -187,7 +195,10 @@ t.test('a DaemonSet explains its pods by the labels of nodes and by its template
   ])
 })
 
-const jobSpecOf = (name, annotations, spec = {}) => ({ template: templateOf(name, annotations, { restartPolicy: 'Never' }), ...spec })
+const jobSpecOf = (name, annotations, spec = {}) => ({
+  template: templateOf(name, annotations, { restartPolicy: 'Never' }),
+  ...spec
+})
 const endless = { 'kabuki.dev/run-seconds': 'never' }
 
 t.test('a Job explains its deadline, its back-off limit, its suspension and its removal', async t => {
@@ -211,7 +222,10 @@ t.test('a Job explains its deadline, its back-off limit, its suspension and its 
     'job-controller deleted the pod, because Job wide had 2 active pods and wanted 1.'
   ])
   cluster.patch(`${batch}/jobs/wide`, { spec: { suspend: true } }, 15)
-  t.strictSame(cluster.steps(`pod/${kept}`), ['You suspended Job wide.', 'job-controller deleted the pod, because Job wide was suspended.'])
+  t.strictSame(cluster.steps(`pod/${kept}`), [
+    'You suspended Job wide.',
+    'job-controller deleted the pod, because Job wide was suspended.'
+  ])
   t.strictSame(cluster.waits('job/wide'), ['job-controller runs no pods for the Job, because it is suspended.'])
   t.strictSame(cluster.steps(`pod/${late}`), [
     'You created Job late.',
@@ -234,9 +248,13 @@ t.test('a CronJob explains its runs, and the Jobs that it deletes or does not st
   const cluster = new WorkloadCluster()
   const create = (name, annotations, spec) => {
     const jobTemplate = { spec: jobSpecOf(name, annotations) }
-    cluster.request('POST', `${batch}/cronjobs`, { metadata: { name }, spec: { schedule: '* * * * *', jobTemplate, ...spec } })
+    cluster.request('POST', `${batch}/cronjobs`, {
+      metadata: { name },
+      spec: { schedule: '* * * * *', jobTemplate, ...spec }
+    })
   }
-  const jobOf = name => cluster.get(`${batch}/jobs`).items.find(({ metadata }) => metadata.name.startsWith(name))?.metadata.name
+  const jobOf = name =>
+    cluster.get(`${batch}/jobs`).items.find(({ metadata }) => metadata.name.startsWith(name))?.metadata.name
   const stepsOf = job => cluster.steps(`job/${job}`).map(text => text.replace(/\d\d:\d\d:00/, 'TIME'))
   create('replace', endless, { concurrencyPolicy: 'Replace' })
   create('forbid', endless, { concurrencyPolicy: 'Forbid' })
@@ -258,17 +276,28 @@ t.test('a CronJob explains its runs, and the Jobs that it deletes or does not st
     'job-controller waits for the pods of Job forbid-* to finish.'
   ])
   cluster.patch(`${batch}/cronjobs/forbid`, { spec: { suspend: true } })
-  t.strictSame(cluster.waits('cronjob/forbid'), ['cronjob-controller starts no Jobs for the CronJob, because it is suspended.'])
+  t.strictSame(cluster.waits('cronjob/forbid'), [
+    'cronjob-controller starts no Jobs for the CronJob, because it is suspended.'
+  ])
 })
 
 t.test('an autoscaler gives its metric, its limit and its lack of metrics', async t => {
   const cluster = new WorkloadCluster()
   const containers = [{ name: 'main', image: 'nginx', resources: { requests: { cpu: '100m' } } }]
-  cluster.create('deployments', 'web', { template: templateOf('web', { 'kabuki.dev/cpu-usage': '200m' }, { containers }) })
+  cluster.create('deployments', 'web', {
+    template: templateOf('web', { 'kabuki.dev/cpu-usage': '200m' }, { containers })
+  })
   cluster.create('deployments', 'bare')
   for (const name of ['web', 'bare']) {
-    const spec = { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, maxReplicas: 2, targetCPUUtilizationPercentage: 50 }
-    cluster.request('POST', '/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers', { metadata: { name }, spec })
+    const spec = {
+      scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name },
+      maxReplicas: 2,
+      targetCPUUtilizationPercentage: 50
+    }
+    cluster.request('POST', '/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers', {
+      metadata: { name },
+      spec
+    })
   }
   cluster.until('web is scaled', () => cluster.pods('web').length === 2)
   cluster.wait(3)
@@ -279,5 +308,7 @@ t.test('an autoscaler gives its metric, its limit and its lack of metrics', asyn
   t.strictSame(cluster.waits('hpa/web'), [
     'horizontal-pod-autoscaler keeps Deployment web at its maxReplicas, although the metrics ask for more.'
   ])
-  t.match(cluster.waits('hpa/bare'), [/^horizontal-pod-autoscaler does not scale Deployment bare: it is unable .* missing request for cpu/])
+  t.match(cluster.waits('hpa/bare'), [
+    /^horizontal-pod-autoscaler does not scale Deployment bare: it is unable .* missing request for cpu/
+  ])
 })

@@ -1,7 +1,12 @@
 // Tests who may use an endpoint, what its health checks respond, and which ports the endpoints get.
 
 import t from 'tap'
-import { buildTopology, defaultClusterConfig, metricsPortsOf, simulatedEnvironment } from '../../../lib/kubernetes/topology/index.js'
+import {
+  buildTopology,
+  defaultClusterConfig,
+  metricsPortsOf,
+  simulatedEnvironment
+} from '../../../lib/kubernetes/topology/index.js'
 import { DelegatedAuth } from '../../../lib/observability/monitoring/delegated-auth.js'
 import { formatKubernetesHealth, serveHealthChecks } from '../../../lib/observability/monitoring/health-checks.js'
 import { serveStoreHealth } from '../../../lib/observability/monitoring/store-health.js'
@@ -98,11 +103,17 @@ t.test('a store member is live without a leader, but neither healthy nor ready',
     [full, '/health', 503, '{"health":"false","reason":"ALARM NOSPACE"}'],
     [full, '/health?exclude=NOSPACE', 200, healthy],
     [full, '/readyz', 200, 'ok\n'],
-    [member({ alarms: [{ alarm: 'corrupt' }] }), '/readyz/data_corruption', 503, '[-]data_corruption failed: alarm activated: CORRUPT\n\n'],
+    [
+      member({ alarms: [{ alarm: 'corrupt' }] }),
+      '/readyz/data_corruption',
+      503,
+      '[-]data_corruption failed: alarm activated: CORRUPT\n\n'
+    ],
     [member({ isLearner: true }), '/readyz/non_learner', 503, '[-]non_learner failed: not supported for learner\n\n'],
     [{ status: undefined }, '/livez', 503, '[-]serializable_read failed: the member is recovering\n\n']
   ] as const
-  for (const [checked, target, status, body] of rows) t.hasStrict(resultOf(serveStoreHealth(checked, target)), { status, body }, target)
+  for (const [checked, target, status, body] of rows)
+    t.hasStrict(resultOf(serveStoreHealth(checked, target)), { status, body }, target)
 })
 
 t.test('only a cluster with a metrics port gives its control plane ports', async t => {

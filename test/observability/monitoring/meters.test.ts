@@ -7,7 +7,12 @@ import { PeerProber } from '../../../lib/observability/monitoring/peer-prober.js
 import { SchedulingMeter } from '../../../lib/observability/monitoring/scheduling-meter.js'
 import { StoreRequestMeter } from '../../../lib/observability/monitoring/store-request-meter.js'
 import { WorkQueueMeter } from '../../../lib/observability/monitoring/work-queue-meter.js'
-import { DurationHistogram, exponentialBounds, formatFamilies, type MetricFamily } from '../../../lib/runtime/std/index.js'
+import {
+  DurationHistogram,
+  exponentialBounds,
+  formatFamilies,
+  type MetricFamily
+} from '../../../lib/runtime/std/index.js'
 
 const message = (fields: object) => ({
   kind: 'ask',
@@ -27,7 +32,8 @@ const linesOf = (families: readonly MetricFamily[]): string[] =>
     .filter(line => !/^#|_bucket| 0$|^$/.test(line))
 
 t.test('the bounds of buckets are spelled as Go spells them', async t => {
-  const labelsOf = (bounds: number[]) => new DurationHistogram(bounds).samples({}).flatMap(({ labels }) => labels.le ?? [])
+  const labelsOf = (bounds: number[]) =>
+    new DurationHistogram(bounds).samples({}).flatMap(({ labels }) => labels.le ?? [])
   t.strictSame(labelsOf(exponentialBounds(1e-8, 10, 6)), [
     '1e-08',
     '1e-07',
@@ -62,7 +68,9 @@ t.test('a store request ends with the gRPC code of its result, and only a lost w
     end(meter)
     end(meter) // A request ends only once.
     const [, handled, durations, failed] = meter.families()
-    const ended = handled.samples.filter(({ value }) => value > 0).map(({ labels, value }) => [value, labels.grpc_code, labels.grpc_method])
+    const ended = handled.samples
+      .filter(({ value }) => value > 0)
+      .map(({ labels, value }) => [value, labels.grpc_code, labels.grpc_method])
     const seconds = durations.samples.find(({ suffix }) => suffix === '_sum').value
     t.equal([...ended.flat(), seconds, failed.samples[0].value].join(' '), `1 ${expected}`)
   }
@@ -138,39 +146,42 @@ t.test('a work queue reports its waiting keys, its work and its retries', async 
   )
 })
 
-t.test('each scheduling attempt is timed with its extenders and its binding, and the pod from its first attempt', async t => {
-  const clock = { nowMs: 0 }
-  const pod = { uid: 'a', pod: { spec: {} } }
-  const queued = { attempts: 0 }
-  const counts = { ready: 1, backOff: 2, errorBackOff: 3, unschedulable: 4, gated: 6, taken: 7 }
-  const meter = new SchedulingMeter(clock, { get: () => queued, counts: () => counts })
-  for (const steps of [['unschedulable'], ['bind', 'failed'], ['whichNode', 'bind', 'bound']]) {
-    queued.attempts++
-    meter.searching()
-    for (const step of steps) {
-      clock.nowMs += 1_000
-      if (step === 'failed' || step === 'bound') meter[step](pod)
-      else meter.decided({ kind: step, pod })
+t.test(
+  'each scheduling attempt is timed with its extenders and its binding, and the pod from its first attempt',
+  async t => {
+    const clock = { nowMs: 0 }
+    const pod = { uid: 'a', pod: { spec: {} } }
+    const queued = { attempts: 0 }
+    const counts = { ready: 1, backOff: 2, errorBackOff: 3, unschedulable: 4, gated: 6, taken: 7 }
+    const meter = new SchedulingMeter(clock, { get: () => queued, counts: () => counts })
+    for (const steps of [['unschedulable'], ['bind', 'failed'], ['whichNode', 'bind', 'bound']]) {
+      queued.attempts++
+      meter.searching()
+      for (const step of steps) {
+        clock.nowMs += 1_000
+        if (step === 'failed' || step === 'bound') meter[step](pod)
+        else meter.decided({ kind: step, pod })
+      }
+      clock.nowMs += 10_000
     }
-    clock.nowMs += 10_000
+    t.strictSame(
+      linesOf(meter.families())
+        .filter(line => !line.includes('_count'))
+        .map(line => line.replace(/^scheduler_|profile="default-scheduler",/g, '')),
+      [
+        'pending_pods{queue="active"} 1',
+        'pending_pods{queue="backoff"} 5',
+        'pending_pods{queue="gated"} 6',
+        'pending_pods{queue="unschedulable"} 4',
+        'pod_scheduling_sli_duration_seconds_sum{attempts="3"} 26',
+        'schedule_attempts_total{result="unschedulable"} 1',
+        'schedule_attempts_total{result="error"} 1',
+        'schedule_attempts_total{result="scheduled"} 1',
+        'scheduling_algorithm_duration_seconds_sum 4',
+        'scheduling_attempt_duration_seconds_sum{result="unschedulable"} 1',
+        'scheduling_attempt_duration_seconds_sum{result="error"} 2',
+        'scheduling_attempt_duration_seconds_sum{result="scheduled"} 3'
+      ]
+    )
   }
-  t.strictSame(
-    linesOf(meter.families())
-      .filter(line => !line.includes('_count'))
-      .map(line => line.replace(/^scheduler_|profile="default-scheduler",/g, '')),
-    [
-      'pending_pods{queue="active"} 1',
-      'pending_pods{queue="backoff"} 5',
-      'pending_pods{queue="gated"} 6',
-      'pending_pods{queue="unschedulable"} 4',
-      'pod_scheduling_sli_duration_seconds_sum{attempts="3"} 26',
-      'schedule_attempts_total{result="unschedulable"} 1',
-      'schedule_attempts_total{result="error"} 1',
-      'schedule_attempts_total{result="scheduled"} 1',
-      'scheduling_algorithm_duration_seconds_sum 4',
-      'scheduling_attempt_duration_seconds_sum{result="unschedulable"} 1',
-      'scheduling_attempt_duration_seconds_sum{result="error"} 2',
-      'scheduling_attempt_duration_seconds_sum{result="scheduled"} 3'
-    ]
-  )
-})
+)

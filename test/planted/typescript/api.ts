@@ -99,7 +99,12 @@ async function send(method: string, path: string, body?: object, type = 'applica
   return response
 }
 
-export async function requestJson<T = StoredObject>(method: string, path: string, body?: object, type?: string): Promise<T> {
+export async function requestJson<T = StoredObject>(
+  method: string,
+  path: string,
+  body?: object,
+  type?: string
+): Promise<T> {
   return JSON.parse(await text(await send(method, path, body, type)))
 }
 
@@ -135,7 +140,9 @@ export async function exec(namespace: string, pod: string, command: string): Pro
   }
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
   const socket = connect(Number(port), hostname, agent.options)
-  socket.write(`GET ${pathOf('pods', namespace, pod)}/exec?stdout=true&command=${command} HTTP/1.1\r\n${lines.join('')}\r\n`)
+  socket.write(
+    `GET ${pathOf('pods', namespace, pod)}/exec?stdout=true&command=${command} HTTP/1.1\r\n${lines.join('')}\r\n`
+  )
   const [response] = await once(socket, 'data').finally(() => socket.destroy())
   if (!String(response).startsWith('HTTP/1.1 101')) throw new Error(`exec failed: ${response}`)
 }

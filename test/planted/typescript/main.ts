@@ -4,5 +4,6 @@
 import { run } from './operator-framework.js'
 
 const { pattern } = await import(`./patterns/${process.argv[2]}.js`)
-setInterval(() => {}, 3_600_000) // Keep the process alive even without a connection, like an operator with a health endpoint.
+// Keep the process alive even without a connection, like an operator with a health endpoint.
+setInterval(() => {}, 3_600_000)
 await run(pattern)

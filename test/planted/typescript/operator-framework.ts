@@ -1,4 +1,5 @@
-// The code that all TypeScript test operators share: caches, a work queue and writes to child objects. It has no planted bugs.
+// The code that all TypeScript test operators share: caches, a work queue and writes to child objects. It has no
+// planted bugs.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ignoreNotFound, type List, pathOf, type Resource, requestJson, type StoredObject, watch } from './api.js'
@@ -29,7 +30,12 @@ export interface Pattern {
 }
 
 export interface Child {
-  readonly metadata: { readonly name?: string; readonly generateName?: string; readonly labels?: object; readonly annotations?: object }
+  readonly metadata: {
+    readonly name?: string
+    readonly generateName?: string
+    readonly labels?: object
+    readonly annotations?: object
+  }
   readonly [field: string]: unknown
 }
 
@@ -49,7 +55,9 @@ let wake = (): void => {}
 export async function run(pattern: Pattern): Promise<never> {
   await pattern.start?.()
   const resources: Resource[] = ['databases', ...pattern.owns]
-  await Promise.all(resources.map(resource => new Promise<void>(onSynced => void runInformer(pattern, resource, onSynced))))
+  await Promise.all(
+    resources.map(resource => new Promise<void>(onSynced => void runInformer(pattern, resource, onSynced)))
+  )
   for (;;) {
     for (const key of queue) await processKey(pattern, key)
     await new Promise<void>(resolve => {
@@ -120,14 +128,21 @@ const isOwned = (child: StoredObject, { metadata }: Database): boolean =>
   child.metadata.ownerReferences?.some(owner => owner.uid === metadata.uid) ?? false
 
 /** Returns the child from the cache. Throws if the object with that name is terminating or belongs to another owner. */
-export function getCachedChild<Spec>(database: Database, resource: Resource, name: string): StoredObject<Spec> | undefined {
+export function getCachedChild<Spec>(
+  database: Database,
+  resource: Resource,
+  name: string
+): StoredObject<Spec> | undefined {
   const child = caches.get(resource)?.get(`${database.metadata.namespace}/${name}`)
-  if (child && (child.metadata.deletionTimestamp || !isOwned(child, database))) throw new Error(`waiting for the old ${resource}/${name}`)
+  if (child && (child.metadata.deletionTimestamp || !isOwned(child, database)))
+    throw new Error(`waiting for the old ${resource}/${name}`)
   return child as StoredObject<Spec> | undefined
 }
 
 export const cachedChildren = (database: Database, resource: Resource): StoredObject[] =>
-  [...(caches.get(resource)?.values() ?? [])].filter(child => isOwned(child, database) && !child.metadata.deletionTimestamp)
+  [...(caches.get(resource)?.values() ?? [])].filter(
+    child => isOwned(child, database) && !child.metadata.deletionTimestamp
+  )
 
 /** Lists the database's children of one kind from the server, bypassing the cache. */
 export async function listChildren(database: Database, resource: Resource): Promise<StoredObject[]> {
@@ -176,7 +191,10 @@ export async function remove(resource: Resource, { metadata: { namespace, name, 
 export async function setStatus(database: Database, fields: Readonly<Record<string, unknown>>): Promise<Database> {
   if (containsFields(database.status, fields)) return database
   const { namespace, name } = database.metadata
-  return requestJson('PUT', `${pathOf('databases', namespace, name)}/status`, { ...database, status: { ...database.status, ...fields } })
+  return requestJson('PUT', `${pathOf('databases', namespace, name)}/status`, {
+    ...database,
+    status: { ...database.status, ...fields }
+  })
 }
 
 export const containers = [{ name: 'database', image: 'example.com/database:1' }]

@@ -25,7 +25,9 @@ function wrap(owner, name, change) {
 }
 
 const hidden = file => (/^\/(proc|sys|dev\/shm)(\/|$)/.test(String(file)) ? `/not-on-macos${file}` : file)
-for (const name of 'access appendFile exists lstat open opendir readFile readdir readlink stat statfs writeFile'.split(' '))
+for (const name of 'access appendFile exists lstat open opendir readFile readdir readlink stat statfs writeFile'.split(
+  ' '
+))
   for (const [owner, key] of [
     [fs, name],
     [fs, `${name}Sync`],

@@ -17,7 +17,8 @@ const get = (url: string, pod?: string, seconds = 3): string =>
   shell(`wget -T ${seconds} -qO- 'http://${url}' 2>/dev/null || echo failed`, pod)
 const getFromHost = (url: string, seconds = 3): string =>
   output('curl', '-s', '--noproxy', '*', '-m', String(seconds), `http://${url}`) || 'failed'
-const sendDatagram = (host: string, port: number): string => shell(`echo clientip | nc -u -w 2 ${host} ${port} 2>/dev/null || echo failed`)
+const sendDatagram = (host: string, port: number): string =>
+  shell(`echo clientip | nc -u -w 2 ${host} ${port} 2>/dev/null || echo failed`)
 
 console.log(kabuki(['up --detach --image module=./pod.mjs', ...process.argv.slice(2)].join(' ')))
 console.log(kabuki('image add program:1 -- node pod.mjs'), kubectl('apply -f network.yaml'))
@@ -34,7 +35,8 @@ for (const { metadata, status } of items)
   for (const { ip, address } of status.podIPs ?? status.addresses ?? []) names.set(inUrl(ip ?? address), metadata.name)
 
 /** Returns where `kabuki status` says that the host reaches port 80 of an address. */
-const movedPort = (address: string): string => kabuki('status').split(`${address}:80 at `)[1]?.split(/[,\s]/)[0] ?? '127.0.0.1:1'
+const movedPort = (address: string): string =>
+  kabuki('status').split(`${address}:80 at `)[1]?.split(/[,\s]/)[0] ?? '127.0.0.1:1'
 const farPort: string = find('Pod', 'far').metadata.annotations['kabuki.dev/port-8080']
 const askModule = (query: string): string => getFromHost(`127.0.0.1:30082/?${query}`, 30)
 
@@ -44,7 +46,8 @@ async function check(title: string, expected: string, observe: () => string): Pr
     const text = observe().replace(/:\d+$/, '')
     const found = names.get(text) ?? text
     if (found === expected) return console.log(`ok: ${title}`)
-    if (performance.now() > untilMs) return console.log(`not ok: ${title}: expected ${expected}, but found ${JSON.stringify(found)}`)
+    if (performance.now() > untilMs)
+      return console.log(`not ok: ${title}: expected ${expected}, but found ${JSON.stringify(found)}`)
   }
 }
 
@@ -66,13 +69,21 @@ await check('session affinity keeps a client on one pod', '1', () =>
   shell('for i in $(seq 12); do wget -qO- http://sticky/hostname; echo; done | sort -u | grep -c ar')
 )
 await check('the backend of an Ingress sees the router', 'ingress', () => get(`${balancer('Ingress', 'far')}/clientip`))
-await check('the Ingress forwards the address', 'client', () => inUrl(get(`${balancer('Ingress', 'far')}/header?key=x-forwarded-for`)))
+await check('the Ingress forwards the address', 'client', () =>
+  inUrl(get(`${balancer('Ingress', 'far')}/header?key=x-forwarded-for`))
+)
 await check('the Ingress is on port 50080', '50080', () => movedPort(balancer('Ingress', 'far')).split(':')[1])
-await check('the host reaches the Ingress', 'far', () => getFromHost(`${movedPort(balancer('Ingress', 'far'))}/hostname`))
-await check('the host reaches a load balancer', 'far', () => getFromHost(`${movedPort(balancer('Service', 'far'))}/hostname`))
+await check('the host reaches the Ingress', 'far', () =>
+  getFromHost(`${movedPort(balancer('Ingress', 'far'))}/hostname`)
+)
+await check('the host reaches a load balancer', 'far', () =>
+  getFromHost(`${movedPort(balancer('Service', 'far'))}/hostname`)
+)
 await check('the host reaches a hostPort', 'far', () => getFromHost('127.0.0.1:9090/hostname'))
 await check('a server sees the address of the host', '127.0.0.1', () => getFromHost(`${farPort}/clientip`))
-await check('a pod reaches the API', 'ok', () => shell('wget --no-check-certificate -qO- https://kubernetes/livez 2>/dev/null'))
+await check('a pod reaches the API', 'ok', () =>
+  shell('wget --no-check-certificate -qO- https://kubernetes/livez 2>/dev/null')
+)
 await check('a probe comes from the node', 'worker-1', () => kubectl('logs module --tail=1'))
 await check('a module sees the address of a pod', 'client', () => get('module'))
 await check('a module connects from its address', 'module', () => askModule('call=1'))
@@ -87,7 +98,9 @@ replaceFault('partition pod/client pod/far')
 await check('a partition between pods spares others', 'far', () => get('far/hostname', 'neighbour'))
 await check('a partition between pods applies to a Service', 'failed', () => get('far/hostname'))
 await check('a partition between pods applies to UDP', 'failed', () => sendDatagram('far', 81))
-await check('a partition between pods applies to the Ingress', 'failed', () => get(`${balancer('Ingress', 'far')}/hostname`))
+await check('a partition between pods applies to the Ingress', 'failed', () =>
+  get(`${balancer('Ingress', 'far')}/hostname`)
+)
 replaceFault('partition pod/far')
 await check('a partition applies to the host', 'failed', () => getFromHost(`${farPort}/hostname`))
 kabuki('chaos heal --all')

@@ -1,4 +1,5 @@
-// A server that runs as a JS module and as a program. It reports its client's address, calls a Service or looks up a name.
+// A server that runs as a JS module and as a program. It reports its client's address, calls a Service or looks up a
+// name.
 
 import { lookup } from 'node:dns/promises'
 import { createServer } from 'node:http'

@@ -26,7 +26,11 @@ for (const [name, system] of Object.entries({ macOS: macos, Linux: linux }))
       'pod.mjs': fixture('pod'),
       'network.yaml': readFileSync('test/platforms/macos/network.yaml', 'utf8')
     }
-    const output = await run(system, 'node checks.mjs --apiservers 2 --service-cluster-ip-range 10.96.0.0/16,fd00:10:96::/112', files)
+    const output = await run(
+      system,
+      'node checks.mjs --apiservers 2 --service-cluster-ip-range 10.96.0.0/16,fd00:10:96::/112',
+      files
+    )
     const expected = [...checks.matchAll(/await check\(\s*'(.+?)'/g)].map(([, title]) => `ok: ${title}`)
     t.strictSame(output.match(/^(not )?ok: .*/gm), expected, `all ${expected.length} checks pass`, { output })
     t.equal(output.includes('note: on this system'), system === macos, '`kabuki up` says what differs')
@@ -49,7 +53,8 @@ t.test('kabuki leaves a port to a program that listens on all addresses', unless
 
 t.test('settled() waits for a program that computes without sending requests', unlessImitation, async t => {
   const files = {
-    'busy.mjs': "console.log('started'); while (performance.now() < 15_000); console.log('finished'); setInterval(() => {}, 60_000)",
+    'busy.mjs':
+      "console.log('started'); while (performance.now() < 15_000); console.log('finished'); setInterval(() => {}, 60_000)",
     'test.mjs': `import { startCluster } from 'kabuki'
       const cluster = await startCluster({ nodes: 0 })
       const program = await cluster.run(['sh', '-c', 'node busy.mjs; exit'])

@@ -19,7 +19,9 @@ const skip =
 
 function ensureGuest(): string {
   const version = createHash('sha256').update(fs.readFileSync(guestScript)).digest('hex').slice(0, 8)
-  return ensureCacheFolder(`systemd-guest-${version}`, folder => execFileSync(guestScript, ['build', folder], { stdio: 'pipe' }))
+  return ensureCacheFolder(`systemd-guest-${version}`, folder =>
+    execFileSync(guestScript, ['build', folder], { stdio: 'pipe' })
+  )
 }
 
 /** Some builds of Node, such as conda-forge's, load libraries from the folder `lib` beside their `bin`. */

@@ -48,7 +48,9 @@ async function udpReplySource() {
 fs.mkdirSync('target')
 fs.writeFileSync('percent.cmd', '@echo %*')
 const wineFaults = {
-  junctions: !(await succeeds(() => fs.symlinkSync(path.resolve('target'), 'junction', 'junction'))) && 'Wine cannot create a junction',
+  junctions:
+    !(await succeeds(() => fs.symlinkSync(path.resolve('target'), 'junction', 'junction'))) &&
+    'Wine cannot create a junction',
   accessLists: run('icacls', ['.']).stdout === '' && "Wine's icacls does nothing",
   udp: (await udpReplySource()) !== '127.0.0.2' && 'Wine sends UDP replies from the wrong address',
   percent:
@@ -57,9 +59,11 @@ const wineFaults = {
 }
 
 const files = {
-  'print.cjs': 'console.log(JSON.stringify({ pid: process.pid, args: process.argv.slice(2), env: process.env })); setInterval(Date, 1e3)',
+  'print.cjs':
+    'console.log(JSON.stringify({ pid: process.pid, args: process.argv.slice(2), env: process.env })); setInterval(Date, 1e3)',
   'my tool.cmd': '@node print.cjs %*\r\n',
-  'module.mjs': "import fs from 'node:fs'; export default () => console.log(fs.readFileSync('/etc/app/greeting', 'utf8'))",
+  'module.mjs':
+    "import fs from 'node:fs'; export default () => console.log(fs.readFileSync('/etc/app/greeting', 'utf8'))",
   'pod.cjs': `const read = file => require('fs').readFileSync(file, 'utf8'), { KABUKI_ROOT, KUBECONFIG } = process.env
     const { clusters: [{ cluster }], users: [{ user }] } = JSON.parse(read(KUBECONFIG))
     const options = { ca: read(cluster['certificate-authority']), headers: { authorization: 'Bearer ' + read(user.tokenFile) } }
@@ -83,7 +87,9 @@ const createPod = (name, container, volume = { configMap: { name: 'settings' } }
   })
 const volumeMounts = [{ name: 'v', mountPath: '/etc/app' }]
 const responds = (path, pattern) =>
-  eventually(async () => assert.match(JSON.stringify(await client.request('GET', `/api/v1/namespaces/default/${path}`)), pattern))
+  eventually(async () =>
+    assert.match(JSON.stringify(await client.request('GET', `/api/v1/namespaces/default/${path}`)), pattern)
+  )
 const hasExited = pid => eventually(() => assert.throws(() => process.kill(pid, 0)))
 
 async function printedBy(command, options) {
@@ -169,7 +175,9 @@ test('a stand-in container uses a volume, a port and exec', async () => {
 })
 
 test('a Node program follows the clock', async () => {
-  const program = await cluster.run(['node', '-e', "console.log('set'); setTimeout(console.log, 600e3, 'due')"], { clock: true })
+  const program = await cluster.run(['node', '-e', "console.log('set'); setTimeout(console.log, 600e3, 'due')"], {
+    clock: true
+  })
   await eventually(() => assert.match(program.log, /set/))
   assert.throws(() => program.pause(), /WSL/)
   await cluster.advance(601_000)
@@ -199,7 +207,8 @@ test('an experiment runs commands in cmd.exe', () => {
 })
 
 test('features that need Linux point to WSL', () => {
-  for (const command of ['envtest', 'up --runtime runc', 'up --kubelet-root-dir k']) assert.match(kabuki(...command.split(' ')), /WSL 2/)
+  for (const command of ['envtest', 'up --runtime runc', 'up --kubelet-root-dir k'])
+    assert.match(kabuki(...command.split(' ')), /WSL 2/)
 })
 
 test('a killed test leaves no process and no folder behind', async () => {

@@ -6,12 +6,15 @@ const http = require('node:http')
 const { json } = require('node:stream/consumers')
 
 const address = { host: '127.0.0.1', port: 999 }
-const toLinuxPath = file => file.replace(/^Z:/i, '').replace(/^C:/i, `${process.env.WINEPREFIX}/drive_c`).replaceAll('\\', '/')
+const toLinuxPath = file =>
+  file.replace(/^Z:/i, '').replace(/^C:/i, `${process.env.WINEPREFIX}/drive_c`).replaceAll('\\', '/')
 
 async function serve(request, response) {
   const { args, cwd, kubeconfig } = await json(request)
   const options = { cwd: toLinuxPath(cwd), env: { ...process.env, KUBECONFIG: toLinuxPath(kubeconfig) } }
-  execFile('kubectl', args, options, (error, stdout, stderr) => response.end(JSON.stringify({ code: error?.code ?? 0, stdout, stderr })))
+  execFile('kubectl', args, options, (error, stdout, stderr) =>
+    response.end(JSON.stringify({ code: error?.code ?? 0, stdout, stderr }))
+  )
 }
 
 async function print(response) {

@@ -9,7 +9,9 @@ import { unlessWine, windows } from './wine.js'
 const shimPrefix = 'endLocal & goto #_undefined_# 2>NUL || title %COMSPEC% & '
 
 t.test('the manual works with Windows Node behind a proxy', unlessWine, async t => {
-  const probe = await runInProject(windows, 'wine cmd /c probe.cmd', { 'probe.cmd': `@echo off\r\n${shimPrefix}echo reached\r\n` })
+  const probe = await runInProject(windows, 'wine cmd /c probe.cmd', {
+    'probe.cmd': `@echo off\r\n${shimPrefix}echo reached\r\n`
+  })
   const runsShims = probe.includes('reached')
   if (!runsShims) t.comment("Wine's cmd.exe stops at the goto in npm's launchers, so the test removes it")
   // Nothing listens on the proxy, so a request that goes there fails. npx is slow under Wine, so only the demo uses it.

@@ -12,7 +12,9 @@ const prelude = `exec 2>&1
 
 t.test('programs, pods and sockets work with Windows Node', unlessWine, async t => {
   const checks = readFileSync('test/platforms/windows/checks.mjs', 'utf8')
-  const output = await runInProject(windows, `${prelude}; node --test-reporter=tap checks.mjs; remaining`, { 'checks.mjs': checks })
+  const output = await runInProject(windows, `${prelude}; node --test-reporter=tap checks.mjs; remaining`, {
+    'checks.mjs': checks
+  })
   const results = [...output.matchAll(/^(ok|not ok) \d+ - (.*?)(?: # SKIP (.*))?\n((?: .*\n)*)/gm)]
   for (const [, result, title, skip, details] of results)
     t.equal(result, 'ok', title, { skip: skip && `this host cannot check it: ${skip}`, details })
@@ -43,7 +45,9 @@ t.test('neither Ctrl-C nor a kill leaves a process behind, and the cluster start
     'tool.cjs': "require('fs').writeFileSync('started', ''); setInterval(Date, 1000)"
   })
   const expected = ['KILL: 137', 'INT: 0'].flatMap(exit => ['the program runs', exit, 'remaining: 0'])
-  t.strictSame(output.match(/^(the program runs|(KILL|INT|remaining): \d+)$/gm), expected, 'all processes end', { output })
+  t.strictSame(output.match(/^(the program runs|(KILL|INT|remaining): \d+)$/gm), expected, 'all processes end', {
+    output
+  })
   t.match(output, /\$env:KUBECONFIG = 'Z:\\/)
   t.notMatch(output, /control\.sock/)
 })

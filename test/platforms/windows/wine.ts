@@ -11,4 +11,7 @@ export const windows: EmulatedSystem = {
     'npm() { if [ -d ../installed ]; then cp -a ../installed node_modules; else command npm "$@" && cp -a node_modules ../installed; fi; }'
 }
 
-export const unlessWine = { skip: skipUnlessLong || missingPrerequisite(['wine', 'micromamba', 'cc', 'ip', 'pgrep']), timeout: 0 }
+export const unlessWine = {
+  skip: skipUnlessLong || missingPrerequisite(['wine', 'micromamba', 'cc', 'ip', 'pgrep']),
+  timeout: 0
+}

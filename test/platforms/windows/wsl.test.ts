@@ -30,7 +30,11 @@ t.test('a cluster runs on a drive without Unix sockets and modes', options, asyn
     'icacls.exe': '#!/bin/sh\necho "icacls [$(ls)] $*" >>../calls.log; echo ". me:(OI)(CI)(F)"'
   })
   t.match(output, /no cluster is running.*already runs.*worker-1 +Ready.*^stopped\nleft: \[\]/ms)
-  t.match(output, /^icacls \[\] \. \/inheritance:r \/grant:r \*S-1-5-21-7-1001:/m, 'the directory is made private while it is empty')
+  t.match(
+    output,
+    /^icacls \[\] \. \/inheritance:r \/grant:r \*S-1-5-21-7-1001:/m,
+    'the directory is made private while it is empty'
+  )
   t.match(output, /^the default directory is accepted/m)
   t.match(output, /could read the cluster's keys in \. \(it has unrelated files/)
   t.strictSame(

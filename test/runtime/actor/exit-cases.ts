@@ -1,4 +1,5 @@
-// Test cases for actor exits. They check which actors are notified, when and with what reason, and what happens to children and ports.
+// Test cases for actor exits. They check which actors are notified, when and with what reason, and what happens to
+// children and ports.
 
 import { awaitOutcome, type Harness, linesOf, loggedTexts, play, playAndFlush, type SemanticsCase } from './harness.js'
 
@@ -176,7 +177,12 @@ export const exitCases: readonly SemanticsCase[] = [
       await h.start(a)
       // This actor keeps the thread alive, so that it can report that the last ask was not handled.
       await h.start('m1/stays', 'puppet', {}, 'm1/far')
-      await play(h, a, { do: 'spawn', name: 'near', actor: 'puppet' }, { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' })
+      await play(
+        h,
+        a,
+        { do: 'spawn', name: 'near', actor: 'puppet' },
+        { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' }
+      )
       const started = (address: string) => linesOf(h, address, 'started').length === 1
       await h.until('the children have started', () => started('m1/near') && started('m1/far'))
       await h.ask(a, 'blow', [])
@@ -222,7 +228,12 @@ export const exitCases: readonly SemanticsCase[] = [
     name: 'messages sent right after a spawn arrive even if the thread of the child is still starting',
     async run(t, h) {
       await h.start(a)
-      await play(h, a, { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' }, { do: 'tell', to: 'm1/far', text: 'n#', times: 3 })
+      await play(
+        h,
+        a,
+        { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' },
+        { do: 'tell', to: 'm1/far', text: 'n#', times: 3 }
+      )
       await h.until('the messages have arrived', () => loggedTexts(h, 'm1/far').length === 3)
       t.strictSame(loggedTexts(h, 'm1/far'), ['n0', 'n1', 'n2'])
     }
@@ -236,8 +247,13 @@ export const exitCases: readonly SemanticsCase[] = [
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, a)
       await play(h, a, { do: 'port', text: 'three' })
-      await h.until('the port has received all messages', () => h.lines().filter(line => line.event === 'jar').length === 3)
-      const order = h.lines().filter(line => line.event.startsWith('jar') || (line.event === 'started' && line.address === a))
+      await h.until(
+        'the port has received all messages',
+        () => h.lines().filter(line => line.event === 'jar').length === 3
+      )
+      const order = h
+        .lines()
+        .filter(line => line.event.startsWith('jar') || (line.event === 'started' && line.address === a))
       t.strictSame(
         order.map(line => line.event),
         ['started', 'jar opened', 'jar', 'jar', 'jar closed', 'started', 'jar opened', 'jar']

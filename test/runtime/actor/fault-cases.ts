@@ -6,7 +6,8 @@ const a = 'm1/a'
 const b = 'm2/b'
 const hourMs = 3_600_000
 const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => `n${index}`)
-const fired = (h: Harness, address: string, timer: string) => linesOf(h, address, 'fired').filter(line => line.fields.timer === timer)
+const fired = (h: Harness, address: string, timer: string) =>
+  linesOf(h, address, 'fired').filter(line => line.fields.timer === timer)
 
 /** Reads the real clock and the cluster clock of an actor. */
 export async function readClocks(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
@@ -37,7 +38,10 @@ export const faultCases: readonly SemanticsCase[] = [
         return loggedTexts(h, b).slice(before)
       }
       const delivered = await sendOver({ loss: 0.5 })
-      t.ok(delivered.length > 10 && delivered.length < 90, `about half of the 100 messages arrive (got ${delivered.length})`)
+      t.ok(
+        delivered.length > 10 && delivered.length < 90,
+        `about half of the 100 messages arrive (got ${delivered.length})`
+      )
       t.strictSame(
         await sendOver({ duplicate: 1 }),
         numbered(100).flatMap(text => [text, text])

@@ -1,4 +1,5 @@
-// The interface through which the semantics tests control a host. It is asynchronous, so that real threads can implement it.
+// The interface through which the semantics tests control a host. It is asynchronous, so that real threads can
+// implement it.
 
 import type { Test } from 'tap'
 import type { ClockCondition, LinkCondition, Outcome } from '../../../lib/runtime/actor/index.js'
@@ -35,7 +36,9 @@ export interface Harness {
   pass(ms: number): Promise<void>
   advanceCluster(ms: number): Promise<void>
   /** Returns the counts of messages to the thread's actors that were never handled. */
-  counters(thread: string): Promise<{ readonly deadLetters: number; readonly refused: number; readonly expired: number }>
+  counters(
+    thread: string
+  ): Promise<{ readonly deadLetters: number; readonly refused: number; readonly expired: number }>
   /** Sets the link conditions, keyed by `from>to`. All other links are healed. */
   setLinks(links: Readonly<Record<string, LinkCondition>>): Promise<void>
   /** Sets the clock conditions, keyed by machine. All other clocks are reset. */
@@ -65,7 +68,8 @@ export async function play(h: Harness, puppet: string, ...actions: PuppetAction[
 export const linesOf = (h: Harness, address: string, event: string): LogLine[] =>
   h.lines().filter(line => line.address === address && line.event === event)
 
-export const loggedTexts = (h: Harness, address: string): unknown[] => linesOf(h, address, 'note').map(line => line.fields.text)
+export const loggedTexts = (h: Harness, address: string): unknown[] =>
+  linesOf(h, address, 'note').map(line => line.fields.text)
 
 export const outcomeOf = (h: Harness, tag: string): LogLine['fields'] | undefined =>
   h.lines().find(line => line.event === 'outcome' && line.fields.tag === tag)?.fields

@@ -27,10 +27,19 @@ export const messageCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a)
       t.strictSame(await h.ask(a, 'echo', 'x'), { ok: true, value: 'x' })
-      t.hasStrict(await h.ask(a, 'decline'), { ok: false, error: { code: 'not today', definite: true, detail: 'declined' } })
-      t.hasStrict(await h.ask(a, 'nonsense' as 'echo', 'x'), { ok: false, error: { code: 'unknown message', definite: true } })
+      t.hasStrict(await h.ask(a, 'decline'), {
+        ok: false,
+        error: { code: 'not today', definite: true, detail: 'declined' }
+      })
+      t.hasStrict(await h.ask(a, 'nonsense' as 'echo', 'x'), {
+        ok: false,
+        error: { code: 'unknown message', definite: true }
+      })
       t.hasStrict(await h.ask('m1/nobody', 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
-      t.hasStrict(await h.ask(`${a}:nothing`, 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
+      t.hasStrict(await h.ask(`${a}:nothing`, 'echo', 'x'), {
+        ok: false,
+        error: { code: 'unreachable', definite: true }
+      })
     }
   },
   {
@@ -56,7 +65,10 @@ export const messageCases: readonly SemanticsCase[] = [
         'each ask has exactly one outcome'
       )
       const remaining = await h.ask(a, 'left', undefined, 60_000)
-      t.ok(remaining.ok && remaining.value > 0 && remaining.value <= 60_000, 'the handler sees the remaining timeout of the caller')
+      t.ok(
+        remaining.ok && remaining.value > 0 && remaining.value <= 60_000,
+        'the handler sees the remaining timeout of the caller'
+      )
     }
   },
   {
@@ -77,7 +89,8 @@ export const messageCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      const flowEndLogs = (tag: string): readonly unknown[] => linesOf(h, b, 'linger').filter(line => line.fields.tag === tag)
+      const flowEndLogs = (tag: string): readonly unknown[] =>
+        linesOf(h, b, 'linger').filter(line => line.fields.tag === tag)
       const askLinger = (tag: string, timeoutMs: number) =>
         play(h, a, { do: 'ask', to: b, type: 'linger', body: { delayMs: 120_000, tag }, timeoutMs, tag })
       await askLinger('given up', 60_000)
@@ -189,7 +202,10 @@ export const messageCases: readonly SemanticsCase[] = [
         { do: 'open', to: b, body: { items: 2, how: 'push', finish: 'open' }, window: 8, tag: 's' }
       )
       const items = () => linesOf(h, a, 'items').flatMap(line => line.fields.items)
-      await h.until('the request is deferred and the items have arrived', () => linesOf(h, b, 'held').length === 1 && items().length === 2)
+      await h.until(
+        'the request is deferred and the items have arrived',
+        () => linesOf(h, b, 'held').length === 1 && items().length === 2
+      )
       await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 40 })
       const throwOutcome = await h.ask(b, 'blow', [
         { do: 'cancel', name: 'a' },
@@ -222,7 +238,10 @@ export const messageCases: readonly SemanticsCase[] = [
       await h.start(b)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
       await h.until('b has deferred the request', () => linesOf(h, b, 'held').length === 1)
-      t.hasStrict(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), { ok: false, error: { code: 'down', definite: false } })
+      t.hasStrict(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), {
+        ok: false,
+        error: { code: 'down', definite: false }
+      })
       t.hasStrict(await awaitOutcome(h, 'held'), { code: 'down', definite: false })
     }
   },
@@ -254,12 +273,14 @@ export const messageCases: readonly SemanticsCase[] = [
       await h.start(a, 'puppet', {}, thread)
       await h.start('m1/c', 'puppet', {}, thread)
       await h.start(b)
-      const held = (count: number) => h.until('b has deferred the request', () => linesOf(h, b, 'held').length === count)
+      const held = (count: number) =>
+        h.until('b has deferred the request', () => linesOf(h, b, 'held').length === count)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'old' })
       await held(1)
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, thread)
-      // The first request of the new incarnation has the same id as that of the old one. Both get a reply, the old one first.
+      // The first request of the new incarnation has the same id as that of the old one. Both get a reply, the old one
+      // first.
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'new' })
       await held(2)
       await h.ask(b, 'release', 'answer')
@@ -288,7 +309,8 @@ export const messageCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a, 'puppet', { init: [{ do: 'random' }, { do: 'random' }] })
       await h.start(b, 'puppet', { init: [{ do: 'random' }] })
-      const numbers = (): number[] => h.lines().flatMap(line => (line.event === 'random' ? [line.fields.number as number] : []))
+      const numbers = (): number[] =>
+        h.lines().flatMap(line => (line.event === 'random' ? [line.fields.number as number] : []))
       await h.until('all numbers are logged', () => numbers().length === 3)
       t.equal(new Set(numbers()).size, 3)
       t.ok(numbers().every(number => number >= 0 && number < 1))

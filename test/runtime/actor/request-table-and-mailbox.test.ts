@@ -1,6 +1,13 @@
 import t from 'tap'
 import { IncomingRequests, type RequestKey } from '../../../lib/runtime/actor/incoming-requests.js'
-import { type AnyActor, ask as askOf, type Envelope, type Flow, Rejection, sleep } from '../../../lib/runtime/actor/index.js'
+import {
+  type AnyActor,
+  ask as askOf,
+  type Envelope,
+  type Flow,
+  Rejection,
+  sleep
+} from '../../../lib/runtime/actor/index.js'
 import { Mailbox } from '../../../lib/runtime/actor/mailbox.js'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
@@ -17,7 +24,9 @@ const ask = (from: string, incarnation: number, id: number): Envelope => ({
 })
 const nameOf = ({ from, life: incarnation, id }: RequestKey): string => `${id} ${incarnation} ${from}`
 
-/** Builds groups of requests that differ only in their caller, or in bits that a 32-bit hash of the numbers cannot hold. */
+/**
+ * Builds groups of requests that differ only in their caller, or in bits that a 32-bit hash of the numbers cannot hold.
+ */
 function collidingRequests(): Envelope[] {
   const beyond32Bits = 2 ** 32
   return Array.from({ length: 10 }, (_, at) => at + 1).flatMap(incarnation => [
@@ -45,7 +54,8 @@ t.test('the request table behaves like a Map even when hashes collide', async t 
       if (table.add(request).next !== undefined) collisions++
       model.set(name, request)
     }
-    if (table.size !== model.size || table.get(request)?.request !== model.get(name)) mismatches.push(`step ${step}: ${name}`)
+    if (table.size !== model.size || table.get(request)?.request !== model.get(name))
+      mismatches.push(`step ${step}: ${name}`)
   }
   t.strictSame(mismatches, [])
   t.ok(collisions > 100, `more than 100 collisions occurred (got ${collisions})`)

@@ -4,7 +4,14 @@ import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
 import { injectChange, setLinkConditions, World } from '../../../lib/runtime/sim/index.js'
 import type { FaultTarget, Harness, LogLine } from './harness.js'
 import { runSemanticsSuite } from './semantics.js'
-import { jarPort, type PuppetAction, type PuppetArgs, type PuppetProtocol, type PuppetRef, testActors } from './test-actors.js'
+import {
+  jarPort,
+  type PuppetAction,
+  type PuppetArgs,
+  type PuppetProtocol,
+  type PuppetRef,
+  testActors
+} from './test-actors.js'
 
 const limitMs = 60_000
 const packr = new Packr({ sequential: true })
@@ -75,7 +82,8 @@ class SimHarness implements Harness {
   }
 
   async until(description: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
-    if (!this.#world.runUntil(() => predicate() === true, this.#world.nowMs + limitMs)) throw new Error(`in vain: ${description}`)
+    if (!this.#world.runUntil(() => predicate() === true, this.#world.nowMs + limitMs))
+      throw new Error(`in vain: ${description}`)
   }
 
   async pass(ms: number): Promise<void> {
@@ -113,4 +121,5 @@ class SimHarness implements Harness {
 
 let seed = 0
 const rounds = 3
-for (let round = 1; round <= rounds; round++) runSemanticsSuite(`simulator, round ${round}`, async () => new SimHarness(++seed))
+for (let round = 1; round <= rounds; round++)
+  runSemanticsSuite(`simulator, round ${round}`, async () => new SimHarness(++seed))

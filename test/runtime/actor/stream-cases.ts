@@ -57,7 +57,13 @@ export const streamCases: readonly SemanticsCase[] = [
     name: 'reading items returns credit to the producer',
     async run(t, h) {
       await startBoth(h)
-      await play(h, a, { do: 'open', to: b, body: { items: unlimited, how: 'push', finish: 'open' }, window: 16, tag: 's' })
+      await play(h, a, {
+        do: 'open',
+        to: b,
+        body: { items: unlimited, how: 'push', finish: 'open' },
+        window: 16,
+        tag: 's'
+      })
       await h.until('credit', () => linesOf(h, b, 'sink').length > 0)
       t.hasStrict(linesOf(h, b, 'sink')[0], { fields: { event: 'credit', open: true, credit: 16 } })
     }
@@ -84,7 +90,15 @@ export const streamCases: readonly SemanticsCase[] = [
     name: 'closing a stream stops its producer, whether that is a flow or a sink',
     async run(t, h) {
       await startBoth(h)
-      await play(h, a, { do: 'open', to: b, body: { items: unlimited, how: 'flow' }, window: 4, tag: 'f', batches: 3, after: 'close' })
+      await play(h, a, {
+        do: 'open',
+        to: b,
+        body: { items: unlimited, how: 'flow' },
+        window: 4,
+        tag: 'f',
+        batches: 3,
+        after: 'close'
+      })
       await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
       t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'closed' } }])
       await play(h, a, {
@@ -104,7 +118,15 @@ export const streamCases: readonly SemanticsCase[] = [
     name: 'closing a stream cancels a producer flow that opened it late and is waiting on a timer',
     async run(t, h) {
       await startBoth(h)
-      await play(h, a, { do: 'open', to: b, body: { items: 1, how: 'late' }, window: 4, tag: 'l', batches: 1, after: 'close' })
+      await play(h, a, {
+        do: 'open',
+        to: b,
+        body: { items: 1, how: 'late' },
+        window: 4,
+        tag: 'l',
+        batches: 1,
+        after: 'close'
+      })
       await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
       t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'given up' } }])
     }
@@ -114,7 +136,15 @@ export const streamCases: readonly SemanticsCase[] = [
       name: `killing the consumer’s ${kind} stops the producer`,
       async run(t, h) {
         await startBoth(h)
-        await play(h, a, { do: 'open', to: b, body: { items: unlimited, how: 'flow' }, window: 4, tag: 'f', batches: 1, after: 'hold' })
+        await play(h, a, {
+          do: 'open',
+          to: b,
+          body: { items: unlimited, how: 'flow' },
+          window: 4,
+          tag: 'f',
+          batches: 1,
+          after: 'hold'
+        })
         await h.until('items', () => linesOf(h, a, 'items').length === 1)
         await h.kill(kind === 'actor' ? { actor: a } : kind === 'thread' ? { thread: a } : { machine: 'm1' })
         await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
@@ -140,7 +170,8 @@ export const streamCases: readonly SemanticsCase[] = [
       await startBoth(h)
       await play(h, a, { do: 'open', to: b, body: { items: unlimited, how: 'flow' }, window: 4, tag: 'f' })
       await h.until('items', () => receivedItems(h).length > 8)
-      // While the consumer is paused, the producer spends all its credit. The items for any further credit are then lost.
+      // While the consumer is paused, the producer spends all its credit. The items for any further credit are then
+      // lost.
       await h.start('m1/c', 'puppet', {}, a)
       await h.pause({ actor: a })
       await playAndFlush(h, 'm1/c', b)
@@ -182,10 +213,14 @@ export const streamCases: readonly SemanticsCase[] = [
       const seen = { end: 0, failed: 0, other: 0 }
       for (let n = 0; n < 60; n++) {
         const tag = `s${n}`
-        const linesFor = (...events: string[]) => h.lines().filter(line => events.includes(line.event) && line.fields.tag === tag)
+        const linesFor = (...events: string[]) =>
+          h.lines().filter(line => events.includes(line.event) && line.fields.tag === tag)
         const body = { items: 12, how: n % 2 === 0 ? 'push' : 'flow' } as const
         await play(h, a, { do: 'open', to: b, body, window: n % 2 === 0 ? 16 : 4, tag, batches: 20, idleMs: 5 })
-        await h.until(`${tag} is over`, () => linesFor('end', 'failed', 'stream failed').length > 0 || linesFor('idle').length > 3)
+        await h.until(
+          `${tag} is over`,
+          () => linesFor('end', 'failed', 'stream failed').length > 0 || linesFor('idle').length > 3
+        )
         await play(h, a, { do: 'giveUp' })
         const items = linesFor('items').flatMap(line => line.fields.items as number[])
         t.strictSame(items, upTo(items.length), 'the received items are a prefix of those sent')
@@ -201,7 +236,14 @@ export const streamCases: readonly SemanticsCase[] = [
     name: 'a consumer with an idle timeout reports idleness, and detects that its producer has restarted',
     async run(t, h) {
       await startBoth(h)
-      await play(h, a, { do: 'open', to: b, body: { items: 4, how: 'push', finish: 'open' }, window: 8, tag: 's', idleMs: 10 })
+      await play(h, a, {
+        do: 'open',
+        to: b,
+        body: { items: 4, how: 'push', finish: 'open' },
+        window: 8,
+        tag: 's',
+        idleMs: 10
+      })
       await h.until('idle', () => linesOf(h, a, 'idle').length > 2)
       t.strictSame(linesOf(h, a, 'failed'), [])
       await h.setLinks({ 'm2>m1': { loss: 1 } })

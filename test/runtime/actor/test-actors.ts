@@ -1,4 +1,5 @@
-// The actors for the runtime's semantics tests. A puppet is an actor that performs a script of actions and logs what it observes.
+// The actors for the runtime's semantics tests. A puppet is an actor that performs a script of actions and logs what it
+// observes.
 
 import {
   type Actor,
@@ -39,14 +40,22 @@ export type PuppetAction =
       readonly body: FeedOptions
       readonly window: number
       readonly tag: string
-      /** The number of batches to read, or all if absent. `after` says whether the stream is then closed or left open. */
+      /**
+       * The number of batches to read, or all if absent. `after` says whether the stream is then closed or left open.
+       */
       readonly batches?: number
       readonly after?: 'close' | 'hold'
       readonly idleMs?: number
     }
   | { readonly do: 'giveUp' } // Cancels every flow that `ask` and `open` started.
   | { readonly do: 'monitor' | 'demonitor'; readonly actor: string }
-  | { readonly do: 'spawn'; readonly name: string; readonly actor: string; readonly args?: PuppetArgs; readonly thread?: string }
+  | {
+      readonly do: 'spawn'
+      readonly name: string
+      readonly actor: string
+      readonly args?: PuppetArgs
+      readonly thread?: string
+    }
   | { readonly do: 'stopActor'; readonly actor: string; readonly reason: string }
   | { readonly do: 'timer'; readonly name: 'a' | 'b'; readonly clock: Clock; readonly delayMs: number }
   | { readonly do: 'cancel'; readonly name: 'a' | 'b' }
@@ -55,8 +64,10 @@ export type PuppetAction =
   | { readonly do: 'log'; readonly text: string }
   | { readonly do: 'random' }
   | { readonly do: 'throw'; readonly text: string }
-  | { readonly do: 'release'; readonly text: string } // Replies to the held requests without removing them from the list.
-  | { readonly do: 'push'; readonly items: number } // Pushes items into every stream that the puppet serves with `how: 'push'`.
+  // Replies to the held requests without removing them from the list.
+  | { readonly do: 'release'; readonly text: string }
+  // Pushes items into every stream that the puppet serves with `how: 'push'`.
+  | { readonly do: 'push'; readonly items: number }
   | { readonly do: 'end' } // Ends every stream that the puppet serves with `how: 'push'`.
   | { readonly do: 'stop'; readonly reason: string }
 
@@ -134,7 +145,8 @@ function* readBatches(ctx: Ctx, action: Extract<PuppetAction, { do: 'open' }>, s
 function perform(ctx: Ctx, state: State, action: PuppetAction): void {
   switch (action.do) {
     case 'tell':
-      for (let i = 0; i < (action.times ?? 1); i++) ctx.tell(action.to as PuppetRef, 'note', { text: action.text.replace('#', String(i)) })
+      for (let i = 0; i < (action.times ?? 1); i++)
+        ctx.tell(action.to as PuppetRef, 'note', { text: action.text.replace('#', String(i)) })
       return
     case 'ask':
       for (let i = 0; i < (action.times ?? 1); i++) state.flows.push(ctx.run(askAndLog(ctx, action)))
@@ -206,7 +218,10 @@ function pushAll(sink: Sink<number>, items: number): number {
   return pushed
 }
 
-function* pushFlow(ctx: HandlerContext<PuppetProtocol, 'a' | 'b', Stream<number>>, { items, finish }: FeedOptions): Flow<void | Rejection> {
+function* pushFlow(
+  ctx: HandlerContext<PuppetProtocol, 'a' | 'b', Stream<number>>,
+  { items, finish }: FeedOptions
+): Flow<void | Rejection> {
   const sink = ctx.stream()
   let ended = 'returned'
   try {

@@ -27,7 +27,10 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
       await h.advanceCluster(3_600_000)
       await h.until('the cluster’s hour passed', () => fired().length === 2)
       t.ok((fired()[1]?.fields.clusterMs as number) - (fired()[0]?.fields.clusterMs as number) >= 3_600_000)
-      t.ok((fired()[1]?.fields.nowMs as number) - before < 60_000, 'the real clock did not advance with the cluster clock')
+      t.ok(
+        (fired()[1]?.fields.nowMs as number) - before < 60_000,
+        'the real clock did not advance with the cluster clock'
+      )
     }
   },
   {
@@ -70,7 +73,10 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
         t.strictSame(loggedTexts(h, b), [])
         t.equal(linesOf(h, b, 'fired').length, before)
         await h.resume(target)
-        await h.until('the actor has resumed', () => loggedTexts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
+        await h.until(
+          'the actor has resumed',
+          () => loggedTexts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1
+        )
         t.strictSame(loggedTexts(h, b), ['n0', 'n1', 'n2'])
       }
     })
@@ -149,7 +155,12 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
       await h.start(a)
       await h.start(b)
       await h.start('m3/c')
-      await play(h, b, { do: 'monitor', actor: 'm3/c' }, { do: 'ask', to: 'm3/c', type: 'hold', timeoutMs: 60_000, tag: 'to the dead' })
+      await play(
+        h,
+        b,
+        { do: 'monitor', actor: 'm3/c' },
+        { do: 'ask', to: 'm3/c', type: 'hold', timeoutMs: 60_000, tag: 'to the dead' }
+      )
       await h.until('c has deferred the request', () => linesOf(h, 'm3/c', 'held').length === 1)
       await h.slowDisk?.('m2', 100)
       const body = [

@@ -24,11 +24,14 @@ async function countSyncs(directory: string): Promise<number> {
   return (await once(new Worker(script, { eval: true, workerData: directory, execArgv: [] }), 'message'))[0]
 }
 
-t.test('threads skip syncs only in the chosen directory, and acknowledged writes survive a simulated power loss', async t => {
-  const directory = path.join(t.testdir({ data: {} }), 'data')
-  const restore = skipSyncsIn(directory)
-  t.equal(await countSyncs(path.join(directory, 'store')), 0)
-  t.ok((await countSyncs(`${directory}-lasting`)) > 0)
-  restore()
-  t.ok((await countSyncs(path.join(directory, 'later'))) > 0)
-})
+t.test(
+  'threads skip syncs only in the chosen directory, and acknowledged writes survive a simulated power loss',
+  async t => {
+    const directory = path.join(t.testdir({ data: {} }), 'data')
+    const restore = skipSyncsIn(directory)
+    t.equal(await countSyncs(path.join(directory, 'store')), 0)
+    t.ok((await countSyncs(`${directory}-lasting`)) > 0)
+    restore()
+    t.ok((await countSyncs(path.join(directory, 'later'))) > 0)
+  }
+)

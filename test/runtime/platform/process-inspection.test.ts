@@ -19,18 +19,22 @@ t.test('the system reports the ports of a program, and whether it is busy', asyn
   t.ok(await until('the program is busy', () => isProgramBusy(child.pid)))
 })
 
-t.test('a program is busy while a child works that it started after the last check', { skip: skipUnlessUnixShell }, async t => {
-  const script = `process.stdin.on('data', () =>
+t.test(
+  'a program is busy while a child works that it started after the last check',
+  { skip: skipUnlessUnixShell },
+  async t => {
+    const script = `process.stdin.on('data', () =>
     require('child_process').spawn(process.execPath, ['-e', 'console.log(); while (process.uptime() < 300);'], { stdio: 'inherit' }))`
-  const child = spawn(process.execPath, ['-e', script], { detached: true })
-  t.teardown(() => void process.kill(-child.pid, 'SIGKILL'))
-  await until('the program is idle', async () => (await isProgramBusy(child.pid)) === false)
-  child.stdin.write('\n')
-  await once(child.stdout, 'data')
-  child.kill('SIGKILL')
-  await once(child, 'exit')
-  t.equal(await isProgramBusy(child.pid), true)
-})
+    const child = spawn(process.execPath, ['-e', script], { detached: true })
+    t.teardown(() => void process.kill(-child.pid, 'SIGKILL'))
+    await until('the program is idle', async () => (await isProgramBusy(child.pid)) === false)
+    child.stdin.write('\n')
+    await once(child.stdout, 'data')
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+    t.equal(await isProgramBusy(child.pid), true)
+  }
+)
 
 t.test('the state of a program is unknown if PowerShell is missing', async t => {
   const states = new WindowsThreadStates(`${t.testdirName}/missing`)

@@ -11,7 +11,8 @@ import {
 } from '../../../lib/runtime/platform/index.js'
 
 t.test('Windows finds programs by the extensions that can be started, and not in the working directory', async t => {
-  const find = (name: string) => programCandidates(name, { PATH: 'C:\\a;;"C:\\b c"', PATHEXT: '.EXE;.JS;.CMD' }, 'D:\\work', 'win32')
+  const find = (name: string) =>
+    programCandidates(name, { PATH: 'C:\\a;;"C:\\b c"', PATHEXT: '.EXE;.JS;.CMD' }, 'D:\\work', 'win32')
   t.strictSame(find('npm'), ['C:\\a\\npm.exe', 'C:\\a\\npm.cmd', 'C:\\b c\\npm.exe', 'C:\\b c\\npm.cmd'])
   for (const name of ['./bin/manager', 'bin\\manager.exe']) t.equal(find(name)[0], 'D:\\work\\bin\\manager.exe')
   t.strictSame(programCandidates('a\\b', { PATH: '/bin:' }, '/work', 'linux'), ['/bin/a\\b', '/work/a\\b'])

@@ -8,9 +8,16 @@ import { dirname, join } from 'node:path'
 import { loadSync } from '@grpc/proto-loader'
 import fc from 'fast-check'
 import t from 'tap'
-import { ProtobufCodec, type ProtobufDescriptor, type WireField, WireFormatError } from '../../../lib/runtime/protobuf/index.js'
+import {
+  ProtobufCodec,
+  type ProtobufDescriptor,
+  type WireField,
+  WireFormatError
+} from '../../../lib/runtime/protobuf/index.js'
 
-const descriptor: ProtobufDescriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8'))
+const descriptor: ProtobufDescriptor = JSON.parse(
+  readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8')
+)
 const codec = new ProtobufCodec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' })
 const protos = join(dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
 /**
@@ -24,7 +31,9 @@ const services: any = loadSync('rpc.proto', { includeDirs: [protos], longs: BigI
 function arbitraryMessage(name: string, depth: number): fc.Arbitrary<Record<string, unknown>> {
   const all = descriptor.messages[name] as readonly WireField[]
   const fields = all.filter(([, field, type]) => (depth > 0 || type !== 'message') && !addedFields.has(field))
-  return fc.record(Object.fromEntries(fields.map(field => [field[1], arbitraryField(field, depth)])), { requiredKeys: [] })
+  return fc.record(Object.fromEntries(fields.map(field => [field[1], arbitraryField(field, depth)])), {
+    requiredKeys: []
+  })
 }
 
 function arbitraryField([, name, type, repeated, inner]: WireField, depth: number): fc.Arbitrary<unknown> {
@@ -55,7 +64,9 @@ function arbitraryField([, name, type, repeated, inner]: WireField, depth: numbe
   return repeated === 1 ? fc.array(single(), { maxLength: 3 }) : single()
 }
 
-/** Converts a value to the representation of protobufjs, with Buffers for bytes and decimal strings for 64-bit integers. */
+/**
+ * Converts a value to the representation of protobufjs, with Buffers for bytes and decimal strings for 64-bit integers.
+ */
 function toReferenceValue(value: unknown, name: string): unknown {
   if (name === 'key' || name === 'rangeEnd') return Buffer.from(value as string, 'latin1')
   if (value instanceof Uint8Array) return Buffer.from(value)
@@ -82,10 +93,12 @@ t.test('the codec and protobufjs decode each other’s output to the same values
           const decoded = codec.decode<Record<string, unknown>>(name, bytes)
           const referenceDecoded = reference[`${side}Deserialize`](Buffer.from(bytes))
           const referenceBytes = reference[`${side}Serialize`](referenceDecoded)
-          // Re-encoding the protobufjs output must give our original bytes. This compares the values regardless of field order.
+          // Re-encoding the protobufjs output must give our original bytes. This compares the values regardless of
+          // field order.
           if (!Buffer.from(codec.encode(name, codec.decode(name, referenceBytes))).equals(Buffer.from(bytes)))
             throw new Error('theirs differ')
-          if (!Buffer.from(codec.encode(name, decoded)).equals(Buffer.from(bytes))) throw new Error('it does not come back')
+          if (!Buffer.from(codec.encode(name, decoded)).equals(Buffer.from(bytes)))
+            throw new Error('it does not come back')
           for (const [field, value] of Object.entries(message)) {
             if (typeof value !== 'object' || value instanceof Uint8Array)
               t.strictSame(toReferenceValue(decoded[field], field), toReferenceValue(value, field), field)
@@ -102,7 +115,12 @@ t.test('known messages encode to and decode from the expected bytes', async t =>
   t.strictSame([...put.subarray(0, 5)], [0, 0, 0, 0, 0], 'the requested header space is left before the message')
   t.equal(Buffer.from(put.subarray(5)).toString('hex'), '0a0261ff1202010218ffffffffffffffffff01')
   t.hasStrict(codec.decode('etcdserverpb.PutRequest', put.subarray(5)), { key: 'a\xff', lease: -1, prevKv: false })
-  t.strictSame(codec.decode('etcdserverpb.RangeResponse', new Uint8Array(0)), { header: undefined, kvs: [], more: false, count: 0 })
+  t.strictSame(codec.decode('etcdserverpb.RangeResponse', new Uint8Array(0)), {
+    header: undefined,
+    kvs: [],
+    more: false,
+    count: 0
+  })
   const packed = Buffer.from('2a020001', 'hex')
   t.strictSame(
     codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', packed).filters,
@@ -124,14 +142,21 @@ t.test('known messages encode to and decode from the expected bytes', async t =>
 
 t.test('malformed input is rejected and does not affect later calls', async t => {
   const malformed = ['0a', '0a05', '0a0561', '08', '0801', '18ff', '18ffffffffffffffffffffff', '0b', 'ff', '1a0100']
-  for (const hex of malformed) t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
+  for (const hex of malformed)
+    t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
   let nested = Buffer.alloc(0)
   for (let i = 0; i < 100; i++) {
-    const length = Buffer.from(nested.length < 128 ? [nested.length] : [(nested.length & 127) | 128, nested.length >> 7])
+    const length = Buffer.from(
+      nested.length < 128 ? [nested.length] : [(nested.length & 127) | 128, nested.length >> 7]
+    )
     const inner = Buffer.concat([Buffer.of(i % 2 === 0 ? 0x22 : 0x12), length, nested])
     nested = inner
   }
-  t.throws(() => codec.decode('etcdserverpb.TxnRequest', nested), { name: 'WireFault' }, 'excessive nesting is rejected')
+  t.throws(
+    () => codec.decode('etcdserverpb.TxnRequest', nested),
+    { name: 'WireFault' },
+    'excessive nesting is rejected'
+  )
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), bytes => {
       try {

@@ -1,4 +1,5 @@
-// Tests that the trace attributes each message to its cause, including across timers, spawned actors and interleaved requests.
+// Tests that the trace attributes each message to its cause, including across timers, spawned actors and interleaved
+// requests.
 
 import t from 'tap'
 import { ask, sleep } from '../../../lib/runtime/actor/index.js'
@@ -50,7 +51,10 @@ const child = { name: 'child', init: ctx => ctx.tell(receiverAddress, 'hear', 'b
 
 function runSteps(...steps) {
   const messages = []
-  const world = new World({ seed: 3, observer: { record: record => record.what === 'message' && messages.push(record) } })
+  const world = new World({
+    seed: 3,
+    observer: { record: record => record.what === 'message' && messages.push(record) }
+  })
   world.start(receiverAddress, receiver)
   world.start('m1/doer', worker)
   world.run(50)
@@ -62,7 +66,11 @@ function runSteps(...steps) {
   const byId = new Map(messages.map(message => [message.id, message]))
   const causes = message => (message === undefined ? [] : [message, ...causes(byId.get(message.cause))])
   const causeChainOf = find => causes(messages.find(find)).map(({ kind, type }) => type || kind)
-  return { messages, causeChainOf, causesOfText: text => causeChainOf(message => message.type === 'hear' && message.text === text) }
+  return {
+    messages,
+    causeChainOf,
+    causesOfText: text => causeChainOf(message => message.type === 'hear' && message.text === text)
+  }
 }
 
 t.test('a flow that serves a message keeps it as its cause across a sleep of any length', async t => {
@@ -90,7 +98,10 @@ t.test('a deferred reply is caused by its request, whatever was handled in betwe
 
 t.test('a delivery failure is caused by the undeliverable request', async t => {
   const messages = []
-  const world = new World({ seed: 3, observer: { record: record => record.what === 'message' && messages.push(record) } })
+  const world = new World({
+    seed: 3,
+    observer: { record: record => record.what === 'message' && messages.push(record) }
+  })
   world.start(receiverAddress, receiver)
   world.run(50)
   world.newClient('root/somebody').run(() => ask('m2/nobody', 1_000, 'hear'))

@@ -26,7 +26,8 @@ function runNemesis(
   return { world, nemesis, stillDown }
 }
 
-const responds = (world: World, machine: string): boolean => world.client.call(`${machine}/ledger` as Ref<LedgerProtocol>, 2000, 'read').ok
+const responds = (world: World, machine: string): boolean =>
+  world.client.call(`${machine}/ledger` as Ref<LedgerProtocol>, 2000, 'read').ok
 
 /**
  * Returns a strike's number, time, kind and duration. Its targets are left out, because they depend on which actors are
@@ -40,10 +41,17 @@ t.test("replaying a subset of a run's faults keeps their original timing", async
     const strikes = fullRun.nemesis.log.injected
     t.ok(strikes.length > 2, `seed ${seed}: ${strikes.length} strikes`)
     const numbers = strikes.map(({ number }) => number)
-    t.equal(runNemesis(seed, numbers).world.trace.hash, fullRun.world.trace.hash, 'selecting all strikes gives the same trace hash')
+    t.equal(
+      runNemesis(seed, numbers).world.trace.hash,
+      fullRun.world.trace.hash,
+      'selecting all strikes gives the same trace hash'
+    )
     const everyThird = numbers.filter((_, at) => at % 3 === 0)
     const subset = runNemesis(seed, everyThird).nemesis.log.injected
-    t.strictSame(subset.map(scheduleOf), strikes.filter(({ number }) => subset.some(other => other.number === number)).map(scheduleOf))
+    t.strictSame(
+      subset.map(scheduleOf),
+      strikes.filter(({ number }) => subset.some(other => other.number === number)).map(scheduleOf)
+    )
     t.ok(subset.every(({ number }) => everyThird.includes(number)))
     t.strictSame(runNemesis(seed, []).nemesis.log.injected, [])
   }

@@ -16,7 +16,10 @@ t.test('a run is the same with and without an observer', async t => {
   for (const { run, seed, order } of isLong ? runs : runs.slice(0, 2)) {
     const records = []
     const bodies = []
-    const observer = { record: record => records.push(record), message: (_record, { body }) => bodies.push(typeof body) }
+    const observer = {
+      record: record => records.push(record),
+      message: (_record, { body }) => bodies.push(typeof body)
+    }
     const observed = run(seed, order, { observer })
     const unobserved = run(seed, order)
     t.equal(observed.traceHash, unobserved.traceHash, order.workload)

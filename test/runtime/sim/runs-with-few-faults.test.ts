@@ -55,15 +55,19 @@ t.test('every fault kind of a workload is injected when it is selected', async t
   }
 })
 
-t.test('a cluster without faults has no indeterminate write, eviction or failover', { skip: skipUnlessLong }, async t => {
-  const options = { faults: [], forMs: 20_000, plan: { calmMs: 5_000, thinkMs: 600 } }
-  const { violations, acknowledged, inDoubt, events } = clusterSeed(1, { workload: 'kubernetes', options })
-  t.strictSame(violations, [])
-  t.equal(inDoubt, 0)
-  t.ok(acknowledged >= 5, `${acknowledged} writes`)
-  t.notOk(events.eviction)
-  t.notOk(events['controller failover'])
-})
+t.test(
+  'a cluster without faults has no indeterminate write, eviction or failover',
+  { skip: skipUnlessLong },
+  async t => {
+    const options = { faults: [], forMs: 20_000, plan: { calmMs: 5_000, thinkMs: 600 } }
+    const { violations, acknowledged, inDoubt, events } = clusterSeed(1, { workload: 'kubernetes', options })
+    t.strictSame(violations, [])
+    t.equal(inDoubt, 0)
+    t.ok(acknowledged >= 5, `${acknowledged} writes`)
+    t.notOk(events.eviction)
+    t.notOk(events['controller failover'])
+  }
+)
 
 t.test('a cluster without nodes is reported as failing to converge', async t => {
   const machines = { nodes: 0, stores: 1, apiservers: 1, controllerManagers: 1, schedulers: 1 }
@@ -97,7 +101,8 @@ t.test('a run is the same whether messages are copied, frozen or passed by refer
   ]
   for (const workload of isLong ? (['txn', 'watch', 'lease', 'membership', 'auth'] as const) : (['watch'] as const)) {
     const hashes = modes.map(
-      mode => runSeedRequest({ store: { store, wireCopy, ...mode } }, 7, { workload, options: { forMs: 1_500 } }).traceHash
+      mode =>
+        runSeedRequest({ store: { store, wireCopy, ...mode } }, 7, { workload, options: { forMs: 1_500 } }).traceHash
     )
     t.equal(new Set(hashes).size, 1, `${workload}: ${hashes}`)
   }

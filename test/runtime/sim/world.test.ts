@@ -2,7 +2,14 @@ import '../../slow.js'
 import t from 'tap'
 import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
-import { failureDetectionUs, healWorld, injectChange, Nemesis, SimVolume, World } from '../../../lib/runtime/sim/index.js'
+import {
+  failureDetectionUs,
+  healWorld,
+  injectChange,
+  Nemesis,
+  SimVolume,
+  World
+} from '../../../lib/runtime/sim/index.js'
 import { isLong } from '../../long.js'
 import { type PuppetRef, testActors } from '../actor/test-actors.js'
 import { type LedgerProtocol, ledger } from './durable-ledger-actor.js'
@@ -17,7 +24,13 @@ interface LedgerWrite {
 }
 
 /** Runs three ledgers under random faults. Each has a writer on another machine. */
-function runWithFaults(seed: number): { world: World; nemesis: Nemesis; acked: LedgerWrite[]; rejected: LedgerWrite[]; attempts: number } {
+function runWithFaults(seed: number): {
+  world: World
+  nemesis: Nemesis
+  acked: LedgerWrite[]
+  rejected: LedgerWrite[]
+  attempts: number
+} {
   const world = new World({ seed, ports: storePorts })
   for (const address of ledgers) world.start(address, ledger)
   const acked: LedgerWrite[] = []
@@ -58,56 +71,60 @@ t.test('the same seed gives the same run', async t => {
   t.equal(hashes.size, seeds.length, 'different seeds give different runs')
 })
 
-t.test('under random faults, acknowledged writes are kept, rejected writes are not, and all storage actors recover', async t => {
-  let acknowledged = 0
-  let recoveries = 0
-  const faults = new Set<string>()
-  for (const seed of seeds) {
-    const { world, nemesis, acked, rejected } = runWithFaults(seed)
-    t.ok(nemesis.log.injected.length > 0, 'at least one fault was injected')
-    for (const [event] of world.trace.counts()) faults.add(event)
-    // Copy the lists, because the writers keep running during the reads.
-    const [ackedWrites, rejectedWrites] = [[...acked], [...rejected]]
-    for (const address of ledgers) {
-      const read = world.client.call(address, 5000, 'read')
-      if (!read.ok) {
-        t.fail(`${address} of seed ${seed} does not respond: ${read.error.detail}`)
-        continue
+t.test(
+  'under random faults, acknowledged writes are kept, rejected writes are not, and all storage actors recover',
+  async t => {
+    let acknowledged = 0
+    let recoveries = 0
+    const faults = new Set<string>()
+    for (const seed of seeds) {
+      const { world, nemesis, acked, rejected } = runWithFaults(seed)
+      t.ok(nemesis.log.injected.length > 0, 'at least one fault was injected')
+      for (const [event] of world.trace.counts()) faults.add(event)
+      // Copy the lists, because the writers keep running during the reads.
+      const [ackedWrites, rejectedWrites] = [[...acked], [...rejected]]
+      for (const address of ledgers) {
+        const read = world.client.call(address, 5000, 'read')
+        if (!read.ok) {
+          t.fail(`${address} of seed ${seed} does not respond: ${read.error.detail}`)
+          continue
+        }
+        const stored = new Set(read.value)
+        const numbersIn = (list: LedgerWrite[]): number[] =>
+          list.filter(({ to }) => to === address).map(({ number }) => number)
+        t.strictSame(
+          numbersIn(ackedWrites).filter(number => !stored.has(number)),
+          [],
+          `seed ${seed} ${address}: no acknowledged write is lost`
+        )
+        t.strictSame(
+          numbersIn(rejectedWrites).filter(number => stored.has(number)),
+          [],
+          `seed ${seed} ${address}: no rejected write is stored`
+        )
+        acknowledged += numbersIn(ackedWrites).length
       }
-      const stored = new Set(read.value)
-      const numbersIn = (list: LedgerWrite[]): number[] => list.filter(({ to }) => to === address).map(({ number }) => number)
-      t.strictSame(
-        numbersIn(ackedWrites).filter(number => !stored.has(number)),
-        [],
-        `seed ${seed} ${address}: no acknowledged write is lost`
-      )
-      t.strictSame(
-        numbersIn(rejectedWrites).filter(number => stored.has(number)),
-        [],
-        `seed ${seed} ${address}: no rejected write is stored`
-      )
-      acknowledged += numbersIn(ackedWrites).length
+      recoveries += world.count('recovered')
     }
-    recoveries += world.count('recovered')
+    t.ok(acknowledged > 1000, `more than 1,000 writes were acknowledged (got ${acknowledged})`)
+    t.ok(recoveries > 5 * seeds.length, `${recoveries} recoveries`)
+    for (const fault of [
+      'crashActor',
+      'crashThread',
+      'crashMachine',
+      'pauseThread',
+      'cut',
+      'lose',
+      'reorder',
+      'drift',
+      'jump',
+      'slowDisk',
+      'fullDisk',
+      'failDisk'
+    ])
+      t.ok(faults.has(fault), `${fault} was among the faults`)
   }
-  t.ok(acknowledged > 1000, `more than 1,000 writes were acknowledged (got ${acknowledged})`)
-  t.ok(recoveries > 5 * seeds.length, `${recoveries} recoveries`)
-  for (const fault of [
-    'crashActor',
-    'crashThread',
-    'crashMachine',
-    'pauseThread',
-    'cut',
-    'lose',
-    'reorder',
-    'drift',
-    'jump',
-    'slowDisk',
-    'fullDisk',
-    'failDisk'
-  ])
-    t.ok(faults.has(fault), `${fault} was among the faults`)
-})
+)
 
 t.test('machine clocks differ and never run backwards, and timers follow them', async t => {
   const world = new World({ seed: 5, ports: storePorts })
@@ -162,7 +179,8 @@ t.test('a crash behind a partition is reported when the partition heals, or afte
     world.run(world.nowMs + 20_000)
     t.equal(down.length, 1)
     const afterUs = (down[0] as number) - diedUs
-    if (heals) t.ok(afterUs > 5_000_000 && afterUs < 5_100_000, `the crash is reported right after the heal (${afterUs} µs)`)
+    if (heals)
+      t.ok(afterUs > 5_000_000 && afterUs < 5_100_000, `the crash is reported right after the heal (${afterUs} µs)`)
     else
       t.ok(
         afterUs >= failureDetectionUs && afterUs < failureDetectionUs + 100_000,
@@ -290,7 +308,8 @@ t.test('a parent actor is notified when its child fails to start', async t => {
   const reported: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'down' && reported.push(fields)))
   const parent = 'root/parent' as PuppetRef
-  const spawn = (): unknown => world.client.call(parent, 1000, 'play', [{ do: 'spawn', name: 'm1/x', actor: 'puppet', thread: 'm1/x' }])
+  const spawn = (): unknown =>
+    world.client.call(parent, 1000, 'play', [{ do: 'spawn', name: 'm1/x', actor: 'puppet', thread: 'm1/x' }])
   const startCount = (): number => world.count('started')
   spawn()
   injectChange(world, { fault: 'crashThread', thread: 'm1/x' })
@@ -318,7 +337,12 @@ t.test('two actors that keep each other busy do not stop time', async t => {
     init: () => null,
     on: { ping: (ctx: { tell: (...x: string[]) => void; from: string }) => ctx.tell(ctx.from, 'ping') }
   }
-  world.start('m1/a', { ...busy, settled: (ctx: { tell: (...x: string[]) => void }) => ctx.tell('m1/b', 'ping') }, undefined, 'm1/t')
+  world.start(
+    'm1/a',
+    { ...busy, settled: (ctx: { tell: (...x: string[]) => void }) => ctx.tell('m1/b', 'ping') },
+    undefined,
+    'm1/t'
+  )
   world.start('m1/b', busy, undefined, 'm1/t')
   world.start('m2/c', puppet)
   world.run(50)

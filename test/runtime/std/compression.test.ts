@@ -29,22 +29,26 @@ t.test('repeated data compresses well, and random data barely grows', async t =>
   t.equal(Buffer.compare(lzDecompress(lzCompress(twice)), twice), 0)
 })
 
-t.test('any value round-trips through compression with `packValue`, including one that is already compressed', async t => {
-  const text = Buffer.from('again and again, '.repeat(10_000))
-  const compressed = packValue(text)
-  t.ok(compressed.length * 100 < text.length)
-  for (const value of [
-    text,
-    compressed,
-    packValue(compressed),
-    compressed.subarray(0, 9),
-    compressed.subarray(0, 8),
-    text.subarray(0, 1000),
-    Buffer.alloc(0)
-  ]) {
-    t.strictSame(Buffer.from(decodePackedValue(packValue(value))), Buffer.from(value))
-    t.equal(unpackedLength(packValue(value)), value.length)
-    t.strictSame(Buffer.from(unpackPrefix(packValue(value), 100)), Buffer.from(value.subarray(0, 100)))
+t.test(
+  'any value round-trips through compression with `packValue`, including one that is already compressed',
+  async t => {
+    const text = Buffer.from('again and again, '.repeat(10_000))
+    const compressed = packValue(text)
+    t.ok(compressed.length * 100 < text.length)
+    for (const value of [
+      text,
+      compressed,
+      packValue(compressed),
+      compressed.subarray(0, 9),
+      compressed.subarray(0, 8),
+      text.subarray(0, 1000),
+      Buffer.alloc(0)
+    ]) {
+      t.strictSame(Buffer.from(decodePackedValue(packValue(value))), Buffer.from(value))
+      t.equal(unpackedLength(packValue(value)), value.length)
+      t.strictSame(Buffer.from(unpackPrefix(packValue(value), 100)), Buffer.from(value.subarray(0, 100)))
+    }
+    for (let cut = 9; cut < compressed.length; cut++)
+      t.throws(() => decodePackedValue(compressed.subarray(0, cut)), RangeError)
   }
-  for (let cut = 9; cut < compressed.length; cut++) t.throws(() => decodePackedValue(compressed.subarray(0, cut)), RangeError)
-})
+)

@@ -19,6 +19,21 @@ t.test('durations that Go accepts parse to the same value', async t => {
 })
 
 t.test('durations that Go rejects are rejected', async t => {
-  const texts = ['', '-', '00', '5', '1s5', 's', '.s', '1.2.3s', '1d', '1 s', '1s-1s', '1constructor', '9223372036854775808ns', '2562048h']
+  const texts = [
+    '',
+    '-',
+    '00',
+    '5',
+    '1s5',
+    's',
+    '.s',
+    '1.2.3s',
+    '1d',
+    '1 s',
+    '1s-1s',
+    '1constructor',
+    '9223372036854775808ns',
+    '2562048h'
+  ]
   for (const text of texts) t.equal(parseGoDuration(text), undefined, text)
 })

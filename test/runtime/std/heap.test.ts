@@ -27,11 +27,13 @@ t.test('a heap agrees with an array model under pushes, removals and key changes
     } else {
       const popped = heap.pop()
       model = model.filter(member => member !== popped)
-      if (popped !== undefined && model.some(member => member.key < popped.key)) t.fail('pop returned a member that is not the minimum')
+      if (popped !== undefined && model.some(member => member.key < popped.key))
+        t.fail('pop returned a member that is not the minimum')
     }
     if (heap.size !== model.length) t.fail('the heap and the model have different sizes')
     const minimum = Math.min(...model.map(member => member.key))
-    if (model.length > 0 && heap.peek()?.key !== minimum) t.fail(`peek returned ${heap.peek()?.key} instead of the minimum ${minimum}`)
+    if (model.length > 0 && heap.peek()?.key !== minimum)
+      t.fail(`peek returned ${heap.peek()?.key} instead of the minimum ${minimum}`)
   }
   t.pass('5,000 random steps were checked')
 })

@@ -48,7 +48,8 @@ t.test('a CIDR range contains exactly its addresses, and invalid ranges are reje
     const [parsed, ip] = [parseIpRange(range), parseIp(address)]
     t.equal(parsed && ip && isInRange(parsed, ip), isIn, `${address} in ${range}`)
   }
-  for (const text of ['10.0.0.0/33', '10.0.0.0/', 'fd00::/129', '10.0.0.0/8/8', 'x/8']) t.equal(parseIpRange(text), undefined, text)
+  for (const text of ['10.0.0.0/33', '10.0.0.0/', 'fd00::/129', '10.0.0.0/8/8', 'x/8'])
+    t.equal(parseIpRange(text), undefined, text)
   const range = parseIpRange('fd00:10:96::/112')
   t.equal(range && formatIp(ipAt(range, 10)), 'fd00:10:96::a')
 })

@@ -23,8 +23,8 @@ export interface MisbehavingProtocol {
   /** Never ends its turn. */
   hang(): void
   /**
-   * Asks a puppet to log `served` within `timeoutMs`, and then to log `reached`. As soon as both asks are sent, the thread
-   * blocks until the file `gate` exists. The outcome of the first ask is logged.
+   * Asks a puppet to log `served` within `timeoutMs`, and then to log `reached`. As soon as both asks are sent, the
+   * thread blocks until the file `gate` exists. The outcome of the first ask is logged.
    */
   fallBehind(job: { readonly to: string; readonly timeoutMs: number; readonly gate: string }): void
   /** Leaks memory for this many turns. */
@@ -44,7 +44,10 @@ export interface MisbehavingProtocol {
   pester(to: string): void
   /** Logs the cluster time every `everyMs` of cluster time. */
   tick(everyMs: number): void
-  /** Every ten seconds of cluster time, asks `to` several times in sequence, and logs how far the clock was advanced meanwhile. */
+  /**
+   * Every ten seconds of cluster time, asks `to` several times in sequence, and logs how far the clock was advanced
+   * meanwhile.
+   */
   heartbeat(to: string): void
 }
 
@@ -192,6 +195,7 @@ const extraActors: Readonly<Record<string, unknown>> = {
   supervisor: supervisorOf(name => ({ name, init: () => undefined, on: {} }))
 }
 
-export const load: RosterModule['load'] = async name => (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
+export const load: RosterModule['load'] = async name =>
+  (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
 
 export const ports: RosterModule['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }

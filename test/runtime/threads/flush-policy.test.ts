@@ -2,7 +2,11 @@
 
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
-import { deferredFlushMsMax, FlushPolicy, immediateFlushMsMax } from '../../../lib/runtime/threads/links/flush-policy.js'
+import {
+  deferredFlushMsMax,
+  FlushPolicy,
+  immediateFlushMsMax
+} from '../../../lib/runtime/threads/links/flush-policy.js'
 import { Link, linkStateBytes } from '../../../lib/runtime/threads/links/link.js'
 
 t.test('a busy thread batches its messages for a limited time, and stops batching after a flush', async t => {
@@ -19,7 +23,11 @@ t.test('a busy thread batches its messages for a limited time, and stops batchin
   for (const [atMs, method, ...expected] of table) {
     nowMs = atMs
     backlog[method]()
-    t.strictSame([backlog.isBehind, backlog.canDeferFlush], expected, `the batching state is correct after ${method} at ${atMs} ms`)
+    t.strictSame(
+      [backlog.isBehind, backlog.canDeferFlush],
+      expected,
+      `the batching state is correct after ${method} at ${atMs} ms`
+    )
   }
 })
 
@@ -27,8 +35,15 @@ t.test('messages to another thread are posted in batches of 16, or 128 while the
   for (const isBehind of [false, true]) {
     const ignore = (): void => undefined
     const side = { port: new MessageChannel().port1, state: new SharedArrayBuffer(linkStateBytes), side: 0 } as const
-    const link = new Link(1, side, { flushPolicy: { isBehind }, received: ignore, pending: ignore, unsendable: ignore, closed: ignore })
-    for (let id = 0; id < 256; id++) link.send({ kind: 'tell', from: 'a', to: 'b', life: 0, id, type: 'hello', body: id, count: 0 })
+    const link = new Link(1, side, {
+      flushPolicy: { isBehind },
+      received: ignore,
+      pending: ignore,
+      unsendable: ignore,
+      closed: ignore
+    })
+    for (let id = 0; id < 256; id++)
+      link.send({ kind: 'tell', from: 'a', to: 'b', life: 0, id, type: 'hello', body: id, count: 0 })
     t.equal(link.posts, isBehind ? 2 : 16)
     link.close()
   }

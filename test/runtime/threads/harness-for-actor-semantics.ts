@@ -1,4 +1,5 @@
-// Implements the harness of the actor semantics suite on real worker threads. Each test case gets its own runtime and threads.
+// Implements the harness of the actor semantics suite on real worker threads. Each test case gets its own runtime and
+// threads.
 
 import { ClusterRuntime } from '../../../lib/hosts/threads/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
@@ -55,7 +56,8 @@ export class HostHarness implements Harness {
 
   async pause(target: FaultTarget): Promise<void> {
     if ('actor' in target) return void (await this.runtime.pauseActor(target.actor))
-    for (const thread of this.#threadsOf(target)) if (!(await this.runtime.pauseThread(thread))) throw new Error(`${thread} does not pause`)
+    for (const thread of this.#threadsOf(target))
+      if (!(await this.runtime.pauseThread(thread))) throw new Error(`${thread} does not pause`)
   }
 
   async resume(target: FaultTarget): Promise<void> {

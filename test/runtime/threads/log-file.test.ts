@@ -22,7 +22,11 @@ t.test('a full log is rotated', async t => {
   t.strictSame(files(), { 'store.log.1': 'efgh', 'store.log': 'ij' })
   const restarted = new LogFile(file)
   write(restarted, 'klmnop')
-  t.strictSame(files(), { 'store.log.1': 'ijkl', 'store.log': 'mnop' }, 'the lines from before a restart count towards the size limit')
+  t.strictSame(
+    files(),
+    { 'store.log.1': 'ijkl', 'store.log': 'mnop' },
+    'the lines from before a restart count towards the size limit'
+  )
   fs.rmSync(file)
   write(restarted, 'q')
   t.strictSame(files(), { 'store.log.1': 'ijkl', 'store.log': 'q' }, 'a deleted file is created again')

@@ -1,4 +1,5 @@
-// Runs a runtime's watchdog on a virtual clock. On the real clock, it would also kill a thread that merely waits for a CPU.
+// Runs a runtime's watchdog on a virtual clock. On the real clock, it would also kill a thread that merely waits for a
+// CPU.
 
 import type { RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import { HostHarness } from './harness-for-actor-semantics.js'
@@ -29,7 +30,8 @@ export class ManualWatchdog {
   /** Lets twice the limit for a turn pass at once. Any thread that is in a turn and is not paused may count as hung. */
   exceedLimit(): void {
     const [check] = this.#checks
-    if (check === undefined || this.#checks.length > 1) throw new Error(`expected one timer with a period of ${periodMs} ms`)
+    if (check === undefined || this.#checks.length > 1)
+      throw new Error(`expected one timer with a period of ${periodMs} ms`)
     this.#nowMs = Math.max(this.#nowMs, performance.now())
     const untilMs = this.#nowMs + 2 * hungAfterMs
     performance.now = () => this.#nowMs

@@ -7,7 +7,13 @@ import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { unknownCount } from '../../../lib/runtime/std/index.js'
-import { confirmActivity, mainThread, type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
+import {
+  confirmActivity,
+  mainThread,
+  type NetworkFaults,
+  noFaults,
+  type RuntimeOptions
+} from '../../../lib/runtime/threads/index.js'
 import { hoursAhead } from '../actor/fault-cases.js'
 import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import type { MisbehavingProtocol } from './actor-catalog.js'
@@ -34,7 +40,10 @@ const test = (name: string, body: Body, options: Partial<RuntimeOptions> = {}): 
   })
 }
 
-/** Runs a test in which the watchdog's time passes only during `exceedLimit`. Meanwhile, the thread of `a` is paused to protect it. */
+/**
+ * Runs a test in which the watchdog's time passes only during `exceedLimit`. Meanwhile, the thread of `a` is paused to
+ * protect it.
+ */
 function testWithWatchdog(
   name: string,
   body: (t: import('tap').Test, h: HostHarness, exceedLimit: () => Promise<void>) => Promise<void>
@@ -105,7 +114,10 @@ test('each thread has its own worker and reports the actors that run in it', asy
 
 test('bytes that wait in a socket of the main thread count as activity', async (t, h) => {
   await h.start(a, 'puppet', {}, mainThread)
-  const server = createServer(socket => socket.on('data', () => void h.ask(a, 'echo', 'request'))).listen(0, '127.0.0.1')
+  const server = createServer(socket => socket.on('data', () => void h.ask(a, 'echo', 'request'))).listen(
+    0,
+    '127.0.0.1'
+  )
   await once(server, 'listening')
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
   t.teardown(() => client.destroy() && server.close())
@@ -117,7 +129,8 @@ test('bytes that wait in a socket of the main thread count as activity', async (
 })
 
 test('the main thread frees the memory of killed threads', async (t, h) => {
-  const killsMax = 48 // This is enough for three forced garbage collections. Without those, V8 would wait for hundreds of kills.
+  // This is enough for three forced garbage collections. Without those, V8 would wait for hundreds of kills.
+  const killsMax = 48
   let isFreed = false
   const registry = new FinalizationRegistry(() => (isFreed = true))
   for (let kills = 0; kills < killsMax && !isFreed; kills++) {
@@ -138,7 +151,11 @@ const deaths: Readonly<Record<string, { actor?: string; reason: RegExp; kill(h: 
   'the actor is killed': { reason: /^killed$/, kill: h => h.kill({ actor: b }) },
   'a handler throws': { reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
   'the thread is killed': { reason: /^killed$/, kill: h => h.kill({ thread: b }) },
-  'code throws outside a turn': { actor: 'trouble', reason: /^failed: bang$/, kill: h => h.runtime.call(misbehaving, timeoutMs, 'crash') },
+  'code throws outside a turn': {
+    actor: 'trouble',
+    reason: /^failed: bang$/,
+    kill: h => h.runtime.call(misbehaving, timeoutMs, 'crash')
+  },
   'the actor stops itself': { reason: /^done$/, kill: h => h.ask(b, 'play', [{ do: 'stop', reason: 'done' }]) },
   'the heap exceeds its budget': {
     actor: 'trouble',
@@ -168,15 +185,18 @@ for (const [cause, { actor = 'puppet', reason, kill }] of Object.entries(deaths)
   )
 }
 
-testWithWatchdog('a monitor learns why an actor in another thread exited: a turn without end', async (t, h, exceedLimit) => {
-  await startAndMonitor(h, 'trouble')
-  void h.runtime.call(misbehaving, timeoutMs, 'hang')
-  await h.until('the watchdog kills the thread', async () => {
-    await exceedLimit()
-    return exitReasons(h, b).length > 0
-  })
-  await assertExit(t, h, /^hung$/)
-})
+testWithWatchdog(
+  'a monitor learns why an actor in another thread exited: a turn without end',
+  async (t, h, exceedLimit) => {
+    await startAndMonitor(h, 'trouble')
+    void h.runtime.call(misbehaving, timeoutMs, 'hang')
+    await h.until('the watchdog kills the thread', async () => {
+      await exceedLimit()
+      return exitReasons(h, b).length > 0
+    })
+    await assertExit(t, h, /^hung$/)
+  }
+)
 
 test("an actor's failure to start is reported to the caller or to its supervisor", async (t, h) => {
   await h.start(a)
@@ -203,7 +223,12 @@ test("an actor's failure to start is reported to the caller or to its supervisor
 test('a supervisor restarts a dead child after a delay, but keeps a held child down until it is released', async (t, h) => {
   const supervisor = 'root/m2' as Ref<SupervisorProtocol>
   const child = { address: b, actor: 'puppet', args: {}, thread: b }
-  await h.start(supervisor, 'supervisor', { children: [child], policy: { firstDelayMs: 10, delayMsMax: 40 } } as never, 'root/main')
+  await h.start(
+    supervisor,
+    'supervisor',
+    { children: [child], policy: { firstDelayMs: 10, delayMsMax: 40 } } as never,
+    'root/main'
+  )
   const started = () => linesOf(h, b, 'started').length
   await h.until('the child starts', () => started() === 1)
   for (const incarnation of [2, 3, 4]) {
@@ -229,7 +254,8 @@ test("when a link's window is full, asks are rejected immediately and tells beco
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
   const sender = a as Ref<MisbehavingProtocol>
-  const flood = (asks: number, tells: number) => h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks, tells, timeoutMs: 60_000 })
+  const flood = (asks: number, tells: number) =>
+    h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks, tells, timeoutMs: 60_000 })
   t.hasStrict(await flood(1, 0), { ok: true })
   const outcomeCounts = async () => {
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
@@ -293,7 +319,10 @@ test('a message that cannot be serialized fails its sender, and the link keeps w
   await h.until('the monitor is notified', () => down().length === 1)
   t.match(down(), [/^failed: cannot send note to m2\/b: /])
   const count = async () => h.runtime.call(misbehaving, timeoutMs, 'count')
-  await h.until("the sender's other messages arrive", async () => JSON.stringify(await count()) === '{"ok":true,"value":2}')
+  await h.until(
+    "the sender's other messages arrive",
+    async () => JSON.stringify(await count()) === '{"ok":true,"value":2}'
+  )
   await play(h, 'm1/keeps', { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'after' })
   await h.until('the link still works', () => linesOf(h, 'm1/keeps', 'outcome').some(line => line.fields.value === 2))
   await h.start('m2/guarded', 'guarded-trouble', undefined, b)
@@ -302,11 +331,16 @@ test('a message that cannot be serialized fails its sender, and the link keeps w
   })
   await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'tangle', 'm1/keeps')
   await h.until('the messages before and after the bad one arrive', () => loggedTexts(h, 'm1/keeps').length === 2)
-  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor survives')
+  t.hasStrict(
+    await h.runtime.call('m2/guarded' as Ref<MisbehavingProtocol>, timeoutMs, 'count'),
+    { ok: true },
+    'a guarded actor survives'
+  )
 })
 
 test('a paused thread reports its last counters, and that its mailboxes are unknown', async (t, h) => {
-  const metricsOf = async () => (await h.runtime.status()).flatMap(({ actors }) => actors).find(({ address }) => address === b)
+  const metricsOf = async () =>
+    (await h.runtime.status()).flatMap(({ actors }) => actors).find(({ address }) => address === b)
   await h.start(a)
   await h.start(b, 'trouble')
   await play(h, a, { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'once' })
@@ -396,7 +430,9 @@ test('a step of the clock waits for the messages that its timers cause', async (
   await h.start(b, 'trouble')
   await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'heartbeat', b)
   await h.runtime.advanceClock(200_000, 10_000)
-  const stepsDuring = linesOf(h, a, 'heartbeat').map(({ fields }) => Math.abs(Math.round((fields.advancedMs as number) / 10_000)))
+  const stepsDuring = linesOf(h, a, 'heartbeat').map(({ fields }) =>
+    Math.abs(Math.round((fields.advancedMs as number) / 10_000))
+  )
   t.strictSame(stepsDuring, Array(20).fill(0))
 })
 

@@ -29,7 +29,11 @@ t.test('a thread spins for a limited time, and only if its previous wait was sho
   const rounded = (...messagesAfterUs: readonly number[]): number[] =>
     spinTimesUs(...messagesAfterUs).map(us => (us === spinUsMax + 1 ? spinUsMax : us))
   t.strictSame(rounded(10, 10, 30), [0, 10, 30], 'the thread does not spin in its first wait')
-  t.strictSame(rounded(80, 80, 80), [0, spinUsMax, spinUsMax], 'the thread keeps spinning if sleeping would take as long')
+  t.strictSame(
+    rounded(80, 80, 80),
+    [0, spinUsMax, spinUsMax],
+    'the thread keeps spinning if sleeping would take as long'
+  )
   t.strictSame(rounded(10, 5000, 10, 10), [0, spinUsMax, 0, 10], 'the thread does not spin after a long wait')
   t.strictSame(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
 })

@@ -20,7 +20,10 @@ t.test("a worker thread does not inherit the process's preload options", async t
 })
 
 t.test("a worker thread starts regardless of the process's Node options", async t => {
-  for (const options of [['--max-old-space-size=4096'], ['--v8-pool-size=0', '--expose-gc', '--import', './absent.js', '--no-warnings']]) {
+  for (const options of [
+    ['--max-old-space-size=4096'],
+    ['--v8-pool-size=0', '--expose-gc', '--import', './absent.js', '--no-warnings']
+  ]) {
     process.execArgv = options
     const worker = new Worker('', { eval: true, ...withoutPreloads() })
     t.equal(await new Promise(resolve => worker.once('exit', resolve)), 0, options.join(' '))

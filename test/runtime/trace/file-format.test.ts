@@ -25,7 +25,16 @@ const records = [
     type: 'hello',
     text: 'name \u2028 \u{1f600}\n'
   },
-  { what: 'actor', atUs: 6, address: 'a/x', actor: 'x', thread: 'a/x', state: 'running', reason: '', facts: { term: 1, isLeader: true } },
+  {
+    what: 'actor',
+    atUs: 6,
+    address: 'a/x',
+    actor: 'x',
+    thread: 'a/x',
+    state: 'running',
+    reason: '',
+    facts: { term: 1, isLeader: true }
+  },
   { what: 'note', atUs: 7, address: 'a/x', event: 'became leader', fields: { term: 1, more: { deep: [1] } } },
   { what: 'object', atUs: 8, revision: 3, key: 'pods/default/web', object },
   { what: 'object', atUs: 9, revision: 4, key: 'pods/default/web', object: null },
@@ -40,7 +49,8 @@ const text = [head, ...records].map(formatTraceLine).join('')
 const read = (whole: string, chunkLength = whole.length || 1) => {
   const reader = new TraceReader()
   const found = []
-  for (let at = 0; at < whole.length; at += chunkLength) found.push(...reader.parseChunk(whole.slice(at, at + chunkLength)))
+  for (let at = 0; at < whole.length; at += chunkLength)
+    found.push(...reader.parseChunk(whole.slice(at, at + chunkLength)))
   return { head: reader.head, records: [...found, ...reader.end()] }
 }
 
@@ -53,11 +63,19 @@ t.test('a trace file is read back correctly, even after an editor has saved it',
     ['with empty lines', text.replaceAll('\n', '\n\n')]
   ]
   for (const [name, saved] of rows) t.strictSame(read(saved), { head, records }, name)
-  for (const length of [1, 7, 100]) t.strictSame(read(text, length), { head, records }, `the trace is read in chunks of ${length}`)
+  for (const length of [1, 7, 100])
+    t.strictSame(read(text, length), { head, records }, `the trace is read in chunks of ${length}`)
 })
 
 const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
-  const message = { ...records[1], atUs: 1e12 + at, sentUs: 1e12 - at, id: at + 7, cause: at % 3 === 0 ? 0 : at, text: `${at % 9}"\u2028` }
+  const message = {
+    ...records[1],
+    atUs: 1e12 + at,
+    sentUs: 1e12 - at,
+    id: at + 7,
+    cause: at % 3 === 0 ? 0 : at,
+    text: `${at % 9}"\u2028`
+  }
   return { ...message, ...(at % 4 === 0 ? { isLost: true } : {}), ...(at % 5 === 0 ? { stream: at } : {}) }
 })
 
@@ -74,7 +92,8 @@ t.test('messages that are batched into a few lines are read back unchanged', asy
 
 const batchLineWith = (change: object) =>
   `${formatTraceLine(head)}${JSON.stringify({ ...JSON.parse(encodeMessageBatches(many.slice(0, 2))), ...change })}\n`
-const recordLineWith = (change: object, index = 1) => `${formatTraceLine(head)}${JSON.stringify({ ...records[index], ...change })}\n`
+const recordLineWith = (change: object, index = 1) =>
+  `${formatTraceLine(head)}${JSON.stringify({ ...records[index], ...change })}\n`
 let deep: unknown = 1
 for (let depth = 0; depth < 1_000; depth++) deep = [deep]
 
@@ -104,7 +123,10 @@ t.test('an invalid or incomplete trace file is rejected with a helpful message',
     [recordLineWith({ fields: { deep } }, 3), /has no valid fields/],
     [recordLineWith({ object: [] }, 4), /has no valid object/],
     [recordLineWith({ object: { ...object, metadata: { name: 'web', labels: 'app' } } }, 4), /has no valid object/],
-    [recordLineWith({ object: { ...object, metadata: { name: 'web', ownerReferences: {} } } }, 4), /has no valid object/],
+    [
+      recordLineWith({ object: { ...object, metadata: { name: 'web', ownerReferences: {} } } }, 4),
+      /has no valid object/
+    ],
     [recordLineWith({ object: { ...object, spec: deep } }, 4), /has no valid object/],
     [recordLineWith({ cuts: 'a>b' }, 6), /has no valid cuts/],
     ...[

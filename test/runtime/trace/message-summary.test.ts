@@ -13,7 +13,10 @@ t.test('a message body is summarized in one line, without secrets', async t => {
     [{ method: 'GET', path: '/api/v1/pods', body: new Uint8Array(3) }, 'GET /api/v1/pods'],
     [{ term: 1, name: 'a', none: undefined, empty: '', act: () => 1 }, 'term 1, name a'],
     [{ bytes: new Uint8Array(5) }, 'bytes 5 bytes'],
-    [{ name: 'root', password: 'hush', keyPem: '---', token: 7 }, 'name root, password (not shown), keyPem (not shown), token (not shown)']
+    [
+      { name: 'root', password: 'hush', keyPem: '---', token: 7 },
+      'name root, password (not shown), keyPem (not shown), token (not shown)'
+    ]
   ]
   for (const [body, text] of rows) t.equal(summarizeMessage(body), text)
 })

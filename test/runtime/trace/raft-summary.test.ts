@@ -1,4 +1,5 @@
-// Tests that Raft messages can be parsed back from their trace summary, and that other summaries are not mistaken for them.
+// Tests that Raft messages can be parsed back from their trace summary, and that other summaries are not mistaken for
+// them.
 
 import t from 'tap'
 import { parseRaftSummary, summarizeMessage } from '../../../lib/runtime/trace/index.js'
@@ -8,7 +9,15 @@ const entry = { index: 5, term: 2, kind: 'normal', data: new Uint8Array(9) }
 
 t.test('a batch of Raft messages is summarized message by message, with terms and indexes', async t => {
   const vote = { type: 'vote', ...endpoints, term: 2, campaign: 123, lastIndex: 30, lastTerm: 1 }
-  const append = { type: 'append', ...endpoints, term: 2, prevIndex: 4, prevTerm: 1, entries: [entry, entry], commit: 4 }
+  const append = {
+    type: 'append',
+    ...endpoints,
+    term: 2,
+    prevIndex: 4,
+    prevTerm: 1,
+    entries: [entry, entry],
+    commit: 4
+  }
   const response = { type: 'voteResponse', ...endpoints, term: 2, campaign: 123, granted: true }
   t.equal(summarizeMessage({ messages: [vote] }), 'vote term 2 lastIndex 30 lastTerm 1')
   t.strictSame(parseRaftSummary(summarizeMessage({ messages: [append, response] })), [

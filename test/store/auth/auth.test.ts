@@ -13,7 +13,11 @@ import {
 } from '../../../lib/store/auth/index.js'
 import { CommandReader, CommandWriter, hashStore, Mvcc, restore, snapshot } from '../../../lib/store/mvcc/index.js'
 
-const addUser = (name: string, hash: string | undefined = `hash of ${name}`): AuthChange => ({ type: 'addUser', name, hash })
+const addUser = (name: string, hash: string | undefined = `hash of ${name}`): AuthChange => ({
+  type: 'addUser',
+  name,
+  hash
+})
 const noPassword = (name: string): AuthChange => ({ type: 'addUser', name })
 const deleteUser = (name: string): AuthChange => ({ type: 'deleteUser', name })
 const changePassword = (name: string, hash = 'another'): AuthChange => ({ type: 'changePassword', name, hash })
@@ -27,7 +31,12 @@ const grant = (role: string, access: Permission['access'], key: string, end?: st
   permission: { access, key, ...(end === undefined ? {} : { end }) }
 })
 const revoke = (role: string, key: string, end?: string): AuthChange => ({ type: 'revokePermission', role, key, end })
-const logIn = (user: string, authRevision: number): AuthChange => ({ type: 'authenticate', user, token: 'token', authRevision })
+const logIn = (user: string, authRevision: number): AuthChange => ({
+  type: 'authenticate',
+  user,
+  token: 'token',
+  authRevision
+})
 const enable: AuthChange = { type: 'enable' }
 const disable: AuthChange = { type: 'disable' }
 
@@ -43,7 +52,11 @@ function authOf(...changes: readonly AuthChange[]): Auth {
 const enabledSetup = [addUser('root'), grantRole('root', 'root'), enable]
 
 t.test('each auth change fails with the right error, or bumps the auth revision when it should', async t => {
-  const cases: readonly (readonly [before: readonly AuthChange[], change: AuthChange, expected: AuthFailureCode | 'same' | 'new'])[] = [
+  const cases: readonly (readonly [
+    before: readonly AuthChange[],
+    change: AuthChange,
+    expected: AuthFailureCode | 'same' | 'new'
+  ])[] = [
     [[], enable, 'rootUserNotFound'],
     [[addUser('root')], enable, 'rootRoleNotGranted'],
     [[addUser('root'), grantRole('root', 'root')], enable, 'same'],
@@ -100,7 +113,11 @@ t.test('each auth change fails with the right error, or bumps the auth revision 
     const revisionBefore = auth.revision
     const failure = auth.apply(change)
     const actual = failure ?? (auth.revision === revisionBefore ? 'same' : 'new')
-    t.equal(actual, expected, `${JSON.stringify(change)} has the expected result after ${JSON.stringify(before.at(-1))}`)
+    t.equal(
+      actual,
+      expected,
+      `${JSON.stringify(change)} has the expected result after ${JSON.stringify(before.at(-1))}`
+    )
     t.equal(auth.revision, actual === 'new' ? revisionBefore + 1 : revisionBefore)
   }
   t.equal(new Auth().revision, 1)
@@ -111,7 +128,10 @@ t.test('at the limit, new users and permissions are rejected, but existing ones 
   t.equal(auth.apply(noPassword('more')), 'tooManyOfAuth')
   t.equal(auth.apply(deleteUser('u1')), undefined)
   t.equal(auth.apply(noPassword('more')), undefined)
-  const role = authOf(addRole('r'), ...Array.from({ length: authLimits.permissionsPerRoleMax }, (_, at) => grant('r', 'read', `k${at}`)))
+  const role = authOf(
+    addRole('r'),
+    ...Array.from({ length: authLimits.permissionsPerRoleMax }, (_, at) => grant('r', 'read', `k${at}`))
+  )
   t.equal(role.apply(grant('r', 'read', 'more')), 'tooManyOfAuth')
   t.equal(role.apply(grant('r', 'write', 'k1')), undefined)
 })
@@ -126,7 +146,14 @@ t.test('a user can access exactly the keys that its roles permit', async t => {
       grant('r', 'read', 'c', 'e'),
       grant('r', 'read', 'e', 'g')
     ],
-    ...[addRole('open'), grant('open', 'read', 'y', '\0'), addUser('u'), grantRole('u', 'r'), grantRole('u', 'open'), addUser('nobody')]
+    ...[
+      addRole('open'),
+      grant('open', 'read', 'y', '\0'),
+      addUser('u'),
+      grantRole('u', 'r'),
+      grantRole('u', 'open'),
+      addUser('nobody')
+    ]
   )
   const { revision } = auth
   const cases: readonly (readonly [
@@ -169,7 +196,11 @@ t.test('a user can access exactly the keys that its roles permit', async t => {
   )
   auth.apply(deleteRole('r'))
   const caller = { user: 'u', authRevision: auth.revision }
-  t.equal(auth.checkKeyAccess(caller, { key: 'a' }, 'read'), 'permissionDenied', 'deleting a role removes its permissions')
+  t.equal(
+    auth.checkKeyAccess(caller, { key: 'a' }, 'read'),
+    'permissionDenied',
+    'deleting a role removes its permissions'
+  )
   t.equal(auth.checkKeyAccess(caller, { key: 'z' }, 'read'), undefined)
   t.strictSame(auth.user('u')?.roles, ['open'])
   auth.apply(grantRole('u', 'root'))
@@ -201,21 +232,46 @@ t.test('a range is permitted if each of its keys is covered by some permission',
       end === undefined ? one === key : one >= key && (end === '\0' || one < end)
     const permitted = new PermittedKeys(granted)
     const query = randomRange()
-    const probes = [...all, ...all.map(key => `${key}\0`), ...all.map(key => `${key}zz`), 'd'].filter(key => isIn(query, key))
+    const probes = [...all, ...all.map(key => `${key}\0`), ...all.map(key => `${key}zz`), 'd'].filter(key =>
+      isIn(query, key)
+    )
     const expected = probes.every(key => granted.some(one => isIn(one, key)))
     if (permitted.has(query) !== expected) mismatches.push(`${JSON.stringify(query)} of ${JSON.stringify(granted)}`)
     if (expected) covered++
     if (expected && !granted.some(one => probes.every(key => isIn(one, key)))) split++
   }
   t.strictSame(mismatches, [])
-  t.ok(covered > 300 && split > 10, `enough ranges are covered (${covered}), some only by several permissions together (${split})`)
+  t.ok(
+    covered > 300 && split > 10,
+    `enough ranges are covered (${covered}), some only by several permissions together (${split})`
+  )
 })
 
 const changes: readonly AuthChange[] = [
-  ...[addUser('root'), addUser('ü\u{1f600}', 'scrypt$1'), noPassword('cn'), changePassword('root', ''), changePassword('cn', 'not kept')],
+  ...[
+    addUser('root'),
+    addUser('ü\u{1f600}', 'scrypt$1'),
+    noPassword('cn'),
+    changePassword('root', ''),
+    changePassword('cn', 'not kept')
+  ],
   ...[addRole('r'), addRole('日本'), grantRole('root', 'root'), grantRole('cn', 'r'), grantRole('cn', '日本')],
-  ...[grant('r', 'read', 'a'), grant('r', 'write', '\xff\0', '\0'), grant('r', 'readwrite', 'c', 'd'), grant('日本', 'read', 'x', 'z')],
-  ...[revoke('r', 'a'), revokeRole('cn', 'r'), enable, logIn('root', 17), deleteUser('ü\u{1f600}'), deleteRole('日本'), disable, enable]
+  ...[
+    grant('r', 'read', 'a'),
+    grant('r', 'write', '\xff\0', '\0'),
+    grant('r', 'readwrite', 'c', 'd'),
+    grant('日本', 'read', 'x', 'z')
+  ],
+  ...[
+    revoke('r', 'a'),
+    revokeRole('cn', 'r'),
+    enable,
+    logIn('root', 17),
+    deleteUser('ü\u{1f600}'),
+    deleteRole('日本'),
+    disable,
+    enable
+  ]
 ]
 
 t.test('auth changes and their callers survive log encoding, and an anonymous caller adds no bytes', async t => {
@@ -232,7 +288,8 @@ t.test('auth changes and their callers survive log encoding, and an anonymous ca
   const reader = new CommandReader()
   reader.reset(writer.take())
   const actual: unknown[] = []
-  for (let command = reader.next(); command !== undefined; command = reader.next()) actual.push([reader.number, command, reader.caller])
+  for (let command = reader.next(); command !== undefined; command = reader.next())
+    actual.push([reader.number, command, reader.caller])
   t.strictSame(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)))
   const lengthOf = (caller?: { user: string; authRevision: number }): number => {
     writer.add(0, { type: 'put', key: 'k', value: new Uint8Array(0) }, caller)
@@ -245,7 +302,8 @@ t.test('auth changes and their callers survive log encoding, and an anonymous ca
 t.test("the auth state survives a snapshot and does not affect the store's hash", async t => {
   const store = new Mvcc()
   const before = hashStore(store)
-  for (const change of changes) t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
+  for (const change of changes)
+    t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
   t.equal(store.revision, 1, "auth changes do not bump the store's revision")
   t.strictSame(hashStore(store), before)
   const bytes = Buffer.concat([...snapshot(store)])
@@ -270,7 +328,8 @@ t.test("the auth state survives a snapshot and does not affect the store's hash"
 
 t.test('log entries and snapshots from before auth support can still be read', async t => {
   // This entry is in format version 2.
-  const entry = '0102036f6c640601053c0201010161036f6e65050401010a01610002032101620100020001630374776f000a0107016d00050102'
+  const entry =
+    '0102036f6c640601053c0201010161036f6e65050401010a01610002032101620100020001630374776f000a0107016d00050102'
   const saved =
     '040000006bf3331c0102020204000000c5ee4f5f02053c0004000000ded4c36906016d000b0000003308022904016102010205036f6e65020000007a0d225e0501'
   const store = new Mvcc()
@@ -278,7 +337,10 @@ t.test('log entries and snapshots from before auth support can still be read', a
   const restored = restore([Buffer.from(saved, 'hex')])
   for (const one of [store, restored]) {
     t.hasStrict(one.range({ key: '\0', end: '\0' }), { count: 1, kvs: [{ key: 'a', lease: 5, modRevision: 2 }] })
-    t.hasStrict([one.compactRevision, one.leases.list().length, one.alarms.list()], [2, 1, [{ member: 'm', alarm: 'noSpace' }]])
+    t.hasStrict(
+      [one.compactRevision, one.leases.list().length, one.alarms.list()],
+      [2, 1, [{ member: 'm', alarm: 'noSpace' }]]
+    )
     t.strictSame([one.auth.isEnabled, one.auth.revision, one.auth.users()], [false, 1, []])
   }
   t.ok(Buffer.concat([...snapshot(restored)]).equals(Buffer.concat([...snapshot(store)])))

@@ -9,9 +9,18 @@ import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
 const descriptorBytes = readFileSync(new URL('../../../resources/etcd.json', import.meta.url))
 const descriptor: ProtobufDescriptor = JSON.parse(descriptorBytes.toString())
-const codec = new ProtobufCodec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' || field === 'keys' })
+const codec = new ProtobufCodec(descriptor, {
+  isKey: field => field === 'key' || field === 'rangeEnd' || field === 'keys'
+})
 export const member = 'control-1/store'
-export const storeStatus = (count: number) => ({ revision: count, compactRevision: 0, leader: member, term: 3, alarms: [], errors: [] })
+export const storeStatus = (count: number) => ({
+  revision: count,
+  compactRevision: 0,
+  leader: member,
+  term: 3,
+  alarms: [],
+  errors: []
+})
 
 interface Watched {
   readonly request: Record<string, unknown>
@@ -162,7 +171,8 @@ export class GatewayFixture {
 
   #decode(id: number, frame: Uint8Array): unknown {
     const length = (frame[3] as number) * 256 + (frame[4] as number)
-    if (frame[0] !== 0 || (frame.length < 65_536 && length !== frame.length - frameHeaderBytes)) throw new Error('a frame that is none')
+    if (frame[0] !== 0 || (frame.length < 65_536 && length !== frame.length - frameHeaderBytes))
+      throw new Error('a frame that is none')
     const { response } = descriptor.methods[this.#methods.get(id) as string] as { response: string }
     return codec.decode(response, frame.subarray(frameHeaderBytes))
   }

@@ -1,4 +1,5 @@
-// Tests watches through the etcd gateway: sharing between identical watches, slow clients, progress notifications and member failures.
+// Tests watches through the etcd gateway: sharing between identical watches, slow clients, progress notifications and
+// member failures.
 
 import t from 'tap'
 import { grpcCodes } from '../../../lib/io/grpc/index.js'
@@ -13,7 +14,11 @@ t.test('identical watches share one store watch and receive the same encoded fra
   for (const id of calls) fixture.message(id, { createRequest: { key: 'a', rangeEnd: 'b' } })
   await fixture.until('three watches are created', () => calls.every(id => fixture.messagesOf(id).length === 1))
   t.strictSame(
-    calls.map(id => [fixture.messagesOf(id)[0].watchId, fixture.messagesOf(id)[0].created, fixture.messagesOf(id)[0].header.revision]),
+    calls.map(id => [
+      fixture.messagesOf(id)[0].watchId,
+      fixture.messagesOf(id)[0].created,
+      fixture.messagesOf(id)[0].header.revision
+    ]),
     [
       [0, true, 10],
       [0, true, 10],
@@ -45,7 +50,12 @@ t.test('identical watches share one store watch and receive the same encoded fra
   t.hasStrict(fixture.storeWatches[1]?.request, { startRevision: 5 })
   fixture.message(calls[0] as number, { createRequest: { key: 'x', watchId: 1 } })
   await fixture.until('a duplicate watch id is rejected', () => fixture.messagesOf(calls[0] as number).at(-1).canceled)
-  t.match(fixture.messagesOf(calls[0] as number).at(-1), { watchId: -1, created: true, canceled: true, cancelReason: /duplicate watch ID/ })
+  t.match(fixture.messagesOf(calls[0] as number).at(-1), {
+    watchId: -1,
+    created: true,
+    canceled: true,
+    cancelReason: /duplicate watch ID/
+  })
   fixture.message(calls[0] as number, { cancelRequest: { watchId: 1 } })
   await fixture.until('the watch is cancelled', () => fixture.messagesOf(calls[0] as number).at(-1).watchId === 1)
   await fixture.until('its store watch closes', () => fixture.storeWatches[1]?.sink.open === false)
@@ -61,7 +71,10 @@ t.test('a stalled client leaves the shared watch, and later resumes from its own
   for (const id of [slow, fast]) fixture.message(id, { createRequest: { key: 'a' } })
   await fixture.until(
     'the store watch opens',
-    () => fixture.storeWatches.length === 1 && fixture.messagesOf(fast).length === 1 && fixture.messagesOf(slow).length === 1
+    () =>
+      fixture.storeWatches.length === 1 &&
+      fixture.messagesOf(fast).length === 1 &&
+      fixture.messagesOf(slow).length === 1
   )
   fixture.tell(member, 'push', { at: 0, batch: { revision: 11, events: [put('a', 11)] } })
   await fixture.until(
@@ -81,7 +94,10 @@ t.test('a stalled client leaves the shared watch, and later resumes from its own
 t.test('a stream that requires a leader ends when its member loses the leader or stops', async t => {
   const loseLeader = async (isDown: boolean): Promise<void> => {
     const fixture = await new GatewayFixture().ready()
-    const [requiresLeader, other] = [fixture.call('Watch/Watch', null, { hasleader: 'true' }), fixture.call('Watch/Watch', null)]
+    const [requiresLeader, other] = [
+      fixture.call('Watch/Watch', null, { hasleader: 'true' }),
+      fixture.call('Watch/Watch', null)
+    ]
     for (const id of [requiresLeader, other]) fixture.message(id, { createRequest: { key: 'a' } })
     await fixture.until(
       'both watches are created',
@@ -108,44 +124,55 @@ t.test('a watch that resumes after a member restart is cancelled if its revision
   fixture.tell(member, 'push', { at: 0, batch: { revision: 15, events: [put('a', 15)] } })
   await fixture.until('the client receives the event', () => fixture.messagesOf(id).length === 2)
   fixture.host.kill(member)
-  fixture.startStore({ status: () => ({ ...storeStatus(30), compactRevision: 20 }), watch: () => reject('compacted', 'gone') })
+  fixture.startStore({
+    status: () => ({ ...storeStatus(30), compactRevision: 20 }),
+    watch: () => reject('compacted', 'gone')
+  })
   await fixture.until('the watch is cancelled', () => fixture.messagesOf(id).at(-1).canceled)
   t.match(fixture.messagesOf(id).at(-1), { watchId: 0, canceled: true, compactRevision: 20, cancelReason: /^$/ })
   t.notOk(fixture.ended.has(id), 'the stream stays open')
   fixture.host.close()
 })
 
-t.test('a progress request gets one response for the stream, once the store has reported progress for each watch', async t => {
-  const fixture = await new GatewayFixture({ requestProgress: () => ({ watches: 2 }) }).ready()
-  const id = fixture.call('Watch/Watch', null)
-  fixture.message(id, { createRequest: { key: 'a' } })
-  fixture.message(id, { createRequest: { key: 'b', progressNotify: true } })
-  fixture.message(id, { progressRequest: {} })
-  await fixture.until('the store receives the progress request', () => fixture.storeRequests.length === 1)
-  t.hasStrict(
-    fixture.storeWatches.map(({ request }) => request),
-    [
-      { key: 'a', progressNotify: false },
-      { key: 'b', progressNotify: true }
-    ]
-  )
-  t.strictSame(fixture.storeRequests[0], ['requestProgress', { group: fixture.storeWatches[0]?.request.group, caller: {} }])
-  fixture.tell(member, 'push', { at: 0, batch: { revision: 14, events: [] } })
-  fixture.tell(member, 'push', { at: 1, batch: { revision: 13, events: [] } })
-  await fixture.until('the client receives the progress response', () => fixture.messagesOf(id).some(message => message.watchId === -1))
-  t.strictSame(
-    fixture
-      .messagesOf(id)
-      .slice(2)
-      .map(({ watchId, header }) => [watchId, header.revision]),
-    [
-      [1, 13],
-      [-1, 13]
-    ],
-    'a watch with progressNotify also gets its own notification'
-  )
-  fixture.host.close()
-})
+t.test(
+  'a progress request gets one response for the stream, once the store has reported progress for each watch',
+  async t => {
+    const fixture = await new GatewayFixture({ requestProgress: () => ({ watches: 2 }) }).ready()
+    const id = fixture.call('Watch/Watch', null)
+    fixture.message(id, { createRequest: { key: 'a' } })
+    fixture.message(id, { createRequest: { key: 'b', progressNotify: true } })
+    fixture.message(id, { progressRequest: {} })
+    await fixture.until('the store receives the progress request', () => fixture.storeRequests.length === 1)
+    t.hasStrict(
+      fixture.storeWatches.map(({ request }) => request),
+      [
+        { key: 'a', progressNotify: false },
+        { key: 'b', progressNotify: true }
+      ]
+    )
+    t.strictSame(fixture.storeRequests[0], [
+      'requestProgress',
+      { group: fixture.storeWatches[0]?.request.group, caller: {} }
+    ])
+    fixture.tell(member, 'push', { at: 0, batch: { revision: 14, events: [] } })
+    fixture.tell(member, 'push', { at: 1, batch: { revision: 13, events: [] } })
+    await fixture.until('the client receives the progress response', () =>
+      fixture.messagesOf(id).some(message => message.watchId === -1)
+    )
+    t.strictSame(
+      fixture
+        .messagesOf(id)
+        .slice(2)
+        .map(({ watchId, header }) => [watchId, header.revision]),
+      [
+        [1, 13],
+        [-1, 13]
+      ],
+      'a watch with progressNotify also gets its own notification'
+    )
+    fixture.host.close()
+  }
+)
 
 t.test('an unauthorized watch is cancelled with the reason, and its stream stays open', async t => {
   const rejections = ['permission denied', 'user empty', 'invalid auth token', 'auth revision old']
@@ -165,7 +192,12 @@ t.test('an unauthorized watch is cancelled with the reason, and its stream stays
     'Unauthenticated desc = etcdserver: invalid auth token'
   ]
   for (const [at, reason] of reasons.entries())
-    t.hasStrict(fixture.sent[at]?.message, { watchId: -1, created: true, canceled: true, cancelReason: `rpc error: code = ${reason}` })
+    t.hasStrict(fixture.sent[at]?.message, {
+      watchId: -1,
+      created: true,
+      canceled: true,
+      cancelReason: `rpc error: code = ${reason}`
+    })
   t.hasStrict(fixture.sent[3]?.message, { watchId: 0, created: true, canceled: false })
   t.equal(admitCalls, 4, 'the permission check is retried if the auth revision was stale')
   t.hasStrict(fixture.storeRequests.at(-1), ['admit', { need: { key: 'a', end: 'c' }, caller: {} }])

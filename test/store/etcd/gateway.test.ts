@@ -8,10 +8,21 @@ import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
 import { GatewayFixture, kv, member, storeStatus } from './gateway-fixture.js'
 
 t.test("the gateway listens on its machine's TCP port, and a range response has a complete header", async t => {
-  const fixture = await new GatewayFixture({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
-  t.hasStrict(fixture.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
+  const fixture = await new GatewayFixture({
+    range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 })
+  }).ready()
+  t.hasStrict(fixture.listened, {
+    address: '127.0.0.1',
+    port: 5001,
+    methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } }
+  })
   const response = await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a' }))
-  t.strictSame(response.header, { clusterId: clusterIdOf('c'), memberId: memberIdOf('c', member), revision: 9, raftTerm: 3n })
+  t.strictSame(response.header, {
+    clusterId: clusterIdOf('c'),
+    memberId: memberIdOf('c', member),
+    revision: 9,
+    raftTerm: 3n
+  })
   t.hasStrict(response.kvs, [{ key: 'a', modRevision: 7 }])
   t.not(memberIdOf('c', member), memberIdOf('d', member))
   t.not(memberIdOf('c', member), memberIdOf('c', 'control-2/store'))
@@ -78,7 +89,11 @@ t.test('valid etcd requests are translated for the store, and invalid ones never
     ['Cluster/MemberAdd', { peerURLs: ['http://elsewhere:2380'] }, 'given member URLs are invalid']
   ]
   for (const [method, request, text] of invalid) {
-    t.equal((await fixture.awaitResponse(fixture.call(method, request))).text, `etcdserver: ${text}`, `${method} fails with "${text}"`)
+    t.equal(
+      (await fixture.awaitResponse(fixture.call(method, request))).text,
+      `etcdserver: ${text}`,
+      `${method} fails with "${text}"`
+    )
   }
   t.equal(fixture.storeRequests.length, before)
   t.match(await fixture.awaitResponse(fixture.call('Maintenance/Downgrade', {})), {
@@ -104,33 +119,38 @@ t.test('valid etcd requests are translated for the store, and invalid ones never
   fixture.host.close()
 })
 
-t.test('a learner serves only requests that need no quorum, and a client that requires a leader fails without one', async t => {
-  const fixture = await new GatewayFixture({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
-  fixture.leader = null
-  fixture.tell(member, 'stand', undefined)
-  await fixture.until('the gateway reports no leader', () => {
-    const id = fixture.call('Watch/Watch', null, { hasleader: 'true' })
-    return id > 0 && [...fixture.ended.values()].some(({ text }) => text === 'etcdserver: no leader')
-  })
-  fixture.host.kill(member)
-  fixture.leader = member
-  fixture.isLearner = true
-  fixture.startStore({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) })
-  const learner = { code: grpcCodes.unavailable, text: 'etcdserver: rpc not supported for learner' }
-  let id = 0
-  await fixture.until('the gateway learns that its member is a learner', () => {
-    if (id === 0 || fixture.ended.has(id)) {
-      if (fixture.ended.get(id)?.text === learner.text) return true
-      id = fixture.call('KV/Range', { key: 'a' })
-    }
-    return false
-  })
-  t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a', serializable: true })), { header: { revision: 9 } })
-  t.match(await fixture.awaitResponse(fixture.call('Maintenance/Status', {})), { version: /^3\.5/ })
-  t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), learner)
-  t.strictSame(await fixture.awaitResponse(fixture.call('Watch/Watch', null)), learner)
-  fixture.host.close()
-})
+t.test(
+  'a learner serves only requests that need no quorum, and a client that requires a leader fails without one',
+  async t => {
+    const fixture = await new GatewayFixture({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) }).ready()
+    fixture.leader = null
+    fixture.tell(member, 'stand', undefined)
+    await fixture.until('the gateway reports no leader', () => {
+      const id = fixture.call('Watch/Watch', null, { hasleader: 'true' })
+      return id > 0 && [...fixture.ended.values()].some(({ text }) => text === 'etcdserver: no leader')
+    })
+    fixture.host.kill(member)
+    fixture.leader = member
+    fixture.isLearner = true
+    fixture.startStore({ range: () => ({ kvs: [], count: 0, more: false, revision: 9 }) })
+    const learner = { code: grpcCodes.unavailable, text: 'etcdserver: rpc not supported for learner' }
+    let id = 0
+    await fixture.until('the gateway learns that its member is a learner', () => {
+      if (id === 0 || fixture.ended.has(id)) {
+        if (fixture.ended.get(id)?.text === learner.text) return true
+        id = fixture.call('KV/Range', { key: 'a' })
+      }
+      return false
+    })
+    t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Range', { key: 'a', serializable: true })), {
+      header: { revision: 9 }
+    })
+    t.match(await fixture.awaitResponse(fixture.call('Maintenance/Status', {})), { version: /^3\.5/ })
+    t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), learner)
+    t.strictSame(await fixture.awaitResponse(fixture.call('Watch/Watch', null)), learner)
+    fixture.host.close()
+  }
+)
 
 t.test('alarms are listed, and also appear among the errors in the status', async t => {
   const alarms = [
@@ -143,7 +163,11 @@ t.test('alarms are listed, and also appear among the errors in the status', asyn
   t.hasStrict(listed.alarms, [{ alarm: 1 }, { alarm: 2 }])
   const { errors } = await fixture.awaitResponse(fixture.call('Maintenance/Status', {}))
   const [first, second] = listed.alarms.map(({ memberID }: { memberID: bigint }) => memberID)
-  t.strictSame(errors, ['etcdserver: no leader', `memberID:${first} alarm:NOSPACE `, `memberID:${second} alarm:CORRUPT `])
+  t.strictSame(errors, [
+    'etcdserver: no leader',
+    `memberID:${first} alarm:NOSPACE `,
+    `memberID:${second} alarm:CORRUPT `
+  ])
   fixture.host.close()
 })
 
@@ -161,7 +185,10 @@ t.test("the store's rejections are mapped to etcd's errors", async t => {
   ]
   for (const [code, status, text] of expected) {
     rejection = reject(code, 'detail')
-    t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), { code: status, text: `etcdserver: ${text}` })
+    t.strictSame(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'a' })), {
+      code: status,
+      text: `etcdserver: ${text}`
+    })
   }
   fixture.host.close()
 })
@@ -214,7 +241,11 @@ t.test('large responses wait for earlier large ones, while small responses and w
   const small = fixture.call('KV/Range', { key: 'b', rangeEnd: 'c' })
   t.hasStrict(await fixture.awaitResponse(small), { kvs: [{ key: 'b' }] })
   t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'b' })), { header: {} })
-  t.strictSame([fixture.delivering.length, fixture.ended.has(reads[2] as number)], [2, false], 'only two large responses are in flight')
+  t.strictSame(
+    [fixture.delivering.length, fixture.ended.has(reads[2] as number)],
+    [2, false],
+    'only two large responses are in flight'
+  )
   const abandoned = fixture.call('KV/Range', { key: 'a', rangeEnd: 'b' })
   t.hasStrict(await fixture.awaitResponse(fixture.call('KV/Put', { key: 'b' })), { header: {} })
   fixture.tell('control-1/etcd', 'grpcClosed', { id: abandoned })
@@ -232,7 +263,10 @@ t.test('large watch responses are fragmented if the client asks for that', async
   const id = fixture.call('Watch/Watch', null)
   fixture.message(id, { createRequest: { key: 'a', fragment: true } })
   await fixture.until('the store watch opens', () => fixture.storeWatches.length === 1)
-  const events = [11, 12, 13].map(revision => ({ type: 'put', kv: { ...kv('a', revision), value: new Uint8Array(900_000) } }))
+  const events = [11, 12, 13].map(revision => ({
+    type: 'put',
+    kv: { ...kv('a', revision), value: new Uint8Array(900_000) }
+  }))
   fixture.tell(member, 'push', { at: 0, batch: { revision: 13, events } })
   await fixture.until('three fragments arrive', () => fixture.messagesOf(id).length === 4)
   t.strictSame(

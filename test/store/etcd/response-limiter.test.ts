@@ -84,7 +84,12 @@ t.test('the size estimate of a response counts keys at any nesting depth', async
   const pair = { key: 'abc', value: new Uint8Array(1000), createRevision: 1, modRevision: 1, version: 1, lease: 0 }
   const pairBytes = estimateResponseBytes({ kvs: [pair] })
   t.ok(pairBytes > 1003 && pairBytes < 1100, String(pairBytes))
-  const all = { responses: [{ responseRange: { kvs: [pair, pair] } }, { responseTxn: { responses: [{ responsePut: { prevKv: pair } }] } }] }
+  const all = {
+    responses: [
+      { responseRange: { kvs: [pair, pair] } },
+      { responseTxn: { responses: [{ responsePut: { prevKv: pair } }] } }
+    ]
+  }
   t.equal(estimateResponseBytes(all), 3 * pairBytes)
   t.equal(estimateResponseBytes({ prevKvs: [pair] }), pairBytes)
   t.equal(estimateResponseBytes({ header: {}, ttl: 5 } as object), 0)

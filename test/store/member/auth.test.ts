@@ -45,7 +45,8 @@ function startWithAuth(disk?: FakeDisk): MemberHarness {
   const harness = startSingleMember(disk)
   for (const authChange of authSetup) t.hasStrict(change(harness, authChange), { isEnabled: false })
   t.hasStrict(sendAndSettle(harness, 'grantLease', { id: 5, ttlSeconds: 1000 }), { id: 5 })
-  for (const key of ['/u/seed', '/w/seed', '/secret']) put(harness, undefined, key, key === '/secret' ? { lease: 5 } : {})
+  for (const key of ['/u/seed', '/w/seed', '/secret'])
+    put(harness, undefined, key, key === '/secret' ? { lease: 5 } : {})
   t.hasStrict(change(harness, { type: 'enable' }), { isEnabled: true })
   return harness
 }
@@ -68,14 +69,27 @@ t.test("a write is rejected if its user's role is revoked between its proposal a
   harness.settle()
   t.equal(harness.responseTo(granted).revision, before + 1)
   t.hasStrict(harness.responseTo(revoked), { isEnabled: true })
-  t.hasStrict(harness.failureOf(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
+  t.hasStrict(harness.failureOf(late), {
+    code: 'auth revision old',
+    definite: true,
+    detail: 'etcdserver: revision of auth store is old'
+  })
   t.hasStrict(harness.failureOf(anonymousLate), emptyUserError)
-  t.equal(harness.responseTo(internalWrite).revision, before + 2, 'a write from a kabuki component needs no credentials')
+  t.equal(
+    harness.responseTo(internalWrite).revision,
+    before + 2,
+    'a write from a kabuki component needs no credentials'
+  )
   t.hasStrict(put(harness, callerNamed('u'), '/u/5'), deniedError, 'a new write is denied because the user has no role')
   t.equal(revision(), before + 2)
   // This imitates a write forwarded by a follower that has not applied the revocation yet.
   const proposal = (authRevision: number): any =>
-    sendAndSettle(harness, 'propose', { type: 'put', key: '/u/6', value: new Uint8Array(), by: { user: 'u', authRevision } })
+    sendAndSettle(harness, 'propose', {
+      type: 'put',
+      key: '/u/6',
+      value: new Uint8Array(),
+      by: { user: 'u', authRevision }
+    })
   t.hasStrict(proposal(9), { code: 'auth revision old' })
   t.hasStrict(proposal(10), deniedError)
 })
@@ -100,7 +114,10 @@ t.test('each type of request is allowed only for callers with the required permi
   const txn = (...success: object[]) => ['txn', txnOf(...success)] as const
   const compare = { key: '/secret', target: 'version', result: 'equal', operand: 0 }
   const nested = (inner: object) => txn({ type: 'txn', compares: [], success: [], failure: [inner] })
-  /** Each case names the callers that may send the request: all authenticated users, the user "u" and root, or only root. */
+  /**
+   * Each case names the callers that may send the request: all authenticated users, the user "u" and root, or only
+   * root.
+   */
   const cases: readonly (readonly [request: readonly [type: string, body?: object], who: 'users' | 'u' | 'root'])[] = [
     [range('/u/seed'), 'u'],
     [range('/u/', '/u0'), 'u'],
@@ -152,7 +169,8 @@ t.test('each type of request is allowed only for callers with the required permi
     [['revokeLease', { id: 5 }], 'root'],
     [['compact', { revision: 3 }], 'root']
   ]
-  const isDenied = (response: any): boolean => ['permission denied', 'user empty', 'user not found'].includes(response.code)
+  const isDenied = (response: any): boolean =>
+    ['permission denied', 'user empty', 'user not found'].includes(response.code)
   for (const [[type, body], allowedGroup] of cases) {
     const label = `${type} ${JSON.stringify(body)}`
     const allowedCallers = { users: [userWithoutRole, u, root], u: [u, root], root: [root] }[allowedGroup]
@@ -182,56 +200,77 @@ t.test('each type of request is allowed only for callers with the required permi
   )
 })
 
-t.test("a token is valid until its user's password changes, it expires from disuse, or the member restarts", async t => {
-  const disk = new FakeDisk()
-  const harness = startWithAuth(disk)
-  const authRevision = (): number => sendAndSettle(harness, 'auth', { type: 'status' }).authRevision
-  const logIn = (user: string): string =>
-    change(harness, { type: 'authenticate', user, token: `token-${user}`, authRevision: authRevision() }).token
-  const read = (token: string, target = harness): any =>
-    sendAndSettle(target, 'range', { key: '/u/seed', caller: { token, commonName: 'root' } })
-  const invalidTokenError = { code: 'invalid auth token', definite: true, detail: 'etcdserver: invalid auth token' }
-  const token = logIn('u')
-  t.match(token, /^token-u\.\d+$/)
-  t.hasStrict(read(token), { count: 1 })
-  t.hasStrict(put(harness, { token }, '/u/token'), { succeeded: true })
-  t.hasStrict(read('token-u.1'), invalidTokenError, 'an invalid token is rejected even with a valid client certificate')
-  t.hasStrict(read('garbage'), invalidTokenError)
-  harness.nowMs += 299_000
-  t.hasStrict(read(token), { count: 1 })
-  harness.nowMs += 299_000
-  t.hasStrict(read(token), { count: 1 }, "a token's lifetime counts from its last use")
-  harness.nowMs += 300_001
-  t.hasStrict(read(token), invalidTokenError)
-  const second = logIn('u')
-  change(harness, { type: 'changePassword', name: 'u', hash: 'new' })
-  t.hasStrict(read(second), invalidTokenError)
-  const third = logIn('u')
-  t.hasStrict(read(third), { count: 1 })
-  t.hasStrict(change(harness, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
-  const next = startSingleMember(disk, undefined, 2)
-  t.hasStrict(
-    read(third, next),
-    invalidTokenError,
-    'a restart invalidates the token, because the log does not record the time of the login'
-  )
-  t.hasStrict(sendAndSettle(next, 'range', { key: '/u/seed', caller: callerNamed('u') }), { count: 1 }, 'users survive a restart')
-  t.hasStrict(sendAndSettle(next, 'range', { key: '/secret', caller: callerNamed('u') }), deniedError)
-})
+t.test(
+  "a token is valid until its user's password changes, it expires from disuse, or the member restarts",
+  async t => {
+    const disk = new FakeDisk()
+    const harness = startWithAuth(disk)
+    const authRevision = (): number => sendAndSettle(harness, 'auth', { type: 'status' }).authRevision
+    const logIn = (user: string): string =>
+      change(harness, { type: 'authenticate', user, token: `token-${user}`, authRevision: authRevision() }).token
+    const read = (token: string, target = harness): any =>
+      sendAndSettle(target, 'range', { key: '/u/seed', caller: { token, commonName: 'root' } })
+    const invalidTokenError = { code: 'invalid auth token', definite: true, detail: 'etcdserver: invalid auth token' }
+    const token = logIn('u')
+    t.match(token, /^token-u\.\d+$/)
+    t.hasStrict(read(token), { count: 1 })
+    t.hasStrict(put(harness, { token }, '/u/token'), { succeeded: true })
+    t.hasStrict(
+      read('token-u.1'),
+      invalidTokenError,
+      'an invalid token is rejected even with a valid client certificate'
+    )
+    t.hasStrict(read('garbage'), invalidTokenError)
+    harness.nowMs += 299_000
+    t.hasStrict(read(token), { count: 1 })
+    harness.nowMs += 299_000
+    t.hasStrict(read(token), { count: 1 }, "a token's lifetime counts from its last use")
+    harness.nowMs += 300_001
+    t.hasStrict(read(token), invalidTokenError)
+    const second = logIn('u')
+    change(harness, { type: 'changePassword', name: 'u', hash: 'new' })
+    t.hasStrict(read(second), invalidTokenError)
+    const third = logIn('u')
+    t.hasStrict(read(third), { count: 1 })
+    t.hasStrict(change(harness, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), {
+      code: 'auth revision old'
+    })
+    const next = startSingleMember(disk, undefined, 2)
+    t.hasStrict(
+      read(third, next),
+      invalidTokenError,
+      'a restart invalidates the token, because the log does not record the time of the login'
+    )
+    t.hasStrict(
+      sendAndSettle(next, 'range', { key: '/u/seed', caller: callerNamed('u') }),
+      { count: 1 },
+      'users survive a restart'
+    )
+    t.hasStrict(sendAndSettle(next, 'range', { key: '/secret', caller: callerNamed('u') }), deniedError)
+  }
+)
 
 t.test('a member catches up with the log before it checks a token from a newer login', async t => {
   const harness = startWithAuth()
   const { authRevision } = sendAndSettle(harness, 'auth', { type: 'status' })
-  const logIn = (token: string): string => change(harness, { type: 'authenticate', user: 'u', token, authRevision }).token
+  const logIn = (token: string): string =>
+    change(harness, { type: 'authenticate', user: 'u', token, authRevision }).token
   const next = 1 + Number(logIn('first').split('.')[1])
   const body = { key: '/u/seed', caller: { token: `second.${next}` } }
-  const [early, forged] = [harness.deliver('range', body), harness.deliver('range', { ...body, caller: { token: `none.${next + 100}` } })]
+  const [early, forged] = [
+    harness.deliver('range', body),
+    harness.deliver('range', { ...body, caller: { token: `none.${next + 100}` } })
+  ]
   harness.settle()
   t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: self, type: 'revision' })
   t.equal(harness.responseTo(early) ?? harness.failureOf(early), undefined)
   t.equal(logIn('second'), `second.${next}`)
   harness.reply(self, 'revision', { revision: 9 })
-  t.hasStrict(harness.failureOf(forged), { code: 'invalid auth token' }, 'a forged token is rejected once the member has caught up')
+  t.hasStrict(
+    harness.failureOf(forged),
+    { code: 'invalid auth token' },
+    'a forged token is rejected once the member has caught up'
+  )
   harness.effects.splice(
     harness.effects.findLastIndex(effect => effect.kind === 'ask' && effect.type === 'revision'),
     1
@@ -298,7 +337,10 @@ t.test('logins and acknowledged auth changes at one member take effect at all th
   const logIn = (at: number, name: string, password: string): any => call(at, 'authenticate', { name, password })
   t.hasStrict(logIn(0, 'u', 'pw'), { code: 'auth not enabled' })
   t.hasStrict(auth(2, { type: 'enable', caller: anonymous }), { isEnabled: true })
-  t.hasStrict(logIn(0, 'u', 'wrong'), { code: 'auth failed', detail: 'etcdserver: authentication failed, invalid user ID or password' })
+  t.hasStrict(logIn(0, 'u', 'wrong'), {
+    code: 'auth failed',
+    detail: 'etcdserver: authentication failed, invalid user ID or password'
+  })
   t.hasStrict(logIn(0, 'cn', 'x'), { code: 'no password user' })
   t.hasStrict(logIn(0, 'who', 'x'), { code: 'auth failed' })
   t.hasStrict(auth(0, { type: 'addUser', name: 'long', password: 'x'.repeat(1_025) }), { code: 'invalid' })
@@ -306,7 +348,11 @@ t.test('logins and acknowledged auth changes at one member take effect at all th
     const root = { token: logIn(round, 'root', 'secret').token }
     // The followers have not applied the login yet.
     for (const at of [0, 1, 2])
-      t.hasStrict(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `member ${at} accepts the token`)
+      t.hasStrict(
+        call(at, 'txn', { ...txnOf(putOf('root')), caller: root }),
+        { succeeded: true },
+        `member ${at} accepts the token`
+      )
     const u = { token: logIn(round + 1, 'u', 'pw').token }
     const read = (): any => call(round + 2, 'range', { key: 'a', caller: u })
     t.hasStrict(read(), deniedError)
@@ -317,7 +363,9 @@ t.test('logins and acknowledged auth changes at one member take effect at all th
     if (written.succeeded !== true) call(round, 'txn', txnOf(putOf('a')))
     t.hasStrict(auth(round + 1, { type: 'revokeRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
     t.hasStrict(read(), deniedError, 'a role revoked at one member is also revoked at another')
-    t.hasStrict(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), { isEnabled: true })
+    t.hasStrict(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), {
+      isEnabled: true
+    })
     t.hasStrict(read(), { code: 'invalid auth token' })
   }
   t.hasStrict(

@@ -17,7 +17,10 @@ const append = (to: string): Message => ({ type: 'append', from: 'a', to, term: 
 function createLeader() {
   const notifications = new CommitNotifications()
   const timers: number[] = []
-  const ctx = { nowMs: 100, timer: (_name: string, _clock: string, delayMs: number) => timers.push(ctx.nowMs + delayMs) }
+  const ctx = {
+    nowMs: 100,
+    timer: (_name: string, _clock: string, delayMs: number) => timers.push(ctx.nowMs + delayMs)
+  }
   return {
     notifications,
     timers,

@@ -10,8 +10,20 @@ const value = 'x'.repeat(500_000)
 
 const cases = [
   { title: 'a large, old history is compacted to its newest 4 MiB', writes: 17, stepMs: hourMs, args: {}, retained: 8 },
-  { title: 'a small history is not compacted when the clock is advanced', writes: 4, stepMs: hourMs, args: {}, retained: 4 },
-  { title: 'a recent history is not compacted when the clock is advanced', writes: 17, stepMs: 18_000, args: {}, retained: 17 },
+  {
+    title: 'a small history is not compacted when the clock is advanced',
+    writes: 4,
+    stepMs: hourMs,
+    args: {},
+    retained: 4
+  },
+  {
+    title: 'a recent history is not compacted when the clock is advanced',
+    writes: 17,
+    stepMs: 18_000,
+    args: {},
+    retained: 17
+  },
   {
     title: 'a configured compaction interval only counts real time',
     writes: 17,
@@ -43,7 +55,13 @@ t.test('the next leader proposes a compaction that became due during an election
   const mvcc = { revision: 7, compactRevision: 0, keyspace: { logBytes: 0 } }
   const raft = { isLeader: false, term: 1 }
   const proposals = { enqueueInternal: (command: object) => proposed.push(command) }
-  const compactor = new Compactor({ config: {}, raft, stateMachine: { mvcc }, quota: { bytesMax: 0 }, proposals } as any)
+  const compactor = new Compactor({
+    config: {},
+    raft,
+    stateMachine: { mvcc },
+    quota: { bytesMax: 0 },
+    proposals
+  } as any)
   compactor.compactOld()
   mvcc.revision = 9
   compactor.compactOld()

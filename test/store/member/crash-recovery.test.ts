@@ -4,7 +4,10 @@ import { FakeDisk, MemberHarness, peers, self, startSingleMember } from './membe
 
 /** A disk that records its write operations, so that a test can simulate a crash at any point. */
 class RecordingDisk extends FakeDisk {
-  readonly operations: ({ readonly save: Uint8Array; readonly segment: number } | { readonly type: string; readonly body: any })[] = []
+  readonly operations: (
+    | { readonly save: Uint8Array; readonly segment: number }
+    | { readonly type: string; readonly body: any }
+  )[] = []
 
   override save(bytes: Uint8Array, segment: number): void {
     this.operations.push({ save: bytes, segment })
@@ -12,7 +15,8 @@ class RecordingDisk extends FakeDisk {
   }
 
   override handleRequest(type: string, body: any): unknown {
-    if (['commitFile', 'beginFile', 'appendFile', 'removeFile', 'release'].includes(type)) this.operations.push({ type, body })
+    if (['commitFile', 'beginFile', 'appendFile', 'removeFile', 'release'].includes(type))
+      this.operations.push({ type, body })
     return super.handleRequest(type, body)
   }
 }
@@ -25,9 +29,14 @@ const hasBecomeLeader = (harness: MemberHarness): boolean =>
  * Returns the disk as it would be after a crash during operation `at`. `tear` returns the bytes of that write that
  * reached the disk.
  */
-function diskAfterCrash(record: RecordingDisk['operations'], at: number, tear: (bytes: Uint8Array) => Uint8Array): FakeDisk {
+function diskAfterCrash(
+  record: RecordingDisk['operations'],
+  at: number,
+  tear: (bytes: Uint8Array) => Uint8Array
+): FakeDisk {
   const disk = new FakeDisk()
-  for (const step of record.slice(0, at)) 'save' in step ? disk.save(step.save, step.segment) : disk.handleRequest(step.type, step.body)
+  for (const step of record.slice(0, at))
+    'save' in step ? disk.save(step.save, step.segment) : disk.handleRequest(step.type, step.body)
   const last = record[at]
   if (last !== undefined && 'save' in last) disk.save(tear(last.save), last.segment)
   disk.uncommittedFiles.clear()
@@ -63,7 +72,9 @@ t.test('a crash at any byte of a log or snapshot write loses no acknowledged wri
     restarted.settle()
     const { revision } = restarted.responseTo(read)
     if (revision < acknowledgedRevision || revision > acknowledgedRevision + 1)
-      t.fail(`step ${at}, ${label}: the member recovered revision ${revision}, but had acknowledged ${acknowledgedRevision}`)
+      t.fail(
+        `step ${at}, ${label}: the member recovered revision ${revision}, but had acknowledged ${acknowledgedRevision}`
+      )
     return revision >= acknowledgedRevision && revision <= acknowledgedRevision + 1
   }
   for (const [at, step] of disk.operations.entries()) {
@@ -72,8 +83,9 @@ t.test('a crash at any byte of a log or snapshot write loses no acknowledged wri
       if (!check(at, `${writtenBytes} of ${length} bytes`, bytes => bytes.slice(0, writtenBytes))) return
     const offset =
       'save' in step
-        ? (diskAfterCrash(disk.operations, at, () => new Uint8Array(0)).segments.find(({ sequence }) => sequence === step.segment)?.bytes
-            .length ?? 0)
+        ? (diskAfterCrash(disk.operations, at, () => new Uint8Array(0)).segments.find(
+            ({ sequence }) => sequence === step.segment
+          )?.bytes.length ?? 0)
         : 0
     const sectors = Math.ceil((offset + length) / sectorBytes) - Math.floor(offset / sectorBytes)
     for (let lostSectorMask = 1; lostSectorMask < 1 << sectors; lostSectorMask++) {

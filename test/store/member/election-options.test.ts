@@ -1,4 +1,5 @@
-// Tests that etcd's --pre-vote, --heartbeat-interval and --election-timeout are validated, and reach the store's members.
+// Tests that etcd's --pre-vote, --heartbeat-interval and --election-timeout are validated, and reach the store's
+// members.
 
 import t from 'tap'
 import { readStartOptions } from '../../../bin/commands/up/start-cluster-options.js'
@@ -12,7 +13,10 @@ async function timingOf(options) {
   const { machines } = buildTopology(resolveClusterConfig(await readStartOptions(options)), simulatedEnvironment)
   const { args } = machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'store')
   const { preVote = true, heartbeatTicks, electionTicks, electionJitterTicks } = raftConfigOf({ self }, args)
-  return [preVote, ...[heartbeatTicks, electionTicks, electionTicks + electionJitterTicks].map(ticks => ticks * tickMsOf(args))]
+  return [
+    preVote,
+    ...[heartbeatTicks, electionTicks, electionTicks + electionJitterTicks].map(ticks => ticks * tickMsOf(args))
+  ]
 }
 
 t.test("either timing option selects etcd's default for the other", async t => {
@@ -25,7 +29,10 @@ t.test("either timing option selects etcd's default for the other", async t => {
 t.test('values that etcd rejects are rejected', async t => {
   const tooShort = /election timeout \(1000 ms\) must be at least 5 times the heartbeat interval \(201 ms\)/
   await t.rejects(timingOf({ heartbeatIntervalMs: 201 }), tooShort)
-  t.throws(() => readSubmittedExperiment({ text: 'cluster: { heartbeatIntervalMs: 201 }\nsteps: [{ wait: 1s }]' }), tooShort)
+  t.throws(
+    () => readSubmittedExperiment({ text: 'cluster: { heartbeatIntervalMs: 201 }\nsteps: [{ wait: 1s }]' }),
+    tooShort
+  )
   await t.rejects(timingOf({ electionTimeoutMs: 50_001 }), /--election-timeout.*50000/)
   await t.rejects(timingOf({ flags: ['--pre-vote=maybe'] }), /--pre-vote/)
 })

@@ -10,12 +10,22 @@ const machine = 'root/control-0'
 function createUsedDisk(): FakeDisk {
   const disk = new FakeDisk()
   const previousIncarnation = new MemberHarness([self, ...peers], disk, leaseReadConfig)
-  previousIncarnation.deliverRaft({ type: 'append', from: peers[0], to: self, term: 3, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 })
+  previousIncarnation.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 3,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries: [],
+    commit: 0
+  })
   previousIncarnation.settle()
   return disk
 }
 
-const hasRequestedVotes = (harness: MemberHarness): boolean => harness.sentRaftMessages().some(({ type }) => type === 'preVote')
+const hasRequestedVotes = (harness: MemberHarness): boolean =>
+  harness.sentRaftMessages().some(({ type }) => type === 'preVote')
 
 const restartMember = (machineRestarts: number, memberRestarts: number): MemberHarness => {
   const harness = new MemberHarness([self, ...peers], createUsedDisk(), leaseReadConfig, 2)
@@ -26,18 +36,24 @@ const restartMember = (machineRestarts: number, memberRestarts: number): MemberH
   return harness
 }
 
-t.test("a restarted member waits for the leader's lease to expire before it campaigns, unless the whole cluster restarted", async t => {
-  t.ok(hasRequestedVotes(restartMember(0, 0)), 'the member campaigns immediately after a restart of the whole cluster')
-  for (const [machineRestarts, memberRestarts, label] of [
-    [0, 1, 'alone'],
-    [1, 0, 'the member waits after a restart of its machine']
-  ] as const) {
-    const harness = restartMember(machineRestarts, memberRestarts)
-    t.notOk(hasRequestedVotes(harness), label)
-    harness.tick(60)
-    t.ok(hasRequestedVotes(harness), 'the member campaigns once the lease has expired')
+t.test(
+  "a restarted member waits for the leader's lease to expire before it campaigns, unless the whole cluster restarted",
+  async t => {
+    t.ok(
+      hasRequestedVotes(restartMember(0, 0)),
+      'the member campaigns immediately after a restart of the whole cluster'
+    )
+    for (const [machineRestarts, memberRestarts, label] of [
+      [0, 1, 'alone'],
+      [1, 0, 'the member waits after a restart of its machine']
+    ] as const) {
+      const harness = restartMember(machineRestarts, memberRestarts)
+      t.notOk(hasRequestedVotes(harness), label)
+      harness.tick(60)
+      t.ok(hasRequestedVotes(harness), 'the member campaigns once the lease has expired')
+    }
   }
-})
+)
 
 t.test("a new member or a single member is not bound by an earlier leader's lease", async t => {
   const harness = new MemberHarness([self, ...peers], new FakeDisk(), leaseReadConfig)
@@ -58,7 +74,11 @@ t.test('a follower starts an early election only if the old leader confirms that
     harness.reportPeerDown(peers[0])
     t.ok(harness.reply(peers[0], 'leads', { leads }))
     harness.tick(3)
-    t.equal(hasRequestedVotes(harness), mayCampaign, `the follower campaigns only if the peer does not lead (leads: ${leads})`)
+    t.equal(
+      hasRequestedVotes(harness),
+      mayCampaign,
+      `the follower campaigns only if the peer does not lead (leads: ${leads})`
+    )
   }
 })
 

@@ -11,7 +11,8 @@ export function startHealthyLeader(args = {}): MemberHarness {
   return harness
 }
 
-export const lastLogIndexOf = (harness: MemberHarness): number => harness.responseTo(harness.deliver('log', { index: 1 })).lastIndex
+export const lastLogIndexOf = (harness: MemberHarness): number =>
+  harness.responseTo(harness.deliver('log', { index: 1 })).lastIndex
 
 /** Makes both peers acknowledge the whole log. */
 export function commitAll(harness: MemberHarness): void {

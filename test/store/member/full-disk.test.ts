@@ -1,4 +1,5 @@
-// Tests store members with full disks: which requests they reject, which member leads, and when they accept writes again.
+// Tests store members with full disks: which requests they reject, which member leads, and when they accept writes
+// again.
 
 import '../../slow.js'
 import t from 'tap'
@@ -8,11 +9,20 @@ import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
 import { injectChange, World } from '../../../lib/runtime/sim/index.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { Message } from '../../../lib/store/raft/index.js'
-import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
+import {
+  acknowledgeLastAppend,
+  FakeDisk,
+  MemberHarness,
+  peers,
+  self,
+  startLeader,
+  startSingleMember
+} from './member-harness.js'
 
 /** A disk reserve that is small enough for a test to use up. */
 const smallReserve = { roomBytes: 16 << 10 }
-const latestFacts = (harness: MemberHarness): unknown => harness.effects.findLast(effect => effect.kind === 'show')?.facts
+const latestFacts = (harness: MemberHarness): unknown =>
+  harness.effects.findLast(effect => effect.kind === 'show')?.facts
 
 // While the disk is full, the member keeps trying to refill its reserve, no matter how much of the reserve remains.
 t.test('a member with a full disk serves reads but rejects writes until there is space', async t => {
@@ -31,7 +41,11 @@ t.test('a member with a full disk serves reads but rejects writes until there is
     `only the writes that fit the reserve are accepted (${acceptedWrites.length})`
   )
   for (const id of ids.slice(acceptedWrites.length))
-    t.hasStrict(harness.failureOf(id), { code: 'no space', definite: true, detail: 'etcdserver: mvcc: database space exceeded' })
+    t.hasStrict(harness.failureOf(id), {
+      code: 'no space',
+      definite: true,
+      detail: 'etcdserver: mvcc: database space exceeded'
+    })
   t.hasStrict(latestFacts(harness), { role: 'leader', alarms: 'NOSPACE' })
   const listAlarms = (from: MemberHarness): unknown => {
     const id = from.deliver('alarms', { action: 'get' })
@@ -42,7 +56,11 @@ t.test('a member with a full disk serves reads but rejects writes until there is
   const deactivateId = harness.deliver('alarms', { action: 'deactivate' })
   harness.settle()
   t.strictSame(harness.responseTo(deactivateId).alarms, [])
-  t.strictSame(listAlarms(harness), [{ member: self, alarm: 'noSpace' }], 'the alarm cannot be cleared while the disk is full')
+  t.strictSame(
+    listAlarms(harness),
+    [{ member: self, alarm: 'noSpace' }],
+    'the alarm cannot be cleared while the disk is full'
+  )
   t.equal(harness.logs('disk full').length, 1)
   const read = harness.deliver('range', { key: 'k', end: 'l' })
   harness.settle()
@@ -72,46 +90,53 @@ t.test('a member with a full disk serves reads but rejects writes until there is
   t.equal(restarted.logs('disk has space again').length, 1)
 })
 
-t.test('a follower with a full disk stops acknowledging entries once its reserve is used up, but still votes', async t => {
-  const disk = new FakeDisk()
-  const harness = new MemberHarness([self, ...peers], disk, smallReserve)
-  harness.settle()
-  disk.full = true
-  const entry = (index: number) => ({ index, term: 1, kind: 'normal', data: new Uint8Array(3000) }) as const
-  const append = (index: number): Message => ({
-    type: 'append',
-    from: peers[0],
-    to: self,
-    term: 1,
-    prevIndex: index - 1,
-    prevTerm: index === 1 ? 0 : 1,
-    entries: [entry(index)],
-    commit: 0
-  })
-  for (let index = 1; index <= 8; index++) {
-    harness.deliverRaft(append(index))
+t.test(
+  'a follower with a full disk stops acknowledging entries once its reserve is used up, but still votes',
+  async t => {
+    const disk = new FakeDisk()
+    const harness = new MemberHarness([self, ...peers], disk, smallReserve)
     harness.settle()
+    disk.full = true
+    const entry = (index: number) => ({ index, term: 1, kind: 'normal', data: new Uint8Array(3000) }) as const
+    const append = (index: number): Message => ({
+      type: 'append',
+      from: peers[0],
+      to: self,
+      term: 1,
+      prevIndex: index - 1,
+      prevTerm: index === 1 ? 0 : 1,
+      entries: [entry(index)],
+      commit: 0
+    })
+    for (let index = 1; index <= 8; index++) {
+      harness.deliverRaft(append(index))
+      harness.settle()
+    }
+    const acknowledged = harness
+      .sentRaftMessages()
+      .flatMap(message => (message.type === 'appendResponse' && !message.rejected ? [message.index] : []))
+    const last = Math.max(...acknowledged)
+    t.ok(last >= 1 && last < 8, `only the entries that fit the reserve are acknowledged: ${acknowledged}`)
+    const range = harness.deliver('range', { key: 'a' })
+    harness.settle()
+    t.hasStrict(
+      harness.effects.at(-1),
+      { kind: 'ask', to: peers[0], type: 'range' },
+      'a linearizable read is forwarded to the leader'
+    )
+    t.ok(harness.reply(peers[0], 'range', { kvs: [], count: 0, more: false, revision: 1 }))
+    t.ok(harness.responseTo(range))
+    harness.tick(60)
+    harness.deliverRaft({ type: 'vote', from: peers[1], to: self, term: 9, campaign: 1, lastIndex: 99, lastTerm: 8 })
+    harness.settle()
+    t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'voteResponse', granted: true })
+    disk.full = false
+    harness.tick(60)
+    harness.deliverRaft({ ...append(last + 1), term: 9 } as Message)
+    harness.settle()
+    t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'appendResponse', index: last + 1, rejected: false })
   }
-  const acknowledged = harness
-    .sentRaftMessages()
-    .flatMap(message => (message.type === 'appendResponse' && !message.rejected ? [message.index] : []))
-  const last = Math.max(...acknowledged)
-  t.ok(last >= 1 && last < 8, `only the entries that fit the reserve are acknowledged: ${acknowledged}`)
-  const range = harness.deliver('range', { key: 'a' })
-  harness.settle()
-  t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: peers[0], type: 'range' }, 'a linearizable read is forwarded to the leader')
-  t.ok(harness.reply(peers[0], 'range', { kvs: [], count: 0, more: false, revision: 1 }))
-  t.ok(harness.responseTo(range))
-  harness.tick(60)
-  harness.deliverRaft({ type: 'vote', from: peers[1], to: self, term: 9, campaign: 1, lastIndex: 99, lastTerm: 8 })
-  harness.settle()
-  t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'voteResponse', granted: true })
-  disk.full = false
-  harness.tick(60)
-  harness.deliverRaft({ ...append(last + 1), term: 9 } as Message)
-  harness.settle()
-  t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'appendResponse', index: last + 1, rejected: false })
-})
+)
 
 t.test('entries that do not fit the disk reserve wait in order until it is refilled', async t => {
   const disk = new FakeDisk()
@@ -173,7 +198,13 @@ t.test('a leader lists full disks as alarms, and rejects writes once a majority 
     harness.settle()
     const heartbeat = harness.sentRaftMessages().findLast(({ type }) => type === 'heartbeat')
     if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat')
-    harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term: heartbeat.term, round: heartbeat.round })
+    harness.deliverRaft({
+      type: 'heartbeatResponse',
+      from: peers[0],
+      to: self,
+      term: heartbeat.term,
+      round: heartbeat.round
+    })
     harness.settle()
     return harness.responseTo(id).alarms
   }
@@ -189,7 +220,11 @@ t.test('a leader lists full disks as alarms, and rejects writes once a majority 
   t.strictSame(alarms(), [])
   reportDiskState(harness, peers[1], true)
   t.strictSame(alarms(), [{ member: peers[1], alarm: 'noSpace' }])
-  t.strictSame([alarms({ alarm: 'corrupt' }), alarms({ member: peers[0] })], [[], []], 'the alarms can be filtered by type and by member')
+  t.strictSame(
+    [alarms({ alarm: 'corrupt' }), alarms({ member: peers[0] })],
+    [[], []],
+    'the alarms can be filtered by type and by member'
+  )
   t.hasStrict(harness.responseTo(harness.deliver('status', undefined)).alarms, [{ member: peers[1], alarm: 'noSpace' }])
   t.ok(isWriteAccepted(), 'writes succeed while only one of three disks is full')
   reportDiskState(harness, 'control-9/store', true)
@@ -207,7 +242,13 @@ t.test('a leader lists full disks as alarms, and rejects writes once a majority 
   const acknowledgeHeartbeat = (): void => {
     const heartbeat = harness.sentRaftMessages().findLast(({ type }) => type === 'heartbeat')
     if (heartbeat?.type === 'heartbeat')
-      harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term: heartbeat.term, round: heartbeat.round })
+      harness.deliverRaft({
+        type: 'heartbeatResponse',
+        from: peers[0],
+        to: self,
+        term: heartbeat.term,
+        round: heartbeat.round
+      })
   }
   for (let at = 0; at < 220; at++) {
     harness.tick()
@@ -220,7 +261,9 @@ t.test('a leader lists full disks as alarms, and rejects writes once a majority 
 t.test('a follower repeatedly reports a full disk to its leader, and reports when it has space again', async t => {
   const harness = new MemberHarness([self, ...peers], new FakeDisk(), smallReserve)
   const sentDiskReports = (): unknown[] =>
-    harness.effects.flatMap(effect => (effect.kind === 'tell' && effect.type === 'roomFound' ? [[effect.to, effect.body]] : []))
+    harness.effects.flatMap(effect =>
+      effect.kind === 'tell' && effect.type === 'roomFound' ? [[effect.to, effect.body]] : []
+    )
   const tickWithHeartbeats = (times: number): void => {
     for (let at = 0; at < times; at++) {
       harness.deliverRaft({ type: 'heartbeat', from: peers[0], to: self, term: 1, commit: 0, round: 1 })
@@ -231,7 +274,16 @@ t.test('a follower repeatedly reports a full disk to its leader, and reports whe
   t.strictSame(sentDiskReports(), [], 'a follower with free space sends no report')
   harness.disk.full = true
   const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(9_000) } as const
-  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
+  harness.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 1,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries: [entry],
+    commit: 0
+  })
   tickWithHeartbeats(1)
   t.strictSame(sentDiskReports(), [[peers[0], { isFull: true }]], 'a full disk is reported immediately')
   tickWithHeartbeats(130)
@@ -274,7 +326,10 @@ t.test('writes are rejected while the disks of all followers are full, and accep
       const status = statusOf(member)
       return status.ok && status.value.leader === member
     }) as Ref<StoreMemberProtocol>
-    const [follower, other] = members.filter(member => member !== leader) as [Ref<StoreMemberProtocol>, Ref<StoreMemberProtocol>]
+    const [follower, other] = members.filter(member => member !== leader) as [
+      Ref<StoreMemberProtocol>,
+      Ref<StoreMemberProtocol>
+    ]
     const put = (key: string) =>
       world.client.call(follower, 5_000, 'txn', {
         compares: [],
@@ -283,19 +338,26 @@ t.test('writes are rejected while the disks of all followers are full, and accep
       })
     const alarms = (): unknown => {
       const response = world.client.call(follower, 2_000, 'alarms', { action: 'get' })
-      return response.ok ? response.value.alarms.map(({ member, alarm }) => `${member} ${alarm}`).sort() : response.error
+      return response.ok
+        ? response.value.alarms.map(({ member, alarm }) => `${member} ${alarm}`).sort()
+        : response.error
     }
     const setDiskFull = (member: string, full: boolean): void =>
       injectChange(world, { fault: 'fullDisk', machine: machineOf(member), full })
     setDiskFull(follower, true)
-    for (let at = 0; at < 100; at++) if (!put(`a${at}`).ok) return t.fail(`seed ${seed}: one full disk of three stops writes`)
+    for (let at = 0; at < 100; at++)
+      if (!put(`a${at}`).ok) return t.fail(`seed ${seed}: one full disk of three stops writes`)
     t.strictSame(alarms(), [`${follower} noSpace`], `seed ${seed}: the full disk is listed as an alarm`)
     setDiskFull(other, true)
     let at = 0
     let outcome = put('b')
     for (; outcome.ok && at < 100; at++) outcome = put(`b${at}`)
     if (outcome.ok) return t.fail(`seed ${seed}: 100 writes succeeded although two disks are full`)
-    t.hasStrict(outcome.error, { code: 'no space', definite: true }, `seed ${seed}: the rejection after ${at} writes is definite`)
+    t.hasStrict(
+      outcome.error,
+      { code: 'no space', definite: true },
+      `seed ${seed}: the rejection after ${at} writes is definite`
+    )
     t.strictSame(alarms(), [`${follower} noSpace`, `${other} noSpace`].sort())
     setDiskFull(other, false)
     world.run(world.nowMs + 3_000)
@@ -326,7 +388,10 @@ t.test('a new leader learns the commit index and reads are served even if all di
     for (const member of members) injectChange(world, { fault: 'fullDisk', machine: machineOf(member), full: true })
     let acceptedWrites = 0
     while (acceptedWrites < 200 && put(first, `k${acceptedWrites}`).ok) acceptedWrites++
-    t.ok(acceptedWrites > 0 && acceptedWrites < 200, `writes succeed until the reserve is used up (${acceptedWrites} writes)`)
+    t.ok(
+      acceptedWrites > 0 && acceptedWrites < 200,
+      `writes succeed until the reserve is used up (${acceptedWrites} writes)`
+    )
     world.run(world.nowMs + 3_000)
     const leader = members.find(member => {
       const status = world.client.call(member, 1_000, 'status')
@@ -337,7 +402,10 @@ t.test('a new leader learns the commit index and reads are served even if all di
     for (const member of members) {
       if (member === leader) continue
       const read = world.client.call(member, 3_000, 'range', { key: 'a' })
-      t.ok(read.ok && read.value.count === 1, `seed ${seed}: ${member} serves a read: ${read.ok ? '' : read.error.detail}`)
+      t.ok(
+        read.ok && read.value.count === 1,
+        `seed ${seed}: ${member} serves a read: ${read.ok ? '' : read.error.detail}`
+      )
     }
   }
 })

@@ -1,6 +1,13 @@
 import t from 'tap'
 import { findCorruptMembers } from '../../../lib/store/member/index.js'
-import { acknowledgeLastAppend, type MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
+import {
+  acknowledgeLastAppend,
+  type MemberHarness,
+  peers,
+  self,
+  startLeader,
+  startSingleMember
+} from './member-harness.js'
 
 const encoder = new TextEncoder()
 
@@ -9,10 +16,15 @@ function sendAndSettle(harness: MemberHarness, type: string, body?: unknown): an
   for (let turn = 0; turn < 3; turn++) harness.settle()
   return harness.responseTo(id) ?? harness.failureOf(id)
 }
-const grant = (harness: MemberHarness, id: number, ttlSeconds: number): any => sendAndSettle(harness, 'grantLease', { id, ttlSeconds })
+const grant = (harness: MemberHarness, id: number, ttlSeconds: number): any =>
+  sendAndSettle(harness, 'grantLease', { id, ttlSeconds })
 const renew = (harness: MemberHarness, id: number): any => sendAndSettle(harness, 'keepAliveLease', { id })
 const putWithLease = (harness: MemberHarness, key: string, lease: number): any =>
-  sendAndSettle(harness, 'txn', { compares: [], success: [{ type: 'put', key, value: encoder.encode('v'), lease }], failure: [] })
+  sendAndSettle(harness, 'txn', {
+    compares: [],
+    success: [{ type: 'put', key, value: encoder.encode('v'), lease }],
+    failure: []
+  })
 const advanceTime = (harness: MemberHarness, ms: number): void => harness.tick(Math.ceil(ms / 25))
 const keys = (harness: MemberHarness): string[] =>
   sendAndSettle(harness, 'range', { key: '\0', end: '\0' }).kvs.map((kv: { key: string }) => kv.key)
@@ -20,13 +32,24 @@ const keys = (harness: MemberHarness): string[] =>
 t.test('a lease expires one TTL after its last renewal, and its keys are deleted in one revision', async t => {
   const harness = startSingleMember()
   t.hasStrict(grant(harness, 7, 10), { id: 7, ttlSeconds: 10, revision: 1 })
-  t.hasStrict(grant(harness, 7, 10), { code: 'lease exists', definite: true, detail: 'etcdserver: lease already exists' })
+  t.hasStrict(grant(harness, 7, 10), {
+    code: 'lease exists',
+    definite: true,
+    detail: 'etcdserver: lease already exists'
+  })
   const chosen = grant(harness, 0, 100)
   t.ok(Number.isSafeInteger(chosen.id) && chosen.id > 0, 'the store chooses an id')
   for (const key of ['b', 'a']) putWithLease(harness, key, 7)
   putWithLease(harness, 'c', chosen.id)
-  t.hasStrict(putWithLease(harness, 'd', 99), { code: 'lease not found', detail: 'etcdserver: requested lease not found' })
-  t.hasStrict(sendAndSettle(harness, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 10, remainingTtlSeconds: 10, keys: ['a', 'b'] })
+  t.hasStrict(putWithLease(harness, 'd', 99), {
+    code: 'lease not found',
+    detail: 'etcdserver: requested lease not found'
+  })
+  t.hasStrict(sendAndSettle(harness, 'lease', { id: 7, keys: true }), {
+    grantedTtlSeconds: 10,
+    remainingTtlSeconds: 10,
+    keys: ['a', 'b']
+  })
   advanceTime(harness, 9_000)
   t.hasStrict(renew(harness, 7), { ttlSeconds: 10 })
   advanceTime(harness, 9_000)
@@ -36,7 +59,11 @@ t.test('a lease expires one TTL after its last renewal, and its keys are deleted
   t.strictSame(keys(harness), ['c'])
   t.equal(sendAndSettle(harness, 'revision').revision, 5, 'the three puts and the expiry take one revision each')
   t.hasStrict(renew(harness, 7), { ttlSeconds: 0 })
-  t.match(sendAndSettle(harness, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: { length: 0 } })
+  t.match(sendAndSettle(harness, 'lease', { id: 7, keys: true }), {
+    grantedTtlSeconds: 0,
+    remainingTtlSeconds: -1,
+    keys: { length: 0 }
+  })
   t.hasStrict(sendAndSettle(harness, 'revokeLease', { id: 7 }), { code: 'lease not found' })
   t.hasStrict(sendAndSettle(harness, 'revokeLease', { id: chosen.id }), { revision: 6 })
   t.strictSame(keys(harness), [])
@@ -52,7 +79,11 @@ t.test('a grant with an invalid lease ID or TTL is rejected, and a short TTL is 
     [2, 0.5, 'invalid'],
     [2, 9_000_000_001, 'lease ttl too large']
   ] as const)
-    t.hasStrict(grant(harness, id, ttlSeconds), { code, definite: true }, `a lease with ID ${id} and TTL ${ttlSeconds} is rejected`)
+    t.hasStrict(
+      grant(harness, id, ttlSeconds),
+      { code, definite: true },
+      `a lease with ID ${id} and TTL ${ttlSeconds} is rejected`
+    )
 })
 
 t.test('renewing an expired lease revokes it before the response is sent', async t => {
@@ -62,7 +93,8 @@ t.test('renewing an expired lease revokes it before the response is sent', async
   const from = harness.effects.length
   t.hasStrict(renew(harness, 7), { ttlSeconds: 0 })
   t.ok(
-    harness.summarizeEffects(from).indexOf('save') < harness.summarizeEffects(from).findIndex(summary => summary.startsWith('answer')),
+    harness.summarizeEffects(from).indexOf('save') <
+      harness.summarizeEffects(from).findIndex(summary => summary.startsWith('answer')),
     'the revocation is saved before the response is sent'
   )
 })
@@ -76,7 +108,8 @@ t.test('after a restart, a lease has the TTL from its latest checkpoint or renew
   t.hasStrict(renew(harness, 2), { ttlSeconds: 100 })
   const summaries = harness.summarizeEffects(from)
   t.ok(
-    summaries.indexOf('save') >= 0 && summaries.indexOf('save') < summaries.findIndex(summary => summary.startsWith('answer')),
+    summaries.indexOf('save') >= 0 &&
+      summaries.indexOf('save') < summaries.findIndex(summary => summary.startsWith('answer')),
     summaries.join()
   )
   const restarted = startSingleMember(harness.disk, undefined, 2)
@@ -85,7 +118,10 @@ t.test('after a restart, a lease has the TTL from its latest checkpoint or renew
     remainingSeconds > 30 && remainingSeconds < 52,
     `a lease with 39 s left resumes from a checkpoint that is at most 12 s old (${remainingSeconds} s remain)`
   )
-  t.ok(sendAndSettle(restarted, 'lease', { id: 2 }).remainingTtlSeconds > 95, 'the renewed lease has its full TTL after the restart')
+  t.ok(
+    sendAndSettle(restarted, 'lease', { id: 2 }).remainingTtlSeconds > 95,
+    'the renewed lease has its full TTL after the restart'
+  )
 })
 
 t.test('a compaction at a negative revision is rejected as already compacted', async t => {
@@ -102,7 +138,10 @@ t.test('a lease that is not renewed expires despite frequent leader changes', as
     harness = startSingleMember(harness.disk, undefined, incarnation)
     if (sendAndSettle(harness, 'leases').ids.length === 0) break
   }
-  t.ok(livedMs >= 60_000 && livedMs <= 90_000, `a 60 s lease lasts 60 to 90 s with a new leader every 15 s (it lasted ${livedMs / 1000} s)`)
+  t.ok(
+    livedMs >= 60_000 && livedMs <= 90_000,
+    `a 60 s lease lasts 60 to 90 s with a new leader every 15 s (it lasted ${livedMs / 1000} s)`
+  )
 })
 
 t.test('a leader only renews a lease after a majority confirms its leadership', async t => {
@@ -124,7 +163,11 @@ t.test('a leader only renews a lease after a majority confirms its leadership', 
     'the deposed leader forwards renewals to the new leader'
   )
   const forwarded = harness.deliver('renewLease', { id: 7 })
-  t.hasStrict(harness.failureOf(forwarded), { code: 'no leader', definite: true }, 'a forwarded renewal is not forwarded again')
+  t.hasStrict(
+    harness.failureOf(forwarded),
+    { code: 'no leader', definite: true },
+    'a forwarded renewal is not forwarded again'
+  )
 })
 
 t.test('the NOSPACE alarm blocks growth, the CORRUPT alarm blocks all changes, and both survive a restart', async t => {
@@ -134,9 +177,14 @@ t.test('the NOSPACE alarm blocks growth, the CORRUPT alarm blocks all changes, a
   const alarm = (action: string, fields: object = {}): any => sendAndSettle(harness, 'alarms', { action, ...fields })
   const full = { member: 'control-1/store', alarm: 'noSpace' }
   const corrupt = { member: 'control-2/store', alarm: 'corrupt' }
-  const remove = (): any => sendAndSettle(harness, 'txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
+  const remove = (): any =>
+    sendAndSettle(harness, 'txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
   t.strictSame(alarm('activate', full).alarms, [full])
-  t.hasStrict(putWithLease(harness, 'b', 7), { code: 'no space', detail: 'etcdserver: mvcc: database space exceeded', definite: true })
+  t.hasStrict(putWithLease(harness, 'b', 7), {
+    code: 'no space',
+    detail: 'etcdserver: mvcc: database space exceeded',
+    definite: true
+  })
   t.hasStrict(grant(harness, 8, 10), { code: 'no space' })
   t.hasStrict(remove(), { succeeded: true }, 'a delete succeeds during a NOSPACE alarm')
   t.hasStrict(sendAndSettle(harness, 'compact', { revision: 2 }), { revision: 3 })
@@ -144,7 +192,10 @@ t.test('the NOSPACE alarm blocks growth, the CORRUPT alarm blocks all changes, a
   t.hasStrict(remove(), { code: 'corrupt', detail: 'etcdserver: corrupt cluster' })
   t.hasStrict(sendAndSettle(harness, 'revokeLease', { id: 7 }), { code: 'corrupt' })
   t.strictSame(alarm('get').alarms, [full, corrupt])
-  t.strictSame(sendAndSettle(startSingleMember(harness.disk, undefined, 2), 'alarms', { action: 'get' }).alarms, [full, corrupt])
+  t.strictSame(sendAndSettle(startSingleMember(harness.disk, undefined, 2), 'alarms', { action: 'get' }).alarms, [
+    full,
+    corrupt
+  ])
   t.strictSame(alarm('deactivate', { alarm: 'corrupt' }).alarms, [corrupt])
   t.strictSame(alarm('deactivate').alarms, [full])
   t.hasStrict(putWithLease(harness, 'b', 7), { succeeded: true })
@@ -156,14 +207,24 @@ t.test("the leader raises a CORRUPT alarm for a member whose hash differs from t
     const term = harness.sentRaftMessages().at(-1)?.term ?? 1
     for (const peer of peers) harness.deliverRaft({ type: 'heartbeatResponse', from: peer, to: self, term, round: 0 })
   }
-  for (let at = 0; at < 210 && !harness.effects.some(({ kind, type }: any) => kind === 'ask' && type === 'hash'); at++) {
+  for (
+    let at = 0;
+    at < 210 && !harness.effects.some(({ kind, type }: any) => kind === 'ask' && type === 'hash');
+    at++
+  ) {
     harness.tick()
     acknowledgeHeartbeats()
   }
   const hashRequestId = harness.deliver('hash', { revision: 0 })
   const { hash, revision, compactRevision } = harness.responseTo(hashRequestId)
-  t.ok(harness.reply(peers[0], 'hash', { hash, revision, compactRevision }), "the leader requests the first peer's hash")
-  t.ok(harness.reply(peers[1], 'hash', { hash: hash + 1, revision, compactRevision }), "the leader requests the second peer's hash")
+  t.ok(
+    harness.reply(peers[0], 'hash', { hash, revision, compactRevision }),
+    "the leader requests the first peer's hash"
+  )
+  t.ok(
+    harness.reply(peers[1], 'hash', { hash: hash + 1, revision, compactRevision }),
+    "the leader requests the second peer's hash"
+  )
   harness.settle()
   t.hasStrict(harness.logs('corrupt member'), [{ member: peers[1] }])
   acknowledgeLastAppend(harness)

@@ -22,7 +22,8 @@ export class FakeDisk {
   full = false
   reservedBytes = 0
   slow = false // If true, an append to a file only completes on the next tick.
-  readonly #usedBytes = new WeakMap<ArrayBuffer, number>() // The number of bytes in use in each buffer that backs a segment.
+  /** The number of bytes in use in each buffer that backs a segment. */
+  readonly #usedBytes = new WeakMap<ArrayBuffer, number>()
 
   save(bytes: Uint8Array, segment: number): void {
     if (this.full && bytes.length > this.reservedBytes) throw new Error('no space left on device')
@@ -55,7 +56,10 @@ export class FakeDisk {
     this.calls.push(type)
     switch (type) {
       case 'recover':
-        return { segments: this.segments.map(({ sequence, bytes }) => ({ sequence, length: bytes.length })), files: this.#listFiles() }
+        return {
+          segments: this.segments.map(({ sequence, bytes }) => ({ sequence, length: bytes.length })),
+          files: this.#listFiles()
+        }
       case 'readSegment':
         return this.segments.find(({ sequence }) => sequence === body.sequence)?.bytes.slice() ?? null
       case 'repair': {
@@ -77,7 +81,10 @@ export class FakeDisk {
       case 'beginFile':
         return void this.uncommittedFiles.set(body.name, new Uint8Array(0))
       case 'appendFile':
-        return void this.uncommittedFiles.set(body.name, Buffer.concat([this.uncommittedFiles.get(body.name) as Uint8Array, body.bytes]))
+        return void this.uncommittedFiles.set(
+          body.name,
+          Buffer.concat([this.uncommittedFiles.get(body.name) as Uint8Array, body.bytes])
+        )
       case 'commitFile':
         this.files.set(body.name, this.uncommittedFiles.get(body.name) as Uint8Array)
         return void this.uncommittedFiles.delete(body.name)
@@ -85,7 +92,9 @@ export class FakeDisk {
         return void this.uncommittedFiles.delete(body.name)
       case 'readPart': {
         const file = this.files.get(body.name)
-        return file === undefined ? null : { bytes: file.slice(body.offset, body.offset + body.length), fileBytes: file.length }
+        return file === undefined
+          ? null
+          : { bytes: file.slice(body.offset, body.offset + body.length), fileBytes: file.length }
       }
       case 'readFile':
         return this.files.get(body.name) ?? null
@@ -164,22 +173,40 @@ export class MemberHarness {
     }
   }
 
-  /** Replies to the member's latest request of this type to the actor `to`. Returns false if there is no such request. */
+  /**
+   * Replies to the member's latest request of this type to the actor `to`. Returns false if there is no such request.
+   */
   reply(to: string, type: string, value: unknown): boolean {
-    const ask = this.effects.findLast(effect => effect.kind === 'ask' && effect.to === to && effect.type === type) as Envelope | undefined
+    const ask = this.effects.findLast(effect => effect.kind === 'ask' && effect.to === to && effect.type === type) as
+      | Envelope
+      | undefined
     if (ask === undefined) return false
-    this.cell.receive({ kind: 'answer', from: to, to: self, life: ask.life, id: ask.id, type: '', body: value, count: 0 })
+    this.cell.receive({
+      kind: 'answer',
+      from: to,
+      to: self,
+      life: ask.life,
+      id: ask.id,
+      type: '',
+      body: value,
+      count: 0
+    })
     this.#performEffects()
     return true
   }
 
-  /** Acts as `peer`, and replies to the member's requests for snapshot chunks with the latest snapshot on the disk `from`. */
+  /**
+   * Acts as `peer`, and replies to the member's requests for snapshot chunks with the latest snapshot on the disk
+   * `from`.
+   */
   serveSnapshot(peer: string, from: FakeDisk): void {
     const file = [...from.files].findLast(([name]) => name.startsWith('snapshot-'))
     if (file === undefined) throw new Error('there is no snapshot')
     const index = Number(file[0].slice('snapshot-'.length))
     for (let nextEffectIndex = 0; ; ) {
-      const at = this.effects.findLastIndex(effect => effect.kind === 'ask' && effect.to === peer && effect.type === 'snapshotPart')
+      const at = this.effects.findLastIndex(
+        effect => effect.kind === 'ask' && effect.to === peer && effect.type === 'snapshotPart'
+      )
       if (at < nextEffectIndex) return
       nextEffectIndex = at + 1
       const { offset } = (this.effects[at] as Envelope).body as { offset: number }
@@ -223,7 +250,9 @@ export class MemberHarness {
 
   #handleDiskRequest(request: Envelope): void {
     const isRejected = this.disk.full && ['writeFile', 'beginFile', 'appendFile'].includes(request.type)
-    const body = isRejected ? { code: 'no space', definite: true, detail: '' } : this.disk.handleRequest(request.type, request.body)
+    const body = isRejected
+      ? { code: 'no space', definite: true, detail: '' }
+      : this.disk.handleRequest(request.type, request.body)
     this.cell.receive({ ...request, kind: isRejected ? 'failure' : 'answer', from: request.to, to: self, body })
     this.#performEffects()
   }
@@ -292,7 +321,10 @@ export function createDiskWithSnapshot(
   overrides: Partial<Membership> = {}
 ): FakeDisk {
   const pieces = [
-    ...encodeSnapshot({ clusterId: 'c', index, term, membership: { ...initialMembership(voters), ...overrides } }, new Mvcc())
+    ...encodeSnapshot(
+      { clusterId: 'c', index, term, membership: { ...initialMembership(voters), ...overrides } },
+      new Mvcc()
+    )
   ]
   const disk = new FakeDisk()
   disk.files.set(`snapshot-${String(index).padStart(16, '0')}`, new Uint8Array(Buffer.concat(pieces)))
@@ -302,7 +334,16 @@ export function createDiskWithSnapshot(
 /** Makes the peer `from` acknowledge the log up to `index`. */
 export function acknowledgeUpTo(harness: MemberHarness, from: string, index: number): void {
   const { term } = harness.responseTo(harness.deliver('currentTerm', undefined))
-  harness.deliverRaft({ type: 'appendResponse', from, to: self, term, index, rejected: false, hintIndex: 0, hintTerm: 0 })
+  harness.deliverRaft({
+    type: 'appendResponse',
+    from,
+    to: self,
+    term,
+    index,
+    rejected: false,
+    hintIndex: 0,
+    hintTerm: 0
+  })
   harness.settle()
 }
 

@@ -5,7 +5,15 @@ import { machineOf } from '../../../lib/runtime/actor/index.js'
 import { planReplacement } from '../../../lib/store/member/index.js'
 import { initialMembership, type Membership } from '../../../lib/store/raft/index.js'
 import { commitAll, fourthMember, lastLogIndexOf, startHealthyLeader } from './fixture-start-healthy-leader.js'
-import { acknowledgeUpTo, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
+import {
+  acknowledgeUpTo,
+  FakeDisk,
+  MemberHarness,
+  peers,
+  self,
+  startLeader,
+  startSingleMember
+} from './member-harness.js'
 
 const addresses = (response: { members: { address: string; isLearner: boolean }[] }): string[] =>
   response.members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address))
@@ -44,7 +52,15 @@ t.test('a learner can be added, promoted once it is in sync, and removed permane
     code: 'member exists',
     detail: 'an address that was removed is never used again'
   })
-  harness.deliverRaft({ type: 'preVote', from: fourthMember, to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
+  harness.deliverRaft({
+    type: 'preVote',
+    from: fourthMember,
+    to: self,
+    term: 99,
+    campaign: 1,
+    lastIndex: 99,
+    lastTerm: 98
+  })
   t.hasStrict(
     harness.effects.at(-1),
     { kind: 'tell', to: fourthMember, type: 'removed' },
@@ -58,33 +74,55 @@ t.test('a membership change that could cost the store its quorum is rejected, as
   harness.settle()
   const heartbeat = harness.sentRaftMessages().findLast(message => message.type === 'heartbeat' && message.round > 0)
   if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the read')
-  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term: heartbeat.term, round: heartbeat.round })
+  harness.deliverRaft({
+    type: 'heartbeatResponse',
+    from: peers[0],
+    to: self,
+    term: heartbeat.term,
+    round: heartbeat.round
+  })
   harness.settle()
   t.strictSame(
     harness.responseTo(list).members,
     [self, ...peers].map(address => ({ address, isLearner: false, isStarted: true }))
   )
-  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: self, isLearner: false })), { code: 'member exists' })
-  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: 'no address', isLearner: false })), { code: 'invalid' })
-  t.hasStrict(harness.failureOf(harness.deliver('removeMember', { address: fourthMember })), { code: 'member not found' })
-  t.hasStrict(harness.failureOf(harness.deliver('promoteMember', { address: fourthMember })), { code: 'member not found' })
+  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: self, isLearner: false })), {
+    code: 'member exists'
+  })
+  t.hasStrict(harness.failureOf(harness.deliver('addMember', { address: 'no address', isLearner: false })), {
+    code: 'invalid'
+  })
+  t.hasStrict(harness.failureOf(harness.deliver('removeMember', { address: fourthMember })), {
+    code: 'member not found'
+  })
+  t.hasStrict(harness.failureOf(harness.deliver('promoteMember', { address: fourthMember })), {
+    code: 'member not found'
+  })
   t.hasStrict(harness.failureOf(harness.deliver('promoteMember', { address: peers[0] })), { code: 'not learner' })
-  t.hasStrict(harness.failureOf(harness.deliver('transferLeadership', { to: fourthMember })), { code: 'bad leader transferee' })
+  t.hasStrict(harness.failureOf(harness.deliver('transferLeadership', { to: fourthMember })), {
+    code: 'bad leader transferee'
+  })
   t.strictSame(harness.responseTo(harness.deliver('transferLeadership', { to: self })), {})
 
   const degraded = startLeader() // The second peer has never responded to this leader.
-  t.hasStrict(degraded.failureOf(degraded.deliver('addMember', { address: fourthMember, isLearner: true })), { code: 'unhealthy' })
+  t.hasStrict(degraded.failureOf(degraded.deliver('addMember', { address: fourthMember, isLearner: true })), {
+    code: 'unhealthy'
+  })
   t.hasStrict(degraded.failureOf(degraded.deliver('addMember', { address: fourthMember, isLearner: false })), {
     code: 'not enough started members'
   })
-  t.hasStrict(degraded.failureOf(degraded.deliver('removeMember', { address: peers[0] })), { code: 'not enough started members' })
+  t.hasStrict(degraded.failureOf(degraded.deliver('removeMember', { address: peers[0] })), {
+    code: 'not enough started members'
+  })
   const removeDeadPeer = degraded.deliver('removeMember', { address: peers[1] })
   degraded.settle()
   acknowledgeUpTo(degraded, peers[0], lastLogIndexOf(degraded))
   t.strictSame(addresses(degraded.responseTo(removeDeadPeer)), [self, peers[0]], 'a member that is down can be removed')
 
   const singleMember = startSingleMember()
-  t.hasStrict(singleMember.failureOf(singleMember.deliver('removeMember', { address: self })), { code: 'not enough started members' })
+  t.hasStrict(singleMember.failureOf(singleMember.deliver('removeMember', { address: self })), {
+    code: 'not enough started members'
+  })
   const addSecondMember = singleMember.deliver('addMember', { address: fourthMember, isLearner: false })
   singleMember.settle()
   t.strictSame(addresses(singleMember.responseTo(addSecondMember)), [self, fourthMember])
@@ -103,7 +141,10 @@ t.test('the replacement planner returns the next step or the reason for a reject
   const add = (...members: string[]) => members.map(member => ({ kind: 'addLearner', member }) as const)
   const swap = (added: string[], removed: string[]) => ({
     kind: 'joint',
-    changes: [...added.map(member => ({ kind: 'promote', member })), ...removed.map(member => ({ kind: 'remove', member }))]
+    changes: [
+      ...added.map(member => ({ kind: 'promote', member })),
+      ...removed.map(member => ({ kind: 'remove', member }))
+    ]
   })
   interface Case {
     readonly add?: string[]
@@ -122,13 +163,21 @@ t.test('the replacement planner returns the next step or the reason for a reject
       add: Array.from({ length: 8 }, (_, at) => `m/n${at}`),
       expected: { code: 'invalid', detail: /at most 7/ }
     },
-    'a member cannot be both added and removed': { add: [d], remove: [d], expected: { code: 'invalid', detail: /named twice/ } },
+    'a member cannot be both added and removed': {
+      add: [d],
+      remove: [d],
+      expected: { code: 'invalid', detail: /named twice/ }
+    },
     'a removed address cannot be added again': {
       add: [d],
       membership: { ...threeVoters, removed: [d] },
       expected: { code: 'member exists', detail: /name another/ }
     },
-    'an unknown member cannot be removed': { add: [d], remove: ['m/x'], expected: { code: 'member not found', detail: /m\/x/ } },
+    'an unknown member cannot be removed': {
+      add: [d],
+      remove: ['m/x'],
+      expected: { code: 'member not found', detail: /m\/x/ }
+    },
     'three learners are added in one change': {
       add: newMembers,
       remove: [...peers],
@@ -203,9 +252,16 @@ t.test('the replacement planner returns the next step or the reason for a reject
       unreachable: [peers[0]],
       expected: { step: 'joint', change: swap([d], [self]) }
     },
-    'a removal that leaves no reachable majority is rejected': { remove: [self], unreachable: [peers[0]], expected: { code: 'unhealthy' } },
+    'a removal that leaves no reachable majority is rejected': {
+      remove: [self],
+      unreachable: [peers[0]],
+      expected: { code: 'unhealthy' }
+    },
     'removing all voters is rejected': { remove: [self, ...peers], expected: { code: 'not enough started members' } },
-    'removing several voters takes a joint change': { remove: [...peers], expected: { step: 'joint', change: swap([], [...peers]) } },
+    'removing several voters takes a joint change': {
+      remove: [...peers],
+      expected: { step: 'joint', change: swap([], [...peers]) }
+    },
     'removing one voter takes a simple change': {
       remove: [peers[0]],
       expected: { step: 'replaced', change: { kind: 'remove', member: peers[0] } }
@@ -257,15 +313,29 @@ t.test('all three members can be replaced by adding learners and going through j
   const replacement = { add: [d, e, f], remove: [self, ...peers] }
   const first = harness.deliver('replaceMembers', replacement)
   commitAll(harness)
-  t.hasStrict(harness.responseTo(first), { step: 'learning', learning: replacement.add.map(address => ({ address, has: 0 })) })
+  t.hasStrict(harness.responseTo(first), {
+    step: 'learning',
+    learning: replacement.add.map(address => ({ address, has: 0 }))
+  })
   for (const peer of peers) acknowledgeUpTo(harness, peer, lastLogIndexOf(harness))
-  t.strictSame(addresses(harness.responseTo(first)), [self, ...peers, ...replacement.add.map(address => `${address} (learner)`)])
+  t.strictSame(addresses(harness.responseTo(first)), [
+    self,
+    ...peers,
+    ...replacement.add.map(address => `${address} (learner)`)
+  ])
   const early = harness.deliver('replaceMembers', replacement)
-  t.hasStrict(harness.responseTo(early), { step: 'learning' }, 'a repeated request stays at the same step while the learners are behind')
+  t.hasStrict(
+    harness.responseTo(early),
+    { step: 'learning' },
+    'a repeated request stays at the same step while the learners are behind'
+  )
   const at = lastLogIndexOf(harness)
   for (const learner of replacement.add) acknowledgeUpTo(harness, learner, at)
   const second = harness.deliver('replaceMembers', replacement)
-  t.hasStrict(harness.failureOf(harness.deliver('replaceMembers', replacement)), { code: 'overloaded', detail: 'a change is pending' })
+  t.hasStrict(harness.failureOf(harness.deliver('replaceMembers', replacement)), {
+    code: 'overloaded',
+    detail: 'a change is pending'
+  })
   commitAll(harness)
   t.match(harness.responseTo(second), { step: 'joint', learning: { length: 0 } })
   t.strictSame(
@@ -350,7 +420,10 @@ t.test('the membership survives a restart, both from the log and from a snapshot
 // Only the leader knows that its removal is committed, so it notifies the other members before it steps down.
 t.test('a leader that removes itself completes the request and then stops permanently', async t => {
   const disk = new FakeDisk()
-  const harness = new MemberHarness([self, ...peers], disk, { supervisor: 'root/cluster', beside: [{ actor: 'etcd', args: 'its' }] })
+  const harness = new MemberHarness([self, ...peers], disk, {
+    supervisor: 'root/cluster',
+    beside: [{ actor: 'etcd', args: 'its' }]
+  })
   harness.tick(60)
   for (const type of ['preVote', 'vote'] as const) {
     const request = harness.sentRaftMessages().findLast(message => message.type === type)
@@ -360,20 +433,27 @@ t.test('a leader that removes itself completes the request and then stops perman
     harness.settle()
   }
   const countStartRequests = (): number =>
-    harness.effects.filter(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === peers[1]).length
+    harness.effects.filter(
+      ({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === peers[1]
+    ).length
   const initialCount = countStartRequests()
   for (let i = 0; i < 100 && countStartRequests() === initialCount; i++) {
     acknowledgeUpTo(harness, peers[0], lastLogIndexOf(harness)) // Without this response, the leader would step down.
     harness.tick()
   }
-  t.ok(countStartRequests() > initialCount, 'the leader asks the supervisor again to start a member that never responds')
+  t.ok(
+    countStartRequests() > initialCount,
+    'the leader asks the supervisor again to start a member that never responds'
+  )
   commitAll(harness)
   for (const [address, actor] of [
     [self, 'store'],
     [`${machineOf(self)}/etcd`, 'etcd']
   ])
     t.hasStrict(
-      harness.effects.find(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address),
+      harness.effects.find(
+        ({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address
+      ),
       { to: 'root/cluster', body: { actor, thread: self } },
       `the leader asks the supervisor to run ${actor} in the member's thread`
     )
@@ -383,7 +463,9 @@ t.test('a leader that removes itself completes the request and then stops perman
   acknowledgeUpTo(harness, peers[0], at)
   t.strictSame(addresses(harness.responseTo(remove)), [...peers])
   t.ok(
-    harness.sentRaftMessages().some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
+    harness
+      .sentRaftMessages()
+      .some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
     'the leader sends the commit index to the peer that has the entry'
   )
   t.hasStrict(harness.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
@@ -398,7 +480,11 @@ t.test('a leader that removes itself completes the request and then stops perman
     effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
   const decided = peers.map(to => ({ to, body: { index: at } }))
   // If one of two voters is removed and dies before telling the other, the other would wait for its vote forever.
-  t.hasStrict(commitAnnouncementsOf(restarted), decided, 'the next incarnation repeats the announcement, which may have been lost')
+  t.hasStrict(
+    commitAnnouncementsOf(restarted),
+    decided,
+    'the next incarnation repeats the announcement, which may have been lost'
+  )
   for (const text of [JSON.stringify(peers), '{', '{"members":[],"decided":{"index":"1"}}']) {
     disk.files.set('removed', new TextEncoder().encode(text))
     t.strictSame(
@@ -415,7 +501,11 @@ t.test('a leader that removes itself completes the request and then stops perman
     [[], 1],
     'without a tombstone, the member finds its removal in the log'
   )
-  t.hasStrict(commitAnnouncementsOf(withoutTombstone), decided, 'a member that finds its removal in the log also announces the commit')
+  t.hasStrict(
+    commitAnnouncementsOf(withoutTombstone),
+    decided,
+    'a member that finds its removal in the log also announces the commit'
+  )
 })
 
 t.test('a leadership transfer either makes the requested member the leader or reports a timeout', async t => {
@@ -425,7 +515,11 @@ t.test('a leadership transfer either makes the requested member the leader or re
   t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'timeoutNow', to: peers[1] })
   const write = harness.write('a')
   harness.settle()
-  t.hasStrict(harness.failureOf(write), { code: 'no leader', definite: true }, 'writes are rejected during the transfer')
+  t.hasStrict(
+    harness.failureOf(write),
+    { code: 'no leader', definite: true },
+    'writes are rejected during the transfer'
+  )
   const { term } = harness.responseTo(harness.deliver('currentTerm', undefined))
   harness.deliverRaft({ type: 'heartbeat', from: peers[1], to: self, term: term + 1, commit: 0, round: 1 })
   harness.settle()

@@ -2,7 +2,15 @@
 
 import t from 'tap'
 import { fourthMember, lastLogIndexOf, startHealthyLeader } from './fixture-start-healthy-leader.js'
-import { acknowledgeUpTo, createDiskWithSnapshot, FakeDisk, MemberHarness, peers, self, startSingleMember } from './member-harness.js'
+import {
+  acknowledgeUpTo,
+  createDiskWithSnapshot,
+  FakeDisk,
+  MemberHarness,
+  peers,
+  self,
+  startSingleMember
+} from './member-harness.js'
 
 function createDamagedDisk(): FakeDisk {
   const disk = new FakeDisk()
@@ -33,37 +41,50 @@ t.test('a member with a damaged log stays out of Raft until it rejoins as a lear
   harness.settle()
   harness.tick(100)
   t.strictSame(harness.sentRaftMessages(), [], 'a learner does not campaign')
-  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 9, prevIndex: 40, prevTerm: 8, entries: [], commit: 40 })
+  harness.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 9,
+    prevIndex: 40,
+    prevTerm: 8,
+    entries: [],
+    commit: 40
+  })
   harness.settle()
   t.hasStrict(harness.sentRaftMessages(), [{ type: 'appendResponse', index: 40 }])
   const restarted = new MemberHarness([self, ...peers], disk, {}, 3)
   t.hasStrict(restarted.logs('recovered'), [{ term: 9, index: 40 }], 'the term survives a restart')
 })
 
-t.test('the leader demotes a rejoining member without its acknowledgement, and promotes it once it has caught up', async t => {
-  const harness = startHealthyLeader()
-  const requestId = harness.deliver('rejoin', undefined, peers[1])
-  harness.settle()
-  const at = lastLogIndexOf(harness)
-  t.notOk(harness.responseTo(requestId))
-  acknowledgeUpTo(harness, peers[0], at)
-  t.hasStrict(
-    harness.responseTo(requestId),
-    { index: at, leaderTerm: 1 },
-    'the leader and the other peer are enough to commit the demotion'
-  )
-  const membershipChanges = (): string[] => harness.logs('membership changed').map(({ kind, voters }) => `${kind}: ${voters}`)
-  t.strictSame(membershipChanges(), [`demote: ${self} ${peers[0]}`])
-  acknowledgeUpTo(harness, peers[1], 1) // This is a late acknowledgement from the peer's previous incarnation.
-  harness.settle()
-  t.equal(lastLogIndexOf(harness), at, 'a stale acknowledgement does not cause a promotion')
-  acknowledgeUpTo(harness, peers[1], at)
-  harness.settle()
-  t.equal(lastLogIndexOf(harness), at + 1)
-  acknowledgeUpTo(harness, peers[0], at + 1)
-  t.strictSame(membershipChanges().at(-1), `promote: ${self} ${peers[0]} ${peers[1]}`)
-  t.hasStrict(harness.failureOf(harness.deliver('rejoin', undefined, fourthMember)), { code: 'member not found' })
-})
+t.test(
+  'the leader demotes a rejoining member without its acknowledgement, and promotes it once it has caught up',
+  async t => {
+    const harness = startHealthyLeader()
+    const requestId = harness.deliver('rejoin', undefined, peers[1])
+    harness.settle()
+    const at = lastLogIndexOf(harness)
+    t.notOk(harness.responseTo(requestId))
+    acknowledgeUpTo(harness, peers[0], at)
+    t.hasStrict(
+      harness.responseTo(requestId),
+      { index: at, leaderTerm: 1 },
+      'the leader and the other peer are enough to commit the demotion'
+    )
+    const membershipChanges = (): string[] =>
+      harness.logs('membership changed').map(({ kind, voters }) => `${kind}: ${voters}`)
+    t.strictSame(membershipChanges(), [`demote: ${self} ${peers[0]}`])
+    acknowledgeUpTo(harness, peers[1], 1) // This is a late acknowledgement from the peer's previous incarnation.
+    harness.settle()
+    t.equal(lastLogIndexOf(harness), at, 'a stale acknowledgement does not cause a promotion')
+    acknowledgeUpTo(harness, peers[1], at)
+    harness.settle()
+    t.equal(lastLogIndexOf(harness), at + 1)
+    acknowledgeUpTo(harness, peers[0], at + 1)
+    t.strictSame(membershipChanges().at(-1), `promote: ${self} ${peers[0]} ${peers[1]}`)
+    t.hasStrict(harness.failureOf(harness.deliver('rejoin', undefined, fourthMember)), { code: 'member not found' })
+  }
+)
 
 // A member that has lost its log knows only the founding members, and the leader might not be one of them.
 t.test('a follower redirects a rejoining member to the leader', async t => {
@@ -77,7 +98,10 @@ t.test('a follower redirects a rejoining member to the leader', async t => {
   t.ok(damagedMember.reply(peers[0], 'rejoin', { askInstead: fourthMember }))
   damagedMember.tick(200)
   t.ok(damagedMember.reply(peers[1], 'rejoin', { askInstead: fourthMember }))
-  t.ok(damagedMember.reply(fourthMember, 'rejoin', { index: 1, leaderTerm: 1 }), 'the rejoining member follows the redirect')
+  t.ok(
+    damagedMember.reply(fourthMember, 'rejoin', { index: 1, leaderTerm: 1 }),
+    'the rejoining member follows the redirect'
+  )
 })
 
 // A removed learner gets no Raft messages and never requests votes, so it has to ask whether it is still a member.
@@ -111,8 +135,18 @@ t.test('a removed member does not save a commit index beyond its saved log', asy
   const harness = new MemberHarness([self, ...peers], disk)
   harness.settle()
   const entries = [1, 2].map(index => ({ index, term: 4, kind: 'normal', data: new Uint8Array(0) }) as const)
-  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 4, prevIndex: 0, prevTerm: 0, entries, commit: 2 })
-  harness.deliver('removed', { decided: { index: 2, term: 4 } }, peers[0], 'tell') // This arrives in the same batch as the append.
+  harness.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 4,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries,
+    commit: 2
+  })
+  // This arrives in the same batch as the append.
+  harness.deliver('removed', { decided: { index: 2, term: 4 } }, peers[0], 'tell')
   disk.files.delete('removed')
   const restarted = new MemberHarness([self, ...peers], disk, {}, 2)
   t.strictSame([restarted.logs('log damaged'), restarted.logs('recovered').length], [[], 1])
@@ -126,7 +160,10 @@ t.test('a single member that has lost its data stops and logs the reason, unless
   contactedMember.deliverRaft({ type: 'heartbeat', from: fourthMember, to: self, term: 4, commit: 0, round: 1 })
   contactedMember.tick(200)
   t.ok(contactedMember.reply(fourthMember, 'rejoin', { index: 40, leaderTerm: 4 }))
-  contactedMember.serveSnapshot(fourthMember, createDiskWithSnapshot([fourthMember], 40, 4, { learners: [self], returning: [self] }))
+  contactedMember.serveSnapshot(
+    fourthMember,
+    createDiskWithSnapshot([fourthMember], 40, 4, { learners: [self], returning: [self] })
+  )
   t.hasStrict(contactedMember.logs('rejoined'), [{ index: 40 }])
 })
 
@@ -143,13 +180,17 @@ t.test('the leader keeps notifying removed members, so even one with a damaged l
   }
   const from = leader.effects.length
   leader.tick(2 * removed.length)
-  const notified = leader.effects.slice(from).flatMap(effect => (effect.kind === 'tell' && effect.type === 'removed' ? [effect.to] : []))
+  const notified = leader.effects
+    .slice(from)
+    .flatMap(effect => (effect.kind === 'tell' && effect.type === 'removed' ? [effect.to] : []))
   t.strictSame(new Set(notified), new Set(removed), 'all removed members are notified')
   const damagedMember = new MemberHarness([self, ...peers], createDamagedDisk(), {}, 2)
   damagedMember.deliver('removed', { decided: { index: 1, term: 1 } }, fourthMember, 'tell')
   damagedMember.tick(400)
   t.ok(
-    damagedMember.effects.some(effect => effect.kind === 'ask' && effect.to === fourthMember && effect.type === 'rejoin'),
+    damagedMember.effects.some(
+      effect => effect.kind === 'ask' && effect.to === fourthMember && effect.type === 'rejoin'
+    ),
     'the member contacts the notifier when its known peers are gone'
   )
 })

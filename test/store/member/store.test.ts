@@ -2,7 +2,15 @@ import '../../slow.js'
 import t from 'tap'
 import { isSnapshotDue, Snapshotter, snapshotLimitsDefault } from '../../../lib/store/member/snapshots/snapshotter.js'
 import { Mvcc } from '../../../lib/store/mvcc/index.js'
-import { acknowledgeLastAppend, FakeDisk, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
+import {
+  acknowledgeLastAppend,
+  FakeDisk,
+  MemberHarness,
+  peers,
+  self,
+  startLeader,
+  startSingleMember
+} from './member-harness.js'
 
 const range = { key: 'a', end: 'z' }
 
@@ -58,7 +66,9 @@ t.test('a single member publishes its log index even if it is never idle', async
     harness.write('a')
     harness.tick(10)
   }
-  const publishedIndexes = harness.effects.flatMap(effect => (effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []))
+  const publishedIndexes = harness.effects.flatMap(effect =>
+    effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []
+  )
   t.ok((publishedIndexes.at(-1) ?? 0) > 5, `the published log index advances: ${publishedIndexes}`)
 })
 
@@ -78,7 +88,11 @@ t.test('the failure branch of a transaction does not see later writes of the sam
   harness.settle()
   t.hasStrict(harness.responseTo(first), { succeeded: true, revision: 2 })
   const found = { type: 'range', kvs: [{ key: 'a', value, modRevision: 2 }], count: 1 }
-  t.match(harness.responseTo(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
+  t.match(harness.responseTo(second), {
+    succeeded: false,
+    revision: 2,
+    results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }]
+  })
 })
 
 t.test('a history with too many revisions is compacted regardless of its age', async t => {
@@ -121,9 +135,16 @@ t.test('a history over its size limit is compacted to its newest quarter', async
     `a quarter of the history is retained: ${JSON.stringify(readRevisions())}`
   )
   write(50)
-  t.equal(readRevisions().revision - readRevisions().compactRevision, 75, 'the history is not compacted again below the limit')
+  t.equal(
+    readRevisions().revision - readRevisions().compactRevision,
+    75,
+    'the history is not compacted again below the limit'
+  )
   write(100)
-  t.ok(readRevisions().revision - readRevisions().compactRevision < 101, 'the history is compacted again above the limit')
+  t.ok(
+    readRevisions().revision - readRevisions().compactRevision < 101,
+    'the history is compacted again above the limit'
+  )
 })
 
 t.test('a follower acknowledges entries and grants votes only after saving them', async t => {
@@ -131,7 +152,16 @@ t.test('a follower acknowledges entries and grants votes only after saving them'
   harness.settle()
   const from = harness.effects.length
   const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(0) } as const
-  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
+  harness.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 1,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries: [entry],
+    commit: 0
+  })
   harness.settle()
   t.strictSame(harness.summarizeEffects(from), ['save', `appendResponse ${peers[0]}`])
   const beforeFirstVote = harness.effects.length
@@ -172,54 +202,74 @@ t.test('the reads of a batch share one heartbeat round, and complete once a majo
     ids.map(id => `answer ${id}`)
   )
   const serializableRead = harness.deliver('range', { ...range, serializable: true })
-  t.match(harness.responseTo(serializableRead), { kvs: { length: 0 }, revision: 1 }, 'a serializable read completes immediately')
+  t.match(
+    harness.responseTo(serializableRead),
+    { kvs: { length: 0 }, revision: 1 },
+    'a serializable read completes immediately'
+  )
 })
 
 // A restarted member must not serve reads until it has reapplied all entries that it had applied before.
-t.test('the first serializable read waits until the member has caught up, and later ones complete immediately', async t => {
-  const harness = startLeader()
-  const from = harness.effects.length
-  const first = harness.deliver('range', { ...range, serializable: true })
-  harness.settle()
-  const heartbeat = harness.sentRaftMessages().at(-1)
-  if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the first read')
-  t.notOk(harness.summarizeEffects(from).includes(`answer ${first}`))
-  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[1], to: self, term: heartbeat.term, round: heartbeat.round })
-  harness.settle()
-  t.match(harness.responseTo(first), { kvs: { length: 0 }, revision: 1 })
-  const beforeSecondRead = harness.effects.length
-  const second = harness.deliver('range', { ...range, serializable: true })
-  t.strictSame(harness.summarizeEffects(beforeSecondRead), [`answer ${second}`])
-})
+t.test(
+  'the first serializable read waits until the member has caught up, and later ones complete immediately',
+  async t => {
+    const harness = startLeader()
+    const from = harness.effects.length
+    const first = harness.deliver('range', { ...range, serializable: true })
+    harness.settle()
+    const heartbeat = harness.sentRaftMessages().at(-1)
+    if (heartbeat?.type !== 'heartbeat') return t.fail('the leader sent no heartbeat to confirm the first read')
+    t.notOk(harness.summarizeEffects(from).includes(`answer ${first}`))
+    harness.deliverRaft({
+      type: 'heartbeatResponse',
+      from: peers[1],
+      to: self,
+      term: heartbeat.term,
+      round: heartbeat.round
+    })
+    harness.settle()
+    t.match(harness.responseTo(first), { kvs: { length: 0 }, revision: 1 })
+    const beforeSecondRead = harness.effects.length
+    const second = harness.deliver('range', { ...range, serializable: true })
+    t.strictSame(harness.summarizeEffects(beforeSecondRead), [`answer ${second}`])
+  }
+)
 
-t.test('a request fails with a specific error code if there is no leader, it is too large, or its revision is unavailable', async t => {
-  const harness = new MemberHarness([self, ...peers])
-  harness.settle()
-  const noLeader = [
-    harness.write('a'),
-    harness.deliver('range', range),
-    harness.deliver('compact', { revision: 1 }),
-    harness.deliver('propose', { type: 'txn', compares: [], success: [], failure: [] })
-  ]
-  harness.settle()
-  for (const id of noLeader) t.hasStrict(harness.failureOf(id), { code: 'no leader', definite: true })
-  const singleMember = startSingleMember(undefined, { txnBytesMax: 100 })
-  const large = singleMember.write('a', 'x'.repeat(200))
-  t.hasStrict(singleMember.failureOf(large), { code: 'request too large', definite: true, detail: 'etcdserver: request is too large' })
-  const writeId = singleMember.write('a')
-  singleMember.settle()
-  t.equal(singleMember.responseTo(writeId).revision, 2)
-  const future = singleMember.deliver('range', { ...range, revision: 9 })
-  singleMember.settle()
-  t.hasStrict(singleMember.failureOf(future), { code: 'future revision', definite: true })
-  const compacted = singleMember.deliver('compact', { revision: 2 })
-  singleMember.settle()
-  t.ok(singleMember.responseTo(compacted))
-  const past = singleMember.deliver('range', { ...range, revision: 1 })
-  const watch = singleMember.deliver('watch', [256, { ...range, startRevision: 1 }], 'root/client', 'open')
-  singleMember.settle()
-  for (const id of [past, watch]) t.hasStrict(singleMember.failureOf(id), { code: 'compacted' })
-})
+t.test(
+  'a request fails with a specific error code if there is no leader, it is too large, or its revision is unavailable',
+  async t => {
+    const harness = new MemberHarness([self, ...peers])
+    harness.settle()
+    const noLeader = [
+      harness.write('a'),
+      harness.deliver('range', range),
+      harness.deliver('compact', { revision: 1 }),
+      harness.deliver('propose', { type: 'txn', compares: [], success: [], failure: [] })
+    ]
+    harness.settle()
+    for (const id of noLeader) t.hasStrict(harness.failureOf(id), { code: 'no leader', definite: true })
+    const singleMember = startSingleMember(undefined, { txnBytesMax: 100 })
+    const large = singleMember.write('a', 'x'.repeat(200))
+    t.hasStrict(singleMember.failureOf(large), {
+      code: 'request too large',
+      definite: true,
+      detail: 'etcdserver: request is too large'
+    })
+    const writeId = singleMember.write('a')
+    singleMember.settle()
+    t.equal(singleMember.responseTo(writeId).revision, 2)
+    const future = singleMember.deliver('range', { ...range, revision: 9 })
+    singleMember.settle()
+    t.hasStrict(singleMember.failureOf(future), { code: 'future revision', definite: true })
+    const compacted = singleMember.deliver('compact', { revision: 2 })
+    singleMember.settle()
+    t.ok(singleMember.responseTo(compacted))
+    const past = singleMember.deliver('range', { ...range, revision: 1 })
+    const watch = singleMember.deliver('watch', [256, { ...range, startRevision: 1 }], 'root/client', 'open')
+    singleMember.settle()
+    for (const id of [past, watch]) t.hasStrict(singleMember.failureOf(id), { code: 'compacted' })
+  }
+)
 
 t.test('a deposed leader reports its pending writes as indeterminate', async t => {
   const harness = startLeader()
@@ -229,7 +279,11 @@ t.test('a deposed leader reports its pending writes as indeterminate', async t =
   harness.settle()
   t.hasStrict(harness.failureOf(id), { code: 'leader lost', definite: false })
   t.equal(harness.deliver('txn', { compares: [], success: [], failure: [] }), id + 1)
-  t.hasStrict(harness.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'the deposed leader forwards new writes')
+  t.hasStrict(
+    harness.effects.at(-1),
+    { kind: 'ask', to: peers[1], type: 'propose' },
+    'the deposed leader forwards new writes'
+  )
   harness.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
   t.strictSame(
     harness.responseTo(id + 1),
@@ -294,37 +348,40 @@ t.test('no snapshot starts while another is being written', async t => {
   t.equal(started.length, 1)
 })
 
-t.test('a large snapshot captures the state at its start, and the member keeps serving while it is written', async t => {
-  // A real disk replies immediately, because its port is an actor in the member's own thread.
-  for (const slow of [true, false]) {
-    const disk = new FakeDisk()
-    const args = { snapshots: { entriesMax: 1000, bytesMax: 9 << 20 } }
-    disk.slow = slow
-    const harness = startSingleMember(disk, args)
-    for (let i = 0; i < 9; i++) {
-      harness.write(`key-${i}`, String(i).repeat(1 << 20))
+t.test(
+  'a large snapshot captures the state at its start, and the member keeps serving while it is written',
+  async t => {
+    // A real disk replies immediately, because its port is an actor in the member's own thread.
+    for (const slow of [true, false]) {
+      const disk = new FakeDisk()
+      const args = { snapshots: { entriesMax: 1000, bytesMax: 9 << 20 } }
+      disk.slow = slow
+      const harness = startSingleMember(disk, args)
+      for (let i = 0; i < 9; i++) {
+        harness.write(`key-${i}`, String(i).repeat(1 << 20))
+        harness.settle()
+      }
       harness.settle()
+      t.strictSame(harness.logs('snapshot taken'), [])
+      const id = harness.write('key-0', 'later')
+      harness.settle()
+      t.ok(harness.responseTo(id), 'a write completes while the snapshot is being written')
+      t.equal(disk.files.size, 0)
+      harness.tick(20)
+      t.hasStrict(harness.logs('snapshot taken'), [{ index: 10 }])
+      t.equal(disk.files.size, 1)
+      const restarted = startSingleMember(disk, args, 2)
+      const read = restarted.deliver('range', { key: 'key-', end: 'key0' })
+      restarted.settle()
+      const values = (restarted.responseTo(read) as { kvs: { value: Uint8Array }[] }).kvs.map(({ value }) => value)
+      t.strictSame(
+        values.map(({ length }) => length),
+        [5, ...Array(8).fill(1 << 20)],
+        "the restarted member has both the snapshot's values and the later write"
+      )
     }
-    harness.settle()
-    t.strictSame(harness.logs('snapshot taken'), [])
-    const id = harness.write('key-0', 'later')
-    harness.settle()
-    t.ok(harness.responseTo(id), 'a write completes while the snapshot is being written')
-    t.equal(disk.files.size, 0)
-    harness.tick(20)
-    t.hasStrict(harness.logs('snapshot taken'), [{ index: 10 }])
-    t.equal(disk.files.size, 1)
-    const restarted = startSingleMember(disk, args, 2)
-    const read = restarted.deliver('range', { key: 'key-', end: 'key0' })
-    restarted.settle()
-    const values = (restarted.responseTo(read) as { kvs: { value: Uint8Array }[] }).kvs.map(({ value }) => value)
-    t.strictSame(
-      values.map(({ length }) => length),
-      [5, ...Array(8).fill(1 << 20)],
-      "the restarted member has both the snapshot's values and the later write"
-    )
   }
-})
+)
 
 // Unless the leader is notified, the follower stays behind.
 t.test('a follower that cannot store a snapshot notifies the sender after a delay', async t => {
@@ -341,7 +398,8 @@ t.test('a follower that cannot store a snapshot notifies the sender after a dela
     harness.deliverRaft({ type: 'snapshot', from: peers[0], to: self, term: 5, snapshot })
     harness.serveSnapshot(peers[0], from)
   }
-  const sentCount = (): number => harness.effects.filter(effect => effect.kind === 'tell' && effect.type === 'snapshotFailed').length
+  const sentCount = (): number =>
+    harness.effects.filter(effect => effect.kind === 'tell' && effect.type === 'snapshotFailed').length
   send()
   harness.tick(10)
   t.equal(sentCount(), 0)
@@ -355,7 +413,8 @@ t.test('a follower that cannot store a snapshot notifies the sender after a dela
   t.hasStrict(harness.sentRaftMessages().at(-1), { type: 'appendResponse', index })
 })
 
-// The retry comes after a second, so that a leader with a failing disk does not serialize its whole state in every turn.
+// The retry comes after a second, so that a leader with a failing disk does not serialize its whole state in every
+// turn.
 t.test('a member retries a failed snapshot write after a delay', async t => {
   const disk = new FakeDisk()
   const harness = startSingleMember(disk, { snapshots: { entriesMax: 1, bytesMax: 1 << 20 } })
@@ -378,7 +437,16 @@ t.test('a member reports its status and streams each leadership change', async t
     harness.effects.flatMap(effect => (effect.kind === 'items' && effect.id === open ? (effect.body as unknown[]) : []))
   harness.settle()
   t.strictSame(leadershipUpdates(), [{ term: 0, leader: null, isLearner: false }])
-  harness.deliverRaft({ type: 'append', from: peers[0], to: self, term: 3, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 })
+  harness.deliverRaft({
+    type: 'append',
+    from: peers[0],
+    to: self,
+    term: 3,
+    prevIndex: 0,
+    prevTerm: 0,
+    entries: [],
+    commit: 0
+  })
   harness.settle()
   t.strictSame(leadershipUpdates().at(-1), { term: 3, leader: peers[0], isLearner: false })
   const status = harness.responseTo(harness.deliver('status', undefined))
@@ -412,7 +480,11 @@ t.test('a watch gets a progress notification only after all earlier events that 
   write('b')
   t.strictSame(batchesOf(harness, puts), ['put b, 3', 'put b, 5'])
   t.strictSame(batchesOf(harness, deletes), ['delete a, 4'])
-  t.strictSame(batchesOf(harness, smallWindowWatch), ['put b, 3'], 'a watch without credit is paused and does not block the others')
+  t.strictSame(
+    batchesOf(harness, smallWindowWatch),
+    ['put b, 3'],
+    'a watch without credit is paused and does not block the others'
+  )
   t.strictSame(harness.responseTo(harness.deliver('requestProgress', { group: 'g' })), { watches: 3 })
   harness.settle()
   t.equal(batchesOf(harness, puts).at(-1), '5')
@@ -429,7 +501,11 @@ t.test('a watch gets a progress notification only after all earlier events that 
     count: 1
   })
   harness.settle()
-  t.strictSame(batchesOf(harness, smallWindowWatch), ['put b, 3', 'put b, 5'], 'a resumed watch first gets the events that it missed')
+  t.strictSame(
+    batchesOf(harness, smallWindowWatch),
+    ['put b, 3', 'put b, 5'],
+    'a resumed watch first gets the events that it missed'
+  )
   harness.cell.receive({
     kind: 'credit',
     from: 'root/client',
@@ -488,5 +564,9 @@ t.test('a throttled watch gets its delayed events in one batch, in order and wit
   t.strictSame(batchesOf(harness, smallWindowWatch), ['put a, 2', 'put b, put c, put d, put e, 6'])
   harness.tick(20)
   write('f')
-  t.strictSame(batchesOf(harness, throttledWatch).slice(3), ['put f, 7'], 'the first event after an idle period is not delayed')
+  t.strictSame(
+    batchesOf(harness, throttledWatch).slice(3),
+    ['put f, 7'],
+    'the first event after an idle period is not delayed'
+  )
 })

@@ -32,10 +32,13 @@ const all = { key: '\0', end: '\0' }
 /** Deep equality in which an absent field and one that is undefined are the same. */
 function assertEquivalent(a: unknown, b: unknown): void {
   const [one, other] = [textOf(a), textOf(b)]
-  if (one !== other) deepStrictEqual(JSON.parse(one), JSON.parse(other)) // The texts may differ only in the order of their fields.
+  // The texts may differ only in the order of their fields.
+  if (one !== other) deepStrictEqual(JSON.parse(one), JSON.parse(other))
 }
 const textOf = (data: unknown): string =>
-  JSON.stringify(data, (_key, child: unknown) => (child instanceof Uint8Array ? Buffer.from(child).toString('hex') : child))
+  JSON.stringify(data, (_key, child: unknown) =>
+    child instanceof Uint8Array ? Buffer.from(child).toString('hex') : child
+  )
 
 t.test('the MVCC store agrees with the reference model across encoding, compaction and restores', async t => {
   const seen = new Map<string, number>()
@@ -96,7 +99,10 @@ t.test('the MVCC store agrees with the reference model across encoding, compacti
   }
 })
 
-/** Converts a transaction to the store's protocol. Leases are dropped, because the checker's model does not support them. */
+/**
+ * Converts a transaction to the store's protocol. Leases are dropped, because the checker's model does not support
+ * them.
+ */
 function asStoreTxn({ compares, success, failure }: Txn): StoreTxn {
   const opOf = (op: Op): StoreOp => {
     if (op.type === 'txn') return { type: 'txn', ...asStoreTxn(op) }
@@ -110,28 +116,35 @@ function asStoreTxn({ compares, success, failure }: Txn): StoreTxn {
   return { compares: compares.map(compareOf), success: success.map(opOf), failure: failure.map(opOf) }
 }
 
-t.test("the checker's model agrees with the MVCC store on random transactions, including nested ones and sorted ranges", async t => {
-  let done = 0
-  let nested = 0
-  for (let seed = 0; seed < 60; seed++) {
-    const generator = new CommandGenerator(seededRandom(1000 + seed))
-    const naive = new ReferenceModel() // This model only supplies the revision for generating commands.
-    const store = new Mvcc()
-    const checker = new CheckerModel()
-    for (let step = 0; step < 150; step++) {
-      const txn = asStoreTxn(generator.txn(naive))
-      const result = store.apply(toTxnCommand(txn))
-      // A failed transaction changes nothing. The previous test checks that failures are correct.
-      if (result.type === 'failed') continue
-      if (result.type !== 'txn') return t.fail(result.type)
-      done++
-      if ([...txn.success, ...txn.failure].some(({ type }) => type === 'txn')) nested++
-      naive.revision = store.revision
-      assertEquivalent(checker.apply(txn), { succeeded: result.succeeded, revision: store.revision, results: result.results })
+t.test(
+  "the checker's model agrees with the MVCC store on random transactions, including nested ones and sorted ranges",
+  async t => {
+    let done = 0
+    let nested = 0
+    for (let seed = 0; seed < 60; seed++) {
+      const generator = new CommandGenerator(seededRandom(1000 + seed))
+      const naive = new ReferenceModel() // This model only supplies the revision for generating commands.
+      const store = new Mvcc()
+      const checker = new CheckerModel()
+      for (let step = 0; step < 150; step++) {
+        const txn = asStoreTxn(generator.txn(naive))
+        const result = store.apply(toTxnCommand(txn))
+        // A failed transaction changes nothing. The previous test checks that failures are correct.
+        if (result.type === 'failed') continue
+        if (result.type !== 'txn') return t.fail(result.type)
+        done++
+        if ([...txn.success, ...txn.failure].some(({ type }) => type === 'txn')) nested++
+        naive.revision = store.revision
+        assertEquivalent(checker.apply(txn), {
+          succeeded: result.succeeded,
+          revision: store.revision,
+          results: result.results
+        })
+      }
     }
+    t.ok(done > 3000 && nested > 500, `enough transactions succeed (${done}, of which ${nested} are nested)`)
   }
-  t.ok(done > 3000 && nested > 500, `enough transactions succeed (${done}, of which ${nested} are nested)`)
-})
+)
 
 t.test("revisions, versions and error messages match etcd's", async t => {
   const store = new Mvcc({ txnOpsMax: 2 })
@@ -141,7 +154,11 @@ t.test("revisions, versions and error messages match etcd's", async t => {
     [put('a', 1), { type: 'put', prev: undefined }, 2],
     [put('a', 2), {}, 3],
     [{ type: 'delete', key: 'x' }, { deleted: 0 }, 3],
-    [{ type: 'delete', key: 'a', prevKv: true }, { deleted: 1, prevs: [{ createRevision: 2, modRevision: 3, version: 2 }] }, 4],
+    [
+      { type: 'delete', key: 'a', prevKv: true },
+      { deleted: 1, prevs: [{ createRevision: 2, modRevision: 3, version: 2 }] },
+      4
+    ],
     [put('a', 3), {}, 5],
     [{ type: 'txn', compares: [], success: [], failure: [] }, { succeeded: true, results: [] }, 5],
     [{ type: 'txn', compares: [], success: [put('b'), put('c')] as never, failure: [] }, { succeeded: true }, 6],
@@ -179,11 +196,15 @@ t.test('a range in a transaction sees the earlier operations, and a failed trans
   const store = new Mvcc()
   store.apply(put('a', 1))
   const txn = (...success: object[]): Command => ({ type: 'txn', compares: [], success: success as never, failure: [] })
-  const result = store.apply(txn({ type: 'range', ...all }, put('b', 1), { type: 'range', ...all }, { type: 'range', ...all, revision: 2 }))
+  const result = store.apply(
+    txn({ type: 'range', ...all }, put('b', 1), { type: 'range', ...all }, { type: 'range', ...all, revision: 2 })
+  )
   t.hasStrict(result, { results: [{ count: 1 }, {}, { count: 2 }, { count: 1 }] })
   const before = [...snapshot(store)]
   t.hasStrict(store.apply(txn(put('c', 1), { type: 'range', ...all, revision: 4 })), { code: 'future' })
-  t.hasStrict(store.apply(txn(put('c', 1), { type: 'put', key: 'd', value: value(), lease: 1 })), { code: 'leaseNotFound' })
+  t.hasStrict(store.apply(txn(put('c', 1), { type: 'put', key: 'd', value: value(), lease: 1 })), {
+    code: 'leaseNotFound'
+  })
   t.strictSame([...snapshot(store)], before)
 })
 
@@ -191,7 +212,8 @@ t.test('revoking a lease deletes the keys still attached to it, in one revision'
   const store = new Mvcc()
   const leased = (key: string, lease: number): Command => ({ type: 'put', key, value: value(), lease })
   for (const id of [1, 2]) store.apply({ type: 'leaseGrant', id, ttlSeconds: 10 })
-  for (const command of [leased('c', 1), leased('a', 1), leased('b', 1), leased('d', 1), leased('b', 2), put('d')]) store.apply(command)
+  for (const command of [leased('c', 1), leased('a', 1), leased('b', 1), leased('d', 1), leased('b', 2), put('d')])
+    store.apply(command)
   t.strictSame([...(store.leases.get(1)?.keys ?? [])].sort(), ['a', 'c'])
   const revision = store.revision
   store.apply({ type: 'leaseRevoke', id: 1 })
@@ -206,7 +228,13 @@ t.test('revoking a lease deletes the keys still attached to it, in one revision'
 
 t.test('a restored store continues from the last revision, even if all keys were deleted and compacted', async t => {
   const store = new Mvcc()
-  for (const command of [put('a', 1), put('b', 1), { type: 'delete', key: 'b' }, put('a', 2), { type: 'delete', key: 'a' }] as Command[])
+  for (const command of [
+    put('a', 1),
+    put('b', 1),
+    { type: 'delete', key: 'b' },
+    put('a', 2),
+    { type: 'delete', key: 'a' }
+  ] as Command[])
     store.apply(command)
   store.apply(put('c', 1))
   store.apply({ type: 'delete', key: 'c' })
@@ -226,7 +254,9 @@ t.test('a truncated or corrupted snapshot is rejected, and an intact one is read
   const chunks = [...snapshot(store)]
   t.ok(chunks.length > 4, `the snapshot has several chunks (${chunks.length})`)
   const bytes = Buffer.concat(chunks)
-  const pieces = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) => bytes.subarray(i * 1000, i * 1000 + 1000))
+  const pieces = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) =>
+    bytes.subarray(i * 1000, i * 1000 + 1000)
+  )
   const restored = restore(pieces)
   t.strictSame(hashStore(restored), hashStore(store))
   t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes), 'the restored store produces an identical snapshot')

@@ -49,13 +49,19 @@ export class ReferenceModel {
     if (query.countOnly) return { kvs: [], count, more: false }
     const kvs = this.#filterAndSort(query, this.inRange(query, revision))
     const cut = kvs.slice(0, query.limit || undefined)
-    return { kvs: cut.map(kv => (query.keysOnly ? { ...kv, value: new Uint8Array(0) } : kv)), count, more: cut.length < kvs.length }
+    return {
+      kvs: cut.map(kv => (query.keysOnly ? { ...kv, value: new Uint8Array(0) } : kv)),
+      count,
+      more: cut.length < kvs.length
+    }
   }
 
   /** Filters the results and sorts them with a simple bubble sort. */
   #filterAndSort(query: RangeQuery, all: KeyValue[]): KeyValue[] {
     const { sortOrder = 'none', sortTarget = 'key' } = query
-    const bounds = [query.minModRevision, query.maxModRevision, query.minCreateRevision, query.maxCreateRevision].map(bound => bound || 0)
+    const bounds = [query.minModRevision, query.maxModRevision, query.minCreateRevision, query.maxCreateRevision].map(
+      bound => bound || 0
+    )
     const [minMod = 0, maxMod = 0, minCreate = 0, maxCreate = 0] = bounds
     const isCutFirst = sortOrder === 'none' && bounds.every(bound => bound === 0) && query.limit
     const kvs = (isCutFirst ? all.slice(0, (query.limit ?? 0) + 1) : all).filter(
@@ -71,7 +77,8 @@ export class ReferenceModel {
       const field = { version: 'version', create: 'createRevision', mod: 'modRevision' } as const
       return a[field[sortTarget]] < b[field[sortTarget]]
     }
-    const isOutOfOrder = (a: KeyValue, b: KeyValue): boolean => (sortOrder === 'descend' ? isBefore(a, b) : isBefore(b, a))
+    const isOutOfOrder = (a: KeyValue, b: KeyValue): boolean =>
+      sortOrder === 'descend' ? isBefore(a, b) : isBefore(b, a)
     for (let end = kvs.length; end > 0; end--) {
       for (let at = 1; at < end; at++) {
         const [a, b] = [kvs[at - 1] as KeyValue, kvs[at] as KeyValue]
@@ -104,9 +111,14 @@ export class ReferenceModel {
   #checkAlarms(command: Command) {
     const opTypes = command.type === 'txn' ? [...nestedOps(command)].map(({ op }) => op.type) : [command.type]
     const has = (...types: string[]): boolean => opTypes.some(type => types.includes(type))
-    if (this.alarms.some(({ alarm }) => alarm === 'corrupt') && has('put', 'delete', 'compact', 'leaseGrant', 'leaseRevoke'))
+    if (
+      this.alarms.some(({ alarm }) => alarm === 'corrupt') &&
+      has('put', 'delete', 'compact', 'leaseGrant', 'leaseRevoke')
+    )
       return failed('corrupt')
-    return this.alarms.some(({ alarm }) => alarm === 'noSpace') && has('put', 'leaseGrant') ? failed('noSpace') : undefined
+    return this.alarms.some(({ alarm }) => alarm === 'noSpace') && has('put', 'leaseGrant')
+      ? failed('noSpace')
+      : undefined
   }
 
   #execute(command: Command): CommandResult {
@@ -158,7 +170,8 @@ export class ReferenceModel {
     if (op.type !== 'put') return undefined
     if (op.ignoreValue && op.value.length > 0) return failed('valueProvided')
     if (op.ignoreLease && op.lease) return failed('leaseProvided')
-    if ((op.ignoreValue || op.ignoreLease) && this.at(op.key, Number.POSITIVE_INFINITY) === undefined) return failed('keyNotFound')
+    if ((op.ignoreValue || op.ignoreLease) && this.at(op.key, Number.POSITIVE_INFINITY) === undefined)
+      return failed('keyNotFound')
     return op.lease && !this.leases.has(op.lease) ? failed('leaseNotFound') : undefined
   }
 
@@ -168,7 +181,8 @@ export class ReferenceModel {
       if (op.type === 'put' && op.ignoreValue && op.value.length > 0) return failed('valueProvided')
       if (op.type === 'put' && op.ignoreLease && op.lease) return failed('leaseProvided')
     }
-    if (all.some((one, at) => all.some((other, otherIndex) => otherIndex > at && conflictOnKey(one, other)))) return failed('duplicateKey')
+    if (all.some((one, at) => all.some((other, otherIndex) => otherIndex > at && conflictOnKey(one, other))))
+      return failed('duplicateKey')
     const selected = this.#selectedOps(txn)
     for (const type of ['put', 'range'])
       for (const op of selected) {
@@ -188,22 +202,35 @@ export class ReferenceModel {
     return ops.flatMap(op => (op.type === 'txn' ? this.#selectedOps(op) : [op]))
   }
 
-  /** `before` is the number of versions before the outermost transaction started. Comparisons are evaluated against that state. */
+  /**
+   * `before` is the number of versions before the outermost transaction started. Comparisons are evaluated against that
+   * state.
+   */
   #branch({ compares, success, failure }: Txn, before: number): OpResult {
     const since = this.versions.splice(before)
     const succeeded = compares.every(compare => this.#holds(compare))
     this.versions.push(...since)
-    const results = (succeeded ? success : failure).map(op => (op.type === 'txn' ? this.#branch(op, before) : this.#op(op)))
+    const results = (succeeded ? success : failure).map(op =>
+      op.type === 'txn' ? this.#branch(op, before) : this.#op(op)
+    )
     return { type: 'txn', succeeded, results }
   }
 
   #holds(compare: Compare): boolean {
     const found = this.inRange(compare, Number.POSITIVE_INFINITY)
-    const zero: KeyValue = { key: '', value: new Uint8Array(0), createRevision: 0, modRevision: 0, version: 0, lease: 0 }
+    const zero: KeyValue = {
+      key: '',
+      value: new Uint8Array(0),
+      createRevision: 0,
+      modRevision: 0,
+      version: 0,
+      lease: 0
+    }
     if (found.length === 0 && compare.target === 'value') return false
     return (found.length === 0 ? [zero] : found).every(kv => {
       const numbers = { version: kv.version, create: kv.createRevision, mod: kv.modRevision, lease: kv.lease }
-      const order = compare.target === 'value' ? Buffer.compare(kv.value, compare.value) : numbers[compare.target] - compare.number
+      const order =
+        compare.target === 'value' ? Buffer.compare(kv.value, compare.value) : numbers[compare.target] - compare.number
       return { equal: order === 0, notEqual: order !== 0, greater: order > 0, less: order < 0 }[compare.result]
     })
   }
@@ -212,7 +239,10 @@ export class ReferenceModel {
     const main = this.revision + 1
     const changed = this.versions.at(-1)?.modRevision === main
     if (op.type === 'range')
-      return { type: 'range', ...(this.range(op, changed ? main : this.revision) as { kvs: KeyValue[]; count: number; more: boolean }) }
+      return {
+        type: 'range',
+        ...(this.range(op, changed ? main : this.revision) as { kvs: KeyValue[]; count: number; more: boolean })
+      }
     if (op.type === 'put') {
       const prev = this.at(op.key, main)
       const value = op.ignoreValue ? (prev as KeyValue).value : op.value
@@ -251,7 +281,9 @@ function* nestedOps(txn: Txn, path: ReadonlyMap<Txn, string> = new Map()): Gener
   }
 }
 
-/** Returns whether both operations can run in one execution and change the same key, and at least one of them is a put. */
+/**
+ * Returns whether both operations can run in one execution and change the same key, and at least one of them is a put.
+ */
 function conflictOnKey(one: NestedOp, other: NestedOp): boolean {
   if ([...one.path].some(([txn, branch]) => (other.path.get(txn) ?? branch) !== branch)) return false
   const [a, b] = [one.op, other.op]
@@ -309,7 +341,13 @@ export class CommandGenerator {
   put(): Put {
     const lease = this.maybe(0.3) ? 1 + this.below(4) : 0
     if (this.maybe(0.06))
-      return { type: 'put', key: this.key(), value: this.maybe(0.3) ? this.value() : new Uint8Array(0), ignoreValue: true, lease }
+      return {
+        type: 'put',
+        key: this.key(),
+        value: this.maybe(0.3) ? this.value() : new Uint8Array(0),
+        ignoreValue: true,
+        lease
+      }
     if (this.maybe(0.06)) return { type: 'put', key: this.key(), value: this.value(), ignoreLease: true, prevKv: true }
     return { type: 'put', key: this.key(), value: this.value(), lease, prevKv: this.maybe(0.5) }
   }
@@ -340,9 +378,14 @@ export class CommandGenerator {
     }
   }
   alarm(model: ReferenceModel): Command {
-    const some = { member: this.maybe(0.5) ? 'm1' : 'm2', alarm: this.maybe(0.5) ? ('noSpace' as const) : ('corrupt' as const) }
+    const some = {
+      member: this.maybe(0.5) ? 'm1' : 'm2',
+      alarm: this.maybe(0.5) ? ('noSpace' as const) : ('corrupt' as const)
+    }
     if (model.alarms.length === 0 && this.maybe(0.5)) return { type: 'alarm', action: 'activate', ...some }
-    return this.maybe(0.7) ? { type: 'alarm', action: 'deactivate' } : { type: 'alarm', action: 'deactivate', member: some.member }
+    return this.maybe(0.7)
+      ? { type: 'alarm', action: 'deactivate' }
+      : { type: 'alarm', action: 'deactivate', member: some.member }
   }
   command(model: ReferenceModel): Command {
     if (this.maybe(model.alarms.length > 0 ? 0.2 : 0.04)) return this.alarm(model)
@@ -355,6 +398,8 @@ export class CommandGenerator {
     if (kind < 0.84) return { type: 'compact', revision: Math.max(0, model.revision + 1 - this.below(12)) }
     const id = 1 + this.below(4)
     if (kind < 0.92) return { type: 'leaseGrant', id, ttlSeconds: this.below(100) }
-    return kind < 0.97 ? { type: 'leaseRevoke', id } : { type: 'leaseCheckpoint', id, remainingTtlSeconds: this.below(50) }
+    return kind < 0.97
+      ? { type: 'leaseRevoke', id }
+      : { type: 'leaseCheckpoint', id, remainingTtlSeconds: this.below(50) }
   }
 }

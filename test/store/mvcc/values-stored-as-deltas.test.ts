@@ -4,7 +4,16 @@ import t from 'tap'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { Codec } from '../../../lib/runtime/threads/links/codec.js'
 import { applyDelta, DeltaBase, deltaValueBytesMax } from '../../../lib/store/mvcc/encode-value-as-delta.js'
-import { type Command, CommandWriter, hashStore, type KeyValue, Mvcc, restore, snapshot, WatchHub } from '../../../lib/store/mvcc/index.js'
+import {
+  type Command,
+  CommandWriter,
+  hashStore,
+  type KeyValue,
+  Mvcc,
+  restore,
+  snapshot,
+  WatchHub
+} from '../../../lib/store/mvcc/index.js'
 
 /** Some of these alphabets produce 8-byte words that are 0, -0 or NaN when read as floats. */
 function randomBytes(random: Random, length: number, alphabet = integerBelow(random, 4)): Uint8Array {
@@ -59,14 +68,27 @@ t.test('a store that keeps values as deltas returns the same results as one that
     if (choice < 0.05) return { type: 'delete', key }
     if (choice < 0.1) return { type: 'put', key, value: new Uint8Array(0), ignoreValue: true }
     if (choice < 0.102) return { type: 'compact', revision: Math.max(1, simple.revision - integerBelow(random, 200)) }
-    return { type: 'put', key, value: randomlyEdited(random, patterns[integerBelow(random, patterns.length)] as Uint8Array) }
+    return {
+      type: 'put',
+      key,
+      value: randomlyEdited(random, patterns[integerBelow(random, patterns.length)] as Uint8Array)
+    }
   }
   const observableState = (store: Mvcc) => {
     const hub = new WatchHub(store)
     hub.add({ id: 'w', ...all, startRevision: Math.max(1, store.compactRevision), prevKv: true })
     const events = hub.take().flatMap(delivery => (delivery.type === 'events' ? delivery.events : []))
-    const kvs = [...store.keyspace.range(all, store.revision - 20).kvs, ...events.flatMap(({ kv, prev }) => (prev ? [kv, prev] : [kv]))]
-    return [hashStore(store), store.keyspace.bytes, store.keyspace.logBytes, store.keyspace.revisionWithin(1e5), kvs.map(formatKv).join()]
+    const kvs = [
+      ...store.keyspace.range(all, store.revision - 20).kvs,
+      ...events.flatMap(({ kv, prev }) => (prev ? [kv, prev] : [kv]))
+    ]
+    return [
+      hashStore(store),
+      store.keyspace.bytes,
+      store.keyspace.logBytes,
+      store.keyspace.revisionWithin(1e5),
+      kvs.map(formatKv).join()
+    ]
   }
   for (let number = 1; number <= 1500; number++) {
     writer.add(number, commandOf())

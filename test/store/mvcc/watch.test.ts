@@ -28,7 +28,10 @@ interface Client {
   credit: boolean
 }
 
-/** Simulates watch clients that randomly gain and lose flow-control credit, and checks each delivery against the reference model. */
+/**
+ * Simulates watch clients that randomly gain and lose flow-control credit, and checks each delivery against the
+ * reference model.
+ */
 class WatchSimulation {
   readonly generator: CommandGenerator
   readonly model = new ReferenceModel()
@@ -97,7 +100,11 @@ class WatchSimulation {
       }
     }
     for (const [id, client] of this.clients) {
-      deepStrictEqual(this.model.events(client.request, client.cursor, this.model.revision), [], `${id} has missed events`)
+      deepStrictEqual(
+        this.model.events(client.request, client.cursor, this.model.revision),
+        [],
+        `${id} has missed events`
+      )
     }
     deepStrictEqual(this.hub.progress([...this.clients.keys()]), this.model.revision)
   }
@@ -107,7 +114,8 @@ class WatchSimulation {
     if (client === undefined) throw new Error(`a delivery to ${id}, which is gone`)
     if (rejected.has(id)) {
       // A client may pause again for each delivery that it rejects.
-      if (delivery.type === 'events' && this.generator.maybe(0.5)) this.hub.pause(id, delivery.events[0]?.kv.modRevision)
+      if (delivery.type === 'events' && this.generator.maybe(0.5))
+        this.hub.pause(id, delivery.events[0]?.kv.modRevision)
       return
     }
     if (delivery.type === 'compacted') {
@@ -153,7 +161,11 @@ class WatchSimulation {
       const expectedPrev = request.prevKv === true ? expected[at]?.prev : undefined
       const mayBeGone = kv.modRevision <= this.model.compactRevision
       if (prev !== undefined || !mayBeGone)
-        deepStrictEqual(prev && { ...prev }, expectedPrev, `the previous value of the event at ${kv.modRevision} is correct`)
+        deepStrictEqual(
+          prev && { ...prev },
+          expectedPrev,
+          `the previous value of the event at ${kv.modRevision} is correct`
+        )
     }
   }
 
@@ -174,13 +186,27 @@ class WatchSimulation {
   #add(): void {
     const { generator, model } = this
     const kind = generator.below(10)
-    const startRevision = kind < 4 ? 0 : kind < 6 ? model.revision + generator.below(6) : 1 + generator.below(model.revision + 1)
+    const startRevision =
+      kind < 4 ? 0 : kind < 6 ? model.revision + generator.below(6) : 1 + generator.below(model.revision + 1)
     const template = generator.maybe(0.5) ? generator.pick([...this.clients.values()])?.request : undefined
-    const fresh = { ...generator.range(), prevKv: generator.maybe(0.4), noPut: generator.maybe(0.1), noDelete: generator.maybe(0.1) }
-    const request = { ...(template ?? fresh), id: generator.maybe(0.2) ? `w${generator.below(5)}` : `n${this.#ids++}`, startRevision }
+    const fresh = {
+      ...generator.range(),
+      prevKv: generator.maybe(0.4),
+      noPut: generator.maybe(0.1),
+      noDelete: generator.maybe(0.1)
+    }
+    const request = {
+      ...(template ?? fresh),
+      id: generator.maybe(0.2) ? `w${generator.below(5)}` : `n${this.#ids++}`,
+      startRevision
+    }
     if (this.clients.has(request.id) || this.clients.size > 40) return
     this.hub.add(request)
-    this.clients.set(request.id, { request, cursor: startRevision === 0 ? model.revision + 1 : startRevision, credit: true })
+    this.clients.set(request.id, {
+      request,
+      cursor: startRevision === 0 ? model.revision + 1 : startRevision,
+      credit: true
+    })
   }
 
   #toggleCredit(): void {
@@ -213,12 +239,18 @@ t.test('every watcher gets exactly its events despite flow control, compactions 
     }
     for (const [name, count] of Object.entries(simulation.seen)) seen[name] = (seen[name] ?? 0) + count
   }
-  for (const [name, count] of Object.entries(seen)) t.ok(count > 100, `the case "${name}" is exercised often enough (${count} times)`)
+  for (const [name, count] of Object.entries(seen))
+    t.ok(count > 100, `the case "${name}" is exercised often enough (${count} times)`)
 })
 
 t.test('a watch from the compacted revision still receives a delete at that revision', async t => {
   const store = new Mvcc()
-  for (const command of [put('a', 1), { type: 'delete', key: 'a' }, put('b', 1), { type: 'compact', revision: 3 }] as Command[])
+  for (const command of [
+    put('a', 1),
+    { type: 'delete', key: 'a' },
+    put('b', 1),
+    { type: 'compact', revision: 3 }
+  ] as Command[])
     store.apply(command)
   const deliveries = (from: number): readonly WatchDelivery[] => {
     const hub = new WatchHub(store)
@@ -244,10 +276,24 @@ t.test('a compaction does not lose events that are still waiting to be delivered
   const store = new Mvcc()
   const hub = new WatchHub(store)
   hub.add({ id: 'w', ...all, startRevision: 0, prevKv: true })
-  for (const command of [put('a', 1), put('a', 2), { type: 'delete', key: 'a' }, put('b'), { type: 'compact', revision: 5 }] as Command[])
+  for (const command of [
+    put('a', 1),
+    put('a', 2),
+    { type: 'delete', key: 'a' },
+    put('b'),
+    { type: 'compact', revision: 5 }
+  ] as Command[])
     store.apply(command)
   t.hasStrict(hub.take(), [
-    { type: 'events', events: [{ kv: { modRevision: 2 } }, { prev: { modRevision: 2 } }, { type: 'delete', prev: { modRevision: 3 } }, {}] }
+    {
+      type: 'events',
+      events: [
+        { kv: { modRevision: 2 } },
+        { prev: { modRevision: 2 } },
+        { type: 'delete', prev: { modRevision: 3 } },
+        {}
+      ]
+    }
   ])
 })
 
@@ -257,7 +303,9 @@ t.test('a history of large values is split into several deliveries', async t => 
   for (let count = 0; count < 10; count++) store.apply({ type: 'put', key: 'a', value })
   const hub = new WatchHub(store)
   hub.add({ id: 'late', ...all, startRevision: 2 })
-  const counts = [1, 2, 3].flatMap(() => hub.take().map(delivery => delivery.type === 'events' && delivery.events.length))
+  const counts = [1, 2, 3].flatMap(() =>
+    hub.take().map(delivery => delivery.type === 'events' && delivery.events.length)
+  )
   t.strictSame(counts, [4, 4, 2])
 })
 
@@ -300,7 +348,9 @@ t.test('identical watchers share a delivery, and a paused watcher catches up aft
   const [first, second, third, ...more] = hub.take()
   t.hasStrict([first?.ids.length, second?.ids.length, third?.ids.length].sort(), [1, 1, 99])
   t.strictSame(more, [])
-  const events = [first, second, third].map(delivery => (delivery?.type === 'events' ? delivery.events[0]?.kv : undefined))
+  const events = [first, second, third].map(delivery =>
+    delivery?.type === 'events' ? delivery.events[0]?.kv : undefined
+  )
   t.ok(events[0] === events[1] && events[1] === events[2], 'all deliveries share one key-value object')
   for (let i = 0; i < 5000; i++) store.apply(put('a', i))
   t.ok(hub.take().every(delivery => !delivery.ids.includes('w7')))
@@ -320,7 +370,8 @@ t.test('the range index finds the same ranges as a linear search', async t => {
   const generator = new CommandGenerator(seededRandom(5))
   const index = new RangeIndex<{ key: string; end?: string | undefined }>()
   let ranges: { key: string; end?: string | undefined }[] = []
-  const random = (): string => Array.from({ length: 1 + generator.below(3) }, () => generator.pick(['a', 'b', 'c', '\xff'])).join('')
+  const random = (): string =>
+    Array.from({ length: 1 + generator.below(3) }, () => generator.pick(['a', 'b', 'c', '\xff'])).join('')
   for (let step = 0; step < 6000; step++) {
     const growing = step % 2000 < 1200
     if (generator.maybe(growing ? 0.7 : 0.3)) {

@@ -39,10 +39,16 @@ export function proposeMany(cluster: RaftTestCluster, id: string, count: number,
   for (let i = 0; i < count; i++) cluster.propose(id, String(i).padStart(size, '.'))
 }
 
-export const ofType = <T extends Message['type']>(messages: readonly Message[], type: T): Extract<Message, { type: T }>[] =>
+export const ofType = <T extends Message['type']>(
+  messages: readonly Message[],
+  type: T
+): Extract<Message, { type: T }>[] =>
   messages.filter((message): message is Extract<Message, { type: T }> => message.type === type)
 
-/** Makes `id` campaign until it has won. Vote and pre-vote messages are delivered until then, and all other messages are dropped. */
+/**
+ * Makes `id` campaign until it has won. Vote and pre-vote messages are delivered until then, and all other messages are
+ * dropped.
+ */
 export function electByVotesOnly(cluster: RaftTestCluster, id: string): void {
   for (let i = 0; i < 5 && !cluster.raft(id).isLeader; i++) {
     cluster.act(id, raft => raft.campaign())

@@ -4,7 +4,8 @@ import t from 'tap'
 import { clusterWithLeader, elect, ofType, proposeMany } from './cluster-setup.js'
 import type { RaftTestCluster } from './test-cluster.js'
 
-const firstIndexes = (cluster: RaftTestCluster, ids: string): number[] => [...ids].map(id => cluster.raft(id).status().firstIndex)
+const firstIndexes = (cluster: RaftTestCluster, ids: string): number[] =>
+  [...ids].map(id => cluster.raft(id).status().firstIndex)
 
 function write(cluster: RaftTestCluster, id: string, count: number): void {
   proposeMany(cluster, id, count)
@@ -20,20 +21,23 @@ t.test('a short log is kept, and a longer one drops the entries that all members
   t.ok(Math.min(...firstIndexes(cluster, 'abc')) > 10)
 })
 
-t.test('members keep the entries that a crashed member lacks, so it catches up from a new leader without a snapshot', async t => {
-  const cluster = clusterWithLeader(3, { logBytesMin: 0 })
-  write(cluster, 'a', 5)
-  cluster.crash('c')
-  write(cluster, 'a', 20)
-  write(cluster, 'a', 1)
-  t.strictSame(firstIndexes(cluster, 'ab'), [7, 7])
-  cluster.crash('a')
-  cluster.restart('c')
-  for (let i = 0; i < 100 && !cluster.raft('b').isLeader; i++) cluster.advanceTicks(1)
-  cluster.advanceTicks(10)
-  t.equal(cluster.member('c').applied, 28)
-  t.strictSame([cluster.member('b').disk.snapshot, cluster.member('c').disk.snapshot], [null, null])
-})
+t.test(
+  'members keep the entries that a crashed member lacks, so it catches up from a new leader without a snapshot',
+  async t => {
+    const cluster = clusterWithLeader(3, { logBytesMin: 0 })
+    write(cluster, 'a', 5)
+    cluster.crash('c')
+    write(cluster, 'a', 20)
+    write(cluster, 'a', 1)
+    t.strictSame(firstIndexes(cluster, 'ab'), [7, 7])
+    cluster.crash('a')
+    cluster.restart('c')
+    for (let i = 0; i < 100 && !cluster.raft('b').isLeader; i++) cluster.advanceTicks(1)
+    cluster.advanceTicks(10)
+    t.equal(cluster.member('c').applied, 28)
+    t.strictSame([cluster.member('b').disk.snapshot, cluster.member('c').disk.snapshot], [null, null])
+  }
+)
 
 t.test('a restarted former leader catches up from the trimmed log of the new leader without a snapshot', async t => {
   const cluster = clusterWithLeader(3, { logBytesMin: 0 })

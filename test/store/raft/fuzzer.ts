@@ -3,7 +3,13 @@
 // is violated.
 
 import { forkSeed, integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
-import { type JointChange, type MembershipChange, membersOf, type ProposedChange, type RaftLimits } from '../../../lib/store/raft/index.js'
+import {
+  type JointChange,
+  type MembershipChange,
+  membersOf,
+  type ProposedChange,
+  type RaftLimits
+} from '../../../lib/store/raft/index.js'
 import { RaftTestCluster } from './test-cluster.js'
 
 const stepsMax = 4000
@@ -72,7 +78,10 @@ export interface RaftFuzzOptions extends Partial<FaultRates> {
   readonly limits?: Partial<RaftLimits>
 }
 
-export function fuzzRaft(seed: number, { size, spares, leases, leaves, limits, ...overrides }: RaftFuzzOptions = {}): RaftTestCluster {
+export function fuzzRaft(
+  seed: number,
+  { size, spares, leases, leaves, limits, ...overrides }: RaftFuzzOptions = {}
+): RaftTestCluster {
   const random = seededRandom(seed)
   const time = { ticks: 0 }
   const cluster = new RaftTestCluster({
@@ -102,7 +111,10 @@ export function fuzzRaft(seed: number, { size, spares, leases, leaves, limits, .
   const membershipRandom = seededRandom(seed ^ membershipSeedMask)
   let context = 0
   for (let step = 0; step < stepsMax; step++) {
-    const id = pick(random, spares === undefined || membershipRandom() < 0.05 ? cluster.ids : membersOf(cluster.membership))
+    const id = pick(
+      random,
+      spares === undefined || membershipRandom() < 0.05 ? cluster.ids : membersOf(cluster.membership)
+    )
     maybeInjectFault(cluster, rates, random, id)
     maybeChangeMembership(cluster, rates, membershipRandom)
     const choice = random()
@@ -148,7 +160,11 @@ function maybeInjectFault(cluster: RaftTestCluster, rates: FaultRates, random: R
 }
 
 /** Randomly changes the membership, transfers leadership, wipes disks, and makes members with wiped disks rejoin. */
-function maybeChangeMembership(cluster: RaftTestCluster, { changes, joints, losses, transfers }: FaultRates, random: Random): void {
+function maybeChangeMembership(
+  cluster: RaftTestCluster,
+  { changes, joints, losses, transfers }: FaultRates,
+  random: Random
+): void {
   if (changes > 0 && random() < changes) {
     const leader = pick(random, cluster.leaders.length === 0 ? cluster.ids : cluster.leaders)
     const change = joints > 0 && random() < joints ? randomJointChange(cluster, random) : randomChange(cluster, random)
@@ -167,10 +183,14 @@ function maybeChangeMembership(cluster: RaftTestCluster, { changes, joints, loss
 function randomJointChange(cluster: RaftTestCluster, random: Random): JointChange {
   const { voters, learners } = cluster.membership
   const share = pick(random, [0.3, 0.6, 1])
-  const others = cluster.ids.filter(id => !voters.includes(id) && !learners.includes(id) && !cluster.membership.removed.includes(id))
+  const others = cluster.ids.filter(
+    id => !voters.includes(id) && !learners.includes(id) && !cluster.membership.removed.includes(id)
+  )
   const changes: MembershipChange[] = []
-  for (const member of voters) if (random() < share) changes.push({ kind: random() < 0.2 ? 'demote' : 'remove', member })
-  for (const member of learners) if (random() < 0.7) changes.push({ kind: random() < 0.8 ? 'promote' : 'remove', member })
+  for (const member of voters)
+    if (random() < share) changes.push({ kind: random() < 0.2 ? 'demote' : 'remove', member })
+  for (const member of learners)
+    if (random() < 0.7) changes.push({ kind: random() < 0.8 ? 'promote' : 'remove', member })
   for (const member of others)
     if (changes.length < 6 && random() < 0.4) changes.push({ kind: random() < 0.8 ? 'addVoter' : 'addLearner', member })
   return { kind: 'joint', changes }
@@ -213,7 +233,9 @@ function deposeLeader(cluster: RaftTestCluster, random: Random): void {
   cluster.network.splice(0, cluster.network.length, ...cluster.network.filter(({ from }) => from !== leader))
 }
 
-/** Heals all faults and runs the cluster. Returns undefined if it converges, and otherwise the status of its members. */
+/**
+ * Heals all faults and runs the cluster. Returns undefined if it converges, and otherwise the status of its members.
+ */
 export function checkConvergence(cluster: RaftTestCluster): string | undefined {
   cluster.heal()
   for (const member of cluster.members) if (member.raft === null) cluster.restart(member.id)
@@ -231,11 +253,13 @@ export function checkConvergence(cluster: RaftTestCluster): string | undefined {
     }
     const [leader] = cluster.leaders
     if (round === 20) cluster.deliverDepartureNotices()
-    if (leader !== undefined) for (const { id, hasLostDisk } of cluster.members) if (hasLostDisk) cluster.rejoin(id, leader)
+    if (leader !== undefined)
+      for (const { id, hasLostDisk } of cluster.members) if (hasLostDisk) cluster.rejoin(id, leader)
     if (leader !== undefined && round > 30 && !proposed) proposed = cluster.propose(leader, 'the last')
     const last = cluster.committed.at(-1)
     const caughtUp = membersOf(cluster.membership).every(id => cluster.member(id).applied === cluster.acknowledged)
-    if (proposed && caughtUp && last !== undefined && new TextDecoder().decode(last.data) === 'the last') return undefined
+    if (proposed && caughtUp && last !== undefined && new TextDecoder().decode(last.data) === 'the last')
+      return undefined
   }
   return JSON.stringify(cluster.members.map(member => member.raft?.status()))
 }

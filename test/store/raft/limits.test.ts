@@ -5,7 +5,10 @@ import { assert } from '../../../lib/runtime/std/index.js'
 import { type Append, defaultLimits } from '../../../lib/store/raft/index.js'
 import { clusterWithLeader, elect, ofType, proposeMany } from './cluster-setup.js'
 
-/** Returns a cluster in which the leader `a` has a snapshot in flight to `c`, which is too far behind to catch up from the log. */
+/**
+ * Returns a cluster in which the leader `a` has a snapshot in flight to `c`, which is too far behind to catch up from
+ * the log.
+ */
 function sendingSnapshot(snapshotTicksMax: number) {
   const cluster = clusterWithLeader(3, { tailEntriesMax: 0, snapshotTicksMax })
   cluster.crash('c')
@@ -83,11 +86,19 @@ t.test('a single-member cluster keeps no tail after compaction', async t => {
 
 t.test('compaction cannot go beyond the applied index', async t => {
   const cluster = clusterWithLeader(3)
-  t.throws(() => cluster.raft('a').compact({ ...cluster.raft('a').snapshotMeta(), index: 2 }), /a snapshot is of what was applied/)
+  t.throws(
+    () => cluster.raft('a').compact({ ...cluster.raft('a').snapshotMeta(), index: 2 }),
+    /a snapshot is of what was applied/
+  )
 })
 
 t.test('the leader limits the appends in flight, the size of an append, and the uncommitted tail', async t => {
-  const cluster = clusterWithLeader(3, { appendBytesMax: 1000, inflightMessagesMax: 7, uncommittedBytesMax: 5000, committedBytesMax: 2000 })
+  const cluster = clusterWithLeader(3, {
+    appendBytesMax: 1000,
+    inflightMessagesMax: 7,
+    uncommittedBytesMax: 5000,
+    committedBytesMax: 2000
+  })
   let accepted = 0
   while (accepted < 1000 && cluster.propose('a', 'x'.repeat(100))) accepted++
   t.equal(accepted, 50, 'the uncommitted tail is bounded')

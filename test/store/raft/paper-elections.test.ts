@@ -26,7 +26,11 @@ t.test('5.1: a candidate or leader that sees a larger term immediately becomes a
 t.test('5.1: a request with a stale term is rejected', async t => {
   const node = new SingleMember({ term: 5, log: '1' })
   node.receive(append(4, [1, 1], [entry(2, 4)]))
-  t.strictSame([node.terms, node.lastSent('appendResponse')?.term], ['1', 5], 'the server appends nothing and responds with its own term')
+  t.strictSame(
+    [node.terms, node.lastSent('appendResponse')?.term],
+    ['1', 5],
+    'the server appends nothing and responds with its own term'
+  )
   node.receive(vote(4, [9, 4]))
   t.equal(node.sentOfType('voteResponse').length, 0)
 })
@@ -80,7 +84,14 @@ t.test('5.2: a candidate wins with the votes of a majority, and not with fewer',
   node.processReady()
   const grant = (from: string): Message => {
     const request = node.lastSent('vote') ?? (node.lastSent('preVote') as MessageOfType<'preVote'>)
-    return { type: `${request.type}Response`, from, to: 'a', term: request.term, campaign: request.campaign, granted: true }
+    return {
+      type: `${request.type}Response`,
+      from,
+      to: 'a',
+      term: request.term,
+      campaign: request.campaign,
+      granted: true
+    }
   }
   for (const from of ['b', 'c', 'b', 'b']) node.receive(grant(from)) // The first two responses are for the pre-vote.
   t.notOk(node.raft.isLeader, 'two of five votes are not enough, even if one is repeated')

@@ -40,7 +40,11 @@ t.test('6: membership changes go through the log one at a time, so that consecut
   for (let size = 1; size < 10; size++)
     t.ok(majority(size) + majority(size + 1) > size + 1, `the majorities of ${size} servers and of one more overlap`)
   const node = leaderProposing({ kind: 'addVoter', member: 'f' })
-  t.strictSame(node.raft.proposeChange({ kind: 'addVoter', member: 'g' }), { accepted: false, reason: 'a change is pending', leader: 'a' })
+  t.strictSame(node.raft.proposeChange({ kind: 'addVoter', member: 'g' }), {
+    accepted: false,
+    reason: 'a change is pending',
+    leader: 'a'
+  })
 })
 
 t.test('6: a new server catches up as a learner before it counts towards a majority', async t => {
@@ -71,18 +75,26 @@ t.test('6: a server accepts requests from leaders and candidates that are not in
   t.hasStrict(voter.lastSent('voteResponse'), { to: 'z', granted: true })
 })
 
-t.test('6: a server ignores vote requests within an election timeout of a heartbeat, so removed servers cannot disrupt it', async t => {
-  const node = new SingleMember({ term: 1 })
-    .receive(heartbeat(1))
-    .tick(20)
-    .receive(vote(9, [9, 8], 'z'))
-  t.strictSame([node.raft.term, node.sentOfType('voteResponse').length], [1, 0])
-})
+t.test(
+  '6: a server ignores vote requests within an election timeout of a heartbeat, so removed servers cannot disrupt it',
+  async t => {
+    const node = new SingleMember({ term: 1 })
+      .receive(heartbeat(1))
+      .tick(20)
+      .receive(vote(9, [9, 8], 'z'))
+    t.strictSame([node.raft.term, node.sentOfType('voteResponse').length], [1, 0])
+  }
+)
 
 // Section 6: joint consensus.
 
 /** Replaces all voters with f, g and h. */
-const replaceAll = jointChange(...voters.map(voter => ['remove', voter] as const), ['addVoter', 'f'], ['addVoter', 'g'], ['addVoter', 'h'])
+const replaceAll = jointChange(
+  ...voters.map(voter => ['remove', voter] as const),
+  ['addVoter', 'f'],
+  ['addVoter', 'g'],
+  ['addVoter', 'h']
+)
 
 /** Returns a leader that has applied the joint configuration, which is entry 2. */
 function jointLeader(change = changeToThree, limits: Partial<RaftLimits> = {}): SingleMember {
@@ -103,7 +115,8 @@ const entryKinds = (node: SingleMember): string[] =>
 
 t.test('6: entries are replicated to all servers of both configurations', async t => {
   const node = jointLeader(jointChange(['remove', 'b'], ['remove', 'c'], ['addVoter', 'f'], ['addLearner', 'g']))
-  for (const id of ['d', 'e', 'f', 'g']) node.receive({ type: 'heartbeatResponse', from: id, to: 'a', term: 1, round: 1 })
+  for (const id of ['d', 'e', 'f', 'g'])
+    node.receive({ type: 'heartbeatResponse', from: id, to: 'a', term: 1, round: 1 })
   const recipients = new Set(node.sentOfType('append').map(message => message.to))
   t.strictSame(recipients, new Set(['b', 'c', 'd', 'e', 'f', 'g']))
 })
@@ -167,7 +180,8 @@ t.test('6: a leader needs majorities of both configurations to confirm a read an
     // Skip the first quorum check, before which the new members had no chance to respond.
     const other = jointLeader(changeToThree, limits).tick(10)
     for (let i = 0; i < 10; i++) {
-      for (const from of responders.split(' ')) other.receive({ type: 'heartbeatResponse', from, to: 'a', term: 1, round: 1 })
+      for (const from of responders.split(' '))
+        other.receive({ type: 'heartbeatResponse', from, to: 'a', term: 1, round: 1 })
       other.tick(1)
     }
     t.equal(other.raft.isLeader, stays, responders)
@@ -209,13 +223,18 @@ t.test('6: a new leader ends joint consensus only after applying the entries of 
 
   // This server has the change but does not know that it is committed, so the old voters alone elect it.
   const data = encodeChange(changeToThree, '')
-  const other = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 1))
+  const other = new SingleMember().receive(
+    append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 1)
+  )
   other.raft.peerDown('b')
   other.raft.campaign()
   other.processReady()
   grantVotes(other, 'b', 'c')
   t.ok(other.raft.isLeader)
-  t.hasStrict(other.raft.proposeChange({ kind: 'addLearner', member: 'h' }), { accepted: false, reason: 'a change is pending' })
+  t.hasStrict(other.raft.proposeChange({ kind: 'addLearner', member: 'h' }), {
+    accepted: false,
+    reason: 'a change is pending'
+  })
   other.receive(appendAck('b', 2, 3), appendAck('c', 2, 3))
   t.strictSame(entryKinds(other), ['joint', '', 'leave'])
   t.equal(other.raft.status().commit, 3)
@@ -233,42 +252,50 @@ t.test('6: no other membership change is accepted during a joint configuration',
   t.hasStrict(node.raft.transferLeadership('g'), { accepted: true })
 })
 
-t.test('6: a leader that is being removed keeps trying to transfer leadership, and steps down once its removal is committed', async t => {
-  const limits = { heartbeatTicks: 1, electionTicks: 4 }
-  const node = jointLeader(replaceAll, limits)
-  const all = ['b', 'c', 'd', 'e', 'f', 'g', 'h']
-  const tickWithResponses = (): void => {
-    node.tick(1)
-    const { lastIndex } = node.raft.status()
-    for (const from of all) node.receive({ type: 'heartbeatResponse', from, to: 'a', term: 1, round: 1 }, appendAck(from, 1, lastIndex))
-  }
-  for (let i = 0; i < 40; i++) tickWithResponses()
-  const transferTargets = node.sentOfType('timeoutNow').map(({ to }) => to)
-  t.ok(
-    transferTargets.length > 2 && transferTargets.every(to => ['f', 'g', 'h'].includes(to)),
-    `the leader repeatedly tries to transfer to a new voter (${transferTargets})`
-  )
-  t.strictSame(entryKinds(node), ['joint'], 'the joint configuration is not left while the transfers fail')
-  let acceptedCount = 0
-  for (let i = 0; i < 16; i++) {
-    if (node.raft.propose(encoder.encode('x')).accepted) acceptedCount++
-    tickWithResponses()
-  }
-  t.ok(acceptedCount > 4, 'writes are accepted between transfer attempts')
+t.test(
+  '6: a leader that is being removed keeps trying to transfer leadership, and steps down once its removal is committed',
+  async t => {
+    const limits = { heartbeatTicks: 1, electionTicks: 4 }
+    const node = jointLeader(replaceAll, limits)
+    const all = ['b', 'c', 'd', 'e', 'f', 'g', 'h']
+    const tickWithResponses = (): void => {
+      node.tick(1)
+      const { lastIndex } = node.raft.status()
+      for (const from of all)
+        node.receive({ type: 'heartbeatResponse', from, to: 'a', term: 1, round: 1 }, appendAck(from, 1, lastIndex))
+    }
+    for (let i = 0; i < 40; i++) tickWithResponses()
+    const transferTargets = node.sentOfType('timeoutNow').map(({ to }) => to)
+    t.ok(
+      transferTargets.length > 2 && transferTargets.every(to => ['f', 'g', 'h'].includes(to)),
+      `the leader repeatedly tries to transfer to a new voter (${transferTargets})`
+    )
+    t.strictSame(entryKinds(node), ['joint'], 'the joint configuration is not left while the transfers fail')
+    let acceptedCount = 0
+    for (let i = 0; i < 16; i++) {
+      if (node.raft.propose(encoder.encode('x')).accepted) acceptedCount++
+      tickWithResponses()
+    }
+    t.ok(acceptedCount > 4, 'writes are accepted between transfer attempts')
 
-  // Here an earlier leader appended the new configuration, and a departing leader commits it.
-  const leave = { index: 3, term: 1, kind: 'config', data: encodeChange({ kind: 'leave' }, '') } as const
-  const config = { index: 2, term: 1, kind: 'config', data: encodeChange(replaceAll, '') } as const
-  const other = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), config, leave], 2))
-  other.raft.peerDown('b')
-  other.raft.campaign()
-  grantVotes(other.processReady(), 'b', 'c', 'f', 'g')
-  other.receive(...['b', 'c', 'f', 'g'].map(from => appendAck(from, 2, 4)))
-  t.hasStrict(other.raft.status(), { role: 'follower', commit: 4, membership: { voters: ['f', 'g', 'h'], removed: voters } })
-  const commitHeartbeats = other.sentOfType('heartbeat').filter(({ commit }) => commit === 4)
-  t.strictSame(
-    new Set(commitHeartbeats.map(({ to }) => to).filter(to => ['f', 'g', 'h'].includes(to))).size >= 2,
-    true,
-    'the new voters that have the entry are notified that it is committed'
-  )
-})
+    // Here an earlier leader appended the new configuration, and a departing leader commits it.
+    const leave = { index: 3, term: 1, kind: 'config', data: encodeChange({ kind: 'leave' }, '') } as const
+    const config = { index: 2, term: 1, kind: 'config', data: encodeChange(replaceAll, '') } as const
+    const other = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), config, leave], 2))
+    other.raft.peerDown('b')
+    other.raft.campaign()
+    grantVotes(other.processReady(), 'b', 'c', 'f', 'g')
+    other.receive(...['b', 'c', 'f', 'g'].map(from => appendAck(from, 2, 4)))
+    t.hasStrict(other.raft.status(), {
+      role: 'follower',
+      commit: 4,
+      membership: { voters: ['f', 'g', 'h'], removed: voters }
+    })
+    const commitHeartbeats = other.sentOfType('heartbeat').filter(({ commit }) => commit === 4)
+    t.strictSame(
+      new Set(commitHeartbeats.map(({ to }) => to).filter(to => ['f', 'g', 'h'].includes(to))).size >= 2,
+      true,
+      'the new voters that have the entry are notified that it is committed'
+    )
+  }
+)

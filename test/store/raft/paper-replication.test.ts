@@ -4,7 +4,18 @@
 
 import t from 'tap'
 import { initialMembership } from '../../../lib/store/raft/index.js'
-import { append, appendAck, encoder, entry, heartbeat, type MessageOfType, SingleMember, snapshot, vote, voters } from './single-member.js'
+import {
+  append,
+  appendAck,
+  encoder,
+  entry,
+  heartbeat,
+  type MessageOfType,
+  SingleMember,
+  snapshot,
+  vote,
+  voters
+} from './single-member.js'
 
 // Section 5.3: log replication.
 
@@ -89,8 +100,21 @@ t.test('5.3: a new leader starts replicating at the index after its last entry',
 
 t.test('5.3: after a rejection, the leader backs up until the logs match', async t => {
   const node = new SingleMember({ term: 4, log: '1 1 4 4' }).becomeLeader()
-  node.receive({ type: 'appendResponse', from: 'b', to: 'a', term: 5, index: 4, rejected: true, hintIndex: 3, hintTerm: 2 })
-  t.hasStrict(node.lastSent('append'), { to: 'b', prevIndex: 2, prevTerm: 1 }, 'the leader skips a whole conflicting term at a time')
+  node.receive({
+    type: 'appendResponse',
+    from: 'b',
+    to: 'a',
+    term: 5,
+    index: 4,
+    rejected: true,
+    hintIndex: 3,
+    hintTerm: 2
+  })
+  t.hasStrict(
+    node.lastSent('append'),
+    { to: 'b', prevIndex: 2, prevTerm: 1 },
+    'the leader skips a whole conflicting term at a time'
+  )
 })
 
 t.test('5.3: a leader never overwrites or deletes entries in its own log', async t => {
@@ -115,23 +139,26 @@ t.test('5.3: a slow follower does not delay commits', async t => {
 
 // Section 5.4: safety.
 
-t.test('5.4.1: a voter rejects a candidate whose log is less up to date, comparing last terms and then lengths', async t => {
-  for (const [voterLog, candidateLast, granted] of [
-    ['1 2', [1, 2], false],
-    ['1 2', [2, 2], true],
-    ['1 2', [9, 1], false],
-    ['1 1 1', [1, 2], true],
-    ['', [0, 0], true],
-    ['1', [0, 0], false]
-  ] as const) {
-    const node = new SingleMember({ term: 5, log: voterLog }).receive(vote(6, [...candidateLast]))
-    t.equal(
-      node.lastSent('voteResponse')?.granted,
-      granted,
-      `a voter with the log "${voterLog}" decides correctly on a candidate whose last index and term are ${candidateLast}`
-    )
+t.test(
+  '5.4.1: a voter rejects a candidate whose log is less up to date, comparing last terms and then lengths',
+  async t => {
+    for (const [voterLog, candidateLast, granted] of [
+      ['1 2', [1, 2], false],
+      ['1 2', [2, 2], true],
+      ['1 2', [9, 1], false],
+      ['1 1 1', [1, 2], true],
+      ['', [0, 0], true],
+      ['1', [0, 0], false]
+    ] as const) {
+      const node = new SingleMember({ term: 5, log: voterLog }).receive(vote(6, [...candidateLast]))
+      t.equal(
+        node.lastSent('voteResponse')?.granted,
+        granted,
+        `a voter with the log "${voterLog}" decides correctly on a candidate whose last index and term are ${candidateLast}`
+      )
+    }
   }
-})
+)
 
 t.test('5.4.1: entries flow from leaders to followers only', async t => {
   const node = new SingleMember({ term: 3, log: '1 2' })
@@ -150,7 +177,16 @@ t.test('5.4.2: an entry of a previous term is committed only along with an entry
 
 t.test('5.4.2: an entry keeps its term when a later leader sends it', async t => {
   const node = new SingleMember({ term: 2, log: '1 2' }).becomeLeader()
-  node.receive({ type: 'appendResponse', from: 'b', to: 'a', term: 3, index: 2, rejected: true, hintIndex: 0, hintTerm: 0 })
+  node.receive({
+    type: 'appendResponse',
+    from: 'b',
+    to: 'a',
+    term: 3,
+    index: 2,
+    rejected: true,
+    hintIndex: 0,
+    hintTerm: 0
+  })
   t.strictSame(
     node.lastSent('append')?.entries.map(({ term }) => term),
     [1, 2, 3]
@@ -226,22 +262,26 @@ t.test('8: a leader serves no read until it has committed an entry of its term',
   t.strictSame(node.reads, [])
   for (const from of ['b', 'c']) node.receive(appendAck(from, 3, 3))
   const { round } = node.lastSent('heartbeat') as MessageOfType<'heartbeat'>
-  for (const from of ['d', 'e']) node.receive({ type: 'heartbeatResponse', from, to: 'a', term: 3, round: Math.max(round, 10) })
+  for (const from of ['d', 'e'])
+    node.receive({ type: 'heartbeatResponse', from, to: 'a', term: 3, round: Math.max(round, 10) })
   t.strictSame(node.reads, [3])
 })
 
-t.test('8: a leader serves a read only after a majority has responded to a heartbeat sent since the read arrived', async t => {
-  const node = new SingleMember().becomeLeader()
-  for (const from of ['b', 'c']) node.receive(appendAck(from, 1, 1))
-  node.raft.readIndex(1)
-  node.processReady()
-  const { round } = node.sentOfType('heartbeat').findLast(message => message.round > 0) as MessageOfType<'heartbeat'>
-  node.receive({ type: 'heartbeatResponse', from: 'b', to: 'a', term: 1, round })
-  node.receive({ type: 'heartbeatResponse', from: 'c', to: 'a', term: 1, round: round - 1 })
-  t.strictSame(node.reads, [])
-  node.receive({ type: 'heartbeatResponse', from: 'c', to: 'a', term: 1, round })
-  t.strictSame(node.reads, [1])
-})
+t.test(
+  '8: a leader serves a read only after a majority has responded to a heartbeat sent since the read arrived',
+  async t => {
+    const node = new SingleMember().becomeLeader()
+    for (const from of ['b', 'c']) node.receive(appendAck(from, 1, 1))
+    node.raft.readIndex(1)
+    node.processReady()
+    const { round } = node.sentOfType('heartbeat').findLast(message => message.round > 0) as MessageOfType<'heartbeat'>
+    node.receive({ type: 'heartbeatResponse', from: 'b', to: 'a', term: 1, round })
+    node.receive({ type: 'heartbeatResponse', from: 'c', to: 'a', term: 1, round: round - 1 })
+    t.strictSame(node.reads, [])
+    node.receive({ type: 'heartbeatResponse', from: 'c', to: 'a', term: 1, round })
+    t.strictSame(node.reads, [1])
+  }
+)
 
 // A departing member can also tell others which entry is committed.
 t.test('5.3: when told that an entry in its log is committed, a server applies the log up to that entry', async t => {

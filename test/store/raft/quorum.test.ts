@@ -50,7 +50,8 @@ t.test('an election is decided exactly when no further vote can change it', asyn
         ['learner', true],
         ['stranger', false]
       ])
-      for (let i = 0, rest = code; i < size; i++, rest = Math.floor(rest / 3)) if (rest % 3 < 2) votes.set(`m${i}`, rest % 3 === 1)
+      for (let i = 0, rest = code; i < size; i++, rest = Math.floor(rest / 3))
+        if (rest % 3 < 2) votes.set(`m${i}`, rest % 3 === 1)
       const granted = voters.filter(voter => votes.get(voter) === true).length
       const open = voters.filter(voter => !votes.has(voter)).length
       const expected: VoteResult = granted * 2 > size ? 'won' : (granted + open) * 2 > size ? 'open' : 'lost'
@@ -82,11 +83,17 @@ t.test('a joint election is decided exactly when no further vote can change it',
       const votes = new Map(all.flatMap((id, at) => (vote(at) < 2 ? [[id, vote(at) === 1] as const] : [])))
       const granted = all.filter(id => votes.get(id) === true)
       const mayGrant = all.filter(id => votes.get(id) !== false)
-      const expected: VoteResult = isQuorum(membership, granted) ? 'won' : isQuorum(membership, mayGrant) ? 'open' : 'lost'
+      const expected: VoteResult = isQuorum(membership, granted)
+        ? 'won'
+        : isQuorum(membership, mayGrant)
+          ? 'open'
+          : 'lost'
       if (expected === 'open') open++
       const actual = voteResult(votes, voters, outgoing)
       if (actual !== expected)
-        t.fail(`with the votes ${granted} among ${voters} and ${outgoing}, the result should be ${expected}, but is ${actual}`)
+        t.fail(
+          `with the votes ${granted} among ${voters} and ${outgoing}, the result should be ${expected}, but is ${actual}`
+        )
     }
   }
   t.ok(open > 1000, 'enough undecided elections are tested')
@@ -101,7 +108,8 @@ function randomChange(random: Random, membership: Membership): ProposedChange {
   })
   if (random() < 0.3) return singleChange()
   const changes = Array.from({ length: 1 + integerBelow(random, 6) }, singleChange).filter(
-    (change, at, all) => all.findIndex(({ member }) => member === change.member) === at && isValidAlone(membership, change)
+    (change, at, all) =>
+      all.findIndex(({ member }) => member === change.member) === at && isValidAlone(membership, change)
   )
   return { kind: 'joint', changes }
 }
@@ -127,11 +135,14 @@ t.test('the quorums before and after any membership change overlap, and each mem
       membership = membershipAfter(before, decodeChange(encodeChange(change, 'x')).change)
       const text = `${JSON.stringify(change)} on ${JSON.stringify(before)}`
       if (!quorumsIntersect(before, membership)) t.fail(`the quorums should overlap: ${text}`)
-      if (new Set(membersOf(membership)).size < membersOf(membership).length) t.fail(`no member should be listed twice: ${text}`)
+      if (new Set(membersOf(membership)).size < membersOf(membership).length)
+        t.fail(`no member should be listed twice: ${text}`)
       if (membership.voters.length === 0) t.fail(`a voter should remain: ${text}`)
       if (membersOf(membership).some(member => membership.removed.includes(member)))
         t.fail(`a removed server should not be a member: ${text}`)
-      const lost = membersOf(before).filter(member => !membersOf(membership).includes(member) && !membership.removed.includes(member))
+      const lost = membersOf(before).filter(
+        member => !membersOf(membership).includes(member) && !membership.removed.includes(member)
+      )
       if (lost.length > 0) t.fail(`every former member should be a member or be listed as removed: ${text}`)
       if (!before.removed.every(member => membership.removed.includes(member)))
         t.fail(`a removed server should stay listed as removed: ${text}`)
@@ -166,7 +177,11 @@ t.test('a joint change removes learners immediately, but removes voters only whe
     outgoing: ['a', 'b', 'c'],
     learnersNext: ['b']
   })
-  t.strictSame(membershipAfter(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
+  t.strictSame(membershipAfter(joint, { kind: 'leave' }), {
+    voters: ['c', 'd', 'e', 'g'],
+    learners: ['h', 'b'],
+    removed: ['z', 'f', 'a']
+  })
 })
 
 t.test('invalid membership changes are rejected, and valid ones have a stable encoding', async t => {
@@ -196,7 +211,8 @@ t.test('invalid membership changes are rejected, and valid ones have a stable en
   t.equal(validateMembershipChange(many, joint(['remove', 'a'], ['promote', 'c'])), undefined)
   t.equal(validateMembershipChange(many, joint(['remove', 'a'], ['remove', 'c'])), 'too many were removed')
 
-  const bytes = (change: Parameters<typeof encodeChange>[0]): string => new TextDecoder().decode(encodeChange(change, 'life'))
+  const bytes = (change: Parameters<typeof encodeChange>[0]): string =>
+    new TextDecoder().decode(encodeChange(change, 'life'))
   t.equal(
     bytes({ kind: 'promote', member: 'c' }),
     '{"kind":"promote","member":"c","context":"life"}',
@@ -207,5 +223,8 @@ t.test('invalid membership changes are rejected, and valid ones have a stable en
     '{"kind":"joint","changes":[{"kind":"promote","member":"c"},{"kind":"remove","member":"a"}],"context":"life"}'
   )
   t.equal(bytes({ kind: 'leave' }), '{"kind":"leave","context":"life"}')
-  t.throws(() => decodeChange(new TextEncoder().encode('{"kind":"another","context":""}')), /of a kind that this program knows/)
+  t.throws(
+    () => decodeChange(new TextEncoder().encode('{"kind":"another","context":""}')),
+    /of a kind that this program knows/
+  )
 })

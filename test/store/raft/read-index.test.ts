@@ -39,9 +39,11 @@ t.test('a deposed leader serves no reads', async t => {
 
 t.test('a new leader serves no reads until it has committed an entry of its term', async t => {
   const cluster = clusterWithLeader(3)
-  cluster.propose('a', 'x') // The entry reaches all disks and is committed at a, but the others do not learn of the commit.
+  // The entry reaches all disks and is committed at a, but the others do not learn of the commit.
+  cluster.propose('a', 'x')
   for (const message of ofType(cluster.network.splice(0), 'append')) cluster.act(message.to, raft => raft.step(message))
-  for (const message of ofType(cluster.network.splice(0), 'appendResponse')) cluster.act('a', raft => raft.step(message))
+  for (const message of ofType(cluster.network.splice(0), 'appendResponse'))
+    cluster.act('a', raft => raft.step(message))
   t.equal(cluster.acknowledged, 2)
   cluster.network.length = 0
   cluster.crash('a')

@@ -11,36 +11,41 @@ const seeds = Number(process.env.RAFT_SEEDS ?? (isLong ? 1000 : 150))
 const first = Number(process.env.RAFT_SEED ?? 1)
 const last = process.env.RAFT_SEED === undefined ? seeds : first
 
-t.test('Raft stays safe and converges under random faults, membership changes, disk losses and leadership transfers', async t => {
-  let committed = 0
-  let completedReads = 0
-  let changed = 0
-  let joint = 0
-  let rejoined = 0
-  for (let seed = first; seed <= last; seed++) {
-    try {
-      const cluster = fuzzRaft(seed, membershipFuzzOptions(seed))
-      committed += cluster.acknowledged
-      completedReads += cluster.readResults.size
-      changed += cluster.memberships.length - 1
-      joint += cluster.memberships.filter(({ membership }) => membership.outgoing !== undefined).length
-      const problem = checkConvergence(cluster)
-      rejoined += cluster.rejoined
-      if (problem !== undefined) t.fail(`seed ${seed} does not converge: ${problem}`)
-    } catch (error) {
-      t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, { stack: (error instanceof Error && error.stack) || '' })
+t.test(
+  'Raft stays safe and converges under random faults, membership changes, disk losses and leadership transfers',
+  async t => {
+    let committed = 0
+    let completedReads = 0
+    let changed = 0
+    let joint = 0
+    let rejoined = 0
+    for (let seed = first; seed <= last; seed++) {
+      try {
+        const cluster = fuzzRaft(seed, membershipFuzzOptions(seed))
+        committed += cluster.acknowledged
+        completedReads += cluster.readResults.size
+        changed += cluster.memberships.length - 1
+        joint += cluster.memberships.filter(({ membership }) => membership.outgoing !== undefined).length
+        const problem = checkConvergence(cluster)
+        rejoined += cluster.rejoined
+        if (problem !== undefined) t.fail(`seed ${seed} does not converge: ${problem}`)
+      } catch (error) {
+        t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, {
+          stack: (error instanceof Error && error.stack) || ''
+        })
+      }
     }
+    t.comment(
+      `${committed} entries committed, ${completedReads} reads answered, ${changed} changes, ${joint} of them joint, ${rejoined} rejoined`
+    )
+    if (process.env.RAFT_SEED !== undefined) return
+    t.ok(committed > seeds * 10, 'entries are committed')
+    t.ok(completedReads > seeds * 3, 'reads complete')
+    t.ok(changed > seeds * 2, 'the membership changes')
+    t.ok(joint > seeds / 6, 'joint changes occur')
+    t.ok(rejoined > seeds / 10, 'members rejoin')
   }
-  t.comment(
-    `${committed} entries committed, ${completedReads} reads answered, ${changed} changes, ${joint} of them joint, ${rejoined} rejoined`
-  )
-  if (process.env.RAFT_SEED !== undefined) return
-  t.ok(committed > seeds * 10, 'entries are committed')
-  t.ok(completedReads > seeds * 3, 'reads complete')
-  t.ok(changed > seeds * 2, 'the membership changes')
-  t.ok(joint > seeds / 6, 'joint changes occur')
-  t.ok(rejoined > seeds / 10, 'members rejoin')
-})
+)
 
 t.test('Raft stays safe under random faults, and converges after they end', async t => {
   let committed = 0
@@ -57,10 +62,14 @@ t.test('Raft stays safe under random faults, and converges after they end', asyn
       snapshots += cluster.members.filter(member => member.disk.snapshot !== null).length
       if (problem !== undefined) t.fail(`seed ${seed} does not converge: ${problem}`)
     } catch (error) {
-      t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, { stack: (error instanceof Error && error.stack) || '' })
+      t.fail(`seed ${seed}: ${error instanceof Error ? error.message : error}`, {
+        stack: (error instanceof Error && error.stack) || ''
+      })
     }
   }
-  t.comment(`${committed} entries committed, ${completedReads} reads answered, ${terms} terms, ${snapshots} members with snapshots`)
+  t.comment(
+    `${committed} entries committed, ${completedReads} reads answered, ${terms} terms, ${snapshots} members with snapshots`
+  )
   if (process.env.RAFT_SEED !== undefined) return
   // A run in which nothing happens would prove nothing.
   t.ok(committed > seeds * 10, 'entries are committed')

@@ -115,7 +115,10 @@ t.test('a dead leader is replaced in under 0.3 s if its peers are notified, and 
       cluster.crash('a')
       if (hinted) for (const id of cluster.ids) cluster.act(id, raft => raft.peerDown('a'))
       const ticks = ticksToLeader(cluster)
-      t.ok(ticks <= (hinted ? 10 : 80), `the election is fast enough with ${size} members (notified: ${hinted}, ${ticks} ticks)`)
+      t.ok(
+        ticks <= (hinted ? 10 : 80),
+        `the election is fast enough with ${size} members (notified: ${hinted}, ${ticks} ticks)`
+      )
     }
   }
 })
@@ -161,7 +164,11 @@ t.test('votes and acknowledgements wait for the save to disk, but appends are se
   cluster.finishSave('a')
   t.strictSame(types(), ['vote', 'vote'])
   cluster.deliver(0)
-  t.strictSame([cluster.member('b').saving?.hardState?.vote, types()], ['a', ['vote']], 'a vote is not sent before it is saved')
+  t.strictSame(
+    [cluster.member('b').saving?.hardState?.vote, types()],
+    ['a', ['vote']],
+    'a vote is not sent before it is saved'
+  )
   cluster.finishSave('b')
   cluster.deliver(1)
   t.strictSame(
@@ -238,14 +245,26 @@ t.test('a vote is saved even if the term does not change', async t => {
   raft.saved()
   raft.step({ type: 'vote', from: 'a', to: 'b', term: 5, campaign: 1, lastIndex: 0, lastTerm: 0 })
   const ready = raft.ready()
-  t.strictSame([ready.hardState, ready.mustSync, ready.messagesBeforeSave.length], [{ term: 5, vote: 'a', commit: 0 }, true, 0])
+  t.strictSame(
+    [ready.hardState, ready.mustSync, ready.messagesBeforeSave.length],
+    [{ term: 5, vote: 'a', commit: 0 }, true, 0]
+  )
   t.hasStrict(ready.messagesAfterSave, [{ type: 'voteResponse', granted: true }])
 })
 
 t.test('after a restart, committed entries are returned in pages', async t => {
-  const entries = Array.from({ length: 100 }, (_, i) => ({ index: i + 1, term: 1, kind: 'normal' as const, data: new Uint8Array(36) }))
+  const entries = Array.from({ length: 100 }, (_, i) => ({
+    index: i + 1,
+    term: 1,
+    kind: 'normal' as const,
+    data: new Uint8Array(36)
+  }))
   const recovered = { hardState: { term: 1, vote: null, commit: 95 }, entries, snapshot: null }
-  const raft = new Raft({ id: 'a', membership: initialMembership(['a', 'b']), random: () => 0, committedBytesMax: 3000 }, recovered, 5)
+  const raft = new Raft(
+    { id: 'a', membership: initialMembership(['a', 'b']), random: () => 0, committedBytesMax: 3000 },
+    recovered,
+    5
+  )
   const pages: number[] = []
   while (raft.hasReady()) {
     const ready = raft.ready()
@@ -256,24 +275,32 @@ t.test('after a restart, committed entries are returned in pages', async t => {
   t.strictSame(pages, [30, 30, 30])
 })
 
-t.test('a member campaigns only after it has applied every membership change that it knows to be committed', async t => {
-  const change = { index: 2, term: 1, kind: 'config' as const, data: encodeChange({ kind: 'addVoter', member: 'd' }, '') }
-  const entries = [{ index: 1, term: 1, kind: 'normal' as const, data: new Uint8Array(0) }, change]
-  const config = { id: 'a', membership: initialMembership(['a', 'b', 'c']), random: () => 0 }
-  const raft = new Raft(config, { hardState: { term: 1, vote: null, commit: 2 }, entries, snapshot: null })
-  raft.campaign()
-  for (let i = 0; i < 100; i++) raft.tick()
-  t.equal(raft.status().role, 'follower', 'the member does not campaign with the outdated membership')
-  const ready = raft.ready()
-  t.throws(() => raft.saved(), /committed changes are applied before/)
-  for (const entry of ready.committed) if (entry.kind === 'config') raft.applyChange(entry)
-  raft.saved()
-  raft.campaign()
-  t.strictSame(
-    raft.ready().messagesAfterSave.map(({ to }) => to),
-    ['b', 'c', 'd']
-  )
-})
+t.test(
+  'a member campaigns only after it has applied every membership change that it knows to be committed',
+  async t => {
+    const change = {
+      index: 2,
+      term: 1,
+      kind: 'config' as const,
+      data: encodeChange({ kind: 'addVoter', member: 'd' }, '')
+    }
+    const entries = [{ index: 1, term: 1, kind: 'normal' as const, data: new Uint8Array(0) }, change]
+    const config = { id: 'a', membership: initialMembership(['a', 'b', 'c']), random: () => 0 }
+    const raft = new Raft(config, { hardState: { term: 1, vote: null, commit: 2 }, entries, snapshot: null })
+    raft.campaign()
+    for (let i = 0; i < 100; i++) raft.tick()
+    t.equal(raft.status().role, 'follower', 'the member does not campaign with the outdated membership')
+    const ready = raft.ready()
+    t.throws(() => raft.saved(), /committed changes are applied before/)
+    for (const entry of ready.committed) if (entry.kind === 'config') raft.applyChange(entry)
+    raft.saved()
+    raft.campaign()
+    t.strictSame(
+      raft.ready().messagesAfterSave.map(({ to }) => to),
+      ['b', 'c', 'd']
+    )
+  }
+)
 
 t.test('a vote for a different campaign, such as one before a restart, is not counted', async t => {
   const config = { id: 'a', membership: initialMembership(['a', 'b', 'c']), random: () => 0.5 }

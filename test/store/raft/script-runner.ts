@@ -122,7 +122,8 @@ class ScriptRunner {
     const [command = '', ...args] = line.split(' ')
     const before = this.#cluster?.network.slice() ?? []
     const output = this.#execute(command, args)
-    if (this.#cluster === undefined || ['settle', 'pass', 'deliver', 'status', 'network'].includes(command)) return output
+    if (this.#cluster === undefined || ['settle', 'pass', 'deliver', 'status', 'network'].includes(command))
+      return output
     return [...output, ...this.#activeCluster.network.filter(message => !before.includes(message)).map(formatMessage)]
   }
 
@@ -179,7 +180,10 @@ class ScriptRunner {
     this.#cluster = new RaftTestCluster({
       size: Number(size ?? 3),
       spares: Number(spares ?? 0),
-      limits: { ...defaultLimits, ...Object.fromEntries(Object.entries(limits).map(([key, value]) => [key, Number(value)])) },
+      limits: {
+        ...defaultLimits,
+        ...Object.fromEntries(Object.entries(limits).map(([key, value]) => [key, Number(value)]))
+      },
       random: id => {
         let hasDrawn = false
         return () => {
@@ -190,7 +194,13 @@ class ScriptRunner {
       },
       ...(leaseMs === undefined
         ? {}
-        : { leaseReads: () => ({ nowMs: () => this.#nowMs, leaseMs: Number(leaseMs), clocksAgree: () => this.#clocksAgree }) })
+        : {
+            leaseReads: () => ({
+              nowMs: () => this.#nowMs,
+              leaseMs: Number(leaseMs),
+              clocksAgree: () => this.#clocksAgree
+            })
+          })
     })
     return []
   }
@@ -254,7 +264,9 @@ class ScriptRunner {
       if (raft === null) return [`${id} ${hasLostDisk ? 'lost its past' : 'down'}`]
       const { role, term, vote, commit, lastIndex, membership } = raft.status()
       if (term === 0 && !isVoterOf(membership, id)) return []
-      return [`${id} ${role} term ${term} vote ${vote ?? '-'} commit ${commit} last ${lastIndex}; ${formatMembership(membership)}`]
+      return [
+        `${id} ${role} term ${term} vote ${vote ?? '-'} commit ${commit} last ${lastIndex}; ${formatMembership(membership)}`
+      ]
     })
   }
 }

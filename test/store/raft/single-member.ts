@@ -102,7 +102,14 @@ export class SingleMember {
       const request = this.lastSent(type)
       if (request === undefined) throw new Error(`no ${type}`)
       for (const from of ['b', 'c'])
-        this.receive({ type: `${type}Response`, from, to: 'a', term: request.term, campaign: request.campaign, granted: true })
+        this.receive({
+          type: `${type}Response`,
+          from,
+          to: 'a',
+          term: request.term,
+          campaign: request.campaign,
+          granted: true
+        })
     }
     return this
   }
@@ -140,7 +147,14 @@ export const appendAck = (from: string, term: number, index: number): Message =>
   hintTerm: 0
 })
 
-export const heartbeat = (term: number, commit = 0, round = 1): Message => ({ type: 'heartbeat', from: 'b', to: 'a', term, commit, round })
+export const heartbeat = (term: number, commit = 0, round = 1): Message => ({
+  type: 'heartbeat',
+  from: 'b',
+  to: 'a',
+  term,
+  commit,
+  round
+})
 export const jointChange = (...changes: (readonly [MembershipChange['kind'], string])[]): JointChange => ({
   kind: 'joint',
   changes: changes.map(([kind, member]) => ({ kind, member }))
@@ -159,7 +173,9 @@ export const changeToThree = jointChange(
 /** Returns a member that has applied the joint configuration, has lost its leader, and is campaigning. */
 export function jointCandidate(change = changeToThree): SingleMember {
   const data = encodeChange(change, '')
-  const node = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2))
+  const node = new SingleMember().receive(
+    append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2)
+  )
   node.raft.peerDown('b')
   node.raft.campaign()
   return node.processReady()
@@ -170,7 +186,14 @@ export const grantVotes = (node: SingleMember, ...senders: string[]): void => {
     const request = node.lastSent(type)
     if (request === undefined) return
     for (const from of senders)
-      node.receive({ type: `${type}Response`, from, to: 'a', term: request.term, campaign: request.campaign, granted: true })
+      node.receive({
+        type: `${type}Response`,
+        from,
+        to: 'a',
+        term: request.term,
+        campaign: request.campaign,
+        granted: true
+      })
   }
 }
 

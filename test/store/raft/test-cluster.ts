@@ -52,7 +52,10 @@ export interface RaftTestClusterOptions {
   readonly limits?: Partial<RaftLimits>
   readonly random: (id: string) => () => number
   readonly asyncSave?: boolean // The test finishes saves itself.
-  /** If set, a removed member stops permanently, as in the real store, once it applies its removal or contacts a member that has. */
+  /**
+   * If set, a removed member stops permanently, as in the real store, once it applies its removal or contacts a member
+   * that has.
+   */
   readonly leaves?: boolean
 }
 
@@ -76,7 +79,10 @@ export class RaftTestCluster {
   readonly memberships: { readonly index: number; readonly membership: Membership }[]
   #lastDecidingMembership: Membership // The membership under which the last election or commit was decided.
   readonly #intersectionCache = new Map<string, boolean>()
-  readonly #departureNotices = new Map<string, { readonly members: readonly string[]; readonly decided: CommittedPosition }>()
+  readonly #departureNotices = new Map<
+    string,
+    { readonly members: readonly string[]; readonly decided: CommittedPosition }
+  >()
   rejoined = 0
   #rejoining = new Map<string, { readonly leader: string; readonly term: number; readonly index: number }>()
 
@@ -141,7 +147,13 @@ export class RaftTestCluster {
     const recovered = { hardState: disk.hardState, entries: [...disk.entries], snapshot: disk.snapshot }
     member.applied = disk.snapshot?.index ?? 0
     const { limits, leaseReads, random } = this.#options
-    const config = { ...limits, id, membership: this.#initialMembership, leaseReads: leaseReads?.(id), random: random(id) }
+    const config = {
+      ...limits,
+      id,
+      membership: this.#initialMembership,
+      leaseReads: leaseReads?.(id),
+      random: random(id)
+    }
     const isNew = disk.hardState.term === 0 && disk.entries.length === 0 && disk.snapshot === null
     member.raft = new Raft(config, isNew ? null : recovered, member.applied)
     member.membership = member.raft.membership
@@ -186,8 +198,9 @@ export class RaftTestCluster {
     if (this.membership.outgoing !== undefined) return true
     const open = ({ index, kind }: Entry): boolean => kind === 'config' && index > this.committed.length
     return (
-      this.members.some(({ disk, raft }) => disk.entries.some(open) || (raft?.entries(this.committed.length + 1, 1e9) ?? []).some(open)) ||
-      this.network.some(message => message.type === 'append' && message.entries.some(open))
+      this.members.some(
+        ({ disk, raft }) => disk.entries.some(open) || (raft?.entries(this.committed.length + 1, 1e9) ?? []).some(open)
+      ) || this.network.some(message => message.type === 'append' && message.entries.some(open))
     )
   }
 
@@ -279,7 +292,8 @@ export class RaftTestCluster {
     if (!again) this.network.splice(at, 1)
     if (this.cut.has(`${message.from}>${message.to}`)) return
     const { raft, membership } = this.member(message.to)
-    if (this.#options.leaves === true && raft !== null && membership.removed.includes(message.from)) this.#leave(this.member(message.from))
+    if (this.#options.leaves === true && raft !== null && membership.removed.includes(message.from))
+      this.#leave(this.member(message.from))
     else this.act(message.to, raft => raft.step(message))
   }
 
@@ -333,7 +347,9 @@ export class RaftTestCluster {
     if (ready.snapshot !== null) {
       const { index, term } = ready.snapshot.meta
       assert(index > member.applied, 'a snapshot moves the state machine forward', { id: member.id, index })
-      assert(this.committed[index - 1]?.term === term, 'State machine safety: a snapshot is of what was applied', { index })
+      assert(this.committed[index - 1]?.term === term, 'State machine safety: a snapshot is of what was applied', {
+        index
+      })
       const { membership } = ready.snapshot.meta
       const expected = this.memberships.findLast(change => change.index <= index)?.membership
       assert(same(membership, expected), 'A snapshot has the membership of its index', { index })
@@ -341,7 +357,8 @@ export class RaftTestCluster {
       member.membership = membership
     }
     for (const entry of ready.committed) this.#apply(member, entry)
-    for (const { index, contexts } of ready.readStates) for (const context of contexts) this.#completeRead(member, context, index)
+    for (const { index, contexts } of ready.readStates)
+      for (const context of contexts) this.#completeRead(member, context, index)
     for (const context of ready.readsLost) {
       this.lostReads.add(context)
       member.reads.delete(context)
@@ -356,7 +373,10 @@ export class RaftTestCluster {
     member.isRemoved = true
   }
 
-  /** Records the departing member's last committed entry. A removed member sends this to its former peers each time it starts. */
+  /**
+   * Records the departing member's last committed entry. A removed member sends this to its former peers each time it
+   * starts.
+   */
   #recordDepartureNotice({ raft, membership, id }: TestMember): void {
     if (raft === null) return
     this.#departureNotices.set(id, { members: membersOf(membership), decided: raft.lastCommitted })
@@ -377,7 +397,10 @@ export class RaftTestCluster {
     for (const entry of ready.entries) {
       if (remaining-- <= 0) break
       const first = disk.entries[0]?.index ?? (disk.snapshot?.index ?? 0) + 1
-      assert(entry.index - first <= disk.entries.length, 'the saved log has no gap', { id: member.id, index: entry.index })
+      assert(entry.index - first <= disk.entries.length, 'the saved log has no gap', {
+        id: member.id,
+        index: entry.index
+      })
       this.#checkMatching(disk, entry, first)
       disk.entries.length = entry.index - first
       disk.entries.push(entry)
@@ -398,18 +421,28 @@ export class RaftTestCluster {
   }
 
   #apply(member: TestMember, entry: Entry): void {
-    assert(entry.index === member.applied + 1, 'State machine safety: applied in order, without gap', { id: member.id, index: entry.index })
+    assert(entry.index === member.applied + 1, 'State machine safety: applied in order, without gap', {
+      id: member.id,
+      index: entry.index
+    })
     member.applied = entry.index
     if (entry.kind === 'config') member.membership = (member.raft as Raft).applyChange(entry).membership
     const before = this.committed[entry.index - 1]
     if (before !== undefined) {
       const same = before.term === entry.term && decoder.decode(before.data) === decoder.decode(entry.data)
-      assert(same, 'State machine safety: one entry an index', { id: member.id, index: entry.index, term: entry.term, before: before.term })
+      assert(same, 'State machine safety: one entry an index', {
+        id: member.id,
+        index: entry.index,
+        term: entry.term,
+        before: before.term
+      })
       return
     }
     this.committed[entry.index - 1] = entry
     // The quorum depends on the membership that the leader had applied, which may be one change behind the latest.
-    const holders = this.members.filter(({ disk, lostDisk }) => hasEntry(disk, entry) || hasEntry(lostDisk, entry)).map(({ id }) => id)
+    const holders = this.members
+      .filter(({ disk, lostDisk }) => hasEntry(disk, entry) || hasEntry(lostDisk, entry))
+      .map(({ id }) => id)
     const held = this.memberships.slice(-2).some(({ membership }) => isQuorum(membership, holders))
     assert(held, 'Durability: what is applied is on the disks of a majority', { index: entry.index })
     if (entry.kind === 'config') this.memberships.push({ index: entry.index, membership: member.membership })
@@ -418,21 +451,33 @@ export class RaftTestCluster {
   #completeRead(member: TestMember, context: number, index: number): void {
     const floor = member.reads.get(context)
     if (floor === undefined) return // The read began before a restart.
-    assert(index >= floor, 'Linearizable reads: a read sees what was acknowledged before it', { id: member.id, index, floor })
+    assert(index >= floor, 'Linearizable reads: a read sees what was acknowledged before it', {
+      id: member.id,
+      index,
+      floor
+    })
     member.reads.delete(context)
     this.readResults.set(context, index)
   }
 
-  /** Checks the Log Matching property by induction: an index and a term identify one entry, which has one predecessor. */
+  /**
+   * Checks the Log Matching property by induction: an index and a term identify one entry, which has one predecessor.
+   */
   #checkMatching(disk: FakeDisk, entry: Entry, first: number): void {
     const before = entry.index - 1
-    const prevTerm = before >= first ? disk.entries[before - first]?.term : before === disk.snapshot?.index ? disk.snapshot.term : undefined
+    const prevTerm =
+      before >= first
+        ? disk.entries[before - first]?.term
+        : before === disk.snapshot?.index
+          ? disk.snapshot.term
+          : undefined
     const data = decoder.decode(entry.data)
     const key = `${entry.index} ${entry.term}`
     const seen = this.#seenEntries.get(key)
     if (seen === undefined) this.#seenEntries.set(key, { data, prevTerm })
     else {
-      const same = seen.data === data && (seen.prevTerm === prevTerm || seen.prevTerm === undefined || prevTerm === undefined)
+      const same =
+        seen.data === data && (seen.prevTerm === prevTerm || seen.prevTerm === undefined || prevTerm === undefined)
       assert(same, 'Log matching: one entry per index and term, one history before it', { key })
     }
   }
@@ -459,7 +504,11 @@ export class RaftTestCluster {
     if (!raft.isLeader) return
     if (member.ledTerm !== term) {
       const other = this.#leaders.get(term)
-      assert(other === undefined || other === member.id, 'Election safety: one leader a term', { term, other, id: member.id })
+      assert(other === undefined || other === member.id, 'Election safety: one leader a term', {
+        term,
+        other,
+        id: member.id
+      })
       this.#leaders.set(term, member.id)
       this.#checkCompleteness(member)
       this.#checkDecision(member)
@@ -476,7 +525,10 @@ export class RaftTestCluster {
    */
   #checkCompleteness({ id, disk }: TestMember): void {
     for (const entry of this.committed.slice(disk.snapshot?.index ?? 0)) {
-      assert(hasEntry(disk, entry), 'Leader completeness: a new leader has all that was committed', { id, index: entry.index })
+      assert(hasEntry(disk, entry), 'Leader completeness: a new leader has all that was committed', {
+        id,
+        index: entry.index
+      })
     }
   }
 }
@@ -517,7 +569,10 @@ function hasEntry(disk: FakeDisk | null, entry: Entry): boolean {
   return first !== undefined && disk.entries[entry.index - first]?.term === entry.term
 }
 
-/** Ticks once, and checks that a tick that Raft declared idle really has no effect, so that a caller can safely sleep through it. */
+/**
+ * Ticks once, and checks that a tick that Raft declared idle really has no effect, so that a caller can safely sleep
+ * through it.
+ */
 function tickOnce(raft: Raft): void {
   const { idleTicks } = raft
   const before = idleTicks > 0 ? raft.status() : undefined
@@ -525,6 +580,11 @@ function tickOnce(raft: Raft): void {
   raft.tick()
   if (before === undefined) return
   const { role, term, leader } = raft.status()
-  assert(raft.hasReady() === had && role === before.role && term === before.term && leader === before.leader, 'a quiet tick does nothing')
-  assert(raft.idleTicks === idleTicks - 1 || idleTicks === Number.POSITIVE_INFINITY, 'quiet ticks are counted', { quietTicks: idleTicks })
+  assert(
+    raft.hasReady() === had && role === before.role && term === before.term && leader === before.leader,
+    'a quiet tick does nothing'
+  )
+  assert(raft.idleTicks === idleTicks - 1 || idleTicks === Number.POSITIVE_INFINITY, 'quiet ticks are counted', {
+    quietTicks: idleTicks
+  })
 }

@@ -1,4 +1,5 @@
-// The client actor of the conformance suite. It forwards requests to a storage backend, and records what its watches receive.
+// The client actor of the conformance suite. It forwards requests to a storage backend, and records what its watches
+// receive.
 
 import {
   type Actor,
@@ -13,7 +14,12 @@ import {
 import type { StoreRef, StoreWatch, StoreWatchBatch } from '../../../lib/store/storage/index.js'
 
 export interface ProbeProtocol {
-  ask(request: { readonly to: string; readonly type: string; readonly body?: unknown; readonly timeoutMs: number }): Outcome<unknown>
+  ask(request: {
+    readonly to: string
+    readonly type: string
+    readonly body?: unknown
+    readonly timeoutMs: number
+  }): Outcome<unknown>
   /** Opens a watch and starts reading it. If `held` is set, reading starts only on `release`. */
   watch(request: WatchRequest): Outcome<null>
   /** Reads a watch that was held. */
@@ -49,7 +55,12 @@ export const probe: Actor<ProbeProtocol, void, Map<string, Watch>> = {
   init: () => new Map(),
   on: {
     *ask(_ctx, _state, { to, type, body, timeoutMs }) {
-      return (yield* ask(to as string as StoreRef, timeoutMs, type as 'revision', ...([body] as unknown as []))) as Outcome<unknown>
+      return (yield* ask(
+        to as string as StoreRef,
+        timeoutMs,
+        type as 'revision',
+        ...([body] as unknown as [])
+      )) as Outcome<unknown>
     },
     *watch(ctx, state, { to, name, watch, window, held }) {
       const opened = yield* open(to as string as StoreRef, openTimeoutMs, 'watch', watch, window)

@@ -23,7 +23,10 @@ export const packedCases: readonly StorageCase[] = [
       t.strictSame([text(results[1].kvs[0].value), text(results[2].prevs[0].value)], [text(large), text(large)])
       const past = { key: key('a'), revision: r + 1 }
       t.equal(text((await mustSucceed(storage, 'range', past)).kvs[0].value), text(large))
-      t.equal(text(decodePackedValue((await mustSucceed(storage, 'range', { ...past, packed: true })).kvs[0].value)), text(large))
+      t.equal(
+        text(decodePackedValue((await mustSucceed(storage, 'range', { ...past, packed: true })).kvs[0].value)),
+        text(large)
+      )
       for (const packed of [false, true]) {
         const name = `packed ${packed}`
         await storage.watch(name, { ...all, startRevision: r + 1, packed })
@@ -40,7 +43,10 @@ export const packedCases: readonly StorageCase[] = [
       for (const value of [small, small.subarray(0, 12)]) {
         await mustSucceed(storage, ...write({ type: 'put', key: key('a'), value }))
         t.equal(text((await mustSucceed(storage, 'range', { key: key('a') })).kvs[0].value), text(value))
-        t.equal(text(decodePackedValue((await mustSucceed(storage, 'range', { key: key('a'), packed: true })).kvs[0].value)), text(value))
+        t.equal(
+          text(decodePackedValue((await mustSucceed(storage, 'range', { key: key('a'), packed: true })).kvs[0].value)),
+          text(value)
+        )
       }
     }
   }

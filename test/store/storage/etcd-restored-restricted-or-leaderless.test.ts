@@ -1,4 +1,5 @@
-// Tests how the etcd client handles a real etcd that is restored from a backup, grants access to only one prefix, or has no leader.
+// Tests how the etcd client handles a real etcd that is restored from a backup, grants access to only one prefix, or
+// has no leader.
 
 import '../../slow.js'
 import { execFileSync } from 'node:child_process'
@@ -16,11 +17,17 @@ type Test = import('tap').Test
 type Storage = Awaited<ReturnType<typeof startStorageOnThreads>>
 
 const [found, etcdctl] = [findEtcd(), findProgram('etcdctl')]
-const options = { timeout: 600_000, skip: ('missing' in found && found.missing) || ('missing' in etcdctl && etcdctl.missing) }
+const options = {
+  timeout: 600_000,
+  skip: ('missing' in found && found.missing) || ('missing' in etcdctl && etcdctl.missing)
+}
 const address = 'control-0/etcd-storage'
 const everyKey = { key: '\0', end: '\0', startRevision: 0 }
 
-async function startEtcd(t: Test, ...args: [count: number, tls?: Parameters<typeof RealEtcd.start>[2]]): Promise<RealEtcd> {
+async function startEtcd(
+  t: Test,
+  ...args: [count: number, tls?: Parameters<typeof RealEtcd.start>[2]]
+): Promise<RealEtcd> {
   const etcd = await RealEtcd.start('etcd' in found ? found.etcd : '', ...args)
   t.teardown(() => etcd.stop())
   return etcd
@@ -63,12 +70,24 @@ t.test(
     await overtaken.until('the event arrives', async () => eventLinesOf(await overtaken.seen('all')).length > 0)
     await restore()
 
-    await plain.until('the storage reports a fatal problem', async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true)
-    t.match(factsOf(plain).problem, new RegExp(`went back from ${lost} to ${lost - 1}.*Stop the cluster and start it again`))
-    t.hasStrict(await plain.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
+    await plain.until(
+      'the storage reports a fatal problem',
+      async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true
+    )
+    t.match(
+      factsOf(plain).problem,
+      new RegExp(`went back from ${lost} to ${lost - 1}.*Stop the cluster and start it again`)
+    )
+    t.hasStrict(await plain.ask(...write(put('/registry/a', '1'))), {
+      ok: false,
+      error: { code: 'restored', definite: true }
+    })
 
     for (const key of ['/other/a', '/other/b']) runEtcdctl('--endpoints', url, 'put', key, '1')
-    t.hasStrict(await overtaken.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
+    t.hasStrict(await overtaken.ask(...write(put('/registry/a', '1'))), {
+      ok: false,
+      error: { code: 'restored', definite: true }
+    })
     t.match(factsOf(overtaken).problem, new RegExp(`its revision ${lost} has different content now`))
     t.equal(runEtcdctl('--endpoints', url, 'get', '/registry/a'), '', 'nothing was written')
   }
@@ -81,9 +100,20 @@ t.test("the etcd user needs only read and write access to the cluster's prefix",
     writeFileSync(path.join(directory, name), pem)
     return path.join(directory, name)
   }
-  const files = { caFile: file('ca', pki.caPem), certFile: file('cert', pki.server.certPem), keyFile: file('key', pki.server.keyPem) }
+  const files = {
+    caFile: file('ca', pki.caPem),
+    certFile: file('cert', pki.server.certPem),
+    keyFile: file('key', pki.server.keyPem)
+  }
   const etcd = await startEtcd(t, 1, files)
-  const flags = ['--cacert', files.caFile, '--cert', file('admin', pki.admin.certPem), '--key', file('admin-key', pki.admin.keyPem)]
+  const flags = [
+    '--cacert',
+    files.caFile,
+    '--cert',
+    file('admin', pki.admin.certPem),
+    '--key',
+    file('admin-key', pki.admin.keyPem)
+  ]
   const asAdmin = (...args: string[]): string => runEtcdctl('--endpoints', etcd.urls.join(), ...flags, ...args)
   await etcd.until('etcd is serving', () =>
     Promise.resolve()
@@ -124,16 +154,20 @@ t.test("the etcd user needs only read and write access to the cluster's prefix",
   t.match(factsOf(reader).problem, /denies write access to the keys under \/readable\/: .*Grant readwrite/)
 })
 
-t.test('the storage waits for an etcd that has no leader', { ...options, skip: skipUnlessLong || options.skip }, async t => {
-  const etcd = await startEtcd(t, 2)
-  await etcd.waitUntilHealthy()
-  const [own, other] = etcd.urls as [string, string]
-  etcd.pause(other, true)
-  const storage = await startStorage(t, [own])
-  await storage.until('the storage reports why it is waiting', async () =>
-    /a majority of its members/.test(String(factsOf(storage).problem))
-  )
-  t.equal(factsOf(storage).fatal, undefined)
-  etcd.pause(other, false)
-  await waitUntilReady(storage)
-})
+t.test(
+  'the storage waits for an etcd that has no leader',
+  { ...options, skip: skipUnlessLong || options.skip },
+  async t => {
+    const etcd = await startEtcd(t, 2)
+    await etcd.waitUntilHealthy()
+    const [own, other] = etcd.urls as [string, string]
+    etcd.pause(other, true)
+    const storage = await startStorage(t, [own])
+    await storage.until('the storage reports why it is waiting', async () =>
+      /a majority of its members/.test(String(factsOf(storage).problem))
+    )
+    t.equal(factsOf(storage).fatal, undefined)
+    etcd.pause(other, false)
+    await waitUntilReady(storage)
+  }
+)

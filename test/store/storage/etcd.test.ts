@@ -17,7 +17,11 @@ const attemptMs = 1_000
 const everyKey = { key: '\0', end: '\0', startRevision: 0 }
 
 const address = 'control-0/etcd-storage'
-const startStorage = (servers: readonly string[], prefix = '/registry', compactEveryMs = 0): ReturnType<typeof startStorageOnThreads> =>
+const startStorage = (
+  servers: readonly string[],
+  prefix = '/registry',
+  compactEveryMs = 0
+): ReturnType<typeof startStorageOnThreads> =>
   startStorageOnThreads([{ address, actor: 'etcd-storage', args: { servers, prefix, compactEveryMs } }])
 
 async function commit(storage: StorageHarness, key: string, value: string): Promise<number> {
@@ -28,7 +32,10 @@ async function commit(storage: StorageHarness, key: string, value: string): Prom
 const waitUntilServing = (storage: StorageHarness): Promise<void> =>
   storage.until('the storage responds', async () => (await storage.ask('revision')).ok)
 
-/** Writes until `stopping` returns true. Like an API server, it checks whether an indeterminate write happened before it retries. */
+/**
+ * Writes until `stopping` returns true. Like an API server, it checks whether an indeterminate write happened before it
+ * retries.
+ */
 async function keepWriting(storage: StorageHarness, key: string, stopping: () => boolean): Promise<number> {
   for (let at = 1; ; at++) {
     const revision = (await storage.ask('range', { key }, attemptMs)) as {
@@ -132,7 +139,11 @@ else {
       for (const bytes of [1.6e6, 4e6]) {
         const large = { type: 'put', key: '/registry/large', value: new Uint8Array(bytes) }
         const outcome = await one.ask('txn', { compares: [], success: [large], failure: [] })
-        t.hasStrict(outcome, { ok: false, error: { code: 'request too large', definite: true } }, `a value of ${bytes} bytes is rejected`)
+        t.hasStrict(
+          outcome,
+          { ok: false, error: { code: 'request too large', definite: true } },
+          `a value of ${bytes} bytes is rejected`
+        )
       }
       t.hasStrict(await one.ask('range', { key: '/registry/large' }), { ok: true, value: { count: 0 } })
     })
@@ -214,11 +225,20 @@ else {
         await Promise.all([tooOld.close(), both.close(), other.close(), denied.close()])
         await Promise.all([a.stop(), b.stop(), guarded.stop()])
       })
-      await tooOld.until('the storage reports a fatal problem', async () => tooOld.runtime.facts.of(address)?.fatal === true)
-      t.match(tooOld.runtime.facts.of(address), { ready: false, problem: /it is version 3\.3\.10, and at least 3\.4\.0 is needed/ })
+      await tooOld.until(
+        'the storage reports a fatal problem',
+        async () => tooOld.runtime.facts.of(address)?.fatal === true
+      )
+      t.match(tooOld.runtime.facts.of(address), {
+        ready: false,
+        problem: /it is version 3\.3\.10, and at least 3\.4\.0 is needed/
+      })
       t.hasStrict(await tooOld.ask('revision'), { error: { code: 'unavailable', definite: true } })
 
-      await denied.until('the storage reports a fatal problem', async () => denied.runtime.facts.of(address)?.fatal === true)
+      await denied.until(
+        'the storage reports a fatal problem',
+        async () => denied.runtime.facts.of(address)?.fatal === true
+      )
       t.match(denied.runtime.facts.of(address), {
         ready: false,
         problem: /denies read access .*: etcdserver: user name is empty/

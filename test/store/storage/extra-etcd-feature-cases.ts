@@ -20,7 +20,10 @@ import {
   write
 } from './harness.js'
 
-/** Writes three keys whose order depends on whether they are sorted by name, value, version, create revision or mod revision. */
+/**
+ * Writes three keys whose order depends on whether they are sorted by name, value, version, create revision or mod
+ * revision.
+ */
 const threeKeys = ({ key, revision: r }: CaseScope) => {
   const steps: ScriptStep[] = [
     [write(put(key('b'), 'x')), succeedsWith({ revision: r + 1 })],
@@ -88,12 +91,24 @@ const txns: readonly StorageCase[] = [
     const first = kv(key('a'), '1', r + 1, r + 1, 1)
     return [
       [write(ignoring), rejectedWith('key not found', 'etcdserver: key not found')],
-      [write({ ...put(key('a'), '1'), prevKv: true } as never), succeedsWith({ revision: r + 1, results: [{ type: 'put' }] })],
-      [write({ ...put(key('a'), '2'), prevKv: true } as never), succeedsWith({ revision: r + 2, results: [{ type: 'put', prev: first }] })],
+      [
+        write({ ...put(key('a'), '1'), prevKv: true } as never),
+        succeedsWith({ revision: r + 1, results: [{ type: 'put' }] })
+      ],
+      [
+        write({ ...put(key('a'), '2'), prevKv: true } as never),
+        succeedsWith({ revision: r + 2, results: [{ type: 'put', prev: first }] })
+      ],
       [write(ignoring), succeedsWith({ revision: r + 3 })],
       [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 3, 3)] })],
-      [write({ ...put(key('a'), '3'), ignoreValue: true } as never), rejectedWith('value provided', 'etcdserver: value is provided')],
-      [write({ ...put(key('a'), '3'), lease: 77 } as never), rejectedWith('lease not found', 'etcdserver: requested lease not found')],
+      [
+        write({ ...put(key('a'), '3'), ignoreValue: true } as never),
+        rejectedWith('value provided', 'etcdserver: value is provided')
+      ],
+      [
+        write({ ...put(key('a'), '3'), lease: 77 } as never),
+        rejectedWith('lease not found', 'etcdserver: requested lease not found')
+      ],
       [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 3, 3)], revision: r + 3 })]
     ]
   }),
@@ -110,7 +125,10 @@ const txns: readonly StorageCase[] = [
         [write(put(key('a'), '1')), succeedsWith({ revision: r + 1 })],
         [
           write(put(key('a'), '2'), nested('x')),
-          succeedsWith({ revision: r + 2, results: [{ type: 'put' }, { type: 'txn', succeeded: true, results: [{ type: 'put' }] }] })
+          succeedsWith({
+            revision: r + 2,
+            results: [{ type: 'put' }, { type: 'txn', succeeded: true, results: [{ type: 'put' }] }]
+          })
         ],
         [range(key('b')), succeedsWith({ kvs: [kv(key('b'), 'yes x', r + 2, r + 2, 1)] })],
         [
@@ -121,7 +139,10 @@ const txns: readonly StorageCase[] = [
               {
                 type: 'txn',
                 succeeded: false,
-                results: [{ type: 'put' }, { type: 'range', kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1, more: false }]
+                results: [
+                  { type: 'put' },
+                  { type: 'range', kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1, more: false }
+                ]
               },
               { type: 'delete', deleted: 1 }
             ]
@@ -144,7 +165,10 @@ const watches: readonly StorageCase[] = [
         const [type, body] = write(op)
         await mustSucceed(storage, type, body)
       }
-      t.strictSame(await waitForEvents(storage, 'deletes', 2), [`delete ${key('a')} @${r + 2}`, `delete ${key('b')} @${r + 5}`])
+      t.strictSame(await waitForEvents(storage, 'deletes', 2), [
+        `delete ${key('a')} @${r + 2}`,
+        `delete ${key('b')} @${r + 5}`
+      ])
       t.strictSame(await waitForEvents(storage, 'puts', 3), [
         `put ${key('a')} 1 @${r + 1}`,
         `put ${key('a')} 2 @${r + 3}`,

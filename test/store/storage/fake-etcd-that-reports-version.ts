@@ -10,13 +10,24 @@ export interface FakeEtcd {
 }
 
 export async function fakeEtcd(version: string): Promise<FakeEtcd> {
-  const descriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8')) as ProtobufDescriptor
+  const descriptor = JSON.parse(
+    readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8')
+  ) as ProtobufDescriptor
   const codec = new ProtobufCodec(descriptor, { isKey: () => false })
   const path = '/etcdserverpb.Maintenance/Status'
-  const response = codec.encode(descriptor.methods[path]?.response as string, { header: { clusterId: 1n }, version, leader: 1n })
+  const response = codec.encode(descriptor.methods[path]?.response as string, {
+    header: { clusterId: 1n },
+    version,
+    leader: 1n
+  })
   const identity = (bytes: Buffer): Buffer => bytes
   const streams = { requestStream: false, responseStream: false }
-  const codecs = { requestSerialize: identity, requestDeserialize: identity, responseSerialize: identity, responseDeserialize: identity }
+  const codecs = {
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity
+  }
   const server = new grpc.Server()
   server.addService({ status: { path, ...streams, ...codecs } }, {
     status: (_: unknown, callback: (error: null, response: Uint8Array) => void) => callback(null, Buffer.from(response))

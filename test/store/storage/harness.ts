@@ -10,11 +10,17 @@ import type { WatchRecord } from './client-actor.js'
 
 export interface StorageHarness {
   ask(type: string, body?: unknown, timeoutMs?: number): Promise<Outcome<any>>
-  watch(name: string, watch: StoreWatch, options?: { readonly window?: number; readonly held?: boolean }): Promise<Outcome<null>>
+  watch(
+    name: string,
+    watch: StoreWatch,
+    options?: { readonly window?: number; readonly held?: boolean }
+  ): Promise<Outcome<null>>
   release(name: string): Promise<void>
   closeWatch(name: string): Promise<void>
   seen(name: string): Promise<WatchRecord>
-  /** Waits until the condition holds. After a generous timeout, it rejects with an error that includes `description`. */
+  /**
+   * Waits until the condition holds. After a generous timeout, it rejects with an error that includes `description`.
+   */
   until(description: string, condition: () => Promise<boolean>): Promise<void>
   close(): Promise<void>
 }
@@ -60,7 +66,11 @@ export const scriptedCase = (name: string, steps: (scope: CaseScope) => readonly
   async run(t, storage, scope) {
     for (const [[type, body], expected] of steps(scope)) {
       const outcome = bytesToText(await storage.ask(type, body))
-      t.strictSame(projectOnto(outcome, expected), expected, `${type} ${JSON.stringify(bytesToText(body))} has the expected outcome`)
+      t.strictSame(
+        projectOnto(outcome, expected),
+        expected,
+        `${type} ${JSON.stringify(bytesToText(body))} has the expected outcome`
+      )
     }
   }
 })
@@ -86,10 +96,19 @@ export const write = (...ops: StoreOp[]) => txn([], ops)
 type Target = 'version' | 'create' | 'mod' | 'lease' | 'value'
 type Result = StoreCompare['result']
 export const compare = (key: string, target: Target, result: Result, operand: number | string): StoreCompare =>
-  (typeof operand === 'string' ? { key, target, result, operand: bytes(operand) } : { key, target, result, operand }) as StoreCompare
+  (typeof operand === 'string'
+    ? { key, target, result, operand: bytes(operand) }
+    : { key, target, result, operand }) as StoreCompare
 
 /** An expected key-value pair in a response, with its value as text. */
-export const kv = (key: string, value: string, createRevision: number, modRevision: number, version: number, lease = 0) => ({
+export const kv = (
+  key: string,
+  value: string,
+  createRevision: number,
+  modRevision: number,
+  version: number,
+  lease = 0
+) => ({
   key,
   value,
   createRevision,
@@ -109,10 +128,19 @@ export function bytesToText(value: unknown): unknown {
 /** Reduces a value to the fields that `pattern` has. Arrays keep all their items. */
 export function projectOnto(value: unknown, pattern: unknown): unknown {
   if (Array.isArray(value) && Array.isArray(pattern)) return value.map((item, at) => projectOnto(item, pattern[at]))
-  if (typeof value !== 'object' || value === null || typeof pattern !== 'object' || pattern === null || Array.isArray(value)) return value
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    typeof pattern !== 'object' ||
+    pattern === null ||
+    Array.isArray(value)
+  )
+    return value
   const record = value as Readonly<Record<string, unknown>>
   return Object.fromEntries(
-    Object.entries(pattern).flatMap(([name, subpattern]) => (name in record ? [[name, projectOnto(record[name], subpattern)]] : []))
+    Object.entries(pattern).flatMap(([name, subpattern]) =>
+      name in record ? [[name, projectOnto(record[name], subpattern)]] : []
+    )
   )
 }
 
@@ -122,13 +150,18 @@ export function projectOnto(value: unknown, pattern: unknown): unknown {
 export const formatEvent = ({ type, kv: { key, value, modRevision } }: StoreWatchBatch['events'][number]): string =>
   type === 'put' ? `put ${key} ${bytesToText(value)} @${modRevision}` : `delete ${key} @${modRevision}`
 
-export const eventLinesOf = ({ batches }: WatchRecord): string[] => batches.flatMap(batch => batch.events.map(formatEvent))
+export const eventLinesOf = ({ batches }: WatchRecord): string[] =>
+  batches.flatMap(batch => batch.events.map(formatEvent))
 
-export const endOf = async (storage: StorageHarness, name: string): Promise<Failure | 'end' | null> => (await storage.seen(name)).end
+export const endOf = async (storage: StorageHarness, name: string): Promise<Failure | 'end' | null> =>
+  (await storage.seen(name)).end
 
 /** Waits for at least `count` events, and returns all events so far as text. */
 export async function waitForEvents(storage: StorageHarness, name: string, count: number): Promise<string[]> {
-  await storage.until(`the watch ${name} receives ${count} events`, async () => eventLinesOf(await storage.seen(name)).length >= count)
+  await storage.until(
+    `the watch ${name} receives ${count} events`,
+    async () => eventLinesOf(await storage.seen(name)).length >= count
+  )
   return eventLinesOf(await storage.seen(name))
 }
 
@@ -140,7 +173,8 @@ export function findOrderViolations({ batches }: WatchRecord): string[] {
   for (const { revision, events } of batches) {
     if (revision < lastBatchRevision) violations.push(`batch of ${revision} after one of ${lastBatchRevision}`)
     for (const { kv } of events) {
-      if (kv.modRevision <= lastBatchRevision) violations.push(`event of ${kv.modRevision} after ${lastBatchRevision} was told`)
+      if (kv.modRevision <= lastBatchRevision)
+        violations.push(`event of ${kv.modRevision} after ${lastBatchRevision} was told`)
       if (kv.modRevision < last) violations.push(`event of ${kv.modRevision} after one of ${last}`)
       if (kv.modRevision > revision) violations.push(`event of ${kv.modRevision} in a batch of ${revision}`)
       last = kv.modRevision

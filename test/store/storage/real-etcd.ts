@@ -1,4 +1,5 @@
-// Runs a real etcd cluster for tests. Its members listen on loopback, keep their data in a temporary directory, and are killed by pid.
+// Runs a real etcd cluster for tests. Its members listen on loopback, keep their data in a temporary directory, and are
+// killed by pid.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
@@ -12,7 +13,10 @@ const startTimeoutMs = 60_000
 const statusTimeoutMs = 1_000
 const pollMs = 20
 
-/** Returns the etcd binary that `KABUKI_TEST_ETCD` names, or else an available one. If there is none, returns the reason. */
+/**
+ * Returns the etcd binary that `KABUKI_TEST_ETCD` names, or else an available one. If there is none, returns the
+ * reason.
+ */
 export function findEtcd(): { readonly etcd: string } | { readonly missing: string } {
   const found = process.env.KABUKI_TEST_ETCD ? { path: process.env.KABUKI_TEST_ETCD } : findProgram('etcd')
   return 'path' in found ? { etcd: found.path } : found
@@ -64,7 +68,15 @@ export class RealEtcd {
         ...['--initial-cluster', names.map((other, index) => `${other}=${peer(index)}`).join(',')],
         ...(tls === undefined
           ? []
-          : ['--cert-file', tls.certFile, '--key-file', tls.keyFile, '--trusted-ca-file', tls.caFile, '--client-cert-auth'])
+          : [
+              '--cert-file',
+              tls.certFile,
+              '--key-file',
+              tls.keyFile,
+              '--trusted-ca-file',
+              tls.caFile,
+              '--client-cert-auth'
+            ])
       ]
       return { name, url, args, process: undefined as unknown as ChildProcess, output: '' }
     })
@@ -115,7 +127,9 @@ export class RealEtcd {
     })
   }
 
-  async #status(url: string): Promise<{ readonly header: { readonly member_id: string }; readonly leader?: string } | undefined> {
+  async #status(
+    url: string
+  ): Promise<{ readonly header: { readonly member_id: string }; readonly leader?: string } | undefined> {
     try {
       const signal = AbortSignal.timeout(statusTimeoutMs)
       const response = await fetch(`${url}/v3/maintenance/status`, { method: 'POST', body: '{}', signal })
@@ -137,7 +151,9 @@ export class RealEtcd {
     this.#run(this.#memberAt(url))
   }
 
-  /** Stops a member briefly to copy its files. Returns a function that restores that copy. This works only without TLS. */
+  /**
+   * Stops a member briefly to copy its files. Returns a function that restores that copy. This works only without TLS.
+   */
   async backUp(url: string): Promise<() => Promise<void>> {
     const files = path.join(this.#directory, this.#memberAt(url).name)
     const whileStopped = async (work: () => void): Promise<void> => {
@@ -160,7 +176,8 @@ export class RealEtcd {
   }
 
   async stop(): Promise<void> {
-    for (const { url, process } of this.#members) if (process.exitCode === null && process.signalCode === null) await this.kill(url)
+    for (const { url, process } of this.#members)
+      if (process.exitCode === null && process.signalCode === null) await this.kill(url)
     rmSync(this.#directory, { recursive: true, force: true })
   }
 
@@ -171,7 +188,8 @@ export class RealEtcd {
   }
 
   #run(member: Member): void {
-    const env = { PATH: process.env.PATH, HOME: this.#directory } // Do not inherit any ETCD_* variables from this machine.
+    // Do not inherit any ETCD_* variables from this machine.
+    const env = { PATH: process.env.PATH, HOME: this.#directory }
     member.process = spawn(this.#etcd, member.args, { env, stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [member.process.stdout, member.process.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -184,7 +202,8 @@ export class RealEtcd {
   async until(description: string, condition: () => Promise<boolean>): Promise<void> {
     const untilMs = performance.now() + startTimeoutMs
     while (!(await condition())) {
-      if (performance.now() > untilMs) throw new Error(`in vain: ${description}\n${this.#members.map(({ output }) => output).join('\n')}`)
+      if (performance.now() > untilMs)
+        throw new Error(`in vain: ${description}\n${this.#members.map(({ output }) => output).join('\n')}`)
       await sleep(pollMs)
     }
   }

@@ -24,39 +24,52 @@ const ranges: readonly StorageCase[] = [
     [range(key('a')), succeedsWith({ ...none, revision: r })],
     [range(all.key, { end: all.end }), succeedsWith({ ...none, revision: r })]
   ]),
-  scriptedCase("each put creates one revision, and updates the key's create revision, mod revision and version", ({ key, revision: r }) => [
-    [write(put(key('a'), '1')), succeedsWith({ succeeded: true, revision: r + 1 })],
-    [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '1', r + 1, r + 1, 1)], count: 1, more: false, revision: r + 1 })],
-    [write(put(key('a'), '2')), succeedsWith({ succeeded: true, revision: r + 2 })],
-    [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)] })],
-    [write(del(key('a'))), succeedsWith({ revision: r + 3 })],
-    [range(key('a')), succeedsWith({ ...none, revision: r + 3 })],
-    [write(put(key('a'), '3')), succeedsWith({ revision: r + 4 })],
-    [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '3', r + 4, r + 4, 1)] })]
-  ]),
-  scriptedCase('a range returns keys in byte order, including its start and excluding its end', ({ key, all, revision: r }) => {
-    const at = r + 1
-    const b = kv(key('b'), '1', at, at, 1)
-    const b0 = kv(`${key('b')}\0`, '2', at, at, 1)
-    const bang = kv(key('b!'), '3', at, at, 1)
-    const high = kv(key('b\u00ff'), '4', at, at, 1)
-    const c = kv(key('c'), '5', at, at, 1)
-    return [
-      [write(...[c, high, b, bang, b0].map(({ key, value }) => put(key, value))), succeedsWith({ revision: at })],
-      [range(all.key, { end: all.end }), succeedsWith({ kvs: [b, b0, bang, high, c], count: 5, more: false })],
-      [range(key('b'), { end: key('c') }), succeedsWith({ kvs: [b, b0, bang, high], count: 4 })],
-      [range(key('b')), succeedsWith({ kvs: [b], count: 1 })],
-      [range(key('b!'), { end: all.end }), succeedsWith({ kvs: [bang, high, c] })],
-      [range(key('c'), { end: key('b') }), succeedsWith(none)]
+  scriptedCase(
+    "each put creates one revision, and updates the key's create revision, mod revision and version",
+    ({ key, revision: r }) => [
+      [write(put(key('a'), '1')), succeedsWith({ succeeded: true, revision: r + 1 })],
+      [
+        range(key('a')),
+        succeedsWith({ kvs: [kv(key('a'), '1', r + 1, r + 1, 1)], count: 1, more: false, revision: r + 1 })
+      ],
+      [write(put(key('a'), '2')), succeedsWith({ succeeded: true, revision: r + 2 })],
+      [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)] })],
+      [write(del(key('a'))), succeedsWith({ revision: r + 3 })],
+      [range(key('a')), succeedsWith({ ...none, revision: r + 3 })],
+      [write(put(key('a'), '3')), succeedsWith({ revision: r + 4 })],
+      [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '3', r + 4, r + 4, 1)] })]
     ]
-  }),
+  ),
+  scriptedCase(
+    'a range returns keys in byte order, including its start and excluding its end',
+    ({ key, all, revision: r }) => {
+      const at = r + 1
+      const b = kv(key('b'), '1', at, at, 1)
+      const b0 = kv(`${key('b')}\0`, '2', at, at, 1)
+      const bang = kv(key('b!'), '3', at, at, 1)
+      const high = kv(key('b\u00ff'), '4', at, at, 1)
+      const c = kv(key('c'), '5', at, at, 1)
+      return [
+        [write(...[c, high, b, bang, b0].map(({ key, value }) => put(key, value))), succeedsWith({ revision: at })],
+        [range(all.key, { end: all.end }), succeedsWith({ kvs: [b, b0, bang, high, c], count: 5, more: false })],
+        [range(key('b'), { end: key('c') }), succeedsWith({ kvs: [b, b0, bang, high], count: 4 })],
+        [range(key('b')), succeedsWith({ kvs: [b], count: 1 })],
+        [range(key('b!'), { end: all.end }), succeedsWith({ kvs: [bang, high, c] })],
+        [range(key('c'), { end: key('b') }), succeedsWith(none)]
+      ]
+    }
+  ),
   scriptedCase(
     'a limit truncates the results but not the count, and the next page starts after the last key',
     ({ key, all, revision: r }) => [
       [write(put(key('a')), put(key('b')), put(key('c'))), succeedsWith({ revision: r + 1 })],
       [
         range(all.key, { end: all.end, limit: 2 }),
-        succeedsWith({ kvs: [kv(key('a'), 'v', r + 1, r + 1, 1), kv(key('b'), 'v', r + 1, r + 1, 1)], count: 3, more: true })
+        succeedsWith({
+          kvs: [kv(key('a'), 'v', r + 1, r + 1, 1), kv(key('b'), 'v', r + 1, r + 1, 1)],
+          count: 3,
+          more: true
+        })
       ],
       [
         range(`${key('b')}\0`, { end: all.end, limit: 2 }),
@@ -76,17 +89,27 @@ const ranges: readonly StorageCase[] = [
     [write(del(key('b'))), succeedsWith({ revision: r + 3 })],
     [
       range(all.key, { end: all.end, revision: r + 1 }),
-      succeedsWith({ kvs: [kv(key('a'), '1', r + 1, r + 1, 1), kv(key('b'), '1', r + 1, r + 1, 1)], count: 2, revision: r + 3 })
+      succeedsWith({
+        kvs: [kv(key('a'), '1', r + 1, r + 1, 1), kv(key('b'), '1', r + 1, r + 1, 1)],
+        count: 2,
+        revision: r + 3
+      })
     ],
     [
       range(all.key, { end: all.end, revision: r + 2, limit: 1 }),
       succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 2, more: true })
     ],
-    [range(all.key, { end: all.end, revision: r + 3 }), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1 })],
+    [
+      range(all.key, { end: all.end, revision: r + 3 }),
+      succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], count: 1 })
+    ],
     [range(all.key, { end: all.end, revision: 0 }), succeedsWith({ count: 1 })]
   ]),
   scriptedCase('a read at a future revision is rejected', ({ key, revision: r }) => [
-    [range(key('a'), { revision: r + 1 }), rejectedWith('future revision', 'etcdserver: mvcc: required revision is a future revision')],
+    [
+      range(key('a'), { revision: r + 1 }),
+      rejectedWith('future revision', 'etcdserver: mvcc: required revision is a future revision')
+    ],
     [write(put(key('a'))), succeedsWith({ revision: r + 1 })],
     [range(key('a'), { revision: r + 1 }), succeedsWith({ count: 1 })]
   ]),
@@ -99,7 +122,10 @@ const ranges: readonly StorageCase[] = [
         const put = { type: 'put', key: key('a'), value }
         t.hasStrict(await storage.ask('txn', { compares: [], success: [put], failure: [] }), { ok: true })
         const read = await storage.ask('range', { key: key('a') })
-        t.ok(read.ok && Buffer.from(read.value.kvs[0].value).equals(value), `a value of ${value.length} bytes is read back unchanged`)
+        t.ok(
+          read.ok && Buffer.from(read.value.kvs[0].value).equals(value),
+          `a value of ${value.length} bytes is read back unchanged`
+        )
       }
     }
   }
@@ -145,13 +171,18 @@ const txns: readonly StorageCase[] = [
     [write(put(scope.key('a'), 'one')), succeedsWith({ succeeded: true })],
     [write(put(scope.key('a'), 'two')), succeedsWith({ succeeded: true })],
     ...comparisons(scope).map(
-      ([comparison, holds]) => [txn([comparison], []), succeedsWith({ succeeded: holds, revision: scope.revision + 2 })] as const
+      ([comparison, holds]) =>
+        [txn([comparison], []), succeedsWith({ succeeded: holds, revision: scope.revision + 2 })] as const
     )
   ]),
   scriptedCase('a transaction runs its failure branch unless all comparisons hold', ({ key, revision: r }) => [
     [write(put(key('a'), '1')), succeedsWith({ revision: r + 1 })],
     [
-      txn([compare(key('a'), 'mod', 'equal', r + 1), compare(key('b'), 'mod', 'greater', 0)], [put(key('a'), '2')], [get(key('a'))]),
+      txn(
+        [compare(key('a'), 'mod', 'equal', r + 1), compare(key('b'), 'mod', 'greater', 0)],
+        [put(key('a'), '2')],
+        [get(key('a'))]
+      ),
       succeedsWith({
         succeeded: false,
         revision: r + 1,
@@ -169,48 +200,66 @@ const txns: readonly StorageCase[] = [
     ],
     [range(key('b')), succeedsWith({ kvs: [kv(key('b'), 'else', r + 3, r + 3, 1)] })]
   ]),
-  scriptedCase('a transaction creates one revision, and each operation sees the earlier ones', ({ key, all, revision: r }) => [
-    [
-      write(put(key('a'), '1'), put(key('b'), '1'), get(all.key, { end: all.end, limit: 1 }), del(key('c')), get(key('b'))),
-      succeedsWith({
-        revision: r + 1,
-        results: [
-          { type: 'put' },
-          { type: 'put' },
-          { type: 'range', kvs: [kv(key('a'), '1', r + 1, r + 1, 1)], count: 2, more: true },
-          { type: 'delete', deleted: 0, prevs: [] },
-          { type: 'range', kvs: [kv(key('b'), '1', r + 1, r + 1, 1)], count: 1, more: false }
-        ]
-      })
-    ],
-    [range(key('b')), succeedsWith({ kvs: [kv(key('b'), '1', r + 1, r + 1, 1)] })]
-  ]),
-  scriptedCase('a delete returns the number of deleted keys, and their previous values on request', ({ key, all, revision: r }) => {
-    const a = kv(key('a'), '1', r + 1, r + 1, 1)
-    const b = kv(key('b'), '2', r + 1, r + 1, 1)
-    return [
-      [write(put(key('a'), '1'), put(key('b'), '2'), put(key('c'), '3')), succeedsWith({ revision: r + 1 })],
-      [write(del(key('c'))), succeedsWith({ revision: r + 2, results: [{ type: 'delete', deleted: 1, prevs: [] }] })],
+  scriptedCase(
+    'a transaction creates one revision, and each operation sees the earlier ones',
+    ({ key, all, revision: r }) => [
       [
-        write(del(all.key, { end: all.end, prevKv: true })),
-        succeedsWith({ revision: r + 3, results: [{ type: 'delete', deleted: 2, prevs: [a, b] }] })
+        write(
+          put(key('a'), '1'),
+          put(key('b'), '1'),
+          get(all.key, { end: all.end, limit: 1 }),
+          del(key('c')),
+          get(key('b'))
+        ),
+        succeedsWith({
+          revision: r + 1,
+          results: [
+            { type: 'put' },
+            { type: 'put' },
+            { type: 'range', kvs: [kv(key('a'), '1', r + 1, r + 1, 1)], count: 2, more: true },
+            { type: 'delete', deleted: 0, prevs: [] },
+            { type: 'range', kvs: [kv(key('b'), '1', r + 1, r + 1, 1)], count: 1, more: false }
+          ]
+        })
       ],
-      [range(all.key, { end: all.end }), succeedsWith({ ...none, revision: r + 3 })],
-      [range(all.key, { end: all.end, revision: r + 2 }), succeedsWith({ count: 2 })]
+      [range(key('b')), succeedsWith({ kvs: [kv(key('b'), '1', r + 1, r + 1, 1)] })]
     ]
-  }),
+  ),
+  scriptedCase(
+    'a delete returns the number of deleted keys, and their previous values on request',
+    ({ key, all, revision: r }) => {
+      const a = kv(key('a'), '1', r + 1, r + 1, 1)
+      const b = kv(key('b'), '2', r + 1, r + 1, 1)
+      return [
+        [write(put(key('a'), '1'), put(key('b'), '2'), put(key('c'), '3')), succeedsWith({ revision: r + 1 })],
+        [write(del(key('c'))), succeedsWith({ revision: r + 2, results: [{ type: 'delete', deleted: 1, prevs: [] }] })],
+        [
+          write(del(all.key, { end: all.end, prevKv: true })),
+          succeedsWith({ revision: r + 3, results: [{ type: 'delete', deleted: 2, prevs: [a, b] }] })
+        ],
+        [range(all.key, { end: all.end }), succeedsWith({ ...none, revision: r + 3 })],
+        [range(all.key, { end: all.end, revision: r + 2 }), succeedsWith({ count: 2 })]
+      ]
+    }
+  ),
   scriptedCase('a transaction that changes nothing creates no revision', ({ key, revision: r }) => [
     [write(del(key('a'))), succeedsWith({ revision: r, results: [{ type: 'delete', deleted: 0, prevs: [] }] })],
     [write(get(key('a'))), succeedsWith({ succeeded: true, revision: r })],
     [write(), succeedsWith({ succeeded: true, revision: r, results: [] })]
   ]),
-  scriptedCase('a transaction with a duplicate or empty key is rejected without any effect', ({ key, all, revision: r }) => [
-    [write(put(key('a')), put(key('b')), put(key('a'))), rejectedWith('duplicate key', 'etcdserver: duplicate key given in txn request')],
-    [write(put(key('b')), del(all.key, { end: all.end })), rejectedWith('duplicate key')],
-    [write(put(key('a')), put('')), rejectedWith('empty key', 'etcdserver: key is not provided')],
-    [range(''), rejectedWith('empty key')],
-    [range(all.key, { end: all.end }), succeedsWith({ ...none, revision: r })]
-  ]),
+  scriptedCase(
+    'a transaction with a duplicate or empty key is rejected without any effect',
+    ({ key, all, revision: r }) => [
+      [
+        write(put(key('a')), put(key('b')), put(key('a'))),
+        rejectedWith('duplicate key', 'etcdserver: duplicate key given in txn request')
+      ],
+      [write(put(key('b')), del(all.key, { end: all.end })), rejectedWith('duplicate key')],
+      [write(put(key('a')), put('')), rejectedWith('empty key', 'etcdserver: key is not provided')],
+      [range(''), rejectedWith('empty key')],
+      [range(all.key, { end: all.end }), succeedsWith({ ...none, revision: r })]
+    ]
+  ),
   scriptedCase('a transaction can have at most 128 operations', ({ key, all, revision: r }) => {
     const puts = (count: number) => Array.from({ length: count }, (_, at) => put(key(String(at))))
     return [
@@ -239,8 +288,16 @@ const txns: readonly StorageCase[] = [
       }
       await Promise.all([increments(5), increments(5), increments(5), increments(5)])
       const read = await storage.ask('range', { key: counter })
-      t.hasStrict(read.ok && read.value.kvs[0], { version: 20, createRevision: revision + 1, modRevision: revision + 20 })
-      t.equal(read.ok && Buffer.from(read.value.kvs[0].value).toString(), '20', `the counter is exact after ${conflicts} conflicts`)
+      t.hasStrict(read.ok && read.value.kvs[0], {
+        version: 20,
+        createRevision: revision + 1,
+        modRevision: revision + 20
+      })
+      t.equal(
+        read.ok && Buffer.from(read.value.kvs[0].value).toString(),
+        '20',
+        `the counter is exact after ${conflicts} conflicts`
+      )
     }
   },
   {
@@ -269,7 +326,10 @@ const compaction: readonly StorageCase[] = [
     [write(put(key('a'), '2'), put(key('b'), '1')), succeedsWith({ revision: r + 2 })],
     [write(del(key('b'))), succeedsWith({ revision: r + 3 })],
     [['compact', { revision: r + 2 }], succeedsWith({ revision: r + 3 })],
-    [range(key('a'), { revision: r + 1 }), rejectedWith('compacted', 'etcdserver: mvcc: required revision has been compacted')],
+    [
+      range(key('a'), { revision: r + 1 }),
+      rejectedWith('compacted', 'etcdserver: mvcc: required revision has been compacted')
+    ],
     [range(key('a'), { revision: r + 2 }), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)] })],
     [range(key('b'), { revision: r + 2 }), succeedsWith({ count: 1 })],
     [range(key('a')), succeedsWith({ kvs: [kv(key('a'), '2', r + 1, r + 2, 2)], revision: r + 3 })],

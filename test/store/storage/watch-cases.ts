@@ -72,7 +72,10 @@ export const watchCases: readonly StorageCase[] = [
         `delete ${key('b')} @${r + 3}`,
         `put ${key('c')} 4 @${r + 4}`
       ])
-      t.strictSame(await waitForEvents(storage, 'one', 2), [`put ${key('b')} 2 @${r + 2}`, `delete ${key('b')} @${r + 3}`])
+      t.strictSame(await waitForEvents(storage, 'one', 2), [
+        `put ${key('b')} 2 @${r + 2}`,
+        `delete ${key('b')} @${r + 3}`
+      ])
       t.strictSame(findOrderViolations(await storage.seen('past')), [])
     }
   },
@@ -86,9 +89,14 @@ export const watchCases: readonly StorageCase[] = [
       await storage.watch('past', { ...all, startRevision: r + 1 })
       for (const name of ['live', 'past']) {
         const lines = await waitForEvents(storage, name, 200)
-        t.strictSame(lines, [...names.map(name => `put ${name} v @${r + 1}`), ...names.map(name => `delete ${name} @${r + 2}`)])
+        t.strictSame(lines, [
+          ...names.map(name => `put ${name} v @${r + 1}`),
+          ...names.map(name => `delete ${name} @${r + 2}`)
+        ])
         for (const at of [r + 1, r + 2]) {
-          const containing = (await storage.seen(name)).batches.filter(batch => batch.events.some(event => event.kv.modRevision === at))
+          const containing = (await storage.seen(name)).batches.filter(batch =>
+            batch.events.some(event => event.kv.modRevision === at)
+          )
           t.equal(containing.length, 1, `the watch ${name} receives revision ${at} in one batch`)
         }
       }
@@ -127,7 +135,10 @@ export const watchCases: readonly StorageCase[] = [
     async run(t, storage, { key, all, revision: r }) {
       t.strictSame(await storage.watch('future', { ...all, startRevision: r + 3 }), ok)
       for (const value of ['1', '2', '3', '4']) await commit(storage, put(key('a'), value))
-      t.strictSame(await waitForEvents(storage, 'future', 2), [`put ${key('a')} 3 @${r + 3}`, `put ${key('a')} 4 @${r + 4}`])
+      t.strictSame(await waitForEvents(storage, 'future', 2), [
+        `put ${key('a')} 3 @${r + 3}`,
+        `put ${key('a')} 4 @${r + 4}`
+      ])
     }
   },
   {
@@ -147,7 +158,10 @@ export const watchCases: readonly StorageCase[] = [
         t.strictSame(eventLinesOf(await storage.seen('gone')), [])
       } else t.hasStrict(opened.error, { code: 'compacted', definite: true })
       t.strictSame(await storage.watch('there', { ...all, startRevision: r + 2 }), ok)
-      t.strictSame(await waitForEvents(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
+      t.strictSame(await waitForEvents(storage, 'there', 2), [
+        `put ${key('a')} 2 @${r + 2}`,
+        `put ${key('a')} 3 @${r + 3}`
+      ])
       t.equal(await endOf(storage, 'there'), null, 'the watch stays open')
     }
   },
@@ -174,7 +188,10 @@ export const watchCases: readonly StorageCase[] = [
       for (let round = 1; from < r + count; round++) {
         const name = `round ${round}`
         await storage.watch(name, { ...all, startRevision: from + 1 }, { window: 2 })
-        await storage.until(`the watch of ${name} receives an event`, async () => eventLinesOf(await storage.seen(name)).length > 0)
+        await storage.until(
+          `the watch of ${name} receives an event`,
+          async () => eventLinesOf(await storage.seen(name)).length > 0
+        )
         const seen = await storage.seen(name)
         await storage.closeWatch(name)
         t.strictSame(findOrderViolations(seen), [])
@@ -184,7 +201,9 @@ export const watchCases: readonly StorageCase[] = [
       await writing
       t.strictSame(
         lines,
-        Array.from({ length: count }, (_, at) => ['a', 'b'].map(name => `put ${key(name)} ${at + 1} @${r + 1 + at}`)).flat()
+        Array.from({ length: count }, (_, at) =>
+          ['a', 'b'].map(name => `put ${key(name)} ${at + 1} @${r + 1 + at}`)
+        ).flat()
       )
     }
   },

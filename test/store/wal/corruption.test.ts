@@ -21,7 +21,11 @@ t.test('after a crash at any byte of the last save, recovery returns exactly the
         const recovered = recover(disk.with(sequence, crash, false), identity)
         checked++
         if (recovered.verdict === (isAtBatchEnd ? 'clean' : 'torn') && matchesState(recovered, states[count])) continue
-        return t.fail(`segment ${sequence} should be recovered when truncated at ${cut}`, { recovered, ends, bytes: bytes.length })
+        return t.fail(`segment ${sequence} should be recovered when truncated at ${cut}`, {
+          recovered,
+          ends,
+          bytes: bytes.length
+        })
       }
     }
     done += ends.length
@@ -55,7 +59,8 @@ t.test(
         return t.fail(`round ${round} should recover the expected state`, { recovered })
       if (recovered.verdict !== 'torn') continue
       torn++
-      if (recovered.tail.length !== start) return t.fail('the tail should be where the last save started', { recovered, start })
+      if (recovered.tail.length !== start)
+        return t.fail('the tail should be where the last save started', { recovered, start })
       const repaired = new FakeDisk()
       repaired.segments.set(1, (segments[0] as WalSegment).bytes.fill(0, recovered.tail.length))
       const member = new WalWriter(identity, recovered.tail, recovered)
@@ -113,13 +118,18 @@ t.test('any change to a batch other than the last is detected as corruption', as
       for (let at = from; at < to; at++) bytes[at] = fill()
       return bytes
     })
-    const same = segments.every(segment => segment.bytes.every((byte, at) => segment.sequence !== victim.sequence || byte === original[at]))
+    const same = segments.every(segment =>
+      segment.bytes.every((byte, at) => segment.sequence !== victim.sequence || byte === original[at])
+    )
     const recovered = recover(segments, identity)
     if ((recovered.verdict === 'damaged') === same)
-      return t.fail(`in round ${round}, overwriting bytes ${from} to ${to} should be detected exactly if they changed`, {
-        recovered,
-        victim
-      })
+      return t.fail(
+        `in round ${round}, overwriting bytes ${from} to ${to} should be detected exactly if they changed`,
+        {
+          recovered,
+          victim
+        }
+      )
   }
   t.pass('all 300 rounds get the right verdict')
 })
@@ -163,8 +173,14 @@ t.test('batches from a different log are detected as corruption', async t => {
     return disk
   }
   const [ours, theirs] = [log(1, 1), log(2, 1)]
-  const swapped = ours.list().map(one => (one.sequence === 2 ? { sequence: 2, bytes: theirs.segments.get(2) as Uint8Array } : one))
-  t.hasStrict(recover(swapped, identity), { verdict: 'damaged', sequence: 2, reason: 'the segment does not continue the one before' })
+  const swapped = ours
+    .list()
+    .map(one => (one.sequence === 2 ? { sequence: 2, bytes: theirs.segments.get(2) as Uint8Array } : one))
+  t.hasStrict(recover(swapped, identity), {
+    verdict: 'damaged',
+    sequence: 2,
+    reason: 'the segment does not continue the one before'
+  })
   const [one, other] = [log(1, 1 << 20), log(2, 1 << 20)]
   const [, from = 0, to = 0] = one.ends.map(end => end.end)
   for (const end of [to, one.ends.at(-1)?.end ?? 0]) {
@@ -172,7 +188,11 @@ t.test('batches from a different log are detected as corruption', async t => {
       bytes.set((other.segments.get(1) as Uint8Array).subarray(from, end), from)
       return bytes
     })
-    t.hasStrict(recover(mixed, identity), { verdict: 'damaged', offset: from, reason: 'batch 3 does not continue the one before' })
+    t.hasStrict(recover(mixed, identity), {
+      verdict: 'damaged',
+      offset: from,
+      reason: 'batch 3 does not continue the one before'
+    })
   }
 })
 
@@ -187,12 +207,18 @@ t.test('an entry that contains a copy of a log is not mistaken for log batches',
   for (let shift = 0; shift < 8; shift++) {
     const data = new Uint8Array(700 + shift + copy.length)
     data.set(copy, 700 + shift)
-    const { offset, bytes } = new WalWriter(identity, writer.tail).encode({ entries: [{ index: 2, term: 1, kind: 'normal', data }] })
+    const { offset, bytes } = new WalWriter(identity, writer.tail).encode({
+      entries: [{ index: 2, term: 1, kind: 'normal', data }]
+    })
     const segment = new Uint8Array(8192)
     segment.set(disk.segments.get(1)?.subarray(0, start) as Uint8Array)
     segment.set(bytes, offset)
     segment.fill(0, start, 512)
-    t.hasStrict(recover([{ sequence: 1, bytes: segment }], identity), { verdict: 'torn', tail: { length: start }, entries: [{ index: 1 }] })
+    t.hasStrict(recover([{ sequence: 1, bytes: segment }], identity), {
+      verdict: 'torn',
+      tail: { length: start },
+      entries: [{ index: 1 }]
+    })
   }
 })
 
@@ -214,7 +240,11 @@ t.test('recovery never returns corrupted data from the last batch', async t => {
     verdicts[recovered.verdict]++
     if (recovered.verdict === 'torn' && !matchesState(recovered, states.at(-2)))
       return t.fail(`in round ${round}, a torn log should recover the state before the last batch`, { recovered })
-    if (recovered.verdict === 'clean' && !matchesState(recovered, states.at(-1)) && !matchesState(recovered, states.at(-2)))
+    if (
+      recovered.verdict === 'clean' &&
+      !matchesState(recovered, states.at(-1)) &&
+      !matchesState(recovered, states.at(-2))
+    )
       return t.fail(`in round ${round}, a clean log should recover the state before or after the last batch`)
   }
   t.ok(verdicts.torn > 30 && verdicts.damaged > 30, JSON.stringify(verdicts))
@@ -229,7 +259,11 @@ t.test('a missing, swapped or zeroed segment, or one from another log, is detect
     ['a missing segment', [one, three], /segment 2 is missing/],
     ['a swapped segment', [one, { sequence: 2, bytes: three.bytes }, three], /says that it is segment 3/],
     ['a zeroed segment', [one, { sequence: 2, bytes: new Uint8Array(2048) }, three], /empty and segment 3 is not/],
-    ['a segment from another log', [one, other[1] as WalSegment, three], /does not continue|are missing|end of the segment/]
+    [
+      'a segment from another log',
+      [one, other[1] as WalSegment, three],
+      /does not continue|are missing|end of the segment/
+    ]
   ]
   for (const [name, list, reason] of cases) t.match(recover(list, identity), { verdict: 'damaged', reason }, name)
   const lastOfFirst = disk.ends.filter(end => end.sequence === 1).at(-2)?.end as number
@@ -242,24 +276,38 @@ t.test('a missing, swapped or zeroed segment, or one from another log, is detect
   )
 })
 
-t.test('segments of another cluster, another member or a newer format are reported as foreign, not as corrupted', async t => {
-  const segments = writeRandomLog(5, 24, 90, 1000, 2048).disk.list()
-  t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), {
-    verdict: 'foreign',
-    reason: 'it belongs to cluster cluster-a, not b'
-  })
-  t.hasStrict(verdictOf(segments, { ...identity, memberId: 'b' }), { verdict: 'foreign', reason: 'it belongs to member control-0, not b' })
-  const later = segments.map(({ sequence, bytes }) => ({ sequence, bytes: bytes.slice() }))
-  const { bytes } = later[2] as WalSegment
-  const view = new DataView(bytes.buffer)
-  view.setUint32(8, 3, true)
-  t.hasStrict(verdictOf(later), { verdict: 'damaged', sequence: 3 }, 'a changed version with a bad checksum is corruption')
-  view.setUint32(184, crc32c(bytes, 0, 184), true)
-  t.match(verdictOf(later), { verdict: 'foreign', sequence: 3, reason: /format version 3/ })
-  const first = later[0] as WalSegment
-  first.bytes[400] = (first.bytes[400] as number) ^ 1
-  t.hasStrict(verdictOf(later), { verdict: 'foreign', sequence: 3 }, 'a foreign segment is reported even if another segment is corrupted')
-})
+t.test(
+  'segments of another cluster, another member or a newer format are reported as foreign, not as corrupted',
+  async t => {
+    const segments = writeRandomLog(5, 24, 90, 1000, 2048).disk.list()
+    t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), {
+      verdict: 'foreign',
+      reason: 'it belongs to cluster cluster-a, not b'
+    })
+    t.hasStrict(verdictOf(segments, { ...identity, memberId: 'b' }), {
+      verdict: 'foreign',
+      reason: 'it belongs to member control-0, not b'
+    })
+    const later = segments.map(({ sequence, bytes }) => ({ sequence, bytes: bytes.slice() }))
+    const { bytes } = later[2] as WalSegment
+    const view = new DataView(bytes.buffer)
+    view.setUint32(8, 3, true)
+    t.hasStrict(
+      verdictOf(later),
+      { verdict: 'damaged', sequence: 3 },
+      'a changed version with a bad checksum is corruption'
+    )
+    view.setUint32(184, crc32c(bytes, 0, 184), true)
+    t.match(verdictOf(later), { verdict: 'foreign', sequence: 3, reason: /format version 3/ })
+    const first = later[0] as WalSegment
+    first.bytes[400] = (first.bytes[400] as number) ^ 1
+    t.hasStrict(
+      verdictOf(later),
+      { verdict: 'foreign', sequence: 3 },
+      'a foreign segment is reported even if another segment is corrupted'
+    )
+  }
+)
 
 t.test('a log with contradictory records is reported as corrupted, even if its checksums are valid', async t => {
   const entry = (index: number): WalEntry => ({ index, term: 1, kind: 'normal', data: new Uint8Array(4) })

@@ -14,7 +14,10 @@ import {
 } from '../../../lib/store/wal/index.js'
 
 export const identity = { clusterId: 'cluster-a', memberId: 'control-0' }
-export const verdictOf = (segments: readonly WalSegment[], owner: WalIdentity = identity): WalRecovered | WalDamaged | WalIncompatible => {
+export const verdictOf = (
+  segments: readonly WalSegment[],
+  owner: WalIdentity = identity
+): WalRecovered | WalDamaged | WalIncompatible => {
   const recovery = new WalRecovery(owner)
   for (const segment of segments) recovery.add(segment)
   return recovery.finish()
@@ -90,7 +93,8 @@ export class BatchGenerator {
     })
     state.entries = [...state.entries.slice(0, next - 1 - base), ...entries]
     this.commit = Math.max(this.commit, random() < 0.5 ? next - 1 : this.commit)
-    const hardState = random() < 0.6 ? { term: this.term, vote: random() < 0.5 ? null : 'control-1', commit: this.commit } : undefined
+    const hardState =
+      random() < 0.6 ? { term: this.term, vote: random() < 0.5 ? null : 'control-1', commit: this.commit } : undefined
     if (hardState !== undefined) state.hardState = hardState
     const batch = { entries, hardState, snapshot: random() < 0.15 ? this.#snapshot() : undefined }
     return batch
@@ -108,10 +112,17 @@ export class BatchGenerator {
 interface Log {
   readonly disk: FakeDisk
   readonly writer: WalWriter
-  readonly states: BatchGenerator['state'][] // The state at index n is the one that recovery must return after n batches.
+  /** The state at index n is the one that recovery must return after n batches. */
+  readonly states: BatchGenerator['state'][]
 }
 
-export function writeRandomLog(seed: number, batches: number, dataMax: number, segmentBytesMax: number, length?: number): Log {
+export function writeRandomLog(
+  seed: number,
+  batches: number,
+  dataMax: number,
+  segmentBytesMax: number,
+  length?: number
+): Log {
   const generator = new BatchGenerator(seed)
   const disk = new FakeDisk(length)
   const writer = new WalWriter({ ...identity, segmentBytesMax })
@@ -123,11 +134,21 @@ export function writeRandomLog(seed: number, batches: number, dataMax: number, s
   return { disk, writer, states }
 }
 
-export const matchesState = (recovered: WalRecovered | WalDamaged, state: BatchGenerator['state'] | undefined): boolean =>
-  recovered.verdict !== 'damaged' && state !== undefined && JSON.stringify(toComparable(recovered)) === JSON.stringify(toComparable(state))
+export const matchesState = (
+  recovered: WalRecovered | WalDamaged,
+  state: BatchGenerator['state'] | undefined
+): boolean =>
+  recovered.verdict !== 'damaged' &&
+  state !== undefined &&
+  JSON.stringify(toComparable(recovered)) === JSON.stringify(toComparable(state))
 
 const toComparable = ({ entries, hardState, snapshot }: Pick<WalRecovered, 'entries' | 'hardState' | 'snapshot'>) => ({
-  entries: entries.map(({ index, term, kind, data }) => ({ index, term, kind, data: Buffer.from(data).toString('latin1') })),
+  entries: entries.map(({ index, term, kind, data }) => ({
+    index,
+    term,
+    kind,
+    data: Buffer.from(data).toString('latin1')
+  })),
   hardState: hardState ?? null,
   snapshot: snapshot ?? null
 })

@@ -60,7 +60,10 @@ t.test('segments that a snapshot covers can be removed', async t => {
   const followerDisk = new FakeDisk()
   followerDisk.save(followerWriter.encode({ entries: [entry(1), entry(2)] }))
   followerDisk.save(
-    followerWriter.encode({ snapshot: { index: 9, term: 4, fileName: 's9' }, hardState: { term: 4, vote: null, commit: 9 } })
+    followerWriter.encode({
+      snapshot: { index: 9, term: 4, fileName: 's9' },
+      hardState: { term: 4, vote: null, commit: 9 }
+    })
   )
   followerDisk.save(followerWriter.encode({ entries: [{ ...entry(10), term: 4 }] }))
   t.hasStrict(
@@ -77,10 +80,14 @@ t.test('a log with overwritten entries still recovers after a snapshot replaces 
   const disk = new FakeDisk()
   const writer = new WalWriter({ ...identity, segmentBytesMax: 1000 })
   for (let index = 1; index <= 3; index++) disk.save(writer.encode({ entries: [entry(index, 1)] }))
-  // A new leader overwrites the log from index 2. So the second segment starts with the old entry 3, followed by the new entry 2.
+  // A new leader overwrites the log from index 2. So the second segment starts with the old entry 3, followed by the
+  // new entry 2.
   disk.save(writer.encode({ entries: [2, 3, 4].map(index => entry(index, 2)) }))
   const before = disk.list().filter(({ sequence }) => sequence > 1)
-  t.match(recover(before, identity), { verdict: 'damaged', reason: /entries up to 1 are missing and no snapshot covers them/ })
+  t.match(recover(before, identity), {
+    verdict: 'damaged',
+    reason: /entries up to 1 are missing and no snapshot covers them/
+  })
   const snapshot = { index: 3, term: 2, fileName: 's3' }
   disk.save(writer.encode({ snapshot, hardState: { term: 2, vote: null, commit: 3 } }))
   const all = recover(disk.list(), identity)
@@ -101,7 +108,9 @@ t.test('removing segments after each snapshot does not change the recovered stat
       disk.save(writer.encode(generator.batch(80)))
       const recovered = recover(disk.list(), identity)
       if (!matchesState(recovered, generator.state))
-        return t.fail(`seed ${seed} should recover the state after batch ${batch}: ${JSON.stringify(recovered).slice(0, 300)}`)
+        return t.fail(
+          `seed ${seed} should recover the state after batch ${batch}: ${JSON.stringify(recovered).slice(0, 300)}`
+        )
       if (recovered.verdict === 'damaged') return
       for (const sequence of removableSegments(recovered.segments, generator.state.snapshot?.index ?? 0)) {
         disk.segments.delete(sequence)
@@ -124,5 +133,9 @@ t.test('the log continues in a segment that was created but never written', asyn
   t.hasStrict(recovered, { verdict: 'clean', tail: { sequence: 2, length: 0 }, segments: [{ sequence: 1 }] })
   if (recovered.verdict === 'damaged') return
   disk.save(new WalWriter(identity, recovered.tail, recovered).encode({ entries: [entry(2)] }))
-  t.hasStrict(recover(disk.list(), identity), { verdict: 'clean', entries: [{ index: 1 }, { index: 2 }], hardState: { vote: 'b' } })
+  t.hasStrict(recover(disk.list(), identity), {
+    verdict: 'clean',
+    entries: [{ index: 1 }, { index: 2 }],
+    hardState: { vote: 'b' }
+  })
 })

@@ -60,23 +60,32 @@ t.test('a write loop that changes only the status subresource is reported only a
   )
 })
 
-t.test('during the `silent` fault, an operator panic counts as a crash, but an exit after losing leadership does not', async t => {
-  const oraclesOf = (output: string) => {
-    const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
-    const run = buildRun(() => undefined)
-    return findAnomalies(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(({ leads }) => leads[0].oracle)
+t.test(
+  'during the `silent` fault, an operator panic counts as a crash, but an exit after losing leadership does not',
+  async t => {
+    const oraclesOf = (output: string) => {
+      const exits = [{ step: 'create', user: 'operator', code: 1, signal: null, output }]
+      const run = buildRun(() => undefined)
+      return findAnomalies(reference, { ...run, exits, plan: { ...(run.plan as Plan), kind: 'silent' } }).map(
+        ({ leads }) => leads[0].oracle
+      )
+    }
+    t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
   }
-  t.strictSame([oraclesOf('leader election lost'), oraclesOf('panic: nil map')], [[], ['crash']])
-})
+)
 
-t.test('an operator that uses real time gets a notice in the report instead of a plan that advances the clock', async t => {
-  const runsWithClock = reference.runs.map(run => ({ ...run, followsClock: true as const }))
-  const idlePlansOf = (runs: Reference['runs']) => generatePlans(outlineOf(reference, runs)).filter(({ kind }) => kind === 'rest')
-  t.match(idlePlansOf(runsWithClock), [{ id: 'rest:create' }])
-  t.strictSame(idlePlansOf(reference.runs), [])
-  t.match(realTimeNotices(reference.runs, undefined), [/keeps real time/])
-  t.strictSame([realTimeNotices(runsWithClock, undefined), realTimeNotices(reference.runs, false)], [[], []])
-})
+t.test(
+  'an operator that uses real time gets a notice in the report instead of a plan that advances the clock',
+  async t => {
+    const runsWithClock = reference.runs.map(run => ({ ...run, followsClock: true as const }))
+    const idlePlansOf = (runs: Reference['runs']) =>
+      generatePlans(outlineOf(reference, runs)).filter(({ kind }) => kind === 'rest')
+    t.match(idlePlansOf(runsWithClock), [{ id: 'rest:create' }])
+    t.strictSame(idlePlansOf(reference.runs), [])
+    t.match(realTimeNotices(reference.runs, undefined), [/keeps real time/])
+    t.strictSame([realTimeNotices(runsWithClock, undefined), realTimeNotices(reference.runs, false)], [[], []])
+  }
+)
 
 t.test('time is advanced exactly to the end of a wait', async t => {
   t.strictSame(

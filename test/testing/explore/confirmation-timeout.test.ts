@@ -1,4 +1,5 @@
-// Tests the timeout for confirming an anomaly when `--for` is about to expire, and the notice about timeouts that the clock may cause.
+// Tests the timeout for confirming an anomaly when `--for` is about to expire, and the notice about timeouts that the
+// clock may cause.
 
 import t from 'tap'
 import { clockTimeoutNotices, recoveryTimeoutFor } from '../../../lib/testing/explore/analysis/index.js'
@@ -25,7 +26,11 @@ t.test('the timeout is cut to the remaining time, unless the operator may be wai
     t.equal(recoveryTimeoutFor({ steps }, { ...defaults, ...overrides }), ms, name)
   }
   const requests = [{ code: 409, fault: 'api-1' }, { code: 200 }]
-  t.equal(recoveryTimeoutFor({ steps: [{ requests }] }, defaults), 65_000, 'an injected conflict was followed by a successful write')
+  t.equal(
+    recoveryTimeoutFor({ steps: [{ requests }] }, defaults),
+    65_000,
+    'an injected conflict was followed by a successful write'
+  )
 })
 
 t.test('a timeout in the log gets one notice if the operator follows the clock', async t => {
@@ -37,5 +42,6 @@ t.test('a timeout in the log gets one notice if the operator follows the clock',
     ['watching with timeoutSeconds=300', true, 0],
     ['context deadline exceeded', undefined, 0]
   ]
-  for (const [log, followsClock, count] of rows) t.equal(clockTimeoutNotices(Array(2).fill({ log, followsClock })).length, count, log)
+  for (const [log, followsClock, count] of rows)
+    t.equal(clockTimeoutNotices(Array(2).fill({ log, followsClock })).length, count, log)
 })

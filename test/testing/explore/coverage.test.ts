@@ -35,16 +35,31 @@ t.test('the counters of all processes are merged into one file, and reported wit
   t.strictSame(coverage, { statements: 9, covered: 6, unreached, processes: 2, directory: join(out, 'coverage') })
   t.equal(readdirSync(join(out, 'coverage')).length, 2)
   const report = buildExploreReport(
-    { ended: 'done', reference: undefined, plans: [], findings: [], notices: [], ms: 0, coverage, facts: ['No pod ran.'] },
+    {
+      ended: 'done',
+      reference: undefined,
+      plans: [],
+      findings: [],
+      notices: [],
+      ms: 0,
+      coverage,
+      facts: ['No pod ran.']
+    },
     { accepted: [], selection: 'all', artifactsOf: () => ({}) }
   )
-  t.match(formatReportText(report), /^Without faults\n {2}No pod ran\.\n\n66% .*lower\sbound.*chooseMaster, 2 statements, main\.go:11/s)
+  t.match(
+    formatReportText(report),
+    /^Without faults\n {2}No pod ran\.\n\n66% .*lower\sbound.*chooseMaster, 2 statements, main\.go:11/s
+  )
 })
 
 t.test('counts survive encoding, and stop at their maximum', async t => {
   const counting = { ...metadata, countMax: 2 ** 32 - 1 }
   const counters = new Map([['200 3', [0, 128, 2 ** 31]]])
-  t.strictSame([...addGoCounters(counters, encodeGoCounters(counters, counting), counting)], [['200 3', [0, 256, 2 ** 32 - 1]]])
+  t.strictSame(
+    [...addGoCounters(counters, encodeGoCounters(counters, counting), counting)],
+    [['200 3', [0, 256, 2 ** 32 - 1]]]
+  )
 })
 
 t.test('a damaged file gives a notice instead of a figure', async t => {
@@ -62,7 +77,11 @@ t.test('a damaged file gives a notice instead of a figure', async t => {
 t.test('a path marks a file as generated only if its source is missing', async t => {
   const path = 'api/zz_generated.deepcopy.go'
   t.strictSame(
-    [isGeneratedGoFile(path, undefined), isGeneratedGoFile(path, 'package v1'), isGeneratedGoFile('main.go', undefined)],
+    [
+      isGeneratedGoFile(path, undefined),
+      isGeneratedGoFile(path, 'package v1'),
+      isGeneratedGoFile('main.go', undefined)
+    ],
     [true, false, false]
   )
 })

@@ -23,8 +23,13 @@ for (const [title, log, expected] of [
   )
 
 for (const [language, output] of Object.entries({
-  Python: '  File "a.py", line 1, in main\n  File "a.py", line 2, in heat\n  File "/usr/lib/python3/json.py", line 3, in load\nKeyError: 1',
+  Python:
+    '  File "a.py", line 1, in main\n  File "a.py", line 2, in heat\n  File "/usr/lib/python3/json.py", line 3, in load\nKeyError: 1',
   Node: 'Error: no\n    at open (node:fs:1:1)\n    at heat (file:///a.mjs:1:1)\n    at main (file:///a.mjs:2:1)',
   Java: 'Exception in thread "main" java.lang.NullPointerException\n\tat heat(Kiln.java:1)'
 }))
-  t.equal(findUncaughtException(output)?.functionName, 'heat', `an exception in ${language} names the operator's own function`)
+  t.equal(
+    findUncaughtException(output)?.functionName,
+    'heat',
+    `an exception in ${language} names the operator's own function`
+  )

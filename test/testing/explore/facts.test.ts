@@ -74,14 +74,21 @@ t.test('a write that was made is never called missing', async t => {
       versions.map(data => s.operator.put('ConfigMap web', { data }))
   const harmOf = (expected, actual) => findAnomalies(referenceOf(expected), runWith(actual))[0].symptoms[0].harm()
   t.equal(harmOf(write({ a: 'x' }), write({})), 'create configmaps default/web')
-  t.equal(harmOf(write({}, { a: 'x' }, { b: 'y' }), write({}, { a: 'x' })), 'update configmaps default/web, made only 1 of 2 times')
+  t.equal(
+    harmOf(write({}, { a: 'x' }, { b: 'y' }), write({}, { a: 'x' })),
+    'update configmaps default/web, made only 1 of 2 times'
+  )
   t.equal(harmOf(write({}, { a: 'x' }), write({})), 'missing write: update configmaps default/web')
 })
 
 t.test('the write that would restore a child is missing, although the operator made it before', async t => {
   const create = s => s.operator.put('ConfigMap web')
   const run = runWith(s => [create(s), s.user.remove('ConfigMap web')])
-  const plan = { kind: 'drift', step: 'create', child: { resource: 'configmaps', namespace: 'default', name: 'web', how: 'delete' } }
+  const plan = {
+    kind: 'drift',
+    step: 'create',
+    child: { resource: 'configmaps', namespace: 'default', name: 'web', how: 'delete' }
+  }
   const fired = { step: 'create', revision: run.steps[1].changes.at(-2).revision }
   const harms = findAnomalies(referenceOf(create), { ...run, plan, fired }).flatMap(({ symptoms }) =>
     symptoms.flatMap(({ harm }) => harm?.() ?? [])

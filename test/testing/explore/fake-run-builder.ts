@@ -7,7 +7,13 @@ let runCount = 0
 let uidCount = 0
 
 const letters = 'bcdfghjklmnpqrstvwxz'
-const versions = { Widget: 'example.com/v1', Deployment: 'apps/v1', StatefulSet: 'apps/v1', ControllerRevision: 'apps/v1', Job: 'batch/v1' }
+const versions = {
+  Widget: 'example.com/v1',
+  Deployment: 'apps/v1',
+  StatefulSet: 'apps/v1',
+  ControllerRevision: 'apps/v1',
+  Job: 'batch/v1'
+}
 const isMap = value => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Applies a JSON merge patch. */
@@ -37,7 +43,8 @@ export class RunScript {
   #suffixCount = 0
 
   /** Returns five characters that look like the suffix of a generated name. */
-  randomSuffix = () => Array.from(String(10_000 + this.number * 37 + ++this.#suffixCount).slice(-5), digit => letters[digit]).join('')
+  randomSuffix = () =>
+    Array.from(String(10_000 + this.number * 37 + ++this.#suffixCount).slice(-5), digit => letters[digit]).join('')
   time = () => new Date(1_800_000_000_000 + this.number * 1_000).toISOString()
   get = (key: string) => this.#objects.get(key)
 
@@ -49,7 +56,14 @@ export class RunScript {
   step(name: string, overrides = {}) {
     const role = ['start', 'delete', 'again'].includes(name) ? name : 'user'
     this.#steps.push(
-      this.#startPhase({ name, role, isUnseen: false, watched: ['widgets.example.com'], listedAtAnyVersion: [], ...overrides })
+      this.#startPhase({
+        name,
+        role,
+        isUnseen: false,
+        watched: ['widgets.example.com'],
+        listedAtAnyVersion: [],
+        ...overrides
+      })
     )
   }
 
@@ -66,7 +80,16 @@ export class RunScript {
   }
 
   fail(verb: string, resource: string, code: number) {
-    this.#phase.requests.push({ verb, resource, subresource: '', namespace: 'default', name: 'web', code, changed: false, changes: [] })
+    this.#phase.requests.push({
+      verb,
+      resource,
+      subresource: '',
+      namespace: 'default',
+      name: 'web',
+      code,
+      changed: false,
+      changes: []
+    })
   }
 
   /** Sets fields of the current step. */
@@ -81,12 +104,28 @@ export class RunScript {
   run(plan?: Partial<Plan>): RecordedRun {
     this.#startPhase({})
     const fullPlan = plan && { id: `${plan.kind}:${plan.step}`, text: '', why: '', ...plan }
-    return { steps: this.#steps, history: this.#history, marks: [], ms: 0, ...this.facts, ...(fullPlan && { plan: fullPlan }) }
+    return {
+      steps: this.#steps,
+      history: this.#history,
+      marks: [],
+      ms: 0,
+      ...this.facts,
+      ...(fullPlan && { plan: fullPlan })
+    }
   }
 
   #startPhase(overrides) {
     if (this.#phase) this.#phase.objects = [...this.#objects.values()]
-    this.#phase = { requests: [], changes: [], commands: [], objects: [], isAtRest: true, ms: 0, silenceMs: 0, ...overrides }
+    this.#phase = {
+      requests: [],
+      changes: [],
+      commands: [],
+      objects: [],
+      isAtRest: true,
+      ms: 0,
+      silenceMs: 0,
+      ...overrides
+    }
     return this.#phase
   }
 

@@ -1,10 +1,18 @@
 import t from 'tap'
-import { generatePlans, learnReference, outlineOf, type RecordedRun } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  generatePlans,
+  learnReference,
+  outlineOf,
+  type RecordedRun
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 const watchInfo = { watched: ['widgets', 'secrets', 'configmaps'], listedAtAnyVersion: ['widgets'] }
 
-/** Builds the run of an operator that creates a ConfigMap and a Secret with a generated name, and optionally uses a finalizer. */
+/**
+ * Builds the run of an operator that creates a ConfigMap and a Secret with a generated name, and optionally uses a
+ * finalizer.
+ */
 function buildRun({ hasFinalizer = false, isSlow = false } = {}): RecordedRun {
   const script = new RunScript()
   const { user, operator, kubernetes } = script
@@ -33,7 +41,11 @@ function buildRun({ hasFinalizer = false, isSlow = false } = {}): RecordedRun {
   // Attribute the Widget writes that are not the operator's to the user who applies the steps.
   for (const entry of run.history as any[])
     if (entry.resource === 'widgets' && entry.user === undefined)
-      Object.assign(entry, { user: 'kubernetes-admin' }, run.steps[3]?.changes[0]?.revision === entry.revision && { verb: 'delete' })
+      Object.assign(
+        entry,
+        { user: 'kubernetes-admin' },
+        run.steps[3]?.changes[0]?.revision === entry.revision && { verb: 'delete' }
+      )
   return run
 }
 
@@ -43,7 +55,8 @@ function plansFor(runs: RecordedRun[], options = {}) {
   return generatePlans(outlineOf(reference, reference.runs), options)
 }
 
-const idsOf = (runs: RecordedRun[], kind: string) => plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
+const idsOf = (runs: RecordedRun[], kind: string) =>
+  plansFor(runs).flatMap(plan => (plan.kind === kind ? [plan.id] : []))
 const threeRuns = (options = {}) => [buildRun(options), buildRun(options), buildRun(options)]
 
 t.test('a write gets one `kill` plan with a descriptive id if it occurs in every fault-free run', async t => {
@@ -54,7 +67,11 @@ t.test('a write gets one `kill` plan with a descriptive id if it occurs in every
     'kill:grow:update:configmaps:web:1'
   ]
   t.strictSame(idsOf(threeRuns(), 'kill'), ids)
-  t.strictSame(idsOf([buildRun({ isSlow: true }), buildRun(), buildRun()], 'kill'), ids, 'a write that occurs in only one run gets no plan')
+  t.strictSame(
+    idsOf([buildRun({ isSlow: true }), buildRun(), buildRun()], 'kill'),
+    ids,
+    'a write that occurs in only one run gets no plan'
+  )
   const [first] = plansFor(threeRuns())
   t.strictSame(first?.write, { verb: 'create', resource: 'secrets', namespace: 'default', name: 'key-*', nth: 1 })
 })
@@ -84,7 +101,8 @@ t.test('every kind gets a plan before any kind gets a second one', async t => {
 t.test('the faults that most often destroy data come first', async t => {
   t.equal(plansFor(threeRuns({ hasFinalizer: true }))[0].id, 'old-list:again:widgets:in:delete')
   const runs = threeRuns()
-  for (const { steps } of runs) Object.assign(steps[2].requests[0], { verb: 'delete', apiGroup: 'apps', resource: 'statefulsets' })
+  for (const { steps } of runs)
+    Object.assign(steps[2].requests[0], { verb: 'delete', apiGroup: 'apps', resource: 'statefulsets' })
   t.equal(plansFor(runs)[0].id, 'kill:grow:delete:statefulsets:web:1')
 })
 
@@ -98,21 +116,29 @@ t.test('without a time limit, the remaining plans run in the order of their step
 })
 
 t.test('only faults that can occur in a real cluster are planned', async t => {
-  const skipping = (runs: RecordedRun[]) => plansFor(runs).flatMap(({ id, skips, kind }) => (skips && kind !== 'overlap' ? [id] : []))
+  const skipping = (runs: RecordedRun[]) =>
+    plansFor(runs).flatMap(({ id, skips, kind }) => (skips && kind !== 'overlap' ? [id] : []))
   t.strictSame(skipping(threeRuns()), ['gap:delete:and:again', 'down:delete:and:again'])
-  t.strictSame(skipping(threeRuns({ hasFinalizer: true })), [], 'a finalizer delays a deletion until the operator has seen it')
+  t.strictSame(
+    skipping(threeRuns({ hasFinalizer: true })),
+    [],
+    'a finalizer delays a deletion until the operator has seen it'
+  )
   const resources = plansFor(threeRuns()).flatMap(({ kind, resource }) => (kind === 'old-list' ? [resource] : []))
   t.strictSame([...new Set(resources)], ['widgets'], 'a consistent list is never stale')
   t.strictSame(idsOf(threeRuns(), 'leader'), [], 'an operator without a lease gets no leader plan')
 })
 
-t.test('`lose-late` faults are planned only for watched resources, starting with objects that have generated names', async t => {
-  const ids = idsOf(threeRuns(), 'lose-late')
-  t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
-  const runs = threeRuns()
-  for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
-  t.strictSame(idsOf(runs, 'lose-late'), [])
-})
+t.test(
+  '`lose-late` faults are planned only for watched resources, starting with objects that have generated names',
+  async t => {
+    const ids = idsOf(threeRuns(), 'lose-late')
+    t.strictSame([ids[0], ids.length], ['lose-late:create:create:secrets:key-_:1', 4])
+    const runs = threeRuns()
+    for (const step of runs.flatMap(({ steps }) => steps)) Object.assign(step, { watched: ['widgets'] })
+    t.strictSame(idsOf(runs, 'lose-late'), [])
+  }
+)
 
 t.test('only an update, or a patch with a resource version, can conflict', async t => {
   const withPatch = (overrides = {}) =>
@@ -149,5 +175,8 @@ t.test("a plan includes later scenario steps if its fault can leave wrong state 
 })
 
 t.test("only a user's step is applied in the middle of another", async t => {
-  t.strictSame([...new Set(plansFor(threeRuns()).flatMap(({ kind, step }) => (kind === 'overlap' ? step : [])))], ['create'])
+  t.strictSame(
+    [...new Set(plansFor(threeRuns()).flatMap(({ kind, step }) => (kind === 'overlap' ? step : [])))],
+    ['create']
+  )
 })

@@ -15,7 +15,11 @@ function notesAfter(attempts: readonly Attempt[]): string[] {
 const ignored = { hasNoEffect: true, mustHaveEffect: true }
 const failing = { problem: 'Service web is missing' }
 const rows: [string, Attempt[], string[]][] = [
-  ['fields without an effect share a note', [{ hasNoEffect: true, field: 'b' }, { hasNoEffect: true }], ['note:no-effect a,b']],
+  [
+    'fields without an effect share a note',
+    [{ hasNoEffect: true, field: 'b' }, { hasNoEffect: true }],
+    ['note:no-effect a,b']
+  ],
   ['an ignored setting of Kubernetes gets its own note', [ignored], ['note:ignored:a a', 'note:no-effect a']],
   ['a later effect withdraws the notes', [ignored, {}], []],
   ['an earlier effect prevents the notes', [{}, ignored], []],

@@ -1,7 +1,12 @@
 // A bug in a loop affects whichever object the fault hits. That must be one finding, while two bugs must stay two.
 
 import t from 'tap'
-import { learnReference, mergeIntoFindings, type RecordedRun, type Reference } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  learnReference,
+  mergeIntoFindings,
+  type RecordedRun,
+  type Reference
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 type Children = Record<string, object>

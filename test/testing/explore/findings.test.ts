@@ -26,14 +26,17 @@ function buildRun(flaws = '', plan?: `${PlanKind}:${string}`, facts = {}): Recor
   const password = has('wrong') ? 'hunter2-wrong' : 'hunter2-right'
   if (!has('first')) script.operator.put('Secret first', { data: { salt: btoa(script.randomSuffix()) } })
   if (!has('second')) script.operator.put('Secret second', { data: { password: btoa(password) } })
-  script.operator.put('ConfigMap web', { data: { url: `db://${has('second') ? '' : password}`, ...(has('spare') && { spare: '1' }) } })
+  script.operator.put('ConfigMap web', {
+    data: { url: `db://${has('second') ? '' : password}`, ...(has('spare') && { spare: '1' }) }
+  })
   if (!has('mark')) script.operator.put('Widget web', { metadata: { annotations: { markedAt: script.time() } } })
   if (!has('command')) script.exec('web-0', 'enable')
   script.operator.put('Widget web', { status: { ready: !has('ready') } })
   script.step('delete')
   script.user.remove('Widget web')
   if (has('back')) script.operator.put('Widget web')
-  for (const key of ['Secret first', 'Secret second', 'ConfigMap web']) if (script.get(key)) script.kubernetes.remove(key)
+  for (const key of ['Secret first', 'Secret second', 'ConfigMap web'])
+    if (script.get(key)) script.kubernetes.remove(key)
   Object.assign(script.facts, facts)
   return script.run(plan && { id: plan, kind: plan.split(':')[0] as PlanKind, step: 'create' })
 }
@@ -56,8 +59,18 @@ t.test('learning a reference masks random values and excludes outlier runs', asy
       [salt]
     ],
     ['behaviour that occurs in every run is intended', Array(6).fill('back'), [], [salt]],
-    ['a field that only some runs have is masked', ['spare', '', ''], [], ['ConfigMap default/web .data.spare (may be absent)', salt]],
-    ['if the commands never agree, only the states are compared', ['command', '', 'command', '', 'command', ''], [], [salt]]
+    [
+      'a field that only some runs have is masked',
+      ['spare', '', ''],
+      [],
+      ['ConfigMap default/web .data.spare (may be absent)', salt]
+    ],
+    [
+      'if the commands never agree, only the states are compared',
+      ['command', '', 'command', '', 'command', ''],
+      [],
+      [salt]
+    ]
   ]
   for (const [name, flaws, outliers, masks] of rows) {
     const runs = flaws.map(runFlaws => buildRun(runFlaws))
@@ -89,12 +102,18 @@ const once = (flaws: string, plan: `${PlanKind}:${string}`): ConfirmationRuns =>
   replays: [],
   controls: []
 })
-const replayed = (flaws: string, plan: `${PlanKind}:${string}`, replays = [flaws], controls = ['']): ConfirmationRuns => ({
+const replayed = (
+  flaws: string,
+  plan: `${PlanKind}:${string}`,
+  replays = [flaws],
+  controls = ['']
+): ConfirmationRuns => ({
   first: buildRun(flaws, plan),
   replays: replays.map(runFlaws => buildRun(runFlaws, plan, extendedTimeout)),
   controls: controls.map(runFlaws => buildRun(runFlaws, undefined, extendedTimeout))
 })
-const referenceWith = (...outliers: string[]) => learnReference(['', '', '', ...outliers].map(runFlaws => buildRun(runFlaws))) as Reference
+const referenceWith = (...outliers: string[]) =>
+  learnReference(['', '', '', ...outliers].map(runFlaws => buildRun(runFlaws))) as Reference
 
 t.test('anomalies are grouped into findings by their cause', async t => {
   const missingSecretId = 'missing:secret:default/second'
@@ -184,10 +203,15 @@ t.test('the same bug for two user objects gives one finding', async t => {
     script.step('create')
     if (missingName !== undefined) script.fire()
     for (const name of ['web', 'web-two']) script.user.put(`Widget ${name}`)
-    for (const name of ['web-tls', 'web-two-tls', 'web-key']) if (name !== missingName) script.operator.put(`Secret ${name}`)
+    for (const name of ['web-tls', 'web-two-tls', 'web-key'])
+      if (name !== missingName) script.operator.put(`Secret ${name}`)
     return script.run(missingName === undefined ? undefined : { id: missingName, kind: 'kill', step: 'create' })
   }
-  const trials = ['web-tls', 'web-key', 'web-two-tls'].map(name => ({ first: runWithout(name), replays: [], controls: [] }))
+  const trials = ['web-tls', 'web-key', 'web-two-tls'].map(name => ({
+    first: runWithout(name),
+    replays: [],
+    controls: []
+  }))
   const findings = mergeIntoFindings(learnReference([runWithout(), runWithout(), runWithout()]) as Reference, trials)
   t.strictSame(
     findings.map(({ otherPlans }) => otherPlans),
@@ -196,8 +220,13 @@ t.test('the same bug for two user objects gives one finding', async t => {
 })
 
 t.test('findings contain no Secret values, even if they were copied elsewhere', async t => {
-  const exits = [{ step: 'create', user: 'operator', code: 2, output: `panic: ${btoa('hunter2-wrong')} is not hunter2-wrong` }]
-  const trials = [replayed('wrong', 'kill:1'), { first: buildRun('wrong', 'kill:2', { exits }), replays: [], controls: [] }]
+  const exits = [
+    { step: 'create', user: 'operator', code: 2, output: `panic: ${btoa('hunter2-wrong')} is not hunter2-wrong` }
+  ]
+  const trials = [
+    replayed('wrong', 'kill:1'),
+    { first: buildRun('wrong', 'kill:2', { exits }), replays: [], controls: [] }
+  ]
   const findings = mergeIntoFindings(referenceWith(), trials).map(({ run: _, ...finding }) => finding)
   t.strictSame(findings[0]?.lines, [
     'ConfigMap default/web .data.url: db://<secret>, expected db://<secret>',

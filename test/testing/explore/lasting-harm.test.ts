@@ -27,7 +27,10 @@ function resultOf(plan: object, fault: (s: RunScript) => unknown, watched = ['co
 t.test('a child that only a restart repairs is a finding if the operator claims it', async t => {
   const drift = (how: string, name: string, watched?: string[]): string => {
     const key = `ConfigMap ${name}`
-    const plan = { kind: 'drift', child: { resource: 'configmaps', namespace: 'default', name, how, path: ['data', 'a'] } }
+    const plan = {
+      kind: 'drift',
+      child: { resource: 'configmaps', namespace: 'default', name, how, path: ['data', 'a'] }
+    }
     const change = (s: RunScript) => (how === 'edit' ? s.user.put(key, { data: { a: 'edited' } }) : s.user.remove(key))
     return resultOf(plan, s => [change(s), s.restart(), s.operator.put(key, { data: null })], watched)
   }

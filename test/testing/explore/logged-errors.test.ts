@@ -53,5 +53,7 @@ t.test('an error does not count if it ends, is logged once by each process, or i
 })
 
 t.test('an error is reported without the values of Secrets', async t => {
-  t.hasStrict(lastingErrors('ERROR bad login swordfish'), [{ id: 'error:bad-login-secret', lines: ['bad login <secret>'] }])
+  t.hasStrict(lastingErrors('ERROR bad login swordfish'), [
+    { id: 'error:bad-login-secret', lines: ['bad login <secret>'] }
+  ])
 })

@@ -2,7 +2,12 @@
 
 import t from 'tap'
 import { integerBelow, pick, seededRandom } from '../../../lib/runtime/std/index.js'
-import { buildExploreReport, findAnomalies, learnReference, mergeIntoFindings } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  buildExploreReport,
+  findAnomalies,
+  learnReference,
+  mergeIntoFindings
+} from '../../../lib/testing/explore/analysis/index.js'
 import { formatAcceptLines, parseAcceptFile } from '../../../lib/tools/findings/index.js'
 import { RunScript } from './fake-run-builder.js'
 
@@ -16,7 +21,8 @@ function buildRun({ secret, command, phase = 'Ready', ...data }: Flaws = {}, pla
   script.step('change')
   if (planId !== undefined) script.fire()
   script.operator.put('ConfigMap web', { data: { stamp: 'blue', size: '2', on: 'true', ...data } })
-  for (const name of secret === undefined ? ['key'] : secret === null ? [] : ['key', secret]) script.operator.put(`Secret ${name}`)
+  for (const name of secret === undefined ? ['key'] : secret === null ? [] : ['key', secret])
+    script.operator.put(`Secret ${name}`)
   if (command !== null) script.exec('web-0', 'reload')
   script.operator.put('Widget web', { status: { phase } })
   script.facts.isPatient = true
@@ -47,8 +53,16 @@ t.test('each symptom has its own finding, and accepting it accepts no other', as
     ['a number that is too high and too low', [{ size: '10' }, { size: '1' }], ['size:higher', 'size:lower']],
     ['a quantity in another unit', [{ size: '1Gi' }, { size: '1' }], ['size:wrong', 'size:lower']],
     ['a missing switch and one that is off', [{ on: null }, { on: 'false' }], ['on:absent', 'on:false']],
-    ['a bug beside a harmless field', [{ extra: 'x' }, { extra: 'x', stamp: null }], ['extra:unexpected', 'stamp:absent']],
-    ['a bug beside a harmless object', [{ secret: 'old' }, { secret: 'old', stamp: null }], ['extra:secret:default/old', 'stamp:absent']]
+    [
+      'a bug beside a harmless field',
+      [{ extra: 'x' }, { extra: 'x', stamp: null }],
+      ['extra:unexpected', 'stamp:absent']
+    ],
+    [
+      'a bug beside a harmless object',
+      [{ secret: 'old' }, { secret: 'old', stamp: null }],
+      ['extra:secret:default/old', 'stamp:absent']
+    ]
   ]
   for (const [title, plans, ids] of rows) {
     const { findings } = reportOf(plans)
@@ -70,12 +84,18 @@ t.test('an id of an earlier release accepts only the symptom that it showed', as
   const rows: [title: string, file: string, plans: Flaws[], accepted: string[]][] = [
     ['its title names the first symptom', written('is missing'), [missing, wrong], ['stamp:absent']],
     ['its title names the second symptom', written('has the wrong'), [missing, wrong], ['stamp:wrong']],
-    ['the file has Windows line breaks', written('has the wrong').replaceAll('\n', '\r\n'), [missing, wrong], ['stamp:wrong']],
+    [
+      'the file has Windows line breaks',
+      written('has the wrong').replaceAll('\n', '\r\n'),
+      [missing, wrong],
+      ['stamp:wrong']
+    ],
     ['only another symptom occurs', written('should not have'), [missing, wrong], []],
     ['it has no title', id, [missing], ['stamp:absent']],
     ['it has no title, and two symptoms occur', id, [wrong, missing], ['stamp:wrong']]
   ]
-  for (const [title, file, plans, accepted] of rows) t.strictSame(idsOf(reportOf(plans, file).accepted), accepted, title)
+  for (const [title, file, plans, accepted] of rows)
+    t.strictSame(idsOf(reportOf(plans, file).accepted), accepted, title)
   t.match(reportOf([missing], id).notices, [`The accepted id ${id} covers 1 finding, with ${id}:absent`])
 })
 
@@ -83,48 +103,63 @@ t.test('an id of an earlier release accepts only the symptom that it showed', as
 const releasedLeadsOf = ({ symptoms }): string[] =>
   symptoms.filter(({ rank }) => rank === symptoms[0].rank).map(({ id, formerIds = [id] }) => formerIds[0])
 
-t.test('for random anomalies, no symptom is dropped, no finding mixes symptoms, and ids do not depend on the order', async t => {
-  const choices = { stamp: [null, 'red'], size: ['1', '3'], extra: ['x'], secret: [null, 'old'], command: [null], phase: ['Bad'] }
-  for (let seed = 1; seed <= 150; seed++) {
-    const random = seededRandom(seed)
-    const flawOf = () => {
-      const [name, values] = pick(random, Object.entries(choices))
-      return [name, pick(random, values)]
+t.test(
+  'for random anomalies, no symptom is dropped, no finding mixes symptoms, and ids do not depend on the order',
+  async t => {
+    const choices = {
+      stamp: [null, 'red'],
+      size: ['1', '3'],
+      extra: ['x'],
+      secret: [null, 'old'],
+      command: [null],
+      phase: ['Bad']
     }
-    const some = <T>(max: number, create: () => T): T[] => Array.from({ length: 1 + integerBelow(random, max) }, create)
-    const trials = some(6, () => Object.fromEntries(some(3, flawOf))).map(trialOf)
-    const anomalies = new Map(trials.map(({ first }) => [first.plan.id, findAnomalies(reference, first)[0]]))
-    const findings = mergeIntoFindings(reference, trials)
-    const plansOf = ({ plan, otherPlans }): string[] => [plan.id, ...otherPlans]
-    const findingsOf = (planId: string) => findings.filter(finding => plansOf(finding).includes(planId))
-    const partIds = mergeIntoFindings(reference, trials.slice(1)).map(({ id }) => id)
-    const ids = findings.map(({ id }) => id)
-    const properties = {
-      isConfirmed: findings.every(({ verdict }) => verdict === 'finding'),
-      showsEverySymptom: [...anomalies].every(([planId, { symptoms }]) =>
-        symptoms.every(({ line }) => findingsOf(planId).some(({ lines }) => lines.some(shown => shown.startsWith(line))))
-      ),
-      hasOneSymptom: findings.every(finding => plansOf(finding).every(id => anomalies.get(id).symptoms.some(own => own.id === finding.id))),
-      keepsReleasedIds: [...anomalies].every(([planId, anomaly]) =>
-        findingsOf(planId).some(({ id, formerIds }) => [id, ...formerIds].includes(releasedLeadsOf(anomaly)[0]))
-      ),
-      splitsReleasedGroups: [...anomalies].every(([planId, anomaly]) => {
-        const finding = findingsOf(planId).find(({ id }) => id === anomaly.key)
-        const others = plansOf(finding).map(id => anomalies.get(id))
-        const peers = others.filter(({ symptoms }) => symptoms[0].rank === anomaly.symptoms[0].rank)
-        return peers.every(other => releasedLeadsOf(other).includes(releasedLeadsOf(anomaly)[0]))
-      }),
-      hasDistinctIds: new Set(ids).size === ids.length,
-      ignoresOrder:
-        `${mergeIntoFindings(reference, trials.toReversed())
-          .map(({ id }) => id)
-          .sort()}` === `${ids.toSorted()}`,
-      fewerPlansGiveNoNewId: partIds.every(id => ids.includes(id))
+    for (let seed = 1; seed <= 150; seed++) {
+      const random = seededRandom(seed)
+      const flawOf = () => {
+        const [name, values] = pick(random, Object.entries(choices))
+        return [name, pick(random, values)]
+      }
+      const some = <T>(max: number, create: () => T): T[] =>
+        Array.from({ length: 1 + integerBelow(random, max) }, create)
+      const trials = some(6, () => Object.fromEntries(some(3, flawOf))).map(trialOf)
+      const anomalies = new Map(trials.map(({ first }) => [first.plan.id, findAnomalies(reference, first)[0]]))
+      const findings = mergeIntoFindings(reference, trials)
+      const plansOf = ({ plan, otherPlans }): string[] => [plan.id, ...otherPlans]
+      const findingsOf = (planId: string) => findings.filter(finding => plansOf(finding).includes(planId))
+      const partIds = mergeIntoFindings(reference, trials.slice(1)).map(({ id }) => id)
+      const ids = findings.map(({ id }) => id)
+      const properties = {
+        isConfirmed: findings.every(({ verdict }) => verdict === 'finding'),
+        showsEverySymptom: [...anomalies].every(([planId, { symptoms }]) =>
+          symptoms.every(({ line }) =>
+            findingsOf(planId).some(({ lines }) => lines.some(shown => shown.startsWith(line)))
+          )
+        ),
+        hasOneSymptom: findings.every(finding =>
+          plansOf(finding).every(id => anomalies.get(id).symptoms.some(own => own.id === finding.id))
+        ),
+        keepsReleasedIds: [...anomalies].every(([planId, anomaly]) =>
+          findingsOf(planId).some(({ id, formerIds }) => [id, ...formerIds].includes(releasedLeadsOf(anomaly)[0]))
+        ),
+        splitsReleasedGroups: [...anomalies].every(([planId, anomaly]) => {
+          const finding = findingsOf(planId).find(({ id }) => id === anomaly.key)
+          const others = plansOf(finding).map(id => anomalies.get(id))
+          const peers = others.filter(({ symptoms }) => symptoms[0].rank === anomaly.symptoms[0].rank)
+          return peers.every(other => releasedLeadsOf(other).includes(releasedLeadsOf(anomaly)[0]))
+        }),
+        hasDistinctIds: new Set(ids).size === ids.length,
+        ignoresOrder:
+          `${mergeIntoFindings(reference, trials.toReversed())
+            .map(({ id }) => id)
+            .sort()}` === `${ids.toSorted()}`,
+        fewerPlansGiveNoNewId: partIds.every(id => ids.includes(id))
+      }
+      t.strictSame(
+        Object.keys(properties).filter(name => !properties[name]),
+        [],
+        `seed ${seed}`
+      )
     }
-    t.strictSame(
-      Object.keys(properties).filter(name => !properties[name]),
-      [],
-      `seed ${seed}`
-    )
   }
-})
+)

@@ -1,7 +1,12 @@
 // Tests the checks that apply when a new version of an operator takes over from the old one.
 
 import t from 'tap'
-import { accountForFailedCalls, findAnomalies, learnReference, mergeIntoFindings } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  accountForFailedCalls,
+  findAnomalies,
+  learnReference,
+  mergeIntoFindings
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 const pod = (image: string) => ({ spec: { containers: [{ name: 'main', image }] } })
@@ -27,43 +32,54 @@ function keysAfter(configMapName: string, image: string, takeOver: (script: RunS
   return findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' })).map(({ key }) => key)
 }
 
-t.test('an upgraded operator may replace objects and run commands, but an old object that it leaves behind is reported', async t => {
-  const migrate = (script: RunScript) => {
-    script.operator.put('ConfigMap new')
-    script.exec('web-0', 'migrate')
+t.test(
+  'an upgraded operator may replace objects and run commands, but an old object that it leaves behind is reported',
+  async t => {
+    const migrate = (script: RunScript) => {
+      script.operator.put('ConfigMap new')
+      script.exec('web-0', 'migrate')
+    }
+    t.strictSame(keysAfter('old', 'web:2', migrate), ['extra:configmap:default/old'])
+    const cleanUp = (script: RunScript) => {
+      migrate(script)
+      script.operator.remove('ConfigMap old')
+    }
+    t.strictSame(keysAfter('old', 'web:2', cleanUp), [])
   }
-  t.strictSame(keysAfter('old', 'web:2', migrate), ['extra:configmap:default/old'])
-  const cleanUp = (script: RunScript) => {
-    migrate(script)
-    script.operator.remove('ConfigMap old')
-  }
-  t.strictSame(keysAfter('old', 'web:2', cleanUp), [])
-})
+)
 
-t.test('an upgrade that restarts a pod or recreates a volume claim is reported, even if the final state is correct', async t => {
-  const restarted = ['restarted:pod:default/web-N']
-  t.strictSame(
-    keysAfter('new', 'web:2', ({ operator }) => operator.replace('Pod web-0')),
-    restarted
-  )
-  t.strictSame(
-    keysAfter('new', 'web:1', ({ operator }) => operator.put('Pod web-0', pod('web:2'))),
-    restarted
-  )
-  t.strictSame(
-    keysAfter('new', 'web:2', ({ operator }) => operator.replace('PersistentVolumeClaim web')),
-    ['deleted:persistentvolumeclaim:default/web']
-  )
-})
+t.test(
+  'an upgrade that restarts a pod or recreates a volume claim is reported, even if the final state is correct',
+  async t => {
+    const restarted = ['restarted:pod:default/web-N']
+    t.strictSame(
+      keysAfter('new', 'web:2', ({ operator }) => operator.replace('Pod web-0')),
+      restarted
+    )
+    t.strictSame(
+      keysAfter('new', 'web:1', ({ operator }) => operator.put('Pod web-0', pod('web:2'))),
+      restarted
+    )
+    t.strictSame(
+      keysAfter('new', 'web:2', ({ operator }) => operator.replace('PersistentVolumeClaim web')),
+      ['deleted:persistentvolumeclaim:default/web']
+    )
+  }
+)
 
 t.test('a shortened list of changed fields says how many it omits', async t => {
   const script = startScript('new', 'web:1')
-  script.operator.put('Pod web-0', { spec: { containers: [{ name: 'main', image: 'web:1', tty: true, stdin: true, workingDir: '/' }] } })
+  script.operator.put('Pod web-0', {
+    spec: { containers: [{ name: 'main', image: 'web:1', tty: true, stdin: true, workingDir: '/' }] }
+  })
   script.fire()
   script.restart()
   script.operator.put('Pod web-0', pod('web:2'))
   const anomalies = findAnomalies(reference, script.run({ kind: 'upgrade', step: 'create' }))
-  t.match(JSON.stringify(anomalies.find(({ key }) => key === 'restarted:pod:default/web-N')), /changes in [^"]* and 1 more/)
+  t.match(
+    JSON.stringify(anomalies.find(({ key }) => key === 'restarted:pod:default/web-N')),
+    /changes in [^"]* and 1 more/
+  )
 })
 
 t.test('a rollout that waits for a missing application is a note, but a leftover object is not', async t => {
@@ -79,7 +95,8 @@ t.test('a rollout that waits for a missing application is a note, but a leftover
       script.restart()
       return { ...script.run({ kind: 'upgrade', step: 'create' }), isPatient: true }
     })
-    return accountForFailedCalls(expected, mergeIntoFindings(expected, [{ first, replays: [replay], controls: [] }])[0]).verdict
+    return accountForFailedCalls(expected, mergeIntoFindings(expected, [{ first, replays: [replay], controls: [] }])[0])
+      .verdict
   }
   const calls = [{ target: 'pod web-0:80', reason: 'simulated' }]
   t.equal(verdictOf('new', 'web:1', calls), 'note')

@@ -1,13 +1,22 @@
-// Tests the oracles. Each row gives an operator's behavior with and without a fault, and the anomalies that must be reported.
+// Tests the oracles. Each row gives an operator's behavior with and without a fault, and the anomalies that must be
+// reported.
 
 import t from 'tap'
-import { findAnomalies, lastStepMatchesReference, learnReference, type Plan } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  findAnomalies,
+  lastStepMatchesReference,
+  learnReference,
+  type Plan
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 interface OracleCase {
   /** The fault plan. The default is a kill. */
   readonly plan?: Partial<Plan>
-  /** Scripts the "change" step, in which the fault fires, and any later steps. `hasFault` is true in the run with the fault. */
+  /**
+   * Scripts the "change" step, in which the fault fires, and any later steps. `hasFault` is true in the run with the
+   * fault.
+   */
   play(s: RunScript, hasFault: boolean): void
   /** Scripts the rest of the "create" step, after the widget is created. */
   before?(s: RunScript): void
@@ -39,28 +48,37 @@ const driftPlan = (how: 'delete' | 'edit', name = 'web') =>
 const benignCases: Record<string, OracleCase> = {
   'differences in UIDs, timestamps and resource versions are ignored': {
     play: s =>
-      s.operator.put('ConfigMap web', { metadata: s.ownedBy('Widget web'), data: { at: `made ${s.time()}`, resourceVersion: s.number } }),
+      s.operator.put('ConfigMap web', {
+        metadata: s.ownedBy('Widget web'),
+        data: { at: `made ${s.time()}`, resourceVersion: s.number }
+      }),
     expectedKeys: []
   },
   'two members that swap their places in the status are a note': {
     play: (s, hasFault) =>
-      s.operator.put('Widget web', { status: { nodes: hasFault ? { 1: 'waiting', 2: 'joining' } : { 1: 'joining', 2: 'waiting' } } }),
+      s.operator.put('Widget web', {
+        status: { nodes: hasFault ? { 1: 'waiting', 2: 'joining' } : { 1: 'joining', 2: 'waiting' } }
+      }),
     expectedKeys: ['(differs:widget:default/web:status.nodes.1:wrong)']
   },
   'a status that lists a replaced Secret is a note': {
     plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
-    play: (s, hasFault) => s.operator.put('Widget web', { status: { bundle: Array(hasFault ? 2 : 1).fill({ issuer: 'CN=ca' }) } }),
+    play: (s, hasFault) =>
+      s.operator.put('Widget web', { status: { bundle: Array(hasFault ? 2 : 1).fill({ issuer: 'CN=ca' }) } }),
     expectedKeys: ['(differs:widget:default/web:status.bundle.2.issuer:unexpected)']
   },
   'an error that stays after a Secret is replaced is no note': {
     plan: { kind: 'drift', child: { resource: 'secrets', namespace: 'default', name: 'ca', how: 'delete' } },
-    play: (s, hasFault) => s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { problem: 'no CA' }) } }),
+    play: (s, hasFault) =>
+      s.operator.put('Widget web', { status: { issuer: 'CN=ca', ...(hasFault && { problem: 'no CA' }) } }),
     expectedKeys: ['differs:widget:default/web:status.problem:unexpected'],
     waits: true
   },
   'a Unix timestamp is ignored even if all reference runs share it': {
     play: (s, hasFault) =>
-      s.operator.put(`ConfigMap backup-${hasFault ? 1800000777 : 1800000000}`, { data: { at: hasFault ? '1800000777' : '1800000000' } }),
+      s.operator.put(`ConfigMap backup-${hasFault ? 1800000777 : 1800000000}`, {
+        data: { at: hasFault ? '1800000777' : '1800000000' }
+      }),
     expectedKeys: []
   },
   'the random name of the token volume is ignored as a list key': {
@@ -80,13 +98,18 @@ const benignCases: Record<string, OracleCase> = {
   },
   'a different controller revision hash is ignored': {
     play: (s, hasFault) =>
-      s.kubernetes.put('Pod web-0', { metadata: { labels: { 'controller-revision-hash': hasFault ? 'web-5d8f7' : 'web-77c4b' } } }),
+      s.kubernetes.put('Pod web-0', {
+        metadata: { labels: { 'controller-revision-hash': hasFault ? 'web-5d8f7' : 'web-77c4b' } }
+      }),
     expectedKeys: []
   },
   'addresses and ports that differ between clusters are ignored': {
     play(s, hasFault) {
       const [hostIP, ip] = hasFault ? ['127.9.0.1', '127.9.2.7'] : ['127.3.0.1', '127.3.2.5']
-      s.kubernetes.put('Pod web-0', { metadata: { annotations: { 'kabuki.dev/port-80': ip } }, status: { hostIP, podIPs: [{ ip }] } })
+      s.kubernetes.put('Pod web-0', {
+        metadata: { annotations: { 'kabuki.dev/port-80': ip } },
+        status: { hostIP, podIPs: [{ ip }] }
+      })
       s.operator.put('ConfigMap web', { data: { peers: `${ip}:80 on ${hostIP}` } })
       s.operator.put('Service web', {
         spec: { clusterIP: `${ip}0`, clusterIPs: [`${ip}0`], ports: [{ nodePort: hasFault ? 30001 : 30002 }] }
@@ -184,19 +207,25 @@ const benignCases: Record<string, OracleCase> = {
     plan: { kind: 'old-list' },
     before: s => [s.operator.put('Service web'), pod(s)],
     play: (s, hasFault) =>
-      hasFault && [s.kubernetes.remove('Service web'), s.operator.put('Service web'), s.kubernetes.replace('Pod web-0')],
+      hasFault && [
+        s.kubernetes.remove('Service web'),
+        s.operator.put('Service web'),
+        s.kubernetes.replace('Pod web-0')
+      ],
     expectedKeys: ['(deleted:pod:default/web-N:old-spec)', '(deleted:service:default/web:old-spec)']
   },
   'revisions that are renumbered after a stale list are only a note': {
     plan: { kind: 'old-list' },
     before: s => s.operator.put('ControllerRevision web-2'),
-    play: (s, hasFault) => hasFault && [s.operator.remove('ControllerRevision web-2'), s.operator.put('ControllerRevision web-4')],
+    play: (s, hasFault) =>
+      hasFault && [s.operator.remove('ControllerRevision web-2'), s.operator.put('ControllerRevision web-4')],
     expectedKeys: ['(extra:controllerrevision:default/web-N)']
   },
   'a status change after a user deletes a Job is only a note': {
     plan: { kind: 'drift', child: { resource: 'jobs.batch', namespace: 'default', name: 'work', how: 'delete' } },
     before: s => [s.operator.put('Job work'), s.operator.put('Widget web', { status: { succeeded: 1 } })],
-    play: (s, hasFault) => hasFault && [s.user.remove('Job work'), s.operator.put('Widget web', { status: { succeeded: 0 } })],
+    play: (s, hasFault) =>
+      hasFault && [s.user.remove('Job work'), s.operator.put('Widget web', { status: { succeeded: 0 } })],
     expectedKeys: ['(differs:widget:default/web:status.succeeded:lower)']
   },
   'skipping intermediate work after a watch gap is ignored': {
@@ -294,7 +323,8 @@ const benignCases: Record<string, OracleCase> = {
   },
   'differences that match an ignore rule are not reported': {
     ignore: ['Widget * .status.note', 'Job'],
-    play: (s, hasFault) => hasFault && [s.operator.put('Widget web', { status: { note: 'x' } }), s.operator.put('Job audit')],
+    play: (s, hasFault) =>
+      hasFault && [s.operator.put('Widget web', { status: { note: 'x' } }), s.operator.put('Job audit')],
     expectedKeys: []
   }
 }
@@ -326,7 +356,10 @@ const bugCases: Record<string, OracleCase> = {
   'a lost lease excuses no nil pointer': {
     plan: { kind: 'leader' },
     play: (s, hasFault) =>
-      hasFault && [s.depose(), s.facts.exits.push({ step: 'change', user: 'operator', output: 'panic: runtime error: nil' })],
+      hasFault && [
+        s.depose(),
+        s.facts.exits.push({ step: 'change', user: 'operator', output: 'panic: runtime error: nil' })
+      ],
     expectedKeys: ['crash:runtime.error.nil']
   },
   'a missing object is reported': {
@@ -348,7 +381,8 @@ const bugCases: Record<string, OracleCase> = {
     waits: true
   },
   'a missing timestamp annotation is reported': {
-    play: (s, hasFault) => hasFault || s.operator.put('Widget web', { metadata: { annotations: { updatedAt: s.time() } } }),
+    play: (s, hasFault) =>
+      hasFault || s.operator.put('Widget web', { metadata: { annotations: { updatedAt: s.time() } } }),
     expectedKeys: ['differs:widget:default/web:metadata.annotations.updatedAt:absent'],
     harm: 'missing write: update widgets default/web',
     waits: true
@@ -359,7 +393,8 @@ const bugCases: Record<string, OracleCase> = {
     waits: true
   },
   'a duplicated list item is reported': {
-    play: (s, hasFault) => s.operator.put('Deployment web', { spec: { env: Array(hasFault ? 2 : 1).fill({ name: 'A' }) } }),
+    play: (s, hasFault) =>
+      s.operator.put('Deployment web', { spec: { env: Array(hasFault ? 2 : 1).fill({ name: 'A' }) } }),
     expectedKeys: ['differs:deployment:default/web:spec.env.A.2.name:unexpected'],
     harm: 'create deployments default/web',
     waits: true
@@ -374,7 +409,8 @@ const bugCases: Record<string, OracleCase> = {
     waits: true
   },
   'an outdated observedGeneration is reported': {
-    play: (s, hasFault) => s.operator.put('Widget web', { metadata: { generation: 2 }, status: { observedGeneration: hasFault ? 1 : 2 } }),
+    play: (s, hasFault) =>
+      s.operator.put('Widget web', { metadata: { generation: 2 }, status: { observedGeneration: hasFault ? 1 : 2 } }),
     expectedKeys: ['differs:widget:default/web:status.observedGeneration:wrong'],
     waits: true
   },
@@ -427,13 +463,15 @@ const bugCases: Record<string, OracleCase> = {
   },
   'a command that is missing for one of several pods is reported': {
     play(s, hasFault) {
-      for (const name of [createGeneratedPod(s), createGeneratedPod(s), createGeneratedPod(s)].slice(hasFault ? 1 : 0)) s.exec(name, 'join')
+      for (const name of [createGeneratedPod(s), createGeneratedPod(s), createGeneratedPod(s)].slice(hasFault ? 1 : 0))
+        s.exec(name, 'join')
     },
     expectedKeys: ['not-run:exec.default/web-*:.join'],
     waits: true
   },
   'a status that lacks its only condition is reported': {
-    play: (s, hasFault) => hasFault || s.operator.put('Widget web', { status: { conditions: [condition('Ready', 'False')] } }),
+    play: (s, hasFault) =>
+      hasFault || s.operator.put('Widget web', { status: { conditions: [condition('Ready', 'False')] } }),
     expectedKeys: ['differs:widget:default/web:status.conditions.Ready.status:absent'],
     waits: true
   },
@@ -501,7 +539,8 @@ const bugCases: Record<string, OracleCase> = {
   'a new password after restarting an idle operator is reported': {
     plan: { kind: 'restart' },
     before: s => s.operator.put('Secret web', secret(s.randomSuffix() + s.randomSuffix())),
-    play: (s, hasFault) => hasFault && [s.restart(), s.operator.put('Secret web', secret(s.randomSuffix() + s.randomSuffix()))],
+    play: (s, hasFault) =>
+      hasFault && [s.restart(), s.operator.put('Secret web', secret(s.randomSuffix() + s.randomSuffix()))],
     expectedKeys: ['renewed:secret:default/web:data.password']
   },
   'a replaced pod after restarting an idle operator is reported': {
@@ -522,7 +561,11 @@ const bugCases: Record<string, OracleCase> = {
     step: { watched: ['configmaps'] },
     before: s => s.operator.put('ConfigMap web', { metadata: s.ownedBy('Widget web'), data: { a: '1' } }),
     play: (s, hasFault) =>
-      hasFault && [s.user.put('ConfigMap web', { data: { a: '2' } }), s.restart(), s.operator.put('ConfigMap web', { data: { a: '1' } })],
+      hasFault && [
+        s.user.put('ConfigMap web', { data: { a: '2' } }),
+        s.restart(),
+        s.operator.put('ConfigMap web', { data: { a: '1' } })
+      ],
     expectedKeys: ['not-reverted:configmaps']
   },
   'an operator that never settles is reported': {
@@ -533,12 +576,14 @@ const bugCases: Record<string, OracleCase> = {
   'a rejected step is reported': { step: { refusal: 'webhook is down' }, play() {}, expectedKeys: ['refused:change'] },
   'a crash is reported': {
     play: (s, hasFault) =>
-      hasFault && s.facts.exits.push({ step: 'change', user: 'operator', code: 1, output: "Traceback\n  x\nKeyError: 'spec'\n" }),
+      hasFault &&
+      s.facts.exits.push({ step: 'change', user: 'operator', code: 1, output: "Traceback\n  x\nKeyError: 'spec'\n" }),
     expectedKeys: ['crash:keyerror']
   },
   'a panic that the framework recovers from is reported': {
     play: (s, hasFault) =>
-      hasFault && Object.assign(s.facts, { log: 'ERROR Observed a panic {"id": "7", "panic": "index out of range [3]"}\n' }),
+      hasFault &&
+      Object.assign(s.facts, { log: 'ERROR Observed a panic {"id": "7", "panic": "index out of range [3]"}\n' }),
     expectedKeys: ['crash:index.out.of.range']
   },
   'a write by a former leader is reported': {
@@ -548,7 +593,8 @@ const bugCases: Record<string, OracleCase> = {
     harm: 'create configmaps default/web'
   },
   'a violated invariant is reported': {
-    play: (s, hasFault) => hasFault && s.facts.broken.push({ step: 'change', guarantee: 'One primary', excerpt: 'two' }),
+    play: (s, hasFault) =>
+      hasFault && s.facts.broken.push({ step: 'change', guarantee: 'One primary', excerpt: 'two' }),
     expectedKeys: ['broken:one.primary']
   }
 }
@@ -583,11 +629,20 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
       anomalies.map(({ key, isNote }) => (isNote ? `(${key})` : key)),
       row.expectedKeys
     )
-    t.equal(!lastStepMatchesReference(reference, run), row.waits === true, 'the runner keeps waiting only if the case expects it')
+    t.equal(
+      !lastStepMatchesReference(reference, run),
+      row.waits === true,
+      'the runner keeps waiting only if the case expects it'
+    )
     if (name in benignCases) {
-      const bugs = findAnomalies(reference, buildRun(true, true), row.control && controlScript.run()).filter(({ isNote }) => !isNote)
+      const bugs = findAnomalies(reference, buildRun(true, true), row.control && controlScript.run()).filter(
+        ({ isNote }) => !isNote
+      )
       const ids = bugs.flatMap(({ symptoms }) => symptoms.map(({ id }) => id))
-      t.ok(ids.includes('differs:configmap:default/bystander:data.a:wrong'), 'a bug next to the excused difference is reported')
+      t.ok(
+        ids.includes('differs:configmap:default/bystander:data.a:wrong'),
+        'a bug next to the excused difference is reported'
+      )
     }
     if (row.harm !== undefined) t.equal(anomalies[0]?.symptoms[0].harm?.(), row.harm)
   })
@@ -607,7 +662,10 @@ t.test('a deletion for an old spec has another id than a repeated deletion, and 
     })
     faulty.fire()
     faulty.operator.replace('Secret tls')
-    const [{ symptoms }] = findAnomalies(learnReference(others.map(s => s.run())), faulty.run({ kind: 'old-list', step }))
+    const [{ symptoms }] = findAnomalies(
+      learnReference(others.map(s => s.run())),
+      faulty.run({ kind: 'old-list', step })
+    )
     t.strictSame([symptoms[0].id, symptoms[0].formerIds], expected, step)
   }
 })

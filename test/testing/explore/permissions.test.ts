@@ -10,7 +10,16 @@ const rbac = 'rbac.authorization.k8s.io'
 function entry(request: string, overrides: Partial<HistoryEntry> = {}): HistoryEntry {
   const [verb, path = '', apiGroup = ''] = request.split(' ')
   const [resource, subresource = ''] = path.split('/')
-  return { verb, apiGroup, resource, subresource, namespace: 'shop', name: 'a', changes: [], ...overrides } as HistoryEntry
+  return {
+    verb,
+    apiGroup,
+    resource,
+    subresource,
+    namespace: 'shop',
+    name: 'a',
+    changes: [],
+    ...overrides
+  } as HistoryEntry
 }
 const denied = (request: string): HistoryEntry => entry(request, { denied: entry(request) })
 const created = { changes: [{ type: 'created', resource: '', namespace: '', name: '', revision: 1 }] } as const
@@ -26,8 +35,18 @@ t.test('permissions that no request used are reported', async t => {
   const table: readonly [string, ReturnType<typeof rule>, readonly HistoryEntry[], string][] = [
     ['each verb is tracked separately', rule('get,list,delete', 'pods'), [entry('list pods')], 'get,delete pods'],
     ['a denied request does not count as use', rule('get', 'pods'), [denied('get pods')], 'get pods'],
-    ['the API group must match', rule('get', 'events', 'events.k8s.io'), [entry('get events')], 'get events.events.k8s.io'],
-    ['the subresource must match', rule('update', 'jobs/status', 'batch'), [entry('update jobs batch')], 'update jobs.batch/status'],
+    [
+      'the API group must match',
+      rule('get', 'events', 'events.k8s.io'),
+      [entry('get events')],
+      'get events.events.k8s.io'
+    ],
+    [
+      'the subresource must match',
+      rule('update', 'jobs/status', 'batch'),
+      [entry('update jobs batch')],
+      'update jobs.batch/status'
+    ],
     ['any request uses a wildcard rule', rule('*', '*', '*'), [entry('get pods/log')], ''],
     [
       'a wildcard resource with a subresource is matched',
@@ -36,15 +55,30 @@ t.test('permissions that no request used are reported', async t => {
       'update *.apps/scale'
     ],
     ['the namespace must match', rule('get', 'pods'), [entry('get pods', { namespace: 'other' })], 'get pods'],
-    ['the resource name must match', rule('get', 'pods', '', { resourceNames: ['b'] }), [entry('get pods')], 'get pods'],
+    [
+      'the resource name must match',
+      rule('get', 'pods', '', { resourceNames: ['b'] }),
+      [entry('get pods')],
+      'get pods'
+    ],
     [
       'a named rule counts as used if there are too many names to track',
       rule('get', 'pods', '', { resourceNames: ['web-299'] }),
       generated,
       ''
     ],
-    ['an apply that creates an object uses the create verb', rule('create,patch', 'pods'), [entry('patch pods', created)], ''],
-    ['finalizer permissions are never reported, because no request shows their use', rule('update', 'widgets/finalizers'), [], ''],
+    [
+      'an apply that creates an object uses the create verb',
+      rule('create,patch', 'pods'),
+      [entry('patch pods', created)],
+      ''
+    ],
+    [
+      'finalizer permissions are never reported, because no request shows their use',
+      rule('update', 'widgets/finalizers'),
+      [],
+      ''
+    ],
     [
       'granting a permission to others counts as use',
       rule('get,list', 'pods'),

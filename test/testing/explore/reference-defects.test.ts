@@ -1,7 +1,11 @@
 // Tests the bugs that every run has, and that failed calls to an application are not blamed on the operator.
 
 import t from 'tap'
-import { accountForFailedCalls, findReferenceDefects, learnReference } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  accountForFailedCalls,
+  findReferenceDefects,
+  learnReference
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 function runWith(onDelete, onCreate = _ => {}) {
@@ -35,12 +39,18 @@ t.test('a finalizer is reported only if it is still stuck after the full timeout
 })
 
 t.test('a write loop is reported, but a heartbeat is not', async t => {
-  const writes = (length: number) => s => Array.from({ length }, () => s.operator.put('ConfigMap web', { data: { at: s.time() } }))
+  const writes = (length: number) => s =>
+    Array.from({ length }, () => s.operator.put('ConfigMap web', { data: { at: s.time() } }))
   t.strictSame(defectsOf(writes(60), writes(60)), ['finding restless:update.configmaps.default/web'])
   t.strictSame(defectsOf(writes(3)), [])
   const counting = s => Array.from({ length: 60 }, (_, count) => s.operator.put('ConfigMap web', { data: { count } }))
-  const countWith = (pattern: string) => findReferenceDefects(learnReference(referenceOf(counting).runs, { ignore: [pattern] }), []).length
-  t.strictSame([countWith('.data.count'), countWith('.data.other')], [0, 1], 'a loop in an ignored field is not reported')
+  const countWith = (pattern: string) =>
+    findReferenceDefects(learnReference(referenceOf(counting).runs, { ignore: [pattern] }), []).length
+  t.strictSame(
+    [countWith('.data.count'), countWith('.data.other')],
+    [0, 1],
+    'a loop in an ignored field is not reported'
+  )
 })
 
 t.test('a denied request is reported', async t => {
@@ -64,7 +74,11 @@ t.test('failed calls excuse a difference, unless the operator does its work desp
   const call = s => s.record({ failedCalls: [{ target: 'db.default:5432', reason: 'simulated' }] })
   const finding = { id: 'x', verdict: 'finding', step: 'delete', lines: [], change: {}, run: runWith(call) }
   const [quiet, calling] = [referenceOf(deleted), referenceOf(deleted, call)]
-  t.match(accountForFailedCalls(quiet, finding), { verdict: 'note', isBlocked: true, why: /db.default:5432.*pods are simulated/ })
+  t.match(accountForFailedCalls(quiet, finding), {
+    verdict: 'note',
+    isBlocked: true,
+    why: /db.default:5432.*pods are simulated/
+  })
   t.equal(accountForFailedCalls(calling, finding).verdict, 'finding')
   t.equal(accountForFailedCalls(quiet, finding, runWith(call).steps).verdict, 'finding')
   const telemetry = s => s.record({ failedCalls: [{ target: 'lookup of example.com', reason: 'isolated' }] })
@@ -76,7 +90,11 @@ t.test('failed calls excuse a difference, unless the operator does its work desp
 
 t.test('a pod that keeps its old configuration is a finding, or a note if its program could reload it', async t => {
   const verdictsOf = (container, after = _ => {}) => {
-    const spec = { restartPolicy: 'Always', containers: [container], volumes: [{ name: 'v', configMap: { name: 'web' } }] }
+    const spec = {
+      restartPolicy: 'Always',
+      containers: [container],
+      volumes: [{ name: 'v', configMap: { name: 'web' } }]
+    }
     const works = [
       s => [s.operator.put('ConfigMap web', { data: { level: 'debug' } }), after(s)],
       s => [

@@ -4,7 +4,12 @@ import { estimateTimeLeftMs, type Plan } from '../../../lib/testing/explore/anal
 const steps = ['start', 'create', 'grow', 'delete']
 const plan = (step: string, ms = 0) => ({ plan: { step } as Plan, ms, outcome: ms === 0 ? 'not-played' : 'passed' })
 const remainingMs = (step: string, waitsMs: number[] = []) =>
-  estimateTimeLeftMs({ steps, plans: [plan('create', 2_000), ...Array.from({ length: 21 }, () => plan(step))], waitsMs, jobs: 2 })
+  estimateTimeLeftMs({
+    steps,
+    plans: [plan('create', 2_000), ...Array.from({ length: 21 }, () => plan(step))],
+    waitsMs,
+    jobs: 2
+  })
 
 t.test('the estimated remaining time accounts for the remaining steps and waits', async t => {
   t.equal(remainingMs('create'), 20_000)

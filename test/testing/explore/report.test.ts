@@ -11,10 +11,24 @@ import {
 } from '../../../lib/testing/explore/analysis/index.js'
 
 const plan = { id: 'kill:a:create:secrets:s:1', step: 'a', text: 'the operator is killed', why: 'Pods die.' }
-const plansWith = (...outcomes: string[]) => outcomes.map((outcome, at) => ({ plan: { ...plan, id: `p${at}` }, outcome, ms: 5 }))
+const plansWith = (...outcomes: string[]) =>
+  outcomes.map((outcome, at) => ({ plan: { ...plan, id: `p${at}` }, outcome, ms: 5 }))
 const finding = (overrides = {}) => ({
-  ...{ id: 'missing:x', ids: ['missing:x', 'missing:y'], verdict: 'finding', oracle: 'state', title: 'x is missing', step: 'a' },
-  ...{ lines: ['x is missing'], plan, withFault: { times: 2, of: 2 }, withoutFault: { times: 0, of: 4 }, otherPlans: [] },
+  ...{
+    id: 'missing:x',
+    ids: ['missing:x', 'missing:y'],
+    verdict: 'finding',
+    oracle: 'state',
+    title: 'x is missing',
+    step: 'a'
+  },
+  ...{
+    lines: ['x is missing'],
+    plan,
+    withFault: { times: 2, of: 2 },
+    withoutFault: { times: 0, of: 4 },
+    otherPlans: []
+  },
   ...overrides
 })
 const reference = { runs: Array(3).fill({ steps: [{ name: 'a' }] }), masks: ['Secret default/s .data.password'] }
@@ -46,8 +60,16 @@ t.test('an exploration of all plans passes only if a fault fired and nothing is 
   )
   t.equal(report({ plans: [] }, { selection: 'none' }).result, 'passed', '--plan none')
   const update = (outcome: string) => ({ plan: { id: 'update:a', text: '' }, outcome, ms: 1 })
-  t.equal(report({ plans: [update('passed')] }, { selection: 'some' }).result, 'passed', 'only an update plan was requested')
-  t.equal(report({ plans: [update('not-fired')] }, { selection: 'some' }).result, 'error', 'the requested update could not be compared')
+  t.equal(
+    report({ plans: [update('passed')] }, { selection: 'some' }).result,
+    'passed',
+    'only an update plan was requested'
+  )
+  t.equal(
+    report({ plans: [update('not-fired')] }, { selection: 'some' }).result,
+    'error',
+    'the requested update could not be compared'
+  )
   t.equal(
     report({ plans: [update('passed'), ...plansWith('not-fired')] }).result,
     'error',
@@ -56,33 +78,44 @@ t.test('an exploration of all plans passes only if a fault fired and nothing is 
   t.hasStrict(report({ plans: plansWith('not-played') }, { selection: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
-t.test('an exploration that runs out of time passes only if at least half of its fault plans, or 50 of them, have passed', async t => {
-  const timedOutReport = (passed: number, notPlayed: number, notFired = 0, overrides = {}) => {
-    const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
-    return report({ ended: 'time', plans: plansWith(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...overrides })
-  }
-  const rows: [passed: number, notPlayed: number, notFired: number, result: string][] = [
-    [0, 57, 0, 'error'],
-    [1, 56, 0, 'error'],
-    [28, 29, 0, 'error'],
-    [29, 28, 0, 'passed'],
-    [49, 300, 0, 'error'],
-    [50, 300, 0, 'passed'],
-    [1, 10, 46, 'error'],
-    [0, 0, 3, 'error'],
-    [3, 0, 9, 'passed']
-  ]
-  for (const [passed, notPlayed, notFired, result] of rows)
+t.test(
+  'an exploration that runs out of time passes only if at least half of its fault plans, or 50 of them, have passed',
+  async t => {
+    const timedOutReport = (passed: number, notPlayed: number, notFired = 0, overrides = {}) => {
+      const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
+      return report({
+        ended: 'time',
+        plans: plansWith(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))),
+        ...overrides
+      })
+    }
+    const rows: [passed: number, notPlayed: number, notFired: number, result: string][] = [
+      [0, 57, 0, 'error'],
+      [1, 56, 0, 'error'],
+      [28, 29, 0, 'error'],
+      [29, 28, 0, 'passed'],
+      [49, 300, 0, 'error'],
+      [50, 300, 0, 'passed'],
+      [1, 10, 46, 'error'],
+      [0, 0, 3, 'error'],
+      [3, 0, 9, 'passed']
+    ]
+    for (const [passed, notPlayed, notFired, result] of rows)
+      t.equal(
+        timedOutReport(passed, notPlayed, notFired).result,
+        result,
+        `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`
+      )
+    const { doubts } = timedOutReport(1, 56)
+    t.equal(doubts.length, 1)
+    t.match(doubts[0], /\b1 of 57\b.*\b29\b.*--for/)
     t.equal(
-      timedOutReport(passed, notPlayed, notFired).result,
-      result,
-      `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`
+      timedOutReport(1, 56, 0, { findings: [finding()] }).result,
+      'failed',
+      'a finding fails the exploration however few plans ran'
     )
-  const { doubts } = timedOutReport(1, 56)
-  t.equal(doubts.length, 1)
-  t.match(doubts[0], /\b1 of 57\b.*\b29\b.*--for/)
-  t.equal(timedOutReport(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding fails the exploration however few plans ran')
-})
+  }
+)
 
 t.test('the report lists the fault kinds whose plans were not run', async t => {
   const outcomes = { 'kill:a:1': 'passed', 'lose:a:1': 'passed', 'kill:a:2': 'not-played', 'old-list:a': 'not-played' }
@@ -95,31 +128,44 @@ t.test('the report lists the fault kinds whose plans were not run', async t => {
 })
 
 t.test('findings come first, and unused permissions take one line unless they are requested', async t => {
-  const unused = Array.from({ length: 30 }, (_, at) => ({ role: 'manager', resource: `things${at}`, verbs: ['get', 'list'] }))
+  const unused = Array.from({ length: 30 }, (_, at) => ({
+    role: 'manager',
+    resource: `things${at}`,
+    verbs: ['get', 'list']
+  }))
   const failed = report({ findings: [finding({ verdict: 'note' }), finding()], rights: { lacked: [], unused } })
   t.match(formatReportText(failed), /^FINDING 1 .*\nUnused permissions: 60 \(see --show-unused\)\.\n\n/s)
   t.notMatch(formatReportText(failed), 'things')
   t.equal(formatReportText(failed, { listsUnused: true }).match(/manager: get, list things/g).length, 30)
 })
 
-t.test('an accepted id suppresses its finding, and unmatched ids are reported only after a complete exploration', async t => {
-  const accepted = ['missing:y', 'gone']
-  const complete = report({ findings: [finding()] }, { accepted })
-  t.strictSame([complete.result, complete.findings, complete.accepted.length, complete.notFound], ['passed', [], 1, ['gone']])
-  t.strictSame(report({ ended: 'time' }, { accepted }).notFound, [])
-  t.strictSame(report({}, { accepted, selection: 'some' }).notFound, [])
-  const unconfirmed = {
-    ended: 'time',
-    plans: plansWith('passed', 'undecided'),
-    findings: [finding({ verdict: 'unconfirmed', otherPlans: ['p1'] })]
+t.test(
+  'an accepted id suppresses its finding, and unmatched ids are reported only after a complete exploration',
+  async t => {
+    const accepted = ['missing:y', 'gone']
+    const complete = report({ findings: [finding()] }, { accepted })
+    t.strictSame(
+      [complete.result, complete.findings, complete.accepted.length, complete.notFound],
+      ['passed', [], 1, ['gone']]
+    )
+    t.strictSame(report({ ended: 'time' }, { accepted }).notFound, [])
+    t.strictSame(report({}, { accepted, selection: 'some' }).notFound, [])
+    const unconfirmed = {
+      ended: 'time',
+      plans: plansWith('passed', 'undecided'),
+      findings: [finding({ verdict: 'unconfirmed', otherPlans: ['p1'] })]
+    }
+    t.equal(report(unconfirmed, { accepted }).result, 'passed', 'an accepted finding needs no confirmation')
   }
-  t.equal(report(unconfirmed, { accepted }).result, 'passed', 'an accepted finding needs no confirmation')
-})
+)
 
 t.test('the report wraps at 80 columns, and escapes user text in both text and XML', async t => {
   const hostile = `\x1b[2J</failure>\n::error::x ${'word '.repeat(40)}`
   const failed = report({ findings: [finding({ title: hostile, lines: [hostile], harm: hostile })] })
-  const rejected = buildErrorReport({ reason: 'exited', message: 'it ended', advice: 'Mend it.', output: '\x1b[2J\n::error::x' }, 0)
+  const rejected = buildErrorReport(
+    { reason: 'exited', message: 'it ended', advice: 'Mend it.', output: '\x1b[2J\n::error::x' },
+    0
+  )
   for (const each of [failed, rejected]) {
     const isUnsafe = (line: string): boolean => line.length > 80 || line.startsWith('::') || line.includes('\x1b')
     t.strictSame(formatReportText(each).split('\n').filter(isUnsafe), [])
@@ -131,11 +177,36 @@ t.test('the report wraps at 80 columns, and escapes user text in both text and X
 })
 
 t.test('the trace opens at the fault and contains no Secret values', async t => {
-  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's', namespace: 'default' }, data: { password: 'c2VzYW1l' } }
-  const request = { user: 'program-1', verb: 'create', apiGroup: '', resource: 'secrets', subresource: '', namespace: 'default', name: 's' }
-  const write = { ...request, atMs: 6_010, tookMs: 4, code: 201, changed: true, revision: 7, changes: [{ revision: 7 }] }
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 's', namespace: 'default' },
+    data: { password: 'c2VzYW1l' }
+  }
+  const request = {
+    user: 'program-1',
+    verb: 'create',
+    apiGroup: '',
+    resource: 'secrets',
+    subresource: '',
+    namespace: 'default',
+    name: 's'
+  }
+  const write = {
+    ...request,
+    atMs: 6_010,
+    tookMs: 4,
+    code: 201,
+    changed: true,
+    revision: 7,
+    changes: [{ revision: 7 }]
+  }
   const steps = [
-    { name: 'a', requests: [write], changes: [{ revision: 7, key: '/registry/secrets/default/s', type: 'created', object: secret }] }
+    {
+      name: 'a',
+      requests: [write],
+      changes: [{ revision: 7, key: '/registry/secrets/default/s', type: 'created', object: secret }]
+    }
   ]
   const marks = [
     { atMs: 1_000, what: 'started', text: 'It starts' },
@@ -163,18 +234,34 @@ t.test('the trace opens at the fault and contains no Secret values', async t => 
 })
 
 t.test('the trace redacts copies of Secret values in other objects', async t => {
-  const object = (kind: string, overrides: object) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', uid: kind }, ...overrides })
+  const object = (kind: string, overrides: object) => ({
+    apiVersion: 'v1',
+    kind,
+    metadata: { name: 'web', uid: kind },
+    ...overrides
+  })
   const copy = object('ConfigMap', { data: { url: 'db://web:sesame@db', encoded: btoa('sesame') } })
-  const steps = [{ name: 'a', requests: [], changes: [{ revision: 7, key: '/registry/configmaps/web', type: 'created', object: copy }] }]
+  const steps = [
+    {
+      name: 'a',
+      requests: [],
+      changes: [{ revision: 7, key: '/registry/configmaps/web', type: 'created', object: copy }]
+    }
+  ]
   const secrets = [object('Secret', { data: { password: btoa('sesame') } })]
   const records = new TraceReader().parseChunk(
     buildFindingTrace(finding({ run: { steps, secrets, marks: [{ atMs: 1, what: 'step', text: 'a' }], history: [] } }))
   )
-  t.strictSame(records.find(({ what }) => what === 'object').object.data, { url: 'db://web:<secret>@db', encoded: '<secret>' })
+  t.strictSame(records.find(({ what }) => what === 'object').object.data, {
+    url: 'db://web:<secret>@db',
+    encoded: '<secret>'
+  })
 })
 
 t.test('an id from an earlier release still accepts its findings, with a notice if there are several', async t => {
-  const findings = ['a', 'b'].map(name => finding({ id: `crash:nil:${name}`, ids: [`crash:nil:${name}`], formerIds: ['crash:nil'] }))
+  const findings = ['a', 'b'].map(name =>
+    finding({ id: `crash:nil:${name}`, ids: [`crash:nil:${name}`], formerIds: ['crash:nil'] })
+  )
   const { result, notFound, notices } = report({ findings }, { accepted: ['crash:nil'] })
   t.strictSame([result, notFound], ['passed', []])
   t.match(notices, ['The accepted id crash:nil covers 2 findings'])
@@ -209,7 +296,10 @@ t.test('the text and JUnit say what was not tested, whatever the verdict is', as
 
 t.test('an accepted finding lists the other differences that it covers', async t => {
   const findings = [finding({ lines: ['x is missing', 'z is missing'] })]
-  t.match(formatReportText(report({ findings }, { accepted: ['missing:x'] })), 'Accepted findings\n  missing:x; z is missing\n')
+  t.match(
+    formatReportText(report({ findings }, { accepted: ['missing:x'] })),
+    'Accepted findings\n  missing:x; z is missing\n'
+  )
 })
 
 t.test('a pass names the limits of simulated pods and of its waits', async t => {
@@ -232,5 +322,8 @@ t.test('an exploration with a broken mock can fail, but cannot pass', async t =>
 
 t.test('the verdict names the parts of the project that were skipped', async t => {
   const skipped = ['the webhooks', 'the sample a']
-  t.match(formatReportText({ ...report(), skipped }), /^passed: no findings; skipped the webhooks, the sample a \(1.0s\)$/m)
+  t.match(
+    formatReportText({ ...report(), skipped }),
+    /^passed: no findings; skipped the webhooks, the sample a \(1.0s\)$/m
+  )
 })

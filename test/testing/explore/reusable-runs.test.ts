@@ -45,7 +45,10 @@ t.test('a run is continued only if it is healthy and has left no trace', async t
   ]
   for (const [title, work, ...expected] of rows)
     t.strictSame(
-      [findReusableEnd(reference, runWith(work, 'refuse')) !== undefined, endsLike(reference, runWith(work), runWith(noop))],
+      [
+        findReusableEnd(reference, runWith(work, 'refuse')) !== undefined,
+        endsLike(reference, runWith(work), runWith(noop))
+      ],
       expected,
       title
     )
@@ -63,7 +66,12 @@ t.test('a run with a lasting fault or without a plan is never continued', async 
 })
 
 t.test("a run's end says whether the operator has restarted, and whether its last step has notes", async t => {
-  const end = { steps: ['start', 'create', 'change'], lastStep: 'change', hasRestarted: false, hasNotesInLastStep: false }
+  const end = {
+    steps: ['start', 'create', 'change'],
+    lastStep: 'change',
+    hasRestarted: false,
+    hasNotesInLastStep: false
+  }
   const kill: Work = s => Object.assign(s.facts, { marks: [{ what: 'ended' }] })
   const repeatCommand: Work = s => [s.exec('web-0', 'reload'), s.exec('web-0', 'reload')]
   const withCommand = learnReference([1, 2, 3].map(() => runWith(s => s.exec('web-0', 'reload'))))

@@ -1,11 +1,19 @@
 // Tests that the objects of a schedule are recognized, and that they hide no other difference.
 
 import t from 'tap'
-import { describeFacts, findAnomalies, findSchedule, learnReference, msUntilLead } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  describeFacts,
+  findAnomalies,
+  findSchedule,
+  learnReference,
+  msUntilLead
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 const startMs = 1_800_000_000_000
-const at = second => ({ metadata: { creationTimestamp: new Date(startMs + 1_000 * second).toISOString().replace('.000', '') } })
+const at = second => ({
+  metadata: { creationTimestamp: new Date(startMs + 1_000 * second).toISOString().replace('.000', '') }
+})
 
 /** The Widget is created at second 20, and a Job at each of the `seconds`. The three newest are kept. */
 function runWith(seconds, { schedule = undefined, status = {} } = {}) {
@@ -18,7 +26,9 @@ function runWith(seconds, { schedule = undefined, status = {} } = {}) {
   for (const [index, name] of names.entries()) {
     s.operator.put(`Job ${name}`, at(seconds[index]))
     if (index >= 3) s.operator.remove(`Job ${names[index - 3]}`)
-    s.operator.put('Widget web', { status: { active: names.slice(0, index + 1).map(name => ({ name })), phase: 'Running', ...status } })
+    s.operator.put('Widget web', {
+      status: { active: names.slice(0, index + 1).map(name => ({ name })), phase: 'Running', ...status }
+    })
   }
   return s.run()
 }
@@ -50,12 +60,16 @@ t.test('a step begins two seconds before a tick, at any time of day', async t =>
 
 t.test('later ticks are no difference, but a duplicate, a missing Job and a wrong status are', async t => {
   const reference = learnReference([[60], [60, 120], [120]].map(seconds => runWith(seconds, { schedule })))
-  const keysOf = (seconds, status?) => findAnomalies(reference, runWith(seconds, { schedule, status })).map(({ key }) => key)
+  const keysOf = (seconds, status?) =>
+    findAnomalies(reference, runWith(seconds, { schedule, status })).map(({ key }) => key)
   t.strictSame(keysOf([60, 120, 180, 240, 300]), [])
   t.strictSame(keysOf([60, 61, 120]), ['extra:job:default/web-*'])
   t.strictSame(keysOf([]), ['missing:job:default/web-*'])
   t.strictSame(keysOf([60, 120], { phase: 'Degraded' }), ['differs:widget:default/web:status.phase:wrong'])
-  t.match(describeFacts(reference, 0)[2], /creates Job default\/web-\* every 1m.* ignores Widget default\/web .status.active/)
+  t.match(
+    describeFacts(reference, 0)[2],
+    /creates Job default\/web-\* every 1m.* ignores Widget default\/web .status.active/
+  )
 })
 
 t.test('the ticks during a rest are no write loop', async t => {
@@ -64,5 +78,12 @@ t.test('the ticks during a rest are no write loop', async t => {
     Array.from({ length: 20 }, (_, tick) => 60 * (tick + 1)),
     { schedule }
   )
-  t.strictSame(findAnomalies(reference, { ...run, plan: { kind: 'rest', step: 'create' }, fired: { step: 'create', revision: 0 } }), [])
+  t.strictSame(
+    findAnomalies(reference, {
+      ...run,
+      plan: { kind: 'rest', step: 'create' },
+      fired: { step: 'create', revision: 0 }
+    }),
+    []
+  )
 })

@@ -18,10 +18,14 @@ const { signal } = new AbortController()
 const runs = [1, 2, 3].map(() => scriptedRun())
 const learned = { reference: learnReference(runs), runs, quietMs: 3_000 }
 const searchWith = (context: object, faults: object[] = []) =>
-  new Search({ options: { steps: [] }, signal, patienceMs: 65_000, deadlineMs: Number.POSITIVE_INFINITY, ...context }, learned, {
-    updates: [],
-    faults
-  })
+  new Search(
+    { options: { steps: [] }, signal, patienceMs: 65_000, deadlineMs: Number.POSITIVE_INFINITY, ...context },
+    learned,
+    {
+      updates: [],
+      faults
+    }
+  )
 
 t.test('a plan that held nothing does not count as fired', async t => {
   const plan = { id: 'late:create', kind: 'late', step: 'create' }
@@ -42,7 +46,10 @@ t.test('an alarm is confirmed for 125 s if waiting takes no real time, unless th
   t.equal(searchWith({}).confirmTimeoutFor(withClock()), 125_000)
   t.equal(searchWith({}).confirmTimeoutFor(scriptedRun()), 65_000)
   t.equal(searchWith({}).confirmTimeoutFor(withClock({ failedCalls: [{}] })), 65_000)
-  t.equal(searchWith({ options: { steps: [], patienceMs: 5_000 }, patienceMs: 5_000 }).confirmTimeoutFor(withClock()), 5_000)
+  t.equal(
+    searchWith({ options: { steps: [], patienceMs: 5_000 }, patienceMs: 5_000 }).confirmTimeoutFor(withClock()),
+    5_000
+  )
 })
 
 t.test('the watch of an idle operator ends when skipping is slow, and begins no step after its deadline', async t => {
@@ -77,7 +84,9 @@ t.test('a plan that did not fire says why', async t => {
   ]
   for (const [details, facts, why] of rows) {
     const plan = { id: 'plan', step: 'create', ...details }
-    const search = searchWith({ pool: { size: 1, run: async () => ({ run: { ...scriptedRun(), plan, ...facts } }) } }, [plan])
+    const search = searchWith({ pool: { size: 1, run: async () => ({ run: { ...scriptedRun(), plan, ...facts } }) } }, [
+      plan
+    ])
     await search.runAll(false)
     t.match(search.planResults([])[0].why, why)
   }
@@ -93,7 +102,10 @@ t.test('the progress line counts the alarms that the summary counts', async t =>
     return { run: { ...scriptedRun({ isAtRest: plan?.id !== 'once' || isPatient === true }), ...fault, ...crash } }
   }
   const events = []
-  const search = searchWith({ pool: { size: 1, run }, options: { steps: [], onProgress: event => events.push(event) } }, plans)
+  const search = searchWith(
+    { pool: { size: 1, run }, options: { steps: [], onProgress: event => events.push(event) } },
+    plans
+  )
   await search.runAll(false)
   const outcomes = search.planResults(search.findings).map(({ outcome }) => outcome)
   t.strictSame(outcomes, ['alarm', 'passed'])

@@ -49,7 +49,11 @@ interface Scenario {
   readonly undo?: Work
 }
 
-function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario, overrides = {}, expected = reference) {
+function verdictFor(
+  { a = noop, b = noop, update = noop, undo = noop }: Scenario,
+  overrides = {},
+  expected = reference
+) {
   const script = created('small', a)
   for (const [name, size, work] of [['update', 'large', update] as const, ['undo', 'small', undo] as const]) {
     script.step(name)
@@ -57,7 +61,11 @@ function verdictFor({ a = noop, b = noop, update = noop, undo = noop }: Scenario
     work(script)
   }
   const fresh = [created('large', b).run(), created('large', b).run()]
-  return evaluateUpdate(expected, { ...steps, ...overrides }, { fresh, updated: script.run(), storedFresh: created('small', a).run() })
+  return evaluateUpdate(
+    expected,
+    { ...steps, ...overrides },
+    { fresh, updated: script.run(), storedFresh: created('small', a).run() }
+  )
 }
 
 const summary = (scenario: Scenario, overrides = {}): string[] =>
@@ -68,14 +76,23 @@ const annotated = (value: unknown): Work => put('ConfigMap web', { metadata: { a
 const claims = (size: string): Work => put('StatefulSet web', { spec: { volumeClaimTemplates: [{ size }] } })
 const claim = (size: string): Work => put('PersistentVolumeClaim web', { size })
 const variables = (...names: string[]): Work => put('Deployment web', { spec: { env: names.map(name => ({ name })) } })
-const running = (...images: string[]): Work => pod('True', { containers: images.map(image => ({ name: image[0], image })) })
+const running = (...images: string[]): Work =>
+  pod('True', { containers: images.map(image => ({ name: image[0], image })) })
 const broken = pod('False', { image: 'missing' })
 const rejection = { type: 'Applied', status: 'False', message: 'the size cannot be changed' }
 
 const scenarios: [string, Scenario, string[]][] = [
   ['a correct operator has no symptoms', { a: data('1'), b: data('2'), update: data('2'), undo: data('1') }, []],
-  ['an ignored update is reported', { a: data('1'), b: data('2') }, ['not-applied:configmap:default/web:data.key:lower']],
-  ['a leftover field is reported', { a: data(null), b: data('2'), update: data('2') }, ['left-behind:configmap:default/web:data.key']],
+  [
+    'an ignored update is reported',
+    { a: data('1'), b: data('2') },
+    ['not-applied:configmap:default/web:data.key:lower']
+  ],
+  [
+    'a leftover field is reported',
+    { a: data(null), b: data('2'), update: data('2') },
+    ['left-behind:configmap:default/web:data.key']
+  ],
   [
     'a wrongly applied value is reported',
     { a: data('1'), b: data('2'), update: data('1,2') },
@@ -93,8 +110,16 @@ const scenarios: [string, Scenario, string[]][] = [
     { a: data('1'), b: script => data(script.randomSuffix())(script), update: data('other'), undo: data('1') },
     []
   ],
-  ['a restart timestamp is ignored', { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) }, []],
-  ['a revision number is ignored', { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') }, []],
+  [
+    'a restart timestamp is ignored',
+    { a: annotated(null), b: annotated(null), update: script => annotated(script.time())(script) },
+    []
+  ],
+  [
+    'a revision number is ignored',
+    { a: annotated('1'), b: annotated('1'), update: annotated('2'), undo: annotated('3') },
+    []
+  ],
   ['a condition that only an update sets is ignored', { update: status({ type: 'Updated', status: 'True' }) }, []],
   [
     'an outdated annotation with a value from the spec is reported',
@@ -117,7 +142,11 @@ const scenarios: [string, Scenario, string[]][] = [
     ['note not-applied:statefulset:default/web:spec.volumeClaimTemplates.size:lower']
   ],
   ['a false that a typed client drops is ignored', { update: put('Widget web', { spec: { fan: false } }) }, []],
-  ['a variable that only an update sets is ignored', { a: variables(), b: variables(), update: variables('RESTARTED') }, []],
+  [
+    'a variable that only an update sets is ignored',
+    { a: variables(), b: variables(), update: variables('RESTARTED') },
+    []
+  ],
   [
     'a variable that an update duplicates is reported',
     { a: variables('A'), b: variables('A'), update: variables('A', 'A') },
@@ -143,7 +172,11 @@ const scenarios: [string, Scenario, string[]][] = [
     { b: put('PersistentVolumeClaim web'), update: put('PersistentVolumeClaim web') },
     ['note left-behind:persistentvolumeclaim:default/web']
   ],
-  ['an object that only the update creates is only a note', { update: data('backup') }, ['note left-behind:configmap:default/web']],
+  [
+    'an object that only the update creates is only a note',
+    { update: data('backup') },
+    ['note left-behind:configmap:default/web']
+  ],
   [
     'an update that the status rejects is only a note',
     { a: data('1'), b: data('2'), update: status(rejection) },
@@ -241,7 +274,12 @@ t.test('opposite symptoms of updates are separate findings, also in an object th
   ]
   for (const [title, scenarios, updatedKeys, ids] of rows) {
     const change = { id: 'edit', text: '' }
-    const observations = scenarios.map(scenario => ({ change, isOneField: true, status: 'finding', verdict: verdictFor(scenario) }))
+    const observations = scenarios.map(scenario => ({
+      change,
+      isOneField: true,
+      status: 'finding',
+      verdict: verdictFor(scenario)
+    }))
     t.strictSame(
       mergeUpdateFindings(observations, new Set(updatedKeys)).map(finding => finding.ids),
       ids.map(id => [id]),
@@ -259,7 +297,12 @@ t.test('three fields that stay in one object are one finding, which lists them a
   t.strictSame(linesOf(observations.slice(1)), [1, 1])
   t.strictSame(linesOf(observations), [3])
   const [first] = observations
-  const symptoms = first.verdict.symptoms.map(symptom => ({ ...symptom, oracle: 'recovery', id: 'unrecovered', cause: 'unrecovered' }))
+  const symptoms = first.verdict.symptoms.map(symptom => ({
+    ...symptom,
+    oracle: 'recovery',
+    id: 'unrecovered',
+    cause: 'unrecovered'
+  }))
   t.strictSame(
     linesOf([{ ...first, verdict: { ...first.verdict, symptoms } }, first]),
     [1],
@@ -273,7 +316,8 @@ t.test('a rollout that never ends in the status gives no verdict if calls fail',
   const replace: Work = both(({ operator }) => operator.remove('Pod web-0'), pod('True'))
   const fail: Work = script => script.record({ failedCalls: [{ target: 'web:80', reason: 'simulated' }] })
   const isBlocked = (...works: Work[]) =>
-    verdictFor({ a: start, b: start, update: both(...works, phase('Rolling')), undo: phase('Fine') }).symptoms[0].isBlocked
+    verdictFor({ a: start, b: start, update: both(...works, phase('Rolling')), undo: phase('Fine') }).symptoms[0]
+      .isBlocked
   t.strictSame([isBlocked(replace, fail), isBlocked(replace), isBlocked(fail)], [true, undefined, undefined])
 })
 
@@ -289,9 +333,10 @@ t.test('one field that no object receives is one finding', async t => {
   const verdict = verdictFor({ a: labelled({ team: 'a' }), b: labelled({ team: 'b' }) })
   for (const isOneField of [true, false])
     t.strictSame(
-      mergeUpdateFindings([{ change: { id: 'labels', text: '' }, isOneField, status: 'finding', verdict }], new Set()).map(
-        ({ ids }) => ids.length
-      ),
+      mergeUpdateFindings(
+        [{ change: { id: 'labels', text: '' }, isOneField, status: 'finding', verdict }],
+        new Set()
+      ).map(({ ids }) => ids.length),
       [3]
     )
 })
@@ -314,16 +359,19 @@ t.test('an object left behind by an update is not reported if the new value was 
 })
 
 t.test('a crash is detected in both the fresh run and the updated run', async t => {
-  const crash: Work = ({ facts }) => facts.exits.push({ step: 'create', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
+  const crash: Work = ({ facts }) =>
+    facts.exits.push({ step: 'create', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
   t.strictSame(summary({ b: crash }), ['crash:nil.map'])
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log: 'panic: nil map' }) }), ['crash:nil.map'])
-  const stack = 'panic({0x1})\n\tpanic.go:8\nruntime.panicmem(...)\n\tpanic.go:2\nexample.com/web.(*Site).scale(0x0)\n\tsite.go:4'
+  const stack =
+    'panic({0x1})\n\tpanic.go:8\nruntime.panicmem(...)\n\tpanic.go:2\nexample.com/web.(*Site).scale(0x0)\n\tsite.go:4'
   const log = `Observed a panic ${JSON.stringify({ panic: 'nil map', stack: `goroutine 1\n${stack}` })}`
   t.strictSame(summary({ undo: ({ facts }) => Object.assign(facts, { log }) }), ['crash:nil.map:web.*Site.scale'])
 })
 
 t.test('a crash while an update is undone does not hide that the update was ignored', async t => {
-  const undo: Work = ({ facts }) => facts.exits.push({ step: 'undo', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
+  const undo: Work = ({ facts }) =>
+    facts.exits.push({ step: 'undo', user: 'operator', code: 2, signal: null, output: 'panic: nil map' })
   t.strictSame(summary({ a: data('1'), b: data('2'), undo }), ['not-applied:configmap:default/web:data.key:lower'])
   t.strictSame(summary({ a: data('1'), b: data('2'), update: data('2'), undo }), ['crash:nil.map'])
 })
@@ -344,12 +392,16 @@ t.test('symptom descriptions contain no Secret values', async t => {
   t.notMatch(JSON.stringify(symptoms.map(({ title, line }) => [title, line])), /(first|second)-secret/)
 })
 
-t.test('an update step waits for the full timeout only if its difference from a fresh start would be a finding', async t => {
-  const waits = (scenario: Scenario) => [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
-  t.strictSame(waits({}), [false, false])
-  t.strictSame(waits({ update: data('backup') }), [true, false])
-  t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
-})
+t.test(
+  'an update step waits for the full timeout only if its difference from a fresh start would be a finding',
+  async t => {
+    const waits = (scenario: Scenario) =>
+      [false, true].map(hasWaited => !canLeaveStep(verdictFor(scenario), 'update', hasWaited))
+    t.strictSame(waits({}), [false, false])
+    t.strictSame(waits({ update: data('backup') }), [true, false])
+    t.strictSame(waits({ a: data('1'), b: data('2') }), [true, true])
+  }
+)
 
 t.test('a run that matches a fresh start has no anomaly, even if the reference runs have an update bug', async t => {
   const updateScript = (work: Work): RunScript => {
@@ -366,9 +418,14 @@ t.test('a run that matches a fresh start has no anomaly, even if the reference r
     { fresh: [created('large', data('2')).run()], updated: flawedReference.runs[0] }
   )
   const correctedReference = { ...flawedReference, knownErrors: new Map([['update', referenceErrorsOf(verdict)]]) }
-  const countAnomalies = (baseline, value: string): number => findAnomalies(baseline, updateScript(data(value)).run()).length
+  const countAnomalies = (baseline, value: string): number =>
+    findAnomalies(baseline, updateScript(data(value)).run()).length
   t.strictSame(
-    [countAnomalies(flawedReference, '2'), countAnomalies(correctedReference, '2'), countAnomalies(correctedReference, '3')],
+    [
+      countAnomalies(flawedReference, '2'),
+      countAnomalies(correctedReference, '2'),
+      countAnomalies(correctedReference, '3')
+    ],
     [1, 0, 1]
   )
 })
@@ -392,7 +449,8 @@ t.test('a sample that never becomes ready excuses only a rollout that is held ba
     ['a rejected write', scenarioOf(phase('Pending'), script => script.fail('update', 'deployments', 422)), id],
     ['a wrong value', scenarioOf(phase('Pending'), image('c')), 'misapplied:deployment:default/web:spec.image']
   ]
-  for (const [title, scenario, expected] of rows) t.strictSame(summary(scenario).sort(), [ignoredData, expected].sort(), title)
+  for (const [title, scenario, expected] of rows)
+    t.strictSame(summary(scenario).sort(), [ignoredData, expected].sort(), title)
   const observation = { change: { id: 'update', text: '' }, status: 'finding', verdict: verdictFor(rows[0][1]) }
   t.strictSame(
     mergeUpdateFindings([observation], new Set()).map(item => [item.verdict, item.id, item.isBlocked]),
@@ -465,7 +523,10 @@ t.test('a fresh start fails if the operator creates a required volume source onl
     ['a Secret that is also late without the edit', { a: both(mounted, secret), b: both(mounted, secret) }]
   ]
   for (const [title, { a = noop, b = noop }, source] of rows) {
-    const { problem } = evaluateUpdate(reference, steps, { fresh: [created('large', b).run()], oldFresh: created('small', a).run() })
+    const { problem } = evaluateUpdate(reference, steps, {
+      fresh: [created('large', b).run()],
+      oldFresh: created('small', a).run()
+    })
     t.equal(problem?.replace(/.* cannot start without |, which .*/g, ''), source, title)
   }
 })
@@ -480,7 +541,10 @@ t.test('only an update that was applied and undone can wait for its fresh start'
 })
 
 t.test('an edit gets the same checks and the same --ignore as a step', async t => {
-  const reader = pod('True', { restartPolicy: 'Always', containers: [{ envFrom: [{ configMapRef: { name: 'web' } }] }] })
+  const reader = pod('True', {
+    restartPolicy: 'Always',
+    containers: [{ envFrom: [{ configMapRef: { name: 'web' } }] }]
+  })
   const stale = { a: both(data('a'), reader), b: both(data('b'), reader), update: data('b'), undo: data('a') }
   t.strictSame(summary(stale), ['old-config:configmap:default/web'])
   const ignoring = learnReference(reference.runs, { ignore: ['ConfigMap * .data.key'] })
@@ -489,7 +553,11 @@ t.test('an edit gets the same checks and the same --ignore as a step', async t =
   const deny: Work = s => s.record({ requests: [{ ...denied, denied, code: 403, changes: [] }] })
   t.strictSame(summary({ undo: deny }), ['denied:delete:secrets'])
   const alwaysDenied = learnReference([1, 2, 3].map(() => created('small', deny).run()))
-  t.strictSame(verdictFor({ undo: deny }, {}, alwaysDenied).symptoms, [], 'a defect of the reference is not reported again')
+  t.strictSame(
+    verdictFor({ undo: deny }, {}, alwaysDenied).symptoms,
+    [],
+    'a defect of the reference is not reported again'
+  )
   const violate: Work = s => s.facts.broken.push({ step: 'update', guarantee: 'one leader', excerpt: '' })
   t.strictSame(summary({ update: violate }), ['broken:one.leader'])
 })

@@ -1,7 +1,12 @@
 // Tests that what varies without faults is masked and reported, while progress is not.
 
 import t from 'tap'
-import { findAnomalies, findReferenceDefects, learnReference, stateFingerprint } from '../../../lib/testing/explore/analysis/index.js'
+import {
+  findAnomalies,
+  findReferenceDefects,
+  learnReference,
+  stateFingerprint
+} from '../../../lib/testing/explore/analysis/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 type Tick = (s: RunScript, count: number) => unknown
@@ -21,7 +26,8 @@ function ticking(tick: Tick, { ticks = 8, everyMs = 30_000, step = {} } = {}) {
 
 const referenceOf = (tick: Tick, options = {}) => learnReference([1, 2, 3].map(() => ticking(tick, options)))
 const setStatus = (s: RunScript, status: object) => s.operator.put('Widget web', { status })
-const setReady = (s: RunScript, isReady: boolean) => setStatus(s, { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] })
+const setReady = (s: RunScript, isReady: boolean) =>
+  setStatus(s, { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] })
 const counter: Tick = (s, checks) => setStatus(s, { checks })
 const recreate: Tick = s => s.operator.replace('Secret web')
 const ready = 'Widget default/web .status.conditions[Ready].status'
@@ -30,8 +36,16 @@ const overdue = { step: { overdueAtMs: 60_000 } }
 t.test('a field is masked if it keeps changing while nothing else happens', async t => {
   const rows: [title: string, tick: Tick, masks: string[], options?: object][] = [
     ['a counter', counter, ['Widget default/web .status.checks']],
-    ['a label', (s, rv) => s.operator.put('Secret web', { metadata: { labels: { rv } } }), ['Secret default/web .metadata.labels.rv']],
-    ['a list that grows', (s, count) => setStatus(s, { log: Array(count).fill({ ok: 'yes' }) }), ['Widget default/web .status.log']],
+    [
+      'a label',
+      (s, rv) => s.operator.put('Secret web', { metadata: { labels: { rv } } }),
+      ['Secret default/web .metadata.labels.rv']
+    ],
+    [
+      'a list that grows',
+      (s, count) => setStatus(s, { log: Array(count).fill({ ok: 'yes' }) }),
+      ['Widget default/web .status.log']
+    ],
     ['a condition that flips slowly', (s, count) => setReady(s, count % 2 === 0), [ready]],
     ['a condition that flips in a loop', s => [false, true, false, true].map(value => setReady(s, value)), [ready]],
     ['a condition that each reconcile resets', s => [false, true].map(value => setReady(s, value)), []],
@@ -48,8 +62,12 @@ t.test('a changing field keeps a step from ending only until it is recognized, o
   const isActivity = (ticks: number, options = {}) => {
     const run = ticking(counter, { ticks })
     const [start, step] = run.steps
-    const objects = step.objects.map(object => (object.kind === 'Widget' ? { ...object, status: { checks: 99 } } : object))
-    return stateFingerprint(run, options) !== stateFingerprint({ ...run, steps: [start, { ...step, objects }] }, options)
+    const objects = step.objects.map(object =>
+      object.kind === 'Widget' ? { ...object, status: { checks: 99 } } : object
+    )
+    return (
+      stateFingerprint(run, options) !== stateFingerprint({ ...run, steps: [start, { ...step, objects }] }, options)
+    )
   }
   t.equal(isActivity(2), true)
   t.equal(isActivity(4), false)
@@ -59,7 +77,9 @@ t.test('a changing field keeps a step from ending only until it is recognized, o
 })
 
 t.test('an object that is recreated without end is a finding', async t => {
-  t.hasStrict(findReferenceDefects(referenceOf(recreate, overdue), []), [{ id: 'recreated:secret:default/web', verdict: 'finding' }])
+  t.hasStrict(findReferenceDefects(referenceOf(recreate, overdue), []), [
+    { id: 'recreated:secret:default/web', verdict: 'finding' }
+  ])
 })
 
 t.test('without a majority, a race is one finding and hides no other bug', async t => {

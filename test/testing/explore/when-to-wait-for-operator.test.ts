@@ -19,7 +19,11 @@ t.test('the requests of an operator show whether it can see a custom resource in
     ['the operator polls with lists', ['watch widgets.example.com', 'list sites.example.com default'], false],
     ['the operator polls one object', ['get sites.example.com default'], false],
     ['the operator falls back to one namespace', ['list sites.example.com!', 'watch sites.example.com default'], false],
-    ['the operator is still starting', ['watch customresourcedefinitions.apiextensions.k8s.io', 'get configmaps default'], false]
+    [
+      'the operator is still starting',
+      ['watch customresourcedefinitions.apiextensions.k8s.io', 'get configmaps default'],
+      false
+    ]
   ]
   for (const [name, requests, expected] of rows)
     t.equal(cannotSeeSteps(requests.map(entry), [entry('patch sites.example.com default')]), expected, name)

@@ -22,7 +22,10 @@ t.test('each incident has a source, a symptom, a question, a twin and a row in t
 for (const name of ['slow-store-disk', 'priority-cascade']) t.test(name, t => checkIncident(t, name))
 
 t.test('the step `why` fails if the answer lacks a text, and has no verdict for an unknown object', async t => {
-  const start = 'cluster: { nodes: 0, stores: 1 }\nsteps:\n  - apply: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: c } }]\n'
-  t.match(await problemsOf(`${start}  - { why: cm/c, contains: [created, deleted] }`), [/ConfigMap\.\nThe answer lacks "deleted"\.$/])
+  const start =
+    'cluster: { nodes: 0, stores: 1 }\nsteps:\n  - apply: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: c } }]\n'
+  t.match(await problemsOf(`${start}  - { why: cm/c, contains: [created, deleted] }`), [
+    /ConfigMap\.\nThe answer lacks "deleted"\.$/
+  ])
   t.match(await problemsOf(`${start}  - why: cm/other`), [/other/])
 })

@@ -2,7 +2,11 @@
 
 import { listIncidents, readIncidentFiles } from '../../../build/dashboard/incidents.js'
 import { runInSimulator } from '../../../lib/hosts/simulator/node/run-chaos-experiment.js'
-import { readSubmittedExperiment, rejectUnsimulatedOptions, seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
+import {
+  readSubmittedExperiment,
+  rejectUnsimulatedOptions,
+  seedDefault
+} from '../../../lib/tools/chaos/experiment/index.js'
 
 export const incidentFiles = readIncidentFiles()
 export const incidents = listIncidents(incidentFiles)
@@ -11,7 +15,10 @@ export async function problemsOf(text) {
   const experiment = readSubmittedExperiment({ text })
   rejectUnsimulatedOptions(experiment, 'browser')
   const { errors, checks } = await runInSimulator(experiment, { seed: experiment.seed ?? seedDefault })
-  return [...errors, ...checks.filter(({ result }) => result === 'failed').map(({ name, detail }) => `${name}: ${detail}`)]
+  return [
+    ...errors,
+    ...checks.filter(({ result }) => result === 'failed').map(({ name, detail }) => `${name}: ${detail}`)
+  ]
 }
 
 export async function checkIncident(t, name) {

@@ -42,7 +42,12 @@ export type Op = [
   outcome: ApiOutcome | ApiState,
   more?: Partial<ApiInvocation>
 ]
-const list = (revision: number, states: ApiState[], more = false): ApiOutcome => ({ kind: 'list', revision, states, more })
+const list = (revision: number, states: ApiState[], more = false): ApiOutcome => ({
+  kind: 'list',
+  revision,
+  states,
+  more
+})
 export const watchEvent = (type: 'ADDED' | 'MODIFIED' | 'DELETED', objectState: ApiState, atUs = 1000): ApiEvent => ({
   type,
   state: objectState,
@@ -193,7 +198,13 @@ export const cases: Case[] = [
       watchSession(
         1,
         [a1],
-        [[watchEvent('MODIFIED', a2), watchEvent('MODIFIED', a3), watchEvent('MODIFIED', state('a', 4, { mark: '2', tally: 3 }))]]
+        [
+          [
+            watchEvent('MODIFIED', a2),
+            watchEvent('MODIFIED', a3),
+            watchEvent('MODIFIED', state('a', 4, { mark: '2', tally: 3 }))
+          ]
+        ]
       )
     ],
     violates: apiGuarantees.atMostOnce
@@ -253,14 +264,22 @@ export const cases: Case[] = [
     ops: generations([1, 'x'], [1, 'y']),
     violates: apiGuarantees.generation
   },
-  { name: 'a decreasing generation is a violation', ops: generations([2, 'x'], [1, 'x']), violates: apiGuarantees.generation },
+  {
+    name: 'a decreasing generation is a violation',
+    ops: generations([2, 'x'], [1, 'x']),
+    violates: apiGuarantees.generation
+  },
   { name: 'generations', ops: generations([1, 'x'], [1, 'x'], [2, 'y']) },
   {
     name: 'a new generation without a spec change is a violation',
     ...withStoreHistory(generations([1, 'x'], [2, 'x'])),
     violates: apiGuarantees.generation
   },
-  { name: 'a skipped generation is a violation', ...withStoreHistory(generations([1, 'x'], [3, 'y'])), violates: apiGuarantees.generation },
+  {
+    name: 'a skipped generation is a violation',
+    ...withStoreHistory(generations([1, 'x'], [3, 'y'])),
+    violates: apiGuarantees.generation
+  },
   {
     name: 'an acknowledged write that is missing from the store is a violation',
     ops: [created, incremented],
@@ -291,7 +310,10 @@ export const cases: Case[] = [
     ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '' }]],
     violates: apiGuarantees.monotonic
   },
-  { name: 'a read with resourceVersion 0 may be stale', ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '0' }]] },
+  {
+    name: 'a read with resourceVersion 0 may be stale',
+    ops: [created, incremented, ['get', 'a', 40, 50, a1, { version: '0' }]]
+  },
   {
     name: 'a read that is concurrent with a write may return the old state',
     ops: [created, incremented, ['get', 'a', 25, 50, a1, { version: '' }]]
@@ -448,7 +470,10 @@ export const cases: Case[] = [
     sessions: [watchSession(1, [a1], [[watchEvent('MODIFIED', a2), bookmark(1)]])],
     violates: apiGuarantees.bookmark
   },
-  { name: 'an object is ADDED when it starts matching a selector, and DELETED when it stops', ...selectorCase(['ADDED', 'DELETED']) },
+  {
+    name: 'an object is ADDED when it starts matching a selector, and DELETED when it stops',
+    ...selectorCase(['ADDED', 'DELETED'])
+  },
   {
     name: 'a MODIFIED event for an object that starts matching a selector is a violation',
     ...selectorCase(['MODIFIED', 'DELETED']),
@@ -464,7 +489,13 @@ export const cases: Case[] = [
 function generations(...states: readonly [generation: number, desired: string][]): Op[] {
   return states.map(([generation, desired], index): Op => {
     const mark = String(index + 1)
-    return [index === 0 ? 'create' : 'patch', 'a', index * 10, index * 10 + 5, state('a', index + 1, { mark, generation, desired })]
+    return [
+      index === 0 ? 'create' : 'patch',
+      'a',
+      index * 10,
+      index * 10 + 5,
+      state('a', index + 1, { mark, generation, desired })
+    ]
   })
 }
 
@@ -474,7 +505,12 @@ function withStoreHistory(ops: Op[]): { ops: Op[]; store: ApiState[] } {
 
 function pages(revision: number, ...rest: ApiState[]): Op[] {
   const first: Op = ['list', '', 40, 50, list(2, [a1], true), { version: '', limit: 1 }]
-  return [created, ['create', 'b', 20, 30, b2], first, ['list', '', 60, 70, list(revision, rest), { version: '', limit: 1, firstPage: 3 }]]
+  return [
+    created,
+    ['create', 'b', 20, 30, b2],
+    first,
+    ['list', '', 60, 70, list(revision, rest), { version: '', limit: 1, firstPage: 3 }]
+  ]
 }
 
 /** Builds a case in which an object starts matching the watch's selector and then stops matching it. */
@@ -484,5 +520,8 @@ function selectorCase(types: readonly ('ADDED' | 'MODIFIED' | 'DELETED')[]): Pic
   const events = [enters, leaves].flatMap((objectState, index) =>
     types[index] === undefined ? [] : [watchEvent(types[index], objectState)]
   )
-  return { ops: [created, ['patch', 'a', 20, 30, enters], ['patch', 'a', 40, 50, a3]], sessions: [watchSession(1, [], [events], front)] }
+  return {
+    ops: [created, ['patch', 'a', 20, 30, enters], ['patch', 'a', 40, 50, a3]],
+    sessions: [watchSession(1, [], [events], front)]
+  }
 }

@@ -4,7 +4,13 @@
 import { type ApiResult, type Resource, resources, statusError } from '../../../lib/kubernetes/client/index.js'
 import { type ApiObject, applyMergePatch, cloneJson, type Json } from '../../../lib/kubernetes/object/index.js'
 import { Heap, integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
-import { type ApiGuarantee, ApiRecorder, type ApiViolation, apiGuarantees, checkApi } from '../../../lib/tools/checkers/index.js'
+import {
+  type ApiGuarantee,
+  ApiRecorder,
+  type ApiViolation,
+  apiGuarantees,
+  checkApi
+} from '../../../lib/tools/checkers/index.js'
 import { UserScript, WatchScript } from '../../../lib/tools/sim-command/workloads/index.js'
 
 /** Maps each planted bug to the guarantee that it violates. */
@@ -81,7 +87,10 @@ class ModelServer {
     if (method === 'POST') {
       const at = `${path}/${body.metadata.name}`
       if (now.has(at) && !this.triggers('creates over')) return rejected(409, 'AlreadyExists')
-      return this.#write(at, { ...body, metadata: { ...body.metadata, uid: `uid-${++this.#uids}`, creationTimestamp: 'then' } })
+      return this.#write(at, {
+        ...body,
+        metadata: { ...body.metadata, uid: `uid-${++this.#uids}`, creationTimestamp: 'then' }
+      })
     }
     if (existing === undefined) return rejected(404, 'NotFound')
     const { uid, resourceVersion } = method === 'DELETE' ? body.preconditions : method === 'PUT' ? body.metadata : {}
@@ -122,7 +131,8 @@ class ModelServer {
     const token = this.#tokens.get(query.get('continue') ?? '')
     const version = query.get('resourceVersion') ?? ''
     const exact = query.get('resourceVersionMatch') === 'Exact'
-    let revision = version === '0' || (token === undefined && this.triggers('stale reads')) ? this.#staleRevision() : this.revision
+    let revision =
+      version === '0' || (token === undefined && this.triggers('stale reads')) ? this.#staleRevision() : this.revision
     if (token !== undefined && !this.triggers('pages of now')) revision = token.revision
     if (exact) revision = Number(version)
     let items = [...this.state(revision)]
@@ -238,12 +248,16 @@ function runWatcher(script: WatchScript, server: ModelServer, random: Random, sc
   const stream = (url: string): void => {
     const [path = '', text = ''] = url.split('?')
     const query = new Map(text.split('&').map(pair => pair.split('=').map(decodeURIComponent) as [string, string]))
-    const emit = (type: string, object: object): boolean => script.handleEvent(JSON.parse(JSON.stringify({ type, object })))
+    const emit = (type: string, object: object): boolean =>
+      script.handleEvent(JSON.parse(JSON.stringify({ type, object })))
     let at = Number(query.get('resourceVersion') ?? 0)
     if (query.get('sendInitialEvents') === 'true') {
       at = server.revision
-      for (const [key, object] of server.state(at)) if (key.startsWith(`${path}/`) && isSelected(query, object)) emit('ADDED', object)
-      emit('BOOKMARK', { metadata: { resourceVersion: String(at), annotations: { 'k8s.io/initial-events-end': 'true' } } })
+      for (const [key, object] of server.state(at))
+        if (key.startsWith(`${path}/`) && isSelected(query, object)) emit('ADDED', object)
+      emit('BOOKMARK', {
+        metadata: { resourceVersion: String(at), annotations: { 'k8s.io/initial-events-end': 'true' } }
+      })
     }
     const sendChanges = (): void => {
       for (const change of server.changes) {
@@ -251,12 +265,17 @@ function runWatcher(script: WatchScript, server: ModelServer, random: Random, sc
         const matchesNow = !change.deleted && isSelected(query, change.object)
         const matchedBefore = isSelected(query, change.before)
         if ((!matchesNow && !matchedBefore) || server.triggers('forgets an event')) continue
-        const type = matchesNow ? (matchedBefore || server.triggers('modified instead of added') ? 'MODIFIED' : 'ADDED') : 'DELETED'
+        const type = matchesNow
+          ? matchedBefore || server.triggers('modified instead of added')
+            ? 'MODIFIED'
+            : 'ADDED'
+          : 'DELETED'
         emit(type, change.object)
         if (server.triggers('tells an event twice')) emit(type, change.object)
       }
       at = server.revision
-      if (random() < 0.3) emit('BOOKMARK', { metadata: { resourceVersion: String(at + (server.triggers('bookmarks ahead') ? 1 : 0)) } })
+      if (random() < 0.3)
+        emit('BOOKMARK', { metadata: { resourceVersion: String(at + (server.triggers('bookmarks ahead') ? 1 : 0)) } })
       if (random() > 0.15) return schedule(sendChanges, integerBelow(random, 5000))
       script.handleWatchEnd(undefined)
       schedule(next)

@@ -19,7 +19,17 @@ function operations(ops: readonly Op[]): ApiOperation[] {
     const outcome: ApiOutcome = 'key' in result ? { kind: 'object', state: result } : result
     const returnedUs = outcome === lost ? Number.POSITIVE_INFINITY : to
     const mark = verb === 'get' || verb === 'list' || verb === 'delete' ? {} : { mark: String(index + 1) }
-    return { id: index + 1, client: 'c', verb, key: `${prefix}${name}`, ...mark, ...overrides, invokedUs, returnedUs, outcome }
+    return {
+      id: index + 1,
+      client: 'c',
+      verb,
+      key: `${prefix}${name}`,
+      ...mark,
+      ...overrides,
+      invokedUs,
+      returnedUs,
+      outcome
+    }
   })
 }
 
@@ -46,7 +56,11 @@ t.test('each invalid history violates its expected guarantee, and valid historie
       violations.some(({ guarantee }) => guarantee === violates),
       `${name}: ${JSON.stringify(violations)}`
     )
-    t.match(renderViolationReport({ title: name, violations, history }), / marked/, 'the HTML report highlights the offending operations')
+    t.match(
+      renderViolationReport({ title: name, violations, history }),
+      / marked/,
+      'the HTML report highlights the offending operations'
+    )
   }
 })
 
@@ -78,8 +92,14 @@ t.test('the checker detects each planted server bug', async t => {
         if (violations.length > 0) failingSeeds++
         for (const { guarantee } of violations) guarantees.add(guarantee)
       }
-      t.ok(failingSeeds > 0, `${bug}${withStore ? '' : ' without the store'}: ${failingSeeds} seeds: ${[...guarantees].join('; ')}`)
-      t.ok(guarantees.has(apiBugs[bug]), `the bug "${bug}" violates "${apiBugs[bug]}" (reported: ${[...guarantees].join('; ')})`)
+      t.ok(
+        failingSeeds > 0,
+        `${bug}${withStore ? '' : ' without the store'}: ${failingSeeds} seeds: ${[...guarantees].join('; ')}`
+      )
+      t.ok(
+        guarantees.has(apiBugs[bug]),
+        `the bug "${bug}" violates "${apiBugs[bug]}" (reported: ${[...guarantees].join('; ')})`
+      )
     }
   }
 })

@@ -13,24 +13,39 @@ const histories = fileURLToPath(new URL('../../../../test/tools/checkers/histori
 const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
 
-t.test('the exit code of `kabuki check` tells whether a history passed, violated a guarantee or was undecided', async t => {
-  const cases: [file: string, code: number, says: RegExp][] = [
-    ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
-    ['watch-back-in-time.jsonl', 1, /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/],
-    ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
-    ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
-    ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
-    ['lease-expires-early.jsonl', 1, /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/],
-    // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
-    ...(isLong ? ([['store-search-limit-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]] as const) : [])
-  ]
-  for (const [file, code, expectedOutput] of cases) {
-    const { status, stdout, stderr } = check([path.join(histories, file)])
-    t.equal(status, code, file)
-    t.match(stdout, expectedOutput)
-    t.equal(stderr, '')
+t.test(
+  'the exit code of `kabuki check` tells whether a history passed, violated a guarantee or was undecided',
+  async t => {
+    const cases: [file: string, code: number, says: RegExp][] = [
+      ['store-good.jsonl', 0, /^passed: 6 operations, 1 watches\n$/],
+      [
+        'watch-back-in-time.jsonl',
+        1,
+        /unique: a watch sees an event once[\s\S]*smallest failing history found[\s\S]*"partial":true/
+      ],
+      ['register-new-old-inversion.jsonl', 1, /^violated: 4 operations[\s\S]*takes effect at one instant/],
+      ['api-counter-good.jsonl', 0, /^passed: 3 operations\n$/],
+      ['api-stale-read.jsonl', 1, /^violated: 3 operations\n\na read without a resourceVersion sees everything/],
+      [
+        'lease-expires-early.jsonl',
+        1,
+        /^violated: 7 operations[\s\S]*a lease lives for its time[\s\S]*\(4 lines, valid input/
+      ],
+      // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
+      ...(isLong
+        ? ([
+            ['store-search-limit-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]
+          ] as const)
+        : [])
+    ]
+    for (const [file, code, expectedOutput] of cases) {
+      const { status, stdout, stderr } = check([path.join(histories, file)])
+      t.equal(status, code, file)
+      t.match(stdout, expectedOutput)
+      t.equal(stderr, '')
+    }
   }
-})
+)
 
 t.test('invalid input exits with code 2 and an error message', async t => {
   for (const [args, input, expectedOutput] of [

@@ -1,4 +1,5 @@
-// Tests that recorded histories convert to traces that the playground can open, with each violation inside the trace's time span.
+// Tests that recorded histories convert to traces that the playground can open, with each violation inside the trace's
+// time span.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -11,20 +12,31 @@ const histories = fileURLToPath(new URL('../../../../test/tools/checkers/histori
 
 function recordsOf(file: string): TraceRecord[] {
   const decoder = new HistoryDecoder()
-  for (const line of readFileSync(path.join(histories, file), 'utf8').split('\n')) t.equal(decoder.decodeLine(line), undefined)
+  for (const line of readFileSync(path.join(histories, file), 'utf8').split('\n'))
+    t.equal(decoder.decodeLine(line), undefined)
   const decoded = decoder.finish()
   if (typeof decoded === 'string') throw new Error(decoded)
   return historyRecords(decoded.history, checkHistory(decoded).violations)
 }
 
 t.test('store, register, API and lease histories convert to traces with messages and a verdict', t => {
-  const kinds = ['store-stale-read-paused', 'watch-back-in-time', 'register-new-old-inversion', 'api-stale-read', 'lease-expires-early']
+  const kinds = [
+    'store-stale-read-paused',
+    'watch-back-in-time',
+    'register-new-old-inversion',
+    'api-stale-read',
+    'lease-expires-early'
+  ]
   t.equal(kinds.filter(kind => readdirSync(histories).includes(`${kind}.jsonl`)).length, kinds.length)
   for (const kind of kinds) {
     const records = recordsOf(`${kind}.jsonl`)
     const reader = new TraceReader()
     const head = { what: 'trace', version: traceVersion, source: 'cluster', title: kind, beganMs: 0 } as const
-    t.strictSame(reader.parseChunk([head, ...records].map(formatTraceLine).join('')), records, `the trace of ${kind} can be read back`)
+    t.strictSame(
+      reader.parseChunk([head, ...records].map(formatTraceLine).join('')),
+      records,
+      `the trace of ${kind} can be read back`
+    )
     const verdicts = records.filter(({ what }) => what === 'verdict')
     const messages = records.filter(record => record.what === 'message')
     t.ok(verdicts.length > 0 && messages.length > 2, kind)

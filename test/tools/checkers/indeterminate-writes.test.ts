@@ -22,7 +22,9 @@ import { skipUnlessLong } from '../../long.js'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const lost = { ok: false, error: { code: 'timeout', definite: false, detail: '' } } as const
 
-/** Whether some assignment of indeterminate writes to the unclaimed revisions explains all responses and watch events. */
+/**
+ * Whether some assignment of indeterminate writes to the unclaimed revisions explains all responses and watch events.
+ */
 function isLinearizable(operations: readonly StoreOperation[], observedEvents: WatchObservations['events']): boolean {
   const writes = new Map<number, StoreOperation & { kind: 'txn' }>()
   const reads = new Map<number, StoreOperation[]>()
@@ -54,7 +56,8 @@ function isLinearizable(operations: readonly StoreOperation[], observedEvents: W
     const events = observedEvents.get(revision)
     if (
       events !== undefined &&
-      serialize(events.map(({ type, kv }) => [type, kv])) !== serialize(model.events(revision).map(({ type, kv }) => [type, kv]))
+      serialize(events.map(({ type, kv }) => [type, kv])) !==
+        serialize(model.events(revision).map(({ type, kv }) => [type, kv]))
     )
       return false
     return (reads.get(revision) ?? []).every(operation => {
@@ -101,10 +104,13 @@ function randomTxn(random: Random, name: string, model: StoreModel, style: numbe
   const compare = (): StoreCompare => {
     const comparedKey = key()
     const current = model.at(comparedKey, model.revision)
-    if (random() < 0.2) return { key: comparedKey, target: 'value', result: 'equal', operand: current?.value ?? bytes('x') }
+    if (random() < 0.2)
+      return { key: comparedKey, target: 'value', result: 'equal', operand: current?.value ?? bytes('x') }
     const target = (['mod', 'create', 'version'] as const)[integerBelow(random, 3)] as 'mod'
     const actual =
-      current === undefined ? 0 : { mod: current.modRevision, create: current.createRevision, version: current.version }[target]
+      current === undefined
+        ? 0
+        : { mod: current.modRevision, create: current.createRevision, version: current.version }[target]
     const result = (['equal', 'equal', 'notEqual', 'less', 'greater'] as const)[integerBelow(random, 5)] as 'equal'
     return { key: comparedKey, target, result, operand: random() < 0.7 ? actual : integerBelow(random, 6) }
   }
@@ -112,7 +118,11 @@ function randomTxn(random: Random, name: string, model: StoreModel, style: numbe
     const first = op()
     const second = op()
     // As in etcd, a transaction must not put a key twice, or both delete and put it.
-    return random() < 0.3 && first.type !== 'range' && first.type !== 'delete' && second.type !== 'delete' && second.key !== first.key
+    return random() < 0.3 &&
+      first.type !== 'range' &&
+      first.type !== 'delete' &&
+      second.type !== 'delete' &&
+      second.key !== first.key
       ? [first, second]
       : [first]
   }
@@ -124,7 +134,9 @@ function randomTxn(random: Random, name: string, model: StoreModel, style: numbe
     success: ops(),
     failure: random() < 0.5 ? ops() : []
   }
-  return random() < 0.2 ? { compares: random() < 0.5 ? [compare()] : [], success: [{ type: 'txn', ...txn }], failure: [] } : txn
+  return random() < 0.2
+    ? { compares: random() < 0.5 ? [compare()] : [], success: [{ type: 'txn', ...txn }], failure: [] }
+    : txn
 }
 
 interface Run {
@@ -168,19 +180,31 @@ function randomRun(random: Random, isCorrupted: boolean): Run {
       operations.push({ ...invocation, returnedUs: Number.POSITIVE_INFINITY, kind: 'txn', txn, outcome: lost })
     else operations.push({ ...invocation, kind: 'txn', txn, outcome: { ok: true, value } })
   }
-  if (isCorrupted) for (let corruptions = 1 + integerBelow(random, 2); corruptions > 0; corruptions--) corruptResponse(random, operations)
+  if (isCorrupted)
+    for (let corruptions = 1 + integerBelow(random, 2); corruptions > 0; corruptions--)
+      corruptResponse(random, operations)
   const watches: WatchRecord[] = []
   if (random() < 0.3) {
     const batches = []
     const from = 2 + integerBelow(random, model.revision)
     for (let revision = from; revision <= model.revision; revision++)
       batches.push({ atUs: 10_000 + revision, revision, events: [...model.events(revision)] })
-    watches.push({ client: 'w', to: 'm', request: { key: 'a', end: 'z', startRevision: from }, openedUs: 0, batches, ended: undefined })
+    watches.push({
+      client: 'w',
+      to: 'm',
+      request: { key: 'a', end: 'z', startRevision: from },
+      openedUs: 0,
+      batches,
+      ended: undefined
+    })
   }
   return { operations, watches }
 }
 
-/** Picks a random operation, and tries to corrupt its response. An operation without a successful response is left unchanged. */
+/**
+ * Picks a random operation, and tries to corrupt its response. An operation without a successful response is left
+ * unchanged.
+ */
 function corruptResponse(random: Random, operations: StoreOperation[]): void {
   const target = operations[integerBelow(random, operations.length)]
   if (target?.outcome?.ok !== true || target.kind === 'compact' || target.kind === 'revision') return
@@ -193,18 +217,29 @@ function corruptResponse(random: Random, operations: StoreOperation[]): void {
     const { kvs, count } = target.outcome.value
     const roll = random()
     if (roll < 0.3)
-      target.outcome = { ok: true, value: { ...target.outcome.value, count: Math.max(kvs.length, count + (random() < 0.5 ? 1 : -1)) } }
+      target.outcome = {
+        ok: true,
+        value: { ...target.outcome.value, count: Math.max(kvs.length, count + (random() < 0.5 ? 1 : -1)) }
+      }
     else if (roll < 0.6)
-      target.outcome = { ok: true, value: { ...target.outcome.value, kvs: kvs.map((kv, at) => (at === 0 ? corruptKeyValue(kv) : kv)) } }
+      target.outcome = {
+        ok: true,
+        value: { ...target.outcome.value, kvs: kvs.map((kv, at) => (at === 0 ? corruptKeyValue(kv) : kv)) }
+      }
     else
       target.outcome = {
         ok: true,
-        value: { ...target.outcome.value, revision: Math.max(1, target.outcome.value.revision + (random() < 0.5 ? 1 : -1)) }
+        value: {
+          ...target.outcome.value,
+          revision: Math.max(1, target.outcome.value.revision + (random() < 0.5 ? 1 : -1))
+        }
       }
     return
   }
   const { results } = target.outcome.value
-  const next = results.map(result => (result.type === 'delete' ? { ...result, prevs: result.prevs.map(corruptKeyValue) } : result))
+  const next = results.map(result =>
+    result.type === 'delete' ? { ...result, prevs: result.prevs.map(corruptKeyValue) } : result
+  )
   if (random() < 0.5) target.outcome = { ok: true, value: { ...target.outcome.value, results: next } }
   else target.outcome = { ok: true, value: { ...target.outcome.value, succeeded: !target.outcome.value.succeeded } }
 }
@@ -227,12 +262,19 @@ t.test('the checker agrees with a brute-force search on valid and invalid histor
   t.ok(counts.passed > runs / 4 && counts.violated > runs / 10, JSON.stringify(counts))
 })
 
-t.test('the store checker passes a large history with many lost responses and no watches', { skip: skipUnlessLong }, async t => {
-  for (const seed of [1, 2]) {
-    const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
-    const input = { history, coversAllKeys: () => true, compactedMax: 0, isSettled: true }
-    const { violations, unknown, indeterminateResolved } = checkStore(input)
-    t.strictSame({ violations, unknown }, { violations: [], unknown: undefined }, `seed ${seed}`)
-    t.ok(indeterminateResolved > 300, `more than 300 indeterminate writes are resolved (got ${indeterminateResolved})`)
+t.test(
+  'the store checker passes a large history with many lost responses and no watches',
+  { skip: skipUnlessLong },
+  async t => {
+    for (const seed of [1, 2]) {
+      const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
+      const input = { history, coversAllKeys: () => true, compactedMax: 0, isSettled: true }
+      const { violations, unknown, indeterminateResolved } = checkStore(input)
+      t.strictSame({ violations, unknown }, { violations: [], unknown: undefined }, `seed ${seed}`)
+      t.ok(
+        indeterminateResolved > 300,
+        `more than 300 indeterminate writes are resolved (got ${indeterminateResolved})`
+      )
+    }
   }
-})
+)

@@ -14,13 +14,22 @@ import {
 
 type ObjectFields = Partial<ApiObject['metadata']> & { spec?: object; status?: object }
 
-/** Builds a change to an object such as "ConfigMap a" in the default namespace. Without fields, the change is a deletion. */
+/**
+ * Builds a change to an object such as "ConfigMap a" in the default namespace. Without fields, the change is a
+ * deletion.
+ */
 function change(revision: number, kindAndName: string, fields?: ObjectFields): StoredChange {
   const [kind = '', name = ''] = kindAndName.split(' ')
   const key = `/registry/${kind.toLowerCase()}s/default/${name}`
   if (fields === undefined) return { revision, key, object: undefined }
   const { spec, status, ...metadata } = fields
-  const object = { apiVersion: 'v1', kind, metadata: { name, namespace: 'default', uid: `${name}-uid`, ...metadata }, spec, status }
+  const object = {
+    apiVersion: 'v1',
+    kind,
+    metadata: { name, namespace: 'default', uid: `${name}-uid`, ...metadata },
+    spec,
+    status
+  }
   return { revision, key, object: object as ApiObject }
 }
 
@@ -41,7 +50,12 @@ t.test('an invariant is checked after every revision, and its first violation is
   const b = change(3, 'ConfigMap b', managedBy('joe', '1'))
   for (const [name, initial, steps, excerpts] of [
     ['a valid initial state has no violation', [a], [], []],
-    ['objects that exist one after the other are no violation', [], [a, change(3, 'ConfigMap a'), change(4, 'ConfigMap b', {})], []],
+    [
+      'objects that exist one after the other are no violation',
+      [],
+      [a, change(3, 'ConfigMap a'), change(4, 'ConfigMap b', {})],
+      []
+    ],
     ['the report names the writer', [], [a, b], ['2 of them\nat 3, when ConfigMap default/b was created by joe']],
     ['a violation in the initial state is reported', [a, b], [], ['2 of them\nat the start']],
     [
@@ -50,7 +64,12 @@ t.test('an invariant is checked after every revision, and its first violation is
       [b, change(4, 'ConfigMap c', {})],
       ['2 of them\nat 3, when ConfigMap default/b was created by joe']
     ],
-    ['states within one transaction are not checked', [a], [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')], []],
+    [
+      'states within one transaction are not checked',
+      [a],
+      [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')],
+      []
+    ],
     [
       'a kind with the same name in another group is not counted',
       [a],
@@ -63,8 +82,14 @@ t.test('an invariant is checked after every revision, and its first violation is
 
 t.test('a violation names the field manager that made the change', async t => {
   const tracker = new InvariantChecker({ unchanged: now => (now.revision > 2 ? 'it was' : undefined) })
-  tracker.initialize([change(1, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '1' }] })], 2)
-  tracker.applyChanges([change(3, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '2' }] })], 3)
+  tracker.initialize(
+    [change(1, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '1' }] })],
+    2
+  )
+  tracker.applyChanges(
+    [change(3, 'ConfigMap a', { managedFields: [{ manager: 'jane' }, { manager: 'joe', time: '2' }] })],
+    3
+  )
   t.match(tracker.violations[0]?.excerpt, /ConfigMap default\/a was changed by joe$/)
 })
 
@@ -81,7 +106,10 @@ t.test('the built-in invariants report stuck deletions, orphans and unobserved g
       [change(1, 'Pod p', { ownerReferences: [owner] }), change(1, 'ConfigMap a', { uid: 'new' })],
       'Pod default/p still exists without ConfigMap a'
     ],
-    [[change(1, 'Pod p', { generation: 3, status: { observedGeneration: 2 } })], 'Pod default/p has generation 3, but observedGeneration 2']
+    [
+      [change(1, 'Pod p', { generation: 3, status: { observedGeneration: 2 } })],
+      'Pod default/p has generation 3, but observedGeneration 2'
+    ]
   ] as const) {
     const tracker = new InvariantChecker({})
     tracker.initialize(objects, 1)
@@ -97,8 +125,18 @@ t.test("a changed UID or an incorrect generation in the store's history is a vio
   })
   for (const [name, before, after, violationCount] of [
     ['a spec change with a new generation is valid', withGeneration(1, 1), withGeneration(2, 2), 0],
-    ['an equivalent spec keeps its generation', withGeneration(1, 1, { a: 1, b: [] }), withGeneration(1, 1, { b: null, a: 1 }), 0],
-    ['adding an empty field may increase the generation', withGeneration(1, 1), withGeneration(2, 1, { strategy: {} }), 0],
+    [
+      'an equivalent spec keeps its generation',
+      withGeneration(1, 1, { a: 1, b: [] }),
+      withGeneration(1, 1, { b: null, a: 1 }),
+      0
+    ],
+    [
+      'adding an empty field may increase the generation',
+      withGeneration(1, 1),
+      withGeneration(2, 1, { strategy: {} }),
+      0
+    ],
     ['a spec change without a new generation is a violation', withGeneration(1, 1), withGeneration(1, 2), 1],
     ['a new generation without a spec change is a violation', withGeneration(1, 1), withGeneration(2, 1), 1],
     ['a changed UID is a violation', withGeneration(1, 1), { ...withGeneration(1, 1), uid: 'other' }, 1]
@@ -113,9 +151,18 @@ t.test('a client must not receive an older state than it received before', async
   const history = new StoredHistory()
   const old = (name: string): StoredChange => change(4, `ConfigMap ${name}`, {})
   history.initialize([old('a'), old('b')], 9)
-  history.applyChanges([change(10, 'ConfigMap a', { labels: { a: '1' } }), change(11, 'ConfigMap c', {}), change(12, 'ConfigMap b')])
+  history.applyChanges([
+    change(10, 'ConfigMap a', { labels: { a: '1' } }),
+    change(11, 'ConfigMap c', {}),
+    change(12, 'ConfigMap b')
+  ])
   let us = 0
-  const response = (isRead: boolean, name: string, revision: number, ...objects: readonly string[]): ObservedResponse => ({
+  const response = (
+    isRead: boolean,
+    name: string,
+    revision: number,
+    ...objects: readonly string[]
+  ): ObservedResponse => ({
     group: '',
     plural: 'configmaps',
     namespace: 'default',
@@ -133,7 +180,12 @@ t.test('a client must not receive an older state than it received before', async
   for (const [name, violationCount, ...responses] of [
     ['reading the written revision is valid', 0, writeResponse, response(true, 'a', 0, 'a@10')],
     ['reading an older revision after the write is a violation', 1, writeResponse, response(true, 'a', 0, 'a@3')],
-    ['reading an older revision before the write is valid', 0, response(true, 'a', 0, 'a@3'), response(false, 'a', 0, 'a@10')],
+    [
+      'reading an older revision before the write is valid',
+      0,
+      response(true, 'a', 0, 'a@3'),
+      response(false, 'a', 0, 'a@10')
+    ],
     ['a current list is valid', 0, writeResponse, response(true, '', 11, 'a@10', 'b@4', 'c@11')],
     ['a stale list is a violation', 1, writeResponse, response(true, '', 9, 'a@4', 'b@4')],
     ['a list that omits an object is a violation', 1, response(true, '', 12, 'a@10')],

@@ -37,7 +37,10 @@ function linesOf({ kind, history, header }: DecodedHistory): string[] {
   return [...(kind === 'store' ? encodeHistory(history, header) : encodeRegisterHistory(history, header))]
 }
 
-function shrink(fixture: Exclude<DecodedHistory, { kind: 'api' }>, first: { guarantee: string; excerpt: string }): DecodedHistory {
+function shrink(
+  fixture: Exclude<DecodedHistory, { kind: 'api' }>,
+  first: { guarantee: string; excerpt: string }
+): DecodedHistory {
   if (fixture.kind === 'lease') return { ...fixture, history: shrinkLeases(fixture.history, first) }
   if (fixture.kind === 'auth') return { ...fixture, history: shrinkAuth(fixture.history, first) }
   if (fixture.kind === 'register') return { ...fixture, history: shrinkRegisters(fixture.history) }
@@ -50,14 +53,17 @@ for (const name of readdirSync(folder).sort()) {
     const { expect } = fixture.header
     const copy = decodeOrThrow(linesOf(fixture))
     t.strictSame(copy.history, fixture.history, 'the history round-trips through its encoding')
-    // Reaching the search limit takes half a minute. `check-command.test.ts` covers that case when it checks the exit code.
+    // Reaching the search limit takes half a minute. `check-command.test.ts` covers that case when it checks the exit
+    // code.
     if (expect?.verdict === 'unknown') return
     const { verdict, violations, unknown } = checkHistory(fixture)
     t.equal(verdict, expect?.verdict)
     const guarantee =
       expect?.guarantee === undefined
         ? undefined
-        : { ...guarantees, ...(fixture.kind === 'api' ? apiGuarantees : {}) }[expect.guarantee as keyof typeof guarantees]
+        : { ...guarantees, ...(fixture.kind === 'api' ? apiGuarantees : {}) }[
+            expect.guarantee as keyof typeof guarantees
+          ]
     t.equal(violations[0]?.guarantee, guarantee)
     t.strictSame(checkHistory(copy), { verdict, violations, unknown })
     const [first] = violations
@@ -86,7 +92,9 @@ t.test('the sample histories cover every verdict and the watch, lease, auth and 
   const guaranteesCoveredFor = (kind: string): Set<string | undefined> =>
     new Set(all.filter(entry => entry.kind === kind).map(({ header }) => header.expect?.guarantee))
   t.strictSame(
-    Object.keys(guarantees).filter(name => name.startsWith('watch') && name !== 'watchTrue' && !guaranteesCoveredFor('store').has(name)),
+    Object.keys(guarantees).filter(
+      name => name.startsWith('watch') && name !== 'watchTrue' && !guaranteesCoveredFor('store').has(name)
+    ),
     [],
     'each watch guarantee except watchTrue has a violating history'
   )

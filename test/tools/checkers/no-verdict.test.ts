@@ -12,18 +12,24 @@ import {
 
 const check = (kind: string, lines: readonly object[] = []) =>
   checkHistory(
-    decodeHistory([{ format: 'kabuki history', version: 1, kind }, ...lines].map(line => JSON.stringify(line))) as DecodedHistory
+    decodeHistory(
+      [{ format: 'kabuki history', version: 1, kind }, ...lines].map(line => JSON.stringify(line))
+    ) as DecodedHistory
   )
 const write = { op: 'write', client: 'a', key: 'k', from: 1, until: 2, value: 'v' }
 
 t.test('a history without a successful operation is undecided', async t => {
   for (const kind of ['register', 'store', 'api', 'lease', 'auth']) t.equal(check(kind).verdict, 'unknown', kind)
-  for (const outcome of ['failed', 'unknown']) t.equal(check('register', [{ ...write, outcome }]).verdict, 'unknown', outcome)
+  for (const outcome of ['failed', 'unknown'])
+    t.equal(check('register', [{ ...write, outcome }]).verdict, 'unknown', outcome)
   t.equal(check('register', [{ ...write, outcome: 'ok' }]).verdict, 'passed')
 })
 
 t.test('an async invariant is rejected', async t => {
-  t.throws(() => checkInvariants({ late: (async () => 'wrong') as never }, new InvariantChecker({}).snapshot), /must not be async/)
+  t.throws(
+    () => checkInvariants({ late: (async () => 'wrong') as never }, new InvariantChecker({}).snapshot),
+    /must not be async/
+  )
 })
 
 t.test('a shortened list of violations gives the total', async t => {

@@ -3,11 +3,18 @@
 import '../../slow.js'
 import t from 'tap'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
-import { checkRegisters, type RegisterOperation, searchRegister, shrinkRegisters } from '../../../lib/tools/checkers/index.js'
+import {
+  checkRegisters,
+  type RegisterOperation,
+  searchRegister,
+  shrinkRegisters
+} from '../../../lib/tools/checkers/index.js'
 
 /** Tries every order that respects real time. */
 function isLinearizable(operations: readonly RegisterOperation[]): boolean {
-  const all = operations.filter(({ outcome, kind }) => outcome !== 'failed' && !(outcome === 'unknown' && kind === 'read'))
+  const all = operations.filter(
+    ({ outcome, kind }) => outcome !== 'failed' && !(outcome === 'unknown' && kind === 'read')
+  )
   const search = (remaining: readonly RegisterOperation[], state: string | null): boolean => {
     if (remaining.every(({ outcome }) => outcome === 'unknown')) return true
     const firstReturn = Math.min(...remaining.map(({ returnedUs }) => returnedUs))
@@ -43,7 +50,16 @@ function randomOperations(random: Random, count: number, correctReadProbability:
     const read = random() < correctReadProbability ? state : value()
     if (takesEffect && (kind === 'write' || swaps)) state = newValue
     const outcome = isLost ? 'unknown' : kind === 'cas' && !swaps ? (random() < 0.5 ? 'differed' : 'failed') : 'ok'
-    return { client: `p${index}`, key: 'x', invokedUs, returnedUs, kind, value: kind === 'read' ? read : newValue, expected, outcome }
+    return {
+      client: `p${index}`,
+      key: 'x',
+      invokedUs,
+      returnedUs,
+      kind,
+      value: kind === 'read' ? read : newValue,
+      expected,
+      outcome
+    }
   })
 }
 
@@ -75,18 +91,31 @@ t.test('a shrunk invalid history is still not linearizable', async t => {
   t.ok(shrunk > 50, `more than 50 histories became smaller (got ${shrunk})`)
 })
 
-t.test('the register checker passes a long history, and gives up on a highly concurrent one at its search limit', async t => {
-  const long = randomOperations(seededRandom(7), 20_000, 1).map(operation => ({ ...operation, outcome: operation.outcome }))
-  t.equal(searchRegister(long, null).verdict, 'passed')
-  // Many concurrent writes and swaps are followed by an impossible read, so the search would have to try every order.
-  const base = { client: 'p', key: 'x', expected: null, outcome: 'ok' } as const
-  const hard: RegisterOperation[] = []
-  for (let index = 0; index < 24; index++) {
-    hard.push({ ...base, kind: 'write', value: `${index}`, invokedUs: index, returnedUs: 1000 + index })
-    hard.push({ ...base, kind: 'cas', expected: `${index}`, value: `${(index * 7 + 5) % 24}`, invokedUs: index, returnedUs: 1000 + index })
+t.test(
+  'the register checker passes a long history, and gives up on a highly concurrent one at its search limit',
+  async t => {
+    const long = randomOperations(seededRandom(7), 20_000, 1).map(operation => ({
+      ...operation,
+      outcome: operation.outcome
+    }))
+    t.equal(searchRegister(long, null).verdict, 'passed')
+    // Many concurrent writes and swaps are followed by an impossible read, so the search would have to try every order.
+    const base = { client: 'p', key: 'x', expected: null, outcome: 'ok' } as const
+    const hard: RegisterOperation[] = []
+    for (let index = 0; index < 24; index++) {
+      hard.push({ ...base, kind: 'write', value: `${index}`, invokedUs: index, returnedUs: 1000 + index })
+      hard.push({
+        ...base,
+        kind: 'cas',
+        expected: `${index}`,
+        value: `${(index * 7 + 5) % 24}`,
+        invokedUs: index,
+        returnedUs: 1000 + index
+      })
+    }
+    hard.push({ ...base, kind: 'read', value: 'never', invokedUs: 2000, returnedUs: 2001 })
+    const { violations, unknown } = checkRegisters({ kind: 'register', initial: null, operations: hard }, 20_000)
+    t.strictSame(violations, [])
+    t.match(unknown, /gave up after 20000 steps/)
   }
-  hard.push({ ...base, kind: 'read', value: 'never', invokedUs: 2000, returnedUs: 2001 })
-  const { violations, unknown } = checkRegisters({ kind: 'register', initial: null, operations: hard }, 20_000)
-  t.strictSame(violations, [])
-  t.match(unknown, /gave up after 20000 steps/)
-})
+)

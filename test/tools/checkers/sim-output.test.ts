@@ -1,4 +1,5 @@
-// Tests that `kabuki check` reaches the same verdict on the files of `kabuki sim --out`. `chaos run` uses the same clients and format.
+// Tests that `kabuki check` reaches the same verdict on the files of `kabuki sim --out`. `chaos run` uses the same
+// clients and format.
 
 import t from 'tap'
 import { runSeed as runCluster } from '../../../lib/hosts/simulator/node/cluster-seed.js'
@@ -13,7 +14,11 @@ const seeds = isLong ? [1, 2, 3, 4] : [1]
 for (const [workload, { scope }] of Object.entries(workloads))
   t.test(workload, { skip: scope === 'store' && skipUnlessLong }, async t => {
     for (const seed of seeds) {
-      const result = (scope === 'store' ? runStore : runCluster)(seed, { workload, options: { forMs: 4_000 }, history: true })
+      const result = (scope === 'store' ? runStore : runCluster)(seed, {
+        workload,
+        options: { forMs: 4_000 },
+        history: true
+      })
       t.strictSame(result.violations, [])
       const [[, text]] = historyFiles({ title: workload, ...result })
       const decoded = decodeHistory(text.split('\n'))

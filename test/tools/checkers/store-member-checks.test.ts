@@ -7,12 +7,19 @@ t.test('two leaders in one term and diverging member states are violations', asy
   const state = { member: 'a', hash: 1, revision: 5, compactRevision: 0 }
   const leader = { member: 'a', term: 1, atUs: 0 }
   t.strictSame(
-    checkRaftInvariants({ leaders: [leader, { ...leader, member: 'b', term: 2 }], states: [state, { ...state, member: 'b' }] }),
+    checkRaftInvariants({
+      leaders: [leader, { ...leader, member: 'b', term: 2 }],
+      states: [state, { ...state, member: 'b' }]
+    }),
     []
   )
-  t.hasStrict(checkRaftInvariants({ leaders: [leader, { ...leader, member: 'b' }], states: [] }), [{ guarantee: guarantees.oneLeader }])
+  t.hasStrict(checkRaftInvariants({ leaders: [leader, { ...leader, member: 'b' }], states: [] }), [
+    { guarantee: guarantees.oneLeader }
+  ])
   for (const difference of [{ hash: 2 }, { revision: 4 }, { compactRevision: 1 }])
-    t.hasStrict(checkRaftInvariants({ leaders: [], states: [state, { ...state, ...difference }] }), [{ guarantee: guarantees.equalStates }])
+    t.hasStrict(checkRaftInvariants({ leaders: [], states: [state, { ...state, ...difference }] }), [
+      { guarantee: guarantees.equalStates }
+    ])
 })
 
 t.test('member logs are checked against the Raft safety properties', async t => {

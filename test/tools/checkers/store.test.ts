@@ -2,7 +2,13 @@ import '../../slow.js'
 import t from 'tap'
 import type { Outcome } from '../../../lib/runtime/actor/index.js'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
-import type { StoreEvent, StoreKeyValue, StoreOp, StoreTxn, StoreTxnResponse } from '../../../lib/store/storage/index.js'
+import type {
+  StoreEvent,
+  StoreKeyValue,
+  StoreOp,
+  StoreTxn,
+  StoreTxnResponse
+} from '../../../lib/store/storage/index.js'
 import {
   checkOperations,
   checkStore,
@@ -17,7 +23,13 @@ import {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const put = (key: string, value: string): StoreOp => ({ type: 'put', key, value: bytes(value) })
 const del = (key: string): StoreOp => ({ type: 'delete', key })
-const kv = (key: string, value: string, modRevision: number, createRevision = modRevision, version = 1): StoreKeyValue => ({
+const kv = (
+  key: string,
+  value: string,
+  modRevision: number,
+  createRevision = modRevision,
+  version = 1
+): StoreKeyValue => ({
   key,
   value: bytes(value),
   modRevision,
@@ -39,7 +51,10 @@ const deletion = (key: string, modRevision: number): StoreEvent => ({
 const lost: Outcome<never> = { ok: false, error: { code: 'timeout', definite: false, detail: '' } }
 const rejected: Outcome<never> = { ok: false, error: { code: 'no leader', definite: true, detail: '' } }
 const invocation = (from: number, to: number) => ({ client: 'c', to: 'm', invokedUs: from, returnedUs: to })
-const succeeded = (revision: number, results: StoreTxnResponse['results'] = [{ type: 'put' }]): Outcome<StoreTxnResponse> => ({
+const succeeded = (
+  revision: number,
+  results: StoreTxnResponse['results'] = [{ type: 'put' }]
+): Outcome<StoreTxnResponse> => ({
   ok: true,
   value: { succeeded: true, revision, results }
 })
@@ -50,7 +65,13 @@ function write(from: number, to: number, op: StoreOp, outcome: Outcome<StoreTxnR
   return { ...invocation(from, returns), kind: 'txn', txn: { compares: [], success: [op], failure: [] }, outcome }
 }
 
-const read = (from: number, to: number, revision: number, kvs: readonly StoreKeyValue[], serializable = false): StoreOperation => ({
+const read = (
+  from: number,
+  to: number,
+  revision: number,
+  kvs: readonly StoreKeyValue[],
+  serializable = false
+): StoreOperation => ({
   ...invocation(from, to),
   kind: 'range',
   query: { key: 'a', end: 'z', serializable },
@@ -74,27 +95,56 @@ const watch = (
 
 const a1 = write(0, 10, put('a', '1'), succeeded(2))
 const a2 = write(20, 30, put('a', '2'), succeeded(3))
-const histories: { name: string; operations: StoreOperation[]; watches?: WatchRecord[]; violates?: string; compactedMax?: number }[] = [
+const histories: {
+  name: string
+  operations: StoreOperation[]
+  watches?: WatchRecord[]
+  violates?: string
+  compactedMax?: number
+}[] = [
   { name: 'nothing', operations: [] },
   { name: 'sequential writes and reads are valid', operations: [a1, a2, read(40, 50, 3, [kv('a', '2', 3, 2, 2)])] },
-  { name: 'a read that is concurrent with a write may return the old value', operations: [a1, a2, read(15, 25, 2, [kv('a', '1', 2)])] },
+  {
+    name: 'a read that is concurrent with a write may return the old value',
+    operations: [a1, a2, read(15, 25, 2, [kv('a', '1', 2)])]
+  },
   { name: 'a serializable read may be stale', operations: [a1, a2, read(40, 50, 2, [kv('a', '1', 2)], true)] },
   {
     name: 'serializable reads may advance',
-    operations: [a1, a2, at('m2', read(40, 50, 2, [kv('a', '1', 2)], true)), at('m2', read(60, 70, 3, [kv('a', '2', 3, 2, 2)], true))]
+    operations: [
+      a1,
+      a2,
+      at('m2', read(40, 50, 2, [kv('a', '1', 2)], true)),
+      at('m2', read(60, 70, 3, [kv('a', '2', 3, 2, 2)], true))
+    ]
   },
   {
     name: 'a serializable read at another member may be older',
-    operations: [a1, a2, at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)), at('m3', read(60, 70, 2, [kv('a', '1', 2)], true))]
+    operations: [
+      a1,
+      a2,
+      at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)),
+      at('m3', read(60, 70, 2, [kv('a', '1', 2)], true))
+    ]
   },
   {
     name: 'serializable reads that go backwards at one member are a violation',
-    operations: [a1, a2, at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)), at('m2', read(60, 70, 2, [kv('a', '1', 2)], true))],
+    operations: [
+      a1,
+      a2,
+      at('m2', read(40, 50, 3, [kv('a', '2', 3, 2, 2)], true)),
+      at('m2', read(60, 70, 2, [kv('a', '1', 2)], true))
+    ],
     violates: guarantees.serializableForward
   },
   {
     name: 'concurrent serializable reads may return in any order',
-    operations: [a1, a2, at('m2', read(40, 60, 3, [kv('a', '2', 3, 2, 2)], true)), at('m2', read(50, 70, 2, [kv('a', '1', 2)], true))]
+    operations: [
+      a1,
+      a2,
+      at('m2', read(40, 60, 3, [kv('a', '2', 3, 2, 2)], true)),
+      at('m2', read(50, 70, 2, [kv('a', '1', 2)], true))
+    ]
   },
   {
     name: 'an indeterminate write may take effect',
@@ -257,7 +307,11 @@ const watches: { name: string; watches: WatchRecord[]; violates?: string; compac
     violates: guarantees.watchReliable
   },
   { name: 'a missing first event is a violation', watches: [watch(1, [[3, e3]])], violates: guarantees.watchResumable },
-  { name: 'starting one revision late is a violation', watches: [watch(2, [[3, e3]])], violates: guarantees.watchResumable },
+  {
+    name: 'starting one revision late is a violation',
+    watches: [watch(2, [[3, e3]])],
+    violates: guarantees.watchResumable
+  },
   {
     name: 'a batch revision beyond an undelivered event is a violation',
     watches: [watch(1, [[3, e2]])],
@@ -298,10 +352,26 @@ const watches: { name: string; watches: WatchRecord[]; violates?: string; compac
     ],
     violates: guarantees.watchUnique
   },
-  { name: 'a duplicate event within a batch is a violation', watches: [watch(1, [[3, e2, e2, e3]])], violates: guarantees.watchUnique },
-  { name: 'events that are out of order are a violation', watches: [watch(1, [[3, e3, e2]])], violates: guarantees.watchOrdered },
-  { name: 'an event before the start revision is a violation', watches: [watch(3, [[3, e2, e3]])], violates: guarantees.watchResumable },
-  { name: 'an event newer than its batch is a violation', watches: [watch(1, [[2, e2, e3]])], violates: guarantees.watchAtomic },
+  {
+    name: 'a duplicate event within a batch is a violation',
+    watches: [watch(1, [[3, e2, e2, e3]])],
+    violates: guarantees.watchUnique
+  },
+  {
+    name: 'events that are out of order are a violation',
+    watches: [watch(1, [[3, e3, e2]])],
+    violates: guarantees.watchOrdered
+  },
+  {
+    name: 'an event before the start revision is a violation',
+    watches: [watch(3, [[3, e2, e3]])],
+    violates: guarantees.watchResumable
+  },
+  {
+    name: 'an event newer than its batch is a violation',
+    watches: [watch(1, [[2, e2, e3]])],
+    violates: guarantees.watchAtomic
+  },
   {
     name: 'an event with the wrong value is a violation',
     watches: [watch(1, [[3, e2, event(kv('a', '9', 3, 2, 2))]])],
@@ -341,7 +411,11 @@ const watches: { name: string; watches: WatchRecord[]; violates?: string; compac
   }
 ]
 
-const checkWith = (operations: readonly StoreOperation[], observed: readonly WatchRecord[], compactedMax = 0): StoreVerdict =>
+const checkWith = (
+  operations: readonly StoreOperation[],
+  observed: readonly WatchRecord[],
+  compactedMax = 0
+): StoreVerdict =>
   checkStore({ history: { operations, watches: observed }, coversAllKeys: () => true, compactedMax, isSettled: true })
 
 t.test('each history of operations gets the expected verdict', async t => {
@@ -362,12 +436,21 @@ t.test('each watch history gets the expected verdict', async t => {
     else t.equal(violations[0]?.guarantee, violates, name)
   }
   const otherKeyResult = checkWith(twoWrites, [watch(1, [[3]], { request: { key: 'b', startRevision: 1 } })])
-  t.hasStrict(otherKeyResult.violations, [{ guarantee: guarantees.agreement }].slice(1), 'a watch of another key is valid without events')
+  t.hasStrict(
+    otherKeyResult.violations,
+    [{ guarantee: guarantees.agreement }].slice(1),
+    'a watch of another key is valid without events'
+  )
 })
 
 t.test('a watch that receives only part of a transaction violates atomicity', async t => {
   const txn: StoreTxn = { compares: [], success: [put('a', '1'), put('b', '1')], failure: [] }
-  const operation: StoreOperation = { ...invocation(0, 10), kind: 'txn', txn, outcome: succeeded(2, [{ type: 'put' }, { type: 'put' }]) }
+  const operation: StoreOperation = {
+    ...invocation(0, 10),
+    kind: 'txn',
+    txn,
+    outcome: succeeded(2, [{ type: 'put' }, { type: 'put' }])
+  }
   const whole = watch(1, [[2, event(kv('a', '1', 2)), event(kv('b', '1', 2))]])
   const torn = watch(1, [[2, event(kv('a', '1', 2))]], { client: 'torn' })
   const check = (observed: WatchRecord[]) =>
@@ -393,7 +476,8 @@ t.test('the checker uses watch events to decide which of two unanswered writes t
     ['whole', 'narrow'].map(client => {
       const before = event(kv('a', value, 2))
       const observed = event(kv('a', '3', 3, 2, 2), before.kv)
-      const watchRecord = client === 'whole' ? watch(3, [[3, observed]], { client }) : watch(2, [[3, before, observed]], { client })
+      const watchRecord =
+        client === 'whole' ? watch(3, [[3, observed]], { client }) : watch(2, [[3, before, observed]], { client })
       return checkStore({
         history: { operations, watches: [watchRecord] },
         coversAllKeys: watch => watch.client === 'whole',
@@ -401,12 +485,20 @@ t.test('the checker uses watch events to decide which of two unanswered writes t
         isSettled: false
       })
     })
-  for (const value of ['1', '2']) for (const { violations, unknown } of check(value)) t.strictSame([violations, unknown], [[], undefined])
+  for (const value of ['1', '2'])
+    for (const { violations, unknown } of check(value)) t.strictSame([violations, unknown], [[], undefined])
   for (const { violations } of check('4')) t.equal(violations.length, 1, 'a value that no client wrote is a violation')
 })
 
 t.test('a history that exceeds the search limit is undecided and does not pass', async t => {
-  const { operations } = sampleHistory({ seed: 1, operations: 20_000, clients: 50, keys: 1000, lostShare: 0.1, watches: 0 })
+  const { operations } = sampleHistory({
+    seed: 1,
+    operations: 20_000,
+    clients: 50,
+    keys: 1000,
+    lostShare: 0.1,
+    watches: 0
+  })
   const { violations, unknown } = checkOperations(operations, new Map(), [], 100)
   t.strictSame(violations, [])
   t.match(unknown, /gave up/)
@@ -461,12 +553,16 @@ function randomRun(seed: number): { operations: StoreOperation[]; corruptRead: (
   }
   const corruptRead = (): void => {
     const reads = operations.filter(
-      operation => operation.kind === 'range' && operation.outcome?.ok === true && operation.outcome.value.kvs.length > 0
+      operation =>
+        operation.kind === 'range' && operation.outcome?.ok === true && operation.outcome.value.kvs.length > 0
     )
     const target = reads[integerBelow(random, reads.length)] as StoreOperation & { kind: 'range' }
     if (target.outcome?.ok !== true) return
     const [first, ...rest] = target.outcome.value.kvs as [StoreKeyValue, ...StoreKeyValue[]]
-    target.outcome = { ok: true, value: { ...target.outcome.value, kvs: [{ ...first, value: bytes('changed') }, ...rest] } }
+    target.outcome = {
+      ok: true,
+      value: { ...target.outcome.value, kvs: [{ ...first, value: bytes('changed') }, ...rest] }
+    }
   }
   return { operations, corruptRead }
 }

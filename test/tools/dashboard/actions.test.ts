@@ -32,7 +32,10 @@ t.test('every offered action is valid and uses the chosen options', async t => {
     t.ok(hint.endsWith('.'), hint)
   }
   t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you restart it/)
-  t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
+  t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, {
+    targets: ['worker-1', 'worker-2'],
+    delayMs: 20
+  })
 })
 
 t.test('every fault in the catalogue is offered, and only for targets that it can affect', async t => {
@@ -54,14 +57,22 @@ t.test('every fault in the catalogue is offered, and only for targets that it ca
     ]
   )
   const countDiskFaults = targetKind => faultNamesFor(targetKind).filter(name => name.endsWith('-disk')).length
-  t.strictSame(['machine', 'member', 'node'].map(countDiskFaults), [0, 4, 0], 'disk faults are offered only for store members')
+  t.strictSame(
+    ['machine', 'member', 'node'].map(countDiskFaults),
+    [0, 4, 0],
+    'disk faults are offered only for store members'
+  )
 })
 
 t.test('the action route accepts both the current and the originally released request format', async t => {
   const cut = { action: 'cut', targets: ['a', 'b'] }
   t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
   t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
-  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), { action: 'kill', targets: ['a'], stayDown: true })
+  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), {
+    action: 'kill',
+    targets: ['a'],
+    stayDown: true
+  })
   t.strictSame(readAction({ deed: 'heal' }), { action: 'heal', targets: [] })
   t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
   t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
@@ -70,6 +81,7 @@ t.test('the action route accepts both the current and the originally released re
 t.test('the scale action requires a replica count, and the restart action requires an object key', async t => {
   const scale = { action: 'scale', key: 'deployments/default/web' }
   t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
-  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
+  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31])
+    t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
   t.equal(readAction({ action: 'restart' }), 'restart needs the key of an object')
 })

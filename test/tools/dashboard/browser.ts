@@ -28,7 +28,9 @@ export const unlessChromium = {
 }
 
 /** These flags keep Chromium from contacting anything but the dashboard. */
-const disableFlags = ['background-networking', 'component-update', 'sync', 'gpu', 'quic'].map(name => `--disable-${name}`)
+const disableFlags = ['background-networking', 'component-update', 'sync', 'gpu', 'quic'].map(
+  name => `--disable-${name}`
+)
 
 export const openChromium = (): Promise<Browser> =>
   chromium.launch({ executablePath: chromiumPath as string, args: [...disableFlags, '--no-first-run'] })
@@ -37,7 +39,10 @@ interface Test {
   teardown(end: () => Promise<void>): void
 }
 
-/** Opens the dashboard with a trace until the test ends. `pageErrors` collects uncaught errors and the messages of any dialogs. */
+/**
+ * Opens the dashboard with a trace until the test ends. `pageErrors` collects uncaught errors and the messages of any
+ * dialogs.
+ */
 export async function openTrace(
   t: Test,
   trace: string,

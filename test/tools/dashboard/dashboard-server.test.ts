@@ -4,7 +4,11 @@
 import t from 'tap'
 import { dashboard } from '../../../actors/dashboard.js'
 import { reject } from '../../../lib/runtime/actor/index.js'
-import { HistoryReader, HistoryWriter, historyMemoryBytes } from '../../../lib/runtime/threads/history/shared-history.js'
+import {
+  HistoryReader,
+  HistoryWriter,
+  historyMemoryBytes
+} from '../../../lib/runtime/threads/history/shared-history.js'
 import { TraceReader } from '../../../lib/runtime/trace/index.js'
 import { StreamReader } from '../../../lib/tools/dashboard/stream/index.js'
 import { until } from '../../e2e/cli-cluster-harness.js'
@@ -21,7 +25,14 @@ const historyMemory = new SharedArrayBuffer(historyMemoryBytes)
 const historyReader = new HistoryReader(historyMemory)
 const historyWriter = new HistoryWriter(historyMemory)
 const recordWrite = (atUs: number, name: string, revision: number): void => {
-  const entry = { type: 'write', object: `ConfigMap/default/${name}`, resource: 'configmaps', revision, previous: 0, changes: [] } as const
+  const entry = {
+    type: 'write',
+    object: `ConfigMap/default/${name}`,
+    resource: 'configmaps',
+    revision,
+    previous: 0,
+    changes: []
+  } as const
   historyWriter.append('changes', atUs, 0, 'control-0/apiserver', entry)
 }
 
@@ -35,7 +46,8 @@ const host = new TestHost({
     listen: () => ({ port: 4_444 }),
     respond: (_ctx: any, _state: any, { id, status, headers, body }: any) =>
       void responses.set(id, { status, headers, text: Buffer.from(body).toString() }),
-    begin: (_ctx: any, _state: any, { id, status, headers }: any) => void responses.set(id, { status, headers, text: '' }),
+    begin: (_ctx: any, _state: any, { id, status, headers }: any) =>
+      void responses.set(id, { status, headers, text: '' }),
     write(ctx: any, _state: any, { ids: [id], bytes }: any) {
       responses.get(id).text += Buffer.from(bytes).toString()
       return stuck.has(id) ? ctx.defer() : undefined
@@ -149,13 +161,26 @@ t.test("the dashboard checks each request's token, host, origin, method and body
     [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too large/],
     [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /a JSON object/],
     [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /unknown action "fly"/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') }, 400, /drop needs a simulated cluster/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /timeout needs a simulated cluster/]
+    [
+      `${home}deed`,
+      { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') },
+      400,
+      /drop needs a simulated cluster/
+    ],
+    [
+      `${home}deed`,
+      { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') },
+      400,
+      /timeout needs a simulated cluster/
+    ]
   ]
   for (const [path, request, status, text] of rows) {
     const reply = await fetchResponse(path, request)
     t.match(reply, { status, text }, `${path} ${JSON.stringify(request)}`)
-    t.match(reply.headers, { 'referrer-policy': 'no-referrer', 'content-security-policy': /default-src 'none'.*frame-ancestors 'none'/ })
+    t.match(reply.headers, {
+      'referrer-policy': 'no-referrer',
+      'content-security-policy': /default-src 'none'.*frame-ancestors 'none'/
+    })
   }
 })
 
@@ -194,7 +219,10 @@ t.test('a stream delivers past and new records, and resumes after an interruptio
   })
   host.kill('control-0/store')
   put('configmaps/default/new', configMap('new'))
-  await awaitRecord('an object written while a store member is down is streamed', ({ key }) => key === 'configmaps/default/new')
+  await awaitRecord(
+    'an object written while a store member is down is streamed',
+    ({ key }) => key === 'configmaps/default/new'
+  )
   t.hasStrict(
     records().find(({ key }) => key === 'secrets/default/s'),
     { object: { data: { password: '(not shown)' } } }
@@ -204,11 +232,19 @@ t.test('a stream delivers past and new records, and resumes after an interruptio
   const mark = marks.at(-1).slice(6, -1)
   traceRecords.push({ what: 'note', atUs: 6_000_000, address: 'a/b', event: 'later', fields: {} })
   const again = sendRequest(`/${token}/stream?after=${mark}`)
-  await until('the records after the mark are streamed', async () => responses.get(again)?.text.includes('later'), 60_000)
+  await until(
+    'the records after the mark are streamed',
+    async () => responses.get(again)?.text.includes('later'),
+    60_000
+  )
   t.notMatch(responses.get(again).text, /isAnew|configmaps/, 'a resumed stream repeats no records')
   const other = sendRequest(`/${token}/stream?after=1-other.3`)
   await until('the whole history is streamed', async () => responses.get(other)?.text.includes('later'), 60_000)
-  t.match(responses.get(other).text, /isAnew.*configmaps/s, 'a mark from another incarnation restarts the stream from the beginning')
+  t.match(
+    responses.get(other).text,
+    /isAnew.*configmaps/s,
+    'a mark from another incarnation restarts the stream from the beginning'
+  )
 })
 
 t.test('under heavy load each object is streamed once and in order', async t => {
@@ -245,9 +281,14 @@ t.test('a stream can start at the present, and the past comes in a second reques
   put('configmaps/default/busy', configMap('busy', { n: 3 }))
   await until('all versions', async () => versionsIn(whole).length === 3)
   const present = sendRequest(`/${token}/stream?since=now`)
-  const { mark } = await until('the snapshot', async () => chunksOf(present).find(({ untilUs }) => untilUs !== undefined))
+  const { mark } = await until('the snapshot', async () =>
+    chunksOf(present).find(({ untilUs }) => untilUs !== undefined)
+  )
   t.strictSame(versionsIn(present), [3])
-  const [past, unknown] = [sendRequest(`/${token}/stream?before=${mark}`), sendRequest(`/${token}/stream?before=other.1`)]
+  const [past, unknown] = [
+    sendRequest(`/${token}/stream?before=${mark}`),
+    sendRequest(`/${token}/stream?before=other.1`)
+  ]
   await until('the past', async () => responses.get(past)?.ended && responses.get(unknown)?.aborted)
   t.strictSame([versionsIn(past), chunksOf(past).at(-1)?.mark], [[1, 2, 3], mark])
   t.strictSame(
@@ -257,29 +298,38 @@ t.test('a stream can start at the present, and the past comes in a second reques
   )
 })
 
-t.test('each recorded cause reaches a reader once, also if it is older than the dashboard, and dates its object', async t => {
-  const chunksOf = (id: number) => new StreamReader().take(responses.get(id)?.text ?? '')
-  const recordsOf = (id: number): any[] => chunksOf(id).flatMap(({ records }) => records)
-  const causesOf = (records: any[]): string[] => records.flatMap(({ entry }) => entry?.object.split('/')[2] ?? [])
-  const present = sendRequest(`/${token}/stream?since=now`)
-  const { mark } = await until('the snapshot', async () => chunksOf(present).find(({ untilUs }) => untilUs !== undefined))
-  recordWrite(6_000_000, 'later', 1_000_000)
-  await until('the new cause', async () => causesOf(recordsOf(present)).length > 0)
-  const past = sendRequest(`/${token}/stream?before=${mark}`)
-  const file = sendRequest(`/${token}/trace`)
-  await until('both streams end', async () => responses.get(past)?.ended && responses.get(file)?.ended, 60_000)
-  t.strictSame(causesOf(recordsOf(present)), ['later'])
-  t.strictSame(causesOf(recordsOf(past)), ['old'])
-  const saved: any[] = new TraceReader().parseChunk(responses.get(file).text)
-  t.strictSame(causesOf(saved), ['old', 'later'])
-  t.equal(saved.find(({ key }) => key === 'configmaps/default/old').atUs, 1_234_567)
-})
+t.test(
+  'each recorded cause reaches a reader once, also if it is older than the dashboard, and dates its object',
+  async t => {
+    const chunksOf = (id: number) => new StreamReader().take(responses.get(id)?.text ?? '')
+    const recordsOf = (id: number): any[] => chunksOf(id).flatMap(({ records }) => records)
+    const causesOf = (records: any[]): string[] => records.flatMap(({ entry }) => entry?.object.split('/')[2] ?? [])
+    const present = sendRequest(`/${token}/stream?since=now`)
+    const { mark } = await until('the snapshot', async () =>
+      chunksOf(present).find(({ untilUs }) => untilUs !== undefined)
+    )
+    recordWrite(6_000_000, 'later', 1_000_000)
+    await until('the new cause', async () => causesOf(recordsOf(present)).length > 0)
+    const past = sendRequest(`/${token}/stream?before=${mark}`)
+    const file = sendRequest(`/${token}/trace`)
+    await until('both streams end', async () => responses.get(past)?.ended && responses.get(file)?.ended, 60_000)
+    t.strictSame(causesOf(recordsOf(present)), ['later'])
+    t.strictSame(causesOf(recordsOf(past)), ['old'])
+    const saved: any[] = new TraceReader().parseChunk(responses.get(file).text)
+    t.strictSame(causesOf(saved), ['old', 'later'])
+    t.equal(saved.find(({ key }) => key === 'configmaps/default/old').atUs, 1_234_567)
+  }
+)
 
 t.test('a client that stops reading gets only one chunk and does not block other clients', async t => {
   const slow = ids + 1
   stuck.add(slow)
   sendRequest(`/${token}/stream`)
-  await until('the slow stream starts', async () => responses.get(slow)?.text !== '' && responses.get(slow) !== undefined, 60_000)
+  await until(
+    'the slow stream starts',
+    async () => responses.get(slow)?.text !== '' && responses.get(slow) !== undefined,
+    60_000
+  )
   const { length } = responses.get(slow).text
   const quick = sendRequest(`/${token}/trace`)
   put('configmaps/default/third', configMap('third'))
@@ -292,8 +342,12 @@ t.test('a client that stops reading gets only one chunk and does not block other
 })
 
 t.test('a dashboard action is sent as a kabuki chaos request, and its result is returned', async t => {
-  const post = (action: object) => fetchResponse(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(action)) })
-  t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
+  const post = (action: object) =>
+    fetchResponse(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(action)) })
+  t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), {
+    status: 200,
+    text: 'killed it\n'
+  })
   t.hasStrict(controlCalls.at(-1), {
     socket: '/nowhere',
     method: 'chaos',

@@ -1,8 +1,15 @@
-// Tests the recent history that a running cluster retains, what it drops, and how a browser resumes after an interruption.
+// Tests the recent history that a running cluster retains, what it drops, and how a browser resumes after an
+// interruption.
 
 import t from 'tap'
 import { formatTraceLine, TraceReader } from '../../../lib/runtime/trace/index.js'
-import { HistoryBuffer, LagTracker, markLine, StreamReader, sampleMessages } from '../../../lib/tools/dashboard/stream/index.js'
+import {
+  HistoryBuffer,
+  LagTracker,
+  markLine,
+  StreamReader,
+  sampleMessages
+} from '../../../lib/tools/dashboard/stream/index.js'
 
 const head = { what: 'trace', version: 1, source: 'cluster', title: 'a test', beganMs: 0 }
 const message = (id: number, more: object = {}): any => {
@@ -38,7 +45,11 @@ t.test('when there are too many messages, sampling keeps the rare ones and sprea
   t.strictSame(sampled.slice(-2), vote, 'a rare message is kept with its reply')
   t.ok(sampled[0].id < 100 && sampled[97].id > 900, 'common messages are sampled across the whole interval')
   const chain = Array.from({ length: 500 }, (_, at) => message(at + 1, { cause: at }))
-  t.hasStrict(sampleMessages([...chain, ...vote], 100).slice(-2), vote, 'an endless causal chain does not crowd out rare messages')
+  t.hasStrict(
+    sampleMessages([...chain, ...vote], 100).slice(-2),
+    vote,
+    'an endless causal chain does not crowd out rare messages'
+  )
 })
 
 t.test('the history drops old records but keeps the current state', async t => {
@@ -86,7 +97,12 @@ t.test('the history drops old records but keeps the current state', async t => {
 
 t.test('when old records are compacted, Kubernetes Events are listed after the other objects', async t => {
   const history = new HistoryBuffer({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
-  history.add(0, [object('events/default/a', 1), object('pods/default/a', 2), object('events/default/b', 3), object('pods/default/b', 4)])
+  history.add(0, [
+    object('events/default/a', 1),
+    object('pods/default/a', 2),
+    object('events/default/b', 3),
+    object('pods/default/b', 4)
+  ])
   history.add(2_000, [])
   t.strictSame(
     readBack(history.base().join('')).map(({ key }) => key),
@@ -96,10 +112,21 @@ t.test('when old records are compacted, Kubernetes Events are listed after the o
 
 t.test('a snapshot has the state at one moment and all later changes, however long the past is', async t => {
   const history = new HistoryBuffer({ lengthMax: 1e6, ageMsMax: 50, messagesPerSecondMax: 100 })
-  const down = (actor: string): any => ({ what: 'actor', atUs: 0, address: actor, actor, thread: '', state: 'down', reason: '', facts: {} })
+  const down = (actor: string): any => ({
+    what: 'actor',
+    atUs: 0,
+    address: actor,
+    actor,
+    thread: '',
+    state: 'down',
+    reason: '',
+    facts: {}
+  })
   history.add(0, [down('store'), down('container'), object('gone', 0)])
-  for (let at = 1; at <= 100; at++) history.add(at, [object('a', at), message(at), ...(at === 70 ? [object('gone', at, null)] : [])], at)
-  const snapshot = (us: number) => readBack(history.snapshot(us).join('')).map(({ key, address, atUs }) => `${key ?? address} ${atUs}`)
+  for (let at = 1; at <= 100; at++)
+    history.add(at, [object('a', at), message(at), ...(at === 70 ? [object('gone', at, null)] : [])], at)
+  const snapshot = (us: number) =>
+    readBack(history.snapshot(us).join('')).map(({ key, address, atUs }) => `${key ?? address} ${atUs}`)
   t.strictSame(snapshot(101), ['store 0', 'a 100'], 'a component that is down stays in the snapshot')
   t.strictSame(snapshot(99), ['store 0', 'a 98', 'a 99', 'a 100'])
   t.hasStrict(readBack(history.before(history.next - 1).join('')).slice(-2), [{ key: 'a', atUs: 99 }, { id: 99 }])

@@ -1,4 +1,5 @@
-// Tests how the dashboard applies the manifests that a user enters, reports invalid ones, and scales and restarts workloads.
+// Tests how the dashboard applies the manifests that a user enters, reports invalid ones, and scales and restarts
+// workloads.
 
 import t from 'tap'
 import { ApiClient } from '../../../lib/kubernetes/client/index.js'
@@ -16,7 +17,9 @@ const runWithClient = (flow: (client: ApiClient) => Generator<any, any, any>): P
       init: (ctx: any) =>
         void ctx.run(
           (function* () {
-            resolve(yield* flow(new ApiClient(ctx, { apiservers: ['control-0/apiserver' as never], fieldManager: 'page' })))
+            resolve(
+              yield* flow(new ApiClient(ctx, { apiservers: ['control-0/apiserver' as never], fieldManager: 'page' }))
+            )
           })()
         ),
       on: {}
@@ -45,8 +48,14 @@ t.test('the error for an invalid manifest names the problem and the objects alre
     ['apiVersion: v1\nkind: Pod', /line 1: a Pod has no metadata.name/],
     ['a: [1', /line 1: did not find expected/],
     [`${good}kind: Pod`, /line 5: an object has no apiVersion/],
-    [`${good}apiVersion: v2\nkind: Cat\nmetadata: {name: tom}`, /^Cat tom: this cluster has no kind Cat in v2.*ConfigMap good was applied/],
-    [`${good}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: Bad_}`, /^ConfigMap Bad_: .*Invalid value.*ConfigMap good was applied/],
+    [
+      `${good}apiVersion: v2\nkind: Cat\nmetadata: {name: tom}`,
+      /^Cat tom: this cluster has no kind Cat in v2.*ConfigMap good was applied/
+    ],
+    [
+      `${good}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: Bad_}`,
+      /^ConfigMap Bad_: .*Invalid value.*ConfigMap good was applied/
+    ],
     ['apiVersion: ../../x\nkind: Cat\nmetadata: {name: tom}', /no kind Cat/],
     [good.repeat(1001), /the limit is 1000/]
   ] as const
@@ -73,7 +82,9 @@ t.test('each workload kind can be scaled and restarted exactly when kubectl allo
     const scaled = await change(object, { action: 'scale', replicas: 3 })
     const restarted = await change(object, { action: 'restart' })
     t.match([scaled.text, restarted.text], [scaledText, restartedText], object.kind)
-    const { spec } = (await cluster.get(`/apis/apps/v1/namespaces/default/${object.kind.toLowerCase()}s/${object.metadata.name}`)).body
+    const { spec } = (
+      await cluster.get(`/apis/apps/v1/namespaces/default/${object.kind.toLowerCase()}s/${object.metadata.name}`)
+    ).body
     t.equal(spec.replicas, scaled.ok ? 3 : undefined)
     t.strictSame(
       spec.template.metadata.annotations,
@@ -81,5 +92,8 @@ t.test('each workload kind can be scaled and restarted exactly when kubectl allo
     )
   }
   t.match(await change(rows[0][0], { action: 'restart' }), { ok: false, text: /less than a second ago/ })
-  t.match(await change(workload('Deployment', 'gone'), { action: 'scale', replicas: 1 }), { ok: false, text: /not found/ })
+  t.match(await change(workload('Deployment', 'gone'), { action: 'scale', replicas: 1 }), {
+    ok: false,
+    text: /not found/
+  })
 })

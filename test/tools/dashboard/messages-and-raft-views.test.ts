@@ -6,7 +6,12 @@ import t from 'tap'
 import { ClusterHistory } from '../../../lib/observability/history/cluster/index.js'
 import { formatTraceLine, traceVersion } from '../../../lib/runtime/trace/index.js'
 import { Playground } from '../../../lib/tools/dashboard/playground/index.js'
-import { compileMessageFilter, describeMessage, findCreatingRequest, topics } from '../../../lib/tools/dashboard/views/index.js'
+import {
+  compileMessageFilter,
+  describeMessage,
+  findCreatingRequest,
+  topics
+} from '../../../lib/tools/dashboard/views/index.js'
 import { openTrace, unlessChromium } from './browser.js'
 import { playgroundActors, webManifest } from './playground/fixture-cluster.js'
 
@@ -15,7 +20,11 @@ const second = 1_000_000
 
 function recordTrace() {
   const records = []
-  const playground = new Playground({ cast: playgroundActors, seed: 7, record: record => record.what === 'detail' || records.push(record) })
+  const playground = new Playground({
+    cast: playgroundActors,
+    seed: 7,
+    record: record => record.what === 'detail' || records.push(record)
+  })
   playground.run(2 * second)
   playground.perform({ action: 'apply', text: webManifest })
   playground.run(3 * second)
@@ -55,7 +64,10 @@ t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, time
   })
 
   await t.test('a request can be followed to the containers that it started', async t => {
-    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').click()
+    await page
+      .locator('.message-list')
+      .getByText('root/you → control-0/apiserver asks to patch deployments/default/web')
+      .click()
     const steps = page.getByRole('complementary', { name: 'Causes and consequences' })
     await steps.getByText('scheduler binds 4 pods').waitFor()
     await steps
@@ -73,7 +85,10 @@ t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, time
     await seekTo(second)
     await search.fill('root/you deployments web')
     await page.getByRole('button', { name: 'Find the nearest match' }).click()
-    await page.locator('.message-list').getByText('root/you → control-0/apiserver asks to patch deployments/default/web').waitFor()
+    await page
+      .locator('.message-list')
+      .getByText('root/you → control-0/apiserver asks to patch deployments/default/web')
+      .waitFor()
     await search.fill('nobody ever said that')
     await page.getByRole('button', { name: 'Find the nearest match' }).click()
     await page.getByText('No recorded message matches.').waitFor()

@@ -19,7 +19,9 @@ const actorRecord = (atUs: number, address: string, facts: Record<string, string
 function failingTrace(): string {
   const records: TraceRecord[] = [
     ...['a/x', 'b/x'].flatMap(address => [actorRecord(0, address, {}), actorRecord(0, address, {})]),
-    ...Array.from({ length: 100_000 }, (_, n) => message(1000 * n + 1, 'a/x', 'b/x', 'tell', `round ${n}`, { type: 'beat' })),
+    ...Array.from({ length: 100_000 }, (_, n) =>
+      message(1000 * n + 1, 'a/x', 'b/x', 'tell', `round ${n}`, { type: 'beat' })
+    ),
     ...Array.from({ length: 200 }, (_, n) => actorRecord(200_000_000 + n, 'a/x', { n })),
     ...Array.from({ length: 10 }, (_, n) => message(300_000_000 + n, 'b/x', 'a/x', 'tell', '', { type: 'ping' })),
     { what: 'deed', atUs: endUs - 2000, deed: 'kill', text: sentence, targets: ['b'], isHarm: true },
@@ -38,11 +40,15 @@ t.test(
     const { page, pageErrors } = await openTrace(t, failingTrace(), timeout)
     const diagram = page.getByRole('region', { name: 'Messages in order' })
     const rows = diagram.getByRole('listitem')
-    const hasRows = (count: number) => page.waitForFunction(n => document.querySelectorAll('.sequence li').length === n, count)
+    const hasRows = (count: number) =>
+      page.waitForFunction(n => document.querySelectorAll('.sequence li').length === n, count)
     await page.getByRole('alert').getByText('always: one vote').waitFor()
 
     const [frame, last] = [await diagram.boundingBox(), await rows.last().boundingBox()]
-    t.ok(frame && last && last.y > frame.y && last.y + last.height <= frame.y + frame.height + 1, 'the last step is visible')
+    t.ok(
+      frame && last && last.y > frame.y && last.y + last.height <= frame.y + frame.height + 1,
+      'the last step is visible'
+    )
     t.match(await rows.last().textContent(), `votedFor: – → ${markup}`)
     t.equal(await diagram.locator('.fault').textContent(), sentence)
     t.equal(await rows.count(), 150)

@@ -22,33 +22,41 @@ function recordTrace(): string {
   return lines.join('').replaceAll('its Lease was', markup)
 }
 
-t.test('a sentence and an object show their recorded causes in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
-  const { page, pageErrors } = await openTrace(t, recordTrace(), timeout)
-  const panel = page.getByRole('region', { name: 'Why' })
-  const sentence = (text: string) => page.locator('.story li', { hasText: text })
-  const why = { name: 'Why', exact: true }
+t.test(
+  'a sentence and an object show their recorded causes in Chromium',
+  { ...unlessChromium, timeout: 3 * timeout },
+  async t => {
+    const { page, pageErrors } = await openTrace(t, recordTrace(), timeout)
+    const panel = page.getByRole('region', { name: 'Why' })
+    const sentence = (text: string) => page.locator('.story li', { hasText: text })
+    const why = { name: 'Why', exact: true }
 
-  await sentence('stores start').getByRole('button', why).click()
-  await panel.getByText('The record has no cause for this.').waitFor()
-  await sentence('worker-1 is NotReady').getByRole('button', why).click()
-  await panel.getByText('You killed worker-1.').waitFor()
-  await panel.getByText(markup).waitFor()
-  await page.keyboard.press('Escape')
-  await panel.waitFor({ state: 'detached' })
+    await sentence('stores start').getByRole('button', why).click()
+    await panel.getByText('The record has no cause for this.').waitFor()
+    await sentence('worker-1 is NotReady').getByRole('button', why).click()
+    await panel.getByText('You killed worker-1.').waitFor()
+    await panel.getByText(markup).waitFor()
+    await page.keyboard.press('Escape')
+    await panel.waitFor({ state: 'detached' })
 
-  await page.getByRole('tab', { name: 'Objects' }).click()
-  await page.getByRole('button', { name: 'Nodes', exact: true }).click()
-  await page.locator('#view').getByText('worker-1').first().click()
-  await page.locator('.details').getByRole('button', why).click()
-  await panel.getByText('You killed worker-1.').waitFor()
-  await sentence('You kill worker-1').getByRole('button').first().click()
-  await panel.getByText('You killed worker-1.').waitFor({ state: 'detached' })
-  t.pass('an object is explained as of the displayed moment')
+    await page.getByRole('tab', { name: 'Objects' }).click()
+    await page.getByRole('button', { name: 'Nodes', exact: true }).click()
+    await page.locator('#view').getByText('worker-1').first().click()
+    await page.locator('.details').getByRole('button', why).click()
+    await panel.getByText('You killed worker-1.').waitFor()
+    await sentence('You kill worker-1').getByRole('button').first().click()
+    await panel.getByText('You killed worker-1.').waitFor({ state: 'detached' })
+    t.pass('an object is explained as of the displayed moment')
 
-  await page.keyboard.press('End')
-  await panel.getByRole('button', { name: /You killed worker-1/ }).click()
-  await panel.getByRole('button', { name: 'Return there' }).waitFor()
-  await panel.getByText(markup).waitFor()
-  t.equal(await page.getByRole('tab', { name: 'Messages' }).getAttribute('aria-selected'), 'true', 'a step opens its messages')
-  t.strictSame(pageErrors, [])
-})
+    await page.keyboard.press('End')
+    await panel.getByRole('button', { name: /You killed worker-1/ }).click()
+    await panel.getByRole('button', { name: 'Return there' }).waitFor()
+    await panel.getByText(markup).waitFor()
+    t.equal(
+      await page.getByRole('tab', { name: 'Messages' }).getAttribute('aria-selected'),
+      'true',
+      'a step opens its messages'
+    )
+    t.strictSame(pageErrors, [])
+  }
+)

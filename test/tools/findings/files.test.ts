@@ -31,7 +31,11 @@ t.test('--write-accept keeps the ids and comments of its file, and leaves anothe
 
 t.test("a Secret's values are hidden in the forms that logs have", async t => {
   const filter = new SecretFilter([
-    { kind: 'Secret', data: { a: btoa('p@ss"word'), b: btoa('on'), c: 'not base64!' }, stringData: { key: 'first\nobject\n' } },
+    {
+      kind: 'Secret',
+      data: { a: btoa('p@ss"word'), b: btoa('on'), c: 'not base64!' },
+      stringData: { key: 'first\nobject\n' }
+    },
     { kind: 'ConfigMap', data: { a: 'public' } }
   ])
   for (const form of ['p@ss"word', btoa('p@ss"word'), 'p%40ss%22word', 'p@ss\\"word', 'first'])

@@ -9,7 +9,10 @@ t.test('each read of a large manifest returns a separate copy of its current con
   const file = join(t.testdir(), 'large.yaml')
   for (const name of ['a', 'a', 'b', 'a']) {
     // The size and the modification time never change.
-    writeFileSync(file, `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name} }\ndata: { text: ${'x'.repeat(64 << 10)} }`)
+    writeFileSync(
+      file,
+      `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name} }\ndata: { text: ${'x'.repeat(64 << 10)} }`
+    )
     utimesSync(file, 1, 1)
     const { metadata } = new ManifestReader().read(file)[0].object
     t.equal(metadata.name, name)

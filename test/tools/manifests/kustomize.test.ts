@@ -1,5 +1,5 @@
-// Compares the built-in kustomize with `kubectl kustomize` on generated kustomizations. It must give the same objects, or
-// say what it cannot do. `SEED=7` repeats one.
+// Compares the built-in kustomize with `kubectl kustomize` on generated kustomizations. It must give the same objects,
+// or say what it cannot do. `SEED=7` repeats one.
 
 import '../../slow.js'
 import { join } from 'node:path'
@@ -19,9 +19,16 @@ const kinds = {
     { spec: { size: 5 } },
     { spec: { parts: env('b', 'c'), size: null } }
   ],
-  'v1 ConfigMap': [{ data: { a: '1', b: '2' } }, { data: { a: null, c: '3' } }, { data: { $patch: 'replace', c: '3' } }],
+  'v1 ConfigMap': [
+    { data: { a: '1', b: '2' } },
+    { data: { a: null, c: '3' } },
+    { data: { $patch: 'replace', c: '3' } }
+  ],
   'apps/v1 Deployment': [
-    workload([{ name: 'proxy' }, { name: 'main', args: ['a'], env: env('A', 'B', 'C'), ports: [{ containerPort: 1 }] }]),
+    workload([
+      { name: 'proxy' },
+      { name: 'main', args: ['a'], env: env('A', 'B', 'C'), ports: [{ containerPort: 1 }] }
+    ]),
     workload({ name: 'main', args: ['b'], env: env('D', 'B') }),
     workload([
       { name: 'new', ports: [{ containerPort: 2 }] },
@@ -64,8 +71,16 @@ function generate(seed: number) {
       ...maybe(0.05, { labelSelector: 'a=b' })
     }
     if (isJson)
-      return { target, patch: JSON.stringify([{ op: pick(['add', 'add', 'add', 'remove']), path: '/extra', value: pick([1, 'x']) }]) }
-    const body = { ...head, metadata: { ...head.metadata, name }, ...pick(patches), ...maybe(0.05, { $patch: 'delete' }) }
+      return {
+        target,
+        patch: JSON.stringify([{ op: pick(['add', 'add', 'add', 'remove']), path: '/extra', value: pick([1, 'x']) }])
+      }
+    const body = {
+      ...head,
+      metadata: { ...head.metadata, name },
+      ...pick(patches),
+      ...maybe(0.05, { $patch: 'delete' })
+    }
     return { patch: JSON.stringify(body), ...maybe(0.3, { target }) }
   }
   const generator = (depth: number) => [
@@ -103,35 +118,48 @@ function generate(seed: number) {
 function build(folder: string, hasTools: boolean) {
   const keyOf = ({ kind, metadata }): string => `${kind} ${metadata.name} ${metadata.namespace}`
   try {
-    return Object.fromEntries(withTools(hasTools, () => new ManifestReader().read(folder)).map(({ object }) => [keyOf(object), object]))
+    return Object.fromEntries(
+      withTools(hasTools, () => new ManifestReader().read(folder)).map(({ object }) => [keyOf(object), object])
+    )
   } catch (error) {
     return error.message
   }
 }
 
-t.test("the built-in kustomize gives kustomize's objects, or says why not", { skip: skipWithoutTools, timeout: 900_000 }, async t => {
-  const seeds = process.env.SEED ? [Number(process.env.SEED)] : Array.from({ length: isLong ? 200 : 20 }, (_, seed) => seed)
-  const root = t.testdir(Object.fromEntries(seeds.map(seed => [seed, generate(seed)])))
-  let built = 0
-  for (const seed of seeds) {
-    const folder = join(root, `${seed}/overlay`)
-    const ours = build(folder, false)
-    if (typeof ours === 'string') t.match(ours, /kustomization\.yaml/, `seed ${seed}: the error names the file`)
-    else t.strictSame(ours, build(folder, true), `seed ${seed}`)
-    if (typeof ours !== 'string') built++
+t.test(
+  "the built-in kustomize gives kustomize's objects, or says why not",
+  { skip: skipWithoutTools, timeout: 900_000 },
+  async t => {
+    const seeds = process.env.SEED
+      ? [Number(process.env.SEED)]
+      : Array.from({ length: isLong ? 200 : 20 }, (_, seed) => seed)
+    const root = t.testdir(Object.fromEntries(seeds.map(seed => [seed, generate(seed)])))
+    let built = 0
+    for (const seed of seeds) {
+      const folder = join(root, `${seed}/overlay`)
+      const ours = build(folder, false)
+      if (typeof ours === 'string') t.match(ours, /kustomization\.yaml/, `seed ${seed}: the error names the file`)
+      else t.strictSame(ours, build(folder, true), `seed ${seed}`)
+      if (typeof ours !== 'string') built++
+    }
+    t.ok(built >= seeds.length / 3, `${built} of ${seeds.length} were built`)
   }
-  t.ok(built >= seeds.length / 3, `${built} of ${seeds.length} were built`)
-})
+)
 
-t.test("an overlay's patch finds an object that its base has renamed, and a patch without an object is an error", async t => {
-  const widget = (name: string, size: number): string =>
-    `{apiVersion: example.com/v1, kind: Widget, metadata: {name: ${name}}, spec: {size: ${size}}}`
-  const overlay = (name: string) => ({ 'kustomization.yaml': `resources: [../base]\npatches: [{patch: "${widget(name, 5)}"}]` })
-  const root = t.testdir({
-    base: { 'kustomization.yaml': 'resources: [w.yaml]\nnamePrefix: dev-', 'w.yaml': widget('w', 1) },
-    good: overlay('w'),
-    bad: overlay('x')
-  })
-  t.hasStrict(Object.values(build(join(root, 'good'), false))[0], { metadata: { name: 'dev-w' }, spec: { size: 5 } })
-  t.match(build(join(root, 'bad'), false), /patches Widget x, which it does not list/)
-})
+t.test(
+  "an overlay's patch finds an object that its base has renamed, and a patch without an object is an error",
+  async t => {
+    const widget = (name: string, size: number): string =>
+      `{apiVersion: example.com/v1, kind: Widget, metadata: {name: ${name}}, spec: {size: ${size}}}`
+    const overlay = (name: string) => ({
+      'kustomization.yaml': `resources: [../base]\npatches: [{patch: "${widget(name, 5)}"}]`
+    })
+    const root = t.testdir({
+      base: { 'kustomization.yaml': 'resources: [w.yaml]\nnamePrefix: dev-', 'w.yaml': widget('w', 1) },
+      good: overlay('w'),
+      bad: overlay('x')
+    })
+    t.hasStrict(Object.values(build(join(root, 'good'), false))[0], { metadata: { name: 'dev-w' }, spec: { size: 5 } })
+    t.match(build(join(root, 'bad'), false), /patches Widget x, which it does not list/)
+  }
+)

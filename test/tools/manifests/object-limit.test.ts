@@ -1,4 +1,5 @@
-// Tests that reading stops at the first object over the limit. Each input ends with a syntax error, which must not be reached.
+// Tests that reading stops at the first object over the limit. Each input ends with a syntax error, which must not be
+// reached.
 
 import { join } from 'node:path'
 import t from 'tap'
@@ -37,11 +38,18 @@ t.test('the items of an object that is not a List do not count', async t => {
 t.test('each command applies its limit to all files together', async t => {
   const files = { 'a.yaml': formats.documents(copies(600)), 'b.yaml': formats.documents([...copies(401), broken]) }
   const large = formats['a JSON array']([...copies(1001), broken])
-  const folder = t.testdir({ app: files, large, 'run.yaml': 'manifests: [app/a.yaml, app/b.yaml, large]\nsteps: [{wait: 1s}]' })
+  const folder = t.testdir({
+    app: files,
+    large,
+    'run.yaml': 'manifests: [app/a.yaml, app/b.yaml, large]\nsteps: [{wait: 1s}]'
+  })
   const app = join(folder, 'app')
   t.throws(() => readApplication([app], new ManifestReader()), /^the manifests have more than 1000 objects/)
   t.throws(() => readWorkload(app), /^the steps have more than 1000 objects/)
-  t.throws(() => readExperimentFile(join(folder, 'run.yaml'), new ManifestReader()), /^[^\n]*manifests\[1\]: .* at most 1000 objects$/)
+  t.throws(
+    () => readExperimentFile(join(folder, 'run.yaml'), new ManifestReader()),
+    /^[^\n]*manifests\[1\]: .* at most 1000 objects$/
+  )
   t.equal(holdsManifests(join(folder, 'large')), true)
   t.match(readObjects(large), /the limit is 1000/)
 })

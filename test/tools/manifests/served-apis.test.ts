@@ -15,7 +15,10 @@ t.test('the list of APIs has every served group version, kind and subresource, a
       ...servedSubresources(resource).map(({ kind }) => ({ ...resource, kind }))
     ])
     const resources = [...stored, ...enabledVirtualResources(false, false, gates)]
-    const expected = resources.flatMap(resource => [apiVersionOf(resource), `${apiVersionOf(resource)}/${resource.kind}`])
+    const expected = resources.flatMap(resource => [
+      apiVersionOf(resource),
+      `${apiVersionOf(resource)}/${resource.kind}`
+    ])
     t.strictSame(servedApis(kubernetesVersion).sort(), [...new Set(expected)].sort(), kubernetesVersion)
   }
 })

@@ -14,9 +14,14 @@ const systemOf = (main: string, on = '', fields = ''): string => `${actorsImport
   const actor = { init(ctx) { const state = { n: 0 }; ctx.run(main(ctx, state)); return state }, on: { ${on} } }
   export default defineSystem({ machines: { a: { x: start(actor) } }, faults: [], forMs: 100, settleMs: 1000, ${fields} })`
 
-/** Runs the system in the simulator and on threads until the actor publishes the fact `result`, and returns its JSON from each run. */
+/**
+ * Runs the system in the simulator and on threads until the actor publishes the fact `result`, and returns its JSON
+ * from each run.
+ */
 async function resultsOf(main: string, on = ''): Promise<(string | undefined)[]> {
-  const compiled = compile(writeSystemFile(systemOf(main, on, `always: { runs: facts => facts['a/x'].result === undefined }`)))
+  const compiled = compile(
+    writeSystemFile(systemOf(main, on, `always: { runs: facts => facts['a/x'].result === undefined }`))
+  )
   const system = loadSystem(await importCompiled(compiled))
   const { signal } = new AbortController()
   const real = await runOnThreads({
@@ -29,7 +34,9 @@ async function resultsOf(main: string, on = ''): Promise<(string | undefined)[]>
     signal,
     onEvent() {}
   })
-  return [simulateSeed(system), real].map(({ verdict }) => stripTempDir(verdict.failure?.excerpt ?? '').replace('a/x  result=', ''))
+  return [simulateSeed(system), real].map(({ verdict }) =>
+    stripTempDir(verdict.failure?.excerpt ?? '').replace('a/x  result=', '')
+  )
 }
 
 const rows: readonly (readonly [title: string, main: string, on: string, result: unknown])[] = [
@@ -87,30 +94,40 @@ t.test('coroutines that wake each other forever are reported, in the simulator a
 
 t.test('finished `until` and `sleep` calls do not count towards the limit on coroutines', async t => {
   const main = `for (let i = 0; i < 11000; i++) { yield* until(() => false, 1); yield* sleep(1) } ctx.show({ done: true })`
-  const system = await loadSource(systemOf(main, '', `settleMs: 60000, eventually: { done: facts => facts['a/x'].done === true }`))
+  const system = await loadSource(
+    systemOf(main, '', `settleMs: 60000, eventually: { done: facts => facts['a/x'].done === true }`)
+  )
   t.strictSame(simulateSeed(system).verdict, { operations: 0 })
 })
 
-t.test('arrays and objects published with `ctx.show` reach invariants as frozen copies, and the trace as JSON text', async t => {
-  const main = `const log = []
+t.test(
+  'arrays and objects published with `ctx.show` reach invariants as frozen copies, and the trace as JSON text',
+  async t => {
+    const main = `const log = []
     for (const step of [() => {}, () => log.push({ term: 1 }), () => {}, () => log[0].term++]) {
       step()
       ctx.show({ log, leader: null, n: 1, absent: undefined })
     }
     log.length = 0`
-  const holds = `({ 'a/x': { log, leader } }) => log[0].term === 2 && leader === null && Object.isFrozen(log[0])`
-  const traced: unknown[] = []
-  const record = record => void (record.what === 'actor' && record.facts.log !== undefined && traced.push(record.facts))
-  const { verdict } = simulateSeed(await loadSource(systemOf(main, '', `eventually: { it: ${holds} }`)), 1, { observer: { record } })
-  t.strictSame(verdict, { operations: 0 })
-  t.strictSame(
-    traced,
-    ['[]', '[{"term":1}]', '[{"term":2}]'].map(log => ({ log, leader: 'null', n: 1 }))
-  )
-})
+    const holds = `({ 'a/x': { log, leader } }) => log[0].term === 2 && leader === null && Object.isFrozen(log[0])`
+    const traced: unknown[] = []
+    const record = record =>
+      void (record.what === 'actor' && record.facts.log !== undefined && traced.push(record.facts))
+    const { verdict } = simulateSeed(await loadSource(systemOf(main, '', `eventually: { it: ${holds} }`)), 1, {
+      observer: { record }
+    })
+    t.strictSame(verdict, { operations: 0 })
+    t.strictSame(
+      traced,
+      ['[]', '[{"term":1}]', '[{"term":2}]'].map(log => ({ log, leader: 'null', n: 1 }))
+    )
+  }
+)
 
 t.test('an invariant cannot modify the state that an actor published', async t => {
-  const system = await loadSource(systemOf('ctx.show({ log: [2, 1] })', '', `always: { it: facts => facts['a/x'].log.sort()[0] === 1 }`))
+  const system = await loadSource(
+    systemOf('ctx.show({ log: [2, 1] })', '', `always: { it: facts => facts['a/x'].log.sort()[0] === 1 }`)
+  )
   t.match(
     stripTempDir(simulateSeed(system).verdict.failure?.excerpt ?? ''),
     /^“always: it” changed a fact .* at system.ts:4\. .* copy an array/

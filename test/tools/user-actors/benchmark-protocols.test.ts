@@ -1,4 +1,5 @@
-// Tests the systems of the search benchmark. The correct version of each passes, and no planted bug shows without faults.
+// Tests the systems of the search benchmark. The correct version of each passes, and no planted bug shows without
+// faults.
 
 import '../../slow.js'
 import { readFileSync } from 'node:fs'
@@ -14,7 +15,8 @@ const load = (protocol: string, bug?: string) =>
     'protocol.ts': readFileSync(`bench/protocols/${protocol}.ts`, 'utf8')
   })
 
-const problemOf = ({ verdict }: ReturnType<typeof simulateSeed>): string | undefined => verdict.failure?.guarantee ?? verdict.unknown
+const problemOf = ({ verdict }: ReturnType<typeof simulateSeed>): string | undefined =>
+  verdict.failure?.guarantee ?? verdict.unknown
 
 for (const protocol of new Set(bugs.map(({ protocol }) => protocol)))
   t.test(protocol, async t => {

@@ -16,16 +16,27 @@ t.test('a file compiles regardless of its encoding, line endings and module form
     CommonJS: `const { defineSystem, start } = require('kabuki/actors'); ${idle} ${defaultExport().replace('export default', 'module.exports =')}`,
     'local names that shadow globals': `const self = 1, process = () => self; process(); ${validSource}`
   }
-  for (const [name, text] of Object.entries(variants)) t.strictSame((await loadSource(text)).addresses, ['a/idle'], name)
+  for (const [name, text] of Object.entries(variants))
+    t.strictSame((await loadSource(text)).addresses, ['a/idle'], name)
 })
 
 t.test('relative imports are compiled, and errors name the imported file and line', async t => {
   const text = `${actorsImport} import type { Never } from 'absent'; import { idle } from './parts'; import lengths from './lengths.json' with { type: 'json' }
     ${defaultExport('...lengths')}`
-  const others = { 'parts/index.ts': `export * from './idle.js'`, 'parts/idle.ts': `export ${idle}`, 'lengths.json': '{ "forMs": 700 }' }
+  const others = {
+    'parts/index.ts': `export * from './idle.js'`,
+    'parts/idle.ts': `export ${idle}`,
+    'lengths.json': '{ "forMs": 700 }'
+  }
   t.equal((await loadSource(text, others)).forMs, 700)
-  const error = await loadSource(text, { ...others, 'parts/idle.ts': '// one\r\n\r\nconst startMs = Date.now()' }).catch(error => error)
-  t.match(stripTempDir(error.message), /^system.ts, while loading, read the real clock \(Date.now\) at parts\/idle.ts:3/)
+  const error = await loadSource(text, {
+    ...others,
+    'parts/idle.ts': '// one\r\n\r\nconst startMs = Date.now()'
+  }).catch(error => error)
+  t.match(
+    stripTempDir(error.message),
+    /^system.ts, while loading, read the real clock \(Date.now\) at parts\/idle.ts:3/
+  )
 })
 
 const invalidSources: readonly (readonly [string | Uint8Array, string])[] = [
@@ -53,7 +64,10 @@ const invalidSources: readonly (readonly [string | Uint8Array, string])[] = [
       [defaultExport('', `{ a: { 'b/c': start(idle) } }`), 'machines.a: "b/c" is not a valid name'],
       [defaultExport('', '{ a: { idle } }'), 'a/idle must be an actor with its arguments'],
       [defaultExport('', '{ a: { idle: start({ on: {} }) } }'), 'the actor at a/idle needs an init function'],
-      [defaultExport('', '{ a: { idle: start(idle, { peer: idle }) } }'), 'a/idle is started with a function in peer.init']
+      [
+        defaultExport('', '{ a: { idle: start(idle, { peer: idle }) } }'),
+        'a/idle is started with a function in peer.init'
+      ]
     ] as const
   ).map(([text, message]) => [`${actorsImport} ${idle} ${text}`, `system.ts: ${message}`] as const)
 ]

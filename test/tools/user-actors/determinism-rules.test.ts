@@ -1,4 +1,5 @@
-// Tests the error for a broken rule: one message that names the actor, what it was handling, the line, and what to do instead.
+// Tests the error for a broken rule: one message that names the actor, what it was handling, the line, and what to do
+// instead.
 
 import t from 'tap'
 import { actorsImport, loadSource, simulateSeed, stripTempDir } from './fixture-run-user-files.js'
@@ -10,7 +11,10 @@ const systemOf = (handler: string, top = '', fields = ''): string => `${actorsIm
   export default defineSystem({ machines: { a: { server: start(server) }, b: { client: start(client) } }, faults: [], ${fields} })`
 
 const violations: readonly (readonly [handler: string, said: string, top?: string])[] = [
-  ['go: () => Date.now()', 'read the real clock (Date.now) at system.ts:2. An actor can only read its machine’s clock: use ctx.nowMs.'],
+  [
+    'go: () => Date.now()',
+    'read the real clock (Date.now) at system.ts:2. An actor can only read its machine’s clock: use ctx.nowMs.'
+  ],
   ['go() { new Date(0); new Date() }', 'read the real clock (new Date()) at system.ts:2.'],
   ['go: () => now()', 'read the real clock (Date.now) at system.ts:2.', 'const { now } = Date'],
   ['go: () => globalThis.performance.now()', 'read the real clock (performance.now) at system.ts:2.'],
@@ -24,12 +28,18 @@ const violations: readonly (readonly [handler: string, said: string, top?: strin
   ['async go() { await 1 }', 'called an async function at system.ts:2. A turn cannot wait for a promise'],
   ['go() { later() }', 'called an async function at system.ts:1, from system.ts:2.', 'const later = async () => ({})'],
   ['go: () => new Promise(() => {})', 'used a promise (Promise) at system.ts:2.'],
-  ['go: () => ({ all: [new Map()] })', 'answered with an instance of Map in all[0]. Only plain data can leave an actor'],
+  [
+    'go: () => ({ all: [new Map()] })',
+    'answered with an instance of Map in all[0]. Only plain data can leave an actor'
+  ],
   [`go: ctx => ctx.tell(ctx.self, 'echo', { f() {} })`, 'sent echo to a/server with a function in f at system.ts:2.'],
   ['go(ctx, state) { state.me = state; ctx.save(state) }', 'called ctx.save with an object that contains itself'],
   ['go: ctx => ctx.show({ share: 0 / 0 })', 'called ctx.show with NaN in share at system.ts:2.'],
   ['go: ctx => ctx.show([])', 'showed [] at system.ts:2. Facts must be an object'],
-  ['go(ctx) { ctx.show({ all: {} }); ctx.show({ all: new Map() }) }', 'called ctx.show with an instance of Map in all at system.ts:2.'],
+  [
+    'go(ctx) { ctx.show({ all: {} }); ctx.show({ all: new Map() }) }',
+    'called ctx.show with an instance of Map in all at system.ts:2.'
+  ],
   [
     'go: ctx => ctx.show({ list: Array(8192).fill(0) })',
     'showed list with 16385 characters of JSON at system.ts:2. An array or object in ctx.show can have at most 16384'
@@ -38,13 +48,29 @@ const violations: readonly (readonly [handler: string, said: string, top?: strin
     `*go() { yield* sleep(1); console.log('so far', { n: 1 }); throw new Error('no') }`,
     'threw Error: no at system.ts:2. An actor must not throw: to reject a request, return refuse(…).\nIt logged: so far {"n":1}'
   ],
-  ['go() { for (;;) try { while (true); } catch {} }', 'did not return within 5 million steps at system.ts:2. A turn must return'],
-  ['go: () => both(60)', 'did not return within 5 million steps at system.ts:1.', 'const both = n => n && both(n - 1) + both(n - 1)'],
-  [`go(ctx) { for (;;) ctx.tell(ctx.self, 'echo') }`, 'sent, saved, showed or logged over 2000 times in one turn at system.ts:2.'],
+  [
+    'go() { for (;;) try { while (true); } catch {} }',
+    'did not return within 5 million steps at system.ts:2. A turn must return'
+  ],
+  [
+    'go: () => both(60)',
+    'did not return within 5 million steps at system.ts:1.',
+    'const both = n => n && both(n - 1) + both(n - 1)'
+  ],
+  [
+    `go(ctx) { for (;;) ctx.tell(ctx.self, 'echo') }`,
+    'sent, saved, showed or logged over 2000 times in one turn at system.ts:2.'
+  ],
   ['*go() { yield sleep(1) }', 'yielded a flow. Write yield* (with the star)'],
-  ['*go() { yield* until(() => false) }', 'called until without a condition or a timeout at system.ts:2. Write until(() => condition, '],
+  [
+    '*go() { yield* until(() => false) }',
+    'called until without a condition or a timeout at system.ts:2. Write until(() => condition, '
+  ],
   ['*go() { yield* until(true, 10) }', 'called until without a condition or a timeout at system.ts:2.'],
-  ['*go() { yield* until(() => {}, 10) }', 'waited for a condition that returned undefined at system.ts:2. A condition must return true'],
+  [
+    '*go() { yield* until(() => {}, 10) }',
+    'waited for a condition that returned undefined at system.ts:2. A condition must return true'
+  ],
   ['*go() { yield* until(() => Date.now() > 0, 10) }', 'read the real clock (Date.now) at system.ts:2.'],
   [
     `*go(ctx, state) { ctx.tell(ctx.self, 'set'); yield* until(() => state.n ?? false, 10) }, set(ctx, state) { state.n = 1 }`,
@@ -60,8 +86,14 @@ const violations: readonly (readonly [handler: string, said: string, top?: strin
     `go: ctx => ctx.tell('a/sever', 'echo')`,
     'sent echo to a/sever, where there is no actor, at system.ts:2. The addresses are a/server, b/client.'
   ],
-  [`go: ctx => ctx.tell(ctx.self, 'ecko')`, 'sent ecko to a/server, which has no such handler, at system.ts:2. It handles echo, go.'],
-  [`go: ctx => ctx.timer('tock', 1)`, 'named a timer tock, which it does not have, at system.ts:2. Its timers are tick.'],
+  [
+    `go: ctx => ctx.tell(ctx.self, 'ecko')`,
+    'sent ecko to a/server, which has no such handler, at system.ts:2. It handles echo, go.'
+  ],
+  [
+    `go: ctx => ctx.timer('tock', 1)`,
+    'named a timer tock, which it does not have, at system.ts:2. Its timers are tick.'
+  ],
   [`*go() { yield* record({ write: 'x' }, sleep(1)) }`, 'recorded {"write":"x"}. Write record(']
 ]
 
@@ -83,13 +115,22 @@ t.test('an actor system that is never idle fails the simulation', async t => {
 
 t.test("a rule violation in an invariant is reported with the invariant's name", async t => {
   const table = [
-    [`facts => facts['b/client'].a.b`, /^“always: it” threw TypeError: .* at system.ts:4\. An invariant must not throw/],
-    [`facts => !facts['b/clint']?.ok`, /^“always: it” read the facts of b\/clint, where there is no actor, at system.ts:4/],
+    [
+      `facts => facts['b/client'].a.b`,
+      /^“always: it” threw TypeError: .* at system.ts:4\. An invariant must not throw/
+    ],
+    [
+      `facts => !facts['b/clint']?.ok`,
+      /^“always: it” read the facts of b\/clint, where there is no actor, at system.ts:4/
+    ],
     ['() => {}', /^“always: it” returned undefined\. An invariant must return true or false/]
   ] as const
   for (const [invariant, message] of table)
     t.match(
-      stripTempDir(simulateSeed(await loadSource(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure?.excerpt ?? ''),
+      stripTempDir(
+        simulateSeed(await loadSource(systemOf('go() {}', '', `always: { it: ${invariant} }`))).verdict.failure
+          ?.excerpt ?? ''
+      ),
       message
     )
 })

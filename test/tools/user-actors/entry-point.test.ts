@@ -1,4 +1,5 @@
-// Tests the stable interface of `kabuki/actors`: its names, and what its types accept. The second test is checked by the compiler.
+// Tests the stable interface of `kabuki/actors`: its names, and what its types accept. The second test is checked by
+// the compiler.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -16,10 +17,28 @@ import {
 } from '../../../lib/tools/user-actors/entry-point/index.js'
 
 t.test('kabuki/actors exports exactly its released names', async t => {
-  t.strictSame(Object.keys(entryPoint), ['ask', 'defineController', 'defineSystem', 'doubt', 'record', 'refuse', 'sleep', 'start', 'until'])
-  const declared = readFileSync(new URL('../../../lib/tools/user-actors/entry-point/index.d.ts', import.meta.url), 'utf8')
-  const types = [...declared.matchAll(/^export (?:type )?\{(.*)\}/gm)].flatMap(([, names]) => names.match(/\b[A-Z]\w+/g) ?? []).sort()
-  t.strictSame(types, 'Actor Address Client Context Controller Facts Flow KubernetesObject Outcome Refusal System'.split(' '))
+  t.strictSame(Object.keys(entryPoint), [
+    'ask',
+    'defineController',
+    'defineSystem',
+    'doubt',
+    'record',
+    'refuse',
+    'sleep',
+    'start',
+    'until'
+  ])
+  const declared = readFileSync(
+    new URL('../../../lib/tools/user-actors/entry-point/index.d.ts', import.meta.url),
+    'utf8'
+  )
+  const types = [...declared.matchAll(/^export (?:type )?\{(.*)\}/gm)]
+    .flatMap(([, names]) => names.match(/\b[A-Z]\w+/g) ?? [])
+    .sort()
+  t.strictSame(
+    types,
+    'Actor Address Client Context Controller Facts Flow KubernetesObject Outcome Refusal System'.split(' ')
+  )
 })
 
 t.test('messages, replies, arguments and timers are type-checked', async t => {

@@ -1,4 +1,5 @@
-// Tests the examples of `kabuki/actors`: a seed finds each bug, and each fixed version makes progress and passes under the same faults.
+// Tests the examples of `kabuki/actors`: a seed finds each bug, and each fixed version makes progress and passes under
+// the same faults.
 
 import '../../slow.js'
 import t from 'tap'
@@ -52,7 +53,10 @@ for (const { name, broken, work } of examples) {
       []
     )
     const share = runs.reduce((sum, { done }) => sum + done, 0) / runs.length / runSeed(1, []).done
-    t.ok(share > 0.25 && share < 1, `faults reduce progress but do not stop it (${Math.round(share * 100)} % of a run without faults)`)
+    t.ok(
+      share > 0.25 && share < 1,
+      `faults reduce progress but do not stop it (${Math.round(share * 100)} % of a run without faults)`
+    )
   })
 }
 
@@ -66,9 +70,13 @@ t.test(`raft passes without faults, and raft-fixed passes ${passingSeeds} seeds`
   )
 })
 
-t.test('the lock, failover and commit examples pass on worker threads without faults', { skip: skipUnlessLong }, async t => {
-  for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
-    const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
-    t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })
+t.test(
+  'the lock, failover and commit examples pass on worker threads without faults',
+  { skip: skipUnlessLong },
+  async t => {
+    for (const name of examples.flatMap(({ name }) => [name, `${name}-mended`])) {
+      const { code, stdout } = await runNode([command, 'run', fileOf(name), '--for', '1s'])
+      t.equal(code, 0, name, { stdout: stdout.slice(-2_000) })
+    }
   }
-})
+)

@@ -48,61 +48,71 @@ const announcer = (savesFirst: boolean): string => `${actorsImport}
 const sim = (...args: string[]) => runNode([command, 'sim', ...args])
 const withoutTimes = (text: string): string => text.replace(/ in [\d.]+m?s$/gm, '')
 
-t.test('the search distinguishes states by how values compare between actors, not by exact numbers or actor names', t => {
-  const stateOf = (...actors: object[]): string => {
-    const states = new AbstractStates(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
-    for (const [at, facts] of actors.entries()) for (const [name, value] of Object.entries(facts)) states.set(`n${at}/raft`, name, value)
-    const hashes = new Set<number>()
-    states.report(hash => hashes.add(hash))
-    return [...hashes].sort().join()
-  }
-  const baseline = stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[1]' })
-  t.equal(stateOf({ role: 'follower', term: 7, log: '[5,6]' }, { role: 'leader', term: 7, log: '[5,6,7,8]' }), baseline)
-  t.not(
-    stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 3, log: '[1]' }),
-    baseline,
-    'a follower in a later term gives a different state'
-  )
-  t.not(
-    stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[9]' }),
-    baseline,
-    'diverged logs give a different state'
-  )
-  t.not(
-    stateOf({ role: 'leader', term: 2, log: '[1]' }, { role: 'follower', term: 2, log: '[1,2]' }),
-    baseline,
-    'a leader that is behind gives a different state'
-  )
-  t.end()
-})
-
-t.test('the guided search injects only the allowed kinds of fault, and each run replays from its recorded faults', t => {
-  const rows = [
-    [['kill'], 'kill power'],
-    [['kill --power', 'drift'], 'power'],
-    [['pause', 'cut'], 'cut pause'],
-    [['lose', 'duplicate'], 'drop duplicate'],
-    [['duplicate', 'reorder'], 'duplicate hold repeat'],
-    [undefined, 'cut drop duplicate hold kill pause power repeat']
-  ] as const
-  const run = createPlanRunner(raft, supervisorOf)
-  for (const [faults, expected] of isLong ? rows : rows.slice(0, -1)) {
-    const options = { faults, forMs: 1_000 }
-    const planner = new SearchPlanner(computeSearchBounds(raft, 1, options))
-    const actions = new Set<string>()
-    const differing: number[] = []
-    for (let count = 0; count < (faults === undefined ? 150 : 25); count++) {
-      const plan = planner.next()
-      const result = run(plan, options)
-      planner.recordResult(result)
-      for (const { step } of result.taken) actions.add(step.action)
-      const replay = run({ ...plan, rules: [], steps: result.taken.map(({ step }) => step) }, options)
-      if (JSON.stringify(replay) !== JSON.stringify(result)) differing.push(count)
+t.test(
+  'the search distinguishes states by how values compare between actors, not by exact numbers or actor names',
+  t => {
+    const stateOf = (...actors: object[]): string => {
+      const states = new AbstractStates(new Map(actors.map((_, at) => [`n${at}/raft`, 'raft'])))
+      for (const [at, facts] of actors.entries())
+        for (const [name, value] of Object.entries(facts)) states.set(`n${at}/raft`, name, value)
+      const hashes = new Set<number>()
+      states.report(hash => hashes.add(hash))
+      return [...hashes].sort().join()
     }
-    t.strictSame([[...actions].sort().join(' '), differing], [expected, []], String(faults))
+    const baseline = stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[1]' })
+    t.equal(
+      stateOf({ role: 'follower', term: 7, log: '[5,6]' }, { role: 'leader', term: 7, log: '[5,6,7,8]' }),
+      baseline
+    )
+    t.not(
+      stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 3, log: '[1]' }),
+      baseline,
+      'a follower in a later term gives a different state'
+    )
+    t.not(
+      stateOf({ role: 'leader', term: 2, log: '[1,2]' }, { role: 'follower', term: 2, log: '[9]' }),
+      baseline,
+      'diverged logs give a different state'
+    )
+    t.not(
+      stateOf({ role: 'leader', term: 2, log: '[1]' }, { role: 'follower', term: 2, log: '[1,2]' }),
+      baseline,
+      'a leader that is behind gives a different state'
+    )
+    t.end()
   }
-  t.end()
-})
+)
+
+t.test(
+  'the guided search injects only the allowed kinds of fault, and each run replays from its recorded faults',
+  t => {
+    const rows = [
+      [['kill'], 'kill power'],
+      [['kill --power', 'drift'], 'power'],
+      [['pause', 'cut'], 'cut pause'],
+      [['lose', 'duplicate'], 'drop duplicate'],
+      [['duplicate', 'reorder'], 'duplicate hold repeat'],
+      [undefined, 'cut drop duplicate hold kill pause power repeat']
+    ] as const
+    const run = createPlanRunner(raft, supervisorOf)
+    for (const [faults, expected] of isLong ? rows : rows.slice(0, -1)) {
+      const options = { faults, forMs: 1_000 }
+      const planner = new SearchPlanner(computeSearchBounds(raft, 1, options))
+      const actions = new Set<string>()
+      const differing: number[] = []
+      for (let count = 0; count < (faults === undefined ? 150 : 25); count++) {
+        const plan = planner.next()
+        const result = run(plan, options)
+        planner.recordResult(result)
+        for (const { step } of result.taken) actions.add(step.action)
+        const replay = run({ ...plan, rules: [], steps: result.taken.map(({ step }) => step) }, options)
+        if (JSON.stringify(replay) !== JSON.stringify(result)) differing.push(count)
+      }
+      t.strictSame([[...actions].sort().join(' '), differing], [expected, []], String(faults))
+    }
+    t.end()
+  }
+)
 
 t.test(
   'the guided search reproducibly finds and shrinks a bug that needs a crash in the middle of a handler',
@@ -110,7 +120,10 @@ t.test(
   async t => {
     const file = writeSystemFile(announcer(false))
     t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
-    const [one, three] = [await sim(file, '--seeds', '50', '--jobs', '1'), await sim(file, '--seeds', '50', '--jobs', '3')]
+    const [one, three] = [
+      await sim(file, '--seeds', '50', '--jobs', '1'),
+      await sim(file, '--seeds', '50', '--jobs', '3')
+    ]
     t.equal(one.code, 1)
     t.equal(withoutTimes(three.stdout), withoutTimes(one.stdout))
     t.match(one.stdout, /fault: a crashes (right after it sends hear|just before it saves)/)
@@ -169,7 +182,10 @@ t.test(
   'the search finds the unsaved vote in the Raft example, and the fixed examples pass',
   { skip: skipUnlessLong, timeout: 2 * timeout },
   async t => {
-    t.match(await sim('examples/actors/raft.ts'), { code: 1, stdout: /votedFor=null\s+\(last.*a term has at most one leader/s })
+    t.match(await sim('examples/actors/raft.ts'), {
+      code: 1,
+      stdout: /votedFor=null\s+\(last.*a term has at most one leader/s
+    })
     for (const name of ['raft-fixed', 'lock-mended', 'failover-mended', 'commit-mended'])
       t.hasStrict(await sim(`examples/actors/${name}.ts`, '--seeds', '100'), { code: 0 }, name)
   }

@@ -46,7 +46,11 @@ testVerdicts('always', 'always: { one: facts => Object.values(facts).filter(one 
     [published(3, 'a/x'), published(1, 'a/x', leads), published(2, 'b/x', leads)],
     2
   ],
-  ["an actor's facts are cleared when it dies", [published(1, 'a/x', leads), down(2, 'a/x'), published(3, 'b/x', leads)], 'passes'],
+  [
+    "an actor's facts are cleared when it dies",
+    [published(1, 'a/x', leads), down(2, 'a/x'), published(3, 'b/x', leads)],
+    'passes'
+  ],
   ['a broken rule fails the run', [published(1, 'a/x', leads), down(2, 'a/x', 'failed: it threw')], 2],
   ['a run without any facts is inconclusive', [published(1, 'a/x')], 'unknown']
 ])
@@ -67,7 +71,11 @@ testVerdicts('eventually', `eventually: { done: facts => !facts['a/x'].isBusy }`
   ],
   ['a condition that holds from the first half on passes', [...initialEvents, published(1100, 'a/x', done)], 'passes'],
   ['a condition that holds only because an actor is down fails', [...initialEvents, down(1100, 'a/x')], 2000],
-  ['a fault after the healing makes the run inconclusive', [...initialEvents, { what: 'struck', atUs: 1100 }], 'unknown']
+  [
+    'a fault after the healing makes the run inconclusive',
+    [...initialEvents, { what: 'struck', atUs: 1100 }],
+    'unknown'
+  ]
 ])
 
 testVerdicts('operations', '', [
@@ -88,5 +96,9 @@ testVerdicts('operations', '', [
     [...operation(1, 2, 'write', '1', 'unknown'), ...operation(3, 4, 'read', 'null'), ...operation(5, 6, 'read', '1')],
     'passes'
   ],
-  ['reading the value of a rejected write fails', [...operation(1, 2, 'write', '1', 'failed'), ...operation(3, 4, 'read', '1')], 4]
+  [
+    'reading the value of a rejected write fails',
+    [...operation(1, 2, 'write', '1', 'failed'), ...operation(3, 4, 'read', '1')],
+    4
+  ]
 ])

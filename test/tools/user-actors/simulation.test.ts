@@ -1,4 +1,5 @@
-// Tests a user's system under faults: saved state survives, shrinking only removes faults, and a link reproduces the run.
+// Tests a user's system under faults: saved state survives, shrinking only removes faults, and a link reproduces the
+// run.
 
 import '../../slow.js'
 import t from 'tap'
@@ -35,13 +36,20 @@ t.test('every kind of fault is injected, and a playground link reproduces the sa
     const { strikes, endUs, traceHash } = simulateSeed(system, 2, { faults: [action] })
     t.equal(strikes[0].deed.action, action)
     const { seed, deeds } = readLink(formatLink({ seed: 2, deeds: strikes })) as PlaygroundLink
-    const cluster = new SimulatedCluster({ cast: createSimulatedActors(system, supervisorOf, () => {}), seed, observer: { record() {} } })
+    const cluster = new SimulatedCluster({
+      cast: createSimulatedActors(system, supervisorOf, () => {}),
+      seed,
+      observer: { record() {} }
+    })
     for (const planned of deeds) {
       if ('atUs' in planned) cluster.world.run(planned.atUs / 1000)
       if (isFault(planned.deed)) cluster.inject(planned.deed)
     }
     cluster.world.run(endUs / 1000)
     t.equal(cluster.world.trace.hash, traceHash, action)
-    t.match(cluster.inject({ action: 'shutdown', targets: ['a'] }).value, { ok: false, text: /^shutdown needs Kubernetes/ })
+    t.match(cluster.inject({ action: 'shutdown', targets: ['a'] }).value, {
+      ok: false,
+      text: /^shutdown needs Kubernetes/
+    })
   }
 })

@@ -68,7 +68,10 @@ t.test(
     const compiled = compile(systemFile('counter.js'))
     const system = loadSystem(await importCompiled(compiled))
     const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
-      [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /restarted/, /finds what it saved/]],
+      [
+        [{ action: 'kill', targets: ['a'], power: true, forMs: 150 }],
+        [/is down: power lost/, /restarted/, /finds what it saved/]
+      ],
       [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /restarted/]],
       [
         [
@@ -104,20 +107,37 @@ t.test(
   }
 )
 
-t.test('a regular expression that hangs is reported with its actor and message, in the simulator and on threads', onlyLong, async t => {
-  const file = systemFile('backtracks.js', "/(a+)+b/.test('a'.repeat(99))")
-  const stdout = /a\/counter, handling add from client\/client, did not return within 10 s\. .*regular expression/
-  for (const args of [['sim'], ['sim', '--trace', join(directory, 'hung.trace')], ['run', '--for', '1m']])
-    t.match(spawnSync(process.execPath, [command, ...args, file], { encoding: 'utf8', timeout }), { status: 1, stdout }, args.join(' '))
-})
+t.test(
+  'a regular expression that hangs is reported with its actor and message, in the simulator and on threads',
+  onlyLong,
+  async t => {
+    const file = systemFile('backtracks.js', "/(a+)+b/.test('a'.repeat(99))")
+    const stdout = /a\/counter, handling add from client\/client, did not return within 10 s\. .*regular expression/
+    for (const args of [['sim'], ['sim', '--trace', join(directory, 'hung.trace')], ['run', '--for', '1m']])
+      t.match(
+        spawnSync(process.execPath, [command, ...args, file], { encoding: 'utf8', timeout }),
+        { status: 1, stdout },
+        args.join(' ')
+      )
+  }
+)
 
 t.test('a violated rule or invariant ends the run and is named in the output', { timeout }, async t => {
   const rows = [
-    [systemFile('loop.js', 'for (;;);'), /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/],
-    [systemFile('many.js', '', "!(facts['a/counter'].count > 2)"), /violated at .*: always: few\n +a\/counter +count=3\n/]
+    [
+      systemFile('loop.js', 'for (;;);'),
+      /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/
+    ],
+    [
+      systemFile('many.js', '', "!(facts['a/counter'].count > 2)"),
+      /violated at .*: always: few\n +a\/counter +count=3\n/
+    ]
   ] as const
   for (const [file, stdout] of rows)
-    t.match(spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8' }), { status: 1, stdout })
+    t.match(spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8' }), {
+      status: 1,
+      stdout
+    })
 })
 
 t.test(
@@ -126,7 +146,8 @@ t.test(
   async t => {
     const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
     mkdirSync(scratch)
-    const flags = ['--for', '2m', '--faults', 'kill', '--seed', '18', '--trace', trace] // This seed kills the counter early.
+    // This seed kills the counter early.
+    const flags = ['--for', '2m', '--faults', 'kill', '--seed', '18', '--trace', trace]
     const child = spawn(process.execPath, [command, 'run', systemFile('calm.js'), ...flags], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, TMPDIR: scratch }
@@ -154,13 +175,15 @@ t.test('changes to published state are printed only with --show-changes', { time
   const quiet = run()
   t.match(quiet, /count=3/)
   t.notMatch(quiet, /shows/)
-  t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/) // The client may start first.
+  // The client may start first.
+  t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/)
 })
 
 t.test('a flood of log lines is truncated, with a count of the omitted lines', async t => {
   const lines: string[] = []
   const printer = new RunEventPrinter(['a/x'], line => lines.push(line))
-  for (let atUs = 0; atUs < 150; atUs++) printer.printEvent({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })
+  for (let atUs = 0; atUs < 150; atUs++)
+    printer.printEvent({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })
   printer.end()
   t.equal(lines.join('\n').split('\n').length, 101)
   t.match(lines.at(-1), 'and 50 more')

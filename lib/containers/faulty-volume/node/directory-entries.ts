@@ -31,7 +31,12 @@ export class DirectoryEntries {
   }
 
   /** `mode` includes the type of the file. As on ext4, an empty file can be created without free blocks. */
-  create(entry: Entry, { uid, gid }: { readonly uid: number; readonly gid: number }, mode: number, linkTarget = ''): FuseReply {
+  create(
+    entry: Entry,
+    { uid, gid }: { readonly uid: number; readonly gid: number },
+    mode: number,
+    linkTarget = ''
+  ): FuseReply {
     if (this.#space.freeFiles === 0) this.#journal.commit() // This frees the inodes of deleted files.
     const [path, type] = [this.#inodes.entryPath(entry), mode & S_IFMT]
     if (this.#space.freeFiles === 0 || (type === S_IFDIR && this.#space.freePages === 0)) failWith('ENOSPC')
@@ -58,14 +63,18 @@ export class DirectoryEntries {
   }
 
   remove(entry: Entry): void {
-    this.#record({ type: 'move', moves: [this.#metadata.moveToTrash(this.#inodes.find(entry) ?? failWith('ENOENT'), entry)] })
+    this.#record({
+      type: 'move',
+      moves: [this.#metadata.moveToTrash(this.#inodes.find(entry) ?? failWith('ENOENT'), entry)]
+    })
   }
 
   rename(from: Entry, to: Entry, flags: number): void {
     if (flags & ~(renameNoReplace | renameExchange)) failWith('EINVAL')
     const inodes = this.#inodes
     const [inode, replaced] = [inodes.find(from) ?? failWith('ENOENT'), inodes.find(to)]
-    if (flags & renameExchange) return this.#exchange({ inode, from, to }, { inode: replaced ?? failWith('ENOENT'), from: to, to: from })
+    if (flags & renameExchange)
+      return this.#exchange({ inode, from, to }, { inode: replaced ?? failWith('ENOENT'), from: to, to: from })
     const rename = (): void => fs.renameSync(inodes.entryPath(from), inodes.entryPath(to))
     const moves: Move[] = [{ inode, from, to }]
     if (replaced === undefined) rename()

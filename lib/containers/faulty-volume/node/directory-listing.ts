@@ -8,7 +8,9 @@ export class DirectoryListing {
   readonly #inodes: InodeTable
   readonly #directory: Inode
   #stream: fs.Dir | undefined
-  /** The names from `#offset` on that have been read. The kernel asks again for those that its caller had no room for. */
+  /**
+   * The names from `#offset` on that have been read. The kernel asks again for those that its caller had no room for.
+   */
   #names: string[] = []
   #offset = 0
 
@@ -52,6 +54,8 @@ export class DirectoryListing {
 
   #stat(name: string): fs.BigIntStats | undefined {
     const parent = this.#directory
-    return name === '..' ? this.#inodes.stat(parent.entries[0]?.parent ?? parent) : this.#inodes.statEntry({ parent, name })
+    return name === '..'
+      ? this.#inodes.stat(parent.entries[0]?.parent ?? parent)
+      : this.#inodes.statEntry({ parent, name })
   }
 }

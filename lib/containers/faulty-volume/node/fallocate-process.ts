@@ -1,5 +1,6 @@
 // Calls fallocate(2) in a Perl process that keeps running, because starting a program for each call would block the
-// volume for many milliseconds. The calls are synchronous, so they use FIFOs: Node.js makes a child's pipes non-blocking.
+// volume for many milliseconds. The calls are synchronous, so they use FIFOs: Node.js makes a child's pipes
+// non-blocking.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -18,7 +19,12 @@ const script = `while (<STDIN>) {
 let helper: { readonly requests: number; readonly replies: number } | 'unavailable' | undefined
 
 /** Returns the error number, which is 0 on success, or undefined if the helper cannot run. */
-export function fallocateInHelper(descriptor: number, mode: number, offset: number, length: number): number | undefined {
+export function fallocateInHelper(
+  descriptor: number,
+  mode: number,
+  offset: number,
+  length: number
+): number | undefined {
   try {
     helper ??= start()
     if (helper === 'unavailable') return undefined

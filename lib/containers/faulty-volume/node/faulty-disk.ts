@@ -4,7 +4,14 @@
 import * as fs from 'node:fs'
 import type { DiskCondition } from '../../../runtime/actor/index.js'
 import { type Random, seededRandom } from '../../../runtime/std/index.js'
-import { type Corruption, listChanges, SyncGroups, type VolumeChanges, type VolumeServerOptions, type VolumeSpace } from '../index.js'
+import {
+  type Corruption,
+  listChanges,
+  SyncGroups,
+  type VolumeChanges,
+  type VolumeServerOptions,
+  type VolumeSpace
+} from '../index.js'
 import { corruptFiles } from './corrupt-files.js'
 import { FileSystem, isDirectWrite, isMappedWrite } from './file-system.js'
 import type { FuseConnection } from './fuse-connection.js'
@@ -82,7 +89,8 @@ export class FaultyDisk {
       case opcodes.forget:
         return this.#forget(request.nodeId, request.int64(0))
       case opcodes.batchForget:
-        for (let index = 0; index < request.int32(0); index++) this.#forget(request.int64(8 + 16 * index), request.int64(16 + 16 * index))
+        for (let index = 0; index < request.int32(0); index++)
+          this.#forget(request.int64(8 + 16 * index), request.int64(16 + 16 * index))
         return
       case opcodes.fsync:
       case opcodes.fsyncdir:
@@ -113,7 +121,8 @@ export class FaultyDisk {
   #delaySync(request: FuseRequest, isDataOnly: boolean): void {
     const { nodeId, threadId } = request
     const sync = (): void => this.#attempt(request, () => this.#sync(request, isDataOnly))
-    if (this.#condition.delayMs === undefined || this.#syncGroups.join(nodeId, threadId, performance.now())) return sync()
+    if (this.#condition.delayMs === undefined || this.#syncGroups.join(nodeId, threadId, performance.now()))
+      return sync()
     this.#afterDelay(() => {
       this.#syncGroups.open(nodeId, threadId, performance.now())
       sync()

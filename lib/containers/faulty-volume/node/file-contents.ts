@@ -26,12 +26,20 @@ export class FileContents {
   /** The result is valid until the next call. */
   read(inode: Inode, offset: number, length: number): Uint8Array {
     if (this.#readBuffer.length < length) this.#readBuffer = Buffer.alloc(length)
-    return this.#readBuffer.subarray(0, fs.readSync(this.#inodes.descriptorOf(inode), this.#readBuffer, 0, length, offset))
+    return this.#readBuffer.subarray(
+      0,
+      fs.readSync(this.#inodes.descriptorOf(inode), this.#readBuffer, 0, length, offset)
+    )
   }
 
   /** Writes as many bytes as fit, and returns their number. */
   write(inode: Inode, offset: number, bytes: Uint8Array, source: 'buffered' | 'direct' | 'mapped'): number {
-    const length = this.#fittingBytes(inode, offset, bytes.length, source === 'mapped' ? this.#space.writebackPages : undefined)
+    const length = this.#fittingBytes(
+      inode,
+      offset,
+      bytes.length,
+      source === 'mapped' ? this.#space.writebackPages : undefined
+    )
     // The kernel would not notice a short write of mapped pages.
     if (length === 0 || (source === 'mapped' && length < bytes.length)) failWith('ENOSPC')
     let written = 0
@@ -57,7 +65,8 @@ export class FileContents {
     const { punchHole, zeroRange } = fallocateModes
     // The first check spares a range that cannot fit from being probed page by page.
     const fits = (): boolean =>
-      length <= inode.allocatedBytes + this.#space.freePages * pageBytes && this.#fittingBytes(inode, offset, length) === length
+      length <= inode.allocatedBytes + this.#space.freePages * pageBytes &&
+      this.#fittingBytes(inode, offset, length) === length
     if (!(mode & punchHole) && !fits()) failWith('ENOSPC')
     this.#journal.allocate(inode, offset, mode & (punchHole | zeroRange) ? length : 0, () => {
       fallocate(this.#inodes.descriptorOf(inode), mode, offset, length)
@@ -74,7 +83,12 @@ export class FileContents {
   #fittingBytes(inode: Inode, offset: number, length: number, freePages?: number): number {
     if (offset + length > fileBytesMax) failWith('EFBIG')
     const isHole = (at: number): boolean => this.#isHole(inode, at)
-    return this.#space.fittingBytes({ size: inode.size, allocatedBytes: inode.allocatedBytes, isHole }, offset, length, freePages)
+    return this.#space.fittingBytes(
+      { size: inode.size, allocatedBytes: inode.allocatedBytes, isHole },
+      offset,
+      length,
+      freePages
+    )
   }
 
   /** A reserved block also reads as zeros. Unlike a hole, it takes no more space if it is reserved again. */

@@ -1,4 +1,5 @@
-// Decodes each FUSE request and performs it on a volume's directory. The offsets are those of the `fuse_*_in` structures.
+// Decodes each FUSE request and performs it on a volume's directory. The offsets are those of the `fuse_*_in`
+// structures.
 //
 // Other requests fail with ENOSYS. The kernel then does the work itself, as for copy_file_range(2) and lseek(2), or
 // reports that it is not supported, as for extended attributes and O_TMPFILE.
@@ -25,8 +26,10 @@ const { S_IFDIR, S_IFLNK, O_DIRECT, O_RDWR } = fs.constants
 const changes = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 } as const
 const listingsMax = 4096
 
-export const isMappedWrite = (request: FuseRequest): boolean => request.opcode === opcodes.write && (request.int32(20) & 1) !== 0
-export const isDirectWrite = (request: FuseRequest): boolean => request.opcode === opcodes.write && (request.int32(32) & O_DIRECT) !== 0
+export const isMappedWrite = (request: FuseRequest): boolean =>
+  request.opcode === opcodes.write && (request.int32(20) & 1) !== 0
+export const isDirectWrite = (request: FuseRequest): boolean =>
+  request.opcode === opcodes.write && (request.int32(32) & O_DIRECT) !== 0
 
 export class FileSystem {
   readonly inodes: InodeTable
@@ -37,7 +40,10 @@ export class FileSystem {
   readonly #entries: DirectoryEntries
   readonly #listings = new Map<number, DirectoryListing>()
   #lastHandle = 0
-  /** The number of open files that a process could change through a mapping. Their handle is 1, and that of other files is 0. */
+  /**
+   * The number of open files that a process could change through a mapping. Their handle is 1, and that of other files
+   * is 0.
+   */
   mappableCount = 0
 
   constructor(directory: string, space: VolumeSpace) {
@@ -66,7 +72,12 @@ export class FileSystem {
   handle(request: FuseRequest): FuseReply {
     this.advance()
     const inode = this.inodes.get(request.nodeId)
-    return this.#handleFile(request, inode) ?? this.#handleName(request, inode) ?? this.#handleListing(request, inode) ?? failWith('ENOSYS')
+    return (
+      this.#handleFile(request, inode) ??
+      this.#handleName(request, inode) ??
+      this.#handleListing(request, inode) ??
+      failWith('ENOSYS')
+    )
   }
 
   #handleFile(request: FuseRequest, inode: Inode): FuseReply | undefined {
@@ -107,7 +118,10 @@ export class FileSystem {
       case opcodes.lookup:
         return entries.lookUp(entryAt(0))
       case opcodes.create:
-        return [...entries.create(entryAt(16), request, request.int32(4)), ...this.#open(request, this.inodes.find(entryAt(16)) as Inode)]
+        return [
+          ...entries.create(entryAt(16), request, request.int32(4)),
+          ...this.#open(request, this.inodes.find(entryAt(16)) as Inode)
+        ]
       case opcodes.mknod:
         return entries.create(entryAt(16), request, request.int32(0))
       case opcodes.mkdir:
@@ -123,7 +137,11 @@ export class FileSystem {
       case opcodes.rename:
       case opcodes.rename2: {
         const [offset, flags] = request.opcode === opcodes.rename ? [8, 0] : [16, request.int32(8)]
-        entries.rename(entryAt(offset), { parent: this.inodes.get(request.int64(0)), name: request.text(offset, 1) }, flags)
+        entries.rename(
+          entryAt(offset),
+          { parent: this.inodes.get(request.int64(0)), name: request.text(offset, 1) },
+          flags
+        )
         return []
       }
       default:
@@ -163,7 +181,8 @@ export class FileSystem {
         : [this.inodes.pathOf(inode), fs.chownSync, fs.utimesSync]
     if (has('size')) this.contents.truncate(inode, request.int64(16))
     this.journal.touch(inode)
-    if (has('uid') || has('gid') || has('mode')) this.journal.add({ type: 'access', inode, before: this.inodes.stat(inode) }, [inode])
+    if (has('uid') || has('gid') || has('mode'))
+      this.journal.add({ type: 'access', inode, before: this.inodes.stat(inode) }, [inode])
     if (has('uid') || has('gid')) chown(path, has('uid') ? request.int32(76) : -1, has('gid') ? request.int32(80) : -1)
     if (has('mode')) fs.chmodSync(this.inodes.pathOf(inode), request.int32(68) & 0o7777)
     if (!has('atime') && !has('mtime')) return
@@ -174,7 +193,10 @@ export class FileSystem {
   }
 }
 
-/** Times are exact to a microsecond, and half of one is added against rounding down. Node.js takes a negative time only as a string. */
+/**
+ * Times are exact to a microsecond, and half of one is added against rounding down. Node.js takes a negative time only
+ * as a string.
+ */
 function toSeconds(timeNs: bigint): string {
   const micros = Number(timeNs / 1000n)
   return String((micros % 1e6 === 0 ? micros : micros + 0.5) / 1e6)

@@ -31,9 +31,13 @@ export class FuseConnection {
    * loop polls it if it is wrapped like a pipe. That class is internal, so it is taken from stdin, which is a pipe.
    */
   listen(onRequest: (request: FuseRequest) => void, onEnd: () => void): void {
-    const Pipe: new (type: number) => { open(descriptor: number): number } = Reflect.get(process.stdin, '_handle').constructor
+    const Pipe: new (type: number) => { open(descriptor: number): number } = Reflect.get(
+      process.stdin,
+      '_handle'
+    ).constructor
     const handle = new Pipe(0)
-    if (handle.open(this.#device) !== 0) throw new Error(`Node ${process.version} cannot poll /dev/fuse: use Node 20 to 26`)
+    if (handle.open(this.#device) !== 0)
+      throw new Error(`Node ${process.version} cannot poll /dev/fuse: use Node 20 to 26`)
     const buffer = Buffer.alloc(transferBytesMax + pageBytes)
     const callback = (): boolean => {
       onRequest(new FuseRequest(buffer))
@@ -44,8 +48,8 @@ export class FuseConnection {
   }
 
   /**
-   * Drops the kernel's cache of a file. The kernel may first need replies, so this thread must not wait for it. An error
-   * means that the kernel has forgotten the file.
+   * Drops the kernel's cache of a file. The kernel may first need replies, so this thread must not wait for it. An
+   * error means that the kernel has forgotten the file.
    */
   invalidate(id: number): Promise<void> {
     return new Promise(resolve => fs.write(this.#device, invalidation(id), () => resolve()))

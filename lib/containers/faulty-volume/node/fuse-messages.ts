@@ -99,7 +99,10 @@ function pack(longs: readonly (number | bigint)[], words: readonly (number | big
 
 const zeros = (count: number): number[] => new Array(count).fill(0)
 
-export type Attributes = Pick<BigIntStats, 'ino' | 'size' | 'blocks' | 'atimeNs' | 'mtimeNs' | 'ctimeNs' | 'mode' | 'nlink' | 'uid' | 'gid'>
+export type Attributes = Pick<
+  BigIntStats,
+  'ino' | 'size' | 'blocks' | 'atimeNs' | 'mtimeNs' | 'ctimeNs' | 'mode' | 'nlink' | 'uid' | 'gid'
+>
 
 function packAttributes({ ino, size, blocks, atimeNs, mtimeNs, ctimeNs, mode, nlink, uid, gid }: Attributes): Buffer {
   const times = [atimeNs, mtimeNs, ctimeNs]
@@ -110,13 +113,19 @@ function packAttributes({ ino, size, blocks, atimeNs, mtimeNs, ctimeNs, mode, nl
 
 export type FuseReply = readonly Uint8Array[]
 
-/** The kernel's writeback cache stays off, so that a write to a full volume fails at once. The kernel handles locks itself. */
+/**
+ * The kernel's writeback cache stays off, so that a write to a full volume fails at once. The kernel handles locks
+ * itself.
+ */
 export function initReply(request: FuseRequest): FuseReply {
   const flags = request.int32(12) & (asyncRead | bigWrites | parallelDirectoryOperations | maxPages)
   return [pack([], [7, 31, request.int32(8), flags, 0, transferBytesMax, 1, transferBytesMax / pageBytes, ...zeros(8)])]
 }
 
-export const attributesReply = (attributes: Attributes): FuseReply => [pack([cacheSeconds, 0]), packAttributes(attributes)]
+export const attributesReply = (attributes: Attributes): FuseReply => [
+  pack([cacheSeconds, 0]),
+  packAttributes(attributes)
+]
 
 export const entryReply = (id: number, attributes: Attributes): FuseReply => [
   pack([id, 0, cacheSeconds, cacheSeconds, 0]),
@@ -141,4 +150,7 @@ export const statfsReply = ({ capacityBytes, freePages, capacityFiles, freeFiles
 ]
 
 export const directoryRecord = (name: string, { ino, mode }: Attributes, nextOffset: number): Buffer =>
-  Buffer.concat([pack([ino, nextOffset], [name.length, mode >> 12n]), Buffer.from(name, 'latin1')], (24 + name.length + 7) & ~7)
+  Buffer.concat(
+    [pack([ino, nextOffset], [name.length, mode >> 12n]), Buffer.from(name, 'latin1')],
+    (24 + name.length + 7) & ~7
+  )

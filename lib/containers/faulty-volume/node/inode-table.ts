@@ -1,7 +1,8 @@
 // Tracks the inodes that the kernel knows, their names, and the space that they use.
 //
 // A file is always reached by one name in an open directory, without following a symlink, so no name or link leads out
-// of the volume. Only recently used inodes have a descriptor, and those that are still in use but have lost their names.
+// of the volume. Only recently used inodes have a descriptor, and those that are still in use but have lost their
+// names.
 
 import * as fs from 'node:fs'
 import type { VolumeSpace } from '../index.js'
@@ -24,7 +25,9 @@ export interface Inode {
   readonly type: number
   /** The names that the kernel has looked up. A file with hard links may have more. */
   entries: readonly Entry[]
-  /** The kernel's references, plus one for each entry of which this is the parent, and for each record in the journal. */
+  /**
+   * The kernel's references, plus one for each entry of which this is the parent, and for each record in the journal.
+   */
   references: number
   openCount: number
   size: number
@@ -141,14 +144,17 @@ export class InodeTable {
   }
 
   statEntry(entry: Entry): fs.BigIntStats | undefined {
-    const stats = isTrash(entry) ? undefined : fs.lstatSync(this.entryPath(entry), { bigint: true, throwIfNoEntry: false })
+    const stats = isTrash(entry)
+      ? undefined
+      : fs.lstatSync(this.entryPath(entry), { bigint: true, throwIfNoEntry: false })
     return stats && this.#withoutTrash(stats, this.#byHostNumber.get(stats.ino))
   }
 
   /** Corrects the number of links. */
   #withoutTrash(stats: fs.BigIntStats, inode: Inode | undefined): fs.BigIntStats {
     if (inode?.id === rootId && stats.nlink > 2n) stats.nlink--
-    for (const { parent } of inode?.entries ?? []) if (parent === this.trash) stats.nlink = stats.isDirectory() ? 0n : stats.nlink - 1n
+    for (const { parent } of inode?.entries ?? [])
+      if (parent === this.trash) stats.nlink = stats.isDirectory() ? 0n : stats.nlink - 1n
     return stats
   }
 
@@ -196,7 +202,8 @@ export class InodeTable {
   /** Walks down from the nearest open ancestor. */
   #open(inode: Inode): void {
     const closed: Inode[] = []
-    for (let at: Inode | undefined = inode; at !== undefined && at.descriptor === undefined; at = at.entries[0]?.parent) closed.push(at)
+    for (let at: Inode | undefined = inode; at !== undefined && at.descriptor === undefined; at = at.entries[0]?.parent)
+      closed.push(at)
     const { O_RDWR, O_NOFOLLOW, S_IFREG } = fs.constants
     let previous: Inode | undefined
     for (const next of closed.reverse()) {

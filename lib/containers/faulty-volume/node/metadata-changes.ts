@@ -1,7 +1,7 @@
 // Undoes changes of names, owners and modes.
 //
-// A deleted name moves to a hidden directory of the volume, the trash, until the journal commits. So a power loss brings
-// back the same inode with all of its attributes, and copies nothing.
+// A deleted name moves to a hidden directory of the volume, the trash, until the journal commits. So a power loss
+// brings back the same inode with all of its attributes, and copies nothing.
 
 import * as fs from 'node:fs'
 import type { Journal } from '../index.js'

@@ -25,7 +25,10 @@ export function fallocate(descriptor: number, mode: number, offset: number, leng
   runOn(descriptor, 'fallocate', [...flags, '-o', String(offset), '-l', String(length), '/proc/self/fd/3'])
 }
 
-/** Creates a file, FIFO or socket in `directory`. The latter two get a temporary name first, because theirs may be long or not UTF-8. */
+/**
+ * Creates a file, FIFO or socket in `directory`. The latter two get a temporary name first, because theirs may be long
+ * or not UTF-8.
+ */
 export function mknod(directory: number, path: Buffer, type: number): void {
   if (type === fs.constants.S_IFREG) return fs.closeSync(fs.openSync(path, 'wx', 0o600))
   if (type !== fs.constants.S_IFIFO && type !== fs.constants.S_IFSOCK) failWith('EPERM')

@@ -30,15 +30,23 @@ export function checkFuse(device = '/dev/fuse'): void {
 }
 
 /** `folder` is a private directory for the server's socket, and `searchPath` is its PATH. */
-export function startVolumeServer(options: VolumeServerOptions, folder: string, searchPath: string): Promise<VolumeServer> {
+export function startVolumeServer(
+  options: VolumeServerOptions,
+  folder: string,
+  searchPath: string
+): Promise<VolumeServer> {
   const program = fileURLToPath(new URL('./volume-process.js', import.meta.url))
   // The lock waits for the server of the node's previous incarnation.
   const lock = ['--no-fork', '--timeout', String(lockSeconds), options.directory]
-  const child = spawn('flock', [...lock, process.execPath, '--max-semi-space-size=2', program, JSON.stringify(options)], {
-    cwd: folder,
-    env: { PATH: searchPath, LC_ALL: 'C' },
-    detached: true
-  })
+  const child = spawn(
+    'flock',
+    [...lock, process.execPath, '--max-semi-space-size=2', program, JSON.stringify(options)],
+    {
+      cwd: folder,
+      env: { PATH: searchPath, LC_ALL: 'C' },
+      detached: true
+    }
+  )
   let stderr = ''
   child.stderr.on('data', (bytes: Buffer) => (stderr = `${stderr}${bytes}`.slice(-stderrCharsMax)))
   child.stdin.on('error', () => undefined)
@@ -48,6 +56,8 @@ export function startVolumeServer(options: VolumeServerOptions, folder: string, 
     createInterface({ input: child.stdout }).once('line', line =>
       resolve({ info: JSON.parse(line), exited, release: () => child.stdin.end() })
     )
-    void exited.then(() => reject(new Error(`cannot mount the faulty volume: ${stderr.trim() || 'its previous mount is still in use'}`)))
+    void exited.then(() =>
+      reject(new Error(`cannot mount the faulty volume: ${stderr.trim() || 'its previous mount is still in use'}`))
+    )
   })
 }

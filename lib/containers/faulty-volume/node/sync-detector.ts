@@ -53,7 +53,9 @@ export class SyncDetector {
   start(root: string): Promise<boolean> {
     const numbers = systemCalls[process.arch]
     if (numbers === undefined) return Promise.resolve(false)
-    const helper = spawn('perl', ['-e', script, `${root}/${this.#name}`, ...numbers], { stdio: ['pipe', 'pipe', 'ignore'] })
+    const helper = spawn('perl', ['-e', script, `${root}/${this.#name}`, ...numbers], {
+      stdio: ['pipe', 'pipe', 'ignore']
+    })
     return new Promise(resolve => {
       const onEnd = (): void => {
         this.stop()
@@ -85,7 +87,8 @@ export class SyncDetector {
   /** Returns undefined unless the request concerns the hidden file. */
   handle(request: FuseRequest): FuseReply | ErrorCode | undefined {
     const { opcode, nodeId } = request
-    if (opcode === opcodes.lookup && nodeId === rootId && request.text(0) === this.#name) return entryReply(hiddenFileId, attributes)
+    if (opcode === opcodes.lookup && nodeId === rootId && request.text(0) === this.#name)
+      return entryReply(hiddenFileId, attributes)
     if (nodeId !== hiddenFileId) return undefined
     switch (opcode) {
       case opcodes.write:

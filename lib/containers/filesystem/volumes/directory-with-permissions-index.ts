@@ -43,7 +43,10 @@ export class VolumeTree extends HostTree {
     super(folder, bytesMax, nowMs, findInode)
   }
 
-  /** Measures the files on disk, and applies the owners and modes from the index. Returns the indexed paths that are missing. */
+  /**
+   * Measures the files on disk, and applies the owners and modes from the index. Returns the indexed paths that are
+   * missing.
+   */
   async load(index: VolumeIndex): Promise<readonly string[]> {
     const { changes, indeterminate } = index.read()
     const top: IndexEntry = {}
@@ -60,14 +63,20 @@ export class VolumeTree extends HostTree {
   #wasApplied(change: TreeChange): boolean {
     const exists = (path: string): boolean => {
       let node: HostInode | undefined = this.root
-      for (const name of path.split('/').slice(1)) node = node?.kind === 'directory' ? node.entries.get(name) : undefined
+      for (const name of path.split('/').slice(1))
+        node = node?.kind === 'directory' ? node.entries.get(name) : undefined
       return node !== undefined
     }
     return change.op === 'move' ? !exists(change.from) : exists(change.path) !== (change.op === 'remove')
   }
 
   /** Scans a directory recursively. `counted` holds the keys of hard-linked files whose size was already counted. */
-  async #scan(directory: HostDirectory, indexEntry: IndexEntry | undefined, missing: string[], counted: Set<string>): Promise<void> {
+  async #scan(
+    directory: HostDirectory,
+    indexEntry: IndexEntry | undefined,
+    missing: string[],
+    counted: Set<string>
+  ): Promise<void> {
     const hostPath = directory.path
     if (isRecent(fs.lstatSync(hostPath))) this.unsynced.add(directory)
     for (const name of directory.entries.names()) {
@@ -90,9 +99,12 @@ export class VolumeTree extends HostTree {
   /** Yields the changes that would recreate this tree. */
   *changes(node: HostInode = this.root, path = '', names = new Map<SharedInode, string>()): Generator<TreeChange> {
     const from = names.get(node.inode)
-    yield from === undefined ? { op: 'make', path, kind: node.kind, ...node.inode.attributes } : { op: 'link', path, from }
+    yield from === undefined
+      ? { op: 'make', path, kind: node.kind, ...node.inode.attributes }
+      : { op: 'link', path, from }
     if (node.kind === 'file') names.set(node.inode, path)
-    if (node.kind === 'directory') for (const [name, child] of node.entries.cache) yield* this.changes(child, `${path}/${name}`, names)
+    if (node.kind === 'directory')
+      for (const [name, child] of node.entries.cache) yield* this.changes(child, `${path}/${name}`, names)
   }
 
   protected record(change: TreeChange, apply: () => void): void {
@@ -118,7 +130,8 @@ export class VolumeTree extends HostTree {
     try {
       withOpenFile(path, fs.constants.O_RDONLY, descriptor => fs.fchmodSync(descriptor, hostMode))
     } catch (error) {
-      // Ignore the error if the file belongs to another user or its filesystem has no modes. Containers see the mode from the index.
+      // Ignore the error if the file belongs to another user or its filesystem has no modes. Containers see the mode
+      // from the index.
       if (!['EPERM', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
     }
   }
@@ -134,7 +147,10 @@ export class VolumeTree extends HostTree {
   }
 }
 
-/** A recently changed file may hold unsynced writes from before the thread restarted, so the next `sync` must include it. */
+/**
+ * A recently changed file may hold unsynced writes from before the thread restarted, so the next `sync` must include
+ * it.
+ */
 const isRecent = ({ ctimeMs }: fs.Stats): boolean => ctimeMs > Date.now() - writebackMs
 
 function replay(top: IndexEntry, change: TreeChange): void {

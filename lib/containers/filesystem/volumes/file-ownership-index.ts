@@ -83,7 +83,9 @@ export class VolumeIndex {
     if (this.isStale || this.#end + bytes > this.#bytes) this.replace(snapshot(), bytes)
   }
 
-  /** Appends a change for which space was reserved, and calls `apply` to apply it. If that throws, the line is erased. */
+  /**
+   * Appends a change for which space was reserved, and calls `apply` to apply it. If that throws, the line is erased.
+   */
   add(change: TreeChange, apply: () => void): void {
     const line = encodeChange(change)
     withOpenFile(this.#file, O_WRONLY, descriptor => {
@@ -147,5 +149,7 @@ function encodeChange(change: TreeChange): Buffer {
 
 function decodeChange(line: Buffer): TreeChange | undefined {
   const json = line.subarray(9)
-  return json.length > 0 && line.toString('latin1', 0, 9) === formatChecksum(json) ? (JSON.parse(json.toString()) as TreeChange) : undefined
+  return json.length > 0 && line.toString('latin1', 0, 9) === formatChecksum(json)
+    ? (JSON.parse(json.toString()) as TreeChange)
+    : undefined
 }

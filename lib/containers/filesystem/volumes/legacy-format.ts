@@ -32,7 +32,9 @@ export function readLegacyVolumeFile(bytes: Uint8Array): FileTree {
     const [parent, name] = [nodes.get(path.slice(0, lastSlash)), path.slice(lastSlash + 1)]
     const node = index === 0 ? tree.root : nodeOf(entry, tree, nodes)
     const hasValidPath =
-      index === 0 ? path === '' : lastSlash >= 0 && parent?.kind === 'directory' && isValidEntryName(name) && !nodes.has(path)
+      index === 0
+        ? path === ''
+        : lastSlash >= 0 && parent?.kind === 'directory' && isValidEntryName(name) && !nodes.has(path)
     if (node === undefined || !hasValidPath) throw new DamagedFileError(`entry ${index + 1} is not a valid volume file`)
     if (parent?.kind === 'directory') tree.enter(parent, name, node)
     tree.setAccess(node, { mode, uid, gid })
@@ -51,7 +53,8 @@ function decodeEntries(bytes: Uint8Array): readonly SavedEntry[] {
   }
   const isValidEntry = (entry: SavedEntry | null): boolean =>
     typeof entry?.path === 'string' && [entry.mode, entry.uid, entry.gid, entry.mtimeMs].every(Number.isFinite)
-  if (!Array.isArray(saved) || saved.length === 0 || !saved.every(isValidEntry)) throw new DamagedFileError('it does not list files')
+  if (!Array.isArray(saved) || saved.length === 0 || !saved.every(isValidEntry))
+    throw new DamagedFileError('it does not list files')
   return saved
 }
 

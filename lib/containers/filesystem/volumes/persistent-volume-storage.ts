@@ -70,7 +70,9 @@ export class VolumeDisk {
       }
       return { tree, was, missing }
     } catch (error) {
-      throw error instanceof DamagedFileError ? this.#damageError(`${this.#indexFile} is damaged: ${error.message}`) : error
+      throw error instanceof DamagedFileError
+        ? this.#damageError(`${this.#indexFile} is damaged: ${error.message}`)
+        : error
     }
   }
 
@@ -87,7 +89,8 @@ export class VolumeDisk {
   }
 
   async #create(content: FileTree, nowMs: () => number): Promise<void> {
-    if (exists(this.directory)) throw new DamagedFileError('it was written by an earlier release than the directory next to it')
+    if (exists(this.directory))
+      throw new DamagedFileError('it was written by an earlier release than the directory next to it')
     await removeAll(this.#tempDirectory)
     fs.mkdirSync(this.#tempDirectory, { recursive: true, mode: 0o700 })
     const tree = new VolumeTree(this.#tempDirectory, Number.POSITIVE_INFINITY, nowMs)

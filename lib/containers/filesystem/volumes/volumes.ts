@@ -11,7 +11,14 @@ import { PersistentDirectory, podFolderOf, type VolumeFolders } from '../../dire
 import type { ShellVolume, VolumePathRequest } from '../../shell/index.js'
 import { openExternalTree, openSharedTree } from '../driver-managed-directory.js'
 import { confineLinks, confinementMarkerPath } from '../forbid-escaping-symlinks.js'
-import { type DirectoryNode, FileTree, type Inode, rootOwner, type SpecialFileType, walkTree } from '../in-memory-filesystem.js'
+import {
+  type DirectoryNode,
+  FileTree,
+  type Inode,
+  rootOwner,
+  type SpecialFileType,
+  walkTree
+} from '../in-memory-filesystem.js'
 import { addEntryAtPath, ensurePath, mountAtPath, newDirectory, rootViewOf } from '../mount-points.js'
 import { filesystemOnDevice, Mount, makeFilesystem } from '../mounts.js'
 import { bootNode, mountOnNode, unmountFromNode } from '../node-root.js'
@@ -43,8 +50,10 @@ export class ShellVolumes {
   readonly #machine: VolumesMachine
   /** The open on-disk volumes, each with any findings from opening it that have not been reported yet. */
   readonly #onDisk = new Map<string, OpenedVolume>()
-  readonly #emptyDirs = new Set<string>() // The volumes that are stored in their pod's folder, which the kubelet removes.
-  readonly #movedToDisk = new Map<string, string>() // The directories of the volumes that were moved from memory to disk.
+  /** The volumes that are stored in their pod's folder, which the kubelet removes. */
+  readonly #emptyDirs = new Set<string>()
+  /** The directories of the volumes that were moved from memory to disk. */
+  readonly #movedToDisk = new Map<string, string>()
   readonly #operations = new Map<string, Promise<unknown>>()
 
   constructor(machine: VolumesMachine) {
@@ -91,7 +100,10 @@ export class ShellVolumes {
     const directory =
       lasts || this.#emptyDirs.has(name)
         ? this.#diskOf(name).directory
-        : await this.#serialize(name, async () => this.#movedToDisk.get(name) ?? this.#moveToDisk(volume, tree, scratch))
+        : await this.#serialize(
+            name,
+            async () => this.#movedToDisk.get(name) ?? this.#moveToDisk(volume, tree, scratch)
+          )
     if (confinesLinks) confineLinks(directory)
     return directory
   }
@@ -131,7 +143,8 @@ export class ShellVolumes {
       return initial
     })
     const report = { was, missingCount: missing.length, missing: missing.slice(0, reportedMissingMax) }
-    if (was === 'lost' || missing.length > 0) this.#machine.log('volume is damaged or missing', { directory: disk.directory, ...report })
+    if (was === 'lost' || missing.length > 0)
+      this.#machine.log('volume is damaged or missing', { directory: disk.directory, ...report })
     const mount = this.#mount(volume, tree)
     this.#onDisk.set(name, report)
     return applyDevicesAndGroup(mount, volume)
@@ -150,7 +163,10 @@ export class ShellVolumes {
     const directory = new PersistentDirectory(this.#machine.folders(), name)
     const report = await directory.open(volume)
     if (report.was !== 'there' || !this.#onDisk.has(name)) this.#onDisk.set(name, report)
-    return applyDevicesAndGroup(this.#mounts.get(name) ?? this.#mount(volume, openSharedTree(directory.path, this.#nowMs)), volume)
+    return applyDevicesAndGroup(
+      this.#mounts.get(name) ?? this.#mount(volume, openSharedTree(directory.path, this.#nowMs)),
+      volume
+    )
   }
 
   #diskOf(name: string): VolumeDisk {
@@ -173,7 +189,10 @@ export class ShellVolumes {
   #mount({ name, filesystem = 'ext4', bytesMax, nodePath, isNode = false }: ShellVolume, tree: FileTree): Mount {
     const options = bytesMax !== undefined && { options: `size=${Math.floor(bytesMax / 1024)}k` }
     const source = sources[filesystem]
-    const mount = Mount.of({ tree, type: filesystem, source, ...(filesystem === 'tmpfs' && options) }, { isShared: true })
+    const mount = Mount.of(
+      { tree, type: filesystem, source, ...(filesystem === 'tmpfs' && options) },
+      { isShared: true }
+    )
     if (isNode) this.#boot(mount)
     if (nodePath !== undefined) {
       if (this.#node !== undefined) mountOnNode(this.#node, mount, nodePath)
@@ -222,13 +241,15 @@ export class ShellVolumes {
     this.#movedToDisk.delete(name)
     if (moved !== undefined) {
       this.#unmount(name)
-      for (const part of [moved, confinementMarkerPath(moved)]) await fs.promises.rm(part, { recursive: true, force: true, maxRetries: 3 })
+      for (const part of [moved, confinementMarkerPath(moved)])
+        await fs.promises.rm(part, { recursive: true, force: true, maxRetries: 3 })
       return
     }
     if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
     await this.#serialize(name, async () => {
       this.#unmount(name)
-      if (this.#machine.hasRealContainers === true) await new PersistentDirectory(this.#machine.folders(), name).remove()
+      if (this.#machine.hasRealContainers === true)
+        await new PersistentDirectory(this.#machine.folders(), name).remove()
       await this.#diskOf(name).remove()
     })
   }
@@ -243,7 +264,8 @@ export class ShellVolumes {
 
 /** Creates the volume's block devices and applies its fsGroup. */
 function applyDevicesAndGroup(mount: Mount, { devices = {}, group, groupAt, isProjected = false }: ShellVolume): Mount {
-  for (const [at, deviceBytes] of Object.entries(devices)) ensurePath(mount, at, tree => newBlockDevice(tree, deviceBytes))
+  for (const [at, deviceBytes] of Object.entries(devices))
+    ensurePath(mount, at, tree => newBlockDevice(tree, deviceBytes))
   if (group !== undefined) applyFsGroup(mount, group, isProjected, groupAt)
   return mount
 }
@@ -292,7 +314,8 @@ function replaceContent(tree: FileTree, { files, modes = {}, owners = {}, isProj
   }
   const old = [...tree.root.entries.keys()]
   if (isProjected) return writeProjected(tree, Object.keys(files), old, write)
-  if (old.length > 0 && Object.keys(files).length === 0) return // An update without files does not erase what containers wrote.
+  // An update without files does not erase what containers wrote.
+  if (old.length > 0 && Object.keys(files).length === 0) return
   for (const name of old) tree.remove(tree.root, name)
   write(tree.root)
 }
@@ -301,7 +324,12 @@ function replaceContent(tree: FileTree, { files, modes = {}, owners = {}, isProj
  * Writes files like the kubelet's atomic writer. Each version is a timestamped directory behind the `..data` symlink,
  * and the visible files are symlinks through it. This runs synchronously, so no reader sees a partial update.
  */
-function writeProjected(tree: FileTree, paths: readonly string[], old: readonly string[], write: (into: DirectoryNode) => void): void {
+function writeProjected(
+  tree: FileTree,
+  paths: readonly string[],
+  old: readonly string[],
+  write: (into: DirectoryNode) => void
+): void {
   const stamp = new Date(tree.nowMs()).toISOString().slice(0, 19).replace(/[-T:]/g, '_')
   let name = `..${stamp}.0`
   for (let i = 1; old.includes(name); i++) name = `..${stamp}.${i}`
@@ -311,8 +339,10 @@ function writeProjected(tree: FileTree, paths: readonly string[], old: readonly 
   tree.enter(tree.root, linkToData, tree.newLink(rootOwner, name))
   const visibleNames = new Set(paths.map(path => path.replace(/^\/?([^/]*).*$/s, '$1')))
   for (const entryName of visibleNames)
-    if (!old.includes(entryName)) tree.enter(tree.root, entryName, tree.newLink(rootOwner, `${linkToData}/${entryName}`))
-  for (const entryName of old) if (entryName !== linkToData && !visibleNames.has(entryName)) tree.remove(tree.root, entryName)
+    if (!old.includes(entryName))
+      tree.enter(tree.root, entryName, tree.newLink(rootOwner, `${linkToData}/${entryName}`))
+  for (const entryName of old)
+    if (entryName !== linkToData && !visibleNames.has(entryName)) tree.remove(tree.root, entryName)
 }
 
 /**

@@ -4,7 +4,10 @@ import type { SessionInput } from '../../../io/http/index.js'
 import type { ContainerSession, ExecCommand, ExecResult, SessionResult } from '../../../kubernetes/kubelet/index.js'
 import type { OutputWriter, RunningProgram } from './running-program.js'
 
-/** Sends a request to the I/O port actor that holds the client's connection. `hear` reads input, and `say` writes output. */
+/**
+ * Sends a request to the I/O port actor that holds the client's connection. `hear` reads input, and `say` writes
+ * output.
+ */
 type ClientRequester = (type: 'hear' | 'say', body: object) => Promise<unknown>
 
 const outputBytesMax = 1 << 20
@@ -14,11 +17,17 @@ export async function execute(program: RunningProgram, { argv, stdin, timeoutMs 
   const output = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) }
   const write: OutputWriter = async (stream, bytes) => {
     const length = output[stream].length
-    if (length < outputBytesMax) output[stream] = Buffer.concat([output[stream], bytes], Math.min(length + bytes.length, outputBytesMax))
+    if (length < outputBytesMax)
+      output[stream] = Buffer.concat([output[stream], bytes], Math.min(length + bytes.length, outputBytesMax))
   }
   const command = await program.command(argv, write, stdin !== undefined).catch((error: Error) => error)
   if (command instanceof Error)
-    return { code: notFoundCode, stdout: new Uint8Array(0), stderr: new TextEncoder().encode(`${command.message}\n`), timedOut: false }
+    return {
+      code: notFoundCode,
+      stdout: new Uint8Array(0),
+      stderr: new TextEncoder().encode(`${command.message}\n`),
+      timedOut: false
+    }
   command.group.stdin?.end(stdin)
   let timedOut = false
   const timer = setTimeout(() => {
@@ -50,7 +59,8 @@ export async function execInteractive(
       const input = (await ask('hear', { id }).catch(() => ({ kind: 'gone' }))) as SessionInput
       if (input.kind === 'gone') return group.signal('SIGKILL')
       if (input.kind === 'end') group.stdin?.end()
-      if (input.kind === 'bytes') await new Promise(written => group.stdin?.write(input.bytes, written) ?? written(undefined))
+      if (input.kind === 'bytes')
+        await new Promise(written => group.stdin?.write(input.bytes, written) ?? written(undefined))
     }
   }
   void forwardInput()

@@ -49,7 +49,8 @@ export class ProgramNetwork {
     if (ports.length === 0) this.notes.push(`Container ${name} declares no port, so the cluster cannot reach its PORT`)
     const claims = new Map<number, ClaimedPort>()
     for (const { port, transport } of ports) {
-      const existing = transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
+      const existing =
+        transport === 'TCP' && !claims.has(port) ? this.#network.addresses.placeOf(transport, pod.ip, port) : undefined
       // Check the port itself, because a thread that died may have left a stale entry in the table.
       if (existing !== undefined && !(await isPortFree(existing.address, existing.port)))
         throw new Error(`port ${port} of the pod is in use`)
@@ -64,7 +65,10 @@ export class ProgramNetwork {
     return { ...portVariables(ports, hostPorts), PORT: String(first) }
   }
 
-  /** Opens a local forwarder for each Service in the environment or arguments, and returns both with the addresses rewritten. */
+  /**
+   * Opens a local forwarder for each Service in the environment or arguments, and returns both with the addresses
+   * rewritten.
+   */
   async forward(args: readonly string[]): Promise<ReturnType<typeof rewriteServiceAddresses>> {
     const { env, name } = this.#config
     const destinations = new Map<string, { readonly host: string; readonly port: number }>()
@@ -99,11 +103,15 @@ export class ProgramNetwork {
     const { addresses } = this.#network
     const { ip } = this.#config.pod
     if (addresses.boundAt(transport, ip, port) === at.port) return // The container declares this port twice.
-    if (!addresses.note(transport, ip, port, at.port, loopback)) throw new Error('the cluster has reached its limit of listening ports')
-    this.#closers.add(() => addresses.boundAt(transport, ip, port) === at.port && addresses.note(transport, ip, port, null))
+    if (!addresses.note(transport, ip, port, at.port, loopback))
+      throw new Error('the cluster has reached its limit of listening ports')
+    this.#closers.add(
+      () => addresses.boundAt(transport, ip, port) === at.port && addresses.note(transport, ip, port, null)
+    )
     if (!hasOwnNetwork()) this.moved.push(moved)
     // Real containers do not use the address table, so they need a listener on the pod's address.
-    else if (transport === 'TCP') await this.#listen(addresses.standIn(ip), port, socket => this.#relay(socket, at.port))
+    else if (transport === 'TCP')
+      await this.#listen(addresses.standIn(ip), port, socket => this.#relay(socket, at.port))
   }
 
   async #listen(address: string, port: number, accept: (socket: net.Socket) => void): Promise<number> {

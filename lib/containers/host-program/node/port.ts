@@ -1,4 +1,5 @@
-// Implements the program port. Its handlers start asynchronous work, and each result comes back as a message to the port itself.
+// Implements the program port. Its handlers start asynchronous work, and each result comes back as a message to the
+// port itself.
 
 import type { SessionResult } from '../../../kubernetes/kubelet/index.js'
 import {
@@ -21,11 +22,17 @@ import { RunningProgram } from './running-program.js'
 interface InternalMessages {
   worked(work: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
   talked(session: { readonly sink: Sink<SessionResult>; readonly outcome: SessionResult | Rejection }): void
-  asked(request: { readonly to: string; readonly type: string; readonly body: object; onReply(outcome: Outcome<unknown>): void }): void
+  asked(request: {
+    readonly to: string
+    readonly type: string
+    readonly body: object
+    onReply(outcome: Outcome<unknown>): void
+  }): void
   exited(exit: Parameters<ProgramOwner['programExit']>[0]): void
 }
 
-const replyTimeoutMs = 24 * 3_600_000 // The timeout is long because a client may be idle, or a machine paused, for a long time.
+// The timeout is long because a client may be idle, or a machine paused, for a long time.
+const replyTimeoutMs = 24 * 3_600_000
 /** The mailbox is large so that no message is lost. The number of commands and connections is limited elsewhere. */
 const mailboxMax = 1 << 18
 
@@ -36,7 +43,8 @@ export const program =
   (services: PortServices): PortFactory =>
   (owner, post) => {
     let running: RunningProgram | undefined
-    const sessionAborts = new Map<unknown, AbortController>() // The abort controller of each interactive session, keyed by its sink.
+    // The abort controller of each interactive session, keyed by its sink.
+    const sessionAborts = new Map<unknown, AbortController>()
     const requesterFor = (to: string) => (type: string, body: object) => askViaPort(post, to, type, body)
     const replyWhenDone = <V>(deferredReply: DeferredReply<V>, work: Promise<V>): DeferredReply<V> => {
       void work.catch(failed).then(outcome => post('worked', { deferredReply, outcome }))
@@ -51,14 +59,16 @@ export const program =
           running = new RunningProgram(services, run, {
             write: (stream, bytes) => requesterFor(owner)('programOutput', { stream, bytes }),
             exited: exit => post('exited', exit),
-            resolve: name => requesterFor(owner)('programResolve', { name }).catch(() => []) as Promise<readonly string[]>
+            resolve: name =>
+              requesterFor(owner)('programResolve', { name }).catch(() => []) as Promise<readonly string[]>
           })
           return replyWhenDone(ctx.defer(), running.start())
         },
         signal: (_ctx, _, { name }) => running?.signal(name),
         setPaused: (_ctx, _, { isPaused }) => running?.setPaused(isPaused),
         refresh: (_ctx, _, volumes) => running?.refresh(volumes),
-        exec: (ctx, _, command) => (running === undefined ? notRunning() : replyWhenDone(ctx.defer(), execute(running, command))),
+        exec: (ctx, _, command) =>
+          running === undefined ? notRunning() : replyWhenDone(ctx.defer(), execute(running, command)),
         converse(ctx, _, session) {
           if (running === undefined) return notRunning()
           const [sink, abortController] = [ctx.stream(), new AbortController()]
@@ -91,6 +101,7 @@ const askViaPort = (
   body: object
 ): Promise<unknown> =>
   new Promise((resolve, reject) => {
-    const onReply = (outcome: Outcome<unknown>): void => (outcome.ok ? resolve(outcome.value) : reject(new Error(outcome.error.detail)))
+    const onReply = (outcome: Outcome<unknown>): void =>
+      outcome.ok ? resolve(outcome.value) : reject(new Error(outcome.error.detail))
     post('asked', { to, type, body, onReply })
   })

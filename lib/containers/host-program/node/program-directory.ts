@@ -36,7 +36,9 @@ export class ProgramFiles {
   /** Sets up the container's mounts, and throws if one is not possible. */
   mount(folders: ProgramRun['folders']): void {
     const { mounts, volumes, terminationMessagePath } = this.#config
-    const outerFirst = mounts.map(mount => ({ ...mount, at: this.#hostPath(mount.path) })).sort((a, b) => a.at.length - b.at.length)
+    const outerFirst = mounts
+      .map(mount => ({ ...mount, at: this.#hostPath(mount.path) }))
+      .sort((a, b) => a.at.length - b.at.length)
     const terminationLogFolder = path.dirname(this.#hostPath(terminationMessagePath))
     const skipsFolder =
       outerFirst.some(({ at }) => (terminationLogFolder + path.sep).startsWith(at + path.sep)) ||
@@ -99,7 +101,13 @@ export class ProgramFiles {
       if (this.#crossesLink(file) || !fs.statSync(file).isFile()) return undefined
       const descriptor = fs.openSync(file, 'r')
       const bytes = new Uint8Array(terminationMessageBytesMax)
-      const count = fs.readSync(descriptor, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(descriptor).size - bytes.length))
+      const count = fs.readSync(
+        descriptor,
+        bytes,
+        0,
+        bytes.length,
+        Math.max(0, fs.fstatSync(descriptor).size - bytes.length)
+      )
       fs.closeSync(descriptor)
       return bytes.slice(0, count)
     } catch {
@@ -120,7 +128,10 @@ export class ProgramFiles {
     return pathBelow(this.#root, inContainer)
   }
 
-  /** Returns true if any path component is a symlink. It checks the disk, because the filesystem may be case-insensitive. */
+  /**
+   * Returns true if any path component is a symlink. It checks the disk, because the filesystem may be
+   * case-insensitive.
+   */
   #crossesLink(at: string): boolean {
     if (at.length <= this.#root.length) return false
     return this.#crossesLink(path.dirname(at)) || fs.lstatSync(at, { throwIfNoEntry: false })?.isSymbolicLink() === true

@@ -1,5 +1,5 @@
-// Writes the files of a ConfigMap, Secret or token to a host directory. An update appears atomically, as it does in a pod.
-// Without symlinks, that holds only for each single file.
+// Writes the files of a ConfigMap, Secret or token to a host directory. An update appears atomically, as it does in a
+// pod. Without symlinks, that holds only for each single file.
 
 import fs from 'node:fs'
 import * as path from 'node:path'
@@ -7,11 +7,14 @@ import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { canCreateSymlinks, isAllowedFileName, replaceFile } from '../../../runtime/platform/index.js'
 import { switchDataLink } from '../../directories/index.js'
 
-/** Returns the host path for a container's path, with `directory` as its root. Throws if the host would misread a name. */
+/**
+ * Returns the host path for a container's path, with `directory` as its root. Throws if the host would misread a name.
+ */
 export function pathBelow(directory: string, inContainer: string): string {
   const names = path.posix.normalize(`/${inContainer}`).split('/')
   const forbidden = names.find(name => !isAllowedFileName(name))
-  if (forbidden !== undefined) throw new Error(`Windows does not allow the file name ${JSON.stringify(forbidden)}: choose another`)
+  if (forbidden !== undefined)
+    throw new Error(`Windows does not allow the file name ${JSON.stringify(forbidden)}: choose another`)
   return path.join(directory, ...names)
 }
 
@@ -30,19 +33,22 @@ export function writeProjected(
 
 /** The file `..files` lists the previous content. Windows cannot replace read-only files, so modes are not applied. */
 function replaceEachFile(directory: string, files: VolumeFiles['files'], mountPoints: readonly string[]): void {
-  const isVisible = (name: string): boolean => !mountPoints.some(at => (pathBelow(directory, name) + path.sep).startsWith(at + path.sep))
+  const isVisible = (name: string): boolean =>
+    !mountPoints.some(at => (pathBelow(directory, name) + path.sep).startsWith(at + path.sep))
   const [list, staging] = [path.join(directory, '..files'), fs.mkdtempSync(path.join(directory, '..new-'))]
   try {
     writeFiles(staging, { files })
     const previous: string[] = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, 'utf8')) : []
-    for (const name of previous.filter(isVisible)) if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
+    for (const name of previous.filter(isVisible))
+      if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
     fs.writeFileSync(list, JSON.stringify(Object.keys(files)))
     for (const name of Object.keys(files).filter(isVisible)) {
       fs.mkdirSync(path.dirname(pathBelow(directory, name)), { recursive: true })
       try {
         replaceFile(pathBelow(staging, name), pathBelow(directory, name))
       } catch {
-        fs.writeFileSync(pathBelow(directory, name), fs.readFileSync(pathBelow(staging, name))) // The program keeps the file open.
+        // The program keeps the file open.
+        fs.writeFileSync(pathBelow(directory, name), fs.readFileSync(pathBelow(staging, name)))
       }
     }
   } finally {

@@ -87,14 +87,25 @@ export class RunningProgram {
   }
 
   /** Starts a command in a new process group with the program's environment. Rejects if it cannot start. */
-  async command([name = '', ...args]: readonly string[], write: OutputWriter, hasInput: boolean): Promise<RunningCommand> {
+  async command(
+    [name = '', ...args]: readonly string[],
+    write: OutputWriter,
+    hasInput: boolean
+  ): Promise<RunningCommand> {
     const { cwd } = this.#run.program
     if (this.#isClosed) throw new Error('the container has ended')
     if (this.#groups.size >= groupsMax) throw new Error(`${groupsMax} commands are already running in the container`)
     if (!existsSync(cwd)) throw new Error('the directory in which its image was added is gone')
     const file = findExecutable(name, this.#env.PATH ?? '', cwd)
     if (file === undefined) throw new Error(`exec: ${JSON.stringify(name)}: executable file not found in $PATH`)
-    const options = { env: this.#env, cwd, guard: this.#guard, hasInput, isAwaited: true, expectsSignals: this.#mainGroup === undefined }
+    const options = {
+      env: this.#env,
+      cwd,
+      guard: this.#guard,
+      hasInput,
+      isAwaited: true,
+      expectsSignals: this.#mainGroup === undefined
+    }
     const group = await ProcessGroup.start(commandLineOf([file, ...args]), options)
     this.#groups.add(group)
     const written = forwardOutput(group, write)
@@ -133,10 +144,16 @@ export class RunningProgram {
   async #prepare(): Promise<readonly string[]> {
     const { program, config, folders } = this.#run
     if (hasOwnNetwork() && !program.trustPods && config.volumes.some(({ lasts }) => lasts === true))
-      throw new Error('real containers can put symlinks to host files into a claim: add the image again with --trust-pods to mount one')
-    const restricted = Object.keys(config.env).find(name => isWindowsSystemVariable(name) && config.env[name] !== program.env[name])
+      throw new Error(
+        'real containers can put symlinks to host files into a claim: add the image again with --trust-pods to mount one'
+      )
+    const restricted = Object.keys(config.env).find(
+      name => isWindowsSystemVariable(name) && config.env[name] !== program.env[name]
+    )
     if (restricted !== undefined && !program.trustPods)
-      throw new Error(`a pod may not set ${restricted} of a host program: remove it, or add the image again with --env ${restricted}=VALUE`)
+      throw new Error(
+        `a pod may not set ${restricted} of a host program: remove it, or add the image again with --env ${restricted}=VALUE`
+      )
     this.#files.mount(folders) // Mount before the first await, so that no volume update can arrive earlier.
     const ports = await this.#network.expose()
     const argv = argvOfProgram(program, config)
@@ -144,7 +161,11 @@ export class RunningProgram {
     const { env, args } = await this.#network.forward(argv.slice(command.length))
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env
     const kubeconfig = this.#isClosed ? undefined : this.#files.writeKubeconfig(`https://${host}:${port}`)
-    const baseEnv = { ...defaultEnv, ...this.#files.variables, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) }
+    const baseEnv = {
+      ...defaultEnv,
+      ...this.#files.variables,
+      ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig })
+    }
     // In a container these values mean the pod's address, so the program must not bind them on the host.
     const isPodAddress = ['0.0.0.0', '::', config.pod.ip].includes(env.HOST ?? '')
     this.#env = { ...baseEnv, ...program.env, ...env, ...ports, ...(isPodAddress && { HOST: defaultEnv.HOST }) }
@@ -152,7 +173,10 @@ export class RunningProgram {
   }
 }
 
-/** Forwards a process group's output with backpressure. Returns a function that waits until all output so far is written. */
+/**
+ * Forwards a process group's output with backpressure. Returns a function that waits until all output so far is
+ * written.
+ */
 function forwardOutput(group: ProcessGroup, write: OutputWriter): () => Promise<unknown> {
   let written: Promise<unknown> = Promise.resolve()
   for (const name of ['stdout', 'stderr'] as const) {

@@ -39,7 +39,8 @@ export class ByteReader {
   /** Skips `count` bytes, and returns how many were missing because the stream ended. */
   async skip(count: number): Promise<number> {
     let remaining = count
-    for (let length = 1; remaining > 0 && length > 0; remaining -= length) length = (await this.readUpTo(remaining)).length
+    for (let length = 1; remaining > 0 && length > 0; remaining -= length)
+      length = (await this.readUpTo(remaining)).length
     return remaining
   }
 

@@ -61,7 +61,9 @@ export class ImageCache {
   }
 
   names(): readonly ImageNameEntry[] {
-    return listFolder(`${this.folder}/names`).flatMap(file => readJson<ImageNameEntry>(`${this.folder}/names/${file}`) ?? [])
+    return listFolder(`${this.folder}/names`).flatMap(
+      file => readJson<ImageNameEntry>(`${this.folder}/names/${file}`) ?? []
+    )
   }
 
   ids(): readonly string[] {
@@ -78,7 +80,9 @@ export class ImageCache {
 
   heldIds(): ReadonlySet<string> {
     const folder = `${this.folder}/holds`
-    return new Set(listFolder(folder).flatMap(name => (isAbandoned(folder, name) ? [] : name.replace(/.*\./, '').replace('-', ':'))))
+    return new Set(
+      listFolder(folder).flatMap(name => (isAbandoned(folder, name) ? [] : name.replace(/.*\./, '').replace('-', ':')))
+    )
   }
 
   /** Protects an image from removal, even if it does not exist yet. Returns a function that releases the hold. */
@@ -125,7 +129,10 @@ export class ImageCache {
    * Returns the unpacked root of an image, on which the caller must have a hold. The layers are unpacked again if the
    * UID or GID mapping has changed.
    */
-  async rootOf(id: string, { diffIds }: ImageFile): Promise<{ readonly root: string; readonly notes: readonly string[] }> {
+  async rootOf(
+    id: string,
+    { diffIds }: ImageFile
+  ): Promise<{ readonly root: string; readonly notes: readonly string[] }> {
     const folder = `${this.#imageFolder(id)}/${rootName()}`
     const unpackAgain = async (scratch: string): Promise<void> => {
       if (fs.existsSync(folder)) return
@@ -154,7 +161,10 @@ export class ImageCache {
     if (hasEvicted) await this.collectGarbage(0)
   }
 
-  /** Removes images that have no name and no hold, and files left by dead threads. Returns the paths that could not be removed. */
+  /**
+   * Removes images that have no name and no hold, and files left by dead threads. Returns the paths that could not be
+   * removed.
+   */
   async collectGarbage(blobMsMax = strayBlobMsMax): Promise<readonly string[]> {
     const listPaths = (subfolder: string): string[] =>
       listFolder(`${this.folder}/${subfolder}`).map(name => `${this.folder}/${subfolder}/${name}`)
@@ -169,13 +179,19 @@ export class ImageCache {
     })
     for (const lock of listPaths('turns')) checkLockOwner(lock)
     const undeletable: string[] = []
-    for (const file of [...abandoned('holds'), ...abandoned('work')]) if (!(await removeAll(file))) undeletable.push(file)
+    for (const file of [...abandoned('holds'), ...abandoned('work')])
+      if (!(await removeAll(file))) undeletable.push(file)
     for (const blob of listPaths('blobs'))
-      if (fs.statSync(blob, { throwIfNoEntry: false })?.nlink === 1 && ageMs(blob) >= blobMsMax) fs.rmSync(blob, { force: true })
+      if (fs.statSync(blob, { throwIfNoEntry: false })?.nlink === 1 && ageMs(blob) >= blobMsMax)
+        fs.rmSync(blob, { force: true })
     return undeletable
   }
 
-  withLock<T>(key: string, progressOptions: ProgressOptions, work: (progressOptions: ProgressOptions) => Promise<T> | T): Promise<T> {
+  withLock<T>(
+    key: string,
+    progressOptions: ProgressOptions,
+    work: (progressOptions: ProgressOptions) => Promise<T> | T
+  ): Promise<T> {
     this.#ensureFolders()
     return withLock(this.folder, key, progressOptions, work)
   }
@@ -205,7 +221,8 @@ export class ImageCache {
   #ensureFolders(): void {
     fs.mkdirSync(this.folder, { recursive: true, mode: 0o700 })
     const { uid, mode } = fs.statSync(this.folder)
-    if (uid !== process.getuid?.()) throw new Error(`${this.folder} belongs to another user: set XDG_CACHE_HOME to a folder of your own`)
+    if (uid !== process.getuid?.())
+      throw new Error(`${this.folder} belongs to another user: set XDG_CACHE_HOME to a folder of your own`)
     if ((mode & 0o77) !== 0) fs.chmodSync(this.folder, 0o700)
     for (const subfolder of ['names', 'images', 'blobs', 'holds', 'pins', 'work', 'turns'])
       fs.mkdirSync(`${this.folder}/${subfolder}`, { recursive: true })

@@ -19,13 +19,18 @@ export async function* decompress(chunks: ByteChunks): AsyncGenerator<Uint8Array
   const reader = new ByteReader(chunks)
   const head = Buffer.concat([await reader.peek(10)], 10)
   const text = head.toString('latin1')
-  if (text.startsWith('\x1f\x8b\x08')) yield* pipeline(reader.rest(), createGunzip({ chunkSize: chunkBytes }), () => undefined)
+  if (text.startsWith('\x1f\x8b\x08'))
+    yield* pipeline(reader.rest(), createGunzip({ chunkSize: chunkBytes }), () => undefined)
   else if (head.readUInt32LE() === zstdMagic || isSkippable(head.readUInt32LE())) yield* zstdFrames(reader)
-  else if (/^(BZh\d1AY&SY|\xfd7zXZ)/.test(text)) throw new Error('it is compressed with bzip2 or xz: only gzip and zstd are supported')
+  else if (/^(BZh\d1AY&SY|\xfd7zXZ)/.test(text))
+    throw new Error('it is compressed with bzip2 or xz: only gzip and zstd are supported')
   else yield* reader.rest()
 }
 
-/** Decodes zstd frames (RFC 8878 §3.1). It passes fzstd one block at a time, because fzstd expands all of its input at once. */
+/**
+ * Decodes zstd frames (RFC 8878 §3.1). It passes fzstd one block at a time, because fzstd expands all of its input at
+ * once.
+ */
 async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd')
   while ((await reader.peek(1)).length > 0) {

@@ -7,7 +7,10 @@
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 
-/** How long a file is kept if its owner cannot be checked because it is in another PID namespace, as when containers share a cache. */
+/**
+ * How long a file is kept if its owner cannot be checked because it is in another PID namespace, as when containers
+ * share a cache.
+ */
 const unknownOwnerMsMax = 7 * 86_400_000
 
 let cachedFields: readonly string[] | undefined
@@ -40,11 +43,14 @@ export const processOwnerName = (): string =>
 export function isAbandoned(folder: string, name: string): boolean {
   const [[boot, pidNamespace, thread = '', start], [ownBoot, ownPidNamespace]] = [name.split('-'), ownFields()]
   if (boot !== ownBoot) return true
-  return pidNamespace === ownPidNamespace ? threadStartTime(thread) !== start : ageMs(`${folder}/${name}`) > unknownOwnerMsMax
+  return pidNamespace === ownPidNamespace
+    ? threadStartTime(thread) !== start
+    : ageMs(`${folder}/${name}`) > unknownOwnerMsMax
 }
 
 /** Returns the time since a file was last written or linked, or 0 if it does not exist. */
-export const ageMs = (file: string): number => Date.now() - (fs.lstatSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now())
+export const ageMs = (file: string): number =>
+  Date.now() - (fs.lstatSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now())
 
 /** Returns an empty list if the folder does not exist. */
 export function listFolder(folder: string): string[] {

@@ -1,13 +1,16 @@
-// Pins keep the size limit from evicting the images of a running cluster's pods, even while none of their containers runs.
+// Pins keep the size limit from evicting the images of a running cluster's pods, even while none of their containers
+// runs.
 //
-// A pin is an empty file, `OWNER.POD.ID`. Its owner is the cluster's process, so it survives a node that is killed. Unlike a hold, it does
-// not keep an image that the user removes.
+// A pin is an empty file, `OWNER.POD.ID`. Its owner is the cluster's process, so it survives a node that is killed.
+// Unlike a hold, it does not keep an image that the user removes.
 
 import * as fs from 'node:fs'
 import { ageMs, isAbandoned, listFolder, processOwnerName } from './detect-abandoned-cache-files.js'
 import { bestEffort } from './locks.js'
 
-/** This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container. */
+/**
+ * This name is used in place of a pod UID from when the kubelet finds or pulls an image until it starts the container.
+ */
 const placeholderPod = 'expected'
 const placeholderMsMax = 120_000 // This matches the kubelet's imageMinimumGCAge.
 
@@ -27,7 +30,8 @@ export class ImagePins {
 
   removePod(uid: string): void {
     const prefix = prefixOf(uid)
-    for (const name of listFolder(this.#folder)) if (name.startsWith(prefix)) fs.rmSync(`${this.#folder}/${name}`, { force: true })
+    for (const name of listFolder(this.#folder))
+      if (name.startsWith(prefix)) fs.rmSync(`${this.#folder}/${name}`, { force: true })
   }
 
   /** Removes expired and abandoned pins, and returns the image IDs of the rest. */

@@ -46,7 +46,11 @@ const linksMax = 8
 const notAnArchiveMessage = 'it is not an image archive: create one with `docker save`, not `docker export`'
 
 /** Loads the images and returns their names. No name is added until every image has been verified. */
-export async function loadArchive(cache: ImageCache, chunks: ByteChunks, options: LoadOptions): Promise<readonly string[]> {
+export async function loadArchive(
+  cache: ImageCache,
+  chunks: ByteChunks,
+  options: LoadOptions
+): Promise<readonly string[]> {
   const releases: (() => void)[] = []
   try {
     return await cache.withScratchFolder(async scratch => {
@@ -83,7 +87,8 @@ function assignNames(images: readonly ArchivedImage[], tag: string | undefined):
 /** Normalizes an image name and drops any digest, because a digest that the archive claims cannot be verified. */
 function normalizeName(name: unknown): string {
   const reference = typeof name === 'string' ? parseImage(name) : undefined
-  if (!reference?.tag) throw new Error(`${JSON.stringify(name)} is not a valid image name: give one such as myapp:1 with --tag`)
+  if (!reference?.tag)
+    throw new Error(`${JSON.stringify(name)} is not a valid image name: give one such as myapp:1 with --tag`)
   return formatImage({ ...reference, digest: '' })
 }
 
@@ -127,14 +132,21 @@ class Archive {
     try {
       entries = JSON.parse(this.#bytes('manifest.json').toString())
     } catch {}
-    if (!Array.isArray(entries) || entries.some(entry => typeof entry?.Config !== 'string')) throw new Error(notAnArchiveMessage)
+    if (!Array.isArray(entries) || entries.some(entry => typeof entry?.Config !== 'string'))
+      throw new Error(notAnArchiveMessage)
     return entries.map(({ Config, RepoTags, Layers }) => {
       const members = [Layers ?? []].flat().map(path => this.#member(String(path)))
       const { config, platform, diffIds } = parseImageConfig(this.#bytes(Config).toString(), members.length)
       checkPlatform(platform, hostPlatform)
       const { digest: id, size } = this.#member(Config)
       const layers = members.map(({ file }, index) => ({ file, diffId: diffIds[index] ?? '' }))
-      return { id, config, layers, sizeBytes: members.reduce((sum, item) => sum + item.size, size), names: [RepoTags ?? []].flat() }
+      return {
+        id,
+        config,
+        layers,
+        sizeBytes: members.reduce((sum, item) => sum + item.size, size),
+        names: [RepoTags ?? []].flat()
+      }
     })
   }
 
@@ -144,8 +156,13 @@ class Archive {
     if (index.kind !== 'index') throw new Error(notAnArchiveMessage)
     const byName = new Map<string, Descriptor[]>()
     for (const entry of index.manifests.filter(item => !isAttestation(item))) {
-      const name = String(entry.annotations?.['io.containerd.image.name'] ?? entry.annotations?.['org.opencontainers.image.ref.name'] ?? '')
-      if (entry.annotations?.['io.containerd.manifest.subject'] === undefined) byName.set(name, [...(byName.get(name) ?? []), entry])
+      const name = String(
+        entry.annotations?.['io.containerd.image.name'] ??
+          entry.annotations?.['org.opencontainers.image.ref.name'] ??
+          ''
+      )
+      if (entry.annotations?.['io.containerd.manifest.subject'] === undefined)
+        byName.set(name, [...(byName.get(name) ?? []), entry])
     }
     const pathOf = (digest: string): string => `blobs/${digest.replace(':', '/')}`
     const manifest = async (digest: string): Promise<Buffer> => this.#bytes(pathOf(digest))
@@ -156,7 +173,8 @@ class Archive {
         selectManifest(entries, hostPlatform)
       )
       const layers = contents.layers.map(({ digest, diffId }) => ({ diffId, file: this.#member(pathOf(digest)).file }))
-      found.push({ ...contents, layers, names: /[:/]/.test(name) ? [name] : [] }) // A name without `:` or `/` is only a tag.
+      // A name without `:` or `/` is only a tag.
+      found.push({ ...contents, layers, names: /[:/]/.test(name) ? [name] : [] })
     }
     return found
   }
@@ -171,7 +189,8 @@ class Archive {
     const absolute = posix.resolve('/', path)
     let member = this.#members.get(absolute)
     for (let links = 0; typeof member === 'string' && links < linksMax; links++) member = this.#members.get(member)
-    if (typeof member !== 'object') throw new Error(`it lacks ${quoteName(path)}: was it saved for linux/${hostPlatform.architecture}?`)
+    if (typeof member !== 'object')
+      throw new Error(`it lacks ${quoteName(path)}: was it saved for linux/${hostPlatform.architecture}?`)
     checkDigest(member.digest, digestFromPath(absolute) ?? member.digest)
     return member
   }
@@ -179,6 +198,7 @@ class Archive {
 
 /** Returns the digest that a file's path claims for it, if any. */
 function digestFromPath(path: string): string | undefined {
-  const [, algorithm = 'sha256', hex, configHex] = /^\/(?:(?:blobs\/)?(sha\d+)[/:](\w+)|([0-9a-f]{64})\.json)$/.exec(path) ?? []
+  const [, algorithm = 'sha256', hex, configHex] =
+    /^\/(?:(?:blobs\/)?(sha\d+)[/:](\w+)|([0-9a-f]{64})\.json)$/.exec(path) ?? []
   return (hex ?? configHex) && `${algorithm}:${hex ?? configHex}`
 }

@@ -21,7 +21,10 @@ const heartbeatIntervalMs = 500
 const heartbeatBytes = 100
 const heartbeatTimeoutMs = 30_000
 
-/** Runs `work` while holding the lock for `key`. Progress that `work` reports through its argument also reaches the waiters. */
+/**
+ * Runs `work` while holding the lock for `key`. Progress that `work` reports through its argument also reaches the
+ * waiters.
+ */
 export async function withLock<T>(
   cache: string,
   key: string,
@@ -32,7 +35,9 @@ export async function withLock<T>(
   await acquire(lockFolder, `${cache}/work/${name}`, name, progressOptions)
   let latest: PullProgress | undefined
   const heartbeat = (): void =>
-    bestEffort(() => fs.writeFileSync(`${lockFolder}/${name}`, (JSON.stringify(latest) ?? '').padEnd(heartbeatBytes), { flag: 'r+' }))
+    bestEffort(() =>
+      fs.writeFileSync(`${lockFolder}/${name}`, (JSON.stringify(latest) ?? '').padEnd(heartbeatBytes), { flag: 'r+' })
+    )
   const timer = setInterval(heartbeat, heartbeatIntervalMs)
   const onProgress = (progress: PullProgress): void => {
     latest = progress
@@ -47,7 +52,12 @@ export async function withLock<T>(
   }
 }
 
-async function acquire(lockFolder: string, staging: string, name: string, { signal, onProgress }: ProgressOptions): Promise<void> {
+async function acquire(
+  lockFolder: string,
+  staging: string,
+  name: string,
+  { signal, onProgress }: ProgressOptions
+): Promise<void> {
   for (; ; await sleep(pollIntervalMs)) {
     signal?.throwIfAborted()
     const owner = checkLockOwner(lockFolder)
@@ -66,10 +76,13 @@ async function acquire(lockFolder: string, staging: string, name: string, { sign
   }
 }
 
-/** Returns the owner of a lock. If the owner is dead or has stopped sending heartbeats, this releases the lock instead. */
+/**
+ * Returns the owner of a lock. If the owner is dead or has stopped sending heartbeats, this releases the lock instead.
+ */
 export function checkLockOwner(lockFolder: string): string | undefined {
   const [name] = listFolder(lockFolder)
-  if (name === undefined || (!isAbandoned(lockFolder, name) && ageMs(`${lockFolder}/${name}`) < heartbeatTimeoutMs)) return name
+  if (name === undefined || (!isAbandoned(lockFolder, name) && ageMs(`${lockFolder}/${name}`) < heartbeatTimeoutMs))
+    return name
   fs.rmSync(`${lockFolder}/${name}`, { force: true })
   bestEffort(() => fs.rmdirSync(lockFolder))
   return undefined

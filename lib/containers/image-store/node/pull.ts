@@ -4,7 +4,13 @@
 // Concurrent pulls of the same digest share one download, and cached layers are not downloaded again.
 
 import * as fs from 'node:fs'
-import { type Descriptor, formatImage, type ImageReference, isDigest, type RegistryCredentials } from '../../registry/index.js'
+import {
+  type Descriptor,
+  formatImage,
+  type ImageReference,
+  isDigest,
+  type RegistryCredentials
+} from '../../registry/index.js'
 import { digestOf, type RegistryClient, type Repository, tryEndpoints } from '../../registry/node/index.js'
 import { fileNameOf, type ImageCache } from './cache.js'
 import { bestEffort } from './locks.js'
@@ -12,7 +18,10 @@ import { resolveImageContents } from './resolve-manifest.js'
 import { imageTooLargeError, type ProgressOptions } from './unpacking.js'
 
 export interface PullOptions extends ProgressOptions {
-  /** The pod's imagePullSecrets that match the image. They are tried in order, then the user's credentials, then anonymous access. */
+  /**
+   * The pod's imagePullSecrets that match the image. They are tried in order, then the user's credentials, then
+   * anonymous access.
+   */
   readonly credentials?: readonly RegistryCredentials[] | undefined
 }
 
@@ -21,7 +30,12 @@ class InvalidImageError extends Error {}
 
 const downloadsMax = 3
 
-export async function pullImage(cache: ImageCache, client: RegistryClient, reference: ImageReference, options: PullOptions): Promise<void> {
+export async function pullImage(
+  cache: ImageCache,
+  client: RegistryClient,
+  reference: ImageReference,
+  options: PullOptions
+): Promise<void> {
   const [name, { repository, tag }] = [formatImage(reference), reference]
   if (reference.digest !== '' && !isDigest(reference.digest))
     throw new Error('unsupported digest: expected sha256 or sha512, in lower case')
@@ -38,11 +52,19 @@ export async function pullImage(cache: ImageCache, client: RegistryClient, refer
     await cache.withLock(fileNameOf(digestOf(imageRef)), options, async progressOptions => {
       if (await addNamesIfCached(cache, imageRef, addNames)) return
       await cache.collectGarbage()
-      await cache.withScratchFolder(scratch => new Download(cache, source, scratch, progressOptions).image(digest, addNames))
+      await cache.withScratchFolder(scratch =>
+        new Download(cache, source, scratch, progressOptions).image(digest, addNames)
+      )
     })
   }
   const { credentials = [], signal } = options
-  await tryEndpoints(client, { repository, credentials, signal, work, isFinal: error => error instanceof InvalidImageError })
+  await tryEndpoints(client, {
+    repository,
+    credentials,
+    signal,
+    work,
+    isFinal: error => error instanceof InvalidImageError
+  })
 }
 
 /** If the image is already cached, this adds its names and returns true. */
@@ -77,8 +99,12 @@ class Download {
       await this.#source.download(descriptor, `${this.#scratch}/config`, () => undefined)
       return fs.readFileSync(`${this.#scratch}/config`)
     }
-    const contents = await resolveImageContents({ manifest: manifestDigest => this.#source.manifest(manifestDigest), config }, { digest })
-    if (contents.sizeBytes > this.#cache.limits.bytesMax) throw new InvalidImageError(imageTooLargeError(this.#cache.limits).message)
+    const contents = await resolveImageContents(
+      { manifest: manifestDigest => this.#source.manifest(manifestDigest), config },
+      { digest }
+    )
+    if (contents.sizeBytes > this.#cache.limits.bytesMax)
+      throw new InvalidImageError(imageTooLargeError(this.#cache.limits).message)
     const release = await this.#cache.hold(contents.id)
     try {
       if (this.#cache.image(contents.id) === undefined) await this.#downloadLayers(contents.layers)

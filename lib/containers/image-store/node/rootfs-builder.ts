@@ -84,7 +84,8 @@ export class RootfsBuilder {
    */
   finish(): readonly string[] {
     const directories = [this.#root]
-    for (const { children } of directories) for (const child of children.values()) if (isDirectory(child)) directories.push(child)
+    for (const { children } of directories)
+      for (const child of children.values()) if (isDirectory(child)) directories.push(child)
     for (const { path, attributes } of directories.reverse()) this.#applyAttributes(path, attributes)
     return [...this.#warnings].map(([note, first]) => `${note}; the first is ${quoteName(first)}`)
   }
@@ -118,13 +119,17 @@ export class RootfsBuilder {
     if (entry.hasCapabilities) this.#warn('files have lost their capabilities (setcap)', path)
   }
 
-  /** Resolves path components to a directory. Absolute symlinks are allowed, but a symlink that leads above the root is rejected. */
+  /**
+   * Resolves path components to a directory. Absolute symlinks are allowed, but a symlink that leads above the root is
+   * rejected.
+   */
   #resolve(parts: readonly string[], entry: TarEntry, canCreate: boolean): Directory {
     const [stack, remaining] = [[this.#root], parts.toReversed()]
     for (let links = 0, part = remaining.pop(); part !== undefined; part = remaining.pop()) {
       if (part === '..') stack.pop()
       const current = stack.at(-1)
-      if (current === undefined) throw new Error(`${quoteName(entry.name)} goes through a link that leads out of the image`)
+      if (current === undefined)
+        throw new Error(`${quoteName(entry.name)} goes through a link that leads out of the image`)
       if (part === '' || part === '.' || part === '..') continue
       const node = current.children.get(part)
       if (isDirectory(node)) stack.push(node)
@@ -177,7 +182,9 @@ export class RootfsBuilder {
     return directory
   }
 
-  /** Creates the FIFO next to the folder and then moves it, because a command-line argument cannot hold arbitrary bytes. */
+  /**
+   * Creates the FIFO next to the folder and then moves it, because a command-line argument cannot hold arbitrary bytes.
+   */
   async #makeFifo(path: string): Promise<void> {
     if (++this.#fifos > fifosMax) throw new Error(`it has more than ${fifosMax} named pipes`)
     await promisify(execFile)('mkfifo', [`${this.#folder}.fifo`])
@@ -226,7 +233,8 @@ function splitEntryPath(name: string, entry: TarEntry): string[] {
 
 function pathOf(parent: Directory, name: string): string {
   const path = `${parent.path}/${name}`
-  if (path.length > pathBytesMax || name.includes('\0')) throw new Error(`${quoteName(path)} is too long or is not a valid file name`)
+  if (path.length > pathBytesMax || name.includes('\0'))
+    throw new Error(`${quoteName(path)} is too long or is not a valid file name`)
   return path
 }
 

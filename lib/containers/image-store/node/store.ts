@@ -70,7 +70,8 @@ export class ImageStore {
     } catch (error) {
       options.signal?.throwIfAborted()
       const cached = this.status(image)
-      const hint = cached !== undefined && isLoaded(cached) ? '; it was loaded: set imagePullPolicy to IfNotPresent' : ''
+      const hint =
+        cached !== undefined && isLoaded(cached) ? '; it was loaded: set imagePullPolicy to IfNotPresent' : ''
       throw new Error(`failed to pull and unpack image "${formatImage(reference)}": ${(error as Error).message}${hint}`)
     }
     await this.#cache.trim(cacheBytesMaxOf(this.#client.env))
@@ -82,14 +83,20 @@ export class ImageStore {
     const image = this.status(nameOrId) ?? notFound(nameOrId)
     const release = await this.#cache.hold(image.id)
     try {
-      return { image, release, ...(await this.#cache.rootOf(image.id, this.#cache.image(image.id) ?? notFound(nameOrId))) }
+      return {
+        image,
+        release,
+        ...(await this.#cache.rootOf(image.id, this.#cache.image(image.id) ?? notFound(nameOrId)))
+      }
     } catch (error) {
       release()
       throw error
     }
   }
 
-  /** Loads an archive. An older image with one of the same names is removed, unless it has another name or is in use. */
+  /**
+   * Loads an archive. An older image with one of the same names is removed, unless it has another name or is in use.
+   */
   async load(archive: ByteChunks, options: LoadOptions = {}): Promise<readonly StoredImage[]> {
     const bytesMax = cacheBytesMaxOf(this.#client.env)
     const names = await loadArchive(this.#cache, archive, options)
@@ -101,7 +108,10 @@ export class ImageStore {
   list(): readonly ListedImage[] {
     const [all, held] = [this.#cache.names(), this.#cache.heldIds()]
     const images = this.#cache.ids().flatMap(id => {
-      const [file, imageNames] = [this.#cache.image(id), all.flatMap(entry => (entry.id === id ? entry.name : [])).sort()]
+      const [file, imageNames] = [
+        this.#cache.image(id),
+        all.flatMap(entry => (entry.id === id ? entry.name : [])).sort()
+      ]
       if (file === undefined || (imageNames.length === 0 && !held.has(id))) return []
       const { sizeBytes, unpackedBytes } = file
       return {
@@ -123,21 +133,28 @@ export class ImageStore {
    * An image's files are deleted with its last tag. If it is in use, a later pull, load or removal deletes them.
    * `resisting` lists the folders with files that this user may not delete.
    */
-  async remove(images: readonly string[]): Promise<{ readonly removed: readonly RemovedImage[]; readonly resisting: readonly string[] }> {
+  async remove(
+    images: readonly string[]
+  ): Promise<{ readonly removed: readonly RemovedImage[]; readonly resisting: readonly string[] }> {
     const listed = this.list()
     const requested = images.map(image => this.#namesFor(image, listed))
     const changes = listed.flatMap(({ id, names, digests }) => {
       const requests = requested.filter(entry => entry.id === id)
-      const isRequested = (name: string): boolean => requests.some(entry => entry.name === undefined || entry.name === name)
+      const isRequested = (name: string): boolean =>
+        requests.some(entry => entry.name === undefined || entry.name === name)
       const isLast = names.every(isRequested) && requests.some(({ name }) => name === undefined || isTagged(name))
-      return requests.length === 0 ? [] : { id, names: [...names, ...digests].filter(name => isLast || isRequested(name)) }
+      return requests.length === 0
+        ? []
+        : { id, names: [...names, ...digests].filter(name => isLast || isRequested(name)) }
     })
     for (const name of changes.flatMap(({ names }) => names)) this.#cache.removeName(name)
     const undeletable = await this.#cache.collectGarbage(0)
     const remaining = this.list()
     const removed = changes.map((change): RemovedImage => {
       const kept = remaining.find(({ id }) => id === change.id)
-      return kept === undefined ? change : { ...change, keptFor: kept.names.length + kept.digests.length > 0 ? 'names' : 'containers' }
+      return kept === undefined
+        ? change
+        : { ...change, keptFor: kept.names.length + kept.digests.length > 0 ? 'names' : 'containers' }
     })
     return { removed, resisting: undeletable }
   }
@@ -148,7 +165,8 @@ export class ImageStore {
     const [, algorithm = 'sha256:', start] = /^(sha\d+:)?([0-9a-f]{4,})$/.exec(image) ?? []
     const [found, another] = listed.filter(({ id }) => start !== undefined && id.startsWith(`${algorithm}${start}`))
     if (another !== undefined) throw new Error(`several image IDs begin with ${image}: give a longer prefix`)
-    if (found === undefined) throw new Error(`there is no image ${image}: \`kabuki image list\` shows the available images`)
+    if (found === undefined)
+      throw new Error(`there is no image ${image}: \`kabuki image list\` shows the available images`)
     return { id: found.id }
   }
 

@@ -39,7 +39,8 @@ export async function* tarEntries(chunks: ByteChunks): AsyncGenerator<TarEntry> 
       const size = numberAt(header, 124, 12)
       if (size < 0 || size > extensionBytesMax) throw invalidHeaderError()
       const body = await reader.readExactly(size)
-      if (flag === 'x') extended = new Map([...parsePaxRecords(body), ...[...extended].filter(([key]) => /^(link)?path$/.test(key))])
+      if (flag === 'x')
+        extended = new Map([...parsePaxRecords(body), ...[...extended].filter(([key]) => /^(link)?path$/.test(key))])
       else if (flag !== 'g') extended.set(flag === 'L' ? 'path' : 'linkpath', textAt(body, 0, size))
       await reader.skip(-size & (blockBytes - 1))
       continue
@@ -67,7 +68,8 @@ function parseHeader(header: Buffer, flag: string, extended: ReadonlyMap<string,
   const isSparse = flag === 'S' || [...extended.keys()].some(key => key.startsWith('GNU.sparse.'))
   if (isSparse) throw new Error(`${quoteName(name)} is a sparse file: make the archive without --sparse`)
   if (type === undefined) throw new Error(`unhandled tar header type ${quoteName(flag)} of ${quoteName(name)}`)
-  const number = (key: string, offset: number, length: number): number => Number(extended.get(key) || numberAt(header, offset, length))
+  const number = (key: string, offset: number, length: number): number =>
+    Number(extended.get(key) || numberAt(header, offset, length))
   const [uid, gid, size] = [number('uid', 108, 8), number('gid', 116, 8), type === 'file' ? number('size', 124, 12) : 0]
   if (![uid, gid, size].every(value => Number.isSafeInteger(value) && value >= 0)) throw invalidHeaderError()
   return {

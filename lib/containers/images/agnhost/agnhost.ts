@@ -15,7 +15,14 @@ import { mounttest } from './mounttest.js'
 import { mtlsClient, mtlsServer } from './mutual-tls.js'
 import { netexec } from './netexec.js'
 import { nettest, noSnatTest, noSnatTestProxy } from './peer-connectivity.js'
-import { connect, dnsServerList, dnsSuffix, entrypointTester, etcHosts, logsGenerator } from './print-and-exit-commands.js'
+import {
+  connect,
+  dnsServerList,
+  dnsSuffix,
+  entrypointTester,
+  etcHosts,
+  logsGenerator
+} from './print-and-exit-commands.js'
 import { resourceConsumer, resourceConsumerController } from './resource-consumer.js'
 import { auditProxy, fakeGitServer, liveness, porter, serveHostname, testWebserver } from './simple-servers.js'
 import { portForwardTester, tcpReset } from './tcp-servers.js'
@@ -74,11 +81,15 @@ const image = (
 
 /** The image defines a user with an extra group, for tests of supplemental groups. */
 const users: ShellFiles = {
-  '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nuser-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n',
+  '/etc/passwd':
+    'root:x:0:0:root:/root:/bin/sh\nuser-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n',
   '/etc/group': 'root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n'
 }
 
-export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], { ...users, '/localhost.crt': placeholderCertificate })
+export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], {
+  ...users,
+  '/localhost.crt': placeholderCertificate
+})
 /** These were separate images before they became agnhost subcommands, and old examples still use them. */
 export const hostnameServer = image(
   ['registry.k8s.io/serve_hostname', 'registry.k8s.io/serve-hostname'],
@@ -107,7 +118,8 @@ function start(process: ProgramContext): ProgramHandlers | Flow<ProgramHandlers>
   const subcommand = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
   if (subcommand !== undefined) return subcommand(process, args)
   const supported = Object.keys(subcommands).join(', ')
-  if (name === 'help' || name === '--help') process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${supported}`)
+  if (name === 'help' || name === '--help')
+    process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${supported}`)
   else process.err(`Error: unknown command "${name}" for "app": this stand-in supports ${supported}`)
   process.exit(name === 'help' || name === '--help' ? 0 : 1)
   return {}

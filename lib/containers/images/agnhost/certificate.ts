@@ -1,4 +1,5 @@
-// Loads the serving certificate of an agnhost server from files. The image's built-in certificate is generated on demand.
+// Loads the serving certificate of an agnhost server from files. The image's built-in certificate is generated on
+// demand.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Certificate, ProgramContext } from '../stand-in-program-interface.js'
@@ -9,7 +10,11 @@ const builtInFilePattern = /^\/?localhost\.(crt|key)$/
 export const placeholderCertificate = 'This stand-in makes its certificate when a server needs it.\n'
 
 /** Returns the certificate and its key, or an error message. */
-export function* loadCertificate(process: ProgramContext, certFile: string, keyFile: string): Flow<Certificate | string> {
+export function* loadCertificate(
+  process: ProgramContext,
+  certFile: string,
+  keyFile: string
+): Flow<Certificate | string> {
   const texts: string[] = []
   for (const path of [certFile, keyFile]) {
     const entry = yield* process.open(path.startsWith('/') ? path : `/${path}`)

@@ -24,7 +24,8 @@ export const conversionWebhook = (process: ProgramContext, args: readonly string
 /** Returns the converted object, or an error message. */
 function convert({ hostPort, host, port, ...object }: Json, targetVersion: string): Json | string {
   const { apiVersion } = object
-  if (apiVersion === targetVersion) return `conversion from a version to itself should not call the webhook: ${targetVersion}`
+  if (apiVersion === targetVersion)
+    return `conversion from a version to itself should not call the webhook: ${targetVersion}`
   if (apiVersion === `${group}/v1` && targetVersion === `${group}/v2`) {
     if (hostPort === undefined) return object
     const parts = String(hostPort).split(':')

@@ -21,7 +21,12 @@ interface GuestbookState {
 
 export function guestbook(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const flags = new GoFlags(args, 'http-port backend-port replicaof')
-  const book: GuestbookState = { process, backendPort: flags.number('backend-port', 6379), replicas: new Set(), store: new Map() }
+  const book: GuestbookState = {
+    process,
+    backendPort: flags.number('backend-port', 6379),
+    replicas: new Set(),
+    store: new Map()
+  }
   const primary = flags.text('replicaof')
   if (primary !== '') process.run(register(book, primary))
   return serveHttp(process, flags.number('http-port', 80), ({ path }) => handle(book, path))
@@ -35,7 +40,10 @@ function handle(book: GuestbookState, path: string): ProgramResponse | Flow<Prog
       book.replicas.add(host)
       return textResponse(200, JSON.stringify({ data: Object.fromEntries(book.store) }))
     case '/get':
-      return textResponse(200, JSON.stringify({ data: key === '' ? Object.fromEntries(book.store) : (book.store.get(key) ?? '') }))
+      return textResponse(
+        200,
+        JSON.stringify({ data: key === '' ? Object.fromEntries(book.store) : (book.store.get(key) ?? '') })
+      )
     case '/set':
       return set(book, key, value)
     case '/guestbook':
@@ -45,7 +53,11 @@ function handle(book: GuestbookState, path: string): ProgramResponse | Flow<Prog
   }
 }
 
-function* set({ process, store, replicas, backendPort }: GuestbookState, key: string, value: string): Flow<ProgramResponse> {
+function* set(
+  { process, store, replicas, backendPort }: GuestbookState,
+  key: string,
+  value: string
+): Flow<ProgramResponse> {
   if (key === '') return textResponse(400, 'cannot set with empty key.\n')
   if (store.size >= keysMax && !store.has(key)) return textResponse(507, `there are ${keysMax} keys already\n`)
   store.set(key, value)
@@ -56,11 +68,21 @@ function* set({ process, store, replicas, backendPort }: GuestbookState, key: st
   return textResponse(200, JSON.stringify({ message: 'Updated' }))
 }
 
-function* forwardToBackend({ process, backendPort }: GuestbookState, cmd: string, key: string, value: string): Flow<ProgramResponse> {
+function* forwardToBackend(
+  { process, backendPort }: GuestbookState,
+  cmd: string,
+  key: string,
+  value: string
+): Flow<ProgramResponse> {
   if (cmd !== 'get' && cmd !== 'set') return textResponse(400, `unsupported cmd: '${cmd}'\n`)
   if (cmd === 'set' && key === '') return textResponse(400, 'cannot set with empty key.\n')
   const host = cmd === 'set' ? 'agnhost-primary' : 'agnhost-replica'
-  const response = yield* get(process, host, backendPort, cmd === 'set' ? setPath(key, value) : `/get?key=${encodeURIComponent(key)}`)
+  const response = yield* get(
+    process,
+    host,
+    backendPort,
+    cmd === 'set' ? setPath(key, value) : `/get?key=${encodeURIComponent(key)}`
+  )
   return response === undefined
     ? textResponse(417, `encountered error: no answer from ${joinHostPort(host, backendPort)}\n`)
     : textResponse(200, response)
@@ -81,7 +103,8 @@ function* register(book: GuestbookState, primary: string): Flow<void> {
   process.exit(1)
 }
 
-const setPath = (key: string, value: string): string => `/set?key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`
+const setPath = (key: string, value: string): string =>
+  `/set?key=${encodeURIComponent(key)}&value=${encodeURIComponent(value)}`
 
 function* get(process: ProgramContext, host: string, port: number, path: string): Flow<string | undefined> {
   const response = yield* process.fetch({ host, port, method: 'GET', path, headers: {}, timeoutMs })

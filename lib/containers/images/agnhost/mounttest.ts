@@ -8,7 +8,8 @@ import type { ShellFileEntry } from '../../shell/index.js'
 import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 
-const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
+const fileFlags =
+  'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
 const initialContent = 'mount-tester new file\n'
 const loopMs = 2_000
 const ext4Magic = 61267 // Upstream prints the magic number of a filesystem type that it has no name for.
@@ -26,13 +27,19 @@ export function* mounttest(process: ProgramContext, args: readonly string[]): Fl
     if (path !== '' && !(yield* action(path))) ok = false
   }
   yield* runIfSet('fs_type', path => printFsType(process, path))
-  for (const mode of [0o644, 0o666, 0o660, 0o777]) yield* runIfSet(`new_file_0${mode.toString(8)}`, path => writeNew(process, path, mode))
-  yield* runIfSet('file_mode', path => printStat(process, path, 'Stat', entry => [`mode of file "${path}": ${formatMode(entry)}`]))
+  for (const mode of [0o644, 0o666, 0o660, 0o777])
+    yield* runIfSet(`new_file_0${mode.toString(8)}`, path => writeNew(process, path, mode))
+  yield* runIfSet('file_mode', path =>
+    printStat(process, path, 'Stat', entry => [`mode of file "${path}": ${formatMode(entry)}`])
+  )
   yield* runIfSet('file_perm', path =>
     printStat(process, path, 'Stat', ({ mode }) => [`perms of file "${path}": -${formatPermissions(mode)}`])
   )
   yield* runIfSet('file_owner', path =>
-    printStat(process, path, 'stat', ({ uid, gid }) => [`owner UID of "${path}": ${uid}`, `owner GID of "${path}": ${gid}`])
+    printStat(process, path, 'stat', ({ uid, gid }) => [
+      `owner UID of "${path}": ${uid}`,
+      `owner GID of "${path}": ${gid}`
+    ])
   )
   yield* runIfSet('file_content', path => printContent(process, path))
   const looped = flags.text('file_content_in_loop')
@@ -52,7 +59,11 @@ function* pollContent(process: ProgramContext, path: string, flags: GoFlags, ok:
   while (process.nowMs < untilMs) {
     const content = yield* read(process, path)
     found = 'text' in content
-    process.out('text' in content ? `content of file "${path}": ${content.text}` : `Error reading file ${path}: ${content.error}, retrying`)
+    process.out(
+      'text' in content
+        ? `content of file "${path}": ${content.text}`
+        : `Error reading file ${path}: ${content.error}, retrying`
+    )
     if (stopsOnMatch && 'text' in content) {
       if (content.text === initialContent) break
       process.out(`Unexpected content. Expected: ${initialContent}. Retrying`)
@@ -71,7 +82,9 @@ function* read(process: ProgramContext, path: string): Flow<{ readonly text: str
 function* printContent(process: ProgramContext, path: string): Flow<boolean> {
   const content = yield* read(process, path)
   process.out(
-    'text' in content ? `content of file "${path}": ${content.text}` : `error reading file content for "${path}": ${content.error}`
+    'text' in content
+      ? `content of file "${path}": ${content.text}`
+      : `error reading file content for "${path}": ${content.error}`
   )
   return 'text' in content
 }
@@ -88,7 +101,10 @@ function* printFsType(process: ProgramContext, path: string): Flow<boolean> {
   const table = yield* read(process, '/proc/mounts')
   const mounts = ('text' in table ? table.text : '').split('\n').map(line => line.split(' '))
   const enclosing = mounts.filter(([, at = '-']) => at === '/' || `${path}/`.startsWith(`${at}/`))
-  const [, , type] = enclosing.reduce((best, mount) => ((mount[1] ?? '').length >= (best[1] ?? '').length ? mount : best), [])
+  const [, , type] = enclosing.reduce(
+    (best, mount) => ((mount[1] ?? '').length >= (best[1] ?? '').length ? mount : best),
+    []
+  )
   process.out(`mount type of "${path}": ${type === 'tmpfs' ? type : ext4Magic}`)
   return true
 }
@@ -105,10 +121,16 @@ function* printStat(
   return typeof entry !== 'string'
 }
 
-const formatPermissions = (mode: number): string => [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
+const formatPermissions = (mode: number): string =>
+  [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
 
 /** Formats a mode as Go does, with the type and special bits before the permissions. */
 function formatMode({ kind, mode }: ShellFileEntry): string {
-  const special = [kind === 'directory' ? 'd' : '', mode & 0o4000 ? 'u' : '', mode & 0o2000 ? 'g' : '', mode & 0o1000 ? 't' : ''].join('')
+  const special = [
+    kind === 'directory' ? 'd' : '',
+    mode & 0o4000 ? 'u' : '',
+    mode & 0o2000 ? 'g' : '',
+    mode & 0o1000 ? 't' : ''
+  ].join('')
   return (special === '' ? '-' : special) + formatPermissions(mode)
 }

@@ -1,4 +1,5 @@
-// Implements agnhost's `mtlsserver` and `mtlsclient`, which authenticate each other with pod certificates and a trust bundle.
+// Implements agnhost's `mtlsserver` and `mtlsclient`, which authenticate each other with pod certificates and a trust
+// bundle.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { GoFlags } from '../go-flags.js'
@@ -55,15 +56,30 @@ export function* mtlsServer(process: ProgramContext, args: readonly string[]): F
 }
 
 export function mtlsClient(process: ProgramContext, args: readonly string[]): ProgramHandlers {
-  const [url, credentialFile = '', trustFile = ''] = requiredFlags(args, 'fetch-url client-cred-bundle server-trust-bundle')
+  const [url, credentialFile = '', trustFile = ''] = requiredFlags(
+    args,
+    'fetch-url client-cred-bundle server-trust-bundle'
+  )
   if (url === undefined) return fail(process, 'missing required flags')
   const [, host = '', port = 443, path = '/'] = /^https:\/\/([\w.-]+)(?::(\d+))?(\/.*)?$/.exec(url) ?? []
   if (host === '') return fail(process, 'invalid --fetch-url: this stand-in takes https://HOST[:PORT][/PATH]')
-  const request = { scheme: 'https', host, port: Number(port), method: 'GET', path, headers: {}, timeoutMs: pollIntervalMs } as const
+  const request = {
+    scheme: 'https',
+    host,
+    port: Number(port),
+    method: 'GET',
+    path,
+    headers: {},
+    timeoutMs: pollIntervalMs
+  } as const
   function* poll(): Flow<string | undefined> {
     const client = yield* readBundles(process, credentialFile, trustFile)
     if (typeof client === 'string') return client
-    const response = yield* process.fetch({ ...request, trust: { serverName: host, client }, podCaPem: client.podCaPem })
+    const response = yield* process.fetch({
+      ...request,
+      trust: { serverName: host, client },
+      podCaPem: client.podCaPem
+    })
     if (response === undefined) return `while getting URL: no trusted server answers at ${url}`
     if (response.status >= 300) return `non-2xx status ${response.status}`
     return void process.err(`Got response body: ${new TextDecoder().decode(response.body)}`)

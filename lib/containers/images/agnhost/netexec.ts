@@ -1,4 +1,5 @@
-// Implements agnhost's `netexec`. Tests use this server to make a pod report its identity, dial other pods, run a command or exit.
+// Implements agnhost's `netexec`. Tests use this server to make a pod report its identity, dial other pods, run a
+// command or exit.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues, type SocketAddress } from '../../../io/sockets/index.js'
@@ -20,10 +21,15 @@ export function* netexec(process: ProgramContext, args: readonly string[]): Flow
     'http-port udp-port http-override delay-shutdown udp-listen-addresses tls-cert-file tls-private-key-file sctp-port'
   )
   const certFile = flags.text('tls-cert-file')
-  const tls = certFile === '' ? undefined : yield* loadCertificate(process, certFile, flags.text('tls-private-key-file'))
-  const noSctp = ['', '-1'].includes(flags.text('sctp-port')) ? undefined : '--sctp-port is not supported by this stand-in'
+  const tls =
+    certFile === '' ? undefined : yield* loadCertificate(process, certFile, flags.text('tls-private-key-file'))
+  const noSctp = ['', '-1'].includes(flags.text('sctp-port'))
+    ? undefined
+    : '--sctp-port is not supported by this stand-in'
   const error =
-    flags.unknown === undefined ? (noSctp ?? (typeof tls === 'string' ? tls : undefined)) : `Error: unknown flag: ${flags.unknown}`
+    flags.unknown === undefined
+      ? (noSctp ?? (typeof tls === 'string' ? tls : undefined))
+      : `Error: unknown flag: ${flags.unknown}`
   if (error !== undefined || typeof tls === 'string') {
     process.err(error ?? '')
     process.exit(1)
@@ -42,7 +48,8 @@ export function* netexec(process: ProgramContext, args: readonly string[]): Flow
       process.out(`GET ${effectiveRequest.path}`)
       return handle(server, effectiveRequest)
     },
-    onData: ({ bytes, client, listener }) => handleUdpCommand(process, decodeUtf8(bytes).trim().toLowerCase(), client, listener.port),
+    onData: ({ bytes, client, listener }) =>
+      handleUdpCommand(process, decodeUtf8(bytes).trim().toLowerCase(), client, listener.port),
     signal(signal) {
       server.isShuttingDown = true
       if (signal === 'SIGTERM' || signal === 'SIGINT') exit(process, 0, delayMs)
@@ -57,7 +64,12 @@ interface Server {
 }
 
 /** Handles a UDP command. An unknown command gets no response. */
-function handleUdpCommand(process: ProgramContext, command: string, { address, port }: SocketAddress, ownPort: number): SocketReply {
+function handleUdpCommand(
+  process: ProgramContext,
+  command: string,
+  { address, port }: SocketAddress,
+  ownPort: number
+): SocketReply {
   const responses: Readonly<Record<string, string>> = {
     hostname: process.pod.hostname,
     clientip: joinHostPort(address, port),
@@ -68,7 +80,9 @@ function handleUdpCommand(process: ProgramContext, command: string, { address, p
     : Object.hasOwn(responses, command)
       ? responses[command]
       : undefined
-  return response === undefined ? { bytes: new Uint8Array(0), hangsUp: 'reset' } : { bytes: new TextEncoder().encode(response) }
+  return response === undefined
+    ? { bytes: new Uint8Array(0), hangsUp: 'reset' }
+    : { bytes: new TextEncoder().encode(response) }
 }
 
 function exit(process: ProgramContext, code: number, delayMs: number): void {
@@ -135,11 +149,17 @@ function* dial(
   const errors: string[] = []
   for (let i = 0; i < count; i++) {
     const response =
-      kind === 'http' ? yield* get(process, host, Number(port), `/${request}`) : yield* sendDatagram(process, host, port, request)
-    if (response === undefined) errors.push(`dial ${kind === 'http' ? 'tcp' : 'udp'} ${joinHostPort(host, port)}: no answer`)
+      kind === 'http'
+        ? yield* get(process, host, Number(port), `/${request}`)
+        : yield* sendDatagram(process, host, port, request)
+    if (response === undefined)
+      errors.push(`dial ${kind === 'http' ? 'tcp' : 'udp'} ${joinHostPort(host, port)}: no answer`)
     else responses.push(response)
   }
-  return textResponse(200, JSON.stringify({ ...(responses.length > 0 && { responses }), ...(errors.length > 0 && { errors }) }))
+  return textResponse(
+    200,
+    JSON.stringify({ ...(responses.length > 0 && { responses }), ...(errors.length > 0 && { errors }) })
+  )
 }
 
 function* get(process: ProgramContext, host: string, port: number, path: string): Flow<string | undefined> {
@@ -148,7 +168,10 @@ function* get(process: ProgramContext, host: string, port: number, path: string)
 }
 
 function* sendDatagram(process: ProgramContext, host: string, port: string, request: string): Flow<string | undefined> {
-  const response = yield* process.exchange({ transport: 'UDP', host, port: Number(port) }, new TextEncoder().encode(request))
+  const response = yield* process.exchange(
+    { transport: 'UDP', host, port: Number(port) },
+    new TextEncoder().encode(request)
+  )
   return response && decodeUtf8(response)
 }
 
@@ -178,5 +201,8 @@ function* shell(process: ProgramContext, command: string): Flow<ProgramResponse>
   if (!result.ok) return jsonResponse({ error: result.error.detail })
   const { code, stdout, stderr } = result.value
   const output = decodeUtf8(stdout) + decodeUtf8(stderr)
-  return textResponse(200, JSON.stringify({ ...(output !== '' && { output }), ...(code !== 0 && { error: `exit status ${code}` }) }))
+  return textResponse(
+    200,
+    JSON.stringify({ ...(output !== '' && { output }), ...(code !== 0 && { error: `exit status ${code}` }) })
+  )
 }

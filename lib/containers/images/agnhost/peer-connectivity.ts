@@ -1,4 +1,5 @@
-// The agnhost servers that contact each other, to test whether pods can reach one another and which source address they see.
+// The agnhost servers that contact each other, to test whether pods can reach one another and which source address they
+// see.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { getOwn, joinHostPort, setOwn, splitHostPort } from '../../../runtime/std/index.js'
@@ -22,10 +23,17 @@ interface NettestState {
   StillContactingPeers: boolean
 }
 
-/** Every pod of a Service sends requests to every other. `/status` reports whether this pod has exchanged requests with all of them. */
+/**
+ * Every pod of a Service sends requests to every other. `/status` reports whether this pod has exchanged requests with
+ * all of them.
+ */
 export function nettest(process: ProgramContext, args: readonly string[]): ProgramHandlers {
   const flags = new GoFlags(args, 'port peers service namespace delay-shutdown')
-  const [service, port, peers] = [flags.text('service', 'nettest'), flags.number('port', 8080), flags.number('peers', 8)]
+  const [service, port, peers] = [
+    flags.text('service', 'nettest'),
+    flags.number('port', 8080),
+    flags.number('peers', 8)
+  ]
   const { hostname: Hostname } = process.pod
   const state: NettestState = { Hostname, Sent: {}, Received: {}, Errors: [], Log: [], StillContactingPeers: true }
   process.run(contactPeers(process, state, `${service}.${flags.text('namespace', 'default')}.svc.cluster.local`, port))
@@ -76,8 +84,18 @@ function* contactPeers(process: ProgramContext, state: NettestState, name: strin
   for (let round = 0; round < roundsMax; round++) {
     for (const host of yield* process.resolve(name)) {
       log(`Attempting to contact http://${joinHostPort(host, port)}`)
-      const body = encoder.encode(JSON.stringify({ Dest: `http://${joinHostPort(host, port)}`, Source: state.Hostname }))
-      const response = yield* process.fetch({ host, port, method: 'POST', path: '/write', headers: {}, body, timeoutMs })
+      const body = encoder.encode(
+        JSON.stringify({ Dest: `http://${joinHostPort(host, port)}`, Source: state.Hostname })
+      )
+      const response = yield* process.fetch({
+        host,
+        port,
+        method: 'POST',
+        path: '/write',
+        headers: {},
+        body,
+        timeoutMs
+      })
       if (response?.status !== 200) log(`Warning: unable to contact the endpoint "http://${joinHostPort(host, port)}"`)
       else {
         const { Hostname } = JSON.parse(decoder.decode(response.body)) as { Hostname: string }
@@ -89,7 +107,11 @@ function* contactPeers(process: ProgramContext, state: NettestState, name: strin
   state.StillContactingPeers = false
 }
 
-function* get(process: ProgramContext, to: string, path: string): Flow<{ readonly status: number; readonly body: string } | undefined> {
+function* get(
+  process: ProgramContext,
+  to: string,
+  path: string
+): Flow<{ readonly status: number; readonly body: string } | undefined> {
   const [host, port] = splitHostPort(to)
   const response = yield* process.fetch({ host, port: Number(port || 80), method: 'GET', path, headers: {}, timeoutMs })
   return response && { status: response.status, body: decoder.decode(response.body) }
@@ -115,7 +137,9 @@ export function noSnatTest(process: ProgramContext, args: readonly string[]): Pr
         const observedIp = (yield* get(process, to, '/whoami'))?.body.split(':', 1)[0]
         if (observedIp === undefined) errors.push(`Get "http://${to}/whoami": connection refused`)
         else if (observedIp !== POD_IP)
-          errors.push(`Returned ip "${observedIp}" != my Pod ip "${POD_IP}"${observedIp === NODE_IP ? ', == my Node ip - SNAT' : ''}`)
+          errors.push(
+            `Returned ip "${observedIp}" != my Pod ip "${POD_IP}"${observedIp === NODE_IP ? ', == my Node ip - SNAT' : ''}`
+          )
       }
       return errors.length === 0 ? textResponse(200, '') : textResponse(500, errors.join(', '))
     }
@@ -123,11 +147,15 @@ export function noSnatTest(process: ProgramContext, args: readonly string[]): Pr
 }
 
 export function noSnatTestProxy(process: ProgramContext, args: readonly string[]): ProgramHandlers {
-  return serveHttp(process, new GoFlags(args, 'port').number('port', 31_235), function* ({ path }): Flow<ProgramResponse> {
-    const { target = '', ips = '' } = parseQuery(path)
-    const response = yield* get(process, target, `/checknosnat?ips=${ips}`)
-    return response === undefined
-      ? textResponse(500, `error querying "http://${target}/checknosnat"`)
-      : textResponse(response.status, response.body)
-  })
+  return serveHttp(
+    process,
+    new GoFlags(args, 'port').number('port', 31_235),
+    function* ({ path }): Flow<ProgramResponse> {
+      const { target = '', ips = '' } = parseQuery(path)
+      const response = yield* get(process, target, `/checknosnat?ips=${ips}`)
+      return response === undefined
+        ? textResponse(500, `error querying "http://${target}/checknosnat"`)
+        : textResponse(response.status, response.body)
+    }
+  )
 }

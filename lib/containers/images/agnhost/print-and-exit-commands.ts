@@ -22,7 +22,8 @@ export function* connect(process: ProgramContext, args: readonly string[]): Flow
     const protocol = flags.text('protocol', 'tcp')
     const isUdp = protocol === 'udp'
     if (!isUdp && protocol !== 'tcp') return `UNKNOWN: this stand-in does not support protocol "${protocol}"`
-    if (host === undefined || port === undefined) return `UNKNOWN: address ${flags.rest[0] ?? ''}: missing port in address`
+    if (host === undefined || port === undefined)
+      return `UNKNOWN: address ${flags.rest[0] ?? ''}: missing port in address`
     if ((yield* process.resolve(host)).length === 0) return `DNS: lookup ${host}: no such host`
     const command = ['nc', isUdp ? '-u' : '-z', '-w', String(Math.ceil(timeoutMs / 1000)), host, port]
     const result = yield* process.exec(command, timeoutMs + 1000, isUdp ? 'hostname\n' : undefined)
@@ -45,7 +46,9 @@ function* readLines(process: ProgramContext, file: string): Flow<readonly string
 const resolverList = (keyword: string) =>
   function* (process: ProgramContext): Flow<ProgramHandlers> {
     const lines = yield* readLines(process, '/etc/resolv.conf')
-    const found = lines.flatMap(line => (line.startsWith(`${keyword} `) ? line.slice(keyword.length).trim().split(/\s+/) : []))
+    const found = lines.flatMap(line =>
+      line.startsWith(`${keyword} `) ? line.slice(keyword.length).trim().split(/\s+/) : []
+    )
     process.out(found.join(','))
     process.exit(0)
     return noHandlers
@@ -69,7 +72,9 @@ export function logsGenerator(process: ProgramContext, args: readonly string[]):
   const total = flags.number('log-lines-total', 0)
   const durationOfRunMs = durationMs(flags.text('run-duration', '0')) ?? 0
   if (!(total > 0) || durationOfRunMs <= 0) {
-    process.err(total > 0 ? `Invalid duration: ${flags.text('run-duration', '0')}` : `Invalid total number of lines: ${total}`)
+    process.err(
+      total > 0 ? `Invalid duration: ${flags.text('run-duration', '0')}` : `Invalid total number of lines: ${total}`
+    )
     process.exit(255)
     return noHandlers
   }

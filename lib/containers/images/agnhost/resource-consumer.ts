@@ -10,7 +10,10 @@ import { parseQuery, serveHttp, textResponse } from '../web/http-server.js'
 
 const decoder = new TextDecoder()
 const timeoutMs = 10_000
-const validateParameters = (parameters: Readonly<Record<string, string>>, names: readonly string[]): ProgramResponse | undefined => {
+const validateParameters = (
+  parameters: Readonly<Record<string, string>>,
+  names: readonly string[]
+): ProgramResponse | undefined => {
   if (names.some(name => (parameters[name] ?? '') === '')) return textResponse(400, 'not given function argument\n')
   const isInvalid = names.some(name => name !== 'metric' && !Number.isFinite(Number(parameters[name])))
   return isInvalid ? textResponse(400, 'incorrect function argument\n') : undefined
@@ -39,7 +42,9 @@ export function resourceConsumer(process: ProgramContext, args: readonly string[
     if (route === '/metrics') {
       return textResponse(
         200,
-        [...metrics].map(([name, value]) => `# HELP ${name} info message.\n# TYPE ${name} gauge\n${name} ${value.toFixed(6)}\n`).join('')
+        [...metrics]
+          .map(([name, value]) => `# HELP ${name} info message.\n# TYPE ${name} gauge\n${name} ${value.toFixed(6)}\n`)
+          .join('')
       )
     }
     if (method !== 'POST') return textResponse(400, 'bad request\n')
@@ -66,7 +71,11 @@ export function resourceConsumerController(process: ProgramContext, args: readon
   const flags = new GoFlags(args, 'port consumer-port consumer-service-name consumer-service-namespace')
   const host = `${flags.text('consumer-service-name', 'resource-consumer')}.${flags.text('consumer-service-namespace', 'default')}.svc.cluster.local`
   const port = flags.number('consumer-port', 8080)
-  const sizes = { millicores: 'requestSizeMillicores', megabytes: 'requestSizeMegabytes', delta: 'requestSizeMetrics' } as const
+  const sizes = {
+    millicores: 'requestSizeMillicores',
+    megabytes: 'requestSizeMegabytes',
+    delta: 'requestSizeMetrics'
+  } as const
   return serveHttp(process, flags.number('port', 8080), function* ({ method, path, body }): Flow<ProgramResponse> {
     const route = path.split('?', 1)[0] ?? ''
     if (method !== 'POST') return textResponse(400, 'bad request\n')
@@ -75,13 +84,21 @@ export function resourceConsumerController(process: ProgramContext, args: readon
     const parameters = { ...parseQuery(`?${decoder.decode(body)}`), ...parseQuery(path) }
     const errorResponse = validateParameters(parameters, [amount, 'durationSec', sizes[amount]])
     const size = Number(parameters[sizes[amount]])
-    if (errorResponse !== undefined || size <= 0) return errorResponse ?? textResponse(400, 'incorrect function argument\n')
+    if (errorResponse !== undefined || size <= 0)
+      return errorResponse ?? textResponse(400, 'incorrect function argument\n')
     let output = ''
     for (let remaining = Number(parameters[amount]); remaining > 0; remaining -= size) {
       const share = Math.min(remaining, size)
       const query = new Map(Object.entries({ ...parameters, [amount]: String(share) }))
       const form = [...query].map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join('&')
-      const response = yield* process.fetch({ host, port, method: 'POST', path: `${route}?${form}`, headers: {}, timeoutMs })
+      const response = yield* process.fetch({
+        host,
+        port,
+        method: 'POST',
+        path: `${route}?${form}`,
+        headers: {},
+        timeoutMs
+      })
       output += response === undefined ? 'Failed to connect to consumer\n' : `Consumed ${share} ${amount}\n`
     }
     return textResponse(200, output)

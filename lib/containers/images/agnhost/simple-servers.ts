@@ -56,7 +56,8 @@ export function* porter(process: ProgramContext, args: readonly string[]): Flow<
     const port = Number(digits)
     if (digits === '') continue
     if (transport === 'UDP') process.listenWithFixedReply('UDP', port, encoder.encode(value))
-    else if (transport === 'SCTP') process.err(`server on port "${port}" failed: SCTP is not supported by this stand-in`)
+    else if (transport === 'SCTP')
+      process.err(`server on port "${port}" failed: SCTP is not supported by this stand-in`)
     else {
       const { CERT_FILE = 'localhost.crt', KEY_FILE = 'localhost.key' } = process.env
       const tls = transport === 'TLS' ? yield* loadCertificate(process, CERT_FILE, KEY_FILE) : undefined
@@ -65,9 +66,17 @@ export function* porter(process: ProgramContext, args: readonly string[]): Flow<
       else process.listenHttp(port, tls)
     }
   }
-  const http = ({ method, localPort = 0 }: { readonly method: string; readonly localPort?: number }): ProgramResponse => {
+  const http = ({
+    method,
+    localPort = 0
+  }: {
+    readonly method: string
+    readonly localPort?: number
+  }): ProgramResponse => {
     const body = bodies.get(localPort) ?? ''
-    return flags.is('json-response') ? jsonResponse({ Method: method, Body: body }) : textResponse(200, body, detectContentType(body))
+    return flags.is('json-response')
+      ? jsonResponse({ Method: method, Body: body })
+      : textResponse(200, body, detectContentType(body))
   }
   return { http, signal: exitOnTermination(process) }
 }
@@ -92,14 +101,22 @@ export function fakeGitServer(process: ProgramContext, _args: readonly string[])
 
 /** Serves any file in the container by its path. */
 export function testWebserver(process: ProgramContext, args: readonly string[]): ProgramHandlers {
-  return serveHttp(process, new GoFlags(args, 'port').number('port', 80), function* ({ path: target }): Flow<ProgramResponse> {
-    const path = normalizeRequestPath(target)
-    const entry = path === undefined ? null : yield* process.readEntry(path.replace(/(.)\/$/, '$1'))
-    if (path === undefined || entry === null) return textResponse(404, '404 page not found\n')
-    if (entry.kind === 'file')
-      return { status: 200, contentType: mediaTypesByExtension.get(extensionOf(path)) ?? 'text/plain; charset=utf-8', body: entry.bytes }
-    if (!path.endsWith('/')) return { ...textResponse(301, ''), headers: { location: `${path}/` } }
-    const links = entry.names.map(name => `<a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a>\n`)
-    return textResponse(200, `<pre>\n${links.join('')}</pre>\n`, 'text/html; charset=utf-8')
-  })
+  return serveHttp(
+    process,
+    new GoFlags(args, 'port').number('port', 80),
+    function* ({ path: target }): Flow<ProgramResponse> {
+      const path = normalizeRequestPath(target)
+      const entry = path === undefined ? null : yield* process.readEntry(path.replace(/(.)\/$/, '$1'))
+      if (path === undefined || entry === null) return textResponse(404, '404 page not found\n')
+      if (entry.kind === 'file')
+        return {
+          status: 200,
+          contentType: mediaTypesByExtension.get(extensionOf(path)) ?? 'text/plain; charset=utf-8',
+          body: entry.bytes
+        }
+      if (!path.endsWith('/')) return { ...textResponse(301, ''), headers: { location: `${path}/` } }
+      const links = entry.names.map(name => `<a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a>\n`)
+      return textResponse(200, `<pre>\n${links.join('')}</pre>\n`, 'text/html; charset=utf-8')
+    }
+  )
 }

@@ -1,4 +1,5 @@
-// The plain TCP servers of agnhost. One resets every client that sends data, and the other is used to test `kubectl port-forward`.
+// The plain TCP servers of agnhost. One resets every client that sends data, and the other is used to test
+// `kubectl port-forward`.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
@@ -22,9 +23,18 @@ export function tcpReset(process: ProgramContext, args: readonly string[]): Prog
   }
 }
 
-/** Accepts one connection and waits for any expected client data. It then sends the configured number of chunks of `x`, and exits. */
+/**
+ * Accepts one connection and waits for any expected client data. It then sends the configured number of chunks of `x`,
+ * and exits.
+ */
 export function portForwardTester(process: ProgramContext): ProgramHandlers {
-  const { BIND_PORT = '', EXPECTED_CLIENT_DATA: expected = '', CHUNKS = '', CHUNK_SIZE = '', CHUNK_INTERVAL = '' } = process.env
+  const {
+    BIND_PORT = '',
+    EXPECTED_CLIENT_DATA: expected = '',
+    CHUNKS = '',
+    CHUNK_SIZE = '',
+    CHUNK_INTERVAL = ''
+  } = process.env
   const sizes = [BIND_PORT, CHUNKS, CHUNK_SIZE, CHUNK_INTERVAL].map(Number)
   const [port = 0, chunks = 0, size = 0, intervalMs = 0] = sizes
   if (sizes.some(number => !Number.isInteger(number) || number < 0)) {

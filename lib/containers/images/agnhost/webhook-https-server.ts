@@ -1,4 +1,5 @@
-// The HTTPS server that agnhost's webhooks share. It loads a certificate from files, and handles review requests in JSON.
+// The HTTPS server that agnhost's webhooks share. It loads a certificate from files, and handles review requests in
+// JSON.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { GoFlags } from '../go-flags.js'
@@ -29,7 +30,10 @@ export interface ReviewRequest {
 export interface ReviewedObject {
   readonly metadata?: { readonly name?: string; readonly labels?: Readonly<Record<string, string>> }
   readonly data?: Readonly<Record<string, string>>
-  readonly spec?: { readonly containers?: readonly NamedContainer[]; readonly initContainers?: readonly NamedContainer[] }
+  readonly spec?: {
+    readonly containers?: readonly NamedContainer[]
+    readonly initContainers?: readonly NamedContainer[]
+  }
   readonly stdin?: boolean
   readonly container?: string
 }
@@ -41,7 +45,11 @@ export interface NamedContainer {
 /** Returns the review response without its `uid`, or undefined for an unknown path. */
 export type ReviewHandler = (path: string, request: ReviewRequest, flags: GoFlags) => object | undefined | Flow<object>
 
-export function* serveReviews(process: ProgramContext, args: readonly string[], handler: ReviewHandler): Flow<ProgramHandlers> {
+export function* serveReviews(
+  process: ProgramContext,
+  args: readonly string[],
+  handler: ReviewHandler
+): Flow<ProgramHandlers> {
   const flags = new GoFlags(args, 'tls-cert-file tls-private-key-file port sidecar-image v')
   const [certPem, keyPem] = [
     yield* readTextFile(process, flags.text('tls-cert-file')),
@@ -63,7 +71,11 @@ export function* serveReviews(process: ProgramContext, args: readonly string[], 
       const response = result !== undefined && 'next' in result ? yield* result : result
       if (response === undefined) return textResponse(404, '404 page not found\n')
       const { kind, apiVersion, request } = review
-      return textResponse(200, JSON.stringify({ kind, apiVersion, response: { uid: request.uid, ...response } }), 'application/json')
+      return textResponse(
+        200,
+        JSON.stringify({ kind, apiVersion, response: { uid: request.uid, ...response } }),
+        'application/json'
+      )
     },
     signal: exitOnTermination(process)
   }

@@ -26,7 +26,9 @@ const validateData = (resource: string, request: ReviewRequest): object => {
     : resource === 'configmap'
       ? 'the configmap contains unwanted key and value'
       : 'the custom resource contains unwanted data'
-  return value === (isDeletion ? 'webhook-nondeletable' : 'webhook-disallow') ? { allowed: false, status: { reason } } : allowed
+  return value === (isDeletion ? 'webhook-nondeletable' : 'webhook-disallow')
+    ? { allowed: false, status: { reason } }
+    : allowed
 }
 
 /** Mutates an object in two stages. The second stage applies only after the first. */
@@ -37,7 +39,8 @@ function mutateInStages({ object }: ReviewRequest): object {
 
 function addLabel({ object }: ReviewRequest): object {
   const { labels } = object?.metadata ?? {}
-  if (labels === undefined || Object.keys(labels).length === 0) return allowWithPatch('/metadata/labels', { 'added-label': 'yes' })
+  if (labels === undefined || Object.keys(labels).length === 0)
+    return allowWithPatch('/metadata/labels', { 'added-label': 'yes' })
   if (labels['added-label'] === undefined) return allowWithPatch('/metadata/labels/added-label', 'yes')
   return labels['added-label'] === 'yes' ? allowed : allowWithPatch('/metadata/labels/added-label', 'yes', 'replace')
 }
@@ -62,14 +65,18 @@ const hasContainer = (containers: readonly NamedContainer[] | undefined, name: s
 
 function withInitContainer({ object }: ReviewRequest): object {
   const name = 'webhook-added-init-container'
-  if (object?.metadata?.name !== 'webhook-to-be-mutated' || hasContainer(object.spec?.initContainers, name)) return allowed
+  if (object?.metadata?.name !== 'webhook-to-be-mutated' || hasContainer(object.spec?.initContainers, name))
+    return allowed
   return allowWithPatch('/spec/initContainers', [{ image: 'webhook-added-image', name, resources: {} }])
 }
 
 function withSidecar({ object }: ReviewRequest, image: string): object {
   const name = 'webhook-added-sidecar'
-  if (image === '') return { allowed: false, status: { code: 500, message: 'No image specified by the sidecar-image parameter' } }
-  return hasContainer(object?.spec?.containers, name) ? allowed : allowWithPatch('/spec/containers/-', { image, name, resources: {} })
+  if (image === '')
+    return { allowed: false, status: { code: 500, message: 'No image specified by the sidecar-image parameter' } }
+  return hasContainer(object?.spec?.containers, name)
+    ? allowed
+    : allowWithPatch('/spec/containers/-', { image, name, resources: {} })
 }
 
 const validateAttach = ({ name, object }: ReviewRequest): object =>
@@ -102,7 +109,9 @@ export const webhook = (process: ProgramContext, args: readonly string[]): Flow<
       case '/mutating-custom-resource':
         return mutateInStages(request)
       case '/crd':
-        return request.object?.metadata?.labels?.[testKey] === 'webhook-disallow' ? deny('the crd contains unwanted label') : allowed
+        return request.object?.metadata?.labels?.[testKey] === 'webhook-disallow'
+          ? deny('the crd contains unwanted label')
+          : allowed
       default:
         return undefined
     }

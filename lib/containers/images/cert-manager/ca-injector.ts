@@ -30,13 +30,21 @@ const targets = [
   '/apis/apiregistration.k8s.io/v1/apiservices',
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 ]
-const injectAnnotations = ['inject-ca-from', 'inject-ca-from-secret', 'inject-apiserver-ca'].map(name => `cert-manager.io/${name}`)
+const injectAnnotations = ['inject-ca-from', 'inject-ca-from-secret', 'inject-apiserver-ca'].map(
+  name => `cert-manager.io/${name}`
+)
 const allowInjectionAnnotation = 'cert-manager.io/allow-direct-injection'
 const clusterCaFile = '/var/run/secrets/kubernetes.io/serviceaccount/ca.crt'
 const fieldManager = 'cert-manager-cainjector'
 
-/** Returns the patch that sets `caBundle`, which is in base64. Returns undefined if the object already has it or needs none. */
-export function caBundlePatch({ apiVersion, kind, metadata, webhooks, spec }: InjectionTarget, caBundle: string): object | undefined {
+/**
+ * Returns the patch that sets `caBundle`, which is in base64. Returns undefined if the object already has it or needs
+ * none.
+ */
+export function caBundlePatch(
+  { apiVersion, kind, metadata, webhooks, spec }: InjectionTarget,
+  caBundle: string
+): object | undefined {
   const base = { apiVersion, kind, metadata: { name: metadata.name } }
   if (webhooks !== undefined) {
     if (webhooks.every(({ clientConfig }) => clientConfig?.caBundle === caBundle)) return undefined
@@ -81,7 +89,9 @@ export class CaInjector {
     const change = target && caBundlePatch(target, caBundle)
     if (change === undefined) return true
     const path = `${objectPath(list, meta)}?fieldManager=${fieldManager}&force=true`
-    const applied = yield* requestApi(this.#process, 'PATCH', path, change, { 'content-type': 'application/apply-patch+yaml' })
+    const applied = yield* requestApi(this.#process, 'PATCH', path, change, {
+      'content-type': 'application/apply-patch+yaml'
+    })
     if (applied?.status === 200) this.#informer.recordWrite(list, applied.body as InjectionTarget)
     else this.#process.err(`could not tell ${target?.kind} ${meta.name} whom to trust: ${errorMessageOf(applied)}`)
     return applied?.status === 200
@@ -89,11 +99,15 @@ export class CaInjector {
 
   /** Returns the CA bundle that the annotations request, or undefined if it does not exist yet or may not be used. */
   *#caBundleFor(annotations: Readonly<Record<string, string>>): Flow<string | undefined> {
-    const [fromCertificate, fromSecret, fromCluster] = injectAnnotations.map(annotation => getOwn(annotations, annotation))
+    const [fromCertificate, fromSecret, fromCluster] = injectAnnotations.map(annotation =>
+      getOwn(annotations, annotation)
+    )
     if (fromCertificate !== undefined) {
       const [namespace = '', name = ''] = fromCertificate.split('/')
       const certificate = yield* this.#informer.read<Certificate>(certificatesPath, { namespace, name })
-      const secret = certificate && (yield* this.#informer.read<TlsSecret>(secretsPath, { namespace, name: certificate.spec.secretName }))
+      const secret =
+        certificate &&
+        (yield* this.#informer.read<TlsSecret>(secretsPath, { namespace, name: certificate.spec.secretName }))
       return secret !== undefined && ownerOf(secret) === name ? secret.data?.['ca.crt'] : undefined
     }
     if (fromSecret !== undefined) {

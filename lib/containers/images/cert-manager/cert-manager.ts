@@ -28,7 +28,10 @@ const image = (name: string, program: Program, formerNames: readonly string[] = 
 /** Responds to health and metrics requests on every port that the pod declares. */
 function serveHealth(process: ProgramContext): ProgramHandlers {
   for (const { port } of process.declaredPorts) process.listenHttp(port)
-  return { http: () => ({ status: 200, body: 'ok' }), signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0)) }
+  return {
+    http: () => ({ status: 200, body: 'ok' }),
+    signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0))
+  }
 }
 
 const controller: Program = {
@@ -63,10 +66,15 @@ const webhook: Program = {
   }
 }
 
-/** Issues a certificate from the CA that all replicas share in a Secret. cainjector passes that CA to the API server. */
+/**
+ * Issues a certificate from the CA that all replicas share in a Secret. cainjector passes that CA to the API server.
+ */
 function* servingCertificate(process: ProgramContext): Flow<Certificate | string> {
   const flags = flagsOf(process)
-  const [namespace, name] = [flags.text('dynamic-serving-ca-secret-namespace'), flags.text('dynamic-serving-ca-secret-name')]
+  const [namespace, name] = [
+    flags.text('dynamic-serving-ca-secret-namespace'),
+    flags.text('dynamic-serving-ca-secret-name')
+  ]
   const hosts = process.argv.flatMap(arg => /^--dynamic-serving-dns-names=(.+)$/.exec(arg)?.[1]?.split(',') ?? [])
   const key = { algorithm: 'ECDSA', sizeBits: 384, encoding: 'PKCS1' } as const
   const order = { key, usages: ['digital signature'], fromMs: process.nowMs, untilMs: process.nowMs + yearMs }
@@ -89,7 +97,14 @@ function* servingCertificate(process: ProgramContext): Flow<Certificate | string
   const { data = {} } = found.body as { readonly data?: Readonly<Record<string, string>> }
   const authority = { certPem: atob(data['tls.crt'] ?? ''), keyPem: atob(data['tls.key'] ?? '') }
   const names = hosts.map(value => ({ kind: 'dns', value }) as const)
-  return yield* process.issue({ ...order, authority, subject: {}, names, isAuthority: false, usages: [...order.usages, 'server auth'] })
+  return yield* process.issue({
+    ...order,
+    authority,
+    subject: {},
+    names,
+    isAuthority: false,
+    usages: [...order.usages, 'server auth']
+  })
 }
 
 const retryMs = 5_000
@@ -105,7 +120,10 @@ const startupapicheck: Program = {
     const issuerRef = { name: 'cmapichecker' }
     const probes = {
       certificaterequests: { kind: 'CertificateRequest', spec: { request: btoa('cmapichecker'), issuerRef } },
-      certificates: { kind: 'Certificate', spec: { secretName: 'cmapichecker', dnsNames: ['cmapichecker.example'], issuerRef } }
+      certificates: {
+        kind: 'Certificate',
+        spec: { secretName: 'cmapichecker', dnsNames: ['cmapichecker.example'], issuerRef }
+      }
     }
     const dryRunCreate = function* (list: keyof typeof probes): Flow<InClusterResponse | undefined> {
       const path = `/apis/cert-manager.io/v1/namespaces/${namespace}/${list}?dryRun=All`
@@ -115,7 +133,10 @@ const startupapicheck: Program = {
     const check = function* (): Flow<void> {
       for (const untilMs = process.nowMs + waitMs; ; yield* sleep('cluster', retryMs)) {
         const created = yield* dryRunCreate('certificaterequests')
-        if (created?.status === 201 || (created?.status === 403 && (yield* dryRunCreate('certificates'))?.status === 201)) {
+        if (
+          created?.status === 201 ||
+          (created?.status === 403 && (yield* dryRunCreate('certificates'))?.status === 201)
+        ) {
           process.out('The cert-manager API is ready')
           return process.exit(0)
         }

@@ -76,16 +76,36 @@ export interface ConditionReason {
 const dayMs = 86_400_000
 const durationDefaultMs = 90 * dayMs
 const usagesDefault = ['digital signature', 'key encipherment']
-const subjectFields = ['organizations', 'countries', 'organizationalUnits', 'localities', 'provinces', 'streetAddresses', 'postalCodes']
+const subjectFields = [
+  'organizations',
+  'countries',
+  'organizationalUnits',
+  'localities',
+  'provinces',
+  'streetAddresses',
+  'postalCodes'
+]
 /** Fields that would change the certificate or its Secret, but that the stand-in does not support. */
-const unsupportedFields = ['literalSubject', 'otherNames', 'nameConstraints', 'signatureAlgorithm', 'keystores', 'renewal']
+const unsupportedFields = [
+  'literalSubject',
+  'otherNames',
+  'nameConstraints',
+  'signatureAlgorithm',
+  'keystores',
+  'renewal'
+]
 
 const durationOf = ({ duration }: CertificateSpec): number => durationMs(duration ?? '') ?? durationDefaultMs
 
 export function checkUnsupportedFields(spec: CertificateSpec): ConditionReason | undefined {
-  const fields = unsupportedFields.filter(name => (spec as unknown as Readonly<Record<string, unknown>>)[name] !== undefined)
+  const fields = unsupportedFields.filter(
+    name => (spec as unknown as Readonly<Record<string, unknown>>)[name] !== undefined
+  )
   if (fields.length === 0) return undefined
-  return { reason: 'NotSimulated', message: `kabuki's cert-manager does not support ${fields.map(name => `spec.${name}`).join(', ')}` }
+  return {
+    reason: 'NotSimulated',
+    message: `kabuki's cert-manager does not support ${fields.map(name => `spec.${name}`).join(', ')}`
+  }
 }
 
 export function issueOrderOf(
@@ -95,7 +115,8 @@ export function issueOrderOf(
 ): Omit<IssueCertificateRequest, 'authority'> {
   const { algorithm = 'RSA', size, encoding = 'PKCS1', rotationPolicy } = spec.privateKey ?? {}
   const sizeBits = size ?? (algorithm === 'ECDSA' ? 256 : 2048)
-  const names = (kind: SubjectAltName['kind'], values: readonly string[] = []): SubjectAltName[] => values.map(value => ({ kind, value }))
+  const names = (kind: SubjectAltName['kind'], values: readonly string[] = []): SubjectAltName[] =>
+    values.map(value => ({ kind, value }))
   return {
     subject: subjectOf(spec),
     names: [
@@ -131,7 +152,8 @@ export function renewalMs(spec: CertificateSpec, { fromMs, untilMs }: Certificat
   return untilMs - (percentage > 0 && percentage < 100 ? (lifetimeMs * percentage) / 100 : lifetimeMs / 3)
 }
 
-const issuerText = ({ name, kind = '', group = '' }: IssuerRef): string => `${kind || 'Issuer'}.${group || 'cert-manager.io'}/${name}`
+const issuerText = ({ name, kind = '', group = '' }: IssuerRef): string =>
+  `${kind || 'Issuer'}.${group || 'cert-manager.io'}/${name}`
 
 export interface StoredCertificate {
   readonly secret: TlsSecret | undefined
@@ -148,29 +170,43 @@ export function reasonToIssue(
   const because = (reason: string, message: string): ConditionReason => ({ reason, message })
   if (secret === undefined) return because('DoesNotExist', 'Issuing certificate as Secret does not exist')
   for (const [file, description] of [['tls.key', 'private key'] as const, ['tls.crt', 'certificate'] as const])
-    if ((secret.data?.[file] ?? '') === '') return because('MissingData', `Issuing certificate as Secret does not contain a ${description}`)
-  if (typeof facts !== 'object') return because('InvalidKeyPair', `Issuing certificate as Secret contains an invalid key-pair: ${facts}`)
+    if ((secret.data?.[file] ?? '') === '')
+      return because('MissingData', `Issuing certificate as Secret does not contain a ${description}`)
+  if (typeof facts !== 'object')
+    return because('InvalidKeyPair', `Issuing certificate as Secret contains an invalid key-pair: ${facts}`)
   const { annotations = {} } = secret.metadata
-  const { [`${prefix}issuer-name`]: name, [`${prefix}issuer-kind`]: kind, [`${prefix}issuer-group`]: group } = annotations
+  const {
+    [`${prefix}issuer-name`]: name,
+    [`${prefix}issuer-kind`]: kind,
+    [`${prefix}issuer-group`]: group
+  } = annotations
   const issuer = name === undefined ? undefined : issuerText({ name, ...(kind && { kind }), ...(group && { group }) })
   if (issuer !== undefined && issuer !== issuerText(spec.issuerRef))
-    return because('IncorrectIssuer', `Issuing certificate as Secret was previously issued by ${JSON.stringify(issuer)}`)
+    return because(
+      'IncorrectIssuer',
+      `Issuing certificate as Secret was previously issued by ${JSON.stringify(issuer)}`
+    )
   const owner = ownerOf(secret)
   if (owner !== undefined && owner !== metadata.name) return because('IncorrectCertificate', otherOwnerMessage(owner))
   if (facts.differs.includes('key')) return because('SecretMismatch', 'Existing private key is not up to date for spec')
   const isNewSpec = status?.conditions?.find(({ type }) => type === 'Ready')?.observedGeneration !== metadata.generation
-  const durationChange = isNewSpec && Math.abs(facts.untilMs - facts.fromMs - durationOf(spec)) > 1000 ? ['duration'] : []
+  const durationChange =
+    isNewSpec && Math.abs(facts.untilMs - facts.fromMs - durationOf(spec)) > 1000 ? ['duration'] : []
   const differs = [...facts.differs, ...durationChange]
-  if (differs.length > 0) return because('RequestChanged', `The certificate is not up to date for spec: ${differs.join(', ')}`)
+  if (differs.length > 0)
+    return because('RequestChanged', `The certificate is not up to date for spec: ${differs.join(', ')}`)
   const atMs = renewalMs(spec, facts)
-  return nowMs < atMs ? undefined : because('Renewing', `Renewing certificate as renewal was scheduled at ${formatTime(atMs)}`)
+  return nowMs < atMs
+    ? undefined
+    : because('Renewing', `Renewing certificate as renewal was scheduled at ${formatTime(atMs)}`)
 }
 
 const otherOwnerMessage = (owner: string): string =>
   `Secret was issued for ${JSON.stringify(owner)}. If this message is not transient, you might have two conflicting Certificates pointing to the same secret.`
 
 /** The Certificate that a Secret was issued for. */
-export const ownerOf = ({ metadata }: TlsSecret): string | undefined => metadata.annotations?.[`${prefix}certificate-name`]
+export const ownerOf = ({ metadata }: TlsSecret): string | undefined =>
+  metadata.annotations?.[`${prefix}certificate-name`]
 
 // The resulting Secret and status
 
@@ -240,7 +276,10 @@ export function isSecretUpToDate(secret: TlsSecret, desired: ReturnType<typeof d
   )
 }
 
-/** Computes a Certificate's status. `problem` is the reason why it is not ready, if any. `isIssued` is true if it was just issued. */
+/**
+ * Computes a Certificate's status. `problem` is the reason why it is not ready, if any. `isIssued` is true if it was
+ * just issued.
+ */
 export function certificateStatusOf(
   { metadata, spec, status = {} }: Certificate,
   facts: CertificateInfo | undefined,
@@ -285,5 +324,7 @@ export function withCondition(
     lastTransitionTime,
     ...(observedGeneration !== undefined && { observedGeneration })
   } as Condition
-  return existing === undefined ? [...conditions, changed] : conditions.map(condition => (condition === existing ? changed : condition))
+  return existing === undefined
+    ? [...conditions, changed]
+    : conditions.map(condition => (condition === existing ? changed : condition))
 }

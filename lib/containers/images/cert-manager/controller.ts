@@ -33,7 +33,9 @@ const certificateRequestsPath = '/apis/cert-manager.io/v1/certificaterequests'
 export const secretsPath = '/api/v1/secrets'
 const fieldManager = 'cert-manager-certificates-issuing'
 
-type Authority = IssuerReadiness & { readonly pair?: { readonly certPem: string; readonly keyPem: string; readonly caPem: string } }
+type Authority = IssuerReadiness & {
+  readonly pair?: { readonly certPem: string; readonly keyPem: string; readonly caPem: string }
+}
 
 export class CertificateController {
   readonly #process: ProgramContext
@@ -48,17 +50,22 @@ export class CertificateController {
   }
 
   start(): void {
-    this.#informer.watch([...Object.values(issuerLists), certificatesPath, certificateRequestsPath, ingressesPath, secretsPath], () =>
-      this.#reconcile()
+    this.#informer.watch(
+      [...Object.values(issuerLists), certificatesPath, certificateRequestsPath, ingressesPath, secretsPath],
+      () => this.#reconcile()
     )
   }
 
   *#reconcile(): Flow<boolean> {
     let succeeded = true
-    const reconcileEach = function* (metas: readonly InformerMetadata[], reconcile: (meta: InformerMetadata) => Flow<boolean>): Flow<void> {
+    const reconcileEach = function* (
+      metas: readonly InformerMetadata[],
+      reconcile: (meta: InformerMetadata) => Flow<boolean>
+    ): Flow<void> {
       for (const meta of metas) if (meta.deletionTimestamp === undefined && !(yield* reconcile(meta))) succeeded = false
     }
-    for (const list of Object.values(issuerLists)) yield* reconcileEach(this.#informer.all(list), meta => this.#reconcileIssuer(list, meta))
+    for (const list of Object.values(issuerLists))
+      yield* reconcileEach(this.#informer.all(list), meta => this.#reconcileIssuer(list, meta))
     yield* reconcileEach(this.#informer.all(ingressesPath), meta => this.#reconcileIngress(meta))
     yield* reconcileEach(this.#informer.all(certificatesPath), meta => this.#reconcileCertificate(meta))
     yield* reconcileEach(this.#informer.all(certificateRequestsPath), meta => this.#reconcileRequest(meta))
@@ -84,7 +91,8 @@ export class CertificateController {
       )
     for (const certificate of desired) {
       const existing = yield* this.#informer.read<Certificate>(certificatesPath, certificate.metadata)
-      if (existing !== undefined && (!isOwnedBy(existing.metadata, meta) || deepEqual(existing.spec, certificate.spec))) continue
+      if (existing !== undefined && (!isOwnedBy(existing.metadata, meta) || deepEqual(existing.spec, certificate.spec)))
+        continue
       const path = objectPath(certificatesPath, certificate.metadata)
       const written =
         existing === undefined
@@ -97,11 +105,17 @@ export class CertificateController {
     return true
   }
 
-  /** Marks a CertificateRequest as not simulated. The stand-in never creates one itself, so it must come from another client. */
+  /**
+   * Marks a CertificateRequest as not simulated. The stand-in never creates one itself, so it must come from another
+   * client.
+   */
   *#reconcileRequest(meta: InformerMetadata): Flow<boolean> {
     const request = yield* this.#informer.read<Pick<Issuer, 'metadata' | 'status'>>(certificateRequestsPath, meta)
     if (request === undefined || request.status?.conditions !== undefined) return true
-    const finding = { reason: 'NotSimulated', message: "kabuki's cert-manager issues Certificates but does not handle CertificateRequests" }
+    const finding = {
+      reason: 'NotSimulated',
+      message: "kabuki's cert-manager issues Certificates but does not handle CertificateRequests"
+    }
     const conditions = withCondition([], 'Ready', false, finding, undefined, this.#process.nowMs)
     return yield* this.#updateStatus(certificateRequestsPath, request, { conditions })
   }
@@ -111,7 +125,14 @@ export class CertificateController {
     if (issuer === undefined) return true
     const { isReady, reason, message } = yield* this.#authorityOf(issuer)
     const { conditions } = issuer.status ?? {}
-    const updated = withCondition(conditions, 'Ready', isReady, { reason, message }, meta.generation, this.#process.nowMs)
+    const updated = withCondition(
+      conditions,
+      'Ready',
+      isReady,
+      { reason, message },
+      meta.generation,
+      this.#process.nowMs
+    )
     return yield* this.#updateStatus(list, issuer, { ...issuer.status, conditions: updated })
   }
 
@@ -128,14 +149,20 @@ export class CertificateController {
   *#reconcileCertificate(meta: InformerMetadata): Flow<boolean> {
     const certificate = yield* this.#informer.read<Certificate>(certificatesPath, meta)
     if (certificate === undefined) return true
-    const stored = yield* this.#readStored({ namespace: meta.namespace ?? '', name: certificate.spec.secretName }, certificate)
+    const stored = yield* this.#readStored(
+      { namespace: meta.namespace ?? '', name: certificate.spec.secretName },
+      certificate
+    )
     const reason = checkUnsupportedFields(certificate.spec) ?? reasonToIssue(certificate, stored, this.#process.nowMs)
-    const issued = reason === undefined ? pemsOf(stored.secret as TlsSecret) : yield* this.#issue(certificate, stored, reason)
+    const issued =
+      reason === undefined ? pemsOf(stored.secret as TlsSecret) : yield* this.#issue(certificate, stored, reason)
     if ('reason' in issued) return yield* this.#updateCertificateStatus(certificate, stored, issued, false)
     const desired = desiredSecret(certificate, issued, stored.secret?.type)
     if (stored.secret === undefined || !isSecretUpToDate(stored.secret, desired)) {
       const path = `${objectPath(secretsPath, { namespace: meta.namespace ?? '', name: desired.metadata.name })}?fieldManager=${fieldManager}&force=true`
-      const applied = yield* requestApi(this.#process, 'PATCH', path, desired, { 'content-type': 'application/apply-patch+yaml' })
+      const applied = yield* requestApi(this.#process, 'PATCH', path, desired, {
+        'content-type': 'application/apply-patch+yaml'
+      })
       if (applied === undefined || applied.status >= 300)
         return this.#logWriteError(`secret ${desired.metadata.name}`, errorMessageOf(applied))
       this.#informer.recordWrite(secretsPath, applied.body as TlsSecret)
@@ -146,16 +173,24 @@ export class CertificateController {
   }
 
   /** Issues a certificate, or returns the reason why that is not possible yet. */
-  *#issue(certificate: Certificate, { secret }: StoredCertificate, reason: ConditionReason): Flow<IssuedCertificate | ConditionReason> {
+  *#issue(
+    certificate: Certificate,
+    { secret }: StoredCertificate,
+    reason: ConditionReason
+  ): Flow<IssuedCertificate | ConditionReason> {
     const { metadata, spec } = certificate
     const owner = secret && ownerOf(secret)
-    const others = this.#informer.all(certificatesPath).filter(({ namespace, name }) => namespace === metadata.namespace && name === owner)
+    const others = this.#informer
+      .all(certificatesPath)
+      .filter(({ namespace, name }) => namespace === metadata.namespace && name === owner)
     if (reason.reason === 'NotSimulated' || (owner !== metadata.name && others.length > 0)) return reason
     const pending = (cause: string): ConditionReason => ({ ...reason, message: `${reason.message}: ${cause}` })
     const from = resolveIssuerRef(spec.issuerRef, metadata.namespace)
     const issuer = from && (yield* this.#informer.read<Issuer>(from.list, from.meta))
     if (issuer === undefined)
-      return pending(from === undefined ? `kabuki does not simulate issuers of ${spec.issuerRef.group}` : 'its issuer does not exist')
+      return pending(
+        from === undefined ? `kabuki does not simulate issuers of ${spec.issuerRef.group}` : 'its issuer does not exist'
+      )
     const { isReady, message, pair } = yield* this.#authorityOf(issuer)
     if (!isReady) return pending(`its issuer is not ready: ${message}`)
     const order = issueOrderOf(certificate, this.#process.nowMs, secret && pemsOf(secret).keyPem)
@@ -164,12 +199,18 @@ export class CertificateController {
   }
 
   /** Reads a Secret and parses the certificate in it. */
-  *#readStored(secretRef: { readonly namespace: string; readonly name: string }, certificate?: Certificate): Flow<StoredCertificate> {
+  *#readStored(
+    secretRef: { readonly namespace: string; readonly name: string },
+    certificate?: Certificate
+  ): Flow<StoredCertificate> {
     const secret = yield* this.#informer.read<TlsSecret>(secretsPath, secretRef)
     const { certPem, keyPem } = secret === undefined ? { certPem: '', keyPem: '' } : pemsOf(secret)
     if (certPem === '' || keyPem === '') return { secret, facts: undefined }
     const order = certificate && issueOrderOf(certificate, this.#process.nowMs)
-    return { secret, facts: yield* this.#process.inspectCertificate({ certPem, keyPem, ...(order !== undefined && { order }) }) }
+    return {
+      secret,
+      facts: yield* this.#process.inspectCertificate({ certPem, keyPem, ...(order !== undefined && { order }) })
+    }
   }
 
   *#updateCertificateStatus(
@@ -183,10 +224,18 @@ export class CertificateController {
     return yield* this.#updateStatus(certificatesPath, certificate, status)
   }
 
-  *#updateStatus(list: string, object: { readonly metadata: InformerMetadata; readonly status?: object }, status: object): Flow<boolean> {
+  *#updateStatus(
+    list: string,
+    object: { readonly metadata: InformerMetadata; readonly status?: object },
+    status: object
+  ): Flow<boolean> {
     if (deepEqual(object.status, status)) return true
-    const written = yield* requestApi(this.#process, 'PUT', `${objectPath(list, object.metadata)}/status`, { ...object, status })
-    if (written?.status === 200) this.#informer.recordWrite(list, written.body as { readonly metadata: InformerMetadata })
+    const written = yield* requestApi(this.#process, 'PUT', `${objectPath(list, object.metadata)}/status`, {
+      ...object,
+      status
+    })
+    if (written?.status === 200)
+      this.#informer.recordWrite(list, written.body as { readonly metadata: InformerMetadata })
     // A conflict or a deletion is not a failure, because the next reconcile sees the new state.
     if (written !== undefined && [200, 404, 409].includes(written.status)) return true
     return this.#logWriteError(`status of ${object.metadata.name}`, errorMessageOf(written))

@@ -27,22 +27,40 @@ export function certificatesFor({ metadata, spec }: Ingress): readonly Certifica
   // cert-manager treats it as an error if both annotations are set.
   if ((issuer === undefined) === (clusterIssuer === undefined)) return undefined
   const kind = annotation('issuer-kind') ?? (issuer === undefined ? 'ClusterIssuer' : 'Issuer')
-  const issuerRef = { name: issuer ?? clusterIssuer ?? '', kind, group: annotation('issuer-group') ?? 'cert-manager.io' }
+  const issuerRef = {
+    name: issuer ?? clusterIssuer ?? '',
+    kind,
+    group: annotation('issuer-group') ?? 'cert-manager.io'
+  }
   const fieldsFrom = (names: Readonly<Record<string, string>>): Record<string, string> =>
     Object.fromEntries(
-      Object.entries(names).flatMap(([name, field]) => (annotation(name) === undefined ? [] : [[field, annotation(name) ?? '']]))
+      Object.entries(names).flatMap(([name, field]) =>
+        annotation(name) === undefined ? [] : [[field, annotation(name) ?? '']]
+      )
     )
   const { size, ...key } = fieldsFrom(privateKeyAnnotations)
   const privateKey = { ...key, ...(size !== undefined && { size: Number(size) }) }
   const { name, namespace, uid = '', labels } = metadata
-  const owner = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name, uid, controller: true, blockOwnerDeletion: true }
+  const owner = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    name,
+    uid,
+    controller: true,
+    blockOwnerDeletion: true
+  }
   return (spec?.tls ?? []).flatMap(({ hosts = [], secretName = '' }) => {
     if (secretName === '' || hosts.length === 0) return []
     const [dnsNames, ipAddresses] = [hosts.filter(host => !isAddress(host)), hosts.filter(isAddress)]
     return {
       apiVersion: 'cert-manager.io/v1',
       kind: 'Certificate',
-      metadata: { name: secretName, ...(namespace !== undefined && { namespace }), ...(labels && { labels }), ownerReferences: [owner] },
+      metadata: {
+        name: secretName,
+        ...(namespace !== undefined && { namespace }),
+        ...(labels && { labels }),
+        ownerReferences: [owner]
+      },
       spec: {
         secretName,
         issuerRef,

@@ -15,7 +15,10 @@ export interface Issuer {
   readonly status?: { readonly conditions?: readonly Condition[] }
 }
 
-export const issuerLists = { Issuer: '/apis/cert-manager.io/v1/issuers', ClusterIssuer: '/apis/cert-manager.io/v1/clusterissuers' } as const
+export const issuerLists = {
+  Issuer: '/apis/cert-manager.io/v1/issuers',
+  ClusterIssuer: '/apis/cert-manager.io/v1/clusterissuers'
+} as const
 
 /** Returns undefined for an external issuer from another API group, which has its own controller. */
 export function resolveIssuerRef({ name, kind = 'Issuer', group = '' }: IssuerRef, namespace: string | undefined) {

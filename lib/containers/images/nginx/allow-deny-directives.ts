@@ -13,7 +13,8 @@ export function parseAccessRule({ name, args, at }: Directive): AccessRule {
   const [text = ''] = args
   const [, address = '', bits = '32'] = /^([\d.]+)(?:\/(\d+))?$/.exec(text) ?? []
   const number = parseIpv4(address)
-  if (text !== 'all' && (number === undefined || Number(bits) > 32)) throw configError(`invalid parameter "${text}"`, at)
+  if (text !== 'all' && (number === undefined || Number(bits) > 32))
+    throw configError(`invalid parameter "${text}"`, at)
   return { allows: name === 'allow', block: number === undefined ? undefined : { address: number, bits: Number(bits) } }
 }
 
@@ -27,5 +28,7 @@ export function isClientAllowed(rules: readonly AccessRule[], client: string): b
 
 function parseIpv4(address: string): number | undefined {
   const parts = address.split('.').map(Number)
-  return parts.length === 4 && parts.every(part => part >= 0 && part <= 255) ? parts.reduce((sum, part) => sum * 256 + part, 0) : undefined
+  return parts.length === 4 && parts.every(part => part >= 0 && part <= 255)
+    ? parts.reduce((sum, part) => sum * 256 + part, 0)
+    : undefined
 }

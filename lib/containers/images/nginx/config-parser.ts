@@ -13,7 +13,8 @@ export interface Directive {
 /** A fatal configuration error, which nginx logs as `[emerg] …` at startup. */
 export class ConfigError extends Error {}
 
-export const configError = (text: string, at?: string): ConfigError => new ConfigError(at === undefined ? text : `${text} in ${at}`)
+export const configError = (text: string, at?: string): ConfigError =>
+  new ConfigError(at === undefined ? text : `${text} in ${at}`)
 
 interface Token {
   readonly kind: 'word' | ';' | '{' | '}' | 'end'
@@ -36,7 +37,10 @@ export function parseConfiguration(text: string, file: string): readonly Directi
       if (words.length === 0) {
         if (token.kind === 'end' && depth === 0) return found
         if (token.kind === '}' && depth > 0) return found
-        throw configError(token.kind === 'end' ? 'unexpected end of file, expecting "}"' : `unexpected "${token.kind}"`, location)
+        throw configError(
+          token.kind === 'end' ? 'unexpected end of file, expecting "}"' : `unexpected "${token.kind}"`,
+          location
+        )
       }
       if (token.kind === 'end') throw configError('unexpected end of file, expecting ";" or "}"', location)
       if (token.kind === '}') throw configError('unexpected "}"', location)

@@ -19,7 +19,12 @@ export interface NginxConfig {
 }
 
 export interface ServerBlock {
-  readonly listens: readonly { readonly port: number; readonly isDefault: boolean; readonly isSecure: boolean; readonly at: string }[]
+  readonly listens: readonly {
+    readonly port: number
+    readonly isDefault: boolean
+    readonly isSecure: boolean
+    readonly at: string
+  }[]
   readonly names: readonly string[]
   readonly scope: BlockSettings
   readonly rewriteRules: readonly RewriteRule[]
@@ -55,7 +60,8 @@ export interface BlockSettings {
   readonly access: readonly AccessRule[]
   readonly certificate: { readonly cert: string; readonly key: string } // The paths of the certificate and key files.
   readonly redirects: { readonly absolute: boolean; readonly withPort: boolean }
-  readonly returnDirective: { readonly code: number; readonly text: string } | undefined // The block's `return` directive.
+  /** The block's `return` directive. */
+  readonly returnDirective: { readonly code: number; readonly text: string } | undefined
   readonly tryFiles: readonly string[] | undefined // The arguments of the block's `try_files` directive.
 }
 
@@ -126,7 +132,9 @@ export function buildConfig(directives: readonly Directive[]): NginxConfig {
 
 /** Returns the names of the variables that `set` directives define. */
 const assignedVariables = (directives: readonly Directive[]): readonly string[] =>
-  directives.flatMap(({ name, args, block = [] }) => (name === 'set' ? [(args[0] ?? '').slice(1)] : assignedVariables(block)))
+  directives.flatMap(({ name, args, block = [] }) =>
+    name === 'set' ? [(args[0] ?? '').slice(1)] : assignedVariables(block)
+  )
 
 function checkVariableNames(directives: readonly Directive[], userVariables: ReadonlySet<string>): void {
   for (const { name, args, block = [], at } of directives) {
@@ -185,10 +193,18 @@ function parseListen(directive: Directive): ServerBlock['listens'][number] {
   const address = args[0] ?? ''
   const port = Number(/(?:^|:)(\d+)$/.exec(address)?.[1] ?? 80)
   const unsupported =
-    args.slice(1).find(option => ['quic', 'proxy_protocol'].includes(option)) ?? (address.startsWith('unix:') ? address : '')
-  if (unsupported !== '') throw configError(`"${unsupported}" of "listen" is not supported by kabuki's stand-in for nginx`, at)
-  if (args.length === 0 || port < 1 || port > 65_535) throw configError(`invalid port in "${address}" of the "listen" directive`, at)
-  return { port, isDefault: args.includes('default_server') || args.includes('default'), isSecure: args.includes('ssl'), at }
+    args.slice(1).find(option => ['quic', 'proxy_protocol'].includes(option)) ??
+    (address.startsWith('unix:') ? address : '')
+  if (unsupported !== '')
+    throw configError(`"${unsupported}" of "listen" is not supported by kabuki's stand-in for nginx`, at)
+  if (args.length === 0 || port < 1 || port > 65_535)
+    throw configError(`invalid port in "${address}" of the "listen" directive`, at)
+  return {
+    port,
+    isDefault: args.includes('default_server') || args.includes('default'),
+    isSecure: args.includes('ssl'),
+    at
+  }
 }
 
 function parseLocations(directive: Directive, parent: BlockSettings): LocationBlock[] {
@@ -196,15 +212,18 @@ function parseLocations(directive: Directive, parent: BlockSettings): LocationBl
   const block = blockOf(directive)
   const [first = '', second] = args
   const joined = /^(=|\^~|~\*|~|@)(.+)$/.exec(first)
-  const [modifier, path] = second !== undefined ? [first, second] : joined === null ? ['', first] : [joined[1] ?? '', joined[2] ?? '']
+  const [modifier, path] =
+    second !== undefined ? [first, second] : joined === null ? ['', first] : [joined[1] ?? '', joined[2] ?? '']
   if (args.length === 0 || args.length > 2) throw configError('invalid number of arguments in "location" directive', at)
-  if (!['', '=', '^~', '~', '~*', '@'].includes(modifier)) throw configError(`invalid location modifier "${modifier}"`, at)
+  if (!['', '=', '^~', '~', '~*', '@'].includes(modifier))
+    throw configError(`invalid location modifier "${modifier}"`, at)
   const scope = parseSettings(
     block,
     { ...parent, returnDirective: undefined, tryFiles: undefined },
     `${directivesByContext.location} location`
   )
-  const value = (name: string): string | undefined => block.filter(inner => inner.name === name).map(inner => singleArg(inner))[0]
+  const value = (name: string): string | undefined =>
+    block.filter(inner => inner.name === name).map(inner => singleArg(inner))[0]
   const location = {
     modifier: modifier as LocationBlock['modifier'],
     path,
@@ -242,7 +261,10 @@ function parseSettings(block: readonly Directive[], parent: BlockSettings, extra
         own.index = args
         break
       case 'add_header':
-        own.headers = [...(own.headers ?? []), { name: args[0] ?? '', value: args[1] ?? '', always: args[2] === 'always' }]
+        own.headers = [
+          ...(own.headers ?? []),
+          { name: args[0] ?? '', value: args[1] ?? '', always: args[2] === 'always' }
+        ]
         break
       case 'proxy_set_header':
         own.proxyHeaders = [...(own.proxyHeaders ?? []), { name: (args[0] ?? '').toLowerCase(), value: args[1] ?? '' }]
@@ -252,7 +274,9 @@ function parseSettings(block: readonly Directive[], parent: BlockSettings, extra
         break
       case 'types':
         own.types = new Map(
-          blockOf(directive).flatMap(inner => inner.args.map(extension => [extension.toLowerCase(), inner.name] as const))
+          blockOf(directive).flatMap(inner =>
+            inner.args.map(extension => [extension.toLowerCase(), inner.name] as const)
+          )
         )
         break
       case 'default_type':
@@ -303,7 +327,10 @@ function parseAccessDirective(
       break
     case 'auth_basic':
       if (singleArg(directive) !== 'off')
-        throw configError(`kabuki's stand-in for nginx does not support passwords: "auth_basic" can only be off`, directive.at)
+        throw configError(
+          `kabuki's stand-in for nginx does not support passwords: "auth_basic" can only be off`,
+          directive.at
+        )
       break
     case 'ssl_certificate':
       own.certificate = { ...(own.certificate ?? parent.certificate), cert: singleArg(directive) }
@@ -333,7 +360,8 @@ function parseErrorPages({ args, at }: Directive): [number, { uri: string; code:
   const change = before.find(arg => arg.startsWith('='))
   const codes = before.filter(arg => arg !== change).map(Number)
   const invalid = codes.find(code => !(code >= 300 && code <= 599))
-  if (codes.length === 0 || invalid !== undefined) throw configError(`invalid value "${invalid ?? uri}" in "error_page"`, at)
+  if (codes.length === 0 || invalid !== undefined)
+    throw configError(`invalid value "${invalid ?? uri}" in "error_page"`, at)
   const code = change === undefined ? undefined : Number(change.slice(1))
   return codes.map(status => [status, { uri, code }])
 }

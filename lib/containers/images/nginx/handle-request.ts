@@ -143,7 +143,8 @@ function* serveFile({ version, context, scope, location }: LocationRequest): Flo
     const charset = scope.charset !== '' && /^text\/|javascript|json|xml/.test(type) ? `; charset=${scope.charset}` : ''
     return { status: 200, contentType: type + charset, body: entry.bytes }
   }
-  if (!uri.endsWith('/')) return redirect(301, `${originOf(context, scope)}${uri}/${queryPart(request)}`, version, scope)
+  if (!uri.endsWith('/'))
+    return redirect(301, `${originOf(context, scope)}${uri}/${queryPart(request)}`, version, scope)
   for (const index of scope.index) {
     const name = expandVariables(index, context)
     if (name.startsWith('/')) return { goTo: name }
@@ -173,11 +174,17 @@ function* tryFiles(
 /** Maps a URI to a file. `alias` replaces the location's prefix, whereas `root` is prepended to the whole URI. */
 function filePathOf({ root }: RequestContext, location: LocationBlock | undefined, uri: string): string {
   const path =
-    location?.alias === undefined ? `${root}/${uri}` : location.pattern === undefined ? `${root}${uri.slice(location.path.length)}` : root
+    location?.alias === undefined
+      ? `${root}/${uri}`
+      : location.pattern === undefined
+        ? `${root}${uri.slice(location.path.length)}`
+        : root
   return path.replace(/\/{2,}/g, '/')
 }
 
-/** Chooses a server by port and then by name. If no name matches, it uses the port's default server, or else its first. */
+/**
+ * Chooses a server by port and then by name. If no name matches, it uses the port's default server, or else its first.
+ */
 function serverFor({ servers }: NginxConfig, request: HttpRequest): ServerBlock {
   const port = request.localPort ?? 80
   const onPort = servers.filter(({ listens }) => listens.some(listen => listen.port === port))
@@ -195,7 +202,8 @@ function serverFor({ servers }: NginxConfig, request: HttpRequest): ServerBlock 
     if (found !== undefined) return found
   }
   return (
-    candidates.find(({ listens }) => listens.some(listen => listen.port === port && listen.isDefault)) ?? (candidates[0] as ServerBlock)
+    candidates.find(({ listens }) => listens.some(listen => listen.port === port && listen.isDefault)) ??
+    (candidates[0] as ServerBlock)
   )
 }
 
@@ -203,12 +211,18 @@ function serverFor({ servers }: NginxConfig, request: HttpRequest): ServerBlock 
  * Chooses a location in nginx's order: an exact match, the longest prefix if it has `^~`, the first matching regular
  * expression, and finally the longest prefix.
  */
-function locationFor(locations: readonly LocationBlock[], uri: string): [LocationBlock | undefined, readonly (string | undefined)[]] {
-  if (uri.startsWith('@')) return [locations.find(({ modifier, path }) => modifier === '@' && `@${path.replace(/^@/, '')}` === uri), []]
+function locationFor(
+  locations: readonly LocationBlock[],
+  uri: string
+): [LocationBlock | undefined, readonly (string | undefined)[]] {
+  if (uri.startsWith('@'))
+    return [locations.find(({ modifier, path }) => modifier === '@' && `@${path.replace(/^@/, '')}` === uri), []]
   const unnamed = locations.filter(({ modifier }) => modifier !== '@')
   const exact = unnamed.find(({ modifier, path }) => modifier === '=' && path === uri)
   if (exact !== undefined) return [exact, []]
-  const prefixes = unnamed.filter(({ modifier, path }) => (modifier === '' || modifier === '^~') && uri.startsWith(path))
+  const prefixes = unnamed.filter(
+    ({ modifier, path }) => (modifier === '' || modifier === '^~') && uri.startsWith(path)
+  )
   const longest = prefixes.sort((a, b) => b.path.length - a.path.length)[0]
   if (longest?.modifier === '^~') return [longest, []]
   for (const location of unnamed) {
@@ -254,7 +268,8 @@ function originOf(context: RequestContext, { redirects }: BlockSettings): string
 }
 
 const queryPart = ({ path }: HttpRequest): string => (queryOf(path) === '' ? '' : `?${queryOf(path)}`)
-const serverHeader = (scope: BlockSettings, version: string): string => (scope.showsVersion ? `nginx/${version}` : 'nginx')
+const serverHeader = (scope: BlockSettings, version: string): string =>
+  scope.showsVersion ? `nginx/${version}` : 'nginx'
 const errorResponse = (status: number, scope: BlockSettings, version: string): ProgramResponse =>
   errorPage(status, statusTexts[status] ?? '', serverHeader(scope, version))
 const redirect = (code: number, location: string, version: string, scope: BlockSettings): ProgramResponse => ({
@@ -262,10 +277,19 @@ const redirect = (code: number, location: string, version: string, scope: BlockS
   headers: { location }
 })
 
-function addResponseHeaders(response: ProgramResponse, scope: BlockSettings, version: string, context: RequestContext): ProgramResponse {
+function addResponseHeaders(
+  response: ProgramResponse,
+  scope: BlockSettings,
+  version: string,
+  context: RequestContext
+): ProgramResponse {
   const addsHeaders = addHeaderStatuses.has(response.status)
   const expiry = addsHeaders ? expiryHeaders(scope.expiry, context.process.nowMs, formatTime) : {}
-  const headers: Record<string, string | readonly string[]> = { server: serverHeader(scope, version), ...response.headers, ...expiry }
+  const headers: Record<string, string | readonly string[]> = {
+    server: serverHeader(scope, version),
+    ...response.headers,
+    ...expiry
+  }
   for (const { name, value, always } of scope.headers) {
     const text = expandVariables(value, context)
     if (text === '' || !(always || addsHeaders)) continue

@@ -12,9 +12,12 @@ const switches = ['hostnames', 'volatile']
 
 export function parseMap({ args, block = [], at }: Directive): readonly [name: string, map: VariableMap] {
   const [source = '', name = ''] = args
-  if (args.length !== 2 || !name.startsWith('$')) throw configError('invalid number of arguments in "map" directive', at)
+  if (args.length !== 2 || !name.startsWith('$'))
+    throw configError('invalid number of arguments in "map" directive', at)
   const entries = block.filter(row => !(switches.includes(row.name) && row.args.length === 0))
-  const rows = entries.filter(row => row.name !== 'default').map(row => ({ pattern: patternOf(row), result: row.args[0] ?? '' }))
+  const rows = entries
+    .filter(row => row.name !== 'default')
+    .map(row => ({ pattern: patternOf(row), result: row.args[0] ?? '' }))
   return [name.slice(1), { source, rows, otherwise: entries.find(row => row.name === 'default')?.args[0] ?? '' }]
 }
 

@@ -5,7 +5,13 @@
 import { formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
+import type {
+  Certificate,
+  Image,
+  ProgramContext,
+  ProgramHandlers,
+  ProgramResponse
+} from '../stand-in-program-interface.js'
 import { formatAccessLog } from '../web/default-pages.js'
 import { ConfigError, configError, type Directive, parseConfiguration } from './config-parser.js'
 import { buildConfig, type NginxConfig } from './configuration.js'
@@ -17,7 +23,12 @@ import { parseProxyUrl } from './proxy.js'
 const autoReloadScript = '/home/auto-reload-nginx.sh'
 
 export const nginx: Image = {
-  repositories: ['docker.io/library/nginx', 'docker.io/nginxinc/nginx-unprivileged', 'registry.k8s.io/nginx', 'registry.k8s.io/nginx-slim'],
+  repositories: [
+    'docker.io/library/nginx',
+    'docker.io/nginxinc/nginx-unprivileged',
+    'registry.k8s.io/nginx',
+    'registry.k8s.io/nginx-slim'
+  ],
   entrypoint: ['/docker-entrypoint.sh'],
   cmd: ['nginx', '-g', 'daemon off;'],
   stopSignal: 'SIGQUIT',
@@ -42,12 +53,14 @@ function runCommand(process: ProgramContext): ProgramHandlers | Flow<ProgramHand
   const { argv } = process
   const viaEntrypoint = argv[0] === '/docker-entrypoint.sh'
   const [command = '', ...options] = viaEntrypoint ? argv.slice(1) : argv
-  if (command === autoReloadScript) return start(process, { file: mainConfigFile, globals: 'daemon off;', isTest: false, viaEntrypoint })
+  if (command === autoReloadScript)
+    return start(process, { file: mainConfigFile, globals: 'daemon off;', isTest: false, viaEntrypoint })
   if (!['nginx', 'nginx-debug', '/usr/sbin/nginx'].includes(command)) {
     process.shell(viaEntrypoint ? argv.slice(1) : argv)
     return {}
   }
-  const optionValue = (name: string): string | undefined => (options.includes(name) ? options[options.indexOf(name) + 1] : undefined)
+  const optionValue = (name: string): string | undefined =>
+    options.includes(name) ? options[options.indexOf(name) + 1] : undefined
   const signal = getOwn(signals, optionValue('-s') ?? '')
   if (options.includes('-v') || options.includes('-V')) process.err(`nginx version: nginx/${versionOf(process.image)}`)
   else if (signal !== undefined) process.signal(signal)
@@ -69,7 +82,10 @@ interface StartOptions {
   readonly viaEntrypoint: boolean
 }
 
-function* start(process: ProgramContext, { file, globals, isTest, viaEntrypoint }: StartOptions): Flow<ProgramHandlers> {
+function* start(
+  process: ProgramContext,
+  { file, globals, isTest, viaEntrypoint }: StartOptions
+): Flow<ProgramHandlers> {
   if (viaEntrypoint) {
     yield* fillTemplates(process)
     process.out('/docker-entrypoint.sh: Configuration complete; ready for start up')
@@ -84,7 +100,8 @@ function* start(process: ProgramContext, { file, globals, isTest, viaEntrypoint 
     }
   }
   let configuration = yield* read()
-  if (isTest) process.err(`nginx: configuration file ${file} test ${configuration === undefined ? 'failed' : 'is successful'}`)
+  if (isTest)
+    process.err(`nginx: configuration file ${file} test ${configuration === undefined ? 'failed' : 'is successful'}`)
   if (configuration === undefined || isTest) {
     process.exit(configuration === undefined ? 1 : 0)
     return {}
@@ -103,7 +120,13 @@ function* start(process: ProgramContext, { file, globals, isTest, viaEntrypoint 
   return {
     ...(configuration.isDaemon && { isDaemon: true }),
     *http(request): Flow<ProgramResponse> {
-      const { response, logs } = yield* serve(configuration as NginxConfig, versionOf(process.image), process, request, requestCount++)
+      const { response, logs } = yield* serve(
+        configuration as NginxConfig,
+        versionOf(process.image),
+        process,
+        request,
+        requestCount++
+      )
       if (logs) process.out(`${formatAccessLog(request, response, formatTime(process.nowMs))} "-"`)
       return response
     },
@@ -112,7 +135,9 @@ function* start(process: ProgramContext, { file, globals, isTest, viaEntrypoint 
         notice('signal 1 (SIGHUP) received, reconfiguring')
         process.run(reconfigure())
       } else if (signal === 'SIGTERM' || signal === 'SIGQUIT' || signal === 'SIGINT') {
-        notice(signal === 'SIGQUIT' ? 'signal 3 (SIGQUIT) received, shutting down' : 'signal 15 (SIGTERM) received, exiting')
+        notice(
+          signal === 'SIGQUIT' ? 'signal 3 (SIGQUIT) received, shutting down' : 'signal 15 (SIGTERM) received, exiting'
+        )
         process.exit(0)
       }
     }
@@ -123,8 +148,14 @@ function* start(process: ProgramContext, { file, globals, isTest, viaEntrypoint 
   }
 }
 
-/** Loads the certificate of the first server on each TLS port. If one is missing, this logs an error and returns undefined. */
-function* loadCertificates(process: ProgramContext, { servers }: NginxConfig): Flow<ReadonlyMap<number, Certificate> | undefined> {
+/**
+ * Loads the certificate of the first server on each TLS port. If one is missing, this logs an error and returns
+ * undefined.
+ */
+function* loadCertificates(
+  process: ProgramContext,
+  { servers }: NginxConfig
+): Flow<ReadonlyMap<number, Certificate> | undefined> {
   const found = new Map<number, Certificate>()
   for (const { listens, scope } of servers) {
     for (const { port, at } of listens.filter(({ isSecure }) => isSecure)) {
@@ -171,7 +202,9 @@ function* readWithIncludes(process: ProgramContext, file: string, depth: number)
     const found: Directive[] = []
     for (const directive of directives) {
       if (directive.name !== 'include') {
-        found.push(directive.block === undefined ? directive : { ...directive, block: yield* expandIncludes(directive.block) })
+        found.push(
+          directive.block === undefined ? directive : { ...directive, block: yield* expandIncludes(directive.block) }
+        )
         continue
       }
       for (const name of yield* expandGlob(process, directive.args[0] ?? ''))
@@ -199,7 +232,8 @@ function* upstreamHosts(directives: readonly Directive[]): Generator<{ host: str
     for (const inner of server) yield { host: (inner.args[0] ?? '').replace(/:\d+$/, ''), at: inner.at }
     if (name === 'proxy_pass') {
       const to = parseProxyUrl(args[0] ?? '')
-      if (to === undefined && !args[0]?.includes('$')) throw configError('invalid URL prefix: kabuki proxies only to http://', at)
+      if (to === undefined && !args[0]?.includes('$'))
+        throw configError('invalid URL prefix: kabuki proxies only to http://', at)
       if (to !== undefined) yield { host: to.host, at }
     } else if (name !== 'upstream' && block !== undefined) yield* upstreamHosts(block)
   }
@@ -215,16 +249,23 @@ function* fillTemplates(process: ProgramContext): Flow<void> {
   for (const name of entry.names.filter(fileName => fileName.endsWith('.template'))) {
     const template = yield* process.readEntry(`/etc/nginx/templates/${name}`)
     if (template?.kind !== 'file') continue
-    const text = new TextDecoder().decode(template.bytes).replace(/\$\{(\w+)\}|\$(\w+)/g, (whole, braced: string, bare: string) => {
-      const variable = braced ?? bare
-      return Object.hasOwn(process.env, variable) ? (process.env[variable] as string) : whole
-    })
-    yield* process.exec(['sh', '-c', 'cat > "$0"', `/etc/nginx/conf.d/${name.replace(/\.template$/, '')}`], writeTimeoutMs, text)
+    const text = new TextDecoder()
+      .decode(template.bytes)
+      .replace(/\$\{(\w+)\}|\$(\w+)/g, (whole, braced: string, bare: string) => {
+        const variable = braced ?? bare
+        return Object.hasOwn(process.env, variable) ? (process.env[variable] as string) : whole
+      })
+    yield* process.exec(
+      ['sh', '-c', 'cat > "$0"', `/etc/nginx/conf.d/${name.replace(/\.template$/, '')}`],
+      writeTimeoutMs,
+      text
+    )
   }
 }
 
 const writeTimeoutMs = 5_000
-const formatLogTime = ({ nowMs }: ProgramContext): string => formatTime(nowMs).replace(/-/g, '/').replace('T', ' ').replace('Z', '')
+const formatLogTime = ({ nowMs }: ProgramContext): string =>
+  formatTime(nowMs).replace(/-/g, '/').replace('T', ' ').replace('Z', '')
 
 /** Returns the version in the image tag, or a default if it has none. */
 const versionOf = (image: string): string => /:(\d+(?:\.\d+)*)/.exec(image)?.[1] ?? '1.29'

@@ -47,7 +47,15 @@ export function* proxyPass(
   const body = request.body.length === 0 ? {} : { body: request.body }
   for (let i = 0; i < servers.length; i++) {
     const [host, port] = splitHostPort(servers[(context.requestCount + i) % servers.length] as string)
-    const response = yield* process.fetch({ host, port: Number(port || 80), method: request.method, path, headers, timeoutMs, ...body })
+    const response = yield* process.fetch({
+      host,
+      port: Number(port || 80),
+      method: request.method,
+      path,
+      headers,
+      timeoutMs,
+      ...body
+    })
     if (response === undefined) continue
     const responseHeaders = endToEndHeaders(response, name => isSetByNginx(name) || name === 'content-type')
     const contentType = response.headers['content-type'] ?? 'text/plain'

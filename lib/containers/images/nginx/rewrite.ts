@@ -22,7 +22,8 @@ const flags = ['', 'last', 'break', 'redirect', 'permanent']
 export function parseRewriteRule({ name, args, at }: Directive): RewriteRule | undefined {
   if (name !== 'set' && name !== 'rewrite') return undefined
   const [first = '', second = '', flag = ''] = args
-  if (args.length < 2 || args.length > (name === 'set' ? 2 : 3)) throw configError(`invalid number of arguments in "${name}" directive`, at)
+  if (args.length < 2 || args.length > (name === 'set' ? 2 : 3))
+    throw configError(`invalid number of arguments in "${name}" directive`, at)
   if (name === 'set') {
     if (!first.startsWith('$')) throw configError(`invalid variable name "${first}"`, at)
     return { kind: 'set', name: first.slice(1), value: second }
@@ -30,7 +31,12 @@ export function parseRewriteRule({ name, args, at }: Directive): RewriteRule | u
   if (!flags.includes(flag)) throw configError(`invalid parameter "${flag}"`, at)
   try {
     const ignoresCase = first.startsWith('(?i)')
-    return { kind: 'rewrite', pattern: new RegExp(ignoresCase ? first.slice(4) : first, ignoresCase ? 'i' : ''), to: second, flag }
+    return {
+      kind: 'rewrite',
+      pattern: new RegExp(ignoresCase ? first.slice(4) : first, ignoresCase ? 'i' : ''),
+      to: second,
+      flag
+    }
   } catch {
     throw configError(`the regular expression "${first}" cannot be read`, at)
   }
@@ -48,7 +54,11 @@ export function applyRewriteRules(rules: readonly RewriteRule[], context: Reques
     if (match === null) continue
     const text = expandVariables(rule.to, context, match.slice(1))
     const query = context.request.path.split('?')[1]
-    const target = text.endsWith('?') ? text.slice(0, -1) : query === undefined ? text : `${text}${text.includes('?') ? '&' : '?'}${query}`
+    const target = text.endsWith('?')
+      ? text.slice(0, -1)
+      : query === undefined
+        ? text
+        : `${text}${text.includes('?') ? '&' : '?'}${query}`
     const isAbsoluteUrl = /^https?:\/\//.test(text)
     if (isAbsoluteUrl || rule.flag === 'redirect' || rule.flag === 'permanent')
       return { kind: 'redirect', code: rule.flag === 'permanent' ? 301 : 302, to: target }

@@ -20,7 +20,8 @@ export interface RequestContext {
   readonly serverName: string
   uri: string // The normalized request path. Rewrites, `try_files` and internal redirects change it.
   root: string
-  readonly requestCount: number // The number of earlier requests, which is used to choose an upstream server round-robin.
+  /** The number of earlier requests, which is used to choose an upstream server round-robin. */
+  readonly requestCount: number
 }
 
 const builtInVariables: Readonly<Record<string, (context: RequestContext) => string>> = {
@@ -44,7 +45,8 @@ const builtInVariables: Readonly<Record<string, (context: RequestContext) => str
   document_root: ({ root }) => root,
   request_filename: ({ root, uri }) => root + uri,
   proxy_host: ({ request }) => request.headers.host ?? '',
-  proxy_add_x_forwarded_for: ({ request }) => [request.headers['x-forwarded-for'], request.remoteAddress].filter(Boolean).join(', '),
+  proxy_add_x_forwarded_for: ({ request }) =>
+    [request.headers['x-forwarded-for'], request.remoteAddress].filter(Boolean).join(', '),
   content_type: ({ request }) => request.headers['content-type'] ?? '',
   time_iso8601: ({ process }) => formatTime(process.nowMs).replace('Z', '+00:00'),
   msec: ({ process }) => (process.nowMs / 1000).toFixed(3)
@@ -54,7 +56,10 @@ const variablePattern = /\$(?:\{(\w+)\}|(\w+))/g
 
 export const hostOf = ({ headers }: HttpRequest): string => (headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
 
-/** Rejects unknown variables, as nginx does at startup. `userVariables` lists the variables that the configuration defines. */
+/**
+ * Rejects unknown variables, as nginx does at startup. `userVariables` lists the variables that the configuration
+ * defines.
+ */
 export function checkVariables(text: string, at: string, userVariables: ReadonlySet<string>): void {
   for (const [, braced, bare] of text.matchAll(variablePattern)) {
     const name = braced ?? bare ?? ''
@@ -64,11 +69,16 @@ export function checkVariables(text: string, at: string, userVariables: Readonly
 }
 
 /** Substitutes the variables in a text. `groups` holds the regular expression's captures, starting with `$1`. */
-export function expandVariables(text: string, context: RequestContext, groups: readonly (string | undefined)[] = []): string {
+export function expandVariables(
+  text: string,
+  context: RequestContext,
+  groups: readonly (string | undefined)[] = []
+): string {
   return text.replace(variablePattern, (_, braced: string | undefined, bare: string | undefined) => {
     const name = braced ?? bare ?? ''
     if (/^\d$/.test(name)) return groups[Number(name) - 1] ?? ''
-    if (name.startsWith('http_')) return getOwn(context.request.headers, name.slice('http_'.length).replaceAll('_', '-')) ?? ''
+    if (name.startsWith('http_'))
+      return getOwn(context.request.headers, name.slice('http_'.length).replaceAll('_', '-')) ?? ''
     if (name.startsWith('arg_')) return argumentOf(context.request, name.slice('arg_'.length))
     const map = context.maps.get(name)
     if (map !== undefined) return expandVariables(evaluateMap(map, expandVariables(map.source, context)), context)

@@ -27,16 +27,28 @@ const retryLibrary = `retry_while() {
 }
 `
 
-export const bitnamiFiles = (): ShellFiles => ({ [`${scripts}/liblog.sh`]: logLibrary, [`${scripts}/libos.sh`]: retryLibrary })
+export const bitnamiFiles = (): ShellFiles => ({
+  [`${scripts}/liblog.sh`]: logLibrary,
+  [`${scripts}/libos.sh`]: retryLibrary
+})
 
 /** Converts environment variables to server options. Returns undefined if a password is required but not set. */
-export function optionsFromEnv(env: Readonly<Record<string, string>>, passwordOfFile: string): readonly string[] | undefined {
+export function optionsFromEnv(
+  env: Readonly<Record<string, string>>,
+  passwordOfFile: string
+): readonly string[] | undefined {
   const password = passwordOfFile || (env.REDIS_PASSWORD ?? '')
   if (password === '' && !/^(yes|true|1)$/i.test(env.ALLOW_EMPTY_PASSWORD ?? '')) return undefined
-  const { REDIS_MASTER_HOST: host = '', REDIS_MASTER_PORT_NUMBER: port = '6379', REDIS_MASTER_PASSWORD: secret = password } = env
+  const {
+    REDIS_MASTER_HOST: host = '',
+    REDIS_MASTER_PORT_NUMBER: port = '6379',
+    REDIS_MASTER_PASSWORD: secret = password
+  } = env
   return [
     ...['--port', env.REDIS_PORT_NUMBER ?? '6379'],
     ...(password === '' ? [] : ['--requirepass', password]),
-    ...(env.REDIS_REPLICATION_MODE !== 'replica' || host === '' ? [] : ['--replicaof', host, port, '--masterauth', secret])
+    ...(env.REDIS_REPLICATION_MODE !== 'replica' || host === ''
+      ? []
+      : ['--replicaof', host, port, '--masterauth', secret])
   ]
 }

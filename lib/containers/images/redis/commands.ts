@@ -39,8 +39,10 @@ function getTyped<T extends Value>({ values }: Database, key: string, make: () =
 }
 
 const list = (database: Database, key: string): string[] | ErrorReply => getTyped<string[]>(database, key, () => [])
-const hash = (database: Database, key: string): Map<string, string> | ErrorReply => getTyped(database, key, () => new Map<string, string>())
-const set = (database: Database, key: string): Set<string> | ErrorReply => getTyped(database, key, () => new Set<string>())
+const hash = (database: Database, key: string): Map<string, string> | ErrorReply =>
+  getTyped(database, key, () => new Map<string, string>())
+const set = (database: Database, key: string): Set<string> | ErrorReply =>
+  getTyped(database, key, () => new Set<string>())
 
 const increment =
   (by: (args: readonly string[]) => number): Command =>
@@ -88,14 +90,20 @@ const globToRegExp = (glob: string): RegExp =>
     's'
   )
 
-function setValue({ values, expiresMs }: Database, [key = '', value = '', ...options]: readonly string[], nowMs: number): RedisReply {
+function setValue(
+  { values, expiresMs }: Database,
+  [key = '', value = '', ...options]: readonly string[],
+  nowMs: number
+): RedisReply {
   const flags = options.map(option => option.toUpperCase())
   if ((flags.includes('NX') && values.has(key)) || (flags.includes('XX') && !values.has(key))) return null
-  if (!values.has(key) && values.size >= keysMax) return new ErrorReply("OOM command not allowed when used memory > 'maxmemory'.")
+  if (!values.has(key) && values.size >= keysMax)
+    return new ErrorReply("OOM command not allowed when used memory > 'maxmemory'.")
   values.set(key, value)
   if (!flags.includes('KEEPTTL')) expiresMs.delete(key)
   const unit = flags.includes('EX') ? 'EX' : flags.includes('PX') ? 'PX' : undefined
-  if (unit !== undefined) expiresMs.set(key, nowMs + Number(options[flags.indexOf(unit) + 1]) * (unit === 'EX' ? 1000 : 1))
+  if (unit !== undefined)
+    expiresMs.set(key, nowMs + Number(options[flags.indexOf(unit) + 1]) * (unit === 'EX' ? 1000 : 1))
   return ok
 }
 
@@ -105,9 +113,11 @@ const stringCommands: Readonly<Record<string, Command>> = {
     return value === null || typeof value === 'string' ? value : wrongType
   },
   set: setValue,
-  setex: (database, [key = '', seconds = '', value = ''], nowMs) => setValue(database, [key, value, 'EX', seconds], nowMs),
+  setex: (database, [key = '', seconds = '', value = ''], nowMs) =>
+    setValue(database, [key, value, 'EX', seconds], nowMs),
   setnx: (database, [key = '', value = ''], nowMs) => (setValue(database, [key, value, 'NX'], nowMs) === null ? 0 : 1),
-  mget: ({ values }, keys) => keys.map(key => (typeof values.get(key) === 'string' ? (values.get(key) as string) : null)),
+  mget: ({ values }, keys) =>
+    keys.map(key => (typeof values.get(key) === 'string' ? (values.get(key) as string) : null)),
   mset: ({ values }, args) => {
     for (let i = 0; i + 1 < args.length; i += 2) values.set(args[i] as string, args[i + 1] as string)
     return ok
@@ -130,7 +140,8 @@ const collectionCommands: Readonly<Record<string, Command>> = {
   rpop: pop('pop'),
   lpop: pop('shift'),
   llen: (database, [key = '']) => unlessError(list(database, key), items => items.length),
-  lrange: (database, [key = '', from = '0', to = '-1']) => unlessError(list(database, key), items => range(items, from, to)),
+  lrange: (database, [key = '', from = '0', to = '-1']) =>
+    unlessError(list(database, key), items => range(items, from, to)),
   hset: (database, [key = '', ...fields]) =>
     unlessError(hash(database, key), found => {
       const before = found.size
@@ -140,7 +151,8 @@ const collectionCommands: Readonly<Record<string, Command>> = {
     }),
   hget: (database, [key = '', field = '']) => unlessError(hash(database, key), found => found.get(field) ?? null),
   hgetall: (database, [key = '']) => unlessError(hash(database, key), found => [...found].flat()),
-  hdel: (database, [key = '', ...fields]) => unlessError(hash(database, key), found => fields.filter(field => found.delete(field)).length),
+  hdel: (database, [key = '', ...fields]) =>
+    unlessError(hash(database, key), found => fields.filter(field => found.delete(field)).length),
   hkeys: (database, [key = '']) => unlessError(hash(database, key), found => [...found.keys()]),
   hlen: (database, [key = '']) => unlessError(hash(database, key), found => found.size),
   sadd: (database, [key = '', ...members]) =>
@@ -153,7 +165,8 @@ const collectionCommands: Readonly<Record<string, Command>> = {
   srem: (database, [key = '', ...members]) =>
     unlessError(set(database, key), found => members.filter(member => found.delete(member)).length),
   smembers: (database, [key = '']) => unlessError(set(database, key), found => [...found]),
-  sismember: (database, [key = '', member = '']) => unlessError(set(database, key), found => (found.has(member) ? 1 : 0)),
+  sismember: (database, [key = '', member = '']) =>
+    unlessError(set(database, key), found => (found.has(member) ? 1 : 0)),
   scard: (database, [key = '']) => unlessError(set(database, key), found => found.size)
 }
 
@@ -190,7 +203,9 @@ const keys: Readonly<Record<string, Command>> = {
 }
 
 /** Returns the address of a replica's master, or undefined if this server is a master. */
-export function masterOf(settings: ReadonlyMap<string, string>): { readonly host: string; readonly port: number } | undefined {
+export function masterOf(
+  settings: ReadonlyMap<string, string>
+): { readonly host: string; readonly port: number } | undefined {
   const [host = 'no', port = ''] = (settings.get('replicaof') ?? settings.get('slaveof') ?? 'no one').split(' ')
   return host.toLowerCase() === 'no' ? undefined : { host, port: Number(port) }
 }
@@ -218,17 +233,25 @@ const serverCommands: Readonly<Record<string, Command>> = {
     `# Server\r\nredis_version:7.2.0\r\nredis_mode:standalone\r\ntcp_port:${settings.get('port')}\r\n\r\n# Replication\r\n${replication(settings)}\r\n\r\n` +
     `# Keyspace\r\n${values.size === 0 ? '' : `db0:keys=${values.size},expires=0,avg_ttl=0\r\n`}`,
   config: ({ settings }, [verb = '', name = '', value = '']) => {
-    if (verb.toLowerCase() === 'get') return [...settings].filter(([key]) => globToRegExp(name.toLowerCase()).test(key)).flat()
+    if (verb.toLowerCase() === 'get')
+      return [...settings].filter(([key]) => globToRegExp(name.toLowerCase()).test(key)).flat()
     if (verb.toLowerCase() !== 'set') return new ErrorReply(`ERR unknown subcommand '${verb}'`)
     settings.set(name.toLowerCase(), value)
     return ok
   }
 }
 
-const commands: Readonly<Record<string, Command>> = { ...stringCommands, ...collectionCommands, ...keys, ...serverCommands }
+const commands: Readonly<Record<string, Command>> = {
+  ...stringCommands,
+  ...collectionCommands,
+  ...keys,
+  ...serverCommands
+}
 
 const readCommands = new Set(
-  'get mget strlen llen lrange hget hgetall hkeys hlen smembers sismember scard exists keys scan type ttl dbsize'.split(' ')
+  'get mget strlen llen lrange hget hgetall hkeys hlen smembers sismember scard exists keys scan type ttl dbsize'.split(
+    ' '
+  )
 )
 
 /** Classifies a command. 'server' means that it does not access data. */
@@ -239,13 +262,20 @@ export function commandKind(command: string): 'read' | 'write' | 'server' {
 }
 
 export const readOnlyError = new ErrorReply("READONLY You can't write against a read only replica.")
-export const masterDownError = new ErrorReply("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.")
+export const masterDownError = new ErrorReply(
+  "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
+)
 
 /** Returns true if the client has sent the right password, or if none is required. */
 export const isAuthenticated = ({ settings }: Database, session: Session): boolean =>
   session.isAuthenticated || (settings.get('requirepass') ?? '') === ''
 
-export function execute(database: Database, session: Session, [name = '', ...args]: readonly string[], nowMs: number): RedisReply {
+export function execute(
+  database: Database,
+  session: Session,
+  [name = '', ...args]: readonly string[],
+  nowMs: number
+): RedisReply {
   for (const [key, untilMs] of database.expiresMs) {
     if (untilMs > nowMs) continue
     database.expiresMs.delete(key)
@@ -254,11 +284,16 @@ export function execute(database: Database, session: Session, [name = '', ...arg
   const commandName = name.toLowerCase()
   const password = database.settings.get('requirepass') ?? ''
   if (commandName === 'auth') {
-    if (password === '') return new ErrorReply('ERR AUTH <password> called without any password configured for the default user.')
+    if (password === '')
+      return new ErrorReply('ERR AUTH <password> called without any password configured for the default user.')
     session.isAuthenticated = args.at(-1) === password
-    return session.isAuthenticated ? ok : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')
+    return session.isAuthenticated
+      ? ok
+      : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')
   }
   if (!isAuthenticated(database, session)) return new ErrorReply('NOAUTH Authentication required.')
   const command = Object.hasOwn(commands, commandName) ? commands[commandName] : undefined
-  return command === undefined ? new ErrorReply(`ERR unknown command '${name}' of this stand-in`) : command(database, args, nowMs)
+  return command === undefined
+    ? new ErrorReply(`ERR unknown command '${name}' of this stand-in`)
+    : command(database, args, nowMs)
 }

@@ -1,4 +1,5 @@
-// Encodes and decodes version 2 of the Redis protocol (RESP). It also accepts inline commands, which can be typed into `nc`.
+// Encodes and decodes version 2 of the Redis protocol (RESP). It also accepts inline commands, which can be typed into
+// `nc`.
 
 export type RedisReply = string | number | null | ErrorReply | SimpleString | readonly RedisReply[]
 
@@ -61,7 +62,8 @@ export function formatReply(text: string, isInteractive: boolean): string | unde
     const line = text.indexOf('\r\n', at)
     if (line < 0) return undefined
     const [kind, value, end] = [text[at], text.slice(at + 1, line), line + 2]
-    if (kind === '+' || kind === '-') return { formatted: `${kind === '-' && isInteractive ? '(error) ' : ''}${value}`, end }
+    if (kind === '+' || kind === '-')
+      return { formatted: `${kind === '-' && isInteractive ? '(error) ' : ''}${value}`, end }
     if (kind === ':') return { formatted: isInteractive ? `(integer) ${value}` : value, end }
     if (Number(value) < 0) return { formatted: isInteractive ? '(nil)' : '', end }
     if (kind === '$') {

@@ -8,7 +8,16 @@ import { GoFlags } from '../go-flags.js'
 import type { Image, ProgramContext, ProgramHandlers, SocketReply } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
 import { bitnamiEntrypoint, bitnamiFiles, bitnamiRunScript, optionsFromEnv } from './bitnami.js'
-import { commandKind, type Database, execute, isAuthenticated, masterDownError, masterOf, readOnlyError, type Session } from './commands.js'
+import {
+  commandKind,
+  type Database,
+  execute,
+  isAuthenticated,
+  masterDownError,
+  masterOf,
+  readOnlyError,
+  type Session
+} from './commands.js'
 import { commandBytesMax, decodeCommand, encodeCommand, encodeReply, formatReply } from './protocol.js'
 import { sentinelPort, sentinelSetting, sentinelSettingKey } from './sentinel.js'
 
@@ -44,7 +53,10 @@ export const redisFollower = replica(
   ['gcr.io/google-samples/gb-redis-follower', 'us-docker.pkg.dev/google-samples/containers/gke/gb-redis-follower'],
   'redis-leader'
 )
-export const redisSlave = replica(['gcr.io/google-samples/gb-redisslave', 'gcr.io/google_samples/gb-redisslave'], 'redis-master')
+export const redisSlave = replica(
+  ['gcr.io/google-samples/gb-redisslave', 'gcr.io/google_samples/gb-redisslave'],
+  'redis-master'
+)
 
 /** Decodes one character per byte. The 'latin1' `TextDecoder` would map some bytes to other code points. */
 const textOf = (bytes: Uint8Array): string => Array.from(bytes, byte => String.fromCharCode(byte)).join('')
@@ -75,10 +87,13 @@ const defaultSettings = {
 function* serveFromEnv(process: ProgramContext): Flow<ProgramHandlers> {
   const { REDIS_PASSWORD_FILE: file = '' } = process.env
   const entry = file === '' ? undefined : yield* process.open(file)
-  const password = typeof entry === 'object' && entry.kind === 'file' ? new TextDecoder().decode(entry.bytes).trim() : ''
+  const password =
+    typeof entry === 'object' && entry.kind === 'file' ? new TextDecoder().decode(entry.bytes).trim() : ''
   const options = optionsFromEnv(process.env, password)
   if (options !== undefined) return yield* serve(process, options)
-  process.err('The REDIS_PASSWORD environment variable is empty or not set. Set ALLOW_EMPTY_PASSWORD=yes to start without a password.')
+  process.err(
+    'The REDIS_PASSWORD environment variable is empty or not set. Set ALLOW_EMPTY_PASSWORD=yes to start without a password.'
+  )
   process.exit(1)
   return {}
 }
@@ -115,7 +130,10 @@ function* serve(
         if (next.args.length > 0) commands.push([...next.args])
       }
       if (masterOf(settings) !== undefined) return serveAsReplica(process, database, session, commands)
-      return toSocketReply(session, commands.map(command => encodeReply(execute(database, session, command, process.nowMs))).join(''))
+      return toSocketReply(
+        session,
+        commands.map(command => encodeReply(execute(database, session, command, process.nowMs))).join('')
+      )
     },
     signal: exitOnTermination(process)
   }
@@ -138,8 +156,12 @@ function* serveAsReplica(
     const master = masterOf(database.settings)
     const kind = master !== undefined && isAuthenticated(database, session) ? commandKind(command[0] ?? '') : 'server'
     if (kind === 'write') output += encodeReply(readOnlyError)
-    else if (kind === 'server' || master === undefined) output += encodeReply(execute(database, session, command, process.nowMs))
-    else output += (yield* sendCommand(process, master, database.settings.get('masterauth') ?? '', command)) ?? encodeReply(masterDownError)
+    else if (kind === 'server' || master === undefined)
+      output += encodeReply(execute(database, session, command, process.nowMs))
+    else
+      output +=
+        (yield* sendCommand(process, master, database.settings.get('masterauth') ?? '', command)) ??
+        encodeReply(masterDownError)
   }
   return toSocketReply(session, output)
 }
@@ -159,7 +181,9 @@ function* sendCommand(
 
 const includeDepthMax = 10
 
-/** Applies lines of redis.conf and the files that they include. Returns the first missing file, or undefined on success. */
+/**
+ * Applies lines of redis.conf and the files that they include. Returns the first missing file, or undefined on success.
+ */
 function* configure(
   process: ProgramContext,
   settings: Map<string, string>,
@@ -174,7 +198,12 @@ function* configure(
     }
     const entry = depth === includeDepthMax ? included : yield* process.open(included)
     if (typeof entry === 'string' || entry.kind === 'directory') return included
-    const missing: string | undefined = yield* configure(process, settings, new TextDecoder().decode(entry.bytes).split('\n'), depth + 1)
+    const missing: string | undefined = yield* configure(
+      process,
+      settings,
+      new TextDecoder().decode(entry.bytes).split('\n'),
+      depth + 1
+    )
     if (missing !== undefined) return missing
   }
   return undefined
@@ -185,7 +214,8 @@ const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, char => char
 /** Applies one line of redis.conf. Memory sizes such as `2mb` are converted to bytes. */
 function applyConfigLine(settings: Map<string, string>, line: string): void {
   const [, verb, master, argument] = sentinelSetting.exec(line) ?? []
-  if (verb !== undefined && master !== undefined) return void settings.set(sentinelSettingKey(verb, master), argument ?? '')
+  if (verb !== undefined && master !== undefined)
+    return void settings.set(sentinelSettingKey(verb, master), argument ?? '')
   const [name = '', ...rest] = line.trim().split(/\s+/)
   if (name === '' || name.startsWith('#')) return
   const value = rest.join(' ').replace(/^"(.*)"$/, '$1')
@@ -211,7 +241,8 @@ function* runCli(process: ProgramContext, args: readonly string[]): Flow<Program
   const to = { host: host ?? flags.text('h', '127.0.0.1'), port: Number(urlPort ?? flags.number('p', port)) }
   const text = yield* sendCommand(process, to, password, command)
   const output = text && formatReply(text, false)
-  if (output === undefined) process.err(`Could not connect to Redis at ${joinHostPort(to.host, to.port)}: Connection refused`)
+  if (output === undefined)
+    process.err(`Could not connect to Redis at ${joinHostPort(to.host, to.port)}: Connection refused`)
   else process.out(output)
   process.exit(output === undefined ? 1 : 0)
   return {}

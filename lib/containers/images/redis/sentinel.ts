@@ -21,7 +21,8 @@ export function sentinel(
   if (subcommand === 'reset') return host === undefined ? 0 : 1
   if (host === undefined) return new ErrorReply('ERR No such master with that name')
   if (subcommand === 'failover') return new ErrorReply('NOGOODSLAVE No suitable replica to promote')
-  if (subcommand === 'ckquorum') return new SimpleString('OK 1 usable Sentinels. Quorum and failover authorization can be reached')
+  if (subcommand === 'ckquorum')
+    return new SimpleString('OK 1 usable Sentinels. Quorum and failover authorization can be reached')
   if (subcommand === 'master') return ['name', master, 'ip', host, 'port', port, 'flags', 'master']
   return new ErrorReply(`ERR Unknown sentinel subcommand '${verb}' of this stand-in`)
 }

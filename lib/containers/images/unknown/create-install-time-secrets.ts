@@ -22,7 +22,9 @@ interface BootstrapObject {
   readonly passwordKey?: string
   /** The data key for a generated CA certificate. */
   readonly caKey?: string
-  /** If set, the object is created in every namespace except `kube-*`. By default it is created in the pod's namespace. */
+  /**
+   * If set, the object is created in every namespace except `kube-*`. By default it is created in the pod's namespace.
+   */
   readonly isInAllNamespaces?: true
 }
 
@@ -32,7 +34,14 @@ const bootstrapObjects: readonly BootstrapObject[] = [
   { image: 'projectcontour/contour', command: 'certgen', name: 'contourcert' },
   { image: 'projectcontour/contour', command: 'certgen', name: 'envoycert' },
   { image: 'metallb/controller', name: 'memberlist', passwordKey: 'secretkey' },
-  { image: 'pilot', command: 'discovery', kind: 'ConfigMap', name: 'istio-ca-root-cert', caKey: 'root-cert.pem', isInAllNamespaces: true }
+  {
+    image: 'pilot',
+    command: 'discovery',
+    kind: 'ConfigMap',
+    name: 'istio-ca-root-cert',
+    caKey: 'root-cert.pem',
+    isInAllNamespaces: true
+  }
 ]
 
 const namespaces = '/api/v1/namespaces'
@@ -41,7 +50,9 @@ const yearMs = 365 * 86_400_000
 /** `image` is the normalized name, as in a pod's status. */
 export function bootstrapObjectsFor(image: string, argv: readonly string[]): readonly BootstrapObject[] {
   const name = `/${image.replace(/[:@][^/]*$/, '')}`
-  return bootstrapObjects.filter(spec => name.endsWith(`/${spec.image}`) && (spec.command === undefined || argv.includes(spec.command)))
+  return bootstrapObjects.filter(
+    spec => name.endsWith(`/${spec.image}`) && (spec.command === undefined || argv.includes(spec.command))
+  )
 }
 
 /** Creates the objects that do not exist yet. Returns false on failure, where the real program would exit. */
@@ -54,7 +65,10 @@ export function* createBootstrapObjects(process: ProgramContext): Flow<boolean> 
   return true
 }
 
-function* contentOf(process: ProgramContext, { name, passwordKey, caKey }: BootstrapObject): Flow<Readonly<Record<string, string>>> {
+function* contentOf(
+  process: ProgramContext,
+  { name, passwordKey, caKey }: BootstrapObject
+): Flow<Readonly<Record<string, string>>> {
   if (passwordKey !== undefined) return { [passwordKey]: yield* process.token() }
   if (caKey === undefined) return {}
   const { nowMs } = process
@@ -72,7 +86,11 @@ function* contentOf(process: ProgramContext, { name, passwordKey, caKey }: Boots
   return typeof issued === 'string' ? {} : { [caKey]: issued.certPem }
 }
 
-function createInAllNamespaces(process: ProgramContext, spec: BootstrapObject, data: Readonly<Record<string, string>>): void {
+function createInAllNamespaces(
+  process: ProgramContext,
+  spec: BootstrapObject,
+  data: Readonly<Record<string, string>>
+): void {
   const objects = new InClusterInformer(process)
   const done = new Set<string>()
   objects.watch([namespaces], function* () {

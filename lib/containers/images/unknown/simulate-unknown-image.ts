@@ -5,7 +5,14 @@
 // successful.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Certificate, Image, ProgramContext, ProgramHandlers, ProgramResponse, SocketReply } from '../stand-in-program-interface.js'
+import type {
+  Certificate,
+  Image,
+  ProgramContext,
+  ProgramHandlers,
+  ProgramResponse,
+  SocketReply
+} from '../stand-in-program-interface.js'
 import { createBootstrapObjects } from './create-install-time-secrets.js'
 import { wellKnownPorts } from './well-known-ports.js'
 
@@ -43,7 +50,8 @@ function* start(process: ProgramContext): Flow<ProgramHandlers> {
   if (tls !== undefined) for (const { port } of tlsPorts) if (ports.delete(port)) process.listenHttp(port, tls)
   for (const port of ports) process.listenSocket('TCP', port)
   return {
-    http: ({ path, body }) => discoveryResponse(path) ?? approveReview(body) ?? { status: 200, body: greetingOf(process) },
+    http: ({ path, body }) =>
+      discoveryResponse(path) ?? approveReview(body) ?? { status: 200, body: greetingOf(process) },
     onData: ({ bytes, isOver }) => handleTcpData(process, bytes, isOver),
     *onVolumeChanged() {
       const current = tlsPorts.length === 0 ? undefined : yield* findCertificate(process)
@@ -108,7 +116,11 @@ function* readTextFile(process: ProgramContext, path: string | undefined): Flow<
 interface Review {
   readonly apiVersion?: string
   readonly kind?: string
-  readonly request?: { readonly uid?: string; readonly desiredAPIVersion?: string; readonly objects?: readonly object[] }
+  readonly request?: {
+    readonly uid?: string
+    readonly desiredAPIVersion?: string
+    readonly objects?: readonly object[]
+  }
 }
 
 /**
@@ -119,12 +131,17 @@ export function approveReview(body: Uint8Array): ProgramResponse | undefined {
   try {
     const { apiVersion, kind, request } = JSON.parse(new TextDecoder().decode(body)) as Review
     const base = { uid: request?.uid }
-    const convertedObjects = (request?.objects ?? []).map(object => ({ ...object, apiVersion: request?.desiredAPIVersion }))
+    const convertedObjects = (request?.objects ?? []).map(object => ({
+      ...object,
+      apiVersion: request?.desiredAPIVersion
+    }))
     const response =
       kind === 'AdmissionReview'
         ? { ...base, allowed: true }
         : kind === 'ConversionReview' && { ...base, convertedObjects, result: { status: 'Success' } }
-    return response ? { status: 200, contentType: 'application/json', body: JSON.stringify({ apiVersion, kind, response }) } : undefined
+    return response
+      ? { status: 200, contentType: 'application/json', body: JSON.stringify({ apiVersion, kind, response }) }
+      : undefined
   } catch {
     return undefined
   }
@@ -134,7 +151,8 @@ const greetingOf = ({ image, pod, container }: ProgramContext): string =>
   `${image} is simulated by kabuki: container ${container} of pod ${pod.name}\n`
 
 function handleTcpData(process: ProgramContext, bytes: Uint8Array, isOver: boolean): SocketReply {
-  const [, method] = /^([A-Z]+) \S+ HTTP\/1\.[01]\r?\n/.exec(decoder.decode(bytes.subarray(0, requestLineBytesMax))) ?? []
+  const [, method] =
+    /^([A-Z]+) \S+ HTTP\/1\.[01]\r?\n/.exec(decoder.decode(bytes.subarray(0, requestLineBytesMax))) ?? []
   // Reset a TLS client, so that it does not wait for a handshake.
   if (method === undefined) return { bytes: noBytes, hangsUp: bytes[0] === tlsHandshakeByte ? 'reset' : isOver }
   const body = greetingOf(process)

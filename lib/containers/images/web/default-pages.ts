@@ -26,11 +26,14 @@ export const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, char
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
-/** The combined log format: `127.9.1.1 - - [20/Nov/2026:17:00:00 +0000] "GET / HTTP/1.1" 200 615 "-" "curl/8.5.0" "-"`. */
+/**
+ * The combined log format: `127.9.1.1 - - [20/Nov/2026:17:00:00 +0000] "GET / HTTP/1.1" 200 615 "-" "curl/8.5.0" "-"`.
+ */
 export function formatAccessLog(request: HttpRequest, response: ProgramResponse, rfc3339: string): string {
   const [, year, month, day, time] = /^(\d+)-(\d+)-(\d+)T(\d+:\d+:\d+)/.exec(rfc3339) ?? []
   const when = `${day}/${months[Number(month) - 1]}/${year}:${time} +0000`
-  const bytes = typeof response.body === 'string' ? new TextEncoder().encode(response.body).length : response.body.length
+  const bytes =
+    typeof response.body === 'string' ? new TextEncoder().encode(response.body).length : response.body.length
   const { headers, method, path, remoteAddress } = request
   const quoted = (name: string): string => `"${(headers[name] ?? '-').replaceAll('"', '\\x22')}"`
   return `${remoteAddress} - - [${when}] "${method} ${path} HTTP/1.1" ${response.status} ${bytes} ${quoted('referer')} ${quoted('user-agent')}`

@@ -1,4 +1,5 @@
-// A stand-in for the frontend of the guestbook tutorial. It writes messages to the Redis leader and reads them from a follower.
+// A stand-in for the frontend of the guestbook tutorial. It writes messages to the Redis leader and reads them from a
+// follower.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8, joinHostPort } from '../../../runtime/std/index.js'
@@ -52,11 +53,14 @@ function* queryRedis(
   )
   const reply = response && formatReply(Array.from(response, byte => String.fromCharCode(byte)).join(''), false)
   if (reply === undefined) return textResponse(500, `no answer from ${joinHostPort(host, redisPort)}\n`)
-  return jsonResponse(isSet ? { message: 'Updated' } : { data: decodeUtf8(Uint8Array.from(reply, char => char.charCodeAt(0))) })
+  return jsonResponse(
+    isSet ? { message: 'Updated' } : { data: decodeUtf8(Uint8Array.from(reply, char => char.charCodeAt(0))) }
+  )
 }
 
 /** Encodes text as UTF-8, with one character per byte. */
-const toBinaryString = (value: string): string => Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
+const toBinaryString = (value: string): string =>
+  Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
 
 const page = `<!DOCTYPE html>
 <html>

@@ -1,4 +1,5 @@
-// Stand-ins for tutorial images that respond to every request with a greeting or an echo. Each is one row in `greetings`.
+// Stand-ins for tutorial images that respond to every request with a greeting or an echo. Each is one row in
+// `greetings`.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
@@ -32,7 +33,8 @@ const greetings: readonly Greeting[] = [
       'docker.io/jocatalin/kubernetes-bootcamp'
     ],
     port: 8080,
-    render: ({ image, pod }) => `Hello Kubernetes bootcamp! | Running on: ${pod.hostname} | v=${majorVersionOf(image)}\n`
+    render: ({ image, pod }) =>
+      `Hello Kubernetes bootcamp! | Running on: ${pod.hostname} | v=${majorVersionOf(image)}\n`
   },
   {
     repositories: ['docker.io/dgkanatsios/simpleapp'],

@@ -16,7 +16,11 @@ function start(process: ProgramContext): ProgramHandlers {
   const flags = new GoFlags(process.argv.slice(1), 'listen text status-code', 'version')
   const body = flags.text('text') || (process.env.ECHO_TEXT ?? '')
   const error =
-    flags.rest.length > 0 ? 'Too many arguments!' : body === '' ? 'Missing -text option OR ENV var ECHO_TEXT is empty!' : undefined
+    flags.rest.length > 0
+      ? 'Too many arguments!'
+      : body === ''
+        ? 'Missing -text option OR ENV var ECHO_TEXT is empty!'
+        : undefined
   if (error !== undefined) {
     process.err(error)
     process.exit(127)
@@ -26,6 +30,8 @@ function start(process: ProgramContext): ProgramHandlers {
   process.err(`[INFO] server is listening on ${listen}`)
   return serveHttp(process, Number(listen.slice(listen.lastIndexOf(':') + 1)), ({ path, method, remoteAddress }) => {
     process.out(`${remoteAddress} "${method} ${path} HTTP/1.1"`)
-    return path === '/health' ? textResponse(200, '{"status":"ok"}\n') : textResponse(flags.number('status-code', 200), `${body}\n`)
+    return path === '/health'
+      ? textResponse(200, '{"status":"ok"}\n')
+      : textResponse(flags.number('status-code', 200), `${body}\n`)
   })
 }

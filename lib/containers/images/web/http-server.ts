@@ -4,7 +4,11 @@ import { percentDecode, setOwn } from '../../../runtime/std/index.js'
 import type { ProgramContext, ProgramHandlers, ProgramResponse } from '../stand-in-program-interface.js'
 import { escapeHtml } from './default-pages.js'
 
-export const textResponse = (status: number, body: string, contentType = 'text/plain; charset=utf-8'): ProgramResponse => ({
+export const textResponse = (
+  status: number,
+  body: string,
+  contentType = 'text/plain; charset=utf-8'
+): ProgramResponse => ({
   status,
   contentType,
   body
@@ -14,7 +18,11 @@ export const jsonResponse = (value: unknown, status = 200): ProgramResponse =>
 
 /** Builds the same response as Go's http.Redirect. */
 export const redirect = (status: number, location: string): ProgramResponse => ({
-  ...textResponse(status, `<a href="${escapeHtml(location)}">${statusNames[status] ?? ''}</a>.\n\n`, 'text/html; charset=utf-8'),
+  ...textResponse(
+    status,
+    `<a href="${escapeHtml(location)}">${statusNames[status] ?? ''}</a>.\n\n`,
+    'text/html; charset=utf-8'
+  ),
   headers: { location }
 })
 const statusNames: Readonly<Record<number, string>> = {
@@ -26,7 +34,11 @@ const statusNames: Readonly<Record<number, string>> = {
 }
 
 /** Serves HTTP on a port, and exits with code 0 on SIGTERM or SIGINT. */
-export function serveHttp(process: ProgramContext, port: number, http: NonNullable<ProgramHandlers['http']>): ProgramHandlers {
+export function serveHttp(
+  process: ProgramContext,
+  port: number,
+  http: NonNullable<ProgramHandlers['http']>
+): ProgramHandlers {
   process.listenHttp(port)
   return { http, signal: exitOnTermination(process) }
 }

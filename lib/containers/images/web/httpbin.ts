@@ -20,7 +20,8 @@ export const httpbin = image(['docker.io/kennethreitz/httpbin', 'docker.io/kong/
 export const goHttpbin = image(['docker.io/mccutchen/go-httpbin', 'ghcr.io/mccutchen/go-httpbin'], 8080)
 
 const delaySecondsMax = 10
-const supportedPaths = 'get post put patch delete headers ip user-agent anything status/CODE delay/SECONDS redirect-to?url=URL uuid'
+const supportedPaths =
+  'get post put patch delete headers ip user-agent anything status/CODE delay/SECONDS redirect-to?url=URL uuid'
 
 function start(process: ProgramContext, port: number): ProgramHandlers {
   if (process.argv[0] !== '/bin/go-httpbin') {
@@ -66,7 +67,9 @@ function* respondAfter(seconds: number, response: ProgramResponse): Flow<Program
 }
 
 function describeRequest({ headers, path, body, remoteAddress }: HttpRequest) {
-  const canonicalHeaders = Object.fromEntries(Object.entries(headers).map(([header, value]) => [titleCase(header), value]))
+  const canonicalHeaders = Object.fromEntries(
+    Object.entries(headers).map(([header, value]) => [titleCase(header), value])
+  )
   return {
     args: parseQuery(path),
     data: decodeUtf8(body),

@@ -45,7 +45,9 @@ function* start(process: ProgramContext): Flow<ProgramHandlers> {
     process.exit(1)
     return {}
   }
-  process.err(`AH00558: httpd: Could not reliably determine the server's fully qualified domain name, using ${process.pod.ip}.`)
+  process.err(
+    `AH00558: httpd: Could not reliably determine the server's fully qualified domain name, using ${process.pod.ip}.`
+  )
   process.listenHttp(port)
   const isForeground = process.argv[0] === 'httpd-foreground' || process.argv.some(arg => arg.endsWith('FOREGROUND'))
   return {
@@ -68,13 +70,20 @@ function* serve(process: ProgramContext, method: string, target: string): Flow<P
   const found = yield* process.readEntry(`${documentRoot}${path}`.replace(/\/$/, ''))
   if (found?.kind === 'directory' && !path.endsWith('/')) {
     const query = queryOf(target)
-    return { ...errorPage(301, 'Moved Permanently', 'Apache'), headers: { location: `${path}/${query === '' ? '' : `?${query}`}` } }
+    return {
+      ...errorPage(301, 'Moved Permanently', 'Apache'),
+      headers: { location: `${path}/${query === '' ? '' : `?${query}`}` }
+    }
   }
   const isIndex = found?.kind === 'directory' && found.names.includes('index.html')
   const entry = isIndex ? yield* process.readEntry(`${documentRoot}${path}index.html`) : found
   if (entry?.kind === 'directory') return directoryListing(path, entry.names)
   if (entry === null || (path.endsWith('/') && !isIndex)) return errorPage(404, 'Not Found', 'Apache')
-  return { status: 200, contentType: mediaTypesByExtension.get(isIndex ? 'html' : extensionOf(path)) ?? 'text/plain', body: entry.bytes }
+  return {
+    status: 200,
+    contentType: mediaTypesByExtension.get(isIndex ? 'html' : extensionOf(path)) ?? 'text/plain',
+    body: entry.bytes
+  }
 }
 
 // Lists a directory like mod_autoindex, which the real image enables.

@@ -30,7 +30,9 @@ export const mediaTypes: Readonly<Record<string, string>> = {
 }
 
 export const mediaTypesByExtension: ReadonlyMap<string, string> = new Map(
-  Object.entries(mediaTypes).flatMap(([type, extensions]) => extensions.split(' ').map(extension => [extension, type] as const))
+  Object.entries(mediaTypes).flatMap(([type, extensions]) =>
+    extensions.split(' ').map(extension => [extension, type] as const)
+  )
 )
 
 export function extensionOf(path: string): string {

@@ -18,7 +18,8 @@ export const podinfo: Image = {
   program: { start }
 }
 
-const supportedPaths = '/ /version /env /headers /echo /healthz /readyz /readyz/enable /readyz/disable /status/CODE /delay/SECONDS'
+const supportedPaths =
+  '/ /version /env /headers /echo /healthz /readyz /readyz/enable /readyz/disable /status/CODE /delay/SECONDS'
 const delaySecondsMax = 60
 
 function start(process: ProgramContext): ProgramHandlers {
@@ -48,7 +49,9 @@ function start(process: ProgramContext): ProgramHandlers {
       case 'env':
         return jsonResponse(Object.entries(process.env).map(([variable, envValue]) => `${variable}=${envValue}`))
       case 'headers':
-        return jsonResponse(Object.fromEntries(Object.keys(headers).map(header => [header, fieldValues(request, header)])))
+        return jsonResponse(
+          Object.fromEntries(Object.keys(headers).map(header => [header, fieldValues(request, header)]))
+        )
       case 'echo':
       case 'api':
         return textResponse(202, decodeUtf8(body))

@@ -37,7 +37,8 @@ function start(process: ProgramContext): ProgramHandlers {
 
 /** Serves files. The supported arguments are `[PORT] [--directory DIRECTORY]`, and `--bind` is ignored. */
 function serve(process: ProgramContext, args: readonly string[]): ProgramHandlers {
-  const valueAfter = (...names: readonly string[]): string | undefined => args[args.findIndex(arg => names.includes(arg)) + 1]
+  const valueAfter = (...names: readonly string[]): string | undefined =>
+    args[args.findIndex(arg => names.includes(arg)) + 1]
   const hasDirectory = args.includes('-d') || args.includes('--directory')
   const root = hasDirectory ? `/${valueAfter('-d', '--directory')}` : process.cwd
   const port = Number(args.find((arg, i) => /^\d+$/.test(arg) && !/^-/.test(args[i - 1] ?? '')) ?? 8000)
@@ -46,7 +47,9 @@ function serve(process: ProgramContext, args: readonly string[]): ProgramHandler
   return {
     *http({ method, path, remoteAddress }): Flow<ProgramResponse> {
       const response = yield* serveFile(process, root.replaceAll(/\/{2,}/g, '/'), path)
-      process.err(`${remoteAddress} - - [${formatTime(process.nowMs)}] "${method} ${path} HTTP/1.1" ${response.status} -`)
+      process.err(
+        `${remoteAddress} - - [${formatTime(process.nowMs)}] "${method} ${path} HTTP/1.1" ${response.status} -`
+      )
       return response
     },
     signal: signal => (signal === 'SIGINT' ? process.exit(0) : process.exit(143))
@@ -60,10 +63,20 @@ function* serveFile(process: ProgramContext, root: string, target: string): Flow
   if (path === undefined || found === null)
     return textResponse(404, '<h1>Error response</h1>\n<p>Error code: 404</p>\n', 'text/html;charset=utf-8')
   if (found.kind === 'file')
-    return { status: 200, contentType: mediaTypesByExtension.get(extensionOf(path)) ?? 'application/octet-stream', body: found.bytes }
+    return {
+      status: 200,
+      contentType: mediaTypesByExtension.get(extensionOf(path)) ?? 'application/octet-stream',
+      body: found.bytes
+    }
   if (!path.endsWith('/')) return { ...textResponse(301, ''), headers: { location: `${path}/` } }
   if (found.names.includes('index.html')) return yield* serveFile(process, root, `${path}index.html`)
-  const items = found.names.map(name => `<li><a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a></li>\n`).join('')
+  const items = found.names
+    .map(name => `<li><a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a></li>\n`)
+    .join('')
   const title = `Directory listing for ${escapeHtml(path)}`
-  return textResponse(200, `<!DOCTYPE HTML>\n<title>${title}</title>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n`, 'text/html; charset=utf-8')
+  return textResponse(
+    200,
+    `<!DOCTYPE HTML>\n<title>${title}</title>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n`,
+    'text/html; charset=utf-8'
+  )
 }

@@ -41,7 +41,9 @@ function start(process: ProgramContext): ProgramHandlers {
         const details = {
           hostname: pod.hostname,
           ip: ['127.0.0.1', pod.ip],
-          headers: Object.fromEntries(Object.keys(others).map(header => [titleCase(header), fieldValues(request, header)]))
+          headers: Object.fromEntries(
+            Object.keys(others).map(header => [titleCase(header), fieldValues(request, header)])
+          )
         }
         return jsonResponse({
           ...details,
@@ -62,7 +64,12 @@ function start(process: ProgramContext): ProgramHandlers {
           `${method} ${path} HTTP/1.1`,
           `Host: ${host}`
         ]
-        const lines = [...(name === '' ? [] : [`Name: ${name}`]), ...summary, ...formatHeaders(request, Object.keys(others)), '']
+        const lines = [
+          ...(name === '' ? [] : [`Name: ${name}`]),
+          ...summary,
+          ...formatHeaders(request, Object.keys(others)),
+          ''
+        ]
         if (showsEnv) lines.push(...Object.entries(env).map(([variable, value]) => `${variable}=${value}`))
         return textResponse(200, `${lines.join('\n')}\n`)
       }

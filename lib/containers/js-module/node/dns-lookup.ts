@@ -1,4 +1,5 @@
-// Resolves host names for a user's module with its pod's resolv.conf. Names that the cluster does not know are looked up on the host.
+// Resolves host names for a user's module with its pod's resolv.conf. Names that the cluster does not know are looked
+// up on the host.
 
 import dns from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'
@@ -11,7 +12,11 @@ import { exchange } from '../../../io/sockets/node/index.js'
 
 type LookupArgument = dns.LookupOptions | number | undefined
 type LookupResult = dns.LookupAddress | dns.LookupAddress[]
-type LookupCallback = (error: NodeJS.ErrnoException | null, address?: string | dns.LookupAddress[], family?: number) => void
+type LookupCallback = (
+  error: NodeJS.ErrnoException | null,
+  address?: string | dns.LookupAddress[],
+  family?: number
+) => void
 
 /**
  * Resolves a name with the cluster's DNS, for the given IP family or else the first that has records. The result is
@@ -23,10 +28,19 @@ const timeoutMs = 2_000
 const bodyBytesMax = 2 + 65_535
 const families: Readonly<Record<string, 4 | 6>> = { 4: 4, 6: 6, IPv4: 4, IPv6: 6 }
 
-export function createClusterResolver(network: Network, resolverConfig: ResolverConfig, podIp: string): ClusterResolver {
+export function createClusterResolver(
+  network: Network,
+  resolverConfig: ResolverConfig,
+  podIp: string
+): ClusterResolver {
   return async (name, family) => {
     if (isIP(name) !== 0 || name === 'localhost') return []
-    const query = (network.addresses.isConfined ? createRoutedQuery : createNativeQuery)(network, resolverConfig, podIp, name)
+    const query = (network.addresses.isConfined ? createRoutedQuery : createNativeQuery)(
+      network,
+      resolverConfig,
+      podIp,
+      name
+    )
     for (const candidate of namesToTry(name, resolverConfig)) {
       const first = await query(candidate, family ?? 4)
       const found = first !== 'none' && first.length === 0 && family === undefined ? await query(candidate, 6) : first
@@ -88,7 +102,8 @@ function createRoutedQuery(network: Network, { servers }: ResolverConfig, podIp:
       hasTimedOut ||= response === 'timeout'
       if (typeof response !== 'object') continue
       if (response.status === 'NXDOMAIN') return 'none'
-      if (response.status === 'NOERROR') return response.records.flatMap(record => ('address' in record ? record.address : []))
+      if (response.status === 'NOERROR')
+        return response.records.flatMap(record => ('address' in record ? record.address : []))
     }
     if (hasTimedOut) throw timeoutError(name)
     return 'none'
@@ -105,7 +120,8 @@ export function routeLookups(resolveName: ClusterResolver): void {
     return all === true && found.length > 0 ? found : found[0]
   }
   const lookup = (name: string, argument: LookupArgument | LookupCallback, last?: LookupCallback): void => {
-    const [options, done] = typeof argument === 'function' ? [{}, argument] : [optionsOf(argument), last as LookupCallback]
+    const [options, done] =
+      typeof argument === 'function' ? [{}, argument] : [optionsOf(argument), last as LookupCallback]
     void clusterLookup(name, options).then(found => {
       if (found === undefined) hostLookup(name, options, done)
       else if (Array.isArray(found)) done(null, found)
@@ -119,4 +135,5 @@ export function routeLookups(resolveName: ClusterResolver): void {
   syncBuiltinESMExports() // This applies the patch to named imports too.
 }
 
-const optionsOf = (argument: LookupArgument): dns.LookupOptions => (typeof argument === 'number' ? { family: argument } : (argument ?? {}))
+const optionsOf = (argument: LookupArgument): dns.LookupOptions =>
+  typeof argument === 'number' ? { family: argument } : (argument ?? {})

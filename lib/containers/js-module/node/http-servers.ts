@@ -1,5 +1,5 @@
-// Implements the `http` function of a user's module. It serves on the pod's address, and reports each port that had to be
-// bound under another number on the host.
+// Implements the `http` function of a user's module. It serves on the pod's address, and reports each port that had to
+// be bound under another number on the host.
 
 import * as http from 'node:http'
 import type * as net from 'node:net'
@@ -33,7 +33,10 @@ export class ModuleServers {
     return opening
   }
 
-  /** Waits for the pending listeners. As with stand-in images, the initial ports are open before the container counts as started. */
+  /**
+   * Waits for the pending listeners. As with stand-in images, the initial ports are open before the container counts as
+   * started.
+   */
   async waitUntilListening(): Promise<void> {
     await Promise.allSettled(this.#opening)
   }
@@ -46,7 +49,8 @@ export class ModuleServers {
   }
 
   async #listen(address: string, port: number, serve: FetchHandler): Promise<{ readonly port: number; close(): void }> {
-    const open: TryBind<http.Server> = (at, port) => openHttp(at, port, (request, response) => void handleRequest(request, response, serve))
+    const open: TryBind<http.Server> = (at, port) =>
+      openHttp(at, port, (request, response) => void handleRequest(request, response, serve))
     const { socket, moved, ...at } = await bind(this.#addresses, { transport: 'TCP', address, port }, open)
     const server = { http: socket, address, port: port === 0 ? at.port : port }
     this.#servers.add(server)
@@ -61,7 +65,11 @@ export class ModuleServers {
   }
 }
 
-function openHttp(address: string, port: number, serve: http.RequestListener): Promise<{ socket: http.Server; port: number }> {
+function openHttp(
+  address: string,
+  port: number,
+  serve: http.RequestListener
+): Promise<{ socket: http.Server; port: number }> {
   return new Promise((resolve, reject) => {
     const server = http.createServer(serve)
     server.once('error', reject)
@@ -72,7 +80,11 @@ function openHttp(address: string, port: number, serve: http.RequestListener): P
   })
 }
 
-async function handleRequest(request: http.IncomingMessage, response: http.ServerResponse, serve: FetchHandler): Promise<void> {
+async function handleRequest(
+  request: http.IncomingMessage,
+  response: http.ServerResponse,
+  serve: FetchHandler
+): Promise<void> {
   try {
     const { method = 'GET', url = '/', headers } = request
     const chunks: Buffer[] = []
@@ -86,7 +98,9 @@ async function handleRequest(request: http.IncomingMessage, response: http.Serve
       value === undefined ? [] : [[name, String(value)] as [string, string]]
     )
     const body = method === 'GET' || method === 'HEAD' ? null : Buffer.concat(chunks)
-    const result = await serve(new Request(`http://${headers.host ?? 'localhost'}${url}`, { method, headers: pairs, body }))
+    const result = await serve(
+      new Request(`http://${headers.host ?? 'localhost'}${url}`, { method, headers: pairs, body })
+    )
     response.writeHead(result.status, [...result.headers].flat()) // A flat list keeps each Set-Cookie header separate.
     response.end(Buffer.from(await result.arrayBuffer()))
   } catch (error) {

@@ -59,14 +59,17 @@ export class ModuleListeners {
   #listen(server: net.Server, args: readonly unknown[], listen: (...args: unknown[]) => void): void {
     if (this.#isClosed) return
     const [first, second, ...rest] = args
-    const options = typeof first === 'object' && first !== null ? (first as { port?: unknown; host?: unknown }) : undefined
+    const options =
+      typeof first === 'object' && first !== null ? (first as { port?: unknown; host?: unknown }) : undefined
     const { port, host } = options ?? { port: first, host: typeof second === 'string' ? second : undefined }
     this.#trackServer(server)
     const { isConfined } = this.#addresses
     if (Number(port) > 0 && (wildcardHosts.includes(host) || (isConfined && host === this.#podIp))) {
       const listening = args.find(arg => typeof arg === 'function')
       if (listening !== undefined) server.once('listening', listening as () => void)
-      const opening = this.#listenOnPod(server, Number(port), listen).catch(error => process.nextTick(() => server.emit('error', error)))
+      const opening = this.#listenOnPod(server, Number(port), listen).catch(error =>
+        process.nextTick(() => server.emit('error', error))
+      )
       this.#opening.add(opening)
       void opening.then(() => this.#opening.delete(opening))
       this.hasPodListener = true
@@ -74,17 +77,24 @@ export class ModuleListeners {
     }
     // A pod's IPv6 or routable address is only an alias, so bind the host address that it maps to.
     const hostAddress =
-      typeof host === 'string' && (isConfined || net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
+      typeof host === 'string' && (isConfined || net.isIPv6(host) || this.#addresses.hasGuests)
+        ? this.#addresses.standIn(host)
+        : host
     if (hostAddress === host) listen(...args)
     else if (options === undefined) listen(first, hostAddress, ...rest)
     else listen({ ...options, host: hostAddress }, ...args.slice(1))
   }
 
   async #listenOnPod(server: net.Server, port: number, listen: (options: net.ListenOptions) => void): Promise<void> {
-    const { socket, moved, ...bound } = await bind(this.#addresses, { transport: 'TCP', address: this.#podIp, port }, openTcp)
+    const { socket, moved, ...bound } = await bind(
+      this.#addresses,
+      { transport: 'TCP', address: this.#podIp, port },
+      openTcp
+    )
     await new Promise(closed => socket.close(closed))
     const unregister = (): void => {
-      if (this.#addresses.boundAt('TCP', this.#podIp, port) === bound.port) this.#addresses.note('TCP', this.#podIp, port, null)
+      if (this.#addresses.boundAt('TCP', this.#podIp, port) === bound.port)
+        this.#addresses.note('TCP', this.#podIp, port, null)
     }
     if (this.#isClosed) return unregister()
     server.once('close', unregister)
@@ -94,7 +104,8 @@ export class ModuleListeners {
 
   #trackServer(server: net.Server): void {
     if (this.#addresses.isConfined)
-      for (const event of ['connection', 'secureConnection']) server.prependListener(event, socket => this.#showClusterAddresses(socket))
+      for (const event of ['connection', 'secureConnection'])
+        server.prependListener(event, socket => this.#showClusterAddresses(socket))
     server.on('connection', socket => this.#track(socket, () => socket.destroy()))
     this.#track(server, () => void server.close())
     server.once('listening', () => this.#isClosed && server.close())

@@ -26,7 +26,18 @@ const readFunctions = [
     'openSync',
     'opendir'
   ],
-  ...['opendirSync', 'readFile', 'readFileSync', 'readdir', 'readdirSync', 'readlink', 'readlinkSync', 'stat', 'statSync', 'unwatchFile'],
+  ...[
+    'opendirSync',
+    'readFile',
+    'readFileSync',
+    'readdir',
+    'readdirSync',
+    'readlink',
+    'readlinkSync',
+    'stat',
+    'statSync',
+    'unwatchFile'
+  ],
   ...['watch', 'watchFile']
 ]
 
@@ -75,8 +86,12 @@ export class ModuleFiles {
     if (this.#root === undefined || requested.startsWith(this.#root)) return file
     // On Windows, `/etc/app` resolves to a folder on the current drive.
     const inContainer = `/${requested.slice(path.parse(requested).root.length).replaceAll(path.sep, '/')}`
-    const mount = this.#mounts.find(candidate => inContainer === candidate.path || inContainer.startsWith(`${candidate.path}/`))
+    const mount = this.#mounts.find(
+      candidate => inContainer === candidate.path || inContainer.startsWith(`${candidate.path}/`)
+    )
     const directory = mount && this.#directories.get(mount.volume)
-    return directory === undefined ? file : path.join(pathBelow(directory, mount?.subPath ?? ''), inContainer.slice(mount?.path.length))
+    return directory === undefined
+      ? file
+      : path.join(pathBelow(directory, mount?.subPath ?? ''), inContainer.slice(mount?.path.length))
   }
 }

@@ -6,7 +6,14 @@
 
 import * as net from 'node:net'
 import { isIP } from 'node:net'
-import { afterPartition, applyFaultsToOutgoing, connectTimeoutMs, dialError, isCut, type Network } from '../../../io/network/index.js'
+import {
+  afterPartition,
+  applyFaultsToOutgoing,
+  connectTimeoutMs,
+  dialError,
+  isCut,
+  type Network
+} from '../../../io/network/index.js'
 import type { SocketAddress } from '../../../io/sockets/index.js'
 import type { ClusterResolver } from './dns-lookup.js'
 
@@ -29,9 +36,11 @@ export function routeOutgoingConnections(network: Network, podIp: string, resolv
     // Node's internals pass a single `[options, callback]` array. Other callers use the documented signatures.
     const [first, second, third] = args
     const pair = Array.isArray(first) ? first : undefined
-    const options = (pair?.[0] ?? (typeof first === 'object' ? first : { port: first, host: second })) as ConnectOptions | null
+    const options = (pair?.[0] ??
+      (typeof first === 'object' ? first : { port: first, host: second })) as ConnectOptions | null
     const connectWith = (overrides: object): net.Socket => {
-      if (pair === undefined) return connect.call(this, { ...options, ...overrides }, typeof first === 'object' ? second : third)
+      if (pair === undefined)
+        return connect.call(this, { ...options, ...overrides }, typeof first === 'object' ? second : third)
       pair[0] = { ...options, ...overrides }
       return connect.call(this, pair)
     }
@@ -49,13 +58,15 @@ export function routeOutgoingConnections(network: Network, podIp: string, resolv
     const to = destinationOf(options)
     if (to === undefined) return original.apply(this, args)
     Object.assign(this, { connecting: true })
-    if (!network.isClusterEndpoint('TCP', to)) return dialOutside(network, this, to, podIp, () => original.apply(this, args))
+    if (!network.isClusterEndpoint('TCP', to))
+      return dialOutside(network, this, to, podIp, () => original.apply(this, args))
     // A module may reach the host, because it is trusted code that cannot be confined anyway.
     const cancel = network.prepareDial({ ...to, allowsHost: true }, podIp, undefined, (route, carry) => {
       if (typeof route === 'string')
         return void setTimeout(() => this.destroy(dialError(route, to)), route === 'dropped' ? connectTimeoutMs : 0)
       carry(this)
-      if (route.isRelayed === true) return void connectWith({ located: true }) // An allowed port of the host has a listener in this namespace.
+      // An allowed port of the host has a listener in this namespace.
+      if (route.isRelayed === true) return void connectWith({ located: true })
       route.identify?.(this)
       const local = route.identify === undefined ? (options?.localAddress ?? route.localAddress) : route.localAddress
       connectWith({ ...route, ...(local !== undefined && { localAddress: local }), located: true })
@@ -65,22 +76,34 @@ export function routeOutgoingConnections(network: Network, podIp: string, resolv
 }
 
 /** Connects as the module asked, but over the pod's link to the outside. */
-function dialOutside(network: Network, socket: net.Socket, to: SocketAddress, podIp: string, connect: () => unknown): net.Socket {
+function dialOutside(
+  network: Network,
+  socket: net.Socket,
+  to: SocketAddress,
+  podIp: string,
+  connect: () => unknown
+): net.Socket {
   const routeNow = () => network.routeTo(to, podIp)
   const cancel = afterPartition(network.services, routeNow, isHealed => {
-    if (!isHealed || isCut(routeNow())) return void setImmediate(() => socket.destroy(dialError(isHealed ? 'cut' : 'dropped', to)))
+    if (!isHealed || isCut(routeNow()))
+      return void setImmediate(() => socket.destroy(dialError(isHealed ? 'cut' : 'dropped', to)))
     applyFaultsToOutgoing(socket, routeNow, network.services)
     connect()
   })
   return socket.once('close', cancel)
 }
 
-/** Returns the host name, or undefined if the host is an IP address, was already translated, or has a custom `lookup`. */
+/**
+ * Returns the host name, or undefined if the host is an IP address, was already translated, or has a custom `lookup`.
+ */
 const hostNameToResolve = (options: ConnectOptions | null): string | undefined =>
-  options === null || options.located === true || options.lookup !== undefined || isIP(options.host ?? '') !== 0 ? undefined : options.host
+  options === null || options.located === true || options.lookup !== undefined || isIP(options.host ?? '') !== 0
+    ? undefined
+    : options.host
 
 /** Returns undefined if the host is not an IP address or was already translated. */
 function destinationOf(options: ConnectOptions | null): SocketAddress | undefined {
-  if (options === null || options.located === true || typeof options.host !== 'string' || isIP(options.host) === 0) return undefined
+  if (options === null || options.located === true || typeof options.host !== 'string' || isIP(options.host) === 0)
+    return undefined
   return { address: options.host, port: Number(options.port) }
 }

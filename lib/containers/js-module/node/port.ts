@@ -1,4 +1,5 @@
-// Implements the module port by calling a user's JS module in this thread. See lib/containers/js-module/protocol.ts for the module's API.
+// Implements the module port by calling a user's JS module in this thread. See lib/containers/js-module/protocol.ts for
+// the module's API.
 
 import { Console } from 'node:console'
 import { once } from 'node:events'
@@ -34,7 +35,10 @@ interface InternalMessages {
   bound(port: Parameters<ModuleOwner['modulePortMoved']>[0]): void
 }
 
-type PostMessage = <K extends keyof InternalMessages & string>(type: K, body: Parameters<InternalMessages[K]>[0]) => void
+type PostMessage = <K extends keyof InternalMessages & string>(
+  type: K,
+  body: Parameters<InternalMessages[K]>[0]
+) => void
 
 const terminatedCode = 143
 
@@ -65,10 +69,12 @@ export const module =
         )
         return deferredReply
       },
-      threadChanged: (ctx, _, { deferredReply }: Parameters<InternalMessages['threadChanged']>[0]) => ctx.reply(deferredReply, undefined),
+      threadChanged: (ctx, _, { deferredReply }: Parameters<InternalMessages['threadChanged']>[0]) =>
+        ctx.reply(deferredReply, undefined),
       loaded(ctx, _, { error }: { readonly error?: string }) {
         if (error !== undefined) running.close()
-        if (pendingReply !== undefined) ctx.reply(pendingReply, error === undefined ? undefined : reject('invalid', error))
+        if (pendingReply !== undefined)
+          ctx.reply(pendingReply, error === undefined ? undefined : reject('invalid', error))
       },
       wrote: (ctx, _, output: Parameters<InternalMessages['wrote']>[0]) => ctx.tell(to, 'moduleOutput', output),
       ended(ctx, _, exit: Parameters<InternalMessages['ended']>[0]) {
@@ -104,7 +110,8 @@ class RunningModule {
     if (typeof main === 'string') return this.#post('loaded', { error: main })
     try {
       const result = (async () => main(this.#containerOf(run)))()
-      result.catch(() => undefined) // The promise is awaited below. This only prevents an unhandled rejection until then.
+      // The promise is awaited below. This only prevents an unhandled rejection until then.
+      result.catch(() => undefined)
       await Promise.all([this.#servers.waitUntilListening(), listeners.waitUntilListening()])
       this.#post('loaded', {})
       const code = await result

@@ -31,7 +31,10 @@ export class PodNetwork {
     node.addExitScript(`ip link del group ${this.#group} 2>/dev/null`)
   }
 
-  /** Sets up `lo`, `eth0` and the routes in the network namespace of the process `pid`. Rejects with the error output of `ip`. */
+  /**
+   * Sets up `lo`, `eth0` and the routes in the network namespace of the process `pid`. Rejects with the error output of
+   * `ip`.
+   */
   async attach(uid: string, address: string, pid: number): Promise<void> {
     const link = { address, nodeAddress: nodeAddressOf(address), id: randomBytes(6).toString('hex') }
     const inPod = 'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet && exec ip -batch -'

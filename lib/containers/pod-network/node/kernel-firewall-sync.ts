@@ -33,7 +33,14 @@ export class KernelRules {
   readonly unmarkedNodes = new Set<string>()
   readonly services: KernelServices
   readonly #load = batched(() => this.#write())
-  #desired: FaultedNetwork = { machines: {}, links: new Map(), silent: [], stopped: {}, firewall: noFirewall, moved: [] }
+  #desired: FaultedNetwork = {
+    machines: {},
+    links: new Map(),
+    silent: [],
+    stopped: {},
+    firewall: noFirewall,
+    moved: []
+  }
   #loaded = ''
   #tableNames: readonly [next: string, loaded: string] = ['kabuki-faults-a', 'kabuki-faults-b']
   #cutLinks: ReadonlySet<string> = new Set()
@@ -87,14 +94,21 @@ export class KernelRules {
     await this.#wakeCutConnections(links)
   }
 
-  /** A cut resets a connection through a Service at its next packet. So idle connections are prompted to send one, if there is a tunnel. */
+  /**
+   * A cut resets a connection through a Service at its next packet. So idle connections are prompted to send one, if
+   * there is a tunnel.
+   */
   async #wakeCutConnections(links: readonly FaultedLink[]): Promise<void> {
     const before = this.#cutLinks
-    const cuts = new Map(links.filter(link => link.isRejecting).map(({ from, to }) => [`${from.end}>${to.end}`, from.ranges]))
+    const cuts = new Map(
+      links.filter(link => link.isRejecting).map(({ from, to }) => [`${from.end}>${to.end}`, from.ranges])
+    )
     this.#cutLinks = new Set(cuts.keys())
     const ranges = [...new Set([...cuts].flatMap(([link, senders]) => (before.has(link) ? [] : senders)))]
     if (ranges.length === 0) return
-    const connections = (await podConnections()).filter(({ local }) => ranges.some(range => cidrContains(range, local.address)))
+    const connections = (await podConnections()).filter(({ local }) =>
+      ranges.some(range => cidrContains(range, local.address))
+    )
     const tunnel = connections.length === 0 ? undefined : await this.openTunnel().catch(() => undefined)
     for (const { local, remote } of connections) tunnel?.send(keepaliveFrame(remote, local))
   }

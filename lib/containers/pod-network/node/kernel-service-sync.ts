@@ -1,4 +1,5 @@
-// Keeps the kernel's table of Services as the kube-proxies last wrote it. A node's rules stay while its kube-proxy is paused or dead.
+// Keeps the kernel's table of Services as the kube-proxies last wrote it. A node's rules stay while its kube-proxy is
+// paused or dead.
 
 import type { MovedListener, NatRule, NatTarget, NatUpdate } from '../../../io/sockets/index.js'
 import {
@@ -72,7 +73,10 @@ export class KernelServices {
 
   async recent(): Promise<RecentConnection[]> {
     const lists = (['TCP', 'UDP'] as const).map(async transport =>
-      recentConnections(await runWithInput(`nft --json list set ${serviceTable} recent-${transport.toLowerCase()}`, ''), transport)
+      recentConnections(
+        await runWithInput(`nft --json list set ${serviceTable} recent-${transport.toLowerCase()}`, ''),
+        transport
+      )
     )
     return (await Promise.all(lists)).flat()
   }
@@ -80,7 +84,10 @@ export class KernelServices {
   async #write(): Promise<void> {
     const desired = new Map(this.#objects())
     const loaded = this.#loaded
-    const commands = [...(loaded === undefined ? [emptyServiceTable(this.#ranges)] : []), ...serviceCommands(loaded ?? new Map(), desired)]
+    const commands = [
+      ...(loaded === undefined ? [emptyServiceTable(this.#ranges)] : []),
+      ...serviceCommands(loaded ?? new Map(), desired)
+    ]
     this.#loaded = undefined
     for (const batch of batchesOf(commands)) if (batch !== '') await loadRules(batch)
     this.#loaded = desired
@@ -90,7 +97,9 @@ export class KernelServices {
   *#objects() {
     const seen = new Set<string>()
     const direct = (target: NatTarget): NatTarget =>
-      typeof target !== 'string' && target.some(({ address, port }) => this.#moved.has(`${address}:${port}`)) ? 'proxy' : target
+      typeof target !== 'string' && target.some(({ address, port }) => this.#moved.has(`${address}:${port}`))
+        ? 'proxy'
+        : target
     const directRule = (rule: NatRule): NatRule => ({
       ...rule,
       inside: direct(rule.inside),

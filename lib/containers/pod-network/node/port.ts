@@ -1,6 +1,7 @@
 // The real client-sockets port. A Node thread cannot enter a network namespace, so each client is a child process.
 //
-// A child exits when its channel closes, which also happens when this thread is killed. Its namespace and link disappear with it.
+// A child exits when its channel closes, which also happens when this thread is killed. Its namespace and link
+// disappear with it.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { errorToRejection, socketError } from '../../../io/network/index.js'
@@ -109,11 +110,17 @@ interface Events {
 }
 
 export const loadClientSockets: PortLoader = async () => services => (_owner, post) => {
-  const network = new PodNetwork(services, { script: (lines, input = '') => runWithInput(lines, input), addExitScript: () => undefined })
+  const network = new PodNetwork(services, {
+    script: (lines, input = '') => runWithInput(lines, input),
+    addExitScript: () => undefined
+  })
   const clients = new Map<string, Client>()
   const clientAt = async (address = '', namespacePath = clients.get(address)?.namespacePath): Promise<Client> => {
     const existing = clients.get(address)
-    const client = existing?.isAlive && existing.namespacePath === namespacePath ? existing : new Client(network, address, namespacePath)
+    const client =
+      existing?.isAlive && existing.namespacePath === namespacePath
+        ? existing
+        : new Client(network, address, namespacePath)
     if (client !== existing) existing?.close()
     clients.delete(address)
     for (const [oldest, unused] of clients) if (clients.size >= clientsMax && clients.delete(oldest)) unused.close()

@@ -23,7 +23,9 @@ export async function setUpNetwork(ranges: NetworkRanges): Promise<void> {
 
 export function throwUnsupported({ message, code }: NodeJS.ErrnoException): never {
   if (code === 'ETIMEDOUT')
-    throw new Error(`cannot set up the pod network: ${message}\nThe machine may be overloaded. Stop other work, and try again`)
+    throw new Error(
+      `cannot set up the pod network: ${message}\nThe machine may be overloaded. Stop other work, and try again`
+    )
   const needs = 'It needs nft 1.0 or later, and a kernel with policy routing, conntrack zones and NAT in nftables'
   throw new Error(`cannot set up the pod network: ${message}\n${needs}. Try \`sudo modprobe -a ${kernelModules}\``)
 }
@@ -34,11 +36,17 @@ export const loadRules = (rules: string): Promise<unknown> => runWithInput('cat 
 /** Runs a shell command with that input, and returns its output. */
 export const runWithInput = (command: string, input: string, timeoutMs = commandTimeoutMs): Promise<string> =>
   new Promise((resolve, reject) => {
-    const child = execFile('/bin/sh', ['-c', command], { timeout: timeoutMs, maxBuffer: outputBytesMax }, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout)
-      const name = command.replace('cat | ', '')
-      if (error.killed === true) reject(Object.assign(new Error(`${name} timed out after ${timeoutMs / 1_000} s`), { code: 'ETIMEDOUT' }))
-      else reject(new Error(`${name}: ${stderr.split('\n', 2).join(' ').trim() || error.message}`))
-    })
+    const child = execFile(
+      '/bin/sh',
+      ['-c', command],
+      { timeout: timeoutMs, maxBuffer: outputBytesMax },
+      (error, stdout, stderr) => {
+        if (error === null) return resolve(stdout)
+        const name = command.replace('cat | ', '')
+        if (error.killed === true)
+          reject(Object.assign(new Error(`${name} timed out after ${timeoutMs / 1_000} s`), { code: 'ETIMEDOUT' }))
+        else reject(new Error(`${name}: ${stderr.split('\n', 2).join(' ').trim() || error.message}`))
+      }
+    )
     child.stdin?.on('error', () => undefined).end(input)
   })

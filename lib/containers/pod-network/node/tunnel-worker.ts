@@ -1,5 +1,5 @@
-// The worker thread at this process's end of the tunnel (../packet-fault-tunnel.ts). It delays, duplicates and reorders the packets of real pods.
-// It posts one message when its socket is listening.
+// The worker thread at this process's end of the tunnel (../packet-fault-tunnel.ts). It delays, duplicates and reorders
+// the packets of real pods. It posts one message when its socket is listening.
 
 import * as dgram from 'node:dgram'
 import { type MessagePort, parentPort, receiveMessageOnPort } from 'node:worker_threads'
@@ -38,13 +38,15 @@ function handleCommand(command: TunnelCommand): void {
 function handleFrame(frame: Uint8Array): void {
   const tag = tagOf(frame)
   // A tag is posted before the kernel uses it, but the event loop may read the socket first.
-  if (!delays.has(tag)) for (let next = receiveMessageOnPort(parent); next; next = receiveMessageOnPort(parent)) handleCommand(next.message)
+  if (!delays.has(tag))
+    for (let next = receiveMessageOnPort(parent); next; next = receiveMessageOnPort(parent)) handleCommand(next.message)
   const delay = delays.get(tag)
   finalizeFrame(frame)
   if (delay === undefined) return send(frame)
   const bytes = frame.length + packetOverheadBytes
   for (const { delayMs, isInOrder } of randomDeliveries(delay.link, Math.random))
-    if (queuedBytes + bytes <= queuedBytesMax && delay.line.send(frame, delayMs, isInOrder && isTcp(frame))) queuedBytes += bytes
+    if (queuedBytes + bytes <= queuedBytesMax && delay.line.send(frame, delayMs, isInOrder && isTcp(frame)))
+      queuedBytes += bytes
 }
 
 function release(frame: Uint8Array): void {

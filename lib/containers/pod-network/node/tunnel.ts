@@ -1,4 +1,5 @@
-// Sets up the tunnel (../packet-fault-tunnel.ts), and controls the worker thread that holds its packets (tunnel-worker.ts).
+// Sets up the tunnel (../packet-fault-tunnel.ts), and controls the worker thread that holds its packets
+// (tunnel-worker.ts).
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
@@ -49,9 +50,12 @@ export class Tunnel {
     return this.#lastTag
   }
 
-  /** Removes every tag except the given ones. Packets that are queued under a removed tag are delivered within a second. */
+  /**
+   * Removes every tag except the given ones. Packets that are queued under a removed tag are delivered within a second.
+   */
   retain(tags: ReadonlySet<number>): void {
-    for (const tag of this.#conditions.keys()) if (!tags.has(tag) && this.#conditions.delete(tag)) this.#post({ type: 'remove', tag })
+    for (const tag of this.#conditions.keys())
+      if (!tags.has(tag) && this.#conditions.delete(tag)) this.#post({ type: 'remove', tag })
   }
 
   send(frame: Uint8Array): void {

@@ -28,5 +28,6 @@ export async function* hashChunks(chunks: AsyncIterable<Uint8Array>, hash: Hashe
 }
 
 export function checkDigest(actual: string, expected: string): void {
-  if (actual !== expected) throw new Error(`unexpected commit digest ${actual}, expected ${expected}: failed precondition`)
+  if (actual !== expected)
+    throw new Error(`unexpected commit digest ${actual}, expected ${expected}: failed precondition`)
 }

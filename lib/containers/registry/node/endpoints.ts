@@ -34,7 +34,9 @@ export function endpointsOf(registry: string, env: Env): readonly RegistryEndpoi
     const text = address.includes('://') ? address : `https://${address}`
     const url = URL.canParse(text) ? new URL(text) : undefined
     if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== '')
-      throw new Error(isMirror ? `KABUKI_REGISTRY_MIRRORS: expected [REGISTRY=]URL, without a user` : `invalid registry ${registry}`)
+      throw new Error(
+        isMirror ? `KABUKI_REGISTRY_MIRRORS: expected [REGISTRY=]URL, without a user` : `invalid registry ${registry}`
+      )
     url.pathname = `/v2${url.pathname.replace(/^\/v2(?=\/|$)|\/$/g, '')}/`
     const isInsecure = scopeOfHost(url) === 'loopback' || isListedInsecure(url, env)
     return { registry: isMirror ? url.host : registry, url, isInsecure, isMirror }
@@ -48,9 +50,13 @@ export function endpointsOf(registry: string, env: Env): readonly RegistryEndpoi
   ]
 }
 
-/** Throws unless a redirect or a challenge's realm may point to this URL. The result says whether to skip certificate verification. */
+/**
+ * Throws unless a redirect or a challenge's realm may point to this URL. The result says whether to skip certificate
+ * verification.
+ */
 export function checkTarget(url: URL, from: RegistryEndpoint, env: Env): { readonly isInsecure: boolean } {
-  if (!/^https?:$/.test(url.protocol)) throw new Error('the registry points to an address that is neither HTTP nor HTTPS')
+  if (!/^https?:$/.test(url.protocol))
+    throw new Error('the registry points to an address that is neither HTTP nor HTTPS')
   if (url.origin === from.url.origin) return from
   if (isListedInsecure(url, env)) return { isInsecure: true }
   if (url.protocol === 'https:' && scopeOfHost(url) === undefined) return { isInsecure: false }
@@ -77,7 +83,8 @@ export function proxyFor(url: URL, env: Env): URL | undefined {
   if (!proxy || scopeOfHost(url) === 'loopback') return undefined
   if (splitList((env.NO_PROXY || env.no_proxy)?.toLowerCase()).some(entry => isExempt(url, entry))) return undefined
   const text = proxy.includes('://') ? proxy : `http://${proxy}`
-  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new Error(`${name} must be a URL that begins with http:// or https://`)
+  if (!/^https?:/i.test(text) || !URL.canParse(text))
+    throw new Error(`${name} must be a URL that begins with http:// or https://`)
   return new URL(text)
 }
 

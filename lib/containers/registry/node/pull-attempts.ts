@@ -8,7 +8,10 @@ import { type Dial, RegistryTransport } from './transport.js'
 import { type CommandRunner, loadUserLogin, type UserLogin } from './user-login.js'
 
 export interface RegistryClient {
-  /** The environment variables that locate Docker's configuration, and that list mirrors, insecure registries and proxies. */
+  /**
+   * The environment variables that locate Docker's configuration, and that list mirrors, insecure registries and
+   * proxies.
+   */
   readonly env: Env
   /** Opens a connection from the host's network. */
   readonly dial: Dial
@@ -47,8 +50,15 @@ export async function tryEndpoints<T>(client: RegistryClient, attempt: Attempt<T
   throw new Error('no resolve hosts')
 }
 
-/** Tries the pod's credentials, then the user's, and then anonymous access, so that a stale login does not block a public image. */
-async function tryCredentials<T>({ env, dial, run, stallMs }: RegistryClient, attempt: Attempt<T>, endpoint: RegistryEndpoint): Promise<T> {
+/**
+ * Tries the pod's credentials, then the user's, and then anonymous access, so that a stale login does not block a
+ * public image.
+ */
+async function tryCredentials<T>(
+  { env, dial, run, stallMs }: RegistryClient,
+  attempt: Attempt<T>,
+  endpoint: RegistryEndpoint
+): Promise<T> {
   const [registry, path] = splitRepository(attempt.repository)
   const scope = `repository:${endpoint.url.pathname.slice('/v2/'.length)}${path}:pull`
   const podCredentials = endpoint.isMirror ? [] : attempt.credentials
@@ -71,7 +81,8 @@ async function tryCredentials<T>({ env, dial, run, stallMs }: RegistryClient, at
       const session = new RegistrySession({ endpoint, scope, credentials, loginAt, transport, env })
       return await attempt.work(new Repository(session, path, endpoint.isMirror ? registry : undefined))
     } catch (error) {
-      if (!isChallenged || !((error as Error).cause instanceof AccessDeniedError || error instanceof AccessDeniedError)) throw error
+      if (!isChallenged || !((error as Error).cause instanceof AccessDeniedError || error instanceof AccessDeniedError))
+        throw error
       firstError ??= error as Error
       const { credentials, problem } = (await login) ?? {}
       if (index < podCredentials.length || (index === podCredentials.length && credentials !== undefined)) continue

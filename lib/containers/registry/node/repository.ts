@@ -23,7 +23,10 @@ export class Repository {
     this.#query = mirrored === undefined ? '' : `?ns=${encodeURIComponent(mirrored)}`
   }
 
-  /** Resolves a tag or digest to a digest. It tries HEAD first, because Docker Hub's rate limit counts only GET requests. */
+  /**
+   * Resolves a tag or digest to a digest. It tries HEAD first, because Docker Hub's rate limit counts only GET
+   * requests.
+   */
   async resolve(reference: string, name: string): Promise<string> {
     const head = await this.#send('HEAD', `manifests/${reference}`, { accept })
     head.discard()
@@ -48,19 +51,28 @@ export class Repository {
     }
   }
 
-  /** Downloads a blob to a new file, and resumes if the connection breaks. `onProgress` receives the number of bytes so far. */
+  /**
+   * Downloads a blob to a new file, and resumes if the connection breaks. `onProgress` receives the number of bytes so
+   * far.
+   */
   async download({ digest, size }: Descriptor, file: string, onProgress: (bytes: number) => void): Promise<void> {
     const handle = await open(file, 'wx', 0o600)
     let [hash, done, furthest] = [hashFor(digest), 0, 0]
     try {
       for (let tries = 1, resumes = 0; done < size; tries++, resumes++) {
-        const response = await this.#get(`blobs/${digest}`, done > 0 ? { range: `bytes=${done}-` } : {}, `content ${digest}`)
+        const response = await this.#get(
+          `blobs/${digest}`,
+          done > 0 ? { range: `bytes=${done}-` } : {},
+          `content ${digest}`
+        )
         if (response.status === 200) [hash, done] = [hashFor(digest), 0]
         let failure: unknown = new Error(`short read of ${digest}: expected ${size} bytes: unexpected EOF`)
         try {
           for await (const chunk of response.body) {
-            if (done + chunk.length > size) throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
-            for (let at = 0; at < chunk.length; ) at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
+            if (done + chunk.length > size)
+              throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
+            for (let at = 0; at < chunk.length; )
+              at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
             hash.add(chunk)
             done += chunk.length
             onProgress(done)
@@ -85,7 +97,8 @@ export class Repository {
     if (response.status === 200 || (response.status === 206 && 'range' in headers)) return response
     if (response.status !== 404) throw await unexpectedStatusError('GET', response)
     response.discard()
-    throw new AccessDeniedError(`${name}: not found`) // Some registries return 404 for content that the caller may not access.
+    // Some registries return 404 for content that the caller may not access.
+    throw new AccessDeniedError(`${name}: not found`)
   }
 
   #send(method: 'HEAD' | 'GET', path: string, headers: Record<string, string>): Promise<RegistryResponse> {

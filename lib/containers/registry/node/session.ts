@@ -58,7 +58,8 @@ export class RegistrySession {
 
   /** Sends a request for a path relative to the endpoint, and handles any authentication challenges. */
   async send(method: 'HEAD' | 'GET', path: string, headers: RegistryRequest['headers']): Promise<RegistryResponse> {
-    const send = () => this.#sendWithRetries({ method, url: new URL(`./${path}`, this.#endpoint.url), headers }, this.#authorizations)
+    const send = () =>
+      this.#sendWithRetries({ method, url: new URL(`./${path}`, this.#endpoint.url), headers }, this.#authorizations)
     let response = await send().catch(error => {
       const { isInsecure, url } = this.#endpoint
       if (!(error instanceof NetworkError) || this.#hasResponded || !isInsecure || url.protocol === 'http:') throw error
@@ -79,7 +80,9 @@ export class RegistrySession {
       } catch (error) {
         if (!(error instanceof AccessDeniedError) || this.#isEndpointOrigin(url)) throw error
         if (logins.length > 0) continue
-        throw new AccessDeniedError(`redirected to ${url.host}: ${error.message}; if it is private, run \`docker login ${url.host}\``)
+        throw new AccessDeniedError(
+          `redirected to ${url.host}: ${error.message}; if it is private, run \`docker login ${url.host}\``
+        )
       }
       response = await send()
     }
@@ -95,7 +98,10 @@ export class RegistrySession {
     return status === 401 && (this.#isEndpointOrigin(url) || /\brealm\s*=/i.test(headers['www-authenticate'] ?? ''))
   }
 
-  /** For another registry, try the user's login and then anonymous access, so that a stale login does not block a public image. */
+  /**
+   * For another registry, try the user's login and then anonymous access, so that a stale login does not block a public
+   * image.
+   */
   async #loginsFor(url: URL): Promise<SessionOptions['credentials'][]> {
     if (this.#isEndpointOrigin(url)) return [this.#options.credentials]
     const userCredentials = scopeOf(url) === '' ? undefined : await this.#options.loginAt(url.host)
@@ -103,7 +109,9 @@ export class RegistrySession {
   }
 
   backOff(tries: number, requestedDelayMs = 0): Promise<void> {
-    return sleep(Math.max(requestedDelayMs, firstWaitMs * 2 ** (tries - 1)), undefined, { signal: this.#options.transport.closed })
+    return sleep(Math.max(requestedDelayMs, firstWaitMs * 2 ** (tries - 1)), undefined, {
+      signal: this.#options.transport.closed
+    })
   }
 
   async #authorize({ url, headers }: RegistryResponse, login: SessionOptions['credentials']): Promise<string> {
@@ -115,7 +123,8 @@ export class RegistrySession {
     const scope = this.#isEndpointOrigin(url) ? this.#options.scope : scopeOf(url)
     if (credentials.registryToken) return `Bearer ${credentials.registryToken}`
     if (bearer !== undefined) return `Bearer ${await this.#fetchToken(bearer.parameters, scope, credentials)}`
-    if (!credentials.password) throw new AccessDeniedError(`${deniedMessage}: authorization failed: no basic auth credentials`)
+    if (!credentials.password)
+      throw new AccessDeniedError(`${deniedMessage}: authorization failed: no basic auth credentials`)
     return basicAuthHeader(credentials.username ?? '', credentials.password)
   }
 
@@ -123,7 +132,11 @@ export class RegistrySession {
    * Fetches a bearer token (https://distribution.github.io/distribution/spec/auth/). A password is sent with GET, which
    * every server supports, and a refresh token with POST.
    */
-  async #fetchToken(challenge: ReadonlyMap<string, string>, requiredScope: string, credentials: RegistryCredentials): Promise<string> {
+  async #fetchToken(
+    challenge: ReadonlyMap<string, string>,
+    requiredScope: string,
+    credentials: RegistryCredentials
+  ): Promise<string> {
     const { username = '', password, identityToken } = credentials
     const [realm = '', service] = [challenge.get('realm'), challenge.get('service')]
     if (!URL.canParse(realm)) throw new Error('failed to authorize: no realm specified for token auth challenge')
@@ -131,7 +144,12 @@ export class RegistrySession {
     const scopes = [...new Set([requiredScope, ...(challenge.get('scope')?.split(' ') ?? [])])].filter(Boolean)
     let response: RegistryResponse
     if (identityToken) {
-      const form = { grant_type: 'refresh_token', refresh_token: identityToken, client_id: 'kabuki', scope: scopes.join(' ') }
+      const form = {
+        grant_type: 'refresh_token',
+        refresh_token: identityToken,
+        client_id: 'kabuki',
+        scope: scopes.join(' ')
+      }
       const body = new URLSearchParams({ ...form, service: service ?? '' }).toString()
       response = await this.#sendWithRetries({
         method: 'POST',
@@ -148,7 +166,8 @@ export class RegistrySession {
       )
     }
     const failed = `failed to authorize: failed to fetch ${identityToken || password ? 'oauth' : 'anonymous'} token`
-    if (response.status !== 200) throw await unexpectedStatusError(identityToken ? 'POST' : 'GET', response, `${failed}: `)
+    if (response.status !== 200)
+      throw await unexpectedStatusError(identityToken ? 'POST' : 'GET', response, `${failed}: `)
     const tokenResponse = parseJsonObject((await readBody(response, tokenBytesMax)).toString(), `${failed}: the answer`)
     const token = tokenResponse.token || tokenResponse.access_token
     if (typeof token !== 'string' || !/^[ -~]+$/.test(token))
@@ -164,7 +183,10 @@ export class RegistrySession {
         requestedDelayMs = retryAfterMs(response)
         // A failed HEAD is retried only if the server sent Retry-After. Otherwise the caller falls back to GET, which
         // returns the error details.
-        const isLast = tries === triesMax || requestedDelayMs > retryAfterMsMax || (request.method === 'HEAD' && requestedDelayMs === 0)
+        const isLast =
+          tries === triesMax ||
+          requestedDelayMs > retryAfterMsMax ||
+          (request.method === 'HEAD' && requestedDelayMs === 0)
         if (!retryableStatuses.includes(response.status) || isLast) return response
         response.discard()
       } catch (error) {
@@ -175,20 +197,29 @@ export class RegistrySession {
     }
   }
 
-  async #sendFollowingRedirects(request: RegistryRequest, authorizations: Authorizations | undefined): Promise<RegistryResponse> {
+  async #sendFollowingRedirects(
+    request: RegistryRequest,
+    authorizations: Authorizations | undefined
+  ): Promise<RegistryResponse> {
     for (let { url } = request, redirects = 0; ; redirects++) {
       const { isInsecure } = checkTarget(url, this.#endpoint, this.#options.env)
       const isSameOrigin = url.origin === request.url.origin
-      if (!isSameOrigin && request.body !== undefined) throw new Error(`failed to authorize: the token server redirects to ${url.origin}`)
+      if (!isSameOrigin && request.body !== undefined)
+        throw new Error(`failed to authorize: the token server redirects to ${url.origin}`)
       const authorization = authorizations?.get(url.origin)
       const headers = { ...request.headers, ...(authorization !== undefined && { authorization }) }
       const response = await this.#options.transport.send({ ...request, url, headers }, isInsecure)
       this.#hasResponded = true
       const { location } = response.headers
-      if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined || !URL.canParse(location, url.href))
+      if (
+        ![301, 302, 303, 307, 308].includes(response.status) ||
+        location === undefined ||
+        !URL.canParse(location, url.href)
+      )
         return response
       response.discard()
-      if (redirects === redirectsMax) throw new Error(`${redactUrl(request.url)}: stopped after ${redirectsMax} redirects`)
+      if (redirects === redirectsMax)
+        throw new Error(`${redactUrl(request.url)}: stopped after ${redirectsMax} redirects`)
       url = new URL(location, url)
     }
   }
@@ -236,13 +267,18 @@ export async function unexpectedStatusError(method: string, response: RegistryRe
   return [400, 401, 403].includes(response.status) ? new AccessDeniedError(text) : new Error(text)
 }
 
-/** Includes the body only if it is a registry error, because the pod's author sees this text and the server could be anything. */
+/**
+ * Includes the body only if it is a registry error, because the pod's author sees this text and the server could be
+ * anything.
+ */
 async function statusText(response: RegistryResponse): Promise<string> {
   const waitMs = retryAfterMs(response)
   const status = `${response.status} ${STATUS_CODES[response.status] ?? ''}${waitMs > 0 ? `, retry after ${Math.ceil(waitMs / 1000)}s` : ''}`
   try {
     const [{ code, message = '' }] = JSON.parse((await readBody(response, errorBytesMax)).toString()).errors
-    return /^[A-Z_]{1,40}$/.test(code) ? `${status} - Server message: ${code.toLowerCase()}: ${message.slice(0, 400)}` : status
+    return /^[A-Z_]{1,40}$/.test(code)
+      ? `${status} - Server message: ${code.toLowerCase()}: ${message.slice(0, 400)}`
+      : status
   } catch {
     return status
   }

@@ -52,8 +52,10 @@ function goErrorMessage(code: string, url: URL): string | undefined {
   const insecure = `add ${url.host} to KABUKI_INSECURE_REGISTRIES`
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `dial tcp: lookup ${url.hostname}: no such host`
   if (code === 'ECONNREFUSED') return `dial tcp ${url.hostname}:${portOf(url)}: connect: connection refused`
-  if (/^EPROTO$|WRONG_VERSION|PACKET_LENGTH/.test(code)) return `http: server gave HTTP response to HTTPS client: ${insecure}`
-  if (/CERT|SIGNATURE/.test(code)) return `tls: failed to verify certificate (${code}): name its CA in NODE_EXTRA_CA_CERTS, or ${insecure}`
+  if (/^EPROTO$|WRONG_VERSION|PACKET_LENGTH/.test(code))
+    return `http: server gave HTTP response to HTTPS client: ${insecure}`
+  if (/CERT|SIGNATURE/.test(code))
+    return `tls: failed to verify certificate (${code}): name its CA in NODE_EXTRA_CA_CERTS, or ${insecure}`
   return undefined
 }
 
@@ -93,12 +95,20 @@ export class RegistryTransport {
       path: `${isForwarded ? url.origin : ''}${url.pathname}${url.search}`,
       headers: { host: url.host, 'user-agent': 'kabuki', ...(isForwarded && proxyHeaders(proxy)), ...options.headers }
     })
-    const responded = new Promise<IncomingMessage>((resolve, reject) => outgoing.on('response', resolve).on('error', reject).end(body))
+    const responded = new Promise<IncomingMessage>((resolve, reject) =>
+      outgoing.on('response', resolve).on('error', reject).end(body)
+    )
     const incoming = await this.#withStallTimeout(options, responded, outgoing)
     const chunks = incoming.on('error', () => undefined)[Symbol.asyncIterator]()
     const next = () => this.#withStallTimeout(options, chunks.next(), outgoing)
     const discard = (): void => void (incoming.complete || method === 'HEAD' ? incoming.resume() : incoming.destroy())
-    return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: { [Symbol.asyncIterator]: () => ({ next }) }, discard }
+    return {
+      url,
+      status: incoming.statusCode ?? 0,
+      headers: incoming.headers,
+      body: { [Symbol.asyncIterator]: () => ({ next }) },
+      discard
+    }
   }
 
   /**
@@ -143,7 +153,12 @@ export class RegistryTransport {
       .catch(error => Promise.reject(new Error(`proxyconnect tcp ${proxy.host}: ${error.code ?? error.message}`)))
     if (url.protocol === 'http:') return socket
     const path = `${url.hostname}:${portOf(url)}`
-    const tunnel = request({ createConnection: () => socket, method: 'CONNECT', path, headers: { host: path, ...proxyHeaders(proxy) } })
+    const tunnel = request({
+      createConnection: () => socket,
+      method: 'CONNECT',
+      path,
+      headers: { host: path, ...proxyHeaders(proxy) }
+    })
     const [{ statusCode }] = await once(tunnel.end(), 'connect')
     if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} returned ${statusCode}`)
     return this.#startTls(socket, url, isInsecure)
@@ -152,7 +167,9 @@ export class RegistryTransport {
   async #startTls(socket: Duplex, url: URL, isInsecure: boolean): Promise<Duplex> {
     if (url.protocol === 'http:') return socket
     const host = hostOf(url)
-    const secure = this.#track(connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) }))
+    const secure = this.#track(
+      connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) })
+    )
     await once(secure, 'secureConnect')
     return asNewConnection(secure)
   }

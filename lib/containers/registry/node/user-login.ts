@@ -9,7 +9,10 @@ import { loginFor, parseJsonObject, type RegistryCredentials, type RegistryLogin
 import type { Env } from './endpoints.js'
 
 /** Runs a program as the user. Fails if it cannot be started. */
-export type CommandRunner = (argv: readonly string[], input: string) => Promise<{ readonly code: number; readonly stdout: string }>
+export type CommandRunner = (
+  argv: readonly string[],
+  input: string
+) => Promise<{ readonly code: number; readonly stdout: string }>
 
 export interface UserLogin {
   readonly credentials?: RegistryCredentials | undefined
@@ -50,7 +53,9 @@ export async function loadUserLogin(registry: string, env: Env, run = runAsChild
     if (code !== 0) return { credentials, problem: `${program} failed: try \`echo ${helper.server} | ${program} get\`` }
     const { Username, Secret } = parseJsonObject(stdout, 'its answer')
     if (typeof Username !== 'string' || typeof Secret !== 'string' || Secret === '') return { credentials }
-    return { credentials: Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret } }
+    return {
+      credentials: Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret }
+    }
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     return {

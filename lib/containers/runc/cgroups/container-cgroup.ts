@@ -32,7 +32,8 @@ export class ContainerCgroup {
     const message = resources && this.#unenforced(resources)
     this.events = message === undefined ? [] : [{ type: 'Warning', reason: 'LimitsNotEnforced', message }]
     // With cgroup v1, runc creates the cgroup in the remaining hierarchies.
-    const directories = cgroup?.version === 2 ? cgroup.directories : [cgroup?.controllers.cpu, cgroup?.controllers.memory]
+    const directories =
+      cgroup?.version === 2 ? cgroup.directories : [cgroup?.controllers.cpu, cgroup?.controllers.memory]
     for (const directory of directories) if (directory !== undefined) fs.mkdirSync(directory, { recursive: true })
     if (resources !== undefined) this.#write(resources)
   }
@@ -43,14 +44,19 @@ export class ContainerCgroup {
     const usedBytes = this.#workingSetBytes() ?? 0
     // Like upstream, reject a limit below the current usage, because the kernel would kill the container.
     if (usedBytes > memoryLimitBytes)
-      throw new Error(`attempting to set container memory limit (${memoryLimitBytes}) below current usage (${usedBytes})`)
+      throw new Error(
+        `attempting to set container memory limit (${memoryLimitBytes}) below current usage (${usedBytes})`
+      )
     this.#write(resources)
     const message = this.#unenforced(resources)
     if (message !== undefined) throw new Error(message)
   }
 
   #unenforced(resources: ContainerResources): string | undefined {
-    const message = unenforcedLimitsMessage(resources, controller => this.#cgroup?.controllers[controller] !== undefined)
+    const message = unenforcedLimitsMessage(
+      resources,
+      controller => this.#cgroup?.controllers[controller] !== undefined
+    )
     return message && `${message}: ${this.#advice}`
   }
 
@@ -60,16 +66,25 @@ export class ContainerCgroup {
       const directory = this.#cgroup.controllers[controller]
       if (directory === undefined) continue
       try {
-        ignoreErrors(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () => fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' }))
+        ignoreErrors(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () =>
+          fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' })
+        )
       } catch (error) {
-        throw new Error(`the kernel rejected ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`)
+        throw new Error(
+          `the kernel rejected ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`
+        )
       }
     }
   }
 
   /** Returns true if the OOM killer has killed any process in the container. */
   wasOomKilled(): boolean {
-    return parseCounter(this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'), 'oom_kill') > 0
+    return (
+      parseCounter(
+        this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'),
+        'oom_kill'
+      ) > 0
+    )
   }
 
   /** `pid` is the container's main process, in the node's PID namespace. */
@@ -84,7 +99,8 @@ export class ContainerCgroup {
 
   #cpuSeconds(): number | undefined {
     // cgroup v2 reports CPU usage even without the cpu controller.
-    if (this.#cgroup?.version === 2) return parseCounter(readFileOrEmpty(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
+    if (this.#cgroup?.version === 2)
+      return parseCounter(readFileOrEmpty(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
     const nanos = this.#read('cpuacct', 'cpuacct.usage')
     return nanos === '' ? undefined : Number(nanos) / 1e9
   }
@@ -92,9 +108,13 @@ export class ContainerCgroup {
   /** Like cAdvisor, this excludes the inactive file cache, which the kernel reclaims first. */
   #workingSetBytes(): number | undefined {
     const [file, inactive] =
-      this.#cgroup?.version === 2 ? ['memory.current', 'inactive_file'] : ['memory.usage_in_bytes', 'total_inactive_file']
+      this.#cgroup?.version === 2
+        ? ['memory.current', 'inactive_file']
+        : ['memory.usage_in_bytes', 'total_inactive_file']
     const bytes = this.#read('memory', file)
-    return bytes === '' ? undefined : Math.max(0, Number(bytes) - parseCounter(this.#read('memory', 'memory.stat'), inactive))
+    return bytes === ''
+      ? undefined
+      : Math.max(0, Number(bytes) - parseCounter(this.#read('memory', 'memory.stat'), inactive))
   }
 
   #read(controller: string, file: string): string {
@@ -109,9 +129,12 @@ export class ContainerCgroup {
   async remove(): Promise<void> {
     let remaining = this.#cgroup?.directories ?? []
     for (let tries = 0; tries < removalTriesMax; tries++) {
-      remaining = remaining.filter(directory => !ignoreErrors(['EBUSY'], () => ignoreErrors(['ENOENT'], () => fs.rmdirSync(directory))))
+      remaining = remaining.filter(
+        directory => !ignoreErrors(['EBUSY'], () => ignoreErrors(['ENOENT'], () => fs.rmdirSync(directory)))
+      )
       if (remaining[0] === undefined) return
-      for (const pid of cgroupPids(remaining[0])) if (pid > 0) ignoreErrors(['ESRCH'], () => process.kill(pid, 'SIGKILL'))
+      for (const pid of cgroupPids(remaining[0]))
+        if (pid > 0) ignoreErrors(['ESRCH'], () => process.kill(pid, 'SIGKILL'))
       await setTimeout(retryIntervalMs)
     }
   }

@@ -12,7 +12,10 @@ import { descendantsOf, readFileOrEmpty } from './proc-usage-reader.js'
 /** One cgroup, across all mounted hierarchies. */
 export interface Cgroup {
   readonly version: CgroupVersion
-  /** The value for runc's `cgroupsPath`. In cgroup v1 it is relative to the process's own cgroups, which differ between hierarchies. */
+  /**
+   * The value for runc's `cgroupsPath`. In cgroup v1 it is relative to the process's own cgroups, which differ between
+   * hierarchies.
+   */
   readonly path: string
   readonly directories: readonly string[]
   /** The directory of each available controller. */
@@ -55,10 +58,18 @@ export async function delegationPrefix(): Promise<string[]> {
 /** Returns the cgroup under which this process may create others. Several threads may call this concurrently. */
 export function delegationOf(hierarchies: readonly Hierarchy[]): Delegation {
   const [first] = hierarchies
-  if (first === undefined || !hierarchies.every(({ directory }) => isWritable(directory))) return { advice: noDelegationAdvice }
+  if (first === undefined || !hierarchies.every(({ directory }) => isWritable(directory)))
+    return { advice: noDelegationAdvice }
   if (hierarchies.some(({ version }) => version === 1)) {
-    const controllers = Object.fromEntries(hierarchies.flatMap(({ controllers, directory }) => controllers.map(name => [name, directory])))
-    const cgroup: Cgroup = { version: 1, path: '', directories: hierarchies.map(({ directory }) => directory), controllers }
+    const controllers = Object.fromEntries(
+      hierarchies.flatMap(({ controllers, directory }) => controllers.map(name => [name, directory]))
+    )
+    const cgroup: Cgroup = {
+      version: 1,
+      path: '',
+      directories: hierarchies.map(({ directory }) => directory),
+      controllers
+    }
     return { cgroup, advice: 'this system has not mounted the controller in /sys/fs/cgroup' }
   }
   try {
@@ -103,7 +114,8 @@ function moveProcessesToLeaf(ownDirectory: string): string | undefined {
 export function enableControllers(directory: string): readonly string[] {
   const available = readFileOrEmpty(path.join(directory, 'cgroup.controllers')).split(/\s+/)
   const names = requiredControllers.filter(name => available.includes(name))
-  if (names.length > 0) fs.writeFileSync(path.join(directory, 'cgroup.subtree_control'), names.map(name => `+${name}`).join(' '))
+  if (names.length > 0)
+    fs.writeFileSync(path.join(directory, 'cgroup.subtree_control'), names.map(name => `+${name}`).join(' '))
   return names
 }
 
@@ -116,7 +128,9 @@ export function childCgroup({ version, path: parentPath, directories, controller
     version,
     path: path.join(parentPath, name),
     directories: directories.map(directory => path.join(directory, name)),
-    controllers: Object.fromEntries(Object.entries(controllers).map(([controller, directory]) => [controller, path.join(directory, name)]))
+    controllers: Object.fromEntries(
+      Object.entries(controllers).map(([controller, directory]) => [controller, path.join(directory, name)])
+    )
   }
 }
 

@@ -39,7 +39,8 @@ export class Freezer {
       const proc = this.#node.toHostPath('/proc')
       // runc would forward SIGCONT to its container, so the ancestors stay stopped too. Iterating over a Set also
       // visits the entries that are added during the loop.
-      for (const pids of this.#stopped.values()) for (const pid of pids) if (parentOf(proc, pid) > 1) pids.add(parentOf(proc, pid))
+      for (const pids of this.#stopped.values())
+        for (const pid of pids) if (parentOf(proc, pid) > 1) pids.add(parentOf(proc, pid))
       const stopped = new Set([...this.#stopped.values()].flatMap(pids => [...pids]))
       this.#node.kill(SIGCONT, ...pidsIn(proc).filter(pid => !stopped.has(pid)))
     } catch {
@@ -61,7 +62,9 @@ export class Freezer {
     this.#stopped.delete(name)
   }
 
-  /** A process may fork before the signal reaches it, so this repeats until it finds no new process and none that runs. */
+  /**
+   * A process may fork before the signal reaches it, so this repeats until it finds no new process and none that runs.
+   */
   async #stop(name: string, mainPid: number): Promise<void> {
     const proc = this.#node.toHostPath('/proc')
     const stopped = this.#stopped.get(name) ?? new Set()

@@ -29,7 +29,14 @@ export function parseHierarchies(cgroupText: string, mountinfo: string): readonl
     )
     if (mount === undefined || cgroupPath.startsWith('/..')) return []
     const { mountPoint, root } = mount
-    return [{ version: list === '' ? 2 : 1, controllers, mountPoint, directory: path.join(mountPoint, path.relative(root, cgroupPath)) }]
+    return [
+      {
+        version: list === '' ? 2 : 1,
+        controllers,
+        mountPoint,
+        directory: path.join(mountPoint, path.relative(root, cgroupPath))
+      }
+    ]
   })
 }
 

@@ -18,11 +18,21 @@ export interface CgroupSetting {
 const shares = { min: 2, max: 262_144 }
 const weightMax = 10_000
 
-/** Returns the settings in the order in which they must be written. Containers get no swap, which is upstream's default. */
+/**
+ * Returns the settings in the order in which they must be written. Containers get no swap, which is upstream's default.
+ */
 export function cgroupSettings(version: CgroupVersion, resources: ContainerResources): readonly CgroupSetting[] {
   const { cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes } = resources
-  const cpu = (file: string, value: string | number): CgroupSetting => ({ controller: 'cpu', file, value: String(value) })
-  const memory = (file: string, value: string | number): CgroupSetting => ({ controller: 'memory', file, value: String(value) })
+  const cpu = (file: string, value: string | number): CgroupSetting => ({
+    controller: 'cpu',
+    file,
+    value: String(value)
+  })
+  const memory = (file: string, value: string | number): CgroupSetting => ({
+    controller: 'memory',
+    file,
+    value: String(value)
+  })
   const optional = (setting: CgroupSetting): CgroupSetting => ({ ...setting, isOptional: true })
   const bandwidth = cpuQuotaMicros === undefined ? optional : (setting: CgroupSetting) => setting
   if (version === 2)
@@ -56,4 +66,5 @@ export function unenforcedLimitsMessage(
 }
 
 /** The number after `key` in a file of lines such as `oom_kill 1`; 0 if there is none. */
-export const parseCounter = (text: string, key: string): number => Number(new RegExp(`^${key}\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)
+export const parseCounter = (text: string, key: string): number =>
+  Number(new RegExp(`^${key}\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)

@@ -39,7 +39,9 @@ export class NodeCgroups {
     if (parent === undefined) {
       // Make the hierarchies read-only. Without a path, runc would create a cgroup wherever it can (next to the
       // cluster's in v2), and it would never be removed.
-      for (const { mountPoint } of hierarchies.filter(({ version, directory }) => version === 2 || isWritable(directory)))
+      for (const { mountPoint } of hierarchies.filter(
+        ({ version, directory }) => version === 2 || isWritable(directory)
+      ))
         await node.run(['mount', '-n', '-o', 'remount,bind,ro', mountPoint])
       return new NodeCgroups(node, { advice })
     }
@@ -59,7 +61,10 @@ export class NodeCgroups {
     this.freezer = new Freezer(node, delegation.cgroup?.version === 2 ? delegation.cgroup.directories[0] : undefined)
   }
 
-  /** Returns the node's cgroup of version 2, by which nftables can match its sockets. Systems with version 1 usually mount both. */
+  /**
+   * Returns the node's cgroup of version 2, by which nftables can match its sockets. Systems with version 1 usually
+   * mount both.
+   */
   socketCgroup(): { readonly path: string; readonly level: number } | undefined {
     const root = ownHierarchies().find(({ version }) => version === 2)?.mountPoint
     const directory = this.#delegation.cgroup?.directories.find(candidate => candidate.startsWith(`${root}/`))

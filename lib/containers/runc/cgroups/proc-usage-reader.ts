@@ -1,4 +1,5 @@
-// Reads process information from /proc (proc(5)). Its main use is to measure and freeze containers when cgroups cannot do so.
+// Reads process information from /proc (proc(5)). Its main use is to measure and freeze containers when cgroups cannot
+// do so.
 
 import * as fs from 'node:fs'
 import { parseCounter } from './limits.js'
@@ -23,7 +24,10 @@ function orEmpty(read: () => string): string {
 
 export const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Number).filter(Number.isInteger)
 
-/** Returns the fields of /proc/PID/stat, starting with the third. The second is the command name, which may contain any character. */
+/**
+ * Returns the fields of /proc/PID/stat, starting with the third. The second is the command name, which may contain any
+ * character.
+ */
 function statOf(proc: string, pid: number): readonly number[] {
   const text = readFileOrEmpty(`${proc}/${pid}/stat`)
   return text
@@ -36,7 +40,8 @@ function statOf(proc: string, pid: number): readonly number[] {
 export const parentOf = (proc: string, pid: number): number => statOf(proc, pid)[1] ?? 0
 
 /** Whether a process that was sent SIGSTOP runs no more code. One in an uninterruptible wait stops when it wakes. */
-export const isStopped = (proc: string, pid: number): boolean => !/^State:\s+[RS]/m.test(readFileOrEmpty(`${proc}/${pid}/status`))
+export const isStopped = (proc: string, pid: number): boolean =>
+  !/^State:\s+[RS]/m.test(readFileOrEmpty(`${proc}/${pid}/status`))
 
 /** Returns a process and all its descendants. */
 export const descendantsOf = (pid: number): ReadonlySet<number> => withDescendants('/proc', [pid])
@@ -54,7 +59,9 @@ function inMountNamespaceOf(proc: string, pid: number): number[] {
   return namespace === '' ? [] : pidsIn(proc).filter(other => namespaceOf(other) === namespace)
 }
 
-/** The processes of the container whose first process is `pid`, including those of `kubectl exec`, in ascending order. */
+/**
+ * The processes of the container whose first process is `pid`, including those of `kubectl exec`, in ascending order.
+ */
 export const processesOfContainer = (proc: string, pid: number): number[] =>
   [...withDescendants(proc, [pid, ...inMountNamespaceOf(proc, pid)])].sort((a, b) => a - b)
 
@@ -65,7 +72,8 @@ export const processesOfContainer = (proc: string, pid: number): number[] =>
 export function usageOfProcesses(proc: string, pid: number): Usage {
   let [ticks, kibibytes] = [0, 0]
   for (const member of inMountNamespaceOf(proc, pid)) {
-    for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // These fields are utime, stime, cutime and cstime.
+    // These fields are utime, stime, cutime and cstime.
+    for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent
     kibibytes += parseCounter(readFileOrEmpty(`${proc}/${member}/smaps_rollup`), 'Pss:')
   }
   return { cpuSeconds: ticks / ticksPerSecond, memoryBytes: kibibytes * 1024 }

@@ -20,15 +20,27 @@ const terminationMessageBytesMax = 4096
  * because their contents need not survive a crash.
  */
 const overlayOptions = 'lowerdir=image,upperdir=disk/upper,workdir=disk/work,userxattr,volatile'
-const overlayMountCommand = (name: string): readonly string[] => ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, name, 'rootfs']
+const overlayMountCommand = (name: string): readonly string[] => [
+  'mount',
+  '-nc',
+  '-t',
+  'overlay',
+  '-o',
+  overlayOptions,
+  name,
+  'rootfs'
+]
 
 /**
  * Prepares the directory for the containers' writable layers. It is on the node's disk, or in memory if that filesystem
  * cannot hold an overlay (as with NFS or another overlay).
  */
-export async function prepareLayersFolder(node: NodeNamespaces): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
+export async function prepareLayersFolder(
+  node: NodeNamespaces
+): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
   const folder = `${node.scratchFolder}/layers`
-  for (const name of ['image', 'rootfs', 'disk/upper', 'disk/work']) fs.mkdirSync(`${folder}/${name}`, { recursive: true })
+  for (const name of ['image', 'rootfs', 'disk/upper', 'disk/work'])
+    fs.mkdirSync(`${folder}/${name}`, { recursive: true })
   const trialMount = shellQuote(['unshare', '--mount', ...overlayMountCommand('trial')])
   const output = await node.script(
     `${shellQuote(['cd', folder])}\n${trialMount} || { mount -n -t tmpfs -o mode=700 layers "$PWD"; echo memory; }`
@@ -79,7 +91,9 @@ export class Bundle {
     return path === '' ? [] : [bindMount(`${this.#disk}/termination-log`, posix.resolve('/', path))]
   }
 
-  /** Returns mounts that keep the image's VOLUME directories writable, as they are under containerd, which copies them. */
+  /**
+   * Returns mounts that keep the image's VOLUME directories writable, as they are under containerd, which copies them.
+   */
   imageVolumeMounts(imageRoot: string, volumes: readonly string[]): readonly OciMount[] {
     const paths = volumes.map(path => resolveInImage(imageRoot, path))
     const usable = paths.filter(path => !isReservedPath(path) && statInImage(imageRoot, path)?.isDirectory() === true)
@@ -100,21 +114,29 @@ export class Bundle {
   /** Kills every process whose root filesystem is this bundle's overlay. */
   async killProcesses(): Promise<void> {
     const find = shellQuote(['grep', '-lsE', `^[^ ]+ [^ ]+ [^ ]+ / / .* - overlay ${this.name} `])
-    await this.#node.script(`for file in $(${find} /proc/[0-9]*/mountinfo); do file=\${file#/proc/}; kill -9 \${file%/*} || :; done`)
+    await this.#node.script(
+      `for file in $(${find} /proc/[0-9]*/mountinfo); do file=\${file#/proc/}; kill -9 \${file%/*} || :; done`
+    )
   }
 
-  /** Removes the bundle's files. This is safe because `rm` does not follow symlinks and the container has no processes left. */
+  /**
+   * Removes the bundle's files. This is safe because `rm` does not follow symlinks and the container has no processes
+   * left.
+   */
   async remove(): Promise<void> {
     await this.#node.run(['rm', '-rf', this.folder, this.#disk, `${runcStateFolderOf(this.#node)}/${this.name}`])
   }
 }
 
-/** Throws if a symlink in the image, or one of the mounts, would occupy a path where runc mounts /proc, /sys or /dev. */
+/**
+ * Throws if a symlink in the image, or one of the mounts, would occupy a path where runc mounts /proc, /sys or /dev.
+ */
 export function checkMountPoints(imageRoot: string, mounts: readonly OciMount[]): void {
   const link = ['/proc', '/sys', '/dev'].find(path => statInImage(imageRoot, path)?.isDirectory() === false)
   if (link !== undefined) throw new Error(`${link} of the image is not a directory`)
   const reservedMount = mounts.find(
     ({ destination: path }) => isReservedPath(posix.resolve(path)) || isReservedPath(resolveInImage(imageRoot, path))
   )
-  if (reservedMount !== undefined) throw new Error(`cannot mount at ${reservedMount.destination}: the runtime reserves that path`)
+  if (reservedMount !== undefined)
+    throw new Error(`cannot mount at ${reservedMount.destination}: the runtime reserves that path`)
 }

@@ -186,7 +186,8 @@ export class NodeNamespaces {
    */
   addExitScript(lines: string): void {
     this.#exitScripts.push(lines)
-    // Directories of persistent volumes are mounted below the scratch folder, so `rm` may only run once they are unmounted.
+    // Directories of persistent volumes are mounted below the scratch folder, so `rm` may only run once they are
+    // unmounted.
     const remove = `${shellQuote(['umount', '-ncl', this.scratchFolder])} && ${shellQuote(['rm', '-rf', '--', this.scratchFolder])}`
     const all = ['kill -9 -1 2>/dev/null', ...this.#exitScripts.map(script => `(${script}\n)`), remove].join('\n')
     this.#initShell.stdin.write(`${shellQuote(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
@@ -200,7 +201,10 @@ export class NodeNamespaces {
     return ['in', 'out', 'err'].map(name => `${this.runFolder}/${job}.${name}`)
   }
 
-  /** Runs a script in the background. It uses `setsid` because commands started with `&` would ignore SIGINT and SIGQUIT. */
+  /**
+   * Runs a script in the background. It uses `setsid` because commands started with `&` would ignore SIGINT and
+   * SIGQUIT.
+   */
   #runJob(buildScript: (job: string) => string, onEvent?: (word: string, value: number) => void): Promise<number> {
     return new Promise(resolve => {
       if (this.#endReason !== undefined) throw new Error(this.#endReason)
@@ -211,7 +215,9 @@ export class NodeNamespaces {
         this.#listeners.delete(job)
         resolve(value)
       })
-      this.#initShell.stdin.write(`${shellQuote(['setsid', '-f', 'sh', '-c', line])} </dev/null || echo ${job} exit 126\n`)
+      this.#initShell.stdin.write(
+        `${shellQuote(['setsid', '-f', 'sh', '-c', line])} </dev/null || echo ${job} exit 126\n`
+      )
     })
   }
 }
@@ -238,7 +244,8 @@ async function openForSocket(file: string, flags: number): Promise<number> {
   const { fd } = handle
   const properties: readonly { releaseFD?(): void }[] = Reflect.ownKeys(handle).map(key => Reflect.get(handle, key))
   const native = properties.find(property => typeof property?.releaseFD === 'function')
-  if (native?.releaseFD === undefined) throw new Error(`real containers do not work with Node ${process.version}: use Node 20 to 26`)
+  if (native?.releaseFD === undefined)
+    throw new Error(`real containers do not work with Node ${process.version}: use Node 20 to 26`)
   native.releaseFD()
   return fd
 }

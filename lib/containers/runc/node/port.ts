@@ -4,7 +4,15 @@
 import { PassThrough, type Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImagePull, ImageStatus } from '../../../kubernetes/kubelet/index.js'
-import { type DeferredReply, definePort, machineOf, type Ref, type Rejection, reject, type Sink } from '../../../runtime/actor/index.js'
+import {
+  type DeferredReply,
+  definePort,
+  machineOf,
+  type Ref,
+  type Rejection,
+  reject,
+  type Sink
+} from '../../../runtime/actor/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
 import type { StoredImage } from '../../image-store/index.js'
 import { ImageStore } from '../../image-store/node/index.js'
@@ -20,7 +28,8 @@ interface InternalMessages {
 }
 
 const retryMs = 30_000
-const mailboxMax = 1 << 16 // The actual depth is bounded by the number of containers and commands and their pending requests.
+// The actual depth is bounded by the number of containers and commands and their pending requests.
+const mailboxMax = 1 << 16
 
 export const loadRunc: PortLoader = async () => services => (owner, post) => {
   const images = new ImageStore()
@@ -28,7 +37,10 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
   const streams = new StreamForwarder(key => post('readable', { key }))
   const close = followMachineLifecycle(opened, services, reason => post('ended', { reason }))
   /** Calls reach the runtime in the order of their messages. */
-  const call = <V>(ctx: { defer(): DeferredReply<V> }, body: (runtime: NodeRuntime) => V | Promise<V>): DeferredReply<V> => {
+  const call = <V>(
+    ctx: { defer(): DeferredReply<V> },
+    body: (runtime: NodeRuntime) => V | Promise<V>
+  ): DeferredReply<V> => {
     const deferredReply = ctx.defer()
     const settled = opened.then(body).catch(toRejection)
     void settled.then(outcome => post('settled', { deferredReply, outcome }))
@@ -61,7 +73,8 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
       start: (ctx, _, config) => call(ctx, runtime => runtime.start(config)),
       output: (ctx, _, { id }) => stream(ctx, runtime => runtime.container(id).task.output),
       exec: (ctx, _, command) => stream(ctx, runtime => runtime.exec(command).output),
-      write: (ctx, _, { id, bytes }) => call(ctx, runtime => runtime.task(id)?.withProcess(process => process.write(bytes))),
+      write: (ctx, _, { id, bytes }) =>
+        call(ctx, runtime => runtime.task(id)?.withProcess(process => process.write(bytes))),
       endInput: (ctx, _, { id }) => call(ctx, runtime => runtime.task(id)?.withProcess(process => process.endInput())),
       resizeTerminal: (ctx, _, { id, ...size }) => call(ctx, runtime => runtime.task(id)?.resize(size)),
       signal: (ctx, _, { id, name }) => call(ctx, runtime => runtime.signal(id, name)),
@@ -82,16 +95,27 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
   })
 }
 
-const toRejection = (error: Error): Rejection => reject(error instanceof ContainerConfigError ? 'unfit' : 'failed', error.message)
+const toRejection = (error: Error): Rejection =>
+  reject(error instanceof ContainerConfigError ? 'unfit' : 'failed', error.message)
 
-/** Freezes and thaws the node's containers when their machine is paused and resumed. Returns a function that terminates them. */
-function followMachineLifecycle(opened: Promise<NodeRuntime>, services: PortServices, onEnded: (reason: string) => void): () => void {
+/**
+ * Freezes and thaws the node's containers when their machine is paused and resumed. Returns a function that terminates
+ * them.
+ */
+function followMachineLifecycle(
+  opened: Promise<NodeRuntime>,
+  services: PortServices,
+  onEnded: (reason: string) => void
+): () => void {
   let running: RuncNodeDependencies | undefined
-  const unsubscribe = services.onPause(change => change === 'killed' || running?.cgroups.freezer.setNodeFrozen(change === 'paused'))
+  const unsubscribe = services.onPause(
+    change => change === 'killed' || running?.cgroups.freezer.setNodeFrozen(change === 'paused')
+  )
   const dependencies = opened.then(runtime => (running = runtime.dependencies))
   const nodeEnded = dependencies.then(
     ({ node }) => node.ended,
-    (error: Error) => sleep(retryMs, error.message, { ref: false }) // Until the retry, every call is rejected with this error.
+    // Until the retry, every call is rejected with this error.
+    (error: Error) => sleep(retryMs, error.message, { ref: false })
   )
   void nodeEnded.then(onEnded)
   return () => {
@@ -122,7 +146,8 @@ function pull(images: ImageStore, { image, auth }: ImagePull): Readable {
   const options: Parameters<ImageStore['pull']>[1] = {
     credentials: auth === undefined ? [] : [auth],
     signal: abort.signal,
-    onProgress: ({ doneBytes, totalBytes }) => items.readableLength === 0 && items.writable && items.write({ doneBytes, totalBytes })
+    onProgress: ({ doneBytes, totalBytes }) =>
+      items.readableLength === 0 && items.writable && items.write({ doneBytes, totalBytes })
   }
   images.pull(image, options).then(
     pulled => items.end(statusOf(pulled)),

@@ -46,7 +46,9 @@ export class RuncProcess {
       return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : ''
     }
     if (command.terminal !== undefined && findTool('script') === undefined)
-      throw new Error('a terminal needs the program `script`: install bsdutils (Debian, Ubuntu) or util-linux-script (Fedora)')
+      throw new Error(
+        'a terminal needs the program `script`: install bsdutils (Debian, Ubuntu) or util-linux-script (Fedora)'
+      )
     const runc = await node.start(argvOf(node, command), command.folder)
     let hasExited = false
     const exited = runc.exited.then(() => (hasExited = true))
@@ -58,7 +60,10 @@ export class RuncProcess {
       if (waitedMs > startMsMax) node.kill(9, runc.pid)
       await Promise.race([exited, sleep(Math.min(pollMsMax, Math.max(pollMsMin, waitedMs / 16)))])
     }
-    const [logged, written] = [lastLoggedError(read('log')), await Promise.all([runc.stderr, runc.stdout].map(readErrorText))]
+    const [logged, written] = [
+      lastLoggedError(read('log')),
+      await Promise.all([runc.stderr, runc.stdout].map(readErrorText))
+    ]
     throw new Error(logged ?? (written.join('').trim() || `runc exited with ${await runc.exited}`))
   }
 
@@ -82,7 +87,8 @@ export class RuncProcess {
     const copied = Object.entries({ stdout, stderr }).map(([stream, source]) => {
       source.on(
         'data',
-        (bytes: Buffer) => destination.destroyed || destination.write({ stream, bytes: new Uint8Array(bytes) }) || source.pause()
+        (bytes: Buffer) =>
+          destination.destroyed || destination.write({ stream, bytes: new Uint8Array(bytes) }) || source.pause()
       )
       return source.closed || new Promise(resolve => source.once('close', resolve))
     })
@@ -91,7 +97,9 @@ export class RuncProcess {
   }
 
   write(bytes: Uint8Array): Promise<void> {
-    return new Promise(resolve => (this.#runc.stdin.writable ? this.#runc.stdin.write(bytes, () => resolve()) : resolve()))
+    return new Promise(resolve =>
+      this.#runc.stdin.writable ? this.#runc.stdin.write(bytes, () => resolve()) : resolve()
+    )
   }
 
   /** Closes stdin. Does nothing for a terminal, whose input cannot be closed separately. */
@@ -109,7 +117,9 @@ export class RuncProcess {
     if (!this.#hasExited) this.#node.kill(number, this.pid)
   }
 
-  /** Kills the process group. Also kills runc, which would otherwise wait for any other process that holds the pipes. */
+  /**
+   * Kills the process group. Also kills runc, which would otherwise wait for any other process that holds the pipes.
+   */
   abort(): void {
     if (!this.#hasExited) this.#node.kill(9, this.pid, -this.pid, this.#runcPid)
   }
@@ -122,20 +132,44 @@ const sttySizeArgs = ({ columns, rows }: TerminalSize): readonly string[] => [
   String(rows & 0xffff)
 ]
 
-function argvOf(node: NodeNamespaces, { folder, verb, flags, container, mount, terminal }: RuncCommand): readonly string[] {
-  const global = ['--root', runcStateFolderOf(node), '--rootless=true', '--log', `${folder}/log`, '--log-format', 'json']
+function argvOf(
+  node: NodeNamespaces,
+  { folder, verb, flags, container, mount, terminal }: RuncCommand
+): readonly string[] {
+  const global = [
+    '--root',
+    runcStateFolderOf(node),
+    '--rootless=true',
+    '--log',
+    `${folder}/log`,
+    '--log-format',
+    'json'
+  ]
   let argv = ['runc', ...global, verb, '--pid-file', `${folder}/pid`, ...flags, container]
-  // runc can only give the container a terminal if it runs on one itself. Node.js cannot create a terminal, so script(1) does.
+  // runc can only give the container a terminal if it runs on one itself. Node.js cannot create a terminal, so
+  // script(1) does.
   if (terminal !== undefined) {
     const line = `echo $$ >runc-pid; ${shellQuote(['stty', '-echo', ...sttySizeArgs(terminal)])}; exec ${shellQuote(argv)}`
     argv = ['script', '--quiet', '--return', '--command', line, '/dev/null']
   }
   if (mount === undefined) return argv
-  return ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', `${shellQuote(mount)} && exec "$@"`, 'sh', ...argv]
+  return [
+    'unshare',
+    '--mount',
+    '--propagation',
+    'slave',
+    'sh',
+    '-c',
+    `${shellQuote(mount)} && exec "$@"`,
+    'sh',
+    ...argv
+  ]
 }
 
 function lastLoggedError(log: string): string | undefined {
-  const messages = log.split('\n').flatMap(line => /"level":"(?:error|fatal)".*?"msg":("(?:[^"\\]|\\.)*")/.exec(line)?.slice(1) ?? [])
+  const messages = log
+    .split('\n')
+    .flatMap(line => /"level":"(?:error|fatal)".*?"msg":("(?:[^"\\]|\\.)*")/.exec(line)?.slice(1) ?? [])
   return messages.length === 0 ? undefined : (JSON.parse(messages.at(-1) as string) as string).slice(0, errorCharsMax)
 }
 

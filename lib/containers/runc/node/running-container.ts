@@ -62,7 +62,12 @@ export class RunningContainer {
   #rootUsage = { bytes: 0, measuredMs: performance.now() }
 
   /** `target` is the container whose PID namespace this container joins, if any. */
-  constructor(dependencies: RuncNodeDependencies, sandbox: Sandbox, config: ContainerConfig, target: RunningContainer | undefined) {
+  constructor(
+    dependencies: RuncNodeDependencies,
+    sandbox: Sandbox,
+    config: ContainerConfig,
+    target: RunningContainer | undefined
+  ) {
     this.config = config
     this.#dependencies = dependencies
     this.#bundle = new Bundle(dependencies.node, dependencies.layers, config.id)
@@ -81,8 +86,11 @@ export class RunningContainer {
   }
 
   async signal(name: string | undefined): Promise<void> {
-    await this.task.withProcess(process => process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill)))
-    if (name === 'SIGKILL') this.#dependencies.cgroups.freezer.continue(this.#bundle.name) // runc must run to report the exit.
+    await this.task.withProcess(process =>
+      process.signal(name === undefined ? this.#stopSignal : (signalNumber(name) ?? sigkill))
+    )
+    // runc must run to report the exit.
+    if (name === 'SIGKILL') this.#dependencies.cgroups.freezer.continue(this.#bundle.name)
   }
 
   exec({ argv, tty, stdin }: RuncExecRequest): ContainerTask {
@@ -100,14 +108,22 @@ export class RunningContainer {
           JSON.stringify({ ...execProcessOf(this.#spec, argv, tty), consoleSize })
         )
         const flags = ['--process', `${folder}/process.json`]
-        const process = await RuncProcess.start(node, { folder, verb: 'exec', flags, container: this.#bundle.name, terminal })
+        const process = await RuncProcess.start(node, {
+          folder,
+          verb: 'exec',
+          flags,
+          container: this.#bundle.name,
+          terminal
+        })
         if (!stdin) process.endInput()
         if (output.destroyed) process.abort()
         output.once('close', () => process.abort())
         void process.pipe(output).then(exitCode => output.end({ exitCode }))
         return process
       } catch (error) {
-        throw new Error(`failed to exec in container: failed to start exec: OCI runtime exec failed: ${(error as Error).message}`)
+        throw new Error(
+          `failed to exec in container: failed to start exec: OCI runtime exec failed: ${(error as Error).message}`
+        )
       } finally {
         fs.rmSync(node.toHostPath(folder), { recursive: true, force: true })
       }
@@ -115,14 +131,18 @@ export class RunningContainer {
   }
 
   async setPaused(isPaused: boolean): Promise<void> {
-    if (this.pid !== undefined) await this.#dependencies.cgroups.freezer.setContainerFrozen(this.#bundle.name, this.pid, isPaused)
+    if (this.pid !== undefined)
+      await this.#dependencies.cgroups.freezer.setContainerFrozen(this.#bundle.name, this.pid, isPaused)
   }
 
   resize(resources: ContainerResources): void {
     if (this.isRunning) this.#cgroup?.resize(resources)
   }
 
-  /** Returns the resource usage. The writable layer is measured in the background, so its size dates from an earlier call. */
+  /**
+   * Returns the resource usage. The writable layer is measured in the background, so its size dates from an earlier
+   * call.
+   */
   usage(): ObservedUsage {
     if (this.#process === undefined || this.#cgroup === undefined) return { cpuCores: 0, memoryBytes: 0, isWhole: true }
     if (performance.now() - this.#rootUsage.measuredMs > measureIntervalMs) {
@@ -166,7 +186,10 @@ export class RunningContainer {
       })
     } catch (error) {
       const reason = (error as Error).message.replace(/^runc run failed/, 'runc create failed')
-      return { ...result, startError: `failed to create containerd task: failed to create shim task: OCI runtime create failed: ${reason}` }
+      return {
+        ...result,
+        startError: `failed to create containerd task: failed to create shim task: OCI runtime create failed: ${reason}`
+      }
     }
     if (config.stdin !== true) this.#process.endInput()
     return result
@@ -184,7 +207,11 @@ export class RunningContainer {
     })
     if (typeof user === 'string') return fail(user)
     const volumeMounts = await volumes.prepareMounts(config, async id => (await this.#acquireImage(id)).root)
-    const mounts = [...sandbox.mounts(config.readOnlyRootFilesystem), ...volumeMounts, ...this.#bundle.terminationMounts(config)]
+    const mounts = [
+      ...sandbox.mounts(config.readOnlyRootFilesystem),
+      ...volumeMounts,
+      ...this.#bundle.terminationMounts(config)
+    ]
     checkMountPoints(root, mounts)
     const name = config.sight?.container
     const targetPid = name === undefined ? undefined : (target?.pid ?? fail(`target container ${name} is not running`))
@@ -222,11 +249,19 @@ export class RunningContainer {
       this.#dependencies.cgroups.freezer.continue(this.#bundle.name)
       if (sharesProcesses) await this.#bundle.killProcesses()
       const isOom = exitCode !== 0 && this.#cgroup?.wasOomKilled() === true
-      output.end({ exitCode, ...(isOom && { reason: 'OOMKilled' }), terminationMessage: this.#bundle.terminationMessage() })
+      output.end({
+        exitCode,
+        ...(isOom && { reason: 'OOMKilled' }),
+        terminationMessage: this.#bundle.terminationMessage()
+      })
     } catch (error) {
       output.destroy(error as Error)
     } finally {
-      await Promise.allSettled([this.#cgroup?.remove(), this.#dependencies.volumes.release(this.config), this.#bundle.remove()])
+      await Promise.allSettled([
+        this.#cgroup?.remove(),
+        this.#dependencies.volumes.release(this.config),
+        this.#bundle.remove()
+      ])
       for (const image of this.#images) image.release()
     }
   }
@@ -238,7 +273,8 @@ export class RunningContainer {
   async #killLeftovers(process: RuncProcess): Promise<void> {
     while (this.isRunning) {
       await sleep(exitPollMs)
-      if (this.isRunning && !fs.existsSync(this.#dependencies.node.toHostPath(`/proc/${process.pid}`))) await this.#bundle.killProcesses()
+      if (this.isRunning && !fs.existsSync(this.#dependencies.node.toHostPath(`/proc/${process.pid}`)))
+        await this.#bundle.killProcesses()
     }
   }
 }

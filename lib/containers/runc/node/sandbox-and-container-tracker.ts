@@ -23,12 +23,14 @@ const execsMax = 512
 const rootInMemoryEvent: RuntimeEvent = {
   type: 'Normal',
   reason: 'RootInMemory',
-  message: "Container writes outside volumes are kept in memory: the data directory's filesystem does not support overlays"
+  message:
+    "Container writes outside volumes are kept in memory: the data directory's filesystem does not support overlays"
 }
 const runcOutdatedEvent: RuntimeEvent = {
   type: 'Warning',
   reason: 'RuncOutdated',
-  message: 'As root, a hostile pod can escape from this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
+  message:
+    'As root, a hostile pod can escape from this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
 }
 
 export class NodeRuntime {
@@ -71,7 +73,12 @@ export class NodeRuntime {
     }
   }
 
-  private constructor(dependencies: RuncNodeDependencies, network: PodNetwork, version: string, events: readonly RuntimeEvent[]) {
+  private constructor(
+    dependencies: RuncNodeDependencies,
+    network: PodNetwork,
+    version: string,
+    events: readonly RuntimeEvent[]
+  ) {
     this.version = version
     this.#events = events
     this.dependencies = dependencies
@@ -85,7 +92,10 @@ export class NodeRuntime {
   async runSandbox(config: SandboxConfig): Promise<SandboxReport> {
     if (this.#sandboxes.get(config.pod.uid)?.isLost === true) await this.stopSandbox(config.pod.uid)
     const existing = this.#sandboxes.get(config.pod.uid)
-    const sandbox = existing?.isStopped === false ? existing : new Sandbox(this.dependencies.node, this.#network, config, existing?.stop())
+    const sandbox =
+      existing?.isStopped === false
+        ? existing
+        : new Sandbox(this.dependencies.node, this.#network, config, existing?.stop())
     this.#sandboxes.set(config.pod.uid, sandbox)
     try {
       const report = await sandbox.ready
@@ -130,7 +140,8 @@ export class NodeRuntime {
   }
 
   exec(command: RuncExecRequest): ContainerTask {
-    if (this.#execs.size >= execsMax) throw new Error(`${execsMax} commands are already running in this node's containers`)
+    if (this.#execs.size >= execsMax)
+      throw new Error(`${execsMax} commands are already running in this node's containers`)
     const task = this.container(command.container).exec(command)
     this.#execs.set(command.id, task)
     task.output.once('close', () => this.#execs.delete(command.id))

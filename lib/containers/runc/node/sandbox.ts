@@ -47,7 +47,12 @@ export class Sandbox {
   #stopped: Promise<void> | undefined
 
   /** The sandbox is created once `previousStopped` has resolved. */
-  constructor(node: NodeNamespaces, network: PodNetwork, config: SandboxConfig, previousStopped: Promise<void> | undefined) {
+  constructor(
+    node: NodeNamespaces,
+    network: PodNetwork,
+    config: SandboxConfig,
+    previousStopped: Promise<void> | undefined
+  ) {
     this.config = config
     this.#node = node
     this.#network = network
@@ -62,7 +67,9 @@ export class Sandbox {
 
   /** True if a process that held the sandbox's namespaces has been killed from the host. */
   get isLost(): boolean {
-    return [this.#holderPid, this.#pausePid].some(pid => pid !== undefined && !fs.existsSync(this.#node.toHostPath(`/proc/${pid}/ns/uts`)))
+    return [this.#holderPid, this.#pausePid].some(
+      pid => pid !== undefined && !fs.existsSync(this.#node.toHostPath(`/proc/${pid}/ns/uts`))
+    )
   }
 
   get report(): SandboxReport {
@@ -70,7 +77,11 @@ export class Sandbox {
     const hasNetwork = !hostNetwork && this.#holderPid !== undefined && !this.isStopped
     const message = "hostPID shows only this pod's processes, because the node's processes can access host files"
     const events: readonly RuntimeEvent[] = hostPid ? [{ type: 'Warning', reason: 'PrivilegesWithheld', message }] : []
-    return { pod, events, ...(hasNetwork && { networkNamespace: this.#node.toHostPath(`/proc/${this.#holderPid}/ns/net`) }) }
+    return {
+      pod,
+      events,
+      ...(hasNetwork && { networkNamespace: this.#node.toHostPath(`/proc/${this.#holderPid}/ns/net`) })
+    }
   }
 
   get namespaces(): SpecInputs['namespaces'] {
@@ -84,26 +95,40 @@ export class Sandbox {
   }
 
   mounts(isRootReadOnly: boolean): readonly OciMount[] {
-    const file = (name: string, isReadOnly: boolean): OciMount => bindMount(`${this.#etcFolder}/${name}`, `/etc/${name}`, isReadOnly)
-    return [bindMount(this.#shm, '/dev/shm'), file('hosts', false), file('hostname', isRootReadOnly), file('resolv.conf', isRootReadOnly)]
+    const file = (name: string, isReadOnly: boolean): OciMount =>
+      bindMount(`${this.#etcFolder}/${name}`, `/etc/${name}`, isReadOnly)
+    return [
+      bindMount(this.#shm, '/dev/shm'),
+      file('hosts', false),
+      file('hostname', isRootReadOnly),
+      file('resolv.conf', isRootReadOnly)
+    ]
   }
 
-  /** Prevents new containers from starting, and destroys the sandbox once its existing containers have ended. It never rejects. */
+  /**
+   * Prevents new containers from starting, and destroys the sandbox once its existing containers have ended. It never
+   * rejects.
+   */
   stop(containersEnded?: Promise<unknown>): Promise<void> {
-    this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() => this.#destroy().catch(() => undefined))
+    this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() =>
+      this.#destroy().catch(() => undefined)
+    )
     return this.#stopped
   }
 
   async #create(): Promise<SandboxReport> {
     const { pod, hosts, resolvConf, hostNetwork, hostIpc, hostPid, sharesProcesses, hasOwnUsers } = this.config
-    if (hasOwnUsers) throw new Error('hostUsers: false is not supported: all pods share the user namespace of the cluster')
+    if (hasOwnUsers)
+      throw new Error('hostUsers: false is not supported: all pods share the user namespace of the cluster')
     for (const [name, text] of Object.entries({ hosts, hostname: `${pod.hostname}\n`, 'resolv.conf': resolvConf })) {
       fs.writeFileSync(`${this.#etcFolder}/${name}`, text)
       fs.chmodSync(`${this.#etcFolder}/${name}`, 0o644)
     }
     const flags = ['--uts', ...(hostNetwork ? [] : ['--net']), ...(hostIpc ? [] : ['--ipc'])]
     const holderCommand = shellQuote(['unshare', ...flags, 'sh', '-c', 'sleep 2147483647 >/dev/null 2>&1 & echo $!'])
-    this.#holderPid = Number(await this.#node.script(hostIpc ? holderCommand : `${mountShmScript(this.#shm)}\n${holderCommand}`))
+    this.#holderPid = Number(
+      await this.#node.script(hostIpc ? holderCommand : `${mountShmScript(this.#shm)}\n${holderCommand}`)
+    )
     if (hostNetwork) await this.#network.shareHostNetwork()
     else await this.#network.attach(pod.uid, pod.ip, this.#holderPid)
     if (sharesProcesses || hostPid) await this.#startPause()
@@ -113,7 +138,9 @@ export class Sandbox {
   async #startPause(): Promise<void> {
     const process = await this.#node.start(['unshare', '--mount', '--pid', '--fork', 'env', '-i', 'sh'])
     process.stdin.write(`PATH=${shellQuote([this.#node.path])}\n${pauseScript}`)
-    const failed = process.stderr.toArray().then(chunks => Promise.reject(new Error(`cannot share a pid namespace: ${chunks.join('')}`)))
+    const failed = process.stderr
+      .toArray()
+      .then(chunks => Promise.reject(new Error(`cannot share a pid namespace: ${chunks.join('')}`)))
     const [pidOutput] = await Promise.race([once(process.stdout, 'data'), failed])
     this.#pausePid = Number(String(pidOutput))
   }

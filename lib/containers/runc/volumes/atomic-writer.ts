@@ -33,7 +33,8 @@ function writeFiles(root: string, { files, modes = {}, owners = {}, group }: Vol
   for (const [name, bytes] of Object.entries(files)) {
     const segments = name.split('/')
     if (segments.includes('..')) throw new Error(`invalid path: must not contain '..': ${name}`)
-    for (let depth = 1; depth < segments.length; depth++) makeDirectory(path.join(root, ...segments.slice(0, depth)), 0o755, group)
+    for (let depth = 1; depth < segments.length; depth++)
+      makeDirectory(path.join(root, ...segments.slice(0, depth)), 0o755, group)
     const file = path.join(root, name)
     fs.writeFileSync(file, bytes)
     fs.chownSync(file, getOwn(owners, name) ?? -1, group ?? -1)

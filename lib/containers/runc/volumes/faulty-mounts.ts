@@ -1,4 +1,5 @@
-// Mounts a node's faulty volumes. The pods that use a volume share one mount, which ends when the last of them is removed.
+// Mounts a node's faulty volumes. The pods that use a volume share one mount, which ends when the last of them is
+// removed.
 
 import * as fs from 'node:fs'
 import type { FaultyClaim } from '../../../kubernetes/kubelet/index.js'
@@ -30,14 +31,16 @@ export class FaultyMounts {
     this.#node = node
     this.#onChange = onChange
     void node.ended.then(() => {
-      for (const { server } of this.#byDirectory.values()) server.then(({ release }) => release()).catch(() => undefined)
+      for (const { server } of this.#byDirectory.values())
+        server.then(({ release }) => release()).catch(() => undefined)
     })
   }
 
   /** Returns the path in the node at which the files of `directory` are served. */
   async mount(directory: string, claim: FaultyClaim, { path, subPath }: VolumeMountPath): Promise<string> {
     const mount = this.#byDirectory.get(directory) ?? this.#start(directory, claim)
-    const others = mount.podsByUid.get(claim.pod.uid)?.paths.filter(other => other.path !== path || other.subPath !== subPath) ?? []
+    const others =
+      mount.podsByUid.get(claim.pod.uid)?.paths.filter(other => other.path !== path || other.subPath !== subPath) ?? []
     mount.podsByUid.set(claim.pod.uid, { pod: claim.pod, paths: [...others, { path, subPath }] })
     await this.#report(mount)
     return mount.mountPoint
@@ -60,7 +63,12 @@ export class FaultyMounts {
     const mountPoint = `${node.runFolder}/faulty-${++this.#count}`
     fs.mkdirSync(node.toHostPath(mountPoint))
     const options = { directory, capacityBytes, mountPoint, namespacePid: node.pid, syncsToHost: needsSync(directory) }
-    const mount = { claim: name, mountPoint, server: startVolumeServer(options, node.scratchFolder, node.path), podsByUid: new Map() }
+    const mount = {
+      claim: name,
+      mountPoint,
+      server: startVolumeServer(options, node.scratchFolder, node.path),
+      podsByUid: new Map()
+    }
     this.#byDirectory.set(directory, mount)
     // If the server fails, the next container that starts mounts the volume again.
     const exited = mount.server.then(server => server.exited)

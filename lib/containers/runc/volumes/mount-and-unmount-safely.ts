@@ -1,4 +1,5 @@
-// Mounts and unmounts volumes in a node's namespaces, in a way that is safe even if a container replaces a directory with a symlink.
+// Mounts and unmounts volumes in a node's namespaces, in a way that is safe even if a container replaces a directory
+// with a symlink.
 
 import * as fs from 'node:fs'
 
@@ -18,8 +19,11 @@ const script = `cd -P -- "$0" && [ "$(pwd -P; echo .)" = "$0\n." ] || { echo 'a 
 exec mount -n --no-canonicalize "$@"`
 
 /** Runs mount(8) in `directory`, which `args` can refer to as `.`. Fails if a symlink has redirected that path. */
-export const mountInDirectory = (node: NodeMountNamespace, directory: string, ...args: readonly string[]): Promise<string> =>
-  node.run(['sh', '-c', script, directory, ...args])
+export const mountInDirectory = (
+  node: NodeMountNamespace,
+  directory: string,
+  ...args: readonly string[]
+): Promise<string> => node.run(['sh', '-c', script, directory, ...args])
 
 /**
  * Unmounts by removing the mount point from another mount namespace. Since Linux 3.18, this detaches the mount without

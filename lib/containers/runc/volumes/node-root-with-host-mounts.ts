@@ -76,22 +76,28 @@ export class MountedRoot {
   async #hideInternalDirectories({ host, hidden }: HostMount, stage: string): Promise<void> {
     const staged = (folder: string): string => path.join(stage, path.relative(host, folder))
     // The node's own mounts were copied too, and would multiply with every container.
-    if (isWithin(this.#node.scratchFolder, host)) await this.#node.run(['umount', '-ncl', staged(this.#node.scratchFolder)])
+    if (isWithin(this.#node.scratchFolder, host))
+      await this.#node.run(['umount', '-ncl', staged(this.#node.scratchFolder)])
     const covered = hidden.filter(folder => fs.existsSync(folder)).map(staged)
     const parents = new Set<string>()
-    for (const folder of covered) for (let at = path.dirname(folder); at !== stage; at = path.dirname(at)) parents.add(at)
+    for (const folder of covered)
+      for (let at = path.dirname(folder); at !== stage; at = path.dirname(at)) parents.add(at)
     for (const parent of [...parents].sort()) await mountInDirectory(this.#node, parent, '--rbind', '.', '.')
-    for (const folder of covered) await mountInDirectory(this.#node, folder, '-t', 'tmpfs', '-o', 'ro,mode=755', 'hidden', '.')
+    for (const folder of covered)
+      await mountInDirectory(this.#node, folder, '-t', 'tmpfs', '-o', 'ro,mode=755', 'hidden', '.')
   }
 
   /** Remounts every mount below `stage` as read-only, because `ro` does not apply to nested mounts. */
   async #makeReadOnly({ host, hidden }: HostMount, stage: string): Promise<void> {
-    const isHidden = (point: string): boolean => hidden.some(folder => isWithin(path.join(host, path.relative(stage, point)), folder))
+    const isHidden = (point: string): boolean =>
+      hidden.some(folder => isWithin(path.join(host, path.relative(stage, point)), folder))
     const lines = (await this.#node.run(['cat', '/proc/self/mountinfo'])).split('\n').map(line => line.split(' '))
     const flagsByMountPoint = new Map(lines.map(([, , , , point = '', flags = '']) => [unescapeOctal(point), flags]))
     for (const [point, flags] of flagsByMountPoint) {
       if (!isWithin(point, stage) || isHidden(point)) continue
-      const [directory, name] = fs.statSync(this.#node.toHostPath(point)).isDirectory() ? [point, '.'] : [path.dirname(point), point]
+      const [directory, name] = fs.statSync(this.#node.toHostPath(point)).isDirectory()
+        ? [point, '.']
+        : [path.dirname(point), point]
       // In a user namespace, a remount must repeat the existing flags, such as nosuid.
       await mountInDirectory(this.#node, directory, '-o', `remount,bind,${flags},ro`, 'none', name)
     }
@@ -108,4 +114,5 @@ function identityOf(folder: string): string {
   return `${stats?.dev}:${stats?.ino}`
 }
 
-const unescapeOctal = (text: string): string => text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
+const unescapeOctal = (text: string): string =>
+  text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))

@@ -15,7 +15,13 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { getSystemErrorMap, isDeepStrictEqual } from 'node:util'
 import { idMapping } from '../../../io/namespace/node/index.js'
-import type { ContainerConfig, Mount, OpenedVolume, VolumeFile, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import type {
+  ContainerConfig,
+  Mount,
+  OpenedVolume,
+  VolumeFile,
+  VolumeFiles
+} from '../../../kubernetes/kubelet/index.js'
 import {
   ignoreErrors,
   measureDirectory,
@@ -45,7 +51,9 @@ export interface BindMount {
   readonly options: readonly string[]
 }
 
-type Container = Pick<ContainerConfig, 'id' | 'name' | 'mounts' | 'volumes'> & { readonly pod: { readonly uid: string } }
+type Container = Pick<ContainerConfig, 'id' | 'name' | 'mounts' | 'volumes'> & {
+  readonly pod: { readonly uid: string }
+}
 type ImageRootResolver = (imageId: string) => Promise<string>
 
 interface PodState {
@@ -57,7 +65,8 @@ interface PodState {
   readonly prepared: Set<string>
 }
 
-const blockDevicesUnsupported = 'block devices cannot be given to real containers: use volumeMode Filesystem, or runtimeClassName stand-in'
+const blockDevicesUnsupported =
+  'block devices cannot be given to real containers: use volumeMode Filesystem, or runtimeClassName stand-in'
 
 export class NodeVolumes {
   readonly #node: NodeMountNamespace
@@ -91,7 +100,15 @@ export class NodeVolumes {
     return hostMounts === undefined ? disk : this.#mountedRoot.open(disk, hostMounts)
   }
 
-  async prepareHostPath({ volume, type, mountAt }: { volume: VolumeFiles; type: string; mountAt?: string }): Promise<void> {
+  async prepareHostPath({
+    volume,
+    type,
+    mountAt
+  }: {
+    volume: VolumeFiles
+    type: string
+    mountAt?: string
+  }): Promise<void> {
     if (mountAt !== undefined) throw new Error(blockDevicesUnsupported)
     await this.open(volume)
     const volumeRoot = await this.#withHostMounts(new PersistentDirectory(this.#folders, volume.name).path, volume)
@@ -102,7 +119,10 @@ export class NodeVolumes {
     }
   }
 
-  /** Returns the container's mounts, and creates any volumes that do not exist yet. A nested mount is listed after its parent. */
+  /**
+   * Returns the container's mounts, and creates any volumes that do not exist yet. A nested mount is listed after its
+   * parent.
+   */
   prepareMounts(container: Container, imageRoot: ImageRootResolver): Promise<BindMount[]> {
     return this.#serializeForPod(container.pod.uid, async pod => {
       const mounts: BindMount[] = []
@@ -112,11 +132,18 @@ export class NodeVolumes {
         const privatePath = path.join(this.#containerFolder(container), String(index))
         const source = await this.#prepareSource(pod, volume, mount, privatePath, imageRoot).catch(error => {
           const subject = mount.subPath === volume.at ? 'volumeMount' : 'subPath for volumeMount'
-          throw new Error(`failed to prepare ${subject} "${volume.of ?? mount.path}" of container "${container.name}": ${reasonOf(error)}`)
+          throw new Error(
+            `failed to prepare ${subject} "${volume.of ?? mount.path}" of container "${container.name}": ${reasonOf(error)}`
+          )
         })
         const access = accessOptionsOf(mount, volume)
         const propagation = mount.propagation === 'slave' ? 'rslave' : 'rprivate'
-        const newMount: BindMount = { destination: mount.path, type: 'bind', source, options: ['rbind', propagation, ...access] }
+        const newMount: BindMount = {
+          destination: mount.path,
+          type: 'bind',
+          source,
+          options: ['rbind', propagation, ...access]
+        }
         const parentMount = mounts.findLast(({ destination }) => mount.path.startsWith(`${destination}/`))
         if (parentMount !== undefined && projected.includes(parentMount)) this.#makeMountPoint(parentMount, newMount)
         if (!volume.kept) projected.push(newMount)
@@ -134,31 +161,44 @@ export class NodeVolumes {
     privatePath: string,
     imageRoot: ImageRootResolver
   ): Promise<string> {
-    if (mount.propagation === 'shared') throw new Error('mountPropagation Bidirectional is not supported: real containers cannot mount')
+    if (mount.propagation === 'shared')
+      throw new Error('mountPropagation Bidirectional is not supported: real containers cannot mount')
     if (requested.isHugePages === true)
       throw new Error('an emptyDir of huge pages cannot be mounted in a user namespace: use medium Memory')
     const volume = withMappedOwners(requested, this.#ids)
     const subPath = (mount.subPath ?? '').slice(volume.at?.length ?? 0)
-    if (volume.imageId !== undefined) return this.#resolveImmutableSubPath(await imageRoot(volume.imageId), subPath, false)
+    if (volume.imageId !== undefined)
+      return this.#resolveImmutableSubPath(await imageRoot(volume.imageId), subPath, false)
     // These are the files of a device.
-    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, mount.subPath ?? ''))
+    if (volume.folder !== undefined && volume.at !== undefined)
+      return fs.realpathSync(path.join(volume.folder, mount.subPath ?? ''))
     if (volume.isFrozen === true) {
       writeAtomically(this.#node.toHostPath(privatePath), volume)
       return this.#resolveImmutableSubPath(privatePath, subPath, true)
     }
-    if (!volume.kept) return pod.written.has(volume.name) ? this.#projectedFolder(volume.name) : this.#writeProjected(pod, volume)
+    if (!volume.kept)
+      return pod.written.has(volume.name) ? this.#projectedFolder(volume.name) : this.#writeProjected(pod, volume)
     // fsGroup is applied on the disk, where the host's directories are not mounted.
     const disk = await this.#prepareWritable(pod, volume, mount)
     const volumeRoot = await (volume.faulty === undefined
       ? this.#withHostMounts(disk, volume)
       : this.#faultyMounts.mount(disk, volume.faulty, { path: mount.path, subPath: mount.subPath ?? '' }))
     if (volume.at === undefined && subPath === '') return volumeRoot
-    return this.#bindVerified(volumeRoot, resolveSubPath(this.#node.toHostPath(volumeRoot), volume, subPath), privatePath)
+    return this.#bindVerified(
+      volumeRoot,
+      resolveSubPath(this.#node.toHostPath(volumeRoot), volume, subPath),
+      privatePath
+    )
   }
 
   /** A subPath of files that no container can change needs no mount of its own. */
   #resolveImmutableSubPath(volumeRoot: string, subPath: string, canCreate: boolean): string {
-    const { handle, names } = resolveSubPath(this.#node.toHostPath(volumeRoot), { isNode: !canCreate }, subPath, canCreate)
+    const { handle, names } = resolveSubPath(
+      this.#node.toHostPath(volumeRoot),
+      { isNode: !canCreate },
+      subPath,
+      canCreate
+    )
     handle.close()
     return path.join(volumeRoot, ...names)
   }
@@ -195,7 +235,8 @@ export class NodeVolumes {
     // emptyDir keeps its mode.
     if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) fs.chmodSync(folder, rootMode)
     const options = [`mode=${rootMode.toString(8)}`, ...(bytesMax === undefined ? [] : [`size=${bytesMax}`])]
-    if (filesystem === 'tmpfs') await this.#node.run(['mount', '-n', '-t', 'tmpfs', '-o', options.join(), 'tmpfs', folder])
+    if (filesystem === 'tmpfs')
+      await this.#node.run(['mount', '-n', '-t', 'tmpfs', '-o', options.join(), 'tmpfs', folder])
   }
 
   /**
@@ -214,7 +255,10 @@ export class NodeVolumes {
       const [directory, name] = handle.stats.isDirectory() ? [at, '.'] : [path.dirname(at), `./${path.basename(at)}`]
       // The error is discarded, because for a swapped path it could reveal information about the host's files.
       await mountInDirectory(this.#node, directory, '--rbind', name, target).catch(() => undefined)
-      const [held, mounted] = [handle.path, hostPath].map(at => fs.statSync(at, { bigint: true })) as [fs.BigIntStats, fs.BigIntStats]
+      const [held, mounted] = [handle.path, hostPath].map(at => fs.statSync(at, { bigint: true })) as [
+        fs.BigIntStats,
+        fs.BigIntStats
+      ]
       if (held.dev === mounted.dev && held.ino === mounted.ino) return target
       unmount(hostPath)
       throw new Error('it could not be mounted, or was replaced meanwhile')
@@ -225,7 +269,11 @@ export class NodeVolumes {
 
   #makeMountPoint(parentMount: BindMount, { destination, source }: BindMount): void {
     const isDirectory = fs.statSync(this.#node.toHostPath(source)).isDirectory()
-    makeMountPoint(this.#node.toHostPath(parentMount.source), destination.slice(parentMount.destination.length), isDirectory)
+    makeMountPoint(
+      this.#node.toHostPath(parentMount.source),
+      destination.slice(parentMount.destination.length),
+      isDirectory
+    )
   }
 
   async refresh(volumes: readonly VolumeFiles[]): Promise<void> {
@@ -300,7 +348,8 @@ export class NodeVolumes {
 }
 
 function accessOptionsOf({ readOnly, isDeeplyReadOnly }: Mount, { hostMounts }: VolumeFiles): readonly string[] {
-  // Without an option, each mount keeps its flags. Given `rw`, runc 1.2 and later would make a read-only mount writable.
+  // Without an option, each mount keeps its flags. Given `rw`, runc 1.2 and later would make a read-only mount
+  // writable.
   if (hostMounts !== undefined) return readOnly === true ? ['rro'] : []
   return readOnly !== true ? ['rw'] : isDeeplyReadOnly === true ? ['ro', 'rro'] : ['ro']
 }

@@ -11,7 +11,9 @@ export function withMappedOwners(volume: VolumeFiles, { kind, uids, gids }: IdMa
   const { group, owners = {}, ...rest } = volume
   if (kind === 'single') return rest
   const outOfRangeError = (field: string, id: number, count: number, file: string): Error =>
-    new Error(`${field} ${id} is outside this cluster's ID range (0 to ${count - 1}): choose a lower one, or a larger range in ${file}`)
+    new Error(
+      `${field} ${id} is outside this cluster's ID range (0 to ${count - 1}): choose a lower one, or a larger range in ${file}`
+    )
   if (group !== undefined && group >= gids) throw outOfRangeError('fsGroup', group, gids, '/etc/subgid')
   for (const uid of Object.values(owners)) if (uid >= uids) throw outOfRangeError('runAsUser', uid, uids, '/etc/subuid')
   return volume

@@ -6,7 +6,13 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path/posix'
 import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
-import { PathHandle, type ResolvedPath, type ResolveOptions, resolveBeneath, setAccess } from '../../directories/index.js'
+import {
+  PathHandle,
+  type ResolvedPath,
+  type ResolveOptions,
+  resolveBeneath,
+  setAccess
+} from '../../directories/index.js'
 
 type VolumeLocation = Pick<VolumeFiles, 'at' | 'isNode'>
 
@@ -47,12 +53,21 @@ export const resolveVolumeBase = (volumeRoot: string, { at = '/', isNode = false
  * Resolves `subPath` below the volume's base path. Missing directories are created with the mode of the base, as in
  * upstream's SafeMakeDir.
  */
-export function resolveSubPath(volumeRoot: string, location: VolumeLocation, subPath: string, canCreate = true): ResolvedPath {
+export function resolveSubPath(
+  volumeRoot: string,
+  location: VolumeLocation,
+  subPath: string,
+  canCreate = true
+): ResolvedPath {
   const { handle, names } = resolveVolumeBase(volumeRoot, location)
   handle.close()
   const make = canCreate && { create: directoryMaker(handle.stats.mode) }
   return requireResolved(
-    resolveBeneath(volumeRoot, path.join(...names, subPath), { isRoot: location.isNode === true, within: names, ...make })
+    resolveBeneath(volumeRoot, path.join(...names, subPath), {
+      isRoot: location.isNode === true,
+      within: names,
+      ...make
+    })
   )
 }
 

@@ -20,7 +20,9 @@ export function listPodLogs(podFolder: string): (LoggedContainer & { readonly fi
   const folder = path.join(podFolder, 'logs')
   return listDirectory(folder).flatMap(base => {
     const [, name, attempt, id = ''] = /^([^_]+)_(\d+)_(.+)\.log$/.exec(base) ?? []
-    return name === undefined ? [] : [{ name, attempt: Number(attempt), id: decodeURIComponent(id), file: path.join(folder, base) }]
+    return name === undefined
+      ? []
+      : [{ name, attempt: Number(attempt), id: decodeURIComponent(id), file: path.join(folder, base) }]
   })
 }
 
@@ -49,7 +51,9 @@ export class LogFile {
 
 export function readLogFile(file: string): LogBuffer {
   const log = new LogBuffer()
-  const texts = [rotatedPathOf(file), file].flatMap(logPath => (fs.existsSync(logPath) ? fs.readFileSync(logPath, 'utf8').split('\n') : []))
+  const texts = [rotatedPathOf(file), file].flatMap(logPath =>
+    fs.existsSync(logPath) ? fs.readFileSync(logPath, 'utf8').split('\n') : []
+  )
   for (const text of texts) {
     try {
       log.push(JSON.parse(text) as LogLine)

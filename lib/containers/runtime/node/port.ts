@@ -1,10 +1,18 @@
-// The real implementation of the port in ../pod-directories-protocol.ts. A container keeps running if its log cannot be written.
+// The real implementation of the port in ../pod-directories-protocol.ts. A container keeps running if its log cannot be
+// written.
 
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { hasOwnNetwork } from '../../../io/network/index.js'
-import { definePort, machineOf, type PortFactory, reject, rejectOnThrow, waitForCredit } from '../../../runtime/actor/index.js'
+import {
+  definePort,
+  machineOf,
+  type PortFactory,
+  reject,
+  rejectOnThrow,
+  waitForCredit
+} from '../../../runtime/actor/index.js'
 import { replaceFile } from '../../../runtime/platform/index.js'
 import { type PortServices, unlockDirectories } from '../../../runtime/threads/index.js'
 import { podFolderOf, podsFolderOf, removeDirectory } from '../../directories/index.js'
@@ -31,7 +39,11 @@ export const podDisk =
           const stream = new LogStream(ctx.stream(), readLogFile(found.file), options, ctx.clusterMs)
           while (stream.pump(true)) yield* waitForCredit(stream.sink)
         },
-        list: () => listDirectory(podsFolder).map(uid => ({ uid, ids: listPodLogs(path.join(podsFolder, uid)).map(({ id }) => id) })),
+        list: () =>
+          listDirectory(podsFolder).map(uid => ({
+            uid,
+            ids: listPodLogs(path.join(podsFolder, uid)).map(({ id }) => id)
+          })),
         removePod(_ctx, _, { uid }) {
           removePodFolder(podFolderOf(podsFolder, uid)).catch(error =>
             services.log(owner, 'pod directory not removed', { uid, error: String(error) })

@@ -39,7 +39,8 @@ export class OwnerClient {
   /** Sends a signal to a process of another container. Returns false if there is no such process. */
   async signal(pid: number, signal: string): Promise<boolean> {
     return (
-      this.#sharesProcessNamespace && (await this.#ask('shellNeighbourSignal', { pid, signal: `SIG${signal}` }).catch(() => false)) === true
+      this.#sharesProcessNamespace &&
+      (await this.#ask('shellNeighbourSignal', { pid, signal: `SIG${signal}` }).catch(() => false)) === true
     )
   }
 }

@@ -62,7 +62,9 @@ export class ClientSession {
    */
   async forwardInput(input: ShellInput, onInputEnd: () => void): Promise<void> {
     for (;;) {
-      const event = (await this.#ask('hear', { id: this.#request.with.id }).catch(() => ({ kind: 'gone' }))) as SessionInput
+      const event = (await this.#ask('hear', { id: this.#request.with.id }).catch(() => ({
+        kind: 'gone'
+      }))) as SessionInput
       switch (event.kind) {
         case 'bytes':
           await input.feed(event.bytes)
@@ -90,7 +92,9 @@ export class ClientSession {
         chunks.push(chunk)
         bytes += chunk.length
       }
-      await this.#ask('say', { id: this.#request.with.id, stream, bytes: new Uint8Array(Buffer.concat(chunks)) }).catch(() => undefined)
+      await this.#ask('say', { id: this.#request.with.id, stream, bytes: new Uint8Array(Buffer.concat(chunks)) }).catch(
+        () => undefined
+      )
       this.#waitingBytes -= bytes
       if (this.#waitingBytes < waitingBytesMax) for (const wake of this.#drainWaiters.splice(0)) wake()
     }

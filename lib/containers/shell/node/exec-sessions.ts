@@ -15,7 +15,12 @@ export interface ExecSessionsHost {
   /** Returns the main command of a run, or undefined if there is no such run. */
   processOf(run: number): ShellCommand | undefined
   /** Creates an exec command in the run's container, without starting it. */
-  createExecCommand(run: number, argv: readonly string[], session: ClientSession, exited: (code: number) => void): ShellCommand
+  createExecCommand(
+    run: number,
+    argv: readonly string[],
+    session: ClientSession,
+    exited: (code: number) => void
+  ): ShellCommand
   /** Sends the run's output to `client` until the run ends. Returns a function that detaches it. */
   attach(run: number, client: ClientSession, exited: (code: number) => void): () => void
   clientFor(port: string): AskClient
@@ -76,11 +81,19 @@ export class ExecSessions {
     this.#disconnectHandlers.set(sink, hangUp)
     const startError = await process.start()
     if (startError !== undefined)
-      throw new Error(`failed to exec in container: OCI runtime exec failed: exec: ${JSON.stringify(argv[0] ?? '')}: ${startError}`)
+      throw new Error(
+        `failed to exec in container: OCI runtime exec failed: exec: ${JSON.stringify(argv[0] ?? '')}: ${startError}`
+      )
     void session.forwardInput(session.input, () => (request.tty ? undefined : session.input.end())).then(hangUp)
   }
 
-  #attach(process: ShellCommand, session: ClientSession, request: SessionRequest, sink: OpenSink, exited: (code: number) => void): void {
+  #attach(
+    process: ShellCommand,
+    session: ClientSession,
+    request: SessionRequest,
+    sink: OpenSink,
+    exited: (code: number) => void
+  ): void {
     const { input } = process
     const detach = this.#host.attach(request.id, session, exited)
     this.#disconnectHandlers.set(sink, detach)

@@ -57,7 +57,8 @@ const runsMax = 512
 const resolveTimeoutMs = 5000
 const sessionTimeoutMs = 2 ** 31 - 1 // A terminal session can stay idle for days.
 const attachBacklogBytesMax = 4 << 20 // An attached client that falls further behind than this is dropped.
-const mailboxMax = 1 << 18 // No message may be lost. The actual depth is bounded by the number of runs and their pending requests.
+// No message may be lost. The actual depth is bounded by the number of runs and their pending requests.
+const mailboxMax = 1 << 18
 
 /** The interpreter and its programs are loaded when a container first runs something. */
 const loadPrograms = async () => (await import('./program-table.js')).programs
@@ -97,14 +98,23 @@ interface InternalMessages {
 }
 
 type Handlers = {
-  [K in keyof ShellProtocol]: (ctx: Context<InternalMessages>, state: undefined, ...body: Parameters<ShellProtocol[K]>) => unknown
+  [K in keyof ShellProtocol]: (
+    ctx: Context<InternalMessages>,
+    state: undefined,
+    ...body: Parameters<ShellProtocol[K]>
+  ) => unknown
 }
 type InternalHandlers = {
-  [K in keyof InternalMessages]: (ctx: Context<InternalMessages>, state: undefined, ...body: Parameters<InternalMessages[K]>) => unknown
+  [K in keyof InternalMessages]: (
+    ctx: Context<InternalMessages>,
+    state: undefined,
+    ...body: Parameters<InternalMessages[K]>
+  ) => unknown
 }
 
 const discardResult = (): undefined => undefined
-const rejectIfError = (problem: string | undefined): Rejection | undefined => (problem === undefined ? undefined : reject('unfit', problem))
+const rejectIfError = (problem: string | undefined): Rejection | undefined =>
+  problem === undefined ? undefined : reject('unfit', problem)
 
 function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
   const ownerRef = owner as Ref<ShellOwner>
@@ -112,15 +122,19 @@ function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
   const on: Handlers & InternalHandlers = {
     volume: (ctx, _, volume) => shell.replyWhenDone(ctx, shell.volumes.set(volume).then(discardResult)),
     openVolume: (ctx, _, volume) => shell.replyWhenDone(ctx, shell.volumes.open(volume)),
-    directoryOf: (ctx, _, { volume, confinesLinks }) => shell.replyWhenDone(ctx, shell.volumes.directoryOf(volume, confinesLinks, scratch)),
+    directoryOf: (ctx, _, { volume, confinesLinks }) =>
+      shell.replyWhenDone(ctx, shell.volumes.directoryOf(volume, confinesLinks, scratch)),
     removeVolume: (ctx, _, { name }) => shell.replyWhenDone(ctx, shell.volumes.remove(name)),
     provide: (ctx, _, request) => shell.replyWhenDone(ctx, shell.volumes.provide(request).then(rejectIfError)),
     provideSubPath: (ctx, _, request) => shell.replyWhenDone(ctx, prepareSubPath(shell.volumes, request)),
     readVolumeFile: (ctx, _, file) => shell.replyWhenDone(ctx, readVolumeFile(shell.volumes, file)),
-    measure: (_, __, { names }) => Object.fromEntries(names.map(name => [name, shell.volumes.get(name)?.tree.bytes ?? 0])),
+    measure: (_, __, { names }) =>
+      Object.fromEntries(names.map(name => [name, shell.volumes.get(name)?.tree.bytes ?? 0])),
     run: (ctx, _, run) => shell.reserve(run) ?? shell.replyWhenDone(ctx, shell.run(run)),
     exec: (ctx, _, command) =>
-      shell.has(command.id) ? shell.replyWhenDone(ctx, shell.exec(command)) : reject('not found', `no run ${command.id}`),
+      shell.has(command.id)
+        ? shell.replyWhenDone(ctx, shell.exec(command))
+        : reject('not found', `no run ${command.id}`),
     converse: (ctx, _, session) => sessions.start(ctx, session),
     signal: (_, __, { id, signal }) => shell.signal(id, signal),
     setPaused: (_, __, { isPaused }) => shell.setPaused(isPaused),
@@ -174,13 +188,19 @@ class Shell implements ExecSessionsHost {
   readonly #deferredReplies = new Map<number, DeferredReply<unknown>>()
   readonly sleeps: SleepTimers
   readonly #pendingRequests = new Map<number, { resolve(reply: unknown): void; reject(error: Error): void }>()
-  readonly #calls = new Map<number, (result: ProgramResult) => void>() // Pending calls from runs to programs that the owner implements.
+  /** Pending calls from runs to programs that the owner implements. */
+  readonly #calls = new Map<number, (result: ProgramResult) => void>()
   #lastId = 0
   #closed = false
   #resumed: Promise<void> | undefined // Set only while the runs are paused.
   #resume = (): void => undefined
 
-  constructor(services: PortServices, owner: string, post: (type: string, body: unknown) => void, volumes: ShellVolumes) {
+  constructor(
+    services: PortServices,
+    owner: string,
+    post: (type: string, body: unknown) => void,
+    volumes: ShellVolumes
+  ) {
     this.#services = services
     this.#owner = owner
     this.#network = new Network(services)
@@ -216,7 +236,14 @@ class Shell implements ExecSessionsHost {
     const missing = mounts.find(({ volume }) => this.volumes.get(volume) === undefined)
     if (missing !== undefined) return reject('not found', `no volume ${missing.volume}`)
     const output = new OutputBatcher((stream, bytes) => this.#post('wrote', { id, stream, bytes }))
-    this.#runs.set(id, { process: undefined, files: undefined, table: undefined, run, output, attachedClients: new Map() })
+    this.#runs.set(id, {
+      process: undefined,
+      files: undefined,
+      table: undefined,
+      run,
+      output,
+      attachedClients: new Map()
+    })
     return undefined
   }
 
@@ -230,7 +257,10 @@ class Shell implements ExecSessionsHost {
     entry.table = new ProcessTable({
       run,
       programs,
-      owner: new OwnerClient((type, body) => this.#ask(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
+      owner: new OwnerClient(
+        (type, body) => this.#ask(this.#owner, type, { id, ...body }, resolveTimeoutMs),
+        run.seesOthers
+      ),
       network: this.#network,
       machine: machineOf(this.#owner),
       clusterMs,
@@ -247,7 +277,11 @@ class Shell implements ExecSessionsHost {
         else void client.write(stream, bytes)
       }
     }
-    const input = run.tty ? new ShellTerminal(text => output('stdout', Buffer.from(text))) : run.stdin ? new PipeInput() : undefined
+    const input = run.tty
+      ? new ShellTerminal(text => output('stdout', Buffer.from(text)))
+      : run.stdin
+        ? new PipeInput()
+        : undefined
     const exited = (exit: Omit<ShellExit, 'id'>): void => void this.#handleExit({ id, ...exit }, run, files.asRoot)
     entry.files = files
     entry.process = new ShellCommand(entry.table, files.fs, run.argv, { input, output, exited })
@@ -275,7 +309,12 @@ class Shell implements ExecSessionsHost {
     return this.#runs.get(run)?.process
   }
 
-  createExecCommand(id: number, argv: readonly string[], session: ClientSession, exited: (code: number) => void): ShellCommand {
+  createExecCommand(
+    id: number,
+    argv: readonly string[],
+    session: ClientSession,
+    exited: (code: number) => void
+  ): ShellCommand {
     const { table, files } = this.#runs.get(id) ?? {}
     if (table?.get(table.firstPid) === undefined || files === undefined) throw new Error('the container ended')
     const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => session.write(stream, bytes)
@@ -330,16 +369,23 @@ class Shell implements ExecSessionsHost {
 
   // Callbacks from runs
 
-  async #handleExit(exit: ShellExit, { id, lastWordsPath: terminationMessagePath }: ShellRun, fs: ContainerFiles['asRoot']): Promise<void> {
+  async #handleExit(
+    exit: ShellExit,
+    { id, lastWordsPath: terminationMessagePath }: ShellRun,
+    fs: ContainerFiles['asRoot']
+  ): Promise<void> {
     if (this.#closed) return
     const entry = this.#runs.get(id)
     entry?.output.flush()
     for (const notifyExit of entry?.attachedClients.values() ?? []) notifyExit(exit.code)
     this.#runs.delete(id)
     const written =
-      terminationMessagePath === undefined ? undefined : await fs.readFileBuffer(terminationMessagePath).catch(() => undefined)
+      terminationMessagePath === undefined
+        ? undefined
+        : await fs.readFileBuffer(terminationMessagePath).catch(() => undefined)
     const terminationMessage = written?.slice(-terminationMessageBytesMax)
-    if (!this.#closed) this.#post('ended', { ...exit, ...(terminationMessage !== undefined && { lastWords: terminationMessage }) })
+    if (!this.#closed)
+      this.#post('ended', { ...exit, ...(terminationMessage !== undefined && { lastWords: terminationMessage }) })
   }
 
   #callProgram(id: number, program: ProgramInvocation, signal: AbortSignal): Promise<ProgramResult> {
@@ -354,7 +400,8 @@ class Shell implements ExecSessionsHost {
         resolve(result)
       })
       signal.addEventListener('abort', cancel, { once: true })
-      this.#runs.get(id)?.output.flush() // The program writes to the log directly, so flush earlier output to preserve the order.
+      // The program writes to the log directly, so flush earlier output to preserve the order.
+      this.#runs.get(id)?.output.flush()
       this.#post('called', { id, call, ...program })
       if (signal.aborted) cancel() // The signal was aborted before the listener was added.
     })

@@ -49,13 +49,41 @@ const unavailableProgramHints: Readonly<Record<string, string>> = {
 
 export const programs: ReadonlyMap<string, Program> = new Map(
   Object.entries({
-    ...{ ...shells, ...launcherPrograms, ...processPrograms, ...systemInfoPrograms, ...packagePrograms, ...fullScreenPrograms, date },
-    ...{ ...filePrograms, ...copyingPrograms, ...listingPrograms, ...permissionPrograms, ...mountPrograms, ...loopPrograms, find },
-    ...{ ...printingPrograms, ...streamingPrograms, ...filterPrograms, ...grepPrograms, ...testPrograms, sort, sed, awk },
+    ...{
+      ...shells,
+      ...launcherPrograms,
+      ...processPrograms,
+      ...systemInfoPrograms,
+      ...packagePrograms,
+      ...fullScreenPrograms,
+      date
+    },
+    ...{
+      ...filePrograms,
+      ...copyingPrograms,
+      ...listingPrograms,
+      ...permissionPrograms,
+      ...mountPrograms,
+      ...loopPrograms,
+      find
+    },
+    ...{
+      ...printingPrograms,
+      ...streamingPrograms,
+      ...filterPrograms,
+      ...grepPrograms,
+      ...testPrograms,
+      sort,
+      sed,
+      awk
+    },
     ...{ ...digestPrograms, ...dumpPrograms, ...justBashPrograms, diff },
     ...{ ...lookupPrograms, ...interfacePrograms, ...socketListPrograms, curl, wget, nc },
     ...Object.fromEntries(
-      Object.entries(unavailableProgramHints).map(([name, hint]) => [name, () => Promise.reject(new ProgramError(hint, 127))])
+      Object.entries(unavailableProgramHints).map(([name, hint]) => [
+        name,
+        () => Promise.reject(new ProgramError(hint, 127))
+      ])
     )
   })
 )

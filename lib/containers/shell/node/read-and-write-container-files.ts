@@ -8,11 +8,16 @@ import type { ShellFileEntry, ShellWrite } from '../index.js'
 export const readFileOrNull = async (fs: FileView | undefined, path: string): Promise<Uint8Array | null> =>
   fs === undefined ? null : await fs.readFileBuffer(path).catch(() => null)
 
-export async function readVolumeFile(volumes: ShellVolumes, { volume, path, bytesMax }: VolumeFile): Promise<Uint8Array | null> {
+export async function readVolumeFile(
+  volumes: ShellVolumes,
+  { volume, path, bytesMax }: VolumeFile
+): Promise<Uint8Array | null> {
   const mount = volumes.get(volume)
   const fs = mount && rootViewOf(mount)
   const stat = await fs?.stat(`/${path}`).catch(() => undefined)
-  return stat === undefined || stat.special !== undefined || stat.size > bytesMax ? null : readFileOrNull(fs, `/${path}`)
+  return stat === undefined || stat.special !== undefined || stat.size > bytesMax
+    ? null
+    : readFileOrNull(fs, `/${path}`)
 }
 
 export async function readEntry(fs: FileView, path: string): Promise<ShellFileEntry | Rejection> {

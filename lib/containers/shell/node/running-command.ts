@@ -55,8 +55,15 @@ export class ShellCommand {
     }
     const terminal = input instanceof ShellTerminal ? input : undefined
     const screen =
-      terminal && Object.assign(outputOf('stdout', { read: (signal: AbortSignal) => readTerminalLine(terminal, signal) }), { terminal })
-    const session: ProcessSession = { terminal: screen, interactiveShells: [], isExec: table.get(table.firstPid) !== undefined }
+      terminal &&
+      Object.assign(outputOf('stdout', { read: (signal: AbortSignal) => readTerminalLine(terminal, signal) }), {
+        terminal
+      })
+    const session: ProcessSession = {
+      terminal: screen,
+      interactiveShells: [],
+      isExec: table.get(table.firstPid) !== undefined
+    }
     // Container runtimes append HOME after the pod's variables.
     const variables = {
       PATH: defaultPath,
@@ -65,7 +72,9 @@ export class ShellCommand {
       ...env,
       HOME: env.HOME ?? homeByUid[uid] ?? '/'
     }
-    const environment = new Map(Object.entries(variables).map(([name, value]) => [toByteString(name), toByteString(value)]))
+    const environment = new Map(
+      Object.entries(variables).map(([name, value]) => [toByteString(name), toByteString(value)])
+    )
     this.#process = new Process({
       table,
       session,
@@ -139,7 +148,8 @@ export class ShellCommand {
     const bytes = toBuffer(text)
     const accepted = this.#console.output(stream, this.input?.isTerminal ? toCrlf(bytes) : bytes)
     const delayMs = accepted === undefined ? this.#rateLimiter.delayMs(bytes.length) : 0
-    if (accepted !== undefined || delayMs > 0) await unlessAborted(accepted ?? new Promise(resolve => setTimeout(resolve, delayMs)), signal)
+    if (accepted !== undefined || delayMs > 0)
+      await unlessAborted(accepted ?? new Promise(resolve => setTimeout(resolve, delayMs)), signal)
   }
 
   async #reportExit(): Promise<void> {
@@ -167,8 +177,15 @@ async function readTerminalLine(terminal: ShellTerminal, signal: AbortSignal): P
 }
 
 /** Runs a command until it exits or times out, and collects its output. */
-export async function runToCompletion(table: ProcessTable, view: FileView, { argv, stdin, timeoutMs }: ShellExec): Promise<ExecResult> {
-  const captured = { stdout: { chunks: [] as Uint8Array[], bytes: 0 }, stderr: { chunks: [] as Uint8Array[], bytes: 0 } }
+export async function runToCompletion(
+  table: ProcessTable,
+  view: FileView,
+  { argv, stdin, timeoutMs }: ShellExec
+): Promise<ExecResult> {
+  const captured = {
+    stdout: { chunks: [] as Uint8Array[], bytes: 0 },
+    stderr: { chunks: [] as Uint8Array[], bytes: 0 }
+  }
   const output = async (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => {
     const chunk = bytes.subarray(0, execOutputBytesMax - captured[stream].bytes)
     if (chunk.length > 0) captured[stream].chunks.push(chunk)
@@ -191,9 +208,8 @@ export async function runToCompletion(table: ProcessTable, view: FileView, { arg
     }
     command.start().then(handleStartResult, reject)
   }).finally(() => clearTimeout(timer))
-  const [stdout, stderr] = [captured.stdout, captured.stderr].map(({ chunks }) => new Uint8Array(Buffer.concat(chunks))) as [
-    Uint8Array,
-    Uint8Array
-  ]
+  const [stdout, stderr] = [captured.stdout, captured.stderr].map(
+    ({ chunks }) => new Uint8Array(Buffer.concat(chunks))
+  ) as [Uint8Array, Uint8Array]
   return { code, stdout, stderr, timedOut }
 }

@@ -1,4 +1,5 @@
-// Implements the sleeps of scripts with the dispatcher's timers, so that advancing the cluster's clock also wakes sleeping scripts.
+// Implements the sleeps of scripts with the dispatcher's timers, so that advancing the cluster's clock also wakes
+// sleeping scripts.
 
 import { type Context, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 

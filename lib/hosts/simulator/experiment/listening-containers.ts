@@ -22,7 +22,11 @@ export class ListeningContainers {
     return listensAtMs > this.#world.nowMs ? 'starting' : 'listening'
   }
 
-  #handleLog(address: string, event: string, { id, uid, container: name, listensInMs }: Readonly<Record<string, unknown>> = {}): void {
+  #handleLog(
+    address: string,
+    event: string,
+    { id, uid, container: name, listensInMs }: Readonly<Record<string, unknown>> = {}
+  ): void {
     if (event === containerLogEvents.closed) this.#forget(id)
     if (event === containerLogEvents.booted) this.#forgetNode(machineOf(address))
     if (event !== containerLogEvents.started) return

@@ -24,7 +24,8 @@ interface Snapshot {
 /** A fault is announced up to this long before it has reached all its components. */
 const faultLagMs = 60
 
-const stopsTarget = ({ fault }: FaultRecord): boolean => ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
+const stopsTarget = ({ fault }: FaultRecord): boolean =>
+  ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
 
 export class NodeStates {
   readonly #cluster: SimulatedCluster
@@ -60,7 +61,9 @@ export class NodeStates {
   }
 
   #trackKilledNodes({ id, fault, targets }: FaultRecord): void {
-    const stopped = this.#cluster.activeFaults.filter(other => other.id !== id && stopsTarget(other)).flatMap(other => other.targets)
+    const stopped = this.#cluster.activeFaults
+      .filter(other => other.id !== id && stopsTarget(other))
+      .flatMap(other => other.targets)
     for (const node of this.#names) {
       const includes = (names: readonly string[]): boolean => names.includes(node) || names.includes(`${node}/kubelet`)
       if (targets.includes(node) && fault.action !== 'pause') this.#killedNodes.add(node)
@@ -77,7 +80,9 @@ export class NodeStates {
       const kubelet = states.get(`${name}/kubelet`)
       // After a kill of the node, its containers are down until the kubelet is back.
       if (kubelet === 'running' || this.#killedNodes.has(name)) return kubelet
-      return activeFaults.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(name)) ? 'paused' : 'running'
+      return activeFaults.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(name))
+        ? 'paused'
+        : 'running'
     }
     const nodes = this.#names.map(name => ({
       name,
@@ -87,9 +92,17 @@ export class NodeStates {
     }))
     const stopped = nodes.filter(({ isRunning }) => !isRunning).map(({ name }) => name)
     const isolated = this.#names.filter(name =>
-      conditions.traffic.some(({ ways, condition }) => (condition.cut === true || condition.loss === 1) && ways[`${name}>${outside}`])
+      conditions.traffic.some(
+        ({ ways, condition }) => (condition.cut === true || condition.loss === 1) && ways[`${name}>${outside}`]
+      )
     )
     const running = this.#actors.map(address => world.isRunning(address))
-    return { conditions, running, nodes, faultyLinks: Object.keys(conditions.links), unavailable: { stopped, isolated } }
+    return {
+      conditions,
+      running,
+      nodes,
+      faultyLinks: Object.keys(conditions.links),
+      unavailable: { stopped, isolated }
+    }
   }
 }

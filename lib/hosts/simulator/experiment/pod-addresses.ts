@@ -67,7 +67,8 @@ export class PodAddresses {
       .list<EndpointSlice>('endpointslices')
       .filter(
         ({ ports, endpoints }) =>
-          ports?.some(each => each.port === port) && endpoints?.some(({ targetRef }) => targetRef?.uid === pod.metadata.uid)
+          ports?.some(each => each.port === port) &&
+          endpoints?.some(({ targetRef }) => targetRef?.uid === pod.metadata.uid)
       )
       .flatMap(({ endpoints }) => endpoints ?? [])
       .flatMap(({ targetRef }) => this.#objects.get<Pod>('pods', `${targetRef?.namespace}/${targetRef?.name}`) ?? [])

@@ -51,7 +51,9 @@ export class PodServers implements SimulatedPeers {
     this.#containers = new ListeningContainers(cluster.world)
   }
 
-  /** The address of a Service or an Ingress is not an end of any link. DNS is outside the cluster, as it is on threads. */
+  /**
+   * The address of a Service or an Ingress is not an end of any link. DNS is outside the cluster, as it is on threads.
+   */
   route(from: string, to: string): SimulatedRoute | undefined {
     const { conditions, faultyLinks } = this.#nodes.current
     if (faultyLinks.length + conditions.traffic.length === 0 || from === to) return undefined
@@ -89,7 +91,8 @@ export class PodServers implements SimulatedPeers {
     if (pod === undefined) return 'refused'
     const state = node?.isRunning === true ? this.#stateOf(pod, port) : 'stopped'
     if (state === 'paused') return state
-    if (state === 'listening') return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
+    if (state === 'listening')
+      return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
     const destination = this.destinations.get(caller.tag)
     if (destination !== undefined) destination.refusal = { uid: pod.metadata.uid, state }
     return 'refused'

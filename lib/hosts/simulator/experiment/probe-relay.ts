@@ -18,7 +18,8 @@ import type { NodeStates } from './node-states.js'
 import type { CallDestination, PodServers } from './pod-servers.js'
 
 const proberAddress = 'root/prober' as Ref<ProberProtocol>
-const supervisor: Ref<{ add(child: { address: string; actor: string; args: ProberArgs; thread: string }): void }> = rootSupervisor
+const supervisor: Ref<{ add(child: { address: string; actor: string; args: ProberArgs; thread: string }): void }> =
+  rootSupervisor
 const startMsMax = 20_000
 const retryMs = 5
 /** A call that meets no fault ends within this time. */
@@ -54,7 +55,10 @@ export class ProbeRelay {
     return pending
   }
 
-  /** Gives the calls that were just made the moment that they need, so that a fault which follows them does not overtake them. */
+  /**
+   * Gives the calls that were just made the moment that they need, so that a fault which follows them does not overtake
+   * them.
+   */
   finishCalls(): void {
     this.#world.runUntil(() => this.#servers.destinations.size === 0, this.#world.nowMs + quickCallMs)
   }
@@ -65,7 +69,9 @@ export class ProbeRelay {
     this.#servers.destinations.set(tag, destination)
     if (!this.#isReady) yield* this.#awaitProber()
     const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMsMax
-    const reply = this.#isReady ? yield* ask(proberAddress, waitMs, 'callService', { probe, node: caller.node, tag }) : undefined
+    const reply = this.#isReady
+      ? yield* ask(proberAddress, waitMs, 'callService', { probe, node: caller.node, tag })
+      : undefined
     this.#servers.destinations.delete(tag)
     if (reply === undefined) pending.error = 'the probe cannot read Services from the API'
     else if (reply.ok) pending.value = withCaller(probe, { ...reply.value, ...destination }, caller)

@@ -18,7 +18,12 @@ import { healthOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { dnsAddress } from '../../../kubernetes/network/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
-import { buildTopology, defaultClusterConfig, networkedEnvironment, proberArgsOf } from '../../../kubernetes/topology/index.js'
+import {
+  buildTopology,
+  defaultClusterConfig,
+  networkedEnvironment,
+  proberArgsOf
+} from '../../../kubernetes/topology/index.js'
 import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import { componentsInTrace, type Explanation, explain, findSubject } from '../../../observability/history/why/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -60,7 +65,10 @@ export function* simulateExperiment(
 ): Generator<ExperimentRun, ExperimentReport, void> {
   // The history is kept only for a listener, because it takes time.
   const asksWhy = flattenSteps(experiment.steps).some(({ verb }) => verb === 'why')
-  const host = new SimulatedHost(experiment, asksWhy ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options)
+  const host = new SimulatedHost(
+    experiment,
+    asksWhy ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options
+  )
   const run = new ExperimentRun(experiment, host, options.seed)
   host.start()
   for (let ticks = 1; run.tick(); ticks++) {
@@ -92,7 +100,9 @@ export class SimulatedHost implements ExperimentHost {
     this.trace = record
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
     if (!cast.resources.has(versionedResourceName(config.kubernetesVersion, 'schemas.json')))
-      throw new ExperimentError(`a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``)
+      throw new ExperimentError(
+        `a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``
+      )
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
     const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
     const { machines } = buildTopology(
@@ -135,7 +145,8 @@ export class SimulatedHost implements ExperimentHost {
     const nodes = this.#objects
       .list<TracedObject>('minions')
       .filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
-    if (nodes.length < this.#nodeCount || this.#objects.get('serviceaccounts', 'default/default') === undefined) return false
+    if (nodes.length < this.#nodeCount || this.#objects.get('serviceaccounts', 'default/default') === undefined)
+      return false
     return this.cluster.parts().some(({ role, leads }) => role === 'scheduler' && leads === true)
   }
 
@@ -162,10 +173,16 @@ export class SimulatedHost implements ExperimentHost {
   }
 
   request({ method, path, body, contentType }: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>> {
-    return this.#callApi(api => api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) }))
+    return this.#callApi(api =>
+      api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) })
+    )
   }
 
-  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>> {
+  watch(
+    path: string,
+    timeoutMs: number,
+    onEvent: (event: WatchEvent<ApiObject>) => void
+  ): PendingResult<ApiResult<unknown>> {
     return this.#callApi(api => watchFlow(api, path, timeoutMs, onEvent))
   }
 
@@ -215,9 +232,19 @@ export class SimulatedHost implements ExperimentHost {
 
   probe(probe: Probe): PendingResult<ProbeCallResult> {
     if (probe.command !== undefined)
-      return { done: true, value: undefined, error: 'simulated containers run no command: remove --sim, or call a Service' }
+      return {
+        done: true,
+        value: undefined,
+        error: 'simulated containers run no command: remove --sim, or call a Service'
+      }
     this.#relay ??= this.#startRelay?.()
-    return this.#relay?.call(probe) ?? { done: true, value: undefined, error: 'the cluster has no node from which to call a Service' }
+    return (
+      this.#relay?.call(probe) ?? {
+        done: true,
+        value: undefined,
+        error: 'the cluster has no node from which to call a Service'
+      }
+    )
   }
 
   /** Picks the first apiserver to try in round-robin order, as the load balancer of a real cluster does. */

@@ -1,4 +1,5 @@
-// Aborts a turn of a user's actor that is stuck where no loop probe runs, such as in a regular expression, and names the actor.
+// Aborts a turn of a user's actor that is stuck where no loop probe runs, such as in a regular expression, and names
+// the actor.
 //
 // It relies on V8's script timeout, which interrupts any code. The simulated world is unusable afterwards.
 
@@ -30,7 +31,8 @@ export class TurnWatchdog {
       while (this.#script.runInContext(this.#context, { timeout: sliceMs + turnTimeoutMs }));
       return undefined
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#currentActor === undefined) throw error
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#currentActor === undefined)
+        throw error
       this.hasAborted = true
       return turnTimeoutMessage(this.#currentActor)
     }

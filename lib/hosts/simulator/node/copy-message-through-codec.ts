@@ -7,7 +7,9 @@ let codec = new Codec()
 
 export function wireCopy(body: unknown): unknown {
   try {
-    const [decoded] = codec.unpack(codec.pack([{ kind: 'tell', from: '', to: '', life: 0, id: 0, type: '', body, count: 0, stamp: 0 }]))
+    const [decoded] = codec.unpack(
+      codec.pack([{ kind: 'tell', from: '', to: '', life: 0, id: 0, type: '', body, count: 0, stamp: 0 }])
+    )
     return decoded?.body
   } catch (error) {
     codec = new Codec() // After an error, the codec's cached record structures are in an unknown state.

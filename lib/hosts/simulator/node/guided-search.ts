@@ -86,7 +86,10 @@ export async function shrinkSteps(
   return shrinker
 }
 
-async function runPlan({ pool, module, options, coveredHandlers }: GuidedSearchOptions, plan: SearchPlan): Promise<PlanResult> {
+async function runPlan(
+  { pool, module, options, coveredHandlers }: GuidedSearchOptions,
+  plan: SearchPlan
+): Promise<PlanResult> {
   const result = await pool.run<PlanResult & HandlerCoverage>({ module, seed: plan.seed, order: { options, plan } })
   for (const handler of result.ran ?? []) coveredHandlers.add(handler)
   return result

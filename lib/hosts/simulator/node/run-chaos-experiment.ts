@@ -13,7 +13,10 @@ export interface SimulatedExperimentOptions {
   onProgress?(activity: string): void
 }
 
-export async function runInSimulator(experiment: Experiment, options: SimulatedExperimentOptions): Promise<ExperimentReport> {
+export async function runInSimulator(
+  experiment: Experiment,
+  options: SimulatedExperimentOptions
+): Promise<ExperimentReport> {
   for (const simulation = simulateExperiment(experiment, { ...options, cast: clusterActors }); ; ) {
     const next = simulation.next()
     if (next.done === true) return next.value

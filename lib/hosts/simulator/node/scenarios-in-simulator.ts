@@ -1,4 +1,5 @@
-// Runs the standard scenarios in the simulator, one on each core. No result depends on the order or on the machine's load.
+// Runs the standard scenarios in the simulator, one on each core. No result depends on the order or on the machine's
+// load.
 
 import { availableParallelism } from 'node:os'
 import { tuneForShortSimulations } from '../../../runtime/threads/index.js'
@@ -24,9 +25,14 @@ export class SimulatorHost implements ScenarioHost {
   }
 
   async survey(order: SurveyTask): ReturnType<ScenarioHost['survey']> {
-    const surveyed = this.#pool.run<Awaited<ReturnType<ScenarioHost['survey']>>>({ module, seed: order.setup.settings.seed, order })
+    const surveyed = this.#pool.run<Awaited<ReturnType<ScenarioHost['survey']>>>({
+      module,
+      seed: order.setup.settings.seed,
+      order
+    })
     // The other threads load their code meanwhile.
-    for (let thread = 1; thread < this.#pool.threads; thread++) this.#pool.run({ module, seed: 0 }).catch(() => undefined)
+    for (let thread = 1; thread < this.#pool.threads; thread++)
+      this.#pool.run({ module, seed: 0 }).catch(() => undefined)
     return surveyed.catch((error: Error) => ({ causes: [], warnings: [], error: error.message }))
   }
 
@@ -37,12 +43,15 @@ export class SimulatorHost implements ScenarioHost {
       listener.onProgress(`${reports.size} of ${tasks.length} done; ${name}`)
       const report = await this.#pool
         .run<JudgedReport>({ module, seed, order })
-        .catch((error: Error) => judgeExperiment(rejectedReport({ file, host: 'simulator', seed }, error.message), order))
+        .catch((error: Error) =>
+          judgeExperiment(rejectedReport({ file, host: 'simulator', seed }, error.message), order)
+        )
       reports.set(order, report)
       listener.onReport(report)
     }
     const work = async (): Promise<void> => {
-      for (let next = waiting.shift(); next !== undefined && !this.#signal.aborted; next = waiting.shift()) await run(next)
+      for (let next = waiting.shift(); next !== undefined && !this.#signal.aborted; next = waiting.shift())
+        await run(next)
     }
     await Promise.all(Array.from({ length: this.#pool.threads }, work))
     return reports

@@ -5,7 +5,13 @@ import { supervisorOf } from '../../../../actors/supervisor.js'
 import type { LogRecord } from '../../../runtime/sim/index.js'
 import type { RunListener, RunOptions, RunVerdict } from '../../../tools/sim-command/workloads/index.js'
 import { parseSteps, type StoryLine } from '../../../tools/user-actors/fault-steps/index.js'
-import { type CompiledModule, loadSystem, type RunFailure, type Strike, simulate } from '../../../tools/user-actors/index.js'
+import {
+  type CompiledModule,
+  loadSystem,
+  type RunFailure,
+  type Strike,
+  simulate
+} from '../../../tools/user-actors/index.js'
 import { createPlanRunner, type PlanResult, type SearchPlan } from '../../../tools/user-actors/search/index.js'
 import { TurnWatchdog } from './abort-stuck-handler.js'
 
@@ -40,7 +46,11 @@ const logsMax = 100_000
 
 export function seedsOf(
   compiled: CompiledModule
-): (seed: number, order: SystemSeedRequest, listener?: RunListener) => SystemSeedResult | (PlanResult & HandlerCoverage) {
+): (
+  seed: number,
+  order: SystemSeedRequest,
+  listener?: RunListener
+) => SystemSeedResult | (PlanResult & HandlerCoverage) {
   const watchdog = new TurnWatchdog()
   const { onCall, watched: runWithWatchdog } = watchdog
   const system = { ...loadSystem(compiled), onCall, executedHandlers: new Set<string>() }
@@ -52,7 +62,8 @@ export function seedsOf(
     return from === reported ? {} : { ran: [...system.executedHandlers].slice(from) }
   }
   return (seed, { options: { steps: text = '', ...options }, history, plan }, listener) => {
-    if (plan !== undefined) return { ...runPlan(plan, { ...options, runWithWatchdog }), isHung: watchdog.hasAborted, ...takeNewCoverage() }
+    if (plan !== undefined)
+      return { ...runPlan(plan, { ...options, runWithWatchdog }), isHung: watchdog.hasAborted, ...takeNewCoverage() }
     const steps = parseSteps(text)
     const logs: LogRecord[] = []
     const onLog = (record: LogRecord): void => {
@@ -79,7 +90,10 @@ export function seedsOf(
       isHung,
       virtualMs: run.endUs / 1000,
       traceHash,
-      ...(stepper && { story: stepper.storyUntil(failure?.atUs ?? run.endUs), stepsMissed: steps.length - stepper.taken.length }),
+      ...(stepper && {
+        story: stepper.storyUntil(failure?.atUs ?? run.endUs),
+        stepsMissed: steps.length - stepper.taken.length
+      }),
       ...(history && { logs }),
       ...takeNewCoverage()
     }

@@ -1,4 +1,5 @@
-// Loads the actors for a simulated cluster in a browser. The cluster has the same topology and actors as with `kabuki up`.
+// Loads the actors for a simulated cluster in a browser. The cluster has the same topology and actors as with
+// `kabuki up`.
 
 import { find, load } from '../../../../actors/catalog.js'
 import {

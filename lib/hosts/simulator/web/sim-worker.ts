@@ -21,13 +21,19 @@ const batchMax = 5_000
 const progressIntervalUs = 5_000_000
 
 async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
-  if (!isWorkload(workload)) throw new Error(`Unknown workload ${workload}. Choose one of: ${Object.keys(workloads).join(', ')}.`)
+  if (!isWorkload(workload))
+    throw new Error(`Unknown workload ${workload}. Choose one of: ${Object.keys(workloads).join(', ')}.`)
   const { faults, forMs, forMsMin } = workloads[workload]
   const unknown = options.faults?.filter(name => !faults.includes(name)) ?? []
   if (unknown.length > 0) throw new Error(`Unknown fault for workload ${workload}: ${unknown.join(', ')}.`)
-  if (options.forMs !== undefined && options.forMs < forMsMin) throw new Error(`A run of ${workload} takes at least ${forMsMin} ms.`)
+  if (options.forMs !== undefined && options.forMs < forMsMin)
+    throw new Error(`A run of ${workload} takes at least ${forMsMin} ms.`)
   const sender = new TraceSender(options.forMs ?? forMs)
-  const observer = { record: sender.record, message: new ObjectRecorder(sender.record).handleMessage, wantsDetails: true }
+  const observer = {
+    record: sender.record,
+    message: new ObjectRecorder(sender.record).handleMessage,
+    wantsDetails: true
+  }
   const result = runSeedRequest(await loadActorsFor(workload), seed, { workload, options }, { observer })
   const atUs = Math.round(result.virtualMs * 1000)
   for (const { guarantee, excerpt } of result.violations) sender.record({ what: 'verdict', atUs, guarantee, excerpt })
@@ -38,7 +44,9 @@ async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
 function formatVerdict(result: SeedResponse): string {
   const { violations, unknown, traceHash } = result
   if (!isFailing(result)) return `No guarantee was violated. The trace hash is ${traceHash}, the same as in a terminal.`
-  return violations.length === 0 ? `Inconclusive: ${unknown}` : `Violation 1 of ${violations.length}: ${violations[0]?.guarantee}`
+  return violations.length === 0
+    ? `Inconclusive: ${unknown}`
+    : `Violation 1 of ${violations.length}: ${violations[0]?.guarantee}`
 }
 
 async function loadActorsFor(workload: WorkloadName): Promise<WorkloadActors> {

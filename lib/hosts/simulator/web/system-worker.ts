@@ -1,11 +1,25 @@
 // The browser worker that simulates a user's actor system. The supervisor is the only built-in actor that it loads.
 
 import { supervisorOf } from '../../../../actors/supervisor.js'
-import { PlaygroundPlayer, type PlaygroundRun, SystemPlayground, type ToWorld } from '../../../tools/dashboard/playground/index.js'
+import {
+  PlaygroundPlayer,
+  type PlaygroundRun,
+  SystemPlayground,
+  type ToWorld
+} from '../../../tools/dashboard/playground/index.js'
 import { type CompiledModule, compiledModuleName, loadSystem } from '../../../tools/user-actors/index.js'
-import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './frame-loop.js'
+import {
+  createForwardingListener,
+  handleDashboardMessage,
+  reportFailure,
+  runFrameLoop,
+  workerScope
+} from './frame-loop.js'
 
-/** The playback speed if the URL specifies no time. It is slow enough to follow leases and timeouts of a few tenths of a second. */
+/**
+ * The playback speed if the URL specifies no time. It is slow enough to follow leases and timeouts of a few tenths of a
+ * second.
+ */
 const speedDefault = 0.25
 const heartbeatIntervalMs = 1_000
 

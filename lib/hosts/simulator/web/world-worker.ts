@@ -1,7 +1,7 @@
 // The browser worker that runs the playground, so that the page stays responsive.
 //
-// The default run starts from a recording made at build time, and the simulator is loaded only when the user interacts. The cluster then
-// continues from the last frame shown, so the time of loading does not affect the run.
+// The default run starts from a recording made at build time, and the simulator is loaded only when the user interacts.
+// The cluster then continues from the last frame shown, so the time of loading does not affect the run.
 
 import {
   type FromWorld,
@@ -14,7 +14,13 @@ import {
   type ToWorld
 } from '../../../tools/dashboard/playground/index.js'
 import { loadClusterActors, playgroundMachinesOf } from './cluster-actors.js'
-import { createForwardingListener, handleDashboardMessage, reportFailure, runFrameLoop, workerScope } from './frame-loop.js'
+import {
+  createForwardingListener,
+  handleDashboardMessage,
+  reportFailure,
+  runFrameLoop,
+  workerScope
+} from './frame-loop.js'
 
 let conductor: PlaygroundPlayer | undefined
 
@@ -60,10 +66,13 @@ class RecordingPlayer {
     clearInterval(this.#timer)
   }
 
-  /** Hands playback over to the simulator, which continues at the recording's speed unless the user has chosen another. */
+  /**
+   * Hands playback over to the simulator, which continues at the recording's speed unless the user has chosen another.
+   */
   handOver(): void {
     this.#sendStatus('')
-    if (this.#isPausedAtEnd && !pendingMessages.some(isPlaybackControl)) workerScope.postMessage({ type: 'paced', speed: this.#speed })
+    if (this.#isPausedAtEnd && !pendingMessages.some(isPlaybackControl))
+      workerScope.postMessage({ type: 'paced', speed: this.#speed })
   }
 
   #showNextFrame(): void {
@@ -81,11 +90,17 @@ class RecordingPlayer {
 
   #showUntil(us: number): void {
     const from = this.framesShown
-    while (this.framesShown < this.#frames.length && (this.#frames[this.framesShown - 1]?.nowUs ?? 0) < us) this.framesShown++
+    while (this.framesShown < this.#frames.length && (this.#frames[this.framesShown - 1]?.nowUs ?? 0) < us)
+      this.framesShown++
     const frames = this.#frames.slice(from, this.framesShown)
     const last = frames.at(-1)
     if (last !== undefined)
-      workerScope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch: 0 })
+      workerScope.postMessage({
+        type: 'batch',
+        records: frames.flatMap(({ records }) => records),
+        nowUs: last.nowUs,
+        branch: 0
+      })
   }
 
   #pauseAtEnd(): void {
@@ -115,7 +130,8 @@ workerScope.onmessage = ({ data }) => {
   else if (conductor !== undefined) handleDashboardMessage(conductor, data)
   else if (data.type !== 'taken') {
     if (isPlaybackControl(data))
-      pendingMessages = pendingMessages.filter(({ type }) => type !== data.type) // Only the latest message of each type matters.
+      // Only the latest message of each type matters.
+      pendingMessages = pendingMessages.filter(({ type }) => type !== data.type)
     else requestSimulator()
     if (data.type !== 'load') pendingMessages.push(data)
   }

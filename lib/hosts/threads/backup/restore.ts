@@ -1,12 +1,17 @@
-// Creates the data directory of a new cluster from a backup. It never touches a directory that holds a cluster, and an unfinished restore
-// is never mistaken for one.
+// Creates the data directory of a new cluster from a backup. It never touches a directory that holds a cluster, and an
+// unfinished restore is never mistaken for one.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import { upgradeError } from '../../../kubernetes/feature-gates/index.js'
 import { Journal, markFileOf, syncedBytes } from '../../../runtime/threads/index.js'
-import { createRestoredMember, isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../../store/member/index.js'
+import {
+  createRestoredMember,
+  isSnapshotError,
+  readSnapshotChunks,
+  type SnapshotContent
+} from '../../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
 import { initialMembersOf } from '../read-cluster-metadata.js'
 import { backupChunkBytes, readFileChunks, summarizeSnapshot } from './snapshot-file.js'
@@ -15,7 +20,8 @@ type Mvcc = SnapshotContent['mvcc']
 
 export async function restoreBackup(file: string, dataDir: string, stores: number, onProgress: (text: string) => void) {
   const existing = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
-  if (existing !== undefined) throw new Error(`${dataDir} already holds a cluster (${existing}): choose a new or empty directory`)
+  if (existing !== undefined)
+    throw new Error(`${dataDir} already holds a cluster (${existing}): choose a new or empty directory`)
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
   const content = readSnapshotChunks(readFileChunks(file))
   if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
@@ -31,15 +37,24 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
     onProgress(`wrote ${member}`)
   }
   const addresses = addressesOf(content.mvcc)
-  if (addresses !== undefined) fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
+  if (addresses !== undefined)
+    fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
   // Write the metadata last, because the directory does not count as a cluster without it.
   writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores, kubernetesVersion })
   await release()
   return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
 }
 
-function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof createRestoredMember>): void {
-  const journal = new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes), markFileOf(dataDir, member))
+function writeMember(
+  dataDir: string,
+  member: string,
+  { fileName, pieces, log }: ReturnType<typeof createRestoredMember>
+): void {
+  const journal = new Journal(
+    path.join(dataDir, 'disks', member),
+    new SharedArrayBuffer(syncedBytes),
+    markFileOf(dataDir, member)
+  )
   journal.beginFile(fileName)
   let offset = 0
   for (const piece of pieces) {

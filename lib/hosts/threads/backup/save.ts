@@ -46,7 +46,9 @@ export async function saveBackup(file: string, options: SaveOptions) {
   if (reason !== undefined) process.emitWarning(`other users may be able to read the Secrets in ${file}: ${reason}`)
   let state: SavedSnapshot
   try {
-    state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
+    state = (await isRunning(options.dataDir))
+      ? { content: await saveRunning(descriptor, options) }
+      : saveStopped(descriptor, options)
     fs.fsyncSync(descriptor)
   } catch (error) {
     fs.rmSync(temporary, { force: true })
@@ -55,7 +57,12 @@ export async function saveBackup(file: string, options: SaveOptions) {
     fs.closeSync(descriptor)
   }
   replaceFile(temporary, file)
-  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...summarizeSnapshot(state.content), loss: state.loss }
+  return {
+    file: path.resolve(file),
+    bytes: fs.statSync(file).size,
+    ...summarizeSnapshot(state.content),
+    loss: state.loss
+  }
 }
 
 function isRunning(dataDir: string): Promise<boolean> {
@@ -103,9 +110,12 @@ function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: Sa
     }
   }
   const { content, loss } = readStoppedStore(facts.id, founders, disks())
-  if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
+  if (content === undefined)
+    throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
   if (loss !== undefined && acceptLoss !== true)
-    throw new Error(`${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`)
+    throw new Error(
+      `${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`
+    )
   const member = createRestoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
   let offset = 0
   for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
@@ -117,7 +127,8 @@ function stoppedDisk(dataDir: string, member: string): StoppedDisk {
   function* segments(): Generator<{ sequence: number; bytes: Uint8Array }> {
     for (const name of fs.existsSync(directory) ? fs.readdirSync(directory).sort() : []) {
       const sequence = /^segment-(\d{8})$/.exec(name)?.[1]
-      if (sequence !== undefined) yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
+      if (sequence !== undefined)
+        yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
     }
   }
   const readFile = (name: string): Iterable<Uint8Array> | undefined => {

@@ -14,7 +14,8 @@ export function summarizeSnapshot({ header, mvcc }: SnapshotContent) {
   if ('type' in found) throw new Error(found.message)
   const stored = mvcc.range({ key: versionKey })
   const value = 'type' in stored ? undefined : stored.kvs[0]?.value
-  const kubernetesVersion: string = value === undefined ? defaultVersion : JSON.parse(new TextDecoder().decode(value)).kubernetesVersion
+  const kubernetesVersion: string =
+    value === undefined ? defaultVersion : JSON.parse(new TextDecoder().decode(value)).kubernetesVersion
   return { kubernetesVersion, clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
 }
 

@@ -1,4 +1,5 @@
-// Handles `kabuki controller add` and `remove`, which only the control socket offers. A rejected controller changes nothing.
+// Handles `kabuki controller add` and `remove`, which only the control socket offers. A rejected controller changes
+// nothing.
 //
 // A controller calls the API as the user `kabuki:controller-NAME`, with a ClusterRole and a binding of that name.
 
@@ -6,7 +7,12 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ReconcilerProtocol, SupervisorProtocol } from '../../../../actors/catalog.js'
 import type { Resource } from '../../../kubernetes/client/index.js'
-import { clusterSupervisor, controllerMachine, type MachineSpec, supervisorSpec } from '../../../kubernetes/topology/index.js'
+import {
+  clusterSupervisor,
+  controllerMachine,
+  type MachineSpec,
+  supervisorSpec
+} from '../../../kubernetes/topology/index.js'
 import type { Ref } from '../../../runtime/actor/index.js'
 import type { Controller } from '../../../tools/user-actors/entry-point/index.js'
 import { readAddedControllers, removeAddedController, writeAddedController } from '../added-controllers.js'
@@ -25,7 +31,12 @@ export interface ControllerChanged {
 }
 
 interface DiscoveryResponse {
-  readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean; readonly verbs: string[] }[]
+  readonly resources: readonly {
+    readonly name: string
+    readonly kind: string
+    readonly namespaced: boolean
+    readonly verbs: string[]
+  }[]
 }
 
 /** The number is limited because each controller has its own thread. */
@@ -42,11 +53,15 @@ const addedNames = ({ dataDir }: ChangeableCluster): string[] => readAddedContro
 export async function addController(cluster: ChangeableCluster, request: NewController): Promise<ControllerChanged> {
   const { name, owns = [], rules = [], module } = request
   if (!namePattern.test(name) || name === 'manager')
-    throw new Error(`${JSON.stringify(name)} is not a valid controller name: use up to 40 of a-z, 0-9 and -, and not "manager"`)
+    throw new Error(
+      `${JSON.stringify(name)} is not a valid controller name: use up to 40 of a-z, 0-9 and -, and not "manager"`
+    )
   const names = addedNames(cluster)
   const isReplaced = names.includes(name)
   if (!isReplaced && names.length >= controllersMax)
-    throw new Error(`a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`)
+    throw new Error(
+      `a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`
+    )
   // Users' controllers have no leader election, so only one member of the cluster may run each.
   if (
     !isReplaced &&
@@ -57,7 +72,11 @@ export async function addController(cluster: ChangeableCluster, request: NewCont
       `another member runs a controller ${name}: remove it there. If that member is gone: \`kubectl delete clusterrole ${userOf(name)}\``
     )
   const watched = await Promise.all([request.for, ...owns].map(kind => resourceOf(cluster, kind)))
-  const reads = watched.map(({ group, plural }) => ({ apiGroups: [group], resources: [plural], verbs: ['get', 'list', 'watch'] }))
+  const reads = watched.map(({ group, plural }) => ({
+    apiGroups: [group],
+    resources: [plural],
+    verbs: ['get', 'list', 'watch']
+  }))
   await grant(cluster, userOf(name), [...reads, ...rules])
 
   const machine = controllerMachine(name)
@@ -66,17 +85,28 @@ export async function addController(cluster: ChangeableCluster, request: NewCont
   cluster.topology = cluster.updateTopology(cluster.nodeChanges)
   await startController(cluster, cluster.topology.machines.find(planned => planned.name === machine) as MachineSpec)
   const log = path.join(cluster.dataDir, 'logs', machine, 'reconciler.log')
-  return { name, done: `${isReplaced ? 'replaced' : 'added'} ${name}: it runs on ${machine}, as the user ${userOf(name)}\nits log: ${log}` }
+  return {
+    name,
+    done: `${isReplaced ? 'replaced' : 'added'} ${name}: it runs on ${machine}, as the user ${userOf(name)}\nits log: ${log}`
+  }
 }
 
-export async function removeController(cluster: ChangeableCluster, { name }: { readonly name: string }): Promise<ControllerChanged> {
+export async function removeController(
+  cluster: ChangeableCluster,
+  { name }: { readonly name: string }
+): Promise<ControllerChanged> {
   const names = addedNames(cluster)
   if (!names.includes(name))
-    throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
+    throw new Error(
+      `no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`
+    )
   const [machine, reason] = [controllerMachine(name), 'it was removed from the cluster']
   // Kill the controller before its supervisor stops, so that it exits with this reason. The dashboard uses the reason
   // to tell a removal from a failure.
-  await Promise.all([removeMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
+  await Promise.all([
+    removeMachine(cluster, machine, reason),
+    cluster.runtime.killThread(`${machine}/reconciler`, reason)
+  ])
   removeAddedController(cluster.dataDir, name)
   cluster.topology = cluster.updateTopology(cluster.nodeChanges)
   const cleanupError = `${name} was removed, but its RBAC objects remain: run \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
@@ -94,7 +124,9 @@ async function resourceOf(cluster: ChangeableCluster, { apiVersion, kind }: Cont
   const { resources = [] } = served.status === 404 ? {} : requireSuccess(served, 'no controller was added')
   const found = resources.find(resource => resource.kind === kind && resource.verbs.includes('watch'))
   if (found === undefined)
-    throw new Error(`the API has no kind ${kind} in ${apiVersion} to watch: see \`kubectl api-resources\`, or apply its definition first`)
+    throw new Error(
+      `the API has no kind ${kind} in ${apiVersion} to watch: see \`kubectl api-resources\`, or apply its definition first`
+    )
   return { group, version, kind, plural: found.name, namespaced: found.namespaced }
 }
 
@@ -122,14 +154,22 @@ async function startController(cluster: ChangeableCluster, machine: MachineSpec)
   const { runtime } = cluster
   const address = machine.children[0]?.address as Ref<ReconcilerProtocol>
   await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, callTimeoutMs, 'add', supervisorSpec(machine))
-  for (const untilMs = performance.now() + syncMsMax; !cluster.isStopping && performance.now() < untilMs; await sleep(pollIntervalMs)) {
+  for (
+    const untilMs = performance.now() + syncMsMax;
+    !cluster.isStopping && performance.now() < untilMs;
+    await sleep(pollIntervalMs)
+  ) {
     const synced = await runtime.call(address, callTimeoutMs, 'synced')
     if (synced.ok && synced.value) return
   }
-  throw new Error(`${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: run \`kabuki status\` to see why`)
+  throw new Error(
+    `${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: run \`kabuki status\` to see why`
+  )
 }
 
 function requireSuccess<T>({ status, body }: ApiCallResponse<T>, errorPrefix: string): Partial<T> {
   if (status >= 200 && status < 300) return body
-  throw new Error(`${errorPrefix}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`)
+  throw new Error(
+    `${errorPrefix}: ${body.message}${status === 0 || status >= 500 ? '; run `kabuki status` to see why' : ''}`
+  )
 }

@@ -1,5 +1,5 @@
-// Handles `kabuki node add` and `remove`. A rejected request changes nothing. The pods of a removed node are deleted only after everything
-// on it has stopped.
+// Handles `kabuki node add` and `remove`. A rejected request changes nothing. The pods of a removed node are deleted
+// only after everything on it has stopped.
 
 import { memberOf } from '../../../kubernetes/names/index.js'
 import {
@@ -58,9 +58,12 @@ export async function addNode(cluster: ChangeableCluster, options: NodeOptions):
     throw new Error(`at most ${addedNodesMax} nodes can be added: for more, start the cluster with --nodes`)
   const node = await validateNode(cluster, await chooseNodeName(cluster, options.name), options)
   const { name } = node
-  const kubeletLabels = Object.entries(node.labels).filter(([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key))
+  const kubeletLabels = Object.entries(node.labels).filter(
+    ([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key)
+  )
   await changeMachines(cluster, withNode(nodeChanges, { ...node, labels: Object.fromEntries(kubeletLabels) }))
-  // NodeRestriction forbids a kubelet to set most Kubernetes labels, such as a role, on its own Node. So we add those through the API.
+  // NodeRestriction forbids a kubelet to set most Kubernetes labels, such as a role, on its own Node. So we add those
+  // through the API.
   if (kubeletLabels.length < Object.keys(node.labels).length) {
     const labelled = await callApi(cluster, 'PATCH', `${nodesPath}/${name}`, { metadata: { labels: node.labels } })
     requireSuccess(labelled, `${name} was added, but lacks labels, which \`kubectl label\` can add`)
@@ -69,15 +72,24 @@ export async function addNode(cluster: ChangeableCluster, options: NodeOptions):
   return { name, done: `added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready` }
 }
 
-export async function removeNode(cluster: ChangeableCluster, { name }: { readonly name: string }): Promise<NodeChanged> {
+export async function removeNode(
+  cluster: ChangeableCluster,
+  { name }: { readonly name: string }
+): Promise<NodeChanged> {
   const { config, nodeChanges } = cluster
   if (!runningNodes(cluster).includes(name)) throw noSuchNode(name)
   const path = `${nodesPath}/${name}`
   requireSuccess(await callApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
   await changeMachines(cluster, withoutNode(config, nodeChanges, name))
-  requireSuccess(await callApi(cluster, 'DELETE', path), `${name} has stopped, but its Node remains: run \`kubectl delete node ${name}\``)
+  requireSuccess(
+    await callApi(cluster, 'DELETE', path),
+    `${name} has stopped, but its Node remains: run \`kubectl delete node ${name}\``
+  )
   const count = await deletePods(cluster, name)
-  return { name, done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}` }
+  return {
+    name,
+    done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}`
+  }
 }
 
 const runningNodes = ({ config, nodeChanges, member }: ChangeableCluster): string[] =>
@@ -86,7 +98,10 @@ const runningNodes = ({ config, nodeChanges, member }: ChangeableCluster): strin
 export const noSuchNode = (name: string): Error =>
   new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
 
-/** A generated name avoids Node objects left over from an earlier start, because the new kubelet would adopt such a Node unchanged. */
+/**
+ * A generated name avoids Node objects left over from an earlier start, because the new kubelet would adopt such a Node
+ * unchanged.
+ */
 async function chooseNodeName(cluster: ChangeableCluster, requested: string | undefined): Promise<string> {
   const { config, member } = cluster
   const max = nodesMax[config.runtime]
@@ -103,7 +118,10 @@ async function chooseNodeName(cluster: ChangeableCluster, requested: string | un
   return name
 }
 
-/** Lets the API validate the labels, taints and capacity in a dry run, which also returns the quantities in canonical form. */
+/**
+ * Lets the API validate the labels, taints and capacity in a dry run, which also returns the quantities in canonical
+ * form.
+ */
 async function validateNode(
   cluster: ChangeableCluster,
   name: string,
@@ -124,7 +142,8 @@ async function validateNode(
   )
   if (dryRun.body.message?.includes('quantities must match') === true)
     throw new Error(`quantities must look like 2, 500m or 4Gi, but got: ${Object.values(capacity).join(', ')}`)
-  if (dryRun.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
+  if (dryRun.status === 409)
+    throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
   const quantities = requireSuccess(dryRun, 'no node was added').status?.capacity ?? {}
   if (runtime !== 'simulated' && quantities.pods !== undefined && !(Number(quantities.pods) <= podsMax))
     throw new Error(`a node has addresses for ${podsMax} pods, not for ${quantities.pods}`)
@@ -139,7 +158,10 @@ export async function deletePods(cluster: ClusterActors, node: string): Promise<
   const listed = await callApi<ListResponse>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`)
   const lastTransitionTime = formatApiTime(cluster.runtime.clock.nowMs())
   const cause = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }
-  const failed = { phase: 'Failed', conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime, ...cause }] }
+  const failed = {
+    phase: 'Failed',
+    conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime, ...cause }]
+  }
   const deleted = (listed.body.items ?? []).map(async ({ metadata: { namespace, name, uid }, status }) => {
     const path = `/api/v1/namespaces/${namespace}/pods/${name}`
     if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed')

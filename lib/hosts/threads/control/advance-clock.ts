@@ -7,11 +7,15 @@ export interface ClockParams {
   readonly scale?: number
 }
 
-// Each step waits until the due timers of every thread have run, which takes a few milliseconds, or more on a busy machine.
+// Each step waits until the due timers of every thread have run, which takes a few milliseconds, or more on a busy
+// machine.
 const fineStepMs = 1_000
 const fineMsMax = 3_600_000
 const coarseSteps = 100
-/** Each call wakes every thread, so calls grow while they are quick. They stay short enough to report progress and to stop. */
+/**
+ * Each call wakes every thread, so calls grow while they are quick. They stay short enough to report progress and to
+ * stop.
+ */
 const stepsPerCallMin = 50
 const stepsPerCallMax = 200
 const quickCallMsMax = 300
@@ -33,6 +37,7 @@ export async function advanceClockInSteps<A>(
     const response = await callCluster({ advanceMs: batchMs, stepMs })
     remainingMs -= batchMs
     if (!onProgress(advanceMs - remainingMs) || remainingMs <= 0) return response
-    stepsPerCall = performance.now() - startMs <= quickCallMsMax ? Math.min(stepsPerCallMax, 2 * stepsPerCall) : stepsPerCallMin
+    stepsPerCall =
+      performance.now() - startMs <= quickCallMsMax ? Math.min(stepsPerCallMax, 2 * stepsPerCall) : stepsPerCallMin
   }
 }

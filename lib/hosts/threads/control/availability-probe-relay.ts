@@ -1,4 +1,5 @@
-// Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come for a while.
+// Passes one call of a probe to the prober actor. The first call starts that actor, and it stops when no call has come
+// for a while.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProberArgs, ProberProtocol } from '../../../../actors/catalog.js'
@@ -24,7 +25,9 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
   const { runtime, topology, loadedFaults } = cluster
   const args = proberArgsOf(topology.machines)
   if (args === undefined || args.runtime === 'simulated')
-    throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim')
+    throw new Error(
+      'this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim'
+    )
   const nodeNames = Object.keys(args.podPrefixes)
   const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + actorStartMs
   if (probe.command !== undefined) {
@@ -33,7 +36,12 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
     return unwrapReply(await runtime.call(prober, waitMs, 'runCommand', { probe, withoutKubelet }))
   }
   const nodes = nodeNames.map(node => callerNode(cluster, node))
-  const caller = chooseCallerNode(probe.node, nodes, Object.keys(loadedFaults?.injector.conditions.links ?? {}), lastCallers.get(runtime))
+  const caller = chooseCallerNode(
+    probe.node,
+    nodes,
+    Object.keys(loadedFaults?.injector.conditions.links ?? {}),
+    lastCallers.get(runtime)
+  )
   if (typeof caller === 'string') return failedCall(caller)
   const { node } = caller
   if (probe.node === undefined) lastCallers.set(runtime, node)
@@ -46,7 +54,11 @@ const isRunning = ({ runtime: { where } }: ClusterWithFaults, address: string): 
 
 function callerNode(cluster: ClusterWithFaults, name: string): CallerNode {
   const runs = (role: string): boolean => isRunning(cluster, `${name}/${role}`)
-  return { name, isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs), isProxyDown: !runs('kube-proxy') }
+  return {
+    name,
+    isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs),
+    isProxyDown: !runs('kube-proxy')
+  }
 }
 
 function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
@@ -54,13 +66,22 @@ function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
   throw new Error(`${prober} failed (${outcome.error.code}): \`kabuki status --all\` shows its state`)
 }
 
-async function ensureProber(cluster: ClusterWithFaults, args: ProberArgs, client: { readonly node?: string }): Promise<void> {
+async function ensureProber(
+  cluster: ClusterWithFaults,
+  args: ProberArgs,
+  client: { readonly node?: string }
+): Promise<void> {
   const { runtime } = cluster
-  for (const untilMs = performance.now() + actorStartMs; performance.now() < untilMs && !cluster.isStopping; await sleep(actorRetryMs)) {
+  for (
+    const untilMs = performance.now() + actorStartMs;
+    performance.now() < untilMs && !cluster.isStopping;
+    await sleep(actorRetryMs)
+  ) {
     await keepActorRunning(cluster, 'prober', args, idleMs)
     const prepared = await runtime.call(prober, actorStartMs, 'prepare', client)
     if (prepared.ok && prepared.value) return
-    if (!prepared.ok && prepared.error.code === 'no client') throw new Error(`cannot create the probe's client: ${prepared.error.detail}`)
+    if (!prepared.ok && prepared.error.code === 'no client')
+      throw new Error(`cannot create the probe's client: ${prepared.error.detail}`)
   }
   throw new Error('the probe cannot read Services from the API: `kabuki status` shows what is wrong')
 }

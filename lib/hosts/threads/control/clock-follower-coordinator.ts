@@ -1,12 +1,18 @@
 // Moves the cluster's clock together with the programs that follow it.
 //
-// The clock moves only while the cluster and all of these programs are idle, with nothing in flight between them. So no request times out
-// because of a step, and a leader renews its Lease after each step before anyone can find it expired.
+// The clock moves only while the cluster and all of these programs are idle, with nothing in flight between them. So no
+// request times out because of a step, and a leader renews its Lease after each step before anyone can find it expired.
 
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../../kubernetes/apiserver/index.js'
-import { type CloseLocalSocket, fitsSocketPath, hasUnixSockets, isRunnable, listenOnLocalSocket } from '../../../runtime/platform/index.js'
+import {
+  type CloseLocalSocket,
+  fitsSocketPath,
+  hasUnixSockets,
+  isRunnable,
+  listenOnLocalSocket
+} from '../../../runtime/platform/index.js'
 import { confirmActivity, flushSocketReads } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
@@ -29,9 +35,13 @@ export interface SkipParams {
   readonly forMs?: number
   /** The `steps` of the previous reply, if this call continues that one. */
   readonly steps?: number
-  /** The API user names of the programs that must follow the clock. The call returns as soon as one of them does not. */
+  /**
+   * The API user names of the programs that must follow the clock. The call returns as soon as one of them does not.
+   */
   readonly users?: readonly string[]
-  /** If set, the call returns after the first API request that is not routine. Lease renewals, for example, are routine. */
+  /**
+   * If set, the call returns after the first API request that is not routine. Lease renewals, for example, are routine.
+   */
   readonly untilRequest?: boolean
 }
 
@@ -98,8 +108,11 @@ export class ClockFollowers {
 
   async #listen(socket: string, program: FollowingProgram): Promise<void> {
     // On Unix, the Go client needs a real socket.
-    if (hasUnixSockets && !fitsSocketPath(socket)) throw new Error(`the path ${socket} is too long for a socket: set a shorter TMPDIR`)
-    const close = await listenOnLocalSocket(socket, connection => this.#accept(connection, program), { isBackground: true })
+    if (hasUnixSockets && !fitsSocketPath(socket))
+      throw new Error(`the path ${socket} is too long for a socket: set a shorter TMPDIR`)
+    const close = await listenOnLocalSocket(socket, connection => this.#accept(connection, program), {
+      isBackground: true
+    })
     this.#programs.set(program.user, { program, close })
   }
 
@@ -117,11 +130,13 @@ export class ClockFollowers {
 
   /** Skips a Go test's sleep. A test that is not idle gets no error, but sleeps in real time until it becomes idle. */
   async #skipSleep(follower: ClockFollower): Promise<void> {
-    const remainingMs = (): number => (this.#followers.has(follower) ? follower.sleepsUntilMs - follower.timers.latest.nowMs : 0)
+    const remainingMs = (): number =>
+      this.#followers.has(follower) ? follower.sleepsUntilMs - follower.timers.latest.nowMs : 0
     await this.#cluster.beforeClockMoves()
     while (this.#followers.has(follower) && (await follower.poll()) === 'busy') await sleep(pollMsMax)
     const stepMsMax = Math.max(sleepStepMsMin, remainingMs() / stepsPerSleep)
-    while (remainingMs() > 0 && !this.#cluster.isStopping) await this.#skip({ stepMsMax }, remainingMs).catch(() => sleep(pollMsMax))
+    while (remainingMs() > 0 && !this.#cluster.isStopping)
+      await this.#skip({ stepMsMax }, remainingMs).catch(() => sleep(pollMsMax))
   }
 
   async #skip(params: Omit<SkipParams, 'ms'>, remainingMs: (skippedMs: number) => number): Promise<SkipReply> {
@@ -129,7 +144,9 @@ export class ClockFollowers {
     const { forMs = Number.POSITIVE_INFINITY, users = [], untilRequest = false } = params
     const [untilMs, requests] = [performance.now() + forMs, this.#requests]
     const shouldStop = (): boolean =>
-      performance.now() >= untilMs || (untilRequest && this.#requests !== requests) || !users.every(user => this.#follows(user))
+      performance.now() >= untilMs ||
+      (untilRequest && this.#requests !== requests) ||
+      !users.every(user => this.#follows(user))
     let skippedMs = 0
     let { steps = 0 } = params
     for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
@@ -168,7 +185,9 @@ export class ClockFollowers {
       else await sleep(Math.min(pollMsMax, waitedMs / 8))
       if (waitedMs < busyMsMax) continue
       await this.synchronize()
-      throw new Error(`the clock moves only while everything is idle, but ${busy ?? 'a program'} has been busy for ${busyMsMax / 1_000} s`)
+      throw new Error(
+        `the clock moves only while everything is idle, but ${busy ?? 'a program'} has been busy for ${busyMsMax / 1_000} s`
+      )
     }
   }
 
@@ -195,7 +214,8 @@ export class ClockFollowers {
     // A store member's timer `wake` sends Raft's heartbeats, which never end.
     const retrying = waits.find(({ name }) => name !== 'wake')
     this.#retriesSinceMs = retrying && (this.#retriesSinceMs ?? performance.now())
-    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retryWaitMsMax) return retrying.address
+    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retryWaitMsMax)
+      return retrying.address
     return (
       relaying() ??
       (await findBusyUser(state => state !== 'idle')) ??
@@ -203,9 +223,13 @@ export class ClockFollowers {
     )
   }
 
-  /** Records a request as activity unless it is routine. Kubelets and leaders send requests all the time, and a test may poll. */
+  /**
+   * Records a request as activity unless it is routine. Kubelets and leaders send requests all the time, and a test may
+   * poll.
+   */
   #handleRequest({ user, groups, resource, changed }: RecordedRequest): void {
-    if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:'))) return
+    if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:')))
+      return
     const isFromFollower = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))
     if (!changed && !isFromFollower) return
     if (changed) this.#retriesSinceMs = undefined

@@ -1,10 +1,12 @@
 // Decides how far the clock moves in one step while programs follow it.
 //
-// An idle operator has several timers a second, so going from timer to timer would take hours for a day. Instead, steps grow while nothing
-// happens. A timer that is much shorter than the step fires late and only once, as after a laptop's sleep. A longer one fires on time.
+// An idle operator has several timers a second, so going from timer to timer would take hours for a day. Instead, steps
+// grow while nothing happens. A timer that is much shorter than the step fires late and only once, as after a laptop's
+// sleep. A longer one fires on time.
 //
-// That is harmless only for the timers that an idle program always has. A program that sleeps under a deadline would time out. It then has
-// more timers than usual, so the clock goes from timer to timer until their number is back to normal.
+// That is harmless only for the timers that an idle program always has. A program that sleeps under a deadline would
+// time out. It then has more timers than usual, so the clock goes from timer to timer until their number is back to
+// normal.
 
 /** The timers of an idle program, on its own monotonic clock. */
 export interface TimerSnapshot {
@@ -61,7 +63,13 @@ export class TimerHistory {
     })
     this.#count = dueTimes.length + lengthsMs.filter(ms => ms <= shortTimerMs).length
     const hasExtraTimers = this.#count > Math.min(...this.#recentCounts)
-    this.latest = { nowMs, dueTimes, lengthsMs, carriedOver: carriedOverTimers(this.#beforeStep, dueTimes), hasExtraTimers }
+    this.latest = {
+      nowMs,
+      dueTimes,
+      lengthsMs,
+      carriedOver: carriedOverTimers(this.#beforeStep, dueTimes),
+      hasExtraTimers
+    }
   }
 
   recordStep(): void {
@@ -79,12 +87,16 @@ export function chooseStepMs(
 ): number {
   const strideMs = Math.min(stepMsMax, Math.max(quietMs, strideMsMin * growth ** steps))
   const waitsMs = snapshots.flatMap(({ nowMs, dueTimes, lengthsMs, carriedOver }) =>
-    [...carriedOver, ...dueTimes.filter((_, index) => (lengthsMs[index] ?? 0) >= strideMs / 4)].map(dueMs => dueMs - nowMs)
+    [...carriedOver, ...dueTimes.filter((_, index) => (lengthsMs[index] ?? 0) >= strideMs / 4)].map(
+      dueMs => dueMs - nowMs
+    )
   )
   const allMs = [strideMs, delayMs, ...waitsMs]
   // Timers that are close together share a step, so a thousand of them cost no more steps than a few.
   const nearMs = allMs.filter(ms => ms <= strideMs / 16)
-  const exactMs = snapshots.flatMap(({ nowMs, dueTimes, hasExtraTimers }) => (hasExtraTimers ? dueTimes.map(dueMs => dueMs - nowMs) : []))
+  const exactMs = snapshots.flatMap(({ nowMs, dueTimes, hasExtraTimers }) =>
+    hasExtraTimers ? dueTimes.map(dueMs => dueMs - nowMs) : []
+  )
   const stepMs = nearMs.length > 0 ? Math.max(1, ...nearMs) : Math.min(...allMs)
   return Math.ceil(Math.min(stepMs, Math.min(...exactMs) + precisionMs))
 }

@@ -25,7 +25,10 @@ export interface FollowingProgram {
   isPaused: boolean
 }
 
-/** A process that does not respond within this time counts as busy. Later polls also report `busy` until the response arrives. */
+/**
+ * A process that does not respond within this time counts as busy. Later polls also report `busy` until the response
+ * arrives.
+ */
 const responseTimeoutMs = 250
 
 export class ClockFollower {

@@ -1,4 +1,5 @@
-// Has a kubelet run a command in a container. Unlike `kubectl exec`, this works while the API is down or the node is partitioned.
+// Has a kubelet run a command in a container. Unlike `kubectl exec`, this works while the API is down or the node is
+// partitioned.
 
 import type { KubeletProtocol } from '../../../../actors/catalog.js'
 import type { Ref } from '../../../runtime/actor/index.js'
@@ -15,8 +16,19 @@ export async function execInContainer(
   { runtime }: ClusterWithFaults,
   { node, ...command }: ContainerCommand
 ): Promise<ContainerCommandResult> {
-  const outcome = await runtime.call(`${node}/kubelet` as Ref<KubeletProtocol>, command.timeoutMs + replyMs, 'exec', command)
+  const outcome = await runtime.call(
+    `${node}/kubelet` as Ref<KubeletProtocol>,
+    command.timeoutMs + replyMs,
+    'exec',
+    command
+  )
   if (!outcome.ok) return { error: outcome.error.detail || outcome.error.code }
   const { code, stdout, stderr, timedOut } = outcome.value
-  return { code, stdout: decodeUtf8(stdout), stderr: decodeUtf8(stderr), timedOut, isTruncated: stdout.length >= outputBytesMax }
+  return {
+    code,
+    stdout: decodeUtf8(stdout),
+    stderr: decodeUtf8(stderr),
+    timedOut,
+    isTruncated: stdout.length >= outputBytesMax
+  }
 }

@@ -2,7 +2,8 @@
 
 /** A fault ends an actor with another reason, and containers and users' controllers have other addresses. */
 const crashPattern = /^(failed: |memory$)/
-const componentPattern = /^[^/]+\/(store|apiserver|scheduler|controller-manager|kubelet|kube-proxy|containers|runc|fabric|dns)$/
+const componentPattern =
+  /^[^/]+\/(store|apiserver|scheduler|controller-manager|kubelet|kube-proxy|containers|runc|fabric|dns)$/
 
 export class CrashRecord {
   count = 0

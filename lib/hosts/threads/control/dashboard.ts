@@ -17,7 +17,10 @@ const startTimeoutMs = 20_000
 const startRetryMs = 20
 const callTimeoutMs = 2_000
 
-/** The token stays the same for the life of the data directory, so an open dashboard reconnects after the cluster restarts. */
+/**
+ * The token stays the same for the life of the data directory, so an open dashboard reconnects after the cluster
+ * restarts.
+ */
 export const dashboardToken = ({ admin }: Pki): string =>
   createHmac('sha256', admin.keyPem).update('page').digest('base64url').slice(0, tokenLength)
 
@@ -42,7 +45,9 @@ export async function openDashboard({ runtime, dashboardUrl }: ClusterInfo): Pro
     )
       return { page: dashboardUrl, ticket: new URL(`/${ticket}/`, dashboardUrl).href }
   }
-  throw new Error(`the dashboard has not started after ${startTimeoutMs / 1000} s: \`kabuki status --all\` shows the state of ${dashboard}`)
+  throw new Error(
+    `the dashboard has not started after ${startTimeoutMs / 1000} s: \`kabuki status --all\` shows the state of ${dashboard}`
+  )
 }
 
 export interface LoggedAction {
@@ -61,7 +66,8 @@ export class ActionLog {
 
   add({ runtime }: ClusterInfo, record: FaultRecord, isHarm: boolean): void {
     const { fault, sentence: text, targets, sinceMs } = record
-    // We subtract an extra millisecond, because the wall clock is only that precise and a fault must not appear after its effects.
+    // We subtract an extra millisecond, because the wall clock is only that precise and a fault must not appear after
+    // its effects.
     const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))
     const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
     if (this.#actions.push(logged) > actionsMax) this.#actions.shift()

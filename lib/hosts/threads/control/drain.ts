@@ -50,7 +50,9 @@ export async function drainNode(cluster: ClusterActors, { name, force, isLast }:
     return (requireSuccess(listed, errorPrefix).items ?? []).filter(isDrained)
   }
   let pods = await listPods()
-  const unmanaged = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isTerminatingOrDone(pod)).map(keyOf)
+  const unmanaged = force
+    ? []
+    : pods.filter(pod => controllerOf(pod) === undefined && !isTerminatingOrDone(pod)).map(keyOf)
   if (unmanaged.length > 0)
     throw new Error(
       `${errorPrefix}: no controller would replace ${firstNames(unmanaged, namedMax)}. Delete or move such pods, or add --force`

@@ -1,5 +1,5 @@
-// Runs the experiments that the dashboard starts, one at a time. They run in the main thread, so they finish and heal their faults even if
-// the browser tab is closed or the dashboard's server dies.
+// Runs the experiments that the dashboard starts, one at a time. They run in the main thread, so they finish and heal
+// their faults even if the browser tab is closed or the dashboard's server dies.
 
 import { defaultClusterConfig } from '../../../kubernetes/topology/index.js'
 import {
@@ -25,7 +25,8 @@ export class ExperimentRunner {
 
   constructor(cluster: ClusterInfo & { readonly ended: Promise<void> }, control: Control) {
     this.#cluster = cluster
-    // Once the cluster is stopping, the experiment fails at its next control request, so that it does not keep the process alive.
+    // Once the cluster is stopping, the experiment fails at its next control request, so that it does not keep the
+    // process alive.
     this.#control = (method, params) =>
       cluster.isStopping ? Promise.reject(new Error('the cluster is being stopped')) : control(method, params)
     void cluster.ended.then(() => this.stop())
@@ -38,7 +39,9 @@ export class ExperimentRunner {
       throw new Error(`${this.progress.file} is still running: wait for its verdict, or stop it`)
     const parsed = readSubmittedExperiment(input)
     if (config.runtime === 'runc')
-      throw new Error('a cluster with real containers cannot reach its own API from inside: use `kabuki chaos run FILE`, or the simulator')
+      throw new Error(
+        'a cluster with real containers cannot reach its own API from inside: use `kabuki chaos run FILE`, or the simulator'
+      )
     const nodes = topology.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).length
     const experiment = adaptToSharedCluster(parsed, { ...config, nodes }, defaultClusterConfig)
     const { file, seed = seedDefault } = experiment

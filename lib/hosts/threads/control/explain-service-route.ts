@@ -15,7 +15,10 @@ export interface ServiceRoute {
   readonly hasKernelRules?: true
 }
 
-export async function explainRoute({ runtime, topology }: ClusterActors, { target }: { readonly target: string }): Promise<ServiceRoute> {
+export async function explainRoute(
+  { runtime, topology }: ClusterActors,
+  { target }: { readonly target: string }
+): Promise<ServiceRoute> {
   const addresses = topology.machines.flatMap(({ children }) =>
     children.filter(({ actor }) => actor === 'kube-proxy').map(({ address }) => address)
   )
@@ -32,8 +35,13 @@ export async function explainRoute({ runtime, topology }: ClusterActors, { targe
   const nowMs = runtime.clock.nowMs()
   const withKernel = (proxy: ProxyExplanation): ProxyExplanation => {
     const decisions = recent.flatMap(({ client, listener, endpoint, agoMs }) => {
-      const rule = proxy.rules.find(({ name }) => name === `${listener.transport} ${joinHostPort(listener.address, listener.port)}`)
-      if (rule === undefined || (runtime.addresses.machineOf(listener.address) ?? runtime.addresses.machineOf(client)) !== proxy.node)
+      const rule = proxy.rules.find(
+        ({ name }) => name === `${listener.transport} ${joinHostPort(listener.address, listener.port)}`
+      )
+      if (
+        rule === undefined ||
+        (runtime.addresses.machineOf(listener.address) ?? runtime.addresses.machineOf(client)) !== proxy.node
+      )
         return []
       const to = joinHostPort(endpoint.address, endpoint.port)
       return { atMs: nowMs - agoMs, client, rule: rule.name, service: rule.service, to, why: 'chosen by the kernel' }

@@ -16,7 +16,10 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string>>
   /** Append a pod's `args` to the command, even if the command is not a script. */
   readonly allowArgs?: boolean
-  /** Let pods set any command and variable, and run `exec` on this machine. Anyone who can create a pod then has your rights. */
+  /**
+   * Let pods set any command and variable, and run `exec` on this machine. Anyone who can create a pod then has your
+   * rights.
+   */
   readonly trustPods?: boolean
 }
 
@@ -51,7 +54,10 @@ export async function addProgram(
 }
 
 /** Returns the image's full name, or null if no program has that name. */
-export async function removeProgram(cluster: ChangeableCluster, request: { readonly name: string }): Promise<string | null> {
+export async function removeProgram(
+  cluster: ChangeableCluster,
+  request: { readonly name: string }
+): Promise<string | null> {
   const reference = parseImage(String(request.name))
   const name = reference === undefined ? '' : formatImage(reference)
   const { [name]: program, ...others } = readAddedImages(cluster.dataDir)
@@ -68,7 +74,9 @@ async function saveAndApply(cluster: ChangeableCluster, images: AddedImages): Pr
 function fullName(name: string): string {
   const reference = typeof name === 'string' ? parseImage(name) : undefined
   if (reference === undefined || reference.digest !== '')
-    throw new Error(`${JSON.stringify(name)} is not a valid image name: use lower case and an optional tag, such as myapp:1`)
+    throw new Error(
+      `${JSON.stringify(name)} is not a valid image name: use lower case and an optional tag, such as myapp:1`
+    )
   return formatImage(reference)
 }
 
@@ -82,7 +90,8 @@ function validateProgram({ command, cwd = '', env = {}, allowArgs, trustPods }: 
   if (!path.isAbsolute(cwd) || statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new Error(`${cwd} is not a directory`)
   const [first = ''] = command
-  if (findExecutable(first, env.PATH ?? '', cwd) === undefined) throw new Error(`${JSON.stringify(first)} ${notRunnableReason(first, cwd)}`)
+  if (findExecutable(first, env.PATH ?? '', cwd) === undefined)
+    throw new Error(`${JSON.stringify(first)} ${notRunnableReason(first, cwd)}`)
   return { command, cwd, env, allowArgs: allowArgs === true, trustPods: trustPods === true }
 }
 

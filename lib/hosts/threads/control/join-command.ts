@@ -1,12 +1,18 @@
 // Handles `kabuki node join-command`: it creates a bootstrap token and the objects that `kubeadm init` would create.
 //
-// An administrator's edits and deletions are kept. RBAC objects and the kube-proxy add-on are created only until `kubeadm-config` exists,
-// which is created last. ConfigMaps are applied without force, so they follow the cluster until someone else edits them.
+// An administrator's edits and deletions are kept. RBAC objects and the kube-proxy add-on are created only until
+// `kubeadm-config` exists, which is created last. ConfigMaps are applied without force, so they follow the cluster
+// until someone else edits them.
 
 import { createHash, X509Certificate } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { customAlphabet } from 'nanoid'
-import { clusterDnsIndex, standInLabel, standInSettingsMap, standInTaintedMarker } from '../../../kubernetes/names/index.js'
+import {
+  clusterDnsIndex,
+  standInLabel,
+  standInSettingsMap,
+  standInTaintedMarker
+} from '../../../kubernetes/names/index.js'
 import { formatIp, type IpRange, ipAt, parseIpRange } from '../../../runtime/std/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { callApi, formatApiTime, requireSuccess } from '../root-api-client.js'
@@ -49,7 +55,9 @@ interface ConfigMap {
 }
 
 interface DaemonSet {
-  readonly spec: { readonly template: { readonly spec: { readonly containers: readonly { readonly image: string }[] } } }
+  readonly spec: {
+    readonly template: { readonly spec: { readonly containers: readonly { readonly image: string }[] } }
+  }
 }
 
 interface Nodes {
@@ -87,9 +95,13 @@ export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository
     async () => (await read<ConfigMap>(cluster, infoPath))?.data?.[`jws-kubeconfig-${id}`] !== undefined
   )
   if (!isSigned)
-    warnings.push('cluster-info is not signed with the token, so kubeadm will wait: is the controller bootstrap-signer running?')
+    warnings.push(
+      'cluster-info is not signed with the token, so kubeadm will wait: is the controller bootstrap-signer running?'
+    )
   if (cluster.config.settings.authentication?.anonymity?.isAllowed === false)
-    warnings.push('anonymous requests are off, so kubeadm cannot read cluster-info: give it a --discovery-file instead of the hash')
+    warnings.push(
+      'anonymous requests are off, so kubeadm cannot read cluster-info: give it a --discovery-file instead of the hash'
+    )
   if ((await read(cluster, dnsPath)) === undefined)
     warnings.push('the Service kube-dns was deleted, so pods have no DNS: restart kabuki to restore it')
   const token = `${id}.${secret}`
@@ -101,14 +113,24 @@ export async function joinCommand(cluster: ClusterInfo, { ttlMs, imageRepository
  * Writes this process's URL into `cluster-info`, unless an administrator has set another one, such as a load
  * balancer's. A node keeps using that URL after it has joined.
  */
-async function publishClusterInfo(cluster: ClusterInfo, ownUrl: string): Promise<{ readonly server: string; readonly hash: string }> {
+async function publishClusterInfo(
+  cluster: ClusterInfo,
+  ownUrl: string
+): Promise<{ readonly server: string; readonly hash: string }> {
   const kubeconfig = (await read<ConfigMap>(cluster, infoPath))?.data?.kubeconfig ?? ''
   const [, server = ''] = /\bserver"?: *"?([^\s",]+)/.exec(kubeconfig) ?? []
   const [, authority] = /certificate-authority-data"?: *"?([^\s",]+)/.exec(kubeconfig) ?? []
   if (!URL.canParse(server) || authority === undefined)
-    throw new Error(`${errorPrefix}: the ConfigMap kube-public/cluster-info has no server and CA. Delete it, and start the cluster again`)
+    throw new Error(
+      `${errorPrefix}: the ConfigMap kube-public/cluster-info has no server and CA. Delete it, and start the cluster again`
+    )
   const metadata = { name: 'cluster-info', namespace: 'kube-public' }
-  const updated = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: kubeconfig.replace(server, ownUrl) } }
+  const updated = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata,
+    data: { kubeconfig: kubeconfig.replace(server, ownUrl) }
+  }
   const isOwn = server === ownUrl || (await apply(cluster, updated, 'kube-apiserver'))
   const key = new X509Certificate(Buffer.from(authority, 'base64')).publicKey.export({ type: 'spki', format: 'der' })
   return { server: isOwn ? ownUrl : server, hash: createHash('sha256').update(key).digest('hex') }
@@ -125,18 +147,24 @@ async function prepareJoinObjects(cluster: ClusterInfo, server: string, requeste
   }
   const hasProxy = before === undefined || (await read(cluster, proxyPath)) !== undefined
   if (hasProxy) await apply(cluster, kubeProxyConfig(settings))
-  for (const object of before === undefined ? [...joinRbacObjects(), ...kubeProxyAddOn(settings)] : []) await create(cluster, object)
+  for (const object of before === undefined ? [...joinRbacObjects(), ...kubeProxyAddOn(settings)] : [])
+    await create(cluster, object)
   await apply(cluster, kubeletConfig(settings))
   const isApplied = await apply(cluster, kubeadmConfig(settings))
   const containers = [{ name: 'kube-proxy', image: kubeProxyImage(settings) }]
   if (requestedRepository !== undefined && requestedRepository !== storedRepository)
-    requireSuccess(await callApi(cluster, 'PATCH', proxyPath, { spec: { template: { spec: { containers } } } }), errorPrefix)
+    requireSuccess(
+      await callApi(cluster, 'PATCH', proxyPath, { spec: { template: { spec: { containers } } } }),
+      errorPrefix
+    )
   const image = (await read<DaemonSet>(cluster, proxyPath))?.spec?.template.spec.containers[0]?.image
   const warnings = [
     ...(isApplied || settings.imageRepository === storedRepository
       ? []
       : ['kubeadm-config was edited, and keeps its imageRepository: edit that too']),
-    ...(hasProxy ? [] : ['the DaemonSet kube-proxy was deleted and is not restored: the node needs another Service proxy'])
+    ...(hasProxy
+      ? []
+      : ['the DaemonSet kube-proxy was deleted and is not restored: the node needs another Service proxy'])
   ]
   return { image, warnings }
 }
@@ -144,20 +172,25 @@ async function prepareJoinObjects(cluster: ClusterInfo, server: string, requeste
 async function servicesOf(cluster: ClusterInfo): Promise<Pick<JoinSettings, 'serviceRange' | 'clusterDns'>> {
   const found = await read<{ spec: { cidrs: string[] } }>(cluster, '/apis/networking.k8s.io/v1/servicecidrs/kubernetes')
   const serviceRange = found?.spec?.cidrs[0]
-  if (serviceRange === undefined) throw new Error(`${errorPrefix}: the ServiceCIDR kubernetes is missing. Restart the cluster to create it`)
+  if (serviceRange === undefined)
+    throw new Error(`${errorPrefix}: the ServiceCIDR kubernetes is missing. Restart the cluster to create it`)
   return { serviceRange, clusterDns: formatIp(ipAt(parseIpRange(serviceRange) as IpRange, clusterDnsIndex)) }
 }
 
 /** Has the API servers taint kabuki's own nodes, and waits for that. Returns the number of tainted nodes. */
 async function taintStandIns(cluster: ClusterInfo): Promise<number> {
   await create(cluster, standInSettingsMap)
-  const isOff = (await read<ConfigMap>(cluster, `${mapsPath}/${standInSettingsMap.metadata.name}`))?.data?.taint === 'false'
+  const isOff =
+    (await read<ConfigMap>(cluster, `${mapsPath}/${standInSettingsMap.metadata.name}`))?.data?.taint === 'false'
   let nodes: Nodes['items'] = []
   const isDone = await pollUntil(taintTimeoutMs, async () => {
     nodes = (await read<Nodes>(cluster, `/api/v1/nodes?labelSelector=${standInLabel}%3Dtrue`))?.items ?? []
     return isOff || nodes.every(({ metadata }) => metadata.annotations?.[standInTaintedMarker] !== undefined)
   })
-  if (!isDone) throw new Error(`${errorPrefix}: not all of kabuki's own nodes have their taint yet. Does a webhook or policy reject it?`)
+  if (!isDone)
+    throw new Error(
+      `${errorPrefix}: not all of kabuki's own nodes have their taint yet. Does a webhook or policy reject it?`
+    )
   return nodes.filter(({ spec }) => spec.taints?.some(({ key }) => key === standInLabel)).length
 }
 
@@ -174,7 +207,12 @@ async function create(cluster: ClusterInfo, object: KubeadmObject): Promise<void
 
 /** Returns false if another field manager has changed the object, in which case that change is kept. */
 async function apply(cluster: ClusterInfo, object: KubeadmObject, manager = 'kabuki'): Promise<boolean> {
-  const response = await callApi(cluster, 'APPLY', `${collectionPathOf(object)}/${object.metadata.name}?fieldManager=${manager}`, object)
+  const response = await callApi(
+    cluster,
+    'APPLY',
+    `${collectionPathOf(object)}/${object.metadata.name}?fieldManager=${manager}`,
+    object
+  )
   if (response.status !== 409) requireSuccess(response, errorPrefix)
   return response.status !== 409
 }

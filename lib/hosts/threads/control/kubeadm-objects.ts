@@ -37,7 +37,10 @@ export function collectionPathOf({ apiVersion, kind, metadata }: KubeadmObject):
 
 /** The RBAC objects that let joining nodes read their configuration and have their certificates approved. */
 export const joinRbacObjects = (): readonly KubeadmObject[] => [
-  { ...rbacObject('ClusterRole', { name: 'kubeadm:get-nodes' }), rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }] },
+  {
+    ...rbacObject('ClusterRole', { name: 'kubeadm:get-nodes' }),
+    rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }]
+  },
   clusterBinding('kubeadm:get-nodes', 'kubeadm:get-nodes', joiners),
   clusterBinding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners),
   clusterBinding('kubeadm:node-autoapprove-bootstrap', `${approvals}:nodeclient`, joiners),
@@ -119,9 +122,12 @@ users:
 `
   })
 
-export const kubeProxyImage = ({ imageRepository, release }: JoinSettings): string => `${imageRepository}/kube-proxy:${release}`
+export const kubeProxyImage = ({ imageRepository, release }: JoinSettings): string =>
+  `${imageRepository}/kube-proxy:${release}`
 
-/** Returns the kube-proxy add-on, except for its ConfigMap. It skips kabuki's own nodes, whose kube-proxy is an actor. */
+/**
+ * Returns the kube-proxy add-on, except for its ConfigMap. It skips kabuki's own nodes, whose kube-proxy is an actor.
+ */
 export function kubeProxyAddOn(settings: JoinSettings): readonly KubeadmObject[] {
   const name = 'kube-proxy'
   const labels = { 'k8s-app': name }
@@ -188,7 +194,11 @@ const configMap = (name: string, data: object): KubeadmObject => ({
   data
 })
 
-const rbacObject = (kind: string, metadata: KubeadmObject['metadata']): KubeadmObject => ({ apiVersion: `${rbac}/v1`, kind, metadata })
+const rbacObject = (kind: string, metadata: KubeadmObject['metadata']): KubeadmObject => ({
+  apiVersion: `${rbac}/v1`,
+  kind,
+  metadata
+})
 
 const clusterBinding = (name: string, role: string, subject: object): KubeadmObject => ({
   ...rbacObject('ClusterRoleBinding', { name }),
@@ -197,7 +207,12 @@ const clusterBinding = (name: string, role: string, subject: object): KubeadmObj
 })
 
 /** Returns a Role and a RoleBinding, both called `name`, that let `subjects` read one ConfigMap. */
-const configMapReaderRole = (namespace: string, map: string, name: string, subjects: readonly object[]): readonly KubeadmObject[] => [
+const configMapReaderRole = (
+  namespace: string,
+  map: string,
+  name: string,
+  subjects: readonly object[]
+): readonly KubeadmObject[] => [
   {
     ...rbacObject('Role', { name, namespace }),
     rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [map], verbs: ['get'] }]

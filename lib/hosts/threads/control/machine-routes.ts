@@ -14,7 +14,11 @@ import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { callApi } from '../root-api-client.js'
 
 export interface MachineRoutes {
-  readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]
+  readonly machines: readonly {
+    readonly name: string
+    readonly address: string
+    readonly commands: readonly string[]
+  }[]
   /** The total number of machines, if `machines` is truncated. */
   readonly machineCount?: number
   /**
@@ -24,7 +28,10 @@ export interface MachineRoutes {
   readonly lines: readonly string[]
 }
 
-/** Each machine needs a route to every other, so the output grows quadratically. Further machines must be requested one at a time. */
+/**
+ * Each machine needs a route to every other, so the output grows quadratically. Further machines must be requested one
+ * at a time.
+ */
 const machinesShownMax = 32
 const newNode = { address: '' }
 
@@ -35,10 +42,15 @@ export async function listMachineRoutes(
 ): Promise<MachineRoutes> {
   const { network, all } = await machinesOf(cluster)
   const selected = all.filter(({ name, address }) => machine === undefined || machine === name || machine === address)
-  if (selected.length === 0) throw new Error(`no machine ${machine} has joined: \`kabuki node routes\` lists those that have`)
+  if (selected.length === 0)
+    throw new Error(`no machine ${machine} has joined: \`kabuki node routes\` lists those that have`)
   const machines = selected.slice(0, machinesShownMax).map(entry => {
     const needsPorts = entry.address === network.address && entry.isKabuki && lacksLowPorts()
-    return { name: entry.name, address: entry.address, commands: [...routeCommands(entry, all), ...(needsPorts ? [lowPortsCommand] : [])] }
+    return {
+      name: entry.name,
+      address: entry.address,
+      commands: [...routeCommands(entry, all), ...(needsPorts ? [lowPortsCommand] : [])]
+    }
   })
   if (machine !== undefined) return { machines, lines: [...new Set(machines.flatMap(({ commands }) => commands))] }
   const block = (where: string, commands: readonly string[]): string[] =>
@@ -57,7 +69,10 @@ export async function listMachineRoutes(
   return { machines, ...(hidden > 0 && { machineCount: selected.length }), lines }
 }
 
-/** Returns the route commands that can be run before a node joins, for this machine (`here`) and for that node (`there`). */
+/**
+ * Returns the route commands that can be run before a node joins, for this machine (`here`) and for that node
+ * (`there`).
+ */
 export async function joiningRoutes(
   cluster: ClusterInfo
 ): Promise<{ readonly here: readonly string[]; readonly there: readonly string[] }> {
@@ -67,7 +82,8 @@ export async function joiningRoutes(
 
 async function machinesOf(cluster: ClusterInfo) {
   const network = networkOf(cluster, await cluster.membership?.list())
-  if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
+  if (network === undefined)
+    throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
   const { status, body } = await callApi<{ items: RoutedNode[] }>(cluster, 'GET', '/api/v1/nodes')
   if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
   return { network, all: routedMachines(network, body.items ?? []) }
@@ -110,7 +126,10 @@ const netBindService = 1n << 10n
 
 function lacksLowPorts(): boolean {
   const [, capabilities = '0'] = /^CapEff:\s*(\w+)/m.exec(readProcFile('/proc/self/status') ?? '') ?? []
-  return (BigInt(`0x${capabilities}`) & netBindService) === 0n && Number(readProcFile('/proc/sys/net/ipv4/ip_unprivileged_port_start')) > 0
+  return (
+    (BigInt(`0x${capabilities}`) & netBindService) === 0n &&
+    Number(readProcFile('/proc/sys/net/ipv4/ip_unprivileged_port_start')) > 0
+  )
 }
 
 function readProcFile(file: string): string | undefined {

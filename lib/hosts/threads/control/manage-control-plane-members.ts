@@ -20,12 +20,17 @@ export function membershipOf({ membership }: ClusterInfo): Membership {
   throw new Error('only a cluster on an external etcd has members: start one with `kabuki up --etcd-servers`')
 }
 
-export async function removeMember(cluster: ClusterInfo, { number }: { readonly number: number }): Promise<MemberRemoved> {
+export async function removeMember(
+  cluster: ClusterInfo,
+  { number }: { readonly number: number }
+): Promise<MemberRemoved> {
   const errorPrefix = `member ${number} cannot start any more, but some of its nodes remain: run \`kabuki member remove ${number}\` again`
   let nodes = 0
   await membershipOf(cluster).remove(number, async () => {
     const { items = [] } = requireSuccess(await callApi<ListResponse>(cluster, 'GET', '/api/v1/nodes'), errorPrefix)
-    const names = items.map(({ metadata }) => metadata.name).filter(name => memberOf(name) === number && workerIndex(name) >= 0)
+    const names = items
+      .map(({ metadata }) => metadata.name)
+      .filter(name => memberOf(name) === number && workerIndex(name) >= 0)
     nodes = names.length
     const deleteEach = async (): Promise<void> => {
       for (let name = names.pop(); name !== undefined; name = names.pop()) {
@@ -35,5 +40,9 @@ export async function removeMember(cluster: ClusterInfo, { number }: { readonly 
     }
     await Promise.all(Array.from({ length: parallelDeletesMax }, deleteEach))
   })
-  return { number, nodes, done: `removed member ${number}${nodes === 0 ? '' : `, with its ${nodes === 1 ? 'node' : `${nodes} nodes`}`}` }
+  return {
+    number,
+    nodes,
+    done: `removed member ${number}${nodes === 0 ? '' : `, with its ${nodes === 1 ? 'node' : `${nodes} nodes`}`}`
+  }
 }

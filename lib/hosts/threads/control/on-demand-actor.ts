@@ -11,7 +11,12 @@ export const actorRetryMs = 20
 const idleTimers = new WeakMap<object, Map<string, NodeJS.Timeout>>()
 
 /** The actor is at `root/ACTOR`. It may still be starting when this resolves. */
-export async function keepActorRunning(cluster: ClusterWithFaults, actor: string, args: object, idleMs: number): Promise<void> {
+export async function keepActorRunning(
+  cluster: ClusterWithFaults,
+  actor: string,
+  args: object,
+  idleMs: number
+): Promise<void> {
   const [{ runtime }, address] = [cluster, `root/${actor}`]
   const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, actorStartMs, 'drop', { address }))
   const timers = idleTimers.get(runtime) ?? new Map<string, NodeJS.Timeout>()

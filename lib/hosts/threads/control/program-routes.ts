@@ -1,6 +1,8 @@
-// Tells the relay of an isolated program what a name resolves to, and where a connection may go. No traffic passes through here.
+// Tells the relay of an isolated program what a name resolves to, and where a connection may go. No traffic passes
+// through here.
 //
-// Each request reads the API, so nothing is watched or cached. That also works with simulated nodes, which have no DNS server.
+// Each request reads the API, so nothing is watched or cached. That also works with simulated nodes, which have no DNS
+// server.
 
 import type { KubeletProtocol } from '../../../../actors/catalog.js'
 import type { DnsQuestion, DnsResponse } from '../../../io/dns/index.js'
@@ -48,7 +50,9 @@ const discovery = '/apis/discovery.k8s.io/v1'
 
 export function handleRelayRequest(cluster: ClusterActors, method: string, params: unknown): unknown {
   if (method === 'programAddresses') return addressesOf(cluster)
-  return method === 'programRoute' ? findRoute(cluster, params as SocketAddress) : lookUp(cluster, params as LookupParams)
+  return method === 'programRoute'
+    ? findRoute(cluster, params as SocketAddress)
+    : lookUp(cluster, params as LookupParams)
 }
 
 function addressesOf({ topology, config }: ClusterActors): ProgramAddresses {
@@ -87,7 +91,8 @@ async function lookUp(cluster: ClusterActors, { question, namespace }: LookupPar
   if (question.type === 'AAAA' || question.type === 'PTR' || !shouldForward(question, response)) return { response }
   const alias = response.records.at(-1)
   if (alias?.type === 'CNAME') return { response, blockedName: alias.target }
-  // After the search path, a resolver tries the short name of a missing Service or pod unchanged, such as `web.shop` or `web-0.web`.
+  // After the search path, a resolver tries the short name of a missing Service or pod unchanged, such as `web.shop` or
+  // `web-0.web`.
   const name = question.name.toLowerCase()
   const last = name.slice(name.lastIndexOf('.') + 1)
   const isShortName =
@@ -100,7 +105,8 @@ async function lookUp(cluster: ClusterActors, { question, namespace }: LookupPar
 async function findRoute(cluster: ClusterActors, destination: SocketAddress): Promise<ProgramRoute> {
   const { address, port } = destination
   const unnamed = `${address}:${port}`
-  if (!addressesOf(cluster).ranges.some(range => cidrContains(range, address))) return { target: unnamed, reason: 'isolated' }
+  if (!addressesOf(cluster).ranges.some(range => cidrContains(range, address)))
+    return { target: unnamed, reason: 'isolated' }
   // If the API is down, the destination has no name and is not reached.
   const found = await findDestination(cluster, destination).catch(() => undefined)
   const target = found?.target ?? unnamed
@@ -111,21 +117,34 @@ async function findRoute(cluster: ClusterActors, destination: SocketAddress): Pr
   return { target, listener: addresses.wayTo('TCP', address, port) ?? (addresses.isRouted ? destination : undefined) }
 }
 
-async function findDestination(cluster: ClusterActors, { address, port }: SocketAddress): Promise<ProgramRoute | undefined> {
+async function findDestination(
+  cluster: ClusterActors,
+  { address, port }: SocketAddress
+): Promise<ProgramRoute | undefined> {
   const targetOf = ({ metadata }: Pod | Service): string => `${metadata.name}.${metadata.namespace}:${port}`
-  const service = (await list<Service>(cluster, '/api/v1/services')).find(({ spec }) => spec.clusterIPs?.includes(address))
+  const service = (await list<Service>(cluster, '/api/v1/services')).find(({ spec }) =>
+    spec.clusterIPs?.includes(address)
+  )
   if (service !== undefined) return { target: targetOf(service), reason: await whyUnreachable(cluster, service, port) }
   const pod = await findPod(cluster, address)
-  return pod && { target: `pod ${targetOf(pod)}`, reason: (await isSimulated(cluster, pod, port)) ? 'simulated' : undefined }
+  return (
+    pod && { target: `pod ${targetOf(pod)}`, reason: (await isSimulated(cluster, pod, port)) ? 'simulated' : undefined }
+  )
 }
 
-async function whyUnreachable(cluster: ClusterActors, { metadata, spec }: Service, servicePort: number): Promise<ProgramRoute['reason']> {
+async function whyUnreachable(
+  cluster: ClusterActors,
+  { metadata, spec }: Service,
+  servicePort: number
+): Promise<ProgramRoute['reason']> {
   const served = spec.ports?.find(({ port, protocol }) => port === servicePort && protocol === 'TCP')
   if (served === undefined) return undefined
   const path = `${discovery}/namespaces/${metadata.namespace}/endpointslices?labelSelector=${serviceNameLabel}=${metadata.name}`
   const backends = (await list<EndpointSlice>(cluster, path)).flatMap(({ addressType, endpoints, ports }) => {
     const port = ports?.find(({ name = '' }) => name === (served.name ?? ''))?.port
-    return addressType !== 'IPv4' || port === undefined ? [] : (endpoints ?? []).map(({ addresses: [address = ''] }) => ({ address, port }))
+    return addressType !== 'IPv4' || port === undefined
+      ? []
+      : (endpoints ?? []).map(({ addresses: [address = ''] }) => ({ address, port }))
   })
   // A Service must not become a way out of the cluster.
   if (backends.some(({ address }) => cluster.runtime.addresses.machineOf(address) === undefined)) return 'isolated'
@@ -138,14 +157,26 @@ async function whyUnreachable(cluster: ClusterActors, { metadata, spec }: Servic
 
 /** A finished pod keeps its address in its status, although another pod may have it by now. */
 async function findPod(cluster: ClusterActors, address: string): Promise<Pod | undefined> {
-  return (await list<Pod>(cluster, `/api/v1/pods?fieldSelector=status.podIP=${address},status.phase!=Succeeded,status.phase!=Failed`))[0]
+  return (
+    await list<Pod>(
+      cluster,
+      `/api/v1/pods?fieldSelector=status.podIP=${address},status.phase!=Succeeded,status.phase!=Failed`
+    )
+  )[0]
 }
 
 /** Whether the container that declares the port is simulated. If none declares it, all must be. */
 async function isSimulated({ runtime }: ClusterActors, { metadata, spec }: Pod, port: number): Promise<boolean> {
-  const owner = [...spec.containers, ...(spec.initContainers ?? [])].find(({ ports }) => ports?.some(one => one.containerPort === port))
+  const owner = [...spec.containers, ...(spec.initContainers ?? [])].find(({ ports }) =>
+    ports?.some(one => one.containerPort === port)
+  )
   const images = (owner === undefined ? spec.containers : [owner]).map(({ image = '' }) => image)
   const query = { namespace: metadata.namespace ?? '', name: metadata.name ?? '', images }
-  const reply = await runtime.call(`${spec.nodeName}/kubelet` as Ref<KubeletProtocol>, callTimeoutMs, 'areImagesSimulated', query)
+  const reply = await runtime.call(
+    `${spec.nodeName}/kubelet` as Ref<KubeletProtocol>,
+    callTimeoutMs,
+    'areImagesSimulated',
+    query
+  )
   return reply.ok && reply.value
 }

@@ -63,7 +63,10 @@ export async function readStoreChanges(
   for (const store of runningStoreMembers(cluster)) {
     const result = await cluster.runtime.perform(() => changesAfter(store as string as StoreRef, after))
     if ('changes' in result) return decodeChanges(cluster, result)
-    failure = { code: result.code, detail: `${store}: ${result.code === 'compacted' ? compactedMessage : result.detail}` }
+    failure = {
+      code: result.code,
+      detail: `${store}: ${result.code === 'compacted' ? compactedMessage : result.detail}`
+    }
   }
   throw errorWithCode(`the store's history cannot be read: ${failure.detail}`, timeoutCodeOf(failure))
 }
@@ -99,7 +102,8 @@ function* changesAfter(store: StoreRef, after: number): Flow<Changes | ReadFailu
   return { revision, more: revision < newest.value.revision, changes }
 }
 
-const compactedMessage = 'the history since the start was compacted: call reset() before each test, and check() after it'
+const compactedMessage =
+  'the history since the start was compacted: call reset() before each test, and check() after it'
 
 function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEvent): Change | undefined {
   if (!key.startsWith(root)) return undefined
@@ -107,10 +111,14 @@ function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEven
 }
 
 const encryptedPrefix = 'k8s:enc:'
-const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedPrefix.length)) === encryptedPrefix
+const isEncrypted = ({ value }: Change): boolean =>
+  decoder.decode(value?.subarray(0, encryptedPrefix.length)) === encryptedPrefix
 
 /** Converts the values to text. Encrypted values are first sent to an API server to be decrypted. */
-async function decodeChanges({ runtime, member }: ClusterInfo, { changes, ...reply }: Changes): Promise<StoreChangesReply> {
+async function decodeChanges(
+  { runtime, member }: ClusterInfo,
+  { changes, ...reply }: Changes
+): Promise<StoreChangesReply> {
   const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))
   if (encrypted.length > 0) {
@@ -121,10 +129,15 @@ async function decodeChanges({ runtime, member }: ClusterInfo, { changes, ...rep
       'reveal',
       entries
     )
-    if (!decrypted.ok) throw errorWithCode(`encrypted objects cannot be checked: ${decrypted.error.detail}`, timeoutCodeOf(decrypted.error))
+    if (!decrypted.ok)
+      throw errorWithCode(
+        `encrypted objects cannot be checked: ${decrypted.error.detail}`,
+        timeoutCodeOf(decrypted.error)
+      )
     for (const [index, change] of encrypted.entries()) {
       const value = decrypted.value[index]
-      if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted, so it cannot be checked`)
+      if (value === undefined || value === null)
+        throw new Error(`${change.key} cannot be decrypted, so it cannot be checked`)
       values.set(change, value)
     }
   }

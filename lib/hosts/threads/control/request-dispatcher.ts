@@ -24,7 +24,13 @@ import type { JoinParams } from './join-command.js'
 import { listMachineRoutes } from './machine-routes.js'
 import { readStoreChanges, type StoreChangesParams } from './read-changes-since-revision.js'
 import type { HistoryOptions, RequestFilter } from './request-history.js'
-import { captureBaseline, type ResetBaseline, type ResetOptions, type ResettableCluster, reset } from './reset-to-baseline.js'
+import {
+  captureBaseline,
+  type ResetBaseline,
+  type ResetOptions,
+  type ResettableCluster,
+  reset
+} from './reset-to-baseline.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
@@ -46,7 +52,10 @@ export interface ControlledCluster extends StatusSource, ProbedCluster, Settling
 
 export const clusterStoppingMessage = 'the cluster is being stopped'
 
-export async function handleControlRequest(cluster: ControlledCluster, { method, params }: ControlRequest): Promise<unknown> {
+export async function handleControlRequest(
+  cluster: ControlledCluster,
+  { method, params }: ControlRequest
+): Promise<unknown> {
   switch (method) {
     case 'ping':
       return { pid: clusterPid(), id: cluster.id }
@@ -58,7 +67,9 @@ export async function handleControlRequest(cluster: ControlledCluster, { method,
     case 'scrapeConfig':
       return (await import('./scrape-targets.js')).describeScraping(cluster)
     case 'inspect':
-      return { inspection: await cluster.runtime.inspect(String((params as { readonly address?: unknown } | null)?.address)) }
+      return {
+        inspection: await cluster.runtime.inspect(String((params as { readonly address?: unknown } | null)?.address))
+      }
     case 'chaos':
       if (cluster.isStopping) throw new Error(clusterStoppingMessage)
       return (await cluster.faults()).inject(params)
@@ -130,7 +141,8 @@ async function whenReady(cluster: ControlledCluster): Promise<unknown> {
 /** Handles the calls of an experiment's probes and workload. */
 async function handleClientRequest(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
   if (method === 'probe') return (await import('./availability-probe-relay.js')).probeService(cluster, params as Probe)
-  if (method === 'exec') return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
+  if (method === 'exec')
+    return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
   return (await import('./workload-client-relay.js')).performOperations(cluster, params as ClientBatch)
 }
 
@@ -138,13 +150,18 @@ async function handleClientRequest(cluster: ControlledCluster, method: string, p
 async function handleExperimentRequest(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
   if (method === 'startExperiment') {
     const { ExperimentRunner } = await import('./experiments.js')
-    cluster.experiments ??= new ExperimentRunner(cluster, (method, params) => handleControlRequest(cluster, { method, params }))
+    cluster.experiments ??= new ExperimentRunner(cluster, (method, params) =>
+      handleControlRequest(cluster, { method, params })
+    )
     cluster.experiments.start(params)
   } else if (method === 'stopExperiment') cluster.experiments?.stop()
   return { progress: cluster.experiments?.progress }
 }
 
-/** Handles the requests about crashes, the clock, nodes, images, users' controllers and programs, and the store's members. */
+/**
+ * Handles the requests about crashes, the clock, nodes, images, users' controllers and programs, and the store's
+ * members.
+ */
 function handleMachineRequest(cluster: ControlledCluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'crashes':
@@ -158,7 +175,9 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'replaceMembers':
       return replaceMembers(cluster, params as ReplaceParams)
     case 'addNode':
-      return cluster.enqueueChange(async () => (await import('./add-remove-nodes.js')).addNode(cluster, params as NodeOptions))
+      return cluster.enqueueChange(async () =>
+        (await import('./add-remove-nodes.js')).addNode(cluster, params as NodeOptions)
+      )
     case 'removeNode':
       return cluster.enqueueChange(async () =>
         (await import('./add-remove-nodes.js')).removeNode(cluster, params as { readonly name: string })
@@ -166,13 +185,17 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'drainNode':
       return cluster.enqueueChange(async () => (await import('./drain.js')).drainNode(cluster, params as DrainParams))
     case 'joinCommand':
-      return cluster.enqueueChange(async () => (await import('./join-command.js')).joinCommand(cluster, params as JoinParams))
+      return cluster.enqueueChange(async () =>
+        (await import('./join-command.js')).joinCommand(cluster, params as JoinParams)
+      )
     case 'route':
       return explainRoute(cluster, params as { readonly target: string })
     case 'routes':
       return listMachineRoutes(cluster, params as { readonly machine?: string })
     case 'addProgram':
-      return cluster.enqueueChange(async () => (await import('./host-program-images.js')).addProgram(cluster, params as NamedProgram))
+      return cluster.enqueueChange(async () =>
+        (await import('./host-program-images.js')).addProgram(cluster, params as NamedProgram)
+      )
     case 'removeProgram':
       return cluster.enqueueChange(async () =>
         (await import('./host-program-images.js')).removeProgram(cluster, params as { readonly name: string })
@@ -226,7 +249,8 @@ async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale 
   const { runtime, followers } = cluster
   if ((scale ?? 1) !== 1 && followers?.hasFollowers)
     throw new Error('a program follows the clock, so its speed cannot change: advance it instead')
-  if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`the scale must be above 0 and at most ${scaleMax}`)
+  if (scale !== undefined && !(scale > 0 && scale <= scaleMax))
+    throw new Error(`the scale must be above 0 and at most ${scaleMax}`)
   if (stepMs !== undefined && !(stepMs > 0)) throw new Error('the clock step must be greater than 0')
   if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
   if (scale !== undefined) await runtime.setClockScale(scale)

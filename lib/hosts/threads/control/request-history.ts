@@ -3,7 +3,13 @@
 // Querying the history either returns all matching entries or fails. Write requests and read requests have separate
 // limits, so a polling client cannot push out the writes.
 
-import type { HistoryEntry, HistoryProtocol, OpenRequest, RecordedRequest, ServerProtocol } from '../../../kubernetes/apiserver/index.js'
+import type {
+  HistoryEntry,
+  HistoryProtocol,
+  OpenRequest,
+  RecordedRequest,
+  ServerProtocol
+} from '../../../kubernetes/apiserver/index.js'
 import type { Actor, Ref } from '../../../runtime/actor/index.js'
 import { errorWithCode, noResponseCode } from '../../../runtime/std/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
@@ -13,7 +19,9 @@ export interface HistoryOptions {
   readonly group?: string
   /** Return only the entries after the one with this `sequence`. */
   readonly after?: number
-  /** Include `get`, `list` and `watch`. By default, only writes, connections to pods and denied requests are returned. */
+  /**
+   * Include `get`, `list` and `watch`. By default, only writes, connections to pods and denied requests are returned.
+   */
   readonly reads?: boolean
 }
 
@@ -21,7 +29,10 @@ export type RequestFilter = Pick<HistoryOptions, 'user' | 'group'>
 
 /** The limit applies to writes and reads separately. */
 const entriesMax = 50_000
-/** A large entry, such as one with a long command or many changes, counts towards the limit once per this many characters. */
+/**
+ * A large entry, such as one with a long command or many changes, counts towards the limit once per this many
+ * characters.
+ */
 const entryLength = 1_024
 /**
  * How long to wait for an API server, which may be paused. Giving up loses nothing, because a server reports each
@@ -54,7 +65,8 @@ export class RequestHistory {
   add(requests: readonly RecordedRequest[]): void {
     const atMs = Date.now()
     for (const request of requests) {
-      const isRead = reads.includes(request.verb) && request.denied === undefined && !connections.includes(request.subresource)
+      const isRead =
+        reads.includes(request.verb) && request.denied === undefined && !connections.includes(request.subresource)
       const buffer = isRead ? this.#reads : this.#writes
       buffer.add({ sequence: ++this.#sequence, atMs, ...request })
       for (const listener of this.#listeners) listener(request)
@@ -85,7 +97,9 @@ export class RequestHistory {
    */
   async leaseWriters(): Promise<Record<string, string>> {
     await this.#queryServers(catchUpTimeoutMs)
-    const writes = this.#writes.after(0).filter(({ changed, apiGroup }) => changed && apiGroup === 'coordination.k8s.io')
+    const writes = this.#writes
+      .after(0)
+      .filter(({ changed, apiGroup }) => changed && apiGroup === 'coordination.k8s.io')
     return Object.fromEntries(writes.map(({ namespace, name, user }) => [`${namespace}/${name}`, user]))
   }
 
@@ -94,7 +108,9 @@ export class RequestHistory {
     const replies = await this.#queryServers(openTimeoutMs)
     if (replies.some(reply => !reply.ok && reply.error.code === 'timeout'))
       throw errorWithCode('an apiserver does not report its open requests: is it paused?', noResponseCode)
-    return replies.flatMap(reply => (reply.ok ? reply.value.requests : [])).filter(request => matchesFilter(filter, request))
+    return replies
+      .flatMap(reply => (reply.ok ? reply.value.requests : []))
+      .filter(request => matchesFilter(filter, request))
   }
 
   async clear(): Promise<void> {
@@ -135,11 +151,14 @@ class RecentEntries {
   }
 
   after(sequence: number): HistoryEntry[] {
-    return this.#entries.slice(Math.max(this.#first, this.#entries.findLastIndex(entry => entry.sequence <= sequence) + 1))
+    return this.#entries.slice(
+      Math.max(this.#first, this.#entries.findLastIndex(entry => entry.sequence <= sequence) + 1)
+    )
   }
 }
 
 function weightOf(entry: HistoryEntry): number {
-  const isSmall = entry.code < 300 && entry.changes.length <= 1 && entry.command === undefined && entry.granted === undefined
+  const isSmall =
+    entry.code < 300 && entry.changes.length <= 1 && entry.command === undefined && entry.granted === undefined
   return isSmall ? 1 : Math.ceil(JSON.stringify(entry).length / entryLength)
 }

@@ -9,7 +9,13 @@ import type { Ref } from '../../../runtime/actor/index.js'
 import { errorWithCode, noResponseCode, timeoutCodeOf } from '../../../runtime/std/index.js'
 import { confirmActivity } from '../../../runtime/threads/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
-import type { StoreKeyValue, StoreOp, StoreRangeResponse, StoreRef, StoreTxnResponse } from '../../../store/storage/index.js'
+import type {
+  StoreKeyValue,
+  StoreOp,
+  StoreRangeResponse,
+  StoreRef,
+  StoreTxnResponse
+} from '../../../store/storage/index.js'
 import type { ClockFollowers } from './clock-follower-coordinator.js'
 import type { RequestHistory } from './request-history.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
@@ -53,7 +59,8 @@ const root = '/registry/'
 const rootEnd = '/registry0' // The first key after all keys with the prefix `/registry/`.
 const ephemeralKeys = /^\/registry\/(leases|events)\//
 /** Controllers create these objects. They are deleted after their owners, so that they are not recreated. */
-const controllerCreatedKeys = /^\/registry\/(pods|replicasets|jobs|controllerrevisions|endpointslices|services\/endpoints)\//
+const controllerCreatedKeys =
+  /^\/registry\/(pods|replicasets|jobs|controllerrevisions|endpointslices|services\/endpoints)\//
 
 const completeTimeoutMs = 30_000
 /** The number of passes is limited, because a program that is still running would write again after each. */
@@ -112,7 +119,9 @@ export async function reset(
 ): Promise<number> {
   if (faults) await healAll(cluster)
   if (cluster.nodeChanges !== baseline.nodes)
-    await cluster.enqueueChange(async () => (await import('./add-remove-nodes.js')).changeMachines(cluster, baseline.nodes))
+    await cluster.enqueueChange(async () =>
+      (await import('./add-remove-nodes.js')).changeMachines(cluster, baseline.nodes)
+    )
   const skippedMs = cluster.clockOffsetMs - baseline.clockOffsetMs
   if (clock && skippedMs > clockSlackMs) {
     await cluster.runtime.setClockBack(skippedMs)
@@ -146,13 +155,19 @@ async function compact(cluster: ResettableCluster, baseline: ResetBaseline): Pro
   // The store rejects this if it has already compacted further.
   await callStore(cluster, 'compact', { revision: baseline.since }).catch(() => undefined)
   await Promise.all(
-    runningStoreMembers(cluster).map(store => cluster.runtime.call(store as Ref<StoreMemberProtocol>, requestTimeoutMs, 'freshSnapshot'))
+    runningStoreMembers(cluster).map(store =>
+      cluster.runtime.call(store as Ref<StoreMemberProtocol>, requestTimeoutMs, 'freshSnapshot')
+    )
   )
 }
 
 /** Returns false if the store already matched the baseline. */
 async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseline): Promise<boolean> {
-  const { kvs, revision } = await callStore<StoreRangeResponse>(cluster, 'range', { key: root, end: rootEnd, keysOnly: true })
+  const { kvs, revision } = await callStore<StoreRangeResponse>(cluster, 'range', {
+    key: root,
+    end: rootEnd,
+    keysOnly: true
+  })
   const ops = restoreOps(baseline, kvs)
   baseline.since = revision
   for (let at = 0; at < ops.length; at += opsPerTxn) {
@@ -165,7 +180,10 @@ async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseli
   return ops.length > 0
 }
 
-/** Resolves when all components have received the changes and their resulting writes are stored, or after `idleTimeoutMs`. */
+/**
+ * Resolves when all components have received the changes and their resulting writes are stored, or after
+ * `idleTimeoutMs`.
+ */
 async function waitUntilIdle({ runtime }: ResettableCluster): Promise<void> {
   let backOffSkips = 0
   for (const untilMs = performance.now() + idleTimeoutMs; performance.now() < untilMs; await sleep(shortWaitMs)) {
@@ -176,7 +194,10 @@ async function waitUntilIdle({ runtime }: ResettableCluster): Promise<void> {
   }
 }
 
-function restoreOps({ revision, values, restored }: ResetBaseline, now: readonly Pick<StoreKeyValue, 'key' | 'modRevision'>[]): StoreOp[] {
+function restoreOps(
+  { revision, values, restored }: ResetBaseline,
+  now: readonly Pick<StoreKeyValue, 'key' | 'modRevision'>[]
+): StoreOp[] {
   const existing = new Set(now.map(({ key }) => key))
   const added = now.filter(({ key }) => !values.has(key)).map(({ key }): StoreOp => ({ type: 'delete', key }))
   const changed = now
@@ -194,7 +215,10 @@ function restoreOps({ revision, values, restored }: ResetBaseline, now: readonly
   ]
 }
 
-/** Tries the store members in turn while one is down or an election is in progress. All of these requests are safe to repeat. */
+/**
+ * Tries the store members in turn while one is down or an election is in progress. All of these requests are safe to
+ * repeat.
+ */
 async function callStore<T>(cluster: ResettableCluster, type: 'range' | 'txn' | 'compact', body: object): Promise<T> {
   const stores = runningStoreMembers(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own: it cannot be reset')

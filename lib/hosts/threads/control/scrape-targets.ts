@@ -28,18 +28,26 @@ const kubeletPort = 10_250
 
 export async function describeScraping(cluster: ScrapedCluster): Promise<object> {
   const { metricsPort } = cluster.config
-  if (metricsPort === 0) throw new Error('this cluster serves no metrics ports: start it with --metrics-port, such as --metrics-port 9400')
+  if (metricsPort === 0)
+    throw new Error('this cluster serves no metrics ports: start it with --metrics-port, such as --metrics-port 9400')
   const children = cluster.topology.machines.flatMap(machine => machine.children)
   const components = [...(await storesOf(cluster, children)), ...children.filter(({ actor }) => actor !== 'store')]
   const controlPlane = components.flatMap(({ actor, address }): ScrapeTarget[] =>
-    isMonitoredActor(actor) ? [{ actor, machine: machineOf(address), endpoint: `127.0.0.1:${metricsPortOf(metricsPort, address)}` }] : []
+    isMonitoredActor(actor)
+      ? [{ actor, machine: machineOf(address), endpoint: `127.0.0.1:${metricsPortOf(metricsPort, address)}` }]
+      : []
   )
   return scrapeConfigOf([...controlPlane, ...nodeTargetsOf(cluster, children)], await writeCredentials(cluster))
 }
 
 /** Returns the store's current members. The topology has only the initial ones. */
-async function storesOf({ runtime }: ClusterInfo, children: readonly ChildSpec[]): Promise<Pick<ChildSpec, 'actor' | 'address'>[]> {
-  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', { actor: 'store' })
+async function storesOf(
+  { runtime }: ClusterInfo,
+  children: readonly ChildSpec[]
+): Promise<Pick<ChildSpec, 'actor' | 'address'>[]> {
+  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', {
+    actor: 'store'
+  })
   if (!placed.ok || placed.value.length === 0) return children.filter(({ actor }) => actor === 'store')
   return placed.value.toSorted().map(address => ({ actor: 'store', address }))
 }
@@ -47,7 +55,9 @@ async function storesOf({ runtime }: ClusterInfo, children: readonly ChildSpec[]
 /** Simulated nodes have no servers, and the host cannot reach those of nodes with real containers. */
 function nodeTargetsOf({ config, runtime }: ClusterInfo, children: readonly ChildSpec[]): ScrapeTarget[] {
   if (config.runtime !== 'stand-in') return []
-  const proxies = children.filter(({ actor }) => actor === 'kube-proxy').map(({ args }) => args as ActorArgsByName['kube-proxy'])
+  const proxies = children
+    .filter(({ actor }) => actor === 'kube-proxy')
+    .map(({ args }) => args as ActorArgsByName['kube-proxy'])
   const endpointOf = (address: string, port: number): string => {
     const served = runtime.addresses.wayTo('TCP', address, port) ?? { address, port }
     return joinHostPort(served.address, served.port)
@@ -58,7 +68,10 @@ function nodeTargetsOf({ config, runtime }: ClusterInfo, children: readonly Chil
   ])
 }
 
-/** The group `system:monitoring` may read metrics and health checks. The key is kept, so that a running Prometheus never reads half of a new pair. */
+/**
+ * The group `system:monitoring` may read metrics and health checks. The key is kept, so that a running Prometheus never
+ * reads half of a new pair.
+ */
 async function writeCredentials(cluster: ScrapedCluster): Promise<ScrapeCredentials> {
   const fileOf = (name: string): string => path.join(cluster.dataDir, 'pki', name)
   const files = { caFile: fileOf('ca.crt'), certFile: fileOf('prometheus.crt'), keyFile: fileOf('prometheus.key') }

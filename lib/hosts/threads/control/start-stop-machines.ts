@@ -43,9 +43,11 @@ export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChan
     await removeMachine(cluster, name, 'its node was removed')
     await cluster.runtime.kernel?.services.removeNode(name)
   }
-  cluster.topology = topology // Switch the topology only now, because healing the faults on a removed machine needs the old one.
+  // Switch the topology only now, because healing the faults on a removed machine needs the old one.
+  cluster.topology = topology
   const changed = differing(after, before)
-  for (const machine of changed) if (!isNode(machine)) await updateMachine(cluster, before.get(machine.name) as MachineSpec, machine)
+  for (const machine of changed)
+    if (!isNode(machine)) await updateMachine(cluster, before.get(machine.name) as MachineSpec, machine)
   for (const machine of changed.filter(isNode)) await startNode(cluster, machine)
 }
 
@@ -54,11 +56,15 @@ export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChan
  * arguments for components that are not running.
  */
 export async function updateComponentArgs(cluster: ChangeableCluster): Promise<void> {
-  const before = new Map(cluster.topology.machines.flatMap(({ children }) => children.map(({ address, args }) => [address, args])))
+  const before = new Map(
+    cluster.topology.machines.flatMap(({ children }) => children.map(({ address, args }) => [address, args]))
+  )
   cluster.topology = cluster.updateTopology(cluster.nodeChanges)
   for (const { name, children } of cluster.topology.machines) {
     // Update a kubelet after its container runtime, which must know an image by the time the kubelet asks to start it.
-    for (const child of [...children].reverse().filter(({ address, args }) => !isDeepStrictEqual(args, before.get(address))))
+    for (const child of [...children]
+      .reverse()
+      .filter(({ address, args }) => !isDeepStrictEqual(args, before.get(address))))
       await cluster.runtime.call(`root/${name}` as Ref<SupervisorProtocol>, callTimeoutMs, 'revise', child)
   }
 }
@@ -70,7 +76,8 @@ export async function updateComponentArgs(cluster: ChangeableCluster): Promise<v
 async function updateMachine({ runtime }: ChangeableCluster, before: MachineSpec, after: MachineSpec): Promise<void> {
   const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>
   for (const { address } of before.children)
-    if (!after.children.some(child => child.address === address)) await runtime.call(supervisor, callTimeoutMs, 'drop', { address })
+    if (!after.children.some(child => child.address === address))
+      await runtime.call(supervisor, callTimeoutMs, 'drop', { address })
   for (const child of after.children) {
     const old = before.children.find(({ address }) => address === child.address)
     if (old === undefined) await runtime.call(supervisor, callTimeoutMs, 'add', child)
@@ -104,7 +111,9 @@ export async function removeMachine(cluster: ChangeableCluster, machine: string,
   await runtime.call(clusterSupervisorRef, callTimeoutMs, 'drop', { address: `root/${machine}` })
   for (const untilMs = performance.now() + endMsMax; performance.now() < untilMs; await sleep(pollIntervalMs)) {
     await Promise.all(runtime.where.threadsOf(machine).map(thread => runtime.killThread(thread, reason)))
-    const remaining = runtime.where.parts.filter(({ address }) => machineOf(address) === machine || address === `root/${machine}`)
+    const remaining = runtime.where.parts.filter(
+      ({ address }) => machineOf(address) === machine || address === `root/${machine}`
+    )
     if (remaining.length === 0) break
     await Promise.all(remaining.map(({ address }) => runtime.killActor(address, reason)))
   }
@@ -118,6 +127,9 @@ export async function removeMachine(cluster: ChangeableCluster, machine: string,
  * because the machine's supervisor is gone.
  */
 async function healFaultsOn({ loadedFaults: driver }: ChangeableCluster, machine: string): Promise<void> {
-  if (driver?.injector.activeFaults.some(({ targets }) => targets.some(target => machineOf(target) === machine)) !== true) return
+  if (
+    driver?.injector.activeFaults.some(({ targets }) => targets.some(target => machineOf(target) === machine)) !== true
+  )
+    return
   await Promise.allSettled(['resume', 'heal'].map(action => driver.inject({ action, targets: [machine] })))
 }

@@ -19,7 +19,10 @@ export interface StatusSource extends ClusterWithFaults {
 
 export async function collectClusterStatus(cluster: StatusSource): Promise<ClusterStatus> {
   const { runtime } = cluster
-  const [threads, members] = await Promise.all([runtime.status(), cluster.membership?.keys && cluster.membership.list()])
+  const [threads, members] = await Promise.all([
+    runtime.status(),
+    cluster.membership?.keys && cluster.membership.list()
+  ])
   const actors = await markRemovedMembers(cluster, actorsOf(cluster, threads))
   return {
     id: cluster.id,
@@ -28,7 +31,10 @@ export async function collectClusterStatus(cluster: StatusSource): Promise<Clust
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,
-    ...(cluster.advertisedUrl !== undefined && { advertised: cluster.advertisedUrl, network: networkOf(cluster, members) }),
+    ...(cluster.advertisedUrl !== undefined && {
+      advertised: cluster.advertisedUrl,
+      network: networkOf(cluster, members)
+    }),
     etcd: cluster.etcdUrls,
     keptIn: cluster.keptIn,
     ...(members && { members }),
@@ -62,8 +68,14 @@ function machinesOf({ machines }: StatusSource['topology'], actors: readonly Act
 }
 
 /** Derives each machine's state from both its threads and its actors, because machines may share threads. */
-function machineStatuses({ topology }: StatusSource, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
-  const machines = new Map(machinesOf(topology, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
+function machineStatuses(
+  { topology }: StatusSource,
+  threads: readonly ThreadStatus[],
+  actors: readonly ActorLine[]
+): MachineStatus[] {
+  const machines = new Map(
+    machinesOf(topology, actors).map(name => [name, { threads: new Set<string>(), isUp: false }])
+  )
   for (const { name, paused } of threads) {
     const machine = machines.get(machineOf(name))
     machine?.threads.add(name)
@@ -111,21 +123,31 @@ function actorsOf({ runtime, topology, loadedFaults }: StatusSource, threads: re
     if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...counters, ...role, ...facts })
   }
   const parts = loadedFaults?.host.components
-  const stateOf = (address: string) => (parts?.isHeld(address) ? 'held' : parts?.stateOf(address) === 'paused' ? 'paused' : 'down')
+  const stateOf = (address: string) =>
+    parts?.isHeld(address) ? 'held' : parts?.stateOf(address) === 'paused' ? 'paused' : 'down'
   for (const child of topology.machines.flatMap(machine => machine.children))
     addMissing(child, stateOf(child.address), child.onDemand && { onDemand: true })
-  for (const part of parts?.targets.parts() ?? []) if (stateOf(part.address) !== 'down') addMissing(part, stateOf(part.address))
+  for (const part of parts?.targets.parts() ?? [])
+    if (stateOf(part.address) !== 'down') addMissing(part, stateOf(part.address))
   return [...lines.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
 }
 
 /** Marks the `store` and `etcd` actors of removed store members, so that they are not reported as missing. */
-async function markRemovedMembers({ runtime }: StatusSource, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
-  const isMissing = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
+async function markRemovedMembers(
+  { runtime }: StatusSource,
+  actors: readonly ActorLine[]
+): Promise<readonly ActorLine[]> {
+  const isMissing = ({ actor, state }: ActorLine): boolean =>
+    (actor === 'store' || actor === 'etcd') && state !== 'running'
   if (!actors.some(isMissing)) return actors
-  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', { actor: 'store' })
+  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', {
+    actor: 'store'
+  })
   if (!placed.ok || placed.value.length === 0) return actors
   const machines = new Set(placed.value.map(machineOf))
-  return actors.map(line => (isMissing(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line))
+  return actors.map(line =>
+    isMissing(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line
+  )
 }
 
 function leadersOf(actors: readonly ActorLine[]): Record<string, string> {

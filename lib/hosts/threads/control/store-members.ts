@@ -49,13 +49,20 @@ function retireRemoved({ runtime }: ClusterActors, { removed }: StoreMembers): v
   runtime.archive?.retired(address => removed.includes(address), 'it was removed from the store')
 }
 
-async function runMembersAction(cluster: ClusterActors, { action, address, isLearner = false }: MembersParams): Promise<StoreMembers> {
+async function runMembersAction(
+  cluster: ClusterActors,
+  { action, address, isLearner = false }: MembersParams
+): Promise<StoreMembers> {
   const { runtime } = cluster
   const stores = runningStoreMembers(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
   const memberAddress =
-    address ?? (action === 'add' ? nextAddress(usedAddresses(cluster, await changeMembers(cluster, { action: 'list' }))) : undefined)
-  if (memberAddress === undefined && action !== 'list') throw new Error(`${action} which member? \`kabuki store members\` lists them`)
+    address ??
+    (action === 'add'
+      ? nextAddress(usedAddresses(cluster, await changeMembers(cluster, { action: 'list' })))
+      : undefined)
+  if (memberAddress === undefined && action !== 'list')
+    throw new Error(`${action} which member? \`kabuki store members\` lists them`)
   const member = { address: memberAddress as string }
   switch (action) {
     case 'list':
@@ -72,8 +79,14 @@ async function runMembersAction(cluster: ClusterActors, { action, address, isLea
   }
 }
 
-/** Advances a replacement by one step. The caller calls this repeatedly, and each result says what the replacement is waiting for. */
-export async function replaceMembers(cluster: ClusterActors, { add, remove }: ReplaceParams): Promise<ReplacementProgress> {
+/**
+ * Advances a replacement by one step. The caller calls this repeatedly, and each result says what the replacement is
+ * waiting for.
+ */
+export async function replaceMembers(
+  cluster: ClusterActors,
+  { add, remove }: ReplaceParams
+): Promise<ReplacementProgress> {
   const stores = runningStoreMembers(cluster)
   if (stores.length === 0) throw new Error('this cluster has no store of its own')
   const wish = { add: typeof add === 'object' ? add : await chooseNewMembers(cluster, add, remove), remove }
@@ -82,11 +95,16 @@ export async function replaceMembers(cluster: ClusterActors, { add, remove }: Re
   return { wish, outcome: outcome.ok ? outcome.value : outcome.error }
 }
 
-async function chooseNewMembers(cluster: ClusterActors, requestedCount: number | undefined, remove: readonly string[]): Promise<string[]> {
+async function chooseNewMembers(
+  cluster: ClusterActors,
+  requestedCount: number | undefined,
+  remove: readonly string[]
+): Promise<string[]> {
   const listed = await changeMembers(cluster, { action: 'list' })
   const { members } = listed
   const learners = members.filter(({ isLearner }) => isLearner).map(({ address }) => address)
-  const count = requestedCount ?? members.filter(({ address, isLearner }) => !isLearner && remove.includes(address)).length
+  const count =
+    requestedCount ?? members.filter(({ address, isLearner }) => !isLearner && remove.includes(address)).length
   const newMembers = learners.slice(0, count)
   while (newMembers.length < count) newMembers.push(nextAddress([...usedAddresses(cluster, listed), ...newMembers]))
   return newMembers
@@ -101,14 +119,21 @@ function leaderOf({ runtime }: ClusterActors, stores: readonly string[]): Member
  * Sends a request to the leader, and retries while there is none, for example after the leader was removed. A request
  * is retried only if it definitely had no effect.
  */
-async function askLeader<V>(cluster: ClusterActors, ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>): Promise<V> {
+async function askLeader<V>(
+  cluster: ClusterActors,
+  ask: (to: MemberRef, leftMs: number) => Promise<Outcome<V>>
+): Promise<V> {
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
-    const outcome = await ask(leaderOf(cluster, runningStoreMembers(cluster)), Math.max(1, deadlineMs - performance.now()))
+    const outcome = await ask(
+      leaderOf(cluster, runningStoreMembers(cluster)),
+      Math.max(1, deadlineMs - performance.now())
+    )
     if (outcome.ok) return outcome.value
     const { code, detail, definite } = outcome.error
     const isTransient = definite && (code === 'no leader' || code === 'unreachable')
-    if (!isTransient || performance.now() + retryMs >= deadlineMs) throw new Error(`${code}: ${detail}${hints[code] ?? ''}`)
+    if (!isTransient || performance.now() + retryMs >= deadlineMs)
+      throw new Error(`${code}: ${detail}${hints[code] ?? ''}`)
     await new Promise(resolve => setTimeout(resolve, retryMs))
   }
 }

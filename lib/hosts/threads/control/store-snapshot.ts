@@ -37,8 +37,14 @@ export async function takeSnapshot(cluster: ClusterInfo): Promise<FreshSnapshot>
   throw new Error(`no member of the store can give a snapshot (${lastError})`)
 }
 
-export async function readSnapshotChunk(cluster: ClusterInfo, { member, index, offset }: SnapshotChunkParams): Promise<SnapshotChunkReply> {
-  const reply = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, chunkTimeoutMs, 'snapshotPart', { index, offset })
+export async function readSnapshotChunk(
+  cluster: ClusterInfo,
+  { member, index, offset }: SnapshotChunkParams
+): Promise<SnapshotChunkReply> {
+  const reply = await cluster.runtime.call(member as Ref<StoreMemberProtocol>, chunkTimeoutMs, 'snapshotPart', {
+    index,
+    offset
+  })
   if (!reply.ok) throw new Error(`${member}: ${reply.error.code}, ${reply.error.detail}`)
   const { bytes, ...chunk } = reply.value
   return { ...chunk, base64: Buffer.from(bytes).toString('base64') }

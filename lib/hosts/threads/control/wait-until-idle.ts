@@ -53,7 +53,10 @@ const idlePollMsMax = 250
 const quietBeforeSkipMs = 40
 /** A quiet period that started before the deadline gets this much extra time to complete. */
 const overtimeMs = 1_000
-/** A component that retries or polls for this long while nothing changes is assumed to be stuck, and stops counting as busy. */
+/**
+ * A component that retries or polls for this long while nothing changes is assumed to be stuck, and stops counting as
+ * busy.
+ */
 const retryWaitMsMax = 2_000
 /** A longer delay is assumed to be something that the test wants to observe, and is not skipped. */
 const delayMsMax = 300_000
@@ -61,11 +64,16 @@ const delayMsMax = 300_000
 const skipBatchMs = 500
 /** The limit on consecutive skips that change nothing, as when a kubelet polls for a volume that is never attached. */
 const ineffectiveSkipsMax = 10
-/** An informer recovers after two waits, for its watch and for its list. One that fails for good must not keep the cluster busy. */
+/**
+ * An informer recovers after two waits, for its watch and for its list. One that fails for good must not keep the
+ * cluster busy.
+ */
 export const backOffSkipsMax = 4
 const callTimeoutMs = 2_000
 const administrator = 'kubernetes-admin'
-/** Requests for these resources are not activity. Leases are written all the time, and Events only report other work. */
+/**
+ * Requests for these resources are not activity. Leases are written all the time, and Events only report other work.
+ */
 const background = ['leases', 'events']
 
 export interface SettlingCluster extends ClusterInfo {
@@ -195,7 +203,10 @@ class Settler {
     return {
       busy,
       isBackingOff: isBackingOff && this.#backOffSkips < backOffSkipsMax,
-      delay: delay !== undefined && delay.inMs <= delayMsMax && this.#ineffectiveSkips < ineffectiveSkipsMax ? delay : undefined
+      delay:
+        delay !== undefined && delay.inMs <= delayMsMax && this.#ineffectiveSkips < ineffectiveSkipsMax
+          ? delay
+          : undefined
     }
   }
 
@@ -219,7 +230,10 @@ class Settler {
     return isStuck ? [] : [...addresses].map(address => `${address} is busy`)
   }
 
-  /** While an actor waits briefly, as it does to delay a response, the programs need no checks, which are the costly part. */
+  /**
+   * While an actor waits briefly, as it does to delay a response, the programs need no checks, which are the costly
+   * part.
+   */
   async #waitWhileRetrying(untilMs: number): Promise<void> {
     const isRetrying = async (): Promise<boolean> =>
       this.#retriesSinceMs !== undefined && (await this.#checkActivity([], false, false)).busy.length > 0
@@ -227,7 +241,10 @@ class Settler {
     while (performance.now() < untilMs && (await isRetrying()))
   }
 
-  /** Waits for a moment in which no actor takes a turn. Reading the turn counters is cheap, whereas a full check wakes every thread. */
+  /**
+   * Waits for a moment in which no actor takes a turn. Reading the turn counters is cheap, whereas a full check wakes
+   * every thread.
+   */
   async #waitForPauseInTurns(): Promise<void> {
     const { where } = this.#cluster.runtime
     const untilMs = performance.now() + idlePollMsMax
@@ -268,7 +285,8 @@ class Settler {
   async #revision(): Promise<number | undefined> {
     const { runtime, topology } = this.#cluster
     for (const { actor, address } of topology.machines.flatMap(({ children }) => children)) {
-      const reply = actor === 'apiserver' ? await runtime.call(address as Ref<ServerProtocol>, callTimeoutMs, 'fresh') : undefined
+      const reply =
+        actor === 'apiserver' ? await runtime.call(address as Ref<ServerProtocol>, callTimeoutMs, 'fresh') : undefined
       if (reply?.ok === true) return reply.value.revision
     }
     await sleep(pollMs)
@@ -278,7 +296,9 @@ class Settler {
 
 let hasWarned = false
 
-async function findBusyProgram(programs: SettleParams['programs']): Promise<SettleParams['programs'][number] | undefined> {
+async function findBusyProgram(
+  programs: SettleParams['programs']
+): Promise<SettleParams['programs'][number] | undefined> {
   const states = await Promise.all(programs.map(({ pid }) => isProgramBusy(pid)))
   if (states.includes(undefined) && !hasWarned) {
     hasWarned = true

@@ -1,4 +1,5 @@
-// Answers `kabuki why` from the history in shared memory. It needs no component, so it works while all of them are down.
+// Answers `kabuki why` from the history in shared memory. It needs no component, so it works while all of them are
+// down.
 
 import type { ActorLine } from '../../../kubernetes/health/index.js'
 import {
@@ -27,15 +28,21 @@ export interface WhyAnswer extends Explanation {
 export async function answerWhy(cluster: StatusSource, { target, namespace }: WhyParams): Promise<WhyAnswer> {
   const { runtime } = cluster
   const { actors } = await collectClusterStatus(cluster)
-  const history = new History(runtime.historyMemory === undefined ? [] : new HistoryReader(runtime.historyMemory).read())
+  const history = new History(
+    runtime.historyMemory === undefined ? [] : new HistoryReader(runtime.historyMemory).read()
+  )
   const subject = findSubject(history, String(target), namespace)
   if (!subject.ok) throw new Error(subject.error)
-  const components = actors.filter(({ removed, onDemand, state }) => removed !== true && !(onDemand && state === 'down')).map(componentOf)
+  const components = actors
+    .filter(({ removed, onDemand, state }) => removed !== true && !(onDemand && state === 'down'))
+    .map(componentOf)
   const caches = new Map<string, readonly CacheInspection[] | undefined>()
   const options = { components, nowMs: runtime.clock.nowMs(), cachesOf: (address: string) => caches.get(address) }
   // The first pass only finds out whose caches matter, so that a thousand kubelets need not be asked.
   explain(history, subject.object, { ...options, cachesOf: address => void caches.set(address, undefined) })
-  await Promise.all([...caches.keys()].map(async address => caches.set(address, (await runtime.inspect(address))?.caches)))
+  await Promise.all(
+    [...caches.keys()].map(async address => caches.set(address, (await runtime.inspect(address))?.caches))
+  )
   const explanation = explain(history, subject.object, options)
   return { ...explanation, text: formatExplanation(explanation) }
 }

@@ -42,7 +42,10 @@ interface Params {
 }
 
 const retryMsMin = 50
-/** The retry delay as a share of the time so far: a long outage needs less precision, and every attempt costs a handshake. */
+/**
+ * The retry delay as a share of the time so far: a long outage needs less precision, and every attempt costs a
+ * handshake.
+ */
 const retryShare = 0.02
 /** If an attempt hangs for this long, another starts in parallel, because it may reach a different API server. */
 const parallelAttemptAfterMs = 1_000
@@ -54,7 +57,10 @@ const alreadyExists = 409
 const probes = new WeakMap<LoggedAction, WriteProbe>()
 
 /** Returns the result so far, or null if the fault is not in the log of recent actions. */
-export async function firstWriteAfter(cluster: ProbedCluster, { id = '', ifConcerned = false }: Params): Promise<FirstWrite | null> {
+export async function firstWriteAfter(
+  cluster: ProbedCluster,
+  { id = '', ifConcerned = false }: Params
+): Promise<FirstWrite | null> {
   const { host, injector } = await cluster.faults()
   const logged = cluster.actions.latest(id)
   if (logged === undefined) return null
@@ -98,7 +104,10 @@ class WriteProbe {
       const isHeld = performance.now() - startedMs < writeDelayMs(this.#rules())
       const failure = isHeld
         ? 'an API rule fails or holds every write'
-        : await Promise.race([this.#attempt().catch(String), sleep(parallelAttemptAfterMs, 'the API does not respond', { ref: false })])
+        : await Promise.race([
+            this.#attempt().catch(String),
+            sleep(parallelAttemptAfterMs, 'the API does not respond', { ref: false })
+          ])
       if (failure !== undefined) result.failure = failure
       await sleep(Math.max(retryMsMin, (performance.now() - startedMs) * retryShare), undefined, { ref: false })
     }
@@ -106,12 +115,19 @@ class WriteProbe {
     this.#isRunning = false
   }
 
-  /** Tries one write, and returns the error message if it fails. Like each run of kubectl, it opens a new connection. */
+  /**
+   * Tries one write, and returns the error message if it fails. Like each run of kubectl, it opens a new connection.
+   */
   async #attempt(): Promise<string | undefined> {
     const { apiUrl: api, dataDir, runtime } = this.#cluster
     const connection = new ApiConnection(readAdminCredentials({ api, dataDir }), 'HTTP/1.1')
     this.#connections.add(connection)
-    const request = { method: 'POST', path: `/api/v1/namespaces/${namespace}/events`, body: this.#event, headers: toolHeaders }
+    const request = {
+      method: 'POST',
+      path: `/api/v1/namespaces/${namespace}/events`,
+      body: this.#event,
+      headers: toolHeaders
+    }
     const response = await connection.request(request, attemptTimeoutMs)
     connection.close()
     this.#connections.delete(connection)

@@ -21,7 +21,10 @@ export class ApiRules {
     return this.#counter.counts
   }
 
-  /** Replaces the active rules. Changes run one at a time, so that the counter is never stopped just after a new rule has started. */
+  /**
+   * Replaces the active rules. Changes run one at a time, so that the counter is never stopped just after a new rule
+   * has started.
+   */
   enforce(rules: readonly ApiRule[]): Promise<void> {
     const enforce = (): Promise<void> => this.#enforce(rules)
     this.#lastChange = this.#lastChange.then(enforce, enforce)
@@ -36,8 +39,12 @@ export class ApiRules {
 
   async #enforce(rules: readonly ApiRule[]): Promise<void> {
     const { runtime, topology } = this.#cluster
-    if (runtime.where.of(ruleCounterAddress) === undefined) await runtime.startInMain(ruleCounterAddress, this.#counter.actor)
-    await runtime.call(ruleCounterAddress, replyTimeoutMs, 'enforce', { rules, apiservers: apiserversOf(topology.machines) })
+    if (runtime.where.of(ruleCounterAddress) === undefined)
+      await runtime.startInMain(ruleCounterAddress, this.#counter.actor)
+    await runtime.call(ruleCounterAddress, replyTimeoutMs, 'enforce', {
+      rules,
+      apiservers: apiserversOf(topology.machines)
+    })
     if (rules.length > 0) return
     await runtime.stopActor(ruleCounterAddress, 'no rule is in force')
     while (runtime.where.of(ruleCounterAddress) !== undefined && !this.#cluster.isStopping) await nextTurn()

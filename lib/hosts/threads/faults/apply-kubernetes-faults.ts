@@ -1,4 +1,5 @@
-// Adds Kubernetes faults to the generic faults of actors on threads. It maps each action and condition to the code that applies it.
+// Adds Kubernetes faults to the generic faults of actors on threads. It maps each action and condition to the code that
+// applies it.
 
 import {
   type ActionReport,
@@ -15,7 +16,12 @@ import {
   targetNamesOf,
   volumeConditionOf
 } from '../../../faults/index.js'
-import { type ConditionAppliers, runSteps, ThreadsHost, type ThreadsHostOptions } from '../../../faults/threads/index.js'
+import {
+  type ConditionAppliers,
+  runSteps,
+  ThreadsHost,
+  type ThreadsHostOptions
+} from '../../../faults/threads/index.js'
 import { stoppedNodesName } from '../../../io/network/index.js'
 import type { MachineSpec } from '../../../kubernetes/topology/index.js'
 import { machineOf } from '../../../runtime/actor/index.js'
@@ -73,7 +79,8 @@ export class ClusterFaultHost extends ThreadsHost {
     if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
     // The target need not be running yet, because a controller that has not started is started just before the fault.
-    if (act.act === 'kill' || act.act === 'pause') await super.checkAction(act, this.#discovery.canStartOnDemand(act.target))
+    if (act.act === 'kill' || act.act === 'pause')
+      await super.checkAction(act, this.#discovery.canStartOnDemand(act.target))
   }
 
   override async prepare(act: HostAction): Promise<void> {
@@ -83,16 +90,26 @@ export class ClusterFaultHost extends ThreadsHost {
 
   override async applyConditions(conditions: FaultConditions): Promise<void> {
     const networkUpdate = this.#setStoppedNodes(conditions)
-    await Promise.all([super.applyConditions(conditions), networkUpdate, ...this.#kubelets.applyConditions(conditions).map(runSteps)])
+    await Promise.all([
+      super.applyConditions(conditions),
+      networkUpdate,
+      ...this.#kubelets.applyConditions(conditions).map(runSteps)
+    ])
   }
 
-  /** A node's Service rules stay in the fabric and the kernel, so both must know when the node cannot forward connections. */
+  /**
+   * A node's Service rules stay in the fabric and the kernel, so both must know when the node cannot forward
+   * connections.
+   */
   async #setStoppedNodes(conditions: FaultConditions): Promise<void> {
     const { runtime } = this.#cluster
     const stopped = stoppedNodes(this.#cluster, conditions)
     const [before, names] = [this.#stoppedNodes, Object.keys(stopped)]
     this.#stoppedNodes = names
-    await Promise.all([runtime.kernel?.set({ stopped }), names.join() !== before.join() && runtime.publish(stoppedNodesName, names)])
+    await Promise.all([
+      runtime.kernel?.set({ stopped }),
+      names.join() !== before.join() && runtime.publish(stoppedNodesName, names)
+    ])
   }
 
   override async perform(act: HostAction): Promise<string | ActionReport> {
@@ -141,19 +158,26 @@ export class ClusterFaultHost extends ThreadsHost {
 
   /** Volumes lose power after their containers have frozen, so that no program sees its data disappear. */
   async #kill(act: Extract<HostAction, { readonly act: 'kill' }>): Promise<string | ActionReport> {
-    const runc = act.power ? this.components.targets.named(act.target).parts.find(({ actor }) => actor === 'runc') : undefined
+    const runc = act.power
+      ? this.components.targets.named(act.target).parts.find(({ actor }) => actor === 'runc')
+      : undefined
     const killed = await this.components.kill(act)
-    return runc === undefined ? killed : cutVolumePower(this.#cluster.runtime.faultyVolumes, machineOf(runc.address), killed)
+    return runc === undefined
+      ? killed
+      : cutVolumePower(this.#cluster.runtime.faultyVolumes, machineOf(runc.address), killed)
   }
 
   /** Terminates a cloud instance. Its disk is wiped, and the cloud provider stops listing it. */
   async #terminate(machine: string, forMs: number | undefined): Promise<string> {
     await this.components.kill({ act: 'kill', target: machine, power: false, stayDown: true })
     if (!this.isTerminated(machine)) return `killed ${machine}; it was resumed before its instance was terminated`
-    for (const { address } of this.#planOf(machine)?.children ?? []) this.components.tellSupervisor(machine, 'drop', { address })
+    for (const { address } of this.#planOf(machine)?.children ?? [])
+      this.components.tellSupervisor(machine, 'drop', { address })
     wipeDisk(this.#cluster.runtime.dataDir, machine)
     const next =
-      forMs === undefined ? `\`kabuki chaos resume ${machine}\` starts a new instance` : `a new instance starts in ${formatDuration(forMs)}`
+      forMs === undefined
+        ? `\`kabuki chaos resume ${machine}\` starts a new instance`
+        : `a new instance starts in ${formatDuration(forMs)}`
     return `terminated ${machine}: its node is deleted once it counts as NotReady; ${next}`
   }
 
@@ -175,12 +199,14 @@ function describeActors(cluster: ClusterActors): ThreadsHostOptions {
       return cluster.topology.machines.map(({ name }) => name)
     },
     get components() {
-      const components = componentsCache.get(cluster.topology) ?? cluster.topology.machines.flatMap(({ children }) => children)
+      const components =
+        componentsCache.get(cluster.topology) ?? cluster.topology.machines.flatMap(({ children }) => children)
       componentsCache.set(cluster.topology, components)
       return components
     },
     supervisorOf: machine => `root/${machine}`,
-    // Errors are ignored. This only fails while the cluster is stopping, or on a host where link faults cannot be applied either.
+    // Errors are ignored. This only fails while the cluster is stopping, or on a host where link faults cannot be
+    // applied either.
     silenced: silent => cluster.runtime.kernel?.set({ silent }).catch(() => undefined)
   }
 }

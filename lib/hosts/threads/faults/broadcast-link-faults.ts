@@ -19,14 +19,20 @@ export async function setLinks(
   externalNodes: readonly Node[]
 ): Promise<void> {
   // Each thread receives the addresses first, and then the faults.
-  await Promise.all([publishMachineAddresses(cluster, externalNodes), cluster.runtime.setFaults(networkFaultsOf(links))])
+  await Promise.all([
+    publishMachineAddresses(cluster, externalNodes),
+    cluster.runtime.setFaults(networkFaultsOf(links))
+  ])
 }
 
 /**
  * Sends all threads the machine that each address of an API server or external node belongs to. Link faults do not
  * affect those addresses until then.
  */
-export async function publishMachineAddresses({ runtime, topology }: ClusterActors, externalNodes: readonly Node[]): Promise<void> {
+export async function publishMachineAddresses(
+  { runtime, topology }: ClusterActors,
+  externalNodes: readonly Node[]
+): Promise<void> {
   const apiservers = topology.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
     const { listen, advertised } = args as ActorArgsByName['apiserver']
@@ -36,7 +42,10 @@ export async function publishMachineAddresses({ runtime, topology }: ClusterActo
   })
   // An external kubelet may run on this host, where only its port identifies it.
   const kubelets = externalNodes.flatMap(node =>
-    addressesOf(node).map(address => [joinHostPort(address, node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0), node.metadata.name])
+    addressesOf(node).map(address => [
+      joinHostPort(address, node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0),
+      node.metadata.name
+    ])
   )
   const ownAddresses = apiservers.map(({ args }) => (args as ActorArgsByName['apiserver']).advertised)
   const machines = externalNodes.map(node => {
@@ -51,7 +60,10 @@ export async function publishMachineAddresses({ runtime, topology }: ClusterActo
 }
 
 /** Returns the nodes whose kubelet, kube-proxy and container runtime are all down or paused because of a fault. */
-export function stoppedNodes({ topology }: ClusterActors, { parts }: FaultConditions): Record<string, 'down' | 'paused'> {
+export function stoppedNodes(
+  { topology }: ClusterActors,
+  { parts }: FaultConditions
+): Record<string, 'down' | 'paused'> {
   return Object.fromEntries(
     topology.machines.flatMap(({ name, children }) => {
       const runtime = children.some(({ actor }) => actor === 'runc') ? 'runc' : 'containers'

@@ -1,5 +1,5 @@
-// Tracks the nodes whose kubelets run outside this process. A node with a network fault is remembered, so that it stays cut off and can be
-// healed even while the API is down or its Node is deleted.
+// Tracks the nodes whose kubelets run outside this process. A node with a network fault is remembered, so that it stays
+// cut off and can be healed even while the API is down or its Node is deleted.
 
 import type { FaultTopology } from '../../../faults/index.js'
 import { isKabukiNodeName, memberOf } from '../../../kubernetes/names/index.js'
@@ -30,7 +30,9 @@ export class ExternalNodes {
    * in this process.
    */
   all(machine: string): NonNullable<FaultTopology['foreign']> {
-    const names = [...this.#nodes.keys()].filter(name => !isKabukiNodeName(name) || memberOf(name) !== memberOf(machine))
+    const names = [...this.#nodes.keys()].filter(
+      name => !isKabukiNodeName(name) || memberOf(name) !== memberOf(machine)
+    )
     return names.map(name => ({ name, isOfKabuki: isKabukiNodeName(name) }))
   }
 
@@ -40,7 +42,9 @@ export class ExternalNodes {
    */
   markAffected(links: readonly string[]): readonly Node[] {
     const ends = new Set(this.#nodes.size === 0 ? [] : links.flatMap(link => link.split('>')))
-    this.#affected = [...this.#nodes.values()].filter(({ metadata: { name } }) => ends.has(name) && !isKabukiNodeName(name))
+    this.#affected = [...this.#nodes.values()].filter(
+      ({ metadata: { name } }) => ends.has(name) && !isKabukiNodeName(name)
+    )
     return this.#affected
   }
 }

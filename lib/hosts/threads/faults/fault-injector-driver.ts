@@ -49,7 +49,8 @@ export class FaultDriver {
       return retryUntilLeaderElected(() => this.injector.inject(fault))
     }
     if (faultKindOf(fault).isExclusive !== true) return inject()
-    // Exclusive faults run one at a time. Otherwise two of them could both pass their checks before either had taken effect.
+    // Exclusive faults run one at a time. Otherwise two of them could both pass their checks before either had taken
+    // effect.
     const injection = (this.#lastInjections.get(fault.action) ?? Promise.resolve()).then(inject, inject)
     this.#lastInjections.set(fault.action, injection)
     return injection

@@ -10,7 +10,17 @@ export function applyPodConditions({ runtime, topology }: ClusterActors, pods: F
     const address = children.find(({ actor }) => actor === 'kubelet')?.address
     if (address === undefined) continue
     const body = { address, faults }
-    runtime.deliver({ kind: 'tell', from: 'root/control', to: `root/${name}`, life: 0, id: 0, type: 'setFaults', body, count: 0, stamp: 0 })
+    runtime.deliver({
+      kind: 'tell',
+      from: 'root/control',
+      to: `root/${name}`,
+      life: 0,
+      id: 0,
+      type: 'setFaults',
+      body,
+      count: 0,
+      stamp: 0
+    })
   }
 }
 

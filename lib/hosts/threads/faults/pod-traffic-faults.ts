@@ -1,4 +1,5 @@
-// Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start, end or change labels.
+// Applies traffic rules on threads. It finds the addresses of the pods that they name, and follows pods as they start,
+// end or change labels.
 
 import type { ClusterDnsProtocol } from '../../../../actors/catalog.js'
 import { type FaultTopology, type Injector, podMatcher } from '../../../faults/index.js'
@@ -34,7 +35,10 @@ export function setTraffic({ runtime, topology }: ClusterActors, rules: readonly
   const publish = (): Promise<void> => {
     if (runtime.where.of(dnsActor) !== undefined)
       void runtime.call(dnsActor, dnsTimeoutMs, 'setIsolatedClients', Object.fromEntries(isolatedClients))
-    const names = dns && { dnsAddress: runtime.addresses.twinOf(dns.listen.address), dnsClients: [...isolatedClients.keys()] }
+    const names = dns && {
+      dnsAddress: runtime.addresses.twinOf(dns.listen.address),
+      dnsClients: [...isolatedClients.keys()]
+    }
     return runtime.setTraffic({ rules, pods: Object.fromEntries(pods), ...names })
   }
   for (const address of runtime.pods.keys()) update(address)

@@ -64,11 +64,19 @@ export class TopologyDiscovery {
       zones.set(metadata.name, metadata.labels?.[zoneLabel] ?? zones.get(metadata.name))
     const machines = this.#targets.machines().map(name => {
       const zone = zones.get(name)
-      return { name, isNode: kubelets.has(name), ...(zone !== undefined && { zone }), ...(this.#isGone(name) && { isGone: true }) }
+      return {
+        name,
+        isNode: kubelets.has(name),
+        ...(zone !== undefined && { zone }),
+        ...(this.#isGone(name) && { isGone: true })
+      }
     })
     const names = new Set(machines.map(({ name }) => name))
-    const markIfExternal = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
-    const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(({ socket: _, mounts: _mounts, ...volume }) => volume)
+    const markIfExternal = (pod: PodInfo): PodInfo =>
+      pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true }
+    const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(
+      ({ socket: _, mounts: _mounts, ...volume }) => volume
+    )
     const localTopology = {
       machines,
       parts,
@@ -76,11 +84,15 @@ export class TopologyDiscovery {
       runtimes: runtimesOf(this.#cluster),
       ...(faultyVolumes.length > 0 && { faultyVolumes }),
       ...(!hasSignals && { unpausable: ['program' as const] }),
-      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: podInfosOf(pods, this.#cluster).map(markIfExternal) })
+      ...(typeof pods === 'string'
+        ? { pods: [], podsProblem: pods }
+        : { pods: podInfosOf(pods, this.#cluster).map(markIfExternal) })
     }
-    if (wanted.zones !== true && wanted.names?.some(name => isUnknownName(name, localTopology)) !== true) return localTopology
+    if (wanted.zones !== true && wanted.names?.some(name => isUnknownName(name, localTopology)) !== true)
+      return localTopology
     const listed = wanted.zones === true ? nodes : await this.#list('nodes')
-    if (typeof listed !== 'string') this.externalNodes.update((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
+    if (typeof listed !== 'string')
+      this.externalNodes.update((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
     const foreign = this.externalNodes.all(this.#cluster.topology.machines[0]?.name ?? '')
     return foreign.length === 0 ? localTopology : { ...localTopology, foreign }
   }
@@ -108,23 +120,32 @@ export class TopologyDiscovery {
     const { runtime } = this.#cluster
     const parent = address === dnsActor ? rootSupervisor : `${machineOf(address)}/${managerActor}`
     await runtime.call(parent as Ref<Pick<SupervisorProtocol, 'need'>>, requestTimeoutMs, 'need', { address })
-    // A new thread is registered before its actor runs. Wait for the actor, because a trace would miss a pause between the two.
+    // A new thread is registered before its actor runs. Wait for the actor, because a trace would miss a pause between
+    // the two.
     const hasStarted = (): boolean => (address === dnsActor ? runtime.facts : runtime.where).of(address) !== undefined
-    for (const untilMs = performance.now() + startTimeoutMs; !hasStarted() && performance.now() < untilMs; ) await sleep(pollIntervalMs)
+    for (const untilMs = performance.now() + startTimeoutMs; !hasStarted() && performance.now() < untilMs; )
+      await sleep(pollIntervalMs)
     await runtime.where.of(address)?.report() // A controller's new thread replies only after it has loaded.
   }
 
-  /** Asks each controller manager for the names of its controllers. Importing their code would cost this thread megabytes of memory. */
+  /**
+   * Asks each controller manager for the names of its controllers. Importing their code would cost this thread
+   * megabytes of memory.
+   */
   async #discoverControllers(): Promise<void> {
     const { runtime, topology, config } = this.#cluster
     const managers = topology.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
-    const unknown = managers.filter(({ address }) => !this.#queriedManagers.has(address) && this.#states.stateOf(address) === 'running')
+    const unknown = managers.filter(
+      ({ address }) => !this.#queriedManagers.has(address) && this.#states.stateOf(address) === 'running'
+    )
     const discover = async ({ address: parent, thread }: Omit<ActorPlacement, 'parent'>): Promise<void> => {
       const reply = await runtime.call(parent as Ref<ControllerManagerProtocol>, requestTimeoutMs, 'controllers')
       if (!reply.ok) return
       this.#queriedManagers.add(parent)
       const threadOf = (address: string): string => (config.controllerThreads === 'each' ? address : thread)
-      this.#targets.expect(reply.value.map(address => ({ address, actor: 'controller', thread: threadOf(address), parent })))
+      this.#targets.expect(
+        reply.value.map(address => ({ address, actor: 'controller', thread: threadOf(address), parent }))
+      )
     }
     await Promise.all(unknown.map(discover))
   }
@@ -135,8 +156,13 @@ export class TopologyDiscovery {
     const leaders = new Set(leaderElectedActors.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
     return all.map(component => {
       const { address, actor, parent } = component
-      const part = { ...this.#targets.placeOf(component), role: actor.split(':')[0] as string, state: this.#states.stateOf(address) }
-      if (actor === 'controller') return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
+      const part = {
+        ...this.#targets.placeOf(component),
+        role: actor.split(':')[0] as string,
+        state: this.#states.stateOf(address)
+      }
+      if (actor === 'controller')
+        return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
       return {
         ...part,
@@ -150,11 +176,18 @@ export class TopologyDiscovery {
   async #markRemovedMembers(parts: ComponentInfo[]): Promise<ComponentInfo[]> {
     const isMissing = ({ role, state }: ComponentInfo): boolean => role === 'store' && state === 'down'
     if (!parts.some(isMissing)) return parts
-    const placed = await this.#cluster.runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'placed', {
-      actor: 'store'
-    })
+    const placed = await this.#cluster.runtime.call(
+      clusterSupervisor as Ref<SupervisorProtocol>,
+      requestTimeoutMs,
+      'placed',
+      {
+        actor: 'store'
+      }
+    )
     if (!placed.ok || placed.value.length === 0) return parts
-    return parts.map(part => (isMissing(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part))
+    return parts.map(part =>
+      isMissing(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part
+    )
   }
 
   /**
@@ -181,7 +214,8 @@ export class TopologyDiscovery {
         method: 'GET',
         path: `/api/v1/${resource}?resourceVersion=0`
       })
-      if (reply.ok && reply.value.status === 200) return (JSON.parse(decoder.decode(reply.value.body)) as { items: unknown[] }).items
+      if (reply.ok && reply.value.status === 200)
+        return (JSON.parse(decoder.decode(reply.value.body)) as { items: unknown[] }).items
     }
     return 'no apiserver lists them: run `kabuki status` to see why'
   }

@@ -14,7 +14,8 @@ const phrases: Readonly<Record<ChangedFile['change'], (file: ChangedFile) => str
   restored: () => 'is back, because its removal was not synced',
   reverted: () => 'went back to an earlier version',
   permissions: () => 'went back to its earlier owner and mode',
-  flipped: ({ bits = 0, offset }) => `has ${formatCount(bits, 'flipped bit')}${bits > 1 ? ', the first' : ''} in byte ${offset}`,
+  flipped: ({ bits = 0, offset }) =>
+    `has ${formatCount(bits, 'flipped bit')}${bits > 1 ? ', the first' : ''} in byte ${offset}`,
   truncated: ({ bytes = 0, offset = 0 }) => `was truncated from ${offset + bytes} to ${formatCount(offset, 'byte')}`
 }
 
@@ -32,8 +33,12 @@ export async function corruptVolumes(
   { pods, path, bits, truncate }: Extract<HostAction, { readonly act: 'corruptFiles' }>
 ): Promise<ActionReport> {
   const outcomes = await volumes.corrupt(pods, { path, bits, truncate })
-  const [description, files] = [outcomes.flatMap(outcome => describeCorruption(outcome, path)).join('\n'), outcomes.flatMap(filesOf)]
-  if (files.length === 0) throw new FaultError(description || 'the volume is no longer mounted: try again when the pod runs')
+  const [description, files] = [
+    outcomes.flatMap(outcome => describeCorruption(outcome, path)).join('\n'),
+    outcomes.flatMap(filesOf)
+  ]
+  if (files.length === 0)
+    throw new FaultError(description || 'the volume is no longer mounted: try again when the pod runs')
   return { description, files }
 }
 
@@ -41,8 +46,12 @@ function describeCorruption(outcome: VolumeOutcome, glob: string | undefined): s
   const { claim, changes, mounts } = outcome
   if (changes === undefined) return [`claim ${claim} did not respond, so its files may be intact`]
   if (changes.error !== undefined) return [`cannot corrupt claim ${claim}: ${changes.error}`]
-  if (changes.fileCount > 0) return [`corrupted ${formatCount(changes.fileCount, 'file')} of claim ${claim}`, ...describeFiles(outcome)]
-  const advice = glob === undefined ? ': wait until the pod has written some' : ` that matches ${glob}: name files below ${mounts[0]?.path}`
+  if (changes.fileCount > 0)
+    return [`corrupted ${formatCount(changes.fileCount, 'file')} of claim ${claim}`, ...describeFiles(outcome)]
+  const advice =
+    glob === undefined
+      ? ': wait until the pod has written some'
+      : ` that matches ${glob}: name files below ${mounts[0]?.path}`
   return [`claim ${claim} has no file with data${advice}`]
 }
 
@@ -51,7 +60,8 @@ function describeLoss(outcome: VolumeOutcome): string[] {
   if (changes === undefined) return [`claim ${claim} did not respond, and may keep its unsynced data`]
   const { error, fileCount, earlySave } = changes
   if (error !== undefined) return [`claim ${claim} was only partly rolled back, so do not rely on this run: ${error}`]
-  const summary = fileCount === 0 ? 'had no unsynced writes' : `lost unsynced changes to ${formatCount(fileCount, 'file')}`
+  const summary =
+    fileCount === 0 ? 'had no unsynced writes' : `lost unsynced changes to ${formatCount(fileCount, 'file')}`
   return [`claim ${claim} ${summary}`, ...describeFiles(outcome), ...(earlySave ? [describeEarlySave(earlySave)] : [])]
 }
 

@@ -23,7 +23,8 @@ function toActorObject(line: ActorLine, startId: string): KabukiObject {
   const { address, actor, thread, state, restarts, mailbox } = line
   const machine = machineOf(address)
   const role = actor === 'controller' ? address.slice(machine.length + 1) : (actor.split(':')[0] as string)
-  const leadership = actor === 'store' ? line.role : line.leader === true ? 'leader' : line.leader === false ? 'follower' : undefined
+  const leadership =
+    actor === 'store' ? line.role : line.leader === true ? 'leader' : line.leader === false ? 'follower' : undefined
   const uid = createHash('sha256').update(`${startId} ${address} ${restarts}`).digest('hex')
   return {
     metadata: {

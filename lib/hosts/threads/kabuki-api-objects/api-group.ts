@@ -1,7 +1,12 @@
 // Serves the API group kabuki.dev to the API servers. The main thread holds its actors and faults.
 
 import { FaultError } from '../../../faults/index.js'
-import type { KabukiApiRejection, KabukiApiRequest, KabukiApiResponse, KabukiObject } from '../../../kubernetes/apiserver/index.js'
+import type {
+  KabukiApiRejection,
+  KabukiApiRequest,
+  KabukiApiResponse,
+  KabukiObject
+} from '../../../kubernetes/apiserver/index.js'
 import type { KabukiPlural } from '../../../kubernetes/names/index.js'
 import type { StatusSource } from '../control/status.js'
 import { collectClusterStatus } from '../control/status.js'
@@ -33,7 +38,9 @@ export class KabukiApiGroup {
     this.#runtime = cluster.runtime
     this.#faults = faults
     this.#resources = {
-      actors: new PolledResource(async () => this.#withoutHidden(actorObjects((await collectClusterStatus(cluster)).actors, startId))),
+      actors: new PolledResource(async () =>
+        this.#withoutHidden(actorObjects((await collectClusterStatus(cluster)).actors, startId))
+      ),
       faults: new PolledResource(() => faults.all())
     }
   }
@@ -46,11 +53,18 @@ export class KabukiApiGroup {
       const items = request.name === undefined ? journal.objects : [journal.get(request.name) ?? []].flat()
       const { revision } = journal
       const address = request.inspects === true ? items[0]?.status?.address : undefined
-      return { revision, items, inspection: address === undefined ? undefined : await this.#runtime.inspect(String(address)) }
+      return {
+        revision,
+        items,
+        inspection: address === undefined ? undefined : await this.#runtime.inspect(String(address))
+      }
     }
     if (request.verb === 'watch') {
       const changes = journal.changesSince(request.since)
-      return { revision: journal.revision, ...(changes === undefined ? { refusal: { reason: 'Expired' } } : { changes }) }
+      return {
+        revision: journal.revision,
+        ...(changes === undefined ? { refusal: { reason: 'Expired' } } : { changes })
+      }
     }
     const written = await this.#write(request, resource).catch(error => toRejection(request, error))
     return { revision: journal.revision, ...('reason' in written ? { refusal: written } : { items: [written] }) }
@@ -67,13 +81,16 @@ export class KabukiApiGroup {
       return resource.journal.get(name) ?? fallback
     }
     if (verb === 'create')
-      return this.#faults.has(name) ? { reason: 'AlreadyExists' } : readBack(await this.#faults.create(object, isDryRun, through))
+      return this.#faults.has(name)
+        ? { reason: 'AlreadyExists' }
+        : readBack(await this.#faults.create(object, isDryRun, through))
     const found = resource.journal.get(name)
     if (found === undefined || (plural === 'faults' && !this.#faults.has(name))) return { reason: 'NotFound' }
     if ((uid && uid !== found.metadata.uid) || (resourceVersion && resourceVersion !== found.metadata.resourceVersion))
       return { reason: 'Conflict' }
     if (verb === 'update') return readBack({ ...found, metadata: this.#faults.update(object, isDryRun) })
-    if (plural === 'actors') await this.#faults.inject({ action: 'kill', targets: [String(found.status?.address)] }, isDryRun, through)
+    if (plural === 'actors')
+      await this.#faults.inject({ action: 'kill', targets: [String(found.status?.address)] }, isDryRun, through)
     else if (!isDryRun) await this.#faults.delete(name)
     if (plural === 'actors' && !isDryRun) this.#hiddenUntilMs.set(found.metadata.uid, performance.now() + hiddenMs)
     return found

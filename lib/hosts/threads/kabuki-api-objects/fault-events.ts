@@ -21,7 +21,11 @@ export class FaultEvents {
     this.#cluster = cluster
   }
 
-  record({ name, uid }: { readonly name: string; readonly uid: string }, reason: 'Injected' | 'Ended' | 'Failed', message: string): void {
+  record(
+    { name, uid }: { readonly name: string; readonly uid: string },
+    reason: 'Injected' | 'Ended' | 'Failed',
+    message: string
+  ): void {
     const nowMs = this.#cluster.runtime.clock.nowMs()
     const time = formatApiTime(nowMs)
     const suffix = (BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(this.#count++ % 1_000_000)).toString(16)

@@ -1,5 +1,5 @@
-// Presents a cluster's faults as API objects, with Events. A fault injected by a command is listed while it is active. A fault created as
-// an object stays until it is deleted, like a Job, so that its result can be read.
+// Presents a cluster's faults as API objects, with Events. A fault injected by a command is listed while it is active.
+// A fault created as an object stays until it is deleted, like a Job, so that its result can be read.
 
 import { createHash, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -65,7 +65,11 @@ export class FaultObjects {
     const { name = '', generateName } = metadata
     const fault = parseFaultSpec(name, spec)
     const entry: FaultEntry = {
-      metadata: { ...this.#newMetadata(name), ...(generateName && { generateName }), ...labelsAndAnnotations(metadata) },
+      metadata: {
+        ...this.#newMetadata(name),
+        ...(generateName && { generateName }),
+        ...labelsAndAnnotations(metadata)
+      },
       spec,
       fault,
       isObject: true
@@ -94,9 +98,11 @@ export class FaultObjects {
   /** Deletes the object, and heals its fault if that is still active. */
   async delete(name: string): Promise<void> {
     const entry = this.#entries.get(name)
-    if (entry?.record === undefined && entry?.failure === undefined) throw new FaultError('it is about to begin: try again in a moment')
+    if (entry?.record === undefined && entry?.failure === undefined)
+      throw new FaultError('it is about to begin: try again in a moment')
     const id = entry.record?.id
-    if (this.#driver.injector.activeFaults.some(other => other.id === id)) await this.#driver.inject({ action: 'heal', targets: [id] })
+    if (this.#driver.injector.activeFaults.some(other => other.id === id))
+      await this.#driver.inject({ action: 'heal', targets: [id] })
     if (this.#entries.get(name) === entry) this.#entries.delete(name)
   }
 
@@ -125,21 +131,31 @@ export class FaultObjects {
     if (faultKindOf(fault).endsFaults === true) return
     const existing = this.#entries.get(name)
     const { id: _, ...spec } = fault
-    const isKnown = existing !== undefined && (type === 'ended' || (existing.record === undefined && existing.failure === undefined))
+    const isKnown =
+      existing !== undefined && (type === 'ended' || (existing.record === undefined && existing.failure === undefined))
     const entry: FaultEntry = isKnown ? existing : { metadata: this.#newMetadata(name), spec, fault, isObject: false }
     entry.record = record
     this.#entries.set(name, entry)
-    const hit = isDeepStrictEqual(targets, fault.targets) || targets.length === 0 ? '' : `; it hit ${targets.join(', ')}`
+    const hit =
+      isDeepStrictEqual(targets, fault.targets) || targets.length === 0 ? '' : `; it hit ${targets.join(', ')}`
     if (type === 'began') this.#events.record(entry.metadata, 'Injected', [`${text}${hit}`, ...warnings].join('; '))
-    else this.#events.record(entry.metadata, 'Ended', `${text}${hits === undefined ? '' : `; it ${formatHitCount(hits)}`}`)
+    else
+      this.#events.record(entry.metadata, 'Ended', `${text}${hits === undefined ? '' : `; it ${formatHitCount(hits)}`}`)
     const active = new Set(this.#driver.injector.activeFaults.map(({ id }) => id))
     if (!entry.isObject && !active.has(record.id)) this.#entries.delete(name)
-    const ended = [...this.#entries.values()].filter(other => other.failure !== undefined || (other.record && !active.has(other.record.id)))
+    const ended = [...this.#entries.values()].filter(
+      other => other.failure !== undefined || (other.record && !active.has(other.record.id))
+    )
     for (const { metadata } of ended.slice(0, -endedFaultsMax)) this.#entries.delete(metadata.name)
   }
 
   #newMetadata(name: string): FaultEntry['metadata'] {
-    return { name, uid: randomUUID(), creationTimestamp: formatApiTime(this.#cluster.runtime.clock.nowMs()), generation: 1 }
+    return {
+      name,
+      uid: randomUUID(),
+      creationTimestamp: formatApiTime(this.#cluster.runtime.clock.nowMs()),
+      generation: 1
+    }
   }
 }
 
@@ -167,9 +183,13 @@ const labelsAndAnnotations = ({ labels, annotations }: KabukiObject['metadata'])
   ...(annotations && { annotations })
 })
 
-function toFaultObject({ metadata, spec, fault, record: last, failure }: FaultEntry, active: FaultRecord | undefined): KabukiObject {
+function toFaultObject(
+  { metadata, spec, fault, record: last, failure }: FaultEntry,
+  active: FaultRecord | undefined
+): KabukiObject {
   const record = active ?? last
-  const state = active !== undefined ? 'Active' : record !== undefined ? 'Ended' : failure !== undefined ? 'Failed' : 'Pending'
+  const state =
+    active !== undefined ? 'Active' : record !== undefined ? 'Ended' : failure !== undefined ? 'Failed' : 'Pending'
   const { id: _, ...unnamed } = fault
   const status = {
     state,

@@ -1,5 +1,5 @@
-// Assigns resource versions to objects that are polled, and keeps their latest changes for watches. The changes since a revision always
-// lead to the current state, but an object that appears and disappears between two polls is missed.
+// Assigns resource versions to objects that are polled, and keeps their latest changes for watches. The changes since a
+// revision always lead to the current state, but an object that appears and disappears between two polls is missed.
 
 import type { KabukiObject, KabukiObjectChange } from '../../../kubernetes/apiserver/index.js'
 
@@ -28,7 +28,9 @@ export class ObjectJournal {
     return this.#objects.get(name)?.object
   }
 
-  /** Replaces the full set of objects, and records the differences. A changed UID counts as a deletion and a creation. */
+  /**
+   * Replaces the full set of objects, and records the differences. A changed UID counts as a deletion and a creation.
+   */
   sync(objects: readonly KabukiObject[]): void {
     const uids = new Map(objects.map(({ metadata }) => [metadata.name, metadata.uid]))
     for (const [name, { object }] of this.#objects) {

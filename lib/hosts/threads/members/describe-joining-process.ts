@@ -66,12 +66,19 @@ function singleMemberReason({ shape, options, facts, keys }: MemberStartup): str
   return `its Services have loopback addresses, which belong to one process. Start every member, from the first start on, with --advertise-address, or on one machine with --service-cluster-ip-range ${routedRanges.services}`
 }
 
-export function sharedSettingsOf({ shape, options, keys }: Pick<MemberStartup, 'shape' | 'options' | 'keys'>): SharedSettings {
+export function sharedSettingsOf({
+  shape,
+  options,
+  keys
+}: Pick<MemberStartup, 'shape' | 'options' | 'keys'>): SharedSettings {
   const { tokens } = options.credentials ?? {}
-  const { authentication } = shape.settings // A configuration file that is reloaded at run time cannot be compared between members.
+  // A configuration file that is reloaded at run time cannot be compared between members.
+  const { authentication } = shape.settings
   const signingKeyPem = tokens?.signingKeyPem ?? keys?.signingKeyPem
   const joinSorted = (names: Iterable<string>): string => [...names].sort().join(',')
-  const { leaderElection } = (shape.schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
+  const { leaderElection } = (shape.schedulerConfiguration ?? {}) as {
+    readonly leaderElection?: { readonly resourceName?: string } | null
+  }
   return {
     fixed: {
       '--advertise-address': shape.advertiseAddress === undefined ? '' : 'one',
@@ -81,11 +88,18 @@ export function sharedSettingsOf({ shape, options, keys }: Pick<MemberStartup, '
     },
     agreed: {
       '--feature-gates and --runtime-config': joinSorted(resolveGates(shape).enabled),
-      ...(authentication?.file === undefined && { 'the OIDC issuers': joinSorted(authentication?.issuers.map(({ url }) => url) ?? []) }),
+      ...(authentication?.file === undefined && {
+        'the OIDC issuers': joinSorted(authentication?.issuers.map(({ url }) => url) ?? [])
+      }),
       '--node-grace': `${shape.nodeGraceMs / 1000}s`,
       '--controllers': joinSorted(shape.controllers),
-      'the authorizers': shape.allowsAll ? 'AlwaysAllow' : (shape.settings.authorizers?.map(({ type }) => type).join(',') ?? 'Node,RBAC'),
-      'the admission plugins': joinSorted([...shape.admissionPlugins, ...shape.disabledAdmissionPlugins.map(name => `-${name}`)]),
+      'the authorizers': shape.allowsAll
+        ? 'AlwaysAllow'
+        : (shape.settings.authorizers?.map(({ type }) => type).join(',') ?? 'Node,RBAC'),
+      'the admission plugins': joinSorted([
+        ...shape.admissionPlugins,
+        ...shape.disabledAdmissionPlugins.map(name => `-${name}`)
+      ]),
       "the scheduler's Lease": leaderElection?.resourceName ?? 'kube-scheduler'
     }
   }

@@ -5,7 +5,12 @@ import type { Channel } from '../../../io/grpc/client/index.js'
 import { createChannels, toGrpcRejection } from '../../../io/grpc-client/node/port.js'
 import { readResource } from '../../../io/resources/node/port.js'
 import { failIndefinitely, type Outcome } from '../../../runtime/actor/index.js'
-import { type MethodDescriptor, ProtobufCodec, type ProtobufDescriptor, parseDescriptor } from '../../../runtime/protobuf/index.js'
+import {
+  type MethodDescriptor,
+  ProtobufCodec,
+  type ProtobufDescriptor,
+  parseDescriptor
+} from '../../../runtime/protobuf/index.js'
 import {
   type EtcdCall,
   type EtcdStorageArgs,
@@ -71,7 +76,8 @@ export class EtcdClient {
       if (response.ok) this.#endpointIndex = at
       if (response.ok) return response.value
       const isTransient = isMemberFailure(response.error)
-      if (isTransient) channel.disconnect() // Drop the connection, because after a partition TCP would back off for longer and longer.
+      // Drop the connection, because after a partition TCP would back off for longer and longer.
+      if (isTransient) channel.disconnect()
       if (!isTransient || tries >= this.#channels.length)
         throw Object.assign(new Error(`etcd at ${endpoint}: ${response.error.detail}`), { isPassing: isTransient })
     }
@@ -81,7 +87,10 @@ export class EtcdClient {
     for (const [, channel] of this.#channels) channel.disconnect({ now: true })
   }
 
-  /** Runs the storage's startup checks outside an actor. Their flow only waits for etcd calls, so here each call yields a promise. */
+  /**
+   * Runs the storage's startup checks outside an actor. Their flow only waits for etcd calls, so here each call yields
+   * a promise.
+   */
   async #checkEndpoint(endpoint: string, channel: Channel): Promise<VerificationFailure | undefined> {
     const unary = (method: string, request: object) => this.#unary(channel, method, request)
     function* call(method: string, request: object): Generator<Promise<unknown>, unknown> {
@@ -100,7 +109,13 @@ export class EtcdClient {
     timeoutMs = timeoutsMs[this.#channels.length > 1 ? 'several' : 'sole']
   ): Promise<Outcome<T>> {
     const names = this.#descriptor.methods[method] as MethodDescriptor
-    const call = { method, message: this.#codec.encode(names.request, request), metadata: requireLeader, responseBytesMax, timeoutMs }
+    const call = {
+      method,
+      message: this.#codec.encode(names.request, request),
+      metadata: requireLeader,
+      responseBytesMax,
+      timeoutMs
+    }
     return new Promise(resolve =>
       channel.unary(call, (status, response) => {
         const error = toGrpcRejection(status)
@@ -108,7 +123,10 @@ export class EtcdClient {
         try {
           resolve({ ok: true, value: this.#codec.decode<T & object>(names.response, response as Uint8Array) })
         } catch (decodeError) {
-          resolve({ ok: false, error: failIndefinitely('INTERNAL', `etcd's response cannot be read: ${String(decodeError)}`) })
+          resolve({
+            ok: false,
+            error: failIndefinitely('INTERNAL', `etcd's response cannot be read: ${String(decodeError)}`)
+          })
         }
       })
     )

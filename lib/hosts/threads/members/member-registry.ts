@@ -1,7 +1,8 @@
-// Reads and writes the cluster's record (`PREFIX/kabuki/cluster`) and the presence of running members (`PREFIX/kabuki/running/N`).
+// Reads and writes the cluster's record (`PREFIX/kabuki/cluster`) and the presence of running members
+// (`PREFIX/kabuki/running/N`).
 //
-// Every change compares and writes the record, so a decision takes effect only if no member has joined or left since, apart from expired
-// leases.
+// Every change compares and writes the record, so a decision takes effect only if no member has joined or left since,
+// apart from expired leases.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../../store/etcd-storage/index.js'
@@ -48,7 +49,8 @@ export class MemberRegistry {
     const leases = new Map<number, number>()
     for (const { number } of record?.members ?? []) {
       const present = kvs.find(({ key }) => key === this.#presenceKey(number))
-      if (present && !(own && hasProcessExited(JSON.parse(decoder.decode(present.value)), own))) leases.set(number, present.lease)
+      if (present && !(own && hasProcessExited(JSON.parse(decoder.decode(present.value)), own)))
+        leases.set(number, present.lease)
     }
     return { record, revision: stored?.modRevision ?? 0, leases, running: new Set(leases.keys()) }
   }
@@ -59,9 +61,14 @@ export class MemberRegistry {
     record: ClusterRecord,
     present?: { number: number; presence: MemberPresence; lease: number }
   ): Promise<boolean> {
-    const put = (key: string, value: object, lease = 0) => ({ requestPut: { key, value: encoder.encode(JSON.stringify(value)), lease } })
+    const put = (key: string, value: object, lease = 0) => ({
+      requestPut: { key, value: encoder.encode(JSON.stringify(value)), lease }
+    })
     const key = `${this.#keyPrefix}/cluster`
-    const success = [put(key, record), ...(present ? [put(this.#presenceKey(present.number), present.presence, present.lease)] : [])]
+    const success = [
+      put(key, record),
+      ...(present ? [put(this.#presenceKey(present.number), present.presence, present.lease)] : [])
+    ]
     const compare = [{ key, target: 2, result: 0, modRevision: revision }] // Target 2 is MOD, and result 0 is EQUAL.
     return (await this.#etcd.call<EtcdTxnResponse>(etcdMethods.txn, { compare, success })).succeeded
   }
@@ -88,8 +95,15 @@ export class MemberRegistry {
   /** Polls a lease until it is renewed (true) or expires (false). */
   async isHeld(lease: number, signal?: AbortSignal): Promise<boolean> {
     let lowestTtl = Number.POSITIVE_INFINITY
-    for (const untilMs = performance.now() + watchMsMax; performance.now() < untilMs; await sleep(pollIntervalMs, undefined, { signal })) {
-      const { TTL, grantedTTL } = await this.#etcd.call<{ TTL: number; grantedTTL: number }>(leaseMethod('TimeToLive'), { ID: lease })
+    for (
+      const untilMs = performance.now() + watchMsMax;
+      performance.now() < untilMs;
+      await sleep(pollIntervalMs, undefined, { signal })
+    ) {
+      const { TTL, grantedTTL } = await this.#etcd.call<{ TTL: number; grantedTTL: number }>(
+        leaseMethod('TimeToLive'),
+        { ID: lease }
+      )
       if (grantedTTL <= 0) return false
       if (TTL > lowestTtl) return true
       lowestTtl = TTL

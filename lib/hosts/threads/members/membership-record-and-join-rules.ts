@@ -1,7 +1,8 @@
 // The record of a cluster and its members in etcd, and the pure rules that decide whether a process may join.
 //
-// Until its keys are exported, a cluster has one member. A process that starts while that member is down replaces it with a new CA, so
-// `--ephemeral` and a lost data directory work on an old prefix. After the export, only processes with the keys may join.
+// Until its keys are exported, a cluster has one member. A process that starts while that member is down replaces it
+// with a new CA, so `--ephemeral` and a lost data directory work on an old prefix. After the export, only processes
+// with the keys may join.
 
 import { upgradeError } from '../../../kubernetes/feature-gates/index.js'
 import { membersMax } from '../../../kubernetes/network/index.js'
@@ -76,7 +77,8 @@ export const clockMovedReason = "its clock was advanced or scaled, but members m
 /** One of the fixed settings. The value '' means loopback addresses. */
 export const servicesSetting = '--service-cluster-ip-range'
 const wrongClusterAdvice = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
-const joinAdvice = 'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
+const joinAdvice =
+  'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
 
 /** Returns the record with the candidate added, or a message that explains why it cannot join and what to do. */
 export function admitMember({ record, running }: MembershipState, candidate: JoinCandidate): JoinResult | string {
@@ -109,19 +111,33 @@ export function admitMember({ record, running }: MembershipState, candidate: Joi
  * Returns an error message if the candidate's Kubernetes version is incompatible. All running members must serve the
  * same version, and the stored data has the newest version that any member has served.
  */
-function checkVersion({ id, members }: ClusterRecord, running: MembershipState['running'], { member }: JoinCandidate): string | undefined {
+function checkVersion(
+  { id, members }: ClusterRecord,
+  running: MembershipState['running'],
+  { member }: JoinCandidate
+): string | undefined {
   const requestedVersion = `1.${member.kubernetesMinor}`
   const other = members.find(entry => running.has(entry.number) && entry.kubernetesMinor !== member.kubernetesMinor)
   if (other !== undefined)
     return `${describeMember(other)} serves Kubernetes 1.${other.kubernetesMinor}, and this kabuki ${requestedVersion}: start it with --kubernetes-version 1.${other.kubernetesMinor}. To upgrade, stop all members, and start each with the next version`
   const rejection =
-    members.length === 0 ? undefined : upgradeError(`1.${Math.max(...members.map(entry => entry.kubernetesMinor))}`, requestedVersion)
+    members.length === 0
+      ? undefined
+      : upgradeError(`1.${Math.max(...members.map(entry => entry.kubernetesMinor))}`, requestedVersion)
   return rejection && `cluster ${id} ${rejection}`
 }
 
 function singleMemberCluster(id: string, { authority, settings, aloneBecause, member }: JoinCandidate): JoinResult {
   return {
-    record: { format: recordFormat, id, authority, isShared: false, settings, aloneBecause, members: [{ ...member, number: 0 }] },
+    record: {
+      format: recordFormat,
+      id,
+      authority,
+      isShared: false,
+      settings,
+      aloneBecause,
+      members: [{ ...member, number: 0 }]
+    },
     number: 0
   }
 }
@@ -137,10 +153,13 @@ function join(
   const others = otherMembers({ record, running }, candidate.member.id)
   const canChangeSettings =
     others.length === 0 && ownEntry !== undefined && (candidate.aloneBecause ?? clockMovedReason) === clockMovedReason
-  const problem = canChangeSettings ? undefined : checkCompatibility(record, running, candidate, others, ownEntry === undefined)
+  const problem = canChangeSettings
+    ? undefined
+    : checkCompatibility(record, running, candidate, others, ownEntry === undefined)
   if (problem !== undefined) return problem
   const number =
-    ownEntry?.number ?? Array.from({ length: membersMax }, (_, at) => at).find(at => !others.some(({ number }) => number === at))
+    ownEntry?.number ??
+    Array.from({ length: membersMax }, (_, at) => at).find(at => !others.some(({ number }) => number === at))
   if (number === undefined)
     return `a cluster has at most ${membersMax} members: \`kabuki member remove\` frees the number of one that is gone`
   const members = [...record.members.filter(entry => entry.number !== number), { ...candidate.member, number }].sort(
@@ -151,7 +170,9 @@ function join(
 
 /** Returns the other members that are running, may restart, or are still being removed. */
 export const otherMembers = ({ record, running }: MembershipState, id: string): readonly ClusterMember[] =>
-  (record?.members ?? []).filter(entry => entry.id !== id && (running.has(entry.number) || !entry.isEphemeral || entry.isRemoved === true))
+  (record?.members ?? []).filter(
+    entry => entry.id !== id && (running.has(entry.number) || !entry.isEphemeral || entry.isRemoved === true)
+  )
 
 function checkCompatibility(
   record: ClusterRecord,
@@ -162,12 +183,14 @@ function checkCompatibility(
 ): string | undefined {
   const { member, settings, aloneBecause } = candidate
   if (aloneBecause !== undefined) return `this kabuki cannot be one of several members: ${aloneBecause}`
-  if (isNew && record.aloneBecause !== undefined) return `cluster ${record.id} cannot have a second member: ${record.aloneBecause}`
+  if (isNew && record.aloneBecause !== undefined)
+    return `cluster ${record.id} cannot have a second member: ${record.aloneBecause}`
   const fixed = formatDifferences(record.settings.fixed, settings.fixed)
   if (fixed !== '') return `all members must agree on ${fixed}`
   const peers = isNew ? others : others.filter(({ number }) => running.has(number))
   const agreed = peers.length === 0 && !isNew ? '' : formatDifferences(record.settings.agreed, settings.agreed)
-  if (agreed !== '') return `all members must agree on ${agreed}. To change that, stop all of them, and start each with the new setting`
+  if (agreed !== '')
+    return `all members must agree on ${agreed}. To change that, stop all of them, and start each with the new setting`
   for (const other of peers) {
     if (member.address === undefined && other.host !== member.host)
       return `${describeMember(other)} is another machine, which cannot reach this one: start every member with --advertise-address`
@@ -180,7 +203,9 @@ function checkCompatibility(
 
 function formatDifferences(theirs: SharedSettings['fixed'], ours: SharedSettings['fixed']): string {
   const names = Object.keys(ours).filter(name => name in theirs && theirs[name] !== ours[name])
-  return names.map(name => `${name}: the cluster has ${theirs[name] || 'none'}, this kabuki ${ours[name] || 'none'}`).join('; ')
+  return names
+    .map(name => `${name}: the cluster has ${theirs[name] || 'none'}, this kabuki ${ours[name] || 'none'}`)
+    .join('; ')
 }
 
 function findUnreadableResource(
@@ -195,7 +220,8 @@ function findUnreadableResource(
 
 /** Parses the record, or returns an error message. */
 export function parseClusterRecord(text: string): ClusterRecord | string {
-  const damaged = 'its record of the cluster is damaged, or was not written by kabuki: restore etcd, or choose another --etcd-prefix'
+  const damaged =
+    'its record of the cluster is damaged, or was not written by kabuki: restore etcd, or choose another --etcd-prefix'
   let parsed: Partial<ClusterRecord> | null
   try {
     parsed = JSON.parse(text)
@@ -206,7 +232,12 @@ export function parseClusterRecord(text: string): ClusterRecord | string {
   if (parsed.format !== recordFormat)
     return `the cluster there has format ${parsed.format}, and this kabuki reads format ${recordFormat}: install the version of kabuki that its members run`
   const { id, authority, settings, members } = parsed
-  const isComplete = typeof id === 'string' && typeof authority === 'string' && settings?.fixed && settings.agreed && Array.isArray(members)
+  const isComplete =
+    typeof id === 'string' &&
+    typeof authority === 'string' &&
+    settings?.fixed &&
+    settings.agreed &&
+    Array.isArray(members)
   return isComplete && members.every(member => Number.isInteger(member?.number)) ? (parsed as ClusterRecord) : damaged
 }
 

@@ -1,7 +1,7 @@
 // Maintains this process's membership in a cluster on an external etcd, from before its first write until it stops.
 //
-// A rejected start writes nothing. No two processes hold the same member number. A process that was cut off or paused, and has lost its
-// number, learns that within one heartbeat of reaching etcd again.
+// A rejected start writes nothing. No two processes hold the same member number. A process that was cut off or paused,
+// and has lost its number, learns that within one heartbeat of reaching etcd again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberLine } from '../../../kubernetes/health/index.js'
@@ -23,7 +23,15 @@ import {
   recordFormat
 } from './membership-record-and-join-rules.js'
 import { type MemberPresence, ownPresence } from './presence-lease.js'
-import { digestOf, keyDigest, loadStoredKeys, type MemberKeys, readCaDigest, readKeys, storeKeys } from './shared-cluster-keys.js'
+import {
+  digestOf,
+  keyDigest,
+  loadStoredKeys,
+  type MemberKeys,
+  readCaDigest,
+  readKeys,
+  storeKeys
+} from './shared-cluster-keys.js'
 
 const heartbeatIntervalMs = 2_000
 /** The timeout for each etcd endpoint when listing the members or stopping. */
@@ -44,7 +52,9 @@ export class Membership {
   #dataDir: string | undefined
   #lease = 0
   #lastSnapshot: MembershipSnapshot | undefined
-  #joined: { readonly credentials: ClusterCredentials; readonly presence: MemberPresence; readonly cluster: string } | undefined
+  #joined:
+    | { readonly credentials: ClusterCredentials; readonly presence: MemberPresence; readonly cluster: string }
+    | undefined
 
   private constructor(etcd: EtcdStorageArgs, shape: ClusterConfig, options: ClusterOptions) {
     const { dataDir, memberKeys, port = 0 } = options
@@ -73,7 +83,12 @@ export class Membership {
    * Checks that this process may join, without writing to disk or etcd. If it may not, this throws an error with advice
    * for the user.
    */
-  static async prepareJoin(etcd: EtcdStorageArgs, shape: ClusterConfig, options: ClusterOptions, signal: AbortSignal): Promise<Membership> {
+  static async prepareJoin(
+    etcd: EtcdStorageArgs,
+    shape: ClusterConfig,
+    options: ClusterOptions,
+    signal: AbortSignal
+  ): Promise<Membership> {
     const membership = new Membership(etcd, shape, options)
     signal.addEventListener('abort', () => membership.#abortController.abort())
     try {
@@ -105,9 +120,19 @@ export class Membership {
    * Claims a member number, and returns the data directory's metadata with the cluster ID added. Throws an error with
    * advice for the user.
    */
-  async join(dataDir: string, facts: ClusterFacts, port: number, credentials: ClusterCredentials): Promise<ClusterFacts> {
+  async join(
+    dataDir: string,
+    facts: ClusterFacts,
+    port: number,
+    credentials: ClusterCredentials
+  ): Promise<ClusterFacts> {
     this.#dataDir = dataDir
-    this.#startup = { ...this.#startup, facts, port, authority: keyDigest(credentials.pki?.caPem ?? credentials.rootCaPem) }
+    this.#startup = {
+      ...this.#startup,
+      facts,
+      port,
+      authority: keyDigest(credentials.pki?.caPem ?? credentials.rootCaPem)
+    }
     // Write the ID to disk first, so that after a crash the directory still matches its entry in the cluster record.
     writeFacts(dataDir, facts)
     if (this.keys !== undefined) storeKeys(dataDir, this.keys)
@@ -118,10 +143,16 @@ export class Membership {
     })
     this.number = number
     this.#joined = { credentials, presence, cluster: record.id }
-    return this.#updateFacts({ memberOf: record.id, ...((this.#startup.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) })
+    return this.#updateFacts({
+      memberOf: record.id,
+      ...((this.#startup.options.timeScale ?? 1) !== 1 && { isClockMoved: true })
+    })
   }
 
-  /** Renews this member's presence until `leave` is called. If the process loses its membership, this resolves with the reason. */
+  /**
+   * Renews this member's presence until `leave` is called. If the process loses its membership, this resolves with the
+   * reason.
+   */
   async keepAlive(): Promise<string | undefined> {
     const { signal } = this.#abortController
     while (!signal.aborted) {
@@ -149,7 +180,8 @@ export class Membership {
       host,
       ...(address !== undefined && { address }),
       api: `https://${address ?? '127.0.0.1'}:${port}`,
-      state: number === this.number ? 'running' : fresh === undefined ? 'unknown' : running.has(number) ? 'running' : 'down',
+      state:
+        number === this.number ? 'running' : fresh === undefined ? 'unknown' : running.has(number) ? 'running' : 'down',
       isSelf: number === this.number
     }))
   }
@@ -159,7 +191,13 @@ export class Membership {
     const { credentials, cluster } = this.#joined as { credentials: ClusterCredentials; cluster: string }
     const { pki, signingKeyPem } = credentials
     if (pki === undefined) throw new Error('this cluster has no CA of its own')
-    const keys = { format: recordFormat, cluster, authority: pki.authority, frontProxyAuthority: pki.frontProxyAuthority, signingKeyPem }
+    const keys = {
+      format: recordFormat,
+      cluster,
+      authority: pki.authority,
+      frontProxyAuthority: pki.frontProxyAuthority,
+      signingKeyPem
+    }
     await this.#updateRecord(({ record }) => {
       const { aloneBecause } = candidateOf(this.#startup)
       if (aloneBecause !== undefined) throw new Error(`this cluster cannot have a second member: ${aloneBecause}`)
@@ -177,14 +215,18 @@ export class Membership {
    * its number is not reused.
    */
   async remove(number: number, clean: () => Promise<void>): Promise<void> {
-    if (number === this.number) throw new Error(`this is member ${number}: stop it, and remove it through another member`)
+    if (number === this.number)
+      throw new Error(`this is member ${number}: stop it, and remove it through another member`)
     await this.#updateRecord(async ({ record, leases }) => {
       const member = record.members.find(other => other.number === number)
       if (member === undefined) throw new Error(`there is no member ${number}: \`kabuki member list\` lists them`)
       const lease = leases.get(number)
       if (lease !== undefined && (await this.#registry.isHeld(lease)))
         throw new Error(`${describeMember(member)} is running: stop it first`)
-      return { ...record, members: record.members.map(other => (other === member ? { ...other, isRemoved: true } : other)) }
+      return {
+        ...record,
+        members: record.members.map(other => (other === member ? { ...other, isRemoved: true } : other))
+      }
     })
     await clean()
     await this.#updateRecord(({ record }) => ({
@@ -198,7 +240,10 @@ export class Membership {
     if (this.keys !== undefined) this.#checkSingleMember(await this.#read(), reason)
   }
 
-  /** Must be called before the clock is moved. It prevents new members from joining, and throws if there already are other members. */
+  /**
+   * Must be called before the clock is moved. It prevents new members from joining, and throws if there already are
+   * other members.
+   */
   async recordClockChange(): Promise<void> {
     // No process can join a cluster whose keys were never exported, so its clock can be moved even while etcd is down.
     if (this.keys !== undefined && this.#startup.facts?.isClockMoved !== true)
@@ -237,20 +282,29 @@ export class Membership {
    * Decides whether this process may join. If only a running member prevents it, that member may have just died, so
    * this waits to see whether its lease expires.
    */
-  async #decideAdmission({ record, leases }: MembershipSnapshot, onProgress?: (step: string) => void): Promise<JoinResult | string> {
+  async #decideAdmission(
+    { record, leases }: MembershipSnapshot,
+    onProgress?: (step: string) => void
+  ): Promise<JoinResult | string> {
     const candidate = candidateOf(this.#startup)
     const running = new Set([...leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
     const admitted = admitMember({ record, running }, candidate)
-    if (typeof admitted !== 'string' || typeof admitMember({ record, running: new Set() }, candidate) === 'string') return admitted
+    if (typeof admitted !== 'string' || typeof admitMember({ record, running: new Set() }, candidate) === 'string')
+      return admitted
     onProgress?.(`waiting up to ${leaseSeconds} s to see whether the member recorded in etcd is still running`)
     const watched = [...running].map(async number => {
-      if (!(await this.#registry.isHeld(leases.get(number) as number, this.#abortController.signal))) running.delete(number)
+      if (!(await this.#registry.isHeld(leases.get(number) as number, this.#abortController.signal)))
+        running.delete(number)
     })
     await Promise.all(watched)
     return admitMember({ record, running }, candidate)
   }
 
-  async #writePresence(reading: MembershipSnapshot, { record, number }: JoinResult, presence: MemberPresence): Promise<boolean> {
+  async #writePresence(
+    reading: MembershipSnapshot,
+    { record, number }: JoinResult,
+    presence: MemberPresence
+  ): Promise<boolean> {
     if (this.#lease === 0 || !(await this.#registry.renew(this.#lease))) this.#lease = await this.#registry.grant()
     this.#lastSnapshot = { ...reading, record }
     return this.#registry.write(reading, record, { number, presence, lease: this.#lease })
@@ -273,7 +327,9 @@ export class Membership {
 
   /** Updates the cluster record. `change` returns undefined to leave it unchanged. */
   async #updateRecord(
-    change: (reading: MembershipSnapshot & { readonly record: ClusterRecord }) => ClusterRecord | undefined | Promise<ClusterRecord>
+    change: (
+      reading: MembershipSnapshot & { readonly record: ClusterRecord }
+    ) => ClusterRecord | undefined | Promise<ClusterRecord>
   ): Promise<void> {
     await this.#withRetries(async () => {
       const reading = await this.#read()

@@ -1,5 +1,5 @@
-// The keys that all members of a cluster share, as `kabuki member keys` exports them. They give full control of the cluster. Each member
-// stores a copy and signs its own certificates with these CAs.
+// The keys that all members of a cluster share, as `kabuki member keys` exports them. They give full control of the
+// cluster. Each member stores a copy and signs its own certificates with these CAs.
 
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -24,13 +24,16 @@ export function readKeys(file: string): MemberKeys {
     keys = JSON.parse(fs.readFileSync(file, 'utf8'))
     if (keys.format > recordFormat) throw Object.assign(new Error(), { isNewer: true })
     const pairs = [keys.authority, keys.frontProxyAuthority]
-    const keysMatch = pairs.every(({ certPem, keyPem }) => new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
+    const keysMatch = pairs.every(({ certPem, keyPem }) =>
+      new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem))
+    )
     if (!keysMatch || keys.format !== recordFormat || typeof keys.cluster !== 'string') throw new Error()
     createPrivateKey(keys.signingKeyPem)
     validFromMs = Date.parse(new X509Certificate(keys.authority.certPem).validFrom)
   } catch (error) {
     const { code, syscall, isNewer } = error as NodeJS.ErrnoException & { isNewer?: true }
-    if (isNewer) throw new Error(`${file} was written by a later kabuki: install the version that the other members run`)
+    if (isNewer)
+      throw new Error(`${file} was written by a later kabuki: install the version that the other members run`)
     throw new Error(
       `${file} ${syscall === undefined ? 'does not hold the keys of a cluster' : `cannot be read (${code})`}: \`kabuki member keys FILE\` on a member writes them`
     )

@@ -1,9 +1,11 @@
 // Lets the user remove a data directory in which containers wrote as other users.
 //
-// Removing a file only needs access to its directory. So on shutdown, each directory that the user cannot empty is given to the user, and
-// its owner and mode are saved for the next start. Both steps run as root of the cluster's user namespace.
+// Removing a file only needs access to its directory. So on shutdown, each directory that the user cannot empty is
+// given to the user, and its owner and mode are saved for the next start. Both steps run as root of the cluster's user
+// namespace.
 //
-// Pods control these directories, so names are treated as bytes (Latin-1), links are not followed, and nothing below `depthMax` is changed.
+// Pods control these directories, so names are treated as bytes (Latin-1), links are not followed, and nothing below
+// `depthMax` is changed.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -52,7 +54,8 @@ export function restoreDirectoryOwners(dataDir: string, uids: number): void {
   const file = path.join(dataDir, recordsFile)
   if (!fs.existsSync(file)) return
   const records = fs.readFileSync(file, 'utf8').split('\n').flatMap(parseRecords)
-  const hasUnmappedOwner = ({ was, below }: OwnershipRecord): boolean => (was?.uid ?? 0) >= uids || below.some(hasUnmappedOwner)
+  const hasUnmappedOwner = ({ was, below }: OwnershipRecord): boolean =>
+    (was?.uid ?? 0) >= uids || below.some(hasUnmappedOwner)
   if (records.some(hasUnmappedOwner))
     throw new Error(
       `volumes in ${dataDir} belong to users that containers cannot have now: restore this user's range in /etc/subuid and newuidmap, or choose another --data-dir`
@@ -82,13 +85,18 @@ function collectRecords(parent: PathHandle, levels: number): readonly OwnershipR
     withDirectory(parent, name, directory => {
       const { uid, mode } = directory.stats
       const below = collectRecords(directory, levels - 1)
-      if (uid !== 0 || (mode & ownerRwx) !== ownerRwx) records.push({ name, was: { uid, mode: mode & modeMask }, below })
+      if (uid !== 0 || (mode & ownerRwx) !== ownerRwx)
+        records.push({ name, was: { uid, mode: mode & modeMask }, below })
       else if (below.length > 0) records.push({ name, below })
     })
   return records
 }
 
-function applyOwnership(parent: PathHandle, records: readonly OwnershipRecord[], accessOf: (was: Access) => Access): void {
+function applyOwnership(
+  parent: PathHandle,
+  records: readonly OwnershipRecord[],
+  accessOf: (was: Access) => Access
+): void {
   for (const { name, was, below } of records)
     withDirectory(parent, name, directory => {
       applyOwnership(directory, below, accessOf)

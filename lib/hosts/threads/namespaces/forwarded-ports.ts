@@ -1,7 +1,8 @@
 // Forwards ports of an address in the cluster's namespace to the host's 127.0.0.1, for real pods.
 //
-// The kernel completes a handshake before Node sees the connection. So a port is open in the namespace only while the host listens on it,
-// and otherwise the kernel refuses. This reads the host's socket table, because a server would notice a probe.
+// The kernel completes a handshake before Node sees the connection. So a port is open in the namespace only while the
+// host listens on it, and otherwise the kernel refuses. This reads the host's socket table, because a server would
+// notice a probe.
 
 import * as fs from 'node:fs'
 import * as net from 'node:net'
@@ -31,7 +32,9 @@ export async function forwardPorts(sockets: SocketSource, address: string, ports
     for (const port of ports) {
       if (servers.has(port) || !listening.includes(port)) continue
       // This fails while a pod with `hostNetwork` has the port.
-      const server = await sockets.request<net.Server>({ transport: 'TCP', address, port, listens: true }).catch(() => undefined)
+      const server = await sockets
+        .request<net.Server>({ transport: 'TCP', address, port, listens: true })
+        .catch(() => undefined)
       if (server === undefined) continue
       server.maxConnections = connectionsMax
       server.on('connection', client => forward(client, port))

@@ -1,5 +1,5 @@
-// Forwards host ports to listeners in the cluster's namespace. The ports are on loopback, except for the advertised API.
-// Backpressure and half-closes are passed on, and when one side breaks, the other is reset.
+// Forwards host ports to listeners in the cluster's namespace. The ports are on loopback, except for the advertised
+// API. Backpressure and half-closes are passed on, and when one side breaks, the other is reset.
 
 import * as dgram from 'node:dgram'
 import { once } from 'node:events'
@@ -32,15 +32,24 @@ export class HostListeners {
     this.#sockets = sockets
   }
 
-  /** Listens on the first of the requested addresses that is available. Rejects with the system error for the last address. */
+  /**
+   * Listens on the first of the requested addresses that is available. Rejects with the system error for the last
+   * address.
+   */
   async open({ transport, places, target, isAdvertised = false }: HostListenRequest): Promise<OpenListener> {
     const key = target && `${transport} ${target.address} ${target.port}`
-    // A target has only one listener. Any previous listener must therefore be gone, even if we have not been notified yet.
+    // A target has only one listener. Any previous listener must therefore be gone, even if we have not been notified
+    // yet.
     if (key !== undefined) this.#byTarget.get(key)?.close()
     let failure: unknown = new Error('the relay listens on loopback addresses only')
-    for (const place of places.filter(({ address }) => net.isIPv4(address) && (isAdvertised || address.startsWith('127.')))) {
+    for (const place of places.filter(
+      ({ address }) => net.isIPv4(address) && (isAdvertised || address.startsWith('127.'))
+    )) {
       try {
-        return this.#register(key, await (transport === 'TCP' ? this.#openTcp(place, target, isAdvertised) : this.#openUdp(place, target)))
+        return this.#register(
+          key,
+          await (transport === 'TCP' ? this.#openTcp(place, target, isAdvertised) : this.#openUdp(place, target))
+        )
       } catch (error) {
         failure = error
       }
@@ -61,7 +70,11 @@ export class HostListeners {
     return opened
   }
 
-  async #openTcp({ address, port }: SocketAddress, target: SocketAddress | undefined, isAdvertised: boolean): Promise<OpenListener> {
+  async #openTcp(
+    { address, port }: SocketAddress,
+    target: SocketAddress | undefined,
+    isAdvertised: boolean
+  ): Promise<OpenListener> {
     const server = net.createServer({ allowHalfOpen: true, noDelay: true }, client => {
       if (target === undefined) return void client.destroy()
       client.on('error', () => undefined)

@@ -1,5 +1,5 @@
-// The outer process's side of lib/io/network/host-relay.ts. It dials, listens and runs credential helpers on the host for the cluster's
-// threads. Every request needs the token.
+// The outer process's side of lib/io/network/host-relay.ts. It dials, listens and runs credential helpers on the host
+// for the cluster's threads. Every request needs the token.
 
 import { execFile } from 'node:child_process'
 import { timingSafeEqual } from 'node:crypto'
@@ -32,7 +32,8 @@ export function serveRelay(server: net.Server, token: string, sockets: SocketSou
       if (request === undefined) return void socket.destroy()
       handleRequest(socket, request, listeners, sockets).catch(
         (error: NodeJS.ErrnoException & { readonly errors?: readonly NodeJS.ErrnoException[] }) => {
-          const { code = 'EINVAL', message } = error.errors?.[0] ?? error // A name with several addresses fails with an error for each.
+          // A name with several addresses fails with an error for each.
+          const { code = 'EINVAL', message } = error.errors?.[0] ?? error
           reply(socket, { code, message }).destroySoon()
         }
       )
@@ -43,7 +44,9 @@ export function serveRelay(server: net.Server, token: string, sockets: SocketSou
 function parseRequest(line: string, token: string): RelayRequest | undefined {
   try {
     const request = JSON.parse(line)
-    return typeof request.token === 'string' && timingSafeEqual(Buffer.from(request.token), Buffer.from(token)) ? request : undefined
+    return typeof request.token === 'string' && timingSafeEqual(Buffer.from(request.token), Buffer.from(token))
+      ? request
+      : undefined
   } catch {
     return undefined
   }
@@ -54,7 +57,12 @@ function reply(socket: net.Socket, response: RelayReply<unknown>): net.Socket {
   return socket
 }
 
-async function handleRequest(socket: net.Socket, request: RelayRequest, listeners: HostListeners, sockets: SocketSource): Promise<void> {
+async function handleRequest(
+  socket: net.Socket,
+  request: RelayRequest,
+  listeners: HostListeners,
+  sockets: SocketSource
+): Promise<void> {
   if ('dial' in request) return dial(socket, request.dial)
   if ('forward' in request) {
     void forwardPorts(sockets, request.forward.address, request.forward.ports)
@@ -75,7 +83,8 @@ async function handleRequest(socket: net.Socket, request: RelayRequest, listener
 const dial = (socket: net.Socket, { host, port }: { readonly host: string; readonly port: number }): Promise<void> =>
   new Promise((resolve, reject) => {
     const remote = net.connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: dialTimeoutMs })
-    const giveUp = (): void => void remote.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
+    const giveUp = (): void =>
+      void remote.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
     // The client sends nothing before the reply, so the end of its stream means that it has gone away.
     socket.on('end', giveUp).on('close', giveUp).read(0)
     remote.on('error', reject).on('timeout', giveUp)
@@ -87,11 +96,16 @@ const dial = (socket: net.Socket, { host, port }: { readonly host: string; reado
     })
   })
 
-const runCredentialHelper = ({ argv: [program = '', ...args], input }: Extract<RelayRequest, { run: unknown }>['run']) =>
+const runCredentialHelper = ({
+  argv: [program = '', ...args],
+  input
+}: Extract<RelayRequest, { run: unknown }>['run']) =>
   new Promise((resolve, reject) => {
     if (!credentialHelperPattern.test(program)) throw new Error(`${program} is not a credential helper`)
     const child = execFile(program, args, { timeout: runTimeoutMs, maxBuffer: outputBytesMax }, (error, stdout) =>
-      typeof error?.code === 'string' ? reject(error) : resolve({ code: error === null ? 0 : (error.code ?? 1), stdout })
+      typeof error?.code === 'string'
+        ? reject(error)
+        : resolve({ code: error === null ? 0 : (error.code ?? 1), stdout })
     )
     child.stdin?.on('error', () => undefined).end(input)
   })

@@ -1,5 +1,5 @@
-// Gives a cluster with real containers its own user, mount and network namespaces. The outer process creates them and stays on the host's
-// network; the inner process runs the cluster.
+// Gives a cluster with real containers its own user, mount and network namespaces. The outer process creates them and
+// stays on the host's network; the inner process runs the cluster.
 
 export { makeDirectoriesRemovable } from './directory-ownership.js'
 export { connectToOuterProcess, notifyReady, setClientAddressTable } from './inner-process.js'

@@ -1,7 +1,8 @@
-// The process inside the cluster's namespaces, and its IPC protocol with the outer process. It exits whenever the outer process does.
+// The process inside the cluster's namespaces, and its IPC protocol with the outer process. It exits whenever the outer
+// process does.
 //
-// A socket stays in the network namespace where it was created. So this process creates the relay's sockets and hands them out, and no
-// traffic passes through its main thread.
+// A socket stays in the network namespace where it was created. So this process creates the relay's sockets and hands
+// them out, and no traffic passes through its main thread.
 
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
@@ -49,14 +50,17 @@ export const notifyReady = (kubeconfig: string): Promise<void> => send({ type: '
 
 let clientAddresses: AddressTable | undefined
 
-/** After this call, a remote client's connections come from the loopback address that this table assigns to that client. */
+/**
+ * After this call, a remote client's connections come from the loopback address that this table assigns to that client.
+ */
 export function setClientAddressTable(addresses: AddressTable): void {
   clientAddresses = addresses
 }
 
 function sendTcpSocket({ id, address, port, client }: SocketRequest): void {
   const localAddress = client && clientAddresses?.lend(client)
-  // The socket is paused so that any data that the server sends first stays in the kernel until the outer process reads it.
+  // The socket is paused so that any data that the server sends first stays in the kernel until the outer process reads
+  // it.
   const socket = new net.Socket().pause()
   socket.on('error', () => void send({ type: 'socket', id }))
   socket.connect(
@@ -68,7 +72,10 @@ function sendTcpSocket({ id, address, port, client }: SocketRequest): void {
 function sendTcpServer({ id, address, port }: SocketRequest): void {
   const server = net.createServer(early => early.on('error', () => undefined).resetAndDestroy())
   server.on('error', () => void send({ type: 'socket', id }))
-  server.listen({ host: address, port, exclusive: true }, () => void send({ type: 'socket', id }, server).then(() => server.close()))
+  server.listen(
+    { host: address, port, exclusive: true },
+    () => void send({ type: 'socket', id }, server).then(() => server.close())
+  )
 }
 
 function sendUdpSocket({ id, address }: SocketRequest): void {

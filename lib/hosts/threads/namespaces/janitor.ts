@@ -1,7 +1,7 @@
 // A shell in the cluster's user namespace that outlives the inner process and cleans up if that is killed.
 //
-// A temporary directory is always removed, and a permanent one is left removable by the user (directory-ownership.ts). A file lock makes the next
-// cluster in that directory wait for the previous janitor.
+// A temporary directory is always removed, and a permanent one is left removable by the user (directory-ownership.ts).
+// A file lock makes the next cluster in that directory wait for the previous janitor.
 
 import { spawn } from 'node:child_process'
 import * as path from 'node:path'
@@ -38,7 +38,8 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
   const hasOwners = !isTemporary && idMapping().kind !== 'root' // Root can remove files regardless of their owner.
   const lock = ['--no-fork', '--timeout', String(lockSeconds), path.join(dataDir, 'janitor.lock')]
   const args = [process.execPath, program, hasOwners ? dataDir : '', ...folders, ...(isTemporary ? [dataDir] : [])]
-  // The janitor inherits stderr, so a parent process that waits for the cluster's stderr to close also waits for the janitor.
+  // The janitor inherits stderr, so a parent process that waits for the cluster's stderr to close also waits for the
+  // janitor.
   const child = spawn('flock', [...lock, '/bin/sh', '-c', script, 'janitor', ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
@@ -48,7 +49,9 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
   await new Promise((resolve, reject) => {
     child.once('error', reject).stdout.once('data', resolve)
     void exited.then(() =>
-      reject(new Error(`${dataDir} cannot be locked: wait until its last cluster is gone, or choose another with --data-dir`))
+      reject(
+        new Error(`${dataDir} cannot be locked: wait until its last cluster is gone, or choose another with --data-dir`)
+      )
     )
   })
   const dismiss = (): Promise<void> => {

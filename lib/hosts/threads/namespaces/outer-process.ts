@@ -35,7 +35,9 @@ export async function startInnerProcess(args: readonly string[], warn: (text: st
     prepare: `ip link set lo up; ${resolverScript()}`,
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...launchEnv(process.env), [outerPidVariable]: String(process.pid) },
-    detached: true // Because it is detached, the inner process receives Ctrl-C only once, from this process, and its children never do.
+    // Because it is detached, the inner process receives Ctrl-C only once, from this process, and its children never
+    // do.
+    detached: true
   })
   let isStopRequested = false
   const forwardSignal = (signal: NodeJS.Signals): void => {
@@ -53,9 +55,12 @@ export async function startInnerProcess(args: readonly string[], warn: (text: st
         'Install uidmap, and give this user a range in /etc/subuid and /etc/subgid'
     )
   if (findTool('script') === undefined)
-    warn('containers get no terminal, as for `kubectl exec -it`: install `script` (util-linux-script on Fedora, bsdutils on Debian)')
+    warn(
+      'containers get no terminal, as for `kubectl exec -it`: install `script` (util-linux-script on Fedora, bsdutils on Debian)'
+    )
   openGateway(child.pid as number).catch((error: Error) => {
-    if (child.connected) warn(`pods reach nothing outside the cluster (images are pulled all the same): ${error.message}`)
+    if (child.connected)
+      warn(`pods reach nothing outside the cluster (images are pulled all the same): ${error.message}`)
   })
   return { ready, exited, stop: () => void (isStopRequested || forwardSignal('SIGTERM')) }
 }

@@ -1,7 +1,8 @@
 // Connects pods to the outside network. slirp4netns or pasta turns their packets into connections from the host.
 //
-// The tap device is in an intermediate namespace, because a `hostNetwork` pod could change routes or forge packets in the cluster's. There
-// the kernel drops packets to loopback, and routes reject the host's other addresses and link-local ones, where clouds serve credentials.
+// The tap device is in an intermediate namespace, because a `hostNetwork` pod could change routes or forge packets in
+// the cluster's. There the kernel drops packets to loopback, and routes reject the host's other addresses and
+// link-local ones, where clouds serve credentials.
 //
 //   cluster: tap0 ── veth ── gateway: out0 ── slirp4netns ── host
 //
@@ -50,7 +51,8 @@ exec ip -force -batch -`
 const egressCommands: Readonly<Record<string, (gateway: number) => string>> = {
   slirp4netns: gateway =>
     `exec slirp4netns --configure --mtu=${mtu} --disable-host-loopback --exit-fd=0 --ready-fd=3 ${gateway} out0 3>&1 >&2`,
-  pasta: gateway => `pasta --foreground --quiet --runas ${process.getuid?.()}:${process.getgid?.()} --config-net --ipv4-only --mtu ${mtu} \
+  pasta:
+    gateway => `pasta --foreground --quiet --runas ${process.getuid?.()}:${process.getgid?.()} --config-net --ipv4-only --mtu ${mtu} \
 --ns-ifname out0 --address ${slirpSubnet}.100 --netmask 24 --gateway ${slirpSubnet}.2 --no-map-gw --dns-forward ${slirpSubnet}.3 \
 --tcp-ports none --udp-ports none --tcp-ns none --udp-ns none ${gateway} >&2 &
 pasta=$!; exec 3<&0
@@ -59,7 +61,10 @@ until grep -q '^out0.00000000' /proc/${gateway}/net/route; do kill -0 $pasta 2>&
 echo ready; wait $pasta`
 }
 
-/** Starts the gateway. `clusterPid` is the PID of the inner process. Rejects with an error that says what to install or do. */
+/**
+ * Starts the gateway. `clusterPid` is the PID of the inner process. Rejects with an error that says what to install or
+ * do.
+ */
 export async function openGateway(clusterPid: number): Promise<void> {
   const [, command] = Object.entries(egressCommands).find(([tool]) => findTool(tool) !== undefined) ?? []
   if (command === undefined) throw new Error('install slirp4netns or pasta')
@@ -70,7 +75,14 @@ export async function openGateway(clusterPid: number): Promise<void> {
   })
   let blockedAddresses = hostAddresses()
   const enter = ['--target', String(clusterPid), '--user', '--preserve-credentials']
-  const gateway = await spawnUntilReady('nsenter', [...enter, 'unshare', '--net', '/bin/sh', '-c', gatewayScript(clusterPid)])
+  const gateway = await spawnUntilReady('nsenter', [
+    ...enter,
+    'unshare',
+    '--net',
+    '/bin/sh',
+    '-c',
+    gatewayScript(clusterPid)
+  ])
   await spawnUntilReady('/bin/sh', ['-c', command(gateway.pid as number)]).catch(error => {
     gateway.stdin?.end()
     throw error
@@ -125,6 +137,8 @@ function spawnUntilReady(program: string, args: readonly string[]): Promise<Chil
  */
 function hostAddresses(): readonly string[] {
   const trie = fs.readFileSync('/proc/net/fib_trie', 'latin1')
-  const local = [...trie.matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/(\d+) host LOCAL/g)].map(([, address, bits]) => `${address}/${bits}`)
+  const local = [...trie.matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/(\d+) host LOCAL/g)].map(
+    ([, address, bits]) => `${address}/${bits}`
+  )
   return [...new Set(local)].filter(range => !range.startsWith('127.') && !range.startsWith(`${slirpSubnet}.`))
 }

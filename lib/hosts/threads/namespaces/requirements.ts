@@ -48,7 +48,9 @@ export function missingToolsText(hasTool: (tool: string) => boolean): string | u
   if (missing.length === 0) return undefined
   const manager = packageManagers.find(({ tool }) => hasTool(tool))
   const names: Readonly<Record<string, string>> = manager?.names ?? {}
-  const packages = [...new Set(missing.map(tool => packageOf[tool] as string).map(name => names[name] ?? name))].join(' ')
+  const packages = [...new Set(missing.map(tool => packageOf[tool] as string).map(name => names[name] ?? name))].join(
+    ' '
+  )
   const advice = manager === undefined ? `install ${packages}` : `run \`sudo ${manager.install} ${packages}\``
   return `--runtime runc needs ${missing.join(', ')}, which this system lacks: ${advice}`
 }

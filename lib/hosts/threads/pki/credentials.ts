@@ -1,5 +1,6 @@
-// Chooses the API's serving certificate, trusted client CAs and token signing keys, from the cluster's own and the user's. Creating a CA
-// takes a third of a second, so it is skipped if the user provides everything and needs no administrator.
+// Chooses the API's serving certificate, trusted client CAs and token signing keys, from the cluster's own and the
+// user's. Creating a CA takes a third of a second, so it is skipped if the user provides everything and needs no
+// administrator.
 
 import * as path from 'node:path'
 import { createSecureContext } from 'node:tls'
@@ -13,9 +14,14 @@ export interface ProvidedCredentials {
   readonly server?: { readonly certPem: string; readonly keyPem: string }
   /** The CAs from --client-ca-file. They authenticate clients in addition to the cluster's own CA. */
   readonly clientCaPem?: string
-  /** From --service-account-signing-key-file and --service-account-issuer. The first issuer signs tokens; all are accepted. */
+  /**
+   * From --service-account-signing-key-file and --service-account-issuer. The first issuer signs tokens; all are
+   * accepted.
+   */
   readonly tokens?: { readonly signingKeyPem: string; readonly issuers: readonly string[] }
-  /** Whether the cluster needs an administrator. Without one there is no kubeconfig and no dashboard. Defaults to true. */
+  /**
+   * Whether the cluster needs an administrator. Without one there is no kubeconfig and no dashboard. Defaults to true.
+   */
   readonly hasAdministrator?: boolean
 }
 
@@ -65,4 +71,5 @@ function checkKeyPair({ certPem, keyPem }: NonNullable<ProvidedCredentials['serv
   }
 }
 
-const concatPem = (own: string, other: string | undefined): string => (other === undefined ? own : `${own.trimEnd()}\n${other}`)
+const concatPem = (own: string, other: string | undefined): string =>
+  other === undefined ? own : `${own.trimEnd()}\n${other}`

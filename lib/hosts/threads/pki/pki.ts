@@ -1,13 +1,19 @@
-// Creates a CA, the API server's serving certificate and the administrator's client certificate, in a directory that only its owner can
-// read.
+// Creates a CA, the API server's serving certificate and the administrator's client certificate, in a directory that
+// only its owner can read.
 //
-// They are reused while they are valid and cover the requested names. A new CA also replaces everything that the old one signed.
+// They are reused while they are valid and cover the requested names. A new CA also replaces everything that the old
+// one signed.
 
 import { createPublicKey, sign, X509Certificate } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { type CertificateAndKey, type LeafSubject, makeAuthority, makeLeaf } from '../../../io/crypto/node/x509/index.js'
+import {
+  type CertificateAndKey,
+  type LeafSubject,
+  makeAuthority,
+  makeLeaf
+} from '../../../io/crypto/node/x509/index.js'
 import { replaceFile } from '../../../runtime/platform/index.js'
 
 export interface PkiOptions {
@@ -67,12 +73,19 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
   const ensureAuthority = (file: string, provided: CertificateAndKey | undefined): CertificateAndKey => {
     const stored = readKeyPair(directory, file)
     if (provided !== undefined)
-      return stored?.certPem === provided.certPem && stored.keyPem === provided.keyPem ? stored : writeKeyPair(directory, file, provided)
+      return stored?.certPem === provided.certPem && stored.keyPem === provided.keyPem
+        ? stored
+        : writeKeyPair(directory, file, provided)
     if (stored !== undefined && isIssuedBy(stored, stored) && isCurrent(stored, [], nowMs)) return stored
     return writeKeyPair(directory, file, makeAuthority(validityPeriod(nowMs, authorityDays)))
   }
   const authority = ensureAuthority('ca', shared?.authority)
-  const ensureLeaf = (file: string, covered: readonly string[], subject: LeafSubject, issuer = authority): CertificateAndKey => {
+  const ensureLeaf = (
+    file: string,
+    covered: readonly string[],
+    subject: LeafSubject,
+    issuer = authority
+  ): CertificateAndKey => {
     const stored = readKeyPair(directory, file)
     const found = stored !== undefined && isIssuedBy(stored, issuer) ? stored : undefined
     if (found !== undefined && isCurrent(found, covered, nowMs)) return found
@@ -80,19 +93,36 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
     return writeKeyPair(directory, file, makeLeaf(issuer, subject, validityPeriod(nowMs, leafDays), found?.keyPem))
   }
   const server = ensureLeaf('apiserver', names, { commonName: 'kube-apiserver', organizations: [], hosts: names })
-  const admin = ensureLeaf('admin', [], { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] })
+  const admin = ensureLeaf('admin', [], {
+    commonName: 'kubernetes-admin',
+    organizations: ['system:masters'],
+    hosts: []
+  })
   const kubelet = ensureLeaf('kubelet', kubeletNames, { commonName: 'kubelet', organizations: [], hosts: kubeletNames })
   const client = { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'], hosts: [] }
   const kubeletClient = ensureLeaf('apiserver-kubelet-client', [], client)
   const proxyAuthority = ensureAuthority('front-proxy-ca', shared?.frontProxyAuthority)
   const proxy = { commonName: 'front-proxy-client', organizations: [], hosts: [] }
   const frontProxy = { ...ensureLeaf('front-proxy-client', [], proxy, proxyAuthority), caPem: proxyAuthority.certPem }
-  return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy, frontProxyAuthority: proxyAuthority }
+  return {
+    caPem: authority.certPem,
+    authority,
+    server,
+    admin,
+    kubelet,
+    kubeletClient,
+    frontProxy,
+    frontProxyAuthority: proxyAuthority
+  }
 }
 
 /** Issues a serving certificate for a server that the user runs on this machine. */
 export const certifyServer = ({ authority }: Pki, nowMs: number): CertificateAndKey =>
-  makeLeaf(authority, { commonName: 'localhost', organizations: [], hosts: localNames }, validityPeriod(nowMs, leafDays))
+  makeLeaf(
+    authority,
+    { commonName: 'localhost', organizations: [], hosts: localNames },
+    validityPeriod(nowMs, leafDays)
+  )
 
 /** The user and groups in a client certificate. */
 export interface ClientIdentity {
@@ -102,7 +132,11 @@ export interface ClientIdentity {
   readonly keyPem?: string
 }
 
-export const issueClientCertificate = ({ authority }: Pki, { user, groups, keyPem }: ClientIdentity, nowMs: number): CertificateAndKey =>
+export const issueClientCertificate = (
+  { authority }: Pki,
+  { user, groups, keyPem }: ClientIdentity,
+  nowMs: number
+): CertificateAndKey =>
   makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays), keyPem)
 
 /** Returns a bearer token for a user and its groups. The API server checks it in `tokens-for-programs-on-host.ts`. */
@@ -147,7 +181,10 @@ function readKeyPair(directory: string, name: string): CertificateAndKey | undef
   }
 }
 
-/** Writes the key, and then the certificate. A crash in between leaves a mismatched pair, which the next start regenerates. */
+/**
+ * Writes the key, and then the certificate. A crash in between leaves a mismatched pair, which the next start
+ * regenerates.
+ */
 function writeKeyPair(directory: string, name: string, issued: CertificateAndKey): CertificateAndKey {
   writeFileAtomically(join(directory, `${name}.key`), issued.keyPem)
   writeFileAtomically(join(directory, `${name}.crt`), issued.certPem)

@@ -1,7 +1,7 @@
 // Starts the nodes of a large cluster no faster than they become ready.
 //
-// If thousands registered at once, their requests would time out in the queue, and a slow machine would only serve abandoned requests. So
-// the next node starts when one is ready. If none becomes ready for a while, some start anyway.
+// If thousands registered at once, their requests would time out in the queue, and a slow machine would only serve
+// abandoned requests. So the next node starts when one is ready. If none becomes ready for a while, some start anyway.
 
 import type { SupervisorProtocol } from '../../../../actors/catalog.js'
 import { type ClusterTopology, clusterSupervisor } from '../../../kubernetes/topology/index.js'
@@ -13,7 +13,9 @@ const stallTimeoutMs = 10_000
 const requestTimeoutMs = 10_000
 
 export class NodeStartThrottle {
-  /** The nodes that this class starts. This is every node if there are too many to start at once, and otherwise none. */
+  /**
+   * The nodes that this class starts. This is every node if there are too many to start at once, and otherwise none.
+   */
   readonly deferredNodes: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]
@@ -53,7 +55,9 @@ export class NodeStartThrottle {
       const machine = this.#waiting.pop()
       if (machine === undefined) return this.close()
       this.#starting.add(machine)
-      void this.#runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'need', { address: `root/${machine}` })
+      void this.#runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, requestTimeoutMs, 'need', {
+        address: `root/${machine}`
+      })
     }
   }
 }

@@ -1,5 +1,5 @@
-// Computes what a starting cluster is still waiting for. Only the kubelet that changed is examined, so an update costs the same with three
-// nodes as with thousands.
+// Computes what a starting cluster is still waiting for. Only the kubelet that changed is examined, so an update costs
+// the same with three nodes as with thousands.
 
 import { isHeldByOtherMember } from '../../../kubernetes/names/index.js'
 import type { ChildSpec, ClusterTopology } from '../../../kubernetes/topology/index.js'
@@ -34,7 +34,10 @@ export class ClusterReadiness {
 
   /** Returns the milestones that were reached since the last call, in the order in which they usually occur. */
   takeNewMilestones(): readonly string[] {
-    const reached = [...this.#controlPlaneRequirements().flatMap(({ name, isMet }) => (isMet ? [name] : [])), ...this.#nodeMilestones()]
+    const reached = [
+      ...this.#controlPlaneRequirements().flatMap(({ name, isMet }) => (isMet ? [name] : [])),
+      ...this.#nodeMilestones()
+    ]
     const unreported = reached.filter(name => !this.#reported.has(name))
     for (const name of unreported) this.#reported.add(name)
     return unreported
@@ -60,9 +63,14 @@ export class ClusterReadiness {
     )
   }
 
-  /** Describes a webhook that rejects the writes of Leases or Nodes, once all API servers serve the request that deletes it. */
+  /**
+   * Describes a webhook that rejects the writes of Leases or Nodes, once all API servers serve the request that deletes
+   * it.
+   */
   get blockingWebhook(): string | undefined {
-    const servers = this.#controlPlane.filter(({ actor }) => actor === 'apiserver').map(({ address }) => this.#factsOf(address))
+    const servers = this.#controlPlane
+      .filter(({ actor }) => actor === 'apiserver')
+      .map(({ address }) => this.#factsOf(address))
     if (!servers.every(facts => facts?.ready === true)) return undefined
     return servers.find(facts => facts?.webhookBlocksStart === true)?.webhookProblem?.toString()
   }
@@ -71,7 +79,9 @@ export class ClusterReadiness {
     const unready = this.#kubelets.filter(address => !this.#isReady(address))
     const unmet = this.#controlPlaneRequirements().flatMap(({ name, isMet }) => (isMet ? [] : [`not yet: ${name}`]))
     const more = unready.length > listedNodesMax ? [`and ${unready.length - listedNodesMax} more nodes`] : []
-    return [...unmet, ...unready.slice(0, listedNodesMax).map(address => `not yet: ${address} is ready`), ...more].join(', ')
+    return [...unmet, ...unready.slice(0, listedNodesMax).map(address => `not yet: ${address} is ready`), ...more].join(
+      ', '
+    )
   }
 
   /** A full store may take minutes to load. An actor that keeps starting over makes no progress. */
@@ -101,7 +111,9 @@ export class ClusterReadiness {
       const replicas = children.filter(child => child.actor === actor).map(({ address }) => address)
       if (replicas.some(address => isHeldByOtherMember(factsOf(address)?.holder, address)))
         return [{ name: `the ${actor} of another member leads`, isMet: true }]
-      return has(actor) ? [{ name: `the ${actor} leads`, isMet: replicas.some(address => factsOf(address)?.leader === true) }] : []
+      return has(actor)
+        ? [{ name: `the ${actor} leads`, isMet: replicas.some(address => factsOf(address)?.leader === true) }]
+        : []
     }
     return [
       ...(has('store')

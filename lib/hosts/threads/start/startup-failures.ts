@@ -40,15 +40,20 @@ export class StartupFailureDetector {
   constructor(children: readonly ChildSpec[], members: readonly string[], factsOf: FactsLookup) {
     this.#factsOf = factsOf
     this.#actors = new Map(children.map(({ address, actor }) => [address, actor]))
-    this.#members = new Set([...children.filter(({ actor }) => actor === 'store').map(({ address }) => address), ...members])
+    this.#members = new Set([
+      ...children.filter(({ actor }) => actor === 'store').map(({ address }) => address),
+      ...members
+    ])
     for (const { address } of children) this.handleFactsChange(address)
   }
 
   handleFactsChange(address: string): void {
     const facts = this.#factsOf(address)
-    if (facts?.fatal === true && facts.problem !== undefined) this.fatal ??= { kind: 'refused', text: String(facts.problem) }
+    if (facts?.fatal === true && facts.problem !== undefined)
+      this.fatal ??= { kind: 'refused', text: String(facts.problem) }
     if (facts?.ready === true || facts?.appliedIndex !== undefined) this.#crashes.delete(address)
-    if (facts?.role === 'rejoining') this.#warnings.set(address, `${facts.problem}; it copies the state of the other members`)
+    if (facts?.role === 'rejoining')
+      this.#warnings.set(address, `${facts.problem}; it copies the state of the other members`)
     if (facts?.role === 'removed') for (const collection of [this.#members, this.#warnings]) collection.delete(address)
     if (address.endsWith('/store')) this.#checkStoreQuorum()
   }
@@ -110,11 +115,15 @@ export class StartupFailureDetector {
       return
     const problems = [...new Set(unavailable.map(member => this.#memberProblem(member)))]
     const causes = problems
-      .map(problem => `${unavailable.filter(member => this.#memberProblem(member) === problem).join(', ')}: ${problem}.`)
+      .map(
+        problem => `${unavailable.filter(member => this.#memberProblem(member) === problem).join(', ')}: ${problem}.`
+      )
       .join(' ')
     const others = members.filter(member => !unavailable.includes(member))
     const explanation =
-      others.length === 0 ? '' : ` That leaves ${others.join(', ')}: no majority, so acknowledged writes may be missing there.`
+      others.length === 0
+        ? ''
+        : ` That leaves ${others.join(', ')}: no majority, so acknowledged writes may be missing there.`
     this.fatal = { kind: 'store', text: `the store cannot start. ${causes}${explanation}` }
   }
 }

@@ -1,6 +1,7 @@
 // Waits until a cluster is ready, reports progress, and gives up as soon as the start is known to have failed.
 //
-// A cluster that an admission webhook blocks counts as started once its API serves, because only the user can unblock it.
+// A cluster that an admission webhook blocks counts as started once its API serves, because only the user can unblock
+// it.
 
 import type { MachineSpec } from '../../../kubernetes/topology/index.js'
 import type { Runtime } from '../../../runtime/threads/index.js'
@@ -25,7 +26,9 @@ interface WaitOptions {
 /** How long a webhook may reject writes before the wait ends. Its own pod may be about to start. */
 const webhookPatienceMs = 3_000
 
-/** Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted. */
+/**
+ * Resolves with the failure if the start fails, and with undefined once the cluster is ready or the signal is aborted.
+ */
 export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | undefined> {
   const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = options
   const startedMs = performance.now()
@@ -61,7 +64,10 @@ export function waitUntilReady(options: WaitOptions): Promise<StartupFailure | u
     }
     const onTimeout = (): void => {
       const seconds = Math.round((performance.now() - startedMs) / 1000)
-      finish({ kind: 'late', text: [`not ready after ${seconds} s: ${readiness.missing}`, ...failures.problems].join('; ') })
+      finish({
+        kind: 'late',
+        text: [`not ready after ${seconds} s: ${readiness.missing}`, ...failures.problems].join('; ')
+      })
     }
     const onAbort = (): void => finish()
     const finish = (failure?: StartupFailure): void => {

@@ -1,4 +1,5 @@
-// Sends JSON requests to the API over HTTP/1.1 with a client certificate. It reuses connections, and never repeats a request.
+// Sends JSON requests to the API over HTTP/1.1 with a client certificate. It reuses connections, and never repeats a
+// request.
 
 import type { IncomingMessage } from 'node:http'
 import * as https from 'node:https'
@@ -19,7 +20,10 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Idle connections are dropped after this time. The server closes them after 90 s, and a request sent at that moment would fail. */
+/**
+ * Idle connections are dropped after this time. The server closes them after 90 s, and a request sent at that moment
+ * would fail.
+ */
 const idleTimeoutMs = 30_000
 
 export class HttpsTransport {
@@ -31,13 +35,17 @@ export class HttpsTransport {
     this.#agent = new https.Agent({ keepAlive: true, timeout: idleTimeoutMs, ca, cert, key })
   }
 
-  /** Resolves when the headers arrive, which must be within `timeoutMs`. The signal also ends the body, which is a stream of text. */
+  /**
+   * Resolves when the headers arrive, which must be within `timeoutMs`. The signal also ends the body, which is a
+   * stream of text.
+   */
   send(request: ApiRequest, timeoutMs: number, signal?: AbortSignal): Promise<IncomingMessage> {
     const { method, path } = request
     const { hostname, port } = this.#server
     const { headers, payload } = encodeRequest(request)
     const outgoing = https.request({ hostname, port, method, path, headers, agent: this.#agent, signal })
-    const expire = () => outgoing.destroy(errorWithCode(`${method} ${path}: no response in ${timeoutMs} ms`, noResponseCode))
+    const expire = () =>
+      outgoing.destroy(errorWithCode(`${method} ${path}: no response in ${timeoutMs} ms`, noResponseCode))
     const timer = setTimeout(expire, timeoutMs)
     return new Promise<IncomingMessage>((resolve, reject) => {
       outgoing.on('response', response => resolve(response.setEncoding('utf8')))
@@ -50,7 +58,9 @@ export class HttpsTransport {
   }
 }
 
-/** Sets Content-Length, because otherwise Node sends the body of a DELETE over HTTP/1.1 as if it were the next request. */
+/**
+ * Sets Content-Length, because otherwise Node sends the body of a DELETE over HTTP/1.1 as if it were the next request.
+ */
 export function encodeRequest({ body, contentType = 'application/json', headers = {} }: ApiRequest) {
   if (body === undefined) return { headers, payload: undefined }
   const payload = Buffer.from(escapeForYaml(JSON.stringify(body, bigintAsNumber)))

@@ -1,6 +1,6 @@
-// Implements the port of lib/io/config-and-log-files/protocol.ts on the real file system. Logs are rotated as by lumberjack, the
-// library that upstream uses: `audit.log` becomes `audit-2026-01-31T12-00-00.000.log`, with `.gz` added if it is
-// compressed.
+// Implements the port of lib/io/config-and-log-files/protocol.ts on the real file system. Logs are rotated as by
+// lumberjack, the library that upstream uses: `audit.log` becomes `audit-2026-01-31T12-00-00.000.log`, with `.gz` added
+// if it is compressed.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -23,7 +23,8 @@ export const createNamedFilesPort = (): PortFactory => () =>
   })
 
 function read(file: string): string | Rejection {
-  if (fs.statSync(file).size > namedFileBytesMax) return reject('too large', `${file} has more than ${namedFileBytesMax} bytes`)
+  if (fs.statSync(file).size > namedFileBytesMax)
+    return reject('too large', `${file} has more than ${namedFileBytesMax} bytes`)
   return decodeTextFile(fs.readFileSync(file))
 }
 

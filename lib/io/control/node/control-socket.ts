@@ -20,7 +20,9 @@ export interface ControlRequest {
   readonly method: string
   readonly params: unknown
 }
-export type ControlReply = { readonly result: unknown } | { readonly error: string; readonly code?: TimeoutCode | undefined }
+export type ControlReply =
+  | { readonly result: unknown }
+  | { readonly error: string; readonly code?: TimeoutCode | undefined }
 
 const requestBytesMax = 1 << 20
 const connectionsMax = 640 // Each pending call of a probe holds a connection.
@@ -40,7 +42,9 @@ export function controlSocketPath(dataDir: string): string {
   const linked = readSocketLink(defaultPath)
   if (linked !== undefined) return linked
   if (!needsLink(defaultPath) || (fs.existsSync(defaultPath) && fs.lstatSync(defaultPath).isFile())) return defaultPath
-  const legacyPath = temporarySocketPath(`kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`)
+  const legacyPath = temporarySocketPath(
+    `kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`
+  )
   const owner = fs.lstatSync(legacyPath, { throwIfNoEntry: false })?.uid
   return owner === undefined || owner === process.getuid?.() ? legacyPath : path.join(os.devNull, 'control.sock')
 }
@@ -65,7 +69,10 @@ function readSocketLink(defaultPath: string): string | undefined {
  * Like `serveControl`, but for the socket of a data directory. If that path is too long, the socket goes in a temporary
  * folder with an unpredictable name.
  */
-export async function serveControlInDataDir(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
+export async function serveControlInDataDir(
+  dataDir: string,
+  handle: Parameters<typeof serveControl>[1]
+): Promise<() => Promise<void>> {
   const defaultPath = defaultSocketPath(dataDir)
   if (!needsLink(defaultPath)) return serveControl(defaultPath, handle)
   const pattern = path.dirname(temporarySocketPath(`${folderPrefix}XXXXXX/control.sock`))
@@ -94,7 +101,10 @@ export function removeControlSocket(dataDir: string): void {
   if (fs.lstatSync(defaultPath, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(defaultPath)
 }
 
-/** Serves requests until it is closed. Open connections do not delay closing. A handler's error becomes the reply's `error`. */
+/**
+ * Serves requests until it is closed. Open connections do not delay closing. A handler's error becomes the reply's
+ * `error`.
+ */
 export async function serveControl(
   socketPath: string,
   handle: (request: ControlRequest) => Promise<unknown>

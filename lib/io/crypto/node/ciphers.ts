@@ -31,14 +31,21 @@ interface CipherImplementation {
 const aesgcm: CipherImplementation = {
   seal(key, { bytes, context }) {
     const nonce = randomBytes(gcmNonceBytes)
-    const cipher = createCipheriv(`aes-${key.length * 8}-gcm` as 'aes-256-gcm', key, nonce).setAAD(Buffer.from(context, 'latin1'))
+    const cipher = createCipheriv(`aes-${key.length * 8}-gcm` as 'aes-256-gcm', key, nonce).setAAD(
+      Buffer.from(context, 'latin1')
+    )
     return Buffer.concat([nonce, cipher.update(bytes), cipher.final(), cipher.getAuthTag()])
   },
   unseal(key, { bytes, context }) {
     if (bytes.length < gcmNonceBytes + gcmTagBytes) return tooShortMessage
-    const decipher = createDecipheriv(`aes-${key.length * 8}-gcm` as 'aes-256-gcm', key, bytes.subarray(0, gcmNonceBytes), {
-      authTagLength: gcmTagBytes
-    })
+    const decipher = createDecipheriv(
+      `aes-${key.length * 8}-gcm` as 'aes-256-gcm',
+      key,
+      bytes.subarray(0, gcmNonceBytes),
+      {
+        authTagLength: gcmTagBytes
+      }
+    )
       .setAAD(Buffer.from(context, 'latin1'))
       .setAuthTag(bytes.subarray(-gcmTagBytes))
     const ciphertext = bytes.subarray(gcmNonceBytes, -gcmTagBytes)
@@ -47,7 +54,8 @@ const aesgcm: CipherImplementation = {
 }
 
 /** Derives a 32-byte key with HKDF-Expand (RFC 5869), which needs only one block for that length. */
-const deriveKey = (seed: Buffer, info: Uint8Array): Buffer => createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
+const deriveKey = (seed: Buffer, info: Uint8Array): Buffer =>
+  createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
 
 const ciphers: Readonly<Record<Cipher, CipherImplementation>> = {
   aesgcm,
@@ -58,7 +66,10 @@ const ciphers: Readonly<Record<Cipher, CipherImplementation>> = {
     },
     unseal(seed, { bytes, context }) {
       if (bytes.length < seedInfoBytes) return tooShortMessage
-      return aesgcm.unseal(deriveKey(seed, bytes.subarray(0, seedInfoBytes)), { bytes: bytes.subarray(seedInfoBytes), context })
+      return aesgcm.unseal(deriveKey(seed, bytes.subarray(0, seedInfoBytes)), {
+        bytes: bytes.subarray(seedInfoBytes),
+        context
+      })
     }
   },
   aescbc: {
@@ -71,7 +82,10 @@ const ciphers: Readonly<Record<Cipher, CipherImplementation>> = {
       if (bytes.length < blockBytes) return tooShortMessage
       if (bytes.length % blockBytes !== 0) return 'the stored data is not a multiple of the block size'
       const decipher = createDecipheriv(`aes-${key.length * 8}-cbc`, key, bytes.subarray(0, blockBytes))
-      return tryDecrypt('invalid padding on input', () => [decipher.update(bytes.subarray(blockBytes)), decipher.final()])
+      return tryDecrypt('invalid padding on input', () => [
+        decipher.update(bytes.subarray(blockBytes)),
+        decipher.final()
+      ])
     }
   },
   secretbox: {
@@ -82,7 +96,9 @@ const ciphers: Readonly<Record<Cipher, CipherImplementation>> = {
     unseal(key, { bytes }) {
       if (bytes.length < secretboxNonceBytes) return tooShortMessage
       const box = xsalsa20poly1305(key, bytes.subarray(0, secretboxNonceBytes))
-      return tryDecrypt('output array was not large enough for encryption', () => [box.decrypt(bytes.subarray(secretboxNonceBytes))])
+      return tryDecrypt('output array was not large enough for encryption', () => [
+        box.decrypt(bytes.subarray(secretboxNonceBytes))
+      ])
     }
   }
 }

@@ -1,11 +1,22 @@
 // Creates and verifies JSON Web Signatures (RFC 7518), with PEM keys or JSON Web Keys.
 
-import { constants, createHash, createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject, sign, verify } from 'node:crypto'
+import {
+  constants,
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  type JsonWebKey,
+  type KeyObject,
+  sign,
+  verify
+} from 'node:crypto'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { JwkVerifyRequest, PublicKey } from '../index.js'
 
 export const signText = (keyPem: string, text: string): string =>
-  sign('sha256', Buffer.from(text), { key: parseKeyPair(keyPem).privateKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')
+  sign('sha256', Buffer.from(text), { key: parseKeyPair(keyPem).privateKey, dsaEncoding: 'ieee-p1363' }).toString(
+    'base64url'
+  )
 
 export function isSigned(keyPem: string, text: string, signature: string): boolean {
   const key = keyPem.includes('PUBLIC KEY') ? createPublicKey(keyPem) : parseKeyPair(keyPem).publicKey
@@ -63,5 +74,8 @@ export function isSignedBy({ jwk, algorithm, text, signature }: JwkVerifyRequest
   }
 }
 
-const isKeyForAlgorithm = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject, family: string, bits: string): boolean =>
-  family === 'ES' ? type === 'ec' && details?.namedCurve === curves[bits] : type === 'rsa'
+const isKeyForAlgorithm = (
+  { asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject,
+  family: string,
+  bits: string
+): boolean => (family === 'ES' ? type === 'ec' && details?.namedCurve === curves[bits] : type === 'rsa')

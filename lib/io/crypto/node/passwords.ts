@@ -4,7 +4,10 @@ import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { type Rejection, reject } from '../../../runtime/actor/index.js'
 import { tokenAlphabet, tokenLength } from '../index.js'
 
-/** These are Node's defaults, which take 16 MiB and about 50 ms. Verification uses the parameters stored in the hash instead. */
+/**
+ * These are Node's defaults, which take 16 MiB and about 50 ms. Verification uses the parameters stored in the hash
+ * instead.
+ */
 const cost = { N: 16_384, r: 8, p: 1 }
 const costMax = { N: 1 << 17, r: 16, p: 4 }
 const memoryBytesMax = 512 << 20 // scrypt needs slightly more than 128 * N * r bytes.
@@ -21,7 +24,11 @@ export function hashPassword(password: string, done: ResultCallback): void {
   const salt = randomBytes(saltBytes)
   scrypt(password, salt, keyBytes, { ...cost, maxmem: memoryBytesMax }, (error, key) => {
     const { N, r, p } = cost
-    done(error === null ? `scrypt$${N}$${r}$${p}$${salt.toString('base64')}$${key.toString('base64')}` : reject('invalid', error.message))
+    done(
+      error === null
+        ? `scrypt$${N}$${r}$${p}$${salt.toString('base64')}$${key.toString('base64')}`
+        : reject('invalid', error.message)
+    )
   })
 }
 
@@ -34,7 +41,13 @@ export function verifyPassword(
   // Limit the cost, because the hash may come from an untrusted snapshot.
   if (!(parameters.N <= costMax.N && parameters.r <= costMax.r && parameters.p <= costMax.p)) return done(false)
   const expected = Buffer.from(key, 'base64')
-  scrypt(password, Buffer.from(salt, 'base64'), expected.length, { ...parameters, maxmem: memoryBytesMax }, (error, actual) => {
-    done(error === null && actual.length > 0 && timingSafeEqual(actual, expected))
-  })
+  scrypt(
+    password,
+    Buffer.from(salt, 'base64'),
+    expected.length,
+    { ...parameters, maxmem: memoryBytesMax },
+    (error, actual) => {
+      done(error === null && actual.length > 0 && timingSafeEqual(actual, expected))
+    }
+  )
 }

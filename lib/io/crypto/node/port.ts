@@ -1,11 +1,25 @@
 // Implements the crypto port with node:crypto.
 
-import { type DeferredReply, definePort, type PortFactory, reject, rejectOnThrow } from '../../../runtime/actor/index.js'
+import {
+  type DeferredReply,
+  definePort,
+  type PortFactory,
+  reject,
+  rejectOnThrow
+} from '../../../runtime/actor/index.js'
 import { type CryptoProtocol, concurrentHashesMax, cryptoPort } from '../index.js'
 import { newKey, seal, unseal } from './ciphers.js'
 import { isSigned, isSignedBy, publicKeyOf, signText } from './jws.js'
 import { hashPassword, newToken, verifyPassword } from './passwords.js'
-import { createStubCsr, examineCertificate, isForged, issueCertificate, selfSigned, signCsr, withKey } from './x509/index.js'
+import {
+  createStubCsr,
+  examineCertificate,
+  isForged,
+  issueCertificate,
+  selfSigned,
+  signCsr,
+  withKey
+} from './x509/index.js'
 
 interface CryptoEvents {
   made(event: { readonly deferredReply: DeferredReply<unknown>; readonly outcome: unknown }): void
@@ -15,9 +29,13 @@ export const createCryptoPort = (): PortFactory => (_owner, post) => {
   let jobsInProgress = 0
 
   /** Starts a job in libuv's thread pool, or rejects it if too many are in progress. */
-  function startJob<V>(deferredReply: DeferredReply<V>, start: (done: (outcome: unknown) => void) => void): DeferredReply<V> {
+  function startJob<V>(
+    deferredReply: DeferredReply<V>,
+    start: (done: (outcome: unknown) => void) => void
+  ): DeferredReply<V> {
     const done = (outcome: unknown): void => post('made', { deferredReply, outcome })
-    if (++jobsInProgress > concurrentHashesMax) done(reject('overloaded', `${concurrentHashesMax} hashes or keys are being made`))
+    if (++jobsInProgress > concurrentHashesMax)
+      done(reject('overloaded', `${concurrentHashesMax} hashes or keys are being made`))
     else start(done)
     return deferredReply
   }
@@ -44,7 +62,9 @@ export const createCryptoPort = (): PortFactory => (_owner, post) => {
       certify: (_ctx, _state, request) => rejectOnThrow('invalid', () => signCsr(request)),
       isForged: (_ctx, _state, { requestPem, needsProof }) => isForged(requestPem, needsProof),
       stubRequest: (ctx, _state, key) =>
-        startJob(ctx.defer(), done => withKey(key, createStubCsr, (error, stub) => done(stub ?? reject('invalid', error?.message ?? '')))),
+        startJob(ctx.defer(), done =>
+          withKey(key, createStubCsr, (error, stub) => done(stub ?? reject('invalid', error?.message ?? '')))
+        ),
       made(ctx, _state, { deferredReply, outcome }) {
         jobsInProgress--
         ctx.reply(deferredReply, outcome)

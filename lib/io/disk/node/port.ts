@@ -1,6 +1,14 @@
 // Implements the disk port (lib/io/disk/protocol.ts) on the real file system, through the owner's journal.
 
-import { type Actor, type AnyActor, type Flow, type PortFactory, type Rejection, reject, sleep } from '../../../runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  type Flow,
+  type PortFactory,
+  type Rejection,
+  reject,
+  sleep
+} from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import { isDiskFullError, type Journal } from '../../../runtime/threads/index.js'
 import { type DiskProtocol, invalid, ioError, noSpace } from '../index.js'
@@ -45,12 +53,14 @@ const createDiskActor = (journal: Journal): Actor<DiskProtocol, void, null> => (
     reserve: (_ctx, _state, { bytes }) => runOperation(journal, () => ({ bytes: journal.reserve(bytes) })),
     writeFile: (_ctx, _state, { name, bytes }) => runOperation(journal, () => journal.writeFile(name, bytes)),
     beginFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.beginFile(name)),
-    appendFile: (_ctx, _state, { name, offset, bytes }) => runOperation(journal, () => journal.appendFile(name, offset, bytes)),
+    appendFile: (_ctx, _state, { name, offset, bytes }) =>
+      runOperation(journal, () => journal.appendFile(name, offset, bytes)),
     commitFile: (_ctx, _state, { name, length }) => runOperation(journal, () => journal.commitFile(name, length)),
     abandonFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.abandonFile(name)),
     files: () => runOperation(journal, () => ({ files: journal.files() })),
     readFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.readFile(name)),
-    readPart: (_ctx, _state, { name, offset, length }) => runOperation(journal, () => journal.readPart(name, offset, length)),
+    readPart: (_ctx, _state, { name, offset, length }) =>
+      runOperation(journal, () => journal.readPart(name, offset, length)),
     removeFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.removeFile(name))
   }
 })

@@ -16,7 +16,11 @@ export const hostNameserver = (): string | undefined => getServers().find(server
  * Sends the query unchanged and returns the response. Returns `unreachable` if there is no route to the server, and
  * `silent` on any other failure.
  */
-export function forwardQuery(message: Buffer, transport: Transport, server: string): Promise<Buffer | 'unreachable' | 'silent'> {
+export function forwardQuery(
+  message: Buffer,
+  transport: Transport,
+  server: string
+): Promise<Buffer | 'unreachable' | 'silent'> {
   return new Promise(resolve => {
     const socket = transport === 'UDP' ? dgram.createSocket('udp4') : new net.Socket()
     let isFinished = false
@@ -28,7 +32,8 @@ export function forwardQuery(message: Buffer, transport: Transport, server: stri
       else socket.close()
       resolve(outcome)
     }
-    const onError = (error: NodeJS.ErrnoException): void => finish(error.code === 'ENETUNREACH' ? 'unreachable' : 'silent')
+    const onError = (error: NodeJS.ErrnoException): void =>
+      finish(error.code === 'ENETUNREACH' ? 'unreachable' : 'silent')
     const timer = setTimeout(finish, forwardTimeoutMs, 'silent')
     socket.on('error', onError)
     if (socket instanceof net.Socket) {
@@ -36,7 +41,8 @@ export function forwardQuery(message: Buffer, transport: Transport, server: stri
       socket.on('close', () => finish('silent'))
       socket.on('data', (chunk: Buffer) => {
         bytes = Buffer.concat([bytes, chunk])
-        if (bytes.length >= 2 && bytes.length >= 2 + bytes.readUInt16BE(0)) finish(bytes.subarray(2, 2 + bytes.readUInt16BE(0)))
+        if (bytes.length >= 2 && bytes.length >= 2 + bytes.readUInt16BE(0))
+          finish(bytes.subarray(2, 2 + bytes.readUInt16BE(0)))
       })
       socket.connect(nameServerPort, server).write(addLengthPrefix(message))
     } else {
@@ -50,12 +56,24 @@ export function forwardQuery(message: Buffer, transport: Transport, server: stri
 export const addLengthPrefix = (message: Uint8Array): Buffer =>
   Buffer.concat([Buffer.of(message.length >> 8, message.length & 255), message])
 
-/** Adds the addresses of a CNAME target outside the cluster, because the resolvers of C libraries do not follow a CNAME themselves. */
-export async function resolveExternalCname(response: DnsResponse, { type }: DnsQuestion, server: string): Promise<DnsResponse> {
+/**
+ * Adds the addresses of a CNAME target outside the cluster, because the resolvers of C libraries do not follow a CNAME
+ * themselves.
+ */
+export async function resolveExternalCname(
+  response: DnsResponse,
+  { type }: DnsQuestion,
+  server: string
+): Promise<DnsResponse> {
   const last = response.records.at(-1)
   if (last?.type !== 'CNAME' || (type !== 'A' && type !== 'AAAA')) return response
   const resolver = new Resolver({ timeout: forwardTimeoutMs, tries: 1 })
   resolver.setServers([server])
-  const addresses = await (type === 'A' ? resolver.resolve4(last.target) : resolver.resolve6(last.target)).catch(() => [])
-  return { ...response, records: [...response.records, ...addresses.map(address => ({ type, name: last.target, address }) as const)] }
+  const addresses = await (type === 'A' ? resolver.resolve4(last.target) : resolver.resolve6(last.target)).catch(
+    () => []
+  )
+  return {
+    ...response,
+    records: [...response.records, ...addresses.map(address => ({ type, name: last.target, address }) as const)]
+  }
 }

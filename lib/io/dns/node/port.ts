@@ -1,7 +1,14 @@
 // Implements the DNS port (lib/io/dns/protocol.ts) with node:dgram and node:net.
 
 import type * as net from 'node:net'
-import { ask, type DeferredReply, definePort, type Flow, type Ref, type Rejection } from '../../../runtime/actor/index.js'
+import {
+  ask,
+  type DeferredReply,
+  definePort,
+  type Flow,
+  type Ref,
+  type Rejection
+} from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import { AddressTable, bind, errorToRejection } from '../../network/index.js'
 import type { SocketAddress, Transport } from '../../sockets/index.js'
@@ -22,7 +29,8 @@ import { handleConnection, handleDatagram, type QueryHandler } from './transport
 
 const ownerTimeoutMs = 2_000 // Resolvers retry after 5 s.
 const pendingQueriesMax = 4_096 // The limit is per owner. Further queries are dropped, and their clients retry.
-const forwardedMax = 512 // The limit on forwarded queries in flight per owner, each of which holds a socket. Further queries fail.
+// The limit on forwarded queries in flight per owner, each of which holds a socket. Further queries fail.
+const forwardedMax = 512
 const connectionsMax = 256
 
 interface PendingQuery {
@@ -99,21 +107,35 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
   })
 }
 
-/** Returns the name server for names outside the cluster. Only real pods and clients on other machines can resolve such names. */
+/**
+ * Returns the name server for names outside the cluster. Only real pods and clients on other machines can resolve such
+ * names.
+ */
 function externalServerFor(addresses: AddressTable, client: string): string | undefined {
   if (addresses.isRouted) return forwardingNameserver
   return addresses.isGuest(addresses.nameOf(client)) ? hostNameserver() : undefined
 }
 
 /** Falls back to the cluster's own response if there is no route to the external server. */
-async function resolveExternally(message: Buffer, transport: Transport, question: DnsQuestion, localResponse: DnsResponse, server: string) {
+async function resolveExternally(
+  message: Buffer,
+  transport: Transport,
+  question: DnsQuestion,
+  localResponse: DnsResponse,
+  server: string
+) {
   if (localResponse.records.length > 0) return resolveExternalCname(localResponse, question, server)
   const response = await forwardQuery(message, transport, server)
   return response === 'unreachable' ? localResponse : response === 'silent' ? 'SERVFAIL' : response
 }
 
 /** Listens on both UDP and TCP. The TCP listener uses the same port as the UDP socket. */
-async function open(addresses: AddressTable, endpoint: SocketAddress, servers: Set<{ close(): unknown }>, handleQuery: QueryHandler) {
+async function open(
+  addresses: AddressTable,
+  endpoint: SocketAddress,
+  servers: Set<{ close(): unknown }>,
+  handleQuery: QueryHandler
+) {
   const { socket, ...bound } = await bind(addresses, { ...endpoint, transport: 'UDP' }, openUdp)
   servers.add(withCloseCallback(socket, () => addresses.note('UDP', endpoint.address, endpoint.port, null)))
   socket.on('message', (bytes, client) => handleDatagram(bytes, client, socket, handleQuery))

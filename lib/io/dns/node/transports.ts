@@ -9,11 +9,23 @@ const idleTimeoutMs = 10_000 // Idle timeout for a TCP connection.
 const pipelinedMax = 16 // The limit on pending queries per TCP connection. Reading pauses at the limit.
 
 /** Sends the response to a query, immediately or later. Returns false if the query is dropped. */
-export type QueryHandler = (message: Buffer, transport: Transport, client: string, send: (response: Uint8Array) => void) => boolean
+export type QueryHandler = (
+  message: Buffer,
+  transport: Transport,
+  client: string,
+  send: (response: Uint8Array) => void
+) => boolean
 
-export function handleDatagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, handleQuery: QueryHandler): void {
+export function handleDatagram(
+  bytes: Buffer,
+  client: dgram.RemoteInfo,
+  socket: dgram.Socket,
+  handleQuery: QueryHandler
+): void {
   if (client.port !== 0)
-    handleQuery(bytes, 'UDP', client.address, response => socket.send(response, client.port, client.address, () => undefined))
+    handleQuery(bytes, 'UDP', client.address, response =>
+      socket.send(response, client.port, client.address, () => undefined)
+    )
 }
 
 /**
@@ -33,7 +45,8 @@ export function handleConnection(socket: net.Socket, handleQuery: QueryHandler):
     while (pendingResponses < pipelinedMax && !socket.destroyed) {
       const bytes: Buffer | null = socket.read(length ?? 2)
       if (bytes === null) break
-      const isComplete = bytes.length === (length ?? 2) // At the end of the stream, Node may return fewer bytes than requested.
+      // At the end of the stream, Node may return fewer bytes than requested.
+      const isComplete = bytes.length === (length ?? 2)
       if (isComplete && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
       else if (isComplete && length !== undefined && handleQuery(bytes, 'TCP', socket.remoteAddress ?? '', send)) {
         length = undefined

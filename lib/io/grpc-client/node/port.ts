@@ -15,10 +15,19 @@ import {
 import { type CallResult, Channel, type ResponseStreamEvents, ResponseStreams } from '../../grpc/client/index.js'
 import { grpcCodeName, grpcCodes } from '../../grpc/index.js'
 import { dialHost, hasOwnNetwork } from '../../network/index.js'
-import { type GrpcClientProtocol, type GrpcConnectOptions, type GrpcUnaryCall, grpcCallsMax, grpcStreamsMax } from '../index.js'
+import {
+  type GrpcClientProtocol,
+  type GrpcConnectOptions,
+  type GrpcUnaryCall,
+  grpcCallsMax,
+  grpcStreamsMax
+} from '../index.js'
 
 interface GrpcClientEvents extends ResponseStreamEvents {
-  answered(response: { readonly deferredReply: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
+  answered(response: {
+    readonly deferredReply: DeferredReply<Uint8Array>
+    readonly outcome: Uint8Array | Rejection
+  }): void
 }
 
 interface State {
@@ -36,7 +45,10 @@ const responseBytesMax = 2 ** 31 - 1 // Like etcd's own client, we accept respon
 const definiteCodePattern =
   /^(?:INVALID_ARGUMENT|NOT_FOUND|ALREADY_EXISTS|PERMISSION_DENIED|UNAUTHENTICATED|RESOURCE_EXHAUSTED|FAILED_PRECONDITION|OUT_OF_RANGE|UNIMPLEMENTED)$/
 
-/** The gRPC code for a response that has only an HTTP status, such as one from a proxy (grpc, doc/http-grpc-status-mapping.md). */
+/**
+ * The gRPC code for a response that has only an HTTP status, such as one from a proxy (grpc,
+ * doc/http-grpc-status-mapping.md).
+ */
 const codeByHttpStatus: Readonly<Record<number, string>> = {
   ...{ 400: 'INTERNAL', 401: 'UNAUTHENTICATED', 403: 'PERMISSION_DENIED', 404: 'UNIMPLEMENTED' },
   ...{ 429: 'UNAVAILABLE', 502: 'UNAVAILABLE', 503: 'UNAVAILABLE', 504: 'UNAVAILABLE' }
@@ -69,7 +81,8 @@ export const createGrpcClientPort = (): PortFactory => (_owner, post) => {
         channel.unary({ ...requestOf(state, call), timeoutMs: ctx.leftMs }, (result, response) =>
           post('answered', {
             deferredReply,
-            outcome: toGrpcRejection(result) ?? response ?? failIndefinitely('INTERNAL', 'the answer is not one message')
+            outcome:
+              toGrpcRejection(result) ?? response ?? failIndefinitely('INTERNAL', 'the answer is not one message')
           })
         )
         return deferredReply
@@ -81,7 +94,8 @@ export const createGrpcClientPort = (): PortFactory => (_owner, post) => {
       stream(ctx, state, call) {
         const channel = state.channels.get(call.endpoint)
         if (channel === undefined) return reject('invalid', `no endpoint is called ${call.endpoint}`)
-        if (streams.all.some(({ id }) => id === call.stream)) return reject('invalid', `a stream ${call.stream} is open`)
+        if (streams.all.some(({ id }) => id === call.stream))
+          return reject('invalid', `a stream ${call.stream} is open`)
         if (streams.all.length >= grpcStreamsMax) return reject('overloaded', `${grpcStreamsMax} streams are open`)
         return streams.start(ctx.stream(), channel, { ...requestOf(state, call), staysOpen: true }, call.stream)
       },
@@ -102,13 +116,16 @@ export function createChannels({
 }: GrpcConnectOptions): Map<string, Channel> | string {
   const createChannel = (endpoint: string): Channel => {
     const { protocol, origin, hostname, port } = new URL(endpoint)
-    if (protocol !== 'http:' && protocol !== 'https:') throw new Error(`${endpoint} is not http://host:port or https://host:port`)
+    if (protocol !== 'http:' && protocol !== 'https:')
+      throw new Error(`${endpoint} is not http://host:port or https://host:port`)
     const host = hostname.replace(/^\[|\]$/g, '')
     if (protocol === 'http:') {
-      const dial = () => (hasOwnNetwork() ? dialHost(host, Number(port || 80)) : connect({ host, port: Number(port || 80) }))
+      const dial = () =>
+        hasOwnNetwork() ? dialHost(host, Number(port || 80)) : connect({ host, port: Number(port || 80) })
       return new Channel(origin, dial, { pings: true })
     }
-    const name = isIP(host) === 0 && { servername: host } // An IP address is not allowed as a server name (RFC 6066 §3).
+    // An IP address is not allowed as a server name (RFC 6066 §3).
+    const name = isIP(host) === 0 && { servername: host }
     const options = {
       host,
       port: Number(port || 443),

@@ -1,7 +1,14 @@
 // Implements the gRPC health port. Each check opens its own connection through the cluster's network.
 
 import type { Socket } from 'node:net'
-import { type Actor, type AnyActor, type DeferredReply, machineOf, type Rejection, reject } from '../../../runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  type DeferredReply,
+  machineOf,
+  type Rejection,
+  reject
+} from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import { type CallResult, Channel } from '../../grpc/client/index.js'
@@ -11,7 +18,10 @@ import { type GrpcHealthProtocol, type GrpcHealthQuery, type GrpcHealthResponse,
 
 /** The messages that the port sends to itself when a check completes. */
 interface GrpcHealthEvents {
-  checked(check: { readonly deferredReply: DeferredReply<GrpcHealthResponse>; readonly outcome: GrpcHealthResponse | Rejection }): void
+  checked(check: {
+    readonly deferredReply: DeferredReply<GrpcHealthResponse>
+    readonly outcome: GrpcHealthResponse | Rejection
+  }): void
 }
 
 const responseBytesMax = 64 << 10
@@ -52,7 +62,12 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
   return port as unknown as AnyActor
 }
 
-function check(socket: Socket, query: GrpcHealthQuery, timeoutMs: number, done: (outcome: GrpcHealthResponse | Rejection) => void): void {
+function check(
+  socket: Socket,
+  query: GrpcHealthQuery,
+  timeoutMs: number,
+  done: (outcome: GrpcHealthResponse | Rejection) => void
+): void {
   const channel = new Channel(`http://${joinHostPort(query.address, query.port)}`, () => socket)
   const request = {
     method,
@@ -72,8 +87,14 @@ function encodeRequest(service: string): Uint8Array {
   return name.length === 0 ? name : Buffer.concat([Buffer.of(10, ...length), name])
 }
 
-/** Decodes `response` as a protobuf HealthCheckResponse, whose only field is `ServingStatus status = 1`. A missing status is 0. */
-function outcomeOf({ by, code, text, httpStatus }: CallResult, response: Uint8Array | undefined): GrpcHealthResponse | Rejection {
+/**
+ * Decodes `response` as a protobuf HealthCheckResponse, whose only field is `ServingStatus status = 1`. A missing
+ * status is 0.
+ */
+function outcomeOf(
+  { by, code, text, httpStatus }: CallResult,
+  response: Uint8Array | undefined
+): GrpcHealthResponse | Rejection {
   // The server knows the deadline too, and may notice it first.
   if (code === grpcCodes.deadlineExceeded) return reject('timeout', 'no answer')
   if (by === 'server') return { code, text, status: response?.[0] === 8 ? (response[1] ?? 0) : 0 }

@@ -52,14 +52,26 @@ export class ClientCall {
     this.#unsent = [message]
     this.#deadlineMs = performance.now() + timeoutMs
     if (timeoutMs > timeoutMsMax) return
-    this.#timer = setTimeout(() => this.#end('client', grpcCodes.deadlineExceeded, 'context deadline exceeded'), Math.max(0, timeoutMs))
+    this.#timer = setTimeout(
+      () => this.#end('client', grpcCodes.deadlineExceeded, 'context deadline exceeded'),
+      Math.max(0, timeoutMs)
+    )
   }
 
   /** Sends the request and returns its HTTP/2 stream id. */
   start(session: ClientHttp2Session): number {
     const { method, metadata, staysOpen } = this.request
-    const timeout = this.#timer && { 'grpc-timeout': `${Math.max(1, Math.ceil(this.#deadlineMs - performance.now()))}m` }
-    const headers = { ':method': 'POST', ':path': method, 'content-type': 'application/grpc', te: 'trailers', ...metadata, ...timeout }
+    const timeout = this.#timer && {
+      'grpc-timeout': `${Math.max(1, Math.ceil(this.#deadlineMs - performance.now()))}m`
+    }
+    const headers = {
+      ':method': 'POST',
+      ':path': method,
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      ...metadata,
+      ...timeout
+    }
     const stream = session.request(headers)
     this.#stream = stream
     this.#read(stream)
@@ -90,7 +102,8 @@ export class ClientCall {
 
   #read(stream: ClientHttp2Stream): void {
     const reader = new FrameReader(this.request.responseBytesMax)
-    let statusHeaders: IncomingHttpHeaders = {} // The status is in the trailers, or in the headers of a trailers-only response.
+    // The status is in the trailers, or in the headers of a trailers-only response.
+    let statusHeaders: IncomingHttpHeaders = {}
     stream.on('response', headers => {
       statusHeaders = headers
       this.#httpStatus = headers[':status']
@@ -107,9 +120,12 @@ export class ClientCall {
     }
     stream.on('end', ended) // This event fires only after the last message has been read.
     stream.on('error', () => undefined) // The `close` event follows and handles the failure.
-    // A broken stream may still hold unread messages. Report that as a failure, even if an OK status has already arrived.
+    // A broken stream may still hold unread messages. Report that as a failure, even if an OK status has already
+    // arrived.
     stream.on('close', () =>
-      statusHeaders['grpc-status'] === '0' && stream.readableLength > 0 ? this.failUnavailable('Connection dropped') : ended()
+      statusHeaders['grpc-status'] === '0' && stream.readableLength > 0
+        ? this.failUnavailable('Connection dropped')
+        : ended()
     )
   }
 

@@ -17,7 +17,8 @@ interface Connection {
 
 const retryMs = 50
 const timingDefault = {
-  // Pings detect an unresponsive server. etcd treats them as abuse if they are less than 5 s apart, or if no call is active.
+  // Pings detect an unresponsive server. etcd treats them as abuse if they are less than 5 s apart, or if no call is
+  // active.
   pingEveryMs: 10_000,
   pingTimeoutMs: 5_000,
   // The kernel retries a connection for minutes with growing backoff, so without a timeout we would be slow to notice a
@@ -36,7 +37,10 @@ export class Channel {
   readonly #timing: typeof timingDefault
   #connection: Connection | undefined
 
-  /** `origin` is the `http://host:port` that requests are addressed to. If `pings` is set, an unresponsive connection is closed. */
+  /**
+   * `origin` is the `http://host:port` that requests are addressed to. If `pings` is set, an unresponsive connection is
+   * closed.
+   */
   constructor(origin: string, dial: () => Socket | Promise<Socket>, { pings = false, timing = timingDefault } = {}) {
     this.#origin = origin
     this.#dial = dial
@@ -62,7 +66,10 @@ export class Channel {
   unary(request: CallRequest, done: (result: CallResult, response: Uint8Array | undefined) => void): void {
     let response: Uint8Array | undefined
     let count = 0
-    this.call(request, { message: message => (response = ++count === 1 ? message : undefined), ended: result => done(result, response) })
+    this.call(request, {
+      message: message => (response = ++count === 1 ? message : undefined),
+      ended: result => done(result, response)
+    })
   }
 
   /** Closes the connection. Calls that were already sent may finish, unless `now` is set. The next call reconnects. */
@@ -104,13 +111,17 @@ export class Channel {
     let reason: string | undefined
     session.unref()
     const fail = (error: Error & { errors?: readonly Error[] }): void => {
-      reason ??= (error.errors?.[0] ?? error).message.trim() // A host name with several addresses gives one error per address.
+      // A host name with several addresses gives one error per address.
+      reason ??= (error.errors?.[0] ?? error).message.trim()
       socket.destroy()
     }
     session.on('error', fail)
-    socket.on('error', fail) // If the server rejects our certificate, Node's session emits no error and leaves the socket open.
+    // If the server rejects our certificate, Node's session emits no error and leaves the socket open.
+    socket.on('error', fail)
     const { connectTimeoutMs } = this.#timing
-    const connectTimer = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
+    const connectTimer = this.#pings
+      ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref()
+      : undefined
     socket.once('close', () => clearTimeout(connectTimer))
     session.once('remoteSettings', () => {
       clearTimeout(connectTimer)

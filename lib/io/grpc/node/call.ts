@@ -18,7 +18,8 @@ export interface CallEvents {
 
 const responseHeaders = { ':status': 200, 'content-type': 'application/grpc' }
 const okTrailers = { 'grpc-status': '0' }
-const timeoutMsMax = 2 ** 31 - 1 // The longest delay that `setTimeout` supports. A call with a longer timeout gets no timer.
+// The longest delay that `setTimeout` supports. A call with a longer timeout gets no timer.
+const timeoutMsMax = 2 ** 31 - 1
 
 export class ServerCall {
   readonly id: number
@@ -34,7 +35,13 @@ export class ServerCall {
   #trailers: Record<string, string> = okTrailers
   #deadline: NodeJS.Timeout | undefined
 
-  constructor(id: number, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, messageBytesMax: number, events: CallEvents) {
+  constructor(
+    id: number,
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    messageBytesMax: number,
+    events: CallEvents
+  ) {
     this.id = id
     this.method = headers[':path'] as string
     this.timeoutMs = parseTimeoutHeader(headers['grpc-timeout'] as string | undefined)
@@ -66,7 +73,10 @@ export class ServerCall {
     this.#closeRequestSide()
   }
 
-  /** Works like `respond`, and calls `done` once the stream has closed. The stream is reset if it is still open after `withinMs`. */
+  /**
+   * Works like `respond`, and calls `done` once the stream has closed. The stream is reset if it is still open after
+   * `withinMs`.
+   */
   deliver(frame: Uint8Array, withinMs: number, done: () => void): void {
     this.respond(frame)
     const { stream } = this

@@ -24,7 +24,10 @@ import { type CallEvents, ServerCall } from './call.js'
 
 export interface GrpcListenerEvents extends CallEvents {
   nextCallId(): number
-  /** Reports a new call with its request message. For a client stream, `message` is null and the messages are reported separately. */
+  /**
+   * Reports a new call with its request message. For a client stream, `message` is null and the messages are reported
+   * separately.
+   */
   called(call: ServerCall, message: Uint8Array | null, headers: IncomingHttpHeaders, client: string | null): void
 }
 
@@ -52,7 +55,11 @@ export class GrpcListener {
     const settings = {
       ...resetLimits,
       maxSessionMemory: sessionMemoryMib,
-      settings: { maxConcurrentStreams: streamsPerConnectionMax, initialWindowSize: streamWindowBytes, maxHeaderListSize: headersBytesMax }
+      settings: {
+        maxConcurrentStreams: streamsPerConnectionMax,
+        initialWindowSize: streamWindowBytes,
+        maxHeaderListSize: headersBytesMax
+      }
     }
     this.server = options.tls === undefined ? createServer(settings) : secureServer(options.tls, settings)
     this.#sockets = trackConnections(this.server)
@@ -78,7 +85,9 @@ export class GrpcListener {
       session.setLocalWindowSize(connectionWindowBytes)
     })
     server.removeAllListeners('stream')
-    server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => this.#handleStream(stream, headers))
+    server.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) =>
+      this.#handleStream(stream, headers)
+    )
   }
 
   #handleStream(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
@@ -87,7 +96,13 @@ export class GrpcListener {
       stream.respond({ ':status': headers[':method'] === 'POST' ? 415 : 405 }, { endStream: true })
       return
     }
-    const call = new ServerCall(this.#events.nextCallId(), stream, headers, this.#options.messageBytesMax, this.#callEvents)
+    const call = new ServerCall(
+      this.#events.nextCallId(),
+      stream,
+      headers,
+      this.#options.messageBytesMax,
+      this.#callEvents
+    )
     this.#calls++
     stream.on('close', () => this.#calls--)
     const { methods } = this.#options

@@ -28,7 +28,14 @@ interface State {
   readonly calls: Map<number, ServerCall>
 }
 
-const transportHeaders = new Set(['te', 'content-type', 'user-agent', 'grpc-timeout', 'grpc-encoding', 'grpc-accept-encoding'])
+const transportHeaders = new Set([
+  'te',
+  'content-type',
+  'user-agent',
+  'grpc-timeout',
+  'grpc-encoding',
+  'grpc-accept-encoding'
+])
 
 export const createGrpcPort = (): PortFactory => (owner, post) => {
   const events = eventsOf(post)
@@ -55,7 +62,8 @@ export const createGrpcPort = (): PortFactory => (owner, post) => {
       send(ctx, state, { ids, frame }) {
         for (const id of ids) {
           const call = state.calls.get(id)
-          if (call !== undefined && !call.send(frame)) ctx.tell(state.owner, 'grpcStalled', { id, bufferedBytes: call.bufferedBytes })
+          if (call !== undefined && !call.send(frame))
+            ctx.tell(state.owner, 'grpcStalled', { id, bufferedBytes: call.bufferedBytes })
         }
       },
       finish: (_ctx, state, { id, code, text }) => removeCall(state, id)?.finish(code, text),

@@ -1,5 +1,5 @@
-// Applies the limits for unauthenticated connections (`unauthenticated-connections.ts`) to the sockets of one listener. Clients on this
-// machine are exempt.
+// Applies the limits for unauthenticated connections (`unauthenticated-connections.ts`) to the sockets of one listener.
+// Clients on this machine are exempt.
 
 import type { Server, Socket } from 'node:net'
 import type { BodyBudget, RequestMetadata } from './exchange.js'
@@ -13,7 +13,10 @@ const requestOverheadBytes = 16 << 10
 
 /** All listeners in a thread share the limits, because a thread may run hundreds of kubelets. */
 const unauthenticated = new UnauthenticatedConnections()
-/** Unauthenticated requests have a separate body budget, so they cannot use up the capacity of other requests or delay them. */
+/**
+ * Unauthenticated requests have a separate body budget, so they cannot use up the capacity of other requests or delay
+ * them.
+ */
 const unauthenticatedBodies: BodyBudget = { remainingBytes: 2 * unauthenticatedLimits.bytesMax }
 
 export class ConnectionLimiter {
@@ -34,7 +37,10 @@ export class ConnectionLimiter {
       })
       unauthenticated.register(socket, name, performance.now())
     })
-    this.#timer = setInterval(() => this.#remoteSockets.size > 0 && unauthenticated.sweep(performance.now()), sweepMs).unref()
+    this.#timer = setInterval(
+      () => this.#remoteSockets.size > 0 && unauthenticated.sweep(performance.now()),
+      sweepMs
+    ).unref()
   }
 
   isUnauthenticated(socket: Socket): boolean {

@@ -15,11 +15,16 @@ let requestClass: typeof IncomingMessage | undefined
  */
 export function upgradeAwareRequestClass(): typeof IncomingMessage {
   requestClass ??= class OfferingRequest extends IncomingMessage {
-    /** This field is only declared, because Node's constructor sets it before this class's fields would be initialized. */
+    /**
+     * This field is only declared, because Node's constructor sets it before this class's fields would be initialized.
+     */
     declare isOffered: boolean
 
     get upgrade(): boolean {
-      return this.isOffered && (this.method === 'CONNECT' || (isUpgradeAllowed(this.headers) && hasNoPendingResponse(this.socket)))
+      return (
+        this.isOffered &&
+        (this.method === 'CONNECT' || (isUpgradeAllowed(this.headers) && hasNoPendingResponse(this.socket)))
+      )
     }
 
     set upgrade(isOffered: boolean | null) {
@@ -29,14 +34,20 @@ export function upgradeAwareRequestClass(): typeof IncomingMessage {
   return requestClass
 }
 
-/** HTTP/2 is negotiated through TLS (RFC 9113, 3.1). A relayed `h2c` upgrade would let later requests bypass the server's checks. */
+/**
+ * HTTP/2 is negotiated through TLS (RFC 9113, 3.1). A relayed `h2c` upgrade would let later requests bypass the
+ * server's checks.
+ */
 const isUpgradeAllowed = ({
   upgrade = '',
   'content-length': length = '0',
   'transfer-encoding': coding
 }: IncomingMessage['headers']): boolean => Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
 
-/** A connection cannot be upgraded while an earlier request waits for its response. Node stores that response in `_httpMessage`. */
+/**
+ * A connection cannot be upgraded while an earlier request waits for its response. Node stores that response in
+ * `_httpMessage`.
+ */
 const hasNoPendingResponse = (socket: Socket): boolean => !(socket as { _httpMessage?: unknown })._httpMessage
 
 /**
@@ -44,16 +55,22 @@ const hasNoPendingResponse = (socket: Socket): boolean => !(socket as { _httpMes
  * `serveNext` takes over the connection if the client wants keep-alive. Otherwise, or without `serveNext`, the
  * connection is closed.
  */
-export function createResponseOnSocket(socket: Duplex, request: IncomingMessage, serveNext?: () => void): ServerResponse {
+export function createResponseOnSocket(
+  socket: Duplex,
+  request: IncomingMessage,
+  serveNext?: () => void
+): ServerResponse {
   const response = new ServerResponse(request)
-  const isKeepAlive = serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
+  const isKeepAlive =
+    serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
   response.shouldKeepAlive = isKeepAlive
   response.assignSocket(socket as Socket)
   const drained = (): void => void response.emit('drain') // Normally Node's server forwards this event.
   socket.on('drain', drained)
   response.on('finish', () => {
     socket.off('drain', drained)
-    if (!isKeepAlive) return void socket.end().resume() // Keep reading, or the socket would never notice that the client has closed.
+    // Keep reading, or the socket would never notice that the client has closed.
+    if (!isKeepAlive) return void socket.end().resume()
     response.detachSocket(socket as Socket)
     socket.removeAllListeners('pause').removeAllListeners('resume') // The server adds its own listeners again.
     serveNext()

@@ -38,7 +38,10 @@ export const largeBodyBytes = 64 << 10
 /** The destination for the chunks of a response body. */
 export type BodyWriter = Pick<Exchange, 'write' | 'end' | 'onDrained' | 'bufferedBytes'>
 
-/** Body chunks are merged in batches of this size, because a client may send one byte at a time and each chunk is an object. */
+/**
+ * Body chunks are merged in batches of this size, because a client may send one byte at a time and each chunk is an
+ * object.
+ */
 const unmergedChunksMax = 256
 const emptyBytes = new Uint8Array(0)
 
@@ -144,7 +147,11 @@ export abstract class Exchange implements QueuedBody {
     const chunks = this.#chunks
     this.#releaseBody()
     const body =
-      bodyError !== undefined || chunks.length === 0 ? emptyBytes : chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
+      bodyError !== undefined || chunks.length === 0
+        ? emptyBytes
+        : chunks.length === 1
+          ? (chunks[0] as Uint8Array)
+          : Buffer.concat(chunks)
     this.#events.complete(this, body, bodyError)
   }
 
@@ -191,7 +198,13 @@ export class Http1Exchange extends Exchange {
     budget: BodyBudget,
     events: ExchangeEvents
   ) {
-    super(id, { method: request.method ?? '', path: request.url ?? '', ...readHeaderFields(request) }, bodyBytesMax, budget, events)
+    super(
+      id,
+      { method: request.method ?? '', path: request.url ?? '', ...readHeaderFields(request) },
+      bodyBytesMax,
+      budget,
+      events
+    )
     this.#request = request
     this.#response = response
     response.sendDate = false

@@ -8,7 +8,13 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
 import type { SecureContextOptions, TLSSocket } from 'node:tls'
-import { type AddressTable, registerListener, trackConnections, unregisterListener, verifyPeerChain } from '../../network/index.js'
+import {
+  type AddressTable,
+  registerListener,
+  trackConnections,
+  unregisterListener,
+  verifyPeerChain
+} from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { ConnectionLimiter, clientKeyOf } from './connection-limiter.js'
 import { upgradeAwareRequestClass } from './decline-upgrade.js'
@@ -75,10 +81,15 @@ export class HttpListener {
   readonly #options: HttpListenOptions
   readonly #events: HttpListenerEvents
   readonly #sockets: ReadonlySet<Socket>
-  readonly #http2Connections = new Map<Http2Connection, string>() // Maps each connection to its client's address and port.
+  /** Maps each connection to its client's address and port. */
+  readonly #http2Connections = new Map<Http2Connection, string>()
   readonly #incomplete = new Set<Exchange>()
   readonly #idleGc = new IdleGc()
-  readonly #bodies: BodyBudget = { remainingBytes: bodiesBytesMax, queue: new BodyQueue(largeBodiesBytesMax), idleGc: this.#idleGc }
+  readonly #bodies: BodyBudget = {
+    remainingBytes: bodiesBytesMax,
+    queue: new BodyQueue(largeBodiesBytesMax),
+    idleGc: this.#idleGc
+  }
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweepTimer: NodeJS.Timeout
   readonly #limiter: ConnectionLimiter | undefined
@@ -87,7 +98,10 @@ export class HttpListener {
   constructor(options: HttpListenOptions, events: HttpListenerEvents) {
     this.#options = options
     this.#events = events
-    this.server = options.tls === undefined ? createServer({ IncomingMessage: upgradeAwareRequestClass() }) : secureServer(options.tls)
+    this.server =
+      options.tls === undefined
+        ? createServer({ IncomingMessage: upgradeAwareRequestClass() })
+        : secureServer(options.tls)
     this.#sockets = trackConnections(this.server)
     const { nameOf, isRemote } = events
     this.#limiter = options.awaitsProof && isRemote && new ConnectionLimiter(this.server, nameOf, isRemote)
@@ -127,13 +141,21 @@ export class HttpListener {
 
   #attachHandlers(): void {
     const { server } = this
-    Object.assign(server, { headersTimeout: headTimeoutMs, requestTimeout: bodyTimeoutMs, keepAliveTimeout: idleTimeoutMs })
+    Object.assign(server, {
+      headersTimeout: headTimeoutMs,
+      requestTimeout: bodyTimeoutMs,
+      keepAliveTimeout: idleTimeoutMs
+    })
     // Both the HTTP and the HTTPS server read this property for each new connection.
     Object.assign(server, { maxHeaderSize: headBytesMax })
-    server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => this.#rejectMalformed(error.code, socket))
+    server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) =>
+      this.#rejectMalformed(error.code, socket)
+    )
     server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#serveHttp1(request, response))
     if (this.#options.upgrades)
-      server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => this.#upgrade(request, socket, head))
+      server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) =>
+        this.#upgrade(request, socket, head)
+      )
     if (this.#options.facesOutside && this.#options.tls === undefined)
       server.on('connection', (socket: Socket) => this.#events.acceptedFromOutside?.(socket))
     if (this.#options.tls === undefined) return
@@ -158,7 +180,9 @@ export class HttpListener {
       return
     }
     const type = 'content-type: text/plain; charset=utf-8'
-    socket.end(`HTTP/1.1 ${message.split(':')[0]}\r\n${type}\r\ncontent-length: ${message.length}\r\nconnection: close\r\n\r\n${message}`)
+    socket.end(
+      `HTTP/1.1 ${message.split(':')[0]}\r\n${type}\r\ncontent-length: ${message.length}\r\nconnection: close\r\n\r\n${message}`
+    )
     socket.resume()
     setTimeout(() => socket.destroy(), lingerMs).unref()
   }
@@ -217,13 +241,18 @@ export class HttpListener {
   #eventsOf(socket: Socket, peer: () => Peer): ExchangeEvents {
     return {
       // Only the TCP socket underneath TLS can send a reset.
-      reset: () => [...this.#sockets].find(tcpSocket => clientKeyOf(tcpSocket) === clientKeyOf(socket))?.resetAndDestroy() !== undefined,
+      reset: () =>
+        [...this.#sockets].find(tcpSocket => clientKeyOf(tcpSocket) === clientKeyOf(socket))?.resetAndDestroy() !==
+        undefined,
       drop: () => socket.removeAllListeners('data').resume().cork(),
       authenticated: () => this.#limiter?.authenticated(socket),
       complete: (exchange, body, bodyError) => {
         this.#incomplete.delete(exchange)
         const request = requestOf(exchange, body, bodyError, peer())
-        this.#events.request(exchange, this.#limiter?.isUnauthenticated(socket) === true ? { ...request, isOfStranger: true } : request)
+        this.#events.request(
+          exchange,
+          this.#limiter?.isUnauthenticated(socket) === true ? { ...request, isOfStranger: true } : request
+        )
       },
       closed: exchange => {
         peer().exchanges--
@@ -256,15 +285,32 @@ export class HttpListener {
 
   #abortSlowRequests(): void {
     const cutoffMs = performance.now() - bodyTimeoutMs
-    for (const exchange of this.#incomplete) if (exchange.startedMs < cutoffMs && !exchange.isBodyPaused) exchange.abort()
+    for (const exchange of this.#incomplete)
+      if (exchange.startedMs < cutoffMs && !exchange.isBodyPaused) exchange.abort()
   }
 }
 
 function requestOf(exchange: Exchange, body: Uint8Array, bodyError: 'too large' | undefined, peer: Peer): HttpRequest {
   const { method, path, headers, repeated } = exchange.metadata
   const { client, remoteAddress, remotePort, localAddress, localPort } = peer
-  const request = { id: exchange.id, method, path, headers, body, client, remoteAddress, remotePort, localAddress, localPort }
-  if (bodyError === undefined && !peer.refusedCertificate && (peer.proxy ?? peer.podUris) === undefined && repeated === undefined)
+  const request = {
+    id: exchange.id,
+    method,
+    path,
+    headers,
+    body,
+    client,
+    remoteAddress,
+    remotePort,
+    localAddress,
+    localPort
+  }
+  if (
+    bodyError === undefined &&
+    !peer.refusedCertificate &&
+    (peer.proxy ?? peer.podUris) === undefined &&
+    repeated === undefined
+  )
     return request
   return {
     ...request,
@@ -285,7 +331,8 @@ function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer 
     ...((tls.clientCaPem ?? tls.podCaPem) !== undefined && { requestCert: true, rejectUnauthorized: false })
   })
   const { other } = tls
-  const names = other === undefined ? [] : (new X509Certificate(other.certPem).subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)
+  const names =
+    other === undefined ? [] : (new X509Certificate(other.certPem).subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)
   for (const [, name = ''] of names) server.addContext(name, contextOf({ ...tls, ...other }))
   return server
 }
@@ -302,7 +349,8 @@ const contextOf = (tls: NonNullable<HttpListenOptions['tls']>): SecureContextOpt
 const urisOf = (certificate: X509Certificate | undefined): string[] | undefined =>
   certificate && (certificate.subjectAltName?.match(/(?<=(?:^|, )URI:)[^,]+/g) ?? [])
 
-const isCertificateRejected = (socket: TLSSocket): boolean => !socket.authorized && Object.keys(socket.getPeerCertificate()).length > 0
+const isCertificateRejected = (socket: TLSSocket): boolean =>
+  !socket.authorized && Object.keys(socket.getPeerCertificate()).length > 0
 
 /** Determines whether the certificate identifies a client, a front proxy, or both. */
 function identifyPeer(

@@ -28,7 +28,10 @@ export class ChunkedBytes {
     while (this.#start < to && this.#index < this.#chunks.length) {
       const chunk = this.#chunks[this.#index] as Uint8Array
       const end = this.#start + chunk.length
-      if (end > from) visit(from <= this.#start && end <= to ? chunk : chunk.subarray(Math.max(0, from - this.#start), to - this.#start))
+      if (end > from)
+        visit(
+          from <= this.#start && end <= to ? chunk : chunk.subarray(Math.max(0, from - this.#start), to - this.#start)
+        )
       if (end > to) return
       this.#index++
       this.#start = end
@@ -42,4 +45,5 @@ export class ChunkedBytes {
   }
 }
 
-export const bytesOf = (body: Uint8Array | readonly Uint8Array[]): BodyBytes => (body instanceof Uint8Array ? body : new ChunkedBytes(body))
+export const bytesOf = (body: Uint8Array | readonly Uint8Array[]): BodyBytes =>
+  body instanceof Uint8Array ? body : new ChunkedBytes(body)

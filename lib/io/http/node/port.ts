@@ -51,7 +51,10 @@ interface State {
   readonly exchanges: Map<number, Exchange>
 }
 
-type ResponseHandlers = Pick<Actor<HttpProtocol & HttpEvents, undefined, State>['on'], 'respond' | 'begin' | 'write' | 'end' | 'abort'>
+type ResponseHandlers = Pick<
+  Actor<HttpProtocol & HttpEvents, undefined, State>['on'],
+  'respond' | 'begin' | 'write' | 'end' | 'abort'
+>
 type StreamHandlers = Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>
 
 /** Without `services`, the port cannot reach other servers and so cannot relay requests. */
@@ -68,12 +71,17 @@ export const createHttpPort =
       on: {
         listen(ctx, state, options) {
           const deferredReply = ctx.defer()
-          state.listeners.listen(new HttpListener(options, events), options, outcome => post('listening', { deferredReply, outcome }))
+          state.listeners.listen(new HttpListener(options, events), options, outcome =>
+            post('listening', { deferredReply, outcome })
+          )
           return deferredReply
         },
         closeListener: (_ctx, { listeners }, listener) => listeners.close(listener),
-        identify: (_ctx, { listeners }, listener) => rejectOnThrow('invalid', () => listeners.at(listener)?.setCertificate(listener)),
-        drain: (_ctx, { listeners }) => ({ connections: listeners.all.reduce((sum, listener) => sum + listener.drain(), 0) }),
+        identify: (_ctx, { listeners }, listener) =>
+          rejectOnThrow('invalid', () => listeners.at(listener)?.setCertificate(listener)),
+        drain: (_ctx, { listeners }) => ({
+          connections: listeners.all.reduce((sum, listener) => sum + listener.drain(), 0)
+        }),
         ...createResponseHandlers(post),
         authenticated: (_ctx, state, { id }) => state.exchanges.get(id)?.authenticated(),
         resetConnection: (_ctx, state, { id }) => removeExchange(state, id)?.resetConnection(),
@@ -149,7 +157,10 @@ function createResponseHandlers(post: (type: string, body: unknown) => void): Re
   }
 }
 
-function startResponse(exchange: Exchange | undefined, { status, headers, encoding }: Omit<HttpResponse, 'body'>): void {
+function startResponse(
+  exchange: Exchange | undefined,
+  { status, headers, encoding }: Omit<HttpResponse, 'body'>
+): void {
   if (exchange === undefined || encoding === undefined) return exchange?.begin(status, headers)
   const vary = [headers.vary ?? [], 'Accept-Encoding'].flat()
   exchange.begin(status, { ...headers, 'content-encoding': encoding, vary })
@@ -189,7 +200,12 @@ function writeAndFindStalled(
   const stalled: { readonly id: number; readonly bufferedBytes: number }[] = []
   for (const id of ids) {
     const exchange = state.exchanges.get(id)
-    if (exchange === undefined || exchange.writer.write(bytes) || exchange.writer.bufferedBytes <= bufferedBytesMax || exchange.stalled)
+    if (
+      exchange === undefined ||
+      exchange.writer.write(bytes) ||
+      exchange.writer.bufferedBytes <= bufferedBytesMax ||
+      exchange.stalled
+    )
       continue
     exchange.stalled = true
     stalled.push({ id, bufferedBytes: exchange.writer.bufferedBytes })

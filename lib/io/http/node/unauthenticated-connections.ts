@@ -7,7 +7,10 @@
 export interface UnauthenticatedLimits {
   readonly connectionsMax: number
   readonly connectionsPerAddressMax: number
-  /** The limit on new connections per address, each of which costs a handshake. Connections that authenticate do not count. */
+  /**
+   * The limit on new connections per address, each of which costs a handshake. Connections that authenticate do not
+   * count.
+   */
   readonly arrivalsPerSecondMax: number
   readonly ageMsMax: number
   /** The limits on the total bytes received, per connection and across all connections. */
@@ -22,7 +25,8 @@ export const unauthenticatedLimits: UnauthenticatedLimits = {
   connectionsPerAddressMax: 128,
   arrivalsPerSecondMax: 256,
   ageMsMax: 30_000,
-  bytesPerConnectionMax: 5 << 20, // A token is only checked once its whole request has arrived, and a request can have 4 MiB.
+  // A token is only checked once its whole request has arrived, and a request can have 4 MiB.
+  bytesPerConnectionMax: 5 << 20,
   bytesMax: 64 << 20,
   totalPerAddressMax: 4096
 }

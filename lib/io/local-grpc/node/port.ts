@@ -4,13 +4,23 @@
 import { type BigIntStats, readdirSync, statSync } from 'node:fs'
 import { connect as dial } from 'node:net'
 import { join } from 'node:path'
-import { type Actor, type AnyActor, type DeferredReply, type PortFactory, type Rejection, reject } from '../../../runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  type DeferredReply,
+  type PortFactory,
+  type Rejection,
+  reject
+} from '../../../runtime/actor/index.js'
 import { type CallResult, Channel, type ResponseStreamEvents, ResponseStreams } from '../../grpc/client/index.js'
 import { grpcCodeName, grpcCodes } from '../../grpc/index.js'
 import { type LocalGrpcProtocol, type LocalSocket, localResponseBytesMax } from '../index.js'
 
 interface LocalGrpcEvents extends ResponseStreamEvents {
-  answered(response: { readonly deferredReply: DeferredReply<Uint8Array>; readonly outcome: Uint8Array | Rejection }): void
+  answered(response: {
+    readonly deferredReply: DeferredReply<Uint8Array>
+    readonly outcome: Uint8Array | Rejection
+  }): void
 }
 
 /** The channels by socket path. `file` identifies the socket file as of the last call. */
@@ -30,11 +40,16 @@ export const createLocalGrpcPort = (): PortFactory => (_owner, post) => {
         const channel = channelOf(plugins, socket)
         if (channel === undefined) return reject('overloaded', `${socketsMax} programs are asked`)
         const deferredReply = ctx.defer()
-        channel.unary({ method, message, responseBytesMax: localResponseBytesMax, timeoutMs, waitsForReady: true }, (result, response) => {
-          const outcome =
-            response === undefined ? rpcRejection(grpcCodes.internal, 'the answer is no message of gRPC') : new Uint8Array(response)
-          post('answered', { deferredReply, outcome: toRejection(result) ?? outcome })
-        })
+        channel.unary(
+          { method, message, responseBytesMax: localResponseBytesMax, timeoutMs, waitsForReady: true },
+          (result, response) => {
+            const outcome =
+              response === undefined
+                ? rpcRejection(grpcCodes.internal, 'the answer is no message of gRPC')
+                : new Uint8Array(response)
+            post('answered', { deferredReply, outcome: toRejection(result) ?? outcome })
+          }
+        )
         return deferredReply
       },
       follow(ctx, plugins, { socket, method, message }) {
@@ -104,7 +119,8 @@ function channelOf(plugins: PluginChannels, socket: string): Channel | undefined
     existing.file = file ?? existing.file
     return existing.channel
   }
-  for (const [other, { channel }] of plugins) if (channel.activeCalls === 0 && channel.state !== 'ready') plugins.delete(other)
+  for (const [other, { channel }] of plugins)
+    if (channel.activeCalls === 0 && channel.state !== 'ready') plugins.delete(other)
   if (plugins.size >= socketsMax) return undefined
   const channel = new Channel('http://localhost', () => dial({ path: socket.replace(/^@/, '\0') }))
   plugins.set(socket, { channel, file })

@@ -1,7 +1,7 @@
 // Obtains sockets from a child process in another network namespace, which a Node thread cannot enter.
 //
-// The child receives `{ id, …request }`, and responds with `{ id }` and the socket, or with `{ id, code }` if it failed. A socket stays in
-// the namespace where it was created, so no traffic passes through the child.
+// The child receives `{ id, …request }`, and responds with `{ id }` and the socket, or with `{ id, code }` if it
+// failed. A socket stays in the namespace where it was created, so no traffic passes through the child.
 
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -15,12 +15,15 @@ export class SocketSource {
 
   constructor(child: ChildProcess) {
     this.#child = child
-    child.on('message', ({ id, code = 'ECONNREFUSED' }: { readonly id?: number; readonly code?: string }, socket?: Socket) => {
-      if (id === undefined) return
-      const settle = this.#waiting.get(id)
-      if (settle === undefined) socket?.destroy()
-      else settle(socket?.on('error', () => undefined) ?? Object.assign(new Error(code), { code }))
-    })
+    child.on(
+      'message',
+      ({ id, code = 'ECONNREFUSED' }: { readonly id?: number; readonly code?: string }, socket?: Socket) => {
+        if (id === undefined) return
+        const settle = this.#waiting.get(id)
+        if (settle === undefined) socket?.destroy()
+        else settle(socket?.on('error', () => undefined) ?? Object.assign(new Error(code), { code }))
+      }
+    )
     const fail = (error: Error): void => {
       for (const settle of [...this.#waiting.values()]) settle(error)
     }

@@ -50,7 +50,9 @@ export function subordinateRange(text: string, owners: readonly string[]): IdRan
 
 function rowsOf(file: string) {
   const rows = [...fs.readFileSync(`/proc/self/${file}`, 'latin1').matchAll(/(\d+) +(\d+) +(\d+)/g)]
-  return rows.map(row => ({ inside: Number(row[1]), outside: Number(row[2]), count: Number(row[3]) })).sort((a, b) => a.inside - b.inside)
+  return rows
+    .map(row => ({ inside: Number(row[1]), outside: Number(row[2]), count: Number(row[3]) }))
+    .sort((a, b) => a.inside - b.inside)
 }
 
 const countOf = (rows: ReturnType<typeof rowsOf>): number =>

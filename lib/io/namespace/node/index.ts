@@ -1,4 +1,5 @@
-// Exports the functions that create a user namespace in which the current user is root, and that inspect the current namespace.
+// Exports the functions that create a user namespace in which the current user is root, and that inspect the current
+// namespace.
 
 export { SocketSource } from './cross-namespace-sockets.js'
 export { explainUnshareFailure } from './explain-namespace-denial.js'

@@ -36,7 +36,8 @@ export interface UnsharedProcess {
 /** Thrown if the system does not allow the namespace. The message explains how to fix that. */
 export class UnshareError extends Error {
   constructor(output: string) {
-    const read = (file: string) => (fs.existsSync(`/proc/${file}`) ? fs.readFileSync(`/proc/${file}`, 'latin1') : undefined)
+    const read = (file: string) =>
+      fs.existsSync(`/proc/${file}`) ? fs.readFileSync(`/proc/${file}`, 'latin1') : undefined
     super(explainUnshareFailure(output, process.getuid?.() === 0, read))
   }
 }
@@ -63,9 +64,11 @@ export async function unshare(command: readonly string[], options: UnshareOption
 export async function runInUserNamespace(command: readonly string[]): Promise<string> {
   const { child } = await unshare(command, { stdio: ['ignore', 'pipe', 'pipe'] })
   const closed = new Promise(resolve => child.once('close', resolve))
-  const textOf = async (stream: ChildProcess['stdout']): Promise<string> => ((await stream?.setEncoding('utf8').toArray()) ?? []).join('')
+  const textOf = async (stream: ChildProcess['stdout']): Promise<string> =>
+    ((await stream?.setEncoding('utf8').toArray()) ?? []).join('')
   const [output, errors, code] = await Promise.all([textOf(child.stdout), textOf(child.stderr), closed])
-  if (code !== 0) throw new Error(errors.trim().slice(-outputCharactersMax) || `${command[0]} ended with ${code ?? child.signalCode}`)
+  if (code !== 0)
+    throw new Error(errors.trim().slice(-outputCharactersMax) || `${command[0]} ended with ${code ?? child.signalCode}`)
   return output
 }
 
@@ -95,7 +98,9 @@ async function start(command: readonly string[], options: UnshareOptions, map: I
       }
       child.once('error', reject)
       channel.on('error', () => undefined)
-      channel.on('close', () => reject(new UnshareError(output.replace('made\n', '').trim() || 'unshare exited with no output')))
+      channel.on('close', () =>
+        reject(new UnshareError(output.replace('made\n', '').trim() || 'unshare exited with no output'))
+      )
       channel.on('data', text => {
         output = (output + text).slice(-outputCharactersMax)
         if (output.endsWith('made\n')) mapIds().catch(reject)
@@ -119,7 +124,8 @@ function writeMaps(pid: number, files: Readonly<Record<string, string>>): void {
   }
 }
 
-const mapIdentity: IdMapper = pid => writeMaps(pid, { uid_map: identityMap('uid_map'), gid_map: identityMap('gid_map') })
+const mapIdentity: IdMapper = pid =>
+  writeMaps(pid, { uid_map: identityMap('uid_map'), gid_map: identityMap('gid_map') })
 
 const mapSingle: IdMapper = pid =>
   writeMaps(pid, { setgroups: 'deny', uid_map: `0 ${process.getuid?.()} 1\n`, gid_map: `0 ${process.getgid?.()} 1\n` })

@@ -11,7 +11,12 @@ export const createProcessPort = (): PortFactory => () => {
     on: {
       usage() {
         const { user, system } = process.cpuUsage()
-        return { cpuSeconds: (user + system) / 1e6, residentBytes: process.memoryUsage.rss(), startedSeconds, ...readLinuxUsage() }
+        return {
+          cpuSeconds: (user + system) / 1e6,
+          residentBytes: process.memoryUsage.rss(),
+          startedSeconds,
+          ...readLinuxUsage()
+        }
       }
     }
   })

@@ -1,4 +1,5 @@
-// Packs all versions of a resource into one file. They are nearly identical, so together they compress to little more than one version.
+// Packs all versions of a resource into one file. They are nearly identical, so together they compress to little more
+// than one version.
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 

@@ -28,7 +28,9 @@ function findResourcesDirectory(): string {
 /** The cache stays small, because only the two formats of one document are requested compressed. */
 const gzipCache = new Map<string, Uint8Array>()
 
-/** A resource is a file, a compressed file, or a member of a pack. With `.gz` after its name it is returned compressed. */
+/**
+ * A resource is a file, a compressed file, or a member of a pack. With `.gz` after its name it is returned compressed.
+ */
 export function readResource(name: string, root = findResourcesDirectory()): Uint8Array {
   const file = join(root, name)
   if (existsSync(file)) return readFileSync(file)
@@ -45,7 +47,8 @@ export const createResourcesPort = (): PortFactory => () => {
     name: 'resources',
     on: {
       read(_ctx, _state, { name }) {
-        if (!namePattern.test(name) || name.split('/').includes('..')) return reject('invalid', `no name of a resource: ${name}`)
+        if (!namePattern.test(name) || name.split('/').includes('..'))
+          return reject('invalid', `no name of a resource: ${name}`)
         try {
           return readResource(name, root)
         } catch (error) {

@@ -45,7 +45,8 @@ export class OwnerResponder {
     const handleChunk = async (bytes: Uint8Array, isOver: boolean): Promise<boolean> => {
       const ownerReply = await this.#ask({ connection, transport: 'TCP', listener, client, bytes, isOver })
       if (ownerReply.hangsUp === 'reset') socket.resetAndDestroy()
-      else if (ownerReply.hangsUp === true || (isOver && ownerReply.goesOnAfterMs === undefined)) socket.end(ownerReply.bytes)
+      else if (ownerReply.hangsUp === true || (isOver && ownerReply.goesOnAfterMs === undefined))
+        socket.end(ownerReply.bytes)
       else if (ownerReply.bytes.length > 0) socket.write(ownerReply.bytes)
       if (ownerReply.goesOnAfterMs !== undefined && !socket.destroyed && !socket.writableEnded) {
         await setTimeout(ownerReply.goesOnAfterMs)
@@ -53,7 +54,8 @@ export class OwnerResponder {
       }
       return ownerReply.hangsUp === undefined || ownerReply.hangsUp === false
     }
-    if (!(await handleChunk(new Uint8Array(0), false))) return void socket.resume() // Unread input would keep the socket open.
+    // Unread input would keep the socket open.
+    if (!(await handleChunk(new Uint8Array(0), false))) return void socket.resume()
     try {
       for await (const bytes of socket) if (!(await handleChunk(new Uint8Array(bytes as Buffer), false))) return
       await handleChunk(new Uint8Array(0), true)

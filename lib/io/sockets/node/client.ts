@@ -1,4 +1,5 @@
-// Implements the one-shot client operations of the sockets port: dial, fetch and exchange. Each calls back exactly once.
+// Implements the one-shot client operations of the sockets port: dial, fetch and exchange. Each calls back exactly
+// once.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -39,10 +40,17 @@ export function dial(
   }
 }
 
-export function fetchOnce(network: Network, machine: string, request: FetchRequest): CancellableOperation<FetchResponse> {
+export function fetchOnce(
+  network: Network,
+  machine: string,
+  request: FetchRequest
+): CancellableOperation<FetchResponse> {
   return withTimeout(request.timeoutMs, 'fetch', finish => {
     const { connectTimeoutMs, from } = request
-    const timer = connectTimeoutMs === undefined ? undefined : setTimeout(() => finish(dialError('dropped', request)), connectTimeoutMs)
+    const timer =
+      connectTimeoutMs === undefined
+        ? undefined
+        : setTimeout(() => finish(dialError('dropped', request)), connectTimeoutMs)
     let call: http.ClientRequest | undefined
     const cancel = network.prepareDial(request, from, machine, (target, applyFaults) => {
       if (target === 'dropped') return // The request fails when its timeout expires.
@@ -98,7 +106,8 @@ function send(
     if (status < 200) return finish(informationalStatusError(status))
     const chunks: Buffer[] = []
     let remainingBytes = bodyBytesMax
-    const complete = (): void => finish(undefined, { status, ...readHeaderFields(response), body: concatChunks(chunks) })
+    const complete = (): void =>
+      finish(undefined, { status, ...readHeaderFields(response), body: concatChunks(chunks) })
     response.on('data', (chunk: Buffer) => {
       chunks.push(chunk.subarray(0, remainingBytes))
       remainingBytes -= chunk.length
@@ -121,7 +130,11 @@ function verifyPodCertificate(socket: TLSSocket, { podCaPem, trust, address }: F
   })
 }
 
-export function exchange(network: Network, machine: string, request: ExchangeRequest): CancellableOperation<Uint8Array> {
+export function exchange(
+  network: Network,
+  machine: string,
+  request: ExchangeRequest
+): CancellableOperation<Uint8Array> {
   return request.transport === 'UDP' ? exchangeUdp(network, machine, request) : exchangeTcp(network, machine, request)
 }
 
@@ -162,9 +175,13 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
   return withTimeout(request.timeoutMs, 'no answer', finish => {
     const target = network.resolveTarget('UDP', request, request.from, machine)
     // Where the address exists, the system reports the closed port.
-    if (target === 'refused' && network.addresses.standIn(request.address) !== network.addresses.twinOf(request.address))
+    if (
+      target === 'refused' &&
+      network.addresses.standIn(request.address) !== network.addresses.twinOf(request.address)
+    )
       setImmediate(finish, dialError(target, request))
-    if (typeof target === 'string') return () => undefined // The datagram is dropped silently, so the request times out.
+    // The datagram is dropped silently, so the request times out.
+    if (typeof target === 'string') return () => undefined
     const socket = createSocket(familyOf(target.host))
     let closed = false
     const close = (): void => {
@@ -174,7 +191,9 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
     }
     socket.on('error', finish)
     const route = () => network.routeTo(request, request.from, machine)
-    socket.on('message', bytes => applyFaultsToDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax))))
+    socket.on('message', bytes =>
+      applyFaultsToDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax)))
+    )
     target.identify?.(socket)
     socket.bind({ port: 0, ...(target.localAddress !== undefined && { address: target.localAddress }) }, () => {
       if (closed) return

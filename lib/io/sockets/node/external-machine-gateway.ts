@@ -16,7 +16,9 @@ import { openTcp } from './open-tcp-listener.js'
 import { Pipe } from './proxied-tcp-connection.js'
 import { openUdp, UdpListener, type UdpSession } from './udp-proxy-listener.js'
 
-/** Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead. */
+/**
+ * Limit for TCP connections and, separately, UDP sessions. It is half the limit of the fabric, to which NodePorts lead.
+ */
 const connectionsMax = 4096
 /** This limit prevents one client from using up all connections. */
 const connectionsPerClientMax = 1024
@@ -32,7 +34,8 @@ export class Gateway {
   readonly #responder: OwnerResponder
   readonly #range: IpRange
   readonly #servers = new Map<string, { close(): unknown }>()
-  readonly #failing = new Map<string, string>() // Maps each listener that could not be bound to the system's error code.
+  /** Maps each listener that could not be bound to the system's error code. */
+  readonly #failing = new Map<string, string>()
   readonly #pipes = new ConnectionsByClient<Pipe>()
   readonly #sessions = new ConnectionsByClient<UdpSession>()
   readonly #timer: NodeJS.Timeout
@@ -60,7 +63,10 @@ export class Gateway {
     if (isRealNode !== this.#isRealNode) this.#syncedChangeCount = -1
     this.#isRealNode = isRealNode
     await this.#syncListeners()
-    return { isRouted, failing: [...this.#failing].slice(0, reportedFailuresMax).map(([name, code]) => `${name} ${code}`) }
+    return {
+      isRouted,
+      failing: [...this.#failing].slice(0, reportedFailuresMax).map(([name, code]) => `${name} ${code}`)
+    }
   }
 
   close(): void {
@@ -75,9 +81,12 @@ export class Gateway {
     if (this.#isBusy || this.#isClosed || this.#syncedChangeCount === addresses.changes) return
     this.#isBusy = true
     this.#syncedChangeCount = addresses.changes
-    const isFree = ({ address, port }: Listener): boolean => !(this.#isRealNode && isGateway(address) && realNodePorts.includes(port))
+    const isFree = ({ address, port }: Listener): boolean =>
+      !(this.#isRealNode && isGateway(address) && realNodePorts.includes(port))
     const desired = new Map(
-      (addresses.isExposed ? addresses.listenersIn(this.#range) : []).filter(isFree).map(listener => [listenerKey(listener), listener])
+      (addresses.isExposed ? addresses.listenersIn(this.#range) : [])
+        .filter(isFree)
+        .map(listener => [listenerKey(listener), listener])
     )
     for (const name of this.#failing.keys()) if (!desired.has(name)) this.#failing.delete(name)
     for (const [name, server] of this.#servers) if (!desired.has(name) && this.#servers.delete(name)) server.close()
@@ -99,7 +108,10 @@ export class Gateway {
     const { socket: server } = await openTcp(address, port)
     return server.on('connection', socket => {
       const client = this.#network.clientOf(socket)
-      if (this.#pipes.all.size >= connectionsMax || this.#pipes.forClient(client.address).size >= connectionsPerClientMax)
+      if (
+        this.#pipes.all.size >= connectionsMax ||
+        this.#pipes.forClient(client.address).size >= connectionsPerClientMax
+      )
         return void socket.destroy()
       const pipe: Pipe = new Pipe(socket, { address, port }, client, () => this.#pipes.delete(pipe))
       this.#pipes.add(pipe)
@@ -113,7 +125,11 @@ export class Gateway {
       // Most sessions are idle long before they expire, so evict the oldest at the limit.
       const sameClient = this.#sessions.forClient(session.client.address)
       const [oldest] =
-        sameClient.size >= sessionsPerClientMax ? sameClient : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
+        sameClient.size >= sessionsPerClientMax
+          ? sameClient
+          : this.#sessions.all.size >= connectionsMax
+            ? this.#sessions.all
+            : []
       oldest?.end()
       this.#sessions.add(session)
       session.connect(this.#network, { address, port }, session.client.address, outside)

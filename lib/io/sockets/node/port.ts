@@ -57,7 +57,8 @@ import { Pipe } from './proxied-tcp-connection.js'
 import { openUdp, UdpListener, type UdpSession } from './udp-proxy-listener.js'
 import { BackendWatch } from './wait-for-listeners.js'
 
-export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)
+export const loadSockets: PortLoader = async () => services => (owner, post) =>
+  socketsActor(new Sockets(services, owner, post), owner)
 
 /** The messages that the port sends to itself. */
 interface SocketsEvents extends BackendWaiter {
@@ -72,7 +73,11 @@ interface SocketsEvents extends BackendWaiter {
 }
 
 type Handlers = {
-  [K in keyof SocketsProtocol]: (ctx: Context<SocketsEvents>, state: undefined, ...body: Parameters<SocketsProtocol[K]>) => unknown
+  [K in keyof SocketsProtocol]: (
+    ctx: Context<SocketsEvents>,
+    state: undefined,
+    ...body: Parameters<SocketsProtocol[K]>
+  ) => unknown
 }
 
 // No message may be dropped. Their number is already bounded by `connectionsMax` and `operationsMax`.
@@ -97,13 +102,19 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     assign: (ctx, _, assignment) => sockets.startOperation(ctx, sockets.publish(assignmentName, assignment)),
     expose: (ctx, _, { range }) => sockets.startOperation(ctx, sockets.expose(range)),
     dial: (ctx, _, options) => sockets.startOperation(ctx, dial(sockets.network, sockets.machine, options)),
-    fetch: (ctx, _, request: FetchRequest) => sockets.startOperation(ctx, fetchOnce(sockets.network, sockets.machine, request)),
-    exchange: (ctx, _, request: ExchangeRequest) => sockets.startOperation(ctx, exchange(sockets.network, sockets.machine, request)),
+    fetch: (ctx, _, request: FetchRequest) =>
+      sockets.startOperation(ctx, fetchOnce(sockets.network, sockets.machine, request)),
+    exchange: (ctx, _, request: ExchangeRequest) =>
+      sockets.startOperation(ctx, exchange(sockets.network, sockets.machine, request)),
     sever: (_, __, { from, to }) => sockets.sever(from, to),
     metrics: () => sockets.metrics(),
     worked: (ctx: Context<SocketsEvents>, _: unknown, { id, outcome }: { id: number; outcome: unknown }) =>
       sockets.finishOperation(ctx, id, outcome),
-    *arrived(_: unknown, __: unknown, { id, ...request }: { id: number } & Parameters<SocketsOwner['connection']>[0]): Flow<void> {
+    *arrived(
+      _: unknown,
+      __: unknown,
+      { id, ...request }: { id: number } & Parameters<SocketsOwner['connection']>[0]
+    ): Flow<void> {
       const { isolated, stopped } = sockets.network.routes
       const reply = yield* ask(owner as Ref<SocketsOwner>, decisionTimeoutMs, 'connection', {
         ...request,
@@ -112,7 +123,11 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
       })
       const { endpoints, from, isFewest, isDropped } = reply.ok ? reply.value : { endpoints: [] }
       if (isDropped === true && request.transport === 'TCP') return sockets.drop(id)
-      sockets.connectToEndpoints(id, isFewest === true ? sockets.pickLeastConnected(endpoints) : endpoints, from ?? request.client.address)
+      sockets.connectToEndpoints(
+        id,
+        isFewest === true ? sockets.pickLeastConnected(endpoints) : endpoints,
+        from ?? request.client.address
+      )
     },
     *heard(_: unknown, __: unknown, { id, piece: chunk }: Parameters<SocketsEvents['heard']>[0]): Flow<void> {
       const reply = yield* ask(owner as Ref<SocketDataHandler>, ownerTimeoutMs, 'heard', chunk)
@@ -162,7 +177,10 @@ class Sockets {
   startOperation(ctx: Context<SocketsEvents>, operation: CancellableOperation<unknown>): unknown {
     if (this.#operations.size >= operationsMax) return reject('overloaded', `${operationsMax} requests are under way`)
     const id = ++this.#lastId
-    const entry = { deferredReply: (ctx as unknown as { defer(): DeferredReply<unknown> }).defer(), cancel: (): void => undefined }
+    const entry = {
+      deferredReply: (ctx as unknown as { defer(): DeferredReply<unknown> }).defer(),
+      cancel: (): void => undefined
+    }
     this.#operations.set(id, entry)
     entry.cancel = operation((error, value) => {
       if (this.#closed) return
@@ -180,7 +198,8 @@ class Sockets {
   listen(options: ListenOptions): CancellableOperation<BoundEndpoint> {
     return fromPromise(async () => {
       if (!isListenable(options)) throw invalidAddressError(options)
-      const { address, port, moved, close } = options.transport === 'TCP' ? await this.#listenTcp(options) : await this.#listenUdp(options)
+      const { address, port, moved, close } =
+        options.transport === 'TCP' ? await this.#listenTcp(options) : await this.#listenUdp(options)
       if (this.#closed) close()
       return { address, port, moved }
     })
@@ -190,7 +209,11 @@ class Sockets {
     return fromPromise(async () => {
       if (!isListenable(listener)) throw invalidAddressError(listener)
       const { addresses } = this.network
-      const { socket, ...bound } = await bind<{ close(): unknown }>(addresses, listener, listener.transport === 'TCP' ? openTcp : openUdp)
+      const { socket, ...bound } = await bind<{ close(): unknown }>(
+        addresses,
+        listener,
+        listener.transport === 'TCP' ? openTcp : openUdp
+      )
       await new Promise<void>(resolve => (socket as net.Server).close(() => resolve()))
       return bound
     })
@@ -238,7 +261,8 @@ class Sockets {
   }
 
   connectToEndpoints(id: number, endpoints: readonly Destination[], from: string): void {
-    const machine = endpoints[0]?.isOwn === true ? undefined : outside // No partition separates the host from the API or the dashboard.
+    // No partition separates the host from the API or the dashboard.
+    const machine = endpoints[0]?.isOwn === true ? undefined : outside
     this.#pipes.get(id)?.connect(this.network, endpoints, from, machine)
     this.#sessions.get(id)?.connect(this.network, endpoints[0], from, machine)
   }
@@ -249,7 +273,9 @@ class Sockets {
 
   sever(from: string | null, to: string | null): number {
     const matches = (a: string, b: string): boolean => (from === null || from === a) && (to === null || to === b)
-    return this.#break(({ client }, { address }) => matches(client.address, address) || matches(address, client.address))
+    return this.#break(
+      ({ client }, { address }) => matches(client.address, address) || matches(address, client.address)
+    )
   }
 
   metrics(): SocketsMetrics {
@@ -276,7 +302,9 @@ class Sockets {
     const { socket: server, ...bound } = await bind(this.network.addresses, options, openTcp)
     const requested = { address, port: options.port === 0 ? bound.port : options.port }
     if (serves === undefined) this.network.addresses.noteProxy(address, requested.port)
-    server.on('connection', socket => (serves === undefined ? this.#accept(socket, requested) : this.#serve(socket, serves, requested)))
+    server.on('connection', socket =>
+      serves === undefined ? this.#accept(socket, requested) : this.#serve(socket, serves, requested)
+    )
     return this.#registerListener({ ...options, ...requested }, bound, () => server.close())
   }
 
@@ -303,7 +331,11 @@ class Sockets {
     return this.#registerListener({ ...options, ...requested }, bound, () => listener.close())
   }
 
-  async #registerListener(requested: ListenOptions, bound: BoundEndpoint, closeSocket: () => void): Promise<OpenListener> {
+  async #registerListener(
+    requested: ListenOptions,
+    bound: BoundEndpoint,
+    closeSocket: () => void
+  ): Promise<OpenListener> {
     const { addresses } = this.network
     const { transport, address, port } = requested
     const key = listenerKey(requested)
@@ -387,10 +419,13 @@ interface OpenListener extends BoundEndpoint {
 
 const listenerKey = ({ transport, address, port }: Listener): string => `${transport} ${address}:${port}`
 
-const isListenable = ({ address, port }: SocketAddress): boolean => net.isIP(address) !== 0 && port >= 0 && port <= 65_535
+const isListenable = ({ address, port }: SocketAddress): boolean =>
+  net.isIP(address) !== 0 && port >= 0 && port <= 65_535
 
 const invalidAddressError = ({ address, port }: SocketAddress): Error =>
-  Object.assign(new Error(`cannot listen on ${joinHostPort(address, port)}: not an address and a port`), { code: 'invalid' })
+  Object.assign(new Error(`cannot listen on ${joinHostPort(address, port)}: not an address and a port`), {
+    code: 'invalid'
+  })
 
 function fromPromise<T>(start: () => Promise<T>): CancellableOperation<T> {
   return done => {

@@ -19,7 +19,12 @@ export class Pipe {
   #hasEnded = false
 
   /** `ended` is called once, when both sides are closed. Its `refused` argument is true if no endpoint was reached. */
-  constructor(socket: net.Socket, listener: SocketAddress, client: SocketAddress, ended: (pipe: Pipe, refused: boolean) => void) {
+  constructor(
+    socket: net.Socket,
+    listener: SocketAddress,
+    client: SocketAddress,
+    ended: (pipe: Pipe, refused: boolean) => void
+  ) {
     this.#socket = socket
     this.listener = listener
     this.client = client

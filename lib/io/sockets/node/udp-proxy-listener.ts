@@ -45,7 +45,8 @@ export class UdpSession {
     this.#timer.refresh()
     if (bytes.length < dnsHeaderBytes || this.#queries?.size === queriesMax) this.#queries = undefined
     this.#queries?.add(bytes.readUInt16BE(0))
-    if (this.#waiting === undefined) applyFaultsToDatagram(this.route()?.out, () => this.#hasEnded || this.#socket?.send(bytes))
+    if (this.#waiting === undefined)
+      applyFaultsToDatagram(this.route()?.out, () => this.#hasEnded || this.#socket?.send(bytes))
     else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
   }
 
@@ -80,7 +81,8 @@ export class UdpSession {
 
   #reply(bytes: Buffer): void {
     this.listener.reply(bytes, this.#peer)
-    if (bytes.length >= dnsHeaderBytes && this.#queries?.delete(bytes.readUInt16BE(0)) && this.#queries.size === 0) this.end()
+    if (bytes.length >= dnsHeaderBytes && this.#queries?.delete(bytes.readUInt16BE(0)) && this.#queries.size === 0)
+      this.end()
   }
 
   end(): void {
@@ -119,10 +121,12 @@ export class UdpListener {
       const client = responder.network.clientOf(ends, 'UDP')
       if (serves !== undefined) {
         const route = () => hostDatagramRoute(responder.network, ends, requested)
-        const reply = (response: Uint8Array): void => applyFaultsToDatagram(route()?.back, () => this.reply(response, peer))
+        const reply = (response: Uint8Array): void =>
+          applyFaultsToDatagram(route()?.back, () => this.reply(response, peer))
         return applyFaultsToDatagram(route()?.out, () => {
           if (serves !== 'owner') reply(serves === 'echo' ? bytes : serves)
-          else if (!this.#isClosed) void responder.serveDatagram({ listener: requested, client, bytes: new Uint8Array(bytes) }, reply)
+          else if (!this.#isClosed)
+            void responder.serveDatagram({ listener: requested, client, bytes: new Uint8Array(bytes) }, reply)
         })
       }
       const key = `${client.address}:${client.port}`

@@ -27,21 +27,29 @@ export class BackendWatch {
 
   async #watch(awaited: Set<AwaitedBackends>): Promise<void> {
     const addresses = this.#addresses
-    for (let waitMs = pollMs.first; awaited === this.#awaited && awaited.size > 0; waitMs = Math.min(2 * waitMs, pollMs.max)) {
+    for (
+      let waitMs = pollMs.first;
+      awaited === this.#awaited && awaited.size > 0;
+      waitMs = Math.min(2 * waitMs, pollMs.max)
+    ) {
       const { changes } = addresses
       const checked = await Promise.all(
         [...awaited].map(async entry => ((await this.#mayListen(entry)) && awaited.delete(entry) ? [entry.name] : []))
       )
       if (awaited !== this.#awaited) return
       if (checked.flat().length > 0) this.#onListening(checked.flat())
-      if (awaited.size > 0) await (addresses.isRouted ? sleep(waitMs, undefined, { ref: false }) : addresses.changedFrom(changes))
+      if (awaited.size > 0)
+        await (addresses.isRouted ? sleep(waitMs, undefined, { ref: false }) : addresses.changedFrom(changes))
     }
   }
 
   /** A backend that cannot be checked counts as listening. */
   async #mayListen({ address, backends }: AwaitedBackends): Promise<boolean> {
     const addresses = this.#addresses
-    if (backends.some(to => addresses.machineOf(to.address) === undefined || addresses.wayTo('TCP', to.address, to.port))) return true
+    if (
+      backends.some(to => addresses.machineOf(to.address) === undefined || addresses.wayTo('TCP', to.address, to.port))
+    )
+      return true
     // With real pods, only loopback addresses need a scan. The host cannot reach others, and all other clients see
     // "connection refused" anyway.
     return addresses.isRouted && (!address.startsWith('127.') || (await Promise.all(backends.map(scan))).includes(true))
@@ -61,5 +69,7 @@ const scan = ({ address, port }: SocketAddress): Promise<boolean> =>
       timeout: scanTimeoutMs
     })
     socket.on('connect', () => socket.resetAndDestroy()).on('timeout', () => socket.destroy())
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'ECONNREFUSED')).on('close', () => resolve(true))
+    socket
+      .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'ECONNREFUSED'))
+      .on('close', () => resolve(true))
   })

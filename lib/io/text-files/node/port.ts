@@ -32,7 +32,8 @@ function readAll(directory: string, previous: FileCache | undefined): FileCache 
   const names = statSync(directory).isFile() ? [''] : readdirSync(directory).filter(name => !name.startsWith('.'))
   const files: FileCache = new Map()
   for (const file of names.sort().map(name => join(directory, name))) {
-    const recordError = (message: string): void => void files.set(file, { stamp: '', content: { file, text: '', fault: message } })
+    const recordError = (message: string): void =>
+      void files.set(file, { stamp: '', content: { file, text: '', fault: message } })
     if (files.size === textFilesMax) {
       recordError(`only ${textFilesMax} files are read: this one and the rest are skipped`)
       break

@@ -1,7 +1,14 @@
 // Implements the trace port. It reads the threads' trace buffers directly, and asks the main thread only for the list
 // of threads and the current state.
 
-import { type Actor, type AnyActor, type DeferredReply, type PortFactory, type Rejection, reject } from '../../../runtime/actor/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  type DeferredReply,
+  type PortFactory,
+  type Rejection,
+  reject
+} from '../../../runtime/actor/index.js'
 import { HistoryReader, type PortServices, TraceMerger, type TraceUpdate } from '../../../runtime/threads/index.js'
 import type { TraceProtocol } from '../index.js'
 
@@ -22,7 +29,8 @@ interface State {
 export const createTracePort =
   (services: PortServices): PortFactory =>
   (_owner, post) => {
-    const newHistoryReader = (): HistoryReader | undefined => services.historyMemory && new HistoryReader(services.historyMemory)
+    const newHistoryReader = (): HistoryReader | undefined =>
+      services.historyMemory && new HistoryReader(services.historyMemory)
     const port: Actor<TraceProtocol & TraceEvents, undefined, State> = {
       name: 'trace',
       guarded: true,
@@ -35,7 +43,9 @@ export const createTracePort =
           state.pendingRequests.push({ deferredReply, recordsMax })
           if (state.pendingRequests.length > 1) return deferredReply
           const done = (result: TraceUpdate | Rejection): void => post('recalled', { found: result })
-          services.directory.recollect(state.recall.progress).then(done, (error: Error) => done(reject('not traced', error.message)))
+          services.directory
+            .recollect(state.recall.progress)
+            .then(done, (error: Error) => done(reject('not traced', error.message)))
           return deferredReply
         },
         nextHistory(_ctx, { history }) {

@@ -42,7 +42,13 @@ export function attributesOf(admission: Admission): AdmissionAttributes {
   const { subresource } = target
   const name = target.verb === 'deletecollection' ? '' : target.name || (object?.metadata.name ?? '')
   const isNamespace = resource.kind.plural === 'namespaces' && resource.kind.group === ''
-  return { admission, requested: identityOf(resource, subresource), subresource, namespace: isNamespace ? name : target.namespace, name }
+  return {
+    admission,
+    requested: identityOf(resource, subresource),
+    subresource,
+    namespace: isNamespace ? name : target.namespace,
+    name
+  }
 }
 
 function identityOf(view: Resource, subresource: string): ResourceIdentity {
@@ -71,4 +77,5 @@ export function isExempt({ requested: { resource } }: AdmissionAttributes): bool
   return resource.group === 'admissionregistration.k8s.io'
 }
 
-export const labelsOf = (object: ApiObject | undefined): Readonly<Record<string, string>> | undefined => object?.metadata?.labels
+export const labelsOf = (object: ApiObject | undefined): Readonly<Record<string, string>> | undefined =>
+  object?.metadata?.labels

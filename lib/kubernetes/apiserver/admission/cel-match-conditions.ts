@@ -66,7 +66,8 @@ export function* evaluateWithAuthorizer<T>(
   })
   for (;;) {
     const result = evaluate({ ...subject, gates: context.gates, authorizer })
-    const [first] = pending.splice(0) // Resolve only the first check, because later ones may result from its provisional denial.
+    // Resolve only the first check, because later ones may result from its provisional denial.
+    const [first] = pending.splice(0)
     if (first === undefined) return result
     verdicts.set(first[0], yield* first[1])
   }

@@ -34,7 +34,8 @@ const noTxnParts: readonly TxnPart[] = []
 export class AdmissionChain {
   readonly #context: PluginContext
   readonly #plugins: readonly AdmissionPlugin[]
-  readonly #cache = new WeakMap<Resource, Map<string, PluginsByPhase>>() // The inner map is keyed by operation and subresource.
+  /** The inner map is keyed by operation and subresource. */
+  readonly #cache = new WeakMap<Resource, Map<string, PluginsByPhase>>()
 
   constructor(
     plugins: readonly AdmissionPlugin[],
@@ -43,7 +44,9 @@ export class AdmissionChain {
   ) {
     this.#context = context
     const available = plugins.filter(({ gate }) => gate === undefined || gates.has(gate))
-    this.#plugins = available.filter(({ name, isOptional }) => (isOptional !== true || enabled.includes(name)) && !disabled.includes(name))
+    this.#plugins = available.filter(
+      ({ name, isOptional }) => (isOptional !== true || enabled.includes(name)) && !disabled.includes(name)
+    )
   }
 
   /** Runs mutating admission, which precedes validation. Plugins may fill in defaults or reject the request. */
@@ -96,7 +99,10 @@ export class AdmissionChain {
     let isComplete = false
     try {
       for (const plugin of plugins) {
-        const result = plugin.txnPart?.(this.#context, object === admission.object ? admission : { ...admission, object })
+        const result = plugin.txnPart?.(
+          this.#context,
+          object === admission.object ? admission : { ...admission, object }
+        )
         const part = result !== undefined && 'next' in result ? yield* result : result
         if (part === undefined) continue
         txnParts.push(part)
@@ -104,7 +110,8 @@ export class AdmissionChain {
       }
       isComplete = true
     } finally {
-      // Settle the transaction parts that were already collected, because other requests may be waiting for the locks that they hold.
+      // Settle the transaction parts that were already collected, because other requests may be waiting for the locks
+      // that they hold.
       if (!isComplete) for (const part of txnParts) part.onSettled?.(undefined)
     }
     return { object, txnParts }
@@ -124,7 +131,9 @@ export class AdmissionChain {
   }
 
   #find(resource: Resource, subresource: string, operation: Operation): PluginsByPhase {
-    const found = this.#plugins.filter(({ handles }) => handles.some(rule => matchesRule(rule, resource, subresource, operation)))
+    const found = this.#plugins.filter(({ handles }) =>
+      handles.some(rule => matchesRule(rule, resource, subresource, operation))
+    )
     return {
       admit: found.filter(({ admit }) => admit !== undefined),
       allocate: found.filter(({ allocate }) => allocate !== undefined),
@@ -140,7 +149,11 @@ function matchesRule(
   subresource: string,
   operation: Operation
 ): boolean {
-  if (!operations.includes(operation) || (group !== undefined && group !== kind.group) || (namespaced === true && !kind.namespaced))
+  if (
+    !operations.includes(operation) ||
+    (group !== undefined && group !== kind.group) ||
+    (namespaced === true && !kind.namespaced)
+  )
     return false
   if (custom === true && kind.schema === undefined) return false
   return (

@@ -14,7 +14,9 @@ export function repairMetadata(call: ResourceCall, object: ApiObject, entries: M
   setEntries(object, problem === undefined ? managedFields : (entries ?? []))
   if (problem === undefined) return
   const cause = 'this could be caused by an outdated mutating admission controller'
-  addWarnings(call, [`.metadata.managedFields was in an invalid state after admission; ${cause}; please fix your requests: ${problem}`])
+  addWarnings(call, [
+    `.metadata.managedFields was in an invalid state after admission; ${cause}; please fix your requests: ${problem}`
+  ])
 }
 
 /** Removes owner references that equal an earlier one in every field. */

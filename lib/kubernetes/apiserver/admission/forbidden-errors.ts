@@ -10,7 +10,8 @@ const displayNameOf = ({ metadata }: ApiObject): string => metadata.name || meta
 export const admissionForbidden = (
   { call: { resource, target }, object }: Pick<Admission, 'call' | 'object'>,
   reason: string
-): StatusError => errors.forbidden(resource.groupResource, target.name || (object === undefined ? '' : displayNameOf(object)), reason)
+): StatusError =>
+  errors.forbidden(resource.groupResource, target.name || (object === undefined ? '' : displayNameOf(object)), reason)
 
 export const podForbidden = (pod: ApiObject, reason: string): StatusError =>
   errors.forbidden({ group: '', resource: 'pods' }, displayNameOf(pod), reason)

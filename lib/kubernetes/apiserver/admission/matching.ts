@@ -29,7 +29,9 @@ export function* matchRequest(
   if (!selectsObject(criteria.objectSelector, attributes)) return undefined
   if (matchRules(reader, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
   const identity =
-    criteria.rules === undefined ? attributes.requested : matchRules(reader, attributes, criteria.rules, criteria.matchPolicy)
+    criteria.rules === undefined
+      ? attributes.requested
+      : matchRules(reader, attributes, criteria.rules, criteria.matchPolicy)
   if (identity === undefined || isEmpty(criteria.namespaceSelector)) return identity
   const isSelected = yield* selectsNamespace(reader, criteria.namespaceSelector as LabelSelector, attributes)
   return isSelected ? identity : undefined
@@ -66,23 +68,34 @@ function matchesRule(
   { admission, subresource, namespace, name }: AdmissionAttributes
 ): boolean {
   const { apiGroups, apiVersions, operations, resources = [], scope = '*', resourceNames = [] } = rule
-  if (!includes(operations, admission.operation) || !includes(apiGroups, resource.group) || !includes(apiVersions, resource.version))
+  if (
+    !includes(operations, admission.operation) ||
+    !includes(apiGroups, resource.group) ||
+    !includes(apiVersions, resource.version)
+  )
     return false
   const isClusterScoped = namespace === '' || (resource.group === '' && resource.resource === 'namespaces')
   if (scope !== '*' && (scope === 'Cluster') !== isClusterScoped) return false
   if (resourceNames.length > 0 && !resourceNames.includes(name)) return false
   return resources.some(text => {
     const [plural, ruleSubresource = ''] = text.split('/')
-    return (plural === '*' || plural === resource.resource) && (ruleSubresource === '*' || ruleSubresource === subresource)
+    return (
+      (plural === '*' || plural === resource.resource) && (ruleSubresource === '*' || ruleSubresource === subresource)
+    )
   })
 }
 
 // Selectors ----------------------------------------------------------------------------------------
 
-function selectsObject(selector: LabelSelector | undefined, { admission: { object, old } }: AdmissionAttributes): boolean {
+function selectsObject(
+  selector: LabelSelector | undefined,
+  { admission: { object, old } }: AdmissionAttributes
+): boolean {
   if (isEmpty(selector)) return true
   const parsed = selectorOf(selector)
-  return [object, old].some(candidate => candidate?.metadata !== undefined && matchesLabels(parsed, labelsOf(candidate)))
+  return [object, old].some(
+    candidate => candidate?.metadata !== undefined && matchesLabels(parsed, labelsOf(candidate))
+  )
 }
 
 /** Cluster-scoped objects always match, except that a Namespace is matched by its own labels. */
@@ -93,7 +106,9 @@ function* selectsNamespace(
 ): Flow<boolean> {
   if (namespace === '') return true
   const isNamespaceWrite =
-    requested.resource.resource === 'namespaces' && subresource === '' && ['CREATE', 'UPDATE'].includes(admission.operation)
+    requested.resource.resource === 'namespaces' &&
+    subresource === '' &&
+    ['CREATE', 'UPDATE'].includes(admission.operation)
   if (isNamespaceWrite) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
   const entry = yield* findEntry(reader, namespaceKind, namespace)
   if (entry === undefined) throw namespaceMissing(namespace)

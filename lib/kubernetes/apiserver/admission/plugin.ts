@@ -86,7 +86,9 @@ export interface PluginMatchRule {
   readonly operations: readonly Operation[]
   /** The API group, where `''` is the core group. If it is absent, all groups match. */
   readonly group?: string
-  /** Resources such as `pods` or `pods/binding`. `*` matches all resources but no subresources, and `**` matches both. */
+  /**
+   * Resources such as `pods` or `pods/binding`. `*` matches all resources but no subresources, and `**` matches both.
+   */
   readonly resources: readonly string[]
   /** Restricts the rule to namespaced kinds. */
   readonly namespaced?: true

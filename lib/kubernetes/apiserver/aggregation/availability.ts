@@ -29,7 +29,12 @@ const firstRetryMs = 5
 const retryMs = 500
 const triesMax = 20
 
-const watchedKinds = [apiServiceKind, serviceKind, endpointsKind, endpointSliceKind] as readonly unknown[] as readonly Kind[]
+const watchedKinds = [
+  apiServiceKind,
+  serviceKind,
+  endpointsKind,
+  endpointSliceKind
+] as readonly unknown[] as readonly Kind[]
 
 interface ActiveProbe {
   readonly fingerprint: string
@@ -75,13 +80,16 @@ export class AvailabilityController {
     const failure = checkBackingService(this.#aggregation, remote)
     const { spec } = getCachedCoreObject<Service>(this.#aggregation, 'services', namespace, name) ?? {}
     const usesEndpoints = failure === undefined && spec?.type === 'ClusterIP'
-    const endpoints = usesEndpoints ? listServiceEndpoints(this.#aggregation, { namespace, name, port: String(port) }) : spec
+    const endpoints = usesEndpoints
+      ? listServiceEndpoints(this.#aggregation, { namespace, name, port: String(port) })
+      : spec
     return JSON.stringify([remote.spec, failure?.message, endpoints])
   }
 
   /** Called when an APIService is deleted or no longer references a Service. */
   *#markLocal(name: string): Flow<void> {
-    for (let tries = 1; tries <= triesMax && !(yield* this.#writeCondition({ name }, local)); tries++) yield* sleep('real', retryMs)
+    for (let tries = 1; tries <= triesMax && !(yield* this.#writeCondition({ name }, local)); tries++)
+      yield* sleep('real', retryMs)
   }
 
   *#probeLoop(remote: RemoteApiService): Flow<void> {
@@ -107,9 +115,13 @@ export class AvailabilityController {
     const url = `https://${name}.${namespace}.svc:${port}${path}`
     if (!result.ok) return `failing or missing response from ${url}: ${result.errorMessage}`
     const { status, body } = result.response
-    if (status < 200 || status > 299) return `failing or missing response from ${url}: bad status from ${url}: ${status}`
+    if (status < 200 || status > 299)
+      return `failing or missing response from ${url}: bad status from ${url}: ${status}`
     const index = yield* this.#get(remote, '/openapi/v3')
-    return { resources: parseResourceList(body) ?? [], document: index.ok ? findOpenApiUrl(index.response.body, path) : undefined }
+    return {
+      resources: parseResourceList(body) ?? [],
+      document: index.ok ? findOpenApiUrl(index.response.body, path) : undefined
+    }
   }
 
   #get(remote: RemoteApiService, path: string): Flow<RemoteCallResult> {
@@ -142,8 +154,18 @@ export class AvailabilityController {
   }
 }
 
-const unavailable = (reason: string, message: string): Condition => ({ type: 'Available', status: 'False', reason, message })
-const local: Condition = { type: 'Available', status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
+const unavailable = (reason: string, message: string): Condition => ({
+  type: 'Available',
+  status: 'False',
+  reason,
+  message
+})
+const local: Condition = {
+  type: 'Available',
+  status: 'True',
+  reason: 'Local',
+  message: 'Local APIServices are always available'
+}
 const passed: Condition = { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' }
 
 /** Checks the Service and its endpoints in the cache. Returns an unavailable condition if there is a problem. */

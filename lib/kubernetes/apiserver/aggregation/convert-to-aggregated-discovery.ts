@@ -39,9 +39,14 @@ const decoder = new TextDecoder()
 /** Parses an APIResourceList. Returns undefined for any other body. */
 export function parseResourceList(body: Uint8Array): readonly DiscoveredResource[] | undefined {
   try {
-    const { kind, resources = [] } = JSON.parse(decoder.decode(body)) as { kind?: unknown; resources?: readonly ListedResource[] }
+    const { kind, resources = [] } = JSON.parse(decoder.decode(body)) as {
+      kind?: unknown
+      resources?: readonly ListedResource[]
+    }
     return kind === 'APIResourceList'
-      ? resources.filter(({ name = '' }) => !name.includes('/')).map(resource => toDiscoveredResource(resource, resources))
+      ? resources
+          .filter(({ name = '' }) => !name.includes('/'))
+          .map(resource => toDiscoveredResource(resource, resources))
       : undefined
   } catch {
     return undefined
@@ -51,7 +56,9 @@ export function parseResourceList(body: Uint8Array): readonly DiscoveredResource
 /** Returns the URL that an OpenAPI v3 index lists for the path. */
 export function findOpenApiUrl(index: Uint8Array, path: string): string | undefined {
   try {
-    const { paths = {} } = JSON.parse(decoder.decode(index)) as { paths?: Record<string, { serverRelativeURL?: unknown } | undefined> }
+    const { paths = {} } = JSON.parse(decoder.decode(index)) as {
+      paths?: Record<string, { serverRelativeURL?: unknown } | undefined>
+    }
     const url = paths[path.slice(1)]?.serverRelativeURL
     return typeof url === 'string' && url.startsWith(`/openapi/v3${path}`) ? url : undefined
   } catch {

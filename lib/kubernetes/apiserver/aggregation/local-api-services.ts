@@ -52,7 +52,10 @@ export interface DiscoveryPriority {
 export function priorityOf(group: string, version: string, isCustom: boolean): DiscoveryPriority {
   if (isCustom) return { group: customPriority, version: customVersionPriority }
   const name = group === '' ? version : `${group}/${version}`
-  return { group: getOwn(priorities, group) ?? customPriority, version: getOwn(versionPriorities, name) ?? versionPriority }
+  return {
+    group: getOwn(priorities, group) ?? customPriority,
+    version: getOwn(versionPriorities, name) ?? versionPriority
+  }
 }
 
 /**
@@ -63,11 +66,19 @@ export const hasLocalService = (group: string): boolean => getOwn(priorities, gr
 
 export function localService(group: string, version: string, isCustom: boolean, now: string): ApiService {
   const priority = priorityOf(group, version, isCustom)
-  const available = { type: 'Available', status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
+  const available = {
+    type: 'Available',
+    status: 'True',
+    reason: 'Local',
+    message: 'Local APIServices are always available'
+  }
   return {
     apiVersion: 'apiregistration.k8s.io/v1',
     kind: 'APIService',
-    metadata: { name: `${version}.${group}`, labels: { [autoManagedLabel]: isCustom ? manageContinuously : manageOnStart } },
+    metadata: {
+      name: `${version}.${group}`,
+      labels: { [autoManagedLabel]: isCustom ? manageContinuously : manageOnStart }
+    },
     spec: {
       ...(group === '' ? {} : { group }),
       version,

@@ -79,25 +79,38 @@ export function* relayRemote(
       timeoutMs: responseTimeoutMs
     })
   )
-  if (!relayed.ok) return unavailableResult(`error trying to reach service: ${formatFetchError(relayed.error, destination)}`)
+  if (!relayed.ok)
+    return unavailableResult(`error trying to reach service: ${formatFetchError(relayed.error, destination)}`)
   return { reply: { status: relayed.value.status, contentType: '', body: emptyBody }, isSent: true }
 }
 
 /** Forwards a component's request and returns the whole response at once. */
-export function* requestRemote(aggregation: AggregationContext, remote: RemoteApiService, incoming: IncomingRequest): Flow<HttpReply> {
+export function* requestRemote(
+  aggregation: AggregationContext,
+  remote: RemoteApiService,
+  incoming: IncomingRequest
+): Flow<HttpReply> {
   const { method, url, body, contentType, timeoutMs, user } = incoming
   if (!remote.isAvailable) throw errors.serviceUnavailable(unavailable)
   const result = yield* call(aggregation, remote, {
     method,
     path: url,
-    headers: { accept: 'application/json', 'content-type': contentType ?? 'application/json', ...identityHeadersOf(user as User) },
+    headers: {
+      accept: 'application/json',
+      'content-type': contentType ?? 'application/json',
+      ...identityHeadersOf(user as User)
+    },
     ...(body.length > 0 && { body }),
     timeoutMs
   })
   if (!result.ok) throw errors.serviceUnavailable(`error trying to reach service: ${result.errorMessage}`)
   const { status, headers, body: responseBody } = result.response
   const isDiscovery = status === 200 && url === `/apis/${remote.group}/${remote.version}`
-  return { status, contentType: headers['content-type'] ?? '', body: isDiscovery ? removeWatchVerb(responseBody) : responseBody }
+  return {
+    status,
+    contentType: headers['content-type'] ?? '',
+    body: isDiscovery ? removeWatchVerb(responseBody) : responseBody
+  }
 }
 
 /** Removes `watch` from a discovery document, because built-in components cannot watch aggregated resources. */
@@ -114,31 +127,49 @@ export function* fetchOpenApiV2(
   remote: RemoteApiService
 ): Flow<Readonly<Record<string, unknown>> | undefined> {
   const headers = { accept: 'application/json', ...identityHeadersOf(aggregatorUser) }
-  const result = yield* call(aggregation, remote, { method: 'GET', path: '/openapi/v2', headers, timeoutMs: documentTimeoutMs })
+  const result = yield* call(aggregation, remote, {
+    method: 'GET',
+    path: '/openapi/v2',
+    headers,
+    timeoutMs: documentTimeoutMs
+  })
   if (!result.ok || result.response.status !== 200) return undefined
   try {
     const document: unknown = JSON.parse(new TextDecoder().decode(result.response.body))
-    return typeof document === 'object' && document !== null ? (document as Readonly<Record<string, unknown>>) : undefined
+    return typeof document === 'object' && document !== null
+      ? (document as Readonly<Record<string, unknown>>)
+      : undefined
   } catch {
     return undefined
   }
 }
 
-const call = (aggregation: AggregationContext, remote: RemoteApiService, request: RemoteRequest): Flow<RemoteCallResult> =>
+const call = (
+  aggregation: AggregationContext,
+  remote: RemoteApiService,
+  request: RemoteRequest
+): Flow<RemoteCallResult> =>
   callRemote(aggregation, configOf(remote), {
     ...request,
     skipTlsVerify: remote.spec.insecureSkipTLSVerify === true,
     ...(aggregation.frontProxy && { client: aggregation.frontProxy })
   })
 
-export const configOf = ({ service, spec: { caBundle } }: RemoteApiService) => ({ service, ...(caBundle !== undefined && { caBundle }) })
+export const configOf = ({ service, spec: { caBundle } }: RemoteApiService) => ({
+  service,
+  ...(caBundle !== undefined && { caBundle })
+})
 
 function trustOf(
   { frontProxy }: AggregationContext,
   { service, spec: { caBundle = '', insecureSkipTLSVerify } }: RemoteApiService
 ): TlsTrust {
   const serverName = `${service.name}.${service.namespace}.svc`
-  return { serverName, ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }), ...(frontProxy && { client: frontProxy }) }
+  return {
+    serverName,
+    ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }),
+    ...(frontProxy && { client: frontProxy })
+  }
 }
 
 // The code below passes the user's identity to the other server.
@@ -158,8 +189,15 @@ export function identityHeadersOf({
   groups,
   extra = {}
 }: Pick<User, 'name' | 'uid' | 'groups' | 'extra'>): OutgoingHeaders {
-  const fields = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escapeHeaderKey(key)}`, values] as const)
-  return { 'x-remote-user': name, ...(uid !== '' && { 'x-remote-uid': uid }), 'x-remote-group': groups, ...Object.fromEntries(fields) }
+  const fields = Object.entries(extra).map(
+    ([key, values]) => [`x-remote-extra-${escapeHeaderKey(key)}`, values] as const
+  )
+  return {
+    'x-remote-user': name,
+    ...(uid !== '' && { 'x-remote-uid': uid }),
+    'x-remote-group': groups,
+    ...Object.fromEntries(fields)
+  }
 }
 
 /** Percent-encodes the bytes that are not allowed in a header name. */
@@ -167,6 +205,8 @@ const escapeHeaderKey = (key: string): string =>
   [...encoder.encode(key)]
     .map(byte => String.fromCharCode(byte))
     .map(character =>
-      /[!#$&'*+\-.^_`|~\w]/.test(character) ? character : `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`
+      /[!#$&'*+\-.^_`|~\w]/.test(character)
+        ? character
+        : `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`
     )
     .join('')

@@ -26,7 +26,10 @@ export interface RemoteApiService {
 export interface RemoteDiscovery {
   /** This is undefined until the server has responded once. */
   readonly resources: readonly DiscoveredResource[] | undefined
-  /** The URL of the server's OpenAPI v3 document, if it has one, such as `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`. */
+  /**
+   * The URL of the server's OpenAPI v3 document, if it has one, such as
+   * `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`.
+   */
   readonly document: string | undefined
   /** Whether the latest probe succeeded. */
   readonly isCurrent: boolean
@@ -49,7 +52,11 @@ export class RemoteApiServices {
   #all = new Map<string, RemoteApiService>() // This map and the next are keyed by `GROUP/VERSION`.
   #priorities = new Map<string, DiscoveryPriority>()
 
-  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly Pick<RemoteApiService, 'group' | 'version'>[]) {
+  constructor(
+    cache: WatchCache,
+    catalogue: Catalogue,
+    virtuals: readonly Pick<RemoteApiService, 'group' | 'version'>[]
+  ) {
     this.#virtuals = virtuals
     this.#cache = cache
     this.#catalogue = catalogue
@@ -104,10 +111,17 @@ export class RemoteApiServices {
 
   metricFamilies(): MetricFamily[] {
     this.#refresh()
-    const unavailable = [...this.#hasPassed].map(([name, hasPassed]) => ({ labels: { name }, value: Number(!hasPassed) }))
+    const unavailable = [...this.#hasPassed].map(([name, hasPassed]) => ({
+      labels: { name },
+      value: Number(!hasPassed)
+    }))
     return [
       gaugeFamily('aggregator_unavailable_apiservice', 'Whether an aggregated API is unavailable.', unavailable),
-      counterFamily('aggregator_unavailable_apiservice_total', 'How often an aggregated API became unavailable.', this.#outages.samples())
+      counterFamily(
+        'aggregator_unavailable_apiservice_total',
+        'How often an aggregated API became unavailable.',
+        this.#outages.samples()
+      )
     ]
   }
 

@@ -23,7 +23,12 @@ export function conflictError(conflicts: readonly ApplyConflict[]): StatusError 
 
 /** Upstream sorts conflicts by this manager identifier. */
 const idOf = ({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string =>
-  JSON.stringify({ manager, operation, ...(operation === 'Apply' ? {} : { apiVersion }), subresource: subresource || undefined })
+  JSON.stringify({
+    manager,
+    operation,
+    ...(operation === 'Apply' ? {} : { apiVersion }),
+    subresource: subresource || undefined
+  })
 
 function managerText({ manager = '', subresource = '', operation, apiVersion = '' }: ManagedFieldsEntry): string {
   const name = JSON.stringify(manager) + (subresource === '' ? '' : ` with subresource ${JSON.stringify(subresource)}`)

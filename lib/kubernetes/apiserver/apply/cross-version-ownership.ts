@@ -59,7 +59,12 @@ export class CrossVersionOwnership {
    * Returns the entries after a write, and its conflicts with them. Entries in the request's version are unchanged, and
    * those in unknown versions are dropped.
    */
-  *updateEntries(input: readonly ManagedFieldsEntry[], before: Fields, after: Fields, reset: FieldSet): Flow<Omit<ApplyResult, 'object'>> {
+  *updateEntries(
+    input: readonly ManagedFieldsEntry[],
+    before: Fields,
+    after: Fields,
+    reset: FieldSet
+  ): Flow<Omit<ApplyResult, 'object'>> {
     const requested = this.#resource
     let entries = input.filter(({ apiVersion }) => this.#viewOf(apiVersion) !== undefined)
     const conflicts: ApplyConflict[] = []
@@ -98,7 +103,12 @@ export class CrossVersionOwnership {
       const typed = this.#typed(view)
       const all = yield* this.#convert(merged, this.#resource, view)
       const remainingFields = appliedFields(yield* this.#convert(rest, currentView, view), typed)
-      rest = withoutFields(all, difference(appliedFields(all, typed), remainingFields), [remainingFields, ...setsOf(view)], typed)
+      rest = withoutFields(
+        all,
+        difference(appliedFields(all, typed), remainingFields),
+        [remainingFields, ...setsOf(view)],
+        typed
+      )
       currentView = view
     }
     // Remove only fields that the applier owned, because a conversion may have lost others too.
@@ -108,13 +118,17 @@ export class CrossVersionOwnership {
     return yield* this.#convert(withoutFields(whole, lost, [remainingFields], typed), lastView, this.#resource)
   }
 
-  /** Returns the resource for a version. A version that is stored or defined but not served is treated as the request's version. */
+  /**
+   * Returns the resource for a version. A version that is stored or defined but not served is treated as the request's
+   * version.
+   */
   #viewOf(apiVersion = ''): Resource | undefined {
     const { catalogue, definitions } = this.#scheme
     const requested = this.#resource
     if (apiVersion === requested.apiVersion) return requested
     const view = catalogue.ofKind(apiVersion, requested.kind.kind)
-    if (view?.kind.group === requested.kind.group) return view // Like upstream, do not convert between the two API groups of Events.
+    // Like upstream, do not convert between the two API groups of Events.
+    if (view?.kind.group === requested.kind.group) return view
     if (apiVersion === `${requested.kind.group}/${requested.stored.version}`) return requested
     return definitions.forKind(requested.kind)?.versions.some(name => `${requested.kind.group}/${name}` === apiVersion)
       ? requested

@@ -26,7 +26,10 @@ import { CrossVersionOwnership, hasOtherVersions, type Scheme } from './cross-ve
 /** The type of the written object, which is that of the resource or of its subresource. */
 type ObjectType = Pick<ExpectedType, 'apiVersion' | 'schemaName'>
 
-const objectTypeOf = ({ resource }: ResourceCall): ObjectType => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
+const objectTypeOf = ({ resource }: ResourceCall): ObjectType => ({
+  apiVersion: resource.apiVersion,
+  schemaName: resource.kind.schemaName
+})
 
 /** Sets the managedFields of a new object. Its creator owns all fields. */
 export function trackFieldsOnCreate(
@@ -55,7 +58,12 @@ export function* trackFieldsOnUpdate(
   if (hasOtherVersions(entries, apiVersion)) {
     try {
       const versions = new CrossVersionOwnership(scheme, call.resource)
-      entries = (yield* versions.updateEntries(entries, withoutManagedFields(old), withoutManagedFields(object), resetFields(call))).entries
+      entries = (yield* versions.updateEntries(
+        entries,
+        withoutManagedFields(old),
+        withoutManagedFields(object),
+        resetFields(call)
+      )).entries
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       entries = live // As upstream, the update proceeds even if a conversion for its managedFields fails.
@@ -65,7 +73,11 @@ export function* trackFieldsOnUpdate(
 }
 
 /** Returns the entries that a write starts from. A write to a subresource ignores the entries in the request. */
-function entriesOf({ resource, target }: ResourceCall, { metadata }: ApiObject, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+function entriesOf(
+  { resource, target }: ResourceCall,
+  { metadata }: ApiObject,
+  live: ManagedFieldsEntry[]
+): ManagedFieldsEntry[] {
   const initial = target.subresource === '' ? resolveRequestedEntries(metadata.managedFields, live) : live
   const fieldErrors = initial === live ? [] : validateManagedFields(initial, 'metadata.managedFields')
   if (fieldErrors.length > 0) throw errors.invalid(resource.groupKind, metadata.name ?? '', fieldErrors)

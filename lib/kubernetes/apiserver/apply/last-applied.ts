@@ -30,7 +30,11 @@ export function excludeLastAppliedConflicts(
   typed: ObjectSchemaRef
 ): readonly ApplyConflict[] {
   const configuration = parseAnnotation(live.metadata.annotations?.[annotation])
-  if (configuration === undefined || configuration.apiVersion !== live.apiVersion || checkApplySchema(configuration, typed) !== undefined)
+  if (
+    configuration === undefined ||
+    configuration.apiVersion !== live.apiVersion ||
+    checkApplySchema(configuration, typed) !== undefined
+  )
     return conflicts
   const appliedFields = unchangedAppliedFields(configuration, live, typed)
   return conflicts.flatMap(({ entry, fields }) => {
@@ -43,7 +47,9 @@ function parseAnnotation(text: string | undefined): ApplyConfiguration | undefin
   if (text === undefined || text === '') return undefined
   try {
     const value = readJson(text)
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as ApplyConfiguration) : undefined
+    return typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? (value as ApplyConfiguration)
+      : undefined
   } catch {
     return undefined
   }
@@ -58,7 +64,9 @@ export function updateLastApplied(object: ApiObject, configuration: ApplyConfigu
   if (annotations === undefined || !annotations[annotation]) return
   const { [annotation]: _old, ...rest } = (configuration.metadata?.annotations ?? {}) as Record<string, unknown>
   const metadata =
-    configuration.metadata?.annotations === undefined ? configuration.metadata : { ...configuration.metadata, annotations: rest }
+    configuration.metadata?.annotations === undefined
+      ? configuration.metadata
+      : { ...configuration.metadata, annotations: rest }
   annotations[annotation] = `${sortedJson({ ...configuration, metadata })}\n`
   let bytes = 0
   for (const [name, value] of Object.entries(annotations)) bytes += byteLength(name) + byteLength(value)

@@ -23,7 +23,8 @@ export function readConfiguration(
 ): ApplyConfiguration {
   const subject = gates.has('EarlyPatchDecoding') ? 'patch' : 'YAML'
   const { value, duplicates } = parse(body, subject)
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw decodeError(subject, 'the configuration must be a map')
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw decodeError(subject, 'the configuration must be a map')
   const configuration = value as ApplyConfiguration
   const { apiVersion, kind, metadata } = configuration
   if (apiVersion !== expected.apiVersion || kind !== expected.kind) {
@@ -44,8 +45,10 @@ function parse(body: Uint8Array, subject: 'patch' | 'YAML'): YamlDocument {
     return parseYaml(decodeTextFile(body))
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
-    // Upstream fails earlier with another message, because it converts the body for the audit log unless it looks like JSON.
-    if (subject === 'patch' && !/^\s*\{/.test(new TextDecoder().decode(body))) throw errors.badRequest(`error encoding patch: ${reason}`)
+    // Upstream fails earlier with another message, because it converts the body for the audit log unless it looks like
+    // JSON.
+    if (subject === 'patch' && !/^\s*\{/.test(new TextDecoder().decode(body)))
+      throw errors.badRequest(`error encoding patch: ${reason}`)
     throw decodeError(subject, `error converting YAML to JSON: ${reason}`)
   }
 }

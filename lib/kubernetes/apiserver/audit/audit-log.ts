@@ -43,7 +43,10 @@ export class AuditLog implements AuditSink {
    * Starts auditing a request, or returns undefined if its path is invalid or its audit level is None. `request` is
    * only set for HTTP requests.
    */
-  receive({ method, url, user, headers, agent: component }: IncomingRequest, request: HttpRequest | undefined): AuditedRequest | undefined {
+  receive(
+    { method, url, user, headers, agent: component }: IncomingRequest,
+    request: HttpRequest | undefined
+  ): AuditedRequest | undefined {
     let target: ReturnType<typeof parseTarget>
     try {
       target = parseTarget(method, url)
@@ -54,11 +57,26 @@ export class AuditLog implements AuditSink {
     const decision = evaluateAuditPolicy(this.#policy, user, attributes)
     if (decision.level === 'None') return undefined
     const version = target.resource?.version ?? ''
-    const { 'user-agent': client = '', 'audit-id': id = '', 'x-forwarded-for': forwarded = '', 'x-real-ip': real = '' } = headers
-    const forwardedAddresses = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
+    const {
+      'user-agent': client = '',
+      'audit-id': id = '',
+      'x-forwarded-for': forwarded = '',
+      'x-real-ip': real = ''
+    } = headers
+    const forwardedAddresses = [...forwarded.split(','), real]
+      .map(address => address.trim())
+      .filter(address => address !== '')
     const addresses = [...new Set([...forwardedAddresses, request?.remoteAddress ?? '127.0.0.1'])]
     const agent = request === undefined ? component : client
-    return new AuditedRequest(this, decision, { id: id || makeUid(this.#ctx), uri: url, attributes, version, addresses, agent, user })
+    return new AuditedRequest(this, decision, {
+      id: id || makeUid(this.#ctx),
+      uri: url,
+      attributes,
+      version,
+      addresses,
+      agent,
+      user
+    })
   }
 
   write(event: AuditEvent): void {

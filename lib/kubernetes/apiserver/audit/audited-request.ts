@@ -54,7 +54,14 @@ export class AuditedRequest implements AuditRecord {
     this.#receivedMs = sink.nowMs
     const { path, resource, namespace, name, group, subresource } = info.attributes
     if (path === undefined)
-      this.#objectRef = withoutEmpty({ resource, namespace, name, apiGroup: group, apiVersion: info.version, subresource })
+      this.#objectRef = withoutEmpty({
+        resource,
+        namespace,
+        name,
+        apiGroup: group,
+        apiVersion: info.version,
+        subresource
+      })
     if (info.user !== undefined) this.#emit('RequestReceived')
   }
 
@@ -101,11 +108,13 @@ export class AuditedRequest implements AuditRecord {
 
   recordResponse({ status: code, contentType, body }: HttpReply): void {
     if (this.#isComplete) return
-    const shouldParse = contentType.startsWith('application/json') && (this.isLevelAtLeast('RequestResponse') || isStatusText(body))
+    const shouldParse =
+      contentType.startsWith('application/json') && (this.isLevelAtLeast('RequestResponse') || isStatusText(body))
     const object = shouldParse ? tryParse(body) : undefined
     const { kind, apiVersion, ...status } = (object ?? {}) as Partial<Status>
     const isStatus = kind === 'Status' && apiVersion === 'v1'
-    const includesObject = this.isLevelAtLeast('RequestResponse') && object !== undefined && (isStatus || this.#objectRef !== undefined)
+    const includesObject =
+      this.isLevelAtLeast('RequestResponse') && object !== undefined && (isStatus || this.#objectRef !== undefined)
     this.#response = {
       status: isStatus ? { metadata: {}, ...status, code } : { metadata: {}, code },
       ...(includesObject && { object: this.#snapshot(object as ApiObject) })
@@ -164,7 +173,8 @@ const withoutEmpty = (fields: Readonly<Record<string, string>>): Record<string, 
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''))
 
 const statusPrefix = '{"kind":"Status"'
-const isStatusText = (body: Uint8Array): boolean => decoder.decode(body.subarray(0, statusPrefix.length)) === statusPrefix
+const isStatusText = (body: Uint8Array): boolean =>
+  decoder.decode(body.subarray(0, statusPrefix.length)) === statusPrefix
 
 function tryParse(body: Uint8Array): unknown {
   try {

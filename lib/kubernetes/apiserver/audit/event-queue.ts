@@ -8,7 +8,10 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 
 export interface AuditDeliveryOptions {
-  /** `batch` does not delay requests, and `blocking` does. `blocking-strict` also fails a request if its arrival cannot be logged. */
+  /**
+   * `batch` does not delay requests, and `blocking` does. `blocking-strict` also fails a request if its arrival cannot
+   * be logged.
+   */
   readonly mode: 'batch' | 'blocking' | 'blocking-strict'
   readonly waitingMax: number
   readonly batchEventsMax: number

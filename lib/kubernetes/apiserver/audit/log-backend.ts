@@ -22,7 +22,11 @@ export const createLogBackend = (ctx: ServerContext, { path, rotation, format }:
   deliveriesMax: 1, // One write at a time keeps the lines in order.
   lineOf: format === 'json' ? event => `${writeJson(event)}\n` : event => `${legacyLine(event)}\n`,
   *deliver(lines): Flow<string | undefined> {
-    const result = yield* ask(ctx.port(namedFilesPort), writeTimeoutMs, 'append', { path, text: lines.join(''), rotation })
+    const result = yield* ask(ctx.port(namedFilesPort), writeTimeoutMs, 'append', {
+      path,
+      text: lines.join(''),
+      rotation
+    })
     return result.ok ? undefined : result.error.detail
   }
 })

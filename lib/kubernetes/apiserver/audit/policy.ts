@@ -101,7 +101,8 @@ function resourcesOf(fields: ConfigReader): GroupResources {
   const resourceNames = fields.texts('resourceNames')
   const [problem] = group === '' || group === '*' ? [] : dns1123SubdomainErrors(group)
   if (problem !== undefined) fields.fault('group', problem)
-  if (resourceNames.length > 0 && resources.length === 0) fields.fault('resourceNames', 'needs at least one of resources')
+  if (resourceNames.length > 0 && resources.length === 0)
+    fields.fault('resourceNames', 'needs at least one of resources')
   fields.end()
   return { group, resources, resourceNames }
 }
@@ -111,8 +112,11 @@ function resourcesOf(fields: ConfigReader): GroupResources {
 const notAudited: AuditDecision = { level: 'None', omitStages: [], omitManagedFields: false }
 
 /** `user` is undefined if authentication failed. */
-export const evaluateAuditPolicy = ({ rules }: AuditPolicy, user: User | undefined, attributes: AuthorizationAttributes): AuditDecision =>
-  rules.find(rule => matchesRule(rule, user, attributes))?.ruling ?? notAudited
+export const evaluateAuditPolicy = (
+  { rules }: AuditPolicy,
+  user: User | undefined,
+  attributes: AuthorizationAttributes
+): AuditDecision => rules.find(rule => matchesRule(rule, user, attributes))?.ruling ?? notAudited
 
 function matchesRule(rule: AuditRule, user: User | undefined, attributes: AuthorizationAttributes): boolean {
   const { users, userGroups, verbs, namespaces, resources, nonResourceURLs } = rule
@@ -127,7 +131,10 @@ function matchesRule(rule: AuditRule, user: User | undefined, attributes: Author
   return nonResourceURLs.length === 0 || (path !== undefined && nonResourceURLs.some(url => coversUrl(url, path)))
 }
 
-function matchesResources({ group, resources, resourceNames }: GroupResources, attributes: AuthorizationAttributes): boolean {
+function matchesResources(
+  { group, resources, resourceNames }: GroupResources,
+  attributes: AuthorizationAttributes
+): boolean {
   if (group !== attributes.group && group !== '*') return false
   if (resources.length === 0) return true
   if (resourceNames.length > 0 && !resourceNames.includes(attributes.name)) return false

@@ -15,8 +15,10 @@ const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const group = 'system:bootstrappers'
 const groupPattern = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
 
-export const bootstrapTokens = (_ctx: ServerContext, settings: AuthenticatorSettings): TokenAuthenticator | undefined =>
-  settings.bootstrapTokens === true ? secretTokens : undefined
+export const bootstrapTokens = (
+  _ctx: ServerContext,
+  settings: AuthenticatorSettings
+): TokenAuthenticator | undefined => (settings.bootstrapTokens === true ? secretTokens : undefined)
 
 const secretTokens: TokenAuthenticator = {
   name: 'bootstrap',
@@ -29,10 +31,16 @@ const secretTokens: TokenAuthenticator = {
   }
 }
 
-export function bootstrapperOf({ metadata, type, data = {} }: Secret, id: string, secret: string, nowMs: number): User | undefined {
+export function bootstrapperOf(
+  { metadata, type, data = {} }: Secret,
+  id: string,
+  secret: string,
+  nowMs: number
+): User | undefined {
   const readKey = (key: string): string => tryAtob(data[key] ?? '') ?? ''
   const isExpired = readKey('expiration') !== '' && (parseTime(readKey('expiration')) ?? 0) <= nowMs
-  if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token' || isExpired) return undefined
+  if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token' || isExpired)
+    return undefined
   if (
     !constantTimeEqual(readKey('token-secret'), secret) ||
     readKey('token-id') !== id ||

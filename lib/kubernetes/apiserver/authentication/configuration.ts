@@ -62,7 +62,9 @@ export function parseAuthenticationConfig(value: unknown): ParsedAuthenticationC
   if (duplicate !== undefined) fields.fault('jwt', `has the issuer ${JSON.stringify(duplicate.url)} twice`)
   const anonymity = fields.raw('anonymous') === undefined ? undefined : anonymityOf(fields.map('anonymous'))
   fields.end()
-  return fields.faults.length === 0 ? { ok: true, configuration: { issuers, anonymity } } : { ok: false, faults: fields.faults }
+  return fields.faults.length === 0
+    ? { ok: true, configuration: { issuers, anonymity } }
+    : { ok: false, faults: fields.faults }
 }
 
 function anonymityOf(fields: ConfigReader): AnonymousAuthSettings {
@@ -72,7 +74,8 @@ function anonymityOf(fields: ConfigReader): AnonymousAuthSettings {
     condition.end()
     return path
   })
-  if (!isAllowed && paths.length > 0) fields.fault('conditions', 'enabled should be set to true when conditions are defined')
+  if (!isAllowed && paths.length > 0)
+    fields.fault('conditions', 'enabled should be set to true when conditions are defined')
   fields.end()
   return { isAllowed, ...(paths.length > 0 && { paths }) }
 }
@@ -82,11 +85,14 @@ function issuerOf(fields: ConfigReader): IssuerSettings {
   const url = urlOf(issuer, 'url')
   const discoveryUrl = urlOf(issuer, 'discoveryURL')
   if (url === '') issuer.fault('url', 'is missing')
-  else if (url.replace(/\/+$/, '') === discoveryUrl.replace(/\/+$/, '')) issuer.fault('discoveryURL', 'must be different from URL')
+  else if (url.replace(/\/+$/, '') === discoveryUrl.replace(/\/+$/, ''))
+    issuer.fault('discoveryURL', 'must be different from URL')
   const audiences = issuer.texts('audiences')
-  if (audiences.length === 0 || audiences.includes('')) issuer.fault('audiences', 'at least one is required, and none may be empty')
+  if (audiences.length === 0 || audiences.includes(''))
+    issuer.fault('audiences', 'at least one is required, and none may be empty')
   const policy = issuer.text('audienceMatchPolicy', ['', 'MatchAny'])
-  if (audiences.length > 1 && policy !== 'MatchAny') issuer.fault('audienceMatchPolicy', 'must be MatchAny for multiple audiences')
+  if (audiences.length > 1 && policy !== 'MatchAny')
+    issuer.fault('audienceMatchPolicy', 'must be MatchAny for multiple audiences')
   const caPem = issuer.text('certificateAuthority')
   issuer.end()
   const rules = fields.maps('claimValidationRules').map(claimRuleOf)
@@ -133,7 +139,8 @@ function mappingOf(fields: ConfigReader, hasPrefix: boolean): ClaimMapping | und
   const prefix = hasPrefix ? fields.raw('prefix') : undefined
   if (claim !== '' && expression !== '') fields.fault('', "claim and expression can't both be set")
   if (expression !== '' && prefix !== undefined) fields.fault('prefix', "can't be set when expression is set")
-  if (hasPrefix && claim !== '' && prefix === undefined) fields.fault('prefix', "is required when claim is set; it can be ''")
+  if (hasPrefix && claim !== '' && prefix === undefined)
+    fields.fault('prefix', "is required when claim is set; it can be ''")
   fields.end()
   if (expression !== '') return { expression }
   return claim === '' ? undefined : { claim, prefix: hasPrefix ? fields.text('prefix') : '' }
@@ -163,14 +170,18 @@ function extraOf(fields: ConfigReader): { readonly key: string; readonly express
   const key = fields.text('key')
   if (!keyPattern.test(key) || key !== key.toLowerCase())
     fields.fault('key', 'must be a domain-prefixed path in lower case, such as example.org/foo')
-  else if (reserved.test(key)) fields.fault('key', 'k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use')
+  else if (reserved.test(key))
+    fields.fault('key', 'k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use')
   const expression = readExpression(fields, 'valueExpression', 'claims')
   if (expression === '') fields.fault('valueExpression', 'is missing')
   fields.end()
   return { key, expression }
 }
 
-/** A username from `claims.email` requires a check of `email_verified`, because users can enter an address that is not theirs. */
+/**
+ * A username from `claims.email` requires a check of `email_verified`, because users can enter an address that is not
+ * theirs.
+ */
 function checkEmail(fields: ConfigReader, { username, extra, claimRules }: IssuerSettings): void {
   if (!('expression' in username) || !/claims\.email\b(?!_)/.test(username.expression)) return
   const others = [username, ...extra, ...claimRules]

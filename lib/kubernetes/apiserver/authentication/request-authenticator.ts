@@ -8,7 +8,12 @@ import type { ServerContext } from '../context/actor-protocol.js'
 import type { AnonymousAuthSettings, AuthenticationConfiguration } from './configuration.js'
 import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { proxiedUser, type RequestHeaderSettings } from './request-header.js'
-import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
+import type {
+  AuthenticationContext,
+  AuthenticatorSettings,
+  TokenAuthenticator,
+  TokenUser
+} from './token-authenticator.js'
 import { authenticatorsOf } from './token-authenticators.js'
 import { anonymous, authenticatedGroup, type User, unauthenticatedGroup } from './user.js'
 
@@ -25,7 +30,8 @@ export class RequestAuthenticator {
 
   /** Applies a reloaded configuration. As upstream, the settings for anonymous requests are only read at startup. */
   reconfigure({ issuers }: AuthenticationConfiguration): void {
-    for (const authenticator of this.#authenticators) if (authenticator instanceof OidcAuthenticator) authenticator.setIssuers(issuers)
+    for (const authenticator of this.#authenticators)
+      if (authenticator instanceof OidcAuthenticator) authenticator.setIssuers(issuers)
   }
 
   /** Returns undefined if authentication fails. Only token authentication returns a flow. */
@@ -61,7 +67,8 @@ function userOfClient(client: NonNullable<HttpRequest['client']>): User {
   const cached = usersByCertificate.get(client)
   if (cached !== undefined) return cached
   const { commonName, organizations, digest } = client
-  const extra = digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
+  const extra =
+    digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
   const user: User = { name: commonName, groups: [...organizations, authenticatedGroup], ...extra }
   usersByCertificate.set(client, user)
   return user

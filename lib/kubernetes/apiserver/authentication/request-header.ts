@@ -20,8 +20,10 @@ export interface RequestHeaderSettings {
 /** Returns undefined unless the request comes from a trusted proxy and names a user. */
 export function proxiedUser(settings: RequestHeaderSettings, request: HttpRequest): User | undefined {
   const { proxy } = request
-  if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy))) return undefined
-  const first = (names: readonly string[]): string => names.flatMap(headerName => valuesOf(request, headerName))[0] ?? ''
+  if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy)))
+    return undefined
+  const first = (names: readonly string[]): string =>
+    names.flatMap(headerName => valuesOf(request, headerName))[0] ?? ''
   const name = first(settings.userHeaders)
   if (name === '') return undefined
   const groups = settings.groupHeaders.flatMap(headerName => valuesOf(request, headerName))
@@ -40,7 +42,9 @@ export const valuesOf = (fields: HeaderFields, name: string): readonly string[] 
 export function extraOf(fields: HeaderFields, prefixes: readonly string[]): User['extra'] {
   let extra: Record<string, readonly string[]> | undefined
   for (const prefix of prefixes)
-    for (const header of Object.keys(fields.headers).filter(headerName => headerName.startsWith(prefix.toLowerCase()))) {
+    for (const header of Object.keys(fields.headers).filter(headerName =>
+      headerName.startsWith(prefix.toLowerCase())
+    )) {
       const key = header.slice(prefix.length)
       extra ??= {}
       setOwn(extra, percentDecode(key) ?? key, valuesOf(fields, header))

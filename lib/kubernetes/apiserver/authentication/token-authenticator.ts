@@ -44,7 +44,11 @@ export interface TokenUser extends User {
 export interface TokenAuthenticator {
   readonly name: string
   /** Returns undefined if the token is unrecognized, invalid, or not meant for any of the audiences. */
-  authenticateToken(authentication: AuthenticationContext, token: string, audiences: readonly string[]): Flow<TokenUser | undefined>
+  authenticateToken(
+    authentication: AuthenticationContext,
+    token: string,
+    audiences: readonly string[]
+  ): Flow<TokenUser | undefined>
 }
 
 /** A token that names no audience is meant for the API server. */

@@ -9,7 +9,9 @@ export interface StaticToken {
   readonly user: User
 }
 
-export type TokenFile = { readonly ok: true; readonly tokens: readonly StaticToken[] } | { readonly ok: false; readonly fault: string }
+export type TokenFile =
+  | { readonly ok: true; readonly tokens: readonly StaticToken[] }
+  | { readonly ok: false; readonly fault: string }
 
 const columnsMin = 3
 
@@ -24,7 +26,11 @@ export function parseTokenFile(text: string): TokenFile {
       return { ok: false, fault }
     }
     if (token === '') continue // Upstream also skips empty tokens.
-    const user = { name, groups: groups === undefined || groups === '' ? [] : groups.split(','), ...(uid !== '' && { uid }) }
+    const user = {
+      name,
+      groups: groups === undefined || groups === '' ? [] : groups.split(','),
+      ...(uid !== '' && { uid })
+    }
     tokens.push({ token, user }) // If a token appears twice, the last one wins.
   }
   return { ok: true, tokens }

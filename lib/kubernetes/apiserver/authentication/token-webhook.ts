@@ -4,7 +4,12 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { type ConfiguredServer, postReview } from '../remote/kubeconfig-webhook-client.js'
-import type { AuthenticationContext, AuthenticatorSettings, TokenAuthenticator, TokenUser } from './token-authenticator.js'
+import type {
+  AuthenticationContext,
+  AuthenticatorSettings,
+  TokenAuthenticator,
+  TokenUser
+} from './token-authenticator.js'
 
 export interface TokenWebhookSettings {
   readonly server: ConfiguredServer
@@ -31,8 +36,10 @@ interface CachedReview {
 
 const cacheEntriesMax = 4096
 
-export const webhookTokens = (ctx: ServerContext, { tokenWebhook }: AuthenticatorSettings): TokenAuthenticator | undefined =>
-  tokenWebhook === undefined ? undefined : new WebhookTokens(ctx, tokenWebhook)
+export const webhookTokens = (
+  ctx: ServerContext,
+  { tokenWebhook }: AuthenticatorSettings
+): TokenAuthenticator | undefined => (tokenWebhook === undefined ? undefined : new WebhookTokens(ctx, tokenWebhook))
 
 class WebhookTokens implements TokenAuthenticator {
   readonly name = 'webhook'
@@ -45,7 +52,11 @@ class WebhookTokens implements TokenAuthenticator {
     this.#settings = settings
   }
 
-  *authenticateToken(authentication: AuthenticationContext, token: string, audiences: readonly string[]): Flow<TokenUser | undefined> {
+  *authenticateToken(
+    authentication: AuthenticationContext,
+    token: string,
+    audiences: readonly string[]
+  ): Flow<TokenUser | undefined> {
     const cacheKey = JSON.stringify([token, audiences])
     const cached = this.#cache.get(cacheKey)
     if (cached !== undefined && cached.untilMs > this.#ctx.nowMs) return cached.user
@@ -70,13 +81,19 @@ class WebhookTokens implements TokenAuthenticator {
 }
 
 /** A response without audiences means that the token is valid for the API server's audiences. */
-function userFromStatus(status: ReviewStatus, audiences: readonly string[], issuers: readonly string[]): TokenUser | undefined {
+function userFromStatus(
+  status: ReviewStatus,
+  audiences: readonly string[],
+  issuers: readonly string[]
+): TokenUser | undefined {
   const {
     authenticated: isAuthenticated,
     user: { username: name = '', uid = '', groups = [], extra } = {},
     audiences: tokenAudiences = []
   } = status
-  const matching = audiences.filter(audience => (tokenAudiences.length === 0 ? issuers : tokenAudiences).includes(audience))
+  const matching = audiences.filter(audience =>
+    (tokenAudiences.length === 0 ? issuers : tokenAudiences).includes(audience)
+  )
   if (isAuthenticated !== true || matching.length === 0) return undefined
   return { name, groups, ...(uid !== '' && { uid }), ...(extra !== undefined && { extra }), audiences: matching }
 }

@@ -45,7 +45,12 @@ export function attributesOf(method: string, { path, resource, query }: RequestT
   const selected = query.get('fieldSelector')
   const labels = query.get('labelSelector')
   if (selected === undefined && labels === undefined) return resource
-  return { ...resource, selector: selected, labels, name: nameSelectorPattern.exec(selected ?? '')?.[1] ?? resource.name }
+  return {
+    ...resource,
+    selector: selected,
+    labels,
+    name: nameSelectorPattern.exec(selected ?? '')?.[1] ?? resource.name
+  }
 }
 
 const emptyAttributes = { group: '', resource: '', subresource: '', namespace: '', name: '' }
@@ -113,18 +118,30 @@ function* verdictAfter(
   )
 }
 
-export function* resolveVerdict(verdict: AuthorizationVerdict | Flow<AuthorizationVerdict>): Flow<AuthorizationVerdict> {
+export function* resolveVerdict(
+  verdict: AuthorizationVerdict | Flow<AuthorizationVerdict>
+): Flow<AuthorizationVerdict> {
   return 'next' in verdict ? yield* verdict : verdict
 }
 
-export const decide = (authorization: AuthorizationContext, user: User, attributes: AuthorizationAttributes): Flow<AuthorizationVerdict> =>
-  resolveVerdict(verdictOf(authorization, user, attributes))
+export const decide = (
+  authorization: AuthorizationContext,
+  user: User,
+  attributes: AuthorizationAttributes
+): Flow<AuthorizationVerdict> => resolveVerdict(verdictOf(authorization, user, attributes))
 
 /** Builds a Forbidden error that names the user and the denied action. */
-export const denialOf = (user: User, { subresource, ...denied }: AuthorizationAttributes, { reason }: AuthorizationVerdict): StatusError =>
-  errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
+export const denialOf = (
+  user: User,
+  { subresource, ...denied }: AuthorizationAttributes,
+  { reason }: AuthorizationVerdict
+): StatusError => errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
 
-export function* requireAllowed(authorization: AuthorizationContext, user: User, attributes: AuthorizationAttributes): Flow<void> {
+export function* requireAllowed(
+  authorization: AuthorizationContext,
+  user: User,
+  attributes: AuthorizationAttributes
+): Flow<void> {
   const verdict = yield* decide(authorization, user, attributes)
   if (verdict.decision !== 'allow') throw denialOf(user, attributes, verdict)
 }

@@ -24,7 +24,10 @@ const alwaysAllow: Authorizer = {
   })
 }
 
-const alwaysDeny: Authorizer = { name: 'AlwaysDeny', decide: () => ({ decision: 'deny', reason: 'everything is forbidden.' }) }
+const alwaysDeny: Authorizer = {
+  name: 'AlwaysDeny',
+  decide: () => ({ decision: 'deny', reason: 'everything is forbidden.' })
+}
 
 const builtIn: Readonly<Record<BuiltInAuthorizer, Authorizer>> = {
   Node: nodeAuthorizer,
@@ -41,9 +44,15 @@ interface AuthorizerOptions {
   readonly settings?: { readonly authorizers?: readonly AuthorizerSettings[] } | undefined
 }
 
-export function authorizersOf(ctx: ServerContext, { allowsAll = false, settings }: AuthorizerOptions): readonly Authorizer[] {
+export function authorizersOf(
+  ctx: ServerContext,
+  { allowsAll = false, settings }: AuthorizerOptions
+): readonly Authorizer[] {
   const configured = settings?.authorizers
   if (configured !== undefined)
-    return [masters, ...configured.map(entry => (entry.type === 'Webhook' ? new WebhookAuthorizer(ctx, entry) : builtIn[entry.type]))]
+    return [
+      masters,
+      ...configured.map(entry => (entry.type === 'Webhook' ? new WebhookAuthorizer(ctx, entry) : builtIn[entry.type]))
+    ]
   return [masters, nodeAuthorizer, rbacAuthorizer, ...(allowsAll ? [alwaysAllow] : [])]
 }

@@ -21,7 +21,9 @@ const builtIn = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const
 export type BuiltInAuthorizer = (typeof builtIn)[number]
 
 /** `file` is the path of the webhook's kubeconfig. */
-export type ConfiguredAuthorizer = { readonly type: BuiltInAuthorizer } | (AuthorizationWebhook & { readonly file: string })
+export type ConfiguredAuthorizer =
+  | { readonly type: BuiltInAuthorizer }
+  | (AuthorizationWebhook & { readonly file: string })
 
 export type ParsedAuthorizationConfig =
   | { readonly ok: true; readonly authorizers: readonly ConfiguredAuthorizer[] }
@@ -48,7 +50,10 @@ export function parseAuthorizationConfig(value: unknown): ParsedAuthorizationCon
     types.add(type)
     const webhook = entry.raw('webhook')
     if ((type === 'Webhook') !== (webhook !== undefined))
-      entry.fault('webhook', type === 'Webhook' ? 'required when type=Webhook' : 'may only be specified when type=Webhook')
+      entry.fault(
+        'webhook',
+        type === 'Webhook' ? 'required when type=Webhook' : 'may only be specified when type=Webhook'
+      )
     const authorizer = type === 'Webhook' ? webhookOf(entry.map('webhook'), name) : { type: type as BuiltInAuthorizer }
     entry.end()
     return type === '' ? [] : [authorizer]

@@ -16,7 +16,13 @@ import {
   type User,
   unauthenticatedGroup
 } from '../authentication/user.js'
-import { type AuthorizationAttributes, type AuthorizationContext, decide, denialOf, requireAllowed } from './authorizer.js'
+import {
+  type AuthorizationAttributes,
+  type AuthorizationContext,
+  decide,
+  denialOf,
+  requireAllowed
+} from './authorizer.js'
 
 type Mode = 'associated-node' | 'arbitrary-node' | 'serviceaccount' | 'user-info' | 'legacy'
 
@@ -32,7 +38,10 @@ const rememberedUsersMax = 10_000
 /** With at least this many groups or extra values, a single wildcard check is tried first. */
 const wildcardCheckMin = 4
 
-/** Impersonates a user when the ConstrainedImpersonation feature is disabled. Throws a Forbidden error if that is not allowed. */
+/**
+ * Impersonates a user when the ConstrainedImpersonation feature is disabled. Throws a Forbidden error if that is not
+ * allowed.
+ */
 export function* impersonate(authorization: AuthorizationContext, user: User, target: User): Flow<Impersonated> {
   const { name, groups, extra, uid } = requiredPermissions(target, 'legacy')
   for (const permission of [name, ...groups, ...extra, ...uid]) yield* requireAllowed(authorization, user, permission)
@@ -41,7 +50,9 @@ export function* impersonate(authorization: AuthorizationContext, user: User, ta
 
 export class ImpersonationModes {
   readonly #authorization: AuthorizationContext
-  /** The mode that last worked for a user is tried first. If all modes fail, the user therefore gets that mode's error. */
+  /**
+   * The mode that last worked for a user is tried first. If all modes fail, the user therefore gets that mode's error.
+   */
   readonly #lastModeByUser = new Map<string, Mode>()
 
   constructor(authorization: AuthorizationContext) {
@@ -84,7 +95,12 @@ export class ImpersonationModes {
   }
 
   *#require(user: User, permissions: readonly AuthorizationAttributes[], all?: AuthorizationAttributes): Flow<void> {
-    if (all && permissions.length >= wildcardCheckMin && (yield* decide(this.#authorization, user, all)).decision === 'allow') return
+    if (
+      all &&
+      permissions.length >= wildcardCheckMin &&
+      (yield* decide(this.#authorization, user, all)).decision === 'allow'
+    )
+      return
     for (const permission of permissions) yield* requireAllowed(this.#authorization, user, permission)
   }
 }
@@ -112,7 +128,10 @@ function constrainedModes(user: User, target: User): Mode[] {
   return isOwnNode ? ['associated-node', 'arbitrary-node'] : ['arbitrary-node']
 }
 
-/** Hides the user's extra values, because the permission to impersonate one's own node must not depend on which node that is. */
+/**
+ * Hides the user's extra values, because the permission to impersonate one's own node must not depend on which node
+ * that is.
+ */
 const withoutNodeIdentity = (user: User): User => ({
   ...user,
   extra: { 'authentication.kubernetes.io/associated-node-keys': Object.keys(user.extra ?? {}).sort() }
@@ -120,7 +139,8 @@ const withoutNodeIdentity = (user: User): User => ({
 
 /** Returns the attributes to authorize for each part of the impersonated identity. */
 function requiredPermissions(target: User, mode: Mode) {
-  const base = mode === 'legacy' ? { verb: 'impersonate', group: '' } : { verb: `impersonate:${mode}`, group, version: 'v1' }
+  const base =
+    mode === 'legacy' ? { verb: 'impersonate', group: '' } : { verb: `impersonate:${mode}`, group, version: 'v1' }
   const attributesFor = (resource: string, name: string): AuthorizationAttributes => ({
     ...base,
     resource,
@@ -130,10 +150,14 @@ function requiredPermissions(target: User, mode: Mode) {
   })
   const [, namespace = '', account] = accountOf(target, mode)
   const namePermission =
-    account === undefined ? attributesFor('users', target.name) : { ...attributesFor('serviceaccounts', account), namespace }
+    account === undefined
+      ? attributesFor('users', target.name)
+      : { ...attributesFor('serviceaccounts', account), namespace }
   return {
     attributesFor,
-    name: mode.endsWith('-node') ? attributesFor('nodes', mode === 'associated-node' ? '*' : (nodeOf(target) as string)) : namePermission,
+    name: mode.endsWith('-node')
+      ? attributesFor('nodes', mode === 'associated-node' ? '*' : (nodeOf(target) as string))
+      : namePermission,
     uid: target.uid === undefined ? [] : [{ ...attributesFor('uids', target.uid), group }],
     groups: target.groups.map(name => attributesFor('groups', name)),
     extra: Object.entries(target.extra ?? {}).flatMap(([subresource, values]) =>
@@ -142,14 +166,16 @@ function requiredPermissions(target: User, mode: Mode) {
   }
 }
 
-const accountOf = ({ name }: User, mode: Mode): readonly string[] => (mode === 'user-info' ? null : accountName.exec(name)) ?? []
+const accountOf = ({ name }: User, mode: Mode): readonly string[] =>
+  (mode === 'user-info' ? null : accountName.exec(name)) ?? []
 
 function validateExtra({ extra = {} }: User): string | undefined {
   for (const [key, values] of Object.entries(extra)) {
     if (key === '') return 'the empty string key in extra is not allowed'
     const collector = new FieldValidator('extra')
     checkDomainPath(collector, 'key', key)
-    if (collector.errors.length > 0) return `an invalid key in extra is not allowed: ${field.aggregateText(collector.errors)}`
+    if (collector.errors.length > 0)
+      return `an invalid key in extra is not allowed: ${field.aggregateText(collector.errors)}`
     if (key !== key.toLowerCase()) return `a non-lowercase key in extra is not allowed: ${field.quote(key)}`
     if (values.length === 0 || values.includes('')) return 'the empty string value in extra is not allowed'
   }
@@ -162,8 +188,12 @@ function validateExtra({ extra = {} }: User): string | undefined {
  */
 function userOf(target: User, mode: Mode): User {
   const [, namespace = '', account] = accountOf(target, mode)
-  const baseGroups = target.groups.length > 0 || account === undefined ? target.groups : serviceAccount(namespace, account).groups
+  const baseGroups =
+    target.groups.length > 0 || account === undefined ? target.groups : serviceAccount(namespace, account).groups
   const groups = mode.endsWith('-node') ? [nodesGroup] : baseGroups
   const authGroup = target.name === anonymous.name ? unauthenticatedGroup : authenticatedGroup
-  return { ...target, groups: groups.includes(authGroup) || groups.includes(unauthenticatedGroup) ? groups : [...groups, authGroup] }
+  return {
+    ...target,
+    groups: groups.includes(authGroup) || groups.includes(unauthenticatedGroup) ? groups : [...groups, authGroup]
+  }
 }

@@ -6,7 +6,13 @@ import { type LabelOperator, parseLabelSelector } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { type ConfiguredServer, postReview } from '../remote/kubeconfig-webhook-client.js'
-import { type AuthorizationAttributes, type AuthorizationVerdict, type Authorizer, noOpinion, type UserRules } from './authorizer.js'
+import {
+  type AuthorizationAttributes,
+  type AuthorizationVerdict,
+  type Authorizer,
+  noOpinion,
+  type UserRules
+} from './authorizer.js'
 import type { AuthorizationWebhook } from './configuration.js'
 
 export interface WebhookAuthorizerSettings extends AuthorizationWebhook {
@@ -68,7 +74,10 @@ export class WebhookAuthorizer implements Authorizer {
     return this.#settings.onFailure === 'Deny' ? { decision: 'deny' } : noOpinion
   }
 
-  /** Returns false if any condition is false, even if others fail to evaluate. Otherwise an evaluation error gives undefined. */
+  /**
+   * Returns false if any condition is false, even if others fail to evaluate. Otherwise an evaluation error gives
+   * undefined.
+   */
   #matchesConditions(spec: object): boolean | undefined {
     const results = this.#conditions.map(condition => condition.evaluate(spec))
     if (results.some(result => 'value' in result && result.value === false)) return false
@@ -110,7 +119,8 @@ function reviewBodyFor(spec: object, version: string): object {
 /** The spec of a SubjectAccessReview. */
 function specOf({ name, groups, uid, extra }: User, attributes: AuthorizationAttributes): object {
   const { path, verb } = attributes
-  const access = path === undefined ? { resourceAttributes: resourceOf(attributes) } : { nonResourceAttributes: { path, verb } }
+  const access =
+    path === undefined ? { resourceAttributes: resourceOf(attributes) } : { nonResourceAttributes: { path, verb } }
   return { ...access, user: name, groups, ...(extra !== undefined && { extra }), ...(uid !== undefined && { uid }) }
 }
 
@@ -124,7 +134,9 @@ const operators: Readonly<Partial<Record<LabelOperator, string>>> = {
   '!': 'DoesNotExist'
 }
 
-/** Unsupported selector requirements are omitted. This is safe, because the remaining ones describe a broader request. */
+/**
+ * Unsupported selector requirements are omitted. This is safe, because the remaining ones describe a broader request.
+ */
 function resourceOf({
   namespace,
   verb,
@@ -136,16 +148,20 @@ function resourceOf({
   selector = '',
   labels = ''
 }: AuthorizationAttributes): object {
-  const nonEmpty = Object.entries({ namespace, verb, group, version, resource, subresource, name }).filter(([, value]) => value)
+  const nonEmpty = Object.entries({ namespace, verb, group, version, resource, subresource, name }).filter(
+    ([, value]) => value
+  )
   const byField = selector.split(',').flatMap(part => {
     const [, key, isNot, value = ''] = /^([^=!]+)(!?)==?(.*)$/.exec(part) ?? []
     return key === undefined ? [] : [{ key, operator: isNot === '' ? 'In' : 'NotIn', values: [value] }]
   })
   const labelled = parseLabelSelector(labels)
-  const byLabel = (labelled.ok ? labelled.selector.requirements : []).flatMap(({ key, operator: labelOperator, values }) => {
-    const operator = operators[labelOperator]
-    return operator === undefined ? [] : [{ key, operator, ...(values.length > 0 && { values }) }]
-  })
+  const byLabel = (labelled.ok ? labelled.selector.requirements : []).flatMap(
+    ({ key, operator: labelOperator, values }) => {
+      const operator = operators[labelOperator]
+      return operator === undefined ? [] : [{ key, operator, ...(values.length > 0 && { values }) }]
+    }
+  )
   return {
     ...Object.fromEntries(nonEmpty),
     ...(byField.length > 0 && { fieldSelector: { requirements: byField } }),

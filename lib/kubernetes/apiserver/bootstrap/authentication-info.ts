@@ -20,7 +20,8 @@ export interface ClientTrust {
  */
 export function authenticationInfo({ clientCaPem, frontProxy, proxies }: ClientTrust): object {
   const lists = {
-    'requestheader-allowed-names': proxies?.allowedNames.length === 0 ? [] : ['front-proxy-client', ...(proxies?.allowedNames ?? [])],
+    'requestheader-allowed-names':
+      proxies?.allowedNames.length === 0 ? [] : ['front-proxy-client', ...(proxies?.allowedNames ?? [])],
     'requestheader-extra-headers-prefix': ['X-Remote-Extra-', ...(proxies?.extraPrefixes ?? [])],
     'requestheader-group-headers': ['X-Remote-Group', ...(proxies?.groupHeaders ?? [])],
     'requestheader-username-headers': ['X-Remote-User', ...(proxies?.userHeaders ?? [])]

@@ -21,7 +21,10 @@ import { writeWithRetry } from './write-with-retry.js'
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]
   readonly trust: ClientTrust
-  /** True for a standalone server. It creates objects as kube-apiserver would, without the changes that controllers make. */
+  /**
+   * True for a standalone server. It creates objects as kube-apiserver would, without the changes that controllers
+   * make.
+   */
   readonly isPlain: boolean
   /** True if other servers may use the same store. Leases then decide which of them the Service `kubernetes` lists. */
   readonly hasLease: boolean
@@ -48,12 +51,20 @@ export interface BootstrapEnvironment {
   readonly runtimeClasses?: readonly string[] | undefined
 }
 
-export function* bootstrap(context: BootstrapContext, send: LoopbackClient, environment: BootstrapEnvironment): Flow<void> {
+export function* bootstrap(
+  context: BootstrapContext,
+  send: LoopbackClient,
+  environment: BootstrapEnvironment
+): Flow<void> {
   const { serviceCidrs, isPlain, hasLease } = context
   const [serviceCidr = ''] = serviceCidrs
   const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServer, hasNodes, member } = environment
   for (const name of systemNamespaces)
-    yield* writeWithRetry(send, 'POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+    yield* writeWithRetry(send, 'POST', '/api/v1/namespaces', {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name }
+    })
   for (const priority of systemPriorityClasses) {
     const object = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', ...priority }
     yield* writeWithRetry(send, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', object)
@@ -82,18 +93,22 @@ export function* bootstrap(context: BootstrapContext, send: LoopbackClient, envi
   })
   // Use apply, because the address may have changed since the last start.
   if (!hasLease)
-    for (const { path, object } of kubernetesEndpoints([advertised], endpoint.port)) yield* writeWithRetry(send, 'PATCH', path, object)
+    for (const { path, object } of kubernetesEndpoints([advertised], endpoint.port))
+      yield* writeWithRetry(send, 'PATCH', path, object)
   if (nameServer !== undefined) yield* ensureClusterDns(send, serviceCidr)
   // If several kabuki processes form one cluster, only the first publishes its address in cluster-info.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
-  if (member === undefined) return yield* writeWithRetry(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
+  if (member === undefined)
+    return yield* writeWithRetry(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
   // Do not force the apply, because an administrator may have entered a load balancer's address.
   yield* writeWithRetry(send, 'PATCH', clusterInfoPath, clusterInfo({ ...endpoint, address: advertised }, rootCaPem))
 }
 
 const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver'
 
-/** Builds the cluster-info ConfigMap as kubeadm does. It tells clients with a bootstrap token how to reach the cluster. */
+/**
+ * Builds the cluster-info ConfigMap as kubeadm does. It tells clients with a bootstrap token how to reach the cluster.
+ */
 function clusterInfo({ address, port }: BootstrapEnvironment['endpoint'], rootCaPem: string): object {
   const kubeconfig = [
     'apiVersion: v1',
@@ -115,9 +130,17 @@ function clusterInfo({ address, port }: BootstrapEnvironment['endpoint'], rootCa
 export const serviceCidrsPath = '/apis/networking.k8s.io/v1/servicecidrs'
 
 /** Writes the default ServiceCIDR's status separately, in versions that drop the status on creation. */
-export function* markRangeReady({ gates, serviceCidrs, isPlain }: BootstrapContext, send: LoopbackClient, nowMs: number): Flow<void> {
+export function* markRangeReady(
+  { gates, serviceCidrs, isPlain }: BootstrapContext,
+  send: LoopbackClient,
+  nowMs: number
+): Flow<void> {
   if (gates.has('ServiceCIDRStatusFieldWiping'))
-    yield* send('PUT', `${serviceCidrsPath}/${defaultServiceCidrName}/status`, defaultServiceCidr(serviceCidrs, nowMs, isPlain))
+    yield* send(
+      'PUT',
+      `${serviceCidrsPath}/${defaultServiceCidrName}/status`,
+      defaultServiceCidr(serviceCidrs, nowMs, isPlain)
+    )
 }
 
 /**

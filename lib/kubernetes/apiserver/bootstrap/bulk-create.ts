@@ -33,7 +33,11 @@ export function* createAll({ ctx, cache, store }: Storage, all: readonly Default
     const generation = resource.kind.generationChanged === undefined ? {} : { generation: 1 }
     const metadata = { ...object.metadata, uid: makeUid(ctx), ...generation, creationTimestamp }
     compares.push({ key, target: 'create', result: 'equal', operand: 0 })
-    success.push({ type: 'put', key, value: cache.cacherOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata })) })
+    success.push({
+      type: 'put',
+      key,
+      value: cache.cacherOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata }))
+    })
   }
   const { outcome } = yield* store.txn({ compares, success, failure: [] }, ctx.nowMs + writeTimeoutMs, false)
   return outcome.ok && outcome.value.succeeded

@@ -15,7 +15,11 @@ const retryMs = 200
 const triesMax = 10 // A longer outage of the store is reported elsewhere.
 
 /** Waits for the cache to load, and returns an error message if the server's ranges do not fit the stored objects. */
-export function* checkStoredServiceRanges(context: BootstrapContext, isRouted: boolean, isAdvertised = false): Flow<string | undefined> {
+export function* checkStoredServiceRanges(
+  context: BootstrapContext,
+  isRouted: boolean,
+  isAdvertised = false
+): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
     const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
@@ -39,7 +43,9 @@ export function checkServiceRange(
 ): string | undefined {
   if (address === undefined || cidrContains(range, address)) return undefined
   const advice =
-    familyOf(address) === 'IPv6' ? 'without --runtime runc' : `with --service-cluster-ip-range ${storedRanges?.[0] ?? 'as before'}`
+    familyOf(address) === 'IPv6'
+      ? 'without --runtime runc'
+      : `with --service-cluster-ip-range ${storedRanges?.[0] ?? 'as before'}`
   return `the Services in this data have addresses such as ${address}, and keep them: start it ${advice}, or begin with another data directory`
 }
 
@@ -56,6 +62,8 @@ export function checkIpFamily(
   if (address === undefined || familyOf(address) === familyOf(first)) return undefined
   // A loopback range was chosen by kabuki, not by the user.
   const isUserChosen = storedRanges !== undefined && !storedRanges.some(range => range.startsWith('127.'))
-  const advice = isUserChosen ? `with --service-cluster-ip-range ${storedRanges.join()}` : 'without --service-cluster-ip-range'
+  const advice = isUserChosen
+    ? `with --service-cluster-ip-range ${storedRanges.join()}`
+    : 'without --service-cluster-ip-range'
   return `the Services in this data have ${familyOf(address)} addresses first, and keep them: start it ${advice}, or begin with another data directory`
 }

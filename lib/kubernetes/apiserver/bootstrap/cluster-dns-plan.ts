@@ -32,9 +32,12 @@ export const dnsPorts = [
 ] as const
 
 const isSetByUser = ({ metadata }: ApiObject, field: string): boolean =>
-  metadata.managedFields?.some(entry => entry.manager !== manager && JSON.stringify(entry.fieldsV1 ?? {}).includes(`"f:${field}"`)) === true
+  metadata.managedFields?.some(
+    entry => entry.manager !== manager && JSON.stringify(entry.fieldsV1 ?? {}).includes(`"f:${field}"`)
+  ) === true
 
-const isBuiltIn = (slice: EndpointSlice): boolean => /^kube-dns(-m\d)?$/.test(slice.metadata.name ?? '') && !isSetByUser(slice, 'endpoints')
+const isBuiltIn = (slice: EndpointSlice): boolean =>
+  /^kube-dns(-m\d)?$/.test(slice.metadata.name ?? '') && !isSetByUser(slice, 'endpoints')
 
 /** The object's resourceVersion makes the write fail if the plan is outdated. */
 const update = <T extends ApiObject>(path: string, object: T): DnsWrite => [
@@ -47,13 +50,18 @@ export function planClusterDns({ service, endpoints, slices }: DnsObjects, serve
   if (service === undefined) return []
   const hasSelector = Object.keys(service.spec.selector ?? {}).length > 0
   // Controllers leave their objects behind when a selector is removed, and lookups would keep going to those pods.
-  const stale = slices.filter(({ metadata }) => !hasSelector && metadata.labels?.[managedByLabel] === 'endpointslice-controller.k8s.io')
-  const hasStaleEndpoints = stale.length > 0 && endpoints?.metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller'
+  const stale = slices.filter(
+    ({ metadata }) => !hasSelector && metadata.labels?.[managedByLabel] === 'endpointslice-controller.k8s.io'
+  )
+  const hasStaleEndpoints =
+    stale.length > 0 && endpoints?.metadata.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller'
   const isReplaced = hasSelector || slices.some(slice => !isBuiltIn(slice) && !stale.includes(slice))
   const serving = slices.filter(slice => isBuiltIn(slice) && (slice.endpoints ?? []).length > 0)
   return [
     ...serviceWrites(service, isReplaced),
-    ...(isReplaced ? serving.map(slice => update(slicesPath, { ...slice, endpoints: [] })) : ownSliceWrites(slices, server)),
+    ...(isReplaced
+      ? serving.map(slice => update(slicesPath, { ...slice, endpoints: [] }))
+      : ownSliceWrites(slices, server)),
     ...(hasStaleEndpoints ? [['DELETE', `${core}/endpoints/kube-dns`] satisfies DnsWrite] : []),
     ...stale.map(({ metadata }): DnsWrite => ['DELETE', `${slicesPath}/${metadata.name}`])
   ]
@@ -64,21 +72,34 @@ function serviceWrites(service: Service, isReplaced: boolean): DnsWrite[] {
   // Earlier releases had a server on every node, and set this policy.
   const isOutdated = service.spec.internalTrafficPolicy === 'Local' && !isSetByUser(service, 'internalTrafficPolicy')
   if (!isOutdated && isReplaced === (mark !== undefined)) return []
-  const metadata = { ...service.metadata, annotations: { ...others, ...(isReplaced && { [dnsReplacedAnnotation]: 'true' }) } }
+  const metadata = {
+    ...service.metadata,
+    annotations: { ...others, ...(isReplaced && { [dnsReplacedAnnotation]: 'true' }) }
+  }
   return [
-    update(dnsServicesPath, { ...service, metadata, spec: { ...service.spec, ...(isOutdated && { internalTrafficPolicy: 'Cluster' }) } })
+    update(dnsServicesPath, {
+      ...service,
+      metadata,
+      spec: { ...service.spec, ...(isOutdated && { internalTrafficPolicy: 'Cluster' }) }
+    })
   ]
 }
 
 function ownSliceWrites(slices: readonly EndpointSlice[], { address, member, advertised }: NameServer): DnsWrite[] {
   const name = member === 0 ? 'kube-dns' : `kube-dns-m${member}`
   const old = slices.find(({ metadata }) => metadata.name === name)
-  if (old?.endpoints?.[0]?.addresses[0] === address && old.metadata.annotations?.[machineAnnotation] === advertised) return []
+  if (old?.endpoints?.[0]?.addresses[0] === address && old.metadata.annotations?.[machineAnnotation] === advertised)
+    return []
   const labels = { 'kubernetes.io/service-name': 'kube-dns', [managedByLabel]: dnsSliceManager }
   const slice = {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
-    metadata: { ...old?.metadata, name, labels, annotations: advertised === undefined ? {} : { [machineAnnotation]: advertised } },
+    metadata: {
+      ...old?.metadata,
+      name,
+      labels,
+      annotations: advertised === undefined ? {} : { [machineAnnotation]: advertised }
+    },
     addressType: familyOf(address),
     endpoints: [{ addresses: [address], conditions: { ready: true } }],
     ports: dnsPorts
@@ -97,5 +118,7 @@ export const planDnsReadiness = (slices: readonly EndpointSlice[], liveAddresses
     const ready = liveAddresses.includes(machine)
     const endpoints = slice.endpoints ?? []
     if (endpoints.every(({ conditions }) => conditions?.ready === ready)) return []
-    return [update(slicesPath, { ...slice, endpoints: endpoints.map(endpoint => ({ ...endpoint, conditions: { ready } })) })]
+    return [
+      update(slicesPath, { ...slice, endpoints: endpoints.map(endpoint => ({ ...endpoint, conditions: { ready } })) })
+    ]
   })

@@ -35,7 +35,10 @@ export function* ensureClusterDns(send: LoopbackClient, serviceCidr: string): Fl
   yield* writeWithRetry(send, 'POST', dnsServicesPath, {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name, labels: { 'k8s-app': name, 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' } },
+    metadata: {
+      name,
+      labels: { 'k8s-app': name, 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
+    },
     spec: { clusterIP, clusterIPs: [clusterIP], ports: dnsPorts }
   })
   const head = { apiVersion: `${rbacGroup}/v1`, metadata: { name: dnsUser } }
@@ -90,12 +93,19 @@ export function* maintainDnsEndpoints(reader: CacheReader, send: LoopbackClient,
   onChange()
 }
 
-export function* updateDnsReadiness(reader: CacheReader, send: LoopbackClient, liveAddresses: readonly string[]): Flow<void> {
+export function* updateDnsReadiness(
+  reader: CacheReader,
+  send: LoopbackClient,
+  liveAddresses: readonly string[]
+): Flow<void> {
   for (const write of planDnsReadiness(dnsObjects(reader).slices, liveAddresses)) yield* send(...write)
 }
 
 function dnsObjects(reader: CacheReader): DnsObjects {
-  const [service, endpoints] = [cachedEntry(reader, serviceKind, name, namespace), cachedEntry(reader, endpointsKind, name, namespace)]
+  const [service, endpoints] = [
+    cachedEntry(reader, serviceKind, name, namespace),
+    cachedEntry(reader, endpointsKind, name, namespace)
+  ]
   const slices = entriesOf(reader, endpointSliceKind, namespace).map(objectOf) as EndpointSlice[]
   return {
     service: service && (objectOf(service) as Service),

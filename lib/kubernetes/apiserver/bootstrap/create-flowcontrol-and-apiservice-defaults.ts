@@ -7,7 +7,12 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
 import { formatTime } from '../../object/index.js'
-import { autoManagedLabel, hasLocalService, localService, manageContinuously } from '../aggregation/local-api-services.js'
+import {
+  autoManagedLabel,
+  hasLocalService,
+  localService,
+  manageContinuously
+} from '../aggregation/local-api-services.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { defaultFlowSchemas, defaultPriorityLevels } from '../flowcontrol/default-configuration.js'
 import { cachedEntry, entriesOf } from '../storage/cache-lookup.js'
@@ -40,7 +45,9 @@ export class DefaultObjects {
       ...defaultsOf(this.#context, priorityLevelConfigurationKind, defaultPriorityLevels),
       ...defaultsOf(this.#context, flowSchemaKind, defaultFlowSchemas(now))
     ]
-    const services = [...this.#servedVersions(false)].map(([, [group, version]]) => localService(group, version, false, now))
+    const services = [...this.#servedVersions(false)].map(([, [group, version]]) =>
+      localService(group, version, false, now)
+    )
     for (const all of [flowControlObjects, defaultsOf(this.#context, apiServiceKind, services)]) {
       if (all.length > 0 && !(yield* createAll(this.#context, all))) yield* this.#createEach(all)
     }
@@ -74,9 +81,13 @@ export class DefaultObjects {
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
-  /** Returns the served group versions by APIService name. `custom` selects those of CRDs instead of the built-in ones. */
+  /**
+   * Returns the served group versions by APIService name. `custom` selects those of CRDs instead of the built-in ones.
+   */
   #servedVersions(custom: boolean): Map<string, readonly [group: string, version: string]> {
-    const kinds = this.#context.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
+    const kinds = this.#context.catalogue.all
+      .filter(({ kind }) => (kind.schema !== undefined) === custom)
+      .map(({ kind }) => kind)
     const all = custom ? kinds : [...kinds, ...virtualResources].filter(({ group }) => hasLocalService(group))
     const registered = all.filter(({ group }) => group !== apiServiceKind.group)
     return new Map(registered.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
@@ -110,9 +121,12 @@ export class DefaultObjects {
     const desired = this.#servedVersions(true)
     const stored = entriesOf(this.#context, apiServiceKind).map(entry => entry.object().metadata)
     const existing = new Set(stored.map(({ name = '' }) => name))
-    const obsolete = stored.filter(({ name = '', labels }) => labels?.[autoManagedLabel] === manageContinuously && !desired.has(name))
+    const obsolete = stored.filter(
+      ({ name = '', labels }) => labels?.[autoManagedLabel] === manageContinuously && !desired.has(name)
+    )
     let isDone = true
-    for (const { name } of obsolete) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
+    for (const { name } of obsolete)
+      isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
     for (const [name, [group, version]] of desired) {
       if (existing.has(name)) continue
       const service = localService(group, version, true, formatTime(ctx.clusterMs))

@@ -14,7 +14,11 @@ const freshTimeoutMs = 20_000
 const applySuffix = `${name}?fieldManager=kube-apiserver&force=true`
 
 /** Returns both objects, each with the path to apply it to. If `addresses` is empty, `family` is required. */
-export function kubernetesEndpoints(addresses: readonly string[], port: number, family = familyOf(addresses[0] as string)) {
+export function kubernetesEndpoints(
+  addresses: readonly string[],
+  port: number,
+  family = familyOf(addresses[0] as string)
+) {
   const ports = [{ name: 'https', port, protocol: 'TCP' }]
   return [
     {
@@ -43,22 +47,36 @@ export function kubernetesEndpoints(addresses: readonly string[], port: number, 
 }
 
 /** Writes the objects that differ from the cache. It does not retry, because it is called periodically. */
-export function* reconcileEndpoints(reader: CacheReader, send: LoopbackClient, addresses: readonly string[], port: number): Flow<void> {
+export function* reconcileEndpoints(
+  reader: CacheReader,
+  send: LoopbackClient,
+  addresses: readonly string[],
+  port: number
+): Flow<void> {
   for (const { kind, path, object } of kubernetesEndpoints(addresses, port)) {
-    const stored = cachedEntry(reader, kind, name, 'default')?.object() as (ApiObject & Record<string, unknown>) | undefined
+    const stored = cachedEntry(reader, kind, name, 'default')?.object() as
+      | (ApiObject & Record<string, unknown>)
+      | undefined
     const { metadata: _, apiVersion: __, kind: ___, ...desired } = object
-    if (!Object.entries(desired).every(([field, value]) => semanticEqual(stored?.[field], value))) yield* send('PATCH', path, object)
+    if (!Object.entries(desired).every(([field, value]) => semanticEqual(stored?.[field], value)))
+      yield* send('PATCH', path, object)
   }
 }
 
 /** Returns undefined if the Endpoints do not exist. */
 function listedAddresses(reader: CacheReader): string[] | undefined {
-  const stored = cachedEntry(reader, endpointsKind as unknown as Kind, name, 'default')?.object() as Endpoints | undefined
+  const stored = cachedEntry(reader, endpointsKind as unknown as Kind, name, 'default')?.object() as
+    | Endpoints
+    | undefined
   return stored && (stored.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))
 }
 
 /** Empties the Endpoints if they list only this server, as upstream's last server does when it stops. */
-export function* leaveEndpoints(reader: CacheReader, send: LoopbackClient, { address, port }: SocketAddress): Flow<void> {
+export function* leaveEndpoints(
+  reader: CacheReader,
+  send: LoopbackClient,
+  { address, port }: SocketAddress
+): Flow<void> {
   const fresh = yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   if (!fresh.ok || listedAddresses(reader)?.join() !== address) return
   for (const { path, object } of kubernetesEndpoints([], port, familyOf(address))) yield* send('PATCH', path, object)

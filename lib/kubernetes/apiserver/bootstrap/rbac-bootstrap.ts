@@ -25,16 +25,25 @@ export function* bootstrapRoles(context: BootstrapContext, send: LoopbackClient)
   const { clusterRoles, clusterRoleBindings, roles, roleBindings } = context.isPlain
     ? standalonePolicy(context.gates)
     : defaultPolicy(context.gates)
-  const defaults = (kind: Kind, objects: readonly ApiObject[], correct: DefaultRbacObject['correct']): DefaultRbacObject[] =>
-    defaultsOf(context, kind, objects).map(item => ({ ...item, correct }))
+  const defaults = (
+    kind: Kind,
+    objects: readonly ApiObject[],
+    correct: DefaultRbacObject['correct']
+  ): DefaultRbacObject[] => defaultsOf(context, kind, objects).map(item => ({ ...item, correct }))
   const clusterObjects = [
     ...defaults(clusterRoleKind, clusterRoles, reconcileRole),
     ...defaults(clusterRoleBindingKind, clusterRoleBindings, reconcileBinding)
   ]
-  const namespacedObjects = [...defaults(roleKind, roles, reconcileRole), ...defaults(roleBindingKind, roleBindings, reconcileBinding)]
+  const namespacedObjects = [
+    ...defaults(roleKind, roles, reconcileRole),
+    ...defaults(roleBindingKind, roleBindings, reconcileBinding)
+  ]
   const controllerObjects = clusterObjects.filter(({ object }) => isControllerRole(object))
   // cluster-admin must be in the last batch, because `role-index.ts` takes it as proof that all defaults are stored.
-  for (const batch of [[...namespacedObjects, ...controllerObjects], clusterObjects.filter(item => !controllerObjects.includes(item))]) {
+  for (const batch of [
+    [...namespacedObjects, ...controllerObjects],
+    clusterObjects.filter(item => !controllerObjects.includes(item))
+  ]) {
     if (batch.length > 0 && !(yield* createAll(context, batch))) yield* reconcile(context, send, batch)
   }
 }

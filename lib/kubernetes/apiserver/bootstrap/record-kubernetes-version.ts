@@ -10,7 +10,13 @@ const retryMs = 200
 export function* storeVersion({ ctx, gates, store }: Storage): Flow<void> {
   const kubernetesVersion = versionOf(gates)
   if (kubernetesVersion === defaultVersion) return
-  const put = { type: 'put', key: versionKey, value: new TextEncoder().encode(JSON.stringify({ kubernetesVersion })) } as const
-  while (!(yield* store.txn({ compares: [], success: [put], failure: [] }, ctx.nowMs + writeTimeoutMs, true)).outcome.ok)
+  const put = {
+    type: 'put',
+    key: versionKey,
+    value: new TextEncoder().encode(JSON.stringify({ kubernetesVersion }))
+  } as const
+  while (
+    !(yield* store.txn({ compares: [], success: [put], failure: [] }, ctx.nowMs + writeTimeoutMs, true)).outcome.ok
+  )
     yield* sleep('real', retryMs)
 }

@@ -39,7 +39,10 @@ export class ServerLeases {
   /** The revision of each key, and the real time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
 
-  /** If all servers are in this process, `replicas` has their addresses. Other leases are then left over from an earlier start. */
+  /**
+   * If all servers are in this process, `replicas` has their addresses. Other leases are then left over from an earlier
+   * start.
+   */
   constructor(storage: Storage, send: LoopbackClient, endpoint: ServerEndpoint, replicas?: readonly string[]) {
     this.#replicas = replicas
     this.#storage = storage
@@ -58,7 +61,11 @@ export class ServerLeases {
 
   /** Returns false if the store does not respond. */
   renew(): Flow<boolean> {
-    return this.#updateAndReconcile({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#endpoint)) })
+    return this.#updateAndReconcile({
+      type: 'put',
+      key: this.#key,
+      value: new TextEncoder().encode(JSON.stringify(this.#endpoint))
+    })
   }
 
   /** Deletes this server's lease. The last server stays in the Endpoints. */
@@ -66,11 +73,18 @@ export class ServerLeases {
     return this.#updateAndReconcile({ type: 'delete', key: this.#key })
   }
 
-  /** Writes or deletes this server's lease, reads all leases, and updates the Endpoints and the DNS servers' readiness to match. */
+  /**
+   * Writes or deletes this server's lease, reads all leases, and updates the Endpoints and the DNS servers' readiness
+   * to match.
+   */
   *#updateAndReconcile(change: StoreOp): Flow<boolean> {
     const { ctx, store, ages } = this.#storage
     const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
-    const { outcome } = yield* store.txn({ compares: [], success, failure: [], mayUseReserve: true }, ctx.nowMs + renewTimeoutMs, true)
+    const { outcome } = yield* store.txn(
+      { compares: [], success, failure: [], mayUseReserve: true },
+      ctx.nowMs + renewTimeoutMs,
+      true
+    )
     const read = outcome.ok ? outcome.value.results[1] : undefined
     if (!outcome.ok || read?.type !== 'range') {
       this.#seen.clear()
@@ -103,7 +117,11 @@ export class ServerLeases {
       this.#seen.set(key, { revision, sinceMs })
       if (nowMs - sinceMs >= leaseDurationMs || this.#isLeftOver(key)) {
         const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
-        yield* store.txn({ compares, success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + renewTimeoutMs, true)
+        yield* store.txn(
+          { compares, success: [{ type: 'delete', key }], failure: [] },
+          ctx.nowMs + renewTimeoutMs,
+          true
+        )
         ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
       } else liveLeases.push(lease)
     }
@@ -115,7 +133,10 @@ export class ServerLeases {
  * An EndpointSlice has one port for all addresses, so we use that of the oldest lease. Servers on other ports are left
  * out until one of them is the oldest.
  */
-function endpointsOf(leases: readonly StoreKeyValue[]): { readonly addresses: readonly string[]; readonly port: number } {
+function endpointsOf(leases: readonly StoreKeyValue[]): {
+  readonly addresses: readonly string[]
+  readonly port: number
+} {
   const endpoints = leases.toSorted((a, b) => a.createRevision - b.createRevision).flatMap(parseLease)
   const port = endpoints[0]?.port ?? 0
   return { addresses: endpoints.flatMap(server => (server.port === port ? server.address : [])).sort(), port }

@@ -23,7 +23,12 @@ export function* repairAddresses(context: BootstrapContext, send: LoopbackClient
     for (const address of service.spec.clusterIPs ?? []) {
       if (address === 'None' || isAddressTaken(context, address)) continue
       const metadata = { name: address, labels: addressLabels(address) }
-      const object = { apiVersion: 'networking.k8s.io/v1', kind: 'IPAddress', metadata, spec: serviceReference(service) }
+      const object = {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'IPAddress',
+        metadata,
+        spec: serviceReference(service)
+      }
       yield* send('POST', '/apis/networking.k8s.io/v1/ipaddresses', object)
     }
   }
@@ -36,7 +41,9 @@ export function* repairAddresses(context: BootstrapContext, send: LoopbackClient
 /** The ranges of a ServiceCIDR are immutable, so it is deleted and recreated. */
 function* recreateDefaultRange(context: BootstrapContext, send: LoopbackClient): Flow<void> {
   const { serviceCidrs } = context
-  const stored = entriesOf(context, serviceCIDRKind).find(entry => entry.object().metadata.name === defaultServiceCidrName)
+  const stored = entriesOf(context, serviceCIDRKind).find(
+    entry => entry.object().metadata.name === defaultServiceCidrName
+  )
   const range = stored?.object() as ServiceCIDR | undefined
   if (range === undefined || range.spec.cidrs?.join() === serviceCidrs.join()) return
   const { finalizers: _, resourceVersion: __, ...metadata } = range.metadata

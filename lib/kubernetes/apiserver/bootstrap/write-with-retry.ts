@@ -6,10 +6,16 @@ import type { LoopbackClient } from '../context/loopback.js'
 const retryMs = 200
 const triesMax = 150 // This allows for a store outage of 30 seconds. The next apiserver to start tries again.
 
-export function* writeWithRetry(send: LoopbackClient, method: 'POST' | 'PATCH', path: string, object: object): Flow<void> {
+export function* writeWithRetry(
+  send: LoopbackClient,
+  method: 'POST' | 'PATCH',
+  path: string,
+  object: object
+): Flow<void> {
   for (let tries = 0; tries < triesMax; tries++) {
     const status = yield* send(method, path, object)
-    if (status < 500 && status !== 404) return // The write succeeded, the object already exists, or the rejection is permanent.
+    // The write succeeded, the object already exists, or the rejection is permanent.
+    if (status < 500 && status !== 404) return
     yield* sleep('real', retryMs)
   }
 }

@@ -7,7 +7,10 @@ import type { ApiProtocol } from '../../client/index.js'
 import type { ApiFaults } from './api-fault-rule.js'
 import type { OpenRequest } from './request-history-entry.js'
 
-/** The messages that an apiserver handles: API requests, events of the HTTP port, and the wait requests of its own flows. */
+/**
+ * The messages that an apiserver handles: API requests, events of the HTTP port, and the wait requests of its own
+ * flows.
+ */
 export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   /**
    * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
@@ -18,7 +21,10 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   reach(target: CacheRevision): CacheRevision
   /** The supervisor sends this when nodes are added or removed. It is rejected while the server is starting. */
   revise(args: { readonly nameServer?: NameServer; readonly hasNodes?: boolean }): Record<string, never>
-  /** Announces that the process is about to stop. Replies once the Service `kubernetes` routes only to the other servers. */
+  /**
+   * Announces that the process is about to stop. Replies once the Service `kubernetes` routes only to the other
+   * servers.
+   */
   leave(): void
   /** The supervisor sends this to stop the server gracefully (../graceful-shutdown.ts). */
   sigterm(): void

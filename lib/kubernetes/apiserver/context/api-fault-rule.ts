@@ -13,7 +13,10 @@ export interface ApiRule {
   readonly user?: string | undefined
   readonly group?: string | undefined
   readonly verbs?: readonly string[] | undefined
-  /** For example `pods`, `deployments.apps`, `pods/status` or `pods/*`. Separate several with commas. A leading `-` excludes one. */
+  /**
+   * For example `pods`, `deployments.apps`, `pods/status` or `pods/*`. Separate several with commas. A leading `-`
+   * excludes one.
+   */
   readonly resource?: string | undefined
   readonly namespace?: string | undefined
   /** May contain the wildcards `*` and `?`. */
@@ -35,7 +38,9 @@ export type RequestEffect =
   | { readonly is: 'wait'; readonly at: 'before' | 'after'; readonly delayMs?: number | undefined }
   | StaleEffect
 
-/** Makes a list stale. The list omits either the number of latest changes in `changes`, or all changes after `revision`. */
+/**
+ * Makes a list stale. The list omits either the number of latest changes in `changes`, or all changes after `revision`.
+ */
 export type StaleEffect = { readonly is: 'stale' } & ({ readonly changes: number } | { readonly revision: number })
 
 export interface WatchEffect {
@@ -56,7 +61,9 @@ export interface ApiFaults {
 }
 
 export interface RuleCounterProtocol {
-  /** Reports the rules that a request or watch matches. Replies with the first rule that fires, and counts that firing. */
+  /**
+   * Reports the rules that a request or watch matches. Replies with the first rule that fires, and counts that firing.
+   */
   draw(matched: { readonly ids: readonly string[] }): { readonly id: string | null }
   /** Reports that a watch held by this rule has missed its first event. */
   missed(rule: { readonly id: string }): void

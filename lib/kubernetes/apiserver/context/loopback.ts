@@ -2,5 +2,12 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 
-/** Sends a request and returns the response's status code. The code that creates the function chooses the patch type for PATCH. */
-export type LoopbackClient = (method: 'POST' | 'PATCH' | 'PUT' | 'DELETE', path: string, object?: object) => Flow<number>
+/**
+ * Sends a request and returns the response's status code. The code that creates the function chooses the patch type for
+ * PATCH.
+ */
+export type LoopbackClient = (
+  method: 'POST' | 'PATCH' | 'PUT' | 'DELETE',
+  path: string,
+  object?: object
+) => Flow<number>

@@ -7,7 +7,10 @@ import type { PolicyRule } from '../../kinds/index.js'
 
 /** What a request asks for, in RBAC terms. A field that does not apply is ''. */
 export interface RequestAttributes {
-  /** `get`, `list`, `watch`, `create`, `update`, `patch`, `delete` or `deletecollection`. An exec is a `create`, or over WebSocket a `get`. */
+  /**
+   * `get`, `list`, `watch`, `create`, `update`, `patch`, `delete` or `deletecollection`. An exec is a `create`, or over
+   * WebSocket a `get`.
+   */
   readonly verb: string
   readonly apiGroup: string
   /** The plural name, such as `pods`. */
@@ -59,7 +62,10 @@ export interface HistoryEntry extends RecordedRequest {
 }
 
 export interface StoredChange {
-  /** A delete that only marks the object counts as `updated`. The update that removes its last finalizer counts as `deleted`. */
+  /**
+   * A delete that only marks the object counts as `updated`. The update that removes its last finalizer counts as
+   * `deleted`.
+   */
   readonly type: 'created' | 'updated' | 'deleted'
   readonly resource: string
   readonly namespace: string

@@ -82,7 +82,8 @@ export class CrdReconciler {
       const definition = this.#read(name)
       if (registered?.uid !== uid || !registered.hasCleanupFinalizer || definition === undefined) return
       // Use the storage version, so that deleting the objects does not need a conversion webhook.
-      const kind = registered.kinds.find(({ version, viewOf }) => viewOf?.kind.version === version) ?? registered.kinds[0]
+      const kind =
+        registered.kinds.find(({ version, viewOf }) => viewOf?.kind.version === version) ?? registered.kinds[0]
       const collectionPaths = kind === undefined ? [] : this.#nonEmptyCollectionPaths(kind)
       if (collectionPaths.length === 0) {
         const finalizers = (definition.metadata.finalizers ?? []).filter(finalizer => finalizer !== cleanupFinalizer)
@@ -92,7 +93,8 @@ export class CrdReconciler {
         })
         if (status < 300 || status === 404) return
       }
-      if (attempt === 2) yield* this.#patchStatus(definition, { status: this.#statusWithCondition(definition, deletionInProgress) })
+      if (attempt === 2)
+        yield* this.#patchStatus(definition, { status: this.#statusWithCondition(definition, deletionInProgress) })
       for (const path of collectionPaths) yield* this.#send('DELETE', path)
       yield* sleep('real', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
       yield* awaitFreshCache(this.#reader)
@@ -102,7 +104,8 @@ export class CrdReconciler {
   /** Returns the URL paths of the kind's collections that still contain objects, one per namespace. */
   #nonEmptyCollectionPaths(kind: Kind): string[] {
     const { stored, prefix } = this.#reader.catalogue.of(kind)
-    const namespaceOf = ({ key }: CacheEntry): string => (kind.namespaced ? key.slice(prefix.length, key.lastIndexOf('/')) : '')
+    const namespaceOf = ({ key }: CacheEntry): string =>
+      kind.namespaced ? key.slice(prefix.length, key.lastIndexOf('/')) : ''
     const namespaces = new Set(entriesOf(this.#reader, stored).map(namespaceOf))
     const root = `/apis/${kind.group}/${kind.version}`
     return [...namespaces].map(namespace =>
@@ -110,7 +113,10 @@ export class CrdReconciler {
     )
   }
 
-  #statusWithCondition({ status = {} }: CustomResourceDefinition, condition: Condition): CustomResourceDefinition['status'] {
+  #statusWithCondition(
+    { status = {} }: CustomResourceDefinition,
+    condition: Condition
+  ): CustomResourceDefinition['status'] {
     return withCondition(status, condition, formatTime(this.#reader.ctx.clusterMs))
   }
 
@@ -120,9 +126,15 @@ export class CrdReconciler {
   }
 
   /** The patch includes the `resourceVersion`, so it fails if the CRD has changed since it was read. */
-  #patchStatus({ metadata }: CustomResourceDefinition, change: { readonly metadata?: object; readonly status: unknown }): Flow<number> {
+  #patchStatus(
+    { metadata }: CustomResourceDefinition,
+    change: { readonly metadata?: object; readonly status: unknown }
+  ): Flow<number> {
     const { name = '', resourceVersion } = metadata
-    return this.#send('PATCH', `${definitionsPath}/${name}/status`, { ...change, metadata: { ...change.metadata, resourceVersion } })
+    return this.#send('PATCH', `${definitionsPath}/${name}/status`, {
+      ...change,
+      metadata: { ...change.metadata, resourceVersion }
+    })
   }
 }
 
@@ -145,7 +157,10 @@ const neverEstablished: Condition = {
   message: 'resource was never established'
 }
 
-/** Returns the CRD's status with up-to-date accepted names and conditions. Returns the existing status object if nothing changed. */
+/**
+ * Returns the CRD's status with up-to-date accepted names and conditions. Returns the existing status object if nothing
+ * changed.
+ */
 export function computeCrdStatus(
   { ctx, definitions }: CrdReader,
   definition: CustomResourceDefinition

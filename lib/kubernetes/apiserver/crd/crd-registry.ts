@@ -5,7 +5,14 @@
 // fields that callers need.
 
 import type { Gates } from '../../feature-gates/index.js'
-import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
+import {
+  type CustomResourceDefinition,
+  cleanupFinalizer,
+  customKinds,
+  isServed,
+  type Kind,
+  servedVersions
+} from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'

@@ -1,4 +1,5 @@
-// Parses the JSON of a CRD but skips its schemas. For a one-megabyte CRD, this takes a fifth of the time of a full parse.
+// Parses the JSON of a CRD but skips its schemas. For a one-megabyte CRD, this takes a fifth of the time of a full
+// parse.
 
 import { endOfJsonString } from '../../../runtime/std/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'

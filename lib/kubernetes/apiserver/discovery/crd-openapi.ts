@@ -33,7 +33,10 @@ export function crdOpenApiDocumentsOf(catalogue: Catalogue): ReadonlyMap<string,
     resourcesByDocument.set(name, [...(resourcesByDocument.get(name) ?? []), resource])
   }
   const documents = new Map(
-    [...resourcesByDocument].map(([name, resources]) => [name, { resources, hash: documentHash(resources.map(hashOfResource).join()) }])
+    [...resourcesByDocument].map(([name, resources]) => [
+      name,
+      { resources, hash: documentHash(resources.map(hashOfResource).join()) }
+    ])
   )
   documentCache.set(catalogue, { edition: catalogue.generation, documents })
   return documents
@@ -43,7 +46,9 @@ function hashOfResource(resource: Resource): string {
   let hash = hashes.get(resource)
   if (hash === undefined) {
     const { subresources, namespaced, kind, schemaFingerprint = checksum(resource.kind) } = resource.kind
-    hash = documentHash(JSON.stringify([resource.groupResource, resource.apiVersion, kind, namespaced, subresources, schemaFingerprint]))
+    hash = documentHash(
+      JSON.stringify([resource.groupResource, resource.apiVersion, kind, namespaced, subresources, schemaFingerprint])
+    )
     hashes.set(resource, hash)
   }
   return hash

@@ -75,7 +75,11 @@ export const servedSubresources = (kind: Kind): readonly Subresource[] =>
   kind.subresources.filter(subresource => subresourceHandlerOf(kind, subresource) !== undefined)
 
 /** As upstream, an empty group and version stand for the group and version of the enclosing entry. */
-const responseKindOf = ({ group = '', version = '', kind }: Pick<Subresource, 'group' | 'version' | 'kind'>): object => ({
+const responseKindOf = ({
+  group = '',
+  version = '',
+  kind
+}: Pick<Subresource, 'group' | 'version' | 'kind'>): object => ({
   group,
   version,
   kind
@@ -127,7 +131,9 @@ export function resourceList(discovery: DiscoveryContext, group: string, version
       ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
       ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
       // A kind that cannot be created is never stored, so it has no storage version.
-      ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(discovery.catalogue.of(kind).stored) } : {})
+      ...(kind.verbs.includes('create')
+        ? { storageVersionHash: storageVersionHash(discovery.catalogue.of(kind).stored) }
+        : {})
     },
     ...servedSubresources(kind).map(subresource => ({
       name: `${kind.plural}/${subresource.name}`,
@@ -165,10 +171,17 @@ function storageVersionHash({ group, version, kind }: Kind): string {
 
 const hashBytes = 8
 
-/** Returns the groups in the order in which clients should search them. As upstream, they are sorted by APIService priority. */
+/**
+ * Returns the groups in the order in which clients should search them. As upstream, they are sorted by APIService
+ * priority.
+ */
 function groupsOf(discovery: DiscoveryContext): string[] {
   const { catalogue, remotes, virtuals } = discovery
-  const all = new Set([...catalogue.groups, ...virtuals.map(api => api.group), ...[...remotes.all].map(api => api.group)])
+  const all = new Set([
+    ...catalogue.groups,
+    ...virtuals.map(api => api.group),
+    ...[...remotes.all].map(api => api.group)
+  ])
   const ranked = [...all].map(group => ({
     group,
     rank: Math.max(...servedVersions(discovery, group).map(version => remotes.priorityOf(group, version).group))

@@ -50,7 +50,8 @@ export function* serveNonResourcePath(
   const { path } = request
   if (zpagePaths(monitoring.gates).includes(path)) return serveZpage(monitoring, path, request.accept)
   const [, first = '', ...rest] = path.replace(/\/$/, '').split('/')
-  if (request.method !== 'GET' && request.method !== 'HEAD') throw roots.has(first) ? errors.unknownMethod() : errors.unknownPath()
+  if (request.method !== 'GET' && request.method !== 'HEAD')
+    throw roots.has(first) ? errors.unknownMethod() : errors.unknownPath()
   switch (first) {
     case '':
       return jsonReply({ paths: rootPaths(discovery, authentication) })
@@ -81,7 +82,19 @@ export function* serveNonResourcePath(
   }
 }
 
-const roots = new Set(['', 'version', 'healthz', 'livez', 'readyz', 'api', 'apis', '.well-known', 'openid', 'metrics', 'openapi'])
+const roots = new Set([
+  '',
+  'version',
+  'healthz',
+  'livez',
+  'readyz',
+  'api',
+  'apis',
+  '.well-known',
+  'openid',
+  'metrics',
+  'openapi'
+])
 
 function serveDiscovery(
   discovery: DiscoveryContext,
@@ -95,7 +108,10 @@ function serveDiscovery(
     const body = encoder.encode(JSON.stringify(aggregatedDiscovery(discovery, core)))
     // kubectl and client-go cache this document and revalidate it with the ETag.
     const hash = documentHash(`${body.length} ${crc32c(body)}`)
-    const reply = { contentType: aggregatedDiscoveryContentType, headers: { vary: 'Accept', etag: `"${hash}"`, 'cache-control': 'public' } }
+    const reply = {
+      contentType: aggregatedDiscoveryContentType,
+      headers: { vary: 'Accept', etag: `"${hash}"`, 'cache-control': 'public' }
+    }
     return matchesEtag(headers['if-none-match'], hash)
       ? { ...reply, status: 304, body: new Uint8Array(0) }
       : { ...reply, status: 200, body }
@@ -109,7 +125,18 @@ function serveDiscovery(
 const rootPaths = (discovery: DiscoveryContext, { signingKey, gates }: AuthenticationContext): string[] =>
   [
     ...(signingKey === undefined ? [] : [oidcDiscoveryPath, jwksPath]),
-    ...['/api', '/api/v1', '/apis', '/apis/', '/metrics', '/metrics/slis', '/openapi/v2', '/openapi/v3', '/openapi/v3/', '/version'],
+    ...[
+      '/api',
+      '/api/v1',
+      '/apis',
+      '/apis/',
+      '/metrics',
+      '/metrics/slis',
+      '/openapi/v2',
+      '/openapi/v3',
+      '/openapi/v3/',
+      '/version'
+    ],
     ...groupPaths(discovery),
     ...healthCheckPaths(gates),
     ...zpagePaths(gates)

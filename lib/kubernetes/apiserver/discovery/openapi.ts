@@ -45,7 +45,11 @@ const json: DocumentFormat = { extension: 'json', types: [jsonType], contentType
 /** The media type with `@` is the older spelling, which kubectl still sends. */
 const protobufFormat = (version: string): DocumentFormat => {
   const contentType = `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`
-  return { extension: 'pb', types: [`application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`, contentType], contentType }
+  return {
+    extension: 'pb',
+    types: [`application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`, contentType],
+    contentType
+  }
 }
 const formatsByVersion: Readonly<Record<string, readonly DocumentFormat[]>> = {
   v2: [json, protobufFormat('v2')],
@@ -68,17 +72,24 @@ export function* serveOpenApi(
   const remoteApis = [...remotes.all].flatMap(remote =>
     remote.isAvailable ? { remote, document: remotes.discoveryOf(remote).document } : []
   )
-  const isGenerated = custom.size + remoteApis.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
+  const isGenerated =
+    custom.size + remoteApis.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
   const prebuilt = Object.hasOwn(hashes, name) ? hashes[name] : undefined
   const hash = isGenerated ? generatedDocumentHash(name, prebuilt, custom, remoteApis) : prebuilt
   if (hash === undefined) throw errors.unknownPath()
   // The v3 index is always JSON, regardless of the Accept header.
-  const format = name === 'v3' ? json : negotiateFormat(accept, formatsByVersion[segments[0] as string] as readonly DocumentFormat[])
+  const format =
+    name === 'v3' ? json : negotiateFormat(accept, formatsByVersion[segments[0] as string] as readonly DocumentFormat[])
   const compressed = name === 'v2' && !isGenerated && acceptsGzip(headers['accept-encoding'])
   const requestedHash = query.get('hash')
   const isImmutable = requestedHash !== undefined && requestedHash !== '' && name !== 'v2' && name !== 'v3'
   if (isImmutable && requestedHash !== hash) {
-    return { status: 301, contentType: format.contentType, body: emptyBody, headers: { location: `/openapi/${name}?hash=${hash}` } }
+    return {
+      status: 301,
+      contentType: format.contentType,
+      body: emptyBody,
+      headers: { location: `/openapi/${name}?hash=${hash}` }
+    }
   }
   const reply = {
     status: 200,
@@ -115,7 +126,11 @@ const generatedDocumentHash = (
 ): string | undefined =>
   custom.get(name.slice('v3/'.length))?.hash ??
   documentHash(
-    [prebuilt, ...[...custom.values()].map(({ hash }) => hash), ...remoteApis.map(({ remote, document }) => document ?? remote.name)].join()
+    [
+      prebuilt,
+      ...[...custom.values()].map(({ hash }) => hash),
+      ...remoteApis.map(({ remote, document }) => document ?? remote.name)
+    ].join()
   )
 
 function* generateV3Document(
@@ -131,7 +146,9 @@ function* generateV3Document(
     const remotePaths = remoteApis.flatMap(({ remote, document }) =>
       document === undefined ? [] : [[`apis/${remote.group}/${remote.version}`, { serverRelativeURL: document }]]
     )
-    return encoder.encode(JSON.stringify({ paths: { ...index.paths, ...crdIndex.paths, ...Object.fromEntries(remotePaths) } }))
+    return encoder.encode(
+      JSON.stringify({ paths: { ...index.paths, ...crdIndex.paths, ...Object.fromEntries(remotePaths) } })
+    )
   }
   const machinery = yield* readJson<CustomKindTemplate>(aggregation, 'machinery.json')
   const { resources } = custom.get(name.slice('v3/'.length)) as CrdOpenApiDocument
@@ -156,7 +173,10 @@ function* generateV2Document(
   const prebuilt = yield* readJson<Swagger>(aggregation, 'v2.json')
   const machinery = yield* readJson<CustomKindTemplate>(aggregation, 'machinery.json')
   const resources = [...custom.values()].flatMap(document => document.resources)
-  let definitions: Json = { ...prebuilt.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
+  let definitions: Json = {
+    ...prebuilt.definitions,
+    ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}]))
+  }
   const remoteFragments: SwaggerFragment[] = []
   for (const { remote } of remoteApis) {
     const document = yield* fetchOpenApiV2(aggregation, remote)
@@ -179,7 +199,11 @@ const encoder = new TextEncoder()
 const stringSchema: Schema = { type: 'string' }
 const baseObjectSchema: Schema = {
   type: 'object',
-  properties: { apiVersion: stringSchema, kind: stringSchema, metadata: { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } }
+  properties: {
+    apiVersion: stringSchema,
+    kind: stringSchema,
+    metadata: { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' }
+  }
 }
 const unconstrainedSchema: Json = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
@@ -206,7 +230,8 @@ function* readBundledFile({ ctx, gates }: AggregationContext, name: string): Flo
 
 function negotiateFormat(accept: string | undefined, formats: readonly DocumentFormat[]): DocumentFormat {
   for (const { type } of parseAccept(accept || '*/*')) {
-    const format = type === '*/*' || type === 'application/*' ? formats[0] : formats.find(({ types }) => types.includes(type))
+    const format =
+      type === '*/*' || type === 'application/*' ? formats[0] : formats.find(({ types }) => types.includes(type))
     if (format !== undefined) return format
   }
   throw errors.notAcceptable(formats.flatMap(({ types }) => types))
@@ -215,6 +240,9 @@ function negotiateFormat(accept: string | undefined, formats: readonly DocumentF
 const acceptsGzip = (encodings: string | undefined): boolean =>
   encodings !== undefined && parseAccept(encodings).some(({ type }: MediaType) => type === 'gzip' || type === '*')
 
-/** Returns whether an If-None-Match header matches the hash. Tags are compared weakly, as for every GET (RFC 9110, 13.1.2). */
+/**
+ * Returns whether an If-None-Match header matches the hash. Tags are compared weakly, as for every GET (RFC 9110,
+ * 13.1.2).
+ */
 export const matchesEtag = (tags: string | undefined, hash: string): boolean =>
   tags?.split(',').some(tag => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === `"${hash}"`) ?? false

@@ -13,7 +13,10 @@ export interface Swagger extends SwaggerFragment {
 
 const encoder = new TextEncoder()
 
-export function* encodeSwaggerJson({ paths, definitions, ...head }: Swagger, fragments: Iterable<SwaggerFragment>): BodyChunks {
+export function* encodeSwaggerJson(
+  { paths, definitions, ...head }: Swagger,
+  fragments: Iterable<SwaggerFragment>
+): BodyChunks {
   yield [encoder.encode(`${JSON.stringify(head).slice(0, -1)},"paths":{${membersOf(paths)}`)]
   const definitionChunks = [encoder.encode(`},"definitions":{${membersOf(definitions)}`)]
   for (const fragment of fragments) {
@@ -31,7 +34,10 @@ function membersWithLeadingComma(json: Json): string {
   return members === '' ? '' : `,${members}`
 }
 
-/** Concatenated protobuf messages parse as one message with their repeated fields joined (protobuf encoding guide, "Last One Wins"). */
+/**
+ * Concatenated protobuf messages parse as one message with their repeated fields joined (protobuf encoding guide, "Last
+ * One Wins").
+ */
 export function* encodeSwaggerProtobuf(prebuilt: Uint8Array, fragments: Iterable<SwaggerFragment>): BodyChunks {
   yield [prebuilt]
   const openApi = new OpenApiEncoder(2)

@@ -39,8 +39,13 @@ export const requestFaults =
   (deps: RequestFaultDependencies, faults: ApiFaults): WrappingFilter =>
   (exchange, serve) => {
     const { origin, incoming, attributes } = exchange
-    const baseCandidate = { user: incoming.user as User, from: origin.by === 'http' ? undefined : origin.from, attributes }
-    const needsNameFromBody = attributes.verb === 'create' && attributes.name === '' && faults.rules.some(({ name }) => name !== undefined)
+    const baseCandidate = {
+      user: incoming.user as User,
+      from: origin.by === 'http' ? undefined : origin.from,
+      attributes
+    }
+    const needsNameFromBody =
+      attributes.verb === 'create' && attributes.name === '' && faults.rules.some(({ name }) => name !== undefined)
     const candidate = needsNameFromBody
       ? { ...baseCandidate, attributes: { ...attributes, name: nameToMatch(deps, exchange) } }
       : baseCandidate
@@ -48,7 +53,10 @@ export const requestFaults =
     return matched.length === 0 ? serve() : applyRules({ deps, faults, exchange, candidate, serve }, matched)
   }
 
-/** Returns the name of the object being created. For `generateName`, each character of the random suffix is represented by `?`. */
+/**
+ * Returns the name of the object being created. For `generateName`, each character of the random suffix is represented
+ * by `?`.
+ */
 function nameToMatch({ loaded }: RequestFaultDependencies, { incoming }: Exchange): string {
   const { name, generateName } = readNameFromBody(incoming, loaded.protobuf)
   return name === '' && generateName !== '' ? `${generateName.slice(0, generatedPrefixMax)}?????` : name
@@ -57,9 +65,13 @@ function nameToMatch({ loaded }: RequestFaultDependencies, { incoming }: Exchang
 /** The maximum prefix length in upstream's SimpleNameGenerator. */
 const generatedPrefixMax = 58
 
-/** Returns whether the rule's effect can apply to the request. If it cannot, the request does not count towards the rule. */
+/**
+ * Returns whether the rule's effect can apply to the request. If it cannot, the request does not count towards the
+ * rule.
+ */
 function canAffect({ effect, changes }: ApiRule, exchange: Exchange): boolean {
-  if (changes === true) return exchange.call !== undefined && exchange.responseMode === 'answer' && !isReadVerb(exchange.attributes.verb)
+  if (changes === true)
+    return exchange.call !== undefined && exchange.responseMode === 'answer' && !isReadVerb(exchange.attributes.verb)
   switch (effect.is) {
     case 'fail':
       return effect.code !== 409 || !isReadVerb(exchange.attributes.verb)
@@ -99,13 +111,18 @@ function* applyRules(matched: MatchedRequest, rules: readonly ApiRule[]): Flow<R
   return yield* changeRules.length === 0 ? matched.serve() : applyChangeRules(matched, changeRules)
 }
 
-const rulesAfter = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] => rules.slice(rules.indexOf(rule) + 1)
+const rulesAfter = (rule: ApiRule, rules: readonly ApiRule[]): readonly ApiRule[] =>
+  rules.slice(rules.indexOf(rule) + 1)
 
 /**
  * A rule that only delays a request does not exempt it from the other rules. Those are evaluated when the request is
  * finally served.
  */
-const withRemainingRules = (matched: MatchedRequest, { effect }: ApiRule, others: readonly ApiRule[]): MatchedRequest =>
+const withRemainingRules = (
+  matched: MatchedRequest,
+  { effect }: ApiRule,
+  others: readonly ApiRule[]
+): MatchedRequest =>
   effect.is === 'wait' && others.length > 0 ? { ...matched, serve: () => applyRules(matched, others) } : matched
 
 /**
@@ -149,13 +166,20 @@ function* applyResponseRules(
   const rule = yield* pickFiringRule(matched.faults, rules)
   if (rule === undefined) return response
   const result = yield* injectFault(matched, rule, response)
-  return rule.effect.is === 'wait' && result === response ? yield* applyResponseRules(matched, rulesAfter(rule, rules), response) : result
+  return rule.effect.is === 'wait' && result === response
+    ? yield* applyResponseRules(matched, rulesAfter(rule, rules), response)
+    : result
 }
 
-const actsAfter = ({ effect }: ApiRule): boolean => effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
+const actsAfter = ({ effect }: ApiRule): boolean =>
+  effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
 
 /** Applies the rule's effect. `existingResponse` is the response, if the verb handler has already produced one. */
-function* injectFault(matched: MatchedRequest, rule: ApiRule, existingResponse?: RequestResult): Flow<RequestResult | undefined> {
+function* injectFault(
+  matched: MatchedRequest,
+  rule: ApiRule,
+  existingResponse?: RequestResult
+): Flow<RequestResult | undefined> {
   const { exchange, serve } = matched
   exchange.incoming.historyRecord?.recordFault(rule.id)
   const { from: client } = exchange.incoming
@@ -187,8 +211,13 @@ function* injectFault(matched: MatchedRequest, rule: ApiRule, existingResponse?:
  * Holds the request until the delay or the rule ends, and returns false if the request times out first. It releases the
  * flow control seat, so that other clients are not blocked.
  */
-function* holdRequest({ deps, faults, exchange }: MatchedRequest, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
-  const remainingMs = exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - deps.ctx.nowMs
+function* holdRequest(
+  { deps, faults, exchange }: MatchedRequest,
+  id: string,
+  delayMs = Number.POSITIVE_INFINITY
+): Flow<boolean> {
+  const remainingMs =
+    exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - deps.ctx.nowMs
   deps.flowControl.release(exchange.seat)
   const hold = yield* open(faults.counter, counterTimeoutMs, 'hold', { id })
   if (!hold.ok) return true
@@ -204,20 +233,34 @@ function* holdRequest({ deps, faults, exchange }: MatchedRequest, id: string, de
   }
 }
 
-/** Returns the older revision at which to serve a list with `resourceVersion=0`, or undefined if no older state is available. */
+/**
+ * Returns the older revision at which to serve a list with `resourceVersion=0`, or undefined if no older state is
+ * available.
+ */
 function staleRevision({ call }: Exchange, effect: StaleEffect): number | undefined {
-  if (call?.target.verb !== 'list' || call.query.get('resourceVersion') !== '0' || (call.query.get('continue') ?? '') !== '')
+  if (
+    call?.target.verb !== 'list' ||
+    call.query.get('resourceVersion') !== '0' ||
+    (call.query.get('continue') ?? '') !== ''
+  )
     return undefined
   const { cacher, resource, target } = call
-  const prefix = resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
+  const prefix =
+    resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
   const since = 'revision' in effect ? effect.revision : cacher.historyStartRevision
   const events = cacher.eventsSince(since)?.filter(({ entry }) => entry.key.startsWith(prefix)) ?? []
   if ('revision' in effect) return events.length === 0 ? undefined : since
   const first = events[Math.max(0, events.length - effect.changes)]
-  return first !== undefined && first.revision > Math.max(1, cacher.historyStartRevision) ? first.revision - 1 : undefined
+  return first !== undefined && first.revision > Math.max(1, cacher.historyStartRevision)
+    ? first.revision - 1
+    : undefined
 }
 
-function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect, { is: 'fail' }>, matched: MatchedRequest): StatusError {
+function errorOf(
+  id: string,
+  { code, retryAfterSeconds }: Extract<RequestEffect, { is: 'fail' }>,
+  matched: MatchedRequest
+): StatusError {
   const { user, attributes } = matched.candidate
   switch (code) {
     case 403:
@@ -225,7 +268,8 @@ function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect,
     case 409:
       return errors.conflict(
         attributes,
-        matched.exchange.attributes.name || readNameFromBody(matched.exchange.incoming, matched.deps.loaded.protobuf).name
+        matched.exchange.attributes.name ||
+          readNameFromBody(matched.exchange.incoming, matched.deps.loaded.protobuf).name
       )
     case 429:
       return new TooManyRequests({}, retryAfterSeconds ?? 1)
@@ -244,7 +288,11 @@ function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect,
 /** Returns the same error as upstream's timeout filter (server/filters/timeout.go). */
 const timeoutError = (): StatusError => errors.timeout('request did not complete within the allotted timeout')
 
-function errorResponse({ deps, exchange: { origin, target } }: MatchedRequest, rule: ApiRule, error: StatusError): RequestResult {
+function errorResponse(
+  { deps, exchange: { origin, target } }: MatchedRequest,
+  rule: ApiRule,
+  error: StatusError
+): RequestResult {
   const isPlain = error instanceof TooManyRequests && origin.by === 'http'
   const form = isPlain ? 'forwarded' : undefined
   const reply = isPlain ? error.reply : errorReply(deps.ctx, error)

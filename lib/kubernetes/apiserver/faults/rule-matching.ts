@@ -37,7 +37,9 @@ export function matchesFaultRule(rule: ApiRule, { user, from, attributes }: Faul
 
 /** An HTTP request has no actor address, so its machine is identified by the kubelet's user name. */
 const matchesSource = (names: readonly string[], from: string | undefined, user: User): boolean =>
-  from === undefined ? names.some(name => user.name === `system:node:${name}`) : names.includes(from) || names.includes(machineOf(from))
+  from === undefined
+    ? names.some(name => user.name === `system:node:${name}`)
+    : names.includes(from) || names.includes(machineOf(from))
 
 function matchesResourceList(resources: readonly string[], attributes: AuthorizationAttributes): boolean {
   if (resources.some(text => text.startsWith('-') && matchesResource(text.slice(1), attributes))) return false

@@ -33,7 +33,9 @@ export function applyWatchFaults(
   const { user, target, query, isInternal } = watch.call
   const attributes = attributesOf('GET', { path: '', query, resource: target })
   const candidate = { user, from: isInternal ? watch.client.watchRequest.from : undefined, attributes }
-  const matched = rules.filter(rule => rule.effect.is === 'watch' && matchesFaultRule(rule, candidate) && canAffect(rule.effect, watch))
+  const matched = rules.filter(
+    rule => rule.effect.is === 'watch' && matchesFaultRule(rule, candidate) && canAffect(rule.effect, watch)
+  )
   return matched.length === 0 ? undefined : applyRules(ctx, faults, matched, watch)
 }
 
@@ -57,9 +59,13 @@ function* applyRules(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiR
   if (client !== undefined) ctx.record({ type: 'hit', id: rule.id, client })
   const effect = rule.effect as WatchEffect
   if (effect.how === 'expire') return expire(watch)
-  if (!withholdsEvents(effect)) return watch.close(effect.how === 'reset' ? 'abort' : effect.how === 'drop' ? 'drop' : 'end')
+  if (!withholdsEvents(effect))
+    return watch.close(effect.how === 'reset' ? 'abort' : effect.how === 'drop' ? 'drop' : 'end')
   const held = (watch.isDiverted && heldEventsByWatch.get(watch)) || new HeldEvents(ctx)
-  const holder = { effect, onFirstEvent: faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id })) }
+  const holder = {
+    effect,
+    onFirstEvent: faults.countsMissed && (() => ctx.tell(faults.counter, 'missed', { id: rule.id }))
+  }
   held.add(holder)
   if (!watch.isDiverted) watch.divert(held)
   heldEventsByWatch.set(watch, held)
@@ -128,7 +134,10 @@ class HeldEvents implements Sink<Uint8Array> {
     this.open = false
   }
 
-  /** Sends the chunks that are due, as fast as the client reads them. Only one flow sends at a time, which preserves the order. */
+  /**
+   * Sends the chunks that are due, as fast as the client reads them. Only one flow sends at a time, which preserves the
+   * order.
+   */
   *send(watch: OpenWatch): Flow<void> {
     while (this.#isSending) yield* sleep('real', pollIntervalMsMin)
     this.#isSending = true
@@ -144,7 +153,14 @@ class HeldEvents implements Sink<Uint8Array> {
 /** Checking the first bytes is enough, because an event starts with its type in both JSON and protobuf. */
 const isBookmark = (event: Uint8Array): boolean => toBinaryString(event.subarray(0, 24)).includes('BOOKMARK')
 
-function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
+function* holdBack(
+  ctx: ServerContext,
+  { counter }: ApiFaults,
+  id: string,
+  watch: OpenWatch,
+  held: HeldEvents,
+  holder: Holder
+): Flow<void> {
   const { historyRecord } = watch.call
   const hold = yield* open(counter, counterTimeoutMs, 'hold', { id })
   if (hold.ok) {
@@ -160,7 +176,8 @@ function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch
   yield* held.send(watch)
   if (held.holders.size > 0) return // Another rule started to hold the watch during the send.
   if (held.loss === 'gap') return expire(watch)
-  // A silenced watch has dropped its events, so it must end. The client then resumes from the last event that it received.
+  // A silenced watch has dropped its events, so it must end. The client then resumes from the last event that it
+  // received.
   if (held.open && held.loss === undefined) watch.divert(undefined)
   else watch.close('end')
 }
@@ -168,7 +185,13 @@ function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch
 /** A watch may still count as held for this long after its client has disconnected. */
 const disconnectCheckIntervalMs = 500
 
-function* waitUntilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents, holder: Holder): Flow<void> {
+function* waitUntilReleased(
+  ctx: ServerContext,
+  hold: Source<null>,
+  watch: OpenWatch,
+  held: HeldEvents,
+  holder: Holder
+): Flow<void> {
   const { delayMs } = holder.effect
   while (!watch.isClosed) {
     const waitMs =

@@ -9,11 +9,21 @@ import { getOwn } from '../../../runtime/std/index.js'
 import { dnsActor, dnsUser } from '../../names/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
 import type { AuthenticationContext } from '../authentication/token-authenticator.js'
-import { anonymous, authenticatedGroup, mastersGroup, nodesGroup, serviceAccount, type User } from '../authentication/user.js'
+import {
+  anonymous,
+  authenticatedGroup,
+  mastersGroup,
+  nodesGroup,
+  serviceAccount,
+  type User
+} from '../authentication/user.js'
 import { hasController } from '../authorization/rbac/default-policy.js'
 import type { Exchange, Filter } from './filter.js'
 
-export const authentication = (deps: { authenticator: RequestAuthenticator; authentication: AuthenticationContext }): Filter => ({
+export const authentication = (deps: {
+  authenticator: RequestAuthenticator
+  authentication: AuthenticationContext
+}): Filter => ({
   before(exchange) {
     const { origin, incoming } = exchange
     const user =
@@ -47,7 +57,8 @@ function deriveUser(address: string): User {
     case 'scheduler':
       return componentUser('system:kube-scheduler')
     case 'controller-manager':
-    // As upstream, the token controller uses the controller manager's identity, because the other controllers depend on it.
+    // As upstream, the token controller uses the controller manager's identity, because the other controllers depend on
+    // it.
     case 'serviceaccount-token-controller':
       return componentUser('system:kube-controller-manager')
     case 'apiserver':
@@ -81,7 +92,8 @@ const serviceAccountByController: Readonly<Record<string, string>> = {
   'certificatesigningrequest-approving-controller': 'certificate-controller',
   'certificatesigningrequest-cleaner-controller': 'certificate-controller',
   'podcertificaterequest-cleaner-controller': 'podcertificaterequestcleaner',
-  'kube-apiserver-serving-clustertrustbundle-publisher-controller': 'kube-apiserver-serving-clustertrustbundle-publisher',
+  'kube-apiserver-serving-clustertrustbundle-publisher-controller':
+    'kube-apiserver-serving-clustertrustbundle-publisher',
   'service-cidr-controller': 'service-cidrs-controller',
   'bootstrap-signer-controller': 'bootstrap-signer',
   'token-cleaner-controller': 'token-cleaner',

@@ -16,7 +16,13 @@ import type { ServerContext } from '../context/actor-protocol.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
 import type { Exchange, Filter } from './filter.js'
 
-export function authorization({ ctx, authorization }: { ctx: ServerContext; authorization: AuthorizationContext }): Filter {
+export function authorization({
+  ctx,
+  authorization
+}: {
+  ctx: ServerContext
+  authorization: AuthorizationContext
+}): Filter {
   function recordVerdict(
     { incoming: { auditRecord, isInternal }, attributes }: Exchange,
     user: User,
@@ -30,7 +36,11 @@ export function authorization({ ctx, authorization }: { ctx: ServerContext; auth
     if (isInternal) ctx.log('component denied', { why: denial.message })
     return denial
   }
-  function* enforceVerdict(exchange: Exchange, user: User, verdict: AuthorizationVerdict | Flow<AuthorizationVerdict>): Flow<void> {
+  function* enforceVerdict(
+    exchange: Exchange,
+    user: User,
+    verdict: AuthorizationVerdict | Flow<AuthorizationVerdict>
+  ): Flow<void> {
     let denial = recordVerdict(exchange, user, yield* resolveVerdict(verdict))
     if (denial !== undefined && isNoRelationshipError(denial)) {
       // Let the cache catch up, because the kubelet's pod may have just been created through another apiserver.

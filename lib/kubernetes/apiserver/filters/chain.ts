@@ -37,14 +37,18 @@ export const filters = [
   [history, ['http', 'message']],
   [newerFeatureDetection, ['http']],
   [flowControl, clientOrigins], // 2. Wait for a flow control seat.
-  [metrics, ['message']], // An in-process request counts as in flight during authorization and routing, but an HTTP request does not.
+  // An in-process request counts as in flight during authorization and routing, but an HTTP request does not.
+  [metrics, ['message']],
   [authorization, allOrigins], // 3. Authorize.
   [routing, allOrigins], // 4. Route.
   [metrics, ['http']]
 ] as const
 
 /** The combined dependencies of all filters and of `dispatch`, inferred from their parameter types. */
-type FilterDependencies = (typeof filters)[number][0] | typeof dispatch extends (deps: infer Needs, ...more: never[]) => unknown
+type FilterDependencies = (typeof filters)[number][0] | typeof dispatch extends (
+  deps: infer Needs,
+  ...more: never[]
+) => unknown
   ? Needs
   : never
 
@@ -64,7 +68,10 @@ export class FilterChain {
 
   constructor(deps: ChainDependencies) {
     this.#deps = deps
-    const instances = filters.map(([createFilter, origins]): [Filter, readonly string[]] => [createFilter(deps), origins])
+    const instances = filters.map(([createFilter, origins]): [Filter, readonly string[]] => [
+      createFilter(deps),
+      origins
+    ])
     for (const by of allOrigins) {
       const applicable = instances.filter(([, origins]) => origins.includes(by))
       const hooks = <Name extends keyof Filter>(name: Name) => applicable.flatMap(([filter]) => filter[name] ?? [])
@@ -93,7 +100,14 @@ export class FilterChain {
       }
       const { answer: response, responseHeaders } = exchange
       if (origin.by === 'http' && response !== undefined)
-        yield* sendResponse(this.#deps.ctx, origin.request, response, this.#deps.loaded.protobuf, responseHeaders, origin.stream)
+        yield* sendResponse(
+          this.#deps.ctx,
+          origin.request,
+          response,
+          this.#deps.loaded.protobuf,
+          responseHeaders,
+          origin.stream
+        )
       return response
     } catch (error) {
       exchange.answer = this.#reject(exchange, error)
@@ -102,7 +116,8 @@ export class FilterChain {
       for (const hook of end) hook(exchange)
       // This is not a filter, so that a successful request pays for one comparison and no call.
       const { answer: result } = exchange
-      if (result !== undefined && result.reply.status >= failureStatusMin) this.#deps.failingRequests.recordResponse(exchange, result)
+      if (result !== undefined && result.reply.status >= failureStatusMin)
+        this.#deps.failingRequests.recordResponse(exchange, result)
     }
   }
 

@@ -30,7 +30,11 @@ export interface DispatchDependencies extends RoutingDependencies, StreamDepende
 type Serve = (exchange: Exchange) => Flow<RequestResult | undefined>
 
 /** `serve` sends a request through the chain. */
-export const dispatch = (deps: DispatchDependencies, exchange: Exchange, serve: Serve): Flow<RequestResult | undefined> =>
+export const dispatch = (
+  deps: DispatchDependencies,
+  exchange: Exchange,
+  serve: Serve
+): Flow<RequestResult | undefined> =>
   exchange.responseMode === 'answer' ? serveUnary(deps, exchange, serve) : stream(deps, exchange)
 
 /** Serves a request that has a single response. An error thrown by the handler is returned as an ordinary response. */
@@ -38,7 +42,8 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
   const { ctx, loaded } = deps
   const { origin, target } = exchange
   let { incoming, call } = exchange
-  const resourceRequest = call !== undefined || findVirtualResource(deps.virtual, target) !== undefined ? target.resource : undefined
+  const resourceRequest =
+    call !== undefined || findVirtualResource(deps.virtual, target) !== undefined ? target.resource : undefined
   const isForwarded = call?.handler !== undefined && 'forward' in call.handler
   const warnings: string[] = [] // For requests that are not resource calls.
   let reply: HttpReply
@@ -54,13 +59,23 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
       call = { ...rerouteIfKindChanged(deps, exchange, call), body: call.body, contentType: call.contentType }
     }
     if (call === undefined) reply = yield* serveUnstored(deps, exchange, incoming, serve, warnings)
-    else if (incoming.method === 'GET' && call.resource.kind.schema !== undefined) reply = yield* readCustomResource(deps, exchange, call)
+    else if (incoming.method === 'GET' && call.resource.kind.schema !== undefined)
+      reply = yield* readCustomResource(deps, exchange, call)
     else reply = yield* serveResource(deps, call, incoming)
   } catch (error) {
-    return { reply: errorReply(ctx, error), warnings: call?.warnings ?? warnings, form: undefined, resourceRequest, error }
+    return {
+      reply: errorReply(ctx, error),
+      warnings: call?.warnings ?? warnings,
+      form: undefined,
+      resourceRequest,
+      error
+    }
   }
   // Join a chunked body, because a reply to an actor cannot be chunked and the audit log needs the whole body.
-  if (reply.chunks !== undefined && (origin.by === 'message' || incoming.auditRecord?.isLevelAtLeast('RequestResponse')))
+  if (
+    reply.chunks !== undefined &&
+    (origin.by === 'message' || incoming.auditRecord?.isLevelAtLeast('RequestResponse'))
+  )
     reply = yield* joinChunks(reply)
   if (isForwarded) return { reply, warnings, form: 'forwarded', resourceRequest }
   return { reply, warnings: call?.warnings ?? warnings, form: call?.accepted.form, resourceRequest }
@@ -95,7 +110,9 @@ function serveUnstored(
     return serveNonResourcePath(deps.paths, request, deps.reflector.ready && deps.loaded.isBootstrapped)
   }
   function* loopback(url: string): Flow<HttpReply> {
-    return ((yield* serve(new Exchange({ by: 'loopback', from: deps.ctx.self }, { ...incoming, url }))) as RequestResult).reply
+    return (
+      (yield* serve(new Exchange({ by: 'loopback', from: deps.ctx.self }, { ...incoming, url }))) as RequestResult
+    ).reply
   }
   return serveVirtualResource(deps.virtual, virtual, target, incoming, loopback, warnings)
 }
@@ -121,9 +138,11 @@ function* serveLargeBody(deps: DispatchDependencies, call: ResourceCall): Flow<H
 /** Calls the subresource handler if the request has one, or else the verb handler. */
 function serveResource(deps: DispatchDependencies, call: RoutedCall, incoming: IncomingRequest): Flow<HttpReply> {
   const { handler } = call
-  if (handler === undefined) return call.body.length < largeBodyBytes ? serveVerb(deps.registry, call) : serveLargeBody(deps, call)
+  if (handler === undefined)
+    return call.body.length < largeBodyBytes ? serveVerb(deps.registry, call) : serveLargeBody(deps, call)
   if ('respond' in handler) return handler.respond(deps.registry, call)
-  if ('stream' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a stream: ask for it as a watch`)
+  if ('stream' in handler)
+    throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a stream: ask for it as a watch`)
   if ('route' in handler)
     throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a connection: ask for it over HTTPS`)
   return forwardRequest(deps, call, incoming, handler)

@@ -54,7 +54,8 @@ export class FailingRequests {
     if (!isServerFailure(exchange, result)) return
     const { status } = reply
     const priorityLevel = error instanceof TooManyRequests ? error.priorityLevel : undefined
-    const example = priorityLevel === undefined ? describeFailure(exchange, error) : (exchange.incoming.user?.name ?? '')
+    const example =
+      priorityLevel === undefined ? describeFailure(exchange, error) : (exchange.incoming.user?.name ?? '')
     this.record({ status, priorityLevel, faultId, example })
   }
 
@@ -69,7 +70,8 @@ export class FailingRequests {
 
   /** The actor must call this when its timer `failures` fires. */
   publish(): void {
-    for (const [key, { latestMs }] of this.#streaks) if (this.#ctx.nowMs - latestMs >= quietMs) this.#streaks.delete(key)
+    for (const [key, { latestMs }] of this.#streaks)
+      if (this.#ctx.nowMs - latestMs >= quietMs) this.#streaks.delete(key)
     if (this.#streaks.size > 0) this.#ctx.timer('failures', 'real', publishEveryMs)
     const facts = factsOf([...this.#streaks.values()])
     const json = JSON.stringify(facts)

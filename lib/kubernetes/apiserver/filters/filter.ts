@@ -24,7 +24,10 @@ export interface Filter {
    * handler, has not been sent yet. A stream has already ended.
    */
   after?(exchange: Exchange): Flow<void> | void
-  /** Runs last, in reverse order. It always runs, even if the request never reached this filter or the client disconnected. */
+  /**
+   * Runs last, in reverse order. It always runs, even if the request never reached this filter or the client
+   * disconnected.
+   */
   end?(exchange: Exchange): void
 }
 
@@ -32,7 +35,10 @@ export interface Filter {
  * A filter that wraps the verb handler, which it invokes through `serve`. It returns undefined if the response was
  * streamed or must be dropped.
  */
-export type WrappingFilter = (exchange: Exchange, serve: () => Flow<RequestResult | undefined>) => Flow<RequestResult | undefined>
+export type WrappingFilter = (
+  exchange: Exchange,
+  serve: () => Flow<RequestResult | undefined>
+) => Flow<RequestResult | undefined>
 
 /** Describes how a request arrived. A loopback request is one that the server sends to itself. */
 export type RequestOrigin =

@@ -13,7 +13,9 @@ export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }
     const seat = seats.requestSeat(incoming.user, target, attributes)
     exchange.seat = seat
     exchange.responseHeaders =
-      incoming.auditRecord === undefined ? seat.classification.headers : { ...responseHeaders, ...seat.classification.headers }
+      incoming.auditRecord === undefined
+        ? seat.classification.headers
+        : { ...responseHeaders, ...seat.classification.headers }
     if (!seats.canStart(seat, attributes)) return seats.wait(seat, incoming.user, attributes, incoming.timeoutMs)
   },
   end: ({ seat }) => seats.release(seat)

@@ -28,7 +28,9 @@ const rolesPath = '/apis/rbac.authorization.k8s.io/'
 const pollIntervalMs = 10
 const pollsMax = 300
 
-/** Health checks need no cache. Nor does an administrator who uses kabuki's own kinds, for example to heal the store. */
+/**
+ * Health checks need no cache. Nor does an administrator who uses kabuki's own kinds, for example to heal the store.
+ */
 function needsCache({ method, url }: IncomingRequest, origin: Exchange['origin']): boolean {
   const { path, resource } = parseTarget(method, url)
   const isAdministrator = origin.by === 'http' && origin.request.client?.organizations.includes(mastersGroup) === true
@@ -46,12 +48,16 @@ interface ReadinessDependencies {
 export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependencies): Filter {
   function* awaitCache(): Flow<void> {
     const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
-    if (!reached.ok) throw reached.error.code === 'restored' ? errors.serviceUnavailable(reached.error.detail) : errors.serverStarting()
+    if (!reached.ok)
+      throw reached.error.code === 'restored'
+        ? errors.serviceUnavailable(reached.error.detail)
+        : errors.serverStarting()
   }
   /** In-process components need not wait for this, because their default roles apply immediately and they use JSON. */
   function* awaitRolesAndCodec({ path, headers }: HttpRequest): Flow<void> {
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
-    for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pollIntervalMs)
+    for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++)
+      yield* sleep('real', pollIntervalMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
   function* wait({ origin, incoming }: Exchange): Flow<void> {

@@ -36,7 +36,8 @@ export function impersonation({
   return {
     before({ incoming }) {
       if (incoming.user === undefined) return
-      for (const name in incoming.headers) if (name.startsWith(headerPrefix)) return applyImpersonation(incoming.user, incoming)
+      for (const name in incoming.headers)
+        if (name.startsWith(headerPrefix)) return applyImpersonation(incoming.user, incoming)
     }
   }
 }
@@ -49,6 +50,7 @@ function parseImpersonatedUser(incoming: IncomingRequest, gates: Gates): User | 
   const requestedUser = { name, groups, ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
   if (name !== '') return requestedUser
   if (uid === '' && groups.length === 0 && extra === undefined) return undefined
-  const message = 'a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)'
+  const message =
+    'a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)'
   throw gates.has('ImpersonationBadRequest') ? errors.badRequest(message) : errors.internalError(message)
 }

@@ -6,7 +6,11 @@ import type { Context } from '../../../runtime/actor/index.js'
 import { unauthenticatedGroup } from '../authentication/user.js'
 import type { Filter } from './filter.js'
 
-export const authenticatedConnections = ({ ctx }: { readonly ctx: Pick<Context<unknown>, 'port' | 'tell'> }): Filter => ({
+export const authenticatedConnections = ({
+  ctx
+}: {
+  readonly ctx: Pick<Context<unknown>, 'port' | 'tell'>
+}): Filter => ({
   before({ origin, incoming }) {
     if (origin.by !== 'http' || origin.request.isOfStranger !== true) return
     if (incoming.user?.groups.includes(unauthenticatedGroup) === false)

@@ -38,14 +38,19 @@ export function metrics({ ctx, metrics }: MetricsDependencies): Filter {
       const expiresMs = origin.by === 'http' ? origin.request.client?.expiresMs : undefined
       if (expiresMs !== undefined) metrics.recordClientCertificate(expiresMs - ctx.clusterMs)
       if (response?.error === undefined || !isTermination(response.error)) return
-      if (exchange.target?.resource !== undefined) metrics.recordTermination(incoming, exchange.target.resource, response.reply.status)
+      if (exchange.target?.resource !== undefined)
+        metrics.recordTermination(incoming, exchange.target.resource, response.reply.status)
     }
   }
 }
 
-/** Upstream counts what its flow control and its timeout filter end. Other timeouts, such as that for a future version, have causes. */
+/**
+ * Upstream counts what its flow control and its timeout filter end. Other timeouts, such as that for a future version,
+ * have causes.
+ */
 const isTermination = (error: unknown): boolean =>
-  error instanceof TooManyRequests || (error instanceof StatusError && error.code === 504 && error.status.details?.causes === undefined)
+  error instanceof TooManyRequests ||
+  (error instanceof StatusError && error.code === 504 && error.status.details?.causes === undefined)
 
 export function* measureLongRunning(
   { ctx, metrics }: MetricsDependencies,
@@ -64,7 +69,8 @@ export function* measureLongRunning(
     throw error
   } finally {
     metrics.trackLongRunning(incoming, target, -1)
-    if (code === 200) incoming.auditRecord?.complete() // If the handler throws, the caller that catches the error audits the response.
+    // If the handler throws, the caller that catches the error audits the response.
+    if (code === 200) incoming.auditRecord?.complete()
     metrics.recordRequest(incoming, target, code, ctx.nowMs - startMs)
   }
 }

@@ -29,7 +29,8 @@ export function history({ recorder }: { recorder: RequestRecorder | undefined })
   return {
     before(exchange) {
       const { incoming, target } = exchange
-      if (target.resource !== undefined && incoming.user !== undefined) incoming.historyRecord = new RequestRecording(recorder, exchange)
+      if (target.resource !== undefined && incoming.user !== undefined)
+        incoming.historyRecord = new RequestRecording(recorder, exchange)
     },
     end: ({ incoming }) => incoming.historyRecord?.complete()
   }
@@ -64,7 +65,9 @@ export class RequestRecorder {
     this.#unsent = []
   }
 
-  /** Returns the requests that are currently open, once the history actor has received all requests that ended earlier. */
+  /**
+   * Returns the requests that are currently open, once the history actor has received all requests that ended earlier.
+   */
   *listOpenRequests(): Flow<readonly OpenRequest[]> {
     const open = [...this.open].map(recording => recording.snapshot)
     this.send()
@@ -73,7 +76,9 @@ export class RequestRecorder {
   }
 }
 
-type OptionalFields = { -readonly [Name in 'denied' | 'granted' | 'fault' | 'generateName']?: NonNullable<RecordedRequest[Name]> }
+type OptionalFields = {
+  -readonly [Name in 'denied' | 'granted' | 'fault' | 'generateName']?: NonNullable<RecordedRequest[Name]>
+}
 
 class RequestRecording implements HistoryRecord {
   isHeld = false
@@ -96,7 +101,9 @@ class RequestRecording implements HistoryRecord {
   get snapshot(): OpenRequest {
     const { responseMode, attributes } = this.#exchange
     const isStreaming = this.#hasResponseStarted || (responseMode === 'relay' && attributes.verb === 'watch')
-    return Object.assign(this.#describe(), { state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving' } as const)
+    return Object.assign(this.#describe(), {
+      state: this.isHeld ? 'held' : isStreaming ? 'streaming' : 'serving'
+    } as const)
   }
 
   recordName(name = '', generateName = ''): void {
@@ -131,7 +138,10 @@ class RequestRecording implements HistoryRecord {
     if (!this.#hasResponseStarted) this.#record(this.#exchange.answer?.reply.status ?? 0)
   }
 
-  /** Callers extend the result with `Object.assign`, because spreading it would give each record a shape of its own in V8. */
+  /**
+   * Callers extend the result with `Object.assign`, because spreading it would give each record a shape of its own in
+   * V8.
+   */
   #describe(): RequestUser & RequestAttributes {
     const { incoming, attributes } = this.#exchange
     const { name: user, groups } = incoming.user as User
@@ -160,7 +170,9 @@ class RequestRecording implements HistoryRecord {
       ...(this.pendingWrites > 0 && code !== 503 && { uncertain: true }),
       ...this.#optionalFields,
       ...((verb === 'list' || verb === 'watch') && { resourceVersion: query.get('resourceVersion') ?? '' }),
-      ...(verb === 'patch' && !incoming.isInternal && toBinaryString(incoming.body).includes('resourceVersion"') && { versioned: true }),
+      ...(verb === 'patch' &&
+        !incoming.isInternal &&
+        toBinaryString(incoming.body).includes('resourceVersion"') && { versioned: true }),
       ...(subresource === 'exec' && { command: query.all('command'), container: query.get('container') ?? '' }),
       tookMs: Math.round(this.#recorder.ctx.nowMs - this.#startMs)
     }
@@ -168,6 +180,13 @@ class RequestRecording implements HistoryRecord {
   }
 }
 
-function toRecordedAttributes({ verb, group, resource, subresource, namespace, name }: AuthorizationAttributes): RequestAttributes {
+function toRecordedAttributes({
+  verb,
+  group,
+  resource,
+  subresource,
+  namespace,
+  name
+}: AuthorizationAttributes): RequestAttributes {
   return { verb, apiGroup: group, resource, subresource, namespace, name }
 }

@@ -1,4 +1,5 @@
-// The filter that derives a request's target and attributes from its method and path. It rejects a path that cannot be parsed.
+// The filter that derives a request's target and attributes from its method and path. It rejects a path that cannot be
+// parsed.
 
 import { attributesOf } from '../authorization/authorizer.js'
 import { parseTarget } from '../request/request-info.js'

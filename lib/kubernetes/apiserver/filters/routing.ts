@@ -61,7 +61,10 @@ export function routing(deps: RoutingDependencies): Filter {
 
 function responseModeOf({ origin: { by }, incoming, call, remote, target }: Exchange): Exchange['responseMode'] {
   if (by === 'message' || by === 'loopback') return 'answer'
-  if (target.resource?.verb === 'watch' && (call !== undefined || (remote === undefined && target.resource.group === kabukiGroup)))
+  if (
+    target.resource?.verb === 'watch' &&
+    (call !== undefined || (remote === undefined && target.resource.group === kabukiGroup))
+  )
     return 'watch'
   if (call?.handler !== undefined && 'stream' in call.handler) return 'log'
   if (by === 'watch') throw errors.badRequest('not a watch')
@@ -93,11 +96,21 @@ export function buildResourceCall(
   const { query } = target
   if (!isForwarded) checkQuery(requested, query, incoming.contentType)
   // As upstream, a watch ignores the request timeout and is limited by `timeoutSeconds` instead.
-  const requestedTimeoutMs = requested.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : parseTimeoutMs(query)
-  const verbTimeoutMs = singleWriteVerbs.has(requested.verb) && !isForwarded && !isRelayed ? writeTimeoutMs : Number.POSITIVE_INFINITY
-  const form = incoming.heads === 'tied' ? ownedOrFinalizedFormat : incoming.heads === true ? metadataOnlyFormat : internalClientFormat
+  const requestedTimeoutMs =
+    requested.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : parseTimeoutMs(query)
+  const verbTimeoutMs =
+    singleWriteVerbs.has(requested.verb) && !isForwarded && !isRelayed ? writeTimeoutMs : Number.POSITIVE_INFINITY
+  const form =
+    incoming.heads === 'tied'
+      ? ownedOrFinalizedFormat
+      : incoming.heads === true
+        ? metadataOnlyFormat
+        : internalClientFormat
   const internalFormat = incoming.light ? { ...form, light: true } : form
-  const accepted = incoming.isInternal || isText ? internalFormat : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
+  const accepted =
+    incoming.isInternal || isText
+      ? internalFormat
+      : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
   if (requested.verb === 'watch') checkWatchFormat(accepted)
   return {
     user: incoming.user as User,
@@ -129,7 +142,11 @@ export function buildResourceCall(
  * A kind can be redefined while a request waits. The request's cacher then no longer receives updates, so the request
  * must be routed again.
  */
-export function rerouteIfKindChanged(deps: RoutingDependencies, { incoming, target }: Exchange, before: RoutedCall): RoutedCall {
+export function rerouteIfKindChanged(
+  deps: RoutingDependencies,
+  { incoming, target }: Exchange,
+  before: RoutedCall
+): RoutedCall {
   if (deps.storage.catalogue.has(before.resource)) return before
   const call = buildResourceCall(deps, incoming, target)
   if (call === undefined) throw errors.unknownPath()
@@ -161,7 +178,8 @@ function resolveResource(catalogue: Catalogue, target: ResourceRequest): Pick<Ro
     return { resource, handler: undefined }
   }
   const subresource = kind.subresources.find(({ name }) => name === target.subresource)
-  if (subresource === undefined) throw isCustom ? errors.notFound(resource.groupResource, target.name) : errors.unknownPath()
+  if (subresource === undefined)
+    throw isCustom ? errors.notFound(resource.groupResource, target.name) : errors.unknownPath()
   const handler = subresourceHandlerOf(kind, subresource)
   if (handler === undefined) throw notServedError(`${kind.plural}/${subresource.name}`)
   if (!subresource.verbs.includes(target.verb)) throw errors.unknownMethod()

@@ -1,4 +1,5 @@
-// Serves long-running requests. These are watches and logs, over HTTP or in process, and requests that are relayed to another server.
+// Serves long-running requests. These are watches and logs, over HTTP or in process, and requests that are relayed to
+// another server.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { type Flow, failIndefinitely, type Sink, waitForCredit } from '../../../runtime/actor/index.js'
@@ -40,29 +41,40 @@ export function* stream(deps: StreamDependencies, exchange: Exchange): Flow<unde
       ? httpChannel(deps.ctx, exchange, origin, releaseSeat)
       : messageChannel(exchange, origin as WatchOrigin, releaseSeat)
   if (call === undefined) {
-    yield* watchKabukiApi(createKabukiApiCall(deps.virtual, target.resource as ResourceRequest, target.query, incoming), channel)
+    yield* watchKabukiApi(
+      createKabukiApiCall(deps.virtual, target.resource as ResourceRequest, target.query, incoming),
+      channel
+    )
     return void (origin.by === 'http' && origin.stream.end())
   }
   const { handler } = call
-  const streamFlow = handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(deps, call, channel)
+  const streamFlow =
+    handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(deps, call, channel)
   yield* measureLongRunning(deps, incoming, call, streamFlow)
   if (origin.by === 'http') origin.stream.end()
 }
 
-function* serveRelay(deps: StreamDependencies, { incoming, call, remote, responseHeaders }: Exchange, request: HttpRequest): Flow<void> {
+function* serveRelay(
+  deps: StreamDependencies,
+  { incoming, call, remote, responseHeaders }: Exchange,
+  request: HttpRequest
+): Flow<void> {
   const findRoute = call && routeResolverOf(call, incoming)
   if (call !== undefined && findRoute !== undefined) {
     const route = yield* findRoute(deps.registry, call, incoming)
     incoming.auditRecord?.recordResponseStart(101)
     incoming.historyRecord?.recordResponseStarted(101)
     const streamFlow =
-      'answer' in route ? sendStubbedOutput(deps.registry, request.id, route) : relay(deps.registry, incoming, request.id, route)
+      'answer' in route
+        ? sendStubbedOutput(deps.registry, request.id, route)
+        : relay(deps.registry, incoming, request.id, route)
     yield* measureLongRunning(deps, incoming, call, streamFlow)
   } else if (remote !== undefined) {
     const { reply, isSent } = yield* relayRemote(deps.aggregation, remote, incoming, request.id, responseHeaders)
     incoming.auditRecord?.recordResponse(reply)
     incoming.historyRecord?.recordResponseStarted(reply.status)
-    if (!isSent) sendResponseNow(deps.ctx, request, { reply, warnings: [], form: 'forwarded' }, undefined, responseHeaders)
+    if (!isSent)
+      sendResponseNow(deps.ctx, request, { reply, warnings: [], form: 'forwarded' }, undefined, responseHeaders)
   }
 }
 
@@ -76,7 +88,12 @@ function httpChannel(
   releaseSeat: () => void
 ): WatchChannel & LogChannel {
   const { request, stream } = origin
-  const contentType = responseMode === 'log' ? 'text/plain' : call?.accepted.form === 'protobuf' ? `${protobufType};stream=watch` : jsonType
+  const contentType =
+    responseMode === 'log'
+      ? 'text/plain'
+      : call?.accepted.form === 'protobuf'
+        ? `${protobufType};stream=watch`
+        : jsonType
   const text = `GET ${incoming.url} by ${incoming.agent.split(/[/\s]/)[0] || 'somebody'} (${request.id})`
   const recordResponseStart = (status: number): void => {
     incoming.auditRecord?.recordResponseStart(status)
@@ -112,7 +129,11 @@ function httpChannel(
 }
 
 /** The stream is opened on first use, so that the request can still be rejected until then. */
-function messageChannel({ incoming }: Exchange, { from, open }: WatchOrigin, releaseSeat: () => void): WatchChannel & LogChannel {
+function messageChannel(
+  { incoming }: Exchange,
+  { from, open }: WatchOrigin,
+  releaseSeat: () => void
+): WatchChannel & LogChannel {
   let opened: Sink<Uint8Array> | undefined
   const listener = {
     get sink() {

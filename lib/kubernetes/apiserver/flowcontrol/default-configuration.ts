@@ -30,7 +30,9 @@ const levels: Readonly<Record<string, LevelRow>> = {
 function buildLimitedLevel([name, { shares, lendable, queues }]: readonly [string, LevelRow]): ApiObject {
   const [count, handSize, queueLengthLimit] = queues ?? []
   const limitResponse =
-    queues === undefined ? { type: 'Reject' } : { type: 'Queue', queuing: { handSize, queueLengthLimit, queues: count } }
+    queues === undefined
+      ? { type: 'Reject' }
+      : { type: 'Queue', queuing: { handSize, queueLengthLimit, queues: count } }
   const limited = { lendablePercent: lendable, limitResponse, nominalConcurrencyShares: shares }
   return level(name, { limited, type: 'Limited' })
 }
@@ -52,8 +54,19 @@ const all = ['*']
 const everyPath = { nonResourceURLs: all, verbs: all }
 const everyResource = { apiGroups: all, clusterScope: true, namespaces: all, resources: all, verbs: all }
 const matchAllRules = { nonResourceRules: [everyPath], resourceRules: [everyResource] }
-const leases = (verbs: readonly string[]) => ({ apiGroups: ['coordination.k8s.io'], namespaces: all, resources: ['leases'], verbs })
-const nodeRule = { apiGroups: [''], clusterScope: true, namespaces: all, resources: ['nodes', 'nodes/status'], verbs: all }
+const leases = (verbs: readonly string[]) => ({
+  apiGroups: ['coordination.k8s.io'],
+  namespaces: all,
+  resources: ['leases'],
+  verbs
+})
+const nodeRule = {
+  apiGroups: [''],
+  clusterScope: true,
+  namespaces: all,
+  resources: ['nodes', 'nodes/status'],
+  verbs: all
+}
 const health = { nonResourceRules: [{ nonResourceURLs: ['/healthz', '/readyz', '/livez'], verbs: ['get'] }] }
 
 type SchemaRow = readonly [
@@ -78,7 +91,14 @@ const schemas: readonly SchemaRow[] = [
   ],
   ['system-node-high', 400, 'node-high', 'ByUser', [group('system:nodes')], { resourceRules: [nodeRule, leases(all)] }],
   ['system-nodes', 500, 'system', 'ByUser', [group('system:nodes')], matchAllRules],
-  ['kube-controller-manager', 800, 'workload-high', 'ByNamespace', [user('system:kube-controller-manager')], matchAllRules],
+  [
+    'kube-controller-manager',
+    800,
+    'workload-high',
+    'ByNamespace',
+    [user('system:kube-controller-manager')],
+    matchAllRules
+  ],
   ['kube-scheduler', 800, 'workload-high', 'ByNamespace', [user('system:kube-scheduler')], matchAllRules],
   ['kube-system-service-accounts', 900, 'workload-high', 'ByNamespace', [kubeSystemAccounts], matchAllRules],
   ['service-accounts', 9000, 'workload-low', 'ByUser', [group('system:serviceaccounts')], matchAllRules],
@@ -97,5 +117,11 @@ export const defaultFlowSchemas = (now: string): readonly ApiObject[] =>
     }
     const message = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(levelName)} and it exists`
     const conditions = [{ type: 'Dangling', status: 'False', lastTransitionTime: now, reason: 'Found', message }]
-    return { apiVersion, kind: 'FlowSchema', metadata: { name, annotations }, spec, status: { conditions } } as ApiObject
+    return {
+      apiVersion,
+      kind: 'FlowSchema',
+      metadata: { name, annotations },
+      spec,
+      status: { conditions }
+    } as ApiObject
   })

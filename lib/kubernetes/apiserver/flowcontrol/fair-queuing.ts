@@ -111,7 +111,10 @@ export class QueueSet {
     return true
   }
 
-  /** Removes a request that has finished or stopped waiting. Returns the waiting requests that were dispatched as a result. */
+  /**
+   * Removes a request that has finished or stopped waiting. Returns the waiting requests that were dispatched as a
+   * result.
+   */
   release(request: SeatRequest): readonly SeatRequest[] {
     const { state, queue, seats } = request
     if (state === 'gone' || state === 'new') return noRequests
@@ -151,7 +154,8 @@ export class QueueSet {
     const served: SeatRequest[] = []
     while (this.#waiting > 0 && (this.#seatsInUse < this.#limit || this.#seatsInUse === 0)) {
       const [index, queue, first] = this.#nextQueue()
-      if (!this.#hasCapacity(first.seats)) break // Do not skip to a smaller request, or requests that need many seats would starve.
+      // Do not skip to a smaller request, or requests that need many seats would starve.
+      if (!this.#hasCapacity(first.seats)) break
       this.#dequeue(first)
       this.#dispatch(first)
       first.dispatchedMs = this.#clock.nowMs
@@ -190,8 +194,14 @@ export class QueueSet {
       this.#hands.set(flow, hand)
     }
     let best = hand[0] as number
-    for (const index of hand) if ((this.#queues.get(index)?.seatsWaiting ?? 0) < (this.#queues.get(best)?.seatsWaiting ?? 0)) best = index
-    const queue = this.#queues.get(best) ?? { waiting: new Set(), seatsWaiting: 0, executing: 0, virtualStart: this.#virtualTime }
+    for (const index of hand)
+      if ((this.#queues.get(index)?.seatsWaiting ?? 0) < (this.#queues.get(best)?.seatsWaiting ?? 0)) best = index
+    const queue = this.#queues.get(best) ?? {
+      waiting: new Set(),
+      seatsWaiting: 0,
+      executing: 0,
+      virtualStart: this.#virtualTime
+    }
     this.#queues.set(best, queue)
     return queue
   }

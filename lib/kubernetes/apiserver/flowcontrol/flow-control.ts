@@ -1,9 +1,9 @@
 // Implements API Priority and Fairness. A priority level runs as many requests at once as it has seats, and serves the
 // waiting flows in turn.
 //
-// The algorithms are in `fair-queuing.ts` and `seat-allocation.ts`. This file assigns each request to a level and suspends the
-// requests that must wait. A request that finds free seats continues in the same turn, unless the thread is overloaded
-// (see `share-thread-among-requests.ts`).
+// The algorithms are in `fair-queuing.ts` and `seat-allocation.ts`. This file assigns each request to a level and
+// suspends the requests that must wait. A request that finds free seats continues in the same turn, unless the thread
+// is overloaded (see `share-thread-among-requests.ts`).
 
 import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
 import type { MetricFamily } from '../../../runtime/std/index.js'
@@ -119,7 +119,8 @@ export class FlowControl {
     // includes the level so that a kubelet's Lease renewal does not wait behind its pod requests.
     const flow = `${seat.classification.level.name} ${user.name}`
     if (yield* this.slices.wait(seat.id, flow, Math.max(1, deadlineMs - this.#ctx.nowMs))) return
-    // Ask for a retry after one second. The request has already waited a long time, and a longer pause would leave the thread idle.
+    // Ask for a retry after one second. The request has already waited a long time, and a longer pause would leave the
+    // thread idle.
     throw this.#reject(seat.classification, 'time-out', 1)
   }
 
@@ -129,7 +130,9 @@ export class FlowControl {
     counts.waiting++
     let isAdmitted = false
     try {
-      const reply = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * queueWaitFraction), 'seat', { id: seat.id })
+      const reply = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * queueWaitFraction), 'seat', {
+        id: seat.id
+      })
       if (!reply.ok) throw this.#reject(seat.classification, 'time-out')
       isAdmitted = true
     } finally {
@@ -148,7 +151,8 @@ export class FlowControl {
     const classification = this.#classify(user, attributes)
     const { level, schema } = classification
     const seats = level.share.isExempt ? 1 : estimateSeats(this.#reader, target, level.widthMax)
-    const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
+    const flow =
+      level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
     const seat: Seat = { id: ++this.#lastId, classification: classification, flow, seats, state: 'new' }
     classification.counts.dispatched++
     if (level.queueSet.admit(seat) && seat.state === 'served') return seat
@@ -185,10 +189,15 @@ export class FlowControl {
   }
 
   #wake(served: readonly SeatRequest[]): void {
-    for (const { deferredReply } of served as readonly Seat[]) if (deferredReply !== undefined) this.#ctx.reply(deferredReply, undefined)
+    for (const { deferredReply } of served as readonly Seat[])
+      if (deferredReply !== undefined) this.#ctx.reply(deferredReply, undefined)
   }
 
-  #reject({ level, headers, counts }: Classification, reason: FlowRejectionReason, afterSeconds?: number): TooManyRequests {
+  #reject(
+    { level, headers, counts }: Classification,
+    reason: FlowRejectionReason,
+    afterSeconds?: number
+  ): TooManyRequests {
     counts.dispatched--
     counts.countRejection(reason)
     return new TooManyRequests(headers, afterSeconds ?? level.retryAfter.recordRejection(this.#ctx.nowMs), level.name)
@@ -201,8 +210,9 @@ export class FlowControl {
     let classification = this.#classificationCache.get(key)
     if (classification === undefined) {
       // The last schema is the catch-all.
-      classification = (this.#schemas.find(({ schema }) => matchesFlowSchema(schema, user, attributes)) ?? this.#schemas.at(-1))
-        ?.classification as Classification
+      classification = (
+        this.#schemas.find(({ schema }) => matchesFlowSchema(schema, user, attributes)) ?? this.#schemas.at(-1)
+      )?.classification as Classification
       if (this.#classificationCache.size >= cachedClassificationsMax) this.#classificationCache.clear()
       this.#classificationCache.set(key, classification)
     }
@@ -245,7 +255,10 @@ export class FlowControl {
     this.#lastRebalanceMs = Number.NEGATIVE_INFINITY
   }
 
-  #upsertLevel({ metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration, share: SeatShare): PriorityLevelState {
+  #upsertLevel(
+    { metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration,
+    share: SeatShare
+  ): PriorityLevelState {
     const queuingSpec = limited?.limitResponse?.queuing
     const queuing = queuingSpec && {
       queues: queuingSpec.queues ?? 1,
@@ -255,12 +268,23 @@ export class FlowControl {
     // As upstream, a request in a level with queues takes at most 15% of the level's seats, and at most the level's
     // seats divided by the hand size.
     const seatsMax =
-      queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
+      queuing === undefined
+        ? widthMax
+        : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
     const width = Math.min(widthMax, Math.max(1, seatsMax))
     const existing = this.#levels.get(name)
     if (existing !== undefined) return Object.assign(existing, { share, queuing, widthMax: width })
     const queueSet = new QueueSet(this.#ctx, share.isExempt ? Number.POSITIVE_INFINITY : share.nominal, queuing)
-    return { name, queueSet, retryAfter: new RetryAfterTracker(), share, limit: share.nominal, queuing, widthMax: width, smoothed: 0 }
+    return {
+      name,
+      queueSet,
+      retryAfter: new RetryAfterTracker(),
+      share,
+      limit: share.nominal,
+      queuing,
+      widthMax: width,
+      smoothed: 0
+    }
   }
 
   #rebalanceIfDue(): void {

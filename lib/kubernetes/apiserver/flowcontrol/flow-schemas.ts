@@ -11,10 +11,15 @@ const serviceAccountPrefix = 'system:serviceaccount:'
 export const sortByPrecedence = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =>
   [...schemas].sort(
     (a, b) =>
-      (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0) || ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1)
+      (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0) ||
+      ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1)
   )
 
-export const matchesFlowSchema = ({ spec: { rules = [] } }: FlowSchema, user: User, attributes: AuthorizationAttributes): boolean =>
+export const matchesFlowSchema = (
+  { spec: { rules = [] } }: FlowSchema,
+  user: User,
+  attributes: AuthorizationAttributes
+): boolean =>
   rules.some(
     rule =>
       matchesSubject(user, rule.subjects) &&
@@ -66,7 +71,10 @@ function matchesResourceRule(
   )
 }
 
-const matchesNonResourceRule = ({ nonResourceRules = [] }: PolicyRules, { verb, path = '' }: AuthorizationAttributes): boolean =>
+const matchesNonResourceRule = (
+  { nonResourceRules = [] }: PolicyRules,
+  { verb, path = '' }: AuthorizationAttributes
+): boolean =>
   nonResourceRules.some(
     ({ verbs, nonResourceURLs = [] }) =>
       matchesValue(verbs, verb) &&

@@ -37,7 +37,10 @@ export interface LevelSeatLimits extends SeatShare {
 
 const prefix = 'apiserver_flowcontrol_'
 
-export function flowControlMetricFamilies(counts: readonly FlowSchemaCounters[], levels: readonly LevelSeatLimits[]): MetricFamily[] {
+export function flowControlMetricFamilies(
+  counts: readonly FlowSchemaCounters[],
+  levels: readonly LevelSeatLimits[]
+): MetricFamily[] {
   const seats = (name: string, help: string, seatsOf: (level: LevelSeatLimits) => number): MetricFamily => ({
     name: `${prefix}${name}_limit_seats`,
     type: 'gauge',

@@ -1,4 +1,5 @@
-// Reads the flow schemas and priority levels that are in effect. These are the stored ones plus any mandatory ones that are missing.
+// Reads the flow schemas and priority levels that are in effect. These are the stored ones plus any mandatory ones that
+// are missing.
 
 import {
   type FlowSchema,
@@ -23,9 +24,15 @@ export interface FlowControlConfig {
 
 /** The defaults apply until the store has objects of the kind. The schemas are returned in matching order. */
 export function readFlowControlConfig(reader: CacheReader): FlowControlConfig {
-  const levels = withDefaults(listStored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind), defaultPriorityLevels)
+  const levels = withDefaults(
+    listStored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind),
+    defaultPriorityLevels
+  )
   const schemas = withDefaults(listStored<FlowSchema>(reader, flowSchemaKind), defaultFlowSchemas(''))
-  return { levels, schemas: sortByPrecedence(schemas.filter(schema => levels.some(level => referencesLevel(schema, level)))) }
+  return {
+    levels,
+    schemas: sortByPrecedence(schemas.filter(schema => levels.some(level => referencesLevel(schema, level))))
+  }
 }
 
 export const referencesLevel = ({ spec }: FlowSchema, { metadata }: PriorityLevelConfiguration): boolean =>
@@ -40,7 +47,8 @@ function listStored<T extends ApiObject>(reader: CacheReader, kind: Kind<T>): re
 function withDefaults<T extends ApiObject>(existing: readonly T[], defaults: readonly ApiObject[]): readonly T[] {
   const missing = defaults.filter(
     ({ metadata: { name = '' } }) =>
-      (existing.length === 0 || mandatoryObjectNames.includes(name)) && !existing.some(object => object.metadata.name === name)
+      (existing.length === 0 || mandatoryObjectNames.includes(name)) &&
+      !existing.some(object => object.metadata.name === name)
   )
   return [...existing, ...(missing as readonly ApiObject[] as readonly T[])]
 }

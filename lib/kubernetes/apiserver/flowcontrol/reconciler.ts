@@ -79,7 +79,12 @@ export class FlowControlReconciler {
     for (const schema of schemas) {
       const condition = danglingCondition(schema, levels)
       const existing = findCondition(schema.status?.conditions, condition.type)
-      if (existing?.status === condition.status && existing.reason === condition.reason && existing.message === condition.message) continue
+      if (
+        existing?.status === condition.status &&
+        existing.reason === condition.reason &&
+        existing.message === condition.message
+      )
+        continue
       const { name = '' } = schema.metadata
       const status = { conditions: [{ ...condition, lastTransitionTime: now }] }
       const patch = { apiVersion: 'flowcontrol.apiserver.k8s.io/v1', kind: 'FlowSchema', metadata: { name }, status }
@@ -98,13 +103,19 @@ export class FlowControlReconciler {
   }
 
   #read(): [FlowSchema[], PriorityLevelConfiguration[]] {
-    return kinds.map(kind => entriesOf(this.#reader, kind).map(entry => entry.object())) as [FlowSchema[], PriorityLevelConfiguration[]]
+    return kinds.map(kind => entriesOf(this.#reader, kind).map(entry => entry.object())) as [
+      FlowSchema[],
+      PriorityLevelConfiguration[]
+    ]
   }
 
   #neededRepairs(): readonly Repair[] {
     const [schemas, levels] = this.#read()
     const defaults = defaultFlowSchemas(formatTime(this.#reader.ctx.clusterMs))
-    return [...repairsOf('prioritylevelconfigurations', levels, defaultPriorityLevels), ...repairsOf('flowschemas', schemas, defaults)]
+    return [
+      ...repairsOf('prioritylevelconfigurations', levels, defaultPriorityLevels),
+      ...repairsOf('flowschemas', schemas, defaults)
+    ]
   }
 }
 
@@ -120,13 +131,20 @@ type ObjectWithSpec = ApiObject & { readonly spec?: unknown }
  * Returns the writes that restore the default objects. A user can keep a change by setting the object's autoupdate
  * annotation to `false`.
  */
-function repairsOf(plural: string, existing: readonly ObjectWithSpec[], defaults: readonly ObjectWithSpec[]): readonly Repair[] {
+function repairsOf(
+  plural: string,
+  existing: readonly ObjectWithSpec[],
+  defaults: readonly ObjectWithSpec[]
+): readonly Repair[] {
   return defaults.flatMap((desired): Repair[] => {
     const { name } = desired.metadata
     const stored = existing.find(({ metadata }) => metadata.name === name)
     if (stored === undefined) return [{ method: 'POST', path: `${root}/${plural}`, object: desired }]
-    if (stored.metadata.annotations?.[autoUpdateAnnotation] !== 'true' || semanticEqual(stored.spec, desired.spec)) return []
-    return [{ method: 'PUT', path: `${root}/${plural}/${name}`, object: { ...stored, spec: desired.spec } as ObjectWithSpec }]
+    if (stored.metadata.annotations?.[autoUpdateAnnotation] !== 'true' || semanticEqual(stored.spec, desired.spec))
+      return []
+    return [
+      { method: 'PUT', path: `${root}/${plural}/${name}`, object: { ...stored, spec: desired.spec } as ObjectWithSpec }
+    ]
   })
 }
 

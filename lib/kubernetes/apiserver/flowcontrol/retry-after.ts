@@ -18,7 +18,9 @@ export class RetryAfterTracker {
       return this.#seconds
     }
     // Adjust the value once per second, based on the rejections in the preceding seconds.
-    const count = this.#history.filter(bucket => at - bucket.at <= this.#seconds).reduce((sum, bucket) => sum + bucket.count, 0)
+    const count = this.#history
+      .filter(bucket => at - bucket.at <= this.#seconds)
+      .reduce((sum, bucket) => sum + bucket.count, 0)
     if (count >= 3 * this.#seconds && at - this.#raisedAt >= this.#seconds) {
       this.#seconds = Math.min(secondsMax, this.#seconds * 2)
       this.#raisedAt = at

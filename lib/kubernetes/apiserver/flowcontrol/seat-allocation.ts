@@ -58,7 +58,9 @@ export function allocateSeats(levels: readonly SeatDemand[]): readonly number[] 
   if (remaining <= lowerLimitSum) return levels.map(level => (level.isExempt ? needed(level) : level.lowerLimit))
   if (remaining <= neededSum) {
     const share = (remaining - lowerLimitSum) / (neededSum - lowerLimitSum)
-    return levels.map(level => (level.isExempt ? needed(level) : level.lowerLimit + Math.round((needed(level) - level.lowerLimit) * share)))
+    return levels.map(level =>
+      level.isExempt ? needed(level) : level.lowerLimit + Math.round((needed(level) - level.lowerLimit) * share)
+    )
   }
   const targetSeats = (level: SeatDemand, factor: number): number =>
     Math.min(level.upperLimit, Math.max(needed(level), factor * Math.max(targetMin, needed(level), level.smoothed)))
@@ -69,7 +71,10 @@ export function allocateSeats(levels: readonly SeatDemand[]): readonly number[] 
 const factorMax = seatsTotal / targetMin
 const bisectionSteps = 60
 
-/** Finds by bisection the factor at which the levels' scaled demands add up to `total`. `sumBy` must grow with the factor. */
+/**
+ * Finds by bisection the factor at which the levels' scaled demands add up to `total`. `sumBy` must grow with the
+ * factor.
+ */
 function findScaleFactor(total: number, sumBy: (factor: number) => number): number {
   let [low, high] = [0, factorMax]
   for (let step = 0; step < bisectionSteps; step++) {

@@ -60,7 +60,10 @@ export class TimeSlices {
     if (this.#flows.size > 0 && !this.#isPausing) this.#ctx.run(this.#pause())
   }
 
-  /** Yields to the event loop before the next slice. The timer fires only after the thread has read its links and sockets. */
+  /**
+   * Yields to the event loop before the next slice. The timer fires only after the thread has read its links and
+   * sockets.
+   */
   *#pause(): Flow<void> {
     this.#isPausing = true
     try {

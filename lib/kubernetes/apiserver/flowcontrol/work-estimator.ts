@@ -8,7 +8,11 @@ const bytesPerSeat = 100_000
 /** A list is written in chunks, so at most this much of it is in memory at once. */
 const listBytesMax = 1_000_000
 
-export function estimateSeats({ catalogue, cache }: CacheReader, { resource, query }: RequestTarget, seatsMax: number): number {
+export function estimateSeats(
+  { catalogue, cache }: CacheReader,
+  { resource, query }: RequestTarget,
+  seatsMax: number
+): number {
   if (resource === undefined || resource.name !== '') return 1
   const isList = resource.verb === 'list' || (resource.verb === 'watch' && query.get('sendInitialEvents') === 'true')
   const served = isList ? catalogue.get(resource.group, resource.version, resource.resource) : undefined

@@ -1,5 +1,5 @@
-// Summarizes an object as its aspects: the few values whose changes people ask about. The history keeps these, and never
-// an object's data.
+// Summarizes an object as its aspects: the few values whose changes people ask about. The history keeps these, and
+// never an object's data.
 //
 // Every kind has `terminating`, `finalizers`, `owner`, `spec` (the generation), `replicas`, `suspended`, `phase` and
 // some conditions, as far as it has those fields. `labels` and `template` have no value, and only change.
@@ -29,11 +29,24 @@ export interface Aspects {
 
 /** The fields that many kinds share. A custom resource may give them any type. */
 interface CommonFields {
-  readonly spec?: { readonly replicas?: unknown; readonly template?: unknown; readonly suspend?: unknown; readonly paused?: unknown }
+  readonly spec?: {
+    readonly replicas?: unknown
+    readonly template?: unknown
+    readonly suspend?: unknown
+    readonly paused?: unknown
+  }
   readonly status?: { readonly phase?: unknown; readonly conditions?: unknown; readonly observedGeneration?: unknown }
 }
 
-const conditionTypes = new Set(['Ready', 'Available', 'Complete', 'Failed', 'MemoryPressure', 'DiskPressure', 'PIDPressure'])
+const conditionTypes = new Set([
+  'Ready',
+  'Available',
+  'Complete',
+  'Failed',
+  'MemoryPressure',
+  'DiskPressure',
+  'PIDPressure'
+])
 const valueLengthMax = 256
 
 const addKindValues = new Map<string, (values: Values, object: never) => void>([
@@ -51,7 +64,9 @@ const addKindValues = new Map<string, (values: Values, object: never) => void>([
   ]
 ])
 
-/** `kind` includes the group. A write to the status can change neither labels nor a template, so those are then skipped. */
+/**
+ * `kind` includes the group. A write to the status can change neither labels nor a template, so those are then skipped.
+ */
 export function aspectsOf(kind: string, object: ApiObject, isStatusWrite: boolean): Aspects {
   const { metadata } = object
   const { spec, status } = object as CommonFields
@@ -94,14 +109,19 @@ function setNumber(values: Values, name: string, value: number | undefined): voi
 
 function addStatefulSetValues(values: Values, { spec }: StatefulSet): void {
   const { type, rollingUpdate } = spec.updateStrategy ?? {}
-  setText(values, 'updateStrategy', rollingUpdate?.partition === undefined ? type : `${type} with partition ${rollingUpdate.partition}`)
+  setText(
+    values,
+    'updateStrategy',
+    rollingUpdate?.partition === undefined ? type : `${type} with partition ${rollingUpdate.partition}`
+  )
   setNumber(values, 'firstOrdinal', spec.ordinals?.start)
 }
 
 function addJobValues(values: Values, { spec, status }: Job): void {
   setNumber(values, 'parallelism', spec.parallelism)
   setNumber(values, 'deadline', spec.activeDeadlineSeconds)
-  for (const type of ['FailureTarget', 'SuccessCriteriaMet']) setText(values, type, findCondition(status?.conditions, type)?.status)
+  for (const type of ['FailureTarget', 'SuccessCriteriaMet'])
+    setText(values, type, findCondition(status?.conditions, type)?.status)
 }
 
 function addConditions(values: Values, conditions: readonly (Condition | null)[]): void {
@@ -115,7 +135,8 @@ function addPodValues(values: Values, { metadata, spec, status }: Pod): void {
   if ((metadata.deletionGracePeriodSeconds ?? 0) > 0) values.grace = String(metadata.deletionGracePeriodSeconds)
   setText(values, 'node', spec.nodeName)
   // A pod's generation also counts its deletion, so it is not its `spec` aspect. It is kept from the first edit on.
-  if ((metadata.generation ?? 1) > 1 && metadata.deletionTimestamp === undefined) values.edits = String(metadata.generation)
+  if ((metadata.generation ?? 1) > 1 && metadata.deletionTimestamp === undefined)
+    values.edits = String(metadata.generation)
   if (spec.schedulerName !== 'default-scheduler') setText(values, 'scheduler', spec.schedulerName)
   setText(values, 'gates', spec.schedulingGates?.map(({ name }) => name).join(','))
   let restarts = 0
@@ -125,9 +146,11 @@ function addPodValues(values: Values, { metadata, spec, status }: Pod): void {
 }
 
 function addNodeValues(values: Values, { spec }: Node): void {
-  const keysOf = (effect: Taint['effect']) => spec?.taints?.flatMap(taint => (taint.effect === effect ? [taint.key] : [])).join(',')
+  const keysOf = (effect: Taint['effect']) =>
+    spec?.taints?.flatMap(taint => (taint.effect === effect ? [taint.key] : [])).join(',')
   setText(values, 'NoExecute', keysOf('NoExecute'))
   setText(values, 'NoSchedule', keysOf('NoSchedule'))
-  if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true) values.outOfService = 'true'
+  if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true)
+    values.outOfService = 'true'
   if (spec?.unschedulable === true) values.unschedulable = 'true'
 }

@@ -22,7 +22,8 @@ const nameLengthMax = 256
 const created = ['created']
 const eventKinds = new Set(['Event', 'Event.events.k8s.io'])
 
-const kindOf = ({ resource }: ResourceCall): string => formatHistoryKind(resource.groupKind.kind, resource.groupKind.group)
+const kindOf = ({ resource }: ResourceCall): string =>
+  formatHistoryKind(resource.groupKind.kind, resource.groupKind.group)
 
 /** Returns the aspects to pass as `before`, or undefined if none are needed. Call it before the object is changed. */
 export function captureAspects(ctx: ServerContext, call: ResourceCall, object: ApiObject): Aspects | undefined {

@@ -12,7 +12,12 @@
 // legacy token tracking.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { formatFamilies, type MetricFamily, type MetricSample, prometheusContentType } from '../../../runtime/std/index.js'
+import {
+  formatFamilies,
+  type MetricFamily,
+  type MetricSample,
+  prometheusContentType
+} from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
 import { errors } from '../../object/index.js'
 import type { Query } from '../request/request-info.js'
@@ -21,8 +26,17 @@ import { formatStoreFailure } from '../storage/store-client.js'
 import type { MonitoringContext } from './metrics.js'
 
 const hooks = [
-  ...['start-apiserver-admission-initializer', 'generic-apiserver-start-informers', 'priority-and-fairness-config-consumer'],
-  ...['priority-and-fairness-filter', 'start-apiextensions-informers', 'start-apiextensions-controllers', 'crd-informer-synced'],
+  ...[
+    'start-apiserver-admission-initializer',
+    'generic-apiserver-start-informers',
+    'priority-and-fairness-config-consumer'
+  ],
+  ...[
+    'priority-and-fairness-filter',
+    'start-apiextensions-informers',
+    'start-apiextensions-controllers',
+    'crd-informer-synced'
+  ],
   ...['start-system-namespaces-controller', 'start-cluster-authentication-info-controller', 'storage-readiness'],
   'start-service-ip-repair-controllers',
   ...['rbac/bootstrap-roles', 'scheduling/bootstrap-system-priority-classes', 'priority-and-fairness-config-producer'],
@@ -35,7 +49,8 @@ const lastHooks = [
   'poststarthook/apiservice-openapi-controller',
   'poststarthook/apiservice-openapiv3-controller'
 ]
-const startupIndependentChecks = ['ping', 'log', 'etcd', 'shutdown'] // These checks can pass before startup has finished.
+// These checks can pass before startup has finished.
+const startupIndependentChecks = ['ping', 'log', 'etcd', 'shutdown']
 const etcdTimeoutMs = 2_000 // The default of upstream's --etcd-healthcheck-timeout.
 
 const probes = ['healthz', 'livez', 'readyz'] as const
@@ -107,22 +122,31 @@ function* runChecks(
   const names = checkNames(probe, kmsErrors !== undefined, monitoring.gates)
   const read = names.filter(isStoreCheck).some(isWanted) ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
   const failureOf = (name: string): string => {
-    if (isStoreCheck(name) && read?.ok === false) return `error getting data from etcd: ${formatStoreFailure(read.error)}`
+    if (isStoreCheck(name) && read?.ok === false)
+      return `error getting data from etcd: ${formatStoreFailure(read.error)}`
     if (name === 'shutdown' && monitoring.shutdown.hasBegun) return 'process is shutting down'
     if (name === 'kms-providers') return kmsErrors?.join(', ') ?? ''
     return isStarted || startupIndependentChecks.includes(name) ? '' : 'not finished'
   }
   const checks = names.map(name => ({ name, failure: failureOf(name) }))
-  for (const check of checks) if (isWanted(check.name)) monitoring.metrics.recordHealthCheck(probe, check.name, check.failure === '')
+  for (const check of checks)
+    if (isWanted(check.name)) monitoring.metrics.recordHealthCheck(probe, check.name, check.failure === '')
   return checks
 }
 
 const isStoreCheck = (name: string): boolean => name.startsWith('etcd')
 
 function checkNames(probe: Probe, hasKmsProviders: boolean, gates: Gates): string[] {
-  const enabledHooks = hooks.filter(name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook'))
+  const enabledHooks = hooks.filter(
+    name => !name.endsWith('/storage-readiness') || gates.has('WatchCacheInitializationPostStartHook')
+  )
   const [first, last] = probe === 'readyz' ? [['etcd-readiness', 'informer-sync'], ['shutdown']] : [[], []]
-  return [...['ping', 'log', 'etcd', ...(hasKmsProviders ? ['kms-providers'] : []), ...first], ...enabledHooks, ...lastHooks, ...last]
+  return [
+    ...['ping', 'log', 'etcd', ...(hasKmsProviders ? ['kms-providers'] : []), ...first],
+    ...enabledHooks,
+    ...lastHooks,
+    ...last
+  ]
 }
 
 const encoder = new TextEncoder()

@@ -158,9 +158,25 @@ export class Metrics {
     const key = `${verbLabel}\n${group}\n${version}\n${resource}\n${subresource}\n${scope}\n${isDryRun}`
     const existing = this.#requests.get(key)
     if (existing !== undefined || this.#requests.size >= seriesMax) return existing
-    const labels = { verb: verbLabel, dry_run: isDryRun ? 'All' : '', group, version, resource, subresource, scope, component: 'apiserver' }
+    const labels = {
+      verb: verbLabel,
+      dry_run: isDryRun ? 'All' : '',
+      group,
+      version,
+      resource,
+      subresource,
+      scope,
+      component: 'apiserver'
+    }
     const sliDurations = this.#sliDurationsOf(labels)
-    const series = { labels, codes: new Map(), durations: new DurationHistogram(), sliDurations, open: 0, isLongRunning: false }
+    const series = {
+      labels,
+      codes: new Map(),
+      durations: new DurationHistogram(),
+      sliDurations,
+      open: 0,
+      isLongRunning: false
+    }
     this.#requests.set(key, series)
     return series
   }
@@ -197,7 +213,11 @@ export class Metrics {
         'How long requests took, without the time in queues and admission webhooks.',
         [...this.#sli.values()].flatMap(({ labels, durations }) => durations.samples(labels))
       ),
-      counterFamily('apiserver_request_terminations_total', 'Requests that were throttled or timed out.', this.#terminations.samples()),
+      counterFamily(
+        'apiserver_request_terminations_total',
+        'Requests that were throttled or timed out.',
+        this.#terminations.samples()
+      ),
       counterFamily(
         'rest_client_requests_total',
         'Requests to admission webhooks and to this server itself.',
@@ -213,18 +233,28 @@ export class Metrics {
         'Watches, logs and connections that are open.',
         longRunning.map(({ labels: { dry_run: _, ...labels }, open }) => ({ labels, value: open }))
       ),
-      gaugeFamily('apiserver_current_inflight_requests', 'The most requests that were served at once in the last second.', inflight),
+      gaugeFamily(
+        'apiserver_current_inflight_requests',
+        'The most requests that were served at once in the last second.',
+        inflight
+      ),
       counterFamily(
         'apiserver_watch_events_total',
         'Events sent to those who watch.',
         [...this.#watchEvents.values()].map(({ labels, count }) => ({ labels, value: count }))
       ),
-      { name: 'etcd_request_duration_seconds', type: 'histogram', help: 'How long the store took to answer.', samples: stored }
+      {
+        name: 'etcd_request_duration_seconds',
+        type: 'histogram',
+        help: 'How long the store took to answer.',
+        samples: stored
+      }
     ]
   }
 }
 
-const verbLabels: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
+// HEAD counts as GET.
+const verbLabels: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' }
 
 /** Tracks the number of requests in flight and its peak within a time window. */
 class InflightTracker {
@@ -276,22 +306,33 @@ function featureGateMetrics({ gates }: MonitoringContext): MetricFamily {
     return stage === 'removed' ? [] : { labels, value: Number(gates.has(name)) }
   })
   // AllAlpha and AllBeta always report 0. Their effect shows in the values of the individual gates.
-  const stages = ['Alpha', 'Beta'].map(stage => ({ labels: { name: `All${stage}`, stage: stage.toUpperCase() }, value: 0 }))
+  const stages = ['Alpha', 'Beta'].map(stage => ({
+    labels: { name: `All${stage}`, stage: stage.toUpperCase() },
+    value: 0
+  }))
   return gaugeFamily('kubernetes_feature_enabled', 'Whether a feature gate is on.', [...stages, ...samples])
 }
 
 function auditMetrics({ audit }: MonitoringContext): MetricFamily[] {
   if (audit === undefined) return []
-  const lost = audit.queues.flatMap(queue => (queue.lost === 0 ? [] : [{ labels: { plugin: queue.plugin }, value: queue.lost }]))
+  const lost = audit.queues.flatMap(queue =>
+    queue.lost === 0 ? [] : [{ labels: { plugin: queue.plugin }, value: queue.lost }]
+  )
   const written = Math.max(...audit.queues.map(queue => queue.written))
   return [
-    counterFamily('apiserver_audit_event_total', 'Events written into the audit log.', [{ labels: {}, value: written }]),
+    counterFamily('apiserver_audit_event_total', 'Events written into the audit log.', [
+      { labels: {}, value: written }
+    ]),
     counterFamily('apiserver_audit_error_total', 'Events that the audit log has lost.', lost)
   ]
 }
 
 function objectCountMetrics({ cache, gates }: MonitoringContext): MetricFamily[] {
-  const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
+  const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({
+    group: kind.group,
+    resource: kind.plural,
+    size
+  }))
   const named = cachers.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
     value: size
@@ -300,7 +341,13 @@ function objectCountMetrics({ cache, gates }: MonitoringContext): MetricFamily[]
   return [
     ...(gates.has('1.37')
       ? []
-      : [gaugeFamily('apiserver_storage_objects', 'Objects that are stored; deprecated upstream for apiserver_resource_objects.', named)]),
+      : [
+          gaugeFamily(
+            'apiserver_storage_objects',
+            'Objects that are stored; deprecated upstream for apiserver_resource_objects.',
+            named
+          )
+        ]),
     gaugeFamily('apiserver_resource_objects', 'Objects that are stored.', grouped)
   ]
 }

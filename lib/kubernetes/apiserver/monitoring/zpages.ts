@@ -1,4 +1,5 @@
-// Serves `/flagz` and `/statusz`, either as human-readable text or as config.k8s.io objects (apiserver, pkg/server/flagz and statusz).
+// Serves `/flagz` and `/statusz`, either as human-readable text or as config.k8s.io objects (apiserver,
+// pkg/server/flagz and statusz).
 
 import { type Gates, versionOf } from '../../feature-gates/index.js'
 import { errors, formatTime } from '../../object/index.js'
@@ -23,7 +24,9 @@ export const zpagePaths = (gates: Gates): string[] => [
   ...(gates.has('ComponentStatusz') ? ['/statusz'] : [])
 ]
 
-/** `path` must be one of `zpagePaths`. A structured object is sent only if the Accept header names its kind and version. */
+/**
+ * `path` must be one of `zpagePaths`. A structured object is sent only if the Accept header names its kind and version.
+ */
 export function serveZpage(monitoring: MonitoringContext, path: string, accept = ''): HttpReply {
   const name = path.slice(1)
   const { kind, fields, lines } = name === 'flagz' ? flagz(monitoring) : statusz(monitoring)

@@ -25,7 +25,12 @@ import { formatTime } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
-import { type ClaimedAddresses, type CsrVerdict, isPendingServingCsr, reviewServingCsr } from './serving-csr-approval.js'
+import {
+  type ClaimedAddresses,
+  type CsrVerdict,
+  isPendingServingCsr,
+  reviewServingCsr
+} from './serving-csr-approval.js'
 import { isStandInTaintEnabled, needsStandInTaint, withStandInTaint } from './taint-simulated-nodes.js'
 
 const csrPath = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
@@ -79,7 +84,10 @@ export class RealNodeReconciler {
     }
   }
 
-  /** Schedules a retry after a store failure. A conflict needs no retry, because the conflicting change triggers another pass. */
+  /**
+   * Schedules a retry after a store failure. A conflict needs no retry, because the conflicting change triggers another
+   * pass.
+   */
   *#write(...request: Parameters<LoopbackClient>): Flow<void> {
     if ((yield* this.#send(...request)) >= 500) this.#isStale = true
   }
@@ -93,7 +101,10 @@ export class RealNodeReconciler {
       const node = entry.object() as Node
       const { name, resourceVersion } = node.metadata
       const { annotations, taints } = withStandInTaint(node)
-      yield* this.#write('PATCH', `/api/v1/nodes/${name}`, { metadata: { resourceVersion, annotations }, spec: { taints } })
+      yield* this.#write('PATCH', `/api/v1/nodes/${name}`, {
+        metadata: { resourceVersion, annotations },
+        spec: { taints }
+      })
     }
   }
 
@@ -104,18 +115,30 @@ export class RealNodeReconciler {
     for (const request of pending) yield* this.#applyVerdict(request, reviewServingCsr(request, claimed))
   }
 
-  *#applyVerdict({ metadata: { name, resourceVersion, annotations } }: CertificateSigningRequest, verdict: CsrVerdict): Flow<void> {
+  *#applyVerdict(
+    { metadata: { name, resourceVersion, annotations } }: CertificateSigningRequest,
+    verdict: CsrVerdict
+  ): Flow<void> {
     const path = `${csrPath}/${name}`
     if (verdict.is === 'wait') {
       if (annotations?.[notApprovedAnnotation] === verdict.why) return
-      return yield* this.#write('PATCH', path, { metadata: { resourceVersion, annotations: { [notApprovedAnnotation]: verdict.why } } })
+      return yield* this.#write('PATCH', path, {
+        metadata: { resourceVersion, annotations: { [notApprovedAnnotation]: verdict.why } }
+      })
     }
     const decision =
       verdict.is === 'approve'
-        ? { type: 'Approved', reason: 'AutoApproved', message: "It is a node's own request, for its own name and addresses." }
+        ? {
+            type: 'Approved',
+            reason: 'AutoApproved',
+            message: "It is a node's own request, for its own name and addresses."
+          }
         : { type: 'Denied', reason: 'NotItsOwn', message: verdict.why }
     const condition = { ...decision, status: 'True', lastUpdateTime: formatTime(this.#reader.ctx.clusterMs) }
-    yield* this.#write('PATCH', `${path}/approval`, { metadata: { resourceVersion }, status: { conditions: [condition] } })
+    yield* this.#write('PATCH', `${path}/approval`, {
+      metadata: { resourceVersion },
+      status: { conditions: [condition] }
+    })
   }
 
   #claimedAddresses(): ClaimedAddresses {
@@ -123,7 +146,10 @@ export class RealNodeReconciler {
     return {
       nodes: this.#list<Node>(nodeKind),
       services: this.#list<Service>(serviceKind),
-      apiAddresses: [this.#address, ...(api?.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))],
+      apiAddresses: [
+        this.#address,
+        ...(api?.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))
+      ],
       ranges: [clusterPodRange, ...this.#list<ServiceCIDR>(serviceCIDRKind).flatMap(({ spec }) => spec.cidrs ?? [])]
     }
   }

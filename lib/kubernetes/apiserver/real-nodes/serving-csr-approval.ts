@@ -20,7 +20,10 @@ export interface ClaimedAddresses {
   readonly ranges: readonly string[]
 }
 
-/** A `wait` verdict means that the request may be legitimate. It stays pending until a person decides or the cluster changes. */
+/**
+ * A `wait` verdict means that the request may be legitimate. It stays pending until a person decides or the cluster
+ * changes.
+ */
 export type CsrVerdict = { readonly is: 'approve' } | { readonly is: 'deny' | 'wait'; readonly why: string }
 
 const nodePrefix = 'system:node:'
@@ -28,7 +31,8 @@ const signerName = 'kubernetes.io/kubelet-serving'
 const sourceAnnotation = 'kabuki.dev/requested-from'
 const usagesAllowed = ['server auth', 'digital signature', 'key encipherment']
 /** Matches the names of the API server, all names in the cluster's DNS, and the name that kabuki's own kubelets use. */
-const reservedNames = /^(localhost|kubelet|kubernetes|kubernetes\.default)$|\.(svc|svc\.cluster|cluster\.local|localhost)$/
+const reservedNames =
+  /^(localhost|kubelet|kubernetes|kubernetes\.default)$|\.(svc|svc\.cluster|cluster\.local|localhost)$/
 
 const deny = (reason: string): CsrVerdict => ({ is: 'deny', why: reason })
 const wait = (reason: string): CsrVerdict => ({ is: 'wait', why: reason })
@@ -71,14 +75,16 @@ export function reviewServingCsr({ metadata, spec }: CertificateSigningRequest, 
     ...hosts.names.map(host => checkDnsName(host.toLowerCase(), name, others)),
     ...hosts.ips.map(ip => checkIp(ip, node, others))
   ]
-  const worst = objections.find(objection => objection?.is === 'deny') ?? objections.find(objection => objection !== undefined)
+  const worst =
+    objections.find(objection => objection?.is === 'deny') ?? objections.find(objection => objection !== undefined)
   return worst ?? (node === undefined ? wait(`there is no Node ${name}`) : { is: 'approve' })
 }
 
 function checkDnsName(host: string, nodeName: string, { nodes, services }: ClaimedAddresses): CsrVerdict | undefined {
   const isService = services.some(({ metadata }) => host === `${metadata.name}.${metadata.namespace}`)
   if (reservedNames.test(host) || isService) return deny(`${host} is a name of the API, of a Service or of kabuki`)
-  if (isKabukiNodeName(host) || nodes.some(({ metadata }) => metadata.name === host)) return deny(`${host} is the name of another node`)
+  if (isKabukiNodeName(host) || nodes.some(({ metadata }) => metadata.name === host))
+    return deny(`${host} is the name of another node`)
   if (host !== nodeName) return wait(`${host} is not the node's name`)
   return services.some(({ metadata }) => metadata.name === host) ? wait(`a Service is called ${host} too`) : undefined
 }
@@ -89,17 +95,23 @@ function checkIp(
   { nodes, services, apiAddresses, ranges }: ClaimedAddresses
 ): CsrVerdict | undefined {
   const text = formatIp(ip)
-  const isAmong = (addresses: readonly (string | undefined)[]): boolean => addresses.some(address => normalizeIp(address) === text)
+  const isAmong = (addresses: readonly (string | undefined)[]): boolean =>
+    addresses.some(address => normalizeIp(address) === text)
   if (ipScopeOf(ip) !== undefined) return deny(`${text} is not an address at which other machines can reach a node`)
   if (isAmong(apiAddresses)) return deny(`${text} is an address of the API, and the request did not come from it`)
-  const range = ranges.find(candidate => [parseIpRange(candidate)].some(parsed => parsed !== undefined && isInRange(parsed, ip)))
+  const range = ranges.find(candidate =>
+    [parseIpRange(candidate)].some(parsed => parsed !== undefined && isInRange(parsed, ip))
+  )
   if (range !== undefined) return deny(`${text} lies in ${range}, which is for Services or pods`)
   const other = nodes.find(node => isAmong(addressesOf(node)))
   if (other !== undefined) return deny(`${text} is an address of the node ${other.metadata.name}`)
-  if (requestingNode === undefined || !isAmong(addressesOf(requestingNode))) return wait(`${text} is not among the addresses of its Node`)
+  if (requestingNode === undefined || !isAmong(addressesOf(requestingNode)))
+    return wait(`${text} is not among the addresses of its Node`)
   // A Service can legitimately be exposed at a node's address, so do not deny the request.
   const service = services.find(candidate => isAmong(externalAddressesOf(candidate)))
-  return service && wait(`${text} is also an address of the Service ${service.metadata.namespace}/${service.metadata.name}`)
+  return (
+    service && wait(`${text} is also an address of the Service ${service.metadata.namespace}/${service.metadata.name}`)
+  )
 }
 
 const normalizeIp = (address = ''): string | undefined => [parseIp(address)].map(ip => ip && formatIp(ip))[0]

@@ -1,4 +1,5 @@
-// Checks upstream's version skew policy. A kubelet must not be newer than the API server, or more than three minor versions older.
+// Checks upstream's version skew policy. A kubelet must not be newer than the API server, or more than three minor
+// versions older.
 
 import { type Gates, minorOf, versionOf } from '../../feature-gates/index.js'
 
@@ -8,6 +9,7 @@ const minorSkewMax = 3
 export function checkKubeletVersionSkew(kubeletVersion: string, gates: Gates): string | undefined {
   const [, major, minor] = /^v?(\d+)\.(\d+)\b/.exec(kubeletVersion) ?? []
   const newest = minorOf(versionOf(gates))
-  if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - minorSkewMax)) return undefined
+  if (major === undefined || (major === '1' && Number(minor) <= newest && Number(minor) >= newest - minorSkewMax))
+    return undefined
   return `kubelet ${kubeletVersion} is not supported by this cluster: install a version from 1.${newest - minorSkewMax} to 1.${newest}`
 }

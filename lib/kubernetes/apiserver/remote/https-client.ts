@@ -4,7 +4,13 @@
 // Every call ends within its timeout, and a response has at most `responseBytesMax` bytes. Error messages match those
 // of Go's HTTP client, because users search for that text.
 
-import { type FetchResponse, formatFetchError, type OutgoingHeaders, socketsPort, type TlsTrust } from '../../../io/sockets/index.js'
+import {
+  type FetchResponse,
+  formatFetchError,
+  type OutgoingHeaders,
+  socketsPort,
+  type TlsTrust
+} from '../../../io/sockets/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { Service } from '../../kinds/index.js'
 import { StatusError } from '../../object/index.js'
@@ -39,7 +45,12 @@ export interface ClientConfig {
   /** The CA certificates, as base64-encoded PEM. */
   readonly caBundle?: string
   readonly url?: string
-  readonly service?: { readonly name?: string; readonly namespace?: string; readonly path?: string; readonly port?: number }
+  readonly service?: {
+    readonly name?: string
+    readonly namespace?: string
+    readonly path?: string
+    readonly port?: number
+  }
 }
 
 export interface RemoteRequest {
@@ -69,15 +80,25 @@ const graceMs = 1000 // Extra time, so that the sockets port reports the timeout
  * Sends a request without following redirects or `Retry-After`, because the responses of an aggregated API server are
  * passed on unchanged.
  */
-export function* callRemote(egress: EgressContext, config: ClientConfig, request: RemoteRequest): Flow<RemoteCallResult> {
+export function* callRemote(
+  egress: EgressContext,
+  config: ClientConfig,
+  request: RemoteRequest
+): Flow<RemoteCallResult> {
   const hop = firstHop(config, request)
   if (hop === undefined) return invalidUrlResult(config)
   const response = yield* send(egress, config, request, hop.url, hop)
-  return typeof response === 'string' ? { ok: false, errorMessage: formatRequestError(hop, response) } : { ok: true, response: response }
+  return typeof response === 'string'
+    ? { ok: false, errorMessage: formatRequestError(hop, response) }
+    : { ok: true, response: response }
 }
 
 /** Calls a webhook and, like client-go, follows redirects and honours `Retry-After`. */
-export function* callWebhook(egress: EgressContext, config: ClientConfig, request: RemoteRequest): Flow<RemoteCallResult> {
+export function* callWebhook(
+  egress: EgressContext,
+  config: ClientConfig,
+  request: RemoteRequest
+): Flow<RemoteCallResult> {
   const first = firstHop(config, request)
   if (first === undefined) return invalidUrlResult(config)
   const response = yield* sendWithRetries(egress.ctx, first, hop => send(egress, config, request, first.url, hop))
@@ -122,7 +143,8 @@ function* send(
     ...(!skipTlsVerify && { caPem: atob(config.caBundle ?? '') }),
     ...(client !== undefined && { client })
   }
-  const host = config.service !== undefined && isSameServer(url, configuredUrl) ? `${url.host}:${url.port}` : authorityOf(url)
+  const host =
+    config.service !== undefined && isSameServer(url, configuredUrl) ? `${url.host}:${url.port}` : authorityOf(url)
   const fetched = yield* sendWithTrustFallback(egress, config, trust, trust =>
     ask(egress.ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
       ...destination,
@@ -140,9 +162,14 @@ function* send(
 }
 
 /** Returns the response, or an error message if the fetch failed or the body is too large. */
-export function responseOrError(fetched: Outcome<FetchResponse>, destination: EndpointDestination): FetchResponse | string {
+export function responseOrError(
+  fetched: Outcome<FetchResponse>,
+  destination: EndpointDestination
+): FetchResponse | string {
   if (!fetched.ok) return formatFetchError(fetched.error, destination)
-  return fetched.value.body.length >= responseBytesMax ? `its answer is longer than ${responseBytesMax} bytes` : fetched.value
+  return fetched.value.body.length >= responseBytesMax
+    ? `its answer is longer than ${responseBytesMax} bytes`
+    : fetched.value
 }
 
 /**
@@ -171,7 +198,9 @@ function firstHop(
 ): RequestHop | undefined {
   const { name = '', namespace = '', path: servicePath = '', port = httpsPort } = service ?? {}
   const url: Url | undefined =
-    service === undefined ? parseUrl(text) : { scheme: 'https', host: `${name}.${namespace}.svc`, port, path: servicePath }
+    service === undefined
+      ? parseUrl(text)
+      : { scheme: 'https', host: `${name}.${namespace}.svc`, port, path: servicePath }
   return url && { method, body, timeoutMs, url: { ...url, path: (cleanPath(url.path) + path || '/') + query } }
 }
 

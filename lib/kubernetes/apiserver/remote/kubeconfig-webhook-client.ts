@@ -32,11 +32,22 @@ export function postToConfiguredServer(
   timeoutMs = configuredServerTimeoutMs
 ): Flow<FetchResponse | string> {
   const url = { ...server, path: server.path.replace(/^[^?]*/, path => cleanPath(path) || '/') }
-  return sendWithRetries(ctx, { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs }, createSender(ctx, server))
+  return sendWithRetries(
+    ctx,
+    { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs },
+    createSender(ctx, server)
+  )
 }
 
-/** Fetches a document from a token issuer. Like Go's plain HTTP client, it leaves the path unchanged and ignores `Retry-After`. */
-export const getFromConfiguredServer = (ctx: Context, server: ConfiguredServer, timeoutMs: number): Flow<FetchResponse | string> =>
+/**
+ * Fetches a document from a token issuer. Like Go's plain HTTP client, it leaves the path unchanged and ignores
+ * `Retry-After`.
+ */
+export const getFromConfiguredServer = (
+  ctx: Context,
+  server: ConfiguredServer,
+  timeoutMs: number
+): Flow<FetchResponse | string> =>
   followRedirects(ctx, { url: server, method: 'GET', body: undefined, timeoutMs }, createSender(ctx, server))
 
 const createSender = (ctx: Context, server: ConfiguredServer): SendHop =>
@@ -44,7 +55,8 @@ const createSender = (ctx: Context, server: ConfiguredServer): SendHop =>
     const destination = { address: url.host, port: url.port, allowsHost: true } as const
     const isSameHost = url.host === server.host
     // Do not send the credentials after a redirect to another host, or from HTTPS to HTTP.
-    const authorization = isSameHost && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
+    const authorization =
+      isSameHost && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
     const fetched = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
       ...destination,
       scheme: url.scheme,
@@ -89,7 +101,8 @@ export function* postReview<Status>(
       }
     }
     const isFinal = typeof response !== 'string' && response.status < 500 && response.status !== 429
-    if (isFinal || tries === reviewTriesMax) return typeof response === 'string' ? response : `it answers ${response.status}`
+    if (isFinal || tries === reviewTriesMax)
+      return typeof response === 'string' ? response : `it answers ${response.status}`
     yield* sleep('real', reviewRetryMs * backoffFactor ** (tries - 1))
   }
 }

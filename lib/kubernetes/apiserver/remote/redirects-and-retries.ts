@@ -43,20 +43,28 @@ export function* followRedirects(clock: Clock, first: RequestHop, send: SendHop)
     if (!redirectCodes.includes(response.status) || location === '') return response
     const url = resolveUrl(hop.url, location)
     if (url === undefined)
-      return formatRequestError({ ...first, url: hop.url }, `failed to parse Location header ${JSON.stringify(location)}`)
+      return formatRequestError(
+        { ...first, url: hop.url },
+        `failed to parse Location header ${JSON.stringify(location)}`
+      )
     if (requests === requestsMax) return formatRequestError({ ...first, url }, `stopped after ${requestsMax} redirects`)
     const timeoutMs = deadlineMs - clock.nowMs
     if (timeoutMs <= 0) return formatRequestError({ ...first, url }, 'context deadline exceeded')
-    hop = bodyPreservingCodes.includes(response.status) ? { ...hop, url, timeoutMs } : { url, method: 'GET', body: undefined, timeoutMs }
+    hop = bodyPreservingCodes.includes(response.status)
+      ? { ...hop, url, timeoutMs }
+      : { url, method: 'GET', body: undefined, timeoutMs }
   }
 }
 
-/** Follows redirects, and retries from the first URL after a 429 or 5xx response that has a `Retry-After` in seconds. */
+/**
+ * Follows redirects, and retries from the first URL after a 429 or 5xx response that has a `Retry-After` in seconds.
+ */
 export function* sendWithRetries(clock: Clock, first: RequestHop, send: SendHop): Flow<FetchResponse | string> {
   const deadlineMs = clock.nowMs + first.timeoutMs
   for (let retries = 0; ; retries++) {
     const response = yield* followRedirects(clock, { ...first, timeoutMs: Math.max(1, deadlineMs - clock.nowMs) }, send)
-    if (typeof response === 'string' || (response.status !== 429 && response.status < 500) || retries === retriesMax) return response
+    if (typeof response === 'string' || (response.status !== 429 && response.status < 500) || retries === retriesMax)
+      return response
     const seconds = response.headers['retry-after'] ?? ''
     if (!/^[-+]?\d+$/.test(seconds)) return response
     yield* sleep('real', Math.max(0, Math.min(Number(seconds) * 1000, deadlineMs - clock.nowMs)))
@@ -91,7 +99,8 @@ export function responseErrorMessage({ status, headers, body }: FetchResponse): 
   const message = parseStatusMessage(text) ?? statusMessages[status]
   if (message !== undefined) return message
   if (status === 403 || status === 406 || status === 415) return bodyText
-  if (status >= 500) return `an error on the server (${JSON.stringify(bodyText)}) has prevented the request from succeeding`
+  if (status >= 500)
+    return `an error on the server (${JSON.stringify(bodyText)}) has prevented the request from succeeding`
   return `the server responded with the status code ${status} but did not return more information`
 }
 

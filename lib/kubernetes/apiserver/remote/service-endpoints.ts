@@ -65,7 +65,9 @@ export function listServiceEndpoints(
   const endpoints = getCachedCoreObject<Endpoints>(reader, 'endpoints', namespace, name)
   if (endpoints !== undefined)
     return (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
-      ports.filter(matchesPortName).flatMap(candidate => addresses.map(({ ip, targetRef }) => endpointAt(ip, candidate.port, targetRef)))
+      ports
+        .filter(matchesPortName)
+        .flatMap(candidate => addresses.map(({ ip, targetRef }) => endpointAt(ip, candidate.port, targetRef)))
     )
   const slices = slicesOf(reader, namespace, name)
   if (slices.length === 0) return undefined

@@ -20,7 +20,12 @@ export function parseUrl(text: string): Url | undefined {
   if (rawScheme === undefined || host === undefined || Number(port) > portMax) return undefined
   const scheme = rawScheme.toLowerCase() as Url['scheme']
   const path = rest.replace(/[^!-~]+/g, encodeURIComponent)
-  return { scheme, host, port: port === undefined ? defaultPorts[scheme] : Number(port), path: path.startsWith('/') ? path : `/${path}` }
+  return {
+    scheme,
+    host,
+    port: port === undefined ? defaultPorts[scheme] : Number(port),
+    path: path.startsWith('/') ? path : `/${path}`
+  }
 }
 
 /** Returns the host and port in the format of the Host header. */
@@ -33,9 +38,15 @@ export const isSameServer = (a: Url, b: Url): boolean => a.host === b.host && a.
 export function resolveUrl(base: Url, reference: string): Url | undefined {
   const [basePath = ''] = base.path.split('?', 1)
   const origin = `${base.scheme}://${authorityOf(base)}`
-  const folder = reference.startsWith('/') ? '' : /^[?#]/.test(reference) ? basePath : basePath.slice(0, basePath.lastIndexOf('/') + 1)
+  const folder = reference.startsWith('/')
+    ? ''
+    : /^[?#]/.test(reference)
+      ? basePath
+      : basePath.slice(0, basePath.lastIndexOf('/') + 1)
   const isAbsolute = /^[a-z][a-z\d+.-]*:/i.test(reference)
-  const url = parseUrl(isAbsolute ? reference : reference.startsWith('//') ? `${base.scheme}:${reference}` : origin + folder + reference)
+  const url = parseUrl(
+    isAbsolute ? reference : reference.startsWith('//') ? `${base.scheme}:${reference}` : origin + folder + reference
+  )
   return url && { ...url, path: url.path.replace(/^[^?]*/, removeDotSegments) }
 }
 

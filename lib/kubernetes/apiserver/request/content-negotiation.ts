@@ -36,7 +36,12 @@ export const yamlType = 'application/yaml'
 export const protobufType = 'application/vnd.kubernetes.protobuf'
 const supportedTypes = [jsonType, yamlType, protobufType]
 const watchTypes = [`${jsonType};stream=watch`, `${protobufType};stream=watch`]
-const defaultFormat: NegotiatedFormat = { shape: 'object', form: 'json', include: 'Metadata', metaVersion: 'meta.k8s.io/v1' }
+const defaultFormat: NegotiatedFormat = {
+  shape: 'object',
+  form: 'json',
+  include: 'Metadata',
+  metaVersion: 'meta.k8s.io/v1'
+}
 const formatByMediaType = new Map<string, WireFormat>([
   [jsonType, 'json'],
   [yamlType, 'yaml'],
@@ -69,7 +74,8 @@ export function negotiate(accept: string | undefined, query: Query, isCustom = f
     }
     if (g !== 'meta.k8s.io' || (v !== 'v1' && v !== 'v1beta1')) continue
     const metaVersion = `${g}/${v}` as const
-    if (as === 'Table' && form !== 'protobuf') return { shape: 'table', form, include: parseIncludeObject(query), metaVersion }
+    if (as === 'Table' && form !== 'protobuf')
+      return { shape: 'table', form, include: parseIncludeObject(query), metaVersion }
     if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
       return { ...defaultFormat, shape: 'partial', form, metaVersion, isSingleObject: as === 'PartialObjectMetadata' }
   }
@@ -90,7 +96,9 @@ export const mentionsProtobuf = ({ accept, 'content-type': contentType }: HttpRe
  */
 export function prefersProtobuf(accept = ''): boolean {
   if (!accept.includes(protobufType)) return false
-  const first = parseAccept(accept).find(({ type, parameters }) => formatByMediaType.has(type) && parameters.as === undefined)
+  const first = parseAccept(accept).find(
+    ({ type, parameters }) => formatByMediaType.has(type) && parameters.as === undefined
+  )
   return first?.type === protobufType
 }
 
@@ -98,7 +106,10 @@ export function prefersProtobuf(accept = ''): boolean {
 export const acceptsOnlyTableOrMetadata = (accept = ''): boolean =>
   accept.includes('as=') && parseAccept(accept).every(({ parameters }) => parameters.as !== undefined)
 
-/** Returns whether to indent the response, because the client asks for it or is a browser, curl or wget (upstream's isPrettyPrint). */
+/**
+ * Returns whether to indent the response, because the client asks for it or is a browser, curl or wget (upstream's
+ * isPrettyPrint).
+ */
 export function wantsPrettyPrint({ path, headers }: HttpRequest): boolean {
   if (path.includes('pretty=')) {
     const pretty = parseTarget('GET', path).query.get('pretty')
@@ -108,13 +119,19 @@ export function wantsPrettyPrint({ path, headers }: HttpRequest): boolean {
 }
 
 /** Exec, attach and WebSocket watches upgrade the connection. */
-export const isUpgrade = ({ upgrade }: HttpRequest['headers']): boolean => upgrade !== undefined && /websocket|spdy/i.test(upgrade)
+export const isUpgrade = ({ upgrade }: HttpRequest['headers']): boolean =>
+  upgrade !== undefined && /websocket|spdy/i.test(upgrade)
 
-/** Returns the accepted media types, sorted by descending quality, then by specificity, and then by their order in the header. */
+/**
+ * Returns the accepted media types, sorted by descending quality, then by specificity, and then by their order in the
+ * header.
+ */
 export function parseAccept(accept: string): MediaType[] {
   const types = accept.split(',').map(parseMediaType)
   const quality = (type: MediaType): number => Number(type.parameters.q ?? 1) || 0
-  return types.filter(type => quality(type) > 0).sort((a, b) => quality(b) - quality(a) || wildcardRank(a) - wildcardRank(b))
+  return types
+    .filter(type => quality(type) > 0)
+    .sort((a, b) => quality(b) - quality(a) || wildcardRank(a) - wildcardRank(b))
 }
 
 const wildcardRank = ({ type }: MediaType): number => (type.startsWith('*') ? 2 : type.endsWith('/*') ? 1 : 0)
@@ -144,7 +161,10 @@ function parseIncludeObject(query: Query): IncludeObject {
   }
 }
 
-/** Returns the media type of a request body, which defaults to the first of `accepted`. Throws if the type is not accepted. */
+/**
+ * Returns the media type of a request body, which defaults to the first of `accepted`. Throws if the type is not
+ * accepted.
+ */
 export function bodyType(contentType: string | undefined, accepted: readonly string[] = supportedTypes): string {
   if (contentType === undefined || contentType === '') return accepted[0] as string
   const { type } = parseMediaType(contentType)

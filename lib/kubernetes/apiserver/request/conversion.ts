@@ -7,7 +7,15 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { apiVersionOf } from '../../kinds/index.js'
-import { type ApiObject, cloneJson, errors, readJson, type StatusError, withZeros, writeJson } from '../../object/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  errors,
+  readJson,
+  type StatusError,
+  withZeros,
+  writeJson
+} from '../../object/index.js'
 import { callWebhook, type EgressContext } from '../remote/https-client.js'
 import { responseErrorMessage } from '../remote/redirects-and-retries.js'
 import type { Resource } from '../resources/catalogue.js'
@@ -31,8 +39,13 @@ export const isConversionReady = (resource: Resource, entry: CacheEntry): boolea
 
 function cachedConversionOf(resource: Resource, entry: CacheEntry): ApiObject | undefined {
   const cached = conversionCache.get(entry)?.get(resource)
-  const previous = cached === undefined && entry.derivedFrom !== undefined ? cachedConversionOf(resource, entry.derivedFrom) : undefined
-  return previous === undefined ? cached : { ...previous, metadata: { ...previous.metadata, resourceVersion: String(entry.revision) } }
+  const previous =
+    cached === undefined && entry.derivedFrom !== undefined
+      ? cachedConversionOf(resource, entry.derivedFrom)
+      : undefined
+  return previous === undefined
+    ? cached
+    : { ...previous, metadata: { ...previous.metadata, resourceVersion: String(entry.revision) } }
 }
 
 /** Returns a copy of the entry's object in the resource's version. `isConversionReady` must be true for the entry. */
@@ -40,7 +53,8 @@ export function objectInVersion(resource: Resource, entry: CacheEntry): ApiObjec
   const { convert } = resource
   const object = entry.object()
   if (convert === undefined) return object
-  if (convert.webhook === undefined || storedVersionOf(entry, resource) === resource.apiVersion) return convert.fromStored(object)
+  if (convert.webhook === undefined || storedVersionOf(entry, resource) === resource.apiVersion)
+    return convert.fromStored(object)
   const converted = cachedConversionOf(resource, entry)
   if (converted === undefined) throw errors.internalError(`${entry.key} was not converted to ${resource.apiVersion}`)
   return cloneJson(converted)
@@ -53,7 +67,10 @@ export function objectInVersion(resource: Resource, entry: CacheEntry): ApiObjec
 export function cacheConversion(resource: Resource, entry: CacheEntry, object: ApiObject): void {
   if (resource.convert?.webhook === undefined) return
   const metadata = { ...object.metadata, resourceVersion: String(entry.revision) }
-  conversionCache.set(entry, (conversionCache.get(entry) ?? new Map<Resource, ApiObject>()).set(resource, { ...object, metadata }))
+  conversionCache.set(
+    entry,
+    (conversionCache.get(entry) ?? new Map<Resource, ApiObject>()).set(resource, { ...object, metadata })
+  )
 }
 
 /** Converts and caches the entries that need a webhook call. Throws if the conversion fails. */
@@ -69,8 +86,15 @@ export function* convertEntries(egress: EgressContext, resource: Resource, entri
   }
 }
 
-/** Converts all cached entries under the prefix. It loops, because more may be written while it waits for the webhook. */
-export function* convertCachedEntries(egress: EgressContext, resource: Resource, cacher: Cacher, prefix: string): Flow<void> {
+/**
+ * Converts all cached entries under the prefix. It loops, because more may be written while it waits for the webhook.
+ */
+export function* convertCachedEntries(
+  egress: EgressContext,
+  resource: Resource,
+  cacher: Cacher,
+  prefix: string
+): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   for (;;) {
     const missing: CacheEntry[] = []
@@ -84,29 +108,52 @@ export function* convertCachedEntries(egress: EgressContext, resource: Resource,
 export function* toStorageVersion(egress: EgressContext, resource: Resource, object: ApiObject): Flow<ApiObject> {
   const { convert, stored, apiVersion } = resource
   if (convert === undefined) return resource.withZeros(object)
-  if (stored.schema === undefined) return withZeros(egress.catalogue.schemas, stored.schemaName, convert.toStored(object))
+  if (stored.schema === undefined)
+    return withZeros(egress.catalogue.schemas, stored.schemaName, convert.toStored(object))
   const targetVersion = apiVersionOf(stored)
   if (convert.webhook === undefined || apiVersion === targetVersion) return convert.toStored(object)
   const [converted] = yield* callConversionWebhook(egress, resource, [{ ...object, apiVersion }], targetVersion)
   return convert.toStored(converted as ApiObject)
 }
 
-/** Converts an object between two resources that share one storage. Returns the same object if no conversion is needed. */
-export function* convertObject(egress: EgressContext, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+/**
+ * Converts an object between two resources that share one storage. Returns the same object if no conversion is needed.
+ */
+export function* convertObject(
+  egress: EgressContext,
+  object: ApiObject,
+  from: Resource,
+  to: Resource
+): Flow<ApiObject> {
   if (from === to) return object
   if (to.convert?.webhook === undefined) {
     const stored = from.convert?.toStored(object) ?? object
     return to.convert?.fromStored(stored) ?? stored
   }
-  const [converted] = yield* callConversionWebhook(egress, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  const [converted] = yield* callConversionWebhook(
+    egress,
+    to,
+    [{ ...object, apiVersion: from.apiVersion }],
+    to.apiVersion
+  )
   return to.convert.fromStored(converted as ApiObject)
 }
 
 /** Like `convertObject`, but does not prune or default a custom object, so that a removed field stays removed. */
-export function* convertWithoutDefaults(egress: EgressContext, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+export function* convertWithoutDefaults(
+  egress: EgressContext,
+  object: ApiObject,
+  from: Resource,
+  to: Resource
+): Flow<ApiObject> {
   if (to.kind.schema === undefined) return yield* convertObject(egress, object, from, to)
   if (to.convert?.webhook === undefined) return { ...object, apiVersion: to.apiVersion }
-  const [converted] = yield* callConversionWebhook(egress, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  const [converted] = yield* callConversionWebhook(
+    egress,
+    to,
+    [{ ...object, apiVersion: from.apiVersion }],
+    to.apiVersion
+  )
   return converted as ApiObject
 }
 
@@ -153,7 +200,8 @@ function* callConversionWebhook(
   const { convertedObjects: converted = [], result } = response
   if (result?.status !== 'Success')
     throw conversionError(result?.message || `response.result.status was '${result?.status ?? ''}', not 'Success'`)
-  if (converted.length !== objects.length) throw conversionError(`returned ${converted.length} objects, expected ${objects.length}`)
+  if (converted.length !== objects.length)
+    throw conversionError(`returned ${converted.length} objects, expected ${objects.length}`)
   return converted.map((object, index) => {
     const original = objects[index] as ApiObject
     const problem = validateConvertedObject(object, original, targetVersion)
@@ -176,8 +224,13 @@ function parseReviewResponse(body: Uint8Array): ReviewResponse | undefined {
  * Returns an error message if the webhook returned the wrong version or kind, omitted the metadata, or changed the
  * name, namespace or UID.
  */
-function validateConvertedObject(object: ApiObject | null, original: ApiObject, targetVersion: string): string | undefined {
-  if (object?.apiVersion !== targetVersion) return `invalid groupVersion (expected ${targetVersion}, received ${object?.apiVersion ?? ''})`
+function validateConvertedObject(
+  object: ApiObject | null,
+  original: ApiObject,
+  targetVersion: string
+): string | undefined {
+  if (object?.apiVersion !== targetVersion)
+    return `invalid groupVersion (expected ${targetVersion}, received ${object?.apiVersion ?? ''})`
   if (object.kind !== original.kind) return `invalid kind (expected ${original.kind}, received ${object.kind})`
   if (typeof object.metadata !== 'object' || object.metadata === null) return 'missing metadata in converted object'
   const changedField = (['name', 'namespace', 'uid'] as const).find(

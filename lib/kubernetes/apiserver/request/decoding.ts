@@ -66,7 +66,9 @@ export function fieldValidationOf(query: Query, optionsKind: string): FieldValid
 export function isDryRun(values: readonly string[], optionsKind: string): boolean {
   for (const value of values) {
     if (value !== 'All')
-      throw errors.invalid({ group: 'meta.k8s.io', kind: optionsKind }, '', [field.notSupported('dryRun', values, ['All'])])
+      throw errors.invalid({ group: 'meta.k8s.io', kind: optionsKind }, '', [
+        field.notSupported('dryRun', values, ['All'])
+      ])
   }
   return values.length > 0
 }
@@ -90,7 +92,9 @@ function jsonStrictErrorReporter(text: string, value: unknown): StrictErrorRepor
   return (unknown, isCustom) => {
     if (!mayRepeat && unknown.length === 0) return unknown
     if (isCustom) return [...findDuplicateFields(text).map(duplicateFieldText), ...unknown.map(unknownFieldText)]
-    return strictErrorsInOrder(text, unknown).map(({ path, isUnknown }) => (isUnknown ? unknownFieldText(path) : duplicateFieldText(path)))
+    return strictErrorsInOrder(text, unknown).map(({ path, isUnknown }) =>
+      isUnknown ? unknownFieldText(path) : duplicateFieldText(path)
+    )
   }
 }
 
@@ -100,7 +104,10 @@ export function parseBody(body: Uint8Array, contentType: string | undefined, exp
   try {
     if (isYaml) {
       const { value, duplicates } = parseYaml(decodeTextFile(body))
-      return { value, strictErrors: unknown => [...(duplicates === undefined ? [] : [duplicates]), ...unknown.map(unknownFieldText)] }
+      return {
+        value,
+        strictErrors: unknown => [...(duplicates === undefined ? [] : [duplicates]), ...unknown.map(unknownFieldText)]
+      }
     }
     const text = decodeTextStrictly('utf-8', body)
     if (text.startsWith('\ufeff')) throw new Error('it begins with a byte-order mark, which JSON has not')
@@ -118,7 +125,10 @@ export function parseBody(body: Uint8Array, contentType: string | undefined, exp
 const unrecognizedError = (kind: string, reason: string): StatusError =>
   errors.badRequest(`the object provided is unrecognized (must be of type ${kind}): ${reason}`)
 
-/** Formats the start of a body for an error message, as text if it looks like JSON and otherwise as hex (upstream's summarizeData). */
+/**
+ * Formats the start of a body for an error message, as text if it looks like JSON and otherwise as hex (upstream's
+ * summarizeData).
+ */
 function summarizeBody(body: Uint8Array): string {
   if (body.length === 0) return '<empty>'
   const first = body.subarray(0, summaryBytesMax)
@@ -127,7 +137,10 @@ function summarizeBody(body: Uint8Array): string {
   return body.length > summaryBytesMax ? `${text} ...` : text
 }
 
-/** Decodes a body into an object of the expected kind. Problems that non-strict field validation finds are appended to `warnings`. */
+/**
+ * Decodes a body into an object of the expected kind. Problems that non-strict field validation finds are appended to
+ * `warnings`.
+ */
 export function decodeObject(
   body: Uint8Array,
   contentType: string | undefined,
@@ -161,7 +174,10 @@ function checkTypeMeta(value: unknown, { kind: expectedKind, isCustom }: Expecte
     throw unrecognizedError(expectedKind, `${reason} (${summarizeBody(body)})`)
   }
   if (!isCustom || textOf((value as { kind?: unknown }).kind) !== '') return
-  throw unrecognizedError(expectedKind, `Object 'Kind' is missing in '${JSON.stringify(value)}' (${summarizeBody(body)})`)
+  throw unrecognizedError(
+    expectedKind,
+    `Object 'Kind' is missing in '${JSON.stringify(value)}' (${summarizeBody(body)})`
+  )
 }
 
 /**
@@ -180,8 +196,16 @@ export function checkIsKind({ kind, metadata }: { kind?: unknown; metadata?: unk
 /** Matches alpha and beta versions, which upstream still recognizes after it has stopped serving them. */
 const retiredVersionPattern = /^[a-z0-9.]+\/v\d+(alpha|beta)\d+$/
 
-/** Returns the error message for a body of an unexpected kind, or undefined if it is another version of the expected kind. */
-function kindMismatchMessage(apiVersion: string, kind: string, expected: ExpectedType, decoders: Decoder): string | undefined {
+/**
+ * Returns the error message for a body of an unexpected kind, or undefined if it is another version of the expected
+ * kind.
+ */
+function kindMismatchMessage(
+  apiVersion: string,
+  kind: string,
+  expected: ExpectedType,
+  decoders: Decoder
+): string | undefined {
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1)
   // A body with `kind: pod` can get here, because kubectl also resolves lower-case kinds to their resource.
   const isServed = decoders.isKind(apiVersion, kind)
@@ -206,23 +230,29 @@ export function checkObject(
   if (!isMap(value)) throw unrecognizedError(expected.kind, notAnObjectMessage(value))
   const provided = value as { apiVersion?: unknown; kind?: unknown; metadata?: unknown }
   const apiVersion =
-    (provided.apiVersion !== expected.legacyApiVersion && textOf(provided.apiVersion)) || (expected.isCustom ? '' : expected.apiVersion)
+    (provided.apiVersion !== expected.legacyApiVersion && textOf(provided.apiVersion)) ||
+    (expected.isCustom ? '' : expected.apiVersion)
   const kind = textOf(provided.kind) || expected.kind
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1)
-  const decodeError = (reason: string): StatusError => errors.badRequest(decodeErrorText(kind, version, expected.kind, reason))
+  const decodeError = (reason: string): StatusError =>
+    errors.badRequest(decodeErrorText(kind, version, expected.kind, reason))
   if (expected.isCustom !== true && (apiVersion !== expected.apiVersion || kind !== expected.kind)) {
     const reason = kindMismatchMessage(apiVersion, kind, expected, decoders)
     if (reason !== undefined) throw decodeError(reason)
   }
   if (apiVersion !== expected.apiVersion)
-    throw errors.badRequest(`the API version in the data (${apiVersion}) does not match the expected API version (${expected.apiVersion})`)
+    throw errors.badRequest(
+      `the API version in the data (${apiVersion}) does not match the expected API version (${expected.apiVersion})`
+    )
   if (expected.isCustom) checkIsKind(provided, expected)
   provided.apiVersion = apiVersion
   provided.kind = kind
   const checked = decoders.get(expected.schemaName)?.(value)
   if (checked?.failure !== undefined) throw decodeError(checked.failure.message)
   const strictErrors =
-    validation === 'Ignore' ? [] : reportStrictErrors(orderUnknownFields(checked?.unknown ?? [], expected), expected.isCustom === true)
+    validation === 'Ignore'
+      ? []
+      : reportStrictErrors(orderUnknownFields(checked?.unknown ?? [], expected), expected.isCustom === true)
   if (strictErrors.length > 0 && validation === 'Strict') throw decodeError(strictErrorText(strictErrors))
   warnings.push(...strictErrors)
   const object = (checked?.object ?? value) as ApiObject
@@ -244,6 +274,7 @@ export function clearsManagedFields(metadata: unknown): boolean {
   return Array.isArray(entries) && entries.length === 0
 }
 
-const groupOf = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/', 1)[0] as string) : '')
+const groupOf = (apiVersion: string): string =>
+  apiVersion.includes('/') ? (apiVersion.split('/', 1)[0] as string) : ''
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')

@@ -72,7 +72,8 @@ export function requestFromHttp(request: HttpRequest, timeoutMs: number): Incomi
 
 export function requestFromMessage(from: string, request: ApiRequest, timeoutMs: number): IncomingRequest {
   const actor = from.slice(from.indexOf('/') + 1)
-  const agent = actor === 'apiserver' ? 'kube-apiserver' : actor // Other components set their upstream name through `fieldManager`.
+  // Other components set their upstream name through `fieldManager`.
+  const agent = actor === 'apiserver' ? 'kube-apiserver' : actor
   return {
     method: request.method,
     url: request.path,

@@ -86,7 +86,8 @@ const joinedBuffersMax = 64
 export function coalesceBuffers(buffers: BodyChunk): BodyChunk {
   const coalesced: Uint8Array[] = []
   for (let from = 0, to = 0; from < buffers.length; from = to) {
-    while (to < buffers.length && to - from < joinedBuffersMax && (buffers[to] as Uint8Array).length <= joinedBytesMax) to++
+    while (to < buffers.length && to - from < joinedBuffersMax && (buffers[to] as Uint8Array).length <= joinedBytesMax)
+      to++
     if (to === from) coalesced.push(buffers[to++] as Uint8Array)
     else coalesced.push(concatBytes(buffers.slice(from, to)))
   }
@@ -99,7 +100,11 @@ export function* encodeYamlList({ head, itemsField, entries, value }: ListConten
     const fields = Object.entries(head).filter(([name]) => shouldInclude(name))
     return fields.length === 0 ? '' : formatYaml(Object.fromEntries(fields))
   }
-  yield [encoder.encode(formatFields(name => name < itemsField) + (entries.length === 0 ? `${itemsField}: []\n` : `${itemsField}:\n`))]
+  yield [
+    encoder.encode(
+      formatFields(name => name < itemsField) + (entries.length === 0 ? `${itemsField}: []\n` : `${itemsField}:\n`)
+    )
+  ]
   let objects: object[] = []
   let cost = 0
   for (let index = 0; index < entries.length; index++) {

@@ -54,7 +54,8 @@ function parse(method: string, url: string): RequestTarget {
   return { path, query, resource: parseResource(method, path, query) }
 }
 
-const isTrue = (text: string | undefined): boolean => text !== undefined && text.toLowerCase() !== 'false' && text !== '0'
+const isTrue = (text: string | undefined): boolean =>
+  text !== undefined && text.toLowerCase() !== 'false' && text !== '0'
 
 /** Reads a boolean query parameter. As upstream, any value except `false` and `0` is true. */
 export const queryFlag = (query: Query, name: string): boolean => isTrue(query.get(name))
@@ -62,7 +63,8 @@ export const queryFlag = (query: Query, name: string): boolean => isTrue(query.g
 function parseResource(method: string, path: string, query: Query): ResourceRequest | undefined {
   const segments = splitPath(decode(path))
   const head = segments[0]
-  if (segments.length < 3 || (head !== 'api' && head !== 'apis') || (head === 'apis' && segments.length < 4)) return undefined
+  if (segments.length < 3 || (head !== 'api' && head !== 'apis') || (head === 'apis' && segments.length < 4))
+    return undefined
   const group = head === 'api' ? '' : (segments[1] as string)
   let at = head === 'api' ? 2 : 3
   const version = segments[at - 1] as string
@@ -71,14 +73,21 @@ function parseResource(method: string, path: string, query: Query): ResourceRequ
   let namespace = ''
   // A Namespace is itself a resource, so `status` and `finalize` after its name are its subresources.
   const afterNamespace = segments[at + 2]
-  if (segments[at] === 'namespaces' && afterNamespace !== undefined && afterNamespace !== 'status' && afterNamespace !== 'finalize') {
+  if (
+    segments[at] === 'namespaces' &&
+    afterNamespace !== undefined &&
+    afterNamespace !== 'status' &&
+    afterNamespace !== 'finalize'
+  ) {
     namespace = segments[at + 1] as string
     at += 2
   }
   const { [at]: resource = '', [at + 1]: name = '', [at + 2]: subresource = '' } = segments
   if (resource === 'namespaces' && name !== '') namespace = name
   // The target of a proxy may support methods that the API itself does not.
-  const verb = isLegacyWatch ? 'watch' : verbOf(method === 'OPTIONS' && subresource === 'proxy' ? 'GET' : method, name, query)
+  const verb = isLegacyWatch
+    ? 'watch'
+    : verbOf(method === 'OPTIONS' && subresource === 'proxy' ? 'GET' : method, name, query)
   const rest = segments.length > at + 3 ? segments.slice(at + 3).join('/') : ''
   return verb === undefined ? undefined : { verb, group, version, resource, subresource, namespace, name, rest }
 }

@@ -77,7 +77,9 @@ export interface HistoryRecord {
   /** Records the object name from the body of a create request. */
   recordName(name: string | undefined, generateName: string | undefined): void
   recordChange(change: StoredChange): void
-  recordDenial(permission: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>>): void
+  recordDenial(
+    permission: Readonly<Record<'verb' | 'group' | 'resource' | 'subresource' | 'namespace' | 'name', string>>
+  ): void
   recordGrants(rules: readonly PolicyRule[]): void
   recordFault(rule: string): void
   /** Records the start of a response that is streamed or relayed from another server. */

@@ -5,7 +5,8 @@ import { type Rejection, reject } from '../../../runtime/actor/index.js'
 import type { HttpReply } from './resource-request-and-response.js'
 
 const baseHeaders = { 'cache-control': 'no-cache, private' }
-// As upstream (endpoints/filters/warning.go), each warning is truncated if all of them together exceed this many characters.
+// As upstream (endpoints/filters/warning.go), each warning is truncated if all of them together exceed this many
+// characters.
 const warningsCharactersMax = 4096
 const warningCharactersMax = 256
 
@@ -38,12 +39,19 @@ function buildHeaders(
   warnings: readonly string[],
   filterHeaders: FilterHeaders
 ): Headers {
-  const headers: Record<string, Headers[string]> = { 'content-type': reply.contentType, ...baseHeaders, ...filterHeaders, ...reply.headers }
+  const headers: Record<string, Headers[string]> = {
+    'content-type': reply.contentType,
+    ...baseHeaders,
+    ...filterHeaders,
+    ...reply.headers
+  }
   if (warnings.length > 0) headers.warning = formatWarningHeader(warnings)
   return headers
 }
 
-/** Formats the Warning header (RFC 7234, 5.5). Like upstream's NewWarningHeader, it escapes only quotes and backslashes. */
+/**
+ * Formats the Warning header (RFC 7234, 5.5). Like upstream's NewWarningHeader, it escapes only quotes and backslashes.
+ */
 function formatWarningHeader(warnings: readonly string[]): string {
   const texts = [...new Set(warnings.flatMap(splitYamlErrors))].map(text => [
     ...text.slice(0, 2 * warningsCharactersMax + 1).replace(/\p{Cc}/gu, ' ')
@@ -63,7 +71,8 @@ function formatWarningHeader(warnings: readonly string[]): string {
 const yamlErrors = /^(?:error converting YAML to JSON: )?yaml: unmarshal errors:\n {2}/
 
 /** Each duplicate key of a YAML body gets its own warning (upstream's parseYAMLWarnings). */
-const splitYamlErrors = (text: string): readonly string[] => (yamlErrors.test(text) ? text.replace(yamlErrors, '').split('\n  ') : [text])
+const splitYamlErrors = (text: string): readonly string[] =>
+  yamlErrors.test(text) ? text.replace(yamlErrors, '').split('\n  ') : [text]
 
 /** Returns a rejection for an in-process client, with the Status as JSON in its detail. */
 export const statusRejection = (reply: HttpReply): Rejection => reject('status', new TextDecoder().decode(reply.body))

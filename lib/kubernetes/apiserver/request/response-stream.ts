@@ -28,7 +28,12 @@ export class ResponseStream {
   ): void {
     this.hasStarted = true
     const headers = responseHeadersOf(reply, warnings, filterHeaders)
-    this.#ctx.tell(this.#ctx.port(httpPort), 'begin', { id: this.#ids[0], status: reply.status, headers, ...(encoding && { encoding }) })
+    this.#ctx.tell(this.#ctx.port(httpPort), 'begin', {
+      id: this.#ids[0],
+      status: reply.status,
+      headers,
+      ...(encoding && { encoding })
+    })
   }
 
   /** Writes without waiting. If the client does not read, the HTTP port reports it as stalled. */

@@ -42,7 +42,11 @@ export function sendResponseNow(
   const reply = encodeForClient(request, result, protobuf)
   const response = responseOf(request, reply, result.warnings, filterHeaders)
   const isWhole = reply.chunks === undefined || request.method === 'HEAD'
-  ctx.tell(ctx.port(httpPort), 'respond', isWhole ? response : { ...response, body: [...iterateChunks(reply.chunks)].flat() })
+  ctx.tell(
+    ctx.port(httpPort),
+    'respond',
+    isWhole ? response : { ...response, body: [...iterateChunks(reply.chunks)].flat() }
+  )
 }
 
 /**
@@ -65,12 +69,24 @@ export function* sendResponse(
     const mayCompress = acceptsGzip(request, result)
     const sendHeaders = (bytes: number): void =>
       stream.begin(reply, warnings, filterHeaders, mayCompress && bytes > largeResponseBytes ? 'gzip' : undefined)
-    return yield* sendChunks(stream, reply.chunks as BodyChunks, first.value, mayCompress ? largeResponseBytes : -1, sendHeaders)
+    return yield* sendChunks(
+      stream,
+      reply.chunks as BodyChunks,
+      first.value,
+      mayCompress ? largeResponseBytes : -1,
+      sendHeaders
+    )
   }
   const whole = first === undefined ? response : { ...response, body: first.value }
   if (byteLengthOf(first?.value ?? [reply.body]) <= largeResponseBytes || request.method === 'HEAD')
     ctx.tell(ctx.port(httpPort), 'respond', whole)
-  else yield* ask(ctx.port(httpPort), sendTimeoutMs, 'respond', acceptsGzip(request, result) ? { ...whole, encoding: 'gzip' } : whole)
+  else
+    yield* ask(
+      ctx.port(httpPort),
+      sendTimeoutMs,
+      'respond',
+      acceptsGzip(request, result) ? { ...whole, encoding: 'gzip' } : whole
+    )
 }
 
 /**
@@ -139,12 +155,21 @@ export function* joinChunks(reply: HttpReply): Flow<HttpReply> {
 const largeResponseBytes = 128 << 10
 const sendTimeoutMs = 60_000
 
-function responseOf(request: HttpRequest, reply: HttpReply, warnings: readonly string[], filterHeaders?: FilterHeaders): HttpResponse {
+function responseOf(
+  request: HttpRequest,
+  reply: HttpReply,
+  warnings: readonly string[],
+  filterHeaders?: FilterHeaders
+): HttpResponse {
   const headers = responseHeadersOf(reply, warnings, filterHeaders)
   return { id: request.id, status: reply.status, headers, body: request.method === 'HEAD' ? emptyBody : reply.body }
 }
 
-function encodeForClient(request: HttpRequest, { reply, form }: RequestResult, protobuf: ProtobufCodec | undefined): HttpReply {
+function encodeForClient(
+  request: HttpRequest,
+  { reply, form }: RequestResult,
+  protobuf: ProtobufCodec | undefined
+): HttpReply {
   if (form === 'forwarded') return reply
   const isProtobuf = form === undefined ? prefersProtobuf(request.headers.accept) : form === 'protobuf'
   if (isProtobuf && protobuf !== undefined) return toProtobufReply(reply, protobuf)

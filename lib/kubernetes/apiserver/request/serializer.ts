@@ -89,7 +89,8 @@ export class ResponseSerializer {
   /** Encodes one object as JSON. */
   bytes(entry: CacheEntry, nowMs: number): Uint8Array {
     if (this.#isMetadataOnly(entry)) return entry.metadataBytes
-    if (this.#isLight(entry) || (this.isRaw && this.accepted.heads === true)) return excerptOf(entry.members, this.#includedFields).slice()
+    if (this.#isLight(entry) || (this.isRaw && this.accepted.heads === true))
+      return excerptOf(entry.members, this.#includedFields).slice()
     return this.isRaw ? entry.bytes : encoder.encode(writeJson(this.value(entry, nowMs)))
   }
 
@@ -104,18 +105,26 @@ export class ResponseSerializer {
     if (this.#isLight(entry)) return this.#lightEvent(type, entry, previous)
     const protobuf = this.#protobuf
     return (
-      protobuf?.event(type, this.#typeMeta, this.#protobufBody(protobuf, entry, nowMs)) ?? encodeEventLine(type, this.bytes(entry, nowMs))
+      protobuf?.event(type, this.#typeMeta, this.#protobufBody(protobuf, entry, nowMs)) ??
+      encodeEventLine(type, this.bytes(entry, nowMs))
     )
   }
 
   /** Encodes a watch event that is not about a stored object, such as a bookmark or an error. */
   syntheticEvent(type: WatchEventType, object: KindAndVersion): Uint8Array {
     const protobuf = this.#protobuf
-    return protobuf?.event(type, object, protobuf.body(object)) ?? encodeEventLine(type, encoder.encode(JSON.stringify(object)))
+    return (
+      protobuf?.event(type, object, protobuf.body(object)) ??
+      encodeEventLine(type, encoder.encode(JSON.stringify(object)))
+    )
   }
 
   /** Encodes a list in chunks. */
-  list(entries: readonly CacheEntry[], metadata: ListMeta, nowMs: number): { readonly contentType: string; readonly chunks: BodyChunks } {
+  list(
+    entries: readonly CacheEntry[],
+    metadata: ListMeta,
+    nowMs: number
+  ): { readonly contentType: string; readonly chunks: BodyChunks } {
     const content = this.#listContent(entries, metadata, nowMs)
     const protobuf = this.#protobuf
     if (protobuf?.has(content.head)) {
@@ -191,7 +200,12 @@ export class ResponseSerializer {
         const cells = kind.cellsForList?.(entries.map(entry => this.#object(entry)))
         const source = cells === undefined ? this.#tableSource() : { columns: kind.columns, cells }
         const head = { kind: 'Table', apiVersion: metaVersion, metadata, columnDefinitions: source.columns }
-        return { head, itemsField: 'rows', entries, value: entry => tableRow(source, this.#object(entry), include, nowMs, metaVersion) }
+        return {
+          head,
+          itemsField: 'rows',
+          entries,
+          value: entry => tableRow(source, this.#object(entry), include, nowMs, metaVersion)
+        }
       }
       case 'object': {
         // Upstream's lists of custom objects always have the `continue` field.
@@ -200,7 +214,13 @@ export class ResponseSerializer {
         const bytes = (entry: CacheEntry): Uint8Array => this.bytes(entry, nowMs)
         // As upstream, only the typed lists of built-in kinds omit the kind and API version of their items.
         if (includesItemTypeMeta || kind.schema !== undefined)
-          return { head, itemsField: 'items', entries, value: entry => this.#objectWithZeros(entry), json: { bytes, typeMetaBytes: 0 } }
+          return {
+            head,
+            itemsField: 'items',
+            entries,
+            value: entry => this.#objectWithZeros(entry),
+            json: { bytes, typeMetaBytes: 0 }
+          }
         // Every object's JSON starts with its `kind` and `apiVersion`, so they can be cut off by length.
         const typeMetaBytes = encoder.encode(JSON.stringify({ kind: kind.kind, apiVersion })).length
         return {
@@ -236,7 +256,14 @@ export function toAcceptedShape<T extends ApiObject>(
       return partialMetadata(object, metaVersion)
     case 'table': {
       const { resourceVersion } = object.metadata
-      return table(source, [object], resourceVersion === undefined ? {} : { resourceVersion }, include, nowMs, metaVersion)
+      return table(
+        source,
+        [object],
+        resourceVersion === undefined ? {} : { resourceVersion },
+        include,
+        nowMs,
+        metaVersion
+      )
     }
   }
 }
@@ -265,7 +292,8 @@ export function toProtobufReply(reply: HttpReply, protobuf: ProtobufCodec): Http
 /** Indents a JSON response. A response with an ETag is returned unchanged, because its bytes must match the tag. */
 export function prettyPrintReply(reply: HttpReply): HttpReply {
   const { contentType, body, chunks, headers } = reply
-  if (contentType !== jsonType || (body.length === 0 && chunks === undefined) || headers?.etag !== undefined) return reply
+  if (contentType !== jsonType || (body.length === 0 && chunks === undefined) || headers?.etag !== undefined)
+    return reply
   return { ...reply, body: emptyBody, chunks: indentChunks(chunks === undefined ? [[body]] : iterateChunks(chunks)) }
 }
 

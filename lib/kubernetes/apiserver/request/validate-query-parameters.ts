@@ -9,7 +9,11 @@ import { errors, type FieldError, field, validateFieldManager } from '../../obje
 import { isApply } from './content-negotiation.js'
 import { type Query, queryFlag, type ResourceRequest, type ResourceVerb } from './request-info.js'
 
-const optionsKindByVerb: Partial<Record<ResourceVerb, string>> = { create: 'CreateOptions', update: 'UpdateOptions', patch: 'PatchOptions' }
+const optionsKindByVerb: Partial<Record<ResourceVerb, string>> = {
+  create: 'CreateOptions',
+  update: 'UpdateOptions',
+  patch: 'PatchOptions'
+}
 
 export function checkQuery({ verb }: ResourceRequest, query: Query, contentType: string | undefined): void {
   if (verb === 'get' && queryFlag(query, 'export')) {
@@ -21,7 +25,11 @@ export function checkQuery({ verb }: ResourceRequest, query: Query, contentType:
   if (fieldErrors.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: options }, '', fieldErrors)
 }
 
-function validateWriteOptions(verb: ResourceVerb, query: Query, contentType: string | undefined): readonly FieldError[] {
+function validateWriteOptions(
+  verb: ResourceVerb,
+  query: Query,
+  contentType: string | undefined
+): readonly FieldError[] {
   const manager = query.get('fieldManager') ?? ''
   const fieldErrors = manager === '' ? [] : validateFieldManager(manager, 'fieldManager')
   if (verb !== 'patch') return fieldErrors
@@ -40,7 +48,9 @@ export function parseTimeoutMs(query: Query): number {
   const ms = goDurationMs(text)
   if (ms === undefined) {
     const problem = /\d$/.test(text) ? 'missing unit in' : 'invalid'
-    throw errors.badRequest(`invalid timeout specified in the request URL - time: ${problem} duration ${JSON.stringify(text)}`)
+    throw errors.badRequest(
+      `invalid timeout specified in the request URL - time: ${problem} duration ${JSON.stringify(text)}`
+    )
   }
   return ms > 0 ? ms : Number.POSITIVE_INFINITY
 }

@@ -14,7 +14,8 @@ const suffix = encoder.encode('}\n')
 
 export type WatchEventType = keyof typeof prefixes
 
-export const encodeEventLine = (type: WatchEventType, object: Uint8Array): Uint8Array => concatBytes([prefixes[type], object, suffix])
+export const encodeEventLine = (type: WatchEventType, object: Uint8Array): Uint8Array =>
+  concatBytes([prefixes[type], object, suffix])
 
 /** `since` is the revision of the object to which the delta applies. */
 export function encodeDeltaLine(type: WatchEventType, delta: Uint8Array, since: number): Uint8Array {

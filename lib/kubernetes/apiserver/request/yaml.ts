@@ -12,7 +12,10 @@ export function parseYaml(text: string): YamlDocument {
   const json = text.startsWith('{') && !textMayDiffer(text) ? tryParseJson(text) : undefined
   const problem = text.length > 2 * nestingMax ? checkSizeLimits(json) : undefined
   if (problem !== undefined) throw new Error(`yaml: ${problem}`)
-  const canUseJson = json !== undefined && !valueMayDiffer(json) && !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
+  const canUseJson =
+    json !== undefined &&
+    !valueMayDiffer(json) &&
+    !(mayHaveDuplicates(text, json) && findDuplicateFields(text).length > 0)
   try {
     return canUseJson ? { value: json, duplicates: undefined } : readYaml(text, 'body')
   } catch (error) {
@@ -27,7 +30,8 @@ export function parseYaml(text: string): YamlDocument {
 const ambiguousTextPattern = /[\x7f-\x9f\u2028\u2029\ufffe\uffff]|\\(?:\/|u[dD][89a-fA-F])|"[ \t\r\n]+:/
 
 /** YAML allows tabs between the braces, but not at the start of a line after the closing brace. */
-const textMayDiffer = (text: string): boolean => ambiguousTextPattern.test(text) || text.includes('\t', text.lastIndexOf('}'))
+const textMayDiffer = (text: string): boolean =>
+  ambiguousTextPattern.test(text) || text.includes('\t', text.lastIndexOf('}'))
 
 /** A quoted key of this length is within YAML's limit, even if every character is written as a six-character escape. */
 const safeKeyLengthMax = Math.floor((keyCharactersMax - 2) / 6)
@@ -36,7 +40,8 @@ const safeKeyLengthMax = Math.floor((keyCharactersMax - 2) / 6)
 function valueMayDiffer(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value === 'number' && !Number.isFinite(value)
   if (Array.isArray(value)) return value.some(valueMayDiffer)
-  for (const key in value) if (key.length > safeKeyLengthMax || valueMayDiffer((value as Record<string, unknown>)[key])) return true
+  for (const key in value)
+    if (key.length > safeKeyLengthMax || valueMayDiffer((value as Record<string, unknown>)[key])) return true
   return false
 }
 

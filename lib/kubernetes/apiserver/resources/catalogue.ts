@@ -57,7 +57,10 @@ export class Catalogue {
     this.#applyChange(added, added.map(pathOf))
   }
 
-  /** Removes kinds, so that requests for them get 404. Their objects stay in the store and reappear if the kind is added again. */
+  /**
+   * Removes kinds, so that requests for them get 404. Their objects stay in the store and reappear if the kind is added
+   * again.
+   */
   remove(kinds: readonly Kind[]): void {
     this.#applyChange(
       [],
@@ -131,7 +134,8 @@ const pathOf = ({ kind }: Pick<Resource, 'kind'>): string => `${kind.group}/${ki
 function resourceOf(kind: Kind, schemas: Schemas): Resource {
   const stored = kind.viewOf?.kind ?? kind
   return {
-    withZeros: (object, writesNulls) => (kind.schema === undefined ? withZeros(schemas, kind.schemaName, object, writesNulls) : object),
+    withZeros: (object, writesNulls) =>
+      kind.schema === undefined ? withZeros(schemas, kind.schemaName, object, writesNulls) : object,
     kind,
     apiVersion: apiVersionOf(kind),
     groupResource: { group: kind.group, resource: kind.plural },
@@ -155,7 +159,9 @@ function byPreference(a: string, b: string): number {
   return y.stage - x.stage || y.major - x.major || y.minor - x.minor
 }
 
-function rankOf(version: string): { readonly stage: number; readonly major: number; readonly minor: number } | undefined {
+function rankOf(
+  version: string
+): { readonly stage: number; readonly major: number; readonly minor: number } | undefined {
   const [, major, stage = '', minor = '0'] = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version) ?? []
   return major === undefined ? undefined : { stage: stages.indexOf(stage), major: Number(major), minor: Number(minor) }
 }

@@ -10,7 +10,10 @@ import type { TerminationStrategy } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
 import type { Resource } from './catalogue.js'
 
-/** `responseObject` is the final state to return to the client, or undefined if the response does not include the object. */
+/**
+ * `responseObject` is the final state to return to the client, or undefined if the response does not include the
+ * object.
+ */
 export type DeletionDecision =
   | { readonly kind: 'store'; readonly object: ApiObject }
   | { readonly kind: 'remove'; readonly responseObject: ApiObject | undefined }
@@ -60,22 +63,37 @@ export function deleteOptionsForAdmission(
   const { gracePeriodSeconds: requestedSeconds } = options
   const { deletionTimestamp, deletionGracePeriodSeconds: currentSeconds = 0 } = object.metadata
   if (kind.graceSeconds === undefined) return options
-  if (deletionTimestamp === undefined) return { ...options, gracePeriodSeconds: kind.graceSeconds(object, requestedSeconds) }
-  return currentSeconds > 0 && (requestedSeconds === undefined || requestedSeconds >= currentSeconds) ? undefined : options
+  if (deletionTimestamp === undefined)
+    return { ...options, gracePeriodSeconds: kind.graceSeconds(object, requestedSeconds) }
+  return currentSeconds > 0 && (requestedSeconds === undefined || requestedSeconds >= currentSeconds)
+    ? undefined
+    : options
 }
 
-/** Returns whether a marked object has neither a grace period nor finalizers. The request that marked it then also removes it. */
+/**
+ * Returns whether a marked object has neither a grace period nor finalizers. The request that marked it then also
+ * removes it.
+ */
 export const isReadyForRemoval = ({ metadata }: ApiObject): boolean =>
   metadata.deletionGracePeriodSeconds === 0 && (metadata.finalizers ?? []).length === 0
 
-function checkPreconditions({ groupResource, kind }: Resource, options: DeleteOptions, object: ApiObject, revision: number): void {
+function checkPreconditions(
+  { groupResource, kind }: Resource,
+  options: DeleteOptions,
+  object: ApiObject,
+  revision: number
+): void {
   const { uid, resourceVersion } = options.preconditions ?? {}
   const { uid: actualUid = '', name = '' } = object.metadata
   const conflict = (message: string) => errors.conflict({ group: kind.group, resource: kind.kind }, name, message)
   if (uid !== undefined && uid !== actualUid) {
     if (kind.termination !== undefined) {
       const word = kind.group !== '' && kind.gates?.has('CRDLowerCasePreconditions') ? 'precondition' : 'Precondition'
-      throw errors.conflict(groupResource, name, `${word} failed: UID in precondition: ${uid}, UID in object meta: ${actualUid}`)
+      throw errors.conflict(
+        groupResource,
+        name,
+        `${word} failed: UID in precondition: ${uid}, UID in object meta: ${actualUid}`
+      )
     }
     const message = `the UID in the precondition (${uid}) does not match the UID in record (${actualUid}). The object might have been deleted and then recreated`
     throw conflict(message)
@@ -120,7 +138,8 @@ function applyGracePeriod(
 function markAsDeleting(object: ApiObject, nowMs: number): void {
   const meta = object.metadata
   if (meta.deletionTimestamp === undefined) bumpGeneration(object)
-  if (meta.deletionTimestamp === undefined || (parseTime(meta.deletionTimestamp) ?? 0) > nowMs) meta.deletionTimestamp = formatTime(nowMs)
+  if (meta.deletionTimestamp === undefined || (parseTime(meta.deletionTimestamp) ?? 0) > nowMs)
+    meta.deletionTimestamp = formatTime(nowMs)
   meta.deletionGracePeriodSeconds = 0
 }
 
@@ -128,7 +147,12 @@ function bumpGeneration({ metadata }: ApiObject): void {
   if ((metadata.generation ?? 0) > 0) metadata.generation = (metadata.generation ?? 0) + 1
 }
 
-function startTermination(ending: TerminationStrategy, object: ApiObject, options: DeleteOptions, nowMs: number): DeletionDecision {
+function startTermination(
+  ending: TerminationStrategy,
+  object: ApiObject,
+  options: DeleteOptions,
+  nowMs: number
+): DeletionDecision {
   object.metadata.deletionTimestamp = formatTime(nowMs)
   ending.markTerminating(object, nowMs)
   const existing = object.metadata.finalizers ?? []
@@ -140,10 +164,15 @@ function startTermination(ending: TerminationStrategy, object: ApiObject, option
 }
 
 /** Records the propagation policy as a finalizer, which the garbage collector acts on. */
-function setFinalizers({ kind }: Resource, object: ApiObject, { orphanDependents, propagationPolicy }: DeleteOptions): void {
+function setFinalizers(
+  { kind }: Resource,
+  object: ApiObject,
+  { orphanDependents, propagationPolicy }: DeleteOptions
+): void {
   if (kind.ownsNothing === true) return replaceFinalizers(object, false, false)
   if (orphanDependents !== undefined) return replaceFinalizers(object, orphanDependents, false)
-  if (propagationPolicy !== undefined) return replaceFinalizers(object, propagationPolicy === 'Orphan', propagationPolicy === 'Foreground')
+  if (propagationPolicy !== undefined)
+    return replaceFinalizers(object, propagationPolicy === 'Orphan', propagationPolicy === 'Foreground')
   const first =
     object.metadata.finalizers?.find(name => name === orphanFinalizer || name === foregroundFinalizer) ??
     (kind.orphansDependents ? orphanFinalizer : undefined)

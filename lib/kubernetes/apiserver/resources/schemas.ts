@@ -19,7 +19,8 @@ interface CompiledSchemas {
   readonly validators: { get(model: string): SchemaValidator | undefined }
 }
 
-const compiledCache = new WeakMap<Uint8Array, CompiledSchemas>() // The buffer is a safe key, because bundled resources never change.
+// The buffer is a safe key, because bundled resources never change.
+const compiledCache = new WeakMap<Uint8Array, CompiledSchemas>()
 
 function loadGenerated(bytes: Uint8Array): CompiledSchemas {
   let compiled = compiledCache.get(bytes)
@@ -59,7 +60,10 @@ export class ServedSchemas {
     return this.#custom.get(name) ?? this.#generated
   }
 
-  /** Sets up a custom kind's schema, which is compiled on first use. It may refer to generated schemas, such as ObjectMeta. */
+  /**
+   * Sets up a custom kind's schema, which is compiled on first use. It may refer to generated schemas, such as
+   * ObjectMeta.
+   */
   #compileCustom(kind: Kind, readSchema: () => Schema): CompiledSchemas {
     const { schemaName } = kind
     let schema: Schema | undefined

@@ -3,7 +3,14 @@
 // The API responds to them as upstream does, which often means silently dropping a field. `kabuki up` and
 // `kabuki status` therefore report them.
 
-import { type Feature, type Gates, gatesOf, type KubernetesVersion, kubernetesVersions, versionOf } from '../../feature-gates/index.js'
+import {
+  type Feature,
+  type Gates,
+  gatesOf,
+  type KubernetesVersion,
+  kubernetesVersions,
+  versionOf
+} from '../../feature-gates/index.js'
 import { type Kind, kindsForGates } from '../../kinds/index.js'
 
 interface Release {
@@ -28,7 +35,10 @@ export class NewerFeatureTracker {
 
   /** Records a request for a resource that is not served. */
   noteResource(group: string, version: string, plural: string): void {
-    this.#note(({ kinds }) => kinds.find(kind => kind.group === group && kind.version === version && kind.plural === plural)?.kind)
+    this.#note(
+      ({ kinds }) =>
+        kinds.find(kind => kind.group === group && kind.version === version && kind.plural === plural)?.kind
+    )
   }
 
   #note(nameIn: (release: Release) => string | undefined): void {

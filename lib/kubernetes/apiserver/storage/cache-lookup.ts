@@ -12,14 +12,24 @@ import { freshTimeoutMs } from './watch-cache/reflector.js'
  * Returns the entry, or undefined if it does not exist. The cache may lag behind a recent create, so a miss is retried
  * after the cache has caught up.
  */
-export function* findEntry(reader: CacheReader, kind: Kind, name: string, namespace?: string): Flow<CacheEntry | undefined> {
+export function* findEntry(
+  reader: CacheReader,
+  kind: Kind,
+  name: string,
+  namespace?: string
+): Flow<CacheEntry | undefined> {
   const entry = cachedEntry(reader, kind, name, namespace)
   if (entry !== undefined) return entry
   yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   return cachedEntry(reader, kind, name, namespace)
 }
 
-export function cachedEntry({ cache }: CacheReader, kind: Kind, name: string, namespace?: string): CacheEntry | undefined {
+export function cachedEntry(
+  { cache }: CacheReader,
+  kind: Kind,
+  name: string,
+  namespace?: string
+): CacheEntry | undefined {
   const cacher = cache.cacherOf(kind)
   return cacher.get(namespace === undefined ? cacher.prefix + name : `${cacher.prefix}${namespace}/${name}`)
 }
@@ -29,7 +39,11 @@ export function entriesOf({ cache }: CacheReader, kind: Kind, namespace?: string
   const cacher = cache.cacherOf(kind)
   if (cacher.size === 0) return noEntries
   const entries: CacheEntry[] = []
-  cacher.visit(namespace === undefined ? cacher.prefix : `${cacher.prefix}${namespace}/`, '', entry => void entries.push(entry))
+  cacher.visit(
+    namespace === undefined ? cacher.prefix : `${cacher.prefix}${namespace}/`,
+    '',
+    entry => void entries.push(entry)
+  )
   return entries
 }
 
@@ -48,7 +62,9 @@ export function findDefaultName(reader: CacheReader, kind: Kind, annotations: re
     .filter(({ metadata }) => annotations.some(name => getOwn(metadata.annotations, name) === 'true'))
   const timeOf = ({ metadata }: ApiObject): string => metadata.creationTimestamp ?? ''
   const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? ''
-  const [first] = marked.sort((a, b) => (timeOf(a) === timeOf(b) ? (nameOf(a) < nameOf(b) ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1))
+  const [first] = marked.sort((a, b) =>
+    timeOf(a) === timeOf(b) ? (nameOf(a) < nameOf(b) ? -1 : 1) : timeOf(a) > timeOf(b) ? -1 : 1
+  )
   return first?.metadata.name
 }
 

@@ -15,7 +15,9 @@ export const eventsMaxDefault = 100_000
 /** The share of the limit that is kept. Finding the oldest events needs a full sort, so many are removed at once. */
 const retainedFraction = 0.95
 const expiredPerRound = 5_000
-/** This exceeds the number of concurrent writes of a component, so that Events are deleted faster than they are created. */
+/**
+ * This exceeds the number of concurrent writes of a component, so that Events are deleted faster than they are created.
+ */
 const concurrentDeletesMax = 128
 const deleteTimeoutMs = 10_000
 
@@ -99,8 +101,14 @@ export class EventExpiry {
 
 /** Returns the time of an Event's last write, according to its own timestamps. */
 function lastTimeMs(object: ApiObject): number {
-  const event = object as ApiObject & { lastTimestamp?: string; eventTime?: string; series?: { lastObservedTime?: string } }
+  const event = object as ApiObject & {
+    lastTimestamp?: string
+    eventTime?: string
+    series?: { lastObservedTime?: string }
+  }
   const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.metadata.creationTimestamp]
-  const parsedTimes = times.map(time => (time === undefined ? undefined : parseTime(time))).filter(time => time !== undefined)
+  const parsedTimes = times
+    .map(time => (time === undefined ? undefined : parseTime(time)))
+    .filter(time => time !== undefined)
   return parsedTimes.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...parsedTimes)
 }

@@ -23,7 +23,8 @@ interface WaitQueue {
 
 export class KeyedQueue {
   readonly #ctx: ServerContext
-  readonly #queues = new Map<string, WaitQueue>() // Empty queues are kept, because the next holder needs the last written revision.
+  /** Empty queues are kept, because the next holder needs the last written revision. */
+  readonly #queues = new Map<string, WaitQueue>()
   #lastId = 0
 
   constructor(ctx: ServerContext) {

@@ -8,7 +8,10 @@ import type { RevisionAges } from './revision-ages.js'
 import type { StoreClient } from './store-client.js'
 import type { WatchCache } from './watch-cache/watch-cache.js'
 
-/** Read access to the watch cache, which may lag slightly behind the store. `ctx` lets the reader wait for the cache to catch up. */
+/**
+ * Read access to the watch cache, which may lag slightly behind the store. `ctx` lets the reader wait for the cache to
+ * catch up.
+ */
 export interface CacheReader {
   readonly ctx: ServerContext
   readonly catalogue: Catalogue

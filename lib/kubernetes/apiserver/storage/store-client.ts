@@ -29,7 +29,17 @@ import type { EncryptionTransformer } from './encryption/encryption-transformer.
 
 /** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
-  ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
+  ...[
+    'compacted',
+    'future revision',
+    'no space',
+    'over quota',
+    'corrupt',
+    'invalid',
+    'unknown message',
+    'denied',
+    'restored'
+  ],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
@@ -39,7 +49,9 @@ const nonRetryableCodes = new Set([
  */
 const attemptTimeoutMs = 1_000
 const attemptTimeoutMsMax = 8_000
-/** A transaction that cannot be resent fails when its attempt times out, so it waits as long as a request in etcd does. */
+/**
+ * A transaction that cannot be resent fails when its attempt times out, so it waits as long as a request in etcd does.
+ */
 const onlyAttemptTimeoutMs = 7_000
 const retryDelayMs = 10
 const retryDelayMsMax = 200
@@ -85,7 +97,12 @@ export class StoreClient {
   #isDiscovering = false
   readonly #avoidedUntilMs = new Map<StoreRef, number>() // The time until which each member is avoided.
 
-  constructor(stores: readonly StoreRef[], ctx: StoreClientContext, find?: FindStores, transformer?: EncryptionTransformer) {
+  constructor(
+    stores: readonly StoreRef[],
+    ctx: StoreClientContext,
+    find?: FindStores,
+    transformer?: EncryptionTransformer
+  ) {
     this.#transformer = transformer
     this.#stores = stores
     this.#ctx = ctx
@@ -131,11 +148,16 @@ export class StoreClient {
     this.#currentIndex = Math.max(0, found.indexOf(current))
   }
 
-  /** Returns one page, which may have fewer keys than the limit. Throws a StatusError if an object cannot be decrypted. */
+  /**
+   * Returns one page, which may have fewer keys than the limit. Throws a StatusError if an object cannot be decrypted.
+   */
   *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeResponse>> {
     const read = yield* this.rawRange(query, deadlineMs)
     return read.ok
-      ? { ok: true, value: { ...read.value, kvs: yield* this.#decryptOrThrow(read.value.kvs, query.end !== undefined) } }
+      ? {
+          ok: true,
+          value: { ...read.value, kvs: yield* this.#decryptOrThrow(read.value.kvs, query.end !== undefined) }
+        }
       : read
   }
 
@@ -160,7 +182,10 @@ export class StoreClient {
     return end === 'done' ? kvs : end
   }
 
-  /** Reads a range at a revision, and skips values that cannot be decrypted. `timeoutMs` applies to each page separately. */
+  /**
+   * Reads a range at a revision, and skips values that cannot be decrypted. `timeoutMs` applies to each page
+   * separately.
+   */
   *readPages(
     range: KeyRange,
     revision: number,
@@ -168,7 +193,10 @@ export class StoreClient {
     onPage: (page: readonly StoreKeyValue[]) => void
   ): Flow<'done' | 'compacted' | 'failed'> {
     for (let { key } = range; ; ) {
-      const page = yield* this.rawRange({ key, end: range.end, revision, limit: pageKeys, packed: true }, this.#ctx.nowMs + timeoutMs)
+      const page = yield* this.rawRange(
+        { key, end: range.end, revision, limit: pageKeys, packed: true },
+        this.#ctx.nowMs + timeoutMs
+      )
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
       onPage(this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decryptValues(page.value.kvs))
       const last = page.value.kvs.at(-1)
@@ -187,7 +215,8 @@ export class StoreClient {
     if (transformer === undefined) return received
     const kvs = received.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
     const decrypted = yield* transformer.decryptValues(kvs)
-    for (const { events } of received) for (const { type, kv } of events) if (type === 'delete') transformer.forget(kv.key)
+    for (const { events } of received)
+      for (const { type, kv } of events) if (type === 'delete') transformer.forget(kv.key)
     if (decrypted === kvs) return received
     const byKv = new Map(decrypted.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
     const decryptedEvent = (event: StoreEvent): readonly StoreEvent[] => {
@@ -218,7 +247,10 @@ export class StoreClient {
       if (outcome.ok) {
         const { succeeded, revision, leader } = outcome.value
         if (leader !== undefined) this.#switchToLeader(leader)
-        return { outcome: { ok: true, value: { succeeded, revision, results: yield* this.#decryptResults(outcome.value) } }, uncertain }
+        return {
+          outcome: { ok: true, value: { succeeded, revision, results: yield* this.#decryptResults(outcome.value) } },
+          uncertain
+        }
       }
       uncertain ||= !outcome.error.definite
       if (nonRetryableCodes.has(outcome.error.code)) return { outcome, uncertain }
@@ -232,7 +264,9 @@ export class StoreClient {
     if (!results.some(result => result.type === 'range' && result.kvs.length > 0)) return results
     const decryptedResults: StoreOpResult[] = []
     for (const result of results)
-      decryptedResults.push(result.type === 'range' ? { ...result, kvs: yield* this.#decryptOrThrow(result.kvs, false) } : result)
+      decryptedResults.push(
+        result.type === 'range' ? { ...result, kvs: yield* this.#decryptOrThrow(result.kvs, false) } : result
+      )
     return decryptedResults
   }
 
@@ -263,12 +297,15 @@ export class StoreClient {
   *#backOff(tries: number, deadlineMs: number): Flow<boolean> {
     if (this.#ctx.nowMs >= deadlineMs) return false
     const rounds = Math.floor(tries / this.#stores.length)
-    if (tries % this.#stores.length === 0) yield* sleep('real', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
+    if (tries % this.#stores.length === 0)
+      yield* sleep('real', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
     return this.#ctx.nowMs < deadlineMs
   }
 }
 
-/** Compresses a large value before it is sent, because it is copied to every member and comes back through the watch. */
+/**
+ * Compresses a large value before it is sent, because it is copied to every member and comes back through the watch.
+ */
 function packedOp(op: StoreOp): StoreOp {
   if (op.type !== 'put') return op
   const value = packValue(op.value)

@@ -23,7 +23,13 @@ export function* admitConnection(
   const { kind = '' } = call.resource.kind.subresources.find(({ name }) => name === call.target.subresource) ?? {}
   const object = { kind, apiVersion: 'v1', ...optionsOf(call, incoming) }
   const originalJson = writeJson(object)
-  yield* registry.admission.admitAndValidate({ operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
+  yield* registry.admission.admitAndValidate({
+    operation: 'CONNECT',
+    call,
+    object: object as ApiObject,
+    old: undefined,
+    dryRun: false
+  })
   if (registry.gates.has('AuthorizePodWebsocketUpgradeCreatePermission')) yield* requireCreate(registry, call, incoming)
   if (writeJson(object) === originalJson) return [call, incoming]
   const url = urlOf(call, incoming, object)
@@ -33,7 +39,10 @@ export function* admitConnection(
   ]
 }
 
-/** Requires the `create` permission. A WebSocket starts with a GET, but read permission must not give access to a pod's containers. */
+/**
+ * Requires the `create` permission. A WebSocket starts with a GET, but read permission must not give access to a pod's
+ * containers.
+ */
 function* requireCreate(
   { authorization }: Registry,
   { user, target, resource }: ResourceCall,

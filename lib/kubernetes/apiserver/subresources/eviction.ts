@@ -59,12 +59,23 @@ export function* evict(registry: Registry, call: ResourceCall): Flow<HttpReply> 
       return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
     } catch (error) {
       // Retry on a conflict. The pod changed during the check, and may have become ready.
-      if (hasVersionPrecondition || tries === triesMax || !(error instanceof StatusError) || error.reason !== 'Conflict') throw error
+      if (
+        hasVersionPrecondition ||
+        tries === triesMax ||
+        !(error instanceof StatusError) ||
+        error.reason !== 'Conflict'
+      )
+        throw error
     }
   }
 }
 
-function* tryEvict(registry: Registry, call: ResourceCall, options: DeleteOptions, hasVersionPrecondition: boolean): Flow<void> {
+function* tryEvict(
+  registry: Registry,
+  call: ResourceCall,
+  options: DeleteOptions,
+  hasVersionPrecondition: boolean
+): Flow<void> {
   const isDryRun = (options.dryRun ?? []).length > 0
   const entry = yield* readEntry(registry, call, keyOf(call.resource, call.target.namespace, call.target.name))
   if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
@@ -72,7 +83,9 @@ function* tryEvict(registry: Registry, call: ResourceCall, options: DeleteOption
   const isCharged = isSubjectToBudget(pod) && (yield* chargeBudget(registry, call, pod, isDryRun))
   // An unready pod is evicted without decrementing the budget, so the delete must fail if the pod has changed since.
   const skipsVersionCheck = isCharged || hasVersionPrecondition || isFinishedOrTerminating(pod)
-  const preconditions = skipsVersionCheck ? options.preconditions : { ...options.preconditions, resourceVersion: String(entry.revision) }
+  const preconditions = skipsVersionCheck
+    ? options.preconditions
+    : { ...options.preconditions, resourceVersion: String(entry.revision) }
   const guardedOptions: DeleteOptions = preconditions === undefined ? options : { ...options, preconditions }
   const revision = isDryRun ? undefined : yield* setDisruptionTarget(registry, call, guardedOptions)
   // Our own status update changed the resource version, so the precondition must use the new one.
@@ -80,7 +93,11 @@ function* tryEvict(registry: Registry, call: ResourceCall, options: DeleteOption
   const finalOptions = needsNewVersion
     ? { ...guardedOptions, preconditions: { ...guardedOptions.preconditions, resourceVersion: String(revision) } }
     : guardedOptions
-  const removed = yield* removeAdmitted(registry, { ...call, target: { ...call.target, subresource: '' }, isEviction: true }, finalOptions)
+  const removed = yield* removeAdmitted(
+    registry,
+    { ...call, target: { ...call.target, subresource: '' }, isEviction: true },
+    finalOptions
+  )
   if (removed === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
 }
 
@@ -90,14 +107,23 @@ const isFinishedOrTerminating = ({ metadata, status }: Pod): boolean =>
 const isSubjectToBudget = (pod: Pod): boolean => !isFinishedOrTerminating(pod) && pod.status?.phase !== 'Pending'
 
 /** Adds the DisruptionTarget condition to the pod, and returns the pod's new revision. */
-function* setDisruptionTarget(registry: Registry, call: ResourceCall, { preconditions }: DeleteOptions): Flow<number | undefined> {
+function* setDisruptionTarget(
+  registry: Registry,
+  call: ResourceCall,
+  { preconditions }: DeleteOptions
+): Flow<number | undefined> {
   const { clusterMs } = registry.ctx
   // biome-ignore lint/correctness/useYield: a decision may wait; this one need not.
   const changed = yield* guaranteedUpdate(registry, call, false, function* (current) {
     const pod = current.object as Pod
     const problem = preconditionFailure(current, preconditions?.uid, preconditions?.resourceVersion)
     if (problem !== undefined) throw errors.conflict(call.resource.groupResource, call.target.name, problem)
-    const condition = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', message: 'Eviction API: evicting' }
+    const condition = {
+      type: 'DisruptionTarget',
+      status: 'True',
+      reason: 'EvictionByEvictionAPI',
+      message: 'Eviction API: evicting'
+    }
     pod.status = { ...pod.status, conditions: [...setCondition(pod.status?.conditions, condition, clusterMs)] }
     return { kind: 'store', object: pod }
   })
@@ -119,16 +145,26 @@ function* chargeBudget(registry: Registry, call: ResourceCall, pod: Pod, isDryRu
   if (budget === undefined) return true
   if (budgets.length > 1) {
     if (!isDryRun) recordRefusedEviction(registry.ctx, pod, budgets)
-    throw errors.unclassified('This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
+    throw errors.unclassified(
+      'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.'
+    )
   }
   const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {}
   const isReady = isConditionTrue(pod.status?.conditions, 'Ready')
   const protectsUnreadyPods =
-    budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow' && (currentHealthy < desiredHealthy || desiredHealthy === 0)
+    budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow' &&
+    (currentHealthy < desiredHealthy || desiredHealthy === 0)
   if (!isReady && !protectsUnreadyPods) return false
   const resource = registry.catalogue.of(podDisruptionBudgetKind)
-  const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' } // biome-ignore format: one thought
-  const budgetCall: ResourceCall = { ...call, resource, cacher: registry.cache.cacherOf(resource.stored), target, agent: 'kube-apiserver' }
+  // biome-ignore format: one thought
+  const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' }
+  const budgetCall: ResourceCall = {
+    ...call,
+    resource,
+    cacher: registry.cache.cacherOf(resource.stored),
+    target,
+    agent: 'kube-apiserver'
+  }
   yield* guaranteedUpdate(registry, budgetCall, isDryRun, function* ({ object, revision }) {
     const current = object as PodDisruptionBudget
     const problem = checkBudget(registry, current)
@@ -140,7 +176,12 @@ function* chargeBudget(registry: Registry, call: ResourceCall, pod: Pod, isDryRu
   return true
 }
 
-function* decideCharge(registry: Registry, call: ResourceCall, budget: PodDisruptionBudget, podName: string): Flow<UpdateDecision> {
+function* decideCharge(
+  registry: Registry,
+  call: ResourceCall,
+  budget: PodDisruptionBudget,
+  podName: string
+): Flow<UpdateDecision> {
   const object = decrementBudget(cloneJson(budget), podName, registry.ctx.clusterMs)
   yield* trackFieldsOnUpdate(registry, call, object, budget)
   return { kind: 'store', object }
@@ -152,7 +193,10 @@ function checkBudget({ gates }: Registry, { metadata, status }: PodDisruptionBud
   const notAllowedMessage = `The disruption budget ${name} does not allow evicting pods currently`
   const forbidden = (text: string, cause = text): StatusError => {
     const error = errors.forbidden({ group: 'policy', resource: 'poddisruptionbudget' }, name, text)
-    const details = { ...error.status.details, causes: [{ reason: 'DisruptionBudget', message: `${notAllowedMessage}: ${cause}` }] }
+    const details = {
+      ...error.status.details,
+      causes: [{ reason: 'DisruptionBudget', message: `${notAllowedMessage}: ${cause}` }]
+    }
     return gates.has('EvictionForbiddenCauses') ? new StatusError({ ...error.status, details }) : error
   }
   if (status === undefined || (status.observedGeneration ?? 0) < generation) {
@@ -171,9 +215,14 @@ function checkBudget({ gates }: Registry, { metadata, status }: PodDisruptionBud
   if (!gates.has('EvictionExplainsBudget')) return errors.disruptionBudget(shortage, 0)
   const { reason = '', message } =
     status.conditions?.find(condition => condition.type === 'DisruptionAllowed' && condition.status === 'False') ?? {}
-  if (message && reason === 'SyncFailed') return errors.disruptionBudget(`${notAllowedMessage} because it failed sync: ${message}`, 0)
+  if (message && reason === 'SyncFailed')
+    return errors.disruptionBudget(`${notAllowedMessage} because it failed sync: ${message}`, 0)
   return errors.disruptionBudget(
-    currentHealthy <= desiredHealthy ? shortage : message ? `${notAllowedMessage} (${reason}): ${message}` : notAllowedMessage,
+    currentHealthy <= desiredHealthy
+      ? shortage
+      : message
+        ? `${notAllowedMessage} (${reason}): ${message}`
+        : notAllowedMessage,
     0
   )
 }
@@ -183,7 +232,8 @@ function decrementBudget(budget: PodDisruptionBudget, podName: string, nowMs: nu
   const status = budget.status as NonNullable<PodDisruptionBudget['status']>
   const disruptionsAllowed = status.disruptionsAllowed - 1
   const exhaustedCondition = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' }
-  const conditions = disruptionsAllowed > 0 ? status.conditions : [...setCondition(status.conditions, exhaustedCondition, nowMs)]
+  const conditions =
+    disruptionsAllowed > 0 ? status.conditions : [...setCondition(status.conditions, exhaustedCondition, nowMs)]
   return {
     ...budget,
     status: {

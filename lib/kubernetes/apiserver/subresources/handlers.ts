@@ -35,7 +35,11 @@ export type SubresourceHandler =
   | { readonly stream: (registry: SubresourceRegistry, call: ResourceCall, channel: LogChannel) => Flow<void> }
   /** Forwards the method, query, headers and body to another server. */
   | {
-      readonly forward: (registry: SubresourceRegistry, call: ResourceCall, incoming: IncomingRequest) => Flow<HttpReply>
+      readonly forward: (
+        registry: SubresourceRegistry,
+        call: ResourceCall,
+        incoming: IncomingRequest
+      ) => Flow<HttpReply>
       readonly connect: RouteResolver
     }
   /** Relays the whole request, and the connection that follows it, to another server. */
@@ -46,12 +50,20 @@ export interface RoutedCall extends ResourceCall {
   readonly handler: SubresourceHandler | undefined
 }
 
-type RouteResolver = (registry: SubresourceRegistry, call: ResourceCall, incoming: IncomingRequest) => Flow<RelayRoute | StubbedExec>
+type RouteResolver = (
+  registry: SubresourceRegistry,
+  call: ResourceCall,
+  incoming: IncomingRequest
+) => Flow<RelayRoute | StubbedExec>
 
-/** Returns the function that resolves where to relay a connection, or undefined if the request expects an ordinary response. */
+/**
+ * Returns the function that resolves where to relay a connection, or undefined if the request expects an ordinary
+ * response.
+ */
 export function routeResolverOf({ handler }: RoutedCall, { headers }: IncomingRequest): RouteResolver | undefined {
   if (handler === undefined) return undefined
-  const resolveRoute = 'route' in handler ? handler.route : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
+  const resolveRoute =
+    'route' in handler ? handler.route : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
   if (resolveRoute === undefined) return undefined
   return function* (registry, call, incoming) {
     return yield* resolveRoute(registry, ...(yield* admitConnection(registry, call, incoming)))

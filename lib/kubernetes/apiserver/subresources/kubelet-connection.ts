@@ -31,15 +31,21 @@ const responseTimeoutMs = 30_000
  * Returns whether the node's kubelet can be reached only over HTTPS. A simulated world has no certificates, and
  * therefore no such nodes.
  */
-export const isExternalNode = ({ ctx, kubeletClient }: Pick<EgressContext, 'ctx' | 'kubeletClient'>, name: string): boolean =>
-  kubeletClient !== undefined && !(isKabukiNodeName(name) && memberOf(name) === memberOf(ctx.self))
+export const isExternalNode = (
+  { ctx, kubeletClient }: Pick<EgressContext, 'ctx' | 'kubeletClient'>,
+  name: string
+): boolean => kubeletClient !== undefined && !(isKabukiNodeName(name) && memberOf(name) === memberOf(ctx.self))
 
-/** Returns the route to a node's kubelet. Throws an API error if the node has no kubelet server or reports a disallowed address. */
+/**
+ * Returns the route to a node's kubelet. Throws an API error if the node has no kubelet server or reports a disallowed
+ * address.
+ */
 export function kubeletRouteOf(egress: EgressContext, name: string): Omit<RelayRoute, 'path'> {
   const node = getCachedCoreObject<Node>(egress, 'nodes', '', name)
   if (node === undefined) throw errors.notFound({ group: '', resource: 'nodes' }, name)
   const { addresses = [], daemonEndpoints } = node.status ?? {}
-  const { address = '' } = addresses.find(({ type }) => type === 'InternalIP') ?? addresses.find(({ type }) => type === 'ExternalIP') ?? {}
+  const { address = '' } =
+    addresses.find(({ type }) => type === 'InternalIP') ?? addresses.find(({ type }) => type === 'ExternalIP') ?? {}
   const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0
   if (port === 0)
     throw errors.serviceUnavailable(
@@ -47,13 +53,17 @@ export function kubeletRouteOf(egress: EgressContext, name: string): Omit<RelayR
     )
   const { kubeletClient } = egress
   const problem = validateNodeAddress(address, kubeletClient?.isAdvertised !== true)
-  if (problem !== undefined) throw errors.serviceUnavailable(`node ${name} ${problem}: start its kubelet with --node-ip`)
+  if (problem !== undefined)
+    throw errors.serviceUnavailable(`node ${name} ${problem}: start its kubelet with --node-ip`)
   // Addresses of the host machine are allowed, because a kubelet may run on it too.
   const destination = { scheme: 'https', address, port, allowsHost: true } as const
   return kubeletClient === undefined ? destination : { ...destination, trust: trustOf(kubeletClient, name, address) }
 }
 
-/** Returns an error message if the address must not be dialled. Host names are rejected, because they could resolve to any address. */
+/**
+ * Returns an error message if the address must not be dialled. Host names are rejected, because they could resolve to
+ * any address.
+ */
 function validateNodeAddress(address: string, allowsLoopback: boolean): string | undefined {
   const ip = parseIp(address)
   if (ip === undefined) return 'has no IP address'
@@ -69,14 +79,22 @@ function validateNodeAddress(address: string, allowsLoopback: boolean): string |
 function trustOf({ caPem, certPem, keyPem, isAdvertised }: KubeletAccess, name: string, address: string): TlsTrust {
   const client = { certPem, keyPem }
   if (isKabukiNodeName(name)) return { serverName: kubeletServerName, commonNames: [kubeletServerName], caPem, client }
-  return { serverName: address, commonNames: [`system:node:${name}`, ...(isAdvertised === true ? [] : [kubeletServerName])], caPem, client }
+  return {
+    serverName: address,
+    commonNames: [`system:node:${name}`, ...(isAdvertised === true ? [] : [kubeletServerName])],
+    caPem,
+    client
+  }
 }
 
 /**
  * Returns the headers to relay. Credentials and impersonation headers are removed, because this server has already
  * authenticated the user.
  */
-export const relayHeaders = (incoming: IncomingRequest, { address, port }: Pick<RelayRoute, 'address' | 'port'>): OutgoingHeaders => ({
+export const relayHeaders = (
+  incoming: IncomingRequest,
+  { address, port }: Pick<RelayRoute, 'address' | 'port'>
+): OutgoingHeaders => ({
   ...endToEndHeaders(incoming, name => name === 'authorization' || name.startsWith('impersonate-')),
   host: joinHostPort(address, port)
 })
@@ -84,7 +102,13 @@ export const relayHeaders = (incoming: IncomingRequest, { address, port }: Pick<
 /** Relays the request along the route. Throws a `StatusError` only if no response has been sent to the client yet. */
 export function* relay(egress: EgressContext, incoming: IncomingRequest, id: number, route: RelayRoute): Flow<void> {
   const { method, body } = incoming
-  const { status, withheld } = yield* sendRelay(egress, { ...route, id, method, body, headers: relayHeaders(incoming, route) })
+  const { status, withheld } = yield* sendRelay(egress, {
+    ...route,
+    id,
+    method,
+    body,
+    headers: relayHeaders(incoming, route)
+  })
   if (withheld !== undefined) throw errors.internalError(`invalid upgrade response: status code ${status}`)
 }
 
@@ -92,8 +116,15 @@ export function* relay(egress: EgressContext, incoming: IncomingRequest, id: num
  * Throws a `StatusError` if the server cannot be reached. `advice` is appended to the message if its certificate fails
  * verification.
  */
-export function* sendRelay({ ctx }: EgressContext, request: Omit<HttpRelayRequest, 'timeoutMs'>, advice = ''): Flow<HttpRelayResult> {
-  const relayed = yield* ask(ctx.port(httpPort), responseTimeoutMs + 1000, 'relay', { ...request, timeoutMs: responseTimeoutMs })
+export function* sendRelay(
+  { ctx }: EgressContext,
+  request: Omit<HttpRelayRequest, 'timeoutMs'>,
+  advice = ''
+): Flow<HttpRelayResult> {
+  const relayed = yield* ask(ctx.port(httpPort), responseTimeoutMs + 1000, 'relay', {
+    ...request,
+    timeoutMs: responseTimeoutMs
+  })
   if (relayed.ok) return relayed.value
   const { code, detail } = relayed.error
   const messagesByCode: Readonly<Record<string, string>> = {

@@ -1,4 +1,5 @@
-// Parses and validates the options of a pods/log request (upstream's ValidatePodLogOptions, and LogLocation in core/pod).
+// Parses and validates the options of a pods/log request (upstream's ValidatePodLogOptions, and LogLocation in
+// core/pod).
 
 import type { LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -17,7 +18,8 @@ export function parseLogOptions({ query, target }: ResourceCall): LogOptions {
   const sinceTime = parseSinceTime(query)
   if (tailLines !== undefined && tailLines < 0)
     fieldErrors.push(field.invalid('tailLines', tailLines, 'must be greater than or equal to 0'))
-  if (limitBytes !== undefined && limitBytes < 1) fieldErrors.push(field.invalid('limitBytes', limitBytes, 'must be greater than 0'))
+  if (limitBytes !== undefined && limitBytes < 1)
+    fieldErrors.push(field.invalid('limitBytes', limitBytes, 'must be greater than 0'))
   if (sinceSeconds !== undefined && sinceTime !== undefined) {
     fieldErrors.push(field.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'))
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
@@ -42,14 +44,17 @@ function parseSinceTime(query: Query): string | undefined {
   const text = query.get('sinceTime')
   if (text === undefined || text === '' || text === 'null') return undefined
   if (parseTime(text) === undefined) {
-    throw errors.badRequest(`parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00": it is not of that form`)
+    throw errors.badRequest(
+      `parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00": it is not of that form`
+    )
   }
   return text
 }
 
 /** Returns the name of the requested container. The request must specify one if the pod has several. */
 export function resolveContainerName({ metadata, spec }: Pod, requested: string): string {
-  const names = (containers: readonly { readonly name: string }[] | undefined): string[] => (containers ?? []).map(({ name }) => name)
+  const names = (containers: readonly { readonly name: string }[] | undefined): string[] =>
+    (containers ?? []).map(({ name }) => name)
   const main = names(spec.containers)
   const init = names(spec.initContainers)
   const pod = metadata.name ?? ''
@@ -61,5 +66,7 @@ export function resolveContainerName({ metadata, spec }: Pod, requested: string)
   }
   if (main.length === 1) return main[0] as string
   const orInit = init.length > 0 ? ` or one of the init containers: [${init.join(' ')}]` : ''
-  throw errors.badRequest(`a container name must be specified for pod ${pod}, choose one of: [${main.join(' ')}]${orInit}`)
+  throw errors.badRequest(
+    `a container name must be specified for pod ${pod}, choose one of: [${main.join(' ')}]${orInit}`
+  )
 }

@@ -1,4 +1,5 @@
-// Serves pods/log by proxying the log from the kubelet of the pod's node. It uses actor messages, or HTTPS for an external node.
+// Serves pods/log by proxying the log from the kubelet of the pod's node. It uses actor messages, or HTTPS for an
+// external node.
 
 import type { OutgoingHeaders } from '../../../io/sockets/index.js'
 import { type Failure, type Flow, open } from '../../../runtime/actor/index.js'
@@ -65,15 +66,32 @@ export function* servePodLogs(registry: Registry, call: ResourceCall, channel: L
 const rejectionCodeByStatus: Readonly<Record<number, KubeletRejection>> = { 400: 'bad request', 404: 'not found' }
 const alwaysVerifiedHint = '; kabuki verifies a kubelet also with insecureSkipTLSVerifyBackend'
 
-function* relayLog(registry: Registry, call: ResourceCall, node: string, request: LogRequest, { direct }: LogChannel): Flow<void> {
+function* relayLog(
+  registry: Registry,
+  call: ResourceCall,
+  node: string,
+  request: LogRequest,
+  { direct }: LogChannel
+): Flow<void> {
   const kubelet = kubeletRouteOf(registry, node)
   if (direct === undefined) throw errors.badRequest(`node ${node} runs elsewhere: ask for its logs over HTTPS`)
   const { namespace, pod, container, ...options } = request
-  const query = Object.entries(options).flatMap(([name, value]) => (value === false ? [] : `${name}=${encodeURIComponent(value)}`))
+  const query = Object.entries(options).flatMap(([name, value]) =>
+    value === false ? [] : `${name}=${encodeURIComponent(value)}`
+  )
   const path = `/containerLogs/${namespace}/${pod}/${container}?${query.join('&')}`
-  const httpRequest = { method: 'GET', path, headers: { host: joinHostPort(kubelet.address, kubelet.port) }, body: new Uint8Array(0) }
+  const httpRequest = {
+    method: 'GET',
+    path,
+    headers: { host: joinHostPort(kubelet.address, kubelet.port) },
+    body: new Uint8Array(0)
+  }
   const advice = queryFlag(call.query, 'insecureSkipTLSVerifyBackend') ? alwaysVerifiedHint : ''
-  const { status, withheld } = yield* sendRelay(registry, { ...kubelet, ...httpRequest, id: direct.id, bodyUnder: direct.head() }, advice)
+  const { status, withheld } = yield* sendRelay(
+    registry,
+    { ...kubelet, ...httpRequest, id: direct.id, bodyUnder: direct.head() },
+    advice
+  )
   if (withheld === undefined) return direct.onStarted()
   const [code, detail] = [rejectionCodeByStatus[status], withheld.trim()]
   if (code !== undefined) throw kubeletLogError({ code, detail, definite: true }, pod, node)
@@ -96,6 +114,8 @@ export function kubeletLogError({ code, detail }: Failure, pod: string, node: st
     case 'not supported':
       return errors.serviceUnavailable(detail)
     default:
-      return errors.internalError(`the kubelet of node ${node} does not answer: ${formatStoreFailure({ code, detail, definite: false })}`)
+      return errors.internalError(
+        `the kubelet of node ${node} does not answer: ${formatStoreFailure({ code, detail, definite: false })}`
+      )
   }
 }

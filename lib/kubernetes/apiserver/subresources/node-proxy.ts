@@ -13,7 +13,11 @@ import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 const nodeNamePattern = /^(?:https:)?([^:]+)(?::(\d*))?$/
 const proxyUrlPattern = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
-export function* proxyNode(registry: Registry, { target, deadlineMs }: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
+export function* proxyNode(
+  registry: Registry,
+  { target, deadlineMs }: ResourceCall,
+  { url }: IncomingRequest
+): Flow<RelayRoute> {
   yield* awaitRevision(registry, '', deadlineMs)
   const [, name = '', port = ''] = nodeNamePattern.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)

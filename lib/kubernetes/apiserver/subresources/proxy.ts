@@ -5,7 +5,13 @@
 // Responses are buffered in full so that their links can be rewritten. An upgraded connection is relayed directly
 // instead.
 
-import { cidrContains, clusterPodRange, endToEndHeaders, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
+import {
+  cidrContains,
+  clusterPodRange,
+  endToEndHeaders,
+  type FetchResponse,
+  socketsPort
+} from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { decodeUtf8, joinHostPort, parseIp } from '../../../runtime/std/index.js'
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
@@ -32,7 +38,8 @@ export function* proxy(registry: Registry, call: ResourceCall, incoming: Incomin
   const { method, url, body } = incoming
   const [, prefix = '', path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
-  const destination = call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
+  const destination =
+    call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
   // Redirect to add the trailing slash, without which the page's relative links would resolve incorrectly.
   if (path === '' && (method === 'GET' || method === 'HEAD')) return redirectReply(`${prefix}/${query}`)
   const timeoutMs = Math.max(1, call.deadlineMs - registry.ctx.nowMs)
@@ -54,7 +61,9 @@ export function* proxy(registry: Registry, call: ResourceCall, incoming: Incomin
     )
   }
   if (fetched.value.body.length >= responseBytesMax)
-    throw errors.serviceUnavailable(`error trying to reach service: its answer is longer than ${responseBytesMax} bytes`)
+    throw errors.serviceUnavailable(
+      `error trying to reach service: its answer is longer than ${responseBytesMax} bytes`
+    )
   return rewriteResponse(fetched.value, prefix)
 }
 
@@ -62,7 +71,8 @@ export function* proxy(registry: Registry, call: ResourceCall, incoming: Incomin
 export function* connectProxy(registry: Registry, call: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
   const [, , path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)
-  const destination = call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
+  const destination =
+    call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
   return { ...destination, path: `${path || '/'}${query}` }
 }
 
@@ -109,8 +119,15 @@ const notAllowed = (): StatusError => errors.badRequest('address not allowed')
  * so only its own address and the pod range of its CNI are allowed.
  */
 function checkAddressInCluster(registry: Registry, address: string): void {
-  const candidateNetworks = [prefixOf(address), address, ...(cidrContains(clusterPodRange, address) ? [clusterPodRange] : [])]
-  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).some(network => candidateNetworks.includes(network)))) throw notAllowed()
+  const candidateNetworks = [
+    prefixOf(address),
+    address,
+    ...(cidrContains(clusterPodRange, address) ? [clusterPodRange] : [])
+  ]
+  if (
+    !entriesOf(registry, nodeKind).some(node => networksOf(node).some(network => candidateNetworks.includes(network)))
+  )
+    throw notAllowed()
 }
 
 const networksOf = memoizePerEntry(entry => {
@@ -118,7 +135,10 @@ const networksOf = memoizePerEntry(entry => {
   const [first = ''] = (spec?.podCIDR ?? '').split('/')
   return (status?.addresses ?? []).flatMap(({ type, address }) => {
     if (type !== 'InternalIP' || parseIp(address) === undefined) return []
-    const isReal = cidrContains(clusterPodRange, first) && !cidrContains(clusterPodRange, address) && !cidrContains('127.0.0.0/8', address)
+    const isReal =
+      cidrContains(clusterPodRange, first) &&
+      !cidrContains(clusterPodRange, address) &&
+      !cidrContains('127.0.0.0/8', address)
     return isReal ? [address, clusterPodRange] : [prefixOf(address)]
   })
 })
@@ -142,7 +162,10 @@ function rewriteResponse(response: FetchResponse, prefix: string): HttpReply {
   return {
     status,
     contentType,
-    headers: { ...rest, ...(location !== undefined && { location: /^\/(?!\/)/.test(location) ? prefix + location : location }) },
+    headers: {
+      ...rest,
+      ...(location !== undefined && { location: /^\/(?!\/)/.test(location) ? prefix + location : location })
+    },
     body: text === undefined ? body : new TextEncoder().encode(text)
   }
 }

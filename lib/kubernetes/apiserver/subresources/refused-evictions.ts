@@ -26,17 +26,21 @@ export function recordRefusedEviction(ctx: ServerContext, pod: Pod, budgets: rea
   recent.set(pod.metadata.uid, ctx.clusterMs)
   const causes = budgets
     .slice(0, 2)
-    .map(({ metadata }) => ({ type: 'state', revision: Number(metadata.resourceVersion ?? 0), aspects: ['spec'] }) as const)
+    .map(
+      ({ metadata }) => ({ type: 'state', revision: Number(metadata.resourceVersion ?? 0), aspects: ['spec'] }) as const
+    )
   const name = historyNameOf({ apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata })
   ctx.recordDecision(name, 'refused to evict {}', { reason: describeBudgets(budgets), causes })
 }
 
 function describeBudgets([budget, second]: readonly PodDisruptionBudget[]): string {
   const { metadata, status } = budget as PodDisruptionBudget
-  if (second !== undefined) return `the PodDisruptionBudgets ${metadata.name} and ${second.metadata.name} both selected it`
+  if (second !== undefined)
+    return `the PodDisruptionBudgets ${metadata.name} and ${second.metadata.name} both selected it`
   const name = `PodDisruptionBudget ${metadata.name}`
   if (status === undefined || (status.observedGeneration ?? 0) < (metadata.generation ?? 0))
     return `disruption-controller had not processed ${name} yet`
-  if (status.currentHealthy > status.desiredHealthy || status.desiredHealthy === 0) return `${name} allowed no more disruptions`
+  if (status.currentHealthy > status.desiredHealthy || status.desiredHealthy === 0)
+    return `${name} allowed no more disruptions`
   return `${name} needed ${formatCount(status.desiredHealthy, 'healthy pod')} and had ${status.currentHealthy}`
 }

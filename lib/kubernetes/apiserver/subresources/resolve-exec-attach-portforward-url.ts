@@ -20,7 +20,11 @@ import { findStubbedExec, type StubbedExec } from './stubbed-exec.js'
 /** Maps the API's stream parameters to the names that a kubelet uses. */
 const kubeletStreamNames = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 
-export function* resolveStreamRoute(registry: Registry, call: ResourceCall, incoming: IncomingRequest): Flow<RelayRoute | StubbedExec> {
+export function* resolveStreamRoute(
+  registry: Registry,
+  call: ResourceCall,
+  incoming: IncomingRequest
+): Flow<RelayRoute | StubbedExec> {
   const { resource, target, query } = call
   yield* awaitRevision(registry, '', call.deadlineMs)
   const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
@@ -46,7 +50,9 @@ export function* resolveStreamRoute(registry: Registry, call: ResourceCall, inco
   const path = `/${isPortForward ? 'portForward' : target.subresource}/${target.namespace}/${target.name}${container && `/${container}`}`
   const route = { ...kubelet, path: text === '' ? path : `${path}?${text}` }
   // kabuki's kubelets support all streaming protocols, so they need no translation.
-  return isKabukiNodeName(nodeName) ? route : { ...route, translates: isPortForward ? 'ports' : requestedStreams(query) }
+  return isKabukiNodeName(nodeName)
+    ? route
+    : { ...route, translates: isPortForward ? 'ports' : requestedStreams(query) }
 }
 
 function requestedStreams(query: Query): Omit<RequestedStreams, 'id'> {

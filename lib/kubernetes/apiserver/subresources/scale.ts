@@ -19,7 +19,11 @@ import { createPatchFunction } from '../verbs/patch.js'
 import { checkNames, checkUid, decideAdmittedUpdate } from '../verbs/update.js'
 import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 
-const expected: ExpectedType = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
+const expected: ExpectedType = {
+  apiVersion: 'autoscaling/v1',
+  kind: 'Scale',
+  schemaName: 'io.k8s.api.autoscaling.v1.Scale'
+}
 
 export function scale(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   if (call.target.verb === 'get') return getScale(registry, call)
@@ -93,9 +97,14 @@ function* changeScale(
     // A custom object is validated by its own schema instead.
     const fieldErrors = resource.kind.schema === undefined ? validateScale(desired, registry.gates) : []
     if (fieldErrors.length > 0) throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, fieldErrors)
-    const preconditionError = resource.kind.schema === undefined && preconditionFailure(found, desired.metadata.uid || undefined, undefined)
+    const preconditionError =
+      resource.kind.schema === undefined && preconditionFailure(found, desired.metadata.uid || undefined, undefined)
     if (preconditionError)
-      throw errors.conflict({ ...resource.groupResource, resource: `${resource.kind.plural}/scale` }, target.name, preconditionError)
+      throw errors.conflict(
+        { ...resource.groupResource, resource: `${resource.kind.plural}/scale` },
+        target.name,
+        preconditionError
+      )
     const object = cloneJson(current)
     object.metadata.resourceVersion = desired.metadata.resourceVersion || String(revision)
     resource.kind.scale?.setReplicas(object, replicas)
@@ -126,5 +135,9 @@ function scaleOf({ resource, target }: ResourceCall, object: ApiObject): Scale {
   if (scale === undefined) throw errors.notFound(resource.groupResource, target.name)
   const { spec, status } = scale
   // Go omits a zero `spec.replicas` and an empty selector.
-  return { ...scale, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
+  return {
+    ...scale,
+    spec: spec?.replicas ? spec : {},
+    status: status?.selector ? status : { replicas: status?.replicas ?? 0 }
+  }
 }

@@ -4,7 +4,13 @@
 
 import { commandExitStatus, httpPort, type RequestedStreams } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type ExecAnswer, execAnswersAnnotation, execAnswersConfigMap, findExecAnswer, validateExecAnswers } from '../../exec/index.js'
+import {
+  type ExecAnswer,
+  execAnswersAnnotation,
+  execAnswersConfigMap,
+  findExecAnswer,
+  validateExecAnswers
+} from '../../exec/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, controllerOf, errors } from '../../object/index.js'
 import { readYaml } from '../../yaml/index.js'
@@ -23,26 +29,45 @@ const clientTimeoutMs = 35_000 // A client has 30 s to open its streams, and the
 const encoder = new TextEncoder()
 
 /** Returns undefined if no output is defined for the command. Throws for a request that a kubelet would reject. */
-export function findStubbedExec(reader: CacheReader, pod: Pod, container: string, query: Query): StubbedExec | undefined {
+export function findStubbedExec(
+  reader: CacheReader,
+  pod: Pod,
+  container: string,
+  query: Query
+): StubbedExec | undefined {
   const stub = findExecAnswer(execStubsFor(reader, pod), query.all('command'), container)
   if (stub === undefined) return undefined
   const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {}
-  const status = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(({ name }) => name === container)
-  if (status?.state?.running === undefined) throw errors.internalError(`container not found (${JSON.stringify(container)})`)
+  const status = [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
+    ({ name }) => name === container
+  )
+  if (status?.state?.running === undefined)
+    throw errors.internalError(`container not found (${JSON.stringify(container)})`)
   const tty = queryFlag(query, 'tty')
-  const streams = { stdin: queryFlag(query, 'stdin'), stdout: queryFlag(query, 'stdout'), stderr: queryFlag(query, 'stderr') && !tty, tty }
-  if (!streams.stdin && !streams.stdout && !streams.stderr) throw errors.badRequest('you must specify at least 1 of stdin, stdout, stderr')
+  const streams = {
+    stdin: queryFlag(query, 'stdin'),
+    stdout: queryFlag(query, 'stdout'),
+    stderr: queryFlag(query, 'stderr') && !tty,
+    tty
+  }
+  if (!streams.stdin && !streams.stdout && !streams.stderr)
+    throw errors.badRequest('you must specify at least 1 of stdin, stdout, stderr')
   return { answer: stub, streams }
 }
 
-export function* sendStubbedOutput({ ctx }: CacheReader, id: number, { answer: stub, streams }: StubbedExec): Flow<void> {
+export function* sendStubbedOutput(
+  { ctx }: CacheReader,
+  id: number,
+  { answer: stub, streams }: StubbedExec
+): Flow<void> {
   const http = ctx.port(httpPort)
   // If the streams cannot be opened, the client has already received an error or has disconnected.
   if (!(yield* ask(http, clientTimeoutMs, 'converse', { id, ...streams })).ok) return
   for (const name of ['stdout', 'stderr'] as const) {
     const stream = streams.tty ? 'stdout' : name
     const text = stub[name] ?? ''
-    if (text !== '' && streams[stream]) yield* ask(http, clientTimeoutMs, 'say', { id, stream, bytes: encoder.encode(text) })
+    if (text !== '' && streams[stream])
+      yield* ask(http, clientTimeoutMs, 'say', { id, stream, bytes: encoder.encode(text) })
   }
   ctx.tell(http, 'conclude', { id, ...commandExitStatus(stub.exitCode ?? 0) })
 }

@@ -6,7 +6,13 @@ import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
 import { formatGroupVersionKind } from '../apply/parse-apply-body.js'
-import { type BoundObjects, findLiveEntry, issueToken, mountedTokenSeconds, nodeOf } from '../authentication/service-account/tokens.js'
+import {
+  type BoundObjects,
+  findLiveEntry,
+  issueToken,
+  mountedTokenSeconds,
+  nodeOf
+} from '../authentication/service-account/tokens.js'
 import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { jsonReply } from '../request/serializer.js'
 import { admitSubresourceBody } from '../verbs/create.js'
@@ -23,7 +29,11 @@ interface TokenRequest extends ApiObject {
 }
 
 const group = 'authentication.k8s.io'
-const expected = { apiVersion: `${group}/v1`, kind: 'TokenRequest', schemaName: 'io.k8s.api.authentication.v1.TokenRequest' }
+const expected = {
+  apiVersion: `${group}/v1`,
+  kind: 'TokenRequest',
+  schemaName: 'io.k8s.api.authentication.v1.TokenRequest'
+}
 const secondsDefault = 3600
 const secondsMin = 600
 const secondsMax = 2 ** 32
@@ -44,7 +54,12 @@ export function* requestToken(registry: SubresourceRegistry, call: ResourceCall)
   if (fieldErrors.length > 0) throw errors.invalid({ group, kind: 'TokenRequest' }, '', fieldErrors)
   const aud = request.spec?.audiences?.length ? request.spec.audiences : [...issuers]
   const spec = { ...request.spec, audiences: aud, expirationSeconds: seconds }
-  const metadata = { ...request.metadata, name, uid: account.metadata.uid ?? '', creationTimestamp: formatTime(registry.ctx.clusterMs) }
+  const metadata = {
+    ...request.metadata,
+    name,
+    uid: account.metadata.uid ?? '',
+    creationTimestamp: formatTime(registry.ctx.clusterMs)
+  }
   Object.assign(request, { metadata, spec, status: { token: '', expirationTimestamp: null } })
   yield* registry.admission.validate(admission)
   const bound: BoundObjects = {
@@ -52,10 +67,12 @@ export function* requestToken(registry: SubresourceRegistry, call: ResourceCall)
     ...(yield* resolveBoundObject(registry, call, spec)),
     serviceaccount: { name, uid: account.metadata.uid ?? '' }
   }
-  const isExtended = bound.pod !== undefined && seconds === mountedTokenSeconds && aud.every(audience => issuers.includes(audience))
+  const isExtended =
+    bound.pod !== undefined && seconds === mountedTokenSeconds && aud.every(audience => issuers.includes(audience))
   const lifetime = isExtended ? { seconds: extendedSeconds, warnSeconds: seconds } : { seconds }
   const token = yield* issueToken(registry.authentication, { aud, bound, ...lifetime })
-  if (token === undefined) throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
+  if (token === undefined)
+    throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
   const status = { token, expirationTimestamp: formatTime(registry.ctx.clusterMs + seconds * 1000) }
   return jsonReply({ ...request, spec: { boundObjectRef: null, ...spec }, status }, 201)
 }
@@ -75,9 +92,17 @@ const isWebhook = ({ apiVersion, kind = '' }: { apiVersion?: string; kind?: stri
   apiVersion === 'admissionregistration.k8s.io/v1' && /^(?:Validating|Mutating)WebhookConfiguration$/.test(kind)
 
 /** Only tokens bound to a webhook may have attestations, and `resolveBoundObject` rejects such tokens. */
-function validateAttestations({ spec: { attestations = {}, boundObjectRef } = {} }: TokenRequest): readonly FieldError[] | undefined {
+function validateAttestations({
+  spec: { attestations = {}, boundObjectRef } = {}
+}: TokenRequest): readonly FieldError[] | undefined {
   if (Object.keys(attestations).length === 0 || isWebhook(boundObjectRef)) return undefined
-  return [field.invalid('spec.attestations', attestations, 'attestations may only be specified with a webhook bound object reference')]
+  return [
+    field.invalid(
+      'spec.attestations',
+      attestations,
+      'attestations may only be specified with a webhook bound object reference'
+    )
+  ]
 }
 
 function validateExpiration(seconds: number): readonly FieldError[] {
@@ -100,7 +125,9 @@ function* resolveBoundObject(
     const message = isGated ? ' (feature gate APIServerWebhookAuthenticationToken is disabled)' : ''
     throw errors.badRequest(`cannot bind token to object of type ${formatGroupVersionKind(apiVersion, kind)}${message}`)
   }
-  const object = (yield* findLiveEntry(registry, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()
+  const object = (yield* findLiveEntry(registry, plural, plural === 'nodes' ? '' : target.namespace, {
+    name
+  }))?.object()
   if (object === undefined) throw errors.notFound({ group: '', resource: plural }, name)
   const actualUid = object.metadata.uid ?? ''
   if (uid !== '' && uid !== actualUid) {

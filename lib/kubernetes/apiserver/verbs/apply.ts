@@ -42,7 +42,12 @@ export function* apply(registry: Registry, call: ResourceCall): Flow<HttpReply> 
   })
 }
 
-function* decideApply(registry: Registry, call: ResourceCall, applier: Applier, found: CurrentObject): Flow<UpdateDecision> {
+function* decideApply(
+  registry: Registry,
+  call: ResourceCall,
+  applier: Applier,
+  found: CurrentObject
+): Flow<UpdateDecision> {
   const object = yield* applier.applyTo(found.object)
   checkNames(call, object)
   call.resource.kind.defaults(object)
@@ -80,7 +85,8 @@ export class Applier {
     call.auditRecord?.recordPatch(this.#configuration)
     this.#fieldManager = managerOf(registry, call, expected.apiVersion)
     const problem = checkApplySchema(this.#configuration, this.#typeInfo)
-    if (problem !== undefined) throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${problem}`)
+    if (problem !== undefined)
+      throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${problem}`)
   }
 
   /** Returns the merged object, with its managed fields but without defaults. Throws if there are conflicts. */
@@ -91,7 +97,8 @@ export class Applier {
         : applyConfiguration(live, this.#configuration, this.#fieldManager, this.#typeInfo)
     if (live !== undefined) this.#throwOnConflicts(applied, live)
     const object = this.#decode(applied.object)
-    if (this.#fieldManager.manager === kubectlManager && live !== undefined) updateLastApplied(object, this.#configuration)
+    if (this.#fieldManager.manager === kubectlManager && live !== undefined)
+      updateLastApplied(object, this.#configuration)
     setEntries(object, applied.entries)
     return object
   }
@@ -109,7 +116,11 @@ export class Applier {
       ...entries.filter(entry => entry !== previousEntry)
     ]
     const before = mergeBase(live, this.#typeInfo)
-    const object = yield* versions.prune(mergeApplied(before, this.#configuration, this.#typeInfo), previousEntry, owners)
+    const object = yield* versions.prune(
+      mergeApplied(before, this.#configuration, this.#typeInfo),
+      previousEntry,
+      owners
+    )
     const applied = applyConfiguration(live, this.#configuration, this.#fieldManager, this.#typeInfo, object)
     const settled = yield* versions.updateEntries(applied.entries, before, object, reset)
     return { object, entries: settled.entries, conflicts: [...applied.conflicts, ...settled.conflicts] }
@@ -118,7 +129,9 @@ export class Applier {
   #throwOnConflicts({ conflicts }: ApplyResult, live: ApiObject): void {
     if (conflicts.length === 0 || queryFlag(this.#call.query, 'force')) return
     const remaining =
-      this.#fieldManager.manager === kubectlManager ? excludeLastAppliedConflicts(conflicts, live, this.#typeInfo) : conflicts
+      this.#fieldManager.manager === kubectlManager
+        ? excludeLastAppliedConflicts(conflicts, live, this.#typeInfo)
+        : conflicts
     if (remaining.length > 0) throw conflictError(remaining)
   }
 
@@ -152,7 +165,10 @@ export class Applier {
 
 type NullField = readonly [map: Record<string, unknown>, name: string]
 
-/** Finds all null fields. Those in `metadata` are never restored, because decoding replaces a metadata object that contains nulls. */
+/**
+ * Finds all null fields. Those in `metadata` are never restored, because decoding replaces a metadata object that
+ * contains nulls.
+ */
 function findNullFields(value: unknown, found: NullField[] = []): readonly NullField[] {
   if (Array.isArray(value)) for (const item of value) findNullFields(item, found)
   if (!isMap(value)) return found

@@ -23,11 +23,15 @@ export function* readComponentStatuses(registry: Registry, call: ResourceCall): 
   const { resource, cacher, target } = call
   const entries = Object.entries(errorsByComponent).map(([name, error]) => {
     const health = error === undefined ? { status: 'True', message: 'ok' } : { status: 'False', error }
-    const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = { metadata: { name }, conditions: [{ type: 'Healthy', ...health }] }
+    const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = {
+      metadata: { name },
+      conditions: [{ type: 'Healthy', ...health }]
+    }
     const key = resource.prefix + name
     return new CacheEntry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
   })
-  if (target.verb === 'list') return listReply(registry, new ResponseSerializer(resource, call.accepted), { entries, metadata: {} })
+  if (target.verb === 'list')
+    return listReply(registry, new ResponseSerializer(resource, call.accepted), { entries, metadata: {} })
   const entry = entries.find(({ key }) => key === resource.prefix + target.name)
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   return entryReply(registry, call, entry)

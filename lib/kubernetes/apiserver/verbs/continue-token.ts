@@ -1,4 +1,5 @@
-// Encodes and parses continue tokens in upstream's format. A token is an opaque value that says where the next page of a list starts.
+// Encodes and parses continue tokens in upstream's format. A token is an opaque value that says where the next page of
+// a list starts.
 
 import { decodeBase64Url, encodeBase64Url, toBinaryString } from '../../../runtime/std/index.js'
 import { errors, parseJson } from '../../object/index.js'
@@ -28,7 +29,8 @@ export function parseContinueToken(text: string, prefix: string): Continuation {
   const token = decode(text)
   if (token?.v !== version) throw invalid(`: server does not recognize this encoded version ${token?.v ?? ''}`)
   const { rv, start } = token
-  if (!Number.isSafeInteger(rv) || rv === 0) throw invalid(': incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
+  if (!Number.isSafeInteger(rv) || rv === 0)
+    throw invalid(': incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
   if (typeof start !== 'string' || start === '') throw invalid(': encoded start key empty (version meta.k8s.io/v1)')
   const path = start.startsWith('/') ? start.slice(1) : start
   if (path.split('/').some(part => part === '' || part === '.' || part === '..')) throw invalid(`: ${start}`)

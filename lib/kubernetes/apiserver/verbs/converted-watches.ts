@@ -25,7 +25,8 @@ export class ConvertedWatches {
   sendBookmarks(): void {
     const { revision } = this.#egress.cache
     for (const group of this.#broadcast.watcherGroups()) {
-      if (!this.#pending.has(group)) sendToWatchers(group.bookmarked, bookmarkEvent(group.serializer, revision), this.#output())
+      if (!this.#pending.has(group))
+        sendToWatchers(group.bookmarked, bookmarkEvent(group.serializer, revision), this.#output())
     }
   }
 

@@ -1,7 +1,13 @@
 // Handles POST requests that create an object.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { beforeCreate, customResourceDefinitionKind, dropGatedFields, warningsOf, wipeSystemFields } from '../../kinds/index.js'
+import {
+  beforeCreate,
+  customResourceDefinitionKind,
+  dropGatedFields,
+  warningsOf,
+  wipeSystemFields
+} from '../../kinds/index.js'
 import { type ApiObject, adaptLabelErrors, cloneJson, errors, type StatusError } from '../../object/index.js'
 import { dedupOwnerReferences } from '../admission/fix-owners-and-managed-fields.js'
 import type { Admission } from '../admission/plugin.js'
@@ -29,7 +35,14 @@ export function* create(registry: Registry, call: ResourceCall): Flow<HttpReply>
   const dryRun = isDryRun(query.all('dryRun'), 'CreateOptions')
   const validation = fieldValidationOf(query, 'CreateOptions')
   if (target.name !== '') throw errors.methodNotAllowed(resource.groupResource, 'create')
-  const object = decodeObject(call.body, call.contentType, expectedTypeOf(resource.kind), validation, registry.decoders, call.warnings)
+  const object = decodeObject(
+    call.body,
+    call.contentType,
+    expectedTypeOf(resource.kind),
+    validation,
+    registry.decoders,
+    call.warnings
+  )
   call.historyRecord?.recordName(object.metadata.name, object.metadata.generateName)
   wipeSystemFields(object)
   checkCreateNamespace(call, object)
@@ -69,17 +82,33 @@ function checkCreateNamespace(call: ResourceCall, object: ApiObject): void {
   checkNamespace(call, object)
 }
 
-/** Expects the namespace, defaults and managed fields to be set. Used for POST, and when a PUT or an apply finds no object. */
-export function* createObject(registry: Registry, call: ResourceCall, object: ApiObject, dryRun: boolean): Flow<HttpReply> {
+/**
+ * Expects the namespace, defaults and managed fields to be set. Used for POST, and when a PUT or an apply finds no
+ * object.
+ */
+export function* createObject(
+  registry: Registry,
+  call: ResourceCall,
+  object: ApiObject,
+  dryRun: boolean
+): Flow<HttpReply> {
   yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
   checkCreateNamespace(call, object) // Check the namespace again, because a webhook may have changed it.
-  dropGatedFields(registry.schemas, registry.gates, call.resource.kind, object, undefined, registry.newerFeatures.noteGate)
+  dropGatedFields(
+    registry.schemas,
+    registry.gates,
+    call.resource.kind,
+    object,
+    undefined,
+    registry.newerFeatures.noteGate
+  )
   const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
     const candidate = isGenerated ? cloneJson(object) : object
     const result = yield* tryCreate(registry, call, candidate, dryRun)
     if ('reply' in result) {
-      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun) yield* awaitCrdConditions(registry)
+      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun)
+        yield* awaitCrdConditions(registry)
       return result.reply
     }
     if (!isGenerated || tries >= generatedNameTries) throw nameTakenError(call, candidate, result.existing)
@@ -102,7 +131,8 @@ function* tryCreate(registry: Registry, call: ResourceCall, object: ApiObject, d
     random: () => ctx.random()
   })
   const name = object.metadata.name ?? ''
-  if (fieldErrors.length > 0) throw errors.invalid(resource.groupKind, name, adaptLabelErrors(fieldErrors, registry.gates))
+  if (fieldErrors.length > 0)
+    throw errors.invalid(resource.groupKind, name, adaptLabelErrors(fieldErrors, registry.gates))
   addWarnings(call, warningsOf(resource.kind, object, undefined))
   const key = keyOf(resource, target.namespace, name)
   for (let round = 1; ; round++) {
@@ -118,7 +148,8 @@ function* tryCreate(registry: Registry, call: ResourceCall, object: ApiObject, d
       const existing = yield* readEntry(registry, call, key)
       if (existing !== undefined) return { existing }
       // As upstream, a dry run returns the resource version that the client sent.
-      const entry = version > 0 ? cacher.format.decode(key, stored, version) : new CacheEntry(cacher.format, key, stored, 0)
+      const entry =
+        version > 0 ? cacher.format.decode(key, stored, version) : new CacheEntry(cacher.format, key, stored, 0)
       return { reply: createdReply(registry, call, attempt, entry) }
     }
     const written = yield* writeObject(registry, call, { key, expectedRevision: 0, value: stored, txnParts })
@@ -134,7 +165,12 @@ function* tryCreate(registry: Registry, call: ResourceCall, object: ApiObject, d
   }
 }
 
-function createdReply(registry: Registry, call: ResourceCall, object: ApiObject, entry: CacheEntry | undefined): HttpReply {
+function createdReply(
+  registry: Registry,
+  call: ResourceCall,
+  object: ApiObject,
+  entry: CacheEntry | undefined
+): HttpReply {
   if (entry === undefined) throw errors.internalError('an object just written cannot be read')
   cacheConversion(call.resource, entry, object)
   return entryReply(registry, call, entry, 201)
@@ -144,8 +180,10 @@ function createdReply(registry: Registry, call: ResourceCall, object: ApiObject,
 const providedResourceVersion = ({ metadata: { resourceVersion = '' } }: ApiObject): number =>
   /^\d{1,15}$/.test(resourceVersion) ? Number(resourceVersion) : 0
 
-// Upstream's storage returns a plain error here rather than a Status, which becomes a 500 without a reason (ErrorToAPIStatus).
-const resourceVersionSetError = (): StatusError => errors.unclassified('resourceVersion should not be set on objects to be created')
+// Upstream's storage returns a plain error here rather than a Status, which becomes a 500 without a reason
+// (ErrorToAPIStatus).
+const resourceVersionSetError = (): StatusError =>
+  errors.unclassified('resourceVersion should not be set on objects to be created')
 
 /**
  * If `generateName` is set, the error says that no unique name could be generated, even if `name` is set too
@@ -157,9 +195,12 @@ function nameTakenError(
   existing: CacheEntry | undefined
 ): StatusError {
   const name = metadata.name ?? ''
-  const error = metadata.generateName ? errors.generateNameConflict(groupResource, name) : errors.alreadyExists(groupResource, name)
+  const error = metadata.generateName
+    ? errors.generateNameConflict(groupResource, name)
+    : errors.alreadyExists(groupResource, name)
   const { status } = error
-  if (existing?.object().metadata.deletionTimestamp !== undefined) status.message = `object is being deleted: ${status.message}`
+  if (existing?.object().metadata.deletionTimestamp !== undefined)
+    status.message = `object is being deleted: ${status.message}`
   return error
 }
 

@@ -15,7 +15,8 @@ const unsafeOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'
 export function deleteOptionsOf(scheme: Scheme, call: ResourceCall): DeleteOptions {
   const options = parseDeleteOptions(scheme, call)
   // Upstream's audit log records the options with this internal version.
-  if (call.body.length > 0) call.auditRecord?.recordPatch({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })
+  if (call.body.length > 0)
+    call.auditRecord?.recordPatch({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })
   const { orphanWarning } = call.resource.kind
   const hasNoPolicy = options.propagationPolicy === undefined && options.orphanDependents === undefined
   if (orphanWarning !== undefined && hasNoPolicy) addWarnings(call, [orphanWarning])
@@ -45,7 +46,9 @@ export function validateDeleteOptions(options: DeleteOptions, extraErrors: reado
   const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
   const fieldErrors: FieldError[] = []
   if (policy !== undefined && orphanDependents !== undefined) {
-    fieldErrors.push(field.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set'))
+    fieldErrors.push(
+      field.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set')
+    )
   }
   if (policy !== undefined && !policies.includes(policy)) {
     fieldErrors.push(field.notSupported('propagationPolicy', policy, [...policies, 'nil']))

@@ -57,7 +57,8 @@ export function* removeCollection(registry: Registry, call: ResourceCall): Flow<
   const canBatch = call.isInternal && call.commitHooks === undefined
   for (let at = 0; at < page.entries.length; ) {
     const batch = page.entries.slice(at, at + (canBatch && at >= deleteBatchSize ? deleteBatchSize : 1))
-    for (const failure of yield* registry.joins.all(batch.map(removeEntry))) if (failure !== undefined) throw failure.error
+    for (const failure of yield* registry.joins.all(batch.map(removeEntry)))
+      if (failure !== undefined) throw failure.error
     at += batch.length
   }
   return listReply(registry, serializer, page)
@@ -67,8 +68,11 @@ export function* removeCollection(registry: Registry, call: ResourceCall): Flow<
  * Deletes an object without running admission, for an eviction that has already been admitted. Returns undefined if the
  * object does not exist.
  */
-export const removeAdmitted = (registry: Registry, call: ResourceCall, options: DeleteOptions): Flow<UpdateResult | undefined> =>
-  removeOne(registry, call, options, true)
+export const removeAdmitted = (
+  registry: Registry,
+  call: ResourceCall,
+  options: DeleteOptions
+): Flow<UpdateResult | undefined> => removeOne(registry, call, options, true)
 
 /**
  * Returns undefined if the object does not exist. As upstream, deleting a pod with no grace period takes two writes,
@@ -106,7 +110,8 @@ function* removeOne(
       preconditions: { ...deleteOptions.preconditions, resourceVersion: `${found.revision}` }
     }
     yield* admit(found, { ...deleteOptions, ...updatedPreconditions, gracePeriodSeconds: 0 })
-    // A quota releases nothing for a pod that was stuck terminating, which only the metadata from before the mark shows.
+    // A quota releases nothing for a pod that was stuck terminating, which only the metadata from before the mark
+    // shows.
     const old = { ...found.object, metadata: (unmarked ?? found.object).metadata }
     return yield* decideRemoval(registry, call, found.object, { ...found, object: old })
   }

@@ -91,7 +91,10 @@ export class OpenWatch {
     this.#diversion?.end()
   }
 
-  /** Redirects all further output, including the end of the stream, to the sink. Pass undefined to send it to the client again. */
+  /**
+   * Redirects all further output, including the end of the stream, to the sink. Pass undefined to send it to the client
+   * again.
+   */
   divert(diversion: Sink<Uint8Array> | undefined): void {
     const previousListener = this.#listener
     this.#diversion = diversion

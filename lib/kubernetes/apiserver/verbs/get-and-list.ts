@@ -20,11 +20,17 @@ export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   if (entry === undefined) throw missingEntryError(registry, call)
   yield* convertEntries(registry, resource, [entry])
   const serializer = new ResponseSerializer(resource, call.accepted)
-  if (serializer.isRaw && call.accepted.form !== 'yaml') return { status: 200, contentType: jsonType, body: entry.bytes }
+  if (serializer.isRaw && call.accepted.form !== 'yaml')
+    return { status: 200, contentType: jsonType, body: entry.bytes }
   return serializer.reply(200, serializer.bytes(entry, registry.ctx.clusterMs))
 }
 
-export function entryReply({ ctx }: Registry, { resource, accepted }: ResourceCall, entry: CacheEntry, status = 200): HttpReply {
+export function entryReply(
+  { ctx }: Registry,
+  { resource, accepted }: ResourceCall,
+  entry: CacheEntry,
+  status = 200
+): HttpReply {
   const serializer = new ResponseSerializer(resource, accepted)
   return serializer.reply(status, serializer.bytes(entry, ctx.clusterMs))
 }
@@ -32,7 +38,9 @@ export function entryReply({ ctx }: Registry, { resource, accepted }: ResourceCa
 /** Returns NotFound, or a read error if the object exists but cannot be decrypted. */
 function missingEntryError({ transformer }: Registry, { resource, target }: ResourceCall): StatusError {
   const key = keyOf(resource, target.namespace, target.name)
-  return transformer.decryptErrorOf(key) === undefined ? errors.notFound(resource.groupResource, target.name) : transformer.readError(key)
+  return transformer.decryptErrorOf(key) === undefined
+    ? errors.notFound(resource.groupResource, target.name)
+    : transformer.readError(key)
 }
 
 export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
@@ -51,13 +59,20 @@ function isServedByStore({ query }: ResourceCall, { limit }: ListOptions): boole
   return limit > 0 && !query.get('labelSelector') && !query.get('fieldSelector')
 }
 
-export function listReply(registry: Registry, serializer: ResponseSerializer, { entries, metadata }: ListPage): HttpReply {
+export function listReply(
+  registry: Registry,
+  serializer: ResponseSerializer,
+  { entries, metadata }: ListPage
+): HttpReply {
   return { status: 200, body: emptyBody, ...serializer.list(entries, metadata, registry.ctx.clusterMs) }
 }
 
 const emptyBody = new Uint8Array(0)
 
-/** Returns the serializer for a list. If the response is audited, it must produce complete objects in JSON for the audit log. */
+/**
+ * Returns the serializer for a list. If the response is audited, it must produce complete objects in JSON for the audit
+ * log.
+ */
 export const listSerializer = ({ resource, accepted, protobuf, auditRecord }: ResourceCall): ResponseSerializer =>
   auditRecord?.isLevelAtLeast('RequestResponse')
     ? new ResponseSerializer(resource, { ...accepted, light: false })

@@ -76,11 +76,13 @@ export function* guaranteedUpdate(
       confirmed = true
       continue
     }
-    const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.responseObject
+    const object =
+      decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.responseObject
     if (dropsManagedFields) delete object?.metadata.managedFields
     const next = object && cacher.format.encode(yield* toStorageVersion(registry, resource, object))
     const entryAt = lazyEntry(call, entry, object, next)
-    const isSame = next === undefined || (cacher.format.hasSameLength(entry, next) && hasSameContent(entry, entryAt(entry.revision)))
+    const isSame =
+      next === undefined || (cacher.format.hasSameLength(entry, next) && hasSameContent(entry, entryAt(entry.revision)))
     if (decision.kind !== 'remove' && isSame && !(next !== undefined && needsRewrite(registry, entry))) {
       if (confirmed) return { entry, removed: false }
       const fresh: CacheEntry | undefined = yield* readEntry(registry, call, key)
@@ -96,7 +98,13 @@ export function* guaranteedUpdate(
     const written = yield* writeObject(registry, call, { key, expectedRevision: entry.revision, value, txnParts })
     if (written.ok) {
       const { revision } = written
-      recordWrite(registry.ctx, call, { revision, previous: entry.revision, before, object: object ?? current, isRemoved: removed })
+      recordWrite(registry.ctx, call, {
+        revision,
+        previous: entry.revision,
+        before,
+        object: object ?? current,
+        isRemoved: removed
+      })
       return { entry: entryAt(revision), removed }
     }
     if (shrinkIfTooLarge(call, written, object)) {
@@ -122,7 +130,12 @@ function currentOf({ resource }: ResourceCall, entry: CacheEntry): ApiObject {
  * lazy because building an entry copies its bytes.
  */
 const lazyEntry =
-  ({ resource, cacher }: ResourceCall, old: CacheEntry, object: ApiObject | undefined, stored: Uint8Array | undefined) =>
+  (
+    { resource, cacher }: ResourceCall,
+    old: CacheEntry,
+    object: ApiObject | undefined,
+    stored: Uint8Array | undefined
+  ) =>
   (revision: number): CacheEntry => {
     if (object === undefined || stored === undefined) return old
     const entry = cacher.format.decode(old.key, stored, revision)
@@ -141,7 +154,10 @@ export function* readEntry(registry: Registry, call: ResourceCall, key: string):
 const entryOf = ({ cacher }: ResourceCall, key: string, kv: StoreKeyValue | undefined): CacheEntry | undefined =>
   kv === undefined ? undefined : cacher.format.decode(key, kv.value, kv.modRevision)
 
-/** Returns whether an unchanged object must still be rewritten, because its storage version or encryption key is outdated. */
+/**
+ * Returns whether an unchanged object must still be rewritten, because its storage version or encryption key is
+ * outdated.
+ */
 const needsRewrite = ({ transformer }: Registry, { key, writtenAs }: CacheEntry): boolean =>
   writtenAs !== undefined || transformer.isStale(key)
 
@@ -167,7 +183,9 @@ function hasSameContent(a: CacheEntry, b: CacheEntry): boolean {
   return isSame || (sum === 0 && squares === 0 && deepEqual(a.object(), b.object()))
 }
 
-/** Returns upstream's storage error message if a UID or resource version precondition fails, and otherwise undefined. */
+/**
+ * Returns upstream's storage error message if a UID or resource version precondition fails, and otherwise undefined.
+ */
 export function preconditionFailure(
   { object, revision }: CurrentObject,
   uid: string | undefined,
@@ -176,5 +194,7 @@ export function preconditionFailure(
   const formatFailure = (fieldName: string, expected: string, actual: unknown) =>
     `Precondition failed: ${fieldName} in precondition: ${expected}, ${fieldName} in object meta: ${actual ?? ''}`
   if (uid !== undefined && uid !== object.metadata.uid) return formatFailure('UID', uid, object.metadata.uid)
-  return version === undefined || version === String(revision) ? undefined : formatFailure('ResourceVersion', version, revision)
+  return version === undefined || version === String(revision)
+    ? undefined
+    : formatFailure('ResourceVersion', version, revision)
 }

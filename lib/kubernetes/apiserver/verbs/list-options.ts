@@ -43,7 +43,8 @@ export function queryInteger(query: Query, name: string): number | undefined {
   if (text === undefined) return undefined
   const problem = /^[-+]?\d+$/.test(text) ? 'value out of range' : 'invalid syntax'
   const value = problem === 'invalid syntax' ? Number.NaN : Number(text)
-  if (!Number.isSafeInteger(value)) throw errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${problem}`)
+  if (!Number.isSafeInteger(value))
+    throw errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${problem}`)
   return value
 }
 
@@ -54,14 +55,19 @@ function validateListOptions({ match, version, continueToken, sendInitialEvents 
   const fieldErrors: FieldError[] = []
   if (match !== '') {
     if (version === '')
-      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden unless resourceVersion is provided'))
-    if (continueToken !== '') fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
-    if (match !== exact && match !== notOlderThan) fieldErrors.push(field.notSupported(matchField, match, [exact, notOlderThan, '']))
+      fieldErrors.push(
+        field.forbidden(matchField, 'resourceVersionMatch is forbidden unless resourceVersion is provided')
+      )
+    if (continueToken !== '')
+      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
+    if (match !== exact && match !== notOlderThan)
+      fieldErrors.push(field.notSupported(matchField, match, [exact, notOlderThan, '']))
     if (match === exact && version === '0') {
       fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"'))
     }
   }
-  if (sendInitialEvents !== undefined) fieldErrors.push(field.forbidden(eventsField, 'sendInitialEvents is forbidden for list'))
+  if (sendInitialEvents !== undefined)
+    fieldErrors.push(field.forbidden(eventsField, 'sendInitialEvents is forbidden for list'))
   return fieldErrors
 }
 
@@ -72,14 +78,19 @@ function validateWatchOptions({ match, version, continueToken, sendInitialEvents
   if (isDefaulted && continueToken !== '')
     return [field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided')]
   if (sendInitialEvents !== undefined && match !== notOlderThan) {
-    fieldErrors.push(field.forbidden(matchField, `sendInitialEvents requires setting resourceVersionMatch to ${notOlderThan}`))
+    fieldErrors.push(
+      field.forbidden(matchField, `sendInitialEvents requires setting resourceVersionMatch to ${notOlderThan}`)
+    )
   }
   if (match !== '') {
     if (sendInitialEvents === undefined) {
-      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'))
+      fieldErrors.push(
+        field.forbidden(matchField, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided')
+      )
     }
     if (match !== notOlderThan) fieldErrors.push(field.notSupported(matchField, match, [notOlderThan]))
-    if (continueToken !== '') fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
+    if (continueToken !== '')
+      fieldErrors.push(field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided'))
   }
   return fieldErrors
 }

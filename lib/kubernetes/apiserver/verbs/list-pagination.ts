@@ -20,7 +20,10 @@ import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSele
 import { awaitRevision, parseRevision } from './wait-for-resource-version.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
-/** An in-process component receives a page as one message. If its list has a limit, a page therefore also ends at this size. */
+/**
+ * An in-process component receives a page as one message. If its list has a limit, a page therefore also ends at this
+ * size.
+ */
 const internalPageBytesMax = 64 << 20
 const compactionIntervalMs = 300_000 // The default of upstream's --etcd-compaction-interval.
 /** This leaves time to skip one silent member of the store. */
@@ -66,15 +69,22 @@ interface Remainder {
   readonly remaining: number
 }
 
-export function* readPage(registry: Registry, call: ResourceCall, serializer: ResponseSerializer, options: ListOptions): Flow<ListPage> {
+export function* readPage(
+  registry: Registry,
+  call: ResourceCall,
+  serializer: ResponseSerializer,
+  options: ListOptions
+): Flow<ListPage> {
   const { limit, version, match, continueToken } = options
   const listContext: ListContext = { registry, call, serializer, selection: selectionOf(call), limit }
   const { prefix } = listContext.selection
   checkReadable(registry, prefix)
   if (continueToken !== '') {
     const { revision, start } = parseContinueToken(continueToken, prefix)
-    if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
-    // A token without a revision continues at the latest revision. The server offers such a token in an `Expired` error.
+    if (version !== '' && version !== '0')
+      throw errors.badRequest('specifying resource version is not allowed when using continue')
+    // A token without a revision continues at the latest revision. The server offers such a token in an `Expired`
+    // error.
     if (revision > 0) return yield* readPageAtRevision(listContext, revision, start, true)
     yield* awaitRevision(registry, '', call.deadlineMs)
     yield* prepareForSelection(listContext)
@@ -88,13 +98,21 @@ export function* readPage(registry: Registry, call: ResourceCall, serializer: Re
   return readPageFromCache(listContext, prefix, call.cacher.frozenAt ?? registry.cache.revision)
 }
 
-/** Throws if an object under the prefix cannot be decrypted, because omitting it from a list would imply that it was deleted. */
+/**
+ * Throws if an object under the prefix cannot be decrypted, because omitting it from a list would imply that it was
+ * deleted.
+ */
 export function checkReadable({ transformer }: Registry, prefix: string): void {
   const keys = transformer.unreadableUnder(prefix)
   if (keys.length > 0) throw transformer.listError(keys)
 }
 
-function* readPageAtRevision(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
+function* readPageAtRevision(
+  listContext: ListContext,
+  revision: number,
+  start: string,
+  isContinuation: boolean
+): Flow<ListPage> {
   const { registry, call } = listContext
   const { cacher } = call
   yield* awaitRevision(registry, String(revision), call.deadlineMs)
@@ -103,7 +121,8 @@ function* readPageAtRevision(listContext: ListContext, revision: number, start: 
   // If the kind has not changed since, the cacher and its indexes serve the list. It may change during the preparation.
   if (cacher.lastRevision <= revision) yield* prepareForSelection(listContext)
   if (cacher.lastRevision <= revision) return readPageFromCache(listContext, start, revision)
-  if (revision < cacher.historyStartRevision) return yield* readPageFromStore(listContext, revision, start, isContinuation)
+  if (revision < cacher.historyStartRevision)
+    return yield* readPageFromStore(listContext, revision, start, isContinuation)
   const snapshotContext = { ...listContext, call: { ...call, cacher: cacher.asOf(revision) } }
   yield* prepareForSelection(snapshotContext)
   return readPageFromCache(snapshotContext, start, revision)
@@ -116,11 +135,19 @@ function* readPageAtRevision(listContext: ListContext, revision: number, start: 
 function* hasExpired({ ctx, cache, store }: Registry, revision: number, key: string): Flow<boolean> {
   if (revision > cache.ages.revisionBefore(ctx.nowMs - compactionIntervalMs)) return false
   // A serializable read needs no quorum.
-  const probe = yield* store.rawRange({ key, revision, keysOnly: true, serializable: true }, ctx.nowMs + compactionProbeTimeoutMs)
+  const probe = yield* store.rawRange(
+    { key, revision, keysOnly: true, serializable: true },
+    ctx.nowMs + compactionProbeTimeoutMs
+  )
   return !probe.ok && probe.error.code === 'compacted'
 }
 
-function* readPageFromStore(listContext: ListContext, revision: number, start: string, isContinuation: boolean): Flow<ListPage> {
+function* readPageFromStore(
+  listContext: ListContext,
+  revision: number,
+  start: string,
+  isContinuation: boolean
+): Flow<ListPage> {
   const { registry, call, serializer, selection, limit } = listContext
   const { store } = registry
   const { cacher } = call
@@ -135,7 +162,10 @@ function* readPageFromStore(listContext: ListContext, revision: number, start: s
   ) {
     if (builder.isFull) break
     const startMs = registry.ctx.nowMs
-    const page: Outcome<StoreRangeResponse> = yield* store.range({ key: rest.next, end, revision, limit: batchSize }, call.deadlineMs)
+    const page: Outcome<StoreRangeResponse> = yield* store.range(
+      { key: rest.next, end, revision, limit: batchSize },
+      call.deadlineMs
+    )
     registry.metrics.recordStoreRequest('list', call.resource, registry.ctx.nowMs - startMs)
     if (!page.ok) throw historyError(listContext, page.error.code, revision, isContinuation ? start : undefined)
     let consumed = 0
@@ -164,7 +194,9 @@ function* prepareForSelection({ registry, call, selection, serializer }: ListCon
 function historyError({ registry, selection }: ListContext, code: string, revision: number, start: string | undefined) {
   if (code === 'future revision') return errors.tooLargeResourceVersion(revision, registry.cache.revision)
   if (code !== 'compacted') return errors.timeout(`the store does not respond: ${code}`)
-  return start === undefined ? errors.listTooOld() : errors.continueTooOld(encodeContinueToken({ revision: -1, start }, selection.prefix))
+  return start === undefined
+    ? errors.listTooOld()
+    : errors.continueTooOld(encodeContinueToken({ revision: -1, start }, selection.prefix))
 }
 
 function readPageFromCache(listContext: ListContext, start: string, revision: number): ListPage {
@@ -189,7 +221,12 @@ function readPageFromCache(listContext: ListContext, start: string, revision: nu
 /** With a selector, the number of remaining objects that match is unknown. */
 const canCountRemaining = ({ labels, fields }: Selection): boolean => labels === undefined && fields === undefined
 
-function buildPage({ selection }: ListContext, entries: readonly CacheEntry[], revision: number, rest: Remainder | undefined): ListPage {
+function buildPage(
+  { selection }: ListContext,
+  entries: readonly CacheEntry[],
+  revision: number,
+  rest: Remainder | undefined
+): ListPage {
   const metadata: ListMeta = { resourceVersion: String(revision) }
   if (rest !== undefined) {
     metadata.continue = encodeContinueToken({ revision, start: rest.next }, selection.prefix)

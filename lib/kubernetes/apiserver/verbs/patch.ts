@@ -61,7 +61,9 @@ export function* patch(registry: Registry, call: ResourceCall): Flow<HttpReply> 
   const dryRun = isDryRun(query.all('dryRun'), 'PatchOptions')
   const applyPatch = createPatchFunction(registry, call, expectedTypeOf(resource.kind))
   const warnings = new Set<string>()
-  const changed = yield* guaranteedUpdate(registry, call, dryRun, found => decidePatch(registry, call, applyPatch, warnings, found))
+  const changed = yield* guaranteedUpdate(registry, call, dryRun, found =>
+    decidePatch(registry, call, applyPatch, warnings, found)
+  )
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   return entryReply(registry, call, changed.entry)
 }
@@ -82,18 +84,25 @@ function* decidePatch(
   return yield* decideUpdate(registry, call, object, found)
 }
 
-/** Returns a patched copy of the object. Unknown fields become warnings or errors, depending on the request's `fieldValidation`. */
+/**
+ * Returns a patched copy of the object. Unknown fields become warnings or errors, depending on the request's
+ * `fieldValidation`.
+ */
 type PatchFunction = (current: ApiObject, warnings: Set<string>) => ApiObject
 
 /** Parses the request's patch, and returns a function that applies it to an object. */
 export function createPatchFunction(registry: Registry, call: ResourceCall, expected: ExpectedType): PatchFunction {
-  const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : customKindPatchTypes)
+  const type = bodyType(
+    call.contentType,
+    call.resource.kind.schema === undefined ? acceptedPatches : customKindPatchTypes
+  )
   const validation = fieldValidationOf(call.query, 'PatchOptions')
   const { value, strictErrors } = readPatch(call.body, type, validation, registry.gates)
   call.auditRecord?.recordPatch(value)
   const apply = (current: Json): PatchResult => {
     // The paths of a JSON patch refer to the object as the client saw it, including nulls and zero values.
-    if (type === patchTypes.json) return applyJsonPatch(withZeros(registry.schemas, expected.schemaName, current as object) as Json, value)
+    if (type === patchTypes.json)
+      return applyJsonPatch(withZeros(registry.schemas, expected.schemaName, current as object) as Json, value)
     if (type === patchTypes.merge) return applyMergePatch(current, value)
     return applyStrategicMergePatch(current, value, expected.schemaName, registry.schemas)
   }
@@ -101,9 +110,11 @@ export function createPatchFunction(registry: Registry, call: ResourceCall, expe
   return (current, warnings) => {
     const result = apply(current as unknown as Json)
     if (!result.ok) throw result.error
-    const rejection = (reason: string): StatusError => invalidPatchError(isStrategic ? goText(value) : writeJson(result.value), reason)
+    const rejection = (reason: string): StatusError =>
+      invalidPatchError(isStrategic ? goText(value) : writeJson(result.value), reason)
     const patchedObject = clonePatchResult(result.value, current)
-    // Upstream decodes the result of a strategic merge patch into the resource's type, regardless of its `kind` and `apiVersion`.
+    // Upstream decodes the result of a strategic merge patch into the resource's type, regardless of its `kind` and
+    // `apiVersion`.
     if (isStrategic) Object.assign(patchedObject, { apiVersion: expected.apiVersion, kind: expected.kind })
     else if (!expected.isCustom) patchedObject.kind ||= expected.kind
     const { apiVersion, kind } = patchedObject
@@ -157,7 +168,9 @@ const decoder = new TextDecoder()
 function readPatch(body: Uint8Array, type: string, validation: FieldValidation, gates: Gates): ParsedPatch {
   const isJsonPatch = type === patchTypes.json
   const rejection = (reason: string): StatusError =>
-    errors.badRequest(validation === 'Ignore' || type === patchTypes.strategic ? reason : `error decoding patch: ${reason}`)
+    errors.badRequest(
+      validation === 'Ignore' || type === patchTypes.strategic ? reason : `error decoding patch: ${reason}`
+    )
   const text = decoder.decode(body)
   let value: Json
   try {
@@ -167,13 +180,20 @@ function readPatch(body: Uint8Array, type: string, validation: FieldValidation, 
     throw rejection(error instanceof Error ? error.message : String(error))
   }
   if (Array.isArray(value) !== isJsonPatch || typeof value !== 'object' || value === null) {
-    const target = isJsonPatch ? (validation === 'Ignore' ? 'jsonpatch.Patch' : '[]handlers.jsonPatchOp') : 'map[string]interface {}'
+    const target = isJsonPatch
+      ? validation === 'Ignore'
+        ? 'jsonpatch.Patch'
+        : '[]handlers.jsonPatchOp'
+      : 'map[string]interface {}'
     throw rejection(`json: cannot unmarshal ${goJsonTypeName(value)} into Go value of type ${target}`)
   }
   if (validation === 'Ignore') return { value, strictErrors: [] }
   const duplicates = mayHaveDuplicates(text, value) ? findDuplicateFields(text).map(duplicateFieldText) : []
   if (!Array.isArray(value)) return { value, strictErrors: duplicates }
-  return { value, strictErrors: [...duplicates, ...value.flatMap(unknownOperationFields)].map(message => `json patch ${message}`) }
+  return {
+    value,
+    strictErrors: [...duplicates, ...value.flatMap(unknownOperationFields)].map(message => `json patch ${message}`)
+  }
 }
 
 const operationFields = ['op', 'path', 'from', 'value']

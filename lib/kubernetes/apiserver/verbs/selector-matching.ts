@@ -39,7 +39,8 @@ export function selectionOf({ resource, target, query, accepted }: ResourceCall)
   const fieldText = query.get('fieldSelector') ?? ''
   const { selectableFields, schema, unsupportedFieldMessage } = resource.kind
   const namespaced = resource.kind.namespaced && !resource.kind.rejectsNamespaceSelector
-  // A custom kind rejects an unknown field with the same message as a kind that has selectable fields, even if its CRD declares none.
+  // A custom kind rejects an unknown field with the same message as a kind that has selectable fields, even if its CRD
+  // declares none.
   const hasKindFields = selectableFields.length > 0 || schema !== undefined
   const fields = parseFieldSelector(
     fieldText,
@@ -50,8 +51,14 @@ export function selectionOf({ resource, target, query, accepted }: ResourceCall)
   const fieldSelector =
     name === ''
       ? fields.selector
-      : { requirements: [...fields.selector.requirements, { field: 'metadata.name', operator: '=' as const, value: target.name }] }
-  const prefix = resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
+      : {
+          requirements: [
+            ...fields.selector.requirements,
+            { field: 'metadata.name', operator: '=' as const, value: target.name }
+          ]
+        }
+  const prefix =
+    resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
   const { tied = false } = accepted
   return {
     prefix,
@@ -85,15 +92,22 @@ interface IndexLookup {
   readonly isOnlyRequirement: boolean
 }
 
-function findIndexLookup({ prefix, labels, fields, tied }: Selection, { resource }: ResponseSerializer): IndexLookup | undefined {
+function findIndexLookup(
+  { prefix, labels, fields, tied }: Selection,
+  { resource }: ResponseSerializer
+): IndexLookup | undefined {
   if (resource.convert !== undefined) return undefined // Indexes cover objects only in their stored version.
   const isOnlyRequirement = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
   for (const name of indexedFields) {
     const value = fields && exactField(fields, name)
     if (value !== undefined) return { index: { prefix, of: 'field', name }, value, isOnlyRequirement }
   }
-  const label = labels?.requirements.find(({ operator, values }) => equalityOperators.includes(operator) && values.length === 1)
-  return label && { index: { prefix, of: 'label', name: label.key }, value: label.values[0] as string, isOnlyRequirement }
+  const label = labels?.requirements.find(
+    ({ operator, values }) => equalityOperators.includes(operator) && values.length === 1
+  )
+  return (
+    label && { index: { prefix, of: 'label', name: label.key }, value: label.values[0] as string, isOnlyRequirement }
+  )
 }
 
 const equalityOperators: readonly string[] = ['=', '==', 'in']
@@ -105,7 +119,11 @@ const parsedBytesPerTurnMax = 512 << 10
  * Reads and caches the labels and fields that the selectors need, for all candidate objects. It yields regularly,
  * because 50,000 new objects take a second.
  */
-export function* preloadSelectorValues(cacher: Cacher, selection: Selection, serializer: ResponseSerializer): Flow<void> {
+export function* preloadSelectorValues(
+  cacher: Cacher,
+  selection: Selection,
+  serializer: ResponseSerializer
+): Flow<void> {
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
   if (serializer.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
@@ -123,7 +141,8 @@ export function* preloadSelectorValues(cacher: Cacher, selection: Selection, ser
     // An existing index catches up cheaply, because the history is bounded. Only fields other than the indexed one may
     // then need parsing.
     if (lookup === undefined || !cacher.hasIndex(lookup.index)) cacher.visit(prefix, from, read)
-    else if (fields !== undefined && !lookup.isOnlyRequirement) cacher.visitIndexed(lookup.index, lookup.value, from, read)
+    else if (fields !== undefined && !lookup.isOnlyRequirement)
+      cacher.visitIndexed(lookup.index, lookup.value, from, read)
     if (format.parsedBytes < until) return
   }
 }
@@ -143,7 +162,8 @@ export function visitSelected(
     return
   }
   const visitListed = (entry: CacheEntry): false | undefined => {
-    if (name !== undefined && entry.name !== name) return undefined // The name is part of the key, so the object need not be parsed.
+    // The name is part of the key, so the object need not be parsed.
+    if (name !== undefined && entry.name !== name) return undefined
     return isListed(selection, serializer, entry) && visit(entry) === false ? false : undefined
   }
   const lookup = name === undefined ? findIndexLookup(selection, serializer) : undefined

@@ -32,8 +32,15 @@ export interface ObjectWrite {
 
 export type WriteResult =
   | { readonly ok: true; readonly revision: number }
-  /** A comparison failed. The result holds the current value of the key, and the values of the keys of `txnParts`, in order. */
-  | { readonly ok: false; readonly current: StoreKeyValue | undefined; readonly txnPartValues: readonly (StoreKeyValue | undefined)[] }
+  /**
+   * A comparison failed. The result holds the current value of the key, and the values of the keys of `txnParts`, in
+   * order.
+   */
+  | {
+      readonly ok: false
+      readonly current: StoreKeyValue | undefined
+      readonly txnPartValues: readonly (StoreKeyValue | undefined)[]
+    }
   | TooLargeResult
 
 interface TooLargeResult {
@@ -43,8 +50,8 @@ interface TooLargeResult {
 
 const noTxnParts: readonly TxnPart[] = []
 /**
- * A full store still takes small updates, since deletions, finalizers and statuses need them. It also takes new objects of these kinds,
- * since no cluster starts without them.
+ * A full store still takes small updates, since deletions, finalizers and statuses need them. It also takes new objects
+ * of these kinds, since no cluster starts without them.
  */
 const essentialKinds = new Set([leaseKind.schemaName, nodeKind.schemaName])
 const quotaAdvice = 'Delete objects, or restart the cluster with a larger --store-quota-bytes'
@@ -53,7 +60,8 @@ export function* writeObject(storage: Storage, call: ResourceCall, request: Obje
   const { historyRecord, commitHooks } = call
   let result: WriteResult | undefined
   try {
-    if (commitHooks?.before !== undefined && (yield* hasExpectedRevision(storage, call, request))) yield* commitHooks.before()
+    if (commitHooks?.before !== undefined && (yield* hasExpectedRevision(storage, call, request)))
+      yield* commitHooks.before()
     if (historyRecord !== undefined) historyRecord.pendingWrites++
     result = yield* commitTxn(storage, call, request)
     if (historyRecord !== undefined) historyRecord.pendingWrites--
@@ -63,7 +71,8 @@ export function* writeObject(storage: Storage, call: ResourceCall, request: Obje
     }
     return result
   } finally {
-    for (const part of request.txnParts ?? noTxnParts) part.onSettled?.(result?.ok === true ? result.revision : undefined)
+    for (const part of request.txnParts ?? noTxnParts)
+      part.onSettled?.(result?.ok === true ? result.revision : undefined)
   }
 }
 
@@ -71,7 +80,11 @@ export function* writeObject(storage: Storage, call: ResourceCall, request: Obje
  * Checks the expected revision against the store. A write that is based on cached state can still turn out to be a
  * conflict or a no-op.
  */
-function* hasExpectedRevision({ store }: Storage, call: ResourceCall, { key, expectedRevision }: ObjectWrite): Flow<boolean> {
+function* hasExpectedRevision(
+  { store }: Storage,
+  call: ResourceCall,
+  { key, expectedRevision }: ObjectWrite
+): Flow<boolean> {
   const read = yield* store.range({ key }, call.deadlineMs)
   return read.ok && (read.value.kvs[0]?.modRevision ?? 0) === expectedRevision
 }
@@ -114,10 +127,13 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
       const read = yield* storage.store.range({ key }, call.deadlineMs)
       const [found] = read.ok ? read.value.kvs : []
       // The UID shows that this request created the object. Other clients may have changed it since.
-      if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }
+      if (found !== undefined && uidOf(found.value) === uidOf(value))
+        return { ok: true, revision: found.createRevision }
     }
-    if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
-    if (outcome.error.code === 'over quota' && !uncertain) throw errors.storageError(`${outcome.error.detail}. ${quotaAdvice}`)
+    if (outcome.error.code === 'request too large')
+      return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
+    if (outcome.error.code === 'over quota' && !uncertain)
+      throw errors.storageError(`${outcome.error.detail}. ${quotaAdvice}`)
     // A store without a leader rejects every attempt. Upstream's client waits instead, so the request times out.
     if (outcome.error.definite && !uncertain && storage.ctx.nowMs < call.deadlineMs)
       throw errors.serviceUnavailable(`the store is not available: ${formatStoreFailure(outcome.error)}`)
@@ -142,7 +158,11 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
  * caller can retry, as upstream does. Throws instead if there are no managed fields to remove, or if the request is a
  * server-side apply, which needs them.
  */
-export function shrinkIfTooLarge(call: ResourceCall, result: WriteResult, object: ApiObject | undefined): result is TooLargeResult {
+export function shrinkIfTooLarge(
+  call: ResourceCall,
+  result: WriteResult,
+  object: ApiObject | undefined
+): result is TooLargeResult {
   if (!('tooLarge' in result)) return false
   if (object?.metadata.managedFields === undefined || isApply(call)) throw result.tooLarge
   delete object.metadata.managedFields
@@ -153,7 +173,11 @@ export function shrinkIfTooLarge(call: ResourceCall, result: WriteResult, object
  * Passes each `TxnPart` the current values of its keys after a failed transaction. An error thrown by a callback
  * propagates to the caller.
  */
-export function notifyTxnRejected(txnParts: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
+export function notifyTxnRejected(
+  txnParts: readonly TxnPart[],
+  inspected: readonly (StoreKeyValue | undefined)[],
+  isLast: boolean
+): void {
   let offset = 0
   for (const part of txnParts) {
     part.onConflict?.(inspected.slice(offset, offset + part.keys.length), isLast)

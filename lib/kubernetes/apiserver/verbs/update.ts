@@ -38,7 +38,14 @@ export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply>
   const { resource, query } = call
   const dryRun = isDryRun(query.all('dryRun'), 'UpdateOptions')
   const validation = fieldValidationOf(query, 'UpdateOptions')
-  const object = decodeObject(call.body, call.contentType, expectedTypeOf(resource.kind), validation, registry.decoders, call.warnings)
+  const object = decodeObject(
+    call.body,
+    call.contentType,
+    expectedTypeOf(resource.kind),
+    validation,
+    registry.decoders,
+    call.warnings
+  )
   checkNames(call, object)
   resource.kind.defaults(object)
   resource.kind.defaultTimestamps?.(object, registry.ctx.clusterMs)
@@ -55,7 +62,12 @@ export function* update(registry: Registry, call: ResourceCall): Flow<HttpReply>
   return yield* updateOrCreate(registry, call, dryRun, { change, ...(resource.kind.allowCreateOnUpdate && { create }) })
 }
 
-function* decideReplacement(registry: Registry, call: ResourceCall, object: ApiObject, found: CurrentObject): Flow<UpdateDecision> {
+function* decideReplacement(
+  registry: Registry,
+  call: ResourceCall,
+  object: ApiObject,
+  found: CurrentObject
+): Flow<UpdateDecision> {
   checkUid(call, object, found.object)
   const updated = cloneJson(object)
   yield* trackFieldsOnUpdate(registry, call, updated, found.object)
@@ -69,12 +81,18 @@ export interface UpsertHandlers {
 }
 
 /** If several requests create the same object at once, the first creates it and the others update it. */
-export function* updateOrCreate(registry: Registry, call: ResourceCall, dryRun: boolean, handlers: UpsertHandlers): Flow<HttpReply> {
+export function* updateOrCreate(
+  registry: Registry,
+  call: ResourceCall,
+  dryRun: boolean,
+  handlers: UpsertHandlers
+): Flow<HttpReply> {
   const { resource, target } = call
   for (let attempt = 1; ; attempt++) {
     const changed = yield* guaranteedUpdate(registry, call, dryRun, handlers.change)
     if (changed !== undefined) return entryReply(registry, call, changed.entry)
-    if (handlers.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
+    if (handlers.create === undefined || target.subresource !== '')
+      throw errors.notFound(resource.groupResource, target.name)
     const object = yield* handlers.create()
     yield* requireCreate(registry, call)
     try {
@@ -95,15 +113,28 @@ function* requireCreate(registry: Registry, { user, target, historyRecord }: Res
   throw denialOf(user, permission, verdict)
 }
 
-/** Limits the retries when other clients keep creating the object before our create and deleting it before our update. */
+/**
+ * Limits the retries when other clients keep creating the object before our create and deleting it before our update.
+ */
 const attemptsMax = 8
 
 /**
  * Runs admission and validation for an update, and decides what to write. `object` is the desired state including its
  * managed fields, and is modified in place. `found` is not modified.
  */
-export function* decideUpdate(registry: Registry, call: ResourceCall, object: ApiObject, found: CurrentObject): Flow<UpdateDecision> {
-  const admission: Admission = { operation: 'UPDATE', call, object, old: shallowCopy(found.object), dryRun: found.dryRun }
+export function* decideUpdate(
+  registry: Registry,
+  call: ResourceCall,
+  object: ApiObject,
+  found: CurrentObject
+): Flow<UpdateDecision> {
+  const admission: Admission = {
+    operation: 'UPDATE',
+    call,
+    object,
+    old: shallowCopy(found.object),
+    dryRun: found.dryRun
+  }
   yield* registry.admission.admit(admission)
   return yield* decideAdmittedUpdate(registry, admission, found, allocated => registry.admission.validate(allocated))
 }
@@ -126,7 +157,8 @@ export function* decideAdmittedUpdate(
   checkVersion(call, object, found)
   checkNamespace(call, object) // Check the namespace again, because a webhook may have changed it.
   const fieldErrors = prepareForUpdate(registry, call, object, old)
-  if (fieldErrors.length > 0) throw errors.invalid(resource.groupKind, target.name, adaptLabelErrors(fieldErrors, registry.gates))
+  if (fieldErrors.length > 0)
+    throw errors.invalid(resource.groupKind, target.name, adaptLabelErrors(fieldErrors, registry.gates))
   if (target.subresource === '') addWarnings(call, warningsOf(resource.kind, object, old))
   else if (target.subresource === 'status') addWarnings(call, resource.kind.statusWarnings?.(object) ?? [])
   keepTimesIfUnchanged(object, found.object)
@@ -145,12 +177,22 @@ export function* decideRemoval(
   { object: old, dryRun }: CurrentObject
 ): Flow<UpdateDecision> {
   const parentCall = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
-  const { txnParts } = yield* registry.admission.collectTxnParts({ operation: 'DELETE', call: parentCall, object: undefined, old, dryRun })
+  const { txnParts } = yield* registry.admission.collectTxnParts({
+    operation: 'DELETE',
+    call: parentCall,
+    object: undefined,
+    old,
+    dryRun
+  })
   return { kind: 'remove', responseObject: finalState, txnParts }
 }
 
 /** In a PUT, the UID is a precondition. In a patch, it is an immutable field. */
-export function checkUid({ resource, target }: ResourceCall, { metadata: { uid } }: ApiObject, current: ApiObject | undefined): void {
+export function checkUid(
+  { resource, target }: ResourceCall,
+  { metadata: { uid } }: ApiObject,
+  current: ApiObject | undefined
+): void {
   if (uid === undefined || uid === '' || uid === current?.metadata.uid) return
   const detail = `UID in precondition: ${uid}, UID in object meta: ${current?.metadata.uid ?? ''}`
   const key = keyOf(resource, target.namespace, target.name)
@@ -158,7 +200,11 @@ export function checkUid({ resource, target }: ResourceCall, { metadata: { uid }
   throw errors.conflict(resource.groupResource, target.name, message)
 }
 
-function checkVersion({ resource, target }: ResourceCall, { metadata: meta }: ApiObject, { revision }: CurrentObject): void {
+function checkVersion(
+  { resource, target }: ResourceCall,
+  { metadata: meta }: ApiObject,
+  { revision }: CurrentObject
+): void {
   const expected = meta.resourceVersion ?? ''
   if (expected === '' || expected === '0') {
     if (!resource.kind.allowUnconditionalUpdate) {
@@ -180,7 +226,8 @@ function prepareForUpdate(
   const { kind } = resource
   const validationContext: UpdateValidationOptions = {
     gates: dropGatedFields(schemas, gates, kind, object, old, newerFeatures.noteGate),
-    comparable: (stored, updated) => (kind.schema === undefined ? withSpellingOf(schemas, kind.schemaName, stored, updated) : stored)
+    comparable: (stored, updated) =>
+      kind.schema === undefined ? withSpellingOf(schemas, kind.schemaName, stored, updated) : stored
   }
   if (target.subresource === 'status') {
     const fieldErrors = beforeStatusUpdate(kind, object, old, ctx.clusterMs)
@@ -218,7 +265,9 @@ export function checkNames(call: ResourceCall, object: ApiObject): void {
   const { target } = call
   const { name } = object.metadata
   if (name === undefined || name === '') {
-    throw errors.badRequest(`the name of the object (${target.name} based on URL) was undeterminable: name must be provided`)
+    throw errors.badRequest(
+      `the name of the object (${target.name} based on URL) was undeterminable: name must be provided`
+    )
   }
   if (name !== target.name) {
     throw errors.badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`)

@@ -32,7 +32,8 @@ function* awaitFresh({ ctx }: Storage, deadlineMs: number): Flow<void> {
 /** Waits until the cache is recent enough to serve a read with this resource version. */
 export function* awaitRevision(storage: Storage, version: string | undefined, deadlineMs: number): Flow<void> {
   const { ctx, cache } = storage
-  if (version === undefined || version === '' || cache.staleSinceMs !== undefined) yield* awaitFresh(storage, deadlineMs)
+  if (version === undefined || version === '' || cache.staleSinceMs !== undefined)
+    yield* awaitFresh(storage, deadlineMs)
   if (version === undefined || version === '') return
   const revision = parseRevision(version)
   const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })
@@ -43,5 +44,7 @@ export function* awaitRevision(storage: Storage, version: string | undefined, de
 export function parseRevision(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   const detail = `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${/^\d+$/.test(text) ? 'value out of range' : 'invalid syntax'}`
-  throw errors.badRequest(`invalid resource version: ${field.fieldErrorText(field.invalid('resourceVersion', text, detail))}`)
+  throw errors.badRequest(
+    `invalid resource version: ${field.fieldErrorText(field.invalid('resourceVersion', text, detail))}`
+  )
 }

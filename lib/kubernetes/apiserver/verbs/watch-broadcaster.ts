@@ -36,7 +36,10 @@ export class WatcherGroup {
   readonly cacher: Cacher
   readonly selection: Selection
   readonly serializer: ResponseSerializer
-  /** The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to it. */
+  /**
+   * The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to
+   * it.
+   */
   ids: readonly number[] = []
   readonly sinks = new Set<Sink<Uint8Array>>()
   /** The listeners that requested bookmarks, each with the revision at which its live events started. */
@@ -68,8 +71,8 @@ export class WatcherGroup {
   }
 
   /**
-   * As upstream, a watch gets bookmarks only once the version of its kind is past the watch's start. Informers always get
-   * them, because the dashboard counts a silent one as closed.
+   * As upstream, a watch gets bookmarks only once the version of its kind is past the watch's start. Informers always
+   * get them, because the dashboard counts a silent one as closed.
    */
   isDueBookmark(startRevision: number): boolean {
     return this.cacher.ownRevision > startRevision || this.serializer.accepted.light === true
@@ -88,7 +91,11 @@ export class WatcherGroup {
   }
 
   /** Encodes and counts the events that match this group. Returns undefined if none matches. */
-  encodeEvents(events: readonly CacheEvent[], nowMs: number, eventCache = new EncodedEventCache()): EncodedBatch | undefined {
+  encodeEvents(
+    events: readonly CacheEvent[],
+    nowMs: number,
+    eventCache = new EncodedEventCache()
+  ): EncodedBatch | undefined {
     const encoded: Uint8Array[] = []
     for (const event of events) {
       const eventBytes = this.#encodeEvent(event, nowMs, eventCache)
@@ -106,10 +113,13 @@ export class WatcherGroup {
     if (!isSelectedNow && !wasSelected) return undefined
     if (selection.tied && isSelectedNow && !entry.gcFieldsDifferFrom(wasSelected ? prev : undefined)) return undefined
     const type = isSelectedNow ? (wasSelected ? 'MODIFIED' : 'ADDED') : 'DELETED'
-    // An object that stops matching the selector is reported as deleted, with its previous state and the revision of the change.
-    const eventEntry = isSelectedNow || event.type === 'DELETED' ? entry : (prev as CacheEntry).atRevision(event.revision)
+    // An object that stops matching the selector is reported as deleted, with its previous state and the revision of
+    // the change.
+    const eventEntry =
+      isSelectedNow || event.type === 'DELETED' ? entry : (prev as CacheEntry).atRevision(event.revision)
     if (!serializer.isRaw) return serializer.event(type, eventEntry, nowMs)
-    // A watch for owner and finalizer changes skips other updates, so it cannot be sent a delta from the previous state.
+    // A watch for owner and finalizer changes skips other updates, so it cannot be sent a delta from the previous
+    // state.
     return eventCache.encode(serializer, type, eventEntry, nowMs, wasSelected && !selection.tied ? prev : undefined)
   }
 }
@@ -132,7 +142,9 @@ export class WatchBroadcaster {
 
   /** Returns the request of each watch in `watches`. */
   watchRequests(): WatchDescription[] {
-    return [...this.watches].map(([listener, request]) => ('sink' in listener ? { ...request, stream: listener.sink.id } : request))
+    return [...this.watches].map(([listener, request]) =>
+      'sink' in listener ? { ...request, stream: listener.sink.id } : request
+    )
   }
 
   join(
@@ -197,7 +209,10 @@ export class WatchBroadcaster {
   }
 
   /** Returns each group together with the events that may match its selectors. */
-  #candidateGroups(cacher: Cacher, events: readonly CacheEvent[]): Iterable<readonly [WatcherGroup, readonly CacheEvent[]]> {
+  #candidateGroups(
+    cacher: Cacher,
+    events: readonly CacheEvent[]
+  ): Iterable<readonly [WatcherGroup, readonly CacheEvent[]]> {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return []
     const unindexedGroups = [...(indexed.get(unindexed) ?? none)].map(group => [group, events] as const)
@@ -242,7 +257,11 @@ function indexKeyOf({ selection, serializer }: WatcherGroup): string {
   return unindexed
 }
 
-export function sendToWatchers(group: Pick<WatcherGroup, 'ids' | 'sinks'>, bytes: Uint8Array, output: WatchOutput): void {
+export function sendToWatchers(
+  group: Pick<WatcherGroup, 'ids' | 'sinks'>,
+  bytes: Uint8Array,
+  output: WatchOutput
+): void {
   if (group.ids.length > 0) output.write(group.ids, bytes)
   for (const sink of group.sinks) {
     // End the watch of a slow reader. Like a slow HTTP client, it resumes from the last revision that it received.

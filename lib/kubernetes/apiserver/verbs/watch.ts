@@ -28,9 +28,15 @@ import { type WatchBroadcaster, WatcherGroup } from './watch-broadcaster.js'
  */
 const watchTimeoutMs = 1_800_000
 const timeoutSecondsMax = 2 ** 31
-/** How often a watch checks whether the server has ended it. This limits how long an ended watch keeps the watched data in memory. */
+/**
+ * How often a watch checks whether the server has ended it. This limits how long an ended watch keeps the watched data
+ * in memory.
+ */
 const endPollIntervalMs = 300_000
-/** How often a finished watch whose output is diverted by a fault checks whether the end of the stream has reached the client. */
+/**
+ * How often a finished watch whose output is diverted by a fault checks whether the end of the stream has reached the
+ * client.
+ */
 const divertedPollIntervalMs = 1_000
 /** The number of bytes to send before waiting for the client to read them. */
 const chunkBytesMax = 256 << 10
@@ -53,7 +59,11 @@ interface WatchOptions {
 }
 
 /** Throws a `StatusError` only before the response has started. Later errors are sent as ERROR events. */
-export function* watch({ registry, broadcast, watches }: WatchContext, call: ResourceCall, channel: WatchChannel): Flow<void> {
+export function* watch(
+  { registry, broadcast, watches }: WatchContext,
+  call: ResourceCall,
+  channel: WatchChannel
+): Flow<void> {
   const { ctx } = registry
   const options = watchOptionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
@@ -78,7 +88,8 @@ export function* watch({ registry, broadcast, watches }: WatchContext, call: Res
   }
 }
 
-const needsCurrentState = ({ sendsInitialEvents, version }: WatchOptions): boolean => sendsInitialEvents || version === ''
+const needsCurrentState = ({ sendsInitialEvents, version }: WatchOptions): boolean =>
+  sendsInitialEvents || version === ''
 
 function* streamEvents(
   registry: Registry,
@@ -93,8 +104,11 @@ function* streamEvents(
     if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
     if (options.version === '') call.cacher.progressRevision = registry.cache.revision
     // A watch with neither initial events nor a revision starts at the latest revision.
-    const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
-    const position = options.sendsInitialEvents ? yield* sendInitialEvents(registry, openWatch, selection, options) : since
+    const since =
+      options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
+    const position = options.sendsInitialEvents
+      ? yield* sendInitialEvents(registry, openWatch, selection, options)
+      : since
     if (position === undefined || !(yield* awaitPosition(registry, position, deadlineMs))) return
     const audience = yield* catchUpAndJoin(registry, openWatch, selection, options, position)
     if (audience === undefined) return
@@ -141,7 +155,8 @@ function* sendInitialEvents(
   const entries: CacheEntry[] = []
   visitSelected(call.cacher, selection, serializer, '', entry => void entries.push(entry))
   if (entries.length > 0) registry.metrics.recordWatchEvents(call.resource, entries.length)
-  // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block other requests.
+  // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block
+  // other requests.
   let chunk: Uint8Array[] = []
   let cost = 0
   for (const entry of entries) {
@@ -189,7 +204,11 @@ function* catchUpAndJoin(
 }
 
 /** Encodes a BOOKMARK event, which means that all events up to `revision` have been sent. */
-export function bookmarkEvent(presentation: ResponseSerializer, revision: number, marksInitialEventsEnd = false): Uint8Array {
+export function bookmarkEvent(
+  presentation: ResponseSerializer,
+  revision: number,
+  marksInitialEventsEnd = false
+): Uint8Array {
   const { resource, accepted } = presentation
   const metadata = {
     resourceVersion: String(revision),

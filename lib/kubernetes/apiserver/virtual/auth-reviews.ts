@@ -66,7 +66,11 @@ export function* reviewAccess(context: VirtualContext, user: User, review: Acces
 }
 
 export function* reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): Flow<object> {
-  throwIfInvalid([...validateAccessReview(context, review), ...validateSubject(review), ...validateEmptyMetadata(review)])
+  throwIfInvalid([
+    ...validateAccessReview(context, review),
+    ...validateSubject(review),
+    ...validateEmptyMetadata(review)
+  ])
   return { ...review, status: yield* authorizeReview(context, subjectOf(review), review) }
 }
 
@@ -85,11 +89,19 @@ export function* reviewLocalSubject(
     ...validateEmptyMetadata({ ...review, metadata: meta }, 'must be empty except for namespace')
   ]
   if (path !== undefined)
-    fieldErrors.push(field.invalid('spec.nonResourceAttributes', withGoFieldNames(path), 'disallowed on this kind of request'))
+    fieldErrors.push(
+      field.invalid('spec.nonResourceAttributes', withGoFieldNames(path), 'disallowed on this kind of request')
+    )
   if (attributes !== undefined && (attributes.namespace ?? '') !== namespace)
-    fieldErrors.push(field.invalid('spec.resourceAttributes.namespace', attributes.namespace ?? '', 'must match metadata.namespace'))
+    fieldErrors.push(
+      field.invalid('spec.resourceAttributes.namespace', attributes.namespace ?? '', 'must match metadata.namespace')
+    )
   throwIfInvalid(fieldErrors)
-  return { ...review, metadata: { ...review.metadata, namespace }, status: yield* authorizeReview(context, subjectOf(review), review) }
+  return {
+    ...review,
+    metadata: { ...review.metadata, namespace },
+    status: yield* authorizeReview(context, subjectOf(review), review)
+  }
 }
 
 export function reviewRules(context: VirtualContext, user: User, review: RulesReview): object {
@@ -130,10 +142,15 @@ function validateAccessReview(
   { spec: { resourceAttributes: attributes, nonResourceAttributes: path } = {} }: AccessReview
 ): FieldError[] {
   const message = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
-  if (gates.has('AccessReviewUnionErrors') && !attributes === !path) return [field.invalid('spec', path && withGoFieldNames(path), message)]
+  if (gates.has('AccessReviewUnionErrors') && !attributes === !path)
+    return [field.invalid('spec', path && withGoFieldNames(path), message)]
   if (attributes !== undefined && path !== undefined)
     return [
-      field.invalid('spec.nonResourceAttributes', withGoFieldNames(path), 'cannot be specified in combination with resourceAttributes')
+      field.invalid(
+        'spec.nonResourceAttributes',
+        withGoFieldNames(path),
+        'cannot be specified in combination with resourceAttributes'
+      )
     ]
   if (attributes !== undefined)
     return [
@@ -152,7 +169,9 @@ function validateSelector(name: string, selector: Selector | undefined): FieldEr
   if (raw !== '' && requirements.length > 0)
     fieldErrors.push(field.invalid(`${path}.rawSelector`, raw, 'may not specified at the same time as requirements'))
   if (raw === '' && requirements.length === 0)
-    fieldErrors.push(field.required(`${path}.requirements`, `when ${path} is specified, requirements or rawSelector is required`))
+    fieldErrors.push(
+      field.required(`${path}.requirements`, `when ${path} is specified, requirements or rawSelector is required`)
+    )
   for (const [index, { key = '', operator = '', values = [] }] of requirements.entries()) {
     if (field.isErrorListFull(fieldErrors)) break
     const requirementPath = `${path}.requirements[${index}]`
@@ -162,29 +181,42 @@ function validateSelector(name: string, selector: Selector | undefined): FieldEr
       for (const [at, value] of values.entries())
         for (const message of labelValueErrors(value))
           field.addError(fieldErrors, () => field.invalid(`${requirementPath}.values[${at}]`, value, message))
-    } else if (key === '') field.addError(fieldErrors, () => field.required(`${requirementPath}.key`, 'must be specified'))
+    } else if (key === '')
+      field.addError(fieldErrors, () => field.required(`${requirementPath}.key`, 'must be specified'))
     const needsValues = operator === 'In' || operator === 'NotIn'
     if (needsValues && values.length === 0)
-      field.addError(fieldErrors, () => field.required(`${requirementPath}.values`, "must be specified when `operator` is 'In' or 'NotIn'"))
+      field.addError(fieldErrors, () =>
+        field.required(`${requirementPath}.values`, "must be specified when `operator` is 'In' or 'NotIn'")
+      )
     if ((operator === 'Exists' || operator === 'DoesNotExist') && values.length > 0)
       field.addError(fieldErrors, () =>
-        field.forbidden(`${requirementPath}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
+        field.forbidden(
+          `${requirementPath}.values`,
+          "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
+        )
       )
   }
   return fieldErrors
 }
 
 /** Uses the field names of the Go struct, which appear in upstream's error messages. */
-const withGoFieldNames = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({ Path: path, Verb: verb })
+const withGoFieldNames = ({ path = '', verb = '' }: { path?: string; verb?: string }): object => ({
+  Path: path,
+  Verb: verb
+})
 
 /** A review must not have a name, labels or any other metadata except `managedFields`. */
 function validateEmptyMetadata({ metadata }: ApiObject, detail = 'must be empty'): FieldError[] {
   const { managedFields: _, ...meta } = metadata ?? {}
-  return Object.values(meta).some(value => value !== undefined && value !== '') ? [field.invalid('metadata', metadata, detail)] : []
+  return Object.values(meta).some(value => value !== undefined && value !== '')
+    ? [field.invalid('metadata', metadata, detail)]
+    : []
 }
 
 const validateSubject = ({ spec: { user = '', groups = [] } = {} }: SubjectReview): FieldError[] =>
-  user === '' && groups.length === 0 ? [field.invalid('spec.user', '', 'at least one of user or group must be specified')] : []
+  user === '' && groups.length === 0
+    ? [field.invalid('spec.user', '', 'at least one of user or group must be specified')]
+    : []
 
 type Requirement = NonNullable<Selector['requirements']>[number]
 
@@ -192,12 +224,17 @@ type Requirement = NonNullable<Selector['requirements']>[number]
  * Formats a selector in query-string syntax. Requirements that this syntax cannot express are omitted, which can only
  * broaden the access being checked.
  */
-const formatSelector = (selector: Selector | undefined, textOf: (requirement: Requirement) => string | undefined): string | undefined =>
+const formatSelector = (
+  selector: Selector | undefined,
+  textOf: (requirement: Requirement) => string | undefined
+): string | undefined =>
   selector?.rawSelector || selector?.requirements?.flatMap(requirement => textOf(requirement) ?? []).join(',')
 
 function formatFieldRequirement({ key = '', operator, values = [] }: Requirement): string | undefined {
   const sign = operator === 'In' ? '=' : operator === 'NotIn' ? '!=' : undefined
-  return sign === undefined || values.length !== 1 || /[,=!\\]/.test(key + values[0]) ? undefined : key + sign + values[0]
+  return sign === undefined || values.length !== 1 || /[,=!\\]/.test(key + values[0])
+    ? undefined
+    : key + sign + values[0]
 }
 
 function formatLabelRequirement({ key = '', operator, values = [] }: Requirement): string | undefined {

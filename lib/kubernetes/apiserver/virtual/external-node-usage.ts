@@ -26,7 +26,10 @@ export type UsageAmounts = Pick<ResourceUsage, 'cpuCores' | 'memoryBytes'>
 export interface UsageSample extends UsageAmounts {
   readonly atMs: number
   readonly windowMs: number
-  readonly pods: readonly { readonly uid: string; readonly containers: readonly (UsageAmounts & { readonly name: string })[] }[]
+  readonly pods: readonly {
+    readonly uid: string
+    readonly containers: readonly (UsageAmounts & { readonly name: string })[]
+  }[]
 }
 
 const scrapeTimeoutMs = 3_000
@@ -42,13 +45,17 @@ const windowMs = 10_000 // cAdvisor's housekeeping interval.
 const lastScrape = memoizePerEntry((): { untilMs: number; usage?: UsageSample | undefined } => ({ untilMs: 0 }))
 
 /** Returns an entry for each external node in `names`. The value is undefined if the node did not respond. */
-export function* scrapeExternalNodes(context: ScrapeContext, names: Iterable<string>): Flow<Map<string, UsageSample | undefined>> {
+export function* scrapeExternalNodes(
+  context: ScrapeContext,
+  names: Iterable<string>
+): Flow<Map<string, UsageSample | undefined>> {
   const usages = new Map<string, UsageSample | undefined>()
   for (const name of names) if (isExternalNode(context, name)) usages.set(name, undefined)
   const remaining = [...usages.keys()]
   const untilMs = context.ctx.nowMs + scrapeTimeoutMs
   function* worker(): Flow<void> {
-    for (let name = remaining.pop(); name !== undefined; name = remaining.pop()) usages.set(name, yield* usageOf(context, name, untilMs))
+    for (let name = remaining.pop(); name !== undefined; name = remaining.pop())
+      usages.set(name, yield* usageOf(context, name, untilMs))
   }
   yield* context.joins.all(remaining.slice(0, scrapesMax).map(worker))
   return usages
@@ -57,7 +64,8 @@ export function* scrapeExternalNodes(context: ScrapeContext, names: Iterable<str
 function* usageOf(context: ScrapeContext, name: string, untilMs: number): Flow<UsageSample | undefined> {
   const { ctx } = context
   const entry = cachedEntry(context, nodeKind, name)
-  if (entry === undefined || findCondition((entry.object() as Node).status?.conditions, 'Ready')?.status === 'Unknown') return undefined
+  if (entry === undefined || findCondition((entry.object() as Node).status?.conditions, 'Ready')?.status === 'Unknown')
+    return undefined
   const last = lastScrape(entry)
   if (last.untilMs > ctx.nowMs) return last.usage
   const timeoutMs = untilMs - ctx.nowMs
@@ -68,9 +76,18 @@ function* usageOf(context: ScrapeContext, name: string, untilMs: number): Flow<U
 }
 
 function* scrape(context: ScrapeContext, name: string, timeoutMs: number): Flow<UsageSample | undefined> {
-  const request = { method: 'GET', path: '/stats/summary?only_cpu_and_memory=true', headers: {}, timeoutMs, bodyBytesMax: summaryBytesMax }
+  const request = {
+    method: 'GET',
+    path: '/stats/summary?only_cpu_and_memory=true',
+    headers: {},
+    timeoutMs,
+    bodyBytesMax: summaryBytesMax
+  }
   try {
-    const fetched = yield* ask(context.ctx.port(socketsPort), timeoutMs, 'fetch', { ...kubeletRouteOf(context, name), ...request })
+    const fetched = yield* ask(context.ctx.port(socketsPort), timeoutMs, 'fetch', {
+      ...kubeletRouteOf(context, name),
+      ...request
+    })
     return fetched.ok && fetched.value.status === 200 ? parseSummary(decodeUtf8(fetched.value.body)) : undefined
   } catch (error) {
     if (error instanceof StatusError) return undefined
@@ -105,7 +122,9 @@ function parseSummary(text: string): UsageSample | undefined {
         const containerUsage = amountsOf(container)
         return containerUsage === undefined ? [] : { name: String(container.name), ...containerUsage }
       })
-      return containers.length > 0 && containers.length === containerStats?.length ? { uid: podRef.uid, containers } : []
+      return containers.length > 0 && containers.length === containerStats?.length
+        ? { uid: podRef.uid, containers }
+        : []
     })
     return { ...amounts, atMs, windowMs, pods: measured }
   } catch {

@@ -20,7 +20,10 @@ const formatUsage = ({ cpuCores, memoryBytes }: UsageAmounts): object => ({
   memory: `${Math.ceil(memoryBytes / 1024)}Ki`
 })
 
-const timesOf = ({ atMs, windowMs }: UsageSample): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
+const timesOf = ({ atMs, windowMs }: UsageSample): object => ({
+  timestamp: formatTime(atMs),
+  window: `${windowMs / 1000}s`
+})
 
 /** Returns the NodeMetrics of the named node, or a list for all nodes that match the label selector. */
 export function* nodeMetrics(reader: ScrapeContext, { name, version }: ResourceRequest, query: Query): Flow<object> {
@@ -33,13 +36,18 @@ export function* nodeMetrics(reader: ScrapeContext, { name, version }: ResourceR
   for (const { metadata } of nodes) {
     const { name: node = '' } = metadata
     const usage = externalUsages.has(node) ? externalUsages.get(node) : yield* usageOf(node)
-    if (usage !== undefined) items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), usage: formatUsage(usage) })
+    if (usage !== undefined)
+      items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), usage: formatUsage(usage) })
   }
   return buildResponse(version, 'NodeMetrics', 'nodes', name, items)
 }
 
 /** Returns the PodMetrics of the named pod, or a list for one namespace or all namespaces. */
-export function* podMetrics(reader: ScrapeContext, { name, namespace, version }: ResourceRequest, query: Query): Flow<object> {
+export function* podMetrics(
+  reader: ScrapeContext,
+  { name, namespace, version }: ResourceRequest,
+  query: Query
+): Flow<object> {
   const pods = selectObjects<Pod>(reader, 'pods', namespace, name, query)
   const usages = yield* scrapeExternalNodes(
     reader,
@@ -52,7 +60,9 @@ export function* podMetrics(reader: ScrapeContext, { name, namespace, version }:
     if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
     const usage = usages.get(nodeName)
     // Upstream's kubelet reports a static pod under a UID that differs from the UID of its mirror pod.
-    const podUsage = usage?.pods.find(({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror'])
+    const podUsage = usage?.pods.find(
+      ({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror']
+    )
     if (usage === undefined || podUsage === undefined) continue
     const containers = podUsage.containers.map(container => ({ name: container.name, usage: formatUsage(container) }))
     items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), containers })
@@ -60,7 +70,13 @@ export function* podMetrics(reader: ScrapeContext, { name, namespace, version }:
   return buildResponse(version, 'PodMetrics', 'pods', name, items)
 }
 
-function buildResponse(version: string, kind: string, resource: string, name: string, items: readonly object[]): object {
+function buildResponse(
+  version: string,
+  kind: string,
+  resource: string,
+  name: string,
+  items: readonly object[]
+): object {
   const apiVersion = `metrics.k8s.io/${version}`
   if (name === '') return { kind: `${kind}List`, apiVersion, metadata: {}, items }
   const [item] = items
@@ -88,7 +104,10 @@ function selectObjects<T extends ApiObject>(
   if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
   return entriesOf(reader, resource.stored)
     .map(entry => entry.object() as T)
-    .filter(({ metadata }) => (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name))
+    .filter(
+      ({ metadata }) =>
+        (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name)
+    )
     .filter(({ metadata }) => matchesLabels(parsed.selector, metadata.labels ?? {}))
 }
 

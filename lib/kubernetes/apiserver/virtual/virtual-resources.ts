@@ -14,7 +14,14 @@ import type { IncomingRequest } from '../request/incoming-request.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
 import type { HttpReply } from '../request/resource-request-and-response.js'
 import { jsonReply } from '../request/serializer.js'
-import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './auth-reviews.js'
+import {
+  reviewAccess,
+  reviewLocalSubject,
+  reviewRules,
+  reviewSelf,
+  reviewSubject,
+  reviewToken
+} from './auth-reviews.js'
 import type { ScrapeContext } from './external-node-usage.js'
 import { createKabukiApiCall, type KabukiApiContext } from './kabuki-group/forward-request-to-main-thread.js'
 import { serveKabukiApi } from './kabuki-group/verbs.js'
@@ -44,7 +51,12 @@ export interface VirtualResource {
 }
 
 /** Computes the response object from the posted object. It returns a flow if it needs to wait. */
-export type ReviewHandler = (context: VirtualContext, user: User, object: never, target: ResourceRequest) => object | Flow<object>
+export type ReviewHandler = (
+  context: VirtualContext,
+  user: User,
+  object: never,
+  target: ResourceRequest
+) => object | Flow<object>
 
 const virtual = (group: string, kind: string, handler: ReviewHandler, namespaced = false): VirtualResource => ({
   group,
@@ -56,8 +68,16 @@ const virtual = (group: string, kind: string, handler: ReviewHandler, namespaced
   serve: { handler }
 })
 
-/** Defines a metrics resource. As in metrics-server, it is named after the resource that it measures (`nodes` or `pods`). */
-const metricsResource = (kind: string, plural: string, namespaced: boolean, read: typeof nodeMetrics): VirtualResource => ({
+/**
+ * Defines a metrics resource. As in metrics-server, it is named after the resource that it measures (`nodes` or
+ * `pods`).
+ */
+const metricsResource = (
+  kind: string,
+  plural: string,
+  namespaced: boolean,
+  read: typeof nodeMetrics
+): VirtualResource => ({
   group: 'metrics.k8s.io',
   version: 'v1beta1',
   kind,
@@ -109,17 +129,28 @@ const kabukiResources = Object.entries(kabukiResourceNames).map(
  * A standalone API server (`isPlain`) omits the metrics API, because upstream serves it from an add-on. Actors and
  * faults are served only if there is a main thread to query.
  */
-export const enabledVirtualResources = (isPlain: boolean, hasMainThread: boolean, gates: Gates): readonly VirtualResource[] => [
+export const enabledVirtualResources = (
+  isPlain: boolean,
+  hasMainThread: boolean,
+  gates: Gates
+): readonly VirtualResource[] => [
   ...virtualResources,
-  ...(isPlain || !gates.has('ResourceMetricsV1') ? [] : metricsResources.map(candidate => ({ ...candidate, version: 'v1' }))),
+  ...(isPlain || !gates.has('ResourceMetricsV1')
+    ? []
+    : metricsResources.map(candidate => ({ ...candidate, version: 'v1' }))),
   ...(isPlain ? [] : metricsResources),
   ...(hasMainThread ? kabukiResources : [])
 ]
 
-export function findVirtualResource({ resources }: VirtualContext, { resource }: RequestTarget): VirtualResource | undefined {
+export function findVirtualResource(
+  { resources }: VirtualContext,
+  { resource }: RequestTarget
+): VirtualResource | undefined {
   if (resource === undefined) return undefined
   const { name, group, version, resource: plural } = resource
-  const found = resources.find(candidate => candidate.plural === plural && candidate.group === group && candidate.version === version)
+  const found = resources.find(
+    candidate => candidate.plural === plural && candidate.group === group && candidate.version === version
+  )
   return found !== undefined && (name === '' || verbsOf(found).includes('get')) ? found : undefined
 }
 
@@ -134,13 +165,18 @@ export function* serveVirtualResource(
 ): Flow<HttpReply> {
   const { group, version, kind, serve } = virtual
   if (target.resource === undefined || !verbsOf(virtual).includes(target.resource.verb)) throw errors.unknownMethod()
-  if ('verbs' in serve) return yield* serveKabukiApi(createKabukiApiCall(context, target.resource, target.query, incoming), warnings)
+  if ('verbs' in serve)
+    return yield* serveKabukiApi(createKabukiApiCall(context, target.resource, target.query, incoming), warnings)
   if ('read' in serve) return jsonReply(yield* serve.read(context, target.resource, target.query))
   if (virtual.namespaced !== (target.resource.namespace !== '')) throw errors.unknownPath()
   if (acceptsOnlyTableOrMetadata(incoming.accept)) throw errors.notAcceptable([jsonType])
   if ('forward' in serve) return yield* redispatch(serve.forward(target, incoming))
   const apiVersion = `${group}/${version}`
-  const expected: ExpectedType = { apiVersion, kind, schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}` }
+  const expected: ExpectedType = {
+    apiVersion,
+    kind,
+    schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}`
+  }
   const validation = fieldValidationOf(target.query, 'CreateOptions')
   const object = decodeObject(incoming.body, incoming.contentType, expected, validation, context.decoders, warnings)
   incoming.auditRecord?.recordRequestObject(object)
@@ -148,7 +184,10 @@ export function* serveVirtualResource(
   return jsonReply('next' in response ? yield* response : response, 201)
 }
 
-/** Maps a request for the legacy `bindings` resource, which names the pod in its body, to the pod's `binding` subresource. */
+/**
+ * Maps a request for the legacy `bindings` resource, which names the pod in its body, to the pod's `binding`
+ * subresource.
+ */
 function podBindingPath({ resource }: RequestTarget, { body }: IncomingRequest): string {
   let name: unknown
   try {

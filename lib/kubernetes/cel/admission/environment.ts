@@ -8,11 +8,15 @@ import { type CompiledExpression, compileExpression } from '../compile.js'
 import { typesByName } from '../library/index.js'
 
 export interface AdmissionEnvironmentOptions {
-  /** The feature gates that limit which functions new expressions may call. Stored expressions may call all functions. */
+  /**
+   * The feature gates that limit which functions new expressions may call. Stored expressions may call all functions.
+   */
   readonly gates?: Gates
   readonly hasParams?: boolean
   readonly hasAuthorizer?: boolean
-  /** The types of `object` and `params` are known only when a policy is type-checked against the kinds that it matches. */
+  /**
+   * The types of `object` and `params` are known only when a policy is type-checked against the kinds that it matches.
+   */
   readonly object?: Type
   readonly params?: Type
 }
@@ -24,7 +28,12 @@ export interface NamedExpression {
 }
 
 function objectType(name: string, fields: Readonly<Record<string, Type>>): Type {
-  return { kind: 'object', name, parameters: [], field: field => (Object.hasOwn(fields, field) ? fields[field] : undefined) }
+  return {
+    kind: 'object',
+    name,
+    parameters: [],
+    field: field => (Object.hasOwn(fields, field) ? fields[field] : undefined)
+  }
 }
 
 const { string, bool, int, dyn, timestamp } = types
@@ -102,7 +111,13 @@ export class AdmissionEnvironment {
   readonly #gates: Gates | undefined
   readonly #patchTypes = patchTypes()
 
-  constructor({ hasParams = false, hasAuthorizer = true, object = dyn, params = dyn, gates }: AdmissionEnvironmentOptions) {
+  constructor({
+    hasParams = false,
+    hasAuthorizer = true,
+    object = dyn,
+    params = dyn,
+    gates
+  }: AdmissionEnvironmentOptions) {
     this.#gates = gates
     const variablesType: Type = {
       kind: 'object',
@@ -148,7 +163,11 @@ export class AdmissionEnvironment {
    * list allows any type.
    */
   compile(expression: string, resultKinds: readonly ('bool' | 'string' | 'null')[] = []): CompiledExpression | string {
-    const result = compileExpression(expression, { variables: this.#variables, gates: this.#gates, sizeAt: () => undefined })
+    const result = compileExpression(expression, {
+      variables: this.#variables,
+      gates: this.#gates,
+      sizeAt: () => undefined
+    })
     if (!result.ok) return result.error
     const { type } = result.compiled
     if (resultKinds.length === 0 || resultKinds.some(kind => kind === type.kind)) return result.compiled

@@ -59,7 +59,9 @@ export class AdmissionEvaluator {
   evaluate(expression: string, compiled: CompiledExpression | string): ExpressionResult {
     if (typeof compiled === 'string') return { error: `compilation error: ${compiled}` }
     const value = this.#run(compiled)
-    return value instanceof ErrorValue ? { error: `expression '${expression}' resulted in error: ${value.text}` } : { value }
+    return value instanceof ErrorValue
+      ? { error: `expression '${expression}' resulted in error: ${value.text}` }
+      : { value }
   }
 
   #run({ program }: CompiledExpression): Value {
@@ -79,9 +81,12 @@ export class AdmissionEvaluator {
   #evaluateVariable(environment: AdmissionEnvironment, name: string): Value | undefined {
     const found = environment.policyVariables.find(variable => variable.name === name)
     if (found === undefined) return undefined
-    if (typeof found.compiled === 'string') return new ErrorValue(`composited variable "${name}" fails to compile: ${found.compiled}`)
+    if (typeof found.compiled === 'string')
+      return new ErrorValue(`composited variable "${name}" fails to compile: ${found.compiled}`)
     const value = this.#run(found.compiled)
-    return value instanceof ErrorValue ? new ErrorValue(`composited variable "${name}" fails to evaluate: ${value.text}`) : value
+    return value instanceof ErrorValue
+      ? new ErrorValue(`composited variable "${name}" fails to evaluate: ${value.text}`)
+      : value
   }
 }
 

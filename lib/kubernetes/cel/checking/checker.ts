@@ -40,7 +40,10 @@ export interface CheckedExpression {
   readonly typeOf: (expression: Expression) => Type
   /** The candidate overloads of each call. The argument values select one of them at run time. */
   readonly overloads: ReadonlyMap<Expression, readonly Overload[]>
-  /** The qualified function name of each call whose target is a namespace rather than a value, such as `ip.isCanonical(…)`. */
+  /**
+   * The qualified function name of each call whose target is a namespace rather than a value, such as
+   * `ip.isCanonical(…)`.
+   */
   readonly qualifiedNames: ReadonlyMap<Expression, string>
   /** The identifiers that denote a type, such as `int` or `google.protobuf.Duration`. */
   readonly constants: ReadonlyMap<Expression, TypeValue>
@@ -53,7 +56,9 @@ export type VariableTypes = Readonly<Record<string, Type>>
 export type MessageTypeLookup = (name: string) => Type | undefined
 
 const typeConstants: Readonly<Record<string, Type>> = {
-  ...Object.fromEntries(['bool', 'int', 'uint', 'double', 'string', 'bytes'].map(name => [name, typesByName[name] as Type])),
+  ...Object.fromEntries(
+    ['bool', 'int', 'uint', 'double', 'string', 'bytes'].map(name => [name, typesByName[name] as Type])
+  ),
   list: listOf(types.dyn),
   map: mapOf(types.dyn, types.dyn),
   type: typeOfType(types.dyn),
@@ -62,7 +67,10 @@ const typeConstants: Readonly<Record<string, Type>> = {
   'google.protobuf.Duration': types.duration,
   'google.protobuf.Timestamp': types.timestamp,
   ...Object.fromEntries(
-    ['IP', 'CIDR', 'Quantity', 'URL', 'Semver', 'Format'].map(name => [typesByName[name]?.name, typesByName[name] as Type])
+    ['IP', 'CIDR', 'Quantity', 'URL', 'Semver', 'Format'].map(name => [
+      typesByName[name]?.name,
+      typesByName[name] as Type
+    ])
   )
 }
 
@@ -119,7 +127,10 @@ class Checker {
       case 'literal':
         return typeOf(expression.value)
       case 'name':
-        return this.#name(expression, expression.name) ?? this.#reportError(expression.at, undeclaredMessage(expression.name))
+        return (
+          this.#name(expression, expression.name) ??
+          this.#reportError(expression.at, undeclaredMessage(expression.name))
+        )
       case 'select':
         return this.#select(expression)
       case 'call':
@@ -158,7 +169,9 @@ class Checker {
   #select(expression: Select): Type {
     const name = expression.isPresenceTest ? undefined : dottedName(expression)
     const constant =
-      name === undefined || !name.includes('.') || !Object.hasOwn(typeConstants, name) ? undefined : this.#name(expression, name)
+      name === undefined || !name.includes('.') || !Object.hasOwn(typeConstants, name)
+        ? undefined
+        : this.#name(expression, name)
     if (constant !== undefined) return constant
     const type = this.#field(expression, expression.operand, expression.field)
     return expression.isPresenceTest ? types.bool : type
@@ -174,7 +187,8 @@ class Checker {
     if (target.kind === 'map') return target.parameters[1] as Type
     if (target.field !== undefined) return target.field(field) ?? this.#reportError(at, `undefined field '${field}'`)
     if (target.kind === 'variable') this.unifier.isAssignable(types.dyn, target)
-    else if (!isDynOrError(target)) this.#reportError(at, `type '${formatType(target)}' does not support field selection`)
+    else if (!isDynOrError(target))
+      this.#reportError(at, `type '${formatType(target)}' does not support field selection`)
     return types.dyn
   }
 
@@ -208,7 +222,13 @@ class Checker {
       : this.#resolveOverload(call, name, members, [receiverType, ...argTypes], true)
   }
 
-  #resolveOverload(call: Call, name: string, functions: readonly Overload[], argTypes: readonly Type[], isMember: boolean): Type {
+  #resolveOverload(
+    call: Call,
+    name: string,
+    functions: readonly Overload[],
+    argTypes: readonly Type[],
+    isMember: boolean
+  ): Type {
     const matching: Overload[] = []
     let type: Type | undefined
     for (const overload of functions) {
@@ -233,7 +253,8 @@ class Checker {
   #withFreshVariables({ paramTypes, resultType }: Overload): Pick<Overload, 'paramTypes' | 'resultType'> {
     const names = new Map<string, Type>()
     const rename = (type: Type): Type => {
-      if (type.kind !== 'variable') return type.parameters.length === 0 ? type : { ...type, parameters: type.parameters.map(rename) }
+      if (type.kind !== 'variable')
+        return type.parameters.length === 0 ? type : { ...type, parameters: type.parameters.map(rename) }
       const typeVariable = names.get(type.name) ?? this.unifier.freshVariable()
       names.set(type.name, typeVariable)
       return typeVariable
@@ -263,7 +284,10 @@ class Checker {
       const expectedType = type.field?.(field)
       const actual = this.#entry(value, isOptional)
       if (expectedType !== undefined && this.unifier.isAssignable(expectedType, actual)) continue
-      const [expected, found] = [expectedType === undefined ? '' : formatType(expectedType), formatType(this.unifier.resolve(actual, true))]
+      const [expected, found] = [
+        expectedType === undefined ? '' : formatType(expectedType),
+        formatType(this.unifier.resolve(actual, true))
+      ]
       this.#reportError(colon, `expected type of field '${field}' is '${expected}' but provided type is '${found}'`)
     }
     return type

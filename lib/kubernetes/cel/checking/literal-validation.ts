@@ -37,7 +37,11 @@ export function validateLiterals(checked: CheckedExpression): readonly SourceErr
 }
 
 function checkCall({ name, args: [argument] }: Call, errors: SourceError[]): void {
-  if (argument?.kind !== 'literal' || !Object.hasOwn(argumentValidators, name) || argumentValidators[name]?.(argument.value) === true)
+  if (
+    argument?.kind !== 'literal' ||
+    !Object.hasOwn(argumentValidators, name) ||
+    argumentValidators[name]?.(argument.value) === true
+  )
     return
   errors.push({ at: argument.at, text: `invalid ${name} argument` })
 }
@@ -47,7 +51,10 @@ function checkTypes(expression: Expression, { typeOf }: CheckedExpression, error
     const [first] = elements
     const other = elements.find(({ type }) => first !== undefined && !isSameType(first.type, type))
     if (first === undefined || other === undefined) return
-    errors.push({ at: other.at, text: `expected type '${formatType(first.type)}' but found '${formatType(other.type)}'` })
+    errors.push({
+      at: other.at,
+      text: `expected type '${formatType(first.type)}' but found '${formatType(other.type)}'`
+    })
   }
   const typed = (value: Expression, isOptional: boolean) => ({
     at: value.at,

@@ -64,7 +64,8 @@ export const unwrapOptional = (type: Type): readonly [Type, boolean] =>
 
 export function isSameType(a: Type, b: Type): boolean {
   if (a === b) return true
-  if (a.kind !== b.kind || a.name !== b.name || a.parameters.length !== b.parameters.length || a.kind === 'object') return false
+  if (a.kind !== b.kind || a.name !== b.name || a.parameters.length !== b.parameters.length || a.kind === 'object')
+    return false
   return a.parameters.every((part, index) => isSameType(part, b.parameters[index] as Type))
 }
 

@@ -41,7 +41,9 @@ export class Unifier {
     return this.areAssignable([a], [b])
   }
 
-  /** Substitutes all bound type variables. Unbound variables become `dyn` if `unboundAsDyn` is true, and otherwise stay. */
+  /**
+   * Substitutes all bound type variables. Unbound variables become `dyn` if `unboundAsDyn` is true, and otherwise stay.
+   */
   resolve(type: Type, unboundAsDyn = false): Type {
     this.#countStep()
     if (type.kind === 'variable') {
@@ -49,7 +51,9 @@ export class Unifier {
       if (bound !== undefined) return this.resolve(bound, unboundAsDyn)
       return unboundAsDyn ? types.dyn : type
     }
-    return type.parameters.length === 0 ? type : { ...type, parameters: type.parameters.map(part => this.resolve(part, unboundAsDyn)) }
+    return type.parameters.length === 0
+      ? type
+      : { ...type, parameters: type.parameters.map(part => this.resolve(part, unboundAsDyn)) }
   }
 
   #countStep(): void {
@@ -114,6 +118,7 @@ function isLessSpecific(a: Type, b: Type): boolean {
   if (a.kind === 'type') return true
   if (a.parameters.length === 0) return isSameType(a, b)
   return (
-    a.parameters.length === b.parameters.length && a.parameters.every((part, index) => isLessSpecific(part, b.parameters[index] as Type))
+    a.parameters.length === b.parameters.length &&
+    a.parameters.every((part, index) => isLessSpecific(part, b.parameters[index] as Type))
   )
 }

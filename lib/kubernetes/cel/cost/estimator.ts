@@ -87,7 +87,9 @@ class Estimator {
         return this.#fold(expression)
       case 'binding': {
         const cost = add(exactly(listCost), this.cost(expression.value))
-        const result = this.#withLocals({ [expression.name]: this.#localOf(expression.value) }, () => this.cost(expression.result))
+        const result = this.#withLocals({ [expression.name]: this.#localOf(expression.value) }, () =>
+          this.cost(expression.result)
+        )
         this.#copySizes(expression, expression.result)
         return add(cost, result)
       }
@@ -124,7 +126,8 @@ class Estimator {
     if (first === undefined) return exactly(0)
     const cost = rest.reduce((sum, estimate) => union(sum, estimate.cost), first.cost)
     const sizes = estimates.flatMap(({ size }) => (size === undefined ? [] : [size]))
-    const size = call.name === '_[_]' ? this.#index(call) : sizes.length === 0 ? this.#sizeOf(call) : sizes.reduce(union)
+    const size =
+      call.name === '_[_]' ? this.#index(call) : sizes.length === 0 ? this.#sizeOf(call) : sizes.reduce(union)
     if (size !== undefined) this.#sizes.set(call, size)
     return add(targetCost, cost)
   }
@@ -140,7 +143,10 @@ class Estimator {
       return { cost: add(a, union(b, c)), size: union(this.size(then), this.size(otherwise)) }
     }
     if (name === '_+_')
-      this.#setEntrySizes(call, unionEntrySizes(this.#entrySizesOf(args[0] as Expression), this.#entrySizesOf(args[1] as Expression)))
+      this.#setEntrySizes(
+        call,
+        unionEntrySizes(this.#entrySizesOf(args[0] as Expression), this.#entrySizesOf(args[1] as Expression))
+      )
     const estimate = costRuleOf(name).estimate({
       target,
       args,
@@ -189,7 +195,9 @@ class Estimator {
     const value: LocalVariable = { path: [...path, isList ? '@items' : '@values'], size: entrySizes?.value }
     const locals = names.length === 2 ? { [names[0]]: key, [names[1]]: value } : { [names[0]]: isList ? value : key }
     const accumulator = { [accumulatorName]: this.#localOf(initial) }
-    const iterationCost = this.#withLocals({ ...accumulator, ...locals }, () => add(this.cost(condition), this.cost(step)))
+    const iterationCost = this.#withLocals({ ...accumulator, ...locals }, () =>
+      add(this.cost(condition), this.cost(step))
+    )
     const resultCost = this.#withLocals(accumulator, () => this.cost(result))
     const count = this.size(range)
     if (initial.kind === 'literal') this.#sizes.set(fold, exactly(1))
@@ -209,7 +217,11 @@ class Estimator {
   }
 
   #localOf(expression: Expression): LocalVariable {
-    return { path: this.#pathOf(expression), size: this.#sizeOf(expression), entrySizes: this.#entrySizesOf(expression) }
+    return {
+      path: this.#pathOf(expression),
+      size: this.#sizeOf(expression),
+      entrySizes: this.#entrySizesOf(expression)
+    }
   }
 
   #pathOf(expression: Expression): SchemaPath {
@@ -259,7 +271,9 @@ class Estimator {
 }
 
 const unionEntrySizes = (a: EntrySizes | undefined, b: EntrySizes | undefined): EntrySizes | undefined =>
-  a === undefined || b === undefined ? undefined : { kind: a.kind, key: union(a.key, b.key), value: union(a.value, b.value) }
+  a === undefined || b === undefined
+    ? undefined
+    : { kind: a.kind, key: union(a.key, b.key), value: union(a.value, b.value) }
 
 function isScalar(type: Type): boolean {
   const [inner, isOptional] = unwrapOptional(type)

@@ -41,7 +41,13 @@ export interface CostRule {
 
 export function sizeOf(value: Value | undefined): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length
-  if (value instanceof List || value instanceof MapValue || value instanceof StructValue || value instanceof OpaqueValue) return value.size
+  if (
+    value instanceof List ||
+    value instanceof MapValue ||
+    value instanceof StructValue ||
+    value instanceof OpaqueValue
+  )
+    return value.size
   return value instanceof Optional && value.value !== undefined ? sizeOf(value.value) : 1
 }
 
@@ -64,7 +70,12 @@ const traversalRule: CostRule = {
     const size = call.size(list)
     if (call.overload.paramTypes[0]?.kind !== 'list') return { cost: scale(size, costPerCharacter) }
     const stringSizes = call.itemSize(list)
-    return { cost: multiply(size, stringSizes === undefined ? exactly(1) : add(exactly(1), scale(stringSizes, costPerCharacter))) }
+    return {
+      cost: multiply(
+        size,
+        stringSizes === undefined ? exactly(1) : add(exactly(1), scale(stringSizes, costPerCharacter))
+      )
+    }
   },
   actual: ([value]) => traversalCost(value as Value)
 }
@@ -81,12 +92,19 @@ function traversalCost(value: Value): number {
 /** One is added to the length of the string, so that matching an empty string is not free. */
 const regexRule = (hasResultSize: boolean): CostRule => ({
   estimate: call => {
-    const [text, pattern] = (call.target === undefined ? call.args : [call.target, ...call.args]) as [Expression, Expression]
+    const [text, pattern] = (call.target === undefined ? call.args : [call.target, ...call.args]) as [
+      Expression,
+      Expression
+    ]
     const size = call.size(text)
-    const cost = multiply(scale(add(size, exactly(1)), costPerCharacter), scale(call.size(pattern), costPerPatternCharacter))
+    const cost = multiply(
+      scale(add(size, exactly(1)), costPerCharacter),
+      scale(call.size(pattern), costPerPatternCharacter)
+    )
     return { cost, ...(hasResultSize ? { size: { min: 0, max: size.max } } : {}) }
   },
-  actual: ([text, pattern]) => Math.ceil((1 + sizeOf(text)) * costPerCharacter) * Math.ceil(sizeOf(pattern) * costPerPatternCharacter)
+  actual: ([text, pattern]) =>
+    Math.ceil((1 + sizeOf(text)) * costPerCharacter) * Math.ceil(sizeOf(pattern) * costPerPatternCharacter)
 })
 
 function replacedSize(text: Range, old: Range, replacement: Range): Range {
@@ -122,7 +140,8 @@ const splitRule: CostRule = {
   estimate: call => {
     const size = call.size(firstOperand(call))
     const count = call.args[1]
-    const max = count?.kind === 'literal' && typeof count.value === 'bigint' && count.value >= 0n ? Number(count.value) : size.max
+    const max =
+      count?.kind === 'literal' && typeof count.value === 'bigint' && count.value >= 0n ? Number(count.value) : size.max
     return { cost: scale(size, 2 * costPerCharacter), size: { min: 0, max } }
   },
   actual: scanRule(2).actual
@@ -135,7 +154,8 @@ const cidrContainsRule = (isNetwork: boolean): CostRule => ({
   estimate: ({ args: [arg], overload, size }) => {
     const compared = scale(add(addressBytes, addressBytes), costPerCharacter)
     const masked = isNetwork ? add(scale(addressBytes, costPerCharacter), exactly(1)) : exactly(0)
-    const parsed = overload.paramTypes[1]?.kind === 'string' ? scale(size(arg as Expression), costPerCharacter) : exactly(0)
+    const parsed =
+      overload.paramTypes[1]?.kind === 'string' ? scale(size(arg as Expression), costPerCharacter) : exactly(0)
     return { cost: add(compared, masked, parsed) }
   },
   actual: ([network, arg]) => {
@@ -158,7 +178,8 @@ const comparisonRule: CostRule = {
     const kind = overload.paramTypes[0]?.kind
     if (kind !== 'string' && kind !== 'bytes' && kind !== 'variable') return { cost: exactly(1) }
     const { kind: actualKind, name } = typeOf(a as Expression)
-    if (actualKind === 'special' && name === typeOf(b as Expression).name) return { cost: opaqueEqualityCost(name, size(b as Expression)) }
+    if (actualKind === 'special' && name === typeOf(b as Expression).name)
+      return { cost: opaqueEqualityCost(name, size(b as Expression)) }
     const sizeMax = Math.min(size(a as Expression).max, size(b as Expression).max)
     return { cost: scale({ min: sizeMax > 0 ? 1 : 0, max: sizeMax }, costPerCharacter) }
   },
@@ -172,7 +193,8 @@ const additionRule: CostRule = {
     const size = add(sizeOfArg(a as Expression), sizeOfArg(b as Expression))
     return { size, cost: kind === 'list' ? exactly(1) : scale(size, costPerCharacter) }
   },
-  actual: ([a, b]) => (typeof a === 'string' || a instanceof Uint8Array ? Math.ceil((sizeOf(a) + sizeOf(b)) * costPerCharacter) : 1)
+  actual: ([a, b]) =>
+    typeof a === 'string' || a instanceof Uint8Array ? Math.ceil((sizeOf(a) + sizeOf(b)) * costPerCharacter) : 1
 }
 
 const setOperationRule = (times: number): CostRule => ({
@@ -194,14 +216,19 @@ const prefixSuffixRule: CostRule = {
 const conversionRule = (from: 'string' | 'bytes', widen: (size: Range) => Range): CostRule => ({
   estimate: call => {
     const size = call.size(firstOperand(call))
-    return call.overload.paramTypes[0]?.kind === from ? { cost: scale(size, costPerCharacter), size: widen(size) } : { cost: exactly(1) }
+    return call.overload.paramTypes[0]?.kind === from
+      ? { cost: scale(size, costPerCharacter), size: widen(size) }
+      : { cost: exactly(1) }
   },
   actual: ([value], result) => (typeof value !== typeof result && sizeOf(value) > 1 ? scanCostOf(value) : 1)
 })
 
 /** The cost of one call plus the base cost of creating a list. */
 const newListCost = 11
-const listEstimate = (size: Range, factor = 1): CostEstimate => ({ size, cost: add(scale(size, factor), exactly(newListCost)) })
+const listEstimate = (size: Range, factor = 1): CostEstimate => ({
+  size,
+  cost: add(scale(size, factor), exactly(newListCost))
+})
 const literalOr = (arg: Expression | undefined, otherwise: number): number =>
   arg?.kind === 'literal' && typeof arg.value === 'bigint' ? Math.max(0, Number(arg.value)) : otherwise
 
@@ -223,7 +250,11 @@ const pairwiseRule: CostRule = {
   actual: args => {
     const list = args.at(-1)
     const item = list instanceof List ? list.items[0] : undefined
-    return Math.floor(sizeOf(list) ** 2 * (typeof item === 'string' || item instanceof Uint8Array ? 2 + costPerCharacter : 2)) + newListCost
+    return (
+      Math.floor(
+        sizeOf(list) ** 2 * (typeof item === 'string' || item instanceof Uint8Array ? 2 + costPerCharacter : 2)
+      ) + newListCost
+    )
   }
 }
 
@@ -247,8 +278,10 @@ export const costRules: Readonly<Record<string, CostRule>> = {
     return exactly(size < 0 ? unbounded : size) // Upstream's unsigned number wraps around.
   }),
   flatten: {
-    estimate: call => listEstimate(call.size(firstOperand(call)), call.args.length === 0 ? 1 : literalOr(call.args[0], unbounded)),
-    actual: ([list, depth]) => sizeOf(list) * (typeof depth === 'bigint' && depth >= 0 ? Number(depth) : 1) + newListCost
+    estimate: call =>
+      listEstimate(call.size(firstOperand(call)), call.args.length === 0 ? 1 : literalOr(call.args[0], unbounded)),
+    actual: ([list, depth]) =>
+      sizeOf(list) * (typeof depth === 'bigint' && depth >= 0 ? Number(depth) : 1) + newListCost
   },
   'ip.isCanonical': scanRule(2),
   ip: {
@@ -292,7 +325,10 @@ export const costRules: Readonly<Record<string, CostRule>> = {
   'strings.quote': {
     estimate: call => {
       const size = call.size(firstOperand(call))
-      return { cost: scale(size, costPerCharacter), size: { min: size.min + 2, max: Math.min(size.max * 2 + 2, unbounded) } }
+      return {
+        cost: scale(size, costPerCharacter),
+        size: { min: size.min + 2, max: Math.min(size.max * 2 + 2, unbounded) }
+      }
     },
     actual: ([text]) => scanCostOf(text)
   },
@@ -307,4 +343,5 @@ export const costRules: Readonly<Record<string, CostRule>> = {
   '_+_': additionRule
 }
 
-export const costRuleOf = (name: string): CostRule => (Object.hasOwn(costRules, name) ? (costRules[name] as CostRule) : unitCostRule)
+export const costRuleOf = (name: string): CostRule =>
+  Object.hasOwn(costRules, name) ? (costRules[name] as CostRule) : unitCostRule

@@ -7,7 +7,18 @@ import { CostMeter } from '../values/cost-meter.js'
 import { matchesType } from '../values/runtime-typing.js'
 import { ErrorValue, List, type MapEntry, type MapKey, MapValue, toMapKey, type Value } from '../values/value.js'
 
-const conversions = new Set(['bool', 'bytes', 'double', 'duration', 'dyn', 'int', 'string', 'timestamp', 'type', 'uint'])
+const conversions = new Set([
+  'bool',
+  'bytes',
+  'double',
+  'duration',
+  'dyn',
+  'int',
+  'string',
+  'timestamp',
+  'type',
+  'uint'
+])
 /** This is enough to convert any literal that fits into an expression. */
 const conversionCostMax = 100_000
 
@@ -28,7 +39,8 @@ export function foldConstant(expression: Expression): Value | undefined {
 }
 
 function foldConversion({ name, args: [argument], target }: Call): Value | undefined {
-  const value = target !== undefined || argument === undefined || !conversions.has(name) ? undefined : foldConstant(argument)
+  const value =
+    target !== undefined || argument === undefined || !conversions.has(name) ? undefined : foldConstant(argument)
   if (value === undefined) return undefined
   const overload = findOverloads(name)?.find(
     ({ isMember, paramTypes: [type] }) => !isMember && type !== undefined && matchesType(value, type)

@@ -61,7 +61,9 @@ export function compileProgram(checked: CheckedExpression, variables: readonly s
   return {
     run: (values, meter) =>
       step({
-        slots: variables.map(name => (name in values ? (values[name] as Value) : new ErrorValue(`no such attribute(s): ${name}`))),
+        slots: variables.map(name =>
+          name in values ? (values[name] as Value) : new ErrorValue(`no such attribute(s): ${name}`)
+        ),
         meter
       })
   }
@@ -131,7 +133,8 @@ class Compiler {
       const target = isOptional ? value.value : value
       const found = target === undefined ? undefined : fieldOf(target, field)
       if (isPresenceTest) return found instanceof ErrorValue ? found : found !== undefined
-      if (isOptional) return found === undefined ? emptyOptional : found instanceof ErrorValue ? found : new Optional(found)
+      if (isOptional)
+        return found === undefined ? emptyOptional : found instanceof ErrorValue ? found : new Optional(found)
       return found === undefined ? noSuchKey(field) : found
     }
   }
@@ -145,7 +148,8 @@ class Compiler {
     if (name === '_||_') return this.#logical(first as Expression, second as Expression, true)
     if (name === '_?_:_') return this.#conditional(first as Expression, second as Expression, third as Expression)
     if (name === '_?._') return this.#optionalField(first as Expression, second as Expression)
-    if (name === 'or' || name === 'orValue') return this.#optionalOr(first as Expression, second as Expression, name === 'orValue')
+    if (name === 'or' || name === 'orValue')
+      return this.#optionalOr(first as Expression, second as Expression, name === 'orValue')
     if (name === '@not_strictly_false') return this.#notStrictlyFalse(first as Expression)
     if (first?.kind === 'name' && first.name === accumulatorName) {
       if (name === '_+_' && second?.kind === 'list') return this.#append(second)
@@ -168,13 +172,16 @@ class Compiler {
         const value = step(activation)
         values.push(value)
         if (value instanceof ErrorValue) failure ??= value
-        else if (typeof value === 'string' || value instanceof Uint8Array) activation.meter.addWork(value.length >> stringWorkShift)
+        else if (typeof value === 'string' || value instanceof Uint8Array)
+          activation.meter.addWork(value.length >> stringWorkShift)
       }
       if (failure !== undefined) {
         activation.meter.spend(actual(values, failure))
         return failure
       }
-      const overload = overloads.find(({ paramTypes }) => paramTypes.every((type, index) => matchesType(values[index] as Value, type)))
+      const overload = overloads.find(({ paramTypes }) =>
+        paramTypes.every((type, index) => matchesType(values[index] as Value, type))
+      )
       if (overload === undefined) return noOverload
       const result = overload.run(...values, activation.meter)
       activation.meter.spend(actual(values, result))
@@ -198,7 +205,10 @@ class Compiler {
   /** Upstream resolves the selected branch directly if it is a variable or field, so such a branch costs 1 less. */
   #conditional(condition: Expression, then: Expression, otherwise: Expression): Evaluator {
     const decide = this.step(condition)
-    const branch = (expression: Expression) => ({ step: this.step(expression), rebate: isAttribute(expression) ? -1 : 0 })
+    const branch = (expression: Expression) => ({
+      step: this.step(expression),
+      rebate: isAttribute(expression) ? -1 : 0
+    })
     const branches = [branch(then), branch(otherwise)] as const
     return activation => {
       const decided = decide(activation)
@@ -250,7 +260,8 @@ class Compiler {
         const value = step(activation)
         if (value instanceof ErrorValue) return value
         if (!isOptional) values.push(value)
-        else if (!(value instanceof Optional)) return new ErrorValue(`cannot initialize optional list element from non-optional value`)
+        else if (!(value instanceof Optional))
+          return new ErrorValue(`cannot initialize optional list element from non-optional value`)
         else if (value.value !== undefined) values.push(value.value)
       }
       return new List(values)
@@ -284,7 +295,11 @@ class Compiler {
 
   #message(expression: MessageLiteral): Evaluator {
     const type = this.#checked.typeOf(expression)
-    const fields = expression.fields.map(({ name, value, isOptional }) => ({ name, step: this.step(value), isOptional }))
+    const fields = expression.fields.map(({ name, value, isOptional }) => ({
+      name,
+      step: this.step(value),
+      isOptional
+    }))
     return activation => {
       activation.meter.spend(messageCost)
       const result = new Map<string, Value>()

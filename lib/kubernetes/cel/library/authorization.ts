@@ -49,7 +49,10 @@ export class Authorizer extends StructValue {
     return field === 'requestResource' ? this.createCheck(this.#request) : undefined
   }
 
-  createCheck(attributes: Partial<CheckAttributes>, type: 'GroupCheck' | 'PathCheck' | 'ResourceCheck' = 'ResourceCheck'): AccessCheck {
+  createCheck(
+    attributes: Partial<CheckAttributes>,
+    type: 'GroupCheck' | 'PathCheck' | 'ResourceCheck' = 'ResourceCheck'
+  ): AccessCheck {
     return new AccessCheck(type, this.authorize, {
       ...emptyAttributes,
       ...attributes,
@@ -118,13 +121,16 @@ export const authorizationLibrary: FunctionLibrary = {
       path === '' ? new ErrorValue('path must not be empty') : authorizer.createCheck({ path }, 'PathCheck')
   },
   group: {
-    'Authorizer.(string) -> GroupCheck': (authorizer: Authorizer, group: string) => authorizer.createCheck({ group }, 'GroupCheck')
+    'Authorizer.(string) -> GroupCheck': (authorizer: Authorizer, group: string) =>
+      authorizer.createCheck({ group }, 'GroupCheck')
   },
   serviceAccount: {
     'Authorizer.(string, string) -> Authorizer': (authorizer: Authorizer, namespace: string, name: string) =>
       authorizer.asServiceAccount(namespace, name)
   },
-  resource: { 'GroupCheck.(string) -> ResourceCheck': (check: AccessCheck, resource: string) => check.with({ resource }) },
+  resource: {
+    'GroupCheck.(string) -> ResourceCheck': (check: AccessCheck, resource: string) => check.with({ resource })
+  },
   subresource: attributeSetter('subresource'),
   namespace: attributeSetter('namespace'),
   name: attributeSetter('name'),

@@ -1,4 +1,5 @@
-// The CEL type conversion functions. A value that cannot be converted causes an evaluation error, not a compilation error.
+// The CEL type conversion functions. A value that cannot be converted causes an evaluation error, not a compilation
+// error.
 
 import { parseGoDuration } from '../../../runtime/std/index.js'
 import { typeOf } from '../values/runtime-typing.js'
@@ -9,7 +10,8 @@ import { checkedDuration, checkedInt, checkedTimestamp, checkedUint } from './op
 import { formatDuration, formatTimestamp, nanosPerSecond, parseTimestamp } from './time-format.js'
 
 const identity = <T extends Value>(value: T): T => value
-const conversionError = (from: string, to: string): ErrorValue => new ErrorValue(`type conversion error from '${from}' to '${to}'`)
+const conversionError = (from: string, to: string): ErrorValue =>
+  new ErrorValue(`type conversion error from '${from}' to '${to}'`)
 const trueStrings = new Set(['1', 't', 'T', 'true', 'TRUE', 'True'])
 const falseStrings = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False'])
 
@@ -48,7 +50,9 @@ export const conversionsLibrary: FunctionLibrary = {
     '(double) -> int': (value: number) => truncateDouble(value, checkedInt, 'integer overflow'),
     '(string) -> int': (value: string) => {
       const parsed = parseInteger(value)
-      return parsed === undefined || checkedInt(parsed) instanceof ErrorValue ? conversionError('string', 'int') : parsed
+      return parsed === undefined || checkedInt(parsed) instanceof ErrorValue
+        ? conversionError('string', 'int')
+        : parsed
     },
     '(timestamp) -> int': ({ nanos }: Timestamp) =>
       (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / nanosPerSecond,

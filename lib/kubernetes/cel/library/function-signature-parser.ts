@@ -76,7 +76,13 @@ export function parseSignature(text: string, run: FunctionImplementation): Overl
   }
   paramTypes.push(...parseTypeList())
   index++
-  return { isMember, paramTypes, resultType: parseType(), hasTypeVariables: /\b[A-Z]\b/.test(text), run: run as unknown as Overload['run'] }
+  return {
+    isMember,
+    paramTypes,
+    resultType: parseType(),
+    hasTypeVariables: /\b[A-Z]\b/.test(text),
+    run: run as unknown as Overload['run']
+  }
 }
 
 function resolveType(name: string, parameters: readonly Type[]): Type {

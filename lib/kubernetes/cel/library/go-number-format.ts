@@ -40,11 +40,14 @@ export function parseDouble(text: string): number | undefined {
     const value = Number(text)
     return Number.isFinite(value) ? value : undefined
   }
-  if (/^[+-]?inf(?:inity)?$/i.test(text)) return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
+  if (/^[+-]?inf(?:inity)?$/i.test(text))
+    return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
   return /^nan$/i.test(text) ? Number.NaN : undefined
 }
 
-/** The input can be very long, so a string with far more digits than any 64-bit integer is rejected without parsing it. */
+/**
+ * The input can be very long, so a string with far more digits than any 64-bit integer is rejected without parsing it.
+ */
 const digitsMax = 100
 
 export const parseInteger = (text: string): bigint | undefined =>

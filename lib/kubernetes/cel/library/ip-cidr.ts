@@ -1,7 +1,16 @@
 // The CEL functions for IP addresses and CIDRs (apiserver, pkg/cel/library/ip.go and cidr.go). Parsing is as strict as
 // upstream's, which uses Go's net/netip: leading zeros, zones and IPv4-mapped IPv6 addresses are rejected.
 
-import { formatIp, type Ip, type IpRange, ipScopeOf, isInRange, isIpv4, parseIp, parseIpRange } from '../../../runtime/std/index.js'
+import {
+  formatIp,
+  type Ip,
+  type IpRange,
+  ipScopeOf,
+  isInRange,
+  isIpv4,
+  parseIp,
+  parseIpRange
+} from '../../../runtime/std/index.js'
 import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
 import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
@@ -66,10 +75,14 @@ export class CidrValue extends OpaqueValue {
 function parseAddress(text: string): IpValue | ErrorValue {
   const address = parseIp(text.includes(':') ? text.replace(/%[\da-z]+$/i, '') : text)
   if (address === undefined) {
-    return new ErrorValue(`IP Address "${text}" parse error during conversion from string: ParseAddr("${text}"): unable to parse IP`)
+    return new ErrorValue(
+      `IP Address "${text}" parse error during conversion from string: ParseAddr("${text}"): unable to parse IP`
+    )
   }
   if (text.includes('%')) return new ErrorValue(`IP address "${text}" with zone value is not allowed`)
-  return isIpv4(address) && text.includes(':') ? new ErrorValue(`IPv4-mapped IPv6 address "${text}" is not allowed`) : new IpValue(address)
+  return isIpv4(address) && text.includes(':')
+    ? new ErrorValue(`IPv4-mapped IPv6 address "${text}" is not allowed`)
+    : new IpValue(address)
 }
 
 function parseNetwork(text: string): CidrValue | ErrorValue {
@@ -77,32 +90,41 @@ function parseNetwork(text: string): CidrValue | ErrorValue {
   const parsed = parseAddress(address)
   const isNetwork = parsed instanceof IpValue && !address.includes('%') && Number(bits) <= parsed.size * 8
   if (isNetwork) return new CidrValue(parsed, Number(bits))
-  return new ErrorValue(`network address parse error during conversion from string: netip.ParsePrefix("${text}"): unable to parse`)
+  return new ErrorValue(
+    `network address parse error during conversion from string: netip.ParsePrefix("${text}"): unable to parse`
+  )
 }
 
 const unlessFailure = <T extends OpaqueValue>(parsed: T | ErrorValue, then: (parsed: T) => Value): Value =>
   parsed instanceof ErrorValue ? parsed : then(parsed)
-const containsNetwork = (outer: CidrValue, inner: CidrValue): boolean => outer.bits <= inner.bits && outer.contains(inner.address)
+const containsNetwork = (outer: CidrValue, inner: CidrValue): boolean =>
+  outer.bits <= inner.bits && outer.contains(inner.address)
 
 export const ipCidrLibrary: FunctionLibrary = {
   ip: { '(string) -> IP': parseAddress, 'CIDR.() -> IP': ({ address }: CidrValue) => address },
   isIP: { '(string) -> bool': (text: string) => parseAddress(text) instanceof IpValue },
-  'ip.isCanonical': { '(string) -> bool': (text: string) => unlessFailure(parseAddress(text), address => address.text === text) },
+  'ip.isCanonical': {
+    '(string) -> bool': (text: string) => unlessFailure(parseAddress(text), address => address.text === text)
+  },
   family: { 'IP.() -> int': ({ address }: IpValue) => (isIpv4(address) ? 4n : 6n) },
   isUnspecified: { 'IP.() -> bool': (address: IpValue) => address.text === '0.0.0.0' || address.text === '::' },
   isLoopback: { 'IP.() -> bool': ({ address }: IpValue) => ipScopeOf(address) === 'loopback' },
   isLinkLocalMulticast: { 'IP.() -> bool': ({ address }: IpValue) => ipScopeOf(address) === 'linkLocalMulticast' },
   isLinkLocalUnicast: { 'IP.() -> bool': ({ address }: IpValue) => ipScopeOf(address) === 'linkLocal' },
-  isGlobalUnicast: { 'IP.() -> bool': ({ address, text }: IpValue) => ipScopeOf(address) === undefined && text !== '255.255.255.255' },
+  isGlobalUnicast: {
+    'IP.() -> bool': ({ address, text }: IpValue) => ipScopeOf(address) === undefined && text !== '255.255.255.255'
+  },
   string: { '(IP) -> string': ({ text }: IpValue) => text, '(CIDR) -> string': ({ text }: CidrValue) => text },
   cidr: { '(string) -> CIDR': parseNetwork },
   isCIDR: { '(string) -> bool': (text: string) => parseNetwork(text) instanceof CidrValue },
   containsIP: {
-    'CIDR.(string) -> bool': (network: CidrValue, text: string) => unlessFailure(parseAddress(text), address => network.contains(address)),
+    'CIDR.(string) -> bool': (network: CidrValue, text: string) =>
+      unlessFailure(parseAddress(text), address => network.contains(address)),
     'CIDR.(IP) -> bool': (network: CidrValue, address: IpValue) => network.contains(address)
   },
   containsCIDR: {
-    'CIDR.(string) -> bool': (outer: CidrValue, text: string) => unlessFailure(parseNetwork(text), inner => containsNetwork(outer, inner)),
+    'CIDR.(string) -> bool': (outer: CidrValue, text: string) =>
+      unlessFailure(parseNetwork(text), inner => containsNetwork(outer, inner)),
     'CIDR.(CIDR) -> bool': containsNetwork
   },
   prefixLength: { 'CIDR.() -> int': ({ bits }: CidrValue) => BigInt(bits) },

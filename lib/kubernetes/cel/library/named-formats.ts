@@ -46,9 +46,12 @@ const checkFromPredicate =
   text =>
     test(text) ? [] : [message]
 
-const isDate = (text: string): boolean => /^\d{4}-\d{2}-\d{2}$/.test(text) && parseTime(`${text}T00:00:00Z`) !== undefined
-const isBase64 = (text: string): boolean => /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)
-const isUuid = (text: string): boolean => /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i.test(text)
+const isDate = (text: string): boolean =>
+  /^\d{4}-\d{2}-\d{2}$/.test(text) && parseTime(`${text}T00:00:00Z`) !== undefined
+const isBase64 = (text: string): boolean =>
+  /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/.test(text)
+const isUuid = (text: string): boolean =>
+  /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i.test(text)
 
 const formatsByName: Readonly<Record<string, NamedFormat>> = {
   dns1123Label: new NamedFormat('DNS1123Label', 30, dns1123LabelErrors),
@@ -76,7 +79,9 @@ const formatsByName: Readonly<Record<string, NamedFormat>> = {
 export const namedFormatsLibrary: FunctionLibrary = {
   validate: {
     'Format.(string) -> optional(list(string))': (format: NamedFormat, text: string, { gates }: CostMeter) => {
-      const errors = format.check(text).map(message => adaptLabelMessage(message, gates, format === formatsByName.labelValue))
+      const errors = format
+        .check(text)
+        .map(message => adaptLabelMessage(message, gates, format === formatsByName.labelValue))
       return errors.length === 0 ? emptyOptional : new Optional(new List(errors))
     }
   },
@@ -84,5 +89,7 @@ export const namedFormatsLibrary: FunctionLibrary = {
     '(string) -> optional(Format)': (name: string) =>
       Object.hasOwn(formatsByName, name) ? new Optional(formatsByName[name]) : emptyOptional
   },
-  ...Object.fromEntries(Object.entries(formatsByName).map(([name, format]) => [`format.${name}`, { '() -> Format': () => format }]))
+  ...Object.fromEntries(
+    Object.entries(formatsByName).map(([name, format]) => [`format.${name}`, { '() -> Format': () => format }])
+  )
 }

@@ -27,7 +27,8 @@ const secondsMin = -62_135_596_800n
 const secondsMax = 253_402_300_799n
 const nanosPerSecond = 1_000_000_000n
 
-export const checkedInt = (value: bigint): Value => (value < intMin || value > intMax ? new ErrorValue('integer overflow') : value)
+export const checkedInt = (value: bigint): Value =>
+  value < intMin || value > intMax ? new ErrorValue('integer overflow') : value
 export const checkedUint = (value: bigint): Value =>
   value < 0n || value > uintMax ? new ErrorValue('unsigned integer overflow') : new Uint(value)
 export const checkedDuration = (nanos: bigint): Value =>
@@ -59,7 +60,9 @@ const orderingOverloads = (holds: (order: number) => boolean): Readonly<Record<s
     const order = compare(a, b, meter)
     return typeof order === 'number' ? holds(order) : order
   }
-  return Object.fromEntries([...comparable.map(type => `${type}, ${type}`), ...mixedNumericTypes].map(types => [`(${types}) -> bool`, run]))
+  return Object.fromEntries(
+    [...comparable.map(type => `${type}, ${type}`), ...mixedNumericTypes].map(types => [`(${types}) -> bool`, run])
+  )
 }
 
 /** Concatenates two lists. As in upstream, they are merged instead if the first is a set or a list with map keys. */
@@ -79,12 +82,19 @@ export function contains(list: List, searched: Value, meter: CostMeter): boolean
 export function listItemAt(list: List, at: Value): Value {
   const key = toMapKey(at)
   if (typeof key !== 'bigint') return new ErrorValue('unsupported index value in list')
-  return key >= 0n && key < BigInt(list.size) ? (list.items[Number(key)] as Value) : new ErrorValue(`index out of bounds: ${key}`)
+  return key >= 0n && key < BigInt(list.size)
+    ? (list.items[Number(key)] as Value)
+    : new ErrorValue(`index out of bounds: ${key}`)
 }
 
 function indexIfPresent(operand: List | MapValue | Optional, key: Value): Value {
   const container = operand instanceof Optional ? operand.value : operand
-  const found = container instanceof List ? listItemAt(container, key) : container instanceof MapValue ? container.get(key) : undefined
+  const found =
+    container instanceof List
+      ? listItemAt(container, key)
+      : container instanceof MapValue
+        ? container.get(key)
+        : undefined
   return found === undefined || found instanceof ErrorValue ? emptyOptional : new Optional(found)
 }
 
@@ -110,8 +120,10 @@ export const operatorsLibrary: FunctionLibrary = {
     '(bytes, bytes) -> bytes': (a: Uint8Array, b: Uint8Array) => concatBytes([a, b]),
     '(list(A), list(A)) -> list(A)': addLists,
     '(duration, duration) -> duration': (a: Duration, b: Duration) => checkedDuration(a.nanos + b.nanos),
-    '(duration, timestamp) -> timestamp': (a: Duration, b: Timestamp) => checkedTimestamp(a.nanos + b.nanos, b.offsetMinutes),
-    '(timestamp, duration) -> timestamp': (a: Timestamp, b: Duration) => checkedTimestamp(a.nanos + b.nanos, a.offsetMinutes)
+    '(duration, timestamp) -> timestamp': (a: Duration, b: Timestamp) =>
+      checkedTimestamp(a.nanos + b.nanos, b.offsetMinutes),
+    '(timestamp, duration) -> timestamp': (a: Timestamp, b: Duration) =>
+      checkedTimestamp(a.nanos + b.nanos, a.offsetMinutes)
   },
   '_-_': {
     ...arithmeticOverloads(
@@ -119,7 +131,8 @@ export const operatorsLibrary: FunctionLibrary = {
       (a, b) => a - b
     ),
     '(duration, duration) -> duration': (a: Duration, b: Duration) => checkedDuration(a.nanos - b.nanos),
-    '(timestamp, duration) -> timestamp': (a: Timestamp, b: Duration) => checkedTimestamp(a.nanos - b.nanos, a.offsetMinutes),
+    '(timestamp, duration) -> timestamp': (a: Timestamp, b: Duration) =>
+      checkedTimestamp(a.nanos - b.nanos, a.offsetMinutes),
     '(timestamp, timestamp) -> duration': (a: Timestamp, b: Timestamp) => checkedDuration(a.nanos - b.nanos)
   },
   '_*_': arithmeticOverloads(
@@ -154,11 +167,13 @@ export const operatorsLibrary: FunctionLibrary = {
     '(optional(list(A)), int) -> optional(A)': indexIfPresent,
     '(optional(map(A, B)), A) -> optional(B)': indexIfPresent
   },
-  // These operators short-circuit or ignore errors, so the interpreter implements them itself. Only their signatures are used.
+  // These operators short-circuit or ignore errors, so the interpreter implements them itself. Only their signatures
+  // are used.
   '_&&_': { '(bool, bool) -> bool': () => noOverload },
   '_||_': { '(bool, bool) -> bool': () => noOverload },
   '_?_:_': { '(bool, A, A) -> A': () => noOverload },
   '@not_strictly_false': { '(bool) -> bool': () => noOverload }
 }
 
-export const noSuchKey = (key: Value): ErrorValue => new ErrorValue(`no such key: ${key instanceof Uint ? key.value : String(key)}`)
+export const noSuchKey = (key: Value): ErrorValue =>
+  new ErrorValue(`no such key: ${key instanceof Uint ? key.value : String(key)}`)

@@ -1,7 +1,18 @@
 // The CEL functions for optional values (cel-go, cel/library.go). `or` and `orValue` evaluate their argument lazily, so
 // the interpreter implements them itself.
 
-import { Duration, ErrorValue, emptyOptional, List, MapValue, noOverload, Optional, Timestamp, Uint, type Value } from '../values/value.js'
+import {
+  Duration,
+  ErrorValue,
+  emptyOptional,
+  List,
+  MapValue,
+  noOverload,
+  Optional,
+  Timestamp,
+  Uint,
+  type Value
+} from '../values/value.js'
 import type { FunctionLibrary } from './function-signature-parser.js'
 
 /** Go's zero time, which is the first second of year 1. */
@@ -29,11 +40,16 @@ function presentValues({ items }: List): Value {
 
 export const optionalsLibrary: FunctionLibrary = {
   'optional.of': { '(A) -> optional(A)': (value: Value) => new Optional(value) },
-  'optional.ofNonZeroValue': { '(A) -> optional(A)': (value: Value) => (isZero(value) ? emptyOptional : new Optional(value)) },
+  'optional.ofNonZeroValue': {
+    '(A) -> optional(A)': (value: Value) => (isZero(value) ? emptyOptional : new Optional(value))
+  },
   'optional.none': { '() -> optional(A)': () => emptyOptional },
   'optional.unwrap': { '(list(optional(A))) -> list(A)': presentValues },
   unwrapOpt: { 'list(optional(A)).() -> list(A)': presentValues },
-  value: { 'optional(A).() -> A': ({ value }: Optional) => (value === undefined ? new ErrorValue('optional.none() dereference') : value) },
+  value: {
+    'optional(A).() -> A': ({ value }: Optional) =>
+      value === undefined ? new ErrorValue('optional.none() dereference') : value
+  },
   hasValue: { 'optional(A).() -> bool': ({ value }: Optional) => value !== undefined },
   first: { 'list(A).() -> optional(A)': ({ items }: List) => toOptional(items[0]) },
   last: { 'list(A).() -> optional(A)': ({ items }: List) => toOptional(items.at(-1)) },

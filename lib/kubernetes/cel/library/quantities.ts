@@ -1,6 +1,12 @@
 // The CEL functions for resource quantities such as `1.5Gi` (apiserver, pkg/cel/library/quantity.go).
 
-import { addQuantities, compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../object/index.js'
+import {
+  addQuantities,
+  compareQuantities,
+  parseQuantity,
+  type Quantity,
+  subtractQuantities
+} from '../../object/index.js'
 import { ErrorValue, OpaqueValue, type Value } from '../values/value.js'
 import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
@@ -21,7 +27,8 @@ export class QuantityValue extends OpaqueValue {
   }
 }
 
-const fromInt = (value: bigint): QuantityValue => new QuantityValue({ nano: value * nanosPerUnit, format: 'DecimalExponent' })
+const fromInt = (value: bigint): QuantityValue =>
+  new QuantityValue({ nano: value * nanosPerUnit, format: 'DecimalExponent' })
 
 function integerOf({ quantity: { nano } }: QuantityValue): bigint | undefined {
   const value = nano / nanosPerUnit
@@ -30,7 +37,8 @@ function integerOf({ quantity: { nano } }: QuantityValue): bigint | undefined {
 
 const compare = (a: QuantityValue, b: QuantityValue): number => compareQuantities(a.quantity, b.quantity)
 const add = (a: QuantityValue, b: QuantityValue): Value => new QuantityValue(addQuantities(a.quantity, b.quantity))
-const subtract = (a: QuantityValue, b: QuantityValue): Value => new QuantityValue(subtractQuantities(a.quantity, b.quantity))
+const subtract = (a: QuantityValue, b: QuantityValue): Value =>
+  new QuantityValue(subtractQuantities(a.quantity, b.quantity))
 
 export const quantitiesLibrary: FunctionLibrary = {
   quantity: {
@@ -42,12 +50,18 @@ export const quantitiesLibrary: FunctionLibrary = {
   isQuantity: { '(string) -> bool': (text: string) => parseQuantity(text).ok },
   sign: { '(Quantity) -> int': ({ quantity: { nano } }: QuantityValue) => (nano > 0n ? 1n : nano < 0n ? -1n : 0n) },
   isInteger: { 'Quantity.() -> bool': (amount: QuantityValue) => integerOf(amount) !== undefined },
-  asInteger: { 'Quantity.() -> int': (amount: QuantityValue) => integerOf(amount) ?? new ErrorValue('cannot convert value to integer') },
+  asInteger: {
+    'Quantity.() -> int': (amount: QuantityValue) =>
+      integerOf(amount) ?? new ErrorValue('cannot convert value to integer')
+  },
   asApproximateFloat: { 'Quantity.() -> double': ({ quantity: { nano } }: QuantityValue) => Number(nano) / 1e9 },
   isGreaterThan: { 'Quantity.(Quantity) -> bool': (a: QuantityValue, b: QuantityValue) => compare(a, b) > 0 },
   isLessThan: { 'Quantity.(Quantity) -> bool': (a: QuantityValue, b: QuantityValue) => compare(a, b) < 0 },
   compareTo: { 'Quantity.(Quantity) -> int': (a: QuantityValue, b: QuantityValue) => BigInt(compare(a, b)) },
-  add: { 'Quantity.(Quantity) -> Quantity': add, 'Quantity.(int) -> Quantity': (a: QuantityValue, b: bigint) => add(a, fromInt(b)) },
+  add: {
+    'Quantity.(Quantity) -> Quantity': add,
+    'Quantity.(int) -> Quantity': (a: QuantityValue, b: bigint) => add(a, fromInt(b))
+  },
   sub: {
     'Quantity.(Quantity) -> Quantity': subtract,
     'Quantity.(int) -> Quantity': (a: QuantityValue, b: bigint) => subtract(a, fromInt(b))

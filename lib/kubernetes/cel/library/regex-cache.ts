@@ -42,7 +42,8 @@ export class RegexCache {
     const cached = this.#entries.get(text)
     if (cached !== undefined) return cached
     const program = compileRegex(text)
-    const bytes = 2 * text.length + baseBytes + (typeof program === 'string' ? 0 : program.programSize() * bytesPerInstruction)
+    const bytes =
+      2 * text.length + baseBytes + (typeof program === 'string' ? 0 : program.programSize() * bytesPerInstruction)
     if (this.#bytes + bytes > this.#bytesMax) {
       this.#entries.clear()
       this.#bytes = 0
@@ -53,10 +54,12 @@ export class RegexCache {
   }
 }
 
-const charactersMax = 32 << 10 // The longest patterns in real use, for addresses and URLs, have a few thousand characters.
+// The longest patterns in real use, for addresses and URLs, have a few thousand characters.
+const charactersMax = 32 << 10
 
 export function compileRegex(text: string): RegexOrError {
-  if (text.length > charactersMax) return `error parsing regexp: expression too large: more than ${charactersMax} characters`
+  if (text.length > charactersMax)
+    return `error parsing regexp: expression too large: more than ${charactersMax} characters`
   try {
     return RE2JS.compile(text)
   } catch (error) {

@@ -38,7 +38,9 @@ function compileDynamicPattern(text: string, meter: CostMeter): RegexOrError {
   return program
 }
 
-/** The number of regex instructions that count as one unit of work. Most inputs run only a small part of the program. */
+/**
+ * The number of regex instructions that count as one unit of work. Most inputs run only a small part of the program.
+ */
 const stepsPerWork = 16
 
 function matchesOf(text: string, pattern: string, countMax: number, meter: CostMeter): readonly string[] | ErrorValue {
@@ -70,7 +72,8 @@ export const regexLibrary: FunctionLibrary = {
     }
   },
   findAll: {
-    'string.(string) -> list(string)': (text: string, pattern: string, meter: CostMeter) => findAll(text, pattern, -1n, meter),
+    'string.(string) -> list(string)': (text: string, pattern: string, meter: CostMeter) =>
+      findAll(text, pattern, -1n, meter),
     'string.(string, int) -> list(string)': findAll
   }
 }

@@ -33,7 +33,9 @@ export function parseSemver(text: string): SemverValue | ErrorValue {
   if (found === null) return failure
   const [, major = '', minor = '', patch = '', prereleaseText, build] = found
   const prerelease = prereleaseText?.split('.') ?? []
-  const isInvalid = prerelease.some(identifier => identifier === '' || /^0\d+$/.test(identifier)) || (build?.split('.') ?? []).includes('')
+  const isInvalid =
+    prerelease.some(identifier => identifier === '' || /^0\d+$/.test(identifier)) ||
+    (build?.split('.') ?? []).includes('')
   const numbers = [major, minor, patch].map(BigInt)
   return isInvalid || numbers.some(value => value > intMax) ? failure : new SemverValue(numbers, prerelease)
 }
@@ -51,7 +53,8 @@ function compareVersions(a: SemverValue, b: SemverValue): number {
     const other = b.numbers[at] as bigint
     if (value !== other) return value < other ? -1 : 1
   }
-  if (a.prerelease.length === 0 || b.prerelease.length === 0) return Math.sign(b.prerelease.length - a.prerelease.length)
+  if (a.prerelease.length === 0 || b.prerelease.length === 0)
+    return Math.sign(b.prerelease.length - a.prerelease.length)
   for (const [at, identifier] of a.prerelease.entries()) {
     const other = b.prerelease[at]
     if (other === undefined) return 1

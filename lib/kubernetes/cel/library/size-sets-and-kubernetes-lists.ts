@@ -63,11 +63,13 @@ const minOrMax = (name: string, sign: 1 | -1) => (list: List, meter: CostMeter) 
 const zeros: Readonly<Record<string, Value>> = { int: 0n, uint: new Uint(0n), double: 0, duration: new Duration(0n) }
 
 function sum(zero: Value, { items }: List): Value {
-  const type = zero instanceof Uint ? 'uint' : zero instanceof Duration ? 'duration' : typeof zero === 'number' ? 'double' : 'int'
+  const type =
+    zero instanceof Uint ? 'uint' : zero instanceof Duration ? 'duration' : typeof zero === 'number' ? 'double' : 'int'
   const add = operatorsLibrary['_+_']?.[`(${type}, ${type}) -> ${type}`] as (a: Value, b: Value) => Value
   let total = items.length === 0 ? zero : (items[0] as Value)
   for (const item of items.slice(1)) {
-    if (typeof item !== typeof total || (typeof item === 'object' && item?.constructor !== total?.constructor)) return noOverload
+    if (typeof item !== typeof total || (typeof item === 'object' && item?.constructor !== total?.constructor))
+      return noOverload
     total = add(total, item)
     if (total instanceof ErrorValue) return total
   }
@@ -82,7 +84,8 @@ function lastIndexOf(list: List, searched: Value, meter: CostMeter): Value {
   return BigInt(list.items.findLastIndex(item => equals(item, searched, meter) === true))
 }
 
-const containsAll = (list: List, searched: List, meter: CostMeter): boolean => searched.items.every(item => contains(list, item, meter))
+const containsAll = (list: List, searched: List, meter: CostMeter): boolean =>
+  searched.items.every(item => contains(list, item, meter))
 
 export const overloadsForTypes = (
   types: readonly string[],
@@ -138,7 +141,8 @@ export const collectionsLibrary: FunctionLibrary = {
   lastIndexOf: { 'list(A).(A) -> int': lastIndexOf },
   'sets.contains': { '(list(A), list(A)) -> bool': containsAll },
   'sets.equivalent': {
-    '(list(A), list(A)) -> bool': (a: List, b: List, meter: CostMeter) => containsAll(a, b, meter) && containsAll(b, a, meter)
+    '(list(A), list(A)) -> bool': (a: List, b: List, meter: CostMeter) =>
+      containsAll(a, b, meter) && containsAll(b, a, meter)
   },
   'sets.intersects': {
     '(list(A), list(A)) -> bool': (a: List, b: List, meter: CostMeter) => a.items.some(item => contains(b, item, meter))

@@ -1,4 +1,5 @@
-// The CEL functions that sort, slice and flatten lists. New expressions may use them since Kubernetes 1.35 (cel-go, ext/lists.go).
+// The CEL functions that sort, slice and flatten lists. New expressions may use them since Kubernetes 1.35 (cel-go,
+// ext/lists.go).
 
 import { compare, equals } from '../values/comparison.js'
 import type { CostMeter } from '../values/cost-meter.js'
@@ -12,7 +13,8 @@ const rangeItemsMax = 1_000_000
 function range(size: bigint, meter: CostMeter): Value {
   if (meter.gates?.has('CELRangeLimits')) {
     if (size < 0) return new ErrorValue(`lists.range: size must be non-negative, got ${size}`)
-    if (size > rangeItemsMax) return new ErrorValue(`lists.range: size ${size} exceeds maximum allowed (${rangeItemsMax})`)
+    if (size > rangeItemsMax)
+      return new ErrorValue(`lists.range: size ${size} exceeds maximum allowed (${rangeItemsMax})`)
   }
   const length = Math.max(0, Number(size))
   meter.checkAffordable(length)
@@ -23,10 +25,14 @@ function slice({ items }: List, start: bigint, end: bigint): Value {
   const sliceError = (reason: string): ErrorValue => new ErrorValue(`cannot slice(${start}, ${end}), ${reason}`)
   if (start < 0 || end < 0) return sliceError('negative indexes not supported')
   if (start > end) return sliceError('start index must be less than or equal to end index')
-  return end > items.length ? sliceError(`list is length ${items.length}`) : new List(items.slice(Number(start), Number(end)))
+  return end > items.length
+    ? sliceError(`list is length ${items.length}`)
+    : new List(items.slice(Number(start), Number(end)))
 }
 
-/** Upstream charges only for the outer list. Each flattened item takes memory, so we count it as several units of work. */
+/**
+ * Upstream charges only for the outer list. Each flattened item takes memory, so we count it as several units of work.
+ */
 const flattenedItemSteps = 8
 
 function flatten(list: List, depth: bigint, meter: CostMeter): Value {

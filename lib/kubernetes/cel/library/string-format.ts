@@ -16,14 +16,20 @@ export function formatString(template: string, list: List, meter: CostMeter): Va
   const { items } = list
   let used = 0
   let failure: ErrorValue | undefined
-  const text = template.replace(/%(?:%|(?:\.(\d+))?(.?))/gs, (clause, precision: string | undefined, letter: string | undefined) => {
-    if (clause === '%%' || failure !== undefined) return '%'
-    const item = items[used++]
-    const result = item === undefined ? new ErrorValue(`index ${used - 1} out of range`) : formatItem(item, letter ?? '', precision, meter)
-    if (typeof result === 'string') return result
-    failure = result
-    return ''
-  })
+  const text = template.replace(
+    /%(?:%|(?:\.(\d+))?(.?))/gs,
+    (clause, precision: string | undefined, letter: string | undefined) => {
+      if (clause === '%%' || failure !== undefined) return '%'
+      const item = items[used++]
+      const result =
+        item === undefined
+          ? new ErrorValue(`index ${used - 1} out of range`)
+          : formatItem(item, letter ?? '', precision, meter)
+      if (typeof result === 'string') return result
+      failure = result
+      return ''
+    }
+  )
   return failure ?? text
 }
 
@@ -31,7 +37,8 @@ type FormatResult = string | ErrorValue
 
 function formatItem(item: Value, letter: string, precision: string | undefined, meter: CostMeter): FormatResult {
   const digits = precision === undefined ? precisionDefault : Number(precision)
-  if (digits > fractionDigitsMax) return new ErrorValue(`precision ${digits} exceeds maximum allowed precision ${fractionDigitsMax}`)
+  if (digits > fractionDigitsMax)
+    return new ErrorValue(`precision ${digits} exceeds maximum allowed precision ${fractionDigitsMax}`)
   switch (letter) {
     case 's':
       return formatValue(item, meter)
@@ -55,7 +62,8 @@ function formatItem(item: Value, letter: string, precision: string | undefined, 
     case 'x':
     case 'X': {
       const text = hexDigitsOf(item)
-      if (text === undefined) return formattingError('only integers, byte buffers, and strings can be formatted as hex', item)
+      if (text === undefined)
+        return formattingError('only integers, byte buffers, and strings can be formatted as hex', item)
       return letter === 'x' ? text : text.toUpperCase()
     }
     default:
@@ -66,7 +74,8 @@ function formatItem(item: Value, letter: string, precision: string | undefined, 
 const formattingError = (message: string, item: Value): ErrorValue =>
   new ErrorValue(`error during formatting: ${message}, was given ${formatType({ ...typeOf(item), parameters: [] })}`)
 
-const integerOf = (item: Value): bigint | undefined => (typeof item === 'bigint' ? item : item instanceof Uint ? item.value : undefined)
+const integerOf = (item: Value): bigint | undefined =>
+  typeof item === 'bigint' ? item : item instanceof Uint ? item.value : undefined
 
 function formatNumber(item: Value, format: (value: number) => string): string | undefined {
   if (item === 'NaN') return 'NaN'

@@ -52,7 +52,8 @@ const chargeForSearch = (text: string, part: string, meter: CostMeter): void =>
 function find(text: string, part: string, offset: bigint | undefined, meter: CostMeter, isLast: boolean): Value {
   chargeForSearch(text, part, meter)
   const isPlain = hasNoSurrogates(text)
-  const unitsBefore = (characters: number): number => (isPlain ? characters : [...text].slice(0, characters).join('').length)
+  const unitsBefore = (characters: number): number =>
+    isPlain ? characters : [...text].slice(0, characters).join('').length
   const charactersBefore = (units: number): bigint => BigInt(isPlain ? units : [...text.slice(0, units)].length)
   const size = charactersBefore(text.length)
   if (offset !== undefined && offset < 0n) return outOfRange(offset)
@@ -120,12 +121,16 @@ export const stringsLibrary: FunctionLibrary = {
   endsWith: { 'string.(string) -> bool': (text: string, part: string) => text.endsWith(part) },
   charAt: { 'string.(int) -> string': charAt },
   indexOf: {
-    'string.(string) -> int': (text: string, part: string, meter: CostMeter) => find(text, part, undefined, meter, false),
-    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) => find(text, part, offset, meter, false)
+    'string.(string) -> int': (text: string, part: string, meter: CostMeter) =>
+      find(text, part, undefined, meter, false),
+    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) =>
+      find(text, part, offset, meter, false)
   },
   lastIndexOf: {
-    'string.(string) -> int': (text: string, part: string, meter: CostMeter) => find(text, part, undefined, meter, true),
-    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) => find(text, part, offset, meter, true)
+    'string.(string) -> int': (text: string, part: string, meter: CostMeter) =>
+      find(text, part, undefined, meter, true),
+    'string.(string, int) -> int': (text: string, part: string, offset: bigint, meter: CostMeter) =>
+      find(text, part, offset, meter, true)
   },
   lowerAscii: { 'string.() -> string': (text: string) => text.replace(/[A-Z]+/g, part => part.toLowerCase()) },
   upperAscii: { 'string.() -> string': (text: string) => text.replace(/[a-z]+/g, part => part.toUpperCase()) },
@@ -136,7 +141,8 @@ export const stringsLibrary: FunctionLibrary = {
     'string.(string, string, int) -> string': replace
   },
   split: {
-    'string.(string) -> list(string)': (text: string, separator: string, meter: CostMeter) => split(text, separator, -1n, meter),
+    'string.(string) -> list(string)': (text: string, separator: string, meter: CostMeter) =>
+      split(text, separator, -1n, meter),
     'string.(string, int) -> list(string)': split
   },
   substring: {

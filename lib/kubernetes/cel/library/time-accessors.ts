@@ -1,4 +1,5 @@
-// The CEL functions that extract fields from timestamps and durations. A timestamp is read in UTC unless a time zone is passed.
+// The CEL functions that extract fields from timestamps and durations. A timestamp is read in UTC unless a time zone is
+// passed.
 
 import { checkZoneName, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
 import { type Duration, ErrorValue, type Timestamp, type Value } from '../values/value.js'
@@ -60,12 +61,18 @@ export const timeLibrary: FunctionLibrary = Object.fromEntries(
   })
 )
 
-/** Returns the UTC offset of `zone` at the time `ms`. The zone is either a fixed offset such as `+02:00` or a time zone name. */
+/**
+ * Returns the UTC offset of `zone` at the time `ms`. The zone is either a fixed offset such as `+02:00` or a time zone
+ * name.
+ */
 function offsetMinutes(zone: string, ms: number): number | ErrorValue {
   const colon = zone.indexOf(':')
   if (colon < 0) {
     const error = checkZoneName(zone)
-    return (error === undefined ? zoneOffsetMinutes(zone, ms) : undefined) ?? new ErrorValue(error ?? `unknown time zone ${zone}`)
+    return (
+      (error === undefined ? zoneOffsetMinutes(zone, ms) : undefined) ??
+      new ErrorValue(error ?? `unknown time zone ${zone}`)
+    )
   }
   // cel-go 0.26 reads two integers and checks the range of neither. Six digits keep the result a valid date here.
   const [hours, minutes] = [zone.slice(0, colon), zone.slice(colon + 1)]

@@ -1,4 +1,5 @@
-// The CEL functions for URLs. As with Go's `ParseRequestURI` (net/url), the input must be an absolute URL or an absolute path.
+// The CEL functions for URLs. As with Go's `ParseRequestURI` (net/url), the input must be an absolute URL or an
+// absolute path.
 
 import { addToMultimap, percentDecode, percentEncode } from '../../../runtime/std/index.js'
 import { ErrorValue, List, type MapEntry, type MapKey, MapValue, OpaqueValue, type Value } from '../values/value.js'
@@ -47,7 +48,8 @@ export function parseUrl(text: string): UrlComponents | string {
   const rest = queryStart < 0 ? withoutFragment : withoutFragment.slice(0, queryStart)
   const query = queryStart < 0 ? '' : withoutFragment.slice(queryStart + 1)
   const shared = { scheme: scheme.toLowerCase(), query }
-  if (!rest.startsWith('/')) return scheme === '' ? parseError('invalid URI for request') : { ...shared, host: '', path: '' }
+  if (!rest.startsWith('/'))
+    return scheme === '' ? parseError('invalid URI for request') : { ...shared, host: '', path: '' }
   if (scheme === '' || !rest.startsWith('//')) {
     const invalidEscape = invalidEscapePattern.exec(rest)
     return invalidEscape === null
@@ -65,7 +67,8 @@ function validateHost(host: string): string | undefined {
   const close = host.lastIndexOf(']')
   if (host.startsWith('[') && close < 0) return "missing ']' in host"
   const colon = host.indexOf(':', close + 1)
-  if (colon >= 0 && !/^:\d*$/.test(host.slice(colon))) return `invalid port ${JSON.stringify(host.slice(host.lastIndexOf(':')))} after host`
+  if (colon >= 0 && !/^:\d*$/.test(host.slice(colon)))
+    return `invalid port ${JSON.stringify(host.slice(host.lastIndexOf(':')))} after host`
   const character = /[\s"<>\\^`{|}]/.exec(host)?.[0]
   return character === undefined ? undefined : `invalid character ${JSON.stringify(character)} in host name`
 }
@@ -91,10 +94,14 @@ function queryOf({ query }: UrlComponents): Value {
     if (key === undefined || value === undefined) continue
     addToMultimap(values, key, value)
   }
-  return new MapValue(new Map<MapKey, MapEntry>([...values].map(([key, list]) => [key, { key, value: new List(list) }])))
+  return new MapValue(
+    new Map<MapKey, MapEntry>([...values].map(([key, list]) => [key, { key, value: new List(list) }]))
+  )
 }
 
-const accessor = (read: (parts: UrlComponents) => Value) => ({ 'URL.() -> string': ({ parts }: UrlValue) => read(parts) })
+const accessor = (read: (parts: UrlComponents) => Value) => ({
+  'URL.() -> string': ({ parts }: UrlValue) => read(parts)
+})
 
 export const urlLibrary: FunctionLibrary = {
   url: {

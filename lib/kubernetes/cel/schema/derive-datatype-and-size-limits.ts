@@ -77,7 +77,9 @@ function declareList(schema: RuleSchema): TypeDeclaration | undefined {
   const element = items === undefined ? undefined : declarationOf(items)
   if (element === undefined) return undefined
   const elementsMax =
-    schema.maxItems === undefined ? Math.floor((requestBytesMax - 2) / (element.bytesMin + 1)) : nonNegative(schema.maxItems)
+    schema.maxItems === undefined
+      ? Math.floor((requestBytesMax - 2) / (element.bytesMin + 1))
+      : nonNegative(schema.maxItems)
   return { type: listOf(element.type), elementsMax, bytesMin: 2, element }
 }
 
@@ -88,7 +90,9 @@ function declareObject(schema: RuleSchema): TypeDeclaration | undefined {
   if (element === undefined) return undefined
   // In addition to its value, a map entry needs at least two quotes, a colon, a comma and a key.
   const elementsMax =
-    schema.maxProperties === undefined ? Math.floor((requestBytesMax - 2) / (element.bytesMin + 6)) : nonNegative(schema.maxProperties)
+    schema.maxProperties === undefined
+      ? Math.floor((requestBytesMax - 2) / (element.bytesMin + 6))
+      : nonNegative(schema.maxProperties)
   return { type: mapOf(types.string, element.type), elementsMax, bytesMin: 2, element }
 }
 
@@ -130,12 +134,18 @@ function declareString({ format = '', maxLength, enum: choices }: RuleSchema): T
   const type = isBytes ? types.bytes : types.string
   // `maxLength` counts characters, and each character can take four bytes.
   if (maxLength !== undefined) return { type, bytesMin: 2, elementsMax: nonNegative(maxLength) * (isBytes ? 1 : 4) }
-  const longest = isBytes ? 0 : Math.max(0, ...(choices ?? []).map(choice => (typeof choice === 'string' ? choice.length : 0)))
+  const longest = isBytes
+    ? 0
+    : Math.max(0, ...(choices ?? []).map(choice => (typeof choice === 'string' ? choice.length : 0)))
   return { type, bytesMin: 2, elementsMax: (choices?.length ?? 0) > 0 && !isBytes ? longest : requestBytesMax - 2 }
 }
 
 /** Returns the maximum size of the value at a path. The first segment of the path is the variable name. */
-export function maxSizeAtPath(root: TypeDeclaration, [, ...steps]: readonly string[], boundsNames: boolean): number | undefined {
+export function maxSizeAtPath(
+  root: TypeDeclaration,
+  [, ...steps]: readonly string[],
+  boundsNames: boolean
+): number | undefined {
   let current: TypeDeclaration | undefined = root
   for (const step of steps) {
     if (step === '@keys') return current?.type.kind === 'map' ? 0 : undefined

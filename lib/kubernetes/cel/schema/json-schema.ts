@@ -43,7 +43,10 @@ export const mapValueSchemaOf = ({ additionalProperties: values }: RuleSchema): 
 const nameLengthMax = 253
 
 function metadataOf({ name, generateName }: RuleSchema['properties'] = {}): RuleSchema {
-  const nameSchema = (max: number, declaredMax = max): RuleSchema => ({ type: 'string', nameLengthMax: Math.min(max, declaredMax) })
+  const nameSchema = (max: number, declaredMax = max): RuleSchema => ({
+    type: 'string',
+    nameLengthMax: Math.min(max, declaredMax)
+  })
   const properties = {
     name: nameSchema(nameLengthMax, name?.maxLength),
     generateName: nameSchema(nameLengthMax - 1, generateName?.maxLength)
@@ -58,12 +61,16 @@ const objectMetaProperties: Readonly<Record<string, RuleSchema>> = {
 }
 const extendedSchemas = new WeakMap<RuleSchema, RuleSchema>()
 
-/** Adds `apiVersion`, `kind` and the name fields of `metadata`, which every API object has even if its schema omits them. */
+/**
+ * Adds `apiVersion`, `kind` and the name fields of `metadata`, which every API object has even if its schema omits
+ * them.
+ */
 export function withTypeAndObjectMeta(schema: RuleSchema): RuleSchema {
   const { kind, apiVersion, metadata } = schema.properties ?? {}
   const names = metadata?.properties
   const isDeclared =
-    [kind, apiVersion, names?.name, names?.generateName].every(property => property?.type === 'string') && metadata?.type === 'object'
+    [kind, apiVersion, names?.name, names?.generateName].every(property => property?.type === 'string') &&
+    metadata?.type === 'object'
   if (isDeclared) return schema
   const extended = extendedSchemas.get(schema) ?? {
     ...schema,

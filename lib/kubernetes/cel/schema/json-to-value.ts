@@ -1,4 +1,5 @@
-// Converts JSON to CEL values according to a schema (apiserver, pkg/cel/common/values.go). Nested values are converted on first access.
+// Converts JSON to CEL values according to a schema (apiserver, pkg/cel/common/values.go). Nested values are converted
+// on first access.
 
 import { decodeBase64, getOwn, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
@@ -6,7 +7,17 @@ import { type Type, types } from '../checking/static-datatype-definitions.js'
 import { parseTimestamp } from '../library/time-format.js'
 import { equals } from '../values/comparison.js'
 import type { CostMeter } from '../values/cost-meter.js'
-import { Duration, ErrorValue, List, type MapEntry, type MapKey, MapValue, StructValue, Timestamp, type Value } from '../values/value.js'
+import {
+  Duration,
+  ErrorValue,
+  List,
+  type MapEntry,
+  type MapKey,
+  MapValue,
+  StructValue,
+  Timestamp,
+  type Value
+} from '../values/value.js'
 import { declarationOf, type TypeDeclaration } from './derive-datatype-and-size-limits.js'
 import { itemSchemaOf, mapValueSchemaOf, type RuleSchema, withTypeAndObjectMeta } from './json-schema.js'
 
@@ -23,7 +34,9 @@ export function jsonToValue(
   }
   if (schema['x-kubernetes-int-or-string'] === true) {
     if (typeof data === 'string') return data
-    return integerOf(data) ?? new ErrorValue('invalid data, expected XIntOrString value to be either a string or integer')
+    return (
+      integerOf(data) ?? new ErrorValue('invalid data, expected XIntOrString value to be either a string or integer')
+    )
   }
   switch (schema.type) {
     case 'object':
@@ -71,7 +84,9 @@ function convertString(text: string, format: string): Value {
     }
     case 'date': {
       const ms = parseTime(`${text}T00:00:00Z`)
-      return ms === undefined ? new ErrorValue(`Invalid date formatted string ${text}`) : new Timestamp(BigInt(ms) * 1_000_000n)
+      return ms === undefined
+        ? new ErrorValue(`Invalid date formatted string ${text}`)
+        : new Timestamp(BigInt(ms) * 1_000_000n)
     }
     case 'date-time':
       return parseTimestamp(text.toUpperCase()) ?? new ErrorValue(`Invalid date-time formatted string ${text}`)
@@ -108,7 +123,9 @@ function convertObject(data: Json, schema: RuleSchema): Value {
   const values = mapValueSchemaOf(schema)
   if (schema.properties !== undefined || values === undefined) return new SchemaObject(data, schema)
   const entriesOf = () =>
-    new Map<MapKey, MapEntry>(Object.entries(data).map(([key, value]) => [key, { key, value: jsonToValue(value, values) }]))
+    new Map<MapKey, MapEntry>(
+      Object.entries(data).map(([key, value]) => [key, { key, value: jsonToValue(value, values) }])
+    )
   return new MapValue(entriesOf)
 }
 
@@ -145,7 +162,9 @@ class SchemaObject extends StructValue {
     const name = this.#declaration?.propertyNameOf?.(field)
     if (name === undefined || !Object.hasOwn(this.#data, name)) return undefined
     const data = getOwn(this.#data, name)
-    return data === null || data === undefined ? undefined : jsonToValue(data, this.#schema.properties?.[name] as RuleSchema)
+    return data === null || data === undefined
+      ? undefined
+      : jsonToValue(data, this.#schema.properties?.[name] as RuleSchema)
   }
 
   equals(other: StructValue, meter: CostMeter): boolean | ErrorValue {
@@ -158,7 +177,9 @@ class SchemaObject extends StructValue {
       const [ours, theirs] = [getOwn(this.#data, name), getOwn(other.#data, name)]
       const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
       const isKnown = schema !== undefined && declarationOf(schema) !== undefined
-      const result = isKnown ? equals(jsonToValue(ours, schema), jsonToValue(theirs, schema), meter) : untypedEqual(ours, theirs, meter)
+      const result = isKnown
+        ? equals(jsonToValue(ours, schema), jsonToValue(theirs, schema), meter)
+        : untypedEqual(ours, theirs, meter)
       if (result !== true) return result
     }
     return true

@@ -27,7 +27,8 @@ function typeOf(schemas: Schemas, schema: Schema): Type {
   const { type, ref, format = '', properties, additionalProperties: values, items } = schema
   if (ref !== undefined) return typeOfModel(schemas, ref) ?? types.dyn
   if (schema.intOrString === true || schema.preserveUnknownFields === true) return types.dyn
-  if (type === 'string') return Object.hasOwn(typesByStringFormat, format) ? (typesByStringFormat[format] as Type) : types.string
+  if (type === 'string')
+    return Object.hasOwn(typesByStringFormat, format) ? (typesByStringFormat[format] as Type) : types.string
   if (type === 'array') return listOf(items === undefined ? types.dyn : typeOf(schemas, items))
   if (properties !== undefined) {
     const field = (name: string): Type | undefined => {

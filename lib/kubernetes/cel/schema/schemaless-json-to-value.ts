@@ -1,4 +1,5 @@
-// Converts JSON to CEL values without a schema, inferring the types from the data. Nested values are converted on first access.
+// Converts JSON to CEL values without a schema, inferring the types from the data. Nested values are converted on first
+// access.
 
 import { List, type MapEntry, type MapKey, MapValue, type Value } from '../values/value.js'
 

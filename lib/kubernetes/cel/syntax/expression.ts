@@ -1,9 +1,13 @@
-// The syntax tree of a parsed CEL expression. Macros are already expanded, so `all`, `map` and similar calls appear as comprehensions.
+// The syntax tree of a parsed CEL expression. Macros are already expanded, so `all`, `map` and similar calls appear as
+// comprehensions.
 
 import type { Value } from '../values/value.js'
 
 interface SyntaxNode {
-  /** The node's offset in the source. For an operator or a call, it is the offset of the operator or the opening parenthesis. */
+  /**
+   * The node's offset in the source. For an operator or a call, it is the offset of the operator or the opening
+   * parenthesis.
+   */
   readonly at: number
   /** The height of the subtree rooted at this node. */
   readonly depth: number
@@ -50,14 +54,22 @@ export interface MessageLiteral extends SyntaxNode {
   readonly kind: 'message'
   readonly name: string
   /** The offset of a field is the offset of its colon. */
-  readonly fields: readonly { readonly name: string; readonly value: Expression; readonly isOptional: boolean; readonly at: number }[]
+  readonly fields: readonly {
+    readonly name: string
+    readonly value: Expression
+    readonly isOptional: boolean
+    readonly at: number
+  }[]
 }
 
 /** Iterates over a list or map and accumulates one value. */
 export interface Comprehension extends SyntaxNode {
   readonly kind: 'fold'
   readonly range: Expression
-  /** The iteration variables. A single variable holds the list item or map key. Two variables hold the index or key, and the value. */
+  /**
+   * The iteration variables. A single variable holds the list item or map key. Two variables hold the index or key, and
+   * the value.
+   */
   readonly names: readonly [string] | readonly [string, string]
   readonly initial: Expression
   /** The loop continues while this condition holds. An error does not stop it. */
@@ -74,7 +86,18 @@ export interface Binding extends SyntaxNode {
   readonly result: Expression
 }
 
-export type Expression = Literal | Identifier | Select | Call | ListLiteral | MapLiteral | MessageLiteral | Comprehension | Binding
+export type Expression =
+  | Literal
+  | Identifier
+  | Select
+  | Call
+  | ListLiteral
+  | MapLiteral
+  | MessageLiteral
+  | Comprehension
+  | Binding
 
-/** The name of a comprehension's accumulator variable. It is not a valid identifier, so user code cannot refer to it. */
+/**
+ * The name of a comprehension's accumulator variable. It is not a valid identifier, so user code cannot refer to it.
+ */
 export const accumulatorName = '@result'

@@ -61,7 +61,15 @@ function tokenAt(source: string, at: number): Token {
   throw new CelSyntaxError(at, `Syntax error: token recognition error at: '${character}'`)
 }
 
-const controlEscapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const controlEscapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v'
+}
 const escapes = new RegExp(escapeText, 'g')
 
 export function decodeStringLiteral(token: Token): string {

@@ -22,27 +22,43 @@ interface MacroCall {
 
 export const macros: readonly Macro[] = [
   { name: 'has', isMember: false, arities: [1], expand: expandHas },
-  quantifierMacro('all', [2, 3], { initial: true, condition: accumulator => call('@not_strictly_false', accumulator), join: '_&&_' }),
+  quantifierMacro('all', [2, 3], {
+    initial: true,
+    condition: accumulator => call('@not_strictly_false', accumulator),
+    join: '_&&_'
+  }),
   quantifierMacro('exists', [2, 3], {
     initial: false,
     condition: accumulator => call('@not_strictly_false', call('!_', accumulator)),
     join: '_||_'
   }),
   ...['exists_one', 'existsOne'].map(name => ({ name, isMember: true, arities: [2, 3], expand: expandExistsOne })),
-  { name: 'map', isMember: true, arities: [2, 3], expand: macroCall => expandList(macroCall, 1, macroCall.args.slice(1)) },
+  {
+    name: 'map',
+    isMember: true,
+    arities: [2, 3],
+    expand: macroCall => expandList(macroCall, 1, macroCall.args.slice(1))
+  },
   {
     name: 'filter',
     isMember: true,
     arities: [2],
     expand: macroCall => expandList(macroCall, 1, [macroCall.args[1] as Expression, iterationVariable(macroCall, 0)])
   },
-  { name: 'transformList', isMember: true, arities: [3, 4], expand: macroCall => expandList(macroCall, 2, macroCall.args.slice(2)) },
+  {
+    name: 'transformList',
+    isMember: true,
+    arities: [3, 4],
+    expand: macroCall => expandList(macroCall, 2, macroCall.args.slice(2))
+  },
   {
     name: 'transformMap',
     isMember: true,
     arities: [3, 4],
     expand: macroCall =>
-      expandMap(macroCall, value => call('cel.@mapInsert', accumulatorAt(value.at), iterationVariable(macroCall, 0), value))
+      expandMap(macroCall, value =>
+        call('cel.@mapInsert', accumulatorAt(value.at), iterationVariable(macroCall, 0), value)
+      )
   },
   {
     name: 'transformMapEntry',
@@ -51,7 +67,12 @@ export const macros: readonly Macro[] = [
     expand: macroCall => expandMap(macroCall, entry => call('cel.@mapInsert', accumulatorAt(entry.at), entry))
   },
   { name: 'sortBy', gate: 'CELListFunctions', isMember: true, arities: [2], expand: expandSortBy },
-  { name: 'optMap', isMember: true, arities: [2], expand: macroCall => expandOptional(macroCall, value => call('optional.of', value)) },
+  {
+    name: 'optMap',
+    isMember: true,
+    arities: [2],
+    expand: macroCall => expandOptional(macroCall, value => call('optional.of', value))
+  },
   { name: 'optFlatMap', isMember: true, arities: [2], expand: macroCall => expandOptional(macroCall, value => value) }
 ]
 
@@ -124,10 +145,17 @@ function expandMap(macroCall: MacroCall, insert: (arg: Expression) => Expression
 
 function expandSortBy({ target, args, at }: MacroCall): Expression {
   if (['literal', 'map', 'message'].includes(target.kind))
-    throw new CelSyntaxError(target.at, 'sortBy can only be applied to a list, identifier, comprehension, call or select expression')
+    throw new CelSyntaxError(
+      target.at,
+      'sortBy can only be applied to a list, identifier, comprehension, call or select expression'
+    )
   const input: Identifier = { kind: 'name', name: '@sorted', at, depth: 1 }
   const keys = expandList({ at, args, target: input }, 1, args.slice(1))
-  return bind(at, [input, target, { kind: 'call', name: '@sortByAssociatedKeys', target: input, args: [keys], at, depth: keys.depth + 1 }])
+  return bind(at, [
+    input,
+    target,
+    { kind: 'call', name: '@sortByAssociatedKeys', target: input, args: [keys], at, depth: keys.depth + 1 }
+  ])
 }
 
 function expandOptional(macroCall: MacroCall, wrap: (value: Expression) => Expression): Expression {
@@ -135,7 +163,14 @@ function expandOptional(macroCall: MacroCall, wrap: (value: Expression) => Expre
   const [name, result] = args as [Expression, Expression]
   if (name.kind !== 'name') throw new CelSyntaxError(name.at, 'optMap() variable name must be a simple identifier')
   const value: Expression = { kind: 'call', name: 'value', target, args: [], at, depth: target.depth + 1 }
-  const binding: Binding = { kind: 'binding', name: name.name, value, result, at, depth: 1 + Math.max(value.depth, result.depth) }
+  const binding: Binding = {
+    kind: 'binding',
+    name: name.name,
+    value,
+    result,
+    at,
+    depth: 1 + Math.max(value.depth, result.depth)
+  }
   const has: Expression = { kind: 'call', name: 'hasValue', target, args: [], at, depth: target.depth + 1 }
   return call('_?_:_', has, wrap(binding), { kind: 'call', name: 'optional.none', args: [], at, depth: 1 })
 }
@@ -154,7 +189,8 @@ function comprehension(
 ): Comprehension {
   const first = iterationVariable(macroCall, 0).name
   const names = count === 1 ? ([first] as const) : ([first, iterationVariable(macroCall, 1).name] as const)
-  if (names[0] === names[1]) throw new CelSyntaxError((macroCall.args[1] as Expression).at, `duplicate variable name: ${names[0]}`)
+  if (names[0] === names[1])
+    throw new CelSyntaxError((macroCall.args[1] as Expression).at, `duplicate variable name: ${names[0]}`)
   return {
     kind: 'fold',
     range: macroCall.target,
@@ -176,5 +212,11 @@ const accumulatorAt = (at: number): Identifier => ({ kind: 'name', name: accumul
 const literal = (at: number, value: boolean | bigint): Expression => ({ kind: 'literal', value, at, depth: 1 })
 
 function call(name: string, ...args: readonly Expression[]): Expression {
-  return { kind: 'call', name, args, at: (args[0] as Expression).at, depth: 1 + Math.max(...args.map(({ depth }) => depth)) }
+  return {
+    kind: 'call',
+    name,
+    args,
+    at: (args[0] as Expression).at,
+    depth: 1 + Math.max(...args.map(({ depth }) => depth))
+  }
 }

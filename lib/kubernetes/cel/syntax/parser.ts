@@ -15,14 +15,19 @@ export const depthMax = 250
 const expressionStartTokens =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
 const keywords = new Set(['true', 'false', 'null', 'in'])
-const reserved = new Set('as break const continue else for function if import let loop package namespace return var void while'.split(' '))
+const reserved = new Set(
+  'as break const continue else for function if import let loop package namespace return var void while'.split(' ')
+)
 const relations = new Set(['<', '<=', '>=', '>', '==', '!=', 'in'])
 const intMax = 2n ** 63n - 1n
 const uintMax = 2n ** 64n - 1n
 
 export function parse(source: string, hasBindings = false, gates?: Gates): Expression {
   if (source.length > sourceCharactersMax) {
-    throw new CelSyntaxError(0, `expression code point size exceeds limit: size: ${source.length}, limit ${sourceCharactersMax}`)
+    throw new CelSyntaxError(
+      0,
+      `expression code point size exceeds limit: size: ${source.length}, limit ${sourceCharactersMax}`
+    )
   }
   return new Parser(tokenize(source), hasBindings, gates).read()
 }
@@ -142,14 +147,22 @@ class Parser {
     if (isOptional) return this.#call(at, '_?._', [operand, { kind: 'literal', value: name, at: token.at, depth: 1 }])
     const open = this.#next
     if (!isQuoted && this.#accept('(')) return this.#callOrMacro(open.at, name, this.#arguments(')'), operand)
-    return this.#checkDepth({ kind: 'select', operand, field: name, isPresenceTest: false, at, depth: operand.depth + 1 })
+    return this.#checkDepth({
+      kind: 'select',
+      operand,
+      field: name,
+      isPresenceTest: false,
+      at,
+      depth: operand.depth + 1
+    })
   }
 
   #primary(): Expression {
     const token = this.#next
     const { at, text } = token
     if (token.kind === 'symbol') return this.#primaryFromSymbol(token)
-    if (token.kind === 'quoted name' || token.kind === 'end' || text === 'in') this.#throwMismatch(expressionStartTokens)
+    if (token.kind === 'quoted name' || token.kind === 'end' || text === 'in')
+      this.#throwMismatch(expressionStartTokens)
     this.#index++
     if (token.kind !== 'name') return literal(at, tokenValue(token, ''))
     if (keywords.has(text)) return literal(at, text === 'null' ? null : text === 'true')
@@ -205,7 +218,12 @@ class Parser {
       entries.push({ isOptional, key, value: this.#conditional() })
       if (!this.#accept(',') && this.#next.text !== '}') this.#throwMismatch("{'}', ','}")
     }
-    return this.#checkDepth({ kind: 'map', entries, at, depth: parentDepth(entries.flatMap(({ key, value }) => [key, value])) })
+    return this.#checkDepth({
+      kind: 'map',
+      entries,
+      at,
+      depth: parentDepth(entries.flatMap(({ key, value }) => [key, value]))
+    })
   }
 
   #message(at: number, name: string): Expression {
@@ -218,7 +236,12 @@ class Parser {
       const colon = this.#next.at
       this.#expect(':')
       const isQuoted = field.kind === 'quoted name'
-      fields.push({ isOptional, at: colon, name: isQuoted ? field.text.slice(1, -1) : field.text, value: this.#conditional() })
+      fields.push({
+        isOptional,
+        at: colon,
+        name: isQuoted ? field.text.slice(1, -1) : field.text,
+        value: this.#conditional()
+      })
       if (!this.#accept(',') && this.#next.text !== '}') this.#throwMismatch("{'}', ','}")
     }
     return this.#checkDepth({ kind: 'message', name, fields, at, depth: parentDepth(fields.map(({ value }) => value)) })
@@ -235,7 +258,10 @@ class Parser {
 
   #callOrMacro(at: number, name: string, args: readonly Expression[], target?: Expression): Expression {
     const macro = this.#macros.find(
-      candidate => candidate.name === name && candidate.isMember === (target !== undefined) && candidate.arities.includes(args.length)
+      candidate =>
+        candidate.name === name &&
+        candidate.isMember === (target !== undefined) &&
+        candidate.arities.includes(args.length)
     )
     if (macro !== undefined) return this.#checkDepth(macro.expand({ at, args, target: target as Expression }))
     if (this.#hasBindings && name === 'bind' && args.length === 3 && target?.kind === 'name' && target.name === 'cel') {
@@ -297,7 +323,8 @@ export function dottedName(expression: Expression): string | undefined {
   return prefix === undefined ? undefined : `${prefix}.${expression.field}`
 }
 
-export const parentDepth = (children: readonly Expression[]): number => 1 + children.reduce((max, { depth }) => Math.max(max, depth), 0)
+export const parentDepth = (children: readonly Expression[]): number =>
+  1 + children.reduce((max, { depth }) => Math.max(max, depth), 0)
 
 const literal = (at: number, value: Literal['value']): Literal => ({ kind: 'literal', value, at, depth: 1 })
 

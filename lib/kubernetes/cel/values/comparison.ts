@@ -85,7 +85,8 @@ function all<T>(items: readonly T[], test: (item: T, index: number) => boolean |
 export function compare(a: Value, b: Value, meter: CostMeter): number | ErrorValue {
   const left = numberOf(a)
   const right = numberOf(b)
-  if (left !== undefined && right !== undefined) return compareNumbers(left, right) ?? new ErrorValue('NaN values cannot be ordered')
+  if (left !== undefined && right !== undefined)
+    return compareNumbers(left, right) ?? new ErrorValue('NaN values cannot be ordered')
   if (typeof a === 'string' && typeof b === 'string') {
     meter.addWork(Math.min(a.length, b.length) >> 4)
     return compareStrings(a, b)

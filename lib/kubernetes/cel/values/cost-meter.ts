@@ -32,7 +32,10 @@ export class CostMeter {
     this.#workMax = costMax * workPerCost
   }
 
-  /** The cost to charge against the object's budget. It is at least the equivalent of the work done, and at most the limit. */
+  /**
+   * The cost to charge against the object's budget. It is at least the equivalent of the work done, and at most the
+   * limit.
+   */
   get cost(): number {
     return Math.min(this.#costMax, Math.max(this.#cost, Math.floor(this.#work / workPerCost)))
   }

@@ -48,7 +48,8 @@ export function valueToJson(value: Value): unknown {
   if (value instanceof Duration) return formatDuration(value)
   if (value instanceof Timestamp) return formatTimestamp(value)
   if (value instanceof MessageValue) return objectOf([...value.fields])
-  if (value instanceof MapValue) return objectOf([...value.entries.values()].map(entry => [String(entry.key), entry.value]))
+  if (value instanceof MapValue)
+    return objectOf([...value.entries.values()].map(entry => [String(entry.key), entry.value]))
   if (value instanceof Optional) return value.value === undefined ? null : valueToJson(value.value)
   return value instanceof ErrorValue ? value : new ErrorValue('unsupported type in an object')
 }
@@ -58,7 +59,8 @@ function objectOf(entries: readonly (readonly [string, Value])[]): unknown {
   return values.find(([, value]) => value instanceof ErrorValue)?.[1] ?? Object.fromEntries(values)
 }
 
-const firstErrorOrAll = (values: readonly unknown[]): unknown => values.find(value => value instanceof ErrorValue) ?? values
+const firstErrorOrAll = (values: readonly unknown[]): unknown =>
+  values.find(value => value instanceof ErrorValue) ?? values
 
 /**
  * Returns an error if the type name of an object literal does not match its field path. As in upstream, lists and maps

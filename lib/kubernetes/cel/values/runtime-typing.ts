@@ -1,4 +1,5 @@
-// Determines the run-time type of a value. The elements of lists and maps are not inspected, so `type([1]) == list` is true.
+// Determines the run-time type of a value. The elements of lists and maps are not inspected, so `type([1]) == list` is
+// true.
 
 import { listOf, mapOf, optionalOf, type Type, typeOfType, types } from '../checking/static-datatype-definitions.js'
 import {

@@ -124,7 +124,10 @@ export function toMapKey(value: Value): MapKey | undefined {
   return typeof value === 'number' && Number.isInteger(value) ? BigInt(value) : undefined
 }
 
-/** An object with named fields, as opposed to a map. If the object comes from JSON with a schema, its null fields count as absent. */
+/**
+ * An object with named fields, as opposed to a map. If the object comes from JSON with a schema, its null fields count
+ * as absent.
+ */
 export abstract class StructValue {
   abstract readonly type: Type
   /** Looks up a field by the name that expressions use for it. Returns undefined if the field is absent. */

@@ -31,7 +31,10 @@ export function describeMetric(spec: MetricSpec, status: MetricStatus): string {
   return `${name ?? metric?.name} was at ${format(current)} with a target of ${format(target)}`
 }
 
-/** `proposal` is the metric that asked for the most replicas. Without one, the target was outside the autoscaler's range. */
+/**
+ * `proposal` is the metric that asked for the most replicas. Without one, the target was outside the autoscaler's
+ * range.
+ */
 export function explainRescale(
   autoscaler: HorizontalPodAutoscaler,
   scale: Scale,
@@ -41,7 +44,10 @@ export function explainRescale(
   const causes = [lastChangeOf(autoscaler, 'spec')]
   if (proposal === undefined) {
     const field = replicas < (scale.spec?.replicas ?? 0) ? 'maxReplicas' : 'minReplicas'
-    return { reason: `${nameInSentence(autoscaler)} had a ${field} of ${replicas}`, causes: [...causes, lastChangeOf(scale, 'replicas')] }
+    return {
+      reason: `${nameInSentence(autoscaler)} had a ${field} of ${replicas}`,
+      causes: [...causes, lastChangeOf(scale, 'replicas')]
+    }
   }
   const limit = proposal.replicas === replicas ? '' : `, which asked for ${formatCount(proposal.replicas, 'replica')}`
   return { reason: proposal.description + limit, causes }
@@ -53,15 +59,21 @@ const limitFields = new Map([
 ])
 
 /** `conditions` are those that a sync is about to write. */
-export function holdOfAutoscaler({ spec }: HorizontalPodAutoscaler, conditions: readonly Condition[]): Hold | undefined {
+export function holdOfAutoscaler(
+  { spec }: HorizontalPodAutoscaler,
+  conditions: readonly Condition[]
+): Hold | undefined {
   const target = `${spec.scaleTargetRef.kind} ${spec.scaleTargetRef.name}`
   const ability = findCondition(conditions, 'AbleToScale')
   const failure = [ability, findCondition(conditions, 'ScalingActive')].find(condition => condition?.status === 'False')
-  if (failure !== undefined) return { text: `does not scale ${target}: ${failure.message?.replace(/^the HPA (controller )?was/, 'it is')}` }
+  if (failure !== undefined)
+    return { text: `does not scale ${target}: ${failure.message?.replace(/^the HPA (controller )?was/, 'it is')}` }
   const limit = findCondition(conditions, 'ScalingLimited')
   const field = limit?.status === 'True' ? limitFields.get(limit.reason ?? '') : undefined
   if (field !== undefined) return { text: `keeps ${target} at ${field}` }
   if (limit?.status === 'True') return { text: `scales ${target} in steps: ${limit.message}` }
   const direction = /^Scale(Up|Down)Stabilized$/.exec(ability?.reason ?? '')?.[1]?.toLowerCase()
-  return direction === undefined ? undefined : { text: `does not scale ${target} ${direction} until its stabilization window has passed` }
+  return direction === undefined
+    ? undefined
+    : { text: `does not scale ${target} ${direction} until its stabilization window has passed` }
 }

@@ -1,5 +1,6 @@
 // The HorizontalPodAutoscaler controller sets the replica count of a scalable resource from its metrics, every 15
-// seconds of cluster time. This file makes the API calls. The calculations are in `replica-calculator.ts` and `scaling-behavior.ts`.
+// seconds of cluster time. This file makes the API calls. The calculations are in `replica-calculator.ts` and
+// `scaling-behavior.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, type Resource, resources } from '../../client/index.js'
@@ -22,7 +23,12 @@ import { describeMetric, explainRescale, holdOfAutoscaler } from './autoscaler-r
 import { formatMetricFailure, metricFailureReason } from './format-metric-names-and-errors.js'
 import { computeReplicasForMetric, type MetricContext } from './propose-replicas-from-metrics.js'
 import { MetricError, type Tolerance } from './replica-calculator.js'
-import { emptyScalingHistory, normalizeDesiredReplicas, recordScaleEvent, type ScalingHistory } from './scaling-behavior.js'
+import {
+  emptyScalingHistory,
+  normalizeDesiredReplicas,
+  recordScaleEvent,
+  type ScalingHistory
+} from './scaling-behavior.js'
 
 export const autoscalerController: ControllerDefinition = {
   name: 'horizontal-pod-autoscaler',
@@ -62,7 +68,8 @@ class StatusDraft {
 
   constructor({ status }: HorizontalPodAutoscaler, nowMs: number) {
     this.conditions = status?.conditions ?? []
-    this.metrics = status?.currentMetrics ?? [] // The previous metrics stay in the status until the target's scale has been read.
+    // The previous metrics stay in the status until the target's scale has been read.
+    this.metrics = status?.currentMetrics ?? []
     this.observedGeneration = status?.observedGeneration
     this.#nowMs = nowMs
   }
@@ -73,7 +80,11 @@ class StatusDraft {
     reason: string,
     message: string
   ): void {
-    this.conditions = setCondition(this.conditions, { type, status: isTrue ? 'True' : 'False', reason, message }, this.#nowMs)
+    this.conditions = setCondition(
+      this.conditions,
+      { type, status: isTrue ? 'True' : 'False', reason, message },
+      this.#nowMs
+    )
   }
 }
 
@@ -124,11 +135,21 @@ class AutoscalerController {
       return 'done'
     }
     draft.metrics = []
-    draft.observedGeneration = this.#scope.gates.has('HPAGeneration') ? (autoscaler.metadata.generation ?? 0) : undefined
-    draft.setCondition('AbleToScale', true, 'SucceededGetScale', "the HPA controller was able to get the target's current scale")
+    draft.observedGeneration = this.#scope.gates.has('HPAGeneration')
+      ? (autoscaler.metadata.generation ?? 0)
+      : undefined
+    draft.setCondition(
+      'AbleToScale',
+      true,
+      'SucceededGetScale',
+      "the HPA controller was able to get the target's current scale"
+    )
     const current = target.scale.spec?.replicas ?? 0
     if (!this.#histories.has(key)) {
-      this.#histories.set(key, { ...emptyScalingHistory, recommendations: [{ replicas: current, atMs: this.#scope.ctx.clusterMs }] })
+      this.#histories.set(key, {
+        ...emptyScalingHistory,
+        recommendations: [{ replicas: current, atMs: this.#scope.ctx.clusterMs }]
+      })
     }
     const desired = yield* this.#computeDesiredReplicas(key, autoscaler, target.scale, draft)
     if (desired === undefined || desired.replicas === current) {
@@ -151,10 +172,16 @@ class AutoscalerController {
     const { minReplicas = 1, maxReplicas } = autoscaler.spec
     const current = scale.spec?.replicas ?? 0
     if (current === 0 && !this.#canScaleFromZero(autoscaler)) {
-      draft.setCondition('ScalingActive', false, 'ScalingDisabled', 'scaling is disabled since the replica count of the target is zero')
+      draft.setCondition(
+        'ScalingActive',
+        false,
+        'ScalingDisabled',
+        'scaling is disabled since the replica count of the target is zero'
+      )
       return { replicas: 0, reason: '' }
     }
-    if (current > maxReplicas) return { replicas: maxReplicas, reason: 'Current number of replicas above Spec.MaxReplicas' }
+    if (current > maxReplicas)
+      return { replicas: maxReplicas, reason: 'Current number of replicas above Spec.MaxReplicas' }
     if (current > 0 && current < minReplicas) return { replicas: minReplicas, reason: belowMinReason }
     const proposal = yield* this.#computeReplicasForMetrics(key, autoscaler, scale, draft)
     if (proposal === undefined) return undefined
@@ -190,8 +217,15 @@ class AutoscalerController {
     const { gates } = this.#scope
     if (!gates.has('ScaledToZeroCondition')) return
     if (!gates.has('HPAScaleToZero')) draft.conditions = removeCondition(draft.conditions, 'ScaledToZero')
-    else if (replicas === 0) draft.setCondition('ScaledToZero', true, 'ScaledToZero', 'the HPA controller scaled the workload to zero')
-    else draft.setCondition('ScaledToZero', false, 'NotScaledToZero', 'the HPA controller did not scale the workload to zero')
+    else if (replicas === 0)
+      draft.setCondition('ScaledToZero', true, 'ScaledToZero', 'the HPA controller scaled the workload to zero')
+    else
+      draft.setCondition(
+        'ScaledToZero',
+        false,
+        'NotScaledToZero',
+        'the HPA controller did not scale the workload to zero'
+      )
   }
 
   /**
@@ -228,7 +262,12 @@ class AutoscalerController {
     draft.metrics = statuses
     const [first] = failures
     if (first !== undefined && (highest === undefined || highest.replicas < replicas)) {
-      draft.setCondition('ScalingActive', false, first.reason, `the HPA was unable to compute the replica count: ${first.message}`)
+      draft.setCondition(
+        'ScalingActive',
+        false,
+        first.reason,
+        `the HPA was unable to compute the replica count: ${first.message}`
+      )
       const message = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${first.eventMessage}`
       this.#recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', message)
       return undefined
@@ -243,20 +282,32 @@ class AutoscalerController {
     return highest
   }
 
-  #buildMetricContext(key: string, autoscaler: HorizontalPodAutoscaler, scale: Scale, draft: StatusDraft): MetricContext | undefined {
+  #buildMetricContext(
+    key: string,
+    autoscaler: HorizontalPodAutoscaler,
+    scale: Scale,
+    draft: StatusDraft
+  ): MetricContext | undefined {
     const { ctx, gates } = this.#scope
     const { selector = '' } = scale.status ?? {}
     const fail = (event: string, reason: string, message: string, conditionMessage = message): undefined => {
-      for (const eventReason of [event, 'FailedComputeMetricsReplicas']) this.#recorder.event(autoscaler, 'Warning', eventReason, message)
+      for (const eventReason of [event, 'FailedComputeMetricsReplicas'])
+        this.#recorder.event(autoscaler, 'Warning', eventReason, message)
       draft.setCondition('ScalingActive', false, reason, conditionMessage)
     }
     if (selector === '') {
-      return fail('SelectorRequired', 'InvalidSelector', 'selector is required', "the HPA target's scale is missing a selector")
+      return fail(
+        'SelectorRequired',
+        'InvalidSelector',
+        'selector is required',
+        "the HPA target's scale is missing a selector"
+      )
     }
     this.#selectors.set(key, selector)
     const pods = this.#selectPods(autoscaler, selector)
     const overlapping = [...this.#selectors].filter(
-      ([other, text]) => other !== key && sameNamespace(other, key) && this.#selectPods(autoscaler, text).some(pod => pods.includes(pod))
+      ([other, text]) =>
+        other !== key && sameNamespace(other, key) && this.#selectPods(autoscaler, text).some(pod => pods.includes(pod))
     )
     if (overlapping.length > 0) {
       const keys = [key, ...overlapping.map(([other]) => other)]
@@ -268,7 +319,16 @@ class AutoscalerController {
     }
     const replicas = scale.spec?.replicas ?? 0
     const tolerance = toleranceOf(autoscaler)
-    return { autoscaler, selector, pods, replicas, statusReplicas: scale.status?.replicas ?? 0, tolerance, nowMs: ctx.clusterMs, gates }
+    return {
+      autoscaler,
+      selector,
+      pods,
+      replicas,
+      statusReplicas: scale.status?.replicas ?? 0,
+      tolerance,
+      nowMs: ctx.clusterMs,
+      gates
+    }
   }
 
   #selectPods({ metadata }: HorizontalPodAutoscaler, text: string): readonly Pod[] {
@@ -285,7 +345,8 @@ class AutoscalerController {
   *#getScale({ metadata, spec }: HorizontalPodAutoscaler): Flow<TargetScale | string> {
     const { apiVersion = 'v1', kind, name }: ScaleTarget = spec.scaleTargetRef
     const resource = yield* this.#scope.kinds.findInGroup(apiVersion, kind)
-    if (resource === undefined) return `no matches for kind "${kind}" in group "${apiVersion.split('/').slice(0, -1).join('')}"`
+    if (resource === undefined)
+      return `no matches for kind "${kind}" in group "${apiVersion.split('/').slice(0, -1).join('')}"`
     const targetRef = { namespace: metadata.namespace, name }
     // The cast is safe because only the `scale` subresource is read and written.
     const scaleResource = resource as Resource<Scale>
@@ -302,7 +363,8 @@ class AutoscalerController {
   ): Flow<boolean> {
     const { ctx, client } = this.#scope
     const { clusterMs } = ctx
-    const write = (base: Scale) => client.update(resource, { ...base, spec: { ...base.spec, replicas } }, { subresource: 'scale' })
+    const write = (base: Scale) =>
+      client.update(resource, { ...base, spec: { ...base.spec, replicas } }, { subresource: 'scale' })
     let result = yield* write(scale)
     for (let attempts = 1; attempts < attemptsMax && !result.ok && result.error.reason === 'Conflict'; attempts++) {
       const latest = yield* client.get(resource, scale.metadata, { subresource: 'scale' })
@@ -310,16 +372,35 @@ class AutoscalerController {
     }
     if (!result.ok) {
       const { message } = result.error
-      this.#recorder.event(autoscaler, 'Warning', 'FailedRescale', `New size: ${replicas}; reason: ${reason}; error: ${message}`)
-      draft.setCondition('AbleToScale', false, 'FailedUpdateScale', `the HPA controller was unable to update the target scale: ${message}`)
+      this.#recorder.event(
+        autoscaler,
+        'Warning',
+        'FailedRescale',
+        `New size: ${replicas}; reason: ${reason}; error: ${message}`
+      )
+      draft.setCondition(
+        'AbleToScale',
+        false,
+        'FailedUpdateScale',
+        `the HPA controller was unable to update the target scale: ${message}`
+      )
       return false
     }
-    draft.setCondition('AbleToScale', true, 'SucceededRescale', `the HPA controller was able to update the target scale to ${replicas}`)
+    draft.setCondition(
+      'AbleToScale',
+      true,
+      'SucceededRescale',
+      `the HPA controller was able to update the target scale to ${replicas}`
+    )
     this.#updateScaledToZeroCondition(draft, replicas)
     this.#recorder.event(autoscaler, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`)
     this.#histories.set(
       key,
-      recordScaleEvent(this.#histories.get(key) ?? emptyScalingHistory, replicas - (scale.spec?.replicas ?? 0), clusterMs)
+      recordScaleEvent(
+        this.#histories.get(key) ?? emptyScalingHistory,
+        replicas - (scale.spec?.replicas ?? 0),
+        clusterMs
+      )
     )
     return true
   }
@@ -351,6 +432,10 @@ class AutoscalerController {
 const sameNamespace = (a: string, b: string): boolean => a.slice(0, a.indexOf('/')) === b.slice(0, b.indexOf('/'))
 
 function toleranceOf({ spec }: HorizontalPodAutoscaler): Tolerance {
-  const parseTolerance = (text: string | undefined): number => (text === undefined ? defaultTolerance : milliValue(quantity(text)) / 1000)
-  return { up: parseTolerance(spec.behavior?.scaleUp?.tolerance), down: parseTolerance(spec.behavior?.scaleDown?.tolerance) }
+  const parseTolerance = (text: string | undefined): number =>
+    text === undefined ? defaultTolerance : milliValue(quantity(text)) / 1000
+  return {
+    up: parseTolerance(spec.behavior?.scaleUp?.tolerance),
+    down: parseTolerance(spec.behavior?.scaleDown?.tolerance)
+  }
 }

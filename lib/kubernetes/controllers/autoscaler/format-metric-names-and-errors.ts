@@ -1,4 +1,5 @@
-// Pure functions that format metric names and metric errors for events and conditions. The wording follows upstream's horizontal.go.
+// Pure functions that format metric names and metric errors for events and conditions. The wording follows upstream's
+// horizontal.go.
 
 import type { MetricName, MetricSpec } from '../../kinds/index.js'
 import { formatSelectorAsGo } from '../../object/index.js'

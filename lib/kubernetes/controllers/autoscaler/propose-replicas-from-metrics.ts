@@ -7,7 +7,15 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import { type ApiClient, type ApiError, formatQuery } from '../../client/index.js'
 import type { Gates } from '../../feature-gates/index.js'
-import type { HorizontalPodAutoscaler, MetricAmount, MetricName, MetricSpec, MetricStatus, Pod, ScaleTarget } from '../../kinds/index.js'
+import type {
+  HorizontalPodAutoscaler,
+  MetricAmount,
+  MetricName,
+  MetricSpec,
+  MetricStatus,
+  Pod,
+  ScaleTarget
+} from '../../kinds/index.js'
 import {
   errors,
   formatQuantity,
@@ -49,12 +57,22 @@ export interface MetricProposal {
   readonly status: MetricStatus
 }
 
-export function* computeReplicasForMetric(client: ApiClient, target: MetricContext, spec: MetricSpec): Flow<MetricProposal> {
+export function* computeReplicasForMetric(
+  client: ApiClient,
+  target: MetricContext,
+  spec: MetricSpec
+): Flow<MetricProposal> {
   switch (spec.type) {
     case 'Resource':
       return yield* evaluateResourceMetric(client, target, spec, spec.resource, undefined)
     case 'ContainerResource':
-      return yield* evaluateResourceMetric(client, target, spec, spec.containerResource, spec.containerResource?.container)
+      return yield* evaluateResourceMetric(
+        client,
+        target,
+        spec,
+        spec.containerResource,
+        spec.containerResource?.container
+      )
     case 'Pods':
       return yield* evaluatePodsMetric(client, target, spec)
     case 'Object':
@@ -91,7 +109,8 @@ function* evaluateResourceMetric(
   try {
     const samples = yield* fetchResourceSamples(client, target, name, container)
     const input = { ...target, current: target.replicas, samples, isCpu: name === 'cpu' }
-    if (metricTarget.averageValue !== undefined) proposal = replicasForAverageValue(input, milliValue(quantity(metricTarget.averageValue)))
+    if (metricTarget.averageValue !== undefined)
+      proposal = replicasForAverageValue(input, milliValue(quantity(metricTarget.averageValue)))
     else
       proposal = replicasForUtilization(input, metricTarget.averageUtilization ?? 0, () =>
         calculatePodRequests(target.pods, name, container, target.gates)
@@ -107,7 +126,10 @@ function* evaluateResourceMetric(
   return {
     replicas: proposal.replicas,
     name: isAverageValue ? `${name} resource` : `${name} ${sourceName} utilization (percentage of request)`,
-    status: container === undefined ? { type, resource: { name, current } } : { type, containerResource: { name, container, current } }
+    status:
+      container === undefined
+        ? { type, resource: { name, current } }
+        : { type, containerResource: { name, container, current } }
   }
 }
 
@@ -133,14 +155,19 @@ function* fetchResourceSamples(
       .map(({ usage }) => getOwn(usage, resource))
     if (amounts.length === 0 || amounts.includes(undefined)) continue
     const milli = amounts.reduce((total, amount) => total + milliValue(quantity(amount as string)), 0)
-    samples.set(metadata.name, { milli, atMs: parseTime(timestamp) ?? target.nowMs, windowMs: parseDurationSeconds(window) * 1000 })
+    samples.set(metadata.name, {
+      milli,
+      atMs: parseTime(timestamp) ?? target.nowMs,
+      windowMs: parseDurationSeconds(window) * 1000
+    })
   }
   return samples
 }
 
 /** Parses a duration such as `30s` or `1m0s`. */
 function parseDurationSeconds(duration: string): number {
-  const { minutes = '0', seconds = '0' } = /^(?:(?<minutes>\d+)m)?(?:(?<seconds>[\d.]+)s)?$/.exec(duration)?.groups ?? {}
+  const { minutes = '0', seconds = '0' } =
+    /^(?:(?<minutes>\d+)m)?(?:(?<seconds>[\d.]+)s)?$/.exec(duration)?.groups ?? {}
   return Number(minutes) * 60 + Number(seconds)
 }
 
@@ -182,17 +209,23 @@ function* fetchCustomMetric(
   })
   const fullPath = `/apis/${customGroup}/${version}/namespaces/${namespaceOf(target)}/${path}/${encodeURIComponent(name)}${query}`
   const response = yield* client.call<MetricValues>('GET', fullPath)
-  if (!response.ok) throw new MetricError(`${errorPrefix}: ${formatApiError(response.error, `${path.split('/')[0]}.${customGroup}`)}`)
+  if (!response.ok)
+    throw new MetricError(`${errorPrefix}: ${formatApiError(response.error, `${path.split('/')[0]}.${customGroup}`)}`)
   return response.value
 }
 
-function* evaluatePodsMetric(client: ApiClient, target: MetricContext, { type, pods: metric }: MetricSpec): Flow<MetricProposal> {
+function* evaluatePodsMetric(
+  client: ApiClient,
+  target: MetricContext,
+  { type, pods: metric }: MetricSpec
+): Flow<MetricProposal> {
   const { name = '' } = metric?.metric ?? {}
   const { items = [] } = yield* withErrorPrefix(
     `unable to get metric ${name}`,
     fetchCustomMetric(client, target, 'pods/*', metric?.metric ?? { name }, true)
   )
-  if (items.length === 0) throw new MetricError(`unable to get metric ${name}: no metrics returned from custom metrics API`)
+  if (items.length === 0)
+    throw new MetricError(`unable to get metric ${name}: no metrics returned from custom metrics API`)
   const samples: SamplesByPod = new Map(
     items.map(({ describedObject, value, timestamp = '', windowSeconds: seconds = defaultWindowSeconds }) => [
       describedObject?.name ?? '',
@@ -205,7 +238,11 @@ function* evaluatePodsMetric(client: ApiClient, target: MetricContext, { type, p
   return { replicas, name: `pods metric ${name}`, status: { type, pods: status } }
 }
 
-function* evaluateObjectMetric(client: ApiClient, target: MetricContext, { type, object: source }: MetricSpec): Flow<MetricProposal> {
+function* evaluateObjectMetric(
+  client: ApiClient,
+  target: MetricContext,
+  { type, object: source }: MetricSpec
+): Flow<MetricProposal> {
   if (source === undefined)
     throw new MetricError('invalid object metric source: neither a value target nor an average value target was set')
   const { describedObject, metric } = source
@@ -225,7 +262,10 @@ function* evaluateObjectMetric(client: ApiClient, target: MetricContext, { type,
   }
   const { proposal, current } = proposeFromSingleValue(target, milliValue(quantity(value.value)), source.target)
   const status = { describedObject, metric, current }
-  const name = source.target.averageValue === undefined ? `${describedObject.kind} metric ${metric.name}` : formatExternalMetricName(metric)
+  const name =
+    source.target.averageValue === undefined
+      ? `${describedObject.kind} metric ${metric.name}`
+      : formatExternalMetricName(metric)
   return { replicas: proposal.replicas, name, status: { type, object: status } }
 }
 
@@ -236,15 +276,25 @@ function objectMetricPath({ apiVersion = '', kind, name }: ScaleTarget): string 
   if (kind === 'Namespace' && group === '') return 'metrics'
   // The adapter identifies kinds by their plural names. The kinds that have metrics all have regular English plurals.
   const lower = kind.toLowerCase()
-  const plural = /(s|x|ch|sh)$/.test(lower) ? `${lower}es` : /[^aeiou]y$/.test(lower) ? `${lower.slice(0, -1)}ies` : `${lower}s`
+  const plural = /(s|x|ch|sh)$/.test(lower)
+    ? `${lower}es`
+    : /[^aeiou]y$/.test(lower)
+      ? `${lower.slice(0, -1)}ies`
+      : `${lower}s`
   return `${plural}${group}/${name}`
 }
 
-function* evaluateExternalMetric(client: ApiClient, target: MetricContext, { type, external: source }: MetricSpec): Flow<MetricProposal> {
+function* evaluateExternalMetric(
+  client: ApiClient,
+  target: MetricContext,
+  { type, external: source }: MetricSpec
+): Flow<MetricProposal> {
   if (source === undefined)
     throw new MetricError('invalid external metric source: neither a value target nor an average value target was set')
   const { name, selector } = source.metric
-  const query = formatQuery({ labelSelector: selector === undefined ? undefined : formatSelector(selectorOf(selector)) })
+  const query = formatQuery({
+    labelSelector: selector === undefined ? undefined : formatSelector(selectorOf(selector))
+  })
   const path = `/apis/external.metrics.k8s.io/v1beta1/namespaces/${namespaceOf(target)}/${encodeURIComponent(name)}${query}`
   const response = yield* client.call<MetricValues>('GET', path)
   const errorPrefix = `unable to get external metric ${namespaceOf(target)}/${name}/${formatSelectorAsGo(selector)}`
@@ -278,7 +328,11 @@ function proposeFromSingleValue(
     )
     return { proposal, current: { averageValue: formatMilli(proposal.milli) } }
   }
-  const proposal = replicasForTotalValue({ ...target, current: target.replicas }, milli, milliValue(quantity(metricTarget.value ?? '0')))
+  const proposal = replicasForTotalValue(
+    { ...target, current: target.replicas },
+    milli,
+    milliValue(quantity(metricTarget.value ?? '0'))
+  )
   return { proposal, current: { value: formatMilli(milli) } }
 }
 
@@ -297,6 +351,9 @@ function* withErrorPrefix<V>(prefix: string, flow: Flow<V>, separator = ': '): F
  */
 function formatApiError({ code, reason, message }: ApiError, resource: string): string {
   const unknownPathMessage = errors.unknownPath().message
-  if (code === 404 && (reason === '' || message === unknownPathMessage)) return `${unknownPathMessage} (get ${resource})`
-  return code === 503 && reason === '' ? `the server is currently unable to handle the request (get ${resource})` : message
+  if (code === 404 && (reason === '' || message === unknownPathMessage))
+    return `${unknownPathMessage} (get ${resource})`
+  return code === 503 && reason === ''
+    ? `the server is currently unable to handle the request (get ${resource})`
+    : message
 }

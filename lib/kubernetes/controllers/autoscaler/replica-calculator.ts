@@ -33,7 +33,8 @@ export interface ReplicaProposal {
 /** Thrown when no replica count can be calculated from a metric. */
 export class MetricError extends Error {}
 
-const cpuInitializationPeriodMs = 300_000 // Upstream's default for `--horizontal-pod-autoscaler-cpu-initialization-period`.
+// Upstream's default for `--horizontal-pod-autoscaler-cpu-initialization-period`.
+const cpuInitializationPeriodMs = 300_000
 const readinessDelayMs = 30_000 // Upstream's default for `--horizontal-pod-autoscaler-initial-readiness-delay`.
 
 export interface ReplicaCalculatorInput {
@@ -71,7 +72,8 @@ export function replicasForUtilization(
     if (total === 0) throw new MetricError('no metrics returned matched known pods')
     const used = sum(matchedSamples.map(([, milli]) => milli))
     const percent = Math.trunc((used * 100) / total)
-    const fallbackValue = (name: string): number => Math.trunc(((requests.get(name) ?? 0) * Math.max(100, targetPercent)) / 100)
+    const fallbackValue = (name: string): number =>
+      Math.trunc(((requests.get(name) ?? 0) * Math.max(100, targetPercent)) / 100)
     return { ratio: percent / targetPercent, milli: Math.trunc(used / matchedSamples.length), percent, fallbackValue }
   })
 }
@@ -80,23 +82,32 @@ interface Measurement {
   readonly ratio: number // The measured value divided by the target.
   readonly milli: number
   readonly percent?: number
-  readonly fallbackValue: (pod: string) => number // Returns the value that is assumed for a pod without a sample when scaling down.
+  /** Returns the value that is assumed for a pod without a sample when scaling down. */
+  readonly fallbackValue: (pod: string) => number
 }
 
-function proposeReplicas(input: ReplicaCalculatorInput, measure: (samples: ReadonlyMap<string, number>) => Measurement): ReplicaProposal {
+function proposeReplicas(
+  input: ReplicaCalculatorInput,
+  measure: (samples: ReadonlyMap<string, number>) => Measurement
+): ReplicaProposal {
   const { pods, current, tolerance } = input
   if (pods.length === 0) throw new MetricError('no pods returned by selector while calculating replica count')
   const { ready, unready, missing, used } = groupPods(input)
   if (used.size === 0) throw new MetricError('did not receive metrics for targeted pods (pods might be unready)')
   const initial = measure(used)
   const { milli, percent } = initial
-  const toProposal = (replicas: number): ReplicaProposal => ({ replicas, milli, ...(percent === undefined ? {} : { percent }) })
+  const toProposal = (replicas: number): ReplicaProposal => ({
+    replicas,
+    milli,
+    ...(percent === undefined ? {} : { percent })
+  })
   const isScaleUp = initial.ratio > 1
   if ((unready.length === 0 || !isScaleUp) && missing.length === 0) {
     return toProposal(isWithinTolerance(initial.ratio, tolerance) ? current : Math.ceil(initial.ratio * ready))
   }
   const adjustedSamples = new Map(used)
-  if (initial.ratio !== 1) for (const name of missing) adjustedSamples.set(name, isScaleUp ? 0 : initial.fallbackValue(name))
+  if (initial.ratio !== 1)
+    for (const name of missing) adjustedSamples.set(name, isScaleUp ? 0 : initial.fallbackValue(name))
   if (isScaleUp) for (const name of unready) adjustedSamples.set(name, 0)
   const { ratio } = measure(adjustedSamples)
   const changesDirection = (initial.ratio < 1 && ratio > 1) || (isScaleUp && ratio < 1)
@@ -114,7 +125,10 @@ function groupPods(input: ReplicaCalculatorInput) {
     const { name = '' } = pod.metadata
     const sample = input.samples.get(name)
     if (isBeingDeleted(pod) || pod.status?.phase === 'Failed') used.delete(name)
-    else if (pod.status?.phase === 'Pending' || (sample !== undefined && input.isCpu === true && isStarting(pod, sample, input.nowMs))) {
+    else if (
+      pod.status?.phase === 'Pending' ||
+      (sample !== undefined && input.isCpu === true && isStarting(pod, sample, input.nowMs))
+    ) {
       used.delete(name)
       unready.push(name)
     } else if (sample === undefined) missing.push(name)
@@ -143,14 +157,29 @@ export function replicasForTotalValue(
   if (current === 0) return { replicas: Math.ceil(ratio), milli }
   if (isWithinTolerance(ratio, tolerance)) return { replicas: current, milli }
   if (pods.length === 0)
-    throw new MetricError('unable to calculate ready pods: no pods returned by selector while calculating replica count')
-  return { replicas: Math.ceil(ratio * pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod)).length), milli }
+    throw new MetricError(
+      'unable to calculate ready pods: no pods returned by selector while calculating replica count'
+    )
+  return {
+    replicas: Math.ceil(ratio * pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod)).length),
+    milli
+  }
 }
 
-/** Calculates the replica count from a single value that is divided among the pods and compared with a per-pod target. */
-export function replicasForPerPodTarget(current: number, tolerance: Tolerance, milli: number, targetMilli: number): ReplicaProposal {
+/**
+ * Calculates the replica count from a single value that is divided among the pods and compared with a per-pod target.
+ */
+export function replicasForPerPodTarget(
+  current: number,
+  tolerance: Tolerance,
+  milli: number,
+  targetMilli: number
+): ReplicaProposal {
   const isTolerated = isWithinTolerance(milli / (targetMilli * current), tolerance)
-  return { replicas: isTolerated ? current : Math.ceil(milli / targetMilli), milli: current === 0 ? milli : Math.ceil(milli / current) }
+  return {
+    replicas: isTolerated ? current : Math.ceil(milli / targetMilli),
+    milli: current === 0 ? milli : Math.ceil(milli / current)
+  }
 }
 
 /**
@@ -168,7 +197,9 @@ export function calculatePodRequests(
     const { name = '' } = metadata
     const podLevelRequests = container === undefined ? spec.resources?.requests : undefined
     const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
-    const containers = [...spec.containers, ...sidecars].filter(candidate => container === undefined || candidate.name === container)
+    const containers = [...spec.containers, ...sidecars].filter(
+      candidate => container === undefined || candidate.name === container
+    )
     if (containers.length === 0 && gates?.has('AutoscalerNamesMissingContainer'))
       throw new MetricError(`container ${container} not found in Pod ${name}`)
     const amounts =
@@ -176,7 +207,9 @@ export function calculatePodRequests(
         ? containers.map(candidate => getOwn(candidate.resources?.requests, resource))
         : [getOwn(podLevelRequests, resource)]
     if (podLevelRequests === undefined && amounts.includes(undefined)) {
-      throw new MetricError(`missing request for ${resource} in container ${containers[amounts.indexOf(undefined)]?.name} of Pod ${name}`)
+      throw new MetricError(
+        `missing request for ${resource} in container ${containers[amounts.indexOf(undefined)]?.name} of Pod ${name}`
+      )
     }
     const specifiedAmounts = amounts.filter(amount => amount !== undefined)
     if (podLevelRequests !== undefined && specifiedAmounts.length === 0)

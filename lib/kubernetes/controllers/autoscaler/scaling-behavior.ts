@@ -6,7 +6,8 @@ import type { HorizontalPodAutoscaler, ScalingRules } from '../../kinds/index.js
 /** The recent recommendations and scale events of one autoscaler. */
 export interface ScalingHistory {
   readonly recommendations: readonly { readonly replicas: number; readonly atMs: number }[]
-  readonly scaleEvents: readonly { readonly delta: number; readonly atMs: number }[] // `delta` is positive for a scale-up.
+  /** `delta` is positive for a scale-up. */
+  readonly scaleEvents: readonly { readonly delta: number; readonly atMs: number }[]
 }
 
 export const emptyScalingHistory: ScalingHistory = { recommendations: [], scaleEvents: [] }
@@ -24,7 +25,8 @@ interface ConditionDetails {
 }
 
 const historyMaxMs = 3_600_000 // The longest stabilization window that scaling rules may specify.
-const defaultDownscaleWindowSeconds = 300 // Upstream's default for `--horizontal-pod-autoscaler-downscale-stabilization`.
+// Upstream's default for `--horizontal-pod-autoscaler-downscale-stabilization`.
+const defaultDownscaleWindowSeconds = 300
 
 export function normalizeDesiredReplicas(
   { spec }: HorizontalPodAutoscaler,
@@ -36,7 +38,9 @@ export function normalizeDesiredReplicas(
   const { behavior, minReplicas = 1, maxReplicas } = spec
   const recommendations = history.recommendations.filter(({ atMs }) => atMs > nowMs - historyMaxMs)
   const recommendationsWithin = (seconds: number): number[] =>
-    recommendations.filter(recommendation => recommendation.atMs > nowMs - seconds * 1000).map(({ replicas }) => replicas)
+    recommendations
+      .filter(recommendation => recommendation.atMs > nowMs - seconds * 1000)
+      .map(({ replicas }) => replicas)
   const highest = Math.max(
     desired,
     ...recommendationsWithin(behavior?.scaleDown?.stabilizationWindowSeconds ?? defaultDownscaleWindowSeconds)
@@ -44,13 +48,25 @@ export function normalizeDesiredReplicas(
   const lowest = Math.min(desired, ...recommendationsWithin(behavior?.scaleUp?.stabilizationWindowSeconds ?? 0))
   // Without `behavior`, the highest recent recommendation is used regardless of the current replica count.
   const stabilized = behavior === undefined ? highest : Math.min(Math.max(current, lowest), highest)
-  const limits = { minReplicas: minReplicas, maxReplicas: maxReplicas, ...rateLimits(behavior, current, history, nowMs) }
+  const limits = {
+    minReplicas: minReplicas,
+    maxReplicas: maxReplicas,
+    ...rateLimits(behavior, current, history, nowMs)
+  }
   const { replicas, reason, message } = clampReplicas(current, stabilized, limits, behavior !== undefined)
   return {
     replicas,
-    ableToScale: stabilized === desired ? readyForNewScale : desired >= current && behavior !== undefined ? stabilizedUp : stabilizedDown,
+    ableToScale:
+      stabilized === desired
+        ? readyForNewScale
+        : desired >= current && behavior !== undefined
+          ? stabilizedUp
+          : stabilizedDown,
     scalingLimited: { isLimited: replicas !== stabilized, reason, message },
-    history: { recommendations: [...recommendations, { replicas: desired, atMs: nowMs }], scaleEvents: history.scaleEvents }
+    history: {
+      recommendations: [...recommendations, { replicas: desired, atMs: nowMs }],
+      scaleEvents: history.scaleEvents
+    }
   }
 }
 
@@ -85,7 +101,8 @@ function rateLimits(
   history: ScalingHistory,
   nowMs: number
 ): Pick<ReplicaLimits, 'scaleUpLimit' | 'scaleDownLimit'> {
-  if (behavior === undefined) return { scaleUpLimit: Math.max(scaleUpLimitFactor * current, scaleUpLimitMinimum), scaleDownLimit: 0 }
+  if (behavior === undefined)
+    return { scaleUpLimit: Math.max(scaleUpLimitFactor * current, scaleUpLimitMinimum), scaleDownLimit: 0 }
   return {
     scaleUpLimit: Math.max(current, rateLimit(behavior.scaleUp ?? {}, 1, current, history, nowMs)),
     scaleDownLimit: Math.min(current, rateLimit(behavior.scaleDown ?? {}, -1, current, history, nowMs))
@@ -119,8 +136,14 @@ const rateLimited = (direction: string): ConditionDetails => ({
   reason: direction === 'increasing' ? 'ScaleUpLimit' : 'ScaleDownLimit',
   message: `the desired replica count is ${direction} faster than the maximum scale rate`
 })
-const tooManyReplicas = { reason: 'TooManyReplicas', message: 'the desired replica count is more than the maximum replica count' }
-const tooFewReplicas = { reason: 'TooFewReplicas', message: 'the desired replica count is less than the minimum replica count' }
+const tooManyReplicas = {
+  reason: 'TooManyReplicas',
+  message: 'the desired replica count is more than the maximum replica count'
+}
+const tooFewReplicas = {
+  reason: 'TooFewReplicas',
+  message: 'the desired replica count is less than the minimum replica count'
+}
 const desiredWithinRange = { reason: 'DesiredWithinRange', message: 'the desired count is within the acceptable range' }
 
 function clampReplicas(

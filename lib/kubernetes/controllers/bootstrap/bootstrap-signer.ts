@@ -6,7 +6,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
 import { objectKey, sameMap } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import {
   bootstrapTokenNamespace,
   bootstrapTokenType,
@@ -49,7 +54,8 @@ class BootstrapSigner {
     const enqueue = (secret: Secret): void => {
       configMaps.requeue(objectKey(clusterInfoRef))
       const remainingMs = tokenExpiresAtMs(secret) - scope.ctx.clusterMs
-      if (remainingMs > 0 && remainingMs < Number.POSITIVE_INFINITY) configMaps.requeue(objectKey(clusterInfoRef), remainingMs)
+      if (remainingMs > 0 && remainingMs < Number.POSITIVE_INFINITY)
+        configMaps.requeue(objectKey(clusterInfoRef), remainingMs)
     }
     this.#secrets.addHandler({ add: enqueue, update: (_, secret) => enqueue(secret), delete: enqueue })
   }

@@ -36,11 +36,16 @@ export const certificateApprovingController: ControllerDefinition = {
           }
           const status = { ...request.status, conditions: [...(request.status?.conditions ?? []), approved] }
           return doneOrRetry(
-            yield* scope.client.update(resources.certificateSigningRequests, { ...request, status }, { subresource: 'approval' }),
+            yield* scope.client.update(
+              resources.certificateSigningRequests,
+              { ...request, status },
+              { subresource: 'approval' }
+            ),
             'Conflict'
           )
         }
-        return permissions.length === 0 ? 'done' : 'retry' // Retry, because the requester may be granted the permission later.
+        // Retry, because the requester may be granted the permission later.
+        return permissions.length === 0 ? 'done' : 'retry'
       }
     })
   }
@@ -72,10 +77,20 @@ export function permissionsFor(request: CertificateSigningRequest): readonly Per
 }
 
 /** Checks the requester's permission with a SubjectAccessReview. Returns undefined if the API call fails. */
-function* authorize({ client }: ControllerScope, { spec }: CertificateSigningRequest, subresource: string): Flow<boolean | undefined> {
+function* authorize(
+  { client }: ControllerScope,
+  { spec }: CertificateSigningRequest,
+  subresource: string
+): Flow<boolean | undefined> {
   const { username: user, uid, groups, extra } = spec
   const group = 'certificates.k8s.io'
-  const resourceAttributes = { group, resource: 'certificatesigningrequests', verb: 'create', subresource, version: '*' }
+  const resourceAttributes = {
+    group,
+    resource: 'certificatesigningrequests',
+    verb: 'create',
+    subresource,
+    version: '*'
+  }
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',

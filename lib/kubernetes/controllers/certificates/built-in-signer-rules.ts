@@ -13,13 +13,21 @@ interface Signer {
 }
 
 const signers: Readonly<Record<string, Signer>> = {
-  'kubernetes.io/kube-apiserver-client': { requiredUsage: 'client auth', description: 'client certificate', requiresNodeSubject: false },
+  'kubernetes.io/kube-apiserver-client': {
+    requiredUsage: 'client auth',
+    description: 'client certificate',
+    requiresNodeSubject: false
+  },
   'kubernetes.io/kube-apiserver-client-kubelet': {
     requiredUsage: 'client auth',
     description: 'kubelet client certificate',
     requiresNodeSubject: true
   },
-  'kubernetes.io/kubelet-serving': { requiredUsage: 'server auth', description: 'kubelet serving certificate', requiresNodeSubject: true }
+  'kubernetes.io/kubelet-serving': {
+    requiredUsage: 'server auth',
+    description: 'kubelet serving certificate',
+    requiresNodeSubject: true
+  }
 }
 const alwaysAllowedUsages = ['digital signature', 'key encipherment']
 
@@ -36,5 +44,7 @@ export function validateSigningRequest({ spec }: CertificateSigningRequest): str
   if (!subject.ok) return subject.error
   if (!requiresNodeSubject) return undefined
   if (subject.organizations.join() !== 'system:nodes') return 'subject organization is not system:nodes'
-  return subject.commonName.startsWith('system:node:') ? undefined : 'subject common name does not begin with system:node:'
+  return subject.commonName.startsWith('system:node:')
+    ? undefined
+    : 'subject common name does not begin with system:node:'
 }

@@ -24,7 +24,10 @@ export const certificateCleaner: ControllerDefinition = {
         if (remainingMs <= 0) {
           const deletion = scope.client.delete(resources.certificateSigningRequests, request.metadata)
           return doneOrRetry(
-            yield* scope.because({ reason: 'requests are kept for an hour once they are decided, and for a day if not' }, deletion)
+            yield* scope.because(
+              { reason: 'requests are kept for an hour once they are decided, and for a day if not' },
+              deletion
+            )
           )
         }
         if (remainingMs < Number.POSITIVE_INFINITY) requests.requeue(objectKey(request.metadata), remainingMs)
@@ -49,8 +52,14 @@ export const podCertificateCleaner: ControllerDefinition = {
         const { creationTimestamp = '', uid = '' } = metadata
         const remainingMs = (parseTime(creationTimestamp) ?? 0) + podRequestRetentionMs - scope.ctx.clusterMs
         if (remainingMs <= 0) {
-          const why = { reason: `it was ${podRequestRetentionMs / 60_000} minutes old`, causes: [lastChangeOf({ metadata })] }
-          return doneOrRetry(yield* scope.because(why, scope.client.delete(resource, metadata, { preconditions: { uid } })), 'Conflict')
+          const why = {
+            reason: `it was ${podRequestRetentionMs / 60_000} minutes old`,
+            causes: [lastChangeOf({ metadata })]
+          }
+          return doneOrRetry(
+            yield* scope.because(why, scope.client.delete(resource, metadata, { preconditions: { uid } })),
+            'Conflict'
+          )
         }
         requests.requeue(objectKey(metadata), remainingMs)
         return 'done'
@@ -65,12 +74,15 @@ export const podCertificateCleaner: ControllerDefinition = {
  */
 export function cleanupTimeMs({ metadata, status }: CertificateSigningRequest, removesUnissued = false): number {
   const { conditions = [], certificate = '' } = status ?? {}
-  if (conditions.length === 0) return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingRetentionMs
+  if (conditions.length === 0)
+    return (parseTime(metadata.creationTimestamp ?? '') ?? Number.POSITIVE_INFINITY) + pendingRetentionMs
   const retentionMs = (type: string): number => {
     if (type === 'Denied' || type === 'Failed' || (type === 'Approved' && certificate !== '')) return decidedRetentionMs
     return type === 'Approved' && removesUnissued ? pendingRetentionMs : Number.POSITIVE_INFINITY
   }
   return Math.min(
-    ...conditions.map(({ type, lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + retentionMs(type))
+    ...conditions.map(
+      ({ type, lastUpdateTime = '' }) => (parseTime(lastUpdateTime) ?? Number.POSITIVE_INFINITY) + retentionMs(type)
+    )
   )
 }

@@ -6,7 +6,12 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { type Condition, formatTime, isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { validateSigningRequest } from './built-in-signer-rules.js'
 
 const timeoutMs = 30_000
@@ -38,7 +43,9 @@ class CertificateSigningController {
     const validationError = validateSigningRequest(request)
     if (validationError === 'another signer') return 'done'
     if (validationError !== undefined)
-      return yield* this.#updateStatus(request, { conditions: [...conditionsOf(request), this.#failedCondition(validationError)] })
+      return yield* this.#updateStatus(request, {
+        conditions: [...conditionsOf(request), this.#failedCondition(validationError)]
+      })
     const { ctx } = this.#scope
     const { request: encodedRequest, usages = [], expirationSeconds = durationSecondsMax } = request.spec
     const issued = yield* ask(ctx.port(cryptoPort), timeoutMs, 'certify', {
@@ -55,12 +62,25 @@ class CertificateSigningController {
 
   #failedCondition(message: string): Condition {
     const now = formatTime(this.#scope.ctx.clusterMs)
-    return { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message, lastUpdateTime: now, lastTransitionTime: now }
+    return {
+      type: 'Failed',
+      status: 'True',
+      reason: 'SignerValidationFailure',
+      message,
+      lastUpdateTime: now,
+      lastTransitionTime: now
+    }
   }
 
-  *#updateStatus(request: CertificateSigningRequest, status: NonNullable<CertificateSigningRequest['status']>): Flow<ReconcileResult> {
+  *#updateStatus(
+    request: CertificateSigningRequest,
+    status: NonNullable<CertificateSigningRequest['status']>
+  ): Flow<ReconcileResult> {
     const changed = { ...request, status: { ...request.status, ...status } }
-    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.certificateSigningRequests, changed), 'Conflict')
+    return doneOrRetry(
+      yield* this.#scope.client.updateStatus(resources.certificateSigningRequests, changed),
+      'Conflict'
+    )
   }
 }
 

@@ -30,7 +30,8 @@ export const trustBundlePublisher: ControllerDefinition = {
       *reconcile() {
         const current = bundles.store.get(name)
         if (current === undefined) return doneOrRetry(yield* client.create(resource, { metadata: { name }, spec }))
-        if (current.spec.trustBundle !== trustBundle) return doneOrRetry(yield* client.update(resource, { ...current, spec }))
+        if (current.spec.trustBundle !== trustBundle)
+          return doneOrRetry(yield* client.update(resource, { ...current, spec }))
         const stale = [...bundles.store.values()].find(bundle => bundle !== current && !isBeingDeleted(bundle))
         if (stale === undefined) return 'done'
         const reason = `the current bundle of ${signerName} was ${name}`

@@ -19,7 +19,13 @@ import {
   type ReconcileResult
 } from '../controller-framework.js'
 import { readyStatus } from '../nodes/node-health.js'
-import { isInitialized, planNodeInitialization, type Taints, withoutShutdownTaint, withShutdownTaint } from './node-labels-and-taints.js'
+import {
+  isInitialized,
+  planNodeInitialization,
+  type Taints,
+  withoutShutdownTaint,
+  withShutdownTaint
+} from './node-labels-and-taints.js'
 
 /**
  * The protocol of the supervisor that runs a machine's components. A removed machine has no children. In a machine that
@@ -31,7 +37,12 @@ export interface CloudInstance {
 
 export const cloudNodeController: ControllerDefinition = {
   name: 'cloud-node-controller',
-  startTriggers: [{ resource: resources.nodes, filter: ({ metadata }) => metadata.annotations?.[providedNodeIpAnnotation] !== undefined }],
+  startTriggers: [
+    {
+      resource: resources.nodes,
+      filter: ({ metadata }) => metadata.annotations?.[providedNodeIpAnnotation] !== undefined
+    }
+  ],
   alsoStarts: [],
   start: scope => new CloudNodeController(scope)
 }
@@ -58,7 +69,8 @@ class CloudNodeController {
     if (cloud === undefined || isBeingDeleted(node)) return 'done'
     // An instance that was added after startup is not in the configured zones. Its kubelet sets the zone label itself.
     const zone = node.metadata.labels?.['topology.kubernetes.io/zone'] ?? getOwn(cloud.zones, name)
-    if (zone === undefined || (getOwn(cloud.zones, name) === undefined && !(yield* lookUpInstance(name)).ok)) return 'done'
+    if (zone === undefined || (getOwn(cloud.zones, name) === undefined && !(yield* lookUpInstance(name)).ok))
+      return 'done'
     if (!isInitialized(node)) return yield* this.#initialize(node, zone)
     if (readyStatus(node) === 'True') return yield* this.#setTaints(node, withoutShutdownTaint(node))
     const instance = yield* lookUpInstance(name)
@@ -81,20 +93,31 @@ class CloudNodeController {
     const conditions = setCondition([], { type: 'NetworkUnavailable', status: 'False', ...reason }, ctx.clusterMs)
     const patch = { status: { conditions } }
     if (findCondition(node.status?.conditions, 'NetworkUnavailable')?.status === 'False') return 'done'
-    return doneOrRetry(yield* client.patch(resources.nodes, { name }, patch, { type: 'strategic', subresource: 'status' }))
+    return doneOrRetry(
+      yield* client.patch(resources.nodes, { name }, patch, { type: 'strategic', subresource: 'status' })
+    )
   }
 
   *#setTaints({ metadata }: Node, taints: Taints | undefined): Flow<ReconcileResult> {
     if (taints === undefined) return 'done'
     const { name, uid, resourceVersion } = metadata
-    return doneOrRetry(yield* this.#scope.client.patch(resources.nodes, { name }, { metadata: { uid, resourceVersion }, spec: { taints } }))
+    return doneOrRetry(
+      yield* this.#scope.client.patch(
+        resources.nodes,
+        { name },
+        { metadata: { uid, resourceVersion }, spec: { taints } }
+      )
+    )
   }
 
   *#deleteNode({ metadata }: Node): Flow<ReconcileResult> {
     const { name = '', uid = '' } = metadata
     const message = `Deleting node ${name} because it does not exist in the cloud provider`
     this.#recorder.event({ kind: 'Node', name, uid }, 'Normal', 'DeletingNode', message)
-    const why = { reason: 'it was not ready, and the cloud no longer had its instance', causes: [lastChangeOf({ metadata }, 'Ready')] }
+    const why = {
+      reason: 'it was not ready, and the cloud no longer had its instance',
+      causes: [lastChangeOf({ metadata }, 'Ready')]
+    }
     const deletion = this.#scope.client.delete(resources.nodes, { name }, { preconditions: { uid } })
     return doneOrRetry(yield* this.#scope.because(why, deletion), 'Conflict')
   }

@@ -10,7 +10,8 @@ const instanceType = 'loopback'
 
 export type Taints = readonly Taint[]
 
-const taintsWithout = ({ spec }: Node, { key }: Taint): Taint[] => (spec?.taints ?? []).filter(taint => taint.key !== key)
+const taintsWithout = ({ spec }: Node, { key }: Taint): Taint[] =>
+  (spec?.taints ?? []).filter(taint => taint.key !== key)
 const hasTaint = ({ spec }: Node, { key }: Taint): boolean => spec?.taints?.some(taint => taint.key === key) === true
 
 export const isInitialized = (node: Node): boolean => !hasTaint(node, uninitializedTaint)

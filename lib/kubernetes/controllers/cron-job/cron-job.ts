@@ -4,7 +4,15 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, isNamespaceTerminating, referenceOf, resources } from '../../client/index.js'
 import type { CronJob, Job } from '../../kinds/index.js'
-import { controllerOf, formatTime, isControlledBy, type ObjectReference, objectKey, parseTime, semanticEqual } from '../../object/index.js'
+import {
+  controllerOf,
+  formatTime,
+  isControlledBy,
+  type ObjectReference,
+  objectKey,
+  parseTime,
+  semanticEqual
+} from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isJobFinished } from '../job/classify-and-count-pods.js'
 import { withoutRejectedName } from '../reasons.js'
@@ -36,7 +44,8 @@ class CronJobController {
     const enqueue = (cronJob: CronJob): void => this.#queue.add(objectKey(cronJob.metadata))
     this.#cronJobs.addHandler({
       add: enqueue,
-      update: (old, cronJob) => (hasSameSchedule(old, cronJob) ? enqueue(cronJob) : this.#handleScheduleChange(cronJob)),
+      update: (old, cronJob) =>
+        hasSameSchedule(old, cronJob) ? enqueue(cronJob) : this.#handleScheduleChange(cronJob),
       delete: enqueue
     })
     scope.endHoldsOnDeletion(this.#cronJobs)
@@ -44,7 +53,11 @@ class CronJobController {
       const controller = controllerOf(job)
       if (controller?.kind === 'CronJob') this.#queue.add(`${job.metadata.namespace}/${controller.name}`)
     }
-    this.#jobs.addHandler({ add: enqueueOwner, update: (old, job) => [old, job].forEach(enqueueOwner), delete: enqueueOwner })
+    this.#jobs.addHandler({
+      add: enqueueOwner,
+      update: (old, job) => [old, job].forEach(enqueueOwner),
+      delete: enqueueOwner
+    })
   }
 
   /**
@@ -65,19 +78,32 @@ class CronJobController {
       yield* this.#scope.because(explainHistoryLimit(cronJob, job, jobs), this.#deleteJob(cronJob, job))
     const observedStatus = yield* this.#observeJobs(cronJob, jobs)
     if (observedStatus === undefined) return 'retry'
-    const { startMs, nextSyncMs, notes } = planCronJob({ ...cronJob, status: observedStatus }, this.#scope.ctx.clusterMs)
+    const { startMs, nextSyncMs, notes } = planCronJob(
+      { ...cronJob, status: observedStatus },
+      this.#scope.ctx.clusterMs
+    )
     for (const { type, reason, message } of notes) this.#recorder.event(cronJob, type, reason, message)
     // A failure to create the Job replaces this hold, so it is not ended before each attempt.
-    if (startMs === undefined) this.#scope.holds.set(cronJob, holdOfCronJob({ ...cronJob, status: observedStatus }, notes))
-    if (nextSyncMs !== undefined) this.#scope.addPeriodic(this.#queue, key, nextSyncMs - this.#scope.ctx.clusterMs, 'cluster')
+    if (startMs === undefined)
+      this.#scope.holds.set(cronJob, holdOfCronJob({ ...cronJob, status: observedStatus }, notes))
+    if (nextSyncMs !== undefined)
+      this.#scope.addPeriodic(this.#queue, key, nextSyncMs - this.#scope.ctx.clusterMs, 'cluster')
     // The status records finished and deleted Jobs even if the new Job cannot be created.
     const shouldReplace = startMs !== undefined && cronJob.spec.concurrencyPolicy === 'Replace'
     const statusBeforeStart = shouldReplace
-      ? yield* this.#scope.because(explainReplacement(cronJob, startMs), this.#deleteActiveJobs(cronJob, observedStatus))
+      ? yield* this.#scope.because(
+          explainReplacement(cronJob, startMs),
+          this.#deleteActiveJobs(cronJob, observedStatus)
+        )
       : observedStatus
     const isBlocked = shouldReplace && (statusBeforeStart.active ?? []).length > 0
-    const status = startMs === undefined || isBlocked ? statusBeforeStart : yield* this.#startJob(cronJob, statusBeforeStart, startMs)
-    return (yield* this.#updateStatus(cronJob, status ?? statusBeforeStart)) && status !== undefined && !isBlocked ? 'done' : 'retry'
+    const status =
+      startMs === undefined || isBlocked
+        ? statusBeforeStart
+        : yield* this.#startJob(cronJob, statusBeforeStart, startMs)
+    return (yield* this.#updateStatus(cronJob, status ?? statusBeforeStart)) && status !== undefined && !isBlocked
+      ? 'done'
+      : 'retry'
   }
 
   /** Returns the CronJob's status with `active` and `lastSuccessfulTime` updated from the current state of its Jobs. */
@@ -88,7 +114,9 @@ class CronJobController {
       const job = jobs.find(({ metadata }) => metadata.uid === reference.uid)
       if (job !== undefined && isJobFinished(job)) {
         const { type } =
-          job.status?.conditions?.find(condition => ['Complete', 'Failed'].includes(condition.type) && condition.status === 'True') ?? {}
+          job.status?.conditions?.find(
+            condition => ['Complete', 'Failed'].includes(condition.type) && condition.status === 'True'
+          ) ?? {}
         const message = `Saw completed job: ${job.metadata.name}, condition: ${type}`
         this.#recorder.event(cronJob, 'Normal', 'SawCompletedJob', message)
       } else if (job !== undefined || (yield* this.#jobExists(reference))) stillActive.push(reference)
@@ -99,7 +127,9 @@ class CronJobController {
       const message = `Saw a job that the controller did not create or forgot: ${job.metadata.name}`
       this.#recorder.event(cronJob, 'Warning', 'UnexpectedJob', message)
     }
-    const times = [status.lastSuccessfulTime, ...jobs.map(job => job.status?.completionTime)].map(time => parseTime(time ?? '') ?? 0)
+    const times = [status.lastSuccessfulTime, ...jobs.map(job => job.status?.completionTime)].map(
+      time => parseTime(time ?? '') ?? 0
+    )
     const lastSuccessMs = Math.max(...times)
     return {
       ...status,
@@ -114,7 +144,9 @@ class CronJobController {
     return found.ok ? found.value.metadata.uid === reference.uid : found.error.reason !== 'NotFound'
   }
 
-  /** Deletes the active Jobs, stopping at the first failure. The returned status lists the Jobs that were not deleted. */
+  /**
+   * Deletes the active Jobs, stopping at the first failure. The returned status lists the Jobs that were not deleted.
+   */
   *#deleteActiveJobs(cronJob: CronJob, { active = [], ...status }: CronJobStatus): Flow<CronJobStatus> {
     for (const [index, reference] of active.entries()) {
       const found = yield* this.#scope.client.get(resources.jobs, reference)
@@ -131,8 +163,12 @@ class CronJobController {
    */
   *#startJob(cronJob: CronJob, status: CronJobStatus, startMs: number): Flow<CronJobStatus | undefined> {
     const desired = buildJob(cronJob, startMs)
-    const created = yield* this.#scope.because(explainRun(cronJob, startMs), this.#scope.client.create(resources.jobs, desired))
-    const error = created.ok || created.error.reason === 'AlreadyExists' ? undefined : withoutRejectedName(created.error.message)
+    const created = yield* this.#scope.because(
+      explainRun(cronJob, startMs),
+      this.#scope.client.create(resources.jobs, desired)
+    )
+    const error =
+      created.ok || created.error.reason === 'AlreadyExists' ? undefined : withoutRejectedName(created.error.message)
     this.#scope.holds.set(cronJob, error === undefined ? undefined : { text: `cannot create a Job for {}: ${error}` })
     let job: Job
     if (created.ok) {

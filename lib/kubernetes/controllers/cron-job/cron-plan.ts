@@ -8,7 +8,8 @@ import { nextRunMs } from './next-run.js'
 
 export interface CronPlan {
   readonly startMs?: number // The scheduled time of the Job to create. It may be in the past.
-  readonly nextSyncMs?: number // The time of the next sync, or undefined if no sync is needed until the CronJob changes.
+  /** The time of the next sync, or undefined if no sync is needed until the CronJob changes. */
+  readonly nextSyncMs?: number
   readonly notes: readonly CronJobEvent[]
 }
 
@@ -36,20 +37,28 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
   const nextRunAfter = (ms: number): number | undefined => nextRunMs(schedule, zone, ms)
   if (nextRunAfter(nowMs) === undefined) {
     return idlePlan(
-      warning('InvalidSchedule', `invalid schedule: ${spec.schedule} : time difference between two schedules is less than 1 second`)
+      warning(
+        'InvalidSchedule',
+        `invalid schedule: ${spec.schedule} : time difference between two schedules is less than 1 second`
+      )
     )
   }
   const sinceMs = parseTime(status?.lastScheduleTime ?? '') ?? createdMs(cronJob)
-  const deadlineMs = spec.startingDeadlineSeconds === undefined ? Number.NEGATIVE_INFINITY : nowMs - spec.startingDeadlineSeconds * 1000
+  const deadlineMs =
+    spec.startingDeadlineSeconds === undefined ? Number.NEGATIVE_INFINITY : nowMs - spec.startingDeadlineSeconds * 1000
   const { startMs, missed } = findMostRecentRun(nextRunAfter, Math.max(sinceMs, deadlineMs), nowMs)
   // `@every` counts from the last run, not from now.
   const followingRunMs = nextRunAfter(startMs ?? sinceMs) ?? nowMs
-  const next = { nextSyncMs: (followingRunMs > nowMs ? followingRunMs : (nextRunAfter(nowMs) as number)) + nextScheduleDeltaMs }
+  const next = {
+    nextSyncMs: (followingRunMs > nowMs ? followingRunMs : (nextRunAfter(nowMs) as number)) + nextScheduleDeltaMs
+  }
   if (startMs === undefined) return { ...next, notes: [] }
-  const tooManyMissedMessage = 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew'
+  const tooManyMissedMessage =
+    'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew'
   const events = missed > missedMax ? [warning('TooManyMissedTimes', tooManyMissedMessage)] : []
   const isAlreadyStarted =
-    formatTime(startMs) === status?.lastScheduleTime || (status?.active ?? []).some(({ name }) => name === jobName(cronJob, startMs))
+    formatTime(startMs) === status?.lastScheduleTime ||
+    (status?.active ?? []).some(({ name }) => name === jobName(cronJob, startMs))
   if (isAlreadyStarted) return { ...next, notes: events }
   if (spec.concurrencyPolicy === 'Forbid' && (status?.active ?? []).length > 0) {
     const message = 'Not starting job because prior execution is running and concurrency policy is Forbid'
@@ -74,12 +83,18 @@ function findMostRecentRun(
   const missed = Math.floor((nowMs - firstMs) / Math.max(1000, intervalMs)) + 1
   if (missed === 1) return { startMs: firstMs, missed }
   let startMs: number | undefined
-  for (let ms = nextRunAfter(firstMs + (missed - 2) * intervalMs); ms !== undefined && ms <= nowMs; ms = nextRunAfter(ms)) startMs = ms
+  for (
+    let ms = nextRunAfter(firstMs + (missed - 2) * intervalMs);
+    ms !== undefined && ms <= nowMs;
+    ms = nextRunAfter(ms)
+  )
+    startMs = ms
   return startMs === undefined ? { missed } : { startMs, missed }
 }
 
 /** Derives the Job's name from its scheduled time, so that the same run cannot be created twice. */
-export const jobName = ({ metadata }: CronJob, startMs: number): string => `${metadata.name}-${Math.floor(startMs / 60_000)}`
+export const jobName = ({ metadata }: CronJob, startMs: number): string =>
+  `${metadata.name}-${Math.floor(startMs / 60_000)}`
 
 export function buildJob(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersion' | 'kind'> {
   const { metadata = {}, spec } = cronJob.spec.jobTemplate
@@ -89,7 +104,10 @@ export function buildJob(cronJob: CronJob, startMs: number): Omit<Job, 'apiVersi
       name: jobName(cronJob, startMs),
       namespace: cronJob.metadata.namespace ?? '',
       ...(metadata.labels === undefined ? {} : { labels: metadata.labels }),
-      annotations: { ...metadata.annotations, 'batch.kubernetes.io/cronjob-scheduled-timestamp': formatZonedTime(startMs, offset) },
+      annotations: {
+        ...metadata.annotations,
+        'batch.kubernetes.io/cronjob-scheduled-timestamp': formatZonedTime(startMs, offset)
+      },
       ownerReferences: [controllerReference(cronJob)]
     },
     spec

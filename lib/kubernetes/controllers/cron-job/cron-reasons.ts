@@ -43,5 +43,8 @@ export function holdOfCronJob(cronJob: CronJob, notes: readonly CronJobEvent[]):
   const [active] = cronJob.status?.active ?? []
   if (active === undefined || !notes.some(({ reason }) => reason === 'JobAlreadyActive')) return undefined
   const job = objectOf(resources.jobs, { namespace: cronJob.metadata.namespace ?? '', name: active.name ?? '' })
-  return { text: `starts no Job for {} while ${nameInSentence(job)} runs, because the concurrencyPolicy is Forbid`, waitsFor: [job] }
+  return {
+    text: `starts no Job for {} while ${nameInSentence(job)} runs, because the concurrencyPolicy is Forbid`,
+    waitsFor: [job]
+  }
 }

@@ -11,8 +11,15 @@ const hourMs = 3_600_000
 const dayMs = 86_400_000
 const searchYearsMax = 5 // Bounds the search for schedules that never match, such as February 31.
 
-/** Returns the first run after `afterMs` in Unix milliseconds, or undefined if there is none. `zone` must be a valid time zone. */
-export function nextRunMs(schedule: CronSchedule | { readonly everyMs: number }, zone: string, afterMs: number): number | undefined {
+/**
+ * Returns the first run after `afterMs` in Unix milliseconds, or undefined if there is none. `zone` must be a valid
+ * time zone.
+ */
+export function nextRunMs(
+  schedule: CronSchedule | { readonly everyMs: number },
+  zone: string,
+  afterMs: number
+): number | undefined {
   if ('everyMs' in schedule) return Math.floor(afterMs / 1000) * 1000 + schedule.everyMs
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs
   for (const endMs = ms + searchYearsMax * 366 * dayMs; ms < endMs; ) {
@@ -32,7 +39,9 @@ function matchesDay({ days, months, weekdays, isEitherDay }: CronSchedule, local
   return isEitherDay ? days.has(day) || matchesWeekday : days.has(day) && matchesWeekday
 }
 
-/** Returns the next local midnight. The day may be longer or shorter than 24 hours because of a daylight saving change. */
+/**
+ * Returns the next local midnight. The day may be longer or shorter than 24 hours because of a daylight saving change.
+ */
 function nextMidnightMs(ms: number, localMs: number, zone: string): number {
   const nextMs = ms + dayMs - (localMs % dayMs)
   const timeOfDayMs = (nextMs + (zoneOffsetMinutes(zone, nextMs) ?? 0) * minuteMs) % dayMs

@@ -46,7 +46,9 @@ export function planDaemonPods(snapshot: DaemonSetSnapshot, mayReplace: (pod: Po
       continue
     }
     const alive = podsOnNode.filter(pod => !isBeingDeleted(pod))
-    terminated.push(...alive.filter(pod => isPodTerminal(pod) && (pod.status?.phase === 'Succeeded' || mayReplace(pod))))
+    terminated.push(
+      ...alive.filter(pod => isPodTerminal(pod) && (pod.status?.phase === 'Succeeded' || mayReplace(pod)))
+    )
     const running = alive.filter(pod => !isPodTerminal(pod)).sort(scheduledFirst)
     if (resolveMaxSurge(set, 1) === 0) remove.push(...running.slice(1))
     else if (running.length === 0 && shouldRun) create.push(name)
@@ -54,7 +56,8 @@ export function planDaemonPods(snapshot: DaemonSetSnapshot, mayReplace: (pod: Po
   }
   // No other controller deletes unscheduled pods whose target node no longer exists.
   const names = new Set(nodes.map(({ metadata }) => metadata.name))
-  for (const [name, pods] of byNode) if (!names.has(name)) remove.push(...pods.filter(({ spec }) => (spec.nodeName ?? '') === ''))
+  for (const [name, pods] of byNode)
+    if (!names.has(name)) remove.push(...pods.filter(({ spec }) => (spec.nodeName ?? '') === ''))
   return { create, remove: [...remove, ...terminated], terminated }
 }
 
@@ -91,7 +94,10 @@ interface NodePods {
   readonly name: string
   readonly newPod?: Pod | undefined
   readonly oldPod?: Pod | undefined
-  /** The node has more than one old pod or more than one new pod. The extra pods must be deleted before the node is updated. */
+  /**
+   * The node has more than one old pod or more than one new pod. The extra pods must be deleted before the node is
+   * updated.
+   */
   readonly hasExcessPods: boolean
 }
 
@@ -119,7 +125,10 @@ function planReplacement(
       unavailableOldPods.push(oldPod)
     }
   }
-  return { create: [], remove: [...unavailableOldPods, ...candidates.slice(0, Math.max(0, maxUnavailable - unavailable))] }
+  return {
+    create: [],
+    remove: [...unavailableOldPods, ...candidates.slice(0, Math.max(0, maxUnavailable - unavailable))]
+  }
 }
 
 function planSurge(
@@ -157,7 +166,10 @@ function planSurge(
   return { create: [...create, ...candidates.slice(0, Math.max(0, maxSurge - surging))], remove }
 }
 
-export function calculateDaemonSetStatus(snapshot: DaemonSetSnapshot, collisionCount: number | undefined): DaemonSetStatus {
+export function calculateDaemonSetStatus(
+  snapshot: DaemonSetSnapshot,
+  collisionCount: number | undefined
+): DaemonSetStatus {
   const { set, nodes, hash } = snapshot
   const byNode = podsByNode(snapshot)
   const status = {
@@ -184,9 +196,18 @@ export function calculateDaemonSetStatus(snapshot: DaemonSetSnapshot, collisionC
   const { updatedNumberScheduled, numberAvailable, ...requiredFields } = status
   const numberUnavailable = status.desiredNumberScheduled - numberAvailable
   const observedGeneration = set.metadata.generation
-  const optionalFields = { updatedNumberScheduled, numberAvailable, numberUnavailable, observedGeneration, collisionCount }
+  const optionalFields = {
+    updatedNumberScheduled,
+    numberAvailable,
+    numberUnavailable,
+    observedGeneration,
+    collisionCount
+  }
   // Upstream omits these fields when they are zero (`omitempty`).
-  return { ...requiredFields, ...Object.fromEntries(Object.entries(optionalFields).filter(([, value]) => (value ?? 0) !== 0)) }
+  return {
+    ...requiredFields,
+    ...Object.fromEntries(Object.entries(optionalFields).filter(([, value]) => (value ?? 0) !== 0))
+  }
 }
 
 function podsByNode({ pods }: DaemonSetSnapshot): Map<string, Pod[]> {
@@ -205,7 +226,8 @@ const resolveMaxSurge = ({ spec }: DaemonSet, nodes: number): number =>
     ? resolveIntOrPercent(spec.updateStrategy.rollingUpdate?.maxSurge ?? 0, nodes, Math.ceil)
     : 0
 
-const isAvailable = ({ set, nowMs }: DaemonSetSnapshot, pod: Pod): boolean => isPodAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)
+const isAvailable = ({ set, nowMs }: DaemonSetSnapshot, pod: Pod): boolean =>
+  isPodAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs)
 
 const scheduledFirst = (a: Pod, b: Pod): number =>
   Number((b.spec.nodeName ?? '') !== '') - Number((a.spec.nodeName ?? '') !== '') || byCreation(a, b)

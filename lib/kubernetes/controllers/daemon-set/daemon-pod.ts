@@ -20,12 +20,18 @@ export function checkNodeEligibility(node: Node, set: DaemonSet): NodeEligibilit
   const { name = '', labels = {} } = node.metadata
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   const requirements = compileRequired(nodeSelector, required?.nodeSelectorTerms)
-  const isSelected = requirements === undefined || matchesRequired(requirements, { labels, fields: { [nameField]: name } })
+  const isSelected =
+    requirements === undefined || matchesRequired(requirements, { labels, fields: { [nameField]: name } })
   if ((nodeName !== '' && nodeName !== name) || !isSelected) return { shouldRun: false, shouldContinueRunning: false }
   const allTolerations = withDaemonTolerations(tolerations, hostNetwork === true)
   const hasUntoleratedTaint = (effects: readonly string[]): boolean =>
-    (node.spec?.taints ?? []).some((taint: Taint) => effects.includes(taint.effect) && !toleratesTaint(allTolerations, taint))
-  return { shouldRun: !hasUntoleratedTaint(['NoSchedule', 'NoExecute']), shouldContinueRunning: !hasUntoleratedTaint(['NoExecute']) }
+    (node.spec?.taints ?? []).some(
+      (taint: Taint) => effects.includes(taint.effect) && !toleratesTaint(allTolerations, taint)
+    )
+  return {
+    shouldRun: !hasUntoleratedTaint(['NoSchedule', 'NoExecute']),
+    shouldContinueRunning: !hasUntoleratedTaint(['NoExecute'])
+  }
 }
 
 /** Builds a daemon pod whose node affinity lets the scheduler bind it only to `nodeName`. */
@@ -37,7 +43,11 @@ export function buildDaemonPod(set: DaemonSet, nodeName: string, hash: string): 
   return {
     metadata: {
       ...metadata,
-      labels: { ...metadata.labels, ...(generation === undefined ? {} : { [generationLabel]: generation }), [hashLabel]: hash }
+      labels: {
+        ...metadata.labels,
+        ...(generation === undefined ? {} : { [generationLabel]: generation }),
+        [hashLabel]: hash
+      }
     },
     spec: {
       ...spec,
@@ -54,7 +64,9 @@ export function buildDaemonPod(set: DaemonSet, nodeName: string, hash: string): 
 export function targetNodeOf({ spec }: Pod): string | undefined {
   if ((spec.nodeName ?? '') !== '') return spec.nodeName
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
-  const field = terms.flatMap(({ matchFields = [] }) => matchFields).find(({ key, operator }) => key === nameField && operator === 'In')
+  const field = terms
+    .flatMap(({ matchFields = [] }) => matchFields)
+    .find(({ key, operator }) => key === nameField && operator === 'In')
   return field?.values?.length === 1 ? field.values[0] : undefined
 }
 
@@ -64,7 +76,10 @@ export function targetNodeOf({ spec }: Pod): string | undefined {
  */
 export function isUpdated({ metadata }: Pod, set: DaemonSet, hash: string): boolean {
   const generation = set.metadata.annotations?.[generationAnnotation]
-  return metadata.labels?.[hashLabel] === hash || (generation !== undefined && metadata.labels?.[generationLabel] === generation)
+  return (
+    metadata.labels?.[hashLabel] === hash ||
+    (generation !== undefined && metadata.labels?.[generationLabel] === generation)
+  )
 }
 
 const toleratedNodeTaints: readonly (readonly [key: string, effect: string])[] = [
@@ -77,11 +92,19 @@ const toleratedNodeTaints: readonly (readonly [key: string, effect: string])[] =
 ]
 
 /** Adds the tolerations that let daemon pods be scheduled to, and stay on, unhealthy or cordoned nodes. */
-function withDaemonTolerations(templateTolerations: readonly Toleration[] = [], isOnHostNetwork: boolean): Toleration[] {
-  const taints = isOnHostNetwork ? [...toleratedNodeTaints, ['network-unavailable', 'NoSchedule'] as const] : toleratedNodeTaints
+function withDaemonTolerations(
+  templateTolerations: readonly Toleration[] = [],
+  isOnHostNetwork: boolean
+): Toleration[] {
+  const taints = isOnHostNetwork
+    ? [...toleratedNodeTaints, ['network-unavailable', 'NoSchedule'] as const]
+    : toleratedNodeTaints
   const added = taints.map(([key, effect]) => ({ key: `node.kubernetes.io/${key}`, operator: 'Exists', effect }))
   const isSame = (toleration: Toleration, { key, effect }: Toleration): boolean =>
-    toleration.key === key && toleration.effect === effect && (toleration.value ?? '') === '' && toleration.operator === 'Exists'
+    toleration.key === key &&
+    toleration.effect === effect &&
+    (toleration.value ?? '') === '' &&
+    toleration.operator === 'Exists'
   // A matching toleration from the template is replaced in place, which drops its `tolerationSeconds`.
   const replaced = templateTolerations.map(toleration => added.find(other => isSame(toleration, other)) ?? toleration)
   return [...replaced, ...added.filter(toleration => !replaced.includes(toleration))]

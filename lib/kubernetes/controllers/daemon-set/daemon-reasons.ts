@@ -22,7 +22,8 @@ export class NodeVacancies {
   /** Call this in each sync, with the names of all nodes that need a pod. Returns the reason for each of them. */
   update({ set, pods }: DaemonSetSnapshot, nodeNames: readonly string[], nodeOf: NodeLookup): ReadonlyMap<string, Why> {
     const present = new Map(pods.map(pod => [targetNodeOf(pod), pod]))
-    const explain = (name: string): Why => this.#vacancies.get(name) ?? this.#explain(set, name, present.get(name), nodeOf(name))
+    const explain = (name: string): Why =>
+      this.#vacancies.get(name) ?? this.#explain(set, name, present.get(name), nodeOf(name))
     this.#vacancies = new Map(nodeNames.map(name => [name, explain(name)]))
     this.#pods = present
     this.#generation = set.metadata.generation
@@ -32,7 +33,10 @@ export class NodeVacancies {
   #explain(set: DaemonSet, nodeName: string, present: Pod | undefined, node: Node | undefined): Why {
     const name = nameInSentence(set)
     if (present !== undefined && isPodActive(present))
-      return { reason: `the pod of ${name} on ${nodeName} had an old template`, causes: [lastChangeOf(set, 'template')] }
+      return {
+        reason: `the pod of ${name} on ${nodeName} had an old template`,
+        causes: [lastChangeOf(set, 'template')]
+      }
     const reason = `${name} had no pod on ${nodeName}`
     if (present !== undefined) return { reason, causes: [endOf(present)] }
     const previous = this.#pods.get(nodeName)
@@ -49,16 +53,22 @@ export function explainDeletion({ set, hash }: DaemonSetSnapshot, pod: Pod, node
   const nodeName = targetNodeOf(pod) ?? ''
   const node = nodeOf(nodeName)
   if (node === undefined)
-    return { reason: `${nodeName} no longer existed`, causes: [deletionOf(objectOf(resources.nodes, { name: nodeName }))] }
+    return {
+      reason: `${nodeName} no longer existed`,
+      causes: [deletionOf(objectOf(resources.nodes, { name: nodeName }))]
+    }
   const isCurrent = isUpdated(pod, set, hash)
   if (!checkNodeEligibility(node, set).shouldContinueRunning) {
     const isSelected = checkNodeEligibility({ ...node, spec: {} }, set).shouldRun
-    const reason = isSelected ? `${name} did not tolerate a NoExecute taint of ${nodeName}` : `${name} no longer selected ${nodeName}`
+    const reason = isSelected
+      ? `${name} did not tolerate a NoExecute taint of ${nodeName}`
+      : `${name} no longer selected ${nodeName}`
     // With an old template, either the node or the template may have changed.
     return isCurrent ? { reason, causes: [lastChangeOf(node, isSelected ? 'NoExecute' : 'labels')] } : { reason }
   }
   if (isPodTerminal(pod)) return explainTerminalPod(pod)
-  if (isCurrent || set.spec.updateStrategy?.type !== 'RollingUpdate') return { reason: `${name} had another pod on ${nodeName}` }
+  if (isCurrent || set.spec.updateStrategy?.type !== 'RollingUpdate')
+    return { reason: `${name} had another pod on ${nodeName}` }
   // The second cause is the same write as the first, unless the update was held back at first.
   const causes = [lastChangeOf(set, 'template'), lastChangeOf(set, 'template', 'updateStrategy')]
   return { reason: `it had an old pod template of ${name}`, causes }
@@ -73,7 +83,10 @@ export function holdOfDaemonSet({ set, pods, hash, nowMs }: DaemonSetSnapshot): 
   const awaited = pods.findLast(pod => isBeingDeleted(pod) || !isPodAvailable(pod, minReadySeconds, nowMs))
   if (awaited === undefined) return undefined
   if (isPodTerminal(awaited) && !isBeingDeleted(awaited))
-    return { text: `replaces the failed pod of {} on ${targetNodeOf(awaited)} only after a back-off`, causes: [endOf(awaited)] }
+    return {
+      text: `replaces the failed pod of {} on ${targetNodeOf(awaited)} only after a back-off`,
+      causes: [endOf(awaited)]
+    }
   const condition = describeAwaitedPod(awaited, minReadySeconds)
   return {
     text: isUpdating ? `waits until ${condition}, before it updates more pods of {}` : `waits until ${condition}`,

@@ -23,8 +23,10 @@ export const daemonSetController: ControllerDefinition = {
   start: scope => new DaemonSetController(scope)
 }
 
-const burstPods = 250 // One sync creates at most this many pods, and deletes at most this many. Upstream has the same limit.
-// Failed pods are replaced with a backoff. A pod that its kubelet rejects fails immediately, and so would its replacement.
+// One sync creates at most this many pods, and deletes at most this many. Upstream has the same limit.
+const burstPods = 250
+// Failed pods are replaced with a backoff. A pod that its kubelet rejects fails immediately, and so would its
+// replacement.
 const initialBackoffMs = 1_000
 const backoffMaxMs = 900_000
 /** Limits the backoff entries, which are kept per DaemonSet generation and node. The oldest entry is evicted first. */
@@ -79,7 +81,8 @@ class DaemonSetController {
   *#reconcile(key: string): Flow<ReconcileResult> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
-    // The revisions of a terminating DaemonSet may be deleted before its pods, so its status can no longer be computed correctly.
+    // The revisions of a terminating DaemonSet may be deleted before its pods, so its status can no longer be computed
+    // correctly.
     if (isBeingDeleted(set)) {
       this.#scope.holds.set(set, undefined)
       return 'done'
@@ -116,7 +119,9 @@ class DaemonSetController {
     const plan = planDaemonPods(snapshot, pod => this.#mayReplace(set, pod))
     for (const { metadata, spec, status } of plan.terminated) {
       const failed = status?.phase === 'Failed'
-      const [reason, outcome, action] = failed ? ['FailedDaemonPod', 'failed', 'kill'] : ['SucceededDaemonPod', 'succeeded', 'delete']
+      const [reason, outcome, action] = failed
+        ? ['FailedDaemonPod', 'failed', 'kill']
+        : ['SucceededDaemonPod', 'succeeded', 'delete']
       const message = `Found ${outcome} daemon pod ${metadata.namespace}/${metadata.name} on node ${spec.nodeName}, will try to ${action} it`
       this.#recorder.event(set, failed ? 'Warning' : 'Normal', reason as string, message)
     }
@@ -129,17 +134,24 @@ class DaemonSetController {
     const buildPod = (index: number) => buildDaemonPod(set, nodes[index] as string, snapshot.hash)
     // The reasons rest on the nodes as the plan saw them, so they are computed before any request.
     const removals = new Map(remove.slice(0, burstPods).map(pod => [pod, explainDeletion(snapshot, pod, nodeOf)]))
-    const created = yield* this.#podControl.create(set, nodes.length, buildPod, index => vacancies?.get(nodes[index] as string) ?? {})
+    const created = yield* this.#podControl.create(
+      set,
+      nodes.length,
+      buildPod,
+      index => vacancies?.get(nodes[index] as string) ?? {}
+    )
     const deleted = yield* this.#podControl.remove(set, remove.slice(0, burstPods), pod => removals.get(pod) ?? {})
     const failure = created.failure ?? deleted.failure
-    if (keepsHistory) this.#scope.holds.set(set, failure === undefined ? holdOfDaemonSet(snapshot) : holdOfFailure(failure))
+    if (keepsHistory)
+      this.#scope.holds.set(set, failure === undefined ? holdOfDaemonSet(snapshot) : holdOfFailure(failure))
     return failure === undefined
   }
 
   #vacanciesOf({ metadata }: DaemonSet): NodeVacancies {
     const vacancies = this.#vacancies.get(metadata.uid) ?? new NodeVacancies()
     // The DaemonSet may have been deleted during its sync.
-    if (this.#sets.store.get(objectKey(metadata))?.metadata.uid === metadata.uid) this.#vacancies.set(metadata.uid, vacancies)
+    if (this.#sets.store.get(objectKey(metadata))?.metadata.uid === metadata.uid)
+      this.#vacancies.set(metadata.uid, vacancies)
     return vacancies
   }
 

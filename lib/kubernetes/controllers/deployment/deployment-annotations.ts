@@ -1,4 +1,5 @@
-// Reads and writes the annotations that a Deployment sets on its ReplicaSets: the revision, and the desired and maximum replica counts.
+// Reads and writes the annotations that a Deployment sets on its ReplicaSets: the revision, and the desired and maximum
+// replica counts.
 
 import type { Deployment, ReplicaSet } from '../../kinds/index.js'
 import { resolveRolloutBounds } from './rollout-bounds.js'
@@ -18,12 +19,14 @@ const annotationsToSkip: ReadonlySet<string> = new Set([
 ])
 const historyCharactersMax = 2000
 
-export const annotationsOf = (object: { readonly metadata: { readonly annotations?: Record<string, string> } }): Record<string, string> =>
-  object.metadata.annotations ?? {}
+export const annotationsOf = (object: {
+  readonly metadata: { readonly annotations?: Record<string, string> }
+}): Record<string, string> => object.metadata.annotations ?? {}
 
 export const revisionOf = (replicaSet: ReplicaSet): bigint => parseRevision(annotationsOf(replicaSet))
 
-const parseRevision = ({ [revisionAnnotation]: text = '' }: Record<string, string>): bigint => (/^\d{1,19}$/.test(text) ? BigInt(text) : 0n)
+const parseRevision = ({ [revisionAnnotation]: text = '' }: Record<string, string>): bigint =>
+  /^\d{1,19}$/.test(text) ? BigInt(text) : 0n
 
 export const maxRevision = (replicaSets: readonly ReplicaSet[]): bigint =>
   replicaSets
@@ -63,7 +66,8 @@ export function newReplicaSetAnnotations(
   exists: boolean
 ): Record<string, string> {
   const next = { ...old }
-  for (const [name, value] of Object.entries(annotationsOf(deployment))) if (!annotationsToSkip.has(name)) next[name] = value
+  for (const [name, value] of Object.entries(annotationsOf(deployment)))
+    if (!annotationsToSkip.has(name)) next[name] = value
   const oldRevision = old[revisionAnnotation]
   if (oldRevision === undefined || parseRevision(old) < revision) {
     next[revisionAnnotation] = String(revision)

@@ -35,7 +35,11 @@ export function newReplicaSetSize(deployment: Deployment, all: readonly ReplicaS
  * Plans the next step of a rolling update. It scales the new ReplicaSet towards the desired size if possible, and
  * otherwise scales the old ones down.
  */
-export function planRollingUpdate(deployment: Deployment, newest: ReplicaSet, old: readonly ReplicaSet[]): ScaleOperation[] {
+export function planRollingUpdate(
+  deployment: Deployment,
+  newest: ReplicaSet,
+  old: readonly ReplicaSet[]
+): ScaleOperation[] {
   const all = [...old, newest]
   const desired = desiredSizeOf(deployment)
   if (sizeOf(newest) > desired) return [{ replicaSet: newest, replicas: desired }]
@@ -52,8 +56,10 @@ function planOldScaleDown(deployment: Deployment, newest: ReplicaSet, old: reado
   if (maxScaledDown <= 0) return []
   const sizes = new Map(old.map(replicaSet => [replicaSet, sizeOf(replicaSet)]))
   const oldestFirst = [...old].sort(byCreation)
-  const scaleDown = (replicaSet: ReplicaSet, count: number): void => void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
-  // Unavailable pods are removed first. This does not reduce availability, and it keeps unhealthy old pods from blocking the rollout.
+  const scaleDown = (replicaSet: ReplicaSet, count: number): void =>
+    void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
+  // Unavailable pods are removed first. This does not reduce availability, and it keeps unhealthy old pods from
+  // blocking the rollout.
   let remaining = maxScaledDown
   for (const replicaSet of oldestFirst) {
     const unhealthy = sizeOf(replicaSet) - (replicaSet.status?.availableReplicas ?? 0)
@@ -77,17 +83,23 @@ function planOldScaleDown(deployment: Deployment, newest: ReplicaSet, old: reado
  * still counts pods that are about to be deleted. Upstream does count those, and so it can remove more pods than
  * `maxUnavailable` allows.
  */
-const availableAfterScaleDown = (replicaSet: ReplicaSet): number => Math.min(sizeOf(replicaSet), replicaSet.status?.availableReplicas ?? 0)
+const availableAfterScaleDown = (replicaSet: ReplicaSet): number =>
+  Math.min(sizeOf(replicaSet), replicaSet.status?.availableReplicas ?? 0)
 
 /** Returns whether the Deployment's replica count differs from the count recorded on any of its active ReplicaSets. */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
   return all.some(
-    replicaSet => isActive(replicaSet) && (desiredReplicasOf(replicaSet) ?? desiredSizeOf(deployment)) !== desiredSizeOf(deployment)
+    replicaSet =>
+      isActive(replicaSet) && (desiredReplicasOf(replicaSet) ?? desiredSizeOf(deployment)) !== desiredSizeOf(deployment)
   )
 }
 
 /** Plans the ReplicaSet sizes for a Deployment that was scaled or is paused. */
-export function planScale(deployment: Deployment, newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): ScaleOperation[] {
+export function planScale(
+  deployment: Deployment,
+  newest: ReplicaSet | undefined,
+  old: readonly ReplicaSet[]
+): ScaleOperation[] {
   const desired = desiredSizeOf(deployment)
   const single = activeOrLatest(newest, old)
   if (single !== undefined) return sizeOf(single) === desired ? [] : [{ replicaSet: single, replicas: desired }]
@@ -100,8 +112,10 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
   const desired = desiredSizeOf(deployment)
   const allowed = desired > 0 ? desired + resolveRolloutBounds(deployment).maxSurge : 0
   const toAdd = allowed - totalSize(active)
-  // The largest ReplicaSets come first. Ties go to the newer one when scaling up, and to the older one when scaling down.
-  const bySize = (a: ReplicaSet, b: ReplicaSet): number => sizeOf(b) - sizeOf(a) || (toAdd > 0 ? byCreation(b, a) : byCreation(a, b))
+  // The largest ReplicaSets come first. Ties go to the newer one when scaling up, and to the older one when scaling
+  // down.
+  const bySize = (a: ReplicaSet, b: ReplicaSet): number =>
+    sizeOf(b) - sizeOf(a) || (toAdd > 0 ? byCreation(b, a) : byCreation(a, b))
   const sorted = [...active].sort(bySize)
   let added = 0
   const sizes = sorted.map(replicaSet => {
@@ -113,7 +127,12 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
   return sorted.map((replicaSet, index) => ({ replicaSet, replicas: sizes[index] as number }))
 }
 
-function limitedProportionalChange(replicaSet: ReplicaSet, deployment: Deployment, toAdd: number, added: number): number {
+function limitedProportionalChange(
+  replicaSet: ReplicaSet,
+  deployment: Deployment,
+  toAdd: number,
+  added: number
+): number {
   if (sizeOf(replicaSet) === 0 || toAdd === added) return 0
   const share = proportionalChange(replicaSet, deployment)
   return toAdd > 0 ? Math.min(share, toAdd - added) : Math.max(share, toAdd - added)

@@ -47,7 +47,11 @@ export function explainRolloutStep({ deployment, newest, old }: RolloutState, { 
   const name = nameInSentence(deployment)
   const isNewest = replicaSet.metadata.uid === newest?.metadata.uid
   // The rollout was over, so someone else has scaled the ReplicaSet.
-  if (newest !== undefined && wasRolledOut(deployment, newest) && sizeOf(replicaSet) !== settledSizeOf(deployment, isNewest)) {
+  if (
+    newest !== undefined &&
+    wasRolledOut(deployment, newest) &&
+    sizeOf(replicaSet) !== settledSizeOf(deployment, isNewest)
+  ) {
     const reason = isNewest ? describeWish(deployment) : `it had an old pod template of ${name}`
     return { reason, causes: [lastChangeOf(replicaSet, 'replicas')] }
   }
@@ -56,7 +60,9 @@ export function explainRolloutStep({ deployment, newest, old }: RolloutState, { 
   const causes = causesOfRollout(deployment)
   if (isRecreated(deployment)) return { reason: `${name} had a new pod template and the strategy Recreate`, causes }
   const { maxSurge, maxUnavailable } = resolveRolloutBounds(deployment)
-  const step = isNewest ? `rolling it out (maxSurge ${maxSurge})` : `replacing it in a rolling update (maxUnavailable ${maxUnavailable})`
+  const step = isNewest
+    ? `rolling it out (maxSurge ${maxSurge})`
+    : `replacing it in a rolling update (maxUnavailable ${maxUnavailable})`
   return { reason: `${name} was ${step}`, causes }
 }
 
@@ -65,7 +71,8 @@ const settledSizeOf = ({ spec }: Deployment, isNewest: boolean): number => (isNe
 /** Returns whether the rollout of this ReplicaSet had finished, and the Deployment has not changed since. */
 function wasRolledOut({ metadata, spec, status }: Deployment, newest: ReplicaSet): boolean {
   const { reason, message = '' } = findCondition(status?.conditions, 'Progressing') ?? {}
-  const isUnchanged = status?.observedGeneration === metadata.generation && desiredReplicasOf(newest) === (spec.replicas ?? 1)
+  const isUnchanged =
+    status?.observedGeneration === metadata.generation && desiredReplicasOf(newest) === (spec.replicas ?? 1)
   return isUnchanged && reason === 'NewReplicaSetAvailable' && message.includes(`"${newest.metadata.name}"`)
 }
 
@@ -90,15 +97,22 @@ export function holdOfRollout(
   const hasOldPods = old.some(isActive)
   if (deployment.spec.paused === true && (newest === undefined || hasOldPods))
     return { text: 'does not roll out {}, because it is paused', causes: [lastChangeOf(deployment, 'suspended')] }
-  const oldPod = isRecreated(deployment) && (newest === undefined || !isActive(newest)) ? findRunningPod(old) : undefined
+  const oldPod =
+    isRecreated(deployment) && (newest === undefined || !isActive(newest)) ? findRunningPod(old) : undefined
   if (oldPod !== undefined)
-    return { text: 'creates no pods for {} until its old ones are gone, because its strategy is Recreate', waitsFor: [oldPod] }
+    return {
+      text: 'creates no pods for {} until its old ones are gone, because its strategy is Recreate',
+      waitsFor: [oldPod]
+    }
   if (newest === undefined) return undefined
   const name = nameInSentence(newest)
   if (hasOldPods && !isRecreated(deployment)) {
     const { maxSurge, maxUnavailable } = resolveRolloutBounds(deployment)
     const bounds = `maxSurge ${maxSurge}, maxUnavailable ${maxUnavailable}`
-    return { text: `replaces more pods of {} only as those of ${name} become available (${bounds})`, waitsFor: [newest] }
+    return {
+      text: `replaces more pods of {} only as those of ${name} become available (${bounds})`,
+      waitsFor: [newest]
+    }
   }
   const isAvailable = (newest.status?.availableReplicas ?? 0) >= (deployment.spec.replicas ?? 1)
   return isAvailable ? undefined : { text: `waits until all pods of ${name} are available`, waitsFor: [newest] }

@@ -58,12 +58,19 @@ import {
   withTerminatingReplicas
 } from './deployment-status.js'
 
-/** Thrown when an API request fails or a ReplicaSet name is taken. It aborts the current sync, and the Deployment is retried later. */
+/**
+ * Thrown when an API request fails or a ReplicaSet name is taken. It aborts the current sync, and the Deployment is
+ * retried later.
+ */
 class SyncAbortedError extends Error {}
 
 const nameLengthMax = 253
 
-const progressingReason = { created: 'NewReplicaSetCreated', found: 'FoundNewReplicaSet', failed: 'ReplicaSetCreateError' } as const
+const progressingReason = {
+  created: 'NewReplicaSetCreated',
+  found: 'FoundNewReplicaSet',
+  failed: 'ReplicaSetCreateError'
+} as const
 
 const isOverdue = (status: DeploymentStatus | undefined): boolean =>
   findCondition(status?.conditions, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
@@ -94,8 +101,10 @@ export class Rollout {
     try {
       yield* this.#keepLegacyRevision()
       const condition = pausedCondition(this.#deployment, this.#scope.ctx.clusterMs)
-      if (condition !== undefined) yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
-      if (this.#deployment.spec.paused === true || isScalingEvent(this.#deployment, this.#replicaSets)) yield* this.#resize()
+      if (condition !== undefined)
+        yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
+      if (this.#deployment.spec.paused === true || isScalingEvent(this.#deployment, this.#replicaSets))
+        yield* this.#resize()
       else if (this.#deployment.spec.strategy?.type === 'Recreate') yield* this.#recreate(arePodsGone)
       else yield* this.#rollingUpdate()
       return 'done'
@@ -118,7 +127,8 @@ export class Rollout {
 
   /** Returns what the rollout is waiting for after `sync`. */
   findHold(findRunningPod: (replicaSets: readonly ReplicaSet[]) => Pod | undefined): Hold | undefined {
-    if (this.#creationError !== undefined) return { text: `cannot create a ReplicaSet for {}: ${withoutRejectedName(this.#creationError)}` }
+    if (this.#creationError !== undefined)
+      return { text: `cannot create a ReplicaSet for {}: ${withoutRejectedName(this.#creationError)}` }
     return this.#scope.ctx.keepsHistory ? holdOfRollout(this.#state(), findRunningPod) : undefined
   }
 
@@ -171,12 +181,19 @@ export class Rollout {
   #findNewReplicaSet(): ReplicaSet | undefined {
     const { template } = this.#deployment.spec
     const matching = this.#replicaSets.filter(
-      candidate => sameTemplate(candidate.spec.template, template) || isMarkedEquivalent(candidate, candidate.spec.template, template)
+      candidate =>
+        sameTemplate(candidate.spec.template, template) ||
+        isMarkedEquivalent(candidate, candidate.spec.template, template)
     )
     if (matching.length < 2) return matching[0]
-    // Earlier kabuki releases created separate ReplicaSets for templates that differed only in how a quantity was written.
+    // Earlier kabuki releases created separate ReplicaSets for templates that differed only in how a quantity was
+    // written.
     matching.sort(byCreation)
-    return matching.find(({ spec }) => templatesEqual(withoutHashLabel(spec.template), withoutHashLabel(template), 'legacy')) ?? matching[0]
+    return (
+      matching.find(({ spec }) =>
+        templatesEqual(withoutHashLabel(spec.template), withoutHashLabel(template), 'legacy')
+      ) ?? matching[0]
+    )
   }
 
   /**
@@ -214,7 +231,10 @@ export class Rollout {
     const annotations = newReplicaSetAnnotations(this.#deployment, annotationsOf(existing), revision, true)
     const { minReadySeconds } = this.#deployment.spec
     let newest = existing
-    if (!semanticEqual(annotations, annotationsOf(existing)) || (minReadySeconds ?? 0) !== (existing.spec.minReadySeconds ?? 0)) {
+    if (
+      !semanticEqual(annotations, annotationsOf(existing)) ||
+      (minReadySeconds ?? 0) !== (existing.spec.minReadySeconds ?? 0)
+    ) {
       const spec = { ...existing.spec, minReadySeconds: minReadySeconds ?? 0 }
       newest = yield* this.#updateReplicaSet({ ...existing, metadata: { ...existing.metadata, annotations }, spec })
     }
@@ -231,7 +251,10 @@ export class Rollout {
     const { client, ctx } = this.#scope
     const desired = this.#buildReplicaSet(revision)
     const name = desired.metadata.name as string
-    const result = yield* this.#scope.because(explainNewReplicaSet(this.#state(), desired), client.create(resources.replicaSets, desired))
+    const result = yield* this.#scope.because(
+      explainNewReplicaSet(this.#state(), desired),
+      client.create(resources.replicaSets, desired)
+    )
     let newest: ReplicaSet
     if (result.ok) {
       newest = result.value
@@ -250,7 +273,12 @@ export class Rollout {
       throw new SyncAbortedError()
     }
     this.#replicaSets.push(newest)
-    const condition = progressingCondition('True', progressingReason.created, `Created new replica set "${name}"`, ctx.clusterMs)
+    const condition = progressingCondition(
+      'True',
+      progressingReason.created,
+      `Created new replica set "${name}"`,
+      ctx.clusterMs
+    )
     yield* this.#recordRevision(newest, result.ok ? condition : undefined)
     return newest
   }
@@ -285,10 +313,14 @@ export class Rollout {
    * to change the hash.
    */
   *#handleNameCollision(name: string): Flow<ReplicaSet> {
-    const found = yield* this.#scope.client.get(resources.replicaSets, { namespace: this.#deployment.metadata.namespace, name })
+    const found = yield* this.#scope.client.get(resources.replicaSets, {
+      namespace: this.#deployment.metadata.namespace,
+      name
+    })
     if (!found.ok) throw new SyncAbortedError()
     const { template } = this.#deployment.spec
-    if (isControlledBy(found.value, this.#deployment) && sameTemplate(found.value.spec.template, template)) return found.value
+    if (isControlledBy(found.value, this.#deployment) && sameTemplate(found.value.spec.template, template))
+      return found.value
     if (planAdoption(this.#deployment, [found.value]).adopt.length > 0) throw new SyncAbortedError()
     yield* this.#setStatus({ collisionCount: (this.#deployment.status?.collisionCount ?? 0) + 1 })
     throw new SyncAbortedError()
@@ -299,7 +331,9 @@ export class Rollout {
     const { metadata, status } = this.#deployment
     const revision = annotationsOf(newest)[revisionAnnotation]
     const conditions =
-      condition !== undefined && hasProgressDeadline(this.#deployment) ? withCondition(status?.conditions, condition) : undefined
+      condition !== undefined && hasProgressDeadline(this.#deployment)
+        ? withCondition(status?.conditions, condition)
+        : undefined
     const isRecorded = revision === undefined || annotationsOf(this.#deployment)[revisionAnnotation] === revision
     if (isRecorded && conditions === undefined) return
     if (!isRecorded) {
@@ -316,10 +350,16 @@ export class Rollout {
     if (replicas === oldReplicas && semanticEqual(annotations, annotationsOf(replicaSet))) return
     const { metadata, spec } = replicaSet
     const scaled = { ...replicaSet, metadata: { ...metadata, annotations }, spec: { ...spec, replicas } }
-    yield* this.#scope.because(replicas === oldReplicas ? {} : explain(this.#state(), scaling), this.#updateReplicaSet(scaled))
+    yield* this.#scope.because(
+      replicas === oldReplicas ? {} : explain(this.#state(), scaling),
+      this.#updateReplicaSet(scaled)
+    )
     if (replicas === oldReplicas) return
     const direction = replicas > oldReplicas ? 'up' : 'down'
-    this.#recordEvent('ScalingReplicaSet', `Scaled ${direction} replica set ${metadata.name} from ${oldReplicas} to ${replicas}`)
+    this.#recordEvent(
+      'ScalingReplicaSet',
+      `Scaled ${direction} replica set ${metadata.name} from ${oldReplicas} to ${replicas}`
+    )
   }
 
   *#updateReplicaSet(replicaSet: ReplicaSet): Flow<ReplicaSet> {
@@ -362,12 +402,19 @@ export class Rollout {
     const why = isOverdue(status) && !isOverdue(this.#deployment.status) ? explainMissedDeadline(this.#deployment) : {}
     if (!semanticEqual(status, this.#deployment.status ?? {})) yield* this.#scope.because(why, this.#setStatus(status))
     const afterMs = timeUntilDeadlineMs(this.#deployment, status, ctx.clusterMs)
-    if (afterMs !== undefined) this.#scope.addPeriodic(this.#queue, objectKey(this.#deployment.metadata), afterMs, 'cluster')
+    if (afterMs !== undefined)
+      this.#scope.addPeriodic(this.#queue, objectKey(this.#deployment.metadata), afterMs, 'cluster')
   }
 
   *#setStatus(status: DeploymentStatus): Flow<void> {
     const next = { ...this.#deployment, status: { ...this.#deployment.status, ...status } }
-    for (const count of ['replicas', 'updatedReplicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas'] as const) {
+    for (const count of [
+      'replicas',
+      'updatedReplicas',
+      'readyReplicas',
+      'availableReplicas',
+      'unavailableReplicas'
+    ] as const) {
       // A full status (one with `observedGeneration`) omits zero counts, so their old values must be removed. A partial
       // status leaves the other fields unchanged.
       if (status.observedGeneration !== undefined && status[count] === undefined) delete next.status[count]

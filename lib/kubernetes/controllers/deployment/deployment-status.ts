@@ -7,7 +7,8 @@ import { type Condition, findCondition, formatTime, parseTime, removeCondition }
 import { totalAvailable } from './deployment-plan.js'
 import { resolveRolloutBounds } from './rollout-bounds.js'
 
-export const noDeadlineSeconds = 2_147_483_647 // This value of `progressDeadlineSeconds` means that there is no deadline.
+/** This value of `progressDeadlineSeconds` means that there is no deadline. */
+export const noDeadlineSeconds = 2_147_483_647
 
 export const hasProgressDeadline = ({ spec }: Deployment): boolean =>
   spec.progressDeadlineSeconds !== undefined && spec.progressDeadlineSeconds !== noDeadlineSeconds
@@ -23,7 +24,8 @@ export function progressingCondition(status: string, reason: string, message: st
  */
 export function withCondition(conditions: readonly Condition[] | undefined, condition: Condition): Condition[] {
   const old = findCondition(conditions, condition.type)
-  if (old !== undefined && old.status === condition.status && old.reason === condition.reason) return [...(conditions ?? [])]
+  if (old !== undefined && old.status === condition.status && old.reason === condition.reason)
+    return [...(conditions ?? [])]
   const transition = old?.status === condition.status ? old.lastTransitionTime : condition.lastTransitionTime
   return [
     ...removeCondition(conditions, condition.type),
@@ -51,7 +53,8 @@ export function calculateBaseStatus(
   const sum = (count: (replicaSet: ReplicaSet) => number | undefined): number =>
     replicaSets.reduce((total, replicaSet) => total + (count(replicaSet) ?? 0), 0)
   const availableReplicas = totalAvailable(replicaSets)
-  const hasMinimumAvailability = availableReplicas >= (deployment.spec.replicas ?? 1) - resolveRolloutBounds(deployment).maxUnavailable
+  const hasMinimumAvailability =
+    availableReplicas >= (deployment.spec.replicas ?? 1) - resolveRolloutBounds(deployment).maxUnavailable
   const now = formatTime(nowMs)
   const available: Condition = {
     type: 'Available',
@@ -59,7 +62,9 @@ export function calculateBaseStatus(
     lastUpdateTime: now,
     lastTransitionTime: now,
     reason: hasMinimumAvailability ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
-    message: hasMinimumAvailability ? 'Deployment has minimum availability.' : 'Deployment does not have minimum availability.'
+    message: hasMinimumAvailability
+      ? 'Deployment has minimum availability.'
+      : 'Deployment does not have minimum availability.'
   }
   const { collisionCount } = deployment.status ?? {}
   const counts = {
@@ -67,7 +72,10 @@ export function calculateBaseStatus(
     updatedReplicas: newest?.status?.replicas ?? 0,
     readyReplicas: sum(({ status }) => status?.readyReplicas),
     availableReplicas,
-    unavailableReplicas: Math.max(0, replicaSets.reduce((total, { spec }) => total + (spec.replicas ?? 1), 0) - availableReplicas)
+    unavailableReplicas: Math.max(
+      0,
+      replicaSets.reduce((total, { spec }) => total + (spec.replicas ?? 1), 0) - availableReplicas
+    )
   }
   return {
     observedGeneration: deployment.metadata.generation ?? 0,
@@ -77,14 +85,24 @@ export function calculateBaseStatus(
   }
 }
 
-/** Adds `terminatingReplicas`, unless its feature gate is off or a ReplicaSet was last synced without counting terminating pods. */
-export function withTerminatingReplicas(status: DeploymentStatus, replicaSets: readonly ReplicaSet[], gates: Gates): DeploymentStatus {
+/**
+ * Adds `terminatingReplicas`, unless its feature gate is off or a ReplicaSet was last synced without counting
+ * terminating pods.
+ */
+export function withTerminatingReplicas(
+  status: DeploymentStatus,
+  replicaSets: readonly ReplicaSet[],
+  gates: Gates
+): DeploymentStatus {
   const isUnknown = ({ status: replicaSetStatus }: ReplicaSet): boolean =>
     !!replicaSetStatus?.observedGeneration && replicaSetStatus.terminatingReplicas === undefined
   if (!gates.has('DeploymentReplicaSetTerminatingReplicas') || replicaSets.some(isUnknown)) return status
   return {
     ...status,
-    terminatingReplicas: replicaSets.reduce((total, replicaSet) => total + (replicaSet.status?.terminatingReplicas ?? 0), 0)
+    terminatingReplicas: replicaSets.reduce(
+      (total, replicaSet) => total + (replicaSet.status?.terminatingReplicas ?? 0),
+      0
+    )
   }
 }
 
@@ -102,11 +120,13 @@ export function calculateRolloutStatus(
   else {
     // A completed rollout stays complete while all pods have the current template. Replacing individual pods does not
     // count as a rollout.
-    const wasComplete = (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
+    const wasComplete =
+      (status.replicas ?? 0) === (status.updatedReplicas ?? 0) && current?.reason === 'NewReplicaSetAvailable'
     if (!wasComplete) conditions = updateProgressingCondition(deployment, status, newest, current, conditions, nowMs)
   }
   const failure = findReplicaFailure(replicaSets, newest)
-  conditions = failure === undefined ? removeCondition(conditions, 'ReplicaFailure') : withCondition(conditions, failure)
+  conditions =
+    failure === undefined ? removeCondition(conditions, 'ReplicaFailure') : withCondition(conditions, failure)
   return { ...status, conditions }
 }
 
@@ -118,7 +138,8 @@ function updateProgressingCondition(
   conditions: Condition[],
   nowMs: number
 ): Condition[] {
-  const subject = newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`
+  const subject =
+    newest === undefined ? `Deployment "${deployment.metadata.name}"` : `ReplicaSet "${newest.metadata.name}"`
   if (isComplete(deployment, status)) {
     return withCondition(
       conditions,
@@ -156,7 +177,8 @@ function hasProgressed(deployment: Deployment, status: DeploymentStatus): boolea
 
 function isTimedOut(deployment: Deployment, status: DeploymentStatus, nowMs: number): boolean {
   const condition = findCondition(status.conditions, 'Progressing')
-  if (!hasProgressDeadline(deployment) || condition === undefined || condition.reason === 'NewReplicaSetAvailable') return false
+  if (!hasProgressDeadline(deployment) || condition === undefined || condition.reason === 'NewReplicaSetAvailable')
+    return false
   if (condition.reason === 'ProgressDeadlineExceeded') return true
   return (deadlineMs(deployment, condition) ?? Number.POSITIVE_INFINITY) < nowMs
 }
@@ -170,7 +192,11 @@ function deadlineMs(deployment: Deployment, condition: Condition): number | unde
  * Returns the time until a stalled rollout exceeds its progress deadline. Returns undefined if there is no deadline,
  * the rollout is complete, or the deadline was already exceeded.
  */
-export function timeUntilDeadlineMs(deployment: Deployment, status: DeploymentStatus, nowMs: number): number | undefined {
+export function timeUntilDeadlineMs(
+  deployment: Deployment,
+  status: DeploymentStatus,
+  nowMs: number
+): number | undefined {
   const condition = findCondition(deployment.status?.conditions, 'Progressing')
   if (!hasProgressDeadline(deployment) || condition === undefined) return undefined
   if (isComplete(deployment, status) || condition.reason === 'ProgressDeadlineExceeded') return undefined
@@ -183,7 +209,10 @@ function findReplicaFailure(replicaSets: readonly ReplicaSet[], newest: ReplicaS
   for (const replicaSet of newest === undefined ? replicaSets : [newest, ...replicaSets]) {
     const found = findCondition(replicaSet.status?.conditions, 'ReplicaFailure')
     if (found !== undefined)
-      return { ...found, ...(found.lastTransitionTime === undefined ? {} : { lastUpdateTime: found.lastTransitionTime }) }
+      return {
+        ...found,
+        ...(found.lastTransitionTime === undefined ? {} : { lastUpdateTime: found.lastTransitionTime })
+      }
   }
   return undefined
 }

@@ -22,7 +22,8 @@ class DeploymentController {
   readonly #deployments
   readonly #replicaSets
   readonly #queue
-  #pods: Informer<Pod> | undefined // Pods are watched only for the Recreate strategy, which waits until the old pods are gone.
+  /** Pods are watched only for the Recreate strategy, which waits until the old pods are gone. */
+  #pods: Informer<Pod> | undefined
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -54,7 +55,8 @@ class DeploymentController {
       return
     }
     for (const deployment of this.#deployments.store.byIndex('namespace', namespace)) {
-      if (matchesLabels(selectorOf(deployment.spec.selector), replicaSet.metadata.labels)) this.#queue.add(objectKey(deployment.metadata))
+      if (matchesLabels(selectorOf(deployment.spec.selector), replicaSet.metadata.labels))
+        this.#queue.add(objectKey(deployment.metadata))
     }
   }
 
@@ -76,7 +78,8 @@ class DeploymentController {
       this.#scope.holds.set(deployment, undefined)
       return yield* rollout.syncStatusOnly()
     }
-    const arePodsGone = (replicaSets: readonly ReplicaSet[]): boolean => replicaSets.every(replicaSet => this.#hasNoRunningPods(replicaSet))
+    const arePodsGone = (replicaSets: readonly ReplicaSet[]): boolean =>
+      replicaSets.every(replicaSet => this.#hasNoRunningPods(replicaSet))
     if (deployment.spec.strategy?.type === 'Recreate' && !this.#ensurePodsSynced(key)) return 'done'
     const result = yield* rollout.sync(arePodsGone)
     this.#scope.holds.set(
@@ -87,7 +90,9 @@ class DeploymentController {
   }
 
   #findRunningPod(replicaSets: readonly ReplicaSet[]): Pod | undefined {
-    const pods = replicaSets.flatMap(({ metadata }) => this.#pods?.store.byIndex('controller', metadata.uid ?? '') ?? [])
+    const pods = replicaSets.flatMap(
+      ({ metadata }) => this.#pods?.store.byIndex('controller', metadata.uid ?? '') ?? []
+    )
     return pods.findLast(pod => !isPodTerminal(pod))
   }
 
@@ -99,7 +104,10 @@ class DeploymentController {
 
   #ensurePodsSynced(key: string): boolean {
     if (this.#pods === undefined) {
-      this.#pods = this.#scope.optionalInformer({ resource: resources.pods, indexers: { controller: indexers.controller } })
+      this.#pods = this.#scope.optionalInformer({
+        resource: resources.pods,
+        indexers: { controller: indexers.controller }
+      })
       const onPodChange = (pod: Pod): void => this.#podChanged(pod)
       this.#pods.addHandler({ update: (_, pod) => onPodChange(pod), delete: onPodChange })
     }

@@ -1,4 +1,5 @@
-// Resolves `maxSurge` and `maxUnavailable`, which limit how far a rolling update may go above and below the desired replica count.
+// Resolves `maxSurge` and `maxUnavailable`, which limit how far a rolling update may go above and below the desired
+// replica count.
 
 import type { Deployment } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
@@ -8,7 +9,10 @@ import type { IntOrString } from '../../object/index.js'
  * `maxUnavailable`. If both are zero a rolling update could not progress, so `maxUnavailable` becomes 1, as in
  * upstream's ResolveFenceposts. `maxUnavailable` never exceeds the replica count.
  */
-export function resolveRolloutBounds(deployment: Deployment): { readonly maxSurge: number; readonly maxUnavailable: number } {
+export function resolveRolloutBounds(deployment: Deployment): {
+  readonly maxSurge: number
+  readonly maxUnavailable: number
+} {
   const { strategy, replicas = 1 } = deployment.spec
   if (strategy?.type === 'Recreate') return { maxSurge: 0, maxUnavailable: 0 }
   const maxSurge = resolveIntOrPercent(strategy?.rollingUpdate?.maxSurge ?? '25%', replicas, Math.ceil)

@@ -1,4 +1,5 @@
-// Pure functions that compute how many disruptions a PodDisruptionBudget allows. They follow upstream's pkg/controller/disruption.
+// Pure functions that compute how many disruptions a PodDisruptionBudget allows. They follow upstream's
+// pkg/controller/disruption.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Pod, PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../kinds/index.js'
@@ -9,7 +10,10 @@ import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 /** If the deletion of an evicted pod has not started within this time, the eviction is assumed to have failed. */
 export const deletionTimeoutMs = 120_000
 
-/** Returns whether the budget is computed from the desired size of the pods' workloads instead of the number of existing pods. */
+/**
+ * Returns whether the budget is computed from the desired size of the pods' workloads instead of the number of existing
+ * pods.
+ */
 export const needsScale = ({ spec }: PodDisruptionBudget): boolean =>
   spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string'
 
@@ -19,13 +23,23 @@ export interface ExpectedPodCounts {
 }
 
 /** `scale` is the total desired replica count of the workloads that own the selected pods. */
-export function calculateExpectedPodCounts({ spec }: PodDisruptionBudget, pods: number, scale: number): ExpectedPodCounts {
+export function calculateExpectedPodCounts(
+  { spec }: PodDisruptionBudget,
+  pods: number,
+  scale: number
+): ExpectedPodCounts {
   const { minAvailable, maxUnavailable } = spec
   if (maxUnavailable !== undefined) {
-    return { expectedPods: scale, desiredHealthy: Math.max(0, scale - resolveIntOrPercent(maxUnavailable, scale, Math.ceil)) }
+    return {
+      expectedPods: scale,
+      desiredHealthy: Math.max(0, scale - resolveIntOrPercent(maxUnavailable, scale, Math.ceil))
+    }
   }
-  if (typeof minAvailable === 'string') return { expectedPods: scale, desiredHealthy: resolveIntOrPercent(minAvailable, scale, Math.ceil) }
-  return minAvailable === undefined ? { expectedPods: 0, desiredHealthy: 0 } : { expectedPods: pods, desiredHealthy: minAvailable }
+  if (typeof minAvailable === 'string')
+    return { expectedPods: scale, desiredHealthy: resolveIntOrPercent(minAvailable, scale, Math.ceil) }
+  return minAvailable === undefined
+    ? { expectedPods: 0, desiredHealthy: 0 }
+    : { expectedPods: pods, desiredHealthy: minAvailable }
 }
 
 export interface BudgetEvaluation {
@@ -82,7 +96,11 @@ function withDisruptionAllowed(
 ): readonly Condition[] {
   const [status, reason] = allowed > 0 ? ['True', 'SufficientPods'] : ['False', 'InsufficientPods']
   const condition = { type: 'DisruptionAllowed', status: status as string, reason: reason as string, message: '' }
-  return setCondition(conditions, generation === undefined ? condition : { ...condition, observedGeneration: generation }, nowMs)
+  return setCondition(
+    conditions,
+    generation === undefined ? condition : { ...condition, observedGeneration: generation },
+    nowMs
+  )
 }
 
 /**

@@ -15,7 +15,12 @@ import {
   semanticEqual,
   setCondition
 } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { calculateExpectedPodCounts, disruptionTargetStaleAtMs, evaluateBudget, needsScale } from './budget-plan.js'
 
 export const disruptionController: ControllerDefinition = {
@@ -46,7 +51,10 @@ class DisruptionController {
     this.#recorder = scope.recorder('controllermanager')
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#staleConditionQueue = scope.loop({ reconcile: key => this.#resetStaleCondition(key) })
-    this.#budgets = scope.informer({ resource: resources.podDisruptionBudgets, indexers: { namespace: indexers.namespace } })
+    this.#budgets = scope.informer({
+      resource: resources.podDisruptionBudgets,
+      indexers: { namespace: indexers.namespace }
+    })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
     const enqueue = (budget: PodDisruptionBudget): void => this.#queue.add(objectKey(budget.metadata))
     this.#budgets.addHandler({ add: enqueue, update: (_, budget) => enqueue(budget) })
@@ -77,7 +85,9 @@ class DisruptionController {
   *#reconcile(key: string): Flow<ReconcileResult> {
     const budget = this.#budgets.store.get(key)
     if (budget === undefined) return 'done'
-    const pods = this.#pods.store.byIndex('namespace', budget.metadata.namespace ?? '').filter(pod => selects(budget, pod))
+    const pods = this.#pods.store
+      .byIndex('namespace', budget.metadata.namespace ?? '')
+      .filter(pod => selects(budget, pod))
     if (pods.length === 0) this.#recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found')
     let scale = 0
     try {
@@ -166,9 +176,12 @@ class DisruptionController {
     const ownerRef = { namespace, name }
     const found = yield* this.#scope.client.get(resource as Resource<ApiObject>, ownerRef, { subresource: 'scale' })
     if (found.ok)
-      return found.value.metadata.uid === uid ? { uid, replicas: (found.value as unknown as Scale).spec?.replicas ?? 0 } : undefined
+      return found.value.metadata.uid === uid
+        ? { uid, replicas: (found.value as unknown as Scale).spec?.replicas ?? 0 }
+        : undefined
     if (found.error.reason !== 'NotFound') throw new UnknownScaleError(found.error.message)
-    // A NotFound error with a name means that the object is gone. Without a name, it means that the kind has no scale subresource.
+    // A NotFound error with a name means that the object is gone. Without a name, it means that the kind has no scale
+    // subresource.
     if (found.error.status.details?.name !== undefined) return undefined
     throw new UnknownScaleError(`${groupResource(resource)} does not implement the scale subresource`)
   }
@@ -198,4 +211,5 @@ class DisruptionController {
 const observedGenerationField = (observedGeneration = 0): { observedGeneration?: number } =>
   observedGeneration === 0 ? {} : { observedGeneration }
 
-const selects = ({ spec }: PodDisruptionBudget, pod: Pod): boolean => matchesLabels(selectorOf(spec.selector), pod.metadata.labels)
+const selects = ({ spec }: PodDisruptionBudget, pod: Pod): boolean =>
+  matchesLabels(selectorOf(spec.selector), pod.metadata.labels)

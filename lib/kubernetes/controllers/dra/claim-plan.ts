@@ -1,11 +1,20 @@
 // Pure functions that decide which ResourceClaims to create or reserve for a pod, and how to clean up a claim after its
 // pods have finished.
 
-import { deleteProtectionFinalizer, isCreatedFor, isReservedFor, type PodClaim, resolvePodClaim } from '../../devices/index.js'
+import {
+  deleteProtectionFinalizer,
+  isCreatedFor,
+  isReservedFor,
+  type PodClaim,
+  resolvePodClaim
+} from '../../devices/index.js'
 import type { Pod, ResourceClaim, ResourceClaimTemplate } from '../../kinds/index.js'
 import { controllerOf } from '../../object/index.js'
 
-/** On a claim that was generated from a template, this annotation names the matching entry in the pod's `spec.resourceClaims`. */
+/**
+ * On a claim that was generated from a template, this annotation names the matching entry in the pod's
+ * `spec.resourceClaims`.
+ */
 export const podClaimAnnotation = 'resource.kubernetes.io/pod-claim-name'
 const generatedNameMax = 57 // Leaves space for a hyphen and five random characters in a 63-character name.
 
@@ -39,8 +48,11 @@ export function planForPod(pod: Pod, lookup: ClaimLookup): PodClaimsPlan {
       if (isBound && claim.status?.allocation !== undefined && !isReservedFor(pod, claim)) toReserve.push(claim)
       continue
     }
-    if (podClaim.resourceClaimTemplateName === undefined || (!('error' in resolved) && resolved.name === undefined)) continue
-    const existing = lookup.ownedClaims.find(({ metadata }) => metadata.annotations?.[podClaimAnnotation] === podClaim.name)
+    if (podClaim.resourceClaimTemplateName === undefined || (!('error' in resolved) && resolved.name === undefined))
+      continue
+    const existing = lookup.ownedClaims.find(
+      ({ metadata }) => metadata.annotations?.[podClaimAnnotation] === podClaim.name
+    )
     if (existing === undefined) toCreate.push(podClaim)
     else namesToRecord[podClaim.name] = existing.metadata.name ?? ''
   }
@@ -55,14 +67,20 @@ export function buildClaimFromTemplate(
 ) {
   const { name = '', namespace = '', uid = '' } = metadata
   const fullPrefix = `${name}-${claim}-`
-  const truncateProportionally = (text: string): string => text.slice(0, Math.floor((text.length * generatedNameMax) / fullPrefix.length))
+  const truncateProportionally = (text: string): string =>
+    text.slice(0, Math.floor((text.length * generatedNameMax) / fullPrefix.length))
   return {
     metadata: {
-      generateName: fullPrefix.length > generatedNameMax ? `${truncateProportionally(name)}-${truncateProportionally(claim)}` : fullPrefix,
+      generateName:
+        fullPrefix.length > generatedNameMax
+          ? `${truncateProportionally(name)}-${truncateProportionally(claim)}`
+          : fullPrefix,
       namespace,
       annotations: { ...spec.metadata?.annotations, [podClaimAnnotation]: claim },
       ...(spec.metadata?.labels !== undefined && { labels: spec.metadata.labels }),
-      ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, ...(blocksOwner && { blockOwnerDeletion: true }) }]
+      ownerReferences: [
+        { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true, ...(blocksOwner && { blockOwnerDeletion: true }) }
+      ]
     },
     spec: spec.spec ?? {}
   }
@@ -71,7 +89,9 @@ export function buildClaimFromTemplate(
 // Cleanup after pods finish ------------------------------------------------------------------------
 
 export const isPodDone = ({ metadata, spec, status }: Pod): boolean =>
-  status?.phase === 'Succeeded' || status?.phase === 'Failed' || (metadata.deletionTimestamp !== undefined && (spec.nodeName ?? '') === '')
+  status?.phase === 'Succeeded' ||
+  status?.phase === 'Failed' ||
+  (metadata.deletionTimestamp !== undefined && (spec.nodeName ?? '') === '')
 
 export interface ClaimCleanupPlan {
   /** The new status, or undefined if it does not change. */
@@ -106,6 +126,9 @@ export function planForClaim(claim: ResourceClaim, podOf: (name: string) => Pod 
     ...((remaining.length < reserved.length || (shouldDeallocate && allocation !== undefined)) && { status: next }),
     removeFinalizer: shouldDeallocate,
     remove:
-      isUnreserved && metadata.deletionTimestamp === undefined && pod !== undefined && (pod.metadata.uid !== owner?.uid || isPodDone(pod))
+      isUnreserved &&
+      metadata.deletionTimestamp === undefined &&
+      pod !== undefined &&
+      (pod.metadata.uid !== owner?.uid || isPodDone(pod))
   }
 }

@@ -66,7 +66,12 @@ class ResourceClaimController {
     for (const podClaim of plan.toCreate) {
       const created = yield* this.#createClaim(pod, podClaim)
       if ('fault' in created) {
-        this.#recorder.event(pod, 'Warning', 'FailedResourceClaimCreation', `PodResourceClaim ${podClaim.name}: ${created.fault}`)
+        this.#recorder.event(
+          pod,
+          'Warning',
+          'FailedResourceClaimCreation',
+          `PodResourceClaim ${podClaim.name}: ${created.fault}`
+        )
         return 'retry'
       }
       claimNames[podClaim.name] = created.name
@@ -78,7 +83,10 @@ class ResourceClaimController {
       if (!(yield* this.#scope.client.patch(resources.pods, pod.metadata, patch, options)).ok) return 'retry'
     }
     for (const claim of plan.toReserve) {
-      const reservedFor = [...(claim.status?.reservedFor ?? []), { resource: 'pods', name: pod.metadata.name ?? '', uid }]
+      const reservedFor = [
+        ...(claim.status?.reservedFor ?? []),
+        { resource: 'pods', name: pod.metadata.name ?? '', uid }
+      ]
       const reserved = { ...claim, status: { ...claim.status, reservedFor } }
       if (!(yield* this.#scope.client.updateStatus(resources.resourceClaims, reserved)).ok) return 'retry'
     }
@@ -95,7 +103,9 @@ class ResourceClaimController {
       resources.resourceClaims,
       buildClaimFromTemplate(pod, podClaim, template, !gates.has('DRAClaimsDoNotBlockOwner'))
     )
-    return created.ok ? { name: created.value.metadata.name ?? '' } : { fault: `create ResourceClaim : ${created.error.message}` }
+    return created.ok
+      ? { name: created.value.metadata.name ?? '' }
+      : { fault: `create ResourceClaim : ${created.error.message}` }
   }
 
   *#reconcileClaim(key: string): Flow<ReconcileResult> {
@@ -110,12 +120,20 @@ class ResourceClaimController {
     }
     if (plan.removeFinalizer) {
       const finalizers = (claim.metadata.finalizers ?? []).filter(finalizer => finalizer !== deleteProtectionFinalizer)
-      const written = yield* client.update(resources.resourceClaims, { ...claim, metadata: { ...claim.metadata, finalizers } })
+      const written = yield* client.update(resources.resourceClaims, {
+        ...claim,
+        metadata: { ...claim.metadata, finalizers }
+      })
       if (!written.ok && written.error.reason !== 'NotFound') return 'retry'
     }
     if (plan.remove) {
-      const deletion = client.delete(resources.resourceClaims, claim.metadata, { preconditions: { uid: claim.metadata.uid ?? '' } })
-      const deleted = yield* this.#scope.because({ reason: 'the pod for which it was created no longer needed it' }, deletion)
+      const deletion = client.delete(resources.resourceClaims, claim.metadata, {
+        preconditions: { uid: claim.metadata.uid ?? '' }
+      })
+      const deleted = yield* this.#scope.because(
+        { reason: 'the pod for which it was created no longer needed it' },
+        deletion
+      )
       if (!deleted.ok && deleted.error.reason !== 'NotFound') return 'retry'
     }
     return 'done'

@@ -18,7 +18,11 @@ export const nodeDevicesController: ControllerDefinition = {
   startTriggers: [
     { resource: resources.nodes, filter: ({ metadata }) => metadata.annotations?.[devicesAnnotation] !== undefined },
     // Existing slices also start the controller, because the annotation may have been removed while it was not running.
-    { resource: resources.resourceSlices, initialListOnly: true, filter: ({ metadata }) => metadata.labels?.[nodeNameLabel] !== undefined }
+    {
+      resource: resources.resourceSlices,
+      initialListOnly: true,
+      filter: ({ metadata }) => metadata.labels?.[nodeNameLabel] !== undefined
+    }
   ],
   alsoStarts: [],
   start: scope => new NodeDevicesController(scope)
@@ -37,7 +41,8 @@ class NodeDevicesController {
     const enqueue = ({ metadata }: Node): void => queue.add(metadata.name ?? '')
     this.#nodes = scope.informer({ resource: resources.nodes, metadataOnly: true })
     const onNodeUpdate = (old: Node, node: Node): void => {
-      if (old.metadata.annotations?.[devicesAnnotation] !== node.metadata.annotations?.[devicesAnnotation]) enqueue(node)
+      if (old.metadata.annotations?.[devicesAnnotation] !== node.metadata.annotations?.[devicesAnnotation])
+        enqueue(node)
     }
     this.#nodes.addHandler({ add: enqueue, update: onNodeUpdate, delete: enqueue })
     this.#slices = scope.informer({ resource: resources.resourceSlices, labelSelector: nodeNameLabel })
@@ -50,14 +55,16 @@ class NodeDevicesController {
     const text = node?.metadata.annotations?.[devicesAnnotation] ?? ''
     const desired = parseDeviceCounts(text)
     if (typeof desired === 'string') {
-      if (node !== undefined) this.#recorder.event(node, 'Warning', 'InvalidDevices', `${devicesAnnotation}: ${desired}`)
+      if (node !== undefined)
+        this.#recorder.event(node, 'Warning', 'InvalidDevices', `${devicesAnnotation}: ${desired}`)
       return 'done'
     }
     const existingSlices = [...this.#slices.store.values()].filter(({ spec }) => spec.nodeName === name)
     for (const slice of existingSlices) {
       if (desired.has(slice.spec.driver ?? '')) continue
       const reason = `${name} no longer had devices of ${slice.spec.driver}`
-      if (!(yield* this.#scope.because({ reason }, client.delete(resources.resourceSlices, slice.metadata))).ok) return 'retry'
+      if (!(yield* this.#scope.because({ reason }, client.delete(resources.resourceSlices, slice.metadata))).ok)
+        return 'retry'
     }
     for (const [driver, count] of node === undefined ? [] : desired) {
       const existing = existingSlices.find(({ spec }) => spec.driver === driver)
@@ -79,12 +86,16 @@ class NodeDevicesController {
   }
 }
 
-/** Parses a value such as `gpu.example.com=4,nic.example.com=1`. Returns the device count per driver, or an error message. */
+/**
+ * Parses a value such as `gpu.example.com=4,nic.example.com=1`. Returns the device count per driver, or an error
+ * message.
+ */
 export function parseDeviceCounts(text: string): ReadonlyMap<string, number> | string {
   const counts = new Map<string, number>()
   for (const entry of text.split(',').filter(item => item.trim() !== '')) {
     const [driver = '', count = ''] = entry.trim().split('=')
-    if (dns1123SubdomainErrors(driver).length > 0) return `${JSON.stringify(driver)} is no name of a driver, such as gpu.example.com`
+    if (dns1123SubdomainErrors(driver).length > 0)
+      return `${JSON.stringify(driver)} is no name of a driver, such as gpu.example.com`
     if (!/^\d{1,3}$/.test(count) || Number(count) > devicesMax)
       return `${driver} needs a number of devices up to ${devicesMax}: ${driver}=4`
     counts.set(driver, Number(count))
@@ -103,7 +114,12 @@ const buildDevice = (driver: string, node: string, index: number): Device => ({
   capacity: { memory: { value: '80Gi' } }
 })
 
-function buildResourceSlice({ metadata }: Node, driver: string, devices: Device[], existing: ResourceSlice | undefined) {
+function buildResourceSlice(
+  { metadata }: Node,
+  driver: string,
+  devices: Device[],
+  existing: ResourceSlice | undefined
+) {
   const { name = '', uid = '' } = metadata
   const pool = { name, generation: (existing?.spec.pool?.generation ?? 0) + 1, resourceSliceCount: 1 }
   const newMetadata = {

@@ -3,17 +3,32 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { lastChangeOf, resources } from '../../client/index.js'
-import { DevicePools, evictionTimeMs, isReservedFor, podClaimsOf, resolvePodClaim, ruleSelects } from '../../devices/index.js'
+import {
+  DevicePools,
+  evictionTimeMs,
+  isReservedFor,
+  podClaimsOf,
+  resolvePodClaim,
+  ruleSelects
+} from '../../devices/index.js'
 import type { AllocatedDevice, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
 import { findCondition, formatTime, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { nameInSentence, type Why } from '../reasons.js'
 import { buildEvictionCondition, evictionInProgress } from './taint-rule-condition.js'
 
 export const deviceTaintEvictionController: ControllerDefinition = {
   name: 'device-taint-eviction-controller',
   gate: 'DRADeviceTaints',
-  startTriggers: [{ resource: resources.resourceClaims }, { resource: resources.deviceTaintRules, gate: 'DRADeviceTaintRules' }],
+  startTriggers: [
+    { resource: resources.resourceClaims },
+    { resource: resources.deviceTaintRules, gate: 'DRADeviceTaintRules' }
+  ],
   alsoStarts: [],
   start: scope => new DeviceTaintEvictionController(scope)
 }
@@ -28,13 +43,18 @@ const disruptionCondition = {
   message: 'Device Taint manager: deleting due to NoExecute taint'
 } as const
 
-const allocatedDevicesOf = ({ status }: ResourceClaim): readonly AllocatedDevice[] => status?.allocation?.devices?.results ?? []
+const allocatedDevicesOf = ({ status }: ResourceClaim): readonly AllocatedDevice[] =>
+  status?.allocation?.devices?.results ?? []
 
 /**
  * Returns the time at which the rule evicts a pod that uses these devices, or Infinity if it never does. Pass `taint`
  * to override the rule's own taint.
  */
-const ruleEvictionTimeMs = (rule: DeviceTaintRule, devices: readonly AllocatedDevice[], taint = rule.spec.taint): number =>
+const ruleEvictionTimeMs = (
+  rule: DeviceTaintRule,
+  devices: readonly AllocatedDevice[],
+  taint = rule.spec.taint
+): number =>
   Math.min(
     ...devices
       .filter(allocated => ruleSelects(rule, allocated.driver, allocated.pool, allocated.device))
@@ -43,7 +63,8 @@ const ruleEvictionTimeMs = (rule: DeviceTaintRule, devices: readonly AllocatedDe
 
 /** Without a rule, the taint comes from the device's driver. */
 function explainEviction(rule: DeviceTaintRule | undefined): Why {
-  if (rule === undefined) return { reason: 'its device had a NoExecute taint from its driver, which it did not tolerate' }
+  if (rule === undefined)
+    return { reason: 'its device had a NoExecute taint from its driver, which it did not tolerate' }
   const reason = `${nameInSentence(rule)} tainted its device with ${rule.spec.taint.key}:NoExecute, which it did not tolerate`
   return { reason, causes: [lastChangeOf(rule, 'spec')] }
 }
@@ -74,7 +95,9 @@ class DeviceTaintEvictionController {
     }
     this.#claims = scope.informer({
       resource: resources.resourceClaims,
-      indexers: { pool: claim => [...new Set(allocatedDevicesOf(claim).map(({ driver, pool }) => `${driver}/${pool}`))] }
+      indexers: {
+        pool: claim => [...new Set(allocatedDevicesOf(claim).map(({ driver, pool }) => `${driver}/${pool}`))]
+      }
     })
     this.#claims.addHandler({
       add: enqueueConsumers,
@@ -93,7 +116,10 @@ class DeviceTaintEvictionController {
     })
     if (!scope.gates.has('DRADeviceTaintRules')) return
     const enqueueAllConsumers = (): void => [...this.#claims.store.values()].forEach(enqueueConsumers)
-    this.#rules = scope.reconcileEach({ resource: resources.deviceTaintRules, reconcile: rule => this.#updateRuleStatus(rule) })
+    this.#rules = scope.reconcileEach({
+      resource: resources.deviceTaintRules,
+      reconcile: rule => this.#updateRuleStatus(rule)
+    })
     this.#rules.informer.addHandler({
       add: enqueueAllConsumers,
       update: enqueueAllConsumers,
@@ -109,13 +135,15 @@ class DeviceTaintEvictionController {
     if (!pod.spec.nodeName || pod.metadata.deletionTimestamp !== undefined) return []
     return podClaimsOf(pod).flatMap(podClaim => {
       const resolved = resolvePodClaim(pod, podClaim)
-      const claim = 'error' in resolved ? undefined : this.#claims.store.get(`${pod.metadata.namespace}/${resolved.name}`)
+      const claim =
+        'error' in resolved ? undefined : this.#claims.store.get(`${pod.metadata.namespace}/${resolved.name}`)
       return claim !== undefined && isReservedFor(pod, claim) ? allocatedDevicesOf(claim) : []
     })
   }
 
   #setPending(pod: string, rules: readonly string[] | undefined): void {
-    for (const rule of [...(this.#pendingEvictions.get(pod) ?? []), ...(rules ?? [])]) this.#rules?.requeue(rule, statusIntervalMs)
+    for (const rule of [...(this.#pendingEvictions.get(pod) ?? []), ...(rules ?? [])])
+      this.#rules?.requeue(rule, statusIntervalMs)
     if (rules === undefined) this.#pendingEvictions.delete(pod)
     else this.#pendingEvictions.set(pod, rules)
   }
@@ -129,7 +157,8 @@ class DeviceTaintEvictionController {
       const found = this.#pools.published(`${driver}/${pool}`).find(({ device }) => device.name === name)
       return found?.device.taints?.map(taint => evictionTimeMs(taint, tolerations)) ?? []
     })
-    const delayMs = Math.min(...driverEvictionTimes, ...rules.map(rule => ruleEvictionTimeMs(rule, devices))) - ctx.clusterMs
+    const delayMs =
+      Math.min(...driverEvictionTimes, ...rules.map(rule => ruleEvictionTimeMs(rule, devices))) - ctx.clusterMs
     const { uid = '', deletionTimestamp } = pod.metadata
     if (delayMs === Infinity && this.#pendingEvictions.has(key) && !deletionTimestamp)
       this.#recorder.event(pod, 'Normal', eventReason, 'Cancelling deletion')
@@ -146,7 +175,10 @@ class DeviceTaintEvictionController {
       if (!marked.ok) return doneOrRetry(marked)
     }
     const why = explainEviction(rules.find(rule => ruleEvictionTimeMs(rule, devices) <= ctx.clusterMs))
-    const deleted = yield* this.#scope.because(why, client.delete(resources.pods, pod.metadata, { preconditions: { uid } }))
+    const deleted = yield* this.#scope.because(
+      why,
+      client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
+    )
     for (const name of deleted.ok ? ruleNames : [])
       if (this.#rules?.store.get(name)) this.#evictedCounts.set(name, (this.#evictedCounts.get(name) ?? 0) + 1)
     return doneOrRetry(deleted)
@@ -161,11 +193,14 @@ class DeviceTaintEvictionController {
     if (isCurrent && taint.effect === 'None') return 'done'
     const noExecuteTaint = { ...taint, effect: 'NoExecute' }
     const condition = buildEvictionCondition(taint.effect, {
-      published: this.#pools.published().filter(entry => ruleSelects(rule, entry.driver, entry.pool, entry.device.name)).length,
+      published: this.#pools.published().filter(entry => ruleSelects(rule, entry.driver, entry.pool, entry.device.name))
+        .length,
       allocated: [...this.#claims.store.values()]
         .flatMap(allocatedDevicesOf)
         .filter(entry => ruleSelects(rule, entry.driver, entry.pool, entry.device)).length,
-      pods: [...this.#pods.store.values()].filter(pod => ruleEvictionTimeMs(rule, this.#devicesOf(pod), noExecuteTaint) < Infinity),
+      pods: [...this.#pods.store.values()].filter(
+        pod => ruleEvictionTimeMs(rule, this.#devicesOf(pod), noExecuteTaint) < Infinity
+      ),
       evicted: this.#evictedCounts.get(name) ?? 0
     })
     if (isCurrent && old.reason === condition.reason && (old.message ?? '') === condition.message) return 'done'
@@ -174,7 +209,11 @@ class DeviceTaintEvictionController {
       this.#rules?.requeue(name, delayMs)
       return 'done'
     }
-    const status = { conditions: [{ ...condition, observedGeneration: generation, lastTransitionTime: formatTime(ctx.clusterMs) }] }
-    return doneOrRetry(yield* client.patch(resources.deviceTaintRules, rule.metadata, { metadata: { uid }, status }, statusPatch))
+    const status = {
+      conditions: [{ ...condition, observedGeneration: generation, lastTransitionTime: formatTime(ctx.clusterMs) }]
+    }
+    return doneOrRetry(
+      yield* client.patch(resources.deviceTaintRules, rule.metadata, { metadata: { uid }, status }, statusPatch)
+    )
   }
 }

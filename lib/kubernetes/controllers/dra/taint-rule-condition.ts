@@ -14,13 +14,26 @@ interface EvictionProgress {
   readonly evicted: number
 }
 
-const formatCount = (count: number, singular: string, plural = `${singular}s`): string => `${count} ${count === 1 ? singular : plural}`
+const formatCount = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : plural}`
 
-export function buildEvictionCondition(effect: string | undefined, { published, allocated, pods, evicted }: EvictionProgress): Condition {
-  const namespacesText = formatCount(new Set(pods.map(({ metadata }) => metadata.namespace)).size, 'namespace', 'different namespaces')
+export function buildEvictionCondition(
+  effect: string | undefined,
+  { published, allocated, pods, evicted }: EvictionProgress
+): Condition {
+  const namespacesText = formatCount(
+    new Set(pods.map(({ metadata }) => metadata.namespace)).size,
+    'namespace',
+    'different namespaces'
+  )
   const condition = (reason: string, ...sentences: string[]): Condition => {
     if (evicted > 0) sentences.push(`${formatCount(evicted, 'pod')} evicted since starting the controller.`)
-    return { type: evictionInProgress, status: reason === 'PodsPendingEviction' ? 'True' : 'False', reason, message: sentences.join(' ') }
+    return {
+      type: evictionInProgress,
+      status: reason === 'PodsPendingEviction' ? 'True' : 'False',
+      reason,
+      message: sentences.join(' ')
+    }
   }
   if (effect === 'None') {
     return condition(
@@ -32,5 +45,8 @@ export function buildEvictionCondition(effect: string | undefined, { published, 
   }
   if (effect !== 'NoExecute') return condition('OtherEffect', 'Eviction only happens for the NoExecute effect.')
   if (pods.length === 0) return condition(evicted > 0 ? 'Completed' : 'NotStarted')
-  return condition('PodsPendingEviction', `${formatCount(pods.length, 'pod needs', 'pods need')} to be evicted in ${namespacesText}.`)
+  return condition(
+    'PodsPendingEviction',
+    `${formatCount(pods.length, 'pod needs', 'pods need')} to be evicted in ${namespacesText}.`
+  )
 }

@@ -21,7 +21,8 @@ const annotationsToSkip = [triggerTimeAnnotation, 'kubectl.kubernetes.io/last-ap
 /** Matches upstream's `--mirroring-max-endpoints-per-subset`. Further endpoints go into additional slices. */
 const endpointsPerSliceMax = 1000
 
-const shouldMirror = (endpoints: ApiObject): boolean => objectKey(endpoints.metadata) !== 'default/kubernetes' && allowsMirroring(endpoints)
+const shouldMirror = (endpoints: ApiObject): boolean =>
+  objectKey(endpoints.metadata) !== 'default/kubernetes' && allowsMirroring(endpoints)
 
 const allowsMirroring = ({ metadata }: ApiObject): boolean =>
   metadata.labels?.[endpointsManagedByLabel] !== endpointsManager &&
@@ -30,7 +31,9 @@ const allowsMirroring = ({ metadata }: ApiObject): boolean =>
 
 export const endpointMirrorController: ControllerDefinition = {
   name: 'endpointslicemirroring-controller',
-  startTriggers: [{ resource: resources.endpoints, filter: (endpoints, deleted) => !deleted && shouldMirror(endpoints) }],
+  startTriggers: [
+    { resource: resources.endpoints, filter: (endpoints, deleted) => !deleted && shouldMirror(endpoints) }
+  ],
   alsoStarts: [],
   startsOnFailover: true,
   start: scope => new EndpointMirrorController(scope)
@@ -73,8 +76,12 @@ class EndpointMirrorController {
       const slices = existing.filter(({ addressType }) => addressType === type)
       const groups = mirroredGroups(endpoints.subsets ?? [], type)
       // Endpoints without any address get no slice, not even an empty placeholder.
-      const plan = groups.length === 0 ? { create: [], update: [], remove: slices } : planSlices(groups, slices, endpointsPerSliceMax)
-      if ((yield* writeSlices(this.#client, plan, slices, type, sliceMetadataOf(endpoints))).length > 0) succeeded = false
+      const plan =
+        groups.length === 0
+          ? { create: [], update: [], remove: slices }
+          : planSlices(groups, slices, endpointsPerSliceMax)
+      if ((yield* writeSlices(this.#client, plan, slices, type, sliceMetadataOf(endpoints))).length > 0)
+        succeeded = false
     }
     return succeeded ? 'done' : 'retry'
   }
@@ -96,7 +103,10 @@ function mirroredGroups(subsets: readonly EndpointSubset[], type: AddressType): 
   const groups = new Map<string, { ports: EndpointPort[]; endpoints: EndpointGroup['endpoints'][number][] }>()
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets) {
     const key = JSON.stringify(ports)
-    const group = groups.get(key) ?? { ports: ports.map(({ name = '', ...rest }) => ({ name, ...rest })), endpoints: [] }
+    const group = groups.get(key) ?? {
+      ports: ports.map(({ name = '', ...rest }) => ({ name, ...rest })),
+      endpoints: []
+    }
     for (const address of [...addresses, ...notReadyAddresses]) {
       const { ip, hostname = '', nodeName, targetRef } = address
       if (ip.includes(':') !== (type === 'IPv6')) continue

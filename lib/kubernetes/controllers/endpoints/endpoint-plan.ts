@@ -51,7 +51,9 @@ export function addressesOf(pod: Pod, type: AddressType): string[] {
   return all.filter(ip => ip !== '' && ip.includes(':') === (type === 'IPv6')).slice(0, 1)
 }
 
-/** Resolves a Service port to a port number of the pod. Returns undefined if the pod has no port with the target's name. */
+/**
+ * Resolves a Service port to a port number of the pod. Returns undefined if the pod has no port with the target's name.
+ */
 export function targetPortOf(pod: Pod, port: NonNullable<Service['spec']['ports']>[number]): number | undefined {
   const target = port.targetPort ?? port.port
   if (typeof target === 'number') return target === 0 ? port.port : target
@@ -108,7 +110,11 @@ export function endpointOf(service: Service, pod: Pod, node: Node | undefined, t
 const closeDistributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
 /** Returns the hints for a ready endpoint, which name the zone and node whose traffic should prefer it. */
-function hintsOf({ metadata, spec }: Service, zone: string | undefined, nodeName: string | undefined): Endpoint['hints'] {
+function hintsOf(
+  { metadata, spec }: Service,
+  zone: string | undefined,
+  nodeName: string | undefined
+): Endpoint['hints'] {
   const { trafficDistribution = '' } = spec
   if (!closeDistributions.includes(trafficDistribution) || wantsZoneHints(metadata.annotations)) return undefined
   const hints: NonNullable<Endpoint['hints']> = {}
@@ -142,16 +148,29 @@ export function desiredEndpoints(
 }
 
 /** Returns an error for each pod that `desiredEndpoints` skips because its node does not exist. */
-export function missingNodeErrors(service: Service, pods: readonly Pod[], nodeOf: (name: string) => Node | undefined): string[] {
+export function missingNodeErrors(
+  service: Service,
+  pods: readonly Pod[],
+  nodeOf: (name: string) => Node | undefined
+): string[] {
   if (service.spec.publishNotReadyAddresses === true) return []
   const serviceKey = `${service.metadata.namespace}/${service.metadata.name}`
   return pods
     .filter(pod => nodeOf(pod.spec.nodeName ?? '') === undefined && shouldPodBeInEndpoints(pod, true))
-    .map(({ metadata, spec }) => `skipping Pod ${metadata.name} for Service ${serviceKey}: Node ${spec.nodeName ?? ''} Not Found`)
+    .map(
+      ({ metadata, spec }) =>
+        `skipping Pod ${metadata.name} for Service ${serviceKey}: Node ${spec.nodeName ?? ''} Not Found`
+    )
 }
 
-/** Plans which slices to create, update and delete. `existing` holds the Service's current slices of one address type. */
-export function planSlices(groups: readonly EndpointGroup[], existing: readonly EndpointSlice[], perSliceMax: number): SlicePlan {
+/**
+ * Plans which slices to create, update and delete. `existing` holds the Service's current slices of one address type.
+ */
+export function planSlices(
+  groups: readonly EndpointGroup[],
+  existing: readonly EndpointSlice[],
+  perSliceMax: number
+): SlicePlan {
   const plan = { create: [] as EndpointGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }
   const desiredGroups = groups.length === 0 ? [{ ports: [], endpoints: [] }] : groups
   const byPorts = new Map<string, EndpointSlice[]>()
@@ -193,7 +212,9 @@ function planGroup(
   })
   const remaining = [...unassigned.values()]
   // To minimize writes, first fill the slices that must be updated anyway, and then the fullest of the others.
-  const fillOrder = [...drafts].sort((a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length)
+  const fillOrder = [...drafts].sort(
+    (a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length
+  )
   for (const draft of fillOrder) {
     const freeCapacity = perSliceMax - draft.endpoints.length
     if (remaining.length === 0 || freeCapacity <= 0) continue
@@ -212,10 +233,13 @@ function planGroup(
 }
 
 /** An endpoint is identified by its pod's UID and its addresses. */
-const endpointKey = ({ addresses, targetRef }: Endpoint): string => `${targetRef?.uid ?? ''}/${[...addresses].sort().join(',')}`
+const endpointKey = ({ addresses, targetRef }: Endpoint): string =>
+  `${targetRef?.uid ?? ''}/${[...addresses].sort().join(',')}`
 
 const portKey = (ports: readonly EndpointPort[]): string =>
   [...ports]
-    .map(({ name, port, protocol, appProtocol }) => `${name ?? ''}/${port ?? ''}/${protocol ?? 'TCP'}/${appProtocol ?? ''}`)
+    .map(
+      ({ name, port, protocol, appProtocol }) => `${name ?? ''}/${port ?? ''}/${protocol ?? 'TCP'}/${appProtocol ?? ''}`
+    )
     .sort()
     .join(' ')

@@ -8,8 +8,21 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
-import { controllerReference, isBeingDeleted, matchesLabels, objectKey, sameMap, selectorOfMap, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  controllerReference,
+  isBeingDeleted,
+  matchesLabels,
+  objectKey,
+  sameMap,
+  selectorOfMap,
+  semanticEqual
+} from '../../object/index.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import {
   type AddressType,
   addressTypesOf,
@@ -23,7 +36,12 @@ import {
   serviceNameLabel,
   sliceManager
 } from './endpoint-plan.js'
-import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
+import {
+  endpointSubsets,
+  endpointsManagedByLabel,
+  endpointsManager,
+  overCapacityAnnotation
+} from './endpoint-subsets.js'
 import { isManagedByApiServer } from './is-service-managed-by-apiserver.js'
 import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
 import { TriggerTimeTracker, withTriggerTime } from './trigger-times.js'
@@ -31,12 +49,16 @@ import { assignZones, cpuSharesByZone, wantsZoneHints } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
   name: 'endpointslice-controller',
-  // The `kubernetes` Service does not need this controller. It has no selector, and the API servers publish their own endpoints.
+  // The `kubernetes` Service does not need this controller. It has no selector, and the API servers publish their own
+  // endpoints.
   startTriggers: [
     { resource: resources.services, filter: service => !isManagedByApiServer(service) },
     // Managed Endpoints also start the controller. Their Service may have been deleted while it was not running, and no
     // other component deletes them.
-    { resource: resources.endpoints, filter: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager }
+    {
+      resource: resources.endpoints,
+      filter: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager
+    }
   ],
   alsoStarts: [],
   start: scope => new EndpointSliceController(scope)
@@ -59,8 +81,10 @@ class EndpointSliceController {
   readonly #endpointsRecorder
   readonly #sliceTriggerTimes = new TriggerTimeTracker()
   readonly #endpointsTriggerTimes = new TriggerTimeTracker()
-  readonly #deletionRevisions = new Map<string, number>() // Maps the key of a deleted Service to the revision at which it was deleted.
-  readonly #skipRetries = new Map<string, number>() // For each Service, how many syncs in a row have skipped a pod without a node.
+  /** Maps the key of a deleted Service to the revision at which it was deleted. */
+  readonly #deletionRevisions = new Map<string, number>()
+  /** For each Service, how many syncs in a row have skipped a pod without a node. */
+  readonly #skipRetries = new Map<string, number>()
   #zoneShares: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
@@ -87,7 +111,8 @@ class EndpointSliceController {
       },
       delete: pod => this.#podChanged(pod)
     })
-    // Pods are left out of the slices while their node does not exist, so their Services must be synced when the node appears.
+    // Pods are left out of the slices while their node does not exist, so their Services must be synced when the node
+    // appears.
     this.#nodes.addHandler({
       add: ({ metadata }, initial) => {
         if (initial) return
@@ -116,7 +141,9 @@ class EndpointSliceController {
 
   /** Syncs the Services that use topology-aware hints when the distribution of CPU across zones changes. */
   #zonesChanged(): void {
-    const servicesWithHints = [...this.#services.store.values()].filter(({ metadata }) => wantsZoneHints(metadata.annotations))
+    const servicesWithHints = [...this.#services.store.values()].filter(({ metadata }) =>
+      wantsZoneHints(metadata.annotations)
+    )
     const shares = servicesWithHints.length === 0 ? undefined : cpuSharesByZone(this.#nodes.store.values())
     if (semanticEqual([...(shares ?? [])], [...(this.#zoneShares ?? [])])) return
     this.#zoneShares = shares
@@ -146,13 +173,19 @@ class EndpointSliceController {
 
   #selects({ spec }: Service, pod: Pod): boolean {
     const { selector } = spec
-    return selector !== undefined && Object.keys(selector).length > 0 && matchesLabels(selectorOfMap(selector), pod.metadata.labels)
+    return (
+      selector !== undefined &&
+      Object.keys(selector).length > 0 &&
+      matchesLabels(selectorOfMap(selector), pod.metadata.labels)
+    )
   }
 
   #selectPods(service: Service): Pod[] | undefined {
     const { selector, type } = service.spec
     if (type === 'ExternalName' || selector === undefined || Object.keys(selector).length === 0) return undefined
-    return this.#pods.store.byIndex('namespace', service.metadata.namespace ?? '').filter(pod => this.#selects(service, pod))
+    return this.#pods.store
+      .byIndex('namespace', service.metadata.namespace ?? '')
+      .filter(pod => this.#selects(service, pod))
   }
 
   // Slices ------------------------------------------------------------------------------------------
@@ -166,17 +199,29 @@ class EndpointSliceController {
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
     const types = addressTypesOf(service)
-    // Slices owned by an earlier Service of the same name cannot be reused, because the garbage collector is about to delete them.
+    // Slices owned by an earlier Service of the same name cannot be reused, because the garbage collector is about to
+    // delete them.
     const isUsable = ({ addressType, metadata }: EndpointSlice): boolean =>
-      types.includes(addressType as AddressType) && metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
-    const sliceMetadata = { ...this.#sliceMetadataOf(service), triggerTime: this.#sliceTriggerTimes.computeTriggerTime(service, pods) }
+      types.includes(addressType as AddressType) &&
+      metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
+    const sliceMetadata = {
+      ...this.#sliceMetadataOf(service),
+      triggerTime: this.#sliceTriggerTimes.computeTriggerTime(service, pods)
+    }
     const { client } = this.#scope
     const errors: string[] = []
     for (const type of types) {
-      const slices = managedSlices.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
+      const slices = managedSlices.filter(
+        slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice)
+      )
       const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
-      const plan = planSlices(this.#addZoneHints(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
-      // Create no slices for a terminating Service, since that could recreate a slice that the garbage collector has just deleted.
+      const plan = planSlices(
+        this.#addZoneHints(service, groups, slices, type),
+        slices,
+        this.#scope.options.endpointsPerSliceMax
+      )
+      // Create no slices for a terminating Service, since that could recreate a slice that the garbage collector has
+      // just deleted.
       const effectivePlan = isBeingDeleted(service) ? { ...plan, create: [] } : plan
       errors.push(...(yield* writeSlices(client, effectivePlan, slices, type, sliceMetadata)))
     }
@@ -211,7 +256,12 @@ class EndpointSliceController {
     this.#sliceQueue.addAfter(key, Math.min(skipBackOffMaxMs, skipBackOffBaseMs * 2 ** retries), 'cluster')
   }
 
-  #addZoneHints(service: Service, groups: EndpointGroup[], slices: readonly EndpointSlice[], type: AddressType): readonly EndpointGroup[] {
+  #addZoneHints(
+    service: Service,
+    groups: EndpointGroup[],
+    slices: readonly EndpointSlice[],
+    type: AddressType
+  ): readonly EndpointGroup[] {
     if (!wantsZoneHints(service.metadata.annotations)) return groups
     const recordEvent = (kind: 'Normal' | 'Warning', state: string, message: string): void =>
       this.#recorder.event(service, kind, `TopologyAwareHints${state}`, `${message}, addressType: ${type}`)
@@ -236,7 +286,12 @@ class EndpointSliceController {
     const { [headlessLabel]: _, ...serviceLabels } = service.metadata.labels ?? {}
     const headless = isHeadless(service) ? { [headlessLabel]: '' } : {}
     const labels = { ...serviceLabels, ...headless, [serviceNameLabel]: name, [managedByLabel]: sliceManager }
-    return { namespace, service: name, labels, owner: { ...controllerReference(service), apiVersion: 'v1', kind: 'Service' } }
+    return {
+      namespace,
+      service: name,
+      labels,
+      owner: { ...controllerReference(service), apiVersion: 'v1', kind: 'Service' }
+    }
   }
 
   // Endpoints ---------------------------------------------------------------------------------------
@@ -246,21 +301,39 @@ class EndpointSliceController {
     const service = this.#services.store.get(key)
     const existing = this.#endpoints.store.get(key)
     if (existing !== undefined && this.#isLeftOver(key, existing)) {
-      const deletion = client.delete(resources.endpoints, existing.metadata, { preconditions: { uid: existing.metadata.uid ?? '' } })
-      return doneOrRetry(yield* this.#scope.because({ reason: `Service ${existing.metadata.name} was gone` }, deletion), 'Conflict')
+      const deletion = client.delete(resources.endpoints, existing.metadata, {
+        preconditions: { uid: existing.metadata.uid ?? '' }
+      })
+      return doneOrRetry(
+        yield* this.#scope.because({ reason: `Service ${existing.metadata.name} was gone` }, deletion),
+        'Conflict'
+      )
     }
     this.#deletionRevisions.delete(key)
     const pods = service === undefined ? undefined : this.#selectPods(service)
     if (service === undefined || pods === undefined) return 'done'
     const { metadata, ...rest } = this.#buildEndpoints(service, pods, existing)
-    const annotations = withTriggerTime(metadata.annotations, this.#endpointsTriggerTimes.computeTriggerTime(service, pods))
+    const annotations = withTriggerTime(
+      metadata.annotations,
+      this.#endpointsTriggerTimes.computeTriggerTime(service, pods)
+    )
     const isSame = (field: 'labels' | 'annotations'): boolean => sameMap(existing?.metadata[field], metadata[field])
-    if (existing !== undefined && semanticEqual(existing.subsets, rest.subsets) && isSame('labels') && isSame('annotations')) return 'done'
+    if (
+      existing !== undefined &&
+      semanticEqual(existing.subsets, rest.subsets) &&
+      isSame('labels') &&
+      isSame('annotations')
+    )
+      return 'done'
     const desired = { ...rest, metadata: { ...metadata, annotations } }
-    const result = yield* existing === undefined ? client.create(resources.endpoints, desired) : client.update(resources.endpoints, desired)
+    const result = yield* existing === undefined
+      ? client.create(resources.endpoints, desired)
+      : client.update(resources.endpoints, desired)
     if (result.ok || isNamespaceTerminating(result.error)) return 'done'
     const [reason, action] =
-      existing === undefined ? ['FailedToCreateEndpoint', 'create endpoint for service'] : ['FailedToUpdateEndpoint', 'update endpoint']
+      existing === undefined
+        ? ['FailedToCreateEndpoint', 'create endpoint for service']
+        : ['FailedToUpdateEndpoint', 'update endpoint']
     this.#endpointsRecorder.event(desired, 'Warning', reason, `Failed to ${action} ${key}: ${result.error.message}`)
     return 'retry'
   }
@@ -271,7 +344,9 @@ class EndpointSliceController {
    */
   #isLeftOver(key: string, { metadata }: Endpoints): boolean {
     if (Number(metadata.resourceVersion) < (this.#deletionRevisions.get(key) ?? 0)) return true
-    return this.#services.store.get(key) === undefined && metadata.labels?.[endpointsManagedByLabel] === endpointsManager
+    return (
+      this.#services.store.get(key) === undefined && metadata.labels?.[endpointsManagedByLabel] === endpointsManager
+    )
   }
 
   #buildEndpoints(service: Service, pods: readonly Pod[], existing: Endpoints | undefined): Endpoints {
@@ -286,7 +361,11 @@ class EndpointSliceController {
         ...existing?.metadata,
         namespace: namespace ?? '',
         name: name ?? '',
-        labels: { ...labels, ...(isHeadless(service) ? { [headlessLabel]: '' } : {}), [endpointsManagedByLabel]: endpointsManager },
+        labels: {
+          ...labels,
+          ...(isHeadless(service) ? { [headlessLabel]: '' } : {}),
+          [endpointsManagedByLabel]: endpointsManager
+        },
         annotations
       },
       subsets

@@ -1,4 +1,5 @@
-// Pure functions that build the subsets of a Service's legacy Endpoints object, which group ready and unready addresses by port.
+// Pure functions that build the subsets of a Service's legacy Endpoints object, which group ready and unready addresses
+// by port.
 
 import type { EndpointAddress, EndpointSubset, Pod, Service } from '../../kinds/index.js'
 import { compareText, isPodReady } from '../pods/pod-status-predicates.js'
@@ -7,14 +8,16 @@ import { addressesOf, addressTypesOf, portsOf, shouldPodBeInEndpoints } from './
 export const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity'
 export const endpointsManagedByLabel = 'endpoints.kubernetes.io/managed-by'
 export const endpointsManager = 'endpoint-controller'
-const addressesMax = 1000 // Upstream has the same limit. Further addresses are dropped, and the over-capacity annotation is set.
+// Upstream has the same limit. Further addresses are dropped, and the over-capacity annotation is set.
+const addressesMax = 1000
 
 type SubsetPort = NonNullable<EndpointSubset['ports']>[number]
 
 interface AddressEntry {
   readonly address: EndpointAddress
   readonly ready: boolean
-  readonly ports: readonly (SubsetPort | undefined)[] // Holds a single undefined entry for a headless Service without ports.
+  /** Holds a single undefined entry for a headless Service without ports. */
+  readonly ports: readonly (SubsetPort | undefined)[]
 }
 
 /**
@@ -27,7 +30,9 @@ export function endpointSubsets(
 ): { readonly subsets: EndpointSubset[]; readonly truncated: boolean } {
   const entries = entriesOf(service, pods)
   const truncated = entries.length > addressesMax
-  const retained = truncated ? new Set([...entries].sort((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax)) : undefined
+  const retained = truncated
+    ? new Set([...entries].sort((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax))
+    : undefined
   const byPort = new Map<string, { readonly port: SubsetPort | undefined; readonly entries: AddressEntry[] }>()
   for (const entry of entries) {
     if (retained?.has(entry) === false) continue
@@ -57,7 +62,9 @@ function entriesOf(service: Service, pods: readonly Pod[]): AddressEntry[] {
   for (const pod of pods) {
     const ip = addressesOf(pod, family)[0]
     if (!shouldPodBeInEndpoints(pod, publishesNotReady) || ip === undefined) continue
-    const ports = portsOf(service, pod).map(({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as SubsetPort)
+    const ports = portsOf(service, pod).map(
+      ({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as SubsetPort
+    )
     if (ports.length === 0 && !isPortless) continue
     entries.push({
       address: addressOf(service, pod, ip),
@@ -65,13 +72,18 @@ function entriesOf(service: Service, pods: readonly Pod[]): AddressEntry[] {
       ports: isPortless ? [undefined] : ports
     })
   }
-  return entries.sort((a, b) => compareText(a.address.ip, b.address.ip) || compareText(a.address.targetRef?.uid, b.address.targetRef?.uid))
+  return entries.sort(
+    (a, b) => compareText(a.address.ip, b.address.ip) || compareText(a.address.targetRef?.uid, b.address.targetRef?.uid)
+  )
 }
 
 function subsetOf(entries: readonly AddressEntry[]): EndpointSubset {
   const ready = entries.filter(entry => entry.ready).map(({ address }) => address)
   const notReady = entries.filter(entry => !entry.ready).map(({ address }) => address)
-  return { ...(ready.length === 0 ? {} : { addresses: ready }), ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady }) }
+  return {
+    ...(ready.length === 0 ? {} : { addresses: ready }),
+    ...(notReady.length === 0 ? {} : { notReadyAddresses: notReady })
+  }
 }
 
 function addressOf(service: Service, pod: Pod, ip: string): EndpointAddress {

@@ -20,7 +20,8 @@ export interface SliceMetadata {
 }
 
 /** Returns the `namespace/name` key of the slice's Service. */
-export const serviceKeyOf = ({ metadata }: EndpointSlice): string => `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`
+export const serviceKeyOf = ({ metadata }: EndpointSlice): string =>
+  `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`
 
 export const indexSliceByService = (slice: EndpointSlice): string[] => [serviceKeyOf(slice)]
 
@@ -49,7 +50,11 @@ export function* writeSlices(
   const errors: string[] = []
   for (const { ports, endpoints } of plan.create) {
     const metadata = { ...sharedMetadata(), generateName: `${service}-`, namespace, ownerReferences: [owner] }
-    const result = yield* client.create(resources.endpointSlices, { metadata, addressType, ...omitEmptyLists({ endpoints, ports }) })
+    const result = yield* client.create(resources.endpointSlices, {
+      metadata,
+      addressType,
+      ...omitEmptyLists({ endpoints, ports })
+    })
     if (result.ok || isNamespaceTerminating(result.error)) continue
     errors.push(`failed to create EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
@@ -59,7 +64,8 @@ export function* writeSlices(
       ...omitEmptyLists({ endpoints, ports }),
       metadata: { ...slice.metadata, ...sharedMetadata(slice.metadata.annotations) }
     })
-    if (!result.ok) errors.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
+    if (!result.ok)
+      errors.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
   return [...errors, ...(yield* removeSlices(client, plan.remove))]
 }
@@ -76,7 +82,9 @@ export function* removeSlices(client: ApiClient, slices: readonly EndpointSlice[
   for (const slice of slices) {
     const result = yield* client.delete(resources.endpointSlices, slice.metadata)
     if (result.ok || result.error.reason === 'NotFound') continue
-    errors.push(`failed to delete ${slice.metadata.name} EndpointSlice for Service ${serviceKeyOf(slice)}: ${result.error.message}`)
+    errors.push(
+      `failed to delete ${slice.metadata.name} EndpointSlice for Service ${serviceKeyOf(slice)}: ${result.error.message}`
+    )
   }
   return errors
 }

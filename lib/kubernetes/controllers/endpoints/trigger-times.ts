@@ -18,11 +18,13 @@ export class TriggerTimeTracker {
   computeTriggerTime({ metadata }: Service, pods: readonly Pod[]): string | undefined {
     const previous = this.#timesByService.get(objectKey(metadata))
     const times = new Map([['', metadata.creationTimestamp ?? '']])
-    for (const pod of pods) times.set(pod.metadata.name ?? '', findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '')
+    for (const pod of pods)
+      times.set(pod.metadata.name ?? '', findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '')
     this.#timesByService.set(objectKey(metadata), times)
     if (previous === undefined) return metadata.creationTimestamp
     let earliest: string | undefined
-    for (const [name, time] of times) if (time > (previous.get(name) ?? '') && (earliest === undefined || time < earliest)) earliest = time
+    for (const [name, time] of times)
+      if (time > (previous.get(name) ?? '') && (earliest === undefined || time < earliest)) earliest = time
     return earliest
   }
 
@@ -32,7 +34,10 @@ export class TriggerTimeTracker {
 }
 
 /** Returns the annotations with the trigger time set, or with it removed if `time` is undefined. */
-export function withTriggerTime(annotations: Readonly<Record<string, string>> = {}, time: string | undefined): Record<string, string> {
+export function withTriggerTime(
+  annotations: Readonly<Record<string, string>> = {},
+  time: string | undefined
+): Record<string, string> {
   const { [triggerTimeAnnotation]: _, ...others } = annotations
   return time === undefined ? others : { ...others, [triggerTimeAnnotation]: time }
 }

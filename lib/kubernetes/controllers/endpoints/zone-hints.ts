@@ -27,7 +27,10 @@ export function cpuSharesByZone(nodes: Iterable<Node>): ReadonlyMap<string, numb
   const cpuByZone = new Map<string, number>()
   let totalCpu = 0
   for (const { metadata, status } of nodes) {
-    if (controlPlaneLabels.some(label => getOwn(metadata.labels, label) !== undefined) || !isConditionTrue(status?.conditions, 'Ready'))
+    if (
+      controlPlaneLabels.some(label => getOwn(metadata.labels, label) !== undefined) ||
+      !isConditionTrue(status?.conditions, 'Ready')
+    )
       continue
     const zone = metadata.labels?.[zoneLabel] ?? ''
     const milliCpu = milliValue(quantity(status?.allocatable?.cpu ?? '0'))
@@ -46,7 +49,9 @@ export function assignZones(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined
 ): { readonly zones: ReadonlyMap<Endpoint, string> } | { readonly fault: string } {
-  const ready = endpoints.filter(({ conditions }) => conditions?.ready === true).sort((a, b) => compareText(nameOf(a), nameOf(b)))
+  const ready = endpoints
+    .filter(({ conditions }) => conditions?.ready === true)
+    .sort((a, b) => compareText(nameOf(a), nameOf(b)))
   if (shares === undefined) {
     return { fault: 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes' }
   }
@@ -60,14 +65,22 @@ export function assignZones(
     desiredByZone.set(zone, Math.max(share * ready.length, minimum))
   }
   if (totalMinimum > ready.length) {
-    return { fault: `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${counts}` }
+    return {
+      fault: `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${counts}`
+    }
   }
   if (ready.some(({ zone = '' }) => zone === '')) return { fault: 'One or more endpoints do not have a zone specified' }
   return { zones: allocate(ready, desiredByZone) }
 }
 
-/** Starts with every endpoint in its own zone, and then moves endpoints from zones that have too many to zones that have too few. */
-function allocate(ready: readonly Endpoint[], desiredByZone: ReadonlyMap<string, number>): ReadonlyMap<Endpoint, string> {
+/**
+ * Starts with every endpoint in its own zone, and then moves endpoints from zones that have too many to zones that have
+ * too few.
+ */
+function allocate(
+  ready: readonly Endpoint[],
+  desiredByZone: ReadonlyMap<string, number>
+): ReadonlyMap<Endpoint, string> {
   const zones = new Map(ready.map(endpoint => [endpoint, endpoint.zone as string]))
   const surplus = new Map(
     [...desiredByZone].map(([zone, target]) => [zone, ready.filter(endpoint => endpoint.zone === zone).length - target])

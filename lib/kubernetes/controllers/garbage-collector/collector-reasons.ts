@@ -20,7 +20,8 @@ export interface LostOwner {
 
 const ownersMax = 3
 
-export const objectOfNode = ({ resource, namespace = '', name, uid }: GraphNode): ApiObject => objectOf(resource, { namespace, name, uid })
+export const objectOfNode = ({ resource, namespace = '', name, uid }: GraphNode): ApiObject =>
+  objectOf(resource, { namespace, name, uid })
 
 export function explainLostOwners(dependent: ApiObject, owners: readonly LostOwner[]): Why {
   const losses = owners.slice(0, ownersMax).map(owner => explainLoss(dependent, owner))
@@ -32,14 +33,21 @@ function explainLoss(dependent: ApiObject, lost: LostOwner): { readonly reason: 
   const { apiVersion, kind, name, uid } = lost.reference
   const owner = { apiVersion, kind, metadata: { namespace, name, uid } }
   const subject = `its owner ${nameInSentence(owner)}`
-  if (found !== undefined) return { reason: `${subject} was being deleted in the foreground`, cause: lastChangeOf(found, 'terminating') }
+  if (found !== undefined)
+    return { reason: `${subject} was being deleted in the foreground`, cause: lastChangeOf(found, 'terminating') }
   if (node?.namespace !== undefined && node.namespace !== namespace) {
     const reason = `${subject} was in the namespace ${node.namespace}, and an owner must be in the same one`
     return { reason, cause: lastChangeOf(dependent, 'owner') }
   }
   if (ownerRecord?.hasNamesake === true)
-    return { reason: `the UID in its owner reference was not that of the present ${nameInSentence(owner)}`, cause: deletionOf(owner) }
-  return { reason: `${subject} ${ownerRecord?.isOwnerDeleted === true ? 'was gone' : 'did not exist'}`, cause: deletionOf(owner) }
+    return {
+      reason: `the UID in its owner reference was not that of the present ${nameInSentence(owner)}`,
+      cause: deletionOf(owner)
+    }
+  return {
+    reason: `${subject} ${ownerRecord?.isOwnerDeleted === true ? 'was gone' : 'did not exist'}`,
+    cause: deletionOf(owner)
+  }
 }
 
 export const explainOrphaning = (owner: GraphNode): Why => ({
@@ -51,5 +59,8 @@ export function holdOfForegroundDeletion(blocking: readonly GraphNode[]): Hold |
   const dependent = blocking.at(-1)
   if (dependent === undefined) return undefined
   const object = objectOfNode(dependent)
-  return { text: `deletes the dependents of {} first, and waits until ${nameInSentence(object)} is gone`, waitsFor: [object] }
+  return {
+    text: `deletes the dependents of {} first, and waits until ${nameInSentence(object)} is gone`,
+    waitsFor: [object]
+  }
 }

@@ -13,12 +13,25 @@
 // foreground deletion, which wait briefly for newly discovered kinds to be listed because those may include dependents.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type EventRecorder, groupResource, type Informer, type ObjectName, type Resource, resources } from '../../client/index.js'
+import {
+  type EventRecorder,
+  groupResource,
+  type Informer,
+  type ObjectName,
+  type Resource,
+  resources
+} from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { discover, isCollectable, isNoLongerServed } from '../discovery.js'
 import { objectOf } from '../reasons.js'
-import { explainLostOwners, explainOrphaning, holdOfForegroundDeletion, type LostOwner, objectOfNode } from './collector-reasons.js'
+import {
+  explainLostOwners,
+  explainOrphaning,
+  holdOfForegroundDeletion,
+  type LostOwner,
+  objectOfNode
+} from './collector-reasons.js'
 import {
   type CollectorWork,
   decideByOwners,
@@ -79,7 +92,8 @@ const deleteAttemptsMax = 10 // The number of attempts to delete an object that 
 // its Lease if the API server were down. During foreground deletion, a missed dependent would merely be deleted after
 // its owner.
 const listWaitMs = { orphan: 15_000, foreground: 4_000 }
-const listRejectionsMax = 3 // The collector stops waiting for a kind after its list request was rejected this many times.
+// The collector stops waiting for a kind after its list request was rejected this many times.
+const listRejectionsMax = 3
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
 
@@ -101,7 +115,8 @@ class GarbageCollector {
     this.#discoveryQueue = scope.loop({ workers: 1, reconcile: () => this.#discover() })
     this.#queue = scope.loop({
       workers: 20, // Upstream's default for `--concurrent-gc-syncs`.
-      reconcile: key => (key.startsWith('orphan/') ? this.#orphanDependents(key.slice('orphan/'.length)) : this.#attemptToDelete(key))
+      reconcile: key =>
+        key.startsWith('orphan/') ? this.#orphanDependents(key.slice('orphan/'.length)) : this.#attemptToDelete(key)
     })
     this.#discoveryQueue.add('')
   }
@@ -112,7 +127,9 @@ class GarbageCollector {
     const discovery = yield* discover(this.#scope.client)
     this.#scope.kinds.update(discovery)
     this.#scope.addPeriodic(this.#discoveryQueue, '', discoveryIntervalMs, 'real')
-    const served = new Map(discovery.resources.filter(isCollectable).map(resource => [groupResource(resource), resource]))
+    const served = new Map(
+      discovery.resources.filter(isCollectable).map(resource => [groupResource(resource), resource])
+    )
     for (const [name, informer] of [...this.#informers]) {
       if (!isNoLongerServed(discovery, informer.resource)) continue
       this.#scope.release(informer)
@@ -208,7 +225,8 @@ class GarbageCollector {
       if (state === 'impossible') return 'done'
       states.push(state)
       if (state !== 'solid') lostOwners.push(this.#describeLostOwner(owner, live, ownersRead.get(owner.uid)))
-      // The deletion of an owner that is not in the graph would go unnoticed, so keep retrying until the owner is in the graph.
+      // The deletion of an owner that is not in the graph would go unnoticed, so keep retrying until the owner is in
+      // the graph.
       if (state !== 'gone' && this.#graph.get(owner.uid) === undefined) outcome = 'retry'
     }
     // The propagation policy depends on whether this object has dependents, so all kinds must be listed first.
@@ -234,7 +252,11 @@ class GarbageCollector {
    */
   *#hasOnlyLiveOwners(node: GraphNode): Flow<boolean> {
     for (const reference of node.owners) {
-      if (this.#graph.get(reference.uid) === undefined && (yield* this.#getOwnerState(reference, node.namespace)) !== 'solid') return false
+      if (
+        this.#graph.get(reference.uid) === undefined &&
+        (yield* this.#getOwnerState(reference, node.namespace)) !== 'solid'
+      )
+        return false
       const owner = this.#graph.get(reference.uid)
       if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner)) return false
     }
@@ -251,7 +273,8 @@ class GarbageCollector {
     // Objects in an ownership cycle would wait for each other forever. Clearing `blockOwnerDeletion` on this object's
     // references breaks the cycle.
     const mayBeCycle =
-      propagationPolicy === 'Foreground' && this.#graph.dependentsOf(node.uid).some(dependent => dependent.deletesDependents)
+      propagationPolicy === 'Foreground' &&
+      this.#graph.dependentsOf(node.uid).some(dependent => dependent.deletesDependents)
     if (mayBeCycle && owners.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
       owners = owners.map(owner => ({ ...owner, blockOwnerDeletion: false }))
       live = yield* this.#patch(node, live, { ownerReferences: owners })
@@ -273,20 +296,31 @@ class GarbageCollector {
     const blocking = this.#graph.blockingDependentsOf(node.uid)
     this.#scope.holds.set(objectOfNode(node), holdOfForegroundDeletion(blocking))
     if (blocking.length === 0)
-      return yield* this.#scope.because({ reason: 'no dependent was left' }, this.#removeFinalizer(node, live, foregroundFinalizer))
+      return yield* this.#scope.because(
+        { reason: 'no dependent was left' },
+        this.#removeFinalizer(node, live, foregroundFinalizer)
+      )
     for (const dependent of blocking) if (!dependent.deletesDependents) this.#queue.add(dependent.uid)
     return 'done'
   }
 
   *#orphanDependents(uid: string): Flow<ReconcileResult> {
     const owner = this.#graph.get(uid)
-    if (owner === undefined || !owner.orphansDependents || this.#requeueIfListsPending(`orphan/${uid}`, listWaitMs.orphan)) return 'done'
+    if (
+      owner === undefined ||
+      !owner.orphansDependents ||
+      this.#requeueIfListsPending(`orphan/${uid}`, listWaitMs.orphan)
+    )
+      return 'done'
     for (const dependent of this.#graph.dependentsOf(uid)) {
       const live = yield* this.#readLive(dependent)
       if (live === 'unknown') return 'retry'
       if (live === 'gone') continue
       const ownerReferences = (live.metadata.ownerReferences ?? []).filter(reference => reference.uid !== uid)
-      const orphaned = yield* this.#scope.because(explainOrphaning(owner), this.#patch(dependent, live, { ownerReferences }))
+      const orphaned = yield* this.#scope.because(
+        explainOrphaning(owner),
+        this.#patch(dependent, live, { ownerReferences })
+      )
       if (orphaned === 'unknown') return 'retry'
     }
     const live = yield* this.#readLive(owner)
@@ -309,7 +343,9 @@ class GarbageCollector {
     change: { ownerReferences?: readonly OwnerReference[]; finalizers?: readonly string[] }
   ): Flow<ApiObject | 'gone' | 'unknown'> {
     const { uid, resourceVersion } = live.metadata
-    const result = yield* this.#scope.client.patch(node.resource, node, { metadata: { uid, resourceVersion, ...change } })
+    const result = yield* this.#scope.client.patch(node.resource, node, {
+      metadata: { uid, resourceVersion, ...change }
+    })
     if (result.ok) return result.value
     return result.error.reason === 'NotFound' ? 'gone' : 'unknown'
   }
@@ -348,7 +384,10 @@ class GarbageCollector {
   ): Flow<OwnerState | 'unknown' | 'impossible'> {
     const ownerRecord = this.#graph.ownerRecordOf(owner.uid)
     // An owner that is recorded as absent counts as gone, even if its kind is no longer served.
-    if (ownerRecord?.absentIdentities.has(identityOf(owner, undefined)) || ownerRecord?.absentIdentities.has(identityOf(owner, namespace)))
+    if (
+      ownerRecord?.absentIdentities.has(identityOf(owner, undefined)) ||
+      ownerRecord?.absentIdentities.has(identityOf(owner, namespace))
+    )
       return 'gone'
     const resource = yield* this.#scope.kinds.find(owner.apiVersion, owner.kind)
     // If the kind is not served, that does not prove that the owner is gone.
@@ -361,7 +400,8 @@ class GarbageCollector {
       if (found !== 'gone' && ownerRecord !== undefined) ownerRecord.hasNamesake = true
       // Search the other namespaces first. Once the owner is recorded as absent, other workers delete its dependents
       // without recording a warning event.
-      if (ownerRecord !== undefined && resource.namespaced) yield* this.#searchOtherNamespaces(owner, resource, ownerRecord)
+      if (ownerRecord !== undefined && resource.namespaced)
+        yield* this.#searchOtherNamespaces(owner, resource, ownerRecord)
       const latest = this.#graph.ownerRecordOf(owner.uid)
       // A relist happened during the search and invalidated its result.
       if (latest !== ownerRecord && latest?.isOwnerDeleted === false) return 'unknown'
@@ -381,14 +421,20 @@ class GarbageCollector {
    * dependents get a warning event.
    */
   *#searchOtherNamespaces({ uid, name }: OwnerReference, resource: Resource, ownerRecord: OwnerRecord): Flow<void> {
-    if (ownerRecord.isOwnerDeleted || this.#graph.ownerRecordOf(uid) !== ownerRecord || this.#graph.get(uid) !== undefined) return
+    if (
+      ownerRecord.isOwnerDeleted ||
+      this.#graph.ownerRecordOf(uid) !== ownerRecord ||
+      this.#graph.get(uid) !== undefined
+    )
+      return
     const sameName = yield* this.#scope.client.list(resource, { fieldSelector: `metadata.name=${name}`, heads: true })
     const owner = sameName.ok ? sameName.value.items.find(({ metadata }) => metadata.uid === uid) : undefined
     if (owner !== undefined) this.#enqueueWork(this.#graph.addLiveOwner(owner, resource, ownerRecord))
   }
 }
 
-const deletesDependents = ({ metadata }: ApiObject): boolean => metadata.finalizers?.includes(foregroundFinalizer) === true
+const deletesDependents = ({ metadata }: ApiObject): boolean =>
+  metadata.finalizers?.includes(foregroundFinalizer) === true
 
 const identityOf = ({ apiVersion, kind, name, uid }: OwnerReference, namespace = ''): string =>
   JSON.stringify([apiVersion, kind, namespace, name, uid])

@@ -29,7 +29,10 @@ export interface GraphNode {
   readonly name: string
   readonly owners: readonly OwnerReference[]
   readonly beingDeleted: boolean
-  /** Whether the object is being deleted in the foreground, in which case it remains until its blocking dependents are gone. */
+  /**
+   * Whether the object is being deleted in the foreground, in which case it remains until its blocking dependents are
+   * gone.
+   */
   readonly deletesDependents: boolean
   readonly orphansDependents: boolean
 }
@@ -54,7 +57,10 @@ const noWork: CollectorWork = { examine: [], orphan: [], crossNamespace: [] }
  */
 export interface OwnerRecord {
   readonly dependents: Set<string> // The UIDs of the dependents.
-  /** The identities (apiVersion, kind, namespace, name and UID) under which the owner is known not to exist, now or in the future. */
+  /**
+   * The identities (apiVersion, kind, namespace, name and UID) under which the owner is known not to exist, now or in
+   * the future.
+   */
   readonly absentIdentities: Set<string>
   /** Whether the owner's deletion was observed. */
   readonly isOwnerDeleted: boolean
@@ -76,12 +82,16 @@ export class OwnerGraph {
   }
 
   dependentsOf(uid: string): GraphNode[] {
-    return [...(this.#ownerRecords.get(uid)?.dependents ?? [])].map(dependent => this.#nodes.get(dependent) as GraphNode)
+    return [...(this.#ownerRecords.get(uid)?.dependents ?? [])].map(
+      dependent => this.#nodes.get(dependent) as GraphNode
+    )
   }
 
   /** Returns the dependents that block the foreground deletion of this object. */
   blockingDependentsOf(uid: string): GraphNode[] {
-    return this.dependentsOf(uid).filter(({ owners }) => owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true))
+    return this.dependentsOf(uid).filter(({ owners }) =>
+      owners.some(owner => owner.uid === uid && owner.blockOwnerDeletion === true)
+    )
   }
 
   ownerRecordOf(uid: string): OwnerRecord | undefined {
@@ -105,12 +115,17 @@ export class OwnerGraph {
       if (old?.owners.some(oldReference => hasSameCoordinates(oldReference, reference)) === true) continue
       const ownerRecord = this.#ownerRecords.get(reference.uid)
       if (ownerRecord === undefined)
-        this.#ownerRecords.set(reference.uid, { dependents: new Set([node.uid]), absentIdentities: new Set(), isOwnerDeleted: false })
+        this.#ownerRecords.set(reference.uid, {
+          dependents: new Set([node.uid]),
+          absentIdentities: new Set(),
+          isOwnerDeleted: false
+        })
       else ownerRecord.dependents.add(node.uid)
       // An owner that is not in the graph may have been deleted long ago. An owner in foreground deletion requires this
       // dependent to be deleted too.
       const owner = this.#nodes.get(reference.uid)
-      if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner)) examine.add(node.uid)
+      if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner))
+        examine.add(node.uid)
       if (owner !== undefined && isInOtherNamespace(owner, node)) crossNamespace.push({ dependent: node, reference })
     }
     if (old === undefined) this.#checkExistingDependents(node, examine, crossNamespace)
@@ -174,7 +189,10 @@ export class OwnerGraph {
     this.#nodes.delete(uid)
     if (ownerRecord !== undefined) {
       if (identity !== undefined) ownerRecord.absentIdentities.add(identity)
-      this.#ownerRecords.set(uid, { ...ownerRecord, isOwnerDeleted: ownerRecord.isOwnerDeleted || identity !== undefined })
+      this.#ownerRecords.set(uid, {
+        ...ownerRecord,
+        isOwnerDeleted: ownerRecord.isOwnerDeleted || identity !== undefined
+      })
     }
     const examine = new Set<string>(ownerRecord?.dependents)
     for (const owner of node?.owners ?? noOwners) {
@@ -226,7 +244,9 @@ function toGraphNode({ metadata }: ApiObject, resource: Resource): GraphNode {
 
 const noOwners: readonly OwnerReference[] = []
 
-/** Returns whether the object has no owners and is not being deleted. Such an object matters only as an owner of others. */
+/**
+ * Returns whether the object has no owners and is not being deleted. Such an object matters only as an owner of others.
+ */
 const isLiveRoot = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
 
 /**
@@ -245,7 +265,10 @@ const isSameNode = (first: GraphNode, second: GraphNode): boolean =>
   })
 
 const hasSameCoordinates = (first: OwnerReference, second: OwnerReference): boolean =>
-  first.uid === second.uid && first.name === second.name && first.kind === second.kind && first.apiVersion === second.apiVersion
+  first.uid === second.uid &&
+  first.name === second.name &&
+  first.kind === second.kind &&
+  first.apiVersion === second.apiVersion
 
 const isInOtherNamespace = (owner: GraphNode, dependent: GraphNode): boolean =>
   owner.namespace !== undefined && owner.namespace !== dependent.namespace
@@ -278,7 +301,8 @@ export interface OwnerVerdict {
 export function decideByOwners(object: ApiObject, states: readonly OwnerState[], hasDependents: boolean): OwnerVerdict {
   const owners = object.metadata.ownerReferences ?? []
   const finalizers = object.metadata.finalizers ?? []
-  if (owners.length === 0 || states.every(state => state === 'solid')) return { action: 'keep', owners, propagationPolicy: 'Background' }
+  if (owners.length === 0 || states.every(state => state === 'solid'))
+    return { action: 'keep', owners, propagationPolicy: 'Background' }
   const solid = owners.filter((_, index) => states[index] === 'solid')
   if (solid.length > 0) return { action: 'release', owners: solid, propagationPolicy: 'Background' }
   // Foreground deletion cascades. An owner is waiting for this object, so this object must wait for its own dependents.

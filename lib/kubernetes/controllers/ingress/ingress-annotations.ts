@@ -66,7 +66,10 @@ export function routeOptionsOf(ingress: Ingress, secrets: ReadonlyMap<string, Se
     cors: annotations['enable-cors'] === 'true' ? corsOf(annotations) : undefined,
     allowed: parseRanges('whitelist-source-range') ?? parseRanges('allowlist-source-range'),
     denied: parseRanges('denylist-source-range'),
-    login: annotations['auth-type'] === 'basic' ? parseBasicAuth(annotations, secrets.get(authSecretKeyOf(ingress))) : undefined,
+    login:
+      annotations['auth-type'] === 'basic'
+        ? parseBasicAuth(annotations, secrets.get(authSecretKeyOf(ingress)))
+        : undefined,
     cookie: annotations.affinity === 'cookie' ? cookieOf(annotations) : undefined,
     bodyBytesMax: parseNginxSize(annotations['proxy-body-size']),
     answerMs: seconds > 0 ? seconds * 1000 : undefined,
@@ -130,7 +133,9 @@ function parseBasicAuth(annotations: NginxAnnotations, secret: Secret | undefine
 const cookieOf = (annotations: NginxAnnotations): RouteOptions['cookie'] => ({
   name: annotations['session-cookie-name'] ?? 'INGRESSCOOKIE',
   ...(annotations['session-cookie-path'] !== undefined && { path: annotations['session-cookie-path'] }),
-  ...(annotations['session-cookie-max-age'] !== undefined && { maxAgeSeconds: Number(annotations['session-cookie-max-age']) })
+  ...(annotations['session-cookie-max-age'] !== undefined && {
+    maxAgeSeconds: Number(annotations['session-cookie-max-age'])
+  })
 })
 
 /** Converts an nginx size such as `8m` to bytes. */
@@ -147,7 +152,9 @@ export function canaryOf(ingress: Ingress, endpoints: readonly SocketAddress[]):
     endpoints,
     weight: Number(annotations['canary-weight'] ?? 0) || 0,
     weightTotal: Number(annotations['canary-weight-total'] ?? 100) || 100,
-    ...(name !== undefined && { header: { name, ...(value !== undefined && { value }), ...(pattern !== undefined && { pattern }) } }),
+    ...(name !== undefined && {
+      header: { name, ...(value !== undefined && { value }), ...(pattern !== undefined && { pattern }) }
+    }),
     ...(annotations['canary-by-cookie'] !== undefined && { cookie: annotations['canary-by-cookie'] })
   }
 }

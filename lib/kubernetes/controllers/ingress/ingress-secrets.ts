@@ -29,7 +29,10 @@ export class IngressSecrets {
       let secret = this.#cache.get(key)
       if (secret?.metadata.resourceVersion !== metadata.resourceVersion) {
         const { namespace, name } = metadata
-        const read = yield* this.#scope.client.list(resources.secrets, { namespace, fieldSelector: `metadata.name=${name}` })
+        const read = yield* this.#scope.client.list(resources.secrets, {
+          namespace,
+          fieldSelector: `metadata.name=${name}`
+        })
         if (!read.ok) return undefined
         secret = read.value.items[0]
       }

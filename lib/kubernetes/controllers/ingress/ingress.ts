@@ -89,7 +89,12 @@ class IngressController {
         this.#recordEventOnce(ingress, 'Normal', 'PortMoved', message)
       }
       for (const name of unsupportedAnnotations(ingress))
-        this.#recordEventOnce(ingress, 'Warning', 'AnnotationNotSupported', `kabuki's router does not support the annotation ${name}`)
+        this.#recordEventOnce(
+          ingress,
+          'Warning',
+          'AnnotationNotSupported',
+          `kabuki's router does not support the annotation ${name}`
+        )
       if (!(yield* this.#publishAddress(ingress, address))) succeeded = false
     }
     return succeeded ? 'done' : 'retry'

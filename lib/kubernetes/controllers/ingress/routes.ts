@@ -65,13 +65,23 @@ export function buildRoutes(inputs: IngressInputs): {
     for (const { host = '', http } of spec.rules ?? []) {
       const paths = (http?.paths ?? []).map(({ path = '/', pathType, backend }) => {
         const isExact = pathType === 'Exact'
-        return { path, isExact, endpoints: endpoints(backend), ...settings(isExact, canaries.get(routeKey(host, path))) }
+        return {
+          path,
+          isExact,
+          endpoints: endpoints(backend),
+          ...settings(isExact, canaries.get(routeKey(host, path)))
+        }
       })
-      const aliases = host === '' ? [] : (annotations['server-alias'] ?? '').split(',').flatMap(alias => alias.trim() || [])
+      const aliases =
+        host === '' ? [] : (annotations['server-alias'] ?? '').split(',').flatMap(alias => alias.trim() || [])
       for (const name of [host, ...aliases]) hosts.push({ host: name.toLowerCase(), paths, isSecure: isSecure(host) })
     }
     if (spec.defaultBackend !== undefined)
-      hosts.push({ host: '', paths: [{ path: '/', isExact: false, endpoints: endpoints(spec.defaultBackend) }], isSecure: false })
+      hosts.push({
+        host: '',
+        paths: [{ path: '/', isExact: false, endpoints: endpoints(spec.defaultBackend) }],
+        isSecure: false
+      })
   }
   return { hosts, certificates }
 }
@@ -110,7 +120,9 @@ function canariesOf(
 function certificatesOf({ metadata, spec }: Ingress, secrets: ReadonlyMap<string, Secret>): RoutedCertificate[] {
   return (spec.tls ?? []).flatMap(({ hosts = [], secretName }) => {
     const data = secrets.get(`${metadata.namespace}/${secretName}`)?.data
-    const [certPem, keyPem] = [data?.['tls.crt'], data?.['tls.key']].map(text => (text === undefined ? '' : decodePem(text)))
+    const [certPem, keyPem] = [data?.['tls.crt'], data?.['tls.key']].map(text =>
+      text === undefined ? '' : decodePem(text)
+    )
     if (!certPem || !keyPem) return []
     const hostNames = hosts.length > 0 ? hosts : (spec.rules ?? []).map(({ host = '' }) => host)
     return hostNames.map(host => ({ host: host.toLowerCase(), certPem, keyPem }))
@@ -137,10 +149,13 @@ function endpointsOf(
     const target = ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port
     const ready = (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
     if (target === undefined) return []
-    return ready.flatMap(({ addresses, targetRef }) => addresses.slice(0, 1).map(address => endpointAt(address, target, targetRef)))
+    return ready.flatMap(({ addresses, targetRef }) =>
+      addresses.slice(0, 1).map(address => endpointAt(address, target, targetRef))
+    )
   })
 }
 
 /** Indexes objects by `namespace/name`. If a key occurs twice, the last object wins. */
-export const indexByKey = <T extends { metadata: { namespace?: string; name?: string } }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
-  new Map([...objects].map(object => [objectKey(object.metadata), object]))
+export const indexByKey = <T extends { metadata: { namespace?: string; name?: string } }>(
+  objects: Iterable<T>
+): ReadonlyMap<string, T> => new Map([...objects].map(object => [objectKey(object.metadata), object]))

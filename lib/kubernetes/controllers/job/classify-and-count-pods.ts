@@ -50,7 +50,9 @@ export interface JobIndexes {
 export function buildJobSnapshot(job: Job, pods: readonly Pod[]): JobSnapshot {
   const { status = {} } = job
   const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } = status.uncountedTerminatedPods ?? {}
-  const valid = pods.filter(pod => hasTrackingFinalizer(pod) && (!isIndexed(job) || completionIndexOf(pod, job) !== undefined))
+  const valid = pods.filter(
+    pod => hasTrackingFinalizer(pod) && (!isIndexed(job) || completionIndexOf(pod, job) !== undefined)
+  )
   const newSucceeded = valid.filter(pod => countsAsSuccess(pod, job) && !uncountedSucceeded.includes(uidOf(pod)))
   const newFailed = valid.filter(pod => hasFailed(pod, job) && !uncountedFailed.includes(uidOf(pod)))
   const active = pods.filter(isPodActive)
@@ -65,15 +67,20 @@ export function buildJobSnapshot(job: Job, pods: readonly Pod[]): JobSnapshot {
     newSucceeded,
     newFailed,
     succeeded:
-      indexes === undefined ? (status.succeeded ?? 0) + newSucceeded.length + uncountedSucceeded.length : indexCount(indexes.succeeded),
-    failed: (status.failed ?? 0) + newFailed.filter(pod => matchPodFailurePolicy(job, pod).countsAsFailure).length + uncountedFailed.length,
+      indexes === undefined
+        ? (status.succeeded ?? 0) + newSucceeded.length + uncountedSucceeded.length
+        : indexCount(indexes.succeeded),
+    failed:
+      (status.failed ?? 0) +
+      newFailed.filter(pod => matchPodFailurePolicy(job, pod).countsAsFailure).length +
+      uncountedFailed.length,
     indexes
   }
 }
 
 /**
- * A deleted pod can succeed after it was recorded as failed. It stays a failure, or the Job would be complete with too few
- * successes. Upstream has that race.
+ * A deleted pod can succeed after it was recorded as failed. It stays a failure, or the Job would be complete with too
+ * few successes. Upstream has that race.
  */
 const countsAsSuccess = (pod: Pod, { status }: Job): boolean =>
   hasSucceeded(pod) && status?.uncountedTerminatedPods?.failed?.includes(uidOf(pod)) !== true
@@ -85,15 +92,20 @@ function indexesOf(job: Job, pods: readonly Pod[], valid: readonly Pod[], active
   const previouslySucceeded = parseIndexSet(completedIndexes, completions)
   const succeededPods = trackedPods.filter(pod => countsAsSuccess(pod, job))
   const succeeded = unionIndexSets(previouslySucceeded, podIndexes(succeededPods, job))
-  if (backoffLimitPerIndex === undefined) return { previouslySucceeded, succeeded, failed: undefined, awaitingReplacement: new Map() }
-  const failed = unionIndexSets(parseIndexSet(failedIndexes, completions), podIndexes(trackedPods.filter(pod => failsIndex(pod, job)), job)) // biome-ignore format: one thought
+  if (backoffLimitPerIndex === undefined)
+    return { previouslySucceeded, succeeded, failed: undefined, awaitingReplacement: new Map() }
+  // biome-ignore format: one thought
+  const failed = unionIndexSets(parseIndexSet(failedIndexes, completions), podIndexes(trackedPods.filter(pod => failsIndex(pod, job)), job))
   const coveredIndexes = unionIndexSets(unionIndexSets(succeeded, failed), podIndexes(active, job))
   const awaitingReplacement = new Map<number, Pod>()
   for (const pod of valid.filter(candidate => hasFailed(candidate, job))) {
     const index = completionIndexOf(pod, job) as number
     const latest = awaitingReplacement.get(index)
     if (hasIndex(coveredIndexes, index)) continue
-    if (latest === undefined || (priorFailuresOf(latest) <= priorFailuresOf(pod) && podFinishTimeMs(pod) >= podFinishTimeMs(latest)))
+    if (
+      latest === undefined ||
+      (priorFailuresOf(latest) <= priorFailuresOf(pod) && podFinishTimeMs(pod) >= podFinishTimeMs(latest))
+    )
       awaitingReplacement.set(index, pod)
   }
   return { previouslySucceeded, succeeded, failed, awaitingReplacement }
@@ -103,11 +115,15 @@ function failsIndex(pod: Pod, job: Job): boolean {
   if (!hasFailed(pod, job)) return false
   const { action, countsAsFailure } = matchPodFailurePolicy(job, pod)
   return (
-    action === 'FailIndex' || (countsAsFailure && parseCountAnnotation(pod, failureCountAnnotation) >= (job.spec.backoffLimitPerIndex ?? 0))
+    action === 'FailIndex' ||
+    (countsAsFailure && parseCountAnnotation(pod, failureCountAnnotation) >= (job.spec.backoffLimitPerIndex ?? 0))
   )
 }
 
-/** Returns how many earlier pods with the same index have failed, including failures that the pod failure policy ignored. */
+/**
+ * Returns how many earlier pods with the same index have failed, including failures that the pod failure policy
+ * ignored.
+ */
 export const priorFailuresOf = (pod: Pod): number =>
   parseCountAnnotation(pod, failureCountAnnotation) + parseCountAnnotation(pod, ignoredCountAnnotation)
 
@@ -133,13 +149,15 @@ export const podIndexes = (pods: readonly Pod[], job: Job): IndexSet =>
   indexSetOf(pods.map(pod => completionIndexOf(pod, job)).filter(index => index !== undefined))
 
 export const uidOf = ({ metadata }: Pod): string => metadata.uid ?? ''
-export const hasTrackingFinalizer = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(trackingFinalizer) === true
+export const hasTrackingFinalizer = ({ metadata }: Pod): boolean =>
+  metadata.finalizers?.includes(trackingFinalizer) === true
 export const hasSucceeded = ({ status }: Pod): boolean => status?.phase === 'Succeeded'
 
 /** A terminating pod also counts as failed, unless the Job replaces pods only after they reach the Failed phase. */
 export const hasFailed = (pod: Pod, job: Job): boolean =>
   pod.status?.phase === 'Failed' || (!replacesOnlyFailed(job) && isBeingDeleted(pod) && !hasSucceeded(pod))
 
-export const replacesOnlyFailed = ({ spec }: Job): boolean => spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined
+export const replacesOnlyFailed = ({ spec }: Job): boolean =>
+  spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined
 
 const isPodTerminating = (pod: Pod): boolean => isBeingDeleted(pod) && !isPodTerminal(pod)

@@ -13,7 +13,9 @@ export interface TrackingResult {
   readonly status: JobStatus
   /** The pods whose tracking finalizer can be removed once the status is stored. */
   readonly podsToRelease: readonly Pod[]
-  /** True if this status update records the maximum number of finished pods, so another sync is needed for any others. */
+  /**
+   * True if this status update records the maximum number of finished pods, so another sync is needed for any others.
+   */
   readonly isFull: boolean
   /** The Complete or Failed condition to set once all pods have terminated. */
   readonly finishedCondition: Condition | undefined
@@ -70,7 +72,10 @@ export function recordFinishedPods(
 /** Moves pods whose finalizer has been removed from `uncountedTerminatedPods` into the succeeded and failed counts. */
 export function countReleasedPods(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
-  const remaining = { succeeded: succeeded.filter(uid => tracked.has(uid)), failed: failed.filter(uid => tracked.has(uid)) }
+  const remaining = {
+    succeeded: succeeded.filter(uid => tracked.has(uid)),
+    failed: failed.filter(uid => tracked.has(uid))
+  }
   return {
     ...status,
     succeeded: (status.succeeded ?? 0) + succeeded.length - remaining.succeeded.length,
@@ -79,12 +84,23 @@ export function countReleasedPods(status: JobStatus, tracked: ReadonlySet<string
   }
 }
 
-/** Returns the Job's final status. Returns undefined if the Job is not finishing, or still has uncounted or terminating pods. */
-export function finishJob(status: JobStatus, finishedCondition: Condition | undefined, nowMs: number): JobStatus | undefined {
+/**
+ * Returns the Job's final status. Returns undefined if the Job is not finishing, or still has uncounted or terminating
+ * pods.
+ */
+export function finishJob(
+  status: JobStatus,
+  finishedCondition: Condition | undefined,
+  nowMs: number
+): JobStatus | undefined {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {}
-  if (finishedCondition === undefined || succeeded.length + failed.length > 0 || (status.terminating ?? 0) > 0) return undefined
+  if (finishedCondition === undefined || succeeded.length + failed.length > 0 || (status.terminating ?? 0) > 0)
+    return undefined
   const now = formatTime(nowMs)
-  const conditions = [...(status.conditions ?? []), { ...finishedCondition, lastProbeTime: now, lastTransitionTime: now }]
+  const conditions = [
+    ...(status.conditions ?? []),
+    { ...finishedCondition, lastProbeTime: now, lastTransitionTime: now }
+  ]
   return { ...status, conditions, ...(finishedCondition.type === 'Complete' ? { completionTime: now } : {}) }
 }
 
@@ -100,12 +116,21 @@ function withInterimCondition(
   if (finishedCondition === undefined || finishedCondition.type === 'Failed') return { status, finishedCondition }
   const conditions = status.conditions ?? []
   const updated =
-    findCondition(conditions, finishedCondition.type) === undefined ? { ...status, conditions: [...conditions, finishedCondition] } : status
+    findCondition(conditions, finishedCondition.type) === undefined
+      ? { ...status, conditions: [...conditions, finishedCondition] }
+      : status
   const type = finishedCondition.type === 'FailureTarget' ? 'Failed' : 'Complete'
-  return { status: updated, finishedCondition: jobCondition(type, finishedCondition.reason ?? '', finishedCondition.message ?? '', nowMs) }
+  return {
+    status: updated,
+    finishedCondition: jobCondition(type, finishedCondition.reason ?? '', finishedCondition.message ?? '', nowMs)
+  }
 }
 
-function canRemoveFinalizer({ job, indexes }: JobSnapshot, pod: Pod, finishedCondition: Condition | undefined): boolean {
+function canRemoveFinalizer(
+  { job, indexes }: JobSnapshot,
+  pod: Pod,
+  finishedCondition: Condition | undefined
+): boolean {
   if (job.metadata.deletionTimestamp !== undefined || finishedCondition !== undefined || hasSucceeded(pod)) return true
   if (!hasFailed(pod, job)) return false
   return indexes?.awaitingReplacement.get(completionIndexOf(pod, job) ?? -1)?.metadata.uid !== pod.metadata.uid

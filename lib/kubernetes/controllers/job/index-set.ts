@@ -1,4 +1,5 @@
-// An `IndexSet` holds completion indexes of a Job as sorted intervals. A Job's status stores it as text such as `1,3-5`.
+// An `IndexSet` holds completion indexes of a Job as sorted intervals. A Job's status stores it as text such as
+// `1,3-5`.
 
 type Interval = readonly [first: number, last: number]
 
@@ -16,7 +17,9 @@ export function parseIndexSet(text: string, completions: number): IndexSet {
 }
 
 export function formatIndexSet(set: IndexSet): string {
-  return set.map(([first, last]) => (first === last ? `${first}` : `${first}${last === first + 1 ? ',' : '-'}${last}`)).join(',')
+  return set
+    .map(([first, last]) => (first === last ? `${first}` : `${first}${last === first + 1 ? ',' : '-'}${last}`))
+    .join(',')
 }
 
 export const indexSetOf = (indexes: Iterable<number>): IndexSet =>
@@ -38,7 +41,8 @@ export function unionIndexSets(a: IndexSet, b: IndexSet): IndexSet {
 
 export const indexCount = (set: IndexSet): number => set.reduce((sum, [first, last]) => sum + last - first + 1, 0)
 
-export const hasIndex = (set: IndexSet, index: number): boolean => set.some(([first, last]) => first <= index && index <= last)
+export const hasIndex = (set: IndexSet, index: number): boolean =>
+  set.some(([first, last]) => first <= index && index <= last)
 
 /** Returns the number of indexes that are in both sets. */
 export function intersectionSize(a: IndexSet, b: IndexSet): number {

@@ -49,4 +49,5 @@ export function podFinishTimeMs(pod: Pod): number {
   return deletedMs === undefined ? createdMs(pod) : deletedMs - deletionGracePeriodSeconds * 1000
 }
 
-const containerFinishTimeMs = ({ state }: ContainerStatus): number | undefined => parseTime(state?.terminated?.finishedAt ?? '')
+const containerFinishTimeMs = ({ state }: ContainerStatus): number | undefined =>
+  parseTime(state?.terminated?.finishedAt ?? '')

@@ -33,7 +33,8 @@ export function evaluateFinishedCondition(snapshot: JobSnapshot, nowMs: number):
   const successCriteriaMet = findCondition(conditions, 'SuccessCriteriaMet')
   if (successCriteriaMet?.status === 'True') return successCriteriaMet
   const failureTarget = findCondition(conditions, 'FailureTarget')
-  if (failureTarget?.status === 'True') return jobCondition('Failed', failureTarget.reason ?? '', failureTarget.message ?? '', nowMs)
+  if (failureTarget?.status === 'True')
+    return jobCondition('Failed', failureTarget.reason ?? '', failureTarget.message ?? '', nowMs)
   const fail = (reason: string, message: string): Condition => jobCondition('FailureTarget', reason, message, nowMs)
   for (const pod of job.spec.podFailurePolicy === undefined ? [] : pods) {
     const { jobFailureMessage } = hasFailed(pod, job) ? matchPodFailurePolicy(job, pod) : {}
@@ -47,11 +48,15 @@ export function evaluateFinishedCondition(snapshot: JobSnapshot, nowMs: number):
   if (indexes.failed !== undefined) {
     const { maxFailedIndexes = Number.POSITIVE_INFINITY, completions = 0 } = job.spec
     const count = indexCount(indexes.failed)
-    if (count > maxFailedIndexes) return fail('MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes')
-    if (count > 0 && count + indexCount(indexes.succeeded) >= completions) return fail('FailedIndexes', 'Job has failed indexes')
+    if (count > maxFailedIndexes)
+      return fail('MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes')
+    if (count > 0 && count + indexCount(indexes.succeeded) >= completions)
+      return fail('FailedIndexes', 'Job has failed indexes')
   }
   const successMessage = matchSuccessPolicy(job, indexes.succeeded)
-  return successMessage === undefined ? undefined : jobCondition('SuccessCriteriaMet', 'SuccessPolicy', successMessage, nowMs)
+  return successMessage === undefined
+    ? undefined
+    : jobCondition('SuccessCriteriaMet', 'SuccessPolicy', successMessage, nowMs)
 }
 
 /**
@@ -132,7 +137,10 @@ function planIndexes(snapshot: JobSnapshot, missing: number, nowMs: number): Omi
     const failedPod = awaitingReplacement?.get(index)
     return failedPod === undefined
       ? 0
-      : remainingBackoffMs({ failures: priorFailuresOf(failedPod) + 1, lastFailureMs: podFinishTimeMs(failedPod) }, nowMs)
+      : remainingBackoffMs(
+          { failures: priorFailuresOf(failedPod) + 1, lastFailureMs: podFinishTimeMs(failedPod) },
+          nowMs
+        )
   })
   const create = next.filter((_, position) => backoffsMs[position] === 0)
   return create.length > 0 || next.length === 0 ? { create } : { create, afterMs: Math.min(...backoffsMs) }

@@ -52,6 +52,9 @@ function failureCountAnnotations(job: Job, replaced: Pod | undefined): Record<st
 function withIndexEnv(container: Container): Container {
   const { env = [] } = container
   if (env.some(({ name }) => name === indexVariable)) return container
-  const variable = { name: indexVariable, valueFrom: { fieldRef: { fieldPath: `metadata.labels['${indexAnnotation}']` } } }
+  const variable = {
+    name: indexVariable,
+    valueFrom: { fieldRef: { fieldPath: `metadata.labels['${indexAnnotation}']` } }
+  }
   return { ...container, env: [...env, variable] }
 }

@@ -10,7 +10,9 @@ export interface FailureVerdict {
   readonly jobFailureMessage?: string // If the whole Job must fail, this message explains why.
 }
 
-/** Applies the first rule that matches the failed pod. If no rule matches, the failure counts towards the backoff limit. */
+/**
+ * Applies the first rule that matches the failed pod. If no rule matches, the failure counts towards the backoff limit.
+ */
 export function matchPodFailurePolicy({ spec }: Job, pod: Pod): FailureVerdict {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
     const match = describeRuleMatch(rule, pod)
@@ -28,7 +30,11 @@ function describeRuleMatch({ onExitCodes, onPodConditions }: PodFailurePolicyRul
     const { containerName, operator, values = [] } = onExitCodes
     const matches = ({ name: container, state }: ContainerStatus): boolean => {
       const code = state?.terminated?.exitCode ?? 0
-      return code !== 0 && (containerName === undefined || containerName === container) && values.includes(code) === (operator === 'In')
+      return (
+        code !== 0 &&
+        (containerName === undefined || containerName === container) &&
+        values.includes(code) === (operator === 'In')
+      )
     }
     const found = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])].find(matches)
     if (found === undefined) return undefined
@@ -47,7 +53,8 @@ export function matchSuccessPolicy({ spec }: Job, succeeded: IndexSet): string |
     if (required?.length === 0) continue
     const count = required === undefined ? indexCount(succeeded) : intersectionSize(required, succeeded)
     const hasAllRequired = required !== undefined && count === indexCount(required)
-    if (hasAllRequired || (succeededCount !== undefined && count >= succeededCount)) return `Matched rules at index ${index}`
+    if (hasAllRequired || (succeededCount !== undefined && count >= succeededCount))
+      return `Matched rules at index ${index}`
   }
   return undefined
 }

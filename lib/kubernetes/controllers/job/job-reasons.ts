@@ -14,7 +14,8 @@ import { desiredActiveCount, type JobPodsPlan } from './job-plan.js'
 const podCausesMax = 3
 const decidingConditions = ['FailureTarget', 'SuccessCriteriaMet']
 
-export const wantedCountOf = (snapshot: JobSnapshot): number => (isSuspended(snapshot.job) ? 0 : desiredActiveCount(snapshot))
+export const wantedCountOf = (snapshot: JobSnapshot): number =>
+  isSuspended(snapshot.job) ? 0 : desiredActiveCount(snapshot)
 
 export const describeSize = (snapshot: JobSnapshot): string =>
   `${nameInSentence(snapshot.job)} had ${formatCount(snapshot.active.length, 'active pod')} and wanted ${wantedCountOf(snapshot)}`
@@ -28,8 +29,10 @@ export function needsSuccessor(pod: Pod, job: Job | undefined): boolean {
 
 export function explainSurplus(snapshot: JobSnapshot, isScaledDown: boolean): Why {
   const { job, active } = snapshot
-  if (isSuspended(job)) return { reason: `${nameInSentence(job)} was suspended`, causes: [lastChangeOf(job, 'suspended')] }
-  if (active.length <= wantedCountOf(snapshot)) return { reason: 'its completion index was invalid, or another pod had it too' }
+  if (isSuspended(job))
+    return { reason: `${nameInSentence(job)} was suspended`, causes: [lastChangeOf(job, 'suspended')] }
+  if (active.length <= wantedCountOf(snapshot))
+    return { reason: 'its completion index was invalid, or another pod had it too' }
   const reason = describeSize(snapshot)
   const isOverParallelism = isScaledDown && active.length > (job.spec.parallelism ?? 1)
   return isOverParallelism ? { reason, causes: [lastChangeOf(job, 'parallelism')] } : { reason }
@@ -50,7 +53,10 @@ export function explainFinish(snapshot: JobSnapshot, condition: Condition): Why 
       }
     case 'BackoffLimitExceeded':
       if (snapshot.failed <= backoffLimit) return explainRestarts(snapshot)
-      return withEnds(`${name} had ${formatCount(snapshot.failed, 'failed pod')} and a backoffLimit of ${backoffLimit}`, snapshot.newFailed)
+      return withEnds(
+        `${name} had ${formatCount(snapshot.failed, 'failed pod')} and a backoffLimit of ${backoffLimit}`,
+        snapshot.newFailed
+      )
     case 'CompletionsReached':
       return withEnds(`${formatCount(snapshot.succeeded, 'pod')} had succeeded`, snapshot.newSucceeded)
     case 'SuccessPolicy':
@@ -63,7 +69,10 @@ export function explainFinish(snapshot: JobSnapshot, condition: Condition): Why 
 }
 
 /** Explains why the pods that still run are deleted when their Job ends. */
-export const explainCleanup = (job: Job, finish: Why): Why => ({ reason: `${nameInSentence(job)} was ending`, ...finish })
+export const explainCleanup = (job: Job, finish: Why): Why => ({
+  reason: `${nameInSentence(job)} was ending`,
+  ...finish
+})
 
 const withEnds = (reason: string, pods: readonly Pod[]): Why =>
   pods.length === 0 ? { reason } : { reason, causes: pods.slice(-podCausesMax).map(endOf) }
@@ -82,19 +91,29 @@ function explainRestarts({ job, active }: JobSnapshot): Why {
   }
 }
 
-export function holdOfJob(snapshot: JobSnapshot, plan: JobPodsPlan, backoff: BackoffRecord | undefined): Hold | undefined {
+export function holdOfJob(
+  snapshot: JobSnapshot,
+  plan: JobPodsPlan,
+  backoff: BackoffRecord | undefined
+): Hold | undefined {
   const { job, active, terminating } = snapshot
-  if (isSuspended(job)) return { text: 'runs no pods for {}, because it is suspended', causes: [lastChangeOf(job, 'suspended')] }
+  if (isSuspended(job))
+    return { text: 'runs no pods for {}, because it is suspended', causes: [lastChangeOf(job, 'suspended')] }
   if (plan.afterMs !== undefined) {
     const failures = backoff === undefined ? 'failed pods' : formatCount(backoff.failures, 'failed pod')
     return { text: `creates the next pod of {} only after a back-off, because of ${failures}` }
   }
   const leaving = replacesOnlyFailed(job) && active.length < wantedCountOf(snapshot) ? terminating.at(-1) : undefined
   if (leaving !== undefined)
-    return { text: `replaces pod ${leaving.metadata.name} only once it has terminated (podReplacementPolicy)`, waitsFor: [leaving] }
+    return {
+      text: `replaces pod ${leaving.metadata.name} only once it has terminated (podReplacementPolicy)`,
+      waitsFor: [leaving]
+    }
   // The text names no pod, so that it stays the same while a healthy Job runs.
   const unready = active.findLast(pod => !isPodReady(pod))
-  return active.length === 0 ? undefined : { text: 'waits for the pods of {} to finish', waitsFor: unready && [unready] }
+  return active.length === 0
+    ? undefined
+    : { text: 'waits for the pods of {} to finish', waitsFor: unready && [unready] }
 }
 
 export const holdOfEndingJob = ({ terminating }: JobSnapshot): Hold | undefined =>

@@ -59,7 +59,8 @@ export const jobController: ControllerDefinition = {
   start: scope => new JobController(scope)
 }
 
-const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 } // Upstream's Job controller uses the same retry backoff.
+// Upstream's Job controller uses the same retry backoff.
+const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 }
 const managedByName = 'kubernetes.io/job-controller'
 
 /** The pod creations and deletions of one sync. They are counted here because the informer only sees them later. */
@@ -96,7 +97,8 @@ class JobController {
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector ?? {}), pod.metadata.labels),
       queue: this.#queue
     })
-    const jobOf = (pod: Pod): Job | undefined => this.#jobs.store.get(`${pod.metadata.namespace}/${controllerOf(pod)?.name}`)
+    const jobOf = (pod: Pod): Job | undefined =>
+      this.#jobs.store.get(`${pod.metadata.namespace}/${controllerOf(pod)?.name}`)
     this.#vacancies = new VacancyTracker(this.#jobs, this.#pods.informer, pod => needsSuccessor(pod, jobOf(pod)))
     scope.endHoldsOnDeletion(this.#jobs)
     const enqueueIfOrphan = (pod: Pod): void => {
@@ -120,7 +122,8 @@ class JobController {
   // Removing the finalizer from pods that no Job tracks ----------------------------------------------
 
   #enqueueOrphanPods(job: Job): void {
-    for (const pod of this.#pods.controlledBy(job)) if (hasTrackingFinalizer(pod)) this.#orphanQueue.add(objectKey(pod.metadata))
+    for (const pod of this.#pods.controlledBy(job))
+      if (hasTrackingFinalizer(pod)) this.#orphanQueue.add(objectKey(pod.metadata))
   }
 
   #isOrphan(pod: Pod): boolean {
@@ -159,7 +162,9 @@ class JobController {
     }
     const jobWithSelector = { ...cached, spec: { ...cached.spec, selector: cached.spec.selector ?? {} } }
     const plan = planAdoption(jobWithSelector, this.#pods.claimable(cached))
-    const pods = yield* applyAdoptionPlan(this.#scope, cached, resources.jobs, resources.pods, plan, [trackingFinalizer])
+    const pods = yield* applyAdoptionPlan(this.#scope, cached, resources.jobs, resources.pods, plan, [
+      trackingFinalizer
+    ])
     if (pods === undefined) return 'retry'
     const nowMs = this.#scope.ctx.clusterMs
     const startTime = cached.status?.startTime ?? (isSuspended(cached) ? undefined : formatTime(nowMs))
@@ -167,7 +172,10 @@ class JobController {
     return yield* this.#sync(cached, buildJobSnapshot(job, pods))
   }
 
-  /** `stored` is the Job as the API server has it. The Job in `snapshot` may also have a `startTime` that has not been written yet. */
+  /**
+   * `stored` is the Job as the API server has it. The Job in `snapshot` may also have a `startTime` that has not been
+   * written yet.
+   */
   *#sync(stored: Job, snapshot: JobSnapshot): Flow<ReconcileResult> {
     const { ctx } = this.#scope
     const { job, active } = snapshot
@@ -254,7 +262,10 @@ class JobController {
     const suspended = isSuspended(job)
     if ((suspendedCondition?.status === 'True') === suspended) return {}
     const [reason, message] = suspended ? ['JobSuspended', 'Job suspended'] : ['JobResumed', 'Job resumed']
-    const condition = { ...jobCondition('Suspended', reason, message, ctx.clusterMs), status: suspended ? 'True' : 'False' }
+    const condition = {
+      ...jobCondition('Suspended', reason, message, ctx.clusterMs),
+      status: suspended ? 'True' : 'False'
+    }
     const next = {
       conditions:
         suspendedCondition === undefined
@@ -287,9 +298,12 @@ class JobController {
     else this.#backoffRecords.set(key, backoff)
     const released = yield* this.#scope.all(tracking.podsToRelease.map(pod => this.#removeTrackingFinalizer(pod)))
     const tracked = new Set(snapshot.tracked)
-    for (const [index, pod] of tracking.podsToRelease.entries()) if (released[index] === true) tracked.delete(uidOf(pod))
+    for (const [index, pod] of tracking.podsToRelease.entries())
+      if (released[index] === true) tracked.delete(uidOf(pod))
     const counted = countReleasedPods(tracking.status, tracked)
-    const finished = tracking.isFull ? undefined : finishJob(counted, tracking.finishedCondition, this.#scope.ctx.clusterMs)
+    const finished = tracking.isFull
+      ? undefined
+      : finishJob(counted, tracking.finishedCondition, this.#scope.ctx.clusterMs)
     job = yield* this.#scope.because(finished === undefined ? {} : why, this.#updateStatus(job, finished ?? counted))
     if (job !== undefined && finished !== undefined && tracking.finishedCondition !== undefined)
       this.#recordFinishedEvents(job, tracking.finishedCondition)
@@ -298,8 +312,17 @@ class JobController {
 
   #recordSuspensionEvent({ status: oldStatus }: Job, job: Job): void {
     const suspendedCondition = findCondition(job.status?.conditions, 'Suspended')
-    if (suspendedCondition === undefined || suspendedCondition.status === findCondition(oldStatus?.conditions, 'Suspended')?.status) return
-    this.#recorder.event(job, 'Normal', suspendedCondition.status === 'True' ? 'Suspended' : 'Resumed', suspendedCondition.message ?? '')
+    if (
+      suspendedCondition === undefined ||
+      suspendedCondition.status === findCondition(oldStatus?.conditions, 'Suspended')?.status
+    )
+      return
+    this.#recorder.event(
+      job,
+      'Normal',
+      suspendedCondition.status === 'True' ? 'Suspended' : 'Resumed',
+      suspendedCondition.message ?? ''
+    )
   }
 
   #recordFinishedEvents(job: Job, { type, reason = '', message = '' }: Condition): void {
@@ -311,7 +334,10 @@ class JobController {
     this.#recorder.event(job, 'Normal', 'Completed', 'Job completed')
   }
 
-  /** Writes the status and returns the updated Job. Returns undefined if the write fails, typically because of a conflict. */
+  /**
+   * Writes the status and returns the updated Job. Returns undefined if the write fails, typically because of a
+   * conflict.
+   */
   *#updateStatus(job: Job, status: JobStatus): Flow<Job | undefined> {
     const next = withoutZeros(status)
     if (semanticEqual(next, job.status)) return job
@@ -320,7 +346,8 @@ class JobController {
   }
 }
 
-const isManagedByThisController = ({ spec }: Job): boolean => spec.managedBy === undefined || spec.managedBy === managedByName
+const isManagedByThisController = ({ spec }: Job): boolean =>
+  spec.managedBy === undefined || spec.managedBy === managedByName
 
 /** Omits zero counts, as upstream does. The counts for which absence means "unknown" are kept. */
 function withoutZeros(status: JobStatus): JobStatus {

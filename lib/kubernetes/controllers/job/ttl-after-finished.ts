@@ -1,10 +1,16 @@
-// The TTL-after-finished controller deletes a finished Job once its `ttlSecondsAfterFinished` has elapsed on the cluster's clock.
+// The TTL-after-finished controller deletes a finished Job once its `ttlSecondsAfterFinished` has elapsed on the
+// cluster's clock.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { lastChangeOf, resources } from '../../client/index.js'
 import type { Job } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 
 export const ttlAfterFinishedController: ControllerDefinition = {
   name: 'ttl-after-finished-controller',
@@ -33,7 +39,9 @@ class TtlAfterFinishedController {
     const preconditions = { uid: live.value.metadata.uid ?? '' }
     const deletion = client.delete(resources.jobs, cached.metadata, { propagationPolicy: 'Foreground', preconditions })
     const reason = `it had finished, and its ttlSecondsAfterFinished of ${live.value.spec.ttlSecondsAfterFinished} had passed`
-    return doneOrRetry(yield* this.#scope.because({ reason, causes: [lastChangeOf(live.value, 'Complete', 'Failed')] }, deletion))
+    return doneOrRetry(
+      yield* this.#scope.because({ reason, causes: [lastChangeOf(live.value, 'Complete', 'Failed')] }, deletion)
+    )
   }
 
   #deferUnlessExpired(job: Job): boolean {
@@ -50,7 +58,11 @@ class TtlAfterFinishedController {
  */
 export function jobExpiresAtMs(job: Job): number | undefined {
   const { ttlSecondsAfterFinished: seconds } = job.spec
-  const finished = job.status?.conditions?.find(({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True')
+  const finished = job.status?.conditions?.find(
+    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True'
+  )
   const finishedMs = parseTime(finished?.lastTransitionTime ?? '')
-  return seconds === undefined || finishedMs === undefined || isBeingDeleted(job) ? undefined : finishedMs + seconds * 1000
+  return seconds === undefined || finishedMs === undefined || isBeingDeleted(job)
+    ? undefined
+    : finishedMs + seconds * 1000
 }

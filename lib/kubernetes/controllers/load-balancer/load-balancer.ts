@@ -10,7 +10,12 @@ import { resources } from '../../client/index.js'
 import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
 import { addressIn } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { isManagedByApiServer } from '../endpoints/is-service-managed-by-apiserver.js'
 
 export const serviceController: ControllerDefinition = {
@@ -25,7 +30,9 @@ const lastHostNumber = 254
 
 /** Returns the Service's `loadBalancerIP` if it is available, and otherwise the lowest free address. */
 export function findFreeAddress(prefix: string, { spec }: Service, services: Iterable<Service>): string | undefined {
-  const taken = new Set([...services].flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip)))
+  const taken = new Set(
+    [...services].flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip))
+  )
   const free = Array.from({ length: lastHostNumber - firstHostNumber + 1 }, (_, index) =>
     addressIn(prefix, firstHostNumber + index)
   ).filter(ip => !taken.has(ip))
@@ -41,7 +48,11 @@ class ServiceController {
     this.#scope = scope
     this.#recorder = scope.recorder('service-controller')
     // A single worker ensures that no two Services get the same address.
-    this.#services = scope.reconcileEach({ resource: resources.services, workers: 1, reconcile: service => this.#reconcile(service) })
+    this.#services = scope.reconcileEach({
+      resource: resources.services,
+      workers: 1,
+      reconcile: service => this.#reconcile(service)
+    })
   }
 
   *#reconcile(service: Service): Flow<ReconcileResult> {
@@ -72,7 +83,10 @@ class ServiceController {
   *#updateStatus(service: Service, ingress: NonNullable<LoadBalancerStatus['ingress']>): Flow<ReconcileResult> {
     const loadBalancer = ingress.length === 0 ? {} : { ingress }
     return doneOrRetry(
-      yield* this.#scope.client.updateStatus(resources.services, { ...service, status: { ...service.status, loadBalancer } })
+      yield* this.#scope.client.updateStatus(resources.services, {
+        ...service,
+        status: { ...service.status, loadBalancer }
+      })
     )
   }
 }

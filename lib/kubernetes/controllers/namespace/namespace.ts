@@ -9,7 +9,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiResult, forEachPage, lastChangeOf, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { type DiscoveredResource, discover } from '../discovery.js'
 import { holdOfNamespace } from './namespace-hold.js'
 import { type NamespaceContentReport, namespaceConditions, type RemainingObjects } from './termination-conditions.js'
@@ -17,7 +22,10 @@ import { type NamespaceContentReport, namespaceConditions, type RemainingObjects
 export const namespaceController: ControllerDefinition = {
   name: 'namespace-controller',
   startTriggers: [
-    { resource: resources.namespaces, filter: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined }
+    {
+      resource: resources.namespaces,
+      filter: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined
+    }
   ],
   alsoStarts: [],
   start: scope => new NamespaceController(scope)
@@ -68,7 +76,10 @@ class NamespaceController {
       return 'done'
     }
     const causes = [lastChangeOf(namespace, 'terminating')]
-    const report = yield* this.#scope.because({ reason: `the namespace ${name} was being deleted`, causes }, this.#deleteAllContent(name))
+    const report = yield* this.#scope.because(
+      { reason: `the namespace ${name} was being deleted`, causes },
+      this.#deleteAllContent(name)
+    )
     this.#scope.holds.set(namespace, holdOfNamespace(report))
     const failures = [...report.discoveryFailures, ...report.deletionFailures]
     this.#scheduleRecheck(name, report.remaining, failures.length > 0)
@@ -100,7 +111,11 @@ class NamespaceController {
     const kinds = remaining.map(({ resource }) => resource)
     this.#pendingDeletions.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
     if (hasFailed || kinds.length === 0) return
-    this.#queue.addAfter(name, Math.min(pollDelayMaxMs, Math.max(pollDelayMinMs, (nowMs - sinceMs) * pollDelayFraction)), 'real')
+    this.#queue.addAfter(
+      name,
+      Math.min(pollDelayMaxMs, Math.max(pollDelayMinMs, (nowMs - sinceMs) * pollDelayFraction)),
+      'real'
+    )
   }
 
   *#deleteAllContent(namespace: string): Flow<NamespaceContentReport> {
@@ -108,11 +123,14 @@ class NamespaceController {
     if (recheck.remaining.length > 0) return { ...recheck, discoveryFailures: [] }
     const { resources: served, failures } = yield* discover(this.#scope.client)
     const discoveryFailures = failures.map(({ text }) => text)
-    const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
+    const deletable = served.filter(
+      ({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list')
+    )
     const isPods = ({ group, plural }: DiscoveredResource): boolean => group === '' && plural === 'pods'
     const podsReport = yield* this.#deleteKinds(namespace, deletable.filter(isPods))
     // A discovery failure does not stop the deletion here. It can hide other kinds, but never pods.
-    if (podsReport.remaining.length > 0 || podsReport.deletionFailures.length > 0) return { ...podsReport, discoveryFailures }
+    if (podsReport.remaining.length > 0 || podsReport.deletionFailures.length > 0)
+      return { ...podsReport, discoveryFailures }
     const othersReport = yield* this.#deleteKinds(
       namespace,
       deletable.filter(resource => !isPods(resource))
@@ -120,7 +138,10 @@ class NamespaceController {
     return { ...othersReport, discoveryFailures }
   }
 
-  *#deleteKinds(namespace: string, kinds: readonly DiscoveredResource[]): Flow<Omit<NamespaceContentReport, 'discoveryFailures'>> {
+  *#deleteKinds(
+    namespace: string,
+    kinds: readonly DiscoveredResource[]
+  ): Flow<Omit<NamespaceContentReport, 'discoveryFailures'>> {
     const results = yield* this.#scope.all(kinds.map(resource => this.#deleteKind(namespace, resource)))
     return {
       deletionFailures: results.filter(result => typeof result === 'string'),
@@ -132,11 +153,14 @@ class NamespaceController {
   *#deleteKind(namespace: string, resource: DiscoveredResource): Flow<RemainingObjects | string> {
     const { client } = this.#scope
     const before = yield* this.#listMetadata(namespace, resource)
-    if (!before.ok) return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
+    if (!before.ok)
+      return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
     if (before.value.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
     if (resource.verbs.includes('deletecollection')) {
-      const deleted = yield* forEachPage(page => client.deleteCollection(resource, { namespace, heads: true, ...page }, deletion))
+      const deleted = yield* forEachPage(page =>
+        client.deleteCollection(resource, { namespace, heads: true, ...page }, deletion)
+      )
       if (!deleted.ok) return deleted.error.message
     } else {
       for (const { metadata } of before.value) {
@@ -153,7 +177,8 @@ class NamespaceController {
     const objects: ApiObject[] = []
     const listed = yield* forEachPage(
       page => this.#scope.client.list(resource, { namespace, heads: true, ...page }),
-      items => objects.push(...items.map(({ metadata: { annotations: _, ...metadata }, ...head }) => ({ ...head, metadata })))
+      items =>
+        objects.push(...items.map(({ metadata: { annotations: _, ...metadata }, ...head }) => ({ ...head, metadata })))
     )
     return listed.ok ? ok(objects) : listed
   }

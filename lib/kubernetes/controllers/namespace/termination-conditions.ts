@@ -18,7 +18,11 @@ export interface NamespaceContentReport {
 const conditionTypes = ['discovery', 'parsing', 'deletion', 'content', 'finalizers'] as const
 
 const healthyConditions: Record<(typeof conditionTypes)[number], { type: string; reason: string; message: string }> = {
-  discovery: { type: 'NamespaceDeletionDiscoveryFailure', reason: 'ResourcesDiscovered', message: 'All resources successfully discovered' },
+  discovery: {
+    type: 'NamespaceDeletionDiscoveryFailure',
+    reason: 'ResourcesDiscovered',
+    message: 'All resources successfully discovered'
+  },
   parsing: {
     type: 'NamespaceDeletionGroupVersionParsingFailure',
     reason: 'ParsedGroupVersions',
@@ -45,7 +49,9 @@ export function namespaceConditions(
 ): readonly Condition[] {
   const problems = findProblems(withOverduePodsAsFailure(report, nowMs))
   let changed = false
-  const next: Condition[] = (old ?? []).filter(({ type }) => !conditionTypes.some(name => healthyConditions[name].type === type))
+  const next: Condition[] = (old ?? []).filter(
+    ({ type }) => !conditionTypes.some(name => healthyConditions[name].type === type)
+  )
   for (const name of conditionTypes) {
     const existing = findCondition(old, healthyConditions[name].type)
     const problem = problems[name]
@@ -66,13 +72,18 @@ export function namespaceConditions(
 function withOverduePodsAsFailure(report: NamespaceContentReport, nowMs: number): NamespaceContentReport {
   const isOverdue = ({ metadata }: ApiObject): boolean =>
     (metadata.finalizers ?? []).length === 0 && (parseTime(metadata.deletionTimestamp ?? '') ?? nowMs) < nowMs
-  const pods = report.remaining.find(({ resource }) => resource.group === '' && resource.plural === 'pods')?.objects ?? []
+  const pods =
+    report.remaining.find(({ resource }) => resource.group === '' && resource.plural === 'pods')?.objects ?? []
   if (pods.length === 0 || !pods.every(isOverdue)) return report
   const failure = `unexpected items still remain in namespace: ${pods[0]?.metadata.namespace} for gvr: /v1, Resource=pods`
   return { ...report, deletionFailures: [...report.deletionFailures, failure], remaining: [] }
 }
 
-function findProblems({ discoveryFailures, deletionFailures, remaining }: NamespaceContentReport): Partial<typeof healthyConditions> {
+function findProblems({
+  discoveryFailures,
+  deletionFailures,
+  remaining
+}: NamespaceContentReport): Partial<typeof healthyConditions> {
   const problems: Partial<typeof healthyConditions> = {}
   if (discoveryFailures.length > 0) {
     const message = `Discovery failed for some groups, ${discoveryFailures.length} failing: ${[...discoveryFailures].sort().join(', ')}`
@@ -84,7 +95,9 @@ function findProblems({ discoveryFailures, deletionFailures, remaining }: Namesp
   }
   const nonEmpty = remaining.filter(({ objects }) => objects.length > 0)
   if (nonEmpty.length > 0) {
-    const counts = nonEmpty.map(({ resource, objects }) => `${resource.plural}.${resource.group} has ${objects.length} resource instances`)
+    const counts = nonEmpty.map(
+      ({ resource, objects }) => `${resource.plural}.${resource.group} has ${objects.length} resource instances`
+    )
     problems.content = {
       ...healthyConditions.content,
       reason: 'SomeResourcesRemain',

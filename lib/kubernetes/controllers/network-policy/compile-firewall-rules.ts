@@ -3,7 +3,15 @@
 // The semantics are upstream's. A pod that any policy selects for a direction is isolated in that direction, except for
 // the traffic that one of those policies allows. Named ports are resolved against the destination pods.
 
-import type { AddressBlock, Firewall, FirewallRule, Isolation, PortSpan, SocketAddress, Transport } from '../../../io/sockets/index.js'
+import type {
+  AddressBlock,
+  Firewall,
+  FirewallRule,
+  Isolation,
+  PortSpan,
+  SocketAddress,
+  Transport
+} from '../../../io/sockets/index.js'
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod, Service } from '../../kinds/index.js'
 import { dnsSliceManager } from '../../names/index.js'
 import { matchesLabels, selectorOf } from '../../object/index.js'
@@ -18,34 +26,54 @@ export interface NetworkPolicyInputs {
   readonly slices: Iterable<EndpointSlice>
 }
 
-type PolicyRule = NonNullable<NetworkPolicy['spec']['ingress']>[number] & NonNullable<NetworkPolicy['spec']['egress']>[number]
+type PolicyRule = NonNullable<NetworkPolicy['spec']['ingress']>[number] &
+  NonNullable<NetworkPolicy['spec']['egress']>[number]
 type PolicyPort = NonNullable<PolicyRule['ports']>[number]
 type Peers = NonNullable<PolicyRule['from']>
 
-const transportOf = (protocol = 'TCP'): Transport | undefined => (protocol === 'TCP' || protocol === 'UDP' ? protocol : undefined)
+const transportOf = (protocol = 'TCP'): Transport | undefined =>
+  protocol === 'TCP' || protocol === 'UDP' ? protocol : undefined
 const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
 
 export function planNetworkPolicies(inputs: NetworkPolicyInputs): Firewall {
   // Host-network pods are excluded, because their traffic cannot be distinguished from their node's.
   const pods = inputs.pods.filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
-  const namespaceLabels = new Map([...inputs.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
+  const namespaceLabels = new Map(
+    [...inputs.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}])
+  )
   const slices = [...inputs.slices]
-  const nameServers = slices.filter(isClusterDnsSlice).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
+  const nameServers = slices
+    .filter(isClusterDnsSlice)
+    .flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
   const allowRules: FirewallRule[] = []
   const isolations: Record<string, { into?: number[]; out?: number[] }> = {}
   for (const { metadata, spec } of inputs.policies) {
     const selector = selectorOf(spec.podSelector)
-    const selected = pods.filter(pod => pod.metadata.namespace === metadata.namespace && matchesLabels(selector, pod.metadata.labels))
+    const selected = pods.filter(
+      pod => pod.metadata.namespace === metadata.namespace && matchesLabels(selector, pod.metadata.labels)
+    )
     const isolate = (direction: 'into' | 'out', rules: readonly PolicyRule[]): void => {
       for (const pod of selected) {
         const isolation = isolations[addressOf(pod)] ?? {}
         isolations[addressOf(pod)] = { ...isolation, [direction]: isolation[direction] ?? [] }
       }
       for (const rule of rules) {
-        const peers = resolvePeers(direction === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, namespaceLabels)
+        const peers = resolvePeers(
+          direction === 'into' ? rule.from : rule.to,
+          metadata.namespace ?? '',
+          pods,
+          namespaceLabels
+        )
         const dnsRules =
-          direction === 'out' && nameServers.length > 0 ? dnsRulesOf(rule, metadata.namespace ?? '', namespaceLabels, nameServers) : []
-        const peerRules = firewallRulesOf(rule.ports, peers, direction === 'into' ? selected : peers.pods, direction === 'into')
+          direction === 'out' && nameServers.length > 0
+            ? dnsRulesOf(rule, metadata.namespace ?? '', namespaceLabels, nameServers)
+            : []
+        const peerRules = firewallRulesOf(
+          rule.ports,
+          peers,
+          direction === 'into' ? selected : peers.pods,
+          direction === 'into'
+        )
         for (const { allowed, appliesTo } of [...peerRules, ...dnsRules]) {
           const ruleIndex = allowRules.push(allowed) - 1
           for (const pod of appliesTo ?? selected) isolations[addressOf(pod)]?.[direction]?.push(ruleIndex)
@@ -56,7 +84,11 @@ export function planNetworkPolicies(inputs: NetworkPolicyInputs): Firewall {
     if (types.includes('Ingress')) isolate('into', spec.ingress ?? [])
     if (types.includes('Egress')) isolate('out', spec.egress ?? [])
   }
-  return { gates: allowRules, pods: isolations satisfies Record<string, Isolation>, services: serviceBackendsOf({ ...inputs, slices }) }
+  return {
+    gates: allowRules,
+    pods: isolations satisfies Record<string, Isolation>,
+    services: serviceBackendsOf({ ...inputs, slices })
+  }
 }
 
 const dnsPort = 53
@@ -82,8 +114,12 @@ function dnsRulesOf(
   const isPortAllowed = ({ name, protocol }: (typeof dnsPorts)[number]): boolean =>
     ports.length === 0 ||
     ports.some(candidate => candidate.port === name && (candidate.protocol ?? 'TCP') === protocol) ||
-    ports.flatMap(spanOf).some(({ transport, first, last }) => transport === protocol && first <= dnsPort && dnsPort <= last)
-  const spans = dnsPorts.filter(isPortAllowed).map(({ protocol }) => ({ transport: protocol, first: dnsPort, last: dnsPort }))
+    ports
+      .flatMap(spanOf)
+      .some(({ transport, first, last }) => transport === protocol && first <= dnsPort && dnsPort <= last)
+  const spans = dnsPorts
+    .filter(isPortAllowed)
+    .map(({ protocol }) => ({ transport: protocol, first: dnsPort, last: dnsPort }))
   const selectsDns = resolvePeers(to, namespace, [coreDns], namespaceLabels).pods.length > 0
   return selectsDns && spans.length > 0 ? [{ allowed: { peers: nameServers, ports: spans } }] : []
 }
@@ -101,7 +137,9 @@ function resolvePeers(
   namespaceLabels: ReadonlyMap<string, Record<string, string>>
 ): PeerGroup {
   if (peers === undefined || peers.length === 0) return { isAll: true, pods, blocks: [] }
-  const blocks = peers.flatMap(({ ipBlock }) => (ipBlock?.cidr === undefined ? [] : [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }]))
+  const blocks = peers.flatMap(({ ipBlock }) =>
+    ipBlock?.cidr === undefined ? [] : [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }]
+  )
   const selectors = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .map(({ namespaceSelector, podSelector }) => ({
@@ -161,7 +199,9 @@ function spanOf({ port, endPort, protocol }: PolicyPort): PortSpan[] {
 const addressesOf = ({ spec, status }: Service): readonly string[] => [
   ...(spec.clusterIPs ?? [spec.clusterIP ?? '']),
   ...(spec.externalIPs ?? []),
-  ...(status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) => (ip === undefined || ipMode === 'Proxy' ? [] : [ip]))
+  ...(status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+    ip === undefined || ipMode === 'Proxy' ? [] : [ip]
+  )
 ]
 
 /**
@@ -175,7 +215,9 @@ function serviceBackendsOf({ services, slices, pods }: NetworkPolicyInputs): Rec
     byService.set(key, [...(byService.get(key) ?? []), slice])
   }
   // The firewall identifies pods by their primary IP address.
-  const primaryIpByIp = new Map(pods.flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
+  const primaryIpByIp = new Map(
+    pods.flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const))
+  )
   const backendsByAddress: Record<string, readonly SocketAddress[]> = {}
   for (const service of services) {
     const { metadata, spec } = service
@@ -183,7 +225,9 @@ function serviceBackendsOf({ services, slices, pods }: NetworkPolicyInputs): Rec
     const serviceSlices = byService.get(`${metadata.namespace}/${metadata.name}`) ?? []
     for (const { name = '', port, protocol = 'TCP' } of spec.ports ?? []) {
       const backends = serviceSlices.flatMap(({ endpoints, ports }) => {
-        const target = ports?.find(candidate => (candidate.name ?? '') === name && (candidate.protocol ?? 'TCP') === protocol)?.port
+        const target = ports?.find(
+          candidate => (candidate.name ?? '') === name && (candidate.protocol ?? 'TCP') === protocol
+        )?.port
         return target === undefined
           ? []
           : (endpoints ?? []).flatMap(({ addresses }) =>

@@ -27,7 +27,8 @@ export function observeHeartbeat(old: Heartbeat | undefined, node: Node, renewTi
   const ready = findCondition(node.status?.conditions, 'Ready')
   // The status Unknown is written by this controller, not by the node, so it must not count as a heartbeat.
   const reported = ready?.status === 'Unknown' ? '' : `${ready?.lastHeartbeatTime ?? ''}/${ready?.status ?? ''}`
-  const isRenewed = (last: Heartbeat): boolean => (last.acceptsEarlier ? renewTime !== last.renewTime : renewTime > last.renewTime)
+  const isRenewed = (last: Heartbeat): boolean =>
+    last.acceptsEarlier ? renewTime !== last.renewTime : renewTime > last.renewTime
   if (old === undefined || isRenewed(old)) return { reported, renewTime, seenMs: nowMs }
   if (reported === old.reported) return old
   // A change of the status also accepts the Lease's current time, so the node recovers from a clock that stepped back.
@@ -52,7 +53,13 @@ export function markConditionsUnknown(node: Node, nowMs: number): readonly Condi
     if (existing === undefined) {
       changed = true
       const times = { lastHeartbeatTime: node.metadata.creationTimestamp ?? now, lastTransitionTime: now }
-      next.push({ type, status: 'Unknown', reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.', ...times })
+      next.push({
+        type,
+        status: 'Unknown',
+        reason: 'NodeStatusNeverUpdated',
+        message: 'Kubelet never posted node status.',
+        ...times
+      })
     } else if (existing.status !== 'Unknown') {
       changed = true
       const message = 'Kubelet stopped posting node status.'
@@ -84,14 +91,16 @@ export function planNodeTaints(node: Node, shouldEvict: boolean | undefined, now
   const now = formatTime(nowMs)
   const desired: Taint[] = []
   for (const { type, status, key } of conditionTaints) {
-    if (findCondition(node.status?.conditions, type)?.status === status) desired.push({ key, effect: 'NoSchedule', timeAdded: now })
+    if (findCondition(node.status?.conditions, type)?.status === status)
+      desired.push({ key, effect: 'NoSchedule', timeAdded: now })
   }
   if (node.spec?.unschedulable === true) desired.push({ key: unschedulableTaint, effect: 'NoSchedule', timeAdded: now })
   const ready = findCondition(node.status?.conditions, 'Ready')?.status
   if (shouldEvict && ready === 'False') desired.push({ key: notReadyTaint, effect: 'NoExecute', timeAdded: now })
   if (shouldEvict && ready === 'Unknown') desired.push({ key: unreachableTaint, effect: 'NoExecute', timeAdded: now })
   const isManagedTaint = (taint: Taint): boolean =>
-    (taint.effect === 'NoSchedule' && noScheduleKeys.has(taint.key)) || (shouldEvict !== undefined && isEvictionTaint(taint))
+    (taint.effect === 'NoSchedule' && noScheduleKeys.has(taint.key)) ||
+    (shouldEvict !== undefined && isEvictionTaint(taint))
   const retained = old.filter(taint => !isManagedTaint(taint) || desired.some(other => isSameTaint(other, taint)))
   const added = desired.filter(taint => !old.some(other => isSameTaint(other, taint)))
   return added.length === 0 && retained.length === old.length ? old : [...retained, ...added]
@@ -115,7 +124,8 @@ export function computeZoneState(ready: number, notReady: number, unhealthyFract
 }
 
 /** Returns whether the node's health counts for the state of its zone. */
-export const countsInZone = ({ metadata }: Node): boolean => metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined
+export const countsInZone = ({ metadata }: Node): boolean =>
+  metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined
 
 /** As upstream, a deprecated label takes precedence. */
 export function zoneOf({ metadata: { labels = {} } }: Node): string {
@@ -132,7 +142,11 @@ export function evictionsPerSecond(
   state: ZoneState,
   allZonesDisrupted: boolean,
   nodes: number,
-  options: { readonly nodeEvictionPerSecond: number; readonly secondaryNodeEvictionPerSecond: number; readonly largeClusterNodes: number }
+  options: {
+    readonly nodeEvictionPerSecond: number
+    readonly secondaryNodeEvictionPerSecond: number
+    readonly largeClusterNodes: number
+  }
 ): number {
   if (allZonesDisrupted) return 0
   if (state !== 'PartialDisruption') return options.nodeEvictionPerSecond

@@ -19,7 +19,8 @@ const attemptsMax = 3 // Upstream also tries the patch three times.
 /** Returns the lowest pod CIDR that no node uses, or undefined if all are taken. */
 export function findFreePodCidr(nodes: Iterable<Node>, family: IpFamily, rangesMax = 256): string | undefined {
   const taken = new Set([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR))
-  for (let index = 0; index < rangesMax; index++) if (!taken.has(podCidrAt[family](index))) return podCidrAt[family](index)
+  for (let index = 0; index < rangesMax; index++)
+    if (!taken.has(podCidrAt[family](index))) return podCidrAt[family](index)
   return undefined
 }
 
@@ -41,7 +42,8 @@ export function startNodeIpam(scope: ControllerScope, nodes: Informer<Node>): vo
       // If the outcome of the patch is indeterminate, retry it here, before the same CIDR can be given to another node.
       for (let attempts = 1; ; attempts++) {
         const result = yield* scope.client.patch(resources.nodes, node.metadata, patch, { type: 'strategic' })
-        if (result.ok || result.error.definite || attempts === attemptsMax) return doneOrRetry(result, 'Invalid', 'Conflict')
+        if (result.ok || result.error.definite || attempts === attemptsMax)
+          return doneOrRetry(result, 'Invalid', 'Conflict')
       }
     }
   })

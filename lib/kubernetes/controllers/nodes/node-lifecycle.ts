@@ -3,7 +3,8 @@
 //
 // NoSchedule taints follow a node's conditions at once, and NoExecute taints only after a periodic health check. These
 // evict pods, so they are applied to a limited number of nodes per second in each zone. None are applied while every
-// zone is down, because the problem is then more likely the connection to the control plane (upstream's disruption modes).
+// zone is down, because the problem is then more likely the connection to the control plane (upstream's disruption
+// modes).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, lastChangeOf, resources } from '../../client/index.js'
@@ -68,9 +69,13 @@ class NodeLifecycleController {
   readonly #zones = new Map<string, ZoneRateLimiter>()
   readonly #registered = new Map<string, string>() // Maps node names to UIDs.
   readonly #lastStatuses = new Map<string, string>() // The status of each node's Ready condition at its last reconcile.
-  /** The status at the last health check, for nodes whose NoExecute taints may have to change. It holds until the status changes. */
+  /**
+   * The status at the last health check, for nodes whose NoExecute taints may have to change. It holds until the status
+   * changes.
+   */
   readonly #checkedStatuses = new Map<string, string>()
-  readonly #nodesWithPodsToMark = new Set<string>() // The unreachable nodes whose pods still have to be marked as not ready.
+  /** The unreachable nodes whose pods still have to be marked as not ready. */
+  readonly #nodesWithPodsToMark = new Set<string>()
   #allZonesDown = false
   #isCheckingHealth = false
   #nextCheckMs = 0
@@ -109,12 +114,19 @@ class NodeLifecycleController {
     for (;;) {
       this.#nextCheckMs = ctx.clusterMs + options.nodeMonitorPeriodMs
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
-      // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed heartbeats.
+      // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed
+      // heartbeats.
       const clockJumpMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
-      // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing out.
+      // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing
+      // out.
       if (ctx.clusterMs < lastMs)
         for (const [name, heartbeat] of this.#heartbeats)
-          this.#heartbeats.set(name, { ...heartbeat, renewTime: this.#renewTimeOf(name), acceptsEarlier: true, seenMs: ctx.clusterMs })
+          this.#heartbeats.set(name, {
+            ...heartbeat,
+            renewTime: this.#renewTimeOf(name),
+            acceptsEarlier: true,
+            seenMs: ctx.clusterMs
+          })
       lastMs = ctx.clusterMs
       if (clockJumpMs > 0)
         for (const [name, heartbeat] of this.#heartbeats)
@@ -124,12 +136,14 @@ class NodeLifecycleController {
       this.#recordRegistrationEvents()
       const responsive: Node[] = []
       const unresponsive: Node[] = []
-      for (const node of this.#nodes.store.values()) (this.#isHeartbeatOverdue(node) ? unresponsive : responsive).push(node)
+      for (const node of this.#nodes.store.values())
+        (this.#isHeartbeatOverdue(node) ? unresponsive : responsive).push(node)
       const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
       this.#updateZoneStates(nodes)
       this.#isCheckingHealth = false
       this.#checkedStatuses.clear()
-      // The cache is read again because a node may have changed during this check. It may not yet show this check's own writes.
+      // The cache is read again because a node may have changed during this check. It may not yet show this check's own
+      // writes.
       const overdue = new Set(unresponsive)
       for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
     }
@@ -231,11 +245,15 @@ class NodeLifecycleController {
     return result.ok ? result.value : node // A failed write is retried in the next health check.
   }
 
-  /** Returns whether the informer has the node's latest Lease. A lagging watch must not make a node appear unresponsive. */
+  /**
+   * Returns whether the informer has the node's latest Lease. A lagging watch must not make a node appear unresponsive.
+   */
   *#isLeaseCurrent({ metadata: { name } }: Node): Flow<boolean> {
     const cached = this.#leases.store.get(`${leaseNamespace}/${name}`)
     const live = yield* this.#scope.client.get(resources.leases, { namespace: leaseNamespace, name })
-    return live.ok ? live.value.metadata.resourceVersion === cached?.metadata.resourceVersion : live.error.reason === 'NotFound'
+    return live.ok
+      ? live.value.metadata.resourceVersion === cached?.metadata.resourceVersion
+      : live.error.reason === 'NotFound'
   }
 
   // Taints ------------------------------------------------------------------------------------------
@@ -246,7 +264,8 @@ class NodeLifecycleController {
     if (!isChecked) this.#awaitHealthCheck(node)
     const mayEvict = isChecked ? this.#acquireEvictionPermit(node) : undefined
     const taints = planNodeTaints(node, mayEvict, ctx.clusterMs)
-    if (mayEvict !== undefined || readyStatus(node) === 'True') this.#publishHold(node, mayEvict === false && hasReported(node))
+    if (mayEvict !== undefined || readyStatus(node) === 'True')
+      this.#publishHold(node, mayEvict === false && hasReported(node))
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
@@ -281,13 +300,15 @@ class NodeLifecycleController {
     if (readyStatus(node) === 'True' || zone?.isSuspended === true) return false
     if (!hasReported(node)) return false
     if (hasEvictionTaint(node)) return true
-    if (zone === undefined || this.#isCheckingHealth) return false // The node is queued again when the health check completes.
+    // The node is queued again when the health check completes.
+    if (zone === undefined || this.#isCheckingHealth) return false
     refill(zone, this.#scope.ctx.clusterMs)
     if (zone.perSecond > 0 && zone.tokens >= 1) {
       zone.tokens = 0
       return true
     }
-    if (zone.perSecond > 0) this.#queue.addAfter(node.metadata.name ?? '', ((1 - zone.tokens) / zone.perSecond) * 1000 + 1, 'cluster')
+    if (zone.perSecond > 0)
+      this.#queue.addAfter(node.metadata.name ?? '', ((1 - zone.tokens) / zone.perSecond) * 1000 + 1, 'cluster')
     return false
   }
 
@@ -303,10 +324,12 @@ class NodeLifecycleController {
     }
     const counted = [...counts.values()].filter(({ ready, failed }) => ready + failed.length > 0)
     const allDown = counted.length > 0 && counted.every(({ ready }) => ready === 0)
-    if (allDown !== this.#allZonesDown) ctx.log(allDown ? 'every zone is down: no evictions' : 'zones are back: evictions go on')
+    if (allDown !== this.#allZonesDown)
+      ctx.log(allDown ? 'every zone is down: no evictions' : 'zones are back: evictions go on')
     // The fault may have been the control plane's, so every node gets a whole grace period to show that it is alive.
     if (this.#allZonesDown && !allDown)
-      for (const [name, heartbeat] of this.#heartbeats) this.#heartbeats.set(name, { ...heartbeat, seenMs: ctx.clusterMs })
+      for (const [name, heartbeat] of this.#heartbeats)
+        this.#heartbeats.set(name, { ...heartbeat, seenMs: ctx.clusterMs })
     this.#allZonesDown = allDown
     for (const zone of this.#zones.keys()) if (!counts.has(zone)) this.#zones.delete(zone)
     for (const [name, { ready, failed }] of counts) {
@@ -335,7 +358,10 @@ class NodeLifecycleController {
 
   // Pods --------------------------------------------------------------------------------------------
 
-  /** Marks the node's pods as not ready, so that Services stop routing to them. An unreachable kubelet cannot do this itself. */
+  /**
+   * Marks the node's pods as not ready, so that Services stop routing to them. An unreachable kubelet cannot do this
+   * itself.
+   */
   *#markPodsNotReady(node: Node): Flow<boolean> {
     const { client, ctx } = this.#scope
     const { name = '' } = node.metadata
@@ -345,7 +371,10 @@ class NodeLifecycleController {
       if (!isPodReady(pod) || isPodTerminal(pod)) continue
       const condition = { type: 'Ready', status: 'False', lastTransitionTime: formatTime(ctx.clusterMs) }
       const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } }
-      const result = yield* client.patch(resources.pods, pod.metadata, patch, { type: 'strategic', subresource: 'status' })
+      const result = yield* client.patch(resources.pods, pod.metadata, patch, {
+        type: 'strategic',
+        subresource: 'status'
+      })
       if (!result.ok && result.error.reason !== 'NotFound') succeeded = false
       else this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
     }

@@ -12,13 +12,23 @@ export const taintEvictionAuthor = 'taint-eviction-controller'
 /** The number of other failed nodes that a reason refers to. */
 const failedNodesMax = 5
 
-export function attributeUnreachable({ metadata: { name } }: Node, lease: Lease | undefined, silentMs: number): Attribution {
+export function attributeUnreachable(
+  { metadata: { name } }: Node,
+  lease: Lease | undefined,
+  silentMs: number
+): Attribution {
   const seconds = Math.floor(silentMs / 1000)
   const address = `${name}/kubelet`
   if (lease === undefined)
-    return { reason: `it had sent no heartbeat for ${seconds} s`, causes: [{ type: 'silence', address, forMs: silentMs }] }
+    return {
+      reason: `it had sent no heartbeat for ${seconds} s`,
+      causes: [{ type: 'silence', address, forMs: silentMs }]
+    }
   const seen = { object: historyNameOf(lease), revision: Number(lease.metadata.resourceVersion) }
-  return { reason: `its Lease was ${seconds} s old`, causes: [{ type: 'silence', address, forMs: silentMs, lease: seen }] }
+  return {
+    reason: `its Lease was ${seconds} s old`,
+    causes: [{ type: 'silence', address, forMs: silentMs, lease: seen }]
+  }
 }
 
 const failuresOf = (nodes: readonly Node[]) => nodes.slice(0, failedNodesMax).map(node => lastChangeOf(node, 'Ready'))
@@ -44,7 +54,8 @@ export interface ZoneHealth {
 export function holdOfTaint({ failed, nodeCount, perSecond, isSuspended }: ZoneHealth): Hold {
   const causes = failuresOf(failed)
   const refusal = 'evicts no pods from {}, because'
-  if (isSuspended) return { text: `${refusal} no node is ready. It then suspects the control plane, and not the nodes`, causes }
+  if (isSuspended)
+    return { text: `${refusal} no node is ready. It then suspects the control plane, and not the nodes`, causes }
   if (perSecond === 0)
     return {
       text: `${refusal} ${failed.length} of ${nodeCount} nodes in its zone are not ready. So many failures stop all evictions in a small zone`,
@@ -54,7 +65,9 @@ export function holdOfTaint({ failed, nodeCount, perSecond, isSuspended }: ZoneH
 }
 
 export function attributeEviction(pod: Pod, node: Node, taints: readonly Taint[]): Attribution {
-  const untolerated = taints.find(taint => pod.spec.tolerations?.some(toleration => tolerates(toleration, taint)) !== true)
+  const untolerated = taints.find(
+    taint => pod.spec.tolerations?.some(toleration => tolerates(toleration, taint)) !== true
+  )
   const reason =
     untolerated === undefined
       ? `its toleration of ${tolerationTimeMs(pod, taints) / 1000} s had expired`

@@ -9,7 +9,10 @@ import { type ControllerScope, doneOrRetry } from '../controller-framework.js'
 export const ttlAnnotation = 'node.alpha.kubernetes.io/ttl'
 
 interface TtlTier {
-  /** The previous tier applies again below this node count. The tiers overlap so that the TTL does not flap at a boundary. */
+  /**
+   * The previous tier applies again below this node count. The tiers overlap so that the TTL does not flap at a
+   * boundary.
+   */
   readonly nodesMin: number
   readonly nodesMax: number
   readonly seconds: number

@@ -1,4 +1,5 @@
-// Deletes pods that do not tolerate their node's NoExecute taints, or whose `tolerationSeconds` have elapsed on the cluster's clock.
+// Deletes pods that do not tolerate their node's NoExecute taints, or whose `tolerationSeconds` have elapsed on the
+// cluster's clock.
 //
 // Like upstream's, this controller reacts to changes instead of reconciling by level. It considers a pod only when the
 // pod appears, or when its tolerations or its node's NoExecute taints change. So an eviction that fails is not repeated
@@ -31,7 +32,8 @@ export class TaintEvictionController {
   readonly #pods: Informer<Pod>
   readonly #nodes: Informer<Node>
   readonly #queue: WorkQueue
-  readonly #changedPods = new Set<string>() // The keys that are queued because of a change, and not only by their timer.
+  /** The keys that are queued because of a change, and not only by their timer. */
+  readonly #changedPods = new Set<string>()
   readonly #pendingEvictions = new Map<string, PendingEviction>()
 
   /** `pods` is indexed by `node`. */
@@ -45,7 +47,8 @@ export class TaintEvictionController {
       this.#changedPods.add(objectKey(pod.metadata))
       this.#queue.add(objectKey(pod.metadata))
     }
-    // Skip pods on untainted nodes, which is nearly all of them. When a node is tainted, the node handler queues its pods.
+    // Skip pods on untainted nodes, which is nearly all of them. When a node is tainted, the node handler queues its
+    // pods.
     const isAffected = (pod: Pod): boolean =>
       noExecuteTaintsOf(nodes.store.get(pod.spec.nodeName ?? '')).length > 0 ||
       (this.#pendingEvictions.size > 0 && this.#pendingEvictions.has(objectKey(pod.metadata)))
@@ -79,7 +82,8 @@ export class TaintEvictionController {
     this.#scope.holds.set({ apiVersion: 'v1', kind: 'Pod', metadata: pending.metadata }, undefined)
     this.#scope.ctx.attribution = pending.why
     this.#recordEvent(pending, `Marking for deletion Pod ${key}`)
-    for (let attempts = 1; !(yield* this.#evict(pending)) && attempts < attemptsMax; attempts++) yield* sleep('real', retryMs)
+    for (let attempts = 1; !(yield* this.#evict(pending)) && attempts < attemptsMax; attempts++)
+      yield* sleep('real', retryMs)
     return 'done'
   }
 
@@ -95,7 +99,8 @@ export class TaintEvictionController {
     this.#scope.holds.set(pod, isBeingDeleted(pod) ? undefined : holdOfEviction(node, taints, atMs))
     if (atMs === scheduledMs) return
     this.#cancel(key)
-    if (atMs !== undefined) this.#pendingEvictions.set(key, { metadata: pod.metadata, atMs, why: attributeEviction(pod, node, taints) })
+    if (atMs !== undefined)
+      this.#pendingEvictions.set(key, { metadata: pod.metadata, atMs, why: attributeEviction(pod, node, taints) })
   }
 
   #cancel(key: string): void {
@@ -117,9 +122,16 @@ export class TaintEvictionController {
     if (!found.ok) return found.error.reason === 'NotFound'
     const pod = found.value
     if (pod.metadata.uid !== metadata.uid) return true
-    const marked = yield* markDisruptionTarget(this.#scope, pod, 'DeletionByTaintManager', 'Taint manager: deleting due to NoExecute taint')
+    const marked = yield* markDisruptionTarget(
+      this.#scope,
+      pod,
+      'DeletionByTaintManager',
+      'Taint manager: deleting due to NoExecute taint'
+    )
     if (!marked) return false
-    const result = yield* client.delete(resources.pods, pod.metadata, { preconditions: { uid: pod.metadata.uid ?? '' } })
+    const result = yield* client.delete(resources.pods, pod.metadata, {
+      preconditions: { uid: pod.metadata.uid ?? '' }
+    })
     return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict'
   }
 }

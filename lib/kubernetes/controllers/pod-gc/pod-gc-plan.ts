@@ -12,7 +12,10 @@ export interface PodToCollect {
 
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
-/** Returns whether the node is not ready and has the out-of-service taint, which declares that it will not recover by itself. */
+/**
+ * Returns whether the node is not ready and has the out-of-service taint, which declares that it will not recover by
+ * itself.
+ */
 const isOutOfService = (node: Node | undefined): boolean =>
   node?.spec?.taints?.some(({ key }) => key === outOfServiceTaint) === true && readyStatus(node) !== 'True'
 
@@ -34,8 +37,10 @@ export function planPodGc(
   const toCollect: PodToCollect[] = []
   const terminated = pods.filter(pod => isPodTerminal(pod) && !isBeingDeleted(pod))
   const surplus = terminatedMax > 0 ? terminated.length - terminatedMax : 0
-  const byEvictedThenOldest = (a: Pod, b: Pod): number => Number(isEvicted(b)) - Number(isEvicted(a)) || byCreation(a, b)
-  if (surplus > 0) for (const pod of terminated.sort(byEvictedThenOldest).slice(0, surplus)) toCollect.push({ pod, why: 'terminated' })
+  const byEvictedThenOldest = (a: Pod, b: Pod): number =>
+    Number(isEvicted(b)) - Number(isEvicted(a)) || byCreation(a, b)
+  if (surplus > 0)
+    for (const pod of terminated.sort(byEvictedThenOldest).slice(0, surplus)) toCollect.push({ pod, why: 'terminated' })
   for (const pod of pods) {
     const node = pod.spec.nodeName ?? ''
     if (node === '') {

@@ -11,7 +11,10 @@ export function explainCollection({ pod, why }: PodToCollect, node: Node | undef
   const deletion = lastChangeOf(pod, 'terminating')
   switch (why) {
     case 'terminated':
-      return { reason: `it had ended, and the cluster keeps at most ${terminatedMax} such pods`, causes: [lastChangeOf(pod, 'phase')] }
+      return {
+        reason: `it had ended, and the cluster keeps at most ${terminatedMax} such pods`,
+        causes: [lastChangeOf(pod, 'phase')]
+      }
     case 'orphaned':
       return { reason: `its node ${name} no longer existed`, causes: [deletionOf(objectOf(resources.nodes, { name }))] }
     case 'unscheduled':

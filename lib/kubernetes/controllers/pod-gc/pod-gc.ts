@@ -50,10 +50,16 @@ class PodGcController {
     this.#scope.addPeriodic(this.#queue, sweepKey, options.podGcPeriodMs, 'cluster')
     yield* this.#verifyNodes()
     const isGone = (name: string): boolean => this.#missingNodes.get(name)?.gone === true
-    const toCollect = planPodGc([...this.#pods.store.values()], options.terminatedPodsMax, isGone, name => this.#nodes.store.get(name))
+    const toCollect = planPodGc([...this.#pods.store.values()], options.terminatedPodsMax, isGone, name =>
+      this.#nodes.store.get(name)
+    )
     const results: boolean[] = []
     for (const candidate of toCollect) {
-      const why = explainCollection(candidate, this.#nodes.store.get(candidate.pod.spec.nodeName ?? ''), options.terminatedPodsMax)
+      const why = explainCollection(
+        candidate,
+        this.#nodes.store.get(candidate.pod.spec.nodeName ?? ''),
+        options.terminatedPodsMax
+      )
       results.push(yield* this.#scope.because(why, this.#forceDelete(candidate)))
     }
     return results.every(isDeleted => isDeleted) ? 'done' : 'retry'
@@ -89,7 +95,9 @@ class PodGcController {
     if (!isPodTerminal(pod)) {
       const isMarked =
         why === 'orphaned'
-          ? yield* markDisruptionTarget(this.#scope, pod, 'DeletionByPodGC', 'PodGC: node no longer exists', { phase: 'Failed' })
+          ? yield* markDisruptionTarget(this.#scope, pod, 'DeletionByPodGC', 'PodGC: node no longer exists', {
+              phase: 'Failed'
+            })
           : yield* markPodFailed(this.#scope, pod)
       if (!isMarked) return false
     }

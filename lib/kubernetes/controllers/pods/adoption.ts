@@ -4,7 +4,14 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { lastChangeOf, type Resource } from '../../client/index.js'
-import { type ApiObject, controllerOf, isBeingDeleted, type LabelSelector, matchesLabels, selectorOf } from '../../object/index.js'
+import {
+  type ApiObject,
+  controllerOf,
+  isBeingDeleted,
+  type LabelSelector,
+  matchesLabels,
+  selectorOf
+} from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
 import { nameInSentence, type Why } from '../reasons.js'
 
@@ -14,7 +21,10 @@ export interface AdoptionPlan<T> {
   readonly release: readonly T[]
 }
 
-/** All `objects` must be in the owner's namespace. `isMember` is an additional test that an object must pass besides the selector. */
+/**
+ * All `objects` must be in the owner's namespace. `isMember` is an additional test that an object must pass besides the
+ * selector.
+ */
 export function planAdoption<T extends ApiObject>(
   owner: ApiObject & { readonly spec: { readonly selector: LabelSelector } },
   objects: Iterable<T>,
@@ -61,7 +71,10 @@ export function* applyAdoptionPlan<T extends ApiObject>(
     const added = finalizers.length === 0 ? {} : { finalizers }
     const patch = { metadata: { uid: object.metadata.uid, ownerReferences: [reference], ...added } }
     const reason = 'it had no controller and its labels matched'
-    const result = yield* scope.because({ reason }, scope.client.patch(resource, object.metadata, patch, { type: 'strategic' }))
+    const result = yield* scope.because(
+      { reason },
+      scope.client.patch(resource, object.metadata, patch, { type: 'strategic' })
+    )
     if (result.ok) owned.push(result.value)
     else if (result.error.reason !== 'NotFound') return undefined
   }
@@ -70,7 +83,10 @@ export function* applyAdoptionPlan<T extends ApiObject>(
     const removed = finalizers.length === 0 ? {} : { '$deleteFromPrimitiveList/finalizers': finalizers }
     const patch = { metadata: { uid: object.metadata.uid, ownerReferences, ...removed } }
     const why = explainRelease(owner, object)
-    const result = yield* scope.because(why, scope.client.patch(resource, object.metadata, patch, { type: 'strategic' }))
+    const result = yield* scope.because(
+      why,
+      scope.client.patch(resource, object.metadata, patch, { type: 'strategic' })
+    )
     // There is nothing to release if the object is gone (NotFound) or was recreated with a different UID (422 Invalid).
     if (!result.ok && result.error.reason !== 'NotFound' && result.error.reason !== 'Invalid') return undefined
   }
@@ -80,5 +96,7 @@ export function* applyAdoptionPlan<T extends ApiObject>(
 function explainRelease(owner: ApiObject, object: ApiObject): Why {
   const reason = `its labels did not match the selector of ${nameInSentence(owner)}`
   // Only a ReplicationController's selector can change. For other kinds, the object must have changed.
-  return owner.kind === 'ReplicationController' ? { reason } : { reason, causes: [lastChangeOf(object, 'labels', 'owner')] }
+  return owner.kind === 'ReplicationController'
+    ? { reason }
+    : { reason, causes: [lastChangeOf(object, 'labels', 'owner')] }
 }

@@ -29,7 +29,11 @@ import { templateHash } from './template-hash.js'
 import { isMarkedEquivalent, markIfLegacyEquivalent } from './template-upgrade-compatibility.js'
 
 export interface RevisionOwner extends ApiObject {
-  readonly spec: { readonly selector: LabelSelector; readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number }
+  readonly spec: {
+    readonly selector: LabelSelector
+    readonly template: PodTemplateSpec
+    readonly revisionHistoryLimit?: number
+  }
   readonly status?: { readonly collisionCount?: number; readonly observedGeneration?: number }
 }
 
@@ -39,7 +43,8 @@ export interface CurrentRevision {
 }
 
 const collisionsMax = 10
-const namePrefixLengthMax = 223 // Limits the length of the owner's name within a revision name. Upstream has the same limit.
+// Limits the length of the owner's name within a revision name. Upstream has the same limit.
+const namePrefixLengthMax = 223
 
 export class RevisionHistory<T extends RevisionOwner> {
   readonly informer: Informer<ControllerRevision>
@@ -52,7 +57,10 @@ export class RevisionHistory<T extends RevisionOwner> {
     this.#scope = scope
     this.#resource = resource
     this.#hashLabel = hashLabel
-    this.informer = scope.informer({ resource: resources.controllerRevisions, indexers: { namespace: indexers.namespace } })
+    this.informer = scope.informer({
+      resource: resources.controllerRevisions,
+      indexers: { namespace: indexers.namespace }
+    })
   }
 
   /**
@@ -65,7 +73,8 @@ export class RevisionHistory<T extends RevisionOwner> {
       // Also queue owners that only select the revision. A recreated workload may use its predecessor's revision until
       // the garbage collector deletes it.
       for (const { metadata, spec } of owners.store.byIndex('namespace', namespace)) {
-        if (controllerOf(revision)?.uid === metadata.uid || matchesLabels(selectorOf(spec.selector), labels)) queue.add(objectKey(metadata))
+        if (controllerOf(revision)?.uid === metadata.uid || matchesLabels(selectorOf(spec.selector), labels))
+          queue.add(objectKey(metadata))
       }
     }
     this.informer.addHandler({
@@ -100,11 +109,14 @@ export class RevisionHistory<T extends RevisionOwner> {
     const { matching, number } = planRevision(owner.spec.template, revisions)
     // Write nothing for a terminating owner. Its revisions may already be orphaned, so that a new workload of the same
     // name can adopt them along with the pods.
-    if (isBeingDeleted(owner)) return { revision: matching ?? this.#buildRevision(owner, number, collisionCount), collisionCount }
+    if (isBeingDeleted(owner))
+      return { revision: matching ?? this.#buildRevision(owner, number, collisionCount), collisionCount }
     if (matching?.revision === number) return { revision: matching, collisionCount }
     const latest = revisions.at(-1)
     const changed =
-      matching === undefined ? latest && markIfLegacyEquivalent(latest, templateOf(latest), owner) : { ...matching, revision: number }
+      matching === undefined
+        ? latest && markIfLegacyEquivalent(latest, templateOf(latest), owner)
+        : { ...matching, revision: number }
     if (changed === undefined) return yield* this.#create(owner, number, collisionCount)
     const updated = yield* this.#scope.client.update(resources.controllerRevisions, changed)
     return updated.ok ? { revision: updated.value, collisionCount } : undefined
@@ -113,7 +125,10 @@ export class RevisionHistory<T extends RevisionOwner> {
   *remove(owner: T, revisions: readonly ControllerRevision[]): Flow<boolean> {
     const reason = `no pod used it, and ${nameInSentence(owner)} had a revisionHistoryLimit of ${owner.spec.revisionHistoryLimit}`
     for (const { metadata } of revisions) {
-      const result = yield* this.#scope.because({ reason }, this.#scope.client.delete(resources.controllerRevisions, metadata))
+      const result = yield* this.#scope.because(
+        { reason },
+        this.#scope.client.delete(resources.controllerRevisions, metadata)
+      )
       if (!result.ok && result.error.reason !== 'NotFound') return false
     }
     return true
@@ -152,7 +167,9 @@ export class RevisionHistory<T extends RevisionOwner> {
         ownerReferences: [controllerReference(owner)]
       },
       // The keys are sorted because clients compare this data byte by byte with Go's JSON encoding of the template.
-      data: withSortedKeys({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
+      data: withSortedKeys({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<
+        ControllerRevision['data']
+      >,
       revision
     }
   }
@@ -168,7 +185,10 @@ export function planRevision(
 ): { readonly matching: ControllerRevision | undefined; readonly number: number } {
   const matching = revisions.findLast(candidate => isRevisionOf(candidate, template))
   const latest = revisions.at(-1)
-  return { matching, number: matching !== undefined && matching === latest ? matching.revision : (latest?.revision ?? 0) + 1 }
+  return {
+    matching,
+    number: matching !== undefined && matching === latest ? matching.revision : (latest?.revision ?? 0) + 1
+  }
 }
 
 /**
@@ -184,10 +204,12 @@ export function surplusRevisions(
 }
 
 export const isRevisionOf = (revision: ControllerRevision, template: PodTemplateSpec): boolean =>
-  templatesEqual(templateOf(revision), template, 'serialized') || isMarkedEquivalent(revision, templateOf(revision), template)
+  templatesEqual(templateOf(revision), template, 'serialized') ||
+  isMarkedEquivalent(revision, templateOf(revision), template)
 
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
   // The data can have any shape, because any client can create a revision that a workload selects.
-  const { $patch: _, ...template } = (data as { spec?: { template?: { $patch?: string } } } | undefined)?.spec?.template ?? {}
+  const { $patch: _, ...template } =
+    (data as { spec?: { template?: { $patch?: string } } } | undefined)?.spec?.template ?? {}
   return template as PodTemplateSpec
 }

@@ -27,11 +27,18 @@ export function* markDisruptionTarget(
 }
 
 /** Sets the phase to Failed, for a pod that has no kubelet to report a terminal phase. */
-export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<boolean> => patchStatus(scope, pod, { phase: 'Failed' })
+export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<boolean> =>
+  patchStatus(scope, pod, { phase: 'Failed' })
 
 function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<boolean> {
   const { uid, generation } = pod.metadata
-  const patch = { metadata: { uid }, status: status.phase === undefined ? status : { ...status, observedGeneration: generation } }
-  const result = yield* scope.client.patch(resources.pods, pod.metadata, patch, { type: 'strategic', subresource: 'status' })
+  const patch = {
+    metadata: { uid },
+    status: status.phase === undefined ? status : { ...status, observedGeneration: generation }
+  }
+  const result = yield* scope.client.patch(resources.pods, pod.metadata, patch, {
+    type: 'strategic',
+    subresource: 'status'
+  })
   return result.ok || result.error.reason === 'NotFound'
 }

@@ -15,7 +15,8 @@ export interface OwnedPodsOptions<T extends ApiObject> {
   readonly queue: WorkQueue
 }
 
-const orphansByNamespace = (pod: Pod): readonly string[] => (controllerOf(pod) === undefined ? indexers.namespace(pod) : [])
+const orphansByNamespace = (pod: Pod): readonly string[] =>
+  controllerOf(pod) === undefined ? indexers.namespace(pod) : []
 
 export class OwnedPods<T extends ApiObject> {
   readonly informer: Informer<Pod>
@@ -62,6 +63,7 @@ export class OwnedPods<T extends ApiObject> {
     const controller = controllerOf(pod)
     if (controller?.kind === kind) queue.add(`${namespace}/${controller.name}`)
     if (controller !== undefined) return
-    for (const owner of owners.store.byIndex('namespace', namespace)) if (selects(owner, pod)) queue.add(objectKey(owner.metadata))
+    for (const owner of owners.store.byIndex('namespace', namespace))
+      if (selects(owner, pod)) queue.add(objectKey(owner.metadata))
   }
 }

@@ -47,11 +47,18 @@ export class PodControl {
    * Creates `count` pods, calling `buildPod` to build each one. The API server generates the names, so mutating
    * admission sees the pods without a name.
    */
-  *create(owner: ApiObject, count: number, buildPod: (index: number) => NewPod, explain: (index: number) => Why): Flow<PodControlResult> {
+  *create(
+    owner: ApiObject,
+    count: number,
+    buildPod: (index: number) => NewPod,
+    explain: (index: number) => Why
+  ): Flow<PodControlResult> {
     let started = 0
     for (const size of slowStartBatchSizes(count)) {
       const offset = started
-      const flows = Array.from({ length: size }, (_, index) => this.#createOne(owner, buildPod(offset + index), explain(offset + index)))
+      const flows = Array.from({ length: size }, (_, index) =>
+        this.#createOne(owner, buildPod(offset + index), explain(offset + index))
+      )
       started += size
       const errors = (yield* this.#scope.all(flows)).filter(error => error !== undefined)
       if (errors[0] === undefined) continue
@@ -85,7 +92,8 @@ export class PodControl {
     const { error } = result
     // The pod may have been created despite the error. As in upstream, there can then briefly be one pod too many.
     if (!error.definite) ctx.log('creation in doubt', { owner: objectKey(owner.metadata) })
-    if (!isNamespaceTerminating(error)) this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${error.message}`)
+    if (!isNamespaceTerminating(error))
+      this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${error.message}`)
     return error
   }
 

@@ -10,7 +10,10 @@ import { isPodActive } from './pod-status-predicates.js'
 /** The pod must be terminating or terminal. A pod that is both has usually ended because of its deletion. */
 export const endOf = (pod: Pod): Cause => lastChangeOf(pod, isBeingDeleted(pod) ? 'terminating' : 'phase')
 
-/** Returns the causes of a replacement that had to wait until this pod was gone. `pod` is the last version that was seen. */
+/**
+ * Returns the causes of a replacement that had to wait until this pod was gone. `pod` is the last version that was
+ * seen.
+ */
 export const removalOf = (pod: Pod): Cause[] => (isPodActive(pod) ? [deletionOf(pod)] : [endOf(pod), deletionOf(pod)])
 
 /** Explains why a workload whose pods must keep running deletes a terminal pod. */

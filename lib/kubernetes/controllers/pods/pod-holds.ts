@@ -8,12 +8,17 @@ import type { PodControlFailure } from './pod-control.js'
 import { isPodReady, isPodTerminal } from './pod-status-predicates.js'
 
 export const holdOfFailure = ({ reason, message }: PodControlFailure): Hold => ({
-  text: reason === 'FailedCreate' ? `cannot create pods for {}: ${withoutRejectedName(message)}` : `cannot go on with {}: ${message}`
+  text:
+    reason === 'FailedCreate'
+      ? `cannot create pods for {}: ${withoutRejectedName(message)}`
+      : `cannot go on with {}: ${message}`
 })
 
 /** Says what has to happen to a pod that is not available, as in `pod web-0 is ready`. */
 export function describeAwaitedPod(pod: Pod, minReadySeconds = 0): string {
   const { name } = pod.metadata
   if (isBeingDeleted(pod) || isPodTerminal(pod)) return `pod ${name} is gone`
-  return isPodReady(pod) ? `pod ${name} has been ready for ${minReadySeconds} s (minReadySeconds)` : `pod ${name} is ready`
+  return isPodReady(pod)
+    ? `pod ${name} has been ready for ${minReadySeconds} s (minReadySeconds)`
+    : `pod ${name} is ready`
 }

@@ -65,7 +65,9 @@ export function rankedDeletionOrder(rankOf: (pod: Pod) => number, nowMs: number)
       const readyOrder = newerFirst(readySinceMs(a), readySinceMs(b), nowMs)
       if (readyOrder !== undefined) return readyOrder !== 0 ? readyOrder : compareText(a.metadata.uid, b.metadata.uid)
     }
-    return byRestarts(a, b) || newerFirst(createdMs(a), createdMs(b), nowMs) || compareText(a.metadata.uid, b.metadata.uid)
+    return (
+      byRestarts(a, b) || newerFirst(createdMs(a), createdMs(b), nowMs) || compareText(a.metadata.uid, b.metadata.uid)
+    )
   }
 }
 
@@ -101,9 +103,11 @@ function deletionCostOf(pod: Pod): number {
   return /^(0|-?[1-9]\d*)$/.test(text) ? Number(text) : 0
 }
 
-const readySinceMs = (pod: Pod): number => parseTime(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '') ?? 0
+const readySinceMs = (pod: Pod): number =>
+  parseTime(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '') ?? 0
 
-const mostRestarts = (statuses: readonly ContainerStatus[] = []): number => Math.max(0, ...statuses.map(({ restartCount }) => restartCount))
+const mostRestarts = (statuses: readonly ContainerStatus[] = []): number =>
+  Math.max(0, ...statuses.map(({ restartCount }) => restartCount))
 
 /**
  * Compares two times by the order of magnitude of their age, and returns 0 if that is the same. Returns undefined for

@@ -105,7 +105,8 @@ export class VacancyTracker<T extends ApiObject> {
   of({ metadata }: ApiObject, wantedBefore: number): Vacancies {
     const vacancies = this.#byOwner.get(metadata.uid) ?? new Vacancies(wantedBefore)
     // The workload may have been deleted during its sync.
-    if (this.#owners.store.get(objectKey(metadata))?.metadata.uid === metadata.uid) this.#byOwner.set(metadata.uid, vacancies)
+    if (this.#owners.store.get(objectKey(metadata))?.metadata.uid === metadata.uid)
+      this.#byOwner.set(metadata.uid, vacancies)
     return vacancies
   }
 }

@@ -15,7 +15,8 @@ const encoder = new TextEncoder()
 /** Hashes the template. After two templates collide, a higher `collisionCount` produces a different hash. */
 export function templateHash(template: PodTemplateSpec, collisionCount: number | undefined): string {
   let hash = 0x811c9dc5
-  const text = JSON.stringify(withSortedKeys(template)) + (collisionCount === undefined ? '' : `\u0000${collisionCount}`)
+  const text =
+    JSON.stringify(withSortedKeys(template)) + (collisionCount === undefined ? '' : `\u0000${collisionCount}`)
   for (const byte of encoder.encode(text)) hash = Math.imul(hash ^ byte, 0x01000193)
   return safeEncode(String(hash >>> 0))
 }

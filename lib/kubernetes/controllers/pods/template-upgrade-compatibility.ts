@@ -23,15 +23,24 @@ const isLegacyEqual = (a: PodTemplateSpec, b: PodTemplateSpec): boolean =>
  * structs are included.
  */
 const fingerprintOf = (template: PodTemplateSpec): string =>
-  templateHash(JSON.parse(JSON.stringify(template, (_, value) => (value === '' || value === 0 ? undefined : value))), undefined)
+  templateHash(
+    JSON.parse(JSON.stringify(template, (_, value) => (value === '' || value === 0 ? undefined : value))),
+    undefined
+  )
 
 /**
  * Returns whether a ReplicaSet or ControllerRevision is annotated as equivalent to `template`. `revisionTemplate` is
  * the template that it contains.
  */
-export function isMarkedEquivalent({ metadata }: ApiObject, revisionTemplate: PodTemplateSpec, template: PodTemplateSpec): boolean {
+export function isMarkedEquivalent(
+  { metadata }: ApiObject,
+  revisionTemplate: PodTemplateSpec,
+  template: PodTemplateSpec
+): boolean {
   const fingerprint = metadata.annotations?.[equivalentTemplateAnnotation]
-  return fingerprint !== undefined && fingerprint === fingerprintOf(template) && isLegacyEqual(revisionTemplate, template)
+  return (
+    fingerprint !== undefined && fingerprint === fingerprintOf(template) && isLegacyEqual(revisionTemplate, template)
+  )
 }
 
 /**

@@ -8,17 +8,25 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ClusterRole, PolicyRule } from '../../kinds/index.js'
 import { type ApiObject, matchesLabels, selectorOf, semanticEqual } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 
 export const clusterRoleAggregationController: ControllerDefinition = {
   name: 'clusterrole-aggregation-controller',
-  startTriggers: [{ resource: resources.clusterRoles, filter: (role, deleted, updated) => deleted || updated || !isDefaultRole(role) }],
+  startTriggers: [
+    { resource: resources.clusterRoles, filter: (role, deleted, updated) => deleted || updated || !isDefaultRole(role) }
+  ],
   alsoStarts: [],
   startsOnFailover: true,
   start: scope => new ClusterRoleAggregation(scope)
 }
 
-const isDefaultRole = ({ metadata }: ApiObject): boolean => metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
+const isDefaultRole = ({ metadata }: ApiObject): boolean =>
+  metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
 
 class ClusterRoleAggregation {
   readonly #scope: ControllerScope
@@ -33,7 +41,11 @@ class ClusterRoleAggregation {
       for (const { metadata, aggregationRule } of this.#roles.store.values())
         if (aggregationRule !== undefined) queue.add(metadata.name ?? '')
     }
-    this.#roles.addHandler({ add: enqueueAggregatedRoles, update: enqueueAggregatedRoles, delete: enqueueAggregatedRoles })
+    this.#roles.addHandler({
+      add: enqueueAggregatedRoles,
+      update: enqueueAggregatedRoles,
+      delete: enqueueAggregatedRoles
+    })
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
@@ -42,7 +54,9 @@ class ClusterRoleAggregation {
     const rules = aggregatedRules(role, this.#roles.store.values())
     if (semanticEqual(rules, role.rules ?? [])) return 'done'
     const patch = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules }
-    return doneOrRetry(yield* this.#scope.client.patch(resources.clusterRoles, { name }, patch, { type: 'apply', force: true }))
+    return doneOrRetry(
+      yield* this.#scope.client.patch(resources.clusterRoles, { name }, patch, { type: 'apply', force: true })
+    )
   }
 }
 
@@ -68,5 +82,10 @@ export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all:
 }
 
 /** Returns a key that is equal for identical rules. */
-const ruleKey = ({ apiGroups = [], nonResourceURLs = [], resourceNames = [], resources: names = [], verbs = [] }: PolicyRule): string =>
-  JSON.stringify([apiGroups, nonResourceURLs, resourceNames, names, verbs])
+const ruleKey = ({
+  apiGroups = [],
+  nonResourceURLs = [],
+  resourceNames = [],
+  resources: names = [],
+  verbs = []
+}: PolicyRule): string => JSON.stringify([apiGroups, nonResourceURLs, resourceNames, names, verbs])

@@ -51,12 +51,15 @@ export class PodCounter {
 
   /** Returns whether the ReplicaSet must release one of its pods or adopt one of the orphans. */
   hasPodsToAdoptOrRelease(orphans: readonly Pod[]): boolean {
-    return this.#unselected > 0 || orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
+    return (
+      this.#unselected > 0 ||
+      orphans.some(pod => isPodActive(pod) && matchesLabels(this.#selector, pod.metadata.labels))
+    )
   }
 
   /**
-   * Returns a pod that is not ready. It picks the one that changed last, and stays with it until it is ready, so that the
-   * result seldom changes while many pods start.
+   * Returns a pod that is not ready. It picks the one that changed last, and stays with it until it is ready, so that
+   * the result seldom changes while many pods start.
    */
   findUnreadyPod(): Pod | undefined {
     if (!this.#unready.has(this.#awaitedName)) this.#awaitedName = [...this.#unready].at(-1)
@@ -87,7 +90,13 @@ export class PodCounter {
       if (atMs <= nowMs) availableReplicas += count
       else nextAvailableMs = Math.min(nextAvailableMs ?? atMs, atMs)
     }
-    return { replicas: this.size, fullyLabeledReplicas: this.#fullyLabeled, readyReplicas: this.#ready, availableReplicas, nextAvailableMs }
+    return {
+      replicas: this.size,
+      fullyLabeledReplicas: this.#fullyLabeled,
+      readyReplicas: this.#ready,
+      availableReplicas,
+      nextAvailableMs
+    }
   }
 
   #adjustCounts(pod: Pod, sign: 1 | -1): void {

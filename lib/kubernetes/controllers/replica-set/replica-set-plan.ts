@@ -16,7 +16,12 @@ export const podsToCreate = ({ spec }: ReplicaSet, active: number): number =>
  * Selects the pods to delete. `related` holds the pods of all ReplicaSets with the same owner. Pods on nodes with more
  * active related pods are preferred for deletion.
  */
-export function podsToRemove(replicaSet: ReplicaSet, active: readonly Pod[], related: readonly Pod[], nowMs: number): readonly Pod[] {
+export function podsToRemove(
+  replicaSet: ReplicaSet,
+  active: readonly Pod[],
+  related: readonly Pod[],
+  nowMs: number
+): readonly Pod[] {
   const surplus = active.length - (replicaSet.spec.replicas ?? 1)
   if (surplus <= 0) return []
   if (surplus >= active.length) return active.slice(0, burstReplicas)
@@ -65,7 +70,11 @@ export const selectsPod = (replicaSet: ReplicaSet, pod: Pod): boolean =>
   matchesLabels(selectorOf(replicaSet.spec.selector), pod.metadata.labels)
 
 // The ReplicaFailure condition is removed, not set to False, when the failure ends.
-function failureConditions(old: readonly Condition[], failure: PodControlFailure | undefined, now: string): readonly Condition[] {
+function failureConditions(
+  old: readonly Condition[],
+  failure: PodControlFailure | undefined,
+  now: string
+): readonly Condition[] {
   if (failure === undefined) return removeCondition(old, 'ReplicaFailure')
   if (old.some(({ type }) => type === 'ReplicaFailure')) return old
   return [...old, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: now, ...failure }]

@@ -19,7 +19,12 @@ export const lastSyncedSize = ({ metadata, spec, status }: ReplicaSet): number =
   status?.observedGeneration === metadata.generation ? (spec.replicas ?? 1) : (status?.replicas ?? 0)
 
 /** `adopted` are the pods that this sync has adopted. */
-export function explainSurplus(replicaSet: ReplicaSet, active: number, isScaledDown: boolean, adopted: readonly Pod[]): Why {
+export function explainSurplus(
+  replicaSet: ReplicaSet,
+  active: number,
+  isScaledDown: boolean,
+  adopted: readonly Pod[]
+): Why {
   const reason = describeSize(replicaSet, active)
   const causes = adopted.slice(0, adoptionCausesMax).map(pod => lastChangeOf(pod, 'owner'))
   if (isScaledDown) causes.push(lastChangeOf(replicaSet, 'replicas'))
@@ -34,7 +39,10 @@ export function holdOfReplicaSet(
 ): Hold | undefined {
   if (isBeingDeleted(replicaSet)) return undefined
   if (failure !== undefined) return holdOfFailure(failure)
-  if (unreadyPod !== undefined) return { text: `waits until pod ${unreadyPod.metadata.name} is ready`, waitsFor: [unreadyPod] }
+  if (unreadyPod !== undefined)
+    return { text: `waits until pod ${unreadyPod.metadata.name} is ready`, waitsFor: [unreadyPod] }
   if (counts.nextAvailableMs === undefined) return undefined
-  return { text: `waits until the pods of {} have been ready for ${replicaSet.spec.minReadySeconds} s (minReadySeconds)` }
+  return {
+    text: `waits until the pods of {} have been ready for ${replicaSet.spec.minReadySeconds} s (minReadySeconds)`
+  }
 }

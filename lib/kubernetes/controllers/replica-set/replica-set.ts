@@ -5,7 +5,14 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, lastChangeOf, type Resource, resources } from '../../client/index.js'
 import type { Pod, ReplicaSet, ReplicationController } from '../../kinds/index.js'
-import { type ApiObject, controllerOf, formatTime, isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
+import {
+  type ApiObject,
+  controllerOf,
+  formatTime,
+  isBeingDeleted,
+  objectKey,
+  semanticEqual
+} from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
@@ -62,7 +69,10 @@ class ReplicasController<T extends ApiObject> {
     const { component, resource, toReplicaSet } = adapter
     this.#podControl = new PodControl(scope, scope.recorder(component))
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
-    this.#owners = scope.informer<T>({ resource, indexers: { namespace: indexers.namespace, controller: indexers.controller } })
+    this.#owners = scope.informer<T>({
+      resource,
+      indexers: { namespace: indexers.namespace, controller: indexers.controller }
+    })
     this.#pods = new OwnedPods<T>(scope, {
       kind: resource.kind,
       owners: this.#owners,
@@ -72,7 +82,8 @@ class ReplicasController<T extends ApiObject> {
     this.#vacancies = new VacancyTracker(this.#owners, this.#pods.informer)
     scope.endHoldsOnDeletion(this.#owners)
     const enqueue = ({ metadata }: T): void => this.#queue.add(objectKey(metadata))
-    const dropCounter = ({ metadata }: T): void => void this.#podCounters.delete(counterKey(metadata.namespace, metadata.uid))
+    const dropCounter = ({ metadata }: T): void =>
+      void this.#podCounters.delete(counterKey(metadata.namespace, metadata.uid))
     this.#owners.addHandler({ add: enqueue, update: (_, owner) => enqueue(owner), delete: dropCounter })
     const counterOf = (pod: Pod) => this.#podCounters.get(counterKey(pod.metadata.namespace, controllerOf(pod)?.uid))
     this.#pods.informer.addHandler({
@@ -90,7 +101,10 @@ class ReplicasController<T extends ApiObject> {
     if (owner === undefined) return 'done'
     const replicaSet = this.#adapter.toReplicaSet(owner)
     const counter = this.#getPodCounter(replicaSet)
-    if (counter.size > (replicaSet.spec.replicas ?? 1) || counter.hasPodsToAdoptOrRelease(this.#pods.orphansInNamespaceOf(replicaSet)))
+    if (
+      counter.size > (replicaSet.spec.replicas ?? 1) ||
+      counter.hasPodsToAdoptOrRelease(this.#pods.orphansInNamespaceOf(replicaSet))
+    )
       return yield* this.#fullSync(replicaSet)
     // As in upstream, pods created by this sync are counted by the next one.
     const counts = counter.counts(this.#scope.ctx.clusterMs)
@@ -105,10 +119,16 @@ class ReplicasController<T extends ApiObject> {
     // The informer has not seen the release of these pods yet.
     for (const pod of plan.release) this.#vacanciesOf(replicaSet).add(lastChangeOf(pod, 'labels'))
     const adopted = owned.slice(plan.keep.length)
-    const failure = (yield* this.#createPods(replicaSet, owned.length)) ?? (yield* this.#deletePods(replicaSet, owned, adopted))
-    // Count the latest cached version of each pod. A pod that was just deleted stops counting once the informer shows the deletion.
+    const failure =
+      (yield* this.#createPods(replicaSet, owned.length)) ?? (yield* this.#deletePods(replicaSet, owned, adopted))
+    // Count the latest cached version of each pod. A pod that was just deleted stops counting once the informer shows
+    // the deletion.
     const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod)
-    return yield* this.#finishSync(replicaSet, new PodCounter(replicaSet, pods).counts(this.#scope.ctx.clusterMs), failure)
+    return yield* this.#finishSync(
+      replicaSet,
+      new PodCounter(replicaSet, pods).counts(this.#scope.ctx.clusterMs),
+      failure
+    )
   }
 
   #getPodCounter(replicaSet: ReplicaSet): PodCounter {
@@ -137,7 +157,11 @@ class ReplicasController<T extends ApiObject> {
     return (yield* this.#podControl.create(replicaSet, count, buildPod, explain)).failure
   }
 
-  *#deletePods(replicaSet: ReplicaSet, active: readonly Pod[], adopted: readonly Pod[]): Flow<PodControlFailure | undefined> {
+  *#deletePods(
+    replicaSet: ReplicaSet,
+    active: readonly Pod[],
+    adopted: readonly Pod[]
+  ): Flow<PodControlFailure | undefined> {
     if (isBeingDeleted(replicaSet)) return undefined
     const surplus = podsToRemove(replicaSet, active, this.#relatedPods(replicaSet), this.#scope.ctx.clusterMs)
     if (surplus.length === 0) return undefined
@@ -145,10 +169,15 @@ class ReplicasController<T extends ApiObject> {
     return (yield* this.#podControl.remove(replicaSet, surplus, () => why)).failure
   }
 
-  *#finishSync(replicaSet: ReplicaSet, counts: PodCounts, failure: PodControlFailure | undefined): Flow<ReconcileResult> {
+  *#finishSync(
+    replicaSet: ReplicaSet,
+    counts: PodCounts,
+    failure: PodControlFailure | undefined
+  ): Flow<ReconcileResult> {
     const counter = this.#podCounters.get(counterKey(replicaSet.metadata.namespace, replicaSet.metadata.uid))
     // Without a counter, the ReplicaSet was deleted during this sync.
-    if (counter !== undefined) this.#scope.holds.set(replicaSet, holdOfReplicaSet(replicaSet, counts, failure, counter.findUnreadyPod()))
+    if (counter !== undefined)
+      this.#scope.holds.set(replicaSet, holdOfReplicaSet(replicaSet, counts, failure, counter.findUnreadyPod()))
     return (yield* this.#updateStatus(replicaSet, counts, failure)) && failure === undefined ? 'done' : 'retry'
   }
 
@@ -164,8 +193,16 @@ class ReplicasController<T extends ApiObject> {
     const { status: oldStatus } = this.#adapter.toReplicaSet(owner)
     const nowMs = ctx.clusterMs
     if (counts.nextAvailableMs !== undefined) this.#queue.addAwaited(key, Math.max(0, counts.nextAvailableMs - nowMs))
-    const status = replicaSetStatus({ ...replicaSet, ...(oldStatus && { status: oldStatus }) }, counts, failure, formatTime(nowMs))
-    if (this.#adapter.resource.kind === 'ReplicaSet' && this.#scope.gates.has('DeploymentReplicaSetTerminatingReplicas'))
+    const status = replicaSetStatus(
+      { ...replicaSet, ...(oldStatus && { status: oldStatus }) },
+      counts,
+      failure,
+      formatTime(nowMs)
+    )
+    if (
+      this.#adapter.resource.kind === 'ReplicaSet' &&
+      this.#scope.gates.has('DeploymentReplicaSetTerminatingReplicas')
+    )
       status.terminatingReplicas = this.#getPodCounter(replicaSet).terminating
     if (semanticEqual(oldStatus, status)) return true
     const result = yield* client.updateStatus<T>(this.#adapter.resource, { ...owner, status }, { responseFields: [] })

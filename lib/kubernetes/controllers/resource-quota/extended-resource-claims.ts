@@ -25,20 +25,29 @@ export class ExtendedResourceClaims {
     return this.#scope.gates.has('DRAExtendedResource') && Object.keys(spec.hard ?? {}).some(isExtendedLimit)
   }
 
-  /** Returns the usage of each claim, or an error message. `pods` holds the pods of the quota's namespace, keyed by name. */
+  /**
+   * Returns the usage of each claim, or an error message. `pods` holds the pods of the quota's namespace, keyed by
+   * name.
+   */
   *usages(quota: ResourceQuota, pods: ReadonlyMap<string | undefined, ApiObject>): Flow<Usage[] | string> {
     if (!this.#isWatching) {
       this.#isWatching = true
       const onChange = this.#recountAffectedQuotas
-      this.#scope.optionalInformer({ resource: resources.resourceClaims, metadataOnly: true }).addHandler({ delete: onChange })
-      this.#scope.optionalInformer({ resource: resources.deviceClasses }).addHandler({ add: onChange, update: onChange, delete: onChange })
+      this.#scope
+        .optionalInformer({ resource: resources.resourceClaims, metadataOnly: true })
+        .addHandler({ delete: onChange })
+      this.#scope
+        .optionalInformer({ resource: resources.deviceClasses })
+        .addHandler({ add: onChange, update: onChange, delete: onChange })
     }
     const classes = yield* this.#list(resources.deviceClasses)
     if (typeof classes === 'string') return classes
     const claims = yield* this.#list(resources.resourceClaims, quota.metadata.namespace)
     if (typeof claims === 'string') return claims
     const context = { classes, pod: (name: string) => pods.get(name), claims: () => claims }
-    return claims.filter(claim => matchesQuotaScopes(quota, resources.resourceClaims, claim)).map(claim => extendedUsageOf(claim, context))
+    return claims
+      .filter(claim => matchesQuotaScopes(quota, resources.resourceClaims, claim))
+      .map(claim => extendedUsageOf(claim, context))
   }
 
   /** Lists from the API server, because an informer may not have all the objects that admission has already counted. */

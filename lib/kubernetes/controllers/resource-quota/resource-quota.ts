@@ -9,8 +9,20 @@ import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import { forEachPage, groupResource, type Lister, type Resource, resources } from '../../client/index.js'
 import type { Pod, ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
-import { isCountedOnly, isStuckTerminating, kindForQuotaResource, matchesQuotaScopes, type Usage, usageAt } from '../../usage/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  isCountedOnly,
+  isStuckTerminating,
+  kindForQuotaResource,
+  matchesQuotaScopes,
+  type Usage,
+  usageAt
+} from '../../usage/index.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
 import { ExtendedResourceClaims } from './extended-resource-claims.js'
 
@@ -59,7 +71,9 @@ class ResourceQuotaController {
     this.#recountAfterStuckPods(quotas.store, enqueue)
   }
 
-  /** Admission cannot release a pod that is stuck terminating, because it does not know whether a recount already has. */
+  /**
+   * Admission cannot release a pod that is stuck terminating, because it does not know whether a recount already has.
+   */
   #recountAfterStuckPods(quotas: Lister<ResourceQuota>, enqueue: (quota: ResourceQuota) => void): void {
     const recount = ({ metadata }: Pod): void => {
       for (const quota of quotas.values()) if (quota.metadata.namespace === metadata.namespace) enqueue(quota)
@@ -75,7 +89,9 @@ class ResourceQuotaController {
     const onPodDeleted = (pod: Pod): void => {
       if (forced.delete(pod.metadata.uid) || isStuck(pod)) recount(pod)
     }
-    this.#scope.optionalInformer({ resource: resources.pods }).addHandler({ update: onPodUpdated, delete: onPodDeleted })
+    this.#scope
+      .optionalInformer({ resource: resources.pods })
+      .addHandler({ update: onPodUpdated, delete: onPodDeleted })
   }
 
   /**
@@ -96,7 +112,8 @@ class ResourceQuotaController {
     if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
       const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
       if (!written.ok) return doneOrRetry(written)
-      // Count again. Objects created after the count but before the limits took effect were not counted by admission either.
+      // Count again. Objects created after the count but before the limits took effect were not counted by admission
+      // either.
       this.#queue.add(key)
     }
     return errors.length === 0 ? 'done' : { blockedBy: `cannot count quota ${key}: ${errors[0]}` }
@@ -105,13 +122,16 @@ class ResourceQuotaController {
   /** Computes the usage for each limit. A limit on a kind that is not served gets no entry. */
   *#count(quota: ResourceQuota): Flow<UsageCount> {
     const limitNames = Object.keys(quota.spec.hard ?? {})
-    const discovery = yield* discover(this.#scope.client, group => limitNames.some(name => kindForQuotaResource(name).group === group))
+    const discovery = yield* discover(this.#scope.client, group =>
+      limitNames.some(name => kindForQuotaResource(name).group === group)
+    )
     const kinds = discovery.resources.filter(
       kind => kind.namespaced && kind.verbs.includes('list') && limitNames.some(name => appliesToKind(name, kind))
     )
     const counts = yield* this.#scope.all(kinds.map(kind => this.#countKind(quota, kind)))
     const unknown = limitNames.filter(
-      name => isGroupIncomplete(discovery, kindForQuotaResource(name).group) && !kinds.some(kind => appliesToKind(name, kind))
+      name =>
+        isGroupIncomplete(discovery, kindForQuotaResource(name).group) && !kinds.some(kind => appliesToKind(name, kind))
     )
     return {
       used: Object.assign(previousUsage(quota, unknown), ...counts.map(({ used }) => used)),
@@ -130,7 +150,8 @@ class ResourceQuotaController {
     const addUsage = (usage: Usage): void => {
       for (const name of limitNames) {
         const amount = usage.get(name)
-        if (amount !== undefined) setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
+        if (amount !== undefined)
+          setOwn(used, name, formatQuantity(addQuantities(quantity(getOwn(used, name) ?? '0'), amount)))
       }
     }
     const countsClasses = this.#scope.gates.has('DRAImplicitResourceQuota')
@@ -138,12 +159,17 @@ class ResourceQuotaController {
     const pods = new Map<string | undefined, ApiObject>()
     const countObjects = (objects: readonly ApiObject[]): void => {
       for (const object of objects) {
-        if (matchesQuotaScopes(quota, kind, object)) addUsage(usageAt(this.#scope.ctx.clusterMs, kind, object, countsClasses))
+        if (matchesQuotaScopes(quota, kind, object))
+          addUsage(usageAt(this.#scope.ctx.clusterMs, kind, object, countsClasses))
         if (countsClaims) pods.set(object.metadata.name, object)
       }
     }
-    const listed = yield* forEachPage(page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }), countObjects)
-    if (!listed.ok) return { used: previousUsage(quota, limitNames), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
+    const listed = yield* forEachPage(
+      page => this.#scope.client.list<ApiObject>(kind, { ...selection, ...page }),
+      countObjects
+    )
+    if (!listed.ok)
+      return { used: previousUsage(quota, limitNames), faults: [`${groupResource(kind)}: ${listed.error.message}`] }
     const claimUsages = countsClaims ? yield* this.#claims.usages(quota, pods) : []
     if (typeof claimUsages === 'string') return { used: previousUsage(quota, limitNames), faults: [claimUsages] }
     claimUsages.forEach(addUsage)

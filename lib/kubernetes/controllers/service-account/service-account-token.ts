@@ -7,7 +7,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resourcePath, resources } from '../../client/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { type ApiObject, isBeingDeleted, objectKey } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 
 const nameAnnotation = 'kubernetes.io/service-account.name'
 const uidAnnotation = 'kubernetes.io/service-account.uid'
@@ -17,7 +22,10 @@ const expirationSecondsMax = 2 ** 32
 export const serviceAccountTokenController: ControllerDefinition = {
   name: 'serviceaccount-token-controller',
   startTriggers: [
-    { resource: resources.secrets, filter: ({ metadata }, deleted) => !deleted && metadata.annotations?.[nameAnnotation] !== undefined }
+    {
+      resource: resources.secrets,
+      filter: ({ metadata }, deleted) => !deleted && metadata.annotations?.[nameAnnotation] !== undefined
+    }
   ],
   alsoStarts: [],
   start: scope => new ServiceAccountTokenController(scope)
@@ -57,8 +65,12 @@ class ServiceAccountTokenController {
       return doneOrRetry(yield* this.#scope.because({ reason }, deletion), 'Conflict')
     }
     const { data = {} } = secret
-    const desiredData = { ...(options.rootCaPem !== '' && { 'ca.crt': btoa(options.rootCaPem) }), namespace: btoa(namespace) }
-    const isPopulated = data.token !== undefined && Object.entries(desiredData).every(([name, value]) => data[name] === value)
+    const desiredData = {
+      ...(options.rootCaPem !== '' && { 'ca.crt': btoa(options.rootCaPem) }),
+      namespace: btoa(namespace)
+    }
+    const isPopulated =
+      data.token !== undefined && Object.entries(desiredData).every(([name, value]) => data[name] === value)
     if (isPopulated && annotatedUid !== undefined) return 'done'
     const token = data.token ?? (yield* this.#requestToken(secret))
     if (token === undefined) return 'retry'
@@ -90,7 +102,11 @@ class ServiceAccountTokenController {
       kind: 'TokenRequest',
       spec: { expirationSeconds: expirationSecondsMax, boundObjectRef }
     }
-    const path = resourcePath(resources.serviceAccounts, { namespace, name: annotations[nameAnnotation] ?? '' }, 'token')
+    const path = resourcePath(
+      resources.serviceAccounts,
+      { namespace, name: annotations[nameAnnotation] ?? '' },
+      'token'
+    )
     const response = yield* this.#scope.client.call<{ status?: { token?: string } }>('POST', path, body)
     const token = response.ok ? response.value.status?.token : undefined
     return token === undefined ? undefined : btoa(token)

@@ -31,14 +31,24 @@ class ServiceAccountController {
     const enqueueNamespace = ({ metadata }: { readonly metadata: { readonly namespace?: string } }): void =>
       queue.add(metadata.namespace ?? '')
     this.#namespaces = scope.informer({ resource: resources.namespaces })
-    this.#accounts = scope.informer({ resource: resources.serviceAccounts, fieldSelector: 'metadata.name=default', metadataOnly: true })
-    this.#rootCaConfigMaps = scope.informer({ resource: resources.configMaps, fieldSelector: `metadata.name=${rootCaConfigMapName}` })
+    this.#accounts = scope.informer({
+      resource: resources.serviceAccounts,
+      fieldSelector: 'metadata.name=default',
+      metadataOnly: true
+    })
+    this.#rootCaConfigMaps = scope.informer({
+      resource: resources.configMaps,
+      fieldSelector: `metadata.name=${rootCaConfigMapName}`
+    })
     this.#namespaces.addHandler({
       add: ({ metadata }) => queue.add(metadata.name ?? ''),
       update: (_, { metadata }) => queue.add(metadata.name ?? '')
     })
     this.#accounts.addHandler({ delete: enqueueNamespace })
-    this.#rootCaConfigMaps.addHandler({ update: (_, configMap) => enqueueNamespace(configMap), delete: enqueueNamespace })
+    this.#rootCaConfigMaps.addHandler({
+      update: (_, configMap) => enqueueNamespace(configMap),
+      delete: enqueueNamespace
+    })
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
@@ -51,7 +61,9 @@ class ServiceAccountController {
 
   *#ensureDefaultAccount(namespace: string): Flow<boolean> {
     if (this.#accounts.store.get(`${namespace}/default`) !== undefined) return true
-    return needsNoRetry(yield* this.#scope.client.create(resources.serviceAccounts, { metadata: { namespace, name: 'default' } }))
+    return needsNoRetry(
+      yield* this.#scope.client.create(resources.serviceAccounts, { metadata: { namespace, name: 'default' } })
+    )
   }
 
   *#publishRootCa(name: string): Flow<boolean> {
@@ -75,10 +87,14 @@ class ServiceAccountController {
   }
 }
 
-const rootCaAnnotations = { [descriptionAnnotation]: 'Contains a CA bundle that can be used to verify the kube-apiserver of this cluster.' }
+const rootCaAnnotations = {
+  [descriptionAnnotation]: 'Contains a CA bundle that can be used to verify the kube-apiserver of this cluster.'
+}
 
 const isNamespaceActive = (namespace: Namespace | undefined): boolean =>
-  namespace !== undefined && namespace.status?.phase !== 'Terminating' && namespace.metadata.deletionTimestamp === undefined
+  namespace !== undefined &&
+  namespace.status?.phase !== 'Terminating' &&
+  namespace.metadata.deletionTimestamp === undefined
 
 const needsNoRetry = (result: ApiResult<unknown>): boolean =>
   result.ok || result.error.reason === 'AlreadyExists' || isNamespaceTerminating(result.error)

@@ -8,8 +8,20 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ServiceCIDR } from '../../kinds/index.js'
 import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
-import { type ApiObject, type Condition, findCondition, formatTime, isBeingDeleted, parseTime } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ApiObject,
+  type Condition,
+  findCondition,
+  formatTime,
+  isBeingDeleted,
+  parseTime
+} from '../../object/index.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { canDeleteServiceCidr } from './can-delete-service-cidr.js'
 
 export const serviceCidrController: ControllerDefinition = {
@@ -38,7 +50,8 @@ class ServiceCidrController {
     this.#ranges = scope.reconcileEach({ resource: resources.serviceCIDRs, reconcile: range => this.#reconcile(range) })
     this.#addresses = scope.informer({ resource: resources.ipAddresses })
     const enqueueTerminating = (): void => {
-      for (const range of this.#ranges.store.values()) if (isBeingDeleted(range)) this.#ranges.requeue(range.metadata.name ?? '')
+      for (const range of this.#ranges.store.values())
+        if (isBeingDeleted(range)) this.#ranges.requeue(range.metadata.name ?? '')
     }
     this.#addresses.addHandler({ delete: enqueueTerminating })
     this.#ranges.informer.addHandler({ add: enqueueTerminating, delete: enqueueTerminating })
@@ -50,8 +63,12 @@ class ServiceCidrController {
     const hasFinalizer = finalizers.includes(serviceRangeFinalizer)
     if (deletionTimestamp === undefined) {
       const patch = { metadata: { finalizers: [serviceRangeFinalizer] } }
-      const patched = hasFinalizer ? undefined : yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' })
-      return patched === undefined || patched.ok ? yield* this.#setCondition(range, serviceRangeReady) : doneOrRetry(patched)
+      const patched = hasFinalizer
+        ? undefined
+        : yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'strategic' })
+      return patched === undefined || patched.ok
+        ? yield* this.#setCondition(range, serviceRangeReady)
+        : doneOrRetry(patched)
     }
     if (!hasFinalizer) return 'done'
     if (!canDeleteServiceCidr(range, this.#ranges.store.values(), this.#addresses.store.values()))
@@ -68,12 +85,27 @@ class ServiceCidrController {
   *#setCondition({ metadata, status }: ServiceCIDR, condition: Condition): Flow<ReconcileResult> {
     const existing = findCondition(status?.conditions, condition.type)
     const { client, ctx } = this.#scope
-    if (existing?.status === condition.status && existing.reason === condition.reason && existing.message === condition.message)
+    if (
+      existing?.status === condition.status &&
+      existing.reason === condition.reason &&
+      existing.message === condition.message
+    )
       return 'done'
     const { name = '' } = metadata
     const conditions = [{ ...condition, lastTransitionTime: formatTime(ctx.clusterMs) }]
-    const patch = { apiVersion: 'networking.k8s.io/v1', kind: 'ServiceCIDR', metadata: { name }, status: { conditions } }
-    return doneOrRetry(yield* client.patch(resources.serviceCIDRs, { name }, patch, { type: 'apply', force: true, subresource: 'status' }))
+    const patch = {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'ServiceCIDR',
+      metadata: { name },
+      status: { conditions }
+    }
+    return doneOrRetry(
+      yield* client.patch(resources.serviceCIDRs, { name }, patch, {
+        type: 'apply',
+        force: true,
+        subresource: 'status'
+      })
+    )
   }
 }
 

@@ -27,7 +27,11 @@ export function buildActionEvent(
   const podText = `Pod ${pod} in StatefulSet ${metadata.name}`
   if (error !== undefined) {
     const claimText = claim === undefined ? '' : `Claim ${claim} for `
-    return { type: 'Warning', reason: `Failed${capitalizedVerb}`, message: `${verb} ${claimText}${podText} failed error: ${error}` }
+    return {
+      type: 'Warning',
+      reason: `Failed${capitalizedVerb}`,
+      message: `${verb} ${claimText}${podText} failed error: ${error}`
+    }
   }
   const message = claim === undefined ? `${verb} ${podText} successful` : `${verb} Claim ${claim} ${podText} success`
   return { type: 'Normal', reason: `Successful${capitalizedVerb}`, message }

@@ -11,7 +11,14 @@ import { type IntOrString, isBeingDeleted } from '../../object/index.js'
 import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
 import type { NewPod } from '../pods/pod-control.js'
 import { isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
-import { buildStatefulPod, isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf, withIdentityAndStorage } from './stateful-pod.js'
+import {
+  buildStatefulPod,
+  isInOrdinalRange,
+  ordinalOf,
+  revisionOf,
+  startOrdinalOf,
+  withIdentityAndStorage
+} from './stateful-pod.js'
 
 export interface StatefulSetSnapshot {
   readonly set: StatefulSet
@@ -27,11 +34,15 @@ export type StatefulSetStep =
   | { readonly do: 'delete'; readonly pod: Pod }
   | { readonly do: 'claim'; readonly pod: Pod } // Creates any missing claims of a Pending pod.
   | { readonly do: 'own'; readonly pod: Pod } // Sets the owners of the pod's claims according to the retention policy.
-  | { readonly do: 'update'; readonly pod: Pod } // Sets the owners of the pod's claims, and corrects the pod's labels and volumes.
+  // Sets the owners of the pod's claims, and corrects the pod's labels and volumes.
+  | { readonly do: 'update'; readonly pod: Pod }
 
 /** The checks on PersistentVolumeClaims that the planner needs. */
 export interface ClaimChecks {
-  /** Returns whether a claim of an earlier pod with this name is still awaiting deletion. The new pod must wait until it is gone. */
+  /**
+   * Returns whether a claim of an earlier pod with this name is still awaiting deletion. The new pod must wait until it
+   * is gone.
+   */
   hasStaleClaim(name: string): boolean
   hasWrongOwners(pod: Pod): boolean
 }
@@ -42,7 +53,10 @@ export interface ClaimChecks {
  */
 const missingPodsMax = 500
 
-/** Maps each zero-based replica index to its pod, in index order. The first `missingPodsMax` indexes without a pod map to undefined. */
+/**
+ * Maps each zero-based replica index to its pod, in index order. The first `missingPodsMax` indexes without a pod map
+ * to undefined.
+ */
 type ReplicaSlots = ReadonlyMap<number, Pod | undefined>
 
 const noClaims: ClaimChecks = { hasStaleClaim: () => false, hasWrongOwners: () => false }
@@ -52,7 +66,10 @@ const noClaims: ClaimChecks = { hasStaleClaim: () => false, hasWrongOwners: () =
  * delete excess pods, and delete outdated pods. A phase runs only if all earlier steps succeeded, so a StatefulSet that
  * cannot create or repair a pod deletes no others.
  */
-export function planSteps(snapshot: StatefulSetSnapshot, claims: ClaimChecks = noClaims): readonly (readonly StatefulSetStep[])[] {
+export function planSteps(
+  snapshot: StatefulSetSnapshot,
+  claims: ClaimChecks = noClaims
+): readonly (readonly StatefulSetStep[])[] {
   const { set } = snapshot
   if (isBeingDeleted(set)) return []
   const isOrdered = set.spec.podManagementPolicy !== 'Parallel'
@@ -64,22 +81,36 @@ export function planSteps(snapshot: StatefulSetSnapshot, claims: ClaimChecks = n
   }
   const isMissingOrUnavailable = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(snapshot, pod)
   const replicaPhases = isOrdered ? replicaSteps.map(step => [step]) : [replicaSteps]
-  if (isOrdered && [...slots.values()].some(pod => isMissingOrUnavailable(pod) || (pod !== undefined && isPodTerminal(pod))))
+  if (
+    isOrdered &&
+    [...slots.values()].some(pod => isMissingOrUnavailable(pod) || (pod !== undefined && isPodTerminal(pod)))
+  )
     return replicaPhases
-  const ownerSteps = condemned.filter(pod => claims.hasWrongOwners(pod)).map((pod): StatefulSetStep => ({ do: 'own', pod }))
+  const ownerSteps = condemned
+    .filter(pod => claims.hasWrongOwners(pod))
+    .map((pod): StatefulSetStep => ({ do: 'own', pod }))
   const [highest] = condemned
   if (isOrdered && highest !== undefined) {
-    const mustWait = isBeingDeleted(highest) || (isMissingOrUnavailable(highest) && highest !== condemned.findLast(isMissingOrUnavailable))
+    const mustWait =
+      isBeingDeleted(highest) ||
+      (isMissingOrUnavailable(highest) && highest !== condemned.findLast(isMissingOrUnavailable))
     return [...replicaPhases, ownerSteps, mustWait ? [] : toDeleteSteps([highest])]
   }
   // Terminal pods are already deleted in the first phase.
   const outdated = planUpdate(snapshot, slots).filter(pod => !isPodTerminal(pod))
-  return [...replicaPhases, ownerSteps, toDeleteSteps(condemned.filter(pod => !isBeingDeleted(pod))), toDeleteSteps(outdated)]
+  return [
+    ...replicaPhases,
+    ownerSteps,
+    toDeleteSteps(condemned.filter(pod => !isBeingDeleted(pod))),
+    toDeleteSteps(outdated)
+  ]
 }
 
 const toDeleteSteps = (pods: readonly Pod[]): StatefulSetStep[] => pods.map(pod => ({ do: 'delete', pod }))
 
-/** Appends the steps for one replica. Returns true if higher ordinals must wait for it under the OrderedReady policy. */
+/**
+ * Appends the steps for one replica. Returns true if higher ordinals must wait for it under the OrderedReady policy.
+ */
 function planReplica(
   snapshot: StatefulSetSnapshot,
   steps: StatefulSetStep[],
@@ -93,7 +124,8 @@ function planReplica(
     return true
   }
   if (isPodTerminal(pod)) {
-    // StatefulSet pods must keep running, so a terminal pod is deleted whatever its exit code. It is recreated once it is gone.
+    // StatefulSet pods must keep running, so a terminal pod is deleted whatever its exit code. It is recreated once it
+    // is gone.
     if (!isBeingDeleted(pod)) steps.push({ do: 'delete', pod })
     return true
   }
@@ -101,7 +133,8 @@ function planReplica(
   const blocks = isUnavailable(snapshot, pod)
   const canUpdate = !blocks || (snapshot.set.spec.podManagementPolicy === 'Parallel' && !isBeingDeleted(pod))
   if (withIdentityAndStorage(pod, snapshot.set) !== pod && canUpdate) steps.push({ do: 'update', pod })
-  else if (claims.hasWrongOwners(pod)) steps.push({ do: canUpdate && pod.status?.phase !== 'Pending' ? 'update' : 'own', pod })
+  else if (claims.hasWrongOwners(pod))
+    steps.push({ do: canUpdate && pod.status?.phase !== 'Pending' ? 'update' : 'own', pod })
   return blocks
 }
 
@@ -129,14 +162,22 @@ function planMaxUnavailableUpdate(
   maxUnavailable: IntOrString
 ): readonly Pod[] {
   const { replicas = 1 } = snapshot.set.spec
-  const unavailableCount = replicas - [...slots.values()].filter(pod => pod !== undefined && !isUnavailable(snapshot, pod)).length
-  const deletionBudget = Math.max(0, Math.max(1, resolveIntOrPercent(maxUnavailable, replicas, Math.floor)) - unavailableCount)
+  const unavailableCount =
+    replicas - [...slots.values()].filter(pod => pod !== undefined && !isUnavailable(snapshot, pod)).length
+  const deletionBudget = Math.max(
+    0,
+    Math.max(1, resolveIntOrPercent(maxUnavailable, replicas, Math.floor)) - unavailableCount
+  )
   const isOld = (pod: Pod | undefined): pod is Pod =>
     pod !== undefined && revisionOf(pod) !== snapshot.update.metadata.name && !isBeingDeleted(pod)
   const old = [...slots].flatMap(([index, pod]) => (index >= partition && isOld(pod) ? [pod] : [])).reverse()
   if (!snapshot.gates?.has('StatefulSetReplacesUnavailable')) return old.slice(0, deletionBudget)
-  // Replacing an unavailable pod does not reduce availability. Only a Parallel StatefulSet reaches this point with such pods.
-  return [...old.filter(pod => isUnavailable(snapshot, pod)), ...old.filter(pod => !isUnavailable(snapshot, pod)).slice(0, deletionBudget)]
+  // Replacing an unavailable pod does not reduce availability. Only a Parallel StatefulSet reaches this point with such
+  // pods.
+  return [
+    ...old.filter(pod => isUnavailable(snapshot, pod)),
+    ...old.filter(pod => !isUnavailable(snapshot, pod)).slice(0, deletionBudget)
+  ]
 }
 
 /**
@@ -147,12 +188,19 @@ function revisionFor({ set, pods, current, update }: StatefulSetSnapshot, ordina
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return update
   const currentRevisionCount =
-    rollingUpdate?.partition ?? pods.filter(pod => !isBeingDeleted(pod) && revisionOf(pod) === current.metadata.name).length
+    rollingUpdate?.partition ??
+    pods.filter(pod => !isBeingDeleted(pod) && revisionOf(pod) === current.metadata.name).length
   return ordinal < startOrdinalOf(set) + currentRevisionCount ? current : update
 }
 
-/** Assigns the pods to replica indexes. `condemned` holds the pods outside the desired ordinal range, highest ordinal first. */
-export function assignSlots({ set, pods }: StatefulSetSnapshot): { readonly slots: ReplicaSlots; readonly condemned: readonly Pod[] } {
+/**
+ * Assigns the pods to replica indexes. `condemned` holds the pods outside the desired ordinal range, highest ordinal
+ * first.
+ */
+export function assignSlots({ set, pods }: StatefulSetSnapshot): {
+  readonly slots: ReplicaSlots
+  readonly condemned: readonly Pod[]
+} {
   const podsBySlot = new Map<number, Pod | undefined>()
   const condemned: Pod[] = []
   for (const pod of pods) {

@@ -13,7 +13,9 @@ const indexLabel = 'apps.kubernetes.io/pod-index'
 export const startOrdinalOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0
 export const revisionOf = ({ metadata }: Pod): string => metadata.labels?.[revisionLabel] ?? ''
 
-/** Parses the ordinal from the pod's name. Returns undefined if the name does not have the form `<set name>-<ordinal>`. */
+/**
+ * Parses the ordinal from the pod's name. Returns undefined if the name does not have the form `<set name>-<ordinal>`.
+ */
 export function ordinalOf({ metadata }: Pod, set: StatefulSet): number | undefined {
   const { parent, ordinal } = /^(?<parent>.*)-(?<ordinal>\d{1,10})$/.exec(metadata.name ?? '')?.groups ?? {}
   return parent === set.metadata.name ? Number(ordinal) : undefined
@@ -29,7 +31,8 @@ export function buildStatefulPod(set: StatefulSet, ordinal: number, revision: Co
   const { metadata, spec } = podFromTemplate(set, templateOf(revision))
   const name = `${set.metadata.name}-${ordinal}`
   const { serviceName = '' } = set.spec
-  const { subdomain: _, ...templateSpec } = spec // The service name replaces the template's subdomain, even if it is empty.
+  // The service name replaces the template's subdomain, even if it is empty.
+  const { subdomain: _, ...templateSpec } = spec
   return {
     metadata: {
       ...metadata,
@@ -45,7 +48,10 @@ export function buildStatefulPod(set: StatefulSet, ordinal: number, revision: Co
   }
 }
 
-const identityLabels = (name: string, ordinal: number): Record<string, string> => ({ [nameLabel]: name, [indexLabel]: String(ordinal) })
+const identityLabels = (name: string, ordinal: number): Record<string, string> => ({
+  [nameLabel]: name,
+  [indexLabel]: String(ordinal)
+})
 
 /**
  * Corrects the pod's identity labels and volumes. Returns the same object if its name label and volumes are already
@@ -58,7 +64,9 @@ export function withIdentityAndStorage(pod: Pod, set: StatefulSet): Pod {
   const volumes = pod.spec.volumes ?? []
   const claimed = claimsOf(set, ordinal)
   const storageMatches = claimed.every(({ volumeName, claim }) =>
-    volumes.some(volume => volume.name === volumeName && volume.persistentVolumeClaim?.claimName === claim.metadata.name)
+    volumes.some(
+      volume => volume.name === volumeName && volume.persistentVolumeClaim?.claimName === claim.metadata.name
+    )
   )
   if (labels?.[nameLabel] === name && storageMatches) return pod
   return {
@@ -101,12 +109,17 @@ function volumesOf(set: StatefulSet, ordinal: number, volumes: readonly Volume[]
  * owner is the StatefulSet, the pod once it is scaled down, or neither. The policy does not apply to a claim that has
  * another controller, or that belongs to an earlier StatefulSet or pod of the same name.
  */
-export function desiredClaimOwners(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): readonly OwnerReference[] | undefined {
+export function desiredClaimOwners(
+  claim: PersistentVolumeClaim,
+  set: StatefulSet,
+  pod: Pod
+): readonly OwnerReference[] | undefined {
   const owners = claim.metadata.ownerReferences ?? []
   const refersTo = (owner: OwnerReference, object: ApiObject): boolean =>
     owner.apiVersion === object.apiVersion && owner.kind === object.kind && owner.name === object.metadata.name
   const isSetOrPod = (owner: OwnerReference): boolean => refersTo(owner, set) || refersTo(owner, pod)
-  if (owners.some(owner => isSetOrPod(owner) && owner.uid !== set.metadata.uid && owner.uid !== pod.metadata.uid)) return undefined
+  if (owners.some(owner => isSetOrPod(owner) && owner.uid !== set.metadata.uid && owner.uid !== pod.metadata.uid))
+    return undefined
   const others = owners.filter(owner => !isSetOrPod(owner))
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } = set.spec.persistentVolumeClaimRetentionPolicy ?? {}
   const hasOtherController = others.some(({ controller }) => controller === true)
@@ -114,14 +127,16 @@ export function desiredClaimOwners(claim: PersistentVolumeClaim, set: StatefulSe
   if (!hasOtherController && whenScaled === 'Delete' && !isInOrdinalRange(pod, set)) desiredOwners.push(pod)
   else if (!hasOtherController && whenDeleted === 'Delete') desiredOwners.push(set)
   const next = [...others, ...desiredOwners.map(controllerReference)]
-  const isUpToDate = next.length === owners.length && next.every(reference => owners.some(owner => semanticEqual(owner, reference)))
+  const isUpToDate =
+    next.length === owners.length && next.every(reference => owners.some(owner => semanticEqual(owner, reference)))
   return isUpToDate ? undefined : next
 }
 
 /** Returns whether the retention policy would delete the claim, but another controller owns it. */
 export function hasConflictingController({ metadata }: PersistentVolumeClaim, set: StatefulSet, pod: string): boolean {
   const { whenDeleted = 'Retain', whenScaled = 'Retain' } = set.spec.persistentVolumeClaimRetentionPolicy ?? {}
-  const isSetOrPod = ({ kind, name }: OwnerReference): boolean => `${kind} ${name}` === `StatefulSet ${set.metadata.name}` || `${kind} ${name}` === `Pod ${pod}` // biome-ignore format: one thought
+  // biome-ignore format: one thought
+  const isSetOrPod = ({ kind, name }: OwnerReference): boolean => `${kind} ${name}` === `StatefulSet ${set.metadata.name}` || `${kind} ${name}` === `Pod ${pod}`
   const others = (metadata.ownerReferences ?? []).filter(owner => !isSetOrPod(owner))
   return (whenDeleted === 'Delete' || whenScaled === 'Delete') && others.some(({ controller }) => controller === true)
 }

@@ -11,7 +11,8 @@ import { nameInSentence, objectOf, type Why, withoutRejectedName } from '../reas
 import { assignSlots, isUnavailable, type StatefulSetSnapshot } from './stateful-plan.js'
 import { isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf } from './stateful-pod.js'
 
-const describeWish = (set: StatefulSet): string => `${nameInSentence(set)} wanted ${formatCount(set.spec.replicas ?? 1, 'replica')}`
+const describeWish = (set: StatefulSet): string =>
+  `${nameInSentence(set)} wanted ${formatCount(set.spec.replicas ?? 1, 'replica')}`
 
 /** Remembers which replicas of one StatefulSet have had a pod, in order to tell a replacement from a new replica. */
 export class Predecessors {
@@ -39,7 +40,8 @@ export class Predecessors {
     const predecessor = this.#pods.get(ordinal)
     const reason = 'the previous pod with this name was gone'
     if (predecessor !== undefined) return { reason, causes: removalOf(predecessor) }
-    if (ordinal - startOrdinalOf(set) < this.#inheritedCount) return { reason, causes: [deletionOf(objectOf(resources.pods, metadata))] }
+    if (ordinal - startOrdinalOf(set) < this.#inheritedCount)
+      return { reason, causes: [deletionOf(objectOf(resources.pods, metadata))] }
     return { reason: describeWish(set), causes: [lastChangeOf(set, 'replicas', 'firstOrdinal')] }
   }
 }
@@ -56,7 +58,10 @@ export function explainDeletion(set: StatefulSet, pod: Pod): Why {
   return { reason: `it had an old pod template of ${nameInSentence(set)}`, causes }
 }
 
-/** Explains why a claim gets the pod as its owner. For any other owner, the change that queued the StatefulSet is the cause. */
+/**
+ * Explains why a claim gets the pod as its owner. For any other owner, the change that queued the StatefulSet is the
+ * cause.
+ */
 export function explainClaimOwner(set: StatefulSet, pod: Pod): Why {
   if (isInOrdinalRange(pod, set) || set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return {}
   return {
@@ -96,18 +101,26 @@ function holdOfUnavailablePod({ set, current, update }: StatefulSetSnapshot, pod
   const awaited = describeAwaitedPod(pod, set.spec.minReadySeconds)
   if (set.spec.podManagementPolicy === 'Parallel') return { text: `waits until ${awaited}`, waitsFor: [pod] }
   const text = `does not go on with {} until ${awaited}`
-  // Upstream documents this as a forced rollback: reverting the template does not replace a pod that never became ready.
+  // Upstream documents this as a forced rollback: reverting the template does not replace a pod that never became
+  // ready.
   const isAbandoned = ![current, update].some(({ metadata }) => metadata.name === revisionOf(pod))
   if (!isAbandoned || isBeingDeleted(pod) || isPodTerminal(pod)) return { text, waitsFor: [pod] }
-  return { text: `${text}. That pod has an earlier template, and gets the present one only if you delete it`, waitsFor: [pod] }
+  return {
+    text: `${text}. That pod has an earlier template, and gets the present one only if you delete it`,
+    waitsFor: [pod]
+  }
 }
 
 function holdOfUpdate({ set, pods, update }: StatefulSetSnapshot): Hold | undefined {
   const outdated = pods.filter(pod => revisionOf(pod) !== update.metadata.name && isInOrdinalRange(pod, set))
   if (outdated.length === 0) return undefined
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
-  if (type === 'OnDelete') return { text: 'updates a pod of {} only when you delete it, because the update strategy is OnDelete' }
+  if (type === 'OnDelete')
+    return { text: 'updates a pod of {} only when you delete it, because the update strategy is OnDelete' }
   const partition = rollingUpdate?.partition ?? 0
   if (outdated.some(pod => (ordinalOf(pod, set) ?? 0) - startOrdinalOf(set) >= partition)) return undefined
-  return { text: `does not update the pods of {} below its partition of ${partition}`, causes: [lastChangeOf(set, 'updateStrategy')] }
+  return {
+    text: `does not update the pods of {} below its partition of ${partition}`,
+    causes: [lastChangeOf(set, 'updateStrategy')]
+  }
 }

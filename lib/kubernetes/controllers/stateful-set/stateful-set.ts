@@ -19,8 +19,18 @@ import { RevisionHistory, surplusRevisions } from '../pods/controller-revisions.
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type NewPod, slowStartBatchSizes } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-status-predicates.js'
-import { buildActionEvent, conflictingControllerMessage, joinErrors, type StatefulSetAction } from './stateful-events.js'
-import { calculateStatefulSetStatus, planSteps, type StatefulSetSnapshot, type StatefulSetStep } from './stateful-plan.js'
+import {
+  buildActionEvent,
+  conflictingControllerMessage,
+  joinErrors,
+  type StatefulSetAction
+} from './stateful-events.js'
+import {
+  calculateStatefulSetStatus,
+  planSteps,
+  type StatefulSetSnapshot,
+  type StatefulSetStep
+} from './stateful-plan.js'
 import {
   claimsOf,
   desiredClaimOwners,
@@ -30,7 +40,13 @@ import {
   revisionOf,
   withIdentityAndStorage
 } from './stateful-pod.js'
-import { explainClaimOwner, explainDeletion, holdOfFailedCreation, holdOfStatefulSet, Predecessors } from './stateful-reasons.js'
+import {
+  explainClaimOwner,
+  explainDeletion,
+  holdOfFailedCreation,
+  holdOfStatefulSet,
+  Predecessors
+} from './stateful-reasons.js'
 
 export const statefulSetController: ControllerDefinition = {
   name: 'statefulset-controller',
@@ -97,7 +113,14 @@ class StatefulSetController {
     if (newest === undefined) return 'retry'
     const update = newest.revision
     const current = revisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update
-    const snapshot: StatefulSetSnapshot = { set, pods, current, update, nowMs: this.#scope.ctx.clusterMs, gates: this.#scope.gates }
+    const snapshot: StatefulSetSnapshot = {
+      set,
+      pods,
+      current,
+      update,
+      nowMs: this.#scope.ctx.clusterMs,
+      gates: this.#scope.gates
+    }
     if (this.#scope.ctx.keepsHistory) this.#predecessorsOf(set).observe(set, pods)
     const stepsSucceeded = yield* this.#executePlan(snapshot)
     this.#publishHold(snapshot)
@@ -161,7 +184,10 @@ class StatefulSetController {
   #executeStep(set: StatefulSet, step: StatefulSetStep): Flow<boolean> {
     switch (step.do) {
       case 'create':
-        return this.#scope.because(this.#predecessorsOf(set).explainCreation(set, step.pod.metadata), this.#createPod(set, step.pod))
+        return this.#scope.because(
+          this.#predecessorsOf(set).explainCreation(set, step.pod.metadata),
+          this.#createPod(set, step.pod)
+        )
       case 'delete':
         return this.#scope.because(explainDeletion(set, step.pod), this.#deletePod(set, step.pod))
       case 'claim':
@@ -175,10 +201,16 @@ class StatefulSetController {
 
   *#createPod(set: StatefulSet, pod: NewPod): Flow<boolean> {
     const name = pod.metadata.name ?? ''
-    const claimError = yield* this.#scope.because({ reason: `pod ${name} needed it` }, this.#createMissingClaims(set, name))
+    const claimError = yield* this.#scope.because(
+      { reason: `pod ${name} needed it` },
+      this.#createMissingClaims(set, name)
+    )
     if (claimError !== undefined) {
       const claims = this.#claimsOf(set, name).flatMap(({ existing }) => existing ?? [])
-      this.#creationFailures.set(set.metadata.uid, holdOfFailedCreation(name, claimError, claims.filter(isBeingDeleted)))
+      this.#creationFailures.set(
+        set.metadata.uid,
+        holdOfFailedCreation(name, claimError, claims.filter(isBeingDeleted))
+      )
       this.#recordAction(set, { verb: 'create', pod: name, error: claimError })
       return false
     }
@@ -208,11 +240,16 @@ class StatefulSetController {
 
   #claimsOf(set: StatefulSet, podName: string) {
     const ordinal = ordinalOf({ metadata: { name: podName } } as Pod, set) ?? 0
-    return claimsOf(set, ordinal).map(({ claim: desired }) => ({ desired, existing: this.#claims.store.get(objectKey(desired.metadata)) }))
+    return claimsOf(set, ordinal).map(({ claim: desired }) => ({
+      desired,
+      existing: this.#claims.store.get(objectKey(desired.metadata))
+    }))
   }
 
   #findStaleClaim(set: StatefulSet, podName: string): PersistentVolumeClaim | undefined {
-    return this.#claimsOf(set, podName).find(({ existing }) => existing !== undefined && isStaleClaim(existing, set, podName))?.existing
+    return this.#claimsOf(set, podName).find(
+      ({ existing }) => existing !== undefined && isStaleClaim(existing, set, podName)
+    )?.existing
   }
 
   /** Returns corrected copies of the pod's claims whose owner references are wrong. */
@@ -229,7 +266,9 @@ class StatefulSetController {
     return (yield* this.#createMissingClaims(set, pod)) === undefined
   }
 
-  /** Creates the pod's missing claims. Returns an error message if any claim could not be created or is being deleted. */
+  /**
+   * Creates the pod's missing claims. Returns an error message if any claim could not be created or is being deleted.
+   */
   *#createMissingClaims(set: StatefulSet, pod: string): Flow<string | undefined> {
     const errors: string[] = []
     for (const { desired, existing } of this.#claimsOf(set, pod)) {
@@ -280,4 +319,5 @@ class StatefulSetController {
   }
 }
 
-const errorMessageOf = (result: ApiResult<unknown>): string | undefined => (result.ok ? undefined : result.error.message)
+const errorMessageOf = (result: ApiResult<unknown>): string | undefined =>
+  result.ok ? undefined : result.error.message

@@ -25,7 +25,8 @@ export function* updateCrdMigrationStatus(
   const { apiVersion, kind, metadata, spec, status } = read.value
   const { generation, resourceVersion } = metadata
   const existing = findCondition(status?.conditions, migratingConditionType)
-  // The final state must be written only once, because it overwrites the `observedGeneration` from the start of the migration.
+  // The final state must be written only once, because it overwrites the `observedGeneration` from the start of the
+  // migration.
   if (state !== 'Running' && existing?.status === 'False') return 'done'
   const isMigrated = state === 'Succeeded' && existing?.observedGeneration === generation
   const outcome = isMigrated
@@ -44,11 +45,22 @@ export function* updateCrdMigrationStatus(
     lastTransitionTime: formatTime(ctx.clusterMs),
     observedGeneration: generation
   }
-  // Always include `storedVersions`. A server-side apply without it would remove the value that an earlier migration applied.
-  const storedVersions = isMigrated ? spec.versions?.filter(({ storage }) => storage).map(version => version.name) : status?.storedVersions
-  const applied = { apiVersion, kind, metadata: { name, resourceVersion }, status: { conditions: [condition], storedVersions } }
+  // Always include `storedVersions`. A server-side apply without it would remove the value that an earlier migration
+  // applied.
+  const storedVersions = isMigrated
+    ? spec.versions?.filter(({ storage }) => storage).map(version => version.name)
+    : status?.storedVersions
+  const applied = {
+    apiVersion,
+    kind,
+    metadata: { name, resourceVersion },
+    status: { conditions: [condition], storedVersions }
+  }
   const query = 'fieldManager=migration-runner-controller&force=true'
   return doneOrRetry(
-    yield* client.call('PATCH', `${path}/status?${query}`, applied, { contentType: 'application/apply-patch+yaml', discardsBody: true })
+    yield* client.call('PATCH', `${path}/status?${query}`, applied, {
+      contentType: 'application/apply-patch+yaml',
+      discardsBody: true
+    })
   )
 }

@@ -20,13 +20,20 @@ import {
 } from '../../client/index.js'
 import type { StorageVersionMigration as Migration } from '../../kinds/index.js'
 import { type Condition, isConditionTrue, type ObjectMeta, parseTime, setCondition } from '../../object/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { discover, isGroupIncomplete } from '../discovery.js'
 import { updateCrdMigrationStatus } from './crd-status.js'
 
 const controllerName = 'storage-version-migrator-controller'
 const neededVerbs = ['update', 'patch', 'list']
-/** How long to wait for the resource to appear in discovery, since its CRD may be created together with the migration. */
+/**
+ * How long to wait for the resource to appear in discovery, since its CRD may be created together with the migration.
+ */
 const discoveryWaitMs = 60_000
 const discoveryRetryMs = 5_000
 const patchConcurrency = 16
@@ -43,7 +50,8 @@ export const storageVersionMigrator: ControllerDefinition = {
 const resourceKeyOf = ({ spec }: Migration): string =>
   groupResource({ group: spec?.resource?.group ?? '', plural: spec?.resource?.resource ?? '' })
 const hasCondition = ({ status }: Migration, type: string): boolean => isConditionTrue(status?.conditions, type)
-const isFinished = (migration: Migration): boolean => hasCondition(migration, 'Succeeded') || hasCondition(migration, 'Failed')
+const isFinished = (migration: Migration): boolean =>
+  hasCondition(migration, 'Succeeded') || hasCondition(migration, 'Failed')
 const sortKeyOf = ({ metadata }: Migration): string => `${metadata.creationTimestamp} ${metadata.name}`
 
 const trueCondition = (type: string, reason: string, message: string): Condition => ({
@@ -52,10 +60,16 @@ const trueCondition = (type: string, reason: string, message: string): Condition
   reason,
   message: message.slice(0, messageCharactersMax)
 })
-const runningCondition = (detail = ''): Condition => trueCondition('Running', 'MigrationRunning', `The migration is running${detail}`)
+const runningCondition = (detail = ''): Condition =>
+  trueCondition('Running', 'MigrationRunning', `The migration is running${detail}`)
 const finishedCondition = (type: 'Succeeded' | 'Failed', message: string): Condition =>
   trueCondition(type, `StorageVersionMigration${type}`, message)
-const completedCondition: Condition = { type: 'Running', status: 'False', reason: 'MigrationCompleted', message: 'Migration completed' }
+const completedCondition: Condition = {
+  type: 'Running',
+  status: 'False',
+  reason: 'MigrationCompleted',
+  message: 'Migration completed'
+}
 
 class Migrator {
   readonly #scope: ControllerScope
@@ -70,7 +84,12 @@ class Migrator {
     // A changed message alone does not trigger a sync. Otherwise an error whose text differs each time would be retried
     // without backoff.
     const progressKeyOf = (candidate: Migration): string =>
-      [candidate.metadata.uid, hasCondition(candidate, 'Running'), isFinished(candidate), candidate.status?.resourceVersion].join()
+      [
+        candidate.metadata.uid,
+        hasCondition(candidate, 'Running'),
+        isFinished(candidate),
+        candidate.status?.resourceVersion
+      ].join()
     const update = (old: Migration, latest: Migration): void => {
       if (progressKeyOf(old) !== progressKeyOf(latest)) for (const candidate of [old, latest]) enqueue(candidate)
     }
@@ -82,17 +101,20 @@ class Migrator {
       .filter(candidate => resourceKeyOf(candidate) === key)
       .sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
     const migration =
-      migrations.find(candidate => hasCondition(candidate, 'Running')) ?? migrations.find(candidate => !isFinished(candidate))
+      migrations.find(candidate => hasCondition(candidate, 'Running')) ??
+      migrations.find(candidate => !isFinished(candidate))
     if (migration === undefined) return 'done'
     if (hasCondition(migration, 'Running') && !isFinished(migration)) return yield* this.#run(migration, key)
     const state = !isFinished(migration) ? 'Running' : hasCondition(migration, 'Succeeded') ? 'Succeeded' : 'Failed'
-    if ((yield* updateCrdMigrationStatus(this.#scope, key, migration.metadata.name ?? '', state)) !== 'done') return 'retry'
+    if ((yield* updateCrdMigrationStatus(this.#scope, key, migration.metadata.name ?? '', state)) !== 'done')
+      return 'retry'
     return yield* this.#updateStatus(migration, [state === 'Running' ? runningCondition() : completedCondition])
   }
 
   *#run(migration: Migration, key: string): Flow<ReconcileResult> {
     const { client, ctx } = this.#scope
-    const fail = (message: string): Flow<ReconcileResult> => this.#updateStatus(migration, [finishedCondition('Failed', message)])
+    const fail = (message: string): Flow<ReconcileResult> =>
+      this.#updateStatus(migration, [finishedCondition('Failed', message)])
     const group = migration.spec?.resource?.group ?? ''
     const discovery = yield* discover(client, candidate => candidate === group)
     const resource = discovery.resources.find(candidate => groupResource(candidate) === key)
@@ -112,7 +134,9 @@ class Migrator {
     if (!list.ok) return yield* this.#reportTransientError(migration, list.error)
     const { resourceVersion = '' } = list.value.metadata
     if (/^[1-9]\d*$/.test(resourceVersion)) return yield* this.#updateStatus(migration, [], { resourceVersion })
-    return yield* fail(`latest resourceVersion for ${resourceText} is not valid: resource version is not well formed: ${resourceVersion}`)
+    return yield* fail(
+      `latest resourceVersion for ${resourceText} is not valid: resource version is not well formed: ${resourceVersion}`
+    )
   }
 
   *#rewriteObjects(migration: Migration, resource: Resource): Flow<ReconcileResult> {
@@ -127,7 +151,9 @@ class Migrator {
       }
     )
     if (!listed.ok) return yield* this.#reportTransientError(migration, listed.error)
-    const pending = targets.filter(({ resourceVersion }) => !(Number(resourceVersion) > Number(migration.status?.resourceVersion)))
+    const pending = targets.filter(
+      ({ resourceVersion }) => !(Number(resourceVersion) > Number(migration.status?.resourceVersion))
+    )
     while (pending.length > 0) {
       if (this.#getLatest(migration) === undefined) return 'done'
       const results = yield* this.#scope.all(pending.splice(-patchConcurrency).map(target => this.#patch(target)))
@@ -141,7 +167,10 @@ class Migrator {
         'Failed',
         `${remainingText} not yet migrated. migration encountered unhandled error: ${error.message}`
       )
-      return yield* this.#updateStatus(migration, [runningCondition(`, ${remainingText} objects not yet migrated`), failed])
+      return yield* this.#updateStatus(migration, [
+        runningCondition(`, ${remainingText} objects not yet migrated`),
+        failed
+      ])
     }
     const verified = runningCondition(targets.length === 0 ? '' : `, ${targets.length} objects verified migrated`)
     return yield* this.#updateStatus(migration, [verified, finishedCondition('Succeeded', 'Migration completed')])
@@ -149,7 +178,12 @@ class Migrator {
 
   #patch({ path, resourceVersion }: PatchTarget): Flow<ApiResult<unknown>> {
     const options = { contentType: 'application/merge-patch+json', discardsBody: true } as const
-    return this.#scope.client.call('PATCH', `${path}?fieldManager=${controllerName}`, { metadata: { resourceVersion } }, options)
+    return this.#scope.client.call(
+      'PATCH',
+      `${path}?fieldManager=${controllerName}`,
+      { metadata: { resourceVersion } },
+      options
+    )
   }
 
   *#reportTransientError(migration: Migration, { message }: ApiError, progress = ''): Flow<ReconcileResult> {
@@ -163,7 +197,11 @@ class Migrator {
     return latest?.metadata.uid === metadata.uid ? latest : undefined
   }
 
-  *#updateStatus(migration: Migration, changes: readonly Condition[], extraStatus: Migration['status'] = {}): Flow<ReconcileResult> {
+  *#updateStatus(
+    migration: Migration,
+    changes: readonly Condition[],
+    extraStatus: Migration['status'] = {}
+  ): Flow<ReconcileResult> {
     const { client, ctx } = this.#scope
     const latest = this.#getLatest(migration)
     if (latest === undefined) return 'done'
@@ -189,4 +227,5 @@ interface PatchTarget {
  * Returns whether the object was deleted. A NotFound error without an object name only means that the API version is no
  * longer served.
  */
-const isGone = (result: ApiResult<unknown>): boolean => !result.ok && isNotFound(result) && result.error.status.details?.name !== undefined
+const isGone = (result: ApiResult<unknown>): boolean =>
+  !result.ok && isNotFound(result) && result.error.status.details?.name !== undefined

@@ -6,7 +6,12 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { Node, PersistentVolume, Pod, VolumeAttachment } from '../../kinds/index.js'
 import { deepEqual, objectKey } from '../../object/index.js'
 import { claimNamesOf, requiresAttach, uniqueVolumeName } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
 import type { Why } from '../reasons.js'
 import { detachFactsOf, planAttachments } from './attach-plan.js'
@@ -14,7 +19,11 @@ import { BlockedPods, explainDetach } from './attach-reasons.js'
 
 export const volumeAttacher: ControllerDefinition = {
   name: 'attachdetach-controller',
-  startTriggers: [{ resource: resources.csiNodes }, { resource: resources.csiDrivers }, { resource: resources.volumeAttachments }],
+  startTriggers: [
+    { resource: resources.csiNodes },
+    { resource: resources.csiDrivers },
+    { resource: resources.volumeAttachments }
+  ],
   alsoStarts: [],
   start: scope => new VolumeAttacher(scope)
 }
@@ -32,9 +41,15 @@ class VolumeAttacher {
   readonly #nodeQueue
   readonly #blockedPods
   readonly #lastWarnings = new Map<string, string>() // The last warning that was recorded for each pod and volume.
-  /** For each volume, since when its attachments are not needed. As upstream, the wait starts again when the controller does. */
+  /**
+   * For each volume, since when its attachments are not needed. As upstream, the wait starts again when the controller
+   * does.
+   */
   readonly #unneededSinceMs = new Map<string, ReadonlyMap<string, number>>()
-  /** What deleted nodes last reported, for as long as they have attachments. Deleting a Node does not unmount its volumes. */
+  /**
+   * What deleted nodes last reported, for as long as they have attachments. Deleting a Node does not unmount its
+   * volumes.
+   */
   readonly #inUseOnDeletedNodes = new Map<string, readonly string[]>()
 
   constructor(scope: ControllerScope) {
@@ -43,12 +58,16 @@ class VolumeAttacher {
     this.#blockedPods = new BlockedPods(scope.holds)
     this.#queue = scope.loop({ reconcile: name => this.#syncVolume(name) })
     this.#nodeQueue = scope.loop({ reconcile: name => this.#syncNodeStatus(name) })
-    const claimKeysOf = (pod: Pod): readonly string[] => claimNamesOf(pod).map(name => `${pod.metadata.namespace}/${name}`)
+    const claimKeysOf = (pod: Pod): readonly string[] =>
+      claimNamesOf(pod).map(name => `${pod.metadata.namespace}/${name}`)
     this.#pods = scope.informer({ resource: resources.pods, indexers: { claim: claimKeysOf } })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     this.#volumes = scope.informer({ resource: resources.persistentVolumes })
     this.#drivers = scope.informer({ resource: resources.csiDrivers })
-    const attachmentIndexers = { volume: ({ spec }: VolumeAttachment) => [spec.source?.persistentVolumeName ?? ''], node: indexers.node }
+    const attachmentIndexers = {
+      volume: ({ spec }: VolumeAttachment) => [spec.source?.persistentVolumeName ?? ''],
+      node: indexers.node
+    }
     this.#attachments = scope.informer({ resource: resources.volumeAttachments, indexers: attachmentIndexers })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#addHandlers(claimKeysOf)
@@ -67,7 +86,11 @@ class VolumeAttacher {
     const enqueueVolume = (volume: PersistentVolume): void => {
       if (volume.spec.csi !== undefined) this.#queue.add(volume.metadata.name ?? '')
     }
-    this.#volumes.addHandler({ add: enqueueVolume, update: (_, volume) => enqueueVolume(volume), delete: enqueueVolume })
+    this.#volumes.addHandler({
+      add: enqueueVolume,
+      update: (_, volume) => enqueueVolume(volume),
+      delete: enqueueVolume
+    })
     const enqueueForAttachment = ({ spec }: VolumeAttachment): void => {
       this.#queue.add(spec.source?.persistentVolumeName ?? '')
       this.#nodeQueue.add(spec.nodeName ?? '')
@@ -76,7 +99,11 @@ class VolumeAttacher {
       this.#recordAttachEvents(old, object)
       enqueueForAttachment(object)
     }
-    this.#attachments.addHandler({ add: enqueueForAttachment, update: onAttachmentUpdated, delete: enqueueForAttachment })
+    this.#attachments.addHandler({
+      add: enqueueForAttachment,
+      update: onAttachmentUpdated,
+      delete: enqueueForAttachment
+    })
     const enqueueForNode = ({ metadata }: Node): void => {
       for (const object of this.#attachments.store.byIndex('node', metadata.name ?? '')) enqueueForAttachment(object)
     }
@@ -103,9 +130,12 @@ class VolumeAttacher {
     const unneededSinceMs = this.#unneededSinceMs.get(name) ?? new Map<string, number>()
     this.#unneededSinceMs.delete(name)
     const volume = this.#volumes.store.get(name)
-    const attachments = this.#attachments.store.byIndex('volume', name).filter(({ metadata }) => isManagedAttachment(metadata.name ?? ''))
+    const attachments = this.#attachments.store
+      .byIndex('volume', name)
+      .filter(({ metadata }) => isManagedAttachment(metadata.name ?? ''))
     if (volume === undefined || attachments.length === 0) this.#blockedPods.clear(name)
-    if (volume === undefined) return yield* this.#detach(attachments, () => ({ reason: `the volume ${name} no longer existed` }))
+    if (volume === undefined)
+      return yield* this.#detach(attachments, () => ({ reason: `the volume ${name} no longer existed` }))
     const driver = this.#drivers.store.get(volume.spec.csi?.driver ?? '')
     if (volume.spec.csi === undefined || (attachments.length === 0 && !requiresAttach(driver))) return 'done'
     const node = (nodeName: string) => this.#nodes.store.get(nodeName)
@@ -124,13 +154,19 @@ class VolumeAttacher {
     if (recheckAtMs !== undefined) this.#queue.addAfter(name, recheckAtMs - nowMs, 'cluster')
     for (const { name: attachment, node: nodeName } of attach) {
       const spec = { attacher: volume.spec.csi.driver ?? '', nodeName, source: { persistentVolumeName: name } }
-      const created = yield* this.#scope.client.create(resources.volumeAttachments, { metadata: { name: attachment }, spec })
+      const created = yield* this.#scope.client.create(resources.volumeAttachments, {
+        metadata: { name: attachment },
+        spec
+      })
       if (!created.ok && created.error.reason !== 'AlreadyExists') return 'retry'
     }
     return yield* this.#detach(detach, attachment => explainDetach(input, attachment))
   }
 
-  *#detach(attachments: readonly VolumeAttachment[], explain: (attachment: VolumeAttachment) => Why): Flow<ReconcileResult> {
+  *#detach(
+    attachments: readonly VolumeAttachment[],
+    explain: (attachment: VolumeAttachment) => Why
+  ): Flow<ReconcileResult> {
     for (const attachment of attachments) {
       if (attachment.metadata.deletionTimestamp !== undefined) continue
       const deletion = this.#scope.client.delete(resources.volumeAttachments, attachment.metadata)
@@ -152,7 +188,9 @@ class VolumeAttacher {
     const volumesAttached = names.sort().map(volumeName => ({ devicePath: '', name: volumeName }))
     if (deepEqual(volumesAttached, node.status?.volumesAttached ?? [])) return 'done'
     const patch = { status: { volumesAttached } }
-    return doneOrRetry(yield* this.#scope.client.patch(resources.nodes, { name }, patch, { type: 'merge', subresource: 'status' }))
+    return doneOrRetry(
+      yield* this.#scope.client.patch(resources.nodes, { name }, patch, { type: 'merge', subresource: 'status' })
+    )
   }
 
   // Events -------------------------------------------------------------------------------------------------
@@ -160,12 +198,19 @@ class VolumeAttacher {
   #recordAttachEvents(old: VolumeAttachment, { spec, status }: VolumeAttachment): void {
     const name = spec.source?.persistentVolumeName ?? ''
     const volume = this.#volumes.store.get(name)
-    const pods = (volume === undefined ? [] : this.#podsUsing(volume)).filter(pod => pod.spec.nodeName === spec.nodeName)
+    const pods = (volume === undefined ? [] : this.#podsUsing(volume)).filter(
+      pod => pod.spec.nodeName === spec.nodeName
+    )
     const isNewlyAttached = status?.attached === true && old.status?.attached !== true
     const error = status?.attached === true ? undefined : status?.attachError?.message
     for (const pod of pods) {
       if (isNewlyAttached)
-        this.#recorder.event(pod, 'Normal', 'SuccessfulAttachVolume', `AttachVolume.Attach succeeded for volume "${name}" `)
+        this.#recorder.event(
+          pod,
+          'Normal',
+          'SuccessfulAttachVolume',
+          `AttachVolume.Attach succeeded for volume "${name}" `
+        )
       else if (error !== undefined) this.#warn(pod, name, `AttachVolume.Attach failed for volume "${name}" : ${error}`)
     }
   }

@@ -35,13 +35,17 @@ interface DetachFacts {
   readonly volumesInUse: readonly string[]
 }
 
-/** As upstream, a volume is forcibly detached from an unready or deleted node once no pod has needed it there for this long. */
+/**
+ * As upstream, a volume is forcibly detached from an unready or deleted node once no pod has needed it there for this
+ * long.
+ */
 export const forceDetachAfterMs = 360_000
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service'
 
 export const planAttachments = (input: AttachPlanInput): AttachPlan => ({ ...planDetach(input), ...planAttach(input) })
 
-const desiredNodesOf = (pods: readonly Pod[]): ReadonlySet<string> => new Set(pods.map(({ spec }) => spec.nodeName ?? ''))
+const desiredNodesOf = (pods: readonly Pod[]): ReadonlySet<string> =>
+  new Set(pods.map(({ spec }) => spec.nodeName ?? ''))
 
 function planDetach(input: AttachPlanInput): Pick<AttachPlan, 'detach' | 'recheckAtMs' | 'unneededSinceMs'> {
   const { volume, pods, attachments, node, nowMs } = input
@@ -97,16 +101,25 @@ export const detachFactsOf = ({ spec, status }: Node): DetachFacts => ({
   volumesInUse: status?.volumesInUse ?? []
 })
 
-function multiAttachErrors({ metadata }: PersistentVolume, pods: readonly Pod[], node: string): AttachPlan['blockedPods'] {
+function multiAttachErrors(
+  { metadata }: PersistentVolume,
+  pods: readonly Pod[],
+  node: string
+): AttachPlan['blockedPods'] {
   const others = pods.filter(({ spec }) => spec.nodeName !== node)
   return pods
     .filter(({ spec }) => spec.nodeName === node)
-    .map(pod => ({ pod, message: `Multi-Attach error for volume "${metadata.name}" ${describeVolumeUsers(pod, others)}` }))
+    .map(pod => ({
+      pod,
+      message: `Multi-Attach error for volume "${metadata.name}" ${describeVolumeUsers(pod, others)}`
+    }))
 }
 
 /** Lists by name only the pods that are in the same namespace as the blocked pod. */
 function describeVolumeUsers({ metadata: { namespace } }: Pod, others: readonly Pod[]): string {
-  const sameNamespace = others.filter(({ metadata }) => metadata.namespace === namespace).map(({ metadata }) => metadata.name)
+  const sameNamespace = others
+    .filter(({ metadata }) => metadata.namespace === namespace)
+    .map(({ metadata }) => metadata.name)
   const otherNamespacesText = `${others.length - sameNamespace.length} pod(s) in different namespaces`
   if (others.length === 0) return "Volume is already exclusively attached to one node and can't be attached to another"
   if (sameNamespace.length === 0) return `Volume is already used by ${otherNamespacesText}`

@@ -20,17 +20,23 @@ export function explainDetach(input: AttachPlanInput, { spec: { nodeName = '' } 
   if (!isMountedOn(input, nodeName)) return { reason: `no pod on ${nodeName} needed ${volume}` }
   const node = input.node(nodeName)
   if (node !== undefined && detachFactsOf(node).isOutOfService)
-    return { reason: `${nodeName} was out of service, and so could not unmount ${volume}`, causes: [lastChangeOf(node, 'outOfService')] }
+    return {
+      reason: `${nodeName} was out of service, and so could not unmount ${volume}`,
+      causes: [lastChangeOf(node, 'outOfService')]
+    }
   return {
     reason: `${nodeName} ${node === undefined ? 'was gone' : 'was not ready'} and had not unmounted ${volume} in ${forceDetachAfter}`,
-    causes: [node === undefined ? deletionOf(objectOf(resources.nodes, { name: nodeName })) : lastChangeOf(node, 'Ready')]
+    causes: [
+      node === undefined ? deletionOf(objectOf(resources.nodes, { name: nodeName })) : lastChangeOf(node, 'Ready')
+    ]
   }
 }
 
 function holdOfBlockedPod(input: AttachPlanInput, pod: Pod): Hold {
   const text = `cannot attach the volume ${input.volume.metadata.name} for {}`
   const user = input.pods.find(({ spec }) => spec.nodeName !== pod.spec.nodeName)
-  if (user !== undefined) return { text: `${text}, because pod ${user.metadata.name} uses it on ${user.spec.nodeName}`, waitsFor: [user] }
+  if (user !== undefined)
+    return { text: `${text}, because pod ${user.metadata.name} uses it on ${user.spec.nodeName}`, waitsFor: [user] }
   const [attachment] = input.attachments
   const { nodeName = '' } = attachment?.spec ?? {}
   if (attachment === undefined || isBeingDeleted(attachment) || !isMountedOn(input, nodeName))

@@ -9,7 +9,12 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../kinds/index.js'
 import { deepEqual, formatTime, objectKey } from '../../object/index.js'
 import { claimKeyOf, claimNamesOf, isVolumeBoundToClaim, volumeAnnotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { type ClaimEvent, planClaim } from './claim-plan.js'
 import { localProvisioners } from './provisioner.js'
 import { explainReclaim, explainRelease, holdOfClaim } from './storage-reasons.js'
@@ -42,7 +47,11 @@ class VolumeBinder {
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     this.#volumes = scope.informer({ resource: resources.persistentVolumes })
     this.#classes = scope.informer({ resource: resources.storageClasses })
-    this.#pods = scope.informer({ resource: resources.pods, fieldSelector: 'spec.nodeName=', indexers: { namespace: indexers.namespace } })
+    this.#pods = scope.informer({
+      resource: resources.pods,
+      fieldSelector: 'spec.nodeName=',
+      indexers: { namespace: indexers.namespace }
+    })
     const onClaimChanged = (claim: PersistentVolumeClaim): void => {
       claimQueue.add(claimKeyOf(claim))
       if (claim.spec.volumeName !== undefined) volumeQueue.add(claim.spec.volumeName)
@@ -59,12 +68,17 @@ class VolumeBinder {
       if (claimRef !== undefined) claimQueue.add(`${claimRef.namespace}/${claimRef.name}`)
       else if (volume.status?.phase === 'Available') this.#requeueUnboundClaims()
     }
-    this.#volumes.addHandler({ add: onVolumeChanged, update: (_, volume) => onVolumeChanged(volume), delete: onVolumeChanged })
+    this.#volumes.addHandler({
+      add: onVolumeChanged,
+      update: (_, volume) => onVolumeChanged(volume),
+      delete: onVolumeChanged
+    })
     this.#classes.addHandler({ add: () => this.#requeueUnboundClaims(), update: () => this.#requeueUnboundClaims() })
   }
 
   #requeueUnboundClaims(): void {
-    for (const claim of this.#claims.store.values()) if (claim.status?.phase !== 'Bound') this.#claimQueue.add(claimKeyOf(claim))
+    for (const claim of this.#claims.store.values())
+      if (claim.status?.phase !== 'Bound') this.#claimQueue.add(claimKeyOf(claim))
   }
 
   #onClaimDeleted(claim: PersistentVolumeClaim): void {
@@ -92,9 +106,14 @@ class VolumeBinder {
         )
       case 'provision': {
         this.#recordEvent(claim, plan.event)
-        const desired = { [volumeAnnotations.provisioner]: plan.provisioner, [volumeAnnotations.oldProvisioner]: plan.provisioner }
+        const desired = {
+          [volumeAnnotations.provisioner]: plan.provisioner,
+          [volumeAnnotations.oldProvisioner]: plan.provisioner
+        }
         if (claim.metadata.annotations?.[volumeAnnotations.provisioner] === plan.provisioner) return 'done'
-        return doneOrRetry(yield* this.#scope.client.update(resources.persistentVolumeClaims, withAnnotations(claim, desired)))
+        return doneOrRetry(
+          yield* this.#scope.client.update(resources.persistentVolumeClaims, withAnnotations(claim, desired))
+        )
       }
       default:
         this.#recordEvent(claim, plan.event)
@@ -124,7 +143,9 @@ class VolumeBinder {
     if (volume.spec.claimRef?.uid !== metadata.uid) {
       const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata
       const claimRef = { apiVersion, kind, namespace, name, uid, resourceVersion }
-      const boundByController = isVolumeBoundToClaim(volume, claim) ? {} : { [volumeAnnotations.boundByController]: 'yes' }
+      const boundByController = isVolumeBoundToClaim(volume, claim)
+        ? {}
+        : { [volumeAnnotations.boundByController]: 'yes' }
       const written = yield* client.update(
         resources.persistentVolumes,
         withAnnotations({ ...volume, spec: { ...volume.spec, claimRef } }, boundByController)
@@ -141,17 +162,25 @@ class VolumeBinder {
         ...(!isNamed && { [volumeAnnotations.boundByController]: 'yes' })
       }
       const withVolumeName = { ...claim, spec: { ...claim.spec, volumeName: volume.metadata.name ?? '' } }
-      const written = yield* client.update(resources.persistentVolumeClaims, withAnnotations(withVolumeName, bindAnnotations))
+      const written = yield* client.update(
+        resources.persistentVolumeClaims,
+        withAnnotations(withVolumeName, bindAnnotations)
+      )
       if (!written.ok) return doneOrRetry(written)
       bound = written.value
     }
     return yield* this.#updateClaimStatus(bound, 'Bound', volume)
   }
 
-  *#updateClaimStatus(claim: PersistentVolumeClaim, phase: string, volume: PersistentVolume | undefined): Flow<ReconcileResult> {
+  *#updateClaimStatus(
+    claim: PersistentVolumeClaim,
+    phase: string,
+    volume: PersistentVolume | undefined
+  ): Flow<ReconcileResult> {
     const { status = {} } = claim
     const { accessModes: _modes, capacity, ...rest } = status
-    // The capacity is copied from the volume only on the first binding, because a resize later sets the claim's own capacity.
+    // The capacity is copied from the volume only on the first binding, because a resize later sets the claim's own
+    // capacity.
     const isFirstBinding = status.phase !== 'Bound' || capacity === undefined
     const fromVolume =
       volume === undefined
@@ -168,7 +197,9 @@ class VolumeBinder {
       ...(attributes !== undefined && isFirstBinding && { currentVolumeAttributesClassName: attributes })
     }
     if (deepEqual(desired, status)) return 'done'
-    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status: desired }))
+    return doneOrRetry(
+      yield* this.#scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status: desired })
+    )
   }
 
   // Volumes ------------------------------------------------------------------------------------------------
@@ -219,8 +250,9 @@ class VolumeBinder {
   }
 }
 
-const byName = <T extends PersistentVolume | { metadata: PersistentVolume['metadata'] }>(objects: Iterable<T>): ReadonlyMap<string, T> =>
-  new Map([...objects].map(object => [objectKey(object.metadata), object]))
+const byName = <T extends PersistentVolume | { metadata: PersistentVolume['metadata'] }>(
+  objects: Iterable<T>
+): ReadonlyMap<string, T> => new Map([...objects].map(object => [objectKey(object.metadata), object]))
 
 const withAnnotations = <T extends PersistentVolume | PersistentVolumeClaim>(
   object: T,
@@ -230,12 +262,16 @@ const withAnnotations = <T extends PersistentVolume | PersistentVolumeClaim>(
   metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...additions } }
 })
 
-/** Removes the `claimRef` if the controller set it. A volume that a user pre-bound stays reserved for a claim of that name. */
+/**
+ * Removes the `claimRef` if the controller set it. A volume that a user pre-bound stays reserved for a claim of that
+ * name.
+ */
 function unbindVolume(volume: PersistentVolume): PersistentVolume {
   const { metadata, spec } = volume
   const { claimRef, ...specWithoutClaim } = spec
   const { [volumeAnnotations.boundByController]: boundByController, ...rest } = metadata.annotations ?? {}
-  if (boundByController !== undefined) return { ...volume, metadata: { ...metadata, annotations: rest }, spec: specWithoutClaim }
+  if (boundByController !== undefined)
+    return { ...volume, metadata: { ...metadata, annotations: rest }, spec: specWithoutClaim }
   const { uid: _uid, resourceVersion: _version, ...preBoundRef } = claimRef ?? {}
   return { ...volume, spec: { ...specWithoutClaim, claimRef: preBoundRef } }
 }

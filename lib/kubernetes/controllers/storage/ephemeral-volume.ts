@@ -1,4 +1,5 @@
-// Creates the PersistentVolumeClaims for the `ephemeral` volumes of pods. Each claim is owned by its pod and is deleted with it.
+// Creates the PersistentVolumeClaims for the `ephemeral` volumes of pods. Each claim is owned by its pod and is deleted
+// with it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, resources } from '../../client/index.js'
@@ -9,7 +10,8 @@ import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../
 
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
-  startTriggers: [{ resource: resources.pods }], // Any pod starts this controller, because a pod's metadata does not show its volumes.
+  // Any pod starts this controller, because a pod's metadata does not show its volumes.
+  startTriggers: [{ resource: resources.pods }],
   alsoStarts: [],
   startDelayMs: 2_000,
   start: scope => new EphemeralVolumeController(scope)
@@ -28,12 +30,14 @@ class EphemeralVolumeController {
     this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     const enqueue = (pod: Pod): void => {
-      if (pod.spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true) queue.add(objectKey(pod.metadata))
+      if (pod.spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true)
+        queue.add(objectKey(pod.metadata))
     }
     this.#pods.addHandler({ add: enqueue })
     this.#claims.addHandler({
       delete: ({ metadata }) => {
-        for (const owner of metadata.ownerReferences ?? []) if (owner.kind === 'Pod') queue.add(`${metadata.namespace}/${owner.name}`)
+        for (const owner of metadata.ownerReferences ?? [])
+          if (owner.kind === 'Pod') queue.add(`${metadata.namespace}/${owner.name}`)
       }
     })
   }

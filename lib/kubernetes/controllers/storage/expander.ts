@@ -8,12 +8,19 @@ import type { PersistentVolumeClaim } from '../../kinds/index.js'
 import { faultyProvisioner } from '../../names/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
 import { volumeAnnotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { localProvisioners } from './provisioner.js'
 
 export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',
-  startTriggers: [{ resource: resources.persistentVolumeClaims, filter: (_claim, deleted, updated) => updated && !deleted }],
+  startTriggers: [
+    { resource: resources.persistentVolumeClaims, filter: (_claim, deleted, updated) => updated && !deleted }
+  ],
   alsoStarts: [],
   startsOnFailover: true,
   startDelayMs: 1_000, // Most claim updates come from binding, and expansion is rare, so the start can wait.
@@ -27,7 +34,11 @@ class VolumeExpander {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('volume_expand')
-    scope.reconcileEach({ resource: resources.persistentVolumeClaims, filter: needsExpansion, reconcile: claim => this.#expand(claim) })
+    scope.reconcileEach({
+      resource: resources.persistentVolumeClaims,
+      filter: needsExpansion,
+      reconcile: claim => this.#expand(claim)
+    })
   }
 
   *#expand(claim: PersistentVolumeClaim): Flow<ReconcileResult> {
@@ -39,11 +50,21 @@ class VolumeExpander {
     const volume = read.value
     const provisioner = volume.metadata.annotations?.[volumeAnnotations.provisionedBy] ?? ''
     if (provisioner === faultyProvisioner) {
-      this.#recorder.event(claim, 'Warning', 'VolumeResizeFailed', 'a faulty volume cannot be expanded: create a larger claim')
+      this.#recorder.event(
+        claim,
+        'Warning',
+        'VolumeResizeFailed',
+        'a faulty volume cannot be expanded: create a larger claim'
+      )
       return 'done'
     }
     if (!localProvisioners.has(provisioner)) {
-      this.#recorder.event(claim, 'Normal', 'ExternalExpanding', 'waiting for an external controller to expand this PVC')
+      this.#recorder.event(
+        claim,
+        'Normal',
+        'ExternalExpanding',
+        'waiting for an external controller to expand this PVC'
+      )
       return 'done'
     }
     if (compareQuantities(quantity(volume.spec.capacity?.storage ?? '0'), quantity(storage)) < 0) {
@@ -59,5 +80,7 @@ class VolumeExpander {
 
 function needsExpansion({ spec, status }: PersistentVolumeClaim): boolean {
   if (status?.phase !== 'Bound') return false
-  return compareQuantities(quantity(spec.resources?.requests?.storage ?? '0'), quantity(status.capacity?.storage ?? '0')) > 0
+  return (
+    compareQuantities(quantity(spec.resources?.requests?.storage ?? '0'), quantity(status.capacity?.storage ?? '0')) > 0
+  )
 }

@@ -60,7 +60,10 @@ class StorageProtectionController {
     this.#reconcileAttributesClasses(claims, volumes)
   }
 
-  #reconcileAttributesClasses(claims: ObjectReconciler<PersistentVolumeClaim>, volumes: ObjectReconciler<PersistentVolume>): void {
+  #reconcileAttributesClasses(
+    claims: ObjectReconciler<PersistentVolumeClaim>,
+    volumes: ObjectReconciler<PersistentVolume>
+  ): void {
     const isUsed = (name: string | undefined): boolean =>
       [...claims.store.values()].some(claim => attributesClassNamesOf(claim).includes(name)) ||
       [...volumes.store.values()].some(({ spec }) => spec.volumeAttributesClassName === name)
@@ -91,7 +94,11 @@ class StorageProtectionController {
     )
   }
 
-  *#removeFinalizer<T extends ProtectedObject>(resource: Resource<T>, object: T, finalizer: string): Flow<ReconcileResult> {
+  *#removeFinalizer<T extends ProtectedObject>(
+    resource: Resource<T>,
+    object: T,
+    finalizer: string
+  ): Flow<ReconcileResult> {
     const { metadata } = object
     if (!metadata.finalizers?.includes(finalizer)) return 'done'
     const finalizers = metadata.finalizers.filter(name => name !== finalizer)
@@ -105,7 +112,11 @@ function holdOfUsedClaim({ metadata }: PersistentVolumeClaim, pod: Pod): Hold | 
 }
 
 function holdOfVolume(volume: PersistentVolume): Hold | undefined {
-  if (!isBeingDeleted(volume) || volume.status?.phase !== 'Bound' || !volume.metadata.finalizers?.includes(volumeFinalizer))
+  if (
+    !isBeingDeleted(volume) ||
+    volume.status?.phase !== 'Bound' ||
+    !volume.metadata.finalizers?.includes(volumeFinalizer)
+  )
     return undefined
   const claim = claimOfVolume(volume)
   return { text: `keeps {} while it is bound to ${nameInSentence(claim)}`, waitsFor: [claim] }
@@ -117,4 +128,5 @@ const attributesClassNamesOf = ({ spec, status }: PersistentVolumeClaim): (strin
   status?.modifyVolumeStatus?.targetVolumeAttributesClassName
 ]
 
-const isDeletedAndUnbound = (volume: PersistentVolume): boolean => isBeingDeleted(volume) && volume.status?.phase !== 'Bound'
+const isDeletedAndUnbound = (volume: PersistentVolume): boolean =>
+  isBeingDeleted(volume) && volume.status?.phase !== 'Bound'

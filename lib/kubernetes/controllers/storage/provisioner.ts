@@ -12,7 +12,12 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { faultyProvisioner, isKabukiNodeName } from '../../names/index.js'
 import { claimKeyOf, classNameOf, isDelayedBinding, localVolumesPath, volumeAnnotations } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { explainReclaim } from './storage-reasons.js'
 
 /**
@@ -79,14 +84,25 @@ class VolumeProvisioner {
     const node = problem === undefined ? (selectedNode ?? (yield* this.#pickRandomNode())) : undefined
     if (node === undefined) {
       const reason =
-        problem ?? (this.#scope.options.isAdvertised === true ? "none of kabuki's own nodes is without a taint" : 'no node takes pods')
+        problem ??
+        (this.#scope.options.isAdvertised === true
+          ? "none of kabuki's own nodes is without a taint"
+          : 'no node takes pods')
       const message = `failed to provision volume with StorageClass "${storageClass.metadata.name}": ${reason}`
       this.#recorder.event(claim, 'Warning', 'ProvisioningFailed', message)
       this.#scope.holds.set(claim, { text: `cannot create a volume for {}: ${reason}` })
       return problem === undefined ? 'retry' : 'done'
     }
-    this.#recorder.event(claim, 'Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${key}"`)
-    const created = yield* this.#scope.client.create(resources.persistentVolumes, buildVolume(claim, storageClass, provisioner, node))
+    this.#recorder.event(
+      claim,
+      'Normal',
+      'Provisioning',
+      `External provisioner is provisioning volume for claim "${key}"`
+    )
+    const created = yield* this.#scope.client.create(
+      resources.persistentVolumes,
+      buildVolume(claim, storageClass, provisioner, node)
+    )
     if (!created.ok && created.error.reason !== 'AlreadyExists') {
       this.#recorder.event(
         claim,
@@ -119,18 +135,22 @@ class VolumeProvisioner {
     const volume = this.#volumes.store.get(name)
     if (volume?.status?.phase !== 'Released' || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') return 'done'
     const [node] = volume.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? []
-    if (volume.metadata.deletionTimestamp !== undefined || (node !== undefined && this.#isExternalNode(node))) return 'done'
+    if (volume.metadata.deletionTimestamp !== undefined || (node !== undefined && this.#isExternalNode(node)))
+      return 'done'
     const deletion = this.#scope.client.delete(resources.persistentVolumes, volume.metadata)
     return doneOrRetry(yield* this.#scope.because(explainReclaim(volume), deletion))
   }
 }
 
-const isLocalProvisioner = (name: string | undefined): name is string => name !== undefined && localProvisioners.has(name)
+const isLocalProvisioner = (name: string | undefined): name is string =>
+  name !== undefined && localProvisioners.has(name)
 
 /** Returns undefined if the claim already has a volume, is being deleted, or requests another provisioner. */
 function provisionerOf({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const name = metadata.annotations?.[volumeAnnotations.provisioner]
-  return isLocalProvisioner(name) && (spec.volumeName ?? '') === '' && metadata.deletionTimestamp === undefined ? name : undefined
+  return isLocalProvisioner(name) && (spec.volumeName ?? '') === '' && metadata.deletionTimestamp === undefined
+    ? name
+    : undefined
 }
 
 const externalNodeError = (node: string): string =>
@@ -160,7 +180,9 @@ function buildVolume(
       capacity: { storage: spec.resources?.requests?.storage ?? '0' },
       claimRef: { apiVersion, kind, namespace, name, uid, resourceVersion },
       ...(spec.volumeMode === 'Block' ? { local: { path } } : { hostPath: { path, type: 'DirectoryOrCreate' } }),
-      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [{ key: nodeLabel, operator: 'In', values: [node] }] }] } },
+      nodeAffinity: {
+        required: { nodeSelectorTerms: [{ matchExpressions: [{ key: nodeLabel, operator: 'In', values: [node] }] }] }
+      },
       persistentVolumeReclaimPolicy: storageClass.reclaimPolicy ?? 'Delete',
       storageClassName: classNameOf(claim),
       volumeMode: spec.volumeMode ?? 'Filesystem',

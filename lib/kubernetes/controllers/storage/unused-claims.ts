@@ -6,7 +6,12 @@ import { resources } from '../../client/index.js'
 import type { PersistentVolumeClaim, Pod } from '../../kinds/index.js'
 import { findCondition, isBeingDeleted, objectKey, setCondition } from '../../object/index.js'
 import { claimNameOf, claimNamesOf, isClaimOwnedBy } from '../../volumes/index.js'
-import { type ControllerDefinition, type ControllerScope, doneOrRetry, type ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  doneOrRetry,
+  type ReconcileResult
+} from '../controller-framework.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export const unusedClaimController: ControllerDefinition = {
@@ -17,8 +22,18 @@ export const unusedClaimController: ControllerDefinition = {
   start: startUnusedClaimController
 }
 
-const usedCondition = { type: 'Unused', status: 'False', reason: 'PodUsingPVC', message: 'A pod is currently referencing this PVC' }
-const unusedCondition = { type: 'Unused', status: 'True', reason: 'NoPodsUsingPVC', message: 'No pods are currently referencing this PVC' }
+const usedCondition = {
+  type: 'Unused',
+  status: 'False',
+  reason: 'PodUsingPVC',
+  message: 'A pod is currently referencing this PVC'
+}
+const unusedCondition = {
+  type: 'Unused',
+  status: 'True',
+  reason: 'NoPodsUsingPVC',
+  message: 'No pods are currently referencing this PVC'
+}
 
 function startUnusedClaimController(scope: ControllerScope): void {
   const pods = scope.informer({ resource: resources.pods, indexers: { claim: claimKeysOf } })
@@ -32,7 +47,10 @@ function startUnusedClaimController(scope: ControllerScope): void {
       const { conditions = [] } = claim.status ?? {}
       if (findCondition(conditions, 'Unused')?.status === desired.status) return 'done'
       const status = { ...claim.status, conditions: [...setCondition(conditions, desired, scope.ctx.clusterMs)] }
-      return doneOrRetry(yield* scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status }), 'Conflict')
+      return doneOrRetry(
+        yield* scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status }),
+        'Conflict'
+      )
     }
   })
   const requeueClaims = (pod: Pod): void => {
@@ -46,7 +64,9 @@ const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map(name => `${pod
 /** A pod that is not scheduled yet counts too. */
 function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {}
-  const isRunning = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].some(({ state }) => state?.running)
+  const isRunning = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].some(
+    ({ state }) => state?.running
+  )
   if (isPodTerminal(pod) || (isBeingDeleted(pod) && !isRunning)) return false
   const volumes = (pod.spec.volumes ?? []).filter(volume => claimNameOf(pod, volume) === claim.metadata.name)
   return volumes.some(({ ephemeral }) => ephemeral === undefined || isClaimOwnedBy(claim, pod))

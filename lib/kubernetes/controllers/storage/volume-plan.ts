@@ -13,7 +13,8 @@ export type VolumePlan =
   | { readonly step: 'none' }
 
 const noAction: VolumePlan = { step: 'none' }
-const deletableHostPath = /^\/tmp\/.+/ // Only host directories that match this pattern may be deleted (pkg/volume/hostpath).
+// Only host directories that match this pattern may be deleted (pkg/volume/hostpath).
+const deletableHostPath = /^\/tmp\/.+/
 
 /** `claim` is the claim that the volume's `claimRef` names, if it exists. */
 export function planVolume(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): VolumePlan {
@@ -38,7 +39,11 @@ function ensurePhase({ status }: PersistentVolume, desired: 'Available' | 'Bound
 function planReleased({ metadata, spec, status }: PersistentVolume): VolumePlan {
   if (status?.phase !== 'Released' && status?.phase !== 'Failed') return { step: 'phase', phase: 'Released' }
   const policy = spec.persistentVolumeReclaimPolicy
-  if (status.phase === 'Failed' || policy === 'Retain' || metadata.annotations?.[volumeAnnotations.provisionedBy] !== undefined)
+  if (
+    status.phase === 'Failed' ||
+    policy === 'Retain' ||
+    metadata.annotations?.[volumeAnnotations.provisionedBy] !== undefined
+  )
     return noAction
   if (policy === 'Recycle') {
     return { step: 'fail', reason: 'VolumeFailedRecycle', message: 'No recycler plugin found for the volume!' }
@@ -46,6 +51,10 @@ function planReleased({ metadata, spec, status }: PersistentVolume): VolumePlan 
   const failed = (message: string): VolumePlan => ({ step: 'fail', reason: 'VolumeFailedDelete', message })
   const path = spec.hostPath?.path
   if (path === undefined)
-    return failed(`error getting deleter volume plugin for volume "${metadata.name}": no deletable volume plugin matched`)
-  return deletableHostPath.test(path) ? { step: 'delete' } : failed(`host_path deleter only supports /tmp/.+ but received provided ${path}`)
+    return failed(
+      `error getting deleter volume plugin for volume "${metadata.name}": no deletable volume plugin matched`
+    )
+  return deletableHostPath.test(path)
+    ? { step: 'delete' }
+    : failed(`host_path deleter only supports /tmp/.+ but received provided ${path}`)
 }

@@ -67,7 +67,8 @@ export function checkRule(validator: FieldValidator, rule: RuleWithOperations): 
 /** The list must not be empty, and if it contains `*`, it must contain nothing else. */
 function checkWildcardList(validator: FieldValidator, name: string, values: readonly string[], noun: string): void {
   if (values.length === 0) validator.required(name)
-  if (values.length > 1 && values.includes('*')) validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
+  if (values.length > 1 && values.includes('*'))
+    validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
 }
 
 function checkResources(validator: FieldValidator, resources: readonly string[]): void {
@@ -79,12 +80,15 @@ function checkResources(validator: FieldValidator, resources: readonly string[])
     if (text === '') return validator.required('')
     const slash = text.indexOf('/')
     if (slash < 0) {
-      hasResourceWithoutSubresource = text !== '*' // As in upstream, only the last entry without a subresource determines this flag.
+      // As in upstream, only the last entry without a subresource determines this flag.
+      hasResourceWithoutSubresource = text !== '*'
       return
     }
     const [resource, subresource] = [text.slice(0, slash), text.slice(slash + 1)]
-    if (resourcesWithWildcard.has(resource)) validator.invalid('', text, `if '${resource}/*' is present, must not specify ${text}`)
-    if (subresourcesWithWildcard.has(subresource)) validator.invalid('', text, `if '*/${subresource}' is present, must not specify ${text}`)
+    if (resourcesWithWildcard.has(resource))
+      validator.invalid('', text, `if '${resource}/*' is present, must not specify ${text}`)
+    if (subresourcesWithWildcard.has(subresource))
+      validator.invalid('', text, `if '*/${subresource}' is present, must not specify ${text}`)
     if (subresource === '*') resourcesWithWildcard.add(resource)
     if (resource === '*') subresourcesWithWildcard.add(subresource)
   })
@@ -92,7 +96,11 @@ function checkResources(validator: FieldValidator, resources: readonly string[])
     validator.invalid('resources', resources, "if '*/*' is present, must not specify other resources")
   }
   if (resources.includes('*') && hasResourceWithoutSubresource) {
-    validator.invalid('resources', resources, "if '*' is present, must not specify other resources without subresources")
+    validator.invalid(
+      'resources',
+      resources,
+      "if '*' is present, must not specify other resources without subresources"
+    )
   }
 }
 

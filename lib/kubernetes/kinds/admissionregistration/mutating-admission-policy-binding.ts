@@ -1,4 +1,5 @@
-// Defines the MutatingAdmissionPolicyBinding kind, which selects the objects that a policy mutates and provides its parameters.
+// Defines the MutatingAdmissionPolicyBinding kind, which selects the objects that a policy mutates and provides its
+// parameters.
 
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
@@ -14,19 +15,23 @@ export interface MutatingAdmissionPolicyBinding extends ApiObject {
   spec: PolicyBindingSpec
 }
 
-export const mutatingAdmissionPolicyBindingKind: Kind<MutatingAdmissionPolicyBinding> = defineKind<MutatingAdmissionPolicyBinding>({
-  ...names.mutatingAdmissionPolicyBindingsBeta,
-  overridesForGates: gates =>
-    gates.has('MutatingAdmissionPolicyV1') ? serveAsVersion(mutatingAdmissionPolicyBindingKind, names.mutatingAdmissionPolicyBindings) : {},
-  gate: 'MutatingAdmissionPolicy',
-  allowsUnqualifiedFinalizers: true,
-  ...policyBindingDefinition,
-  validate: validateBinding
-})
+export const mutatingAdmissionPolicyBindingKind: Kind<MutatingAdmissionPolicyBinding> =
+  defineKind<MutatingAdmissionPolicyBinding>({
+    ...names.mutatingAdmissionPolicyBindingsBeta,
+    overridesForGates: gates =>
+      gates.has('MutatingAdmissionPolicyV1')
+        ? serveAsVersion(mutatingAdmissionPolicyBindingKind, names.mutatingAdmissionPolicyBindings)
+        : {},
+    gate: 'MutatingAdmissionPolicy',
+    allowsUnqualifiedFinalizers: true,
+    ...policyBindingDefinition,
+    validate: validateBinding
+  })
 
 function validateBinding({ spec }: MutatingAdmissionPolicyBinding): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   checkPolicyBinding(validator, spec)
-  if (spec.matchResources !== undefined) checkOperations(validator, 'matchResources', spec.matchResources, mutableOperations)
+  if (spec.matchResources !== undefined)
+    checkOperations(validator, 'matchResources', spec.matchResources, mutableOperations)
   return validator.errors
 }

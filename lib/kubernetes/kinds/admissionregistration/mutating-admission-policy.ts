@@ -24,10 +24,15 @@ export interface Mutation {
 export const mutatingAdmissionPolicyKind: Kind<MutatingAdmissionPolicy> = defineKind<MutatingAdmissionPolicy>({
   ...names.mutatingAdmissionPoliciesBeta,
   overridesForGates: gates =>
-    gates.has('MutatingAdmissionPolicyV1') ? serveAsVersion(mutatingAdmissionPolicyKind, names.mutatingAdmissionPolicies) : {},
+    gates.has('MutatingAdmissionPolicyV1')
+      ? serveAsVersion(mutatingAdmissionPolicyKind, names.mutatingAdmissionPolicies)
+      : {},
   gate: 'MutatingAdmissionPolicy',
   allowsUnqualifiedFinalizers: true,
-  ...policyDefinition(column('Mutations', 'How many changes there are.', 'integer'), ({ spec }) => spec.mutations?.length ?? 0),
+  ...policyDefinition(
+    column('Mutations', 'How many changes there are.', 'integer'),
+    ({ spec }) => spec.mutations?.length ?? 0
+  ),
   validate: validatePolicy
 })
 
@@ -58,9 +63,11 @@ function checkMutation(
   if (selected === undefined) validator.required(name, `must be specified when patchType is ${patchType}`)
   else {
     const expression = (selected.expression ?? '').trim()
-    const compiled = expression === '' ? undefined : environment.compileMutation(expression, isPatch ? 'list(JSONPatch)' : 'Object')
+    const compiled =
+      expression === '' ? undefined : environment.compileMutation(expression, isPatch ? 'list(JSONPatch)' : 'Object')
     if (expression === '') validator.required(`${name}.expression`)
     else if (typeof compiled === 'string') validator.invalid(`${name}.expression`, expression, compiled)
   }
-  if (other !== undefined) validator.invalid(otherName, `{${otherName}}`, `must not be specified when patchType is ${patchType}`)
+  if (other !== undefined)
+    validator.invalid(otherName, `{${otherName}}`, `must not be specified when patchType is ${patchType}`)
 }

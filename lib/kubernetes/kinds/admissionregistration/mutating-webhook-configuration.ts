@@ -1,4 +1,5 @@
-// Defines the MutatingWebhookConfiguration kind, which registers webhooks that may change an object before it is stored.
+// Defines the MutatingWebhookConfiguration kind, which registers webhooks that may change an object before it is
+// stored.
 
 import { names } from '../../names/index.js'
 import { defineKind } from '../define-kind.js'
@@ -20,6 +21,7 @@ export const mutatingWebhookConfigurationKind: Kind<WebhookConfiguration<Mutatin
     defaults: webhook => {
       webhook.reinvocationPolicy ??= 'Never'
     },
-    check: (validator, webhook) => validator.oneOfIfSet('reinvocationPolicy', webhook.reinvocationPolicy, reinvocationPolicies)
+    check: (validator, webhook) =>
+      validator.oneOfIfSet('reinvocationPolicy', webhook.reinvocationPolicy, reinvocationPolicies)
   })
 })

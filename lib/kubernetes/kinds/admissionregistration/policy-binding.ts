@@ -30,9 +30,17 @@ export interface ParamRef {
   selector?: LabelSelector
 }
 
-type SharedKeys = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
+type SharedKeys =
+  | 'allowUnconditionalUpdate'
+  | 'defaults'
+  | 'generationChanged'
+  | 'columns'
+  | 'cells'
+  | keyof typeof staticNameChecks
 
-export const policyBindingDefinition: Required<Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, SharedKeys>> = {
+export const policyBindingDefinition: Required<
+  Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, SharedKeys>
+> = {
   ...staticNameChecks,
   allowUnconditionalUpdate: false,
   defaults: binding => {
@@ -40,7 +48,12 @@ export const policyBindingDefinition: Required<Pick<KindDefinition<ApiObject & {
     defaultMatch(binding.spec.matchResources)
   },
   generationChanged: specChanged,
-  columns: [nameColumn, column('PolicyName', 'The policy that holds.'), column('ParamRef', 'Its parameters.'), ageColumn],
+  columns: [
+    nameColumn,
+    column('PolicyName', 'The policy that holds.'),
+    column('ParamRef', 'Its parameters.'),
+    ageColumn
+  ],
   cells: ({ metadata, spec }, nowMs) => [
     metadata.name ?? '',
     spec.policyName ?? '',

@@ -14,7 +14,14 @@ import {
 } from '../../object/index.js'
 import { type KindDefinition, specChanged } from '../define-kind.js'
 import type { FieldValidator } from '../field-validator.js'
-import { checkMatch, checkMatchConditions, defaultMatch, failurePolicies, type MatchCondition, type MatchResources } from './match-rules.js'
+import {
+  checkMatch,
+  checkMatchConditions,
+  defaultMatch,
+  failurePolicies,
+  type MatchCondition,
+  type MatchResources
+} from './match-rules.js'
 import { staticNameChecks } from './reserved-name-suffix.js'
 
 export interface PolicySpec {
@@ -26,7 +33,13 @@ export interface PolicySpec {
 }
 
 type Policy = ApiObject & { spec: PolicySpec }
-type SharedKeys = 'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
+type SharedKeys =
+  | 'allowUnconditionalUpdate'
+  | 'defaults'
+  | 'generationChanged'
+  | 'columns'
+  | 'cells'
+  | keyof typeof staticNameChecks
 
 /** `countColumn` is the table column that shows the number of validations or mutations. */
 export function policyDefinition<T extends Policy>(
@@ -60,7 +73,11 @@ export interface PolicyEnvironments {
  * Validates the shared fields, and returns the CEL environments for the policy's other expressions. If `operations` is
  * set, the rules may list only those.
  */
-export function checkPolicy(validator: FieldValidator, spec: PolicySpec, operations?: readonly string[]): PolicyEnvironments {
+export function checkPolicy(
+  validator: FieldValidator,
+  spec: PolicySpec,
+  operations?: readonly string[]
+): PolicyEnvironments {
   validator.oneOfIfSet('failurePolicy', spec.failurePolicy, failurePolicies)
   validator.within('paramKind', spec.paramKind, checkParamKind)
   if (spec.matchConstraints === undefined) validator.required('matchConstraints')
@@ -92,10 +109,14 @@ export function checkOperations(
     if (!supported.includes(operation)) validator.notSupported(`${name}.resourceRules.operations`, operation, supported)
 }
 
-function checkParamKind(validator: FieldValidator, { apiVersion = '', kind = '' }: NonNullable<PolicySpec['paramKind']>): void {
+function checkParamKind(
+  validator: FieldValidator,
+  { apiVersion = '', kind = '' }: NonNullable<PolicySpec['paramKind']>
+): void {
   const parts = apiVersion.split('/')
   if (apiVersion === '') validator.required('apiVersion')
-  else if (parts.length > 2) validator.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
+  else if (parts.length > 2)
+    validator.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
   else {
     const version = parts.pop() ?? ''
     const [group = ''] = parts
@@ -107,12 +128,29 @@ function checkParamKind(validator: FieldValidator, { apiVersion = '', kind = '' 
   }
   if (kind === '') return validator.required('kind')
   const kindErrors = dns1035LabelErrors(kind.toLowerCase())
-  if (kindErrors.length > 0) validator.invalid('kind', kind, `may have mixed case, but should otherwise match: ${kindErrors.join(',')}`)
+  if (kindErrors.length > 0)
+    validator.invalid('kind', kind, `may have mixed case, but should otherwise match: ${kindErrors.join(',')}`)
 }
 
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/
 const reserved = new Set([
-  ...['true', 'false', 'null', 'in', 'as', 'break', 'const', 'continue', 'else', 'for', 'function', 'if', 'import', 'let', 'loop'],
+  ...[
+    'true',
+    'false',
+    'null',
+    'in',
+    'as',
+    'break',
+    'const',
+    'continue',
+    'else',
+    'for',
+    'function',
+    'if',
+    'import',
+    'let',
+    'loop'
+  ],
   ...['package', 'namespace', 'return', 'var', 'void', 'while']
 ])
 
@@ -122,7 +160,8 @@ function checkVariable(
   { environment, messageEnvironment }: PolicyEnvironments
 ): void {
   if (name.trim() === '') validator.required('name', 'name is not specified')
-  else if (!identifier.test(name) || reserved.has(name)) validator.invalid('name', name, 'must be a valid CEL identifier')
+  else if (!identifier.test(name) || reserved.has(name))
+    validator.invalid('name', name, 'must be a valid CEL identifier')
   if (expression.trim() === '') return validator.required('expression', 'expression is not specified')
   const compiled = environment.define(name, expression)
   messageEnvironment.policyVariables.push({ name, compiled })

@@ -1,4 +1,5 @@
-// Defines the ValidatingAdmissionPolicyBinding kind, which sets where a policy applies, its parameters, and how violations are handled.
+// Defines the ValidatingAdmissionPolicyBinding kind, which sets where a policy applies, its parameters, and how
+// violations are handled.
 
 import { names } from '../../names/index.js'
 import type { ApiObject, FieldError } from '../../object/index.js'
@@ -11,12 +12,13 @@ export interface ValidatingAdmissionPolicyBinding extends ApiObject {
   spec: PolicyBindingSpec & { validationActions?: string[] }
 }
 
-export const validatingAdmissionPolicyBindingKind: Kind<ValidatingAdmissionPolicyBinding> = defineKind<ValidatingAdmissionPolicyBinding>({
-  ...names.validatingAdmissionPolicyBindings,
-  allowsUnqualifiedFinalizers: true,
-  ...policyBindingDefinition,
-  validate: validateBinding
-})
+export const validatingAdmissionPolicyBindingKind: Kind<ValidatingAdmissionPolicyBinding> =
+  defineKind<ValidatingAdmissionPolicyBinding>({
+    ...names.validatingAdmissionPolicyBindings,
+    allowsUnqualifiedFinalizers: true,
+    ...policyBindingDefinition,
+    validate: validateBinding
+  })
 
 const supportedActions = ['Audit', 'Deny', 'Warn']
 
@@ -32,6 +34,7 @@ function validateBinding({ spec }: ValidatingAdmissionPolicyBinding): readonly F
     const reason = 'repeating the same validation failure information in the API response and headers serves no purpose'
     validator.invalid('validationActions', validationActions, `must not contain both Deny and Warn (${reason})`)
   }
-  if (validationActions.length === 0) validator.required('validationActions', 'at least one validation action is required')
+  if (validationActions.length === 0)
+    validator.required('validationActions', 'at least one validation action is required')
   return validator.errors
 }

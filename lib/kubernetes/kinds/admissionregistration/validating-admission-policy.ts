@@ -3,7 +3,14 @@
 import type { AdmissionEnvironment } from '../../cel/index.js'
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, byteLength, type Condition, column, type FieldError, qualifiedNameErrors } from '../../object/index.js'
+import {
+  type ApiObject,
+  byteLength,
+  type Condition,
+  column,
+  type FieldError,
+  qualifiedNameErrors
+} from '../../object/index.js'
 import { checkConditions } from '../condition-validation.js'
 import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
@@ -28,7 +35,10 @@ interface ValidatingAdmissionPolicySpec extends PolicySpec {
 export const validatingAdmissionPolicyKind: Kind<ValidatingAdmissionPolicy> = defineKind<ValidatingAdmissionPolicy>({
   ...names.validatingAdmissionPolicies,
   allowsUnqualifiedFinalizers: true,
-  ...policyDefinition(column('Validations', 'How many rules there are.', 'integer'), ({ spec }) => spec.validations?.length ?? 0),
+  ...policyDefinition(
+    column('Validations', 'How many rules there are.', 'integer'),
+    ({ spec }) => spec.validations?.length ?? 0
+  ),
   subresources: [statusSubresource('ValidatingAdmissionPolicy')],
   statusResetFields: specAndMetadataFields,
   prepareForStatusUpdate: keepSpecAndMetadata,
@@ -59,9 +69,15 @@ function validatePolicy({ metadata, spec }: ValidatingAdmissionPolicy, gates?: G
     validator.required('validations', detail)
     validator.required('auditAnnotations', detail)
   }
-  validator.each('validations', validations, (_validator, rule) => checkValidation(validator, rule, environment, messageEnvironment))
+  validator.each('validations', validations, (_validator, rule) =>
+    checkValidation(validator, rule, environment, messageEnvironment)
+  )
   if (auditAnnotations.length > annotationsMax) {
-    validator.invalid('auditAnnotations', auditAnnotations, `must not have more than ${annotationsMax} auditAnnotations`)
+    validator.invalid(
+      'auditAnnotations',
+      auditAnnotations,
+      `must not have more than ${annotationsMax} auditAnnotations`
+    )
   }
   const seen = new Set<string>()
   validator.each('auditAnnotations', auditAnnotations, (_validator, { key = '', valueExpression = '' }) => {
@@ -84,8 +100,10 @@ function checkValidation(
   if (expression.trim() === '') validator.required('expression', 'expression is not specified')
   else checkExpression(validator, 'expression', expression, environment, ['bool'])
   const isBlank = (text: string): boolean => text !== '' && text.trim() === ''
-  if (isBlank(messageExpression)) validator.invalid('messageExpression', messageExpression, 'must be non-empty if specified')
-  else if (messageExpression !== '') checkExpression(validator, 'messageExpression', messageExpression, messageEnvironment, ['string'])
+  if (isBlank(messageExpression))
+    validator.invalid('messageExpression', messageExpression, 'must be non-empty if specified')
+  else if (messageExpression !== '')
+    checkExpression(validator, 'messageExpression', messageExpression, messageEnvironment, ['string'])
   if (isBlank(message)) validator.invalid('message', message, 'must be non-empty if specified')
   else if (/[\n\r]/.test(message.trim())) validator.invalid('message', message, 'must not contain line breaks')
   validator.oneOfIfSet('reason', reason, reasons)
@@ -93,9 +111,16 @@ function checkValidation(
 
 const expressionBytesMax = 5 * 1024
 
-function checkAnnotation(validator: FieldValidator, policy = '', key: string, expression: string, environment: AdmissionEnvironment): void {
+function checkAnnotation(
+  validator: FieldValidator,
+  policy = '',
+  key: string,
+  expression: string,
+  environment: AdmissionEnvironment
+): void {
   if (policy === '') validator.invalid('key', key, 'requires metadata.name be non-empty')
-  else for (const message of qualifiedNameErrors(`${policy}/${key}`)) validator.invalid('key', `${policy}/${key}`, message)
+  else
+    for (const message of qualifiedNameErrors(`${policy}/${key}`)) validator.invalid('key', `${policy}/${key}`, message)
   if (expression === '') validator.required('valueExpression', 'valueExpression is not specified')
   else if (byteLength(expression) > expressionBytesMax) {
     validator.required('valueExpression', `must not exceed ${expressionBytesMax} bytes in length`)

@@ -5,7 +5,9 @@ import { defineKind } from '../define-kind.js'
 import type { Kind } from '../kind.js'
 import { type Webhook, type WebhookConfiguration, webhookConfiguration } from './webhooks.js'
 
-export const validatingWebhookConfigurationKind: Kind<WebhookConfiguration<Webhook>> = defineKind<WebhookConfiguration<Webhook>>({
+export const validatingWebhookConfigurationKind: Kind<WebhookConfiguration<Webhook>> = defineKind<
+  WebhookConfiguration<Webhook>
+>({
   ...names.validatingWebhookConfigurations,
   allowsUnqualifiedFinalizers: true,
   ...webhookConfiguration<Webhook>()

@@ -67,9 +67,15 @@ function defaultWebhook(webhook: Webhook): void {
   defaultRules(webhook.rules)
 }
 
-/** Shared by the mutating and the validating kind. `extra` adds the defaults and checks that are specific to one of them. */
+/**
+ * Shared by the mutating and the validating kind. `extra` adds the defaults and checks that are specific to one of
+ * them.
+ */
 export function webhookConfiguration<T extends Webhook>(
-  extra: { readonly defaults?: (webhook: T) => void; readonly check?: (validator: FieldValidator, webhook: T) => void } = {}
+  extra: {
+    readonly defaults?: (webhook: T) => void
+    readonly check?: (validator: FieldValidator, webhook: T) => void
+  } = {}
 ) {
   return {
     ...staticNameChecks,
@@ -84,17 +90,26 @@ export function webhookConfiguration<T extends Webhook>(
     validate: ({ webhooks }, gates) => validateWebhooks(webhooks, extra.check, gates),
     warnings: (object, old, gates) => [
       ...staticNameChecks.warnings(object, old, gates),
-      ...(gates?.has('ExcludeAdmissionWebhookVirtualResources') ? (object.webhooks ?? []).flatMap(excludedResourceWarnings) : [])
+      ...(gates?.has('ExcludeAdmissionWebhookVirtualResources')
+        ? (object.webhooks ?? []).flatMap(excludedResourceWarnings)
+        : [])
     ],
     columns: [nameColumn, column('Webhooks', 'How many there are.', 'integer'), ageColumn],
-    cells: ({ metadata, webhooks }, nowMs) => [metadata.name ?? '', webhooks?.length ?? 0, age(metadata.creationTimestamp, nowMs)]
+    cells: ({ metadata, webhooks }, nowMs) => [
+      metadata.name ?? '',
+      webhooks?.length ?? 0,
+      age(metadata.creationTimestamp, nowMs)
+    ]
   } satisfies Partial<KindDefinition<WebhookConfiguration<T>>>
 }
 
 /** The review resources that are excluded from admission webhooks, by API group. */
 const excludedResourcesByGroup = new Map([
   ['authentication.k8s.io', ['selfsubjectreviews', 'tokenreviews']],
-  ['authorization.k8s.io', ['localsubjectaccessreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews', 'subjectaccessreviews']]
+  [
+    'authorization.k8s.io',
+    ['localsubjectaccessreviews', 'selfsubjectaccessreviews', 'selfsubjectrulesreviews', 'subjectaccessreviews']
+  ]
 ])
 
 const excludedResourceWarnings = ({ rules = [] }: Webhook, index: number): string[] =>
@@ -106,7 +121,10 @@ const excludedResourceWarnings = ({ rules = [] }: Webhook, index: number): strin
           .filter(resource => excludedResourcesByGroup.get(group)?.includes(resource))
           .map(resource => `${resource}.${group}`)
       )
-      .map(name => `webhooks[${index}].rules[${ruleIndex}]: ${name} is excluded from admission webhooks; this rule will have no effect`)
+      .map(
+        name =>
+          `webhooks[${index}].rules[${ruleIndex}]: ${name} is excluded from admission webhooks; this rule will have no effect`
+      )
   )
 
 function validateWebhooks<T extends Webhook>(
@@ -141,7 +159,8 @@ function checkWebhook(validator: FieldValidator, webhook: Webhook): void {
   validator.each('rules', webhook.rules, checkRule)
   validator.oneOfIfSet('failurePolicy', webhook.failurePolicy, failurePolicies)
   validator.oneOfIfSet('matchPolicy', webhook.matchPolicy, matchPolicies)
-  if (webhook.sideEffects === undefined) validator.required('sideEffects', `must specify one of ${sideEffects.join(', ')}`)
+  if (webhook.sideEffects === undefined)
+    validator.required('sideEffects', `must specify one of ${sideEffects.join(', ')}`)
   validator.oneOfIfSet('sideEffects', webhook.sideEffects, sideEffects)
   const { timeoutSeconds: seconds } = webhook
   if (seconds !== undefined && (seconds < 1 || seconds > timeoutSecondsMax)) {
@@ -155,7 +174,8 @@ function checkFullName(validator: FieldValidator, name = ''): void {
   if (name === '') return validator.required('name')
   const errors = dns1123SubdomainErrors(name)
   if (errors.length > 0) validator.invalid('name', name, errors.join(','))
-  else if (name.split('.').length < 3) validator.invalid('name', name, 'should be a domain with at least three segments separated by dots')
+  else if (name.split('.').length < 3)
+    validator.invalid('name', name, 'should be a domain with at least three segments separated by dots')
 }
 
 const reviewVersions = ['v1', 'v1beta1']
@@ -184,7 +204,8 @@ export function checkClientConfig(
   fieldPath: string,
   { url, service }: NonNullable<Webhook['clientConfig']> = {}
 ): void {
-  if ((url === undefined) === (service === undefined)) validator.required(fieldPath, 'exactly one of url or service is required')
+  if ((url === undefined) === (service === undefined))
+    validator.required(fieldPath, 'exactly one of url or service is required')
   else if (url !== undefined) checkUrl(validator, `${fieldPath}.url`, url)
   else validator.within(`${fieldPath}.service`, service, checkService)
 }
@@ -195,14 +216,18 @@ const urlPattern = /^(?:([a-z][a-z0-9+.-]*):)?(?:\/\/(?:([^@/?#]*)@)?([^/?#]*))?
 export function checkUrl(validator: FieldValidator, name: string, url: string): void {
   const formatHint = '; desired format: https://host[/path]'
   const [, scheme = '', user, host = '', query = '', fragment = ''] = urlPattern.exec(url) ?? []
-  if (scheme.toLowerCase() !== 'https') validator.invalid(name, scheme, `'https' is the only allowed URL scheme${formatHint}`)
+  if (scheme.toLowerCase() !== 'https')
+    validator.invalid(name, scheme, `'https' is the only allowed URL scheme${formatHint}`)
   if (host === '') validator.invalid(name, host, `host must be specified${formatHint}`)
   if (user !== undefined) validator.invalid(name, user, 'user information is not permitted in the URL')
   if (fragment !== '') validator.invalid(name, fragment, 'fragments are not permitted in the URL')
   if (query !== '') validator.invalid(name, query, 'query parameters are not permitted in the URL')
 }
 
-export function checkService(validator: FieldValidator, { name, namespace, path = '', port = 0 }: ServiceReference): void {
+export function checkService(
+  validator: FieldValidator,
+  { name, namespace, path = '', port = 0 }: ServiceReference
+): void {
   // Upstream swaps the name and the namespace in these two errors.
   validator.requireNonEmpty('name', namespace)
   validator.requireNonEmpty('namespace', name)
@@ -214,6 +239,8 @@ export function checkService(validator: FieldValidator, { name, namespace, path 
   const segments = path.slice(1).replace(/\/$/, '').split('/')
   segments.forEach((segment, index) => {
     if (segment === '') validator.invalid('path', path, `segment[${index}] may not be empty`)
-    else for (const message of dns1123SubdomainErrors(segment)) validator.invalid('path', path, `segment[${index}]: ${message}`)
+    else
+      for (const message of dns1123SubdomainErrors(segment))
+        validator.invalid('path', path, `segment[${index}]: ${message}`)
   })
 }

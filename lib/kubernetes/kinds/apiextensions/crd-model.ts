@@ -69,7 +69,8 @@ export interface CrdStatus {
 /** This finalizer stays on a CRD until all its custom resources have been deleted. */
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io'
 
-export const isEstablished = ({ status }: CustomResourceDefinition): boolean => isConditionTrue(status?.conditions, 'Established')
+export const isEstablished = ({ status }: CustomResourceDefinition): boolean =>
+  isConditionTrue(status?.conditions, 'Established')
 
 /** Returns whether the CRD's custom resources are served (upstream's `crdHandler.ServeHTTP`). */
 export const isServed = ({ status }: CustomResourceDefinition): boolean =>
@@ -81,7 +82,9 @@ export const isServed = ({ status }: CustomResourceDefinition): boolean =>
  */
 export function servedVersions({ spec: { versions = [] }, metadata }: CustomResourceDefinition): readonly CrdVersion[] {
   const served = versions.filter(version => version.served === true)
-  return served.length > 0 || metadata.deletionTimestamp === undefined ? served : versions.filter(version => version.storage === true)
+  return served.length > 0 || metadata.deletionTimestamp === undefined
+    ? served
+    : versions.filter(version => version.storage === true)
 }
 
 /** Sets a condition with the time at which its status changed. */
@@ -92,7 +95,8 @@ export function withCondition(status: CrdStatus, condition: Condition, now: stri
   const updated = { ...condition, lastTransitionTime }
   return {
     ...status,
-    conditions: old === undefined ? [...conditions, updated] : conditions.map(existing => (existing === old ? updated : existing))
+    conditions:
+      old === undefined ? [...conditions, updated] : conditions.map(existing => (existing === old ? updated : existing))
   }
 }
 

@@ -37,11 +37,13 @@ export function validateCrd(definition: CustomResourceDefinition, gates?: Gates)
   checkGroup(validator, spec)
   validator.oneOf('scope', spec.scope, ['Cluster', 'Namespaced'])
   if (spec.preserveUnknownFields === true) {
-    const detail = 'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
+    const detail =
+      'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead'
     validator.invalid('preserveUnknownFields', true, detail)
   }
   checkVersions(validator, spec)
-  for (const name of ['plural', 'singular', 'kind', 'listKind'] as const) validator.requireNonEmpty(`names.${name}`, spec.names?.[name])
+  for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
+    validator.requireNonEmpty(`names.${name}`, spec.names?.[name])
   checkNames(validator, 'names', spec.names ?? {})
   checkConversion(validator, spec)
   const statusValidator = new FieldValidator('status')
@@ -50,7 +52,10 @@ export function validateCrd(definition: CustomResourceDefinition, gates?: Gates)
   return [...validator.errors, ...statusValidator.errors, ...validateApproval(definition)]
 }
 
-export function validateCrdUpdate({ spec }: CustomResourceDefinition, old: CustomResourceDefinition): readonly FieldError[] {
+export function validateCrdUpdate(
+  { spec }: CustomResourceDefinition,
+  old: CustomResourceDefinition
+): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   if (isEstablished(old)) {
     checkImmutable(validator, 'scope', spec.scope, old.spec.scope)
@@ -83,7 +88,10 @@ function checkGroup(validator: FieldValidator, { group = '' }: CrdSpec): void {
 }
 
 /** Returns the selected setting if it is identical in all versions, and otherwise undefined. */
-function sharedByAllVersions<T>(versions: readonly CrdVersion[], select: (version: CrdVersion) => T | undefined): T | undefined {
+function sharedByAllVersions<T>(
+  versions: readonly CrdVersion[],
+  select: (version: CrdVersion) => T | undefined
+): T | undefined {
   const [first, ...others] = versions.map(select)
   return others.every(other => deepEqual(other, first)) ? first : undefined
 }
@@ -100,7 +108,8 @@ function checkVersions(validator: FieldValidator, spec: CrdSpec): void {
     validator.enter(index)
     if (version.schema?.openAPIV3Schema === undefined) validator.required('schema.openAPIV3Schema')
     checkVersion(validator, version)
-    if (schema === undefined) checkSchema(validator, 'schema', version.schema, version.subresources?.status !== undefined)
+    if (schema === undefined)
+      checkSchema(validator, 'schema', version.schema, version.subresources?.status !== undefined)
     if (subresources === undefined) checkScale(validator, version.subresources?.scale)
     if (columns === undefined) validator.each('additionalPrinterColumns', version.additionalPrinterColumns, checkColumn)
     if (fields === undefined) checkSelectable(validator, version)
@@ -110,7 +119,8 @@ function checkVersions(validator: FieldValidator, spec: CrdSpec): void {
   const names = versions.map(({ name }) => name)
   const displayedVersions = (): unknown =>
     spec.versions?.map(version => toInternalVersion(version, { schema, subresources, columns, fields })) ?? null
-  if (new Set(names).size < names.length) validator.invalid('versions', displayedVersions(), 'must contain unique version names')
+  if (new Set(names).size < names.length)
+    validator.invalid('versions', displayedVersions(), 'must contain unique version names')
   if (versions.filter(({ storage }) => storage === true).length !== 1) {
     validator.invalid('versions', displayedVersions(), 'must have exactly one version marked as storage version')
   }
@@ -120,8 +130,14 @@ function checkVersions(validator: FieldValidator, spec: CrdSpec): void {
   if (fields !== undefined) checkSelectable(validator, versions[0] as CrdVersion)
 }
 
-/** Returns upstream's internal form of a version, which appears in error messages. It omits the settings that all versions share. */
-const toInternalVersion = (version: CrdVersion, shared: Record<'schema' | 'subresources' | 'columns' | 'fields', unknown>): object => ({
+/**
+ * Returns upstream's internal form of a version, which appears in error messages. It omits the settings that all
+ * versions share.
+ */
+const toInternalVersion = (
+  version: CrdVersion,
+  shared: Record<'schema' | 'subresources' | 'columns' | 'fields', unknown>
+): object => ({
   Name: version.name,
   Served: version.served ?? false,
   Storage: version.storage ?? false,
@@ -157,7 +173,12 @@ const allowedRootKeywords =
 const allowedRootKeywordsMessage =
   'only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example XPreserveUnknownFields XValidations] fields are allowed at the root of the schema if the status subresource is enabled'
 
-function checkSchema(validator: FieldValidator, name: string, validation: CrdVersion['schema'], hasStatus: boolean): void {
+function checkSchema(
+  validator: FieldValidator,
+  name: string,
+  validation: CrdVersion['schema'],
+  hasStatus: boolean
+): void {
   const schema = validation?.openAPIV3Schema
   if (schema === undefined) return
   const path = validator.path(`${name}.openAPIV3Schema`)
@@ -171,7 +192,8 @@ function checkSchema(validator: FieldValidator, name: string, validation: CrdVer
   if (hasStatus && Object.keys(schema).some(keyword => !allowedRootKeywords.includes(keyword))) {
     validator.errors.push(field.invalid(path, schema, allowedRootKeywordsMessage))
   }
-  if (schema.nullable === true) validator.errors.push(field.forbidden(`${path}.nullable`, 'nullable cannot be true at the root'))
+  if (schema.nullable === true)
+    validator.errors.push(field.forbidden(`${path}.nullable`, 'nullable cannot be true at the root'))
   validator.errors.push(...validateSchemaContent(schema, path, validator.gates))
 }
 
@@ -185,7 +207,9 @@ function validateSchemaContent(schema: JsonSchema, path: string, gates: Gates): 
   if (structuralErrors.length > 0 || keywordErrors.length > 0) return [...structuralErrors, ...keywordErrors]
   const defaultErrors = validateDefaults(schema, path, gates)
   // CEL rules are checked only if the schema has any and is otherwise valid.
-  return defaultErrors.length > 0 || !someSchema(schema, hasRules, isTrivialSchema) ? defaultErrors : ruleFaults(schema, path, gates)
+  return defaultErrors.length > 0 || !someSchema(schema, hasRules, isTrivialSchema)
+    ? defaultErrors
+    : ruleFaults(schema, path, gates)
 }
 
 const hasRules = (schema: JsonSchema): boolean => (schema['x-kubernetes-validations'] ?? []).length > 0
@@ -214,12 +238,14 @@ function checkConversion(validator: FieldValidator, { conversion }: CrdSpec): vo
     if (webhook !== undefined) {
       const detail = 'should not be set when strategy is not set to Webhook'
       if (webhook.clientConfig !== undefined) validator.forbidden('conversion.webhookClientConfig', detail)
-      if ((webhook.conversionReviewVersions ?? []).length > 0) validator.forbidden('conversion.conversionReviewVersions', detail)
+      if ((webhook.conversionReviewVersions ?? []).length > 0)
+        validator.forbidden('conversion.conversionReviewVersions', detail)
     }
     return
   }
   const { clientConfig, conversionReviewVersions } = webhook ?? {}
-  if (clientConfig === undefined) validator.required('conversion.webhookClientConfig', 'required when strategy is set to Webhook')
+  if (clientConfig === undefined)
+    validator.required('conversion.webhookClientConfig', 'required when strategy is set to Webhook')
   else checkClientConfig(validator, 'conversion.webhookClientConfig', clientConfig)
   checkReviewVersions(validator, 'conversion.conversionReviewVersions', conversionReviewVersions, '')
 }
@@ -232,7 +258,8 @@ function checkScale(validator: FieldValidator, scale: CrdScale | undefined): voi
     if (path === '') {
       if (name !== 'labelSelectorPath') validator.required(fieldPath)
     } else if (!path.startsWith('.')) validator.invalid(fieldPath, path, 'must be a simple json path starting with .')
-    else if (!roots.some(root => path.startsWith(`.${root}.`))) validator.invalid(fieldPath, path, `should be a json path under ${where}`)
+    else if (!roots.some(root => path.startsWith(`.${root}.`)))
+      validator.invalid(fieldPath, path, `should be a json path under ${where}`)
   }
   check('specReplicasPath', ['spec'], '.spec')
   check('statusReplicasPath', ['status'], '.status')
@@ -247,9 +274,11 @@ function checkColumn(validator: FieldValidator, { name, type = '', format = '', 
   const typeMessage = `must be one of ${columnTypes.join(',')}`
   if (type === '') validator.required('type', typeMessage)
   else if (!columnTypes.includes(type)) validator.invalid('type', type, typeMessage)
-  if (format !== '' && !columnFormats.includes(format)) validator.invalid('format', format, `must be one of ${columnFormats.join(',')}`)
+  if (format !== '' && !columnFormats.includes(format))
+    validator.invalid('format', format, `must be one of ${columnFormats.join(',')}`)
   if (jsonPath === '') validator.required('JSONPath')
-  else if (!jsonPath.startsWith('.')) validator.invalid('JSONPath', jsonPath, 'must be a simple json path starting with .')
+  else if (!jsonPath.startsWith('.'))
+    validator.invalid('JSONPath', jsonPath, 'must be a simple json path starting with .')
 }
 
 function checkSelectable(validator: FieldValidator, { selectableFields = [], schema }: CrdVersion): void {
@@ -260,7 +289,8 @@ function checkSelectable(validator: FieldValidator, { selectableFields = [], sch
     if (typeof target === 'string') return validator.invalid('jsonPath', path, `is an invalid path: ${target}`)
     if (/^\.metadata\b/.test(path)) validator.invalid('jsonPath', path, 'must not point to fields in metadata')
     if (!['string', 'boolean', 'integer'].includes(target.type ?? '')) {
-      const detail = 'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
+      const detail =
+        'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
       validator.invalid('jsonPath', path, detail)
     }
     if (validator.isRepeated(paths, index)) validator.duplicate('jsonPath', path)
@@ -280,15 +310,24 @@ function schemaAt(schema: JsonSchema | undefined, path: string): JsonSchema | st
   let subschema = schema
   for (const name of path.slice(1).split('.')) {
     const { properties = {}, additionalProperties: additional } = subschema ?? {}
-    subschema = Object.hasOwn(properties, name) ? properties[name] : typeof additional === 'object' ? additional : undefined
+    subschema = Object.hasOwn(properties, name)
+      ? properties[name]
+      : typeof additional === 'object'
+        ? additional
+        : undefined
   }
   return subschema ?? 'does not refer to a valid field'
 }
 
-function checkStoredVersions(validator: FieldValidator, stored: readonly string[], versions: readonly CrdVersion[]): void {
+function checkStoredVersions(
+  validator: FieldValidator,
+  stored: readonly string[],
+  versions: readonly CrdVersion[]
+): void {
   if (stored.length === 0) return validator.invalid('storedVersions', null, 'must have at least one stored version')
   for (const { name, storage } of versions) {
-    if (storage === true && !stored.includes(name)) validator.invalid('storedVersions', stored, `must have the storage version ${name}`)
+    if (storage === true && !stored.includes(name))
+      validator.invalid('storedVersions', stored, `must have the storage version ${name}`)
   }
   for (const [index, name] of stored.entries()) {
     if (versions.some(version => version.name === name)) continue

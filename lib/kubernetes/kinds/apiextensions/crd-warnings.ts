@@ -17,19 +17,26 @@ export function crdWarnings(
   return [...new Set(collectWarnings(definition, gates))].filter(text => !previous.has(text))
 }
 
-function collectWarnings({ spec: { versions = [] } }: CustomResourceDefinition, gates: Gates | undefined): readonly string[] {
+function collectWarnings(
+  { spec: { versions = [] } }: CustomResourceDefinition,
+  gates: Gates | undefined
+): readonly string[] {
   const formatWarnings: string[] = []
   const setWarnings: string[] = []
   const visit = (schema: JsonSchema): boolean => {
     const { format = '', type } = schema
     if (format !== '' && !isKnownFormat(format, type)) formatWarnings.push(`unrecognized format ${field.quote(format)}`)
-    const item = schema['x-kubernetes-list-type'] === 'set' && gates?.has('CRDSetWarnings') ? itemSchemaOf(schema)?.type : undefined
+    const item =
+      schema['x-kubernetes-list-type'] === 'set' && gates?.has('CRDSetWarnings')
+        ? itemSchemaOf(schema)?.type
+        : undefined
     if (item === 'object' || item === 'array')
       setWarnings.push(
         `x-kubernetes-list-type: set for items of type "${item}" is not supported by server-side apply or CEL validation rules`
       )
     return false
   }
-  for (const { schema } of versions) if (schema?.openAPIV3Schema !== undefined) someSchema(schema.openAPIV3Schema, visit, isTrivialSchema)
+  for (const { schema } of versions)
+    if (schema?.openAPIV3Schema !== undefined) someSchema(schema.openAPIV3Schema, visit, isTrivialSchema)
   return [...formatWarnings, ...setWarnings.sort()]
 }

@@ -4,7 +4,14 @@ import { names } from '../../names/index.js'
 import { column, createdColumn, formatTime, nameColumn, subdomainName, wideColumn } from '../../object/index.js'
 import { defineKind, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
 import type { Kind } from '../kind.js'
-import { type CrdSpec, type CrdStatus, type CustomResourceDefinition, cleanupFinalizer, isEstablished, withCondition } from './crd-model.js'
+import {
+  type CrdSpec,
+  type CrdStatus,
+  type CustomResourceDefinition,
+  cleanupFinalizer,
+  isEstablished,
+  withCondition
+} from './crd-model.js'
 import { validateCrd, validateCrdStatus, validateCrdUpdate } from './crd-validation.js'
 import { crdWarnings } from './crd-warnings.js'
 
@@ -22,8 +29,19 @@ const fullTable: Pick<Kind<CustomResourceDefinition>, 'columns' | 'cells'> = {
   cells: definition => {
     const { name = '', creationTimestamp = '' } = definition.metadata
     const { scope = '', group = '', versions = [], names: { kind = '', shortNames = [] } = {} } = definition.spec ?? {}
-    const served = versions.flatMap(version => (version.served ? `${version.name}${version.storage ? '(storage)' : ''}` : []))
-    return [name, scope, served.sort().join(), creationTimestamp, group, kind, shortNames.join(), isEstablished(definition)]
+    const served = versions.flatMap(version =>
+      version.served ? `${version.name}${version.storage ? '(storage)' : ''}` : []
+    )
+    return [
+      name,
+      scope,
+      served.sort().join(),
+      creationTimestamp,
+      group,
+      kind,
+      shortNames.join(),
+      isEstablished(definition)
+    ]
   }
 }
 
@@ -70,7 +88,8 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
     const service = spec.conversion.webhook?.clientConfig?.service
     if (service !== undefined) service.port ??= 443
     if (spec.preserveUnknownFields === false) delete spec.preserveUnknownFields
-    if (!definition.status?.storedVersions?.length) definition.status = withStorageVersion(definition.status ?? {}, spec)
+    if (!definition.status?.storedVersions?.length)
+      definition.status = withStorageVersion(definition.status ?? {}, spec)
   },
   prepareForCreate: definition => {
     definition.status = withStorageVersion({}, definition.spec)
@@ -87,9 +106,14 @@ export const customResourceDefinitionKind: Kind<CustomResourceDefinition> = defi
   cells: ({ metadata }) => [metadata.name ?? '', metadata.creationTimestamp ?? '']
 })
 
-/** Adds the storage version to `storedVersions`, because objects may exist in any version that has ever been the storage version. */
+/**
+ * Adds the storage version to `storedVersions`, because objects may exist in any version that has ever been the storage
+ * version.
+ */
 function withStorageVersion(status: CrdStatus, { versions = [] }: CrdSpec): CrdStatus {
   const { storedVersions = [] } = status
   const name = versions.find(({ storage }) => storage === true)?.name
-  return name === undefined || storedVersions.includes(name) ? status : { ...status, storedVersions: [...storedVersions, name] }
+  return name === undefined || storedVersions.includes(name)
+    ? status
+    : { ...status, storedVersions: [...storedVersions, name] }
 }

@@ -16,17 +16,30 @@ export function validateDefaults(schema: JsonSchema, path: string, gates: Gates)
   return errors
 }
 
-/** Wraps a default for `apiVersion`, `kind` or a metadata field in a minimal API object, so that it can be validated as part of one. */
+/**
+ * Wraps a default for `apiVersion`, `kind` or a metadata field in a minimal API object, so that it can be validated as
+ * part of one.
+ */
 type WrapInObject = (value: unknown) => object
 
 const metaFieldNames = new Set(['apiVersion', 'kind', 'metadata'])
 
-function visit(schema: JsonSchema, path: string, errors: FieldError[], gates: Gates, wrap: WrapInObject | undefined): void {
+function visit(
+  schema: JsonSchema,
+  path: string,
+  errors: FieldError[],
+  gates: Gates,
+  wrap: WrapInObject | undefined
+): void {
   if (isTrivialSchema(schema)) return
   const isObject = schema['x-kubernetes-embedded-resource'] === true
   const currentWrap = isObject ? undefined : wrap
   if (schema.default !== undefined)
-    errors.push(...(currentWrap === undefined ? validateDefault(schema, path, gates) : validateMetaDefault(schema, path, currentWrap)))
+    errors.push(
+      ...(currentWrap === undefined
+        ? validateDefault(schema, path, gates)
+        : validateMetaDefault(schema, path, currentWrap))
+    )
   const items = itemSchemaOf(schema)
   if (items !== undefined) visit(items, `${path}.items`, errors, gates, currentWrap && (value => currentWrap([value])))
   for (const name in schema.properties) {
@@ -55,9 +68,19 @@ function validateDefault(schema: JsonSchema, schemaPath: string, gates: Gates): 
   if (typeof value === 'object') {
     // Nest the value in a field, because the decoder treats the root as an API object.
     const holder = { value: cloneJson(value) }
-    const { unknown } = decodeCustomObject({ properties: { value: compiled } }, metadata => ({ object: metadata, unknown: [] }), holder)
+    const { unknown } = decodeCustomObject(
+      { properties: { value: compiled } },
+      metadata => ({ object: metadata, unknown: [] }),
+      holder
+    )
     if (unknown.length > 0) unknownFieldErrors.push(field.invalid(path, value, 'must not have unknown fields'))
   }
-  const embedded = validateEmbeddedObjects(value, compiled, gates).map(error => ({ ...error, field: `${path}.${error.field}` }))
-  return [...unknownFieldErrors, ...(embedded.length > 0 ? embedded : validateValue(value, compiled, path, uncorrelated, gates))]
+  const embedded = validateEmbeddedObjects(value, compiled, gates).map(error => ({
+    ...error,
+    field: `${path}.${error.field}`
+  }))
+  return [
+    ...unknownFieldErrors,
+    ...(embedded.length > 0 ? embedded : validateValue(value, compiled, path, uncorrelated, gates))
+  ]
 }

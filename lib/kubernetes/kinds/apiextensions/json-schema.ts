@@ -54,7 +54,8 @@ export interface ValidationRule {
 }
 
 /** Returns the schema of a list's items. The tuple form, with one schema per position, is rejected by validation. */
-export const itemSchemaOf = ({ items }: JsonSchema): JsonSchema | undefined => (Array.isArray(items) ? undefined : items)
+export const itemSchemaOf = ({ items }: JsonSchema): JsonSchema | undefined =>
+  Array.isArray(items) ? undefined : items
 
 /** Returns the schema of a map's values, or undefined if `additionalProperties` is absent or a boolean. */
 export const mapValueSchemaOf = ({ additionalProperties: values }: JsonSchema): JsonSchema | undefined =>
@@ -75,7 +76,10 @@ export function* subschemasOf(schema: JsonSchema): Generator<readonly [string, J
   else if (items !== undefined) yield ['items', items]
 }
 
-/** Returns whether `predicate` is true for the schema or any nested schema. Subtrees for which `shouldSkip` is true are skipped. */
+/**
+ * Returns whether `predicate` is true for the schema or any nested schema. Subtrees for which `shouldSkip` is true are
+ * skipped.
+ */
 export function someSchema(
   schema: JsonSchema,
   predicate: (candidate: JsonSchema) => boolean,

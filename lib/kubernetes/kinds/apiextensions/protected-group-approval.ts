@@ -26,7 +26,11 @@ function approvalConditionOf({ spec: { group = '' }, metadata }: CustomResourceD
 }
 
 /** Returns `status` with the approval condition set, or the same object if it is already up to date. */
-export function updateApprovalCondition(definition: CustomResourceDefinition, status: CrdStatus, now: string): CrdStatus {
+export function updateApprovalCondition(
+  definition: CustomResourceDefinition,
+  status: CrdStatus,
+  now: string
+): CrdStatus {
   const condition = approvalConditionOf(definition)
   const previous = findCondition(status.conditions, condition?.type ?? '')
   return condition === undefined || (previous?.reason === condition.reason && previous?.message === condition.message)
@@ -38,5 +42,7 @@ export function validateApproval(definition: CustomResourceDefinition): readonly
   const { reason, message = '' } = approvalConditionOf(definition) ?? {}
   const path = `metadata.annotations[${annotation}]`
   if (reason === 'MissingAnnotation') return [field.required(path, message)]
-  return reason === 'InvalidAnnotation' ? [field.invalid(path, definition.metadata.annotations?.[annotation], message)] : []
+  return reason === 'InvalidAnnotation'
+    ? [field.invalid(path, definition.metadata.annotations?.[annotation], message)]
+    : []
 }

@@ -113,14 +113,16 @@ class SchemaNormalizer {
         continue
       }
       if (keywordType === 'number' && typeof value === 'bigint') {
-        schema[keyword] = Number(value) // The field is a float64 in Go, but some CRDs use the largest int64 as their `maximum`.
+        // The field is a float64 in Go, but some CRDs use the largest int64 as their `maximum`.
+        schema[keyword] = Number(value)
         continue
       }
       if (keywordType !== undefined) isTrivial = this.#visitKeyword(keyword, value, keywordType) && isTrivial
       if (!trivialKeywords.has(keyword)) isTrivial = false
     }
     const { type, properties, items } = schema
-    if (!(scalars.has(type) || (type === 'object' && properties !== undefined) || (type === 'array' && isMap(items)))) return false
+    if (!(scalars.has(type) || (type === 'object' && properties !== undefined) || (type === 'array' && isMap(items))))
+      return false
     if (isTrivial) trivialSchemas.add(schema)
     return isTrivial
   }
@@ -140,7 +142,9 @@ class SchemaNormalizer {
       case 'list':
         return Array.isArray(value) || this.#reject(value, keywordType)
       case 'strings':
-        return (Array.isArray(value) && value.every(item => typeof item === 'string')) || this.#reject(value, keywordType)
+        return (
+          (Array.isArray(value) && value.every(item => typeof item === 'string')) || this.#reject(value, keywordType)
+        )
       case 'rules':
         return (Array.isArray(value) && value.every(isRule)) || this.#reject(value, keywordType)
       case 'map':
@@ -176,5 +180,7 @@ class SchemaNormalizer {
 
 function isRule(rule: unknown): boolean {
   if (!isMap(rule) || typeof rule.rule !== 'string') return false
-  return Object.entries(rule).every(([name, value]) => typeof value === (name === 'optionalOldSelf' ? 'boolean' : 'string'))
+  return Object.entries(rule).every(
+    ([name, value]) => typeof value === (name === 'optionalOldSelf' ? 'boolean' : 'string')
+  )
 }

@@ -31,7 +31,10 @@ function checkSchema(validator: FieldValidator, schema: JsonSchema, context: Sch
   if (depth > schemaDepthMax) return validator.forbidden('', `must not be nested deeper than ${schemaDepthMax} levels`)
   checkKeywords(validator, schema, context)
   if (schema.uniqueItems === true) {
-    validator.forbidden('uniqueItems', 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic')
+    validator.forbidden(
+      'uniqueItems',
+      'uniqueItems cannot be set to true since the runtime complexity becomes quadratic'
+    )
   }
   const { additionalProperties, properties = {} } = schema
   if (Object.keys(properties).length > 0 && additionalProperties !== undefined && additionalProperties !== true) {
@@ -47,8 +50,16 @@ function checkSchema(validator: FieldValidator, schema: JsonSchema, context: Sch
   }
 }
 
-function childContext(segment: string, schema: JsonSchema, { isRoot, isInMetadata, defaultForbiddenReason }: SchemaContext): SchemaContext {
-  const inherited = { isRoot: false, isInMetadata, ...(defaultForbiddenReason === undefined ? {} : { defaultForbiddenReason }) }
+function childContext(
+  segment: string,
+  schema: JsonSchema,
+  { isRoot, isInMetadata, defaultForbiddenReason }: SchemaContext
+): SchemaContext {
+  const inherited = {
+    isRoot: false,
+    isInMetadata,
+    ...(defaultForbiddenReason === undefined ? {} : { defaultForbiddenReason })
+  }
   if (segment === 'additionalProperties' && isInMetadata) {
     return { ...inherited, defaultForbiddenReason: 'inside additionalProperties applying to object metadata' }
   }
@@ -57,12 +68,17 @@ function childContext(segment: string, schema: JsonSchema, { isRoot, isInMetadat
   return { ...inherited, isInMetadata: true, ...(isRoot ? { defaultForbiddenReason: `in top-level ${name}` } : {}) }
 }
 
-function checkKeywords(validator: FieldValidator, schema: JsonSchema, { isInMetadata, defaultForbiddenReason }: SchemaContext): void {
+function checkKeywords(
+  validator: FieldValidator,
+  schema: JsonSchema,
+  { isInMetadata, defaultForbiddenReason }: SchemaContext
+): void {
   const { type = '' } = schema
   if (type !== '' && !types.includes(type)) validator.notSupported('type', type, types)
   if (schema.default !== undefined && defaultForbiddenReason !== undefined)
     validator.forbidden('default', `must not be set ${defaultForbiddenReason}`)
-  for (const keyword of unsupported) if (schema[keyword] !== undefined) validator.forbidden(keyword, `${keyword} is not supported`)
+  for (const keyword of unsupported)
+    if (schema[keyword] !== undefined) validator.forbidden(keyword, `${keyword} is not supported`)
   if (type === 'null') validator.forbidden('type', 'type cannot be set to null, use nullable as an alternative')
   if (Array.isArray(schema.items)) validator.forbidden('items', 'items must be a schema object and not an array')
   if (isInMetadata && schema['x-kubernetes-embedded-resource'] === true) {
@@ -77,7 +93,8 @@ function checkMapType(validator: FieldValidator, schema: JsonSchema): void {
   const mapType = schema['x-kubernetes-map-type']
   if (mapType === undefined) return
   checkTypeIs(validator, schema, 'object', 'must be object if x-kubernetes-map-type is specified')
-  if (mapType !== 'atomic' && mapType !== 'granular') validator.notSupported('x-kubernetes-map-type', mapType, ['atomic', 'granular'])
+  if (mapType !== 'atomic' && mapType !== 'granular')
+    validator.notSupported('x-kubernetes-map-type', mapType, ['atomic', 'granular'])
 }
 
 function checkTypeIs(validator: FieldValidator, { type = '' }: JsonSchema, expected: string, detail: string): void {
@@ -95,7 +112,8 @@ function checkListType(validator: FieldValidator, schema: JsonSchema): void {
   }
   if (listType === undefined) return
   checkTypeIs(validator, schema, 'array', 'must be array if x-kubernetes-list-type is specified')
-  if (!['atomic', 'set', 'map'].includes(listType)) validator.notSupported('x-kubernetes-list-type', listType, ['atomic', 'set', 'map'])
+  if (!['atomic', 'set', 'map'].includes(listType))
+    validator.notSupported('x-kubernetes-list-type', listType, ['atomic', 'set', 'map'])
   const items = itemSchemaOf(schema)
   if (listType === 'set' && items !== undefined && schema.type === 'array') checkSetItems(validator, items)
   if (listType === 'map') checkMapItems(validator, schema, items, keys)
@@ -115,30 +133,49 @@ function checkSetItems(validator: FieldValidator, items: JsonSchema): void {
   }
 }
 
-function checkMapItems(validator: FieldValidator, schema: JsonSchema, items: JsonSchema | undefined, keys: readonly string[]): void {
-  if (keys.length === 0) validator.required('x-kubernetes-list-map-keys', 'must not be empty if x-kubernetes-list-type is map')
+function checkMapItems(
+  validator: FieldValidator,
+  schema: JsonSchema,
+  items: JsonSchema | undefined,
+  keys: readonly string[]
+): void {
+  if (keys.length === 0)
+    validator.required('x-kubernetes-list-map-keys', 'must not be empty if x-kubernetes-list-type is map')
   if (schema.items === undefined) validator.required('items', 'must have a schema if x-kubernetes-list-type is map')
   if (items === undefined) return
   if (items.type !== 'object') {
-    return validator.invalid('items.type', items.type ?? '', "must be object if parent array's x-kubernetes-list-type is map")
+    return validator.invalid(
+      'items.type',
+      items.type ?? '',
+      "must be object if parent array's x-kubernetes-list-type is map"
+    )
   }
   for (const [index, key] of keys.entries()) {
     const subschema = getOwn(items.properties, key)
-    if (validator.isRepeated(keys, index)) validator.invalid('x-kubernetes-list-map-keys', keys, 'must not contain duplicate entries')
+    if (validator.isRepeated(keys, index))
+      validator.invalid('x-kubernetes-list-map-keys', keys, 'must not contain duplicate entries')
     if (subschema === undefined) {
       validator.invalid('x-kubernetes-list-map-keys', keys, 'entries must all be names of item properties')
       continue
     }
     const keyPath = `items.properties[${key}]`
     if (subschema.type === 'array' || subschema.type === 'object') {
-      validator.invalid(`${keyPath}.type`, items.type, "must be a scalar type if parent array's x-kubernetes-list-type is map")
+      validator.invalid(
+        `${keyPath}.type`,
+        items.type,
+        "must be a scalar type if parent array's x-kubernetes-list-type is map"
+      )
     }
     if (items.required?.includes(key) !== true && subschema.default === undefined) {
-      const detail = 'this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property'
+      const detail =
+        'this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property'
       validator.required(`${keyPath}.default`, detail)
     }
     if (subschema.nullable === true) {
-      validator.forbidden(`${keyPath}.nullable`, 'this property is in x-kubernetes-list-map-keys, so it cannot be nullable')
+      validator.forbidden(
+        `${keyPath}.nullable`,
+        'this property is in x-kubernetes-list-map-keys, so it cannot be nullable'
+      )
     }
   }
 }

@@ -18,7 +18,8 @@ const missingType: Readonly<Record<Level, string>> = {
 }
 
 const integerOrString = [{ type: 'integer' }, { type: 'string' }]
-const isIntOrStringPattern = (alternatives: readonly JsonSchema[] | undefined): boolean => deepEqual(alternatives, integerOrString)
+const isIntOrStringPattern = (alternatives: readonly JsonSchema[] | undefined): boolean =>
+  deepEqual(alternatives, integerOrString)
 
 /** `path` is the schema's location in the CRD. */
 export function validateStructural(schema: JsonSchema, path: string): readonly FieldError[] {
@@ -43,7 +44,8 @@ function checkStructure(validator: FieldValidator, schema: JsonSchema, level: Le
   if (items !== undefined) within(validator, 'items', () => checkStructure(validator, items, 'item'))
   for (const name in properties)
     within(validator, `properties[${name}]`, () => checkStructure(validator, properties[name] as JsonSchema, 'field'))
-  if (additionalProperties !== undefined && level === 'root') validator.forbidden('additionalProperties', 'must not be used at the root')
+  if (additionalProperties !== undefined && level === 'root')
+    validator.forbidden('additionalProperties', 'must not be used at the root')
   if (values !== undefined) within(validator, 'additionalProperties', () => checkStructure(validator, values, 'field'))
   checkExtensions(validator, schema)
   checkValidation(validator, schema, isIntOrStringPattern(schema.anyOf), isIntOrStringPattern(schema.allOf?.[0]?.anyOf))
@@ -66,13 +68,16 @@ function checkType(validator: FieldValidator, schema: JsonSchema, level: Level):
     const detail = 'must be object if x-kubernetes-embedded-resource is true'
     if (type === '') validator.required('type', detail)
     else validator.invalid('type', type, detail)
-  } else if (type === '' && schema['x-kubernetes-int-or-string'] !== true && !keepsUnknown) validator.required('type', missingType[level])
+  } else if (type === '' && schema['x-kubernetes-int-or-string'] !== true && !keepsUnknown)
+    validator.required('type', missingType[level])
   if (isEmbedded && additionalProperties !== undefined) {
     validator.forbidden('additionalProperties', 'must not be used if x-kubernetes-embedded-resource is set')
   }
-  if (level === 'root' && type !== '' && type !== 'object') validator.invalid('type', type, 'must be object at the root')
+  if (level === 'root' && type !== '' && type !== 'object')
+    validator.invalid('type', type, 'must be object at the root')
   if (isEmbedded && !keepsUnknown && Object.keys(properties ?? {}).length === 0) {
-    const detail = 'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields'
+    const detail =
+      'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields'
     validator.required('properties', detail)
   }
 }
@@ -121,14 +126,20 @@ function checkJunctors(
  * `skipsAnyOf` and `skipsFirstAllOf` exempt the integer-or-string pattern in `anyOf` and in `allOf[0].anyOf`. It is the
  * only way in which alternatives may declare types.
  */
-function checkValidation(validator: FieldValidator, schema: JsonSchema, skipsAnyOf: boolean, skipsFirstAllOf: boolean): void {
+function checkValidation(
+  validator: FieldValidator,
+  schema: JsonSchema,
+  skipsAnyOf: boolean,
+  skipsFirstAllOf: boolean
+): void {
   checkJunctors(validator, schema, (_, subschema, name) => {
     if (skipsAnyOf && name.startsWith('anyOf')) return
     checkNested(validator, subschema, skipsFirstAllOf && name === 'allOf[0]')
   })
   if (schema.pattern === undefined || schema.pattern === '') return
   const error = validatePattern(schema.pattern)
-  if (error !== undefined) validator.invalid('pattern', schema.pattern, `must be a valid regular expression, but isn't: ${error}`)
+  if (error !== undefined)
+    validator.invalid('pattern', schema.pattern, `must be a valid regular expression, but isn't: ${error}`)
 }
 
 const forbiddenInJunctors: readonly (readonly [keyof JsonSchema, string])[] = [
@@ -156,13 +167,18 @@ function checkNested(validator: FieldValidator, schema: JsonSchema, skipsAnyOf: 
   }
   for (const [name, detail] of forbiddenInJunctors) {
     const value = schema[name]
-    const isSet = value !== undefined && value !== '' && value !== false && !(Array.isArray(value) && value.length === 0)
+    const isSet =
+      value !== undefined && value !== '' && value !== false && !(Array.isArray(value) && value.length === 0)
     if (isSet) validator.forbidden(name, detail)
   }
-  if (schema.properties?.metadata !== undefined) validator.forbidden('properties[metadata]', 'must not be specified in a nested context')
+  if (schema.properties?.metadata !== undefined)
+    validator.forbidden('properties[metadata]', 'must not be specified in a nested context')
 }
 
-/** Checks that every field or item that `schema` constrains is also declared in `structure`. `path` is the location of `structure`. */
+/**
+ * Checks that every field or item that `schema` constrains is also declared in `structure`. `path` is the location of
+ * `structure`.
+ */
 function checkComplete(validator: FieldValidator, schema: JsonSchema, structure: JsonSchema, path: string): void {
   checkJunctors(validator, schema, (inner, subschema) => checkComplete(inner, subschema, structure, path))
   const items = itemSchemaOf(schema)
@@ -170,7 +186,8 @@ function checkComplete(validator: FieldValidator, schema: JsonSchema, structure:
   if (items !== undefined) {
     const declaredPath = `${path}.items`
     within(validator, 'items', () => {
-      if (declaredItems === undefined) validator.errors.push(field.required(declaredPath, `because it is defined in ${validator.path('')}`))
+      if (declaredItems === undefined)
+        validator.errors.push(field.required(declaredPath, `because it is defined in ${validator.path('')}`))
       else checkComplete(validator, items, declaredItems, declaredPath)
     })
   }
@@ -178,7 +195,8 @@ function checkComplete(validator: FieldValidator, schema: JsonSchema, structure:
     const declared = getOwn(structure.properties, name)
     const declaredPath = `${path}.properties[${name}]`
     within(validator, `properties[${name}]`, () => {
-      if (declared === undefined) validator.errors.push(field.required(declaredPath, `because it is defined in ${validator.path('')}`))
+      if (declared === undefined)
+        validator.errors.push(field.required(declaredPath, `because it is defined in ${validator.path('')}`))
       else checkComplete(validator, subschema, declared, declaredPath)
     })
   }

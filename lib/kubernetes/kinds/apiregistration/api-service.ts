@@ -18,7 +18,14 @@ import {
   validateNames
 } from '../../object/index.js'
 import { conditionStates } from '../condition-validation.js'
-import { defineKind, keepAllButStatus, keepMetadata, keepStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepAllButStatus,
+  keepMetadata,
+  keepStatus,
+  specAndMetadataFields,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
@@ -44,7 +51,9 @@ export const apiServiceKind: Kind<ApiService> = defineKind<ApiService>({
   validateName: (name, isPrefix, { spec }) => {
     const errors = pathSegmentErrors(name, isPrefix)
     const expected = `${spec.version ?? ''}.${spec.group ?? ''}`
-    return errors.length > 0 || name === expected ? errors : [`must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expected)}`]
+    return errors.length > 0 || name === expected
+      ? errors
+      : [`must be \`spec.version+"."+spec.group\`: ${JSON.stringify(expected)}`]
   },
   subresources: [statusSubresource('APIService')],
   defaults: service => {
@@ -61,7 +70,8 @@ export const apiServiceKind: Kind<ApiService> = defineKind<ApiService>({
     keepMetadata(service, old, ['labels', 'annotations', 'finalizers', 'ownerReferences'])
   },
   validate: validateService,
-  validateUpdate: service => validateNames(service.metadata, (name, isPrefix) => apiServiceKind.validateName(name, isPrefix, service)),
+  validateUpdate: service =>
+    validateNames(service.metadata, (name, isPrefix) => apiServiceKind.validateName(name, isPrefix, service)),
   validateStatusUpdate: ({ status }) => {
     const validator = new FieldValidator('status')
     validator.each('conditions', status?.conditions, (_validator, condition) => {
@@ -103,26 +113,42 @@ const versionPriorityMax = 1_000
 
 function validateService({ spec }: ApiService): readonly FieldError[] {
   const validator = new FieldValidator()
-  const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0, service, caBundle = '', insecureSkipTLSVerify } = spec
+  const {
+    group = '',
+    version = '',
+    groupPriorityMinimum = 0,
+    versionPriority = 0,
+    service,
+    caBundle = '',
+    insecureSkipTLSVerify
+  } = spec
   validator.enter('spec')
-  if (group === '' && version !== 'v1') validator.required('group', 'only v1 may have an empty group and it better be legacy kube')
+  if (group === '' && version !== 'v1')
+    validator.required('group', 'only v1 may have an empty group and it better be legacy kube')
   validator.matchIfSet('group', group, dns1123SubdomainErrors)
   validator.match('version', version, dns1035LabelErrors)
   if (groupPriorityMinimum <= 0 || groupPriorityMinimum > groupPriorityMax) {
-    validator.invalid('groupPriorityMinimum', groupPriorityMinimum, `must be positive and less than ${groupPriorityMax}`)
+    validator.invalid(
+      'groupPriorityMinimum',
+      groupPriorityMinimum,
+      `must be positive and less than ${groupPriorityMax}`
+    )
   }
   if (versionPriority <= 0 || versionPriority > versionPriorityMax) {
     validator.invalid('versionPriority', versionPriority, `must be positive and less than ${versionPriorityMax}`)
   }
   if (service === undefined) {
-    if (caBundle !== '') validator.invalid('caBundle', `${byteLength(atob(caBundle))} bytes`, 'local APIServices may not have a caBundle')
-    if (insecureSkipTLSVerify) validator.invalid('insecureSkipTLSVerify', true, 'local APIServices may not have insecureSkipTLSVerify')
+    if (caBundle !== '')
+      validator.invalid('caBundle', `${byteLength(atob(caBundle))} bytes`, 'local APIServices may not have a caBundle')
+    if (insecureSkipTLSVerify)
+      validator.invalid('insecureSkipTLSVerify', true, 'local APIServices may not have insecureSkipTLSVerify')
     return validator.errors
   }
   validator.requireNonEmpty('service.namespace', service.namespace)
   validator.requireNonEmpty('service.name', service.name)
   const errors = portNumberErrors(service.port ?? 0)
   if (errors.length > 0) validator.invalid('service.port', service.port ?? 0, `port is not valid: ${errors.join(', ')}`)
-  if (insecureSkipTLSVerify && caBundle !== '') validator.invalid('insecureSkipTLSVerify', true, 'may not be true if caBundle is present')
+  if (insecureSkipTLSVerify && caBundle !== '')
+    validator.invalid('insecureSkipTLSVerify', true, 'may not be true if caBundle is present')
   return validator.errors
 }

@@ -25,11 +25,17 @@ export const controllerRevisionKind: Kind<ControllerRevision> = defineKind<Contr
   validateNew: ({ data }) => {
     const validator = new FieldValidator()
     if (data === undefined || data === null) validator.required('data', 'data is mandatory')
-    else if (typeof data !== 'object' || Array.isArray(data)) validator.required('data', 'data must be a valid JSON object')
+    else if (typeof data !== 'object' || Array.isArray(data))
+      validator.required('data', 'data must be a valid JSON object')
     return validator.errors
   },
   validateUpdate: (revision, old) => validateImmutable('data', revision.data, old.data),
-  columns: [nameColumn, column('Controller', 'Whose state it is.'), column('Revision', 'The number of the state.', 'string'), ageColumn],
+  columns: [
+    nameColumn,
+    column('Controller', 'Whose state it is.'),
+    column('Revision', 'The number of the state.', 'string'),
+    ageColumn
+  ],
   cells: (revision, nowMs) => [
     revision.metadata.name ?? '',
     formatController(revision),

@@ -25,8 +25,19 @@ import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepStatus, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, containerColumns, toInternalStrategy } from './workload-validation.js'
+import {
+  checkAtMost100Percent,
+  checkCountOrPercent,
+  checkNotDecremented,
+  intOrPercentValue,
+  validateImmutable
+} from '../validation.js'
+import {
+  checkSelectorAndTemplate,
+  containerCells,
+  containerColumns,
+  toInternalStrategy
+} from './workload-validation.js'
 
 export interface DaemonSet extends ApiObject {
   spec: DaemonSetSpec
@@ -76,18 +87,24 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   },
   prepareForUpdate: (set, old) => {
     keepStatus(set, old)
-    setTemplateGeneration(set, templateGeneration(old) + (templatesEqual(set.spec.template, old.spec.template, 'semantic') ? 0 : 1))
+    setTemplateGeneration(
+      set,
+      templateGeneration(old) + (templatesEqual(set.spec.template, old.spec.template, 'semantic') ? 0 : 1)
+    )
   },
   prepareForStatusUpdate: (set, old) => {
     keepAllButStatus(set, old)
-    setTemplateGeneration(set, templateGeneration(old)) // Upstream stores this number in the spec, so a status update cannot change it.
+    // Upstream stores this number in the spec, so a status update cannot change it.
+    setTemplateGeneration(set, templateGeneration(old))
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,
   validateUpdate: (set, old) => validateImmutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDaemonSetStatus,
   warnings: (set, old) =>
-    old !== undefined && semanticEqual(set.spec.template, old.spec.template) ? [] : workloadWarnings(undefined, set.spec.template, false),
+    old !== undefined && semanticEqual(set.spec.template, old.spec.template)
+      ? []
+      : workloadWarnings(undefined, set.spec.template, false),
   columns: [
     nameColumn,
     column('Desired', 'How many nodes should run its pod.', 'integer'),
@@ -167,7 +184,8 @@ function checkUpdateStrategy(validator: FieldValidator, { type = '', rollingUpda
   checkAtMost100Percent(validator, 'maxSurge', maxSurge)
   const isUnavailable = intOrPercentValue(maxUnavailable) !== 0
   const isSurging = intOrPercentValue(maxSurge) !== 0
-  if (isUnavailable && isSurging) validator.invalid('maxSurge', maxSurge, 'may not be set when maxUnavailable is non-zero')
+  if (isUnavailable && isSurging)
+    validator.invalid('maxSurge', maxSurge, 'may not be set when maxUnavailable is non-zero')
   if (!isUnavailable && !isSurging) validator.required('maxUnavailable', 'cannot be 0 when maxSurge is 0')
   validator.leave()
 }

@@ -1,4 +1,5 @@
-// Defines the Deployment kind, which runs a number of identical pods and replaces them gradually when the template changes.
+// Defines the Deployment kind, which runs a number of identical pods and replaces them gradually when the template
+// changes.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
@@ -23,8 +24,20 @@ import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepMetadata, scaleSubresource, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale, toInternalStrategy } from './workload-validation.js'
+import {
+  checkAtMost100Percent,
+  checkCountOrPercent,
+  checkNotDecremented,
+  intOrPercentValue,
+  validateImmutable
+} from '../validation.js'
+import {
+  checkSelectorAndTemplate,
+  containerCells,
+  containerColumns,
+  replicaScale,
+  toInternalStrategy
+} from './workload-validation.js'
 
 export interface Deployment extends ApiObject {
   spec: DeploymentSpec
@@ -70,12 +83,15 @@ export const deploymentKind: Kind<Deployment> = defineKind<Deployment>({
   },
   // Upstream also increments the generation when annotations change. The revision is stored in an annotation.
   generationChanged: (deployment, old) =>
-    !semanticEqual(deployment.spec, old.spec) || !semanticEqual(deployment.metadata.annotations, old.metadata.annotations),
+    !semanticEqual(deployment.spec, old.spec) ||
+    !semanticEqual(deployment.metadata.annotations, old.metadata.annotations),
   validate: validateDeployment,
   validateUpdate: (deployment, old) => validateImmutable('spec.selector', deployment.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDeploymentStatus,
   warnings: ({ metadata, spec }, old) =>
-    old !== undefined && semanticEqual(spec, old.spec) ? [] : workloadWarnings(metadata.name, spec.template, old === undefined),
+    old !== undefined && semanticEqual(spec, old.spec)
+      ? []
+      : workloadWarnings(metadata.name, spec.template, old === undefined),
   columns: [
     nameColumn,
     column('Ready', 'Number of the pod with ready state'),
@@ -118,11 +134,15 @@ function defaultDeployment(deployment: Deployment): void {
   spec.progressDeadlineSeconds ??= progressDeadlineSeconds
 }
 
-/** The annotation `deprecated.deployment.rollback.to` holds a field of older API versions, and upstream validates it as that field. */
+/**
+ * The annotation `deprecated.deployment.rollback.to` holds a field of older API versions, and upstream validates it as
+ * that field.
+ */
 function checkRollback(validator: FieldValidator, revision: string | undefined): void {
   if (!revision) return
   if (/^[-+]?\d+$/.test(revision)) validator.nonNegative('rollback.version', Number(revision))
-  else validator.invalid('rollback.version', revision, 'the annotation deprecated.deployment.rollback.to must be a number')
+  else
+    validator.invalid('rollback.version', revision, 'the annotation deprecated.deployment.rollback.to must be a number')
 }
 
 function validateDeployment({ metadata, spec }: Deployment, gates?: Gates): readonly FieldError[] {
@@ -148,7 +168,8 @@ function checkStrategy(validator: FieldValidator, { type, rollingUpdate }: Deplo
     if (rollingUpdate === undefined) return
     return validator.forbidden('strategy.rollingUpdate', "may not be specified when strategy `type` is 'Recreate'")
   }
-  if (type !== 'RollingUpdate') return validator.notSupported('strategy', toInternalStrategy({ type, rollingUpdate }), strategies)
+  if (type !== 'RollingUpdate')
+    return validator.notSupported('strategy', toInternalStrategy({ type, rollingUpdate }), strategies)
   const { maxUnavailable, maxSurge } = rollingUpdate ?? {}
   validator.enter('strategy.rollingUpdate')
   checkCountOrPercent(validator, 'maxUnavailable', maxUnavailable)

@@ -2,7 +2,14 @@
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, age, type Condition, type FieldError, formatLabelSelector, type LabelSelector } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  type Condition,
+  type FieldError,
+  formatLabelSelector,
+  type LabelSelector
+} from '../../object/index.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec-interfaces.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
@@ -10,7 +17,13 @@ import { defineKind, scaleSubresource, specChanged, statusSubresource } from '..
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { validateImmutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, replicaColumns, replicaScale, validateReplicaStatus } from './workload-validation.js'
+import {
+  checkSelectorAndTemplate,
+  containerCells,
+  replicaColumns,
+  replicaScale,
+  validateReplicaStatus
+} from './workload-validation.js'
 
 export interface ReplicaSet extends ApiObject {
   spec: ReplicaSetSpec
@@ -52,7 +65,9 @@ export const replicaSetKind: Kind<ReplicaSet> = defineKind<ReplicaSet>({
   validateUpdate: (set, old) => validateImmutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateReplicaStatus,
   warnings: (set, old) =>
-    old !== undefined && !specChanged(set, old) ? [] : workloadWarnings(set.metadata.name, set.spec.template, old === undefined),
+    old !== undefined && !specChanged(set, old)
+      ? []
+      : workloadWarnings(set.metadata.name, set.spec.template, old === undefined),
   columns: replicaColumns,
   cells: (set, nowMs) => [
     set.metadata.name ?? '',

@@ -24,7 +24,13 @@ import { warnOfTemplate } from '../core/pod-warnings.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkAtMost100Percent, checkCountOrPercent, checkNotDecremented, intOrPercentValue, validateImmutable } from '../validation.js'
+import {
+  checkAtMost100Percent,
+  checkCountOrPercent,
+  checkNotDecremented,
+  intOrPercentValue,
+  validateImmutable
+} from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale } from './workload-validation.js'
 
@@ -163,7 +169,10 @@ function checkUpdateStrategy(validator: FieldValidator, { type = '', rollingUpda
     )
   }
   if (type !== 'RollingUpdate') {
-    const displayed = { Type: type, RollingUpdate: rollingUpdate === undefined ? null : toInternalRollingUpdate(rollingUpdate) }
+    const displayed = {
+      Type: type,
+      RollingUpdate: rollingUpdate === undefined ? null : toInternalRollingUpdate(rollingUpdate)
+    }
     return validator.invalid('updateStrategy', displayed, "must be 'RollingUpdate' or 'OnDelete'")
   }
   const { partition, maxUnavailable } = rollingUpdate ?? {}
@@ -178,7 +187,10 @@ function checkUpdateStrategy(validator: FieldValidator, { type = '', rollingUpda
 }
 
 // Upstream's error messages print its internal type, with Go field names.
-const toInternalRollingUpdate = ({ partition, maxUnavailable }: NonNullable<StatefulSetUpdateStrategy['rollingUpdate']>): object => ({
+const toInternalRollingUpdate = ({
+  partition,
+  maxUnavailable
+}: NonNullable<StatefulSetUpdateStrategy['rollingUpdate']>): object => ({
   Partition: partition ?? 0,
   MaxUnavailable: maxUnavailable ?? null
 })
@@ -217,7 +229,11 @@ function validateNewStatefulSet({ spec }: StatefulSet): readonly FieldError[] {
 
 const immutableFields = ['selector', 'volumeClaimTemplates', 'serviceName', 'podManagementPolicy'] as const
 
-function validateStatefulSetUpdate({ spec }: StatefulSet, { spec: old }: StatefulSet, gates?: Gates): readonly FieldError[] {
+function validateStatefulSetUpdate(
+  { spec }: StatefulSet,
+  { spec: old }: StatefulSet,
+  gates?: Gates
+): readonly FieldError[] {
   if (gates?.has('ImmutableStatefulSetFields'))
     return immutableFields.flatMap(name => validateImmutable(`spec.${name}`, spec[name], old[name]))
   if (immutableFields.every(name => semanticEqual(spec[name], old[name]))) return []
@@ -248,9 +264,14 @@ function validateStatefulSetStatus({ status = emptyStatus() }: StatefulSet, old:
 function statefulSetWarnings(set: StatefulSet, old: StatefulSet | undefined): readonly string[] {
   const warnings = new WarningCollector('spec')
   if (old === undefined || specChanged(set, old)) warnings.within('template', set.spec.template, warnOfTemplate)
-  warnings.each('volumeClaimTemplates', set.spec.volumeClaimTemplates, (_warnings, { spec }) => warnOfClaimSpec(warnings, spec))
+  warnings.each('volumeClaimTemplates', set.spec.volumeClaimTemplates, (_warnings, { spec }) =>
+    warnOfClaimSpec(warnings, spec)
+  )
   if ((set.spec.revisionHistoryLimit ?? 0) < 0) {
-    warnings.warn('revisionHistoryLimit', 'a negative value retains all historical revisions; a value >= 0 is recommended')
+    warnings.warn(
+      'revisionHistoryLimit',
+      'a negative value retains all historical revisions; a value >= 0 is recommended'
+    )
   }
   return warnings.messages
 }

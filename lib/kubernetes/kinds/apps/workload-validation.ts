@@ -1,4 +1,5 @@
-// The validation and table columns that the apps/v1 workloads share for their selector, pod template and replica counts.
+// The validation and table columns that the apps/v1 workloads share for their selector, pod template and replica
+// counts.
 
 import {
   type ApiObject,
@@ -38,7 +39,8 @@ export function checkSelectorAndTemplate(
     if (size === 0) validator.invalid('selector', selector, `empty selector is invalid for ${displayed}`)
   } else if (workload !== 'DaemonSet') validator.required('selector')
   const { labels } = template.metadata ?? {}
-  if (isSelectorValid && !matchesLabels(selectorOf(selector), labels)) validator.selectorMismatch('template.metadata.labels', labels)
+  if (isSelectorValid && !matchesLabels(selectorOf(selector), labels))
+    validator.selectorMismatch('template.metadata.labels', labels)
   if (!isSelectorValid && workload !== 'DaemonSet') {
     const { matchLabels, ...others } = selector ?? {}
     const displayed = { ...(matchLabels && { matchLabels: sortedByKey(matchLabels) }), ...others }
@@ -60,7 +62,9 @@ interface RollingStrategy {
 /** Upstream's error messages print its internal type, with Go field names. */
 export const toInternalStrategy = ({ type = '', rollingUpdate }: RollingStrategy): object => ({
   Type: type,
-  RollingUpdate: rollingUpdate ? { MaxUnavailable: rollingUpdate.maxUnavailable ?? 0, MaxSurge: rollingUpdate.maxSurge ?? 0 } : null
+  RollingUpdate: rollingUpdate
+    ? { MaxUnavailable: rollingUpdate.maxUnavailable ?? 0, MaxSurge: rollingUpdate.maxSurge ?? 0 }
+    : null
 })
 
 interface Scalable extends ApiObject {
@@ -98,7 +102,8 @@ export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated):
     const count = status[name] ?? 0
     if (count > replicas) validator.invalid(name, count, 'cannot be greater than status.replicas')
   }
-  if (availableReplicas > readyReplicas) validator.invalid('availableReplicas', availableReplicas, 'cannot be greater than readyReplicas')
+  if (availableReplicas > readyReplicas)
+    validator.invalid('availableReplicas', availableReplicas, 'cannot be greater than readyReplicas')
   return validator.errors
 }
 

@@ -1,4 +1,5 @@
-// Validates the scale target, metrics and scaling behavior of a HorizontalPodAutoscaler (pkg/apis/autoscaling/validation).
+// Validates the scale target, metrics and scaling behavior of a HorizontalPodAutoscaler
+// (pkg/apis/autoscaling/validation).
 
 import { dns1123LabelErrors, type NameCheck, parseQuantity, pathSegmentErrors, quantity } from '../../object/index.js'
 import { checkContainerResourceName } from '../core/pod-spec-validation/resources.js'
@@ -17,10 +18,13 @@ const validatePathSegment: NameCheck = text => pathSegmentErrors(text, false)
 export function checkObjectReference(validator: FieldValidator, { apiVersion = '', kind, name }: ScaleTarget): void {
   validator.matchRequired('kind', kind, validatePathSegment)
   validator.matchRequired('name', name, validatePathSegment)
-  if (apiVersion.split('/').length > 2) validator.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
+  if (apiVersion.split('/').length > 2)
+    validator.invalid('apiVersion', apiVersion, `unexpected GroupVersion string: ${apiVersion}`)
 }
 
-/** The target must specify an API group, unless it is a ReplicationController, the only scalable kind in the core group. */
+/**
+ * The target must specify an API group, unless it is a ReplicationController, the only scalable kind in the core group.
+ */
 export function checkScaleTarget(validator: FieldValidator, target: ScaleTarget): void {
   checkObjectReference(validator, target)
   if (target.kind !== 'ReplicationController' && !target.apiVersion?.includes('/'))
@@ -42,10 +46,17 @@ const types = Object.keys(sourceOfType)
 /** The order is upstream's. If a metric has several sources, only the first is validated. */
 const sources: readonly Source[] = ['object', 'external', 'pods', 'resource', 'containerResource']
 
-export function checkMetrics(validator: FieldValidator, metrics: readonly MetricSpec[] | undefined, minReplicas: number | undefined): void {
+export function checkMetrics(
+  validator: FieldValidator,
+  metrics: readonly MetricSpec[] | undefined,
+  minReplicas: number | undefined
+): void {
   validator.each('metrics', metrics, checkMetric)
   if (minReplicas === 0 && !metrics?.some(({ type }) => type === 'Object' || type === 'External')) {
-    validator.forbidden('metrics', 'must specify at least one Object or External metric to support scaling to zero replicas')
+    validator.forbidden(
+      'metrics',
+      'must specify at least one Object or External metric to support scaling to zero replicas'
+    )
   }
 }
 
@@ -58,20 +69,30 @@ function checkMetric(validator: FieldValidator, metric: MetricSpec): void {
   const [first] = present
   if (first !== undefined) validator.within(first, metric, checkSource, first)
   if (expected === undefined) validator.notSupported('type', type, types)
-  else if (metric[expected] === undefined) validator.required(expected, 'must populate information for the given metric source')
+  else if (metric[expected] === undefined)
+    validator.required(expected, 'must populate information for the given metric source')
   if (present.length === 1) return
-  for (const source of present) if (source !== expected) validator.forbidden(source, 'must populate the given metric source only')
+  for (const source of present)
+    if (source !== expected) validator.forbidden(source, 'must populate the given metric source only')
 }
 
 function checkSource(validator: FieldValidator, metric: MetricSpec, source: Source): void {
   switch (source) {
     case 'object':
-      validator.within('describedObject', metric.object?.describedObject ?? { kind: '', name: '' }, checkObjectReference)
+      validator.within(
+        'describedObject',
+        metric.object?.describedObject ?? { kind: '', name: '' },
+        checkObjectReference
+      )
       checkNamedMetric(validator, metric.object)
       return requireValueOrAverage(validator, metric.object?.target, 'must set either a target value or averageValue')
     case 'external':
       checkNamedMetric(validator, metric.external)
-      requireValueOrAverage(validator, metric.external?.target, 'must set either a target value for metric or a per-pod target')
+      requireValueOrAverage(
+        validator,
+        metric.external?.target,
+        'must set either a target value for metric or a per-pod target'
+      )
       if (metric.external?.target?.value !== undefined && metric.external.target.averageValue !== undefined) {
         validator.forbidden('target.value', 'may not set both a target value for metric and a per-pod target')
       }
@@ -104,7 +125,8 @@ function checkNamedMetric(
 }
 
 function requireValueOrAverage(validator: FieldValidator, target: MetricAmount | undefined, detail: string): void {
-  if (target?.value === undefined && target?.averageValue === undefined) validator.required('target.averageValue', detail)
+  if (target?.value === undefined && target?.averageValue === undefined)
+    validator.required('target.averageValue', detail)
 }
 
 function checkUtilization(validator: FieldValidator, target: MetricAmount | undefined): void {
@@ -123,7 +145,8 @@ const targetTypes = ['Utilization', 'Value', 'AverageValue']
 function checkMetricTarget(validator: FieldValidator, target: MetricAmount = {}): void {
   const { type = '', averageUtilization } = target
   if (type === '') validator.required('target.type', 'must specify a metric target type')
-  if (!targetTypes.includes(type)) validator.invalid('target.type', type, 'must be either Utilization, Value, or AverageValue')
+  if (!targetTypes.includes(type))
+    validator.invalid('target.type', type, 'must be either Utilization, Value, or AverageValue')
   for (const name of ['value', 'averageValue'] as const) {
     const amount = parseQuantity(target[name] ?? '1')
     if (amount.ok && amount.quantity.nano <= 0n) validator.invalid(`target.${name}`, target[name], 'must be positive')
@@ -168,5 +191,6 @@ function checkScalingRules(
       validator.invalid('periodSeconds', periodSeconds, `must be less than or equal to ${periodSecondsMax}`)
     }
   })
-  if (tolerance !== undefined && quantity(tolerance).nano < 0n) validator.invalid('tolerance', tolerance, nonNegativeMessage)
+  if (tolerance !== undefined && quantity(tolerance).nano < 0n)
+    validator.invalid('tolerance', tolerance, nonNegativeMessage)
 }

@@ -21,7 +21,12 @@ import { behaviorToV1, behaviorToV2, metricsToV1, metricsToV2 } from './v1-annot
 import { annotationShapes, parseWithShape } from './v1-annotation-validation.js'
 
 export interface HorizontalPodAutoscalerV1 extends ApiObject {
-  spec: { maxReplicas: number; minReplicas?: number; scaleTargetRef: ScaleTarget; targetCPUUtilizationPercentage?: number }
+  spec: {
+    maxReplicas: number
+    minReplicas?: number
+    scaleTargetRef: ScaleTarget
+    targetCPUUtilizationPercentage?: number
+  }
   status?: {
     currentCPUUtilizationPercentage?: number
     currentReplicas: number
@@ -33,7 +38,11 @@ export interface HorizontalPodAutoscalerV1 extends ApiObject {
 
 export const horizontalPodAutoscalerV1Kind: Kind<HorizontalPodAutoscalerV1> = defineKind<HorizontalPodAutoscalerV1>({
   ...names.horizontalPodAutoscalersV1,
-  viewOf: { kind: horizontalPodAutoscalerKind, toStored: toVersion2, fromStored: object => toVersion1(object as HorizontalPodAutoscaler) },
+  viewOf: {
+    kind: horizontalPodAutoscalerKind,
+    toStored: toVersion2,
+    fromStored: object => toVersion1(object as HorizontalPodAutoscaler)
+  },
   subresources: [statusSubresource('HorizontalPodAutoscaler')],
   defaults: autoscaler => {
     autoscaler.spec ??= {} as HorizontalPodAutoscalerV1['spec']
@@ -45,17 +54,25 @@ export const horizontalPodAutoscalerV1Kind: Kind<HorizontalPodAutoscalerV1> = de
   },
   // Some spec and status fields are carried in annotations, so these steps run on the v2 form.
   prepareForCreate: autoscaler => modifyAsVersion2(autoscaler, horizontalPodAutoscalerKind.prepareForCreate),
-  prepareForUpdate: (autoscaler, old) => modifyAsVersion2(autoscaler, converted => keepStatus(converted, toVersion2(old))),
-  prepareForStatusUpdate: (autoscaler, old) => modifyAsVersion2(autoscaler, converted => keepAllButStatus(converted, toVersion2(old))),
+  prepareForUpdate: (autoscaler, old) =>
+    modifyAsVersion2(autoscaler, converted => keepStatus(converted, toVersion2(old))),
+  prepareForStatusUpdate: (autoscaler, old) =>
+    modifyAsVersion2(autoscaler, converted => keepAllButStatus(converted, toVersion2(old))),
   overridesForGates: gates =>
-    gates.has('HPAGeneration') ? { generationChanged: (converted, old) => specChanged(toVersion2(converted), toVersion2(old)) } : {},
+    gates.has('HPAGeneration')
+      ? { generationChanged: (converted, old) => specChanged(toVersion2(converted), toVersion2(old)) }
+      : {},
   validate: (autoscaler, gates) => horizontalPodAutoscalerKind.validate(toVersion2(autoscaler), gates),
-  validateStatusUpdate: (autoscaler, old) => horizontalPodAutoscalerKind.validateStatusUpdate(toVersion2(autoscaler), toVersion2(old)),
+  validateStatusUpdate: (autoscaler, old) =>
+    horizontalPodAutoscalerKind.validateStatusUpdate(toVersion2(autoscaler), toVersion2(old)),
   columns: horizontalPodAutoscalerKind.columns,
   cells: (autoscaler, nowMs) => horizontalPodAutoscalerKind.cells(toVersion2(autoscaler), nowMs)
 })
 
-function modifyAsVersion2(autoscaler: HorizontalPodAutoscalerV1, change: (converted: HorizontalPodAutoscaler) => void): void {
+function modifyAsVersion2(
+  autoscaler: HorizontalPodAutoscalerV1,
+  change: (converted: HorizontalPodAutoscaler) => void
+): void {
   const converted = toVersion2(autoscaler)
   change(converted)
   const { metadata, spec, status } = toVersion1(converted)
@@ -71,7 +88,8 @@ const annotationKeys = {
   conditions: `${prefix}conditions`
 }
 
-const isCpu = ({ type, resource }: MetricSpec | MetricStatus): boolean => type === 'Resource' && resource?.name === 'cpu'
+const isCpu = ({ type, resource }: MetricSpec | MetricStatus): boolean =>
+  type === 'Resource' && resource?.name === 'cpu'
 
 function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscalerV1): HorizontalPodAutoscaler {
   const {
@@ -88,7 +106,11 @@ function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
     ...cpu,
     ...(parseWithShape<MetricSpec[]>(metrics, annotationShapes.metrics, value => metricsToV2(value, 'target')) ?? [])
   ]
-  const rules = parseWithShape<NonNullable<HorizontalPodAutoscalerSpec['behavior']>>(behavior, annotationShapes.behavior, behaviorToV2)
+  const rules = parseWithShape<NonNullable<HorizontalPodAutoscalerSpec['behavior']>>(
+    behavior,
+    annotationShapes.behavior,
+    behaviorToV2
+  )
   const converted: HorizontalPodAutoscaler = {
     ...rest,
     apiVersion: 'autoscaling/v2',
@@ -109,12 +131,18 @@ function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
 }
 
 function statusOf(
-  { currentCPUUtilizationPercentage: percent, currentReplicas, ...sharedFields }: NonNullable<HorizontalPodAutoscalerV1['status']>,
+  {
+    currentCPUUtilizationPercentage: percent,
+    currentReplicas,
+    ...sharedFields
+  }: NonNullable<HorizontalPodAutoscalerV1['status']>,
   current: MetricStatus[],
   conditions: NonNullable<HorizontalPodAutoscalerStatus['conditions']>
 ): HorizontalPodAutoscalerStatus {
   const cpu: MetricStatus[] =
-    percent === undefined ? [] : [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: percent } } }]
+    percent === undefined
+      ? []
+      : [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: percent } } }]
   const metrics = current.length > 0 ? current : cpu
   return {
     ...sharedFields,

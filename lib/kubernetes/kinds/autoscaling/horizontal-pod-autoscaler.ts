@@ -134,10 +134,16 @@ const defaultScaleUpRules: ScalingRules = {
     { type: 'Percent', value: 100, ...period }
   ]
 }
-const defaultScaleDownRules: ScalingRules = { selectPolicy: 'Max', policies: [{ type: 'Percent', value: 100, ...period }] }
+const defaultScaleDownRules: ScalingRules = {
+  selectPolicy: 'Max',
+  policies: [{ type: 'Percent', value: 100, ...period }]
+}
 
 export const defaultMetrics = (): MetricSpec[] => [
-  { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: defaultCpuPercent } } }
+  {
+    type: 'Resource',
+    resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: defaultCpuPercent } }
+  }
 ]
 
 function defaultAutoscaler(autoscaler: HorizontalPodAutoscaler): void {
@@ -159,7 +165,8 @@ function validateAutoscaler({ spec }: HorizontalPodAutoscaler, gates?: Gates): r
   if (minReplicas !== undefined && minReplicas < lowerBound)
     validator.invalid('minReplicas', minReplicas, `must be greater than or equal to ${lowerBound}`)
   if (maxReplicas < 1) {
-    if (!validator.gates.has('EmptyValuesRequired')) validator.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
+    if (!validator.gates.has('EmptyValuesRequired'))
+      validator.invalid('maxReplicas', maxReplicas, 'must be greater than 0')
     else if (maxReplicas === 0) validator.required('maxReplicas', 'must be set and greater than 0')
     else validator.invalid('maxReplicas', maxReplicas, 'must be greater than or equal to 1')
   }

@@ -9,7 +9,10 @@ const unknown = '<unknown>'
 export function formatMetrics(specs: readonly MetricSpec[] = [], statuses: readonly MetricStatus[] = []): string {
   if (specs.length === 0) return '<none>'
   const formatted = specs.slice(0, displayedMetricsMax).map((spec, index) => formatMetric(spec, statuses[index]))
-  return formatted.join(', ') + (specs.length > displayedMetricsMax ? ` + ${specs.length - displayedMetricsMax} more...` : '')
+  return (
+    formatted.join(', ') +
+    (specs.length > displayedMetricsMax ? ` + ${specs.length - displayedMetricsMax} more...` : '')
+  )
 }
 
 function formatMetric(spec: MetricSpec, status: MetricStatus | undefined): string {
@@ -29,8 +32,10 @@ function formatMetric(spec: MetricSpec, status: MetricStatus | undefined): strin
   }
 }
 
-const formatAmount = (quantity: string | undefined): string => (quantity === undefined ? unknown : canonicalQuantity(quantity))
-const percent = (value: number | undefined, otherwise: string): string => (value === undefined ? otherwise : `${value}%`)
+const formatAmount = (quantity: string | undefined): string =>
+  quantity === undefined ? unknown : canonicalQuantity(quantity)
+const percent = (value: number | undefined, otherwise: string): string =>
+  value === undefined ? otherwise : `${value}%`
 
 const formatValueMetric = (target: MetricAmount | undefined, current: MetricAmount | undefined): string =>
   target?.averageValue === undefined

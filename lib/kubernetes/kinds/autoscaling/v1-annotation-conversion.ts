@@ -12,7 +12,9 @@ type Side = 'target' | 'current'
 function fieldMappingsOf(side: Side): Readonly<Record<string, readonly FieldMapping[]>> {
   const zeroValue = side === 'current' ? '0' : undefined
   const average = (absent: string | undefined): FieldMapping =>
-    absent === undefined ? [`${side}AverageValue`, `${side}.averageValue`] : [`${side}AverageValue`, `${side}.averageValue`, absent]
+    absent === undefined
+      ? [`${side}AverageValue`, `${side}.averageValue`]
+      : [`${side}AverageValue`, `${side}.averageValue`, absent]
   const value: FieldMapping = [`${side}Value`, `${side}.value`, '0']
   const name: FieldMapping = ['metricName', 'metric.name']
   const selector: FieldMapping = ['selector', 'metric.selector']
@@ -26,15 +28,26 @@ function fieldMappingsOf(side: Side): Readonly<Record<string, readonly FieldMapp
     pods: [name, average('0'), selector],
     resource,
     containerResource: [...resource, ['container', 'container']],
-    external: [name, ['metricSelector', 'metric.selector'], zeroValue === undefined ? [value[0], value[1]] : value, average(undefined)]
+    external: [
+      name,
+      ['metricSelector', 'metric.selector'],
+      zeroValue === undefined ? [value[0], value[1]] : value,
+      average(undefined)
+    ]
   }
 }
 
-function convertSources(metrics: unknown, side: Side, convert: (source: Struct, mappings: readonly FieldMapping[]) => Struct): unknown {
+function convertSources(
+  metrics: unknown,
+  side: Side,
+  convert: (source: Struct, mappings: readonly FieldMapping[]) => Struct
+): unknown {
   const sources = Object.entries(fieldMappingsOf(side))
   const convertMetric = (metric: Struct): Struct => ({
     type: metric.type,
-    ...Object.fromEntries(sources.flatMap(([name, mappings]) => (isMap(metric[name]) ? [[name, convert(metric[name], mappings)]] : [])))
+    ...Object.fromEntries(
+      sources.flatMap(([name, mappings]) => (isMap(metric[name]) ? [[name, convert(metric[name], mappings)]] : []))
+    )
   })
   return Array.isArray(metrics) ? metrics.map(metric => (isMap(metric) ? convertMetric(metric) : metric)) : metrics
 }
@@ -55,7 +68,10 @@ export const metricsToV2 = (metrics: unknown, side: Side): unknown =>
       const [part = '', field] = path.split('.')
       const value = source[name] ?? undefined
       // If another amount is set, a zero is just Go's serialization of an unset field.
-      if (value === undefined || (value === zeroValue && Object.keys(source).some(other => other !== name && /verage/.test(other))))
+      if (
+        value === undefined ||
+        (value === zeroValue && Object.keys(source).some(other => other !== name && /verage/.test(other)))
+      )
         continue
       converted[part] = field === undefined ? value : { ...(converted[part] as Struct | undefined), [field]: value }
     }
@@ -64,7 +80,12 @@ export const metricsToV2 = (metrics: unknown, side: Side): unknown =>
   })
 
 const withTargetType = (target: Struct): Struct => ({
-  type: target.averageUtilization !== undefined ? 'Utilization' : target.averageValue !== undefined ? 'AverageValue' : 'Value',
+  type:
+    target.averageUtilization !== undefined
+      ? 'Utilization'
+      : target.averageValue !== undefined
+        ? 'AverageValue'
+        : 'Value',
   ...target
 })
 
@@ -76,7 +97,9 @@ export function behaviorToV1(value: unknown, depth = 0): unknown {
   if (Array.isArray(value)) return value.map(item => behaviorToV1(item, depth))
   if (!isMap(value)) return value ?? null
   const fields = behaviorFields[depth] ?? []
-  return Object.fromEntries(fields.map(name => [name.charAt(0).toUpperCase() + name.slice(1), behaviorToV1(value[name], depth + 1)]))
+  return Object.fromEntries(
+    fields.map(name => [name.charAt(0).toUpperCase() + name.slice(1), behaviorToV1(value[name], depth + 1)])
+  )
 }
 
 export function behaviorToV2(value: unknown, depth = 0): unknown {
@@ -84,5 +107,7 @@ export function behaviorToV2(value: unknown, depth = 0): unknown {
   if (Array.isArray(value)) return value.map(item => behaviorToV2(item, depth + 1))
   if (!isMap(value)) return value
   const entries = Object.entries(value).filter(([, part]) => part !== null)
-  return Object.fromEntries(entries.map(([name, part]) => [name.charAt(0).toLowerCase() + name.slice(1), behaviorToV2(part, depth + 1)]))
+  return Object.fromEntries(
+    entries.map(([name, part]) => [name.charAt(0).toLowerCase() + name.slice(1), behaviorToV2(part, depth + 1)])
+  )
 }

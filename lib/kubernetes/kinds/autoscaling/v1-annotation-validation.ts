@@ -30,7 +30,14 @@ export const annotationShapes = {
   current: metricsWith('current'),
   behavior: { scaleDown: rules, scaleUp: rules },
   conditions: [
-    { type: 'string', status: 'string', lastTransitionTime: 'string', reason: 'string', message: 'string', observedGeneration: 'number' }
+    {
+      type: 'string',
+      status: 'string',
+      lastTransitionTime: 'string',
+      reason: 'string',
+      message: 'string',
+      observedGeneration: 'number'
+    }
   ]
 } satisfies Readonly<Record<string, Shape>>
 
@@ -38,7 +45,11 @@ export const annotationShapes = {
  * Parses an annotation and returns its value if it has the given shape. Clients can write anything there, so a
  * malformed value is treated as absent.
  */
-export function parseWithShape<T>(text: string | undefined, shape: Shape, convert = (value: unknown) => value): T | undefined {
+export function parseWithShape<T>(
+  text: string | undefined,
+  shape: Shape,
+  convert = (value: unknown) => value
+): T | undefined {
   if (text === undefined) return undefined
   try {
     const value = convert(JSON.parse(text))
@@ -55,7 +66,9 @@ function matchesShape(value: unknown, shape: Shape): boolean {
   const names = Object.keys(shape)
   return (
     names.length === 0 ||
-    Object.entries(value).every(([name, child]) => Object.hasOwn(shape, name) && matchesShape(child, shape[name] as Shape))
+    Object.entries(value).every(
+      ([name, child]) => Object.hasOwn(shape, name) && matchesShape(child, shape[name] as Shape)
+    )
   )
 }
 

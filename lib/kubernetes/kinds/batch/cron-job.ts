@@ -61,7 +61,8 @@ export const cronJobKind: Kind<CronJob> = defineKind<CronJob>({
   warnings: (job, old) => {
     const warnings = new WarningCollector()
     if (old === undefined) warnOfPodNames(warnings, job.metadata.name)
-    if (old === undefined || specChanged(job, old)) warnings.within('spec.jobTemplate.spec', job.spec.jobTemplate.spec, warnOfJobSpec)
+    if (old === undefined || specChanged(job, old))
+      warnings.within('spec.jobTemplate.spec', job.spec.jobTemplate.spec, warnOfJobSpec)
     return warnings.messages
   },
   columns: [
@@ -120,7 +121,8 @@ function validateCronJob({ spec }: CronJob, gates?: Gates): readonly FieldError[
   validator.enter('jobTemplate.spec')
   const { spec: template } = spec.jobTemplate
   checkJobSpec(validator, template)
-  if (template.selector !== undefined) validator.invalid('selector', template.selector, '`selector` will be auto-generated')
+  if (template.selector !== undefined)
+    validator.invalid('selector', template.selector, '`selector` will be auto-generated')
   if (template.manualSelector === true) validator.notSupported('manualSelector', true, ['nil', 'false'])
   validator.leave()
   validator.nonNegative('successfulJobsHistoryLimit', spec.successfulJobsHistoryLimit)
@@ -133,7 +135,8 @@ const nameBytesMax = 52 // A Job's name may have 63 characters, and consists of 
 function validateNewCronJob({ metadata: { name = '' }, spec }: CronJob): readonly FieldError[] {
   const validator = new FieldValidator()
   validator.within('spec', spec, checkNoZone)
-  if (byteLength(name) > nameBytesMax) validator.invalid('metadata.name', name, `must be no more than ${nameBytesMax} characters`)
+  if (byteLength(name) > nameBytesMax)
+    validator.invalid('metadata.name', name, `must be no more than ${nameBytesMax} characters`)
   return validator.errors
 }
 
@@ -151,7 +154,11 @@ function checkTimeZone(validator: FieldValidator, zone: string | undefined): voi
   if (zone === '') return validator.invalid('timeZone', zone, 'timeZone must be nil or non-empty string')
   const isPath = zone.split('/').every(part => part !== '.' && part !== '..' && zoneSegmentPattern.test(part))
   if (isPath && zone.toLowerCase() === 'local') {
-    validator.invalid('timeZone', zone, 'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones')
+    validator.invalid(
+      'timeZone',
+      zone,
+      'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones'
+    )
   }
   const error = isPath ? checkZoneName(zone) : `unknown time zone ${zone}`
   if (error !== undefined) validator.invalid('timeZone', zone, error)

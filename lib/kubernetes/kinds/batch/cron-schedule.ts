@@ -15,7 +15,8 @@ export interface CronSchedule {
   readonly months: ReadonlySet<number>
   readonly weekdays: ReadonlySet<number> // Sunday is 0.
   readonly isEitherDay: boolean
-  readonly zone?: string // The time zone from a `TZ=` prefix in the schedule, a syntax that predates the `timeZone` field.
+  /** The time zone from a `TZ=` prefix in the schedule, a syntax that predates the `timeZone` field. */
+  readonly zone?: string
 }
 
 interface Field {
@@ -78,7 +79,13 @@ export function parseSchedule(text: string): CronSchedule | { readonly everyMs: 
     sets.push(set)
     isWildcard.push((fieldTexts[index] as string).split(',').some(range => /^[*?]([/]1)?$/.test(range)))
   }
-  const [minutes, hours, days, months, weekdays] = sets as [Set<number>, Set<number>, Set<number>, Set<number>, Set<number>]
+  const [minutes, hours, days, months, weekdays] = sets as [
+    Set<number>,
+    Set<number>,
+    Set<number>,
+    Set<number>,
+    Set<number>
+  ]
   const isEitherDay = isWildcard[2] === false && isWildcard[4] === false
   return { minutes, hours, days, months, weekdays, isEitherDay, ...(zone === undefined ? {} : { zone }) }
 }

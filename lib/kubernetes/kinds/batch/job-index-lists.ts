@@ -1,8 +1,11 @@
-// Parses the index lists of an Indexed Job, such as `1,3-5`, with upstream's error messages (pkg/apis/batch/validation).
+// Parses the index lists of an Indexed Job, such as `1,3-5`, with upstream's error messages
+// (pkg/apis/batch/validation).
 
 type Interval = readonly [first: number, last: number]
 
-export type ParsedIndexes = { readonly ok: true; readonly count: number } | { readonly ok: false; readonly error: string }
+export type ParsedIndexes =
+  | { readonly ok: true; readonly count: number }
+  | { readonly ok: false; readonly error: string }
 
 const failure = (error: string): { readonly ok: false; readonly error: string } => ({ ok: false, error })
 
@@ -26,7 +29,8 @@ export function commonIndex(a: string, b: string, completions: number): number |
   let [leftIndex, rightIndex] = [0, 0]
   while (leftIndex < left.length && rightIndex < right.length) {
     const [leftInterval, rightInterval] = [left[leftIndex] as Interval, right[rightIndex] as Interval]
-    if (leftInterval[0] <= rightInterval[1] && rightInterval[0] <= leftInterval[1]) return Math.max(leftInterval[0], rightInterval[0])
+    if (leftInterval[0] <= rightInterval[1] && rightInterval[0] <= leftInterval[1])
+      return Math.max(leftInterval[0], rightInterval[0])
     if (leftInterval[0] <= rightInterval[0]) leftIndex++
     else rightIndex++
   }
@@ -34,7 +38,11 @@ export function commonIndex(a: string, b: string, completions: number): number |
 }
 
 const intervalsOf = (text: string, completions: number): Interval[] =>
-  text === '' ? [] : text.split(',').flatMap(fragment => [parseInterval(fragment, completions)].filter(found => typeof found !== 'string'))
+  text === ''
+    ? []
+    : text
+        .split(',')
+        .flatMap(fragment => [parseInterval(fragment, completions)].filter(found => typeof found !== 'string'))
 
 /** Returns the interval, or an error message. */
 function parseInterval(fragment: string, completions: number): Interval | string {

@@ -51,17 +51,23 @@ function checkIndexed(validator: FieldValidator, spec: JobSpec): void {
   const { completions, parallelism = 0, maxFailedIndexes: failuresMax } = spec
   if (completions === undefined) validator.required('completions', `when completion mode is ${indexedMode}`)
   if (parallelism > indexedMax) {
-    validator.invalid('parallelism', parallelism, `must be less than or equal to ${indexedMax} when completion mode is ${indexedMode}`)
+    validator.invalid(
+      'parallelism',
+      parallelism,
+      `must be less than or equal to ${indexedMax} when completion mode is ${indexedMode}`
+    )
   }
   if (failuresMax !== undefined) {
     if (completions !== undefined && failuresMax > completions) {
       validator.invalid('maxFailedIndexes', failuresMax, 'must be less than or equal to completions')
     }
-    if (failuresMax > indexedMax) validator.invalid('maxFailedIndexes', failuresMax, `must be less than or equal to ${indexedMax}`)
+    if (failuresMax > indexedMax)
+      validator.invalid('maxFailedIndexes', failuresMax, `must be less than or equal to ${indexedMax}`)
   }
   if ((completions ?? 0) <= indexedMax || spec.backoffLimitPerIndex === undefined) return
   const detail = `must be less than or equal to ${indexedMaxWithRetries} when completions are above ${indexedMax} and used with backoff limit per index`
-  if (failuresMax === undefined) validator.required('maxFailedIndexes', `must be specified when completions is above ${indexedMax}`)
+  if (failuresMax === undefined)
+    validator.required('maxFailedIndexes', `must be specified when completions is above ${indexedMax}`)
   if (parallelism > indexedMaxWithRetries) validator.invalid('parallelism', parallelism, detail)
   if ((failuresMax ?? 0) > indexedMaxWithRetries) validator.invalid('maxFailedIndexes', failuresMax, detail)
 }
@@ -90,13 +96,20 @@ const operators = ['In', 'NotIn']
 const conditionStates = ['False', 'True', 'Unknown']
 
 /** The value is required and must be one of `choices`. The message lists them as Go prints a slice. */
-function checkRequiredEnum(validator: FieldValidator, name: string, value: string | undefined, choices: readonly string[]): void {
+function checkRequiredEnum(
+  validator: FieldValidator,
+  name: string,
+  value: string | undefined,
+  choices: readonly string[]
+): void {
   if (!value) validator.required(name, `valid values: [${choices.map(choice => JSON.stringify(choice)).join(' ')}]`)
   else if (!choices.includes(value)) validator.notSupported(name, value, choices)
 }
 
 function checkFailurePolicy(validator: FieldValidator, spec: JobSpec, rules: readonly PodFailurePolicyRule[]): void {
-  const containers = new Set([...spec.template.spec.containers, ...(spec.template.spec.initContainers ?? [])].map(({ name }) => name))
+  const containers = new Set(
+    [...spec.template.spec.containers, ...(spec.template.spec.initContainers ?? [])].map(({ name }) => name)
+  )
   if (rules.length > policyRulesMax) validator.tooMany('podFailurePolicy.rules', rules.length, policyRulesMax)
   validator.each('podFailurePolicy.rules', rules, (_validator, { action, onExitCodes, onPodConditions = [] }) => {
     checkRequiredEnum(validator, 'action', action, actions)
@@ -104,7 +117,8 @@ function checkFailurePolicy(validator: FieldValidator, spec: JobSpec, rules: rea
       validator.invalid('action', action, 'requires the backoffLimitPerIndex to be set')
     }
     validator.within('onExitCodes', onExitCodes, checkExitCodes, containers)
-    if (onPodConditions.length > conditionsMax) validator.tooMany('onPodConditions', onPodConditions.length, conditionsMax)
+    if (onPodConditions.length > conditionsMax)
+      validator.tooMany('onPodConditions', onPodConditions.length, conditionsMax)
     validator.each('onPodConditions', onPodConditions, checkCondition)
     if (onExitCodes !== undefined && onPodConditions.length > 0) {
       validator.invalidWithoutValue('', 'specifying both OnExitCodes and OnPodConditions is not supported')
@@ -129,13 +143,18 @@ function checkExitCodes(
 ): void {
   checkRequiredEnum(validator, 'operator', operator, operators)
   if (containerName !== undefined && !containers.has(containerName)) {
-    validator.invalid('containerName', containerName, 'must be one of the container or initContainer names in the pod template')
+    validator.invalid(
+      'containerName',
+      containerName,
+      'must be one of the container or initContainer names in the pod template'
+    )
   }
   if (values.length === 0) validator.invalid('values', values, 'at least one value is required')
   else if (values.length > exitCodesMax) validator.tooMany('values', values.length, exitCodesMax)
   const seen = new Set<number>()
   for (const [index, value] of values.entries()) {
-    if (operator === 'In' && value === 0) validator.invalid(`values[${index}]`, value, 'must not be 0 for the In operator')
+    if (operator === 'In' && value === 0)
+      validator.invalid(`values[${index}]`, value, 'must not be 0 for the In operator')
     if (seen.has(value)) validator.duplicate(`values[${index}]`, value)
     seen.add(value)
   }
@@ -148,11 +167,15 @@ function checkExitCodes(
 function checkSuccessPolicy(validator: FieldValidator, spec: JobSpec, rules: readonly SuccessPolicyRule[]): void {
   if (spec.completionMode !== indexedMode) {
     // Upstream's error message prints its internal type, with Go field names.
-    const displayed = rules.map(rule => ({ SucceededIndexes: rule.succeededIndexes ?? null, SucceededCount: rule.succeededCount ?? null }))
+    const displayed = rules.map(rule => ({
+      SucceededIndexes: rule.succeededIndexes ?? null,
+      SucceededCount: rule.succeededCount ?? null
+    }))
     return validator.invalid('successPolicy', { Rules: displayed }, 'requires indexed completion mode')
   }
   validator.enter('successPolicy')
-  if (rules.length === 0) validator.required('rules', 'at least one rules must be specified when the successPolicy is specified')
+  if (rules.length === 0)
+    validator.required('rules', 'at least one rules must be specified when the successPolicy is specified')
   if (rules.length > policyRulesMax) validator.tooMany('rules', rules.length, policyRulesMax)
   validator.each('rules', rules, checkSuccessRule, spec.completions ?? 0)
   validator.leave()
@@ -176,8 +199,13 @@ function checkSuccessRule(
   if (count === undefined) return
   validator.nonNegative('succeededCount', count)
   const atMost = 'must be less than or equal to'
-  if (count > completions) validator.invalid('succeededCount', count, `${atMost} ${completions} (the number of specified completions)`)
+  if (count > completions)
+    validator.invalid('succeededCount', count, `${atMost} ${completions} (the number of specified completions)`)
   if (text !== undefined && count > indexes) {
-    validator.invalid('succeededCount', count, `${atMost} ${indexes} (the number of indexes in the specified succeededIndexes field)`)
+    validator.invalid(
+      'succeededCount',
+      count,
+      `${atMost} ${indexes} (the number of indexes in the specified succeededIndexes field)`
+    )
   }
 }

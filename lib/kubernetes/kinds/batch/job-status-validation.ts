@@ -5,7 +5,14 @@
 // updates.
 
 import type { Gates } from '../../feature-gates/index.js'
-import { type FieldError, findCondition, immutableMessage, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
+import {
+  type FieldError,
+  findCondition,
+  immutableMessage,
+  isConditionTrue,
+  parseTime,
+  semanticEqual
+} from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Job, JobStatus } from './job.js'
 import { commonIndex, parseIndexes } from './job-index-lists.js'
@@ -13,7 +20,8 @@ import { commonIndex, parseIndexes } from './job-index-lists.js'
 export function validateJobStatus(job: Job, old: Job, gates?: Gates): readonly FieldError[] {
   const validator = new FieldValidator('status', gates)
   const [status, before] = [job.status ?? {}, old.status ?? {}]
-  for (const name of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const) validator.nonNegative(name, status[name])
+  for (const name of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const)
+    validator.nonNegative(name, status[name])
   checkUncounted(validator, status)
   const change = new StatusChange(job, status, before)
   checkConditions(validator, change)
@@ -41,10 +49,13 @@ class StatusChange {
   was = (type: TerminalCondition): boolean => isConditionTrue(this.before.conditions, type)
   /** Returns whether any of the named conditions or fields has changed. */
   hasChanged = (...names: readonly (TerminalCondition | keyof JobStatus)[]): boolean =>
-    names.some(name => (isTerminal(name) ? this.is(name) !== this.was(name) : !semanticEqual(this.status[name], this.before[name])))
+    names.some(name =>
+      isTerminal(name) ? this.is(name) !== this.was(name) : !semanticEqual(this.status[name], this.before[name])
+    )
 }
 
-const isTerminal = (name: string): name is TerminalCondition => ['Complete', 'Failed', 'FailureTarget', 'SuccessCriteriaMet'].includes(name)
+const isTerminal = (name: string): name is TerminalCondition =>
+  ['Complete', 'Failed', 'FailureTarget', 'SuccessCriteriaMet'].includes(name)
 
 function checkUncounted(validator: FieldValidator, { uncountedTerminatedPods: pods }: JobStatus): void {
   const seen = new Set<string>()
@@ -60,7 +71,8 @@ function checkUncounted(validator: FieldValidator, { uncountedTerminatedPods: po
 function checkConditions(validator: FieldValidator, change: StatusChange): void {
   const { is } = change
   const reject = (description: string): void => validator.invalidWithoutValue('conditions', `cannot set ${description}`)
-  if (is('Complete') && is('Failed') && change.hasChanged('Complete', 'Failed')) reject('Complete=True and Failed=true conditions')
+  if (is('Complete') && is('Failed') && change.hasChanged('Complete', 'Failed'))
+    reject('Complete=True and Failed=true conditions')
   if (is('Complete') && is('FailureTarget') && change.hasChanged('Complete', 'FailureTarget')) {
     reject('Complete=True and FailureTarget=true conditions')
   }
@@ -71,7 +83,8 @@ function checkConditions(validator: FieldValidator, change: StatusChange): void 
     reject('Complete=True condition without the SuccessCriteriaMet=true condition')
   }
   if (is('SuccessCriteriaMet') && is('Failed')) reject('SuccessCriteriaMet=True and Failed=true conditions')
-  if (is('SuccessCriteriaMet') && is('FailureTarget')) reject('SuccessCriteriaMet=True and FailureTarget=true conditions')
+  if (is('SuccessCriteriaMet') && is('FailureTarget'))
+    reject('SuccessCriteriaMet=True and FailureTarget=true conditions')
   if (change.job.spec.successPolicy !== undefined && is('Complete') && !is('SuccessCriteriaMet')) {
     reject('Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True')
   }
@@ -85,9 +98,15 @@ function checkTimes(validator: FieldValidator, change: StatusChange): void {
     if (end !== undefined && !change.is('Complete')) {
       validator.invalid('completionTime', end, 'cannot set completionTime when there is no Complete=True condition')
     }
-    if (end === undefined && change.is('Complete')) validator.required('completionTime', 'completionTime is required for Complete jobs')
+    if (end === undefined && change.is('Complete'))
+      validator.required('completionTime', 'completionTime is required for Complete jobs')
   }
-  if (start !== undefined && end !== undefined && msOf(end) < msOf(start) && change.hasChanged('startTime', 'completionTime')) {
+  if (
+    start !== undefined &&
+    end !== undefined &&
+    msOf(end) < msOf(start) &&
+    change.hasChanged('startTime', 'completionTime')
+  ) {
     validator.invalid('completionTime', end, 'must be equal to or after `startTime`')
   }
 }
@@ -122,7 +141,11 @@ function checkIndexes(validator: FieldValidator, change: StatusChange): void {
       validator.invalid('completedIndexes', completed, `error parsing completedIndexes: ${parsed.error}`)
     }
     if (completed !== '' && completionMode !== 'Indexed') {
-      validator.invalid('completedIndexes', completed, 'cannot set non-empty completedIndexes when non-indexed completion mode')
+      validator.invalid(
+        'completedIndexes',
+        completed,
+        'cannot set non-empty completedIndexes when non-indexed completion mode'
+      )
     }
   }
   if (failed === undefined) return
@@ -136,7 +159,8 @@ function checkIndexes(validator: FieldValidator, change: StatusChange): void {
   }
   if (completions === undefined || !change.hasChanged('failedIndexes', 'completedIndexes')) return
   const common = commonIndex(completed, failed, completions)
-  if (common !== undefined) validator.invalid('failedIndexes', failed, `failedIndexes and completedIndexes overlap at index: ${common}`)
+  if (common !== undefined)
+    validator.invalid('failedIndexes', failed, `failedIndexes and completedIndexes overlap at index: ${common}`)
 }
 
 /**
@@ -146,7 +170,8 @@ function checkIndexes(validator: FieldValidator, change: StatusChange): void {
 function checkTransitions(validator: FieldValidator, change: StatusChange): void {
   const { job, status, before, is, was } = change
   for (const type of ['Failed', 'Complete', 'FailureTarget'] as const) {
-    if (was(type) && !is(type)) validator.invalidWithoutValue('conditions', `cannot disable the terminal ${type}=True condition`)
+    if (was(type) && !is(type))
+      validator.invalidWithoutValue('conditions', `cannot disable the terminal ${type}=True condition`)
   }
   const { completionMode, completions, parallelism } = job.spec
   const mayShrink = completionMode === 'Indexed' && completions === parallelism
@@ -159,8 +184,14 @@ function checkTransitions(validator: FieldValidator, change: StatusChange): void
     validator.invalid('completionTime', end, immutableMessage)
   }
   // The start time is reset when a suspended Job is resumed.
-  const resumes = isConditionTrue(before.conditions, 'Suspended') && findCondition(status.conditions, 'Suspended')?.status === 'False'
-  if (before.startTime !== undefined && msOf(before.startTime) !== msOf(start) && job.spec.suspend !== true && !resumes) {
+  const resumes =
+    isConditionTrue(before.conditions, 'Suspended') && findCondition(status.conditions, 'Suspended')?.status === 'False'
+  if (
+    before.startTime !== undefined &&
+    msOf(before.startTime) !== msOf(start) &&
+    job.spec.suspend !== true &&
+    !resumes
+  ) {
     if (validator.gates.has('ImmutableJobStartTime'))
       validator.invalid('startTime', start, 'field is immutable for unsuspended job once set')
     else validator.required('startTime', 'startTime cannot be removed for unsuspended job')
@@ -169,6 +200,9 @@ function checkTransitions(validator: FieldValidator, change: StatusChange): void
     validator.invalidWithoutValue('conditions', 'cannot disable the SuccessCriteriaMet=True condition')
   }
   if (was('Complete') && !was('SuccessCriteriaMet') && is('SuccessCriteriaMet')) {
-    validator.invalidWithoutValue('conditions', 'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions')
+    validator.invalidWithoutValue(
+      'conditions',
+      'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'
+    )
   }
 }

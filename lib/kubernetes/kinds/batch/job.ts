@@ -153,7 +153,8 @@ function defaultJob(job: Job): void {
   // As in upstream, the Job shares the template's label map, so labels that are later generated for the template also
   // appear on the Job.
   const { labels } = spec.template.metadata ?? {}
-  if (labels !== undefined && Object.keys(metadata?.labels ?? {}).length === 0) job.metadata = Object.assign(metadata ?? {}, { labels })
+  if (labels !== undefined && Object.keys(metadata?.labels ?? {}).length === 0)
+    job.metadata = Object.assign(metadata ?? {}, { labels })
 }
 
 /** Applies the defaults that also apply to the Job template of a CronJob. */
@@ -209,7 +210,11 @@ function validateJob(job: Job, gates?: Gates): readonly FieldError[] {
   if (spec.completionMode === indexedMode && (spec.completions ?? 0) > 0) {
     const hostname = `${metadata.name ?? ''}-${(spec.completions ?? 0) - 1}`
     if (dns1123LabelErrors(hostname).length > 0) {
-      validator.invalid('metadata.name', metadata.name ?? '', `will not able to create pod with invalid DNS label: ${hostname}`)
+      validator.invalid(
+        'metadata.name',
+        metadata.name ?? '',
+        `will not able to create pod with invalid DNS label: ${hostname}`
+      )
     }
   }
   return validator.errors
@@ -233,13 +238,23 @@ function checkGeneratedSelector(validator: FieldValidator, { metadata, spec }: J
 function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Gates): readonly FieldError[] {
   const validator = new FieldValidator('spec', gates)
   if (spec.completionMode !== indexedMode) checkImmutable(validator, 'completions', spec.completions, old.completions)
-  else if (spec.completions !== undefined && spec.completions !== old.completions && spec.completions !== spec.parallelism) {
+  else if (
+    spec.completions !== undefined &&
+    spec.completions !== old.completions &&
+    spec.completions !== spec.parallelism
+  ) {
     validator.invalid('completions', spec.completions, 'can only be modified in tandem with spec.parallelism')
   }
   checkImmutable(validator, 'selector', spec.selector, old.selector)
   if (old.suspend === true) checkSuspendedTemplate(validator, spec.template, old.template, status ?? {})
   else checkImmutable(validator, 'template', spec.template, old.template)
-  for (const name of ['completionMode', 'podFailurePolicy', 'backoffLimitPerIndex', 'managedBy', 'successPolicy'] as const) {
+  for (const name of [
+    'completionMode',
+    'podFailurePolicy',
+    'backoffLimitPerIndex',
+    'managedBy',
+    'successPolicy'
+  ] as const) {
     checkImmutable(validator, name, spec[name], old[name])
   }
   return validator.errors
@@ -249,18 +264,26 @@ function validateJobUpdate({ spec }: Job, { spec: old, status }: Job, gates?: Ga
  * Depending on the feature gates, the scheduling directives and resources of a suspended Job may change while it has no
  * active pods, because queueing systems decide them late.
  */
-function checkSuspendedTemplate(validator: FieldValidator, template: PodTemplateSpec, old: PodTemplateSpec, status: JobStatus): void {
+function checkSuspendedTemplate(
+  validator: FieldValidator,
+  template: PodTemplateSpec,
+  old: PodTemplateSpec,
+  status: JobStatus
+): void {
   const isNew = status.startTime === undefined
   const isIdle = (isNew || isConditionTrue(status.conditions, 'Suspended')) && !status.active
   const mayChangeScheduling = validator.gates.has('MutableSchedulingDirectivesForSuspendedJobs') ? isIdle : isNew
   const allowed = mayChangeScheduling ? withScheduling(old, template) : old
-  if (!isIdle || !validator.gates.has('MutablePodResourcesForSuspendedJobs')) checkImmutable(validator, 'template', template, allowed)
+  if (!isIdle || !validator.gates.has('MutablePodResourcesForSuspendedJobs'))
+    checkImmutable(validator, 'template', template, allowed)
   else if (!semanticEqual(withoutResources(template), withoutResources(allowed)))
     validator.invalid('template.spec', template.spec, immutableMessage)
 }
 
 function withoutResources({ spec }: PodTemplateSpec): object {
-  const [containers, initContainers] = [spec.containers, spec.initContainers].map(list => list?.map(({ resources: _, ...rest }) => rest))
+  const [containers, initContainers] = [spec.containers, spec.initContainers].map(list =>
+    list?.map(({ resources: _, ...rest }) => rest)
+  )
   return { ...spec, containers, initContainers }
 }
 
@@ -288,7 +311,11 @@ const parallelMax = 10_000
 
 /** The collector must already be positioned at the spec. */
 export function warnOfJobSpec(warnings: WarningCollector, spec: JobSpec): void {
-  if (spec.completionMode === indexedMode && (spec.completions ?? 0) > indexesMax && (spec.parallelism ?? 0) > parallelMax) {
+  if (
+    spec.completionMode === indexedMode &&
+    (spec.completions ?? 0) > indexesMax &&
+    (spec.parallelism ?? 0) > parallelMax
+  ) {
     const text =
       'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail'
     warnings.warn('', text)

@@ -53,7 +53,10 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
           const { conditions } = (object as CertificateSigningRequest).status ?? {}
           keepAllButStatus(object, old)
           const { conditions: _old, ...status } = (old as CertificateSigningRequest).status ?? {}
-          ;(object as CertificateSigningRequest).status = { ...status, ...(conditions === undefined ? {} : { conditions }) }
+          ;(object as CertificateSigningRequest).status = {
+            ...status,
+            ...(conditions === undefined ? {} : { conditions })
+          }
         },
         validate: (object, old, gates) =>
           validateChange(object as CertificateSigningRequest, old as CertificateSigningRequest, 'approval', gates)
@@ -98,7 +101,8 @@ export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = de
 })
 
 const decisionTypes = ['Approved', 'Denied']
-const permanentConditionTypes = [...decisionTypes, 'Failed'] // These conditions must have the status True and cannot be removed.
+// These conditions must have the status True and cannot be removed.
+const permanentConditionTypes = [...decisionTypes, 'Failed']
 
 function stateOf({ certificate = '', conditions }: NonNullable<CertificateSigningRequest['status']> = {}): string {
   const has = (type: string): boolean => conditions?.some(condition => condition.type === type) === true
@@ -124,9 +128,35 @@ function keepDecision(request: CertificateSigningRequest, old: CertificateSignin
 // Validation ---------------------------------------------------------------------------------------
 
 const supportedUsages = [
-  ...['any', 'cert sign', 'client auth', 'code signing', 'content commitment', 'crl sign', 'data encipherment', 'decipher only'],
-  ...['digital signature', 'email protection', 'encipher only', 'ipsec end system', 'ipsec tunnel', 'ipsec user', 'key agreement'],
-  ...['key encipherment', 'microsoft sgc', 'netscape sgc', 'ocsp signing', 's/mime', 'server auth', 'signing', 'timestamping']
+  ...[
+    'any',
+    'cert sign',
+    'client auth',
+    'code signing',
+    'content commitment',
+    'crl sign',
+    'data encipherment',
+    'decipher only'
+  ],
+  ...[
+    'digital signature',
+    'email protection',
+    'encipher only',
+    'ipsec end system',
+    'ipsec tunnel',
+    'ipsec user',
+    'key agreement'
+  ],
+  ...[
+    'key encipherment',
+    'microsoft sgc',
+    'netscape sgc',
+    'ocsp signing',
+    's/mime',
+    'server auth',
+    'signing',
+    'timestamping'
+  ]
 ]
 const expirationSecondsMin = 600
 const legacySigner = 'kubernetes.io/legacy-unknown'
@@ -141,10 +171,15 @@ function validateRequest({ spec }: CertificateSigningRequest): readonly FieldErr
     if (!supportedUsages.includes(usage)) validator.notSupported('', usage, supportedUsages)
     if (validator.isRepeated(usages, index)) validator.duplicate('', usage)
   })
-  if (signerName === legacySigner) validator.invalid('signerName', signerName, 'the legacy signerName is not allowed via this API version')
+  if (signerName === legacySigner)
+    validator.invalid('signerName', signerName, 'the legacy signerName is not allowed via this API version')
   else checkSignerName(validator, 'signerName', signerName)
   if (seconds !== undefined && seconds < expirationSecondsMin) {
-    validator.invalid('expirationSeconds', seconds, `may not specify a duration less than ${expirationSecondsMin} seconds (10 minutes)`)
+    validator.invalid(
+      'expirationSeconds',
+      seconds,
+      `may not specify a duration less than ${expirationSecondsMin} seconds (10 minutes)`
+    )
   }
   return validator.errors
 }
@@ -170,13 +205,18 @@ function validateChange(
   checkCertificate(validator, mutableField === 'certificate', request.status?.certificate, old.status?.certificate)
   if (usesUnionValidation(validator) && decisionTypes.every(type => conditionsOfType(request, type).length > 0)) {
     const members = decisionTypes.map(type => `conditions[{"type": "${type}"}]`)
-    validator.invalid('conditions', `{${members.join(', ')}}`, `must specify at most one of: \`${members.join('`, `')}\``)
+    validator.invalid(
+      'conditions',
+      `{${members.join(', ')}}`,
+      `must specify at most one of: \`${members.join('`, `')}\``
+    )
   }
   return validator.errors
 }
 
 /** Returns whether upstream uses declarative validation to reject a request that is both approved and denied. */
-const usesUnionValidation = ({ gates }: FieldValidator): boolean => gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
+const usesUnionValidation = ({ gates }: FieldValidator): boolean =>
+  gates.has('CSRDecisionUnion') && gates.has('DeclarativeValidationBeta')
 
 function checkCertificate(validator: FieldValidator, maySet: boolean, certificate = '', before = ''): void {
   if (certificate === before) return
@@ -193,7 +233,10 @@ function checkConditions(validator: FieldValidator, conditions: readonly Conditi
     const allowed = permanentConditionTypes.includes(type) ? ['True'] : conditionStates
     if (status === '') validator.required('status')
     else if (!allowed.includes(status)) validator.notSupported('status', status, allowed)
-    if (!usesUnionValidation(validator) && decisionTypes.some(other => other !== type && decisionTypes.includes(type) && seen.has(other))) {
+    if (
+      !usesUnionValidation(validator) &&
+      decisionTypes.some(other => other !== type && decisionTypes.includes(type) && seen.has(other))
+    ) {
       validator.invalid('type', type, 'Approved and Denied conditions are mutually exclusive')
     }
     if (seen.has(type)) validator.duplicate('type', type)
@@ -205,7 +248,8 @@ function validateCertificatePem(certificate: string): string | undefined {
   if (certificate === '') return undefined
   const blocks = pemBlocks(certificate)
   const nonCertificate = blocks.find(({ type }) => type !== 'CERTIFICATE')
-  if (nonCertificate !== undefined) return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(nonCertificate.type)}`
+  if (nonCertificate !== undefined)
+    return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(nonCertificate.type)}`
   if (blocks.some(({ hasHeaders }) => hasHeaders)) return 'no PEM block headers are permitted'
   return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined
 }

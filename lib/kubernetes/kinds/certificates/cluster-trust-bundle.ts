@@ -40,13 +40,17 @@ function validateBundle({ spec: { signerName, trustBundle = '' } }: ClusterTrust
   const validator = new FieldValidator('spec')
   if (signerName) checkSignerName(validator, 'signerName', signerName)
   if (byteLength(trustBundle) > bundleBytesMax) validator.tooLong('trustBundle', bundleBytesMax)
-  else for (const message of validateTrustAnchors(readPem(trustBundle))) validator.invalid('trustBundle', '<value omitted>', message)
+  else
+    for (const message of validateTrustAnchors(readPem(trustBundle)))
+      validator.invalid('trustBundle', '<value omitted>', message)
   return validator.errors
 }
 
 function validateTrustAnchors(blocks: readonly PemBlock[]): readonly string[] {
   if (blocks.length === 0) return ['at least one trust anchor must be provided']
-  const errors = blocks.map(validateTrustAnchor).flatMap((message, index) => (message === undefined ? [] : `entry ${index} ${message}`))
+  const errors = blocks
+    .map(validateTrustAnchor)
+    .flatMap((message, index) => (message === undefined ? [] : `entry ${index} ${message}`))
   if (errors.length > 0) return errors
   const indexesByContent = new Map<string, number[]>()
   for (const [index, { base64 }] of blocks.entries()) addToMultimap(indexesByContent, base64, index)

@@ -1,4 +1,5 @@
-// Parses the subject of a PKCS #10 certificate request (RFC 2986, encoded in DER as per X.690). The signature is not verified.
+// Parses the subject of a PKCS #10 certificate request (RFC 2986, encoded in DER as per X.690). The signature is not
+// verified.
 
 import { type DerValue, derTags, hexOf, type Ip, parseIp, readDer, tryAtob } from '../../../runtime/std/index.js'
 
@@ -9,7 +10,10 @@ export type ParsedCertificateRequest =
       readonly commonName: string
       readonly commonNames: readonly string[]
       readonly organizations: readonly string[]
-      /** The subject alternative names. This is undefined if any of them is malformed, or is neither a DNS name nor an IP address. */
+      /**
+       * The subject alternative names. This is undefined if any of them is malformed, or is neither a DNS name nor an
+       * IP address.
+       */
       readonly hosts: Hosts | undefined
     }
   | { readonly ok: false; readonly error: string }
@@ -59,7 +63,9 @@ export function pemBlocks(text: string): PemBlock[] {
   return [...pem.matchAll(pemPattern)].flatMap(([, type = '', body = '']) => {
     const hasHeaders = body.includes(':')
     const binary = binaryOf(hasHeaders ? body.slice(body.indexOf('\n\n') + 2) : body)
-    return binary === undefined ? [] : [{ type, hasHeaders, bytes: Uint8Array.from(binary, character => character.charCodeAt(0)) }]
+    return binary === undefined
+      ? []
+      : [{ type, hasHeaders, bytes: Uint8Array.from(binary, character => character.charCodeAt(0)) }]
   })
 }
 
@@ -77,7 +83,13 @@ function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[
   const [request, ...trailing] = readDer(bytes) ?? []
   const [info, algorithm, signature] = derChildren(request, sequence) ?? []
   const [version, subject, key] = derChildren(info, sequence) ?? []
-  if (trailing.length > 0 || algorithm === undefined || signature === undefined || version?.tag !== integer || key?.tag !== sequence) {
+  if (
+    trailing.length > 0 ||
+    algorithm === undefined ||
+    signature === undefined ||
+    version?.tag !== integer ||
+    key?.tag !== sequence
+  ) {
     return undefined
   }
   const attributes: (readonly [string, string])[] = []
@@ -95,7 +107,9 @@ function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[
 function hostsOf(bytes: Uint8Array): Hosts | undefined {
   const childrenOf = (element: DerValue | undefined): DerValue[] => (element && readDer(element.content)) ?? []
   const valuesOf = (elements: readonly DerValue[], id: string): DerValue[] =>
-    elements.map(childrenOf).flatMap(([type, ...values]) => (type !== undefined && hexOf(type.content) === id ? values : []))
+    elements
+      .map(childrenOf)
+      .flatMap(([type, ...values]) => (type !== undefined && hexOf(type.content) === id ? values : []))
   const attributes = childrenOf(childrenOf(readDer(bytes)?.[0])[0])[3]
   if (attributes !== undefined && attributes.tag !== attributesTag) return undefined
   const extensions = valuesOf(childrenOf(attributes), extensionRequestId).flatMap(childrenOf).flatMap(childrenOf)
@@ -104,7 +118,9 @@ function hostsOf(bytes: Uint8Array): Hosts | undefined {
     list => readDer(list.content)?.flatMap(element => derChildren(element, sequence) ?? [undefined]) ?? [undefined]
   )
   const names = alternativeNames.flatMap(name => (name?.tag === dnsTag ? [new TextDecoder().decode(name.content)] : []))
-  const ips = alternativeNames.flatMap(name => (name?.tag === ipTag ? [ipOf(name.content)] : [])).filter(ip => ip !== undefined)
+  const ips = alternativeNames
+    .flatMap(name => (name?.tag === ipTag ? [ipOf(name.content)] : []))
+    .filter(ip => ip !== undefined)
   return names.length + ips.length === alternativeNames.length ? { names, ips } : undefined
 }
 

@@ -27,7 +27,13 @@ import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSe
 
 export interface PodCertificateRequest extends ApiObject {
   spec: Spec
-  status?: { conditions?: Condition[]; certificateChain?: string; notBefore?: string; beginRefreshAt?: string; notAfter?: string }
+  status?: {
+    conditions?: Condition[]
+    certificateChain?: string
+    notBefore?: string
+    beginRefreshAt?: string
+    notAfter?: string
+  }
 }
 
 const subjects = ['pod', 'serviceAccount', 'node'] as const
@@ -113,7 +119,11 @@ function validateSpec({ spec }: PodCertificateRequest): readonly FieldError[] {
   const max = lifetimeSecondsMaxOf(signerName)
   if (seconds < lifetimeSecondsMin || seconds > max)
     validator.invalid('maxExpirationSeconds', seconds, `must be in the range [${lifetimeSecondsMin}, ${max}]`)
-  if (!stub) validator.invalidWithoutValue('', 'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set')
+  if (!stub)
+    validator.invalidWithoutValue(
+      '',
+      'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set'
+    )
   else if (base64Bytes(stub) > stubBytesMax) validator.tooLong('stubPKCS10Request', stubBytesMax)
   else checkKey(validator, 'stubPKCS10Request', requestedKey(decodeBase64(stub)))
   return validator.errors
@@ -128,17 +138,23 @@ function checkKey(validator: FieldValidator, name: string, key: DerValue | undef
   const [algorithm, curve = ''] = derChildren(head, derTags.sequence)?.map(({ content }) => hexOf(content)) ?? []
   if (body === undefined || (algorithm === algorithms.ecdsa && !Object.values(curves).includes(curve)))
     validator.invalidWithoutValue(name, 'must be a valid PKCS#10 CSR')
-  else if (curve === curves.p224) validator.invalid(name, 'curve P-224', 'elliptic public keys must use curve P256, P384, or P521')
+  else if (curve === curves.p224)
+    validator.invalid(name, 'curve P-224', 'elliptic public keys must use curve P256, P384, or P521')
   else if (algorithm === algorithms.rsa) {
     const modulus = derChildren(readDer(body.content.subarray(1))?.[0], derTags.sequence)?.[0]?.content ?? []
     const bits = 8 * (modulus.length - (modulus[0] === 0 ? 1 : 0))
-    if (bits !== 3072 && bits !== 4096) validator.invalid(name, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')
+    if (bits !== 3072 && bits !== 4096)
+      validator.invalid(name, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')
   } else if (algorithm !== algorithms.ecdsa && algorithm !== algorithms.ed25519) {
     validator.invalidWithoutValue(name, 'unknown public key type; supported types are Ed25519, ECDSA, and RSA')
   }
 }
 
-function validateStatusUpdate({ status = {} }: PodCertificateRequest, old: PodCertificateRequest, gates?: Gates): readonly FieldError[] {
+function validateStatusUpdate(
+  { status = {} }: PodCertificateRequest,
+  old: PodCertificateRequest,
+  gates?: Gates
+): readonly FieldError[] {
   const validator = new FieldValidator('status', gates)
   const { conditions = [], ...certificate } = status
   let count = 0
@@ -147,7 +163,11 @@ function validateStatusUpdate({ status = {} }: PodCertificateRequest, old: PodCe
     if (!terminalConditionTypes.includes(type)) validator.notSupported(`${path}.type`, type, terminalConditionTypes)
     else {
       if (count++ > 0)
-        validator.invalid(`${path}.type`, type, 'There may be at most one condition with type "Issued", "Denied", or "Failed"')
+        validator.invalid(
+          `${path}.type`,
+          type,
+          'There may be at most one condition with type "Issued", "Denied", or "Failed"'
+        )
       if (state !== 'True') validator.notSupported(`${path}.status`, state, ['True'])
     }
   }
@@ -157,7 +177,10 @@ function validateStatusUpdate({ status = {} }: PodCertificateRequest, old: PodCe
     validator.invalidWithoutValue('', 'immutable after PodCertificateRequest is issued, denied, or failed')
   else if (conditions[0]?.type === 'Issued' || !Object.values(certificate).some(Boolean)) return []
   else if (count > 0)
-    validator.invalidWithoutValue('', 'non-condition status fields must be empty when denying or failing the PodCertificateRequest')
+    validator.invalidWithoutValue(
+      '',
+      'non-condition status fields must be empty when denying or failing the PodCertificateRequest'
+    )
   else validator.invalidWithoutValue('', 'status is immutable unless transitioning to "Issued", "Denied", or "Failed"')
   return validator.errors
 }

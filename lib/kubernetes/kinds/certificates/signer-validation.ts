@@ -18,7 +18,11 @@ export function checkSignerName(validator: FieldValidator, name: string, signer:
   if (signer === '') return validator.required(name)
   const [domain = '', path, ...more] = signer.split('/')
   if (path === undefined || more.length > 0) {
-    return validator.invalid(name, signer, "must be a fully qualified domain and path of the form 'example.com/signer-name'")
+    return validator.invalid(
+      name,
+      signer,
+      "must be a fully qualified domain and path of the form 'example.com/signer-name'"
+    )
   }
   if (byteLength(domain) > domainBytesMax) validator.tooLong(name, domainBytesMax)
   const labels = domain.split('.')
@@ -27,7 +31,8 @@ export function checkSignerName(validator: FieldValidator, name: string, signer:
     for (const message of dns1123LabelErrors(invalidLabel))
       validator.invalid(name, domain, `validating label ${JSON.stringify(invalidLabel)}: ${message}`)
   }
-  if (labels.length < 2) validator.invalid(name, domain, 'should be a domain with at least two segments separated by dots')
+  if (labels.length < 2)
+    validator.invalid(name, domain, 'should be a domain with at least two segments separated by dots')
   const invalidPathLabel = path.split('.').find(label => dns1123SubdomainErrors(label).length > 0)
   if (invalidPathLabel !== undefined) {
     for (const message of dns1123SubdomainErrors(invalidPathLabel))
@@ -39,9 +44,14 @@ export function checkSignerName(validator: FieldValidator, name: string, signer:
 export const lifetimeSecondsMin = 3_600
 
 /** Signers in the kubernetes.io domain issue certificates for at most one day, and others for at most 91 days. */
-export const lifetimeSecondsMaxOf = (signer: string): number => (/^([^/]*\.)?kubernetes\.io(\/|$)/.test(signer) ? 1 : 91) * 86_400
+export const lifetimeSecondsMaxOf = (signer: string): number =>
+  (/^([^/]*\.)?kubernetes\.io(\/|$)/.test(signer) ? 1 : 91) * 86_400
 
-export function checkUserAnnotations(validator: FieldValidator, name: string, annotations: Readonly<Record<string, string>> = {}): void {
+export function checkUserAnnotations(
+  validator: FieldValidator,
+  name: string,
+  annotations: Readonly<Record<string, string>> = {}
+): void {
   let bytes = 0
   for (const [key, value] of Object.entries(annotations)) {
     validator.matchRequired(name, key.toLowerCase(), validatePrefixedKey)
@@ -60,8 +70,10 @@ function validatePrefixedKey(key: string): readonly string[] {
  * the prefix is `example.com:signer:`.
  */
 export function validateBundleName(name: string, isPrefix: boolean, signerName = ''): readonly string[] {
-  if (signerName === '' && name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name']
+  if (signerName === '' && name.includes(':'))
+    return ['ClusterTrustBundle without signer name must not have ":" in its name']
   const prefix = signerName && `${signerName.replaceAll('/', ':')}:`
-  if (!name.startsWith(prefix)) return [`ClusterTrustBundle for signerName ${signerName} must be named with prefix ${prefix}`]
+  if (!name.startsWith(prefix))
+    return [`ClusterTrustBundle for signerName ${signerName} must be named with prefix ${prefix}`]
   return subdomainName(name.slice(prefix.length), isPrefix)
 }

@@ -1,6 +1,14 @@
 // Parses the fields of an X.509 certificate that validation needs (RFC 5280). The signature is not verified.
 
-import { type DerValue, decodeBase64, derTags, hexOf, type PemBlock, readDer, toBinaryString } from '../../../runtime/std/index.js'
+import {
+  type DerValue,
+  decodeBase64,
+  derTags,
+  hexOf,
+  type PemBlock,
+  readDer,
+  toBinaryString
+} from '../../../runtime/std/index.js'
 import { parseTime } from '../../object/index.js'
 import { derChildren } from './pkcs10.js'
 
@@ -23,9 +31,11 @@ const { sequence } = derTags
 export function parseCertificate({ base64 }: PemBlock): ParsedCertificate | undefined {
   const [root, ...trailing] = readDer(decodeBase64(base64)) ?? []
   const [content, , signature] = derChildren(root, sequence) ?? []
-  const [serial, , , period, , key, ...optional] = derChildren(content, sequence)?.filter(({ tag }) => tag !== tags.version) ?? []
+  const [serial, , , period, , key, ...optional] =
+    derChildren(content, sequence)?.filter(({ tag }) => tag !== tags.version) ?? []
   const [notBeforeMs, notAfterMs] = derChildren(period, sequence)?.map(timeOf) ?? []
-  const isWellFormed = trailing.length === 0 && signature?.tag === derTags.bits && serial?.tag === derTags.integer && key?.tag === sequence
+  const isWellFormed =
+    trailing.length === 0 && signature?.tag === derTags.bits && serial?.tag === derTags.integer && key?.tag === sequence
   if (!isWellFormed || notBeforeMs === undefined || notAfterMs === undefined) return undefined
   const extensions = derChildren(derChildren(optional.at(-1), tags.extensions)?.[0], sequence)?.map(
     extension => derChildren(extension, sequence) ?? []
@@ -38,7 +48,14 @@ export function parseCertificate({ base64 }: PemBlock): ParsedCertificate | unde
     extensionFieldsOf(alternativeNamesId).flatMap(name => (name.tag === tag ? toBinaryString(name.content) : []))
   const [flag] = extensionFieldsOf(constraintsId)
   const isAuthority = flag?.tag === derTags.boolean && flag.content[0] === 0xff
-  return { notBeforeMs, notAfterMs, key: key.bytes, isAuthority, dnsNames: namesOf(tags.dns), emailAddresses: namesOf(tags.email) }
+  return {
+    notBeforeMs,
+    notAfterMs,
+    key: key.bytes,
+    isAuthority,
+    dnsNames: namesOf(tags.dns),
+    emailAddresses: namesOf(tags.email)
+  }
 }
 
 /** A two-digit year is between 1950 and 2049. */

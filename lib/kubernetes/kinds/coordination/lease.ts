@@ -29,13 +29,18 @@ export const leaseKind: Kind<Lease> = defineKind<Lease>({
   },
   validate: validateLease,
   columns: [nameColumn, column('Holder', 'Who holds the lease.'), ageColumn],
-  cells: (lease, nowMs) => [lease.metadata.name ?? '', lease.spec?.holderIdentity ?? '', age(lease.metadata.creationTimestamp, nowMs)]
+  cells: (lease, nowMs) => [
+    lease.metadata.name ?? '',
+    lease.spec?.holderIdentity ?? '',
+    age(lease.metadata.creationTimestamp, nowMs)
+  ]
 })
 
 function validateLease({ spec = {} }: Lease): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   const { leaseDurationSeconds: seconds } = spec
-  if (seconds !== undefined && seconds <= 0) validator.invalid('leaseDurationSeconds', seconds, 'must be greater than 0')
+  if (seconds !== undefined && seconds <= 0)
+    validator.invalid('leaseDurationSeconds', seconds, 'must be greater than 0')
   validator.nonNegative('leaseTransitions', spec.leaseTransitions)
   return validator.errors
 }

@@ -13,11 +13,16 @@ function profileOf(annotation: string): SecurityProfile | undefined {
   if (annotation === 'unconfined') return { type: 'Unconfined' }
   if (annotation === 'runtime/default') return { type: 'RuntimeDefault' }
   const localhostProfile = annotation.startsWith(localPrefix) ? annotation.slice(localPrefix.length) : ''
-  return localhostProfile === '' || localhostProfile !== localhostProfile.trim() ? undefined : { type: 'Localhost', localhostProfile }
+  return localhostProfile === '' || localhostProfile !== localhostProfile.trim()
+    ? undefined
+    : { type: 'Localhost', localhostProfile }
 }
 
 /** Returns the containers whose profile is specified only by an annotation. */
-export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<string, string>> | undefined): readonly Container[] {
+export function annotatedContainers(
+  spec: PodSpec,
+  annotations: Readonly<Record<string, string>> | undefined
+): readonly Container[] {
   if (annotations === undefined) return []
   return allContainers(spec).filter(({ name, securityContext }) => {
     const annotation = getOwn(annotations, appArmorPrefix + name)
@@ -41,4 +46,6 @@ export const appArmorWarning = 'deprecated since v1.30; use the "appArmorProfile
 export const appArmorWarnings = ({ metadata: { annotations }, spec }: Pod): readonly string[] =>
   spec.os?.name === 'windows'
     ? []
-    : annotatedContainers(spec, annotations).map(({ name }) => `metadata.annotations[${appArmorPrefix}${name}]: ${appArmorWarning}`)
+    : annotatedContainers(spec, annotations).map(
+        ({ name }) => `metadata.annotations[${appArmorPrefix}${name}]: ${appArmorWarning}`
+      )

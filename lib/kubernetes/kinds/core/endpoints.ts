@@ -55,7 +55,11 @@ export const endpointsKind: Kind<Endpoints> = defineKind<Endpoints>({
   validate: validateEndpoints,
   warnings: endpointsWarnings,
   columns: [nameColumn, column('Endpoints', 'The addresses that are ready, with their ports.'), ageColumn],
-  cells: (endpoints, nowMs) => [endpoints.metadata.name ?? '', formatEndpoints(endpoints), age(endpoints.metadata.creationTimestamp, nowMs)]
+  cells: (endpoints, nowMs) => [
+    endpoints.metadata.name ?? '',
+    formatEndpoints(endpoints),
+    age(endpoints.metadata.creationTimestamp, nowMs)
+  ]
 })
 
 const displayedEndpointsMax = 3
@@ -69,7 +73,9 @@ export function formatEndpoints(endpoints: Endpoints): string {
   })
   if (pairs.length === 0) return '<none>'
   const displayed = pairs.slice(0, displayedEndpointsMax).join(',')
-  return pairs.length > displayedEndpointsMax ? `${displayed} + ${pairs.length - displayedEndpointsMax} more...` : displayed
+  return pairs.length > displayedEndpointsMax
+    ? `${displayed} + ${pairs.length - displayedEndpointsMax} more...`
+    : displayed
 }
 
 function validateEndpoints(endpoints: Endpoints, gates?: Gates): readonly FieldError[] {
@@ -94,7 +100,11 @@ function checkAddress(validator: FieldValidator, { ip, hostname, nodeName }: End
   checkNonSpecialIP(validator, 'ip', ip)
 }
 
-function checkSubsetPort(validator: FieldValidator, { name, port, protocol, appProtocol }: SubsetPort, needsName: boolean): void {
+function checkSubsetPort(
+  validator: FieldValidator,
+  { name, port, protocol, appProtocol }: SubsetPort,
+  needsName: boolean
+): void {
   if (needsName) validator.matchRequired('name', name, dns1123LabelErrors)
   else validator.matchIfSet('name', name, dns1123LabelErrors)
   checkPort(validator, 'port', port)

@@ -146,7 +146,8 @@ export function validateEvent(event: Event, reporterField = 'reportingComponent'
   const involvedNamespace = event.involvedObject.namespace ?? ''
   const eventNamespace = event.metadata.namespace ?? ''
   const usesNewApi = event.eventTime !== undefined
-  // Events about cluster-scoped objects belong in the namespace `default`. An event with an `eventTime` may also be in `kube-system`.
+  // Events about cluster-scoped objects belong in the namespace `default`. An event with an `eventTime` may also be in
+  // `kube-system`.
   if (
     involvedNamespace === ''
       ? !['default', usesNewApi ? 'kube-system' : ''].includes(eventNamespace)
@@ -160,7 +161,8 @@ export function validateEvent(event: Event, reporterField = 'reportingComponent'
   checkText(validator, 'reportingInstance', event.reportingInstance)
   checkText(validator, 'action', event.action)
   checkText(validator, 'reason', event.reason)
-  if ((event.message ?? '').length > noteLengthMax) validator.invalid('message', '', `can have at most ${noteLengthMax} characters`)
+  if ((event.message ?? '').length > noteLengthMax)
+    validator.invalid('message', '', `can have at most ${noteLengthMax} characters`)
   return validator.errors
 }
 

@@ -1,4 +1,5 @@
-// Defines the LimitRange kind, which sets the minimum, maximum and default resources of each pod, container or claim in a namespace.
+// Defines the LimitRange kind, which sets the minimum, maximum and default resources of each pod, container or claim in
+// a namespace.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
@@ -81,7 +82,8 @@ function checkItem(validator: FieldValidator, item: LimitRangeItem, seen: Set<st
   const resources = new Set<string>()
   for (const list of limitFields) {
     if (isPod && list.startsWith('default')) {
-      if (Object.keys(item[list] ?? {}).length > 0) validator.forbidden(list, "may not be specified when `type` is 'Pod'")
+      if (Object.keys(item[list] ?? {}).length > 0)
+        validator.forbidden(list, "may not be specified when `type` is 'Pod'")
       continue
     }
     for (const resource of Object.keys(item[list] ?? {})) {
@@ -120,23 +122,36 @@ function checkOrder(validator: FieldValidator, item: LimitRangeItem, resource: s
     const parsed = parseQuantity(getOwn(item[list], resource) ?? '')
     return parsed.ok ? parsed.quantity : undefined
   }
-  const amounts = new Map(limitFields.map(list => [list, list.startsWith('default') && item.type === 'Pod' ? undefined : amount(list)]))
+  const amounts = new Map(
+    limitFields.map(list => [list, list.startsWith('default') && item.type === 'Pod' ? undefined : amount(list)])
+  )
   for (const [low, high, field, displayed, lowName, highName] of orderingRules) {
     const [lower, higher, value] = [amounts.get(low), amounts.get(high), amounts.get(displayed)]
-    if (lower === undefined || higher === undefined || value === undefined || compareQuantities(lower, higher) <= 0) continue
+    if (lower === undefined || higher === undefined || value === undefined || compareQuantities(lower, higher) <= 0)
+      continue
     const detail = `${lowName} ${formatQuantity(lower)} is greater than ${highName} ${formatQuantity(higher)}`
     validator.invalid(`${field}[${resource}]`, formatQuantity(value), detail)
   }
   checkRatio(validator, resource, amounts)
   const [limit, request] = [amounts.get('default'), amounts.get('defaultRequest')]
-  if (canOvercommit(resource) || limit === undefined || request === undefined || compareQuantities(limit, request) === 0) return
+  if (
+    canOvercommit(resource) ||
+    limit === undefined ||
+    request === undefined ||
+    compareQuantities(limit, request) === 0
+  )
+    return
   const detail = `default value ${formatQuantity(limit)} must equal to defaultRequest value ${formatQuantity(request)} in ${resource}`
   validator.invalid(`defaultRequest[${resource}]`, formatQuantity(request), detail)
 }
 
 const ratioMin = fromUnits(1)
 
-function checkRatio(validator: FieldValidator, resource: string, amounts: ReadonlyMap<LimitField, Quantity | undefined>): void {
+function checkRatio(
+  validator: FieldValidator,
+  resource: string,
+  amounts: ReadonlyMap<LimitField, Quantity | undefined>
+): void {
   const ratio = amounts.get('maxLimitRequestRatio')
   if (ratio === undefined) return
   const displayed = formatQuantity(ratio)

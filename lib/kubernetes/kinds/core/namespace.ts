@@ -1,7 +1,17 @@
-// Defines the Namespace kind. The finalizers in its spec keep a deleted namespace until all objects in it have been removed.
+// Defines the Namespace kind. The finalizers in its spec keep a deleted namespace until all objects in it have been
+// removed.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, labelName, nameColumn, qualifiedNameErrors } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  type Condition,
+  column,
+  labelName,
+  nameColumn,
+  qualifiedNameErrors
+} from '../../object/index.js'
 import { defineKind, keepStatus, statusSubresource } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
@@ -14,7 +24,10 @@ export interface Namespace extends ApiObject {
 export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   ...names.namespaces,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
-  subresources: [{ name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepStatus } }, statusSubresource('Namespace')],
+  subresources: [
+    { name: 'finalize', kind: 'Namespace', verbs: ['update'], part: { prepare: keepStatus } },
+    statusSubresource('Namespace')
+  ],
   returnsDeletedObject: true,
   // The namespace controller deletes the contents first, and then removes its finalizer.
   termination: {
@@ -36,7 +49,10 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
   prepareForCreate: namespace => {
     namespace.status = { phase: 'Active' }
     const finalizers = namespace.spec?.finalizers ?? []
-    namespace.spec = { ...namespace.spec, finalizers: finalizers.includes('kubernetes') ? finalizers : [...finalizers, 'kubernetes'] }
+    namespace.spec = {
+      ...namespace.spec,
+      finalizers: finalizers.includes('kubernetes') ? finalizers : [...finalizers, 'kubernetes']
+    }
     const name = namespace.metadata.name ?? ''
     namespace.metadata.labels = { ...namespace.metadata.labels, 'kubernetes.io/metadata.name': name }
   },
@@ -58,7 +74,8 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
     const validator = new FieldValidator('status')
     const phase = namespace.status?.phase ?? ''
     const isTerminating = old.metadata.deletionTimestamp !== undefined
-    if (!isTerminating && phase !== 'Active') validator.invalid('phase', phase, "may only be 'Active' if `deletionTimestamp` is empty")
+    if (!isTerminating && phase !== 'Active')
+      validator.invalid('phase', phase, "may only be 'Active' if `deletionTimestamp` is empty")
     if (isTerminating && phase !== 'Terminating') {
       validator.invalid('phase', phase, "may only be 'Terminating' if `deletionTimestamp` is not empty")
     }

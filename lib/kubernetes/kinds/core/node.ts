@@ -1,4 +1,5 @@
-// Defines the Node kind, which describes a machine that runs pods. Its kubelet and the node lifecycle controller keep it up to date.
+// Defines the Node kind, which describes a machine that runs pods. Its kubelet and the node lifecycle controller keep
+// it up to date.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
@@ -136,7 +137,8 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
   ],
   cells: (node, nowMs, gates) => {
     const info = node.status?.nodeInfo
-    const address = (type: string): string => node.status?.addresses?.find(entry => entry.type === type)?.address ?? '<none>'
+    const address = (type: string): string =>
+      node.status?.addresses?.find(entry => entry.type === type)?.address ?? '<none>'
     return [
       node.metadata.name ?? '',
       nodeStatus(node),
@@ -146,7 +148,8 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
       address('InternalIP'),
       address('ExternalIP'),
       info?.osImage || '<unknown>',
-      (info?.kernelVersion || '<unknown>') + (info?.architecture && gates?.has('1.36') ? ` (${info.architecture})` : ''),
+      (info?.kernelVersion || '<unknown>') +
+        (info?.architecture && gates?.has('1.36') ? ` (${info.architecture})` : ''),
       info?.containerRuntimeVersion || '<unknown>'
     ]
   }
@@ -213,7 +216,9 @@ function validateSwap({ status }: Node): readonly FieldError[] {
 
 const avoidAnnotation = 'scheduler.alpha.kubernetes.io/preferAvoidPods'
 
-type AvoidedPods = { preferAvoidPods?: ({ podSignature?: { podController?: { controller?: boolean } } } | null)[] } | null
+type AvoidedPods = {
+  preferAvoidPods?: ({ podSignature?: { podController?: { controller?: boolean } } } | null)[]
+} | null
 
 /** The annotation must be JSON, and each entry must refer to a controller. */
 function checkAvoidedPods(validator: FieldValidator, text: string): void {
@@ -228,7 +233,8 @@ function checkAvoidedPods(validator: FieldValidator, text: string): void {
     const path = `${avoidAnnotation}[${index}].PodSignature`
     const owner = entry?.podSignature?.podController
     if (!owner) validator.required(path)
-    else if (owner.controller !== true) validator.invalid(`${path}.PodController.Controller`, false, 'must point to a controller')
+    else if (owner.controller !== true)
+      validator.invalid(`${path}.PodController.Controller`, false, 'must point to a controller')
   })
 }
 
@@ -259,7 +265,8 @@ function checkAmounts(validator: FieldValidator, list: string, amounts: Resource
     if (!parsed.ok) continue
     const displayed = formatQuantity(parsed.quantity)
     if (parsed.quantity.nano < 0n) validator.invalid(`${list}.${name}`, displayed, nonNegativeMessage)
-    if (isDevice && parsed.quantity.nano % 1_000_000_000n !== 0n) validator.invalid(`${list}.${name}`, displayed, 'must be an integer')
+    if (isDevice && parsed.quantity.nano % 1_000_000_000n !== 0n)
+      validator.invalid(`${list}.${name}`, displayed, 'must be an integer')
   }
 }
 

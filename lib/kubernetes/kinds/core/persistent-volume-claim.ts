@@ -128,8 +128,10 @@ export const formatAccessModes = (modes: readonly string[] = []): string =>
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class'
 
 /** The deprecated annotation takes precedence over the field. */
-export const storageClassNameOf = (annotations: Readonly<Record<string, string>> | undefined, name: string | undefined): string =>
-  annotations?.[classAnnotation] ?? name ?? ''
+export const storageClassNameOf = (
+  annotations: Readonly<Record<string, string>> | undefined,
+  name: string | undefined
+): string => annotations?.[classAnnotation] ?? name ?? ''
 
 /**
  * Keeps `dataSource` and `dataSourceRef` in sync. A newly set `dataSource` that is neither a claim nor a snapshot is
@@ -141,7 +143,8 @@ function normalizeDataSources(spec: PersistentVolumeClaimSpec, old: PersistentVo
   delete spec.resources?.claims
   const { dataSource: source, dataSourceRef: reference } = spec
   const hadSource = old?.dataSource !== undefined || old?.dataSourceRef !== undefined
-  if (!hadSource && reference === undefined && source !== undefined && !isClaimOrSnapshot(source)) delete spec.dataSource
+  if (!hadSource && reference === undefined && source !== undefined && !isClaimOrSnapshot(source))
+    delete spec.dataSource
   if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource }
   else if (reference !== undefined && !reference.namespace) spec.dataSource = { ...reference }
 }
@@ -169,7 +172,8 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
   }
   const changes = changedFields(claim, old)
   if (changes.length > 0) {
-    const detail = 'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
+    const detail =
+      'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
     validator.forbidden('spec', [detail, ...changes].join('\n'))
   }
   const size = storageQuantityOf(claim.spec.resources?.requests)
@@ -179,7 +183,11 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
   }
   checkImmutable(validator, 'volumeMode', claim.spec.volumeMode, old.spec.volumeMode)
   const { volumeAttributesClassName: attributes } = claim.spec
-  if (old.status?.currentVolumeAttributesClassName !== undefined && !attributes && attributes !== old.spec.volumeAttributesClassName) {
+  if (
+    old.status?.currentVolumeAttributesClassName !== undefined &&
+    !attributes &&
+    attributes !== old.spec.volumeAttributesClassName
+  ) {
     const to = attributes === undefined ? 'nil' : 'empty string'
     const detail = `update to ${to} is forbidden when status.currentVolumeAttributesClassName is not nil`
     validator.forbidden('spec.volumeAttributesClassName', detail)
@@ -188,13 +196,17 @@ function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolume
 }
 
 /** Returns a diff of the immutable fields that have changed, with one line for each old and new value. */
-function changedFields({ spec, status }: PersistentVolumeClaim, { spec: old, metadata }: PersistentVolumeClaim): string[] {
+function changedFields(
+  { spec, status }: PersistentVolumeClaim,
+  { spec: old, metadata }: PersistentVolumeClaim
+): string[] {
   const isBound = status?.phase === 'Bound'
   const after: PersistentVolumeClaimSpec = { ...spec }
   const before: PersistentVolumeClaimSpec = { ...old }
   if (!old.volumeName) for (const copy of [after, before]) delete copy.volumeName
   const oldClass = metadata.annotations?.[classAnnotation]
-  if (old.storageClassName === undefined && (oldClass === undefined || oldClass === spec.storageClassName)) delete after.storageClassName
+  if (old.storageClassName === undefined && (oldClass === undefined || oldClass === spec.storageClassName))
+    delete after.storageClassName
   if (isBound) {
     for (const copy of [after, before]) {
       delete copy.volumeAttributesClassName
@@ -204,7 +216,8 @@ function changedFields({ spec, status }: PersistentVolumeClaim, { spec: old, met
   const fields = [...new Set([...Object.keys(before), ...Object.keys(after)])] as (keyof PersistentVolumeClaimSpec)[]
   return fields.sort().flatMap(name => {
     if (semanticEqual(before[name], after[name])) return []
-    const line = (sign: string, value: unknown): string[] => (value === undefined ? [] : [`${sign} ${name}: ${JSON.stringify(value)}`])
+    const line = (sign: string, value: unknown): string[] =>
+      value === undefined ? [] : [`${sign} ${name}: ${JSON.stringify(value)}`]
     return [...line('-', before[name]), ...line('+', after[name])]
   })
 }
@@ -252,9 +265,15 @@ function claimWarnings({ metadata, spec }: PersistentVolumeClaim): readonly stri
   return warnings.messages
 }
 
-export function warnOfClassAnnotation(warnings: WarningCollector, annotations: Readonly<Record<string, string>> | undefined): void {
+export function warnOfClassAnnotation(
+  warnings: WarningCollector,
+  annotations: Readonly<Record<string, string>> | undefined
+): void {
   if (annotations?.[classAnnotation] === undefined) return
-  warnings.warn(`metadata.annotations[${classAnnotation}]`, 'deprecated since v1.8; use "storageClassName" attribute instead')
+  warnings.warn(
+    `metadata.annotations[${classAnnotation}]`,
+    'deprecated since v1.8; use "storageClassName" attribute instead'
+  )
 }
 
 /** The collector must already be positioned at the spec. */

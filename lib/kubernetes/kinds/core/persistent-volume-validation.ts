@@ -37,7 +37,8 @@ const checks: Readonly<Record<string, VolumeSourceCheck>> = {
   glusterfs: (validator, source) => {
     volumePluginChecks.glusterfs?.(validator, source)
     const name = 'endpointsNamespace'
-    if (source[name] === '') validator.invalid(name, '', 'if the endpointnamespace is set, it must be a valid namespace name')
+    if (source[name] === '')
+      validator.invalid(name, '', 'if the endpointnamespace is set, it must be a valid namespace name')
     else validator.matchIfSet(name, stringField(source, name), dns1123LabelErrors)
   },
   hostPath: checkHostPath,
@@ -55,8 +56,29 @@ const checks: Readonly<Record<string, VolumeSourceCheck>> = {
 
 /** The order is upstream's. The first source that is set is validated, and any others are forbidden. */
 export const sourceNames = [
-  ...['hostPath', 'gcePersistentDisk', 'awsElasticBlockStore', 'glusterfs', 'flocker', 'nfs', 'rbd', 'quobyte', 'cephfs', 'iscsi'],
-  ...['cinder', 'fc', 'flexVolume', 'azureFile', 'vsphereVolume', 'photonPersistentDisk', 'portworxVolume', 'azureDisk', 'scaleIO'],
+  ...[
+    'hostPath',
+    'gcePersistentDisk',
+    'awsElasticBlockStore',
+    'glusterfs',
+    'flocker',
+    'nfs',
+    'rbd',
+    'quobyte',
+    'cephfs',
+    'iscsi'
+  ],
+  ...[
+    'cinder',
+    'fc',
+    'flexVolume',
+    'azureFile',
+    'vsphereVolume',
+    'photonPersistentDisk',
+    'portworxVolume',
+    'azureDisk',
+    'scaleIO'
+  ],
   ...['local', 'storageos', 'csi']
 ] as const
 // For these sources, upstream's error path differs from the field name.
@@ -75,9 +97,14 @@ export function checkVolumeSpec(validator: FieldValidator, spec: PersistentVolum
   checkCapacity(validator, spec.capacity)
   validator.oneOfIfSet('persistentVolumeReclaimPolicy', spec.persistentVolumeReclaimPolicy, reclaimPolicies)
   if (spec.nodeAffinity !== undefined) {
-    if (spec.nodeAffinity.required === undefined) validator.required('nodeAffinity.required', 'must specify required node constraints')
+    if (spec.nodeAffinity.required === undefined)
+      validator.required('nodeAffinity.required', 'must specify required node constraints')
     else
-      validator.within('nodeAffinity.required', spec.nodeAffinity.required as { nodeSelectorTerms?: NodeSelectorTerm[] }, checkNodeSelector)
+      validator.within(
+        'nodeAffinity.required',
+        spec.nodeAffinity.required as { nodeSelectorTerms?: NodeSelectorTerm[] },
+        checkNodeSelector
+      )
   }
   checkSources(validator, spec)
   if (spec.hostPath !== undefined && isRoot(spec.hostPath.path) && spec.persistentVolumeReclaimPolicy === 'Recycle') {
@@ -96,7 +123,8 @@ export function checkInlineVolumeSpec(validator: FieldValidator, spec: Persisten
   if (spec.csi === undefined) validator.required('csi', `has to be specified ${inline}`)
   checkModes(validator, spec)
   const { persistentVolumeReclaimPolicy: policy, volumeMode: mode } = spec
-  if (policy && policy !== 'Retain') validator.forbidden('persistentVolumeReclaimPolicy', `may only be Retain ${inline}`)
+  if (policy && policy !== 'Retain')
+    validator.forbidden('persistentVolumeReclaimPolicy', `may only be Retain ${inline}`)
   checkSources(validator, spec)
   if (spec.storageClassName) validator.forbidden('storageClassName', `may not be specified ${inline}`)
   if (mode !== undefined && mode !== 'Filesystem')
@@ -113,7 +141,8 @@ function checkCapacity(validator: FieldValidator, capacity: ResourceList | undef
     const parsed = parseQuantity(capacity[name] as string)
     if (!parsed.ok || parsed.quantity.nano > 0n) continue
     const displayed = formatQuantity(parsed.quantity)
-    if (parsed.quantity.nano < 0n) validator.invalid(`capacity[${name}]`, Number(displayed), 'must be a valid resource quantity')
+    if (parsed.quantity.nano < 0n)
+      validator.invalid(`capacity[${name}]`, Number(displayed), 'must be a valid resource quantity')
     validator.invalid(`capacity[${name}]`, displayed, 'must be greater than zero')
   }
 }
@@ -122,18 +151,28 @@ function checkSources(validator: FieldValidator, spec: PersistentVolumeSpec): vo
   const [first, ...others] = sourceNames.filter(name => spec[name] !== undefined)
   if (first === undefined) return validator.required('', 'must specify a volume type')
   validator.within(errorPaths[first] ?? first, spec[first] as VolumeSourceFields, checks[first] ?? (() => {}))
-  if (first === 'local' && spec.nodeAffinity === undefined) validator.required('nodeAffinity', 'Local volume requires node affinity')
-  for (const name of others) validator.forbidden(extraSourcePaths[name] ?? name, 'may not specify more than 1 volume type')
+  if (first === 'local' && spec.nodeAffinity === undefined)
+    validator.required('nodeAffinity', 'Local volume requires node affinity')
+  for (const name of others)
+    validator.forbidden(extraSourcePaths[name] ?? name, 'may not specify more than 1 volume type')
 }
 
-function checkAttributesClass(validator: FieldValidator, { volumeAttributesClassName: name, csi }: PersistentVolumeSpec): void {
+function checkAttributesClass(
+  validator: FieldValidator,
+  { volumeAttributesClassName: name, csi }: PersistentVolumeSpec
+): void {
   if (name === undefined) return
   if (name === '') validator.required('volumeAttributesClassName', 'an empty string is disallowed')
   validator.matchIfSet('volumeAttributesClassName', name, dns1123SubdomainErrors)
   if (csi === undefined) validator.required('csi', 'has to be specified when using volumeAttributesClassName')
 }
 
-const secrets = ['controllerPublishSecretRef', 'controllerExpandSecretRef', 'nodePublishSecretRef', 'nodeExpandSecretRef']
+const secrets = [
+  'controllerPublishSecretRef',
+  'controllerExpandSecretRef',
+  'nodePublishSecretRef',
+  'nodeExpandSecretRef'
+]
 
 function checkCsi(validator: FieldValidator, source: VolumeSourceFields): void {
   checkDriverName(validator, 'driver', stringField(source, 'driver'))

@@ -161,7 +161,8 @@ function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: Persist
   const changes = sourceNames.flatMap(name => {
     const [before, after] = [old[name], name === 'csi' ? withoutNewSecret(spec, old) : spec[name]]
     if (semanticEqual(before, after)) return []
-    const line = (sign: string, value: unknown): string[] => (value === undefined ? [] : [`${sign} ${name}: ${JSON.stringify(value)}`])
+    const line = (sign: string, value: unknown): string[] =>
+      value === undefined ? [] : [`${sign} ${name}: ${JSON.stringify(value)}`]
     return [...line('-', before), ...line('+', after)]
   })
   if (changes.length > 0) {
@@ -169,8 +170,15 @@ function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: Persist
     validator.forbidden('spec.persistentvolumesource', [detail, ...changes].join('\n'))
   }
   checkImmutable(validator, 'volumeMode', spec.volumeMode, old.volumeMode)
-  if (old.nodeAffinity !== undefined && !semanticEqual(spec.nodeAffinity, upgradeBetaLabels(old.nodeAffinity, spec.nodeAffinity))) {
-    validator.invalid('nodeAffinity', spec.nodeAffinity ?? null, 'field is immutable, except for updating from beta label to GA')
+  if (
+    old.nodeAffinity !== undefined &&
+    !semanticEqual(spec.nodeAffinity, upgradeBetaLabels(old.nodeAffinity, spec.nodeAffinity))
+  ) {
+    validator.invalid(
+      'nodeAffinity',
+      spec.nodeAffinity ?? null,
+      'field is immutable, except for updating from beta label to GA'
+    )
   }
   if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined) {
     validator.forbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden')
@@ -180,11 +188,16 @@ function validateVolumeUpdate({ spec }: PersistentVolume, { spec: old }: Persist
 
 type NodeAffinity = PersistentVolumeSpec['nodeAffinity']
 
-/** Returns the old affinity, with each beta label replaced by its GA name wherever the update makes that same change. */
+/**
+ * Returns the old affinity, with each beta label replaced by its GA name wherever the update makes that same change.
+ */
 function upgradeBetaLabels(old: NodeAffinity, updated: NodeAffinity): NodeAffinity {
   const terms = old?.required?.nodeSelectorTerms?.map((term, index) => {
     const updatedTerm = updated?.required?.nodeSelectorTerms?.[index]
-    const upgrade = <T extends { key?: string }>(list: readonly T[] | undefined, other: readonly T[] | undefined): T[] | undefined =>
+    const upgrade = <T extends { key?: string }>(
+      list: readonly T[] | undefined,
+      other: readonly T[] | undefined
+    ): T[] | undefined =>
       list?.map((requirement, position) =>
         gaLabelsByBetaLabel.get(requirement.key ?? '') === other?.[position]?.key
           ? { ...requirement, key: other?.[position]?.key }
@@ -197,7 +210,9 @@ function upgradeBetaLabels(old: NodeAffinity, updated: NodeAffinity): NodeAffini
       ...(matchFields && { matchFields: upgrade(matchFields, updatedTerm?.matchFields) })
     }
   })
-  return terms === undefined ? old : ({ ...old, required: { ...old?.required, nodeSelectorTerms: terms } } as NodeAffinity)
+  return terms === undefined
+    ? old
+    : ({ ...old, required: { ...old?.required, nodeSelectorTerms: terms } } as NodeAffinity)
 }
 
 const gaLabelsByBetaLabel = new Map([
@@ -209,7 +224,10 @@ const gaLabelsByBetaLabel = new Map([
 ])
 
 /** An update may add `controllerExpandSecretRef`, so it is left out of the comparison. */
-function withoutNewSecret({ csi }: PersistentVolumeSpec, { csi: old }: PersistentVolumeSpec): PersistentVolumeSpec['csi'] {
+function withoutNewSecret(
+  { csi }: PersistentVolumeSpec,
+  { csi: old }: PersistentVolumeSpec
+): PersistentVolumeSpec['csi'] {
   if (csi === undefined || old === undefined || old.controllerExpandSecretRef !== undefined) return csi
   const { controllerExpandSecretRef: _added, ...rest } = csi
   return rest
@@ -228,11 +246,15 @@ function volumeWarnings({ metadata, spec }: PersistentVolume): readonly string[]
   const warnings = new WarningCollector()
   warnOfClassAnnotation(warnings, metadata.annotations)
   if (metadata.annotations?.[optionsAnnotation] !== undefined) {
-    warnings.warn(`metadata.annotations[${optionsAnnotation}]`, 'deprecated since v1.31; use "mountOptions" attribute instead')
+    warnings.warn(
+      `metadata.annotations[${optionsAnnotation}]`,
+      'deprecated since v1.31; use "mountOptions" attribute instead'
+    )
   }
   warnings.enter('spec')
   if (spec.persistentVolumeReclaimPolicy === 'Recycle') {
-    const recycleWarning = 'The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
+    const recycleWarning =
+      'The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.'
     warnings.warn('persistentVolumeReclaimPolicy', recycleWarning)
   }
   warnings.each('nodeAffinity.required.nodeSelectorTerms', spec.nodeAffinity?.required?.nodeSelectorTerms, warnOfTerm)

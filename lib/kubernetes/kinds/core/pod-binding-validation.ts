@@ -12,7 +12,8 @@ export function validateBinding({ metadata, target }: Binding, gates: Gates): re
   const isNode = !target?.kind || target.kind === 'Node'
   if (!isNode) validator.notSupported('target.kind', target.kind, ['Node', '<empty>'])
   validator.requireNonEmpty('target.name', target?.name)
-  if (isNode && gates.has('BindingNodeNameValidated')) validator.matchIfSet('target.name', target?.name, dns1123SubdomainErrors)
+  if (isNode && gates.has('BindingNodeNameValidated'))
+    validator.matchIfSet('target.name', target?.name, dns1123SubdomainErrors)
   if (!gates.has('BindingMetadataValidated')) return validator.errors
   validator.errors.push(...validateAnnotations(metadata.annotations, 'metadata.annotations'))
   validator.labels('metadata.labels', metadata.labels)

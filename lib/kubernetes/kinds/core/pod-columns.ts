@@ -33,7 +33,9 @@ export const podColumns = [
 export function podCells(pod: Pod, nowMs: number, gates?: Gates): TableCell[] {
   const { ready, total, reason, restarts, lastRestartMs } = summarizePod(pod, gates)
   const restartCell =
-    restarts > 0 && lastRestartMs !== undefined ? `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)` : String(restarts)
+    restarts > 0 && lastRestartMs !== undefined
+      ? `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)`
+      : String(restarts)
   return [
     pod.metadata.name ?? '',
     `${ready}/${total}`,
@@ -111,7 +113,13 @@ interface InitSummary {
 
 function summarizeInit(pod: Pod): InitSummary {
   const specs = new Map((pod.spec.initContainers ?? []).map(container => [container.name, container]))
-  const totals = { ready: 0, restarts: 0, lastRestartMs: undefined, sidecarRestarts: 0, sidecarRestartMs: undefined } as {
+  const totals = {
+    ready: 0,
+    restarts: 0,
+    lastRestartMs: undefined,
+    sidecarRestarts: 0,
+    sidecarRestartMs: undefined
+  } as {
     ready: number
     restarts: number
     lastRestartMs: number | undefined

@@ -2,7 +2,13 @@
 // conversions always write. The functions modify their argument in place and are idempotent.
 
 import { defaultGates } from '../../feature-gates/index.js'
-import { canonicalQuantity, formatQuantity, isCanonicalQuantity, parseQuantity, roundUpToMilli } from '../../object/index.js'
+import {
+  canonicalQuantity,
+  formatQuantity,
+  isCanonicalQuantity,
+  parseQuantity,
+  roundUpToMilli
+} from '../../object/index.js'
 import { defaultPodResources } from './pod-resource-defaults.js'
 import type {
   Container,
@@ -74,7 +80,10 @@ export function defaultTolerations(tolerations: readonly Toleration[] | undefine
   return added.length === 0 ? existing : [...existing, ...added]
 }
 
-/** Rounds quantities up to thousandths and formats them canonically. Invalid quantities are left for validation to report. */
+/**
+ * Rounds quantities up to thousandths and formats them canonically. Invalid quantities are left for validation to
+ * report.
+ */
 export function roundResources(resources: ResourceList): void {
   for (const name in resources) {
     const amount: unknown = resources[name]
@@ -118,14 +127,16 @@ function defaultContainer(container: Container): void {
   for (const probe of [container.livenessProbe, container.readinessProbe, container.startupProbe]) {
     if (probe !== undefined) defaultProbe(probe)
   }
-  for (const handler of [container.lifecycle?.postStart, container.lifecycle?.preStop]) if (handler !== undefined) defaultHandler(handler)
+  for (const handler of [container.lifecycle?.postStart, container.lifecycle?.preStop])
+    if (handler !== undefined) defaultHandler(handler)
 }
 
 function defaultEnv(variable: EnvVar): void {
   const { fieldRef, resourceFieldRef, fileKeyRef } = variable.valueFrom ?? {}
   if (fileKeyRef !== undefined) fileKeyRef.optional ??= false
   if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1'
-  if (resourceFieldRef !== undefined) resourceFieldRef.divisor = canonicalQuantity(String(resourceFieldRef.divisor ?? '0'))
+  if (resourceFieldRef !== undefined)
+    resourceFieldRef.divisor = canonicalQuantity(String(resourceFieldRef.divisor ?? '0'))
 }
 
 function defaultProbe(probe: Probe): void {
@@ -176,7 +187,8 @@ function hasSource(volume: Volume): boolean {
 function defaultVolume(volume: Volume): void {
   if (!hasSource(volume)) volume.emptyDir = {}
   defaultSources(volume)
-  if (volume.emptyDir?.sizeLimit !== undefined) volume.emptyDir.sizeLimit = canonicalQuantity(String(volume.emptyDir.sizeLimit))
+  if (volume.emptyDir?.sizeLimit !== undefined)
+    volume.emptyDir.sizeLimit = canonicalQuantity(String(volume.emptyDir.sizeLimit))
   if (volume.image !== undefined) volume.image.pullPolicy ||= defaultPullPolicy(volume.image.reference ?? '')
   const claim = volume.ephemeral?.volumeClaimTemplate
   if (claim !== undefined) {
@@ -199,7 +211,8 @@ export function defaultSources(volume: Record<string, unknown>): void {
 
 function defaultDownwardFile(file: DownwardFile): void {
   if (file.fieldRef !== undefined) file.fieldRef.apiVersion ||= 'v1'
-  if (file.resourceFieldRef !== undefined) file.resourceFieldRef.divisor = canonicalQuantity(String(file.resourceFieldRef.divisor ?? '0'))
+  if (file.resourceFieldRef !== undefined)
+    file.resourceFieldRef.divisor = canonicalQuantity(String(file.resourceFieldRef.divisor ?? '0'))
 }
 
 function defaultProjectedSource(source: ProjectedSource): void {

@@ -9,7 +9,8 @@ import type { Pod } from './pod-spec-interfaces.js'
 import { mirrorAnnotation } from './pod-spec-validation/annotations.js'
 
 export const ephemeralContainersStrategy: SubresourceStrategy = {
-  resetFields: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+  // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+  resetFields: {},
   prepare(object: ApiObject, old: ApiObject) {
     const pod = object as Pod
     const before = old as Pod
@@ -34,7 +35,10 @@ function validateChange(pod: Pod, old: Pod): readonly FieldError[] {
     const updated = byName.get(before.name)
     const change = updated === undefined ? 'removed' : semanticEqual(updated, before) ? undefined : 'changed'
     if (change !== undefined)
-      validator.forbidden('ephemeralContainers', `existing ephemeral containers "${before.name}" may not be ${change}\n`)
+      validator.forbidden(
+        'ephemeralContainers',
+        `existing ephemeral containers "${before.name}" may not be ${change}\n`
+      )
   }
   return validator.errors
 }

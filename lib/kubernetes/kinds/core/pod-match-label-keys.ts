@@ -9,7 +9,8 @@ type Labels = Readonly<Record<string, string>> | undefined
 
 /** Modifies the pod in place. */
 export function mergeLabelKeys({ spec, metadata: { labels } }: Pod): void {
-  for (const constraint of spec.topologySpreadConstraints ?? []) merge(constraint.labelSelector, constraint.matchLabelKeys, 'In', labels)
+  for (const constraint of spec.topologySpreadConstraints ?? [])
+    merge(constraint.labelSelector, constraint.matchLabelKeys, 'In', labels)
   if (spec.affinity === undefined) return
   for (const term of [...termsOf(spec.affinity.podAffinity), ...termsOf(spec.affinity.podAntiAffinity)]) {
     merge(term.labelSelector, term.matchLabelKeys, 'In', labels)
@@ -23,8 +24,15 @@ function termsOf(affinity: PodAffinity | undefined): PodAffinityTerm[] {
   return [...terms, ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [])]
 }
 
-function merge(selector: LabelSelector | undefined, keys: readonly string[] | undefined, operator: string, labels: Labels): void {
+function merge(
+  selector: LabelSelector | undefined,
+  keys: readonly string[] | undefined,
+  operator: string,
+  labels: Labels
+): void {
   if (selector === undefined || keys === undefined || labels === undefined) return
-  const added = keys.filter(key => Object.hasOwn(labels, key)).map(key => ({ key, operator, values: [labels[key] as string] }))
+  const added = keys
+    .filter(key => Object.hasOwn(labels, key))
+    .map(key => ({ key, operator, values: [labels[key] as string] }))
   if (added.length > 0) selector.matchExpressions = [...(selector.matchExpressions ?? []), ...added]
 }

@@ -15,7 +15,8 @@ const containerLists = ['initContainers', 'containers'] as const
 const resizable = ['cpu', 'memory']
 
 export const resizeStrategy: SubresourceStrategy = {
-  resetFields: {}, // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+  // As in upstream, the field manager owns all fields that it sends, although most of them are ignored.
+  resetFields: {},
   prepare(object: ApiObject, old: ApiObject, gates = defaultGates): void {
     const [pod, before] = [object as Pod, old as Pod]
     const requestedSpec = pod.spec
@@ -64,7 +65,10 @@ function validateResize(pod: Pod, old: Pod, gates: Gates): readonly FieldError[]
   const hasPodLevelResources = hasPodResources(pod.spec) || hasPodResources(old.spec)
   if (hasPodLevelResources && !gates.has('InPlacePodLevelResourcesVerticalScaling')) {
     const gate = 'InPlacePodLevelResourcesVerticalScalingEnabled'
-    validator.forbidden('', `resize of pods with pod-level resources is forbidden when ${gate} feature gate is disabled`)
+    validator.forbidden(
+      '',
+      `resize of pods with pod-level resources is forbidden when ${gate} feature gate is disabled`
+    )
     return validator.errors
   }
   if (hasPodLevelResources) checkPodLevelResize(validator, pod.spec, old.spec)
@@ -77,13 +81,16 @@ function validateResize(pod: Pod, old: Pod, gates: Gates): readonly FieldError[]
     for (const [index, container] of updated.entries())
       checkContainer(validator, `spec.${list}[${index}]`, container, before[index] as Container, list)
   }
-  const podResourcesToggled = !hasPodLevelResources && (pod.spec.resources === undefined) !== (old.spec.resources === undefined)
-  if (podResourcesToggled && validator.errors.length === 0) validator.forbidden('spec', 'only cpu and memory resources are mutable')
+  const podResourcesToggled =
+    !hasPodLevelResources && (pod.spec.resources === undefined) !== (old.spec.resources === undefined)
+  if (podResourcesToggled && validator.errors.length === 0)
+    validator.forbidden('spec', 'only cpu and memory resources are mutable')
   return validator.errors
 }
 
 function resizeUnsupportedReason({ metadata, spec }: Pod, gates: Gates): string | undefined {
-  if (hasPodResources(spec) && !gates.has('PodResizeNamesGate')) return 'pods with pod-level resources cannot be resized'
+  if (hasPodResources(spec) && !gates.has('PodResizeNamesGate'))
+    return 'pods with pod-level resources cannot be resized'
   if (metadata.annotations?.[mirrorAnnotation] !== undefined) return 'static pods cannot be resized'
   return spec.os?.name === 'windows' ? 'windows pods cannot be resized' : undefined
 }
@@ -95,28 +102,42 @@ function checkContainer(
   old: Container,
   list: (typeof containerLists)[number]
 ): void {
-  if (container.name !== old.name) return validator.forbidden(`${path}.name`, `${list} may not be renamed or reordered on resize`)
+  if (container.name !== old.name)
+    return validator.forbidden(`${path}.name`, `${list} may not be renamed or reordered on resize`)
   const { gates } = validator
   const runsOnce = list === 'initContainers' && old.restartPolicy !== 'Always'
   if (runsOnce && !gates.has('InPlacePodVerticalScalingInitContainers')) {
-    if (!semanticEqual(container, old)) validator.forbidden('spec', 'resources for non-sidecar init containers are immutable')
+    if (!semanticEqual(container, old))
+      validator.forbidden('spec', 'resources for non-sidecar init containers are immutable')
     return
   }
   const [updated = {}, before = {}] = [container.resources, old.resources]
   checkNoneRemoved(validator, path, 'resource', updated, before)
   // Without `PodResizeKeepsClaims`, upstream cannot resize a pod whose containers have claims.
   const keepsClaims = semanticEqual(gates.has('PodResizeKeepsClaims') ? updated.claims : undefined, before.claims)
-  if (!keepsClaims || !semanticEqual(container.resizePolicy, old.resizePolicy) || !areOtherResourcesUnchanged(updated, before)) {
+  if (
+    !keepsClaims ||
+    !semanticEqual(container.resizePolicy, old.resizePolicy) ||
+    !areOtherResourcesUnchanged(updated, before)
+  ) {
     if (list === 'containers') validator.forbidden('spec', 'only cpu and memory resources are mutable')
     else if (gates.has('PodErrorsReworded'))
       validator.forbidden(path, 'only cpu and memory resources for init or sidecar containers are mutable')
     else validator.forbidden('spec', 'only cpu and memory resources for sidecar containers are mutable')
   }
-  if (runsOnce && container.resizePolicy?.some(policy => policy.restartPolicy === 'RestartContainer') && !semanticEqual(container, old))
+  if (
+    runsOnce &&
+    container.resizePolicy?.some(policy => policy.restartPolicy === 'RestartContainer') &&
+    !semanticEqual(container, old)
+  )
     validator.forbidden(path, 'non-sidecar init containers with a resize policy of RestartContainer cannot be resized')
 }
 
-function checkPodLevelResize(validator: FieldValidator, { resources: updated }: PodSpec, { resources: before = {} }: PodSpec): void {
+function checkPodLevelResize(
+  validator: FieldValidator,
+  { resources: updated }: PodSpec,
+  { resources: before = {} }: PodSpec
+): void {
   if (updated === undefined) return validator.forbidden('spec.resources', 'pod-level resources cannot be removed')
   checkNoneRemoved(validator, 'spec', 'pod-level resource', updated, before)
   if (updated.claims !== undefined || !areOtherResourcesUnchanged(updated, before))

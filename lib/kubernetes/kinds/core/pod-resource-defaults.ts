@@ -15,7 +15,8 @@ export function defaultPodResources(spec: PodSpec): void {
   const { resources } = spec
   if (resources === undefined) return
   if (hasPodResources(spec)) {
-    for (const [name, sum] of podLimits(spec)) if (isHugePages(name)) resources.limits = withDefault(resources.limits, name, sum)
+    for (const [name, sum] of podLimits(spec))
+      if (isHugePages(name)) resources.limits = withDefault(resources.limits, name, sum)
   }
   if (hasAny(resources.limits)) fillRequests(spec, resources)
 }
@@ -31,18 +32,28 @@ export function completePodResources(spec: PodSpec): void {
   spec.resources = resources
   const sums = podLimits(spec)
   for (const [name, sum] of sums)
-    if (isHugePages(name) && resources.requests?.[name] === undefined) resources.limits = withDefault(resources.limits, name, sum)
+    if (isHugePages(name) && resources.requests?.[name] === undefined)
+      resources.limits = withDefault(resources.limits, name, sum)
   fillRequests(spec, resources)
   const containers = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]
   for (const [name, sum] of sums) {
-    if (!(isCompute(name) || isHugePages(name)) || containers.some(container => container.resources?.limits?.[name] === undefined)) continue
+    if (
+      !(isCompute(name) || isHugePages(name)) ||
+      containers.some(container => container.resources?.limits?.[name] === undefined)
+    )
+      continue
     const request = parseQuantity(resources.requests?.[name] ?? '')
     if (request.ok)
-      resources.limits = withDefault(resources.limits, name, compareQuantities(request.quantity, sum) > 0 ? request.quantity : sum)
+      resources.limits = withDefault(
+        resources.limits,
+        name,
+        compareQuantities(request.quantity, sum) > 0 ? request.quantity : sum
+      )
   }
 }
 
-export const hasPodResources = ({ resources }: PodSpec): boolean => hasAny(resources?.limits) || hasAny(resources?.requests)
+export const hasPodResources = ({ resources }: PodSpec): boolean =>
+  hasAny(resources?.limits) || hasAny(resources?.requests)
 
 /**
  * Without PodLevelResourcesFixKubeletQOSClass, an empty pod-level `resources` makes the pod BestEffort, regardless of
@@ -55,7 +66,8 @@ export function qosClassOf(spec: PodSpec, gates: Gates): string {
 }
 
 function fillRequests(spec: PodSpec, resources: ResourceRequirements): void {
-  for (const [name, sum] of podRequests(spec)) if (isCompute(name)) resources.requests = withDefault(resources.requests, name, sum)
+  for (const [name, sum] of podRequests(spec))
+    if (isCompute(name)) resources.requests = withDefault(resources.requests, name, sum)
   for (const name in resources.limits) {
     const limit = resources.limits[name] as string
     if (isCompute(name) || isHugePages(name)) resources.requests = { [name]: limit, ...resources.requests }

@@ -1,7 +1,15 @@
 // The TypeScript types of a pod's spec. Only the fields that kabuki reads are typed in detail. Rare volume sources and
 // affinity fields are left open, because they are stored and returned unchanged.
 
-import type { ApiObject, IntOrString, Json, LabelSelector, LocalObjectReference, ObjectMeta, ObjectReference } from '../../object/index.js'
+import type {
+  ApiObject,
+  IntOrString,
+  Json,
+  LabelSelector,
+  LocalObjectReference,
+  ObjectMeta,
+  ObjectReference
+} from '../../object/index.js'
 import type { PodStatus } from './pod-status-interfaces.js'
 
 export interface Pod extends ApiObject {
@@ -305,7 +313,13 @@ export interface ProjectedSource {
   secret?: { name?: string; items?: KeyToPath[]; optional?: boolean }
   downwardAPI?: { items?: DownwardFile[] }
   serviceAccountToken?: { audience?: string; expirationSeconds?: number; path: string }
-  clusterTrustBundle?: { labelSelector?: LabelSelector; name?: string; optional?: boolean; path: string; signerName?: string }
+  clusterTrustBundle?: {
+    labelSelector?: LabelSelector
+    name?: string
+    optional?: boolean
+    path: string
+    signerName?: string
+  }
   podCertificate?: {
     signerName?: string
     keyType?: string

@@ -1,4 +1,5 @@
-// Validates status updates of a pod, with upstream's error messages (`ValidatePodStatusUpdate` in pkg/apis/core/validation).
+// Validates status updates of a pod, with upstream's error messages (`ValidatePodStatusUpdate` in
+// pkg/apis/core/validation).
 
 import type { Gates } from '../../feature-gates/index.js'
 import { dns1123SubdomainErrors, type FieldError, qualifiedNameErrors, rangeMessage } from '../../object/index.js'
@@ -34,7 +35,10 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, gates?: Gates): Fiel
     checkStateTransitions(validator, 'containerStatuses', status, before, old.spec, old.spec.containers)
     checkStateTransitions(validator, 'initContainerStatuses', status, before, old.spec, old.spec.initContainers)
   }
-  checkStateTransitions(validator, 'ephemeralContainerStatuses', status, before, { ...old.spec, restartPolicy: 'Never' })
+  checkStateTransitions(validator, 'ephemeralContainerStatuses', status, before, {
+    ...old.spec,
+    restartPolicy: 'Never'
+  })
   checkClaims(validator, status, old.spec)
   checkAddresses(validator, status)
   for (const list of statusLists) validator.each(list, status[list], checkUser, old.spec)
@@ -56,7 +60,9 @@ function checkStateTransitions(
 ): void {
   if (!before[list]?.some(oldStatus => oldStatus.state?.terminated !== undefined)) return
   const byName = new Map(containers.map(container => [container.name, container]))
-  const notTerminated = new Set(status[list]?.flatMap(newStatus => (newStatus.state?.terminated === undefined ? newStatus.name : [])))
+  const notTerminated = new Set(
+    status[list]?.flatMap(newStatus => (newStatus.state?.terminated === undefined ? newStatus.name : []))
+  )
   before[list].forEach((oldStatus, index) => {
     const { terminated } = oldStatus.state ?? {}
     if (
@@ -88,7 +94,11 @@ function checkIpList(validator: FieldValidator, name: string, list: readonly { i
   checkFamilies(validator, name, addresses, 'IP')
 }
 
-function checkClaims(validator: FieldValidator, { resourceClaimStatuses }: PodStatus, { resourceClaims = [] }: PodSpec): void {
+function checkClaims(
+  validator: FieldValidator,
+  { resourceClaimStatuses }: PodStatus,
+  { resourceClaims = [] }: PodSpec
+): void {
   const seen = new Set<string>()
   const declared = new Set(resourceClaims.map(claim => claim.name))
   validator.each('resourceClaimStatuses', resourceClaimStatuses, (_validator, { name, resourceClaimName }) => {
@@ -96,7 +106,11 @@ function checkClaims(validator: FieldValidator, { resourceClaimStatuses }: PodSt
     if (seen.has(name)) validator.duplicate('name', name)
     seen.add(name)
     if (resourceClaimName !== undefined)
-      validator.match(validator.gates.has('PodErrorsReworded') ? 'resourceClaimName' : 'name', resourceClaimName, dns1123SubdomainErrors)
+      validator.match(
+        validator.gates.has('PodErrorsReworded') ? 'resourceClaimName' : 'name',
+        resourceClaimName,
+        dns1123SubdomainErrors
+      )
   })
 }
 

@@ -1,7 +1,14 @@
 // Defines the PodTemplate kind, which stores a standalone pod template. No controller acts on it, here or upstream.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, column, type FieldError, formatLabelSelector, nameColumn, semanticEqual } from '../../object/index.js'
+import {
+  type ApiObject,
+  column,
+  type FieldError,
+  formatLabelSelector,
+  nameColumn,
+  semanticEqual
+} from '../../object/index.js'
 import { containerCells } from '../apps/workload-validation.js'
 import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'

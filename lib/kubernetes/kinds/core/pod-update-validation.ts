@@ -28,7 +28,10 @@ export function validatePodUpdate(pod: Pod, old: Pod): FieldError[] {
   const gates = new Set((old.spec.schedulingGates ?? []).map(gate => gate.name))
   pod.spec.schedulingGates?.forEach(({ name }, index) => {
     if (gates.has(name)) return
-    validator.forbidden(`schedulingGates[${index}].name`, `only deletion is allowed, but found new scheduling gate '${name}'`)
+    validator.forbidden(
+      `schedulingGates[${index}].name`,
+      `only deletion is allowed, but found new scheduling gate '${name}'`
+    )
   })
   const changed = changedFields(withMutableFieldsOf(validator, pod.spec, old.spec), old.spec)
   // Upstream appends a diff of its internal structs. We list the names of the changed fields instead.
@@ -42,13 +45,17 @@ export function checkImmutableAnnotations(
   { annotations = {} }: ObjectMeta,
   { annotations: old = {} }: ObjectMeta
 ): void {
-  for (const [kind, prefix] of [['AppArmor annotations', appArmorPrefix] as const, ['mirror pod annotation', mirrorAnnotation] as const]) {
+  for (const [kind, prefix] of [
+    ['AppArmor annotations', appArmorPrefix] as const,
+    ['mirror pod annotation', mirrorAnnotation] as const
+  ]) {
     for (const name of Object.keys(old)) {
       if (!name.startsWith(prefix) || getOwn(annotations, name) === getOwn(old, name)) continue
       validator.forbidden(`annotations[${name}]`, `may not remove or update ${kind}`)
     }
     for (const name of Object.keys(annotations)) {
-      if (name.startsWith(prefix) && !Object.hasOwn(old, name)) validator.forbidden(`annotations[${name}]`, `may not add ${kind}`)
+      if (name.startsWith(prefix) && !Object.hasOwn(old, name))
+        validator.forbidden(`annotations[${name}]`, `may not add ${kind}`)
     }
   }
 }
@@ -61,22 +68,33 @@ function checkDeadline(validator: FieldValidator, seconds: number | undefined, o
     return true
   }
   if (seconds < 0 || seconds > int32Max) validator.invalid(name, seconds, rangeMessage(0, int32Max))
-  else if (old !== undefined && old < seconds) validator.invalid(name, seconds, 'must be less than or equal to previous value')
+  else if (old !== undefined && old < seconds)
+    validator.invalid(name, seconds, 'must be less than or equal to previous value')
   else return true
   return false
 }
 
-function checkTolerations(validator: FieldValidator, { tolerations = [] }: PodSpec, { tolerations: old = [] }: PodSpec): void {
-  const textOf = ({ key, operator, value, effect }: (typeof old)[number]): string => JSON.stringify([key, operator, value, effect])
+function checkTolerations(
+  validator: FieldValidator,
+  { tolerations = [] }: PodSpec,
+  { tolerations: old = [] }: PodSpec
+): void {
+  const textOf = ({ key, operator, value, effect }: (typeof old)[number]): string =>
+    JSON.stringify([key, operator, value, effect])
   const current = new Set(tolerations.map(textOf))
   const isPreserved = old.every(before => current.has(textOf(before)))
-  if (!isPreserved) validator.forbidden('tolerations', 'existing toleration can not be modified except its tolerationSeconds')
+  if (!isPreserved)
+    validator.forbidden('tolerations', 'existing toleration can not be modified except its tolerationSeconds')
 }
 
-/** Returns the new spec with its mutable fields reset to their old values, so that any remaining difference is a forbidden change. */
+/**
+ * Returns the new spec with its mutable fields reset to their old values, so that any remaining difference is a
+ * forbidden change.
+ */
 function withMutableFieldsOf(validator: FieldValidator, spec: PodSpec, old: PodSpec): PodSpec {
   const result: PodSpec = { ...spec, containers: withImagesOf(spec.containers, old.containers) }
-  if (spec.initContainers !== undefined) result.initContainers = withImagesOf(spec.initContainers, old.initContainers ?? [])
+  if (spec.initContainers !== undefined)
+    result.initContainers = withImagesOf(spec.initContainers, old.initContainers ?? [])
   const restored: (keyof PodSpec)[] = ['activeDeadlineSeconds', 'tolerations', 'schedulingGates']
   if ((old.terminationGracePeriodSeconds ?? 0) < 0 && spec.terminationGracePeriodSeconds === 1) {
     restored.push('terminationGracePeriodSeconds')
@@ -95,8 +113,10 @@ function withMutableFieldsOf(validator: FieldValidator, spec: PodSpec, old: PodS
   return result
 }
 
-const changesOnlyNodeAffinity = ({ nodeAffinity, ...others }: Affinity = {}, { nodeAffinity: before, ...old }: Affinity = {}): boolean =>
-  !semanticEqual(nodeAffinity, before) && semanticEqual(others, old)
+const changesOnlyNodeAffinity = (
+  { nodeAffinity, ...others }: Affinity = {},
+  { nodeAffinity: before, ...old }: Affinity = {}
+): boolean => !semanticEqual(nodeAffinity, before) && semanticEqual(others, old)
 
 function withImagesOf(containers: readonly Container[], old: readonly Container[]): Container[] {
   return containers.map((container, index) => {
@@ -106,10 +126,20 @@ function withImagesOf(containers: readonly Container[], old: readonly Container[
   })
 }
 
-function checkSelectorOnlyAdds(validator: FieldValidator, selector: PodSpec['nodeSelector'] = {}, old: PodSpec['nodeSelector'] = {}): void {
-  const isPreserved = Object.entries(old).every(([key, value]) => Object.hasOwn(selector, key) && selector[key] === value)
+function checkSelectorOnlyAdds(
+  validator: FieldValidator,
+  selector: PodSpec['nodeSelector'] = {},
+  old: PodSpec['nodeSelector'] = {}
+): void {
+  const isPreserved = Object.entries(old).every(
+    ([key, value]) => Object.hasOwn(selector, key) && selector[key] === value
+  )
   if (!isPreserved)
-    validator.invalid('nodeSelector', selector, 'only additions to spec.nodeSelector are allowed (no mutations or deletions)')
+    validator.invalid(
+      'nodeSelector',
+      selector,
+      'only additions to spec.nodeSelector are allowed (no mutations or deletions)'
+    )
 }
 
 type NodeAffinity = Affinity['nodeAffinity']

@@ -14,7 +14,12 @@ import { FieldValidator } from '../field-validator.js'
 import { checkIP, checkRange, int32Max } from '../validation.js'
 import type { Pod, PodSpec, PodTemplateSpec } from './pod-spec-interfaces.js'
 import { checkPodAnnotations, checkProfilesAgree } from './pod-spec-validation/annotations.js'
-import { checkContainers, checkEphemeralContainers, checkImageWhitespace, checkInitContainers } from './pod-spec-validation/containers.js'
+import {
+  checkContainers,
+  checkEphemeralContainers,
+  checkImageWhitespace,
+  checkInitContainers
+} from './pod-spec-validation/containers.js'
 import { checkEnvFiles } from './pod-spec-validation/environment.js'
 import { checkOverhead, checkPodResources } from './pod-spec-validation/resources.js'
 import { checkAffinity, checkSpreadConstraints, checkToleration } from './pod-spec-validation/scheduling.js'
@@ -90,7 +95,8 @@ function checkPodSpec(validator: FieldValidator, spec: PodSpec, podName: string)
   checkHostProcess(validator, spec)
   if (spec.hostUsers === false) checkUserNamespace(validator, spec)
   checkNames(validator, spec)
-  if (spec.activeDeadlineSeconds !== undefined) checkRange(validator, 'activeDeadlineSeconds', spec.activeDeadlineSeconds, 1, int32Max)
+  if (spec.activeDeadlineSeconds !== undefined)
+    checkRange(validator, 'activeDeadlineSeconds', spec.activeDeadlineSeconds, 1, int32Max)
   validator.each('tolerations', spec.tolerations, checkToleration)
   validator.each('hostAliases', spec.hostAliases, checkHostAlias)
   validator.oneOfIfSet('preemptionPolicy', spec.preemptionPolicy, preemptionPolicies)
@@ -110,13 +116,19 @@ function checkNames(validator: FieldValidator, spec: PodSpec): void {
   validator.matchIfSet('subdomain', spec.subdomain, dns1123LabelErrors)
   if (spec.hostnameOverride !== undefined) checkHostnameOverride(validator, spec, spec.hostnameOverride)
   validator.matchIfSet('priorityClassName', spec.priorityClassName, dns1123SubdomainErrors)
-  if (spec.runtimeClassName !== undefined) validator.match('runtimeClassName', spec.runtimeClassName, dns1123SubdomainErrors)
+  if (spec.runtimeClassName !== undefined)
+    validator.match('runtimeClassName', spec.runtimeClassName, dns1123SubdomainErrors)
 }
 
 const hostnameBytesMax = 64
 
-function checkHostnameOverride(validator: FieldValidator, { setHostnameAsFQDN, hostNetwork }: PodSpec, hostname: string): void {
-  if (setHostnameAsFQDN === true) validator.forbidden('hostnameOverride', 'may not be specified when setHostnameAsFQDN is true')
+function checkHostnameOverride(
+  validator: FieldValidator,
+  { setHostnameAsFQDN, hostNetwork }: PodSpec,
+  hostname: string
+): void {
+  if (setHostnameAsFQDN === true)
+    validator.forbidden('hostnameOverride', 'may not be specified when setHostnameAsFQDN is true')
   if (hostNetwork === true) validator.forbidden('hostnameOverride', 'may not be specified when hostNetwork is true')
   if (hostname.length > hostnameBytesMax) validator.tooLong('hostnameOverride', hostnameBytesMax)
   validator.match('hostnameOverride', hostname, dns1123SubdomainErrors)
@@ -149,7 +161,10 @@ function checkHostNetwork(validator: FieldValidator, spec: PodSpec, isPod: boole
   })
 }
 
-/** A pod with its own user namespace cannot share any other namespace with the host. The capitalization of the paths is upstream's. */
+/**
+ * A pod with its own user namespace cannot share any other namespace with the host. The capitalization of the paths is
+ * upstream's.
+ */
 function checkUserNamespace(validator: FieldValidator, spec: PodSpec): void {
   const detail = 'when `hostUsers` is false'
   if (spec.hostNetwork === true) validator.forbidden('hostNetwork', detail)
@@ -169,9 +184,13 @@ const searchCharactersMax = 2048
 
 function checkDns(validator: FieldValidator, { dnsPolicy, dnsConfig }: PodSpec): void {
   if (dnsPolicy === 'None') {
-    if (dnsConfig === undefined) return validator.required('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
+    if (dnsConfig === undefined)
+      return validator.required('dnsConfig', 'must provide `dnsConfig` when `dnsPolicy` is None')
     if ((dnsConfig.nameservers ?? []).length === 0) {
-      return validator.required('dnsConfig.nameservers', 'must provide at least one DNS nameserver when `dnsPolicy` is None')
+      return validator.required(
+        'dnsConfig.nameservers',
+        'must provide at least one DNS nameserver when `dnsPolicy` is None'
+      )
     }
   }
   if (dnsConfig === undefined) return
@@ -181,7 +200,8 @@ function checkDns(validator: FieldValidator, { dnsPolicy, dnsConfig }: PodSpec):
     validator.invalid('nameservers', nameservers, `must not have more than ${nameserversMax} nameservers`)
   }
   validator.each('nameservers', nameservers, (_validator, address) => checkIP(validator, '', address))
-  if (searches.length > searchesMax) validator.invalid('searches', searches, `must not have more than ${searchesMax} search paths`)
+  if (searches.length > searchesMax)
+    validator.invalid('searches', searches, `must not have more than ${searchesMax} search paths`)
   if (searches.join(' ').length > searchCharactersMax) {
     const detail = `must not have more than ${searchCharactersMax} characters (including spaces) in the search list`
     validator.invalid('searches', searches, detail)
@@ -211,7 +231,10 @@ function checkSchedulingGate(
   if (validator.isRepeated(schedulingGates, index, gate => gate.name)) validator.duplicate('', name)
 }
 
-function checkHostAlias(validator: FieldValidator, { ip, hostnames }: { ip?: string; hostnames?: readonly string[] }): void {
+function checkHostAlias(
+  validator: FieldValidator,
+  { ip, hostnames }: { ip?: string; hostnames?: readonly string[] }
+): void {
   checkIP(validator, 'ip', ip)
   validator.each('hostnames', hostnames, (_validator, name) => validator.match('', name, dns1123SubdomainErrors))
 }

@@ -41,7 +41,11 @@ export function podStatusWarnings({ status }: Pod): readonly string[] {
  * Returns the warnings for a workload's pod template. The name of a new workload is also checked, because it becomes
  * part of its pods' names.
  */
-export function workloadWarnings(name: string | undefined, template: PodTemplateSpec, isNew: boolean): readonly string[] {
+export function workloadWarnings(
+  name: string | undefined,
+  template: PodTemplateSpec,
+  isNew: boolean
+): readonly string[] {
   const warnings = new WarningCollector()
   if (isNew) warnOfPodNames(warnings, name)
   warnings.within('spec.template', template, warnOfTemplate)
@@ -63,7 +67,10 @@ export function warnOfTemplate(warnings: WarningCollector, template: PodTemplate
 function warnOfName(warnings: WarningCollector, name = '', usage: string): void {
   const errors = dns1123LabelErrors(name)
   if (errors.length === 0) return
-  warnings.warn('metadata.name', `${usage}, which can result in surprising behavior; a DNS label is recommended: [${errors.join(' ')}]`)
+  warnings.warn(
+    'metadata.name',
+    `${usage}, which can result in surprising behavior; a DNS label is recommended: [${errors.join(' ')}]`
+  )
 }
 
 type Annotations = Readonly<Record<string, string>>
@@ -129,11 +136,15 @@ function warnOfScheduling(warnings: WarningCollector, spec: PodSpec): void {
     const deprecation = deprecatedLabels.get(key)
     if (deprecation !== undefined) warnings.warn(`nodeSelector[${key}]`, deprecation)
   }
-  warnings.each('topologySpreadConstraints', spec.topologySpreadConstraints, (_warnings, { topologyKey, labelSelector }) => {
-    const deprecation = deprecatedLabels.get(topologyKey)
-    if (deprecation !== undefined) warnings.warn('topologyKey', `${topologyKey} is ${deprecation}`)
-    if (labelSelector === undefined) warnings.warn('labelSelector', matchesNothing)
-  })
+  warnings.each(
+    'topologySpreadConstraints',
+    spec.topologySpreadConstraints,
+    (_warnings, { topologyKey, labelSelector }) => {
+      const deprecation = deprecatedLabels.get(topologyKey)
+      if (deprecation !== undefined) warnings.warn('topologyKey', `${topologyKey} is ${deprecation}`)
+      if (labelSelector === undefined) warnings.warn('labelSelector', matchesNothing)
+    }
+  )
   if (spec.affinity === undefined) return
   const { nodeAffinity, podAffinity, podAntiAffinity } = spec.affinity
   warnings.enter('affinity')
@@ -192,7 +203,10 @@ function warnOfContainer(warnings: WarningCollector, { resources, env }: Contain
     // A redefinition may build on the previous value, as in PATH=$(PATH):/more.
     const extendsPrevious = valueFrom === undefined && value !== reference && value.includes(reference)
     if (seen.has(name) && !extendsPrevious) {
-      warnings.warn(`env[${index}]`, `hides previous definition of ${quote(name)}, which may be dropped when using apply`)
+      warnings.warn(
+        `env[${index}]`,
+        `hides previous definition of ${quote(name)}, which may be dropped when using apply`
+      )
     }
     seen.add(name)
   })

@@ -29,11 +29,14 @@ function syncPodIps(status: PodStatus): void {
   } else if (first) status.podIP = first
 }
 
-/** A client that does not know `observedGeneration` must not clear it. Conditions of one type are paired in their order. */
+/**
+ * A client that does not know `observedGeneration` must not clear it. Conditions of one type are paired in their order.
+ */
 function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   if (old.observedGeneration !== undefined) status.observedGeneration ??= old.observedGeneration
   const byType = new Map<string, (number | undefined)[]>()
-  for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse()) addToMultimap(byType, type, observedGeneration)
+  for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse())
+    addToMultimap(byType, type, observedGeneration)
   for (const condition of status.conditions ?? []) {
     const before = byType.get(condition.type)?.pop()
     if (before !== undefined) condition.observedGeneration ??= before
@@ -83,13 +86,16 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
           status: 'False',
           reason: 'SchedulingGated',
           message: 'Scheduling is blocked due to non-empty scheduling gates',
-          ...(pod.metadata.creationTimestamp === undefined ? {} : { lastTransitionTime: pod.metadata.creationTimestamp })
+          ...(pod.metadata.creationTimestamp === undefined
+            ? {}
+            : { lastTransitionTime: pod.metadata.creationTimestamp })
         }
       ]
     }
   },
   prepareForUpdate: (pod, old, gates) => {
-    if (old.spec.resources !== undefined && gates?.has('PodLevelResourcesFixDefaulting')) pod.spec.resources ??= old.spec.resources
+    if (old.spec.resources !== undefined && gates?.has('PodLevelResourcesFixDefaulting'))
+      pod.spec.resources ??= old.spec.resources
     pod.status = old.status ?? {}
   },
   prepareForStatusUpdate: (pod, old, _nowMs, gates) => {

@@ -1,4 +1,5 @@
-// Defines the ReplicationController kind, the predecessor of ReplicaSet, which keeps a number of identical pods running.
+// Defines the ReplicationController kind, the predecessor of ReplicaSet, which keeps a number of identical pods
+// running.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
@@ -84,7 +85,8 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
 })
 
 /** Checks the full name only. A `generateName` prefix is not checked by itself. */
-const validateLongName = (name: string, isPrefix: boolean): string[] => (isPrefix ? [] : dns1123SubdomainErrors(name).map(rewordInBytes))
+const validateLongName = (name: string, isPrefix: boolean): string[] =>
+  isPrefix ? [] : dns1123SubdomainErrors(name).map(rewordInBytes)
 
 /** The labels and the selector default to the labels of the template. */
 function defaultController(controller: ReplicationController): void {
@@ -116,7 +118,10 @@ function validateController({ spec }: ReplicationController, gates?: Gates): rea
   const { restartPolicy, activeDeadlineSeconds } = template.spec
   if (restartPolicy !== 'Always') validator.notSupported('template.spec.restartPolicy', restartPolicy, ['Always'])
   if (activeDeadlineSeconds !== undefined) {
-    validator.forbidden('template.spec.activeDeadlineSeconds', 'activeDeadlineSeconds in ReplicationController is not Supported')
+    validator.forbidden(
+      'template.spec.activeDeadlineSeconds',
+      'activeDeadlineSeconds in ReplicationController is not Supported'
+    )
   }
   return validator.errors
 }

@@ -47,7 +47,8 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
   subresources: [statusSubresource('ResourceQuota')],
   defaults: quota => {
     quota.spec ??= {}
-    for (const list of [quota.spec.hard, quota.status?.hard, quota.status?.used]) if (list !== undefined) roundResources(list)
+    for (const list of [quota.spec.hard, quota.status?.hard, quota.status?.used])
+      if (list !== undefined) roundResources(list)
   },
   validate: ({ spec }) => {
     const validator = new FieldValidator('spec')
@@ -57,7 +58,8 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
     validator.within('scopeSelector', spec.scopeSelector, checkSelector, { spec, limited })
     return validator.errors
   },
-  warnings: ({ spec }, old, gates) => (old === undefined && gates?.has('QuotaRequestAboveLimitWarning') ? limitWarnings(spec) : []),
+  warnings: ({ spec }, old, gates) =>
+    old === undefined && gates?.has('QuotaRequestAboveLimitWarning') ? limitWarnings(spec) : [],
   validateUpdate: ({ spec }, { spec: old }) => {
     const validator = new FieldValidator('spec')
     const [after, before] = [new Set(spec.scopes), new Set(old.scopes)]
@@ -80,7 +82,10 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
   cells: ({ metadata, status = {} }, nowMs) => {
     const usages = Object.keys(status.hard ?? {})
       .sort()
-      .map(name => `${name}: ${canonicalQuantity(getOwn(status.used, name) ?? '0')}/${canonicalQuantity(getOwn(status.hard, name) ?? '0')}`)
+      .map(
+        name =>
+          `${name}: ${canonicalQuantity(getOwn(status.used, name) ?? '0')}/${canonicalQuantity(getOwn(status.hard, name) ?? '0')}`
+      )
     const isLimit = (usage: string): boolean => usage.startsWith('limits.')
     return [
       metadata.name ?? '',
@@ -96,7 +101,15 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
 const podCompute = ['cpu', 'memory', 'limits.cpu', 'limits.memory', 'requests.cpu', 'requests.memory']
 const claimStorage = ['persistentvolumeclaims', 'requests.storage']
 const objectCountResources = new Set([
-  ...['pods', 'resourcequotas', 'services', 'replicationcontrollers', 'secrets', 'configmaps', 'persistentvolumeclaims'],
+  ...[
+    'pods',
+    'resourcequotas',
+    'services',
+    'replicationcontrollers',
+    'secrets',
+    'configmaps',
+    'persistentvolumeclaims'
+  ],
   ...['services.nodeports', 'services.loadbalancers']
 ])
 const standardQuotaResources = new Set([
@@ -113,7 +126,8 @@ function checkAmounts(validator: FieldValidator, list: string, amounts: Resource
     validator.enter(list)
     validator.enter(`[${name}]`)
     if (!isStandardQuotaResource(name)) checkResourceName(validator, name)
-    if (!name.includes('/') && !isStandardQuotaResource(name)) validator.invalid('', name, 'must be a standard resource for quota')
+    if (!name.includes('/') && !isStandardQuotaResource(name))
+      validator.invalid('', name, 'must be a standard resource for quota')
     const amount = parseQuantity(text)
     if (amount.ok && amount.quantity.nano < 0n) validator.invalid('', canonicalQuantity(text), nonNegativeMessage)
     const mustBeInteger = objectCountResources.has(name) || (!isNativeResource(name) && !name.startsWith('requests.'))
@@ -149,7 +163,8 @@ function checkScopes(validator: FieldValidator, { scopes = [] }: ResourceQuotaSp
       if (!appliesTo(scope, resource)) validator.invalid('scopes', scopes, 'unsupported scope applied to resource')
     }
   }
-  if (conflictingScopes.some(pair => pair.every(scope => scopes.includes(scope)))) validator.invalid('scopes', scopes, 'conflicting scopes')
+  if (conflictingScopes.some(pair => pair.every(scope => scopes.includes(scope))))
+    validator.invalid('scopes', scopes, 'conflicting scopes')
 }
 
 interface SelectorContext {
@@ -177,7 +192,8 @@ function checkSelector(
     for (const { scopeName = '', operator = '', values = [] } of matchExpressions) {
       if (!knownScopes.includes(scopeName)) validator.invalid('scopeName', scopeName, 'unsupported scope')
       for (const resource of limited) {
-        if (!appliesTo(scopeName, resource)) validator.invalid('', toInternalSelector(selector), 'unsupported scope applied to resource')
+        if (!appliesTo(scopeName, resource))
+          validator.invalid('', toInternalSelector(selector), 'unsupported scope applied to resource')
       }
       if (existsOnlyScopes.includes(scopeName) && operator !== 'Exists') {
         const scopes =
@@ -198,7 +214,11 @@ function checkOperator(validator: FieldValidator, operator: string, values: read
     validator.required('values', "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector")
   } else if (operator === 'Exists' || operator === 'DoesNotExist') {
     if (values.length === 0) return
-    validator.invalid('values', values, "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector")
+    validator.invalid(
+      'values',
+      values,
+      "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector"
+    )
   } else validator.invalid('operator', operator, 'not a valid selector operator')
 }
 
@@ -206,7 +226,8 @@ function limitWarnings({ hard = {} }: ResourceQuotaSpec): string[] {
   return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap(resource => {
     const name = `requests.${resource}` in hard || resource.endsWith('storage') ? `requests.${resource}` : resource
     const [request, limit] = [hard[name], hard[`limits.${resource}`]]
-    if (request === undefined || limit === undefined || compareQuantities(quantity(request), quantity(limit)) <= 0) return []
+    if (request === undefined || limit === undefined || compareQuantities(quantity(request), quantity(limit)) <= 0)
+      return []
     return `ResourceQuota ${name} (${request}) should be less than limits.${resource} (${limit})`
   })
 }

@@ -24,7 +24,8 @@ const isRestartAllRule = (rule: RestartRule | undefined): boolean => rule?.actio
 export const restartsAll = ({ restartPolicyRules }: Container, exitCode: number): boolean =>
   isRestartAllRule(restartPolicyRules?.find(rule => matches(rule, exitCode)))
 
-const hasRestartAllRule = ({ restartPolicyRules }: Container): boolean => restartPolicyRules?.some(isRestartAllRule) === true
+const hasRestartAllRule = ({ restartPolicyRules }: Container): boolean =>
+  restartPolicyRules?.some(isRestartAllRule) === true
 
 export const mayRestartAll = ({ containers, initContainers }: PodSpec): boolean =>
   containers.some(hasRestartAllRule) || initContainers?.some(hasRestartAllRule) === true

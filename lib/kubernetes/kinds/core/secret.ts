@@ -36,7 +36,8 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
     delete secret.stringData
   },
   prepareForUpdate: (secret, old) => {
-    // As in upstream, an empty type falls back to the old one. However, `defaults` runs first and sets an omitted type to Opaque.
+    // As in upstream, an empty type falls back to the old one. However, `defaults` runs first and sets an omitted type
+    // to Opaque.
     if (!secret.type && old.type) secret.type = old.type
   },
   validate: validateSecret,
@@ -88,7 +89,8 @@ function validateSecret(secret: Secret): readonly FieldError[] {
       validator.required('data[password]')
       break
     case 'kubernetes.io/service-account-token':
-      if (!secret.metadata.annotations?.[accountAnnotation]) validator.required(`metadata.annotations[${accountAnnotation}]`)
+      if (!secret.metadata.annotations?.[accountAnnotation])
+        validator.required(`metadata.annotations[${accountAnnotation}]`)
   }
   return validator.errors
 }

@@ -1,4 +1,5 @@
-// Determines the IP families and the IP family policy of a Service (`initIPFamilyFields` in registry/core/service/storage).
+// Determines the IP families and the IP family policy of a Service (`initIPFamilyFields` in
+// registry/core/service/storage).
 
 import type { FieldError } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
@@ -19,7 +20,8 @@ export function initIpFamilies(
   const validator = new FieldValidator('spec')
   if (spec.type === 'ExternalName' || isUnchangedPreferDualStack(spec, old)) return validator.errors
   const isHeadlessWithoutSelector = spec.clusterIP === 'None' && Object.keys(spec.selector ?? {}).length === 0
-  // The endpoints of a headless Service without a selector are managed manually, and may have addresses of both families.
+  // The endpoints of a headless Service without a selector are managed manually, and may have addresses of both
+  // families.
   spec.ipFamilyPolicy ??= old?.ipFamilyPolicy ?? (isHeadlessWithoutSelector ? 'RequireDualStack' : 'SingleStack')
   const isSingle = spec.ipFamilyPolicy === 'SingleStack'
   if (isSingle) checkSingleStack(validator, spec, old)
@@ -36,11 +38,13 @@ export function initIpFamilies(
     validator.invalid('ipFamilyPolicy', spec.ipFamilyPolicy, 'this cluster is not configured for dual-stack services')
   }
   families.forEach((family, index) => {
-    if (!clusterFamilies.includes(family)) validator.invalid(`ipFamilies[${index}]`, family, 'not configured on this cluster')
+    if (!clusterFamilies.includes(family))
+      validator.invalid(`ipFamilies[${index}]`, family, 'not configured on this cluster')
   })
   if (validator.errors.length > 0) return validator.errors
   const [first = clusterFamilies[0] as string] = families
-  if (families.length < 2) spec.ipFamilies = isSingle || clusterFamilies.length < 2 ? [first] : [first, otherFamily(first)]
+  if (families.length < 2)
+    spec.ipFamilies = isSingle || clusterFamilies.length < 2 ? [first] : [first, otherFamily(first)]
   return validator.errors
 }
 

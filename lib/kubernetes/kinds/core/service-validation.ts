@@ -1,4 +1,5 @@
-// Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in `service-ip-families.ts`.
+// Validates Services, with upstream's error messages. The checks that depend on the cluster's IP families are in
+// `service-ip-families.ts`.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { dns1123LabelErrors, dns1123SubdomainErrors, type FieldError, qualifiedNameErrors } from '../../object/index.js'
@@ -38,7 +39,11 @@ export function validateService({ metadata: { annotations }, spec }: Service, ga
   return validator.errors
 }
 
-function checkAnnotations(validator: FieldValidator, annotations: Readonly<Record<string, string>>, spec: ServiceSpec): void {
+function checkAnnotations(
+  validator: FieldValidator,
+  annotations: Readonly<Record<string, string>>,
+  spec: ServiceSpec
+): void {
   const mode = annotations[topologyMode]
   const hints = annotations[topologyHints]
   if (mode !== undefined && hints !== undefined && mode !== hints) {
@@ -46,8 +51,10 @@ function checkAnnotations(validator: FieldValidator, annotations: Readonly<Recor
   }
   const ranges = annotations[sourceRanges]
   if (ranges === undefined || (spec.loadBalancerSourceRanges ?? []).length > 0) return
-  if (spec.type !== 'LoadBalancer') validator.forbidden(`[${sourceRanges}]`, "may only be used when `type` is 'LoadBalancer'")
-  if (ranges.trim() !== '') for (const range of ranges.split(',')) checkCidr(validator, `[${sourceRanges}]`, range.trim())
+  if (spec.type !== 'LoadBalancer')
+    validator.forbidden(`[${sourceRanges}]`, "may only be used when `type` is 'LoadBalancer'")
+  if (ranges.trim() !== '')
+    for (const range of ranges.split(',')) checkCidr(validator, `[${sourceRanges}]`, range.trim())
 }
 
 function checkExternalName(validator: FieldValidator, spec: ServiceSpec): void {
@@ -56,7 +63,11 @@ function checkExternalName(validator: FieldValidator, spec: ServiceSpec): void {
   if ((spec.ipFamilies ?? []).length > 0) validator.forbidden('ipFamilies', detail)
   if (spec.ipFamilyPolicy !== undefined) validator.forbidden('ipFamilyPolicy', detail)
   const { externalName = '' } = spec
-  validator.matchRequired('externalName', externalName.endsWith('.') ? externalName.slice(0, -1) : externalName, dns1123SubdomainErrors)
+  validator.matchRequired(
+    'externalName',
+    externalName.endsWith('.') ? externalName.slice(0, -1) : externalName,
+    dns1123SubdomainErrors
+  )
 }
 
 function checkPorts(validator: FieldValidator, { ports, type }: ServiceSpec): void {
@@ -68,7 +79,8 @@ function checkPorts(validator: FieldValidator, { ports, type }: ServiceSpec): vo
   ports.forEach(({ name, port, protocol, nodePort }, index) => {
     if (name && names.has(name)) validator.duplicate(`ports[${index}].name`, name)
     if (name) names.add(name)
-    if (nodePort && type === 'ClusterIP') validator.forbidden(`ports[${index}].nodePort`, "may not be used when `type` is 'ClusterIP'")
+    if (nodePort && type === 'ClusterIP')
+      validator.forbidden(`ports[${index}].nodePort`, "may not be used when `type` is 'ClusterIP'")
     const nodeKey = `${protocol}/${nodePort}`
     if (nodePort && nodePorts.has(nodeKey)) validator.duplicate(`ports[${index}].nodePort`, nodePort)
     nodePorts.add(nodeKey)
@@ -112,7 +124,8 @@ function checkLoadBalancer(validator: FieldValidator, spec: ServiceSpec): void {
   const isBalancer = spec.type === 'LoadBalancer'
   if (ranges.length > 0 && !isBalancer) validator.forbidden('LoadBalancerSourceRanges', loadBalancerOnly)
   validator.each('LoadBalancerSourceRanges', ranges, (_validator, range) => checkCidr(validator, '', range.trim()))
-  if (allocateLoadBalancerNodePorts !== undefined && !isBalancer) validator.forbidden('allocateLoadBalancerNodePorts', loadBalancerOnly)
+  if (allocateLoadBalancerNodePorts !== undefined && !isBalancer)
+    validator.forbidden('allocateLoadBalancerNodePorts', loadBalancerOnly)
   if (loadBalancerClass === undefined) return
   if (isBalancer) validator.match('loadBalancerClass', loadBalancerClass, qualifiedNameErrors)
   else validator.forbidden('loadBalancerClass', loadBalancerOnly)
@@ -120,12 +133,15 @@ function checkLoadBalancer(validator: FieldValidator, spec: ServiceSpec): void {
 
 function checkTraffic(validator: FieldValidator, spec: ServiceSpec): void {
   const { type, externalTrafficPolicy: external, healthCheckNodePort } = spec
-  const isReachable = type === 'NodePort' || type === 'LoadBalancer' || (type === 'ClusterIP' && (spec.externalIPs ?? []).length > 0)
+  const isReachable =
+    type === 'NodePort' || type === 'LoadBalancer' || (type === 'ClusterIP' && (spec.externalIPs ?? []).length > 0)
   if (isReachable) validator.oneOf('externalTrafficPolicy', external, trafficPolicies)
-  else if (external) validator.invalid('externalTrafficPolicy', external, 'may only be set for externally-accessible services')
+  else if (external)
+    validator.invalid('externalTrafficPolicy', external, 'may only be set for externally-accessible services')
   if (healthCheckNodePort) {
     const detail = "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"
-    if (type !== 'LoadBalancer' || external !== 'Local') validator.invalid('healthCheckNodePort', healthCheckNodePort, detail)
+    if (type !== 'LoadBalancer' || external !== 'Local')
+      validator.invalid('healthCheckNodePort', healthCheckNodePort, detail)
     else checkPort(validator, 'healthCheckNodePort', healthCheckNodePort)
   }
   validator.oneOfIfSet('internalTrafficPolicy', spec.internalTrafficPolicy, trafficPolicies)
@@ -151,7 +167,8 @@ function checkClusterIPs(validator: FieldValidator, spec: ServiceSpec): void {
   validator.oneOfIfSet('ipFamilyPolicy', spec.ipFamilyPolicy, familyPolicies)
   const errorCount = validator.errors.length
   const isHeadless = clusterIPs[0] === 'None'
-  if (isHeadless && clusterIPs.length > 1) validator.invalid('clusterIPs', clusterIPs, "'None' must be the first and only value")
+  if (isHeadless && clusterIPs.length > 1)
+    validator.invalid('clusterIPs', clusterIPs, "'None' must be the first and only value")
   clusterIPs.forEach((address, index) => {
     if (index > 0 || !isHeadless) checkIP(validator, `clusterIPs[${index}]`, address)
   })
@@ -163,7 +180,11 @@ function checkClusterIPs(validator: FieldValidator, spec: ServiceSpec): void {
   clusterIPs.forEach((address, index) => {
     const family = ipFamilies[index]
     if (family === undefined || (family === 'IPv6') === isIPv6(address)) return
-    validator.invalid(`clusterIPs[${index}]`, address, `expected an ${family} value as indicated by \`ipFamilies[${index}]\``)
+    validator.invalid(
+      `clusterIPs[${index}]`,
+      address,
+      `expected an ${family} value as indicated by \`ipFamilies[${index}]\``
+    )
   })
 }
 
@@ -182,12 +203,18 @@ export function validateServiceUpdate({ spec }: Service, { spec: old }: Service)
       validator.invalid('loadBalancerClass', spec.loadBalancerClass, 'may not change once set')
     }
     const bothLocal = old.externalTrafficPolicy === 'Local' && spec.externalTrafficPolicy === 'Local'
-    if (bothLocal && old.healthCheckNodePort !== spec.healthCheckNodePort) validator.forbidden('healthCheckNodePort', 'field is immutable')
+    if (bothLocal && old.healthCheckNodePort !== spec.healthCheckNodePort)
+      validator.forbidden('healthCheckNodePort', 'field is immutable')
   }
   return validator.errors
 }
 
-function checkUnchanged(validator: FieldValidator, name: string, values: readonly string[] = [], old: readonly string[] = []): void {
+function checkUnchanged(
+  validator: FieldValidator,
+  name: string,
+  values: readonly string[] = [],
+  old: readonly string[] = []
+): void {
   if (old.length === 0) return
   if (values.length === 0) {
     const label = name === 'clusterIPs' ? 'clusterIP' : 'ipFamily'
@@ -218,10 +245,15 @@ function checkIngress(validator: FieldValidator, { ip, ipMode, hostname }: LoadB
   } else if (!ip) validator.forbidden('ipMode', 'may not be specified when `ip` is not set')
   else validator.oneOfIfSet('ipMode', ipMode, ipModes)
   validator.matchIfSet('hostname', hostname, dns1123SubdomainErrors)
-  if (hostname && /^[0-9.]+$/.test(hostname)) validator.invalid('hostname', hostname, 'must be a DNS name, not an IP address')
+  if (hostname && /^[0-9.]+$/.test(hostname))
+    validator.invalid('hostname', hostname, 'must be a DNS name, not an IP address')
 }
 
-export function serviceWarnings({ metadata: { annotations }, spec }: Service, _old?: Service, gates?: Gates): readonly string[] {
+export function serviceWarnings(
+  { metadata: { annotations }, spec }: Service,
+  _old?: Service,
+  gates?: Gates
+): readonly string[] {
   const warnings = new WarningCollector('spec')
   const { messages } = warnings
   const { externalIPs = [], clusterIPs = [] } = spec

@@ -90,7 +90,10 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
     if (service.spec.type === 'ExternalName') delete service.spec.internalTrafficPolicy
   },
   prepareForUpdate: (service, old) => {
-    service.status = { ...old.status, loadBalancer: (service.spec.type === 'LoadBalancer' && old.status?.loadBalancer) || {} }
+    service.status = {
+      ...old.status,
+      loadBalancer: (service.spec.type === 'LoadBalancer' && old.status?.loadBalancer) || {}
+    }
     keepAllocations(service.spec, old.spec)
     dropTypeDependentFields(service.spec, old.spec)
     normalizeClusterIPs(service.spec, old.spec)
@@ -136,7 +139,8 @@ function defaultService(service: Service): void {
   spec.type ||= 'ClusterIP'
   for (const port of spec.ports ?? []) {
     port.protocol ||= 'TCP'
-    if (port.targetPort === undefined || port.targetPort === 0 || port.targetPort === '') port.targetPort = port.port ?? 0
+    if (port.targetPort === undefined || port.targetPort === 0 || port.targetPort === '')
+      port.targetPort = port.port ?? 0
   }
   if (isExternal(spec)) spec.externalTrafficPolicy ||= 'Cluster'
   if (spec.type === 'ClusterIP' || isExternal(spec)) spec.internalTrafficPolicy ??= 'Cluster'
@@ -186,7 +190,8 @@ function keepAllocations(spec: ServiceSpec, old: ServiceSpec): void {
 /** Drops the fields that the new Service type does not use, unless the client changed them in the same update. */
 function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
   const dropUnchanged = (...names: (keyof ServiceSpec)[]): void => {
-    if (names.every(name => spec[name] === undefined || semanticEqual(spec[name], old[name]))) for (const name of names) delete spec[name]
+    if (names.every(name => spec[name] === undefined || semanticEqual(spec[name], old[name])))
+      for (const name of names) delete spec[name]
   }
   if (old.type !== 'ExternalName' && spec.type === 'ExternalName') {
     dropUnchanged('clusterIP', 'clusterIPs')
@@ -195,7 +200,8 @@ function dropTypeDependentFields(spec: ServiceSpec, old: ServiceSpec): void {
   }
   if (allowsNodePorts(old) && !allowsNodePorts(spec)) {
     const oldNodePorts = new Set((old.ports ?? []).map(port => port.nodePort))
-    if (spec.ports?.every(({ nodePort }) => !nodePort || oldNodePorts.has(nodePort))) for (const port of spec.ports) delete port.nodePort
+    if (spec.ports?.every(({ nodePort }) => !nodePort || oldNodePorts.has(nodePort)))
+      for (const port of spec.ports) delete port.nodePort
   }
   if (needsHealthPort(old) && !needsHealthPort(spec)) dropUnchanged('healthCheckNodePort')
   if (old.type === 'LoadBalancer' && spec.type !== 'LoadBalancer') {
@@ -215,7 +221,8 @@ const allowsNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' 
 const allocatesNodePorts = (spec: ServiceSpec): boolean =>
   spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false)
 
-const needsHealthPort = (spec: ServiceSpec): boolean => spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
+const needsHealthPort = (spec: ServiceSpec): boolean =>
+  spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
 
 const formatPort = (port: ServicePort): string =>
   port.nodePort ? `${port.port}:${port.nodePort}/${port.protocol}` : `${port.port}/${port.protocol}`

@@ -20,7 +20,15 @@ import {
 import { defineKind } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
-import { checkCanonicalIP, checkIP, checkNonSpecialIP, isIPv4, isIPv6, protocols, validateImmutable } from '../validation.js'
+import {
+  checkCanonicalIP,
+  checkIP,
+  checkNonSpecialIP,
+  isIPv4,
+  isIPv6,
+  protocols,
+  validateImmutable
+} from '../validation.js'
 import { WarningCollector } from '../warnings.js'
 
 export interface EndpointSlice extends ApiObject {
@@ -131,7 +139,12 @@ function checkEndpoint(validator: FieldValidator, endpoint: Endpoint, addressTyp
   checkHints(validator, 'hints.forNodes', hints.forNodes, dns1123SubdomainErrors)
 }
 
-function checkHints(validator: FieldValidator, list: string, hints: readonly { name?: string }[] | undefined, check: NameCheck): void {
+function checkHints(
+  validator: FieldValidator,
+  list: string,
+  hints: readonly { name?: string }[] | undefined,
+  check: NameCheck
+): void {
   if (hints === undefined || hints.length === 0) return
   if (hints.length > hintsMax) return validator.tooMany(list, hints.length, hintsMax)
   const names = new Set<string>()
@@ -162,7 +175,8 @@ function checkDomain(validator: FieldValidator, address: string): void {
   const name = address.endsWith('.') ? address.slice(0, -1) : address
   const errors = dns1123SubdomainErrors(name)
   if (errors.length > 0) validator.invalid('', name, errors.join(','))
-  else if (!name.includes('.')) validator.invalid('', name, 'should be a domain with at least two segments separated by dots')
+  else if (!name.includes('.'))
+    validator.invalid('', name, 'should be a domain with at least two segments separated by dots')
 }
 
 function checkPorts(validator: FieldValidator, ports: readonly EndpointPort[]): void {
@@ -181,6 +195,7 @@ function checkPorts(validator: FieldValidator, ports: readonly EndpointPort[]): 
 function sliceWarnings(slice: EndpointSlice, old: EndpointSlice | undefined): readonly string[] {
   const warnings = new WarningCollector()
   // Upstream uses this path although EndpointSlices have no spec.
-  if (slice.addressType === 'FQDN' && old === undefined) warnings.warn('spec.addressType', 'FQDN endpoints are deprecated')
+  if (slice.addressType === 'FQDN' && old === undefined)
+    warnings.warn('spec.addressType', 'FQDN endpoints are deprecated')
   return warnings.messages
 }

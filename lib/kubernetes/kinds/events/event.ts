@@ -54,7 +54,8 @@ export const eventsEventKind: Kind<EventsEvent> = defineKind<EventsEvent>({
     const validator = new FieldValidator()
     validator.within('series', event.series, checkSeries)
     if (event.eventTime === undefined) validator.required('eventTime')
-    if (event.type !== 'Normal' && event.type !== 'Warning') validator.invalid('type', '', `has invalid value: ${event.type ?? ''}`)
+    if (event.type !== 'Normal' && event.type !== 'Warning')
+      validator.invalid('type', '', `has invalid value: ${event.type ?? ''}`)
     if (event.deprecatedCount) validator.invalid('count', '', 'needs to be unset')
     const { component, host } = event.deprecatedSource ?? {}
     if (component || host) validator.invalid('source', '', 'needs to be unset')
@@ -93,12 +94,18 @@ export function toCoreEvent(event: EventsEvent): Event {
 /** Converts a stored event to events.k8s.io/v1. The result shares nested objects with the input. */
 export function toEventsEvent({ reportingComponent, reportingInstance, ...rest }: Event): EventsEvent {
   // core/v1 serializes these two fields even if they are empty, but this API omits them.
-  const event = { ...rest, ...(reportingComponent && { reportingComponent }), ...(reportingInstance && { reportingInstance }) }
+  const event = {
+    ...rest,
+    ...(reportingComponent && { reportingComponent }),
+    ...(reportingInstance && { reportingInstance })
+  }
   return { ...renameFields<EventsEvent>(event, eventsNames), apiVersion: 'events.k8s.io/v1' }
 }
 
 function renameFields<T>(event: object, names: Readonly<Record<string, string>>): T {
-  return Object.fromEntries(Object.entries(event).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value])) as T
+  return Object.fromEntries(
+    Object.entries(event).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value])
+  ) as T
 }
 
 function checkSeries(validator: FieldValidator, { count = 0, lastObservedTime }: EventSeries): void {
@@ -122,7 +129,10 @@ const immutableFields = [
   'reportingInstance'
 ] as const
 
-/** This API lets only the series and the metadata change. Errors name the fields as the core group does (ValidateEventUpdate). */
+/**
+ * This API lets only the series and the metadata change. Errors name the fields as the core group does
+ * (ValidateEventUpdate).
+ */
 function validateChange(event: Event, old: Event): readonly FieldError[] {
   const validator = new FieldValidator()
   if (!semanticEqual(event.series, old.series)) validator.within('series', event.series, checkSeries)

@@ -14,7 +14,13 @@ import {
   nameColumn,
   subdomainName
 } from '../../object/index.js'
-import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepSpecAndAllMetadata,
+  specAndMetadataFields,
+  specChanged,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 
@@ -32,7 +38,13 @@ export interface FlowSchemaSpec {
 
 export interface PolicyRules {
   nonResourceRules?: { nonResourceURLs?: string[]; verbs?: string[] }[]
-  resourceRules?: { apiGroups?: string[]; clusterScope?: boolean; namespaces?: string[]; resources?: string[]; verbs?: string[] }[]
+  resourceRules?: {
+    apiGroups?: string[]
+    clusterScope?: boolean
+    namespaces?: string[]
+    resources?: string[]
+    verbs?: string[]
+  }[]
   subjects?: Subject[]
 }
 
@@ -100,7 +112,11 @@ function validateSchema({ metadata, spec }: FlowSchema): readonly FieldError[] {
   if (matchingPrecedence > precedenceMax)
     validator.invalid('matchingPrecedence', matchingPrecedence, `must not be greater than ${precedenceMax}`)
   if (matchingPrecedence === 1 && metadata.name !== 'exempt') {
-    validator.invalid('matchingPrecedence', matchingPrecedence, "only the schema named 'exempt' may have matchingPrecedence 1")
+    validator.invalid(
+      'matchingPrecedence',
+      matchingPrecedence,
+      "only the schema named 'exempt' may have matchingPrecedence 1"
+    )
   }
   if (method !== undefined && !methods.includes(method.type ?? ''))
     // Upstream's error message prints the whole Go struct.
@@ -111,7 +127,10 @@ function validateSchema({ metadata, spec }: FlowSchema): readonly FieldError[] {
   return validator.errors
 }
 
-function checkRules(validator: FieldValidator, { subjects = [], resourceRules = [], nonResourceRules = [] }: PolicyRules): void {
+function checkRules(
+  validator: FieldValidator,
+  { subjects = [], resourceRules = [], nonResourceRules = [] }: PolicyRules
+): void {
   if (subjects.length === 0) validator.required('subjects', 'subjects must contain at least one value')
   validator.each('subjects', subjects, checkSubject)
   if (resourceRules.length === 0 && nonResourceRules.length === 0) {
@@ -120,7 +139,13 @@ function checkRules(validator: FieldValidator, { subjects = [], resourceRules = 
   validator.each('resourceRules', resourceRules, checkResourceRule)
   validator.each('nonResourceRules', nonResourceRules, (_validator, { verbs, nonResourceURLs: urls = [] }) => {
     checkVerbs(validator, verbs)
-    checkWildcardList(validator, 'nonResourceURLs', urls, 'nonResourceURLs must contain at least one value', 'non-resource URLs')
+    checkWildcardList(
+      validator,
+      'nonResourceURLs',
+      urls,
+      'nonResourceURLs must contain at least one value',
+      'non-resource URLs'
+    )
     if (!urls.includes('*')) validator.each('nonResourceURLs', urls, checkPath)
   })
 }
@@ -141,7 +166,9 @@ function checkSubject(validator: FieldValidator, subject: Subject): void {
     if (name !== '' && name !== '*')
       for (const message of subdomainName(name, false)) validator.invalid('serviceAccount.name', name, message)
     if (namespace === '') validator.required('serviceAccount.namespace', 'must specify namespace for service account')
-    else for (const message of labelName(namespace, false)) validator.invalid('serviceAccount.namespace', namespace, message)
+    else
+      for (const message of labelName(namespace, false))
+        validator.invalid('serviceAccount.namespace', namespace, message)
   }
   for (const other of subjectKinds) {
     const field = subjectFields[other]
@@ -160,20 +187,28 @@ function checkWildcardList(
   noun: string
 ): void {
   if (values.length === 0) validator.required(name, requiredMessage)
-  else if (values.length > 1 && values.includes('*')) validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
+  else if (values.length > 1 && values.includes('*'))
+    validator.invalid(name, values, `if '*' is present, must not specify other ${noun}`)
 }
 
 const supportedVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch']
 
 function checkVerbs(validator: FieldValidator, verbs: readonly string[] = []): void {
   checkWildcardList(validator, 'verbs', verbs, 'verbs must contain at least one value', 'verbs')
-  if (!verbs.includes('*') && verbs.some(verb => !supportedVerbs.includes(verb))) validator.notSupported('verbs', verbs, supportedVerbs)
+  if (!verbs.includes('*') && verbs.some(verb => !supportedVerbs.includes(verb)))
+    validator.notSupported('verbs', verbs, supportedVerbs)
 }
 
 function checkResourceRule(validator: FieldValidator, rule: NonNullable<PolicyRules['resourceRules']>[number]): void {
   const { verbs, apiGroups = [], resources = [], namespaces = [], clusterScope = false } = rule
   checkVerbs(validator, verbs)
-  checkWildcardList(validator, 'apiGroups', apiGroups, 'resource rules must supply at least one api group', 'api groups')
+  checkWildcardList(
+    validator,
+    'apiGroups',
+    apiGroups,
+    'resource rules must supply at least one api group',
+    'api groups'
+  )
   checkWildcardList(validator, 'resources', resources, 'resource rules must supply at least one resource', 'resources')
   if (namespaces.length > 0 || !clusterScope) {
     const requiredMessage = 'resource rules that are not cluster scoped must supply at least one namespace'

@@ -3,8 +3,22 @@
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, type FieldError, nameColumn } from '../../object/index.js'
-import { defineKind, keepSpecAndAllMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  type Condition,
+  column,
+  type FieldError,
+  nameColumn
+} from '../../object/index.js'
+import {
+  defineKind,
+  keepSpecAndAllMetadata,
+  specAndMetadataFields,
+  specChanged,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkFlowConditions } from './flow-schema.js'
@@ -68,7 +82,12 @@ export const priorityLevelConfigurationKind: Kind<PriorityLevelConfiguration> = 
     const { nominalConcurrencyShares: shares, limitResponse } = spec.limited ?? {}
     const { queues, handSize, queueLengthLimit } = limitResponse?.queuing ?? {}
     const numbers = [shares ?? spec.exempt?.nominalConcurrencyShares, queues, handSize, queueLengthLimit]
-    return [metadata.name ?? '', spec.type ?? '', ...numbers.map(value => value ?? '<none>'), age(metadata.creationTimestamp, nowMs)]
+    return [
+      metadata.name ?? '',
+      spec.type ?? '',
+      ...numbers.map(value => value ?? '<none>'),
+      age(metadata.creationTimestamp, nowMs)
+    ]
   }
 })
 
@@ -77,7 +96,8 @@ const types = ['Exempt', 'Limited']
 function validateLevel({ metadata, spec }: PriorityLevelConfiguration, gates?: Gates): readonly FieldError[] {
   const validator = new FieldValidator('', gates)
   const preserved = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares'
-  if (metadata.annotations?.[preserved] !== undefined) validator.forbidden('metadata.annotations', `annotation '${preserved}' is forbidden`)
+  if (metadata.annotations?.[preserved] !== undefined)
+    validator.forbidden('metadata.annotations', `annotation '${preserved}' is forbidden`)
   validator.enter('spec')
   const { type = '', limited, exempt } = spec
   if ((metadata.name === 'exempt') !== (type === 'Exempt')) {
@@ -114,19 +134,28 @@ function checkUnions(validator: FieldValidator, { type, exempt, limited }: Prior
   validator.requireNonEmpty('limited.limitResponse.type', response)
 }
 
-function checkExempt(validator: FieldValidator, { nominalConcurrencyShares: shares = 0, lendablePercent = 0 }: LimitedLevel): void {
+function checkExempt(
+  validator: FieldValidator,
+  { nominalConcurrencyShares: shares = 0, lendablePercent = 0 }: LimitedLevel
+): void {
   if (shares < 0) validator.invalid('nominalConcurrencyShares', shares, 'must be a non-negative integer')
   checkLendable(validator, lendablePercent)
 }
 
 function checkLendable(validator: FieldValidator, percent: number): void {
-  if (percent < 0 || percent > 100) validator.invalid('lendablePercent', percent, 'must be between 0 and 100, inclusive')
+  if (percent < 0 || percent > 100)
+    validator.invalid('lendablePercent', percent, 'must be between 0 and 100, inclusive')
 }
 
 const responses = ['Queue', 'Reject']
 
 function checkLimited(validator: FieldValidator, limited: LimitedLevel): void {
-  const { nominalConcurrencyShares: shares = 0, lendablePercent = 0, borrowingLimitPercent: borrowing = 0, limitResponse = {} } = limited
+  const {
+    nominalConcurrencyShares: shares = 0,
+    lendablePercent = 0,
+    borrowingLimitPercent: borrowing = 0,
+    limitResponse = {}
+  } = limited
   if (shares < 0) validator.invalid('nominalConcurrencyShares', shares, 'must be a non-negative integer')
   const { type = '', queuing } = limitResponse
   if (type === 'Reject') {
@@ -140,7 +169,8 @@ function checkLimited(validator: FieldValidator, limited: LimitedLevel): void {
     validator.within('limitResponse.queuing', queuing, checkQueuing)
   } else rejectType(validator, 'limitResponse.type', type, responses)
   checkLendable(validator, lendablePercent)
-  if (borrowing < 0) validator.invalid('borrowingLimitPercent', borrowing, 'if specified, must be a non-negative integer')
+  if (borrowing < 0)
+    validator.invalid('borrowingLimitPercent', borrowing, 'if specified, must be a non-negative integer')
 }
 
 const queuesMax = 10_000_000

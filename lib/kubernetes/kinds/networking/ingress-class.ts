@@ -2,7 +2,16 @@
 // upstream, users can install their own controllers.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, labelName, nameColumn } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  byteLength,
+  column,
+  type FieldError,
+  labelName,
+  nameColumn
+} from '../../object/index.js'
 import { defineKind, specChanged } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
@@ -40,7 +49,9 @@ export const ingressClassKind: Kind<IngressClass> = defineKind<IngressClass>({
   ],
   cells: ({ metadata, spec }, nowMs, gates) => [
     (metadata.name ?? '') +
-      (gates?.has('DefaultIngressClassMarked') && metadata.annotations?.[defaultAnnotation] === 'true' ? ' (default)' : ''),
+      (gates?.has('DefaultIngressClassMarked') && metadata.annotations?.[defaultAnnotation] === 'true'
+        ? ' (default)'
+        : ''),
     spec.controller ?? '',
     formatParameters(spec.parameters),
     age(metadata.creationTimestamp, nowMs)
@@ -72,5 +83,6 @@ function checkParameters(validator: FieldValidator, parameters: IngressClassPara
     if (namespace === undefined) validator.required('namespace', "`parameters.scope` is set to 'Namespace'")
     else validator.match('namespace', namespace, name => labelName(name, false))
   }
-  if (scope === 'Cluster' && namespace !== undefined) validator.forbidden('namespace', "`parameters.scope` is set to 'Cluster'")
+  if (scope === 'Cluster' && namespace !== undefined)
+    validator.forbidden('namespace', "`parameters.scope` is set to 'Cluster'")
 }

@@ -32,7 +32,8 @@ export function validateIngress({ spec }: Ingress, gates?: Gates): readonly Fiel
     validator.each('hosts', hosts, (_inner, host) => validator.match('', host, domainCheck(host)))
     validator.matchIfSet('secretName', secretName, dns1123SubdomainErrors)
   })
-  if (spec.ingressClassName !== undefined) validator.match('ingressClassName', spec.ingressClassName, dns1123SubdomainErrors)
+  if (spec.ingressClassName !== undefined)
+    validator.match('ingressClassName', spec.ingressClassName, dns1123SubdomainErrors)
   return validator.errors
 }
 
@@ -57,14 +58,16 @@ function checkPath(validator: FieldValidator, { path = '', pathType, backend }: 
     if (!isLoose) {
       for (const sequence of forbiddenSequences)
         if (path.includes(sequence)) validator.invalid('path', path, `must not contain '${sequence}'`)
-      for (const end of forbiddenSuffixes) if (path.endsWith(end)) validator.invalid('path', path, `cannot end with '${end}'`)
+      for (const end of forbiddenSuffixes)
+        if (path.endsWith(end)) validator.invalid('path', path, `cannot end with '${end}'`)
     }
   }
   validator.within('backend', backend ?? {}, checkBackend)
 }
 
 function checkBackend(validator: FieldValidator, { resource, service }: IngressBackend): void {
-  if (resource !== undefined && service !== undefined) validator.invalid('', '', 'cannot set both resource and service backends')
+  if (resource !== undefined && service !== undefined)
+    validator.invalid('', '', 'cannot set both resource and service backends')
   else if (resource !== undefined) validator.within('resource', resource, checkReference)
   else if (service === undefined) validator.invalid('', '', 'resource or service backend is required')
   else {
@@ -76,7 +79,8 @@ function checkBackend(validator: FieldValidator, { resource, service }: IngressB
     const { name, number } = service.port ?? {}
     if (name && number) validator.invalid('', '', 'cannot set both port name & port number')
     else if (name) validator.match('service.port.name', name, portNameErrors)
-    else if (number) for (const message of portNumberErrors(number)) validator.invalid('service.port.number', number, message)
+    else if (number)
+      for (const message of portNumberErrors(number)) validator.invalid('service.port.number', number, message)
     else validator.required('', 'port name or number is required')
   }
 }
@@ -84,7 +88,10 @@ function checkBackend(validator: FieldValidator, { resource, service }: IngressB
 const validatePathSegment = (text: string): readonly string[] => pathSegmentErrors(text, false)
 
 /** Validates a reference to an object by API group, kind and name. */
-export function checkReference(validator: FieldValidator, { apiGroup, kind, name }: NonNullable<IngressBackend['resource']>): void {
+export function checkReference(
+  validator: FieldValidator,
+  { apiGroup, kind, name }: NonNullable<IngressBackend['resource']>
+): void {
   if (apiGroup !== undefined) validator.match('apiGroup', apiGroup, dns1123SubdomainErrors)
   validator.matchRequired('kind', kind, validatePathSegment)
   validator.matchRequired('name', name, validatePathSegment)

@@ -58,15 +58,28 @@ export const ingressKind: Kind<Ingress> = defineKind<Ingress>({
   validateNew: ({ metadata, spec }) => {
     const validator = new FieldValidator()
     const annotatedClass = metadata.annotations?.[classAnnotation]
-    if (annotatedClass !== undefined && spec.ingressClassName !== undefined && annotatedClass !== spec.ingressClassName) {
-      validator.invalid(`annotations.${classAnnotation}`, annotatedClass, 'must match `ingressClassName` when both are specified')
+    if (
+      annotatedClass !== undefined &&
+      spec.ingressClassName !== undefined &&
+      annotatedClass !== spec.ingressClassName
+    ) {
+      validator.invalid(
+        `annotations.${classAnnotation}`,
+        annotatedClass,
+        'must match `ingressClassName` when both are specified'
+      )
     }
     return validator.errors
   },
   validateStatusUpdate: validateIngressStatus,
   statusWarnings: loadBalancerWarnings,
   warnings: ({ metadata, spec }, old) => {
-    if (old !== undefined || metadata.annotations?.[classAnnotation] === undefined || spec.ingressClassName !== undefined) return []
+    if (
+      old !== undefined ||
+      metadata.annotations?.[classAnnotation] === undefined ||
+      spec.ingressClassName !== undefined
+    )
+      return []
     return [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`]
   },
   columns: [

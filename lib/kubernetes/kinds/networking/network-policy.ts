@@ -72,8 +72,10 @@ function defaultPolicy(policy: NetworkPolicy): void {
   policy.spec ??= {}
   const { spec } = policy
   spec.podSelector ??= {}
-  for (const { ports } of [...(spec.ingress ?? []), ...(spec.egress ?? [])]) for (const port of ports ?? []) port.protocol ??= 'TCP'
-  if ((spec.policyTypes ?? []).length === 0) spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress']
+  for (const { ports } of [...(spec.ingress ?? []), ...(spec.egress ?? [])])
+    for (const port of ports ?? []) port.protocol ??= 'TCP'
+  if ((spec.policyTypes ?? []).length === 0)
+    spec.policyTypes = (spec.egress ?? []).length > 0 ? ['Ingress', 'Egress'] : ['Ingress']
 }
 
 const protocols = ['TCP', 'UDP', 'SCTP']
@@ -91,7 +93,8 @@ function validatePolicy({ spec }: NetworkPolicy, gates?: Gates): readonly FieldE
     validator.each('to', to, checkPeer)
   })
   const { policyTypes: types = [] } = spec
-  if (types.length > policyTypes.length) validator.invalid('policyTypes', types, 'may not specify more than two policyTypes')
+  if (types.length > policyTypes.length)
+    validator.invalid('policyTypes', types, 'may not specify more than two policyTypes')
   else for (const [index, type] of types.entries()) validator.oneOfIfSet(`policyTypes[${index}]`, type, policyTypes)
   return validator.errors
 }
@@ -107,7 +110,11 @@ function checkPolicyPort(validator: FieldValidator, { protocol, port, endPort }:
     return
   }
   if (endPort !== undefined) {
-    validator.invalid('endPort', endPort, `may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`)
+    validator.invalid(
+      'endPort',
+      endPort,
+      `may not be specified when \`port\` is ${port === undefined ? 'not specified' : 'non-numeric'}`
+    )
   }
   if (port !== undefined) validator.match('port', port, portNameErrors)
 }
@@ -130,7 +137,8 @@ function checkBlock(validator: FieldValidator, { cidr = '', except }: NonNullabl
     checkCidr(validator, '', range)
     const excluded = parseCidr(range)
     if (excluded === undefined) return
-    const isWithin = excluded.family === network.family && isInRange(network, excluded.address) && excluded.bits > network.bits
+    const isWithin =
+      excluded.family === network.family && isInRange(network, excluded.address) && excluded.bits > network.bits
     if (!isWithin) validator.invalid('', range, 'must be a strict subset of `cidr`')
   })
 }

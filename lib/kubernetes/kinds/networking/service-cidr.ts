@@ -11,7 +11,14 @@ import {
   immutableMessage,
   nameColumn
 } from '../../object/index.js'
-import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepSpecAndMetadata,
+  keepStatus,
+  resetStatus,
+  specAndMetadataFields,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkStrictCidr, isCidr } from '../validation.js'
@@ -24,7 +31,8 @@ export interface ServiceCIDR extends ApiObject {
 export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   ...names.serviceCIDRs,
   subresources: [statusSubresource('ServiceCIDR')],
-  // Before 1.36, upstream lists the fields to reset under a misspelled API group, so a field manager owns every field that it sends.
+  // Before 1.36, upstream lists the fields to reset under a misspelled API group, so a field manager owns every field
+  // that it sends.
   resetFields: {},
   statusResetFields: {},
   defaults: range => {
@@ -46,7 +54,11 @@ export const serviceCIDRKind: Kind<ServiceCIDR> = defineKind<ServiceCIDR>({
   validate: validateRange,
   validateUpdate: validateRangeUpdate,
   columns: [nameColumn, column('CIDRs', 'The range, or one of each IP family.'), ageColumn],
-  cells: ({ metadata, spec }, nowMs) => [metadata.name ?? '', (spec.cidrs ?? []).join(','), age(metadata.creationTimestamp, nowMs)]
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name ?? '',
+    (spec.cidrs ?? []).join(','),
+    age(metadata.creationTimestamp, nowMs)
+  ]
 })
 
 const rangesMax = 2
@@ -56,12 +68,17 @@ function validateRange({ spec }: ServiceCIDR): readonly FieldError[] {
   const { cidrs = [] } = spec
   if (cidrs.length === 0) validator.required('cidrs', 'at least one CIDR required')
   // Upstream's error message prints its internal type, with Go field names.
-  else if (cidrs.length > rangesMax) validator.invalid('cidrs', { CIDRs: cidrs }, `may only hold up to ${rangesMax} values`)
+  else if (cidrs.length > rangesMax)
+    validator.invalid('cidrs', { CIDRs: cidrs }, `may only hold up to ${rangesMax} values`)
   else {
     validator.each('cidrs', cidrs, (_validator, range) => checkStrictCidr(validator, '', range))
     const families = cidrs.map(familyOf)
     if (cidrs.length === rangesMax && families[0] !== undefined && families[0] === families[1]) {
-      validator.invalid('cidrs', cidrs, 'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64')
+      validator.invalid(
+        'cidrs',
+        cidrs,
+        'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64'
+      )
     }
   }
   return validator.errors
@@ -71,7 +88,10 @@ function validateRange({ spec }: ServiceCIDR): readonly FieldError[] {
 const familyOf = (range: string): number | undefined => (isCidr(range) ? (range.includes(':') ? 6 : 4) : undefined)
 
 /** The only allowed change is to add a second CIDR, of the other IP family. */
-function validateRangeUpdate({ spec: { cidrs = [] } }: ServiceCIDR, { spec: { cidrs: old = [] } }: ServiceCIDR): readonly FieldError[] {
+function validateRangeUpdate(
+  { spec: { cidrs = [] } }: ServiceCIDR,
+  { spec: { cidrs: old = [] } }: ServiceCIDR
+): readonly FieldError[] {
   const validator = new FieldValidator('spec')
   const addsSecondCidr = old.length === 1 && cidrs.length === rangesMax
   if (cidrs.length !== old.length && !addsSecondCidr) validator.invalid('cidrs', cidrs, immutableMessage)

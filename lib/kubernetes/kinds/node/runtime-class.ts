@@ -1,4 +1,5 @@
-// Defines the RuntimeClass kind, which specifies a container runtime handler, its resource overhead, and the nodes that support it.
+// Defines the RuntimeClass kind, which specifies a container runtime handler, its resource overhead, and the nodes that
+// support it.
 
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
@@ -37,7 +38,10 @@ function validateClass({ handler = '', overhead, scheduling }: RuntimeClass, gat
   return validator.errors
 }
 
-function checkScheduling(validator: FieldValidator, { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>): void {
+function checkScheduling(
+  validator: FieldValidator,
+  { nodeSelector, tolerations = [] }: NonNullable<RuntimeClass['scheduling']>
+): void {
   validator.labels('nodeSelector', nodeSelector)
   // Before 1.35, upstream repeats `tolerations` in the error path, except in errors about duplicates.
   validator.each(

@@ -1,4 +1,5 @@
-// Defines the PodDisruptionBudget kind, which limits how many of the selected pods may be down because of voluntary disruptions.
+// Defines the PodDisruptionBudget kind, which limits how many of the selected pods may be down because of voluntary
+// disruptions.
 
 import { names } from '../../names/index.js'
 import {

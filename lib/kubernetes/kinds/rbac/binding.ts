@@ -35,7 +35,8 @@ export function defaultBinding(binding: Partial<Binding>): void {
   const { subjects = [] } = binding
   binding.roleRef ??= { apiGroup: '', kind: '', name: '' }
   binding.roleRef.apiGroup ||= rbacGroup
-  for (const subject of subjects) if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= rbacGroup
+  for (const subject of subjects)
+    if (subject.kind === 'User' || subject.kind === 'Group') subject.apiGroup ||= rbacGroup
 }
 
 /** `roleKinds` lists the kinds of roles that the binding may refer to. */
@@ -46,12 +47,20 @@ export function validateRoleBinding({ roleRef, subjects }: Binding, roleKinds: r
   return validator
 }
 
-export function validateRoleBindingUpdate({ roleRef }: Binding, { roleRef: old }: Partial<Binding>, gates?: Gates): FieldValidator {
+export function validateRoleBindingUpdate(
+  { roleRef }: Binding,
+  { roleRef: old }: Partial<Binding>,
+  gates?: Gates
+): FieldValidator {
   const validator = new FieldValidator()
   const { apiGroup: APIGroup = '', kind: Kind = '', name: Name = '' }: Partial<RoleRef> = roleRef ?? {}
   // Upstream's error message prints its internal type, with Go field names.
   if (APIGroup !== old?.apiGroup || Kind !== old.kind || Name !== old.name)
-    validator.invalid('roleRef', { APIGroup, Kind, Name }, gates?.has('ImmutableRoleRef') ? immutableMessage : 'cannot change roleRef')
+    validator.invalid(
+      'roleRef',
+      { APIGroup, Kind, Name },
+      gates?.has('ImmutableRoleRef') ? immutableMessage : 'cannot change roleRef'
+    )
   return validator
 }
 
@@ -65,7 +74,11 @@ function checkRoleRef(
   validator.matchRequired('name', name, text => pathSegmentErrors(text, false))
 }
 
-function checkSubject(validator: FieldValidator, { apiGroup = '', kind, name = '', namespace = '' }: Subject, isNamespaced: boolean): void {
+function checkSubject(
+  validator: FieldValidator,
+  { apiGroup = '', kind, name = '', namespace = '' }: Subject,
+  isNamespaced: boolean
+): void {
   if (name === '') validator.required('name')
   switch (kind) {
     case 'ServiceAccount':

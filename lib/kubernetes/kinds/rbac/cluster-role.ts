@@ -34,11 +34,15 @@ function checkAggregation(
   { clusterRoleSelectors: selectors = [] }: NonNullable<ClusterRole['aggregationRule']>
 ): void {
   if (selectors.length === 0) {
-    validator.required('clusterRoleSelectors', 'at least one clusterRoleSelector required if aggregationRule is non-nil')
+    validator.required(
+      'clusterRoleSelectors',
+      'at least one clusterRoleSelector required if aggregationRule is non-nil'
+    )
   }
   selectors.forEach((selector, index) => {
     const errorCount = validator.errors.length
     validator.labelSelector(`clusterRoleSelectors[${index}]`, selector)
-    if (validator.errors.length > errorCount) validator.invalid(`clusterRoleSelectors[${index}]`, null, 'invalid label selector.')
+    if (validator.errors.length > errorCount)
+      validator.invalid(`clusterRoleSelectors[${index}]`, null, 'invalid label selector.')
   })
 }

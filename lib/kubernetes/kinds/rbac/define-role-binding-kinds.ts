@@ -1,4 +1,5 @@
-// Builds the RoleBinding and ClusterRoleBinding kinds, which differ only in their names and in the kinds of roles that they may grant.
+// Builds the RoleBinding and ClusterRoleBinding kinds, which differ only in their names and in the kinds of roles that
+// they may grant.
 
 import type { KindNames } from '../../names/index.js'
 import { age, ageColumn, column, nameColumn, pathSegmentErrors } from '../../object/index.js'

@@ -80,7 +80,11 @@ export function defaultDeviceClaim({ requests = [] }: DeviceClaim): void {
  * Kubernetes 1.34 keeps tolerations even though their gate is disabled, so they are dropped here and not through the
  * table of gated fields.
  */
-export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim | undefined, gates = defaultGates): void {
+export function dropTolerations(
+  claim: DeviceClaim | undefined,
+  old: DeviceClaim | undefined,
+  gates = defaultGates
+): void {
   if (gates.has('DRADeviceTaints') || !gates.has('DRARevisedStrategies')) return
   const exactRequestsOf = (deviceClaim: DeviceClaim = {}): ExactRequest[] =>
     (deviceClaim.requests ?? []).flatMap(({ exactly = {}, firstAvailable = [] }) => [exactly, ...firstAvailable])
@@ -88,10 +92,15 @@ export function dropTolerations(claim: DeviceClaim | undefined, old: DeviceClaim
     for (const request of exactRequestsOf(claim)) delete request.tolerations
 }
 
-/** Returns the names by which the claim's requests can be referenced, in the forms `request` and `request/alternative`. */
+/**
+ * Returns the names by which the claim's requests can be referenced, in the forms `request` and `request/alternative`.
+ */
 export function requestNames({ requests = [] }: DeviceClaim): ReadonlySet<string> {
   return new Set(
-    requests.flatMap(({ name = '', firstAvailable = [] }) => [name, ...firstAvailable.map(alternative => `${name}/${alternative.name}`)])
+    requests.flatMap(({ name = '', firstAvailable = [] }) => [
+      name,
+      ...firstAvailable.map(alternative => `${name}/${alternative.name}`)
+    ])
   )
 }
 
@@ -110,7 +119,11 @@ export function checkDeviceClaim(validator: FieldValidator, claim: DeviceClaim):
         checkFullyQualifiedName(validator, 'distinctAttribute', distinctAttribute)
       if ((matchAttribute ?? distinctAttribute) !== undefined) return
       if (!validator.gates.has('DRAConsumableCapacity')) validator.required('matchAttribute')
-      else validator.required('', 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')
+      else
+        validator.required(
+          '',
+          'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set'
+        )
     }
   )
   checkList(validator, 'config', claim.config, deviceListItemsMax, (_validator, config) => {
@@ -121,7 +134,13 @@ export function checkDeviceClaim(validator: FieldValidator, claim: DeviceClaim):
 
 type Check<T> = (validator: FieldValidator, item: T) => void
 
-export function checkList<T>(validator: FieldValidator, name: string, items: readonly T[] | undefined, max: number, check: Check<T>): void {
+export function checkList<T>(
+  validator: FieldValidator,
+  name: string,
+  items: readonly T[] | undefined,
+  max: number,
+  check: Check<T>
+): void {
   if (items !== undefined && items.length > max) return validator.tooMany(name, items.length, max)
   validator.each(name, items, check)
 }
@@ -157,7 +176,15 @@ function checkRequest(validator: FieldValidator, { name = '', exactly, firstAvai
   }
   const hasBoth = exactly !== undefined && firstAvailable.length > 0
   if (!hasBoth || !usesRevisedStrategies(validator)) {
-    checkSet(validator, 'firstAvailable', firstAvailable, alternativesMax, checkAlternative, subRequest => subRequest.name ?? '', 'name')
+    checkSet(
+      validator,
+      'firstAvailable',
+      firstAvailable,
+      alternativesMax,
+      checkAlternative,
+      subRequest => subRequest.name ?? '',
+      'name'
+    )
     validator.within('exactly', exactly, checkExact, dns1123SubdomainErrors)
   }
   const rule = 'exactly one of `exactly` or `firstAvailable` is required'
@@ -176,19 +203,24 @@ function checkExact(
   checkSelectors(validator, selectors)
   if (!modes.includes(allocationMode)) validator.notSupported('allocationMode', allocationMode, modes)
   else if (allocationMode === 'ExactCount' && count <= 0) validator.invalid('count', count, 'must be greater than zero')
-  else if (allocationMode === 'All' && count !== 0) validator.invalid('count', count, "must not be specified when allocationMode is 'All'")
+  else if (allocationMode === 'All' && count !== 0)
+    validator.invalid('count', count, "must not be specified when allocationMode is 'All'")
   validator.each('tolerations', tolerations, checkToleration)
 }
 
 export const taintEffects = ['NoExecute', 'NoSchedule', 'None']
 
-export function checkToleration(validator: FieldValidator, { key, operator = '', value = '', effect }: DeviceToleration): void {
+export function checkToleration(
+  validator: FieldValidator,
+  { key, operator = '', value = '', effect }: DeviceToleration
+): void {
   validator.matchIfSet('key', key, qualifiedNameErrors)
   if (operator === 'Exists') {
     if (value !== '') validator.invalid('value', value, 'must be empty for operator `Exists`')
   } else if (operator === 'Equal') validator.match('value', value, labelValueErrors)
   else validator.notSupported('operator', operator, ['Equal', 'Exists'])
-  if (effect) validator.oneOfIfSet('effect', effect, usesRevisedStrategies(validator) ? taintEffects : taintEffects.slice(0, 2))
+  if (effect)
+    validator.oneOfIfSet('effect', effect, usesRevisedStrategies(validator) ? taintEffects : taintEffects.slice(0, 2))
 }
 
 export function checkSelectors(validator: FieldValidator, selectors: readonly DeviceSelector[] | undefined): void {
@@ -206,14 +238,24 @@ function checkExpression(validator: FieldValidator, expression: string): void {
   else validator.invalid('cel.expression', expression, compiled.error)
 }
 
-const requestReferenceMessage = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'"
+const requestReferenceMessage =
+  "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'"
 
-export function checkReferences(validator: FieldValidator, requests: readonly string[] | undefined, names: ReadonlySet<string>): void {
+export function checkReferences(
+  validator: FieldValidator,
+  requests: readonly string[] | undefined,
+  names: ReadonlySet<string>
+): void {
   const check: Check<string> = (_validator, name) => checkReference(validator, '', name, names)
   checkSet(validator, 'requests', requests, deviceListItemsMax, check, name => name)
 }
 
-export function checkReference(validator: FieldValidator, path: string, name: string, names: ReadonlySet<string>): void {
+export function checkReference(
+  validator: FieldValidator,
+  path: string,
+  name: string,
+  names: ReadonlySet<string>
+): void {
   const segments = name.split('/')
   if (segments.length <= 2) for (const segment of segments) validator.match(path, segment, dns1123LabelErrors)
   if (!names.has(name)) validator.invalid(path, name, requestReferenceMessage)
@@ -228,6 +270,7 @@ export function checkConfiguration(validator: FieldValidator, { opaque }: Device
 /** Validates an opaque JSON object that only the driver interprets. */
 export function checkRawObject(validator: FieldValidator, name: string, value: Json | undefined): void {
   if (value === undefined || value === null) return validator.required(name)
-  if (typeof value !== 'object' || Array.isArray(value)) validator.invalid(name, '<value omitted>', 'must be a valid JSON object')
+  if (typeof value !== 'object' || Array.isArray(value))
+    validator.invalid(name, '<value omitted>', 'must be a valid JSON object')
   else if (byteLength(JSON.stringify(value)) > parametersBytesMax) validator.tooLong(name, parametersBytesMax)
 }

@@ -1,4 +1,5 @@
-// Defines the DeviceClass kind, which selects a category of devices that claims can request, and holds their configuration.
+// Defines the DeviceClass kind, which selects a category of devices that claims can request, and holds their
+// configuration.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, age, ageColumn, nameColumn, qualifiedNameErrors, subdomainName } from '../../object/index.js'

@@ -1,6 +1,13 @@
 // Validates the taints, counters, binding conditions and request policies of a device.
 
-import { addQuantities, dns1123LabelErrors, formatQuantity, labelValueErrors, qualifiedNameErrors, quantity } from '../../object/index.js'
+import {
+  addQuantities,
+  dns1123LabelErrors,
+  formatQuantity,
+  labelValueErrors,
+  qualifiedNameErrors,
+  quantity
+} from '../../object/index.js'
 import { type FieldValidator, nonNegativeMessage } from '../field-validator.js'
 import { checkList, checkSet, taintEffects } from './device-claim.js'
 import { isDeclarative, validateShortName } from './format-validation.js'
@@ -60,12 +67,15 @@ export function checkBindingConditions(validator: FieldValidator, conditions: Bi
   const [ready, failed] = lists
   const readyTypes = new Set(conditions[ready])
   for (const list of lists)
-    checkList(validator, list, conditions[list], bindingConditionsMax, (_validator, type) => validator.match('', type, qualifiedNameErrors))
+    checkList(validator, list, conditions[list], bindingConditionsMax, (_validator, type) =>
+      validator.match('', type, qualifiedNameErrors)
+    )
   for (const list of lists) {
     const types = conditions[list] ?? []
     validator.each(list, types, (_validator, type, _context, index) => {
       if (validator.isRepeated(types, index)) validator.duplicate('', type)
-      if (list === failed && readyTypes.has(type)) validator.invalid('', type, `${failed} must not overlap with ${ready}`)
+      if (list === failed && readyTypes.has(type))
+        validator.invalid('', type, `${failed} must not overlap with ${ready}`)
     })
   }
   for (const [list, other] of [lists, [failed, ready] as const])
@@ -75,7 +85,8 @@ export function checkBindingConditions(validator: FieldValidator, conditions: Bi
 
 const nanoOf = (amount: string): bigint => quantity(amount).nano
 /** Returns the quantity in whole units, rounded away from zero. */
-const unitsOf = (amount: string): bigint => (nanoOf(amount) + (nanoOf(amount) < 0n ? -1n : 1n) * 999_999_999n) / 1_000_000_000n
+const unitsOf = (amount: string): bigint =>
+  (nanoOf(amount) + (nanoOf(amount) < 0n ? -1n : 1n) * 999_999_999n) / 1_000_000_000n
 const int64Max = 2n ** 63n - 1n
 
 export function checkRequestPolicy(
@@ -85,15 +96,21 @@ export function checkRequestPolicy(
 ): void {
   if (validValues.length === 0 && validRange === undefined) return
   if (validValues.length > 0 && validRange !== undefined)
-    return validator.forbidden('', 'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time')
+    return validator.forbidden(
+      '',
+      'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time'
+    )
   if (defaultValue === undefined)
     return validator.required('default', `required when ${validRange ? 'validRange' : 'validValues'} is defined`)
-  if (validRange !== undefined) return validator.within('validRange', { default: defaultValue, ...validRange }, checkRange, capacity)
+  if (validRange !== undefined)
+    return validator.within('validRange', { default: defaultValue, ...validRange }, checkRange, capacity)
   validator.each('validValues', validValues, (_validator, value, _context, index) => {
-    if (nanoOf(validValues[index - 1] ?? value) > nanoOf(value)) validator.invalid('', value, 'values must be sorted in ascending order')
+    if (nanoOf(validValues[index - 1] ?? value) > nanoOf(value))
+      validator.invalid('', value, 'values must be sorted in ascending order')
   })
   const check = (_validator: FieldValidator, value: string): void => {
-    if (nanoOf(value) > nanoOf(capacity)) validator.invalid('', value, `option is larger than capacity value: ${capacity}`)
+    if (nanoOf(value) > nanoOf(capacity))
+      validator.invalid('', value, `option is larger than capacity value: ${capacity}`)
   }
   const keyOf = (value: string): string => String(unitsOf(value))
   checkSet(validator, 'validValues', validValues, validValuesMax, check, keyOf, '', keyOf)
@@ -103,14 +120,19 @@ export function checkRequestPolicy(
 
 type Range = NonNullable<RequestPolicy['validRange']> & { default: string }
 
-function checkRange(validator: FieldValidator, { default: defaultValue, min, max, step }: Range, capacity: string): void {
+function checkRange(
+  validator: FieldValidator,
+  { default: defaultValue, min, max, step }: Range,
+  capacity: string
+): void {
   if (min === undefined) return validator.required('min', 'required when validRange is defined')
   const isStrict = validator.gates.has('DRADeclarativeValidation')
   const atMost = (path: string, value: string, limit: string, message: string, displayed = value): void => {
     if (nanoOf(value) > nanoOf(limit)) validator.invalid(path, displayed, `${message}: ${limit}`)
   }
   atMost('min', min, capacity, 'min is larger than capacity value')
-  if (nanoOf(defaultValue) < nanoOf(min)) validator.invalid(isStrict ? 'default' : 'min', defaultValue, `default is less than min: ${min}`)
+  if (nanoOf(defaultValue) < nanoOf(min))
+    validator.invalid(isStrict ? 'default' : 'min', defaultValue, `default is less than min: ${min}`)
   if (max !== undefined) {
     atMost('max', min, max, 'min is larger than max')
     atMost('max', max, capacity, 'max is larger than capacity value')

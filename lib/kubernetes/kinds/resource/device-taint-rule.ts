@@ -1,9 +1,24 @@
 // Defines the DeviceTaintRule kind, which taints the selected devices as if their driver had published the taint.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, type Condition, column, dns1123LabelErrors, formatTime, nameColumn } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  type Condition,
+  column,
+  dns1123LabelErrors,
+  formatTime,
+  nameColumn
+} from '../../object/index.js'
 import { checkConditions } from '../condition-validation.js'
-import { defineKind, keepSpecAndMetadata, specAndMetadataFields, specChanged, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepSpecAndMetadata,
+  specAndMetadataFields,
+  specChanged,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkTaint, type DeviceTaint } from './device-feature-validation.js'
@@ -29,7 +44,8 @@ export const deviceTaintRuleKind: Kind<DeviceTaintRule> = defineKind<DeviceTaint
   },
   // `timeAdded` is reset when the effect changes, because toleration periods count from that moment.
   defaultTimestamps: ({ spec: { taint } }, nowMs, old) => {
-    const hasNewEffect = old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
+    const hasNewEffect =
+      old !== undefined && old.spec.taint.effect !== taint.effect && old.spec.taint.timeAdded === taint.timeAdded
     if (hasNewEffect || taint.timeAdded === undefined) taint.timeAdded = formatTime(nowMs)
   },
   generationChanged: specChanged,
@@ -61,6 +77,13 @@ export const deviceTaintRuleKind: Kind<DeviceTaintRule> = defineKind<DeviceTaint
   ],
   cells: ({ metadata, spec }, nowMs) => {
     const { key = '', value = '', effect = '', timeAdded = '' } = spec.taint
-    return [metadata.name ?? '', key, value, effect, timeAdded && age(timeAdded, nowMs), age(metadata.creationTimestamp, nowMs)]
+    return [
+      metadata.name ?? '',
+      key,
+      value,
+      effect,
+      timeAdded && age(timeAdded, nowMs),
+      age(metadata.creationTimestamp, nowMs)
+    ]
   }
 })

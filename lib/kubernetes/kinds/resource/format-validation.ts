@@ -15,13 +15,23 @@ export const validateShortName: NameCheck = name => dns1123LabelErrors(name).map
 
 export const driverCharactersMax = 63
 
-export function checkDriver(validator: FieldValidator, path: string, driver = '', usesDeclarativeMessages = false): void {
+export function checkDriver(
+  validator: FieldValidator,
+  path: string,
+  driver = '',
+  usesDeclarativeMessages = false
+): void {
   if (driver === '' && usesRevisedStrategies(validator)) return validator.required(path)
   if (!usesDeclarativeMessages) return checkDriverName(validator, path, driver)
   for (const error of validateLongName(driver.toLowerCase()))
-    validator.invalid(path, driver, error.replace('a lowercase', 'an').replace('lower case ', '').replace("'example", "'Example"))
+    validator.invalid(
+      path,
+      driver,
+      error.replace('a lowercase', 'an').replace('lower case ', '').replace("'example", "'Example")
+    )
   const message = `Too long: may not be more than ${driverCharactersMax} characters`
-  if (driver.length > driverCharactersMax) validator.errors.push({ reason: 'FieldValueTooLong', field: validator.path(path), message })
+  if (driver.length > driverCharactersMax)
+    validator.errors.push({ reason: 'FieldValueTooLong', field: validator.path(path), message })
 }
 
 const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
@@ -39,7 +49,9 @@ export function checkShareId(validator: FieldValidator, id: string | undefined):
 // The field order of upstream's Go structs. This single order works for all structs that appear in error messages.
 const fieldOrder =
   `apiGroup resource name uid counterSet counters exactly firstAvailable deviceClassName selectors allocationMode count adminAccess
-  tolerations capacity key operator value effect tolerationSeconds driver pool device shareID conditions data networkData`.split(/\s+/)
+  tolerations capacity key operator value effect tolerationSeconds driver pool device shareID conditions data networkData`.split(
+    /\s+/
+  )
 
 export function inGoOrder(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(inGoOrder)

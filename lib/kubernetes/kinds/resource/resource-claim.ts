@@ -18,7 +18,14 @@ import {
 } from '../../object/index.js'
 import { checkConditions } from '../condition-validation.js'
 import { checkNodeSelector } from '../core/pod-spec-validation/scheduling.js'
-import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepSpecAndMetadata,
+  keepStatus,
+  resetStatus,
+  specAndMetadataFields,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable, checkInterfaceAddress, validateImmutable } from '../validation.js'
@@ -115,10 +122,14 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
   },
   validate: validateSpec,
   overridesForGates: gates =>
-    gates.has('DRARevisedStrategies') ? { validate: () => [], validateNew: validateSpec, statusResetFields: specAndMetadataFields } : {},
+    gates.has('DRARevisedStrategies')
+      ? { validate: () => [], validateNew: validateSpec, statusResetFields: specAndMetadataFields }
+      : {},
   validateUpdate: ({ spec }, { spec: old }, gates) => {
     const errors = validateImmutable('spec', spec, old)
-    return errors.length > 0 && isDeclarative(new FieldValidator('', gates)) ? [field.invalid('spec', null, 'field is immutable')] : errors
+    return errors.length > 0 && isDeclarative(new FieldValidator('', gates))
+      ? [field.invalid('spec', null, 'field is immutable')]
+      : errors
   },
   // When a device is deallocated, its status entry is removed too.
   prepareForStatusUpdate: (claim, old) => {
@@ -150,14 +161,18 @@ function validateSpec({ spec }: ResourceClaim, gates?: Gates): readonly FieldErr
   return validator.errors
 }
 
-const idOf = ({ driver, pool, device, shareID }: DeviceStatus): string => `${driver}/${pool}/${device}${shareID ? `/${shareID}` : ''}`
+const idOf = ({ driver, pool, device, shareID }: DeviceStatus): string =>
+  `${driver}/${pool}/${device}${shareID ? `/${shareID}` : ''}`
 
 function displayedDeviceId(validator: FieldValidator, status: DeviceStatus): unknown {
   const { driver = '', pool = '', device = '', shareID = '' } = status
-  return usesRevisedStrategies(validator) ? { Driver: driver, Pool: pool, Device: device, ShareID: shareID } : idOf(status)
+  return usesRevisedStrategies(validator)
+    ? { Driver: driver, Pool: pool, Device: device, ShareID: shareID }
+    : idOf(status)
 }
 
-const devicesOf = (status: ResourceClaimStatus = {}): ReadonlySet<string> => new Set(status.allocation?.devices?.results?.map(idOf))
+const devicesOf = (status: ResourceClaimStatus = {}): ReadonlySet<string> =>
+  new Set(status.allocation?.devices?.results?.map(idOf))
 
 const consumersMax = 256
 const deviceConditionsMax = 8
@@ -171,23 +186,31 @@ function checkDeviceStatus(validator: FieldValidator, device: DeviceStatus, allo
   checkPoolName(validator, 'pool', pool)
   validator.match('device', name, dns1123LabelErrors)
   checkShareId(validator, device.shareID)
-  if (!allocated.has(idOf(device))) validator.invalid('', displayedDeviceId(validator, device), 'must be an allocated device in the claim')
+  if (!allocated.has(idOf(device)))
+    validator.invalid('', displayedDeviceId(validator, device), 'must be an allocated device in the claim')
   if (conditions.length > deviceConditionsMax) validator.tooMany('conditions', conditions.length, deviceConditionsMax)
   checkConditions(validator, conditions)
   if (data !== undefined && data !== null) checkRawObject(validator, 'data', data)
   const { interfaceName = '', hardwareAddress = '', ips } = networkData ?? {}
-  if (byteLength(interfaceName) > interfaceNameBytesMax) validator.tooLong('networkData.interfaceName', interfaceNameBytesMax)
-  if (byteLength(hardwareAddress) > hardwareAddressBytesMax) validator.tooLong('networkData.hardwareAddress', hardwareAddressBytesMax)
+  if (byteLength(interfaceName) > interfaceNameBytesMax)
+    validator.tooLong('networkData.interfaceName', interfaceNameBytesMax)
+  if (byteLength(hardwareAddress) > hardwareAddressBytesMax)
+    validator.tooLong('networkData.hardwareAddress', hardwareAddressBytesMax)
   checkSet(validator, 'networkData.ips', ips, deviceAddressesMax, checkInterfaceAddress, address => address)
 }
 
-function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: ResourceClaim, gates?: Gates): readonly FieldError[] {
+function validateStatus(
+  { metadata, spec, status = {} }: ResourceClaim,
+  old: ResourceClaim,
+  gates?: Gates
+): readonly FieldError[] {
   const validator = new FieldValidator('status', gates)
   const { reservedFor = [], allocation, devices } = status
   const validRequestNames = requestNames(spec.devices ?? {})
   checkSet(validator, 'reservedFor', reservedFor, consumersMax, checkConsumer, ({ uid = '' }) => uid, 'uid')
   const allocated = devicesOf(status)
-  const checkStatus = (_validator: FieldValidator, device: DeviceStatus): void => checkDeviceStatus(validator, device, allocated)
+  const checkStatus = (_validator: FieldValidator, device: DeviceStatus): void =>
+    checkDeviceStatus(validator, device, allocated)
   checkSet(validator, 'devices', devices, Number.POSITIVE_INFINITY, checkStatus, idOf, 'deviceID', entry =>
     isDeclarative(validator) ? inGoOrder(entry) : displayedDeviceId(validator, entry)
   )
@@ -196,7 +219,10 @@ function validateStatus({ metadata, spec, status = {} }: ResourceClaim, old: Res
   } else if (metadata.deletionTimestamp !== undefined) {
     const before = old.status?.reservedFor ?? []
     if (reservedFor.some(entry => !before.some(other => semanticEqual(entry, other)))) {
-      validator.forbidden('reservedFor', 'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set')
+      validator.forbidden(
+        'reservedFor',
+        'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set'
+      )
     }
   }
   const oldAllocation = old.status?.allocation
@@ -225,13 +251,17 @@ function checkAllocation(
     checkPoolName(validator, 'pool', result.pool, isDeclarative(validator))
     validator.match('device', result.device ?? '', dns1123LabelErrors)
     checkBindingConditions(validator, result)
-    if (validator.gates.has('DRADeclarativeValidation')) validator.each('tolerations', result.tolerations, checkToleration)
+    if (validator.gates.has('DRADeclarativeValidation'))
+      validator.each('tolerations', result.tolerations, checkToleration)
     checkShareId(validator, result.shareID)
   })
   checkList(validator, 'devices.config', devices.config, 2 * deviceListItemsMax, (_validator, config) => {
     validator.oneOf('source', config.source, ['FromClaim', 'FromClass'])
     if (usesRevisedStrategies(validator)) checkReferences(validator, config.requests, validRequestNames)
-    else validator.each('requests', config.requests, (_inner, name) => checkReference(validator, '', name, validRequestNames))
+    else
+      validator.each('requests', config.requests, (_inner, name) =>
+        checkReference(validator, '', name, validRequestNames)
+      )
     checkConfiguration(validator, config)
   })
   validator.within('nodeSelector', nodeSelector, checkNodeSelector)

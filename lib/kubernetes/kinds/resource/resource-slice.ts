@@ -149,7 +149,11 @@ function checkNodeSelection(validator: FieldValidator, spec: ResourceSliceSpec, 
   const { nodeName, nodeSelector } = spec
   const setFields: string[] = []
   if (nodeName === '')
-    validator.invalid('nodeName', nodeName, isPerDevice ? 'must not be empty' : 'must be either unset or set to a non-empty string')
+    validator.invalid(
+      'nodeName',
+      nodeName,
+      isPerDevice ? 'must not be empty' : 'must be either unset or set to a non-empty string'
+    )
   else if (nodeName !== undefined) {
     setFields.push('`nodeName`')
     validator.match('nodeName', nodeName, dns1123SubdomainErrors)
@@ -165,7 +169,9 @@ function checkNodeSelection(validator: FieldValidator, spec: ResourceSliceSpec, 
     if (spec[flag] === true) setFields.push(`\`${flag}\``)
     else if (spec[flag] === false) validator.invalid(flag, false, 'must be either unset or set to true')
   }
-  const rest = isPerDevice ? `or \`allNodes\` is required when ${perDevice}` : '`allNodes`, `perDeviceNodeSelection` is required'
+  const rest = isPerDevice
+    ? `or \`allNodes\` is required when ${perDevice}`
+    : '`allNodes`, `perDeviceNodeSelection` is required'
   const rule = `exactly one of \`nodeName\`, \`nodeSelector\`, ${rest}`
   if (setFields.length === 0) validator.required('', rule)
   else if (setFields.length > 1)
@@ -174,7 +180,10 @@ function checkNodeSelection(validator: FieldValidator, spec: ResourceSliceSpec, 
 
 const perDevice = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec'
 
-function checkDevices(validator: FieldValidator, { devices, sharedCounters, perDeviceNodeSelection }: ResourceSliceSpec): void {
+function checkDevices(
+  validator: FieldValidator,
+  { devices, sharedCounters, perDeviceNodeSelection }: ResourceSliceSpec
+): void {
   if (devices !== undefined && sharedCounters !== undefined)
     validator.invalid('', '', 'only one of `sharedCounters` or `devices` is allowed')
   const isAdvanced = devices?.some(({ taints, consumesCounters }) => taints?.length || consumesCounters?.length)
@@ -192,7 +201,10 @@ function checkDevices(validator: FieldValidator, { devices, sharedCounters, perD
   checkSet(validator, 'devices', devices, isAdvanced ? advancedDevicesMax : devicesMax, check, nameOf, 'name', nameOf)
 }
 
-function checkProperties(validator: FieldValidator, { attributes = {}, capacity = {}, allowMultipleAllocations }: Device): void {
+function checkProperties(
+  validator: FieldValidator,
+  { attributes = {}, capacity = {}, allowMultipleAllocations }: Device
+): void {
   const reportsOnMap = validator.gates.has('DRARevisedAttributes')
   for (const [key, attribute] of Object.entries(attributes)) {
     checkQualifiedName(validator, reportsOnMap ? 'attributes' : `attributes[${key}]`, key)
@@ -206,7 +218,8 @@ function checkProperties(validator: FieldValidator, { attributes = {}, capacity 
   }
   const values = Object.keys(attributes).length
   const count = values + Object.keys(capacity).length
-  if (count > propertiesMax) validator.invalid('', count, `the total number of attributes and capacities must not exceed ${propertiesMax}`)
+  if (count > propertiesMax)
+    validator.invalid('', count, `the total number of attributes and capacities must not exceed ${propertiesMax}`)
   if (reportsOnMap && values > attributeValuesMax)
     validator.invalid('', values, `the total number of attribute values must not exceed ${attributeValuesMax}`)
 }
@@ -220,7 +233,12 @@ const toInternalAttribute = ({ int, bool, string, version }: DeviceAttribute, { 
   BoolValue: bool ?? null,
   StringValue: string ?? null,
   VersionValue: version ?? null,
-  ...(gates.has('DRARevisedAttributes') && { IntValues: null, BoolValues: null, StringValues: null, VersionValues: null })
+  ...(gates.has('DRARevisedAttributes') && {
+    IntValues: null,
+    BoolValues: null,
+    StringValues: null,
+    VersionValues: null
+  })
 })
 
 function checkAttribute(validator: FieldValidator, attribute: DeviceAttribute): void {
@@ -238,7 +256,11 @@ function checkAttribute(validator: FieldValidator, attribute: DeviceAttribute): 
   const rule = 'exactly one value must be specified'
   if (isDeclarative(validator)) {
     const setFields = count === 0 ? '' : `{${valueFields.filter(name => name in attribute).join(', ')}}`
-    validator.invalid('', setFields, `must specify ${count === 0 ? '' : 'exactly '}one of: \`${valueFields.join('`, `')}\``)
+    validator.invalid(
+      '',
+      setFields,
+      `must specify ${count === 0 ? '' : 'exactly '}one of: \`${valueFields.join('`, `')}\``
+    )
   } else if (count > 1) validator.invalid('', toInternalAttribute(attribute, validator), rule)
   else if (usesRevisedStrategies(validator)) validator.invalid('', '', rule)
   else validator.required('', rule)

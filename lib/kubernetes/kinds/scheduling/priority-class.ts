@@ -61,7 +61,12 @@ const systemPrefix = 'system-'
 const userValueMax = 1_000_000_000
 const policies = [defaultPreemptionPolicy, 'Never']
 
-function validateClass({ metadata: { name = '' }, value, globalDefault = false, preemptionPolicy }: PriorityClass): readonly FieldError[] {
+function validateClass({
+  metadata: { name = '' },
+  value,
+  globalDefault = false,
+  preemptionPolicy
+}: PriorityClass): readonly FieldError[] {
   const validator = new FieldValidator()
   if (name.startsWith(systemPrefix)) {
     const error = validateSystemClass(name, value, globalDefault)
@@ -71,7 +76,8 @@ function validateClass({ metadata: { name = '' }, value, globalDefault = false, 
         `priority class names with '${systemPrefix}' prefix are reserved for system use only. error: ${error}`
       )
     }
-  } else if (value > userValueMax) validator.forbidden('value', `maximum allowed value of a user defined priority is ${userValueMax}`)
+  } else if (value > userValueMax)
+    validator.forbidden('value', `maximum allowed value of a user defined priority is ${userValueMax}`)
   if (preemptionPolicy !== undefined) validator.oneOf('preemptionPolicy', preemptionPolicy, policies)
   return validator.errors
 }

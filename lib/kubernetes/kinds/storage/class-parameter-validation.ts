@@ -1,4 +1,5 @@
-// Validates the driver name and the parameters of a StorageClass or VolumeAttributesClass (pkg/apis/storage/validation).
+// Validates the driver name and the parameters of a StorageClass or VolumeAttributesClass
+// (pkg/apis/storage/validation).
 
 import { byteLength, qualifiedNameErrors } from '../../object/index.js'
 import type { FieldValidator } from '../field-validator.js'
@@ -8,7 +9,11 @@ export type DriverParameters = Readonly<Record<string, string>>
 const countMax = 512
 const bytesMax = 256 * 1024
 
-export function checkParameters(validator: FieldValidator, parameters: DriverParameters = {}, mayBeEmpty: boolean): void {
+export function checkParameters(
+  validator: FieldValidator,
+  parameters: DriverParameters = {},
+  mayBeEmpty: boolean
+): void {
   const pairs = Object.entries(parameters)
   if (pairs.length > countMax) return validator.tooLong('parameters', countMax)
   let bytes = 0
@@ -27,4 +32,5 @@ export function checkProvisioner(validator: FieldValidator, name: string, provis
 
 /** Ignores the order of keys, and treats an absent map as empty. */
 export const sameParameters = (a: DriverParameters = {}, b: DriverParameters = {}): boolean =>
-  Object.keys(a).length === Object.keys(b).length && Object.keys(a).every(key => Object.hasOwn(b, key) && a[key] === b[key])
+  Object.keys(a).length === Object.keys(b).length &&
+  Object.keys(a).every(key => Object.hasOwn(b, key) && a[key] === b[key])

@@ -1,7 +1,16 @@
-// Defines the CSIDriver kind, which declares the capabilities of a CSI driver and the information that it needs from the kubelet.
+// Defines the CSIDriver kind, which declares the capabilities of a CSI driver and the information that it needs from
+// the kubelet.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, semanticEqual } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  column,
+  type FieldError,
+  nameColumn,
+  semanticEqual
+} from '../../object/index.js'
 import { defineKind, specChanged } from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
@@ -56,7 +65,9 @@ export const csiDriverKind: Kind<CSIDriver> = defineKind<CSIDriver>({
   },
   warnings: ({ spec }, old, gates) => {
     const isUnset = gates?.has('CSIServiceAccountTokenSecrets') && spec.serviceAccountTokenInSecrets === undefined
-    return isUnset && spec.tokenRequests?.length && !semanticEqual(spec.tokenRequests, old?.spec.tokenRequests) ? [tokenWarning] : []
+    return isUnset && spec.tokenRequests?.length && !semanticEqual(spec.tokenRequests, old?.spec.tokenRequests)
+      ? [tokenWarning]
+      : []
   },
   columns: [
     nameColumn,
@@ -101,16 +112,27 @@ function validateDriver({ spec }: CSIDriver): readonly FieldError[] {
     if (audiences.has(audience)) return validator.duplicate('audience', audience)
     audiences.add(audience)
     if (seconds === undefined) return
-    if (seconds < tokenSecondsMin) validator.invalid('expirationSeconds', seconds, 'may not specify a duration less than 10 minutes')
-    if (seconds > tokenSecondsMax) validator.invalid('expirationSeconds', seconds, 'may not specify a duration larger than 2^32 seconds')
+    if (seconds < tokenSecondsMin)
+      validator.invalid('expirationSeconds', seconds, 'may not specify a duration less than 10 minutes')
+    if (seconds > tokenSecondsMax)
+      validator.invalid('expirationSeconds', seconds, 'may not specify a duration larger than 2^32 seconds')
   })
   for (const mode of spec.volumeLifecycleModes ?? []) {
     if (!lifecycleModes.includes(mode)) validator.notSupported('volumeLifecycleModes', mode, lifecycleModes)
   }
-  const { nodeAllocatableUpdatePeriodSeconds: period = updateSecondsMin, serviceAccountTokenInSecrets: inSecrets } = spec
+  const { nodeAllocatableUpdatePeriodSeconds: period = updateSecondsMin, serviceAccountTokenInSecrets: inSecrets } =
+    spec
   if (period < updateSecondsMin)
-    validator.invalid('nodeAllocatableUpdatePeriodSeconds', period, `must be greater than or equal to ${updateSecondsMin} seconds`)
+    validator.invalid(
+      'nodeAllocatableUpdatePeriodSeconds',
+      period,
+      `must be greater than or equal to ${updateSecondsMin} seconds`
+    )
   if (inSecrets !== undefined && audiences.size === 0)
-    validator.invalid('serviceAccountTokenInSecrets', inSecrets, 'serviceAccountTokenInSecrets is set but no tokenRequests are specified')
+    validator.invalid(
+      'serviceAccountTokenInSecrets',
+      inSecrets,
+      'serviceAccountTokenInSecrets is set but no tokenRequests are specified'
+    )
   return validator.errors
 }

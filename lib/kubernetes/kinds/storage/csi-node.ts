@@ -1,9 +1,25 @@
 // Defines the CSINode kind, in which a kubelet lists the CSI drivers on its node.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, nameColumn, qualifiedNameErrors } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  byteLength,
+  column,
+  type FieldError,
+  nameColumn,
+  qualifiedNameErrors
+} from '../../object/index.js'
 import { checkDriverName } from '../core/pod-spec-validation/rare-volume-sources.js'
-import { defineKind, keepSpecAndMetadata, keepStatus, resetStatus, specAndMetadataFields, statusSubresource } from '../define-kind.js'
+import {
+  defineKind,
+  keepSpecAndMetadata,
+  keepStatus,
+  resetStatus,
+  specAndMetadataFields,
+  statusSubresource
+} from '../define-kind.js'
 import { FieldValidator } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
@@ -53,20 +69,33 @@ export const csiNodeKind: Kind<CSINode> = defineKind<CSINode>({
       gates?.has('MutableCSINodeAllocatableCount') ? { ...driver, allocatable: null } : driver
     const before = new Map(old.drivers?.map(driver => [driver.name, immutableFieldsOf(driver)]))
     for (const driver of spec.drivers ?? []) {
-      if (before.has(driver.name)) checkImmutable(validator, 'drivers', immutableFieldsOf(driver), before.get(driver.name))
+      if (before.has(driver.name))
+        checkImmutable(validator, 'drivers', immutableFieldsOf(driver), before.get(driver.name))
     }
     return validator.errors
   },
-  columns: [nameColumn, column('Drivers', 'Drivers indicates the number of CSI drivers registered on the node', 'integer'), ageColumn],
-  cells: ({ metadata, spec }, nowMs) => [metadata.name ?? '', spec.drivers?.length ?? 0, age(metadata.creationTimestamp, nowMs)]
+  columns: [
+    nameColumn,
+    column('Drivers', 'Drivers indicates the number of CSI drivers registered on the node', 'integer'),
+    ageColumn
+  ],
+  cells: ({ metadata, spec }, nowMs) => [
+    metadata.name ?? '',
+    spec.drivers?.length ?? 0,
+    age(metadata.creationTimestamp, nowMs)
+  ]
 })
 
 const nodeIdBytesMax = 256
 
-function checkDriver(validator: FieldValidator, { name, nodeID = '', allocatable, topologyKeys = [] }: CSINodeDriver): void {
+function checkDriver(
+  validator: FieldValidator,
+  { name, nodeID = '', allocatable, topologyKeys = [] }: CSINodeDriver
+): void {
   checkDriverName(validator, 'name', name)
   if (nodeID === '') validator.required('nodeID')
-  if (byteLength(nodeID) > nodeIdBytesMax) validator.invalid('nodeID', nodeID, `must be ${nodeIdBytesMax} characters or less`)
+  if (byteLength(nodeID) > nodeIdBytesMax)
+    validator.invalid('nodeID', nodeID, `must be ${nodeIdBytesMax} characters or less`)
   validator.nonNegative('allocatable.count', allocatable?.count)
   // Upstream reports errors in topology keys on the driver entry, not on the key.
   for (const [index, key] of topologyKeys.entries()) {

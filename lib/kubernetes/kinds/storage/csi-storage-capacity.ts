@@ -1,4 +1,5 @@
-// Defines the CSIStorageCapacity kind, in which a driver reports how much storage of a class is available to a set of nodes.
+// Defines the CSIStorageCapacity kind, in which a driver reports how much storage of a class is available to a set of
+// nodes.
 
 import { names } from '../../names/index.js'
 import {
@@ -54,7 +55,8 @@ export const csiStorageCapacityKind: Kind<CSIStorageCapacity> = defineKind<CSISt
       const deprecation = deprecatedLabels.get(key)
       if (deprecation !== undefined) warnings.warn(name, deprecation)
     }
-    for (const [index, { key }] of (nodeTopology?.matchExpressions ?? []).entries()) warnIfDeprecated(`matchExpressions[${index}].key`, key)
+    for (const [index, { key }] of (nodeTopology?.matchExpressions ?? []).entries())
+      warnIfDeprecated(`matchExpressions[${index}].key`, key)
     for (const key in nodeTopology?.matchLabels) warnIfDeprecated(`matchLabels.${key}`, key)
     return warnings.messages
   },

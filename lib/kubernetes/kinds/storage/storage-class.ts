@@ -45,10 +45,20 @@ export const standardStorageClass: Omit<StorageClass, 'apiVersion' | 'kind'> = {
   volumeBindingMode: 'WaitForFirstConsumer'
 }
 
-/** The class of volumes that lose unsynced data, fill up and take disk faults. It exists in clusters with real containers. */
-export const faultyStorageClass = { ...standardStorageClass, metadata: { name: 'faulty' }, provisioner: faultyProvisioner }
+/**
+ * The class of volumes that lose unsynced data, fill up and take disk faults. It exists in clusters with real
+ * containers.
+ */
+export const faultyStorageClass = {
+  ...standardStorageClass,
+  metadata: { name: 'faulty' },
+  provisioner: faultyProvisioner
+}
 
-const defaultAnnotations = ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class']
+const defaultAnnotations = [
+  'storageclass.kubernetes.io/is-default-class',
+  'storageclass.beta.kubernetes.io/is-default-class'
+]
 
 export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
   ...names.storageClasses,
@@ -79,10 +89,13 @@ export const storageClassKind: Kind<StorageClass> = defineKind<StorageClass>({
   ],
   cells: (storage, nowMs) => cellsOf(storage, nowMs, isDefault(storage)),
   overridesForGates: gates =>
-    gates.has('EffectiveStorageClassMarked') ? { cells: (storage, nowMs) => cellsOf(storage, nowMs, false), cellsForList } : {}
+    gates.has('EffectiveStorageClassMarked')
+      ? { cells: (storage, nowMs) => cellsOf(storage, nowMs, false), cellsForList }
+      : {}
 })
 
-const isDefault = ({ metadata }: StorageClass): boolean => defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true')
+const isDefault = ({ metadata }: StorageClass): boolean =>
+  defaultAnnotations.some(name => getOwn(metadata.annotations, name) === 'true')
 
 const cellsOf = ({ metadata, ...storage }: StorageClass, nowMs: number, isMarked: boolean): TableCell[] => [
   (metadata.name ?? '') + (isMarked ? ' (default)' : ''),
@@ -93,7 +106,10 @@ const cellsOf = ({ metadata, ...storage }: StorageClass, nowMs: number, isMarked
   age(metadata.creationTimestamp, nowMs)
 ]
 
-/** Marks only the effective default class, which is the newest one. A tie goes to the first in the list, which is sorted by name. */
+/**
+ * Marks only the effective default class, which is the newest one. A tie goes to the first in the list, which is sorted
+ * by name.
+ */
 function cellsForList(classes: readonly StorageClass[]): (storage: ApiObject, nowMs: number) => TableCell[] {
   const createdMs = ({ metadata }: StorageClass): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
   const [newest] = classes.filter(isDefault).sort((a, b) => createdMs(b) - createdMs(a))
@@ -125,7 +141,8 @@ function checkTopology(validator: FieldValidator, { matchLabelExpressions: expre
   const keys = new Set<string>()
   validator.each('matchLabelExpressions', expressions, (_validator, { key = '', values = [] }) => {
     if (values.length === 0) validator.required('values')
-    for (const [index, value] of values.entries()) if (validator.isRepeated(values, index)) validator.duplicate(`values[${index}]`, value)
+    for (const [index, value] of values.entries())
+      if (validator.isRepeated(values, index)) validator.duplicate(`values[${index}]`, value)
     validator.match('key', key, qualifiedNameErrors)
     if (keys.has(key)) validator.duplicate('key', key)
     keys.add(key)
@@ -142,7 +159,8 @@ function validateClassUpdate(storage: StorageClass, old: StorageClass, gates?: G
     validator.gates.has('ImmutableStorageClassFields')
       ? validator.invalid(name, value, immutableMessage)
       : validator.forbidden(name, `updates to ${name} are forbidden.`)
-  if (!sameParameters(storage.parameters, old.parameters)) reject('parameters', storage.parameters && sortedByKey(storage.parameters))
+  if (!sameParameters(storage.parameters, old.parameters))
+    reject('parameters', storage.parameters && sortedByKey(storage.parameters))
   for (const name of ['provisioner', 'reclaimPolicy'] as const) {
     if (storage[name] !== old[name]) reject(name, storage[name] ?? '')
   }

@@ -104,14 +104,18 @@ function validateAttachment({ spec, status }: VolumeAttachment, gates?: Gates): 
   validator.leave()
   validator.enter('status')
   let bytes = 0
-  for (const [key, value] of Object.entries(status?.attachmentMetadata ?? {})) bytes += byteLength(key) + byteLength(value)
+  for (const [key, value] of Object.entries(status?.attachmentMetadata ?? {}))
+    bytes += byteLength(key) + byteLength(value)
   if (bytes > metadataBytesMax) validator.tooLong('attachmentMetadata', metadataBytesMax)
   validator.within('attachError', status?.attachError, checkError)
   validator.within('detachError', status?.detachError, checkError)
   return validator.errors
 }
 
-function checkVolumeName(validator: FieldValidator, { source: { persistentVolumeName: name } = {} }: VolumeAttachmentSpec): void {
+function checkVolumeName(
+  validator: FieldValidator,
+  { source: { persistentVolumeName: name } = {} }: VolumeAttachmentSpec
+): void {
   if (name !== undefined) validator.match('source.persistentVolumeName', name, dns1123SubdomainErrors)
 }
 

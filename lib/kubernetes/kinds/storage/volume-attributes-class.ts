@@ -27,7 +27,8 @@ export const volumeAttributesClassKind: Kind<VolumeAttributesClass> = defineKind
   validateUpdate: (object, old) => {
     const validator = new FieldValidator()
     if (object.driverName !== old.driverName) validator.forbidden('driverName', 'updates to driverName are forbidden.')
-    if (!sameParameters(object.parameters, old.parameters)) validator.forbidden('parameters', 'updates to parameters are forbidden.')
+    if (!sameParameters(object.parameters, old.parameters))
+      validator.forbidden('parameters', 'updates to parameters are forbidden.')
     return validator.errors
   },
   columns: [nameColumn, column('DriverName', 'The CSI driver that changes the volumes.'), ageColumn],

@@ -38,22 +38,33 @@ export const storageVersionMigrationKind: Kind<StorageVersionMigration> = define
   prepareForStatusUpdate: keepSpecAndMetadata,
   validate,
   // Upstream's error message prints its internal type, with Go field names.
-  validateUpdate: (migration, old) => validateImmutable('spec', { Resource: resourceOf(migration) }, { Resource: resourceOf(old) }),
+  validateUpdate: (migration, old) =>
+    validateImmutable('spec', { Resource: resourceOf(migration) }, { Resource: resourceOf(old) }),
   validateStatusUpdate,
-  columns: [column('Name', nameColumn.description), column('Resource', 'What is stored anew.'), column('Status', 'How far it is.')],
+  columns: [
+    column('Name', nameColumn.description),
+    column('Resource', 'What is stored anew.'),
+    column('Status', 'How far it is.')
+  ],
   cells: migration => [
     migration.metadata.name ?? '',
     errors.resourceText(resourceOf(migration)),
-    migration.status?.conditions?.findLast(({ type, status }) => status === 'True' && states.includes(type))?.type ?? 'Unknown'
+    migration.status?.conditions?.findLast(({ type, status }) => status === 'True' && states.includes(type))?.type ??
+      'Unknown'
   ]
 })
 
-const resourceOf = ({ spec }: StorageVersionMigration): GroupResource => ({ group: '', resource: '', ...spec?.resource })
+const resourceOf = ({ spec }: StorageVersionMigration): GroupResource => ({
+  group: '',
+  resource: '',
+  ...spec?.resource
+})
 
 function validate(migration: StorageVersionMigration): readonly FieldError[] {
   const validator = new FieldValidator('spec.resource')
   const { group, resource } = resourceOf(migration)
-  const joinMessages = (messages: readonly string[]): readonly string[] => (messages.length === 0 ? messages : [messages.join()])
+  const joinMessages = (messages: readonly string[]): readonly string[] =>
+    messages.length === 0 ? messages : [messages.join()]
   if (resource === '') validator.required('resource', 'resource is required to be set')
   validator.matchIfSet('resource', resource, text => joinMessages(dns1035LabelErrors(text)))
   validator.matchIfSet('group', group, text => joinMessages(dns1123SubdomainErrors(text)))
@@ -67,19 +78,29 @@ function validateStatusUpdate(
 ): readonly FieldError[] {
   const validator = new FieldValidator('status', gates)
   const { conditions, resourceVersion: version = '' } = status ?? {}
-  if (!/^([1-9]\d*)?$/.test(version)) validator.invalid('resourceVersion', version, `resource version is not well formed: ${version}`)
+  if (!/^([1-9]\d*)?$/.test(version))
+    validator.invalid('resourceVersion', version, `resource version is not well formed: ${version}`)
   checkConditions(validator, conditions)
-  if (old?.resourceVersion && old.resourceVersion !== version) validator.invalid('resourceVersion', version, immutableMessage)
+  if (old?.resourceVersion && old.resourceVersion !== version)
+    validator.invalid('resourceVersion', version, immutableMessage)
   const reject = (message: string): void => validator.invalid('conditions', conditions?.map(inGoOrder), message)
   const is = (type: string): boolean => isConditionTrue(conditions, type)
   if (is('Succeeded') && is('Failed')) reject('Both success and failed conditions cannot be true at the same time')
   for (const [type, label] of Object.entries({ Succeeded: 'Success', Failed: 'Failed' })) {
-    if (isConditionTrue(old?.conditions, type) && !is(type)) reject(`${label} condition cannot be set to false once it is true`)
+    if (isConditionTrue(old?.conditions, type) && !is(type))
+      reject(`${label} condition cannot be set to false once it is true`)
   }
   return validator.errors
 }
 
-const inGoOrder = ({ type = '', status, observedGeneration, lastTransitionTime, reason = '', message = '' }: Condition): object => ({
+const inGoOrder = ({
+  type = '',
+  status,
+  observedGeneration,
+  lastTransitionTime,
+  reason = '',
+  message = ''
+}: Condition): object => ({
   type,
   status: status ?? '',
   ...(observedGeneration && { observedGeneration }),

@@ -33,7 +33,8 @@ export interface AdmissionVerdict {
 
 const admitted: AdmissionVerdict = {}
 const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
-const nodeCacheTtlMs = 5_000 // How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
+// How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
+const nodeCacheTtlMs = 5_000
 
 export class PodAdmission {
   readonly load = new NodeLoad()
@@ -86,7 +87,10 @@ export class PodAdmission {
     const fit = checkPodFits(pod, reservation, this.#node, this.load)
     const { shortages, predicateFailure } = fit
     const needsFreshNode =
-      shortages.length === 0 && predicateFailure !== undefined && predicateFailure.reason !== 'NodePorts' && checkPodOs(pod) === undefined
+      shortages.length === 0 &&
+      predicateFailure !== undefined &&
+      predicateFailure.reason !== 'NodePorts' &&
+      checkPodOs(pod) === undefined
     return needsFreshNode ? undefined : this.#decide(pod, reservation, fit, runningPods)
   }
 
@@ -124,11 +128,13 @@ export class PodAdmission {
     { shortages, predicateFailure }: FitResult,
     runningPods: () => readonly Pod[]
   ): AdmissionVerdict {
-    const rejection = this.#pressure.checkAdmission(pod, this.#ctx.clusterMs) ?? checkSysctls(pod, this.#gates) ?? checkPodOs(pod)
+    const rejection =
+      this.#pressure.checkAdmission(pod, this.#ctx.clusterMs) ?? checkSysctls(pod, this.#gates) ?? checkPodOs(pod)
     if (rejection !== undefined) return { rejection: rejection }
     const [shortage] = shortages
     if (shortage === undefined && predicateFailure === undefined) return this.#admit(pod, reservation, admitted)
-    if (!isCritical(pod)) return { rejection: shortage === undefined ? (predicateFailure as PodRejection) : shortageRejection(shortage) }
+    if (!isCritical(pod))
+      return { rejection: shortage === undefined ? (predicateFailure as PodRejection) : shortageRejection(shortage) }
     if (predicateFailure !== undefined) return { rejection: predicateFailure }
     const victims = selectPodsToPreempt(pod, runningPods(), shortages)
     if (victims.ok) return this.#admit(pod, reservation, { preempted: victims.pods })

@@ -34,7 +34,8 @@ export interface ResourceShortage {
 
 export interface FitResult {
   readonly shortages: readonly ResourceShortage[]
-  readonly predicateFailure: PodRejection | undefined // The first failed check of node affinity, host ports or taints, if any.
+  /** The first failed check of node affinity, host ports or taints, if any. */
+  readonly predicateFailure: PodRejection | undefined
 }
 
 /** The resources and host ports that one pod reserves on its node. */
@@ -43,7 +44,10 @@ export interface PodReservation {
   readonly ports: readonly HostPort[]
 }
 
-export const reservationOf = (pod: Pod): PodReservation => ({ requests: podRequests(pod.spec).requests, ports: hostPorts(pod) })
+export const reservationOf = (pod: Pod): PodReservation => ({
+  requests: podRequests(pod.spec).requests,
+  ports: hostPorts(pod)
+})
 
 /** Tracks the resources and host ports that the admitted pods reserve on a node. */
 export class NodeLoad {
@@ -87,7 +91,10 @@ export const checkPodFits = (pod: Pod, reservation: PodReservation, node: NodeFa
   predicateFailure: checkPredicates(pod, reservation, node, load)
 })
 
-/** Rejects a pod that is meant for another operating system. This rejection takes precedence over the resource and predicate checks. */
+/**
+ * Rejects a pod that is meant for another operating system. This rejection takes precedence over the resource and
+ * predicate checks.
+ */
 export function checkPodOs({ metadata, spec }: Pod): PodRejection | undefined {
   const label = metadata.labels?.['kubernetes.io/os']
   if (label !== undefined && label !== 'linux') {
@@ -123,7 +130,8 @@ export function checkSysctls({ spec }: Pod, gates?: Gates): PodRejection | undef
     const usesHostNamespace = isNet ? spec.hostNetwork === true : spec.hostIPC === true
     const isSafe = safeSysctls.has(dottedName) || (safeSysctlsSince137.includes(dottedName) && gates?.has('1.37'))
     const detail = isSafe ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
-    if (usesHostNamespace || !isSafe) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${dottedName}" ${detail}` }
+    if (usesHostNamespace || !isSafe)
+      return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${dottedName}" ${detail}` }
   }
   return undefined
 }
@@ -145,7 +153,8 @@ function shortagesOf({ requests }: PodReservation, { allocatable }: NodeFacts, l
   for (const [name, amount] of requests.scalars) {
     const capacity = allocatable.scalars.get(name)
     // An extended resource that the node does not advertise is skipped, because it may be a cluster-level resource.
-    if (capacity !== undefined || !name.includes('/')) check(name, amount, load.requested.scalars.get(name) ?? 0, capacity ?? 0)
+    if (capacity !== undefined || !name.includes('/'))
+      check(name, amount, load.requested.scalars.get(name) ?? 0, capacity ?? 0)
   }
   return shortages
 }
@@ -162,10 +171,20 @@ export function checkNodeAffinity({ spec }: Pod, node: NodeFacts): PodRejection 
   return predicateRejection('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
 }
 
-function checkPredicates(pod: Pod, { ports }: PodReservation, node: NodeFacts, load: NodeLoad): PodRejection | undefined {
+function checkPredicates(
+  pod: Pod,
+  { ports }: PodReservation,
+  node: NodeFacts,
+  load: NodeLoad
+): PodRejection | undefined {
   const mismatch = checkNodeAffinity(pod, node)
   if (mismatch !== undefined) return mismatch
-  if (load.conflicts(ports)) return predicateRejection('NodePorts', "node(s) didn't have free ports for the requested pod ports")
-  const hasUntoleratedTaint = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(pod.spec.tolerations ?? [], taint))
-  return hasUntoleratedTaint ? predicateRejection('TaintToleration', "node(s) had taints that the pod didn't tolerate") : undefined
+  if (load.conflicts(ports))
+    return predicateRejection('NodePorts', "node(s) didn't have free ports for the requested pod ports")
+  const hasUntoleratedTaint = node.taints.some(
+    taint => taint.effect === 'NoExecute' && !toleratesTaint(pod.spec.tolerations ?? [], taint)
+  )
+  return hasUntoleratedTaint
+    ? predicateRejection('TaintToleration', "node(s) had taints that the pod didn't tolerate")
+    : undefined
 }

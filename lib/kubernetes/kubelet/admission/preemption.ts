@@ -24,10 +24,18 @@ interface Candidate {
 /** The amount of each resource that still has to be freed. */
 type Deficits = ReadonlyMap<string, number>
 
-export type PreemptionResult = { readonly ok: true; readonly pods: readonly Pod[] } | { readonly ok: false; readonly message: string }
+export type PreemptionResult =
+  | { readonly ok: true; readonly pods: readonly Pod[] }
+  | { readonly ok: false; readonly message: string }
 
-export function selectPodsToPreempt(critical: Pod, others: readonly Pod[], shortages: readonly ResourceShortage[]): PreemptionResult {
-  const deficits: Deficits = new Map(shortages.map(({ resource, requested, used, capacity }) => [resource, requested - (capacity - used)]))
+export function selectPodsToPreempt(
+  critical: Pod,
+  others: readonly Pod[],
+  shortages: readonly ResourceShortage[]
+): PreemptionResult {
+  const deficits: Deficits = new Map(
+    shortages.map(({ resource, requested, used, capacity }) => [resource, requested - (capacity - used)])
+  )
   const classes = ['BestEffort', 'Burstable', 'Guaranteed'].map(qosClass =>
     others
       .filter(pod => (pod.status?.qosClass ?? 'BestEffort') === qosClass && isPreemptable(pod, critical))
@@ -44,11 +52,15 @@ export function selectPodsToPreempt(critical: Pod, others: readonly Pod[], short
   }
   const guaranteedVictims = selectFewest(guaranteed, remainingDeficits(deficits, [...bestEffort, ...burstable]))
   const burstableVictims = selectFewest(burstable, remainingDeficits(deficits, [...bestEffort, ...guaranteedVictims]))
-  const bestEffortVictims = selectFewest(bestEffort, remainingDeficits(deficits, [...burstableVictims, ...guaranteedVictims]))
+  const bestEffortVictims = selectFewest(
+    bestEffort,
+    remainingDeficits(deficits, [...burstableVictims, ...guaranteedVictims])
+  )
   return { ok: true, pods: [...bestEffortVictims, ...burstableVictims, ...guaranteedVictims].map(({ pod }) => pod) }
 }
 
-const isPreemptable = (pod: Pod, critical: Pod): boolean => !isCritical(pod) || (pod.spec.priority ?? 0) < (critical.spec.priority ?? 0)
+const isPreemptable = (pod: Pod, critical: Pod): boolean =>
+  !isCritical(pod) || (pod.spec.priority ?? 0) < (critical.spec.priority ?? 0)
 
 function selectFewest(candidates: readonly Candidate[], deficits: Deficits): Candidate[] {
   const remaining = [...candidates]
@@ -66,7 +78,9 @@ function selectFewest(candidates: readonly Candidate[], deficits: Deficits): Can
 function isBetter(a: Candidate, b: Candidate, deficits: Deficits): boolean {
   const difference = distance(a, deficits) - distance(b, deficits)
   if (difference !== 0) return difference < 0
-  return a.requests.memory === b.requests.memory ? a.requests.milliCpu < b.requests.milliCpu : a.requests.memory < b.requests.memory
+  return a.requests.memory === b.requests.memory
+    ? a.requests.milliCpu < b.requests.milliCpu
+    : a.requests.memory < b.requests.memory
 }
 
 /** Measures the deficit that would remain after preempting the candidate. Every resource has the same weight. */

@@ -55,7 +55,12 @@ export const bareConfig = (
   crashCode: host.faults.crashCode(pod, container)
 })
 
-export function containerConfig(host: PodHost, request: ContainerConfigRequest, pulled: PulledImage, env: Env): ContainerConfig {
+export function containerConfig(
+  host: PodHost,
+  request: ContainerConfigRequest,
+  pulled: PulledImage,
+  env: Env
+): ContainerConfig {
   const { pod, container, podIp } = request
   const { spec } = pod
   const bare = bareConfig(host, request, pulled)
@@ -92,7 +97,11 @@ export function containerConfig(host: PodHost, request: ContainerConfigRequest, 
     mayEscalate: container.securityContext?.allowPrivilegeEscalation !== false,
     limits: limitsOf(container),
     resources: resourcesOf(pod, container),
-    oomScore: oomScore(pod, container, unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))),
+    oomScore: oomScore(
+      pod,
+      container,
+      unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))
+    ),
     isPrivileged: container.securityContext?.privileged === true,
     ...(spec.hostUsers === false && { hasOwnUsers: true }),
     ...(processVisibility !== undefined && { sight: processVisibility }),
@@ -133,7 +142,14 @@ const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToConta
 function buildMounts({ pod, container, volumes }: ContainerConfigRequest, env: Env, hasProc: boolean): MountConfig {
   const mounts: Mount[] = []
   const used = new Map<string, VolumeFiles>()
-  for (const { name, mountPath, subPath: literalSubPath, subPathExpr, readOnly = false, ...more } of container.volumeMounts ?? []) {
+  for (const {
+    name,
+    mountPath,
+    subPath: literalSubPath,
+    subPathExpr,
+    readOnly = false,
+    ...more
+  } of container.volumeMounts ?? []) {
     const { mountPropagation = 'None', recursiveReadOnly = 'Disabled' } = more
     const volume = (pod.spec.volumes ?? []).find(candidate => candidate.name === name)
     const files = volume && volumes.find(candidate => candidate.of === name)
@@ -143,10 +159,13 @@ function buildMounts({ pod, container, volumes }: ContainerConfigRequest, env: E
     const containerFiles = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
     used.set(`${containerFiles.name} ${name}`, containerFiles)
     mounts.push({
-      path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // The path is made absolute, as upstream does, and trailing slashes are removed.
+      // The path is made absolute, as upstream does, and trailing slashes are removed.
+      path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`,
       volume: containerFiles.name,
       of: name,
-      ...((subPath ?? files.at) === undefined ? {} : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
+      ...((subPath ?? files.at) === undefined
+        ? {}
+        : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
       ...(mountPropagation in propagations && { propagation: propagations[mountPropagation] }),
       readOnly: readOnly || isReadOnly(volume),
       ...(recursiveReadOnly !== 'Disabled' && { isDeeplyReadOnly: true })
@@ -156,8 +175,15 @@ function buildMounts({ pod, container, volumes }: ContainerConfigRequest, env: E
     const files = volumes.find(candidate => candidate.of === name)
     if (files === undefined) continue
     used.set(`${files.name} ${name}`, files)
-    const readOnly = pod.spec.volumes?.find(candidate => candidate.name === name)?.persistentVolumeClaim?.readOnly === true
-    mounts.push({ path: devicePath, volume: files.name, of: name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
+    const readOnly =
+      pod.spec.volumes?.find(candidate => candidate.name === name)?.persistentVolumeClaim?.readOnly === true
+    mounts.push({
+      path: devicePath,
+      volume: files.name,
+      of: name,
+      ...(files.at !== undefined && { subPath: files.at }),
+      readOnly
+    })
   }
   if (!hasProc && pod.spec.hostPID === true && container.securityContext?.privileged === true) {
     // On Linux, such a container reaches the node's file system through the root of the node's PID 1.
@@ -169,7 +195,11 @@ function buildMounts({ pod, container, volumes }: ContainerConfigRequest, env: E
 }
 
 /** Adds the mounts that device plugins request. Each one is a directory or a file on the host. */
-function withDevices({ mounts, volumes }: MountConfig, uid: string, deviceMounts: ContainerAllocateResponse['mounts']): MountConfig {
+function withDevices(
+  { mounts, volumes }: MountConfig,
+  uid: string,
+  deviceMounts: ContainerAllocateResponse['mounts']
+): MountConfig {
   const added = deviceMounts.map(({ containerPath, hostPath, readOnly }) => {
     const slash = hostPath.lastIndexOf('/')
     const [folder, at] = [hostPath.slice(0, slash) || '/', hostPath.slice(slash + 1)]
@@ -177,7 +207,10 @@ function withDevices({ mounts, volumes }: MountConfig, uid: string, deviceMounts
     const volume: VolumeFiles = { name, at, folder, files: {}, kept: true }
     return { mount: { path: containerPath, volume: name, subPath: at, readOnly }, volume }
   })
-  return { mounts: [...mounts, ...added.map(({ mount }) => mount)], volumes: [...volumes, ...added.map(({ volume }) => volume)] }
+  return {
+    mounts: [...mounts, ...added.map(({ mount }) => mount)],
+    volumes: [...volumes, ...added.map(({ volume }) => volume)]
+  }
 }
 
 /** Returns an error message if `setHostnameAsFQDN` is set and the pod's FQDN is too long. */
@@ -192,7 +225,9 @@ export const validateFqdn = (pod: Pod, nodeName: string): string | undefined =>
  */
 export function validateSubPathExprs({ volumeMounts = [] }: Container, env: Env): string | undefined {
   for (const { subPathExpr = '' } of volumeMounts) {
-    const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) => (name === undefined ? [] : [name]))
+    const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) =>
+      name === undefined ? [] : [name]
+    )
     const missing = names.filter(name => (getOwn(env, name) ?? '') === '')
     if (missing.length > 0) return `missing value for ${[...new Set(missing)].sort().join(', ')}`
     const subPath = expandVariables(subPathExpr, env)
@@ -212,8 +247,8 @@ const isReadOnly = (volume: Volume): boolean =>
 const securityOf = (pod: Pod, container: Container) => ({ ...pod.spec.securityContext, ...container.securityContext })
 
 /**
- * Resolves the user and groups of the container. An image user that is not numeric is not resolved here. A non-root user's
- * supplementary groups in the image are included unless `supplementalGroupsPolicy` is `Strict`.
+ * Resolves the user and groups of the container. An image user that is not numeric is not resolved here. A non-root
+ * user's supplementary groups in the image are included unless `supplementalGroupsPolicy` is `Strict`.
  */
 function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerConfig['runAs'] {
   const { user: imageUser = '' } = pulled
@@ -221,7 +256,8 @@ function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerCo
   const [, user, group] = /^(\d+)(?::(\d+))?$/.exec(imageUser) ?? []
   const uid = runAsUser ?? (user === undefined ? undefined : Number(user))
   const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = pod.spec.securityContext ?? {}
-  const [primaryGroup, ...others] = uid === undefined || uid === 0 ? [] : groupsOfImageUser(imageFiles(pulled, pod), uid)
+  const [primaryGroup, ...others] =
+    uid === undefined || uid === 0 ? [] : groupsOfImageUser(imageFiles(pulled, pod), uid)
   const gid = runAsGroup ?? (group === undefined || runAsUser !== undefined ? primaryGroup : Number(group))
   const isStrict = supplementalGroupsPolicy === 'Strict'
   const imageGroups = isStrict ? [] : others
@@ -239,10 +275,12 @@ export function verifyRunAsNonRoot(pod: Pod, container: Container, imageUser: st
   if ((container.securityContext?.runAsNonRoot ?? pod.spec.securityContext?.runAsNonRoot) !== true) return undefined
   const { runAsUser } = securityOf(pod, container)
   const where = `(pod: "${formatPod(pod)}", container: ${container.name})`
-  if (runAsUser !== undefined) return runAsUser === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined
+  if (runAsUser !== undefined)
+    return runAsUser === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined
   if (imageUser === undefined) return undefined
   const [user = ''] = imageUser.split(':')
-  if (user === '' || user === 'root' || Number(user) === 0) return `container has runAsNonRoot and image will run as root ${where}`
+  if (user === '' || user === 'root' || Number(user) === 0)
+    return `container has runAsNonRoot and image will run as root ${where}`
   if (/^\d+$/.test(user)) return undefined
   return `container has runAsNonRoot and image has non-numeric user (${user}), cannot verify user is non-root ${where}`
 }
@@ -260,16 +298,20 @@ export const exitCodeAnnotation = 'kabuki.dev/exit-code'
 const jobSeconds = 5
 
 export function exitScriptOf({ metadata }: Pod, init: boolean): ExitScript | undefined {
-  const isJobPod = metadata.ownerReferences?.some(({ kind, controller }) => kind === 'Job' && controller === true) === true
+  const isJobPod =
+    metadata.ownerReferences?.some(({ kind, controller }) => kind === 'Job' && controller === true) === true
   const seconds = Number(metadata.annotations?.[runSecondsAnnotation] ?? (isJobPod ? jobSeconds : undefined))
   const exitCode = Number(metadata.annotations?.[exitCodeAnnotation] ?? 0)
   if (init) return { afterMs: 0, exitCode: 0 }
-  return Number.isFinite(seconds) ? { afterMs: seconds * 1000, exitCode: Number.isInteger(exitCode) ? exitCode : 1 } : undefined
+  return Number.isFinite(seconds)
+    ? { afterMs: seconds * 1000, exitCode: Number.isInteger(exitCode) ? exitCode : 1 }
+    : undefined
 }
 
 function newContainerId(random: () => number): string {
   const parts = ['kabuki://']
-  // The leading 1 preserves leading zeros. Sixteen-bit chunks are small integers, which convert to hex several times faster.
+  // The leading 1 preserves leading zeros. Sixteen-bit chunks are small integers, which convert to hex several times
+  // faster.
   for (let i = 0; i < 8; i++) {
     const bits = Math.floor(random() * 0x100000000)
     parts.push((0x10000 | (bits >>> 16)).toString(16).slice(1), (0x10000 | (bits & 0xffff)).toString(16).slice(1))

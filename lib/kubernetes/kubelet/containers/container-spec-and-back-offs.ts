@@ -13,9 +13,13 @@ export interface ContainerRecord {
   pullBackOff: PullBackOff | undefined
 }
 
-/** Updates the record after a change of the pod's spec. If the image changed, it resets the back-offs and returns true. */
+/**
+ * Updates the record after a change of the pod's spec. If the image changed, it resets the back-offs and returns true.
+ */
 export function updateRecord(record: ContainerRecord, { spec }: Pod): boolean {
-  const container = (record.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === record.container.name)
+  const container = (record.init ? (spec.initContainers ?? []) : spec.containers).find(
+    ({ name }) => name === record.container.name
+  )
   const hasNewImage = container !== undefined && container.image !== record.container.image
   if (container !== undefined) record.container = container
   if (!hasNewImage) return false

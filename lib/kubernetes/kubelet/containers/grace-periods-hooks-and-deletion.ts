@@ -10,12 +10,18 @@ import { type HandlerTarget, runHandler } from '../probes/prober.js'
 import { deniedRetryMs } from '../status/writer.js'
 
 const graceSecondsDefault = 30
-/** As in upstream, every container gets at least this long after its stop signal, however little of its grace period remains. */
+/**
+ * As in upstream, every container gets at least this long after its stop signal, however little of its grace period
+ * remains.
+ */
 export const graceSecondsMin = 2
 const statusPollMs = 10 // The real time between checks of whether the pod's final status has been written.
 const retryMs = 1_000 // This delay is in real time.
 
-/** Returns a container's grace period. When the whole pod terminates, `overrideSeconds` overrides the pod's own grace period. */
+/**
+ * Returns a container's grace period. When the whole pod terminates, `overrideSeconds` overrides the pod's own grace
+ * period.
+ */
 export function graceMs(
   { metadata, spec }: Pod,
   container: Container,

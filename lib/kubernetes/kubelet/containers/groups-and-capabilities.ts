@@ -12,7 +12,9 @@ export const capabilityNames = (
 ).split(' ')
 /** The capabilities that containerd grants a container by default. */
 export const defaultCapabilities =
-  'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP'.split(' ')
+  'CHOWN DAC_OVERRIDE FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_RAW SYS_CHROOT MKNOD AUDIT_WRITE SETFCAP'.split(
+    ' '
+  )
 
 export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container): Privileges {
   const { privileged = false, capabilities: { add = [], drop = [] } = {} } = securityContext
@@ -31,8 +33,14 @@ export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container)
   }
 }
 
-/** Returns a user's groups from the image's /etc/passwd and /etc/group, primary group first. The list is empty for an unknown user. */
-export function groupsOfImageUser(files: Readonly<Record<string, Uint8Array | string>>, uid: number): readonly number[] {
+/**
+ * Returns a user's groups from the image's /etc/passwd and /etc/group, primary group first. The list is empty for an
+ * unknown user.
+ */
+export function groupsOfImageUser(
+  files: Readonly<Record<string, Uint8Array | string>>,
+  uid: number
+): readonly number[] {
   const rows = (file: string): string[][] => {
     const content = files[file] ?? ''
     const text = typeof content === 'string' ? content : new TextDecoder().decode(content)

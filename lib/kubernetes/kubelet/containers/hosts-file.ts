@@ -13,7 +13,8 @@ const standardEntries: readonly (readonly [address: string, names: string])[] = 
   ['fe00::2', 'ip6-allrouters']
 ]
 
-const hostnameMax = 63 // The maximum length of a DNS label. The kernel allows one more character, which an FQDN may use.
+// The maximum length of a DNS label. The kernel allows one more character, which an FQDN may use.
+const hostnameMax = 63
 
 /**
  * Returns the hostname of a pod's containers, including the domain if `setHostnameAsFQDN` is set. Returns undefined if

@@ -1,4 +1,5 @@
-// Pulls the image of a container or a volume to the node. Failures are reported with upstream's reasons, messages and events.
+// Pulls the image of a container or a volume to the node. Failures are reported with upstream's reasons, messages and
+// events.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { PulledImage, PullOptions, PullProgress, PullResult } from '../container-runtime-interface.js'
@@ -37,7 +38,10 @@ export interface PullFailure {
 export const configRetryMs = 10_000 // Upstream's pod worker backs off for the same time after a failed sync.
 export const pullCancelled: PullFailure = { ok: false, retryAtMs: 0 }
 const pullErrorVisibleMs = 1_000 // The status shows ErrImagePull for this long before it changes to ImagePullBackOff.
-/** The real time until the first progress event. The interval then doubles, because a pod is limited to a burst of 25 events. */
+/**
+ * The real time until the first progress event. The interval then doubles, because a pod is limited to a burst of 25
+ * events.
+ */
 const firstProgressMs = 5_000
 
 export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<ImagePullOutcome> {
@@ -46,7 +50,8 @@ export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<Image
   const { image, policy, subject } = request
   const backOff = request.backOff?.image === image ? request.backOff : undefined
   const isBackingOff = backOff !== undefined && retryAtMs(backOff.entry, backOff.failedAtMs) > ctx.clusterMs
-  // A runtime with real images is still checked during back-off, because the user may have loaded the image in the meantime.
+  // A runtime with real images is still checked during back-off, because the user may have loaded the image in the
+  // meantime.
   if (isBackingOff && !registries) return reportBackOff(host, request, backOff)
   const localImage = yield* runtime.imageStatus(image)
   const involvedObject = eventReferenceOf(subject)
@@ -62,7 +67,9 @@ export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<Image
   }
   // An injected pull fault makes the image appear missing from the node and its registry appear down.
   const isRegistryDown =
-    (localImage !== undefined || registries) && subject.container !== undefined && faults.failsPull(subject.pod, subject.container)
+    (localImage !== undefined || registries) &&
+    subject.container !== undefined &&
+    faults.failsPull(subject.pod, subject.container)
   if (
     localImage !== undefined &&
     !isRegistryDown &&
@@ -70,7 +77,13 @@ export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<Image
     (!registries || (yield* mayUse(host, subject, localImage)))
   ) {
     const access = host.gates.has('KubeletEnsureSecretPulledImages') ? ' and can be accessed by the pod' : ''
-    if (programs) recorder.event(involvedObject, 'Normal', 'Pulled', `Container image "${image}" already present on machine${access}`)
+    if (programs)
+      recorder.event(
+        involvedObject,
+        'Normal',
+        'Pulled',
+        `Container image "${image}" already present on machine${access}`
+      )
     return localImage
   }
   if (policy === 'Never') {
@@ -79,7 +92,9 @@ export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<Image
     return failed('ErrImageNeverPull', absentMessage)
   }
   if (isBackingOff) return reportBackOff(host, request, backOff)
-  const pulled = isRegistryDown ? failAsUnavailable(host, request, localImage?.image ?? image) : yield* pull(host, request)
+  const pulled = isRegistryDown
+    ? failAsUnavailable(host, request, localImage?.image ?? image)
+    : yield* pull(host, request)
   if (pulled === undefined || pulled.ok) return pulled ?? pullCancelled
   const { reason, message } = pulled
   recorder.event(involvedObject, 'Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
@@ -121,7 +136,8 @@ function* pull(host: PodHost, request: ImagePullRequest): Flow<PullResult | unde
   const startedAtMs = ctx.nowMs
   const pulled = yield* runtime.pullImage(image, { secrets, watch: progressReporter(host, request) })
   if (warnsLate && pulled?.ok === false) warnOfMissingPullSecrets(host, subject.pod, missing)
-  if (pulled?.ok !== true) return pulled && { ...pulled, message: `${pulled.message}${yield* suggestSimilarImage(host, image)}` }
+  if (pulled?.ok !== true)
+    return pulled && { ...pulled, message: `${pulled.message}${yield* suggestSimilarImage(host, image)}` }
   const duration = formatGoDuration(registries ? Math.round(ctx.nowMs - startedAtMs) : 0)
   const message = `Successfully pulled image "${image}" in ${duration} (${duration} including waiting). Image size: ${pulled.sizeBytes ?? 0} bytes.`
   recorder.event(involvedObject, 'Normal', 'Pulled', message)
@@ -129,7 +145,10 @@ function* pull(host: PodHost, request: ImagePullRequest): Flow<PullResult | unde
 }
 
 /** Returns a callback that reports the progress of a long pull as events, at increasing intervals. */
-function progressReporter({ ctx, recorder }: PodHost, { subject, image, isWanted }: ImagePullRequest): PullOptions['watch'] {
+function progressReporter(
+  { ctx, recorder }: PodHost,
+  { subject, image, isWanted }: ImagePullRequest
+): PullOptions['watch'] {
   const startedAtMs = ctx.nowMs
   let dueAfterMs = firstProgressMs
   let latest: PullProgress | undefined
@@ -146,20 +165,31 @@ function progressReporter({ ctx, recorder }: PodHost, { subject, image, isWanted
 
 const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1)
 
-function failAsUnavailable({ recorder }: PodHost, { subject, image }: ImagePullRequest, normalised: string): PullResult {
+function failAsUnavailable(
+  { recorder }: PodHost,
+  { subject, image }: ImagePullRequest,
+  normalised: string
+): PullResult {
   recorder.event(eventReferenceOf(subject), 'Normal', 'Pulling', `Pulling image "${image}"`)
   const message = `failed to pull and unpack image "${normalised}": 503 Service Unavailable: ${injectedFaultNotice}`
   return { ok: false, reason: 'ErrImagePull', message }
 }
 
-function reportBackOff({ recorder, runtime, ctx }: PodHost, { subject, image }: ImagePullRequest, backOff: PullBackOff): PullFailure {
+function reportBackOff(
+  { recorder, runtime, ctx }: PodHost,
+  { subject, image }: ImagePullRequest,
+  backOff: PullBackOff
+): PullFailure {
   const involvedObject = eventReferenceOf(subject)
   recorder.event(involvedObject, 'Normal', 'BackOff', `Back-off pulling image "${image}"`)
   recorder.event(involvedObject, 'Warning', 'Failed', 'Error: ImagePullBackOff')
   const dueMs = retryAtMs(backOff.entry, backOff.failedAtMs)
   return {
     ok: false,
-    waiting: { reason: 'ImagePullBackOff', message: `Back-off pulling image "${image}": ErrImagePull: ${backOff.message}` },
+    waiting: {
+      reason: 'ImagePullBackOff',
+      message: `Back-off pulling image "${image}": ErrImagePull: ${backOff.message}`
+    },
     retryAtMs: runtime.capabilities.registries ? Math.min(dueMs, ctx.clusterMs + configRetryMs) : dueMs
   }
 }

@@ -13,7 +13,8 @@ const bestEffort = 1000
 const burstableMin = bestEffort + guaranteed
 const nodeCritical = 'system-node-critical'
 
-const memoryOf = ({ resources }: Pick<Container, 'resources'>): number => unitValue(quantity(resources?.requests?.memory ?? '0'))
+const memoryOf = ({ resources }: Pick<Container, 'resources'>): number =>
+  unitValue(quantity(resources?.requests?.memory ?? '0'))
 
 export function oomScore(pod: Pick<Pod, 'spec' | 'status'>, container: Container, nodeBytes: number): number {
   const { spec } = pod
@@ -24,8 +25,11 @@ export function oomScore(pod: Pick<Pod, 'spec' | 'status'>, container: Container
   const scoreOf = (bytes: number): number => 1000 - Math.floor((1000 * (bytes + spare)) / nodeBytes)
   const containerScore = scoreOf(memoryOf(container))
   // A sidecar must not be killed before the regular containers that it supports.
-  const isInitSidecar = isSidecar(container) && spec.initContainers?.some(({ name }) => name === container.name) === true
-  const score = isInitSidecar ? Math.min(containerScore, scoreOf(Math.min(...spec.containers.map(memoryOf)))) : containerScore
+  const isInitSidecar =
+    isSidecar(container) && spec.initContainers?.some(({ name }) => name === container.name) === true
+  const score = isInitSidecar
+    ? Math.min(containerScore, scoreOf(Math.min(...spec.containers.map(memoryOf))))
+    : containerScore
   return Math.min(Math.max(score, burstableMin), bestEffort - 1)
 }
 

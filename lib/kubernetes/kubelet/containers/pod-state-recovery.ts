@@ -32,7 +32,9 @@ export function recoverContainerViews(
     ...(pod.status?.ephemeralContainerStatuses ?? [])
   ]
   for (const { name } of containersOf(pod)) {
-    const containerReports = reports.filter(({ config }) => config.name === name).sort((a, b) => b.config.attempt - a.config.attempt)
+    const containerReports = reports
+      .filter(({ config }) => config.name === name)
+      .sort((a, b) => b.config.attempt - a.config.attempt)
     const status = statuses.find(candidate => candidate.name === name)
     views.set(
       name,
@@ -45,31 +47,50 @@ export function recoverContainerViews(
   return views
 }
 
-/** Returns the container views that change when a pod continues in a new sandbox. None of its containers is running at that point. */
-export function viewsForNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>): (readonly [string, ContainerView])[] {
+/**
+ * Returns the container views that change when a pod continues in a new sandbox. None of its containers is running at
+ * that point.
+ */
+export function viewsForNewSandbox(
+  pod: Pod,
+  views: ReadonlyMap<string, ContainerView>
+): (readonly [string, ContainerView])[] {
   const isFinished = (container: Container): boolean => {
     const run = views.get(container.name)?.run
     return run !== undefined && !willRestart(pod, container, run.exitCode ?? 0)
   }
   if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isFinished)) return []
   // A pod with a completed regular container counts as initialized, so only its sidecars would start.
-  const inits = (pod.spec.initContainers ?? []).filter(candidate => isSidecar(candidate) || !pod.spec.containers.some(isFinished))
+  const inits = (pod.spec.initContainers ?? []).filter(
+    candidate => isSidecar(candidate) || !pod.spec.containers.some(isFinished)
+  )
   return [...inits, ...pod.spec.containers.filter(candidate => !isFinished(candidate))].flatMap(({ name }) => {
     const { run, restartCount = 0 } = views.get(name) ?? {}
-    return run === undefined ? [] : [[name, { ...newContainerView, previousRun: run, restartCount: restartCount + 1 }] as const]
+    return run === undefined
+      ? []
+      : [[name, { ...newContainerView, previousRun: run, restartCount: restartCount + 1 }] as const]
   })
 }
 
-/** Recovers a container that waits for its turn in a restart of all containers. The exit that the runtime reports is already handled. */
+/**
+ * Recovers a container that waits for its turn in a restart of all containers. The exit that the runtime reports is
+ * already handled.
+ */
 function recoverRemovedForRestart(
   reports: readonly ContainerReport[],
   status: ContainerStatus | undefined,
   nowMs: number
 ): ContainerView | undefined {
-  if (status?.state?.waiting === undefined || status.lastState?.terminated?.reason !== removedForRestart.reason) return undefined
+  if (status?.state?.waiting === undefined || status.lastState?.terminated?.reason !== removedForRestart.reason)
+    return undefined
   const { restartCount, lastState } = status
   if (reports.some(({ config }) => config.attempt >= restartCount)) return undefined
-  return { ...newContainerView, previousRun: exitedRun(lastState, status, nowMs), restartCount, waiting: removedForRestart }
+  return {
+    ...newContainerView,
+    previousRun: exitedRun(lastState, status, nowMs),
+    restartCount,
+    waiting: removedForRestart
+  }
 }
 
 function fromReports(reports: readonly ContainerReport[], status: ContainerStatus | undefined): ContainerView {
@@ -86,7 +107,11 @@ function fromReports(reports: readonly ContainerReport[], status: ContainerStatu
   }
 }
 
-function fromStatus(status: ContainerStatus | undefined, nowMs: number, isOnDisk: (id: string) => boolean): ContainerView {
+function fromStatus(
+  status: ContainerStatus | undefined,
+  nowMs: number,
+  isOnDisk: (id: string) => boolean
+): ContainerView {
   if (status === undefined) return newContainerView
   const { restartCount, state } = status
   const previousRun = exitedRun(status.lastState, status, nowMs)
@@ -112,7 +137,11 @@ function willRestart(pod: Pod, container: Container, exitCode: number): boolean 
   return isSidecar(container) ? pod.spec.restartPolicy !== 'Never' : shouldRestart(pod.spec, container, exitCode)
 }
 
-function exitedRun(state: ContainerStatus['state'], status: ContainerStatus | undefined, nowMs: number): ContainerRun | undefined {
+function exitedRun(
+  state: ContainerStatus['state'],
+  status: ContainerStatus | undefined,
+  nowMs: number
+): ContainerRun | undefined {
   if (state === undefined || status === undefined) return undefined
   const { terminated, running } = state
   const { user } = status
@@ -155,7 +184,17 @@ export function runOf({ config, phase, process, startedAtMs, exit }: ContainerRe
   const requestedImage = imageAsked === undefined ? {} : { imageAsked }
   const { uid, gid = 0, groups = [gid] } = process ?? {}
   const user = uid !== undefined && { user: { linux: { uid, gid, supplementalGroups: [...groups] } } }
-  return { id, attempt, phase, image, imageId, ...requestedImage, ...user, startedAtMs, ...(exit === undefined ? {} : exitOf(exit)) }
+  return {
+    id,
+    attempt,
+    phase,
+    image,
+    imageId,
+    ...requestedImage,
+    ...user,
+    startedAtMs,
+    ...(exit === undefined ? {} : exitOf(exit))
+  }
 }
 
 export function exitOf(exit: ContainerExit): Partial<ContainerRun> {

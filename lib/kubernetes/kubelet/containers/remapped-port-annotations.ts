@@ -9,7 +9,11 @@ import type { ContainerReport } from '../container-runtime-interface.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 
 /** The patch is best effort. The pod's events carry the same information. */
-export function* annotateHostPorts({ client }: PodHost, { metadata }: Pod, { moved = [] }: ContainerReport): Flow<void> {
+export function* annotateHostPorts(
+  { client }: PodHost,
+  { metadata }: Pod,
+  { moved = [] }: ContainerReport
+): Flow<void> {
   if (moved.length === 0) return
   const { namespace, name, uid } = metadata
   const pairs = moved.map(({ transport, port, at }) => {

@@ -40,7 +40,9 @@ export function sandboxConfig(pod: Pod, ip: string, facts: KubeletNodeConfig): S
 export function unenforcedSecurityWarnings(pod: Pod): readonly RuntimeEvent[] {
   const contexts = [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {})
   const fields = [
-    ...(contexts.some(({ appArmorProfile }) => (appArmorProfile?.type ?? 'Unconfined') !== 'Unconfined') ? ['appArmorProfile'] : []),
+    ...(contexts.some(({ appArmorProfile }) => (appArmorProfile?.type ?? 'Unconfined') !== 'Unconfined')
+      ? ['appArmorProfile']
+      : []),
     ...(contexts.some(({ seLinuxOptions }) => Object.keys(seLinuxOptions ?? {}).length > 0) ? ['seLinuxOptions'] : [])
   ]
   return fields.map(field => ({

@@ -49,11 +49,19 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
   const role = host.runtime.runsMocks ? (runsMock(host.runtime, pod, container) ? 'mock' : 'idle') : undefined
   const hasEnvironment = (programs && role !== 'idle') || host.runtime.model !== undefined
   const environment = hasEnvironment
-    ? yield* fetchEnvironment(host, pod, role ? withOptionalReferences(container) : container, podIp, pulled.simulated || role === 'mock')
+    ? yield* fetchEnvironment(
+        host,
+        pod,
+        role ? withOptionalReferences(container) : container,
+        podIp,
+        pulled.simulated || role === 'mock'
+      )
     : ({ ok: true, env: {} } as const)
   const configError = environment.ok
     ? (verifyRunAsNonRoot(pod, container, pulled.user) ??
-      (hasEnvironment ? (validateFqdn(pod, host.facts.name) ?? validateSubPathExprs(container, environment.env)) : undefined))
+      (hasEnvironment
+        ? (validateFqdn(pod, host.facts.name) ?? validateSubPathExprs(container, environment.env))
+        : undefined))
     : environment.message
   if (!environment.ok || configError !== undefined)
     return reportFailure(
@@ -76,19 +84,36 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
     )
   const subject = eventReferenceOf({ pod, container, init })
   const includesName = !host.gates.has('ContainerEventsWithoutName')
-  // With thousands of pods, events make up most of the writes. A runtime that runs no programs therefore gets no Created event.
+  // With thousands of pods, events make up most of the writes. A runtime that runs no programs therefore gets no
+  // Created event.
   if (programs)
-    host.recorder.event(subject, 'Normal', 'Created', includesName ? `Created container: ${container.name}` : 'Container created')
+    host.recorder.event(
+      subject,
+      'Normal',
+      'Created',
+      includesName ? `Created container: ${container.name}` : 'Container created'
+    )
   const { exit, notes, events = [] } = started.value
   if (exit?.reason === 'StartError') host.recorder.event(subject, 'Warning', 'Failed', `Error: ${exit.message}`)
-  else host.recorder.event(subject, 'Normal', 'Started', includesName ? `Started container ${container.name}` : 'Container started')
+  else
+    host.recorder.event(
+      subject,
+      'Normal',
+      'Started',
+      includesName ? `Started container ${container.name}` : 'Container started'
+    )
   for (const note of notes) host.recorder.event(subject, 'Normal', 'StandIn', note)
   for (const { type, reason, message } of events) host.recorder.event(subject, type, reason, message)
   if (started.value.moved !== undefined) host.ctx.run(annotateHostPorts(host, pod, started.value))
   return { ok: true, run: runOf(started.value) }
 }
 
-function reportFailure({ recorder, ctx }: PodHost, request: ContainerStartRequest, reason: string, message: string): PullFailure {
+function reportFailure(
+  { recorder, ctx }: PodHost,
+  request: ContainerStartRequest,
+  reason: string,
+  message: string
+): PullFailure {
   recorder.event(eventReferenceOf(request), 'Warning', 'Failed', `Error: ${message}`)
   return { ok: false, waiting: { reason, message }, retryAtMs: ctx.clusterMs + configRetryMs }
 }
@@ -124,7 +149,13 @@ function* pullImages(host: PodHost, request: ContainerStartRequest): Flow<Images
       return reportFailure(host, request, 'CreateContainerError', message)
     }
   }
-  const pulled = yield* pullImage(host, { subject, image: container.image ?? '', policy: container.imagePullPolicy, backOff, isWanted })
+  const pulled = yield* pullImage(host, {
+    subject,
+    image: container.image ?? '',
+    policy: container.imagePullPolicy,
+    backOff,
+    isWanted
+  })
   return pulled.ok ? { ok: true, pulled, volumeImageIds } : pulled
 }
 

@@ -44,9 +44,19 @@ export class ContainerStops {
   }
 
   /** Starts to stop the container run `id`. `ending` is set if the whole pod is terminating. */
-  start({ container, init }: ContainerRecord, cause: ContainerStop['stopReason'], id: string, ending: PodTermination | undefined): void {
+  start(
+    { container, init }: ContainerRecord,
+    cause: ContainerStop['stopReason'],
+    id: string,
+    ending: PodTermination | undefined
+  ): void {
     const { pod } = this.#owner
-    this.#host.recorder.event(eventReferenceOf({ pod, container, init }), 'Normal', 'Killing', killingEventMessage(container, cause))
+    this.#host.recorder.event(
+      eventReferenceOf({ pod, container, init }),
+      'Normal',
+      'Killing',
+      killingEventMessage(container, cause)
+    )
     const timeoutMs = graceMs(pod, container, cause, ending?.graceSeconds)
     const hook = cause === 'all' ? undefined : container.lifecycle?.preStop
     const stopping = { cause, killAtMs: this.#host.ctx.clusterMs + timeoutMs, isHookDone: false, isSignalled: false }
@@ -79,7 +89,9 @@ export class ContainerStops {
       }
       if (stopping.killAtMs <= nowMs || this.#shouldSignal(stopping, container, view)) {
         const { isSignalled } = stopping
-        stopping.killAtMs = isSignalled ? nowMs + killRepeatMs : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
+        stopping.killAtMs = isSignalled
+          ? nowMs + killRepeatMs
+          : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
         stopping.isSignalled = true
         // A simulated runtime reports the exit synchronously during this call.
         this.#host.runtime.stop(run.id, isSignalled ? 'SIGKILL' : undefined)

@@ -1,9 +1,9 @@
 // The equivalent of upstream's eviction manager. It evicts pods that exceed their limits. When the node is low on a
 // resource, it evicts one pod at a time until enough is free.
 //
-// The memory usage of containers is mostly synthetic (`container-resource-usage.ts`). A node therefore runs low only if annotations
-// declare high usage, if pods fill its disk, or if `exhaust` simulates another program on the machine that consumes the
-// remainder.
+// The memory usage of containers is mostly synthetic (`container-resource-usage.ts`). A node therefore runs low only if
+// annotations declare high usage, if pods fill its disk, or if `exhaust` simulates another program on the machine that
+// consumes the remainder.
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, EventRecorder, NodeUsage } from '../../client/index.js'
@@ -37,7 +37,8 @@ export interface EvictorHost {
 }
 
 const monitoringIntervalMs = 10_000 // This matches upstream's eviction monitoring period.
-const cleanupTimeoutMs = 30_000 // How long to wait for an evicted pod to terminate before checking the thresholds again.
+// How long to wait for an evicted pod to terminate before checking the thresholds again.
+const cleanupTimeoutMs = 30_000
 const cleanupPollMs = 1_000
 const graceSeconds = 1 // Upstream uses the same grace period for a hard eviction.
 const systemProcesses = 100 // The number of processes on the node that belong to no pod.
@@ -62,7 +63,10 @@ export class Evictor {
     this.#monitorFlow ??= this.#host.ctx.run(this.#monitor())
   }
 
-  /** Simulates another program that consumes the remainder of the named resources. Resources that are no longer named are released. */
+  /**
+   * Simulates another program that consumes the remainder of the named resources. Resources that are no longer named
+   * are released.
+   */
   *exhaust(names: readonly StarvedResource[]): Flow<void> {
     const externalUsage: Record<StarvedResource, number> = { ...zeroAmounts }
     for (const name of names) externalUsage[name] = this.#externalUsage[name]
@@ -126,7 +130,9 @@ export class Evictor {
     const containersOf = new Map(pods.map(({ pod, containers }) => [pod.metadata.uid, containers]))
     let isEvicted = false
     for (const worker of this.#host.workers()) {
-      const message = isExemptFromEviction(worker.pod) ? undefined : checkStorageLimits(worker.pod, bytes, containersOf.get(worker.uid))
+      const message = isExemptFromEviction(worker.pod)
+        ? undefined
+        : checkStorageLimits(worker.pod, bytes, containersOf.get(worker.uid))
       if (message !== undefined) isEvicted = worker.evict({ reason: 'Evicted', message, graceSeconds }) || isEvicted
     }
     return isEvicted
@@ -159,7 +165,8 @@ export class Evictor {
       const used = { memory, disk, pids: containers.length }
       return [{ pod: worker.pod, used, containers: new Map(containerUsage) }]
     })
-    const sum = (name: StarvedResource): number => pods.reduce((total, { used }) => total + used[name], this.#externalUsage[name])
+    const sum = (name: StarvedResource): number =>
+      pods.reduce((total, { used }) => total + used[name], this.#externalUsage[name])
     const used = { memory: currentUsage?.memoryBytes ?? 0, disk: sum('disk'), pids: sum('pids') + systemProcesses }
     return { pods, used, bytes }
   }

@@ -36,7 +36,8 @@ export function checkStorageLimits(
     const used = bytes[`${metadata.uid}/${name}`] ?? 0
     sum += used
     const limit = quantity(emptyDir.sizeLimit ?? '0')
-    if (exceedsLimit(used, limit)) return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit "${formatQuantity(limit)}". `
+    if (exceedsLimit(used, limit))
+      return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit "${formatQuantity(limit)}". `
   }
   const podLimit = podLimits(spec).get(resource)
   if (podLimit !== undefined && sum > unitValue(podLimit))

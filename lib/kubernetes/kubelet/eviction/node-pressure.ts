@@ -49,10 +49,12 @@ export class NodePressure {
 
   /** Returns a rejection if shutdown or resource pressure prevents the pod from starting on this node. */
   checkAdmission(pod: Pod, nowMs: number): PodRejection | undefined {
-    if (this.isShuttingDown) return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
+    if (this.isShuttingDown)
+      return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' }
     const pressures = this.pressures(nowMs)
     if (pressures.length === 0 || isExemptFromEviction(pod)) return undefined
-    const isAllowed = pressures.join() === 'MemoryPressure' && (storedQosClass(pod) !== 'BestEffort' || toleratesMemoryPressure(pod))
+    const isAllowed =
+      pressures.join() === 'MemoryPressure' && (storedQosClass(pod) !== 'BestEffort' || toleratesMemoryPressure(pod))
     return isAllowed ? undefined : { reason: 'Evicted', message: `The node had condition: [${pressures.join(' ')}]. ` }
   }
 }

@@ -23,12 +23,23 @@ export interface EvictionThreshold {
   readonly minimumFreeOf: (capacity: number) => number
 }
 
-export const evictionHard = { 'imagefs.available': '15%', 'memory.available': '100Mi', 'nodefs.available': '10%', 'pid.available': '10%' }
+export const evictionHard = {
+  'imagefs.available': '15%',
+  'memory.available': '100Mi',
+  'nodefs.available': '10%',
+  'pid.available': '10%'
+}
 const freeMemoryBytesMin = 100 * 2 ** 20
 
 /** The thresholds, in the order in which upstream reclaims their resources. */
 export const thresholds: readonly EvictionThreshold[] = [
-  { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', minimumFreeOf: () => freeMemoryBytesMin },
+  {
+    name: 'memory',
+    resource: 'memory',
+    pressure: 'MemoryPressure',
+    format: 'BinarySI',
+    minimumFreeOf: () => freeMemoryBytesMin
+  },
   {
     name: 'disk',
     resource: 'ephemeral-storage',
@@ -36,7 +47,13 @@ export const thresholds: readonly EvictionThreshold[] = [
     format: 'BinarySI',
     minimumFreeOf: capacity => Math.floor(capacity * 0.15)
   },
-  { name: 'pids', resource: 'pids', pressure: 'PIDPressure', format: 'DecimalSI', minimumFreeOf: capacity => Math.floor(capacity * 0.1) }
+  {
+    name: 'pids',
+    resource: 'pids',
+    pressure: 'PIDPressure',
+    format: 'DecimalSI',
+    minimumFreeOf: capacity => Math.floor(capacity * 0.1)
+  }
 ]
 
 export const zeroAmounts: ResourceAmounts = { memory: 0, disk: 0, pids: 0 }
@@ -60,7 +77,13 @@ export function findShortfalls(capacity: ResourceAmounts, used: ResourceAmounts)
     const available = capacity[threshold.name] - used[threshold.name]
     return available >= minimumFree
       ? []
-      : [{ threshold, minimumFree: fromUnits(minimumFree, threshold.format), available: fromUnits(available, threshold.format) }]
+      : [
+          {
+            threshold,
+            minimumFree: fromUnits(minimumFree, threshold.format),
+            available: fromUnits(available, threshold.format)
+          }
+        ]
   })
 }
 

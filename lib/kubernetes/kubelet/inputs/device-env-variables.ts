@@ -8,7 +8,9 @@ import { containerClaimsOf, isReservedFor, podClaimsOf, resolvePodClaim } from '
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 
-type DeviceEnvResult = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
+type DeviceEnvResult =
+  | { readonly ok: true; readonly env: Record<string, string> }
+  | { readonly ok: false; readonly message: string }
 
 export function* fetchDeviceEnv(host: PodHost, pod: Pod, container: Container): Flow<DeviceEnvResult> {
   const env = host.devicePlugins === undefined ? {} : yield* host.devicePlugins.environment(pod, container)
@@ -16,16 +18,24 @@ export function* fetchDeviceEnv(host: PodHost, pod: Pod, container: Container): 
   for (const { name, request } of containerClaimsOf(pod, container)) {
     const podClaim = podClaimsOf(pod).find(candidate => candidate.name === name)
     const claimRef = podClaim && resolvePodClaim(pod, podClaim)
-    if (claimRef === undefined || 'error' in claimRef) return { ok: false, message: claimRef?.error ?? `no resource claim ${name}` }
+    if (claimRef === undefined || 'error' in claimRef)
+      return { ok: false, message: claimRef?.error ?? `no resource claim ${name}` }
     if (claimRef.name === undefined) continue
-    const read = yield* host.client.get(resources.resourceClaims, { namespace: pod.metadata.namespace, name: claimRef.name })
+    const read = yield* host.client.get(resources.resourceClaims, {
+      namespace: pod.metadata.namespace,
+      name: claimRef.name
+    })
     if (!read.ok) return { ok: false, message: `failed to fetch ResourceClaim ${claimRef.name}: ${read.error.message}` }
     const key = `${pod.metadata.namespace}/${claimRef.name}`
     if (!isReservedFor(pod, read.value))
-      return { ok: false, message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}` }
+      return {
+        ok: false,
+        message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}`
+      }
     const prepared = host.draDrivers && (yield* host.draDrivers.environment(read.value, request))
     if (typeof prepared === 'string') return { ok: false, message: prepared }
-    for (const [name, value] of Object.entries(prepared ?? claimDeviceVariables(read.value, request))) setOwn(env, name, value)
+    for (const [name, value] of Object.entries(prepared ?? claimDeviceVariables(read.value, request)))
+      setOwn(env, name, value)
   }
   return { ok: true, env }
 }

@@ -4,7 +4,12 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Resource, resourcePath, resources } from '../../client/index.js'
 import type { DownwardApiContext } from '../../container-environment/index.js'
-import { buildEnvironment, type EnvironmentResult, environmentSources, serviceVariables } from '../../container-environment/index.js'
+import {
+  buildEnvironment,
+  type EnvironmentResult,
+  environmentSources,
+  serviceVariables
+} from '../../container-environment/index.js'
 import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
@@ -38,10 +43,15 @@ export function* fetchEnvironment(
   const { namespace = '' } = pod.metadata
   const links = pod.spec.enableServiceLinks !== false
   const services = yield* host.services.list()
-  if (services === undefined) return { ok: false, message: 'services have not yet been read at least once, cannot construct envvars' }
+  if (services === undefined)
+    return { ok: false, message: 'services have not yet been read at least once, cannot construct envvars' }
   const fileValues = yield* fetchFileValues(host, pod, container, isSimulated)
   if (typeof fileValues === 'string') return { ok: false, message: fileValues }
-  const sources = { fileValues, configMap: (name: string) => configMaps.get(name), secret: (name: string) => secrets.get(name) }
+  const sources = {
+    fileValues,
+    configMap: (name: string) => configMaps.get(name),
+    secret: (name: string) => secrets.get(name)
+  }
   const devices = yield* fetchDeviceEnv(host, pod, container)
   if (!devices.ok) return devices
   const baseEnv = { ...serviceVariables(services, links, namespace), ...devices.env }

@@ -7,7 +7,11 @@ import type { ContainerRuntime } from '../container-runtime-interface.js'
 const imageWithoutStandIn = 'kabuki.dev/any'
 
 /** Returns upstream's error message, followed by a hint if one applies. */
-export function withMissingInputHint(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, message: string): string {
+export function withMissingInputHint(
+  runtime: Pick<ContainerRuntime, 'standInFor'>,
+  namespace: string,
+  message: string
+): string {
   const [, kind, name] = /^(secret|configmap) "(.+)" not found$/.exec(message) ?? []
   if (kind === undefined || runtime.standInFor(imageWithoutStandIn) === undefined) return message
   const command = kind === 'secret' ? 'secret generic' : kind

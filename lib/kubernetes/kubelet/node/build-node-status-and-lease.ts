@@ -27,7 +27,8 @@ export interface KubeletNodeConfig {
   /** The machine that real containers run on. If absent, the node reports placeholder values. */
   readonly machine?: { readonly architecture: string; readonly kernelVersion: string } | undefined
   readonly mounts?: readonly HostMount[]
-  readonly hasCloudProvider?: boolean // Whether a cloud provider initializes the node, as with --cloud-provider=external.
+  /** Whether a cloud provider initializes the node, as with --cloud-provider=external. */
+  readonly hasCloudProvider?: boolean
   readonly declaredFeatures?: readonly string[]
   readonly isInUserNamespace?: boolean
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
@@ -167,7 +168,12 @@ const conditionText = (
 })
 
 /** Lists each node condition with the problem that affects it, and its healthy and unhealthy states. */
-const conditionTable: readonly (readonly [type: string, ailment: NodeProblem, well: ConditionText, ill: ConditionText])[] = [
+const conditionTable: readonly (readonly [
+  type: string,
+  ailment: NodeProblem,
+  well: ConditionText,
+  ill: ConditionText
+])[] = [
   [
     'MemoryPressure',
     'MemoryPressure',
@@ -195,7 +201,10 @@ const conditionTable: readonly (readonly [type: string, ailment: NodeProblem, we
 ]
 
 /** Returns the event reason for each condition whose status differs from that in `old`. */
-export const conditionEvents = (old: readonly Condition[] | undefined, problems: readonly NodeProblem[]): readonly string[] =>
+export const conditionEvents = (
+  old: readonly Condition[] | undefined,
+  problems: readonly NodeProblem[]
+): readonly string[] =>
   conditionTable.flatMap(([type, problem, healthy, unhealthy]) => {
     const { status, event } = problems.includes(problem) ? unhealthy : healthy
     return findCondition(old, type)?.status === status ? [] : [event]
@@ -215,11 +224,27 @@ function nodeConditions(old: readonly Condition[], nowMs: number, problems: read
 export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus): boolean {
   const fingerprint = (status: NodeStatus | undefined): string => {
     // Conditions that other components add to the node are ignored.
-    const kubeletConditions = (status?.conditions ?? []).filter(({ type }) => conditionTable.some(([ownedType]) => ownedType === type))
-    const conditions = kubeletConditions.map(({ type, status: value, reason, message }) => [type, value, reason, message])
-    const { addresses, allocatable, capacity, daemonEndpoints, nodeInfo, volumesInUse = [], runtimeHandlers = [] } = status ?? {}
+    const kubeletConditions = (status?.conditions ?? []).filter(({ type }) =>
+      conditionTable.some(([ownedType]) => ownedType === type)
+    )
+    const conditions = kubeletConditions.map(({ type, status: value, reason, message }) => [
+      type,
+      value,
+      reason,
+      message
+    ])
+    const {
+      addresses,
+      allocatable,
+      capacity,
+      daemonEndpoints,
+      nodeInfo,
+      volumesInUse = [],
+      runtimeHandlers = []
+    } = status ?? {}
     const handlers = runtimeHandlers.map(({ name = '' }) => name)
-    const sorted = (list: ResourceList | undefined): [string, string][] => Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+    const sorted = (list: ResourceList | undefined): [string, string][] =>
+      Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
     const info = Object.entries(nodeInfo ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
     return JSON.stringify([
       conditions.sort(),
@@ -240,7 +265,11 @@ export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus)
 /** Builds a node's Lease, renewed at `nowMs`. `uid` identifies the Node that owns it. */
 export function nodeLease(node: string, uid: string, nowMs: number): Omit<Lease, 'apiVersion' | 'kind'> {
   return {
-    metadata: { name: node, namespace: leaseNamespace, ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node, uid }] },
+    metadata: {
+      name: node,
+      namespace: leaseNamespace,
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node, uid }]
+    },
     spec: { holderIdentity: node, leaseDurationSeconds, renewTime: formatMicroTime(nowMs) }
   }
 }

@@ -47,14 +47,16 @@ export class UsageMeter {
     const seen = new Set<string>()
     const podUsages = pods.flatMap((worker): PodUsage[] => {
       const { pod } = worker
-      const containers = [...pod.spec.containers, ...(pod.spec.initContainers ?? []), ...(pod.spec.ephemeralContainers ?? [])].flatMap(
-        container => {
-          const run = worker.view(container.name)?.run
-          if (run?.phase !== 'running') return []
-          seen.add(run.id)
-          return [this.#container(pod, container, run, workByRun.get(run.id) ?? noWork, nowMs)]
-        }
-      )
+      const containers = [
+        ...pod.spec.containers,
+        ...(pod.spec.initContainers ?? []),
+        ...(pod.spec.ephemeralContainers ?? [])
+      ].flatMap(container => {
+        const run = worker.view(container.name)?.run
+        if (run?.phase !== 'running') return []
+        seen.add(run.id)
+        return [this.#container(pod, container, run, workByRun.get(run.id) ?? noWork, nowMs)]
+      })
       const { namespace = '', name = '', uid = '' } = pod.metadata
       const startedAtMs = Math.min(...containers.map(usage => usage.startedAtMs))
       return containers.length === 0 ? [] : [{ namespace, name, uid, startedAtMs, containers }]
@@ -62,7 +64,11 @@ export class UsageMeter {
     for (const id of this.#containers.keys()) if (!seen.has(id)) this.#containers.delete(id)
     this.#systemCpuSeconds += (systemCores * (nowMs - (this.#atMs ?? nowMs))) / 1000
     this.#atMs = nowMs
-    const systemUsage: ResourceUsage = { cpuCores: systemCores, cpuSeconds: this.#systemCpuSeconds, memoryBytes: systemMemoryBytes }
+    const systemUsage: ResourceUsage = {
+      cpuCores: systemCores,
+      cpuSeconds: this.#systemCpuSeconds,
+      memoryBytes: systemMemoryBytes
+    }
     return {
       ...sumUsage([systemUsage, ...podUsages.flatMap(({ containers }) => containers)]),
       atMs: nowMs,
@@ -116,7 +122,8 @@ const wholePages = (bytes: number): number => Math.round(bytes / pageBytes) * pa
 function annotatedAmount(text: string | undefined, container: string): string | undefined {
   const items = (text ?? '').split(',').map(item => item.trim().split('='))
   return (
-    items.find(([name, amount]) => name === container && amount !== undefined) ?? items.find(([, amount]) => amount === undefined)
+    items.find(([name, amount]) => name === container && amount !== undefined) ??
+    items.find(([, amount]) => amount === undefined)
   )?.at(-1)
 }
 

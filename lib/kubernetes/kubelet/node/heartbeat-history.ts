@@ -1,7 +1,13 @@
 // Records that a kubelet cannot renew its Lease, so that a missed heartbeat leads to whatever stopped it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ApiResult, attributeToFailure, type ClientContext, isNotFound } from '../../client/index.js'
+import {
+  type ApiClient,
+  type ApiResult,
+  attributeToFailure,
+  type ClientContext,
+  isNotFound
+} from '../../client/index.js'
 import { historyNameOf } from '../../object/index.js'
 import { leaseNamespace } from './build-node-status-and-lease.js'
 
@@ -39,7 +45,11 @@ export class HeartbeatHistory {
     } else if (this.#recordCount < recordsMax && nowMs - this.#recordedMs >= repeatMs) {
       this.#recordCount++
       this.#recordedMs = nowMs
-      this.#ctx.recordDecision(this.#lease, action, attributeToFailure(result.error, [server, this.#client.apiserver], nowMs - startedMs))
+      this.#ctx.recordDecision(
+        this.#lease,
+        action,
+        attributeToFailure(result.error, [server, this.#client.apiserver], nowMs - startedMs)
+      )
     }
     return result
   }

@@ -1,4 +1,5 @@
-// Defines the arguments that describe a kubelet's node, and derives the node's full configuration from them. The functions are pure.
+// Defines the arguments that describe a kubelet's node, and derives the node's full configuration from them. The
+// functions are pure.
 
 import { familyOf } from '../../../runtime/std/index.js'
 import { type GateConfig, gatesOf } from '../../feature-gates/index.js'
@@ -19,7 +20,10 @@ export interface NodeArgs {
   readonly nodeDns?: string
   readonly hasHostAlias?: boolean
   readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Defaults to `stand-in`.
-  /** The runc version, and the machine's architecture (as Go names it) and kernel version. Only set if the runtime is runc. */
+  /**
+   * The runc version, and the machine's architecture (as Go names it) and kernel version. Only set if the runtime is
+   * runc.
+   */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly mounts?: KubeletNodeConfig['mounts']
   readonly labels?: Readonly<Record<string, string>>
@@ -29,7 +33,9 @@ export interface NodeArgs {
   readonly gates?: GateConfig
 }
 
-/** The feature gates that a node lists in `declaredFeatures` when they are enabled, in the order that the API requires. */
+/**
+ * The feature gates that a node lists in `declaredFeatures` when they are enabled, in the order that the API requires.
+ */
 const declarableFeatures = [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
@@ -39,8 +45,14 @@ const declarableFeatures = [
 
 const podCidrOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
 
-/** `version` is the Kubernetes version, such as `1.34`. `port` is the kubelet's HTTPS port, and is absent if it has no server. */
-export function resolveNodeConfig(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): KubeletNodeConfig {
+/**
+ * `version` is the Kubernetes version, such as `1.34`. `port` is the kubelet's HTTPS port, and is absent if it has no
+ * server.
+ */
+export function resolveNodeConfig(
+  args: NodeArgs,
+  kubelet: { readonly version: string; readonly port?: number }
+): KubeletNodeConfig {
   const { node, podPrefix, twinPrefix: secondaryPrefix, runtime = 'stand-in' } = args
   const gates = gatesOf(args.gates)
   const hostIp = nodeAddressIn(podPrefix)
@@ -58,7 +70,8 @@ export function resolveNodeConfig(args: NodeArgs, kubelet: { readonly version: s
     labels: args.labels ?? {},
     taints: args.taints ?? [],
     hasCloudProvider: args.isOfCloud === true,
-    runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://${kubelet.version}`,
+    runtime:
+      runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://${kubelet.version}`,
     ...(runtime === 'runc' && { hasRunc: true }),
     machine: args.runc,
     ...(args.mounts !== undefined && { mounts: args.mounts }),

@@ -4,8 +4,22 @@
 //
 // Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
-import { type Attribution, because, type Flow, type FlowHandle, sleep, unattributed } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, type EventRecorder, isAlreadyExists, isNotFound, resources } from '../../client/index.js'
+import {
+  type Attribution,
+  because,
+  type Flow,
+  type FlowHandle,
+  sleep,
+  unattributed
+} from '../../../runtime/actor/index.js'
+import {
+  type ApiClient,
+  type ClientContext,
+  type EventRecorder,
+  isAlreadyExists,
+  isNotFound,
+  resources
+} from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
 import { findCondition, formatMicroTime } from '../../object/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
@@ -51,8 +65,13 @@ export interface NodeAgentOptions extends NodeIntervals {
   readonly onRegistered?: () => void
 }
 
-export const nodeIntervalsDefault: NodeIntervals = { leaseRenewMs: 10_000, statusCheckMs: 10_000, statusReportMs: 300_000 }
-const simulatedStatusCheckMs = 60_000 // With thousands of simulated nodes, status checks are the main cost, so they run less often.
+export const nodeIntervalsDefault: NodeIntervals = {
+  leaseRenewMs: 10_000,
+  statusCheckMs: 10_000,
+  statusReportMs: 300_000
+}
+// With thousands of simulated nodes, status checks are the main cost, so they run less often.
+const simulatedStatusCheckMs = 60_000
 
 export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, isSimulated: boolean): NodeIntervals => ({
   leaseRenewMs: overrides.leaseRenewMs ?? nodeIntervalsDefault.leaseRenewMs,
@@ -121,7 +140,8 @@ export class NodeAgent {
 
   #recordRestartEvents(existing: Node): void {
     const { facts, isRebooted, togetherAtMs } = this.#options
-    // Nodes that share a thread belong to a large cluster, whose start would take much longer with four more writes for each.
+    // Nodes that share a thread belong to a large cluster, whose start would take much longer with four more writes for
+    // each.
     if (togetherAtMs === undefined) {
       // Upstream computes a new Node at every start, and records its pressure conditions as changes.
       this.#recordStatusEvents(conditionEvents([{ type: 'Ready', status: 'True' }], []))
@@ -152,7 +172,11 @@ export class NodeAgent {
       return {}
     }
     if (!isAlreadyExists(created)) {
-      this.#ctx.log('cannot register', { node: facts.name, reason: created.error.reason, message: created.error.message })
+      this.#ctx.log('cannot register', {
+        node: facts.name,
+        reason: created.error.reason,
+        message: created.error.message
+      })
       return undefined
     }
     const patch = { metadata: { labels: nodeLabels(facts) }, spec: podRanges(facts) }
@@ -165,7 +189,9 @@ export class NodeAgent {
     this.#uid = patched.value.metadata.uid ?? ''
     // The Node is the only record of the boot ID that outlasts the kubelet.
     this.#bootId =
-      isRebooted === true ? `${facts.name}-${Math.floor(nowMs).toString(36)}` : found.value.status?.nodeInfo?.bootID || this.#bootId
+      isRebooted === true
+        ? `${facts.name}-${Math.floor(nowMs).toString(36)}`
+        : found.value.status?.nodeInfo?.bootID || this.#bootId
     return (yield* this.#report(true)) ? { existing: found.value } : undefined
   }
 
@@ -177,27 +203,38 @@ export class NodeAgent {
     if (!found.ok) return false
     this.#uid = found.value.metadata.uid ?? ''
     const isUnschedulable = found.value.spec?.unschedulable === true
-    if (isUnschedulable !== this.#isUnschedulable) this.#recordStatusEvents([isUnschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable'])
+    if (isUnschedulable !== this.#isUnschedulable)
+      this.#recordStatusEvents([isUnschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable'])
     this.#isUnschedulable = isUnschedulable
     this.#recordStatusEvents(conditionEvents(found.value.status?.conditions, problems))
     const config = { ...facts, ids: { ...facts.ids, boot: this.#bootId } }
     const baseStatus = withRuntime(nodeStatus(config, found.value, nowMs, problems), this.#options.runtime.status)
     const status = withPlugins(baseStatus, this.#options.plugins?.())
-    if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
+    if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status))
+      return true
     // A strategic merge uses the address type as its key, which would collapse two addresses of one type. The patch
     // therefore replaces the list (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }
-    const write = this.#client.patch(resources.nodes, { name: facts.name }, patch, { type: 'strategic', subresource: 'status' })
+    const write = this.#client.patch(resources.nodes, { name: facts.name }, patch, {
+      type: 'strategic',
+      subresource: 'status'
+    })
     const result = yield* because(this.#ctx, force ? started : this.#attributeStatus(found.value, problems), write)
     if (result.ok) this.#reportedAtMs = nowMs
-    else this.#ctx.log('node status refused', { node: facts.name, reason: result.error.reason, message: result.error.message })
+    else
+      this.#ctx.log('node status refused', {
+        node: facts.name,
+        reason: result.error.reason,
+        message: result.error.message
+      })
     return result.ok
   }
 
   #attributeStatus({ status }: Node, problems: readonly NodeProblem[]): Attribution {
     const { pressure, facts } = this.#options
     const problem = problems.at(-1)
-    if (findCondition(status?.conditions, 'Ready')?.status === 'Unknown') return { reason: 'it could reach the API again', causes: [] }
+    if (findCondition(status?.conditions, 'Ready')?.status === 'Unknown')
+      return { reason: 'it could reach the API again', causes: [] }
     if (problem === undefined) return unattributed
     const reason = problem === 'shutdown' ? 'the machine was shutting down' : 'an eviction threshold had been reached'
     return { reason, causes: pressure.causesOf(problem, facts.name) }
@@ -233,12 +270,14 @@ export class NodeAgent {
     const { name } = this.#options.facts
     const spec = { holderIdentity: name, leaseDurationSeconds, renewTime: formatMicroTime(this.#ctx.clusterMs) }
     const leaseKey = { namespace: leaseNamespace, name }
-    // As in upstream, a renewal times out after at most one period, because another API server may respond to the next attempt.
+    // As in upstream, a renewal times out after at most one period, because another API server may respond to the next
+    // attempt.
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
     const renewal = this.#client.patch(resources.leases, leaseKey, { spec }, { timeoutMs, responseFields: [] })
     const renewed = yield* this.#heartbeats.send('could not renew its Lease', renewal)
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
-    // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an owner.
+    // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an
+    // owner.
     if (this.#renewedAtMs > 0) {
       const owner = yield* this.#client.get(resources.nodes, { name }, { timeoutMs })
       if (!owner.ok) return false
@@ -246,7 +285,8 @@ export class NodeAgent {
     }
     const lease = nodeLease(name, this.#uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })
-    if (!created.ok) this.#ctx.log('no lease', { node: name, reason: created.error.reason, message: created.error.message })
+    if (!created.ok)
+      this.#ctx.log('no lease', { node: name, reason: created.error.reason, message: created.error.message })
     return created.ok
   }
 }

@@ -6,17 +6,26 @@ import { isNotFound, resources } from '../../client/index.js'
 import type { Node, NodeStatus } from '../../kinds/index.js'
 import type { NodeHost } from '../pod-worker-dependencies.js'
 
-/** A comma-separated list of additional handlers, for example `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
+/**
+ * A comma-separated list of additional handlers, for example `kubectl annotate nodes --all
+ * kabuki.dev/runtime-handlers=runsc,kata`.
+ */
 export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'
 
 /** The same handlers as on the nodes of a cluster made by kind (Kubernetes in Docker). */
 export const defaultHandlers: readonly string[] = ['runc', 'test-handler']
 
-/** Every node accepts this handler, so that manifests written for a cluster with real containers also work in other clusters. */
+/**
+ * Every node accepts this handler, so that manifests written for a cluster with real containers also work in other
+ * clusters.
+ */
 const standInHandler = 'stand-in'
 
 export const handlersOf = (annotations: Node['metadata']['annotations']): readonly string[] => [
-  ...new Set([...defaultHandlers, ...(annotations?.[runtimeHandlersAnnotation] ?? '').split(/[\s,]+/).filter(name => name !== '')])
+  ...new Set([
+    ...defaultHandlers,
+    ...(annotations?.[runtimeHandlersAnnotation] ?? '').split(/[\s,]+/).filter(name => name !== '')
+  ])
 ]
 
 /**
@@ -32,11 +41,20 @@ export const runtimeHandlerStatuses = (
     features: { recursiveReadOnlyMounts: true, userNamespaces: !hasRunc || name === standInHandler }
   }))
 
-/** Returns the handler of the named RuntimeClass. If this node does not have it, returns containerd's error message with a hint. */
-export function* findHandler({ client, facts }: Pick<NodeHost, 'client' | 'facts'>, name = ''): Flow<string | { readonly error: string }> {
+/**
+ * Returns the handler of the named RuntimeClass. If this node does not have it, returns containerd's error message with
+ * a hint.
+ */
+export function* findHandler(
+  { client, facts }: Pick<NodeHost, 'client' | 'facts'>,
+  name = ''
+): Flow<string | { readonly error: string }> {
   if (name === '') return ''
   const found = yield* client.get(resources.runtimeClasses, { name })
-  if (!found.ok) return { error: isNotFound(found) ? `runtimeclass.node.k8s.io ${JSON.stringify(name)} not found` : found.error.message }
+  if (!found.ok)
+    return {
+      error: isNotFound(found) ? `runtimeclass.node.k8s.io ${JSON.stringify(name)} not found` : found.error.message
+    }
   const { handler } = found.value
   if (defaultHandlers.includes(handler) || handler === standInHandler) return handler
   const node = yield* client.get(resources.nodes, { name: facts.name })

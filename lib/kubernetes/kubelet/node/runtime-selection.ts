@@ -12,7 +12,10 @@ export class NodeRuntimes {
   readonly #isUserImage: (image: string) => boolean
 
   /** `isUserImage` returns whether the user added an image to the cluster, in which case no registry has it. */
-  constructor(all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]], isUserImage: (image: string) => boolean) {
+  constructor(
+    all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]],
+    isUserImage: (image: string) => boolean
+  ) {
     this.all = all
     this.defaultRuntime = all[0]
     this.#isUserImage = isUserImage
@@ -26,7 +29,9 @@ export class NodeRuntimes {
     if (this.all.length === 1) return this.defaultRuntime
     if (handler !== '') return this.all.find(({ name }) => name === handler) ?? this.defaultRuntime
     const hasUserImage = containersOf(pod).some(({ image = '' }) => this.#isUserImage(image))
-    return (hasUserImage ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.defaultRuntime
+    return (
+      (hasUserImage ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.defaultRuntime
+    )
   }
 
   /**
@@ -44,14 +49,17 @@ export class NodeRuntimes {
 
   /** Removes the files, containers and sandboxes of all pods whose UID is not in `podUids`. */
   removeOrphans(podUids: ReadonlySet<string>): void {
-    for (const uid of this.defaultRuntime.podsOnDisk?.() ?? []) if (!podUids.has(uid)) this.defaultRuntime.removePodFiles?.(uid)
+    for (const uid of this.defaultRuntime.podsOnDisk?.() ?? [])
+      if (!podUids.has(uid)) this.defaultRuntime.removePodFiles?.(uid)
     for (const runtime of this.all) {
       for (const id of runtime.orphanedContainers(podUids)) runtime.remove(id)
       for (const { pod } of runtime.sandboxes()) if (!podUids.has(pod.uid)) runtime.removeSandbox(pod.uid)
     }
   }
 
-  /** Queries each runtime about its own pods and merges the results. `namesOf` returns a pod's containers or volumes. */
+  /**
+   * Queries each runtime about its own pods and merges the results. `namesOf` returns a pod's containers or volumes.
+   */
   *gather<P extends { readonly runtime: ContainerRuntime }, V>(
     pods: readonly P[],
     namesOf: (pod: P) => readonly string[],

@@ -53,7 +53,10 @@ export class NodeShutdown {
     this.#host = host
   }
 
-  /** Starts the shutdown if it has not started yet. Returns true once every pod has terminated or used up its grace period. */
+  /**
+   * Starts the shutdown if it has not started yet. Returns true once every pod has terminated or used up its grace
+   * period.
+   */
   prepare(graces: readonly ShutdownGrace[]): boolean {
     if (!this.#host.pressure.isShuttingDown) {
       this.#setShuttingDown(true)

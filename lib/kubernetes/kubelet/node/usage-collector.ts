@@ -1,4 +1,5 @@
-// Collects the resource usage of a node from its container runtimes, and adds the simulated usage from `Evictor.exhaust`.
+// Collects the resource usage of a node from its container runtimes, and adds the simulated usage from
+// `Evictor.exhaust`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext, NodeUsage } from '../../client/index.js'

@@ -24,7 +24,8 @@ export class KubeletPlugins {
   readonly devicePlugins: DevicePlugins
   readonly #options: KubeletPluginsOptions
   readonly #resources: PodResourcesServer
-  #podsWithVolumes: ReadonlySet<string> = new Set() // The UIDs of the pods that had CSI volumes when the kubelet started.
+  /** The UIDs of the pods that had CSI volumes when the kubelet started. */
+  #podsWithVolumes: ReadonlySet<string> = new Set()
 
   constructor(options: KubeletPluginsOptions) {
     this.#options = options

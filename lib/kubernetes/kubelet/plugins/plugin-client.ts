@@ -22,14 +22,22 @@ export class PluginClient {
   }
 
   /** Makes a unary call. If it fails, the error detail has the same text as in Go's gRPC client. */
-  *invoke<T>(socket: string, { path, request, response }: PluginMethod, body: object, timeoutMs: number): Flow<Outcome<T>> {
+  *invoke<T>(
+    socket: string,
+    { path, request, response }: PluginMethod,
+    body: object,
+    timeoutMs: number
+  ): Flow<Outcome<T>> {
     const call = { socket, method: path, message: this.#codec.encode(request, body), timeoutMs }
     const outcome = yield* ask(this.#local, timeoutMs + graceMs, 'call', call)
     if (!outcome.ok) return outcome
     try {
       return { ok: true, value: this.#codec.decode<T>(response, outcome.value) }
     } catch (error) {
-      return { ok: false, error: { code: 'rpc', definite: false, detail: `the answer is no ${response}: ${(error as Error).message}` } }
+      return {
+        ok: false,
+        error: { code: 'rpc', definite: false, detail: `the answer is no ${response}: ${(error as Error).message}` }
+      }
     }
   }
 }

@@ -39,7 +39,11 @@ const messages: MessageSchemas = {
     stringField(3, 'poolName'),
     stringField(4, 'deviceName')
   ],
-  Dynamic: [stringField(2, 'claimName'), stringField(3, 'claimNamespace'), repeatedMessageField(4, 'claimResources', 'ClaimResource')],
+  Dynamic: [
+    stringField(2, 'claimName'),
+    stringField(3, 'claimNamespace'),
+    repeatedMessageField(4, 'claimResources', 'ClaimResource')
+  ],
   Container: [
     stringField(1, 'name'),
     repeatedMessageField(2, 'devices', 'Devices'),
@@ -78,8 +82,11 @@ export class PodResourcesServer {
     const directory = `${root}/pod-resources`
     const address = `${directory}/kubelet.sock`
     yield* ask(folders, portTimeoutMs, 'make', { path: directory })
-    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // The socket may be left over from the previous run.
-    const methods = Object.fromEntries(Object.values(podResourcesMethods).map(({ path }) => [path, { requestStream: false }]))
+    // The socket may be left over from the previous run.
+    yield* ask(folders, portTimeoutMs, 'remove', { path: address })
+    const methods = Object.fromEntries(
+      Object.values(podResourcesMethods).map(({ path }) => [path, { requestStream: false }])
+    )
     const listened = yield* ask(server, portTimeoutMs, 'listen', { address, port: 0, methods, messageBytesMax })
     return listened.ok ? undefined : listened.error.detail
   }
@@ -105,7 +112,9 @@ export class PodResourcesServer {
         'Asked',
         message ?? new Uint8Array()
       )
-      const pod = pods().find(({ metadata }) => metadata.name === request.podName && metadata.namespace === request.podNamespace)
+      const pod = pods().find(
+        ({ metadata }) => metadata.name === request.podName && metadata.namespace === request.podNamespace
+      )
       const missing = `pod ${request.podName} in namespace ${request.podNamespace} not found`
       if (pod === undefined) ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: missing })
       else respond({ podResources: this.#resourcesOf(pod) })
@@ -125,7 +134,9 @@ export class PodResourcesServer {
   }
 
   #devicesOf(pod: Pod, { name }: Container): readonly ContainerDevices[] {
-    return this.#options.devices.allocationsOf(pod, name).map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
+    return this.#options.devices
+      .allocationsOf(pod, name)
+      .map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
   }
 
   #claimsOf(pod: Pod, container: Container): readonly object[] {
@@ -134,12 +145,14 @@ export class PodResourcesServer {
       const claimRef = podClaim && resolvePodClaim(pod, podClaim)
       if (claimRef === undefined || 'error' in claimRef || claimRef.name === undefined) return []
       const claimNamespace = pod.metadata.namespace ?? ''
-      const found = this.#options.claims.devicesOf(claimNamespace, claimRef.name, request).map(({ driver, device }) => ({
-        cdiDevices: device.cdiDeviceIds.map(id => ({ name: id })),
-        driverName: driver,
-        poolName: device.poolName,
-        deviceName: device.deviceName
-      }))
+      const found = this.#options.claims
+        .devicesOf(claimNamespace, claimRef.name, request)
+        .map(({ driver, device }) => ({
+          cdiDevices: device.cdiDeviceIds.map(id => ({ name: id })),
+          driverName: driver,
+          poolName: device.poolName,
+          deviceName: device.deviceName
+        }))
       return found.length === 0 ? [] : [{ claimName: claimRef.name, claimNamespace, claimResources: found }]
     })
   }

@@ -40,7 +40,8 @@ export class PluginRegistry {
   readonly #rpc: PluginClient
   readonly #handlers: readonly PluginHandler[]
   readonly #registered = new Map<string, RegisteredPlugin>() // Keyed by the path of the registration socket.
-  readonly #handledFiles = new Map<string, string>() // The identity of each socket file that was registered or rejected, keyed by path.
+  /** The identity of each socket file that was registered or rejected, keyed by path. */
+  readonly #handledFiles = new Map<string, string>()
   readonly #busySockets = new Set<string>()
   readonly #busyNames = new Set<string>()
 
@@ -88,7 +89,10 @@ export class PluginRegistry {
     }
   }
 
-  /** Deregisters a plugin. If another instance with the same name remains, as in a rolling update, that instance takes over. */
+  /**
+   * Deregisters a plugin. If another instance with the same name remains, as in a rolling update, that instance takes
+   * over.
+   */
   *#deregister(socket: string, { handler, plugin }: RegisteredPlugin): Flow<void> {
     this.#registered.delete(socket)
     this.#ctx.log('driver gone', { name: plugin.name, socket })
@@ -105,15 +109,25 @@ export class PluginRegistry {
     if (!info.ok) return false
     const { name } = info.value
     const error = yield* this.#withNameLock(name, this.#accept(socket, info.value))
-    this.#ctx.log(error === '' ? 'driver registered' : 'driver refused', { name, socket, ...(error !== '' && { why: error }) })
-    yield* this.#rpc.invoke(socket, driverMethods.notify, { pluginRegistered: error === '', error: error }, registrationTimeoutMs)
+    this.#ctx.log(error === '' ? 'driver registered' : 'driver refused', {
+      name,
+      socket,
+      ...(error !== '' && { why: error })
+    })
+    yield* this.#rpc.invoke(
+      socket,
+      driverMethods.notify,
+      { pluginRegistered: error === '', error: error },
+      registrationTimeoutMs
+    )
     return true
   }
 
   /** Returns an error message, or an empty string if the handler accepted the plugin. */
   *#accept(socket: string, { type, name, endpoint, supportedVersions: versions }: PluginInfo): Flow<string> {
     const handler = this.#handlers.find(candidate => candidate.type === type)
-    if (handler === undefined) return `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`
+    if (handler === undefined)
+      return `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`
     const plugin = { name, endpoint: endpoint || socket }
     const error = yield* registerWith(handler, plugin, versions)
     if (error === '') this.#registered.set(socket, { handler, plugin, versions })

@@ -46,7 +46,8 @@ export class PodContainers {
   readonly #stops: ContainerStops
   readonly #records = new Map<string, ContainerRecord>()
   readonly views: Map<string, ContainerView>
-  #earlyExits: Map<string, ContainerReport> | undefined // Exits that were reported before the runtime replied to the start request.
+  /** Exits that were reported before the runtime replied to the start request. */
+  #earlyExits: Map<string, ContainerReport> | undefined
   #retainedIds: string[] = []
   #pauses: ContainerPauses | undefined // This is created when the first fault is injected.
 
@@ -106,7 +107,8 @@ export class PodContainers {
       const run = this.views.get(name)?.run
       const container = this.#records.get(name)?.container
       if (state?.running === undefined || run?.phase === 'running' || container === undefined) continue
-      if (run !== undefined && reports.some(({ config }) => config.id === run.id)) this.#owner.history.exited(container, run)
+      if (run !== undefined && reports.some(({ config }) => config.id === run.id))
+        this.#owner.history.exited(container, run)
       else this.#owner.history.missing(name, parseTime(state.running.startedAt ?? '') ?? this.#nowMs)
     }
   }
@@ -124,7 +126,10 @@ export class PodContainers {
     if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
     const pauses = this.#host.faults.isEmpty ? this.#pauses : this.#ensurePauses()
     if (pauses !== undefined) for (const { container } of records) pauses.sync(container)
-    return Math.min(this.#stops.run(records, view, nowMs), this.#probes.run(records, nowMs, this.#owner.ending !== undefined))
+    return Math.min(
+      this.#stops.run(records, view, nowMs),
+      this.#probes.run(records, nowMs, this.#owner.ending !== undefined)
+    )
   }
 
   #ensurePauses(): ContainerPauses {
@@ -137,7 +142,9 @@ export class PodContainers {
    * containers are ignored.
    */
   arePaused(containerName: string | undefined): boolean {
-    const selected = [...this.views].filter(([name]) => (containerName ?? name) === name && !isEphemeral(this.#pod, name))
+    const selected = [...this.views].filter(
+      ([name]) => (containerName ?? name) === name && !isEphemeral(this.#pod, name)
+    )
     return selected.every(([, { run }]) => run?.phase !== 'running' || this.#pauses?.isPaused(run.id) === true)
   }
 
@@ -171,10 +178,18 @@ export class PodContainers {
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
-      return this.set(container.name, { pendingOperation: undefined, waiting: result.waiting, retryAtMs: result.retryAtMs })
+      return this.set(container.name, {
+        pendingOperation: undefined,
+        waiting: result.waiting,
+        retryAtMs: result.retryAtMs
+      })
     }
     if (run !== undefined)
-      record.crashBackOff = nextBackOffEntry(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashBackOff)
+      record.crashBackOff = nextBackOffEntry(
+        record.crashBackOff,
+        run.finishedAtMs ?? run.startedAtMs,
+        this.#host.crashBackOff
+      )
     record.pullBackOff = undefined
     this.#retainRun(container.name, result.run.id, (run ?? view.previousRun)?.id)
     this.#recordStart(record, {
@@ -185,16 +200,18 @@ export class PodContainers {
       pendingOperation: undefined,
       retryAtMs: 0
     })
-    if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(record, result.run.id)
+    if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running')
+      yield* this.#postStart(record, result.run.id)
   }
 
   /**
-   * Keeps the new run `id`, the run `previous` of the same container, and the last two runs of every other container. All
-   * other runs of the pod are removed from the runtime, with their logs.
+   * Keeps the new run `id`, the run `previous` of the same container, and the last two runs of every other container.
+   * All other runs of the pod are removed from the runtime, with their logs.
    */
   #retainRun(name: string, id: string, previous: string | undefined): void {
     const referenced = new Set([previous])
-    for (const [other, { run, previousRun }] of this.views) if (other !== name) referenced.add(run?.id).add(previousRun?.id)
+    for (const [other, { run, previousRun }] of this.views)
+      if (other !== name) referenced.add(run?.id).add(previousRun?.id)
     for (const old of this.#retainedIds) if (!referenced.has(old)) this.#host.runtime.remove(old)
     this.#retainedIds = this.#retainedIds.filter(old => referenced.has(old)).concat(id)
   }
@@ -203,7 +220,9 @@ export class PodContainers {
     const { name } = record.container
     const { run } = change
     const running = run?.phase === 'running'
-    const health = running ? this.#probes.start(record, run.startedAtMs) : { started: false, ready: false, failedProbe: undefined }
+    const health = running
+      ? this.#probes.start(record, run.startedAtMs)
+      : { started: false, ready: false, failedProbe: undefined }
     this.set(name, change)
     this.set(name, health)
     this.#owner.history.started(record.container)
@@ -282,7 +301,8 @@ export class PodContainers {
     if (cause !== undefined && cause !== 'pod' && cause !== 'all') this.#owner.holdStatus()
     this.set(name, { run, pendingOperation: undefined, started: false, ready: false, failedProbe: undefined })
     // After an image change or a resize, the container restarts immediately, regardless of the restart policy.
-    if (cause === 'image' || cause === 'resize') this.set(name, { run: undefined, previousRun: run, restartCount: view.restartCount + 1 })
+    if (cause === 'image' || cause === 'resize')
+      this.set(name, { run: undefined, previousRun: run, restartCount: view.restartCount + 1 })
     else if (cause !== 'pod' && willRestart(this.#pod, record.container, run.exitCode ?? 0))
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
     this.#owner.sync()
@@ -300,7 +320,8 @@ export class PodContainers {
 
   /** Marks all running containers as exited after the runtime's thread has died. */
   handleRuntimeLost(reason: string): void {
-    for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#recordMissing(name, `its thread ended: ${reason}`)
+    for (const [name, { run }] of [...this.views])
+      if (run?.phase === 'running') this.#recordMissing(name, `its thread ended: ${reason}`)
   }
 
   /**
@@ -337,7 +358,8 @@ export class PodContainers {
 
   #recordMissing(name: string, message: string): void {
     const record = this.#records.get(name)
-    if (record !== undefined) this.#recordExit(record, { atMs: this.#nowMs, exitCode: 137, reason: 'Error', message }, true)
+    if (record !== undefined)
+      this.#recordExit(record, { atMs: this.#nowMs, exitCode: 137, reason: 'Error', message }, true)
   }
 
   removeAll(): void {

@@ -49,10 +49,16 @@ const isSame = (a: OptionalResources, b: OptionalResources): boolean =>
 
 /** A pod-level limit applies to a container that has no limit of its own. */
 const withPodLimits = (podLevel: OptionalResources, containerLevel: OptionalResources): OptionalResources =>
-  podLevel?.limits === undefined ? containerLevel : { ...containerLevel, limits: { ...podLevel.limits, ...containerLevel?.limits } }
+  podLevel?.limits === undefined
+    ? containerLevel
+    : { ...containerLevel, limits: { ...podLevel.limits, ...containerLevel?.limits } }
 
 /** Returns whether the container's resize policy requires a restart for this change. */
-function requiresRestart({ resizePolicy = [] }: Container, resources: OptionalResources, before: OptionalResources): boolean {
+function requiresRestart(
+  { resizePolicy = [] }: Container,
+  resources: OptionalResources,
+  before: OptionalResources
+): boolean {
   return resizePolicy.some(({ resourceName, restartPolicy }) => {
     const isChanged = (['requests', 'limits'] as const).some(
       kind => !sameQuantity(resources?.[kind]?.[resourceName], before?.[kind]?.[resourceName])
@@ -104,17 +110,24 @@ export class PodAllocation {
   }
 
   /** Returns the resources that a container run still has if the new allocation has not been applied to it yet. */
-  resourcesBeforeResize(container: string, run: string | undefined): { readonly resources: ResourceRequirements | undefined } | undefined {
+  resourcesBeforeResize(
+    container: string,
+    run: string | undefined
+  ): { readonly resources: ResourceRequirements | undefined } | undefined {
     const pending = this.#pendingRuns?.get(container)
     return run !== undefined && pending?.run === run ? pending : undefined
   }
 
-  /** Allocates the resources in the spec if the node has the capacity. Returns the running containers that must restart as a result. */
+  /**
+   * Allocates the resources in the spec if the node has the capacity. Returns the running containers that must restart
+   * as a result.
+   */
   sync(pod: Pod, { containers, termination }: Pick<PodView, 'containers' | 'termination'>): readonly Container[] {
     if (termination !== undefined) return []
     const [old, oldPodLevel, podLevel] = [this.#allocated, this.#podLevel, pod.spec.resources]
     const isSettled =
-      isSame(podLevel, oldPodLevel) && containersOf(pod).every(({ name, resources }) => isSame(resources, resourcesIn(old, name)))
+      isSame(podLevel, oldPodLevel) &&
+      containersOf(pod).every(({ name, resources }) => isSame(resources, resourcesIn(old, name)))
     const before = this.rejection
     this.rejection = isSettled ? undefined : this.#host.resize(pod)
     if (this.rejection !== undefined) {
@@ -135,20 +148,28 @@ export class PodAllocation {
     this.#pendingRuns ??= new Map()
     for (const { name } of running) {
       const run = containers.get(name)?.run?.id ?? ''
-      if (this.resourcesBeforeResize(name, run) === undefined) this.#pendingRuns.set(name, { run, resources: resourcesIn(old, name) })
+      if (this.resourcesBeforeResize(name, run) === undefined)
+        this.#pendingRuns.set(name, { run, resources: resourcesIn(old, name) })
     }
     const inPlace = running.filter(container => !restarted.includes(container))
     this.#host.ctx.run(this.#apply(pod, inPlace))
     return restarted.filter(({ name }) => containers.get(name)?.pendingOperation === undefined)
   }
 
-  /** Resizes containers in place. If that fails, a run keeps its old resources until the next resize or until it exits. */
+  /**
+   * Resizes containers in place. If that fails, a run keeps its old resources until the next resize or until it exits.
+   */
   *#apply(pod: Pod, containers: readonly Container[]): Flow<void> {
     const { runtime } = this.#host
     for (const container of containers) {
       const { name } = container
       const id = this.#pendingRuns?.get(name)?.run ?? ''
-      const resized = yield* runtime.resize({ id, uid: pod.metadata.uid ?? '', name, resources: resourcesOf(pod, container) })
+      const resized = yield* runtime.resize({
+        id,
+        uid: pod.metadata.uid ?? '',
+        name,
+        resources: resourcesOf(pod, container)
+      })
       if (!resized.ok) return this.#recordEvent(pod, 'ResizeError', 'error', resized.error.detail)
       this.#pendingRuns?.delete(name)
       this.#onResized()
@@ -159,7 +180,14 @@ export class PodAllocation {
   #recordEvent(pod: Pod, reason: string, stage: string, error?: string): void {
     const { gates, recorder } = this.#host
     const { generation } = pod.metadata
-    const detail = gates.has('ResizeEventsWithGeneration') ? summaryOf(pod, { generation, error }) : (error ?? summaryOf(pod))
-    recorder.event(eventReferenceOf({ pod }), error === undefined ? 'Normal' : 'Warning', reason, `Pod resize ${stage}: ${detail}`)
+    const detail = gates.has('ResizeEventsWithGeneration')
+      ? summaryOf(pod, { generation, error })
+      : (error ?? summaryOf(pod))
+    recorder.event(
+      eventReferenceOf({ pod }),
+      error === undefined ? 'Normal' : 'Warning',
+      reason,
+      `Pod resize ${stage}: ${detail}`
+    )
   }
 }

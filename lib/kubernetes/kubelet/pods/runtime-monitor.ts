@@ -52,7 +52,10 @@ export class RuntimeMonitor {
     this.#workers.handleExit(report)
   }
 
-  /** Waits until the kubelet has noticed the exit of killed containers. Otherwise the caller would take the pod for recovered. */
+  /**
+   * Waits until the kubelet has noticed the exit of killed containers. Otherwise the caller would take the pod for
+   * recovered.
+   */
   *awaitKilled(pod: PodName, containers: readonly string[]): Flow<void> {
     const ids = containers.flatMap(name => this.#findServingRun(pod, name) ?? [])
     const isUnnoticed = (name: string): boolean => ids.includes(this.#findServingRun(pod, name) ?? '')
@@ -63,7 +66,8 @@ export class RuntimeMonitor {
   /** Returns the ID of the container's run if it is long-running and ready, and nobody expects it to exit. */
   #findServingRun({ namespace, name }: PodName, container: string): string | undefined {
     const worker = this.#workers.find(namespace, name)
-    if (worker === undefined || worker.ending !== undefined || (worker.pod.spec.restartPolicy ?? 'Always') !== 'Always') return undefined
+    if (worker === undefined || worker.ending !== undefined || (worker.pod.spec.restartPolicy ?? 'Always') !== 'Always')
+      return undefined
     if (!worker.pod.spec.containers.some(candidate => candidate.name === container)) return undefined
     const { run, ready, pendingOperation } = worker.view(container) ?? {}
     if (run?.phase !== 'running' || ready !== true || pendingOperation !== undefined) return undefined

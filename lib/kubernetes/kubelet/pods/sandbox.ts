@@ -49,7 +49,8 @@ export class PodSandbox {
   #handler: string | undefined // The handler of the pod's RuntimeClass, once it has been resolved.
   #report: SandboxReport | undefined
   #isCreated = false // True while the runtime may have a sandbox that has not been stopped.
-  #assignedLabels: string | undefined // The pod labels that were last registered with the network for this address, as JSON.
+  /** The pod labels that were last registered with the network for this address, as JSON. */
+  #assignedLabels: string | undefined
   #mountTries = 0
   #holdsDevices = false
 
@@ -59,10 +60,18 @@ export class PodSandbox {
     if (host.runtime.runsMocks) this.#volumes = new PodVolumes(host, mockVolumesOwner(host, this))
     else if (host.runtime.capabilities.volumes) this.#volumes = new PodVolumes(host, this)
     else if (host.runtime.model !== undefined)
-      this.#volumes = new PodVolumes(host, { pod: withOnlyObjectVolumes(owner.pod), podIp: '', retryMount: () => this.retryMount() })
+      this.#volumes = new PodVolumes(host, {
+        pod: withOnlyObjectVolumes(owner.pod),
+        podIp: '',
+        retryMount: () => this.retryMount()
+      })
     else if (hasCertificates(owner.pod)) {
       // Simulated pods still request their certificates and wait for them, so that they can be used to test a signer.
-      this.#volumes = new PodVolumes(host, { pod: withOnlyCertificates(owner.pod), podIp: '', retryMount: () => this.retryMount() })
+      this.#volumes = new PodVolumes(host, {
+        pod: withOnlyCertificates(owner.pod),
+        podIp: '',
+        retryMount: () => this.retryMount()
+      })
     }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
     this.#isCreated = this.#report !== undefined
@@ -115,7 +124,9 @@ export class PodSandbox {
     return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
   }
 
-  /** The runtime is chosen again on each attempt, because the user may have added the image that the pod is waiting for. */
+  /**
+   * The runtime is chosen again on each attempt, because the user may have added the image that the pod is waiting for.
+   */
   *#chooseRuntime(): Flow<boolean> {
     const handler = this.#handler ?? (yield* findHandler(this.#host, this.pod.spec.runtimeClassName))
     if (typeof handler !== 'string') {
@@ -140,9 +151,13 @@ export class PodSandbox {
     this.#isCreated = runtime.capabilities.namespaces
     const created = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
     if (!created.ok) return this.#reportFailure(created.error.detail, runtimeRetryMs)
-    const events = [...(created.value.events ?? []), ...(runtime.capabilities.namespaces ? unenforcedSecurityWarnings(this.pod) : [])]
+    const events = [
+      ...(created.value.events ?? []),
+      ...(runtime.capabilities.namespaces ? unenforcedSecurityWarnings(this.pod) : [])
+    ]
     if (this.#report === undefined)
-      for (const event of events) recorder.event(eventReferenceOf({ pod: this.pod }), event.type, event.reason, event.message)
+      for (const event of events)
+        recorder.event(eventReferenceOf({ pod: this.pod }), event.type, event.reason, event.message)
     this.#report = created.value
     return undefined
   }
@@ -164,7 +179,12 @@ export class PodSandbox {
     for (;;) {
       const stopped = yield* runtime.stopSandbox(this.#owner.uid)
       if (stopped.ok) break
-      recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedKillPod', `error killing pod: ${stopped.error.detail}`)
+      recorder.event(
+        eventReferenceOf({ pod: this.pod }),
+        'Warning',
+        'FailedKillPod',
+        `error killing pod: ${stopped.error.detail}`
+      )
       yield* sleep('real', stopRetryMs)
     }
     this.#isCreated = false
@@ -194,19 +214,23 @@ export class PodSandbox {
     this.#holdsDevices = true
     const error = yield* draDrivers.prepare(this.pod)
     const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${error}`
-    if (error !== undefined) recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
+    if (error !== undefined)
+      recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
     if (error !== undefined) this.#owner.history.setSandboxProblem(`its devices are not prepared: ${error}`)
     return error === undefined
   }
 
-  /** Whether the sandbox is stopped and its devices and volumes are released. The Pod object is not deleted before then. */
+  /**
+   * Whether the sandbox is stopped and its devices and volumes are released. The Pod object is not deleted before then.
+   */
   get isReleased(): boolean {
     return !this.#isCreated && !this.#holdsDevices && this.#host.csiDrivers?.hasVolumesOf(this.#owner.uid) !== true
   }
 
   *#unprepareDevices(): Flow<void> {
     const { draDrivers } = this.#host
-    while (draDrivers !== undefined && !(yield* draDrivers.unprepare(this.#owner.uid))) yield* sleep('real', deviceRetryMs)
+    while (draDrivers !== undefined && !(yield* draDrivers.unprepare(this.#owner.uid)))
+      yield* sleep('real', deviceRetryMs)
     this.#holdsDevices = false
   }
 
@@ -218,7 +242,8 @@ export class PodSandbox {
 
   /** Called when the Pod object has changed. */
   handlePodUpdate(): void {
-    const isRelabelled = this.#assignedLabels !== undefined && this.#assignedLabels !== JSON.stringify(this.pod.metadata.labels ?? {})
+    const isRelabelled =
+      this.#assignedLabels !== undefined && this.#assignedLabels !== JSON.stringify(this.pod.metadata.labels ?? {})
     if (isRelabelled) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined && hasDownwardApiVolume(this.pod)) this.#volumes.refresh()
   }
@@ -233,7 +258,8 @@ export class PodSandbox {
   *resume(): Flow<void> {
     if (this.#host.runtime.capabilities.programs) this.#host.ctx.run(this.#assignAddress())
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
-    // Preparing a claim again is harmless. The call is retried, because the driver may not have registered with the new kubelet yet.
+    // Preparing a claim again is harmless. The call is retried, because the driver may not have registered with the new
+    // kubelet yet.
     const { draDrivers } = this.#host
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true

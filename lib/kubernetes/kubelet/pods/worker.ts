@@ -63,8 +63,10 @@ export class PodWorker {
     // A terminated pod has released its address, which may belong to another pod by now.
     if (!this.#isTerminal || reports.some(({ phase }) => phase === 'running')) this.#sandbox.adopt(reports)
     this.containers.adopt(reports)
-    if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running')) this.track(host.ctx.run(this.#sandbox.resume()))
-    this.#isAdmitted = this.#isTerminal || reports.length > 0 || pod.status?.startTime !== undefined || isBeingDeleted(pod)
+    if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running'))
+      this.track(host.ctx.run(this.#sandbox.resume()))
+    this.#isAdmitted =
+      this.#isTerminal || reports.length > 0 || pod.status?.startTime !== undefined || isBeingDeleted(pod)
     if (this.#isAdmitted && !this.#isTerminal) host.load.add(pod)
   }
 
@@ -153,8 +155,16 @@ export class PodWorker {
   admit(rejection?: PodRejection): void {
     this.#isAdmitted = true
     if (rejection !== undefined) {
-      this.#terminate({ cause: 'failed', ...rejection, message: `Pod was rejected: ${rejection.message}`, isRejected: true })
-      this.history.decide('rejected {}', { reason: toClause(rejection.message), causes: [lastChangeOf(this.#pod, 'node')] })
+      this.#terminate({
+        cause: 'failed',
+        ...rejection,
+        message: `Pod was rejected: ${rejection.message}`,
+        isRejected: true
+      })
+      this.history.decide('rejected {}', {
+        reason: toClause(rejection.message),
+        causes: [lastChangeOf(this.#pod, 'node')]
+      })
       this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', rejection.reason, rejection.message)
     }
     this.sync()
@@ -175,12 +185,15 @@ export class PodWorker {
     const action = ending.reason === 'Evicted' ? 'evicted {}' : 'terminated {}'
     this.history.decide(action, { reason: why?.reason ?? toClause(ending.message), causes: why?.causes ?? [] })
     this.#terminate({ cause: 'failed', ...ending })
-    if (recordEvent) this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', ending.reason, ending.message)
+    if (recordEvent)
+      this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', ending.reason, ending.message)
     this.sync()
     return true
   }
 
-  /** Called when the Pod object has been removed from the API. Containers that are still running are stopped promptly. */
+  /**
+   * Called when the Pod object has been removed from the API. Containers that are still running are stopped promptly.
+   */
   handleDeleted(last: Pod): void {
     this.#pod = last
     this.#isGone = true
@@ -192,7 +205,8 @@ export class PodWorker {
 
   /** Called when the runtime's thread has died, together with all containers in it. */
   handleRuntimeLost(reason: string): void {
-    // Syncs are suppressed until the containers have been reset, so that no regular container restarts ahead of the init containers.
+    // Syncs are suppressed until the containers have been reset, so that no regular container restarts ahead of the
+    // init containers.
     this.#isSyncing = true
     this.containers.handleRuntimeLost(reason)
     this.#sandbox.handleRuntimeLost()
@@ -232,7 +246,8 @@ export class PodWorker {
   #syncOnce(): void {
     if (this.#ending === undefined && (this.#isGone || isBeingDeleted(this.#pod))) this.#terminate({ cause: 'deleted' })
     if (this.#ending === undefined && this.#isTerminal) this.#terminate({ cause: 'failed' })
-    for (const container of this.#allocation.sync(this.#pod, this.#view)) this.containers.stop({ container, stopReason: 'resize' })
+    for (const container of this.#allocation.sync(this.#pod, this.#view))
+      this.containers.stop({ container, stopReason: 'resize' })
     const nowMs = this.#nowMs
     const plan = planPod(this.#pod, this.#view, nowMs)
     if (plan.isDeadlineExceeded) return this.#deadlineExceeded()
@@ -259,14 +274,25 @@ export class PodWorker {
     this.#terminate(deadlineExceeded)
     const reason = `it had run for longer than its activeDeadlineSeconds of ${this.#pod.spec.activeDeadlineSeconds}`
     this.history.decide('terminated {}', { reason, causes: [] })
-    this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Normal', deadlineExceeded.reason, deadlineExceeded.message)
+    this.#host.recorder.event(
+      eventReferenceOf({ pod: this.#pod }),
+      'Normal',
+      deadlineExceeded.reason,
+      deadlineExceeded.message
+    )
     this.#needsSync = true
   }
 
   #status(): PodStatus | undefined {
     if (this.#isTerminal) return undefined
     const { hostIp, secondaryPrefix } = this.#host.facts
-    const facts = { hostIp, twinPrefix: secondaryPrefix, nowMs: this.#nowMs, isFinished: this.#isFinished, gates: this.#host.gates }
+    const facts = {
+      hostIp,
+      twinPrefix: secondaryPrefix,
+      nowMs: this.#nowMs,
+      isFinished: this.#isFinished,
+      gates: this.#host.gates
+    }
     return withDeviceHealth(this.#host, this.#writer.pod, podStatus(this.#writer.pod, this.#view, facts))
   }
 

@@ -27,7 +27,10 @@ export class PodWorkers {
   /** `setTimer` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
   constructor(
     ctx: ClientContext,
-    host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'leftoverVolumes' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'>,
+    host: Omit<
+      PodHost,
+      'runtime' | 'load' | 'startedMs' | 'leftoverVolumes' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'
+    >,
     pressure: NodePressure,
     setTimer: (delayMs: number) => void
   ) {
@@ -99,7 +102,8 @@ export class PodWorkers {
 
   #newWorker(pod: Pod): PodWorker {
     const runtime = this.#host.runtimes.findExisting(pod)
-    // With several runtimes, each pod gets its own copy of the `PodHost`, because its sandbox may change `host.runtime`.
+    // With several runtimes, each pod gets its own copy of the `PodHost`, because its sandbox may change
+    // `host.runtime`.
     const host = this.#host.runtimes.all.length === 1 ? this.#host : { ...this.#host, runtime }
     const worker = new PodWorker(host, pod, runtime.recoveredContainers(pod))
     this.#workers.set(worker.uid, worker)
@@ -166,7 +170,8 @@ export class PodWorkers {
   }
 
   reconcile(runtime: ContainerRuntime, asOfMs: number): void {
-    for (const worker of this.#workersOf(runtime)) worker.containers.reconcile(runtime.recoveredContainers(worker.pod), asOfMs)
+    for (const worker of this.#workersOf(runtime))
+      worker.containers.reconcile(runtime.recoveredContainers(worker.pod), asOfMs)
   }
 
   #workersOf(runtime: ContainerRuntime): readonly PodWorker[] {
@@ -177,7 +182,8 @@ export class PodWorkers {
     this.#armedForMs = Number.POSITIVE_INFINITY
     for (let uid = this.#queue.take(); uid !== undefined; uid = this.#queue.take()) {
       this.#queue.done(uid)
-      this.#ctx.attribution = unattributed // Probes repeat forever, so whatever first queued the pod is not their cause.
+      // Probes repeat forever, so whatever first queued the pod is not their cause.
+      this.#ctx.attribution = unattributed
       this.#workers.get(uid)?.sync()
     }
     this.#rearm()
@@ -197,4 +203,5 @@ export class PodWorkers {
   }
 }
 
-const byAge = (a: Pod, b: Pod): number => ((a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1)
+const byAge = (a: Pod, b: Pod): number =>
+  (a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1

@@ -34,7 +34,9 @@ export function* probeGrpc(host: PodHost, target: GrpcTarget): Flow<HandlerOutco
   const timeoutText = formatGoDuration(timeoutMs)
   // Upstream keeps dialing until the timeout and then reports this message, whatever prevented the connection.
   if (outcome.error.code === 'unreachable') {
-    return failure(`timeout: failed to connect service "${joinHostPort(address, port)}" within ${timeoutText}: context deadline exceeded`)
+    return failure(
+      `timeout: failed to connect service "${joinHostPort(address, port)}" within ${timeoutText}: context deadline exceeded`
+    )
   }
   return failure(`timeout: health rpc did not complete within ${timeoutText}`)
 }

@@ -37,7 +37,10 @@ export function* probeHttp(
   for (let followed = 0; ; followed++) {
     const remainingMs = Math.max(1, deadlineMs - host.ctx.nowMs)
     const scheme = url.scheme === 'http' || url.scheme === 'https' ? url.scheme : undefined
-    const failed = (cause: string): HandlerOutcome => ({ result: 'failure', output: `Get "${formatUrl(url)}": ${cause}` })
+    const failed = (cause: string): HandlerOutcome => ({
+      result: 'failure',
+      output: `Get "${formatUrl(url)}": ${cause}`
+    })
     if (scheme === undefined) return failed(`unsupported protocol scheme "${url.scheme}"`)
     if (followed === redirectsMax) return failed(`stopped after ${redirectsMax} redirects`)
     const outcome = yield* ask(host.sockets, remainingMs + replyGraceMs, 'fetch', {
@@ -53,7 +56,8 @@ export function* probeHttp(
     })
     if (!outcome.ok) {
       const { code, detail } = outcome.error
-      // A timeout always concerns the response, because on this network a connection is established immediately or not at all.
+      // A timeout always concerns the response, because on this network a connection is established immediately or not
+      // at all.
       const isTimeout = code === 'ETIMEDOUT' || code === 'timeout'
       return failed(
         isTimeout
@@ -61,7 +65,9 @@ export function* probeHttp(
           : formatDialError(code, detail, url.host, url.port)
       )
     }
-    const next = redirectStatuses.has(outcome.value.status) ? resolveRedirect(url, outcome.value.headers.location) : undefined
+    const next = redirectStatuses.has(outcome.value.status)
+      ? resolveRedirect(url, outcome.value.headers.location)
+      : undefined
     if (next === undefined || next.host !== first.host)
       return purpose === 'probe' ? evaluateResponse(outcome.value) : { result: 'success', output: '' }
     // Like Go's client, we keep a Host header for relative redirects and drop it for absolute ones.

@@ -76,25 +76,33 @@ export class PodProbes {
     { started, ready }: Pick<ContainerView, 'started' | 'ready'>
   ): ContainerHealth {
     const fresh = newProbeStates(container, startedAtMs)
-    const startup = fresh.startup === undefined || !started ? fresh.startup : { ...fresh.startup, verdict: 'success' as const }
-    const readiness = fresh.readiness === undefined || !ready ? fresh.readiness : { ...fresh.readiness, verdict: 'success' as const }
+    const startup =
+      fresh.startup === undefined || !started ? fresh.startup : { ...fresh.startup, verdict: 'success' as const }
+    const readiness =
+      fresh.readiness === undefined || !ready ? fresh.readiness : { ...fresh.readiness, verdict: 'success' as const }
     const probes = { ...fresh, startup, readiness }
     this.#store(container.name, probes)
     return healthOf(probes)
   }
 
   #store(name: string, probes: ProbeStates): void {
-    if ((probes.startup ?? probes.readiness ?? probes.liveness) !== undefined) this.#probes = (this.#probes ?? new Map()).set(name, probes)
+    if ((probes.startup ?? probes.readiness ?? probes.liveness) !== undefined)
+      this.#probes = (this.#probes ?? new Map()).set(name, probes)
   }
 
   stop(name: string): void {
     this.#probes?.delete(name)
   }
 
-  /** Runs the probes that are due, and returns the time of the next one. `isTerminating` is true if the pod is terminating. */
+  /**
+   * Runs the probes that are due, and returns the time of the next one. `isTerminating` is true if the pod is
+   * terminating.
+   */
   run(records: Iterable<ProbedContainer>, nowMs: number, isTerminating: boolean): number {
-    // If the clock was set back, the due times move with it. This keeps the probe period, as upstream's monotonic clock does.
-    if (nowMs < this.#lastMs) for (const name of this.#probes?.keys() ?? []) this.#moveEarlier(name, this.#lastMs - nowMs)
+    // If the clock was set back, the due times move with it. This keeps the probe period, as upstream's monotonic clock
+    // does.
+    if (nowMs < this.#lastMs)
+      for (const name of this.#probes?.keys() ?? []) this.#moveEarlier(name, this.#lastMs - nowMs)
     this.#lastMs = nowMs
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const record of records) {
@@ -105,7 +113,8 @@ export class PodProbes {
       const stopping = isTerminating || view.pendingOperation === 'stopping'
       for (const kind of dueProbes(probes, nowMs, stopping).due) {
         const current = this.#probes?.get(name)
-        if (current !== undefined) this.#probes?.set(name, markProbeStarted(current, kind, probeOf(record.container, kind) ?? {}, nowMs))
+        if (current !== undefined)
+          this.#probes?.set(name, markProbeStarted(current, kind, probeOf(record.container, kind) ?? {}, nowMs))
         this.#owner.track(this.#host.ctx.run(this.#runOnce(record, kind, view.run.id)))
       }
       const updated = this.#probes?.get(name)
@@ -169,7 +178,8 @@ export class PodProbes {
     this.#probes?.set(container.name, probes)
     const health = healthOf(probes)
     // Most results do not change the container's health, so the pod needs no sync. The next probe is already scheduled.
-    const same = health.started === before.started && health.ready === before.ready && health.failedProbe === before.failedProbe
+    const same =
+      health.started === before.started && health.ready === before.ready && health.failedProbe === before.failedProbe
     if (!same) this.#owner.setHealth(container.name, health)
   }
 }

@@ -1,6 +1,11 @@
 // Counts the results and durations of a node's probes for /metrics/probes.
 
-import { DurationHistogram, type MetricFamily, type MetricLabels, type MetricSample } from '../../../runtime/std/index.js'
+import {
+  DurationHistogram,
+  type MetricFamily,
+  type MetricLabels,
+  type MetricSample
+} from '../../../runtime/std/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import type { HandlerOutcome } from './handler-outcome.js'
 import type { ProbeKind } from './probe-state.js'
@@ -21,7 +26,13 @@ interface Row {
 export class ProbeMetrics {
   readonly #rows = new Map<string, Map<string, Row>>() // Keyed by pod UID, and then by container name and probe kind.
 
-  add({ metadata }: Pod, { name }: Container, kind: ProbeKind, result: HandlerOutcome['result'], durationMs: number): void {
+  add(
+    { metadata }: Pod,
+    { name }: Container,
+    kind: ProbeKind,
+    result: HandlerOutcome['result'],
+    durationMs: number
+  ): void {
     const { namespace = '', name: pod = '', uid = '' } = metadata
     const rows = this.#rows.get(uid) ?? new Map<string, Row>()
     this.#rows.set(uid, rows)

@@ -36,7 +36,13 @@ const terminatingKinds = ['readiness'] as const
 
 export function newProbeStates(container: Container, startedAtMs: number): ProbeStates {
   const state = (kind: ProbeKind, probe: Probe | undefined): ProbeState | undefined =>
-    probe && { kind, verdict: 'unknown', consecutive: 0, lastOk: false, dueAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000 }
+    probe && {
+      kind,
+      verdict: 'unknown',
+      consecutive: 0,
+      lastOk: false,
+      dueAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000
+    }
   return {
     startup: state('startup', container.startupProbe),
     readiness: state('readiness', container.readinessProbe),
@@ -45,18 +51,30 @@ export function newProbeStates(container: Container, startedAtMs: number): Probe
 }
 
 export const probeOf = (container: Container, kind: ProbeKind): Probe | undefined =>
-  kind === 'startup' ? container.startupProbe : kind === 'readiness' ? container.readinessProbe : container.livenessProbe
+  kind === 'startup'
+    ? container.startupProbe
+    : kind === 'readiness'
+      ? container.readinessProbe
+      : container.livenessProbe
 
 export function healthOf(probes: ProbeStates): ContainerHealth {
   const started = probes.startup === undefined || probes.startup.verdict === 'success'
   return {
     started,
     ready: started && (probes.readiness === undefined || probes.readiness.verdict === 'success'),
-    failedProbe: probes.startup?.verdict === 'failure' ? 'startup' : probes.liveness?.verdict === 'failure' ? 'liveness' : undefined
+    failedProbe:
+      probes.startup?.verdict === 'failure'
+        ? 'startup'
+        : probes.liveness?.verdict === 'failure'
+          ? 'liveness'
+          : undefined
   }
 }
 
-/** Returns the probes that are due now, and the time of the next one. Only the readiness probe runs for a terminating container. */
+/**
+ * Returns the probes that are due now, and the time of the next one. Only the readiness probe runs for a terminating
+ * container.
+ */
 export function dueProbes(
   probes: ProbeStates,
   nowMs: number,
@@ -85,7 +103,8 @@ export function awaitedProbe(probes: ProbeStates, untilMs = 0): ProbeState | und
 
 /** Returns the probes with each due time moved earlier by `byMs`. */
 export function moveProbesEarlier({ startup, readiness, liveness }: ProbeStates, byMs: number): ProbeStates {
-  const moved = (state: ProbeState | undefined): ProbeState | undefined => state && { ...state, dueAtMs: state.dueAtMs - byMs }
+  const moved = (state: ProbeState | undefined): ProbeState | undefined =>
+    state && { ...state, dueAtMs: state.dueAtMs - byMs }
   return { startup: moved(startup), readiness: moved(readiness), liveness: moved(liveness) }
 }
 
@@ -99,7 +118,9 @@ function isActive(probes: ProbeStates, kind: ProbeKind): boolean {
 /** Records that a probe has started, so that it is not due again for one period. */
 export function markProbeStarted(probes: ProbeStates, kind: ProbeKind, probe: Probe, nowMs: number): ProbeStates {
   const state = probes[kind]
-  return state === undefined ? probes : { ...probes, [kind]: { ...state, dueAtMs: nowMs + (probe.periodSeconds ?? 10) * 1000 } }
+  return state === undefined
+    ? probes
+    : { ...probes, [kind]: { ...state, dueAtMs: nowMs + (probe.periodSeconds ?? 10) * 1000 } }
 }
 
 export function recordProbeResult(probes: ProbeStates, kind: ProbeKind, probe: Probe, success: boolean): ProbeStates {

@@ -1,4 +1,5 @@
-// Flows that perform one probe or lifecycle hook, either through the node's sockets or by running a command in the container.
+// Flows that perform one probe or lifecycle hook, either through the node's sockets or by running a command in the
+// container.
 
 import { ask, delay, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { decodeUtf8 } from '../../../runtime/std/index.js'
@@ -29,13 +30,16 @@ const mockTimeoutMsMax = 1_000
 const success: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
-  if (host.faults.failsProbe(target.pod, target.container, kind)) return { result: 'failure', output: injectedFaultNotice }
+  if (host.faults.failsProbe(target.pod, target.container, kind))
+    return { result: 'failure', output: injectedFaultNotice }
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   // The kernel accepts connections for a paused process, so its TCP probes pass.
-  const isUnresponsive = (): boolean => probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
+  const isUnresponsive = (): boolean =>
+    probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
   if (hasSimulatedProbes(host, target.container)) {
     if (isUnresponsive()) yield* sleep('real', timeoutMs)
-    if (isUnresponsive()) return { result: 'failure', output: `timed out after ${formatGoDuration(timeoutMs)}: ${injectedFaultNotice}` }
+    if (isUnresponsive())
+      return { result: 'failure', output: `timed out after ${formatGoDuration(timeoutMs)}: ${injectedFaultNotice}` }
     const response = host.runtime.runsMocks ? yield* callMock(host, target, probe, timeoutMs, 'probe') : undefined
     // Any other failure may only mean that the mock lacks this path, port or protocol.
     if (response?.statusCode === unavailableCode) return response
@@ -76,20 +80,29 @@ export function* runHandler(
   }
   if (host.runtime.model !== undefined) yield* delay(host.runtime.model.hookMs(handler))
   if (host.runtime.runsMocks) yield* callMock(host, target, handler, timeoutMs, purpose)
-  if (hasSimulatedProbes(host, target.container)) return success // A simulated container has no process that could run the handler.
+  // A simulated container has no process that could run the handler.
+  if (hasSimulatedProbes(host, target.container)) return success
   if (handler.exec !== undefined) return yield* exec(host, target, handler.exec.command ?? [], timeoutMs)
   const socket = handler.httpGet ?? handler.tcpSocket
   if (socket === undefined)
     return { result: 'error', output: `missing probe handler for ${target.pod.metadata.name}:${target.container.name}` }
   const port = portNumber(target.container, socket.port)
   if (typeof port === 'string') return { result: 'error', output: port }
-  const endpoint = { address: socket.host === undefined || socket.host === '' ? target.podIp : socket.host, port, timeoutMs }
-  return handler.httpGet === undefined ? yield* tcp(host, endpoint) : yield* probeHttp(host, handler.httpGet, endpoint, purpose)
+  const endpoint = {
+    address: socket.host === undefined || socket.host === '' ? target.podIp : socket.host,
+    port,
+    timeoutMs
+  }
+  return handler.httpGet === undefined
+    ? yield* tcp(host, endpoint)
+    : yield* probeHttp(host, handler.httpGet, endpoint, purpose)
 }
 
-export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean => runtime.standInFor(image)?.simulated === true
+export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean =>
+  runtime.standInFor(image)?.simulated === true
 
-export const hasSimulatedProbes = (host: PodHost, container: Container): boolean => host.runtime.runsMocks || isSimulated(host, container)
+export const hasSimulatedProbes = (host: PodHost, container: Container): boolean =>
+  host.runtime.runsMocks || isSimulated(host, container)
 
 /** Sends a mock the HTTP request of a probe or hook, if there is one. */
 function* callMock(
@@ -102,7 +115,12 @@ function* callMock(
   if (httpGet === undefined || isSimulated(host, container)) return undefined
   const port = portNumber(container, httpGet.port)
   if (typeof port === 'string') return undefined
-  return yield* probeHttp(host, httpGet, { address: podIp, port, timeoutMs: Math.min(timeoutMs, mockTimeoutMsMax) }, purpose)
+  return yield* probeHttp(
+    host,
+    httpGet,
+    { address: podIp, port, timeoutMs: Math.min(timeoutMs, mockTimeoutMsMax) },
+    purpose
+  )
 }
 
 function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], timeoutMs: number): Flow<HandlerOutcome> {
@@ -116,7 +134,10 @@ function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], ti
   }
   // The command never ran, so this is a probe error and not a failure of the container.
   if (code === notFoundCode && /^exec: .*: executable file not found in \$PATH\n$/.test(output)) {
-    return { result: 'error', output: `rpc error: code = Unknown desc = failed to exec in container: ${output.trimEnd()}` }
+    return {
+      result: 'error',
+      output: `rpc error: code = Unknown desc = failed to exec in container: ${output.trimEnd()}`
+    }
   }
   return { result: code === 0 ? 'success' : 'failure', output }
 }
@@ -128,14 +149,22 @@ interface DialTarget {
 }
 
 function* tcp(host: PodHost, { address, port, timeoutMs }: DialTarget): Flow<HandlerOutcome> {
-  const outcome = yield* ask(host.sockets, timeoutMs + replyGraceMs, 'dial', { address, port, from: host.facts.hostIp, timeoutMs })
-  return outcome.ok ? success : { result: 'failure', output: formatDialError(outcome.error.code, outcome.error.detail, address, port) }
+  const outcome = yield* ask(host.sockets, timeoutMs + replyGraceMs, 'dial', {
+    address,
+    port,
+    from: host.facts.hostIp,
+    timeoutMs
+  })
+  return outcome.ok
+    ? success
+    : { result: 'failure', output: formatDialError(outcome.error.code, outcome.error.detail, address, port) }
 }
 
 /** Resolves a named or numeric port. On failure it returns Go's error message, which users search for. */
 function portNumber({ ports = [] }: Container, port: IntOrString): number | string {
   const found = typeof port === 'number' ? port : ports.find(({ name }) => name === port)?.containerPort
-  if (found === undefined && !/^\d+$/.test(String(port))) return `strconv.Atoi: parsing ${JSON.stringify(port)}: invalid syntax`
+  if (found === undefined && !/^\d+$/.test(String(port)))
+    return `strconv.Atoi: parsing ${JSON.stringify(port)}: invalid syntax`
   const number = found ?? Number(port)
   return number > 0 && number < 65_536 ? number : `invalid port number: ${number}`
 }

@@ -23,7 +23,10 @@ export function simulatedOutcome({ metadata }: Pod, container: string, kind: Pro
     const listedKind = name.slice(name.lastIndexOf('/') + 1)
     if (name !== '' && !kinds.includes(listedKind)) {
       const allowed = `${kinds.join(', ')} or CONTAINER/${kinds[0]}`
-      return { result: 'failure', output: `annotation ${failingProbesAnnotation} names ${JSON.stringify(name)}: write ${allowed}` }
+      return {
+        result: 'failure',
+        output: `annotation ${failingProbesAnnotation} names ${JSON.stringify(name)}: write ${allowed}`
+      }
     }
     if (listedKind === kind && (name === listedKind || name === `${container}/${listedKind}`)) {
       return { result: 'failure', output: `annotation ${failingProbesAnnotation} has it fail` }

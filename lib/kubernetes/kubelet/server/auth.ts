@@ -45,7 +45,8 @@ const subresourcesByPath: Readonly<Record<string, readonly string[]>> = {
   logs: ['log'],
   checkpoint: ['checkpoint']
 }
-export const subresourcesOf = (path: string): readonly string[] => getOwn(subresourcesByPath, path.split('/')[1] ?? '') ?? ['proxy']
+export const subresourcesOf = (path: string): readonly string[] =>
+  getOwn(subresourcesByPath, path.split('/')[1] ?? '') ?? ['proxy']
 
 export class KubeletAuth {
   readonly #ctx: ClientContext
@@ -62,7 +63,8 @@ export class KubeletAuth {
 
   /** Returns undefined if the request cannot be authenticated. */
   *authenticate({ client, headers }: HttpRequest): Flow<KubeletUser | undefined> {
-    if (client !== null) return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
+    if (client !== null)
+      return { username: client.commonName, groups: [...client.organizations, 'system:authenticated'] }
     const token = /^\s*bearer +(\S+)/i.exec(headers.authorization ?? '')?.[1]
     if (token === undefined) return undefined
     const cached = this.#readCache(this.#usersByToken, token)

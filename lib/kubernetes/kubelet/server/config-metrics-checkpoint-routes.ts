@@ -46,7 +46,11 @@ export const configz: KubeletRoute = {
 export const probeMetrics: KubeletRoute = {
   name: 'metrics/probes',
   methods: ['GET'],
-  serve: ({ workers }) => ({ status: 200, type: prometheusContentType, body: formatFamilies(workers.probeMetrics.families()) })
+  serve: ({ workers }) => ({
+    status: 200,
+    type: prometheusContentType,
+    body: formatFamilies(workers.probeMetrics.families())
+  })
 }
 
 /** Checkpointing is not supported, so this route fails for every container. */
@@ -57,7 +61,11 @@ export const checkpoint: KubeletRoute = {
     const [namespace, pod, container] = rest
     const worker = findPod(deps, rest.slice(0, 2))
     if ('status' in worker) return worker
-    if (!containersOf(worker.pod).some(({ name }) => name === container)) return errorResponse(404, `container ${container} does not exist`)
-    return errorResponse(500, `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are not host processes)`)
+    if (!containersOf(worker.pod).some(({ name }) => name === container))
+      return errorResponse(404, `container ${container} does not exist`)
+    return errorResponse(
+      500,
+      `checkpointing of ${namespace}/${pod}/${container} failed (kabuki's containers are not host processes)`
+    )
   }
 }

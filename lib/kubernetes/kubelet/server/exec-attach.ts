@@ -34,9 +34,17 @@ const sessionRoute = (name: 'exec' | 'attach'): KubeletRoute => ({
     const opened = yield* ask(http, openTimeoutMs, 'converse', streams)
     if (!opened.ok) return undefined // The client has already received an error or has disconnected.
     const { stdin, stdout, stderr } = streams
-    const sessionOptions = { tty, stdin, stdout, stderr, with: { port: http, id: request.id }, ...(name === 'exec' && { argv }) }
+    const sessionOptions = {
+      tty,
+      stdin,
+      stdout,
+      stderr,
+      with: { port: http, id: request.id },
+      ...(name === 'exec' && { argv })
+    }
     const outcome = yield* found.runtime.runSession(found.id, sessionOptions)
-    // An attach session reports exit code 0, because the exit code of the container's main process appears in the pod's status.
+    // An attach session reports exit code 0, because the exit code of the container's main process appears in the pod's
+    // status.
     const exit = !outcome.ok ? outcome.error.detail : name === 'attach' ? 0 : outcome.value.code
     deps.ctx.tell(http, 'conclude', { id: request.id, ...commandExitStatus(exit) })
     return undefined
@@ -66,5 +74,7 @@ export function findPod(
   [namespace = '', pod = '', uid]: KubeletRouteRequest['rest']
 ): PodWorker | KubeletResponse {
   const worker = workers.find(namespace, pod)
-  return worker === undefined || (uid !== undefined && worker.uid !== uid) ? errorResponse(404, 'pod does not exist') : worker
+  return worker === undefined || (uid !== undefined && worker.uid !== uid)
+    ? errorResponse(404, 'pod does not exist')
+    : worker
 }

@@ -32,7 +32,11 @@ export class ContainerRequests {
     const instance = this.#findInstance(query, false)
     if (!('id' in instance)) return instance
     const { argv, stdin, timeoutMs } = query
-    const outcome = yield* instance.runtime.exec(instance.id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
+    const outcome = yield* instance.runtime.exec(instance.id, {
+      argv,
+      timeoutMs,
+      ...(stdin === undefined ? {} : { stdin })
+    })
     return outcome.ok ? outcome.value : reject(outcome.error.code, outcome.error.detail)
   }
 
@@ -46,10 +50,14 @@ export class ContainerRequests {
     return this.#workers.find(namespace, name)?.containers.kill(container) ?? rejectUnknownPod(name)
   }
 
-  #findInstance({ namespace, pod, container }: LogQuery | ExecQuery, isPrevious: boolean): ContainerInstance | Rejection {
+  #findInstance(
+    { namespace, pod, container }: LogQuery | ExecQuery,
+    isPrevious: boolean
+  ): ContainerInstance | Rejection {
     const worker = this.#workers.find(namespace, pod)
     if (worker === undefined) return rejectUnknownPod(pod)
-    if (worker.runtime.openLog === undefined) return reject('not supported', 'simulated containers write no log and run no command')
+    if (worker.runtime.openLog === undefined)
+      return reject('not supported', 'simulated containers write no log and run no command')
     const run = findLogSource(worker.pod, container, worker.view(container), isPrevious)
     return 'id' in run ? { id: run.id, runtime: worker.runtime } : reject('bad request', run.error)
   }
@@ -74,5 +82,10 @@ function* pipe(source: Source<Uint8Array>, sink: Sink<Uint8Array>): Flow<undefin
 
 const rejectUnknownPod = (pod: string): Rejection => reject('not found', `pod ${JSON.stringify(pod)} does not run here`)
 
-const logOptionsOf = ({ namespace: _namespace, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions =>
-  options
+const logOptionsOf = ({
+  namespace: _namespace,
+  pod: _pod,
+  container: _container,
+  previous: _previous,
+  ...options
+}: LogQuery): LogOptions => options

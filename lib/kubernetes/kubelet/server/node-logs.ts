@@ -62,7 +62,8 @@ export const logs: KubeletRoute = {
     const names = listDirectory(files, path === '' ? '' : `${path}/`)
     if (names === undefined) return errorResponse(404, '404 page not found\n')
     // The links in a listing are relative, so a directory's URL must end in a slash.
-    if (!/^[^?]*\/(\?|$)/.test(request.path)) return { status: 301, headers: { location: `${rest.at(-1) ?? 'logs'}/` }, body: '' }
+    if (!/^[^?]*\/(\?|$)/.test(request.path))
+      return { status: 301, headers: { location: `${rest.at(-1) ?? 'logs'}/` }, body: '' }
     return { status: 200, type: 'text/html; charset=utf-8', body: renderListing(names) }
   }
 }

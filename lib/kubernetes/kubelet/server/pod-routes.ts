@@ -13,7 +13,11 @@ const podList = (name: string, isIncluded: (phase: string | undefined) => boolea
   methods: ['GET'],
   serve({ workers }: KubeletRouteDeps) {
     const items = [...workers.values()].map(({ pod }) => pod).filter(({ status }) => isIncluded(status?.phase))
-    return { status: 200, type: 'application/json', body: JSON.stringify({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items }) }
+    return {
+      status: 200,
+      type: 'application/json',
+      body: JSON.stringify({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items })
+    }
   }
 })
 
@@ -49,7 +53,8 @@ export function* sendLog(
       const batch = yield* opened.value.next()
       if (batch.kind === 'end' || batch.kind === 'failed') break
       if (batch.kind !== 'items') continue
-      for (const bytes of batch.items) if (!(yield* ask(http, writeTimeoutMs, 'write', { ids: [id], bytes })).ok) return undefined
+      for (const bytes of batch.items)
+        if (!(yield* ask(http, writeTimeoutMs, 'write', { ids: [id], bytes })).ok) return undefined
     }
     ctx.tell(http, 'end', { ids: [id] })
     return undefined

@@ -17,7 +17,8 @@ export const portForward: KubeletRoute = {
     const portTexts = (query.get('port') ?? []).flatMap(text => text.split(','))
     const ports = portTexts.map(Number)
     const invalidIndex = ports.findIndex(port => !Number.isInteger(port) || port < 1 || port > 65_535)
-    if (invalidIndex >= 0) return errorResponse(400, `unable to parse ${JSON.stringify(portTexts[invalidIndex])} as a port`)
+    if (invalidIndex >= 0)
+      return errorResponse(400, `unable to parse ${JSON.stringify(portTexts[invalidIndex])} as a port`)
     const { podIp: address, networkNamespace } = worker
     const target = { id: request.id, address, pod: worker.pod.metadata.name ?? '', ports, networkNamespace }
     yield* ask(deps.http, openTimeoutMs, 'forward', target)

@@ -16,7 +16,10 @@ import { diskUsage } from './disk-usage.js'
 import type { KubeletResponse, KubeletRoute, KubeletRouteDeps } from './route-interface.js'
 import { collectVolumeUsage, volumeFamilies, volumeSummaryOf } from './volume-usage.js'
 
-const serveUsage = (type: string, textOf: (usage: NodeUsage, deps: KubeletRouteDeps) => string): KubeletRoute['serve'] =>
+const serveUsage = (
+  type: string,
+  textOf: (usage: NodeUsage, deps: KubeletRouteDeps) => string
+): KubeletRoute['serve'] =>
   function* (deps): Flow<KubeletResponse> {
     return { status: 200, type, body: textOf(yield* deps.usage(), deps) }
   }
@@ -34,7 +37,10 @@ export const summary: KubeletRoute = {
       memory: { time, usageBytes: memoryBytes, workingSetBytes: memoryBytes, rssBytes: memoryBytes }
     })
     const volumeOf = (uid: string): object => {
-      const podVolumes = [...disk.volumes(uid), ...volumes.filter(use => use.uid === uid).map(use => volumeSummaryOf(use, usage.atMs))]
+      const podVolumes = [
+        ...disk.volumes(uid),
+        ...volumes.filter(use => use.uid === uid).map(use => volumeSummaryOf(use, usage.atMs))
+      ]
       return podVolumes.length === 0 ? {} : { volume: podVolumes }
     }
     const containerOf = (item: ContainerUsage): object => {
@@ -62,7 +68,12 @@ export const summary: KubeletRoute = {
 
 // Prometheus metrics ---------------------------------------------------------------------------------------
 
-const family = (type: MetricFamily['type'], name: string, help: string, samples: readonly MetricSample[]): MetricFamily => ({
+const family = (
+  type: MetricFamily['type'],
+  name: string,
+  help: string,
+  samples: readonly MetricSample[]
+): MetricFamily => ({
   name,
   type,
   help,
@@ -70,10 +81,15 @@ const family = (type: MetricFamily['type'], name: string, help: string, samples:
 })
 const noLabels: MetricLabels = {}
 
-type LabelledUsages = readonly (readonly [labels: MetricLabels, usage: ResourceUsage & { readonly startedAtMs?: number }])[]
+type LabelledUsages = readonly (readonly [
+  labels: MetricLabels,
+  usage: ResourceUsage & { readonly startedAtMs?: number }
+])[]
 
-const containersOf = (usage: NodeUsage, labelsOf: (pod: PodUsage, container: ContainerUsage) => MetricLabels): LabelledUsages =>
-  usage.pods.flatMap(pod => pod.containers.map(item => [labelsOf(pod, item), item] as const))
+const containersOf = (
+  usage: NodeUsage,
+  labelsOf: (pod: PodUsage, container: ContainerUsage) => MetricLabels
+): LabelledUsages => usage.pods.flatMap(pod => pod.containers.map(item => [labelsOf(pod, item), item] as const))
 
 const toSamples = (usages: LabelledUsages, amountOf: (usage: LabelledUsages[number][1]) => number): MetricSample[] =>
   usages.map(([labels, usage]) => ({ labels, value: amountOf(usage) }))
@@ -82,8 +98,15 @@ export const resourceMetrics: KubeletRoute = {
   name: 'metrics/resource',
   methods: ['GET'],
   serve: serveUsage(prometheusContentType, usage => {
-    const containers = containersOf(usage, ({ namespace, name }, item) => ({ container: item.name, namespace, pod: name }))
-    const pods: LabelledUsages = usage.pods.map(pod => [{ namespace: pod.namespace, pod: pod.name }, sumUsage(pod.containers)])
+    const containers = containersOf(usage, ({ namespace, name }, item) => ({
+      container: item.name,
+      namespace,
+      pod: name
+    }))
+    const pods: LabelledUsages = usage.pods.map(pod => [
+      { namespace: pod.namespace, pod: pod.name },
+      sumUsage(pod.containers)
+    ])
     const node: LabelledUsages = [[noLabels, usage]]
     const cpu = ({ cpuSeconds }: ResourceUsage): number => cpuSeconds
     const memory = ({ memoryBytes }: ResourceUsage): number => memoryBytes
@@ -94,17 +117,42 @@ export const resourceMetrics: KubeletRoute = {
         'Cumulative cpu time consumed by the container in core-seconds',
         toSamples(containers, cpu)
       ),
-      family('gauge', 'container_memory_working_set_bytes', 'Current working set of the container in bytes', toSamples(containers, memory)),
+      family(
+        'gauge',
+        'container_memory_working_set_bytes',
+        'Current working set of the container in bytes',
+        toSamples(containers, memory)
+      ),
       family(
         'gauge',
         'container_start_time_seconds',
         'Start time of the container since unix epoch in seconds',
         toSamples(containers, ({ startedAtMs = 0 }) => startedAtMs / 1000)
       ),
-      family('counter', 'node_cpu_usage_seconds_total', 'Cumulative cpu time consumed by the node in core-seconds', toSamples(node, cpu)),
-      family('gauge', 'node_memory_working_set_bytes', 'Current working set of the node in bytes', toSamples(node, memory)),
-      family('counter', 'pod_cpu_usage_seconds_total', 'Cumulative cpu time consumed by the pod in core-seconds', toSamples(pods, cpu)),
-      family('gauge', 'pod_memory_working_set_bytes', 'Current working set of the pod in bytes', toSamples(pods, memory)),
+      family(
+        'counter',
+        'node_cpu_usage_seconds_total',
+        'Cumulative cpu time consumed by the node in core-seconds',
+        toSamples(node, cpu)
+      ),
+      family(
+        'gauge',
+        'node_memory_working_set_bytes',
+        'Current working set of the node in bytes',
+        toSamples(node, memory)
+      ),
+      family(
+        'counter',
+        'pod_cpu_usage_seconds_total',
+        'Cumulative cpu time consumed by the pod in core-seconds',
+        toSamples(pods, cpu)
+      ),
+      family(
+        'gauge',
+        'pod_memory_working_set_bytes',
+        'Current working set of the pod in bytes',
+        toSamples(pods, memory)
+      ),
       family('gauge', 'resource_scrape_error', '1 if there was an error while getting container metrics, 0 otherwise', [
         { labels: {}, value: 0 }
       ])
@@ -127,7 +175,10 @@ export const cadvisorMetrics: KubeletRoute = {
         'counter',
         'container_cpu_usage_seconds_total',
         'Cumulative cpu time consumed in seconds.',
-        toSamples(usages, ({ cpuSeconds }) => cpuSeconds).map(item => ({ ...item, labels: { ...item.labels, cpu: 'total' } }))
+        toSamples(usages, ({ cpuSeconds }) => cpuSeconds).map(item => ({
+          ...item,
+          labels: { ...item.labels, cpu: 'total' }
+        }))
       ),
       family(
         'gauge',
@@ -162,15 +213,30 @@ export const kubeletMetrics: KubeletRoute = {
     const containerCount = running.flatMap(({ pod }) => pod.spec.containers).length
     const singleSample = (value: number, labels: MetricLabels = {}): MetricSample[] => [{ labels, value }]
     const families = [
-      family('gauge', 'kubelet_node_name', "The node's name. The count is always 1.", singleSample(1, { node: facts.name })),
-      family('gauge', 'kubelet_running_pods', 'Number of pods that have a running pod sandbox', singleSample(running.length)),
+      family(
+        'gauge',
+        'kubelet_node_name',
+        "The node's name. The count is always 1.",
+        singleSample(1, { node: facts.name })
+      ),
+      family(
+        'gauge',
+        'kubelet_running_pods',
+        'Number of pods that have a running pod sandbox',
+        singleSample(running.length)
+      ),
       family(
         'gauge',
         'kubelet_running_containers',
         'Number of containers currently running',
         singleSample(containerCount, { container_state: 'running' })
       ),
-      family('gauge', 'kubernetes_build_info', 'The version that runs; always 1.', singleSample(1, { git_version: facts.version }))
+      family(
+        'gauge',
+        'kubernetes_build_info',
+        'The version that runs; always 1.',
+        singleSample(1, { git_version: facts.version })
+      )
     ]
     return {
       status: 200,

@@ -28,7 +28,14 @@ export function* collectVolumeUsage({ workers, csiDrivers }: KubeletRouteDeps): 
       const volume = pod.spec.volumes?.find(candidate => candidate.name === name)
       const usageIn = (unit: number): Amounts | undefined => usage.find(candidate => candidate.unit === unit)
       const claim = volume && claimNameOf(pod, volume)
-      uses.push({ uid, namespace: pod.metadata.namespace ?? '', name, claim, bytes: usageIn(units.bytes), inodes: usageIn(units.inodes) })
+      uses.push({
+        uid,
+        namespace: pod.metadata.namespace ?? '',
+        name,
+        claim,
+        bytes: usageIn(units.bytes),
+        inodes: usageIn(units.inodes)
+      })
     }
   }
   return uses
@@ -43,7 +50,12 @@ export const volumeSummaryOf = ({ name, namespace, claim, bytes, inodes }: Volum
   ...(claim !== undefined && { pvcRef: { name: claim, namespace } })
 })
 
-const metricDefinitions: readonly (readonly [name: string, help: string, of: 'bytes' | 'inodes', amount: keyof Amounts])[] = [
+const metricDefinitions: readonly (readonly [
+  name: string,
+  help: string,
+  of: 'bytes' | 'inodes',
+  amount: keyof Amounts
+])[] = [
   ['capacity_bytes', 'Capacity in bytes of the volume', 'bytes', 'total'],
   ['available_bytes', 'Number of available bytes in the volume', 'bytes', 'available'],
   ['used_bytes', 'Number of used bytes in the volume', 'bytes', 'used'],
@@ -55,7 +67,9 @@ const metricDefinitions: readonly (readonly [name: string, help: string, of: 'by
 /** Returns the volume metrics, with one sample per claim even if several pods use it. */
 export function volumeFamilies(uses: readonly VolumeUsage[]): MetricFamily[] {
   const claimed = [
-    ...new Map(uses.flatMap(use => (use.claim === undefined ? [] : [[`${use.namespace}/${use.claim}`, use] as const]))).values()
+    ...new Map(
+      uses.flatMap(use => (use.claim === undefined ? [] : [[`${use.namespace}/${use.claim}`, use] as const]))
+    ).values()
   ]
   return metricDefinitions.flatMap(([name, help, unit, amount]): MetricFamily[] => {
     const samples = claimed.flatMap(({ namespace, claim = '', [unit]: amounts }): MetricSample[] =>

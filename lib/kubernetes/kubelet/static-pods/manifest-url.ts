@@ -20,7 +20,10 @@ const secretHeaders = ['authorization', 'cookie', 'www-authenticate']
 const emptyBaseUrl: ProbeUrl = { scheme: 'http', host: '', port: 80, path: '/' }
 
 /** Fetches the current manifest. If that fails, the result carries the error message. */
-export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, headers: headerLines }: ManifestUrl): Flow<TextFile> {
+export function* fetchManifest(
+  sockets: Ref<SocketsProtocol>,
+  { url: file, headers: headerLines }: ManifestUrl
+): Flow<TextFile> {
   const failed = (error: string): TextFile => ({ file, text: '', fault: error })
   const first = resolveRedirect(emptyBaseUrl, file)
   let url = first
@@ -39,7 +42,10 @@ export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, heade
       bodyBytesMax: bodyBytesMax + 1,
       ...(scheme === 'https' && { trust: { serverName: host, caPem: '' } })
     })
-    if (!response.ok) return failed(`Get "${formatUrl(url)}": ${formatDialError(response.error.code, response.error.detail, host, port)}`)
+    if (!response.ok)
+      return failed(
+        `Get "${formatUrl(url)}": ${formatDialError(response.error.code, response.error.detail, host, port)}`
+      )
     if (!redirectStatuses.has(response.value.status)) return manifestOf(file, response.value)
     url = resolveRedirect(url, response.value.headers.location)
   }
@@ -53,7 +59,9 @@ function headersOf(lines: readonly string[], excluded: readonly string[]): Outgo
     const name = line.slice(0, colon).trim().toLowerCase()
     if (!excluded.includes(name)) headers.set(name, [...(headers.get(name) ?? []), line.slice(colon + 1).trim()])
   }
-  return Object.fromEntries([...headers].map(([name, values]) => [name, values.length === 1 ? (values[0] as string) : values]))
+  return Object.fromEntries(
+    [...headers].map(([name, values]) => [name, values.length === 1 ? (values[0] as string) : values])
+  )
 }
 
 function manifestOf(file: string, { status, body }: FetchResponse): TextFile {

@@ -8,7 +8,9 @@ export function parseManifest({ text, fault: readError }: TextFile): readonly ob
   if (readError !== undefined) return readError
   try {
     const documents = readDocuments(text)
-    return documents.every(document => typeof document === 'object') ? (documents as readonly object[]) : 'it holds no object'
+    return documents.every(document => typeof document === 'object')
+      ? (documents as readonly object[])
+      : 'it holds no object'
   } catch (error) {
     return (error as Error).message
   }

@@ -23,9 +23,13 @@ const hashLength = 32
 
 export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[mirrorAnnotation] !== undefined
 export const hashOf = ({ metadata }: MirrorPod): string | undefined => metadata.annotations?.[hashAnnotation]
-export const sourceOf = ({ metadata }: MirrorPod): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
+export const sourceOf = ({ metadata }: MirrorPod): PodSource =>
+  metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file'
 
-/** A file must contain a Pod. A URL may return a Pod, a PodList or nothing. As in upstream, only the first document is used. */
+/**
+ * A file must contain a Pod. A URL may return a Pod, a PodList or nothing. As in upstream, only the first document is
+ * used.
+ */
 export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): MirrorPodsResult {
   const objects = parseManifest(manifest)
   if (typeof objects === 'string') return { mirrors: [], fault: objects }
@@ -34,7 +38,10 @@ export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): 
   const isList = source === 'http' && first?.kind === 'PodList'
   const pods = isList ? (first.items ?? []) : [first]
   if (!Array.isArray(pods) || !pods.every(isPod) || !(isList || first?.kind === 'Pod'))
-    return { mirrors: [], fault: `it is no Pod with a name and a spec${source === 'http' ? ', nor a PodList of such' : ''}` }
+    return {
+      mirrors: [],
+      fault: `it is no Pod with a name and a spec${source === 'http' ? ', nor a PodList of such' : ''}`
+    }
   const mirrors = pods.map(pod => {
     // Each pod of a list is hashed separately, so that changing one leaves the others running.
     const hash = digestOf(`${node}\n${manifest.file}\n${source === 'file' ? manifest.text : writeJson(pod)}`)
@@ -44,7 +51,11 @@ export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): 
 }
 
 /** Prepares a mirror pod for creation by adding the Node as its owner and the time at which it was seen. */
-export const withNodeOwner = ({ metadata, spec }: MirrorPod, { metadata: { name = '', uid = '' } }: Node, nowMs: number): MirrorPod => ({
+export const withNodeOwner = (
+  { metadata, spec }: MirrorPod,
+  { metadata: { name = '', uid = '' } }: Node,
+  nowMs: number
+): MirrorPod => ({
   metadata: {
     ...metadata,
     annotations: { ...metadata.annotations, 'kubernetes.io/config.seen': formatMicroTime(nowMs) },
@@ -55,7 +66,12 @@ export const withNodeOwner = ({ metadata, spec }: MirrorPod, { metadata: { name 
 
 function isPod(value: unknown): value is MirrorPod {
   const { metadata, spec } = (value ?? {}) as Partial<MirrorPod>
-  return typeof metadata?.name === 'string' && typeof spec === 'object' && spec !== null && Array.isArray(spec.tolerations ?? [])
+  return (
+    typeof metadata?.name === 'string' &&
+    typeof spec === 'object' &&
+    spec !== null &&
+    Array.isArray(spec.tolerations ?? [])
+  )
 }
 
 function mirrorOf({ metadata, spec }: MirrorPod, source: PodSource, hash: string, node: string): MirrorPod {
@@ -64,12 +80,19 @@ function mirrorOf({ metadata, spec }: MirrorPod, source: PodSource, hash: string
       ...metadata,
       name: `${metadata.name}-${node}`,
       namespace: metadata.namespace || 'default',
-      annotations: { ...metadata.annotations, [hashAnnotation]: hash, [mirrorAnnotation]: hash, [sourceAnnotation]: source }
+      annotations: {
+        ...metadata.annotations,
+        [hashAnnotation]: hash,
+        [mirrorAnnotation]: hash,
+        [sourceAnnotation]: source
+      }
     },
     spec: {
       ...spec,
       nodeName: node,
-      ...(source === 'file' && { tolerations: [...(spec.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }] })
+      ...(source === 'file' && {
+        tolerations: [...(spec.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }]
+      })
     }
   }
 }

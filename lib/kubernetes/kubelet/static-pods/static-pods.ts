@@ -11,7 +11,15 @@ import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/inde
 import { type ApiClient, type ClientContext, type EventRecorder, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { fetchManifest, type ManifestUrl } from './manifest-url.js'
-import { hashOf, type MirrorPod, type MirrorPodsResult, mirrorsOf, type PodSource, sourceOf, withNodeOwner } from './mirror-pod.js'
+import {
+  hashOf,
+  type MirrorPod,
+  type MirrorPodsResult,
+  mirrorsOf,
+  type PodSource,
+  sourceOf,
+  withNodeOwner
+} from './mirror-pod.js'
 
 export interface StaticPodsOptions {
   readonly node: string
@@ -37,7 +45,9 @@ export class StaticPods {
   readonly #host: StaticPodsHost
   readonly #options: StaticPodsOptions
   /** The parsed manifests of each source, keyed by file. A source is absent until it has been read. */
-  readonly #manifestsBySource: { [source in PodSource]?: ReadonlyMap<string, MirrorPodsResult & { readonly text: string }> } = {}
+  readonly #manifestsBySource: {
+    [source in PodSource]?: ReadonlyMap<string, MirrorPodsResult & { readonly text: string }>
+  } = {}
   /** The last error of each manifest and pod, so that each error is reported only once. */
   readonly #reportedErrors = new Map<string, string>()
 
@@ -58,7 +68,8 @@ export class StaticPods {
     for (; ; yield* sleep('cluster', urlPollMs)) {
       const manifest = yield* fetchManifest(this.#host.ctx.port(socketsPort), url)
       const read = this.#mirrorsOf(manifest, 'http')
-      if (read.fault === undefined || read.mirrors.length > 0) this.#manifestsBySource.http = new Map([[manifest.file, read]])
+      if (read.fault === undefined || read.mirrors.length > 0)
+        this.#manifestsBySource.http = new Map([[manifest.file, read]])
     }
   }
 
@@ -68,7 +79,10 @@ export class StaticPods {
     for (; ; yield* sleep('real', pollMs)) {
       if (directory !== undefined) {
         const read = yield* ask(ctx.port(textFilesPort), readTimeoutMs, 'read', { directory })
-        if (read.ok) this.#manifestsBySource.file = new Map(read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')]))
+        if (read.ok)
+          this.#manifestsBySource.file = new Map(
+            read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')])
+          )
       }
       const { create, remove } = this.#plan()
       for (const { name, namespace, uid } of remove.map(({ metadata }) => metadata))
@@ -81,16 +95,23 @@ export class StaticPods {
 
   #plan(): { readonly create: readonly MirrorPod[]; readonly remove: readonly Pod[] } {
     const desired = new Map<string, MirrorPod>()
-    for (const [file, { mirrors }] of [...(this.#manifestsBySource.file ?? []), ...(this.#manifestsBySource.http ?? [])]) {
+    for (const [file, { mirrors }] of [
+      ...(this.#manifestsBySource.file ?? []),
+      ...(this.#manifestsBySource.http ?? [])
+    ]) {
       for (const mirror of mirrors) {
-        if (desired.has(keyOf(mirror))) this.#reportError(`${file}: ${keyOf(mirror)}`, 'another static pod has this name')
+        if (desired.has(keyOf(mirror)))
+          this.#reportError(`${file}: ${keyOf(mirror)}`, 'another static pod has this name')
         else desired.set(keyOf(mirror), mirror)
       }
     }
     const existing = new Map(this.#host.mirrors().map(pod => [keyOf(pod), pod]))
     const isOutdated = (pod: Pod): boolean => {
       const desiredPod = desired.get(keyOf(pod))
-      return this.#manifestsBySource[sourceOf(pod)] !== undefined && (desiredPod === undefined || hashOf(desiredPod) !== hashOf(pod))
+      return (
+        this.#manifestsBySource[sourceOf(pod)] !== undefined &&
+        (desiredPod === undefined || hashOf(desiredPod) !== hashOf(pod))
+      )
     }
     return {
       create: [...desired.values()].filter(mirror => !existing.has(keyOf(mirror))),

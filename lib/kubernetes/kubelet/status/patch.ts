@@ -13,12 +13,15 @@ export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unk
   const patch: Record<string, unknown> = {}
   const before = old as Record<string, unknown>
   const after = next as Record<string, unknown>
-  for (const name in before) if (name !== 'conditions' && before[name] !== undefined && after[name] === undefined) patch[name] = null
+  for (const name in before)
+    if (name !== 'conditions' && before[name] !== undefined && after[name] === undefined) patch[name] = null
   for (const name in after) {
     if (name === 'conditions' || after[name] === undefined || deepEqual(before[name], after[name])) continue
     // These lists merge by key, so they must be replaced explicitly to remove old addresses.
-    if (mergedByIp.has(name) && before[name] !== undefined) patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
-    else if (name === 'resources' || name === 'allocatedResources') patch[name] = withNulls(after[name] as object, before[name] ?? {})
+    if (mergedByIp.has(name) && before[name] !== undefined)
+      patch[name] = [{ $patch: 'replace' }, ...(after[name] as unknown[])]
+    else if (name === 'resources' || name === 'allocatedResources')
+      patch[name] = withNulls(after[name] as object, before[name] ?? {})
     else patch[name] = after[name]
   }
   const conditions = changedConditions(old.conditions ?? [], next.conditions ?? [])

@@ -11,7 +11,9 @@ import { podTotals } from '../../usage/index.js'
  */
 export function setPodResources(status: PodStatus, spec: PodSpec): void {
   const isLimited = (name: string): boolean =>
-    spec.containers.concat(spec.initContainers ?? []).every(container => (container.resources?.limits?.[name] ?? '0') !== '0')
+    spec.containers
+      .concat(spec.initContainers ?? [])
+      .every(container => (container.resources?.limits?.[name] ?? '0') !== '0')
   status.resources = {}
   for (const kind of ['limits', 'requests'] as const) {
     const totals = podTotals(spec, kind)

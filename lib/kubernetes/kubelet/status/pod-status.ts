@@ -6,7 +6,14 @@
 
 import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
-import { type Container, type ContainerState, type ContainerStatus, mayRestartAll, type Pod, type PodStatus } from '../../kinds/index.js'
+import {
+  type Container,
+  type ContainerState,
+  type ContainerStatus,
+  mayRestartAll,
+  type Pod,
+  type PodStatus
+} from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatTime } from '../../object/index.js'
 import {
@@ -40,7 +47,8 @@ export function podStatus(pod: Pod, view: PodView, input: PodStatusInput): PodSt
   )
   const shared = { waitingReason, runsOnce: false, count }
   const main = containers.map(container => containerStatus(container, view, shared))
-  // As in upstream's status manager, a terminal phase and its reason are withheld while a container may still be running.
+  // As in upstream's status manager, a terminal phase and its reason are withheld while a container may still be
+  // running.
   const failed = view.termination?.cause === 'failed' && input.isFinished ? view.termination : undefined
   const phase = failed !== undefined ? 'Failed' : phaseOf(pod, init, main, input.isFinished)
   const podIp = pod.spec.hostNetwork === true ? input.hostIp : view.podIp
@@ -80,7 +88,11 @@ function withoutReason(old: PodStatus): PodStatus {
 }
 
 /** Like upstream's rejectPod, this reports the reason and adds no container statuses. */
-function rejectedStatus({ metadata, status }: Pod, { reason = '', message = '' }: PodTermination, nowMs: number): PodStatus {
+function rejectedStatus(
+  { metadata, status }: Pod,
+  { reason = '', message = '' }: PodTermination,
+  nowMs: number
+): PodStatus {
   const { generation } = metadata
   const observed = generation === undefined ? {} : { observedGeneration: generation }
   return { ...status, ...observed, phase: 'Failed', reason, message, startTime: status?.startTime ?? formatTime(nowMs) }
@@ -94,7 +106,11 @@ interface ContainerStatusInput {
   readonly count: number // The number of containers in the pod.
 }
 
-function containerStatus(container: Container, pod: PodView, { waitingReason, runsOnce, count }: ContainerStatusInput): ContainerStatus {
+function containerStatus(
+  container: Container,
+  pod: PodView,
+  { waitingReason, runsOnce, count }: ContainerStatusInput
+): ContainerStatus {
   const view = viewOf(pod, container.name)
   const { run, previousRun: last, restartCount } = view
   const running = run?.phase === 'running'
@@ -105,7 +121,11 @@ function containerStatus(container: Container, pod: PodView, { waitingReason, ru
   const previousRun = isWaiting && run !== undefined ? run : last
   const status: ContainerStatus = {
     name: container.name,
-    state: isWaiting ? { waiting: { ...view.waiting } } : run === undefined ? { waiting: { reason: waitingReason } } : stateOf(run, count),
+    state: isWaiting
+      ? { waiting: { ...view.waiting } }
+      : run === undefined
+        ? { waiting: { reason: waitingReason } }
+        : stateOf(run, count),
     lastState: previousRun === undefined ? {} : stateOf(previousRun, count),
     ready: runsOnce ? run?.phase === 'exited' && run.exitCode === 0 && !isWaiting : running && view.ready,
     restartCount,
@@ -114,7 +134,8 @@ function containerStatus(container: Container, pod: PodView, { waitingReason, ru
   }
   if (run !== undefined) status.containerID = run.id
   status.started = running && view.started
-  if (run !== undefined && container.lifecycle?.stopSignal !== undefined) status.stopSignal = container.lifecycle.stopSignal
+  if (run !== undefined && container.lifecycle?.stopSignal !== undefined)
+    status.stopSignal = container.lifecycle.stopSignal
   if (run?.user !== undefined) status.user = run.user
   if (actual !== undefined) status.resources = actual
   if (allocated?.requests !== undefined) status.allocatedResources = allocated.requests
@@ -140,7 +161,12 @@ function stateOf(run: ContainerRun, count: number): ContainerState {
 
 // Phase --------------------------------------------------------------------------------------------------
 
-function phaseOf(pod: Pod, init: readonly ContainerStatus[], main: readonly ContainerStatus[], isFinished: boolean): string {
+function phaseOf(
+  pod: Pod,
+  init: readonly ContainerStatus[],
+  main: readonly ContainerStatus[],
+  isFinished: boolean
+): string {
   const count = { running: 0, waiting: 0, stopped: 0, succeeded: 0 }
   for (const { state, lastState } of main) {
     const ended = state?.terminated ?? (state?.waiting === undefined ? undefined : lastState?.terminated)
@@ -154,11 +180,13 @@ function phaseOf(pod: Pod, init: readonly ContainerStatus[], main: readonly Cont
   const hasStarted = count.running + count.stopped > 0
   const initState = initPhase(pod, init)
   if (initState === 'failed' && isFinished) return 'Failed'
-  if (initState !== 'done' && !hasStarted) return isFinished && count.stopped === 0 && initState !== 'pending' ? 'Failed' : 'Pending'
+  if (initState !== 'done' && !hasStarted)
+    return isFinished && count.stopped === 0 && initState !== 'pending' ? 'Failed' : 'Pending'
   if (count.waiting > 0) return isFinished && count.stopped > 0 ? 'Failed' : 'Pending'
   if (count.running > 0) return 'Running'
   if (count.stopped === 0) return 'Pending'
-  if (!isFinished) return 'Running' // The phase is not terminal while a container is about to restart or a sidecar is still running.
+  // The phase is not terminal while a container is about to restart or a sidecar is still running.
+  if (!isFinished) return 'Running'
   return count.stopped === count.succeeded ? 'Succeeded' : 'Failed'
 }
 
@@ -170,7 +198,8 @@ function initPhase(pod: Pod, statuses: readonly ContainerStatus[]): 'done' | 'pe
       if (status?.started !== true) pending = true
       continue
     }
-    const exit = status?.state?.terminated ?? (status?.state?.waiting === undefined ? undefined : status.lastState?.terminated)
+    const exit =
+      status?.state?.terminated ?? (status?.state?.waiting === undefined ? undefined : status.lastState?.terminated)
     if (exit === undefined) pending = true
     else if (exit.exitCode !== 0) return 'failed'
   }
@@ -211,10 +240,14 @@ function podConditions(pod: Pod, view: PodView, input: ConditionInput): Conditio
   const message = view.termination?.disruption
   const rejection = view.allocation?.rejection
   if (message !== undefined)
-    kubeletConditions.push(buildCondition(pod, 'DisruptionTarget', { status: 'True', reason: 'TerminationByKubelet', message }, nowMs))
-  if (rejection !== undefined) kubeletConditions.push(buildCondition(pod, 'PodResizePending', { status: 'True', ...rejection }, nowMs))
+    kubeletConditions.push(
+      buildCondition(pod, 'DisruptionTarget', { status: 'True', reason: 'TerminationByKubelet', message }, nowMs)
+    )
+  if (rejection !== undefined)
+    kubeletConditions.push(buildCondition(pod, 'PodResizePending', { status: 'True', ...rejection }, nowMs))
   if (isBeingResized(view)) kubeletConditions.push(buildCondition(pod, 'PodResizeInProgress', conditionTrue, nowMs))
-  const isExternal = ({ type }: Condition): boolean => findCondition(kubeletConditions, type) === undefined && !type.startsWith('PodResize')
+  const isExternal = ({ type }: Condition): boolean =>
+    findCondition(kubeletConditions, type) === undefined && !type.startsWith('PodResize')
   return kubeletConditions.concat(pod.status?.conditions?.filter(isExternal) ?? [])
 }
 
@@ -228,7 +261,8 @@ function isBeingResized({ allocation, containers }: PodView): boolean {
 function buildCondition(pod: Pod, type: string, { status, reason, message }: ConditionState, nowMs: number): Condition {
   const { generation } = pod.metadata
   const old = findCondition(pod.status?.conditions, type)
-  const condition: Condition = generation === undefined ? { type, status } : { type, observedGeneration: generation, status }
+  const condition: Condition =
+    generation === undefined ? { type, status } : { type, observedGeneration: generation, status }
   if (reason !== undefined) condition.reason = reason
   if (message !== undefined) condition.message = message
   condition.lastTransitionTime = (old?.status === status ? old.lastTransitionTime : undefined) ?? formatTime(nowMs)
@@ -239,14 +273,18 @@ const isSandboxed = (pod: Pod, view: PodView): boolean => {
   if (view.podIp === undefined && pod.spec.hostNetwork !== true) return false
   return (
     view.termination === undefined ||
-    [...view.containers.values()].some(({ run, pendingOperation }) => pendingOperation !== undefined || run?.phase === 'running')
+    [...view.containers.values()].some(
+      ({ run, pendingOperation }) => pendingOperation !== undefined || run?.phase === 'running'
+    )
   )
 }
 
 function sandboxCondition(pod: Pod, view: PodView, { gates }: ConditionInput): ConditionState {
   if (isSandboxed(pod, view)) return conditionTrue
   const message = view.podIp === undefined ? 'no pod sandbox exists' : 'pod sandbox is not ready'
-  return gates?.has('SandboxConditionReason') ? { status: 'False', reason: 'PodSandboxNotReady', message } : conditionFalse
+  return gates?.has('SandboxConditionReason')
+    ? { status: 'False', reason: 'PodSandboxNotReady', message }
+    : conditionFalse
 }
 
 function restartCondition(pod: Pod, view: PodView, input: ConditionInput): ConditionState {
@@ -258,7 +296,10 @@ function restartCondition(pod: Pod, view: PodView, input: ConditionInput): Condi
 function initializedCondition(pod: Pod, view: PodView, { phase, init, gates }: ConditionInput): ConditionState {
   if ((pod.spec.initContainers ?? []).length === 0 || isInitialized(pod, view)) return conditionTrue
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' }
-  if (gates?.has('RestartAllContainersOnContainerExits') && findCondition(pod.status?.conditions, 'Initialized')?.status === 'True')
+  if (
+    gates?.has('RestartAllContainersOnContainerExits') &&
+    findCondition(pod.status?.conditions, 'Initialized')?.status === 'True'
+  )
     return conditionTrue
   const incomplete = init
     .filter((status, index) => {
@@ -279,7 +320,11 @@ function containersReadyCondition(pod: Pod, { phase, init, main }: ConditionInpu
   const sidecars = init.filter((_, index) => isSidecar(pod.spec.initContainers?.[index] as Container))
   const unready = [...sidecars, ...main].filter(({ ready }) => !ready).map(({ name }) => name)
   if (unready.length === 0) return conditionTrue
-  return { status: 'False', reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` }
+  return {
+    status: 'False',
+    reason: 'ContainersNotReady',
+    message: `containers with unready status: [${unready.join(' ')}]`
+  }
 }
 
 function readyCondition(pod: Pod, containersReady: ConditionState): ConditionState {
@@ -287,17 +332,21 @@ function readyCondition(pod: Pod, containersReady: ConditionState): ConditionSta
   const messages: string[] = []
   for (const { conditionType } of pod.spec.readinessGates ?? []) {
     const gate = findCondition(pod.status?.conditions, conditionType)
-    if (gate === undefined) messages.push(`corresponding condition of pod readiness gate "${conditionType}" does not exist.`)
+    if (gate === undefined)
+      messages.push(`corresponding condition of pod readiness gate "${conditionType}" does not exist.`)
     else if (gate.status !== 'True') {
       messages.push(`the status of pod readiness gate "${conditionType}" is not "True", but ${gate.status}`)
     }
   }
-  return messages.length === 0 ? conditionTrue : { status: 'False', reason: 'ReadinessGatesNotReady', message: messages.join(', ') }
+  return messages.length === 0
+    ? conditionTrue
+    : { status: 'False', reason: 'ReadinessGatesNotReady', message: messages.join(', ') }
 }
 
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 
-const messagesBytesMax = 12 << 10 // The termination messages of a pod share this limit equally, as in upstream's normalizeStatus.
+// The termination messages of a pod share this limit equally, as in upstream's normalizeStatus.
+const messagesBytesMax = 12 << 10
 
 /** Truncates a termination message to one container's share of `messagesBytesMax`. */
 export function truncateTerminationMessage(message: string, containers: number): string {

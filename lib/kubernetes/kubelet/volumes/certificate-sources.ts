@@ -11,14 +11,19 @@ import type { Projection } from './volume-files.js'
 
 type BundleSource = NonNullable<ProjectedSource['clusterTrustBundle']>
 
-const isCertificate = (source: ProjectedSource): boolean => (source.clusterTrustBundle ?? source.podCertificate) !== undefined
+const isCertificate = (source: ProjectedSource): boolean =>
+  (source.clusterTrustBundle ?? source.podCertificate) !== undefined
 const sourcesOf = ({ projected }: Volume): readonly ProjectedSource[] => projected?.sources ?? []
 
-export const hasCertificates = ({ spec }: Pod): boolean => spec.volumes?.some(volume => sourcesOf(volume).some(isCertificate)) === true
+export const hasCertificates = ({ spec }: Pod): boolean =>
+  spec.volumes?.some(volume => sourcesOf(volume).some(isCertificate)) === true
 
 /** Returns a copy of the pod whose volumes contain only trust bundle and certificate sources. */
 export function withOnlyCertificates(pod: Pod): Pod {
-  const volumes = pod.spec.volumes?.map(volume => ({ name: volume.name, projected: { sources: sourcesOf(volume).filter(isCertificate) } }))
+  const volumes = pod.spec.volumes?.map(volume => ({
+    name: volume.name,
+    projected: { sources: sourcesOf(volume).filter(isCertificate) }
+  }))
   return { ...pod, spec: { ...pod.spec, volumes: volumes ?? [] } }
 }
 
@@ -56,7 +61,8 @@ export class CertificateSources {
   /** Whether the trust bundles have not synced yet, or a signer has not issued a certificate yet. */
   get isWaiting(): boolean {
     return (
-      this.#bundles?.informer.synced === false || [...this.#certificates.values()].some(certificate => certificate.projection === notIssued)
+      this.#bundles?.informer.synced === false ||
+      [...this.#certificates.values()].some(certificate => certificate.projection === notIssued)
     )
   }
 
@@ -64,7 +70,10 @@ export class CertificateSources {
   projectionOf(volume: Volume, index: number): Projection | undefined {
     const { clusterTrustBundle, podCertificate } = sourcesOf(volume)[index] ?? {}
     if (clusterTrustBundle !== undefined) return this.#projectTrustBundle(clusterTrustBundle)
-    return podCertificate && (this.#certificates.get(`${volume.name}/${index}`)?.projection ?? 'feature gate PodCertificateRequest is off')
+    return (
+      podCertificate &&
+      (this.#certificates.get(`${volume.name}/${index}`)?.projection ?? 'feature gate PodCertificateRequest is off')
+    )
   }
 
   release(): void {
@@ -79,7 +88,9 @@ export class CertificateSources {
     if (!synced) return 'ClusterTrustBundle informer has not yet synced'
     const { name, labelSelector, optional, path } = source
     const selector = selectorOf(name === undefined ? labelSelector : {})
-    const found = [...store.values()].filter(bundle => matchesSource(bundle, source) && matchesLabels(selector, bundle.metadata.labels))
+    const found = [...store.values()].filter(
+      bundle => matchesSource(bundle, source) && matchesLabels(selector, bundle.metadata.labels)
+    )
     if (found.length > 0 || optional === true) return [[path, [...new Set(found.flatMap(anchorsOf))].sort().join('')]]
     if (name === undefined) return 'combination of signerName and labelSelector matched zero ClusterTrustBundles'
     return `while getting ClusterTrustBundle: clustertrustbundle.certificates.k8s.io "${name}" not found`

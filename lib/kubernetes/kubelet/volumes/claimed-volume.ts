@@ -32,14 +32,23 @@ export interface ClaimLocation {
   readonly isFaulty?: boolean
 }
 
-/** Returns the location of a hostPath or local volume on the node. Any other kind of volume, including CSI, yields an error. */
-export function resolveClaimLocation(pod: Pod, volume: Volume, name: string, found: ClaimedVolume | undefined): ClaimLocation | ClaimError {
+/**
+ * Returns the location of a hostPath or local volume on the node. Any other kind of volume, including CSI, yields an
+ * error.
+ */
+export function resolveClaimLocation(
+  pod: Pod,
+  volume: Volume,
+  name: string,
+  found: ClaimedVolume | undefined
+): ClaimLocation | ClaimError {
   const claimed = resolveBoundVolume(pod, volume, name, found)
   if ('error' in claimed) return claimed
   const { spec } = claimed
   const path = spec.hostPath?.path ?? found?.mountedAt ?? localPath(claimed)
   const isBlock = spec.volumeMode === 'Block'
-  if (isBlock && spec.hostPath !== undefined) return { error: 'failed to find BlockVolumeMapper plugin: a hostPath is a directory' }
+  if (isBlock && spec.hostPath !== undefined)
+    return { error: 'failed to find BlockVolumeMapper plugin: a hostPath is a directory' }
   if (path !== undefined)
     return {
       path,
@@ -52,9 +61,13 @@ export function resolveClaimLocation(pod: Pod, volume: Volume, name: string, fou
   return { error: `volumes of kind ${kind} are not supported by this node's runtime` }
 }
 
-export const localPath = ({ spec }: PersistentVolume): string | undefined => (spec.local as { readonly path?: string } | undefined)?.path
+export const localPath = ({ spec }: PersistentVolume): string | undefined =>
+  (spec.local as { readonly path?: string } | undefined)?.path
 
-/** Returns an error message if a container lists a block volume in `volumeMounts`, or a file system volume in `volumeDevices`. */
+/**
+ * Returns an error message if a container lists a block volume in `volumeMounts`, or a file system volume in
+ * `volumeDevices`.
+ */
 function validateVolumeMode(
   { spec }: Pod,
   { name }: Volume,

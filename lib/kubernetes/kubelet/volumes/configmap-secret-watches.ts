@@ -47,11 +47,17 @@ export class ObjectWatches {
     return this.#releaser(key, entry, watcher)
   }
 
-  /** Calls `watcher` for each object that is added, updated or deleted, and with undefined once the initial list has synced. */
+  /**
+   * Calls `watcher` for each object that is added, updated or deleted, and with undefined once the initial list has
+   * synced.
+   */
   watchAll<T extends ApiObject>(options: InformerOptions<T>, watcher: (object: T | undefined) => void): SharedWatch<T> {
     const key = `${options.resource.plural}?${options.fieldSelector}`
     const existing = this.#entries.get(key) as WatchEntry<T> | undefined
-    const entry: WatchEntry<T> = existing ?? { informer: new Informer(this.#ctx, this.#client, options), watchers: new Set() }
+    const entry: WatchEntry<T> = existing ?? {
+      informer: new Informer(this.#ctx, this.#client, options),
+      watchers: new Set()
+    }
     const { informer, watchers } = entry
     watchers.add(watcher)
     if (existing === undefined) {
@@ -59,14 +65,22 @@ export class ObjectWatches {
       const notify = (object?: T): void => {
         for (const listener of [...watchers]) listener(object)
       }
-      informer.addHandler({ add: (object, initial) => initial || notify(object), update: (_old, object) => notify(object), delete: notify })
+      informer.addHandler({
+        add: (object, initial) => initial || notify(object),
+        update: (_old, object) => notify(object),
+        delete: notify
+      })
       informer.whenSynced(notify)
       informer.start()
     }
     return { informer, release: this.#releaser(key, entry, watcher) }
   }
 
-  #releaser<T extends ApiObject>(key: string, entry: WatchEntry<T>, watcher: (object: T | undefined) => void): () => void {
+  #releaser<T extends ApiObject>(
+    key: string,
+    entry: WatchEntry<T>,
+    watcher: (object: T | undefined) => void
+  ): () => void {
     return () => {
       if (!entry.watchers.delete(watcher) || entry.watchers.size > 0) return
       this.#entries.delete(key)
@@ -76,13 +90,20 @@ export class ObjectWatches {
 
   #startWatch(key: string, kind: ProjectedKind, namespace: string, name: string): WatchEntry {
     const options = { resource: resources[kind], namespace, fieldSelector: `metadata.name=${name}` }
-    const entry: WatchEntry = { informer: new Informer<ProjectedObject>(this.#ctx, this.#client, options), watchers: new Set() }
+    const entry: WatchEntry = {
+      informer: new Informer<ProjectedObject>(this.#ctx, this.#client, options),
+      watchers: new Set()
+    }
     this.#entries.set(key, entry)
     const notify = (object: ProjectedObject | undefined): void => {
       for (const watcher of [...entry.watchers]) watcher(object)
       if (object?.immutable === true) this.#stop(entry)
     }
-    entry.informer.addHandler({ add: notify, update: (_old, object) => notify(object), delete: () => notify(undefined) })
+    entry.informer.addHandler({
+      add: notify,
+      update: (_old, object) => notify(object),
+      delete: () => notify(undefined)
+    })
     entry.informer.whenSynced(() => {
       if (currentObject(entry) === undefined) notify(undefined)
     })

@@ -48,7 +48,8 @@ export class CsiVolumes {
   /** Publishes all volumes that are not published yet. */
   *publish(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (const [volume, persistent] of this.#volumes(claims))
-      if (this.#published.get(volume.name)?.step !== 'done') this.#published.set(volume.name, yield* this.#publish(volume, persistent))
+      if (this.#published.get(volume.name)?.step !== 'done')
+        this.#published.set(volume.name, yield* this.#publish(volume, persistent))
     const needsMaintenance = [...this.#published.values()].some(
       published => published.step === 'done' && (published.requiresRepublish || published.canExpand)
     )
@@ -95,6 +96,7 @@ export class CsiVolumes {
   *unpublish(): Flow<void> {
     this.#maintenance?.cancel()
     const { csiDrivers } = this.#host
-    while (csiDrivers !== undefined && !(yield* csiDrivers.unpublish(this.#owner.pod.metadata.uid ?? ''))) yield* sleep('real', retryMs)
+    while (csiDrivers !== undefined && !(yield* csiDrivers.unpublish(this.#owner.pod.metadata.uid ?? '')))
+      yield* sleep('real', retryMs)
   }
 }

@@ -40,7 +40,13 @@ export function* expandVolume(
   }
   const conditions = (status.conditions ?? []).filter(({ type }) => !resizeConditions.has(type))
   const expanded = { capacity: { ...status.capacity, storage }, conditions, allocatedResourceStatuses: null }
-  yield* client.patch(resources.persistentVolumeClaims, claimKey, { status: expanded }, { type: 'merge', subresource: 'status' })
+  yield* client.patch(
+    resources.persistentVolumeClaims,
+    claimKey,
+    { status: expanded },
+    { type: 'merge', subresource: 'status' }
+  )
   const message = `MountVolume.NodeExpandVolume succeeded for volume "${name}" ${facts.name}`
-  for (const subject of [eventReferenceOf({ pod }), claim.value]) recorder.event(subject, 'Normal', 'FileSystemResizeSuccessful', message)
+  for (const subject of [eventReferenceOf({ pod }), claim.value])
+    recorder.event(subject, 'Normal', 'FileSystemResizeSuccessful', message)
 }

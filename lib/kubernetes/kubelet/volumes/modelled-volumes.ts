@@ -15,7 +15,9 @@ export function withOnlyObjectVolumes(pod: Pod): Pod {
   return { ...pod, spec: { ...pod.spec, volumes: pod.spec.volumes?.filter(isOfObjects) ?? [] } }
 }
 
-/** Waits until the pod's CSI volumes are attached to this node. Returns false if the pod is deleted, or a request fails. */
+/**
+ * Waits until the pod's CSI volumes are attached to this node. Returns false if the pod is deleted, or a request fails.
+ */
 export function* awaitAttachments({ client, facts }: PodHost, owner: { readonly pod: Pod }): Flow<boolean> {
   for (const name of claimNamesOf(owner.pod)) {
     const claim = yield* client.get(resources.persistentVolumeClaims, { namespace: owner.pod.metadata.namespace, name })
@@ -27,7 +29,9 @@ export function* awaitAttachments({ client, facts }: PodHost, owner: { readonly 
     // Without a CSIDriver object, nothing in a simulated cluster would attach the volume.
     for (; driver?.ok === true && requiresAttach(driver.value); yield* sleep('real', pollMs)) {
       if (owner.pod.metadata.deletionTimestamp !== undefined) return false
-      const attachment = yield* client.get(resources.volumeAttachments, { name: attachmentName(volume.value, facts.name) })
+      const attachment = yield* client.get(resources.volumeAttachments, {
+        name: attachmentName(volume.value, facts.name)
+      })
       if (attachment.ok && attachment.value.status?.attached === true) break
     }
   }

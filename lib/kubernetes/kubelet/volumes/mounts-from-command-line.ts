@@ -11,7 +11,10 @@ export function withHostMounts(
 ): VolumesResult {
   if (!result.ok || hostMounts === undefined) return result
   if (runtime.namespaces)
-    return { ok: true, volumes: result.volumes.map(volume => (volume.isNode === true ? { ...volume, hostMounts } : volume)) }
+    return {
+      ok: true,
+      volumes: result.volumes.map(volume => (volume.isNode === true ? { ...volume, hostMounts } : volume))
+    }
   for (const { at: path = '/', of: volumeName = '' } of result.volumes.filter(({ isNode }) => isNode === true)) {
     const mount = hostMounts.find(({ node }) => isWithin(path, node) || isWithin(node, path))
     if (mount === undefined) continue

@@ -15,7 +15,8 @@ import type { Projection } from './volume-files.js'
 
 // The next four intervals match upstream and are in cluster time.
 const pollMs = 60_000
-const abandonAfterMs = 600_000 // A request that was deleted is created again once this much time has passed since its creation.
+// A request that was deleted is created again once this much time has passed since its creation.
+const abandonAfterMs = 600_000
 const overdueAfterMs = 600_000
 const jitterMsMax = 300_000
 
@@ -34,7 +35,8 @@ export class PodCertificate {
   projection: Projection = notIssued
   readonly #host: PodHost
   readonly #options: PodCertificateOptions
-  #stub: StubCsr | undefined // The key is reused until the request has been created, because generating an RSA key takes a second.
+  /** The key is reused until the request has been created, because generating an RSA key takes a second. */
+  #stub: StubCsr | undefined
   #pending: { readonly key: string; readonly keyPem: string; readonly abandonAtMs: number } | undefined
   #refreshAtMs = Number.NEGATIVE_INFINITY
   #warnings: readonly (readonly [atMs: number, reason: string, message: string])[] = []
@@ -64,7 +66,10 @@ export class PodCertificate {
     else {
       const details = [`reason=${field.quote(reason)}`, `message=${field.quote(message)}`]
       this.projection = `PodCertificateRequest was permanently ${type.toLowerCase()}: ${details.join(' ')}`
-      this.#warn(type, `PodCertificateRequest ${key} ${type === 'Denied' ? 'was denied' : 'failed'}, ${details.join(', ')}`)
+      this.#warn(
+        type,
+        `PodCertificateRequest ${key} ${type === 'Denied' ? 'was denied' : 'failed'}, ${details.join(', ')}`
+      )
       this.stop()
     }
     this.#options.onChange()
@@ -101,7 +106,8 @@ export class PodCertificate {
         continue
       }
       const error = yield* this.#request()
-      if (typeof this.projection === 'string') this.projection = error === undefined ? notIssued : `${notIssued}: ${error}`
+      if (typeof this.projection === 'string')
+        this.projection = error === undefined ? notIssued : `${notIssued}: ${error}`
       if (error === undefined) continue
       ctx.log('no certificate request', { pod: objectKey(this.#options.pod.metadata), message: error })
       yield* sleep('real', backOff.nextMs())

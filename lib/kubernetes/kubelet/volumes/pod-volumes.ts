@@ -55,7 +55,8 @@ export class PodVolumes {
   problem: string | undefined
   readonly #host: PodHost
   readonly #owner: PodVolumesOwner
-  readonly #objects = new Map<string, ProjectedObject>() // Keyed by kind and name. Objects that do not exist have no entry.
+  /** Keyed by kind and name. Objects that do not exist have no entry. */
+  readonly #objects = new Map<string, ProjectedObject>()
   readonly #tokens = new Map<string, FetchedToken>() // Keyed by audience and lifetime.
   #renewing: FlowHandle | undefined
   #expanding: FlowHandle | undefined
@@ -126,7 +127,8 @@ export class PodVolumes {
       const persistent = this.#persistent(volume.name)
       if (files === undefined) continue
       const openError = files.lasts === true ? yield* this.#open(files, persistent) : undefined
-      if (openError !== undefined) return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: openError }
+      if (openError !== undefined)
+        return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: openError }
       const failure = yield* persistent === undefined
         ? this.#provideHostPath(files, volume.name, volume.hostPath)
         : this.#provideClaimed(files, persistent, claimNameOf(this.#owner.pod, volume) ?? '')
@@ -152,7 +154,8 @@ export class PodVolumes {
     for (const { type, reason, message } of opened.value.events ?? [])
       recorder.event(eventReferenceOf({ pod: this.#owner.pod }), type, reason, message)
     const loss = describeDataLoss(opened.value, { name: files.of ?? '', persistent, node: facts.name, startedMs })
-    if (loss !== undefined) recorder.event(eventReferenceOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
+    if (loss !== undefined)
+      recorder.event(eventReferenceOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
     return undefined
   }
 
@@ -161,7 +164,11 @@ export class PodVolumes {
     return mountedAt !== undefined && mountedAt !== at
   }
 
-  *#provideHostPath(files: VolumeFiles, name: string, { type = '' }: { readonly type?: string } = {}): Flow<MountFailure | undefined> {
+  *#provideHostPath(
+    files: VolumeFiles,
+    name: string,
+    { type = '' }: { readonly type?: string } = {}
+  ): Flow<MountFailure | undefined> {
     if (type === '') return undefined
     const message = yield* this.#host.runtime.prepareHostPath(files, type)
     return message === undefined ? undefined : { ok: false, volume: name, message }
@@ -178,7 +185,8 @@ export class PodVolumes {
     if (files.at === undefined || files.devices !== undefined) return undefined
     if (path === undefined) return yield* this.#provideHostPath(files, name, spec.hostPath)
     const isBlock = spec.volumeMode === 'Block'
-    if ((yield* this.#host.runtime.prepareHostPath(files, isBlock ? 'BlockDevice' : 'Directory')) === undefined) return undefined
+    if ((yield* this.#host.runtime.prepareHostPath(files, isBlock ? 'BlockDevice' : 'Directory')) === undefined)
+      return undefined
     const mountedAt = `${localMounts}/${name}`
     const type = (volume.spec.local as { readonly fsType?: string } | undefined)?.fsType ?? 'ext4'
     if (!isBlock && (yield* this.#host.runtime.prepareHostPath(files, type, mountedAt)) === undefined) {
@@ -186,7 +194,9 @@ export class PodVolumes {
       return undefined
     }
     const isFile = (yield* this.#host.runtime.prepareHostPath(files, 'File')) === undefined
-    const message = isFile ? 'only directory and block device are supported' : `path ${JSON.stringify(path)} does not exist`
+    const message = isFile
+      ? 'only directory and block device are supported'
+      : `path ${JSON.stringify(path)} does not exist`
     return { ok: false, volume: name, message, step: isBlock ? 'EvalHostSymlinks' : 'NewMounter initialization' }
   }
 
@@ -196,7 +206,10 @@ export class PodVolumes {
     else if (this.#certificates !== undefined) this.#resuming = this.#host.ctx.run(this.#resumeLater())
   }
 
-  /** Retries the mount until the signer has issued new certificates, because those in the running containers will expire. */
+  /**
+   * Retries the mount until the signer has issued new certificates, because those in the running containers will
+   * expire.
+   */
   *#resumeLater(): Flow<void> {
     const backOff = new BackOff(resumeRetryMs, this.#host.ctx.random)
     do yield* sleep('real', backOff.nextMs())
@@ -244,13 +257,16 @@ export class PodVolumes {
     for (const { name } of this.#files ?? []) this.#host.leftoverVolumes.checkNow(this.#host, name)
   }
 
-  /** Returns the pod's local file system volumes that were not made by the local provisioner. A user may enlarge these. */
+  /**
+   * Returns the pod's local file system volumes that were not made by the local provisioner. A user may enlarge these.
+   */
   #expandableVolumes(): readonly ExpandableVolume[] {
     const { pod } = this.#owner
     return (pod.spec.volumes ?? []).flatMap(volume => {
       const persistent = this.#persistent(volume.name)
       const path = persistent && localPath(persistent)
-      const isExpandable = path !== undefined && !path.startsWith(`${localVolumesPath}/`) && persistent?.spec.volumeMode !== 'Block'
+      const isExpandable =
+        path !== undefined && !path.startsWith(`${localVolumesPath}/`) && persistent?.spec.volumeMode !== 'Block'
       return isExpandable && persistent !== undefined ? [{ pod, volume, persistent }] : []
     })
   }
@@ -262,7 +278,8 @@ export class PodVolumes {
       for (const local of this.#expandableVolumes()) {
         const { mountedAt } = this.#claims.get(claimNameOf(local.pod, local.volume) ?? '') ?? {}
         const { group: _, ...files } =
-          this.#files?.find(({ of: volumeName }) => volumeName === local.volume.name) ?? nodeRootVolume(this.#host.facts.name)
+          this.#files?.find(({ of: volumeName }) => volumeName === local.volume.name) ??
+          nodeRootVolume(this.#host.facts.name)
         yield* expandVolume(this.#host, local, expanded =>
           mountedAt === undefined
             ? resolvedFlow(undefined)
@@ -278,7 +295,9 @@ export class PodVolumes {
     const needed = volumeSources(pod)
     if (needed.configMaps.has(rootCa)) yield* this.#awaitSharedWatch('configMaps', rootCa)
     for (const kind of ['configMaps', 'secrets'] as const) {
-      const missing = new Set([...needed[kind]].filter(name => name !== rootCa || !this.#objects.has(`${kind}/${name}`)))
+      const missing = new Set(
+        [...needed[kind]].filter(name => name !== rootCa || !this.#objects.has(`${kind}/${name}`))
+      )
       const found = yield* fetchAll<ProjectedObject>(this.#host, pod, resources[kind], missing)
       for (const [name, object] of found) this.#objects.set(`${kind}/${name}`, object)
     }
@@ -291,12 +310,16 @@ export class PodVolumes {
   *#startCertificates(): Flow<void> {
     const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
     this.#certificates = sources
-    for (let waitMs = watchPollMs; waitMs < watchTimeoutMs && sources.isWaiting; waitMs *= 2) yield* sleep('real', waitMs)
+    for (let waitMs = watchPollMs; waitMs < watchTimeoutMs && sources.isWaiting; waitMs *= 2)
+      yield* sleep('real', waitMs)
   }
 
   *#fetchClaim(name: string): Flow<void> {
     const { client } = this.#host
-    const claim = yield* client.get(resources.persistentVolumeClaims, { namespace: this.#owner.pod.metadata.namespace, name })
+    const claim = yield* client.get(resources.persistentVolumeClaims, {
+      namespace: this.#owner.pod.metadata.namespace,
+      name
+    })
     if (!claim.ok) return void this.#claims.delete(name)
     const { volumeName = '' } = claim.value.spec
     const volume = volumeName === '' ? undefined : yield* client.get(resources.persistentVolumes, { name: volumeName })
@@ -348,20 +371,26 @@ export class PodVolumes {
       publishedOf: volume => this.#csi.stateOf(volume)
     }
     const { facts, runtime } = this.#host
-    return withHostMounts(buildPodVolumes(pod, sources, downwardApiContext(this.#host, podIp)), facts.mounts, runtime.capabilities)
+    return withHostMounts(
+      buildPodVolumes(pod, sources, downwardApiContext(this.#host, podIp)),
+      facts.mounts,
+      runtime.capabilities
+    )
   }
 
   #watch(): void {
     const needed = volumeSources(this.#owner.pod)
     for (const kind of ['configMaps', 'secrets'] as const)
-      for (const name of needed[kind]) if (this.#objects.get(`${kind}/${name}`)?.immutable !== true) this.#watchOne(kind, name)
+      for (const name of needed[kind])
+        if (this.#objects.get(`${kind}/${name}`)?.immutable !== true) this.#watchOne(kind, name)
   }
 
   #watchOne(kind: ProjectedKind, name: string): void {
     const key = `${kind}/${name}`
     if (this.#releases.has(key)) return
     const { namespace = '' } = this.#owner.pod.metadata
-    this.#releases.set(key, () => undefined) // A placeholder is stored first, because the watcher may be called synchronously.
+    // A placeholder is stored first, because the watcher may be called synchronously.
+    this.#releases.set(key, () => undefined)
     this.#releases.set(
       key,
       this.#host.objects.watch(kind, namespace, name, object => this.#handleObject(kind, name, object))
@@ -382,14 +411,17 @@ export class PodVolumes {
   }
 
   #reportFailure({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {
-    this.problem = message === '' ? `its volume ${volume} is not attached yet` : `its volume ${volume} cannot be mounted: ${message}`
+    this.problem =
+      message === '' ? `its volume ${volume} is not attached yet` : `its volume ${volume} cannot be mounted: ${message}`
     if (message === '') return // The volume is not attached yet, which the attaching controller reports.
     const { pod } = this.#owner
     if (step === processStep) {
       const text = `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[], failed to process volumes=[${volume}]`
       return this.#host.recorder.event(eventReferenceOf({ pod }), 'Warning', 'FailedMount', `${text}: ${message}`)
     }
-    const devices = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].flatMap(({ volumeDevices = [] }) => volumeDevices)
+    const devices = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].flatMap(
+      ({ volumeDevices = [] }) => volumeDevices
+    )
     const isDevice = devices.some(({ name }) => name === volume || this.#persistent(name)?.metadata.name === volume)
     const [operation, reason] = isDevice ? ['MapVolume', 'FailedMapVolume'] : ['MountVolume', 'FailedMount']
     const text = `${operation}.${step} failed for volume "${volume}" : ${withMissingInputHint(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
@@ -400,7 +432,10 @@ export class PodVolumes {
 function isSame(a: VolumeFiles, b: VolumeFiles): boolean {
   const names = Object.keys(a.files)
   if (names.length !== Object.keys(b.files).length) return false
-  return names.every(name => getOwn(a.modes, name) === getOwn(b.modes, name) && isSameContent(getOwn(a.files, name), getOwn(b.files, name)))
+  return names.every(
+    name =>
+      getOwn(a.modes, name) === getOwn(b.modes, name) && isSameContent(getOwn(a.files, name), getOwn(b.files, name))
+  )
 }
 
 function isSameContent(a: Uint8Array | string | undefined, b: Uint8Array | string | undefined): boolean {

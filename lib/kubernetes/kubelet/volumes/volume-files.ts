@@ -7,7 +7,12 @@
 
 import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { EnvSourceLookup } from '../../container-environment/index.js'
-import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from '../../container-environment/index.js'
+import {
+  type DownwardApiContext,
+  fallbackLimits,
+  fieldValue,
+  resourceValue
+} from '../../container-environment/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../../object/index.js'
 import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
@@ -67,9 +72,33 @@ const nodeVolume = 'host'
 
 /** The directories that DaemonSet manifests expect to exist on a node. */
 const nodeDirectories = [
-  ...['boot', 'dev/shm', 'home', 'lib/modules', 'mnt', 'opt/cni/bin', 'root', 'run/containerd', 'run/udev', 'srv', 'tmp'],
-  ...['etc/cni/net.d', 'etc/kubernetes', 'etc/ssl/certs', 'usr/bin', 'usr/lib', 'usr/local/bin', 'usr/sbin', 'usr/share', 'usr/src'],
-  ...['bus', 'class', 'devices', 'fs/bpf', 'fs/cgroup', 'kernel/debug', 'kernel/security', 'kernel/tracing'].map(path => `sys/${path}`),
+  ...[
+    'boot',
+    'dev/shm',
+    'home',
+    'lib/modules',
+    'mnt',
+    'opt/cni/bin',
+    'root',
+    'run/containerd',
+    'run/udev',
+    'srv',
+    'tmp'
+  ],
+  ...[
+    'etc/cni/net.d',
+    'etc/kubernetes',
+    'etc/ssl/certs',
+    'usr/bin',
+    'usr/lib',
+    'usr/local/bin',
+    'usr/sbin',
+    'usr/share',
+    'usr/src'
+  ],
+  ...['bus', 'class', 'devices', 'fs/bpf', 'fs/cgroup', 'kernel/debug', 'kernel/security', 'kernel/tracing'].map(
+    path => `sys/${path}`
+  ),
   ...['device-plugins', 'plugins', 'plugins_registry', 'pods'].map(path => `var/lib/kubelet/${path}`),
   ...['var/lib/containerd', 'var/log/containers', 'var/log/pods', 'var/run']
 ]
@@ -127,13 +156,20 @@ function locationOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSour
   const name = claimNameOf(pod, volume)
   if (volume.hostPath === undefined && name === undefined) return podLocation
   const location = name === undefined ? hostPathLocation(volume) : resolveClaimLocation(pod, volume, name, claim(name))
-  if ('error' in location) throw new MountError(location.error, location.isUnprocessable === true ? { step: processStep } : {})
+  if ('error' in location)
+    throw new MountError(location.error, location.isUnprocessable === true ? { step: processStep } : {})
   const { path, capacityBytes, isBlock, isLocal } = location
   if (!path.startsWith(`${localVolumesPath}/`))
     return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, skipsFsGroup: !isLocal }
   const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
   if (location.isFaulty === true) return { ...faultyLocationOf(pod, name ?? '', location), ...device }
-  return { name: `host${path}`, nodePath: path, lasts: true, ...(capacityBytes > 0 && { bytesMax: capacityBytes }), ...device }
+  return {
+    name: `host${path}`,
+    nodePath: path,
+    lasts: true,
+    ...(capacityBytes > 0 && { bytesMax: capacityBytes }),
+    ...device
+  }
 }
 
 /** The volume's name differs from that of a hostPath with the same path, which must not reach its files. */
@@ -180,13 +216,16 @@ function csiLocationOf(published: PublishedVolume): Pick<VolumeLocation, 'folder
 
 /** Returns whether the volume holds data that containers write, as opposed to content projected from API objects. */
 export const isDataVolume = (volume: Volume): boolean =>
-  [volume.emptyDir, volume.hostPath, volume.persistentVolumeClaim, volume.ephemeral, volume.csi].some(source => source !== undefined)
+  [volume.emptyDir, volume.hostPath, volume.persistentVolumeClaim, volume.ephemeral, volume.csi].some(
+    source => source !== undefined
+  )
 
 export function buildPodVolumes(pod: Pod, sources: VolumeSources, facts: DownwardApiContext): VolumesResult {
   const volumes: VolumeFiles[] = []
   const { fsGroup: group, fsGroupChangePolicy: groupPolicy } = pod.spec.securityContext ?? {}
   for (const volume of pod.spec.volumes ?? []) {
-    const defaultMode = (volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected)?.defaultMode ?? modeDefault
+    const defaultMode =
+      (volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected)?.defaultMode ?? modeDefault
     const draft: Draft = { files: {}, modes: {}, owners: {}, defaultMode }
     let location: VolumeLocation
     try {
@@ -200,7 +239,8 @@ export function buildPodVolumes(pod: Pod, sources: VolumeSources, facts: Downwar
     // Unless the location specifies otherwise, `fsGroup` is not applied to image volumes or to volumes that persist on
     // the node. This follows upstream's plugins.
     const { skipsFsGroup = location.lasts === true || volume.image !== undefined, ...locationFields } = location
-    const ownership = group !== undefined && !skipsFsGroup && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
+    const ownership = group !== undefined &&
+      !skipsFsGroup && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
     const content = location.name === nodeVolume ? nodeFiles(facts.nodeName) : files
     volumes.push({
       ...locationFields,
@@ -224,7 +264,10 @@ export function buildPodVolumes(pod: Pod, sources: VolumeSources, facts: Downwar
 const isInMemory = ({ emptyDir, secret, projected, downwardAPI }: Volume): boolean =>
   emptyDir?.medium === 'Memory' || (secret ?? projected ?? downwardAPI) !== undefined
 
-/** As in upstream, `sizeLimit` sets the size of a tmpfs. For a directory on disk, the limit is enforced only by evicting the pod. */
+/**
+ * As in upstream, `sizeLimit` sets the size of a tmpfs. For a directory on disk, the limit is enforced only by evicting
+ * the pod.
+ */
 function limitOf({ emptyDir }: Volume): { readonly bytesMax?: number } {
   if (emptyDir?.medium !== 'Memory' || emptyDir.sizeLimit === undefined) return {}
   const bytesMax = unitValue(quantity(emptyDir.sizeLimit))
@@ -257,10 +300,14 @@ const tokenSpecOf = ({
   seconds: expirationSeconds
 })
 
-/** Returns whether the pod has downward API files. They can contain labels and annotations, which may change while the pod runs. */
+/**
+ * Returns whether the pod has downward API files. They can contain labels and annotations, which may change while the
+ * pod runs.
+ */
 export const hasDownwardApiVolume = ({ spec }: Pod): boolean =>
   (spec.volumes ?? []).some(
-    ({ downwardAPI, projected }) => downwardAPI !== undefined || projected?.sources?.some(source => source.downwardAPI !== undefined)
+    ({ downwardAPI, projected }) =>
+      downwardAPI !== undefined || projected?.sources?.some(source => source.downwardAPI !== undefined)
   )
 
 function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, facts: DownwardApiContext): void {
@@ -283,7 +330,12 @@ function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, fa
   if (kind !== undefined) throw new MountError(`volumes of kind ${kind} are not supported by this node's runtime`)
 }
 
-function put({ files, modes, defaultMode }: Draft, path: string, content: Uint8Array | string, mode = defaultMode): void {
+function put(
+  { files, modes, defaultMode }: Draft,
+  path: string,
+  content: Uint8Array | string,
+  mode = defaultMode
+): void {
   setOwn(files, path, content)
   setOwn(modes, path, mode)
 }
@@ -298,7 +350,12 @@ function addConfigMap(draft: Draft, source: KeyedSource, sources: EnvSourceLooku
   const found = sources.configMap(source.name ?? '')
   if (found === undefined && source.optional !== true) throw new MountError(`configmap "${source.name}" not found`)
   const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, decodeBase64(value)] as const)
-  addKeys(draft, source, { ...found?.data, ...Object.fromEntries(binary) }, 'configmap references non-existent config key')
+  addKeys(
+    draft,
+    source,
+    { ...found?.data, ...Object.fromEntries(binary) },
+    'configmap references non-existent config key'
+  )
 }
 
 function addSecret(draft: Draft, source: KeyedSource, sources: EnvSourceLookup): void {
@@ -328,18 +385,27 @@ function addDownward(draft: Draft, items: readonly DownwardFile[], pod: Pod, fac
         : container &&
           resourceFieldRef &&
           resourceValue(container, resourceFieldRef.resource, resourceFieldRef.divisor, fallbackLimits(pod, facts))
-    if (value === undefined) throw new MountError(`no value for ${fieldRef?.fieldPath ?? resourceFieldRef?.resource ?? path}`)
+    if (value === undefined)
+      throw new MountError(`no value for ${fieldRef?.fieldPath ?? resourceFieldRef?.resource ?? path}`)
     put(draft, path, value, mode)
   }
 }
 
-function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: VolumeSources, facts: DownwardApiContext): void {
+function addProjected(
+  draft: Draft,
+  source: ProjectedSource,
+  pod: Pod,
+  sources: VolumeSources,
+  facts: DownwardApiContext
+): void {
   const { configMap, secret, downwardAPI, serviceAccountToken } = source
   if (configMap !== undefined) return addConfigMap(draft, configMap, sources)
   if (secret !== undefined) return addSecret(draft, secret, sources)
   if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
   if (serviceAccountToken === undefined) {
-    throw new MountError(`projected volumes of ${Object.keys(source).join(', ')} are not supported by this node's runtime`)
+    throw new MountError(
+      `projected volumes of ${Object.keys(source).join(', ')} are not supported by this node's runtime`
+    )
   }
   const token = sources.token(tokenSpecOf(serviceAccountToken))
   if (token === undefined) {
@@ -348,7 +414,10 @@ function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: 
   putCredential(draft, pod, serviceAccountToken.path, token)
 }
 
-/** Adds a credential file. If all containers specify the same user, or the pod has an `fsGroup`, the file is not readable by others. */
+/**
+ * Adds a credential file. If all containers specify the same user, or the pod has an `fsGroup`, the file is not
+ * readable by others.
+ */
 function putCredential(draft: Draft, pod: Pod, path: string, text: string): void {
   const user = userOf(pod)
   const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined

@@ -47,20 +47,25 @@ export class BackendChooser {
     const route = routeOf(hosts, host, url)
     if (route === undefined) return noRouteResponse
     // ingress-nginx also redirects to HTTPS if the host has a certificate.
-    if (route.isSecure && !isSecure) return { status: 308, headers: { location: `https://${host.replace(/:\d+$/, '')}${url}` } }
+    if (route.isSecure && !isSecure)
+      return { status: 308, headers: { location: `https://${host.replace(/:\d+$/, '')}${url}` } }
     const { path } = route
     const { options = {} } = path
     const { canary, cookie, cors } = options
     const direct = directResponseFor(options, request, verifyPassword)
     if (direct !== undefined) return direct
-    const isCanary = canary !== undefined && isForCanary(canary, request, this.#nextCount(`canary ${path.path} ${host}`))
+    const isCanary =
+      canary !== undefined && isForCanary(canary, request, this.#nextCount(`canary ${path.path} ${host}`))
     const endpoints = isCanary ? canary.endpoints : path.endpoints
     const sticky = cookie && endpoints.find(endpoint => affinityKeyOf(endpoint) === cookieOf(request, cookie.name))
-    const to = sticky ?? endpoints[this.#nextCount(endpoints.map(({ address, port }) => `${address}:${port}`).join()) % endpoints.length]
+    const to =
+      sticky ??
+      endpoints[this.#nextCount(endpoints.map(({ address, port }) => `${address}:${port}`).join()) % endpoints.length]
     if (to === undefined) return { status: 503, text: 'the Service of this path has no ready endpoints\n' }
     const extraResponseHeaders = {
       ...(cors !== undefined && corsHeaders(cors, String(headers.origin ?? ''))),
-      ...(cookie !== undefined && sticky === undefined && { 'set-cookie': cookieText(cookie, path, affinityKeyOf(to), isSecure) })
+      ...(cookie !== undefined &&
+        sticky === undefined && { 'set-cookie': cookieText(cookie, path, affinityKeyOf(to), isSecure) })
     }
     return { to, path, extraResponseHeaders, backendUrl: rewriteUrl(path, url) }
   }

@@ -27,7 +27,8 @@ export interface RouteTable {
 }
 
 export interface RoutedHost {
-  readonly host: string // An exact name such as `shop.example`, a wildcard for one label such as `*.example`, or empty for any host.
+  /** An exact name such as `shop.example`, a wildcard for one label such as `*.example`, or empty for any host. */
+  readonly host: string
   readonly paths: readonly RoutedPath[]
   readonly isSecure: boolean // Whether plain HTTP requests are redirected to HTTPS.
 }
@@ -52,10 +53,19 @@ const nameOf = (host: string): string => host.toLowerCase().replace(/:\d+$/, '')
 
 /** Returns 3 for an exact match, 2 for a wildcard that covers one label, 1 for the catch-all, and 0 for no match. */
 const hostMatchScore = (pattern: string, name: string): number =>
-  pattern === '' ? 1 : pattern === name ? 3 : pattern.startsWith('*.') && name.slice(name.indexOf('.')) === pattern.slice(1) ? 2 : 0
+  pattern === ''
+    ? 1
+    : pattern === name
+      ? 3
+      : pattern.startsWith('*.') && name.slice(name.indexOf('.')) === pattern.slice(1)
+        ? 2
+        : 0
 
 /** Returns the choices whose host pattern matches most specifically. */
-export function bestHostMatches<T extends { readonly host: string }>(choices: readonly T[], host: string): readonly T[] {
+export function bestHostMatches<T extends { readonly host: string }>(
+  choices: readonly T[],
+  host: string
+): readonly T[] {
   const name = nameOf(host)
   const best = Math.max(0, ...choices.map(choice => hostMatchScore(choice.host, name)))
   return best === 0 ? [] : choices.filter(choice => hostMatchScore(choice.host, name) === best)

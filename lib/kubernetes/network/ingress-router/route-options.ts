@@ -1,4 +1,5 @@
-// The per-path options that Ingress annotations configure, such as redirects, authentication and canaries. The functions are pure.
+// The per-path options that Ingress annotations configure, such as redirects, authentication and canaries. The
+// functions are pure.
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { cidrContains } from '../../../io/sockets/index.js'
@@ -10,11 +11,15 @@ export interface RouteOptions {
   /** Requests for `/` are redirected to this path. */
   readonly appRoot?: string
   readonly cors?: Cors
-  /** If `allowed` is set, a client's address must be in one of its ranges. The address must not be in any `denied` range. */
+  /**
+   * If `allowed` is set, a client's address must be in one of its ranges. The address must not be in any `denied`
+   * range.
+   */
   readonly allowed?: readonly string[]
   readonly denied?: readonly string[]
   /** Requires HTTP basic authentication. If there are no users, every request is rejected. */
-  readonly login?: { readonly realm: string; readonly hashes: Readonly<Record<string, string>> } // The hashes are in htpasswd format.
+  // The hashes are in htpasswd format.
+  readonly login?: { readonly realm: string; readonly hashes: Readonly<Record<string, string>> }
   /** A session affinity cookie, which sends all requests of a client to the same endpoint. */
   readonly cookie?: { readonly name: string; readonly path?: string; readonly maxAgeSeconds?: number }
   readonly canary?: Canary
@@ -64,7 +69,8 @@ export interface DirectResponse {
   readonly text?: string
 }
 
-const textOf = (value: string | readonly string[] | undefined): string => (typeof value === 'string' ? value : (value?.join(', ') ?? ''))
+const textOf = (value: string | readonly string[] | undefined): string =>
+  typeof value === 'string' ? value : (value?.join(', ') ?? '')
 
 /**
  * Returns a response if the request must not be forwarded. The checks run in the same order as in nginx. `verify`
@@ -79,14 +85,22 @@ export function directResponseFor(
   const { headers, client } = request
   if (redirect !== undefined) return { status: redirect.status, headers: { location: redirect.location } }
   if (appRoot !== undefined && /^\/(\?|$)/.test(request.url))
-    return { status: 302, headers: { location: `${request.isSecure ? 'https' : 'http'}://${textOf(headers.host)}${appRoot}` } }
+    return {
+      status: 302,
+      headers: { location: `${request.isSecure ? 'https' : 'http'}://${textOf(headers.host)}${appRoot}` }
+    }
   const corsResponseHeaders = cors === undefined ? undefined : corsHeaders(cors, textOf(headers.origin))
-  if (corsResponseHeaders !== undefined && request.method === 'OPTIONS') return { status: 204, headers: corsResponseHeaders }
+  if (corsResponseHeaders !== undefined && request.method === 'OPTIONS')
+    return { status: 204, headers: corsResponseHeaders }
   const containsClient = (range: string): boolean => cidrContains(range, client)
   if (denied?.some(containsClient) === true || allowed?.some(containsClient) === false)
     return { status: 403, text: 'access from this address is denied\n' }
   if (login !== undefined && !isAuthenticated(login.hashes, textOf(headers.authorization), verify))
-    return { status: 401, headers: { 'www-authenticate': `Basic realm="${login.realm}"` }, text: 'a user name and password are required\n' }
+    return {
+      status: 401,
+      headers: { 'www-authenticate': `Basic realm="${login.realm}"` },
+      text: 'a user name and password are required\n'
+    }
   if (bodyBytesMax > 0 && Number(textOf(headers['content-length'])) > bodyBytesMax)
     return { status: 413, text: `a request has at most ${bodyBytesMax} bytes\n` }
   return undefined
@@ -120,7 +134,8 @@ export function corsHeaders(cors: Cors, origin: string): Record<string, string> 
 const escapeRegExp = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 
 /** A `*` in an origin matches one DNS label. */
-const originPattern = (allowed: string): RegExp => new RegExp(`^${escapeRegExp(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
+const originPattern = (allowed: string): RegExp =>
+  new RegExp(`^${escapeRegExp(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
 
 export const cookieOf = ({ headers }: Pick<RouterRequest, 'headers'>, name: string): string | undefined =>
   textOf(headers.cookie)
@@ -140,7 +155,11 @@ export function isForCanary(
   if (header !== undefined) {
     const value = textOf(getOwn(request.headers, header.name.toLowerCase()))
     if (header.value !== undefined || header.pattern !== undefined) {
-      if (value !== '' && (header.value === undefined ? matchesPattern(value, header.pattern ?? '') : value === header.value)) return true
+      if (
+        value !== '' &&
+        (header.value === undefined ? matchesPattern(value, header.pattern ?? '') : value === header.value)
+      )
+        return true
     } else if (value === 'always' || value === 'never') return value === 'always'
   }
   const value = cookie === undefined ? undefined : cookieOf(request, cookie)

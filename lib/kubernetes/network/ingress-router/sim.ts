@@ -33,7 +33,10 @@ export function createSimulatedRouterPort(network: SimulatedNetwork, isAlive: ()
 class SimulatedRouter {
   readonly #network: SimulatedNetwork
   readonly #isAlive: () => boolean
-  readonly #chooser = new BackendChooser({ verifyPassword: () => false, affinityKeyOf: ({ address, port }) => joinHostPort(address, port) })
+  readonly #chooser = new BackendChooser({
+    verifyPassword: () => false,
+    affinityKeyOf: ({ address, port }) => joinHostPort(address, port)
+  })
   #table: RouteTable = { address: '', hosts: [], certificates: [] }
   #listeners: Listener[] = []
 
@@ -74,4 +77,8 @@ class SimulatedRouter {
   }
 }
 
-const responseOf = ({ status, headers = {}, text = '' }: DirectResponse): FetchResponse => ({ status, headers, body: encoder.encode(text) })
+const responseOf = ({ status, headers = {}, text = '' }: DirectResponse): FetchResponse => ({
+  status,
+  headers,
+  body: encoder.encode(text)
+})

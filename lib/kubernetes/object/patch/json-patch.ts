@@ -22,7 +22,8 @@ import {
 } from './result.js'
 
 export function applyJsonPatch(target: Json, patch: Json): PatchResult {
-  if (!Array.isArray(patch)) return { ok: false, error: badRequest('json: cannot unmarshal object into Go value of type jsonpatch.Patch') }
+  if (!Array.isArray(patch))
+    return { ok: false, error: badRequest('json: cannot unmarshal object into Go value of type jsonpatch.Patch') }
   if (patch.length > patchOperationsMax) return { ok: false, error: tooManyOperations(patch.length) }
   const document = new Document(cloneJson(target))
   try {
@@ -88,7 +89,8 @@ class Document {
       case 'copy':
         return this.#copy(get(source()) ?? null, target('destination path'))
       case 'test': {
-        const found = path === '' ? this.root : get(this.#locate(path, 'test operation does not apply: is missing path', op))
+        const found =
+          path === '' ? this.root : get(this.#locate(path, 'test operation does not apply: is missing path', op))
         if (!deepEqual(found ?? null, value)) throw new PatchError(`testing value ${path} failed: test failed`, 422)
         return
       }
@@ -98,14 +100,16 @@ class Document {
   }
 
   #replaceRoot(value: Json): void {
-    if (typeof value !== 'object' || value === null) throw new PatchError('replace operation value must be object or array', 422)
+    if (typeof value !== 'object' || value === null)
+      throw new PatchError('replace operation value must be object or array', 422)
     this.root = cloneJson(value)
   }
 
   #copy(value: Json, location: PatchLocation): void {
     requireWithinLimits(value)
     this.#copiedBytes += byteLength(JSON.stringify(value))
-    if (this.#copiedBytes > patchCopyBytesMax) throw new PatchError(`copies add more than ${patchCopyBytesMax} bytes`, 422)
+    if (this.#copiedBytes > patchCopyBytesMax)
+      throw new PatchError(`copies add more than ${patchCopyBytesMax} bytes`, 422)
     add(location, cloneJson(value))
   }
 
@@ -122,7 +126,8 @@ class Document {
       throw new PatchError(`${missing}: ${op === 'add' || op === 'remove' ? `"${path}"` : path}: missing value`, 422)
     }
     if (Array.isArray(container) && key !== '-') this.#shiftedItems += container.length
-    if (this.#shiftedItems > shiftedItemsMax) throw new PatchError('the patch has too many operations for lists so long', 400)
+    if (this.#shiftedItems > shiftedItemsMax)
+      throw new PatchError('the patch has too many operations for lists so long', 400)
     return { container, key, subject: `error in ${op} for path: '${path}'` }
   }
 }
@@ -161,7 +166,8 @@ function replace(location: PatchLocation, value: Json): void {
 function remove(location: PatchLocation): void {
   const { container, key, subject } = location
   if (Array.isArray(container)) container.splice(indexAt(location, container.length), 1)
-  else if (!Object.hasOwn(container, key)) throw new PatchError(`${subject}: Unable to remove nonexistent key: ${key}: missing value`, 422)
+  else if (!Object.hasOwn(container, key))
+    throw new PatchError(`${subject}: Unable to remove nonexistent key: ${key}: missing value`, 422)
   else delete container[key]
 }
 
@@ -174,6 +180,7 @@ function indexOf(key: string, count: number): number {
 
 function indexAt({ key, subject }: PatchLocation, count: number): number {
   const index = indexOf(key, count)
-  if (index < 0) throw new PatchError(`${subject}: Unable to access invalid index: ${key}: invalid index referenced`, 422)
+  if (index < 0)
+    throw new PatchError(`${subject}: Unable to access invalid index: ${key}: invalid index referenced`, 422)
   return index
 }

@@ -54,7 +54,9 @@ export function orderList(
   const inPatch = positionsOf(patchOrder, key)
   const inServer = positionsOf(serverOrder, key)
   const positionIn = (item: Json, positions: Map<Identity, number>): number => positions.get(identity(item, key)) ?? -1
-  const patched = list.filter(item => positionIn(item, inPatch) >= 0).sort((a, b) => positionIn(a, inPatch) - positionIn(b, inPatch))
+  const patched = list
+    .filter(item => positionIn(item, inPatch) >= 0)
+    .sort((a, b) => positionIn(a, inPatch) - positionIn(b, inPatch))
   const others = list.filter(item => positionIn(item, inPatch) < 0)
   const result: Json[] = []
   let left = 0

@@ -16,7 +16,8 @@ export function applyMergePatch(target: Json, patch: Json): PatchResult {
 // Implements MergePatch(Target, Patch) of RFC 7386, section 2. Unchanged values are shared with the target.
 function merge(target: Json | undefined, patch: Json, depth: number): Json {
   if (depth > patchDepthMax) throw new PatchError(`patch is nested deeper than ${patchDepthMax}`, 400)
-  // Unlike the RFC, upstream's library also removes the nulls inside a list's items, unless the list replaces an object.
+  // Unlike the RFC, upstream's library also removes the nulls inside a list's items, unless the list replaces an
+  // object.
   if (Array.isArray(patch) && !isMap(target)) return patch.map(item => merge(undefined, item, depth + 1))
   if (!isMap(patch)) return cloneJson(patch)
   const result: JsonObject = isMap(target) ? shallowCopy(target) : {}

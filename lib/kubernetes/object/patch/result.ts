@@ -10,7 +10,8 @@ export type PatchResult =
 
 export const patchOperationsMax = 10_000 // Upstream's limit on the number of operations in one JSON patch.
 export const patchDepthMax = 128 // The maximum nesting depth of a patch.
-export const patchCopyBytesMax = 3 * 1024 * 1024 // Upstream's limit on the bytes that the copy operations of one patch may add.
+/** Upstream's limit on the bytes that the copy operations of one patch may add. */
+export const patchCopyBytesMax = 3 * 1024 * 1024
 
 /**
  * Upstream's status code for a failed patch: 400 if it is malformed, 422 if it does not apply to the object, and 500 if

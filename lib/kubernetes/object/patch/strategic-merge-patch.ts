@@ -18,7 +18,8 @@ const deletePrefix = '$deleteFromPrimitiveList'
 const orderPrefix = '$setElementOrder'
 
 export function applyStrategicMergePatch(target: Json, patch: Json, schemaName: string, schemas: Schemas): PatchResult {
-  if (!isMap(target) || !isMap(patch)) return { ok: false, error: toStatusError(new PatchError('invalid JSON document', 400)) }
+  if (!isMap(target) || !isMap(patch))
+    return { ok: false, error: toStatusError(new PatchError('invalid JSON document', 400)) }
   try {
     return { ok: true, value: new Merger(schemas).map(target, patch, { ref: schemaName }, 0) }
   } catch (error) {
@@ -44,7 +45,8 @@ class Merger {
     for (const name in patch) {
       if (ordered?.has(name)) continue
       if (!isDirective(name)) this.#field(result, name, patch[name] as Json, fieldSchema(resolved, name), depth)
-      else if (name.startsWith(deletePrefix)) this.#deleteFromList(result, listName(name, deletePrefix), patch[name] as Json)
+      else if (name.startsWith(deletePrefix))
+        this.#deleteFromList(result, listName(name, deletePrefix), patch[name] as Json)
     }
     return result
   }
@@ -59,7 +61,11 @@ class Merger {
     if (isMap(old) && isMap(value)) {
       setOwn(result, name, replaced ? verbatim(value) : this.map(old, value, schema, depth + 1))
     } else if (Array.isArray(old) && Array.isArray(value)) {
-      setOwn(result, name, strategies(schema).includes('merge') ? this.#list(old, value, schema, depth) : verbatim(value))
+      setOwn(
+        result,
+        name,
+        strategies(schema).includes('merge') ? this.#list(old, value, schema, depth) : verbatim(value)
+      )
     } else if (hasPatchDirective(value)) delete result[name]
     else setOwn(result, name, withoutDirectives(value))
   }
@@ -81,7 +87,11 @@ class Merger {
       if (added !== undefined) checkOrder(added, order, key)
       if (old === undefined && added === undefined) continue
       const merged =
-        old === undefined ? dropDirectiveItems(added ?? []) : added === undefined ? old : this.#list(old, added, listSchema, depth)
+        old === undefined
+          ? dropDirectiveItems(added ?? [])
+          : added === undefined
+            ? old
+            : this.#list(old, added, listSchema, depth)
       setOwn(result, list, orderList(merged, order, old ?? [], key))
       done = (done ?? new Set<string>()).add(list)
     }
@@ -150,13 +160,17 @@ function checkOrder(patch: Json[], order: Json[], key: string | undefined): void
     const same = (other: Json): boolean => deepEqual(keyOf(other, key), keyOf(item, key))
     while (position < order.length && !same(order[position] as Json)) position++
     if (position === order.length) {
-      throw new PatchError(`The order in patch list:\n${goText(patch)}\n doesn't match ${orderPrefix} list:\n${goText(order)}\n`, 500)
+      throw new PatchError(
+        `The order in patch list:\n${goText(patch)}\n doesn't match ${orderPrefix} list:\n${goText(order)}\n`,
+        500
+      )
     }
     position++
   }
 }
 
-const keyOf = (item: Json, key: string | undefined): Json => (key === undefined ? item : requireKey(item as JsonObject, key))
+const keyOf = (item: Json, key: string | undefined): Json =>
+  key === undefined ? item : requireKey(item as JsonObject, key)
 
 function listName(name: string, prefix: string): string {
   const slash = name.indexOf('/')
@@ -171,7 +185,9 @@ const notAList = (value: Json): PatchError =>
 
 const malformedOrder = (): PatchError => new PatchError('invalid patch format of setElementOrder list', 400)
 
-/** Strips directives and nulls from a patch value that has nothing to merge with, because they have no meaning there. */
+/**
+ * Strips directives and nulls from a patch value that has nothing to merge with, because they have no meaning there.
+ */
 const withoutDirectives = (value: Json): Json => (hasDirectives(value) ? stripDirectives(value, false) : value)
 
 /**
@@ -183,12 +199,14 @@ const verbatim = (value: Json): Json => (hasDirectives(value) ? stripDirectives(
 function hasDirectives(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (Array.isArray(value)) return value.some(hasDirectives)
-  for (const name in value) if (value[name] === null || isDirective(name) || hasDirectives(value[name] as Json)) return true
+  for (const name in value)
+    if (value[name] === null || isDirective(name) || hasDirectives(value[name] as Json)) return true
   return false
 }
 
 function stripDirectives(value: Json, keepsNulls: boolean): Json {
-  if (Array.isArray(value)) return value.filter(item => !hasPatchDirective(item)).map(item => stripDirectives(item, keepsNulls))
+  if (Array.isArray(value))
+    return value.filter(item => !hasPatchDirective(item)).map(item => stripDirectives(item, keepsNulls))
   if (!isMap(value)) return value
   const result: JsonObject = {}
   for (const [name, child] of Object.entries(value)) {
@@ -199,9 +217,11 @@ function stripDirectives(value: Json, keepsNulls: boolean): Json {
 }
 
 const isDirective = (name: string): boolean =>
-  name[0] === '$' && (name === directive || name === retainKeys || name.startsWith(deletePrefix) || name.startsWith(orderPrefix))
+  name[0] === '$' &&
+  (name === directive || name === retainKeys || name.startsWith(deletePrefix) || name.startsWith(orderPrefix))
 
-const dropDirectiveItems = (list: Json[]): Json[] => list.filter(item => !hasPatchDirective(item)).map(withoutDirectives)
+const dropDirectiveItems = (list: Json[]): Json[] =>
+  list.filter(item => !hasPatchDirective(item)).map(withoutDirectives)
 
 /** A `$patch` directive applies to an existing map, so a value that has one is dropped if no such map exists. */
 const hasPatchDirective = (value: Json): boolean => isMap(value) && Object.hasOwn(value, directive)

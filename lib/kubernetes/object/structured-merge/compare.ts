@@ -76,7 +76,13 @@ class Comparer {
     return deepEqual(old, current) ? undefined : modified
   }
 
-  #maps(old: JsonObject, current: JsonObject, type: CompiledSchema, depth: number, skipped: FieldSet | undefined): Delta | undefined {
+  #maps(
+    old: JsonObject,
+    current: JsonObject,
+    type: CompiledSchema,
+    depth: number,
+    skipped: FieldSet | undefined
+  ): Delta | undefined {
     const names = differingNames(old, current)
     let result: Delta | undefined
     for (let index = 0; index < names.length; index++) {
@@ -84,13 +90,23 @@ class Comparer {
       const field = type.field(name, this.#schemas)
       const below = skipped?.[field.step]
       if (below !== undefined && isMember(below)) continue
-      result = addDelta(result, field.step, this.#field(getOwn(old, name), getOwn(current, name), field, depth + 1, below))
+      result = addDelta(
+        result,
+        field.step,
+        this.#field(getOwn(old, name), getOwn(current, name), field, depth + 1, below)
+      )
     }
     return result
   }
 
   /** Compares a field that may be absent from one of the two objects. */
-  #field(old: unknown, current: unknown, field: CompiledField, depth: number, skipped: FieldSet | undefined): Delta | undefined {
+  #field(
+    old: unknown,
+    current: unknown,
+    field: CompiledField,
+    depth: number,
+    skipped: FieldSet | undefined
+  ): Delta | undefined {
     const { type } = field
     if (old !== undefined && current !== undefined) return this.compare(old, current, type, depth, skipped)
     const value = old === undefined ? current : old
@@ -116,7 +132,8 @@ class Comparer {
       result = undefined
       const before = this.#byStep(old, type.schema)
       const after = this.#byStep(current, type.schema)
-      for (const [step, items] of after) result = addDelta(result, step, this.#items(before.get(step) ?? emptyList, items, item, depth + 1))
+      for (const [step, items] of after)
+        result = addDelta(result, step, this.#items(before.get(step) ?? emptyList, items, item, depth + 1))
       for (const [step, items] of before)
         if (!after.has(step)) result = addDelta(result, step, this.#items(items, emptyList, item, depth + 1))
     }
@@ -205,7 +222,8 @@ function sortNames(names: string[]): void {
   }
 }
 
-const isEmpty = (value: unknown): boolean => typeof value === 'object' && value !== null && Object.keys(value).length === 0
+const isEmpty = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && Object.keys(value).length === 0
 
 /** Returns whether decoding would drop the value as empty. */
 function isOmittedValue(value: unknown, { omitEmpty }: CompiledField): boolean {

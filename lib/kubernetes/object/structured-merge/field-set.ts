@@ -22,9 +22,11 @@ export function isEmptySet(set: FieldSet): boolean {
   return true
 }
 
-const childOf = (set: FieldSet, step: string): FieldSet | undefined => (Object.hasOwn(set, step) ? set[step] : undefined)
+const childOf = (set: FieldSet, step: string): FieldSet | undefined =>
+  Object.hasOwn(set, step) ? set[step] : undefined
 
-export const isMember = (node: FieldSet): boolean => node === emptySet || Object.hasOwn(node, selfStep) || isEmptySet(node)
+export const isMember = (node: FieldSet): boolean =>
+  node === emptySet || Object.hasOwn(node, selfStep) || isEmptySet(node)
 
 /** Returns the node for a step that is itself a member and has the given children. */
 export const memberNode = (below: FieldSet): FieldSet => (isEmptySet(below) ? emptySet : { [selfStep]: {}, ...below })
@@ -54,7 +56,10 @@ function unionBelow(a: FieldSet, b: FieldSet): FieldSet {
   return sum
 }
 
-/** Returns the paths that are in `a` but not in `b`, or `a` itself if none is removed. The children of a removed path are kept. */
+/**
+ * Returns the paths that are in `a` but not in `b`, or `a` itself if none is removed. The children of a removed path
+ * are kept.
+ */
 export const difference = (a: FieldSet, b: FieldSet): FieldSet => (overlap(a, b) ? differenceBelow(a, b) : a)
 
 function overlap(a: FieldSet, b: FieldSet): boolean {
@@ -155,7 +160,9 @@ function byStep(a: string, b: string, read: typeof valuesOf): number {
     const value = valuesA[at]
     const other = valuesB[at]
     if (value !== other)
-      return (typeof value === 'number' && typeof other === 'number' ? value < other : String(value) < String(other)) ? -1 : 1
+      return (typeof value === 'number' && typeof other === 'number' ? value < other : String(value) < String(other))
+        ? -1
+        : 1
   }
   return 0
 }

@@ -11,7 +11,8 @@ export function atomicPaths(value: JsonObject, schema: Schema, schemas: Schemas)
     const resolved = resolve(declared, schemas)
     if (isMap(node)) {
       if (resolved.mapType === 'atomic') found.push(path)
-      for (const [name, inner] of Object.entries(node)) visit(inner, fieldSchema(resolved, name) ?? {}, `${path}.${name}`)
+      for (const [name, inner] of Object.entries(node))
+        visit(inner, fieldSchema(resolved, name) ?? {}, `${path}.${name}`)
     } else if (Array.isArray(node)) {
       if (!isAssociative(resolved)) found.push(path)
       for (const [index, item] of node.entries()) visit(item, resolved.items ?? {}, `${path}[${index}]`)

@@ -35,7 +35,12 @@ function mergeMaps(live: JsonObject, applied: JsonObject, schema: Schema, schema
   return merged
 }
 
-function mergeLists(live: readonly unknown[], applied: readonly unknown[], schema: Schema, schemas: Schemas): unknown[] {
+function mergeLists(
+  live: readonly unknown[],
+  applied: readonly unknown[],
+  schema: Schema,
+  schemas: Schemas
+): unknown[] {
   const liveSteps = live.map(item => stepOf(item, schema, schemas) ?? '')
   const appliedSteps = applied.map(item => stepOf(item, schema, schemas) ?? '')
   const liveItems = new Map<string, unknown>()
@@ -43,7 +48,9 @@ function mergeLists(live: readonly unknown[], applied: readonly unknown[], schem
   for (const [index, step] of liveSteps.entries()) liveItems.set(step, liveItems.has(step) ? undefined : live[index])
   const item = schema.items ?? {}
   return orderOf(liveSteps, appliedSteps).map(({ list, index }) =>
-    list === 'live' ? live[index] : mergeValue(liveItems.get(appliedSteps[index] as string), applied[index], item, schemas)
+    list === 'live'
+      ? live[index]
+      : mergeValue(liveItems.get(appliedSteps[index] as string), applied[index], item, schemas)
   )
 }
 

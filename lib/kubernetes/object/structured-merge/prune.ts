@@ -15,7 +15,13 @@ import { fieldsOf } from './to-field-set.js'
  * `last` is the set that the applier owned before. `managed` has the current set of each manager, starting with the
  * applier's new configuration.
  */
-export function prune(merged: JsonObject, last: FieldSet, managed: readonly FieldSet[], schema: Schema, schemas: Schemas): JsonObject {
+export function prune(
+  merged: JsonObject,
+  last: FieldSet,
+  managed: readonly FieldSet[],
+  schema: Schema,
+  schemas: Schemas
+): JsonObject {
   // Most appliers specify the same fields each time.
   if (isEmptySet(difference(last, managed[0] ?? {}))) return merged
   const expand = (set: FieldSet): FieldSet => withStructs(set, schema, schemas)

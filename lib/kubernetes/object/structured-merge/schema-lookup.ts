@@ -43,7 +43,8 @@ export function fieldSchema(map: Schema, name: string): Schema | undefined {
   return properties === undefined || map.preserveUnknownFields === true ? deduced : undefined
 }
 
-export const isDeclared = (map: Schema, name: string): boolean => map.properties !== undefined && Object.hasOwn(map.properties, name)
+export const isDeclared = (map: Schema, name: string): boolean =>
+  map.properties !== undefined && Object.hasOwn(map.properties, name)
 
 const sortedKeys = new WeakMap<readonly string[], readonly string[]>()
 
@@ -73,7 +74,9 @@ export function stepOf(item: unknown, list: Schema, schemas: Schemas): string | 
   if (!isMap(item)) return undefined
   let text = ''
   for (const name of keys) {
-    const value = Object.hasOwn(item, name) ? item[name] : resolve(list.items ?? deduced, schemas).properties?.[name]?.default
+    const value = Object.hasOwn(item, name)
+      ? item[name]
+      : resolve(list.items ?? deduced, schemas).properties?.[name]?.default
     if (value !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${writeJson(value)}`
   }
   return text === '' ? undefined : `k:{${text}}`

@@ -9,7 +9,8 @@ import type { Schema, Schemas } from '../schema.js'
 import { type FieldSet, isEmptySet, memberNode } from './field-set.js'
 import { fieldSchema, isAssociative, isDeclared, type JsonObject, resolve, stepOf } from './schema-lookup.js'
 
-export const fieldsOf = (value: JsonObject, schema: Schema, schemas: Schemas): FieldSet => fieldsBelow(value, schema, schemas) ?? {}
+export const fieldsOf = (value: JsonObject, schema: Schema, schemas: Schemas): FieldSet =>
+  fieldsBelow(value, schema, schemas) ?? {}
 
 /** Returns the fields below a value, or undefined if the value is a leaf. */
 function fieldsBelow(value: unknown, declared: Schema, schemas: Schemas): FieldSet | undefined {

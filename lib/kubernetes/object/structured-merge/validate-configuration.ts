@@ -16,7 +16,9 @@ export function validateConfiguration(value: JsonObject, schema: Schema, schemas
   const errors: string[] = []
   new Validator(schemas, errors).value(value, schema, '')
   if (errors.length === 0) return undefined
-  return errors.length === 1 ? errors[0] : ['errors:', ...errors.slice(0, errorsMax).map(error => `  ${error}`)].join('\n')
+  return errors.length === 1
+    ? errors[0]
+    : ['errors:', ...errors.slice(0, errorsMax).map(error => `  ${error}`)].join('\n')
 }
 
 class Validator {
@@ -88,13 +90,17 @@ function scalarError(value: unknown, schema: Schema): string | undefined {
   switch (schema.type) {
     case 'integer':
     case 'number':
-      return typeof value === 'number' || typeof value === 'bigint' ? undefined : `expected numeric (int or float), got ${goType(value)}`
+      return typeof value === 'number' || typeof value === 'bigint'
+        ? undefined
+        : `expected numeric (int or float), got ${goType(value)}`
     case 'boolean':
       return typeof value === 'boolean' ? undefined : `expected boolean, got &{${goText(value)}}`
     case 'string':
       // Formatted types such as quantities and times accept any scalar, because some can be written as numbers.
       if (schema.format !== undefined && schema.format !== 'byte') break
-      return typeof value === 'string' ? undefined : `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`
+      return typeof value === 'string'
+        ? undefined
+        : `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`
   }
   return isScalar ? undefined : `expected any scalar, got &{${goText(value)}}`
 }

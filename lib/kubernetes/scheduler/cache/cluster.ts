@@ -29,13 +29,17 @@ const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kube
 
 export class Cluster {
   readonly groups = new PodGroups()
-  readonly attitudes = new PodAffinities() // The pod affinities. The name must stay, because users' plugins refer to it.
+  /** The pod affinities. The name must stay, because users' plugins refer to it. */
+  readonly attitudes = new PodAffinities()
   readonly workloads = new Workloads()
   readonly storage = new StorageCache()
   readonly budgets = new DisruptionBudgets()
   readonly devices: DeviceCache
   readonly gates: Gates
-  /** UIDs of preemption victims that still exist. Their resources are reserved, so no other pod is preempted for them again. */
+  /**
+   * UIDs of preemption victims that still exist. Their resources are reserved, so no other pod is preempted for them
+   * again.
+   */
   readonly condemned = new Set<string>()
   readonly namespaces = new Map<string, Labels>()
   readonly #nodes = new Map<string, NodeInfo>()
@@ -56,13 +60,19 @@ export class Cluster {
 
   // Nodes ------------------------------------------------------------------------------------------
 
-  /** All existing nodes, interleaved by zone (upstream's nodeTree). A node's `index` is its position. Do not keep the list. */
+  /**
+   * All existing nodes, interleaved by zone (upstream's nodeTree). A node's `index` is its position. Do not keep the
+   * list.
+   */
   get nodes(): readonly NodeInfo[] {
     if (this.#orderStale) this.#order()
     return this.#ordered
   }
 
-  /** This label's value on each node, by `index`, which is cheaper than reading hundreds of nodes' labels. Do not keep the list. */
+  /**
+   * This label's value on each node, by `index`, which is cheaper than reading hundreds of nodes' labels. Do not keep
+   * the list.
+   */
   labelValues(label: string): readonly (string | undefined)[] {
     const { nodes } = this
     let values = this.#labelLists.get(label)
@@ -84,7 +94,10 @@ export class Cluster {
     return node?.node === undefined ? undefined : node
   }
 
-  /** Returns the node's previous `NodeFacts`, which are the current ones if nothing changed. Returns undefined for a new node. */
+  /**
+   * Returns the node's previous `NodeFacts`, which are the current ones if nothing changed. Returns undefined for a new
+   * node.
+   */
   setNode(object: Node): NodeFacts | undefined {
     const node = this.#getOrCreateNode(object.metadata.name ?? '')
     const before = node.node === undefined ? undefined : node.facts
@@ -264,6 +277,7 @@ export class Cluster {
 const noPods: readonly PodInfo[] = []
 
 function zoneOf(labels: Labels): string {
-  const find = (names: readonly string[]): string => getOwn(labels, names.find(name => getOwn(labels, name) !== undefined) ?? '') ?? ''
+  const find = (names: readonly string[]): string =>
+    getOwn(labels, names.find(name => getOwn(labels, name) !== undefined) ?? '') ?? ''
   return `${find(regionLabels)}\u0000${find(zoneLabels)}`
 }

@@ -13,19 +13,25 @@ interface Budget {
 }
 
 export class DisruptionBudgets {
-  readonly #namespaces = new Map<string, Map<string, Budget>>() // Keyed by namespace, and then by the budget's object key.
+  /** Keyed by namespace, and then by the budget's object key. */
+  readonly #namespaces = new Map<string, Map<string, Budget>>()
 
   set({ metadata, spec, status }: PodDisruptionBudget): void {
     const { namespace = '' } = metadata
     const budgets = this.#namespaces.get(namespace) ?? new Map<string, Budget>()
     const selector = selectorOf(spec.selector)
-    budgets.set(objectKey(metadata), { selector, allowed: status?.disruptionsAllowed ?? 0, disrupted: status?.disruptedPods ?? {} })
+    budgets.set(objectKey(metadata), {
+      selector,
+      allowed: status?.disruptionsAllowed ?? 0,
+      disrupted: status?.disruptedPods ?? {}
+    })
     this.#namespaces.set(namespace, budgets)
   }
 
   delete({ metadata }: PodDisruptionBudget): void {
     const budgets = this.#namespaces.get(metadata.namespace ?? '')
-    if (budgets?.delete(objectKey(metadata)) === true && budgets.size === 0) this.#namespaces.delete(metadata.namespace ?? '')
+    if (budgets?.delete(objectKey(metadata)) === true && budgets.size === 0)
+      this.#namespaces.delete(metadata.namespace ?? '')
   }
 
   /** The pods whose eviction would violate a budget, if all these pods were evicted in this order. */

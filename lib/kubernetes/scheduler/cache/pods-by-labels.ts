@@ -31,7 +31,13 @@ export class PodGroups {
     const name = groupName(pod)
     let group = groups.get(name)
     if (group === undefined) {
-      group = { namespace: pod.namespace, labels: pod.labels, terminating: pod.terminating, nodes: new Map(), counts: new Map() }
+      group = {
+        namespace: pod.namespace,
+        labels: pod.labels,
+        terminating: pod.terminating,
+        nodes: new Map(),
+        counts: new Map()
+      }
       groups.set(name, group)
     }
     group.nodes.set(node, (group.nodes.get(node) ?? 0) + 1)

@@ -1,6 +1,14 @@
-// Caches the selectors of Services and controllers, which identify a pod's fellow replicas for default topology spreading.
+// Caches the selectors of Services and controllers, which identify a pod's fellow replicas for default topology
+// spreading.
 
-import { everything, type LabelSelector, matchesLabels, type Selector, selectorOf, selectorOfMap } from '../../object/index.js'
+import {
+  everything,
+  type LabelSelector,
+  matchesLabels,
+  type Selector,
+  selectorOf,
+  selectorOfMap
+} from '../../object/index.js'
 import type { PodInfo } from '../framework/pod-info.js'
 
 export class Workloads {
@@ -29,14 +37,18 @@ export class Workloads {
     this.#owners.delete(`${kind}/${namespace}/${name}`)
   }
 
-  /** The selector that matches the pod's replicas (upstream's helper.DefaultSelector), or undefined if it is not a replica. */
+  /**
+   * The selector that matches the pod's replicas (upstream's helper.DefaultSelector), or undefined if it is not a
+   * replica.
+   */
   selectorFor(pod: PodInfo): Selector | undefined {
     let requirements = everything.requirements
     for (const selector of this.#services.get(pod.namespace)?.values() ?? []) {
       if (matchesLabels(selector, pod.labels)) requirements = [...requirements, ...selector.requirements]
     }
     const { controller } = pod
-    const owner = controller === undefined ? undefined : this.#owners.get(`${controller.kind}/${pod.namespace}/${controller.name}`)
+    const owner =
+      controller === undefined ? undefined : this.#owners.get(`${controller.kind}/${pod.namespace}/${controller.name}`)
     if (owner !== undefined && owner.nothing !== true) requirements = [...requirements, ...owner.requirements]
     return requirements.length === 0 ? undefined : { requirements }
   }

@@ -36,8 +36,15 @@ const leaseName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0
 const secondsMax = 86_400
 const builtInMessage = 'the scheduler is a part of this cluster: leave it out'
 
-/** `value` is the parsed file. `plugins` are the user's plugins, which are enabled in every profile that does not disable them. */
-export function parseSchedulerSettings(value: unknown, plugins: readonly UserPlugin[] = [], gates = defaultGates): SchedulerSettingsResult {
+/**
+ * `value` is the parsed file. `plugins` are the user's plugins, which are enabled in every profile that does not
+ * disable them.
+ */
+export function parseSchedulerSettings(
+  value: unknown,
+  plugins: readonly UserPlugin[] = [],
+  gates = defaultGates
+): SchedulerSettingsResult {
   const fields = new ConfigReader(value)
   if (fields.raw('apiVersion') !== apiVersion) fields.fault('apiVersion', `must be ${apiVersion}`)
   if (fields.raw('kind') !== 'KubeSchedulerConfiguration') fields.fault('kind', 'must be KubeSchedulerConfiguration')
@@ -70,7 +77,8 @@ const connectionDefaults = {
 
 function profilesOf(fields: ConfigReader, defaults: Omit<ProfileDefaults, 'schedulerName'>): SchedulerProfile[] {
   const configured = fields.maps('profiles')
-  if (configured.length === 0) return [profileOf(new ConfigReader({}), { schedulerName: defaultSchedulerName, ...defaults })]
+  if (configured.length === 0)
+    return [profileOf(new ConfigReader({}), { schedulerName: defaultSchedulerName, ...defaults })]
   const names = new Set<string>()
   return configured.map(profile => {
     const name = profile.text('schedulerName') || (configured.length === 1 ? defaultSchedulerName : '')
@@ -93,10 +101,12 @@ function electionOf(fields: ConfigReader): ElectionSettings {
   fields.fixed('resourceLock', ['leases'], 'must be leases')
   fields.fixed('resourceNamespace', ['kube-system'], 'must be kube-system')
   const name = fields.text('resourceName')
-  if (name !== '' && !leaseName.test(name)) fields.fault('resourceName', 'must be the name of a Lease: small letters, digits, - and .')
-  if (name === 'kube-controller-manager') fields.fault('resourceName', 'is the Lease of the controller manager: name another')
-  const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(field =>
-    fields.duration(field)
+  if (name !== '' && !leaseName.test(name))
+    fields.fault('resourceName', 'must be the name of a Lease: small letters, digits, - and .')
+  if (name === 'kube-controller-manager')
+    fields.fault('resourceName', 'is the Lease of the controller manager: name another')
+  const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(
+    field => fields.duration(field)
   )
   const [lease, renew, retry] = [leaseDurationMs ?? 15_000, renewDeadlineMs ?? 10_000, retryPeriodMs ?? 2000]
   if (lease <= renew) fields.fault('leaseDuration', 'must be greater than renewDeadline')

@@ -33,9 +33,13 @@ export function extendersOf(fields: ConfigReader): {
   const names = new Set<string>()
   const ignored: string[] = []
   const extenders = fields.maps('extenders').map(extender => extenderOf(extender, names, ignored))
-  if (extenders.filter(({ verbs }) => verbs.bind !== '').length > 1) fields.fault('extenders', 'only one extender can implement bind')
+  if (extenders.filter(({ verbs }) => verbs.bind !== '').length > 1)
+    fields.fault('extenders', 'only one extender can implement bind')
   return {
-    extenders: [...extenders.filter(extender => !extender.isIgnorable), ...extenders.filter(extender => extender.isIgnorable)],
+    extenders: [
+      ...extenders.filter(extender => !extender.isIgnorable),
+      ...extenders.filter(extender => extender.isIgnorable)
+    ],
     ignored
   }
 }
@@ -78,9 +82,14 @@ function extenderOf(fields: ConfigReader, names: Set<string>, ignored: string[])
 function trustOf(fields: ConfigReader, isHttps: boolean): ExtenderSettings['trust'] {
   const isInsecure = fields.flag('insecure', false)
   const serverName = fields.text('serverName')
-  const [caPem, certPem, keyPem] = ['caData', 'certData', 'keyData'].map(name => pemOf(fields, name)) as [string, string, string]
+  const [caPem, certPem, keyPem] = ['caData', 'certData', 'keyData'].map(name => pemOf(fields, name)) as [
+    string,
+    string,
+    string
+  ]
   for (const name of ['caFile', 'certFile', 'keyFile']) {
-    if (fields.text(name) !== '') fields.fault(name, `is read only by the kabuki command: put it into ${name.replace('File', 'Data')}`)
+    if (fields.text(name) !== '')
+      fields.fault(name, `is read only by the kabuki command: put it into ${name.replace('File', 'Data')}`)
   }
   if (isInsecure && caPem !== '') fields.fault('insecure', 'cannot be combined with a CA')
   fields.end()

@@ -93,14 +93,18 @@ export function profileOf(
         !prepared[stage].some(other => other.name === name)
     )
     const point = stage === 'filter' ? 'preFilter' : 'preScore'
-    if (unprepared !== undefined) sets.fault(point, `${unprepared.name} needs it for its ${stage}: disable it there, too`)
+    if (unprepared !== undefined)
+      sets.fault(point, `${unprepared.name} needs it for its ${stage}: disable it there, too`)
   }
   for (const [point, names] of Object.entries(requiredPlugins)) {
     const found = pluginsAt(point, name => (names as readonly string[]).includes(name))
     const required = names.filter(name => !byName.has(name) || active.filter.some(other => other.name === name))
-    for (const name of required) if (!found.some(other => other.name === name)) sets.fault(point, `cannot do without ${name}`)
+    for (const name of required)
+      if (!found.some(other => other.name === name)) sets.fault(point, `cannot do without ${name}`)
   }
-  const postFilters = pluginsAt('postFilter', name => (postFilter as readonly string[]).includes(name)).map(({ name }) => name)
+  const postFilters = pluginsAt('postFilter', name => (postFilter as readonly string[]).includes(name)).map(
+    ({ name }) => name
+  )
   sets.end()
   const profilePercentage = fields.whole('percentageOfNodesToScore', percentage, { min: 0, max: 100 })
   fields.end()
@@ -126,7 +130,8 @@ function configurePlugins(
     const name = config.text('name')
     const providedArgs = config.map('args')
     // As in upstream, the resources that extenders mark as ignored replace the `ignoredResources` argument.
-    const args = name === fitPluginName && ignored.length > 0 ? providedArgs.with({ ignoredResources: ignored }) : providedArgs
+    const args =
+      name === fitPluginName && ignored.length > 0 ? providedArgs.with({ ignoredResources: ignored }) : providedArgs
     args.fixed('apiVersion', ['kubescheduler.config.k8s.io/v1'], 'must be kubescheduler.config.k8s.io/v1')
     args.fixed('kind', [`${name}Args`], `must be ${name}Args`)
     const plugin = plugins.get(name)
@@ -138,15 +143,21 @@ function configurePlugins(
     args.end()
     config.end()
   }
-  const configureFit = ignored.length === 0 || seen.has(fitPluginName) ? undefined : plugins.get(fitPluginName)?.configured
-  if (configureFit !== undefined) plugins.set(fitPluginName, configureFit(new ConfigReader({ ignoredResources: ignored }), gates))
+  const configureFit =
+    ignored.length === 0 || seen.has(fitPluginName) ? undefined : plugins.get(fitPluginName)?.configured
+  if (configureFit !== undefined)
+    plugins.set(fitPluginName, configureFit(new ConfigReader({ ignoredResources: ignored }), gates))
   return { plugins, preemption }
 }
 
 function preemptionOf(args: ConfigReader): PreemptionRules {
-  const candidatesPercentage = args.whole('minCandidateNodesPercentage', defaultPreemption.candidatesPercentage, { min: 0, max: 100 })
+  const candidatesPercentage = args.whole('minCandidateNodesPercentage', defaultPreemption.candidatesPercentage, {
+    min: 0,
+    max: 100
+  })
   const candidatesMin = args.whole('minCandidateNodesAbsolute', defaultPreemption.candidatesMin, { min: 0 })
-  if (candidatesPercentage + candidatesMin === 0) args.fault('minCandidateNodesPercentage', 'cannot be 0 if minCandidateNodesAbsolute is')
+  if (candidatesPercentage + candidatesMin === 0)
+    args.fault('minCandidateNodesPercentage', 'cannot be 0 if minCandidateNodesAbsolute is')
   return { candidatesPercentage, candidatesMin }
 }
 
@@ -182,7 +193,10 @@ function setOf(
   return { enabled: enabled.filter(({ name }) => implementsPoint(name)), disabled: new Set(disabled) }
 }
 
-/** Returns the default plugins, followed by those that the user adds. A default plugin that the user lists again keeps its position. */
+/**
+ * Returns the default plugins, followed by those that the user adds. A default plugin that the user lists again keeps
+ * its position.
+ */
 function mergePlugins({ defaults }: PluginCatalog, { enabled, disabled }: PluginSet): PluginEntry[] {
   const retained = disabled.has('*') ? [] : defaults.filter(({ name }) => !disabled.has(name))
   const replaced = retained.map(entry => enabled.find(({ name }) => name === entry.name) ?? entry)
@@ -198,8 +212,11 @@ function expandMultiPoint(
   { enabled, disabled }: PluginSet,
   implementsPoint: (name: string) => boolean
 ): PluginEntry[] {
-  const inherited = disabled.has('*') ? [] : multiPoint.filter(({ name }) => implementsPoint(name) && !disabled.has(name))
-  const isIn = (entries: readonly PluginEntry[], { name }: PluginEntry): boolean => entries.some(other => other.name === name)
+  const inherited = disabled.has('*')
+    ? []
+    : multiPoint.filter(({ name }) => implementsPoint(name) && !disabled.has(name))
+  const isIn = (entries: readonly PluginEntry[], { name }: PluginEntry): boolean =>
+    entries.some(other => other.name === name)
   return [
     ...enabled.filter(entry => isIn(inherited, entry)),
     ...inherited.filter(entry => !isIn(enabled, entry)),
@@ -221,7 +238,11 @@ function assemblePlugins(
     const scored = active.score.find(other => other.name === name)
     const isIn = (entries: readonly PluginEntry[]): boolean => entries.some(other => other.name === name)
     const profileFilter =
-      filter === undefined || !isIn([...active.filter, ...prepared]) ? undefined : isIn(active.filter) ? filter : preFilterOnly(filter)
+      filter === undefined || !isIn([...active.filter, ...prepared])
+        ? undefined
+        : isIn(active.filter)
+          ? filter
+          : preFilterOnly(filter)
     return {
       ...rest,
       ...(profileFilter === undefined ? {} : { filter: profileFilter }),

@@ -1,4 +1,5 @@
-// Evaluates the binding conditions of devices, which a driver must report as true before the pod is bound. The functions are pure.
+// Evaluates the binding conditions of devices, which a driver must report as true before the pod is bound. The
+// functions are pure.
 
 import type { DeviceAllocation, ResourceClaim } from '../../kinds/index.js'
 import { field, findCondition, parseTime } from '../../object/index.js'
@@ -13,7 +14,8 @@ export const hasBindingConditions = (allocation: DeviceAllocation | undefined): 
  * failed or timed out. A pending device has timed out if it was allocated before `overdueMs`.
  */
 export function checkDeviceReadiness({ metadata, status }: ResourceClaim, overdueMs: number): boolean | string {
-  for (const { bindingConditions = [], bindingFailureConditions = [], ...result } of status?.allocation?.devices?.results ?? []) {
+  for (const { bindingConditions = [], bindingFailureConditions = [], ...result } of status?.allocation?.devices
+    ?.results ?? []) {
     const deviceStatus = status?.devices?.find(entry =>
       (['driver', 'pool', 'device', 'shareID'] as const).every(key => entry[key] === result[key])
     )

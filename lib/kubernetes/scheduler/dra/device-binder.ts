@@ -2,7 +2,13 @@
 // corresponds to the PreBind step of upstream's DynamicResources plugin.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ApiResult, type ClientContext, type EventRecorder, resources } from '../../client/index.js'
+import {
+  type ApiClient,
+  type ApiResult,
+  type ClientContext,
+  type EventRecorder,
+  resources
+} from '../../client/index.js'
 import { deleteProtectionFinalizer, isReservedFor } from '../../devices/index.js'
 import type { DeviceAllocation, Pod, ResourceClaim } from '../../kinds/index.js'
 import { controllerOf, formatTime, objectKey } from '../../object/index.js'
@@ -26,7 +32,10 @@ export interface DeviceBinding extends DeviceChoice {
   readonly timeoutMs?: number | undefined
 }
 
-/** Reserves the claims for the pod and waits for their binding conditions. Returns an error message, or undefined on success. */
+/**
+ * Reserves the claims for the pod and waits for their binding conditions. Returns an error message, or undefined on
+ * success.
+ */
 export function* bindDevices(
   binder: BinderContext,
   { claims, extended, timeoutMs }: DeviceBinding,
@@ -44,18 +53,32 @@ export function* bindDevices(
     claims = claims.map(entry => (entry.claim === extended.claim ? { ...entry, claim: created.value } : entry))
     devices.release(uid)
     devices.promise(uid, { claims })
-    status = { extendedResourceClaimStatus: { resourceClaimName: created.value.metadata.name, requestMappings: extended.requestMappings } }
+    status = {
+      extendedResourceClaimStatus: {
+        resourceClaimName: created.value.metadata.name,
+        requestMappings: extended.requestMappings
+      }
+    }
   }
-  const timestampField = cluster.gates.has('DRADeviceBindingConditions') && { allocationTimestamp: formatTime(ctx.clusterMs) }
+  const timestampField = cluster.gates.has('DRADeviceBindingConditions') && {
+    allocationTimestamp: formatTime(ctx.clusterMs)
+  }
   for (const { claim, allocation } of claims) {
     if (isReservedFor(pod, claim)) continue
     const error = yield* reserveClaim(client, devices, claim, allocation && { ...allocation, ...timestampField }, pod)
     if (error !== undefined) return error
   }
-  const patched = status && (yield* client.patch(resources.pods, pod.metadata, { metadata: { uid }, status }, statusPatch))
-  if (patched?.ok === false) return `update pod ${objectKey(pod.metadata)} ExtendedResourceClaimStatus: ${patched.error.message}`
+  const patched =
+    status && (yield* client.patch(resources.pods, pod.metadata, { metadata: { uid }, status }, statusPatch))
+  if (patched?.ok === false)
+    return `update pod ${objectKey(pod.metadata)} ExtendedResourceClaimStatus: ${patched.error.message}`
   if (timeoutMs === undefined) return undefined
-  binder.recorder.event(pod, 'Normal', 'BindingConditionsPending', `waiting for binding conditions for device on node ${nodeName}`)
+  binder.recorder.event(
+    pod,
+    'Normal',
+    'BindingConditionsPending',
+    `waiting for binding conditions for device on node ${nodeName}`
+  )
   const keys = claims.map(({ claim }) => objectKey(claim.metadata))
   const error = yield* awaitDevicesReady(binder, keys, uid, timeoutMs)
   // After a failure, remove this pod's reservation from shared claims, because a claim can only be reallocated if at
@@ -101,10 +124,14 @@ function* reserveClaim(
   let claim = chosen
   for (let attempts = 1; ; attempts++) {
     if (claim.metadata.deletionTimestamp !== undefined) return `claim ${key} got deleted in the meantime`
-    if (allocation !== undefined && claim.status?.allocation !== undefined) return `claim ${key} got allocated elsewhere in the meantime`
+    if (allocation !== undefined && claim.status?.allocation !== undefined)
+      return `claim ${key} got allocated elsewhere in the meantime`
     const finalizers = claim.metadata.finalizers ?? []
     const skipsFinalizer = allocation === undefined || finalizers.includes(deleteProtectionFinalizer)
-    const withFinalizer = { ...claim, metadata: { ...claim.metadata, finalizers: [...finalizers, deleteProtectionFinalizer] } }
+    const withFinalizer = {
+      ...claim,
+      metadata: { ...claim.metadata, finalizers: [...finalizers, deleteProtectionFinalizer] }
+    }
     const finalizerResult = skipsFinalizer ? undefined : yield* client.update(resources.resourceClaims, withFinalizer)
     if (finalizerResult?.ok === true) claim = finalizerResult.value
     const { status = {} } = claim
@@ -117,14 +144,21 @@ function* reserveClaim(
       }
     }
     const written =
-      finalizerResult?.ok === false ? finalizerResult : yield* client.update(resources.resourceClaims, desired, { subresource: 'status' })
+      finalizerResult?.ok === false
+        ? finalizerResult
+        : yield* client.update(resources.resourceClaims, desired, { subresource: 'status' })
     if (written.ok) {
       devices.setClaim(written.value)
       return undefined
     }
     const operation =
-      finalizerResult?.ok === false ? 'add finalizer' : allocation === undefined ? 'add reservation' : 'add allocation and reservation'
-    if (written.error.reason !== 'Conflict' || attempts === attemptsMax) return `${operation} to claim ${key}: ${written.error.message}`
+      finalizerResult?.ok === false
+        ? 'add finalizer'
+        : allocation === undefined
+          ? 'add reservation'
+          : 'add allocation and reservation'
+    if (written.error.reason !== 'Conflict' || attempts === attemptsMax)
+      return `${operation} to claim ${key}: ${written.error.message}`
     const read = yield* client.get(resources.resourceClaims, metadata)
     if (!read.ok) return `get updated claim ${key} after conflict: ${read.error.message}`
     claim = read.value
@@ -154,6 +188,9 @@ function* deleteExtendedClaim(client: ApiClient, claim: ResourceClaim): Flow<Api
   const podPatched = yield* client.patch(resources.pods, { namespace: metadata.namespace, name }, patch, statusPatch)
   if (!podPatched.ok) return podPatched
   const finalizers = (metadata.finalizers ?? []).filter(finalizer => finalizer !== deleteProtectionFinalizer)
-  const finalizerRemoved = yield* client.update(resources.resourceClaims, { ...claim, metadata: { ...metadata, finalizers } })
+  const finalizerRemoved = yield* client.update(resources.resourceClaims, {
+    ...claim,
+    metadata: { ...metadata, finalizers }
+  })
   return finalizerRemoved.ok ? yield* client.delete(resources.resourceClaims, metadata) : finalizerRemoved
 }

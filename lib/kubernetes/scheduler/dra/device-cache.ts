@@ -14,7 +14,14 @@ import {
   resolvePodClaim
 } from '../../devices/index.js'
 import type { Gates } from '../../feature-gates/index.js'
-import type { DeviceAllocation, DeviceClass, DeviceTaintRule, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'
+import type {
+  DeviceAllocation,
+  DeviceClass,
+  DeviceTaintRule,
+  Pod,
+  ResourceClaim,
+  ResourceSlice
+} from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
 import { classOfResource, extendedOwnerOf } from '../../usage/index.js'
 import type { NodeAmounts, NodeFacts, NodeInfo } from '../framework/node-info.js'
@@ -31,7 +38,9 @@ export interface DeviceChoice {
     /** Undefined if the claim already has devices, which the pod will share. */
     readonly allocation: DeviceAllocation | undefined
   }[]
-  /** The claim for the pod's extended resources. It is also listed in `claims`, and has not been created in the API yet. */
+  /**
+   * The claim for the pod's extended resources. It is also listed in `claims`, and has not been created in the API yet.
+   */
   readonly extended?: ExtendedClaim | undefined
 }
 
@@ -41,7 +50,10 @@ export class DeviceCache {
   readonly claims = new Map<string, ResourceClaim>()
   readonly classes = new Map<string, DeviceClass>()
   readonly rules = new Map<string, DeviceTaintRule>()
-  /** Devices that were allocated before this time and are not ready have timed out. It is set for the pod that is being scheduled. */
+  /**
+   * Devices that were allocated before this time and are not ready have timed out. It is set for the pod that is being
+   * scheduled.
+   */
   overdueMs = 0
   readonly #gates: Gates
   readonly #pools = new DevicePools()
@@ -54,11 +66,15 @@ export class DeviceCache {
     this.#gates = gates
   }
 
-  /** Ignores a state older than the known one, because the scheduler knows its own writes before the informer reports them. */
+  /**
+   * Ignores a state older than the known one, because the scheduler knows its own writes before the informer reports
+   * them.
+   */
   setClaim(claim: ResourceClaim): void {
     const key = objectKey(claim.metadata)
     const cached = this.claims.get(key)
-    if (cached !== undefined && cached.metadata.uid === claim.metadata.uid && revisionOf(cached) > revisionOf(claim)) return
+    if (cached !== undefined && cached.metadata.uid === claim.metadata.uid && revisionOf(cached) > revisionOf(claim))
+      return
     this.claims.set(key, claim)
     this.#inUseCache = undefined
   }
@@ -87,7 +103,9 @@ export class DeviceCache {
     return claims
   }
 
-  /** Returns the pod's claims, or a message that says which one is missing, is being deleted or belongs to another pod. */
+  /**
+   * Returns the pod's claims, or a message that says which one is missing, is being deleted or belongs to another pod.
+   */
   madeFor(pod: Pod): readonly ResourceClaim[] | string {
     const found: ResourceClaim[] = []
     for (const podClaim of pod.spec.resourceClaims ?? []) {
@@ -97,7 +115,8 @@ export class DeviceCache {
       const key = `${pod.metadata.namespace}/${resolved.name}`
       const claim = this.claims.get(key)
       if (claim === undefined) return `resourceclaim.resource.k8s.io "${resolved.name}" not found`
-      if (claim.metadata.deletionTimestamp !== undefined) return `resourceclaim "${claim.metadata.name}" is being deleted`
+      if (claim.metadata.deletionTimestamp !== undefined)
+        return `resourceclaim "${claim.metadata.name}" is being deleted`
       if (resolved.isFromTemplate && !isCreatedFor(pod, claim)) {
         return `ResourceClaim ${key} was not created for pod ${objectKey(pod.metadata)} (pod is not owner)`
       }
@@ -112,7 +131,10 @@ export class DeviceCache {
     if (this.#assumedAllocations.has(key)) return `resource claim ${key} is in the process of being allocated`
     for (const { name, exactly, firstAvailable = [] } of claim.spec.devices?.requests ?? []) {
       for (const { request, itsClass: className = '' } of exactly === undefined
-        ? firstAvailable.map(subrequest => ({ request: `${name}/${subrequest.name}`, itsClass: subrequest.deviceClassName }))
+        ? firstAvailable.map(subrequest => ({
+            request: `${name}/${subrequest.name}`,
+            itsClass: subrequest.deviceClassName
+          }))
         : [{ request: name, itsClass: exactly.deviceClassName }]) {
         if (!this.classes.has(className)) return `request ${request}: device class ${className} does not exist`
       }
@@ -120,19 +142,29 @@ export class DeviceCache {
     return undefined
   }
 
-  /** The pod's extended resources that a DeviceClass provides, in order. With `node`, only those that the node lacks itself. */
-  classesFor({ requests: { scalars } }: PodInfo, node?: NodeFacts): readonly (readonly [resource: string, name: string])[] {
+  /**
+   * The pod's extended resources that a DeviceClass provides, in order. With `node`, only those that the node lacks
+   * itself.
+   */
+  classesFor(
+    { requests: { scalars } }: PodInfo,
+    node?: NodeFacts
+  ): readonly (readonly [resource: string, name: string])[] {
     if (scalars.size === 0 || this.classes.size === 0 || !this.#gates.has('DRAExtendedResource')) return none
     return [...scalars.keys()].sort().flatMap(resource => {
       const name =
-        scalars.get(resource) && !node?.allocatable.scalars.get(resource) && classOfResource(this.classes.values(), resource)?.metadata.name
+        scalars.get(resource) &&
+        !node?.allocatable.scalars.get(resource) &&
+        classOfResource(this.classes.values(), resource)?.metadata.name
       return name ? [[resource, name] as const] : []
     })
   }
 
   /** The extended resource claim that an earlier attempt left behind. It must be deleted first. */
   leftOver(pod: PodInfo): ResourceClaim | undefined {
-    return this.classesFor(pod).length === 0 ? undefined : [...this.claims.values()].find(claim => extendedOwnerOf(claim) === pod.uid)
+    return this.classesFor(pod).length === 0
+      ? undefined
+      : [...this.claims.values()].find(claim => extendedOwnerOf(claim) === pod.uid)
   }
 
   /**
@@ -179,14 +211,19 @@ export class DeviceCache {
       })
       if ('error' in result) throw new PluginError(`running "DynamicResources" filter plugin: ${result.error}`)
       if (result.allocations === undefined)
-        return pools.some(({ error }) => error) ? 'invalid resource pools were encountered' : 'cannot allocate all claims'
+        return pools.some(({ error }) => error)
+          ? 'invalid resource pools were encountered'
+          : 'cannot allocate all claims'
       allocations = result.allocations
     }
     if (!claims.every(claim => this.#isAvailableOn(claim, node))) return claimUnavailableReason
     return { extended, claims: claims.map(claim => ({ claim, allocation: allocations[unallocated.indexOf(claim)] })) }
   }
 
-  /** Finds a claim that no other pod uses and whose devices are where this pod cannot run, so that it can be reallocated. */
+  /**
+   * Finds a claim that no other pod uses and whose devices are where this pod cannot run, so that it can be
+   * reallocated.
+   */
   idle(pod: Pod, nodes: Iterable<NodeFacts>): ResourceClaim | undefined {
     const claims = this.claimsOf(pod)
     if (typeof claims === 'string') return undefined
@@ -204,15 +241,22 @@ export class DeviceCache {
     return { name, isSelected: selector => this.#selects(selector, node) }
   }
 
-  /** Whether the node can access the claim's devices. Devices that failed to become ready are not available on any node. */
+  /**
+   * Whether the node can access the claim's devices. Devices that failed to become ready are not available on any node.
+   */
   #isAvailableOn(claim: ResourceClaim, node: NodeFacts): boolean {
-    if (this.#gates.has('DRADeviceBindingConditions') && typeof checkDeviceReadiness(claim, this.overdueMs) === 'string') return false
+    if (
+      this.#gates.has('DRADeviceBindingConditions') &&
+      typeof checkDeviceReadiness(claim, this.overdueMs) === 'string'
+    )
+      return false
     const selector = claim.status?.allocation?.nodeSelector
     return selector === undefined || this.#selects(selector, node)
   }
 
   #selects(selector: NonNullable<DeviceAllocation['nodeSelector']>, node: NodeFacts): boolean {
-    if (!this.#selectors.has(selector)) this.#selectors.set(selector, compileRequired(undefined, selector.nodeSelectorTerms))
+    if (!this.#selectors.has(selector))
+      this.#selectors.set(selector, compileRequired(undefined, selector.nodeSelectorTerms))
     const compiled = this.#selectors.get(selector)
     return compiled === undefined || matchesRequired(compiled, node)
   }
@@ -224,7 +268,8 @@ export class DeviceCache {
     const taken = new Set<string>()
     const shares = new Map<string, CapacityAmounts[]>()
     const count = (allocation: DeviceAllocation | undefined): void => {
-      for (const { driver, pool, device, adminAccess, shareID, consumedCapacity = {} } of allocation?.devices?.results ?? []) {
+      for (const { driver, pool, device, adminAccess, shareID, consumedCapacity = {} } of allocation?.devices
+        ?.results ?? []) {
         if (adminAccess === true) continue // Admin access does not occupy a device.
         if (shareID === undefined) taken.add(`${driver}/${pool}/${device}`)
         else addToMultimap(shares, `${driver}/${pool}/${device}`, consumedCapacity)
@@ -256,7 +301,8 @@ export class DeviceCache {
   }
 }
 
-export const isAllReserved = (pod: Pod, { claims }: DeviceChoice): boolean => claims.every(({ claim }) => isReservedFor(pod, claim))
+export const isAllReserved = (pod: Pod, { claims }: DeviceChoice): boolean =>
+  claims.every(({ claim }) => isReservedFor(pod, claim))
 
 const revisionOf = ({ metadata }: ResourceClaim): number => Number(metadata.resourceVersion ?? 0)
 

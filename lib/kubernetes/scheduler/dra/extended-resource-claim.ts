@@ -11,11 +11,18 @@ import { extendedClaimAnnotation } from '../../usage/index.js'
 export interface ExtendedClaim {
   /** Until the claim is stored, it has its pod's UID and a name that no stored claim can have. */
   readonly claim: ResourceClaim
-  readonly requestMappings: readonly { readonly containerName: string; readonly resourceName: string; readonly requestName: string }[]
+  readonly requestMappings: readonly {
+    readonly containerName: string
+    readonly resourceName: string
+    readonly requestName: string
+  }[]
 }
 
 /** `classes` pairs each extended resource with the name of the DeviceClass that provides it. */
-export function buildExtendedClaim(pod: Pod, classes: readonly (readonly [resource: string, name: string])[]): ExtendedClaim {
+export function buildExtendedClaim(
+  pod: Pod,
+  classes: readonly (readonly [resource: string, name: string])[]
+): ExtendedClaim {
   const requests: DeviceRequest[] = []
   const requestMappings = classes.flatMap(([resourceName, deviceClassName]) => {
     const uses = requestUsesOf(pod, resourceName)
@@ -33,7 +40,10 @@ export function buildExtendedClaim(pod: Pod, classes: readonly (readonly [resour
     annotations: { [extendedClaimAnnotation]: 'true' },
     ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }]
   }
-  return { claim: { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: { devices: { requests } } }, requestMappings }
+  return {
+    claim: { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata, spec: { devices: { requests } } },
+    requestMappings
+  }
 }
 
 type RequestUse = readonly [container: string, request: { readonly name: string; readonly count: number }]
@@ -43,7 +53,9 @@ function requestUsesOf({ spec: { initContainers = [], containers } }: Pod, resou
     ({ name: container, restartPolicy, resources: { requests = {} } = {} }, index) => {
       const count = unitValue(quantity(getOwn(requests, resource) ?? '0'))
       const name = `container-${index}-request-${Object.keys(requests).sort().indexOf(resource)}`
-      return count > 0 ? [{ container, name, count, lasts: index >= initContainers.length || restartPolicy === 'Always' }] : []
+      return count > 0
+        ? [{ container, name, count, lasts: index >= initContainers.length || restartPolicy === 'Always' }]
+        : []
     }
   )
   const uses = needs.filter(({ lasts }) => lasts).map((need): RequestUse => [need.container, need])

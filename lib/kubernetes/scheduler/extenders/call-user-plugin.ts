@@ -24,7 +24,10 @@ export interface PluginRequest {
   readonly nodes: readonly string[]
   /** The target nodes of the pods that are being bound, by pod key. The API does not show these assignments yet. */
   readonly assumed: Readonly<Record<string, string>>
-  /** The latest revision that the scheduler has seen of each kind. The plugin host waits until its own cache has caught up. */
+  /**
+   * The latest revision that the scheduler has seen of each kind. The plugin host waits until its own cache has caught
+   * up.
+   */
   readonly seen: Readonly<Record<string, number>>
 }
 
@@ -82,12 +85,18 @@ export class UserPluginExtender implements Extender {
   }
 
   *#ask(method: 'filter' | 'score', { pod }: PodInfo, nodes: readonly NodeInfo[]): Flow<object | string> {
-    // If an earlier pod made the plugin hang, wait until the plugin host is ready again, so that this pod does not fail too.
+    // If an earlier pod made the plugin hang, wait until the plugin host is ready again, so that this pod does not fail
+    // too.
     for (let remainingMs = readyTimeoutMs; !this.#isReady && remainingMs > 0; remainingMs -= retryIntervalMs) {
       this.#isReady = (yield* ask(this.#host, remainingMs, 'ready')).ok
       if (!this.#isReady) yield* sleep('real', retryIntervalMs)
     }
-    const request = { pod, nodes: nodes.map(({ name }) => name), assumed: this.#cluster.assumed(), seen: this.#seenRevisions() }
+    const request = {
+      pod,
+      nodes: nodes.map(({ name }) => name),
+      assumed: this.#cluster.assumed(),
+      seen: this.#seenRevisions()
+    }
     const reply = yield* ask(this.#host, replyTimeoutMs, method, request)
     if (reply.ok) return reply.value
     const { code, detail, definite } = reply.error

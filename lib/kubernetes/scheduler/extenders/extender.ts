@@ -36,7 +36,11 @@ export type ExtenderResult =
     }
 
 /** Filters and scores the nodes. Each extender receives only the nodes that passed the previous ones. */
-export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ExtenderResult> {
+export function* runExtenders(
+  extenders: readonly Extender[],
+  pod: PodInfo,
+  nodes: readonly NodeInfo[]
+): Flow<ExtenderResult> {
   const interested = extenders.filter(extender => extender.isInterested(pod))
   const rejections = new Map<string, Rejection>()
   const scores = new Map<string, number>()
@@ -56,7 +60,8 @@ export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, node
   // Scoring is skipped if only one node remains. As in upstream, an extender that fails to score is ignored.
   for (const extender of remaining.length > 1 ? interested : []) {
     const result = extender.score === undefined ? '' : yield* extender.score(pod, remaining)
-    if (typeof result !== 'string') for (const [name, score] of result) scores.set(name, (scores.get(name) ?? 0) + score)
+    if (typeof result !== 'string')
+      for (const [name, score] of result) scores.set(name, (scores.get(name) ?? 0) + score)
   }
   return { rejections, scores, rejectedBy: rejectedBy }
 }

@@ -1,4 +1,5 @@
-// Calls a scheduler extender over HTTP, as specified by KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1.
+// Calls a scheduler extender over HTTP, as specified by KubeSchedulerConfiguration and
+// k8s.io/kube-scheduler/extender/v1.
 
 import { type Destination, formatFetchError, type SocketsProtocol } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
@@ -71,11 +72,19 @@ export class HttpExtender implements Extender {
   *#filter(verb: string, pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, Rejection> | string> {
     const response = yield* this.#post(verb, this.#buildArgs(pod, nodes))
     if ('error' in response) return response.error
-    const { Nodes, NodeNames, FailedNodes, FailedAndUnresolvableNodes, Error: error = '' } = (response.value ?? {}) as FilterResult
+    const {
+      Nodes,
+      NodeNames,
+      FailedNodes,
+      FailedAndUnresolvableNodes,
+      Error: error = ''
+    } = (response.value ?? {}) as FilterResult
     if (error !== '') return error
     const requestedNames = new Set(nodes.map(({ name }) => name))
     const names =
-      this.#settings.isNodeCacheCapable && NodeNames != null ? NodeNames : (Nodes?.items ?? []).map(({ metadata }) => metadata?.name ?? '')
+      this.#settings.isNodeCacheCapable && NodeNames != null
+        ? NodeNames
+        : (Nodes?.items ?? []).map(({ metadata }) => metadata?.name ?? '')
     const unknownName = names.find(name => !requestedNames.has(name))
     if (unknownName !== undefined)
       return `extender "${this.name}" claims a filtered node "${unknownName}" which is not found in the input node list`
@@ -86,7 +95,10 @@ export class HttpExtender implements Extender {
       if (!accepted.has(name))
         rejections.set(
           name,
-          rejection(unresolvable ?? getOwn(FailedNodes, name) ?? 'node(s) filtered out by an extender', unresolvable === undefined)
+          rejection(
+            unresolvable ?? getOwn(FailedNodes, name) ?? 'node(s) filtered out by an extender',
+            unresolvable === undefined
+          )
         )
     }
     return rejections
@@ -95,15 +107,26 @@ export class HttpExtender implements Extender {
   *#prioritize(verb: string, pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ReadonlyMap<string, number> | string> {
     const response = yield* this.#post(verb, this.#buildArgs(pod, nodes))
     if ('error' in response) return response.error
-    const list = Array.isArray(response.value) ? (response.value as { readonly Host?: string; readonly Score?: number }[]) : []
-    return new Map(list.map(({ Host = '', Score = 0 }) => [Host, (Score * this.#settings.weight * scoreMax) / priorityMax]))
+    const list = Array.isArray(response.value)
+      ? (response.value as { readonly Host?: string; readonly Score?: number }[])
+      : []
+    return new Map(
+      list.map(({ Host = '', Score = 0 }) => [Host, (Score * this.#settings.weight * scoreMax) / priorityMax])
+    )
   }
 
-  *#preempt(verb: string, { pod }: PodInfo, candidates: readonly PreemptionCandidate[]): Flow<readonly PreemptionCandidate[] | string> {
+  *#preempt(
+    verb: string,
+    { pod }: PodInfo,
+    candidates: readonly PreemptionCandidate[]
+  ): Flow<readonly PreemptionCandidate[] | string> {
     const victims = Object.fromEntries(
       candidates.map(({ node, victims: pods, violations }) => [
         node.name,
-        { Pods: pods.map(entry => (this.#settings.isNodeCacheCapable ? { UID: entry.uid } : entry.pod)), NumPDBViolations: violations }
+        {
+          Pods: pods.map(entry => (this.#settings.isNodeCacheCapable ? { UID: entry.uid } : entry.pod)),
+          NumPDBViolations: violations
+        }
       ])
     )
     const response = yield* this.#post(verb, {
@@ -121,14 +144,20 @@ export class HttpExtender implements Extender {
       const pods = (nodeVictims?.Pods ?? []).map(({ UID = '' }) => node.pods.get(UID))
       if (pods.includes(undefined))
         return `extender: ${this.name} claims to preempt a pod on node: ${name}, but the pod is not found on that node`
-      if (pods.length > 0) accepted.push({ node, victims: pods as PodInfo[], violations: nodeVictims?.NumPDBViolations ?? 0 })
+      if (pods.length > 0)
+        accepted.push({ node, victims: pods as PodInfo[], violations: nodeVictims?.NumPDBViolations ?? 0 })
       else if (!this.isIgnorable) return `expected at least one victim pod on node "${name}"`
     }
     return accepted
   }
 
   *#bind(verb: string, { pod: { metadata }, uid }: PodInfo, nodeName: string): Flow<string | undefined> {
-    const response = yield* this.#post(verb, { PodName: metadata.name, PodNamespace: metadata.namespace, PodUID: uid, Node: nodeName })
+    const response = yield* this.#post(verb, {
+      PodName: metadata.name,
+      PodNamespace: metadata.namespace,
+      PodUID: uid,
+      Node: nodeName
+    })
     if ('error' in response) return response.error
     return ((response.value ?? {}) as { readonly Error?: string }).Error || undefined
   }

@@ -8,14 +8,20 @@ import type { Scheduler } from '../scheduler.js'
 import type { PluginRequest } from './call-user-plugin.js'
 
 /** Returns the plugin's rejections by node name. Errors thrown by the plugin propagate to the caller. */
-export function runPluginFilter(plugin: Plugin, scheduler: Scheduler, request: PluginRequest, podOf: (key: string) => Pod | undefined) {
+export function runPluginFilter(
+  plugin: Plugin,
+  scheduler: Scheduler,
+  request: PluginRequest,
+  podOf: (key: string) => Pod | undefined
+) {
   return withAssumedPods(scheduler, request, podOf, pod => {
     const { rejectedBy, only, filters } = runPreFilters(pod, scheduler.cluster, [plugin])
     const rejections: Record<string, Rejection> = {}
     for (const name of request.nodes) {
       const node = scheduler.cluster.node(name)
       const absent = { reasons: [`node(s) didn't satisfy plugin(s) [${plugin.name}]`], resolvable: false }
-      const rejected = rejectedBy?.rejection ?? (node === undefined || only?.has(name) === false ? absent : filters[0]?.(node))
+      const rejected =
+        rejectedBy?.rejection ?? (node === undefined || only?.has(name) === false ? absent : filters[0]?.(node))
       if (rejected !== undefined) rejections[name] = validateRejection(rejected)
     }
     return rejections
@@ -23,7 +29,12 @@ export function runPluginFilter(plugin: Plugin, scheduler: Scheduler, request: P
 }
 
 /** Returns the plugin's scores by node name. Errors thrown by the plugin propagate to the caller. */
-export function runPluginScore(plugin: Plugin, scheduler: Scheduler, request: PluginRequest, podOf: (key: string) => Pod | undefined) {
+export function runPluginScore(
+  plugin: Plugin,
+  scheduler: Scheduler,
+  request: PluginRequest,
+  podOf: (key: string) => Pod | undefined
+) {
   return withAssumedPods(scheduler, request, podOf, pod => {
     const nodes = request.nodes.flatMap(name => scheduler.cluster.node(name) ?? [])
     const scores: number[] = new Array(nodes.length).fill(0)

@@ -18,7 +18,10 @@ export interface Diagnosis {
 
 export const noNodesMessage = 'no nodes available to schedule pods'
 
-/** Returns a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.`, followed by `suffix`. */
+/**
+ * Returns a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were
+ * unschedulable.`, followed by `suffix`.
+ */
 export function formatFitError(diagnosis: Diagnosis, suffix: string): string {
   const { nodesTotal, rejections, unexaminedRejection, preFilterRejection } = diagnosis
   let text = `0/${nodesTotal} nodes are available:`
@@ -29,7 +32,8 @@ export function formatFitError(diagnosis: Diagnosis, suffix: string): string {
       for (const reason of reasons) counts.set(reason, (counts.get(reason) ?? 0) + nodes)
     }
     for (const { reasons } of rejections.values()) count(reasons, 1)
-    if (unexaminedRejection !== undefined && rejections.size < nodesTotal) count(unexaminedRejection.reasons, nodesTotal - rejections.size)
+    if (unexaminedRejection !== undefined && rejections.size < nodesTotal)
+      count(unexaminedRejection.reasons, nodesTotal - rejections.size)
     // Upstream also sorts the entries as strings, including their leading counts.
     const histogram = [...counts].map(([reason, nodes]) => `${nodes} ${reason}`).sort()
     if (histogram.length > 0) text += ` ${histogram.join(', ')}.`

@@ -86,7 +86,8 @@ export function emptyNodeFacts(name: string): NodeFacts {
  */
 export function nodeFactsOf({ metadata, spec, status }: Node, before?: NodeFacts): NodeFacts {
   const images = new Map<string, number>()
-  for (const { names = [], sizeBytes = 0 } of status?.images ?? []) for (const name of names) images.set(name, sizeBytes)
+  for (const { names = [], sizeBytes = 0 } of status?.images ?? [])
+    for (const name of names) images.set(name, sizeBytes)
   const facts: NodeFacts = {
     labels: metadata.labels ?? {},
     fields: { 'metadata.name': metadata.name ?? '' },
@@ -101,13 +102,24 @@ export function nodeFactsOf({ metadata, spec, status }: Node, before?: NodeFacts
   const taints = deepEqual(facts.taints, before.taints) ? before.taints : facts.taints
   const allocatable = sameResources(facts.allocatable, before.allocatable) ? before.allocatable : facts.allocatable
   const same = labels === before.labels && taints === before.taints && allocatable === before.allocatable
-  if (same && facts.unschedulable === before.unschedulable && sameMap(images, before.images) && deepEqual(facts.features, before.features))
+  if (
+    same &&
+    facts.unschedulable === before.unschedulable &&
+    sameMap(images, before.images) &&
+    deepEqual(facts.features, before.features)
+  )
     return before
   return { ...facts, labels, taints, allocatable }
 }
 
 export function sameResources(a: Resources, b: Resources): boolean {
-  if (a.milliCpu !== b.milliCpu || a.memory !== b.memory || a.ephemeralStorage !== b.ephemeralStorage || a.pods !== b.pods) return false
+  if (
+    a.milliCpu !== b.milliCpu ||
+    a.memory !== b.memory ||
+    a.ephemeralStorage !== b.ephemeralStorage ||
+    a.pods !== b.pods
+  )
+    return false
   return sameMap(a.scalars, b.scalars)
 }
 

@@ -49,7 +49,8 @@ export function compileRequired(
   nodeSelector: Record<string, string> | undefined,
   terms: readonly NodeSelectorTerm[] | undefined
 ): RequiredNodeAffinity | undefined {
-  const labels = nodeSelector === undefined || Object.keys(nodeSelector).length === 0 ? undefined : selectorOfMap(nodeSelector)
+  const labels =
+    nodeSelector === undefined || Object.keys(nodeSelector).length === 0 ? undefined : selectorOfMap(nodeSelector)
   if (labels === undefined && terms === undefined) return undefined
   return { labels, terms: terms?.map(compileTerm).filter(term => term !== undefined) }
 }

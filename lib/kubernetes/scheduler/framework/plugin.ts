@@ -18,7 +18,10 @@ export interface Rejection {
   readonly resolvable: boolean
 }
 
-/** Thrown by a plugin that cannot reach a decision. The scheduling attempt fails, and the pod is retried after its backoff. */
+/**
+ * Thrown by a plugin that cannot reach a decision. The scheduling attempt fails, and the pod is retried after its
+ * backoff.
+ */
 export class PluginError extends Error {}
 
 export type NodeFilter = (node: NodeInfo) => Rejection | undefined
@@ -54,8 +57,9 @@ export interface Plugin {
   /** For DynamicResources: how long devices may take to become ready. */
   readonly bindingTimeoutMs?: number
   /**
-   * Set this if the result depends only on the node and on what all pods of a batch share (`equivalent-pod-batches.ts`). The plugin is then not called
-   * again for an unchanged node, except after a rejection or for a normalized score.
+   * Set this if the result depends only on the node and on what all pods of a batch share
+   * (`equivalent-pod-batches.ts`). The plugin is then not called again for an unchanged node, except after a rejection
+   * or for a normalized score.
    */
   readonly isLocal?: true
   /** Whether a pod that this plugin rejected may be schedulable after this event (upstream's queueing hints). */
@@ -72,11 +76,13 @@ export type ClusterEvent =
   | { readonly type: 'nodeUpdated'; readonly node: NodeInfo; readonly before: NodeFacts }
   | { readonly type: 'nodeDeleted'; readonly before: NodeFacts }
   | { readonly type: 'podAssigned'; readonly pod: PodInfo }
-  | { readonly type: 'podUpdated'; readonly pod: PodInfo; readonly before: PodInfo } // Sent only for pods that are assigned to a node.
+  // Sent only for pods that are assigned to a node.
+  | { readonly type: 'podUpdated'; readonly pod: PodInfo; readonly before: PodInfo }
   // `wasNominated` means that the node had only reserved capacity for the pod.
   | { readonly type: 'podGone'; readonly pod: PodInfo; readonly wasNominated?: true }
   | { readonly type: 'namespaceUpdated'; readonly name: string }
-  // `claim` is the key of the changed claim. It is absent for any other storage change, such as that of a volume or class.
+  // `claim` is the key of the changed claim. It is absent for any other storage change, such as that of a volume or
+  // class.
   | { readonly type: 'storageUpdated'; readonly claim?: string }
   | { readonly type: 'devicesUpdated' }
 

@@ -73,7 +73,8 @@ export interface PodInfo {
   readonly affinity: PodAffinityTerms | undefined // Undefined if the pod has neither pod affinity nor anti-affinity.
   readonly spreadRequired: readonly SpreadConstraint[]
   readonly spreadPreferred: readonly SpreadConstraint[]
-  readonly spreads: boolean // Whether the pod has its own spread constraints, in which case the cluster's defaults do not apply.
+  /** Whether the pod has its own spread constraints, in which case the cluster's defaults do not apply. */
+  readonly spreads: boolean
 }
 
 const noLabels: Labels = Object.freeze({})
@@ -89,7 +90,9 @@ export function podInfo(pod: Pod): PodInfo {
   const affinity = spec.affinity?.nodeAffinity
   const { requests, nonZeroMilliCpu, nonZeroMemory } = podRequests(spec)
   const spreadOf = (action: string): SpreadConstraint[] =>
-    constraints.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action).map(constraint => compileConstraint(constraint, labels))
+    constraints
+      .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action)
+      .map(constraint => compileConstraint(constraint, labels))
   return {
     pod,
     key: objectKey(metadata),
@@ -107,7 +110,10 @@ export function podInfo(pod: Pod): PodInfo {
     images: imagesOf(pod),
     imageCount: spec.containers.length + (spec.initContainers?.length ?? 0),
     tolerations: spec.tolerations ?? [],
-    nodeAffinity: compileRequired(spec.nodeSelector, affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms),
+    nodeAffinity: compileRequired(
+      spec.nodeSelector,
+      affinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
+    ),
     preferredNodes: orSharedEmpty(compilePreferred(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [])),
     affinity: compileAffinity(pod),
     spreadRequired: orSharedEmpty(spreadOf('DoNotSchedule')),
@@ -119,7 +125,11 @@ export function podInfo(pod: Pod): PodInfo {
 export const uidOf = ({ metadata }: Pod): string => metadata.uid ?? objectKey(metadata)
 
 /** Whether the affinity term matches the pod's labels and namespace. */
-export function selectsPod(term: AffinityTerm, pod: Pick<PodInfo, 'namespace' | 'labels'>, namespaceLabels: Labels | undefined): boolean {
+export function selectsPod(
+  term: AffinityTerm,
+  pod: Pick<PodInfo, 'namespace' | 'labels'>,
+  namespaceLabels: Labels | undefined
+): boolean {
   if (!matchesLabels(term.selector, pod.labels)) return false
   if (term.namespaces.has(pod.namespace)) return true
   return term.namespaceSelector !== undefined && matchesLabels(term.namespaceSelector, namespaceLabels)
@@ -141,7 +151,8 @@ export function hostPorts({ spec }: Pod): HostPort[] {
 
 function imagesOf({ spec }: Pod): string[] {
   const found: string[] = []
-  for (const { image } of [...(spec.initContainers ?? []), ...spec.containers]) if (image !== undefined) found.push(withDefaultTag(image))
+  for (const { image } of [...(spec.initContainers ?? []), ...spec.containers])
+    if (image !== undefined) found.push(withDefaultTag(image))
   return found.slice() // Copying drops the spare capacity that `push` allocated.
 }
 
@@ -174,7 +185,9 @@ function compileConstraint(constraint: TopologySpreadConstraint, labels: Labels)
 
 /** Adds a requirement to the selector for each of `keys`, using the pod's own value of that label. */
 function withLabels(selector: Selector, labels: Labels, keys: readonly string[], operator: LabelOperator): Selector {
-  const extraRequirements = keys.filter(key => Object.hasOwn(labels, key)).map(key => ({ key, operator, values: [labels[key] as string] }))
+  const extraRequirements = keys
+    .filter(key => Object.hasOwn(labels, key))
+    .map(key => ({ key, operator, values: [labels[key] as string] }))
   if (extraRequirements.length === 0 || selector.nothing === true) return selector
   return { requirements: [...selector.requirements, ...extraRequirements] }
 }
@@ -191,7 +204,8 @@ function compileAffinity(pod: Pod): PodAffinityTerms | undefined {
   const affinityJson = JSON.stringify([podAffinity, podAntiAffinity])
   const { namespace, labels } = pod.metadata
   return {
-    // With `matchLabelKeys` or `mismatchLabelKeys`, the terms depend on the pod's own labels, so the key must include them.
+    // With `matchLabelKeys` or `mismatchLabelKeys`, the terms depend on the pod's own labels, so the key must include
+    // them.
     key: JSON.stringify([namespace, affinityJson, affinityJson.includes('atchLabelKeys') ? labels : undefined]),
     affinity: required(podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     antiAffinity: required(podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
@@ -206,7 +220,8 @@ function compileAffinityTerm(pod: Pod, term: PodAffinityTerm, weight: number): A
   selector = withLabels(selector, labels, term.matchLabelKeys ?? [], 'in')
   selector = withLabels(selector, labels, term.mismatchLabelKeys ?? [], 'notin')
   const namespaceNames = term.namespaces ?? []
-  // A term without namespaces or a namespace selector applies to the pod's own namespace. An empty selector matches all namespaces.
+  // A term without namespaces or a namespace selector applies to the pod's own namespace. An empty selector matches all
+  // namespaces.
   const usesPodNamespace = namespaceNames.length === 0 && term.namespaceSelector === undefined
   const namespaceSelector = term.namespaceSelector === undefined ? nothing : selectorOf(term.namespaceSelector)
   return {
@@ -214,7 +229,11 @@ function compileAffinityTerm(pod: Pod, term: PodAffinityTerm, weight: number): A
     selector,
     namespaces: new Set(usesPodNamespace ? [pod.metadata.namespace ?? ''] : namespaceNames),
     namespaceSelector:
-      namespaceSelector.nothing === true ? undefined : namespaceSelector.requirements.length === 0 ? everything : namespaceSelector,
+      namespaceSelector.nothing === true
+        ? undefined
+        : namespaceSelector.requirements.length === 0
+          ? everything
+          : namespaceSelector,
     weight
   }
 }

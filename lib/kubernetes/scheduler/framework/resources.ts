@@ -11,7 +11,10 @@ export interface Resources {
   memory: number
   ephemeralStorage: number
   pods: number
-  /** Extended resources and huge pages, by name. The map is replaced, never changed: nearly all pods and nodes share the empty one. */
+  /**
+   * Extended resources and huge pages, by name. The map is replaced, never changed: nearly all pods and nodes share the
+   * empty one.
+   */
   scalars: ReadonlyMap<string, number>
 }
 
@@ -24,7 +27,13 @@ const unspecifiedMemory = 200 * 1024 * 1024
 
 const noScalars: ReadonlyMap<string, number> = new Map()
 
-export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, pods: 0, scalars: noScalars })
+export const noResources = (): Resources => ({
+  milliCpu: 0,
+  memory: 0,
+  ephemeralStorage: 0,
+  pods: 0,
+  scalars: noScalars
+})
 
 /** Parses a quantity into the scheduler's unit for that resource. An invalid quantity counts as 0. */
 function parseAmount(name: string, text: string): number {

@@ -27,7 +27,8 @@ export function toleratesTaint(tolerations: readonly Toleration[], taint: Taint)
 /** Returns the first `NoSchedule` or `NoExecute` taint that is not tolerated. */
 export function findUntoleratedTaint(taints: readonly Taint[], tolerations: readonly Toleration[]): Taint | undefined {
   for (const taint of taints) {
-    if ((taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !toleratesTaint(tolerations, taint)) return taint
+    if ((taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !toleratesTaint(tolerations, taint))
+      return taint
   }
   return undefined
 }

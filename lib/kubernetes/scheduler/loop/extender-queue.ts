@@ -17,7 +17,12 @@ export class ExtenderQueue {
   readonly #requests: (ExtenderNodesRequest | ExtenderVictimsRequest)[] = []
   #isDraining = false
 
-  constructor(ctx: ClientContext, core: Scheduler, extenders: readonly Extender[], onDecision: (decision: SchedulingDecision) => void) {
+  constructor(
+    ctx: ClientContext,
+    core: Scheduler,
+    extenders: readonly Extender[],
+    onDecision: (decision: SchedulingDecision) => void
+  ) {
     this.#ctx = ctx
     this.#core = core
     this.#extenders = extenders

@@ -28,7 +28,9 @@ export class PendingPodHolds implements PendingPodObserver {
 
   podIgnored(pod: Pod): void {
     const own = this.#schedulerNames.join(', ')
-    this.#holds.set(pod, { text: `leaves {} to a scheduler named ${pod.spec.schedulerName}, because it only serves ${own}` })
+    this.#holds.set(pod, {
+      text: `leaves {} to a scheduler named ${pod.spec.schedulerName}, because it only serves ${own}`
+    })
   }
 
   podLacksClaims(pod: Pod): void {
@@ -40,22 +42,33 @@ export class PendingPodHolds implements PendingPodObserver {
   }
 
   reportError({ pod, uid }: PodInfo, message: string): void {
-    if (this.#core.queue.get(uid) !== undefined) this.#holds.set(pod, { text: `failed to place {}, and will try again: ${message}` })
+    if (this.#core.queue.get(uid) !== undefined)
+      this.#holds.set(pod, { text: `failed to place {}, and will try again: ${message}` })
   }
 
   reportUnschedulable({ pod, message }: UnschedulableDecision): void {
     const victims = this.#victimsOf(pod)
     if (victims.length > 0) {
       const nodeName = this.#core.cluster.nominationOf(pod.uid)
-      return this.#holds.set(pod.pod, { text: `places {} on ${nodeName} once the pods that it preempts there are gone`, waitsFor: victims })
+      return this.#holds.set(pod.pod, {
+        text: `places {} on ${nodeName} once the pods that it preempts there are gone`,
+        waitsFor: victims
+      })
     }
     const waitsFor = /PersistentVolumeClaim|persistent volumes/.test(message) ? this.#unboundClaimsOf(pod) : undefined
     const { keys, causes } = this.#untoleratedTaintsOf(pod, message)
     const taints = keys.length === 0 ? '' : `. It does not tolerate ${keys.join(' or ')}`
-    this.#holds.set(pod.pod, { text: `cannot place {}: ${message.replace(postFilterMessage, '')}${taints}`, waitsFor, causes })
+    this.#holds.set(pod.pod, {
+      text: `cannot place {}: ${message.replace(postFilterMessage, '')}${taints}`,
+      waitsFor,
+      causes
+    })
   }
 
-  /** The diagnosis leaves out which taints they are. This returns those of the first few nodes, with the writes that added them. */
+  /**
+   * The diagnosis leaves out which taints they are. This returns those of the first few nodes, with the writes that
+   * added them.
+   */
   #untoleratedTaintsOf({ tolerations }: PodInfo, message: string): { keys: string[]; causes: Cause[] } {
     const keys = new Set<string>()
     const causes: Cause[] = []
@@ -71,14 +84,19 @@ export class PendingPodHolds implements PendingPodObserver {
   reportBinding({ pod, nodeName, volumes, devices }: BindDecision): void {
     if (volumes === undefined && devices?.timeoutMs === undefined) return this.#holds.set(pod.pod, undefined)
     const awaited = volumes === undefined ? 'devices are ready' : 'claims are bound'
-    this.#holds.set(pod.pod, { text: `places {} on ${nodeName} once its ${awaited}`, waitsFor: this.#unboundClaimsOf(pod) })
+    this.#holds.set(pod.pod, {
+      text: `places {} on ${nodeName} once its ${awaited}`,
+      waitsFor: this.#unboundClaimsOf(pod)
+    })
   }
 
   #victimsOf({ uid, priority }: PodInfo): Pod[] {
     const { cluster } = this.#core
     const nodeName = cluster.nominationOf(uid)
     const pods = nodeName === undefined ? [] : [...(cluster.node(nodeName)?.pods.values() ?? [])]
-    return pods.filter(other => other.priority < priority && (other.terminating || cluster.condemned.has(other.uid))).map(({ pod }) => pod)
+    return pods
+      .filter(other => other.priority < priority && (other.terminating || cluster.condemned.has(other.uid)))
+      .map(({ pod }) => pod)
   }
 
   #unboundClaimsOf({ claims }: PodInfo): ApiObject[] {

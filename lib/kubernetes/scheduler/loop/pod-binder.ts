@@ -43,7 +43,8 @@ export class PodBinder {
     const { ctx, client, core, reporter, writes } = this.#dependencies
     const { pod, nodeName } = decision
     // The nomination shows autoscalers, and a scheduler that takes over, which node the pod is expected on.
-    if (core.cluster.gates.has('NominatedNodeNameForExpectation')) yield* reporter.patchStatus(pod, { nominatedNodeName: nodeName })
+    if (core.cluster.gates.has('NominatedNodeNameForExpectation'))
+      yield* reporter.patchStatus(pod, { nominatedNodeName: nodeName })
     const error = yield* preBind({ ctx, client, cluster: core.cluster, recorder: reporter.recorderFor(pod) }, decision)
     if (error === undefined) return writes.start(this.#bind(decision))
     core.bindFailed(pod.uid, ctx.clusterMs)
@@ -64,7 +65,9 @@ export class PodBinder {
       core.bound(pod.uid)
       this.#dependencies.onBound(pod)
       // The Event is dated at the start of the binding, because the kubelet may already have started the pod.
-      reporter.recorderFor(pod).event(pod.pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${nodeName}`, startedMs)
+      reporter
+        .recorderFor(pod)
+        .event(pod.pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${nodeName}`, startedMs)
       return
     }
     core.bindFailed(pod.uid, ctx.clusterMs)

@@ -19,12 +19,20 @@ export class PodReporter {
   readonly #onError: ErrorListener
   readonly #recorders: ReadonlyMap<string, EventRecorder>
 
-  constructor(ctx: ClientContext, client: ApiClient, core: Scheduler, schedulerNames: readonly string[], onError: ErrorListener) {
+  constructor(
+    ctx: ClientContext,
+    client: ApiClient,
+    core: Scheduler,
+    schedulerNames: readonly string[],
+    onError: ErrorListener
+  ) {
     this.#onError = onError
     this.#ctx = ctx
     this.#client = client
     this.#core = core
-    this.#recorders = new Map(schedulerNames.map(component => [component, new EventRecorder(ctx, client, { component })]))
+    this.#recorders = new Map(
+      schedulerNames.map(component => [component, new EventRecorder(ctx, client, { component })])
+    )
   }
 
   /** Returns the recorder whose Events name the pod's `schedulerName` as their source. */
@@ -38,7 +46,9 @@ export class PodReporter {
     this.#ctx.log('binding failed', { pod: pod.key, message })
     this.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
     const condition = this.#buildUnscheduledCondition(pod.pod, 'SchedulerError', message)
-    const clearedNomination = this.#core.cluster.gates.has('NominatedNodeNameForExpectation') && { nominatedNodeName: '' }
+    const clearedNomination = this.#core.cluster.gates.has('NominatedNodeNameForExpectation') && {
+      nominatedNodeName: ''
+    }
     if (condition || clearedNomination)
       yield* this.patchStatus(pod, { ...(condition && { conditions: [condition] }), ...clearedNomination })
   }
@@ -57,12 +67,20 @@ export class PodReporter {
   *patchStatus(pod: PodInfo, status: StatusPatch): Flow<void> {
     // The uid prevents the patch from changing a newer pod that has the same name.
     const patch = { metadata: { uid: pod.uid }, status }
-    const result = yield* this.#client.patch(resources.pods, pod.pod.metadata, patch, { type: 'strategic', subresource: 'status' })
-    if (!result.ok && !isNotFound(result)) this.#ctx.log('status not written', { pod: pod.key, message: result.error.message })
+    const result = yield* this.#client.patch(resources.pods, pod.pod.metadata, patch, {
+      type: 'strategic',
+      subresource: 'status'
+    })
+    if (!result.ok && !isNotFound(result))
+      this.#ctx.log('status not written', { pod: pod.key, message: result.error.message })
   }
 
   /** Returns the condition `PodScheduled=False`, or undefined if the pod already has an equal one. */
-  #buildUnscheduledCondition({ metadata: { generation }, status }: Pod, reason: string, message: string): Condition | undefined {
+  #buildUnscheduledCondition(
+    { metadata: { generation }, status }: Pod,
+    reason: string,
+    message: string
+  ): Condition | undefined {
     const desired: Condition = { type: 'PodScheduled', status: 'False', reason, message }
     if (generation !== undefined && generation > 0) desired.observedGeneration = generation
     const before = status?.conditions ?? []

@@ -41,7 +41,10 @@ const costPerTurnMax = 20_000
 /** The fixed cost of a pod, in addition to the nodes that are evaluated for it. */
 const costPerPod = 20
 
-/** Every decision follows from the pod's creation. If several changes may have let the pod fit, it is not known which one did. */
+/**
+ * Every decision follows from the pod's creation. If several changes may have let the pod fit, it is not known which
+ * one did.
+ */
 function attributionOf(decision: SchedulingDecision): Attribution {
   const creation = lastChangeOf(decision.pod.pod)
   if (decision.kind !== 'bind' || decision.helpedBy === undefined) return { causes: [creation] }
@@ -75,7 +78,15 @@ export class SchedulingLoop {
       this.observer?.failed(pod)
     })
     const onBound = (pod: PodInfo): void => this.observer?.bound(pod)
-    this.#binder = new PodBinder({ ctx, client, core, extenders, reporter: this.#reporter, writes: this.#writes, onBound })
+    this.#binder = new PodBinder({
+      ctx,
+      client,
+      core,
+      extenders,
+      reporter: this.#reporter,
+      writes: this.#writes,
+      onBound
+    })
     this.#evictor = new VictimEvictor(ctx, client, core, this.#reporter)
     this.#extenderQueue = new ExtenderQueue(ctx, core, extenders, decision => this.#execute(decision))
   }

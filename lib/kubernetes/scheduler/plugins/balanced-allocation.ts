@@ -30,7 +30,11 @@ const createPlugin = (resources: readonly string[]): Plugin => ({
 
 export const balancedAllocation = createPlugin(coreResources.map(({ name }) => name))
 
-function usedFractionsOf(requests: Resources, { facts, requested }: NodeAmounts, resources: readonly string[]): number[] {
+function usedFractionsOf(
+  requests: Resources,
+  { facts, requested }: NodeAmounts,
+  resources: readonly string[]
+): number[] {
   const fractions: number[] = []
   for (const name of resources) {
     const capacity = amountOf(facts.allocatable, name)

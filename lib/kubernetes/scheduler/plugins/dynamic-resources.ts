@@ -5,7 +5,8 @@ import type { DeviceChoice } from '../dra/device-cache.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import { normalizeByMax, type Plugin, PluginError, rejection } from '../framework/plugin.js'
 
-const filterTimeoutSeconds = 10 // This is upstream's default. Our allocator limits the number of steps instead of the time.
+// This is upstream's default. Our allocator limits the number of steps instead of the time.
+const filterTimeoutSeconds = 10
 const alternativesMax = 8
 
 export const dynamicResources: Plugin = {
@@ -18,7 +19,8 @@ export const dynamicResources: Plugin = {
     const leftoverClaim = devices.leftOver(pod)
     return {
       filter: ({ facts }) => {
-        const choice = leftoverClaim === undefined ? devices.choose(pod, claims, facts) : 'cannot schedule extended resource claim'
+        const choice =
+          leftoverClaim === undefined ? devices.choose(pod, claims, facts) : 'cannot schedule extended resource claim'
         return typeof choice === 'string' ? rejection(choice, false) : undefined
       }
     }
@@ -28,7 +30,10 @@ export const dynamicResources: Plugin = {
   score: (pod, { devices, gates }) => {
     if (pod.pod.spec.resourceClaims === undefined || !gates.has('DRAPrioritizedListScoring')) return undefined
     const claims = devices.claimsOf(pod.pod)
-    if (typeof claims === 'string' || !claims.some(({ spec }) => spec.devices?.requests?.some(entry => entry.firstAvailable)))
+    if (
+      typeof claims === 'string' ||
+      !claims.some(({ spec }) => spec.devices?.requests?.some(entry => entry.firstAvailable))
+    )
       return undefined
     const score = ({ facts }: NodeInfo): number => {
       try {

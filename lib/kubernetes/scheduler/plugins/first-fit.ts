@@ -1,6 +1,6 @@
-// The FirstFit plugin is kabuki's own, and is off by default. Of the nodes that the other plugins rate equally, it chooses
-// the one with the fewest relatives of the pod, and then the first by name. Unless a plugin that scores by load is on too,
-// a pod's node then depends neither on chance nor on unrelated pods.
+// The FirstFit plugin is kabuki's own, and is off by default. Of the nodes that the other plugins rate equally, it
+// chooses the one with the fewest relatives of the pod, and then the first by name. Unless a plugin that scores by load
+// is on too, a pod's node then depends neither on chance nor on unrelated pods.
 //
 // Relatives are the pods of any version of the same Deployment, and those that match the same entry of `groups`.
 
@@ -20,7 +20,9 @@ const createPlugin = (groups: readonly Group[]): Plugin => ({
   weight: 1,
   score: (pod, cluster, nodes) => {
     const relatives = countRelatives(pod, cluster, groups)
-    const ranked = nodes.toSorted((a, b) => (relatives.get(a) ?? 0) - (relatives.get(b) ?? 0) || compareNames(a.name, b.name))
+    const ranked = nodes.toSorted(
+      (a, b) => (relatives.get(a) ?? 0) - (relatives.get(b) ?? 0) || compareNames(a.name, b.name)
+    )
     const ranks = new Map(ranked.map((node, rank) => [node, rank]))
     // The other scores are whole numbers, so a fraction only breaks their ties.
     return { score: node => 1 / (2 + (ranks.get(node) ?? 0)) }
@@ -44,9 +46,12 @@ const compareNames = (a: string, b: string): number => a.length - b.length || (a
 const withoutVersion = ({ 'pod-template-hash': _, ...labels }: Labels): Labels => labels
 
 function countRelatives(pod: PodInfo, cluster: Cluster, groups: readonly Group[]): Map<NodeInfo, number> {
-  const own = groups.filter(({ namespace, selector }) => namespace === pod.namespace && matchesLabels(selector, pod.labels))
+  const own = groups.filter(
+    ({ namespace, selector }) => namespace === pod.namespace && matchesLabels(selector, pod.labels)
+  )
   const isRelative = (labels: Labels): boolean =>
-    deepEqual(withoutVersion(labels), withoutVersion(pod.labels)) || own.some(({ selector }) => matchesLabels(selector, labels))
+    deepEqual(withoutVersion(labels), withoutVersion(pod.labels)) ||
+    own.some(({ selector }) => matchesLabels(selector, labels))
   const counts = new Map<NodeInfo, number>()
   for (const { labels, terminating, nodes } of cluster.groups.of(pod.namespace)) {
     if (terminating || !isRelative(labels)) continue

@@ -1,4 +1,5 @@
-// The InterPodAffinity plugin applies the pod's affinity and anti-affinity terms, and the terms of existing pods that match it.
+// The InterPodAffinity plugin applies the pod's affinity and anti-affinity terms, and the terms of existing pods that
+// match it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { matchesLabels } from '../../object/index.js'
@@ -12,7 +13,10 @@ const antiAffinityMismatch = rejection("node(s) didn't match pod anti-affinity r
 const existingAntiAffinityMismatch = rejection("node(s) didn't satisfy existing pods anti-affinity rules", true)
 
 interface AffinityArgs {
-  /** The score that an existing pod's required affinity term adds if it matches the new pod (upstream's `hardPodAffinityWeight`). */
+  /**
+   * The score that an existing pod's required affinity term adds if it matches the new pod (upstream's
+   * `hardPodAffinityWeight`).
+   */
   readonly requiredWeight: number
   /** If set, the terms of existing pods are ignored when scoring a pod that has no preferred terms of its own. */
   readonly ignoresExistingPods: boolean
@@ -26,7 +30,10 @@ class TopologyCounts {
     return this.#values.size === 0
   }
 
-  /** Adds `amount` per pod to the topology domain of each node. Nodes without a Node object have no labels and are skipped. */
+  /**
+   * Adds `amount` per pod to the topology domain of each node. Nodes without a Node object have no labels and are
+   * skipped.
+   */
   addAll(key: string, nodes: ReadonlyMap<NodeInfo, number>, amount: number): void {
     let values = this.#values.get(key)
     for (const [{ facts }, pods] of nodes) {
@@ -73,13 +80,17 @@ const createPlugin = (args: AffinityArgs): Plugin => ({
       case 'podGone':
         return selects(antiAffinity, event.pod) || hasAntiAffinityToPod(event.pod)
       case 'podUpdated':
-        // Check each term separately, because a pod that still matches one term may have started or stopped matching another.
+        // Check each term separately, because a pod that still matches one term may have started or stopped matching
+        // another.
         return (
           affinity.some(term => selects([term], event.pod) && !selects([term], event.before)) ||
           antiAffinity.some(term => selects([term], event.before) && !selects([term], event.pod))
         )
       case 'nodeAdded':
-        return affinity.length === 0 || affinity.every(({ topologyKey }) => getOwn(event.node.facts.labels, topologyKey) !== undefined)
+        return (
+          affinity.length === 0 ||
+          affinity.every(({ topologyKey }) => getOwn(event.node.facts.labels, topologyKey) !== undefined)
+        )
       case 'nodeUpdated':
         return event.node.facts.labels !== event.before.labels
       case 'namespaceUpdated':
@@ -102,8 +113,10 @@ function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined
   if (affinity.length === 0 && antiAffinity.length === 0 && existingAntiAffinityCounts.isEmpty) return undefined
   const affinityCounts = new TopologyCounts()
   const antiAffinityCounts = new TopologyCounts()
-  if (affinity.length > 0 || antiAffinity.length > 0) countMatches(affinity, antiAffinity, cluster, affinityCounts, antiAffinityCounts)
-  // If no existing pod matches the affinity terms but the pod itself does, it is the first of its group and may go to any domain.
+  if (affinity.length > 0 || antiAffinity.length > 0)
+    countMatches(affinity, antiAffinity, cluster, affinityCounts, antiAffinityCounts)
+  // If no existing pod matches the affinity terms but the pod itself does, it is the first of its group and may go to
+  // any domain.
   const labels = cluster.namespaces.get(pod.namespace)
   const isFirst = affinityCounts.isEmpty && affinity.length > 0 && affinity.every(term => selectsPod(term, pod, labels))
   return {
@@ -112,7 +125,8 @@ function affinityFilter(pod: PodInfo, cluster: Cluster): FilterStart | undefined
         if (getOwn(node.facts.labels, topologyKey) === undefined) return affinityMismatch
         if (!isFirst && affinityCounts.get(topologyKey, node) <= 0) return affinityMismatch
       }
-      for (const { topologyKey } of antiAffinity) if (antiAffinityCounts.get(topologyKey, node) > 0) return antiAffinityMismatch
+      for (const { topologyKey } of antiAffinity)
+        if (antiAffinityCounts.get(topologyKey, node) > 0) return antiAffinityMismatch
       return existingAntiAffinityCounts.hasAny(node) ? existingAntiAffinityMismatch : undefined
     }
   }
@@ -123,7 +137,8 @@ function countExistingAntiAffinity(pod: PodInfo, cluster: Cluster): TopologyCoun
   const existingAntiAffinityCounts = new TopologyCounts()
   const labels = cluster.namespaces.get(pod.namespace)
   for (const { terms, nodes } of cluster.attitudes.all) {
-    for (const term of terms.antiAffinity) if (selectsPod(term, pod, labels)) existingAntiAffinityCounts.addAll(term.topologyKey, nodes, 1)
+    for (const term of terms.antiAffinity)
+      if (selectsPod(term, pod, labels)) existingAntiAffinityCounts.addAll(term.topologyKey, nodes, 1)
   }
   return existingAntiAffinityCounts
 }
@@ -146,7 +161,11 @@ function countMatches(
   }
 }
 
-function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignoresExistingPods }: AffinityArgs): NodeScorer | undefined {
+function affinityScorer(
+  pod: PodInfo,
+  cluster: Cluster,
+  { requiredWeight, ignoresExistingPods }: AffinityArgs
+): NodeScorer | undefined {
   const { preferred = [] } = pod.affinity ?? {}
   if (ignoresExistingPods && preferred.length === 0) return undefined
   const topology = new TopologyCounts()
@@ -155,7 +174,8 @@ function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignore
   for (const { terms, nodes } of cluster.attitudes.all) {
     for (const term of requiredWeight === 0 ? [] : terms.affinity)
       if (selectsPod(term, pod, labels)) topology.addAll(term.topologyKey, nodes, requiredWeight)
-    for (const term of terms.preferred) if (selectsPod(term, pod, labels)) topology.addAll(term.topologyKey, nodes, term.weight)
+    for (const term of terms.preferred)
+      if (selectsPod(term, pod, labels)) topology.addAll(term.topologyKey, nodes, term.weight)
   }
   if (topology.isEmpty) return undefined
   return { score: node => topology.sum(node), normalize: normalizeRange }
@@ -164,7 +184,11 @@ function affinityScorer(pod: PodInfo, cluster: Cluster, { requiredWeight, ignore
 function addPreference(term: AffinityTerm, cluster: Cluster, topology: TopologyCounts): void {
   for (const group of cluster.groups.all()) {
     // Check the labels first, because they rule out most groups.
-    if (!matchesLabels(term.selector, group.labels) || !selectsPod(term, group, cluster.namespaces.get(group.namespace))) continue
+    if (
+      !matchesLabels(term.selector, group.labels) ||
+      !selectsPod(term, group, cluster.namespaces.get(group.namespace))
+    )
+      continue
     topology.addAll(term.topologyKey, group.nodes, term.weight)
   }
 }
@@ -177,5 +201,6 @@ function normalizeRange(scores: number[]): void {
     if (score > max) max = score
   }
   const range = max - min
-  for (let i = 0; i < scores.length; i++) scores[i] = range > 0 ? Math.floor(scoreMax * (((scores[i] as number) - min) / range)) : 0
+  for (let i = 0; i < scores.length; i++)
+    scores[i] = range > 0 ? Math.floor(scoreMax * (((scores[i] as number) - min) / range)) : 0
 }

@@ -3,8 +3,21 @@
 
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../kinds/index.js'
 import type { ConfigReader } from '../../object/index.js'
-import { compileRequired, compileTerm, matchesRequired, matchesTerm, type RequiredNodeAffinity } from '../framework/node-selector.js'
-import { becameFit, type FilterStart, type NodeFilter, normalizeByMax, type Plugin, rejection } from '../framework/plugin.js'
+import {
+  compileRequired,
+  compileTerm,
+  matchesRequired,
+  matchesTerm,
+  type RequiredNodeAffinity
+} from '../framework/node-selector.js'
+import {
+  becameFit,
+  type FilterStart,
+  type NodeFilter,
+  normalizeByMax,
+  type Plugin,
+  rejection
+} from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
 
 const mismatch = rejection("node(s) didn't match Pod's node affinity/selector", false)
@@ -46,7 +59,9 @@ const createPlugin = (added: AddedAffinity): Plugin => ({
     }
   },
   helpedBy: (event, { nodeAffinity: required }) =>
-    becameFit(event, facts => [required, added.required].every(affinity => affinity === undefined || matchesRequired(affinity, facts))),
+    becameFit(event, facts =>
+      [required, added.required].every(affinity => affinity === undefined || matchesRequired(affinity, facts))
+    ),
   configured: args => createPlugin(parseAddedAffinity(args))
 })
 
@@ -69,7 +84,11 @@ function parseAddedAffinity(args: ConfigReader): AddedAffinity {
 
 function parseTerm(fields: ConfigReader): NodeSelectorTerm {
   const parseRequirement = (entry: ConfigReader): NodeSelectorRequirement => {
-    const parsed = { key: entry.text('key'), operator: entry.text('operator', operators), values: entry.texts('values') }
+    const parsed = {
+      key: entry.text('key'),
+      operator: entry.text('operator', operators),
+      values: entry.texts('values')
+    }
     if (parsed.key === '') entry.fault('key', 'is missing')
     if (parsed.operator === '') entry.fault('operator', 'is missing')
     entry.end()

@@ -12,6 +12,7 @@ const conflicts = (a: Pick<PodInfo, 'ports'>, b: Pick<PodInfo, 'ports'>): boolea
 export const nodePorts: Plugin = {
   name: 'NodePorts',
   isLocal: true,
-  filter: pod => (pod.ports.length === 0 ? undefined : { filter: node => (conflicts(pod, node) ? portsInUse : undefined) }),
+  filter: pod =>
+    pod.ports.length === 0 ? undefined : { filter: node => (conflicts(pod, node) ? portsInUse : undefined) },
   helpedBy: (event, pod) => event.type === 'nodeAdded' || (event.type === 'podGone' && conflicts(pod, event.pod))
 }

@@ -37,14 +37,20 @@ const createPlugin = ({ ignores, ...args }: FitArgs): Plugin => ({
     const hasClasses = devices.classesFor(pod).length > 0
     return {
       filter: node => {
-        const requests = hasClasses ? withoutDeviceResources(allRequests, devices.classesFor(pod, node.facts)) : allRequests
+        const requests = hasClasses
+          ? withoutDeviceResources(allRequests, devices.classesFor(pod, node.facts))
+          : allRequests
         return fits(requests, node) ? undefined : buildRejection(requests, node)
       }
     }
   },
   score: (pod, { devices }) => {
     const score = createScorer(pod, args)
-    return { score: args.weights.some(({ name }) => isExtendedResource(name)) ? node => score(devices.counted(pod, node)) : score }
+    return {
+      score: args.weights.some(({ name }) => isExtendedResource(name))
+        ? node => score(devices.counted(pod, node))
+        : score
+    }
   },
   helpedBy: (event, pod, { devices }) => {
     const classes = devices.classesFor(pod)
@@ -60,7 +66,10 @@ const createPlugin = ({ ignores, ...args }: FitArgs): Plugin => ({
         return fitsEmptyNode(requests, event.node.facts)
       case 'nodeUpdated': {
         const { allocatable } = event.node.facts
-        return fitsEmptyNode(requests, event.node.facts) && (classes.length > 0 || isAnyLess(event.before.allocatable, allocatable))
+        return (
+          fitsEmptyNode(requests, event.node.facts) &&
+          (classes.length > 0 || isAnyLess(event.before.allocatable, allocatable))
+        )
       }
       default:
         return false
@@ -69,13 +78,19 @@ const createPlugin = ({ ignores, ...args }: FitArgs): Plugin => ({
   configured: args => createPlugin(parseArgs(args))
 })
 
-export const nodeResourcesFit = createPlugin({ rate: leastAllocated, skipsZero: false, weights: coreResources, ignores: () => false })
+export const nodeResourcesFit = createPlugin({
+  rate: leastAllocated,
+  skipsZero: false,
+  weights: coreResources,
+  ignores: () => false
+})
 
 function parseArgs(args: ConfigReader): FitArgs {
   const resources = args.texts('ignoredResources')
   const groups = args.texts('ignoredResourceGroups')
   const strategy = args.map('scoringStrategy')
-  const type = strategy.text('type', ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']) || 'LeastAllocated'
+  const type =
+    strategy.text('type', ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']) || 'LeastAllocated'
   const weights = parseResourceWeights(strategy, 100)
   const ratio = strategy.map('requestedToCapacityRatio')
   const shape = parseShape(ratio)
@@ -98,13 +113,19 @@ function withoutIgnored(requests: Resources, ignores: FitArgs['ignores']): Resou
   return scalars.size === requests.scalars.size ? requests : { ...requests, scalars }
 }
 
-/** Whether the node has enough free resources. This runs for every pair of a pod and a node, so it allocates no memory. */
+/**
+ * Whether the node has enough free resources. This runs for every pair of a pod and a node, so it allocates no memory.
+ */
 function fits(requests: Resources, { facts, requested, pods }: NodeInfo): boolean {
   const { allocatable } = facts
   if (pods.size + 1 > allocatable.pods) return false
   if (requests.milliCpu > 0 && requests.milliCpu > allocatable.milliCpu - requested.milliCpu) return false
   if (requests.memory > 0 && requests.memory > allocatable.memory - requested.memory) return false
-  if (requests.ephemeralStorage > 0 && requests.ephemeralStorage > allocatable.ephemeralStorage - requested.ephemeralStorage) return false
+  if (
+    requests.ephemeralStorage > 0 &&
+    requests.ephemeralStorage > allocatable.ephemeralStorage - requested.ephemeralStorage
+  )
+    return false
   if (requests.scalars.size > 0) {
     for (const [name, amount] of requests.scalars) {
       if (amount > 0 && amount > (allocatable.scalars.get(name) ?? 0) - (requested.scalars.get(name) ?? 0)) return false
@@ -133,7 +154,10 @@ function buildRejection(requests: Resources, { facts, requested, pods }: NodeInf
   return { reasons, resolvable }
 }
 
-function createScorer(pod: PodInfo, { rate, skipsZero, weights }: Omit<FitArgs, 'ignores'>): (node: NodeAmounts) => number {
+function createScorer(
+  pod: PodInfo,
+  { rate, skipsZero, weights }: Omit<FitArgs, 'ignores'>
+): (node: NodeAmounts) => number {
   const resources = weights.map(({ name, weight }) => weightedResource(name, weight))
   return node => {
     let sum = 0
@@ -151,7 +175,8 @@ function createScorer(pod: PodInfo, { rate, skipsZero, weights }: Omit<FitArgs, 
 }
 
 function fitsEmptyNode(requests: Resources, { allocatable }: NodeFacts): boolean {
-  if (allocatable.pods < 1 || requests.milliCpu > allocatable.milliCpu || requests.memory > allocatable.memory) return false
+  if (allocatable.pods < 1 || requests.milliCpu > allocatable.milliCpu || requests.memory > allocatable.memory)
+    return false
   if (requests.ephemeralStorage > allocatable.ephemeralStorage) return false
   for (const [name, amount] of requests.scalars) if (amount > (allocatable.scalars.get(name) ?? 0)) return false
   return true
@@ -159,7 +184,8 @@ function fitsEmptyNode(requests: Resources, { allocatable }: NodeFacts): boolean
 
 /** Whether any amount of `a` is below that of `b`. */
 function isAnyLess(a: Resources, b: Resources): boolean {
-  if (a.milliCpu < b.milliCpu || a.memory < b.memory || a.ephemeralStorage < b.ephemeralStorage || a.pods < b.pods) return true
+  if (a.milliCpu < b.milliCpu || a.memory < b.memory || a.ephemeralStorage < b.ephemeralStorage || a.pods < b.pods)
+    return true
   for (const [name, amount] of b.scalars) if ((a.scalars.get(name) ?? 0) < amount) return true
   return false
 }

@@ -1,4 +1,5 @@
-// The NodeUnschedulable plugin rejects cordoned nodes, unless the pod tolerates the `node.kubernetes.io/unschedulable` taint.
+// The NodeUnschedulable plugin rejects cordoned nodes, unless the pod tolerates the `node.kubernetes.io/unschedulable`
+// taint.
 
 import { becameFit, type Plugin, rejection } from '../framework/plugin.js'
 import type { PodInfo } from '../framework/pod-info.js'
@@ -11,6 +12,9 @@ const toleratesUnschedulable = (pod: PodInfo): boolean => toleratesTaint(pod.tol
 export const nodeUnschedulable: Plugin = {
   name: 'NodeUnschedulable',
   isLocal: true,
-  filter: pod => (toleratesUnschedulable(pod) ? undefined : { filter: node => (node.facts.unschedulable ? unschedulable : undefined) }),
+  filter: pod =>
+    toleratesUnschedulable(pod)
+      ? undefined
+      : { filter: node => (node.facts.unschedulable ? unschedulable : undefined) },
   helpedBy: event => becameFit(event, facts => !facts.unschedulable)
 }

@@ -23,5 +23,6 @@ export const nodeVolumeLimits: Plugin = {
       }
     }
   },
-  helpedBy: (event, { claims }) => isRelevantStorageEvent(event, claims) || (event.type === 'podGone' && event.pod.claims.length > 0)
+  helpedBy: (event, { claims }) =>
+    isRelevantStorageEvent(event, claims) || (event.type === 'podGone' && event.pod.claims.length > 0)
 }

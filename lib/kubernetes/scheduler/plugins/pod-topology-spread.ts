@@ -9,7 +9,14 @@ import type { Cluster } from '../cache/cluster.js'
 import type { PodGroup } from '../cache/pods-by-labels.js'
 import type { NodeFacts, NodeInfo } from '../framework/node-info.js'
 import { matchesRequired } from '../framework/node-selector.js'
-import { type ClusterEvent, type FilterStart, type NodeScorer, type Plugin, rejection, scoreMax } from '../framework/plugin.js'
+import {
+  type ClusterEvent,
+  type FilterStart,
+  type NodeScorer,
+  type Plugin,
+  rejection,
+  scoreMax
+} from '../framework/plugin.js'
 import type { Labels, PodInfo, SpreadConstraint } from '../framework/pod-info.js'
 import { findUntoleratedTaint } from '../framework/tolerations.js'
 
@@ -42,7 +49,9 @@ const createPlugin = (defaults: SpreadDefaults): Plugin => {
     },
     score: (pod, cluster, nodes) => {
       const constraints = pod.spreads ? pod.spreadPreferred : defaultConstraints(pod, cluster, defaults.preferred)
-      return constraints.length === 0 ? undefined : spreadScorer(pod, cluster, nodes, constraints, pod.spreads || !defaults.isSystem)
+      return constraints.length === 0
+        ? undefined
+        : spreadScorer(pod, cluster, nodes, constraints, pod.spreads || !defaults.isSystem)
     },
     helpedBy: (event, pod, cluster) => isHelpedBy(event, pod, requiredOf(pod, cluster)),
     configured: args => createPlugin(parseDefaults(args))
@@ -72,7 +81,8 @@ function parseDefaults(args: ConfigReader): SpreadDefaults {
     fields.end()
     return { topologyKey, maxSkew, action }
   })
-  if (type === 'System' && constraints.length > 0) args.fault('defaultingType', 'must be List when there are defaultConstraints')
+  if (type === 'System' && constraints.length > 0)
+    args.fault('defaultingType', 'must be List when there are defaultConstraints')
   if (type === 'System') return systemDefaults
   return {
     required: constraints.filter(({ action }) => action === 'DoNotSchedule'),
@@ -114,8 +124,10 @@ type DomainCounts = Map<string, number>
 function spreadFilter(pod: PodInfo, cluster: Cluster, constraints: readonly SpreadConstraint[]): FilterStart {
   const rules = constraints.map(constraint => {
     const domainCounts: DomainCounts = new Map()
-    const eligible = ({ facts }: NodeInfo): boolean => hasTopologyKeys(facts.labels, constraints) && isNodeIncluded(constraint, pod, facts)
-    for (const node of cluster.nodes) if (eligible(node)) domainCounts.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
+    const eligible = ({ facts }: NodeInfo): boolean =>
+      hasTopologyKeys(facts.labels, constraints) && isNodeIncluded(constraint, pod, facts)
+    for (const node of cluster.nodes)
+      if (eligible(node)) domainCounts.set(getOwn(node.facts.labels, constraint.topologyKey) as string, 0)
     const allNodesEligible = constraints.length === 1 && includesAllNodes(constraint, pod)
     addMatches(domainCounts, constraint, pod, cluster, allNodesEligible ? undefined : eligible)
     // With fewer domains than `minDomains`, the global minimum is treated as 0.
@@ -152,7 +164,8 @@ function spreadScorer(
     const { topologyKey: key, maxSkew } = constraint
     const values = cluster.labelValues(key)
     // As in upstream, per-node counts ignore the node inclusion policies.
-    if (key === hostnameLabel) return spreadRule(values, nodeCounts(constraint, pod, cluster, scored), scored.length, maxSkew)
+    if (key === hostnameLabel)
+      return spreadRule(values, nodeCounts(constraint, pod, cluster, scored), scored.length, maxSkew)
     const domainCounts: DomainCounts = new Map()
     let last: string | undefined
     for (const { index } of scored) {
@@ -174,7 +187,8 @@ function spreadScorer(
     score: node => {
       if (strict && isIgnored(node)) return -1
       let score = 0
-      for (const { values, count, weight, base } of rules) if (values[node.index] !== undefined) score += count(node) * weight + base
+      for (const { values, count, weight, base } of rules)
+        if (values[node.index] !== undefined) score += count(node) * weight + base
       return Math.round(score)
     },
     normalize: normalizeSpread
@@ -182,7 +196,12 @@ function spreadScorer(
 }
 
 /** The weight grows with the number of domains, so that topologies with few domains do not dominate the score. */
-const spreadRule = (values: readonly (string | undefined)[], count: (node: NodeInfo) => number, domains: number, maxSkew: number) => ({
+const spreadRule = (
+  values: readonly (string | undefined)[],
+  count: (node: NodeInfo) => number,
+  domains: number,
+  maxSkew: number
+) => ({
   values,
   count,
   weight: Math.log(domains + 2),
@@ -205,7 +224,10 @@ function normalizeSpread(scores: number[]): void {
   }
 }
 
-/** Adds the matching pods on eligible nodes to the counts that already exist in `domains`. By default, all nodes are eligible. */
+/**
+ * Adds the matching pods on eligible nodes to the counts that already exist in `domains`. By default, all nodes are
+ * eligible.
+ */
 function addMatches(
   domains: DomainCounts,
   { selector, topologyKey }: SpreadConstraint,
@@ -218,7 +240,8 @@ function addMatches(
     if (current !== undefined) domains.set(value, current + count)
   }
   for (const group of matchingGroups(selector, namespace, cluster)) {
-    if (eligible === undefined) for (const [value, count] of cluster.groups.countsBy(group, topologyKey)) add(value, count)
+    if (eligible === undefined)
+      for (const [value, count] of cluster.groups.countsBy(group, topologyKey)) add(value, count)
     else
       for (const [node, count] of group.nodes)
         if (node.index >= 0 && eligible(node)) add(getOwn(node.facts.labels, topologyKey) ?? '', count)
@@ -245,21 +268,29 @@ function nodeCounts(
     }
   }
   const countsByNode = new Map<NodeInfo, number>()
-  for (const group of groups) for (const [node, count] of group.nodes) countsByNode.set(node, (countsByNode.get(node) ?? 0) + count)
+  for (const group of groups)
+    for (const [node, count] of group.nodes) countsByNode.set(node, (countsByNode.get(node) ?? 0) + count)
   return node => countsByNode.get(node) ?? 0
 }
 
 function matchingGroups(selector: Selector, namespace: string, cluster: Cluster): PodGroup[] {
   const found: PodGroup[] = []
-  for (const group of cluster.groups.of(namespace)) if (!group.terminating && matchesLabels(selector, group.labels)) found.push(group)
+  for (const group of cluster.groups.of(namespace))
+    if (!group.terminating && matchesLabels(selector, group.labels)) found.push(group)
   return found
 }
 
-function defaultConstraints(pod: PodInfo, cluster: Cluster, defaults: readonly DefaultConstraint[]): readonly SpreadConstraint[] {
+function defaultConstraints(
+  pod: PodInfo,
+  cluster: Cluster,
+  defaults: readonly DefaultConstraint[]
+): readonly SpreadConstraint[] {
   if (defaults.length === 0) return []
   const selector = cluster.workloads.selectorFor(pod)
   if (selector === undefined) return []
-  return defaults.map(constraint => Object.assign({}, constraint, { selector, minDomains: 1, honorAffinity: true, honorTaints: false }))
+  return defaults.map(constraint =>
+    Object.assign({}, constraint, { selector, minDomains: 1, honorAffinity: true, honorTaints: false })
+  )
 }
 
 /** Whether the pods on this node count under the constraint's `nodeAffinityPolicy` and `nodeTaintsPolicy`. */

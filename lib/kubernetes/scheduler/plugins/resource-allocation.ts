@@ -25,7 +25,8 @@ export type AllocationScorer = (allocated: number, capacity: number) => number
 export const leastAllocated: AllocationScorer = (allocated, capacity) =>
   allocated > capacity ? 0 : Math.floor(((capacity - allocated) * scoreMax) / capacity)
 
-export const mostAllocated: AllocationScorer = (allocated, capacity) => Math.floor((Math.min(allocated, capacity) * scoreMax) / capacity)
+export const mostAllocated: AllocationScorer = (allocated, capacity) =>
+  Math.floor((Math.min(allocated, capacity) * scoreMax) / capacity)
 
 interface ShapePoint {
   readonly utilization: number // 0 to 100.
@@ -54,7 +55,10 @@ export function requestedToCapacityRatio(shape: readonly ShapePoint[]): Allocati
     const used = allocated > capacity ? 100 : Math.trunc((allocated * 100) / capacity)
     const next = points.findIndex(({ at }) => used <= at)
     if (next <= 0) return (next === 0 ? points[0] : points.at(-1))?.score ?? 0
-    const [from, to] = [points[next - 1] as { at: number; score: number }, points[next] as { at: number; score: number }]
+    const [from, to] = [
+      points[next - 1] as { at: number; score: number },
+      points[next] as { at: number; score: number }
+    ]
     return from.score + Math.trunc(((to.score - from.score) * (used - from.at)) / (to.at - from.at))
   }
 }
@@ -84,7 +88,8 @@ export function weightedResource(name: string, weight: number): WeightedResource
   }
 }
 
-export const isExtendedResource = (resource: string): boolean => !['cpu', 'memory', 'ephemeral-storage'].includes(resource)
+export const isExtendedResource = (resource: string): boolean =>
+  !['cpu', 'memory', 'ephemeral-storage'].includes(resource)
 
 export function amountOf(resources: Resources, name: string): number {
   switch (name) {

@@ -12,7 +12,9 @@ const createScorer =
     if (typeof podClaims === 'string' || podClaims.delayed.length === 0) return undefined
     return {
       score: ({ facts }) => {
-        const points = storage.utilization(podClaims, facts).map(([requested, capacity]) => scoreAllocation(requested, capacity))
+        const points = storage
+          .utilization(podClaims, facts)
+          .map(([requested, capacity]) => scoreAllocation(requested, capacity))
         return Math.round(points.reduce((sum, value) => sum + value, 0) / (points.length || 1))
       }
     }
@@ -38,14 +40,20 @@ export const volumeBinding: Plugin = {
       { utilization: 100, score: 0 }
     ])
   ),
-  helpedBy: (event, { claims }) => isRelevantStorageEvent(event, claims) || event.type === 'nodeAdded' || event.type === 'nodeUpdated',
+  helpedBy: (event, { claims }) =>
+    isRelevantStorageEvent(event, claims) || event.type === 'nodeAdded' || event.type === 'nodeUpdated',
   configured: (args, gates) => {
     args.fixed('bindTimeoutSeconds', [bindTimeoutMs / 1000], 'cannot be changed here')
     const shape = gates.has('StorageCapacityScoring') ? parseShape(args) : []
-    return shape.length === 0 ? volumeBinding : { ...volumeBinding, score: createScorer(requestedToCapacityRatio(shape)) }
+    return shape.length === 0
+      ? volumeBinding
+      : { ...volumeBinding, score: createScorer(requestedToCapacityRatio(shape)) }
   }
 }
 
-/** A change to a volume or class is relevant to every pod with claims. A change to a claim is relevant only to the pods that use it. */
+/**
+ * A change to a volume or class is relevant to every pod with claims. A change to a claim is relevant only to the pods
+ * that use it.
+ */
 export const isRelevantStorageEvent = (event: ClusterEvent, claims: readonly string[]): boolean =>
   event.type === 'storageUpdated' && (event.claim === undefined || claims.includes(event.claim))

@@ -14,8 +14,10 @@ const topologyLabels = [
   ['topology.kubernetes.io/region', 'failure-domain.beta.kubernetes.io/region']
 ] as const
 
-const topologyValueOf = (labels: Labels | undefined, [name, deprecatedName]: (typeof topologyLabels)[number]): string | undefined =>
-  getOwn(labels, name) ?? getOwn(labels, deprecatedName)
+const topologyValueOf = (
+  labels: Labels | undefined,
+  [name, deprecatedName]: (typeof topologyLabels)[number]
+): string | undefined => getOwn(labels, name) ?? getOwn(labels, deprecatedName)
 
 export const volumeZone: Plugin = {
   name: 'VolumeZone',
@@ -25,9 +27,13 @@ export const volumeZone: Plugin = {
       topologyLabels.some(label => topologyValueOf(volume?.metadata.labels, label) !== undefined)
     )
     if (zonalVolumes.length === 0) return undefined
-    return { filter: ({ facts }) => (zonalVolumes.every(volume => matchesNodeTopology(volume, facts.labels)) ? undefined : zoneMismatch) }
+    return {
+      filter: ({ facts }) =>
+        zonalVolumes.every(volume => matchesNodeTopology(volume, facts.labels)) ? undefined : zoneMismatch
+    }
   },
-  helpedBy: (event, { claims }) => isRelevantStorageEvent(event, claims) || event.type === 'nodeAdded' || event.type === 'nodeUpdated'
+  helpedBy: (event, { claims }) =>
+    isRelevantStorageEvent(event, claims) || event.type === 'nodeAdded' || event.type === 'nodeUpdated'
 }
 
 function matchesNodeTopology(volume: PersistentVolume | undefined, node: Labels): boolean {

@@ -22,7 +22,8 @@ export class CsiAttachments {
   setNode({ metadata, spec }: CSINode): void {
     this.#drivers.set(metadata.name ?? '', spec.drivers)
     const counts = new Map<string, number>()
-    for (const { name = '', allocatable } of spec.drivers ?? []) if (allocatable?.count !== undefined) counts.set(name, allocatable.count)
+    for (const { name = '', allocatable } of spec.drivers ?? [])
+      if (allocatable?.count !== undefined) counts.set(name, allocatable.count)
     if (counts.size > 0) this.#limits.set(metadata.name ?? '', counts)
     else this.#limits.delete(metadata.name ?? '')
   }
@@ -44,7 +45,9 @@ export class CsiAttachments {
     this.#attached.delete(name)
   }
 
-  /** Maps each of these claims' volumes to its driver. A volume that is not provisioned yet is identified by its claim. */
+  /**
+   * Maps each of these claims' volumes to its driver. A volume that is not provisioned yet is identified by its claim.
+   */
   volumesOf(claims: Iterable<string>): Map<string, string> {
     const found = new Map<string, string>()
     const { claims: cachedClaims, volumes, classes } = this.#storage
@@ -53,7 +56,8 @@ export class CsiAttachments {
       if (claim === undefined) continue
       const volume = volumes.get(claim.spec.volumeName ?? '')
       const driver = volume === undefined ? classes.get(classNameOf(claim))?.provisioner : volume.spec.csi?.driver
-      if (driver !== undefined) found.set(`${driver}/${volume === undefined ? key : volume.spec.csi?.volumeHandle}`, driver)
+      if (driver !== undefined)
+        found.set(`${driver}/${volume === undefined ? key : volume.spec.csi?.volumeHandle}`, driver)
     }
     return found
   }
@@ -68,9 +72,12 @@ export class CsiAttachments {
       attached.set(`${spec.attacher}/${volume.spec.csi.volumeHandle}`, spec.attacher)
     }
     const volumeDrivers = [...new Map([...attached, ...podVolumes]).values()]
-    const driversOfNewVolumes = new Set([...podVolumes].filter(([volume]) => !attached.has(volume)).map(([, driver]) => driver))
+    const driversOfNewVolumes = new Set(
+      [...podVolumes].filter(([volume]) => !attached.has(volume)).map(([, driver]) => driver)
+    )
     return [...driversOfNewVolumes].every(
-      driver => volumeDrivers.filter(other => other === driver).length <= (limits.get(driver) ?? Number.POSITIVE_INFINITY)
+      driver =>
+        volumeDrivers.filter(other => other === driver).length <= (limits.get(driver) ?? Number.POSITIVE_INFINITY)
     )
   }
 }

@@ -28,7 +28,11 @@ export class CsiCapacities {
     for (const entry of this.known.values()) {
       const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } = entry
       if (storageClassName !== metadata.name || maximumVolumeSize === undefined || nodeTopology === undefined) continue
-      if (compareQuantities(quantity(maximumVolumeSize), requested) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return entry
+      if (
+        compareQuantities(quantity(maximumVolumeSize), requested) >= 0 &&
+        matchesLabels(selectorOf(nodeTopology), labels)
+      )
+        return entry
     }
     return undefined
   }

@@ -74,7 +74,12 @@ export class StorageCache {
     const bind: { volume: PersistentVolume; claim: PersistentVolumeClaim }[] = []
     const provision: PersistentVolumeClaim[] = []
     for (const claim of delayed) {
-      const volume = findMatchingVolume({ claim, volumes: this.volumes.values(), taken, fits: candidate => this.#fits(candidate, node) })
+      const volume = findMatchingVolume({
+        claim,
+        volumes: this.volumes.values(),
+        taken,
+        fits: candidate => this.#fits(candidate, node)
+      })
       if (volume === undefined) {
         const error = this.#checkProvisioning(claim, node)
         if (error !== undefined) return error
@@ -97,11 +102,18 @@ export class StorageCache {
     const sums = new Map<string, readonly [number, number]>()
     const add = (claim: PersistentVolumeClaim, capacity: string, isShared: boolean): void => {
       const [requested, before] = sums.get(classNameOf(claim)) ?? [0, 0]
-      sums.set(classNameOf(claim), [requested + unitValue(sizeOf(claim)), (isShared ? 0 : before) + unitValue(quantity(capacity))])
+      sums.set(classNameOf(claim), [
+        requested + unitValue(sizeOf(claim)),
+        (isShared ? 0 : before) + unitValue(quantity(capacity))
+      ])
     }
     for (const { claim, volume } of choice.bind) add(claim, volume.spec.capacity?.storage ?? '0', false)
     for (const claim of choice.bind.length > 0 ? [] : choice.provision) {
-      const available = this.capacities.roomFor(claim, this.classes.get(classNameOf(claim)) as StorageClass, node.labels)
+      const available = this.capacities.roomFor(
+        claim,
+        this.classes.get(classNameOf(claim)) as StorageClass,
+        node.labels
+      )
       if (available?.capacity !== undefined) add(claim, available.capacity, true)
     }
     return [...sums.values()]
@@ -161,7 +173,12 @@ export class StorageCache {
 
 const sizeOf = ({ spec }: PersistentVolumeClaim) => quantity(spec.resources?.requests?.storage ?? '0')
 
-function validateClaim(pod: Pod, claim: PersistentVolumeClaim | undefined, name: string, isEphemeral: boolean): string | undefined {
+function validateClaim(
+  pod: Pod,
+  claim: PersistentVolumeClaim | undefined,
+  name: string,
+  isEphemeral: boolean
+): string | undefined {
   if (claim === undefined) {
     const waitingReason = `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
     return isEphemeral ? waitingReason : `persistentvolumeclaim "${name}" not found`

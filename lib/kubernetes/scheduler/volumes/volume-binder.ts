@@ -24,7 +24,11 @@ export function* bindVolumes(
     const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata
     const newAnnotations = { ...volume.metadata.annotations, [volumeAnnotations.boundByController]: 'yes' }
     const claimRef = { apiVersion, kind, namespace, name, uid, resourceVersion }
-    const bound = { ...volume, metadata: { ...volume.metadata, annotations: newAnnotations }, spec: { ...volume.spec, claimRef } }
+    const bound = {
+      ...volume,
+      metadata: { ...volume.metadata, annotations: newAnnotations },
+      spec: { ...volume.spec, claimRef }
+    }
     const written = yield* client.update(resources.persistentVolumes, bound)
     if (!written.ok) return written.error.message
     pendingClaims.push(claim)

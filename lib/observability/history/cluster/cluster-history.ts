@@ -64,7 +64,10 @@ export class ClusterHistory {
   #network = new VersionedMap<NetworkRecord>()
   #clock = new VersionedMap<ClockRecord>()
   #loads = new VersionedMap<LoadRecord>()
-  /** Subsets of `messages`: those with a long flight time, Raft vote messages, and those that open, feed or close a stream. */
+  /**
+   * Subsets of `messages`: those with a long flight time, Raft vote messages, and those that open, feed or close a
+   * stream.
+   */
   #slowMessages: MessageRecord[] = []
   #votes: MessageRecord[] = []
   #streams: MessageRecord[] = []
@@ -75,8 +78,10 @@ export class ClusterHistory {
     if (records.length > 0) this.changeCount++
     if (this.messages.length > messagesMax)
       this.#evictMessages((this.messages[Math.ceil(messagesMax * evictionFraction)] as MessageRecord).atUs)
-    if (this.events.length > eventsMax) this.#evictBefore((this.events[Math.ceil(eventsMax * evictionFraction)] as EventRecord).atUs)
-    if (this.calls.length > eventsMax) this.#evictBefore((this.calls[Math.ceil(eventsMax * evictionFraction)] as CallsRecord).atUs)
+    if (this.events.length > eventsMax)
+      this.#evictBefore((this.events[Math.ceil(eventsMax * evictionFraction)] as EventRecord).atUs)
+    if (this.calls.length > eventsMax)
+      this.#evictBefore((this.calls[Math.ceil(eventsMax * evictionFraction)] as CallsRecord).atUs)
     if (sum(this.#versions, ({ size }) => size) > this.#statesMax) this.#evictStates()
     if (this.#details.size > detailsMax) this.#evictDetails()
   }
@@ -150,8 +155,12 @@ export class ClusterHistory {
   messagesBetween(fromUs: number, toUs: number): MessageRecord[] {
     const isSent = ({ sentUs }: MessageRecord): boolean => sentUs <= toUs
     const lastUs = toUs + flightUsMax
-    const found = this.messages.slice(countUpTo(this.messages, fromUs - 1), countUpTo(this.messages, lastUs)).filter(isSent)
-    return found.concat(this.#slowMessages.slice(countUpTo(this.#slowMessages, Math.max(lastUs, fromUs - 1))).filter(isSent))
+    const found = this.messages
+      .slice(countUpTo(this.messages, fromUs - 1), countUpTo(this.messages, lastUs))
+      .filter(isSent)
+    return found.concat(
+      this.#slowMessages.slice(countUpTo(this.#slowMessages, Math.max(lastUs, fromUs - 1))).filter(isSent)
+    )
   }
 
   /**
@@ -205,7 +214,10 @@ export class ClusterHistory {
     return this.#objects.allAt(us, prefix)
   }
 
-  /** Returns null if the object had been deleted by this time, and undefined if it did not exist yet or its records were evicted. */
+  /**
+   * Returns null if the object had been deleted by this time, and undefined if it did not exist yet or its records were
+   * evicted.
+   */
   objectAt(key: string, us: number): TracedObject | null | undefined {
     return this.#objects.at(key, us)?.object
   }
@@ -291,7 +303,12 @@ export class ClusterHistory {
     const gaps = this.gaps.splice(0, countUpTo(this.gaps, us - 1))
     const sinceUs = Math.min(us, evicted[0]?.atUs ?? us, ...gaps.map(gap => gap.sinceUs))
     if (evicted.length + gaps.length === 0) return
-    this.gaps.unshift({ what: 'gap', atUs: us - 1, sinceUs, messages: evicted.length + sum(gaps, ({ messages }) => messages) })
+    this.gaps.unshift({
+      what: 'gap',
+      atUs: us - 1,
+      sinceUs,
+      messages: evicted.length + sum(gaps, ({ messages }) => messages)
+    })
   }
 
   #evictBefore(us: number): void {
@@ -301,13 +318,16 @@ export class ClusterHistory {
     this.calls.splice(0, countUpTo(this.calls, us - 1))
     this.#actors.compact(us, ({ state, thread, address }) => state === 'down' && thread !== address)
     this.#objects.compact(us, ({ object }) => object === null)
-    for (const versions of [this.#network, this.#clock, this.#loads] as readonly VersionedMap<{ readonly atUs: number }>[])
+    for (const versions of [this.#network, this.#clock, this.#loads] as readonly VersionedMap<{
+      readonly atUs: number
+    }>[])
       versions.compact(us, () => false)
     this.sinceUs = us
   }
 }
 
-const sum = <T>(items: readonly T[], count: (item: T) => number): number => items.reduce((total, item) => total + count(item), 0)
+const sum = <T>(items: readonly T[], count: (item: T) => number): number =>
+  items.reduce((total, item) => total + count(item), 0)
 
 function insertByTime<T extends { readonly atUs: number }>(sorted: T[], record: T): void {
   const index = countUpTo(sorted, record.atUs)

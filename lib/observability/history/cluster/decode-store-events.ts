@@ -42,8 +42,10 @@ const isFields = (value: unknown): value is Fields => typeof value === 'object' 
 export function extractObjectRecords(atUs: number, body: unknown, lastRevisions: Map<string, number>): ObjectRecord[] {
   const events: StoreEvent[] = []
   if (Array.isArray(body))
-    for (const batch of body) if (isFields(batch) && Array.isArray(batch.events)) events.push(...(batch.events as StoreEvent[]))
-  if (isFields(body) && Array.isArray(body.kvs)) events.push(...(body.kvs as StoreKeyValue[]).map(kv => ({ type: 'put' as const, kv })))
+    for (const batch of body)
+      if (isFields(batch) && Array.isArray(batch.events)) events.push(...(batch.events as StoreEvent[]))
+  if (isFields(body) && Array.isArray(body.kvs))
+    events.push(...(body.kvs as StoreKeyValue[]).map(kv => ({ type: 'put' as const, kv })))
   return events.flatMap(event => {
     const { key, modRevision } = event.kv
     if (typeof key !== 'string' || modRevision <= (lastRevisions.get(key) ?? 0)) return []

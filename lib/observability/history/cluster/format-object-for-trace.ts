@@ -1,5 +1,5 @@
-// Builds an object's trace line directly from its stored text. Parsing and serializing it would double the dashboard's cost on a busy
-// cluster.
+// Builds an object's trace line directly from its stored text. Parsing and serializing it would double the dashboard's
+// cost on a busy cluster.
 
 import { decodePackedValue, endOfJsonString } from '../../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
@@ -37,7 +37,8 @@ function findManagedFields(text: string, start: number): { readonly from: number
   for (let index = start, depth = 0; index < text.length; index++) {
     const code = text.charCodeAt(index)
     if (code === quoteMark) {
-      if (depth === 0 && text.startsWith(managedFields, index)) return withComma(text, index, endOfList(text, index + managedFields.length))
+      if (depth === 0 && text.startsWith(managedFields, index))
+        return withComma(text, index, endOfList(text, index + managedFields.length))
       index = endOfJsonString(text, index)
     } else if (isOpening(code)) depth++
     else if (isClosing(code) && --depth < 0) return undefined

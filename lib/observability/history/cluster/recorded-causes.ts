@@ -1,7 +1,7 @@
 // Keeps the entries that say who changed what and why, in the order in which they were recorded.
 //
-// They outlast the other records of a trace, because a cause can be much older than its effect. As in a running cluster,
-// each tier has its own limit, so that heartbeats cannot push out changes, and changes cannot push out faults.
+// They outlast the other records of a trace, because a cause can be much older than its effect. As in a running
+// cluster, each tier has its own limit, so that heartbeats cannot push out changes, and changes cannot push out faults.
 
 import type { HistoryEntry, HistoryRecord, HistoryTier } from '../../../runtime/trace/index.js'
 import { History } from '../why/index.js'

@@ -28,8 +28,15 @@ const traceIdLength = 32
 const spanIdLength = 16
 const internalKind = 1
 
-/** `beganMs` is the time at which the trace began, in milliseconds since 1970. Saving a cluster again gives the same IDs. */
-export function formatOtlp(records: readonly HistoryRecord[], components: readonly ComponentState[], beganMs: number): OtlpExport {
+/**
+ * `beganMs` is the time at which the trace began, in milliseconds since 1970. Saving a cluster again gives the same
+ * IDs.
+ */
+export function formatOtlp(
+  records: readonly HistoryRecord[],
+  components: readonly ComponentState[],
+  beganMs: number
+): OtlpExport {
   const graph = buildCauseGraph(new History(records), components, ({ entry }) => tierOf(entry) !== 'routine')
   const spans = buildSpans(graph, beganMs)
   const byAuthor = new Map<string, object[]>()
@@ -48,14 +55,16 @@ function buildSpans(graph: ReadonlyMap<ChainRecord, GraphStep>, beganMs: number)
   for (const last of graph.keys()) {
     const missing = new Set<ChainRecord>()
     let record: ChainRecord | undefined = last
-    for (; record !== undefined && !spans.has(record) && !missing.has(record); record = graph.get(record)?.causes[0]) missing.add(record)
+    for (; record !== undefined && !spans.has(record) && !missing.has(record); record = graph.get(record)?.causes[0])
+      missing.add(record)
     let parent = record && spans.get(record)
     for (const next of [...missing].reverse()) {
       parent = newSpan(graph.get(next) as GraphStep, parent, beganMs)
       spans.set(next, parent)
     }
   }
-  for (const { parent, endUs } of [...spans.values()].reverse()) if (parent !== undefined) parent.endUs = Math.max(parent.endUs, endUs)
+  for (const { parent, endUs } of [...spans.values()].reverse())
+    if (parent !== undefined) parent.endUs = Math.max(parent.endUs, endUs)
   return spans
 }
 
@@ -108,7 +117,9 @@ function attributesOf({ record, gap }: GraphStep): Attributes {
 }
 
 function encodeAttributes(attributes: Attributes): object[] {
-  return Object.entries(attributes).flatMap(([key, value]) => (value === undefined ? [] : [{ key, value: encodeValue(value) }]))
+  return Object.entries(attributes).flatMap(([key, value]) =>
+    value === undefined ? [] : [{ key, value: encodeValue(value) }]
+  )
 }
 
 function encodeValue(value: string | number | true): object {

@@ -21,7 +21,9 @@ export function problemsAt(history: ClusterHistory, us: number): Problem[] {
   const actors = history
     .actorsAt(us)
     .filter(({ address, actor }) => actor === 'fabric' || actor === 'dns' || !isOutsideCluster(machineOf(address)))
-  const removedMachines = new Set(actors.flatMap(({ address, reason }) => (isRemovalReason(reason) ? [machineOf(address)] : [])))
+  const removedMachines = new Set(
+    actors.flatMap(({ address, reason }) => (isRemovalReason(reason) ? [machineOf(address)] : []))
+  )
   const isRemoved = ({ address, actor }: ComponentState): boolean =>
     (actor === 'store' || actor === 'etcd') && removedMachines.has(machineOf(address))
   const { cuts, slowMs } = history.networkAt(us)

@@ -23,13 +23,16 @@ const turnUsMax = 50_000
 const actionSkewUsMax = 5_000_000
 const allTime = { fromMs: Number.NEGATIVE_INFINITY, toMs: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY }
 
-/** Returns the components that the actor records of a trace end with, without those that were removed from the cluster. */
+/**
+ * Returns the components that the actor records of a trace end with, without those that were removed from the cluster.
+ */
 export function componentsOf(records: Iterable<ActorRecord>): ComponentState[] {
   const latest = new Map([...records].map(record => [record.address, record]))
   return componentsInTrace([...latest.values()].filter(({ reason }) => !isRemovalReason(reason)))
 }
 
-export const componentsAt = (history: ClusterHistory, us: number): ComponentState[] => componentsOf(history.actorsAt(us))
+export const componentsAt = (history: ClusterHistory, us: number): ComponentState[] =>
+  componentsOf(history.actorsAt(us))
 
 /** Returns the entries that record these events, with everything that led to them. */
 export function stepsBehind(history: ClusterHistory, events: readonly StoryEvent[]): Step[] {
@@ -75,7 +78,8 @@ function findStoppingFault(
   return spans.find(({ fault }) => fault.atUs >= start.atUs && fault.atUs <= atUs)?.fault
 }
 
-const isLease = (object: string): boolean => object.startsWith('Lease.coordination.k8s.io') && !object.includes('/kube-node-lease/')
+const isLease = (object: string): boolean =>
+  object.startsWith('Lease.coordination.k8s.io') && !object.includes('/kube-node-lease/')
 
 /** Returns the changes of the objects under which elections are recorded. */
 function electionChanges(causes: History): Change[] {
@@ -92,7 +96,10 @@ function findLeadershipChange(causes: History, address: string, atUs: number): C
 /** Returns the write by which an actor last took a Lease. */
 function findTakeover(causes: History, address: string, atUs: number): ChainRecord | undefined {
   const isTakeover = (change: Change): boolean =>
-    isWrite(change) && change.entry.from === address && change.entry.changes.length > 0 && change.entry.state?.holder !== undefined
+    isWrite(change) &&
+    change.entry.from === address &&
+    change.entry.changes.length > 0 &&
+    change.entry.state?.holder !== undefined
   return electionChanges(causes).findLast(change => change.atUs <= atUs && isTakeover(change))
 }
 

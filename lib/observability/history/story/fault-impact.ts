@@ -1,5 +1,5 @@
-// Reports the effects of a fault: the events that followed, and how long the cluster took to notice it, elect a leader, accept a write and
-// recover. A milestone that has not happened is undefined, never estimated.
+// Reports the effects of a fault: the events that followed, and how long the cluster took to notice it, elect a leader,
+// accept a write and recover. A milestone that has not happened is undefined, never estimated.
 
 import type { Problem } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'
@@ -33,7 +33,9 @@ export interface FaultImpact {
   /** The end of the time range that the report covers. */
   readonly untilUs: number
   readonly sentences: readonly Sentence[]
-  /** When another component first reacted. A reaction whose recorded causes are other faults or requests does not count. */
+  /**
+   * When another component first reacted. A reaction whose recorded causes are other faults or requests does not count.
+   */
   readonly noticedUs: number | undefined
   /** Whether an election ran or something was marked unhealthy since the fault began, whatever the cause. */
   readonly hasReactions: boolean
@@ -49,7 +51,10 @@ export interface FaultImpact {
 
 const momentsMax = 100_000
 const settleUs = 1_500_000
-/** A trial write follows each fault. If it fails although the fault should not affect writes, the report waits this long. */
+/**
+ * A trial write follows each fault. If it fails although the fault should not affect writes, the report waits this
+ * long.
+ */
 const writeWaitUs = 10_000_000
 const electionEvents: ReadonlySet<StoryEvent['what']> = new Set(['orphaned', 'leads'])
 const podLossEvents: ReadonlySet<StoryEvent['what']> = new Set(['lacking', 'failing', 'givenUp'])
@@ -74,11 +79,17 @@ export class FaultImpactTracker {
   }
 
   /** `endUs` is when the fault ended, or undefined while it is active. Records after `knownUs` may be missing. */
-  impactOf(action: ActionRecord, endUs: number | undefined, write: WriteProbe, knownUs = this.history.untilUs): FaultImpact {
+  impactOf(
+    action: ActionRecord,
+    endUs: number | undefined,
+    write: WriteProbe,
+    knownUs = this.history.untilUs
+  ): FaultImpact {
     const { atUs: fromUs, isHarm } = action
     const untilUs = Math.max(fromUs, knownUs)
     const { mayElect, affectsPods } = faultScopeOf(action, this.history.actorsAt(fromUs - 1), write)
-    // Missing pods count as a reaction only if the fault affects pods, because workloads in a busy cluster lack pods all the time.
+    // Missing pods count as a reaction only if the fault affects pods, because workloads in a busy cluster lack pods
+    // all the time.
     const isReaction = (event: StoryEvent): boolean =>
       electionEvents.has(event.what) ||
       (event.what === 'node' && !event.isReady && !event.isNew) ||
@@ -93,7 +104,8 @@ export class FaultImpactTracker {
     const isNew = (problem: Problem): boolean => !earlier.has(keyOf(problem))
     const problems = this.#problemsAt(untilUs)
     const lacksWrite = write.isAffected && write.atUs === undefined
-    const faultEndUs = endUs === undefined || lacksWrite ? undefined : Math.max(endUs, write.isAffected ? (write.atUs ?? 0) : 0)
+    const faultEndUs =
+      endUs === undefined || lacksWrite ? undefined : Math.max(endUs, write.isAffected ? (write.atUs ?? 0) : 0)
     return {
       fromUs,
       isHarm,
@@ -126,13 +138,19 @@ export class FaultImpactTracker {
 
   #recoveredSince(endUs: number, untilUs: number, isNew: (problem: Problem) => boolean): number {
     const moments = [endUs, ...this.#changeTimes.filter(us => us > endUs && us <= untilUs).sort((a, b) => a - b)]
-    const lastUnhealthy = moments.findLastIndex((us, at) => this.#ongoingProblemsAt(us, moments[at - 1] ?? us).some(isNew))
+    const lastUnhealthy = moments.findLastIndex((us, at) =>
+      this.#ongoingProblemsAt(us, moments[at - 1] ?? us).some(isNew)
+    )
     return moments[lastUnhealthy + 1] ?? untilUs
   }
 
-  /** Failed requests remain a problem for some seconds after the last one, but delay the recovery only while their count grows. */
+  /**
+   * Failed requests remain a problem for some seconds after the last one, but delay the recovery only while their count
+   * grows.
+   */
   #ongoingProblemsAt(us: number, previousUs: number): readonly Problem[] {
-    const isUnchanged = ({ detail }: Problem): boolean => this.#problemsAt(previousUs).some(previous => previous.detail === detail)
+    const isUnchanged = ({ detail }: Problem): boolean =>
+      this.#problemsAt(previousUs).some(previous => previous.detail === detail)
     return this.#problemsAt(us).filter(problem => problem.kind !== 'requests' || !isUnchanged(problem))
   }
 
@@ -146,7 +164,8 @@ export class FaultImpactTracker {
 
 /** Whether the cluster has been healthy for long enough that no further effects of the fault are expected. */
 export const isSettled = ({ recoveredUs, untilUs, write }: FaultImpact): boolean =>
-  recoveredUs !== undefined && untilUs - recoveredUs >= (write.atUs === undefined && write.failure !== undefined ? writeWaitUs : settleUs)
+  recoveredUs !== undefined &&
+  untilUs - recoveredUs >= (write.atUs === undefined && write.failure !== undefined ? writeWaitUs : settleUs)
 
 /** Determines which kinds of effect the fault can have. `actors` holds the actors' states before the fault. */
 function faultScopeOf(
@@ -156,13 +175,16 @@ function faultScopeOf(
 ): { readonly mayElect: boolean; readonly affectsPods: boolean } {
   // A disk fault targets a machine, but affects only its store.
   const exposed = deed.endsWith('-disk') ? actors.filter(isStore) : actors
-  const affected = exposed.filter(({ address, thread }) => targets.some(target => target === thread || targetIncludes(target, address)))
+  const affected = exposed.filter(({ address, thread }) =>
+    targets.some(target => target === thread || targetIncludes(target, address))
+  )
   const affectedStores = affected.filter(isStore).length
   // A fault on a node's link also names a control plane machine, but neither writes nor elections use that link.
   const isNodeLink = !write.isAffected && !targets.some(target => target.includes('/'))
   return {
     mayElect:
-      !isNodeLink && (affected.some(claimsLeadership) || (affectedStores > 0 && 2 * affectedStores >= actors.filter(isStore).length)),
+      !isNodeLink &&
+      (affected.some(claimsLeadership) || (affectedStores > 0 && 2 * affectedStores >= actors.filter(isStore).length)),
     affectsPods: affected.some(({ actor }) => podActors.has(actor)) || targets.some(target => target.startsWith('pod/'))
   }
 }
@@ -170,7 +192,9 @@ function faultScopeOf(
 const isStore = ({ actor }: ActorRecord): boolean => actor === 'store'
 
 const isChange = (record: TraceRecord): boolean =>
-  record.what === 'actor' || record.what === 'network' || (record.what === 'object' && !record.key.startsWith('leases/'))
+  record.what === 'actor' ||
+  record.what === 'network' ||
+  (record.what === 'object' && !record.key.startsWith('leases/'))
 
 /**
  * Identifies a problem by its subject, because its reason can change. Network problems all share one subject, so their

@@ -1,4 +1,5 @@
-// Tells what happened in a cluster as sentences, and measures the effects of a fault. The command line and the dashboard present them.
+// Tells what happened in a cluster as sentences, and measures the effects of a fault. The command line and the
+// dashboard present them.
 
 export { healthOf, problemsAt, quorumSubject, selectProblems, worstHealthOf } from './cluster-problems.js'
 export { componentsAt, componentsOf } from './event-causes.js'

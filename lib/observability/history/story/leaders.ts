@@ -1,4 +1,5 @@
-// Finds the leader of each component, and stale leaders that were paused or cut off and do not know yet that they were replaced.
+// Finds the leader of each component, and stale leaders that were paused or cut off and do not know yet that they were
+// replaced.
 
 import type { ActorRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
@@ -22,7 +23,8 @@ export function leadersAt(
 ): Map<string, LeaderStatus> {
   const leaders = new Map<string, LeaderStatus>()
   const claimants = actors.filter(claimsLeadership)
-  for (const claimant of claimants) leaders.set(claimant.address, isStaleLeader(claimant, claimants, history, us) ? 'believes' : 'leads')
+  for (const claimant of claimants)
+    leaders.set(claimant.address, isStaleLeader(claimant, claimants, history, us) ? 'believes' : 'leads')
   return leaders
 }
 

@@ -1,4 +1,5 @@
-// Turns notable changes into sentences. It tracks the context that they need: the leaders, the failures and what is still unhealthy.
+// Turns notable changes into sentences. It tracks the context that they need: the leaders, the failures and what is
+// still unhealthy.
 
 import { formatCount } from '../../../runtime/std/index.js'
 import type { ActionRecord, NoteRecord } from '../../../runtime/trace/index.js'
@@ -39,12 +40,15 @@ export class Narrator {
   readonly #findHealthyTime: FindHealthyTime
   readonly #sentences = new SentenceCollector()
   readonly #workloads: WorkloadNarrator
-  readonly #outages = new Map<string, Outage>() // The key is an actor's address, or the name of a machine that is cut off.
-  readonly #lastFailureUs = new Map<string, number>() // For each machine, the time at which its latest group of actor failures started.
+  /** The key is an actor's address, or the name of a machine that is cut off. */
+  readonly #outages = new Map<string, Outage>()
+  /** For each machine, the time at which its latest group of actor failures started. */
+  readonly #lastFailureUs = new Map<string, number>()
   readonly #leaders = new Map<string, string>() // The address of each component's leader.
   readonly #reportedLosses = new Set<string>() // The former leaders whose loss has a sentence.
   #killedLeader: string | undefined // The leader that the sentence of the latest action says was killed.
-  readonly #leaderOutages = new Map<string, Outage>() // The failure of the old leader, for each component that has no new leader yet.
+  /** The failure of the old leader, for each component that has no new leader yet. */
+  readonly #leaderOutages = new Map<string, Outage>()
   readonly #openProblems = new Set<string>()
   /** The time at which a store member first lost contact with a leader that has no known failure. */
   #leaderSilentUs = Number.NEGATIVE_INFINITY
@@ -52,7 +56,10 @@ export class Narrator {
   #cuts: readonly string[] = []
   #incidentStartUs = 0
   #consequences = 0
-  /** The time at which the last tracked problem was resolved. It is undefined unless an incident is waiting to be closed. */
+  /**
+   * The time at which the last tracked problem was resolved. It is undefined unless an incident is waiting to be
+   * closed.
+   */
   #incidentEndUs: number | undefined
   #awaitsWrite: Outage | 'first' | undefined
   /** The reason for the latest failure to start. It is stored so that the actor's exit does not report it again. */
@@ -133,7 +140,11 @@ export class Narrator {
     text: string,
     elapsed: Partial<ElapsedTime> = {}
   ): void {
-    this.#sentences.add({ atUs, tone, subject, ...elapsed, mergeKey: text, mergeWindowUs: mergeWindowUs }, subject, () => text)
+    this.#sentences.add(
+      { atUs, tone, subject, ...elapsed, mergeKey: text, mergeWindowUs: mergeWindowUs },
+      subject,
+      () => text
+    )
   }
 
   #handleActorReport({ atUs, address, text, isLogged }: EventOfKind<'remark'>): void {
@@ -146,7 +157,8 @@ export class Narrator {
     if (this.#actions.some(({ atUs }) => action.atUs - atUs > immediateEffectUs)) this.#actions = []
     this.#killedLeader = undefined
     this.#actions.push(action)
-    if (isSingleLinkAction(action)) return // Changes to single links are reported together when the network record arrives.
+    // Changes to single links are reported together when the network record arrives.
+    if (isSingleLinkAction(action)) return
     const { atUs, text, targets, isHarm } = action
     const mergeKey = `${atUs} ${targets.reduce((rest, target) => rest.replaceAll(target, '@'), text).replace(/\d+/g, '#')}`
     const description = isHarm ? this.#describeWithLeader(action) : formatAddresses(text, targets)
@@ -158,12 +170,16 @@ export class Narrator {
     )
   }
 
-  /** Describes an action and mentions if its target is a leader, as in "the power of control-1, whose store is the leader, is cut". */
+  /**
+   * Describes an action and mentions if its target is a leader, as in "the power of control-1, whose store is the
+   * leader, is cut".
+   */
   #describeWithLeader({ deed, text, targets }: ActionRecord): string {
     const [target = ''] = targets
     const leader = [...this.#leaders].find(
       ([component, address]) =>
-        this.#outageOf(address) === undefined && (address === target || (component === 'store' && machineOf(address) === target))
+        this.#outageOf(address) === undefined &&
+        (address === target || (component === 'store' && machineOf(address) === target))
     )
     if (leader === undefined || !text.includes(target) || !/^(partition|cut|crash|kill|pause)/.test(deed))
       return formatAddresses(text, targets)
@@ -175,7 +191,8 @@ export class Narrator {
 
   #isCausedByAction(address: string, atUs: number): boolean {
     return this.#actions.some(
-      action => atUs - action.atUs <= immediateEffectUs && action.targets.some(target => targetIncludes(target, address))
+      action =>
+        atUs - action.atUs <= immediateEffectUs && action.targets.some(target => targetIncludes(target, address))
     )
   }
 
@@ -200,7 +217,10 @@ export class Narrator {
     if (sentence !== '' && !isAlreadyReported) this.#addSentence({ atUs }, isWorse ? 'harm' : 'plain', '', sentence)
   }
 
-  /** Marks a store member as cut off if it is not connected to a majority of the members, even if other machines can still reach it. */
+  /**
+   * Marks a store member as cut off if it is not connected to a majority of the members, even if other machines can
+   * still reach it.
+   */
   #updateIsolatedStores(atUs: number, cuts: readonly string[], stores: readonly string[]): void {
     const [largest = []] = findPartitions(new Set(cuts), stores.map(machineOf))
     for (const store of stores) {
@@ -241,10 +261,13 @@ export class Narrator {
     const describeSeveral = (components: string): string =>
       hasLostLeadership ? `${machine}'s ${components} lose their leadership and exit` : `${machine} loses ${components}`
     const verb = what === 'died' ? 'dies' : 'is paused'
-    this.#sentences.add({ atUs, tone: 'wrong', subject: address, mergeKey, mergeWindowUs: immediateEffectUs }, address, names =>
-      names.length > 1
-        ? describeSeveral(formatNameList(names.map(componentNameOf)))
-        : `${describeActor(address)} ${verb}${reason === '' ? '' : `: ${reason}`}`
+    this.#sentences.add(
+      { atUs, tone: 'wrong', subject: address, mergeKey, mergeWindowUs: immediateEffectUs },
+      address,
+      names =>
+        names.length > 1
+          ? describeSeveral(formatNameList(names.map(componentNameOf)))
+          : `${describeActor(address)} ${verb}${reason === '' ? '' : `: ${reason}`}`
     )
   }
 
@@ -314,7 +337,12 @@ export class Narrator {
     this.#consequences++
     if (this.#reportedLosses.has(address)) return
     this.#reportedLosses.add(address)
-    this.#addSentence({ atUs }, 'wrong', address, `${describeActor(address)} is no longer the leader, but does not know it yet`)
+    this.#addSentence(
+      { atUs },
+      'wrong',
+      address,
+      `${describeActor(address)} is no longer the leader, but does not know it yet`
+    )
   }
 
   #handleDeposed({ atUs, address, hasExited, reason }: EventOfKind<'deposed'>): void {
@@ -325,7 +353,13 @@ export class Narrator {
     this.#reportedLosses.add(address)
     if (isReported) return
     const machine = machineOf(address)
-    const options = { atUs, tone: 'wrong', subject: address, mergeKey: `deposed ${machine}`, mergeWindowUs: immediateEffectUs } as const
+    const options = {
+      atUs,
+      tone: 'wrong',
+      subject: address,
+      mergeKey: `deposed ${machine}`,
+      mergeWindowUs: immediateEffectUs
+    } as const
     this.#sentences.add(options, address, names =>
       names.length > 1
         ? `${machine}'s ${formatNameList(names.map(componentNameOf))} are no longer the leaders`
@@ -335,8 +369,10 @@ export class Narrator {
 
   #handleLeaseChange({ atUs, key, previousHolder, holder }: EventOfKind<'lease'>): void {
     const lease = `the Lease ${key.slice(key.indexOf('/') + 1)}`
-    if (previousHolder === '') return this.#sentences.add({ atUs, tone: 'lead', subject: key }, key, () => `${holder} takes ${lease}`)
-    const text = holder === '' ? `${previousHolder} no longer holds ${lease}` : `${previousHolder} loses ${lease} to ${holder}`
+    if (previousHolder === '')
+      return this.#sentences.add({ atUs, tone: 'lead', subject: key }, key, () => `${holder} takes ${lease}`)
+    const text =
+      holder === '' ? `${previousHolder} no longer holds ${lease}` : `${previousHolder} loses ${lease} to ${holder}`
     this.#sentences.add({ atUs, tone: holder === '' ? 'wrong' : 'lead', subject: key }, key, () => text)
   }
 
@@ -348,7 +384,8 @@ export class Narrator {
     this.#sentences.add(
       { atUs, tone: 'soft', subject: address, ...elapsed, mergeKey: 'orphaned', mergeWindowUs: immediateEffectUs },
       address,
-      names => (names.length === 1 ? `${describeActor(address)} loses its leader` : `${names.length} stores lose their leader`)
+      names =>
+        names.length === 1 ? `${describeActor(address)} loses its leader` : `${names.length} stores lose their leader`
     )
   }
 
@@ -383,7 +420,11 @@ export class Narrator {
     if (isReady) this.#resolveProblem(`node ${name}`, atUs)
     const verb = (singular: string, plural: string) => (names: readonly string[]) =>
       `${formatNameList(names)} ${names.length === 1 ? singular : plural}`
-    const text = isNew ? verb('joins', 'join') : isReady ? verb('is Ready again', 'are Ready again') : verb('is NotReady', 'are NotReady')
+    const text = isNew
+      ? verb('joins', 'join')
+      : isReady
+        ? verb('is Ready again', 'are Ready again')
+        : verb('is NotReady', 'are NotReady')
     const elapsed = outage === undefined || isReady ? {} : elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
     const tone = isReady ? 'plain' : 'wrong'
     this.#sentences.add(
@@ -396,16 +437,26 @@ export class Narrator {
   #handleLogEvent({ atUs, address, event, fields }: NoteRecord): void {
     const member = describeActor(String(fields.member ?? address))
     if (event === 'log damaged')
-      this.#addSentence({ atUs }, 'wrong', address, `${member} finds that its log is corrupt and fetches it from the others`)
+      this.#addSentence(
+        { atUs },
+        'wrong',
+        address,
+        `${member} finds that its log is corrupt and fetches it from the others`
+      )
     if (event === 'rejoined') this.#addSentence({ atUs }, 'plain', address, `${member} has caught up with the others`)
-    if (event === 'cannot begin') this.#addSentence({ atUs }, 'wrong', address, `${member} cannot start: ${fields.reason}`)
+    if (event === 'cannot begin')
+      this.#addSentence({ atUs }, 'wrong', address, `${member} cannot start: ${fields.reason}`)
     if (event === 'cannot begin') this.#startFailureReason = String(fields.reason)
-    const verb = { add: 'joins the store', remove: 'leaves the store', promote: 'becomes a voter', demote: 'becomes a learner' }[
-      String(fields.kind)
-    ]
+    const verb = {
+      add: 'joins the store',
+      remove: 'leaves the store',
+      promote: 'becomes a voter',
+      demote: 'becomes a learner'
+    }[String(fields.kind)]
     if (event !== 'membership changed' || verb === undefined) return
     const after = `${formatCount(String(fields.voters ?? '').split(' ').length, 'voting member')}`
-    // Every member logs the change when it applies it. A member that was down does so much later, so the merge window is unlimited.
+    // Every member logs the change when it applies it. A member that was down does so much later, so the merge window
+    // is unlimited.
     const options = {
       atUs,
       tone: 'plain',
@@ -438,16 +489,23 @@ export class Narrator {
     if (this.#incidentEndUs !== undefined) this.#incidentEndUs = atUs
   }
 
-  /** Closes the incident once the cluster is healthy. The recovery is reported only if the incident had consequences. */
+  /**
+   * Closes the incident once the cluster is healthy. The recovery is reported only if the incident had consequences.
+   */
   #closeIncidentIfSettled(us: number): void {
     if (this.#incidentEndUs === undefined || us - this.#incidentEndUs < settleUs) return
-    const healthyUs = this.#consequences === 0 ? this.#incidentEndUs : this.#findHealthyTime(this.#incidentEndUs, us - 1)
+    const healthyUs =
+      this.#consequences === 0 ? this.#incidentEndUs : this.#findHealthyTime(this.#incidentEndUs, us - 1)
     if (healthyUs === undefined) {
       if (Number.isFinite(us)) this.#incidentEndUs = us
       return
     }
-    const elapsed = { sinceUs: this.#incidentStartUs, after: `after ${formatDurationUs(healthyUs - this.#incidentStartUs)}` }
-    if (this.#consequences > 0) this.#addSentence({ atUs: healthyUs }, 'good', '', 'Everything is healthy again', elapsed)
+    const elapsed = {
+      sinceUs: this.#incidentStartUs,
+      after: `after ${formatDurationUs(healthyUs - this.#incidentStartUs)}`
+    }
+    if (this.#consequences > 0)
+      this.#addSentence({ atUs: healthyUs }, 'good', '', 'Everything is healthy again', elapsed)
     this.#incidentEndUs = undefined
   }
 }
@@ -458,9 +516,13 @@ const isLeadershipLoss = (reason: string): boolean => reason.startsWith('leaders
 const componentNameOf = (address: string): string => address.slice(address.indexOf('/') + 1)
 
 /** Returns whether the target is the given actor or the machine that it runs on. */
-export const targetIncludes = (target: string, address: string): boolean => target === address || target === machineOf(address)
+export const targetIncludes = (target: string, address: string): boolean =>
+  target === address || target === machineOf(address)
 
-/** Returns whether the action changes the network, as in "You cut worker-1 off from all others" or "You heal everything". */
+/**
+ * Returns whether the action changes the network, as in "You cut worker-1 off from all others" or "You heal
+ * everything".
+ */
 export const isNetworkAction = ({ deed }: ActionRecord): boolean => /^(partition|cut|slow|heal)$/.test(deed)
 
 /** Returns whether the action cuts or heals one direction of a single link. */

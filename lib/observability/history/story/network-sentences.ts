@@ -3,8 +3,15 @@
 import { formatCount } from '../../../runtime/std/index.js'
 import { formatNameList } from './wording.js'
 
-/** Describes the difference between two sets of cut links, each written as `from>to`. Returns an empty string if nothing changed. */
-export function describeNetworkChange(before: readonly string[], now: readonly string[], machines: readonly string[]): string {
+/**
+ * Describes the difference between two sets of cut links, each written as `from>to`. Returns an empty string if nothing
+ * changed.
+ */
+export function describeNetworkChange(
+  before: readonly string[],
+  now: readonly string[],
+  machines: readonly string[]
+): string {
   const previousCuts = new Set(before)
   const currentCuts = new Set(now)
   const added = now.filter(link => !previousCuts.has(link))
@@ -14,7 +21,8 @@ export function describeNetworkChange(before: readonly string[], now: readonly s
   if (added.length === 0) return describeLinks(healed, 'can reach', 'again')
   const partitions = findPartitions(currentCuts, machines)
   const isNewSplit =
-    partitions.length > 1 && partitions.map(String).join('|') !== findPartitions(previousCuts, machines).map(String).join('|')
+    partitions.length > 1 &&
+    partitions.map(String).join('|') !== findPartitions(previousCuts, machines).map(String).join('|')
   return isNewSplit ? describePartitions(partitions) : describeLinks(added, 'can no longer reach', '')
 }
 
@@ -53,7 +61,8 @@ function describeLinks(directedLinks: readonly string[], verb: string, suffix: s
   const pairs = directedLinks.map(link => link.split('>') as [string, string])
   const [[from, to]] = pairs as [[string, string]]
   if (pairs.length === 1) return sentence(from, to)
-  if (pairs.length === 2 && pairs[1]?.[0] === to && pairs[1][1] === from) return sentence(`${from} and ${to}`, 'each other')
+  if (pairs.length === 2 && pairs[1]?.[0] === to && pairs[1][1] === from)
+    return sentence(`${from} and ${to}`, 'each other')
   if (pairs.every(pair => pair[0] === from)) return sentence(from, formatNameList(pairs.map(pair => pair[1])))
   if (pairs.every(pair => pair[1] === to)) return sentence(formatNameList(pairs.map(pair => pair[0])), to)
   const links = new Set(pairs.map(pair => [...pair].sort().join('>')))

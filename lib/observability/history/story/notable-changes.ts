@@ -29,9 +29,21 @@ export type StoryEvent =
       readonly stores: readonly string[]
     }
   | ActorStoryEvent
-  | { readonly what: 'leads'; readonly atUs: number; readonly address: string; readonly actor: string; readonly term: number }
+  | {
+      readonly what: 'leads'
+      readonly atUs: number
+      readonly address: string
+      readonly actor: string
+      readonly term: number
+    }
   /** A leader has stepped down or exited. `reason` says why it exited. */
-  | { readonly what: 'deposed'; readonly atUs: number; readonly address: string; readonly hasExited: boolean; readonly reason: string }
+  | {
+      readonly what: 'deposed'
+      readonly atUs: number
+      readonly address: string
+      readonly hasExited: boolean
+      readonly reason: string
+    }
   | LeaseStoryEvent
   /** A store member has lost its leader. `wasLeader` is true if the member was the leader itself. */
   | { readonly what: 'orphaned'; readonly atUs: number; readonly address: string; readonly wasLeader: boolean }
@@ -123,7 +135,9 @@ export function extractStoryEvents(record: TraceRecord, history: ClusterHistory)
     case 'network': {
       const actors = history.actorsAt(record.atUs)
       const machines = new Set(actors.map(({ address }) => machineOf(address)))
-      const stores = actors.filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason)).map(({ address }) => address)
+      const stores = actors
+        .filter(({ actor, reason }) => actor === 'store' && !isRemovalReason(reason))
+        .map(({ address }) => address)
       machines.delete('root') // The root machine only observes and controls the cluster, and is never partitioned.
       return [{ what: 'network', atUs: record.atUs, cuts: record.cuts, machines: [...machines], stores }]
     }
@@ -152,7 +166,8 @@ function actorEvents(record: ActorRecord, before: ActorRecord | undefined): Stor
   if (state === 'running' && before?.state === 'paused') events.push({ what: 'resumed', atUs, address, reason: '' })
   if (isUserActor(record)) return [...events, ...reportsFromFacts(record, before)]
   const wasLeader = before !== undefined && claimsLeadership(before) && before.facts.term === facts.term
-  if (claimsLeadership(record) && !wasLeader) events.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
+  if (claimsLeadership(record) && !wasLeader)
+    events.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
   if (actor === 'store' && state === 'running' && facts.leader === '' && (before?.facts.leader ?? '') !== '')
     events.push({ what: 'orphaned', atUs, address, wasLeader: before?.facts.role === 'leader' })
   else if (before !== undefined && claimsLeadership(before) && !claimsLeadership(record))
@@ -168,7 +183,9 @@ function objectEvents(record: ObjectRecord, version: ObjectRecord | undefined, h
   if (resource === 'leases') return leaseEvents(record, before, history)
   if (!workloadResources.has(resource)) return []
   const topLevelEvents = isOwned(object ?? before) ? [] : workloadEvents(record, before)
-  return resource === 'pods' && object !== null ? [...topLevelEvents, ...podEvents(record, object, before, history)] : topLevelEvents
+  return resource === 'pods' && object !== null
+    ? [...topLevelEvents, ...podEvents(record, object, before, history)]
+    : topLevelEvents
 }
 
 const holderOf = (lease: TracedObject | null): string => String(lease?.spec?.holderIdentity ?? '')
@@ -210,7 +227,11 @@ const ownersOf = (object: TracedObject | undefined): readonly { readonly name: s
 const isOwned = (object: TracedObject | undefined): boolean => ownersOf(object).length > 0
 
 const replicasOf = ({ kind, spec, status }: TracedObject): number =>
-  kind === 'Pod' ? 1 : kind === 'DaemonSet' ? Number(status?.desiredNumberScheduled ?? 0) : Number(spec?.replicas ?? spec?.completions ?? 1)
+  kind === 'Pod'
+    ? 1
+    : kind === 'DaemonSet'
+      ? Number(status?.desiredNumberScheduled ?? 0)
+      : Number(spec?.replicas ?? spec?.completions ?? 1)
 
 /** Returns whether the workload is healthy or has finished, and has no more replicas than desired. */
 const isAtDesiredState = (object: TracedObject): boolean => {

@@ -8,7 +8,10 @@ export interface Sentence {
   readonly text: string
   /** Extra detail, usually an elapsed time such as "6 ms after its predecessor died". It is often empty. */
   readonly after: string
-  /** The start of the period that the sentence describes, from which a replay starts. It is undefined for an instantaneous event. */
+  /**
+   * The start of the period that the sentence describes, from which a replay starts. It is undefined for an
+   * instantaneous event.
+   */
   readonly sinceUs: number | undefined
   /**
    * The category of the sentence. `harm` is an injected fault, `wrong` is a resulting failure, `broken` is a violated
@@ -41,7 +44,10 @@ export interface SentenceOptions extends Partial<ElapsedTime> {
   readonly atUs: number
   readonly tone: Sentence['tone']
   readonly subject: string
-  /** Events with the same key are merged into one sentence, as long as each follows the previous one within `mergeWindowUs`. */
+  /**
+   * Events with the same key are merged into one sentence, as long as each follows the previous one within
+   * `mergeWindowUs`.
+   */
   readonly mergeKey?: string
   readonly mergeWindowUs?: number
 }
@@ -61,7 +67,10 @@ export class SentenceCollector {
   readonly #drafts: Draft[] = []
   readonly #draftsByMergeKey = new Map<string, Draft>()
 
-  /** Adds an event about the subject `name`. `text` is called later, with the names from all the events that were merged. */
+  /**
+   * Adds an event about the subject `name`. `text` is called later, with the names from all the events that were
+   * merged.
+   */
   add(options: SentenceOptions, name: string, text: Draft['text']): void {
     const { mergeKey, atUs, mergeWindowUs = 0 } = options
     const open = mergeKey === undefined ? undefined : this.#draftsByMergeKey.get(mergeKey)

@@ -45,9 +45,15 @@ export class Story {
     for (const record of records) {
       if (record.what === 'message' && this.#awaitingWriteSinceUs === undefined) continue
       if (this.#awaitsHealth && (record.what === 'actor' || record.what === 'object')) this.#cachedSentences = undefined
-      if (record.what === 'object' && this.#awaitingWriteSinceUs !== undefined && record.atUs > this.#awaitingWriteSinceUs)
+      if (
+        record.what === 'object' &&
+        this.#awaitingWriteSinceUs !== undefined &&
+        record.atUs > this.#awaitingWriteSinceUs
+      )
         this.#firstWriteUs ??= record.atUs
-      for (const event of record.what === 'message' ? this.#detectFirstWrite(record) : extractStoryEvents(record, this.#history))
+      for (const event of record.what === 'message'
+        ? this.#detectFirstWrite(record)
+        : extractStoryEvents(record, this.#history))
         this.#insertEvent(event)
     }
     if (this.#events.length > eventsMax) this.#events.splice(0, eventsMax * evictedFraction)
@@ -63,7 +69,9 @@ export class Story {
     this.#awaitWrite(last?.what === 'leads' && last.actor === 'store' ? last.atUs : undefined)
   }
 
-  /** Replaces the contents of this story and its cluster history with those of a story that was built in the background. */
+  /**
+   * Replaces the contents of this story and its cluster history with those of a story that was built in the background.
+   */
   replaceWith(other: Story): void {
     this.#history.replaceWith(other.#history)
     this.#events = other.#events
@@ -135,7 +143,8 @@ export class Story {
     this.#events.splice(at, 0, event)
     this.#ordered = undefined
     this.#cachedSentences = undefined
-    if (event.what === 'leads' && event.actor === 'store' && event.atUs >= this.#history.sinceUs) this.#awaitWrite(event.atUs)
+    if (event.what === 'leads' && event.actor === 'store' && event.atUs >= this.#history.sinceUs)
+      this.#awaitWrite(event.atUs)
   }
 
   #awaitWrite(sinceUs: number | undefined): void {
@@ -146,7 +155,8 @@ export class Story {
   /** Reports only the first write that a new leader acknowledges. */
   #detectFirstWrite(message: MessageRecord): StoryEvent[] {
     const { from, sentUs, atUs } = message
-    if (!isWriteAck(message) || this.#awaitingWriteSinceUs === undefined || sentUs < this.#awaitingWriteSinceUs) return []
+    if (!isWriteAck(message) || this.#awaitingWriteSinceUs === undefined || sentUs < this.#awaitingWriteSinceUs)
+      return []
     const firstWriteUs = this.#firstWriteUs ?? atUs
     this.#awaitWrite(undefined)
     // A cluster does not record message contents while no dashboard is open. If an object changed much earlier, this
@@ -194,5 +204,7 @@ function hasEarlierCause(events: readonly StoryEvent[], position: number): boole
 function isCausedBy(event: StoryEvent, action: ActionRecord): boolean {
   const { targets } = action
   if (event.what === 'network') return isNetworkAction(action)
-  return (event.what === 'died' || event.what === 'paused') && targets.some(target => targetIncludes(target, event.address))
+  return (
+    (event.what === 'died' || event.what === 'paused') && targets.some(target => targetIncludes(target, event.address))
+  )
 }

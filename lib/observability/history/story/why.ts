@@ -1,4 +1,5 @@
-// Answers the question why for an object or a sentence in a recorded run, with the short chain that `kabuki why` prints.
+// Answers the question why for an object or a sentence in a recorded run, with the short chain that `kabuki why`
+// prints.
 
 import { historyNameOf } from '../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
@@ -33,7 +34,8 @@ export function explainObjectAt(history: ClusterHistory, key: string, us: number
 export function explainSentence(history: ClusterHistory, { events }: Sentence): WhyAnswer {
   const steps = stepsBehind(history, events)
   const explanation = { object: '', steps, faults: [], waiting: [] }
-  if (events[0]?.what === 'deed') return answerOf(explanation, 'This was done to the cluster from outside, so nothing in it is the cause.')
+  if (events[0]?.what === 'deed')
+    return answerOf(explanation, 'This was done to the cluster from outside, so nothing in it is the cause.')
   return answerOf(explanation, steps.length > 0 ? '' : describeAbsence(history, 'The record has no cause for this.'))
 }
 
@@ -47,7 +49,9 @@ const answerOf = (explanation: Explanation, note: string): WhyAnswer => ({
 })
 
 const describeAbsence = ({ causes }: ClusterHistory, text: string): string =>
-  causes.records.length > 0 ? text : 'This trace has no causes: it is not from a cluster, or a release before 0.7.0 wrote it.'
+  causes.records.length > 0
+    ? text
+    : 'This trace has no causes: it is not from a cluster, or a release before 0.7.0 wrote it.'
 
 function clusterMsAt(history: ClusterHistory, us: number): number {
   const clock = history.clockAt(us)

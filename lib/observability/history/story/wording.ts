@@ -30,7 +30,9 @@ const wordLengthMax = 60
 
 /** Replaces the middle of each long word with an ellipsis, because names can have up to 253 characters. */
 export const abbreviateLongWords = (text: string): string =>
-  text.length <= wordLengthMax ? text : text.replace(/\S{61,}/g, word => `${word.slice(0, wordLengthMax - 16)}…${word.slice(-12)}`)
+  text.length <= wordLengthMax
+    ? text
+    : text.replace(/\S{61,}/g, word => `${word.slice(0, wordLengthMax - 16)}…${word.slice(-12)}`)
 
 const namesMax = 3
 

@@ -7,7 +7,8 @@ import { type ElapsedTime, elapsedSince, type SentenceCollector } from './senten
 import { formatNameList } from './wording.js'
 
 const mergeWindowUs = 2_000_000
-const failureMergeWindowUs = 10_000_000 // Failures are merged over a longer time, because a failing pod usually fails repeatedly.
+// Failures are merged over a longer time, because a failing pod usually fails repeatedly.
+const failureMergeWindowUs = 10_000_000
 
 const detailLengthMax = 120
 
@@ -47,7 +48,14 @@ export class WorkloadNarrator {
       elapsed: Partial<ElapsedTime> = {}
     ): void =>
       this.#sentences.add(
-        { atUs, tone, subject: key, ...elapsed, mergeKey: `${what} ${kind}`, mergeWindowUs: what === 'met' ? 0 : mergeWindowUs / 4 },
+        {
+          atUs,
+          tone,
+          subject: key,
+          ...elapsed,
+          mergeKey: `${what} ${kind}`,
+          mergeWindowUs: what === 'met' ? 0 : mergeWindowUs / 4
+        },
         name,
         text
       )
@@ -60,7 +68,9 @@ export class WorkloadNarrator {
         this.#pendingChanges.set(key, { atUs, cause: 'it was created', isPodLoss: false })
         return addSentence(
           'plain',
-          isPod ? pluralize(`Pod ${name} is requested`, 'are requested') : pluralize(`${kind} ${name} requests ${pods}`, 'request pods')
+          isPod
+            ? pluralize(`Pod ${name} is requested`, 'are requested')
+            : pluralize(`${kind} ${name} requests ${pods}`, 'request pods')
         )
       case 'scaled':
         this.#pendingChanges.set(key, { atUs, cause: 'it was scaled', isPodLoss: false })
@@ -95,7 +105,8 @@ export class WorkloadNarrator {
     this.#evictions.delete(workload)
     if (pending === undefined || replicas === 0) return
     const all = replicas === 1 ? 'its pod ready' : `all ${replicas} pods ready`
-    const text = kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is complete` : `${name} has ${all}`
+    const text =
+      kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is complete` : `${name} has ${all}`
     const elapsed =
       pending.isPodLoss && eviction?.outage !== undefined
         ? elapsedSince(atUs, eviction.outage.atUs, `${eviction.node} ${eviction.outage.description}`)
@@ -107,8 +118,15 @@ export class WorkloadNarrator {
     const { what, atUs, namespace, name, owner, node, reason, detail } = event
     if (what === 'givenUp') {
       const workload = `${namespace}/${owner}`
-      if (this.#evictions.get(workload)?.node !== node) this.#evictions.set(workload, { node, outage: this.#outageBehind(event) })
-      const options = { atUs, tone: 'wrong', subject: node, mergeKey: `given up ${node}`, mergeWindowUs: mergeWindowUs } as const
+      if (this.#evictions.get(workload)?.node !== node)
+        this.#evictions.set(workload, { node, outage: this.#outageBehind(event) })
+      const options = {
+        atUs,
+        tone: 'wrong',
+        subject: node,
+        mergeKey: `given up ${node}`,
+        mergeWindowUs: mergeWindowUs
+      } as const
       return this.#sentences.add(
         options,
         node,
@@ -132,7 +150,8 @@ export class WorkloadNarrator {
     } as const
     const isUnschedulable = reason === 'has no node'
     this.#sentences.add(options, name, (names, count) => {
-      const subject = count > 1 ? `${count} pods of ${owner}` : names[0] === owner ? `Pod ${owner}` : `A pod of ${owner}`
+      const subject =
+        count > 1 ? `${count} pods of ${owner}` : names[0] === owner ? `Pod ${owner}` : `A pod of ${owner}`
       if (isUnschedulable) return `${subject} ${count === 1 ? 'does' : 'do'} not fit on any node`
       return `${subject} ${count === 1 ? 'fails' : 'fail'}: ${reason}`
     })

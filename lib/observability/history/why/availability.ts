@@ -29,7 +29,8 @@ export function findObstacle(view: ClusterView, component: string, write: Write 
   if (component.includes('/')) return obstacleOfActor(view, component, write)
   const elected = isController(component) ? 'controller-manager' : component
   const replicas = view.components.filter(({ actor }) => actor === elected)
-  if (elected === 'apiserver') return replicas.some(({ state }) => state === 'running') ? undefined : noReplica(view, elected, replicas)
+  if (elected === 'apiserver')
+    return replicas.some(({ state }) => state === 'running') ? undefined : noReplica(view, elected, replicas)
   // A paused leader still believes that it leads after another one has taken over.
   const leaders = replicas.filter(({ isLeader }) => isLeader)
   const leader = leaders.find(({ state }) => state === 'running') ?? leaders[0]
@@ -42,13 +43,21 @@ function noReplica(view: ClusterView, actor: string, replicas: readonly Componen
   const [only, second] = replicas
   if (only === undefined) return { text: `This cluster runs no ${actor}.`, faults: [] }
   if (second === undefined && only.state !== 'running') return stoppedActor(view, only)
-  const faults = faultsOf(view.history.faults.active.filter(span => replicas.some(({ address }) => stops(span, address))))
+  const faults = faultsOf(
+    view.history.faults.active.filter(span => replicas.some(({ address }) => stops(span, address)))
+  )
   const isAnyRunning = replicas.some(({ state }) => state === 'running')
   return { text: isAnyRunning ? `No ${actor} is the leader at the moment.` : `No ${actor} is running.`, faults }
 }
 
-function stoppedActor({ history }: ClusterView, { address, state }: Pick<ComponentState, 'address' | 'state'>): Obstacle {
-  return { text: `${describeActor(address)} is ${state}.`, faults: faultsOf(history.faults.active.filter(span => stops(span, address))) }
+function stoppedActor(
+  { history }: ClusterView,
+  { address, state }: Pick<ComponentState, 'address' | 'state'>
+): Obstacle {
+  return {
+    text: `${describeActor(address)} is ${state}.`,
+    faults: faultsOf(history.faults.active.filter(span => stops(span, address)))
+  }
 }
 
 function obstacleOfActor(view: ClusterView, address: string, write: Write | undefined): Obstacle | undefined {
@@ -56,7 +65,8 @@ function obstacleOfActor(view: ClusterView, address: string, write: Write | unde
   const component = components.find(candidate => candidate.address === address)
   const stopping = history.faults.active.find(span => stops(span, address))
   // A controller that is not needed yet has no actor, and neither has the kubelet of a real machine.
-  if (component === undefined) return stopping && stoppedActor(view, { address, state: stopping.effect === 'paused' ? 'paused' : 'down' })
+  if (component === undefined)
+    return stopping && stoppedActor(view, { address, state: stopping.effect === 'paused' ? 'paused' : 'down' })
   if (component.state !== 'running') return stoppedActor(view, component)
   if (actorOf(address) === 'store') return undefined
   return disconnection(view, address) ?? (write && watchLag(view, address, write))
@@ -76,7 +86,9 @@ function watchLag({ history, cachesOf, nowMs }: ClusterView, address: string, wr
   if (nowMs - write.clusterMs < watchLagMsMax) return undefined
   const kind = object.slice(0, object.indexOf('/'))
   // A cache with a selector may never receive this object, unless it holds the pods of a kubelet or a scheduler.
-  const cache = cachesOf(address)?.find(cache => cache.kind === kind && cache.namespace === undefined && !cache.selector.includes('owners'))
+  const cache = cachesOf(address)?.find(
+    cache => cache.kind === kind && cache.namespace === undefined && !cache.selector.includes('owners')
+  )
   if (cache === undefined || cache.revision >= revision || (cache.selector !== '' && kind !== 'Pod')) return undefined
   const position = `Its watch of ${write.entry.resource} is at revision ${cache.revision}, and the change has ${revision}.`
   const text = `${describeActor(address)} has not seen the last change of ${parseObjectName(object).name} yet. ${position}`

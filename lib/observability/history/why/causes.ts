@@ -6,7 +6,15 @@
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { CacheCause, Cause, RequestCause, SilenceCause } from '../../../runtime/trace/index.js'
 import type { ComponentState } from './components.js'
-import { affectsMachine, coverageOf, disturbsLink, type Fault, type FaultSpan, type Period, stops } from './fault-spans.js'
+import {
+  affectsMachine,
+  coverageOf,
+  disturbsLink,
+  type Fault,
+  type FaultSpan,
+  type Period,
+  stops
+} from './fault-spans.js'
 import { type Change, type Decision, type History, isWrite, type Recorded } from './history.js'
 import { describeActor, describeObject } from './names.js'
 
@@ -19,12 +27,16 @@ export interface Found {
 /** The records that a cause refers to, or a sentence that says what is missing. */
 export type Lookup = readonly Found[] | string
 
-/** A silence is five heartbeats long. A shorter stop may have prevented none, so it counts only if nothing else explains the silence. */
+/**
+ * A silence is five heartbeats long. A shorter stop may have prevented none, so it counts only if nothing else explains
+ * the silence.
+ */
 const lastingCoverage = 0.2
 /** A heartbeat is observed up to this long after it was sent. */
 const observationDelayMs = 5_000
 
-const faultsOf = (spans: readonly FaultSpan[]): Found[] => [...new Set(spans.map(({ fault }) => fault))].map(record => ({ record }))
+const faultsOf = (spans: readonly FaultSpan[]): Found[] =>
+  [...new Set(spans.map(({ fault }) => fault))].map(record => ({ record }))
 
 const periodBefore = ({ clusterMs, position }: Recorded, lengthMs: number): Period => ({
   fromMs: clusterMs - lengthMs,
@@ -39,7 +51,8 @@ function strongest(spans: readonly FaultSpan[]): readonly FaultSpan[] {
 }
 
 /** Returns the actor that did what a record describes. */
-export const actorOfRecord = (record: Recorded): string => (isWrite(record) ? (record.entry.from ?? '') : record.address)
+export const actorOfRecord = (record: Recorded): string =>
+  isWrite(record) ? (record.entry.from ?? '') : record.address
 
 /** Returns the removal that an API server's cache had missed when it served the object of a decision. */
 export function missedRemoval(history: History, { uid, withinMs }: CacheCause, effect: Recorded): Change | undefined {
@@ -63,14 +76,18 @@ export class CauseFinder {
   /** `effect` is the record that gives this cause. */
   find(cause: Cause, effect: Recorded): Lookup {
     if (typeof cause === 'number') return this.#write(cause)
-    if (typeof cause === 'string') return this.#one(this.#history.decision(cause), 'The record no longer has an earlier decision.')
+    if (typeof cause === 'string')
+      return this.#one(this.#history.decision(cause), 'The record no longer has an earlier decision.')
     switch (cause.type) {
       case 'state':
         return this.#lastChange(cause.revision, cause.aspects)
       case 'deletion':
         return this.#deletion(cause.object, cause.uid, effect)
       case 'fault':
-        return this.#one(this.#history.faults.find(cause.id, effect.position), `The record no longer has the fault ${cause.id}.`)
+        return this.#one(
+          this.#history.faults.find(cause.id, effect.position),
+          `The record no longer has the fault ${cause.id}.`
+        )
       case 'machineFault':
         return this.#machineFault(cause.machine, cause.action, effect)
       case 'exit':
@@ -107,7 +124,10 @@ export class CauseFinder {
       isWrite(change) &&
       change.entry.changes.includes('deleted') &&
       (uid === undefined ? change.position < effect.position : change.entry.uid === uid)
-    return this.#one(this.#history.changesOf(object).findLast(isRemoval), `The record has no deletion of ${describeObject(object, '')}.`)
+    return this.#one(
+      this.#history.changesOf(object).findLast(isRemoval),
+      `The record has no deletion of ${describeObject(object, '')}.`
+    )
   }
 
   #machineFault(machine: string, action: string, effect: Recorded): Lookup {
@@ -120,14 +140,20 @@ export class CauseFinder {
     const period = periodBefore(effect, withinMs ?? Number.POSITIVE_INFINITY)
     const kills = this.#history.faults.during(period).filter(span => span.effect === 'down' && stops(span, address))
     if (withinMs === undefined) return faultsOf(kills.slice(-1))
-    return this.#one(kills.find(({ fromMs }) => fromMs >= period.fromMs)?.fault, `No recorded fault stopped ${describeActor(address)}.`)
+    return this.#one(
+      kills.find(({ fromMs }) => fromMs >= period.fromMs)?.fault,
+      `No recorded fault stopped ${describeActor(address)}.`
+    )
   }
 
   #silence(cause: SilenceCause, effect: Recorded): Lookup {
     const { address, forMs, lease } = cause
     const lastHeartbeat = lease && this.#history.write(lease.revision)
     const sinceMs = lease === undefined ? forMs : forMs + observationDelayMs
-    const period = periodBefore(effect, lastHeartbeat === undefined ? sinceMs : effect.clusterMs - lastHeartbeat.clusterMs)
+    const period = periodBefore(
+      effect,
+      lastHeartbeat === undefined ? sinceMs : effect.clusterMs - lastHeartbeat.clusterMs
+    )
     const spans = this.#history.faults.during(period)
     const stopping = spans.filter(span => stops(span, address))
     const lasting = faultsOf(stopping.filter(span => coverageOf(span, period) >= lastingCoverage))
@@ -139,14 +165,21 @@ export class CauseFinder {
     const onPath = faultsOf(this.#onPathOfHeartbeat(spans, cause, effect, wasRenewed))
     if (onPath.length > 0) return onPath
     const observer = describeActor(actorOfRecord(effect))
-    if (wasRenewed) return `${describeActor(address)} did renew its Lease. No recorded fault explains why ${observer} did not count that.`
+    if (wasRenewed)
+      return `${describeActor(address)} did renew its Lease. No recorded fault explains why ${observer} did not count that.`
     return `No recorded fault explains why ${describeActor(address)} was silent for ${formatDuration(forMs)}.`
   }
 
-  /** Returns the sender's first report of why it stopped, such as a failed renewal, and the later ones that lead to other faults. */
+  /**
+   * Returns the sender's first report of why it stopped, such as a failed renewal, and the later ones that lead to
+   * other faults.
+   */
   #reportsOfSender({ address, lease, reportedOn = lease?.object }: SilenceCause, period: Period): Found[] {
     const isFailure = (change: Change): change is Decision =>
-      !isWrite(change) && change.address === address && change.clusterMs >= period.fromMs && change.position < period.position
+      !isWrite(change) &&
+      change.address === address &&
+      change.clusterMs >= period.fromMs &&
+      change.position < period.position
     const known = new Set<Found['record']>()
     const found: Found[] = []
     for (const record of this.#history.changesOf(reportedOn ?? '').filter(isFailure)) {
@@ -166,7 +199,12 @@ export class CauseFinder {
   }
 
   /** Returns the faults between a heartbeat and its observer, or on their clocks. */
-  #onPathOfHeartbeat(spans: readonly FaultSpan[], cause: SilenceCause, effect: Recorded, wasRenewed: boolean): readonly FaultSpan[] {
+  #onPathOfHeartbeat(
+    spans: readonly FaultSpan[],
+    cause: SilenceCause,
+    effect: Recorded,
+    wasRenewed: boolean
+  ): readonly FaultSpan[] {
     const { address, lease } = cause
     const observer = actorOfRecord(effect)
     const senders = lease === undefined ? [address] : wasRenewed ? this.#addressesOf('apiserver') : []
@@ -188,7 +226,9 @@ export class CauseFinder {
       found.push(...(certain.length > 0 ? certain : [...direct, ...this.#againstQuorum(spans, server)]))
     }
     if (found.length === 0) found.push(...spans.filter(span => span.effect === 'paused' && stops(span, client)))
-    return found.length > 0 ? faultsOf(strongest(found)) : `No recorded fault explains why the requests of ${describeActor(client)} failed.`
+    return found.length > 0
+      ? faultsOf(strongest(found))
+      : `No recorded fault explains why the requests of ${describeActor(client)} failed.`
   }
 
   /** Returns the missed removal, and the faults that kept it from the server or made the server leave it out. */
@@ -197,7 +237,9 @@ export class CauseFinder {
     if (removal === undefined) return []
     const client = actorOfRecord(effect)
     const outage = this.#againstQuorum(this.#history.faults.during(periodBefore(removal, 0)), cause.server)
-    const rules = this.#history.faults.during(periodBefore(effect, cause.withinMs)).filter(({ hits }) => hits.has(client))
+    const rules = this.#history.faults
+      .during(periodBefore(effect, cause.withinMs))
+      .filter(({ hits }) => hits.has(client))
     return [{ record: removal }, ...faultsOf([...outage, ...rules])]
   }
 
@@ -207,7 +249,9 @@ export class CauseFinder {
     const disables = (span: FaultSpan, member: string): boolean =>
       stops(span, member) || disturbsLink(span, server, member) || affectsMachine(span, 'disk', member)
     const working = members.filter(member => !spans.some(span => disables(span, member)))
-    return working.length > members.length / 2 ? [] : spans.filter(span => members.some(member => disables(span, member)))
+    return working.length > members.length / 2
+      ? []
+      : spans.filter(span => members.some(member => disables(span, member)))
   }
 
   #addressesOf(actor: string): string[] {

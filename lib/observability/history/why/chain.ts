@@ -101,7 +101,12 @@ export class Chain {
   }
 
   #isImportant(record: Found['record']): boolean {
-    return isFault(record) || !isWrite(record) || record.entry.why?.reason !== undefined || isImportant(this.#history, record)
+    return (
+      isFault(record) ||
+      !isWrite(record) ||
+      record.entry.why?.reason !== undefined ||
+      isImportant(this.#history, record)
+    )
   }
 
   #link(found: Found): Link {
@@ -122,12 +127,15 @@ export class Chain {
     const lookups: Lookup[] = (why?.causes ?? []).map(cause => this.#finder.find(cause, change))
     const found = lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup))
     const followed = why?.isBatch === true ? this.#decidingCandidates(found) : found
-    for (const cause of followed) if (this.#links.size < stepsMax || this.#links.has(cause.record)) link.causes.push(this.#link(cause))
+    for (const cause of followed)
+      if (this.#links.size < stepsMax || this.#links.has(cause.record)) link.causes.push(this.#link(cause))
     link.gap = lookups.find(lookup => typeof lookup === 'string')
     if (why?.isBatch === true && followed.length > 1)
       link.gap ??= `${authorOf(change)} handled several changes at once, and any of them may have been the deciding one.`
-    const isFromComponent = isWrite(change) && change.entry.from !== undefined && machineOf(change.entry.from) !== 'root'
-    if (isFromComponent && lookups.length === 0 && why?.reason === undefined) link.gap = `${authorOf(change)} recorded no cause for this.`
+    const isFromComponent =
+      isWrite(change) && change.entry.from !== undefined && machineOf(change.entry.from) !== 'root'
+    if (isFromComponent && lookups.length === 0 && why?.reason === undefined)
+      link.gap = `${authorOf(change)} recorded no cause for this.`
   }
 
   /** The important changes in a batch are followed. If it has none, the first one is, since that started the work. */

@@ -18,6 +18,11 @@ export type CacheLookup = (address: string) => readonly CacheInspection[] | unde
 export function componentsInTrace(records: Iterable<ActorRecord>): ComponentState[] {
   const components = new Map<string, ComponentState>()
   for (const { address, actor, state, facts } of records)
-    components.set(address, { address, actor, state, isLeader: state !== 'down' && (facts.leader === true || facts.role === 'leader') })
+    components.set(address, {
+      address,
+      actor,
+      state,
+      isLeader: state !== 'down' && (facts.leader === true || facts.role === 'leader')
+    })
   return [...components.values()]
 }

@@ -48,14 +48,23 @@ export function explain(history: History, object: string, options: ExplainOption
   const subject = component === undefined ? object : ''
   const changes = component === undefined ? changesToExplain(history, object) : changesOfLeader(history, object)
   const waiting = component === undefined ? findWaiting(view, object) : waitingForLeader(view, component, object)
-  return { ...explainChanges(view, changes, subject), object, waiting: waiting.map(item => describeWait(view, item, subject)) }
+  return {
+    ...explainChanges(view, changes, subject),
+    object,
+    waiting: waiting.map(item => describeWait(view, item, subject))
+  }
 }
 
 type ChainSource = Pick<ClusterView, 'history' | 'components'>
 
-const newChain = ({ history, components }: ChainSource): Chain => new Chain(history, new CauseFinder(history, components))
+const newChain = ({ history, components }: ChainSource): Chain =>
+  new Chain(history, new CauseFinder(history, components))
 
-function explainChanges(source: ChainSource, changes: readonly Change[], subject: string): Pick<Explanation, 'steps' | 'faults'> {
+function explainChanges(
+  source: ChainSource,
+  changes: readonly Change[],
+  subject: string
+): Pick<Explanation, 'steps' | 'faults'> {
   const chain = newChain(source)
   for (const record of changes) chain.add({ record })
   const steps = chain.steps(subject)

@@ -71,7 +71,11 @@ export class FaultSpans {
 export function stops({ effect, targets }: FaultSpan, address: string): boolean {
   if (effect !== 'down' && effect !== 'paused') return false
   const machine = machineOf(address)
-  return targets.has(address) || targets.has(machine) || (isController(address) && targets.has(`${machine}/controller-manager`))
+  return (
+    targets.has(address) ||
+    targets.has(machine) ||
+    (isController(address) && targets.has(`${machine}/controller-manager`))
+  )
 }
 
 /** A request and its response need both directions of a link. */

@@ -26,7 +26,11 @@ export function buildCauseGraph(
   isWanted: (change: Change) => boolean
 ): Map<ChainRecord, GraphStep> {
   const finder = new CauseFinder(history, components)
-  const faults = history.faults.during({ fromMs: 0, toMs: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY })
+  const faults = history.faults.during({
+    fromMs: 0,
+    toMs: Number.POSITIVE_INFINITY,
+    position: Number.POSITIVE_INFINITY
+  })
   const changes = [...history.objects()].flatMap(object => history.changesOf(object).filter(isWanted))
   const records = new Set<ChainRecord>([...faults.map(({ fault }) => fault), ...changes])
   const graph = new Map<ChainRecord, GraphStep>()
@@ -42,8 +46,11 @@ export function buildCauseGraph(
 
 function stepOf(history: History, finder: CauseFinder, record: Change): GraphStep {
   const lookups = (record.entry.why?.causes ?? []).map(cause => finder.find(cause, record))
-  const found = new Set(lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup.map(cause => cause.record))))
-  const isMinor = (cause: ChainRecord): boolean => isWrite(cause) && cause.entry.why?.reason === undefined && !isImportant(history, cause)
+  const found = new Set(
+    lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup.map(cause => cause.record)))
+  )
+  const isMinor = (cause: ChainRecord): boolean =>
+    isWrite(cause) && cause.entry.why?.reason === undefined && !isImportant(history, cause)
   const causes = [...found].sort((a, b) => Number(isMinor(a)) - Number(isMinor(b)))
   const gap = lookups.find(lookup => typeof lookup === 'string')
   return { record, text: describeChange(history, record, ''), author: authorOf(record), causes, gap }

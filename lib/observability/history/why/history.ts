@@ -31,7 +31,8 @@ export class History {
   constructor(records: readonly HistoryRecord[]) {
     this.sinceMs = records[0]?.clusterMs
     let position = 0
-    for (const { atUs, clusterMs, address, entry } of records) this.#add({ atUs, clusterMs, address, entry, position: position++ })
+    for (const { atUs, clusterMs, address, entry } of records)
+      this.#add({ atUs, clusterMs, address, entry, position: position++ })
   }
 
   write(revision: number): Write | undefined {
@@ -42,7 +43,10 @@ export class History {
     return this.#decisions.get(id)
   }
 
-  /** Returns the names of all objects that have changed or been held. One from before the record began may only have a hold. */
+  /**
+   * Returns the names of all objects that have changed or been held. One from before the record began may only have a
+   * hold.
+   */
   *objects(): Generator<string> {
     yield* this.#changes.keys()
     for (const object of this.#holds.keys()) if (!this.#changes.has(object)) yield object
@@ -56,7 +60,8 @@ export class History {
   /** Two API servers may record their writes out of order, so the revision decides. */
   lastWriteOf(object: string): Write | undefined {
     let last: Write | undefined
-    for (const change of this.changesOf(object)) if (isWrite(change) && change.entry.revision > (last?.entry.revision ?? 0)) last = change
+    for (const change of this.changesOf(object))
+      if (isWrite(change) && change.entry.revision > (last?.entry.revision ?? 0)) last = change
     return last
   }
 
@@ -67,10 +72,13 @@ export class History {
 
   /** Returns the holds on an object that have not ended. Those on an earlier object with the same name do not count. */
   holdsOn(object: string): Recorded<HoldEntry>[] {
-    const removal = this.changesOf(object).findLast(change => isWrite(change) && change.entry.changes.includes('deleted'))
+    const removal = this.changesOf(object).findLast(
+      change => isWrite(change) && change.entry.changes.includes('deleted')
+    )
     const latest = new Map((this.#holds.get(object) ?? []).map(hold => [hold.entry.holder, hold]))
     return [...latest.values()].filter(
-      ({ entry, position }) => entry.text !== '' && position > Math.max(this.#holderStarts.get(entry.holder) ?? -1, removal?.position ?? -1)
+      ({ entry, position }) =>
+        entry.text !== '' && position > Math.max(this.#holderStarts.get(entry.holder) ?? -1, removal?.position ?? -1)
     )
   }
 

@@ -17,7 +17,8 @@ export function importantAspects(history: History, { entry }: Write): string[] {
   const isPod = parseObjectName(object).kind === 'Pod'
   return changes.filter(aspect => {
     // A new object that is not ready yet has lost nothing.
-    if (healthConditions.includes(aspect)) return state[aspect] === 'True' || before === undefined || before[aspect] !== undefined
+    if (healthConditions.includes(aspect))
+      return state[aspect] === 'True' || before === undefined || before[aspect] !== undefined
     if (aspect === 'phase') return !isPod || state.phase === 'Failed' || state.phase === 'Succeeded'
     return alwaysImportant.has(aspect)
   })
@@ -27,13 +28,21 @@ export function importantAspects(history: History, { entry }: Write): string[] {
 export function isImportant(history: History, write: Write): boolean {
   const { object, subresource, state = {} } = write.entry
   if (importantAspects(history, write).length > 0) return true
-  return subresource === undefined && state.spec === undefined && !['Pod', 'Node', 'Lease'].includes(parseObjectName(object).kind)
+  return (
+    subresource === undefined &&
+    state.spec === undefined &&
+    !['Pod', 'Node', 'Lease'].includes(parseObjectName(object).kind)
+  )
 }
 
-const changes = ({ entry }: Write, ...aspects: readonly string[]): boolean => entry.changes.some(aspect => aspects.includes(aspect))
+const changes = ({ entry }: Write, ...aspects: readonly string[]): boolean =>
+  entry.changes.some(aspect => aspects.includes(aspect))
 /** Deleting a pod without a grace period takes two writes, which are one step. */
 export const isSameRequest = ({ entry: first }: Write, { entry: second }: Write): boolean =>
-  second.previous === first.revision && first.from === second.from && first.user === second.user && first.changes.includes('terminating')
+  second.previous === first.revision &&
+  first.from === second.from &&
+  first.user === second.user &&
+  first.changes.includes('terminating')
 
 const isHealthy = ({ entry }: Write): boolean => healthConditions.some(type => entry.state?.[type] === 'True')
 
@@ -46,15 +55,20 @@ const isHealthy = ({ entry }: Write): boolean => healthConditions.some(type => e
 export function changesToExplain(history: History, object: string): Change[] {
   const lineage = [...history.lineage(history.lastWriteOf(object))]
   const deletion = lineage.filter(write => changes(write, 'deleted', 'terminating'))
-  if (deletion[0] !== undefined) return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
+  if (deletion[0] !== undefined)
+    return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
   const last = lineage.find(write => isImportant(history, write))
   const decision = history.changesOf(object).findLast(change => !isWrite(change))
-  const isDecisionLater = decision !== undefined && decision.position > (last ?? lineage.at(-1) ?? { position: -1 }).position
+  const isDecisionLater =
+    decision !== undefined && decision.position > (last ?? lineage.at(-1) ?? { position: -1 }).position
   const latest = isDecisionLater ? [decision] : []
   if (last === undefined) return latest.length > 0 ? latest : lineage.slice(0, 1)
-  const specChange = last.entry.state?.spec === undefined ? undefined : lineage.find(write => changes(write, 'spec', 'created'))
+  const specChange =
+    last.entry.state?.spec === undefined ? undefined : lineage.find(write => changes(write, 'spec', 'created'))
   if (specChange !== undefined)
-    return isHealthy(last) && last.entry.state?.Progressing === undefined ? [specChange, ...latest] : [specChange, last, ...latest]
+    return isHealthy(last) && last.entry.state?.Progressing === undefined
+      ? [specChange, ...latest]
+      : [specChange, last, ...latest]
   if (!isHealthy(last) || !changes(last, ...healthConditions)) return [last, ...latest]
   const earlier = lineage.slice(lineage.indexOf(last) + 1)
   const loss = earlier.find(

@@ -20,9 +20,13 @@ export const machineOf = (address: string): string => address.split('/')[0] as s
 export const actorOf = (address: string): string => address.slice(address.indexOf('/') + 1)
 
 const otherControllers = /(?:garbage-collector|-autoscaler|-binder|-provisioner)$/
-export const isController = (address: string): boolean => address.endsWith('-controller') || otherControllers.test(address)
+export const isController = (address: string): boolean =>
+  address.endsWith('-controller') || otherControllers.test(address)
 
-/** Names an actor as the subject of a sentence. Only one instance of a controller works at a time, so its machine is left out. */
+/**
+ * Names an actor as the subject of a sentence. Only one instance of a controller works at a time, so its machine is
+ * left out.
+ */
 export function describeActor(address: string): string {
   const actor = actorOf(address)
   if (isController(address)) return actor
@@ -43,4 +47,5 @@ export function describeObject(object: string, subject: string): string {
 }
 
 /** Replaces the first `{}` with an object's name. Later ones may be part of an error message. */
-export const fillIn = (text: string, object: string, subject: string): string => text.replace('{}', () => describeObject(object, subject))
+export const fillIn = (text: string, object: string, subject: string): string =>
+  text.replace('{}', () => describeObject(object, subject))

@@ -6,7 +6,9 @@ export type ObjectState = Readonly<Record<string, string | undefined>>
 
 /** Something that an object needs. */
 export interface Need {
-  /** The name of a replicated component or a controller, or the address of a kubelet. Absent if no component will act. */
+  /**
+   * The name of a replicated component or a controller, or the address of a kubelet. Absent if no component will act.
+   */
   readonly component?: string
   /** A sentence with `{}` for the object. Without it, the need is only mentioned if its component cannot work. */
   readonly text?: string
@@ -44,21 +46,25 @@ export function needsOf(object: string, state: ObjectState, nodeState: ObjectSta
   if (groupKind === 'Pod') return podNeeds(state, nodeState)
   if (groupKind === 'Node')
     return state.Ready === 'True' ? [] : [{ component: `${name}/kubelet` }, { component: 'node-lifecycle-controller' }]
-  if (groupKind === 'PersistentVolumeClaim' && state.phase === 'Pending') return [{ component: 'persistent-volume-binder' }]
+  if (groupKind === 'PersistentVolumeClaim' && state.phase === 'Pending')
+    return [{ component: 'persistent-volume-binder' }]
   const component = controllers.get(groupKind)
   return component === undefined ? [] : [{ component }]
 }
 
 function deletionNeeds(groupKind: string, { node, grace, finalizers }: ObjectState): Need[] {
   const needs: Need[] = []
-  if (groupKind === 'Namespace') needs.push({ component: 'namespace-controller', text: '{} stays Terminating until it is empty.' })
+  if (groupKind === 'Namespace')
+    needs.push({ component: 'namespace-controller', text: '{} stays Terminating until it is empty.' })
   if (node !== undefined && grace !== undefined)
     needs.push({ component: `${node}/kubelet`, text: `{} stays Terminating until ${node}'s kubelet confirms.` })
   for (const finalizer of finalizers?.split(',') ?? []) {
     const component = finalizerControllers.get(finalizer)
     const text = `{} stays Terminating until its finalizer ${finalizer} is removed.`
     needs.push(
-      component === undefined ? { text: `${text} No built-in controller does that: the one that added it must.` } : { component, text }
+      component === undefined
+        ? { text: `${text} No built-in controller does that: the one that added it must.` }
+        : { component, text }
     )
   }
   return needs
@@ -68,10 +74,15 @@ function podNeeds({ node, gates, scheduler, phase, Ready }: ObjectState, nodeSta
   if (phase === 'Succeeded' || phase === 'Failed') return []
   if (gates !== undefined) return [{ text: `{} is not scheduled until its scheduling gates are removed: ${gates}.` }]
   if (node === undefined)
-    return [{ component: 'scheduler', text: `{} stays Pending until ${scheduler ?? 'the scheduler'} assigns it to a node.` }]
+    return [
+      { component: 'scheduler', text: `{} stays Pending until ${scheduler ?? 'the scheduler'} assigns it to a node.` }
+    ]
   if (nodeState !== undefined && nodeState.Ready !== 'True')
     return [{ component: `${node}/kubelet` }, { component: 'node-lifecycle-controller' }]
   return [
-    { component: `${node}/kubelet`, ...(Ready !== 'True' && { text: `{} is not ready until ${node}'s kubelet reports that it is.` }) }
+    {
+      component: `${node}/kubelet`,
+      ...(Ready !== 'True' && { text: `{} is not ready until ${node}'s kubelet reports that it is.` })
+    }
   ]
 }

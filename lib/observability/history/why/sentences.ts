@@ -49,24 +49,29 @@ const phrases: Readonly<Record<string, (transition: Transition) => string>> = {
   holder: ({ after }) => (after.holder === undefined ? 'released {}' : 'took {}'),
   node: ({ after }) => `assigned {} to ${after.node}`,
   template: () => 'changed the pod template of {}',
-  replicas: ({ before, after }) => `scaled {} ${before.replicas === undefined ? '' : `from ${before.replicas} `}to ${after.replicas}`,
+  replicas: ({ before, after }) =>
+    `scaled {} ${before.replicas === undefined ? '' : `from ${before.replicas} `}to ${after.replicas}`,
   suspended({ kind, after }) {
     if (after.suspended === undefined) return 'resumed {}'
     return kind === 'Deployment' ? 'paused {}' : 'suspended {}'
   },
   unschedulable: ({ after }) => (after.unschedulable === undefined ? 'uncordoned {}' : 'cordoned {}'),
   NoExecute: describeTaints('NoExecute'),
-  owner: ({ after }) => (after.owner === undefined ? 'removed the owner of {}' : `gave {} the owner ${after.owner.replace('/', ' ')}`),
+  owner: ({ after }) =>
+    after.owner === undefined ? 'removed the owner of {}' : `gave {} the owner ${after.owner.replace('/', ' ')}`,
   spec: () => 'changed the spec of {}',
   edits: () => 'changed the spec of {}',
   phase: ({ after }) => `marked {} ${after.phase ?? 'as having no phase'}`,
   Failed: ({ after }) => (after.Failed === 'True' ? 'marked {} Failed' : 'no longer reported {} as Failed'),
   Complete: ({ after }) => (after.Complete === 'True' ? 'marked {} Complete' : 'no longer reported {} as Complete'),
-  Progressing: ({ after }) => (after.Progressing === 'False' ? 'marked the rollout of {} as failed' : 'reported progress of {}'),
+  Progressing: ({ after }) =>
+    after.Progressing === 'False' ? 'marked the rollout of {} as failed' : 'reported progress of {}',
   Ready({ kind, after, write }) {
     if (after.Ready === 'Unknown' && kind === 'Node') return 'marked {} unreachable'
     if (after.Ready !== 'True') return 'marked {} not ready'
-    return write.changes.includes('restarts') ? `marked {} ready after restart ${after.restarts ?? 0}` : 'marked {} ready'
+    return write.changes.includes('restarts')
+      ? `marked {} ready after restart ${after.restarts ?? 0}`
+      : 'marked {} ready'
   },
   restarts: ({ after }) => `reported restart ${after.restarts ?? 0} of {}`,
   Available: ({ after }) => (after.Available === 'True' ? 'marked {} available' : 'marked {} unavailable'),
@@ -74,12 +79,15 @@ const phrases: Readonly<Record<string, (transition: Transition) => string>> = {
   DiskPressure: describePressure('DiskPressure'),
   PIDPressure: describePressure('PIDPressure'),
   NoSchedule: describeTaints('NoSchedule'),
-  gates: ({ after }) => (after.gates === undefined ? 'removed the scheduling gates of {}' : 'changed the scheduling gates of {}'),
-  outOfService: ({ after }) => (after.outOfService === undefined ? 'put {} back in service' : 'tainted {} as out of service'),
+  gates: ({ after }) =>
+    after.gates === undefined ? 'removed the scheduling gates of {}' : 'changed the scheduling gates of {}',
+  outOfService: ({ after }) =>
+    after.outOfService === undefined ? 'put {} back in service' : 'tainted {} as out of service',
   FailureTarget: () => 'gave up on {}',
   SuccessCriteriaMet: () => 'found that {} had succeeded',
   parallelism: ({ after }) => `set the parallelism of {} to ${after.parallelism}`,
-  deadline: ({ after }) => (after.deadline === undefined ? 'removed the deadline of {}' : `set the deadline of {} to ${after.deadline} s`),
+  deadline: ({ after }) =>
+    after.deadline === undefined ? 'removed the deadline of {}' : `set the deadline of {} to ${after.deadline} s`,
   schedule: ({ after }) => `set the schedule of {} to "${after.schedule}"`,
   updateStrategy: ({ after }) => `set the update strategy of {} to ${after.updateStrategy}`,
   firstOrdinal: ({ after }) => `set the first ordinal of {} to ${after.firstOrdinal ?? 0}`,
@@ -97,8 +105,18 @@ function describeWrite(history: History, write: Write, aspects: readonly string[
   const previous = history.write(entry.previous)
   const before = previous?.entry.state ?? {}
   const isOneRequest = previous !== undefined && isSameRequest(previous, write)
-  const transition = { kind: parseObjectName(entry.object).kind, before, after: entry.state ?? {}, write: entry, isOneRequest }
-  const candidates = [entry.changes.filter(aspect => aspects?.includes(aspect)), importantAspects(history, write), entry.changes]
+  const transition = {
+    kind: parseObjectName(entry.object).kind,
+    before,
+    after: entry.state ?? {},
+    write: entry,
+    isOneRequest
+  }
+  const candidates = [
+    entry.changes.filter(aspect => aspects?.includes(aspect)),
+    importantAspects(history, write),
+    entry.changes
+  ]
   const relevant = candidates.find(list => list.length > 0) ?? []
   const phrase = Object.entries(phrases).find(([aspect]) => relevant.includes(aspect))?.[1]
   return phrase?.(transition) ?? (entry.subresource === 'status' ? 'updated the status of {}' : 'changed {}')
@@ -117,7 +135,9 @@ export function describeChange(history: History, change: Change, subject: string
   const { object, why } = change.entry
   const action = isWrite(change) ? describeWrite(history, change, aspects) : change.entry.action
   const reason = why?.reason === undefined ? '' : `, because ${why.reason}`
-  return toSentence(`${authorOf(change)} ${fillIn(action, object, subject)}${reason}`) + describeStaleCache(history, change)
+  return (
+    toSentence(`${authorOf(change)} ${fillIn(action, object, subject)}${reason}`) + describeStaleCache(history, change)
+  )
 }
 
 function describeStaleCache(history: History, change: Change): string {
@@ -128,7 +148,10 @@ function describeStaleCache(history: History, change: Change): string {
 
 /** Adds a full stop, and capitalizes the first word unless it may be a name. */
 export function toSentence(text: string): string {
-  const capitalized = text.replace(/^(?:the|pod|thread|messages) /, word => word.charAt(0).toUpperCase() + word.slice(1))
+  const capitalized = text.replace(
+    /^(?:the|pod|thread|messages) /,
+    word => word.charAt(0).toUpperCase() + word.slice(1)
+  )
   return /[.!?]$/.test(text) ? capitalized : `${capitalized}.`
 }
 

@@ -12,18 +12,25 @@ export const leaderSubjects: ReadonlyMap<string, string> = new Map([
   ['controller-manager', 'Lease.coordination.k8s.io/kube-system/kube-controller-manager']
 ])
 
-export type SubjectResult = { readonly ok: true; readonly object: string } | { readonly ok: false; readonly error: string }
+export type SubjectResult =
+  | { readonly ok: true; readonly object: string }
+  | { readonly ok: false; readonly error: string }
 
 const crdKind = 'CustomResourceDefinition.apiextensions.k8s.io'
 const suggestionsMax = 3
 
 export function findSubject(history: History, target: string, namespace = 'default'): SubjectResult {
   const text = target.trim()
-  const leader = leaderSubjects.get(text.toLowerCase().replace(/^kube-|^etcd$/, match => (match === 'etcd' ? 'store' : '')))
+  const leader = leaderSubjects.get(
+    text.toLowerCase().replace(/^kube-|^etcd$/, match => (match === 'etcd' ? 'store' : ''))
+  )
   if (leader !== undefined) return { ok: true, object: leader }
   const [, kind, name] = /^([^/\s]+)[/\s]+([^/\s]+)$/.exec(text) ?? []
   if (kind === undefined || name === undefined)
-    return { ok: false, error: `${JSON.stringify(target)} is not KIND/NAME, such as pod/web-0, nor store, scheduler or controller-manager` }
+    return {
+      ok: false,
+      error: `${JSON.stringify(target)} is not KIND/NAME, such as pod/web-0, nor store, scheduler or controller-manager`
+    }
   const ofKind = objectsOfKind(history, kind.toLowerCase(), name)
   const isInScope = (object: ObjectName): boolean => object.namespace === '' || object.namespace === namespace
   const named = ofKind.filter(object => object.name === name)
@@ -32,9 +39,13 @@ export function findSubject(history: History, target: string, namespace = 'defau
   const match = found.find(({ group }) => group === '') ?? found[0]
   if (match !== undefined) return { ok: true, object: match.object }
   const missing = `the record has no change of ${kind}/${name}`
-  if (named.length > 0) return { ok: false, error: `${missing} in the namespace ${namespace}: add \`-n ${named[0]?.namespace}\`` }
-  const similar = ofKind.filter(object => isInScope(object) && object.name.startsWith(name.toLowerCase())).map(object => object.name)
-  if (similar.length > 0) return { ok: false, error: `${missing}: it has ${firstNames(similar.reverse(), suggestionsMax)}` }
+  if (named.length > 0)
+    return { ok: false, error: `${missing} in the namespace ${namespace}: add \`-n ${named[0]?.namespace}\`` }
+  const similar = ofKind
+    .filter(object => isInScope(object) && object.name.startsWith(name.toLowerCase()))
+    .map(object => object.name)
+  if (similar.length > 0)
+    return { ok: false, error: `${missing}: it has ${firstNames(similar.reverse(), suggestionsMax)}` }
   const reach = 'It begins when the cluster starts, and drops the oldest changes when it is full'
   return { ok: false, error: `${missing}. ${reach}. \`kubectl get ${kind} -A\` shows whether the object exists` }
 }
@@ -58,6 +69,9 @@ function spellingsOf(history: History, object: string): string[] {
   const { kind, group } = parseObjectName(object)
   const builtIn = Object.values(names).find(row => row.kind === kind && row.group === group)
   const plural = builtIn?.plural ?? history.lastWriteOf(object)?.entry.resource ?? ''
-  const shortNames = builtIn?.shortNames ?? history.lastWriteOf(`${crdKind}//${plural}.${group}`)?.entry.state?.shortNames?.split(',') ?? []
+  const shortNames =
+    builtIn?.shortNames ??
+    history.lastWriteOf(`${crdKind}//${plural}.${group}`)?.entry.state?.shortNames?.split(',') ??
+    []
   return [kind.toLowerCase(), plural, ...shortNames].flatMap(word => [word, `${word}.${group}`])
 }

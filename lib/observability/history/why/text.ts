@@ -12,7 +12,9 @@ const secondsPerDay = 86_400
 /** Formats the time of day in UTC, as Kubernetes' timestamps have it. */
 export function formatTimeOfDay(timeMs: number): string {
   const seconds = Math.floor(timeMs / 1000) % secondsPerDay
-  return [seconds / 3600, (seconds / 60) % 60, seconds % 60].map(part => String(Math.floor(part)).padStart(2, '0')).join(':')
+  return [seconds / 3600, (seconds / 60) % 60, seconds % 60]
+    .map(part => String(Math.floor(part)).padStart(2, '0'))
+    .join(':')
 }
 
 const wrap = (text: string, width: number): string[] => wrapText(toPrintableLine(text), width).split('\n')
@@ -27,7 +29,10 @@ export const shortChainOf = ({ steps }: Explanation): Step[] =>
   steps.filter((step, index) => step.isImportant || step.gap !== undefined || index === steps.length - 1)
 
 /** Returns each wait with the faults and requests that led to it, unless an earlier line has already shown them. */
-export function shortWaitsOf({ steps, waiting }: Explanation): { readonly text: string; readonly origins: readonly Step[] }[] {
+export function shortWaitsOf({
+  steps,
+  waiting
+}: Explanation): { readonly text: string; readonly origins: readonly Step[] }[] {
   const keyOf = ({ timeMs, text }: Step): string => `${timeMs} ${text}`
   const shown = new Set(steps.map(keyOf))
   return waiting.map(wait => {
@@ -47,8 +52,12 @@ function rankOf(step: Step, index: number, chain: readonly Step[]): number {
 
 export function formatExplanation(explanation: Explanation, width = 80): string {
   const indented = (step: Step): string[] => linesOf(step, width - 2).map(line => `  ${line}`)
-  const waiting = shortWaitsOf(explanation).flatMap(({ text, origins }) => [...wrap(text, width), ...origins.flatMap(indented)])
-  const waitingLines = waiting.length <= waitingLinesMax ? waiting : [...waiting.slice(0, waitingLinesMax - 1), '`-o json` shows more.']
+  const waiting = shortWaitsOf(explanation).flatMap(({ text, origins }) => [
+    ...wrap(text, width),
+    ...origins.flatMap(indented)
+  ])
+  const waitingLines =
+    waiting.length <= waitingLinesMax ? waiting : [...waiting.slice(0, waitingLinesMax - 1), '`-o json` shows more.']
   const chain = shortChainOf(explanation)
   const steps = chain.map((step, index) => ({ lines: linesOf(step, width), rank: rankOf(step, index, chain) }))
   const shown = new Set(steps)
@@ -61,5 +70,9 @@ export function formatExplanation(explanation: Explanation, width = 80): string 
   const omitted = steps.length - shown.size
   const note = omitted === 0 ? [] : [`${' '.repeat(timeWidth)}(\`-o json\` has ${formatCount(omitted, 'more step')}.)`]
   const stepLines = [...shown].flatMap(({ lines }) => lines)
-  return [...(chain.length === 0 ? ['The last change is older than the record.'] : stepLines), ...note, ...waitingLines].join('\n')
+  return [
+    ...(chain.length === 0 ? ['The last change is older than the record.'] : stepLines),
+    ...note,
+    ...waitingLines
+  ].join('\n')
 }

@@ -67,14 +67,17 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
 
 /** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */
 function refusedEvictions({ history }: ClusterView, node: string, subject: string): Waiting[] {
-  const cordon = [...history.lineage(history.lastWriteOf(node))].find(({ entry }) => entry.changes.includes('unschedulable'))
+  const cordon = [...history.lineage(history.lastWriteOf(node))].find(({ entry }) =>
+    entry.changes.includes('unschedulable')
+  )
   const isRefusal = (change: Change): boolean =>
     !isWrite(change) && actorOf(change.address) === 'apiserver' && change.position > (cordon?.position ?? -1)
   const found: Waiting[] = []
   for (const object of history.objects()) {
     const refusal = history.changesOf(object).findLast(isRefusal)
     const last = refusal && history.lastWriteOf(object)?.entry
-    const isOnNode = last?.state?.node !== undefined && nodeNamed(last.state.node) === node && last.state.terminating === undefined
+    const isOnNode =
+      last?.state?.node !== undefined && nodeNamed(last.state.node) === node && last.state.terminating === undefined
     if (refusal === undefined || !isOnNode || last.changes.includes('deleted')) continue
     if (found.push({ object, text: describeChange(history, refusal, subject), faults: [] }) === objectsMax) break
   }

@@ -24,12 +24,17 @@ export class ClockController {
     return this.#applyChange(() => this.#clock.set(this.#clock.nowMs(), scale))
   }
 
-  /** Advances the clock in small steps, so that a timer and its consequences finish before the timers of the next step fire. */
+  /**
+   * Advances the clock in small steps, so that a timer and its consequences finish before the timers of the next step
+   * fire.
+   */
   async advance(byMs: number, stepMs = stepMsDefault): Promise<void> {
     if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
     for (let remainingMs = byMs; remainingMs > 0; remainingMs -= stepMs) {
       const move = (): void => this.#clock.set(this.#clock.nowMs() + Math.min(remainingMs, stepMs), this.#clock.scale)
-      await stepAndWaitUntilIdle(this.#registry, () => this.#applyChange(move, () => this.#observeThreads(remainingMs <= stepMs)))
+      await stepAndWaitUntilIdle(this.#registry, () =>
+        this.#applyChange(move, () => this.#observeThreads(remainingMs <= stepMs))
+      )
     }
     for (const { stepStatus } of this.#registry.threads) stepStatus.isObserved = false
   }
@@ -37,7 +42,8 @@ export class ClockController {
   /** Moves the clock backwards. Pending timers keep their durations. */
   async setBack(byMs: number): Promise<void> {
     await this.#applyChange(() => this.#clock.setBack(byMs))
-    this.#onChange() // Notify again, because this thread's clock only reflects the change once the threads have applied it.
+    // Notify again, because this thread's clock only reflects the change once the threads have applied it.
+    this.#onChange()
   }
 
   /**

@@ -55,7 +55,8 @@ export class ClusterClock {
     const sequence = Atomics.load(this.#ints, sequenceSlot)
     if (sequence !== this.#sequence) this.#read()
     const nowMs = this.#originMs + performance.now() * this.#scale
-    // Calibration differs by a few microseconds between threads, so make sure that a clock change never appears as a step backwards.
+    // Calibration differs by a few microseconds between threads, so make sure that a clock change never appears as a
+    // step backwards.
     if (nowMs > this.#lastMs) this.#lastMs = nowMs
     return this.#lastMs - this.#backMs
   }
@@ -96,7 +97,8 @@ export class ClusterClock {
    * thread may call this.
    */
   set(clusterMs: number, scale: number): void {
-    if (!(scale > 0 && scale <= scaleMax)) throw new RangeError(`the clock scale must be above 0 and at most ${scaleMax}, not ${scale}`)
+    if (!(scale > 0 && scale <= scaleMax))
+      throw new RangeError(`the clock scale must be above 0 and at most ${scaleMax}, not ${scale}`)
     const nowMs = this.nowMs()
     this.#write(Math.max(clusterMs, nowMs) + this.#backMs, scale)
   }

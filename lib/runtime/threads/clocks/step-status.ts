@@ -5,7 +5,9 @@
 
 import type { Dispatcher } from '../../actor/index.js'
 
-/** A thread that is `waiting` has nothing to run now, but expects work that takes real time, such as a reply or a retry. */
+/**
+ * A thread that is `waiting` has nothing to run now, but expects work that takes real time, such as a reply or a retry.
+ */
 const states = ['running', 'waiting', 'idle'] as const
 export type StepState = (typeof states)[number]
 

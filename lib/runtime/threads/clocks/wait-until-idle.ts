@@ -36,7 +36,8 @@ export async function stepAndWaitUntilIdle(registry: ThreadRegistry, step: () =>
   if (state !== 'idle' || countPortTurns(registry) !== portTurnsBefore) await waitUntilQuiet(registry, turnsBefore)
 }
 
-const countPortTurns = ({ threads }: ThreadRegistry): number => threads.reduce((sum, { stepStatus }) => sum + stepStatus.portTurns, 0)
+const countPortTurns = ({ threads }: ThreadRegistry): number =>
+  threads.reduce((sum, { stepStatus }) => sum + stepStatus.portTurns, 0)
 
 /**
  * Combines the states of the threads. They are not read at one instant, so a message could move to a thread that was
@@ -46,7 +47,8 @@ function stateOf(registry: ThreadRegistry): StepState {
   const turnsBefore = registry.turns
   const threads = registry.threads.filter(({ paused }) => !paused)
   const states = threads.map(({ ending, stepStatus }) => (ending ? 'waiting' : stepStatus.state))
-  if (states.includes('running') || threads.some(({ hasIncoming }) => hasIncoming) || registry.turns !== turnsBefore) return 'running'
+  if (states.includes('running') || threads.some(({ hasIncoming }) => hasIncoming) || registry.turns !== turnsBefore)
+    return 'running'
   return states.includes('waiting') ? 'waiting' : 'idle'
 }
 

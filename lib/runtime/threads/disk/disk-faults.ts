@@ -19,7 +19,8 @@ export const diskConditionOf = (published: ReadonlyMap<string, unknown>, owner: 
   getOwn(published.get(publishKey) as DiskConditions | undefined, machineOf(owner))
 
 export function throwIfFull(condition: DiskCondition | undefined): void {
-  if (condition?.isFull === true) throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+  if (condition?.isFull === true)
+    throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
 }
 
 export function throwIfFailing(condition: DiskCondition | undefined): void {

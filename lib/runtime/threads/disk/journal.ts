@@ -49,7 +49,12 @@ export class Journal {
   #reservedBytes = 0 // The bytes that `reserve` has granted and that are still unused.
   readonly #partialFiles = new Map<string, { readonly descriptor: number; length: number }>()
 
-  constructor(directory: string, synced: SharedArrayBuffer, markFile?: string, condition: Journal['condition'] = () => undefined) {
+  constructor(
+    directory: string,
+    synced: SharedArrayBuffer,
+    markFile?: string,
+    condition: Journal['condition'] = () => undefined
+  ) {
     this.directory = directory
     this.condition = condition
     this.#needsSync = needsSync(directory)
@@ -63,7 +68,9 @@ export class Journal {
     const names = fs.readdirSync(this.directory)
     for (const name of names) if (name.endsWith('.tmp')) fs.rmSync(path.join(this.directory, name), { force: true })
     const sequences = names.flatMap(name => segmentPattern.exec(name)?.[1] ?? []).map(Number)
-    const segments = sequences.sort((a, b) => a - b).map(sequence => ({ sequence, length: fs.statSync(this.#pathOf(sequence)).size }))
+    const segments = sequences
+      .sort((a, b) => a - b)
+      .map(sequence => ({ sequence, length: fs.statSync(this.#pathOf(sequence)).size }))
     const last = segments.at(-1)
     if (last !== undefined && this.#descriptor < 0) this.#openSegment(last.sequence, last.length)
     const mark = this.#mark?.read()
@@ -80,10 +87,19 @@ export class Journal {
     return names.sort().map(name => ({ name }))
   }
 
-  /** Truncates the last segment at `length` by zeroing in place, as the disk may be full. False if the segment or offset is wrong. */
+  /**
+   * Truncates the last segment at `length` by zeroing in place, as the disk may be full. False if the segment or offset
+   * is wrong.
+   */
   repair(sequence: number, length: number): boolean {
     if (this.#descriptor < 0) this.recover()
-    if (this.#descriptor < 0 || sequence !== this.#sequence || length < 0 || length > fs.fstatSync(this.#descriptor).size) return false
+    if (
+      this.#descriptor < 0 ||
+      sequence !== this.#sequence ||
+      length < 0 ||
+      length > fs.fstatSync(this.#descriptor).size
+    )
+      return false
     this.#zero(length, this.#allocated)
     this.#position = length
     this.#sync()
@@ -145,7 +161,8 @@ export class Journal {
   /** Appends a chunk to a file and syncs it, because syncing a large file all at once would block for too long. */
   appendFile(name: string, offset: number, bytes: Uint8Array): void {
     const file = this.#partialFiles.get(name)
-    if (file === undefined || file.length !== offset) throw new Error(`${name} was not begun, or does not end at ${offset}`)
+    if (file === undefined || file.length !== offset)
+      throw new Error(`${name} was not begun, or does not end at ${offset}`)
     checkChunkSize(bytes.length)
     throwIfFull(this.condition())
     writeAll(file.descriptor, bytes, offset)
@@ -156,7 +173,8 @@ export class Journal {
 
   commitFile(name: string, length: number): void {
     const file = this.#partialFiles.get(name)
-    if (file === undefined || file.length !== length) throw new Error(`${name} was not begun, or is not of ${length} bytes`)
+    if (file === undefined || file.length !== length)
+      throw new Error(`${name} was not begun, or is not of ${length} bytes`)
     const target = this.#fileOf(name)
     throwIfFailing(this.condition())
     if (this.#needsSync) fs.fsyncSync(file.descriptor)
@@ -315,7 +333,8 @@ export class Journal {
   }
 
   #zero(from: number, to: number): void {
-    for (let at = from; at < to; ) at += fs.writeSync(this.#descriptor, zeros, 0, Math.min(preallocateBytes, to - at), at)
+    for (let at = from; at < to; )
+      at += fs.writeSync(this.#descriptor, zeros, 0, Math.min(preallocateBytes, to - at), at)
   }
 
   #sync(): void {
@@ -338,25 +357,31 @@ export class Journal {
   }
 
   #fileOf(name: string): string {
-    if (!isFileName(name) || segmentPattern.test(name)) throw new Error(`${JSON.stringify(name)} is not the name of a file`)
+    if (!isFileName(name) || segmentPattern.test(name))
+      throw new Error(`${JSON.stringify(name)} is not the name of a file`)
     return path.join(this.directory, name)
   }
 }
 
 function writeAll(descriptor: number, bytes: Uint8Array, at: number): void {
   let written = 0
-  while (written < bytes.length) written += fs.writeSync(descriptor, bytes, written, bytes.length - written, at + written)
+  while (written < bytes.length)
+    written += fs.writeSync(descriptor, bytes, written, bytes.length - written, at + written)
 }
 
 const sizeOf = (file: string): number => fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
 
-export const isDiskFullError = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
+export const isDiskFullError = (error: unknown): boolean =>
+  ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 function checkChunkSize(bytes: number): void {
   if (bytes > fileChunkBytesMax) throw new Error(`a part of ${bytes} bytes is larger than ${fileChunkBytesMax}`)
 }
 
-/** Simulates a power loss by undoing the writes that a dead journal owner had not synced. Returns the number of bytes undone. */
+/**
+ * Simulates a power loss by undoing the writes that a dead journal owner had not synced. Returns the number of bytes
+ * undone.
+ */
 export function undoUnsynced(directory: string, synced: SharedArrayBuffer): number {
   const [sequence = 0, length = 0] = new Int32Array(synced)
   const file = path.join(directory, segmentName(sequence))
@@ -373,7 +398,10 @@ export function undoUnsynced(directory: string, synced: SharedArrayBuffer): numb
   return lost
 }
 
-/** Corrupts one byte in the middle of the last segment's synced data. Returns false if nothing was synced or the segment is missing. */
+/**
+ * Corrupts one byte in the middle of the last segment's synced data. Returns false if nothing was synced or the segment
+ * is missing.
+ */
 export function corruptJournal(directory: string, markFile: string): boolean {
   const mark = readMark(markFile)
   const file = mark && path.join(directory, segmentName(mark.sequence))

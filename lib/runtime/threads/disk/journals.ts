@@ -26,13 +26,21 @@ export class Journals {
     if (existing !== undefined) return existing
     const synced = new SharedArrayBuffer(syncedBytes)
     const condition = () => diskConditionOf(this.#published, owner)
-    const journal = new Journal(path.join(this.#root, owner), synced, markFileOf(path.dirname(this.#root), owner), condition)
+    const journal = new Journal(
+      path.join(this.#root, owner),
+      synced,
+      markFileOf(path.dirname(this.#root), owner),
+      condition
+    )
     this.#journals.set(owner, journal)
     this.#onOpened(owner, journal.directory, synced)
     return journal
   }
 
-  /** Returns true if the save is complete. Returns false if a fault has slowed the disk, and calls `onSaved` after the delay. */
+  /**
+   * Returns true if the save is complete. Returns false if a fault has slowed the disk, and calls `onSaved` after the
+   * delay.
+   */
   save(owner: string, bytes: Uint8Array, segment: number, onSaved: () => void): boolean {
     const journal = this.of(owner)
     journal.append(bytes, segment)
@@ -51,6 +59,9 @@ export class Journals {
   }
 }
 
-/** Corrupts an actor's journal, which the actor notices when it next reads it. Returns false if the actor has saved nothing. */
+/**
+ * Corrupts an actor's journal, which the actor notices when it next reads it. Returns false if the actor has saved
+ * nothing.
+ */
 export const corruptDisk = (dataDir: string, owner: string): boolean =>
   corruptJournal(path.join(dataDir, 'disks', owner), markFileOf(dataDir, owner))

@@ -9,4 +9,5 @@ import * as path from 'node:path'
 
 export const scratchDirOf = (dataDir: string): string => path.join(dataDir, 'scratch.tmp')
 
-export const removeScratch = (dataDir: string): void => fs.rmSync(scratchDirOf(dataDir), { recursive: true, force: true, maxRetries: 3 })
+export const removeScratch = (dataDir: string): void =>
+  fs.rmSync(scratchDirOf(dataDir), { recursive: true, force: true, maxRetries: 3 })

@@ -86,7 +86,13 @@ export class HistoryWriter {
       writer = new TierWriter(this.#memory, tier)
       this.#tiers.set(tier, writer)
     }
-    const stored: StoredEntry = [Atomics.add(this.#header, entryCountWord, 1), atUs, Math.floor(clusterMs), address, entry]
+    const stored: StoredEntry = [
+      Atomics.add(this.#header, entryCountWord, 1),
+      atUs,
+      Math.floor(clusterMs),
+      address,
+      entry
+    ]
     writer.append(`${JSON.stringify(stored)},`)
   }
 }
@@ -117,7 +123,8 @@ export class HistoryReader {
     const firstBlock = tier === undefined ? 0 : firstBlockOf(tier)
     const endBlock = tier === undefined ? blockCount : firstBlock + blockCounts[tier]
     let entries: StoredEntry[] = []
-    for (let block = firstBlock; block < endBlock; block++) for (const stored of this.#readBlock(block)) entries.push(stored)
+    for (let block = firstBlock; block < endBlock; block++)
+      for (const stored of this.#readBlock(block)) entries.push(stored)
     if (count !== undefined) entries = entries.filter(([sequence]) => ((sequence - count) | 0) < 0)
     entries.sort((a, b) => (a[0] - b[0]) | 0) // The numbers wrap around.
     const last = entries.at(-1)
@@ -131,7 +138,9 @@ export class HistoryReader {
     const start = this.#positions[claimWordOf(block)] === claim ? (this.#positions[lengthWordOf(block)] as number) : 0
     if (length <= start) return []
     const text = this.#bytes.toString('utf8', offsetOf(block) + start, offsetOf(block) + length - 1)
-    const isReused = Atomics.load(this.#header, claimWordOf(block)) !== claim || Atomics.load(this.#header, lengthWordOf(block)) < length
+    const isReused =
+      Atomics.load(this.#header, claimWordOf(block)) !== claim ||
+      Atomics.load(this.#header, lengthWordOf(block)) < length
     if (isReused) return []
     this.#positions[claimWordOf(block)] = claim
     this.#positions[lengthWordOf(block)] = length

@@ -45,7 +45,9 @@ const textBytesMax = 2048
 /** A reusable buffer for decoding batches that arrive as strings. Decoded byte arrays are copied out of it. */
 const scratch = Buffer.alloc(textBytesMax)
 
-/** Bytes in their own ArrayBuffer, so that they can be transferred. Short data is a string with one character per byte. */
+/**
+ * Bytes in their own ArrayBuffer, so that they can be transferred. Short data is a string with one character per byte.
+ */
 export type EncodedBatch = Uint8Array<ArrayBuffer> | string
 
 // Only this pair of msgpackr settings works for records sent in sequence. `toJSON` is treated as an ordinary key.
@@ -94,7 +96,9 @@ export class Codec {
     }
     const packed = this.#packr.pack(flat, RESET_BUFFER_MODE) // The next call overwrites this buffer.
     if (packed.length > textBytesMax)
-      return packed.includes(bomBytes) || packed.includes(protoBytes) ? this.#serializeWithV8(flat) : new Uint8Array(packed)
+      return packed.includes(bomBytes) || packed.includes(protoBytes)
+        ? this.#serializeWithV8(flat)
+        : new Uint8Array(packed)
     const text = packed.latin1Slice(0, packed.length)
     return text.includes(bomText) || text.includes(protoText) ? this.#serializeWithV8(flat) : text
   }

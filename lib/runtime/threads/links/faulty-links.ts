@@ -34,7 +34,8 @@ const healthyLink: LinkCondition = {}
 export class FaultyLinks {
   readonly #transport: FaultyLinkTransport
   readonly #random: Random
-  readonly #delayQueues = new Map<string, DelayQueue<Envelope>>() // The queues of slow links, by `from>to`. Empty queues are removed.
+  /** The queues of slow links, by `from>to`. Empty queues are removed. */
+  readonly #delayQueues = new Map<string, DelayQueue<Envelope>>()
   /** The supervision messages that wait for a cut to heal, in the order in which they were sent. */
   readonly #held = new Map<Envelope, NodeJS.Timeout | undefined>()
   readonly #duplicates = new WeakSet<Envelope>()
@@ -61,7 +62,8 @@ export class FaultyLinks {
       const { delayMs = 0, jitterMs = 0 } = links.get(linkKey) ?? healthyLink
       queue.capDelay(delayMs + jitterMs)
     }
-    for (const envelope of [...this.#held.keys()]) if (links.get(linkKeyOf(envelope))?.cut !== true) this.#release(envelope)
+    for (const envelope of [...this.#held.keys()])
+      if (links.get(linkKeyOf(envelope))?.cut !== true) this.#release(envelope)
     this.#notifyIfHealed()
   }
 
@@ -84,11 +86,15 @@ export class FaultyLinks {
     // A rejection guarantees that the request had no effect. So only an accepted envelope is duplicated, and a
     // duplicate that does not fit is dropped silently.
     const isAccepted = this.#sendAfterDelay(linkKey, envelope, first.delayMs, first.isInOrder)
-    if (isAccepted && second !== undefined) this.#sendAfterDelay(linkKey, this.#duplicate(envelope), second.delayMs, second.isInOrder)
+    if (isAccepted && second !== undefined)
+      this.#sendAfterDelay(linkKey, this.#duplicate(envelope), second.delayMs, second.isInOrder)
     return isAccepted
   }
 
-  /** Filters incoming messages too, because a thread that was paused when its link was cut does not know about the cut yet. */
+  /**
+   * Filters incoming messages too, because a thread that was paused when its link was cut does not know about the cut
+   * yet.
+   */
   readonly admits = (envelope: Envelope): boolean => {
     const isCutOff = this.#links.get(linkKeyOf(envelope))?.cut === true && !isSupervision(envelope)
     if (isCutOff) this.#transport.onLost(envelope)
@@ -126,13 +132,19 @@ export class FaultyLinks {
   #sendSupervision(envelope: Envelope): boolean {
     const linkKey = linkKeyOf(envelope)
     this.#delayQueues.get(linkKey)?.fence()
-    return this.#sendAfterDelay(linkKey, envelope, randomLinkDelayMs(this.#links.get(linkKey) ?? healthyLink, this.#random), true)
+    return this.#sendAfterDelay(
+      linkKey,
+      envelope,
+      randomLinkDelayMs(this.#links.get(linkKey) ?? healthyLink, this.#random),
+      true
+    )
   }
 
   #hold(envelope: Envelope): boolean {
     const expires = envelope.kind === 'down' || envelope.kind === 'monitor'
     if (this.#held.size >= heldMax) this.#transport.onLost(envelope)
-    else this.#held.set(envelope, expires ? setTimeout(() => void this.#expire(envelope), failureDetectionMs) : undefined)
+    else
+      this.#held.set(envelope, expires ? setTimeout(() => void this.#expire(envelope), failureDetectionMs) : undefined)
     return true
   }
 
@@ -149,7 +161,8 @@ export class FaultyLinks {
   async #expire(envelope: Envelope): Promise<void> {
     const { kind, from, to } = envelope
     if (kind === 'down') return this.#release(envelope)
-    if (!(await this.#transport.isRunning(to)) && this.#held.delete(envelope)) this.#transport.send(downNotice(to, from, 'unreachable'))
+    if (!(await this.#transport.isRunning(to)) && this.#held.delete(envelope))
+      this.#transport.send(downNotice(to, from, 'unreachable'))
   }
 
   #notifyIfHealed(): void {

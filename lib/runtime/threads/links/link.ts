@@ -95,7 +95,8 @@ export class Link {
     this.#outbox.push(envelope)
     const { length } = this.#outbox
     if (length === 1) this.#events.pending()
-    else if (length % envelopesPerBatch === 0 && (length >= bufferedEnvelopesMax || !this.#events.flushPolicy.isBehind)) this.flush()
+    else if (length % envelopesPerBatch === 0 && (length >= bufferedEnvelopesMax || !this.#events.flushPolicy.isBehind))
+      this.flush()
     return true
   }
 

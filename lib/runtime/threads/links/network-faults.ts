@@ -2,7 +2,10 @@
 
 import type { LinkCondition } from '../../actor/index.js'
 
-/** Faults between machines, keyed by `from>to`. A cut silently drops messages. A slow link delays them by the given milliseconds. */
+/**
+ * Faults between machines, keyed by `from>to`. A cut silently drops messages. A slow link delays them by the given
+ * milliseconds.
+ */
 export interface NetworkFaults {
   readonly cut: readonly string[]
   readonly slowMs: Readonly<Record<string, number>>
@@ -21,9 +24,13 @@ export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>):
   if (all.length === 0) return noFaults
   return {
     cut: all.flatMap(([linkKey, { cut }]) => (cut === true ? [linkKey] : [])),
-    slowMs: Object.fromEntries(all.flatMap(([linkKey, { delayMs }]) => (delayMs === undefined ? [] : [[linkKey, delayMs]]))),
+    slowMs: Object.fromEntries(
+      all.flatMap(([linkKey, { delayMs }]) => (delayMs === undefined ? [] : [[linkKey, delayMs]]))
+    ),
     noise: Object.fromEntries(
-      all.flatMap(([linkKey, { cut: _, delayMs: __, ...noise }]) => (Object.keys(noise).length > 0 ? [[linkKey, noise]] : []))
+      all.flatMap(([linkKey, { cut: _, delayMs: __, ...noise }]) =>
+        Object.keys(noise).length > 0 ? [[linkKey, noise]] : []
+      )
     )
   }
 }
@@ -35,7 +42,8 @@ export function linkConditionsOf(faults: NetworkFaults): ReadonlyMap<string, Lin
   const cached = linksCache.get(faults)
   if (cached !== undefined) return cached
   const links = new Map<string, LinkCondition>(Object.entries(faults.noise ?? {}))
-  for (const [linkKey, delayMs] of Object.entries(faults.slowMs)) if (delayMs > 0) links.set(linkKey, { ...links.get(linkKey), delayMs })
+  for (const [linkKey, delayMs] of Object.entries(faults.slowMs))
+    if (delayMs > 0) links.set(linkKey, { ...links.get(linkKey), delayMs })
   for (const linkKey of faults.cut) links.set(linkKey, { ...links.get(linkKey), cut: true })
   linksCache.set(faults, links)
   return links

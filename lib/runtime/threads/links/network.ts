@@ -43,12 +43,17 @@ export class ThreadNetwork implements LinkEvents {
   readonly #links = new Map<number, Link>()
   readonly #routes = new Map<string, Link>()
   readonly #awaitingRoute = new Map<string, Envelope[]>()
-  readonly #linkWaiters = new Map<number, (() => void)[]>() // The callbacks that wait for a link, by the ordinal of the peer thread.
-  readonly #closedPeers = new Set<number>() // The ordinals of the threads whose link has closed. Ordinals are never reused.
+  /** The callbacks that wait for a link, by the ordinal of the peer thread. */
+  readonly #linkWaiters = new Map<number, (() => void)[]>()
+  /** The ordinals of the threads whose link has closed. Ordinals are never reused. */
+  readonly #closedPeers = new Set<number>()
   readonly #seed: number
   #faultyLinks: FaultyLinks | undefined // This exists only while a link has a fault or envelopes are still delayed.
 
-  constructor({ ordinal, directory, seed }: { ordinal: number; directory: ThreadDirectory; seed: number }, events: NetworkEvents) {
+  constructor(
+    { ordinal, directory, seed }: { ordinal: number; directory: ThreadDirectory; seed: number },
+    events: NetworkEvents
+  ) {
     this.#seed = seed
     this.#ordinal = ordinal
     this.#directory = directory
@@ -64,13 +69,23 @@ export class ThreadNetwork implements LinkEvents {
     return this.#awaitingRoute.size > 0
   }
 
-  /** Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they do not count. */
+  /**
+   * Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they
+   * do not count.
+   */
   get activity(): Pick<Activity, 'isMoving' | 'waits'> {
-    const waits = (this.#faultyLinks?.delayedLinks ?? []).map(linkKey => ({ address: `the link ${linkKey}`, name: '', delayMs: 0 }))
+    const waits = (this.#faultyLinks?.delayedLinks ?? []).map(linkKey => ({
+      address: `the link ${linkKey}`,
+      name: '',
+      delayMs: 0
+    }))
     return { isMoving: this.hasIncoming || this.isAwaitingRoute, waits }
   }
 
-  /** While links have faults, this selects the envelopes that must go through `send` even if their receiver is in this thread. */
+  /**
+   * While links have faults, this selects the envelopes that must go through `send` even if their receiver is in this
+   * thread.
+   */
   get shouldDivert(): ((envelope: Envelope) => boolean) | undefined {
     return this.#faultyLinks?.affects
   }

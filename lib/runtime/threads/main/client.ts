@@ -18,9 +18,15 @@ const client: Actor<ClientProtocol, void, null> = {
   }
 }
 
-/** Returns an envelope that makes the client run a flow, and a promise for the flow's result. The flow must not throw. */
-export function prepareClientFlow<V>(dispatcher: Dispatcher, work: () => Flow<V>): { envelope: Envelope; outcome: Promise<V> } {
-  if (!dispatcher.isRunning(clientAddress)) dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
+/**
+ * Returns an envelope that makes the client run a flow, and a promise for the flow's result. The flow must not throw.
+ */
+export function prepareClientFlow<V>(
+  dispatcher: Dispatcher,
+  work: () => Flow<V>
+): { envelope: Envelope; outcome: Promise<V> } {
+  if (!dispatcher.isRunning(clientAddress))
+    dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
   let settle: (value: V) => void
   const outcome = new Promise<V>(resolve => {
     settle = resolve
@@ -29,5 +35,8 @@ export function prepareClientFlow<V>(dispatcher: Dispatcher, work: () => Flow<V>
     settle(yield* work())
   }
   const self = { from: clientAddress, to: clientAddress }
-  return { envelope: { kind: 'tell', ...self, life: 0, id: 0, type: 'perform', body: flow, count: 0, stamp: 0 }, outcome }
+  return {
+    envelope: { kind: 'tell', ...self, life: 0, id: 0, type: 'perform', body: flow, count: 0, stamp: 0 },
+    outcome
+  }
 }

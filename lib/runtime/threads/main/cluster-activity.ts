@@ -15,17 +15,23 @@ import type { ThreadRegistry } from './thread-registry.js'
 export async function confirmActivity(registry: ThreadRegistry): Promise<Activity> {
   const turnsBefore = registry.turns
   if ((await sampleActivity(registry)).isMoving) return busyActivity
-  // A worker reads its sockets while it waits for the second poll. The main thread needs a full turn of its event loop for that.
+  // A worker reads its sockets while it waits for the second poll. The main thread needs a full turn of its event loop
+  // for that.
   await nextIteration()
   await nextIteration()
   const activity = await sampleActivity(registry)
   return registry.turns === turnsBefore ? activity : busyActivity
 }
 
-/** Resolves when every thread has read what had arrived on its sockets before the call. That takes two turns of its event loop. */
+/**
+ * Resolves when every thread has read what had arrived on its sockets before the call. That takes two turns of its
+ * event loop.
+ */
 export async function flushSocketReads(registry: ThreadRegistry): Promise<void> {
   const unpaused = registry.threads.filter(({ paused }) => !paused)
-  await Promise.all(unpaused.map(handle => handle.unlessPaused(thread => thread.clockMoved().then(() => thread.clockMoved()))))
+  await Promise.all(
+    unpaused.map(handle => handle.unlessPaused(thread => thread.clockMoved().then(() => thread.clockMoved())))
+  )
 }
 
 /**

@@ -18,7 +18,10 @@ export class FactsRegistry {
     return this.#facts.get(address)
   }
 
-  /** Returns the role that a store member had when it exited. It is needed so that a learner that is down is not counted as a voter. */
+  /**
+   * Returns the role that a store member had when it exited. It is needed so that a learner that is down is not counted
+   * as a voter.
+   */
   lastRoleOf(address: string): ActorFacts[string] | undefined {
     return this.#roles.get(address)
   }

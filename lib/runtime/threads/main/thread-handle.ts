@@ -70,7 +70,14 @@ export class ThreadHandle {
   readonly #pauseSources = new Set<PauseSource>()
   #hasEnded = false
 
-  constructor(ordinal: number, name: string, control: SharedArrayBuffer, remote: ThreadControl, worker?: Worker, ended?: Promise<void>) {
+  constructor(
+    ordinal: number,
+    name: string,
+    control: SharedArrayBuffer,
+    remote: ThreadControl,
+    worker?: Worker,
+    ended?: Promise<void>
+  ) {
     this.ordinal = ordinal
     this.name = name
     this.control = control
@@ -94,7 +101,12 @@ export class ThreadHandle {
   ): ThreadHandle {
     const control = new SharedArrayBuffer(controlBytes)
     const { port1, port2 } = new MessageChannel()
-    const workerData: WorkerSetup = { ...setup, directory: port2, control, heapBudgetBytes: heap.budgetBytes * budgetShare }
+    const workerData: WorkerSetup = {
+      ...setup,
+      directory: port2,
+      control,
+      heapBudgetBytes: heap.budgetBytes * budgetShare
+    }
     const worker = new Worker(new URL(workerUrl), {
       name: setup.name,
       workerData,
@@ -129,7 +141,10 @@ export class ThreadHandle {
     return handle
   }
 
-  /** Whether the thread accepts no more actors: it is stopping, or has exited and the main thread has not been notified yet. */
+  /**
+   * Whether the thread accepts no more actors: it is stopping, or has exited and the main thread has not been notified
+   * yet.
+   */
   get ending(): boolean {
     return this.reason !== undefined || Atomics.load(this.#controlWords, exitReasonSlot) !== 0
   }
@@ -153,12 +168,15 @@ export class ThreadHandle {
     return this.#pauseSources.has(source)
   }
 
-  /** Resolves once the thread is paused. Returns false if it is in a long turn, in which case it pauses after that turn. */
+  /**
+   * Resolves once the thread is paused. Returns false if it is in a long turn, in which case it pauses after that turn.
+   */
   async pause(source: PauseSource = 'fault'): Promise<boolean> {
     this.#pauseSources.add(source)
     Atomics.compareExchange(this.#controlWords, pauseSlot, 0, 1)
     for (const paused of this.#pauseWaiters) paused()
-    void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle. A busy thread sees the flag by itself.
+    // Wake the thread if it is idle. A busy thread sees the flag by itself.
+    void this.remote.hold().catch(() => undefined)
     const untilMs = performance.now() + pauseTimeoutMs
     while (Atomics.load(this.#controlWords, parkedSlot) === 0 && !this.ending && performance.now() < untilMs) {
       await new Promise(resolve => setTimeout(resolve, 1))
@@ -201,9 +219,9 @@ export class ThreadHandle {
   }
 
   /**
-   * Stops the thread before its next turn, or during a turn that takes too long. Terminating a worker while its HTTP/2 sessions are reading
-   * crashes the whole process: Node 20 keeps parsing input and asserts on a stream that no code is left to set up. A thread that exits by
-   * itself closes its sockets first (lib/io/network/listeners.ts).
+   * Stops the thread before its next turn, or during a turn that takes too long. Terminating a worker while its HTTP/2
+   * sessions are reading crashes the whole process: Node 20 keeps parsing input and asserts on a stream that no code is
+   * left to set up. A thread that exits by itself closes its sockets first (lib/io/network/listeners.ts).
    */
   async kill(reason: string): Promise<void> {
     this.reason ??= reason
@@ -238,7 +256,9 @@ export class ThreadHandle {
     }
   }
 
-  /** A parked thread's counters stand still. Its mailboxes are unknown, because new messages wait unread in its links. */
+  /**
+   * A parked thread's counters stand still. Its mailboxes are unknown, because new messages wait unread in its links.
+   */
   #lastKnownReport(): ThreadReport {
     const isParked = Atomics.load(this.#controlWords, parkedSlot) === 1
     const report = (isParked ? this.reportWhenParked : undefined) ?? unknownReport
@@ -262,7 +282,9 @@ export function linkThreads(a: ThreadHandle, b: ThreadHandle): void {
     from.links.set(to.ordinal, { state: new Int32Array(state), side })
     const link = { port, state, side }
     const sent =
-      from.worker === undefined ? from.remote.link(to.ordinal, link) : from.remote.link(to.ordinal, withTransferredPort(link, port))
+      from.worker === undefined
+        ? from.remote.link(to.ordinal, link)
+        : from.remote.link(to.ordinal, withTransferredPort(link, port))
     void sent.catch(() => undefined)
   }
 }
@@ -275,7 +297,11 @@ function drainAndClosePort(port: MessagePort): void {
 }
 
 /** Stops the children of `parents` that run in threads other than `except`. The parents have exited in that thread. */
-export function stopChildren(threads: readonly ThreadHandle[], parents: ReadonlySet<string>, except: ThreadHandle): void {
+export function stopChildren(
+  threads: readonly ThreadHandle[],
+  parents: ReadonlySet<string>,
+  except: ThreadHandle
+): void {
   for (const handle of threads.filter(other => other !== except)) {
     for (const [address, { parent }] of handle.actors) {
       if (!parents.has(parent)) continue

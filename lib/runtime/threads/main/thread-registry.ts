@@ -23,7 +23,8 @@ export class ThreadRegistry {
   readonly #threadsByActor = new Map<string, ThreadHandle>() // The keys are actor addresses.
   readonly #startCounts = new Map<string, number>() // The number of times that each address has been started.
   readonly #ended = new Map<string, Set<string>>() // The addresses of exited actors by kind of actor, oldest first.
-  readonly #poweredOff = new Set<string>() // The actors that have lost power. They stay registered until it returns (see `power-outages.ts`).
+  /** The actors that have lost power. They stay registered until it returns (see `power-outages.ts`). */
+  readonly #poweredOff = new Set<string>()
   #placements: readonly ActorPlacement[] | undefined
 
   // Threads ------------------------------------------------------------------------------------------

@@ -9,7 +9,8 @@ import type { ClusterClock } from '../clocks/cluster-clock.js'
 import type { NetworkFaults } from '../links/network-faults.js'
 import { exitedWord, traceMemoryBytes } from './memory-layout.js'
 
-const statesMax = 4096 // At least this many recent changes are kept in full. Older ones are compacted to the last state of each actor.
+// At least this many recent changes are kept in full. Older ones are compacted to the last state of each actor.
+const statesMax = 4096
 const exitedThreadsMax = 8
 
 /** The settings that a thread needs for tracing. */
@@ -45,10 +46,12 @@ export class TraceArchive {
   readonly #threads = new Map<number, TracedThread>()
   readonly #exitedThreads: number[] = []
   readonly #actors = new Map<string, ActorRecord>() // The latest record of each actor that has not exited.
-  readonly #pausedActors = new Set<string>() // The actors that are paused individually rather than through their thread.
+  /** The actors that are paused individually rather than through their thread. */
+  readonly #pausedActors = new Set<string>()
   #states: TraceRecord[] = []
   #compactedCount = 0 // The number of records that were compacted out of `#states`.
-  readonly #compactedStates = new Map<string, TraceRecord>() // The last compacted record of each actor, the network and the clock.
+  /** The last compacted record of each actor, the network and the clock. */
+  readonly #compactedStates = new Map<string, TraceRecord>()
 
   constructor(nowUs: () => number) {
     this.nowUs = nowUs
@@ -126,7 +129,10 @@ export class TraceArchive {
       nowUs: this.nowUs(),
       threads,
       states: [...old, ...this.#states.slice(Math.max(0, state - this.#compactedCount))],
-      progress: { thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)), state: this.#compactedCount + this.#states.length }
+      progress: {
+        thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)),
+        state: this.#compactedCount + this.#states.length
+      }
     }
   }
 

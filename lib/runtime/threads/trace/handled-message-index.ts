@@ -11,7 +11,10 @@ export class HandledMessageIndex {
   readonly #stamps = new Int32Array(capacity)
   readonly #ids = new Float64Array(capacity)
   readonly #senders = new Int32Array(capacity)
-  /** The position of the previous entry in the same bucket, or 0 for none. Positions keep increasing when the ring wraps. */
+  /**
+   * The position of the previous entry in the same bucket, or 0 for none. Positions keep increasing when the ring
+   * wraps.
+   */
   readonly #previousInBucket = new Float64Array(capacity)
   readonly #bucketHeads = new Float64Array(bucketCount)
   #count = 0
@@ -28,7 +31,10 @@ export class HandledMessageIndex {
     this.#bucketHeads[bucket] = position
   }
 
-  /** Returns the ID of the latest message with this stamp, or 0 if there is none. If `from` is given, the sender must match too. */
+  /**
+   * Returns the ID of the latest message with this stamp, or 0 if there is none. If `from` is given, the sender must
+   * match too.
+   */
   findId(stamp: number, from?: number): number {
     const oldest = Math.max(0, this.#count - capacity)
     for (

@@ -6,7 +6,10 @@
 import { handledCountWord, headWord, slotsMax, slotWords, type TraceMemory } from './memory-layout.js'
 import { epochBits, epochUs, nameBits, TraceOp } from './trace-writer.js'
 
-/** This many slots past the writer's published position may already be overwritten, because processors can reorder writes. */
+/**
+ * This many slots past the writer's published position may already be overwritten, because processors can reorder
+ * writes.
+ */
 const tornMax = 64
 const mask = slotsMax - 1
 const epochWrapUs = epochUs * 2 ** epochBits // The epoch counter wraps around after this time.

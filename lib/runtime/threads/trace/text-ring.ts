@@ -36,7 +36,10 @@ export class TextRing {
     return Atomics.load(this.#header, headWord)
   }
 
-  /** Appends an entry and returns its position, which is always even. Returns -1 without writing if the text is too long. */
+  /**
+   * Appends an entry and returns its position, which is always even. Returns -1 without writing if the text is too
+   * long.
+   */
   write(kind: number, atUs: number, text: string): number {
     const length = Buffer.byteLength(text)
     const bytes = entryHeaderBytes + ((length + 3) & ~3)
@@ -64,7 +67,8 @@ export class TextRing {
   // Advance the tail before overwriting entries, so that a reader can detect which ones it must discard.
   #evictFor(at: number, bytes: number): void {
     let tail = this.#header[tailWord] as number
-    while (((at + bytes - tail) | 0) > this.#size) tail = (tail + entryBytesAt(this.#words, tail & (this.#size - 1), this.#size)) | 0
+    while (((at + bytes - tail) | 0) > this.#size)
+      tail = (tail + entryBytesAt(this.#words, tail & (this.#size - 1), this.#size)) | 0
     Atomics.store(this.#header, tailWord, tail)
   }
 

@@ -26,7 +26,10 @@ export class ThreadTraceReader<N> {
   readonly slots: SlotReader
   readonly names: NameTableReader<N>
   readonly handledIndex = new HandledMessageIndex()
-  /** This token is replaced after each gap in the trace. That invalidates the record of which message each actor handled last. */
+  /**
+   * This token is replaced after each gap in the trace. That invalidates the record of which message each actor handled
+   * last.
+   */
   continuityToken = {}
   /** The stamp of the message that caused the next send. 0 means the message that the sender handled last. */
   causeStamp = 0

@@ -15,11 +15,15 @@ import { envelopeKinds, epochUs, hasMessageName, TraceOp } from './trace-writer.
 /** The most recent interval is not reported, because a thread may have begun a turn without recording it yet. */
 export const settleUs = 20_000
 export const lostAfterUs = 30_000_000
-/** Messages to a dead actor count as lost only after this time, because they may still be rejected or reach its next incarnation. */
+/**
+ * Messages to a dead actor count as lost only after this time, because they may still be rejected or reach its next
+ * incarnation.
+ */
 export const graceUs = 500_000
 /**
- * The read budget for all threads together, which bounds the cost of tracing under any load. Unused budget is saved for bursts. Threads
- * that are always busy are sampled now and then, all at the same time, so that a sample contains whole requests.
+ * The read budget for all threads together, which bounds the cost of tracing under any load. Unused budget is saved for
+ * bursts. Threads that are always busy are sampled now and then, all at the same time, so that a sample contains whole
+ * requests.
  */
 const slotsPerSecond = 8_000
 const slotsSavedMax = 12_000
@@ -33,7 +37,10 @@ const namesMax = 100_000 // Beyond this many names, all state that is keyed by n
 interface NameEntry {
   readonly text: string
   readonly number: number
-  /** For an actor, the ID of the message that it handled last. It is valid only while `continuityToken` matches that of its thread. */
+  /**
+   * For an actor, the ID of the message that it handled last. It is valid only while `continuityToken` matches that of
+   * its thread.
+   */
   cause: number
   continuityToken: object
   /** The ID of the message that caused the actor to be spawned. It is cleared in the actor's first turn. */
@@ -48,7 +55,10 @@ export class TraceMerger {
   readonly #threads = new Set<ThreadTraceReader<NameEntry>>()
   readonly #names = new Map<string, NameEntry>()
   readonly #inFlight = new Map<number, InFlightMessage>() // The messages in flight by sender and stamp, oldest first.
-  /** Links a message to another with the same sender and stamp. That happens when two threads reply on behalf of a dead actor. */
+  /**
+   * Links a message to another with the same sender and stamp. That happens when two threads reply on behalf of a dead
+   * actor.
+   */
   readonly #collisions = new WeakMap<InFlightMessage, InFlightMessage>()
   #otherRecords: TraceRecord[] = [] // The pending records that are not messages, ordered by time.
   #deaths: { readonly address: string; readonly atUs: number }[] = []
@@ -103,13 +113,17 @@ export class TraceMerger {
     return limit
   }
 
-  /** Sets how many more slots each thread may write. A throttled thread gets none until the budget allows at least `grantSlotsMin`. */
+  /**
+   * Sets how many more slots each thread may write. A throttled thread gets none until the budget allows at least
+   * `grantSlotsMin`.
+   */
   #grantSlots(nowUs: number): void {
     const threads = [...this.#threads].map(thread => ({ thread, isThrottled: thread.isThrottled(nowUs) }))
     const demands = threads.map(({ thread, isThrottled }) => (isThrottled ? slotsMax : thread.slots.unread))
     const share = fairShare(demands, Math.max(0, this.#slotsLeft))
     const grant = Math.min(grantSlotsMax, Math.max(grantSlotsMin, share))
-    for (const { thread, isThrottled } of threads) thread.grantSlots(isThrottled && share < grantSlotsMin ? undefined : grant, nowUs)
+    for (const { thread, isThrottled } of threads)
+      thread.grantSlots(isThrottled && share < grantSlotsMin ? undefined : grant, nowUs)
     this.#grantedSlots = grantSlotsMax + electionSlotsMax
   }
 
@@ -186,7 +200,9 @@ export class TraceMerger {
       case TraceOp.sent:
         return this.#trackSent(thread, self, other, type.text, atUs)
       case TraceOp.lost:
-        return this.#emitLost(this.#indexAsCause(thread, this.#completeMessage(thread, self, other, type.text, atUs), other))
+        return this.#emitLost(
+          this.#indexAsCause(thread, this.#completeMessage(thread, self, other, type.text, atUs), other)
+        )
       default: {
         const record = this.#completeMessage(thread, self, other, type.text, atUs)
         this.#output.push(record)
@@ -197,8 +213,15 @@ export class TraceMerger {
     }
   }
 
-  /** Indexes a message as a possible cause of later ones. An undeliverable request counts too, because it causes a failure reply. */
-  #indexAsCause({ handledIndex, slots }: ThreadTraceReader<NameEntry>, record: MessageRecord, from: NameEntry): MessageRecord {
+  /**
+   * Indexes a message as a possible cause of later ones. An undeliverable request counts too, because it causes a
+   * failure reply.
+   */
+  #indexAsCause(
+    { handledIndex, slots }: ThreadTraceReader<NameEntry>,
+    record: MessageRecord,
+    from: NameEntry
+  ): MessageRecord {
     handledIndex.add(slots.extra, record.id, from.number)
     return record
   }
@@ -207,7 +230,8 @@ export class TraceMerger {
     const { slots, causeStamp } = thread
     const kind = envelopeKinds[slots.kind] as EnvelopeKind
     thread.causeStamp = 0
-    if (kind === 'monitor' || kind === 'demonitor') return // No turn handles these kinds, so they would appear to be lost.
+    // No turn handles these kinds, so they would appear to be lost.
+    if (kind === 'monitor' || kind === 'demonitor') return
     const last = from.continuityToken === thread.continuityToken ? from.cause : 0
     const cause = causeStamp === 0 ? last : thread.handledIndex.findId(causeStamp, to.number)
     const key = keyOf(from.number, slots.stamp)
@@ -227,7 +251,13 @@ export class TraceMerger {
     }
   }
 
-  #completeMessage(thread: ThreadTraceReader<NameEntry>, to: NameEntry, from: NameEntry, type: string, atUs: number): MessageRecord {
+  #completeMessage(
+    thread: ThreadTraceReader<NameEntry>,
+    to: NameEntry,
+    from: NameEntry,
+    type: string,
+    atUs: number
+  ): MessageRecord {
     const { slots } = thread
     const isFromOutside = slots.op === TraceOp.arrived
     let message = isFromOutside ? undefined : this.#takeInFlight(keyOf(from.number, slots.extra), to.text)
@@ -305,7 +335,8 @@ export class TraceMerger {
   }
 
   #emitUnnamedGap(atUs: number): void {
-    if (this.#unnamed !== undefined && this.#unnamed.messages > 0) this.#output.push({ what: 'gap', atUs, ...this.#unnamed })
+    if (this.#unnamed !== undefined && this.#unnamed.messages > 0)
+      this.#output.push({ what: 'gap', atUs, ...this.#unnamed })
     this.#unnamed = undefined
     this.#gapUs = Math.max(this.#gapUs, atUs)
   }
@@ -341,7 +372,18 @@ function createInFlightMessage(
   text: string
 ): InFlightMessage {
   const kind = envelopeKinds[slots.kind] as EnvelopeKind
-  const message: InFlightMessage = { what: 'message', atUs: 0, sentUs, id: 0, cause, from: from.text, to: to.text, kind, type, text }
+  const message: InFlightMessage = {
+    what: 'message',
+    atUs: 0,
+    sentUs,
+    id: 0,
+    cause,
+    from: from.text,
+    to: to.text,
+    kind,
+    type,
+    text
+  }
   const { stream } = hasMessageName(slots.kind) ? noStream : streamOf(kind, slots.type)
   if (stream !== undefined) message.stream = stream
   return message
@@ -364,10 +406,16 @@ function fairShare(demands: readonly number[], total: number): number {
 
 const noStream: ReturnType<typeof streamOf> = {}
 
-/** Combines a sender's ID and a stamp into one key. The factor of 2 is needed because a stamp can slightly exceed `epochUs`. */
+/**
+ * Combines a sender's ID and a stamp into one key. The factor of 2 is needed because a stamp can slightly exceed
+ * `epochUs`.
+ */
 const keyOf = (number: number, stamp: number): number => number * 2 * epochUs + stamp
 
-/** Returns the time from `sent` to `stamp`, where `sent` may be in the previous epoch. Returns 0 if the message has no send stamp. */
+/**
+ * Returns the time from `sent` to `stamp`, where `sent` may be in the previous epoch. Returns 0 if the message has no
+ * send stamp.
+ */
 function delayOf(stamp: number, sent: number): number {
   if (sent === 0) return 0
   const delay = stamp - sent

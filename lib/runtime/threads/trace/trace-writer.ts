@@ -43,7 +43,10 @@ export const TraceOp = {
    * instead marks the end of a gap, and the extra word is the number of skipped messages.
    */
   turnStarted: 1,
-  /** The next message was not caused by the one that its sender handled last. The extra word is the stamp of the actual cause. */
+  /**
+   * The next message was not caused by the one that its sender handled last. The extra word is the stamp of the actual
+   * cause.
+   */
   causedBy: 2,
   /** A message was sent. The extra word is the position of its summary text. */
   sent: 3,
@@ -97,7 +100,10 @@ export interface TraceClock {
 }
 
 export class TraceWriter implements Tracer {
-  /** Index 0 holds the latest clock reading by any code in this thread. Index 1 holds the reading that was last used to time a turn. */
+  /**
+   * Index 0 holds the latest clock reading by any code in this thread. Index 1 holds the reading that was last used to
+   * time a turn.
+   */
   readonly clockReadings = new Float64Array(2)
   readonly #memory: TraceMemory
   readonly #header: Int32Array
@@ -154,7 +160,8 @@ export class TraceWriter implements Tracer {
   sent(envelope: Envelope): number {
     if (this.#shouldSkip(envelope)) return ++this.#timeUs
     const { from, to, id, stamp: cause = 0 } = envelope
-    if (cause !== 0 && cause !== this.#stamp) this.#write(TraceOp.causedBy, from, to, envelope.kind, envelope.type, cause)
+    if (cause !== 0 && cause !== this.#stamp)
+      this.#write(TraceOp.causedBy, from, to, envelope.kind, envelope.type, cause)
     const stamp = ++this.#timeUs
     const includesText = this.#textsLeft > 0 || (envelope.type === 'raft' && isElectionBatch(envelope.body))
     this.#write(TraceOp.sent, from, to, envelope.kind, envelope.type, includesText ? this.#writeText(envelope) : 0, id)
@@ -194,7 +201,10 @@ export class TraceWriter implements Tracer {
     if (!this.#shouldSkip()) this.#write(TraceOp.spawned, parent, address, 'tell', '', 0)
   }
 
-  /** Records a log entry. `line` is the whole entry as JSON. If it is too long, the entry is recorded without its fields. */
+  /**
+   * Records a log entry. `line` is the whole entry as JSON. If it is too long, the entry is recorded without its
+   * fields.
+   */
   logged(address: string, event: string, line: string): void {
     const { notes } = this.#memory
     const atUs = this.nowUs()
@@ -242,7 +252,8 @@ export class TraceWriter implements Tracer {
     this.#timeUs = at > this.#timeUs ? at : this.#timeUs + 1
   }
 
-  // Does the periodic work that is not needed in every turn: it updates the epoch and the budgets, and reports the load.
+  // Does the periodic work that is not needed in every turn: it updates the epoch and the budgets, and reports the
+  // load.
   #tick(us: number): void {
     const at = Math.max(Math.floor(us), this.#timeUs + 1)
     const epochs = Math.floor(at / epochUs)
@@ -280,8 +291,10 @@ export class TraceWriter implements Tracer {
 
   /** Writes an event. `self` is the actor in this thread that sends or handles the message. */
   #write(op: number, self: string, other: string, kind: EnvelopeKind, type: string, extra: number, id = 0): void {
-    if (self !== this.#self || other !== this.#other || (type !== '' && type !== this.#type)) this.#cacheNames(self, other, type)
-    const eventBits = (op << 29) | codeOf(kind) | (type === '' ? (id & idMask) << epochBits : this.#typeBits) | this.#epochBits
+    if (self !== this.#self || other !== this.#other || (type !== '' && type !== this.#type))
+      this.#cacheNames(self, other, type)
+    const eventBits =
+      (op << 29) | codeOf(kind) | (type === '' ? (id & idMask) << epochBits : this.#typeBits) | this.#epochBits
     this.#writeSlot(this.#timeUs, this.#pair, eventBits, extra)
   }
 
@@ -314,13 +327,23 @@ export class TraceWriter implements Tracer {
   }
 }
 
-export const createTraceWriter = ({ memory, beganMs }: TraceSetup, clock: ClusterClock, load: () => ThreadLoad): TraceWriter =>
-  new TraceWriter(viewTraceMemory(memory), clock.hereMs(beganMs), load)
+export const createTraceWriter = (
+  { memory, beganMs }: TraceSetup,
+  clock: ClusterClock,
+  load: () => ThreadLoad
+): TraceWriter => new TraceWriter(viewTraceMemory(memory), clock.hereMs(beganMs), load)
 
-/** Measures a thread's load. The busy time covers the whole event loop, so it includes I/O handling outside of turns. */
+/**
+ * Measures a thread's load. The busy time covers the whole event loop, so it includes I/O handling outside of turns.
+ */
 export function threadLoadOf(dispatcher: Dispatcher, turns: number): ThreadLoad {
   const waiting = dispatcher.metrics().reduce((sum, { mailbox }) => sum + mailbox, 0)
-  return [turns >>> 0, Math.round(performance.eventLoopUtilization().active), waiting, getHeapStatistics().used_heap_size]
+  return [
+    turns >>> 0,
+    Math.round(performance.eventLoopUtilization().active),
+    waiting,
+    getHeapStatistics().used_heap_size
+  ]
 }
 
 /** Encodes an envelope kind, avoiding a map lookup for the most common kinds. */

@@ -45,8 +45,16 @@ function guard<S>(accessOf: AccessLookup<S>, type: string, handler: Handler<S>):
   const required = openToAllUsers.has(type) ? 'user' : 'root'
   const isCheckedByHandler = checkedByHandler.has(type)
 
-  /** Uses a linearizable read to wait until this member has applied the token's login, and then resends the request to this member. */
-  function* retryAfterCatchUp(ctx: RequestContext<unknown>, state: S, body: WithStoreCaller, token: string): Flow<unknown> {
+  /**
+   * Uses a linearizable read to wait until this member has applied the token's login, and then resends the request to
+   * this member.
+   */
+  function* retryAfterCatchUp(
+    ctx: RequestContext<unknown>,
+    state: S,
+    body: WithStoreCaller,
+    token: string
+  ): Flow<unknown> {
     const { leftMs } = ctx
     // A watch opens a stream, so it cannot be resent with `ask`.
     if (type === 'watch') return reject('no leader', 'this member has not yet heard of that token')

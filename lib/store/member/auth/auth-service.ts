@@ -7,7 +7,13 @@ import { cryptoPort } from '../../../io/crypto/index.js'
 import { ask, type Flow, propagateFailure, type Rejection, reject } from '../../../runtime/actor/index.js'
 import { type AuthChange, authLimits, rootName } from '../../auth/index.js'
 import type { Mvcc } from '../../mvcc/index.js'
-import type { StoreAuthChange, StoreAuthQuery, StoreAuthRequest, StoreAuthResponse, WithStoreCaller } from '../../storage/index.js'
+import type {
+  StoreAuthChange,
+  StoreAuthQuery,
+  StoreAuthRequest,
+  StoreAuthResponse,
+  WithStoreCaller
+} from '../../storage/index.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
 import type { BodyOf, ContextFor, ReadonlyContext, ResultFor } from '../context.js'
 import type { Writes } from '../kv/writes.js'
@@ -34,11 +40,15 @@ export class AuthService {
   handle(ctx: ContextFor<'auth'>, request: StoreAuthRequest): ResultFor<'auth'> {
     const { stateMachine, reads, writes } = this.#deps
     if (isQuery(request))
-      return reads.confirm(ctx, reply => ctx.reply(reply, this.#checkQuery(ctx, request) ?? runQuery(stateMachine.mvcc, request)))
+      return reads.confirm(ctx, reply =>
+        ctx.reply(reply, this.#checkQuery(ctx, request) ?? runQuery(stateMachine.mvcc, request))
+      )
     const rejection = validatePassword(request)
     if (rejection !== undefined) return rejection
     const change = toAuthChange(request)
-    return change === undefined ? hashAndSubmit(ctx, request) : writes.submit(ctx, { type: 'auth', change }, request.caller)
+    return change === undefined
+      ? hashAndSubmit(ctx, request)
+      : writes.submit(ctx, { type: 'auth', change }, request.caller)
   }
 
   /** Submits a change that contains no plain-text password. */
@@ -51,7 +61,9 @@ export class AuthService {
     return access.check(ctx, caller, need) ?? { revision: stateMachine.mvcc.revision }
   }
 
-  /** Any caller may read the auth status. Users may read their own record and their own roles. Root may read everything. */
+  /**
+   * Any caller may read the auth status. Users may read their own record and their own roles. Root may read everything.
+   */
   #checkQuery(ctx: ReadonlyContext, query: StoreAuthQuery & WithStoreCaller): Rejection | undefined {
     const { auth } = this.#deps.stateMachine.mvcc
     if (query.type === 'status' || query.caller === undefined || !auth.isEnabled) return undefined
@@ -79,14 +91,19 @@ function validatePassword(request: StoreAuthChange): Rejection | undefined {
 function toAuthChange(request: StoreAuthChange & WithStoreCaller): AuthChange | undefined {
   if (request.type === 'changePassword')
     return request.password === '' ? { type: 'changePassword', name: request.name, hash: '' } : undefined
-  if (request.type === 'addUser') return request.noPassword === true ? { type: 'addUser', name: request.name } : undefined
+  if (request.type === 'addUser')
+    return request.noPassword === true ? { type: 'addUser', name: request.name } : undefined
   const { caller: _, ...change } = request
   return change
 }
 
-function* hashAndSubmit(ctx: ContextFor<'auth'>, request: StoreAuthChange & WithStoreCaller): Flow<StoreAuthResponse | Rejection> {
+function* hashAndSubmit(
+  ctx: ContextFor<'auth'>,
+  request: StoreAuthChange & WithStoreCaller
+): Flow<StoreAuthResponse | Rejection> {
   const { leftMs } = ctx
-  if (request.type !== 'addUser' && request.type !== 'changePassword') return reject('invalid', `${request.type} has no password`)
+  if (request.type !== 'addUser' && request.type !== 'changePassword')
+    return reject('invalid', `${request.type} has no password`)
   const { type, name, password = '', caller } = request
   const hash = yield* ask(ctx.port(cryptoPort), leftMs, 'hash', { password })
   if (!hash.ok) return propagateFailure(hash.error)
@@ -113,7 +130,10 @@ function runQuery(mvcc: Mvcc, query: StoreAuthQuery): StoreAuthResponse | Reject
       const role = auth.role(query.name)
       if (role === undefined) return authRejection('roleNotFound')
       // As in etcd, the root role has access to all keys, whatever was granted to it.
-      return { ...status, permissions: query.name === rootName ? [{ access: 'readwrite', key: '', end: '\0' }] : role.permissions }
+      return {
+        ...status,
+        permissions: query.name === rootName ? [{ access: 'readwrite', key: '', end: '\0' }] : role.permissions
+      }
     }
   }
 }

@@ -5,7 +5,16 @@
 // one election timeout. The same holds after a start, because its previous incarnation may have heard from a leader.
 // This file releases the member from that lease when the leader is known to be gone.
 
-import { ask, type DeferredReply, type Flow, failIndefinitely, machineOf, type Ref, reject, sleep } from '../../../runtime/actor/index.js'
+import {
+  ask,
+  type DeferredReply,
+  type Flow,
+  failIndefinitely,
+  machineOf,
+  type Ref,
+  reject,
+  sleep
+} from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import { hasPreVote, type MemberConfig } from '../config.js'
 import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
@@ -90,7 +99,9 @@ export class Elections {
     ctx.timer('earlyCampaign', 'real', delayMs)
   }
 
-  /** Starts the scheduled campaign when the `earlyCampaign` timer fires, unless another member has won in the meantime. */
+  /**
+   * Starts the scheduled campaign when the `earlyCampaign` timer fires, unless another member has won in the meantime.
+   */
   campaignIfLeaderless(ctx: ReadonlyContext): void {
     this.#earlyCampaignMs = Number.POSITIVE_INFINITY
     if (this.#deps.raft.leader === null) this.campaign(ctx)
@@ -105,7 +116,8 @@ export class Elections {
     if (config.supervisor === undefined || !raft.isInLease) return
     const { term } = raft
     const machine = `root/${machineOf(ctx.self)}`
-    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine))) raft.releaseLease(term)
+    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine)))
+      raft.releaseLease(term)
   }
 
   /**
@@ -134,9 +146,13 @@ export class Elections {
     if (to === ctx.self) return {}
     ticker.catchUp(ctx.nowMs)
     const transfer = raft.transferLeadership(to)
-    if (!transfer.accepted && transfer.reason === 'is no voter') return reject('bad leader transferee', 'etcdserver: bad leader transferee')
+    if (!transfer.accepted && transfer.reason === 'is no voter')
+      return reject('bad leader transferee', 'etcdserver: bad leader transferee')
     if (!transfer.accepted) return reject('overloaded', transfer.reason)
-    const stopping = { reason: 'it was stopping', causes: [{ type: 'exit', address: ctx.self, withinMs: handOverTimeoutMs }] } as const
+    const stopping = {
+      reason: 'it was stopping',
+      causes: [{ type: 'exit', address: ctx.self, withinMs: handOverTimeoutMs }]
+    } as const
     recordHandOver(ctx, to, ctx.from === ctx.self ? stopping : { reason: 'a client had asked for that', causes: [] })
     this.#transfer = { to, term: raft.term, reply: ctx.defer() }
     return this.#transfer.reply

@@ -9,7 +9,10 @@ import type { RaftView } from './read-only-raft-interface.js'
 /** The objects under which elections and resignations are recorded. */
 const elections = 'store'
 const resignations = 'store resignations'
-/** A member notices a death at once, and a silence within two election timeouts. It looks back at least this far for the cause. */
+/**
+ * A member notices a death at once, and a silence within two election timeouts. It looks back at least this far for the
+ * cause.
+ */
 const detectionMsMin = 2_500
 
 /** Records that the leader transfers its leadership. */
@@ -33,7 +36,10 @@ export class LeadershipHistory {
     this.#detectionMs = Math.max(detectionMsMin, 2 * electionTimeoutMsOf(config))
   }
 
-  /** Call this before Raft gets the message. Without pre-votes, a member that merely missed heartbeats can depose the leader. */
+  /**
+   * Call this before Raft gets the message. Without pre-votes, a member that merely missed heartbeats can depose the
+   * leader.
+   */
   observeMessage(ctx: MemberContext, { type, from, term }: Message): void {
     if (this.#hasPreVote || type !== 'appendResponse' || !this.#raft.isLeader || term <= this.#raft.term) return
     const reason = `${from} had reached term ${term} in elections without a pre-vote`
@@ -54,7 +60,8 @@ export class LeadershipHistory {
       return
     }
     if (leader === null) return this.#observeNoLeader(ctx)
-    if (leader === ctx.self) ctx.recordDecision(elections, `became the leader for term ${term}`, this.#attributeElection(ctx))
+    if (leader === ctx.self)
+      ctx.recordDecision(elections, `became the leader for term ${term}`, this.#attributeElection(ctx))
     this.#known = { leader, term }
     this.#loss = undefined
     this.#hasLeaderExited = false
@@ -68,17 +75,24 @@ export class LeadershipHistory {
     if (!this.#raft.isVoter)
       return void ctx.recordDecision(resignations, 'stepped down', { reason: 'it was no longer a voter', causes: [] })
     const causes: Cause[] = [{ type: 'request', servers: [ctx.self], forMs: this.#detectionMs }]
-    ctx.recordDecision(resignations, 'stepped down', { reason: 'it had not heard from a majority for an election timeout', causes })
+    ctx.recordDecision(resignations, 'stepped down', {
+      reason: 'it had not heard from a majority for an election timeout',
+      causes
+    })
   }
 
   #attributeElection(ctx: MemberContext): Attribution {
-    if (this.#known === undefined) return { reason: 'it had started and found no leader', causes: [{ type: 'exit', address: ctx.self }] }
+    if (this.#known === undefined)
+      return { reason: 'it had started and found no leader', causes: [{ type: 'exit', address: ctx.self }] }
     const { leader } = this.#known
     const forMs = ctx.nowMs - (this.#loss?.atMs ?? ctx.nowMs) + this.#detectionMs
     const causes: Cause[] = [{ type: 'silence', address: leader, forMs, reportedOn: resignations }]
     if (leader === ctx.self) return { reason: 'it had a majority again', causes }
     if (this.#hasLeaderExited) return { reason: `${leader} had exited`, causes }
     const hasTimedOut = this.#loss?.isSameTerm === true
-    return { reason: hasTimedOut ? `it had not heard from ${leader} for an election timeout` : `${leader} had stopped leading`, causes }
+    return {
+      reason: hasTimedOut ? `it had not heard from ${leader} for an election timeout` : `${leader} had stopped leading`,
+      causes
+    }
   }
 }

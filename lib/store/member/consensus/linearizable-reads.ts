@@ -56,7 +56,11 @@ export class LinearizableReads {
    * Defers the current request, and calls `serve` once it is safe to read. Rejects the request if no leader confirms
    * it.
    */
-  confirm<V>(ctx: RequestContext<V>, serve: (reply: DeferredReply<V>) => void, failureDetail = notLeaderDetail): DeferredReply<V> {
+  confirm<V>(
+    ctx: RequestContext<V>,
+    serve: (reply: DeferredReply<V>) => void,
+    failureDetail = notLeaderDetail
+  ): DeferredReply<V> {
     return this.#enqueue(ctx, { reply: ctx.defer(), serve, failureDetail })
   }
 

@@ -17,7 +17,13 @@ import type { RaftView } from './read-only-raft-interface.js'
 /** Builds a client's response from the result of its command, and the store's revision right after the command. */
 export type ResponseBuilder<V> = (result: CommandResult, revision: number) => V | Rejection
 
-export type ResultListener = (ctx: MemberContext, proposerId: string, commandId: number, result: CommandResult, revision: number) => void
+export type ResultListener = (
+  ctx: MemberContext,
+  proposerId: string,
+  commandId: number,
+  result: CommandResult,
+  revision: number
+) => void
 
 interface PendingCommand {
   readonly term: number
@@ -61,7 +67,12 @@ export class Proposals {
   }
 
   /** Queues a command for the next entry. Throws, and queues nothing, if the command cannot be encoded. */
-  enqueue<V>(command: Command, reply: DeferredReply<V> | undefined, buildResponse: ResponseBuilder<V>, caller?: Caller): void {
+  enqueue<V>(
+    command: Command,
+    reply: DeferredReply<V> | undefined,
+    buildResponse: ResponseBuilder<V>,
+    caller?: Caller
+  ): void {
     const id = this.#lastId + 1
     this.#batch.add(id, command, caller)
     this.#lastId = id
@@ -109,7 +120,8 @@ export class Proposals {
     for (const [id, { term, reply }] of this.#pending) {
       if (raft.isLeader && term === raft.term) return // All later commands belong to the current term too.
       this.#pending.delete(id)
-      if (reply !== undefined) ctx.reply(reply, failIndefinitely('leader lost', 'the leader changed before the write was decided'))
+      if (reply !== undefined)
+        ctx.reply(reply, failIndefinitely('leader lost', 'the leader changed before the write was decided'))
     }
   }
 

@@ -37,4 +37,5 @@ export class RaftOutbox {
   }
 }
 
-const sendBatch = (ctx: MemberContext, messages: PeerBatch): void => ctx.tell(messages[0].to as MemberRef, 'raft', { messages })
+const sendBatch = (ctx: MemberContext, messages: PeerBatch): void =>
+  ctx.tell(messages[0].to as MemberRef, 'raft', { messages })

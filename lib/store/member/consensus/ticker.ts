@@ -15,7 +15,10 @@ type TickTarget = Pick<Raft, 'tick' | 'idleTicks'>
 const sleepMsMax = 1_000
 /** A timer may fire this much too early. */
 const slackMs = 0.5
-/** Under load, every message postpones a follower's timeout. The timer is only postponed if that gains at least this many ticks. */
+/**
+ * Under load, every message postpones a follower's timeout. The timer is only postponed if that gains at least this
+ * many ticks.
+ */
 const postponedTicksMin = 2
 
 export class Ticker {

@@ -97,7 +97,8 @@ export class DiskReserve {
     // The disk may not have counted the saves that happened during the request, so we subtract them.
     this.#availableBytes = reply.value.bytes - this.#spentBytes
     const isFull = reply.value.bytes < bytes
-    if (isFull !== this.#isDiskFull) ctx.log(isFull ? 'disk full' : 'disk has space again', { roomBytes: this.#availableBytes })
+    if (isFull !== this.#isDiskFull)
+      ctx.log(isFull ? 'disk full' : 'disk has space again', { roomBytes: this.#availableBytes })
     this.#isDiskFull = isFull
     return true
   }

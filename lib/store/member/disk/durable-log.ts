@@ -42,7 +42,8 @@ export class DurableLog {
   save(ctx: MemberContext, batch: WalBatch): void {
     const { raft, wal, reserve } = this.#deps
     const { sequence, offset, bytes } = wal.encode(batch)
-    if (offset === 0) this.#segments.push({ sequence, firstIndex: batch.entries?.[0]?.index ?? raft.status().lastIndex + 1 })
+    if (offset === 0)
+      this.#segments.push({ sequence, firstIndex: batch.entries?.[0]?.index ?? raft.status().lastIndex + 1 })
     reserve.spend(bytes.length)
     ctx.save(bytes, sequence)
   }

@@ -15,7 +15,9 @@ interface Dependencies {
   readonly reserve: Pick<DiskReserve, 'isDiskFull'>
 }
 
-/** A report stays valid for several reporting intervals, because the next reports may be lost or delayed by a slow disk. */
+/**
+ * A report stays valid for several reporting intervals, because the next reports may be lost or delayed by a slow disk.
+ */
 const reportTtlMs = 5_000
 
 export class FullDisks {
@@ -38,7 +40,8 @@ export class FullDisks {
     const { raft, reserve } = this.#deps
     const reports = this.#reports
     if (reports.size === 0) return reserve.isDiskFull ? [self] : []
-    for (const [member, untilMs] of reports) if (untilMs <= nowMs || !isMember(raft.membership, member)) reports.delete(member)
+    for (const [member, untilMs] of reports)
+      if (untilMs <= nowMs || !isMember(raft.membership, member)) reports.delete(member)
     return membersOf(raft.membership).filter(member => (member === self ? reserve.isDiskFull : reports.has(member)))
   }
 

@@ -17,7 +17,10 @@ interface Dependencies {
 /** Above this many revisions, the leader compacts without waiting for the interval. */
 const historyRevisionsMax = 60_000
 const historyRevisionsRetained = 20_000
-/** Above this size, the history is compacted to a quarter of this size. A few hundred large values could otherwise fill the heap. */
+/**
+ * Above this size, the history is compacted to a quarter of this size. A few hundred large values could otherwise fill
+ * the heap.
+ */
 const historyBytesMaxDefault = 256 << 20
 /** With a small quota, the history is limited to an eighth of the quota, but not to less than this. */
 const historyBytesMin = 16 << 20
@@ -59,7 +62,8 @@ export class Compactor {
     const { mvcc } = stateMachine
     const oldest = Math.max(mvcc.compactRevision, this.#proposedRevision)
     let revision = mvcc.revision - oldest > historyRevisionsMax ? mvcc.revision - historyRevisionsRetained : 0
-    const bytesMax = config.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, quota.bytesMax / 8))
+    const bytesMax =
+      config.historyBytesMax ?? Math.min(historyBytesMaxDefault, Math.max(historyBytesMin, quota.bytesMax / 8))
     if (mvcc.keyspace.logBytes > bytesMax && oldest === mvcc.compactRevision)
       revision = Math.max(revision, Math.min(mvcc.revision, mvcc.keyspace.revisionWithin(bytesMax / 4)))
     if (revision <= oldest) return

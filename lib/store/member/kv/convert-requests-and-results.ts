@@ -77,14 +77,17 @@ export function readRange(mvcc: Mvcc, query: StoreRange): StoreRangeResponse | R
 
 function limitToBytes(kvs: readonly KeyValue[], bytesMax: number): readonly KeyValue[] {
   let count = 0
-  for (let bytes = 0; count < kvs.length && bytes < bytesMax; count++) bytes += unpackedValueBytesOf(kvs[count] as KeyValue)
+  for (let bytes = 0; count < kvs.length && bytes < bytesMax; count++)
+    bytes += unpackedValueBytesOf(kvs[count] as KeyValue)
   return kvs.slice(0, count)
 }
 
 /** Unpacks all packed values. Returns the same array if there are none. */
-export const unpackValues = (kvs: readonly KeyValue[]): readonly KeyValue[] => (kvs.some(hasPackedValue) ? kvs.map(unpackValue) : kvs)
+export const unpackValues = (kvs: readonly KeyValue[]): readonly KeyValue[] =>
+  kvs.some(hasPackedValue) ? kvs.map(unpackValue) : kvs
 
-export const unpackValue = (kv: KeyValue): KeyValue => (hasPackedValue(kv) ? { ...kv, value: decodePackedValue(kv.value) } : kv)
+export const unpackValue = (kv: KeyValue): KeyValue =>
+  hasPackedValue(kv) ? { ...kv, value: decodePackedValue(kv.value) } : kv
 
 export function toCommandResponse(result: CommandResult, revision: number): CommandResponse | Rejection {
   switch (result.type) {

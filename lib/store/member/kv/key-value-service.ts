@@ -37,7 +37,8 @@ export class KeyValueService {
   txn(ctx: ContextFor<'txn'>, request: BodyOf<'txn'>): ResultFor<'txn'> {
     const { config, writes } = this.#deps
     // `mayUseReserve` refers to the headroom above the quota (see `quota.ts`), not to the disk reserve.
-    const txn = request.mayUseReserve === true ? { mayUseReserve: true, ...toTxnCommand(request) } : toTxnCommand(request)
+    const txn =
+      request.mayUseReserve === true ? { mayUseReserve: true, ...toTxnCommand(request) } : toTxnCommand(request)
     return validateTxn(txn, config.txnBytesMax ?? txnBytesMaxDefault) ?? writes.submit(ctx, txn, request.caller)
   }
 

@@ -58,7 +58,10 @@ export class Quota {
     const growth = command.type === 'txn' || command.type === 'put' ? growthOf(mvcc, command) : quotaCostOf(command)
     const fitsReserve = growth <= reservedWriteBytesMax && mvcc.keyspace.liveBytes < this.bytesMax + reserveBytes
     if (growth <= 0 || (command.mayUseReserve === true && fitsReserve)) return undefined
-    return reject('over quota', `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(this.bytesMax / 2 ** 20)} MiB`)
+    return reject(
+      'over quota',
+      `${noSpaceLeft().detail}: the store has reached its quota of ${Math.round(this.bytesMax / 2 ** 20)} MiB`
+    )
   }
 
   /**

@@ -56,7 +56,8 @@ export class Watches {
     const rejection = access.check(ctx, request.caller, request)
     if (rejection !== undefined) return rejection
     if (this.#byId.size >= watchesMax) return reject('overloaded', `${watchesMax} watches are open`)
-    if (startRevision !== 0 && startRevision < stateMachine.mvcc.compactRevision) return compactedRejection(stateMachine.mvcc)
+    if (startRevision !== 0 && startRevision < stateMachine.mvcc.compactRevision)
+      return compactedRejection(stateMachine.mvcc)
     const sink = ctx.stream()
     const id = String(++this.#lastId)
     const watch = { id, sink, group, wantsProgress, acceptsPacked, throttleMs, isIdle: false }
@@ -122,14 +123,19 @@ export class Watches {
     this.#hub.replaceStore(this.#deps.stateMachine.mvcc)
   }
 
-  #deliver(ctx: MemberContext, { ids, events, revision }: WatchDelivery & { type: 'events' }, isCaughtUp: boolean): void {
+  #deliver(
+    ctx: MemberContext,
+    { ids, events, revision }: WatchDelivery & { type: 'events' },
+    isCaughtUp: boolean
+  ): void {
     const batch: StoreWatchBatch = { revision, events }
     let unpackedBatch: StoreWatchBatch | undefined
     for (const id of ids) {
       const watch = this.#byId.get(id)
       if (watch === undefined) continue
       watch.isIdle = false
-      if (!watch.acceptsPacked) unpackedBatch ??= events.some(isPackedEvent) ? { revision, events: events.map(unpackEvent) } : batch
+      if (!watch.acceptsPacked)
+        unpackedBatch ??= events.some(isPackedEvent) ? { revision, events: events.map(unpackEvent) } : batch
       if (watch.sink.push(watch.acceptsPacked ? batch : (unpackedBatch ?? batch))) {
         if (isCaughtUp && watch.throttleMs > 0) this.#throttle(ctx, watch)
       } else if (watch.sink.open) this.#hub.pause(id, events[0]?.kv.modRevision)
@@ -169,9 +175,11 @@ export class Watches {
   }
 }
 
-const compactedRejection = ({ compactRevision }: Mvcc): Rejection => reject('compacted', `revisions before ${compactRevision} are gone`)
+const compactedRejection = ({ compactRevision }: Mvcc): Rejection =>
+  reject('compacted', `revisions before ${compactRevision} are gone`)
 
-const isPackedEvent = ({ kv, prev }: Event): boolean => hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
+const isPackedEvent = ({ kv, prev }: Event): boolean =>
+  hasPackedValue(kv) || (prev !== undefined && hasPackedValue(prev))
 
 const unpackEvent = (event: Event): Event =>
   event.prev === undefined

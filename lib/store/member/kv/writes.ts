@@ -43,28 +43,43 @@ export class Writes {
    * Submits a command, whose result becomes the response to the current request. `V` must be the response type of that
    * command. `credentials` is undefined for kabuki's own actors.
    */
-  submit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, credentials: StoreCaller | undefined): HandlerResult<V> {
+  submit<V extends CommandResponse>(
+    ctx: RequestContext<V>,
+    command: Proposal,
+    credentials: StoreCaller | undefined
+  ): HandlerResult<V> {
     const { raft, access } = this.#deps
     const caller = credentials === undefined ? undefined : access.authenticate(ctx, credentials)
     if (caller !== undefined && !('user' in caller)) return caller
-    return raft.isLeader ? this.#admit(ctx, command, caller) : (this.#forward(ctx, command, caller) as Flow<V | Rejection>)
+    return raft.isLeader
+      ? this.#admit(ctx, command, caller)
+      : (this.#forward(ctx, command, caller) as Flow<V | Rejection>)
   }
 
   submitForwarded(ctx: ContextFor<'propose'>, proposal: Proposal): ResultFor<'propose'> {
     return this.#deps.raft.isLeader ? this.#admit(ctx, proposal, proposal.by) : notLeader()
   }
 
-  #forward(ctx: RequestContext<unknown>, command: Proposal, caller: Caller | undefined): Flow<CommandResponse | Rejection> {
+  #forward(
+    ctx: RequestContext<unknown>,
+    command: Proposal,
+    caller: Caller | undefined
+  ): Flow<CommandResponse | Rejection> {
     const { raft } = this.#deps
     const proposal = caller === undefined ? command : { ...command, by: caller }
     const forwarded = forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
     return command.type === 'txn' ? addLeaderAddress(raft.leader, forwarded) : forwarded
   }
 
-  #admit<V extends CommandResponse>(ctx: RequestContext<V>, command: Proposal, caller: Caller | undefined): DeferredReply<V> | Rejection {
+  #admit<V extends CommandResponse>(
+    ctx: RequestContext<V>,
+    command: Proposal,
+    caller: Caller | undefined
+  ): DeferredReply<V> | Rejection {
     const { fullDisks, quota, proposals } = this.#deps
     if (!fullDisks.canCommit(ctx) && !allowedWhenFull.has(command.type)) return noSpaceLeft()
-    const rejection = caller === undefined ? quota.checkInternalWrite(command) : quota.checkExternalWrite(command, ctx.self)
+    const rejection =
+      caller === undefined ? quota.checkInternalWrite(command) : quota.checkExternalWrite(command, ctx.self)
     if (rejection !== undefined) return rejection
     if (proposals.pendingCount >= pendingMax) return reject('overloaded', `${pendingMax} writes wait`)
     const reply = ctx.defer()
@@ -82,7 +97,8 @@ export class Writes {
     const { stateMachine, proposals } = this.#deps
     if (command.type === 'txn' && caller === undefined && command.failure.every(isCurrentRead))
       this.#enqueueWithoutFailureBranch(command, reply)
-    else if (command.type === 'auth') proposals.enqueue(command, reply, result => toAuthResponse(stateMachine, result), caller)
+    else if (command.type === 'auth')
+      proposals.enqueue(command, reply, result => toAuthResponse(stateMachine, result), caller)
     else proposals.enqueue(command, reply, toCommandResponse, caller)
   }
 
@@ -94,7 +110,9 @@ export class Writes {
     const { stateMachine, proposals } = this.#deps
     proposals.enqueue({ type: 'txn', compares, success, failure: noOps }, reply, (result, revision) => {
       if (result.type !== 'txn' || result.succeeded) return toCommandResponse(result, revision)
-      const results = failure.map((op): OpResult => ({ type: 'range', ...stateMachine.mvcc.keyspace.range(op as RangeOp, revision) }))
+      const results = failure.map(
+        (op): OpResult => ({ type: 'range', ...stateMachine.mvcc.keyspace.range(op as RangeOp, revision) })
+      )
       return toCommandResponse({ type: 'txn', succeeded: false, results }, revision)
     })
   }
@@ -103,7 +121,10 @@ export class Writes {
 const isCurrentRead = (op: Op): boolean => op.type === 'range' && !op.revision
 
 /** Adds the leader's address to the response, so that the client can send its next transaction there directly. */
-function* addLeaderAddress<V extends object>(leader: string | null, forwarded: Flow<V | Rejection>): Flow<V | Rejection> {
+function* addLeaderAddress<V extends object>(
+  leader: string | null,
+  forwarded: Flow<V | Rejection>
+): Flow<V | Rejection> {
   const response = yield* forwarded
   return leader === null || response instanceof Rejection ? response : { leader, ...response }
 }

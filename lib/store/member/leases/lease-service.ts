@@ -50,7 +50,11 @@ export class LeaseService {
     if (!Number.isSafeInteger(ttlSeconds)) return reject('invalid', 'a time to live is a whole number of seconds')
     if (ttlSeconds > leaseTtlSecondsMax) return reject('lease ttl too large', 'etcdserver: too large lease TTL')
     const grantedSeconds = Math.max(lessor.ttlSecondsMin, ttlSeconds)
-    return writes.submit(ctx, { type: 'leaseGrant', id: id === 0 ? randomLeaseId(ctx) : id, ttlSeconds: grantedSeconds }, caller)
+    return writes.submit(
+      ctx,
+      { type: 'leaseGrant', id: id === 0 ? randomLeaseId(ctx) : id, ttlSeconds: grantedSeconds },
+      caller
+    )
   }
 
   revoke(ctx: ContextFor<'revokeLease'>, { id, caller }: BodyOf<'revokeLease'>): ResultFor<'revokeLease'> {
@@ -65,7 +69,10 @@ export class LeaseService {
     return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'renewLease', { id, ...identity }))
   }
 
-  renewAsLeader(ctx: RequestContext<ResponseTo<'renewLease'>>, { id, user }: BodyOf<'renewLease'>): ResultFor<'renewLease'> {
+  renewAsLeader(
+    ctx: RequestContext<ResponseTo<'renewLease'>>,
+    { id, user }: BodyOf<'renewLease'>
+  ): ResultFor<'renewLease'> {
     const { raft, access, reads, lessor } = this.#deps
     if (!raft.isLeader) return notLeader()
     return reads.confirm(ctx, reply => {

@@ -62,7 +62,10 @@ export class Lessor {
   get nextDueMs(): number {
     const clock = this.#clock
     if (clock === undefined) return Number.POSITIVE_INFINITY
-    return Math.min(clock.nextMs ?? Number.POSITIVE_INFINITY, clock.size === 0 ? Number.POSITIVE_INFINITY : this.#nextScanMs)
+    return Math.min(
+      clock.nextMs ?? Number.POSITIVE_INFINITY,
+      clock.size === 0 ? Number.POSITIVE_INFINITY : this.#nextScanMs
+    )
   }
 
   /**

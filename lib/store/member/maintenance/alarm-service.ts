@@ -45,7 +45,8 @@ export class AlarmService {
         return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'listAlarms', { member, alarm }))
       }
       case 'activate':
-        if (member === undefined || alarm === undefined) return reject('invalid', 'an alarm is raised of a member and of a type')
+        if (member === undefined || alarm === undefined)
+          return reject('invalid', 'an alarm is raised of a member and of a type')
         return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
       case 'deactivate':
         return writes.submit(ctx, { type: 'alarm', action, member, alarm }, caller)
@@ -58,7 +59,9 @@ export class AlarmService {
   listAsLeader(ctx: RequestContext<ResponseTo<'listAlarms'>>, filter: AlarmFilter): ResultFor<'listAlarms'> {
     const { raft, stateMachine, reads } = this.#deps
     if (!raft.isLeader) return notLeader()
-    return reads.confirm(ctx, reply => ctx.reply(reply, { alarms: this.listKnown(ctx, filter), revision: stateMachine.mvcc.revision }))
+    return reads.confirm(ctx, reply =>
+      ctx.reply(reply, { alarms: this.listKnown(ctx, filter), revision: stateMachine.mvcc.revision })
+    )
   }
 
   /** Lists the alarms that this member knows about, which may be out of date. */
@@ -67,7 +70,9 @@ export class AlarmService {
     const raised = stateMachine.mvcc.alarms.list(member, alarm)
     if (alarm !== undefined && alarm !== 'noSpace') return raised
     const full = fullDisks.list(ctx).filter(address => member === undefined || address === member)
-    const unlisted = full.filter(address => !raised.some(existing => existing.member === address && existing.alarm === 'noSpace'))
+    const unlisted = full.filter(
+      address => !raised.some(existing => existing.member === address && existing.alarm === 'noSpace')
+    )
     return [...raised, ...unlisted.map(address => ({ member: address, alarm: 'noSpace' as const }))]
   }
 

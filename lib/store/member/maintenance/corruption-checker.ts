@@ -32,7 +32,8 @@ export class CorruptionChecker {
 
   hash(revision: number): ResultFor<'hash'> {
     const { mvcc } = this.#deps.stateMachine
-    if (revision > mvcc.revision) return reject('future revision', 'etcdserver: mvcc: required revision is a future revision')
+    if (revision > mvcc.revision)
+      return reject('future revision', 'etcdserver: mvcc: required revision is a future revision')
     if (revision > 0 && revision < mvcc.compactRevision)
       return reject('compacted', 'etcdserver: mvcc: required revision has been compacted')
     return hashInChunks(mvcc, revision)
@@ -80,5 +81,7 @@ export function findCorruptMembers(hashes: ReadonlyMap<string, number>, members:
   for (const hash of hashes.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1)
   if (counts.size < 2) return []
   const [majorityHash] = [...counts].find(([, count]) => 2 * count > members) ?? []
-  return majorityHash === undefined ? [''] : [...hashes].filter(([, hash]) => hash !== majorityHash).map(([member]) => member)
+  return majorityHash === undefined
+    ? ['']
+    : [...hashes].filter(([, hash]) => hash !== majorityHash).map(([member]) => member)
 }

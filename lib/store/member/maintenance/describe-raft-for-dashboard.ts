@@ -26,7 +26,10 @@ export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, 
       terms: terms.join(' ')
     },
     timeout: timeout && {
-      dueMs: Math.min(ticker.timeAfter(timeout.remainingTicks), raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY),
+      dueMs: Math.min(
+        ticker.timeAfter(timeout.remainingTicks),
+        raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY
+      ),
       lengthMs: Math.round(ticker.timeAfter(timeout.ticks) - ticker.timeAfter(0))
     }
   }

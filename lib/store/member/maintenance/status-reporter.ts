@@ -30,7 +30,15 @@ const indexesEveryMs = 1_000
 export class StatusReporter {
   readonly #deps: Dependencies
   readonly #subscribers = new Set<Sink<LeadershipStatus>>()
-  #published: PublishedStatus = { term: -1, leader: null, isLearner: false, alarms: '', logIndex: 0, commitIndex: 0, atMs: 0 }
+  #published: PublishedStatus = {
+    term: -1,
+    leader: null,
+    isLearner: false,
+    alarms: '',
+    logIndex: 0,
+    commitIndex: 0,
+    atMs: 0
+  }
 
   constructor(deps: Dependencies) {
     this.#deps = deps
@@ -59,7 +67,8 @@ export class StatusReporter {
   }
 
   watchLeadership(ctx: ContextFor<'standing'>): ResultFor<'standing'> {
-    if (this.#subscribers.size >= subscribersMax) return reject('overloaded', `${subscribersMax} watch the standing of this member`)
+    if (this.#subscribers.size >= subscribersMax)
+      return reject('overloaded', `${subscribersMax} watch the standing of this member`)
     const sink = ctx.stream()
     this.#subscribers.add(sink)
     sink.push(leadershipOf(this.#deps.raft))
@@ -111,7 +120,16 @@ export class StatusReporter {
     const role = raft.isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
     // Without a leader, the voters show which members an election needs.
     const voters = leader === null && { voters: membership.voters.join(' ') }
-    ctx.show({ role, term, leader: leader ?? '', logIndex, commitIndex, appliedIndex, ...voters, ...(alarms === '' ? {} : { alarms }) })
+    ctx.show({
+      role,
+      term,
+      leader: leader ?? '',
+      logIndex,
+      commitIndex,
+      appliedIndex,
+      ...voters,
+      ...(alarms === '' ? {} : { alarms })
+    })
   }
 }
 

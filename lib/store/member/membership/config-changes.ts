@@ -30,7 +30,11 @@ export class ConfigChanges {
   }
 
   /** Proposes a change and defers the current request. `respond` is called once this member has applied the change. */
-  propose<V>(ctx: RequestContext<V>, change: ProposedChange, respond: (reply: DeferredReply<V>) => void): DeferredReply<V> | Rejection {
+  propose<V>(
+    ctx: RequestContext<V>,
+    change: ProposedChange,
+    respond: (reply: DeferredReply<V>) => void
+  ): DeferredReply<V> | Rejection {
     const { proposerId, raft } = this.#deps
     const proposed = raft.proposeChange(change, proposerId)
     if (!proposed.accepted) return toChangeRejection(proposed)

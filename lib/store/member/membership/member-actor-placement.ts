@@ -11,7 +11,12 @@ import type { MemberContext } from '../context.js'
 
 /** The part of the supervisor's protocol that starts and stops actors. */
 interface PlacementProtocol {
-  place(child: { readonly address: string; readonly actor: string; readonly args: unknown; readonly thread: string }): void
+  place(child: {
+    readonly address: string
+    readonly actor: string
+    readonly args: unknown
+    readonly thread: string
+  }): void
   displace(child: { readonly address: string }): void
 }
 
@@ -53,7 +58,8 @@ export class Placement {
     if (config.supervisor === undefined || ctx.nowMs - this.#lastRetryMs < retryEveryMs) return
     this.#lastRetryMs = ctx.nowMs
     if (raft.leader === null) placeMembers(ctx, config, { ...raft.membership, removed: [] })
-    else if (raft.isLeader && raft.status().peers.some(({ silentTicks }) => silentTicks === null)) this.#sent = undefined
+    else if (raft.isLeader && raft.status().peers.some(({ silentTicks }) => silentTicks === null))
+      this.#sent = undefined
   }
 }
 

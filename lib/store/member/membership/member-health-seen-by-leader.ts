@@ -23,11 +23,13 @@ export function leaderViewOf(self: string, raft: RaftView): LeaderView {
     membership,
     saved,
     matchIndex: address => (address === self ? saved : (byAddress.get(address)?.match ?? 0)),
-    isHealthy: address => address === self || (byAddress.get(address)?.silentTicks ?? Number.POSITIVE_INFINITY) <= silentTicksMax
+    isHealthy: address =>
+      address === self || (byAddress.get(address)?.silentTicks ?? Number.POSITIVE_INFINITY) <= silentTicksMax
   }
 }
 
-export const isInSync = ({ matchIndex, saved }: LeaderView, address: string): boolean => matchIndex(address) >= saved * inSyncShare
+export const isInSync = ({ matchIndex, saved }: LeaderView, address: string): boolean =>
+  matchIndex(address) >= saved * inSyncShare
 
 /** Returns whether the leader has heard from a peer at any time in its term. */
 export const hasStarted = (raft: RaftView, peer: string): boolean =>

@@ -50,7 +50,10 @@ export class MembershipService {
       case 'members':
         return reads.confirm(ctx, respond)
       case 'addMember':
-        return checkAdd(ctx.self, raft, body.address, body.isLearner) ?? propose(body.isLearner ? 'addLearner' : 'addVoter', body.address)
+        return (
+          checkAdd(ctx.self, raft, body.address, body.isLearner) ??
+          propose(body.isLearner ? 'addLearner' : 'addVoter', body.address)
+        )
       case 'removeMember':
         return checkRemove(ctx.self, raft, body.address) ?? propose('remove', body.address)
       case 'promoteMember':
@@ -83,7 +86,9 @@ export class MembershipService {
       step: plan.step,
       learning: listLearnerProgress(replacement, leaderViewOf(ctx.self, raft))
     })
-    return plan.change === undefined ? progress() : configChanges.propose(ctx, plan.change, reply => ctx.reply(reply, progress()))
+    return plan.change === undefined
+      ? progress()
+      : configChanges.propose(ctx, plan.change, reply => ctx.reply(reply, progress()))
   }
 
   #list(self: string): StoreMembers {
@@ -92,7 +97,12 @@ export class MembershipService {
     const members = membersOf(raft.membership).map((address): StoreMember => {
       const isLearner = learners.includes(address)
       const isLeaving = outgoing !== undefined && !isLearner && !voters.includes(address)
-      return { address, isLearner, isStarted: address === self || hasStarted(raft, address), ...(isLeaving ? { isLeaving } : {}) }
+      return {
+        address,
+        isLearner,
+        isStarted: address === self || hasStarted(raft, address),
+        ...(isLeaving ? { isLeaving } : {})
+      }
     })
     return { members, removed, revision: stateMachine.mvcc.revision }
   }

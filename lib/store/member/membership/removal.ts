@@ -148,7 +148,9 @@ function parseTombstone(bytes: Uint8Array): Tombstone {
     const members = unchecked.members.filter(member => typeof member === 'string')
     if (!unchecked.decided) return { members }
     const { index, term } = unchecked.decided
-    return Number.isSafeInteger(index) && Number.isSafeInteger(term) ? { members, decided: { index, term } } : { members }
+    return Number.isSafeInteger(index) && Number.isSafeInteger(term)
+      ? { members, decided: { index, term } }
+      : { members }
   } catch {
     return emptyTombstone
   }

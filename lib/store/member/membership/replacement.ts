@@ -65,7 +65,8 @@ export function planReplacement(replacement: Replacement, view: LeaderView): Rep
 function validateReplacement({ add, remove }: Replacement, membership: Membership): Rejection | undefined {
   const addresses = [...add, ...remove]
   if (addresses.length === 0) return reject('invalid', 'nobody is to come, and nobody to go')
-  if (add.length > replacedMax || remove.length > replacedMax) return reject('invalid', `at most ${replacedMax} come at once, or go`)
+  if (add.length > replacedMax || remove.length > replacedMax)
+    return reject('invalid', `at most ${replacedMax} come at once, or go`)
   const duplicate = addresses.find((address, at) => addresses.indexOf(address) < at)
   if (duplicate !== undefined) return reject('invalid', `${duplicate} is named twice`)
   for (const address of add) {
@@ -91,7 +92,8 @@ function planLearners(
     return reject('too many learners', `etcdserver: too many learner members in cluster: ${learners.join(' ')}`)
   const unresponsive = voters.filter(voter => !isHealthy(voter))
   const staying = unresponsive.filter(voter => !leaving.includes(voter))
-  if (staying.length > 0 || voters.length - unresponsive.length < majority(voters.length)) return rejectAsUnhealthy(unresponsive)
+  if (staying.length > 0 || voters.length - unresponsive.length < majority(voters.length))
+    return rejectAsUnhealthy(unresponsive)
   return { step: 'learning', change: combineChanges(newcomers.map(member => ({ kind: 'addLearner', member }))) }
 }
 
@@ -103,9 +105,13 @@ function planJointChange(
   const after = [...membership.voters.filter(voter => !leaving.includes(voter)), ...learners]
   if (after.length === 0) return reject('not enough started members', 'nobody would be left who votes')
   const unresponsive = after.filter(voter => !isHealthy(voter))
-  if (learners.some(learner => unresponsive.includes(learner)) || after.length - unresponsive.length < majority(after.length))
+  if (
+    learners.some(learner => unresponsive.includes(learner)) ||
+    after.length - unresponsive.length < majority(after.length)
+  )
     return rejectAsUnhealthy(unresponsive)
-  const changesOf = (kind: ChangeKind, members: readonly string[]): MembershipChange[] => members.map(member => ({ kind, member }))
+  const changesOf = (kind: ChangeKind, members: readonly string[]): MembershipChange[] =>
+    members.map(member => ({ kind, member }))
   const change = combineChanges([...changesOf('promote', learners), ...changesOf('remove', leaving)])
   return { step: change.kind === 'joint' ? 'joint' : 'replaced', change }
 }
@@ -116,8 +122,16 @@ function combineChanges(changes: readonly MembershipChange[]): ProposedChange {
 }
 
 const rejectAsUnhealthy = (unresponsive: readonly string[]): Rejection =>
-  reject('unhealthy', `etcdserver: unhealthy cluster: ${unresponsive.join(' ')} ${unresponsive.length === 1 ? 'does' : 'do'} not answer`)
+  reject(
+    'unhealthy',
+    `etcdserver: unhealthy cluster: ${unresponsive.join(' ')} ${unresponsive.length === 1 ? 'does' : 'do'} not answer`
+  )
 
 /** Lists the new members that are still learners, with their progress. */
-export const listLearnerProgress = ({ add }: Replacement, view: LeaderView): { address: string; has: number; of: number }[] =>
-  add.filter(address => !isVoterOf(view.membership, address)).map(address => ({ address, has: view.matchIndex(address), of: view.saved }))
+export const listLearnerProgress = (
+  { add }: Replacement,
+  view: LeaderView
+): { address: string; has: number; of: number }[] =>
+  add
+    .filter(address => !isVoterOf(view.membership, address))
+    .map(address => ({ address, has: view.matchIndex(address), of: view.saved }))

@@ -32,7 +32,8 @@ export function checkAdd(self: string, raft: RaftView, address: string, isLearne
   const rejection = validateAddress(address)
   if (rejection !== undefined) return rejection
   if (isMember(membership, address)) return reject('member exists', etcdErrors.exists)
-  if (membership.removed.includes(address)) return reject('member exists', 'an address that was removed is never used again')
+  if (membership.removed.includes(address))
+    return reject('member exists', 'an address that was removed is never used again')
   if (isLearner && membership.learners.length >= learnersMax) return reject('too many learners', etcdErrors.tooMany)
   const { voters, started, healthy } = classifyVoters(self, raft)
   // As in etcd, a store with one voter may always grow to two.
@@ -51,7 +52,8 @@ export function checkRemove(self: string, raft: RaftView, address: string): Reje
     if (others.length === 0 || startedOthers.length < majority(others.length))
       return reject('not enough started members', etcdErrors.notEnough)
     // Removing a voter that is down does not reduce the number of healthy voters.
-    if (healthy.includes(address) && healthy.length - 1 < majority(others.length)) return reject('unhealthy', etcdErrors.unhealthy)
+    if (healthy.includes(address) && healthy.length - 1 < majority(others.length))
+      return reject('unhealthy', etcdErrors.unhealthy)
   }
   return undefined
 }

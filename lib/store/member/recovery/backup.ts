@@ -9,7 +9,13 @@
 
 import type { JournalMark } from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
-import { decodeChange, initialMembership, majority, membershipAfter, validateMembershipChange } from '../../raft/index.js'
+import {
+  decodeChange,
+  initialMembership,
+  majority,
+  membershipAfter,
+  validateMembershipChange
+} from '../../raft/index.js'
 import { WalRecovery, type WalSave, type WalSegment, WalWriter } from '../../wal/index.js'
 import { encodeSnapshot, isSnapshotError, type SnapshotContent, SnapshotReader } from '../snapshots/file-format.js'
 import { snapshotFileName } from '../snapshots/file-io.js'
@@ -47,7 +53,9 @@ export function readStoppedStore(
     content = state.content
     voterSets = state.voterSets
   }
-  const withoutMajority = voterSets.find(voters => voters.filter(voter => intact.has(voter)).length < majority(voters.length))
+  const withoutMajority = voterSets.find(
+    voters => voters.filter(voter => intact.has(voter)).length < majority(voters.length)
+  )
   if (withoutMajority === undefined) return { content }
   const causes = withoutMajority
     .filter(voter => !intact.has(voter))
@@ -72,17 +80,26 @@ interface StoppedMember extends StoppedStore {
 /**
  * Applies all entries of the log, as if this member had become the leader. A truncated log is read as far as it goes.
  */
-function readStoppedMember(clusterId: string, founders: readonly string[], memberId: string, disk: StoppedDisk): StoppedMember {
+function readStoppedMember(
+  clusterId: string,
+  founders: readonly string[],
+  memberId: string,
+  disk: StoppedDisk
+): StoppedMember {
   const unreadable = (loss: string): StoppedMember => ({ content: undefined, loss, voterSets: [] })
   const recovery = new WalRecovery({ clusterId, memberId })
   for (const segment of disk.segments) recovery.add(segment)
   const [log, checked] = [recovery.finish(), recovery.finish(disk.mark)]
-  if (log.verdict === 'foreign') return unreadable(`segment ${log.sequence} does not belong to this member: ${log.reason}`)
+  if (log.verdict === 'foreign')
+    return unreadable(`segment ${log.sequence} does not belong to this member: ${log.reason}`)
   if (log.verdict === 'damaged') return unreadable(describeLogDamage(log))
   const { snapshot, entries } = log
   const loss = checked.verdict === 'damaged' ? { loss: describeLogDamage(checked) } : {}
   if (loss.loss !== undefined && snapshot === undefined && entries.length === 0) return unreadable(loss.loss)
-  let content: SnapshotContent = { header: { clusterId, index: 0, term: 0, membership: initialMembership(founders) }, mvcc: new Mvcc() }
+  let content: SnapshotContent = {
+    header: { clusterId, index: 0, term: 0, membership: initialMembership(founders) },
+    mvcc: new Mvcc()
+  }
   if (snapshot !== undefined) {
     const chunks = disk.readFile(snapshot.fileName)
     if (chunks === undefined) return unreadable(`${snapshot.fileName} is missing`)
@@ -95,7 +112,8 @@ function readStoppedMember(clusterId: string, founders: readonly string[], membe
   for (const { index, kind, data } of entries) {
     if (kind === 'normal' && data.length > 0) content.mvcc.applyEntry(data)
     const change = kind === 'config' ? decodeChange(data).change : undefined
-    if (change !== undefined && validateMembershipChange(membership, change) === undefined) membership = membershipAfter(membership, change)
+    if (change !== undefined && validateMembershipChange(membership, change) === undefined)
+      membership = membershipAfter(membership, change)
     if (index <= (log.hardState?.commit ?? 0)) committed = membership
   }
   const { index, term } = entries.at(-1) ?? content.header
@@ -121,7 +139,12 @@ export interface RestoredMember {
 /** The restored state counts as the first log entry, which every member of the new cluster treats as committed. */
 const firstEntry = { index: 1, term: 1 } as const
 
-export function createRestoredMember(clusterId: string, members: readonly string[], memberId: string, mvcc: Mvcc): RestoredMember {
+export function createRestoredMember(
+  clusterId: string,
+  members: readonly string[],
+  memberId: string,
+  mvcc: Mvcc
+): RestoredMember {
   const fileName = snapshotFileName(firstEntry.index)
   const header = { clusterId, ...firstEntry, membership: { voters: members, learners: [], removed: [] } }
   const log = new WalWriter({ clusterId, memberId }).encode({

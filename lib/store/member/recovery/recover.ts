@@ -2,7 +2,13 @@
 // its state from the leader instead (rejoin.ts).
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type Flow, type JournalMark, type JournalSegment, nonEmptyJournalMark } from '../../../runtime/actor/index.js'
+import {
+  ask,
+  type Flow,
+  type JournalMark,
+  type JournalSegment,
+  nonEmptyJournalMark
+} from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
 import { initialMembership, type SnapshotMeta } from '../../raft/index.js'
 import { type WalIdentity, type WalRecovered, WalRecovery, WalWriter } from '../../wal/index.js'
@@ -28,7 +34,11 @@ export function* recoverMember(
 ): Flow<RecoveredState | string> {
   const found = yield* ask(ctx.port(disk), diskTimeoutMs, 'recover')
   if (!found.ok) return `the disk cannot be read: ${found.error.detail}`
-  const { segments, files, mark = config.knownMembers?.includes(ctx.self) === true ? nonEmptyJournalMark : undefined } = found.value
+  const {
+    segments,
+    files,
+    mark = config.knownMembers?.includes(ctx.self) === true ? nonEmptyJournalMark : undefined
+  } = found.value
   if (files.some(({ name }) => name === tombstoneFileName)) return removedReason
   const identity: WalIdentity = { clusterId: config.clusterId, memberId: ctx.self }
   const rejoinAfter = (loss: string): Flow<RecoveredState | string> => {
@@ -79,7 +89,10 @@ function* restoreFromLog(
   log: WalRecovered
 ): Flow<RecoveredState | { readonly loss: string } | string> {
   if (segments.length > 0) {
-    const repaired = yield* ask(ctx.port(disk), diskTimeoutMs, 'repair', { sequence: log.tail.sequence, length: log.tail.length })
+    const repaired = yield* ask(ctx.port(disk), diskTimeoutMs, 'repair', {
+      sequence: log.tail.sequence,
+      length: log.tail.length
+    })
     if (!repaired.ok) return `the log cannot be repaired: ${repaired.error.detail}`
   }
   let mvcc = new Mvcc()
@@ -90,10 +103,16 @@ function* restoreFromLog(
     )
     if (!read.ok) return `the snapshot cannot be read: ${read.error.detail}`
     const content = read.value
-    const error = isSnapshotError(content) ? content : checkSnapshotHeader(content.header, config.clusterId, log.snapshot)
+    const error = isSnapshotError(content)
+      ? content
+      : checkSnapshotHeader(content.header, config.clusterId, log.snapshot)
     if (error?.problem === 'newer') return `the snapshot cannot be read: ${error.reason}`
     if (error !== undefined) {
-      ctx.log('snapshot damaged', { file: log.snapshot.fileName, reason: error.reason, next: 'rejoins from the other members' })
+      ctx.log('snapshot damaged', {
+        file: log.snapshot.fileName,
+        reason: error.reason,
+        next: 'rejoins from the other members'
+      })
       return { loss: `${log.snapshot.fileName} is damaged (${error.reason})` }
     }
     if (!isSnapshotError(content)) {
@@ -124,7 +143,8 @@ function checkSnapshotHeader(
   clusterId: string,
   marker: { readonly index: number; readonly term: number }
 ): SnapshotError | undefined {
-  if (header.clusterId !== clusterId) return { problem: 'damaged', reason: `the file is of cluster ${header.clusterId}` }
+  if (header.clusterId !== clusterId)
+    return { problem: 'damaged', reason: `the file is of cluster ${header.clusterId}` }
   if (header.index === marker.index && header.term === marker.term) return undefined
   return { problem: 'damaged', reason: `the file is of entry ${header.index} of term ${header.term}` }
 }

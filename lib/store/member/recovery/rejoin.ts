@@ -45,7 +45,8 @@ export function* rejoin(
   ctx.show({ role: 'rejoining', term: 0, leader: '', problem: loss })
   const others = [...new Set([...config.members, ...(config.knownMembers ?? [])])].filter(member => member !== ctx.self)
   if (others.length === 0) {
-    for (let waitedMs = 0; contacts.size === 0 && waitedMs < contactTimeoutMs; waitedMs += retryMs) yield* sleep('real', retryMs)
+    for (let waitedMs = 0; contacts.size === 0 && waitedMs < contactTimeoutMs; waitedMs += retryMs)
+      yield* sleep('real', retryMs)
     if (contacts.size === 0) return `${loss}, and there is no other member to rejoin from: restore a backup`
   }
   const reserve = new DiskReserve(config.roomBytes)
@@ -59,7 +60,9 @@ export function* rejoin(
   const { sequence } = rotated.value
   // The snapshot may end with an entry of a later term. This member has not voted in that term.
   const hardState =
-    term > state.leaderTerm ? { term, vote: null, commit: index } : { term: state.leaderTerm, vote: state.leader, commit: index }
+    term > state.leaderTerm
+      ? { term, vote: null, commit: index }
+      : { term: state.leaderTerm, vote: state.leader, commit: index }
   const snapshot = { index, term, fileName }
   const wal = new WalWriter(walOptionsOf(config, identity), { ...emptyTail, sequence })
   const { bytes } = wal.encode({ snapshot, hardState })

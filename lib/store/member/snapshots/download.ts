@@ -42,7 +42,8 @@ export function* downloadSnapshot(
   if (openFailure !== undefined) return fail('not written', openFailure.detail)
   let chunk = first
   for (let offset = 0; ; ) {
-    const error = chunk.fileBytes === fileBytes ? reader.add(chunk.bytes) : ({ reason: 'the file has changed its length' } as const)
+    const error =
+      chunk.fileBytes === fileBytes ? reader.add(chunk.bytes) : ({ reason: 'the file has changed its length' } as const)
     if (error !== undefined) {
       yield* file.abandon()
       return fail('damaged', error.reason)
@@ -79,7 +80,8 @@ function* fetchChunk(from: MemberRef, index: number, offset: number): Flow<Snaps
     if (chunk.ok) return chunk.value
     const { code, detail } = chunk.error
     const isMissing = code === 'no snapshot'
-    if (isMissing || attempt >= chunkAttemptsMax) return { failure: 'unreachable', index, detail: `${code}: ${detail}`, isMissing }
+    if (isMissing || attempt >= chunkAttemptsMax)
+      return { failure: 'unreachable', index, detail: `${code}: ${detail}`, isMissing }
     yield* sleep('real', chunkRetryMs)
   }
 }

@@ -172,12 +172,18 @@ export class SnapshotReader {
     while (this.#error === undefined && at + frameBytes <= bytes.length) {
       const start = at + frameBytes
       const end = start + view.getUint32(at, true)
-      assert(!this.#ended && end > start && end - start <= chunkBytesMax, 'a chunk of a snapshot has a possible length', {
-        offset: this.#offset + at
-      })
+      assert(
+        !this.#ended && end > start && end - start <= chunkBytesMax,
+        'a chunk of a snapshot has a possible length',
+        {
+          offset: this.#offset + at
+        }
+      )
       this.#neededBytes = end - at
       if (end > bytes.length) break
-      assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', { offset: this.#offset + at })
+      assert(crc32c(bytes, start, end) === view.getUint32(at + 4, true), 'a chunk of a snapshot is whole', {
+        offset: this.#offset + at
+      })
       this.#decodeChunk(bytes, start, end)
       this.#framesCrc = crc32c(bytes, at, start, this.#framesCrc)
       this.#chunks++
@@ -195,7 +201,10 @@ export class SnapshotReader {
       this.header = readHeader(new ByteReader(bytes, [], start + 1, end), this.#version)
     } else if (chunkKind === kind.end) {
       const reader = new ByteReader(bytes, [], start + 1, end)
-      assert(reader.number() === this.#chunks && reader.number() === this.#framesCrc, 'a snapshot has all its chunks, in their order')
+      assert(
+        reader.number() === this.#chunks && reader.number() === this.#framesCrc,
+        'a snapshot has all its chunks, in their order'
+      )
       this.#ended = true
     } else this.#restoration.add(bytes, start, end)
   }
@@ -206,11 +215,13 @@ export class SnapshotReader {
   }
 }
 
-export const isSnapshotError = (outcome: SnapshotContent | SnapshotError): outcome is SnapshotError => 'problem' in outcome
+export const isSnapshotError = (outcome: SnapshotContent | SnapshotError): outcome is SnapshotError =>
+  'problem' in outcome
 
 function checkPreamble(view: DataView, bytes: Uint8Array): SnapshotError | undefined {
   if (!magic.every((byte, at) => bytes[at] === byte)) return { problem: 'damaged', reason: 'not a snapshot of a store' }
-  if (view.getUint32(12, true) !== crc32c(bytes, 0, 12)) return { problem: 'damaged', reason: 'the preamble has a bad checksum' }
+  if (view.getUint32(12, true) !== crc32c(bytes, 0, 12))
+    return { problem: 'damaged', reason: 'the preamble has a bad checksum' }
   const version = view.getUint32(8, true)
   if (version <= snapshotFormatVersion) return undefined
   return { problem: 'newer', reason: formatNewerVersionError('the snapshot', version, snapshotFormatVersion) }

@@ -18,8 +18,13 @@ export const snapshotFileName = (index: number): string => `snapshot-${String(in
 /** Returns the log index in a snapshot's file name, or Infinity for any other file. */
 export const snapshotIndexOf = (name: string): number => Number(namePattern.exec(name)?.[1] ?? Number.POSITIVE_INFINITY)
 
-export function* removeSnapshotsBefore(ctx: MemberContext, files: readonly { readonly name: string }[], index: number): Flow<void> {
-  for (const { name } of files) if (snapshotIndexOf(name) < index) yield* ask(ctx.port(disk), diskTimeoutMs, 'removeFile', { name })
+export function* removeSnapshotsBefore(
+  ctx: MemberContext,
+  files: readonly { readonly name: string }[],
+  index: number
+): Flow<void> {
+  for (const { name } of files)
+    if (snapshotIndexOf(name) < index) yield* ask(ctx.port(disk), diskTimeoutMs, 'removeFile', { name })
 }
 
 /**
@@ -62,7 +67,11 @@ export class AtomicFileWriter {
  * Writes a whole file, and returns the failure if there is one. It yields between chunks even if the disk replies at
  * once, because a leader that is silent for tenths of a second is deposed.
  */
-export function* writeInChunks(ctx: MemberContext, name: string, pieces: Iterable<Uint8Array>): Flow<Failure | undefined> {
+export function* writeInChunks(
+  ctx: MemberContext,
+  name: string,
+  pieces: Iterable<Uint8Array>
+): Flow<Failure | undefined> {
   const file = new AtomicFileWriter(ctx, name)
   const openFailure = yield* file.open()
   if (openFailure !== undefined) return openFailure
@@ -111,7 +120,8 @@ function* toChunks(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, un
       buffered = []
       bufferedBytes = 0
     }
-    if (isLarge) for (let at = 0; at < piece.length; at += 2 * fileChunkBytes) yield piece.subarray(at, at + 2 * fileChunkBytes)
+    if (isLarge)
+      for (let at = 0; at < piece.length; at += 2 * fileChunkBytes) yield piece.subarray(at, at + 2 * fileChunkBytes)
     else {
       buffered.push(piece)
       bufferedBytes += piece.length

@@ -5,7 +5,14 @@
 // its checksums.
 
 import { disk } from '../../../io/disk/index.js'
-import { ask, type DeferredReply, type Flow, propagateFailure, type Rejection, reject } from '../../../runtime/actor/index.js'
+import {
+  ask,
+  type DeferredReply,
+  type Flow,
+  propagateFailure,
+  type Rejection,
+  reject
+} from '../../../runtime/actor/index.js'
 import { diskTimeoutMs } from '../config.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
 import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
@@ -30,13 +37,18 @@ export class SnapshotSender {
   sendChunk(ctx: MemberContext, { index, offset }: BodyOf<'snapshotPart'>): Flow<SnapshotChunk | Rejection> {
     const { stateMachine, snapshotter } = this.#deps
     // The client may wait for a snapshot that was never written, because this member restarted or its disk was full.
-    if (offset === 0 && index > snapshotter.latestIndex && index <= stateMachine.appliedIndex) snapshotter.takeIfIdle(ctx)
+    if (offset === 0 && index > snapshotter.latestIndex && index <= stateMachine.appliedIndex)
+      snapshotter.takeIfIdle(ctx)
     return this.#readChunk(ctx, index, offset)
   }
 
   /** Responds with the index of a snapshot that contains every write that was acknowledged before the request. */
   prepareFresh(ctx: ContextFor<'freshSnapshot'>): ResultFor<'freshSnapshot'> {
-    return this.#deps.reads.confirm(ctx, reply => ctx.run(this.#respondWhenWritten(ctx, reply)), 'no leader is known, or it leads no more')
+    return this.#deps.reads.confirm(
+      ctx,
+      reply => ctx.run(this.#respondWhenWritten(ctx, reply)),
+      'no leader is known, or it leads no more'
+    )
   }
 
   *#respondWhenWritten(ctx: MemberContext, reply: DeferredReply<ResponseTo<'freshSnapshot'>>): Flow<void> {
@@ -52,7 +64,11 @@ export class SnapshotSender {
     const index = offset === 0 ? Math.max(requestedIndex, snapshotter.latestIndex) : requestedIndex
     if (index === 0) return reject('no snapshot', 'this member has taken none yet')
     snapshotter.retain(index, ctx.nowMs)
-    const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', { name: snapshotFileName(index), offset, length: fileChunkBytes })
+    const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', {
+      name: snapshotFileName(index),
+      offset,
+      length: fileChunkBytes
+    })
     if (!read.ok) return propagateFailure(read.error)
     if (read.value === null) return reject('no snapshot', `the snapshot at ${index} is gone`)
     return { index, ...read.value }

@@ -35,7 +35,10 @@ const writeRetryMs = 1000
 const pollMs = 10
 /** An old snapshot file is retained for this long after a chunk of it was requested. */
 const retentionMs = 15_000
-/** The maximum number of files that are retained for downloads. A client whose file is deleted starts again with a newer one. */
+/**
+ * The maximum number of files that are retained for downloads. A client whose file is deleted starts again with a newer
+ * one.
+ */
 const retainedFilesMax = 3
 
 /** `entries` and `logBytes` measure the log that was applied since the last snapshot. */
@@ -122,7 +125,11 @@ export class Snapshotter {
     const { index, term } = meta
     const fileName = snapshotFileName(index)
     const { revision } = stateMachine.mvcc
-    const failure = yield* writeInChunks(ctx, fileName, encodeSnapshot({ clusterId: config.clusterId, ...meta }, stateMachine.mvcc))
+    const failure = yield* writeInChunks(
+      ctx,
+      fileName,
+      encodeSnapshot({ clusterId: config.clusterId, ...meta }, stateMachine.mvcc)
+    )
     if (failure !== undefined) {
       ctx.log('snapshot not written', { ...failure })
       yield* sleep('real', writeRetryMs) // The disk may be full, so an immediate retry would fail too.
@@ -141,7 +148,8 @@ export class Snapshotter {
   *#removeOldFiles(ctx: MemberContext, latestIndex: number): Flow<void> {
     const listing = yield* ask(ctx.port(disk), diskTimeoutMs, 'files')
     if (!listing.ok) return
-    const isRetained = (name: string): boolean => ctx.nowMs - (this.#downloads.get(snapshotIndexOf(name)) ?? -retentionMs) < retentionMs
+    const isRetained = (name: string): boolean =>
+      ctx.nowMs - (this.#downloads.get(snapshotIndexOf(name)) ?? -retentionMs) < retentionMs
     const unused = listing.value.files.filter(({ name }) => !isRetained(name))
     yield* removeSnapshotsBefore(ctx, unused, latestIndex)
   }

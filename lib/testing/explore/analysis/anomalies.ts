@@ -67,7 +67,10 @@ export function findAnomalies(reference: Reference, run: RecordedRun, control?: 
 }
 
 /** The findings are merged again after each plan, from all runs that had an anomaly. */
-const anomaliesCache = new WeakMap<RecordedRun, { reference: Reference; control: RecordedRun | undefined; anomalies: readonly Anomaly[] }>()
+const anomaliesCache = new WeakMap<
+  RecordedRun,
+  { reference: Reference; control: RecordedRun | undefined; anomalies: readonly Anomaly[] }
+>()
 
 function runOracles(reference: Reference, run: RecordedRun, control: RecordedRun | undefined): Anomaly[] {
   const anomalies: Anomaly[] = []
@@ -75,7 +78,9 @@ function runOracles(reference: Reference, run: RecordedRun, control: RecordedRun
     for (const phase of phasesToCheck(run, step)) {
       const context = contextOf(reference, run, step, phase, control)
       if (context === undefined) continue
-      const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...everyStepOracles].flatMap(oracle => oracle(context)).sort(byRank)
+      const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...everyStepOracles]
+        .flatMap(oracle => oracle(context))
+        .sort(byRank)
       const byNoteReason = new Map<string | undefined, Symptom[]>()
       for (const symptom of symptoms)
         addToMultimap(byNoteReason, inheritedNoteReason(symptom, symptoms[0] as Symptom) ?? symptom.excuse, symptom)
@@ -84,7 +89,8 @@ function runOracles(reference: Reference, run: RecordedRun, control: RecordedRun
       const groups = problems === undefined ? [...byNoteReason.values()] : splitByCrash(problems)
       anomalies.push(...groups.map(group => createAnomaly(context, group as [Symptom, ...Symptom[]])))
       // Stop at the first wrong state, because anomalies in later steps would only be its consequences.
-      if (problems !== undefined && stateOracle(context).some(({ excuse: noteReason }) => noteReason === undefined)) return anomalies
+      if (problems !== undefined && stateOracle(context).some(({ excuse: noteReason }) => noteReason === undefined))
+        return anomalies
     }
   return anomalies
 }
@@ -95,9 +101,13 @@ function splitByCrash(symptoms: Symptom[]): Symptom[][] {
   return [symptoms.filter(symptom => !others.includes(symptom)), ...others.map(symptom => [symptom])]
 }
 
-/** If a child that is not restored is only a note, so is what follows from it: a replacement, dependents, statuses and checksums. */
+/**
+ * If a child that is not restored is only a note, so is what follows from it: a replacement, dependents, statuses and
+ * checksums.
+ */
 function inheritedNoteReason({ rank, difference }: Symptom, lead: Symptom): string | undefined {
-  const isReplacement = difference !== undefined && lead.difference !== undefined && mayReplace(difference, lead.difference)
+  const isReplacement =
+    difference !== undefined && lead.difference !== undefined && mayReplace(difference, lead.difference)
   const isConsequence =
     isReplacement ||
     symptomRanks.indexOf(rank) >= symptomRanks.indexOf('effect') ||
@@ -115,7 +125,9 @@ export function findExcusedDifferences(reference: Reference, run: RecordedRun): 
   const describe = ({ key, path = '' }: StateDifference): string => `${key} ${path}`.trim()
   const notes = findAnomalies(reference, run).flatMap(({ isNote, symptoms }) => (isNote ? symptoms : []))
   return [
-    ...contexts.flatMap(context => context.differences.filter(difference => isBenign(context, difference)).map(describe)),
+    ...contexts.flatMap(context =>
+      context.differences.filter(difference => isBenign(context, difference)).map(describe)
+    ),
     ...notes.map(({ difference, title }) => (difference === undefined ? title : describe(difference)))
   ]
 }
@@ -133,22 +145,39 @@ function phasesToCheck({ plan, steps }: RecordedRun, step: RecordedStep): RunPha
 
 const isTakeover = ({ fault, isFaultStep }: StepContext): boolean => fault === 'upgrade' && isFaultStep
 
-/** Whether the last step so far matches the reference, with nothing left to wait for. Past mistakes, such as a deletion, are ignored. */
+/**
+ * Whether the last step so far matches the reference, with nothing left to wait for. Past mistakes, such as a deletion,
+ * are ignored.
+ */
 export function lastStepMatchesReference(reference: Reference, run: RecordedRun): boolean {
   const step = run.steps.at(-1)
   return step === undefined || step.isUnseen || phaseMatchesReference(reference, run, step, step.restart ?? step)
 }
 
-export function phaseMatchesReference(reference: Reference, run: RecordedRun, step: RecordedStep, phase: RunPhase): boolean {
+export function phaseMatchesReference(
+  reference: Reference,
+  run: RecordedRun,
+  step: RecordedStep,
+  phase: RunPhase
+): boolean {
   const context = contextOf(reference, run, step, phase, undefined)
   if (context === undefined) return true
-  const others = isTakeover(context) ? [maskedValuesOracle, newDefects] : [maskedValuesOracle, deletionCountsOracle, commandsOracle]
-  const unresolved = [...stateOracle(context), ...others.flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)]
+  const others = isTakeover(context)
+    ? [maskedValuesOracle, newDefects]
+    : [maskedValuesOracle, deletionCountsOracle, commandsOracle]
+  const unresolved = [
+    ...stateOracle(context),
+    ...others.flatMap(oracle => oracle(context)).filter(({ mayHeal }) => mayHeal)
+  ]
   return unresolved.every(({ excuse: noteReason }) => noteReason !== undefined)
 }
 
 const oraclesFor = (context: StepContext): readonly Oracle[] =>
-  context.fault === 'rest' ? [idleActivityOracle, unsettledOracle] : isTakeover(context) ? takeoverOracles : referenceOracles
+  context.fault === 'rest'
+    ? [idleActivityOracle, unsettledOracle]
+    : isTakeover(context)
+      ? takeoverOracles
+      : referenceOracles
 
 function contextOf(
   reference: Reference,
@@ -174,7 +203,9 @@ function contextOf(
     unseenStep: earlierSteps.findLast(({ isUnseen }) => isUnseen),
     isAfterUnseen: earlierSteps.at(-1)?.isUnseen === true,
     controlState: control && controlStateAt(normalizeRun(reference, control), normalized, step),
-    differences: step.isUnseen ? [] : withoutReferenceErrors(reference, step, differencesOf(reference, expected, normalized.state(phase)))
+    differences: step.isUnseen
+      ? []
+      : withoutReferenceErrors(reference, step, differencesOf(reference, expected, normalized.state(phase)))
   }
 }
 
@@ -182,7 +213,11 @@ function contextOf(
  * Returns the state of the control run at this step, or undefined if the two runs have different user objects. That
  * happens if the omitted step creates an object.
  */
-function controlStateAt(control: NormalizedRun, normalized: NormalizedRun, step: RecordedStep): NormalizedState | undefined {
+function controlStateAt(
+  control: NormalizedRun,
+  normalized: NormalizedRun,
+  step: RecordedStep
+): NormalizedState | undefined {
   const controlStep = control.run.steps.find(({ name }) => name === step.name)
   const userObjectKeys = (source: NormalizedRun, phase: RunPhase): string =>
     [...source.state(phase)]
@@ -199,7 +234,14 @@ function controlStateAt(control: NormalizedRun, normalized: NormalizedRun, step:
 function createAnomaly(context: StepContext, symptoms: [Symptom, ...Symptom[]]): Anomaly {
   const [{ id, excuse }] = symptoms
   const leads = leadsOf(symptoms).map(symptom => withPhaseInTitle(context, symptom))
-  return { key: id, step: context.step.name, symptoms, leads, isNote: excuse !== undefined, isBeforeFault: context.fault === undefined }
+  return {
+    key: id,
+    step: context.step.name,
+    symptoms,
+    leads,
+    isNote: excuse !== undefined,
+    isBeforeFault: context.fault === undefined
+  }
 }
 
 /** A violated invariant does not identify its cause. A wrong object does not explain a wrong field in another one. */

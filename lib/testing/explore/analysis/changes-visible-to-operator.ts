@@ -14,10 +14,14 @@ export function cannotSeeSteps(
   operatorRequests: readonly (RequestScope & Pick<HistoryEntry, 'verb' | 'denied'>)[],
   stepWrites: readonly RequestScope[]
 ): boolean {
-  const reads = operatorRequests.filter(entry => ['get', 'list', 'watch'].includes(entry.verb) && !isBackgroundRequest(entry))
+  const reads = operatorRequests.filter(
+    entry => ['get', 'list', 'watch'].includes(entry.verb) && !isBackgroundRequest(entry)
+  )
   const writesFor = (read: RequestScope): RequestScope[] =>
     stepWrites.filter(write => qualifiedResourceOf(write) === qualifiedResourceOf(read))
-  const hasStarted = reads.some(read => writesFor(read).length > 0 || (read.apiGroup.includes('.') && !read.apiGroup.endsWith('.k8s.io')))
+  const hasStarted = reads.some(
+    read => writesFor(read).length > 0 || (read.apiGroup.includes('.') && !read.apiGroup.endsWith('.k8s.io'))
+  )
   const coversWrite = (read: RequestScope): boolean =>
     writesFor(read).some(({ namespace }) => read.namespace === '' || read.namespace === namespace)
   return hasStarted && !reads.some(read => read.denied === undefined && coversWrite(read))

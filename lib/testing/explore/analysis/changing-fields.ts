@@ -14,17 +14,24 @@ const changingMsMin = 3_000
 export const findChangingFields = (normalized: NormalizedRun): string[] =>
   normalized.run.steps.flatMap(step => changingIn(normalized, step))
 
-/** Progress is what happens for the first time. Until the step is overdue, it is also whatever a rollout could explain. */
-function changingIn(normalized: NormalizedRun, { changes, overdueAtMs = Number.POSITIVE_INFINITY }: RecordedStep): string[] {
+/**
+ * Progress is what happens for the first time. Until the step is overdue, it is also whatever a rollout could explain.
+ */
+function changingIn(
+  normalized: NormalizedRun,
+  { changes, overdueAtMs = Number.POSITIVE_INFINITY }: RecordedStep
+): string[] {
   const polls = new Map<number, StoreChange[]>()
-  for (const change of changes) if (normalized.lifetimeOf(change.object) !== undefined) addToMultimap(polls, change.polledMs, change)
+  for (const change of changes)
+    if (normalized.lifetimeOf(change.object) !== undefined) addToMultimap(polls, change.polledMs, change)
   const seen = new Set<string>()
   const repeats = new Map<string, number[]>()
   const changing = new Set<string>()
   for (const [polledMs, polled] of polls) {
     const events = eventsOf(normalized, polled)
     for (const [field, event] of events) if (seen.has(event)) addToMultimap(repeats, field, polledMs)
-    const isProgress = [...events.values()].some(event => !seen.has(event)) || polled.some(change => mayBeRollout(normalized, change))
+    const isProgress =
+      [...events.values()].some(event => !seen.has(event)) || polled.some(change => mayBeRollout(normalized, change))
     if (isProgress && polledMs < overdueAtMs) repeats.clear()
     for (const event of events.values()) seen.add(event)
     for (const [field, times] of repeats)

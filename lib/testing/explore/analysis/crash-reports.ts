@@ -1,4 +1,5 @@
-// Reads crashes from an operator's output. Many crashes have the same message, so the function in the stack trace identifies the cause.
+// Reads crashes from an operator's output. Many crashes have the same message, so the function in the stack trace
+// identifies the cause.
 
 export interface CrashReport {
   readonly message: string
@@ -15,7 +16,8 @@ export function findPanics(log: string): CrashReport[] {
   const reports = matches.map(({ 0: line, index }, at) => {
     // The other fields of a structured log line vary between runs.
     const field = /\bpanic"?[:=] ?"([^"]+)/.exec(line)?.[1]
-    const functionName = /panicked at (\S+\.rs)/.exec(line)?.[1] ?? panickingFunctionOf(log.slice(index, matches[at + 1]?.index))
+    const functionName =
+      /panicked at (\S+\.rs)/.exec(line)?.[1] ?? panickingFunctionOf(log.slice(index, matches[at + 1]?.index))
     return { message: field ? `panic: ${field}` : line, functionName }
   })
   // A framework may log the same panic a second time, without its stack.

@@ -14,8 +14,16 @@ export function differencesOf(
   for (const key of new Set([...samples[0].state.keys(), ...state.keys()])) {
     const expectedGroup = samples[0].state.get(key)
     const actualGroup = state.get(key)
-    if (expectedGroup === undefined || actualGroup === undefined || expectedGroup.objects.length !== actualGroup.objects.length) {
-      differences.push({ key, expected: String(expectedGroup?.objects.length ?? 0), actual: String(actualGroup?.objects.length ?? 0) })
+    if (
+      expectedGroup === undefined ||
+      actualGroup === undefined ||
+      expectedGroup.objects.length !== actualGroup.objects.length
+    ) {
+      differences.push({
+        key,
+        expected: String(expectedGroup?.objects.length ?? 0),
+        actual: String(actualGroup?.objects.length ?? 0)
+      })
       continue
     }
     for (const path of new Set([...expectedGroup.fields.keys(), ...actualGroup.fields.keys()])) {
@@ -23,7 +31,10 @@ export function differencesOf(
       if (actual === expectedGroup.fields.get(path)) continue
       const expected = samples.map(sample => sample.state.get(key)?.fields.get(path)).find(value => value !== undefined)
       const field = `${key} ${path}`
-      const isMasked = expected === undefined || actual === undefined ? isOptional(field) : expected === actual || maskedFields.has(field)
+      const isMasked =
+        expected === undefined || actual === undefined
+          ? isOptional(field)
+          : expected === actual || maskedFields.has(field)
       if (!isMasked) differences.push({ key, path, expected, actual })
     }
   }
@@ -38,7 +49,8 @@ export function withoutReferenceErrors(
 ): StateDifference[] {
   const stepErrors = knownErrors?.get(name) ?? []
   return differences.filter(
-    ({ key, path, actual }) => !stepErrors.some(error => error.key === key && error.path === path && error.expected === actual)
+    ({ key, path, actual }) =>
+      !stepErrors.some(error => error.key === key && error.path === path && error.expected === actual)
   )
 }
 
@@ -52,8 +64,10 @@ export function directionOf({ expected, actual }: StateDifference): string {
   return Number.parseInt(actual, 10) > Number.parseInt(expected, 10) ? 'higher' : 'lower'
 }
 
-export const isMissing = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) < Number(expected)
-export const isExtra = ({ path, expected, actual }: StateDifference): boolean => path === undefined && Number(actual) > Number(expected)
+export const isMissing = ({ path, expected, actual }: StateDifference): boolean =>
+  path === undefined && Number(actual) < Number(expected)
+export const isExtra = ({ path, expected, actual }: StateDifference): boolean =>
+  path === undefined && Number(actual) > Number(expected)
 /** Whether an extra object has the name of a missing one, apart from its number. */
 export const mayReplace = (extra: StateDifference, missing: StateDifference): boolean =>
   isExtra(extra) && isMissing(missing) && extra.key.replace(/\d+/g, '') === missing.key.replace(/\d+/g, '')

@@ -1,4 +1,5 @@
-// States what the runs without faults showed about the pods, the calls to the application, and time. Each limits what a pass means.
+// States what the runs without faults showed about the pods, the calls to the application, and time. Each limits what a
+// pass means.
 
 import { firstNames, formatDuration, truncateToWidth } from '../../../runtime/std/index.js'
 import { describeTargets } from './failed-calls.js'
@@ -21,7 +22,9 @@ export const describeFacts = (reference: Reference, waitedMs = 0): string[] =>
 
 const describeHabits = ({ rules: { changing }, runs }: Reference): string[] => [
   ...(changing.length > 0 ? [`What keeps changing is not compared: ${firstNames(changing, namesMax)}.`] : []),
-  ...(runs.some(({ startupExits }) => startupExits?.length) ? ['The operator exits at startup, and works after a restart.'] : [])
+  ...(runs.some(({ startupExits }) => startupExits?.length)
+    ? ['The operator exits at startup, and works after a restart.']
+    : [])
 ]
 
 function describePods({ steps }: Reference): string {
@@ -39,7 +42,8 @@ function describePods({ steps }: Reference): string {
 
 function describeCalls({ inputRuns }: Reference): string[] {
   const calls = inputRuns.flatMap(({ steps }) => steps.flatMap(({ failedCalls = [] }) => failedCalls))
-  if (calls.length > 0) return [`Calls to ${describeTargets(calls)} fail, so what follows from their responses is not tested.`]
+  if (calls.length > 0)
+    return [`Calls to ${describeTargets(calls)} fail, so what follows from their responses is not tested.`]
   return inputRuns.some(({ hasUnseenCalls }) => hasUnseenCalls)
     ? ['The operator is not isolated, so kabuki cannot see whether its connections fail.']
     : ['No connection of the operator fails.']
@@ -61,5 +65,7 @@ function describeTime({ runs: [run] }: Reference, waitedMs: number): string {
 function describeStatus({ steps }: Reference): string[] {
   const last = [...steps.values()].map(({ samples: [first] }) => first).findLast(({ step }) => step.role === 'user')
   const [error] = last === undefined ? [] : statusErrorsIn(last).sort((a, b) => b.length - a.length)
-  return error === undefined ? [] : [`Without any fault, a status of your objects says: ${truncateToWidth(error, errorLengthMax)}`]
+  return error === undefined
+    ? []
+    : [`Without any fault, a status of your objects says: ${truncateToWidth(error, errorLengthMax)}`]
 }

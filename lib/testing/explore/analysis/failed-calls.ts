@@ -1,4 +1,5 @@
-// Keeps an operator from being blamed for connections that fail because it is isolated, or because its application is only simulated.
+// Keeps an operator from being blamed for connections that fail because it is isolated, or because its application is
+// only simulated.
 
 import { firstNames } from '../../../runtime/std/index.js'
 import type { Reference } from './fault-free-reference.js'
@@ -23,7 +24,9 @@ export function describeTargets(calls: NonNullable<RecordedStep['failedCalls']>)
 /** Returns one message for each reason why calls failed in these steps. */
 export const describeFailedCalls = (steps: readonly RecordedStep[]): string[] =>
   Object.entries(explanations).flatMap(([reason, explanation]) => {
-    const calls = steps.flatMap(({ failedCalls = [] }) => failedCalls).filter(call => (call.status ? 'mock' : call.reason) === reason)
+    const calls = steps
+      .flatMap(({ failedCalls = [] }) => failedCalls)
+      .filter(call => (call.status ? 'mock' : call.reason) === reason)
     const targets = describeTargets(calls)
     return calls.length === 0 ? [] : `The operator's connections failed (${targets}), because ${explanation}.`
   })
@@ -34,14 +37,23 @@ const destinationsOf = (steps: readonly RecordedStep[]): string[] =>
     failedCalls.map(({ reason, target }) => (reason === 'simulated' ? target.replace(/.*:/, '') : target))
   )
 
-/** An operator that cannot see whether a command worked retries it on a timer, so the command varies even without faults. */
-const isVaryingCommand = ({ id, withoutFault }: Finding): boolean => /^(not|also)-run:/.test(id) && withoutFault.times > 0
+/**
+ * An operator that cannot see whether a command worked retries it on a timer, so the command varies even without
+ * faults.
+ */
+const isVaryingCommand = ({ id, withoutFault }: Finding): boolean =>
+  /^(not|also)-run:/.test(id) && withoutFault.times > 0
 
 /**
- * Turns a finding into a note if failed calls may explain it. They do not if the operator does its work in the reference although its calls
- * fail there too, or in `passedUpdates`, which are steps in which it applied an update correctly.
+ * Turns a finding into a note if failed calls may explain it. They do not if the operator does its work in the
+ * reference although its calls fail there too, or in `passedUpdates`, which are steps in which it applied an update
+ * correctly.
  */
-export function accountForFailedCalls(reference: Reference, finding: Finding, passedUpdates: readonly RecordedStep[] = []): Finding {
+export function accountForFailedCalls(
+  reference: Reference,
+  finding: Finding,
+  passedUpdates: readonly RecordedStep[] = []
+): Finding {
   const failing = finding.run.steps.filter(({ name }) => name === finding.step)
   const isUpgradeHeldBack = finding.plan?.kind === 'upgrade' && finding.mayNeedApplication
   const why = describeFailedCalls(failing).join(' ') || (isUpgradeHeldBack && describeUnreadySample(reference))

@@ -1,7 +1,7 @@
 // Learns the reference, which is the result of the steps without any fault, from runs that agree.
 //
-// Values that differ between these runs are masked. A missing object is never masked: a run that was cut short or hit a bug is an
-// outlier. So is a run with unfinished work, unless no majority agrees on how far the work gets.
+// Values that differ between these runs are masked. A missing object is never masked: a run that was cut short or hit a
+// bug is an outlier. So is a run with unfinished work, unless no majority agrees on how far the work gets.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import { findChangingFields } from './changing-fields.js'
@@ -14,7 +14,10 @@ import { learnWildcardPatterns, matchWildcards } from './wildcard-patterns.js'
 export interface Reference {
   /** The complete runs that agree. */
   readonly runs: readonly RecordedRun[]
-  /** The masked values, for the report: `Secret default/web .data.password`. Values that Kubernetes itself randomizes are not listed. */
+  /**
+   * The masked values, for the report: `Secret default/web .data.password`. Values that Kubernetes itself randomizes
+   * are not listed.
+   */
   readonly masks: readonly string[]
   /** All input runs, including outliers. */
   readonly inputRuns: readonly RecordedRun[]
@@ -62,7 +65,10 @@ const agreeingRunsMin = 3
  */
 const lenientRunsMin = 6
 
-/** Learns the reference from all fault-free runs. Runs that ended early only help to find the values that vary between runs. */
+/**
+ * Learns the reference from all fault-free runs. Runs that ended early only help to find the values that vary between
+ * runs.
+ */
 export function learnReference(
   runs: readonly RecordedRun[],
   { ignore = [], needsMajority = true }: LearnOptions = {}
@@ -81,15 +87,26 @@ export function learnReference(
     const texts = factsOf(normalizedRuns, level)
     const agreeingWith = (candidate: NormalizedRun): NormalizedRun[] =>
       normalizedRuns.filter(other => texts.get(other)?.every((text, index) => text === texts.get(candidate)?.[index]))
-    const completeRunsOf = (group: readonly NormalizedRun[]): NormalizedRun[] => group.filter(normalized => complete.includes(normalized))
-    const [agreeing = []] = complete.map(agreeingWith).sort((a, b) => completeRunsOf(b).length - completeRunsOf(a).length)
+    const completeRunsOf = (group: readonly NormalizedRun[]): NormalizedRun[] =>
+      group.filter(normalized => complete.includes(normalized))
+    const [agreeing = []] = complete
+      .map(agreeingWith)
+      .sort((a, b) => completeRunsOf(b).length - completeRunsOf(a).length)
     const completeAgreeing = completeRunsOf(agreeing)
-    const isMajority = completeAgreeing.length >= (isLenient ? 1 : agreeingRunsMin) && completeAgreeing.length * 2 > complete.length
+    const isMajority =
+      completeAgreeing.length >= (isLenient ? 1 : agreeingRunsMin) && completeAgreeing.length * 2 > complete.length
     if (needsMajority && !isMajority) continue
     const masking = masksOf([...new Set([...completeAgreeing, ...agreeing])], rules)
     // A small group does not show all the values that are random.
     const { maskedFields } = isMajority ? masking : masksOf(complete, rules)
-    return { runs: completeAgreeing.map(({ run }) => run), inputRuns: runs, rules, hasMajority: needsMajority, ...masking, maskedFields }
+    return {
+      runs: completeAgreeing.map(({ run }) => run),
+      inputRuns: runs,
+      rules,
+      hasMajority: needsMajority,
+      ...masking,
+      maskedFields
+    }
   }
   return undefined
 }
@@ -104,7 +121,10 @@ function truncateAtRecreation(normalized: NormalizedRun, rules: NormalizationRul
   return index < 0 ? normalized : new NormalizedRun({ ...run, steps: run.steps.slice(0, index) }, rules)
 }
 
-const normalizedRunCache = new WeakMap<RecordedRun, { readonly rules: NormalizationRules; readonly normalized: NormalizedRun }>()
+const normalizedRunCache = new WeakMap<
+  RecordedRun,
+  { readonly rules: NormalizationRules; readonly normalized: NormalizedRun }
+>()
 
 export function normalizeRun({ rules }: Reference, run: RecordedRun): NormalizedRun {
   const cached = normalizedRunCache.get(run)
@@ -134,7 +154,9 @@ export function stateFingerprint(
   const state = step === undefined ? [] : new NormalizedRun(run, rules).state(step.restart ?? step)
   const described = [...state].map(([key, { objects, fields }]) => {
     const unmasked = [...fields].filter(([path]) => !reference?.maskedFields.has(`${key} ${path}`))
-    return run.schedule?.keys.includes(key) ? [key, objects.length] : [key, objects.map(({ metadata }) => metadata.uid).sort(), unmasked]
+    return run.schedule?.keys.includes(key)
+      ? [key, objects.length]
+      : [key, objects.map(({ metadata }) => metadata.uid).sort(), unmasked]
   })
   return JSON.stringify(described)
 }
@@ -142,12 +164,15 @@ export function stateFingerprint(
 /** Groups the recorded steps of all runs by step name. */
 function groupByStep(normalizedRuns: readonly NormalizedRun[]): Map<string, Omit<StepSample, 'state'>[]> {
   const steps = new Map<string, Omit<StepSample, 'state'>[]>()
-  for (const normalized of normalizedRuns) for (const step of normalized.run.steps) addToMultimap(steps, step.name, { normalized, step })
+  for (const normalized of normalizedRuns)
+    for (const step of normalized.run.steps) addToMultimap(steps, step.name, { normalized, step })
   return steps
 }
 
 function learnNormalizationRules(runs: readonly RecordedRun[], ignore: readonly string[]): NormalizationRules {
-  const stepsBy = (rules: NormalizationRules) => [...groupByStep(runs.map(run => new NormalizedRun(run, rules))).values()]
+  const stepsBy = (rules: NormalizationRules) => [
+    ...groupByStep(runs.map(run => new NormalizedRun(run, rules))).values()
+  ]
   const stable = new Set<string>()
   const patterns = stepsBy(emptyNormalizationRules).flatMap(samples => {
     const createdNames = samples.map(({ normalized, step }) =>
@@ -157,13 +182,17 @@ function learnNormalizationRules(runs: readonly RecordedRun[], ignore: readonly 
     )
     for (const name of createdNames[0] ?? []) if (createdNames.every(names => names.includes(name))) stable.add(name)
     const kinds = new Set(createdNames.flat().map(name => name.slice(0, name.indexOf(' ') + 1)))
-    return [...kinds].flatMap(kind => learnWildcardPatterns(createdNames.map(names => names.filter(name => name.startsWith(kind)))))
+    return [...kinds].flatMap(kind =>
+      learnWildcardPatterns(createdNames.map(names => names.filter(name => name.startsWith(kind))))
+    )
   })
   const names = { patterns: [...new Set(patterns)], stable }
   const commands = stepsBy({ ...emptyNormalizationRules, names }).flatMap(samples =>
     learnWildcardPatterns(samples.map(({ normalized, step }) => [...normalized.commands(step).keys()]))
   )
-  const changing = runs.flatMap(run => findChangingFields(new NormalizedRun(run, { ...emptyNormalizationRules, names, ignore })))
+  const changing = runs.flatMap(run =>
+    findChangingFields(new NormalizedRun(run, { ...emptyNormalizationRules, names, ignore }))
+  )
   return { names, commands: [...new Set(commands)], ignore, changing: [...new Set(changing)].sort() }
 }
 
@@ -178,14 +207,22 @@ function factsOf(normalizedRuns: readonly NormalizedRun[], level: Agreement): Ma
     const all = [...new Set(fields.flatMap(runFields => [...runFields]))]
     // If only one run lacks a field, the operator had not finished its work in that run.
     const missingInOneRun =
-      samples.length < agreeingRunsMin ? [] : all.filter(field => fields.filter(runFields => !runFields.has(field)).length === 1)
+      samples.length < agreeingRunsMin
+        ? []
+        : all.filter(field => fields.filter(runFields => !runFields.has(field)).length === 1)
     samples.forEach(({ normalized, step }, index) => {
-      const absentFields = missingInOneRun.filter(field => !fields[index]?.has(field)).map(field => `${field} is absent`)
+      const absentFields = missingInOneRun
+        .filter(field => !fields[index]?.has(field))
+        .map(field => `${field} is absent`)
       const state = normalized.state(step)
       const facts = [...state].map(([key, { objects }]) => `${objects.length} of ${key}`)
       if (level !== 'objects') facts.push(...progressOf(state).map(String))
       if (level === 'effects') facts.push(...absentFields, ...sideEffectFacts(normalized, step))
-      addToMultimap(factsByRun, normalized, [name, step.isAtRest, step.refusal === undefined, ...new Set(facts.sort())].join('\n'))
+      addToMultimap(
+        factsByRun,
+        normalized,
+        [name, step.isAtRest, step.refusal === undefined, ...new Set(facts.sort())].join('\n')
+      )
     })
   }
   return factsByRun
@@ -194,7 +231,9 @@ function factsOf(normalizedRuns: readonly NormalizedRun[], level: Agreement): Ma
 const progressOf = (state: NormalizedState): (readonly [field: string, value: string])[] =>
   [...state].flatMap(([key, { fields }]) =>
     [...fields]
-      .filter(([path, value]) => isProgressField(path, value) && !(key.startsWith('Secret ') && path.startsWith('.data')))
+      .filter(
+        ([path, value]) => isProgressField(path, value) && !(key.startsWith('Secret ') && path.startsWith('.data'))
+      )
       .map(([path, value]) => [`${key} ${path}`, value] as const)
   )
 
@@ -205,7 +244,8 @@ const progressOf = (state: NormalizedState): (readonly [field: string, value: st
 function sideEffectFacts(normalized: NormalizedRun, step: RecordedStep): string[] {
   const deleted = normalized.deletedIn(step).filter(({ isDoomed: hasDeletedOwner }) => !hasDeletedOwner)
   const preexisting = deleted.filter(({ born }) => born?.phase !== step)
-  const transient = step.role === 'delete' ? [] : deleted.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
+  const transient =
+    step.role === 'delete' ? [] : deleted.filter(({ born, creation }) => born?.phase === step && creation !== undefined)
   return [
     ...preexisting.map(({ key }) => `${preexisting.filter(other => other.key === key).length} of ${key} deleted`),
     ...transient.map(({ key }) => `${key} is created and deleted`),
@@ -219,26 +259,40 @@ function masksOf(
 ): Pick<Reference, 'masks' | 'maskedFields' | 'races' | 'steps'> {
   const races = new Set<string>()
   const maskedFields = new Set<string>()
-  const descriptions = new Set<string>([...rules.names.patterns.map(pattern => `${pattern} (its name)`), ...rules.commands])
+  const descriptions = new Set<string>([
+    ...rules.names.patterns.map(pattern => `${pattern} (its name)`),
+    ...rules.commands
+  ])
   const steps = new Map<string, ExpectedStep>()
   for (const [name, stepSamples] of groupByStep(agreeing)) {
-    const samples = stepSamples.map(({ normalized, step }) => ({ normalized, step, state: normalized.state(step) })) as [
-      StepSample,
-      ...StepSample[]
-    ]
+    const samples = stepSamples.map(({ normalized, step }) => ({
+      normalized,
+      step,
+      state: normalized.state(step)
+    })) as [StepSample, ...StepSample[]]
     const values = new Map<string, string[]>()
     for (const { state } of samples)
-      for (const [key, { fields }] of state) for (const [path, value] of fields) addToMultimap(values, `${key} ${path}`, value)
+      for (const [key, { fields }] of state)
+        for (const [path, value] of fields) addToMultimap(values, `${key} ${path}`, value)
     for (const [field, all] of values) if (new Set(all).size > 1) maskedFields.add(field)
     const optional = new Set([...values].filter(([, all]) => all.length < samples.length).map(([field]) => field))
     for (const [field] of samples.flatMap(({ state }) => progressOf(state)))
       if (optional.has(field) || new Set(values.get(field)).size > 1) races.add(field)
     // Field paths can be random too, because they contain map keys and the names of list items.
     const patterns = optional.size === 0 ? [] : learnWildcardPatterns(samples.map(({ state }) => fieldsIn(state)))
-    const patternOf = (field: string): string | undefined => patterns.find(pattern => matchWildcards(pattern, field) !== undefined)
+    const patternOf = (field: string): string | undefined =>
+      patterns.find(pattern => matchWildcards(pattern, field) !== undefined)
     for (const field of optional) descriptions.add(`${patternOf(field) ?? field} (may be absent)`)
     const isInAllRuns = (field: string): boolean => values.get(field)?.length === samples.length
-    steps.set(name, { samples, isOptional: field => optional.has(field) || (!isInAllRuns(field) && patternOf(field) !== undefined) })
+    steps.set(name, {
+      samples,
+      isOptional: field => optional.has(field) || (!isInAllRuns(field) && patternOf(field) !== undefined)
+    })
   }
-  return { masks: [...descriptions, ...rules.changing, ...maskedFields].sort(), maskedFields, races: [...races].sort(), steps }
+  return {
+    masks: [...descriptions, ...rules.changing, ...maskedFields].sort(),
+    maskedFields,
+    races: [...races].sort(),
+    steps
+  }
 }

@@ -39,11 +39,16 @@ export interface Plan {
    * this is unset.
    */
   readonly write?: RequestSelector
-  /** The comma-separated resources whose watch or list is affected, such as `statefulsets.apps`. The default is all resources. */
+  /**
+   * The comma-separated resources whose watch or list is affected, such as `statefulsets.apps`. The default is all
+   * resources.
+   */
   readonly resource?: string
   /** For `drift`, the child that is deleted or edited after the step has settled. */
   readonly child?: DriftTarget
-  /** If set, the following step is applied before the operator has seen or finished `step`, whose state is not checked. */
+  /**
+   * If set, the following step is applied before the operator has seen or finished `step`, whose state is not checked.
+   */
   readonly skips?: true
   /** For `break`, how the watches end. */
   readonly how?: 'end' | 'reset' | 'expire' | 'silence'
@@ -62,7 +67,10 @@ export interface RequestSelector {
   readonly namespace: string
   /** The object's name, with random parts replaced by `*`. */
   readonly name: string
-  /** The request's position among the step's matching requests, starting at 1. Writes count only if they change something. */
+  /**
+   * The request's position among the step's matching requests, starting at 1. Writes count only if they change
+   * something.
+   */
   readonly nth: number
 }
 

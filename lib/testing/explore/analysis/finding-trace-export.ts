@@ -5,17 +5,33 @@
 // and no writes to Events or Leases.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
-import { formatTraceLine, redactSecret, type TracedObject, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
+import {
+  formatTraceLine,
+  redactSecret,
+  type TracedObject,
+  type TraceRecord,
+  traceVersion
+} from '../../../runtime/trace/index.js'
 import { SecretFilter } from '../../../tools/findings/index.js'
 import type { Finding } from './findings.js'
 import { NameNormalizer, noNamePatterns } from './name-normalizer.js'
 import { phasesOf, type RecordedRun, type StoreChange, type TimelineMark } from './recorded-run.js'
 
 const apiServerAddress = 'control-0/apiserver'
-const methods: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', get: 'GET', list: 'GET', watch: 'GET' }
+const methods: Readonly<Record<string, string>> = {
+  create: 'POST',
+  update: 'PUT',
+  patch: 'PATCH',
+  get: 'GET',
+  list: 'GET',
+  watch: 'GET'
+}
 /** Restarts and no-op requests are still shown for this long after the last change. */
 const afterChangeMs = 2_000
-/** The history has no arrival times. A request is drawn arriving soon after it was sent, because a fault may hold its response. */
+/**
+ * The history has no arrival times. A request is drawn arriving soon after it was sent, because a fault may hold its
+ * response.
+ */
 const transitMsMax = 10
 const marginUs = 20_000
 const visibleRangeUsMax = 60_000_000 // The longest time range that the playground displays at once.
@@ -23,7 +39,10 @@ const visibleRangeUsMax = 60_000_000 // The longest time range that the playgrou
 type ToTraceTime = (atMs: number) => number
 
 export const secretFilterOf = (run: RecordedRun): SecretFilter =>
-  new SecretFilter([...(run.secrets ?? []), ...phasesOf(run).flatMap(({ changes }) => changes.map(({ object }) => object))])
+  new SecretFilter([
+    ...(run.secrets ?? []),
+    ...phasesOf(run).flatMap(({ changes }) => changes.map(({ object }) => object))
+  ])
 
 export function buildFindingTrace({ run, title, lines, step, id }: Finding): string {
   const beganMs = Math.min(
@@ -38,16 +57,29 @@ export function buildFindingTrace({ run, title, lines, step, id }: Finding): str
   const writes = run.history.filter(({ resource }) => resource !== 'events' && resource !== 'leases')
   const shown = visibleRangeOf(run, step, clock)
   const records: TraceRecord[] = [
-    ...[apiServerAddress, ...new Set(writes.map(({ user }) => addressOf(user)))].map(address => actorRecord(address, 0, false)),
+    ...[apiServerAddress, ...new Set(writes.map(({ user }) => addressOf(user)))].map(address =>
+      actorRecord(address, 0, false)
+    ),
     ...[...operators].flatMap(user => operatorProcessRecords(user, run.marks, clock)),
-    ...run.marks.filter(({ what }) => what !== 'judged').map(({ atMs, what, text }) => actionRecord(clock(atMs), what, text)),
-    ...writes.flatMap((entry, index) => messageRecords(entry, 2 * index + 1, addressOf(entry.user), pathOf(entry, changes), clock)),
+    ...run.marks
+      .filter(({ what }) => what !== 'judged')
+      .map(({ atMs, what, text }) => actionRecord(clock(atMs), what, text)),
+    ...writes.flatMap((entry, index) =>
+      messageRecords(entry, 2 * index + 1, addressOf(entry.user), pathOf(entry, changes), clock)
+    ),
     ...objectRecords(changes, run, clock),
     { what: 'verdict', atUs: shown.toUs - marginUs / 2, guarantee: title, excerpt: lines.join('\n') },
     // This record extends the trace to the end of the visible range.
     { what: 'clock', atUs: shown.toUs + 1, clusterMs: beganMs + shown.toUs / 1000, scale: 1 }
   ]
-  const head = formatTraceLine({ what: 'trace', version: traceVersion, source: 'cluster', title: `kabuki explore: ${id}`, beganMs, shown })
+  const head = formatTraceLine({
+    what: 'trace',
+    version: traceVersion,
+    source: 'cluster',
+    title: `kabuki explore: ${id}`,
+    beganMs,
+    shown
+  })
   records.sort((a, b) => a.atUs - b.atUs)
   return head + records.map(formatTraceLine).join('')
 }
@@ -56,14 +88,23 @@ export function buildFindingTrace({ run, title, lines, step, id }: Finding): str
  * Returns the time range to display. It runs from the step with the fault to the operator's last activity in the
  * failing step, and excludes the idle wait after that.
  */
-function visibleRangeOf(run: RecordedRun, step: string, clock: ToTraceTime): { readonly fromUs: number; readonly toUs: number } {
+function visibleRangeOf(
+  run: RecordedRun,
+  step: string,
+  clock: ToTraceTime
+): { readonly fromUs: number; readonly toUs: number } {
   const { changes = [], requests = [] } = run.steps.find(({ name }) => name === step) ?? {}
   const fault = run.marks.findLast(({ what }) => what === 'fault')
   const revisions = new Set(changes.map(({ revision }) => revision))
-  const lastOf = (timed: readonly { readonly atMs: number }[]): number => timed.reduce((last, { atMs }) => Math.max(last, atMs), 0)
+  const lastOf = (timed: readonly { readonly atMs: number }[]): number =>
+    timed.reduce((last, { atMs }) => Math.max(last, atMs), 0)
   const changedMs =
-    lastOf([...run.history.filter(({ revision }) => revisions.has(revision ?? 0)), ...(fault ? [fault] : [])]) || lastOf(run.marks)
-  const lastMs = Math.max(changedMs, lastOf([...requests, ...run.marks].filter(({ atMs }) => atMs <= changedMs + afterChangeMs)))
+    lastOf([...run.history.filter(({ revision }) => revisions.has(revision ?? 0)), ...(fault ? [fault] : [])]) ||
+    lastOf(run.marks)
+  const lastMs = Math.max(
+    changedMs,
+    lastOf([...requests, ...run.marks].filter(({ atMs }) => atMs <= changedMs + afterChangeMs))
+  )
   const firstMs = lastOf(run.marks.filter(({ what, atMs }) => what === 'step' && atMs <= (fault?.atMs ?? changedMs)))
   const toUs = clock(lastMs) + marginUs
   return { fromUs: Math.max(0, toUs - visibleRangeUsMax, clock(firstMs) - marginUs), toUs }
@@ -78,7 +119,16 @@ function componentOf(user: string): string {
 
 function actorRecord(address: string, atUs: number, isDown: boolean): TraceRecord {
   const actor = address.slice(address.indexOf('/') + 1)
-  return { what: 'actor', atUs, address, actor, thread: address, state: isDown ? 'down' : 'running', reason: '', facts: {} }
+  return {
+    what: 'actor',
+    atUs,
+    address,
+    actor,
+    thread: address,
+    state: isDown ? 'down' : 'running',
+    reason: '',
+    facts: {}
+  }
 }
 
 /**
@@ -86,7 +136,9 @@ function actorRecord(address: string, atUs: number, isDown: boolean): TraceRecor
  * down. Marks identify the process by its user name.
  */
 function operatorProcessRecords(user: string, marks: readonly TimelineMark[], clock: ToTraceTime): TraceRecord[] {
-  const processMarks = marks.filter(({ what, text }) => (what === 'started' || what === 'ended') && text.split(' ').includes(user))
+  const processMarks = marks.filter(
+    ({ what, text }) => (what === 'started' || what === 'ended') && text.split(' ').includes(user)
+  )
   return processMarks.map(({ what, atMs }) => actorRecord(`operator/${user}`, clock(atMs), what === 'ended'))
 }
 
@@ -99,16 +151,35 @@ const actionRecord = (atUs: number, deed: string, text: string): TraceRecord => 
   isHarm: deed === 'fault'
 })
 
-/** Reconstructs a request's URL path. The history does not record the API version, so it is taken from an object of the same group. */
-function pathOf({ apiGroup, resource, subresource, namespace, name }: HistoryEntry, changes: readonly StoreChange[]): string {
-  const versioned = changes.find(({ object }) => object.apiVersion?.startsWith(`${apiGroup}/`))?.object.apiVersion ?? `${apiGroup}/v1`
-  const parts = [apiGroup === '' ? 'api/v1' : `apis/${versioned}`, namespace && `namespaces/${namespace}`, resource, name, subresource]
+/**
+ * Reconstructs a request's URL path. The history does not record the API version, so it is taken from an object of the
+ * same group.
+ */
+function pathOf(
+  { apiGroup, resource, subresource, namespace, name }: HistoryEntry,
+  changes: readonly StoreChange[]
+): string {
+  const versioned =
+    changes.find(({ object }) => object.apiVersion?.startsWith(`${apiGroup}/`))?.object.apiVersion ?? `${apiGroup}/v1`
+  const parts = [
+    apiGroup === '' ? 'api/v1' : `apis/${versioned}`,
+    namespace && `namespaces/${namespace}`,
+    resource,
+    name,
+    subresource
+  ]
   return `/${parts.filter(Boolean).join('/')}`
 }
 
 const arrivalMs = ({ atMs, tookMs }: HistoryEntry): number => atMs - tookMs + Math.min(tookMs / 2, transitMsMax)
 
-function messageRecords(entry: HistoryEntry, id: number, client: string, path: string, clock: ToTraceTime): TraceRecord[] {
+function messageRecords(
+  entry: HistoryEntry,
+  id: number,
+  client: string,
+  path: string,
+  clock: ToTraceTime
+): TraceRecord[] {
   const { verb, code, changed, fault, atMs, tookMs } = entry
   const [sentUs, arrivedUs, atUs] = [clock(atMs - tookMs), clock(arrivalMs(entry)), clock(atMs)]
   const responseParts = [
@@ -125,15 +196,30 @@ function messageRecords(entry: HistoryEntry, id: number, client: string, path: s
     type: 'request',
     text: `${methods[verb] ?? 'DELETE'} ${path}`
   }
-  const response = { id: id + 1, cause: id, from: apiServerAddress, to: client, kind: 'answer', type: '', text: responseParts.join(', ') }
+  const response = {
+    id: id + 1,
+    cause: id,
+    from: apiServerAddress,
+    to: client,
+    kind: 'answer',
+    type: '',
+    text: responseParts.join(', ')
+  }
   return [
     { what: 'message', sentUs, atUs: arrivedUs, ...request },
     { what: 'message', sentUs: arrivedUs, atUs, ...response, ...(code === 0 && { isLost: true }) }
   ]
 }
 
-/** Converts store changes into trace records. Each gets the arrival time of its request, adjusted so that time never goes backwards. */
-function objectRecords(changes: readonly StoreChange[], { history, secrets = [] }: RecordedRun, clock: ToTraceTime): TraceRecord[] {
+/**
+ * Converts store changes into trace records. Each gets the arrival time of its request, adjusted so that time never
+ * goes backwards.
+ */
+function objectRecords(
+  changes: readonly StoreChange[],
+  { history, secrets = [] }: RecordedRun,
+  clock: ToTraceTime
+): TraceRecord[] {
   const names = new NameNormalizer([...secrets, ...changes.map(({ object }) => object)], noNamePatterns)
   const times = new Map(history.flatMap(entry => entry.changes.map(({ revision }) => [revision, arrivalMs(entry)])))
   let atUs = 0

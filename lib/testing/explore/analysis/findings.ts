@@ -25,7 +25,9 @@ export interface Finding {
   readonly ids: readonly string[]
   /** The less specific ids that earlier releases printed. An `--accept` file may still have them. */
   readonly formerIds?: readonly string[]
-  /** A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun. */
+  /**
+   * A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun.
+   */
   readonly verdict: 'finding' | 'note' | 'unconfirmed'
   readonly oracle: OracleName
   readonly title: string
@@ -48,7 +50,9 @@ export interface Finding {
   readonly otherPlans: readonly string[]
   /** True if operators usually do this work only after their application has responded. */
   readonly mayNeedApplication?: boolean
-  /** True for a note that would be a finding, if the operator had its application. The exploration then has no verdict. */
+  /**
+   * True for a note that would be a finding, if the operator had its application. The exploration then has no verdict.
+   */
   readonly isBlocked?: true
   /** A run that shows the finding. It contains Secrets. */
   readonly run: RecordedRun
@@ -81,26 +85,40 @@ interface Observation {
 export const linesMax = 8
 export const shorten = (lines: readonly string[], max = linesMax): readonly string[] =>
   lines.length <= max ? lines : firstLines(lines, max - 1)
-/** A permanent symptom that is observed this many times is reported as a finding, even if no single plan reproduces it. */
+/**
+ * A permanent symptom that is observed this many times is reported as a finding, even if no single plan reproduces it.
+ */
 const raceObservationsMin = 3
 
-/** Merges the anomalies of all runs. Confirmed findings are sorted first, starting with those closest to a root cause. */
+/**
+ * Merges the anomalies of all runs. Confirmed findings are sorted first, starting with those closest to a root cause.
+ */
 export function mergeIntoFindings(reference: Reference, trials: readonly ConfirmationRuns[]): Finding[] {
   const controls = trials.flatMap(trial => trial.controls)
-  const runs = new Set([...reference.inputRuns, ...trials.flatMap(({ first, replays }) => [first, ...replays]), ...controls])
+  const runs = new Set([
+    ...reference.inputRuns,
+    ...trials.flatMap(({ first, replays }) => [first, ...replays]),
+    ...controls
+  ])
   const checkedRuns = [...runs].filter(({ omitted }) => omitted === undefined)
   const controlOf = ({ plan }: RecordedRun): RecordedRun | undefined =>
-    plan?.skips && controls.filter(({ omitted }) => omitted === plan.step).sort((a, b) => b.steps.length - a.steps.length)[0]
+    plan?.skips &&
+    controls.filter(({ omitted }) => omitted === plan.step).sort((a, b) => b.steps.length - a.steps.length)[0]
   const observations = checkedRuns.flatMap(run =>
-    findAnomalies(reference, run, controlOf(run)).flatMap(anomaly => anomaly.leads.map(lead => ({ anomaly, lead, run })))
+    findAnomalies(reference, run, controlOf(run)).flatMap(anomaly =>
+      anomaly.leads.map(lead => ({ anomaly, lead, run }))
+    )
   )
   const bugs = observations.filter(({ anomaly }) => !anomaly.isNote)
-  const findings = groupBySymptom(bugs, idGeneralizerFor(reference)).flatMap(group => findingOf(reference, group, checkedRuns) ?? [])
+  const findings = groupBySymptom(bugs, idGeneralizerFor(reference)).flatMap(
+    group => findingOf(reference, group, checkedRuns) ?? []
+  )
   const noteObservations = observations.filter(({ anomaly }) => anomaly.isNote && !anomaly.isBeforeFault)
   const notes = [...new Set(noteObservations.map(({ anomaly }) => anomaly.symptoms[0].excuse))].map(why => {
     const group = noteObservations.filter(({ anomaly }) => anomaly.symptoms[0].excuse === why)
     const note = describeFinding(reference, group, group[0] as Observation, checkedRuns, true)
-    // Prefix the id, because the same difference can be a finding under another fault, and output files are named after the id.
+    // Prefix the id, because the same difference can be a finding under another fault, and output files are named after
+    // the id.
     const keepsId = group[0]?.lead.keepsId && !findings.some(({ id }) => id === note.id)
     return { ...note, id: keepsId ? note.id : `note:${note.id}`, verdict: 'note' as const, why: why ?? '' }
   })
@@ -125,8 +143,13 @@ function groupBySymptom(observations: readonly Observation[], generalizeId: IdGe
 }
 
 /** Returns undefined if the operator was only slow. */
-function findingOf(reference: Reference, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): Finding | undefined {
-  const isConclusive = ({ anomaly, run }: Observation): boolean => run.isPatient === true || anomaly.symptoms.some(isPermanent)
+function findingOf(
+  reference: Reference,
+  group: readonly Observation[],
+  checkedRuns: readonly RecordedRun[]
+): Finding | undefined {
+  const isConclusive = ({ anomaly, run }: Observation): boolean =>
+    run.isPatient === true || anomaly.symptoms.some(isPermanent)
   const withFault = group.filter(({ anomaly }) => !anomaly.isBeforeFault)
   const withoutFault = group.filter(({ anomaly }) => anomaly.isBeforeFault)
   const repeatsOf = ({ run }: Observation): ReproductionCount => countWithFault(run.plan, group, checkedRuns)
@@ -140,9 +163,14 @@ function findingOf(reference: Reference, group: readonly Observation[], checkedR
     .sort((a, b) => rateOf(repeatsOf(b)) - rateOf(repeatsOf(a)))
   if (repeated !== undefined) {
     const faultFreeRate = rateOf(countWithoutFault(repeated.anomaly.step, group.filter(isConclusive), checkedRuns))
-    return withVerdict('finding', repeated, faultFreeRate === 0 || (faultFreeRate <= 1 / 4 && rateOf(repeatsOf(repeated)) === 1))
+    return withVerdict(
+      'finding',
+      repeated,
+      faultFreeRate === 0 || (faultFreeRate <= 1 / 4 && rateOf(repeatsOf(repeated)) === 1)
+    )
   }
-  const faultFree = withoutFault.find(({ anomaly }) => anomaly.symptoms.some(isPermanent)) ?? withoutFault.filter(isConclusive)[1]
+  const faultFree =
+    withoutFault.find(({ anomaly }) => anomaly.symptoms.some(isPermanent)) ?? withoutFault.filter(isConclusive)[1]
   if (faultFree !== undefined) return withVerdict('finding', faultFree, false)
   const replayed = withFault.filter(member => repeatsOf(member).of > 1)
   const permanent = withFault.filter(member => member.anomaly.symptoms.some(isPermanent))
@@ -151,23 +179,43 @@ function findingOf(reference: Reference, group: readonly Observation[], checkedR
   const notReplayed = withFault.find(({ run }) => !replayed.some(other => other.run.plan?.kind === run.plan?.kind))
   if (notReplayed !== undefined) return withVerdict('unconfirmed', notReplayed, true)
   const isSlow = ({ run }: Observation): boolean =>
-    checkedRuns.some(other => other.plan?.id === run.plan?.id && other.steps.some(({ silenceMs }) => silenceMs > run.patienceMs))
+    checkedRuns.some(
+      other => other.plan?.id === run.plan?.id && other.steps.some(({ silenceMs }) => silenceMs > run.patienceMs)
+    )
   const once = group.find(isConclusive) ?? (group.some(isSlow) ? undefined : group[0])
-  return once && { ...withVerdict('note', once, !once.anomaly.isBeforeFault), why: 'It did not happen again when the run was repeated.' }
+  return (
+    once && {
+      ...withVerdict('note', once, !once.anomaly.isBeforeFault),
+      why: 'It did not happen again when the run was repeated.'
+    }
+  )
 }
 
 const isStateAnomaly = ({ symptoms }: Anomaly): boolean =>
   symptoms.some(({ oracle }) => ['state', 'left-over', 'finalizer'].includes(oracle))
 const isPermanent = ({ mayHeal }: Symptom): boolean => !mayHeal
 
-function countWithFault(plan: Plan | undefined, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): ReproductionCount {
+function countWithFault(
+  plan: Plan | undefined,
+  group: readonly Observation[],
+  checkedRuns: readonly RecordedRun[]
+): ReproductionCount {
   const runs = checkedRuns.filter(run => plan !== undefined && run.plan?.id === plan.id && run.fired !== undefined)
-  return { times: runs.filter(run => group.some(member => member.run === run && !member.anomaly.isBeforeFault)).length, of: runs.length }
+  return {
+    times: runs.filter(run => group.some(member => member.run === run && !member.anomaly.isBeforeFault)).length,
+    of: runs.length
+  }
 }
 
-function countWithoutFault(step: string, group: readonly Observation[], checkedRuns: readonly RecordedRun[]): ReproductionCount {
+function countWithoutFault(
+  step: string,
+  group: readonly Observation[],
+  checkedRuns: readonly RecordedRun[]
+): ReproductionCount {
   const affectedRuns = new Set(group.filter(({ anomaly }) => anomaly.isBeforeFault).map(({ run }) => run))
-  const clean = checkedRuns.filter(run => run.plan === undefined && !affectedRuns.has(run) && run.steps.some(({ name }) => name === step))
+  const clean = checkedRuns.filter(
+    run => run.plan === undefined && !affectedRuns.has(run) && run.steps.some(({ name }) => name === step)
+  )
   return { times: affectedRuns.size, of: affectedRuns.size + clean.length }
 }
 
@@ -180,9 +228,12 @@ function describeFinding(
 ): Omit<Finding, 'verdict'> {
   const plan = isCausedByFault ? run.plan : undefined
   const symptoms = [lead, ...anomaly.symptoms]
-  const harm = symptoms.slice(0, linesMax + 1).reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
+  const harm = symptoms
+    .slice(0, linesMax + 1)
+    .reduce<string | undefined>((found, symptom) => found ?? symptom.harm?.(), undefined)
   const step = run.steps.find(({ name }) => name === anomaly.step)
-  const isRestartOfPlan = run.plan?.kind === 'restart' || (run.plan?.kind === 'upgrade' && run.plan.step === anomaly.step)
+  const isRestartOfPlan =
+    run.plan?.kind === 'restart' || (run.plan?.kind === 'upgrade' && run.plan.step === anomaly.step)
   const restart = !isRestartOfPlan && !anomaly.isNote && step?.restart
   const plans = new Set(
     group.flatMap(member => (member.anomaly.isBeforeFault || member.run.plan === undefined ? [] : [member.run.plan.id]))

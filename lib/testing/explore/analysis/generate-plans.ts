@@ -48,7 +48,10 @@ const planners: readonly Planner[] = [
  */
 const extendedPlansMax = 80
 
-/** Returns the best plan of each kind, and then the others. The kinds take turns, and a kind gets more turns while its plans rank high. */
+/**
+ * Returns the best plan of each kind, and then the others. The kinds take turns, and a kind gets more turns while its
+ * plans rank high.
+ */
 export function generatePlans(outline: RunOutline, { allGoOn = false, hasTimeLimit = true } = {}): Plan[] {
   const [countIds, countTargets] = [createCounter(), createCounter()]
   const named = planners.flatMap(planner =>
@@ -58,7 +61,9 @@ export function generatePlans(outline: RunOutline, { allGoOn = false, hasTimeLim
         // Ids omit API groups and namespaces, so duplicates are possible and get a numeric suffix.
         const occurrence = countIds(id)
         // Another request of the same verb and resource mostly runs the same code.
-        const repeats = plan.write ? countTargets(`${plan.kind} ${plan.step} ${plan.write.verb} ${plan.write.resource}`) : 1
+        const repeats = plan.write
+          ? countTargets(`${plan.kind} ${plan.step} ${plan.write.verb} ${plan.write.resource}`)
+          : 1
         return { plan: { id: occurrence === 1 ? id : `${id}+${occurrence}`, ...plan }, rank, repeats }
       })
       .sort((a, b) => a.rank - b.rank || a.repeats - b.repeats)
@@ -93,7 +98,9 @@ function withLastStep({ steps }: RunOutline, plan: Plan, isLikely: boolean): Pla
   // `kill` plans are not extended, because `restart` plans already cover the loss of in-memory state. `rest` plans are
   // not extended, because the reference does not apply after a long idle period.
   const isExtended =
-    plan.kind !== 'kill' && plan.kind !== 'rest' && (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
+    plan.kind !== 'kill' &&
+    plan.kind !== 'rest' &&
+    (isLikely || ['restart', 'upgrade', 'break', 'gap'].includes(plan.kind))
   const step = isExtended ? steps[last] : undefined
   return step === undefined ? plan : { ...plan, lastStep: step.name }
 }

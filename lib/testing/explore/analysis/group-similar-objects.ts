@@ -1,7 +1,9 @@
-// Detects siblings: objects that one loop in an operator creates, such as a copy in each namespace. A bug in one affects them all.
+// Detects siblings: objects that one loop in an operator creates, such as a copy in each namespace. A bug in one
+// affects them all.
 //
-// Merging two causes would hide one of them. So siblings must have the same kind and fields in the reference, and their names may differ
-// only in what the user named: an object, a namespace or a list item. Objects that are not in the reference have no siblings.
+// Merging two causes would hide one of them. So siblings must have the same kind and fields in the reference, and their
+// names may differ only in what the user named: an object, a namespace or a list item. Objects that are not in the
+// reference have no siblings.
 
 import { isMap } from '../../../kubernetes/object/index.js'
 import { memoizeByObject } from '../../../runtime/std/index.js'
@@ -21,7 +23,10 @@ function createGeneralizer(normalized: NormalizedRun): IdGeneralizer {
   const maskOwnerName = createOwnerNameMasker(normalized)
   const lists = collectUserListItems(normalized)
   const items = [...lists.keys()].sort(longestFirst)
-  /** Maps each object to a signature that its siblings share. The keys have the form `:kind:namespace/name:`, as in symptom ids. */
+  /**
+   * Maps each object to a signature that its siblings share. The keys have the form `:kind:namespace/name:`, as in
+   * symptom ids.
+   */
   const families = new Map<string, string>()
   for (const step of normalized.run.steps)
     for (const [key, { fields }] of normalized.state(step)) {
@@ -30,7 +35,8 @@ function createGeneralizer(normalized: NormalizedRun): IdGeneralizer {
       const [, kind = '', name = ''] = /^:([^:]*):(?:[^/]*\/)?(.*)$/.exec(objectId) ?? []
       const item = items.find(candidate => hasWord(name, candidate))
       const stem = item === undefined ? name : `-${name}`.replace(wordPattern(item), () => `<${lists.get(item)}>`)
-      // Ignore owner references, whose paths contain the owner's name, and the status, which the creating loop does not set.
+      // Ignore owner references, whose paths contain the owner's name, and the status, which the creating loop does not
+      // set.
       const paths = [...fields.keys()].filter(path => !/^\.(status|metadata\.ownerReferences)\b/.test(path))
       families.set(`${objectId}:`, `${kind} ${stem} ${paths}`)
     }
@@ -47,7 +53,10 @@ function createGeneralizer(normalized: NormalizedRun): IdGeneralizer {
   }
 }
 
-/** Returns a function that replaces the names of the user's custom objects with `?`, because children are named after their owners. */
+/**
+ * Returns a function that replaces the names of the user's custom objects with `?`, because children are named after
+ * their owners.
+ */
 function createOwnerNameMasker({ lifetimes }: NormalizedRun): IdGeneralizer {
   const userObjects = [...lifetimes.values()].filter(({ isCustom, creation }) => isCustom && creation === undefined)
   const patterns = userObjects

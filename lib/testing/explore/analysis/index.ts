@@ -36,7 +36,13 @@ export type { StateDifference } from './oracle.js'
 export { endsWithProgrammingError, programmingErrorPattern } from './oracles/crash.js'
 export { type PermissionReport, PermissionTracker } from './rbac-usage.js'
 export type { OperatorExit, RecordedRun, RecordedStep, RunPhase, StoreChange, TimelineMark } from './recorded-run.js'
-export { clockTimeoutNotices, findWaitEndMs, realTimeNotices, recoveryTimeoutFor, usualTimerMsMax } from './recovery-timeout.js'
+export {
+  clockTimeoutNotices,
+  findWaitEndMs,
+  realTimeNotices,
+  recoveryTimeoutFor,
+  usualTimerMsMax
+} from './recovery-timeout.js'
 export { findReferenceDefects } from './reference-defects.js'
 export { outlineOf } from './reference-run-outline.js'
 export type { ExplorationResult, PlanResult } from './report.js'
@@ -44,7 +50,15 @@ export { buildErrorReport, buildExploreReport, isLoggedError, type Report, type 
 export { formatReportText } from './report-text.js'
 export { isBackgroundRequest, qualifiedResourceOf, stepsUser } from './request-classification.js'
 export { continuationCost, endsLike, findReusableEnd, mergeSteps } from './reusable-runs.js'
-export { findSchedule, hasScheduledObjects, mayHaveTicked, msUntilLead, restTicks, type Schedule, tickLeadMs } from './schedule.js'
+export {
+  findSchedule,
+  hasScheduledObjects,
+  mayHaveTicked,
+  msUntilLead,
+  restTicks,
+  type Schedule,
+  tickLeadMs
+} from './schedule.js'
 export { estimateTimeLeftMs } from './time-estimate.js'
 export { FieldNotes, type FieldPlanInfo } from './updates/field-notes.js'
 export { bugSymptomsOf, mergeUpdateFindings, referenceErrorsOf, type UpdateObservation } from './updates/findings.js'

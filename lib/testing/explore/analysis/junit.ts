@@ -1,4 +1,5 @@
-// Formats a report as JUnit XML. Each finding is one failing test case, however many plans showed it, and each plan is a test case too.
+// Formats a report as JUnit XML. Each finding is one failing test case, however many plans showed it, and each plan is
+// a test case too.
 
 import { formatJunitXml, type TestCase } from '../../../tools/findings/index.js'
 import type { Report, ReportedFinding, ReportedPlan } from './report.js'

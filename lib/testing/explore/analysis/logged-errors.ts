@@ -58,12 +58,23 @@ export function findLoggedErrors(reference: Reference, lateRuns: readonly Record
   const lateErrors = lateRuns.map(run => errorsOf(reference, run))
   return [...first].flatMap(([id, messages]): Finding | [] => {
     if (!others.every(errors => errors.has(id))) return []
-    const late = lateRuns[lateErrors.findIndex(errors => errors.has(id) && (errors.get(id)?.length ?? 0) + messages.length >= repeatsMin)]
+    const late =
+      lateRuns[
+        lateErrors.findIndex(errors => errors.has(id) && (errors.get(id)?.length ?? 0) + messages.length >= repeatsMin)
+      ]
     const message = truncateToWidth(messages[0] as string, messageLengthMax)
     const title = `Without any fault, the operator ${late === undefined ? 'logs' : 'keeps logging'}: ${message}`
-    const details = { id, title, oracle: 'reference', lines: [message], run: late ?? (reference.runs[0] as RecordedRun) } as const
+    const details = {
+      id,
+      title,
+      oracle: 'reference',
+      lines: [message],
+      run: late ?? (reference.runs[0] as RecordedRun)
+    } as const
     const finding = findingWithoutFault(details, reference.runs.length)
-    return late === undefined ? { ...finding, verdict: 'unconfirmed' } : { ...finding, why: adviceFor(message), isBlocked: true }
+    return late === undefined
+      ? { ...finding, verdict: 'unconfirmed' }
+      : { ...finding, why: adviceFor(message), isBlocked: true }
   })
 }
 

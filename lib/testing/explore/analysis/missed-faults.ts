@@ -20,7 +20,10 @@ const reasons: Readonly<Partial<Record<PlanKind | 'event' | 'write', string>>> =
 }
 
 /** Returns undefined if the fault fired. */
-export function describeMissedFault({ kind, step, write }: Plan, { fired, steps, hasHitTarget }: RecordedRun): string | undefined {
+export function describeMissedFault(
+  { kind, step, write }: Plan,
+  { fired, steps, hasHitTarget }: RecordedRun
+): string | undefined {
   if (fired !== undefined) return fired.missed && reasons[fired.missed]
   const last = steps.at(-1)
   const wrongState = `step ${last?.name} ended in another state than the reference, before the fault`

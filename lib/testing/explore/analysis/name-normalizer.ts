@@ -1,6 +1,7 @@
 // Replaces the random parts of a run's strings: generated names, hashes, uids, addresses and times.
 //
-// A uid or address becomes its object's key, marked if that object no longer exists. So a stale owner or address is still detected.
+// A uid or address becomes its object's key, marked if that object no longer exists. So a stale owner or address is
+// still detected.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../../kubernetes/object/index.js'
 import { decodeBase64, decodeUtf8, getOwn, memoizeByObject } from '../../../runtime/std/index.js'
@@ -28,7 +29,9 @@ const generatedSuffixPattern = new RegExp(`^[${nameAlphabet}]{5}$`)
 const tokenVolumePrefix = 'kube-api-access-'
 const generatedPrefixMax = 58
 const hashLabels = ['pod-template-hash', 'controller-revision-hash', 'controller.kubernetes.io/hash']
-/** Shorter Secret values, such as `true` or a port number, are not redacted because they also occur in unrelated text. */
+/**
+ * Shorter Secret values, such as `true` or a port number, are not redacted because they also occur in unrelated text.
+ */
 const secretLengthMin = 6
 /** Searching a text for this many words is faster than splitting it. */
 const searchedWordsMax = 32
@@ -52,10 +55,14 @@ export class NameNormalizer {
     for (const secret of this.#secrets) if (objectNames.includes(secret)) this.#secrets.delete(secret)
     for (const pattern of scheduledKeys)
       for (const object of this.#objects.values())
-        for (const word of matchWildcards(pattern, this.key(object)) ?? []) if (/^\d{5,}$/.test(word)) this.#replacements.set(word, '*')
-    const kindsAndNames = [...this.#objects.values()].map(({ kind, metadata }) => `${kind} ${this.normalizeName(metadata.name ?? '')}`)
+        for (const word of matchWildcards(pattern, this.key(object)) ?? [])
+          if (/^\d{5,}$/.test(word)) this.#replacements.set(word, '*')
+    const kindsAndNames = [...this.#objects.values()].map(
+      ({ kind, metadata }) => `${kind} ${this.normalizeName(metadata.name ?? '')}`
+    )
     for (const text of kindsAndNames.filter(candidate => !namePatterns.stable.has(candidate)))
-      for (const pattern of namePatterns.patterns) for (const word of matchWildcards(pattern, text) ?? []) this.#replacements.set(word, '*')
+      for (const pattern of namePatterns.patterns)
+        for (const word of matchWildcards(pattern, text) ?? []) this.#replacements.set(word, '*')
   }
 
   /** Replaces the random parts of a name with `*`. */
@@ -72,7 +79,10 @@ export class NameNormalizer {
     return this.#objects.get(uid)
   }
 
-  /** Replaces the random parts of a string with placeholders. `existingUids` holds the uids of the objects that currently exist. */
+  /**
+   * Replaces the random parts of a string with placeholders. `existingUids` holds the uids of the objects that
+   * currently exist.
+   */
   normalizeText(text: string, existingUids: ReadonlySet<string>): string {
     if (!/\d/.test(text)) return this.#replaceRandomWords(text)
     const placeholderFor = (label: string, candidates: readonly string[]): string | undefined => {
@@ -81,8 +91,12 @@ export class NameNormalizer {
       return object && `<${label} of ${existingUids.has(uid) ? '' : 'former '}${this.key(object)}>`
     }
     const normalizeAddress = (ip: string): string =>
-      this.#hostAddresses.has(ip) ? '<address of a node>' : (placeholderFor('address', [...(this.#uidsByAddress.get(ip) ?? [])]) ?? ip)
-    const normalized = text.replace(uidPattern, uid => placeholderFor('uid', [uid]) ?? uid).replace(timestampPattern, timePlaceholder)
+      this.#hostAddresses.has(ip)
+        ? '<address of a node>'
+        : (placeholderFor('address', [...(this.#uidsByAddress.get(ip) ?? [])]) ?? ip)
+    const normalized = text
+      .replace(uidPattern, uid => placeholderFor('uid', [uid]) ?? uid)
+      .replace(timestampPattern, timePlaceholder)
     return this.#replaceRandomWords(normalized.replace(addressPattern, normalizeAddress))
   }
 
@@ -108,10 +122,12 @@ export class NameNormalizer {
     const { uid = '', name = '', generateName, labels } = object.metadata
     this.#objects.set(uid, object)
     const lastWord = (text: string): string => text.match(alphanumericWords)?.at(-1) ?? ''
-    // Check the suffix too, because the pods of a StatefulSet have a `generateName` although their names are not random.
+    // Check the suffix too, because the pods of a StatefulSet have a `generateName` although their names are not
+    // random.
     if (generateName && generatedSuffixPattern.test(name.slice(Math.min(generateName.length, generatedPrefixMax))))
       this.#replacements.set(lastWord(name), `${lastWord(name).slice(0, -5)}*`)
-    for (const hash of hashLabels.map(label => getOwn(labels, label))) if (hash) this.#replacements.set(lastWord(hash), '*')
+    for (const hash of hashLabels.map(label => getOwn(labels, label)))
+      if (hash) this.#replacements.set(lastWord(hash), '*')
     if (object.apiVersion !== 'v1') return
     const { spec, status, data } = object as ObjectWithAddresses
     const objectAddresses = [

@@ -1,4 +1,5 @@
-// Normalizes a run for comparison: its states, object lifetimes and commands, with random values replaced. Results are cached.
+// Normalizes a run for comparison: its states, object lifetimes and commands, with random values replaced. Results are
+// cached.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import { type ApiObject, isCustomResource } from '../../../kubernetes/object/index.js'
@@ -10,7 +11,10 @@ import { namespacedName } from './request-classification.js'
 import { largestTickOf } from './schedule.js'
 import { matchWildcards } from './wildcard-patterns.js'
 
-/** Describes which values are random or ignored in all runs of an exploration. The rules are learned from the fault-free runs. */
+/**
+ * Describes which values are random or ignored in all runs of an exploration. The rules are learned from the fault-free
+ * runs.
+ */
 export interface NormalizationRules {
   readonly names: NamePatterns
   /** Patterns for the commands that the operator runs in pods, with `*` in place of random words. */
@@ -20,7 +24,12 @@ export interface NormalizationRules {
   readonly changing: readonly string[]
 }
 
-export const emptyNormalizationRules: NormalizationRules = { names: noNamePatterns, commands: [], ignore: [], changing: [] }
+export const emptyNormalizationRules: NormalizationRules = {
+  names: noNamePatterns,
+  commands: [],
+  ignore: [],
+  changing: []
+}
 
 /** Records when one object was created and deleted, and by which requests. */
 export interface ObjectLifetime {
@@ -33,7 +42,10 @@ export interface ObjectLifetime {
   /** The requests that created and deleted the object, if the operator sent them. */
   readonly creation?: HistoryEntry | undefined
   deletion?: HistoryEntry | undefined
-  /** True if all of the object's owners were already deleted or terminating when it was created, so it will be garbage collected. */
+  /**
+   * True if all of the object's owners were already deleted or terminating when it was created, so it will be garbage
+   * collected.
+   */
   readonly isDoomed: boolean
 }
 
@@ -71,7 +83,8 @@ export class NormalizedRun {
   }
 
   readonly state = memoizeByObject((phase: RunPhase): NormalizedState => {
-    const isIgnored = this.#rules.ignore.length + this.#changing.length === 0 ? undefined : (text: string) => this.#isIgnored(text)
+    const isIgnored =
+      this.#rules.ignore.length + this.#changing.length === 0 ? undefined : (text: string) => this.#isIgnored(text)
     return this.#withOneTick(normalizeState(phase.objects, this.names, isIgnored))
   })
 
@@ -116,14 +129,21 @@ export class NormalizedRun {
 
   /** Returns the user's custom objects that the step deleted and the operator then recreated. */
   recreatedIn(phase: RunPhase): ObjectLifetime[] {
-    const deleted = this.deletedIn(phase).filter(({ isCustom, born, creation }) => isCustom && born !== undefined && creation === undefined)
-    const createdByOperator = [...this.lifetimes.values()].filter(({ born, creation }) => born?.phase === phase && creation !== undefined)
+    const deleted = this.deletedIn(phase).filter(
+      ({ isCustom, born, creation }) => isCustom && born !== undefined && creation === undefined
+    )
+    const createdByOperator = [...this.lifetimes.values()].filter(
+      ({ born, creation }) => born?.phase === phase && creation !== undefined
+    )
     return createdByOperator.filter(
       ({ key, ended }) => ended?.phase !== phase && deleted.some(lifetime => lifetime.key === key && !key.includes('*'))
     )
   }
 
-  /** Counts the commands that the operator ran in pods during the phase. The keys look like `exec default/web-0: reload`. */
+  /**
+   * Counts the commands that the operator ran in pods during the phase. The keys look like
+   * `exec default/web-0: reload`.
+   */
   readonly commands = memoizeByObject((phase: RunPhase): ReadonlyMap<string, CommandCounts> => {
     const { names } = this
     const allUids = new Set(this.lifetimes.keys())
@@ -153,13 +173,17 @@ export class NormalizedRun {
   #withOneTick(state: NormalizedState): NormalizedState {
     if (this.run.schedule === undefined) return state
     return new Map(
-      [...state].map(([key, group]) => [key, this.isScheduled(key) ? { objects: largestTickOf(group.objects), fields: new Map() } : group])
+      [...state].map(([key, group]) => [
+        key,
+        this.isScheduled(key) ? { objects: largestTickOf(group.objects), fields: new Map() } : group
+      ])
     )
   }
 
   #isIgnored(text: string): boolean {
     return (
-      this.isIgnoredByUser(text) || this.#changing.some(prefix => text.startsWith(prefix) && /^($|[.[#])/.test(text.slice(prefix.length)))
+      this.isIgnoredByUser(text) ||
+      this.#changing.some(prefix => text.startsWith(prefix) && /^($|[.[#])/.test(text.slice(prefix.length)))
     )
   }
 
@@ -168,14 +192,22 @@ export class NormalizedRun {
       const { uid = '', ownerReferences = [], deletionTimestamp } = object.metadata
       const writer = this.requestAtRevision(revision)
       const hasDeletedOwner =
-        type === 'created' && ownerReferences.length > 0 && ownerReferences.every(owner => terminatingUids.has(owner.uid))
+        type === 'created' &&
+        ownerReferences.length > 0 &&
+        ownerReferences.every(owner => terminatingUids.has(owner.uid))
       if (hasDeletedOwner || type === 'deleted' || deletionTimestamp !== undefined) terminatingUids.add(uid)
       let lifetime = this.lifetimes.get(uid)
       if (lifetime === undefined) {
         const key = this.names.key(object)
         if (isDerived(object, this.names) || this.#isIgnored(key)) continue
         const creationFields = type === 'created' && { born: { phase, revision }, creation: writer }
-        lifetime = { key, kind: object.kind, isCustom: isCustomResource(object), isDoomed: hasDeletedOwner, ...creationFields }
+        lifetime = {
+          key,
+          kind: object.kind,
+          isCustom: isCustomResource(object),
+          isDoomed: hasDeletedOwner,
+          ...creationFields
+        }
         this.lifetimes.set(uid, lifetime)
       }
       if (writer?.verb.startsWith('delete')) lifetime.deletion ??= writer
@@ -184,7 +216,8 @@ export class NormalizedRun {
   }
 }
 
-export const redactedLogOf = (run: RecordedRun): string => new NormalizedRun(run, emptyNormalizationRules).names.withoutSecrets(run.log)
+export const redactedLogOf = (run: RecordedRun): string =>
+  new NormalizedRun(run, emptyNormalizationRules).names.withoutSecrets(run.log)
 
 /** Returns whether the pattern occurs in the text. `*` matches any characters, including slashes. */
 function containsPattern(text: string, pattern: string): boolean {

@@ -1,4 +1,5 @@
-// Defines oracles. An oracle takes one step of a run together with the same step of the reference, and returns the symptoms that it finds.
+// Defines oracles. An oracle takes one step of a run together with the same step of the reference, and returns the
+// symptoms that it finds.
 
 import type { ExpectedStep, Reference } from './fault-free-reference.js'
 import type { PlanKind } from './fault-plan.js'
@@ -58,7 +59,18 @@ export type OracleName =
   | 'reference'
 
 /** The symptom categories, ordered from the most likely root cause to the most likely consequence. */
-export const symptomRanks = ['promise', 'process', 'deaf', 'finalizer', 'object', 'rest', 'field', 'effect', 'dependent', 'status'] as const
+export const symptomRanks = [
+  'promise',
+  'process',
+  'deaf',
+  'finalizer',
+  'object',
+  'rest',
+  'field',
+  'effect',
+  'dependent',
+  'status'
+] as const
 
 export const rankOf = ({ rank }: Symptom): number => symptomRanks.indexOf(rank)
 
@@ -77,7 +89,10 @@ export interface Symptom {
   readonly mayHeal: boolean
   /** If set, the symptom is reported as a note instead of a finding, and this text explains why. */
   readonly excuse?: string | undefined
-  /** True for a note that earlier releases reported as a finding. Its id gets no prefix, so `--accept` files still have it. */
+  /**
+   * True for a note that earlier releases reported as a finding. Its id gets no prefix, so `--accept` files still have
+   * it.
+   */
   readonly keepsId?: boolean
   /** True if operators usually do the missing work only after their application has responded. */
   readonly mayNeedApplication?: boolean

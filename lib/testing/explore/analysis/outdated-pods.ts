@@ -17,21 +17,28 @@ export interface OutdatedPod {
 type Config = ApiObject & { readonly data?: Readonly<Record<string, string>> }
 
 const isRunning = (object: ApiObject): object is Pod =>
-  object.kind === 'Pod' && (object as Pod).status?.phase === 'Running' && (object as Pod).spec.restartPolicy === 'Always'
+  object.kind === 'Pod' &&
+  (object as Pod).status?.phase === 'Running' &&
+  (object as Pod).spec.restartPolicy === 'Always'
 
 /** Identifies the processes of a pod, so that a restart of a container counts as a new pod. */
-const runOf = ({ metadata, status }: Pod): string => `${metadata.uid} ${status?.containerStatuses?.map(({ restartCount }) => restartCount)}`
+const runOf = ({ metadata, status }: Pod): string =>
+  `${metadata.uid} ${status?.containerStatuses?.map(({ restartCount }) => restartCount)}`
 
 export function findOutdatedPods(normalized: NormalizedRun, step: RunPhase): OutdatedPod[] {
   const { run, names } = normalized
   const phases = phasesOf(run)
   const before = phases[phases.indexOf(step) - 1]?.objects ?? []
   const earlierRuns = new Set(before.filter(isRunning).map(runOf))
-  const pods = step.objects.filter(isRunning).filter(pod => earlierRuns.has(runOf(pod)) && !normalized.isIgnoredByUser(names.key(pod)))
+  const pods = step.objects
+    .filter(isRunning)
+    .filter(pod => earlierRuns.has(runOf(pod)) && !normalized.isIgnoredByUser(names.key(pod)))
   const written = new Set(
     step.changes.flatMap(({ revision, object }) => (normalized.requestAtRevision(revision) ? object.metadata.uid : []))
   )
-  const configs: Config[] = step.objects.filter(({ kind, metadata }) => ['ConfigMap', 'Secret'].includes(kind) && written.has(metadata.uid))
+  const configs: Config[] = step.objects.filter(
+    ({ kind, metadata }) => ['ConfigMap', 'Secret'].includes(kind) && written.has(metadata.uid)
+  )
   return configs.flatMap(config => {
     const source = names.key(config)
     const { data: old = config.data } = (before.find(object => names.key(object) === source) ?? {}) as Partial<Config>
@@ -45,7 +52,11 @@ export function findOutdatedPods(normalized: NormalizedRun, step: RunPhase): Out
   })
 }
 
-function useOf({ spec }: Pod, { kind, metadata: { name } }: Config, keys: readonly string[]): OutdatedPod['through'] | undefined {
+function useOf(
+  { spec }: Pod,
+  { kind, metadata: { name } }: Config,
+  keys: readonly string[]
+): OutdatedPod['through'] | undefined {
   const isSecret = kind === 'Secret'
   const hasVariable = ({ env = [], envFrom = [] }: Container): boolean =>
     envFrom.some(from => (isSecret ? from.secretRef : from.configMapRef)?.name === name) ||
@@ -61,7 +72,9 @@ function useOf({ spec }: Pod, { kind, metadata: { name } }: Config, keys: readon
     )
     return spec.containers
       .flatMap(({ volumeMounts }) => volumeMounts ?? [])
-      .filter(({ name: mounted, subPath }) => mounted === volume.name && paths.some(path => !subPath || path === subPath))
+      .filter(
+        ({ name: mounted, subPath }) => mounted === volume.name && paths.some(path => !subPath || path === subPath)
+      )
   })
   return mounts.length === 0 ? undefined : mounts.every(({ subPath }) => subPath) ? 'a subPath mount' : 'a volume'
 }

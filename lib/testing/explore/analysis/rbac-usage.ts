@@ -1,7 +1,7 @@
 // Compares the operator's requests across all runs with its roles. Memory use does not grow with the number of runs.
 //
-// A permission that is missing only under a fault is on an error path that the author has probably never seen. An unused permission may
-// still be needed for something that the steps do not cover.
+// A permission that is missing only under a fault is on an error path that the author has probably never seen. An
+// unused permission may still be needed for something that the steps do not cover.
 
 import type { HistoryEntry, RequestAttributes } from '../../../kubernetes/apiserver/index.js'
 import { resourceWithSubresource } from './request-classification.js'
@@ -15,7 +15,9 @@ export interface BoundRole {
   readonly rules: readonly PolicyRule[]
 }
 
-type PolicyRule = { readonly [Field in 'verbs' | 'apiGroups' | 'resources' | 'resourceNames']?: readonly string[] | undefined }
+type PolicyRule = {
+  readonly [Field in 'verbs' | 'apiGroups' | 'resources' | 'resourceNames']?: readonly string[] | undefined
+}
 
 export interface PermissionReport {
   readonly lacked: readonly MissingPermission[]
@@ -39,7 +41,10 @@ export interface UnusedPermissions {
   readonly verbs: readonly string[]
 }
 
-/** The most objects tracked per permission. Generated names are unbounded, so beyond this a permission counts as used everywhere. */
+/**
+ * The most objects tracked per permission. Generated names are unbounded, so beyond this a permission counts as used
+ * everywhere.
+ */
 const targetsMax = 256
 const missingMax = 1_000
 
@@ -53,7 +58,9 @@ export class PermissionTracker {
   readonly #uses = new Map<string, PermissionUse>()
   readonly #missing = new Map<string, MissingPermission>()
 
-  /** `entries` holds the operator's requests in one run, including reads. `plan` is undefined for a run without faults. */
+  /**
+   * `entries` holds the operator's requests in one run, including reads. `plan` is undefined for a run without faults.
+   */
   add(entries: readonly HistoryEntry[], plan: string | undefined): void {
     for (const entry of entries) {
       if (entry.denied === undefined) this.#recordAllowed(entry)
@@ -73,7 +80,12 @@ export class PermissionTracker {
     // An apply or update of an object that does not exist also requires the `create` permission.
     if (changes.some(({ type }) => type === 'created')) this.#recordUse('create', apiGroup, resource, namespace, name)
     // Writing or binding a role requires either all of its permissions or one of these two verbs.
-    if (changes.length > 0 && apiGroup === 'rbac.authorization.k8s.io' && entry.granted === undefined && !verb.startsWith('delete')) {
+    if (
+      changes.length > 0 &&
+      apiGroup === 'rbac.authorization.k8s.io' &&
+      entry.granted === undefined &&
+      !verb.startsWith('delete')
+    ) {
       const usedVerb = resource.endsWith('bindings') ? 'bind' : 'escalate'
       for (const roles of ['roles', 'clusterroles']) this.#recordUse(usedVerb, apiGroup, roles, namespace, '*')
     }
@@ -106,7 +118,9 @@ export class PermissionTracker {
         // No request uses the `finalizers` subresource directly, but clusters with OwnerReferencesPermissionEnforcement
         // require it for `blockOwnerDeletion`.
         if (resource.endsWith('/finalizers')) continue
-        const used = usesInScope.filter(use => matchesRuleValue(group, use.apiGroup) && matchesResource(resource, use.resource))
+        const used = usesInScope.filter(
+          use => matchesRuleValue(group, use.apiGroup) && matchesResource(resource, use.resource)
+        )
         const verbs = (rule.verbs ?? []).filter(verb => !used.some(use => matchesRuleValue(verb, use.verb)))
         const [plural = '', subresource = ''] = resource.split('/')
         const resourceName = resourceWithSubresource({ apiGroup: group, resource: plural, subresource })
@@ -117,7 +131,10 @@ export class PermissionTracker {
   }
 }
 
-/** client-go tries an exec over WebSocket, which is a `get`. If that is denied, it falls back to SPDY, which is a `create`. */
+/**
+ * client-go tries an exec over WebSocket, which is a `get`. If that is denied, it falls back to SPDY, which is a
+ * `create`.
+ */
 export const hasSpdyFallback = (denied: HistoryEntry, entries: readonly HistoryEntry[]): boolean =>
   denied.verb === 'get' &&
   ['exec', 'attach', 'portforward'].includes(denied.subresource) &&
@@ -127,7 +144,9 @@ function isInScope({ targets }: PermissionUse, namespace: string | undefined, na
   const matchesName = (name: string): boolean => names.length === 0 || name === '*' || names.includes(name)
   return (
     targets.size >= targetsMax ||
-    [...targets.values()].some(target => (namespace ?? target.namespace) === target.namespace && matchesName(target.name))
+    [...targets.values()].some(
+      target => (namespace ?? target.namespace) === target.namespace && matchesName(target.name)
+    )
   )
 }
 
@@ -139,4 +158,5 @@ const matchesResource = (granted: string, used: string): boolean =>
 const resourcesOf = ({ apiGroups = [], resources = [] }: PolicyRule): (readonly [group: string, resource: string])[] =>
   apiGroups.flatMap(group => resources.map(resource => [group, resource] as const))
 
-const pathOf = ({ resource, subresource }: RequestAttributes): string => (subresource === '' ? resource : `${resource}/${subresource}`)
+const pathOf = ({ resource, subresource }: RequestAttributes): string =>
+  subresource === '' ? resource : `${resource}/${subresource}`

@@ -1,4 +1,5 @@
-// A run is the record of one pass through the steps, with one fault or none. It is a plain value, and the only input of the oracles.
+// A run is the record of one pass through the steps, with one fault or none. It is a plain value, and the only input of
+// the oracles.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
@@ -7,20 +8,29 @@ import type { Schedule } from './schedule.js'
 
 export interface RecordedRun {
   readonly plan?: Plan
-  /** The step that this run left out. It is set in the fault-free control run for a plan that hides a step from the operator. */
+  /**
+   * The step that this run left out. It is set in the fault-free control run for a plan that hides a step from the
+   * operator.
+   */
   readonly omitted?: string
   /** Unset if the fault did not fire. `revision` is the store's revision when the fault began. */
   readonly fired?: {
     readonly step: string
     readonly revision: number
-    /** What the plan should have held, but did not. The rest of its fault can still cause a finding, but the plan cannot pass. */
+    /**
+     * What the plan should have held, but did not. The rest of its fault can still cause a finding, but the plan cannot
+     * pass.
+     */
     readonly missed?: 'event' | 'write'
   }
   /** True if the operator sent the request that the plan waits for. */
   readonly hasHitTarget?: boolean
   /** A run stops after the first step that ends in a wrong state, or a few steps after its fault. */
   readonly steps: readonly RecordedStep[]
-  /** The operator exits that the runner did not cause. Like a kubelet, the runner restarts the operator, but only a few times. */
+  /**
+   * The operator exits that the runner did not cause. Like a kubelet, the runner restarts the operator, but only a few
+   * times.
+   */
   readonly exits: readonly OperatorExit[]
   /** The first exits before the operator began to work. Unless `exits` has another one, a restart has cured them. */
   readonly startupExits?: readonly OperatorExit[]
@@ -35,7 +45,10 @@ export interface RecordedRun {
   readonly patienceMs: number
   /** Set if this is a rerun to confirm an anomaly, in which the operator got the longest possible time to recover. */
   readonly isPatient?: true
-  /** Set if the operator follows the cluster's clock, so that idle time was skipped. Only the run's `ms` is then real time. */
+  /**
+   * Set if the operator follows the cluster's clock, so that idle time was skipped. Only the run's `ms` is then real
+   * time.
+   */
   readonly followsClock?: true
   /** What the operator is known to create with time alone. */
   readonly schedule?: Schedule
@@ -45,7 +58,10 @@ export interface RecordedRun {
   readonly log: string
   /** The Secrets that existed before the run. Their values must also be redacted from reports. */
   readonly secrets?: readonly ApiObject[]
-  /** The operator's own Pods and their owners. They are not compared, but other objects may contain their names and uids. */
+  /**
+   * The operator's own Pods and their owners. They are not compared, but other objects may contain their names and
+   * uids.
+   */
   readonly programObjects?: readonly ApiObject[]
   /** The writes of all clients. */
   readonly history: readonly HistoryEntry[]
@@ -73,17 +89,26 @@ export interface RecordedStep extends RunPhase {
   /** The user's `eventually` invariants that held at the end of the step. */
   readonly kept?: readonly string[]
   /** The connections and lookups that failed because the operator is isolated, or because pods are simulated. */
-  readonly failedCalls?: readonly { readonly target: string; readonly reason: 'isolated' | 'simulated'; readonly status?: number }[]
+  readonly failedCalls?: readonly {
+    readonly target: string
+    readonly reason: 'isolated' | 'simulated'
+    readonly status?: number
+  }[]
   /** The error message, if the API kept rejecting the step until the timeout. */
   readonly refusal?: string
   readonly lacksKind?: boolean
-  /** What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state. */
+  /**
+   * What happened after the idle operator was restarted. Set in `restart` and `upgrade` plans, and after a wrong state.
+   */
   readonly restart?: RunPhase
 }
 
 /** Records the activity and final state of one step, or of the operator restart that follows a step. */
 export interface RunPhase {
-  /** The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed by a fault. */
+  /**
+   * The writes of all operator processes, including failed and no-op writes, and the reads that were denied or failed
+   * by a fault.
+   */
   readonly requests: readonly HistoryEntry[]
   readonly changes: readonly StoreChange[]
   /** The reasons of the Warning Events that the operator wrote. */

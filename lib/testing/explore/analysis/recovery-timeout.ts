@@ -26,7 +26,8 @@ export function recoveryTimeoutFor(
   { patienceMs, shortPatienceMs, leftMs, hasHealedLate }: RecoveryTimeBudget
 ): number {
   const codes = steps.at(-1)?.requests.map(({ code }) => code) ?? []
-  // Check all requests instead of only the last, because the operator may record a failure in a status before it waits to retry.
+  // Check all requests instead of only the last, because the operator may record a failure in a status before it waits
+  // to retry.
   const hadServerErrorOrConflict =
     steps.at(-1)?.requests.some(({ code, fault }) => code >= 500 || (code === 409 && fault !== undefined)) === true
   const mayRetry = (codes.at(-1) ?? 0) >= 400 || hadServerErrorOrConflict || hasHealedLate
@@ -48,8 +49,14 @@ export function findWaitEndMs(isOver: (ms: number) => boolean, limitMs: number):
   return high
 }
 
-/** Returns a notice about the drawbacks of an operator that runs on real time, unless the user turned the cluster clock off. */
-export function realTimeNotices(runs: readonly Pick<RecordedRun, 'followsClock'>[], isClockRequested: boolean | undefined): string[] {
+/**
+ * Returns a notice about the drawbacks of an operator that runs on real time, unless the user turned the cluster clock
+ * off.
+ */
+export function realTimeNotices(
+  runs: readonly Pick<RecordedRun, 'followsClock'>[],
+  isClockRequested: boolean | undefined
+): string[] {
   if (isClockRequested === false || runs.every(({ followsClock }) => followsClock)) return []
   return [
     'The operator keeps real time, so every wait took its full length, and slow timers and silent watches were not tested. ' +
@@ -59,7 +66,12 @@ export function realTimeNotices(runs: readonly Pick<RecordedRun, 'followsClock'>
 
 /** Returns a notice if the clock may have caused a timeout in one of these runs. */
 export function clockTimeoutNotices(runs: readonly Pick<RecordedRun, 'followsClock' | 'log'>[]): string[] {
-  if (!runs.some(({ followsClock, log }) => followsClock && /deadline.?exceeded|timed out waiting|TimeoutError/i.test(log))) return []
+  if (
+    !runs.some(
+      ({ followsClock, log }) => followsClock && /deadline.?exceeded|timed out waiting|TimeoutError/i.test(log)
+    )
+  )
+    return []
   return [
     "The operator's log shows a timeout. The clock can cause one in a gRPC call, in a call that takes over 2 s, or in a wait " +
       'that begins at startup. To rule that out, run again with --no-clock.'

@@ -1,4 +1,5 @@
-// Extracts what all reference runs have in common, step by step. Plans are built from this outline alone, so that each is likely to fire.
+// Extracts what all reference runs have in common, step by step. Plans are built from this outline alone, so that each
+// is likely to fire.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
@@ -63,8 +64,12 @@ export interface CreatedChild {
 }
 
 export function outlineOf(reference: Reference, runs = reference.runs): RunOutline {
-  const [first = [], ...others] = runs.map(run => run.steps.map((_, index) => outlineStep(normalizeRun(reference, run), index)))
-  const steps = first.map((step, index) => others.reduce((common, other) => intersectSteps(common, other[index] ?? common), step))
+  const [first = [], ...others] = runs.map(run =>
+    run.steps.map((_, index) => outlineStep(normalizeRun(reference, run), index))
+  )
+  const steps = first.map((step, index) =>
+    others.reduce((common, other) => intersectSteps(common, other[index] ?? common), step)
+  )
   const usesLeaderElection = runs.every(({ history }) =>
     history.some(entry => entry.changed && entry.resource === 'leases' && entry.user !== stepsUser)
   )
@@ -107,26 +112,36 @@ function outlineStep({ run, names }: NormalizedRun, index: number): StepOutline 
     name,
     role,
     writes,
-    versioned: writes.filter((_, index) => effectiveWrites[index]?.verb === 'update' || effectiveWrites[index]?.versioned).map(requestKey),
+    versioned: writes
+      .filter((_, index) => effectiveWrites[index]?.verb === 'update' || effectiveWrites[index]?.versioned)
+      .map(requestKey),
     reads: readsOf(reads, effectiveWrites, names),
     watched,
     changed: watchedResourcesOf(entries),
     deleted: watchedResourcesOf(entries.filter(entry => entry.changes.some(({ type }) => type === 'deleted'))),
     applied: watchedResourcesOf(userWrites),
     listedAtAnyVersion: [...new Set(stepsSoFar.flatMap(step => step.listedAtAnyVersion))],
-    waitsForFinalizer: userWrites.some(entry => entry.verb === 'delete' && entry.changes.every(({ type }) => type !== 'deleted')),
+    waitsForFinalizer: userWrites.some(
+      entry => entry.verb === 'delete' && entry.changes.every(({ type }) => type !== 'deleted')
+    ),
     children: childrenOf(stepsSoFar, names)
   }
 }
 
-/** Returns whether a fault rule with this selector would match the request. An empty namespace or name matches any value. */
+/**
+ * Returns whether a fault rule with this selector would match the request. An empty namespace or name matches any
+ * value.
+ */
 const matches = ({ verb, resource, namespace, name }: Omit<RequestSelector, 'nth'>, entry: HistoryEntry): boolean =>
   entry.verb === verb &&
   resourceWithSubresource(entry) === resource &&
   ['', entry.namespace].includes(namespace) &&
   matchesGlob(name || '*', entry.name)
 
-/** Builds a selector for each request. Like a fault rule, `nth` counts all requests that match the selector's name pattern. */
+/**
+ * Builds a selector for each request. Like a fault rule, `nth` counts all requests that match the selector's name
+ * pattern.
+ */
 function selectorsOf(entries: readonly HistoryEntry[], names: NameNormalizer): RequestSelector[] {
   return entries.map((entry, index) => {
     const name = entry.generateName === undefined ? names.normalizeName(entry.name) : `${entry.generateName}*`
@@ -135,17 +150,26 @@ function selectorsOf(entries: readonly HistoryEntry[], names: NameNormalizer): R
   })
 }
 
-function readsOf(reads: readonly HistoryEntry[], writes: readonly HistoryEntry[], names: NameNormalizer): OutlineRead[] {
+function readsOf(
+  reads: readonly HistoryEntry[],
+  writes: readonly HistoryEntry[],
+  names: NameNormalizer
+): OutlineRead[] {
   return selectorsOf(reads, names).flatMap((read, index) => {
     const entry = reads[index] as HistoryEntry
-    const written = writes.find(write => qualifiedResourceOf(write) === qualifiedResourceOf(entry) && ['', write.name].includes(entry.name))
-    const followsWrite = written !== undefined && entry === reads.find(item => item.sequence > written.sequence && matches(read, item))
+    const written = writes.find(
+      write => qualifiedResourceOf(write) === qualifiedResourceOf(entry) && ['', write.name].includes(entry.name)
+    )
+    const followsWrite =
+      written !== undefined && entry === reads.find(item => item.sequence > written.sequence && matches(read, item))
     return read.nth <= sameReadsMax || followsWrite ? [{ ...read, followsWrite }] : []
   })
 }
 
 function childrenOf(steps: readonly RecordedStep[], names: NameNormalizer): CreatedChild[] {
-  const requestsByRevision = new Map(steps.flatMap(({ requests }) => requests.map(entry => [entry.revision, entry] as const)))
+  const requestsByRevision = new Map(
+    steps.flatMap(({ requests }) => requests.map(entry => [entry.revision, entry] as const))
+  )
   const existing = new Map(steps.at(-1)?.objects.map(object => [object.metadata.uid, object]))
   return steps
     .flatMap(({ changes }) => changes)

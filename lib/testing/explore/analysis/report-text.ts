@@ -1,10 +1,25 @@
-// Formats a report as text, 80 columns wide. What happens without faults comes first, then the findings, and the verdict last.
+// Formats a report as text, 80 columns wide. What happens without faults comes first, then the findings, and the
+// verdict last.
 //
 // Ids, paths and commands are never wrapped, so they can be pasted. User-supplied text never starts a line.
 
-import { firstLines, firstNames, formatCount, formatDuration, formatWrappedList, toPrintable } from '../../../runtime/std/index.js'
+import {
+  firstLines,
+  firstNames,
+  formatCount,
+  formatDuration,
+  formatWrappedList,
+  toPrintable
+} from '../../../runtime/std/index.js'
 import { fieldLines, hangingIndent, unwrappedFieldLines } from '../../../tools/findings/index.js'
-import { hasFired, isLoggedError, type Report, type ReportedError, type ReportedFinding, type ReportedPlan } from './report.js'
+import {
+  hasFired,
+  isLoggedError,
+  type Report,
+  type ReportedError,
+  type ReportedFinding,
+  type ReportedPlan
+} from './report.js'
 
 const width = 80
 const labelWidth = 11
@@ -22,7 +37,9 @@ export function formatReportText(report: Report, { listsUnused = false } = {}): 
     list('Without faults', report.facts ?? []),
     ...findings.map((finding, index) => findingLines(`FINDING ${index + 1}`, finding)),
     ...unconfirmed.map(finding => findingLines('UNCONFIRMED', finding)),
-    findings.some(({ trace }) => trace !== undefined) ? ['`kabuki playground FILE` shows a trace in your browser.'] : [],
+    findings.some(({ trace }) => trace !== undefined)
+      ? ['`kabuki playground FILE` shows a trace in your browser.']
+      : [],
     ...notes.filter(note => !isLoggedError(note)).map(note => noteLines('Note', note)),
     list('Accepted findings', accepted.map(describeAccepted)),
     list('Accepted, but no longer found', notFound),
@@ -53,7 +70,9 @@ function referenceLines({ steps, references, masks }: Report): string[] {
   if (references === 0) return []
   const agreed = `${references} runs without faults agree`
   const masked =
-    masks.length === 0 ? [`${agreed}. No value varies between them.`] : list(`${agreed}. These values vary and are not compared:`, masks)
+    masks.length === 0
+      ? [`${agreed}. No value varies between them.`]
+      : list(`${agreed}. These values vary and are not compared:`, masks)
   return [formatWrappedList('Steps: ', steps, width), ...masked]
 }
 
@@ -67,7 +86,9 @@ function permissionLines({ rights, plans }: Report, listsUnused: boolean): strin
   const heading = `Unused permissions${plans.some(({ outcome }) => outcome === 'not-played') ? ' in the plans that ran' : ''}`
   const unusedLines = listsUnused ? list(heading, unused, unused.length) : [`${heading}: ${count} (see --show-unused).`]
   return [
-    ...(missing.length === 0 ? ['The operator had all the permissions it needed.'] : list('Missing permissions', missing)),
+    ...(missing.length === 0
+      ? ['The operator had all the permissions it needed.']
+      : list('Missing permissions', missing)),
     ...(count === 0 ? [] : unusedLines)
   ]
 }
@@ -76,7 +97,9 @@ function coverageLines({ coverage }: Report): string[] {
   if (coverage === undefined) return []
   const { covered, statements, unreached, directory } = coverage
   const share = `${Math.floor((100 * covered) / statements)}% of the operator's statements ran (${covered} of ${statements}, without generated code).`
-  const functions = unreached.map(({ name, file, line, statements }) => `${name}, ${formatCount(statements, 'statement')}, ${file}:${line}`)
+  const functions = unreached.map(
+    ({ name, file, line, statements }) => `${name}, ${formatCount(statements, 'statement')}, ${file}:${line}`
+  )
   return [
     ...hangingIndent('', `${share} This is a lower bound, because killed processes write no coverage data.`),
     ...list('The largest functions that no run reached', functions, unreachedMax),
@@ -95,13 +118,17 @@ export function findingLines(heading: string, finding: ReportedFinding): string[
     ...fieldLines('after', `step ${step}`),
     ...differences.flatMap((line, index) => fieldLines(index === 0 ? 'differs' : '', line, 2)),
     ...fieldLines('repeats', formatReproductions(finding)),
-    ...firstLines(finding.otherPlans, otherPlansMax).flatMap((line, index) => unwrappedFieldLines(index === 0 ? 'also in' : '', line)),
+    ...firstLines(finding.otherPlans, otherPlansMax).flatMap((line, index) =>
+      unwrappedFieldLines(index === 0 ? 'also in' : '', line)
+    ),
     ...manifestLines(manifests),
     ...unwrappedFieldLines('id', id),
     ...unwrappedFieldLines('steps', steps),
     ...unwrappedFieldLines('log', log),
     ...unwrappedFieldLines('trace', trace),
-    ...(replay === undefined ? unwrappedFieldLines('plan', (plan ?? change)?.id) : unwrappedFieldLines('replay', replay))
+    ...(replay === undefined
+      ? unwrappedFieldLines('plan', (plan ?? change)?.id)
+      : unwrappedFieldLines('replay', replay))
   ]
 }
 
@@ -122,7 +149,13 @@ const noteLines = (heading: string, { id, title, why, plan, change, log }: Repor
   ...unwrappedFieldLines('log', log)
 ]
 
-function formatReproductions({ plan, withFault, withoutFault, otherPlans, isMendedByRestart }: ReportedFinding): string {
+function formatReproductions({
+  plan,
+  withFault,
+  withoutFault,
+  otherPlans,
+  isMendedByRestart
+}: ReportedFinding): string {
   const counts = [
     plan !== undefined && `${withFault.times} of ${formatCount(withFault.of, 'run')} with the fault`,
     `${withoutFault.times} of ${withoutFault.of} without${plan === undefined ? ' a fault' : ''}`
@@ -151,8 +184,13 @@ function summaryLines(report: Report): string[] {
     return length === 0 ? [] : `${length} ${outcomeLabel}`
   })
   const earlyEndLines =
-    ended === 'time' ? ['The time limit was reached.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
-  const countLines = ended === 'listed' || plans.length === 0 ? [] : [`${formatCount(plans.length, 'plan')}: ${counts.join(', ')}.`]
+    ended === 'time'
+      ? ['The time limit was reached.']
+      : ended === 'interrupted' && report.result === 'failed'
+        ? ['Interrupted.']
+        : []
+  const countLines =
+    ended === 'listed' || plans.length === 0 ? [] : [`${formatCount(plans.length, 'plan')}: ${counts.join(', ')}.`]
   return [
     ...notices,
     [...countLines, ...earlyEndLines].join(' '),
@@ -169,7 +207,10 @@ function limitLines({ result, ended, doubts, excused = [], notTried = [] }: Repo
   if (ended === 'listed') return []
   return [
     ...hangingIndent('', `Not tried: ${notTried.join(', ')}.`),
-    ...list(`Ignored as harmless: ${formatCount(excused.length, 'difference')}, judged in part by their names`, excused),
+    ...list(
+      `Ignored as harmless: ${formatCount(excused.length, 'difference')}, judged in part by their names`,
+      excused
+    ),
     ...list('Even without the findings, this run would have no verdict', result === 'failed' ? doubts : [])
   ]
 }

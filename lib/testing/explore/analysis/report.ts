@@ -14,7 +14,10 @@ import type { PermissionReport } from './rbac-usage.js'
 import { usualTimerMsMax } from './recovery-timeout.js'
 
 export interface Report extends Judgement {
-  /** `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains why. */
+  /**
+   * `failed` means that there are findings. `error` means that there is no verdict, and `doubts` or `error` explains
+   * why.
+   */
   readonly result: 'passed' | 'failed' | 'error'
   /** `listed` means that the plans were only listed. `error` means that the input was rejected. */
   readonly ended: 'done' | 'listed' | 'time' | 'interrupted' | 'error'
@@ -31,7 +34,9 @@ export interface Report extends Judgement {
   readonly excused?: readonly string[]
   /** What the exploration did not check, apart from the plans that did not run. */
   readonly notTried?: readonly string[]
-  /** The samples and webhooks of the project that were left out because they do not work. The notices give the reasons. */
+  /**
+   * The samples and webhooks of the project that were left out because they do not work. The notices give the reasons.
+   */
   readonly skipped?: readonly string[]
   readonly findings: readonly ReportedFinding[]
   /** The anomalies that could not be confirmed before the time limit. */
@@ -66,7 +71,16 @@ export interface ReportedFields {
   readonly rejected: readonly string[]
 }
 
-type CopiedField = 'step' | 'harm' | 'why' | 'change' | 'manifests' | 'withFault' | 'withoutFault' | 'isMendedByRestart' | 'otherPlans'
+type CopiedField =
+  | 'step'
+  | 'harm'
+  | 'why'
+  | 'change'
+  | 'manifests'
+  | 'withFault'
+  | 'withoutFault'
+  | 'isMendedByRestart'
+  | 'otherPlans'
 
 export interface ReportedFinding extends CommonFinding, Pick<Finding, CopiedField> {
   readonly oracle: string
@@ -141,7 +155,8 @@ export interface ReportOptions {
 const sufficientPlanCount = 50
 const idsMax = 20
 
-export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
+export const hasFired = ({ outcome }: Pick<ReportedPlan, 'outcome'>): boolean =>
+  outcome !== 'not-fired' && outcome !== 'not-played'
 
 /** Builds the report of an exploration that failed to start. */
 export const buildErrorReport = (error: ReportedError, tookMs: number): Report => ({
@@ -153,8 +168,11 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
   const { accepted, selection, artifactsOf } = options
   const { reference, facts, rights, firstOmitted, excused = [] } = exploration
   const planIds = exploration.plans.map(({ plan }) => plan.id)
-  const covered = new Map(accepted.map(id => [id, findCovered(id, exploration.findings, planIds, options.acceptText ?? '')]))
-  const categoryOf = (finding: Finding): string => ([...covered.values()].flat().includes(finding) ? 'accepted' : finding.verdict)
+  const covered = new Map(
+    accepted.map(id => [id, findCovered(id, exploration.findings, planIds, options.acceptText ?? '')])
+  )
+  const categoryOf = (finding: Finding): string =>
+    [...covered.values()].flat().includes(finding) ? 'accepted' : finding.verdict
   const broadIdNotices = [...covered].flatMap(([id, findings]) => describeBroadId(id, findings, accepted))
   const findingsIn = (category: string): ReportedFinding[] =>
     exploration.findings
@@ -181,7 +199,10 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
       accepted: findingsIn('accepted'),
       notes: findingsIn('note')
     },
-    notFound: ended === 'done' && selection === 'all' && firstOmitted === undefined ? accepted.filter(id => !found.has(id)) : [],
+    notFound:
+      ended === 'done' && selection === 'all' && firstOmitted === undefined
+        ? accepted.filter(id => !found.has(id))
+        : [],
     ...{ plans, ...fieldCoverageOf(exploration), ...(rights && reference && { rights }), excused },
     ...(exploration.coverage && { coverage: exploration.coverage }),
     notTried: notTriedOf(exploration, options),
@@ -190,7 +211,8 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
   const noReferenceReason = `stopped before learning what the operator does${ended === 'time' ? '; increase --for' : ''}`
   const doubts = reference === undefined ? [noReferenceReason] : noVerdictReasons(details, selection)
   const blocking = exploration.findings.filter(finding => finding.isBlocked && categoryOf(finding) === 'note')
-  if (blocking.some(isLoggedError)) doubts.push('the operator keeps logging an error without any fault; fix or accept it')
+  if (blocking.some(isLoggedError))
+    doubts.push('the operator keeps logging an error without any fault; fix or accept it')
   if (!blocking.every(isLoggedError))
     doubts.push("the operator's failed connections or missing application may explain a difference; see the notes")
   if (ended !== 'listed') doubts.push(...(exploration.doubts ?? []))
@@ -205,7 +227,9 @@ function describeBroadId(id: string, covered: readonly Finding[], accepted: read
   const others = covered.flatMap(({ ids }) => ids).filter(other => !accepted.includes(other))
   if (others.length === 0) return []
   const count = formatCount(covered.length, 'finding')
-  return [`The accepted id ${id} covers ${count}, with ${firstNames(others, idsMax)}. Check these ids, and add them to the file.`]
+  return [
+    `The accepted id ${id} covers ${count}, with ${firstNames(others, idsMax)}. Check these ids, and add them to the file.`
+  ]
 }
 
 function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, options: ReportOptions): string[] {
@@ -247,15 +271,20 @@ function noVerdictReasons(
   const plans = all.filter(({ id }) => !id.startsWith('update:'))
   const fired = plans.filter(hasFired).length
   // Plans whose fault did not fire are excluded, because more time would not make it fire.
-  const needed = Math.min(sufficientPlanCount, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
+  const needed = Math.min(
+    sufficientPlanCount,
+    Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2)
+  )
   const isTooFew = ended === 'time' && fired < needed
   const isNoFaultRequested =
     plans.length === 0 && ended === 'done' && (selection === 'none' || (selection === 'some' && all.some(hasFired)))
   return [
     ended === 'interrupted' && 'the run was interrupted',
-    unconfirmed.length > 0 && `${formatCount(unconfirmed.length, 'alarm')} could not be confirmed in time; run again with more time`,
+    unconfirmed.length > 0 &&
+      `${formatCount(unconfirmed.length, 'alarm')} could not be confirmed in time; run again with more time`,
     undecided > 0 && `${formatCount(undecided, 'plan')} stayed undecided; see the reasons, and retry with --plan`,
-    isTooFew && `time ran out after ${fired} of ${formatCount(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
+    isTooFew &&
+      `time ran out after ${fired} of ${formatCount(plans.length, 'plan')}, and passing requires ${needed}; increase --for`,
     fired === 0 &&
       !isTooFew &&
       !isNoFaultRequested &&
@@ -266,8 +295,32 @@ function noVerdictReasons(
 }
 
 function reportedFinding({ plan, lines, ...finding }: Finding): ReportedFinding {
-  const { id, title, oracle, step, harm, why, change, manifests, withFault, withoutFault, isMendedByRestart, otherPlans } = finding
+  const {
+    id,
+    title,
+    oracle,
+    step,
+    harm,
+    why,
+    change,
+    manifests,
+    withFault,
+    withoutFault,
+    isMendedByRestart,
+    otherPlans
+  } = finding
   const fault = plan && { id: plan.id, step: plan.step, fault: plan.text, why: plan.why }
   const optional = definedFieldsOf({ harm, why, plan: fault, change, manifests, isMendedByRestart })
-  return { id, title, oracle, step, differences: lines, evidence: lines, withFault, withoutFault, otherPlans, ...optional }
+  return {
+    id,
+    title,
+    oracle,
+    step,
+    differences: lines,
+    evidence: lines,
+    withFault,
+    withoutFault,
+    otherPlans,
+    ...optional
+  }
 }

@@ -8,7 +8,8 @@ type ResourceRef = Pick<HistoryEntry, 'apiGroup' | 'resource' | 'subresource'>
 export const stepsUser = 'kubernetes-admin'
 
 /** Returns the resource with its API group, for example `statefulsets.apps`. */
-export const qualifiedResourceOf = ({ resource, apiGroup }: ResourceRef): string => (apiGroup === '' ? resource : `${resource}.${apiGroup}`)
+export const qualifiedResourceOf = ({ resource, apiGroup }: ResourceRef): string =>
+  apiGroup === '' ? resource : `${resource}.${apiGroup}`
 
 /** Returns the resource with its API group and subresource, for example `statefulsets.apps/status`. */
 export const resourceWithSubresource = (entry: ResourceRef): string =>
@@ -17,9 +18,14 @@ export const resourceWithSubresource = (entry: ResourceRef): string =>
 /** Drops the API group, for use in plan ids. Examples of the result are `statefulsets` and `statefulsets.status`. */
 export const shortResource = (target: string): string => target.replace(/\.[^/]*/, '').replace('/', '.')
 
-/** Requests for Leases and Events are background traffic. They occur regardless of what the operator does to its objects. */
+/**
+ * Requests for Leases and Events are background traffic. They occur regardless of what the operator does to its
+ * objects.
+ */
 export const isBackgroundRequest = ({ resource, apiGroup }: ResourceRef): boolean =>
-  (resource === 'leases' && apiGroup === 'coordination.k8s.io') || (resource === 'events' && ['', 'events.k8s.io'].includes(apiGroup))
+  (resource === 'leases' && apiGroup === 'coordination.k8s.io') ||
+  (resource === 'events' && ['', 'events.k8s.io'].includes(apiGroup))
 
 /** Returns a name such as `default/web`, or just `web` if there is no namespace. */
-export const namespacedName = (namespace: string, name: string): string => [namespace, name].filter(part => part !== '').join('/')
+export const namespacedName = (namespace: string, name: string): string =>
+  [namespace, name].filter(part => part !== '').join('/')

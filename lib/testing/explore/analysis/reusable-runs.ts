@@ -1,7 +1,7 @@
 // Decides whether a plan can continue a finished run, instead of repeating the steps before its own on a reset cluster.
 //
-// A copy of the store would not do, because it lacks the operator's memory. So the operator keeps running, and the state must be exactly
-// the one in which the plan would begin. Findings are always confirmed in runs of their own.
+// A copy of the store would not do, because it lacks the operator's memory. So the operator keeps running, and the
+// state must be exactly the one in which the plan would begin. Findings are always confirmed in runs of their own.
 
 import { findAnomalies } from './anomalies.js'
 import { findPanics } from './crash-reports.js'
@@ -15,13 +15,17 @@ import { differencesFromFreshStart } from './updates/update-comparison.js'
 
 /** These faults leave a second process, a later time or another history behind. */
 const lastingKinds: readonly PlanKind[] = ['leader', 'upgrade', 'rest', 'silent', 'drift']
-/** These faults erase the operator's memory, so it does not matter to them whether an earlier plan has done that too. */
+/**
+ * These faults erase the operator's memory, so it does not matter to them whether an earlier plan has done that too.
+ */
 const restartingKinds: readonly PlanKind[] = ['kill', 'down', 'old-list']
 /** These faults begin when their step has settled, so they can follow another plan of the same step. */
 const afterStepKinds: readonly PlanKind[] = ['old-list', 'drift']
 
 const isHealthy = ({ steps, exits, startupExits = [], broken, log }: RecordedRun): boolean =>
-  steps.every(({ isAtRest, isUnseen, refusal, restart }) => isAtRest && !isUnseen && (refusal ?? restart) === undefined) &&
+  steps.every(
+    ({ isAtRest, isUnseen, refusal, restart }) => isAtRest && !isUnseen && (refusal ?? restart) === undefined
+  ) &&
   exits.length + startupExits.length + broken.length === 0 &&
   findPanics(log).length === 0
 
@@ -35,7 +39,9 @@ export interface RunEnd {
   readonly hasNotesInLastStep: boolean
 }
 
-/** Returns undefined unless the run's fault has left no trace, so that the run would also pass as one without a fault. */
+/**
+ * Returns undefined unless the run's fault has left no trace, so that the run would also pass as one without a fault.
+ */
 export function findReusableEnd(reference: Reference, run: RecordedRun): RunEnd | undefined {
   const { plan, fired: _, ...withoutFault } = run
   if (plan === undefined || lastingKinds.includes(plan.kind) || !isHealthy(run)) return undefined
@@ -76,7 +82,10 @@ export function endsLike(reference: Reference, run: RecordedRun, other: Recorded
   )
 }
 
-/** Merges steps that together changed nothing into the step before them. Their writes are kept, because they tell who created an object. */
+/**
+ * Merges steps that together changed nothing into the step before them. Their writes are kept, because they tell who
+ * created an object.
+ */
 export const mergeSteps = (first: RecordedStep, others: readonly RecordedStep[]): RecordedStep => ({
   ...first,
   requests: [...first.requests, ...others.flatMap(({ requests }) => requests.filter(({ changed }) => changed))],

@@ -10,7 +10,10 @@ import { changedFieldsOf, wholeListOf } from './normalized-state.js'
 import type { RecordedRun, RunPhase, StoreChange } from './recorded-run.js'
 
 export interface Schedule {
-  /** The objects of each tick, such as `Job default/backup-*`. The operator creates the first, and others may follow from it. */
+  /**
+   * The objects of each tick, such as `Job default/backup-*`. The operator creates the first, and others may follow
+   * from it.
+   */
   readonly keys: readonly [string, ...string[]]
   /** The fields of other objects that the ticks change, as `key path`. Each includes what is below it. */
   readonly fields: readonly string[]
@@ -21,7 +24,9 @@ export interface Schedule {
   readonly delayMs: number
 }
 
-/** By default, a `rest` plan lasts this many ticks, because those of a whole day would take longer than all other plans. */
+/**
+ * By default, a `rest` plan lasts this many ticks, because those of a whole day would take longer than all other plans.
+ */
 export const restTicks = 20
 /** Only the latest ticks must be even, so that one late tick does not hide a schedule for good. */
 const recentTicks = 6
@@ -56,7 +61,8 @@ export function findSchedule({ steps }: RecordedRun, ticksMin: number): Schedule
     noNamePatterns
   )
   const created = new Map<string, StoreChange[]>()
-  for (const change of changes) if (change.type === 'created') addToMultimap(created, scheduleKeyOf(names.key(change.object)), change)
+  for (const change of changes)
+    if (change.type === 'created') addToMultimap(created, scheduleKeyOf(names.key(change.object)), change)
   const ticksOf = (group: readonly StoreChange[]): ApiObject[][] => groupByTick(group.map(({ object }) => object))
   // An object that is recreated under the same name is more likely a bug.
   const recurring = [...created].filter(([key, group]) => key.includes('*') && ticksOf(group).length >= ticksMin - 1)
@@ -78,15 +84,26 @@ export function findSchedule({ steps }: RecordedRun, ticksMin: number): Schedule
       continue
     const keys = [key, ...recurring.map(([other]) => other).filter(other => other !== key)] as const
     const since = group.find(({ object }) => createdMs(object) === secondMs)?.revision ?? 0
-    const later = changes.filter(({ revision, object }) => revision > since && !keys.includes(scheduleKeyOf(names.key(object))))
+    const later = changes.filter(
+      ({ revision, object }) => revision > since && !keys.includes(scheduleKeyOf(names.key(object)))
+    )
     const fields = [...new Set(later.flatMap(change => fieldsChangedBy(change, names)))].sort()
     if (times.slice(1).every(ms => ms % minuteMs <= jitterMs))
-      return { keys, fields, periodMs: minuteMs * Math.round(periodMs / minuteMs), anchorMs: lastMs - (lastMs % minuteMs), delayMs: 0 }
+      return {
+        keys,
+        fields,
+        periodMs: minuteMs * Math.round(periodMs / minuteMs),
+        anchorMs: lastMs - (lastMs % minuteMs),
+        delayMs: 0
+      }
     return {
       keys,
       fields,
       periodMs,
-      delayMs: Math.min(periodMs, createdMs((group[0] as StoreChange).object) - createdMs((changes[0] as StoreChange).object))
+      delayMs: Math.min(
+        periodMs,
+        createdMs((group[0] as StoreChange).object) - createdMs((changes[0] as StoreChange).object)
+      )
     }
   }
   return undefined
@@ -97,7 +114,10 @@ const fieldsChangedBy = (change: StoreChange, names: NameNormalizer): string[] =
     ({ path }) => `${names.key(change.object)} ${wholeListOf(path)}`
   )
 
-/** A step that begins this long before a tick has stored its objects by then, and sees the tick before it counts as idle. */
+/**
+ * A step that begins this long before a tick has stored its objects by then, and sees the tick before it counts as
+ * idle.
+ */
 export const tickLeadMs = 2_000
 
 /** Returns how long to wait so that every run meets the schedule in the same phase. */

@@ -14,7 +14,10 @@ import { resourceWithSubresource } from './request-classification.js'
 
 type DefectCheck = (normalized: NormalizedRun, phase: RunPhase) => Symptom[]
 
-/** A heartbeat in a status is slower than this. A loop is limited only by the client, whose default is at least 5 requests a second. */
+/**
+ * A heartbeat in a status is slower than this. A loop is limited only by the client, whose default is at least 5
+ * requests a second.
+ */
 const loopWritesPerSecondMin = 2
 const loopWritesMin = 25
 const keysListedMax = 3
@@ -25,7 +28,13 @@ export const findStuckFinalizers: DefectCheck = (normalized, phase) =>
     const [finalizer] = stuckFinalizersOf(objects)
     if (finalizer === undefined) return []
     const line = [`finalizer ${finalizer} is stuck`, describeFailingRequest(normalized, phase) ?? []].flat().join(': ')
-    return { ...unfinishedWork, id: symptomId('stuck', key), oracle: 'finalizer', title: `${key} is never deleted`, line }
+    return {
+      ...unfinishedWork,
+      id: symptomId('stuck', key),
+      oracle: 'finalizer',
+      title: `${key} is never deleted`,
+      line
+    }
   })
 
 const findDeniedRequests: DefectCheck = (normalized, { requests, commands }) =>
@@ -47,14 +56,24 @@ const findWriteLoops: DefectCheck = (normalized, { changes, ms }) => {
   return [...writes].flatMap(([write, names]) => {
     if (names.length / new Set(names).size < Math.max(loopWritesMin, (loopWritesPerSecondMin * ms) / 1_000)) return []
     const line = `${write}: ${names.length} times in ${Math.ceil(ms / 1_000)} s`
-    return { ...unfinishedWork, id: symptomId('restless', write), oracle: 'restless', title: 'The operator never stops writing', line }
+    return {
+      ...unfinishedWork,
+      id: symptomId('restless', write),
+      oracle: 'restless',
+      title: 'The operator never stops writing',
+      line
+    }
   })
 }
 
 const findOldConfiguration: DefectCheck = (normalized, phase) =>
   findOutdatedPods(normalized, phase).map(({ pod, source, keys, through }) => {
-    const commandReason = phase.commands.length > 0 ? 'The operator ran a command in a pod, which may have applied the change.' : undefined
-    const excuse = through === 'a volume' ? 'The files in the pod change, so this is correct if its program reloads them.' : commandReason
+    const commandReason =
+      phase.commands.length > 0 ? 'The operator ran a command in a pod, which may have applied the change.' : undefined
+    const excuse =
+      through === 'a volume'
+        ? 'The files in the pod change, so this is correct if its program reloads them.'
+        : commandReason
     const title = `${pod} ${excuse ? 'is not restarted after a change of' : 'still runs with the old'} ${source}`
     const line = `the pod reads ${firstNames(keys, keysListedMax)} through ${through}, and was not restarted`
     return { ...unfinishedWork, id: symptomId('old-config', source), oracle: 'update', excuse, title, line }
@@ -67,6 +86,8 @@ export const findDefects: DefectCheck = (normalized, phase) =>
 export function findNewDefects({ steps }: Reference, normalized: NormalizedRun, phase: RunPhase): Symptom[] {
   const bugsIn: DefectCheck = (...args) => findDefects(...args).filter(({ excuse }) => excuse === undefined)
   const isKnown = ({ id }: Symptom): boolean =>
-    [...steps.values()].some(({ samples: [first] }) => bugsIn(first.normalized, first.step).some(other => other.id === id))
+    [...steps.values()].some(({ samples: [first] }) =>
+      bugsIn(first.normalized, first.step).some(other => other.id === id)
+    )
   return bugsIn(normalized, phase).filter(defect => !isKnown(defect))
 }

@@ -5,7 +5,11 @@ import type { Plan } from './fault-plan.js'
 export interface ExplorationBacklog {
   readonly steps: readonly string[]
   /** `ms` is how long a plan's run took, or 0 if it has not finished. */
-  readonly plans: readonly { readonly plan: Pick<Plan, 'step' | 'lastStep' | 'skips'>; readonly ms: number; readonly outcome: string }[]
+  readonly plans: readonly {
+    readonly plan: Pick<Plan, 'step' | 'lastStep' | 'skips'>
+    readonly ms: number
+    readonly outcome: string
+  }[]
   /** For each run that waits for the operator's timers, the time until it ends. */
   readonly waitsMs: readonly number[]
   readonly jobs: number

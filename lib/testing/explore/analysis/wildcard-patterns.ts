@@ -1,7 +1,9 @@
 // Learns patterns with `*` for random words, by comparing the strings that several runs have in the same place.
 
 export const alphanumericWords = /[a-zA-Z0-9]+/g
-/** Shorter words are never treated as random. They are ordinals or counts, so a difference between runs is significant. */
+/**
+ * Shorter words are never treated as random. They are ordinals or counts, so a difference between runs is significant.
+ */
 const randomWordLengthMin = 4
 
 /**
@@ -24,7 +26,8 @@ export function learnWildcardPatterns(runs: readonly (readonly string[])[]): str
       matchesByPattern.set(pattern, matchesByRun)
       matchesByRun[runs.indexOf(texts)]?.push(text)
     }
-  const areDisjoint = (a: string[], b: string[]): boolean => a.length > 0 && b.length > 0 && !a.some(text => b.includes(text))
+  const areDisjoint = (a: string[], b: string[]): boolean =>
+    a.length > 0 && b.length > 0 && !a.some(text => b.includes(text))
   return [...matchesByPattern]
     .filter(([, matchesByRun]) => matchesByRun.some(a => matchesByRun.some(b => areDisjoint(a, b))))
     .map(([pattern]) => pattern)
@@ -34,7 +37,10 @@ export function learnWildcardPatterns(runs: readonly (readonly string[])[]): str
 export function matchWildcards(pattern: string, text: string): string[] | undefined {
   const patternTokens = pattern.match(/[a-zA-Z0-9]+|./gs) ?? []
   const textTokens = text.match(/[a-zA-Z0-9]+|./gs) ?? []
-  if (patternTokens.length !== textTokens.length || patternTokens.some((token, index) => token !== '*' && token !== textTokens[index]))
+  if (
+    patternTokens.length !== textTokens.length ||
+    patternTokens.some((token, index) => token !== '*' && token !== textTokens[index])
+  )
     return undefined
   return textTokens.filter((token, index) => token !== patternTokens[index])
 }

@@ -22,7 +22,10 @@ export interface TrialRunner {
   confirmTimeoutFor(run: RecordedRun): number
   /** How long an idle operator gets to recover in the first run of a plan. */
   readonly shortTimeoutMs: number
-  /** If the run changed while it waited, a run without the fault waits as long. This rejects if that shows the reference to be wrong. */
+  /**
+   * If the run changed while it waited, a run without the fault waits as long. This rejects if that shows the reference
+   * to be wrong.
+   */
   ruleOutTime(run: RecordedRun): Promise<void>
   /** Reports that a plan that seemed to fail recovered after this much idle time. */
   recordRecovery(run: RecordedRun, silenceMs: number): void
@@ -60,7 +63,10 @@ export class AnomalyConfirmer {
     this.#runner = runner
   }
 
-  /** The current reference. Each further run without a fault can reveal more random values, which the reference then masks. */
+  /**
+   * The current reference. Each further run without a fault can reveal more random values, which the reference then
+   * masks.
+   */
   get reference(): Reference {
     return this.#reference
   }
@@ -125,7 +131,11 @@ export class AnomalyConfirmer {
     this.confirming++
     try {
       for (let count = 0; count < replaysMax && isUnconfirmed(); count++) {
-        const replay = await this.#runner.run(() => ({ ...spec, patienceMs: this.#runner.confirmTimeoutFor(first), isPatient: true }))
+        const replay = await this.#runner.run(() => ({
+          ...spec,
+          patienceMs: this.#runner.confirmTimeoutFor(first),
+          isPatient: true
+        }))
         if (this.#keysOf(trial, replay).length > 0) await this.#runner.ruleOutTime(replay)
         if (first.fired === undefined) this.addControl(replay)
         else trial.replays.push(replay)
@@ -142,7 +152,11 @@ export class AnomalyConfirmer {
   async #runControl(first: RecordedRun): Promise<void> {
     if (first.fired === undefined || this.#spareControls.delete(lastStepOf(first))) return
     this.addControl(
-      await this.#runner.run(() => ({ lastStep: lastStepOf(first), patienceMs: this.#runner.confirmTimeoutFor(first), isPatient: true }))
+      await this.#runner.run(() => ({
+        lastStep: lastStepOf(first),
+        patienceMs: this.#runner.confirmTimeoutFor(first),
+        isPatient: true
+      }))
     )
   }
 
@@ -151,7 +165,8 @@ export class AnomalyConfirmer {
    * as it does when the step is omitted.
    */
   #runWithoutStep(step: string): Promise<RecordedRun> {
-    const run = this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortTimeoutMs }))
+    const run =
+      this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortTimeoutMs }))
     this.#omitted.set(step, run)
     return run
   }

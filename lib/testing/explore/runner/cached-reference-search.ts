@@ -4,12 +4,22 @@
 // The cache key cannot cover everything, such as the modules that a script imports. So no result counts until the check
 // has passed.
 
-import { cacheableRuns, controlRunsNeeded, isReferenceCurrent, learnReference, type Reference } from '../analysis/index.js'
+import {
+  cacheableRuns,
+  controlRunsNeeded,
+  isReferenceCurrent,
+  learnReference,
+  type Reference
+} from '../analysis/index.js'
 import type { LateWrite, LearnedReference } from './learn-from-fault-free-runs.js'
 import type { CachedReference } from './reference-cache.js'
 import type { SearchContext } from './run-all-plans.js'
 
-type RunSearch = (learned: LearnedReference, isSerial: boolean, context: SearchContext) => Promise<LateWrite | undefined>
+type RunSearch = (
+  learned: LearnedReference,
+  isSerial: boolean,
+  context: SearchContext
+) => Promise<LateWrite | undefined>
 
 export function cacheReference(
   { options, pool, notice }: SearchContext,
@@ -17,11 +27,21 @@ export function cacheReference(
   fixedPorts: readonly number[]
 ): void {
   if (firstOmitted !== undefined || !reference.hasMajority) return
-  const problem = options.cache?.write({ runs: cacheableRuns(reference), quietMs, idleMs, fixedPorts, inCluster: pool.inCluster })
-  if (problem !== undefined) notice(`The runs without faults could not be cached, so a replay will repeat them: ${problem}`)
+  const problem = options.cache?.write({
+    runs: cacheableRuns(reference),
+    quietMs,
+    idleMs,
+    fixedPorts,
+    inCluster: pool.inCluster
+  })
+  if (problem !== undefined)
+    notice(`The runs without faults could not be cached, so a replay will repeat them: ${problem}`)
 }
 
-/** Resolves to true if the search ran against a valid cached reference. Otherwise the caller has to learn a new reference. */
+/**
+ * Resolves to true if the search ran against a valid cached reference. Otherwise the caller has to learn a new
+ * reference.
+ */
 export async function searchWithCachedReference(context: SearchContext, search: RunSearch): Promise<boolean> {
   const { pool, options } = context
   // The cache is not used with a time limit, because only the search itself checks for late writes, and the limit could
@@ -41,22 +61,34 @@ export async function searchWithCachedReference(context: SearchContext, search: 
   const signal = AbortSignal.any([context.signal, stale.signal])
   const [, searched] = await Promise.allSettled([
     isReferenceValid(context, cached, reference).then(isValid => isValid || stale.abort()),
-    search({ reference, runs: cached.runs, quietMs: cached.quietMs, idleMs: cached.idleMs }, isSerial, { ...context, signal })
+    search({ reference, runs: cached.runs, quietMs: cached.quietMs, idleMs: cached.idleMs }, isSerial, {
+      ...context,
+      signal
+    })
   ])
   if (!stale.signal.aborted && searched.status === 'rejected') throw searched.reason
   if (!stale.signal.aborted && searched.status === 'fulfilled' && searched.value === undefined) return true
-  if (!context.signal.aborted) options.onProgress?.({ type: 'learning', runs: 0, why: 'the operator no longer behaves as it did' })
+  if (!context.signal.aborted)
+    options.onProgress?.({ type: 'learning', runs: 0, why: 'the operator no longer behaves as it did' })
   if (isSerial) Object.assign(pool, { size, spare })
   await pool.setInClusterLogin(inCluster)
   return false
 }
 
-async function isReferenceValid({ pool, options, signal }: SearchContext, cached: CachedReference, reference: Reference): Promise<boolean> {
+async function isReferenceValid(
+  { pool, options, signal }: SearchContext,
+  cached: CachedReference,
+  reference: Reference
+): Promise<boolean> {
   const comparesPlans = options.plans?.some(pattern => /[*?]/.test(pattern)) ?? true
   const control = () => pool.run(() => ({ reference, patienceMs: cached.quietMs }), 'first', signal)
-  const outcomes = await Promise.allSettled(Array.from({ length: controlRunsNeeded(reference, comparesPlans) }, control))
+  const outcomes = await Promise.allSettled(
+    Array.from({ length: controlRunsNeeded(reference, comparesPlans) }, control)
+  )
   const runs = outcomes.flatMap(outcome =>
-    outcome.status === 'fulfilled' && outcome.value.fixedPorts.length === cached.fixedPorts.length ? outcome.value.run : []
+    outcome.status === 'fulfilled' && outcome.value.fixedPorts.length === cached.fixedPorts.length
+      ? outcome.value.run
+      : []
   )
   return runs.length === outcomes.length && isReferenceCurrent(reference, runs, comparesPlans)
 }

@@ -1,6 +1,7 @@
 // Executes runs in parallel, each on its own cluster, most urgent first. Clusters are started on demand.
 //
-// A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is overloaded.
+// A run that fails because of kabuki is repeated on a new cluster, and fewer run in parallel if the machine is
+// overloaded.
 
 import { availableParallelism } from 'node:os'
 import { detectOverload } from '../../../runtime/platform/index.js'
@@ -16,7 +17,10 @@ import type { RunSpec } from './run-recorder.js'
 
 export type JobPriority = 'first' | 'in-turn' | 'last'
 
-/** Returns undefined if a job cannot begin where this run ended. Otherwise, the job with the lowest cost continues the run. */
+/**
+ * Returns undefined if a job cannot begin where this run ended. Otherwise, the job with the lowest cost continues the
+ * run.
+ */
 export type ContinuationCost = (run: RecordedRun) => number | undefined
 
 interface Job {
@@ -33,15 +37,19 @@ const failuresMax = 4
 /** A run's record grows with each plan that continues it. */
 const plansPerRunMax = 20
 const longWaitMs = 10_000
-/** Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a warm-up. */
+/**
+ * Runs that skip their waits are CPU-bound, so fewer of them share a core. Each extra cluster also costs a start and a
+ * warm-up.
+ */
 const clockJobsPerCore = 2
 const clustersPerProcessMax = 4
 
 /**
- * Clusters share a process, because V8 then optimizes their code only once. They take about half of the CPU time, so one
- * thread can serve the jobs of two cores.
+ * Clusters share a process, because V8 then optimizes their code only once. They take about half of the CPU time, so
+ * one thread can serve the jobs of two cores.
  */
-export const clustersPerProcess = (jobs: number, cores: number): number => Math.min(clustersPerProcessMax, Math.ceil((2 * jobs) / cores))
+export const clustersPerProcess = (jobs: number, cores: number): number =>
+  Math.min(clustersPerProcessMax, Math.ceil((2 * jobs) / cores))
 
 export class ClusterPool {
   size: number
@@ -75,8 +83,16 @@ export class ClusterPool {
     return this.#roles && this.#permissions.report(this.#roles)
   }
 
-  /** Queues a run. If the signal is aborted while the run is queued, the promise rejects only when the run leaves the queue. */
-  run(spec: () => RunSpec, priority: JobPriority, signal: AbortSignal, costAfter?: ContinuationCost): Promise<RunResult> {
+  /**
+   * Queues a run. If the signal is aborted while the run is queued, the promise rejects only when the run leaves the
+   * queue.
+   */
+  run(
+    spec: () => RunSpec,
+    priority: JobPriority,
+    signal: AbortSignal,
+    costAfter?: ContinuationCost
+  ): Promise<RunResult> {
     return new Promise((resolve, reject) => {
       this.#queues[priority].push({ spec, signal, costAfter, failures: 0, resolve, reject })
       this.#startNextJob()
@@ -87,7 +103,9 @@ export class ClusterPool {
     this.isSerial = true
     this.size = 1
     this.spare = 0
-    this.notice(`${reason}, so runs cannot overlap. To run them in parallel, replace the port number in its command with {port}.`)
+    this.notice(
+      `${reason}, so runs cannot overlap. To run them in parallel, replace the port number in its command with {port}.`
+    )
   }
 
   /** Call this only after all runs have finished or been aborted. */
@@ -168,12 +186,17 @@ export class ClusterPool {
   #takeContinuation(signal: AbortSignal, run: RecordedRun): Job | undefined {
     if (signal.aborted || this.#freeSlots < 0 || this.#queues.first.length > this.size) return undefined
     const queue = this.#queues['in-turn']
-    const costs = queue.map(job => (job.signal === signal ? job.costAfter?.(run) : undefined) ?? Number.POSITIVE_INFINITY)
+    const costs = queue.map(
+      job => (job.signal === signal ? job.costAfter?.(run) : undefined) ?? Number.POSITIVE_INFINITY
+    )
     const lowest = costs.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY)
     return Number.isFinite(lowest) ? queue.splice(costs.indexOf(lowest), 1)[0] : undefined
   }
 
-  /** Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has succeeded yet. */
+  /**
+   * Retries or rejects a failed job. An unrecognized error is blamed on the input only if no run with that input has
+   * succeeded yet.
+   */
   #handleFailure(job: Job, error: unknown): void {
     const isFinal = job.signal.aborted || error instanceof ExploreError
     const isInternal = !isFinal && isCausedByLoad(error)
@@ -207,7 +230,8 @@ export class ClusterPool {
       this.spare = 0
     }
     this.#roles = worker.operator.roles
-    if (this.#roles !== undefined) this.#permissions.add(result.operatorRequests, result.run.fired && result.run.plan?.id)
+    if (this.#roles !== undefined)
+      this.#permissions.add(result.operatorRequests, result.run.fired && result.run.plan?.id)
     return result
   }
 

@@ -1,11 +1,18 @@
-// Follows a cluster through one run. It reads the changes from the store, and the requests from the API server's history.
+// Follows a cluster through one run. It reads the changes from the store, and the requests from the API server's
+// history.
 
 import type { StoreChangesReply } from '../../../hosts/threads/index.js'
 import { callControl, controlSocketPath } from '../../../io/control/node/index.js'
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import { InvariantChecker, type StoredChange } from '../../../tools/checkers/index.js'
-import { type CheckOptions, changesOf, isProgramObject, type KubernetesObject, type RunningCluster } from '../../index.js'
+import {
+  type CheckOptions,
+  changesOf,
+  isProgramObject,
+  type KubernetesObject,
+  type RunningCluster
+} from '../../index.js'
 import { isBackgroundRequest, qualifiedResourceOf, type RunPhase, type StoreChange } from '../analysis/index.js'
 import { deleteIfExists } from './delete-if-exists.js'
 import { isInternalFailure } from './internal-failures.js'
@@ -28,17 +35,23 @@ const switchingProtocols = 101
 /** The maximum number of reads recorded per step, because an operator that polls never stops reading. */
 const readsMax = 500
 
-/** Retries the read, because a store that is short of CPU can miss its deadline, and a retry is cheaper than repeating the run. */
+/**
+ * Retries the read, because a store that is short of CPU can miss its deadline, and a retry is cheaper than repeating
+ * the run.
+ */
 function fetchChanges(cluster: RunningCluster, after?: number, tries = fetchAttemptsMax): Promise<StoreChangesReply> {
   const reply = callControl(
     controlSocketPath(cluster.dataDir),
     { method: 'past', params: { after } },
     responseTimeoutMs
   ) as Promise<StoreChangesReply>
-  return reply.catch(error => (tries > 1 && isInternalFailure(error) ? fetchChanges(cluster, after, tries - 1) : Promise.reject(error)))
+  return reply.catch(error =>
+    tries > 1 && isInternalFailure(error) ? fetchChanges(cluster, after, tries - 1) : Promise.reject(error)
+  )
 }
 
-export const fetchBaseline = async (cluster: RunningCluster): Promise<Baseline> => changesOf(await fetchChanges(cluster))
+export const fetchBaseline = async (cluster: RunningCluster): Promise<Baseline> =>
+  changesOf(await fetchChanges(cluster))
 
 export class ClusterRecorder {
   /** Tracks all objects, and checks the user's `always` invariants on them. */
@@ -52,7 +65,10 @@ export class ClusterRecorder {
   readonly secrets: readonly ApiObject[]
   /** The operator's own Pods and their owners. They are hidden from comparisons and invariants. */
   readonly programObjects: ApiObject[] = []
-  /** The ConfigMaps and Endpoints that older operators use instead of a Lease, by store key. Like Leases, they are not recorded. */
+  /**
+   * The ConfigMaps and Endpoints that older operators use instead of a Lease, by store key. Like Leases, they are not
+   * recorded.
+   */
   readonly leaderLocks = new Map<string, KubernetesObject>()
   /** The idle time that the run has skipped. */
   skippedMs = 0
@@ -68,7 +84,13 @@ export class ClusterRecorder {
   readonly #newRequests: HistoryEntry[] = []
   #sequence = 0
 
-  constructor(cluster: RunningCluster, group: string, baseline: Baseline, since: number, always: CheckOptions['always'] = {}) {
+  constructor(
+    cluster: RunningCluster,
+    group: string,
+    baseline: Baseline,
+    since: number,
+    always: CheckOptions['always'] = {}
+  ) {
     this.#cluster = cluster
     this.#group = group
     this.#stored = new Map(baseline.map(({ key, object }) => [key, object]))
@@ -95,7 +117,8 @@ export class ClusterRecorder {
     const entries = await this.#cluster.history({ after: this.#sequence, reads: true })
     this.#sequence = entries.at(-1)?.sequence ?? this.#sequence
     const isOperator = ({ groups }: HistoryEntry): boolean => groups.includes(this.#group)
-    for (const entry of entries) if (isOperator(entry) && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
+    for (const entry of entries)
+      if (isOperator(entry) && entry.changed && entry.resource === 'nodes') this.#writtenNodes.add(entry.name)
     await this.#pullChanges()
     const locks = [...this.leaderLocks.values()]
     for (const entry of entries) {
@@ -116,7 +139,9 @@ export class ClusterRecorder {
       for (const change of changes) this.#recordChange(change, polledMs)
       for (const { revision, object } of changesOf({
         ...reply,
-        changes: reply.changes.filter(({ key, object }) => key.startsWith('/registry/events/') && object?.includes('"Warning"'))
+        changes: reply.changes.filter(
+          ({ key, object }) => key.startsWith('/registry/events/') && object?.includes('"Warning"')
+        )
       }))
         if (object?.type === 'Warning' && !/the object has been modified/.test(object.message ?? object.note))
           this.#warnings.set(revision, object.reason)
@@ -156,7 +181,9 @@ export class ClusterRecorder {
 
   /** Returns the resources of the operator's successful requests that match `isWanted`, starting at index `from`. */
   resources(isWanted: (entry: HistoryEntry) => boolean, from = 0): string[] {
-    const entries = this.operatorRequests.slice(from).filter(entry => entry.code === 200 && !isBackgroundRequest(entry) && isWanted(entry))
+    const entries = this.operatorRequests
+      .slice(from)
+      .filter(entry => entry.code === 200 && !isBackgroundRequest(entry) && isWanted(entry))
     return [...new Set(entries.map(qualifiedResourceOf))]
   }
 
@@ -174,7 +201,8 @@ export class ClusterRecorder {
     for (const { key, object } of changes)
       if (object !== undefined && isProgramObject(object)) {
         this.#programKeys.add(key)
-        if (!this.programObjects.some(({ metadata }) => metadata.uid === object.metadata.uid)) this.programObjects.push(object)
+        if (!this.programObjects.some(({ metadata }) => metadata.uid === object.metadata.uid))
+          this.programObjects.push(object)
       }
     return changes.filter(({ key }) => !this.#programKeys.has(key))
   }
@@ -195,9 +223,12 @@ export class ClusterRecorder {
 
 /** An object that also holds data is more than a lock. */
 const isLeaderLock = ({ kind, metadata, data, subsets }: KubernetesObject): boolean =>
-  ['ConfigMap', 'Endpoints'].includes(kind) && metadata.annotations?.[leaderAnnotation] !== undefined && (data ?? subsets) === undefined
+  ['ConfigMap', 'Endpoints'].includes(kind) &&
+  metadata.annotations?.[leaderAnnotation] !== undefined &&
+  (data ?? subsets) === undefined
 
-export const lockResourceOf = ({ kind }: KubernetesObject): string => (kind === 'ConfigMap' ? 'configmaps' : 'endpoints')
+export const lockResourceOf = ({ kind }: KubernetesObject): string =>
+  kind === 'ConfigMap' ? 'configmaps' : 'endpoints'
 
 const isRequestFor = ({ resource, namespace, name }: HistoryEntry, lock: KubernetesObject): boolean =>
   resource === lockResourceOf(lock) && namespace === lock.metadata.namespace && name === lock.metadata.name
@@ -205,4 +236,5 @@ const isRequestFor = ({ resource, namespace, name }: HistoryEntry, lock: Kuberne
 const hasFailed = (entry: HistoryEntry): boolean =>
   entry.denied !== undefined || (entry.fault !== undefined && entry.code === 500 && !isBackgroundRequest(entry))
 
-const isRead = ({ verb, command, denied }: HistoryEntry): boolean => reads.includes(verb) && command === undefined && denied === undefined
+const isRead = ({ verb, command, denied }: HistoryEntry): boolean =>
+  reads.includes(verb) && command === undefined && denied === undefined

@@ -1,9 +1,17 @@
-// Chooses the steps from a project's samples, for a command that names none, and takes back the choices that do not work.
+// Chooses the steps from a project's samples, for a command that names none, and takes back the choices that do not
+// work.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ManifestReader } from '../../../tools/manifests/node/index.js'
-import { fromProject, hasKindIn, type InstallOptions, type ProjectOptions, readInstallation, sharedReader } from '../../index.js'
+import {
+  fromProject,
+  hasKindIn,
+  type InstallOptions,
+  type ProjectOptions,
+  readInstallation,
+  sharedReader
+} from '../../index.js'
 import { discoverSamples, type Notify } from './discover-samples.js'
 import { RejectedStepError } from './explore-error.js'
 import type { ExploreStep } from './options-progress-and-result.js'
@@ -11,7 +19,9 @@ import type { ExploreStep } from './options-progress-and-result.js'
 type Project = ProjectOptions & Pick<InstallOptions, 'webhooks'> & { readonly steps: readonly ExploreStep[] }
 
 export const isProject = (root: string): boolean =>
-  ['config/samples', 'config/crd', 'config/crds', 'deploy/crds', 'deploy/operator.yaml'].some(path => existsSync(join(root, path)))
+  ['config/samples', 'config/crd', 'config/crds', 'deploy/crds', 'deploy/operator.yaml'].some(path =>
+    existsSync(join(root, path))
+  )
 
 export function discoverProject(
   root: string,
@@ -27,7 +37,12 @@ export function discoverProject(
 }
 
 /** Takes back the choice of kabuki that caused the error. It returns undefined if there is none. */
-export function reviseProject(project: Project, options: InstallOptions, error: unknown, notify: Notify): Project | undefined {
+export function reviseProject(
+  project: Project,
+  options: InstallOptions,
+  error: unknown,
+  notify: Notify
+): Project | undefined {
   if (!(error instanceof RejectedStepError)) return undefined
   if (error.lacksWebhookServer) {
     if (options.webhooks !== undefined || project.webhooks !== undefined) return undefined

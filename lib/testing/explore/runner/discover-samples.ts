@@ -42,7 +42,12 @@ export const findCrd = (crds: Crds, { apiVersion, kind }: KubernetesObject): Kub
 export const findVersion = (crds: Crds, object: KubernetesObject): CrdVersion | undefined =>
   findCrd(crds, object)?.spec.versions?.find(({ name }: CrdVersion) => object.apiVersion.endsWith(`/${name}`))
 
-export function discoverSamples(root: string, crds: Crds, notify: Notify, reader: ManifestReader): readonly ExploreStep[] {
+export function discoverSamples(
+  root: string,
+  crds: Crds,
+  notify: Notify,
+  reader: ManifestReader
+): readonly ExploreStep[] {
   const outdated = crds.find(({ apiVersion }) => apiVersion.endsWith('/v1beta1'))
   if (outdated !== undefined)
     throw new Error(
@@ -50,13 +55,19 @@ export function discoverSamples(root: string, crds: Crds, notify: Notify, reader
     )
   for (const name of sampleFolders) {
     const hasOnlySamples = name === sampleFolders[0]
-    const found = readSamples(join(root, name), { crds, notify, reader, hasOnlySamples }, name === 'deploy' ? 0 : depthMax)
+    const found = readSamples(
+      join(root, name),
+      { crds, notify, reader, hasOnlySamples },
+      name === 'deploy' ? 0 : depthMax
+    )
     const files = withoutOtherVersions(found, crds, notify)
     if (!files.some(file => crds.length === 0 || hasSample(file, crds))) continue
     notify(`Using the samples ${[...new Set(files.map(({ path }) => path))].join(', ')}.`)
     return files.map(({ path, objects }) => ({ name: parse(path).name, apply: objects }))
   }
-  throw new Error('the project has no usable sample: write one in config/samples, or put its path before -- and pass --crds')
+  throw new Error(
+    'the project has no usable sample: write one in config/samples, or put its path before -- and pass --crds'
+  )
 }
 
 const hasSample = ({ objects }: ManifestFile, crds: Crds): boolean => objects.some(object => findCrd(crds, object))
@@ -68,7 +79,10 @@ interface SampleSearch {
   readonly hasOnlySamples: boolean
 }
 
-/** Follows the folder's kustomization. Without one, it reads the folder's files, or its subfolders if those files have no sample. */
+/**
+ * Follows the folder's kustomization. Without one, it reads the folder's files, or its subfolders if those files have
+ * no sample.
+ */
 function readSamples(folder: string, search: SampleSearch, depthLeft: number): readonly ManifestFile[] {
   if (!existsSync(folder)) return []
   const { crds, notify, reader, hasOnlySamples } = search
@@ -84,11 +98,16 @@ function readSamples(folder: string, search: SampleSearch, depthLeft: number): r
   const names = readdirSync(folder, { withFileTypes: true }).flatMap(entry =>
     entry.isDirectory() && entry.name[0] !== '.' ? entry.name : []
   )
-  const nested = (names.includes('base') ? ['base'] : names.sort()).map(name => readSamples(join(folder, name), search, depthLeft - 1))
+  const nested = (names.includes('base') ? ['base'] : names.sort()).map(name =>
+    readSamples(join(folder, name), search, depthLeft - 1)
+  )
   return [...files, ...(nested.length > 1 ? withoutAlternatives(nested.flat(), search) : nested.flat())]
 }
 
-const mapObjects = (files: readonly ManifestFile[], map: (object: KubernetesObject, path: string) => KubernetesObject[]): ManifestFile[] =>
+const mapObjects = (
+  files: readonly ManifestFile[],
+  map: (object: KubernetesObject, path: string) => KubernetesObject[]
+): ManifestFile[] =>
   files
     .map(({ path, objects }) => ({ path, objects: objects.flatMap(object => map(object, path)) }))
     .filter(({ objects }) => objects.length > 0)
@@ -96,7 +115,10 @@ const mapObjects = (files: readonly ManifestFile[], map: (object: KubernetesObje
 function usableSamples(files: readonly ManifestFile[], crds: Crds, notify: Notify): ManifestFile[] {
   return mapObjects(files, (object, path) => {
     const drop = (reason: string): [] => {
-      notify(`Skipped ${object.kind} ${object.metadata.name} in ${path}, because ${reason}.`, `the sample ${parse(path).name}`)
+      notify(
+        `Skipped ${object.kind} ${object.metadata.name} in ${path}, because ${reason}.`,
+        `the sample ${parse(path).name}`
+      )
       return []
     }
     if (!isCustomResource(object) && findCrd(crds, object) === undefined) return [object]
@@ -107,7 +129,8 @@ function usableSamples(files: readonly ManifestFile[], crds: Crds, notify: Notif
     // kubebuilder scaffolds a spec with only a comment. Its older versions wrote `foo: bar`.
     const unknown: string[] = []
     const spec = withoutUnknownFields(object.spec ?? {}, schema, 'spec', unknown)
-    if (unknown.length > 0) notify(`Ignored these fields in ${path}, which the CRD does not define: ${unknown.join(', ')}.`)
+    if (unknown.length > 0)
+      notify(`Ignored these fields in ${path}, which the CRD does not define: ${unknown.join(', ')}.`)
     if (!isMap(spec) || Object.keys(spec).length > 0) return [{ ...object, spec }]
     const required = (schema.required ?? []).filter(name => schema.properties?.[name]?.default === undefined)
     if (required.length > 0) return drop(`its spec is not filled in and needs ${required.join(', ')}`)
@@ -116,10 +139,14 @@ function usableSamples(files: readonly ManifestFile[], crds: Crds, notify: Notif
   })
 }
 
-/** Samples may rely on the API to prune unknown fields, but server-side apply rejects them. Their paths are added to `unknown`. */
+/**
+ * Samples may rely on the API to prune unknown fields, but server-side apply rejects them. Their paths are added to
+ * `unknown`.
+ */
 function withoutUnknownFields(value: unknown, schema: Schema, path: string, unknown: string[]): unknown {
   if (schema['x-kubernetes-embedded-resource']) return value
-  if (Array.isArray(value)) return value.map((item, at) => withoutUnknownFields(item, schema.items ?? {}, `${path}[${at}]`, unknown))
+  if (Array.isArray(value))
+    return value.map((item, at) => withoutUnknownFields(item, schema.items ?? {}, `${path}[${at}]`, unknown))
   if (!isMap(value) || schema.properties === undefined) return value
   const entries = Object.entries(value).flatMap(([name, member]) => {
     const property = getOwn(schema.properties, name)
@@ -131,7 +158,10 @@ function withoutUnknownFields(value: unknown, schema: Schema, path: string, unkn
   return Object.fromEntries(entries)
 }
 
-/** Samples of one object in several API versions are not updates. A spec that is filled in is preferred, and then the storage version. */
+/**
+ * Samples of one object in several API versions are not updates. A spec that is filled in is preferred, and then the
+ * storage version.
+ */
 function withoutOtherVersions(files: readonly ManifestFile[], crds: Crds, notify: Notify): ManifestFile[] {
   const score = (object: KubernetesObject): number =>
     (Object.keys(object.spec ?? {}).length > 0 ? 2 : 0) + (findVersion(crds, object)?.storage ? 1 : 0)
@@ -153,11 +183,15 @@ function withoutOtherVersions(files: readonly ManifestFile[], crds: Crds, notify
 }
 
 /** The shortest path usually belongs to the basic sample. Numbered files are a sequence, so they all stay. */
-function withoutAlternatives(files: readonly ManifestFile[], { crds, notify, hasOnlySamples }: SampleSearch): readonly ManifestFile[] {
+function withoutAlternatives(
+  files: readonly ManifestFile[],
+  { crds, notify, hasOnlySamples }: SampleSearch
+): readonly ManifestFile[] {
   const chosen = crds.flatMap(crd => {
     const candidates = files.filter(file => hasSample(file, [crd]))
     const isSequence = candidates.every(({ path }) => /^\d/.test(basename(path)))
-    if (candidates.length <= 1 || (hasOnlySamples && (isSequence || candidates.length <= filesPerKindMax))) return candidates
+    if (candidates.length <= 1 || (hasOnlySamples && (isSequence || candidates.length <= filesPerKindMax)))
+      return candidates
     notify(`Skipped ${formatCount(candidates.length - 1, 'alternative sample')} of ${crd.spec.names.kind}.`)
     return candidates.sort((a, b) => a.path.length - b.path.length).slice(0, 1)
   })

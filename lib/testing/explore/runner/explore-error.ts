@@ -58,7 +58,8 @@ export function summarizeError(error: unknown): string {
   return `${(error as Error).message}${last && `; its last output was: ${last}`}`
 }
 
-export const lastLines = (log: string, count = linesMax): string => log.slice(-charactersMax).trimEnd().split('\n').slice(-count).join('\n')
+export const lastLines = (log: string, count = linesMax): string =>
+  log.slice(-charactersMax).trimEnd().split('\n').slice(-count).join('\n')
 
 /**
  * Keeps the first lines, the last lines and the last panic message. The cause of a failure is not always at the end: an
@@ -70,5 +71,7 @@ export function excerptLog(log: string): string {
     .filter((line, at, all) => line.trim() !== '' && line !== all[at - 1])
   const panicAt = lines.findLastIndex(line => /^(panic|fatal error): /.test(line))
   const isIncluded = (at: number): boolean => at < firstLinesMax || at === panicAt || at >= lines.length - linesMax
-  return lines.flatMap((line, at) => (isIncluded(at) ? truncateToWidth(line, lineLengthMax) : isIncluded(at - 1) ? '…' : [])).join('\n')
+  return lines
+    .flatMap((line, at) => (isIncluded(at) ? truncateToWidth(line, lineLengthMax) : isIncluded(at - 1) ? '…' : []))
+    .join('\n')
 }

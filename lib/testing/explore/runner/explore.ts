@@ -1,4 +1,5 @@
-// The entry point of `kabuki explore` and `explore()`. It validates the options, runs the exploration and builds the report.
+// The entry point of `kabuki explore` and `explore()`. It validates the options, runs the exploration and builds the
+// report.
 //
 // It resolves for any input and leaves no process behind. Bad input produces a report whose result is `error`.
 
@@ -65,8 +66,36 @@ type RunnerOptions = CommandLineOptions & Pick<WorkerOptions, 'coverage'>
 export const jobsMax = 64
 const reasonsUnrelatedToDeployment = ['unknown-kind', 'no-such-plan', 'no-fields', 'overloaded']
 const optionNames = [
-  ...['command', 'steps', 'crds', 'rbac', 'webhooks', 'namespace', 'env', 'isolate', 'setup', 'cluster', 'always', 'eventually', 'ignore'],
-  ...['accept', 'out', 'plans', 'forMs', 'patienceMs', 'jobs', 'signal', 'upgradeFrom', 'inCluster', 'cache', 'fields', 'clock', 'restMs'],
+  ...[
+    'command',
+    'steps',
+    'crds',
+    'rbac',
+    'webhooks',
+    'namespace',
+    'env',
+    'isolate',
+    'setup',
+    'cluster',
+    'always',
+    'eventually',
+    'ignore'
+  ],
+  ...[
+    'accept',
+    'out',
+    'plans',
+    'forMs',
+    'patienceMs',
+    'jobs',
+    'signal',
+    'upgradeFrom',
+    'inCluster',
+    'cache',
+    'fields',
+    'clock',
+    'restMs'
+  ],
   ...['deployment', 'resize', 'values']
 ]
 
@@ -87,7 +116,8 @@ export async function exploreAndReport(options: ExploreOptions, commandLine: Com
   try {
     validateOptions(options)
     const { values, namespace, cluster } = options
-    const onCommand = (command: string): void => commandLine.onProgress?.({ type: 'notice', text: `running ${command}` })
+    const onCommand = (command: string): void =>
+      commandLine.onProgress?.({ type: 'notice', text: `running ${command}` })
     const reader = new ManifestReader({
       values: [values ?? []].flat(),
       namespace,
@@ -97,12 +127,18 @@ export async function exploreAndReport(options: ExploreOptions, commandLine: Com
     })
     const paths = [options.crds, options.rbac, options.webhooks, options.steps].flat()
     const sources = { [sharedReader]: reader, [fromProject]: findProjectAround(paths) }
-    let project = commandLine.project === undefined ? undefined : discoverProject(commandLine.project, options, notify, reader)
+    let project =
+      commandLine.project === undefined ? undefined : discoverProject(commandLine.project, options, notify, reader)
     for (let spentMs = 0; ; spentMs = performance.now() - startedMs) {
       const limit = options.forMs !== undefined && { forMs: options.forMs - spentMs }
       try {
         const report = await runAndBuildReport({ ...options, ...sources, ...project, ...limit }, commandLine, notify)
-        return { ...report, tookMs: report.tookMs + Math.round(spentMs), notices: [...notices, ...report.notices], skipped: [...skipped] }
+        return {
+          ...report,
+          tookMs: report.tookMs + Math.round(spentMs),
+          notices: [...notices, ...report.notices],
+          skipped: [...skipped]
+        }
       } catch (error) {
         const hasTime = performance.now() - startedMs < (options.forMs ?? Number.POSITIVE_INFINITY)
         project = project && hasTime ? reviseProject(project, options, error, notify) : undefined
@@ -115,7 +151,8 @@ export async function exploreAndReport(options: ExploreOptions, commandLine: Com
 }
 
 export function toErrorDetails(error: unknown): ReportedError {
-  if (error instanceof ExploreError) return { reason: error.reason, message: error.message, advice: error.advice, output: error.output }
+  if (error instanceof ExploreError)
+    return { reason: error.reason, message: error.message, advice: error.advice, output: error.output }
   return { reason: 'input', message: error instanceof Error ? error.message : String(error), advice: '', output: '' }
 }
 
@@ -124,8 +161,21 @@ function readSettings(options: ReadOptions, notify: (text: string) => void): Ope
   const { rbac, namespace, env, isolate, inCluster, clock, deployment = true } = options
   const reader = options[sharedReader]
   const workload = readWorkload(options.steps, reader)
-  const [crds, webhooks] = [appendManifests(options.crds, workload.crds), appendManifests(options.webhooks, workload.webhooks)]
-  const program: RunOptions = definedFieldsOf({ crds, webhooks, rbac, namespace, env, isolate, inCluster, clock, deployment })
+  const [crds, webhooks] = [
+    appendManifests(options.crds, workload.crds),
+    appendManifests(options.webhooks, workload.webhooks)
+  ]
+  const program: RunOptions = definedFieldsOf({
+    crds,
+    webhooks,
+    rbac,
+    namespace,
+    env,
+    isolate,
+    inCluster,
+    clock,
+    deployment
+  })
   readCommand(options.command, program)
   if (options.upgradeFrom !== undefined) readCommand(options.upgradeFrom, program)
   const settings = resolveOperatorSettings(
@@ -140,10 +190,15 @@ function readSettings(options: ReadOptions, notify: (text: string) => void): Ope
 }
 
 /**
- * A project and its Deployment may refer to files or servers that exist only in production. So an operator that does not work with them
- * gets further attempts without the ones that the user did not ask for. Returns what each attempt leaves out, and its options.
+ * A project and its Deployment may refer to files or servers that exist only in production. So an operator that does
+ * not work with them gets further attempts without the ones that the user did not ask for. Returns what each attempt
+ * leaves out, and its options.
  */
-function fallbacksAfter(error: unknown, options: ReadOptions, { installation }: OperatorSettings): [string, ReadOptions][] {
+function fallbacksAfter(
+  error: unknown,
+  options: ReadOptions,
+  { installation }: OperatorSettings
+): [string, ReadOptions][] {
   const { reason, output } = toErrorDetails(error)
   const isBug = reason === 'restless' || programmingErrorPattern.test(output)
   if (isBug || reasonsUnrelatedToDeployment.includes(reason)) return []
@@ -153,13 +208,19 @@ function fallbacksAfter(error: unknown, options: ReadOptions, { installation }: 
   const asNamed = { ...options, [fromProject]: undefined }
   const attempts: [string, ReadOptions][] = []
   if (mayOmitProject) attempts.push(["the project's kustomization", asNamed])
-  if (mayOmitDeployment) attempts.push(["the Deployment's variables and Pod, as with --no-deployment", { ...options, deployment: false }])
-  if (mayOmitProject && mayOmitDeployment) attempts.push(['the kustomization and the Deployment', { ...asNamed, deployment: false }])
+  if (mayOmitDeployment)
+    attempts.push(["the Deployment's variables and Pod, as with --no-deployment", { ...options, deployment: false }])
+  if (mayOmitProject && mayOmitDeployment)
+    attempts.push(['the kustomization and the Deployment', { ...asNamed, deployment: false }])
   return attempts
 }
 
 /** If every attempt fails, the first error is reported. */
-async function exploreWithFallback(options: ReadOptions, commandLine: RunnerOptions, notify: (text: string) => void): Promise<Exploration> {
+async function exploreWithFallback(
+  options: ReadOptions,
+  commandLine: RunnerOptions,
+  notify: (text: string) => void
+): Promise<Exploration> {
   const startedMs = performance.now()
   const settings = readSettings(options, notify)
   if (options.out !== undefined) prepareFolder(options.out)
@@ -171,7 +232,8 @@ async function exploreWithFallback(options: ReadOptions, commandLine: RunnerOpti
       if (options.signal?.aborted || spentMs >= (options.forMs ?? Number.POSITIVE_INFINITY)) break
       notify(`Trying again without ${omitted}, after this error: ${toErrorDetails(error).message}`)
       const next = { ...fallback, ...(options.forMs !== undefined && { forMs: options.forMs - spentMs }) }
-      const attempt = async (): Promise<Exploration> => exploreWithSettings(next, readSettings(next, notify), commandLine)
+      const attempt = async (): Promise<Exploration> =>
+        exploreWithSettings(next, readSettings(next, notify), commandLine)
       const exploration = await attempt().catch(() => undefined)
       if (exploration?.reference !== undefined) return { ...exploration, ms: exploration.ms + spentMs }
     }
@@ -179,7 +241,11 @@ async function exploreWithFallback(options: ReadOptions, commandLine: RunnerOpti
   }
 }
 
-function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings, commandLine: RunnerOptions): Promise<Exploration> {
+function exploreWithSettings(
+  options: ExploreOptions,
+  settings: OperatorSettings,
+  commandLine: RunnerOptions
+): Promise<Exploration> {
   const { program, workload, installation } = settings
   let hasUnservedWebhook = false
   const noteUnservedWebhook = (): void => {
@@ -196,11 +262,14 @@ function exploreWithSettings(options: ExploreOptions, settings: OperatorSettings
     secrets: installation.deployment ? secretsOf(installation.deployment) : [],
     async setup(cluster) {
       await options.setup?.(cluster)
-      await cluster.client.apply(workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })))
+      await cluster.client.apply(
+        workload.namespaces.map(name => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }))
+      )
       if (options.fields) await cluster.client.apply(['default', ...workload.namespaces].flatMap(emptyObjectsIn))
     }
   }).catch(error => {
-    const isUnserved = hasUnservedWebhook && error instanceof RejectedStepError && error.refusal.includes('failed calling webhook')
+    const isUnserved =
+      hasUnservedWebhook && error instanceof RejectedStepError && error.refusal.includes('failed calling webhook')
     throw isUnserved ? new RejectedStepError(error.step, error.refusal, error.output, true) : error
   })
 }
@@ -224,7 +293,8 @@ async function runAndBuildReport(
   const collector = new CoverageCollector()
   const exploration = await exploreWithFallback(options, { ...commandLine, coverage: collector }, notify)
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
-  const program = findExecutable(options.command[0] ?? '', options.env?.PATH ?? process.env.PATH ?? '', process.cwd()) ?? ''
+  const program =
+    findExecutable(options.command[0] ?? '', options.env?.PATH ?? process.env.PATH ?? '', process.cwd()) ?? ''
   const userFolder = options.env?.GOCOVERDIR?.includes('{dir}') ? undefined : options.env?.GOCOVERDIR
   const coverage = collector.finish({ program, out, userFolder }, text => notices.push(text))
   return buildExploreReport(
@@ -249,7 +319,10 @@ async function runAndBuildReport(
  * Every option is part of the cache key, except those that cannot affect the reference, such as the plan selection, the
  * time limit and the output folder.
  */
-function createCache(options: ExploreOptions, { workload, program, installation }: OperatorSettings): ReferenceCache | undefined {
+function createCache(
+  options: ExploreOptions,
+  { workload, program, installation }: OperatorSettings
+): ReferenceCache | undefined {
   const {
     cache,
     plans: _,
@@ -281,7 +354,10 @@ function validateOptions(options: ExploreOptions): void {
   const isStringArray = (values: unknown): boolean => Array.isArray(values) && allHaveType(values, 'string')
   const isDuration = (ms: number | undefined): boolean => ms === undefined || (Number.isFinite(ms) && ms > 0)
   const checks = [
-    [isStringArray(command) && command.length > 0, 'command must be the program and its arguments, as an array of strings'],
+    [
+      isStringArray(command) && command.length > 0,
+      'command must be the program and its arguments, as an array of strings'
+    ],
     [steps !== undefined, 'steps must name a folder of manifests, or be an array of steps'],
     [setup === undefined || typeof setup === 'function', 'setup must be a function'],
     [isStringArray(ignore) && isStringArray(plans), 'ignore and plans must be arrays of strings'],
@@ -315,6 +391,8 @@ function prepareFolder(out: string): void {
     fs.mkdirSync(out, { recursive: true })
     fs.accessSync(out, fs.constants.W_OK)
   } catch (error) {
-    throw new Error(`logs and traces cannot be written to ${out} (${(error as NodeJS.ErrnoException).code}): choose another folder`)
+    throw new Error(
+      `logs and traces cannot be written to ${out} (${(error as NodeJS.ErrnoException).code}): choose another folder`
+    )
   }
 }

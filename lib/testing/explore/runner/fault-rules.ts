@@ -6,7 +6,10 @@ import type { StepRunner } from './single-run-driver.js'
 
 type ApiRuleOptions = Parameters<ChaosMethods['api']>[0]
 
-/** How long the operator's cache is kept stale. An operator that requeues after a second or two reconciles within this time. */
+/**
+ * How long the operator's cache is kept stale. An operator that requeues after a second or two reconciles within this
+ * time.
+ */
 export const staleCacheMs = 2_300
 
 export async function addRule(runner: StepRunner, options: ApiRuleOptions): Promise<RuleHandle> {
@@ -34,5 +37,8 @@ export async function recordFiredAtRequest(runner: StepRunner, rule: RuleHandle)
   const matched = operatorRequests.find(({ fault }) => fault === rule.id)
   if (matched === undefined) return runner.recordFired()
   const before = history.findLast(({ sequence, revision }) => sequence < matched.sequence && revision !== undefined)
-  runner.recordFired(matched.revision === undefined ? before?.revision : matched.revision - 1, matched.atMs - matched.tookMs)
+  runner.recordFired(
+    matched.revision === undefined ? before?.revision : matched.revision - 1,
+    matched.atMs - matched.tookMs
+  )
 }

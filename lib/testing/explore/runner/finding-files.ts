@@ -35,5 +35,7 @@ export function writeFindingFiles(
 /** The log starts with kabuki's actions, with timestamps to compare with the operator's own. */
 function formatLog({ id, run }: Finding): string {
   const head = [id, ...run.marks.map(({ atMs, text }) => `${new Date(atMs).toISOString()} ${text}`)]
-  return toPrintable(`${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`)
+  return toPrintable(
+    `${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`
+  )
 }

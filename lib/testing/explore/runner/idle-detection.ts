@@ -1,7 +1,8 @@
 // Waits until the operator is done, has been idle long enough, or shows that it will never settle.
 //
-// Idle time counts only from a moment when the cluster was settled, so an operator starved of CPU is not mistaken for a finished one.
-// Writes that only refresh a timestamp do not count as activity. If the operator follows the cluster's clock, idle time is skipped.
+// Idle time counts only from a moment when the cluster was settled, so an operator starved of CPU is not mistaken for a
+// finished one. Writes that only refresh a timestamp do not count as activity. If the operator follows the cluster's
+// clock, idle time is skipped.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunningCluster } from '../../index.js'
@@ -55,7 +56,8 @@ export async function waitUntilQuiet(state: RunState, wait: IdleWaitOptions): Pr
   const activity = new ActivityTracker(state, wait.countsRequests === true)
   const idleGaps: number[] = []
   let quietSinceMs: number | undefined
-  // The cluster stays settled while there are no requests or changes, so we only check it again just before the wait ends.
+  // The cluster stays settled while there are no requests or changes, so we only check it again just before the wait
+  // ends.
   for (let isKnownQuiet = false; ; ) {
     const polledMs = recorder.nowMs
     const isChecked: boolean = !isKnownQuiet
@@ -65,7 +67,8 @@ export async function waitUntilQuiet(state: RunState, wait: IdleWaitOptions): Pr
     const hasReacted = await state.runPendingAction()
     const nowMs = recorder.nowMs
     if (activity.poll(nowMs) || hasReacted) {
-      if (quietSinceMs !== undefined && !hasReacted && polledMs - quietSinceMs >= idleGapMsMin) idleGaps.push(nowMs - quietSinceMs)
+      if (quietSinceMs !== undefined && !hasReacted && polledMs - quietSinceMs >= idleGapMsMin)
+        idleGaps.push(nowMs - quietSinceMs)
       quietSinceMs = undefined
     }
     isKnownQuiet = !hasReacted && isSettled && (isChecked || recorder.position.changes === before.changes)
@@ -81,11 +84,15 @@ export async function waitUntilQuiet(state: RunState, wait: IdleWaitOptions): Pr
   }
 }
 
-/** Returns a function that lets time pass until the next poll. A step that is being applied runs in this process, in real time. */
+/**
+ * Returns a function that lets time pass until the next poll. A step that is being applied runs in this process, in
+ * real time.
+ */
 function createPollDelay({ clock, record, recorder, signal }: RunState, wait: IdleWaitOptions, startedMs: number) {
   let steps = 0
   return async (quietMs: number, idleGaps: readonly number[]): Promise<void> => {
-    if (record.isApplying || !(await clock.check())) return sleep(Math.min(pollMsMax, pollMsMin + quietMs / 4), undefined, { signal })
+    if (record.isApplying || !(await clock.check()))
+      return sleep(Math.min(pollMsMax, pollMsMin + quietMs / 4), undefined, { signal })
     const skipMsMax = Math.min(skipMsMin + 2 * quietMs, startedMs + wait.limitMs - recorder.nowMs)
     const neededMs = findWaitEndMs(ms => wait.isOver(quietMs + ms, idleGaps), skipMsMax)
     const reply = await clock.skip(neededMs, { steps, stepMsMax: neededMs, untilRequest: true })
@@ -124,7 +131,9 @@ class ActivityTracker {
     if (state.record.hasRecurringObjects) this.#text = state.stateText()
   }
 
-  /** The operator keeps sending requests that change nothing. So it is not starved, although the cluster never settles. */
+  /**
+   * The operator keeps sending requests that change nothing. So it is not starved, although the cluster never settles.
+   */
   get isPolling(): boolean {
     return this.#hasNewRequests && this.#seen.operatorRequests - this.#requestsAtLastActivity >= idleRequestsMin
   }
@@ -132,7 +141,9 @@ class ActivityTracker {
   poll(nowMs: number): boolean {
     const { recorder } = this.#state
     const { changes, commands, requests } = recorder.since(this.#seen)
-    this.#hasNewRequests = recorder.operatorRequests.slice(this.#seen.operatorRequests).some(entry => !isBackgroundRequest(entry))
+    this.#hasNewRequests = recorder.operatorRequests
+      .slice(this.#seen.operatorRequests)
+      .some(entry => !isBackgroundRequest(entry))
     this.#seen = recorder.position
     const commandsBefore = this.#commands.size
     // A repeated command counts as polling, not as activity.
@@ -140,10 +151,15 @@ class ActivityTracker {
     const hasNewRequests = this.#countsRequests && requests.length + commands.length > 0
     const { hasRecurringObjects } = this.#state.record
     const isObviousActivity =
-      hasNewRequests || this.#commands.size > commandsBefore || (!hasRecurringObjects && changes.some(({ type }) => type !== 'updated'))
+      hasNewRequests ||
+      this.#commands.size > commandsBefore ||
+      (!hasRecurringObjects && changes.some(({ type }) => type !== 'updated'))
     if (!isObviousActivity && changes.length === 0) return false
     // Rendering the state is the most expensive part of a poll, so we only do it when updates keep coming.
-    const text = isObviousActivity || (!hasRecurringObjects && ++this.#updates < updatesUnreadMax) ? undefined : this.#state.stateText()
+    const text =
+      isObviousActivity || (!hasRecurringObjects && ++this.#updates < updatesUnreadMax)
+        ? undefined
+        : this.#state.stateText()
     if (text !== undefined && text === this.#text) return false
     this.#text = text
     this.#requestsAtLastActivity = this.#seen.operatorRequests
@@ -160,6 +176,9 @@ class ActivityTracker {
   isEndless(referenceStep: RecordedStep | undefined): boolean {
     if (referenceStep === undefined) return this.#writes > 1_000 || (this.#writes > 20 && this.#busyMs > 45_000)
     const writes = referenceStep.requests.filter(({ changed }) => changed).length
-    return (this.#writes > 10 * writes + 200 && this.#busyMs > 5_000) || (this.#writes > 3 * writes + 10 && this.#busyMs > 20_000)
+    return (
+      (this.#writes > 10 * writes + 200 && this.#busyMs > 5_000) ||
+      (this.#writes > 3 * writes + 10 && this.#busyMs > 20_000)
+    )
   }
 }

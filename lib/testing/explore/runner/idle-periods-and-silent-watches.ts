@@ -25,7 +25,10 @@ export async function passIdleTime(runner: StepRunner): Promise<void> {
     findAnomalies(spec.reference as Reference, record.toRun(record.stepsSoFar)).some(({ isNote }) => !isNote)
   )
   const endMs = recorder.nowMs + restMs
-  for (let steps = 0, movedMs = performance.now(); recorder.nowMs < endMs && record.openPhase.isAtRest && !hasAnomaly(); ) {
+  for (
+    let steps = 0, movedMs = performance.now();
+    recorder.nowMs < endMs && record.openPhase.isAtRest && !hasAnomaly();
+  ) {
     signal.throwIfAborted()
     const reply = await clock.skip(endMs - recorder.nowMs, { steps, stepMsMax: restMs / stepsPerRest })
     steps = reply.steps

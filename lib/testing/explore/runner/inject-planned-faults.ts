@@ -1,4 +1,5 @@
-// Implements each kind of plan. Each function runs the plan's step, injects the fault, records when it fired, and ends it.
+// Implements each kind of plan. Each function runs the plan's step, injects the fault, records when it fired, and ends
+// it.
 
 import { hasSignals } from '../../../runtime/platform/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
@@ -39,7 +40,10 @@ export const faultRunners: Readonly<Record<PlanKind, RunFault>> = {
 
 /** Leases last 15 s by default, and 137 s on OpenShift. */
 const leaseMsMax = 180_000
-/** The new leader is paused for up to this long, well within its lease, so that the old leader has a chance to write first. */
+/**
+ * The new leader is paused for up to this long, well within its lease, so that the old leader has a chance to write
+ * first.
+ */
 const headStartMs = 2_000
 /** The time that a cache gets to process the events that were held back. */
 const catchUpMs = 300
@@ -89,7 +93,10 @@ async function delayWatch(runner: StepRunner, plan: Plan): Promise<void> {
   await runner.finishStep()
 }
 
-/** Whether anyone has changed the resource after revision `since`. Without a resource, whether the step has changed anything. */
+/**
+ * Whether anyone has changed the resource after revision `since`. Without a resource, whether the step has changed
+ * anything.
+ */
 const hasChanged = ({ recorder }: StepRunner, resource: string | undefined, since: number): boolean =>
   recorder.history.some(
     entry =>
@@ -97,7 +104,10 @@ const hasChanged = ({ recorder }: StepRunner, resource: string | undefined, sinc
       (resource === undefined ? entry.user === stepsUser : resource.split(',').includes(qualifiedResourceOf(entry)))
   )
 
-/** Applies the step, and with `skips` the next one too, while the operator receives no events. Then `end` ends the fault. */
+/**
+ * Applies the step, and with `skips` the next one too, while the operator receives no events. Then `end` ends the
+ * fault.
+ */
 async function applyWhileUnobserved(runner: StepRunner, plan: Plan, end: () => Promise<void>): Promise<void> {
   const { revision } = runner.recorder
   const atMs = Date.now()
@@ -204,27 +214,40 @@ async function duringNextWrite(runner: StepRunner, catchUp: () => Promise<void>)
   const hits = async (): Promise<number> => Math.max(...(await Promise.all(rules.map(rule => rule.hits()))))
   runner.onRuleFired({ hits }, async () => {
     await catchUp()
-    await runner.cluster.settled({ quietMs: catchUpMs, timeoutMs: headStartMs, signal: runner.signal }).catch(() => undefined)
+    await runner.cluster
+      .settled({ quietMs: catchUpMs, timeoutMs: headStartMs, signal: runner.signal })
+      .catch(() => undefined)
     await runner.endFault()
   })
 }
 
-/** A rule cannot exclude one object. So of a leader lock's kind, it names each other object that the operator has used. */
+/**
+ * A rule cannot exclude one object. So of a leader lock's kind, it names each other object that the operator has used.
+ */
 function targetsBesideLocks({ recorder }: StepRunner): { readonly resource: string; readonly name?: string }[] {
   const locks = [...recorder.leaderLocks.values()]
   const resources = [...new Set(locks.map(lockResourceOf))]
   const others = resources.flatMap(resource => {
-    const names = new Set(recorder.operatorRequests.filter(entry => qualifiedResourceOf(entry) === resource).map(({ name }) => name))
-    return [...names].filter(name => name !== '' && !locks.some(({ metadata }) => metadata.name === name)).map(name => ({ resource, name }))
+    const names = new Set(
+      recorder.operatorRequests.filter(entry => qualifiedResourceOf(entry) === resource).map(({ name }) => name)
+    )
+    return [...names]
+      .filter(name => name !== '' && !locks.some(({ metadata }) => metadata.name === name))
+      .map(name => ({ resource, name }))
   })
-  return [{ resource: [foregroundResources, ...resources.map(resource => `-${resource}`)].join() }, ...others.slice(-namedTargetsMax)]
+  return [
+    { resource: [foregroundResources, ...resources.map(resource => `-${resource}`)].join() },
+    ...others.slice(-namedTargetsMax)
+  ]
 }
 
 function revisionOf({ revisions, recorder }: StepRunner, { asOf, resource }: Plan): number {
   const before = revisions.get(asOf?.step ?? '') ?? 0
   if (asOf?.moment === 'before') return before
   const end = [...revisions.values()].find(revision => revision > before) ?? recorder.revision
-  const stepWrites = recorder.history.filter(entry => entry.user === stepsUser && qualifiedResourceOf(entry) === resource)
+  const stepWrites = recorder.history.filter(
+    entry => entry.user === stepsUser && qualifiedResourceOf(entry) === resource
+  )
   return stepWrites.findLast(({ revision = 0 }) => revision > before && revision <= end)?.revision ?? before
 }
 
@@ -235,7 +258,8 @@ async function failOverLeader(runner: StepRunner): Promise<void> {
   const started = { revision: recorder.revision, atMs: Date.now() }
   const cut = await runner.cluster.chaos.api({ user: oldLeader.user, resource: 'leases', fail: 500 })
   await operator.start(standby)
-  const takeover = () => recorder.history.find(({ user, resource, changed }) => user === standby.user && resource === 'leases' && changed)
+  const takeover = () =>
+    recorder.history.find(({ user, resource, changed }) => user === standby.user && resource === 'leases' && changed)
   const isOver = () => takeover() !== undefined || operator.exits.some(({ user }) => user === standby.user)
   await waitUntilQuiet(runner, { isOver, limitMs: leaseMsMax })
   const revision = takeover()?.revision
@@ -276,8 +300,12 @@ function driftChild(runner: StepRunner, plan: Plan): Promise<void> {
       .find(({ metadata }) => (metadata.namespace ?? '') === namespace && matchesGlob(name, metadata.name ?? ''))
     if (child === undefined) return
     const { revision } = recorder
-    // A webhook may reject the change. The operator has then protected its child, and the fault does not count as fired.
-    const isDone = await (path === undefined ? deleteIfExists(cluster.client, child) : cluster.client.patch(driftPatch(child, path))).then(
+    // A webhook may reject the change. The operator has then protected its child, and the fault does not count as
+    // fired.
+    const isDone = await (path === undefined
+      ? deleteIfExists(cluster.client, child)
+      : cluster.client.patch(driftPatch(child, path))
+    ).then(
       () => true,
       error => (error.name === 'ApiError' ? false : Promise.reject(error))
     )
@@ -289,7 +317,12 @@ function driftPatch(object: KubernetesObject, [section = '', field = '']: readon
   const { apiVersion, kind, metadata } = object
   const value: unknown = object[section][field]
   const { name = '', namespace = '' } = metadata
-  return { apiVersion, kind, metadata: { name, namespace }, [section]: { [field]: typeof value === 'number' ? value + 1 : 'edited' } }
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, namespace },
+    [section]: { [field]: typeof value === 'number' ? value + 1 : 'edited' }
+  }
 }
 
 async function restart(runner: StepRunner): Promise<void> {

@@ -22,7 +22,8 @@ export function isInternalFailure(error: unknown): boolean {
   if (!(cause instanceof Error) || cause instanceof ExploreError || webhookPattern.test(cause.message)) return false
   if (cause instanceof NotRunning || timeoutCodeOf(cause) === noResponseCode) return true
   if (!(cause instanceof ApiError)) return brokenCallPattern.test(cause.message)
-  // An eviction that a disruption budget forbids also gets 429. Flow control responds with plain text instead of a Status.
+  // An eviction that a disruption budget forbids also gets 429. Flow control responds with plain text instead of a
+  // Status.
   if (cause.status === 429) return throttlingPattern.test(JSON.stringify(cause.body))
   return cause.status === 504 || (cause.status >= 500 && brokenCallPattern.test(cause.message))
 }

@@ -78,7 +78,8 @@ export async function probeOperator(
   // Two errors may not recur. An exit during a step may be a race, and an operator that writes at startup may be about
   // to install the kind that a step needs.
   const mayBeTransient =
-    error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
+    error?.reason === 'exited' ||
+    (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayBeTransient) throw error
   return { fixedPorts: result.fixedPorts, silenceMs: steps.at(-1)?.silenceMs ?? 0, run: result.run }
 }
@@ -88,11 +89,19 @@ export async function probeOperator(
  * the default, because some clients prefer it to their kubeconfig and then call `kubernetes.default.svc`, and some
  * operators behave differently in a pod.
  */
-async function retryInCluster(pool: ClusterPool, run: () => Promise<RunResult>, originalResult: RunResult): Promise<RunResult> {
+async function retryInCluster(
+  pool: ClusterPool,
+  run: () => Promise<RunResult>,
+  originalResult: RunResult
+): Promise<RunResult> {
   await pool.setInClusterLogin(true)
-  const result = await run().catch(error => (error instanceof InClusterLoginUnavailable ? originalResult : Promise.reject(error)))
+  const result = await run().catch(error =>
+    error instanceof InClusterLoginUnavailable ? originalResult : Promise.reject(error)
+  )
   if (result.operatorRequests.length === 0) return originalResult
-  pool.notice('The operator does not use $KUBECONFIG, so it logs in as it does in a pod. --in-cluster skips the first attempt.')
+  pool.notice(
+    'The operator does not use $KUBECONFIG, so it logs in as it does in a pod. --in-cluster skips the first attempt.'
+  )
   return result
 }
 
@@ -109,7 +118,9 @@ export async function learnFromRuns(
   schedule: Schedule | undefined = undefined
 ): Promise<LearnedReference | LateWrite> {
   const startedMs = performance.now()
-  const limit = new StepLimit(() => (performance.now() - startedMs) * Math.ceil(firstRuns / pool.size) > untilMs - startedMs)
+  const limit = new StepLimit(
+    () => (performance.now() - startedMs) * Math.ceil(firstRuns / pool.size) > untilMs - startedMs
+  )
   const results: RunResult[] = []
   const runOne = async (): Promise<void> => {
     results.push(await pool.run(() => ({ patienceMs: quietMs, mayBegin: limit.mayBegin, schedule }), 'first', signal))
@@ -146,7 +157,9 @@ async function findLateWrite(
   signal: AbortSignal
 ): Promise<LateWrite | undefined> {
   const lateWaitMs = Math.min(lateWriteWindowMs, patienceMs) - quietMs
-  const results = await Promise.all(steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal)))
+  const results = await Promise.all(
+    steps.map(lastStep => pool.run(() => ({ patienceMs: quietMs, lastStep, lateWaitMs }), 'first', signal))
+  )
   const last = results.find(({ lateWrites }) => lateWrites > 0 && lateWrites < lateWritesMax)?.run.steps.at(-1)
   return last && { step: last.name, silenceMs: quietMs + last.silenceMs, hasCreated: mayHaveTicked(last) }
 }

@@ -1,6 +1,8 @@
-// Adjusts the settings from an operator's manifests so that it can see the objects of the steps, and describes the result.
+// Adjusts the settings from an operator's manifests so that it can see the objects of the steps, and describes the
+// result.
 //
-// Options that the user has set never change. The operator or the objects move to another namespace only if it could not see them.
+// Options that the user has set never change. The operator or the objects move to another namespace only if it could
+// not see them.
 
 import { inNamespace } from '../../../tools/manifests/index.js'
 import {
@@ -27,9 +29,14 @@ export interface OperatorSettings {
 const watchPattern = /(^|_)(WATCH(ED)?_NAMESPACES?|NAMESPACES?_TO_WATCH)$/
 
 export function resolveOperatorSettings(program: RunOptions, workload: Workload): OperatorSettings {
-  const settings = adjustVariables(alignNamespaces({ program, workload, installation: readInstallation(program), notices: [] }))
+  const settings = adjustVariables(
+    alignNamespaces({ program, workload, installation: readInstallation(program), notices: [] })
+  )
   const { projectChoices, deployment } = settings.installation
-  return { ...settings, notices: [...projectChoices, ...describeDeployment(deployment, settings.program.env), ...settings.notices] }
+  return {
+    ...settings,
+    notices: [...projectChoices, ...describeDeployment(deployment, settings.program.env), ...settings.notices]
+  }
 }
 
 const hasRunSteps = ({ steps }: Workload): boolean => steps.some(step => 'run' in step)
@@ -49,8 +56,11 @@ function allowedNamespaces({ program, installation }: OperatorSettings, sample: 
   const installed = installation.objects.map(({ object }) => object)
   const [group = ''] = sample.apiVersion.split('/')
   const grants = (installation.grants ?? []).filter(grant => isGroupGranted(installed, grant, group))
-  if (grants.length > 0 && grants.every(({ namespace }) => namespace)) return grants.flatMap(({ namespace }) => namespace ?? [])
-  const watchesItself = Object.keys(installation.env).some(name => watchPattern.test(name) && program.env?.[name] === undefined)
+  if (grants.length > 0 && grants.every(({ namespace }) => namespace))
+    return grants.flatMap(({ namespace }) => namespace ?? [])
+  const watchesItself = Object.keys(installation.env).some(
+    name => watchPattern.test(name) && program.env?.[name] === undefined
+  )
   return watchesItself ? [installation.namespace] : []
 }
 
@@ -77,15 +87,21 @@ function alignNamespaces(settings: OperatorSettings): OperatorSettings {
   }
 }
 
-/** Overrides the Deployment's variables that would hide objects of the steps, or turn off webhooks that are installed. */
+/**
+ * Overrides the Deployment's variables that would hide objects of the steps, or turn off webhooks that are installed.
+ */
 function adjustVariables(settings: OperatorSettings): OperatorSettings {
   const { program, workload, installation } = settings
   if (installation.deployment === undefined) return settings
   const { values } = resolveVariables(installation.deployment, { ...installation.env, ...program.env })
   const samples = samplesOf(settings)
-  const needed = namespacesOf([...samples, ...objectsInSteps(workload.steps).filter(({ metadata }) => metadata.namespace)])
+  const needed = namespacesOf([
+    ...samples,
+    ...objectsInSteps(workload.steps).filter(({ metadata }) => metadata.namespace)
+  ])
   const isConfined =
-    installation.grants?.every(({ namespace }) => namespace) || samples.some(sample => allowedNamespaces(settings, sample).length > 0)
+    installation.grants?.every(({ namespace }) => namespace) ||
+    samples.some(sample => allowedNamespaces(settings, sample).length > 0)
   const isKnown = installation.isDeploymentNamed && samples.length > 0 && !hasRunSteps(workload)
   const [env, notices] = [{ ...program.env }, [...settings.notices]]
   for (const [name, value] of Object.entries(values)) {

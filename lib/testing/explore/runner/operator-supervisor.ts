@@ -2,7 +2,12 @@
 // kubelet would, and tracks when the operator's watches are open.
 
 import type { FailedCall, Program } from '../../index.js'
-import { endsWithProgrammingError, isBackgroundRequest, type OperatorExit, type TimelineMark } from '../analysis/index.js'
+import {
+  endsWithProgrammingError,
+  isBackgroundRequest,
+  type OperatorExit,
+  type TimelineMark
+} from '../analysis/index.js'
 import type { ClusterRecorder } from './cluster-recorder.js'
 import { lastLines } from './explore-error.js'
 
@@ -50,7 +55,9 @@ export class OperatorSupervisor {
 
   /** The API user names of the processes that are running, or whose exit has not been handled yet. */
   get expectedUsers(): string[] {
-    return [...this.#programs].flatMap(([{ user, pid, exits }, seen]) => (pid !== undefined || exits.length > seen ? [user] : []))
+    return [...this.#programs].flatMap(([{ user, pid, exits }, seen]) =>
+      pid !== undefined || exits.length > seen ? [user] : []
+    )
   }
 
   get log(): string {
@@ -64,7 +71,10 @@ export class OperatorSupervisor {
     if (expected === undefined) return true
     if (expected.openedMs === undefined) {
       const open = this.#recorder.resources(({ verb }) => verb === 'watch', expected.from)
-      if (this.#recorder.operatorRequests.length === expected.from || !expected.resources.every(resource => open.includes(resource)))
+      if (
+        this.#recorder.operatorRequests.length === expected.from ||
+        !expected.resources.every(resource => open.includes(resource))
+      )
         return false
       expected.openedMs = this.#recorder.nowMs
     }
@@ -122,7 +132,8 @@ export class OperatorSupervisor {
       if (exit === undefined) continue
       this.#programs.set(program, seen + 1)
       const output = lastLines(program.log, exitLinesMax)
-      const isCurable = program === this.leader && !endsWithProgrammingError(output) && (await this.#mayStartAgain(step, mayRestart))
+      const isCurable =
+        program === this.leader && !endsWithProgrammingError(output) && (await this.#mayStartAgain(step, mayRestart))
       const exits = isCurable ? this.startupExits : this.exits
       exits.push({ step, user: program.user, ...exit, output })
       this.#mark('ended', `The operator ${program.user} exits on its own`)
@@ -134,12 +145,17 @@ export class OperatorSupervisor {
     return false
   }
 
-  /** Whether the leader was still starting. Without a fault, only a write of its own can make the next start go differently. */
+  /**
+   * Whether the leader was still starting. Without a fault, only a write of its own can make the next start go
+   * differently.
+   */
   async #mayStartAgain(step: string, mayHaveFault: boolean): Promise<boolean> {
     await this.#recorder.pull()
     const open = this.#recorder.resources(({ verb }) => verb === 'watch', this.#startedAt)
     const isStarting = step === 'start' || !this.#watched.every(resource => open.includes(resource))
-    const hasWritten = this.#recorder.operatorRequests.slice(this.#startedAt).some(entry => entry.changed && !isBackgroundRequest(entry))
+    const hasWritten = this.#recorder.operatorRequests
+      .slice(this.#startedAt)
+      .some(entry => entry.changed && !isBackgroundRequest(entry))
     return isStarting && (mayHaveFault || hasWritten) && this.startupExits.length < startupExitsMax
   }
 }

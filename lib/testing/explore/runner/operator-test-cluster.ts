@@ -1,8 +1,14 @@
-// A worker is one cluster with the operator installed, and executes one run at a time. Between runs the order is kill, reset, start,
-// because an operator that survives a reset keeps creating children.
+// A worker is one cluster with the operator installed, and executes one run at a time. Between runs the order is kill,
+// reset, start, because an operator that survives a reset keeps creating children.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
-import { type ClusterProcess, type Program, type RunningCluster, type StartOptions, startClusterIn } from '../../index.js'
+import {
+  type ClusterProcess,
+  type Program,
+  type RunningCluster,
+  type StartOptions,
+  startClusterIn
+} from '../../index.js'
 import { type RecordedRun, secondStorageClass } from '../analysis/index.js'
 import { type Baseline, ClusterRecorder, fetchBaseline } from './cluster-recorder.js'
 import { type CoverageCollector, coverageEnv } from './coverage/coverage-collector.js'
@@ -41,7 +47,11 @@ const clusterDefaults: StartOptions = {
 const defaultsWithImages: StartOptions = { ...clusterDefaults, runtime: 'stand-in', unknownImages: 'simulate' }
 
 /** A user's function may kill or pause a component, and other cluster options may rely on worker threads. */
-export const canUseMainThread = ({ setup, steps, cluster = {} }: Pick<SearchOptions, 'setup' | 'steps' | 'cluster'>): boolean =>
+export const canUseMainThread = ({
+  setup,
+  steps,
+  cluster = {}
+}: Pick<SearchOptions, 'setup' | 'steps' | 'cluster'>): boolean =>
   setup === undefined &&
   steps.every(step => 'objects' in step) &&
   Object.keys(cluster).every(name => ['nodes', 'kubernetesVersion'].includes(name))
@@ -62,7 +72,13 @@ export class ExploreWorker implements RunEnvironment {
   #standby: Program | undefined
   #oldVersion: Program | undefined
 
-  private constructor(cluster: RunningCluster, process: ClusterProcess, operator: Program, options: WorkerOptions, baseline: Baseline) {
+  private constructor(
+    cluster: RunningCluster,
+    process: ClusterProcess,
+    operator: Program,
+    options: WorkerOptions,
+    baseline: Baseline
+  ) {
     this.cluster = cluster
     this.process = process
     this.operator = operator
@@ -74,7 +90,10 @@ export class ExploreWorker implements RunEnvironment {
     const hasImages = Boolean(options.cluster?.images?.length)
     const runsMocks = hasMocks(options)
     const startOptions = { ...(hasImages ? defaultsWithImages : clusterDefaults), ...options.cluster }
-    const cluster = await startClusterIn(process, startOptions, { usesMainThread: options.usesMainThread === true, runsMocks })
+    const cluster = await startClusterIn(process, startOptions, {
+      usesMainThread: options.usesMainThread === true,
+      runsMocks
+    })
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
@@ -106,7 +125,10 @@ export class ExploreWorker implements RunEnvironment {
   }
 
   async oldVersion(): Promise<Program> {
-    this.#oldVersion ??= await this.operator.replica({ start: false, command: this.options.upgradeFrom as readonly string[] })
+    this.#oldVersion ??= await this.operator.replica({
+      start: false,
+      command: this.options.upgradeFrom as readonly string[]
+    })
     return this.#oldVersion
   }
 
@@ -146,7 +168,8 @@ export class ExploreWorker implements RunEnvironment {
 /** Real containers keep real time, so skipping time would use up their probes and grace periods. */
 function clockOptions({ cluster, program }: SearchOptions): { readonly clock?: false } {
   if (cluster?.runtime !== 'runc') return {}
-  if (program?.clock) throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
+  if (program?.clock)
+    throw new Error("real containers cannot follow the cluster's clock: omit --clock or --runtime runc")
   return { clock: false }
 }
 
@@ -164,7 +187,11 @@ async function relaxClusterLimits(cluster: RunningCluster, mayReplaceNode: boole
 }
 
 async function addSecondStorageClass({ client }: RunningCluster): Promise<void> {
-  const standard = await client.read({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'standard' } })
+  const standard = await client.read({
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'standard' }
+  })
   await client.create({ ...standard, metadata: { name: secondStorageClass } })
 }
 

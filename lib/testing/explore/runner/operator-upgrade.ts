@@ -54,7 +54,9 @@ async function waitForOldVersion(runner: StepRunner): Promise<boolean> {
   const { record, recorder, operator, spec } = runner
   const { referenceStep } = record
   const neededMs = (): number =>
-    recorder.operatorRequests.length === 0 ? startMsMin : Math.min(spec.patienceMs, quietMs + (referenceStep?.silenceMs ?? 0))
+    recorder.operatorRequests.length === 0
+      ? startMsMin
+      : Math.min(spec.patienceMs, quietMs + (referenceStep?.silenceMs ?? 0))
   const isOver = (idleMs: number): boolean => operator.exits.length > 0 || (!record.isApplying && idleMs >= neededMs())
   const { isAtRest: isSettled } = await waitUntilQuiet(runner, { isOver, limitMs: stepMsMax + neededMs() })
   operator.stopExpecting() // The old version does not have to watch the same resources as the new one.

@@ -24,7 +24,9 @@ export interface ExploreOptions
     Pick<CheckOptions, 'always' | 'eventually'> {
   /** The command that starts the operator, in the form that `cluster.run` takes. */
   readonly command: readonly string[]
-  /** The command that starts the operator's old version. It adds plans in which `command` takes over from that version. */
+  /**
+   * The command that starts the operator's old version. It adds plans in which `command` takes over from that version.
+   */
   readonly upgradeFrom?: readonly string[]
   readonly steps: ExploreStep | readonly ExploreStep[]
   /** Creates whatever must exist before the operator starts. It is called once for each cluster. */
@@ -43,7 +45,9 @@ export interface ExploreOptions
   readonly cache?: string
   /** The ids of the plans to run, where `*` matches anything. Default: all plans. */
   readonly plans?: readonly string[]
-  /** Sets, changes and removes the fields of the custom objects, as their schemas allow, instead of injecting faults. */
+  /**
+   * Sets, changes and removes the fields of the custom objects, as their schemas allow, instead of injecting faults.
+   */
   readonly fields?: boolean
   /** Adds steps that expand the volumes of the custom objects, and scale them up and down. */
   readonly resize?: boolean
@@ -57,7 +61,8 @@ export interface ExploreOptions
 }
 
 /** The user's options, after the files that they name have been read. */
-export interface SearchOptions extends Omit<ExploreOptions, keyof RunOptions | 'steps' | 'cache' | 'accept' | 'out' | 'resize'> {
+export interface SearchOptions
+  extends Omit<ExploreOptions, keyof RunOptions | 'steps' | 'cache' | 'accept' | 'out' | 'resize'> {
   readonly steps: readonly WorkloadStep[]
   readonly program?: RunOptions
   /** Secrets that are not in the cluster, but whose values must be redacted too. */

@@ -10,7 +10,11 @@ import { buildUpdatePlans, type UpdatePlan } from './updates/update-plans.js'
 const suggestionsMax = 5
 
 /** If field plans are given, they replace the fault plans. */
-export function selectPlans(reference: Reference, options: SearchOptions, fields: readonly UpdatePlan[] | undefined): SelectedPlans {
+export function selectPlans(
+  reference: Reference,
+  options: SearchOptions,
+  fields: readonly UpdatePlan[] | undefined
+): SelectedPlans {
   const { plans: patterns, upgradeFrom } = options
   const faultPlansFor = (runs: readonly RecordedRun[]): Plan[] => {
     if (fields !== undefined) return []
@@ -33,7 +37,10 @@ export function selectPlans(reference: Reference, options: SearchOptions, fields
   const isChosen = ({ id }: { readonly id: string }): boolean => patterns.some(pattern => matchesGlob(pattern, id))
   return {
     updates: updates.filter(plan => isChosen(plan) || (patterns.includes('none') && stepUpdates.includes(plan))),
-    faults: [...faults.filter(isChosen), ...[...new Set(missing)].flatMap(pattern => rare.find(({ id }) => id === pattern) ?? [])]
+    faults: [
+      ...faults.filter(isChosen),
+      ...[...new Set(missing)].flatMap(pattern => rare.find(({ id }) => id === pattern) ?? [])
+    ]
   }
 }
 
@@ -41,7 +48,8 @@ function unknownPlanError(pattern: string, ids: readonly string[]): ExploreError
   const segments = pattern.split(':')
   const similarity = (id: string): number => id.split(':').filter(segment => segments.includes(segment)).length
   const closest = ids.toSorted((a, b) => similarity(b) - similarity(a)).slice(0, suggestionsMax)
-  const flag = segments[0] === 'field' && !ids.some(id => id.startsWith('field:')) ? 'Plans for fields need --fields. ' : ''
+  const flag =
+    segments[0] === 'field' && !ids.some(id => id.startsWith('field:')) ? 'Plans for fields need --fields. ' : ''
   return new ExploreError(
     'no-such-plan',
     `unknown plan ${pattern}`,

@@ -1,4 +1,5 @@
-// Reads the user's steps from manifest files or values. Invalid steps are rejected, with their file name, before a cluster starts.
+// Reads the user's steps from manifest files or values. Invalid steps are rejected, with their file name, before a
+// cluster starts.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
@@ -53,15 +54,19 @@ export function readWorkload(input: ExploreStep | readonly ExploreStep[], reader
   if (steps.length === 0) throw new Error('the steps have nothing to apply: add an object for the operator to work on')
   if (steps.length > stepsMax) throw new Error(`there are ${steps.length} steps; at most ${stepsMax} are supported`)
   const created = new Set(objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name))
-  const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(name => !created.has(name))
+  const namespaces = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace || []))].filter(
+    name => !created.has(name)
+  )
   return { steps, crds: objects.filter(isCrd), webhooks: objects.filter(isWebhook), namespaces }
 }
 
 function stepsOf(step: ExploreStep, at: number, reader: ManifestReader, limit: ObjectLimit): WorkloadStep[] {
   if (typeof step === 'string') return stepsAt(step, reader, limit)
   const { name, apply, run, ...rest } = { ...step } as Record<string, unknown>
-  const isWellFormed = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
-  if (typeof name !== 'string' || !isWellFormed) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
+  const isWellFormed =
+    (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
+  if (typeof name !== 'string' || !isWellFormed)
+    throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
   if ('run' in step && apply === undefined) return [{ name, run: cluster => step.run(cluster) }]
   const file = `step ${name}`
   const manifests = typeof apply === 'string' ? parseManifests(apply, file, limit) : toManifests(apply, { file })
@@ -77,21 +82,33 @@ export const stepPathsIn = (folder: string): string[] => manifestPathsIn(folder)
 /** Each file is a step, and so is a whole chart. */
 function stepsAt(source: string, reader: ManifestReader, limit: ObjectLimit): WorkloadStep[] {
   const manifests = manifestsAt(source, reader, limit).map(requireName)
-  const files = isChart(source) ? [{ path: path.resolve(source), objects: manifests.map(({ object }) => object) }] : groupByFile(manifests)
+  const files = isChart(source)
+    ? [{ path: path.resolve(source), objects: manifests.map(({ object }) => object) }]
+    : groupByFile(manifests)
   return files.map(file => ({ name: path.parse(file.path).name, objects: file.objects }))
 }
 
-/** A kustomization that only lists resources adds those from other folders to the folder's own files. Any other defines all the steps. */
+/**
+ * A kustomization that only lists resources adds those from other folders to the folder's own files. Any other defines
+ * all the steps.
+ */
 function manifestsAt(source: string, reader: ManifestReader, limit: ObjectLimit): Manifest[] {
   const isFolder = fs.statSync(source, { throwIfNoEntry: false })?.isDirectory() === true
   if (!isFolder && isModule(source))
-    throw new Error(`${source}: a module defines all the steps: pass it to the command on its own, or import it in a test`)
+    throw new Error(
+      `${source}: a module defines all the steps: pass it to the command on its own, or import it in a test`
+    )
   const own = stepPathsIn(source)
   const kustomization = findKustomization(source)
-  if (!isFolder || isChart(source) || (kustomization !== undefined && (own.length === 0 || !onlyListsResources(kustomization))))
+  if (
+    !isFolder ||
+    isChart(source) ||
+    (kustomization !== undefined && (own.length === 0 || !onlyListsResources(kustomization)))
+  )
     return reader.read(source, 'layout', { limit })
   const module = fs.readdirSync(source).find(isModule)
-  const advice = module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(source, module)}`
+  const advice =
+    module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(source, module)}`
   if (own.length === 0) throw new Error(`${source} has no .yaml, .yml or .json file: ${advice}`)
   const ownManifests = own.flatMap(file => reader.read(file, 'none', { limit }))
   // The folder's own files are enough for a run, so a problem with the others is not an error.
@@ -102,7 +119,8 @@ function manifestsAt(source: string, reader: ManifestReader, limit: ObjectLimit)
 const collator = new Intl.Collator('en', { numeric: true })
 
 /** Compares names without their extensions, so that `web.yaml` comes before `web-2.yaml`. */
-const byName = (a: string, b: string): number => collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
+const byName = (a: string, b: string): number =>
+  collator.compare(path.parse(a).name, path.parse(b).name) || collator.compare(a, b)
 
 // Objects ---------------------------------------------------------------------------------------------
 

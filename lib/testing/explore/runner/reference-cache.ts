@@ -35,13 +35,21 @@ export class ReferenceCache {
    * each file that one of `args` names, directly or as `--flag=FILE`.
    */
   constructor(folder: string, input: unknown, args: readonly string[]) {
-    const variables = Object.entries(process.env).filter(([name]) => name.toUpperCase() === 'PATH' || name.startsWith('KABUKI_'))
-    const hash = createHash('sha256').update(JSON.stringify([process.version, process.cwd(), variables.sort(), input], jsonReplacer))
+    const variables = Object.entries(process.env).filter(
+      ([name]) => name.toUpperCase() === 'PATH' || name.startsWith('KABUKI_')
+    )
+    const hash = createHash('sha256').update(
+      JSON.stringify([process.version, process.cwd(), variables.sort(), input], jsonReplacer)
+    )
     // The key also covers kabuki's own code. The build names its chunks after their contents, so it is enough to hash
     // their names and the entry points.
     const cluster = fileURLToPath(clusterProcessUrl)
     hash.update(fs.readdirSync(dirname(cluster)).join())
-    for (const file of [cluster, fileURLToPath(import.meta.url), ...args.flatMap(arg => [arg, ...arg.split('=').slice(1)])])
+    for (const file of [
+      cluster,
+      fileURLToPath(import.meta.url),
+      ...args.flatMap(arg => [arg, ...arg.split('=').slice(1)])
+    ])
       addFile(hash, file)
     this.#folder = folder
     this.#file = join(folder, `${hash.digest('hex')}.reference`)
@@ -84,7 +92,9 @@ function addFile(hash: Hash, file: string): void {
   try {
     const stats = fs.statSync(file)
     if (stats.isFile())
-      hash.update(`${file} ${stats.size}`).update(stats.size > hashedBytesMax ? `${stats.mtimeMs}` : fs.readFileSync(file))
+      hash
+        .update(`${file} ${stats.size}`)
+        .update(stats.size > hashedBytesMax ? `${stats.mtimeMs}` : fs.readFileSync(file))
   } catch {
     // Most arguments are not file paths.
   }

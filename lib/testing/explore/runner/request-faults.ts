@@ -33,20 +33,24 @@ export async function causeConflict(runner: StepRunner, plan: Plan): Promise<voi
   const rule = await addWriteRule(runner, plan, { hold: 'before' })
   runner.onRuleFired(rule, async () => {
     await rule.held()
-    const held = (await fetchOpenRequests(cluster, { group: environment.operator.group })).find(({ state }) => state === 'held')
+    const held = (await fetchOpenRequests(cluster, { group: environment.operator.group })).find(
+      ({ state }) => state === 'held'
+    )
     // A webhook may forbid the change. The write then succeeds, and the fault has not fired.
     if (held !== undefined)
       await touch(cluster.client, held).catch(error => (error instanceof ApiError ? undefined : Promise.reject(error)))
     await rule.heal()
     await waitUntilIdle(runner)
-    if (recorder.operatorRequests.some(({ fault, code }) => fault === rule.id && code === 409)) await recordFiredAtRequest(runner, rule)
+    if (recorder.operatorRequests.some(({ fault, code }) => fault === rule.id && code === 409))
+      await recordFiredAtRequest(runner, rule)
   })
   await runner.runStep()
 }
 
 /**
- * Gives the object a new resource version by adding a field manager, as another client's server-side apply does. A label or an annotation
- * would not do, even if it were removed again: operators copy those to their children, and the copies would differ from the reference.
+ * Gives the object a new resource version by adding a field manager, as another client's server-side apply does. A
+ * label or an annotation would not do, even if it were removed again: operators copy those to their children, and the
+ * copies would differ from the reference.
  */
 async function touch(client: Client, { apiGroup, resource, namespace, name }: OpenRequest): Promise<void> {
   const path = `${await findApiRoot(client, apiGroup, resource)}${namespace && resource !== 'namespaces' ? `/namespaces/${namespace}` : ''}/${resource}/${name}`

@@ -1,5 +1,6 @@
-// Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the operator writes later
-// than the reference waited, the reference is wrong, and the search stops so that it can be learned again.
+// Runs all plans against one reference. In parallel, runs without faults wait for late writes after each step. If the
+// operator writes later than the reference waited, the reference is wrong, and the search stops so that it can be
+// learned again.
 
 import { memoizeByObject } from '../../../runtime/std/index.js'
 import {
@@ -51,7 +52,10 @@ export interface SelectedPlans {
 }
 
 const shortTimeoutMsMin = 4_000
-/** The default for `--patience` if waiting takes no real time. It outlasts an operator's own wait of two minutes for its pods. */
+/**
+ * The default for `--patience` if waiting takes no real time. It outlasts an operator's own wait of two minutes for its
+ * pods.
+ */
 const skippedPatienceMs = 125_000
 /** Extra waiting time that allows for jitter in the operator's timers. */
 export const timerMarginMs = 2_000
@@ -102,9 +106,12 @@ export class Search implements TrialRunner {
     this.#learned = learned
     this.firstOmitted = learned.firstOmitted
     this.idleMs = learned.idleMs
-    this.#results = new Map([...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }]))
+    this.#results = new Map(
+      [...plans.updates, ...plans.faults].map(plan => [plan, { plan, outcome: 'not-played', ms: 0 }])
+    )
     this.#signal = AbortSignal.any([context.signal, this.#abortController.signal])
-    // A plan's step ends as soon as its state is right, so the operator's last pause may add to the first one of the next step.
+    // A plan's step ends as soon as its state is right, so the operator's last pause may add to the first one of the
+    // next step.
     const { followsClock, schedule } = learned.reference.runs[0] ?? {}
     const pauses = followsClock && schedule === undefined && learned.quietMs > shortTimeoutMsMin ? 2 : 1
     this.updateTimeoutMs = Math.min(context.patienceMs, Math.max(shortTimeoutMsMin, learned.quietMs))
@@ -115,12 +122,20 @@ export class Search implements TrialRunner {
 
   get findings(): Finding[] {
     const defects = findReferenceDefects(this.#learned.reference, this.#patientRuns)
-    const others = [...this.#updates.findings, ...this.trials.findings].filter(({ id }) => !defects.some(defect => defect.id === id))
+    const others = [...this.#updates.findings, ...this.trials.findings].filter(
+      ({ id }) => !defects.some(defect => defect.id === id)
+    )
     const passed = this.#updates.passedDespiteFailedCalls
-    return [...this.#loggedErrors, ...[...defects, ...others].map(item => accountForFailedCalls(this.trials.reference, item, passed))]
+    return [
+      ...this.#loggedErrors,
+      ...[...defects, ...others].map(item => accountForFailedCalls(this.trials.reference, item, passed))
+    ]
   }
 
-  /** Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves to that write. */
+  /**
+   * Resolves when all plans have run or the signal aborts. If a late write is missing from the reference, it resolves
+   * to that write.
+   */
   async runAll(checksLateWrites: boolean): Promise<LateWrite | undefined> {
     const { reference, runs } = this.#learned
     const steps = reference.runs[0]?.steps.filter(({ role }) => role === 'user' || role === 'delete') ?? []
@@ -132,7 +147,9 @@ export class Search implements TrialRunner {
       this.#confirmLoggedErrors(firstSteps.filter(name => reference.steps.get(name)?.samples[0].step.role === 'user')),
       ...this.#checkLateWrites(firstSteps),
       ...runs.map(run => this.#evaluate(run)),
-      ...Array.from({ length: this.#context.options.plans?.includes('none') ? faultFreeRuns : 0 }, () => this.#runWithoutFault()),
+      ...Array.from({ length: this.#context.options.plans?.includes('none') ? faultFreeRuns : 0 }, () =>
+        this.#runWithoutFault()
+      ),
       ...this.#plans.updates.map(plan => this.#runUpdatePlan(plan)),
       ...this.#plans.faults.map(plan => this.#runPlan(plan))
     ]
@@ -144,15 +161,23 @@ export class Search implements TrialRunner {
 
   /** A plan still counts as passed if its anomaly did not recur, or is one that the operator cannot fix. */
   planResults(findings: readonly Finding[]): PlanResult[] {
-    const found = new Set(findings.filter(({ verdict, isBlocked }) => verdict === 'finding' || isBlocked).flatMap(plansOf))
+    const found = new Set(
+      findings.filter(({ verdict, isBlocked }) => verdict === 'finding' || isBlocked).flatMap(plansOf)
+    )
     const unconfirmed = new Set(findings.filter(({ verdict }) => verdict === 'unconfirmed').flatMap(plansOf))
     return [...this.#results.values()].map(result => {
       if (found.has(result.plan.id)) return { ...result, outcome: 'alarm' }
-      return unconfirmed.has(result.plan.id) ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' } : result
+      return unconfirmed.has(result.plan.id)
+        ? { ...result, outcome: 'undecided', why: 'there was no time to confirm its alarm' }
+        : result
     })
   }
 
-  async run(spec: () => Omit<RunSpec, 'reference'>, priority: JobPriority = 'first', costAfter?: ContinuationCost): Promise<RecordedRun> {
+  async run(
+    spec: () => Omit<RunSpec, 'reference'>,
+    priority: JobPriority = 'first',
+    costAfter?: ContinuationCost
+  ): Promise<RecordedRun> {
     return (await this.#run(spec, priority, costAfter)).run
   }
 
@@ -181,7 +206,8 @@ export class Search implements TrialRunner {
   }
 
   recordRecovery({ plan }: RecordedRun, silenceMs: number): void {
-    if (plan !== undefined) this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
+    if (plan !== undefined)
+      this.#recoveryMs.set(plan.kind, Math.max(this.#recoveryMs.get(plan.kind) ?? 0, silenceMs + timerMarginMs))
   }
 
   #run(
@@ -211,7 +237,9 @@ export class Search implements TrialRunner {
     const evaluations: Promise<unknown>[] = []
     for (const priority of ['in-turn', 'last'] as const) {
       try {
-        const run = await (priority === 'last' ? this.run(spec, priority, costAfter) : this.#slowPlans.tryQuickly(plan.kind, runInTurn))
+        const run = await (priority === 'last'
+          ? this.run(spec, priority, costAfter)
+          : this.#slowPlans.tryQuickly(plan.kind, runInTurn))
         if (run === undefined) continue
         this.#results.set(plan, { plan, ...outcomeOf(describeMissedFault(plan, run)), ms: run.ms })
         const checks = [...this.#checkLateWrites(run.steps.map(({ name }) => name)), this.#evaluate(run)]
@@ -239,7 +267,8 @@ export class Search implements TrialRunner {
   }
 
   #recordFailure(plan: PlanResult['plan'], error: unknown): void {
-    if (!this.#signal.aborted) this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: summarizeError(error) })
+    if (!this.#signal.aborted)
+      this.#results.set(plan, { plan, outcome: 'undecided', ms: 0, why: summarizeError(error) })
   }
 
   async #runWithoutFault(): Promise<void> {
@@ -248,7 +277,10 @@ export class Search implements TrialRunner {
     await this.#evaluate(run)
   }
 
-  /** A replay of a few plans needs only the steps that they reach. If a run goes further, its steps are checked afterwards. */
+  /**
+   * A replay of a few plans needs only the steps that they reach. If a run goes further, its steps are checked
+   * afterwards.
+   */
   #firstToCheck(steps: readonly string[]): readonly string[] {
     const { updates, faults } = this.#plans
     const { plans } = this.#context.options
@@ -260,9 +292,15 @@ export class Search implements TrialRunner {
     return steps.filter(name => this.#unchecked.delete(name)).map(name => this.#waitForLateWrites(name))
   }
 
-  async #waitForLateWrites(lastStep: string, lateWaitMs = Math.min(usualTimerMsMax, this.#context.patienceMs)): Promise<void> {
+  async #waitForLateWrites(
+    lastStep: string,
+    lateWaitMs = Math.min(usualTimerMsMax, this.#context.patienceMs)
+  ): Promise<void> {
     this.#lateWaitEndsMs = performance.now() + lateWaitMs
-    const { run, lateWrites } = await this.#run(() => ({ lastStep, lateWaitMs, patienceMs: this.shortTimeoutMs }), 'first')
+    const { run, lateWrites } = await this.#run(
+      () => ({ lastStep, lateWaitMs, patienceMs: this.shortTimeoutMs }),
+      'first'
+    )
     // A value that keeps changing, such as a counter, is treated as random.
     const hasCreated = run.steps.slice(-1).some(mayHaveTicked)
     if (lateWrites === 0 || (lateWrites >= lateWritesMax && !hasCreated)) return this.trials.addLongWaitControl(run)
@@ -290,7 +328,8 @@ export class Search implements TrialRunner {
     const { reference } = this.#learned
     const lateRuns: RecordedRun[] = []
     this.#loggedErrors = findLoggedErrors(reference, lateRuns)
-    const isComplete = (run: RecordedRun): boolean => findLoggedErrors(reference, [...lateRuns, run]).every(({ isBlocked }) => isBlocked)
+    const isComplete = (run: RecordedRun): boolean =>
+      findLoggedErrors(reference, [...lateRuns, run]).every(({ isBlocked }) => isBlocked)
     const lateLog = { limitMs: this.#context.patienceMs, isComplete }
     const check = async (lastStep: string): Promise<void> => {
       lateRuns.push(await this.run(() => ({ lastStep, lateLog, patienceMs: this.shortTimeoutMs })))
@@ -330,7 +369,20 @@ export class Search implements TrialRunner {
     const { pool, deadlineMs, options } = this.#context
     const endsMs = [...Array<number>(confirming).fill(this.#confirmedByMs), this.#lateWaitEndsMs]
     const steps = this.#learned.reference.runs[0]?.steps.map(({ name }) => name) ?? []
-    const leftMs = estimateTimeLeftMs({ steps, plans: [...this.#results.values()], waitsMs: endsMs.map(ms => ms - nowMs), jobs: pool.size })
-    options.onProgress?.({ type: 'played', done, plans, alarms: this.#alarms, confirming, leftMs, limitMs: deadlineMs - nowMs })
+    const leftMs = estimateTimeLeftMs({
+      steps,
+      plans: [...this.#results.values()],
+      waitsMs: endsMs.map(ms => ms - nowMs),
+      jobs: pool.size
+    })
+    options.onProgress?.({
+      type: 'played',
+      done,
+      plans,
+      alarms: this.#alarms,
+      confirming,
+      leftMs,
+      limitMs: deadlineMs - nowMs
+    })
   }
 }

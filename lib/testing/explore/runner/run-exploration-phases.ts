@@ -27,7 +27,9 @@ import { Search, type SearchContext, timerMarginMs } from './run-all-plans.js'
 import { watchIdleOperator } from './schedule-detection.js'
 import { buildFieldPlans, type FieldPlans } from './updates/field-plans.js'
 
-/** The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s. */
+/**
+ * The default is just over a minute because kopf, the Python operator framework, retries a failed handler after 60 s.
+ */
 const recoveryTimeoutDefaultMs = 65_000
 /** The initial value for how long the operator must be idle before a step counts as finished. */
 const firstQuietMs = 3_000
@@ -82,7 +84,10 @@ export async function runExploration(input: SearchOptions): Promise<Exploration>
       ...notices,
       ...describeFailedCalls(runs.flatMap(({ steps }) => steps)),
       ...[(search && describeUnreadySample(search.trials.reference)) ?? []].flat(),
-      ...clockTimeoutNotices([...faultFreeRuns, ...findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run))])
+      ...clockTimeoutNotices([
+        ...faultFreeRuns,
+        ...findings.flatMap(({ verdict, run }) => (verdict === 'note' ? [] : run))
+      ])
     ],
     doubts: hasMocks(options) ? describeBrokenMocks(search?.trials.reference.runs ?? []) : [],
     excused: [...(search?.excused ?? [])].sort(),
@@ -105,7 +110,11 @@ async function reportMachineLimits(notice: (text: string) => void): Promise<void
 const defaultJobs = (): number =>
   Math.max(
     1,
-    Math.min(jobsDefaultMax, jobsPerCore * availableParallelism(), Math.floor((process.availableMemory?.() ?? freemem()) / bytesPerJob))
+    Math.min(
+      jobsDefaultMax,
+      jobsPerCore * availableParallelism(),
+      Math.floor((process.availableMemory?.() ?? freemem()) / bytesPerJob)
+    )
   )
 
 class Explorer {
@@ -120,33 +129,49 @@ class Explorer {
 
   async explore(): Promise<void> {
     const { pool, options, signal, patienceMs } = this.#context
-    if (await searchWithCachedReference(this.#context, (learned, isSerial, context) => this.#search(learned, isSerial, true, context)))
+    if (
+      await searchWithCachedReference(this.#context, (learned, isSerial, context) =>
+        this.#search(learned, isSerial, true, context)
+      )
+    )
       return
     this.search = undefined
     options.onProgress?.({ type: 'learning', runs: 0 })
     let untilMs = performance.now() + learningBudgetMs(options)
     const { fixedPorts, silenceMs, run } = await probeOperator(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) pool.runSerially(`The operator listens on port ${fixedPorts.join(' and ')}`)
-    const quietAfter = (ms: number): number => Math.max(Math.min(firstQuietMs, patienceMs), ms > timerMarginMs ? ms + timerMarginMs : 0)
+    const quietAfter = (ms: number): number =>
+      Math.max(Math.min(firstQuietMs, patienceMs), ms > timerMarginMs ? ms + timerMarginMs : 0)
     const [steps, probedMs] = [[run.steps.at(-1)?.name, options.steps.at(-1)?.name], performance.now()]
-    const watch = { quietMs: quietAfter(silenceMs), time: 'skipped', untilMs: probedMs + learningBudgetMs(options) / 3 } as const
+    const watch = {
+      quietMs: quietAfter(silenceMs),
+      time: 'skipped',
+      untilMs: probedMs + learningBudgetMs(options) / 3
+    } as const
     const idle = run.followsClock && (await watchIdleOperator(this.#context, steps, watch))
     const pauseMs = idle !== undefined && idle.silenceMs < patienceMs ? idle.silenceMs : 0
     let [schedule, quietMs] = [idle?.schedule, quietAfter(Math.max(silenceMs, pauseMs))]
     untilMs += performance.now() - probedMs
     for (let count = 1; ; count++) {
       if (schedule !== undefined) quietMs = Math.max(schedule.delayMs + tickLeadMs + timerMarginMs, quietMs)
-      const [result] = await Promise.all([learnFromRuns(pool, options, quietMs, signal, untilMs, schedule), this.#planFields()])
+      const [result] = await Promise.all([
+        learnFromRuns(pool, options, quietMs, signal, untilMs, schedule),
+        this.#planFields()
+      ])
       const learned = { ...result, idleMs: idle?.idleMs }
       // The cache only knows from the ports that runs cannot overlap.
-      if ('reference' in learned && (!pool.isSerial || fixedPorts.length > 0)) cacheReference(this.#context, learned, fixedPorts)
-      const lateWrite = 'reference' in learned ? await this.#search(learned, pool.isSerial, count < learningRoundsMax) : learned
+      if ('reference' in learned && (!pool.isSerial || fixedPorts.length > 0))
+        cacheReference(this.#context, learned, fixedPorts)
+      const lateWrite =
+        'reference' in learned ? await this.#search(learned, pool.isSerial, count < learningRoundsMax) : learned
       if (lateWrite === undefined) return
       this.search = undefined
       const why = `the operator wrote ${Math.round(lateWrite.silenceMs / 1_000)} s after step ${lateWrite.step} seemed to be over`
       options.onProgress?.({ type: 'learning', runs: 0, why })
       const mayTick = count === 1 && !run.followsClock && lateWrite.hasCreated
-      const found = mayTick ? (await watchIdleOperator(this.#context, [lateWrite.step], { quietMs, time: 'real' })).schedule : undefined
+      const found = mayTick
+        ? (await watchIdleOperator(this.#context, [lateWrite.step], { quietMs, time: 'real' })).schedule
+        : undefined
       if (found === undefined) quietMs = Math.max(quietMs, lateWrite.silenceMs) + timerMarginMs
       else [schedule, untilMs] = [found, performance.now() + learningBudgetMs(options) + 2 * found.periodMs]
     }

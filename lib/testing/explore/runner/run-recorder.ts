@@ -1,4 +1,5 @@
-// Records one run while it is in progress, and compares it with the reference. The result is the plain `RecordedRun` value that the oracles check.
+// Records one run while it is in progress, and compares it with the reference. The result is the plain `RecordedRun`
+// value that the oracles check.
 
 import { checkInvariants } from '../../../tools/checkers/index.js'
 import type { Violation } from '../../index.js'
@@ -21,7 +22,9 @@ export interface RunSpec {
   readonly plan?: Plan
   readonly omitted?: string
   readonly route?: CustomSteps
-  /** Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`. */
+  /**
+   * Unset while the reference is being learned. Each step then ends when the operator has been idle for `patienceMs`.
+   */
   readonly reference?: Reference
   /** A run with a reference takes this from there. */
   readonly schedule?: Schedule | undefined
@@ -37,11 +40,16 @@ export interface RunSpec {
   readonly firstWriteMs?: number
   /** How long to wait for late writes after the last step seems to be over. */
   readonly lateWaitMs?: number
-  /** If set, the operator is restarted after the last step, and the run's log has only what it prints once it has settled. */
+  /**
+   * If set, the operator is restarted after the last step, and the run's log has only what it prints once it has
+   * settled.
+   */
   readonly lateLog?: { readonly limitMs: number; isComplete(run: RecordedRun): boolean }
 }
 
-/** Steps that replace the user's steps. The runner does not append its usual steps that delete and recreate the objects. */
+/**
+ * Steps that replace the user's steps. The runner does not append its usual steps that delete and recreate the objects.
+ */
 export interface CustomSteps {
   readonly steps: readonly WorkloadStep[]
   /**
@@ -65,7 +73,13 @@ export class RunRecord {
   lacksKind = false
   fired: RecordedRun['fired']
   deposed: RecordedRun['deposed']
-  openPhase: { readonly from: RecorderPosition; readonly startedMs: number; isAtRest: boolean; silenceMs: number; overdueAtMs?: number }
+  openPhase: {
+    readonly from: RecorderPosition
+    readonly startedMs: number
+    isAtRest: boolean
+    silenceMs: number
+    overdueAtMs?: number
+  }
   #spec: RunSpec
   readonly #options: SearchOptions
   readonly #recorder: ClusterRecorder
@@ -92,7 +106,9 @@ export class RunRecord {
 
   /** Whether objects may come and go while the state stays as it is. */
   get hasRecurringObjects(): boolean {
-    const isOverdue = [this.openPhase, ...(this.#spec.reference?.runs[0]?.steps ?? this.steps)].some(({ overdueAtMs }) => overdueAtMs)
+    const isOverdue = [this.openPhase, ...(this.#spec.reference?.runs[0]?.steps ?? this.steps)].some(
+      ({ overdueAtMs }) => overdueAtMs
+    )
     return isOverdue || this.schedule !== undefined
   }
 
@@ -116,8 +132,11 @@ export class RunRecord {
 
   /** The steps that have ended, followed by the current one. */
   get stepsSoFar(): RecordedStep[] {
-    const rejection = this.rejection ?? (this.isApplying && !this.openPhase.isAtRest ? 'the step did not end' : undefined)
-    const listedAtAnyVersion = this.#recorder.resources(({ verb, resourceVersion }) => verb === 'list' && resourceVersion === '0')
+    const rejection =
+      this.rejection ?? (this.isApplying && !this.openPhase.isAtRest ? 'the step did not end' : undefined)
+    const listedAtAnyVersion = this.#recorder.resources(
+      ({ verb, resourceVersion }) => verb === 'list' && resourceVersion === '0'
+    )
     const { name, role } = this.step
     const step = { ...this.phase, name, role, isUnseen: false, watched: this.watched, listedAtAnyVersion }
     return [...this.steps, rejection === undefined ? step : { ...step, refusal: rejection, lacksKind: this.lacksKind }]
@@ -148,14 +167,20 @@ export class RunRecord {
     return lastStepMatchesReference(this.#spec.reference as Reference, this.toRun(steps)) && this.unmet().length === 0
   }
 
-  /** An `eventually` invariant must hold after the user's last step, and after any other step after which it holds in the reference. */
+  /**
+   * An `eventually` invariant must hold after the user's last step, and after any other step after which it holds in
+   * the reference.
+   */
   unmet(): readonly Violation[] {
     const unmet = checkInvariants(this.#options.eventually ?? {}, this.#recorder.checker.snapshot)
-    // An edit may rightly break an invariant that describes the sample. After it is undone, what held before it must hold again.
+    // An edit may rightly break an invariant that describes the sample. After it is undone, what held before it must
+    // hold again.
     const keptBeforeEdit = this.step.name === undoStepName ? this.steps.at(-2)?.kept : undefined
-    if (this.#spec.route?.own?.includes(this.step.name)) return unmet.filter(({ guarantee }) => keptBeforeEdit?.includes(guarantee))
+    if (this.#spec.route?.own?.includes(this.step.name))
+      return unmet.filter(({ guarantee }) => keptBeforeEdit?.includes(guarantee))
     if (this.isLastUserStep) return unmet
-    const heldIn = ({ steps }: RecordedRun, guarantee: string): boolean => steps[this.steps.length]?.kept?.includes(guarantee) === true
+    const heldIn = ({ steps }: RecordedRun, guarantee: string): boolean =>
+      steps[this.steps.length]?.kept?.includes(guarantee) === true
     return unmet.filter(({ guarantee }) => this.#spec.reference?.runs.every(run => heldIn(run, guarantee)))
   }
 
@@ -164,9 +189,15 @@ export class RunRecord {
       if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
   }
 
-  endStep(isUnseen: boolean, unwatched: readonly string[] = [], newFailedCalls: RecordedStep['failedCalls'] = []): void {
+  endStep(
+    isUnseen: boolean,
+    unwatched: readonly string[] = [],
+    newFailedCalls: RecordedStep['failedCalls'] = []
+  ): void {
     const invariants = Object.entries(this.#options.eventually ?? {})
-    const kept = invariants.filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot)).map(([guarantee]) => guarantee)
+    const kept = invariants
+      .filter(([, invariant]) => !invariant(this.#recorder.checker.snapshot))
+      .map(([guarantee]) => guarantee)
     const reads = this.#spec.plan === undefined ? this.#recorder.readsSince(this.openPhase.from) : []
     const failedCalls = [...this.#earlierFailedCalls, ...newFailedCalls]
     this.push({ ...(this.stepsSoFar.at(-1) as RecordedStep), isUnseen, kept, unwatched, reads, failedCalls })

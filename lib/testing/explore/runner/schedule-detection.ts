@@ -34,7 +34,9 @@ export async function watchIdleOperator(
   names: readonly (string | undefined)[],
   watch: IdleWatch
 ): Promise<IdleBehavior> {
-  const routes = options.steps.flatMap(({ name }, index) => (names.includes(name) ? [options.steps.slice(0, index + 1)] : []))
+  const routes = options.steps.flatMap(({ name }, index) =>
+    names.includes(name) ? [options.steps.slice(0, index + 1)] : []
+  )
   const all = await Promise.all(routes.map(steps => watchAfter(pool, steps, watch, signal)))
   return {
     schedule: all.find(({ schedule }) => schedule)?.schedule,
@@ -43,7 +45,12 @@ export async function watchIdleOperator(
   }
 }
 
-async function watchAfter(pool: ClusterPool, steps: readonly WorkloadStep[], watch: IdleWatch, signal: AbortSignal): Promise<IdleBehavior> {
+async function watchAfter(
+  pool: ClusterPool,
+  steps: readonly WorkloadStep[],
+  watch: IdleWatch,
+  signal: AbortSignal
+): Promise<IdleBehavior> {
   const { quietMs, time, untilMs = Number.POSITIVE_INFINITY } = watch
   const hasSchedule = memoizeByObject((run: RecordedRun) => findSchedule(run, ticksNeeded[time]) !== undefined)
   let idleSinceMs = Number.POSITIVE_INFINITY

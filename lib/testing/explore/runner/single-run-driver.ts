@@ -1,4 +1,5 @@
-// Drives one run on one cluster, step by step. The faults in inject-planned-faults.ts call these methods to control their step.
+// Drives one run on one cluster, step by step. The faults in inject-planned-faults.ts call these methods to control
+// their step.
 
 import { isDeepStrictEqual } from 'node:util'
 import { fetchOpenRequests, type Program, type RuleHandle, type RunningCluster, UnknownKindError } from '../../index.js'
@@ -59,7 +60,10 @@ export class StepRunner implements RunState {
   #hasHitTarget = false
   /** Set if the current plan begins after a step that an earlier plan has already run. */
   #isStepReopened = false
-  /** The error if a step failed because of kabuki itself. The run then gives no information about the operator or the step. */
+  /**
+   * The error if a step failed because of kabuki itself. The run then gives no information about the operator or the
+   * step.
+   */
   #failure: unknown
 
   constructor(environment: RunEnvironment, recorder: ClusterRecorder, spec: RunSpec, signal: AbortSignal) {
@@ -70,7 +74,9 @@ export class StepRunner implements RunState {
     this.spec = spec
     const [watched = [], ...others] = spec.reference?.runs.map(({ steps }) => steps[0]?.watched ?? []) ?? []
     const alwaysWatched = watched.filter(resource => others.every(other => other.includes(resource)))
-    this.operator = new OperatorSupervisor(environment.operator, recorder, alwaysWatched, (what, text) => this.record.mark(what, text))
+    this.operator = new OperatorSupervisor(environment.operator, recorder, alwaysWatched, (what, text) =>
+      this.record.mark(what, text)
+    )
     this.record = new RunRecord(spec, environment.options, recorder, this.operator.exits)
     this.clock = new RunClock(this.cluster, recorder, this.operator)
     this.#script = [
@@ -100,10 +106,19 @@ export class StepRunner implements RunState {
     const run = this.record.toRun([...this.record.steps])
     const log = this.operator.log.slice(-logCharactersMax)
     const copies = { exits: [...run.exits], startupExits: [...this.operator.startupExits], history: [...run.history] }
-    return { ...run, ...copies, hasHitTarget: this.#hasHitTarget, ...(this.clock.isFollowed && { followsClock: true }), log }
+    return {
+      ...run,
+      ...copies,
+      hasHitTarget: this.#hasHitTarget,
+      ...(this.clock.isFollowed && { followsClock: true }),
+      log
+    }
   }
 
-  /** Switches to another plan. If it has its own steps, they replace the steps that differ, which must have left no trace. */
+  /**
+   * Switches to another plan. If it has its own steps, they replace the steps that differ, which must have left no
+   * trace.
+   */
   async continueWith(spec: RunSpec): Promise<void> {
     await this.endFault()
     const steps = spec.route?.steps ?? []
@@ -139,7 +154,12 @@ export class StepRunner implements RunState {
     record.isApplying = true
     // While a plan keeps the operator down, its webhooks are down too.
     const isKeptDown = (): boolean => this.operator.leader.pid === undefined && this.operator.exits.length === 0
-    void applyStepWithRetries(step, this.cluster, { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown }, this.signal)
+    void applyStepWithRetries(
+      step,
+      this.cluster,
+      { forMs: Math.max(startMsMin, this.spec.patienceMs), isKeptDown },
+      this.signal
+    )
       .catch(error => {
         if (isInternalFailure(error)) this.#failure = error
         record.lacksKind = error instanceof UnknownKindError
@@ -168,7 +188,8 @@ export class StepRunner implements RunState {
     const { name } = this.record.step
     if (name === omitted) return this.skipStep()
     const isAsExpected = await waitForStepEnd(this)
-    if (isAsExpected && name === lastStep && lateWaitMs !== undefined) this.lateWrites = await waitForLateWrites(this, lateWaitMs)
+    if (isAsExpected && name === lastStep && lateWaitMs !== undefined)
+      this.lateWrites = await waitForLateWrites(this, lateWaitMs)
     if (lateLog !== undefined && (name === lastStep || !isAsExpected)) await this.#recordLateLog(lateLog)
     return this.closeStep(isAsExpected)
   }
@@ -225,13 +246,17 @@ export class StepRunner implements RunState {
     await waitAfterRestart(this, this.#hasWrongState, isAsExpected)
     this.#hasWrongState ||= !isAsExpected()
     record.recordViolations([])
-    record.push({ ...restarted(), failedCalls: [...(last.failedCalls ?? []), ...(await this.operator.takeFailedCalls())] })
+    record.push({
+      ...restarted(),
+      failedCalls: [...(last.failedCalls ?? []), ...(await this.operator.takeFailedCalls())]
+    })
   }
 
   /**
-   * Delays the response to each of the operator's writes, so that its watches see the write first. Otherwise its cache is stale at
-   * random: runs without a fault disagree, and a stale-cache bug shows in every plan instead of only those that delay a watch.
-   * The oldest matching rule takes a request, so call this again after a plan has added its own rule.
+   * Delays the response to each of the operator's writes, so that its watches see the write first. Otherwise its cache
+   * is stale at random: runs without a fault disagree, and a stale-cache bug shows in every plan instead of only those
+   * that delay a watch. The oldest matching rule takes a request, so call this again after a plan has added its own
+   * rule.
    */
   async delayWriteResponses(): Promise<void> {
     const before = this.#responseDelayRule

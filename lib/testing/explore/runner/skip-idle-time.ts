@@ -33,14 +33,19 @@ export class RunClock {
   async check(): Promise<boolean> {
     const { leader } = this.#operator
     const { pid } = leader
-    if (this.#isFollowed !== undefined || pid === undefined || this.#recorder.operatorRequests.length === 0) return this.isFollowed
+    if (this.#isFollowed !== undefined || pid === undefined || this.#recorder.operatorRequests.length === 0)
+      return this.isFollowed
     const follows = await leader.followsClock()
     if (follows || leader.pid === pid) this.#isFollowed = follows
     return this.isFollowed
   }
 
   async nowMs(): Promise<number> {
-    const reply = await callControl(controlSocketPath(this.#cluster.dataDir), { method: 'clock', params: {} }, responseTimeoutMs)
+    const reply = await callControl(
+      controlSocketPath(this.#cluster.dataDir),
+      { method: 'clock', params: {} },
+      responseTimeoutMs
+    )
     return Date.parse((reply as { readonly clusterTime: string }).clusterTime)
   }
 

@@ -1,4 +1,5 @@
-// Keeps the plans that skip hours from using up `--for`. They take seconds for most operators, but minutes for one that polls.
+// Keeps the plans that skip hours from using up `--for`. They take seconds for most operators, but minutes for one that
+// polls.
 
 import type { PlanKind } from '../analysis/index.js'
 
@@ -11,11 +12,18 @@ export class SlowPlans {
 
   constructor(forMs = Number.POSITIVE_INFINITY, minimumMs = sliceMsMin) {
     this.#sliceMs = Math.max(minimumMs, shareOfLimit * forMs)
-    if (this.#sliceMs < 2 ** 31) for (const kind of ['rest', 'silent'] as const) this.#overruns.set(kind, new AbortController())
+    if (this.#sliceMs < 2 ** 31)
+      for (const kind of ['rest', 'silent'] as const) this.#overruns.set(kind, new AbortController())
   }
 
-  /** Resolves to undefined if a plan of this kind has taken too long. `work` must call `onStart` when it leaves the queue. */
-  async tryQuickly<V>(kind: PlanKind, work: (onStart: () => void, overrun?: AbortSignal) => Promise<V>): Promise<V | undefined> {
+  /**
+   * Resolves to undefined if a plan of this kind has taken too long. `work` must call `onStart` when it leaves the
+   * queue.
+   */
+  async tryQuickly<V>(
+    kind: PlanKind,
+    work: (onStart: () => void, overrun?: AbortSignal) => Promise<V>
+  ): Promise<V | undefined> {
     const overrun = this.#overruns.get(kind)
     let timer: NodeJS.Timeout | undefined
     const onStart = (): void => {

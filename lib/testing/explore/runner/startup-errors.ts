@@ -23,7 +23,8 @@ export function failureOf({ run, operatorRequests }: RunResult): ExploreError | 
   const last = steps.at(-1)
   if (exit !== undefined) {
     const cause = exit.signal === null ? `with code ${exit.code}` : `on ${exit.signal}`
-    const [reason, when] = exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
+    const [reason, when] =
+      exit.step === 'start' ? (['not-started', 'at startup'] as const) : (['exited', `in step ${exit.step}`] as const)
     const lostLease = /leader ?election lost/i.test(log) ? detectOverload() : undefined
     return new ExploreError(
       reason,
@@ -33,7 +34,12 @@ export function failureOf({ run, operatorRequests }: RunResult): ExploreError | 
     )
   }
   if (operatorRequests.length === 0)
-    return new ExploreError('not-started', 'the operator is running but sends no API requests', withFailedCalls(run, connectAdvice), log)
+    return new ExploreError(
+      'not-started',
+      'the operator is running but sends no API requests',
+      withFailedCalls(run, connectAdvice),
+      log
+    )
   if (last?.refusal !== undefined) {
     const error = new RejectedStepError(last.name, last.refusal, log)
     const lacksKind = last.lacksKind || /could not find the requested resource|404 page not found/.test(last.refusal)
@@ -50,12 +56,23 @@ export function failureOf({ run, operatorRequests }: RunResult): ExploreError | 
 }
 
 export function neverWritesError({ run, operatorRequests }: RunResult): ExploreError {
-  const open = operatorRequests.filter(entry => entry.verb === 'watch' && entry.code === 200 && !isBackgroundRequest(entry))
-  const watched = new Set(open.map(entry => `${qualifiedResourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
+  const open = operatorRequests.filter(
+    entry => entry.verb === 'watch' && entry.code === 200 && !isBackgroundRequest(entry)
+  )
+  const watched = new Set(
+    open.map(entry => `${qualifiedResourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`)
+  )
   const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
   const requests = run.steps.flatMap(step => step.requests)
-  const advice = deniedAdvice(requests) ?? `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
-  return new ExploreError('never-writes', 'the operator changes nothing in any step', withFailedCalls(run, advice), redactedLogOf(run))
+  const advice =
+    deniedAdvice(requests) ??
+    `${watches} Make sure that a step creates an object of a kind and namespace that it watches.`
+  return new ExploreError(
+    'never-writes',
+    'the operator changes nothing in any step',
+    withFailedCalls(run, advice),
+    redactedLogOf(run)
+  )
 }
 
 const withFailedCalls = ({ steps, log }: RecordedRun, advice: string): string =>
@@ -67,15 +84,21 @@ const crdAdvice = 'Pass the CustomResourceDefinitions with --crds, and make sure
 
 function exitAdvice({ log }: RecordedRun, operatorRequests: RunResult['operatorRequests']): string {
   if (portInUse.test(log)) return 'Use {port} for each port that it listens on, or stop the program that has the port.'
-  if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log)) return crdAdvice
-  if (/leader election namespace|in-cluster/i.test(log)) return `${connectAdvice} If it uses leader election, set the namespace for it.`
-  const usualCauses = 'Check its output. Set the variables that it needs with --env. If its copies write the same files, pass --jobs 1.'
+  if (/no matches for kind|could not find the requested resource|failed to get restmapping|404/i.test(log))
+    return crdAdvice
+  if (/leader election namespace|in-cluster/i.test(log))
+    return `${connectAdvice} If it uses leader election, set the namespace for it.`
+  const usualCauses =
+    'Check its output. Set the variables that it needs with --env. If its copies write the same files, pass --jobs 1.'
   return deniedAdvice(operatorRequests) ?? (operatorRequests.length === 0 ? connectAdvice : usualCauses)
 }
 
 function deniedAdvice(operatorRequests: RunResult['operatorRequests']): string | undefined {
   const denied = operatorRequests.find(entry => entry.denied !== undefined)?.denied
-  return denied && `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
+  return (
+    denied &&
+    `The operator is not allowed to ${denied.verb} ${denied.resource}. Grant that in the --rbac files, or omit --rbac.`
+  )
 }
 
 function neverSettlesAdvice({ steps }: RecordedRun): string {

@@ -1,4 +1,5 @@
-// Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a difference costs time.
+// Decides how long a run waits. A step passes as soon as the cluster is idle and matches the reference, so only a
+// difference costs time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { hasScheduledObjects, msUntilLead } from '../analysis/index.js'
@@ -35,7 +36,8 @@ export async function waitForStepEnd(run: ActiveRun): Promise<boolean> {
   const reference = isUncompared ? undefined : run.spec.reference
   const runSoFar = recorder.memoize(() => record.toRun(record.stepsSoFar))
   const matchesReference = recorder.memoize(() => reference !== undefined && record.matchesReference(record.stepsSoFar))
-  const hasFailed = (): boolean => reference === undefined && (record.rejection !== undefined || operator.exits.length > 0)
+  const hasFailed = (): boolean =>
+    reference === undefined && (record.rejection !== undefined || operator.exits.length > 0)
   // A fault may do its damage a moment after everything looks right.
   const graceMs = (): number => (record.fired?.step === record.step.name ? idleQuietMs : 0)
   const awaitsInvariant = recorder.memoize(() => record.unmet().length > 0)
@@ -50,7 +52,11 @@ export async function waitForStepEnd(run: ActiveRun): Promise<boolean> {
   await waitAndRecord(run, patienceMs, isOver)
   // An overdue step of the reference gets more time, to finish slow work or to show what keeps changing.
   const isLearning = run.spec.reference === undefined && !isUncompared
-  for (let count = 0; isLearning && count < extensionsMax && !record.openPhase.isAtRest && record.phase.changes.length > 0; count++) {
+  for (
+    let count = 0;
+    isLearning && count < extensionsMax && !record.openPhase.isAtRest && record.phase.changes.length > 0;
+    count++
+  ) {
     record.openPhase.overdueAtMs ??= recorder.nowMs
     await waitAndRecord(run, patienceMs, isOver)
   }
@@ -59,11 +65,15 @@ export async function waitForStepEnd(run: ActiveRun): Promise<boolean> {
 }
 
 export async function waitForNextSecond({ clock, signal }: ActiveRun): Promise<void> {
-  const remainingMs = clock.isFollowed ? 1_000 - (await clock.skip(1_000, { stepMsMax: 1_000 })).skippedMs : 1_000 - (Date.now() % 1_000)
+  const remainingMs = clock.isFollowed
+    ? 1_000 - (await clock.skip(1_000, { stepMsMax: 1_000 })).skippedMs
+    : 1_000 - (Date.now() % 1_000)
   if (remainingMs > 0) await sleep(remainingMs, undefined, { signal })
 }
 
-/** Until the schedule has created something, each step begins just before a tick. So no run depends on the time of day. */
+/**
+ * Until the schedule has created something, each step begins just before a tick. So no run depends on the time of day.
+ */
 export async function waitForSchedule({ record, clock, signal }: ActiveRun): Promise<void> {
   const { schedule } = record
   if (schedule?.anchorMs === undefined || hasScheduledObjects(record.toRun())) return
@@ -75,7 +85,11 @@ export async function waitForSchedule({ record, clock, signal }: ActiveRun): Pro
   }
 }
 
-export async function waitAfterRestart(run: ActiveRun, wasWrong: boolean, matchesReference: () => boolean): Promise<void> {
+export async function waitAfterRestart(
+  run: ActiveRun,
+  wasWrong: boolean,
+  matchesReference: () => boolean
+): Promise<void> {
   const patienceMs = wasWrong ? Math.min(restartTimeoutMs, run.spec.patienceMs) : run.spec.patienceMs
   await waitAndRecord(run, patienceMs, quietMs =>
     run.operator.isWatching ? quietMs >= patienceMs || matchesReference() : quietMs >= Math.max(patienceMs, startMsMin)
@@ -94,7 +108,8 @@ export async function waitUntilIdle(run: ActiveRun, quietMsMin = 0): Promise<voi
     await waitUntilQuiet(run, { isOver: quietMs => operator.isWatching || quietMs >= startMsMin, limitMs: stepMsMax })
   const { silenceMs = 0, ms = 0, requests = [] } = record.referenceStep ?? {}
   const from = recorder.position
-  const requiredIdleMs = (): number => idleQuietMs + (record.isApplying ? stepBlockedMs : operator.leader.pid === undefined ? 0 : silenceMs)
+  const requiredIdleMs = (): number =>
+    idleQuietMs + (record.isApplying ? stepBlockedMs : operator.leader.pid === undefined ? 0 : silenceMs)
   await waitUntilQuiet(run, {
     limitMs: idleWaitMsMax + ms,
     countsRequests: true,
@@ -115,7 +130,11 @@ export async function waitForLateWrites(run: ActiveRun, lateWaitMs: number): Pro
   return idleGaps.length
 }
 
-async function waitAndRecord(run: ActiveRun, patienceMs: number, isOver: IdleWaitOptions['isOver']): Promise<readonly number[]> {
+async function waitAndRecord(
+  run: ActiveRun,
+  patienceMs: number,
+  isOver: IdleWaitOptions['isOver']
+): Promise<readonly number[]> {
   const { referenceStep, openPhase } = run.record
   const limitMs = stepMsMax + 2 * patienceMs + (referenceStep?.ms ?? 0)
   const { isAtRest, idleGaps } = await waitUntilQuiet(run, { isOver, referenceStep, limitMs })

@@ -1,4 +1,5 @@
-// Builds the steps of a run. After the user's steps come steps that delete their objects, and one that creates them again.
+// Builds the steps of a run. After the user's steps come steps that delete their objects, and one that creates them
+// again.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ApiError, type Client, type KubernetesObject, type RunningCluster, UnknownKindError } from '../../index.js'
@@ -23,17 +24,20 @@ export const userSteps = (steps: readonly WorkloadStep[]): RunStep[] =>
   }))
 
 /**
- * Custom objects are deleted first, in their own step, because a finalizer may need a Secret that came with them. If there is a reference,
- * `hasRest` says whether it has a step that deletes the other objects.
+ * Custom objects are deleted first, in their own step, because a finalizer may need a Secret that came with them. If
+ * there is a reference, `hasRest` says whether it has a step that deletes the other objects.
  */
 export function closingSteps(steps: readonly WorkloadStep[], recorder: ClusterRecorder, hasRest?: boolean): RunStep[] {
   const created = createdBySteps(recorder)
   const definitions = recorder.checker.snapshot.list('apiextensions.k8s.io/v1', 'CustomResourceDefinition')
-  const isCustom = ({ apiVersion }: KubernetesObject): boolean => definitions.some(({ spec }) => apiVersion.startsWith(`${spec.group}/`))
+  const isCustom = ({ apiVersion }: KubernetesObject): boolean =>
+    definitions.some(({ spec }) => apiVersion.startsWith(`${spec.group}/`))
   const first = created.some(isCustom) ? created.filter(isCustom) : created
   const rest = created.filter(object => !first.includes(object))
   const manifests = steps.flatMap(step => ('objects' in step ? step.objects : []))
-  const recreated = created.map(object => manifests.find(manifest => isManifestOf(manifest, object)) ?? toNewManifest(object))
+  const recreated = created.map(
+    object => manifests.find(manifest => isManifestOf(manifest, object)) ?? toNewManifest(object)
+  )
   const deleteStep = (name: string, objects: readonly KubernetesObject[]): RunStep => ({
     name,
     role: 'delete',
@@ -46,7 +50,10 @@ export function closingSteps(steps: readonly WorkloadStep[], recorder: ClusterRe
   ]
 }
 
-/** Retries transient API errors for `forMs`, then rejects with the last one. Time while `isKeptDown` is true does not count. */
+/**
+ * Retries transient API errors for `forMs`, then rejects with the last one. Time while `isKeptDown` is true does not
+ * count.
+ */
 export async function applyStepWithRetries(
   step: RunStep,
   cluster: RunningCluster,
@@ -65,7 +72,9 @@ export async function applyStepWithRetries(
 
 const isTransient = (error: unknown): boolean =>
   error instanceof ApiError &&
-  (error.reason === 'Conflict' || [429, 503, 504].includes(error.status) || /failed calling webhook|conversion webhook/.test(error.message))
+  (error.reason === 'Conflict' ||
+    [429, 503, 504].includes(error.status) ||
+    /failed calling webhook|conversion webhook/.test(error.message))
 
 /** Returns the objects that the steps created and that still exist, each as it was first stored. */
 function createdBySteps({ history, changes, checker }: ClusterRecorder): KubernetesObject[] {
@@ -73,7 +82,9 @@ function createdBySteps({ history, changes, checker }: ClusterRecorder): Kuberne
   return changes
     .filter(({ type, revision }) => type === 'created' && revisions.has(revision))
     .map(({ object }): KubernetesObject => object)
-    .filter(({ kind, metadata }) => !neverDeletedKinds.includes(kind) && checker.snapshot.ofUid(metadata.uid) !== undefined)
+    .filter(
+      ({ kind, metadata }) => !neverDeletedKinds.includes(kind) && checker.snapshot.ofUid(metadata.uid) !== undefined
+    )
 }
 
 const groupOf = (apiVersion: string): string => apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
@@ -94,7 +105,8 @@ async function applyAll(client: Client, objects: readonly KubernetesObject[]): P
   for (const object of objects)
     await (object.metadata.name === undefined ? client.create(object) : client.apply(object)).catch(error => {
       // Kubernetes' error does not name the missing group.
-      const lacksGroup = error instanceof ApiError && /could not find the requested resource|404 page not found/.test(error.message)
+      const lacksGroup =
+        error instanceof ApiError && /could not find the requested resource|404 page not found/.test(error.message)
       throw lacksGroup ? new UnknownKindError(object.apiVersion, object.kind) : error
     })
 }

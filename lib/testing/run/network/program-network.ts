@@ -1,7 +1,8 @@
 // Creates the network of an isolated program, in which it reaches only the API, Services and pods.
 //
-// The network has no device but loopback. A helper opens listeners in it, and relay-process.ts serves them from outside. The network
-// outlives the program's restarts, and asks the cluster nothing more until the program makes a call.
+// The network has no device but loopback. A helper opens listeners in it, and relay-process.ts serves them from
+// outside. The network outlives the program's restarts, and asks the cluster nothing more until the program makes a
+// call.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, existsSync, openSync } from 'node:fs'
@@ -54,7 +55,10 @@ interface IsolationOptions extends Pick<RelaySettings, 'apiPort' | 'controlSocke
 const timeoutMs = 60_000
 const dnsPorts = (port: number) => ({ 'dns-tcp': port, 'dns-udp': port })
 
-/** Runs in the new network, and passes sockets to this process: the relay's listeners, and the ones that `connect` requests. */
+/**
+ * Runs in the new network, and passes sockets to this process: the relay's listeners, and the ones that `connect`
+ * requests.
+ */
 const insideScript = `
   const net = require('node:net')
   const pass = (name, listener) => listener.on('listening', () => process.send(name, listener, () => listener.close()))
@@ -65,33 +69,48 @@ const insideScript = `
     socket.on('connect', () => process.send({ id }, socket)).on('error', () => process.send({ id }))
   })`
 
-export async function createIsolatedNetwork({ acceptsConnections, needsApiPort, ...options }: IsolationOptions): Promise<ProgramNetwork> {
+export async function createIsolatedNetwork({
+  acceptsConnections,
+  needsApiPort,
+  ...options
+}: IsolationOptions): Promise<ProgramNetwork> {
   requireUnix('isolate')
   const prefix = await isolationPrefix()
-  if (prefix === undefined) throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
-  const askCluster = (method: string, params: object) => callControl(options.controlSocket, { method, params }, timeoutMs)
+  if (prefix === undefined)
+    throw new Error('isolate: requires Linux, `unshare`, `nsenter`, `ip` and permission to create namespaces')
+  const askCluster = (method: string, params: object) =>
+    callControl(options.controlSocket, { method, params }, timeoutMs)
   const addresses = (await askCluster('programAddresses', {})) as ProgramAddresses
   const settings: RelaySettings = { ...options, ...addresses, nsenter: findTool('nsenter') }
   const inside = startHelper([...prefix, process.execPath, '-e', insideScript])
   const relay = startHelper([process.execPath, fileURLToPath(programRelayUrl), JSON.stringify(settings)])
   const descriptors: number[] = []
-  const open = (file: string): number => descriptors[descriptors.push(openSync(`/proc/${inside.pid}/${file}`, 'r')) - 1] as number
+  const open = (file: string): number =>
+    descriptors[descriptors.push(openSync(`/proc/${inside.pid}/${file}`, 'r')) - 1] as number
   const close = (): void => {
     for (const child of [inside, relay]) child.kill('SIGKILL')
     for (const descriptor of descriptors.splice(0)) closeSync(descriptor)
   }
   try {
-    await passListeners(inside, relay, { api: reservedPorts.api, cluster: reservedPorts.relay, ...dnsPorts(reservedPorts.dns) })
+    await passListeners(inside, relay, {
+      api: reservedPorts.api,
+      cluster: reservedPorts.relay,
+      ...dnsPorts(reservedPorts.dns)
+    })
     // An open file descriptor keeps a namespace alive, and lets `nsenter` enter it.
     const names = prefix.includes('--map-root-user') ? ['net', 'user'] : ['net']
-    const nsenterFlags = ['--preserve-credentials', ...names.map(name => `--${name}=/proc/${process.pid}/fd/${open(`ns/${name}`)}`)]
+    const nsenterFlags = [
+      '--preserve-credentials',
+      ...names.map(name => `--${name}=/proc/${process.pid}/fd/${open(`ns/${name}`)}`)
+    ]
     const refused = new RefusedConnections(nsenterFlags, open('net/snmp'))
     const listRelayFailures = failureReader(relay)
     relay.send({ nsenterFlags } satisfies NetworkEntry)
     // Without a resolv.conf that could be replaced, resolvers ask 127.0.0.1.
     const nameserver = existsSync('/etc/resolv.conf') ? '127.0.0.53' : '127.0.0.1'
     const hasRules = await refused.installRules({ ...settings, nameserver })
-    if (!hasRules) await passListeners(inside, relay, { ...dnsPorts(53), ...(needsApiPort && { api: options.apiPort }) })
+    if (!hasRules)
+      await passListeners(inside, relay, { ...dnsPorts(53), ...(needsApiPort && { api: options.apiPort }) })
     // The relay's first response shows that it serves the listeners.
     await listRelayFailures()
     const sockets = new SocketSource(inside)
@@ -127,7 +146,11 @@ const formatResolvConf = (nameserver: string, namespace: string): string =>
 const startHelper = ([program = '', ...args]: readonly string[]): ChildProcess =>
   spawn(program, args, { detached: true, env: {}, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
 
-function passListeners(inside: ChildProcess, relay: ChildProcess, ports: Partial<Record<RelayMessage, number>>): Promise<void> {
+function passListeners(
+  inside: ChildProcess,
+  relay: ChildProcess,
+  ports: Partial<Record<RelayMessage, number>>
+): Promise<void> {
   return new Promise((resolve, reject) => {
     let remaining = Object.keys(ports).length
     inside.on('message', function pass(name, listener: Server) {
@@ -140,7 +163,9 @@ function passListeners(inside: ChildProcess, relay: ChildProcess, ports: Partial
     })
     for (const [name, port] of Object.entries(ports)) inside.send({ name, port })
     for (const child of [inside, relay])
-      child.on('error', reject).once('exit', () => reject(new Error('isolate: a network helper process exited immediately')))
+      child
+        .on('error', reject)
+        .once('exit', () => reject(new Error('isolate: a network helper process exited immediately')))
   })
 }
 
@@ -156,7 +181,12 @@ function failureReader(relay: ChildProcess): () => Promise<readonly FailedCall[]
       const settle = (calls?: readonly FailedCall[]): void => {
         clearTimeout(timer)
         if (calls === undefined)
-          reject(errorWithCode('isolate: the network relay does not respond: call run() to start a new program', noResponseCode))
+          reject(
+            errorWithCode(
+              'isolate: the network relay does not respond: call run() to start a new program',
+              noResponseCode
+            )
+          )
         else resolve(calls)
       }
       const timer = setTimeout(settle, timeoutMs)

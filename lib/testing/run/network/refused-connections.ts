@@ -1,4 +1,5 @@
-// Reads which connections the kernel has refused in an isolated network. It runs `nft` only if the kernel's counters show a failure.
+// Reads which connections the kernel has refused in an isolated network. It runs `nft` only if the kernel's counters
+// show a failure.
 
 import { execFile, spawnSync } from 'node:child_process'
 import { readSync } from 'node:fs'
@@ -18,7 +19,9 @@ let hasWarned = false
 export class RefusedConnections {
   readonly #nsenterFlags: readonly string[]
   readonly #countersFd: number
-  /** The name and reason of each refused destination. They are kept because a later step may delete the pod or Service. */
+  /**
+   * The name and reason of each refused destination. They are kept because a later step may delete the pod or Service.
+   */
   readonly #routes = new Map<string, ProgramRoute>()
   #baseline = { refused: 0, unroutable: 0, datagrams: 0 }
   #hasRules = false
@@ -29,7 +32,10 @@ export class RefusedConnections {
     this.#countersFd = countersFd
   }
 
-  /** Resolves to false without nftables. Then the program reaches only the API, and only the number of its failures is known. */
+  /**
+   * Resolves to false without nftables. Then the program reaches only the API, and only the number of its failures is
+   * known.
+   */
   async installRules(addresses: ProgramAddresses & Redirects): Promise<boolean> {
     const script = 'echo "$2" | "$1" -f - && echo "$4" | "$3" -batch -'
     const args = [findTool('nft'), packetRules(addresses), findTool('ip'), routeCommands(addresses)]
@@ -63,7 +69,8 @@ export class RefusedConnections {
     if (!this.#hasChanged()) return
     this.#baseline = this.#readCounters()
     this.#routes.clear()
-    if (this.#hasRules) spawnSync(findTool('nsenter'), [...this.#nsenterFlags, findTool('nft'), `flush set ${refusedSet}`], toolOptions)
+    if (this.#hasRules)
+      spawnSync(findTool('nsenter'), [...this.#nsenterFlags, findTool('nft'), `flush set ${refusedSet}`], toolOptions)
   }
 
   #listFromCounters(): readonly FailedCall[] {

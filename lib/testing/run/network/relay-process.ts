@@ -1,5 +1,6 @@
-// The process that relays an isolated program's connections and lookups. It runs in the host's network, and serves listeners that were
-// opened in the program's. Apart from the API, it dials only the addresses that the cluster gives it.
+// The process that relays an isolated program's connections and lookups. It runs in the host's network, and serves
+// listeners that were opened in the program's. Apart from the API, it dials only the addresses that the cluster gives
+// it.
 //
 // It is a separate process so that `settled` and the clock can see whether it is busy.
 
@@ -53,7 +54,8 @@ let programNetwork: NetworkEntry = { nsenterFlags: [] }
 let programSockets: SocketSource | undefined
 let clusterSockets: SocketSource | undefined
 
-const askCluster = (method: string, params: object): Promise<unknown> => callControl(settings.controlSocket, { method, params }, timeoutMs)
+const askCluster = (method: string, params: object): Promise<unknown> =>
+  callControl(settings.controlSocket, { method, params }, timeoutMs)
 
 function beginCall(call: object): void {
   if (callsInFlight.size === 0) process.title = busyProcessTitle
@@ -71,7 +73,9 @@ function relayToApi(client: Socket): void {
   for (const from of [client, server]) {
     const to = from === client ? server : client
     from.setNoDelay().pipe(to)
-    from.on('error', () => (to.writable && !to.connecting ? to.resetAndDestroy() : to.destroy())).on('close', () => to.destroySoon())
+    from
+      .on('error', () => (to.writable && !to.connecting ? to.resetAndDestroy() : to.destroy()))
+      .on('close', () => to.destroySoon())
   }
 }
 
@@ -88,10 +92,15 @@ async function relayToProgramOrApi(client: Socket): Promise<void> {
 
 const startDialer = (nsenterFlags: readonly string[]): SocketSource =>
   new SocketSource(
-    spawn(settings.nsenter, [...nsenterFlags, process.execPath, '-e', dialScript], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+    spawn(settings.nsenter, [...nsenterFlags, process.execPath, '-e', dialScript], {
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc']
+    })
   )
 
-/** A call is in flight from the connection's start, or from the program's latest request, until the server sends something. */
+/**
+ * A call is in flight from the connection's start, or from the program's latest request, until the server sends
+ * something.
+ */
 async function relayToCluster(client: Socket): Promise<void> {
   const destination = originalDestination(client)
   client.on('error', () => undefined).on('close', () => endCall(client))
@@ -120,7 +129,10 @@ async function dial({ address, port }: NonNullable<ProgramRoute['listener']>): P
 }
 
 async function lookUp(question: object): Promise<ProgramLookup['response']> {
-  const { response, blockedName } = (await askCluster('programLookup', { question, namespace: settings.namespace })) as ProgramLookup
+  const { response, blockedName } = (await askCluster('programLookup', {
+    question,
+    namespace: settings.namespace
+  })) as ProgramLookup
   if (blockedName !== undefined) failures.add({ target: `lookup of ${blockedName}`, reason: 'isolated', count: 1 })
   return response
 }
@@ -144,10 +156,13 @@ const withLimit = (server: unknown): Server => Object.assign(server as Server, {
 
 const handlers: Readonly<Record<RelayMessage, (listener: unknown) => void>> = {
   api: server => (server as Server).on('connection', relayToApi),
-  cluster: server => withLimit(server).on('connection', client => relayToCluster(client).catch(() => resetSocket(client))),
+  cluster: server =>
+    withLimit(server).on('connection', client => relayToCluster(client).catch(() => resetSocket(client))),
   'dns-tcp': server => withLimit(server).on('connection', client => handleConnection(client, handleQuery)),
   'dns-udp': socket =>
-    (socket as UdpSocket).on('message', (bytes, client) => handleDatagram(bytes, client, socket as UdpSocket, handleQuery)),
+    (socket as UdpSocket).on('message', (bytes, client) =>
+      handleDatagram(bytes, client, socket as UdpSocket, handleQuery)
+    ),
   list: () => process.send?.([...failures.list(), ...serverErrors.list()]),
   clear() {
     failures.clear()

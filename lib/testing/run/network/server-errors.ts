@@ -36,6 +36,9 @@ export class ServerErrors {
   #record(request: string, target: string, status: number): void {
     const earlier = this.#byRequest.get(request)
     if (earlier === null || (earlier === undefined && this.#byRequest.size >= requestsMax)) return
-    this.#byRequest.set(request, status < 500 ? null : { target, status, reason: 'simulated', count: (earlier?.count ?? 0) + 1 })
+    this.#byRequest.set(
+      request,
+      status < 500 ? null : { target, status, reason: 'simulated', count: (earlier?.count ?? 0) + 1 }
+    )
   }
 }

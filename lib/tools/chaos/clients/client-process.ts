@@ -1,14 +1,24 @@
 // One client of a workload. Its process lives across operations, so it keeps its connections.
 //
-// A process that times out or prints something invalid is killed, so a late response never counts for a later operation.
+// A process that times out or prints something invalid is killed, so a late response never counts for a later
+// operation.
 
 import type { SessionInput } from '../../../io/http/index.js'
 import { type Context, type DeferredReply, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { type Codec, jsonCodec, type Output, OutputBuffer, shellCodec } from './codecs.js'
-import { type ClientBatch, type ClientRequest, type ClientResponse, outputBytesMax, type TimedResponse } from './protocol.js'
+import {
+  type ClientBatch,
+  type ClientRequest,
+  type ClientResponse,
+  outputBytesMax,
+  type TimedResponse
+} from './protocol.js'
 
 /** Runs a process in the client's container, and returns its exit code or why it is unknown. */
-export type SessionOpener = (batch: ClientBatch, argv: readonly string[]) => { readonly id: number; readonly flow: Flow<number | string> }
+export type SessionOpener = (
+  batch: ClientBatch,
+  argv: readonly string[]
+) => { readonly id: number; readonly flow: Flow<number | string> }
 
 interface Session extends Output {
   readonly id: number
@@ -68,7 +78,9 @@ export class ClientProcess {
     if (session === undefined || (request === undefined && session.codec === shellCodec)) return
     session[stream].add(bytes, stream === 'stderr' ? stderrLengthMax : undefined)
     const response: ClientResponse | undefined =
-      session.stdout.text.length > outputBytesMax ? { kind: 'overflow', stdout: '', stderr: '' } : session.codec.decode(request, session)
+      session.stdout.text.length > outputBytesMax
+        ? { kind: 'overflow', stdout: '', stderr: '' }
+        : session.codec.decode(request, session)
     if (response === undefined) return
     if (request === undefined) this.#stray = response
     this.#complete(response)
@@ -98,7 +110,12 @@ export class ClientProcess {
     running.pending = undefined
     responses.push({ ...response, invokedMs: pending.invokedMs, returnedMs })
     const dueMs = Math.max(returnedMs, pending.invokedMs + batch.everyMs)
-    if (response.kind !== 'json' || response.type !== 'ok' || responses.length === batch.requests.length || dueMs > running.untilMs) {
+    if (
+      response.kind !== 'json' ||
+      response.type !== 'ok' ||
+      responses.length === batch.requests.length ||
+      dueMs > running.untilMs
+    ) {
       this.#running = undefined
       running.onEnd(responses)
     } else if (dueMs > returnedMs) this.#after(dueMs - returnedMs, () => this.#invoke(running))
@@ -122,7 +139,9 @@ export class ClientProcess {
     const end = yield* flow
     const output = this.#partialOutput()
     this.#detach()
-    this.#complete(typeof end === 'string' ? { kind: 'unavailable', reason: end } : { kind: 'exit', code: end, ...output })
+    this.#complete(
+      typeof end === 'string' ? { kind: 'unavailable', reason: end } : { kind: 'exit', code: end, ...output }
+    )
   }
 
   #partialOutput(): Record<keyof Output, string> {

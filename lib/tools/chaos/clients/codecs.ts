@@ -35,7 +35,8 @@ const quotedLengthMax = 1_000
 
 /** Each command gets its own shell, so that it can exit or redirect its streams. */
 export const shellCodec: Codec = {
-  encode: ({ script = '' }) => `sh -c '${script.replaceAll("'", `'\\''`)}' </dev/null; echo ${endMark} $?; echo ${endMark} 0 >&2\n`,
+  encode: ({ script = '' }) =>
+    `sh -c '${script.replaceAll("'", `'\\''`)}' </dev/null; echo ${endMark} $?; echo ${endMark} 0 >&2\n`,
   decode(_, { stdout, stderr }) {
     const [, code] = endPattern.exec(stdout.tail) ?? []
     if (code === undefined || !endPattern.test(stderr.text)) return undefined
@@ -57,7 +58,11 @@ export const jsonCodec: Codec = {
   }
 }
 
-const invalid = (line: string, reason: string): ClientResponse => ({ kind: 'invalid', line: line.slice(0, quotedLengthMax), reason })
+const invalid = (line: string, reason: string): ClientResponse => ({
+  kind: 'invalid',
+  line: line.slice(0, quotedLengthMax),
+  reason
+})
 
 function parseResponse(request: ClientRequest, line: string): ClientResponse {
   let parsed: Readonly<Record<string, unknown>> | null
@@ -67,7 +72,8 @@ function parseResponse(request: ClientRequest, line: string): ClientResponse {
     return invalid(line, 'is not one line of JSON: send logs to standard error')
   }
   const { type, f, value, error } = parsed ?? {}
-  if (type !== 'ok' && type !== 'fail' && type !== 'info') return invalid(line, 'needs a "type" of "ok", "fail" or "info"')
+  if (type !== 'ok' && type !== 'fail' && type !== 'info')
+    return invalid(line, 'needs a "type" of "ok", "fail" or "info"')
   const isRead = request.f === 'read'
   if ((f ?? request.f) !== request.f || (!isRead && Number(value ?? request.value) !== request.value))
     return invalid(line, 'responds to another operation: keep "f", and the "value" of a write')

@@ -4,7 +4,10 @@ export const workloadClientLabel = 'kabuki.dev/workload-client'
 /** A read of the largest set fits into this. */
 export const outputBytesMax = 16 << 20
 
-/** Operations for one client, which performs them one at a time. It stops early after `forMs`, or after one that does not succeed. */
+/**
+ * Operations for one client, which performs them one at a time. It stops early after `forMs`, or after one that does
+ * not succeed.
+ */
 export interface ClientBatch {
   readonly node: string
   readonly namespace: string

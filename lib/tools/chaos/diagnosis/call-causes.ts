@@ -33,7 +33,9 @@ const nodeReturnMs = 5_000
 /** A server may need this long before it listens. */
 const startupMs = 120_000
 
-/** A period in which failed calls have one cause. If it names a Service or a client's node, it covers only those calls. */
+/**
+ * A period in which failed calls have one cause. If it names a Service or a client's node, it covers only those calls.
+ */
 interface Period {
   readonly atMs: number
   readonly untilMs: number
@@ -42,7 +44,10 @@ interface Period {
   readonly node?: string
 }
 
-export function createCallExplainer(observations: Observations, stalls: readonly Cause[]): (call: FailedServiceCall) => Cause | undefined {
+export function createCallExplainer(
+  observations: Observations,
+  stalls: readonly Cause[]
+): (call: FailedServiceCall) => Cause | undefined {
   const { incidents, services, isSimulated = false } = observations
   const costs = incidents.flatMap(incident => incidentCostPeriods(observations, incident))
   // A DNS outage excuses failed lookups, but not a container that exits because of them.
@@ -55,7 +60,9 @@ export function createCallExplainer(observations: Observations, stalls: readonly
     ...costs.filter(period => !isOfDns(period)),
     ...services.flatMap(service => failoverPeriods(observations, service))
   ]
-  const stops = services.flatMap(service => stopPeriods(podsOf(observations, service)).map(period => ({ ...period, service })))
+  const stops = services.flatMap(service =>
+    stopPeriods(podsOf(observations, service)).map(period => ({ ...period, service }))
+  )
   // Another Service may call the pod that stopped.
   const otherStops = stops.map(({ service: _, ...period }) => period)
   const infer = (call: FailedServiceCall): Cause | undefined =>
@@ -83,7 +90,9 @@ function totalLossPeriods(observations: Observations, incident: Incident): Perio
     if (cause === undefined) return []
     const settled = settledMs(observations, incident)
     // In an upgrade, the next drain may evict the new pod before it is ready.
-    const returns = podsOf(observations, service).flatMap(history => timesOfEntering(history, 'ready').filter(atMs => atMs > settled))
+    const returns = podsOf(observations, service).flatMap(history =>
+      timesOfEntering(history, 'ready').filter(atMs => atMs > settled)
+    )
     const isBack = backendsAt(observations, service, settled + propagationMs).length > 0
     const untilMs = isBack || (!cause.isAvoidable && returns.length === 0) ? settled : Math.min(...returns)
     return { atMs: incident.atMs, untilMs: untilMs + propagationMs, cause, service }
@@ -107,20 +116,29 @@ function failoverPeriods(observations: Observations, service: Service): Period[]
 function stallPeriods(observations: Observations, cause: Cause): Period[] {
   const { services, incidents } = observations
   return services
-    .filter(service => podsOf(observations, service).some(({ pod }) => workloadName(pod) === (cause.workload ?? cause.subject)))
+    .filter(service =>
+      podsOf(observations, service).some(({ pod }) => workloadName(pod) === (cause.workload ?? cause.subject))
+    )
     .filter(service => backendsAt(observations, service, cause.atMs ?? 0).length === 0)
     .map(service => ({ atMs: incidents.at(-1)?.atMs ?? 0, untilMs: Number.POSITIVE_INFINITY, cause, service }))
 }
 
-/** Returns the periods from a container's exit until its pod is ready again, except those that an incident caused directly. */
+/**
+ * Returns the periods from a container's exit until its pod is ready again, except those that an incident caused
+ * directly.
+ */
 function restartPeriods({ incidents }: Observations, history: PodHistory): Omit<Period, 'cause'>[] {
   const { states } = history
   return states.flatMap(({ atMs, restarts }, index) => {
     if (restarts <= (states[index - 1]?.restarts ?? restarts)) return []
-    const downMs = states[states.findLastIndex((state, earlier) => earlier < index && state.phase === 'ready') + 1]?.atMs ?? atMs
+    const downMs =
+      states[states.findLastIndex((state, earlier) => earlier < index && state.phase === 'ready') + 1]?.atMs ?? atMs
     const isInjected = incidents.some(
       incident =>
-        incident.kind !== 'drain' && isHit(incident, history) && incident.atMs <= atMs && downMs <= incident.untilMs + nodeReturnMs
+        incident.kind !== 'drain' &&
+        isHit(incident, history) &&
+        incident.atMs <= atMs &&
+        downMs <= incident.untilMs + nodeReturnMs
     )
     const readyMs = states.slice(index).find(({ phase }) => phase !== 'unready')?.atMs ?? Number.POSITIVE_INFINITY
     return isInjected ? [] : { atMs: downMs - propagationMs, untilMs: readyMs + propagationMs }
@@ -130,7 +148,9 @@ function restartPeriods({ incidents }: Observations, history: PodHistory): Omit<
 const probeRestartPeriods = (observations: Observations, service: Service): Period[] =>
   podsOf(observations, service).flatMap(history => {
     const [cause] = wasPaused(observations, history) ? [] : findProbeRestarts([history.pod], observations.events)
-    return cause === undefined ? [] : restartPeriods(observations, history).map(period => ({ ...period, cause, service }))
+    return cause === undefined
+      ? []
+      : restartPeriods(observations, history).map(period => ({ ...period, cause, service }))
   })
 
 const clusterWideCosts = {
@@ -146,13 +166,18 @@ function incidentCostPeriods(observations: Observations, incident: Incident): Pe
   const { kind, atMs, untilMs, targets } = incident
   if (kind === 'drain' || kind === 'change') return []
   const settled = settledMs(observations, incident)
-  if (kind !== 'pod' && kind !== 'node') return [{ atMs, untilMs: settled + propagationMs, cause: cost(clusterWideCosts[kind]) }]
+  if (kind !== 'pod' && kind !== 'node')
+    return [{ atMs, untilMs: settled + propagationMs, cause: cost(clusterWideCosts[kind]) }]
   const noticedMs = observations.pods
     .filter(history => isHit(incident, history) && stateAt(history, atMs)?.phase === 'ready')
-    .map(({ states }) => Math.min(settled, states.find(state => state.atMs > atMs && state.phase !== 'ready')?.atMs ?? settled))
+    .map(({ states }) =>
+      Math.min(settled, states.find(state => state.atMs > atMs && state.phase !== 'ready')?.atMs ?? settled)
+    )
   const cause = cost(kind === 'pod' ? 'endpoint-update' : 'node-detection')
   return [
-    ...(kind === 'pod' ? [] : targets.map(node => ({ atMs, untilMs: untilMs + nodeReturnMs, cause: cost('client-node'), node }))),
+    ...(kind === 'pod'
+      ? []
+      : targets.map(node => ({ atMs, untilMs: untilMs + nodeReturnMs, cause: cost('client-node'), node }))),
     { atMs, untilMs: Math.max(atMs, ...noticedMs) + propagationMs, cause }
   ]
 }
@@ -177,7 +202,9 @@ const trafficBeforeListening = (history: PodHistory, workload = workloadName(his
 /** A pod gets its signal while its endpoint is still being removed. */
 const stopPeriods = (pods: readonly PodHistory[]): Period[] =>
   pods
-    .filter(({ pod }) => pod.spec.containers.some(({ lifecycle }) => 1_000 * (lifecycle?.preStop?.sleep?.seconds ?? 0) < propagationMs))
+    .filter(({ pod }) =>
+      pod.spec.containers.some(({ lifecycle }) => 1_000 * (lifecycle?.preStop?.sleep?.seconds ?? 0) < propagationMs)
+    )
     .flatMap(history =>
       timesOfEntering(history, 'terminating').map(atMs => ({
         atMs: atMs - watchLagMs,
@@ -194,7 +221,9 @@ function explainRefusal({ pods }: Observations, { refusal, atMs, service }: Fail
     return avoidable('selects-other-pods', serviceName(service), text)
   }
   if (refusal?.state === 'starting') return trafficBeforeListening(history)
-  return ['terminating', 'gone'].includes(stateAt(history, atMs)?.phase ?? '') ? trafficAfterStopping(history) : undefined
+  return ['terminating', 'gone'].includes(stateAt(history, atMs)?.phase ?? '')
+    ? trafficAfterStopping(history)
+    : undefined
 }
 
 function explainLocalPolicy(observations: Observations, { service, atMs, node }: FailedServiceCall): Cause | undefined {
@@ -202,19 +231,29 @@ function explainLocalPolicy(observations: Observations, { service, atMs, node }:
   const isLocal = ({ pod }: PodHistory): boolean => pod.spec.nodeName === node
   if ([atMs - propagationMs, atMs].every(ms => backendsAt(observations, service, ms).some(isLocal))) return undefined
   const name = serviceName(service)
-  return avoidable('no-local-pod', name, `${name} has internalTrafficPolicy Local, so it failed on a node whose own pod was not ready.`)
+  return avoidable(
+    'no-local-pod',
+    name,
+    `${name} has internalTrafficPolicy Local, so it failed on a node whose own pod was not ready.`
+  )
 }
 
-function explainUnreadyAddress(observations: Observations, { service, atMs, untilMs }: FailedServiceCall): Cause | undefined {
+function explainUnreadyAddress(
+  observations: Observations,
+  { service, atMs, untilMs }: FailedServiceCall
+): Cause | undefined {
   if (service?.spec.publishNotReadyAddresses !== true) return undefined
   const wasUnready = ({ states }: PodHistory): boolean =>
     states.some(
       ({ phase, atMs: sinceMs }, index) =>
-        (phase === 'unready' || phase === 'terminating') && sinceMs <= untilMs && atMs - propagationMs <= (states[index + 1]?.atMs ?? atMs)
+        (phase === 'unready' || phase === 'terminating') &&
+        sinceMs <= untilMs &&
+        atMs - propagationMs <= (states[index + 1]?.atMs ?? atMs)
     )
   if (!podsOf(observations, service).some(wasUnready)) return undefined
   // Peers find each other through a headless Service, or through one for each pod.
-  if ((service.spec.clusterIP ?? 'None') === 'None' || backendsAt(observations, service, 0).length < 2) return cost('unready-addresses')
+  if ((service.spec.clusterIP ?? 'None') === 'None' || backendsAt(observations, service, 0).length < 2)
+    return cost('unready-addresses')
   const name = serviceName(service)
   return avoidable(
     'unready-endpoints',
@@ -229,7 +268,8 @@ function explainExit(observations: Observations, { service, atMs }: FailedServic
   )
   if (exited === undefined) return undefined
   const workload = workloadName(exited.pod)
-  const exit = exited.pod.status?.containerStatuses?.find(({ lastState }) => lastState?.terminated !== undefined)?.lastState?.terminated
+  const exit = exited.pod.status?.containerStatuses?.find(({ lastState }) => lastState?.terminated !== undefined)
+    ?.lastState?.terminated
   const detail = exit === undefined ? '' : ` (${exit.reason}, exit code ${exit.exitCode})`
   return avoidable('container-exits', workload, `A container of ${workload} exited although no fault hit it${detail}.`)
 }
@@ -237,19 +277,26 @@ function explainExit(observations: Observations, { service, atMs }: FailedServic
 /** A pod whose probe has connected to a port of the Service was listening when it became ready. */
 const probesPortOf = ({ spec: { ports = [] } }: Service, { pod }: PodHistory): boolean =>
   pod.spec.containers.some(container => {
-    const numberOf = (port: unknown): unknown => container.ports?.find(({ name }) => name === port)?.containerPort ?? port
+    const numberOf = (port: unknown): unknown =>
+      container.ports?.find(({ name }) => name === port)?.containerPort ?? port
     const sockets = [container.readinessProbe, container.startupProbe].flatMap(
       probe => probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc ?? []
     )
-    return sockets.some(socket => ports.some(({ port, targetPort = port }) => numberOf(targetPort) === numberOf(socket.port)))
+    return sockets.some(socket =>
+      ports.some(({ port, targetPort = port }) => numberOf(targetPort) === numberOf(socket.port))
+    )
   })
 
 /** A refused connection shows that a pod was an endpoint while nothing listened on its port. */
-function explainEarlyTraffic(observations: Observations, { service, why, atMs, untilMs }: FailedServiceCall): Cause | undefined {
+function explainEarlyTraffic(
+  observations: Observations,
+  { service, why, atMs, untilMs }: FailedServiceCall
+): Cause | undefined {
   if (service === undefined || !why.includes('ECONNREFUSED')) return undefined
   const started = backendsAt(observations, service, untilMs).find(
     history =>
-      timesOfEntering(history, 'ready').some(readyMs => readyMs <= untilMs && atMs < readyMs + startupMs) && !probesPortOf(service, history)
+      timesOfEntering(history, 'ready').some(readyMs => readyMs <= untilMs && atMs < readyMs + startupMs) &&
+      !probesPortOf(service, history)
   )
   return started && trafficBeforeListening(started)
 }

@@ -1,4 +1,5 @@
-// Gives every failed call a cause. A call that no rule explains counts as avoidable, so that nothing is excused silently.
+// Gives every failed call a cause. A call that no rule explains counts as avoidable, so that nothing is excused
+// silently.
 
 import { noEndpointMessage } from '../probe/index.js'
 import { createCallExplainer } from './call-causes.js'
@@ -26,7 +27,10 @@ export interface DiagnosedCause extends Cause {
 
 export interface Diagnosis {
   readonly causes: readonly DiagnosedCause[]
-  /** The longest time from the end of a fault, or the start of a drain or change, until pods were ready and calls succeeded. */
+  /**
+   * The longest time from the end of a fault, or the start of a drain or change, until pods were ready and calls
+   * succeeded.
+   */
   readonly recoveryMs: number
 }
 
@@ -61,9 +65,14 @@ export function diagnose(observations: Observations): Diagnosis {
   const mistakes = observations.isSimulated === true ? [] : explained.filter(({ cause }) => cause?.isAvoidable === true)
   const nearbyMistake = ({ atMs, untilMs }: FailedServiceCall): Cause | undefined =>
     mistakes.findLast(({ call }) => call.atMs <= untilMs + 1_000 && atMs <= call.untilMs + dependencyLagMs)?.cause
-  for (const { call, cause } of explained) callsOf(cause ?? nearbyMistake(call) ?? describeSymptom(observations, call)).push(call)
+  for (const { call, cause } of explained)
+    callsOf(cause ?? nearbyMistake(call) ?? describeSymptom(observations, call)).push(call)
   return {
-    causes: [...causes.values()].map(({ cause, calls }) => ({ ...cause, failedCalls: calls.length, ...longestOutage(calls) })),
+    causes: [...causes.values()].map(({ cause, calls }) => ({
+      ...cause,
+      failedCalls: calls.length,
+      ...longestOutage(calls)
+    })),
     recoveryMs: Math.round(longestRecoveryMs(observations))
   }
 }

@@ -20,18 +20,25 @@ import { blockageOf, lastWarning } from './obstacles.js'
 /** A watch may deliver a change this much later than the drain saw it. */
 const lagMs = 1_000
 
-const budgetName = ({ metadata }: PodDisruptionBudget): string => qualifiedName('PodDisruptionBudget', metadata.name, metadata.namespace)
+const budgetName = ({ metadata }: PodDisruptionBudget): string =>
+  qualifiedName('PodDisruptionBudget', metadata.name, metadata.namespace)
 
 export function findDrainMistakes(observations: Observations, drain: Incident): Cause[] {
-  const drained = observations.pods.filter(history => isHit(drain, history) && controllerOf(history.pod)?.kind !== 'DaemonSet')
-  const wasEvicted = (history: PodHistory): boolean => timesOfEntering(history, 'terminating').some(atMs => atMs <= drain.untilMs + lagMs)
-  const isNew = (history: PodHistory): boolean => stateAt(history, drain.atMs + lagMs) === undefined && wasEvicted(history)
+  const drained = observations.pods.filter(
+    history => isHit(drain, history) && controllerOf(history.pod)?.kind !== 'DaemonSet'
+  )
+  const wasEvicted = (history: PodHistory): boolean =>
+    timesOfEntering(history, 'terminating').some(atMs => atMs <= drain.untilMs + lagMs)
+  const isNew = (history: PodHistory): boolean =>
+    stateAt(history, drain.atMs + lagMs) === undefined && wasEvicted(history)
   const ignoresCordon = ({ pod: { spec } }: PodHistory): boolean =>
     spec.tolerations?.some(
-      ({ key, effect }) => (!key || key === 'node.kubernetes.io/unschedulable') && (effect || 'NoSchedule') === 'NoSchedule'
+      ({ key, effect }) =>
+        (!key || key === 'node.kubernetes.io/unschedulable') && (effect || 'NoSchedule') === 'NoSchedule'
     ) === true
   const returned = drained.filter(
-    history => isNew(history) || (stateAt(history, drain.atMs) === undefined && wasEvicted(history) && ignoresCordon(history))
+    history =>
+      isNew(history) || (stateAt(history, drain.atMs) === undefined && wasEvicted(history) && ignoresCordon(history))
   )
   const returning = new Set(returned.map(({ pod }) => workloadName(pod)))
   return drained.flatMap(history => {
@@ -41,7 +48,8 @@ export function findDrainMistakes(observations: Observations, drain: Incident): 
       const text = `Evicted pods of ${workload} returned to the drained node, because their tolerations or their nodeName ignore the cordon.`
       return avoidable('drain-stuck', workload, text, { obstacle: 'toleration', atMs: drain.untilMs })
     }
-    if (!wasEvicted(history)) return drain.hasFailed === false ? [] : (explainBudget(observations, drain, history) ?? [])
+    if (!wasEvicted(history))
+      return drain.hasFailed === false ? [] : (explainBudget(observations, drain, history) ?? [])
     if (controllerOf(pod) !== undefined) return explainDataLoss(history)
     const text = `${workload} has no controller, so nothing replaced it after the drain. Use a Deployment.`
     return [avoidable('no-controller', workload, text), ...explainDataLoss(history)]
@@ -58,7 +66,11 @@ function explainDataLoss({ pod }: PodHistory): Cause[] {
   return [avoidable('loses-data', workload, text, { detail })]
 }
 
-function explainBudget({ pods, budgets, events }: Observations, { untilMs: atMs }: Incident, { pod }: PodHistory): Cause | undefined {
+function explainBudget(
+  { pods, budgets, events }: Observations,
+  { untilMs: atMs }: Incident,
+  { pod }: PodHistory
+): Cause | undefined {
   const covering = budgets.filter(budget => isCoveredBy(budget, pod.metadata.namespace, pod.metadata.labels))
   const [[budget], workload] = [covering, workloadName(pod)]
   if (budget === undefined) return undefined
@@ -79,9 +91,18 @@ function explainBudget({ pods, budgets, events }: Observations, { untilMs: atMs 
     event => event.involvedObject.uid === budget.metadata.uid && event.reason === 'CalculateExpectedPodCountFailed'
   )
   if (detail !== undefined)
-    return blocks(`it also selects pods that it cannot count, such as those of a Job`, { obstacle: 'foreign-pods', detail })
+    return blocks(`it also selects pods that it cannot count, such as those of a Job`, {
+      obstacle: 'foreign-pods',
+      detail
+    })
   const waiting = pods.find(other => workloadName(other.pod) === workload && stateAt(other, atMs)?.phase === 'unready')
   if (waiting === undefined) return blocks(`it lets no pod of ${workload} be evicted`, { obstacle: 'strict-budget' })
-  const warning = lastWarning(events, event => event.involvedObject.uid === waiting.pod.metadata.uid && event.reason !== 'Unhealthy')
-  return blocks(`an evicted pod of ${workload} got no ready replacement on another node`, warning === undefined ? {} : blockageOf(warning))
+  const warning = lastWarning(
+    events,
+    event => event.involvedObject.uid === waiting.pod.metadata.uid && event.reason !== 'Unhealthy'
+  )
+  return blocks(
+    `an evicted pod of ${workload} got no ready replacement on another node`,
+    warning === undefined ? {} : blockageOf(warning)
+  )
 }

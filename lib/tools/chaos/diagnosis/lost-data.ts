@@ -22,7 +22,8 @@ const pathOf = ({ mountPath }: Mount): string => mountPath.replace(/\/+$/, '')
 const contains = (parent: string, path: string): boolean => `${path}/`.startsWith(`${parent}/`)
 
 const isCache = (container: Container): boolean => cacheNames.test(programOf(container))
-const hasDatabasePort = ({ ports = [] }: Container): boolean => ports.some(({ containerPort }) => databasePorts.includes(containerPort))
+const hasDatabasePort = ({ ports = [] }: Container): boolean =>
+  ports.some(({ containerPort }) => databasePorts.includes(containerPort))
 
 function hasDatabaseImage(container: Container): boolean {
   if (isCache(container)) return /--appendonly[ =]"?yes|--save[ =]"?\d/.test(commandLineOf(container))
@@ -54,10 +55,13 @@ function dataMountOf(container: Container, spec: PodSpec): Mount | undefined {
   const known = innermostFirst.find(mount => databaseDirectory.test(pathOf(mount)))
   if (known !== undefined) return known
   if (!isDatabase(container) || mounts.some(mount => isPersistent(mount, spec))) return undefined
-  return mounts.find(mount => (dataName.test(pathOf(mount)) || dataName.test(mount.name)) && !scratchName.test(pathOf(mount)))
+  return mounts.find(
+    mount => (dataName.test(pathOf(mount)) || dataName.test(mount.name)) && !scratchName.test(pathOf(mount))
+  )
 }
 
-const hasLastingVolume = ({ volumeMounts = [] }: Container, spec: PodSpec): boolean => volumeMounts.some(mount => isPersistent(mount, spec))
+const hasLastingVolume = ({ volumeMounts = [] }: Container, spec: PodSpec): boolean =>
+  volumeMounts.some(mount => isPersistent(mount, spec))
 
 /** A proxy has the port of a database, and a client has its image with another command. Neither has its files. */
 function runsDatabase(container: Container): boolean {
@@ -71,11 +75,13 @@ export function findVolatileData(spec: PodSpec): string | undefined {
     const mount = dataMountOf(container, spec)
     const volume = spec.volumes?.find(({ name }) => name === mount?.name)
     if (volume?.emptyDir !== undefined) return `the emptyDir "${volume.name}" is mounted at ${mount?.mountPath}`
-    if (runsDatabase(container) && !hasLastingVolume(container, spec)) return `the container ${container.name} has no volume for its data`
+    if (runsDatabase(container) && !hasLastingVolume(container, spec))
+      return `the container ${container.name} has no volume for its data`
   }
   return undefined
 }
 
 /** Whether the pod looks like a store and has no lasting volume, although `findVolatileData` finds nothing. */
 export const isTakenForCache = (spec: PodSpec): boolean =>
-  findVolatileData(spec) === undefined && spec.containers.some(each => (isDatabase(each) || isCache(each)) && !hasLastingVolume(each, spec))
+  findVolatileData(spec) === undefined &&
+  spec.containers.some(each => (isDatabase(each) || isCache(each)) && !hasLastingVolume(each, spec))

@@ -1,4 +1,5 @@
-// What a run observed: its incidents, the failed calls, and the states of each pod. Times are measured from the first step.
+// What a run observed: its incidents, the failed calls, and the states of each pod. Times are measured from the first
+// step.
 
 import type { Event, Pod, PodDisruptionBudget, Service } from '../../../kubernetes/kinds/index.js'
 import {
@@ -41,8 +42,8 @@ export interface FinalState {
 }
 
 /**
- * A fault, or another step that disturbs pods. `cluster` hits all nodes, `split` separates two groups, `replace` deletes
- * all pods of a workload, and `change` is another write to the API.
+ * A fault, or another step that disturbs pods. `cluster` hits all nodes, `split` separates two groups, `replace`
+ * deletes all pods of a workload, and `change` is another write to the API.
  */
 export interface Incident {
   readonly kind: 'pod' | 'node' | 'cluster' | 'split' | 'dns' | 'api' | 'drain' | 'replace' | 'change'
@@ -100,14 +101,18 @@ export class PodHistories {
   }
 
   get unreadyWorkloads(): string[] {
-    const unready = this.all.filter(({ pod, states }) => states.at(-1)?.phase === 'unready' && pod.spec.restartPolicy === 'Always')
+    const unready = this.all.filter(
+      ({ pod, states }) => states.at(-1)?.phase === 'unready' && pod.spec.restartPolicy === 'Always'
+    )
     return [...new Set(unready.map(({ pod }) => workloadName(pod)))].sort()
   }
 
   /** Returns the first pod of a workload that was deleted, or that became unready after it had been ready. */
   firstLostPodOf(workload: string): Pod | undefined {
     const losses = this.all.flatMap(({ pod, states }) => {
-      const loss = states.find(({ phase }, index) => phase !== 'ready' && (phase !== 'unready' || states[index - 1]?.phase === 'ready'))
+      const loss = states.find(
+        ({ phase }, index) => phase !== 'ready' && (phase !== 'unready' || states[index - 1]?.phase === 'ready')
+      )
       return loss === undefined || loss.atMs < 0 || workloadName(pod) !== workload ? [] : [{ pod, atMs: loss.atMs }]
     })
     return losses.sort((a, b) => a.atMs - b.atMs)[0]?.pod
@@ -130,7 +135,12 @@ export class PodHistories {
     const states = known?.states ?? []
     if (this.isFull || (isDeleted ? states.at(-1)?.phase === 'gone' : known?.pod === pod)) return
     this.#byUid.set(pod.metadata.uid, { pod, states })
-    states.push({ atMs, phase: isDeleted ? 'gone' : phaseOf(pod), restarts: restartsOf(pod), labels: pod.metadata.labels })
+    states.push({
+      atMs,
+      phase: isDeleted ? 'gone' : phaseOf(pod),
+      restarts: restartsOf(pod),
+      labels: pod.metadata.labels
+    })
     this.#stateCount++
   }
 }
@@ -138,44 +148,68 @@ export class PodHistories {
 export const phaseOf = (pod: Pod): PodState['phase'] =>
   isBeingDeleted(pod) ? 'terminating' : isConditionTrue(pod.status?.conditions, 'Ready') ? 'ready' : 'unready'
 
-const restartsOf = ({ status }: Pod): number => (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0)
+const restartsOf = ({ status }: Pod): number =>
+  (status?.containerStatuses ?? []).reduce((sum, { restartCount }) => sum + restartCount, 0)
 
-export const stateAt = ({ states }: PodHistory, atMs: number): PodState | undefined => states.findLast(state => state.atMs <= atMs)
+export const stateAt = ({ states }: PodHistory, atMs: number): PodState | undefined =>
+  states.findLast(state => state.atMs <= atMs)
 
-/** Returns the times at which the pod entered the phase. A restart that no update showed as unready also enters `ready`. */
+/**
+ * Returns the times at which the pod entered the phase. A restart that no update showed as unready also enters `ready`.
+ */
 export const timesOfEntering = ({ states }: PodHistory, phase: PodState['phase']): number[] =>
   states
     .filter(
-      (state, index) => state.phase === phase && (states[index - 1]?.phase !== phase || states[index - 1]?.restarts !== state.restarts)
+      (state, index) =>
+        state.phase === phase && (states[index - 1]?.phase !== phase || states[index - 1]?.restarts !== state.restarts)
     )
     .map(({ atMs }) => atMs)
 
-export const isSelectedBy = ({ metadata, spec }: Service, namespace: string | undefined, labels: PodState['labels']): boolean =>
+export const isSelectedBy = (
+  { metadata, spec }: Service,
+  namespace: string | undefined,
+  labels: PodState['labels']
+): boolean =>
   (metadata.namespace ?? 'default') === (namespace ?? 'default') &&
   Object.keys(spec?.selector ?? {}).length > 0 &&
   matchesLabels(selectorOfMap(spec.selector ?? {}), labels ?? {})
 
 /** Whether the application writes the Service's endpoints. */
-export const hasOwnEndpoints = ({ spec }: Service): boolean => spec.type !== 'ExternalName' && Object.keys(spec.selector ?? {}).length === 0
+export const hasOwnEndpoints = ({ spec }: Service): boolean =>
+  spec.type !== 'ExternalName' && Object.keys(spec.selector ?? {}).length === 0
 
-const selectedPods = new WeakMap<Service, { readonly all: readonly PodHistory[]; readonly selected: readonly PodHistory[] }>()
+const selectedPods = new WeakMap<
+  Service,
+  { readonly all: readonly PodHistory[]; readonly selected: readonly PodHistory[] }
+>()
 
 /** Returns the pods that the Service selected at any time. */
 export function podsOf({ pods }: Observations, service: Service): readonly PodHistory[] {
   const known = selectedPods.get(service)
   if (known?.all === pods) return known.selected
-  const selected = pods.filter(({ pod, states }) => states.some(({ labels }) => isSelectedBy(service, pod.metadata.namespace, labels)))
+  const selected = pods.filter(({ pod, states }) =>
+    states.some(({ labels }) => isSelectedBy(service, pod.metadata.namespace, labels))
+  )
   selectedPods.set(service, { all: pods, selected })
   return selected
 }
 
-export const isCoveredBy = ({ metadata, spec }: PodDisruptionBudget, namespace: string | undefined, labels: PodState['labels']): boolean =>
+export const isCoveredBy = (
+  { metadata, spec }: PodDisruptionBudget,
+  namespace: string | undefined,
+  labels: PodState['labels']
+): boolean =>
   (metadata.namespace ?? 'default') === (namespace ?? 'default') &&
   Boolean(spec?.selector) &&
   matchesLabels(selectorOf(spec.selector), labels ?? {})
 
 /** Returns the pods behind the Service that were in that phase at that time. */
-export const backendsAt = (observations: Observations, service: Service, atMs: number, phase: PodState['phase'] = 'ready'): PodHistory[] =>
+export const backendsAt = (
+  observations: Observations,
+  service: Service,
+  atMs: number,
+  phase: PodState['phase'] = 'ready'
+): PodHistory[] =>
   podsOf(observations, service).filter(history => {
     const state = stateAt(history, atMs)
     return state?.phase === phase && isSelectedBy(service, history.pod.metadata.namespace, state.labels)
@@ -193,7 +227,9 @@ export const isHit = ({ kind, targets, workloads }: Incident, { pod }: PodHistor
 export const wasPaused = ({ incidents }: Observations, history: PodHistory): boolean =>
   incidents.some(incident => incident.isPause === true && isHit(incident, history))
 
-/** Returns the start of the first incident that begins after this one has ended. Faults within a second count as one. */
+/**
+ * Returns the start of the first incident that begins after this one has ended. Faults within a second count as one.
+ */
 export const nextIncidentMs = ({ incidents }: Observations, { untilMs }: Incident): number =>
   incidents.find(({ atMs }) => atMs > untilMs + 1_000)?.atMs ?? Number.POSITIVE_INFINITY
 
@@ -221,7 +257,8 @@ export const objectName = ({
 export const scaleTargetName = ({ metadata, spec }: Readonly<Record<string, TracedObject['spec']>>): string =>
   qualifiedName(String(spec?.scaleTargetRef?.kind ?? 'Deployment'), spec?.scaleTargetRef?.name, metadata.namespace)
 
-export const serviceName = ({ metadata }: Service): string => qualifiedName('service', metadata.name, metadata.namespace)
+export const serviceName = ({ metadata }: Service): string =>
+  qualifiedName('service', metadata.name, metadata.namespace)
 
 /** Names the object that the user wrote for this pod, such as `deployment/web`. */
 export function workloadName(pod: Pod): string {

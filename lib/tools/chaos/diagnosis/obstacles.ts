@@ -32,21 +32,30 @@ export const lastWarning = (events: readonly Event[], matches: (event: Event) =>
   events
     .filter(event => event.type === 'Warning' && matches(event))
     .sort((a, b) =>
-      String(a.lastTimestamp ?? a.metadata.creationTimestamp) < String(b.lastTimestamp ?? b.metadata.creationTimestamp) ? -1 : 1
+      String(a.lastTimestamp ?? a.metadata.creationTimestamp) < String(b.lastTimestamp ?? b.metadata.creationTimestamp)
+        ? -1
+        : 1
     )
     .at(-1)?.message
 
 /** Returns undefined if the workload is healthy, and has no pod that waits. */
-export function findBlockage(workload: TracedObject, pods: readonly Pod[], events: readonly Event[]): Blockage | undefined {
+export function findBlockage(
+  workload: TracedObject,
+  pods: readonly Pod[],
+  events: readonly Event[]
+): Blockage | undefined {
   const { kind, metadata, spec } = workload
-  const own = pods.filter(pod => workloadName(pod) === objectName(workload) && !['Failed', 'Succeeded'].includes(pod.status?.phase ?? ''))
+  const own = pods.filter(
+    pod => workloadName(pod) === objectName(workload) && !['Failed', 'Succeeded'].includes(pod.status?.phase ?? '')
+  )
   const unready = own.find(pod => phaseOf(pod) === 'unready')
   if (unready !== undefined) {
     const { text, reason } = healthOf(unready as unknown as TracedObject)
     const isCurrent = (event: Event): boolean => event.reason !== 'FailedScheduling' || !unready.spec.nodeName
     const warning = lastWarning(events, event => event.involvedObject.uid === unready.metadata.uid && isCurrent(event))
     const blockage = blockageOf(`${unready.metadata.name} is not ready: ${warning ?? (reason || text)}`)
-    const holdsBackOthers = spec.podManagementPolicy === 'OrderedReady' && own.length < spec.replicas && unready.status?.phase === 'Running'
+    const holdsBackOthers =
+      spec.podManagementPolicy === 'OrderedReady' && own.length < spec.replicas && unready.status?.phase === 'Running'
     return holdsBackOthers ? { ...blockage, obstacle: 'start-order' } : blockage
   }
   const { level, text } = healthOf(workload)

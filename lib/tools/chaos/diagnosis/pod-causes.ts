@@ -30,19 +30,26 @@ export function explainTotalLoss(observations: Observations, incident: Incident,
   const isReadySibling = (other: PodHistory): boolean =>
     other !== first &&
     workloadName(other.pod) === workload &&
-    [0, incident.atMs].some(atMs => stateAt(other, atMs)?.phase === 'ready' && !backendsAt(observations, service, atMs).includes(other))
+    [0, incident.atMs].some(
+      atMs => stateAt(other, atMs)?.phase === 'ready' && !backendsAt(observations, service, atMs).includes(other)
+    )
   if (backends.length === 1 && observations.pods.some(isReadySibling)) return cost('single-pod-service')
   const initial = backendsAt(observations, service, 0)
   const owner = observations.end?.workloads.find(object => objectName(object) === workload)
   const risk = secondCopyRisk(first.pod.spec, owner ?? { kind: controllerOf(first.pod)?.kind ?? 'Pod' })
   const isSingle = backends.length === 1 && initial.length <= 1
   // A Deployment can roll out even one replica without a gap, unless two pods would then share its volume.
-  const canOverlap = workload.startsWith('deployment/') && !first.pod.spec.volumes?.some(volume => volume.persistentVolumeClaim)
+  const canOverlap =
+    workload.startsWith('deployment/') && !first.pod.spec.volumes?.some(volume => volume.persistentVolumeClaim)
   if (incident.kind === 'change' && (!isSingle || canOverlap)) {
     const advice =
       (risk && (isSingle ? risk : 'It may hold data, so two versions may not be able to run at once.')) ??
       'If two versions can run at once, use the RollingUpdate strategy with a maxUnavailable below the number of replicas.'
-    return avoidable('rollout-stops-all', workload, `The rollout of ${workload} stopped all old pods before a new one was ready. ${advice}`)
+    return avoidable(
+      'rollout-stops-all',
+      workload,
+      `The rollout of ${workload} stopped all old pods before a new one was ready. ${advice}`
+    )
   }
   if (!isSingle) return incident.kind === 'pod' ? undefined : explainPlacement(incident, backends, initial)
   const advice = risk ?? 'If the program tolerates two copies, run two on different nodes.'
@@ -73,18 +80,32 @@ function explainPlacement({ kind }: Incident, backends: readonly PodHistory[], i
     ...(volumes?.some(volume => volume.persistentVolumeClaim !== undefined) === true ? ['volume claims'] : [])
   ]
   const advice = suspects.length === 0 ? 'Spread' : `Check their ${suspects.join(' and ')}, and spread`
-  const [id, place] = isSpread(backends) ? (['one-zone', 'in one zone'] as const) : (['one-node', 'on one node'] as const)
-  return avoidable(id, workload, `All replicas of ${workload} ran ${place}. ${advice} them with topologySpreadConstraints.`, {
-    obstacle: 'scheduling'
-  })
+  const [id, place] = isSpread(backends)
+    ? (['one-zone', 'in one zone'] as const)
+    : (['one-node', 'on one node'] as const)
+  return avoidable(
+    id,
+    workload,
+    `All replicas of ${workload} ran ${place}. ${advice} them with topologySpreadConstraints.`,
+    {
+      obstacle: 'scheduling'
+    }
+  )
 }
 
-function isTotalLoss(observations: Observations, incident: Incident, service: Service, backends: readonly PodHistory[]): boolean {
+function isTotalLoss(
+  observations: Observations,
+  incident: Incident,
+  service: Service,
+  backends: readonly PodHistory[]
+): boolean {
   if (['cluster', 'split', 'dns', 'api', 'replace'].includes(incident.kind)) return false
   if (incident.kind !== 'change' && !backends.every(backend => isHit(incident, backend))) return false
   if (incident.kind === 'pod' || incident.kind === 'node') return true
   // A budget or a rolling update can keep the last old pod until a new one is ready.
-  const lastStopMs = Math.max(...backends.map(backend => timesOfEntering(backend, 'terminating')[0] ?? Number.POSITIVE_INFINITY))
+  const lastStopMs = Math.max(
+    ...backends.map(backend => timesOfEntering(backend, 'terminating')[0] ?? Number.POSITIVE_INFINITY)
+  )
   const endMs = incident.kind === 'drain' ? incident.untilMs + 1_000 : nextIncidentMs(observations, incident)
   return lastStopMs < endMs && backendsAt(observations, service, lastStopMs).length === 0
 }
@@ -93,7 +114,8 @@ function isTotalLoss(observations: Observations, incident: Incident, service: Se
 export function findProbeRestarts(pods: readonly Pod[], events: readonly Event[]): Cause[] {
   return events.flatMap(({ reason, message = '', involvedObject: { uid } }) => {
     const [, container, kind] = /^Container (\S+) failed (liveness|startup) probe/.exec(message) ?? []
-    const pod = reason === 'Killing' && kind !== undefined ? pods.find(({ metadata }) => metadata.uid === uid) : undefined
+    const pod =
+      reason === 'Killing' && kind !== undefined ? pods.find(({ metadata }) => metadata.uid === uid) : undefined
     if (pod === undefined) return []
     const failure = events.find(
       event => event.involvedObject.uid === uid && event.message?.toLowerCase().startsWith(`${kind} probe failed:`)
@@ -102,7 +124,11 @@ export function findProbeRestarts(pods: readonly Pod[], events: readonly Event[]
     const workload = workloadName(pod)
     const observed = `The ${kind} probe of ${workload} restarted the running container ${container}${output && ` (${output})`}.`
     return kind === 'liveness'
-      ? avoidable('liveness-probe', workload, `${observed} Let it check only that process, and add a startup probe if the start is slow.`)
+      ? avoidable(
+          'liveness-probe',
+          workload,
+          `${observed} Let it check only that process, and add a startup probe if the start is slow.`
+        )
       : avoidable('startup-probe', workload, `${observed} Check its target, or raise its failureThreshold.`)
   })
 }

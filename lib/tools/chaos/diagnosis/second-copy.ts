@@ -8,7 +8,8 @@ const configurationSources = ['configMap', 'secret', 'projected', 'downwardAPI',
 const scratchPath = /(^|[/._-])(te?mp|cache|run|logs?|shm|certs?|tls|etc|conf(ig)?)($|[/._-])/
 /** The default ports of databases, queues and caches. Without a volume, their data is in the container. */
 const dataPorts = [
-  1433, 1521, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 5984, 6379, 7687, 8086, 8123, 8983, 9042, 9092, 9200, 11211, 26257, 27017
+  1433, 1521, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 5984, 6379, 7687, 8086, 8123, 8983, 9042, 9092, 9200, 11211,
+  26257, 27017
 ]
 const dataNames =
   /sql|postg|maria|mongo|redis|valkey|memcache|etcd|zookeeper|kafka|rabbit|nats|mq|queue|broker|elastic|search|solr|cassandra|clickhouse|minio|prometheus|pushgateway|alertmanager|grafana|jaeger|zipkin|vault|consul|\bdex\b|registry|db\b|database|cache/
@@ -27,7 +28,10 @@ export function mayHoldData({ containers, volumes }: PodSpec): boolean {
   )
 }
 
-/** `workload` is the controller of a pod with that spec. Returns a sentence about the risk, or undefined if none is visible. */
+/**
+ * `workload` is the controller of a pod with that spec. Returns a sentence about the risk, or undefined if none is
+ * visible.
+ */
 export function secondCopyRisk(
   spec: PodSpec,
   workload: Pick<TracedObject, 'kind'> & { readonly spec?: TracedObject['spec'] }
@@ -36,5 +40,7 @@ export function secondCopyRisk(
     return 'It may hold data, so a second copy needs the replication of its own software.'
   const { replicas = 1, strategy } = workload.spec ?? {}
   const avoidsOverlap = strategy?.type === 'Recreate' || Number.parseInt(strategy?.rollingUpdate?.maxSurge, 10) === 0
-  return replicas === 1 && avoidsOverlap ? 'Its strategy never runs two copies at once, so the program may not tolerate them.' : undefined
+  return replicas === 1 && avoidsOverlap
+    ? 'Its strategy never runs two copies at once, so the program may not tolerate them.'
+    : undefined
 }

@@ -49,19 +49,26 @@ export function findStalls({ end, incidents }: Observations): Cause[] {
 }
 
 /** A workload that keeps a ready pod may wait for a new node, unless it never gives up the lost one. */
-function afterNodeLoss(workload: TracedObject, general: Blockage, { pods, lostNodes }: FinalState): Blockage | undefined {
+function afterNodeLoss(
+  workload: TracedObject,
+  general: Blockage,
+  { pods, lostNodes }: FinalState
+): Blockage | undefined {
   const own = pods.filter(pod => workloadName(pod) === objectName(workload))
   const lost = own.find(({ spec }) => lostNodes.includes(spec.nodeName ?? ''))
   if (workload.kind === 'DaemonSet' || lost === undefined) return undefined
-  const [isStateful, detail] = [workload.kind === 'StatefulSet', `${lost.metadata.name} stayed on ${lost.spec.nodeName}`]
+  const [isStateful, detail] = [
+    workload.kind === 'StatefulSet',
+    `${lost.metadata.name} stayed on ${lost.spec.nodeName}`
+  ]
   if (!isStateful && own.every(pod => phaseOf(pod) !== 'terminating')) return { obstacle: 'toleration', detail }
   if (own.some(pod => phaseOf(pod) === 'ready')) return undefined
   return isStateful ? { obstacle: 'lost-node', detail } : general
 }
 
 /**
- * A single pod that stays away with its lost node is one more outage of `one-replica`, and has the same remedy. That cause
- * then gives the reason in its detail.
+ * A single pod that stays away with its lost node is one more outage of `one-replica`, and has the same remedy. That
+ * cause then gives the reason in its detail.
  */
 export function foldIntoOneReplica(causes: readonly Cause[], stalls: readonly Cause[], { end }: Observations): Cause[] {
   const singles = new Set(causes.filter(({ id }) => id === 'one-replica').map(({ subject }) => subject))
@@ -80,11 +87,16 @@ export function findReplicaResets({ incidents, pods, end }: Observations): Cause
     (end?.autoscalers ?? []).map(scaleTargetName).flatMap(workload => {
       const written = replicas?.get(workload)
       if (written === undefined) return []
-      const before = pods.filter(history => workloadName(history.pod) === workload && stateAt(history, atMs)?.phase === 'ready')
+      const before = pods.filter(
+        history => workloadName(history.pod) === workload && stateAt(history, atMs)?.phase === 'ready'
+      )
       const stopped = before.filter(history => timesOfEntering(history, 'terminating').length > 0)
       if (written >= before.length || stopped.length === 0) return []
       const text = `Applying the manifests again stopped pods of ${workload} that its autoscaler had added, because they set \`replicas\`.`
-      return avoidable('replicas-reset', workload, text, { atMs, detail: `${stopped.length} of ${before.length} pods were stopped` })
+      return avoidable('replicas-reset', workload, text, {
+        atMs,
+        detail: `${stopped.length} of ${before.length} pods were stopped`
+      })
     })
   )
 }

@@ -13,7 +13,14 @@ import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { evictionOf, isBeingDeleted, isDrained, isMap } from '../../../kubernetes/object/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import { type ApplyMethod, applyRequestOf, fallbackAfter, type ManifestObject } from '../../manifests/index.js'
-import { type ApiCall, awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
+import {
+  type ApiCall,
+  awaitResult,
+  type ExperimentHost,
+  ExperimentRunError,
+  sleep,
+  type Task
+} from './cluster-interface.js'
 import type { ObjectSelection } from './expected-condition.js'
 import type { Manifest } from './experiment.js'
 
@@ -46,14 +53,30 @@ const newKindTimeoutMs = 3_000
 const retryMs = 500
 const fieldManager = 'kabuki-experiment'
 
-export const selectAll = (resource: string): ObjectSelection => ({ path: '', resource, name: undefined, namespace: '', selector: '' })
+export const selectAll = (resource: string): ObjectSelection => ({
+  path: '',
+  resource,
+  name: undefined,
+  namespace: '',
+  selector: ''
+})
 
-export function selectionOf({ path, object: { apiVersion, kind, metadata } }: Pick<Manifest, 'path' | 'object'>): ObjectSelection {
+export function selectionOf({
+  path,
+  object: { apiVersion, kind, metadata }
+}: Pick<Manifest, 'path' | 'object'>): ObjectSelection {
   const [, group = ''] = apiVersion.split('/').reverse()
-  return { path, resource: `${kind.toLowerCase()}.${group}`, name: metadata.name, namespace: metadata.namespace ?? 'default', selector: '' }
+  return {
+    path,
+    resource: `${kind.toLowerCase()}.${group}`,
+    name: metadata.name,
+    namespace: metadata.namespace ?? 'default',
+    selector: ''
+  }
 }
 
-export const describeApiError = ({ code, message }: ApiError): string => (code === 0 ? `the API does not respond (${message})` : message)
+export const describeApiError = ({ code, message }: ApiError): string =>
+  code === 0 ? `the API does not respond (${message})` : message
 
 export class ExperimentApiClient {
   readonly #host: ExperimentHost
@@ -72,7 +95,10 @@ export class ExperimentApiClient {
    */
   *discover(allVersions = false): Task<void> {
     const response = yield* this.#read<{ groups: readonly Group[] }>('/apis')
-    for (const { name: group, versions, preferredVersion } of [coreGroup, ...(response.ok ? response.value.groups : [])]) {
+    for (const { name: group, versions, preferredVersion } of [
+      coreGroup,
+      ...(response.ok ? response.value.groups : [])
+    ]) {
       const served: ServedResource[] = []
       for (const version of new Set([preferredVersion, ...(allVersions ? versions : [])].map(entry => entry.version)))
         served.push(...(yield* this.#discoverGroupVersion(group, version)))
@@ -126,11 +152,20 @@ export class ExperimentApiClient {
     }
   }
 
-  /** Applies an object like `kubectl apply --server-side --force-conflicts --validate=strict`, or as `fallbackAfter` says. */
+  /**
+   * Applies an object like `kubectl apply --server-side --force-conflicts --validate=strict`, or as `fallbackAfter`
+   * says.
+   */
   *apply(object: ManifestObject, path: string, how: ApplyMethod = 'apply'): Task<ApiResult<unknown>> {
     const [version = '', group = ''] = object.apiVersion.split('/').reverse()
-    const resource = { ...(yield* this.resolveResource({ resource: `${object.kind.toLowerCase()}.${group}`, path })), version }
-    const objectPath = resourcePath(resource, { name: object.metadata.name, namespace: object.metadata.namespace ?? 'default' })
+    const resource = {
+      ...(yield* this.resolveResource({ resource: `${object.kind.toLowerCase()}.${group}`, path })),
+      version
+    }
+    const objectPath = resourcePath(resource, {
+      name: object.metadata.name,
+      namespace: object.metadata.namespace ?? 'default'
+    })
     const request = applyRequestOf(how, objectPath, fieldManager)
     const response = yield* this.#write({
       ...request,
@@ -146,15 +181,22 @@ export class ExperimentApiClient {
    * do not support strategic merge.
    */
   *patch(name: ObjectSelection, body: object): Task<ApiResult<unknown>> {
-    const path = resourcePath(yield* this.resolveResource(name), name) + formatQuery({ fieldManager, fieldValidation: 'Strict' })
-    const response = yield* this.#write({ method: 'PATCH', path, body, contentType: 'application/strategic-merge-patch+json' })
+    const path =
+      resourcePath(yield* this.resolveResource(name), name) + formatQuery({ fieldManager, fieldValidation: 'Strict' })
+    const response = yield* this.#write({
+      method: 'PATCH',
+      path,
+      body,
+      contentType: 'application/strategic-merge-patch+json'
+    })
     if (response.ok || response.error.code !== 415) return response
     return yield* this.#write({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' })
   }
 
   *delete(name: ObjectSelection): Task<ApiResult<unknown>> {
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background' }
-    const path = resourcePath(yield* this.resolveResource(name), name) + formatQuery({ labelSelector: name.selector || undefined })
+    const path =
+      resourcePath(yield* this.resolveResource(name), name) + formatQuery({ labelSelector: name.selector || undefined })
     return yield* this.#write({ method: 'DELETE', path, body })
   }
 
@@ -167,7 +209,9 @@ export class ExperimentApiClient {
    * drained yet, or undefined if it is.
    */
   *evictFrom(node: string, isChosen: (pod: Pod) => boolean = () => true): Task<string | undefined> {
-    const list = yield* this.#read<{ items: readonly Pod[] }>(`/api/v1/pods${formatQuery({ fieldSelector: `spec.nodeName=${node}` })}`)
+    const list = yield* this.#read<{ items: readonly Pod[] }>(
+      `/api/v1/pods${formatQuery({ fieldSelector: `spec.nodeName=${node}` })}`
+    )
     if (!list.ok) return describeApiError(list.error)
     const pods = list.value.items.filter(isDrained).filter(isChosen)
     let reason = pods[0] && `${pods[0].metadata.name} is still terminating`
@@ -190,7 +234,9 @@ export class ExperimentApiClient {
   *#read<V>(path: string): Task<ApiResult<V>> {
     const response = yield* awaitResult(this.#host.request({ method: 'GET', path }, readTimeoutMs))
     // A connection that closes after the headers leaves a successful status with half a body, or none.
-    return response.ok && !isMap(response.value) ? failed(statusError(0, 'the response was cut off')) : (response as ApiResult<V>)
+    return response.ok && !isMap(response.value)
+      ? failed(statusError(0, 'the response was cut off'))
+      : (response as ApiResult<V>)
   }
 
   #write(call: ApiCall): Task<ApiResult<unknown>> {
@@ -205,5 +251,8 @@ export function listPath(
   extraQuery: Parameters<typeof formatQuery>[0] = {}
 ): string {
   const fieldSelector = name === undefined ? undefined : `metadata.name=${name}`
-  return resourcePath(resource, { namespace }) + formatQuery({ labelSelector: selector || undefined, fieldSelector, ...extraQuery })
+  return (
+    resourcePath(resource, { namespace }) +
+    formatQuery({ labelSelector: selector || undefined, fieldSelector, ...extraQuery })
+  )
 }

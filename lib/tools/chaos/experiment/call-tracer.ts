@@ -19,7 +19,9 @@ interface Period {
   succeeded: number
 }
 
-/** A period ends after this many calls with other results. With one bad pod among several, only some of the calls fail. */
+/**
+ * A period ends after this many calls with other results. With one bad pod among several, only some of the calls fail.
+ */
 const otherCallsMax = 10
 const nowhere: Destination = { endpoint: '', pod: '', podNode: '' }
 
@@ -39,7 +41,10 @@ export class CallTracer {
   readonly #openPeriods = new Map<string, Period>()
   #succeeded = 0
 
-  constructor(host: Pick<ExperimentHost, 'nowMs' | 'followPods' | 'trace'>, probe: { readonly name: string; readonly everyMs: number }) {
+  constructor(
+    host: Pick<ExperimentHost, 'nowMs' | 'followPods' | 'trace'>,
+    probe: { readonly name: string; readonly everyMs: number }
+  ) {
     this.#host = host
     this.#probe = probe
     for (const pod of host.followPods?.(changed => this.#rememberPod(changed)) ?? []) this.#rememberPod(pod)
@@ -47,7 +52,8 @@ export class CallTracer {
 
   /** Adds calls in the order in which they began. `atMs` is on the host's clock. */
   add(atMs: number, result: ProbeCallResult): void {
-    for (const [key, { lastMs }] of this.#openPeriods) if (atMs - lastMs > otherCallsMax * this.#probe.everyMs) this.#close(key)
+    for (const [key, { lastMs }] of this.#openPeriods)
+      if (atMs - lastMs > otherCallsMax * this.#probe.everyMs) this.#close(key)
     const failure = result.isAnswered ? '' : result.why || 'no reason is known'
     const destination = result.isAnswered ? nowhere : this.#destinationOf(result)
     const key = JSON.stringify([failure, destination.endpoint, destination.pod])
@@ -72,7 +78,9 @@ export class CallTracer {
   }
 
   #close(key: string): void {
-    const { failure, destination, clientNodes, firstMs, lastMs, count, succeeded } = this.#openPeriods.get(key) as Period
+    const { failure, destination, clientNodes, firstMs, lastMs, count, succeeded } = this.#openPeriods.get(
+      key
+    ) as Period
     this.#openPeriods.delete(key)
     this.#host.trace?.({
       what: 'calls',
@@ -89,7 +97,9 @@ export class CallTracer {
   }
 
   #destinationOf({ refusal, endpoint }: ProbeCallResult): Destination {
-    return this.#podsByUid.get(refusal?.uid) ?? this.#podsByAddress.get(endpoint) ?? { ...nowhere, endpoint: endpoint ?? '' }
+    return (
+      this.#podsByUid.get(refusal?.uid) ?? this.#podsByAddress.get(endpoint) ?? { ...nowhere, endpoint: endpoint ?? '' }
+    )
   }
 
   /** An address belongs to the pod that got it last, even if an earlier owner changes afterwards. */

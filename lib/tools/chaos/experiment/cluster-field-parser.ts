@@ -1,4 +1,5 @@
-// Parses an experiment's `cluster` field, and rejects the options that are not permitted or not supported where the experiment runs.
+// Parses an experiment's `cluster` field, and rejects the options that are not permitted or not supported where the
+// experiment runs.
 
 import { parseVersion } from '../../../kubernetes/feature-gates/index.js'
 import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
@@ -19,17 +20,24 @@ const plainTypes = {
 
 export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
   const specified = Object.entries(clusterOptions).filter(([name]) => fields.has(name))
-  const config: ExperimentClusterConfig = Object.fromEntries(specified.map(([name, option]) => [name, readValue(fields, name, option)]))
+  const config: ExperimentClusterConfig = Object.fromEntries(
+    specified.map(([name, option]) => [name, readValue(fields, name, option)])
+  )
   if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
     fields.fault('zones', 'must be names of letters and digits')
   if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
   const timingError = storeTimingError(config)
-  if (timingError !== undefined) fields.fault(fields.has('electionTimeoutMs') ? 'electionTimeoutMs' : 'heartbeatIntervalMs', timingError)
+  if (timingError !== undefined)
+    fields.fault(fields.has('electionTimeoutMs') ? 'electionTimeoutMs' : 'heartbeatIntervalMs', timingError)
   const nodeGraceMs = readDuration(fields, 'nodeGrace', clusterOptions.nodeGraceMs.type.min)
-  if (nodeGraceMs !== undefined && config.nodeGraceMs !== undefined) fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
+  if (nodeGraceMs !== undefined && config.nodeGraceMs !== undefined)
+    fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
   const electionError = leaderElectionError(config)
   if (electionError !== undefined)
-    fields.fault(fields.has('leaderElectLeaseDurationMs') ? 'leaderElectLeaseDurationMs' : 'leaderElectRenewDeadlineMs', electionError)
+    fields.fault(
+      fields.has('leaderElectLeaseDurationMs') ? 'leaderElectLeaseDurationMs' : 'leaderElectRenewDeadlineMs',
+      electionError
+    )
   fields.end('is not an option of startCluster: see docs/reference/start-cluster.md')
   return { ...config, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
 }
@@ -37,7 +45,8 @@ export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
 function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {
   if (typeof type === 'object') return 'min' in type ? fields.whole(name, type.min, type) : fields.text(name, type)
   const value = fields.raw(name)
-  if (type !== 'version') return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)
+  if (type !== 'version')
+    return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)
   try {
     return parseVersion(value) // YAML reads an unquoted 1.36 as a number.
   } catch (error) {
@@ -45,7 +54,9 @@ function readValue(fields: ConfigReader, name: string, { type }: ClusterOption):
   }
 }
 
-/** Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`. */
+/**
+ * Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`.
+ */
 export function rejectHostAccess(experiment: Experiment, advice: string): void {
   rejectOptions(experiment, (option, value) => {
     const access = hostAccessOf(option, value)
@@ -58,10 +69,13 @@ export function rejectUnsimulatedOptions(experiment: Experiment, where: 'command
   rejectOptions(experiment, (option, value) => {
     const { simulator } = option
     const advice = 'remove it, or use `kabuki chaos run` without --sim'
-    if (simulator === undefined || hostAccessOf(option, value) !== undefined) return `the simulator does not support it: ${advice}`
+    if (simulator === undefined || hostAccessOf(option, value) !== undefined)
+      return `the simulator does not support it: ${advice}`
     if (typeof simulator === 'object' && (simulator.only ?? value) !== value)
       return `the simulator supports only ${simulator.only}: ${advice}`
-    return simulator === 'validated' && where === 'browser' ? 'a browser does not support it: use `kabuki chaos run --sim`' : undefined
+    return simulator === 'validated' && where === 'browser'
+      ? 'a browser does not support it: use `kabuki chaos run --sim`'
+      : undefined
   })
 }
 

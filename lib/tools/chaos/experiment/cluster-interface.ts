@@ -1,5 +1,6 @@
-// The interface that an experiment needs from a cluster, on threads (lib/tools/chaos/runner) or in the simulator (lib/hosts/simulator/node). The
-// runner is a generator that the host resumes on every tick, so it needs no promises or clock, and is deterministic in virtual time.
+// The interface that an experiment needs from a cluster, on threads (lib/tools/chaos/runner) or in the simulator
+// (lib/hosts/simulator/node). The runner is a generator that the host resumes on every tick, so it needs no promises or
+// clock, and is deterministic in virtual time.
 
 import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../../faults/index.js'
 import type { ApiResult, WatchEvent } from '../../../kubernetes/client/index.js'
@@ -17,7 +18,11 @@ export interface ExperimentHost {
   /** Sends an API request as the administrator. */
   request(call: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>>
   /** Passes each event to the callback until the watch ends or times out. */
-  watch(path: string, timeoutMs: number, onEvent: (event: WatchEvent<ApiObject>) => void): PendingResult<ApiResult<unknown>>
+  watch(
+    path: string,
+    timeoutMs: number,
+    onEvent: (event: WatchEvent<ApiObject>) => void
+  ): PendingResult<ApiResult<unknown>>
   topology(query: TopologyQuery): PendingResult<FaultTopology>
   inject(fault: Fault): PendingResult<Injected>
   faults(): PendingResult<FaultList>
@@ -30,11 +35,15 @@ export interface ExperimentHost {
   revisionOf?(kind: string): number | undefined
   /** Returns the pods, and reports each change at the moment when it is stored. */
   followPods?(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[]
-  /** Adds a record to the run's trace, whose time is that of `nowMs`. This is absent if the host keeps no such trace. */
+  /**
+   * Adds a record to the run's trace, whose time is that of `nowMs`. This is absent if the host keeps no such trace.
+   */
   readonly trace?: ((record: CallsRecord) => void) | undefined
   /** Starts a shell command. This is absent if no external program can reach the cluster. */
   run?(command: string): RunningCommand
-  /** Runs a command in a container, without using the API or the network. This is absent if containers run no programs. */
+  /**
+   * Runs a command in a container, without using the API or the network. This is absent if containers run no programs.
+   */
   exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
   /** Has a long-lived process in a container perform operations. This is present if `exec` is. */
   perform?(batch: ClientBatch): PendingResult<ClientBatchResult>
@@ -51,7 +60,13 @@ export interface ContainerCommand {
 
 /** After an `error`, the command may or may not have run. */
 export type ContainerCommandResult =
-  | { readonly code: number; readonly stdout: string; readonly stderr: string; readonly timedOut: boolean; readonly isTruncated: boolean }
+  | {
+      readonly code: number
+      readonly stdout: string
+      readonly stderr: string
+      readonly timedOut: boolean
+      readonly isTruncated: boolean
+    }
   | { readonly error: string }
 
 export interface ApiCall {
@@ -61,7 +76,9 @@ export interface ApiCall {
   readonly contentType?: string
 }
 
-/** The result of an asynchronous call, which the caller polls. Once `done` is true, it holds either `value` or `error`. */
+/**
+ * The result of an asynchronous call, which the caller polls. Once `done` is true, it holds either `value` or `error`.
+ */
 export interface PendingResult<V> {
   readonly done: boolean
   readonly value: V | undefined
@@ -102,7 +119,9 @@ export function* sleep(host: Pick<ExperimentHost, 'nowMs'>, forMs: number): Task
   for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
 }
 
-/** Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks. */
+/**
+ * Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks.
+ */
 export function* runConcurrently(tasks: readonly Task<boolean>[]): Task<boolean> {
   const running = new Set(tasks)
   try {

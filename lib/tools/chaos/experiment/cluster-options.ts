@@ -1,10 +1,18 @@
-// The options of `startCluster`, as an experiment's `cluster` accepts them. The build fails if an option has no row here.
+// The options of `startCluster`, as an experiment's `cluster` accepts them. The build fails if an option has no row
+// here.
 
 import { isMap } from '../../../kubernetes/object/index.js'
-import { electionTimeoutRangeMs, heartbeatIntervalRangeMs, leaderElectionRangeMs } from '../../../kubernetes/topology/index.js'
+import {
+  electionTimeoutRangeMs,
+  heartbeatIntervalRangeMs,
+  leaderElectionRangeMs
+} from '../../../kubernetes/topology/index.js'
 
 export interface ClusterOption {
-  /** The type of the value, or an array of the allowed strings. Anything beyond the type is validated as for `startCluster`. */
+  /**
+   * The type of the value, or an array of the allowed strings. Anything beyond the type is validated as for
+   * `startCluster`.
+   */
   readonly type: 'flag' | 'number' | 'text' | 'list' | 'paths' | 'map' | 'version' | Range | readonly string[]
   /**
    * How the simulator supports the option. If this is absent, the simulator rejects the option.
@@ -13,7 +21,10 @@ export interface ClusterOption {
    * - `uses`: every value is accepted, but the simulator uses this one and warns about any other.
    */
   readonly simulator?: 'always' | 'validated' | { readonly only?: string; readonly uses?: string }
-  /** Describes how the option gives access outside the cluster. Such an option needs the consent of the person who runs the file. */
+  /**
+   * Describes how the option gives access outside the cluster. Such an option needs the consent of the person who runs
+   * the file.
+   */
   readonly hostAccess?: string | ((value: unknown) => string | undefined)
 }
 
@@ -30,7 +41,10 @@ const [usesHostFiles, runsHostCode, opensHostPort] = [
   'runs code on this machine',
   'opens a port on this machine'
 ]
-const [connectsOutside, admitsLocalUsers] = ['connects to an outside address', 'lets other users of this machine into the cluster']
+const [connectsOutside, admitsLocalUsers] = [
+  'connects to an outside address',
+  'lets other users of this machine into the cluster'
+]
 
 export const clusterOptions = {
   kubernetesVersion: { type: 'version', simulator: 'always' },

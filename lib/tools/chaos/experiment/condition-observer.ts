@@ -38,7 +38,9 @@ export class ConditionObserver {
     const { of: selection } = condition
     if ('parts' in selection) return evaluateCondition(condition, yield* this.#findComponents(selection))
     const list = yield* this.#client.list(selection)
-    return list.ok ? evaluateCondition(condition, list.value.items) : { holds: false, text: describeApiError(list.error) }
+    return list.ok
+      ? evaluateCondition(condition, list.value.items)
+      : { holds: false, text: describeApiError(list.error) }
   }
 
   /** Polls until the result's `holds` equals `expected`, or the time is up. */
@@ -117,6 +119,9 @@ export class ConditionObserver {
     const found = parts.filter(({ role, address }) => role === name || address === name)
     if (found.length > 0) return found
     const roles = new Set(parts.map(({ role }) => role).filter(role => !role.endsWith('-controller')))
-    throw new ExperimentRunError(`there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`, path)
+    throw new ExperimentRunError(
+      `there is no component ${name}: name an address, a controller, or one of ${[...roles].join(', ')}`,
+      path
+    )
   }
 }

@@ -40,7 +40,10 @@ export function readSubmittedExperiment(input: unknown): Experiment {
     if (typeof found === 'string') return found
     throw new Error(`the dashboard cannot read files: write the objects of ${name} inline, or use \`kabuki chaos run\``)
   })
-  rejectCommands(experiment, 'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`')
+  rejectCommands(
+    experiment,
+    'the dashboard cannot run programs: use the steps apply, patch, delete and drain, or `kabuki chaos run`'
+  )
   rejectWorkload(experiment, 'the dashboard cannot run its clients: use `kabuki chaos run`')
   rejectHostAccess(experiment, 'the dashboard does not allow that, so use `kabuki chaos run`')
   return experiment

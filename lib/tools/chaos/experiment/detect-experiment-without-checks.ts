@@ -2,7 +2,8 @@
 
 import { type Experiment, flattenSteps } from './experiment.js'
 
-export const nothingCheckedMessage = 'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
+export const nothingCheckedMessage =
+  'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
 
 /** Whether the file has a workload, a condition, or a step that fails if the cluster misbehaves. */
 export const hasChecks = ({ always, eventually, steps, workload }: Experiment): boolean =>

@@ -5,7 +5,14 @@ import { type Step, shortChainOf } from '../../../observability/history/why/inde
 import { formatCount } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { PodChain } from '../../findings/index.js'
-import { type Diagnosis, diagnose, type FinalState, type Incident, objectName, PodHistories } from '../diagnosis/index.js'
+import {
+  type Diagnosis,
+  diagnose,
+  type FinalState,
+  type Incident,
+  objectName,
+  PodHistories
+} from '../diagnosis/index.js'
 import { selectAll } from './api-client.js'
 import { ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionResult } from './expected-condition.js'
@@ -76,7 +83,11 @@ export class DiagnosisRecorder {
     const ofKind = (pattern: RegExp): TracedObject[] => all.filter(({ kind }) => pattern.test(kind))
     this.#end = {
       ...{ atMs, hasStalled, pods: ofKind(/^Pod$/) as unknown as Pod[], workloads: ofKind(/Deployment|Set/) },
-      ...{ events: ofKind(/^Event$/) as unknown as Event[], autoscalers: ofKind(/Autoscaler/), webhookConfigurations: ofKind(/Webhook/) }
+      ...{
+        events: ofKind(/^Event$/) as unknown as Event[],
+        autoscalers: ofKind(/Autoscaler/),
+        webhookConfigurations: ofKind(/Webhook/)
+      }
     }
   }
 
@@ -90,12 +101,21 @@ export class DiagnosisRecorder {
         ? undefined
         : services.find(({ metadata }) => metadata.name === call.name && metadata.namespace === call.namespace)
     const applicationProbers = probers.filter(({ probe }) => typeof probe.call !== 'string')
-    if (applicationProbers.some(({ stats, failedCalls = [] }) => stats.report().answered + failedCalls.length < stats.report().calls))
-      throw new ExperimentRunError('too many calls failed for a diagnosis: shorten the run, or raise `every`', 'diagnose')
+    if (
+      applicationProbers.some(
+        ({ stats, failedCalls = [] }) => stats.report().answered + failedCalls.length < stats.report().calls
+      )
+    )
+      throw new ExperimentRunError(
+        'too many calls failed for a diagnosis: shorten the run, or raise `every`',
+        'diagnose'
+      )
     if (this.#pods.isFull) throw new ExperimentRunError(fullMessage, 'diagnose')
     const [incidents, end] = [executor.periods(startedMs).flatMap(period => toIncident(period, nodes) ?? []), this.#end]
     const isLost = ({ kind, atMs, untilMs }: Incident): boolean =>
-      kind === 'node' && untilMs + 1_000 >= (end?.atMs ?? 0) && untilMs - atMs + executor.clockAdvanceSince(startedMs + atMs) > evictionMs
+      kind === 'node' &&
+      untilMs + 1_000 >= (end?.atMs ?? 0) &&
+      untilMs - atMs + executor.clockAdvanceSince(startedMs + atMs) > evictionMs
     const diagnosis = diagnose({
       incidents,
       isSimulated: this.#context.host.name === 'simulator',
@@ -143,11 +163,23 @@ function checkDiagnosis({ causes }: Diagnosis): ConditionResult {
   return { holds: causes.every(({ isAvoidable }) => !isAvoidable), text: lines.join('\n') }
 }
 
-function toIncident({ step, targets, atMs, untilMs, hasFailed }: StepPeriod, nodes: readonly string[]): Incident | undefined {
-  const incident = (kind: Incident['kind'], names: readonly string[] = []): Incident => ({ kind, atMs, untilMs, hasFailed, targets: names })
+function toIncident(
+  { step, targets, atMs, untilMs, hasFailed }: StepPeriod,
+  nodes: readonly string[]
+): Incident | undefined {
+  const incident = (kind: Incident['kind'], names: readonly string[] = []): Incident => ({
+    kind,
+    atMs,
+    untilMs,
+    hasFailed,
+    targets: names
+  })
   if (step.verb === 'drain') return { ...incident('drain', [step.node]), workloads: step.workloads }
   if (step.verb === 'apply')
-    return { ...incident('change'), replicas: new Map(step.manifests.map(({ object }) => [objectName(object), object.spec?.replicas])) }
+    return {
+      ...incident('change'),
+      replicas: new Map(step.manifests.map(({ object }) => [objectName(object), object.spec?.replicas]))
+    }
   if (step.verb === 'delete' && step.object.name === undefined) return incident('replace')
   if (step.verb === 'delete') return incident('pod', [`${step.object.namespace}/${step.object.name}`])
   if (step.verb === 'patch' && /^no(des?)?$/.test(step.object.resource)) return undefined

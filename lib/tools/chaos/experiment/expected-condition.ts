@@ -1,8 +1,14 @@
-// A condition selects objects or components, tests each one, and counts those that pass. Without bounds, it holds if at least one is
-// selected and all pass, like `kubectl wait`.
+// A condition selects objects or components, tests each one, and counts those that pass. Without bounds, it holds if at
+// least one is selected and all pass, like `kubectl wait`.
 
 import { healthOf } from '../../../kubernetes/health/index.js'
-import { type ConfigReader, isMap, type JsonPath, parseJsonPath, parseLabelSelector } from '../../../kubernetes/object/index.js'
+import {
+  type ConfigReader,
+  isMap,
+  type JsonPath,
+  parseJsonPath,
+  parseLabelSelector
+} from '../../../kubernetes/object/index.js'
 import { firstNames } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
@@ -51,26 +57,43 @@ const testsMax = 10
 export function readCondition(fields: ConfigReader): ExperimentCondition {
   const parts = fields.text('parts')
   const selection = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
-  const tests = [...(parts === '' ? objectTests(fields) : []), ...pathTests(fields, 'where', true), ...pathTests(fields, 'unless', false)]
+  const tests = [
+    ...(parts === '' ? objectTests(fields) : []),
+    ...pathTests(fields, 'where', true),
+    ...pathTests(fields, 'unless', false)
+  ]
   const [exactly, bounds] = [readCount(fields, 'count'), readBounds(fields, readCount)]
   if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
   const count = exactly === undefined ? bounds : { atLeast: exactly, atMost: exactly }
   const subject = 'parts' in selection ? parts : formatObjectSelection(selection)
   const testsText = tests.map(({ text }) => text).join(', ')
-  const text = isBounded(count) ? `${formatBounds(count, String)} of ${subject} ${testsText}` : `${subject} ${testsText || 'exists'}`
+  const text = isBounded(count)
+    ? `${formatBounds(count, String)} of ${subject} ${testsText}`
+    : `${subject} ${testsText || 'exists'}`
   return { of: selection, tests, count, text: text.trim() }
 }
 
 export const formatObjectSelection = ({ resource, name, namespace, selector }: ObjectSelection): string =>
-  [name === undefined ? resource : `${resource}/${name}`, selector && `(${selector})`, namespace !== 'default' && `in ${namespace}`]
+  [
+    name === undefined ? resource : `${resource}/${name}`,
+    selector && `(${selector})`,
+    namespace !== 'default' && `in ${namespace}`
+  ]
     .filter(Boolean)
     .join(' ')
 
 export function readObjectName(fields: ConfigReader, key: string): ObjectSelection {
   const errorsBefore = fields.faults.length
   const [, resource = '', name] = /^([\w.-]+)(?:\/([^\s/]+))?$/.exec(fields.text(key)) ?? []
-  if (resource === '' && fields.faults.length === errorsBefore) fields.fault(key, 'must name objects as kubectl does: pods, deployment/web')
-  return { path: fields.at(key), resource: resource.toLowerCase(), name, namespace: fields.text('namespace') || 'default', selector: '' }
+  if (resource === '' && fields.faults.length === errorsBefore)
+    fields.fault(key, 'must name objects as kubectl does: pods, deployment/web')
+  return {
+    path: fields.at(key),
+    resource: resource.toLowerCase(),
+    name,
+    namespace: fields.text('namespace') || 'default',
+    selector: ''
+  }
 }
 
 export function readSelection(fields: ConfigReader, key = 'get'): ObjectSelection {
@@ -112,7 +135,8 @@ function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): Ite
     const path = parseJsonPath(name.replace(/^\.?/, '.'))
     if (path === undefined || /^[{$]/.test(name))
       fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
-    else if (typeof value === 'object' && value !== null) fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
+    else if (typeof value === 'object' && value !== null)
+      fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
     else return [valueTest(name, path, value, shouldMatch)]
     return []
   })
@@ -127,14 +151,22 @@ function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: bo
     text: `${name}${shouldMatch ? '=' : '!='}${value}`,
     failure(item) {
       const found = path.find(item)
-      const isFound = found.length === 0 ? !value : value !== null && found.some(actual => String(actual) === String(value))
+      const isFound =
+        found.length === 0 ? !value : value !== null && found.some(actual => String(actual) === String(value))
       const formatted = found.map(actual => (typeof actual === 'string' ? actual : JSON.stringify(actual)))
-      return isFound === shouldMatch ? undefined : found.length === 0 ? `no ${name}` : `${name} is ${firstNames(formatted, listedItemsMax)}`
+      return isFound === shouldMatch
+        ? undefined
+        : found.length === 0
+          ? `no ${name}`
+          : `${name} is ${firstNames(formatted, listedItemsMax)}`
     }
   }
 }
 
-export function evaluateCondition({ tests, count }: ExperimentCondition, items: readonly ConditionItem[]): ConditionResult {
+export function evaluateCondition(
+  { tests, count }: ExperimentCondition,
+  items: readonly ConditionItem[]
+): ConditionResult {
   const results = items.map(item => ({
     name: nameOf(item),
     why: tests.map(test => test.failure(item)).find(reason => reason !== undefined)
@@ -153,4 +185,5 @@ export function evaluateCondition({ tests, count }: ExperimentCondition, items: 
   return { holds, text: items.length === 1 && failing.length === 1 ? list : `${ratioText}${list && ` (${list})`}` }
 }
 
-const nameOf = (item: ConditionItem): string => ('address' in item ? String(item.address) : (item as TracedObject).metadata.name)
+const nameOf = (item: ConditionItem): string =>
+  'address' in item ? String(item.address) : (item as TracedObject).metadata.name

@@ -47,7 +47,10 @@ export function readExperiment(file: string, text: string, load: FileLoader, loa
     ready: readMapList(fields, 'ready', objectsMax).map(readAssertion),
     diagnose: fields.flag('diagnose', false),
     probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
-    workload: fields.has('workload') || fields.names.includes('workload') ? readWorkload(fields.map('workload'), loadText) : undefined,
+    workload:
+      fields.has('workload') || fields.names.includes('workload')
+        ? readWorkload(fields.map('workload'), loadText)
+        : undefined,
     always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
     steps: reader.steps(fields, 'steps'),
     eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({
@@ -59,29 +62,46 @@ export function readExperiment(file: string, text: string, load: FileLoader, loa
   fields.text('$schema') // Editors read this field of a JSON file.
   fields.endWithChoices()
   const { seed = experiment.cluster?.seed } = experiment
-  if (seed !== (experiment.cluster?.seed ?? seed)) fields.fault('seed', 'differs from the seed in `cluster`: remove one')
+  if (seed !== (experiment.cluster?.seed ?? seed))
+    fields.fault('seed', 'differs from the seed in `cluster`: remove one')
   if (fields.faults.length === 0) return { ...experiment, seed }
   throw invalidFields(file, fields, lineOf)
 }
 
-/** Validates a file that holds a workload's fields, or an experiment that has a `workload`. Returns those fields, with the text of its files. */
+/**
+ * Validates a file that holds a workload's fields, or an experiment that has a `workload`. Returns those fields, with
+ * the text of its files.
+ */
 export function readWorkloadFile(file: string, text: string, loadText?: TextLoader): object {
-  const document = parseDocument(file, text, 'a workload must be a map with `image`, `check`, and `client` or `write` and `read`')
+  const document = parseDocument(
+    file,
+    text,
+    'a workload must be a map with `image`, `check`, and `client` or `write` and `read`'
+  )
   const root = new ConfigReader(document)
   const { files } = readWorkload('workload' in document ? root.map('workload') : root, loadText)
   if (root.faults.length > 0) throw invalidFields(file, root, path => nearestLine(lineNumbersByPath(text), path))
-  return { ...('workload' in document ? (document.workload as object) : document), ...(Object.keys(files).length > 0 && { files }) }
+  return {
+    ...('workload' in document ? (document.workload as object) : document),
+    ...(Object.keys(files).length > 0 && { files })
+  }
 }
 
 function invalidFields(file: string, fields: ConfigReader, lineOf: Experiment['lineOf']): ExperimentError {
-  const problems = fields.faults.map(message => ({ fault: message, line: lineOf(message) })).sort((a, b) => a.line - b.line)
+  const problems = fields.faults
+    .map(message => ({ fault: message, line: lineOf(message) }))
+    .sort((a, b) => a.line - b.line)
   const listed = problems.slice(0, problemsShownMax).map(({ fault: message, line }) => `${file}:${line}: ${message}`)
   return new ExperimentError(
     [...listed, ...(problems.length > listed.length ? [`and ${problems.length - listed.length} more`] : [])].join('\n')
   )
 }
 
-function parseDocument(file: string, text: string, expectation = 'an experiment must be a map with at least `steps`'): object {
+function parseDocument(
+  file: string,
+  text: string,
+  expectation = 'an experiment must be a map with at least `steps`'
+): object {
   let document: unknown
   try {
     document = readSettings(text)
@@ -93,7 +113,10 @@ function parseDocument(file: string, text: string, expectation = 'an experiment 
   throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
 }
 
-/** Returns the line of the field whose path `text` starts with. For a missing field, it returns the line of the enclosing map. */
+/**
+ * Returns the line of the field whose path `text` starts with. For a missing field, it returns the line of the
+ * enclosing map.
+ */
 function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
   for (let end = text.length; end > 0; end--) {
     const line = end === text.length || '.[:'.includes(text.charAt(end)) ? lines.get(text.slice(0, end)) : undefined
@@ -103,7 +126,10 @@ function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
 }
 
 function readSimulator(fields: ConfigReader): Experiment['simulator'] {
-  const options = { listenAfterMs: readDuration(fields, 'listenAfter') ?? 0, hasCloudDisks: fields.flag('cloudDisks', false) }
+  const options = {
+    listenAfterMs: readDuration(fields, 'listenAfter') ?? 0,
+    hasCloudDisks: fields.flag('cloudDisks', false)
+  }
   fields.endWithChoices()
   return options
 }

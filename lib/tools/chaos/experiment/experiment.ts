@@ -1,4 +1,5 @@
-// An experiment as validated plain data: a cluster, the steps to run, and what must hold (docs/reference/experiments.md).
+// An experiment as validated plain data: a cluster, the steps to run, and what must hold
+// (docs/reference/experiments.md).
 
 import type { Fault } from '../../../faults/index.js'
 import type { ClusterConfig } from '../../../kubernetes/topology/index.js'
@@ -97,7 +98,10 @@ export interface DataWorkload extends ExperimentElement {
   /** How often each node reads the whole set during the run. */
   readonly readEveryMs: number
   readonly timeoutMs: number
-  /** How long to retry the commands that must succeed: those before the first step, the search for a target, and the final read. */
+  /**
+   * How long to retry the commands that must succeed: those before the first step, the search for a target, and the
+   * final read.
+   */
   readonly withinMs: number
   /** How long a value must stay missing from a set to count as lost. */
   readonly settleMs: number
@@ -108,13 +112,19 @@ export interface DataWorkload extends ExperimentElement {
   readonly env: readonly object[]
 }
 
-/** A command that prints a pod, or a selection of pods. That pod, or its node, replaces the placeholder at `index` in a fault's targets. */
+/**
+ * A command that prints a pod, or a selection of pods. That pod, or its node, replaces the placeholder at `index` in a
+ * fault's targets.
+ */
 export interface TargetCommand {
   readonly path: string
   readonly index: number
   readonly hits: 'pod' | 'node'
   readonly command: string
-  /** If this is present, there is no command. It selects pods or a Service, and `index` counts their running pods by name. */
+  /**
+   * If this is present, there is no command. It selects pods or a Service, and `index` counts their running pods by
+   * name.
+   */
   readonly selection?: ObjectSelection & { readonly index: number }
 }
 
@@ -156,11 +166,17 @@ export const manifestsOf = ({ manifests, steps }: Experiment): Manifest[] => [
   ...flattenSteps(steps).flatMap(step => (step.verb === 'apply' ? step.manifests : []))
 ]
 
-/** Thrown if the experiment cannot be run as it is written. Each line of the message is one problem, with its file, line and path. */
+/**
+ * Thrown if the experiment cannot be run as it is written. Each line of the message is one problem, with its file, line
+ * and path.
+ */
 export class ExperimentError extends Error {}
 
-export const formatProblemAt = ({ file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>, path: string, message: string): string =>
-  `${file}:${lineOf(path)}: ${path}: ${message}`
+export const formatProblemAt = (
+  { file, lineOf }: Pick<Experiment, 'file' | 'lineOf'>,
+  path: string,
+  message: string
+): string => `${file}:${lineOf(path)}: ${path}: ${message}`
 
 /** The size limit for the experiment file. */
 export const fileBytesMax = 1 << 20

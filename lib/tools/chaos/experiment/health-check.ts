@@ -52,7 +52,9 @@ export class HealthCheck {
       if (!list.ok) return [describeApiError(list.error)]
       all.push(...list.value.items)
     }
-    const checked = all.filter(({ metadata }) => this.#healthyUids.has(metadata.uid) && metadata.deletionTimestamp === undefined)
+    const checked = all.filter(
+      ({ metadata }) => this.#healthyUids.has(metadata.uid) && metadata.deletionTimestamp === undefined
+    )
     this.count = checked.filter(hasPods).length
     return checked
       .filter(workload => !isHealthy(workload))

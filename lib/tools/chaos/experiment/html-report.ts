@@ -10,7 +10,8 @@ import { type FaultPeriod, formatSeconds, type Sample, type Timeline, type Timel
 
 export interface HtmlReport {
   readonly title: string
-  readonly judgement: Judgement & Pick<ExperimentReport, 'errors' | 'warnings'> & { readonly assumptions?: readonly string[] | undefined }
+  readonly judgement: Judgement &
+    Pick<ExperimentReport, 'errors' | 'warnings'> & { readonly assumptions?: readonly string[] | undefined }
   /** Sentences that follow the verdict. */
   readonly remarks?: readonly string[]
   /** A row for each run. */
@@ -53,7 +54,8 @@ const timeLabelsMax = 12
 const textWidth = 110
 
 export function renderHtmlReport({ title, judgement, remarks = [], table, tableNotes = [], runs }: HtmlReport): string {
-  const tagged = (tag: string, texts: readonly string[]): string => texts.map(text => `<${tag}>${escapeHtml(text)}</${tag}>`).join('')
+  const tagged = (tag: string, texts: readonly string[]): string =>
+    texts.map(text => `<${tag}>${escapeHtml(text)}</${tag}>`).join('')
   const rows = table === undefined ? [] : [tagged('th', table[0]), ...table[1].map(cells => tagged('td', cells))]
   return `<!doctype html>
 <html lang="en">
@@ -92,20 +94,27 @@ const describePeriod = ({ description, atMs, untilMs }: FaultPeriod): string =>
   escapeHtml(`${[...new Set([atMs, untilMs].map(formatSeconds))].join(' to ')}: ${description}`)
 
 function renderTimeline({ faults, series }: Timeline): string {
-  const times = [...faults.map(({ untilMs }) => untilMs), ...series.flatMap(({ samples }) => samples.map(({ atMs }) => atMs))]
+  const times = [
+    ...faults.map(({ untilMs }) => untilMs),
+    ...series.flatMap(({ samples }) => samples.map(({ atMs }) => atMs))
+  ]
   const [fromMs, toMs] = [Math.min(0, ...times), Math.max(1_000, ...times)]
-  const xOf = (ms: number): number => Math.round(plot.left + ((ms - fromMs) / (toMs - fromMs)) * (plot.right - plot.left))
+  const xOf = (ms: number): number =>
+    Math.round(plot.left + ((ms - fromMs) / (toMs - fromMs)) * (plot.right - plot.left))
   let numberX = 0
   const bands = faults.map((fault, index) => {
     const [x, width] = [xOf(fault.atMs), Math.max(bandWidthMin, xOf(fault.untilMs) - xOf(fault.atMs))]
-    numberX = Math.max(x, numberX + digitWidth * (String(index).length + 0.5)) // The numbers of close faults must not overlap.
+    // The numbers of close faults must not overlap.
+    numberX = Math.max(x, numberX + digitWidth * (String(index).length + 0.5))
     const band = `<rect class="band" x="${x}" y="${plot.top}" width="${width}" height="${plot.bottom - plot.top}">`
     return `${band}<title>${describePeriod(fault)}</title></rect><text class="band-number" x="${numberX}" y="${plot.top - 6}">${index + 1}</text>`
   })
-  const stepSeconds = [1, 2, 5, 10, 30, 60, 300, 600].find(step => step * 1000 * timeLabelsMax >= toMs - fromMs) ?? 3_600
-  const labels = Array.from({ length: Math.floor(toMs / 1000 / stepSeconds) + 1 }, (_, index) => index * stepSeconds).map(
-    seconds => `<text x="${xOf(seconds * 1000)}" y="${plot.bottom + 20}" text-anchor="middle">${seconds}s</text>`
-  )
+  const stepSeconds =
+    [1, 2, 5, 10, 30, 60, 300, 600].find(step => step * 1000 * timeLabelsMax >= toMs - fromMs) ?? 3_600
+  const labels = Array.from(
+    { length: Math.floor(toMs / 1000 / stepSeconds) + 1 },
+    (_, index) => index * stepSeconds
+  ).map(seconds => `<text x="${xOf(seconds * 1000)}" y="${plot.bottom + 20}" text-anchor="middle">${seconds}s</text>`)
   const charts = series.map(one => renderChart(one, xOf, [...bands, ...labels].join('')))
   const list = `<ol>${faults.map(fault => `<li>${describePeriod(fault)}</li>`).join('')}</ol>`
   return `${charts.join('\n') || '<p>Add a probe or a workload to see latency and failures over time.</p>'}\n${list}`
@@ -114,7 +123,8 @@ function renderTimeline({ faults, series }: Timeline): string {
 /** Draws each call at its start time and its latency, which has a logarithmic scale. */
 function renderChart({ name, samples }: TimelineSeries, xOf: (ms: number) => number, background: string): string {
   const decades = Math.ceil(Math.log10(Math.max(100, ...samples.map(({ tookMs }) => tookMs))))
-  const yOf = (ms: number): number => Math.round(plot.bottom - (Math.log10(Math.max(1, ms)) / decades) * (plot.bottom - plot.top))
+  const yOf = (ms: number): number =>
+    Math.round(plot.bottom - (Math.log10(Math.max(1, ms)) / decades) * (plot.bottom - plot.top))
   const grid = Array.from({ length: decades + 1 }, (_, power) => 10 ** power).map(ms => {
     const label = `<text x="${plot.left - 10}" y="${yOf(ms) + 4}" text-anchor="end">${ms < 1000 ? `${ms}ms` : `${ms / 1000}s`}</text>`
     return `<line x1="${plot.left}" x2="${plot.right}" y1="${yOf(ms)}" y2="${yOf(ms)}"/>${label}`
@@ -124,10 +134,14 @@ function renderChart({ name, samples }: TimelineSeries, xOf: (ms: number) => num
     const matching = samples.filter(sample => sample.outcome === outcome)
     const total = matching.reduce((sum, { count }) => sum + count, 0)
     if (total > 0)
-      legend.push(`<span><svg width="16" height="14"><path class="${outcome}" d="M8 8${shape}"/></svg> ${total} ${label}</span>`)
+      legend.push(
+        `<span><svg width="16" height="14"><path class="${outcome}" d="M8 8${shape}"/></svg> ${total} ${label}</span>`
+      )
     for (const { atMs, tookMs, detail, count } of matching) {
       const text = `${formatSeconds(atMs)}: ${label}, took ${formatDuration(tookMs)}${count > 1 ? ` (the slowest of ${count})` : ''}\n${detail}`
-      points.push(`<path class="${outcome}" d="M${xOf(atMs)} ${yOf(tookMs)}${shape}"><title>${escapeHtml(text.trim())}</title></path>`)
+      points.push(
+        `<path class="${outcome}" d="M${xOf(atMs)} ${yOf(tookMs)}${shape}"><title>${escapeHtml(text.trim())}</title></path>`
+      )
     }
   }
   return `<figure><figcaption><b>${escapeHtml(name)}</b>: latency over time${legend.join('')}</figcaption>

@@ -11,7 +11,10 @@ import { describeUnhealthyPods } from './unhealthy-pods.js'
 export interface InstallContext {
   readonly host: ExperimentHost
   readonly client: ExperimentApiClient
-  /** Without real images, a hook may fail only because its program is missing. It then adds a warning instead of ending the run. */
+  /**
+   * Without real images, a hook may fail only because its program is missing. It then adds a warning instead of ending
+   * the run.
+   */
   readonly hasRealImages: boolean
   readonly warnings: string[]
   onFailedHook?(hook: Manifest): void
@@ -43,7 +46,8 @@ export function* install(manifests: readonly Manifest[], context: InstallContext
       }
   if (errors.length > 0) throw new ExperimentRunError(errors.map(({ message }) => message).join('\n'), errors[0]?.path)
   // Helm deletes a hook before it creates it again.
-  for (const hook of postInstall.filter(manifest => preInstall.includes(manifest))) yield* context.client.delete(selectionOf(hook))
+  for (const hook of postInstall.filter(manifest => preInstall.includes(manifest)))
+    yield* context.client.delete(selectionOf(hook))
   yield* runHooks(postInstall, context)
 }
 
@@ -55,7 +59,9 @@ function* apply(manifest: Manifest, { client }: InstallContext, mayWait = false)
     const { apiVersion, kind } = manifest.object
     const isUnserved = response.error.message === 'the server could not find the requested resource'
     throw new Error(
-      isUnserved ? `this version of Kubernetes has no ${kind} in ${apiVersion}: update the apiVersion` : describeApiError(response.error)
+      isUnserved
+        ? `this version of Kubernetes has no ${kind} in ${apiVersion}: update the apiVersion`
+        : describeApiError(response.error)
     )
   } catch (error) {
     throw new ExperimentRunError(describeRejection(manifest, (error as Error).message), manifest.path)
@@ -68,11 +74,13 @@ function* runHooks(hooks: readonly Manifest[], context: InstallContext): Task<vo
     const problem = ['Job', 'Pod'].includes(hook.object.kind) ? yield* awaitCompletion(hook, context) : undefined
     if (problem === undefined) continue
     const text = describeRejection({ ...hook, suspects: [] }, `this hook ${problem}, which would fail \`helm install\``)
-    if (context.hasRealImages) throw new ExperimentRunError([text, ...(yield* describeUnhealthyPods(context.client))].join('\n'), hook.path)
+    if (context.hasRealImages)
+      throw new ExperimentRunError([text, ...(yield* describeUnhealthyPods(context.client))].join('\n'), hook.path)
     context.onFailedHook?.(hook)
     context.warnings.push(`${text}. It may need its real image, so the run went on`)
   }
-  for (const hook of hooks.toReversed()) if (hasDeletePolicy(hook, 'hook-succeeded')) yield* context.client.delete(selectionOf(hook))
+  for (const hook of hooks.toReversed())
+    if (hasDeletePolicy(hook, 'hook-succeeded')) yield* context.client.delete(selectionOf(hook))
 }
 
 function* awaitCompletion(hook: Manifest, { host, client, hasRealImages }: InstallContext): Task<string | undefined> {

@@ -22,7 +22,10 @@ export interface JudgeOptions {
   readonly disturbance?: string | undefined
   /** Says how the machine stood still, or kabuki crashed, at a time when that can have delayed a failover. */
   readonly stall?: string | undefined
-  /** True if the disturbance ended long before the run did. It then cannot explain why a workload or a drain was still stuck. */
+  /**
+   * True if the disturbance ended long before the run did. It then cannot explain why a workload or a drain was still
+   * stuck.
+   */
   readonly isCalmAtEnd?: boolean
 }
 
@@ -41,7 +44,10 @@ export const causeFinding = ({ id, subject, text, failedCalls, detail }: Diagnos
   title: text,
   object: subject,
   cause: text.replace(/\b[a-z]+\/[\w.:-]*\w/g, 'OBJECT'),
-  evidence: [failedCalls === 0 ? `seen in ${where}` : `${formatCount(failedCalls, 'failed call')} in ${where}`, ...(detail ? [detail] : [])]
+  evidence: [
+    failedCalls === 0 ? `seen in ${where}` : `${formatCount(failedCalls, 'failed call')} in ${where}`,
+    ...(detail ? [detail] : [])
+  ]
 })
 
 /** Each anomaly is a finding of its own, so that accepting one hides no other. */
@@ -50,7 +56,9 @@ const workloadFindings = ({ observed, check }: WorkloadReport, where: string): F
     .filter(({ isTolerated }) => !isTolerated)
     .map(({ name, description }) => {
       const [cause, title] =
-        check === 'register' && name === 'stale' ? ['not-linearizable', 'Reads and writes were not linearizable.'] : anomalyFindings[name]
+        check === 'register' && name === 'stale'
+          ? ['not-linearizable', 'Reads and writes were not linearizable.']
+          : anomalyFindings[name]
       return { id: findingId(cause, where), title, cause, evidence: [`${where}: ${description}`] }
     })
 
@@ -62,11 +70,14 @@ function findingsOf(check: ExperimentCheck, { file, diagnosis, workload }: Exper
   if (group === 'diagnosis' && causes.length > 0) return causes.map(cause => causeFinding(cause, where))
   if (group === 'workload' && workload !== undefined) return workloadFindings(workload, where)
   const isDrain = group === 'step' && name.startsWith('drain ')
-  const blockers = causes.filter(({ id }) => (isDrain ? drainCauses : isFailedRecovery(check) ? stallCauses : []).includes(id))
+  const blockers = causes.filter(({ id }) =>
+    (isDrain ? drainCauses : isFailedRecovery(check) ? stallCauses : []).includes(id)
+  )
   if (blockers.length > 0) return blockers.map(cause => causeFinding(cause, where))
   const evidence = [[`${where}: ${detail}`, ...(diagnosis?.unhealthyPods ?? [])].join('\n')]
   const title = `"${name}" failed${group === 'probe' ? '' : ` after ${formatDuration(tookMs)}`}.`
-  // With a diagnosis, the steps are usually generated: they wait for all workloads at once, and the node is a matter of chance.
+  // With a diagnosis, the steps are usually generated: they wait for all workloads at once, and the node is a matter of
+  // chance.
   const cause = findingId(group, diagnosis === undefined ? name : name.replace(/worker-\d+/g, 'node'))
   const objects = group === 'step' || group === 'eventually' ? (diagnosis?.unreadyWorkloads ?? []) : []
   if (objects.length === 0) return [{ id: `${findingId(where)}:${cause}`, title, cause, evidence }]
@@ -86,20 +97,29 @@ export function judgeExperiment(report: ExperimentReport, options: JudgeOptions)
   if (options.stall === undefined || report.workload?.result !== 'passed') return judgeChecks(report, options)
   const doubt = describeHiddenLoss(options.stall)
   const workload = { ...report.workload, result: 'unknown' as const, summary: doubt, doubt }
-  const checks = report.checks.map(check => (check.group === 'workload' ? { ...check, result: 'skipped' as const, detail: '' } : check))
+  const checks = report.checks.map(check =>
+    check.group === 'workload' ? { ...check, result: 'skipped' as const, detail: '' } : check
+  )
   return { ...judgeChecks({ ...report, workload, checks }, options), isDisturbed: true }
 }
 
-function judgeChecks(report: ExperimentReport, { acceptedIds, replay, disturbance, isCalmAtEnd }: JudgeOptions): JudgedReport {
+function judgeChecks(
+  report: ExperimentReport,
+  { acceptedIds, replay, disturbance, isCalmAtEnd }: JudgeOptions
+): JudgedReport {
   const failed = report.result === 'failed' ? report.checks.filter(({ result }) => result === 'failed') : []
   const byCheck = new Map(failed.map(check => [check, findingsOf(check, report)]))
   const all = mergeFindings([...byCheck.values()].flat()).map(finding => ({ ...withChain(finding, report), replay }))
   const isCertain = (id: string): boolean =>
-    timelessPattern.test(id) || (isCalmAtEnd === true && [...stallCauses, ...drainCauses].some(cause => id.startsWith(`${cause}:`)))
-  const isWithheld = ({ id }: Finding): boolean => disturbance !== undefined && !isCertain(id) && !acceptedIds.includes(id)
+    timelessPattern.test(id) ||
+    (isCalmAtEnd === true && [...stallCauses, ...drainCauses].some(cause => id.startsWith(`${cause}:`)))
+  const isWithheld = ({ id }: Finding): boolean =>
+    disturbance !== undefined && !isCertain(id) && !acceptedIds.includes(id)
   const isDisturbed = all.some(isWithheld) || (disturbance !== undefined && report.result === 'error')
   const doubts = [
-    ...(isDisturbed ? [`${disturbance}, which can explain ${report.result === 'error' ? 'that' : 'a failed check'}: run it again`] : []),
+    ...(isDisturbed
+      ? [`${disturbance}, which can explain ${report.result === 'error' ? 'that' : 'a failed check'}: run it again`]
+      : []),
     ...(report.result !== 'error' && report.workload?.doubt !== undefined ? [`workload: ${report.workload.doubt}`] : [])
   ]
   const judgement = judge(
@@ -116,10 +136,16 @@ function judgeChecks(report: ExperimentReport, { acceptedIds, replay, disturbanc
   const name = experimentName(report.file)
   const skipped = checks.filter(({ group, result }) => group === 'step' && result === 'skipped')
   // A failed run says enough if only waits were left.
-  if (skipped.some(step => judgement.result !== 'failed' || !step.name.startsWith('wait')) && failed.some(({ group }) => group === 'step'))
-    warnings.push(`${name}: ${judgement.result === 'passed' ? 'an accepted' : 'a'} step failed, so the later steps did not run`)
+  if (
+    skipped.some(step => judgement.result !== 'failed' || !step.name.startsWith('wait')) &&
+    failed.some(({ group }) => group === 'step')
+  )
+    warnings.push(
+      `${name}: ${judgement.result === 'passed' ? 'an accepted' : 'a'} step failed, so the later steps did not run`
+    )
   if (judgement.result === 'failed') warnings.push(...doubts.map(doubt => `${name}: ${doubt}`))
-  if (disturbance !== undefined && report.workload?.result === 'passed') warnings.push(`${name}: ${describeHiddenLoss(disturbance)}`)
+  if (disturbance !== undefined && report.workload?.result === 'passed')
+    warnings.push(`${name}: ${describeHiddenLoss(disturbance)}`)
   const errors = judgement.result === 'failed' ? [] : [...report.errors, ...doubts]
   return { ...report, ...judgement, checks, warnings, errors, ...(isDisturbed && { isDisturbed }) }
 }

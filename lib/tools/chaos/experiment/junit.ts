@@ -4,10 +4,27 @@ import { formatJunitXml, type TestCase } from '../../findings/index.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
 import { workloadRemarks } from './workload/workload-report.js'
 
-export function formatJunitReport({ file, question, tookMs, checks, workload, notes, warnings, errors }: ExperimentReport): string {
-  const problem: TestCase = { attributes: { classname: file, name: 'the experiment runs' }, result: 'error', message: errors.join('\n') }
+export function formatJunitReport({
+  file,
+  question,
+  tookMs,
+  checks,
+  workload,
+  notes,
+  warnings,
+  errors
+}: ExperimentReport): string {
+  const problem: TestCase = {
+    attributes: { classname: file, name: 'the experiment runs' },
+    result: 'error',
+    message: errors.join('\n')
+  }
   const cases = [...checks.map(check => toTestCase(check, file)), ...(errors.length === 0 ? [] : [problem])]
-  const output = [...(workload?.failovers ? workloadRemarks(workload) : []), ...notes, ...warnings.map(warning => `warning: ${warning}`)]
+  const output = [
+    ...(workload?.failovers ? workloadRemarks(workload) : []),
+    ...notes,
+    ...warnings.map(warning => `warning: ${warning}`)
+  ]
   return formatJunitXml(question || file, tookMs, cases, output.join('\n'))
 }
 

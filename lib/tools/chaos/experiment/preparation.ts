@@ -1,7 +1,14 @@
 // Prepares an experiment before its first step. It injects no faults, and throws `ExperimentRunError` if the experiment
 // does not fit the cluster.
 
-import { type Fault, FaultError, type FaultTopology, faultKindOf, resolveTargets, topologyQueryFor } from '../../../faults/index.js'
+import {
+  type Fault,
+  FaultError,
+  type FaultTopology,
+  faultKindOf,
+  resolveTargets,
+  topologyQueryFor
+} from '../../../faults/index.js'
 import { listenAfterAnnotation } from '../../../kubernetes/container-environment/index.js'
 import { healthOf } from '../../../kubernetes/health/index.js'
 import { firstNames, formatDuration, parseDuration } from '../../../runtime/std/index.js'
@@ -35,7 +42,10 @@ const awaitedKinds = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'P
 export function* prepare(experiment: Experiment, context: ExperimentContext, warnings: string[]): Task<void> {
   const { host, objects: client, observer, probers } = context
   if (experiment.simulator !== undefined && host.name !== 'simulator')
-    throw new ExperimentRunError('this field applies only in the simulator: remove it, or use `kabuki chaos run --sim`', 'simulator')
+    throw new ExperimentRunError(
+      'this field applies only in the simulator: remove it, or use `kabuki chaos run --sim`',
+      'simulator'
+    )
   const steps = flattenSteps(experiment.steps)
   // A step may create pods that later steps target, so the host validates those later steps only when they run.
   const firstWriteIndex = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))
@@ -45,7 +55,8 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   yield* client.discover()
   const installation = { host, client, warnings, hasRealImages: experiment.cluster?.runtime === 'runc' }
   // A real program may need its webhook's configuration to become ready.
-  const webhooks = experiment.diagnose && !installation.hasRealImages ? experiment.manifests.filter(isWebhookConfiguration) : []
+  const webhooks =
+    experiment.diagnose && !installation.hasRealImages ? experiment.manifests.filter(isWebhookConfiguration) : []
   yield* install(
     experiment.manifests.filter(manifest => !webhooks.includes(manifest)),
     installation
@@ -55,8 +66,14 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
     const head = `not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`
     throw new ExperimentRunError([head, ...(yield* describeUnhealthyPods(client))].join('\n'), path)
   }
-  for (const manifest of experiment.manifests.filter(({ object }) => awaitedKinds.includes(object.kind) && !isTransientHook({ object }))) {
-    const { holds, text } = yield* observer.pollUntil(() => checkReadiness(client, manifest), true, experiment.readyWithinMs)
+  for (const manifest of experiment.manifests.filter(
+    ({ object }) => awaitedKinds.includes(object.kind) && !isTransientHook({ object })
+  )) {
+    const { holds, text } = yield* observer.pollUntil(
+      () => checkReadiness(client, manifest),
+      true,
+      experiment.readyWithinMs
+    )
     if (!holds) yield* rejectUnready(text, manifest.path)
   }
   for (const { condition, path } of experiment.ready) {
@@ -70,7 +87,10 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   for (const prober of probers) {
     const reason = yield* prober.awaitResponse(Math.max(probeReadyTimeoutMs, experiment.readyWithinMs / 3))
     if (reason !== undefined)
-      throw new ExperimentRunError(`the probe fails before any fault is injected: ${reason}`, `${prober.probe.path}.call`)
+      throw new ExperimentRunError(
+        `the probe fails before any fault is injected: ${reason}`,
+        `${prober.probe.path}.call`
+      )
   }
   yield* install(webhooks, installation)
   yield* context.workload?.prepare() ?? []
@@ -78,7 +98,9 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
 
 /** Returns how long the slowest simulated container takes to listen. */
 export function longestStartMs(manifests: readonly Pick<Manifest, 'object'>[], defaultMs: number): number {
-  const annotations = manifests.map(({ object }) => (object.spec?.template ?? object).metadata?.annotations?.[listenAfterAnnotation])
+  const annotations = manifests.map(
+    ({ object }) => (object.spec?.template ?? object).metadata?.annotations?.[listenAfterAnnotation]
+  )
   return Math.min(durationMsMax, Math.max(defaultMs, ...annotations.map(text => parseDuration(String(text)) ?? 0)))
 }
 
@@ -87,22 +109,37 @@ function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<vo
     if (typeof call === 'string' || call.node === undefined) continue
     const { machines } = yield* awaitResult(host.topology({ pods: false }))
     if (!machines.some(({ name, isNode }) => isNode && name === call.node))
-      throw new ExperimentRunError(`there is no built-in node ${call.node}: they are named worker-1, worker-2 and so on`, `${path}.node`)
+      throw new ExperimentRunError(
+        `there is no built-in node ${call.node}: they are named worker-1, worker-2 and so on`,
+        `${path}.node`
+      )
   }
 }
 
 function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPodPass: boolean): Task<void> {
   const topology = yield* awaitResult(host.topology({ pods: isPodPass, zones: true }))
-  const nodes = [...topology.machines.filter(({ isNode }) => isNode), ...(topology.foreign ?? [])].map(({ name }) => name)
+  const nodes = [...topology.machines.filter(({ isNode }) => isNode), ...(topology.foreign ?? [])].map(
+    ({ name }) => name
+  )
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
   for (const step of steps) {
     if (step.verb === 'drain' && !nodes.includes(step.node))
-      throw new ExperimentRunError(`there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`, `${step.path}.drain`)
-    if (step.verb !== 'fault' || step.targetCommands.length > 0 || step.fault.targets.some(target => ids.includes(target))) continue
+      throw new ExperimentRunError(
+        `there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`,
+        `${step.path}.drain`
+      )
+    if (
+      step.verb !== 'fault' ||
+      step.targetCommands.length > 0 ||
+      step.fault.targets.some(target => ids.includes(target))
+    )
+      continue
     try {
       if (topologyQueryFor(step.fault).pods === isPodPass) dryRunFault(step.fault, topology)
     } catch (error) {
-      throw error instanceof FaultError ? new ExperimentRunError(error.message, `${step.path}.${pathInFault(error)}`) : error
+      throw error instanceof FaultError
+        ? new ExperimentRunError(error.message, `${step.path}.${pathInFault(error)}`)
+        : error
     }
   }
 }
@@ -119,22 +156,36 @@ function dryRunFault(fault: Fault, topology: FaultTopology): void {
   if (rejection !== undefined) throw new FaultError(rejection)
 }
 
-/** Validates the component and resource names in the experiment. Resource names are skipped if a step may define new resources. */
-function* checkNames({ steps: groups, always, eventually }: Experiment, { objects: client, observer }: ExperimentContext): Task<void> {
+/**
+ * Validates the component and resource names in the experiment. Resource names are skipped if a step may define new
+ * resources.
+ */
+function* checkNames(
+  { steps: groups, always, eventually }: Experiment,
+  { objects: client, observer }: ExperimentContext
+): Task<void> {
   const steps = flattenSteps(groups)
   const mayDefineResources = (step: ActionStep): boolean =>
-    step.verb === 'run' || (step.verb === 'apply' && step.manifests.some(({ object }) => object.kind === 'CustomResourceDefinition'))
+    step.verb === 'run' ||
+    (step.verb === 'apply' && step.manifests.some(({ object }) => object.kind === 'CustomResourceDefinition'))
   const areResourcesKnown = !steps.some(mayDefineResources)
   for (const element of [...always, ...steps, ...eventually]) {
-    if ('condition' in element && (areResourcesKnown || 'parts' in element.condition.of)) yield* observer.check(element.condition)
+    if ('condition' in element && (areResourcesKnown || 'parts' in element.condition.of))
+      yield* observer.check(element.condition)
     else if ('object' in element && areResourcesKnown) yield* client.resolveResource(element.object)
   }
 }
 
-function* checkReadiness(client: ExperimentApiClient, manifest: Pick<Manifest, 'path' | 'object'>): Task<ConditionResult> {
+function* checkReadiness(
+  client: ExperimentApiClient,
+  manifest: Pick<Manifest, 'path' | 'object'>
+): Task<ConditionResult> {
   const { kind, metadata } = manifest.object
   const list = yield* client.list(selectionOf(manifest))
   if (!list.ok) return { holds: false, text: describeApiError(list.error) }
   const [object] = list.value.items
-  return { holds: object !== undefined && isHealthy(object), text: `${kind} ${metadata.name}: ${object ? healthOf(object).text : 'gone'}` }
+  return {
+    holds: object !== undefined && isHealthy(object),
+    text: `${kind} ${metadata.name}: ${object ? healthOf(object).text : 'gone'}`
+  }
 }

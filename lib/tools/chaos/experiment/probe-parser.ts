@@ -1,4 +1,5 @@
-// Parses a probe with its options and bounds, from an experiment file or from `--probe`. An option that does not apply is an error.
+// Parses a probe with its options and bounds, from an experiment file or from `--probe`. An option that does not apply
+// is an error.
 
 import { ConfigReader } from '../../../kubernetes/object/index.js'
 import { readSettings } from '../../../kubernetes/yaml/index.js'
@@ -31,7 +32,9 @@ const isPod = (call: string): boolean => /^pods?\//.test(call)
  * Parses `service/web`, or a YAML map such as `{ call: service/db, protocol: tcp }`. For invalid input, it returns a
  * string that describes what was expected.
  */
-export function readProbeFlag(text: string): (ProbeWithBounds & { readonly call: Probe; readonly fields: object }) | string {
+export function readProbeFlag(
+  text: string
+): (ProbeWithBounds & { readonly call: Probe; readonly fields: object }) | string {
   const plain = text.startsWith('{') ? undefined : parseServiceProbe(text)
   if (typeof plain === 'string') return plain
   try {
@@ -39,7 +42,9 @@ export function readProbeFlag(text: string): (ProbeWithBounds & { readonly call:
     const fields = new ConfigReader(written)
     const { call, ...probe } = readProbeWithBounds(fields)
     if (fields.faults.length > 0) return `a valid probe (${fields.faults[0]})`
-    return typeof call === 'string' ? 'a Service or a pod; --check tests the API' : { ...probe, call, fields: written as object }
+    return typeof call === 'string'
+      ? 'a Service or a pod; --check tests the API'
+      : { ...probe, call, fields: written as object }
   } catch (error) {
     return `a YAML map (${(error as Error).message})`
   }
@@ -49,7 +54,8 @@ export function readProbeWithBounds(fields: ConfigReader): ProbeWithBounds {
   const text = fields.text('call')
   const timeoutMs = readPeriod(fields, 'timeout', 1) ?? probeTimeoutMs
   const everyMsLeast = Math.max(everyMsMin, Math.ceil(timeoutMs / unfinishedMax))
-  const everyMs = readPeriod(fields, 'every', everyMsLeast) ?? Math.max(isPod(text) ? commandEveryMs : probeIntervalMs, everyMsLeast)
+  const everyMs =
+    readPeriod(fields, 'every', everyMsLeast) ?? Math.max(isPod(text) ? commandEveryMs : probeIntervalMs, everyMsLeast)
   const call = text === 'api/read' || text === 'api/write' ? text : { ...readCall(fields, text), timeoutMs }
   const name = fields.text('name') || (typeof call === 'string' ? text : defaultNameOf(call))
   const bounds = {
@@ -62,7 +68,9 @@ export function readProbeWithBounds(fields: ConfigReader): ProbeWithBounds {
 }
 
 const defaultNameOf = ({ text, via, from, node }: Probe): string =>
-  [text, via && `via ${via}`, from && `from ${from.text}`, node && `${from ? 'on' : 'from'} ${node}`].filter(Boolean).join(' ')
+  [text, via && `via ${via}`, from && `from ${from.text}`, node && `${from ? 'on' : 'from'} ${node}`]
+    .filter(Boolean)
+    .join(' ')
 
 function readPeriod(fields: ConfigReader, name: string, msMin: number): number | undefined {
   const ms = readDuration(fields, name)
@@ -75,7 +83,10 @@ function readLatency(fields: ConfigReader, timeoutMs: number): ProbeWithBounds['
   const all = (Object.keys(percentiles) as (keyof typeof percentiles)[]).map(percentile => {
     const bounds = readBoundsAt(fields, percentile, readDuration)
     if ((bounds.atMost ?? 0) >= timeoutMs)
-      fields.fault(percentile, `can never fail, because calls end after ${formatDuration(timeoutMs)}: raise the probe's \`timeout\``)
+      fields.fault(
+        percentile,
+        `can never fail, because calls end after ${formatDuration(timeoutMs)}: raise the probe's \`timeout\``
+      )
     return { percentile, bounds }
   })
   fields.endWithChoices()
@@ -91,7 +102,10 @@ function readCall(fields: ConfigReader, text: string): Probe {
     ...(!isPodProbe && !fields.flag('dns', true) && { skipsDns: true })
   }
   if (typeof target === 'string') {
-    fields.fault('call', `must be ${isPodProbe || text.startsWith('service/') ? target : 'service/NAME, pod/NAME, api/read or api/write'}`)
+    fields.fault(
+      'call',
+      `must be ${isPodProbe || text.startsWith('service/') ? target : 'service/NAME, pod/NAME, api/read or api/write'}`
+    )
     return { text, namespace: '', name: '', path: '/' }
   }
   if (options.protocol === 'tcp' && target.path !== '/') fields.fault('call', 'cannot have a path with protocol: tcp')
@@ -101,7 +115,8 @@ function readCall(fields: ConfigReader, text: string): Probe {
 function readEntry(fields: ConfigReader): Partial<Probe> {
   const via = serviceEntries.find(entry => entry === fields.text('via', serviceEntries))
   if (via === 'ingress' && fields.raw('protocol') === 'tcp') fields.fault('via', 'cannot be ingress with protocol: tcp')
-  if (via !== undefined && via !== 'nodePort' && fields.names.includes('node')) fields.fault('node', `does not apply to a call via ${via}`)
+  if (via !== undefined && via !== 'nodePort' && fields.names.includes('node'))
+    fields.fault('node', `does not apply to a call via ${via}`)
   if (fields.names.includes('host') && fields.raw('protocol') === 'tcp' && !fields.names.includes('from'))
     fields.fault('host', 'does not apply to protocol: tcp, except with `from`')
   const host = optionalText(fields, 'host')
@@ -112,7 +127,8 @@ function readEntry(fields: ConfigReader): Partial<Probe> {
 function readClientPod(fields: ConfigReader): Partial<Probe> {
   const text = fields.text('from')
   if (!fields.names.includes('from')) return {}
-  if (fields.names.includes('via')) fields.fault('from', 'cannot be combined with `via`, whose client is outside the cluster')
+  if (fields.names.includes('via'))
+    fields.fault('from', 'cannot be combined with `via`, whose client is outside the cluster')
   const pod = parsePodProbe(text)
   if (typeof pod !== 'string') return { from: { text, namespace: pod.namespace, name: pod.name } }
   fields.fault('from', `must be ${pod}`)
@@ -137,7 +153,10 @@ function readRequest(fields: ConfigReader): Partial<Probe> {
   const body = optionalText(fields, 'body')
   const raw = [fields.raw('status')].flat()
   if (!fields.names.includes('status')) return body
-  const statuses = raw.filter((status): status is number => Number.isInteger(status) && Number(status) >= 200 && Number(status) <= 599)
-  if (raw.length === 0 || statuses.length < raw.length) fields.fault('status', 'must be a status from 200 to 599, or a list of them')
+  const statuses = raw.filter(
+    (status): status is number => Number.isInteger(status) && Number(status) >= 200 && Number(status) <= 599
+  )
+  if (raw.length === 0 || statuses.length < raw.length)
+    fields.fault('status', 'must be a status from 200 to 599, or a list of them')
   return { ...body, statuses }
 }

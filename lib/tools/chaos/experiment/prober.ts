@@ -92,7 +92,9 @@ export class ExperimentProber {
           'the simulator runs no server, so it did not check the port, path, status or body: also use `kabuki chaos run` without --sim'
         )
       if (typeof call !== 'string' && mayChange)
-        warnings.push('simulated containers listened at once: to test readiness probes, add `simulator: { listenAfter: 3s }`')
+        warnings.push(
+          'simulated containers listened at once: to test readiness probes, add `simulator: { listenAfter: 3s }`'
+        )
       if (latencyMs.some(({ bounds }) => isBounded(bounds)))
         warnings.push(
           'latency in the simulator does not include the time that a server computes: also use `kabuki chaos run` without --sim'
@@ -105,7 +107,8 @@ export class ExperimentProber {
     const call = this.#target
     const { path, timeoutMs } = this.probe
     if (typeof call !== 'string') return yield* awaitResult(this.#host.probe(call), `${path}.call`)
-    const request: ApiCall = call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#nextWriteRequest()
+    const request: ApiCall =
+      call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#nextWriteRequest()
     const startedMs = this.#host.nowMs()
     const response = yield* awaitResult(this.#host.request(request, timeoutMs))
     const tookMs = Math.min(timeoutMs, this.#host.nowMs() - startedMs)
@@ -124,7 +127,11 @@ export class ExperimentProber {
   }
 
   *#makeCalls({ startedMs, isFinished, disruptions }: ProberRunState, tracer: CallTracer | undefined): Task<boolean> {
-    const pendingCalls: { readonly atMs: number; readonly task: Task<ProbeCallResult>; response?: ProbeCallResult | undefined }[] = []
+    const pendingCalls: {
+      readonly atMs: number
+      readonly task: Task<ProbeCallResult>
+      response?: ProbeCallResult | undefined
+    }[] = []
     for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
       while (pendingCalls.length === 0 && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
       const atMs = Math.round(this.#host.nowMs() - startedMs)
@@ -138,7 +145,13 @@ export class ExperimentProber {
         if (call.response === undefined) continue
         const { isAnswered, why, tookMs = atMs - call.atMs } = call.response
         if (!isAnswered && (this.failedCalls?.length ?? 0) < failedCallsMax)
-          this.failedCalls?.push({ atMs: call.atMs, untilMs: atMs, why, node: call.response.node, refusal: call.response.refusal })
+          this.failedCalls?.push({
+            atMs: call.atMs,
+            untilMs: atMs,
+            why,
+            node: call.response.node,
+            refusal: call.response.refusal
+          })
         this.samples.add({ atMs: call.atMs, tookMs, outcome: isAnswered ? 'succeeded' : 'failed', detail: why })
       }
       // A call is attributed to a fault when the call is recorded, so the faults must be recorded first.
@@ -166,7 +179,11 @@ export class ExperimentProber {
       if (active.length === 0) continue
       const { faults } = yield* awaitResult(this.#host.faults())
       for (const [disruption, end] of active) {
-        if (disruption.response === undefined ? !disruption.isFinished : faults.some(({ id }) => id === disruption.response.value?.id))
+        if (
+          disruption.response === undefined
+            ? !disruption.isFinished
+            : faults.some(({ id }) => id === disruption.response.value?.id)
+        )
           continue
         end(Math.round(this.#host.nowMs() - startedMs))
         this.#activeDisruptions.delete(disruption)
@@ -178,9 +195,11 @@ export class ExperimentProber {
   #recordDisruption(disruption: Disruption, startedMs: number): void {
     const { step, atMs, response } = disruption
     if (step.verb === 'fault' && (response?.value === undefined || faultKindOf(step.fault).endsFaults === true)) return
-    // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this flag.
+    // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this
+    // flag.
     const isOfControlPlane =
-      typeof this.probe.call !== 'string' && response?.value?.targets.every(name => name.startsWith('control-')) === true
+      typeof this.probe.call !== 'string' &&
+      response?.value?.targets.every(name => name.startsWith('control-')) === true
     this.#activeDisruptions.set(
       disruption,
       this.stats.recordFault({ text: step.name, atMs: Math.round(atMs - startedMs), isOfControlPlane })

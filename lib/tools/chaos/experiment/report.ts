@@ -55,7 +55,10 @@ export const isFailedRecovery = ({ group, name, result }: ExperimentCheck): bool
   group === 'step' && result === 'failed' && /^wait for .*\bhealthy\b/.test(name)
 
 /** Builds the report for an experiment that was rejected before it started. */
-export const rejectedReport = (base: Pick<ExperimentReport, 'file' | 'host' | 'seed'>, reason: string): ExperimentReport => ({
+export const rejectedReport = (
+  base: Pick<ExperimentReport, 'file' | 'host' | 'seed'>,
+  reason: string
+): ExperimentReport => ({
   result: 'error',
   ...{ ...base, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
   errors: reason.split('\n')
@@ -65,10 +68,19 @@ export const rejectedReport = (base: Pick<ExperimentReport, 'file' | 'host' | 's
 const formatPercentage = (fraction: number): string => `${Math.floor(fraction * 10_000 + 1e-6) / 100}%`
 
 /** Returns one check for each of a probe's bounds. Without a probe report, the checks are marked as skipped. */
-export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeReport: ProbeReport | undefined): ExperimentCheck[] {
+export function checkProbeBounds(
+  probe: ProbeWithBounds,
+  line: number,
+  probeReport: ProbeReport | undefined
+): ExperimentCheck[] {
   const measures = [
     { label: 'answers', bounds: probe.answered, value: probeReport?.share, format: formatPercentage },
-    { label: 'has a longest outage of', bounds: probe.longestOutageMs, value: probeReport?.longestOutageMs, format: formatDuration },
+    {
+      label: 'has a longest outage of',
+      bounds: probe.longestOutageMs,
+      value: probeReport?.longestOutageMs,
+      format: formatDuration
+    },
     ...probe.latencyMs.map(({ percentile, bounds }) => ({
       label: `has a ${percentile} latency of`,
       bounds,
@@ -80,7 +92,8 @@ export function checkProbeBounds(probe: ProbeWithBounds, line: number, probeRepo
     .filter(({ bounds }) => isBounded(bounds))
     .map(({ label, bounds, value, format }) => ({
       ...{ group: 'probe', name: `${probe.name} ${label} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
-      result: probeReport === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
+      result:
+        probeReport === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
       detail: probeReport === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
     }))
 }
@@ -97,7 +110,10 @@ const headings = {
 const markWidth = 9
 const shownTookMsMin = 200
 
-export function reportLines(report: ExperimentReport & Partial<Judgement> & { readonly files?: string }, width: number): string[] {
+export function reportLines(
+  report: ExperimentReport & Partial<Judgement> & { readonly files?: string },
+  width: number
+): string[] {
   const { result, file, question, answer, host, seed, hash, checks, findings = [], accepted = [] } = report
   const textWidth = width - markWidth - 2
   // A line that fits keeps its spaces, which may align columns.
@@ -117,7 +133,9 @@ export function reportLines(report: ExperimentReport & Partial<Judgement> & { re
     return checkLines.length + summaryLines.length === 0 ? [] : ['', heading, ...summaryLines, ...checkLines]
   })
   const failed = checks.filter(check => check.result === 'failed' && check.excuse === undefined).length
-  const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[result]
+  const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[
+    result
+  ]
   const where = host === 'threads' ? `on threads, seed ${seed}` : `in the simulator, seed ${seed}, trace ${hash}`
   const closing = [
     ...report.notes,

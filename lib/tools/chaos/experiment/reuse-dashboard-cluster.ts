@@ -27,11 +27,19 @@ const comparedOptions = [
  * Throws an `ExperimentError` if the actual cluster does not match the experiment's `cluster` field. Extra nodes are
  * allowed. `defaults` holds the defaults of `kabuki up`.
  */
-export function adaptToSharedCluster(experiment: Experiment, actual: ClusterConfig, defaults: ClusterConfig): Experiment {
+export function adaptToSharedCluster(
+  experiment: Experiment,
+  actual: ClusterConfig,
+  defaults: ClusterConfig
+): Experiment {
   const { cluster } = experiment
   if (cluster === undefined) return experiment
   for (const [name, value] of Object.entries(cluster)) {
-    if (name === 'seed' || comparedOptions.some(field => field === name) || semanticEqual(value, actual[name as keyof ClusterConfig]))
+    if (
+      name === 'seed' ||
+      comparedOptions.some(field => field === name) ||
+      semanticEqual(value, actual[name as keyof ClusterConfig])
+    )
       continue
     const message = 'the dashboard cannot apply it to this cluster: use `kabuki chaos run`'
     throw new ExperimentError(formatProblemAt(experiment, `cluster.${name}`, message))
@@ -43,22 +51,31 @@ export function adaptToSharedCluster(experiment: Experiment, actual: ClusterConf
   const needed = differing.filter(isNeeded)
   if (needed.length > 0) {
     const message = `it needs \`kabuki up ${flagsOf(requested, needed).join(' ')}\`, and this cluster has ${flagsOf(actual, needed).join(', ')}`
-    throw new ExperimentError(formatProblemAt(experiment, 'cluster', `${message}: start such a cluster, or run it in the simulator`))
+    throw new ExperimentError(
+      formatProblemAt(experiment, 'cluster', `${message}: start such a cluster, or run it in the simulator`)
+    )
   }
   const difference =
-    differing.length === 0 ? '' : ` This cluster differs from the one that it asks for: ${flagsOf(actual, differing).join(', ')}.`
+    differing.length === 0
+      ? ''
+      : ` This cluster differs from the one that it asks for: ${flagsOf(actual, differing).join(', ')}.`
   return { ...experiment, sharedClusterNote: `It ran here instead of in a cluster of its own.${difference}` }
 }
 
 function flagsOf(config: ClusterConfig, names: readonly (typeof comparedOptions)[number][]): string[] {
   const flagOf = (field: (typeof comparedOptions)[number]): string => {
     if (field === 'nodeGraceMs') return `--node-grace ${config[field] / 1000}s`
-    return String(config[field]) === '' ? `no ${field}` : `--${field.replace(/[A-Z]/, '-$&').toLowerCase()} ${config[field]}`
+    return String(config[field]) === ''
+      ? `no ${field}`
+      : `--${field.replace(/[A-Z]/, '-$&').toLowerCase()} ${config[field]}`
   }
   return names.map(flagOf)
 }
 
-/** Returns the manifests that the experiment will create. Throws `ExperimentRunError` if one of those objects already exists. */
+/**
+ * Returns the manifests that the experiment will create. Throws `ExperimentRunError` if one of those objects already
+ * exists.
+ */
 export function* claimObjects(experiment: Experiment, objects: ExperimentApiClient): Task<readonly Manifest[]> {
   const all = manifestsOf(experiment)
   yield* objects.discover(true)
@@ -79,11 +96,14 @@ export function* deleteObjects(manifests: readonly Manifest[], { objects, observ
     const name = selectionOf(manifest)
     if (!objects.isServed(name.resource)) continue
     const { holds, text } = yield* observer.pollUntil(() => tryDelete(objects, name), true, deleteTimeoutMs)
-    if (!holds) throw new ExperimentRunError(`${manifest.object.kind} ${name.name} was not deleted: ${text}`, manifest.path)
+    if (!holds)
+      throw new ExperimentRunError(`${manifest.object.kind} ${name.name} was not deleted: ${text}`, manifest.path)
   }
 }
 
 function* tryDelete(objects: ExperimentApiClient, name: ObjectSelection): Task<ConditionResult> {
   const response = yield* objects.delete(name)
-  return response.ok || response.error.code === 404 ? { holds: true, text: '' } : { holds: false, text: describeApiError(response.error) }
+  return response.ok || response.error.code === 404
+    ? { holds: true, text: '' }
+    : { holds: false, text: describeApiError(response.error) }
 }

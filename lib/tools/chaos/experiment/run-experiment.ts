@@ -43,7 +43,8 @@ const statusLagMs = 2_000
 const recoveryCheck: ExperimentElement = { path: '', name: 'the workloads that were healthy are healthy again' }
 const diagnosisCheck: ExperimentElement = { path: 'diagnose', name: 'the manifests avoid every outage that they can' }
 
-const simulatorCommandMessage = 'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
+const simulatorCommandMessage =
+  'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
 
 /** Throws an ExperimentError if the experiment has a command. */
 export function rejectCommands(experiment: Experiment, reason = simulatorCommandMessage): void {
@@ -53,7 +54,8 @@ export function rejectCommands(experiment: Experiment, reason = simulatorCommand
 
 /** Throws an ExperimentError if the experiment has a workload. */
 export function rejectWorkload(experiment: Experiment, reason: string): void {
-  if (experiment.workload !== undefined) throw new ExperimentError(formatProblemAt(experiment, experiment.workload.path, reason))
+  if (experiment.workload !== undefined)
+    throw new ExperimentError(formatProblemAt(experiment, experiment.workload.path, reason))
 }
 
 /** Ends the run without a verdict if the task fails. */
@@ -99,7 +101,10 @@ export class ExperimentRun {
     this.#experiment = experiment
     this.#health = new HealthCheck(host, client)
     const { steps, always, eventually, lineOf } = experiment
-    const skipped = (group: ExperimentCheck['group'], all: readonly ExperimentElement[]): [ExperimentElement, ExperimentCheck][] =>
+    const skipped = (
+      group: ExperimentCheck['group'],
+      all: readonly ExperimentElement[]
+    ): [ExperimentElement, ExperimentCheck][] =>
       all.map(element => [
         element,
         { group, name: element.name, line: lineOf(element.path), result: 'skipped', atMs: 0, tookMs: 0, detail: '' }
@@ -117,7 +122,9 @@ export class ExperimentRun {
   /** The current state of the checks, excluding those for probe bounds, and a recovery that has nothing to check. */
   get checks(): readonly ExperimentCheck[] {
     const recovery = this.#checks.get(recoveryCheck)
-    return [...this.#checks.values()].filter(check => check !== recovery || check.result === 'failed' || this.#health.count > 0)
+    return [...this.#checks.values()].filter(
+      check => check !== recovery || check.result === 'failed' || this.#health.count > 0
+    )
   }
 
   /** The time of the first step on the host's clock. */
@@ -140,14 +147,18 @@ export class ExperimentRun {
   }
 
   *#run(seed: number): Task<void> {
-    const errors = [...(yield* this.#collectErrors(this.#execute())), ...(yield* this.#collectErrors(this.#cleanUp(), false))]
+    const errors = [
+      ...(yield* this.#collectErrors(this.#execute())),
+      ...(yield* this.#collectErrors(this.#cleanUp(), false))
+    ]
     const { file, question, answer, sharedClusterNote } = this.#experiment
     const { host, executor, probers } = this.#context
     const notes = [
       ...this.#unfiredRuleNotes(),
       ...(sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote])
     ]
-    const probes = this.#startedMs === undefined ? [] : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report() }))
+    const probes =
+      this.#startedMs === undefined ? [] : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report() }))
     const bounds = probers.flatMap(({ probe }, index) =>
       checkProbeBounds(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[index])
     )
@@ -170,7 +181,11 @@ export class ExperimentRun {
     for (const [index, { probe }] of probers.entries())
       if (isPass && (probes[index]?.calls ?? 0) < callsMin && checkProbeBounds(probe, 0, undefined).length > 0)
         errors.push(
-          formatProblemAt(this.#experiment, probe.path, 'the run ended before its second call: lower `every`, or add a `wait` step')
+          formatProblemAt(
+            this.#experiment,
+            probe.path,
+            'the run ended before its second call: lower `every`, or add a `wait` step'
+          )
         )
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = {
@@ -192,7 +207,9 @@ export class ExperimentRun {
     }
   }
 
-  /** Records the workload's check. The timeline is built here too, because it marks the operations that fail that check. */
+  /**
+   * Records the workload's check. The timeline is built here too, because it marks the operations that fail that check.
+   */
   #checkWorkload(): Pick<ExperimentReport, 'workload' | 'timeline'> {
     if (this.#startedMs === undefined) return {}
     const { executor, probers, workload: runner } = this.#context
@@ -213,7 +230,8 @@ export class ExperimentRun {
 
   *#collectErrors(task: Task<unknown>, isInterruptible = true): Task<string[]> {
     try {
-      for (; task.next().done !== true; yield) if (isInterruptible && this.#isInterrupted) return ['interrupted before the verdict']
+      for (; task.next().done !== true; yield)
+        if (isInterruptible && this.#isInterrupted) return ['interrupted before the verdict']
       return []
     } catch (error) {
       if (!(error instanceof ExperimentRunError)) return [error instanceof Error ? error.message : String(error)]
@@ -225,13 +243,16 @@ export class ExperimentRun {
 
   *#execute(): Task<void> {
     const { host, observer, executor, probers } = this.#context
-    if (this.#experiment.sharedClusterNote !== undefined) this.#claimed = yield* claimObjects(this.#experiment, this.#context.objects)
+    if (this.#experiment.sharedClusterNote !== undefined)
+      this.#claimed = yield* claimObjects(this.#experiment, this.#context.objects)
     yield* prepare(this.#experiment, this.#context, this.#installWarnings)
     yield* this.#health.recordHealthy()
     const isFinished = (): boolean => this.#isFinished
     const assertions: Task<boolean>[] = []
     for (const assertion of this.#experiment.always)
-      assertions.push(this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished))))
+      assertions.push(
+        this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished)))
+      )
     const recording = this.#recorder && (yield* this.#recorder.follow(() => this.#elapsedMs(), isFinished))
     if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
     this.#startedMs = host.nowMs()
@@ -291,7 +312,13 @@ export class ExperimentRun {
     const atMs = this.#elapsedMs()
     const { holds, text: detail } = yield* task
     const result = holds ? 'passed' : 'failed'
-    this.#checks.set(element, { ...(this.#checks.get(element) as ExperimentCheck), result, atMs, tookMs: this.#elapsedMs() - atMs, detail })
+    this.#checks.set(element, {
+      ...(this.#checks.get(element) as ExperimentCheck),
+      result,
+      atMs,
+      tookMs: this.#elapsedMs() - atMs,
+      detail
+    })
     return true
   }
 
@@ -305,7 +332,10 @@ export class ExperimentRun {
       const next = task.next()
       if (next.done === true) return next.value
       if (this.#isFinished && timeout.next().done === true)
-        return { holds: false, text: `the API did not deliver the last changes within ${formatDuration(catchUpTimeoutMs)}` }
+        return {
+          holds: false,
+          text: `the API did not deliver the last changes within ${formatDuration(catchUpTimeoutMs)}`
+        }
     }
   }
 

@@ -20,12 +20,18 @@ export const targetOf = ({ metadata, spec }: TracedObject, hits: TargetCommand['
 
 /** Returns the pods that are ready endpoints of a Service, whether a selector chose them or the application did. */
 export function* findEndpointPods(client: ExperimentApiClient, name = '', namespace = 'default'): Task<TracedObject[]> {
-  const slices = yield* client.list({ ...selectAll('endpointslices'), namespace, selector: `kubernetes.io/service-name=${name}` })
+  const slices = yield* client.list({
+    ...selectAll('endpointslices'),
+    namespace,
+    selector: `kubernetes.io/service-name=${name}`
+  })
   const addresses = (slices.ok ? (slices.value.items as unknown as EndpointSlice[]) : [])
     .flatMap(({ endpoints }) => endpoints ?? [])
     .flatMap(endpoint => (endpoint.conditions?.ready === false ? [] : endpoint.addresses))
   const pods = yield* client.list({ ...selectAll('pods'), namespace })
-  return pods.ok ? pods.value.items.filter(({ status }) => status?.phase === 'Running' && addresses.includes(status.podIP)) : []
+  return pods.ok
+    ? pods.value.items.filter(({ status }) => status?.phase === 'Running' && addresses.includes(status.podIP))
+    : []
 }
 
 /** It waits for an endpoint of a Service, because an election may be under way. */

@@ -6,7 +6,14 @@ import { assert, formatDuration, unreachable } from '../../../runtime/std/index.
 import { describeRejection } from '../../manifests/index.js'
 import { isOfWorkloads } from '../diagnosis/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, type PendingResult, sleep, type Task } from './cluster-interface.js'
+import {
+  awaitResult,
+  type ExperimentHost,
+  ExperimentRunError,
+  type PendingResult,
+  sleep,
+  type Task
+} from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, Manifest, TargetCommand } from './experiment.js'
@@ -26,7 +33,9 @@ interface Injection {
 }
 
 /** A step that may cause an outage. Only a fault has a response from the host. */
-export type Disruption = Injection | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
+export type Disruption =
+  | Injection
+  | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
 
 export interface StepPeriod extends FaultPeriod {
   readonly step: ActionStep
@@ -49,11 +58,15 @@ const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
 
 const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
 
-const isLasting = (fault: Fault): boolean => fault.action !== 'kill' || fault.forMs !== undefined || fault.stayDown === true
+const isLasting = (fault: Fault): boolean =>
+  fault.action !== 'kill' || fault.forMs !== undefined || fault.stayDown === true
 const outageActions = ['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate']
 
 /** Returns the nodes or pods that the clients on other nodes can no longer use, if the fault takes any away. */
-function lostSideOf({ action, targets: [first = '', second] }: Fault, hit: readonly string[]): readonly string[] | undefined {
+function lostSideOf(
+  { action, targets: [first = '', second] }: Fault,
+  hit: readonly string[]
+): readonly string[] | undefined {
   if (!outageActions.includes(action)) return undefined
   const lost =
     second === undefined
@@ -64,7 +77,8 @@ function lostSideOf({ action, targets: [first = '', second] }: Fault, hit: reado
 
 function describeInjection(fault: Fault, targets: readonly string[]): string {
   if (isPowerLoss(fault)) return `the power loss of ${targets[0]}`
-  if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action)) return `the ${fault.action} of ${targets.join(' from ')}`
+  if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action))
+    return `the ${fault.action} of ${targets.join(' from ')}`
   return `\`${formatFault(fault)}\``
 }
 
@@ -102,12 +116,17 @@ export class StepExecutor {
     return this.disruptions.filter(disruption => disruption.response !== undefined)
   }
 
-  /** The distinct warnings of the injected faults. After `heal`, this includes those that were added while a fault was active. */
+  /**
+   * The distinct warnings of the injected faults. After `heal`, this includes those that were added while a fault was
+   * active.
+   */
   get warnings(): readonly string[] {
     const all = this.injections.flatMap(
       ({ step, response }) => response.value?.warnings?.map(text => `${step.fault.action}: ${text}`) ?? []
     )
-    const addedLater = this.#endedFaults.flatMap(({ fault, warnings = [] }) => warnings.map(text => `${fault.action}: ${text}`))
+    const addedLater = this.#endedFaults.flatMap(({ fault, warnings = [] }) =>
+      warnings.map(text => `${fault.action}: ${text}`)
+    )
     return [...new Set([...all, ...addedLater])]
   }
 
@@ -143,7 +162,8 @@ export class StepExecutor {
     if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
     const result = yield* this.#execute(step)
     disruption.isFinished = true
-    if (['sleep', 'wait', 'awaitWrites', 'awaitCalls', 'awaitFailover', 'expect', 'why'].includes(step.verb)) return result
+    if (['sleep', 'wait', 'awaitWrites', 'awaitCalls', 'awaitFailover', 'expect', 'why'].includes(step.verb))
+      return result
     this.lastActionMs = this.#host.nowMs()
     if (step.verb !== 'fault' && step.verb !== 'clock')
       this.#changes.push({
@@ -218,12 +238,16 @@ export class StepExecutor {
     this.disruptions.push(injection)
     const { done } = yield* awaitResult(response, `${step.path}.fault`)
     // A command that only echoes a name finds no primary, so its answer cannot change.
-    const command = step.targetCommands.find(one => one.index === 0 && one.selection === undefined && !/^echo [\w.-]+$/.test(one.command))
+    const command = step.targetCommands.find(
+      one => one.index === 0 && one.selection === undefined && !/^echo [\w.-]+$/.test(one.command)
+    )
     if (command !== undefined && outageActions.includes(fault.action) && isLasting(fault))
       this.#targetWatches.set(injection, this.#watchTarget(injection, command))
     return passed(
       [
-        ...step.targetCommands.map(({ index, selection }) => `the ${selection ? 'selector' : 'command'} chose ${descriptions[index]}`),
+        ...step.targetCommands.map(
+          ({ index, selection }) => `the ${selection ? 'selector' : 'command'} chose ${descriptions[index]}`
+        ),
         done
       ].join('\n')
     )
@@ -243,7 +267,8 @@ export class StepExecutor {
       yield* sleep(this.#host, lookup.everyMs)
       if (!(yield* this.#isActive(injection))) lateTries++
       const answer = yield* runTargetCommand(this.#requireWorkload().context, this.#client, command, attempt)
-      if (typeof answer !== 'string' && answer.target !== injection.step.fault.targets[0]) injection.isFailoverMissing = false
+      if (typeof answer !== 'string' && answer.target !== injection.step.fault.targets[0])
+        injection.isFailoverMissing = false
     }
   }
 
@@ -255,7 +280,9 @@ export class StepExecutor {
   /** Clients on the lost side do not count, because the old primary may still acknowledge their writes. */
   *#awaitFailover(withinMs: number): Task<ConditionResult> {
     const latest = this.injections.findLast(({ step }) => outageActions.includes(step.fault.action))
-    const lost = this.injections.map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? [])).findLast(Boolean)
+    const lost = this.injections
+      .map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? []))
+      .findLast(Boolean)
     const deadlineMs = this.#host.nowMs() + withinMs
     const isWatched = latest !== undefined && this.#targetWatches.has(latest)
     yield* sleep(this.#host, Math.min(withinMs, faultStartMs))
@@ -292,21 +319,37 @@ export class StepExecutor {
     if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
     const cordoned = yield* this.#client.cordon(node, true)
     if (!cordoned.ok) return toConditionResult(cordoned)
-    for (let tries = 0; ; yield* sleep(this.#host, Math.min(evictEveryMs.first + evictEveryMs.step * tries++, evictEveryMs.max))) {
+    for (
+      let tries = 0;
+      ;
+      yield* sleep(this.#host, Math.min(evictEveryMs.first + evictEveryMs.step * tries++, evictEveryMs.max))
+    ) {
       const reason = yield* this.#client.evictFrom(node, pod => isOfWorkloads(pod, workloads))
-      if (reason === undefined || this.#host.nowMs() >= deadlineMs) return { holds: reason === undefined, text: reason ?? '' }
+      if (reason === undefined || this.#host.nowMs() >= deadlineMs)
+        return { holds: reason === undefined, text: reason ?? '' }
     }
   }
 
-  *#runCommand({ command: text, exitCode, withinMs, path }: Extract<ActionStep, { verb: 'run' }>): Task<ConditionResult> {
+  *#runCommand({
+    command: text,
+    exitCode,
+    withinMs,
+    path
+  }: Extract<ActionStep, { verb: 'run' }>): Task<ConditionResult> {
     const command = this.#host.run?.(text)
     if (command === undefined) throw new ExperimentRunError('no program can reach this cluster', path)
     try {
       for (const deadlineMs = this.#host.nowMs() + withinMs; !command.exitCode.done; yield)
         if (this.#host.nowMs() >= deadlineMs)
-          return { holds: false, text: `it did not exit within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd() }
+          return {
+            holds: false,
+            text: `it did not exit within ${formatDuration(withinMs)}\n${command.output()}`.trimEnd()
+          }
       const code = yield* awaitResult(command.exitCode, path)
-      return { holds: code === exitCode, text: `${code === exitCode ? '' : `it exited with ${code}\n`}${command.output()}`.trimEnd() }
+      return {
+        holds: code === exitCode,
+        text: `${code === exitCode ? '' : `it exited with ${code}\n`}${command.output()}`.trimEnd()
+      }
     } finally {
       command.stop()
     }

@@ -40,10 +40,25 @@ interface LoadOptions {
   readonly kubernetesVersion: string | undefined
 }
 
-/** Returns the text or the manifests of a path in the experiment. Throws an error with the reason if it cannot be read. */
+/**
+ * Returns the text or the manifests of a path in the experiment. Throws an error with the reason if it cannot be read.
+ */
 export type FileLoader = (file: string, options: LoadOptions) => string | readonly ParsedManifest[]
 
-const verbs = ['fault', 'wait', 'expect', 'clock', 'apply', 'patch', 'delete', 'drain', 'why', 'run', 'together', 'steps'] as const
+const verbs = [
+  'fault',
+  'wait',
+  'expect',
+  'clock',
+  'apply',
+  'patch',
+  'delete',
+  'drain',
+  'why',
+  'run',
+  'together',
+  'steps'
+] as const
 type Verb = (typeof verbs)[number]
 
 export class StepReader {
@@ -80,7 +95,9 @@ export class StepReader {
     }
     const element = { path: fields.path, name: fields.text('name') }
     const parsed =
-      verb === 'together' || verb === 'steps' ? { verb, steps: this.steps(fields, verb, depth + 1) } : this.#readAction(fields, verb)
+      verb === 'together' || verb === 'steps'
+        ? { verb, steps: this.steps(fields, verb, depth + 1) }
+        : this.#readAction(fields, verb)
     fields.endWithChoices()
     return parsed && { ...element, ...parsed, name: element.name || ('steps' in parsed ? '' : formatAction(parsed)) }
   }
@@ -107,7 +124,10 @@ export class StepReader {
         return { verb, object: readSingleObjectName(fields, verb), patch: patch as object }
       }
       case 'delete':
-        return { verb, object: fields.text('selector') === '' ? readSingleObjectName(fields, verb) : readCollection(fields, verb) }
+        return {
+          verb,
+          object: fields.text('selector') === '' ? readSingleObjectName(fields, verb) : readCollection(fields, verb)
+        }
       case 'drain':
         return {
           verb,
@@ -136,11 +156,16 @@ export class StepReader {
   /** Reads a field that holds a file name, an inline object, or a list of these. */
   manifests(fields: ConfigReader, key: string): Manifest[] {
     const raw = fields.raw(key) ?? []
-    const entries = Array.isArray(raw) ? raw.map((entry, index) => [`${key}[${index}]`, entry] as const) : [[key, raw] as const]
+    const entries = Array.isArray(raw)
+      ? raw.map((entry, index) => [`${key}[${index}]`, entry] as const)
+      : [[key, raw] as const]
     return entries.flatMap(([name, entry]) => {
       if (this.#hasTooManyObjects) return []
       try {
-        const objects = typeof entry === 'string' ? this.#loadObjects(entry) : requireObjects(toManifests(entry, { file: '' }), 'this list')
+        const objects =
+          typeof entry === 'string'
+            ? this.#loadObjects(entry)
+            : requireObjects(toManifests(entry, { file: '' }), 'this list')
         this.#limit.add(objects)
         return objects.map(manifest => ({ ...withoutServerFields(requireName(manifest)), path: fields.at(name) }))
       } catch (error) {
@@ -178,15 +203,23 @@ function readTargetCommand(fields: ConfigReader, index: number, hasWorkload: boo
   for (const hits of ['node', 'pod'] as const) {
     if (!fields.has(`${hits}Of`)) continue
     const selection = { ...readSelection(fields, `${hits}Of`), index: fields.whole('index', 0, { min: 0 }) }
-    const isService = /^(svc|services?)$/.test(selection.resource) && selection.name !== undefined && selection.selector === ''
+    const isService =
+      /^(svc|services?)$/.test(selection.resource) && selection.name !== undefined && selection.selector === ''
     if (!isService && !/^po(ds?)?$/.test(selection.resource))
       fields.fault(`${hits}Of`, 'must be pod/NAME, service/NAME, or pods with a `selector`')
     fields.endWithChoices()
-    return { path: selection.path, index, hits, command: '', selection: { ...selection, resource: isService ? 'services' : 'pods' } }
+    return {
+      path: selection.path,
+      index,
+      hits,
+      command: '',
+      selection: { ...selection, resource: isService ? 'services' : 'pods' }
+    }
   }
   const [hasPod, hasNode] = [fields.has('podFrom'), fields.has('nodeFrom')]
   if (hasPod === hasNode) fields.fault('', 'must be a name, or have exactly one of podFrom, nodeFrom, podOf and nodeOf')
-  else if (!hasWorkload) fields.fault('', 'its command runs in a client pod of a `workload`, and this experiment has none')
+  else if (!hasWorkload)
+    fields.fault('', 'its command runs in a client pod of a `workload`, and this experiment has none')
   fields.endWithChoices()
   const hits = hasPod ? 'pod' : 'node'
   const command = hasPod || hasNode ? readRequiredText(fields, `${hits}From`, 'a shell command that prints a pod') : ''
@@ -198,7 +231,13 @@ function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction
   const targets: unknown[] = isMap(raw) && Array.isArray(raw.targets) ? [...raw.targets] : []
   const targetCommands = targets.flatMap((target, index) =>
     isMap(target)
-      ? [readTargetCommand(new ConfigReader(target, fields.at(`fault.targets[${index}]`), fields.faults), index, hasWorkload)]
+      ? [
+          readTargetCommand(
+            new ConfigReader(target, fields.at(`fault.targets[${index}]`), fields.faults),
+            index,
+            hasWorkload
+          )
+        ]
       : []
   )
   for (const { index, hits } of targetCommands) targets[index] = targetPlaceholders[hits]
@@ -226,7 +265,8 @@ function readConditionAt(fields: ConfigReader, key: string): ExperimentCondition
 
 function readSingleObjectName(fields: ConfigReader, key: string): ObjectSelection {
   const object = readObjectName(fields, key)
-  if (object.resource !== '' && object.name === undefined) fields.fault(key, 'must name one object, such as deployment/web')
+  if (object.resource !== '' && object.name === undefined)
+    fields.fault(key, 'must name one object, such as deployment/web')
   return object
 }
 
@@ -238,7 +278,8 @@ function readCollection(fields: ConfigReader, key: string): ObjectSelection {
 
 function readWorkloadNames(fields: ConfigReader, key: string): readonly string[] {
   const names = fields.texts(key)
-  if (!names.every(name => /^[a-z]+\/[^\s/]+$/.test(name))) fields.fault(key, 'must be names such as deployment/web or statefulset/db.shop')
+  if (!names.every(name => /^[a-z]+\/[^\s/]+$/.test(name)))
+    fields.fault(key, 'must be names such as deployment/web or statefulset/db.shop')
   return names
 }
 

@@ -1,4 +1,5 @@
-// What happened when during an experiment: its faults, and the calls of its probes and workload. Times are measured from the first step.
+// What happened when during an experiment: its faults, and the calls of its probes and workload. Times are measured
+// from the first step.
 
 import type { Operation } from './workload/history.js'
 
@@ -46,7 +47,9 @@ const outcomes = ['succeeded', 'failed', 'lost', 'nonlinearizable'] as const
 
 export const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`
 
-/** Keeps a bounded number of samples. It merges neighbours only if they have the same outcome, so no failure disappears. */
+/**
+ * Keeps a bounded number of samples. It merges neighbours only if they have the same outcome, so no failure disappears.
+ */
 export class SampleRecorder {
   readonly #name: string
   readonly #samples = new Map<number, { -readonly [K in keyof Sample]: Sample[K] }>()

@@ -1,4 +1,5 @@
-// Parses the durations, percentages and bounds of an experiment. Errors are recorded on the fields, and parsing continues.
+// Parses the durations, percentages and bounds of an experiment. Errors are recorded on the fields, and parsing
+// continues.
 
 import type { ConfigReader } from '../../../kubernetes/object/index.js'
 import { formatDuration, parseDuration } from '../../../runtime/std/index.js'
@@ -17,7 +18,8 @@ export function readDuration(fields: ConfigReader, name: string, msMin = 0): num
   if (value === undefined) return undefined
   const ms = typeof value === 'string' || value === 0 ? parseDuration(String(value)) : undefined
   if (ms === undefined) fields.fault(name, 'must be a duration with its unit, such as 500ms, 10s or 1m30s')
-  else if (ms < msMin || ms > durationMsMax) fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(durationMsMax)}`)
+  else if (ms < msMin || ms > durationMsMax)
+    fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(durationMsMax)}`)
   return ms
 }
 
@@ -50,7 +52,8 @@ export function readBoundsAt(fields: ConfigReader, name: string, read: ValueRead
 
 export const isBounded = ({ atLeast, atMost }: Bounds): boolean => atLeast !== undefined || atMost !== undefined
 
-export const isWithin = (value: number, { atLeast = value, atMost = value }: Bounds): boolean => value >= atLeast && value <= atMost
+export const isWithin = (value: number, { atLeast = value, atMost = value }: Bounds): boolean =>
+  value >= atLeast && value <= atMost
 
 export function formatBounds({ atLeast, atMost }: Bounds, format: (value: number) => string): string {
   if (atLeast === undefined) return atMost === undefined ? '' : `at most ${format(atMost)}`

@@ -17,7 +17,9 @@ function* resolveTarget(client: ExperimentApiClient, { target, namespace }: WhyS
   const [resource = '', pattern = ''] = target.split('/')
   if (!pattern.includes('*')) return target
   const list = yield* client.list({ ...selectAll(resource), namespace })
-  const name = list.ok ? list.value.items.map(({ metadata }) => metadata.name ?? '').find(each => matchesGlob(pattern, each)) : undefined
+  const name = list.ok
+    ? list.value.items.map(({ metadata }) => metadata.name ?? '').find(each => matchesGlob(pattern, each))
+    : undefined
   return name === undefined ? target : `${resource}/${name}`
 }
 
@@ -27,5 +29,8 @@ export function* askWhy(host: ExperimentHost, client: ExperimentApiClient, step:
   const answer = formatExplanation(yield* awaitResult(host.why(target, step.namespace), step.path), width)
   const flat = answer.replace(/\s+/g, ' ')
   const missing = step.contains.filter(text => !flat.includes(text))
-  return { holds: missing.length === 0, text: [answer, ...missing.map(text => `The answer lacks "${text}".`)].join('\n') }
+  return {
+    holds: missing.length === 0,
+    text: [answer, ...missing.map(text => `The answer lacks "${text}".`)].join('\n')
+  }
 }

@@ -20,7 +20,9 @@ export interface Probe {
   readonly skipsDns?: boolean
   /** If set, the client is outside the cluster. It then needs no DNS, and has no node unless it calls a NodePort. */
   readonly via?: (typeof serviceEntries)[number]
-  /** The `Host` header, by which an Ingress chooses its rule. With `from`, it is also the name that the pod looks up. */
+  /**
+   * The `Host` header, by which an Ingress chooses its rule. With `from`, it is also the name that the pod looks up.
+   */
   readonly host?: string
   /** If set, a matching pod makes the call, so its resolver and NetworkPolicies apply. The name may contain `*`. */
   readonly from?: Pick<Probe, 'text' | 'namespace' | 'name'>
@@ -47,7 +49,9 @@ export interface ProbeCallResult {
   /** The latency, if the call succeeded or timed out. Calls that fail fast are not meaningful latency samples. */
   readonly tookMs?: number | undefined
   /** The pod that refused the call, and why. Only the simulator knows that. */
-  readonly refusal?: { readonly uid: string | undefined; readonly state: 'starting' | 'stopped' | 'other port' } | undefined
+  readonly refusal?:
+    | { readonly uid: string | undefined; readonly state: 'starting' | 'stopped' | 'other port' }
+    | undefined
   /** The address of the last pod to which the call was sent. Only the simulator knows that. */
   readonly endpoint?: string | undefined
   /** The step at which the call failed, if that was before a response. */
@@ -68,7 +72,10 @@ export const probeIntervalMs = 100
 export const callsMin = 2
 /** The default timeout of a call. A response that arrives later counts as a failure. */
 export const probeTimeoutMs = 1_000
-/** A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches it. */
+/**
+ * A probe with this many unfinished calls starts no more. Calls end at their timeout, so only a stalled kabuki reaches
+ * it.
+ */
 export const inFlightCallsMax = 60
 /** The status of a reply that is not HTTP. */
 export const nonHttpStatus = 0
@@ -80,7 +87,9 @@ export const timedOutCall = (timeoutMs: number, awaited = 'answer'): ProbeCallRe
   tookMs: timeoutMs
 })
 
-/** Like a real client, a probe keeps the port of its first successful call, and expects similar responses from then on. */
+/**
+ * Like a real client, a probe keeps the port of its first successful call, and expects similar responses from then on.
+ */
 export const withBaseline = (probe: Probe, { port, status }: ProbeCallResult): Probe => ({
   ...(port !== undefined && { port }),
   ...(status !== undefined && { baseline: status }),
@@ -88,9 +97,14 @@ export const withBaseline = (probe: Probe, { port, status }: ProbeCallResult): P
 })
 
 const dnsLabel = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?'
-const serviceProbePattern = new RegExp(`^(?:services?|svc)/(${dnsLabel})(?:\\.(${dnsLabel}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`)
+const serviceProbePattern = new RegExp(
+  `^(?:services?|svc)/(${dnsLabel})(?:\\.(${dnsLabel}))?(?::(\\d{1,5}))?(/[!-~]{0,1000})?$`
+)
 
-/** Parses `service/web` or `service/web.shop:8080/healthz`. For invalid input, returns a description of the expected format. */
+/**
+ * Parses `service/web` or `service/web.shop:8080/healthz`. For invalid input, returns a description of the expected
+ * format.
+ */
 export function parseServiceProbe(text: string): Probe | string {
   const [, name, namespace = 'default', digits, path = '/'] = serviceProbePattern.exec(text) ?? []
   if (name === undefined) return 'service/NAME[.NAMESPACE][:PORT][/PATH], such as service/web'

@@ -18,7 +18,8 @@ export interface Backend {
 const backendsMax = 500
 
 const warnings = {
-  stopped: 'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep',
+  stopped:
+    'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep',
   started:
     'a pod was started without a readiness probe on a port. Stand-ins and simulated containers listen at once, but a real server ' +
     'loses calls until it does: add such a probe, or use --runtime runc'
@@ -38,15 +39,24 @@ function serversOf(service: Service, pod: Pod, port: number | undefined): Contai
     port === undefined
       ? (service.spec.ports ?? []).map(servicePort => servicePort.targetPort ?? servicePort.port)
       : [targetPortOf(service, port)]
-  return targets.length === 0 ? [servingContainerOf(pod, undefined)] : targets.map(target => servingContainerOf(pod, target))
+  return targets.length === 0
+    ? [servingContainerOf(pod, undefined)]
+    : targets.map(target => servingContainerOf(pod, target))
 }
 
 /**
  * Returns up to `backendsMax` of the non-terminating pods that the Services select. If `port` is omitted, the client
  * may call any port of the Services.
  */
-export function backendsOf(services: readonly Service[], pods: readonly Pod[], hasRealPods: boolean, port?: number): Backend[] {
-  const selected = pods.filter(pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod)))
+export function backendsOf(
+  services: readonly Service[],
+  pods: readonly Pod[],
+  hasRealPods: boolean,
+  port?: number
+): Backend[] {
+  const selected = pods.filter(
+    pod => pod.metadata.deletionTimestamp === undefined && services.some(service => selects(service, pod))
+  )
   return selected.slice(0, backendsMax).map(pod => {
     const servers = services.filter(service => selects(service, pod)).flatMap(service => serversOf(service, pod, port))
     return backendOf(pod, servers, hasRealPods)
@@ -57,7 +67,8 @@ function backendOf({ metadata, spec, status }: Pod, servers: readonly Container[
   return {
     uid: metadata.uid ?? '',
     isReady: status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') === true,
-    hasPreStop: spec.terminationGracePeriodSeconds !== 0 && servers.every(({ lifecycle }) => lifecycle?.preStop !== undefined),
+    hasPreStop:
+      spec.terminationGracePeriodSeconds !== 0 && servers.every(({ lifecycle }) => lifecycle?.preStop !== undefined),
     skipsStartup: (!hasRealPods || spec.runtimeClassName === 'stand-in') && !servers.every(checksPort)
   }
 }
@@ -66,7 +77,9 @@ export function backendWarnings(before: readonly Backend[], after: readonly Back
   const previous = new Map(before.map(backend => [backend.uid, backend]))
   const remainingUids = new Set(after.map(({ uid }) => uid))
   return [
-    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid)) ? [warnings.stopped] : []),
+    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid))
+      ? [warnings.stopped]
+      : []),
     ...(after.some(({ uid, skipsStartup }) => skipsStartup && !previous.has(uid)) ? [warnings.started] : [])
   ]
 }

@@ -1,7 +1,7 @@
 // Chooses the node from which a probe calls a Service.
 //
-// By default, a probe measures the Service and not its own node, so it calls from the running node with the fewest faults. If that hides
-// what clients on another running node see, a warning says so.
+// By default, a probe measures the Service and not its own node, so it calls from the running node with the fewest
+// faults. If that hides what clients on another running node see, a warning says so.
 
 import type { Probe, ProbeCallResult } from './availability-probe.js'
 
@@ -32,8 +32,10 @@ export function chooseCallerNode(
     return node.isRunning ? { node: requestedNode, warnings: [] } : `the client's node ${requestedNode} is not running`
   }
   const counts = new Map<string, number>()
-  for (const machine of faultyLinks.flatMap(link => link.split('>'))) counts.set(machine, (counts.get(machine) ?? 0) + 1)
-  const faultsOf = ({ name, isProxyDown }: CallerNode): number => (isProxyDown ? faultyLinks.length + 1 : (counts.get(name) ?? 0))
+  for (const machine of faultyLinks.flatMap(link => link.split('>')))
+    counts.set(machine, (counts.get(machine) ?? 0) + 1)
+  const faultsOf = ({ name, isProxyDown }: CallerNode): number =>
+    isProxyDown ? faultyLinks.length + 1 : (counts.get(name) ?? 0)
   const [best, ...others] = nodes
     .filter(({ isRunning }) => isRunning)
     .sort((a, b) => faultsOf(a) - faultsOf(b) || Number(b.name === previousNode) - Number(a.name === previousNode))
@@ -43,8 +45,14 @@ export function chooseCallerNode(
   return { node: best.name, warnings: worst === undefined ? [] : [warning] }
 }
 
-/** Adds the client's node to a result. A call from a pod, or to an Ingress or a load balancer, does not depend on it. */
-export function withCaller({ via, from }: Probe, result: ProbeCallResult, { node, warnings }: ChosenCaller): ProbeCallResult {
+/**
+ * Adds the client's node to a result. A call from a pod, or to an Ingress or a load balancer, does not depend on it.
+ */
+export function withCaller(
+  { via, from }: Probe,
+  result: ProbeCallResult,
+  { node, warnings }: ChosenCaller
+): ProbeCallResult {
   if (from !== undefined || via === 'ingress' || via === 'loadBalancer') return result
   return { ...result, node, warnings: [...(result.warnings ?? []), ...warnings] }
 }

@@ -1,4 +1,5 @@
-// Probes call a Service or run a command continuously during faults, and report what a client saw. This folder does no I/O.
+// Probes call a Service or run a command continuously during faults, and report what a client saw. This folder does no
+// I/O.
 
 export {
   callsMin,

@@ -26,6 +26,8 @@ export class LatencyHistogram {
       }
       return 0
     }
-    return Object.fromEntries(Object.entries(percentiles).map(([name, percent]) => [name, percentileMs(percent)])) as Latency
+    return Object.fromEntries(
+      Object.entries(percentiles).map(([name, percent]) => [name, percentileMs(percent)])
+    ) as Latency
   }
 }

@@ -1,7 +1,9 @@
-// Groups a probe's failed calls into outages, and attributes each to a fault. Times are milliseconds since the start of the run.
+// Groups a probe's failed calls into outages, and attributes each to a fault. Times are milliseconds since the start of
+// the run.
 //
-// An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault that began last, or
-// else the fault that ended last. Node and pod faults take precedence, because pods keep serving without a control plane.
+// An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault
+// that began last, or else the fault that ended last. Node and pod faults take precedence, because pods keep serving
+// without a control plane.
 
 import { firstNames } from '../../../runtime/std/index.js'
 import { type ProbeCallResult, probeIntervalMs } from './availability-probe.js'
@@ -31,7 +33,10 @@ export interface ProbeReport {
   readonly outageCount: number
   /** The outages in time order. Beyond `outagesMax`, only the longest are kept. */
   readonly outages: readonly Outage[]
-  /** The period from the first failed call to the end of the last outage, and the number of calls in it. Null if none failed. */
+  /**
+   * The period from the first failed call to the end of the last outage, and the number of calls in it. Null if none
+   * failed.
+   */
   readonly degraded: { readonly atMs: number; readonly lastedMs: number; readonly calls: number } | null
   /** The latency percentiles of the calls that succeeded or timed out, or null if there were none. */
   readonly latencyMs: Latency | null
@@ -54,7 +59,10 @@ const startedShareMin = 0.9
 const faultsMax = 1_000
 /** A fault that starts up to this long after a call may still affect that call. */
 const inFlightMs = probeIntervalMs / 2
-/** A fault can still be the cause of an outage this long after it ends, because killed pods and nodes take time to recover. */
+/**
+ * A fault can still be the cause of an outage this long after it ends, because killed pods and nodes take time to
+ * recover.
+ */
 const recoveryWindowMs = 2_000
 /** The end of a fault is polled, so even an instant fault can seem to last this long. */
 const instantFaultMs = 2 * probeIntervalMs
@@ -87,7 +95,10 @@ export class OutageTracker {
     this.#backends = backends ?? this.#backends
   }
 
-  /** Records the start of a fault. Call the returned function with the fault's end time, or with `never` if the fault was rejected. */
+  /**
+   * Records the start of a fault. Call the returned function with the fault's end time, or with `never` if the fault
+   * was rejected.
+   */
   recordFault({
     text,
     atMs,
@@ -123,8 +134,19 @@ export class OutageTracker {
       return
     }
     if (open === undefined) this.#outageCount++
-    const outage = open ?? { atMs: Math.round(atMs), lastedMs: 0, calls: 0, why, isOver: false, ...this.#attributeToFault(atMs) }
-    this.#currentOutage = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + this.#intervalMs }
+    const outage = open ?? {
+      atMs: Math.round(atMs),
+      lastedMs: 0,
+      calls: 0,
+      why,
+      isOver: false,
+      ...this.#attributeToFault(atMs)
+    }
+    this.#currentOutage = {
+      ...outage,
+      calls: outage.calls + 1,
+      lastedMs: Math.round(atMs - outage.atMs) + this.#intervalMs
+    }
     const sinceMs = this.#degraded?.atMs ?? outage.atMs
     this.#degraded = {
       atMs: sinceMs,
@@ -147,14 +169,20 @@ export class OutageTracker {
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [...this.#warnings, ...this.#missedWarnings(), ...(this.#calls < startedShareMin * expectedCalls ? [overloadWarning] : [])]
+      warnings: [
+        ...this.#warnings,
+        ...this.#missedWarnings(),
+        ...(this.#calls < startedShareMin * expectedCalls ? [overloadWarning] : [])
+      ]
     }
   }
 
   #missedWarnings(): string[] {
     const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantFaultMs)
     const names = [...new Set(missed.map(({ text }) => `\`${text}\``))]
-    return names.length === 0 ? [] : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``]
+    return names.length === 0
+      ? []
+      : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``]
   }
 
   #storeOutage(outage: Outage): void {
@@ -177,4 +205,5 @@ export class OutageTracker {
 
 const skippedCallsText = 'calls were started, because this machine is too busy: the figures may be wrong'
 
-export const hasSkippedCalls = ({ warnings }: ProbeReport): boolean => warnings.some(warning => warning.endsWith(skippedCallsText))
+export const hasSkippedCalls = ({ warnings }: ProbeReport): boolean =>
+  warnings.some(warning => warning.endsWith(skippedCallsText))

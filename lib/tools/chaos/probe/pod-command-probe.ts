@@ -16,7 +16,11 @@ interface CommandTarget {
 }
 
 /** Returns an error message if no pod matches. Pods on the nodes in `withoutKubelet` are chosen last. */
-export function chooseCommandTarget(probe: Probe, pods: readonly Pod[], withoutKubelet: readonly string[]): CommandTarget | string {
+export function chooseCommandTarget(
+  probe: Probe,
+  pods: readonly Pod[],
+  withoutKubelet: readonly string[]
+): CommandTarget | string {
   const pod = chooseClientPod(probe, pods, withoutKubelet)
   if (typeof pod === 'string') return pod
   const node = pod.spec.nodeName ?? ''
@@ -24,11 +28,20 @@ export function chooseCommandTarget(probe: Probe, pods: readonly Pod[], withoutK
     `calls failed because the kubelet of ${node} could not run the command, even if the server was available: ` +
     'run a matching pod on another node'
   const warnings = withoutKubelet.includes(node) ? [warning] : []
-  return { node, pod: pod.metadata.name ?? '', container: probe.container ?? pod.spec.containers[0]?.name ?? '', warnings }
+  return {
+    node,
+    pod: pod.metadata.name ?? '',
+    container: probe.container ?? pod.spec.containers[0]?.name ?? '',
+    warnings
+  }
 }
 
-export function evaluateCommandResult({ body, timeoutMs = probeTimeoutMs }: Probe, outcome: Outcome<ExecResult>): ProbeCallResult {
-  if (!outcome.ok) return failedCall(`the kubelet cannot run the command: ${outcome.error.detail || outcome.error.code}`)
+export function evaluateCommandResult(
+  { body, timeoutMs = probeTimeoutMs }: Probe,
+  outcome: Outcome<ExecResult>
+): ProbeCallResult {
+  if (!outcome.ok)
+    return failedCall(`the kubelet cannot run the command: ${outcome.error.detail || outcome.error.code}`)
   const { code, stdout, stderr } = outcome.value
   if (outcome.value.timedOut) return timedOutCall(timeoutMs)
   const reason = new TextDecoder()

@@ -1,4 +1,5 @@
-// Looks up the ports, endpoints and containers of a probed Service. Both simulated clusters and clusters on threads use it.
+// Looks up the ports, endpoints and containers of a probed Service. Both simulated clusters and clusters on threads use
+// it.
 
 import type { Container, EndpointSlice, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { explainUnproxied } from '../../../kubernetes/proxy/index.js'
@@ -15,9 +16,14 @@ export const noEndpointMessage = 'it has no ready endpoint'
 export const isHeadless = (service: Service | undefined): boolean => service?.spec.clusterIP === 'None'
 
 export const readyAddresses = ({ slices }: ServiceView): string[] =>
-  slices.flatMap(({ endpoints }) => endpoints ?? []).flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses))
+  slices
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .flatMap(({ conditions, addresses }) => (conditions?.ready === false ? [] : addresses))
 
-/** Returns the port to dial, or an error message if there is none. The clients of a headless Service dial the pods' own ports. */
+/**
+ * Returns the port to dial, or an error message if there is none. The clients of a headless Service dial the pods' own
+ * ports.
+ */
 export function resolveProbePort({ port }: Probe, view: ServiceView): number | string {
   const { service, slices } = view
   if (service === undefined) return noServiceMessage
@@ -41,22 +47,32 @@ export function resolveProbePort({ port }: Probe, view: ServiceView): number | s
 export const targetPortOf = (service: Service | undefined, port: number): number | string =>
   isHeadless(service)
     ? port
-    : (service?.spec.ports?.find(candidate => candidate.port === port && (candidate.protocol ?? 'TCP') === 'TCP')?.targetPort ?? port)
+    : (service?.spec.ports?.find(candidate => candidate.port === port && (candidate.protocol ?? 'TCP') === 'TCP')
+        ?.targetPort ?? port)
 
 /** The container that declares the port, or else the first. */
 export function servingContainerOf({ spec }: Pick<Pod, 'spec'>, targetPort: number | string | undefined): Container {
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
   const declares = ({ ports }: Container): boolean =>
-    ports?.some(({ name, containerPort }) => (typeof targetPort === 'string' ? name : containerPort) === targetPort) === true
+    ports?.some(({ name, containerPort }) => (typeof targetPort === 'string' ? name : containerPort) === targetPort) ===
+    true
   return [...spec.containers, ...sidecars].find(declares) ?? (spec.containers[0] as Container)
 }
 
-/** Returns the serving container, and those whose port it is configured to call on localhost, such as a database's proxy. */
+/**
+ * Returns the serving container, and those whose port it is configured to call on localhost, such as a database's
+ * proxy.
+ */
 export function containersNeededFor(pod: Pick<Pod, 'spec'>, targetPort: number | string | undefined): Container[] {
   const server = servingContainerOf(pod, targetPort)
   const settings = JSON.stringify([server.command, server.args, server.env])
   const ports = [...settings.matchAll(/(?:localhost|127\.0\.0\.1):(\d+)/g)].map(([, port]) => Number(port))
-  return [server, ...pod.spec.containers.filter(other => other !== server && other.ports?.some(port => ports.includes(port.containerPort)))]
+  return [
+    server,
+    ...pod.spec.containers.filter(
+      other => other !== server && other.ports?.some(port => ports.includes(port.containerPort))
+    )
+  ]
 }
 
 /** Warns that a TCP probe cannot detect a paused server. `actions` lists the actions of the run's faults. */
@@ -65,6 +81,9 @@ export const pauseWarnings = ({ protocol }: Probe, actions: readonly string[]): 
     ? ['a paused server still accepts TCP connections: to see whether it responds, use HTTP or a command']
     : []
 
-/** Warns that NetworkPolicies are not applied to the probe. Its client has no labels or namespace, so no policy could allow it. */
+/**
+ * Warns that NetworkPolicies are not applied to the probe. Its client has no labels or namespace, so no policy could
+ * allow it.
+ */
 export const policyWarnings = (hasPolicies: boolean): string[] =>
   hasPolicies ? ['NetworkPolicies do not apply to this probe: to test them, add `from: pod/NAME` to it'] : []

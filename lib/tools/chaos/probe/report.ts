@@ -11,7 +11,8 @@ export function formatProbeReport(name: string, report: ProbeReport): string[] {
   // Round down, so that 100% is printed only if every call succeeded.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
   const lines = [outageCount === 0 ? head : `${head}; longest outage: ${formatDuration(longestOutageMs)}`]
-  if (nodes.length > 0) lines.push(`  called from ${nodes.length > listedNodesMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
+  if (nodes.length > 0)
+    lines.push(`  called from ${nodes.length > listedNodesMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
   if (latencyMs !== null)
     lines.push(
       `  latency: ${Object.entries(latencyMs)
@@ -20,7 +21,9 @@ export function formatProbeReport(name: string, report: ProbeReport): string[] {
     )
   if (degraded !== null && outageCount > 1) {
     const period = `between ${formatDuration(degraded.atMs)} and ${formatDuration(degraded.atMs + degraded.lastedMs)}`
-    lines.push(`  ${Math.ceil((100 * (calls - answered)) / degraded.calls)}% of the calls ${period} failed, in ${outageCount} outages`)
+    lines.push(
+      `  ${Math.ceil((100 * (calls - answered)) / degraded.calls)}% of the calls ${period} failed, in ${outageCount} outages`
+    )
   }
   const longest = new Set(outages.toSorted((a, b) => b.lastedMs - a.lastedMs).slice(0, listedOutagesMax))
   const omittedCount = outageCount - longest.size

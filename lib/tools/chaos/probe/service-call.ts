@@ -6,9 +6,22 @@ import { clusterDomain, type Pod } from '../../../kubernetes/kinds/index.js'
 import { noRouteResponse } from '../../../kubernetes/network/index.js'
 import { ask, type Failure, type Flow, type Ref } from '../../../runtime/actor/index.js'
 import type { Random } from '../../../runtime/std/index.js'
-import { failedCall, nonHttpStatus, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
+import {
+  failedCall,
+  nonHttpStatus,
+  type Probe,
+  type ProbeCallResult,
+  probeTimeoutMs,
+  timedOutCall
+} from './availability-probe.js'
 import { namesToLookUp } from './client-pod.js'
-import { isHeadless, noEndpointMessage, noServiceMessage, readyAddresses, type ServiceView } from './probed-service-lookup.js'
+import {
+  isHeadless,
+  noEndpointMessage,
+  noServiceMessage,
+  readyAddresses,
+  type ServiceView
+} from './probed-service-lookup.js'
 
 export type ClientSockets = Ref<Pick<SocketsProtocol, 'dial' | 'fetch' | 'exchange'>>
 
@@ -42,21 +55,34 @@ const decoder = new TextDecoder()
 
 const dnsNameOf = ({ name, namespace }: Probe): string => `${name}.${namespace}.svc.${clusterDomain}`
 
-export function* callService(client: Client, probe: Probe, { view, port, entry }: CalledService): Flow<ProbeCallResult> {
+export function* callService(
+  client: Client,
+  probe: Probe,
+  { view, port, entry }: CalledService
+): Flow<ProbeCallResult> {
   if (entry !== undefined) return yield* connect(client, probe, entry, view)
   const lookup = probe.skipsDns === true ? addressesFromApi(view) : yield* lookUp(client, probe, view)
-  if (lookup === undefined) return { ...timedOutCall(probe.timeoutMs ?? probeTimeoutMs), why: 'DNS does not respond', failedAt: 'lookup' }
+  if (lookup === undefined)
+    return { ...timedOutCall(probe.timeoutMs ?? probeTimeoutMs), why: 'DNS does not respond', failedAt: 'lookup' }
   const { addresses } = lookup
   const address = addresses[Math.floor(client.random() * addresses.length)]
-  if (address === undefined) return { ...failWithCause(view, `DNS has no address for it (${lookup.status})`), failedAt: 'lookup' }
+  if (address === undefined)
+    return { ...failWithCause(view, `DNS has no address for it (${lookup.status})`), failedAt: 'lookup' }
   return yield* connect(client, probe, { address, port }, view)
 }
 
-function* connect(client: Client, probe: Probe, { address, port }: SocketAddress, view: ServiceView): Flow<ProbeCallResult> {
+function* connect(
+  client: Client,
+  probe: Probe,
+  { address, port }: SocketAddress,
+  view: ServiceView
+): Flow<ProbeCallResult> {
   const { sockets, address: from, tag } = client
   const { path, timeoutMs = probeTimeoutMs } = probe
   const connectionFailure = ({ code }: Failure): ProbeCallResult => ({
-    ...(code === 'ETIMEDOUT' || code === 'timeout' ? timedOutCall(timeoutMs) : failWithCause(view, `the connection failed (${code})`)),
+    ...(code === 'ETIMEDOUT' || code === 'timeout'
+      ? timedOutCall(timeoutMs)
+      : failWithCause(view, `the connection failed (${code})`)),
     failedAt: 'connection'
   })
   client.onResolved()
@@ -65,18 +91,31 @@ function* connect(client: Client, probe: Probe, { address, port }: SocketAddress
     const dialled = yield* ask(sockets, timeoutMs + portGraceMs, 'dial', to)
     return dialled.ok ? { isAnswered: true, why: '' } : connectionFailure(dialled.error)
   }
-  const headers = { host: probe.host ?? (port === 80 ? dnsNameOf(probe) : `${dnsNameOf(probe)}:${port}`), 'user-agent': 'kabuki-probe' }
+  const headers = {
+    host: probe.host ?? (port === 80 ? dnsNameOf(probe) : `${dnsNameOf(probe)}:${port}`),
+    'user-agent': 'kabuki-probe'
+  }
   const readsBody = probe.body !== undefined || probe.via === 'ingress'
-  const request = { ...to, scheme: 'http', method: 'GET', path, headers, bodyBytesMax: readsBody ? bodyBytesMax : 1 } as const
+  const request = {
+    ...to,
+    scheme: 'http',
+    method: 'GET',
+    path,
+    headers,
+    bodyBytesMax: readsBody ? bodyBytesMax : 1
+  } as const
   const response = yield* ask(sockets, timeoutMs + portGraceMs, 'fetch', request)
   if (response.ok) {
     const text = readsBody ? decoder.decode(response.value.body) : ''
-    if (probe.via === 'ingress' && text === noRouteResponse.text) return { ...failedCall(text.trim()), failedAt: 'route' }
+    if (probe.via === 'ingress' && text === noRouteResponse.text)
+      return { ...failedCall(text.trim()), failedAt: 'route' }
     return evaluateResponse(probe, response.value.status, text)
   }
   if (response.error.code === 'ECONNRESET' && probe.baseline === undefined)
     return failWithCause(view, 'the server closed the connection: if it does not speak HTTP, set `protocol: tcp`')
-  return response.error.code.startsWith('HPE_') ? evaluateResponse(probe, nonHttpStatus, '') : connectionFailure(response.error)
+  return response.error.code.startsWith('HPE_')
+    ? evaluateResponse(probe, nonHttpStatus, '')
+    : connectionFailure(response.error)
 }
 
 function failWithCause(view: ServiceView, reason: string): ProbeCallResult {
@@ -90,7 +129,11 @@ const addressesFromApi = (view: ServiceView): Lookup => ({
 })
 
 /** Returns undefined if DNS does not respond. */
-function* lookUp({ sockets, address = '', pod, nameServer }: Client, probe: Probe, { service }: ServiceView): Flow<Lookup | undefined> {
+function* lookUp(
+  { sockets, address = '', pod, nameServer }: Client,
+  probe: Probe,
+  { service }: ServiceView
+): Flow<Lookup | undefined> {
   const type = service?.spec.ipFamilies?.[0] === 'IPv6' ? 'AAAA' : 'A'
   const resolver = new StubResolver(sockets, address, [nameServer])
   const names = pod === undefined ? [dnsNameOf(probe)] : namesToLookUp(pod, probe.host ?? dnsNameOf(probe), nameServer)
@@ -106,7 +149,8 @@ function* lookUp({ sockets, address = '', pod, nameServer }: Client, probe: Prob
 }
 
 function evaluateResponse({ statuses, baseline, body }: Probe, status: number, text: string): ProbeCallResult {
-  const isSuccessByDefault = baseline === undefined ? status < 500 : status === baseline || (status >= 200 && status < 300)
+  const isSuccessByDefault =
+    baseline === undefined ? status < 500 : status === baseline || (status >= 200 && status < 300)
   if (!(statuses?.includes(status) ?? isSuccessByDefault))
     return status === nonHttpStatus
       ? failedCall('its reply is not HTTP')

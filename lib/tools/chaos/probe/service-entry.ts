@@ -19,7 +19,9 @@ export function findEntry(
   addresses: EntryAddresses
 ): SocketAddress | string {
   if (via === 'ingress')
-    return addresses.ingress === undefined ? 'the cluster has no Ingress router' : { address: addresses.ingress, port: routerPorts.http }
+    return addresses.ingress === undefined
+      ? 'the cluster has no Ingress router'
+      : { address: addresses.ingress, port: routerPorts.http }
   if (via === 'loadBalancer') {
     const address = service?.status?.loadBalancer?.ingress?.find(({ ip }) => ip !== undefined)?.ip
     return address === undefined ? 'it has no load balancer' : { address, port }

@@ -1,5 +1,6 @@
-// Connects to the API over HTTPS like kubectl, with the administrator's certificate and HTTP/2 or HTTP/1.1. Each failure says whether it is
-// definite: an unsent request had no effect, but one that was sent and got no response may have.
+// Connects to the API over HTTPS like kubectl, with the administrator's certificate and HTTP/2 or HTTP/1.1. Each
+// failure says whether it is definite: an unsent request had no effect, but one that was sent and got no response may
+// have.
 
 import * as http2 from 'node:http2'
 import { type ApiRequest, encodeRequest, HttpsTransport } from '../../../io/api-transport/node/index.js'
@@ -12,7 +13,10 @@ export type HttpProtocol = 'HTTP/1.1' | 'HTTP/2'
 type ChunkHandler = (chunk: string, status: number) => boolean
 
 const connectTimeoutMs = 3_000
-/** How long a stream may be silent before we ping the server, which may be paused. client-go does the same, but waits longer. */
+/**
+ * How long a stream may be silent before we ping the server, which may be paused. client-go does the same, but waits
+ * longer.
+ */
 const pingAfterMs = 3_000
 const pingTimeoutMs = 2_000
 
@@ -94,9 +98,14 @@ export class ApiConnection {
     )
   }
 
-  /** Sends a request and resolves to its HTTP status. The response body is passed to `onChunk` in chunks until that returns false. */
+  /**
+   * Sends a request and resolves to its HTTP status. The response body is passed to `onChunk` in chunks until that
+   * returns false.
+   */
   #send(request: ApiRequest, timeoutMs: number, onChunk: ChunkHandler): Promise<number> {
-    return this.#protocol === 'HTTP/2' ? this.#sendHttp2(request, timeoutMs, onChunk) : this.#sendHttp1(request, timeoutMs, onChunk)
+    return this.#protocol === 'HTTP/2'
+      ? this.#sendHttp2(request, timeoutMs, onChunk)
+      : this.#sendHttp1(request, timeoutMs, onChunk)
   }
 
   async #sendHttp1(request: ApiRequest, timeoutMs: number, onChunk: ChunkHandler): Promise<number> {
@@ -124,7 +133,10 @@ export class ApiConnection {
     const session = await this.#connect()
     return await new Promise<number>((resolve, reject) => {
       // `endStream` is set explicitly because Node assumes that a DELETE has no body.
-      const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: payload === undefined })
+      const stream = session.request(
+        { ':method': method, ':path': path, ...headers },
+        { endStream: payload === undefined }
+      )
       let status = 0
       let ended = false
       let lastReceivedMs = performance.now()
@@ -157,14 +169,18 @@ export class ApiConnection {
         ended = status > 0
       })
       stream.on('error', error =>
-        finish(() => reject(new TransportError(error.message, stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM)))
+        finish(() =>
+          reject(new TransportError(error.message, stream.rstCode === http2.constants.NGHTTP2_REFUSED_STREAM))
+        )
       )
       stream.on('close', () => finish(() => (ended ? resolve(status) : reject(new TransportError('closed', false)))))
       if (payload !== undefined) stream.end(payload)
     })
   }
 
-  /** Returns the open session, or waits for a new one. The caller has sent nothing yet, so a failure here is definite. */
+  /**
+   * Returns the open session, or waits for a new one. The caller has sent nothing yet, so a failure here is definite.
+   */
   async #connect(): Promise<http2.ClientHttp2Session> {
     const previous = this.#session
     const existing = await previous?.catch(() => undefined)

@@ -1,12 +1,20 @@
-// In a round, clients write and watch over HTTPS while faults are injected. Then the faults are healed, the cluster must converge, and the
-// history is checked. A long run consists of many rounds, each in its own namespace, which bounds memory use.
+// In a round, clients write and watch over HTTPS while faults are injected. Then the faults are healed, the cluster
+// must converge, and the history is checked. A long run consists of many rounds, each in its own namespace, which
+// bounds memory use.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Resource, resourcePath, resources } from '../../../kubernetes/client/index.js'
 import type { ApiList } from '../../../kubernetes/object/index.js'
 import { firstLines, forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import { ApiRecorder, type ApiViolation, checkApi } from '../../checkers/index.js'
-import { type ClusterState, findConvergenceProblems, tierLabel, tiers, UserScript, WatchScript } from '../../sim-command/workloads/index.js'
+import {
+  type ClusterState,
+  findConvergenceProblems,
+  tierLabel,
+  tiers,
+  UserScript,
+  WatchScript
+} from '../../sim-command/workloads/index.js'
 import { ApiConnection, type HttpProtocol } from './api-connection.js'
 import type { AdminCredentials } from './credentials.js'
 
@@ -32,7 +40,9 @@ const recoveryTimeoutMs = 120_000
 const catchUpTimeoutMs = 30_000
 const removalTimeoutMs = 60_000
 const pollMs = 250
-/** The users of a round stop after this many operations, which keeps the recorded history below a few hundred megabytes. */
+/**
+ * The users of a round stop after this many operations, which keeps the recorded history below a few hundred megabytes.
+ */
 const operationsMax = 60_000
 
 export const convergenceGuarantee = 'once all faults have ended, the cluster becomes what was asked for'
@@ -71,9 +81,12 @@ export class ChaosRound {
     const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     await this.#pollUntil('creating the namespace', catchUpTimeoutMs, async () => {
       const created = await this.#request('POST', resourcePath(resources.namespaces), body)
-      return created.ok || created.error.reason === 'AlreadyExists' ? '' : `${created.error.reason} ${created.error.message}`
+      return created.ok || created.error.reason === 'AlreadyExists'
+        ? ''
+        : `${created.error.reason} ${created.error.message}`
     })
-    for (let index = 0; index < userCount; index++) this.#startUser(`user-${index}`, index % 2 === 0 ? 'HTTP/2' : 'HTTP/1.1')
+    for (let index = 0; index < userCount; index++)
+      this.#startUser(`user-${index}`, index % 2 === 0 ? 'HTTP/2' : 'HTTP/1.1')
     const selector = { [tierLabel]: tiers[0] as string }
     this.#startWatcher('config-maps', 'HTTP/2', resources.configMaps)
     this.#startWatcher('tier', 'HTTP/1.1', resources.configMaps, selector)
@@ -89,9 +102,9 @@ export class ChaosRound {
   async verdict(): Promise<{ guarantee: string; excerpt: string }[]> {
     this.#shouldStopUsers = true
     const healedMs = performance.now()
-    const missing = await this.#pollUntil('waiting for the desired state', recoveryTimeoutMs, () => this.#describeUnconverged()).catch(
-      (error: Error) => error.message
-    )
+    const missing = await this.#pollUntil('waiting for the desired state', recoveryTimeoutMs, () =>
+      this.#describeUnconverged()
+    ).catch((error: Error) => error.message)
     this.recoveredMs = performance.now() - healedMs
     this.isSettled = missing === undefined && (await this.#waitForWatches())
     await this.#stop()
@@ -132,7 +145,9 @@ export class ChaosRound {
     const { namespace } = this.#options
     const list = await this.#request('GET', resourcePath(resources.configMaps, { namespace }))
     if (!list.ok) return false
-    const withFinalizers = (list.value as ApiList).items.filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
+    const withFinalizers = (list.value as ApiList).items.filter(
+      ({ metadata }) => (metadata.finalizers ?? []).length > 0
+    )
     for (const { metadata } of withFinalizers) {
       const path = resourcePath(resources.configMaps, { namespace, name: metadata.name })
       await this.#request('PATCH', path, { metadata: { finalizers: null } }, 'application/merge-patch+json')
@@ -171,7 +186,12 @@ export class ChaosRound {
     this.#running.push(run())
   }
 
-  #startWatcher(client: string, protocol: HttpProtocol, resource: Resource, selector?: Readonly<Record<string, string>>): void {
+  #startWatcher(
+    client: string,
+    protocol: HttpProtocol,
+    resource: Resource,
+    selector?: Readonly<Record<string, string>>
+  ): void {
     const { namespace } = this.#options
     const options = { client, resource, namespace, selector, random: this.#forkRandom(), recorder: this.recorder }
     const script = new WatchScript({ ...options, timeoutSecondsMax: watchSecondsMax })
@@ -214,7 +234,15 @@ export class ChaosRound {
   async #describeUnconverged(): Promise<string> {
     const lists: Record<string, unknown> = {}
     const { nodes, deployments, replicaSets, pods, services, endpoints, endpointSlices: slices } = resources
-    for (const [name, resource] of Object.entries({ nodes, deployments, replicaSets, pods, services, endpoints, slices })) {
+    for (const [name, resource] of Object.entries({
+      nodes,
+      deployments,
+      replicaSets,
+      pods,
+      services,
+      endpoints,
+      slices
+    })) {
       const scope = resource.namespaced ? { namespace: this.#options.namespace } : {}
       const list = await this.#request('GET', resourcePath(resource as Resource, scope))
       if (!list.ok) return `${name}: ${list.error.reason} ${list.error.message}`
@@ -234,7 +262,8 @@ export class ChaosRound {
     const newestRevision = (prefix: string): number => {
       let revision = 0
       for (const { outcome } of this.recorder.operations) {
-        if (outcome?.kind === 'object' && outcome.state.key.startsWith(prefix)) revision = Math.max(revision, outcome.state.revision)
+        if (outcome?.kind === 'object' && outcome.state.key.startsWith(prefix))
+          revision = Math.max(revision, outcome.state.revision)
       }
       return revision
     }
@@ -263,7 +292,8 @@ export class ChaosRound {
       const problem = await findProblem()
       if (problem === '') return undefined
       if (this.#options.isStopped()) throw new Error(`${description}: stopped\n${problem}`)
-      if (performance.now() > deadlineMs) throw new Error(`${description}: timed out after ${withinMs / 1000} s\n${problem}`)
+      if (performance.now() > deadlineMs)
+        throw new Error(`${description}: timed out after ${withinMs / 1000} s\n${problem}`)
       await sleep(pollMs)
     }
   }

@@ -28,7 +28,8 @@ export class ClusterPool {
   /** Starts a cluster for each experiment ahead of time. */
   async fill(experiments: readonly Experiment[]): Promise<void> {
     const results = await Promise.allSettled(experiments.map(experiment => this.#take(experiment)))
-    for (const result of results) if (result.status === 'fulfilled') await this.#clusters.release(result.value, { isReusable: true })
+    for (const result of results)
+      if (result.status === 'fulfilled') await this.#clusters.release(result.value, { isReusable: true })
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
@@ -37,7 +38,8 @@ export class ClusterPool {
     try {
       return await work(target)
     } finally {
-      const isReset = target !== this.#kept && isReusable(experiment) && !this.#options.signal.aborted && (await reset(target))
+      const isReset =
+        target !== this.#kept && isReusable(experiment) && !this.#options.signal.aborted && (await reset(target))
       if (target !== this.#kept) await this.#clusters.release(target, { isReusable: isReset })
     }
   }

@@ -25,8 +25,15 @@ export const traceFileIn = (folder: string): string => path.join(folder, names.t
 
 const chunkLength = 1 << 20
 
-/** Writes a JSON array with one operation on each line, and returns warnings. It is never cut short, because checkers need all of it. */
-export function writeWorkloadHistory(file: string, { timeline, workload }: ExperimentReport, secrets: SecretFilter): string[] {
+/**
+ * Writes a JSON array with one operation on each line, and returns warnings. It is never cut short, because checkers
+ * need all of it.
+ */
+export function writeWorkloadHistory(
+  file: string,
+  { timeline, workload }: ExperimentReport,
+  secrets: SecretFilter
+): string[] {
   if (timeline === undefined || workload === undefined) return []
   const reason = writePrivateFile(file, '[')
   let [chunk, separator] = ['', '']
@@ -60,8 +67,12 @@ export class DebugFiles {
     const taken = new Set<string>()
     for await (const { podUid, name, text } of logs) {
       bytes += text.length
-      if (bytes > debugBytesMax) return void this.warnings.add(`the oldest logs were left out at the limit of ${debugBytesMax >> 20} MiB`)
-      const base = `${podNames.get(podUid)?.slice(0, 150) ?? 'pod'}_${podUid.slice(0, 8)}_${name}`.replace(/[^\w.-]/g, '_')
+      if (bytes > debugBytesMax)
+        return void this.warnings.add(`the oldest logs were left out at the limit of ${debugBytesMax >> 20} MiB`)
+      const base = `${podNames.get(podUid)?.slice(0, 150) ?? 'pod'}_${podUid.slice(0, 8)}_${name}`.replace(
+        /[^\w.-]/g,
+        '_'
+      )
       const unique = taken.has(base) ? `${base}.${taken.size}` : base
       taken.add(unique)
       this.#write(path.join(names.logs, `${unique}.log`), toPrintable(this.#secrets.text(text)))
@@ -69,20 +80,30 @@ export class DebugFiles {
   }
 
   writeEvents(events: readonly Event[]): void {
-    const lines = events.map(({ metadata, lastTimestamp, type, reason, involvedObject: { kind, name }, message = '', count = 1 }) => {
-      const head = [lastTimestamp ?? metadata.creationTimestamp, type, reason, metadata.namespace, `${kind}/${name}`].join(' ')
-      return toPrintableLine(`${head}: ${this.#secrets.text(message)}${count > 1 ? ` (${count} times)` : ''}`)
-    })
+    const lines = events.map(
+      ({ metadata, lastTimestamp, type, reason, involvedObject: { kind, name }, message = '', count = 1 }) => {
+        const head = [
+          lastTimestamp ?? metadata.creationTimestamp,
+          type,
+          reason,
+          metadata.namespace,
+          `${kind}/${name}`
+        ].join(' ')
+        return toPrintableLine(`${head}: ${this.#secrets.text(message)}${count > 1 ? ` (${count} times)` : ''}`)
+      }
+    )
     this.#write(names.events, this.#joinWithinLimit(names.events, lines.sort()))
   }
 
   writeHistory(report: ExperimentReport): void {
     const { timeline, checks, probes } = report
-    for (const warning of writeWorkloadHistory(path.join(this.#folder, names.operations), report, this.#secrets)) this.warnings.add(warning)
+    for (const warning of writeWorkloadHistory(path.join(this.#folder, names.operations), report, this.#secrets))
+      this.warnings.add(warning)
     const calls = timeline?.series.filter(series => probes.some(({ name }) => name === series.name)) ?? []
     const records = [
       ...checks.filter(({ result }) => result !== 'skipped').map(check => ({ what: 'check', ...check })),
-      ...(timeline?.faults.map(({ atMs, untilMs, description }) => ({ what: 'fault', atMs, untilMs, description })) ?? []),
+      ...(timeline?.faults.map(({ atMs, untilMs, description }) => ({ what: 'fault', atMs, untilMs, description })) ??
+        []),
       ...calls.flatMap(({ name, samples }) => samples.map(sample => ({ what: 'call', probe: name, ...sample })))
     ]
     const lines = records.sort((a, b) => a.atMs - b.atMs).map(record => this.#secrets.json(record))

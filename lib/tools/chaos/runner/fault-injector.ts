@@ -15,7 +15,10 @@ import { type TargetCluster, withRetries } from './target-cluster.js'
  */
 export type FaultListener = (text: string, targets: readonly string[]) => (wasRejected: boolean) => void
 
-/** How long the next step of the plan waits for a fault to start. A pod fault needs the API, which may be down for much longer. */
+/**
+ * How long the next step of the plan waits for a fault to start. A pod fault needs the API, which may be down for much
+ * longer.
+ */
 const stepWaitMsMax = 1_000
 
 export class LiveFaultInjector {
@@ -61,8 +64,13 @@ export class LiveFaultInjector {
       }
       await sleepUntil(forMs)
     } finally {
-      const results = await Promise.allSettled([...startedSteps, ...[...this.#active.keys()].map(planned => this.#end(planned))])
-      await Promise.all(results.map(result => (result.status === 'rejected' ? Promise.reject(result.reason) : undefined)))
+      const results = await Promise.allSettled([
+        ...startedSteps,
+        ...[...this.#active.keys()].map(planned => this.#end(planned))
+      ])
+      await Promise.all(
+        results.map(result => (result.status === 'rejected' ? Promise.reject(result.reason) : undefined))
+      )
     }
   }
 
@@ -91,14 +99,20 @@ export class LiveFaultInjector {
     try {
       await Promise.all(conflictKeys.map(key => this.#heals.get(key)))
       const fault = clock === undefined ? await this.#resolveTargets(planned) : undefined
-      onEnded = this.#listener(planned.pod === undefined ? text : `${text} (${fault?.targets[0]})`, fault?.targets ?? [])
-      await (clock === undefined ? this.#inject({ ...(fault as Fault), id }) : this.#target.call({ method: 'clock', params: clock.begin }))
+      onEnded = this.#listener(
+        planned.pod === undefined ? text : `${text} (${fault?.targets[0]})`,
+        fault?.targets ?? []
+      )
+      await (clock === undefined
+        ? this.#inject({ ...(fault as Fault), id })
+        : this.#target.call({ method: 'clock', params: clock.begin }))
     } catch {
       this.rejected.push(planned)
       onEnded(true)
     }
     return async () => {
-      if (clock?.end !== undefined) await withRetries(() => this.#target.call({ method: 'clock', params: clock.end as object }))
+      if (clock?.end !== undefined)
+        await withRetries(() => this.#target.call({ method: 'clock', params: clock.end as object }))
       if (clock === undefined) await withRetries(() => this.#heal(id))
       onEnded(false)
     }
@@ -111,7 +125,9 @@ export class LiveFaultInjector {
 
   /** Returns the fault with its targets filled in. Rejects if the fault needs a pod and no pod is running. */
   async #resolveTargets({ fault, pod }: LiveFault): Promise<Fault> {
-    return pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#pickPod(pod, fault as Fault)] }
+    return pod === undefined
+      ? (fault as Fault)
+      : { ...(fault as Fault), targets: [await this.#pickPod(pod, fault as Fault)] }
   }
 
   async #pickPod(fraction: number, { action }: Fault): Promise<string> {
@@ -119,7 +135,9 @@ export class LiveFaultInjector {
     const running = pods.filter(
       ({ containers, isForeign }) =>
         isForeign !== true &&
-        containers.some(({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness')))
+        containers.some(
+          ({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness'))
+        )
     )
     const name = running.map(pod => `pod/${pod.namespace}/${pod.name}`).sort()[Math.floor(fraction * running.length)]
     if (name === undefined) throw new Error('no pod runs')

@@ -5,7 +5,15 @@
 // differs between runs, such as the current leader. The set of pods changes, so a pod fault carries only a number that
 // later selects a pod.
 
-import { catalogue, type Fault, type FaultKind, type FaultName, faultKindOf, faultOptionsOf, formatFault } from '../../../faults/index.js'
+import {
+  catalogue,
+  type Fault,
+  type FaultKind,
+  type FaultName,
+  faultKindOf,
+  faultOptionsOf,
+  formatFault
+} from '../../../faults/index.js'
 import { machineOf } from '../../../runtime/actor/index.js'
 import { getOwn, integerBelow, pick, type Random, seededRandom } from '../../../runtime/std/index.js'
 
@@ -16,9 +24,14 @@ export interface LiveFault {
   readonly text: string
   /** The duration of the fault, or 0 if it is instantaneous. */
   readonly lastsMs: number
-  /** The fault to inject, which is absent for a change of the cluster's clock. Its `forMs` ends it even if the chaos run is killed. */
+  /**
+   * The fault to inject, which is absent for a change of the cluster's clock. Its `forMs` ends it even if the chaos run
+   * is killed.
+   */
   readonly fault?: Fault
-  /** Set if the target is a pod that is chosen at injection time. This number in [0, 1) selects one of the running pods. */
+  /**
+   * Set if the target is a pod that is chosen at injection time. This number in [0, 1) selects one of the running pods.
+   */
   readonly pod?: number
   readonly clock?: { readonly begin: object; readonly end?: object }
   /** Faults that share a key must not overlap. */
@@ -120,8 +133,15 @@ export function planLiveFaults(
 ): LiveFault[] {
   const random = seededRandom(seed ^ 0x62726561)
   const controllersOf = (manager: LiveActor): LiveActor[] =>
-    targetControllers.map(name => ({ address: `${machineOf(manager.address)}/${name}`, actor: 'controller', thread: manager.thread }))
-  const targets = { machines, actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(controllersOf)] }
+    targetControllers.map(name => ({
+      address: `${machineOf(manager.address)}/${name}`,
+      actor: 'controller',
+      thread: manager.thread
+    }))
+  const targets = {
+    machines,
+    actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(controllersOf)]
+  }
   const plan: LiveFault[] = []
   let active: { readonly untilMs: number; readonly conflictKeys: readonly string[] }[] = []
   const gapMs = (): number => 1 + integerBelow(random, 2 * meanGapMs)
@@ -137,7 +157,8 @@ export function planLiveFaults(
         : generateClockFault(random, kind, scale, durationMs))
     }
     const conflictKeys = conflictKeysOf(candidate, targets)
-    if (active.length >= activeMax || active.some(other => other.conflictKeys.some(key => conflictKeys.includes(key)))) continue
+    if (active.length >= activeMax || active.some(other => other.conflictKeys.some(key => conflictKeys.includes(key))))
+      continue
     plan.push({ ...candidate, conflictKeys })
     active.push({ untilMs: atMs + Math.max(candidate.lastsMs, restartGraceMs), conflictKeys })
   }
@@ -156,7 +177,9 @@ function conflictKeysOf({ kind, fault }: LiveFault, { actors, machines }: LiveTa
   if (fault.action === 'duplicate') return machines.map(name => `links of ${name}`)
   if (targetType === 'link') return fault.targets.map(name => `links of ${name}`)
   if (heldComponents === undefined) return [`${kind} of ${fault.targets[0]}`]
-  const affected = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))
+  const affected = actors.filter(({ address, thread }) =>
+    [address, thread, machineOf(address)].includes(fault.targets[0] as string)
+  )
   return affected.map(({ thread }) => thread)
 }
 
@@ -171,9 +194,13 @@ function generateFault(random: Random, name: string, targets: LiveTargets, forMs
     ...(kind.extraArgument ? [pick(random, kind.extraArgument.choices)] : [])
   ]
   const randomOptions = pick(random, kind.random?.options ?? [{}])
-  const seed = on === 'nothing' && 'share' in randomOptions && 'seed' in faultOptionsOf(kind) ? { seed: integerBelow(random, 1_000) } : {}
+  const seed =
+    on === 'nothing' && 'share' in randomOptions && 'seed' in faultOptionsOf(kind)
+      ? { seed: integerBelow(random, 1_000) }
+      : {}
   const flags = formatFault({ action, targets: [], ...randomOptions, ...seed }).slice(action.length)
-  const targetText = on === 'pod' ? ' of a pod' : on === 'nothing' ? '' : ` ${names.join(on === 'pair' ? ' and ' : ' ')}`
+  const targetText =
+    on === 'pod' ? ' of a pod' : on === 'nothing' ? '' : ` ${names.join(on === 'pair' ? ' and ' : ' ')}`
   return {
     text: `${name}${name === 'kill-pod' ? '' : targetText}${flags}${isBrief ? '' : ` for ${forMs} ms`}`,
     lastsMs: isBrief ? 0 : forMs,
@@ -188,7 +215,11 @@ function generateClockFault(random: Random, kind: string, scale: number, forMs: 
     return { text: `${kind} by ${advanceMs} ms`, lastsMs: 0, clock: { begin: { advanceMs } } }
   }
   const factor = pick(random, clockDriftFactors)
-  return { text: `${kind} ${factor} times for ${forMs} ms`, lastsMs: forMs, clock: { begin: { scale: factor * scale }, end: { scale } } }
+  return {
+    text: `${kind} ${factor} times for ${forMs} ms`,
+    lastsMs: forMs,
+    clock: { begin: { scale: factor * scale }, end: { scale } }
+  }
 }
 
 /**
@@ -196,12 +227,18 @@ function generateClockFault(random: Random, kind: string, scale: number, forMs: 
  * always targets the last node, and never a cluster's only node.
  */
 function machinesFor({ targetType, random }: FaultKind, { actors, machines }: LiveTargets): readonly string[] {
-  const machinesWithRole = (role: string): string[] => actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
+  const machinesWithRole = (role: string): string[] =>
+    actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
   if (targetType === 'node') return machinesWithRole('kubelet').slice(1).slice(-1)
   return random?.role === undefined ? machines : machinesWithRole(random.role)
 }
 
-function pickTargets(random: Random, on: FaultVariant['on'], machines: readonly string[], actors: readonly LiveActor[]): string[] {
+function pickTargets(
+  random: Random,
+  on: FaultVariant['on'],
+  machines: readonly string[],
+  actors: readonly LiveActor[]
+): string[] {
   if (on === 'pod' || on === 'nothing') return []
   if (on === 'actor' || on === 'thread') {
     const role = pick(random, [...new Set(actors.map(({ actor }) => actor))])

@@ -80,11 +80,16 @@ export async function withHost<R>(options: ClusterControls, use: (host: Experime
   }
 }
 
-function createHost(connections: readonly ApiConnection[], kubeconfig: string, options: ClusterControls): ExperimentHost {
+function createHost(
+  connections: readonly ApiConnection[],
+  kubeconfig: string,
+  options: ClusterControls
+): ExperimentHost {
   const { control, advanceClock, directory, headers = {} } = options
   let calls = 0
   const nextConnection = (): ApiConnection => connections[calls++ % connections.length] as ApiConnection
-  const callControl = <V>(method: string, params: object): PendingResult<V> => toPendingResult(control(method, params) as Promise<V>)
+  const callControl = <V>(method: string, params: object): PendingResult<V> =>
+    toPendingResult(control(method, params) as Promise<V>)
   return {
     name: 'threads',
     nowMs: () => performance.now(),

@@ -3,7 +3,13 @@
 import { statSync } from 'node:fs'
 import * as path from 'node:path'
 import { isMap } from '../../../kubernetes/object/index.js'
-import { type Manifest, ObjectLimit, parseDocuments, requireObjects, TooManyObjectsError } from '../../manifests/index.js'
+import {
+  type Manifest,
+  ObjectLimit,
+  parseDocuments,
+  requireObjects,
+  TooManyObjectsError
+} from '../../manifests/index.js'
 import { describeSource, isChart, isKustomization, type ManifestReader, readText } from '../../manifests/node/index.js'
 import {
   type Experiment,
@@ -45,8 +51,10 @@ export function readApplication(sources: readonly string[], reader: ManifestRead
 /** Reads the text of an experiment or a workload. */
 function readSmallFile(file: string): string {
   const stats = statSync(file)
-  if (!stats.isFile()) throw new ExperimentError(`${file} is ${stats.isDirectory() ? 'a directory, not a' : 'not a regular'} file`)
-  if (stats.size > fileBytesMax) throw new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for such files`)
+  if (!stats.isFile())
+    throw new ExperimentError(`${file} is ${stats.isDirectory() ? 'a directory, not a' : 'not a regular'} file`)
+  if (stats.size > fileBytesMax)
+    throw new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for such files`)
   return readText(file)
 }
 
@@ -58,7 +66,8 @@ const loaderBeside =
 export const loadWorkload = (file: string): object => readWorkloadFile(file, readSmallFile(file), loaderBeside(file))
 
 export function readExperimentFile(file: string, reader: ManifestReader): Experiment {
-  const pathOf = (name: string): string => (name === '-' || path.isAbsolute(name) ? name : path.join(path.dirname(file), name))
+  const pathOf = (name: string): string =>
+    name === '-' || path.isAbsolute(name) ? name : path.join(path.dirname(file), name)
   const load: FileLoader = (name, options) => reader.read(pathOf(name), 'none', options)
   const experiment = readExperiment(file, readSmallFile(file), load, loaderBeside(file))
   reader.rejectUnusedValues()

@@ -26,7 +26,10 @@ export class LogCollector {
   readonly #folder: string
   /** The link of each file, by its path. */
   readonly #links = new Map<string, string>()
-  /** The names of the files that the last scan found. A name has its container's ID, and stays when a deleted pod's folder is renamed. */
+  /**
+   * The names of the files that the last scan found. A name has its container's ID, and stays when a deleted pod's
+   * folder is renamed.
+   */
   #seen = new Set<string>()
   #linkCount = 0
   #timer: NodeJS.Timeout | undefined

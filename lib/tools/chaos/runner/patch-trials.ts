@@ -78,7 +78,11 @@ export async function tryPatches(options: TrialOptions): Promise<Advice> {
     avoidableCauses(before).filter(cause => open.has(idOf(cause))),
     objectsOf(manifests)
   )
-  for (let number = 1; number <= trialsMax[settings.host] && patches.some(({ findingId }) => open.has(findingId)); number++) {
+  for (
+    let number = 1;
+    number <= trialsMax[settings.host] && patches.some(({ findingId }) => open.has(findingId));
+    number++
+  ) {
     const after = await runTrial(patches, `trial ${number} of the patches`)
     if (after === undefined) return { offered: [], byFinding }
     // The last trials only remove patches, so that they can end with a set that works.
@@ -87,15 +91,22 @@ export async function tryPatches(options: TrialOptions): Promise<Advice> {
     const next = judgeTrial(trial)
     if (next.patches === patches) {
       for (const patch of patches) {
-        const companions = patches.filter(({ findingId, workload }) => !open.has(findingId) && workload === patch.workload)
+        const companions = patches.filter(
+          ({ findingId, workload }) => !open.has(findingId) && workload === patch.workload
+        )
         const description = [patch, ...companions].map(each => each.description).join(' Also: ')
         const cause = causes.find(candidate => idOf(candidate) === patch.findingId)
-        byFinding.set(patch.findingId, { patch: { description, result: describeEffect(patch, cause, trial), isOffered: true } })
+        byFinding.set(patch.findingId, {
+          patch: { description, result: describeEffect(patch, cause, trial), isOffered: true }
+        })
       }
-      const warnings = next.unrelated.map(id => `The trial of the patches also found ${id}, whose workload no patch has touched.`)
+      const warnings = next.unrelated.map(
+        id => `The trial of the patches also found ${id}, whose workload no patch has touched.`
+      )
       return { offered: patches, byFinding, warnings }
     }
-    for (const patch of patches) if (next.rejections.has(patch.findingId)) giveUp(patch, next.rejections.get(patch.findingId) ?? '')
+    for (const patch of patches)
+      if (next.rejections.has(patch.findingId)) giveUp(patch, next.rejections.get(patch.findingId) ?? '')
     patches = next.patches
   }
   for (const patch of patches) giveUp(patch, 'only together with patches that failed, so its own effect is unknown')
@@ -103,14 +114,23 @@ export async function tryPatches(options: TrialOptions): Promise<Advice> {
 }
 
 /** No scenario has run, so such a patch only has to let the application start. */
-export async function tryStartupPatches(host: ScenarioHost, setup: Setup, causes: readonly DiagnosedCause[]): Promise<Advice> {
+export async function tryStartupPatches(
+  host: ScenarioHost,
+  setup: Setup,
+  causes: readonly DiagnosedCause[]
+): Promise<Advice> {
   const patches = proposePatches(causes, objectsOf(setup.manifests))
   const patched = { ...setup, manifests: patchManifests(setup.manifests, patches) }
-  const offered = patches.length > 0 && (await host.survey({ setup: patched, folder: undefined })).application !== undefined ? patches : []
+  const offered =
+    patches.length > 0 && (await host.survey({ setup: patched, folder: undefined })).application !== undefined
+      ? patches
+      : []
   const result = 'With this change, the application starts.'
   return {
     offered,
-    byFinding: new Map(offered.map(({ findingId, description }) => [findingId, { patch: { description, result, isOffered: true } }]))
+    byFinding: new Map(
+      offered.map(({ findingId, description }) => [findingId, { patch: { description, result, isOffered: true } }])
+    )
   }
 }
 
@@ -119,6 +139,7 @@ export function savePatches({ offered }: Advice, { manifests }: Setup, out: stri
   if (offered.length === 0) return undefined
   const folder = path.join(out, 'tried-patches')
   rmSync(folder, { recursive: true, force: true })
-  for (const [name, text] of formatComponent(offered, objectsOf(manifests))) writePrivateFile(path.join(folder, name), text)
+  for (const [name, text] of formatComponent(offered, objectsOf(manifests)))
+    writePrivateFile(path.join(folder, name), text)
   return folder
 }

@@ -1,4 +1,5 @@
-// Injects random faults into a running cluster, round after round. It can also check the API's guarantees and the user's workloads.
+// Injects random faults into a running cluster, round after round. It can also check the API's guarantees and the
+// user's workloads.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -96,7 +97,9 @@ export class LiveRun {
   get warnings(): string[] {
     const actions = this.injector.attempted.flatMap(({ fault }) => fault?.action ?? [])
     const probeWarnings = this.probers.flatMap(({ probe, stats }) =>
-      [...stats.report().warnings, ...pauseWarnings(probe.call as Probe, actions)].map(warning => `${probe.name}: ${warning}`)
+      [...stats.report().warnings, ...pauseWarnings(probe.call as Probe, actions)].map(
+        warning => `${probe.name}: ${warning}`
+      )
     )
     return [...this.injector.warnings, ...probeWarnings]
   }
@@ -118,17 +121,25 @@ export class LiveRun {
     if (this.#disturbance !== undefined) return `no verdict: ${this.#disturbance}, which can explain a failed check`
     if (this.probers.some(({ stats }) => stats.report().calls < callsMin))
       return 'no verdict: a probe made only one call, so raise --for or lower `every`'
-    return isChecked && this.stats.counts().acknowledged === 0 ? 'no verdict: no write succeeded, so raise --for' : undefined
+    return isChecked && this.stats.counts().acknowledged === 0
+      ? 'no verdict: no write succeeded, so raise --for'
+      : undefined
   }
 
   /** Resolves when the time is up, a guarantee is violated, or the signal is aborted. */
   run(findDisturbance: FindDisturbance): Promise<void> {
     this.#findDisturbance = findDisturbance
-    return withHost({ ...controlsOf(this.#options.target, this.#options.signal), headers: toolHeaders }, host => this.#run(host))
+    return withHost({ ...controlsOf(this.#options.target, this.#options.signal), headers: toolHeaders }, host =>
+      this.#run(host)
+    )
   }
 
   /** Records a timeout, which is excused if a disturbance overlaps it. */
-  async #addTimeout(violation: LiveRun['violations'][number], fromMs: number, untilMs = performance.now()): Promise<void> {
+  async #addTimeout(
+    violation: LiveRun['violations'][number],
+    fromMs: number,
+    untilMs = performance.now()
+  ): Promise<void> {
     const disturbance = await this.#findDisturbance({ fromMs, untilMs })
     this.#disturbance ??= disturbance
     if (disturbance === undefined) this.violations.push(violation)
@@ -154,12 +165,18 @@ export class LiveRun {
     const health = new HealthCheck(host, client)
     this.probers = probes.map(probe => new ExperimentProber(host, probe))
     const [silent] = await this.#findSilentProbes(initialProbeTimeoutMs)
-    if (silent !== undefined) throw new Error(`${silent}. No faults were injected: a probe must succeed before the first fault`)
-    if (this.isVerdictRequested) for (const task of [client.discover(), health.recordHealthy()]) await runTask(task, signal)
+    if (silent !== undefined)
+      throw new Error(`${silent}. No faults were injected: a probe must succeed before the first fault`)
+    if (this.isVerdictRequested)
+      for (const task of [client.discover(), health.recordHealthy()]) await runTask(task, signal)
     this.#startedMs = host.nowMs()
     let isFinished = false
     const probing = runTask(
-      runConcurrently(this.probers.map(prober => prober.run({ startedMs: this.#startedMs, disruptions: [], isFinished: () => isFinished })))
+      runConcurrently(
+        this.probers.map(prober =>
+          prober.run({ startedMs: this.#startedMs, disruptions: [], isFinished: () => isFinished })
+        )
+      )
     )
     probing.catch(() => undefined) // An error is reported after the faults are healed.
     try {
@@ -178,7 +195,9 @@ export class LiveRun {
   }
 
   async #findSilentProbes(withinMs: number): Promise<string[]> {
-    const reasons = await Promise.all(this.probers.map(prober => runTask(prober.awaitResponse(withinMs), this.#options.signal)))
+    const reasons = await Promise.all(
+      this.probers.map(prober => runTask(prober.awaitResponse(withinMs), this.#options.signal))
+    )
     return this.probers.flatMap(({ probe }, index) =>
       reasons[index] === undefined ? [] : `${probe.name} does not respond: ${reasons[index]}`
     )
@@ -198,7 +217,9 @@ export class LiveRun {
     const findProblems = async (withinMs: number): Promise<string[]> => {
       onProgress(`healed; waiting up to ${withinMs / 1000} s for your workloads`, this.stats.counts().operations)
       const result = await runTask(health.awaitRecovery(withinMs, steadyMs), signal)
-      return result?.holds === false ? [result.text, ...((await runTask(describeUnhealthyPods(client), signal)) ?? [])] : []
+      return result?.holds === false
+        ? [result.text, ...((await runTask(describeUnhealthyPods(client), signal)) ?? [])]
+        : []
     }
     const startedMs = performance.now()
     const first = health.count === 0 ? [] : await findProblems(recoveryTimeoutMs)
@@ -208,7 +229,8 @@ export class LiveRun {
     const guarantees = (problems[0]?.split('\n') ?? []).map(line =>
       line.startsWith('DaemonSet ') ? daemonSetRecoveryGuarantee : workloadRecoveryGuarantee
     )
-    for (const guarantee of new Set(guarantees)) await this.#addTimeout({ guarantee, excerpt: [head, ...problems].join('\n') }, startedMs)
+    for (const guarantee of new Set(guarantees))
+      await this.#addTimeout({ guarantee, excerpt: [head, ...problems].join('\n') }, startedMs)
     this.workloadCount = health.count
     const probedMs = problems.length > 0 ? startedMs : performance.now()
     for (const excerpt of await this.#findSilentProbes(problems.length > 0 ? 0 : finalProbeTimeoutMs))
@@ -221,9 +243,16 @@ export class LiveRun {
     const plan = planLiveFaults(seed, kinds, faultTargetsOf(status), { forMs, scale: status.timeScale })
     if (!isChecked) return this.#inject(plan, forMs, undefined)
     const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
-    // The namespace must be new, because the checkers would report objects from an earlier run as writes that no client made.
+    // The namespace must be new, because the checkers would report objects from an earlier run as writes that no client
+    // made.
     const namespace = `chaos-${seed}-${randomBytes(4).toString('hex')}`
-    const round = new ChaosRound({ credentials: readAdminCredentials(status), namespace, seed, nodes, isStopped: () => signal.aborted })
+    const round = new ChaosRound({
+      credentials: readAdminCredentials(status),
+      namespace,
+      seed,
+      nodes,
+      isStopped: () => signal.aborted
+    })
     try {
       await round.start()
       await this.#inject(plan, forMs, round)
@@ -233,7 +262,8 @@ export class LiveRun {
       this.stats.addRound(round)
       // A run that was stopped did not wait for the cluster to converge.
       for (const violation of signal.aborted ? [] : violations)
-        if (violation.guarantee === convergenceGuarantee) await this.#addTimeout(violation, healedMs, healedMs + round.recoveredMs)
+        if (violation.guarantee === convergenceGuarantee)
+          await this.#addTimeout(violation, healedMs, healedMs + round.recoveredMs)
         else this.violations.push(violation)
       onVerdict(round, seed)
     } finally {

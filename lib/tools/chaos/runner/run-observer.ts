@@ -1,4 +1,5 @@
-// Watches a cluster on threads during any kind of chaos run: whether the run was disturbed, and what is needed to debug it.
+// Watches a cluster on threads during any kind of chaos run: whether the run was disturbed, and what is needed to debug
+// it.
 
 import { get, type IncomingMessage } from 'node:http'
 import path from 'node:path'
@@ -48,10 +49,17 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
   const save: RunObserver['save'] = async (folder, manifests = [], report = undefined) => {
     const warnings: string[] = []
     try {
-      const [secrets, events, pods] = (await listAll(status, ['secrets', 'events', 'pods'])) as [object[], Event[], Pod[]]
+      const [secrets, events, pods] = (await listAll(status, ['secrets', 'events', 'pods'])) as [
+        object[],
+        Event[],
+        Pod[]
+      ]
       const files = new DebugFiles(folder, filterOf(secrets, manifests))
       const named = [...events.map(({ involvedObject }) => involvedObject), ...pods.map(({ metadata }) => metadata)]
-      await files.writeLogs(logs.read(), new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`])))
+      await files.writeLogs(
+        logs.read(),
+        new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`]))
+      )
       if (logs.dropped > 0) warnings.push(`the ${logs.dropped} oldest logs were left out`)
       files.writeEvents(events)
       if (report !== undefined) files.writeHistory(report)
@@ -78,7 +86,10 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
 }
 
 const filterOf = (secrets: readonly object[], manifests: readonly Manifest[] = []): SecretFilter =>
-  new SecretFilter([...manifests.map(({ object }) => object), ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))])
+  new SecretFilter([
+    ...manifests.map(({ object }) => object),
+    ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))
+  ])
 
 async function listAll(status: ClusterStatus, plurals: readonly string[]): Promise<unknown[]> {
   const connection = new ApiConnection(readAdminCredentials(status), 'HTTP/2')
@@ -121,13 +132,23 @@ export const runAndJudge = (
     const isCalmAtEnd = (await findDisturbance({ fromMs: performance.now() - calmMsMin })) === undefined
     // Checking a long history blocks this thread, so the time after the clients' last operation must not count.
     const lastMs = plain.timeline?.operations.findLast(({ isFinal }) => !isFinal)?.returnedMs ?? 0
-    const stall = await findDisturbance({ fromMs: startedMs - stallEffectMs, untilMs: startedMs + lastMs, ignoresSteadyLoad: true })
-    const report = judgeExperiment(plain, { ...options, isCalmAtEnd, ...(!options.signal.aborted && { disturbance, stall }) })
+    const stall = await findDisturbance({
+      fromMs: startedMs - stallEffectMs,
+      untilMs: startedMs + lastMs,
+      ignoresSteadyLoad: true
+    })
+    const report = judgeExperiment(plain, {
+      ...options,
+      isCalmAtEnd,
+      ...(!options.signal.aborted && { disturbance, stall })
+    })
     const folder = report.result === 'passed' || options.signal.aborted ? undefined : options.folder
     const warnings = [
       ...report.warnings,
       ...(folder === undefined ? [] : await save(folder, manifestsOf(experiment), report)),
-      ...(options.history === undefined ? [] : await saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
+      ...(options.history === undefined
+        ? []
+        : await saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
     ]
     // The reports of all scenarios stay in memory until the end.
     const timeline = report.timeline && { timeline: { ...report.timeline, operations: [] } }

@@ -33,11 +33,16 @@ export class ChaosRunStats {
     const writes = operations.filter(({ verb }) => verb !== 'get' && verb !== 'list')
     const indeterminate = writes.filter(isIndeterminate).length
     this.#totals.operations += operations.length
-    this.#totals.acknowledged += writes.filter(({ outcome }) => outcome !== undefined && outcome.kind !== 'failed').length
+    this.#totals.acknowledged += writes.filter(
+      ({ outcome }) => outcome !== undefined && outcome.kind !== 'failed'
+    ).length
     this.#totals.inDoubt += indeterminate
     this.#totals.recoveredMs = Math.max(this.#totals.recoveredMs, Math.round(recoveredMs))
     this.#increment('indefinite write', indeterminate)
-    this.#increment('conflict', operations.filter(({ outcome }) => outcome?.kind === 'failed' && outcome.reason === 'Conflict').length)
+    this.#increment(
+      'conflict',
+      operations.filter(({ outcome }) => outcome?.kind === 'failed' && outcome.reason === 'Conflict').length
+    )
     this.#increment('page of a list', operations.filter(({ firstPage }) => firstPage !== undefined).length)
     for (const { resumed, relisted, bookmarks } of watchers) {
       this.#increment('watch resumed', resumed)

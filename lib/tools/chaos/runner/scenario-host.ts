@@ -11,7 +11,9 @@ export interface ScenarioTask extends JudgeOptions {
   readonly text: string
   readonly seed: number
   readonly manifests: readonly Manifest[]
-  /** Where a run that does not pass leaves its debug files. A trial of patches has none, and its cluster is never kept. */
+  /**
+   * Where a run that does not pass leaves its debug files. A trial of patches has none, and its cluster is never kept.
+   */
   readonly folder: string | undefined
   /** The folder for the workload's history, whatever the result. */
   readonly history?: string | undefined
@@ -20,7 +22,9 @@ export interface ScenarioTask extends JudgeOptions {
 export interface SurveyTask {
   readonly setup: Setup
   readonly folder: string | undefined
-  /** True if something else will be tried when a stand-in cannot start its pod, so that this cluster is of no use then. */
+  /**
+   * True if something else will be tried when a stand-in cannot start its pod, so that this cluster is of no use then.
+   */
   readonly hasFallback?: boolean
 }
 
@@ -36,7 +40,8 @@ export interface ScenarioHost {
   stop(): Promise<void>
 }
 
-export const experimentOf = ({ file, text, manifests }: ScenarioTask): Experiment => readExperiment(file, text, () => manifests)
+export const experimentOf = ({ file, text, manifests }: ScenarioTask): Experiment =>
+  readExperiment(file, text, () => manifests)
 
 /** Returns an experiment that only describes the cluster. */
 export const emptyExperimentOf = ({ plan, settings }: Setup): Experiment =>

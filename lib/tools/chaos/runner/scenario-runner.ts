@@ -81,7 +81,10 @@ export async function runScenarios(options: ScenarioRunOptions, first?: FirstAtt
   const isOnThreads = settings.host === 'threads'
   const isSimulated = (image: string): boolean => isOnThreads && options.isSimulated(image)
   const prepared = prepareManifests(options.manifests, isSimulated, options.namespace, settings.runtime)
-  const whole = setUp(prepared, settings, { isSimulated, losesZones: options.selected.some(({ needsLargeZones }) => needsLargeZones) })
+  const whole = setUp(prepared, settings, {
+    isSimulated,
+    losesZones: options.selected.some(({ needsLargeZones }) => needsLargeZones)
+  })
   const host = isOnThreads ? new ThreadsHost(options) : await options.startSimulator()
   const hasFallback = isOnThreads && settings.runtime !== 'runc' && first === undefined
   const failures = [...(first?.failures ?? [])]
@@ -99,7 +102,10 @@ export async function runScenarios(options: ScenarioRunOptions, first?: FirstAtt
       const outcome = await (survey.application
         ? test(host, survey.application, setup, options)
         : explainStartup(host, survey, setup, options))
-      const settled = withAccount({ ...outcome, files: outcome.files ?? startupFiles }, { ...options, setup, survey, failures })
+      const settled = withAccount(
+        { ...outcome, files: outcome.files ?? startupFiles },
+        { ...options, setup, survey, failures }
+      )
       const warnings = [...(first ? [first.notice] : []), ...settled.warnings]
       return { ...settled, isInterrupted: signal.aborted, host: settings.host, warnings }
     }
@@ -149,7 +155,12 @@ async function explainStartup(
   }
 }
 
-async function test(host: ScenarioHost, application: Application, setup: Setup, options: ScenarioRunOptions): Promise<ScenariosOutcome> {
+async function test(
+  host: ScenarioHost,
+  application: Application,
+  setup: Setup,
+  options: ScenarioRunOptions
+): Promise<ScenariosOutcome> {
   const { selected, settings, signal, save, out, onProgress } = options
   if (application.workloads.length === 0) return noScenarios
   const all = selected
@@ -164,14 +175,23 @@ async function test(host: ScenarioHost, application: Application, setup: Setup, 
   const isSimulated = (image: string): boolean => settings.host === 'simulator' || options.isSimulated(image)
   const warnings = untestedWarnings(application, settings, { selected, applied }, isSimulated)
   if (tasks.size === 0)
-    return { ...noScenarios, warnings, errors: ['the chosen scenarios do not apply to these manifests: remove --scenarios'] }
+    return {
+      ...noScenarios,
+      warnings,
+      errors: ['the chosen scenarios do not apply to these manifests: remove --scenarios']
+    }
   if (save !== undefined) saveTasks(save, tasks)
-  const reports = await host.run([...tasks.values()], { onProgress, onReport: ({ findings }) => findings.forEach(options.onFinding) })
+  const reports = await host.run([...tasks.values()], {
+    onProgress,
+    onReport: ({ findings }) => findings.forEach(options.onFinding)
+  })
   const isInterrupted = signal.aborted
   const reportsOf = (scenario?: Scenario): JudgedReport[] =>
     [...tasks].flatMap(([run, task]) => (run.scenario === (scenario ?? run.scenario) ? (reports.get(task) ?? []) : []))
   const started = applied.filter(scenario => reportsOf(scenario).length > 0)
-  const results = started.map(scenario => scenarioResultOf(scenario.name, ...reportsOf(scenario).map(report => withLinks(report, options))))
+  const results = started.map(scenario =>
+    scenarioResultOf(scenario.name, ...reportsOf(scenario).map(report => withLinks(report, options)))
+  )
   const advice = await tryPatches({
     application,
     setup,
@@ -179,8 +199,13 @@ async function test(host: ScenarioHost, application: Application, setup: Setup, 
     causes: mergeCauses(results),
     async repeat(runs, patched, label) {
       const withoutFiles = { folder: undefined, history: undefined }
-      const again = new Map(runs.flatMap(run => taskOf(run, patched, setup, options).map(task => [run, { ...task, ...withoutFiles }])))
-      const tried = await host.run([...again.values()], { onProgress: text => onProgress(`${label}: ${text}`), onReport() {} })
+      const again = new Map(
+        runs.flatMap(run => taskOf(run, patched, setup, options).map(task => [run, { ...task, ...withoutFiles }]))
+      )
+      const tried = await host.run([...again.values()], {
+        onProgress: text => onProgress(`${label}: ${text}`),
+        onReport() {}
+      })
       return signal.aborted ? undefined : reportsByRun(again, tried)
     }
   })
@@ -226,7 +251,9 @@ function taskOf(
   const { manifests } = applicationOf(run, application)
   const text = formatScenarioFile(run, application, setup)
   const paths = { file: path.join(save, `${name}.yaml`), folder: path.join(out, name), history }
-  return text === undefined ? [] : [{ ...paths, name, text, seed, manifests, acceptedIds, replay: replayOf(scenario.name) }]
+  return text === undefined
+    ? []
+    : [{ ...paths, name, text, seed, manifests, acceptedIds, replay: replayOf(scenario.name) }]
 }
 
 function withLinks(report: JudgedReport, { watchOf }: ScenarioRunOptions): JudgedReport {
@@ -235,6 +262,9 @@ function withLinks(report: JudgedReport, { watchOf }: ScenarioRunOptions): Judge
   const times = new Map(diagnosis?.causes.map(cause => [idOf(cause), cause.atMs]))
   return {
     ...report,
-    findings: report.findings.map(finding => ({ ...finding, watch: watchOf(files, startedMs + (times.get(finding.id) ?? tookMs)) }))
+    findings: report.findings.map(finding => ({
+      ...finding,
+      watch: watchOf(files, startedMs + (times.get(finding.id) ?? tookMs))
+    }))
   }
 }

@@ -1,4 +1,5 @@
-// Runs scenarios on threads. Each starts in an empty cluster, so that none inherits the back-offs or the data of another.
+// Runs scenarios on threads. Each starts in an empty cluster, so that none inherits the back-offs or the data of
+// another.
 
 import { type JudgedReport, judgeExperiment, rejectedReport } from '../experiment/index.js'
 import { type ScenarioSettings, type SurveyResult, surveyApplication } from '../scenarios/index.js'
@@ -24,7 +25,8 @@ export class ThreadsHost implements ScenarioHost {
   constructor(options: PoolOptions & { readonly settings: ScenarioSettings; readonly jobs: number | undefined }) {
     this.#pool = new ClusterPool(options)
     this.#signal = options.signal
-    this.#jobs = options.jobs === undefined ? defaultJobLimit(options.settings) : { min: options.jobs, max: options.jobs }
+    this.#jobs =
+      options.jobs === undefined ? defaultJobLimit(options.settings) : { min: options.jobs, max: options.jobs }
   }
 
   survey({ setup, folder, hasFallback }: SurveyTask): ReturnType<ScenarioHost['survey']> {
@@ -38,7 +40,11 @@ export class ThreadsHost implements ScenarioHost {
         if (signal.aborted || plain.application !== undefined) return plain
         const doubt = `the application did not start while ${disturbance}: run it again`
         const result = disturbance === undefined ? plain : failure([plain.error ?? [], doubt].flat().join('\n'))
-        if (folder === undefined || (hasFallback === true && result.failures?.some(({ blame }) => blame === 'stand-in'))) return result
+        if (
+          folder === undefined ||
+          (hasFallback === true && result.failures?.some(({ blame }) => blame === 'stand-in'))
+        )
+          return result
         pool.offerToKeep(target)
         return { ...result, files: folder, warnings: [...result.warnings, ...(await save(folder, setup.manifests))] }
       })
@@ -50,14 +56,20 @@ export class ThreadsHost implements ScenarioHost {
     const reports = new Map<ScenarioTask, JudgedReport>()
     const run = async (task: ScenarioTask, mayRepeat: boolean): Promise<void> => {
       const [{ name, file, seed, folder }, experiment] = [task, experimentOf(task)]
-      const onProgress = (text: string): void => listener.onProgress(`${reports.size} of ${tasks.length} done; ${name}: ${text}`)
+      const onProgress = (text: string): void =>
+        listener.onProgress(`${reports.size} of ${tasks.length} done; ${name}: ${text}`)
       const use = async (target: TargetCluster): Promise<void> => {
         const report = await runAndJudge(experiment, target, { ...controlsOf(target, signal), ...task, onProgress })
-        const repetition = mayRepeat ? [] : [`${name}: this ran twice, because kabuki or this machine disturbed the first run`]
+        const repetition = mayRepeat
+          ? []
+          : [`${name}: this ran twice, because kabuki or this machine disturbed the first run`]
         reports.set(task, { ...report, warnings: [...report.warnings, ...repetition] })
         listener.onReport(report)
         const haveAllPassed = [...reports.values()].filter(({ result }) => result === 'passed').length === tasks.length
-        if (folder !== undefined && (haveAllPassed || (report.result !== 'passed' && !(mayRepeat && report.isDisturbed))))
+        if (
+          folder !== undefined &&
+          (haveAllPassed || (report.result !== 'passed' && !(mayRepeat && report.isDisturbed)))
+        )
           pool.offerToKeep(target)
       }
       await pool.use(experiment, use).catch((error: Error) => {
@@ -75,7 +87,8 @@ export class ThreadsHost implements ScenarioHost {
     )
     for (const task of alone) if (!signal.aborted) await run(task, true)
     // The other scenarios may have caused the load, so these run again alone.
-    for (const [task, { isDisturbed }] of [...reports]) if (isDisturbed && !signal.aborted && reports.delete(task)) await run(task, false)
+    for (const [task, { isDisturbed }] of [...reports])
+      if (isDisturbed && !signal.aborted && reports.delete(task)) await run(task, false)
     return reports
   }
 

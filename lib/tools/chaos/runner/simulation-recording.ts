@@ -25,7 +25,12 @@ export class SimulationRecording {
   }
 
   /** It never throws. */
-  save(folder: string, title: string, manifests: readonly Manifest[], report?: ExperimentReport): { files?: string; warnings: string[] } {
+  save(
+    folder: string,
+    title: string,
+    manifests: readonly Manifest[],
+    report?: ExperimentReport
+  ): { files?: string; warnings: string[] } {
     try {
       const files = new DebugFiles(folder, new SecretFilter(manifests.map(({ object }) => object)))
       files.writeEvents([...this.#events.values()] as Event[])
@@ -36,7 +41,8 @@ export class SimulationRecording {
       ])
       if (this.#messageCount >= messagesMax)
         files.warnings.add('the trace leaves out the messages between actors, because there were too many')
-      if (this.#records.length >= recordsMax) files.warnings.add(`the trace was cut off at the limit of ${recordsMax} records`)
+      if (this.#records.length >= recordsMax)
+        files.warnings.add(`the trace was cut off at the limit of ${recordsMax} records`)
       return { files: folder, warnings: [...files.warnings].map(warning => `debug files: ${warning}`) }
     } catch (error) {
       return { warnings: [`debug files: ${(error as Error).message}`] }

@@ -24,7 +24,10 @@ export const fetchClusterStatus = (target: TargetCluster): Promise<ClusterStatus
  */
 export function faultTargetsOf({ actors, machines }: ClusterStatus): LiveTargets {
   const components = actors
-    .filter(({ address, actor, removed }) => machineOf(address) !== 'root' && !transientActors.includes(actor) && removed !== true)
+    .filter(
+      ({ address, actor, removed }) =>
+        machineOf(address) !== 'root' && !transientActors.includes(actor) && removed !== true
+    )
     .map(({ address, actor, thread }) => ({ address, actor, thread }))
   const used = new Set(components.map(({ address }) => machineOf(address)))
   return { actors: components, machines: machines.map(({ name }) => name).filter(name => used.has(name)) }

@@ -45,7 +45,9 @@ export interface Application {
   readonly manifests: readonly PreparedManifest[]
   readonly workloads: readonly Workload[]
   readonly services: readonly Service[]
-  /** The Services that lead to one of several replicas, such as the primary, or whose endpoints the application writes. */
+  /**
+   * The Services that lead to one of several replicas, such as the primary, or whose endpoints the application writes.
+   */
   readonly primaryServices: readonly Service[]
   readonly budgets: readonly PodDisruptionBudget[]
   /** The probes, as in an experiment. */
@@ -57,7 +59,9 @@ export interface Application {
 
 /** An object that runs pods for as long as it exists. It has only the fields of its own kind. */
 export interface Workload extends ApiObject {
-  readonly spec: Partial<Pick<Deployment['spec'], 'replicas' | 'paused' | 'minReadySeconds' | 'template' | 'selector' | 'strategy'>> &
+  readonly spec: Partial<
+    Pick<Deployment['spec'], 'replicas' | 'paused' | 'minReadySeconds' | 'template' | 'selector' | 'strategy'>
+  > &
     Partial<Pick<StatefulSet['spec'], 'updateStrategy' | 'volumeClaimTemplates'>>
   readonly status?: Partial<DaemonSet['status']>
   /** True if an operator created it. It may then be a custom resource that stands for its pods. */
@@ -73,7 +77,8 @@ const workloadKinds = [
   'v1 Pod'
 ]
 
-export const isWorkload = (object: ApiObject): object is Workload => workloadKinds.includes(`${object.apiVersion} ${object.kind}`)
+export const isWorkload = (object: ApiObject): object is Workload =>
+  workloadKinds.includes(`${object.apiVersion} ${object.kind}`)
 
 type PodTemplate = { readonly metadata?: Partial<ApiObject['metadata']>; readonly spec?: PodSpec }
 
@@ -81,7 +86,8 @@ export const templateOf = (workload: Workload): PodTemplate =>
   ((workload.kind === 'Pod' ? workload : workload.spec?.template) ?? {}) as PodTemplate
 
 /** The API server has not validated the workload yet, so the list may be missing or malformed. */
-export const containersOf = (workload: Workload): Container[] => [templateOf(workload).spec?.containers ?? []].flat().filter(Boolean)
+export const containersOf = (workload: Workload): Container[] =>
+  [templateOf(workload).spec?.containers ?? []].flat().filter(Boolean)
 
 export const replicasOf = ({ spec, status }: Workload): number => status?.desiredNumberScheduled ?? spec?.replicas ?? 1
 
@@ -96,10 +102,12 @@ export const imagesOf = (workloads: readonly Workload[]): string[] => [
 /** Whether no two of its pods can share a node. */
 export const needsOwnNodes = (workload: Workload): boolean =>
   workload.kind !== 'DaemonSet' &&
-  ((templateOf(workload).spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length ?? 0) > 0 ||
+  ((templateOf(workload).spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length ?? 0) >
+    0 ||
     /"hostPort":[1-9]|"hostNetwork":true/.test(JSON.stringify(templateOf(workload))))
 
-export const labelsOf = (workload: Workload): Readonly<Record<string, string>> => templateOf(workload).metadata?.labels ?? {}
+export const labelsOf = (workload: Workload): Readonly<Record<string, string>> =>
+  templateOf(workload).metadata?.labels ?? {}
 
 export const hasClaims = (workload: Workload): boolean =>
   (workload.spec?.volumeClaimTemplates?.length ?? 0) > 0 ||
@@ -120,7 +128,8 @@ export const isJob = (object: ManifestObject): boolean =>
 
 /** The built-in groups have no dot, or end in `k8s.io`. The Gateway API and a few others share that ending. */
 export const isCustomResource = ({ apiVersion }: Pick<ManifestObject, 'apiVersion'>): boolean =>
-  /^[^/]*\.[^/]*\//.test(apiVersion) && (!apiVersion.includes('.k8s.io/') || /^(gateway|autoscaling|snapshot)\./.test(apiVersion))
+  /^[^/]*\.[^/]*\//.test(apiVersion) &&
+  (!apiVersion.includes('.k8s.io/') || /^(gateway|autoscaling|snapshot)\./.test(apiVersion))
 
 export const objectsOf = (manifests: readonly Manifest[], kind?: string): ManifestObject[] =>
   manifests.map(({ object }) => object).filter(object => object.kind === (kind ?? object.kind))
@@ -132,14 +141,20 @@ export const workloadsOf = (manifests: readonly Manifest[]): Workload[] =>
 const diskMs = 10_000
 
 /** Real images may have to be pulled first. A StatefulSet waits for the probes of each pod in turn. */
-export function readyWithinMs(workloads: readonly Workload[], { runtime }: ScenarioSettings, listenAfterMs = 0): number {
+export function readyWithinMs(
+  workloads: readonly Workload[],
+  { runtime }: ScenarioSettings,
+  listenAfterMs = 0
+): number {
   const delays = workloads.map(workload => {
     const seconds = containersOf(workload)
       .flatMap(({ startupProbe, readinessProbe }) => [startupProbe ?? [], readinessProbe ?? []].flat())
       .map(
-        ({ initialDelaySeconds = 0, periodSeconds = 10, successThreshold = 1 }) => initialDelaySeconds + periodSeconds * successThreshold
+        ({ initialDelaySeconds = 0, periodSeconds = 10, successThreshold = 1 }) =>
+          initialDelaySeconds + periodSeconds * successThreshold
       )
-    const podMs = listenAfterMs + 1_000 * (seconds.reduce((sum, each) => sum + each, 0) + (workload.spec?.minReadySeconds ?? 0))
+    const podMs =
+      listenAfterMs + 1_000 * (seconds.reduce((sum, each) => sum + each, 0) + (workload.spec?.minReadySeconds ?? 0))
     return workload.kind === 'StatefulSet' ? (podMs + diskMs) * replicasOf(workload) : podMs
   })
   return (runtime === 'runc' ? 300_000 : 60_000) + Math.max(0, ...delays.filter(Number.isFinite))

@@ -62,7 +62,12 @@ export interface ScenarioRun {
 const callEveryMsDefault = 250
 
 export const scenarios: readonly Scenario[] = [
-  { name: 'pod-dies', question: 'Does the application survive when one pod of each workload dies?', steps: killPods, isShort: true },
+  {
+    name: 'pod-dies',
+    question: 'Does the application survive when one pod of each workload dies?',
+    steps: killPods,
+    isShort: true
+  },
   {
     name: 'rollout',
     question: 'Does the application survive a rollout?',
@@ -120,10 +125,23 @@ export const scenarios: readonly Scenario[] = [
     steps: splitNodes,
     hasLongOutages: true
   },
-  { name: 'replica-lag', question: 'Does the data survive when replication lags and then the primary dies?', steps: lagThenKillPrimary },
-  { name: 'pod-pauses', question: 'Does the data survive when the primary is paused beyond its lease?', steps: pausePrimary },
+  {
+    name: 'replica-lag',
+    question: 'Does the data survive when replication lags and then the primary dies?',
+    steps: lagThenKillPrimary
+  },
+  {
+    name: 'pod-pauses',
+    question: 'Does the data survive when the primary is paused beyond its lease?',
+    steps: pausePrimary
+  },
   { name: 'api-down', question: 'Does the data survive an outage of the API?', steps: stopApi },
-  { name: 'dns-down', question: 'Does the application survive a DNS outage?', steps: stopDns, serviceProbeFields: { dns: false } },
+  {
+    name: 'dns-down',
+    question: 'Does the application survive a DNS outage?',
+    steps: stopDns,
+    serviceProbeFields: { dns: false }
+  },
   {
     name: 'restart-all',
     question: 'Does the application return after all machines lose power at once?',
@@ -153,13 +171,19 @@ const manifestsFile = 'manifests.yaml'
 
 /** One run is enough for most scenarios, because neither the seed nor another workload decides where a pod runs. */
 export function runsOf(scenario: Scenario, application: Application, { plan, settings }: Setup): ScenarioRun[] {
-  const lostNodes = scenario.losesOneNode === true && hasFixedPlacement(settings) ? nodesThatHitAll(application, nodeNamesOf(plan)) : []
-  const smallClusters = scenario.needsTightCluster === true ? smallClustersOf(application.manifests, plan, settings) : []
+  const lostNodes =
+    scenario.losesOneNode === true && hasFixedPlacement(settings) ? nodesThatHitAll(application, nodeNamesOf(plan)) : []
+  const smallClusters =
+    scenario.needsTightCluster === true ? smallClustersOf(application.manifests, plan, settings) : []
   const variants = [
     ...(lostNodes.length === 0 ? [{}] : lostNodes.map(lostNode => ({ lostNode }))),
     ...smallClusters.map(smallCluster => ({ smallCluster }))
   ]
-  return variants.map((variant, index) => ({ ...variant, scenario, name: index === 0 ? scenario.name : `${scenario.name}-${index + 1}` }))
+  return variants.map((variant, index) => ({
+    ...variant,
+    scenario,
+    name: index === 0 ? scenario.name : `${scenario.name}-${index + 1}`
+  }))
 }
 
 export const manifestsFileOf = ({ name, smallCluster }: ScenarioRun): string =>
@@ -169,7 +193,13 @@ export const manifestsFileOf = ({ name, smallCluster }: ScenarioRun): string =>
 export function applicationOf({ smallCluster }: ScenarioRun, whole: Application): Application {
   if (smallCluster === undefined) return whole
   const workloads = whole.workloads.filter(workload => smallCluster.workloads.includes(objectName(workload)))
-  return { ...whole, manifests: manifestsOfOnly(smallCluster.workloads, whole.manifests), workloads, probes: [], placement: undefined }
+  return {
+    ...whole,
+    manifests: manifestsOfOnly(smallCluster.workloads, whole.manifests),
+    workloads,
+    probes: [],
+    placement: undefined
+  }
 }
 
 function planOf({ scenario, smallCluster }: ScenarioRun, { plan, settings }: Setup): Setup['plan'] {
@@ -189,7 +219,8 @@ export function formatScenarioFile(run: ScenarioRun, whole: Application, setup: 
   if (steps.length === 0) return undefined
   const { manifests: nodes, ...cluster } = clusterFields(plan, settings)
   // The user's probes come last, and keep their own rate.
-  const isPaced = (index: number): boolean => settings.host === 'simulator' && index < probes.length - settings.probes.length
+  const isPaced = (index: number): boolean =>
+    settings.host === 'simulator' && index < probes.length - settings.probes.length
   const every = `${scenario.callEveryMs ?? callEveryMsDefault}ms`
   const adapt = (probe: object, index: number): object =>
     'command' in probe ? probe : { ...probe, ...scenario.serviceProbeFields, ...(isPaced(index) && { every }) }
@@ -206,7 +237,9 @@ export function formatScenarioFile(run: ScenarioRun, whole: Application, setup: 
     steps: [settings.workload === undefined ? { wait: '1s' } : { wait: { writes: 10 } }, ...steps, { wait: '3s' }]
   }
   const lines = Object.entries(fields).flatMap(([key, value]) =>
-    Array.isArray(value) ? [`${key}:`, ...value.map(item => `  - ${formatInline(item)}`)] : `${key}: ${formatInline(value)}`
+    Array.isArray(value)
+      ? [`${key}:`, ...value.map(item => `  - ${formatInline(item)}`)]
+      : `${key}: ${formatInline(value)}`
   )
   return `${lines.join('\n')}\n${settings.workload === undefined ? '' : formatYaml({ workload: settings.workload })}`
 }

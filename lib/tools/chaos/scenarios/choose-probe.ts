@@ -1,5 +1,5 @@
-// Finds out by trial how a Service can be probed. An HTTP request shows more than a TCP connection, and `/` shows more than
-// a health check, so they are tried in that order.
+// Finds out by trial how a Service can be probed. An HTTP request shows more than a TCP connection, and `/` shows more
+// than a health check, so they are tried in that order.
 
 import type { Pod, Service, ServicePort } from '../../../kubernetes/kinds/index.js'
 import { serviceName } from '../diagnosis/index.js'
@@ -21,12 +21,18 @@ export interface ProbeFields {
 }
 
 /** Returns the probe of the Service's own address, or why it is not called. */
-export function* chooseProbe(host: ExperimentHost, service: Service, backend: Pod, warnings: string[]): Task<ProbeFields | string> {
+export function* chooseProbe(
+  host: ExperimentHost,
+  service: Service,
+  backend: Pod,
+  warnings: string[]
+): Task<ProbeFields | string> {
   const ports = probeablePorts(service)
   if (ports.length === 0) return 'has no TCP port'
   const isSimulated = host.name === 'simulator'
   const declaresPorts = backend.spec.containers.some(container => container.ports?.length)
-  if (isSimulated && service.spec.clusterIP === 'None' && !declaresPorts) return 'is headless, and its pods declare no port'
+  if (isSimulated && service.spec.clusterIP === 'None' && !declaresPorts)
+    return 'is headless, and its pods declare no port'
   for (const deadlineMs = host.nowMs() + listenWithinMs; ; yield* sleep(host, retryMs)) {
     let reason = ''
     for (const port of ports) {
@@ -39,11 +45,18 @@ export function* chooseProbe(host: ExperimentHost, service: Service, backend: Po
       const path = yield* choosePath(host, address, ['/', ...readinessPaths(backend, targetPort)])
       const root = path === '/' ? undefined : yield* call(host, address)
       if (root?.isServerError) warnings.push(`${address}/ failed even without faults: ${root.why}.`)
-      if (port !== ports[0]) warnings.push(`The first port of ${serviceName(service)} failed even without faults: ${reason}.`)
-      return { call: address + (path ?? ''), ...(path === undefined && { protocol: 'tcp' }), timeout: `${timeoutMs / 1_000}s` }
+      if (port !== ports[0])
+        warnings.push(`The first port of ${serviceName(service)} failed even without faults: ${reason}.`)
+      return {
+        call: address + (path ?? ''),
+        ...(path === undefined && { protocol: 'tcp' }),
+        timeout: `${timeoutMs / 1_000}s`
+      }
     }
     if (isSimulated)
-      return service.spec.internalTrafficPolicy === 'Local' ? 'only serves some nodes' : 'has no endpoint with its targetPort'
+      return service.spec.internalTrafficPolicy === 'Local'
+        ? 'only serves some nodes'
+        : 'has no endpoint with its targetPort'
     if (host.nowMs() >= deadlineMs) return `does not respond (${reason})`
   }
 }

@@ -10,7 +10,10 @@ import { objectsOf, podSpecOf, readyWithinMs, type Workload } from './applicatio
 import type { Setup } from './setup/setup.js'
 
 const pollMs = 500
-/** An operator has finished if nothing changes for this long. With a custom resource, it gets longer to create its first pod. */
+/**
+ * An operator has finished if nothing changes for this long. With a custom resource, it gets longer to create its first
+ * pod.
+ */
 const quietMs = { usual: 5_000, afterPod: 10_000, firstPod: 30_000 }
 const listedNamesMax = 3
 /** Such a label has another value in each cluster or revision. */
@@ -30,17 +33,30 @@ export function groupCreatedPods(pods: readonly Pod[], known: ReadonlySet<string
     const first = members[0] as Pod
     const labels = Object.entries(first.metadata.labels ?? {}).filter(
       ([key, value]) =>
-        !unstableLabelPattern.test(`${key}=${value}`) && members.every(({ metadata }) => getOwn(metadata.labels ?? {}, key) === value)
+        !unstableLabelPattern.test(`${key}=${value}`) &&
+        members.every(({ metadata }) => getOwn(metadata.labels ?? {}, key) === value)
     )
     const controller = controllerOf(first)
-    if (labels.length === 0 || controller === undefined) return members.map(pod => ({ ...pod, isCreated: true }) as Workload)
+    if (labels.length === 0 || controller === undefined)
+      return members.map(pod => ({ ...pod, isCreated: true }) as Workload)
     const isDeployment = owner.startsWith('deployment/')
     const metadata = {
       name: isDeployment ? controller.name.replace(/-\w+$/, '') : controller.name,
       namespace: first.metadata.namespace as string
     }
-    const spec = { replicas: members.length, template: { metadata: { labels: Object.fromEntries(labels) }, spec: first.spec } }
-    return [{ apiVersion: controller.apiVersion, kind: isDeployment ? 'Deployment' : controller.kind, metadata, spec, isCreated: true }]
+    const spec = {
+      replicas: members.length,
+      template: { metadata: { labels: Object.fromEntries(labels) }, spec: first.spec }
+    }
+    return [
+      {
+        apiVersion: controller.apiVersion,
+        kind: isDeployment ? 'Deployment' : controller.kind,
+        metadata,
+        spec,
+        isCreated: true
+      }
+    ]
   })
 }
 
@@ -56,7 +72,11 @@ export function* awaitCreatedWorkloads(
   const hasCustomResource = objectsOf(manifests, 'CustomResourceDefinition').some(({ spec }) =>
     objects.some(({ kind }) => kind === spec.names.kind)
   )
-  const [known, startedMs, withinMs] = [new Set(objects.filter(podSpecOf).map(objectName)), host.nowMs(), readyWithinMs([], settings)]
+  const [known, startedMs, withinMs] = [
+    new Set(objects.filter(podSpecOf).map(objectName)),
+    host.nowMs(),
+    readyWithinMs([], settings)
+  ]
   for (let [changedMs, previous] = [startedMs, '']; ; yield* sleep(host, pollMs)) {
     const pods = (yield* client.listAll<Pod>('pods')).filter(pod => !known.has(workloadName(pod)))
     const created = groupCreatedPods(pods, known)
@@ -65,13 +85,18 @@ export function* awaitCreatedWorkloads(
       known
     )
     const [state, isLate] = [pods.map(({ metadata }) => metadata.uid).join(), host.nowMs() >= startedMs + withinMs]
-    const hasRunningJob = pods.some(pod => controllerOf(pod)?.kind === 'Job' && ['Pending', 'Running'].includes(pod.status?.phase ?? ''))
+    const hasRunningJob = pods.some(
+      pod => controllerOf(pod)?.kind === 'Job' && ['Pending', 'Running'].includes(pod.status?.phase ?? '')
+    )
     if (state !== previous || unready.length > 0 || hasRunningJob) [changedMs, previous] = [host.nowMs(), state]
     if (isLate && unready.length > 0)
       throw new Error(
         `the pods that the application created are not ready after ${formatDuration(withinMs)} without faults: ${firstNames(unready.map(objectName), listedNamesMax)}`
       )
-    if (isLate || host.nowMs() >= changedMs + quietMs[created.length > 0 ? 'afterPod' : hasCustomResource ? 'firstPod' : 'usual'])
+    if (
+      isLate ||
+      host.nowMs() >= changedMs + quietMs[created.length > 0 ? 'afterPod' : hasCustomResource ? 'firstPod' : 'usual']
+    )
       return created
   }
 }

@@ -24,7 +24,10 @@ export function originOf({ metadata }: Pick<ManifestObject, 'metadata'>): string
 }
 
 /** Does not change its input. Autoscalers follow their target. */
-export function convertCustomWorkloads(manifests: readonly Manifest[], runtime: ScenarioSettings['runtime']): Manifest[] {
+export function convertCustomWorkloads(
+  manifests: readonly Manifest[],
+  runtime: ScenarioSettings['runtime']
+): Manifest[] {
   const objects = objectsOf(manifests)
   const names = new Set(objects.filter(object => !isCustomWorkload(object)).map(objectName))
   const definedKinds = objectsOf(manifests, 'CustomResourceDefinition').map(({ spec }) => spec?.names?.kind)
@@ -55,7 +58,11 @@ function toDeployment({ kind, metadata, spec }: ManifestObject, name: string): M
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { ...metadata, name, annotations: { ...metadata.annotations, [originAnnotation]: `${kind}/${metadata.name}` } },
+    metadata: {
+      ...metadata,
+      name,
+      annotations: { ...metadata.annotations, [originAnnotation]: `${kind}/${metadata.name}` }
+    },
     spec: {
       ...(replicas !== undefined && { replicas }),
       ...(minReadySeconds !== undefined && { minReadySeconds }),
@@ -70,7 +77,9 @@ function toDeployment({ kind, metadata, spec }: ManifestObject, name: string): M
 function strategyOf(custom: ManifestObject['spec']): object | undefined {
   if (!isMap(custom)) return undefined
   if (custom.type === 'Recreate') return { type: 'Recreate' }
-  const limits = [custom, ...Object.values(custom)].filter(isMap).find(each => 'maxSurge' in each || 'maxUnavailable' in each)
+  const limits = [custom, ...Object.values(custom)]
+    .filter(isMap)
+    .find(each => 'maxSurge' in each || 'maxUnavailable' in each)
   if (limits === undefined) return undefined
   const entries = Object.entries(limits).filter(([field]) => field === 'maxSurge' || field === 'maxUnavailable')
   return { rollingUpdate: Object.fromEntries(entries) }
@@ -79,6 +88,9 @@ function strategyOf(custom: ManifestObject['spec']): object | undefined {
 /** An ephemeral volume is the only way in which a Deployment gives each pod a claim. */
 function withOwnClaims(template: ManifestObject, claims: unknown): object {
   if (!Array.isArray(claims)) return template
-  const volumes = claims.map(claim => ({ name: claim?.metadata?.name, ephemeral: { volumeClaimTemplate: { spec: claim?.spec } } }))
+  const volumes = claims.map(claim => ({
+    name: claim?.metadata?.name,
+    ephemeral: { volumeClaimTemplate: { spec: claim?.spec } }
+  }))
   return { ...template, spec: { ...template.spec, volumes: [template.spec.volumes ?? [], volumes].flat() } }
 }

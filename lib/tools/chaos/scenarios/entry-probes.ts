@@ -8,15 +8,25 @@ import { callUntilAnswered } from './accounting/network-check.js'
 import type { WorkingRoute } from './accounting/routes.js'
 import type { ProbeFields } from './choose-probe.js'
 
-/** Returns `probe` through the Service's load balancer or NodePort, if it has one that responds. It keeps its name, and so its ids. */
-export function* throughEntry(host: ExperimentHost, service: Service, probe: ProbeFields, warnings: string[]): Task<ProbeFields> {
+/**
+ * Returns `probe` through the Service's load balancer or NodePort, if it has one that responds. It keeps its name, and
+ * so its ids.
+ */
+export function* throughEntry(
+  host: ExperimentHost,
+  service: Service,
+  probe: ProbeFields,
+  warnings: string[]
+): Task<ProbeFields> {
   const { type, externalTrafficPolicy } = service.spec
   if (type !== 'LoadBalancer' && type !== 'NodePort') return probe
   const via = type === 'LoadBalancer' ? 'loadBalancer' : 'nodePort'
   const { port } = parseServiceProbe(probe.call) as Probe
   // Only the nodes with a pod serve such a NodePort, and its clients are expected to know them.
   const isOnSomeNodes = via === 'nodePort' && externalTrafficPolicy === 'Local'
-  const result = isOnSomeNodes ? undefined : yield* callUntilAnswered(host, service, { via, protocol: 'tcp', ...(port && { port }) })
+  const result = isOnSomeNodes
+    ? undefined
+    : yield* callUntilAnswered(host, service, { via, protocol: 'tcp', ...(port && { port }) })
   if (result?.isAnswered === true) return { ...probe, name: probe.call, via }
   warnings.push(
     `${serviceName(service)} was called at its ClusterIP, and not through its ${type} (${result?.why ?? 'the policy is Local'}).`
@@ -25,8 +35,8 @@ export function* throughEntry(host: ExperimentHost, service: Service, probe: Pro
 }
 
 /**
- * Returns a probe of the first route to each Service. That Service keeps its own probe too, because kabuki's router follows
- * endpoints sooner than most controllers do, and would hide a pod that stops too early.
+ * Returns a probe of the first route to each Service. That Service keeps its own probe too, because kabuki's router
+ * follows endpoints sooner than most controllers do, and would hide a pod that stops too early.
  */
 export function ingressProbes(routes: readonly WorkingRoute[], options: object): ProbeFields[] {
   const firstRoutes = new Map(routes.toReversed().map(route => [route.service, route]))

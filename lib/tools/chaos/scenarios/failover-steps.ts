@@ -1,4 +1,5 @@
-// Builds the steps of the scenarios that only a data workload can judge. Each makes the application choose a new primary.
+// Builds the steps of the scenarios that only a data workload can judge. Each makes the application choose a new
+// primary.
 
 import { replicasOf } from './application.js'
 import {
@@ -43,16 +44,20 @@ export function possiblePrimaries(context: Pick<StepContext, 'workloads' | 'prim
 }
 
 const forEachPrimary = (context: StepContext, steps: (primary: PodSelection, turn: number) => object[]): object[] =>
-  (context.workload === undefined ? [] : possiblePrimaries(context).slice(0, primariesMax)).flatMap((primary, index) => [
-    ...steps(primary, index + 1),
-    ...awaitRejoin(context)
-  ])
+  (context.workload === undefined ? [] : possiblePrimaries(context).slice(0, primariesMax)).flatMap(
+    (primary, index) => [...steps(primary, index + 1), ...awaitRejoin(context)]
+  )
 
 /** Each side keeps its clients and the API, so both can accept writes. */
 export const splitNodes = (context: StepContext): object[] =>
   (context.workload === undefined || context.nodes.length < 2 ? [] : context.nodes).flatMap(node => {
     const [others, id] = [context.nodes.filter(other => other !== node).join(','), `split-${node}`]
-    return [{ fault: { action: 'partition', targets: [node, others], id } }, ...holdFault(context), heal(id), ...awaitRejoin(context)]
+    return [
+      { fault: { action: 'partition', targets: [node, others], id } },
+      ...holdFault(context),
+      heal(id),
+      ...awaitRejoin(context)
+    ]
   })
 
 export function lagThenKillPrimary(context: StepContext): object[] {
@@ -87,5 +92,9 @@ export const pausePrimary = (context: StepContext): object[] =>
 export function stopApi(context: StepContext): object[] {
   if (context.workload === undefined) return []
   const duration = seconds(context.faultMs ?? apiOutageMs)
-  return [{ fault: { action: 'kill', targets: ['apiserver'], for: duration } }, { wait: duration }, ...awaitRecovery(context)]
+  return [
+    { fault: { action: 'kill', targets: ['apiserver'], for: duration } },
+    { wait: duration },
+    ...awaitRecovery(context)
+  ]
 }

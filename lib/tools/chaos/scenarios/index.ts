@@ -4,13 +4,27 @@
 
 export { withAccount } from './accounting/settlement.js'
 export { type Application, imagesOf, objectsOf, podSpecOf, type ScenarioSettings, workloadsOf } from './application.js'
-export { applicationOf, formatScenarioFile, manifestsFileOf, runsOf, type Scenario, type ScenarioRun, scenarios } from './catalogue.js'
+export {
+  applicationOf,
+  formatScenarioFile,
+  manifestsFileOf,
+  runsOf,
+  type Scenario,
+  type ScenarioRun,
+  scenarios
+} from './catalogue.js'
 export { convertCustomWorkloads } from './custom-workloads.js'
 export { prepareManifests } from './manifests.js'
 export { formatComponent, type Patch, patchApplication, patchManifests } from './patches/patch.js'
 export { idOf, proposePatches } from './patches/proposals.js'
 export { avoidableCauses, canAffect, describeEffect, judgeTrial } from './patches/trial.js'
-export { mergeCauses, type ScenariosOutcome, type ScenariosReport, scenarioResultOf, scenariosReportOf } from './report.js'
+export {
+  mergeCauses,
+  type ScenariosOutcome,
+  type ScenariosReport,
+  scenarioResultOf,
+  scenariosReportOf
+} from './report.js'
 export { formatScenariosJunit, scenariosHtml, scenariosText } from './report-formats.js'
 export { clusterFields } from './setup/cluster-plan.js'
 export { type Setup, setUp } from './setup/setup.js'

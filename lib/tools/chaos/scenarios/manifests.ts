@@ -4,7 +4,14 @@ import type { Service } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, cloneJson, controllerOf } from '../../../kubernetes/object/index.js'
 import { inNamespace, isInstalled, type Manifest, rejectPlaceholderImage, requireName } from '../../manifests/index.js'
 import { isSelectedBy, objectName, scaleTargetName } from '../diagnosis/index.js'
-import { containersOf, isWorkload, type PreparedManifest, type ScenarioSettings, templateOf, type Workload } from './application.js'
+import {
+  containersOf,
+  isWorkload,
+  type PreparedManifest,
+  type ScenarioSettings,
+  templateOf,
+  type Workload
+} from './application.js'
 import { convertCustomWorkloads } from './custom-workloads.js'
 
 const builtInNamespace = /^(default|kube-(system|public|node-lease))$/
@@ -16,7 +23,9 @@ export function prepareManifests(
   namespace?: string,
   runtime: ScenarioSettings['runtime'] = 'stand-in'
 ): PreparedManifest[] {
-  const kept = withoutOwnedObjects(written.filter(isInstalled)).map((manifest, index) => prepareObject(manifest, index, namespace))
+  const kept = withoutOwnedObjects(written.filter(isInstalled)).map((manifest, index) =>
+    prepareObject(manifest, index, namespace)
+  )
   const manifests = convertCustomWorkloads(kept, runtime)
   const installed = manifests.map(({ object }) => object)
   const ofKind = <T>(kind: string): T[] => installed.filter(object => object.kind === kind) as T[]
@@ -34,7 +43,9 @@ export function prepareManifests(
   }
   const declared = new Set(ofKind<ApiObject>('Namespace').map(({ metadata }) => metadata.name))
   // An error about such a namespace points to an object that names it.
-  const namespaces = [...new Map(manifests.toReversed().map(manifest => [manifest.object.metadata.namespace ?? 'default', manifest]))]
+  const namespaces = [
+    ...new Map(manifests.toReversed().map(manifest => [manifest.object.metadata.namespace ?? 'default', manifest]))
+  ]
     .filter(([name]) => !declared.has(name) && !builtInNamespace.test(name))
     .map(([name, manifest]) => ({
       ...manifest,
@@ -46,11 +57,18 @@ export function prepareManifests(
   return [...namespaces, ...manifests].sort((a, b) => rankOf(a) - rankOf(b))
 }
 
-/** Returns the objects that `prepareManifests` drops. The pods of an owned object run, because its owner creates them again. */
-export function droppedObjects(written: readonly Manifest[], namespace?: string): Record<'hooks' | 'owned', Manifest['object'][]> {
+/**
+ * Returns the objects that `prepareManifests` drops. The pods of an owned object run, because its owner creates them
+ * again.
+ */
+export function droppedObjects(
+  written: readonly Manifest[],
+  namespace?: string
+): Record<'hooks' | 'owned', Manifest['object'][]> {
   const installed = written.filter(isInstalled)
   const kept = new Set(withoutOwnedObjects(installed))
-  const objectOf = ({ object }: Manifest): Manifest['object'] => inNamespace(object, object.metadata.namespace || namespace)
+  const objectOf = ({ object }: Manifest): Manifest['object'] =>
+    inNamespace(object, object.metadata.namespace || namespace)
   return {
     hooks: written.filter(manifest => !isInstalled(manifest)).map(objectOf),
     owned: installed.filter(manifest => !kept.has(manifest)).map(objectOf)
@@ -104,15 +122,24 @@ export function scaleToMinimum(manifest: Manifest, all: readonly Manifest['objec
 export const isAutoscalerOf = (object: Manifest['object'], workload: string): boolean =>
   ['HorizontalPodAutoscaler', 'ScaledObject'].includes(object.kind) && scaleTargetName(object) === workload
 
-/** A simulated container listens only on the ports that it declares, but Kubernetes does not require that. Returns true if it added any. */
-function declareTargetPorts(workload: Workload, services: readonly Service[], isSimulated: (image: string) => boolean): boolean {
+/**
+ * A simulated container listens only on the ports that it declares, but Kubernetes does not require that. Returns true
+ * if it added any.
+ */
+function declareTargetPorts(
+  workload: Workload,
+  services: readonly Service[],
+  isSimulated: (image: string) => boolean
+): boolean {
   const containers = containersOf(workload)
-  if (containers[0] === undefined || containers.some(({ image, ports }) => ports || !isSimulated(String(image)))) return false
+  if (containers[0] === undefined || containers.some(({ image, ports }) => ports || !isSimulated(String(image))))
+    return false
   const targets = services
     .filter(service => isSelectedBy(service, workload.metadata.namespace, templateOf(workload).metadata?.labels))
     .flatMap(({ spec }) => spec.ports ?? [])
     .map(port => port?.targetPort ?? port?.port)
     .filter(Number.isInteger)
-  if (targets.length > 0) Object.assign(containers[0], { ports: [...new Set(targets)].map(containerPort => ({ containerPort })) })
+  if (targets.length > 0)
+    Object.assign(containers[0], { ports: [...new Set(targets)].map(containerPort => ({ containerPort })) })
   return targets.length > 0
 }

@@ -64,16 +64,23 @@ export function schedulerConfigurationOf(groups: readonly PodGroup[]): object {
 }
 
 /** Returns those of `nodes` that run pods of the workloads, or all if that is unknown. */
-export function nodesOf(workloads: readonly Workload[], placement: Placement | undefined, nodes: readonly string[]): string[] {
+export function nodesOf(
+  workloads: readonly Workload[],
+  placement: Placement | undefined,
+  nodes: readonly string[]
+): string[] {
   const own = workloads.flatMap(workload => placement?.get(objectName(workload)) ?? nodes)
   return nodes.filter(node => own.includes(node))
 }
 
 /**
- * Returns the nodes whose loss hits every workload. A workload's replicas are alike, so the first of its nodes is enough.
- * The workloads of a family may swap their nodes, depending on which starts first.
+ * Returns the nodes whose loss hits every workload. A workload's replicas are alike, so the first of its nodes is
+ * enough. The workloads of a family may swap their nodes, depending on which starts first.
  */
-export function nodesThatHitAll(application: Related & Pick<Application, 'placement'>, nodes: readonly string[]): string[] {
+export function nodesThatHitAll(
+  application: Related & Pick<Application, 'placement'>,
+  nodes: readonly string[]
+): string[] {
   const { placement } = application
   if (placement === undefined) return [...nodes]
   const needed = familiesOf(application).flatMap(family => {

@@ -1,8 +1,15 @@
-// Formats the report of the standard scenarios as text, HTML and JUnit XML. The text and the page take their numbers from
-// the same functions, so they agree.
+// Formats the report of the standard scenarios as text, HTML and JUnit XML. The text and the page take their numbers
+// from the same functions, so they agree.
 
 import { firstNames, formatCount, formatDuration, toPrintable, wrapText } from '../../../runtime/std/index.js'
-import { acceptedLines, findingsText, formatJunitXml, mergeFindings, shortFindingsText, type TestCase } from '../../findings/index.js'
+import {
+  acceptedLines,
+  findingsText,
+  formatJunitXml,
+  mergeFindings,
+  shortFindingsText,
+  type TestCase
+} from '../../findings/index.js'
 import { renderHtmlReport, workloadRemarks } from '../experiment/index.js'
 import { reportsOfScenario, type ScenarioResult, type ScenariosReport } from './report.js'
 
@@ -20,19 +27,30 @@ const marks = { passed: 'ok', failed: 'FAILED', error: 'no verdict' }
 
 const scenariosTable = ({ scenarios }: ScenariosReport): [head: string[], rows: string[][]] => [
   ['SCENARIO', 'FAILED CALLS', 'AVOIDABLE', 'LONGEST OUTAGE', 'RECOVERY', 'RESULT'],
-  scenarios.map(({ name, result, calls, failedCalls, avoidableCalls, longestOutageMs, recoveryMs, report: { accepted, workload } }) => {
-    // The workload's writes are calls too.
-    const { acknowledged = 0, indeterminate = 0, failed = 0 } = workload?.writes ?? {}
-    const outageMs = Math.max(longestOutageMs, workload?.outages.longestMs ?? 0)
-    return [
+  scenarios.map(
+    ({
       name,
-      `${failedCalls + indeterminate + failed} of ${calls + acknowledged + indeterminate + failed}`,
-      String(avoidableCalls),
-      failedCalls + outageMs === 0 ? '-' : formatDuration(outageMs),
-      recoveryMs === null ? '-' : formatDuration(recoveryMs),
-      result === 'passed' && accepted.length > 0 ? 'accepted' : marks[result]
-    ]
-  })
+      result,
+      calls,
+      failedCalls,
+      avoidableCalls,
+      longestOutageMs,
+      recoveryMs,
+      report: { accepted, workload }
+    }) => {
+      // The workload's writes are calls too.
+      const { acknowledged = 0, indeterminate = 0, failed = 0 } = workload?.writes ?? {}
+      const outageMs = Math.max(longestOutageMs, workload?.outages.longestMs ?? 0)
+      return [
+        name,
+        `${failedCalls + indeterminate + failed} of ${calls + acknowledged + indeterminate + failed}`,
+        String(avoidableCalls),
+        failedCalls + outageMs === 0 ? '-' : formatDuration(outageMs),
+        recoveryMs === null ? '-' : formatDuration(recoveryMs),
+        result === 'passed' && accepted.length > 0 ? 'accepted' : marks[result]
+      ]
+    }
+  )
 ]
 
 function describeData({ name, report: { workload } }: ScenarioResult): string[] {
@@ -51,7 +69,9 @@ function describeCalls({ scenarios }: ScenariosReport): string[] {
 }
 
 function describeCosts({ causes }: ScenariosReport): string[] {
-  const costs = causes.filter(cause => !cause.isAvoidable && cause.failedCalls > 0).map(({ id, failedCalls }) => `${failedCalls} for ${id}`)
+  const costs = causes
+    .filter(cause => !cause.isAvoidable && cause.failedCalls > 0)
+    .map(({ id, failedCalls }) => `${failedCalls} for ${id}`)
   return costs.length === 0 ? [] : [`Kubernetes always costs some calls: ${costs.join(', ')}.`]
 }
 
@@ -66,13 +86,17 @@ function describeResult({ scenarios, result, findings }: ScenariosReport): strin
 
 function verdictLines(report: ScenariosReport): string[] {
   const where = report.host === 'simulator' ? ' in the simulator' : ''
-  return [...(report.isInterrupted ? [cutShortMessage] : []), `${describeResult(report)} after ${formatDuration(report.tookMs)}${where}`]
+  return [
+    ...(report.isInterrupted ? [cutShortMessage] : []),
+    `${describeResult(report)} after ${formatDuration(report.tookMs)}${where}`
+  ]
 }
 
 /** Paths are never wrapped, so that they can be pasted. */
 function hintLines({ files, patches, findings, host }: ScenariosReport): string[] {
   return [
-    files !== undefined && `The full report (--verbose), ${host === 'simulator' ? 'events' : 'logs'} and traces are in ${files}`,
+    files !== undefined &&
+      `The full report (--verbose), ${host === 'simulator' ? 'events' : 'logs'} and traces are in ${files}`,
     patches !== undefined && `The patches are a kustomize component in ${patches}`,
     findings.length > 0 && 'To fail only on new findings, use --write-accept FILE, and then --accept FILE.'
   ].filter(line => line !== false)
@@ -82,7 +106,9 @@ export function scenariosText(report: ScenariosReport, { width, isVerbose, forma
   const { scenarios, findings, accepted } = report
   const wrap = (text: string): string => wrapText(text, width)
   const list = (heading: string, items: readonly string[]): string[] =>
-    items.length === 0 ? [] : [heading, ...items.map(item => `- ${wrapText(toPrintable(item), width - 2).replaceAll('\n', '\n  ')}`)]
+    items.length === 0
+      ? []
+      : [heading, ...items.map(item => `- ${wrapText(toPrintable(item), width - 2).replaceAll('\n', '\n  ')}`)]
   const details = [
     describeCalls(report).map(wrap),
     scenarios.length === 0 ? [] : [formatTable(...scenariosTable(report))],

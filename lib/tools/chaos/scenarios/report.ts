@@ -56,7 +56,9 @@ export function scenarioResultOf(name: string, ...runs: readonly JudgedReport[])
   const rankOf = (run: JudgedReport): number => 2 * run.findings.length + Number(run.result === 'error')
   const [report, ...otherRuns] = runs.toSorted((a, b) => rankOf(b) - rankOf(a)) as [JudgedReport, ...JudgedReport[]]
   const { result, probes, checks, diagnosis } = report
-  const hasRecovered = checks.every(check => check.result === 'passed' || (check.group !== 'step' && check.group !== 'eventually'))
+  const hasRecovered = checks.every(
+    check => check.result === 'passed' || (check.group !== 'step' && check.group !== 'eventually')
+  )
   return {
     name,
     result,
@@ -90,7 +92,9 @@ export function scenariosReportOf(
   const errors = [
     ...parts.errors,
     ...new Set(
-      scenarios.flatMap(scenario => reportsOfScenario(scenario).flatMap(run => run.errors.map(error => `${scenario.name}: ${error}`)))
+      scenarios.flatMap(scenario =>
+        reportsOfScenario(scenario).flatMap(run => run.errors.map(error => `${scenario.name}: ${error}`))
+      )
     )
   ]
   const causesById = new Map(causes.map(cause => [idOf(cause), cause]))
@@ -128,8 +132,13 @@ export function scenariosReportOf(
   }
 }
 
-/** Lists each cause once. Its figures count one run of each scenario, because the other runs repeat the same failure. */
-export function mergeCauses(scenarios: readonly ScenarioResult[], startupCauses: readonly DiagnosedCause[] = []): MergedCause[] {
+/**
+ * Lists each cause once. Its figures count one run of each scenario, because the other runs repeat the same failure.
+ */
+export function mergeCauses(
+  scenarios: readonly ScenarioResult[],
+  startupCauses: readonly DiagnosedCause[] = []
+): MergedCause[] {
   const causes = new Map<string, MergedCause>()
   const add = (cause: DiagnosedCause, names: readonly string[]): void => {
     const key = `${cause.id} ${cause.subject}`
@@ -147,7 +156,8 @@ export function mergeCauses(scenarios: readonly ScenarioResult[], startupCauses:
   }
   for (const cause of startupCauses) add(cause, [])
   for (const scenario of scenarios)
-    for (const cause of reportsOfScenario(scenario).flatMap(run => run.diagnosis?.causes ?? [])) add(cause, [scenario.name])
+    for (const cause of reportsOfScenario(scenario).flatMap(run => run.diagnosis?.causes ?? []))
+      add(cause, [scenario.name])
   return [...causes.values()]
 }
 
@@ -157,7 +167,9 @@ function describeCause(cause: MergedCause): Pick<Finding, 'evidence' | 'summary'
   return { evidence: evidenceOf(cause), ...(summary !== undefined && { summary }) }
 }
 
-/** A finding keeps the commands of the run that comes first. What never ends by itself comes before the longest outage. */
+/**
+ * A finding keeps the commands of the run that comes first. What never ends by itself comes before the longest outage.
+ */
 function longestFirst(runs: readonly JudgedReport[]): Finding[] {
   const weighted = runs.flatMap(({ findings, accepted, diagnosis }) => {
     const causes = new Map(diagnosis?.causes.map(cause => [idOf(cause), cause]))

@@ -1,5 +1,6 @@
 // Finds the workloads that the cluster is too large for. A hard rule of placement blocks a rollout or a drain only
-// without a spare node, so the nodes that another workload needs would hide that. Such workloads also run by themselves.
+// without a spare node, so the nodes that another workload needs would hide that. Such workloads also run by
+// themselves.
 
 import { objectName } from '../diagnosis/index.js'
 import { isWebhookConfiguration } from '../experiment/index.js'
@@ -25,18 +26,27 @@ function hasHardSpread(workload: Workload): boolean {
   const spec = templateOf(workload).spec
   // It cannot start without the pods that it must run next to.
   if (spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length) return false
-  const isStrict = spec?.topologySpreadConstraints?.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') === true
+  const isStrict =
+    spec?.topologySpreadConstraints?.some(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') === true
   return workload.kind !== 'DaemonSet' && replicasOf(workload) > 1 && (isStrict || needsOwnNodes(workload))
 }
 
 /** Removes the other workloads, and the webhooks that may need their pods. */
-export const manifestsOfOnly = (workloads: readonly string[], manifests: readonly PreparedManifest[]): PreparedManifest[] =>
+export const manifestsOfOnly = (
+  workloads: readonly string[],
+  manifests: readonly PreparedManifest[]
+): PreparedManifest[] =>
   manifests.filter(
-    ({ object }) => workloads.includes(objectName(object)) || (podSpecOf(object) === undefined && !isWebhookConfiguration({ object }))
+    ({ object }) =>
+      workloads.includes(objectName(object)) || (podSpecOf(object) === undefined && !isWebhookConfiguration({ object }))
   )
 
 /** Workloads that need the same cluster share it. */
-export function smallClustersOf(manifests: readonly PreparedManifest[], whole: ClusterPlan, settings: ScenarioSettings): SmallCluster[] {
+export function smallClustersOf(
+  manifests: readonly PreparedManifest[],
+  whole: ClusterPlan,
+  settings: ScenarioSettings
+): SmallCluster[] {
   if (settings.host !== 'simulator' || settings.nodes !== undefined) return []
   const planFor = (workloads: readonly string[]): ClusterPlan => {
     const own = manifestsOfOnly(workloads, manifests)

@@ -1,5 +1,5 @@
-// Decides who is to blame for a pod that does not start. It takes evidence to blame the manifest, and it takes evidence to
-// excuse a stand-in. Without either, the workload stays untested.
+// Decides who is to blame for a pod that does not start. It takes evidence to blame the manifest, and it takes evidence
+// to excuse a stand-in. Without either, the workload stays untested.
 
 import type { Container, ContainerStatus, Pod } from '../../../kubernetes/kinds/index.js'
 
@@ -32,10 +32,14 @@ const missingInputPattern = /(secret|configmap|persistentvolumeclaim)s? "[^"]*" 
 const limitPattern = /stand-in|simulated shell|shell is simulated|flag provided but not defined|unknown flag/
 const missingFilePattern = /: not found|command not found|executable file not found|no such file/i
 /** The real cluster may have that host. */
-const unknownHostPattern = /host not found|bad address|NXDOMAIN|can't (resolve|find)|could not resolve|no such host|not known/i
+const unknownHostPattern =
+  /host not found|bad address|NXDOMAIN|can't (resolve|find)|could not resolve|no such host|not known/i
 
 /** Returns the containers that were started, and have neither become ready nor completed their initialization. */
-export function failingContainers({ spec, status }: Pod): { readonly container: Container; readonly status: ContainerStatus }[] {
+export function failingContainers({
+  spec,
+  status
+}: Pod): { readonly container: Container; readonly status: ContainerStatus }[] {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
   return [...(spec.initContainers ?? []), ...spec.containers].flatMap(container => {
     const own = statuses.find(({ name }) => name === container.name)
@@ -70,11 +74,15 @@ function blameForProgram(pod: Pod, { detail, log }: StartObservation, circumstan
   // A real program may wait for anything that is outside the manifests.
   if (programs === 'runc') return exits.some(({ reason }) => reason === 'StartError') ? 'manifest' : 'unknown'
   if (unknownHostPattern.test(`${detail}\n${output}`) || missingFilePattern.test(output)) return 'unknown'
-  if (detail.includes('statuscode: 404')) return failing.some(({ container }) => isFileServer(container)) ? 'manifest' : 'stand-in'
+  if (detail.includes('statuscode: 404'))
+    return failing.some(({ container }) => isFileServer(container)) ? 'manifest' : 'stand-in'
   // An init container that is still running may wait for something outside the manifests.
-  const isWaiting = failing.some(({ container, status }) => pod.spec.initContainers?.includes(container) && status.restartCount === 0)
+  const isWaiting = failing.some(
+    ({ container, status }) => pod.spec.initContainers?.includes(container) && status.restartCount === 0
+  )
   return isWaiting ? 'unknown' : 'manifest'
 }
 
 /** These stand-ins serve the same paths and ports as their real images. The others lack some. */
-export const isFileServer = ({ image = '' }: Container): boolean => /(^|\/)(nginx|nginx-unprivileged|httpd)([:@]|$)/.test(image)
+export const isFileServer = ({ image = '' }: Container): boolean =>
+  /(^|\/)(nginx|nginx-unprivileged|httpd)([:@]|$)/.test(image)

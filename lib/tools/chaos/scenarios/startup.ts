@@ -41,7 +41,8 @@ const pollMs = 500
 /** A pod that its probe has restarted this often is not going to start. */
 const probeRestartsMax = 2
 /** Waiting does not help with these. Only a real program of the application could still create what is missing. */
-const lastingPattern = /nodes are available|forbidden|not found|find key|MountVolume|Error: |probe errored|statuscode: 404|[iI]nvalid/
+const lastingPattern =
+  /nodes are available|forbidden|not found|find key|MountVolume|Error: |probe errored|statuscode: 404|[iI]nvalid/
 const lastingMs = { 'stand-in': 8_000, runc: 60_000 }
 const logLinesMax = 20
 const logTimeoutMs = 3_000
@@ -58,7 +59,11 @@ export function* awaitStartup(context: StartContext): Task<StartFailure[]> {
   for (let progressMs = host.nowMs(); ; yield* sleep(host, pollMs)) {
     const waiting: TracedObject[] = []
     for (const kind of new Set(workloads.map(workload => workload.kind.toLowerCase())))
-      waiting.push(...(yield* client.listAll<TracedObject>(kind)).filter(object => names.has(objectName(object)) && !isHealthy(object)))
+      waiting.push(
+        ...(yield* client.listAll<TracedObject>(kind)).filter(
+          object => names.has(objectName(object)) && !isHealthy(object)
+        )
+      )
     if (waiting.length === 0) {
       // A pod without a readiness probe is ready before it listens.
       yield* sleep(host, listenAfterMs)
@@ -68,12 +73,15 @@ export function* awaitStartup(context: StartContext): Task<StartFailure[]> {
     if (host.name === 'simulator' && !isLate) continue
     const pods = yield* client.listAll<Pod>('pods')
     const events = yield* client.listAll<Event>('events.')
-    const details = new Map(waiting.map(object => [objectName(object), findBlockage(object, pods, events)?.detail ?? 'it is not ready']))
+    const details = new Map(
+      waiting.map(object => [objectName(object), findBlockage(object, pods, events)?.detail ?? 'it is not ready'])
+    )
     if (![...details.values()].every(isLasting)) progressMs = host.nowMs()
     const restarted = pods.filter(({ status }) =>
       status?.containerStatuses?.some(({ ready, restartCount }) => !ready && restartCount >= probeRestartsMax)
     )
-    const isStuck = host.nowMs() >= progressMs + lastingMs[settings.runtime] || findProbeRestarts(restarted, events).length > 0
+    const isStuck =
+      host.nowMs() >= progressMs + lastingMs[settings.runtime] || findProbeRestarts(restarted, events).length > 0
     if (!isLate && !isStuck) continue
     const failures: StartFailure[] = []
     for (const [object, detail] of details) {
@@ -96,16 +104,22 @@ export function* explainStartFailure(
   { object, detail, pod }: { readonly object: string; readonly detail: string; readonly pod: Pod | undefined }
 ): Task<StartFailure> {
   const manifest = objectsOf(setup.manifests).find(each => objectName(each) === object) as ManifestObject
-  const placeholders = inputsOf(manifest).filter(name => /^(secret|configmap)\//.test(name) && setup.placeholders.includes(name))
+  const placeholders = inputsOf(manifest).filter(
+    name => /^(secret|configmap)\//.test(name) && setup.placeholders.includes(name)
+  )
   const log = pod === undefined || host.name === 'simulator' ? '' : yield* readLogs(host, pod)
-  const blame = blameFor({ detail, pod, log }, { ...circumstancesOf(setup, manifest), readsPlaceholder: placeholders.length > 0 })
+  const blame = blameFor(
+    { detail, pod, log },
+    { ...circumstancesOf(setup, manifest), readsPlaceholder: placeholders.length > 0 }
+  )
   const lastLine = log.trim().split('\n').at(-1)?.slice(0, quotedLengthMax)
   const images = pod === undefined ? [] : failingContainers(pod).flatMap(({ container }) => container.image ?? [])
   return { object, blame, reason: lastLine ? `${detail}; it logged: ${lastLine}` : detail, images, placeholders }
 }
 
 function circumstancesOf({ settings }: Setup, manifest: ManifestObject): Omit<StartCircumstances, 'readsPlaceholder'> {
-  const hasChosenNodes = (settings.nodes ?? settings.zones ?? settings.nodeCapacity) !== undefined || !settings.hasPlaceholders
+  const hasChosenNodes =
+    (settings.nodes ?? settings.zones ?? settings.nodeCapacity) !== undefined || !settings.hasPlaceholders
   return {
     programs: settings.host === 'simulator' ? 'none' : settings.runtime,
     areInputsComplete: settings.runtime !== 'runc' || !settings.hasPlaceholders,

@@ -46,10 +46,13 @@ export const selectorOf = (workload: Workload): string =>
   Object.entries(labelsOf(workload))
     .map(([key, value]) => `${key}=${value}`)
     .join(',')
-export const nameOf = ({ kind, metadata }: Pick<Workload, 'kind' | 'metadata'>): string => `${kind.toLowerCase()}/${metadata.name}`
+export const nameOf = ({ kind, metadata }: Pick<Workload, 'kind' | 'metadata'>): string =>
+  `${kind.toLowerCase()}/${metadata.name}`
 export const podTargetOf = (workload: Workload): string =>
   `pod/${workload.metadata.namespace}/${workload.kind === 'Pod' ? workload.metadata.name : selectorOf(workload)}`
-const distinct = (steps: readonly object[]): object[] => [...new Map(steps.map(step => [JSON.stringify(step), step])).values()]
+const distinct = (steps: readonly object[]): object[] => [
+  ...new Map(steps.map(step => [JSON.stringify(step), step])).values()
+]
 const recoveryMs = ({ runtime, startupMs }: StepContext): number => recoveryMsMin[runtime] + 2 * startupMs
 
 /** After a webhook has rejected its pods, a controller may wait this long before it tries again. */
@@ -75,13 +78,16 @@ export const awaitRecovery = (context: StepContext, workloads = context.workload
 ]
 
 /**
- * A replica that outlived a fault may stop serving once it rejoins, for example to rewind its log. It counts as ready until
- * its probe has failed often enough, so the next fault could otherwise interrupt that repair.
+ * A replica that outlived a fault may stop serving once it rejoins, for example to rewind its log. It counts as ready
+ * until its probe has failed often enough, so the next fault could otherwise interrupt that repair.
  */
 export function awaitRejoin(context: StepContext): object[] {
   const probes = context.workloads.flatMap(containersOf).flatMap(({ readinessProbe }) => readinessProbe ?? [])
   if (context.workload === undefined || probes.length === 0) return awaitRecovery(context)
-  return [{ wait: seconds(1_000 * Math.max(...probes.map(secondsToFail))) }, ...awaitHealth(context, context.workloads, 0)]
+  return [
+    { wait: seconds(1_000 * Math.max(...probes.map(secondsToFail))) },
+    ...awaitHealth(context, context.workloads, 0)
+  ]
 }
 
 /** The longest time from a container's failure until its status shows that this probe has failed. */
@@ -98,24 +104,39 @@ function awaitHealth(context: StepContext, workloads: readonly Workload[], extra
   ]
 }
 
-/** Returns the condition that the workload is healthy. An operator may replace its objects, so only their pods count. */
+/**
+ * Returns the condition that the workload is healthy. An operator may replace its objects, so only their pods count.
+ */
 export function healthOf(workload: Workload): object {
   const isGroup = workload.isCreated === true && workload.kind !== 'Pod'
   const get = workload.kind === 'Pod' ? nameOf(workload) : isGroup ? 'pods' : `${workload.kind.toLowerCase()}s`
-  return { get, ...namespaceOf(workload), healthy: true, ...(isGroup && { selector: selectorOf(workload), atLeast: replicasOf(workload) }) }
+  return {
+    get,
+    ...namespaceOf(workload),
+    healthy: true,
+    ...(isGroup && { selector: selectorOf(workload), atLeast: replicasOf(workload) })
+  }
 }
 
 export function dataWorkloads({ workloads }: Pick<StepContext, 'workloads'>): readonly Workload[] {
-  const stateful = workloads.filter(workload => workload.kind === 'StatefulSet' || hasClaims(workload) || workload.isCreated)
+  const stateful = workloads.filter(
+    workload => workload.kind === 'StatefulSet' || hasClaims(workload) || workload.isCreated
+  )
   return stateful.length > 0 ? stateful : workloads
 }
 
-export const hasReplicas = (context: StepContext): boolean => dataWorkloads(context).reduce((pods, each) => pods + replicasOf(each), 0) > 1
+export const hasReplicas = (context: StepContext): boolean =>
+  dataWorkloads(context).reduce((pods, each) => pods + replicasOf(each), 0) > 1
 
-/** Keeps a fault up. A data workload shows whether the application has failed over by then, and it gets longer if not. */
+/**
+ * Keeps a fault up. A data workload shows whether the application has failed over by then, and it gets longer if not.
+ */
 export function holdFault(context: StepContext): object[] {
   const mayFailOver = context.workload !== undefined && context.faultMs === undefined && hasReplicas(context)
-  return [{ wait: seconds(nodeLossMs(context)) }, ...(mayFailOver ? [{ wait: { failover: true }, within: seconds(failoverMs) }] : [])]
+  return [
+    { wait: seconds(nodeLossMs(context)) },
+    ...(mayFailOver ? [{ wait: { failover: true }, within: seconds(failoverMs) }] : [])
+  ]
 }
 
 export const heal = (id: string): object => ({ fault: { action: 'heal', targets: [id] } })
@@ -123,14 +144,18 @@ export const heal = (id: string): object => ({ fault: { action: 'heal', targets:
 /** Workloads behind the same Service take turns, because they may be each other's replicas. */
 export function killPods(context: StepContext): object[] {
   const shareService = (...pair: Workload[]): boolean =>
-    context.services.some(service => pair.every(workload => isSelectedBy(service, workload.metadata.namespace, labelsOf(workload))))
+    context.services.some(service =>
+      pair.every(workload => isSelectedBy(service, workload.metadata.namespace, labelsOf(workload)))
+    )
   const turns: Workload[][] = []
   for (const workload of context.workloads) {
     const turn = turns.find(others => !others.some(other => shareService(workload, other)))
     if (turn === undefined) turns.push([workload])
     else turn.push(workload)
   }
-  const kill = (workload: Workload): object => ({ fault: { action: 'kill', targets: [podTargetOf(workload)], pick: 1 } })
+  const kill = (workload: Workload): object => ({
+    fault: { action: 'kill', targets: [podTargetOf(workload)], pick: 1 }
+  })
   return turns.flatMap(turn => [{ together: turn.map(kill) }, ...awaitRecovery(context)])
 }
 
@@ -147,7 +172,9 @@ const canRollOut = (workload: Workload): boolean => rolloutObstacleOf(workload) 
 
 const versionLabels = ['app.kubernetes.io/version', 'helm.sh/chart']
 
-/** Changes all pod templates at once, as `helm upgrade` does. That includes the version labels that a Service selects. */
+/**
+ * Changes all pod templates at once, as `helm upgrade` does. That includes the version labels that a Service selects.
+ */
 export function rollOut(context: StepContext): object[] {
   const workloads = context.workloads.filter(canRollOut)
   const families = familiesOf(context)
@@ -159,7 +186,8 @@ export function rollOut(context: StepContext): object[] {
     const changing = versionLabels.filter(key => key in old && family?.every(member => canChange(key, member)))
     return Object.fromEntries(changing.map(key => [key, 'next']))
   }
-  const newSelector = (service: Service): object => newLabels(service.spec.selector, selectedBy(service, context.workloads)[0])
+  const newSelector = (service: Service): object =>
+    newLabels(service.spec.selector, selectedBy(service, context.workloads)[0])
   const services = context.services.filter(service => Object.keys(newSelector(service)).length > 0)
   const changeOf = (workload: Workload): object => {
     const isRelabelled = services.some(service => selectedBy(service, [workload]).length > 0)
@@ -195,7 +223,8 @@ export function drainNodes(context: StepContext, isUpgrade = false): object[] {
   const isBlocked = budgets.some(
     ({ status }) => (status?.expectedPods ?? 0) > 0 && (status?.desiredHealthy ?? 0) >= (status?.expectedPods ?? 0)
   )
-  const podsPerNode = (workload: Workload): number => Math.min(replicasOf(workload), 1 + Math.ceil(replicasOf(workload) / 2))
+  const podsPerNode = (workload: Workload): number =>
+    Math.min(replicasOf(workload), 1 + Math.ceil(replicasOf(workload) / 2))
   const withinMs =
     isBlocked && host === 'threads'
       ? blockedDrainMs + longestReplacementMs(context, () => 1)
@@ -236,7 +265,9 @@ const nodesToLose = (context: StepContext): readonly string[] =>
   context.host === 'simulator' ? nodesThatHitAll(context, context.nodes) : context.nodes
 
 export const loseNodes = (context: StepContext, fault: object): object[] =>
-  nodesToLose(context).flatMap(node => lose(context, { ...fault, targets: [node] }, `lose-${node}`, { get: `node/${node}` }))
+  nodesToLose(context).flatMap(node =>
+    lose(context, { ...fault, targets: [node] }, `lose-${node}`, { get: `node/${node}` })
+  )
 
 /** With one node in each zone, this would only repeat the loss of each node. */
 export function loseZones(context: StepContext): object[] {
@@ -257,9 +288,14 @@ export function loseNodeForGood(context: StepContext): object[] {
   const { lostNode, host, runtime, startupMs } = context
   if (lostNode === undefined || runtime === 'runc' || context.workload !== undefined) return []
   // Nothing replaces such pods on another node, so only a probe could notice their loss.
-  if (context.probes.length === 0 && context.workloads.every(({ kind }) => kind === 'DaemonSet' || kind === 'Pod')) return []
+  if (context.probes.length === 0 && context.workloads.every(({ kind }) => kind === 'DaemonSet' || kind === 'Pod'))
+    return []
   const fault = { ...powerLoss, targets: [lostNode] }
-  const skip = [{ wait: { get: 'nodes', condition: 'Ready=Unknown', atLeast: 1 } }, statusLag, { clock: seconds(evictionMs) }]
+  const skip = [
+    { wait: { get: 'nodes', condition: 'Ready=Unknown', atLeast: 1 } },
+    statusLag,
+    { clock: seconds(evictionMs) }
+  ]
   return [
     { fault },
     ...(host === 'simulator' ? [{ wait: seconds(evictionMs) }] : skip),
@@ -270,12 +306,19 @@ export function loseNodeForGood(context: StepContext): object[] {
 export function replaceAllPods(context: StepContext): object[] {
   const workloads = context.workloads.filter(({ kind }) => kind !== 'Pod')
   if (workloads.length === 0) return []
-  const deletions = distinct(workloads.map(workload => ({ delete: 'pods', selector: selectorOf(workload), ...namespaceOf(workload) })))
-  // Otherwise, the old pods of a webhook could still admit the new ones, which they cannot do when their nodes are gone.
+  const deletions = distinct(
+    workloads.map(workload => ({ delete: 'pods', selector: selectorOf(workload), ...namespaceOf(workload) }))
+  )
+  // Otherwise, the old pods of a webhook could still admit the new ones, which they cannot do when their nodes are
+  // gone.
   const pause = { fault: { action: 'pause', targets: ['replicaset-controller'], for: '2s' } }
   return [
-    ...(context.manifests.some(isWebhookConfiguration) ? [pause, { together: deletions }, statusLag] : [{ together: deletions }]),
-    { wait: seconds(context.host === 'simulator' ? longestReplacementMs({ ...context, startupMs: 0 }, () => 1) : 3_000) },
+    ...(context.manifests.some(isWebhookConfiguration)
+      ? [pause, { together: deletions }, statusLag]
+      : [{ together: deletions }]),
+    {
+      wait: seconds(context.host === 'simulator' ? longestReplacementMs({ ...context, startupMs: 0 }, () => 1) : 3_000)
+    },
     ...awaitRecovery(context, workloads, context.host === 'simulator' ? 0 : longestReplacementMs(context, () => 1))
   ]
 }
@@ -283,7 +326,8 @@ export function replaceAllPods(context: StepContext): object[] {
 /** Returns the workloads to which an autoscaler can add a pod. */
 export const scalableWorkloads = ({ manifests }: Application) =>
   objectsOf(manifests, 'HorizontalPodAutoscaler').flatMap(autoscaler => {
-    const { object, written } = manifests.find(manifest => isAutoscalerOf(autoscaler, objectName(manifest.object))) ?? {}
+    const { object, written } =
+      manifests.find(manifest => isAutoscalerOf(autoscaler, objectName(manifest.object))) ?? {}
     if (object === undefined || written === undefined) return []
     const { replicas: initial = 1, ...spec } = object.spec
     const replicas = Math.min(autoscaler.spec.maxReplicas, (initial ?? 1) + 1)
@@ -340,7 +384,9 @@ export function restartEverything(context: StepContext): object[] {
   return [
     { fault: { action: 'kill', targets: [['control-0', ...context.nodes].join(',')], power: true, for: '2s' } },
     { wait: '2s' },
-    ...distinct(context.workloads.map(workload => ({ wait: { ...podsOf(workload), ...namespaceOf(workload), ...staleStatus } }))),
+    ...distinct(
+      context.workloads.map(workload => ({ wait: { ...podsOf(workload), ...namespaceOf(workload), ...staleStatus } }))
+    ),
     // The workloads keep their old status until the controller manager has waited for its old Lease.
     { wait: { parts: 'controller-manager', where: { leads: true }, atLeast: 1 } },
     ...awaitRecovery(context)

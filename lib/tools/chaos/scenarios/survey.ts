@@ -42,7 +42,14 @@ import { Ledger, type LedgerEntry } from './accounting/ledger.js'
 import { checkRoutes } from './accounting/routes.js'
 import { checkService, hasEndpointPort } from './accounting/services.js'
 import { checkCustomResources, checkWorkloads } from './accounting/workloads.js'
-import { type Application, isWorkload, objectsOf, replicasOf, type ScenarioSettings, type Workload } from './application.js'
+import {
+  type Application,
+  isWorkload,
+  objectsOf,
+  replicasOf,
+  type ScenarioSettings,
+  type Workload
+} from './application.js'
 import { chooseProbe, type ProbeFields } from './choose-probe.js'
 import { awaitCreatedWorkloads, isOfApplication } from './created-workloads.js'
 import { ingressProbes, throughEntry } from './entry-probes.js'
@@ -68,7 +75,10 @@ export interface SurveyResult {
 
 const standInProbeWarning =
   'The probe ran against a stand-in, which lacks many paths and commands of the real image. Confirm it with --runtime runc.'
-/** All probes of a scenario together make about this many calls, unless that leaves one with less than one call a second. */
+/**
+ * All probes of a scenario together make about this many calls, unless that leaves one with less than one call a
+ * second.
+ */
 const callsPerSecond = { alone: 10, withWorkload: 2 }
 const threadProbesMax = 50
 const electionMs = 20_000
@@ -81,10 +91,13 @@ export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<Sur
   const objects = objectsOf(setup.manifests)
   yield* client.discover(true)
   const manifests = setup.manifests.filter(({ object }) => !lacksDefinition(client, object, objects))
-  // No operator runs in the simulator, so its scenarios need not install custom resources again once they were accepted here.
+  // No operator runs in the simulator, so its scenarios need not install custom resources again once they were accepted
+  // here.
   const needed =
     host.name === 'simulator'
-      ? manifests.filter(({ object }) => !lacksDefinition(client, object, []) && object.kind !== 'CustomResourceDefinition')
+      ? manifests.filter(
+          ({ object }) => !lacksDefinition(client, object, []) && object.kind !== 'CustomResourceDefinition'
+        )
       : manifests
   const warnings: string[] = []
   const failedHooks: string[] = []
@@ -120,19 +133,33 @@ export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<Sur
     findObjectsWithoutEffect([...setup.written, ...created], ledger)
     yield* install(webhooks, context)
     const application = { ...found, manifests: needed, startupMs: readyMs - startedMs }
-    return { application, causes: [], warnings: [...new Set(warnings)], entries: ledger.entries, assumptions: ledger.assumptions }
+    return {
+      application,
+      causes: [],
+      warnings: [...new Set(warnings)],
+      entries: ledger.entries,
+      assumptions: ledger.assumptions
+    }
   } catch (error) {
     return { causes: [], warnings, error: (error as Error).message }
   }
 }
 
-/** Returns the result if probes have restarted any of these pods without a fault. No scenario could recover from that. */
-function* blameProbes(client: ExperimentApiClient, pods: readonly Pod[], settings: ScenarioSettings): Task<SurveyResult | undefined> {
+/**
+ * Returns the result if probes have restarted any of these pods without a fault. No scenario could recover from that.
+ */
+function* blameProbes(
+  client: ExperimentApiClient,
+  pods: readonly Pod[],
+  settings: ScenarioSettings
+): Task<SurveyResult | undefined> {
   if (pods.length === 0) return undefined
   const hasStandIns = settings.host === 'threads' && settings.runtime !== 'runc'
   const restarts = findProbeRestarts(pods, yield* client.listAll<Event>('events.'))
   // A stand-in listens where and when the real program would, but lacks many of its paths and commands.
-  const causes = restarts.filter(({ text }) => !hasStandIns || text.includes('refused')).map(cause => ({ ...cause, failedCalls: 0 }))
+  const causes = restarts
+    .filter(({ text }) => !hasStandIns || text.includes('refused'))
+    .map(cause => ({ ...cause, failedCalls: 0 }))
   if (causes.length === 0) return undefined
   return { causes, warnings: hasStandIns ? [standInProbeWarning] : [] }
 }
@@ -168,7 +195,8 @@ function* inspect(host: ExperimentHost, client: ExperimentApiClient, inspection:
   for (const service of services) {
     const selected = pods.filter(
       ({ metadata, spec }) =>
-        (spec.restartPolicy === 'Always' || created.length > 0) && isSelectedBy(service, metadata.namespace, metadata.labels)
+        (spec.restartPolicy === 'Always' || created.length > 0) &&
+        isSelectedBy(service, metadata.namespace, metadata.labels)
     )
     const isWritten = host.name === 'threads' && hasOwnEndpoints(service)
     backends.set(service, isWritten ? yield* awaitEndpointPods(host, client, service, settings) : selected)
@@ -193,7 +221,11 @@ function* inspect(host: ExperimentHost, client: ExperimentApiClient, inspection:
   }
   yield* checkDependencies(check, inputs)
   const routed = routes.filter(({ service }) => !hasOwnProbe(service, settings))
-  const probes = withIntervals(host, [...chosen, ...ingressProbes(routed, host.name === 'threads' ? { timeout: '3s' } : {})], inspection)
+  const probes = withIntervals(
+    host,
+    [...chosen, ...ingressProbes(routed, host.name === 'threads' ? { timeout: '3s' } : {})],
+    inspection
+  )
   const budgets = yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets')
   return {
     workloads,
@@ -221,10 +253,14 @@ function* awaitEndpointPods(
   }
 }
 
-/** Charts often include objects for other software, such as a ServiceMonitor. A misspelled built-in kind stays an error. */
+/**
+ * Charts often include objects for other software, such as a ServiceMonitor. A misspelled built-in kind stays an error.
+ */
 function lacksDefinition(client: ExperimentApiClient, { apiVersion }: ApiObject, all: readonly ApiObject[]): boolean {
   const [group = ''] = apiVersion.split('/')
-  const isDefined = all.some(({ kind, metadata }) => kind === 'CustomResourceDefinition' && metadata.name?.endsWith(`.${group}`))
+  const isDefined = all.some(
+    ({ kind, metadata }) => kind === 'CustomResourceDefinition' && metadata.name?.endsWith(`.${group}`)
+  )
   return group.includes('.') && !isDefined && !client.servesGroup(group)
 }
 
@@ -232,13 +268,16 @@ function* readBack<T extends ApiObject>(client: ExperimentApiClient, manifests: 
   const keyOf = ({ kind, metadata }: ApiObject): string => `${kind}/${metadata.namespace ?? 'default'}/${metadata.name}`
   const keys = new Set(manifests.map(keyOf))
   const found: T[] = []
-  for (const kind of new Set(manifests.map(object => object.kind))) found.push(...(yield* client.listAll<T>(kind.toLowerCase())))
+  for (const kind of new Set(manifests.map(object => object.kind)))
+    found.push(...(yield* client.listAll<T>(kind.toLowerCase())))
   return found.filter(object => keys.has(keyOf(object)) && !isFinishedPod(object))
 }
 
-const isNetworkPolicy = ({ apiVersion, kind }: ApiObject): boolean => kind === 'NetworkPolicy' && apiVersion === 'networking.k8s.io/v1'
+const isNetworkPolicy = ({ apiVersion, kind }: ApiObject): boolean =>
+  kind === 'NetworkPolicy' && apiVersion === 'networking.k8s.io/v1'
 
-const isFinishedPod = (object: ApiObject): boolean => object.kind === 'Pod' && ((object as Pod).spec.restartPolicy ?? 'Always') !== 'Always'
+const isFinishedPod = (object: ApiObject): boolean =>
+  object.kind === 'Pod' && ((object as Pod).spec.restartPolicy ?? 'Always') !== 'Always'
 
 /** `unprobed` says for each Service with pods why the scenarios do not call it. */
 function* chooseProbes(
@@ -261,10 +300,15 @@ function* chooseProbes(
 }
 
 /** Returns all probes of the scenarios, including the user's. */
-function withIntervals(host: ExperimentHost, chosen: readonly ProbeFields[], { settings, warnings }: Inspection): object[] {
+function withIntervals(
+  host: ExperimentHost,
+  chosen: readonly ProbeFields[],
+  { settings, warnings }: Inspection
+): object[] {
   const count = chosen.length + settings.probes.length
   const countMax = host.name === 'simulator' ? probesMax : threadProbesMax
-  if (count > countMax) throw new Error(`the manifests need ${count} probes, and the limit is ${countMax}: test a part of them`)
+  if (count > countMax)
+    throw new Error(`the manifests need ${count} probes, and the limit is ${countMax}: test a part of them`)
   if (count === 0 && settings.workload === undefined)
     warnings.push('There was no Service to call, so the scenarios only checked that the pods return.')
   const rate = settings.workload === undefined ? callsPerSecond.alone : callsPerSecond.withWorkload
@@ -273,7 +317,9 @@ function withIntervals(host: ExperimentHost, chosen: readonly ProbeFields[], { s
 }
 
 const hasOwnProbe = ({ metadata }: Service, { probes }: ScenarioSettings): boolean =>
-  probes.some(({ call }) => call.command === undefined && call.name === metadata.name && call.namespace === metadata.namespace)
+  probes.some(
+    ({ call }) => call.command === undefined && call.name === metadata.name && call.namespace === metadata.namespace
+  )
 
 /** Only the Services of the manifests are judged, because the user cannot change those of an operator. */
 function* checkServices(
@@ -290,14 +336,20 @@ function* checkServices(
     if (!written.has(name)) continue
     if (pods.length === 0 && hasOwnProbe(service, settings)) ledger.exercised(name)
     else if (pods.length === 0) explainEmptyService(service, setup.written, ledger)
-    else if (hasOwnEndpoints(service) && unprobed.has(service)) ledger.untested(name, `${name} ${unprobed.get(service)}.`)
+    else if (hasOwnEndpoints(service) && unprobed.has(service))
+      ledger.untested(name, `${name} ${unprobed.get(service)}.`)
     else if (hasOwnEndpoints(service)) ledger.exercised(name)
     else {
-      const hasResponded = yield* checkService({ host, setup, ledger, services: [...backends.keys()], assumedPorts }, service, pods)
+      const hasResponded = yield* checkService(
+        { host, setup, ledger, services: [...backends.keys()], assumedPorts },
+        service,
+        pods
+      )
       if (hasResponded && unprobed.has(service)) calledOnce.push(`${name} ${unprobed.get(service)}`)
     }
   }
-  if (calledOnce.length > 0) warnings.push(`Called only before the faults (--probe): ${firstNames(calledOnce, listedNamesMax)}.`)
+  if (calledOnce.length > 0)
+    warnings.push(`Called only before the faults (--probe): ${firstNames(calledOnce, listedNamesMax)}.`)
   if (assumedPorts.length > 0)
     ledger.assume(
       `Pods listen behind ${firstNames(assumedPorts, listedNamesMax)}, although they declare no such containerPort. Declare the real one.`

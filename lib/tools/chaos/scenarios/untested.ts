@@ -7,7 +7,15 @@ import { type Application, imagesOf, isJob, objectsOf, type ScenarioSettings, ty
 import { type Scenario, scenarios } from './catalogue.js'
 import { possiblePrimaries, primariesMax } from './failover-steps.js'
 import { nodeGraceSeconds } from './setup/cluster-plan.js'
-import { dnsOutageMs, failoverMs, livenessMs, nodeLossMs, rolloutObstacleOf, scalableWorkloads, seconds } from './steps.js'
+import {
+  dnsOutageMs,
+  failoverMs,
+  livenessMs,
+  nodeLossMs,
+  rolloutObstacleOf,
+  scalableWorkloads,
+  seconds
+} from './steps.js'
 
 type Selection = Readonly<Record<'selected' | 'applied', readonly Scenario[]>>
 
@@ -22,17 +30,26 @@ const needsByScenario: Readonly<Record<string, string>> = {
 const shortName = (image: string): string => image.replace(/^.*\/|@.*/g, '')
 
 /** Returns the reason why the scenario leaves the workload alone, if it does. */
-export function skipReasonOf({ name, activities }: Scenario, workload: Workload, application: Application): string | undefined {
+export function skipReasonOf(
+  { name, activities }: Scenario,
+  workload: Workload,
+  application: Application
+): string | undefined {
   if (name === 'rollout') return rolloutObstacleOf(workload)
   if (name === 'replace-all' && workload.kind === 'Pod') return 'nothing would replace a bare Pod'
-  if (activities?.includes('eviction') && workload.kind === 'DaemonSet') return 'a drain does not evict the pods of a DaemonSet'
+  if (activities?.includes('eviction') && workload.kind === 'DaemonSet')
+    return 'a drain does not evict the pods of a DaemonSet'
   if (name !== 'reapply') return undefined
   const isScaled = scalableWorkloads(application).some(({ manifest }) => objectName(manifest) === objectName(workload))
   return isScaled ? undefined : 'no autoscaler can add a pod'
 }
 
 /** Names every scenario that did not run, and every workload that a scenario left alone. No list is cut short. */
-function describeSkips(application: Application, { workload }: ScenarioSettings, { selected, applied }: Selection): string[] {
+function describeSkips(
+  application: Application,
+  { workload }: ScenarioSettings,
+  { selected, applied }: Selection
+): string[] {
   const scenariosByNeed = new Map<string, string[]>()
   const workloadsByClause = new Map<string, string[]>()
   const dataNeed = workload === undefined ? '--workload' : 'replicas on several nodes'
@@ -44,7 +61,8 @@ function describeSkips(application: Application, { workload }: ScenarioSettings,
     }
     for (const each of application.workloads) {
       const reason = skipReasonOf(scenario, each, application)
-      if (reason !== undefined) addToMultimap(workloadsByClause, `${name} scenario, because ${reason}`, objectName(each))
+      if (reason !== undefined)
+        addToMultimap(workloadsByClause, `${name} scenario, because ${reason}`, objectName(each))
     }
   }
   return [
@@ -83,7 +101,9 @@ export function untestedWarnings(
       list => `Stand-ins imitated ${list}. The real programs start, stop and fail over differently. Add --runtime runc.`
     ),
     about(
-      probes.flatMap(probe => ('call' in probe && 'protocol' in probe && probe.protocol === 'tcp' ? String(probe.call) : [])),
+      probes.flatMap(probe =>
+        'call' in probe && 'protocol' in probe && probe.protocol === 'tcp' ? String(probe.call) : []
+      ),
       list => `Calls to ${list} only opened a TCP connection, and checked no response.`
     ),
     settings.workload === undefined && settings.host === 'threads' && 'No data was checked. Add --workload.',
@@ -93,11 +113,14 @@ export function untestedWarnings(
     hasShortGrace && describeNodeLoss(settings),
     about(
       returnedEarly,
-      list => `${list} returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`
+      list =>
+        `${list} returned before the slowest liveness probe could fail. Add --for ${seconds(livenessMs(workloads))}.`
     ),
-    jobs.length > 0 && `These Jobs only had to start, and not to succeed or to survive a fault: ${jobs.map(objectName).join(', ')}.`,
+    jobs.length > 0 &&
+      `These Jobs only had to start, and not to succeed or to survive a fault: ${jobs.map(objectName).join(', ')}.`,
     ...describeSkips(application, settings, { selected, applied }),
-    selected.length < scenarios.length && `Only these scenarios were chosen: ${selected.map(({ name }) => name).join(', ')}.`
+    selected.length < scenarios.length &&
+      `Only these scenarios were chosen: ${selected.map(({ name }) => name).join(', ')}.`
   ]
   return warnings.filter(warning => warning !== false)
 }

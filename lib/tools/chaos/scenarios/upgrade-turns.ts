@@ -4,7 +4,15 @@
 import type { PodDisruptionBudget } from '../../../kubernetes/kinds/index.js'
 import { addToMultimap } from '../../../runtime/std/index.js'
 import { isCoveredBy, objectName } from '../diagnosis/index.js'
-import { type Application, containersOf, labelsOf, objectsOf, replicasOf, templateOf, type Workload } from './application.js'
+import {
+  type Application,
+  containersOf,
+  labelsOf,
+  objectsOf,
+  replicasOf,
+  templateOf,
+  type Workload
+} from './application.js'
 import { familiesOf, nodesOf } from './placement.js'
 
 export interface UpgradeTurn {
@@ -17,9 +25,13 @@ const ownTurnsMax = 10
 
 function isProtected(workload: Workload, { manifests }: Application): boolean {
   const keepsPod = ({ spec: { minAvailable, maxUnavailable } }: PodDisruptionBudget): boolean =>
-    !['0', '0%'].includes(String(minAvailable)) && maxUnavailable !== '100%' && !(Number(maxUnavailable) >= replicasOf(workload))
+    !['0', '0%'].includes(String(minAvailable)) &&
+    maxUnavailable !== '100%' &&
+    !(Number(maxUnavailable) >= replicasOf(workload))
   const budgets = objectsOf(manifests, 'PodDisruptionBudget') as unknown as PodDisruptionBudget[]
-  return budgets.some(budget => isCoveredBy(budget, workload.metadata.namespace, labelsOf(workload)) && keepsPod(budget))
+  return budgets.some(
+    budget => isCoveredBy(budget, workload.metadata.namespace, labelsOf(workload)) && keepsPod(budget)
+  )
 }
 
 const stoppingOf = (workload: Workload): unknown => [
@@ -30,9 +42,11 @@ const stoppingOf = (workload: Workload): unknown => [
 /** Families that stop alike on the same nodes share a turn. Single pods and those that a budget protects come last. */
 export function upgradeTurnsOf(application: Application, nodes: readonly string[]): UpgradeTurn[] {
   const { placement, workloads } = application
-  const isPlaced = (workload: Workload): boolean => placement?.get(objectName(workload))?.length === replicasOf(workload)
+  const isPlaced = (workload: Workload): boolean =>
+    placement?.get(objectName(workload))?.length === replicasOf(workload)
   // A patch may have added a pod since the placement was read.
-  const nodesToDrain = (some: readonly Workload[]): readonly string[] => (some.every(isPlaced) ? nodesOf(some, placement, nodes) : nodes)
+  const nodesToDrain = (some: readonly Workload[]): readonly string[] =>
+    some.every(isPlaced) ? nodesOf(some, placement, nodes) : nodes
   const byPace = new Map<string, Workload[][]>()
   for (const family of familiesOf(application)) {
     const evicted = family.filter(({ kind }) => kind !== 'DaemonSet')
@@ -42,5 +56,8 @@ export function upgradeTurnsOf(application: Application, nodes: readonly string[
   }
   const own = [...byPace.values()].slice(0, ownTurnsMax).map(families => families.flat())
   const rest = workloads.filter(workload => !own.flat().includes(workload))
-  return [...own.map(some => ({ workloads: some, nodes: nodesToDrain(some) })), ...(rest.length === 0 ? [] : [{ workloads: rest, nodes }])]
+  return [
+    ...own.map(some => ({ workloads: some, nodes: nodesToDrain(some) })),
+    ...(rest.length === 0 ? [] : [{ workloads: rest, nodes }])
+  ]
 }

@@ -7,7 +7,21 @@ import type { ObjectVersion } from './version-index.js'
 const uidLength = 8
 
 export function describeApiOperation(operation: ApiOperation): string {
-  const { client, verb, key, invokedUs, returnedUs, sentRevision, sentUid, version, exact, limit, firstPage, mark, selector } = operation
+  const {
+    client,
+    verb,
+    key,
+    invokedUs,
+    returnedUs,
+    sentRevision,
+    sentUid,
+    version,
+    exact,
+    limit,
+    firstPage,
+    mark,
+    selector
+  } = operation
   const parameters = [
     ...(sentRevision === undefined ? [] : [`if at ${sentRevision}`]),
     ...(sentUid === undefined ? [] : [`if ${sentUid.slice(0, uidLength)}`]),
@@ -18,7 +32,12 @@ export function describeApiOperation(operation: ApiOperation): string {
     ...(mark === undefined || mark === '' ? [] : [`mark ${mark}`])
   ]
   const times = `[${formatTimeUs(invokedUs)}, ${formatTimeUs(returnedUs)}]`
-  return [`${operation.id} ${client} ${times} ${verb} ${key}`, ...parameters, '=', describeOutcome(operation.outcome)].join(' ')
+  return [
+    `${operation.id} ${client} ${times} ${verb} ${key}`,
+    ...parameters,
+    '=',
+    describeOutcome(operation.outcome)
+  ].join(' ')
 }
 
 function describeOutcome(outcome: ApiOutcome | undefined): string {

@@ -1,5 +1,6 @@
-// The guarantees that the Kubernetes API gives its clients, each identified by the sentence that states it, and their violations.
-// Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings from it.
+// The guarantees that the Kubernetes API gives its clients, each identified by the sentence that states it, and their
+// violations. Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings
+// from it.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import { firstViolations } from '../store-guarantees.js'

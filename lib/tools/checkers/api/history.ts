@@ -1,8 +1,10 @@
-// A history of the Kubernetes API as plain data: the clients' requests with their times and outcomes, and the events of their watches.
+// A history of the Kubernetes API as plain data: the clients' requests with their times and outcomes, and the events of
+// their watches.
 //
-// Times are microseconds on a single clock that no component can read. Keys have the form `resource/namespace/name`, and a list or watch
-// covers a prefix such as `configmaps/default/`. Resource versions are revisions of one store, so they are ordered. Kubernetes guarantees
-// this order to clients from 1.35 on, and the checker builds its reference from it.
+// Times are microseconds on a single clock that no component can read. Keys have the form `resource/namespace/name`,
+// and a list or watch covers a prefix such as `configmaps/default/`. Resource versions are revisions of one store, so
+// they are ordered. Kubernetes guarantees this order to clients from 1.35 on, and the checker builds its reference from
+// it.
 
 import { getOwn } from '../../../runtime/std/index.js'
 

@@ -2,7 +2,14 @@
 
 import { describeApiOperation, describeState, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
-import { type ApiHistory, type ApiOperation, type ApiOutcome, type ApiState, matchesApiSelector, resourceOf } from './history.js'
+import {
+  type ApiHistory,
+  type ApiOperation,
+  type ApiOutcome,
+  type ApiState,
+  matchesApiSelector,
+  resourceOf
+} from './history.js'
 import type { ObjectVersion, VersionIndex } from './version-index.js'
 
 type ListOutcome = Extract<ApiOutcome, { kind: 'list' }>
@@ -65,7 +72,8 @@ function checkSnapshot(
 ): void {
   const { firstRequest, revision, states, hasMore, returnedUs } = snapshot
   const { key: prefix, selector } = firstRequest
-  const report = (...lines: string[]): void => violations.add(apiGuarantees.snapshot, describeApiOperation(firstRequest), ...lines)
+  const report = (...lines: string[]): void =>
+    violations.add(apiGuarantees.snapshot, describeApiOperation(firstRequest), ...lines)
   const listed = new Set<string>()
   let lastKey = ''
   for (const state of states) {
@@ -73,7 +81,8 @@ function checkSnapshot(
     if (state.key < lastKey) return report(`out of order after ${lastKey}: ${describeState(state)}`)
     lastKey = state.key
     listed.add(state.key)
-    if (!state.key.startsWith(prefix) || !matchesApiSelector(selector, state)) return report(`not requested: ${describeState(state)}`)
+    if (!state.key.startsWith(prefix) || !matchesApiSelector(selector, state))
+      return report(`not requested: ${describeState(state)}`)
     const version = currentVersions.get(state.key)
     if (state.revision > revision) return report(`newer than the list: ${describeState(state)}`)
     if (version !== undefined && version.revision !== state.revision) {
@@ -82,7 +91,8 @@ function checkSnapshot(
   }
   for (const [key, version] of currentVersions) {
     const { state } = version
-    if (state === undefined || listed.has(key) || !key.startsWith(prefix) || !matchesApiSelector(selector, state)) continue
+    if (state === undefined || listed.has(key) || !key.startsWith(prefix) || !matchesApiSelector(selector, state))
+      continue
     if (hasMore && key > lastKey) continue
     if (!reference.isComplete(key) && mayHaveUnobservedDeletion(reference, version, revision, returnedUs)) continue
     return report(`missed: ${describeVersion(version)}`)

@@ -12,7 +12,8 @@ export function checkObjects(reference: VersionIndex, violations: ApiViolations)
       if (version.state === undefined) continue
       const other = firstVersionByUid.get(version.state.uid)
       if (other === undefined) firstVersionByUid.set(version.state.uid, version)
-      else if (other.key !== key) violations.add(apiGuarantees.uidOnce, describeVersion(other), describeVersion(version))
+      else if (other.key !== key)
+        violations.add(apiGuarantees.uidOnce, describeVersion(other), describeVersion(version))
     }
     checkLifecycle(key, reference, violations)
     checkDeletions(key, reference, violations)
@@ -35,15 +36,18 @@ function checkLifecycle(key: string, reference: VersionIndex, violations: ApiVio
     const { uid } = version.state
     if (previous.state.uid !== uid) {
       formerUids.add(previous.state.uid)
-      if (formerUids.has(uid)) violations.add(apiGuarantees.uidOnce, describeVersion(previous), describeVersion(version))
+      if (formerUids.has(uid))
+        violations.add(apiGuarantees.uidOnce, describeVersion(previous), describeVersion(version))
       else if (complete && before?.state !== undefined)
         violations.add(apiGuarantees.immutable, describeVersion(previous), describeVersion(version))
       continue
     }
-    if (before?.state === undefined) violations.add(apiGuarantees.uidOnce, describeVersion(previous), 'deleted', describeVersion(version))
+    if (before?.state === undefined)
+      violations.add(apiGuarantees.uidOnce, describeVersion(previous), 'deleted', describeVersion(version))
     else {
       checkTransition(previous, previous.state, version, version.state, complete, violations)
-      if (reference.isClientManaged(key)) checkNotOverwritten(previous, previous.state, version, version.state, violations)
+      if (reference.isClientManaged(key))
+        checkNotOverwritten(previous, previous.state, version, version.state, violations)
     }
   }
 }
@@ -126,10 +130,15 @@ function checkMarks(key: string, reference: VersionIndex, violations: ApiViolati
     }
     const writer = reference.writerOf(mark)
     if (formerMarks.has(mark))
-      violations.add(apiGuarantees.atMostOnce, describeVersion(version), ...(writer ? [describeApiOperation(writer)] : []))
+      violations.add(
+        apiGuarantees.atMostOnce,
+        describeVersion(version),
+        ...(writer ? [describeApiOperation(writer)] : [])
+      )
     if (checkedMarks.has(mark)) continue
     checkedMarks.add(mark)
-    if (writer === undefined) violations.add(apiGuarantees.noInvention, `${describeVersion(version)}; nobody wrote mark ${mark}`)
+    if (writer === undefined)
+      violations.add(apiGuarantees.noInvention, `${describeVersion(version)}; nobody wrote mark ${mark}`)
     else if (isRejected(writer) || writer.key !== key)
       violations.add(apiGuarantees.noInvention, describeVersion(version), describeApiOperation(writer))
   }

@@ -1,4 +1,5 @@
-// Checks optimistic concurrency for each object: what an acknowledged write may have replaced, and when a write may be rejected.
+// Checks optimistic concurrency for each object: what an acknowledged write may have replaced, and when a write may be
+// rejected.
 
 import { describeApiOperation, describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -15,13 +16,19 @@ export function checkApiWrites({ operations }: ApiHistory, reference: VersionInd
     const { outcome, verb } = operation
     if (verb === 'get' || verb === 'list' || outcome === undefined) continue
     if (outcome.kind === 'object') checkAcknowledgedWrite(operation, outcome.state, reference, violations)
-    else if (outcome.kind === 'gone' || outcome.kind === 'marked') checkAcknowledgedDelete(operation, outcome.uid, reference, violations)
+    else if (outcome.kind === 'gone' || outcome.kind === 'marked')
+      checkAcknowledgedDelete(operation, outcome.uid, reference, violations)
     else if (outcome.kind === 'failed' && outcome.code === 409)
       checkConflict(operation, outcome.reason, indeterminateWrites.get(operation.key) ?? [], reference, violations)
   }
 }
 
-function checkAcknowledgedWrite(operation: ApiOperation, state: ApiState, reference: VersionIndex, violations: ApiViolations): void {
+function checkAcknowledgedWrite(
+  operation: ApiOperation,
+  state: ApiState,
+  reference: VersionIndex,
+  violations: ApiViolations
+): void {
   const { key, verb, sentRevision, sentUid } = operation
   const { revision, uid } = state
   const text = (): string => describeApiOperation(operation)
@@ -30,25 +37,35 @@ function checkAcknowledgedWrite(operation: ApiOperation, state: ApiState, refere
     const before = reference.asOf(key, revision - 1)
     // If a deletion was requested, the previous object may be gone even though no client saw that happen.
     const mayBeDeleted =
-      !reference.isComplete(key) && before !== undefined && reference.mayBeDeleted(key, before.revision, operation.returnedUs)
-    if (before?.state !== undefined && !mayBeDeleted) violations.add(apiGuarantees.createOnce, text(), describeVersion(before))
+      !reference.isComplete(key) &&
+      before !== undefined &&
+      reference.mayBeDeleted(key, before.revision, operation.returnedUs)
+    if (before?.state !== undefined && !mayBeDeleted)
+      violations.add(apiGuarantees.createOnce, text(), describeVersion(before))
     return
   }
   // An update that changes nothing returns the existing object at the same revision.
   if (sentRevision === undefined || sentRevision === revision) return
   const between = reference.after(key, sentRevision)
   if (sentRevision > revision) violations.add(apiGuarantees.optimistic, text())
-  else if (between !== undefined && between.revision < revision) violations.add(apiGuarantees.optimistic, text(), describeVersion(between))
+  else if (between !== undefined && between.revision < revision)
+    violations.add(apiGuarantees.optimistic, text(), describeVersion(between))
 }
 
-function checkAcknowledgedDelete(operation: ApiOperation, uid: string, reference: VersionIndex, violations: ApiViolations): void {
+function checkAcknowledgedDelete(
+  operation: ApiOperation,
+  uid: string,
+  reference: VersionIndex,
+  violations: ApiViolations
+): void {
   const { key, sentRevision, sentUid, returnedUs } = operation
   const text = (): string => describeApiOperation(operation)
   if (sentUid !== undefined && sentUid !== uid) violations.add(apiGuarantees.precondition, text())
   const versionsOfUid = reference.versionsOf(key).filter(({ state }) => state?.uid === uid)
   const last = versionsOfUid.at(-1)
   if (operation.outcome?.kind !== 'gone' || last === undefined) return
-  if (sentRevision !== undefined && last.revision > sentRevision) violations.add(apiGuarantees.optimistic, text(), describeVersion(last))
+  if (sentRevision !== undefined && last.revision > sentRevision)
+    violations.add(apiGuarantees.optimistic, text(), describeVersion(last))
   if (reference.isComplete(key) && reference.after(key, last.revision) === undefined)
     violations.add(apiGuarantees.noLostWrite, text(), describeVersion(last), `it still exists at ${returnedUs}`)
 }

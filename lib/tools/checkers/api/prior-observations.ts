@@ -1,4 +1,5 @@
-// Computes what any client had seen before each operation was sent. Consistent reads and write order are checked against this.
+// Computes what any client had seen before each operation was sent. Consistent reads and write order are checked
+// against this.
 
 import type { ApiHistory, ApiOperation } from './history.js'
 
@@ -34,10 +35,15 @@ interface TimelineEvent {
 }
 
 /** Calls `visit` for each operation, in the order of invocation. */
-export function visitWithPriorObservations(history: ApiHistory, visit: (operation: ApiOperation, prior: PriorObservations) => void): void {
+export function visitWithPriorObservations(
+  history: ApiHistory,
+  visit: (operation: ApiOperation, prior: PriorObservations) => void
+): void {
   const timeline = buildTimeline(history)
   // At equal times invocations sort first, because a simultaneous observation does not count as earlier.
-  timeline.sort((a, b) => a.atUs - b.atUs || (a.invocation === undefined ? 1 : 0) - (b.invocation === undefined ? 1 : 0))
+  timeline.sort(
+    (a, b) => a.atUs - b.atUs || (a.invocation === undefined ? 1 : 0) - (b.invocation === undefined ? 1 : 0)
+  )
   let newest: RevisionObservation | undefined
   const newestByClient = new Map<string, RevisionObservation>()
   const newestByKey = new Map<string, RevisionObservation>()

@@ -1,6 +1,7 @@
-// Checks that each response is as fresh as Kubernetes guarantees for the requested resourceVersion. Without one, a read is linearizable.
-// With N it is not older than N, and an exact list is at N. With '0' it may be arbitrarily old, but a list must still be a snapshot
-// (lists.ts). https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
+// Checks that each response is as fresh as Kubernetes guarantees for the requested resourceVersion. Without one, a read
+// is linearizable. With N it is not older than N, and an exact list is at N. With '0' it may be arbitrarily old, but a
+// list must still be a snapshot (lists.ts).
+// https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
 
 import { formatTimeUs } from '../format-store-operations.js'
 import { describeApiOperation, describeVersion } from './format.js'
@@ -42,8 +43,10 @@ function checkConsistentGet(
   { newestOfKey, deletion }: PriorObservations,
   violations: ApiViolations
 ): void {
-  if (deletion !== undefined) violations.add(apiGuarantees.consistent, describeApiOperation(operation), `${deletion.client} had deleted it`)
-  else if (newestOfKey !== undefined && state.revision < newestOfKey.revision) reportStaleRead(operation, newestOfKey, violations)
+  if (deletion !== undefined)
+    violations.add(apiGuarantees.consistent, describeApiOperation(operation), `${deletion.client} had deleted it`)
+  else if (newestOfKey !== undefined && state.revision < newestOfKey.revision)
+    reportStaleRead(operation, newestOfKey, violations)
 }
 
 function checkListRevision(
@@ -59,7 +62,8 @@ function checkListRevision(
     const requestedRevision = Number(version)
     if (exact === true ? revision !== requestedRevision : revision < requestedRevision)
       violations.add(exact === true ? apiGuarantees.exact : apiGuarantees.notOlderThan, describeApiOperation(operation))
-  } else if (newestByClient !== undefined && revision < newestByClient.revision) reportStaleRead(operation, newestByClient, violations)
+  } else if (newestByClient !== undefined && revision < newestByClient.revision)
+    reportStaleRead(operation, newestByClient, violations)
   else if (newest !== undefined && revision < newest.revision) reportStaleRead(operation, newest, violations)
 }
 
@@ -83,9 +87,13 @@ function checkWriteOrder(
 ): void {
   const hasOwnMark = operation.mark !== undefined && operation.mark !== '' && operation.mark === state.mark
   const observation = hasOwnMark ? newest : newestOfKey
-  if (deletion !== undefined) violations.add(apiGuarantees.writeOrder, describeApiOperation(operation), `${deletion.client} had deleted it`)
+  if (deletion !== undefined)
+    violations.add(apiGuarantees.writeOrder, describeApiOperation(operation), `${deletion.client} had deleted it`)
   // A write that changes nothing returns the existing object, so its revision need not be new.
-  else if (observation !== undefined && (hasOwnMark ? state.revision <= observation.revision : state.revision < observation.revision))
+  else if (
+    observation !== undefined &&
+    (hasOwnMark ? state.revision <= observation.revision : state.revision < observation.revision)
+  )
     violations.add(apiGuarantees.writeOrder, describeApiOperation(operation), describeObservation(observation))
 }
 
@@ -101,7 +109,12 @@ function checkAbsent(
   violations.add(apiGuarantees.consistent, describeApiOperation(operation), describeVersion(last))
 }
 
-function checkAbsentSince(operation: ApiOperation, requestedRevision: number, reference: VersionIndex, violations: ApiViolations): void {
+function checkAbsentSince(
+  operation: ApiOperation,
+  requestedRevision: number,
+  reference: VersionIndex,
+  violations: ApiViolations
+): void {
   const { key, returnedUs } = operation
   const last = reference.asOf(key, requestedRevision)
   if (last?.state === undefined || reference.mayBeDeleted(key, last.revision, returnedUs)) return

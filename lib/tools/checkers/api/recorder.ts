@@ -1,11 +1,23 @@
-// Records the operations of Kubernetes API clients as they happen, and reduces objects to summaries. To bound memory, it keeps one state
-// per object and revision, however often that is seen.
+// Records the operations of Kubernetes API clients as they happen, and reduces objects to summaries. To bound memory,
+// it keeps one state per object and revision, however often that is seen.
 
 import type { ApiList, ApiObject } from '../../../kubernetes/object/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
-import type { ApiHistory, ApiInvocation, ApiOperation, ApiOutcome, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from './history.js'
+import type {
+  ApiHistory,
+  ApiInvocation,
+  ApiOperation,
+  ApiOutcome,
+  ApiSelector,
+  ApiState,
+  ApiWatch,
+  ApiWatchSession
+} from './history.js'
 
-/** The annotation that identifies the last write to an object. `counterField` is the data key that holds a counter's value. */
+/**
+ * The annotation that identifies the last write to an object. `counterField` is the data key that holds a counter's
+ * value.
+ */
 export const markAnnotation = 'chaos/operation'
 export const counterField = 'tally'
 
@@ -48,7 +60,10 @@ export class ApiRecorder implements ApiHistory {
     return operation
   }
 
-  /** Records an operation's outcome. An indeterminate failure gets no return time, because it may take effect at any later time. */
+  /**
+   * Records an operation's outcome. An indeterminate failure gets no return time, because it may take effect at any
+   * later time.
+   */
   end(operation: ApiOperation, outcome: ApiOutcome): ApiOutcome {
     operation.outcome = outcome
     if (outcome.kind !== 'failed' || outcome.definite) operation.returnedUs = this.#nowUs()
@@ -141,7 +156,8 @@ function digestDesiredState(resource: string, object: ApiObject): string {
 }
 
 /** Treats a missing value and an empty list or map as equal. */
-const nullIfEmpty = (value: unknown): unknown => (value === undefined || Object.keys(value as object).length === 0 ? null : value)
+const nullIfEmpty = (value: unknown): unknown =>
+  value === undefined || Object.keys(value as object).length === 0 ? null : value
 
 function counterValueOf(object: ApiObject): number | undefined {
   const { data } = object as { data?: Readonly<Record<string, string>> }

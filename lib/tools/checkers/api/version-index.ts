@@ -32,8 +32,10 @@ export class VersionIndex {
       recordVersion(versionsByKey, { key, revision, state, seen: 'the store' }, violations)
     for (const operation of history.operations) {
       const { outcome, client, mark, verb, key } = operation
-      if (outcome?.kind === 'object') this.#observe(versionsByKey, outcome.state, client, violations, false, verb !== 'get')
-      else if (outcome?.kind === 'list') for (const state of outcome.states) this.#observe(versionsByKey, state, client, violations)
+      if (outcome?.kind === 'object')
+        this.#observe(versionsByKey, outcome.state, client, violations, false, verb !== 'get')
+      else if (outcome?.kind === 'list')
+        for (const state of outcome.states) this.#observe(versionsByKey, state, client, violations)
       if (mark !== undefined && mark !== '') this.#writersByMark.set(mark, operation)
       if (verb === 'delete' && !isRejected(operation)) addToMultimap(this.#deletes, key, operation)
     }
@@ -137,7 +139,11 @@ export class VersionIndex {
 export const indexAfter = (versions: readonly ObjectVersion[], revision: number): number =>
   binarySearch(versions.length, index => (versions[index] as ObjectVersion).revision > revision)
 
-function recordVersion(versionsByKey: Map<string, Map<number, ObjectVersion>>, version: ObjectVersion, violations: ApiViolations): void {
+function recordVersion(
+  versionsByKey: Map<string, Map<number, ObjectVersion>>,
+  version: ObjectVersion,
+  violations: ApiViolations
+): void {
   const { key, revision, state } = version
   const keyVersions = versionsByKey.get(key)
   if (keyVersions === undefined) return void versionsByKey.set(key, new Map([[revision, version]]))
@@ -150,4 +156,5 @@ function recordVersion(versionsByKey: Map<string, Map<number, ObjectVersion>>, v
 
 const byRevision = (a: ObjectVersion, b: ObjectVersion): number => a.revision - b.revision
 
-const startsWithAny = (key: string, prefixes: readonly string[]): boolean => prefixes.some(prefix => key.startsWith(prefix))
+const startsWithAny = (key: string, prefixes: readonly string[]): boolean =>
+  prefixes.some(prefix => key.startsWith(prefix))

@@ -1,5 +1,5 @@
-// Checks that, starting from a list or a bookmark, a client's watches delivered every later change that it selects: once, in order, and
-// with the right event type. It also checks that bookmarks were accurate.
+// Checks that, starting from a list or a bookmark, a client's watches delivered every later change that it selects:
+// once, in order, and with the right event type. It also checks that bookmarks were accurate.
 
 import { describeEvent, describeSession, describeState, describeVersion } from './format.js'
 import { type ApiGuarantee, type ApiViolations, apiGuarantees } from './guarantee.js'
@@ -15,11 +15,18 @@ import {
 import { indexAfter, type ObjectVersion, type VersionIndex } from './version-index.js'
 
 /** `isSettled` means that open watches have had time to catch up. */
-export function checkApiWatches({ sessions }: ApiHistory, reference: VersionIndex, isSettled: boolean, violations: ApiViolations): void {
+export function checkApiWatches(
+  { sessions }: ApiHistory,
+  reference: VersionIndex,
+  isSettled: boolean,
+  violations: ApiViolations
+): void {
   const lastSessionByClient = new Map<string, ApiWatchSession>()
   for (const session of sessions) lastSessionByClient.set(session.client, session)
   for (const session of sessions)
-    new WatchSessionChecker(session, reference, violations).run(isSettled && lastSessionByClient.get(session.client) === session)
+    new WatchSessionChecker(session, reference, violations).run(
+      isSettled && lastSessionByClient.get(session.client) === session
+    )
 }
 
 type ObjectEvent = Extract<ApiEvent, { state: ApiState }>
@@ -74,7 +81,8 @@ class WatchSessionChecker {
     const version = this.#versions[this.#nextIndex]
     const actual = version?.revision === revision && version.key === event.state.key ? version : undefined
     if (actual !== undefined) this.#nextIndex++
-    else if (this.#reference.isComplete(event.state.key)) return this.#report(apiGuarantees.watchTrue, describeEvent(event))
+    else if (this.#reference.isComplete(event.state.key))
+      return this.#report(apiGuarantees.watchTrue, describeEvent(event))
     return this.#checkType(event, actual)
   }
 
@@ -122,10 +130,18 @@ class WatchSessionChecker {
             : 'MODIFIED'
     const matchesCache = type === 'ADDED' ? cached === undefined : cached !== undefined
     const isValid =
-      matchesCache && (expectedType === undefined || expectedType === type) && (type === 'DELETED' || matchesApiSelector(selector, state))
+      matchesCache &&
+      (expectedType === undefined || expectedType === type) &&
+      (type === 'DELETED' || matchesApiSelector(selector, state))
     if (!isValid || (type !== 'ADDED' && cached?.uid !== state.uid)) {
-      const cacheText = cached === undefined ? 'the client had no such object' : `the client had ${describeState(cached)}`
-      return this.#report(apiGuarantees.watchTypes, describeEvent(event), cacheText, ...(actual ? [describeVersion(actual)] : []))
+      const cacheText =
+        cached === undefined ? 'the client had no such object' : `the client had ${describeState(cached)}`
+      return this.#report(
+        apiGuarantees.watchTypes,
+        describeEvent(event),
+        cacheText,
+        ...(actual ? [describeVersion(actual)] : [])
+      )
     }
     if (type === 'DELETED') this.#clientCache.delete(state.key)
     else this.#clientCache.set(state.key, state)

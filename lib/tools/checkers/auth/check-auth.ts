@@ -1,15 +1,23 @@
 // Checks that the store allowed, rejected and responded to each request according to the users and roles at that time.
 //
-// `state-graph.ts` derives the possible auth states from the responses, and `operation-order-bounds.ts` finds the states in which an
-// operation may have taken effect. An operation is a violation only if it is wrong in all of those states. A change
-// with an unknown outcome counts as applied or not, whichever explains the history. An unknown token is not a
-// violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member returns if
-// it looked up the permissions too early.
+// `state-graph.ts` derives the possible auth states from the responses, and `operation-order-bounds.ts` finds the
+// states in which an operation may have taken effect. An operation is a violation only if it is wrong in all of those
+// states. A change with an unknown outcome counts as applied or not, whichever explains the history. An unknown token
+// is not a violation, because members forget tokens when they restart. Neither is `auth revision old`, which a member
+// returns if it looked up the permissions too early.
 
 import { getOwn } from '../../../runtime/std/index.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 import { describeAuthOperation } from './format.js'
-import type { AuthAccess, AuthCaller, AuthChangeOperation, AuthHistory, AuthLogin, AuthOperation, AuthQueryOperation } from './history.js'
+import type {
+  AuthAccess,
+  AuthCaller,
+  AuthChangeOperation,
+  AuthHistory,
+  AuthLogin,
+  AuthOperation,
+  AuthQueryOperation
+} from './history.js'
 import { rejectionCodeOf } from './history.js'
 import { type AuthState, applyAuthChange, isPermitted, isRoot } from './model.js'
 import { type AuthBounds, AuthPositionIndex } from './operation-order-bounds.js'
@@ -31,7 +39,10 @@ export interface AuthVerdict {
   readonly indeterminateResolved: number
 }
 
-/** Error codes that claim something about users and roles, and so can be checked. Other errors depend on timing or on the member. */
+/**
+ * Error codes that claim something about users and roles, and so can be checked. Other errors depend on timing or on
+ * the member.
+ */
 const checkableErrorCodes: readonly string[] = [
   'root user not found',
   'root role not granted',
@@ -49,12 +60,18 @@ type PositionedNode = readonly [AuthPosition, AuthStateNode]
 
 export function checkAuth(history: AuthHistory): AuthVerdict {
   const order = new AuthStateGraph(history)
-  const orderViolations = [...checkOrder(order), ...(history.partial === true ? [] : checkQueriesAgree(order.acknowledged))]
+  const orderViolations = [
+    ...checkOrder(order),
+    ...(history.partial === true ? [] : checkQueriesAgree(order.acknowledged))
+  ]
   const { contradiction, unknown } = order
   if (contradiction !== undefined) {
     const { guarantee, operation, message } = contradiction
     orderViolations.push(
-      violation(guarantees[guarantee], `${operation === undefined ? '' : `${describeAuthOperation(operation)}\n`}${message}`)
+      violation(
+        guarantees[guarantee],
+        `${operation === undefined ? '' : `${describeAuthOperation(operation)}\n`}${message}`
+      )
     )
   }
   if (orderViolations.length > 0 || unknown !== undefined)
@@ -69,7 +86,11 @@ export function checkAuth(history: AuthHistory): AuthVerdict {
     const found = checker.check(operation)
     if (found !== undefined) violations.push(found)
   }
-  return { violations: firstViolations(violations), unknown: undefined, indeterminateResolved: countResolvedChanges(order) }
+  return {
+    violations: firstViolations(violations),
+    unknown: undefined,
+    indeterminateResolved: countResolvedChanges(order)
+  }
 }
 
 function countResolvedChanges({ layers, lastPosition }: AuthStateGraph): number {
@@ -83,7 +104,9 @@ function checkOrder(order: AuthStateGraph): Violation[] {
   for (const acknowledged of order.acknowledged) {
     const before = positions.newestResponseBefore(acknowledged)
     if (before !== undefined && authPositionOf(before) > authPositionOf(acknowledged))
-      return [violation(guarantees.authRevision, `${describeAuthOperation(before)}\n${describeAuthOperation(acknowledged)}`)]
+      return [
+        violation(guarantees.authRevision, `${describeAuthOperation(before)}\n${describeAuthOperation(acknowledged)}`)
+      ]
   }
   return []
 }
@@ -126,7 +149,9 @@ class OperationChecker {
     return violated === undefined ? undefined : this.#buildViolation(violated, operation, bounds, states)
   }
 
-  /** Returns the range of positions to check an operation against. A change is authorized by the state just before it. */
+  /**
+   * Returns the range of positions to check an operation against. A change is authorized by the state just before it.
+   */
   #boundsOf(operation: AuthOperation): AuthBounds {
     const bounds = this.#positions.boundsOf(operation)
     if (!isAcknowledgedAdminOperation(operation)) return bounds
@@ -151,7 +176,10 @@ class OperationChecker {
    * Checks the token of a query, which is validated at the point where the query is served. Changes are not checked
    * this way, because the member that receives one validates its token, and may not know of a new password yet.
    */
-  #checkQueryToken({ caller, query, outcome }: AuthQueryOperation, states: readonly PositionedNode[]): Guarantee | undefined {
+  #checkQueryToken(
+    { caller, query, outcome }: AuthQueryOperation,
+    states: readonly PositionedNode[]
+  ): Guarantee | undefined {
     if (caller === undefined || query.type === 'status' || outcome?.ok !== true) return undefined
     const isValid = states.some(([position, { state }]) => !state.isEnabled || this.#mayTokenBeValid(caller, position))
     return isValid ? undefined : guarantees.authToken
@@ -164,7 +192,8 @@ class OperationChecker {
       !state.isEnabled || (caller.user !== undefined && isPermitted(state, caller.user, needs))
     if (outcome?.ok === true) {
       const allowingStates = states.filter(([, { state }]) => isAllowed(state))
-      if (allowingStates.some(([position, { state }]) => !state.isEnabled || this.#mayTokenBeValid(caller, position))) return undefined
+      if (allowingStates.some(([position, { state }]) => !state.isEnabled || this.#mayTokenBeValid(caller, position)))
+        return undefined
       if (allowingStates.length > 0) return guarantees.authToken
       if (caller.user === undefined) return guarantees.authNobody
       return { write: guarantees.authWrite, read: guarantees.authRead, staleRead: guarantees.authStaleRead }[kind]
@@ -172,8 +201,10 @@ class OperationChecker {
     const code = rejectionCodeOf(operation)
     // Even a caller with credentials can get this error, from a member that treated it as anonymous because auth was
     // not enabled there yet.
-    if (code === 'user empty') return states.some(([, { state }]) => state.isEnabled) ? undefined : guarantees.authNobody
-    if (code === 'permission denied') return states.some(([, { state }]) => !isAllowed(state)) ? undefined : guarantees.authAllowed
+    if (code === 'user empty')
+      return states.some(([, { state }]) => state.isEnabled) ? undefined : guarantees.authNobody
+    if (code === 'permission denied')
+      return states.some(([, { state }]) => !isAllowed(state)) ? undefined : guarantees.authAllowed
     return undefined
   }
 
@@ -191,7 +222,9 @@ class OperationChecker {
   #tokenOf(loginOperation: AuthLogin): { readonly high: AuthPosition; readonly revocations: readonly AuthPosition[] } {
     const cached = this.#tokens.get(loginOperation.id)
     if (cached !== undefined) return cached
-    const revocations = this.#order.acknowledged.filter(other => revokesTokens(other, loginOperation.name)).map(authPositionOf)
+    const revocations = this.#order.acknowledged
+      .filter(other => revokesTokens(other, loginOperation.name))
+      .map(authPositionOf)
     const { high: position } = this.#positions.boundsOf(loginOperation)
     // A token is issued only while auth is enabled, so its position is odd.
     const token = { high: position % 2 === 0 ? position - 1 : position, revocations }
@@ -199,7 +232,12 @@ class OperationChecker {
     return token
   }
 
-  #buildViolation(guarantee: Guarantee, operation: AuthOperation, bounds: AuthBounds, states: readonly PositionedNode[]): Violation {
+  #buildViolation(
+    guarantee: Guarantee,
+    operation: AuthOperation,
+    bounds: AuthBounds,
+    states: readonly PositionedNode[]
+  ): Violation {
     const { low, high } = bounds
     const authState = states[0]?.[1].state
     const name = operation.kind === 'login' ? operation.name : operation.caller?.user
@@ -225,7 +263,13 @@ class OperationChecker {
   ): AcknowledgedAuthOperation | undefined {
     const roles = name === undefined ? [] : (getOwn(authState?.users, name)?.roles ?? [])
     return this.#order.acknowledged
-      .filter(other => other !== operation && authPositionOf(other) <= until && other.kind === 'change' && affectsUser(other, name, roles))
+      .filter(
+        other =>
+          other !== operation &&
+          authPositionOf(other) <= until &&
+          other.kind === 'change' &&
+          affectsUser(other, name, roles)
+      )
       .sort((a, b) => authPositionOf(b) - authPositionOf(a) || b.invokedUs - a.invokedUs)[0]
   }
 }
@@ -257,7 +301,8 @@ function revokesTokens(acknowledged: AcknowledgedAuthOperation, name: string): b
 }
 
 function checkLogin({ name, password, outcome }: AuthLogin, states: readonly PositionedNode[]): Guarantee | undefined {
-  const inSomeState = (predicate: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => predicate(state))
+  const inSomeState = (predicate: (state: AuthState) => boolean): boolean =>
+    states.some(([, { state }]) => predicate(state))
   const isValid = ({ isEnabled, users }: AuthState): boolean =>
     isEnabled && getOwn(users, name) !== undefined && getOwn(users, name)?.password === password
   if (outcome?.ok === true) return inSomeState(isValid) ? undefined : guarantees.authLogin
@@ -265,7 +310,9 @@ function checkLogin({ name, password, outcome }: AuthLogin, states: readonly Pos
     case 'auth failed':
       return inSomeState(state => !isValid(state)) ? undefined : guarantees.authRightPassword
     case 'no password user':
-      return inSomeState(({ users }) => getOwn(users, name)?.password === undefined) ? undefined : guarantees.authRightPassword
+      return inSomeState(({ users }) => getOwn(users, name)?.password === undefined)
+        ? undefined
+        : guarantees.authRightPassword
     case 'auth not enabled':
       return inSomeState(({ isEnabled }) => !isEnabled) ? undefined : guarantees.authReason
     default:
@@ -273,9 +320,13 @@ function checkLogin({ name, password, outcome }: AuthLogin, states: readonly Pos
   }
 }
 
-function checkAdminRequest(operation: AuthChangeOperation | AuthQueryOperation, states: readonly PositionedNode[]): Guarantee | undefined {
+function checkAdminRequest(
+  operation: AuthChangeOperation | AuthQueryOperation,
+  states: readonly PositionedNode[]
+): Guarantee | undefined {
   const { caller, outcome } = operation
-  const inSomeState = (predicate: (state: AuthState) => boolean): boolean => states.some(([, { state }]) => predicate(state))
+  const inSomeState = (predicate: (state: AuthState) => boolean): boolean =>
+    states.some(([, { state }]) => predicate(state))
   const isAuthorized = (state: AuthState): boolean =>
     caller === undefined || !state.isEnabled || isCallerAuthorized(operation, caller, state)
   if (outcome?.ok === true) return inSomeState(isAuthorized) ? undefined : guarantees.authAdministration
@@ -283,17 +334,25 @@ function checkAdminRequest(operation: AuthChangeOperation | AuthQueryOperation, 
   if (!checkableErrorCodes.includes(code)) return undefined
   const justifiesRejection = (state: AuthState): boolean => {
     if (isAuthorized(state)) return expectedRejection(operation, state) === code
-    return code === 'permission denied' || (code === 'user not found' && getOwn(state.users, caller?.user ?? '') === undefined)
+    return (
+      code === 'permission denied' ||
+      (code === 'user not found' && getOwn(state.users, caller?.user ?? '') === undefined)
+    )
   }
   if (inSomeState(justifiesRejection)) return undefined
   return code === 'permission denied' ? guarantees.authAllowed : guarantees.authReason
 }
 
-function isCallerAuthorized(operation: AuthChangeOperation | AuthQueryOperation, { user }: AuthCaller, state: AuthState): boolean {
+function isCallerAuthorized(
+  operation: AuthChangeOperation | AuthQueryOperation,
+  { user }: AuthCaller,
+  state: AuthState
+): boolean {
   if (operation.kind === 'query') {
     const { query } = operation
     if (query.type === 'status' || (query.type === 'user' && query.name === user)) return true
-    if (query.type === 'role' && user !== undefined && getOwn(state.users, user)?.roles.includes(query.name) === true) return true
+    if (query.type === 'role' && user !== undefined && getOwn(state.users, user)?.roles.includes(query.name) === true)
+      return true
   }
   return user !== undefined && isRoot(state, user)
 }

@@ -10,7 +10,8 @@ export const authGuarantees = {
   authTokenEverywhere: 'a token is good at every member that runs, once nothing fails',
   authLogin: 'nothing but a user’s password gives a token',
   authRightPassword: 'a user’s password is not refused',
-  authAdministration: 'users and roles are changed by root only; they are told of to root, of oneself, and of a role one has',
+  authAdministration:
+    'users and roles are changed by root only; they are told of to root, of oneself, and of a role one has',
   authReason: 'a request about users or roles is refused only for what is so',
   authRevision: 'the auth revision never goes back, and grows by one with each change',
   authTrue: 'what is told of users and roles is what the changes up to that auth revision made of them',

@@ -34,7 +34,10 @@ export interface RequiredPermission {
   readonly end?: string | undefined
 }
 
-/** The response to a request about users and roles. It holds the auth revision, whether auth was enabled, and the requested data. */
+/**
+ * The response to a request about users and roles. It holds the auth revision, whether auth was enabled, and the
+ * requested data.
+ */
 export interface AuthAdminResponse {
   readonly revision: number // The revision of the key-value store.
   readonly authRevision: number

@@ -25,7 +25,8 @@ export function shrinkAuth(
   const candidates = [keepRelatedChanges(history, invoked, inExcerpt), { ...history, operations: invoked }, history]
   const base = candidates.find(stillViolates)
   if (base === undefined) return history
-  const isDroppable = (operation: AuthOperation): boolean => operation.kind !== 'change' && !inExcerpt.includes(operation)
+  const isDroppable = (operation: AuthOperation): boolean =>
+    operation.kind !== 'change' && !inExcerpt.includes(operation)
   const keepOnly = (retained: readonly AuthOperation[]): AuthHistory => ({
     ...base,
     operations: base.operations.filter(other => !isDroppable(other) || retained.includes(other))
@@ -37,7 +38,11 @@ export function shrinkAuth(
  * Keeps only the changes that enable or disable auth, or that affect root, a user in the violation, or a role that one
  * of these users ever had. Operations other than changes all stay.
  */
-function keepRelatedChanges(history: AuthHistory, invoked: readonly AuthOperation[], inExcerpt: readonly AuthOperation[]): AuthHistory {
+function keepRelatedChanges(
+  history: AuthHistory,
+  invoked: readonly AuthOperation[],
+  inExcerpt: readonly AuthOperation[]
+): AuthHistory {
   const users = new Set(['root'])
   const roles = new Set<string>()
   for (const operation of inExcerpt) {

@@ -44,7 +44,9 @@ export function applyAuthChange(state: AuthState, change: StoreAuthChange): Auth
   }
 }
 
-type UserChange = StoreAuthChange & { readonly type: 'addUser' | 'deleteUser' | 'changePassword' | 'grantRole' | 'revokeRole' }
+type UserChange = StoreAuthChange & {
+  readonly type: 'addUser' | 'deleteUser' | 'changePassword' | 'grantRole' | 'revokeRole'
+}
 
 function applyUserChange(state: AuthState, change: UserChange): AuthState | string {
   const name = 'user' in change ? change.user : change.name
@@ -56,7 +58,8 @@ function applyUserChange(state: AuthState, change: UserChange): AuthState | stri
     return set({ password: change.noPassword === true ? undefined : (change.password ?? ''), roles: [] })
   }
   if (change.type === 'deleteUser' && state.isEnabled && name === root) return 'invalid auth management'
-  if (change.type === 'revokeRole' && state.isEnabled && name === root && change.role === root) return 'invalid auth management'
+  if (change.type === 'revokeRole' && state.isEnabled && name === root && change.role === root)
+    return 'invalid auth management'
   if (user === undefined) return 'user not found'
   switch (change.type) {
     case 'deleteUser': {
@@ -100,7 +103,8 @@ function applyPermissionChange(
   if (permissions === undefined) return 'role not found'
   const { key, end } = change.type === 'grantPermission' ? change.permission : change
   const others = permissions.filter(permission => permission.key !== key || (permission.end ?? '') !== (end ?? ''))
-  if (change.type === 'grantPermission') return withRole(state, change.role, [...others, change.permission].sort(byKeys))
+  if (change.type === 'grantPermission')
+    return withRole(state, change.role, [...others, change.permission].sort(byKeys))
   return others.length < permissions.length ? withRole(state, change.role, others) : 'permission not granted'
 }
 
@@ -109,7 +113,8 @@ const byKeys = (a: StorePermission, b: StorePermission): number => {
   return (a.end ?? '') < (b.end ?? '') ? -1 : 1
 }
 
-export const isRoot = ({ users }: AuthState, name: string): boolean => getOwn(users, name)?.roles.includes(root) === true
+export const isRoot = ({ users }: AuthState, name: string): boolean =>
+  getOwn(users, name)?.roles.includes(root) === true
 
 /** Whether the user's roles together grant all the required permissions. */
 export function isPermitted(state: AuthState, name: string, needs: readonly RequiredPermission[]): boolean {
@@ -134,7 +139,10 @@ const rangeOf = ({ key, end = '' }: { readonly key: string; readonly end?: strin
   return { begin: key, end: end === '\0' ? undefined : end }
 }
 
-/** Whether the union of `ranges` covers the given range. It walks from the start, always following the range that extends furthest. */
+/**
+ * Whether the union of `ranges` covers the given range. It walks from the start, always following the range that
+ * extends furthest.
+ */
 function isCovered({ begin, end }: KeyRange, ranges: readonly KeyRange[]): boolean {
   let coveredUntil = begin
   for (;;) {

@@ -1,5 +1,6 @@
-// Bounds where an operation may have taken effect in the order of auth changes: after everything that returned before it was sent, before
-// everything sent after it returned, and consistently with the store revisions that the changes report.
+// Bounds where an operation may have taken effect in the order of auth changes: after everything that returned before
+// it was sent, before everything sent after it returned, and consistently with the store revisions that the changes
+// report.
 
 import { binarySearch } from '../../../runtime/std/index.js'
 import type { AuthOperation } from './history.js'
@@ -26,8 +27,10 @@ interface TimedPosition {
 
 export class AuthPositionIndex {
   readonly #order: AuthStateGraph
-  readonly #returned: readonly TimedPosition[] // Sorted by return time. Each entry holds the highest position reported up to that time.
-  readonly #invoked: readonly TimedPosition[] // Sorted by invocation time. Each entry holds the lowest position from that time on.
+  /** Sorted by return time. Each entry holds the highest position reported up to that time. */
+  readonly #returned: readonly TimedPosition[]
+  /** Sorted by invocation time. Each entry holds the lowest position from that time on. */
+  readonly #invoked: readonly TimedPosition[]
 
   constructor(order: AuthStateGraph) {
     this.#order = order
@@ -39,10 +42,15 @@ export class AuthPositionIndex {
         .map(operation => ({ us: timeOf(operation), position: positionOf(operation), operation }))
         .sort((a, b) => a.us - b.us)
     this.#returned = runningExtreme(sortByTime(acknowledged => acknowledged.returnedUs, authPositionOf))
-    this.#invoked = runningExtreme(sortByTime(acknowledged => acknowledged.invokedUs, lastPositionBefore).reverse(), -1).reverse()
+    this.#invoked = runningExtreme(
+      sortByTime(acknowledged => acknowledged.invokedUs, lastPositionBefore).reverse(),
+      -1
+    ).reverse()
   }
 
-  /** Returns the auth response with the highest position among those that returned before this operation was invoked. */
+  /**
+   * Returns the auth response with the highest position among those that returned before this operation was invoked.
+   */
   newestResponseBefore({ invokedUs }: AuthOperation): AcknowledgedAuthOperation | undefined {
     return this.#lastReturnedBefore(invokedUs)?.operation
   }

@@ -21,7 +21,9 @@ export interface AuthStateNode {
   isPossible: boolean
 }
 
-export type AcknowledgedAuthOperation = (AuthChangeOperation | AuthQueryOperation) & { readonly outcome: { readonly ok: true } }
+export type AcknowledgedAuthOperation = (AuthChangeOperation | AuthQueryOperation) & {
+  readonly outcome: { readonly ok: true }
+}
 
 export interface AuthContradiction {
   readonly guarantee: 'authRevision' | 'authTrue'
@@ -44,7 +46,10 @@ export const isAcknowledgedAdminOperation = (operation: AuthOperation): operatio
 export const authPositionOf = ({ outcome }: AcknowledgedAuthOperation): AuthPosition =>
   outcome.value.authRevision * 2 + (outcome.value.isEnabled ? 1 : 0)
 
-/** Whether an acknowledged change of this type always creates the revision in its response. The other types can succeed as no-ops. */
+/**
+ * Whether an acknowledged change of this type always creates the revision in its response. The other types can succeed
+ * as no-ops.
+ */
 export const isAlwaysEffective = ({ change: { type } }: AuthChangeOperation): boolean =>
   type !== 'grantRole' && type !== 'enable' && type !== 'disable'
 
@@ -60,7 +65,8 @@ export class AuthStateGraph {
   readonly #partial: boolean
   readonly #indeterminate: readonly AuthChangeOperation[]
   readonly #responsesByPosition = new Map<AuthPosition, AcknowledgedAuthOperation[]>()
-  readonly #previousIdentical: readonly number[] // For each indeterminate change, the index of the previous identical one, or -1.
+  /** For each indeterminate change, the index of the previous identical one, or -1. */
+  readonly #previousIdentical: readonly number[]
   /** For each position, the earliest time at which a client knew that it had been reached. */
   readonly #reachedByUs = new Map<AuthPosition, number>()
   #nodeCount = 0
@@ -69,7 +75,10 @@ export class AuthStateGraph {
     this.#partial = partial
     this.acknowledged = operations.filter(isAcknowledgedAdminOperation)
     this.#indeterminate = operations
-      .filter((operation): operation is AuthChangeOperation => operation.kind === 'change' && isAuthOperationIndeterminate(operation))
+      .filter(
+        (operation): operation is AuthChangeOperation =>
+          operation.kind === 'change' && isAuthOperationIndeterminate(operation)
+      )
       .sort((a, b) => a.invokedUs - b.invokedUs)
     const texts = this.#indeterminate.map(({ change }) => JSON.stringify(change))
     this.#previousIdentical = texts.map((text, index) => texts.slice(0, index).lastIndexOf(text))
@@ -78,10 +87,14 @@ export class AuthStateGraph {
         ...(this.#responsesByPosition.get(authPositionOf(operation)) ?? []),
         operation
       ])
-    this.lastPosition = this.acknowledged.reduce((max, operation) => Math.max(max, authPositionOf(operation)), firstPosition)
+    this.lastPosition = this.acknowledged.reduce(
+      (max, operation) => Math.max(max, authPositionOf(operation)),
+      firstPosition
+    )
     let reachedByUs = Number.POSITIVE_INFINITY
     for (let position = this.lastPosition; position >= firstPosition; position--) {
-      for (const { returnedUs } of this.#responsesByPosition.get(position) ?? []) reachedByUs = Math.min(reachedByUs, returnedUs)
+      for (const { returnedUs } of this.#responsesByPosition.get(position) ?? [])
+        reachedByUs = Math.min(reachedByUs, returnedUs)
       this.#reachedByUs.set(position, reachedByUs)
     }
     this.#build()
@@ -90,10 +103,16 @@ export class AuthStateGraph {
   #build(): void {
     this.layers.set(
       firstPosition,
-      this.#filterConsistent(firstPosition, [{ state: initialAuthState, appliedIndeterminate: [], predecessors: [], isPossible: false }])
+      this.#filterConsistent(firstPosition, [
+        { state: initialAuthState, appliedIndeterminate: [], predecessors: [], isPossible: false }
+      ])
     )
     this.#buildEnabledLayer(firstPosition)
-    for (let revision = 2; revision * 2 <= this.lastPosition && this.contradiction === undefined && this.unknown === undefined; revision++)
+    for (
+      let revision = 2;
+      revision * 2 <= this.lastPosition && this.contradiction === undefined && this.unknown === undefined;
+      revision++
+    )
       this.#advance(revision)
     if (this.contradiction !== undefined || this.unknown !== undefined) return
     this.#extendPastLastResponse()
@@ -105,15 +124,21 @@ export class AuthStateGraph {
     const off = revision * 2
     const [on, offBefore, onBefore] = [off + 1, off - 2, off - 1]
     const owners = [off, on].flatMap(position =>
-      (this.#responsesByPosition.get(position) ?? []).filter(operation => operation.kind === 'change' && isAlwaysEffective(operation))
+      (this.#responsesByPosition.get(position) ?? []).filter(
+        operation => operation.kind === 'change' && isAlwaysEffective(operation)
+      )
     )
-    if (owners.length > 1) return this.#recordContradiction('authRevision', owners[1], `auth revision ${revision} belongs to two changes`)
+    if (owners.length > 1)
+      return this.#recordContradiction('authRevision', owners[1], `auth revision ${revision} belongs to two changes`)
     const stayedOff = this.#responsesByPosition.has(onBefore) ? [] : (this.layers.get(offBefore) ?? [])
     const wereOn = this.layers.get(onBefore) ?? []
     const intoOff = [...this.#successors(stayedOff, off, owners, false), ...this.#successors(wereOn, off, owners, true)]
     this.layers.set(off, this.#filterConsistent(off, intoOff))
     if (this.contradiction === undefined)
-      this.#buildEnabledLayer(off, this.#responsesByPosition.has(off) ? [] : this.#successors(wereOn, on, owners, false))
+      this.#buildEnabledLayer(
+        off,
+        this.#responsesByPosition.has(off) ? [] : this.#successors(wereOn, on, owners, false)
+      )
     if (this.contradiction === undefined && this.#sizeOf(off) + this.#sizeOf(on) === 0)
       this.#reportGap(revision, owners[0], [...stayedOff, ...wereOn])
     if (this.#nodeCount > authNodesMax)
@@ -134,7 +159,9 @@ export class AuthStateGraph {
       operation => operation.kind === 'change' && operation.change.type === 'enable'
     )
     const newlyEnabled = (this.layers.get(off) ?? []).flatMap(node => [
-      ...enableRequests.slice(0, 1).flatMap(operation => (operation.kind === 'change' ? this.#applyChange(node, operation) : [])),
+      ...enableRequests
+        .slice(0, 1)
+        .flatMap(operation => (operation.kind === 'change' ? this.#applyChange(node, operation) : [])),
       ...this.#applyIndeterminate(node, on).filter(({ state }) => state.isEnabled)
     ])
     const nodes = this.#filterConsistent(on, [...alreadyEnabled, ...newlyEnabled])
@@ -168,7 +195,14 @@ export class AuthStateGraph {
       ]
       const others =
         this.#partial && !disables
-          ? [{ state: node.state, appliedIndeterminate: node.appliedIndeterminate, predecessors: [node], isPossible: false }]
+          ? [
+              {
+                state: node.state,
+                appliedIndeterminate: node.appliedIndeterminate,
+                predecessors: [node],
+                isPossible: false
+              }
+            ]
           : []
       return [...successors.filter(next => isFitting(next, node) && next.state.isEnabled === (to % 2 === 1)), ...others]
     })
@@ -227,7 +261,8 @@ export class AuthStateGraph {
   }
 
   #isConsistent(response: AcknowledgedAuthOperation, state: AuthState): boolean {
-    if (response.kind === 'change') return isAlwaysEffective(response) || applyAuthChange(state, response.change) === state
+    if (response.kind === 'change')
+      return isAlwaysEffective(response) || applyAuthChange(state, response.change) === state
     return this.#partial || matchesQueryResponse(response, state)
   }
 
@@ -237,14 +272,20 @@ export class AuthStateGraph {
         nodes.map(({ state }) => applyAuthChange(state, owner.change)).filter(result => typeof result === 'string')
       )
       const reason =
-        rejections.size > 0 ? `it should have been rejected: ${[...rejections].join(' or ')}` : 'auth was turned on or off before it'
+        rejections.size > 0
+          ? `it should have been rejected: ${[...rejections].join(' or ')}`
+          : 'auth was turned on or off before it'
       return this.#recordContradiction('authTrue', owner, reason)
     }
     const culprit = this.acknowledged.find(result => authPositionOf(result) >= revision * 2)
     this.#recordContradiction('authRevision', culprit, `no request explains auth revision ${revision}`)
   }
 
-  #recordContradiction(guarantee: AuthContradiction['guarantee'], culprit: AuthOperation | undefined, message: string): void {
+  #recordContradiction(
+    guarantee: AuthContradiction['guarantee'],
+    culprit: AuthOperation | undefined,
+    message: string
+  ): void {
     this.contradiction ??= { guarantee, operation: culprit, message }
   }
 
@@ -258,7 +299,10 @@ export class AuthStateGraph {
         this.#responsesByPosition.has(off - 1) ? [] : (this.layers.get(off - 2) ?? []),
         this.layers.get(off - 1) ?? []
       ]
-      const next = [...this.#successors(disabledNodes, off, [], false), ...this.#successors(enabledNodes, off, [], true)]
+      const next = [
+        ...this.#successors(disabledNodes, off, [], false),
+        ...this.#successors(enabledNodes, off, [], true)
+      ]
       this.layers.set(off, this.#filterConsistent(off, next))
       this.#buildEnabledLayer(off, this.#successors(enabledNodes, on, [], false))
       if (this.#partial || this.#nodeCount - nodesBefore > trailingNodesMax) {
@@ -280,7 +324,8 @@ export class AuthStateGraph {
       }
     }
     for (const [position, nodes] of this.layers) if (position >= this.lastPosition) nodes.forEach(mark)
-    if (!this.#responsesByPosition.has(this.lastPosition)) for (const node of this.layers.get(this.lastPosition - 1) ?? []) mark(node)
+    if (!this.#responsesByPosition.has(this.lastPosition))
+      for (const node of this.layers.get(this.lastPosition - 1) ?? []) mark(node)
     for (const [position, nodes] of this.layers) {
       const possible = nodes.filter(({ isPossible }) => isPossible)
       if (possible.length > 0) this.layers.set(position, possible)
@@ -299,12 +344,19 @@ function mergeEqualStates(nodes: readonly AuthStateNode[]): AuthStateNode[] {
       same === undefined
         ? node.appliedIndeterminate
         : same.appliedIndeterminate.filter(changeIndex => node.appliedIndeterminate.includes(changeIndex))
-    byState.set(text, { ...node, appliedIndeterminate, predecessors: [...(same?.predecessors ?? []), ...node.predecessors] })
+    byState.set(text, {
+      ...node,
+      appliedIndeterminate,
+      predecessors: [...(same?.predecessors ?? []), ...node.predecessors]
+    })
   }
   return [...byState.values()]
 }
 
-function matchesQueryResponse({ query, outcome }: AuthQueryOperation & AcknowledgedAuthOperation, state: AuthState): boolean {
+function matchesQueryResponse(
+  { query, outcome }: AuthQueryOperation & AcknowledgedAuthOperation,
+  state: AuthState
+): boolean {
   const { users, roles, permissions } = outcome.value
   const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
   switch (query.type) {

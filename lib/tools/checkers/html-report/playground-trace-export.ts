@@ -11,14 +11,21 @@ const textLengthMax = 400
 /** Returns the trace records sorted by time. */
 export function historyRecords(history: AnyHistory, violations: readonly AnyViolation[]): TraceRecord[] {
   const items = timelineItemsOf(history, violations.map(({ excerpt }) => excerpt).join('\n'))
-  const endUs = items.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
+  const endUs = items.reduce(
+    (last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs),
+    0
+  )
   const messages = items.map((item, index) => messageOf(item, index + 1, endUs))
   const actors = [...new Set(messages.flatMap(({ from, to }) => [from, to]))].sort().map(actorOf)
   const verdicts = violations.map(violation => verdictOf(violation, items, endUs))
   return [...actors, ...[...messages, ...verdicts].sort((a, b) => a.atUs - b.atUs)]
 }
 
-function messageOf({ lane, label, text, status, fromUs, untilUs }: TimelineItem, id: number, endUs: number): MessageRecord {
+function messageOf(
+  { lane, label, text, status, fromUs, untilUs }: TimelineItem,
+  id: number,
+  endUs: number
+): MessageRecord {
   const [, client = lane, server = 'all'] = /^(\S+) > (\S+) /.exec(text) ?? []
   const [clientAddress, serverAddress] = [toActorAddress('clients', client), toActorAddress('servers', server)]
   const isFromServer = status === 'seen' || status === 'ended'
@@ -58,6 +65,9 @@ const actorOf = (address: string): ActorRecord => ({
 /** Builds the record of a violation, timed at the last response that the violation refers to. */
 function verdictOf({ guarantee, excerpt }: AnyViolation, items: readonly TimelineItem[], endUs: number): VerdictRecord {
   const inExcerpt = items.filter(({ isMarked, fromUs }) => isMarked && excerpt.includes(formatTimeUs(fromUs)))
-  const atUs = inExcerpt.reduce((last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs), 0)
+  const atUs = inExcerpt.reduce(
+    (last, { fromUs, untilUs }) => Math.max(last, untilUs === Number.POSITIVE_INFINITY ? fromUs : untilUs),
+    0
+  )
   return { what: 'verdict', atUs: inExcerpt.length === 0 ? endUs : atUs, guarantee, excerpt }
 }

@@ -89,7 +89,9 @@ function describeVerdict(violations: readonly AnyViolation[], unknown: string | 
 }
 
 const describeItemCount = ({ shown, total }: Timeline, subject: string): string =>
-  shown === total ? `The history of ${subject}, ${total} items.` : `The history of ${subject}: the nearest ${shown} of ${total} items.`
+  shown === total
+    ? `The history of ${subject}, ${total} items.`
+    : `The history of ${subject}: the nearest ${shown} of ${total} items.`
 
 const violationHtml = ({ guarantee, excerpt }: AnyViolation): string =>
   `<section class="violation"><h2>${escapeHtml(guarantee)}</h2><pre>${escapeHtml(excerpt)}</pre></section>`
@@ -98,7 +100,9 @@ function timelineHtml({ lanes, columns }: Timeline): string {
   const width = (columns.length + 1) * columnPx
   const labelInterval = Math.max(1, Math.ceil(columns.length / axisLabelsMax), 2)
   const axis = columns
-    .map((us, column) => (column % labelInterval === 0 ? `<span style="left:${column * columnPx}px">${formatTimeUs(us)}</span>` : ''))
+    .map((us, column) =>
+      column % labelInterval === 0 ? `<span style="left:${column * columnPx}px">${formatTimeUs(us)}</span>` : ''
+    )
     .join('')
   return `<div class="timeline"><div class="lane axis"><b></b><div style="width:${width}px">${axis}</div></div>
 ${lanes.map(lane => laneHtml(lane, width)).join('\n')}

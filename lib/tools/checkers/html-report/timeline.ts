@@ -69,13 +69,16 @@ export interface TimelineItem {
 export const isRegisterHistory = (history: AnyHistory): history is RegisterHistory => 'initial' in history
 export const isApiHistory = (history: AnyHistory): history is ApiHistory => 'sessions' in history
 export const isLeaseHistory = (history: AnyHistory): history is LeaseHistory => 'clocks' in history
-export const isAuthHistory = (history: AnyHistory): history is AuthHistory => 'kind' in history && history.kind === 'auth'
+export const isAuthHistory = (history: AnyHistory): history is AuthHistory =>
+  'kind' in history && history.kind === 'auth'
 
 export function layOutTimeline(history: AnyHistory, violations: readonly AnyViolation[], max = barsMax): Timeline {
   const excerpts = violations.map(({ excerpt }) => excerpt).join('\n')
   const all = timelineItemsOf(history, excerpts)
   const items = nearestToViolations(all, max).sort((a, b) => a.fromUs - b.fromUs)
-  const times = items.flatMap(({ fromUs, untilUs }) => (untilUs === Number.POSITIVE_INFINITY ? [fromUs] : [fromUs, untilUs]))
+  const times = items.flatMap(({ fromUs, untilUs }) =>
+    untilUs === Number.POSITIVE_INFINITY ? [fromUs] : [fromUs, untilUs]
+  )
   const columns = [...new Set(times)].sort((a, b) => a - b)
   const columnOf = new Map(columns.map((us, column) => [us, column]))
   const lanes = new Map<string, TimelineBar[]>()
@@ -106,7 +109,10 @@ export function timelineItemsOf(history: AnyHistory, excerpts: string): Timeline
   if (isLeaseHistory(history)) return history.operations.map(operation => leaseItem(operation, excerpts))
   if (isAuthHistory(history)) return history.operations.map(operation => authItem(operation, excerpts))
   const { operations, watches } = history
-  return [...operations.map(operation => operationItem(operation, excerpts)), ...watches.flatMap(watch => watchItems(watch, excerpts))]
+  return [
+    ...operations.map(operation => operationItem(operation, excerpts)),
+    ...watches.flatMap(watch => watchItems(watch, excerpts))
+  ]
 }
 
 /** Selects up to `max` items: first the marked ones, and then those closest in time to a marked one. */
@@ -127,7 +133,10 @@ function nearestToViolations(items: readonly TimelineItem[], max: number): Timel
     .map(({ item }) => item)
 }
 
-/** Whether the excerpts contain an item's whole line. The time is checked first, because that rules out most items cheaply. */
+/**
+ * Whether the excerpts contain an item's whole line. The time is checked first, because that rules out most items
+ * cheaply.
+ */
 function isInExcerpts(excerpts: string, fromUs: number, text: () => string): boolean {
   return excerpts.includes(formatTimeUs(fromUs)) && excerpts.includes(text())
 }
@@ -135,10 +144,19 @@ function isInExcerpts(excerpts: string, fromUs: number, text: () => string): boo
 function operationItem(operation: StoreOperation, excerpts: string): TimelineItem {
   const { client, invokedUs, returnedUs, outcome } = operation
   const text = describeOperation(operation)
-  const status = outcome === undefined ? 'in doubt' : outcome.ok ? 'ok' : outcome.error.definite ? 'refused' : 'in doubt'
+  const status =
+    outcome === undefined ? 'in doubt' : outcome.ok ? 'ok' : outcome.error.definite ? 'refused' : 'in doubt'
   const revision = outcome?.ok === true ? ` @${outcome.value.revision}` : ''
   const isMarked = isInExcerpts(excerpts, invokedUs, () => text)
-  return { lane: client, label: describeRequest(operation) + revision, text, status, isMarked, fromUs: invokedUs, untilUs: returnedUs }
+  return {
+    lane: client,
+    label: describeRequest(operation) + revision,
+    text,
+    status,
+    isMarked,
+    fromUs: invokedUs,
+    untilUs: returnedUs
+  }
 }
 
 function registerItem(operation: RegisterOperation, excerpts: string): TimelineItem {
@@ -173,7 +191,15 @@ function watchItems(watch: WatchRecord, excerpts: string): TimelineItem[] {
   const text = describeWatch(watch)
   const isMarked = isInExcerpts(excerpts, openedUs, () => text)
   const items: TimelineItem[] = [
-    { lane, label: `watch ${watch.request.startRevision}`, text, status: 'ok', isMarked, fromUs: openedUs, untilUs: openedUs }
+    {
+      lane,
+      label: `watch ${watch.request.startRevision}`,
+      text,
+      status: 'ok',
+      isMarked,
+      fromUs: openedUs,
+      untilUs: openedUs
+    }
   ]
   for (const { atUs, revision, events } of batches) {
     const label = `${events.length} to ${revision}`

@@ -71,7 +71,10 @@ export class StoredHistory {
   violations(responses: readonly ObservedResponse[] = []): readonly ApiViolation[] {
     const resources = new Set(this.#changes.map(({ key }) => key.slice(0, key.indexOf('/'))))
     const operations = this.#operationsOf(responses, resources)
-    return checkApi({ operations, sessions: [], store: { resources, changes: this.#changes }, written: [], lived: [] }, false)
+    return checkApi(
+      { operations, sessions: [], store: { resources, changes: this.#changes }, written: [], lived: [] },
+      false
+    )
   }
 
   /** Converts responses to operations, and skips those about objects that the store's history does not cover. */
@@ -94,7 +97,18 @@ export class StoredHistory {
       const { invokedUs, returnedUs, isRead, name } = response
       const verb = name === '' ? 'list' : 'get'
       const version = isRead ? '' : '0'
-      return [{ id: index + 1, client: 'the test', verb, key: keyOf(resource, response), version, invokedUs, returnedUs, outcome }]
+      return [
+        {
+          id: index + 1,
+          client: 'the test',
+          verb,
+          key: keyOf(resource, response),
+          version,
+          invokedUs,
+          returnedUs,
+          outcome
+        }
+      ]
     })
   }
 
@@ -103,7 +117,11 @@ export class StoredHistory {
     const storagePrefix = key.slice(0, -`${namespace === undefined ? '' : `/${namespace}`}/${name}`.length)
     const plural = pluralByPrefix.get(storagePrefix)
     if (plural !== undefined && 'spec' in object) {
-      const state = this.#recorder.storedState(plural, { ...object, spec: normalize(object.spec) } as ApiObject, revision)
+      const state = this.#recorder.storedState(
+        plural,
+        { ...object, spec: normalize(object.spec) } as ApiObject,
+        revision
+      )
       // Adding or removing an empty field may or may not increase the generation, so allow both.
       return { ...state, besides: `${state.besides} ${crc32c(encoder.encode(JSON.stringify(object.spec)))}` }
     }

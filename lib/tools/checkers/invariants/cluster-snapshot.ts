@@ -32,7 +32,8 @@ export class ClusterSnapshot<O extends ApiObject = ApiObject> {
 
   find({ apiVersion, kind, metadata }: ObjectIdentity): O | undefined {
     const { name, namespace = 'default' } = metadata
-    const matches = (candidate: O['metadata']): boolean => candidate.name === name && (candidate.namespace ?? namespace) === namespace
+    const matches = (candidate: O['metadata']): boolean =>
+      candidate.name === name && (candidate.namespace ?? namespace) === namespace
     return this.list(apiVersion, kind).find(object => matches(object.metadata))
   }
 
@@ -65,4 +66,5 @@ export class ClusterSnapshot<O extends ApiObject = ApiObject> {
   }
 }
 
-const groupKindKey = (apiVersion: string, kind: string): string => `${kind}.${apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))}`
+const groupKindKey = (apiVersion: string, kind: string): string =>
+  `${kind}.${apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))}`

@@ -37,7 +37,10 @@ export class InvariantChecker<O extends ApiObject = ApiObject> {
     this.#check(() => 'at the start')
   }
 
-  /** Applies changes in order, up to a revision. Changes with the same revision are one transaction, and are checked together. */
+  /**
+   * Applies changes in order, up to a revision. Changes with the same revision are one transaction, and are checked
+   * together.
+   */
   applyChanges(changes: readonly StoredChange<O>[], revision: number): void {
     let describers: (() => string)[] = []
     changes.forEach((change, index) => {
@@ -52,11 +55,15 @@ export class InvariantChecker<O extends ApiObject = ApiObject> {
 
   #check(when: () => string): void {
     for (const { guarantee, excerpt } of checkInvariants(this.#invariants, this.snapshot))
-      if (!this.#violations.has(guarantee)) this.#violations.set(guarantee, { guarantee, excerpt: `${excerpt}\n${when()}` })
+      if (!this.#violations.has(guarantee))
+        this.#violations.set(guarantee, { guarantee, excerpt: `${excerpt}\n${when()}` })
   }
 }
 
-export function checkInvariants<O extends ApiObject>(invariants: Invariants<O>, now: ClusterSnapshot<O>): InvariantViolation[] {
+export function checkInvariants<O extends ApiObject>(
+  invariants: Invariants<O>,
+  now: ClusterSnapshot<O>
+): InvariantViolation[] {
   const violations: InvariantViolation[] = []
   for (const [guarantee, invariant] of Object.entries(invariants)) {
     const excerpt: unknown = invariant(now)
@@ -73,7 +80,8 @@ export const describeObject = ({ kind, metadata }: ApiObject): string =>
   `${kind} ${metadata.namespace === undefined ? '' : `${metadata.namespace}/`}${metadata.name}`
 
 function describeChange(before: ApiObject | undefined, after: ApiObject | undefined): string {
-  if (after === undefined) return before === undefined ? 'something was deleted' : `${describeObject(before)} was deleted`
+  if (after === undefined)
+    return before === undefined ? 'something was deleted' : `${describeObject(before)} was deleted`
   const writers = writersOf(before, after)
   const verb = before === undefined ? 'created' : 'changed'
   return `${describeObject(after)} was ${verb}${writers.length === 0 ? '' : ` by ${writers.join(' and ')}`}`
@@ -81,9 +89,12 @@ function describeChange(before: ApiObject | undefined, after: ApiObject | undefi
 
 /** Returns the field managers whose managedFields entries changed. */
 function writersOf(before: ApiObject | undefined, after: ApiObject): string[] {
-  const entriesOf = (object: ApiObject | undefined): string[] => (object?.metadata.managedFields ?? []).map(entry => JSON.stringify(entry))
+  const entriesOf = (object: ApiObject | undefined): string[] =>
+    (object?.metadata.managedFields ?? []).map(entry => JSON.stringify(entry))
   const previousEntries = new Set(entriesOf(before))
   const entries = after.metadata.managedFields ?? []
-  const changed = entriesOf(after).flatMap((text, index) => (previousEntries.has(text) ? [] : [entries[index]?.manager ?? '']))
+  const changed = entriesOf(after).flatMap((text, index) =>
+    previousEntries.has(text) ? [] : [entries[index]?.manager ?? '']
+  )
   return [...new Set(changed)].filter(name => name !== '')
 }

@@ -65,9 +65,16 @@ export class ApiHistoryDecoder {
   }
 
   finish(): ApiHistory {
-    const store = this.#storedResources === undefined ? undefined : { resources: this.#storedResources, changes: this.#changes }
+    const store =
+      this.#storedResources === undefined ? undefined : { resources: this.#storedResources, changes: this.#changes }
     const operations = [...this.#operations.values()]
-    return { operations, sessions: [...this.#sessions.values()], written: this.#writtenPrefixes, lived: this.#managedPrefixes, store }
+    return {
+      operations,
+      sessions: [...this.#sessions.values()],
+      written: this.#writtenPrefixes,
+      lived: this.#managedPrefixes,
+      store
+    }
   }
 
   #decodeOperation(line: FieldReader, verb: ApiVerb): void {
@@ -98,7 +105,10 @@ export class ApiHistoryDecoder {
       ...optionalField('firstPage', firstPage),
       invokedUs,
       // An indeterminate operation may take effect at any later time.
-      returnedUs: outcome === undefined || (outcome.kind === 'failed' && !outcome.definite) ? Number.POSITIVE_INFINITY : returnedUs,
+      returnedUs:
+        outcome === undefined || (outcome.kind === 'failed' && !outcome.definite)
+          ? Number.POSITIVE_INFINITY
+          : returnedUs,
       outcome
     })
   }
@@ -108,7 +118,14 @@ export class ApiHistoryDecoder {
     if (this.#sessions.has(id)) line.reject('id', 'a unique number for each session')
     const known = line.has('known') ? line.list('known', decodeState) : []
     const [client, prefix] = [line.string('client'), line.string('prefix')]
-    this.#sessions.set(id, { client, prefix, selector: decodeSelector(line), known, revision: line.number('revision'), watches: [] })
+    this.#sessions.set(id, {
+      client,
+      prefix,
+      selector: decodeSelector(line),
+      known,
+      revision: line.number('revision'),
+      watches: []
+    })
   }
 
   #decodeWatchStart(line: FieldReader): void {
@@ -116,7 +133,12 @@ export class ApiHistoryDecoder {
     if (this.#watches.has(id)) line.reject('id', 'a unique number for each watch')
     const session = this.#sessions.get(line.number('session'))
     if (session === undefined) return line.reject('session', 'the id of a session on an earlier line')
-    const watch: ApiWatch = { from: line.number('revision'), openedUs: line.number('from'), events: [], ended: undefined }
+    const watch: ApiWatch = {
+      from: line.number('revision'),
+      openedUs: line.number('from'),
+      events: [],
+      ended: undefined
+    }
     session.watches.push(watch)
     this.#watches.set(id, watch)
   }
@@ -144,7 +166,12 @@ const decodeSelector = (line: FieldReader): ApiSelector | undefined =>
 function decodeOutcome(line: FieldReader, verb: ApiVerb): ApiOutcome | undefined {
   if (line.has('failure')) {
     const failure = line.fields('failure')
-    return { kind: 'failed', code: failure.number('code'), reason: failure.string('reason'), definite: failure.boolean('definite') }
+    return {
+      kind: 'failed',
+      code: failure.number('code'),
+      reason: failure.string('reason'),
+      definite: failure.boolean('definite')
+    }
   }
   if (!line.has('answer')) return undefined
   const response = line.fields('answer')

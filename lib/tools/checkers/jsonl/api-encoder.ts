@@ -1,5 +1,5 @@
-// Encodes a history of the Kubernetes API as JSON lines: the header, the operations in request order, each client's watches, and the
-// store's changes if they were read. docs/reference/checking.md describes the format.
+// Encodes a history of the Kubernetes API as JSON lines: the header, the operations in request order, each client's
+// watches, and the store's changes if they were read. docs/reference/checking.md describes the format.
 
 import type { ApiEvent, ApiHistory, ApiOperation, ApiOutcome, ApiState, ApiWatch } from '../api/history.js'
 import { type HistoryHeader, historyFormat, historyVersion } from './encoder.js'
@@ -8,7 +8,15 @@ import { type HistoryHeader, historyFormat, historyVersion } from './encoder.js'
 export function* encodeApiHistory(history: ApiHistory, header: HistoryHeader = {}): Generator<string> {
   const { operations, sessions, written, lived, store } = history
   const stored = store === undefined ? {} : { stored: [...store.resources] }
-  yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'api', ...header, written, lived, ...stored })
+  yield JSON.stringify({
+    format: historyFormat,
+    version: historyVersion,
+    kind: 'api',
+    ...header,
+    written,
+    lived,
+    ...stored
+  })
   for (const operation of operations) yield JSON.stringify(operationLine(operation))
   let nextWatchId = 0
   for (const [id, { client, prefix, selector, known, revision, watches: sessionWatches }] of sessions.entries()) {
@@ -21,7 +29,16 @@ export function* encodeApiHistory(history: ApiHistory, header: HistoryHeader = {
 
 function operationLine({ verb, invokedUs, returnedUs, outcome, id, client, key, ...parameters }: ApiOperation): object {
   const until = returnedUs === Number.POSITIVE_INFINITY ? null : returnedUs
-  return { op: verb, id, client, key, from: invokedUs, until, ...parameters, ...(outcome === undefined ? {} : encodeOutcome(outcome)) }
+  return {
+    op: verb,
+    id,
+    client,
+    key,
+    from: invokedUs,
+    until,
+    ...parameters,
+    ...(outcome === undefined ? {} : encodeOutcome(outcome))
+  }
 }
 
 function encodeOutcome(outcome: ApiOutcome): object {

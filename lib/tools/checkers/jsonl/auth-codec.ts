@@ -1,13 +1,23 @@
 // Encodes and decodes auth histories as JSON lines. docs/reference/checking.md describes the format.
 
 import type { StoreAuthChange, StoreAuthQuery, StorePermission } from '../../../store/storage/index.js'
-import type { AuthAccessResponse, AuthAdminResponse, AuthCaller, AuthHistory, AuthOperation, RequiredPermission } from '../auth/history.js'
+import type {
+  AuthAccessResponse,
+  AuthAdminResponse,
+  AuthCaller,
+  AuthHistory,
+  AuthOperation,
+  RequiredPermission
+} from '../auth/history.js'
 import { encodeOutcome, encodeReturnTime, type HistoryHeader, historyFormat, historyVersion } from './encoder.js'
 import type { FieldReader } from './field-reader.js'
 import { decodeOutcome, decodeTimes } from './outcome-decoder.js'
 
 /** Yields the lines of a history, without line terminators. */
-export function* encodeAuthHistory({ operations, partial }: AuthHistory, header: HistoryHeader = {}): Generator<string> {
+export function* encodeAuthHistory(
+  { operations, partial }: AuthHistory,
+  header: HistoryHeader = {}
+): Generator<string> {
   const partialField = partial === true ? { partial } : {}
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'auth', ...header, ...partialField })
   for (const operation of operations) yield JSON.stringify(encodeOperation(operation))
@@ -27,11 +37,22 @@ function encodeOperation(operation: AuthOperation): object {
       return { ...line, id, name, password, ...encodeOutcome(operation.outcome, () => ({})) }
     }
     default:
-      return { ...line, needs: operation.needs, ...encodeOutcome(operation.outcome, ({ revision, wrote }) => ({ revision, wrote })) }
+      return {
+        ...line,
+        needs: operation.needs,
+        ...encodeOutcome(operation.outcome, ({ revision, wrote }) => ({ revision, wrote }))
+      }
   }
 }
 
-const encodeAdminResponse = ({ revision, authRevision, isEnabled, users, roles, permissions }: AuthAdminResponse): object => ({
+const encodeAdminResponse = ({
+  revision,
+  authRevision,
+  isEnabled,
+  users,
+  roles,
+  permissions
+}: AuthAdminResponse): object => ({
   revision,
   authRevision,
   isEnabled,
@@ -60,12 +81,27 @@ export class AuthHistoryDecoder {
 function decodeOperation(line: FieldReader): AuthOperation {
   const kind = line.oneOf('op', ['change', 'query', 'login', 'write', 'read', 'staleRead'])
   const caller = line.has('as') ? { caller: decodeCaller(line.fields('as')) } : {}
-  const invocation = { client: line.string('client'), to: line.optionalString('to') ?? '', ...caller, ...decodeTimes(line) }
+  const invocation = {
+    client: line.string('client'),
+    to: line.optionalString('to') ?? '',
+    ...caller,
+    ...decodeTimes(line)
+  }
   switch (kind) {
     case 'change':
-      return { ...invocation, kind, change: decodeChange(line.fields('change')), outcome: decodeOutcome(line, decodeAdminResponse) }
+      return {
+        ...invocation,
+        kind,
+        change: decodeChange(line.fields('change')),
+        outcome: decodeOutcome(line, decodeAdminResponse)
+      }
     case 'query':
-      return { ...invocation, kind, query: decodeQuery(line.fields('query')), outcome: decodeOutcome(line, decodeAdminResponse) }
+      return {
+        ...invocation,
+        kind,
+        query: decodeQuery(line.fields('query')),
+        outcome: decodeOutcome(line, decodeAdminResponse)
+      }
     case 'login': {
       const [id, name, password] = [line.number('id'), line.string('name'), line.string('password')]
       return { ...invocation, kind, id, name, password, outcome: decodeOutcome(line, () => ({})) }
@@ -85,7 +121,8 @@ function decodeCaller(fields: FieldReader): AuthCaller {
   return { ...(user === undefined ? {} : { user }), ...(login === undefined ? {} : { login }) }
 }
 
-const decodeRangeEnd = (fields: FieldReader): { end?: string } => (fields.has('end') ? { end: fields.string('end') } : {})
+const decodeRangeEnd = (fields: FieldReader): { end?: string } =>
+  fields.has('end') ? { end: fields.string('end') } : {}
 const decodeRequiredPermission = (fields: FieldReader): RequiredPermission => ({
   access: fields.oneOf('access', ['read', 'write']),
   key: fields.string('key'),

@@ -58,7 +58,8 @@ export class HistoryDecoder {
     try {
       if (text.length > historyLineCharactersMax)
         throw new InvalidFieldError(`a line can have at most ${historyLineCharactersMax} characters`)
-      if (this.#lineCount > historyLinesMax) throw new InvalidFieldError(`a history can have at most ${historyLinesMax} lines`)
+      if (this.#lineCount > historyLinesMax)
+        throw new InvalidFieldError(`a history can have at most ${historyLinesMax} lines`)
       const line = new FieldReader(parseJson(text))
       if (this.#kind === undefined) this.#readHeader(line)
       else if (this.#api !== undefined) this.#api.decodeLine(line)
@@ -76,13 +77,22 @@ export class HistoryDecoder {
   /** Returns the history once the last line has been decoded, or an error message if the header is missing. */
   finish(): DecodedHistory | string {
     const header = this.#header
-    if (this.#kind === undefined) return `there is no header: line 1 must be {"format":"${historyFormat}","version":${historyVersion},...}`
+    if (this.#kind === undefined)
+      return `there is no header: line 1 must be {"format":"${historyFormat}","version":${historyVersion},...}`
     if (this.#api !== undefined) return { kind: 'api', header, history: this.#api.finish() }
     if (this.#leases !== undefined) return { kind: 'lease', header, history: this.#leases.finish() }
     if (this.#auth !== undefined) return { kind: 'auth', header, history: this.#auth.finish() }
     if (this.#kind === 'register')
-      return { kind: 'register', header, history: { kind: 'register', initial: this.#initial, operations: this.#registers } }
-    const history = { operations: this.#operations, watches: [...this.#watches.values()], ...(this.#partial ? { partial: true } : {}) }
+      return {
+        kind: 'register',
+        header,
+        history: { kind: 'register', initial: this.#initial, operations: this.#registers }
+      }
+    const history = {
+      operations: this.#operations,
+      watches: [...this.#watches.values()],
+      ...(this.#partial ? { partial: true } : {})
+    }
     return { kind: 'store', header, history }
   }
 
@@ -161,9 +171,19 @@ export class HistoryDecoder {
         return { ...invocation, kind, txn, outcome: decodeOutcome(line, response => decodeTxnResponse(response, txn)) }
       }
       case 'range':
-        return { ...invocation, kind, query: decodeRange(line.fields('range')), outcome: decodeOutcome(line, decodeRangeResponse) }
+        return {
+          ...invocation,
+          kind,
+          query: decodeRange(line.fields('range')),
+          outcome: decodeOutcome(line, decodeRangeResponse)
+        }
       case 'compact':
-        return { ...invocation, kind, revision: line.number('revision'), outcome: decodeOutcome(line, decodeRevisionResponse) }
+        return {
+          ...invocation,
+          kind,
+          revision: line.number('revision'),
+          outcome: decodeOutcome(line, decodeRevisionResponse)
+        }
       default:
         return { ...invocation, kind, outcome: decodeOutcome(line, decodeRevisionResponse) }
     }
@@ -175,8 +195,13 @@ export class HistoryDecoder {
     const key = this.#intern(line.optionalString('key') ?? '')
     const times = decodeTimes(line)
     const neverReturned = times.returnedUs === Number.POSITIVE_INFINITY
-    const outcome = line.has('outcome') ? line.oneOf('outcome', ['ok', 'differed', 'failed', 'unknown']) : neverReturned ? 'unknown' : 'ok'
-    if (outcome === 'differed' && kind !== 'cas') line.reject('outcome', 'ok, failed or unknown: only a cas can have the outcome differed')
+    const outcome = line.has('outcome')
+      ? line.oneOf('outcome', ['ok', 'differed', 'failed', 'unknown'])
+      : neverReturned
+        ? 'unknown'
+        : 'ok'
+    if (outcome === 'differed' && kind !== 'cas')
+      line.reject('outcome', 'ok, failed or unknown: only a cas can have the outcome differed')
     if (neverReturned && outcome === 'ok') line.reject('until', 'a time, because the operation succeeded')
     const value = decodeRegisterValue(line, 'value', kind === 'read' && outcome !== 'ok' ? null : undefined)
     const expected = kind === 'cas' ? decodeRegisterValue(line, 'expected', undefined) : null
@@ -214,5 +239,7 @@ function decodeRegisterValue(line: FieldReader, name: string, defaultValue: Regi
   const value = line.raw(name)
   if (value === undefined) return defaultValue === undefined ? line.reject(name, 'a value, or null') : defaultValue
   if (value === null || typeof value === 'string') return value
-  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : line.reject(name, 'a string, a number or null')
+  return typeof value === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : line.reject(name, 'a string, a number or null')
 }

@@ -1,11 +1,19 @@
-// Encodes a history as JSON lines, so that it can be written as it happens and read as a stream (docs/reference/checking.md).
+// Encodes a history as JSON lines, so that it can be written as it happens and read as a stream
+// (docs/reference/checking.md).
 //
-// Line 1 is the header. Each operation, watch opening, watch batch and watch end then has one line. Times are microseconds on a single
-// clock. A UTF-8 value is a string, and any other value is `{"base64": "..."}`.
+// Line 1 is the header. Each operation, watch opening, watch batch and watch end then has one line. Times are
+// microseconds on a single clock. A UTF-8 value is a string, and any other value is `{"base64": "..."}`.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
 import { encodeBase64 } from '../../../runtime/std/index.js'
-import type { StoreEvent, StoreKeyValue, StoreOp, StoreOpResult, StoreTxn, StoreTxnResponse } from '../../../store/storage/index.js'
+import type {
+  StoreEvent,
+  StoreKeyValue,
+  StoreOp,
+  StoreOpResult,
+  StoreTxn,
+  StoreTxnResponse
+} from '../../../store/storage/index.js'
 import type { RegisterHistory, RegisterOperation } from '../register/history.js'
 import type { StoreHistory, StoreOperation, WatchRecord } from '../store/history.js'
 
@@ -19,7 +27,10 @@ export interface HistoryHeader {
   readonly about?: string
   /** The expected result, for a history that is a test fixture of the checker. The guarantee is given by its name. */
   readonly expect?: { readonly verdict: Verdict; readonly guarantee?: string }
-  /** Whether the history ends with a period without failures, so that every watch that is still open must have caught up. */
+  /**
+   * Whether the history ends with a period without failures, so that every watch that is still open must have caught
+   * up.
+   */
   readonly quiet?: boolean
   /** Whether the store compacts automatically, and not only on request. */
   readonly compactsByItself?: boolean
@@ -36,7 +47,10 @@ export function* encodeHistory(history: StoreHistory, header: HistoryHeader = {}
   for (const [id, watch] of history.watches.entries()) yield* watchLines(watch, id)
 }
 
-export function* encodeRegisterHistory({ initial, operations }: RegisterHistory, header: HistoryHeader = {}): Generator<string> {
+export function* encodeRegisterHistory(
+  { initial, operations }: RegisterHistory,
+  header: HistoryHeader = {}
+): Generator<string> {
   yield JSON.stringify({ format: historyFormat, version: historyVersion, kind: 'register', initial, ...header })
   for (const operation of operations) yield JSON.stringify(registerLine(operation))
 }
@@ -51,7 +65,12 @@ function operationLine(operation: StoreOperation): object {
       return {
         ...line,
         range: operation.query,
-        ...encodeOutcome(operation.outcome, ({ kvs, count, more, revision }) => ({ kvs: kvs.map(encodeKeyValue), count, more, revision }))
+        ...encodeOutcome(operation.outcome, ({ kvs, count, more, revision }) => ({
+          kvs: kvs.map(encodeKeyValue),
+          count,
+          more,
+          revision
+        }))
       }
     case 'compact':
       return { ...line, revision: operation.revision, ...encodeOutcome(operation.outcome, response => response) }
@@ -68,7 +87,9 @@ export function encodeOutcome<V>(outcome: Outcome<V> | undefined, encodeResponse
 }
 
 const encodeTxn = ({ compares, success, failure }: StoreTxn): object => ({
-  compares: compares.map(compare => (compare.target === 'value' ? { ...compare, operand: encodeBytes(compare.operand) } : compare)),
+  compares: compares.map(compare =>
+    compare.target === 'value' ? { ...compare, operand: encodeBytes(compare.operand) } : compare
+  ),
   success: success.map(encodeOp),
   failure: failure.map(encodeOp)
 })
@@ -129,7 +150,16 @@ function* watchLines({ client, to, request, openedUs, batches, ended }: WatchRec
   if (ended !== undefined) yield JSON.stringify({ op: 'ended', id, ...(ended === 'closed' ? {} : { failure: ended }) })
 }
 
-function registerLine({ client, key, invokedUs, returnedUs, kind, value, expected, outcome }: RegisterOperation): object {
+function registerLine({
+  client,
+  key,
+  invokedUs,
+  returnedUs,
+  kind,
+  value,
+  expected,
+  outcome
+}: RegisterOperation): object {
   const values = kind === 'cas' ? { expected, value } : { value }
   return { op: kind, client, key, from: invokedUs, until: encodeReturnTime(returnedUs), ...values, outcome }
 }

@@ -34,7 +34,9 @@ export class FieldReader {
   /** Reads a non-negative integer. */
   number(name: string): number {
     const value = this.#object[name]
-    return Number.isSafeInteger(value) && (value as number) >= 0 ? (value as number) : this.reject(name, 'a non-negative integer')
+    return Number.isSafeInteger(value) && (value as number) >= 0
+      ? (value as number)
+      : this.reject(name, 'a non-negative integer')
   }
 
   optionalNumber(name: string): number | undefined {
@@ -67,7 +69,8 @@ export class FieldReader {
 
   strings(name: string): string[] {
     const value = this.#object[name]
-    if (!Array.isArray(value) || !value.every(item => typeof item === 'string')) return this.reject(name, 'a list of strings')
+    if (!Array.isArray(value) || !value.every(item => typeof item === 'string'))
+      return this.reject(name, 'a list of strings')
     return value
   }
 

@@ -6,10 +6,14 @@ import type { FieldReader } from './field-reader.js'
 import { decodeOutcome, decodeTimes } from './outcome-decoder.js'
 
 const perMillion = 1_000_000
-const missingLeaseTtl = -1 // The remaining TTL of a lease that does not exist. The encoding omits the field in that case.
+// The remaining TTL of a lease that does not exist. The encoding omits the field in that case.
+const missingLeaseTtl = -1
 
 /** Yields the lines of a history, without line terminators. */
-export function* encodeLeaseHistory({ operations, clocks, steadyUs }: LeaseHistory, header: HistoryHeader = {}): Generator<string> {
+export function* encodeLeaseHistory(
+  { operations, clocks, steadyUs }: LeaseHistory,
+  header: HistoryHeader = {}
+): Generator<string> {
   const { rateMax, jumps } = clocks
   yield JSON.stringify({
     format: historyFormat,
@@ -56,7 +60,9 @@ export class LeaseHistoryDecoder {
   readonly #steadyUs: number | undefined
 
   constructor(header: FieldReader) {
-    const jumps = header.has('clockJumps') ? header.list('clockJumps', jump => ({ atUs: jump.number('at'), byUs: jump.number('by') })) : []
+    const jumps = header.has('clockJumps')
+      ? header.list('clockJumps', jump => ({ atUs: jump.number('at'), byUs: jump.number('by') }))
+      : []
     this.#clocks = { rateMax: 1 + (header.optionalNumber('clockFasterPpm') ?? 0) / perMillion, jumps }
     this.#steadyUs = header.optionalNumber('steady')
   }
@@ -66,13 +72,22 @@ export class LeaseHistoryDecoder {
   }
 
   finish(): LeaseHistory {
-    return { operations: this.#operations, clocks: this.#clocks, ...(this.#steadyUs === undefined ? {} : { steadyUs: this.#steadyUs }) }
+    return {
+      operations: this.#operations,
+      clocks: this.#clocks,
+      ...(this.#steadyUs === undefined ? {} : { steadyUs: this.#steadyUs })
+    }
   }
 }
 
 function decodeOperation(line: FieldReader): LeaseOperation {
   const kind = line.oneOf('op', ['grant', 'keepAlive', 'revoke', 'look', 'attach', 'read'])
-  const invocation = { client: line.string('client'), to: line.optionalString('to') ?? '', id: line.number('lease'), ...decodeTimes(line) }
+  const invocation = {
+    client: line.string('client'),
+    to: line.optionalString('to') ?? '',
+    id: line.number('lease'),
+    ...decodeTimes(line)
+  }
   switch (kind) {
     case 'grant':
       return { ...invocation, kind, ttlSeconds: line.number('ttlSeconds'), outcome: decodeOutcome(line, decodeTtl) }

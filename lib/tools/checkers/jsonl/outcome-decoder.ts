@@ -10,7 +10,10 @@ export function decodeTimes(line: FieldReader): { invokedUs: number; returnedUs:
   return { invokedUs, returnedUs }
 }
 
-export function decodeOutcome<V>(line: FieldReader, decodeResponse: (response: FieldReader) => V): Outcome<V> | undefined {
+export function decodeOutcome<V>(
+  line: FieldReader,
+  decodeResponse: (response: FieldReader) => V
+): Outcome<V> | undefined {
   if (line.has('answer')) {
     if (line.raw('until') == null) line.reject('until', 'a time, because the operation returned')
     return { ok: true, value: decodeResponse(line.fields('answer')) }

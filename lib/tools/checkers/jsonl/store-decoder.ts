@@ -66,7 +66,9 @@ export const decodeRange = (fields: FieldReader): StoreRange => ({
   limit: fields.optionalNumber('limit'),
   keysOnly: fields.optionalBoolean('keysOnly'),
   countOnly: fields.optionalBoolean('countOnly'),
-  sortOrder: fields.has('sortOrder') ? fields.oneOf<StoreSortOrder>('sortOrder', ['none', 'ascend', 'descend']) : undefined,
+  sortOrder: fields.has('sortOrder')
+    ? fields.oneOf<StoreSortOrder>('sortOrder', ['none', 'ascend', 'descend'])
+    : undefined,
   sortTarget: fields.has('sortTarget')
     ? fields.oneOf<StoreSortTarget>('sortTarget', ['key', 'version', 'create', 'mod', 'value'])
     : undefined,
@@ -83,23 +85,35 @@ export const decodeTxnResponse = (fields: FieldReader, txn: StoreTxn): StoreTxnR
   revision: fields.number('revision')
 })
 
-function decodeBranch(fields: FieldReader, { success, failure }: StoreTxn): { succeeded: boolean; results: readonly StoreOpResult[] } {
+function decodeBranch(
+  fields: FieldReader,
+  { success, failure }: StoreTxn
+): { succeeded: boolean; results: readonly StoreOpResult[] } {
   const succeeded = fields.optionalBoolean('succeeded') ?? true
   const ops = succeeded ? success : failure
-  if (!fields.has('results') && ops.every(({ type }) => type === 'put')) return { succeeded, results: ops.map(() => ({ type: 'put' })) }
+  if (!fields.has('results') && ops.every(({ type }) => type === 'put'))
+    return { succeeded, results: ops.map(() => ({ type: 'put' })) }
   let index = 0
   const results = fields.list('results', result => decodeResult(result, ops[index++]))
   if (results.length !== ops.length || results.some(({ type }, index) => type !== ops[index]?.type))
-    fields.reject('results', `one result for each operation of the branch that was taken: ${ops.map(({ type }) => type).join(', ')}`)
+    fields.reject(
+      'results',
+      `one result for each operation of the branch that was taken: ${ops.map(({ type }) => type).join(', ')}`
+    )
   return { succeeded, results }
 }
 
 function decodeResult(fields: FieldReader, op: StoreOp | undefined): StoreOpResult {
   const type = fields.oneOf('type', ['put', 'delete', 'range', 'txn'])
   if (type === 'put') return fields.has('prev') ? { type, prev: decodeKeyValue(fields.fields('prev')) } : { type }
-  if (type === 'txn') return { type, ...decodeBranch(fields, op?.type === 'txn' ? op : { compares: [], success: [], failure: [] }) }
+  if (type === 'txn')
+    return { type, ...decodeBranch(fields, op?.type === 'txn' ? op : { compares: [], success: [], failure: [] }) }
   if (type === 'delete')
-    return { type, deleted: fields.number('deleted'), prevs: fields.has('prevs') ? fields.list('prevs', decodeKeyValue) : [] }
+    return {
+      type,
+      deleted: fields.number('deleted'),
+      prevs: fields.has('prevs') ? fields.list('prevs', decodeKeyValue) : []
+    }
   return { type, ...decodeKeyValues(fields) }
 }
 
@@ -113,7 +127,9 @@ export const decodeRangeResponse = (fields: FieldReader): StoreRangeResponse => 
   revision: fields.number('revision')
 })
 
-export const decodeRevisionResponse = (fields: FieldReader): { readonly revision: number } => ({ revision: fields.number('revision') })
+export const decodeRevisionResponse = (fields: FieldReader): { readonly revision: number } => ({
+  revision: fields.number('revision')
+})
 
 /** `createRevision` and `version` may be omitted for a key that was created at its `modRevision`. */
 function decodeKeyValue(fields: FieldReader): StoreKeyValue {
@@ -148,7 +164,8 @@ export const decodeBatch = (fields: FieldReader): WatchedBatch => ({
 
 function decodeEvent(fields: FieldReader): StoreEvent {
   const prev = fields.has('prev') ? { prev: decodeKeyValue(fields.fields('prev')) } : {}
-  if (fields.oneOf('type', ['put', 'delete']) === 'put') return { type: 'put', kv: decodeKeyValue(fields.fields('kv')), ...prev }
+  if (fields.oneOf('type', ['put', 'delete']) === 'put')
+    return { type: 'put', kv: decodeKeyValue(fields.fields('kv')), ...prev }
   const kv = {
     key: fields.string('key'),
     value: noBytes,

@@ -22,7 +22,11 @@ interface LeaseInvocation {
 
 export type LeaseOperation = LeaseInvocation &
   (
-    | { readonly kind: 'grant'; readonly ttlSeconds: number; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
+    | {
+        readonly kind: 'grant'
+        readonly ttlSeconds: number
+        outcome: Outcome<{ readonly ttlSeconds: number }> | undefined
+      }
     /** A renewal. A TTL of 0 in the response means that the lease does not exist. */
     | { readonly kind: 'keepAlive'; outcome: Outcome<{ readonly ttlSeconds: number }> | undefined }
     | { readonly kind: 'revoke'; outcome: Outcome<object> | undefined }
@@ -49,7 +53,10 @@ export interface LeaseClocks {
 export interface LeaseHistory {
   readonly operations: readonly LeaseOperation[]
   readonly clocks: LeaseClocks
-  /** The time from which the leader was stable, its clock was correct, and nothing failed. It is absent if that never happened. */
+  /**
+   * The time from which the leader was stable, its clock was correct, and nothing failed. It is absent if that never
+   * happened.
+   */
   readonly steadyUs?: number | undefined
 }
 
@@ -121,8 +128,12 @@ function collectEvidence(operations: readonly LeaseOperation[]): LeaseEvidence {
   }
   for (const operation of operations) if (operation.kind === 'attach') recordAttach(evidence, operation)
   for (const operation of operations) recordOperation(evidence, operation)
-  // A missing lease counts as gone only after a client has seen it exist. Before that, it may not have been granted yet.
-  const knownUs = evidence.alive.reduce((least, { returnedUs }) => Math.min(least, returnedUs), Number.POSITIVE_INFINITY)
+  // A missing lease counts as gone only after a client has seen it exist. Before that, it may not have been granted
+  // yet.
+  const knownUs = evidence.alive.reduce(
+    (least, { returnedUs }) => Math.min(least, returnedUs),
+    Number.POSITIVE_INFINITY
+  )
   return { ...evidence, gone: evidence.gone.filter(({ invokedUs }) => invokedUs > knownUs) }
 }
 
@@ -157,23 +168,36 @@ function recordOperation(evidence: LeaseEvidence, operation: LeaseOperation): vo
       evidence.reads.push(operation)
       if (operation.outcome?.ok !== true) return
       if (operation.outcome.value.keys.length > 0) evidence.alive.push(operation)
-      else if (evidence.attached.some(({ returnedUs }) => returnedUs < operation.invokedUs)) evidence.gone.push(operation)
+      else if (evidence.attached.some(({ returnedUs }) => returnedUs < operation.invokedUs))
+        evidence.gone.push(operation)
   }
 }
 
-function recordIndeterminateRenewal(evidence: LeaseEvidence, { kind, outcome, invokedUs, ...rest }: LeaseOperation): void {
+function recordIndeterminateRenewal(
+  evidence: LeaseEvidence,
+  { kind, outcome, invokedUs, ...rest }: LeaseOperation
+): void {
   if (outcome !== undefined && !outcome.ok && outcome.error.definite) return
   evidence.renewedUs = Math.max(evidence.renewedUs, invokedUs + indeterminateWindowUs)
-  if (kind === 'grant') evidence.ttlUs = Math.max(evidence.ttlUs, (rest as { ttlSeconds: number }).ttlSeconds * 1_000_000)
+  if (kind === 'grant')
+    evidence.ttlUs = Math.max(evidence.ttlUs, (rest as { ttlSeconds: number }).ttlSeconds * 1_000_000)
 }
 
-function recordRenewal(evidence: LeaseEvidence, operation: LeaseOperation & { readonly kind: 'grant' | 'keepAlive' }): void {
+function recordRenewal(
+  evidence: LeaseEvidence,
+  operation: LeaseOperation & { readonly kind: 'grant' | 'keepAlive' }
+): void {
   if (operation.outcome?.ok !== true) return
   const { ttlSeconds } = operation.outcome.value
   if (ttlSeconds === 0) return void evidence.gone.push(operation)
   const forUs = ttlSeconds * 1_000_000
   evidence.alive.push(operation)
-  evidence.lifetimes.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseLives, operation: operation })
+  evidence.lifetimes.push({
+    fromUs: operation.invokedUs,
+    forUs,
+    guarantee: guarantees.leaseLives,
+    operation: operation
+  })
   evidence.renewedUs = Math.max(evidence.renewedUs, operation.returnedUs)
   evidence.ttlUs = Math.max(evidence.ttlUs, forUs)
 }
@@ -184,7 +208,12 @@ function recordTimeToLive(evidence: LeaseEvidence, operation: LeaseOperation & {
   if (remainingTtlSeconds < 0) return void evidence.gone.push(operation)
   evidence.alive.push(operation)
   const forUs = remainingTtlSeconds * 1_000_000
-  evidence.lifetimes.push({ fromUs: operation.invokedUs, forUs, guarantee: guarantees.leaseTimeTrue, operation: operation })
+  evidence.lifetimes.push({
+    fromUs: operation.invokedUs,
+    forUs,
+    guarantee: guarantees.leaseTimeTrue,
+    operation: operation
+  })
 }
 
 /** Returns the most that a member's clock can have advanced between two instants. */
@@ -227,7 +256,9 @@ function checkKeys({ reads, attached }: LeaseEvidence): Violation[] {
     const { keys } = read.outcome.value
     const missing = attached.find(({ key, returnedUs }) => returnedUs < read.invokedUs && !keys.includes(key))
     if (missing !== undefined)
-      return [violation(guarantees.leaseKeysTogether, `${describeLeaseOperation(missing)}\n${describeLeaseOperation(read)}`)]
+      return [
+        violation(guarantees.leaseKeysTogether, `${describeLeaseOperation(missing)}\n${describeLeaseOperation(read)}`)
+      ]
   }
   return []
 }
@@ -240,7 +271,8 @@ function checkTimeToLiveResponses({ ttlQueries, attached, requestedKeys }: Lease
       violation(guarantee, `${describeLeaseOperation(query)}\n${detail}`)
     ]
     if (remainingTtlSeconds < 0) continue
-    if (remainingTtlSeconds > grantedTtlSeconds) return report(guarantees.leaseTimeTrue, 'the remaining TTL exceeds the granted TTL')
+    if (remainingTtlSeconds > grantedTtlSeconds)
+      return report(guarantees.leaseTimeTrue, 'the remaining TTL exceeds the granted TTL')
     const missing = attached.find(({ key, returnedUs }) => returnedUs < query.invokedUs && !keys.includes(key))
     if (missing !== undefined) return report(guarantees.leaseKeysTrue, describeLeaseOperation(missing))
     const invented = keys.find(key => !requestedKeys.has(key))

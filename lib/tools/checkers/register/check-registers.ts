@@ -1,4 +1,5 @@
-// Checks a register history one key at a time. A history is linearizable if the history of each key is (locality: Herlihy and Wing, 1990).
+// Checks a register history one key at a time. A history is linearizable if the history of each key is (locality:
+// Herlihy and Wing, 1990).
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import { describeRegister } from '../format-store-operations.js'
@@ -12,7 +13,10 @@ export interface RegistersVerdict {
   readonly unknown: string | undefined
 }
 
-export function checkRegisters({ operations, initial }: RegisterHistory, stepsMax = registerStepsMax): RegistersVerdict {
+export function checkRegisters(
+  { operations, initial }: RegisterHistory,
+  stepsMax = registerStepsMax
+): RegistersVerdict {
   const violations: Violation[] = []
   let unknown: string | undefined
   let steps = 0

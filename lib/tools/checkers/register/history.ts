@@ -1,5 +1,5 @@
-// A register history holds reads, writes and compare-and-swaps of single-value keys, as Jepsen-like tools record them. It has no revisions,
-// so checking linearizability needs a search (linearization-search.ts).
+// A register history holds reads, writes and compare-and-swaps of single-value keys, as Jepsen-like tools record them.
+// It has no revisions, so checking linearizability needs a search (linearization-search.ts).
 
 /** The value is null if the register was never written. */
 export type RegisterValue = string | null

@@ -1,8 +1,8 @@
 // Searches for an order of one register's operations that respects real time and explains every response.
 //
-// This is Wing and Gong's search with Lowe's optimisations ("Testing for linearizability", 2017): placed operations are unlinked from a
-// list of calls and returns, and a memo ensures that no configuration is visited twice. It is exact, because it compares configurations
-// rather than their hashes. It gives up after a given number of steps.
+// This is Wing and Gong's search with Lowe's optimisations ("Testing for linearizability", 2017): placed operations are
+// unlinked from a list of calls and returns, and a memo ensures that no configuration is visited twice. It is exact,
+// because it compares configurations rather than their hashes. It gives up after a given number of steps.
 
 import { assert } from '../../../runtime/std/index.js'
 import type { RegisterOperation, RegisterValue } from './history.js'
@@ -17,7 +17,10 @@ const wordsPerCall = 4_096 // The number of arguments to pass to one `String.fro
 export interface RegisterSearchResult {
   readonly verdict: 'passed' | 'violated' | 'unknown'
   readonly steps: number
-  /** For the deepest attempt: how many operations were placed, the last few of them, and the first that could not be placed. */
+  /**
+   * For the deepest attempt: how many operations were placed, the last few of them, and the first that could not be
+   * placed.
+   */
   readonly placed: number
   readonly placedLast: readonly RegisterOperation[]
   readonly stuck: RegisterOperation | undefined
@@ -69,7 +72,10 @@ class RegisterSearch {
   readonly #head: Entry
   readonly #definite: Candidate[] = []
   readonly #indefinite: Candidate[] = []
-  /** One bit per indefinite operation. This must be compact, because thousands may be placed and every memo key includes them all. */
+  /**
+   * One bit per indefinite operation. This must be compact, because thousands may be placed and every memo key includes
+   * them all.
+   */
   readonly #placedIndefinite: Uint16Array
   readonly #values = new Map<RegisterValue, number>()
   readonly #frames: Frame[] = []
@@ -94,7 +100,8 @@ class RegisterSearch {
       operation.returnEntry = { operation, isReturn: true, next: undefined, prev: undefined }
       return [call, operation.returnEntry]
     })
-    const timeOf = ({ operation, isReturn }: Entry): number => (isReturn ? operation.source.returnedUs : operation.source.invokedUs)
+    const timeOf = ({ operation, isReturn }: Entry): number =>
+      isReturn ? operation.source.returnedUs : operation.source.invokedUs
     // At equal times calls sort before returns, so the two operations count as concurrent.
     entries.sort((a, b) => timeOf(a) - timeOf(b) || Number(a.isReturn) - Number(b.isReturn))
     this.#head = { operation: undefined as never, isReturn: false, next: undefined, prev: undefined }
@@ -190,7 +197,8 @@ class RegisterSearch {
     if (twin?.isPlaced === false || (!isDefinite && !this.#isValueNeeded(candidate))) return false
     const before = this.#state
     const isConsistent =
-      source.kind === 'write' || (source.kind === 'read' ? before === value : (source.outcome === 'differed') !== (before === expected))
+      source.kind === 'write' ||
+      (source.kind === 'read' ? before === value : (source.outcome === 'differed') !== (before === expected))
     if (!isConsistent) return false
     const changes = source.kind !== 'read' && source.outcome !== 'differed'
     this.#lift(candidate)
@@ -219,7 +227,10 @@ class RegisterSearch {
     if (this.#hasFailedCas) return true
     for (let entry = this.#head.next; entry !== undefined && !entry.isReturn; entry = entry.next) {
       const { source, ...other } = entry.operation
-      if (entry !== call && ((source.kind === 'read' && other.value === value) || (source.kind === 'cas' && other.expected === value)))
+      if (
+        entry !== call &&
+        ((source.kind === 'read' && other.value === value) || (source.kind === 'cas' && other.expected === value))
+      )
         return true
     }
     return false

@@ -3,13 +3,18 @@
 // (conflict-directed backjumping: Prosser, 1993).
 //
 // Each choice picks a group of writes with the same effect. Which write of the group was used only affects which writes
-// remain, so that is solved by bipartite matching (`bipartite-matching.ts`) instead of searching. The matching also covers the
-// later revisions that are known to need a write.
+// remain, so that is solved by bipartite matching (`bipartite-matching.ts`) instead of searching. The matching also
+// covers the later revisions that are known to need a write.
 
 import { binarySearch } from '../../../runtime/std/index.js'
 import { RevisionMatching } from './bipartite-matching.js'
 import { comparesOf, type TxnOperation } from './history.js'
-import type { EquivalentWrites, IndeterminateWrite, IndeterminateWrites, RevisionEvidence } from './indeterminate-writes.js'
+import type {
+  EquivalentWrites,
+  IndeterminateWrite,
+  IndeterminateWrites,
+  RevisionEvidence
+} from './indeterminate-writes.js'
 import type { StoreModel } from './model.js'
 import { RequiredWrites } from './required-writes.js'
 
@@ -46,7 +51,8 @@ export interface ChoicePoint {
   requiredKeys: ReadonlySet<string> | undefined
 }
 
-const candidatesMax = 20 // If a revision has more candidate writes than this, we do not examine which keys each one may change.
+// If a revision has more candidate writes than this, we do not examine which keys each one may change.
+const candidatesMax = 20
 const keySteps = 0.1 // The cost in steps of examining one key.
 const skipSteps = 0.02 // The cost in steps of skipping a group or a choice.
 
@@ -57,14 +63,21 @@ export class ChoiceStack {
   steps = 0
   readonly #stack: ChoicePoint[] = []
   readonly #matching = new RevisionMatching()
-  /** The candidate writes of the revisions whose evidence alone restricts them. These revisions are matched in advance. */
+  /**
+   * The candidate writes of the revisions whose evidence alone restricts them. These revisions are matched in advance.
+   */
   readonly #reserved = new Map<number, readonly TxnOperation[]>()
   readonly #requiredWrites: RequiredWrites
   readonly #indeterminate: IndeterminateWrites
   readonly #model: StoreModel
   readonly #evidenceOf: EvidenceLookup
 
-  constructor(writes: IndeterminateWrites, model: StoreModel, evidenceOf: EvidenceLookup, unclaimed: readonly number[]) {
+  constructor(
+    writes: IndeterminateWrites,
+    model: StoreModel,
+    evidenceOf: EvidenceLookup,
+    unclaimed: readonly number[]
+  ) {
     this.#indeterminate = writes
     this.#model = model
     this.#evidenceOf = evidenceOf
@@ -72,7 +85,8 @@ export class ChoiceStack {
     for (const revision of unclaimed) {
       const domain = writes.candidatesFor(revision, evidenceOf(revision))?.map(({ operation }) => operation)
       // A revision that cannot be matched is left to the replay, which reports the reason.
-      if (domain !== undefined && this.#matching.set(revision, domain) === undefined) this.#reserved.set(revision, domain)
+      if (domain !== undefined && this.#matching.set(revision, domain) === undefined)
+        this.#reserved.set(revision, domain)
     }
   }
 
@@ -109,7 +123,14 @@ export class ChoiceStack {
     const candidates = this.#indeterminate.candidatesFor(revision, this.#evidenceOf(revision))
     this.steps += candidates === undefined ? this.#indeterminate.steps : 1 + candidates.length
     const groups = this.#indeterminate.rankedGroups(revision, candidates, this.#model)
-    const choice = { revision, candidates, groups, nextGroupIndex: 0, conflict: new ConflictSet(), requiredKeys: undefined }
+    const choice = {
+      revision,
+      candidates,
+      groups,
+      nextGroupIndex: 0,
+      conflict: new ConflictSet(),
+      requiredKeys: undefined
+    }
     this.#stack.push(choice)
     return choice
   }
@@ -185,7 +206,8 @@ export class ChoiceStack {
         if (this.#isCertain(choice, key)) continue
         conflict.choices.add(choice.revision)
         const chosen = choice.groups[choice.nextGroupIndex - 1]?.writes[0]
-        if (chosen?.keys.includes(key)) for (const compared of this.#comparedBy(chosen)) pending.push([compared, choice.revision - 1])
+        if (chosen?.keys.includes(key))
+          for (const compared of this.#comparedBy(chosen)) pending.push([compared, choice.revision - 1])
       }
     }
   }
@@ -227,7 +249,12 @@ export class ChoiceStack {
     this.#release(choice)
     const group = choice.groups[choice.nextGroupIndex - 1]
     const isByUse = conflict.includesAll || conflict.consumingChoices.has(choice.revision)
-    if (group !== undefined && !isByUse && choice.requiredKeys === undefined && !changedKeysOf(group).some(key => conflict.keys.has(key)))
+    if (
+      group !== undefined &&
+      !isByUse &&
+      choice.requiredKeys === undefined &&
+      !changedKeysOf(group).some(key => conflict.keys.has(key))
+    )
       choice.requiredKeys = new Set(conflict.keys)
     choice.conflict.merge(conflict, choice.revision)
   }
@@ -239,7 +266,8 @@ export class ChoiceStack {
     // The candidates would have other effects in a different state, so the keys that they depend on are involved too.
     const keys = new Set<string>()
     const blame = (writes: readonly IndeterminateWrite[]): void => {
-      for (const write of writes) if (write.revisionMin <= revision) for (const key of this.dependenciesOf(write)) keys.add(key)
+      for (const write of writes)
+        if (write.revisionMin <= revision) for (const key of this.dependenciesOf(write)) keys.add(key)
     }
     if (candidates !== undefined) blame(candidates)
     else if (requiredKeys !== undefined) for (const key of requiredKeys) blame(this.#indeterminate.writesChanging(key))

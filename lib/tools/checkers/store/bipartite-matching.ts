@@ -1,4 +1,5 @@
-// Assigns each revision a distinct write from its candidates, if that is possible (Kuhn's algorithm, one augmenting path at a time).
+// Assigns each revision a distinct write from its candidates, if that is possible (Kuhn's algorithm, one augmenting
+// path at a time).
 
 import type { TxnOperation } from './history.js'
 
@@ -37,7 +38,10 @@ export class RevisionMatching {
     return this.#domains.get(revision) ?? []
   }
 
-  /** Returns the write currently assigned to the revision. It may later be swapped for another write in the revision's domain. */
+  /**
+   * Returns the write currently assigned to the revision. It may later be swapped for another write in the revision's
+   * domain.
+   */
   assignedWrite(revision: number): TxnOperation | undefined {
     return this.#writeByRevision.get(revision)
   }
@@ -52,7 +56,10 @@ export class RevisionMatching {
     this.#revisionByWrite.delete(operation)
   }
 
-  /** Finds an augmenting path. The search is breadth-first, which gives the shortest path and avoids unbounded recursion. */
+  /**
+   * Finds an augmenting path. The search is breadth-first, which gives the shortest path and avoids unbounded
+   * recursion.
+   */
   #augment(start: number, visited: Set<number>): boolean {
     const reachedFrom = new Map<TxnOperation, number>() // The revision from which the search reached each write.
     visited.add(start)

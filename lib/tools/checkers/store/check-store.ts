@@ -32,14 +32,20 @@ export interface StoreCheckInput {
 
 export function checkStore({ history, coversAllKeys, compactedMax, isSettled }: StoreCheckInput): StoreVerdict {
   const { operations, watches, partial } = history
-  if (partial === true) return { violations: findContradictions(history), unknown: undefined, revisionLast: 0, indeterminateResolved: 0 }
+  if (partial === true)
+    return { violations: findContradictions(history), unknown: undefined, revisionLast: 0, indeterminateResolved: 0 }
   const violationByWatch = new Map(watches.map(watch => [watch, checkWatchStream(watch)]))
   const validWatches = watches.filter(watch => violationByWatch.get(watch) === undefined)
   const observed = collectWatchObservations(validWatches, coversAllKeys)
   const verdict = checkOperations(operations, observed.events, observed.seenRevisions, searchStepsMax, observed.hints)
   const { model, revisionLast, unknown, indeterminateResolved } = verdict
   const streamViolations = [...violationByWatch.values()].filter(found => found !== undefined)
-  const violations = [...streamViolations, ...observed.violations, ...checkSerializable(operations), ...verdict.violations]
+  const violations = [
+    ...streamViolations,
+    ...observed.violations,
+    ...checkSerializable(operations),
+    ...verdict.violations
+  ]
   violations.push(...checkCompacted(operations, compactedMax === Number.POSITIVE_INFINITY))
   // Watches can be compared with the model only if the replay succeeded.
   if (violations.length === 0 && unknown === undefined) {
@@ -51,13 +57,19 @@ export function checkStore({ history, coversAllKeys, compactedMax, isSettled }: 
   return { violations, unknown: violations.length > 0 ? undefined : unknown, revisionLast, indeterminateResolved }
 }
 
-function checkCaughtUp(watches: readonly WatchRecord[], coversAllKeys: (watch: WatchRecord) => boolean, revisionLast: number): Violation[] {
+function checkCaughtUp(
+  watches: readonly WatchRecord[],
+  coversAllKeys: (watch: WatchRecord) => boolean,
+  revisionLast: number
+): Violation[] {
   return (
     watches
       // A watch without a start revision has no known position until its first batch.
       .filter(({ request, batches }) => request.startRevision > 0 || batches.length > 0)
       .filter(watch => watch.ended === undefined && coversAllKeys(watch))
-      .filter(({ batches, request }) => Math.max(request.startRevision - 1, batches.at(-1)?.revision ?? 0) < revisionLast)
+      .filter(
+        ({ batches, request }) => Math.max(request.startRevision - 1, batches.at(-1)?.revision ?? 0) < revisionLast
+      )
       .map(({ client, to, request, openedUs, batches }) =>
         violation(
           guarantees.watchCaughtUp,

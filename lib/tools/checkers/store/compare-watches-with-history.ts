@@ -15,12 +15,18 @@ export interface WatchObservations {
   /** The events of each revision that was seen by a watch on all keys. */
   readonly events: ReadonlyMap<number, readonly StoreEvent[]>
   readonly seenRevisions: readonly SeenRevision[]
-  /** Puts that are known without the rest of their revision, from a watch on only some keys or from the previous value of an event. */
+  /**
+   * Puts that are known without the rest of their revision, from a watch on only some keys or from the previous value
+   * of an event.
+   */
   readonly hints: readonly StoreKeyValue[]
   readonly violations: readonly Violation[]
 }
 
-/** Merges the events of watch streams that passed `checkWatchStream`. `coversAllKeys` selects the watches that see every key. */
+/**
+ * Merges the events of watch streams that passed `checkWatchStream`. `coversAllKeys` selects the watches that see every
+ * key.
+ */
 export function collectWatchObservations(
   watches: readonly WatchRecord[],
   coversAllKeys: (watch: WatchRecord) => boolean
@@ -70,7 +76,10 @@ function groupByRevision(events: readonly StoreEvent[]): readonly (readonly [num
 }
 
 /** Returns the guarantee that is violated if a watch's events for one revision differ from the expected events. */
-export function classifyEventMismatch(seen: readonly StoreEvent[], expected: readonly StoreEvent[]): Guarantee | undefined {
+export function classifyEventMismatch(
+  seen: readonly StoreEvent[],
+  expected: readonly StoreEvent[]
+): Guarantee | undefined {
   if (equalLists(seen, expected, equalEvents)) return undefined
   if (isProperSubset(seen, expected)) return guarantees.watchAtomic
   const isSameChange = (a: StoreEvent, b: StoreEvent): boolean =>
@@ -80,7 +89,9 @@ export function classifyEventMismatch(seen: readonly StoreEvent[], expected: rea
 
 /** Whether the first list is a non-empty proper subset of the second. */
 const isProperSubset = (subset: readonly StoreEvent[], whole: readonly StoreEvent[]): boolean =>
-  subset.length > 0 && subset.length < whole.length && subset.every(event => whole.some(other => equalEvents(event, other)))
+  subset.length > 0 &&
+  subset.length < whole.length &&
+  subset.every(event => whole.some(other => equalEvents(event, other)))
 
 export interface WatchCheckInput {
   /** The history, replayed up to `revisionLast`. */
@@ -110,11 +121,18 @@ function checkWatch(watch: WatchRecord, input: WatchCheckInput): Violation | und
   for (const batch of batches) {
     const batchViolation = checkBatch(watch, batch, next, input, report)
     if (batchViolation !== undefined) return batchViolation
-    if (batch.revision > revisionLast) return report(guarantees.noInvention, `a batch up to revision ${batch.revision}, of ${revisionLast}`)
+    if (batch.revision > revisionLast)
+      return report(guarantees.noInvention, `a batch up to revision ${batch.revision}, of ${revisionLast}`)
     next = Math.max(next, batch.revision + 1)
   }
   const isPositionKnown = request.startRevision > 0 || first !== undefined
-  if (isPositionKnown && ended !== undefined && ended !== 'closed' && ended.code === 'compacted' && next >= compactedMax)
+  if (
+    isPositionKnown &&
+    ended !== undefined &&
+    ended !== 'closed' &&
+    ended.code === 'compacted' &&
+    next >= compactedMax
+  )
     return report(
       guarantees.compactedOnlyIfAsked,
       `ended as compacted before revision ${next}, but the store had only compacted below ${compactedMax}`
@@ -140,7 +158,11 @@ function checkBatch(
     const all = model.events(currentRevision)
     const expected = all.every(isSelected) ? all : all.filter(isSelected)
     const seen =
-      (eventsByRevision === undefined ? (only?.[0] === currentRevision ? only[1] : undefined) : eventsByRevision.get(currentRevision)) ?? []
+      (eventsByRevision === undefined
+        ? only?.[0] === currentRevision
+          ? only[1]
+          : undefined
+        : eventsByRevision.get(currentRevision)) ?? []
     const difference = classifyEventMismatch(seen, expected)
     if (difference !== undefined) {
       const detail = `of revision ${currentRevision}, at ${formatTimeUs(atUs)}: ${describeEvents(seen)}\nbut the history has: ${describeEvents(expected)}`
@@ -160,15 +182,21 @@ function checkBatch(
 const matchesWatch = (request: WatchRecord['request'], { type, kv }: StoreEvent): boolean =>
   rangeContains(request, kv.key) && (type === 'put' ? request.noPut : request.noDelete) !== true
 
-const describePrev = (kv: StoreKeyValue | undefined): string => describeEvents(kv === undefined ? [] : [{ type: 'put', kv }])
+const describePrev = (kv: StoreKeyValue | undefined): string =>
+  describeEvents(kv === undefined ? [] : [{ type: 'put', kv }])
 
-/** Returns the guarantee that a watch violates by skipping a whole revision, which depends on the other events that it delivered. */
+/**
+ * Returns the guarantee that a watch violates by skipping a whole revision, which depends on the other events that it
+ * delivered.
+ */
 export function classifyMissedRevision({ batches, request }: WatchRecord, revision: number): Guarantee {
   const has = (predicate: (modRevision: number) => boolean): boolean =>
     batches.some(({ events }) => events.some(({ kv }) => predicate(kv.modRevision)))
   // No later event was delivered, so only the revision reported by a batch claims that this one was sent.
   if (!has(sent => sent > revision)) return guarantees.watchBookmarkable
-  return request.startRevision > 0 && !has(sent => sent < revision) ? guarantees.watchResumable : guarantees.watchReliable
+  return request.startRevision > 0 && !has(sent => sent < revision)
+    ? guarantees.watchResumable
+    : guarantees.watchReliable
 }
 
 /** Checks an event's previous value, which may be missing if the revision before the event may have been compacted. */

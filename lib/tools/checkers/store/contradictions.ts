@@ -19,7 +19,13 @@ import {
   type WatchRecord
 } from './history.js'
 import { rangeContains } from './model.js'
-import { checkRealTimeOrder, checkSerializable, isAcknowledgedWrite, RevisionFloors, seenRevisionsOf } from './real-time-order.js'
+import {
+  checkRealTimeOrder,
+  checkSerializable,
+  isAcknowledgedWrite,
+  RevisionFloors,
+  seenRevisionsOf
+} from './real-time-order.js'
 import { checkWatchStream, firstWatchedRevision } from './watch-stream.js'
 
 type DescribeSource = () => string
@@ -35,7 +41,10 @@ interface Change {
   readonly describeSource: DescribeSource
 }
 
-/** The fact that at `revision` a key had the value written at `modRevision`. A `modRevision` of 0 means that the key did not exist. */
+/**
+ * The fact that at `revision` a key had the value written at `modRevision`. A `modRevision` of 0 means that the key did
+ * not exist.
+ */
 interface State {
   readonly revision: number
   readonly modRevision: number
@@ -52,7 +61,10 @@ export function findContradictions(history: StoreHistory): Violation[] {
   const { operations, watches } = history
   const streamViolations = watches.map(checkWatchStream)
   const validWatches = watches.filter((_, index) => streamViolations[index] === undefined)
-  const floors = new RevisionFloors([...seenRevisionsOf(operations), ...collectWatchObservations(validWatches, () => false).seenRevisions])
+  const floors = new RevisionFloors([
+    ...seenRevisionsOf(operations),
+    ...collectWatchObservations(validWatches, () => false).seenRevisions
+  ])
   const violations = [
     ...streamViolations.filter(found => found !== undefined),
     ...checkSerializable(operations),
@@ -74,7 +86,10 @@ function checkUniqueRevisions(operations: readonly StoreOperation[]): Violation[
     const revision = revisionOf(operation) as number
     const other = claims.get(revision)
     if (other === undefined) claims.set(revision, operation)
-    else violations.push(violation(guarantees.uniqueRevision, `${describeOperation(other)}\n${describeOperation(operation)}`))
+    else
+      violations.push(
+        violation(guarantees.uniqueRevision, `${describeOperation(other)}\n${describeOperation(operation)}`)
+      )
   }
   return violations
 }
@@ -121,7 +136,8 @@ class FactCollector {
       this.#addKeyValue(prev, true, true, describeSource)
       states.push({ ...before, modRevision: prev.modRevision, guarantee: guarantees.watchPrev })
     }
-    if (type === 'put' && kv.version === 1) states.push({ ...before, modRevision: 0, guarantee: guarantees.watchCreated })
+    if (type === 'put' && kv.version === 1)
+      states.push({ ...before, modRevision: 0, guarantee: guarantees.watchCreated })
   }
 
   #addKeyValue(
@@ -142,12 +158,24 @@ class FactCollector {
     this.#addRead(query, outcome.value.kvs, outcome.value.more, revision, describeSource)
   }
 
-  #addRead(query: StoreRange, kvs: readonly StoreKeyValue[], more: boolean, revision: number, describeSource: DescribeSource): void {
+  #addRead(
+    query: StoreRange,
+    kvs: readonly StoreKeyValue[],
+    more: boolean,
+    revision: number,
+    describeSource: DescribeSource
+  ): void {
     for (const kv of kvs) {
       this.#addKeyValue(kv, query.keysOnly !== true, false, describeSource)
-      this.#factsOf(kv.key).states.push({ revision, modRevision: kv.modRevision, guarantee: guarantees.values, describeSource })
+      this.#factsOf(kv.key).states.push({
+        revision,
+        modRevision: kv.modRevision,
+        guarantee: guarantees.values,
+        describeSource
+      })
     }
-    if (!more && query.countOnly !== true) this.#ranges.push({ query, revision, keys: new Set(kvs.map(({ key }) => key)), describeSource })
+    if (!more && query.countOnly !== true)
+      this.#ranges.push({ query, revision, keys: new Set(kvs.map(({ key }) => key)), describeSource })
   }
 
   #addTxn({ txn, outcome }: StoreOperation & { readonly kind: 'txn' }, describeSource: DescribeSource): void {
@@ -157,15 +185,19 @@ class FactCollector {
     const written = new Map<string, Change>() // Only the last write to each key in the transaction counts.
     const isWriting = hasWritten(txn, outcome.value)
     for (const [op, result] of executed) {
-      if (op.type === 'put') written.set(op.key, { revision, type: 'put', value: op.value, isWatched: false, describeSource })
+      if (op.type === 'put')
+        written.set(op.key, { revision, type: 'put', value: op.value, isWatched: false, describeSource })
       else if (op.type === 'delete' && result?.type === 'delete') {
         for (const kv of result.prevs) if (kv.modRevision < revision) this.#addKeyValue(kv, true, false, describeSource)
         const deletedKeys = op.end === undefined && result.deleted > 0 ? [op.key] : result.prevs.map(({ key }) => key)
         for (const key of deletedKeys) written.set(key, { revision, type: 'delete', isWatched: false, describeSource })
       } else if (op.type === 'range' && result?.type === 'range') {
-        // In a transaction that writes, a read also sees the preceding operations, so it does not show the state at a single revision.
+        // In a transaction that writes, a read also sees the preceding operations, so it does not show the state at a
+        // single revision.
         if (!isWriting) this.#addRead(op, result.kvs, result.more, op.revision || revision, describeSource)
-        else for (const kv of result.kvs) if (kv.modRevision < revision) this.#addKeyValue(kv, op.keysOnly !== true, false, describeSource)
+        else
+          for (const kv of result.kvs)
+            if (kv.modRevision < revision) this.#addKeyValue(kv, op.keysOnly !== true, false, describeSource)
       }
     }
     for (const [key, change] of written) this.#factsOf(key).changes.push(change)
@@ -241,7 +273,8 @@ function findContradiction(key: string, { changes, states }: KeyFacts): Violatio
     const last = changes[nextIndex - 1]
     const next = changes[nextIndex]
     if (state.modRevision > 0) {
-      if (last !== undefined && last.revision > state.modRevision) return report(state.guarantee, state.describeSource, last.describeSource)
+      if (last !== undefined && last.revision > state.modRevision)
+        return report(state.guarantee, state.describeSource, last.describeSource)
     } else {
       // An unknown deletion may explain the key's absence, unless the key was put at this very revision, or a later
       // version shows that it existed throughout.
@@ -258,7 +291,8 @@ function disagreementOf(a: Change, b: Change): Guarantee | undefined {
   const differ = (first: number | undefined, second: number | undefined): boolean =>
     first !== undefined && second !== undefined && first !== second
   const guarantee = a.isWatched && b.isWatched ? guarantees.agreement : guarantees.noLostWrite
-  if (a.type !== b.type || (a.value !== undefined && b.value !== undefined && !equalBytes(a.value, b.value))) return guarantee
+  if (a.type !== b.type || (a.value !== undefined && b.value !== undefined && !equalBytes(a.value, b.value)))
+    return guarantee
   if (!differ(a.createRevision, b.createRevision) && !differ(a.version, b.version)) return undefined
   return a.isWatched || b.isWatched ? guarantees.watchCreated : guarantees.values
 }

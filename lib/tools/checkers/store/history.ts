@@ -30,7 +30,11 @@ export type StoreOperation = Invocation &
     | { readonly kind: 'txn'; readonly txn: StoreTxn; outcome: Outcome<StoreTxnResponse> | undefined }
     | { readonly kind: 'range'; readonly query: StoreRange; outcome: Outcome<StoreRangeResponse> | undefined }
     | { readonly kind: 'revision'; outcome: Outcome<{ readonly revision: number }> | undefined }
-    | { readonly kind: 'compact'; readonly revision: number; outcome: Outcome<{ readonly revision: number }> | undefined }
+    | {
+        readonly kind: 'compact'
+        readonly revision: number
+        outcome: Outcome<{ readonly revision: number }> | undefined
+      }
   )
 export type TxnOperation = StoreOperation & { readonly kind: 'txn' }
 export type RangeOperation = StoreOperation & { readonly kind: 'range' }
@@ -59,7 +63,10 @@ export interface StoreHistory {
   readonly partial?: boolean
 }
 
-/** Whether a transaction changed anything, according to its response. Only then did it create the revision in the response. */
+/**
+ * Whether a transaction changed anything, according to its response. Only then did it create the revision in the
+ * response.
+ */
 export function hasWritten(txn: StoreTxn, response: BranchResults): boolean {
   const { succeeded, results } = response
   return (succeeded ? txn.success : txn.failure).some((op, index) => {
@@ -78,7 +85,10 @@ export type LeafOp = Exclude<StoreOp, { readonly type: 'txn' }>
  * Returns the operations that a transaction executed according to its response, each with its result. Nested
  * transactions are flattened.
  */
-export function executedOps(txn: StoreTxn, { succeeded, results }: BranchResults): (readonly [LeafOp, StoreOpResult | undefined])[] {
+export function executedOps(
+  txn: StoreTxn,
+  { succeeded, results }: BranchResults
+): (readonly [LeafOp, StoreOpResult | undefined])[] {
   return (succeeded ? txn.success : txn.failure).flatMap((op, index) => {
     const result = results[index]
     if (op.type !== 'txn') return [[op, result] as const]

@@ -1,10 +1,18 @@
 // Finds which writes with a lost response may have taken a revision that no response claims.
 //
-// Guarantee: no possible candidate is omitted, except duplicates with exactly the same effect. The likeliest come first: the write that a
-// response needs soonest, then the one that rules out the least, then the one that was sent last.
+// Guarantee: no possible candidate is omitted, except duplicates with exactly the same effect. The likeliest come
+// first: the write that a response needs soonest, then the one that rules out the least, then the one that was sent
+// last.
 
 import { addToMultimap, binarySearch, toBinaryString } from '../../../runtime/std/index.js'
-import type { StoreCompare, StoreEvent, StoreKeyValue, StoreOp, StorePut, StoreTxn } from '../../../store/storage/index.js'
+import type {
+  StoreCompare,
+  StoreEvent,
+  StoreKeyValue,
+  StoreOp,
+  StorePut,
+  StoreTxn
+} from '../../../store/storage/index.js'
 import { comparesOf, possibleOpsOf, type StoreOperation, type TxnOperation } from './history.js'
 import { rangeContains, type StoreModel } from './model.js'
 import { countBetween, isSingleKey, type KeyFacts, KeyFactsTable } from './observed-key-states.js'
@@ -66,7 +74,8 @@ const groupsPerStep = 50 // Examining this many groups of writes counts as one s
 export class IndeterminateWrites {
   readonly all: readonly IndeterminateWrite[]
   readonly keyFacts: KeyFactsTable
-  readonly #byEffect = new Map<string, IndeterminateWrite[]>() // The writes grouped by effect, each group in the order of invocation.
+  /** The writes grouped by effect, each group in the order of invocation. */
+  readonly #byEffect = new Map<string, IndeterminateWrite[]>()
   readonly #byPut = new Map<string, IndeterminateWrite[]>()
   readonly #byKey = new Map<string, IndeterminateWrite[]>()
 
@@ -101,8 +110,10 @@ export class IndeterminateWrites {
         else rangeCompares.push(compare)
       }
     }
-    const isCompared = (key: string): boolean => compared.has(key) || rangeCompares.some(range => rangeContains(range, key))
-    for (const write of this.all) this.#add(write, ({ key, value }) => isCompared(key) || seenValues.has(putId(key, value)))
+    const isCompared = (key: string): boolean =>
+      compared.has(key) || rangeCompares.some(range => rangeContains(range, key))
+    for (const write of this.all)
+      this.#add(write, ({ key, value }) => isCompared(key) || seenValues.has(putId(key, value)))
   }
 
   #keysOf({ txn }: TxnOperation, from: number): readonly string[] {
@@ -143,17 +154,22 @@ export class IndeterminateWrites {
    * Returns the writes that may have created a revision, based only on the evidence about that revision. Returns
    * undefined if there is no evidence.
    */
-  candidatesFor(revision: number, { watchedEvents, knownPuts }: RevisionEvidence): readonly IndeterminateWrite[] | undefined {
+  candidatesFor(
+    revision: number,
+    { watchedEvents, knownPuts }: RevisionEvidence
+  ): readonly IndeterminateWrite[] | undefined {
     const puts = knownPuts?.[0] ?? watchedEvents?.find(({ type }) => type === 'put')?.kv
     const key = this.keyFacts.keysPutByRevision.get(revision)?.values().next().value
     const deletion = watchedEvents?.find(({ type }) => type === 'delete')?.kv.key
     let candidates: readonly IndeterminateWrite[]
     if (puts !== undefined) candidates = this.#writesPutting(puts)
-    else if (deletion !== undefined) candidates = this.keyFacts.get(deletion) === undefined ? [] : this.writesChanging(deletion)
+    else if (deletion !== undefined)
+      candidates = this.keyFacts.get(deletion) === undefined ? [] : this.writesChanging(deletion)
     else if (key !== undefined) candidates = this.writesChanging(key)
     else return undefined
     return candidates.filter(
-      ({ revisionMin, operation }) => revisionMin <= revision && (watchedEvents ?? []).every(event => canProduceEvent(operation, event))
+      ({ revisionMin, operation }) =>
+        revisionMin <= revision && (watchedEvents ?? []).every(event => canProduceEvent(operation, event))
     )
   }
 
@@ -164,19 +180,35 @@ export class IndeterminateWrites {
     return ignoringValue === undefined ? candidates : [...new Set([...candidates, ...ignoringValue])]
   }
 
-  /** Returns the writes that may have created a revision, most likely first, grouped by their effect on the model's current state. */
-  rankedGroups(revision: number, candidates: readonly IndeterminateWrite[] | undefined, model: StoreModel): readonly EquivalentWrites[] {
-    return candidates === undefined ? this.#rankWithoutEvidence(revision, model) : groupByEffect(revision, candidates, model)
+  /**
+   * Returns the writes that may have created a revision, most likely first, grouped by their effect on the model's
+   * current state.
+   */
+  rankedGroups(
+    revision: number,
+    candidates: readonly IndeterminateWrite[] | undefined,
+    model: StoreModel
+  ): readonly EquivalentWrites[] {
+    return candidates === undefined
+      ? this.#rankWithoutEvidence(revision, model)
+      : groupByEffect(revision, candidates, model)
   }
 
   #rankWithoutEvidence(revision: number, model: StoreModel): readonly EquivalentWrites[] {
     const groups: (EquivalentWrites & Fit & { readonly latest: number })[] = []
     for (const equivalent of this.#byEffect.values()) {
-      const count = binarySearch(equivalent.length, index => (equivalent[index] as IndeterminateWrite).revisionMin > revision)
+      const count = binarySearch(
+        equivalent.length,
+        index => (equivalent[index] as IndeterminateWrite).revisionMin > revision
+      )
       const latest = equivalent[count - 1]
       const fit = latest === undefined ? undefined : this.#fit(latest, revision, model)
       if (latest === undefined || fit === undefined) continue
-      groups.push({ writes: count === equivalent.length ? equivalent : equivalent.slice(0, count), ...fit, latest: latest.index })
+      groups.push({
+        writes: count === equivalent.length ? equivalent : equivalent.slice(0, count),
+        ...fit,
+        latest: latest.index
+      })
     }
     groups.sort((a, b) => a.deadline - b.deadline || a.cleanupCost - b.cleanupCost || b.latest - a.latest)
     // Groups that no response needs mostly differ in how many keys they leave, so first try one that adds, one that
@@ -187,7 +219,9 @@ export class IndeterminateWrites {
       ranks.set(group.keyCountDelta, rank + 1)
       return { offer: group, place: group.deadline < Number.POSITIVE_INFINITY ? 0 : rank }
     })
-    ranked.sort((a, b) => a.offer.deadline - b.offer.deadline || a.offer.cleanupCost - b.offer.cleanupCost || a.place - b.place)
+    ranked.sort(
+      (a, b) => a.offer.deadline - b.offer.deadline || a.offer.cleanupCost - b.offer.cleanupCost || a.place - b.place
+    )
     return ranked.map(({ offer: group }) => group)
   }
 
@@ -206,7 +240,8 @@ export class IndeterminateWrites {
         else if (!isPresent) keyCountDelta++
         const facts = this.keyFacts.get(key)
         if (facts === undefined || facts.isReplaceable) continue
-        const keyFit = op.type === 'put' ? fitOfPut(key, facts, revision, model) : fitOfDelete(key, facts, revision, model)
+        const keyFit =
+          op.type === 'put' ? fitOfPut(key, facts, revision, model) : fitOfDelete(key, facts, revision, model)
         if (keyFit === undefined) return undefined
         deadline = Math.min(deadline, keyFit.deadline)
         cleanupCost = Math.max(cleanupCost, keyFit.cleanupCost)
@@ -253,13 +288,18 @@ function isUntouched(facts: KeyFacts, revision: number): boolean {
   return next?.mod !== undefined && next.mod > 0 && next.mod < revision
 }
 
-const anyValuePutId = (key: string): string => key // This cannot collide with a result of `putId`, which always contains a NUL.
+// This cannot collide with a result of `putId`, which always contains a NUL.
+const anyValuePutId = (key: string): string => key
 const putId = (key: string, value: Uint8Array): string => `${key}\0${toBinaryString(value)}`
 
 const isUnconditionalPut = ({ txn: { compares, success } }: TxnOperation): boolean =>
-  compares.length === 0 && success.every(op => op.type === 'range' || (op.type === 'put' && !op.ignoreValue && !op.ignoreLease))
+  compares.length === 0 &&
+  success.every(op => op.type === 'range' || (op.type === 'put' && !op.ignoreValue && !op.ignoreLease))
 
-/** Returns a transaction's effect as plain data. Reads and `prevKv` flags are ignored, because they do not change the state. */
+/**
+ * Returns a transaction's effect as plain data. Reads and `prevKv` flags are ignored, because they do not change the
+ * state.
+ */
 function effectOf(txn: StoreTxn, isValueRelevant: (put: StorePut) => boolean): unknown {
   const effects = (ops: readonly StoreOp[]): unknown[] =>
     ops
@@ -279,7 +319,11 @@ function effectOf(txn: StoreTxn, isValueRelevant: (put: StorePut) => boolean): u
 const canProduceEvent = ({ txn }: TxnOperation, { type, kv }: StoreEvent): boolean =>
   possibleOpsOf(txn).some(op => op.type === type && (op.type === 'put' ? op.key === kv.key : rangeContains(op, kv.key)))
 
-function groupByEffect(revision: number, candidates: readonly IndeterminateWrite[], model: StoreModel): EquivalentWrites[] {
+function groupByEffect(
+  revision: number,
+  candidates: readonly IndeterminateWrite[],
+  model: StoreModel
+): EquivalentWrites[] {
   const groups = new Map<string, IndeterminateWrite[]>()
   for (const write of candidates) {
     model.apply(write.operation.txn)

@@ -1,9 +1,10 @@
-// Checks that transactions and ranges are linearizable. The revisions in the responses give the order (real-time-order.ts). This file replays the
-// writes in that order, and compares every response and observation with the model.
+// Checks that transactions and ranges are linearizable. The revisions in the responses give the order
+// (real-time-order.ts). This file replays the writes in that order, and compares every response and observation with
+// the model.
 //
-// A search is needed only for revisions that no acknowledged write claims, which writes with lost responses must have taken. It tries the
-// likeliest first (indeterminate-writes.ts) and backjumps on a contradiction (backjumping.ts). If it runs out of steps, the verdict is `unknown`, which is
-// not a pass.
+// A search is needed only for revisions that no acknowledged write claims, which writes with lost responses must have
+// taken. It tries the likeliest first (indeterminate-writes.ts) and backjumps on a contradiction (backjumping.ts). If
+// it runs out of steps, the verdict is `unknown`, which is not a pass.
 
 import { addToMultimap, assert } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnResponse } from '../../../store/storage/index.js'
@@ -24,10 +25,19 @@ import {
 import { type EquivalentWrites, IndeterminateWrites, type RevisionEvidence } from './indeterminate-writes.js'
 import { StoreModel } from './model.js'
 import { ObservedPuts } from './observed-puts.js'
-import { checkRealTimeOrder, isAcknowledgedWrite, RevisionFloors, type SeenRevision, seenRevisionsOf } from './real-time-order.js'
+import {
+  checkRealTimeOrder,
+  isAcknowledgedWrite,
+  RevisionFloors,
+  type SeenRevision,
+  seenRevisionsOf
+} from './real-time-order.js'
 import { equalRangeResponses, equalTxnResponses, type RangeContents, readsPastRevision } from './response-comparison.js'
 
-/** The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a failed attempt. */
+/**
+ * The limit on search steps. A step is a write considered for an unclaimed revision, or a revision replayed after a
+ * failed attempt.
+ */
 export const searchStepsMax = 1_000_000
 const rangeSteps = 10 // The cost in steps of a read of many keys.
 
@@ -69,9 +79,13 @@ export function checkOperations(
 }
 
 /** Whether this is a transaction that may have taken effect without being acknowledged. */
-const isLost = ({ kind, outcome }: StoreOperation): boolean => kind === 'txn' && outcome?.ok !== true && outcome?.error.definite !== true
+const isLost = ({ kind, outcome }: StoreOperation): boolean =>
+  kind === 'txn' && outcome?.ok !== true && outcome?.error.definite !== true
 
-/** The keys and the revision that the last contradiction concerns. Undefined means that it may depend on anything earlier. */
+/**
+ * The keys and the revision that the last contradiction concerns. Undefined means that it may depend on anything
+ * earlier.
+ */
 type ConflictScope = { readonly keys: () => Iterable<string>; readonly revision: number } | undefined
 
 class Replay {
@@ -84,7 +98,8 @@ class Replay {
   readonly #claims = new Map<number, TxnOperation>()
   readonly #observedPuts = new ObservedPuts()
   readonly #reads = new Map<number, StoreOperation[]>()
-  readonly #lost: TxnOperation[] = [] // The transactions that got no response or failed indefinitely, and so may have taken effect.
+  /** The transactions that got no response or failed indefinitely, and so may have taken effect. */
+  readonly #lost: TxnOperation[] = []
   readonly #rejected: TxnOperation[] = []
   readonly #choices: ChoiceStack
   #conflictScope: ConflictScope
@@ -108,12 +123,14 @@ class Replay {
     for (const operation of operations) {
       if (hints !== undefined) this.#observedPuts.add(operation)
       this.#classify(operation)
-      if (operation.outcome?.ok === true && operation.kind !== 'compact') last = Math.max(last, operation.outcome.value.revision)
+      if (operation.outcome?.ok === true && operation.kind !== 'compact')
+        last = Math.max(last, operation.outcome.value.revision)
     }
     this.revisionLast = last
     const observedKeyValues = [...this.#observedPuts.all(), ...(hints ?? [])]
     const hinted = new Map(hints?.map(kv => [kv.modRevision, [kv]]))
-    if (hints !== undefined) for (const events of observed.values()) for (const { kv } of events) observedKeyValues.push(kv)
+    if (hints !== undefined)
+      for (const events of observed.values()) for (const { kv } of events) observedKeyValues.push(kv)
     const claims = [...this.#claims.values()]
     const indeterminate = new IndeterminateWrites({
       lost: this.#lost,
@@ -147,13 +164,18 @@ class Replay {
     const { revision } = outcome.value
     const isClaim = operation.kind === 'txn' && isAcknowledgedWrite(operation)
     if (revision < (isClaim ? 2 : 1)) {
-      this.initialViolations.push(violation(guarantees.values, `${describeOperation(operation)}\nbut the first write has revision 2`))
+      this.initialViolations.push(
+        violation(guarantees.values, `${describeOperation(operation)}\nbut the first write has revision 2`)
+      )
       return
     }
     if (isClaim) {
       const other = this.#claims.get(revision)
       if (other === undefined) this.#claims.set(revision, operation)
-      else this.initialViolations.push(violation(guarantees.uniqueRevision, `${describeOperation(other)}\n${describeOperation(operation)}`))
+      else
+        this.initialViolations.push(
+          violation(guarantees.uniqueRevision, `${describeOperation(other)}\n${describeOperation(operation)}`)
+        )
       return
     }
     // A read at an earlier revision is checked against the state at that revision.
@@ -201,7 +223,11 @@ class Replay {
    */
   #backtrack(): Violation | undefined | 'no more' {
     let conflict = this.#lastConflict()
-    for (let choice = this.#choices.backjump(conflict); choice !== undefined; choice = this.#choices.backjump(conflict)) {
+    for (
+      let choice = this.#choices.backjump(conflict);
+      choice !== undefined;
+      choice = this.#choices.backjump(conflict)
+    ) {
       this.model.undoTo(choice.revision - 1)
       const found = this.#tryNext(choice)
       if (found === undefined || !this.#hasStepsLeft) return found
@@ -210,7 +236,10 @@ class Replay {
     return 'no more'
   }
 
-  /** Returns the causes of the last failure. If a choice ran out of alternatives, these are the causes that it accumulated. */
+  /**
+   * Returns the causes of the last failure. If a choice ran out of alternatives, these are the causes that it
+   * accumulated.
+   */
   #lastConflict(): ConflictSet {
     if (this.#isExhausted) return this.#choices.popExhausted()
     const conflict = new ConflictSet()
@@ -230,7 +259,9 @@ class Replay {
       const isChange = this.model.revision === revision
       this.#conflictScope = { keys: () => this.#choices.dependenciesOf(first), revision }
       const found = isChange
-        ? (this.#checkObservations(revision) ?? this.#checkRemainingRevisions(choice, group) ?? this.#checkReads(revision))
+        ? (this.#checkObservations(revision) ??
+          this.#checkRemainingRevisions(choice, group) ??
+          this.#checkReads(revision))
         : this.#reportUnexplained(revision)
       if (found === undefined) return undefined
       this.#choices.recordFailure(choice, this.#lastConflict())
@@ -298,7 +329,11 @@ class Replay {
     for (const key of this.#observedPuts.keysCreatedAt(revision)) {
       if (events.some(({ kv }) => kv.key === key && kv.version === 1)) continue
       this.#conflictScope = { keys: () => [key], revision }
-      return this.#buildViolation(revision, guarantees.values, () => `responses show ${key} created at ${revision}\n${describeExpected()}`)
+      return this.#buildViolation(
+        revision,
+        guarantees.values,
+        () => `responses show ${key} created at ${revision}\n${describeExpected()}`
+      )
     }
     const difference = seen === undefined ? undefined : classifyEventMismatch(seen, events)
     if (seen === undefined || difference === undefined) return undefined
@@ -314,10 +349,12 @@ class Replay {
 
   #reportUnexplained(revision: number): Violation {
     const seen = this.#observed.get(revision)
-    const detail = seen === undefined ? 'was returned, but no possible write explains it' : `was seen: ${describeEvents(seen)}`
+    const detail =
+      seen === undefined ? 'was returned, but no possible write explains it' : `was seen: ${describeEvents(seen)}`
     const excerpt = `revision ${revision} ${detail}`
     // Searching for the responsible write is expensive, so do it only when the search has got further than before.
-    if (seen === undefined || revision <= (this.#deepest?.revision ?? 0)) return violation(guarantees.noInvention, excerpt)
+    if (seen === undefined || revision <= (this.#deepest?.revision ?? 0))
+      return violation(guarantees.noInvention, excerpt)
     for (const [guarantee, operations] of this.#possibleCulprits()) {
       const culprit = operations.find(operation => this.#wouldProduceEvents(operation, revision))
       if (culprit !== undefined) return violation(guarantee, `${describeOperation(culprit)}\n${excerpt}`)
@@ -364,7 +401,8 @@ class Replay {
     let expected: unknown
     if (operation.kind === 'txn') {
       const modelResponse = this.model.apply(operation.txn)
-      if (this.model.revision === revision && equalTxnResponses(modelResponse, operation.outcome.value)) return undefined
+      if (this.model.revision === revision && equalTxnResponses(modelResponse, operation.outcome.value))
+        return undefined
       this.model.undoTo(revision)
       expected = modelResponse
       this.#conflictScope = readsPastRevision(operation.txn)

@@ -1,5 +1,5 @@
-// A model of the store as documented: one map and one revision number, simple enough to verify by reading. Every change can be undone, so
-// that a search can try different orders. Nothing is ever compacted.
+// A model of the store as documented: one map and one revision number, simple enough to verify by reading. Every change
+// can be undone, so that a search can try different orders. Nothing is ever compacted.
 
 import { binarySearch, compareBytes } from '../../../runtime/std/index.js'
 import type {
@@ -39,7 +39,10 @@ export class StoreModel {
     const versions = this.#versions.get(key)
     let kv = versions?.at(-1)
     if (kv !== undefined && kv.modRevision > revision)
-      kv = versions?.[binarySearch(versions.length, index => (versions[index] as StoreKeyValue).modRevision > revision) - 1]
+      kv =
+        versions?.[
+          binarySearch(versions.length, index => (versions[index] as StoreKeyValue).modRevision > revision) - 1
+        ]
     return kv === undefined || kv.version === 0 ? undefined : kv
   }
 
@@ -62,8 +65,11 @@ export class StoreModel {
     if (query.countOnly === true) return { kvs: [], count, more: false }
     const limit = query.limit || Number.POSITIVE_INFINITY
     // As in etcd, a sort target without a sort order sorts only the first `limit + 1` keys.
-    const matching = needsFullScan(query) ? all.filter(kv => matchesRevisionFilters(query, kv)) : all.slice(0, limit + 1)
-    if ((query.sortTarget ?? 'key') !== 'key' || query.sortOrder === 'descend') matching.sort((a, b) => compareForSort(query, a, b))
+    const matching = needsFullScan(query)
+      ? all.filter(kv => matchesRevisionFilters(query, kv))
+      : all.slice(0, limit + 1)
+    if ((query.sortTarget ?? 'key') !== 'key' || query.sortOrder === 'descend')
+      matching.sort((a, b) => compareForSort(query, a, b))
     const limited = matching.slice(0, limit)
     const kvs = query.keysOnly === true ? limited.map(kv => ({ ...kv, value: noValue })) : limited
     return { kvs, count, more: matching.length > limited.length }
@@ -84,13 +90,18 @@ export class StoreModel {
     }
   }
 
-  /** Returns the operations that a transaction would execute in the current state, with nested transactions flattened. */
+  /**
+   * Returns the operations that a transaction would execute in the current state, with nested transactions flattened.
+   */
   opsToExecute(txn: StoreTxn): readonly LeafOp[] {
     const ops = txn.compares.every(compare => this.#evaluateCompare(compare)) ? txn.success : txn.failure
     return ops.flatMap(op => (op.type === 'txn' ? this.opsToExecute(op) : [op]))
   }
 
-  /** A nested transaction compares against the state before the outermost transaction, because the revision has not advanced yet. */
+  /**
+   * A nested transaction compares against the state before the outermost transaction, because the revision has not
+   * advanced yet.
+   */
   #executeTxn(txn: StoreTxn): { readonly succeeded: boolean; readonly results: StoreOpResult[] } {
     const succeeded = txn.compares.every(compare => this.#evaluateCompare(compare))
     return { succeeded, results: (succeeded ? txn.success : txn.failure).map(op => this.#executeOp(op)) }
@@ -112,7 +123,9 @@ export class StoreModel {
       if (kv === undefined) return false // As in etcd, a value comparison on a missing key always fails.
       order = compareBytes(kv.value, compare.operand)
     } else {
-      const actual = { version: kv?.version, create: kv?.createRevision, mod: kv?.modRevision, lease: kv?.lease }[compare.target] ?? 0
+      const actual =
+        { version: kv?.version, create: kv?.createRevision, mod: kv?.modRevision, lease: kv?.lease }[compare.target] ??
+        0
       order = actual - compare.operand
     }
     return { equal: order === 0, notEqual: order !== 0, greater: order > 0, less: order < 0 }[compare.result]
@@ -139,7 +152,8 @@ export class StoreModel {
       return op.prevKv === true && before !== undefined ? { type: 'put', prev: before } : { type: 'put' }
     }
     const { kvs } = this.range({ key: op.key, end: op.end }, next)
-    for (const { key } of kvs) this.#add({ key, value: noValue, createRevision: 0, modRevision: next, version: 0, lease: 0 })
+    for (const { key } of kvs)
+      this.#add({ key, value: noValue, createRevision: 0, modRevision: next, version: 0, lease: 0 })
     return { type: 'delete', deleted: kvs.length, prevs: op.prevKv === true ? kvs : [] }
   }
 
@@ -163,8 +177,15 @@ export class StoreModel {
 }
 
 /** Whether the whole range is read before the limit is applied. */
-const needsFullScan = ({ sortOrder = 'none', minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: StoreRange): boolean =>
-  sortOrder !== 'none' || [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some(bound => (bound ?? 0) > 0)
+const needsFullScan = ({
+  sortOrder = 'none',
+  minModRevision,
+  maxModRevision,
+  minCreateRevision,
+  maxCreateRevision
+}: StoreRange): boolean =>
+  sortOrder !== 'none' ||
+  [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some(bound => (bound ?? 0) > 0)
 
 function matchesRevisionFilters(query: StoreRange, { modRevision, createRevision }: StoreKeyValue): boolean {
   if (modRevision < (query.minModRevision ?? 0) || createRevision < (query.minCreateRevision ?? 0)) return false

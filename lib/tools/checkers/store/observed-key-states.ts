@@ -36,7 +36,10 @@ export class KeyFacts {
    */
   firstUncertainRevision = Number.POSITIVE_INFINITY
   isDeletable = false
-  /** Whether one transaction may both delete and put the key. If so, the key may have existed just before its create revision. */
+  /**
+   * Whether one transaction may both delete and put the key. If so, the key may have existed just before its create
+   * revision.
+   */
   isReplaceable = false
 
   sort(): void {
@@ -64,7 +67,9 @@ export class KeyFacts {
     const last = this.facts[firstFactIndex(this.facts, revision + 1) - 1]
     // If the key was put between the two facts, it must also have been deleted between them.
     const mayBeDeleted = this.isDeletable || countBetween(this.deletes, last?.revision ?? 0, next.revision) > 0
-    return last?.create === 0 && !mayBeDeleted && countBetween(this.puts, last.revision, revision) === 0 ? false : undefined
+    return last?.create === 0 && !mayBeDeleted && countBetween(this.puts, last.revision, revision) === 0
+      ? false
+      : undefined
   }
 
   /**
@@ -83,7 +88,8 @@ export class KeyFacts {
 
 /** Counts the revisions in (after, upTo]. `revisions` is ascending. */
 export function countBetween(revisions: readonly number[], after: number, upTo: number): number {
-  const indexAfter = (bound: number): number => binarySearch(revisions.length, index => (revisions[index] as number) > bound)
+  const indexAfter = (bound: number): number =>
+    binarySearch(revisions.length, index => (revisions[index] as number) > bound)
   return indexAfter(upTo) - indexAfter(after)
 }
 
@@ -110,9 +116,12 @@ export class KeyFactsTable {
     const writes = [...lost, ...(deletes.length === 0 ? [] : claims)].flatMap(({ txn }) =>
       possibleOpsOf(txn).filter(({ type }) => type !== 'range')
     )
-    const lostKeys = new Set(lost.flatMap(({ txn }) => possibleOpsOf(txn).map(op => (op.type === 'range' ? '' : op.key))))
+    const lostKeys = new Set(
+      lost.flatMap(({ txn }) => possibleOpsOf(txn).map(op => (op.type === 'range' ? '' : op.key)))
+    )
     for (const { key } of writes)
-      if (!this.#keys.has(key) && (lostKeys.has(key) || deletes.some(op => rangeContains(op, key)))) this.#keys.set(key, new KeyFacts())
+      if (!this.#keys.has(key) && (lostKeys.has(key) || deletes.some(op => rangeContains(op, key))))
+        this.#keys.set(key, new KeyFacts())
     this.#sortedKeys = [...this.#keys.keys()].sort()
     for (const { txn } of [...lost, ...claims]) {
       const ops = possibleOpsOf(txn)
@@ -121,7 +130,8 @@ export class KeyFactsTable {
       for (const op of ops)
         if (op.type === 'delete')
           for (const put of ops)
-            if (put.type === 'put' && rangeContains(op, put.key)) this.#update(put.key, facts => (facts.isReplaceable = true))
+            if (put.type === 'put' && rangeContains(op, put.key))
+              this.#update(put.key, facts => (facts.isReplaceable = true))
     }
   }
 
@@ -137,7 +147,10 @@ export class KeyFactsTable {
   keysIn(range: Range): readonly string[] {
     if (isSingleKey(range)) return this.#keys.has(range.key) ? [range.key] : []
     const start = binarySearch(this.#sortedKeys.length, index => (this.#sortedKeys[index] as string) >= range.key)
-    const length = binarySearch(this.#sortedKeys.length - start, index => !rangeContains(range, this.#sortedKeys[start + index] as string))
+    const length = binarySearch(
+      this.#sortedKeys.length - start,
+      index => !rangeContains(range, this.#sortedKeys[start + index] as string)
+    )
     return this.#sortedKeys.slice(start, start + length)
   }
 
@@ -170,12 +183,19 @@ export class KeyFactsTable {
     this.#addFact(key, { ...revisionFieldsOf(kv), revision: modRevision, isComplete: true })
     this.#addPut(key, modRevision)
     if (createRevision < modRevision) {
-      this.#addFact(key, { revision: createRevision, create: createRevision, mod: createRevision, version: 1, isComplete: false })
+      this.#addFact(key, {
+        revision: createRevision,
+        create: createRevision,
+        mod: createRevision,
+        version: 1,
+        isComplete: false
+      })
       this.#addPut(key, createRevision)
     }
     // The key was absent just before its creation. The fact is not marked complete, because the replay verifies it only
     // at the next revision.
-    if (!facts.isReplaceable) this.#addFact(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isComplete: false })
+    if (!facts.isReplaceable)
+      this.#addFact(key, { revision: createRevision - 1, create: 0, mod: 0, version: 0, isComplete: false })
   }
 
   #addPut(key: string, revision: number): void {
@@ -220,7 +240,10 @@ export class KeyFactsTable {
     }
   }
 
-  /** Records the equality that a comparison proves, which is when an `equal` comparison succeeded or a `notEqual` comparison failed. */
+  /**
+   * Records the equality that a comparison proves, which is when an `equal` comparison succeeded or a `notEqual`
+   * comparison failed.
+   */
   #addCompare(compare: StoreCompare, equalityOperator: StoreCompare['result'], revision: number): void {
     const { key, target, result, operand } = compare
     if (target === 'value' || target === 'lease' || result !== equalityOperator || !isSingleKey(compare)) return
@@ -237,7 +260,11 @@ export class KeyFactsTable {
   ): void {
     for (const kv of kvs)
       if (!changed.has(kv.key))
-        this.#addFact(kv.key, { ...revisionFieldsOf(kv), revision, isComplete: query.keysOnly !== true && kv.modRevision <= revision })
+        this.#addFact(kv.key, {
+          ...revisionFieldsOf(kv),
+          revision,
+          isComplete: query.keysOnly !== true && kv.modRevision <= revision
+        })
     if (query.countOnly === true || !isPlainRange(query)) return
     const last = more ? (kvs.at(-1)?.key ?? '') : undefined
     const present = isSingleKey(query) ? undefined : new Set(kvs.map(({ key }) => key))
@@ -259,7 +286,11 @@ const isPlainRange = (query: StoreRange): boolean =>
   query.sortOrder !== 'descend' &&
   !(query.minModRevision || query.maxModRevision || query.minCreateRevision || query.maxCreateRevision)
 
-const revisionFieldsOf = ({ createRevision, modRevision, version }: StoreKeyValue): { create: number; mod: number; version: number } => ({
+const revisionFieldsOf = ({
+  createRevision,
+  modRevision,
+  version
+}: StoreKeyValue): { create: number; mod: number; version: number } => ({
   create: createRevision,
   mod: modRevision,
   version

@@ -1,5 +1,5 @@
-// Collects what responses reveal about earlier revisions, such as which keys they put or created. The replay checks these facts at those
-// earlier revisions too, not only at the revision of the response.
+// Collects what responses reveal about earlier revisions, such as which keys they put or created. The replay checks
+// these facts at those earlier revisions too, not only at the revision of the response.
 
 import type { StoreKeyValue } from '../../../store/storage/index.js'
 import { equalKeyValues, type StoreOperation } from './history.js'

@@ -13,7 +13,8 @@ export interface SeenRevision {
   readonly source: StoreOperation | WatchRecord
 }
 
-const describeSource = ({ source }: SeenRevision): string => ('kind' in source ? describeOperation(source) : describeWatch(source))
+const describeSource = ({ source }: SeenRevision): string =>
+  'kind' in source ? describeOperation(source) : describeWatch(source)
 
 /** Tracks the newest revision that any client knew at each time, which is a lower bound for later responses. */
 export class RevisionFloors {
@@ -72,13 +73,15 @@ export const isAcknowledgedWrite = (operation: StoreOperation): boolean =>
   operation.kind === 'txn' && operation.outcome?.ok === true && hasWritten(operation.txn, operation.outcome.value)
 
 /** A serializable read may be stale, so it has no real-time guarantee. */
-const isSerializableRead = (operation: StoreOperation): boolean => operation.kind === 'range' && operation.query.serializable === true
+const isSerializableRead = (operation: StoreOperation): boolean =>
+  operation.kind === 'range' && operation.query.serializable === true
 
 export function checkRealTimeOrder(operations: readonly StoreOperation[], floors: RevisionFloors): Violation[] {
   const violations: Violation[] = []
   for (const operation of operations) {
     const floor = floors.before(operation.invokedUs)
-    const violated = checkNotStale(operation, floor?.revision ?? 0) ?? checkFutureRejection(operation, floor?.revision ?? 0)
+    const violated =
+      checkNotStale(operation, floor?.revision ?? 0) ?? checkFutureRejection(operation, floor?.revision ?? 0)
     if (violated === undefined || floor === undefined) continue
     const evidence = `revision ${floor.revision} was known at ${formatTimeUs(floor.atUs)}:\n  ${describeSource(floor)}`
     violations.push(violation(violated, `${describeOperation(operation)}\nafter ${evidence}`))
@@ -95,7 +98,9 @@ function checkNotStale(operation: StoreOperation, floor: number): Violation['gua
 function checkFutureRejection(operation: StoreOperation, floor: number): Violation['guarantee'] | undefined {
   if (operation.kind !== 'range' || isSerializableRead(operation) || operation.outcome?.ok !== false) return undefined
   const requestedRevision = operation.query.revision ?? 0
-  return operation.outcome.error.code === 'future revision' && requestedRevision <= floor ? guarantees.future : undefined
+  return operation.outcome.error.code === 'future revision' && requestedRevision <= floor
+    ? guarantees.future
+    : undefined
 }
 
 /**

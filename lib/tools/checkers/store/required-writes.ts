@@ -15,7 +15,10 @@ interface UndoRecord {
 
 export class RequiredWrites {
   readonly #unclaimed: readonly number[]
-  /** For each unclaimed revision, the number of free revisions up to it minus the number of writes that are required by then. */
+  /**
+   * For each unclaimed revision, the number of free revisions up to it minus the number of writes that are required by
+   * then.
+   */
   readonly #spare: Int32Array
   readonly #deadlinesByKey = new Map<string, readonly number[]>()
   readonly #undoLog: UndoRecord[] = []
@@ -54,13 +57,18 @@ export class RequiredWrites {
       const deadlines = this.#deadlinesByKey.get(key)
       if (deadlines === undefined) continue
       before.push([key, deadlines])
-      this.#setDeadlines(key, writeDeadlinesOf(this.#indeterminate.keyFacts.get(key) as KeyFacts, revision, model.at(key, revision)))
+      this.#setDeadlines(
+        key,
+        writeDeadlinesOf(this.#indeterminate.keyFacts.get(key) as KeyFacts, revision, model.at(key, revision))
+      )
     }
     this.#undoLog.push({ revision, before })
     const shortage = this.#findShortage(start)
     if (shortage === undefined) return undefined
     const until = this.#unclaimed[shortage + 1] ?? Number.POSITIVE_INFINITY
-    const unsatisfiable = [...this.#deadlinesByKey].filter(([, deadlines]) => deadlines.some(deadline => deadline < until))
+    const unsatisfiable = [...this.#deadlinesByKey].filter(([, deadlines]) =>
+      deadlines.some(deadline => deadline < until)
+    )
     this.undo(revision)
     return unsatisfiable.map(([key]) => key)
   }
@@ -69,7 +77,8 @@ export class RequiredWrites {
     const last = this.#undoLog.at(-1)
     if (last?.revision !== revision) return
     this.#undoLog.pop()
-    for (let index = this.#indexOf(revision); index < this.#spare.length; index++) this.#spare[index] = (this.#spare[index] as number) + 1
+    for (let index = this.#indexOf(revision); index < this.#spare.length; index++)
+      this.#spare[index] = (this.#spare[index] as number) + 1
     for (const [key, deadlines] of last.before) this.#setDeadlines(key, deadlines)
   }
 
@@ -87,7 +96,8 @@ export class RequiredWrites {
 
   #adjustSpare(deadline: number, delta: number): void {
     const from = Math.max(0, this.#indexOf(deadline + 1) - 1)
-    for (let index = from; index < this.#spare.length; index++) this.#spare[index] = (this.#spare[index] as number) + delta
+    for (let index = from; index < this.#spare.length; index++)
+      this.#spare[index] = (this.#spare[index] as number) + delta
   }
 
   /** The index of the first unclaimed revision at or after this one. */
@@ -96,14 +106,18 @@ export class RequiredWrites {
   }
 }
 
-/** Returns one deadline revision for each indeterminate write that a key still requires, given its state after `revision`. */
+/**
+ * Returns one deadline revision for each indeterminate write that a key still requires, given its state after
+ * `revision`.
+ */
 function writeDeadlinesOf(facts: KeyFacts, revision: number, current: StoreKeyValue | undefined): number[] {
   const deadlines: number[] = []
   const { puts, deletes } = facts
   let createRevision = current?.createRevision ?? 0
   let version = current?.version ?? 0
   let counted = revision // The puts up to this revision are included in `version`.
-  let since = revision // The last revision at which the key's presence is known. No later deletion has been accounted for.
+  // The last revision at which the key's presence is known. No later deletion has been accounted for.
+  let since = revision
   const requireDeletionBy = (until: number): void => {
     const lastPut = puts[binarySearch(puts.length, index => (puts[index] as number) > until) - 1] ?? 0
     const aliveAt = lastPut > since ? lastPut : createRevision > 0 ? since : undefined
@@ -127,7 +141,8 @@ function writeDeadlinesOf(facts: KeyFacts, revision: number, current: StoreKeyVa
     }
     since = fact.revision
     if (mod === undefined || fact.version === undefined) continue
-    for (let missing = fact.version - version - countBetween(puts, counted, mod); missing > 0; missing--) deadlines.push(mod)
+    for (let missing = fact.version - version - countBetween(puts, counted, mod); missing > 0; missing--)
+      deadlines.push(mod)
     version = fact.version
     counted = Math.max(counted, mod)
   }

@@ -1,7 +1,19 @@
 // Compares the responses of store operations, and extracts their key-values.
 
-import type { StoreKeyValue, StoreOpResult, StoreRangeResponse, StoreTxnResponse } from '../../../store/storage/index.js'
-import { equalKeyValues, equalLists, executedOps, possibleOpsOf, type StoreOperation, type TxnOperation } from './history.js'
+import type {
+  StoreKeyValue,
+  StoreOpResult,
+  StoreRangeResponse,
+  StoreTxnResponse
+} from '../../../store/storage/index.js'
+import {
+  equalKeyValues,
+  equalLists,
+  executedOps,
+  possibleOpsOf,
+  type StoreOperation,
+  type TxnOperation
+} from './history.js'
 
 /** A range response without its revision. */
 export type RangeContents = Omit<StoreRangeResponse, 'revision'>
@@ -10,7 +22,10 @@ export type RangeContents = Omit<StoreRangeResponse, 'revision'>
 export const readsPastRevision = (txn: TxnOperation['txn']): boolean =>
   possibleOpsOf(txn).some(op => op.type === 'range' && (op.revision ?? 0) > 0)
 
-/** Returns the complete key-values in a response, which reveal what earlier revisions wrote. Keys-only results are skipped. */
+/**
+ * Returns the complete key-values in a response, which reveal what earlier revisions wrote. Keys-only results are
+ * skipped.
+ */
 export function keyValuesOf(operation: StoreOperation): readonly StoreKeyValue[] {
   if (operation.outcome?.ok !== true) return []
   if (operation.kind === 'range') return operation.query.keysOnly === true ? [] : operation.outcome.value.kvs
@@ -31,8 +46,10 @@ export function equalTxnResponses(a: StoreTxnResponse, b: StoreTxnResponse): boo
 
 function equalResults(a: StoreOpResult, b: StoreOpResult): boolean {
   if (a.type === 'range') return b.type === 'range' && equalRangeResponses(a, b)
-  if (a.type === 'txn') return b.type === 'txn' && a.succeeded === b.succeeded && equalLists(a.results, b.results, equalResults)
-  if (a.type === 'delete') return b.type === 'delete' && a.deleted === b.deleted && equalLists(a.prevs, b.prevs, equalKeyValues)
+  if (a.type === 'txn')
+    return b.type === 'txn' && a.succeeded === b.succeeded && equalLists(a.results, b.results, equalResults)
+  if (a.type === 'delete')
+    return b.type === 'delete' && a.deleted === b.deleted && equalLists(a.prevs, b.prevs, equalKeyValues)
   if (b.type !== 'put' || a.prev === undefined || b.prev === undefined) return b.type === 'put' && a.prev === b.prev
   return equalKeyValues(a.prev, b.prev)
 }

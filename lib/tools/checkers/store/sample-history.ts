@@ -1,4 +1,5 @@
-// Generates a valid store history from a seed, with sequential clients, lost responses and watches, to test and benchmark checkers.
+// Generates a valid store history from a seed, with sequential clients, lost responses and watches, to test and
+// benchmark checkers.
 
 import { assert, integerBelow, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreOp, StoreTxn } from '../../../store/storage/index.js'
@@ -73,18 +74,33 @@ function generateOperation(
   random: Random,
   model: StoreModel
 ): StoreOperation {
-  const invocation = { client: `c${client}`, to: `m${client % 3}`, invokedUs: from, returnedUs: isLost ? Number.POSITIVE_INFINITY : to }
+  const invocation = {
+    client: `c${client}`,
+    to: `m${client % 3}`,
+    invokedUs: from,
+    returnedUs: isLost ? Number.POSITIVE_INFINITY : to
+  }
   const roll = random()
   const key = keyOf(integerBelow(random, keys))
   if (roll < 0.4) {
     const end =
-      roll < 0.02 ? keyEnd : roll < 0.1 ? keyOf(Math.min(keys, Number(key.slice(keyPrefix.length)) + narrowRangeKeyCount)) : undefined
+      roll < 0.02
+        ? keyEnd
+        : roll < 0.1
+          ? keyOf(Math.min(keys, Number(key.slice(keyPrefix.length)) + narrowRangeKeyCount))
+          : undefined
     const query = { key, end, ...(roll < 0.02 ? { limit: narrowRangeKeyCount } : {}) }
     if (isLost) return { ...invocation, kind: 'range', query, outcome: lostOutcome }
     const { kvs, count, more } = model.range(query, model.revision)
-    return { ...invocation, kind: 'range', query, outcome: { ok: true, value: { kvs, count, more, revision: model.revision } } }
+    return {
+      ...invocation,
+      kind: 'range',
+      query,
+      outcome: { ok: true, value: { kvs, count, more, revision: model.revision } }
+    }
   }
-  if (roll < 0.42 && !isLost) return { ...invocation, kind: 'revision', outcome: { ok: true, value: { revision: model.revision } } }
+  if (roll < 0.42 && !isLost)
+    return { ...invocation, kind: 'revision', outcome: { ok: true, value: { revision: model.revision } } }
   const txn = generateTxn(roll, key, `${invocation.client}.${effectUs}.${from}`, model)
   const response = isLost && random() < 0.5 ? undefined : model.apply(txn)
   if (isLost || response === undefined) return { ...invocation, kind: 'txn', txn, outcome: lostOutcome }
@@ -98,19 +114,34 @@ function generateTxn(roll: number, key: string, name: string, model: StoreModel)
   if (roll < 0.9) return { compares: [], success: [put], failure: [] }
   // Half of the conditional writes compare against the key's current `modRevision`, and so succeed.
   const operand = roll < 0.95 ? (model.at(key, model.revision)?.modRevision ?? 0) : 1
-  return { compares: [{ key, target: 'mod', result: 'equal', operand }], success: [put], failure: [{ type: 'range', key }] }
+  return {
+    compares: [{ key, target: 'mod', result: 'equal', operand }],
+    success: [put],
+    failure: [{ type: 'range', key }]
+  }
 }
 
 const keyOf = (index: number): string => `${keyPrefix}${String(index).padStart(5, '0')}`
 
 function generateWatch(index: number, random: Random, model: StoreModel, reachedUs: readonly number[]): WatchRecord {
   const request = { key: keyPrefix, end: keyEnd, startRevision: 1, prevKv: true }
-  const watch: WatchRecord = { client: `w${index}`, to: `m${index % 3}`, request, openedUs: 0, batches: [], ended: undefined }
+  const watch: WatchRecord = {
+    client: `w${index}`,
+    to: `m${index % 3}`,
+    request,
+    openedUs: 0,
+    batches: [],
+    ended: undefined
+  }
   for (let revision = 1; revision < model.revision; ) {
     const last = Math.min(model.revision, revision + 1 + integerBelow(random, batchRevisionsMax))
     const events = []
     while (revision < last) events.push(...model.events(++revision))
-    watch.batches.push({ atUs: (reachedUs[last] as number) + integerBelow(random, latencyUsMax), revision: last, events })
+    watch.batches.push({
+      atUs: (reachedUs[last] as number) + integerBelow(random, latencyUsMax),
+      revision: last,
+      events
+    })
   }
   return watch
 }

@@ -50,7 +50,10 @@ interface StreamProgress {
   readonly keys: Set<string> // The keys of the events at that revision. A range deletion may have any number of them.
 }
 
-/** Whether the event is a duplicate. Revisions normally ascend, so earlier events are searched only if this one is out of order. */
+/**
+ * Whether the event is a duplicate. Revisions normally ascend, so earlier events are searched only if this one is out
+ * of order.
+ */
 function wasSent(
   { kv: { key, modRevision } }: StoreEvent,
   { eventRevision, keys }: StreamProgress,
@@ -61,7 +64,10 @@ function wasSent(
   if (modRevision === eventRevision) return keys.has(key)
   // This includes the event's own batch, so a duplicate shows up as a second match.
   const before = batches.slice(0, batches.indexOf(currentBatch) + 1)
-  return before.flatMap(({ events }) => events).filter(({ kv }) => kv.key === key && kv.modRevision === modRevision).length > 1
+  return (
+    before.flatMap(({ events }) => events).filter(({ kv }) => kv.key === key && kv.modRevision === modRevision).length >
+    1
+  )
 }
 
 function checkEvent(
@@ -74,17 +80,34 @@ function checkEvent(
   const { kv, type } = event
   const { batchRevision, eventRevision } = progress
   const { modRevision, createRevision, version } = kv
-  if (!rangeContains(request, kv.key)) return { guarantee: guarantees.watchFiltered, why: 'is for a key outside the watched range' }
-  if (wasSent(event, progress, batches, batch)) return { guarantee: guarantees.watchUnique, why: 'had been sent before' }
+  if (!rangeContains(request, kv.key))
+    return { guarantee: guarantees.watchFiltered, why: 'is for a key outside the watched range' }
+  if (wasSent(event, progress, batches, batch))
+    return { guarantee: guarantees.watchUnique, why: 'had been sent before' }
   if (modRevision < first) return { guarantee: guarantees.watchResumable, why: `is before the start revision ${first}` }
-  if (modRevision < eventRevision) return { guarantee: guarantees.watchOrdered, why: `came after revision ${eventRevision}` }
+  if (modRevision < eventRevision)
+    return { guarantee: guarantees.watchOrdered, why: `came after revision ${eventRevision}` }
   if (modRevision <= batchRevision) {
-    if (batches.some(other => other !== batch && other.events.some(otherEvent => otherEvent.kv.modRevision === modRevision)))
-      return { guarantee: guarantees.watchAtomic, why: 'when other events of that revision had been sent in another batch' }
-    return { guarantee: guarantees.watchBookmarkable, why: `when everything up to revision ${batchRevision} had been sent` }
+    if (
+      batches.some(
+        other => other !== batch && other.events.some(otherEvent => otherEvent.kv.modRevision === modRevision)
+      )
+    )
+      return {
+        guarantee: guarantees.watchAtomic,
+        why: 'when other events of that revision had been sent in another batch'
+      }
+    return {
+      guarantee: guarantees.watchBookmarkable,
+      why: `when everything up to revision ${batchRevision} had been sent`
+    }
   }
-  if (modRevision > batch.revision) return { guarantee: guarantees.watchAtomic, why: 'which ends before its revision does' }
-  if (type === 'put' && (version < 1 || (version === 1) !== (createRevision === modRevision) || createRevision > modRevision))
+  if (modRevision > batch.revision)
+    return { guarantee: guarantees.watchAtomic, why: 'which ends before its revision does' }
+  if (
+    type === 'put' &&
+    (version < 1 || (version === 1) !== (createRevision === modRevision) || createRevision > modRevision)
+  )
     return { guarantee: guarantees.watchCreated, why: 'has a version that contradicts its createRevision' }
   return undefined
 }

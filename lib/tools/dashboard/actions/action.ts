@@ -2,7 +2,13 @@
 // and the playground share this type. The dashboard's route, playground links and trace records call an action a
 // `deed`, because those formats are released.
 
-import { type Fault, FaultError, describeFault as faultSentence, findFaultKind, readFault } from '../../../faults/index.js'
+import {
+  type Fault,
+  FaultError,
+  describeFault as faultSentence,
+  findFaultKind,
+  readFault
+} from '../../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
 import { describeRaftAction, isRaftAction, isRaftActionName, type RaftAction, readRaftAction } from './raft-action.js'
 
@@ -29,16 +35,23 @@ export function readAction(value: unknown): Action | string {
 
 function parseObjectAction(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
   if (action !== 'apply') {
-    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} needs the key of an object`
+    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax)
+      return `${action} needs the key of an object`
     if (action !== 'scale') return { action, key }
-    const isCount = typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
+    const isCount =
+      typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
     return isCount ? { action, key, replicas } : `replicas must be a whole number from 0 to ${replicasMax}`
   }
   if (typeof text !== 'string' || text.trim() === '') return 'apply needs YAML or JSON text'
-  return text.length > textLengthMax ? `the text is too large: the limit is ${textLengthMax / 1024} KiB` : { action, text }
+  return text.length > textLengthMax
+    ? `the text is too large: the limit is ${textLengthMax / 1024} KiB`
+    : { action, text }
 }
 
-/** Converts the released request format of the dashboard's route, such as `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`. */
+/**
+ * Converts the released request format of the dashboard's route, such as
+ * `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`.
+ */
 const fromLegacyFormat = ({ deed, target, other, ...rest }: Fields): Fields => ({
   ...rest,
   action: deed,

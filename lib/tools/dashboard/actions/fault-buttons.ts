@@ -14,7 +14,10 @@ export interface FaultButton {
 export interface FaultButtonTarget {
   readonly target: string
   readonly isMachine: boolean
-  /** The kind of target, which selects the additional faults that have no button of their own. If it is absent, none are offered. */
+  /**
+   * The kind of target, which selects the additional faults that have no button of their own. If it is absent, none are
+   * offered.
+   */
   readonly targetKind?: FaultTargetKind
   readonly state: 'running' | 'paused' | 'down'
   readonly isLeader: boolean
@@ -42,7 +45,8 @@ export function faultButtonsFor(subject: FaultButtonTarget, options: FaultButton
     return isMachine ? [restart, ...linkButtons(subject, options)] : [restart]
   }
   const { stayDown } = options
-  const restartHint = stayDown || state === 'paused' ? 'It stays down until you restart it.' : 'It restarts automatically.'
+  const restartHint =
+    stayDown || state === 'paused' ? 'It stays down until you restart it.' : 'It restarts automatically.'
   const electionHint = subject.isLeader ? ' A new leader must be elected.' : ''
   const kill: FaultButton = {
     title: 'Kill',
@@ -77,7 +81,12 @@ export function faultButtonsFor(subject: FaultButtonTarget, options: FaultButton
 export function apiLinkButton({ target, hasLinkFaults }: FaultButtonTarget): FaultButton | undefined {
   if (isKabukiNodeName(target)) return undefined
   return hasLinkFaults
-    ? { title: 'Heal its link', hint: 'It will reach the API again.', fault: { action: 'heal', targets: [target] }, isDestructive: false }
+    ? {
+        title: 'Heal its link',
+        hint: 'It will reach the API again.',
+        fault: { action: 'heal', targets: [target] },
+        isDestructive: false
+      }
     : {
         title: 'Partition from the API',
         hint: 'It cannot reach the API until you heal the link. Its pods keep running.',
@@ -86,7 +95,10 @@ export function apiLinkButton({ target, hasLinkFaults }: FaultButtonTarget): Fau
       }
 }
 
-function linkButtons({ target, hasLinkFaults }: FaultButtonTarget, { peer, delayMs }: FaultButtonOptions): FaultButton[] {
+function linkButtons(
+  { target, hasLinkFaults }: FaultButtonTarget,
+  { peer, delayMs }: FaultButtonOptions
+): FaultButton[] {
   const targets = peer === undefined ? [target] : [target, peer]
   const peerName = peer ?? 'the others'
   const faultButtons: FaultButton[] = [

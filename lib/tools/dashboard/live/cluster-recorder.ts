@@ -1,4 +1,5 @@
-// Records a running cluster's history from its threads' trace buffers, from its recorded causes and from the objects in its store.
+// Records a running cluster's history from its threads' trace buffers, from its recorded causes and from the objects in
+// its store.
 //
 // No thread waits for the recorder. If the recorder cannot keep up, it skips records and reports the gap. The dashboard
 // actor's own messages are recorded only if they go to or come from an apiserver, because the rest would clutter the
@@ -13,7 +14,10 @@ import { HistoryBuffer, isWarningLine, type ObjectText } from '../stream/index.j
 import { ObjectFeed, type ObjectIdentity } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
 
-export type RecorderContext = Pick<Context<never, 'look'>, 'nowMs' | 'clusterMs' | 'port' | 'tell' | 'run' | 'timer' | 'log'> & {
+export type RecorderContext = Pick<
+  Context<never, 'look'>,
+  'nowMs' | 'clusterMs' | 'port' | 'tell' | 'run' | 'timer' | 'log'
+> & {
   readonly self: string
 }
 
@@ -82,7 +86,10 @@ export class ClusterRecorder {
     return this.#feed.findObject(key)
   }
 
-  /** Returns the entries that were recorded before a batch, as far as the cluster still has them. Returns undefined on failure. */
+  /**
+   * Returns the entries that were recorded before a batch, as far as the cluster still has them. Returns undefined on
+   * failure.
+   */
   *causesBefore(batch: number, sinceUs: number): Flow<readonly HistoryRecord[] | undefined> {
     const count = this.history.causeCountBefore(batch)
     const reply = yield* ask(this.#ctx.port(tracePort), causesTimeoutMs, 'pastHistory', { count, sinceUs })
@@ -115,7 +122,8 @@ export class ClusterRecorder {
     // The object feed starts after the first poll, because it needs the trace clock for its timestamps.
     if (!this.hasPolled) for (const flow of [this.#feed.follow(), this.#feed.pollRevision()]) this.#ctx.run(flow)
     this.hasPolled = true
-    if (this.#needsWatchList) for (const apiserver of this.#apiservers) this.#ctx.run(this.#recordOpenWatches(apiserver))
+    if (this.#needsWatchList)
+      for (const apiserver of this.#apiservers) this.#ctx.run(this.#recordOpenWatches(apiserver))
     this.#needsWatchList = false
     this.#ctx.timer('look', 'real', this.#isWatched ? pollIntervalMs : unwatchedPollIntervalMs)
   }
@@ -127,7 +135,8 @@ export class ClusterRecorder {
     const atUs = this.clock.nowUs()
     for (const { from, text: requestText, isTied, stream = 0 } of watches) {
       const text = isTied === true ? requestText + ownershipOnlySuffix : requestText
-      if (ownerOf(from) !== this.#self) this.addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
+      if (ownerOf(from) !== this.#self)
+        this.addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
     }
   }
 
@@ -154,7 +163,12 @@ export class ClusterRecorder {
     } else this.#ctx.log('no trace', { code: reply.error.code, detail: reply.error.detail })
     const records = this.#pending
     this.#pending = []
-    this.history.add(this.#ctx.nowMs, records, Math.min(this.#tracedUs, this.#feed.behindSinceUs ?? this.#tracedUs), this.#causeCount)
+    this.history.add(
+      this.#ctx.nowMs,
+      records,
+      Math.min(this.#tracedUs, this.#feed.behindSinceUs ?? this.#tracedUs),
+      this.#causeCount
+    )
     this.waitingFor = this.#feed.waitingFor
     return reply.ok && reply.value.isMore
   }
@@ -173,7 +187,8 @@ export class ClusterRecorder {
   }
 }
 
-const isWarning = (record: TraceRecord | ObjectText): boolean => record.what === 'object text' && isWarningLine(record.text)
+const isWarning = (record: TraceRecord | ObjectText): boolean =>
+  record.what === 'object text' && isWarningLine(record.text)
 
 /**
  * The text of messages to and from these I/O ports is removed, because the ports handle tokens, passwords, encryption

@@ -11,7 +11,13 @@ import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, 
 import { performObjectAction } from '../manifests/index.js'
 import type { ClusterRecorder, RecorderContext } from './cluster-recorder.js'
 import { type ApiEndpoint, PodStreams } from './pod-streams.js'
-import { checkAccess, type DashboardResponse, queryValue, responseHeaders, textResponse } from './token-access-control.js'
+import {
+  checkAccess,
+  type DashboardResponse,
+  queryValue,
+  responseHeaders,
+  textResponse
+} from './token-access-control.js'
 import { TraceStream, type TraceStreamRange } from './trace-stream.js'
 
 export type DashboardContext = RecorderContext & Pick<Context<HttpOwner, 'look'>, 'incarnation' | 'random' | 'show'>
@@ -45,7 +51,10 @@ const contentTypes: Readonly<Record<string, string>> = {
   json: 'application/json'
 }
 
-/** The routes that are forwarded to the control socket, apart from fault injection. The request body holds the method's parameters. */
+/**
+ * The routes that are forwarded to the control socket, apart from fault injection. The request body holds the method's
+ * parameters.
+ */
 const controlRoutes: ReadonlyMap<string, { readonly verb: string; readonly method: string }> = new Map([
   ['faults', { verb: 'GET', method: 'faults' }],
   ['inspect', { verb: 'POST', method: 'inspect' }],
@@ -98,7 +107,10 @@ export class DashboardServer {
     const control = controlRoutes.get(path)
     const method = path === 'deed' ? 'POST' : (control?.verb ?? 'GET')
     if (request.method !== method) {
-      return this.#respond(request.id, textResponse(405, `${request.method} is not allowed here: use ${method}`, { allow: method }))
+      return this.#respond(
+        request.id,
+        textResponse(405, `${request.method} is not allowed here: use ${method}`, { allow: method })
+      )
     }
     if (path !== 'terminal' && request.headers.upgrade?.toLowerCase() === 'websocket') {
       return this.#respond(request.id, textResponse(400, 'only the terminal accepts a WebSocket'))
@@ -106,7 +118,8 @@ export class DashboardServer {
     if (path === 'deed') this.#ctx.run(this.#respondWith(request.id, this.#perform(request)))
     else if (path === 'logs' || path === 'terminal')
       this.#ctx.run(this.#respondWith(request.id, this.#podStreams.relay(path, query, request)))
-    else if (control !== undefined) this.#ctx.run(this.#respondWith(request.id, this.#forwardToControl(control.method, request)))
+    else if (control !== undefined)
+      this.#ctx.run(this.#respondWith(request.id, this.#forwardToControl(control.method, request)))
     else if (path === 'stream') this.#serveStream(request.id, query)
     else if (path === 'trace') this.#serveTraceFile(request.id, queryValue(query, 'for'))
     else this.#ctx.run(this.#respondWith(request.id, this.#serveFile(path === '' ? 'index.html' : path)))
@@ -136,7 +149,9 @@ export class DashboardServer {
     const file = yield* ask(this.#ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: `page/${name}` })
     if (!file.ok) return notFound
     const isDocument = name === 'index.html'
-    const body = isDocument ? encoder.encode(decoder.decode(file.value).replace(/data-source="[\w-]*"/, 'data-source="live"')) : file.value
+    const body = isDocument
+      ? encoder.encode(decoder.decode(file.value).replace(/data-source="[\w-]*"/, 'data-source="live"'))
+      : file.value
     return { status: 200, headers: responseHeaders(type), body }
   }
 
@@ -160,9 +175,17 @@ export class DashboardServer {
 
   #startStream(id: number, range: TraceStreamRange): void {
     if (this.#streams.size >= streamsMax) {
-      return this.#respond(id, textResponse(503, `${streamsMax} dashboards are already open for this cluster: close one`))
+      return this.#respond(
+        id,
+        textResponse(503, `${streamsMax} dashboards are already open for this cluster: close one`)
+      )
     }
-    const stream = new TraceStream(this.#ctx, this.#recorder, { id, name: this.#instanceId, title: this.#options.title, ...range })
+    const stream = new TraceStream(this.#ctx, this.#recorder, {
+      id,
+      name: this.#instanceId,
+      title: this.#options.title,
+      ...range
+    })
     this.#streams.set(id, this.#ctx.run(this.#runStream(id, stream)))
     this.#recorder.setWatched(true)
     this.#ctx.show({ ready: true, pages: this.#streams.size })
@@ -182,10 +205,12 @@ export class DashboardServer {
   // Actions ----------------------------------------------------------------------------------------------
 
   *#perform({ body, fault }: HttpRequest): Flow<DashboardResponse> {
-    if (fault === 'too large') return textResponse(413, `the request is too large: the limit is ${bodyBytesMax >> 20} MiB`)
+    if (fault === 'too large')
+      return textResponse(413, `the request is too large: the limit is ${bodyBytesMax >> 20} MiB`)
     const action = parseActionBody(body)
     if (typeof action === 'string') return textResponse(400, action)
-    if (isRaftAction(action)) return textResponse(400, `${action.action} needs a simulated cluster: run \`kabuki playground\``)
+    if (isRaftAction(action))
+      return textResponse(400, `${action.action} needs a simulated cluster: run \`kabuki playground\``)
     if (isFault(action)) return yield* this.#inject(action)
     const { ok, text } = yield* this.#change(action)
     return textResponse(ok ? 200 : 422, text)
@@ -193,7 +218,9 @@ export class DashboardServer {
 
   *#inject(params: unknown): Flow<DashboardResponse> {
     const result = yield* this.#callControl('chaos', params)
-    return result.ok ? textResponse(200, (result.value as { readonly done: string }).done) : textResponse(409, result.error.detail)
+    return result.ok
+      ? textResponse(200, (result.value as { readonly done: string }).done)
+      : textResponse(409, result.error.detail)
   }
 
   *#forwardToControl(method: string, { body, fault }: HttpRequest): Flow<DashboardResponse> {
@@ -203,7 +230,11 @@ export class DashboardServer {
     if (params === undefined) return textResponse(400, 'the body must be JSON')
     const result = yield* this.#callControl(method, params)
     if (!result.ok) return textResponse(409, result.error.detail)
-    return { status: 200, headers: responseHeaders('application/json'), body: encoder.encode(JSON.stringify(result.value)) }
+    return {
+      status: 200,
+      headers: responseHeaders('application/json'),
+      body: encoder.encode(JSON.stringify(result.value))
+    }
   }
 
   #callControl(method: string, params: unknown): Flow<Outcome<unknown>> {
@@ -215,7 +246,9 @@ export class DashboardServer {
     const object = 'key' in action ? yield* this.#recorder.findObject(action.key) : undefined
     if ('key' in action && object === undefined) return { ok: false, text: `${action.key} does not exist` }
     const atUs = this.#recorder.clock.nowUs()
-    this.#recorder.addRecords([{ what: 'deed', atUs, deed: action.action, text: describeAction(action), targets: [], isHarm: false }])
+    this.#recorder.addRecords([
+      { what: 'deed', atUs, deed: action.action, text: describeAction(action), targets: [], isHarm: false }
+    ])
     return yield* performObjectAction(this.#api, action, object, this.#ctx.clusterMs)
   }
 }

@@ -1,11 +1,12 @@
-// Feeds the dashboard with all API objects and their changes. It reads the store directly, so it works while no apiserver runs.
+// Feeds the dashboard with all API objects and their changes. It reads the store directly, so it works while no
+// apiserver runs.
 //
-// Each revision of an object is reported once and in order, even if a store member fails. If unreported revisions were compacted or the
-// feed falls far behind, it reports the current state instead, including deletions.
+// Each revision of an object is reported once and in order, even if a store member fails. If unreported revisions were
+// compacted or the feed falls far behind, it reports the current state instead, including deletions.
 //
-// The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy cluster's data.
-// Each version is dated by its recorded write. Only if the history lacks that write is the time estimated. The values of Secrets are
-// left out, because users share screenshots and traces.
+// The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy
+// cluster's data. Each version is dated by its recorded write. Only if the history lacks that write is the time
+// estimated. The values of Secrets are left out, because users share screenshots and traces.
 
 import type { StoreClient } from '../../../kubernetes/apiserver/index.js'
 import { parseTime } from '../../../kubernetes/object/index.js'
@@ -56,7 +57,8 @@ const openTimeoutMs = 2_000
 const idleMs = 1_000
 const reopenDelayMs = 50
 const watchWindow = 1024
-const batchIntervalMs = 100 // The minimum interval between watch batches. Users would not notice more than ten updates per second.
+// The minimum interval between watch batches. Users would not notice more than ten updates per second.
+const batchIntervalMs = 100
 const decoder = new TextDecoder()
 
 export interface ObjectIdentity {
@@ -104,8 +106,15 @@ export class ObjectFeed {
   *findObject(key: string): Flow<ObjectIdentity | undefined> {
     if (!this.#existingKeys.has(key)) return undefined
     const storeKey = objectKeys.key + key
-    const kvs = yield* this.#store.readAll({ key: storeKey, end: `${storeKey}\0` }, this.#revision, this.#listener.nowMs + openTimeoutMs)
-    const object = typeof kvs === 'string' || kvs[0] === undefined ? undefined : decodeStoreEvent(0, { type: 'put', kv: kvs[0] })?.object
+    const kvs = yield* this.#store.readAll(
+      { key: storeKey, end: `${storeKey}\0` },
+      this.#revision,
+      this.#listener.nowMs + openTimeoutMs
+    )
+    const object =
+      typeof kvs === 'string' || kvs[0] === undefined
+        ? undefined
+        : decodeStoreEvent(0, { type: 'put', kv: kvs[0] })?.object
     if (object === undefined || object === null) return undefined
     const { apiVersion, kind, metadata } = object
     const { name, namespace } = metadata
@@ -119,7 +128,10 @@ export class ObjectFeed {
     }
   }
 
-  /** Reports a snapshot at the store's current revision, from which the watch then continues. Returns whether it succeeded. */
+  /**
+   * Reports a snapshot at the store's current revision, from which the watch then continues. Returns whether it
+   * succeeded.
+   */
   *#load(): Flow<boolean> {
     const deadlineMs = this.#listener.nowMs + loadDeadlineMs
     const current = yield* this.#store.revision(deadlineMs)
@@ -149,7 +161,9 @@ export class ObjectFeed {
     return all
   }
 
-  /** Loads the Events and the older object versions. `reported` has the revision of each object in the initial snapshot. */
+  /**
+   * Loads the Events and the older object versions. `reported` has the revision of each object in the initial snapshot.
+   */
   *#loadPast(startRevision: number, reported: ReadonlyMap<string, number>): Flow<void> {
     const startUs = this.#listener.nowUs()
     const handleEventPage = (page: readonly StoreKeyValue[]): void => this.#reportUnchanged(page, startUs)
@@ -162,7 +176,10 @@ export class ObjectFeed {
       const changes = kvs && (yield* this.#changesBetween(from, startRevision))
       if (kvs === undefined || changes === undefined) continue
       let lastUs = 0
-      const versions = [...kvs.sort((a, b) => a.modRevision - b.modRevision).map(kv => ({ type: 'put', kv }) as const), ...changes]
+      const versions = [
+        ...kvs.sort((a, b) => a.modRevision - b.modRevision).map(kv => ({ type: 'put', kv }) as const),
+        ...changes
+      ]
       const records = versions.flatMap(event => {
         const { key, modRevision } = event.kv
         const nextUs = this.#startUs.get(key) ?? startUs
@@ -184,7 +201,10 @@ export class ObjectFeed {
     this.#listener.onUnchanged(records)
   }
 
-  /** Returns the changes between two revisions, except those to Events. Returns undefined if they cannot be read or are too large. */
+  /**
+   * Returns the changes between two revisions, except those to Events. Returns undefined if they cannot be read or are
+   * too large.
+   */
   *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
     const request = { ...everyKey, startRevision: from + 1, packed: true }
     const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', request, watchWindow)
@@ -278,7 +298,10 @@ export class ObjectFeed {
     return this.#listener.usOfRevision(kv.modRevision, () => Math.min(nowUs, this.#estimateWrittenUs(kv)))
   }
 
-  /** Estimates when the object was last written from the latest timestamp in its managed fields. Those are cut off to the second. */
+  /**
+   * Estimates when the object was last written from the latest timestamp in its managed fields. Those are cut off to
+   * the second.
+   */
   #estimateWrittenUs({ value }: StoreKeyValue): number {
     const times = decoder.decode(decodePackedValue(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
     const newest = [...times].reduce((last, [, time = '']) => (time > last ? time : last), '')

@@ -38,10 +38,14 @@ export class PodStreams {
   *relay(route: PodRoute, query: string, { id, headers }: HttpRequest): Flow<DashboardResponse | undefined> {
     const path = apiPathOf(route, query)
     if (typeof path !== 'string') return path
-    if (this.#api === undefined) return textResponse(501, 'the dashboard has no certificate for the API server: use kubectl')
+    if (this.#api === undefined)
+      return textResponse(501, 'the dashboard has no certificate for the API server: use kubectl')
     const open = this.#open[route]
     if (open.size >= podStreamsMax) {
-      return textResponse(429, `${podStreamsMax} ${route === 'logs' ? 'logs' : 'terminals'} are already open for this cluster: close one`)
+      return textResponse(
+        429,
+        `${podStreamsMax} ${route === 'logs' ? 'logs' : 'terminals'} are already open for this cluster: close one`
+      )
     }
     const handshake = handshakeFields.flatMap(name => (headers[name] === undefined ? [] : [[name, headers[name]]]))
     open.add(id)
@@ -60,7 +64,10 @@ export class PodStreams {
     })
     if (relayed.ok) return undefined
     open.delete(id)
-    return textResponse(502, `the API server is not responding (${relayed.error.code}): run \`kabuki status\` to see why`)
+    return textResponse(
+      502,
+      `the API server is not responding (${relayed.error.code}): run \`kabuki status\` to see why`
+    )
   }
 
   handleClosed(id: number): void {

@@ -1,7 +1,8 @@
 // Access control for the dashboard's server.
 //
-// The token is the first path segment. There is no cookie, so another site can neither send the token nor learn it. A request without the
-// token gets an empty 401. A request with it is still rejected if it names a foreign host (DNS rebinding) or comes from another origin.
+// The token is the first path segment. There is no cookie, so another site can neither send the token nor learn it. A
+// request without the token gets an empty 401. A request with it is still rejected if it names a foreign host (DNS
+// rebinding) or comes from another origin.
 
 import type { HttpRequest, HttpResponse } from '../../../io/http/index.js'
 
@@ -9,7 +10,8 @@ export type DashboardResponse = Omit<HttpResponse, 'id'>
 
 export type AccessResult =
   /** `path` is the part between the token and the query, such as "stream". */
-  { readonly path: string; readonly query: string; readonly response?: never } | { readonly response: DashboardResponse }
+  | { readonly path: string; readonly query: string; readonly response?: never }
+  | { readonly response: DashboardResponse }
 
 /** Any port is allowed, because a tunnel may expose the server on a different one. */
 const localHostPattern = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/
@@ -34,21 +36,32 @@ export const responseHeaders = (contentType: string): Readonly<Record<string, st
   'content-type': contentType
 })
 
-export const textResponse = (status: number, text: string, extraHeaders: Readonly<Record<string, string>> = {}): DashboardResponse => ({
+export const textResponse = (
+  status: number,
+  text: string,
+  extraHeaders: Readonly<Record<string, string>> = {}
+): DashboardResponse => ({
   status,
   headers: { ...responseHeaders('text/plain; charset=utf-8'), ...extraHeaders },
   body: encoder.encode(`${text}\n`)
 })
 
-export function checkAccess({ path: requestPath, headers }: Pick<HttpRequest, 'path' | 'headers'>, token: string): AccessResult {
+export function checkAccess(
+  { path: requestPath, headers }: Pick<HttpRequest, 'path' | 'headers'>,
+  token: string
+): AccessResult {
   const [pathname = '', ...queries] = requestPath.split('?')
   const [, provided = '', ...rest] = pathname.split('/')
-  if (!constantTimeEquals(provided, token)) return { response: { status: 401, headers: securityHeaders, body: new Uint8Array(0) } }
+  if (!constantTimeEquals(provided, token))
+    return { response: { status: 401, headers: securityHeaders, body: new Uint8Array(0) } }
   const { host = '', origin } = headers
-  if (!localHostPattern.test(host)) return { response: textResponse(403, 'the dashboard is only served at 127.0.0.1 and localhost') }
-  if (origin !== undefined && origin !== `http://${host}`) return { response: textResponse(403, 'cross-origin requests are not allowed') }
+  if (!localHostPattern.test(host))
+    return { response: textResponse(403, 'the dashboard is only served at 127.0.0.1 and localhost') }
+  if (origin !== undefined && origin !== `http://${host}`)
+    return { response: textResponse(403, 'cross-origin requests are not allowed') }
   // Redirect to the URL with a trailing slash, because the dashboard loads its files by relative paths.
-  if (rest.length === 0) return { response: textResponse(308, 'redirecting to the dashboard', { location: `/${token}/` }) }
+  if (rest.length === 0)
+    return { response: textResponse(308, 'redirecting to the dashboard', { location: `/${token}/` }) }
   return { path: rest.join('/'), query: queries.join('?') }
 }
 

@@ -35,7 +35,10 @@ export class TraceClock {
     this.#offsetUs ??= nowUs - this.#clocks.nowMs * 1000
   }
 
-  /** Returns when the cluster's clock showed this time. A time that the clock skipped belongs to the moment of that jump. */
+  /**
+   * Returns when the cluster's clock showed this time. A time that the clock skipped belongs to the moment of that
+   * jump.
+   */
   usAt(clusterMs: number): number {
     const index = this.#changes.findLastIndex(change => change.clusterMs <= clusterMs)
     const change = this.#changes[Math.max(0, index)] ?? this.#present

@@ -38,7 +38,10 @@ const heartbeatMs = 500 // Heartbeats let a reader distinguish an idle cluster f
  * missed records.
  */
 const missedLengthMax = 4 << 20
-/** A store without a quorum serves no objects. The wait is short, so that the user can still open the dashboard and heal the store. */
+/**
+ * A store without a quorum serves no objects. The wait is short, so that the user can still open the dashboard and heal
+ * the store.
+ */
 const storeWaitMsMax = 3_000
 const loadMsMax = 30_000
 const writeTimeoutMs = 60_000
@@ -74,7 +77,13 @@ export class TraceStream {
     const request = this.#request
     const endMs = 'forMs' in request ? this.#ctx.nowMs + request.forMs + settleMs : Number.POSITIVE_INFINITY
     while (!this.#recorder.hasPolled) yield* sleep('real', pollIntervalMs)
-    const header = { what: 'trace', version: traceVersion, source: 'cluster', title: request.title, beganMs: clock.startedMs } as const
+    const header = {
+      what: 'trace',
+      version: traceVersion,
+      source: 'cluster',
+      title: request.title,
+      beganMs: clock.startedMs
+    } as const
     if (!(yield* this.#write(formatTraceLine(header)))) return false
     const needsPast = !('after' in request) || request.sinceUs === undefined
     if (!(yield* this.#waitUntilLoaded(needsPast))) return false
@@ -85,7 +94,9 @@ export class TraceStream {
     const resumed = 'after' in request ? this.#batchAt(request.after) : undefined
     if ('after' in request && request.sinceUs !== undefined) {
       const next =
-        resumed !== undefined && history.lengthFrom(resumed) <= missedLengthMax ? resumed : yield* this.#sendSnapshot(request.sinceUs)
+        resumed !== undefined && history.lengthFrom(resumed) <= missedLengthMax
+          ? resumed
+          : yield* this.#sendSnapshot(request.sinceUs)
       return next !== undefined && (yield* this.#follow(next, endMs, next === resumed ? lagMsMax : 0))
     }
     const next = resumed ?? history.next
@@ -113,7 +124,9 @@ export class TraceStream {
     return (yield* this.#sendInitialState(history.snapshot(sinceUs), next, { sinceUs })) ? next : undefined
   }
 
-  /** Sends the batches as they arrive. During the first `graceMs`, the reader gets all messages even if it is behind. */
+  /**
+   * Sends the batches as they arrive. During the first `graceMs`, the reader gets all messages even if it is behind.
+   */
   *#follow(from: number, endMs: number, graceMs: number): Flow<boolean> {
     const { history } = this.#recorder
     const graceEndMs = this.#ctx.nowMs + graceMs
@@ -144,7 +157,8 @@ export class TraceStream {
     const sinceUs = 'after' in this.#request ? this.#request.sinceUs : undefined
     const causes = yield* this.#recorder.causesBefore(next, sinceUs ?? 0)
     if (causes === undefined) return false
-    if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#recorder.clock.nowUs() })))) return false
+    if (isMarked && !(yield* this.#write(markLine('', true, { ...times, sentUs: this.#recorder.clock.nowUs() }))))
+      return false
     let text = ''
     for (const line of [...causes, ...lines]) {
       text += typeof line === 'string' ? line : formatTraceLine(line)
@@ -158,10 +172,15 @@ export class TraceStream {
   #formatMark(next: number): string {
     const { history, clock } = this.#recorder
     if ('forMs' in this.#request) return ''
-    return markLine(`${this.#request.name}.${next}`, false, { sentUs: clock.nowUs(), untilUs: history.knownUsBefore(next) })
+    return markLine(`${this.#request.name}.${next}`, false, {
+      sentUs: clock.nowUs(),
+      untilUs: history.knownUsBefore(next)
+    })
   }
 
-  /** Returns the batch number in a mark, or undefined if the mark is too old or from another incarnation of the server. */
+  /**
+   * Returns the batch number in a mark, or undefined if the mark is too old or from another incarnation of the server.
+   */
   #batchAt(mark: string): number | undefined {
     const { name } = this.#request
     const { history } = this.#recorder

@@ -1,12 +1,19 @@
 // Applies YAML or JSON objects in order, like `kubectl apply --server-side`, and deletes objects.
 //
-// If the text cannot be parsed, nothing is applied. The first object that the API rejects stops the rest, and the result lists what was
-// applied.
+// If the text cannot be parsed, nothing is applied. The first object that the API rejects stops the rest, and the
+// result lists what was applied.
 
 import { type ApiClient, type ApiResult, isNotFound, type Resource } from '../../../kubernetes/client/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { firstNames } from '../../../runtime/std/index.js'
-import { type ApplyMethod, fallbackAfter, ObjectLimit, parseManifests, requireName, withoutServerFields } from '../../manifests/index.js'
+import {
+  type ApplyMethod,
+  fallbackAfter,
+  ObjectLimit,
+  parseManifests,
+  requireName,
+  withoutServerFields
+} from '../../manifests/index.js'
 
 /** The outcome of an action, with a message for the user. */
 export interface ActionResult {
@@ -40,7 +47,12 @@ export function* applyText(api: ApiClient, text: string): Flow<ActionResult> {
   return { ok: true, text: `${formatApplied(applied)}.` }
 }
 
-function* applyObject(api: ApiClient, resource: Resource, object: ObjectRef, type: ApplyMethod): Flow<ApiResult<unknown>> {
+function* applyObject(
+  api: ApiClient,
+  resource: Resource,
+  object: ObjectRef,
+  type: ApplyMethod
+): Flow<ApiResult<unknown>> {
   const target = { name: object.metadata.name, namespace: object.metadata.namespace ?? namespaceDefault }
   const response = yield* type === 'create'
     ? api.create(resource, { ...object, metadata: { ...object.metadata, ...target } })
@@ -77,7 +89,9 @@ export function readObjects(text: string): readonly ObjectRef[] | string {
   const limit = new ObjectLimit(objectsMax, `it has too many objects, and the limit is ${objectsMax}`)
   let objects: readonly unknown[]
   try {
-    objects = limit.add(parseManifests(text, '', limit)).map(manifest => withoutServerFields(requireName(manifest)).object)
+    objects = limit
+      .add(parseManifests(text, '', limit))
+      .map(manifest => withoutServerFields(requireName(manifest)).object)
   } catch (error) {
     return `The text cannot be applied: ${(error as Error).message}.`
   }
@@ -97,6 +111,10 @@ export function* discoverResource(api: ApiClient, { apiVersion, kind }: ObjectRe
   const parts = [group, version].filter(part => part !== '').map(encodeURIComponent)
   const discovery = yield* api.call<ApiResourceList>('GET', `${group === '' ? '/api' : '/apis'}/${parts.join('/')}`)
   if (!discovery.ok) return isNotFound(discovery) ? unknownKindMessage : discovery.error.message
-  const match = discovery.value.resources.find(({ name, kind: resourceKind }) => resourceKind === kind && !name.includes('/'))
-  return match === undefined ? unknownKindMessage : { group, version, kind, plural: match.name, namespaced: match.namespaced }
+  const match = discovery.value.resources.find(
+    ({ name, kind: resourceKind }) => resourceKind === kind && !name.includes('/')
+  )
+  return match === undefined
+    ? unknownKindMessage
+    : { group, version, kind, plural: match.name, namespaced: match.namespaced }
 }

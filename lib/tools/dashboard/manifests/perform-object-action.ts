@@ -4,7 +4,14 @@ import type { ApiClient } from '../../../kubernetes/client/index.js'
 import { type ApiObject, formatTime } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ObjectAction, restartableKinds, scalableKinds } from '../actions/index.js'
-import { type ActionResult, applyText, discoverResource, formatKindAndName, type ObjectRef, removeObject } from './apply.js'
+import {
+  type ActionResult,
+  applyText,
+  discoverResource,
+  formatKindAndName,
+  type ObjectRef,
+  removeObject
+} from './apply.js'
 
 interface Workload extends ApiObject {
   readonly spec?: {
@@ -32,11 +39,14 @@ export function* performObjectAction(
 /** Sends a merge patch to the scale subresource, as `kubectl scale` does, so admission sees a Scale object. */
 function* scale(api: ApiClient, object: ObjectRef, replicas: number): Flow<ActionResult> {
   const name = formatKindAndName(object)
-  if (!scalableKinds.includes(object.kind)) return failure(`${name} cannot be scaled here. Supported kinds: ${scalableKinds.join(', ')}.`)
+  if (!scalableKinds.includes(object.kind))
+    return failure(`${name} cannot be scaled here. Supported kinds: ${scalableKinds.join(', ')}.`)
   const resource = yield* discoverResource(api, object)
   if (typeof resource === 'string') return failure(resource)
   const response = yield* api.patch(resource, object.metadata, { spec: { replicas } }, { subresource: 'scale' })
-  return response.ok ? { ok: true, text: `${name} was scaled to ${replicas}.` } : failure(`${name}: ${response.error.message}.`)
+  return response.ok
+    ? { ok: true, text: `${name} was scaled to ${replicas}.` }
+    : failure(`${name}: ${response.error.message}.`)
 }
 
 /**

@@ -1,7 +1,7 @@
 // The base class for an interactive simulation, either of a cluster or of a user's system.
 //
-// The same seed and the same actions at the same times produce the same records on every machine. Rewinding therefore replays the run from
-// the start, and performs each action in `script` when its time comes.
+// The same seed and the same actions at the same times produce the same records on every machine. Rewinding therefore
+// replays the run from the start, and performs each action in `script` when its time comes.
 
 import type { FaultList } from '../../../faults/index.js'
 import type { ActorInspection } from '../../../runtime/actor/index.js'
@@ -106,7 +106,9 @@ export abstract class ScriptedWorld {
     return true
   }
 
-  /** Runs to the end of the cue's microsecond, so that replaying an action at the recorded time finds the same state. */
+  /**
+   * Runs to the end of the cue's microsecond, so that replaying an action at the recorded time finds the same state.
+   */
   #awaitCue(cue: Cue, untilUs: number, description: string): 'is there' | 'waits' | 'in vain' {
     if ('atUs' in cue) {
       this.world.run(Math.max(Math.min(cue.atUs, untilUs), this.nowUs) / 1000)
@@ -114,12 +116,18 @@ export abstract class ScriptedWorld {
     }
     this.#cueMatcher ??= new CueMatcher(cue.words, this.nowUs + cueTimeoutUs)
     const { deadlineUs } = this.#cueMatcher
-    const isMatched = this.world.runUntil(() => this.#cueMatcher?.matchedUs !== undefined, Math.min(untilUs, deadlineUs) / 1000)
+    const isMatched = this.world.runUntil(
+      () => this.#cueMatcher?.matchedUs !== undefined,
+      Math.min(untilUs, deadlineUs) / 1000
+    )
     if (!isMatched && this.nowUs < deadlineUs) return 'waits'
     this.world.run(Math.max(this.#cueMatcher.matchedUs ?? 0, this.nowUs) / 1000)
     this.#cueMatcher = undefined
     if (!isMatched)
-      this.#options.onRejected?.(description, `no message or event matched “${cue.words}” within ${cueTimeoutUs / 1_000_000} s.`)
+      this.#options.onRejected?.(
+        description,
+        `no message or event matched “${cue.words}” within ${cueTimeoutUs / 1_000_000} s.`
+      )
     return isMatched ? 'is there' : 'in vain'
   }
 
@@ -144,4 +152,7 @@ export abstract class ScriptedWorld {
   }
 }
 
-export const rejectedAction = (text: string): PendingResult<ActionResult> => ({ done: true, value: { ok: false, text } })
+export const rejectedAction = (text: string): PendingResult<ActionResult> => ({
+  done: true,
+  value: { ok: false, text }
+})

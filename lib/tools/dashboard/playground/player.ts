@@ -20,7 +20,9 @@ export interface PlayerListener {
   onBatch(records: readonly TraceRecord[], nowUs: number): void
   onSpeedChange(speed: number): void
   onStatus(text: string): void
-  /** Receives all performed and scheduled actions. It is first called when the run reaches its requested starting point. */
+  /**
+   * Receives all performed and scheduled actions. It is first called when the run reaches its requested starting point.
+   */
   onActions(actions: readonly PlannedAction[]): void
   onActionResult(id: number, result: ActionResult): void
 }
@@ -121,7 +123,9 @@ export class PlaygroundPlayer {
     this.#dueUs = this.nowUs
   }
 
-  /** Fast-forwards to this time and pauses. This serves a viewer that displays a moment slightly behind the simulation. */
+  /**
+   * Fast-forwards to this time and pauses. This serves a viewer that displays a moment slightly behind the simulation.
+   */
   playUntil(us: number): void {
     this.setSpeed(0)
     this.#aheadUs = Math.floor(us)
@@ -153,7 +157,10 @@ export class PlaygroundPlayer {
       this.#listener.onActions([...this.#playground.performedActions])
     }
     if (!pending.done && this.#pacing.speed === 0)
-      this.#listener.onActionResult(id, { ok: true, text: `${describeAction(action)}. This takes effect when you resume time.` })
+      this.#listener.onActionResult(id, {
+        ok: true,
+        text: `${describeAction(action)}. This takes effect when you resume time.`
+      })
     else this.#pendingActions.push({ id, pending })
   }
 
@@ -190,7 +197,9 @@ export class PlaygroundPlayer {
     this.#dueUs = this.nowUs
     if (hasReachedGoal) return this.#finishCatchUp()
     if (this.nowUs < this.#lastProgressUs + progressIntervalUs) return
-    this.#listener.onStatus(`Running: ${formatSeconds(this.nowUs)}${'atUs' in goal ? ` of ${formatSeconds(goal.atUs)}` : ''} s`)
+    this.#listener.onStatus(
+      `Running: ${formatSeconds(this.nowUs)}${'atUs' in goal ? ` of ${formatSeconds(goal.atUs)}` : ''} s`
+    )
     this.#lastProgressUs = this.nowUs
   }
 
@@ -246,7 +255,8 @@ export class PlaygroundPlayer {
         this.#recordedUs = Math.max(this.#recordedUs, record.atUs)
         if (record.atUs > this.#reportedUntilUs) this.#records.push(record)
       },
-      onRejected: (description, reason) => this.#listener.onStatus(`${description}: ${withoutCliHints({ ok: false, text: reason }).text}`)
+      onRejected: (description, reason) =>
+        this.#listener.onStatus(`${description}: ${withoutCliHints({ ok: false, text: reason }).text}`)
     })
   }
 }

@@ -5,7 +5,14 @@ import { SimulatedCluster, type SimulatedClusterSpec } from '../../../faults/sim
 import { ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import type { PendingResult, World } from '../../../runtime/sim/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
-import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, type RaftAction } from '../actions/index.js'
+import {
+  type Action,
+  describeAction,
+  isFault,
+  isRaftAction,
+  type ObjectAction,
+  type RaftAction
+} from '../actions/index.js'
 import { type ActionResult, performObjectAction } from '../manifests/index.js'
 import { rejectedAction, ScriptedWorld, type ScriptOptions } from './interactive-simulation-base.js'
 import { RaftActionRunner } from './raft-action-runner.js'
@@ -14,7 +21,8 @@ export interface PlaygroundOptions extends ScriptOptions {
   readonly cast: SimulatedClusterSpec
 }
 
-export const playgroundFactory = (actors: SimulatedClusterSpec) => (options: ScriptOptions) => new Playground({ ...options, cast: actors })
+export const playgroundFactory = (actors: SimulatedClusterSpec) => (options: ScriptOptions) =>
+  new Playground({ ...options, cast: actors })
 
 export class Playground extends ScriptedWorld {
   protected readonly world: World
@@ -50,7 +58,14 @@ export class Playground extends ScriptedWorld {
     const result = this.#raft.perform(action, this.#cluster)
     const { action: actionName, targets } = action
     if (result.ok)
-      this.#options.record({ what: 'deed', atUs: this.nowUs, deed: actionName, text: describeAction(action), targets, isHarm: true })
+      this.#options.record({
+        what: 'deed',
+        atUs: this.nowUs,
+        deed: actionName,
+        text: describeAction(action),
+        targets,
+        isHarm: true
+      })
     return { done: true, value: result }
   }
 
@@ -58,7 +73,14 @@ export class Playground extends ScriptedWorld {
     const object = 'key' in action ? this.#objects.referenceOf(action.key) : undefined
     if ('key' in action && object === undefined) return rejectedAction(`${action.key} no longer exists.`)
     const targets = 'key' in action ? [action.key] : []
-    this.#options.record({ what: 'deed', atUs: this.nowUs, deed: action.action, text: describeAction(action), targets, isHarm: false })
+    this.#options.record({
+      what: 'deed',
+      atUs: this.nowUs,
+      deed: action.action,
+      text: describeAction(action),
+      targets,
+      isHarm: false
+    })
     return this.#cluster.ask(api => performObjectAction(api, action, object, this.world.cluster.readAt(this.nowUs)))
   }
 }

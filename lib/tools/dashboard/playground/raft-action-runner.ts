@@ -42,7 +42,10 @@ export class RaftActionRunner {
   perform(action: RaftAction, cluster: SimulatedCluster): ActionResult {
     const nonMember = action.targets.find(address => !this.#members.has(address))
     if (nonMember !== undefined)
-      return { ok: false, text: `${nonMember} is not a store member. The members are ${[...this.#members.keys()].sort().join(', ')}.` }
+      return {
+        ok: false,
+        text: `${nonMember} is not a store member. The members are ${[...this.#members.keys()].sort().join(', ')}.`
+      }
     if (action.action === 'drop') return this.#drop(action)
     const error = action.targets.map(address => this.#checkCanTimeOut(address)).find(text => text !== undefined)
     if (error !== undefined) return { ok: false, text: error }
@@ -63,7 +66,13 @@ export class RaftActionRunner {
     const { facts, timeout } = this.#details.get(address) ?? {}
     if (state === 'running' && timeout !== undefined) return undefined
     const status =
-      state !== 'running' ? state : facts?.role === 'leader' ? 'the leader' : facts?.role === 'learner' ? 'a learner' : 'starting'
+      state !== 'running'
+        ? state
+        : facts?.role === 'leader'
+          ? 'the leader'
+          : facts?.role === 'learner'
+            ? 'a learner'
+            : 'starting'
     return `${address} is ${status}, so it has no election timeout. Choose a follower or a candidate.`
   }
 }

@@ -1,10 +1,17 @@
-// Converts actions to and from their arguments in a link (see `share-link-format.ts`). The targets come first, followed by
-// options that are named like the command's flags (`for=10s`). A few released short forms are also supported:
+// Converts actions to and from their arguments in a link (see `share-link-format.ts`). The targets come first, followed
+// by options that are named like the command's flags (`for=10s`). A few released short forms are also supported:
 // `kill:A:power:down`, `slow:A:200:B`, and a bare `heal` for all faults.
 
 import { camelCase, faultKindOf, faultOptionsOf, findFaultKind, formatOption } from '../../../faults/index.js'
 import { type Action, isActionName, isFault, isRaftAction, readAction } from '../actions/index.js'
-import { type ActionArgs, type ActionCodec, type PlaygroundLink, parseLink, type SimLink, writeLink } from './share-link-format.js'
+import {
+  type ActionArgs,
+  type ActionCodec,
+  type PlaygroundLink,
+  parseLink,
+  type SimLink,
+  writeLink
+} from './share-link-format.js'
 
 export const actionCodec: ActionCodec = {
   write: actionToArgs,
@@ -19,7 +26,8 @@ export const readLink = (text: string): PlaygroundLink | SimLink | string => par
 
 function actionToArgs(action: Action): ActionArgs {
   if (action.action === 'scale') return { args: [action.key, String(action.replicas)], options: [] }
-  if (isRaftAction(action)) return { args: action.targets, options: 'message' in action ? [['message', String(action.message)]] : [] }
+  if (isRaftAction(action))
+    return { args: action.targets, options: 'message' in action ? [['message', String(action.message)]] : [] }
   if (!isFault(action)) return { args: [action.action === 'apply' ? action.text : action.key], options: [] }
   const args = [...action.targets]
   const fields: Record<string, unknown> = { ...action }
@@ -41,10 +49,14 @@ function argsToFields(action: string, { args, options }: ActionArgs): object {
   const [first, second, ...rest] = args
   if (action === 'apply') return { action, text: first }
   if (action === 'remove' || action === 'restart') return { action, key: first }
-  if (action === 'scale') return { action, key: first, replicas: /^\d+$/.test(second ?? '') ? Number(second) : undefined }
+  if (action === 'scale')
+    return { action, key: first, replicas: /^\d+$/.test(second ?? '') ? Number(second) : undefined }
   const kind = findFaultKind(action)
-  const flags = Object.values(kind === undefined ? {} : faultOptionsOf(kind)).flatMap(({ type, flag }) => (type === 'flag' ? [flag] : []))
-  const read = (flag: string, text = ''): unknown => (flags.includes(flag) && /^(true|false)$/.test(text) ? text === 'true' : text)
+  const flags = Object.values(kind === undefined ? {} : faultOptionsOf(kind)).flatMap(({ type, flag }) =>
+    type === 'flag' ? [flag] : []
+  )
+  const read = (flag: string, text = ''): unknown =>
+    flags.includes(flag) && /^(true|false)$/.test(text) ? text === 'true' : text
   const optionFields = Object.fromEntries(options.map(([flag = '', text]) => [camelCase(flag), read(flag, text)]))
   const fault = { ...optionFields, action, targets: args }
   if (action === 'kill') return { ...fault, targets: args.slice(0, 1), ...killFlags(args.slice(1)) }
@@ -52,4 +64,5 @@ function argsToFields(action: string, { args, options }: ActionArgs): object {
   return action === 'heal' && first === undefined ? { all: true, ...fault } : fault
 }
 
-const killFlags = (args: readonly string[]): object => Object.fromEntries(args.map(arg => [arg === 'down' ? 'stayDown' : arg, true]))
+const killFlags = (args: readonly string[]): object =>
+  Object.fromEntries(args.map(arg => [arg === 'down' ? 'stayDown' : arg, true]))

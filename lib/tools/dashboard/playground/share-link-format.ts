@@ -5,8 +5,9 @@
 //   seed=7&apiservers=3&schedulers=2
 //   sim=kubernetes:7&faults=none
 //
-// A time is in virtual milliseconds, or is a set of words to wait for (`at=status+409`, see `time-or-event-trigger.ts`). The playground writes milliseconds.
-// A link shows the same run to everyone. An invalid link, or one from a newer version, is rejected with an explanation.
+// A time is in virtual milliseconds, or is a set of words to wait for (`at=status+409`, see
+// `time-or-event-trigger.ts`). The playground writes milliseconds. A link shows the same run to everyone. An invalid
+// link, or one from a newer version, is rejected with an explanation.
 
 import { percentDecode } from '../../../runtime/std/index.js'
 import type { Action } from '../actions/index.js'
@@ -89,20 +90,25 @@ export function writeLink(link: PlaygroundLink | SimLink, codec: ActionCodec): s
   const { spanUs, view } = link
   const at = 'sim' in link ? (link.atUs === undefined ? undefined : { atUs: link.atUs }) : link.at
   const parts = 'sim' in link ? simParts(link) : [`seed=${link.seed}`, ...replicaParts(link)]
-  if ('deeds' in link && link.deeds.length > 0) parts.push(`deeds=${link.deeds.map(planned => formatAction(planned, codec)).join(',')}`)
+  if ('deeds' in link && link.deeds.length > 0)
+    parts.push(`deeds=${link.deeds.map(planned => formatAction(planned, codec)).join(',')}`)
   if ('deeds' in link && link.steps !== undefined) parts.push(`steps=${link.steps}`)
   if (at !== undefined) parts.push(`at=${formatCue(at)}`)
   if (spanUs !== undefined) parts.push(`span=${spanUs / 1000}`)
   if (view !== undefined) parts.push(`view=${escapeText(view)}`)
   const text = parts.join('&')
   const isLong = 'sim' in link ? (link.sim.options.forMs ?? 0) > atMsMax : link.deeds.length > actionsMax
-  return isLong || text.length > lengthMax || (at !== undefined && 'atUs' in at && at.atUs > atMsMax * 1000) ? undefined : text
+  return isLong || text.length > lengthMax || (at !== undefined && 'atUs' in at && at.atUs > atMsMax * 1000)
+    ? undefined
+    : text
 }
 
 const formatCue = (cue: Cue): string => ('atUs' in cue ? String(cue.atUs / 1000) : escapeText(cue.words))
 
 const replicaParts = ({ replicas = replicasDefault }: PlaygroundLink): string[] =>
-  replicaFields.filter(([, key]) => replicas[key] !== replicasDefault[key]).map(([field, key]) => `${field}=${replicas[key]}`)
+  replicaFields
+    .filter(([, key]) => replicas[key] !== replicasDefault[key])
+    .map(([field, key]) => `${field}=${replicas[key]}`)
 
 function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
   const { forMs, faults, strikes, clients, watchers, operations } = options
@@ -115,7 +121,12 @@ function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
 
 function formatAction({ deed: action, ...cue }: PlannedAction, codec: ActionCodec): string {
   const { args, options } = codec.write(action)
-  return [formatCue(cue), action.action, ...args.map(escapeText), ...options.map(pair => pair.map(escapeText).join('='))].join(':')
+  return [
+    formatCue(cue),
+    action.action,
+    ...args.map(escapeText),
+    ...options.map(pair => pair.map(escapeText).join('='))
+  ].join(':')
 }
 
 /** Percent-encodes the text, but writes spaces as `+` and newlines as `~`, so that YAML stays short and readable. */
@@ -171,7 +182,8 @@ function linkFromFields(fields: ReadonlyMap<string, string>, codec: ActionCodec)
     ...(view === undefined ? {} : { view })
   }
   const sim = fields.get('sim')
-  if (sim !== undefined) return { sim: parseSim(sim, fields), ...(at === undefined ? {} : { atUs: parseTimeUs(at) }), ...viewOptions }
+  if (sim !== undefined)
+    return { sim: parseSim(sim, fields), ...(at === undefined ? {} : { atUs: parseTimeUs(at) }), ...viewOptions }
   const text = fields.get('seed')
   const seed = text === undefined ? seedDefault : parseNumber(text, 'seed', seedMax)
   const steps = fields.get('steps')
@@ -200,7 +212,8 @@ function parseReplicas(fields: ReadonlyMap<string, string>): Replicas | undefine
 
 function parseSim(text: string, fields: ReadonlyMap<string, string>): SimLink['sim'] {
   const [workload = '', seed = '', rest] = text.split(':')
-  if (!/^[a-z]{1,32}$/.test(workload) || rest !== undefined) throwInvalid('sim must name a workload and a seed, such as kubernetes:7')
+  if (!/^[a-z]{1,32}$/.test(workload) || rest !== undefined)
+    throwInvalid('sim must name a workload and a seed, such as kubernetes:7')
   const number = (name: string, max = countMax): number | undefined => {
     const value = fields.get(name)
     return value === undefined ? undefined : parseNumber(value, name, max)
@@ -232,7 +245,8 @@ function parseTimeUs(text: string): number {
 }
 
 /** A cue that starts with a letter is a set of words. Anything else is a time. */
-const parseCue = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescapeText(text) } : { atUs: parseTimeUs(text) })
+const parseCue = (text: string): Cue =>
+  /^[a-z]/i.test(text) ? { words: unescapeText(text) } : { atUs: parseTimeUs(text) }
 
 function parseActions(text: string, codec: ActionCodec): readonly PlannedAction[] {
   if (text === '') return []
@@ -247,7 +261,8 @@ function parsePlannedAction(text: string, codec: ActionCodec): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
   if (name === '') throwInvalid('each action needs a time and a name')
   const cue = parseCue(time)
-  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Handwritten YAML may contain an unescaped `=`.
+  // Handwritten YAML may contain an unescaped `=`.
+  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=')
   const args = parts.filter(part => !isOption(part)).map(unescapeText)
   const options = parts.filter(isOption).map(part => part.split(/=(.*)/, 2).map(unescapeText))
   const action = codec.read(name, { args, options }) ?? throwUnsupported(`the action "${name.slice(0, 40)}"`)

@@ -1,5 +1,6 @@
-// Chooses the playground's speed until the user picks one. An election takes only milliseconds, so the first election and those that the
-// user causes are shown in slow motion. A Lease takes 15 s to expire, so that wait is shown in real time.
+// Chooses the playground's speed until the user picks one. An election takes only milliseconds, so the first election
+// and those that the user causes are shown in slow motion. A Lease takes 15 s to expire, so that wait is shown in real
+// time.
 
 import { machineOf } from '../../../runtime/actor/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
@@ -67,8 +68,10 @@ export class SpeedController {
     if (event === 'became leader') {
       this.#leader = address
       if (this.#isShowingStartup) this.#nextChange = { atUs: atUs + lingerUs, speed: startupSpeed }
-      else if (this.#nextChange !== undefined) this.#nextChange = { atUs: atUs + lingerUs, speed: this.#speedBeforeElection }
-    } else if (this.#isShowingStartup && event === 'recovered' && this.speed === fastForwardSpeed) this.speed = firstElectionSpeed
+      else if (this.#nextChange !== undefined)
+        this.#nextChange = { atUs: atUs + lingerUs, speed: this.#speedBeforeElection }
+    } else if (this.#isShowingStartup && event === 'recovered' && this.speed === fastForwardSpeed)
+      this.speed = firstElectionSpeed
     else if (this.#isShowingStartup && event === 'started leading') {
       this.#isShowingStartup = false
       this.#nextChange = { atUs: atUs + lingerUs, speed: defaultSpeed }

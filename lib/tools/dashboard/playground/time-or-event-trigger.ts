@@ -1,5 +1,5 @@
-// A cue says when something should happen: at a given time, or at the first message or event that contains all of the given words. A cue
-// made of words still works when the run's timing shifts. A cue made of a time is faster to reach.
+// A cue says when something should happen: at a given time, or at the first message or event that contains all of the
+// given words. A cue made of words still works when the run's timing shifts. A cue made of a time is faster to reach.
 
 import { matchesSearchTerms, parseSearchTerms, type TraceRecord } from '../../../runtime/trace/index.js'
 

@@ -1,12 +1,18 @@
 // An interactive simulation of a user's system, which checks the invariants as it runs.
 //
-// Given the seed and the faults of a `kabuki sim FILE` run, it reproduces that run. The first failure is recorded as a verdict with its
-// time.
+// Given the seed and the faults of a `kabuki sim FILE` run, it reproduces that run. The first failure is recorded as a
+// verdict with its time.
 
 import { SimulatedCluster } from '../../../faults/sim/index.js'
 import type { PendingResult, World } from '../../../runtime/sim/index.js'
 import { parseSteps, validateSteps } from '../../user-actors/fault-steps/index.js'
-import { createSimulatedActors, createStepper, type LoadedSystem, RunChecker, type SupervisorFactory } from '../../user-actors/index.js'
+import {
+  createSimulatedActors,
+  createStepper,
+  type LoadedSystem,
+  RunChecker,
+  type SupervisorFactory
+} from '../../user-actors/index.js'
 import { type Action, isFault } from '../actions/index.js'
 import type { ActionResult } from '../manifests/index.js'
 import { rejectedAction, ScriptedWorld, type ScriptOptions } from './interactive-simulation-base.js'

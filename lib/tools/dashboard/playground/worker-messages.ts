@@ -25,7 +25,12 @@ export type ToWorld =
   | { readonly type: 'taken' }
 
 export type FromWorld =
-  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly branch: number }
+  | {
+      readonly type: 'batch'
+      readonly records: readonly TraceRecord[]
+      readonly nowUs: number
+      readonly branch: number
+    }
   | { readonly type: 'paced'; readonly speed: number }
   | { readonly type: 'told'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }

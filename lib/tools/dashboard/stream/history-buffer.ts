@@ -1,10 +1,10 @@
 // Buffers the last minutes of a cluster's records in batches, for current and future viewers.
 //
-// Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past. State is never dropped.
-// Messages may be dropped, and a gap record counts them.
+// Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past.
+// State is never dropped. Messages may be dropped, and a gap record counts them.
 //
-// Recorded causes are kept only for the readers that follow the batches. The cluster retains them for longer, so a new reader gets
-// the earlier ones from there, and `causeCountBefore` says where those end.
+// Recorded causes are kept only for the readers that follow the batches. The cluster retains them for longer, so a new
+// reader gets the earlier ones from there, and `causeCountBefore` says where those end.
 
 import {
   encodeMessageBatches,
@@ -71,7 +71,8 @@ export interface HistoryChunk {
 export class HistoryBuffer {
   readonly #limits: HistoryLimits
   readonly #base = new Map<string, string>()
-  #earlier: readonly string[] = [] // Object versions from before the first batch. They are evicted together with that batch.
+  /** Object versions from before the first batch. They are evicted together with that batch. */
+  #earlier: readonly string[] = []
   #batches: Batch[] = []
   #evictedSpan: Span | undefined
   #length = 0
@@ -138,10 +139,16 @@ export class HistoryBuffer {
 
   /** Returns the lines that describe the state before the oldest batch. */
   base(): string[] {
-    return (this.#evictedSpan === undefined ? [] : [gapLine(this.#evictedSpan)]).concat(this.#earlier, eventsLast(this.#base))
+    return (this.#evictedSpan === undefined ? [] : [gapLine(this.#evictedSpan)]).concat(
+      this.#earlier,
+      eventsLast(this.#base)
+    )
   }
 
-  /** Returns the state at `sinceUs` and all later changes, without messages. Earlier Events are included only if they are warnings. */
+  /**
+   * Returns the state at `sinceUs` and all later changes, without messages. Earlier Events are included only if they
+   * are warnings.
+   */
   snapshot(sinceUs: number): string[] {
     const states = new Map(this.#base)
     const later: string[] = []
@@ -158,10 +165,15 @@ export class HistoryBuffer {
   /** Returns the base state and all batches before `next`, without recorded causes. */
   before(next: number): string[] {
     const batches = this.#batches.slice(0, next - this.first)
-    return this.base().concat(batches.flatMap(({ lines, messageLines }) => [...lines.map(({ text }) => text), messageLines]))
+    return this.base().concat(
+      batches.flatMap(({ lines, messageLines }) => [...lines.map(({ text }) => text), messageLines])
+    )
   }
 
-  /** Reads about `lengthMax` characters, starting at batch `from`. If `omitsMessages` is set, a gap record replaces the messages. */
+  /**
+   * Reads about `lengthMax` characters, starting at batch `from`. If `omitsMessages` is set, a gap record replaces the
+   * messages.
+   */
   read(from: number, lengthMax: number, omitsMessages: boolean): HistoryChunk {
     const parts: string[] = []
     let length = 0
@@ -195,12 +207,22 @@ export class HistoryBuffer {
     const seconds = Math.max(batchSecondsMin, (untilUs - sinceUs) / 1e6)
     const sampled = sampleMessages(messages, Math.round(this.#limits.messagesPerSecondMax * seconds))
     missing = mergeSpans(missing, { sinceUs, untilUs, messages: messages.length - sampled.length })
-    if (missing !== undefined) lines.push({ atUs: missing.untilUs, name: '', text: gapLine(missing), isTransient: true })
+    if (missing !== undefined)
+      lines.push({ atUs: missing.untilUs, name: '', text: gapLine(missing), isTransient: true })
     const messageLines = encodeMessageBatches(sampled)
     const length = lines.reduce((sum, { text }) => sum + text.length, messageLines.length + causeLines.length)
     const span = { sinceUs, untilUs, messages: sampled.length }
     const causes = { causeLines, causeCountBefore: this.#causeCount }
-    this.#batches.push({ ...span, ...causes, number: this.#next++, addedMs: nowMs, knownUs: this.#knownUs, lines, messageLines, length })
+    this.#batches.push({
+      ...span,
+      ...causes,
+      number: this.#next++,
+      addedMs: nowMs,
+      knownUs: this.#knownUs,
+      lines,
+      messageLines,
+      length
+    })
     this.#length += length
   }
 
@@ -238,7 +260,8 @@ const mergeSpans = (before: Span | undefined, { sinceUs, untilUs, messages }: Sp
 
 const objectName = (key: string): string => `object ${key}`
 
-const gapLine = ({ sinceUs, untilUs, messages }: Span): string => formatTraceLine({ what: 'gap', sinceUs, atUs: untilUs, messages })
+const gapLine = ({ sinceUs, untilUs, messages }: Span): string =>
+  formatTraceLine({ what: 'gap', sinceUs, atUs: untilUs, messages })
 
 function spanOf(messages: readonly MessageRecord[]): Omit<Span, 'messages'> {
   const [first] = messages
@@ -256,14 +279,20 @@ function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<
   const text = formatTraceLine(record)
   switch (record.what) {
     case 'actor':
-      // A component that is down remains part of the state. A container is dropped, because it never restarts at the same address.
-      return { name: `actor ${record.address}`, text, isTransient: record.state === 'down' && record.actor === 'container' }
+      // A component that is down remains part of the state. A container is dropped, because it never restarts at the
+      // same address.
+      return {
+        name: `actor ${record.address}`,
+        text,
+        isTransient: record.state === 'down' && record.actor === 'container'
+      }
     case 'object':
       return { name: objectName(record.key), text, isTransient: record.object === null }
     case 'network':
     case 'clock':
       return { name: record.what, text, isTransient: false }
     default:
-      return { name: '', text, isTransient: true } // Load records need not be retained either, because they are sent every second.
+      // Load records need not be retained either, because they are sent every second.
+      return { name: '', text, isTransient: true }
   }
 }

@@ -8,7 +8,9 @@ import type { MarkTimes } from './stream-reader.js'
 export const lagMsMax = 3_000
 
 export class LagTracker {
-  /** The trace time up to which the reader has received all state changes. It is undefined until a snapshot is complete. */
+  /**
+   * The trace time up to which the reader has received all state changes. It is undefined until a snapshot is complete.
+   */
   untilUs: number | undefined
   #originMs = Number.POSITIVE_INFINITY // When the trace began, on the reader's clock.
 

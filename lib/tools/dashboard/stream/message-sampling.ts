@@ -1,7 +1,7 @@
 // Chooses which messages to keep when there are too many.
 //
-// A family is a request with everything that it caused. A family is kept or dropped as a whole, except for the last one, which may be cut
-// short. The kinds of families take turns, so that a thousand heartbeats cannot hide an election.
+// A family is a request with everything that it caused. A family is kept or dropped as a whole, except for the last
+// one, which may be cut short. The kinds of families take turns, so that a thousand heartbeats cannot hide an election.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'

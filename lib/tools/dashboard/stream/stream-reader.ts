@@ -23,7 +23,10 @@ interface Mark extends MarkTimes {
 
 const markPrefix = '{"what":"mark"'
 
-/** Serializes a mark. `isAnew` means that the stream starts over, so the records that the reader already has may be out of date. */
+/**
+ * Serializes a mark. `isAnew` means that the stream starts over, so the records that the reader already has may be out
+ * of date.
+ */
 export const markLine = (at: string, isAnew = false, times: MarkTimes = {}): string =>
   `${JSON.stringify({ what: 'mark', at, ...(isAnew ? { isAnew } : {}), ...times } satisfies Mark)}\n`
 

@@ -1,4 +1,5 @@
-// The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in `web`.
+// The models behind the dashboard's views, as pure functions of the cluster history. The code that draws them is in
+// `web`.
 
 export type { Problem } from '../../../kubernetes/health/index.js'
 export { compareNatural, formatMoment } from './formatting.js'
@@ -36,7 +37,14 @@ export {
   type TimeSpan,
   ticksIn
 } from './messages/diagram.js'
-export { assignLanes, formatOthersLane, formatSharedLane, type Lane, type MessageCounts, othersKey } from './messages/lanes.js'
+export {
+  assignLanes,
+  formatOthersLane,
+  formatSharedLane,
+  type Lane,
+  type MessageCounts,
+  othersKey
+} from './messages/lanes.js'
 export { breakDownLatency, type LatencyBreakdown } from './messages/latency-breakdown.js'
 export { describeMessage, type MessageTopic, topicOf, topics } from './messages/message-descriptions.js'
 export { messageLabelsOf } from './messages/message-labels.js'
@@ -45,7 +53,14 @@ export { type MessageHighlight, messagesOfStep, messagesOfSteps } from './messag
 export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
 export { diffObjects } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'
-export { agoUs, changeHistoryOf, conditionsOf, detailFieldsOf, isUnredacted, toManifest } from './objects/object-details.js'
+export {
+  agoUs,
+  changeHistoryOf,
+  conditionsOf,
+  detailFieldsOf,
+  isUnredacted,
+  toManifest
+} from './objects/object-details.js'
 export { ObjectIndex } from './objects/object-index.js'
 export {
   buildObjectRows,
@@ -56,7 +71,15 @@ export {
   type ObjectRowOptions
 } from './objects/object-rows.js'
 export { yamlOf } from './objects/yaml.js'
-export { callPaths, describeFailure, failuresAt, nextFailureUs, type ProbeRow, probeRowsOf, snapToFailure } from './probe-calls.js'
+export {
+  callPaths,
+  describeFailure,
+  failuresAt,
+  nextFailureUs,
+  type ProbeRow,
+  probeRowsOf,
+  snapToFailure
+} from './probe-calls.js'
 export { type Ballot, type Campaign, findCampaigns, type VotingRound } from './raft/election.js'
 export { captionOf, findAdjacentStep, type RaftStep, stepAt } from './raft/explained-raft-steps.js'
 export { memberName } from './raft/raft-members.js'
@@ -74,6 +97,13 @@ export { countFoldedMessages } from './sequence/folding.js'
 export type { ActorRow, FoldRow, MessageRow, SequenceRow } from './sequence/rows.js'
 export { buildSequence, type Sequence, type SequenceOptions } from './sequence/sequence.js'
 export { isClientPort } from './shorten-actor-names.js'
-export { currentSentenceIndex, findAdjacentSentence, markPaths, snapToMark, type TimeWindow, windowContaining } from './timeline-marks.js'
+export {
+  currentSentenceIndex,
+  findAdjacentSentence,
+  markPaths,
+  snapToMark,
+  type TimeWindow,
+  windowContaining
+} from './timeline-marks.js'
 export { activityOf } from './watches/actor-activity.js'
 export { isStuck, type WatchedResource, type Watcher, watchesAt } from './watches/watches.js'

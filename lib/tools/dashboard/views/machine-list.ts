@@ -110,7 +110,11 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
     const { name } = node.metadata
     if (byMachine.has(name)) continue
     const externalNode = { name, state: 'running', components: [], controllers: [], isExternal: true } as const
-    machines.push({ ...externalNode, problems: [...(problems.get(name) ?? []), ...nodeProblems(node)], pods: pods.get(name) ?? [] })
+    machines.push({
+      ...externalNode,
+      problems: [...(problems.get(name) ?? []), ...nodeProblems(node)],
+      pods: pods.get(name) ?? []
+    })
   }
   machines.sort((a, b) => compareNatural(a.name, b.name))
   const isWorker = ({ components: members, isExternal }: MachineView): boolean =>
@@ -131,10 +135,15 @@ function componentOf(record: ActorRecord, leaders: ReadonlyMap<string, LeaderSta
   return componentOrder.includes(actor) ? [component] : []
 }
 
-/** Returns the controllers that are up, and those that the controller manager reports as down. The latter may never have started. */
+/**
+ * Returns the controllers that are up, and those that the controller manager reports as down. The latter may never have
+ * started.
+ */
 function controllersOf(actors: readonly ActorRecord[]): ComponentView[] {
   const up = actors.filter(({ state }) => state !== 'down')
-  const reportedDown = up.flatMap(({ actor, facts }) => (actor === 'controller-manager' && facts.down ? String(facts.down).split(' ') : []))
+  const reportedDown = up.flatMap(({ actor, facts }) =>
+    actor === 'controller-manager' && facts.down ? String(facts.down).split(' ') : []
+  )
   const states = new Map<string, RunState>(reportedDown.map(address => [address, 'down']))
   for (const record of up) if (isController(record)) states.set(record.address, record.state)
   return [...states]
@@ -226,7 +235,9 @@ function groupLinksByMachine(links: readonly string[], machines: number): [name:
 /** Returns a summary such as "4 ready, 1 starting", or '' if there are no pods. */
 export function formatPodCounts(pods: readonly PodView[]): string {
   const states = ['ready', 'starting', 'terminating', 'failed'] as const
-  const counts = states.map(state => [pods.filter(pod => pod.state === state).length, state] as const).filter(([count]) => count > 0)
+  const counts = states
+    .map(state => [pods.filter(pod => pod.state === state).length, state] as const)
+    .filter(([count]) => count > 0)
   return counts.length === 1 && counts[0]?.[1] === 'ready'
     ? formatCount(pods.length, 'pod')
     : counts.map(([count, state]) => `${count} ${state}`).join(', ')

@@ -38,7 +38,10 @@ function outcomeOf(record: CallsRecord): CallOutcome {
 }
 
 /** Returns an SVG path for each outcome, in a 1 by 1 coordinate space and in the order of drawing. */
-export function callPaths(records: readonly CallsRecord[], { fromUs, toUs }: TimeWindow): Readonly<Record<CallOutcome, string>> {
+export function callPaths(
+  records: readonly CallsRecord[],
+  { fromUs, toUs }: TimeWindow
+): Readonly<Record<CallOutcome, string>> {
   const paths = { succeeded: '', partly: '', failed: '' }
   const positionOf = (us: number): number => Math.max(0, Math.min(1, (us - fromUs) / (toUs - fromUs)))
   for (const record of records) {
@@ -53,7 +56,9 @@ export function callPaths(records: readonly CallsRecord[], { fromUs, toUs }: Tim
 
 /** Returns the failed periods that include a time, the latest first. A link's time is rounded to a millisecond. */
 export const failuresAt = (records: readonly CallsRecord[], us: number): CallsRecord[] =>
-  records.filter(record => hasFailed(record) && record.sinceUs <= us + 1000 && us < record.untilUs).sort((a, b) => b.sinceUs - a.sinceUs)
+  records
+    .filter(record => hasFailed(record) && record.sinceUs <= us + 1000 && us < record.untilUs)
+    .sort((a, b) => b.sinceUs - a.sinceUs)
 
 /** Returns the start of the next failed period, and of the first one after the last. */
 export function nextFailureUs(records: readonly CallsRecord[], us: number): number | undefined {
@@ -62,7 +67,10 @@ export function nextFailureUs(records: readonly CallsRecord[], us: number): numb
   return starts.find(sinceUs => sinceUs > us + 1000) ?? starts[0]
 }
 
-/** Returns the start of the failed period that is drawn at a time, if it is too narrow to click, and otherwise that time. */
+/**
+ * Returns the start of the failed period that is drawn at a time, if it is too narrow to click, and otherwise that
+ * time.
+ */
 export function snapToFailure(records: readonly CallsRecord[], us: number, { fromUs, toUs }: TimeWindow): number {
   if (failuresAt(records, us).length > 0) return us
   const withinUs = 2 * widthMin * (toUs - fromUs)
@@ -70,7 +78,10 @@ export function snapToFailure(records: readonly CallsRecord[], us: number, { fro
 }
 
 /** Returns the words before and after the pod's name, which the page draws as a link. */
-export function describeFailure({ count, clientNodes, endpoint, pod, podNode, failure }: CallsRecord): { before: string; after: string } {
+export function describeFailure({ count, clientNodes, endpoint, pod, podNode, failure }: CallsRecord): {
+  before: string
+  after: string
+} {
   const from = clientNodes.length === 0 ? '' : ` from ${formatNameList(clientNodes)}`
   const calls = `${formatCount(count, 'call')}${from}`
   if (pod === '') return { before: endpoint === '' ? calls : `${calls} to ${endpoint}`, after: ` failed: ${failure}` }

@@ -16,7 +16,8 @@ export type NameShortener = (address: string) => string
 
 export function createNameShortener(history: ClusterHistory, us: number): NameShortener {
   const counts = new Map<string, number>()
-  for (const { address } of history.actorsAt(us)) counts.set(actorNameOf(address), (counts.get(actorNameOf(address)) ?? 0) + 1)
+  for (const { address } of history.actorsAt(us))
+    counts.set(actorNameOf(address), (counts.get(actorNameOf(address)) ?? 0) + 1)
   return address => {
     if (isClientPort(address)) return 'a client'
     const actorName = actorNameOf(address)

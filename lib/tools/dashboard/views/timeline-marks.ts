@@ -8,11 +8,23 @@ export interface TimeWindow {
 }
 
 /** Returns a window of `lengthUs` that contains the moment. It moves only if it has to. */
-export function windowContaining(lengthUs: number, momentUs: number, recorded: TimeWindow, before: TimeWindow | undefined): TimeWindow {
+export function windowContaining(
+  lengthUs: number,
+  momentUs: number,
+  recorded: TimeWindow,
+  before: TimeWindow | undefined
+): TimeWindow {
   if (lengthUs >= recorded.toUs - recorded.fromUs) return recorded
-  const isInside = before !== undefined && before.toUs - before.fromUs === lengthUs && momentUs >= before.fromUs && momentUs <= before.toUs
+  const isInside =
+    before !== undefined &&
+    before.toUs - before.fromUs === lengthUs &&
+    momentUs >= before.fromUs &&
+    momentUs <= before.toUs
   if (isInside && momentUs < recorded.toUs) return before
-  const toUs = Math.min(recorded.toUs, Math.max(recorded.fromUs + lengthUs, momentUs < recorded.toUs ? momentUs + lengthUs / 2 : momentUs))
+  const toUs = Math.min(
+    recorded.toUs,
+    Math.max(recorded.fromUs + lengthUs, momentUs < recorded.toUs ? momentUs + lengthUs / 2 : momentUs)
+  )
   return { fromUs: toUs - lengthUs, toUs }
 }
 
@@ -22,7 +34,10 @@ const heights: Readonly<Record<TimelineMark, number>> = { broken: 1, harm: 1, le
 const marksMax = 600 // The limit for each kind of mark, which is about as many as fit on a screen.
 
 /** Returns an SVG path for each kind of mark, in a 1 by 1 coordinate space. */
-export function markPaths(sentences: readonly Sentence[], { fromUs, toUs }: TimeWindow): Readonly<Record<TimelineMark, string>> {
+export function markPaths(
+  sentences: readonly Sentence[],
+  { fromUs, toUs }: TimeWindow
+): Readonly<Record<TimelineMark, string>> {
   const paths: Record<TimelineMark, string> = { good: '', wrong: '', harm: '', lead: '', broken: '' }
   const last: Partial<Record<TimelineMark, number>> = {}
   for (const { atUs, tone } of sentences) {
@@ -54,8 +69,15 @@ export function snapToMark(sentences: readonly Sentence[], us: number, withinUs:
 /** A simulation that stops at a sentence finishes the current turn first, which takes less than this time. */
 const turnUsMax = 200
 
-/** Returns the next or previous sentence. A time just after a sentence counts as being at that sentence, so stepping back skips it. */
-export function findAdjacentSentence(sentences: readonly Sentence[], us: number, direction: 1 | -1): Sentence | undefined {
+/**
+ * Returns the next or previous sentence. A time just after a sentence counts as being at that sentence, so stepping
+ * back skips it.
+ */
+export function findAdjacentSentence(
+  sentences: readonly Sentence[],
+  us: number,
+  direction: 1 | -1
+): Sentence | undefined {
   if (direction > 0) return sentences.find(({ atUs }) => atUs > us)
   const fromUs = sentences.findLast(({ atUs }) => atUs <= us && us - atUs < turnUsMax)?.atUs ?? us
   return sentences.findLast(({ atUs }) => atUs < fromUs)

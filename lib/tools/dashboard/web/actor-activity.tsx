@@ -24,7 +24,13 @@ async function fetchRows({ source, history }: DashboardState, address: string): 
   return rows.filter(([, lines]) => lines.length > 0)
 }
 
-export function ActorActivity({ dashboard, address }: { readonly dashboard: DashboardState; readonly address: string }) {
+export function ActorActivity({
+  dashboard,
+  address
+}: {
+  readonly dashboard: DashboardState
+  readonly address: string
+}) {
   const [rows, setRows] = useState<Rows>([])
   usePolling(() => fetchRows(dashboard, address).then(setRows, (error: Error) => setRows([['error', [error.message]]])))
   if (rows.length === 0) return null

@@ -17,7 +17,13 @@ import { Timeline } from './timeline.js'
 import { viewsOf } from './views/index.js'
 import { VerdictBanner } from './violation-banner.js'
 
-export function App({ dashboard, openFile }: { readonly dashboard: DashboardState; readonly openFile: (file: Blob) => Promise<void> }) {
+export function App({
+  dashboard,
+  openFile
+}: {
+  readonly dashboard: DashboardState
+  readonly openFile: (file: Blob) => Promise<void>
+}) {
   useEffect(() => () => dashboard.stop(), [dashboard])
   useEffect(() => listenToKeys(dashboard), [dashboard])
   useEffect(() => {
@@ -31,7 +37,11 @@ export function App({ dashboard, openFile }: { readonly dashboard: DashboardStat
   return (
     <>
       <Header dashboard={dashboard} openFile={openFile} />
-      {dashboard.source.isSystem === true ? <VerdictBanner dashboard={dashboard} /> : <QuorumBanner problems={problems} />}
+      {dashboard.source.isSystem === true ? (
+        <VerdictBanner dashboard={dashboard} />
+      ) : (
+        <QuorumBanner problems={problems} />
+      )}
       <MachineList dashboard={dashboard}>
         <ProblemList problems={problems} />
       </MachineList>
@@ -78,7 +88,9 @@ function SidePanel({ dashboard }: { readonly dashboard: DashboardState }) {
   }, [chosen, dashboard.question.value === undefined])
   // On a phone the panel shrinks the machine list, so we keep the selected item scrolled into view.
   useEffect(() => {
-    const observer = new ResizeObserver(() => document.querySelector('#stage [aria-pressed="true"]')?.scrollIntoView({ block: 'nearest' }))
+    const observer = new ResizeObserver(() =>
+      document.querySelector('#stage [aria-pressed="true"]')?.scrollIntoView({ block: 'nearest' })
+    )
     observer.observe(document.querySelector('#stage') as Element)
     return () => observer.disconnect()
   }, [])
@@ -108,7 +120,8 @@ function Tabs({ dashboard, chosen }: { readonly dashboard: DashboardState; reado
   }
   // Scroll to the selected tab, because a phone cannot display all of them.
   useEffect(
-    () => document.getElementById(`tab-${dashboard.view.value}`)?.scrollIntoView({ block: 'nearest', inline: 'center' }),
+    () =>
+      document.getElementById(`tab-${dashboard.view.value}`)?.scrollIntoView({ block: 'nearest', inline: 'center' }),
     [dashboard.view.value]
   )
   return (

@@ -1,4 +1,5 @@
-// Chooses how many API servers, controller managers and schedulers the playground runs. A choice starts a new run with its own link.
+// Chooses how many API servers, controller managers and schedulers the playground runs. A choice starts a new run with
+// its own link.
 
 import { useState } from 'preact/hooks'
 import { replicasMax } from '../playground/index.js'
@@ -12,7 +13,13 @@ const components = [
 ] as const
 const counts = Array.from({ length: replicasMax }, (_, index) => index + 1)
 
-export function ControlPlaneForm({ dashboard, choice }: { readonly dashboard: DashboardState; readonly choice: ControlPlaneChoice }) {
+export function ControlPlaneForm({
+  dashboard,
+  choice
+}: {
+  readonly dashboard: DashboardState
+  readonly choice: ControlPlaneChoice
+}) {
   const [replicas, setReplicas] = useState(choice.replicas)
   const isUnchanged = components.every(([key]) => replicas[key] === choice.replicas[key])
   const start = (): void => {
@@ -25,7 +32,10 @@ export function ControlPlaneForm({ dashboard, choice }: { readonly dashboard: Da
       {components.map(([key, label]) => (
         <label key={key}>
           {label}
-          <select value={replicas[key]} onChange={event => setReplicas({ ...replicas, [key]: Number(event.currentTarget.value) })}>
+          <select
+            value={replicas[key]}
+            onChange={event => setReplicas({ ...replicas, [key]: Number(event.currentTarget.value) })}
+          >
             {counts.map(count => (
               <option key={count}>{count}</option>
             ))}

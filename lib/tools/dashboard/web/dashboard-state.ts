@@ -53,7 +53,10 @@ export class DashboardState {
   readonly history = new ClusterHistory()
   readonly story = new Story(this.history)
   readonly source: DashboardSource
-  /** A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to re-render. */
+  /**
+   * A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to
+   * re-render.
+   */
   readonly historyVersion: Signal<number> = signal(0)
   /** The time at which playback is paused or replaying, or undefined while following the present. */
   readonly playheadUs: Signal<number | undefined> = signal(undefined)
@@ -78,7 +81,10 @@ export class DashboardState {
   readonly speed: Signal<number> = signal(1)
   /** If set, this function advances the displayed time instead of `speed`. */
   readonly timeDriver: Signal<TimeDriver | undefined> = signal(undefined)
-  /** The furthest time displayed so far, while the simulation runs ahead of the dashboard. The user sees this time as the present. */
+  /**
+   * The furthest time displayed so far, while the simulation runs ahead of the dashboard. The user sees this time as
+   * the present.
+   */
   readonly furthestDisplayedUs: Signal<number | undefined> = signal(undefined)
   /** Whether the simulation is replaying up to the displayed time in order to continue from there. */
   readonly isReplaying: Signal<boolean> = signal(false)
@@ -200,9 +206,13 @@ export class DashboardState {
     this.#pauseAt(us)
   }
 
-  /** Pauses at the given time, even if it is the present, and runs the simulation ahead to record the messages in flight. */
+  /**
+   * Pauses at the given time, even if it is the present, and runs the simulation ahead to record the messages in
+   * flight.
+   */
   pauseAt(us = this.displayedUs.value): void {
-    if (this.playheadUs.value === undefined && this.source.timeControl !== undefined) this.furthestDisplayedUs.value = us
+    if (this.playheadUs.value === undefined && this.source.timeControl !== undefined)
+      this.furthestDisplayedUs.value = us
     this.#pauseAt(us)
     if (this.#followSpeed > 0) this.#followSpeed = Math.max(resumeSpeedMin, this.#followSpeed)
     this.#lookAhead(us)
@@ -251,7 +261,8 @@ export class DashboardState {
    */
   setSpeed(requested: number): void {
     const isAtEnd = this.playheadUs.value === undefined
-    const speed = isAtEnd && this.#isLive ? Math.min(1, requested) : requested // Playback cannot run ahead of a live cluster.
+    // Playback cannot run ahead of a live cluster.
+    const speed = isAtEnd && this.#isLive ? Math.min(1, requested) : requested
     this.timeDriver.value = undefined
     this.speed.value = speed
     this.#adaptSpanToSpeed(speed)
@@ -284,7 +295,10 @@ export class DashboardState {
     this.notice.value = await this.#runAction(action)
   }
 
-  /** Performs the actions in a simulation at the displayed time, and stays paused there. Only errors are reported to the user. */
+  /**
+   * Performs the actions in a simulation at the displayed time, and stays paused there. Only errors are reported to the
+   * user.
+   */
   performAtDisplayedTime(actions: readonly Action[]): Promise<void> {
     const us = this.displayedUs.value
     if (this.playheadUs.value === undefined) this.#pauseAt(us)
@@ -372,7 +386,8 @@ export class DashboardState {
 
   /** Scales the span with the playback speed, unless the user has chosen a span. */
   #adaptSpanToSpeed(speed: number): void {
-    if (speed > 0 && this.spanUs.value === this.#autoSpanUs) this.#setAutoSpan(Math.min(10, speed) * defaultWindowMs * 1000)
+    if (speed > 0 && this.spanUs.value === this.#autoSpanUs)
+      this.#setAutoSpan(Math.min(10, speed) * defaultWindowMs * 1000)
   }
 
   #setAutoSpan(spanUs: number): void {

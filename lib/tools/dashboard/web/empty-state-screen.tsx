@@ -30,7 +30,10 @@ export function Welcome({ reason, openFile }: OpenFileProps & { readonly reason:
 
 export function TraceFileChooser({ openFile }: OpenFileProps) {
   return (
-    <label class="chooser" title="Open a file from kabuki trace save or kabuki sim --trace. You can also drop it on the page.">
+    <label
+      class="chooser"
+      title="Open a file from kabuki trace save or kabuki sim --trace. You can also drop it on the page."
+    >
       Open a trace
       <input
         type="file"

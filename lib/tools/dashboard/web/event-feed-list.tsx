@@ -36,7 +36,9 @@ export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
       .reverse()
   }, [sentences, current, first])
   const step = (event: KeyboardEvent): void => {
-    const side = { ArrowUp: 'previousElementSibling', ArrowDown: 'nextElementSibling' }[event.key] as 'nextElementSibling' | undefined
+    const side = { ArrowUp: 'previousElementSibling', ArrowDown: 'nextElementSibling' }[event.key] as
+      | 'nextElementSibling'
+      | undefined
     if (side === undefined) return
     event.preventDefault()
     const column = document.activeElement?.matches('.ask') === true ? '.ask' : 'button'
@@ -66,7 +68,10 @@ export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
   )
 }
 
-/** Keeps the current event scrolled into view, except while the pointer is over the list, because the user is then reading it. */
+/**
+ * Keeps the current event scrolled into view, except while the pointer is over the list, because the user is then
+ * reading it.
+ */
 function useScrollToCurrent(list: RefObject<HTMLOListElement | null>, dependencies: readonly unknown[]): void {
   const [height, setHeight] = useState(0)
   useLayoutEffect(() => {

@@ -35,7 +35,8 @@ export function FaultButtons({
       <ul class="plain">{choices.filter(choice => !isLinkFault(choice)).map(button)}</ul>
       {subject.state !== 'down' && (
         <label>
-          <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> Keep it down
+          <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> Keep
+          it down
         </label>
       )}
       {isMachine && (
@@ -50,7 +51,11 @@ export function FaultButtons({
                 </option>
               ))}
             </select>{' '}
-            <select aria-label="Added delay" value={delayMs} onChange={event => setDelay(Number(event.currentTarget.value))}>
+            <select
+              aria-label="Added delay"
+              value={delayMs}
+              onChange={event => setDelay(Number(event.currentTarget.value))}
+            >
               {delaysMs.map(ms => (
                 <option key={ms} value={ms}>
                   by {ms} ms
@@ -62,14 +67,25 @@ export function FaultButtons({
         </>
       )}
       {targetKind !== undefined && (
-        <LazyFaultForm dashboard={dashboard} victim={targetKind} target={isMachine ? target : undefined} other={other || undefined} />
+        <LazyFaultForm
+          dashboard={dashboard}
+          victim={targetKind}
+          target={isMachine ? target : undefined}
+          other={other || undefined}
+        />
       )}
     </div>
   )
 }
 
 /** The fault buttons for an external node, whose kubelet is not an actor of this cluster. */
-export function ExternalNodeFaults({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
+export function ExternalNodeFaults({
+  dashboard,
+  machine
+}: {
+  readonly dashboard: DashboardState
+  readonly machine: MachineView
+}) {
   const choice = apiLinkButton(machineSubject(machine))
   if (choice === undefined)
     return <p class="soft">This node belongs to another kabuki process. You cannot inject faults into it from here.</p>
@@ -104,15 +120,22 @@ function Button({
 }
 
 function otherMachines({ history, displayedUs }: DashboardState, machine: string): string[] {
-  const actors = history.actorsAt(displayedUs.value).filter(actor => isUserActor(actor) || !isOutsideCluster(machineOf(actor.address)))
-  return [...new Set(actors.map(({ address }) => machineOf(address)))].filter(name => name !== machine).sort(compareNatural)
+  const actors = history
+    .actorsAt(displayedUs.value)
+    .filter(actor => isUserActor(actor) || !isOutsideCluster(machineOf(actor.address)))
+  return [...new Set(actors.map(({ address }) => machineOf(address)))]
+    .filter(name => name !== machine)
+    .sort(compareNatural)
 }
 
 /**
  * Returns the target's latest state. A live cluster cannot be rewound, so the available faults depend on its present
  * state and not on the displayed time.
  */
-function currentSubject({ history }: DashboardState, { target, isMachine }: FaultButtonTarget): FaultButtonTarget | undefined {
+function currentSubject(
+  { history }: DashboardState,
+  { target, isMachine }: FaultButtonTarget
+): FaultButtonTarget | undefined {
   const us = history.untilUs
   const actor = isMachine ? undefined : history.actorAt(target, us)
   if (actor !== undefined) return actorSubject(actor)

@@ -1,5 +1,5 @@
-// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the command. The Faults
-// view uses the same form, with extra fields for the targets.
+// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the
+// command. The Faults view uses the same form, with extra fields for the targets.
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -47,7 +47,9 @@ export function FaultForm(props: FaultFormProps) {
   if (kind === undefined || props.dashboard.source.perform === undefined) return null
   return (
     <details class="more-faults">
-      <summary>{props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}</summary>
+      <summary>
+        {props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}
+      </summary>
       {kinds.length > 1 && (
         <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
           {kinds.map(candidate => (
@@ -70,14 +72,26 @@ interface FormProps extends Omit<FaultFormProps, 'victim'> {
 export function FaultOptionsForm({ dashboard, victim, target, other, kind, suggest }: FormProps) {
   const isFull = suggest !== undefined
   // Random selection makes no sense for a single target, and a pod's power cannot be cut.
-  const hiddenFields = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
-  const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) => (hiddenFields.includes(field) ? [] : [option]))
+  const hiddenFields = isFull
+    ? []
+    : target === undefined
+      ? ['pick']
+      : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) =>
+    hiddenFields.includes(field) ? [] : [option]
+  )
   const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
   const submit = (form: HTMLFormElement): void => {
     const data = new FormData(form)
-    const provided = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
+    const provided = options.flatMap(({ flag, type }) =>
+      data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []
+    )
     const args = data.getAll('word').map(arg => String(arg).trim())
-    const action = readAction({ action: kind.name, targets: [...fixedTargets, ...args.filter(Boolean)], ...Object.fromEntries(provided) })
+    const action = readAction({
+      action: kind.name,
+      targets: [...fixedTargets, ...args.filter(Boolean)],
+      ...Object.fromEntries(provided)
+    })
     if (typeof action === 'string') dashboard.notice.value = { text: action, isError: true }
     else void dashboard.perform(action)
   }
@@ -93,7 +107,9 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
         {kind.targetType === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
       </p>
       {isFull && <Targets kind={kind} suggest={suggest} />}
-      {kind.extraArgument !== undefined && <Choices name="word" label={kind.extraArgument.name} choices={kind.extraArgument.choices} />}
+      {kind.extraArgument !== undefined && (
+        <Choices name="word" label={kind.extraArgument.name} choices={kind.extraArgument.choices} />
+      )}
       {options.map(option => (
         <Field key={option.flag} option={option} isExplained={isFull} />
       ))}
@@ -102,7 +118,10 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
           Inject
         </button>{' '}
         {!isFull && (
-          <button type="button" onClick={() => dashboard.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+          <button
+            type="button"
+            onClick={() => dashboard.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}
+          >
             Heal
           </button>
         )}
@@ -119,7 +138,13 @@ function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest
       {slots.map(({ name, help, isRequired }) => (
         <label key={name}>
           {name}
-          <input name="word" list="targets" autocomplete="off" required={isRequired} onFocus={() => setNames(suggest())} />
+          <input
+            name="word"
+            list="targets"
+            autocomplete="off"
+            required={isRequired}
+            onFocus={() => setNames(suggest())}
+          />
           <span class="soft">{help}</span>
         </label>
       ))}
@@ -138,7 +163,9 @@ function Field({ option, isExplained }: { readonly option: FaultOption; readonly
   const { flag, type, help, isRequired } = option
   const hint = isExplained && <span class="soft">{help}</span>
   if (option.type === 'choice')
-    return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
+    return (
+      <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
+    )
   const defaultValue = defaultOf(option)
   const placeholder = defaultValue === undefined ? examples[type] : formatOption(option, defaultValue)
   return (

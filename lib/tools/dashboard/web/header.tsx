@@ -24,13 +24,22 @@ const finestSpanUs = 10_000
 
 const themeIcons = { system: '◐', light: '☀', dark: '☾' }
 
-export function Header({ dashboard, openFile }: { readonly dashboard: DashboardState; readonly openFile: (file: Blob) => Promise<void> }) {
+export function Header({
+  dashboard,
+  openFile
+}: {
+  readonly dashboard: DashboardState
+  readonly openFile: (file: Blob) => Promise<void>
+}) {
   const speed = dashboard.speed.value
   return (
     <header>
       <h1>kabuki</h1>
       <output class="moment" aria-label="Displayed time" aria-live="off" title={clockText(dashboard)}>
-        {formatDisplayTime(dashboard.displayedUs.value, speed > 0 && speed < 0.01 ? finestSpanUs : dashboard.spanUs.value)}
+        {formatDisplayTime(
+          dashboard.displayedUs.value,
+          speed > 0 && speed < 0.01 ? finestSpanUs : dashboard.spanUs.value
+        )}
       </output>
       <SpeedControls dashboard={dashboard} />
       <span class="source" title={dashboard.source.title}>
@@ -47,12 +56,22 @@ export function Header({ dashboard, openFile }: { readonly dashboard: DashboardS
                 Apply…
               </button>
             )}
-            <button type="button" title="End all faults" onClick={() => dashboard.perform({ action: 'heal', targets: [], all: true })}>
+            <button
+              type="button"
+              title="End all faults"
+              onClick={() => dashboard.perform({ action: 'heal', targets: [], all: true })}
+            >
               Heal all
             </button>
           </>
         )}
-        <button type="button" class="quiet" title={`Theme: ${theme.value}`} aria-label={`Theme: ${theme.value}`} onClick={nextTheme}>
+        <button
+          type="button"
+          class="quiet"
+          title={`Theme: ${theme.value}`}
+          aria-label={`Theme: ${theme.value}`}
+          onClick={nextTheme}
+        >
           {themeIcons[theme.value]}
         </button>
         <button
@@ -83,13 +102,21 @@ const toggleEditor = (dashboard: DashboardState): void => {
   dashboard.draft.value = dashboard.draft.value === undefined ? '' : undefined
 }
 
-/** The speed buttons. If the current speed is not a preset, it gets an extra button. Pressing the active button pauses playback. */
+/**
+ * The speed buttons. If the current speed is not a preset, it gets an extra button. Pressing the active button pauses
+ * playback.
+ */
 function SpeedControls({ dashboard }: { readonly dashboard: DashboardState }) {
   // No button is active while a view varies the playback speed.
   const speed = dashboard.timeDriver.value === undefined ? dashboard.speed.value : Number.NaN
   const isPreset = speedButtons.some(preset => preset.speed === speed)
-  const custom = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'Current speed' }
-  const all = isPreset || !Number.isFinite(speed) ? speedButtons : [...speedButtons, custom].sort((a, b) => a.speed - b.speed)
+  const custom = {
+    speed,
+    label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`,
+    hint: 'Current speed'
+  }
+  const all =
+    isPreset || !Number.isFinite(speed) ? speedButtons : [...speedButtons, custom].sort((a, b) => a.speed - b.speed)
   return (
     <fieldset class="choice" aria-label="Speed">
       {all.map(({ speed: buttonSpeed, label, hint }) => (

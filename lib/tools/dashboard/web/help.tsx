@@ -26,7 +26,13 @@ export function Help({ dashboard }: { readonly dashboard: DashboardState }) {
     <section class="panel help" aria-label="Legend and shortcuts">
       <header>
         <h2>Legend</h2>
-        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => (dashboard.isHelpOpen.value = false)}>
+        <button
+          type="button"
+          class="quiet"
+          aria-label="Close"
+          title="Close (Esc)"
+          onClick={() => (dashboard.isHelpOpen.value = false)}
+        >
           ×
         </button>
       </header>

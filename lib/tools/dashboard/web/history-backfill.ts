@@ -1,6 +1,7 @@
 // Loads a running cluster's past in the background while the dashboard already shows the present.
 //
-// A story needs its records in order, so live records are buffered here until the past is complete. The result then replaces what is shown.
+// A story needs its records in order, so live records are buffered here until the past is complete. The result then
+// replaces what is shown.
 
 import { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { Story } from '../../../observability/history/story/index.js'

@@ -14,7 +14,12 @@ export function IncidentMenu() {
     location.reload()
   }
   return (
-    <select class="incidents" aria-label="Incidents" title="Watch a real outage" onChange={event => open(event.currentTarget.value)}>
+    <select
+      class="incidents"
+      aria-label="Incidents"
+      title="Watch a real outage"
+      onChange={event => open(event.currentTarget.value)}
+    >
       <option value="" hidden>
         Incidents
       </option>

@@ -1,10 +1,12 @@
-// A source that runs an incident of `examples/incidents` in the tab, and stops at its symptom: `#incident=NAME&view=raft`.
+// A source that runs an incident of `examples/incidents` in the tab, and stops at its symptom:
+// `#incident=NAME&view=raft`.
 
 import type { ExperimentReport } from '../../chaos/experiment/index.js'
 import type { DashboardSource } from './trace-source.js'
 import { createReplaySource } from './views/experiments/experiment-launcher.js'
 
-const incidentFiles = (import.meta as unknown as { readonly incidentFiles: Readonly<Record<string, string>> }).incidentFiles
+const incidentFiles = (import.meta as unknown as { readonly incidentFiles: Readonly<Record<string, string>> })
+  .incidentFiles
 
 /** The next step may heal the fault at the same instant. */
 const leadMs = 2
@@ -21,7 +23,9 @@ export function openIncident(fragment: string): DashboardSource {
   const fields = new URLSearchParams(fragment.slice(1))
   const name = fields.get('incident') ?? ''
   if (!Object.hasOwn(incidentFiles, name))
-    throw new Error(`This version of kabuki has no incident "${name.slice(0, 40)}". Start a new run, and choose one under Incidents.`)
+    throw new Error(
+      `This version of kabuki has no incident "${name.slice(0, 40)}". Start a new run, and choose one under Incidents.`
+    )
   addEventListener('hashchange', () => location.reload())
   const experiment = { file: `${name}.yaml`, text: incidentFiles[name] as string, files: {} }
   const momentOf = (report: ExperimentReport) => decisiveMomentOf(report, Number(fields.get('at')))

@@ -33,7 +33,12 @@ const shortcuts: readonly Shortcut[] = [
     matches: matchesKey('ArrowLeft'),
     press: dashboard => dashboard.step(-1)
   },
-  { name: '→', description: 'next event; in Raft: next message', matches: matchesKey('ArrowRight'), press: dashboard => dashboard.step(1) },
+  {
+    name: '→',
+    description: 'next event; in Raft: next message',
+    matches: matchesKey('ArrowRight'),
+    press: dashboard => dashboard.step(1)
+  },
   {
     name: 'Home',
     description: 'go to the start',
@@ -46,7 +51,8 @@ const shortcuts: readonly Shortcut[] = [
     description: 'switch to a view',
     isClusterOnly: true,
     matches: ({ key: digit }) => /^[1-9]$/.test(digit),
-    press: (dashboard, { key: digit }) => dashboard.showView(viewsOf(dashboard.source)[Number(digit) - 1]?.name ?? dashboard.view.value)
+    press: (dashboard, { key: digit }) =>
+      dashboard.showView(viewsOf(dashboard.source)[Number(digit) - 1]?.name ?? dashboard.view.value)
   },
   {
     name: 'a',
@@ -91,7 +97,8 @@ export function listenToKeys(dashboard: DashboardState): () => void {
   const handleKeyDown = (event: KeyboardEvent): void => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (isTextInput(event.target) && event.key !== 'Escape') return
-    if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // The space bar activates the focused button.
+    // The space bar activates the focused button.
+    if (event.key === ' ' && event.target instanceof HTMLButtonElement) return
     const found = shortcutsFor(dashboard.source.isSystem === true).find(({ matches }) => matches(event))
     if (found === undefined) return
     event.preventDefault()

@@ -14,7 +14,8 @@ async function load(): Promise<void> {
 
 export function LazyProbeCalls(props: ProbeCallsProps) {
   const { value: Calls } = loaded
-  if (Calls === 'failed') return <p class="failed-calls bad">The calls of the probes could not be loaded. Reload the page.</p>
+  if (Calls === 'failed')
+    return <p class="failed-calls bad">The calls of the probes could not be loaded. Reload the page.</p>
   if (Calls === undefined) void load()
   return Calls === undefined ? null : <Calls {...props} />
 }

@@ -1,7 +1,7 @@
 // A source that streams from a running cluster. It shows the present first, and then loads the past.
 //
-// After an interruption it reconnects and resumes where it stopped. A hidden tab closes its connection, because browsers allow only a few
-// connections per server and a cluster without viewers records less.
+// After an interruption it reconnects and resumes where it stopped. A hidden tab closes its connection, because
+// browsers allow only a few connections per server and a cluster without viewers records less.
 
 import type { ActorInspection } from '../../../runtime/actor/index.js'
 import { TraceError } from '../../../runtime/trace/index.js'
@@ -74,14 +74,18 @@ export class LiveSource implements DashboardSource {
       }
       if (document.hidden) await waitUntilVisible()
       else {
-        if (performance.now() - this.#lastReceivedMs > interruptionGraceMs) this.#setStatus(listener, interruptedMessage)
+        if (performance.now() - this.#lastReceivedMs > interruptionGraceMs)
+          this.#setStatus(listener, interruptedMessage)
         if (this.#lastReceivedMs > lastReceivedMs) retryMs = retryMsFirst
         await new Promise(resolve => setTimeout(resolve, retryMs))
       }
     }
   }
 
-  /** Reads the stream until the connection closes, the server stays silent for too long, or the tab stays hidden for too long. */
+  /**
+   * Reads the stream until the connection closes, the server stays silent for too long, or the tab stays hidden for too
+   * long.
+   */
   async #readStream(listener: SourceListener): Promise<void> {
     const abortController = new AbortController()
     this.#abortController = abortController
@@ -97,7 +101,10 @@ export class LiveSource implements DashboardSource {
     document.addEventListener('visibilitychange', handleVisibilityChange)
     try {
       const reader = new StreamReader()
-      for await (const text of streamChunks(`since=now&after=${encodeURIComponent(this.#cursor)}`, abortController.signal)) {
+      for await (const text of streamChunks(
+        `since=now&after=${encodeURIComponent(this.#cursor)}`,
+        abortController.signal
+      )) {
         clearTimeout(silenceTimer)
         silenceTimer = setTimeout(stop, silenceMsMax)
         const batches = reader.take(text)
@@ -168,7 +175,8 @@ export class LiveSource implements DashboardSource {
 /** Yields the text of a stream in chunks, and lets the browser handle input between them. */
 async function* streamChunks(query: string, signal: AbortSignal): AsyncGenerator<string> {
   const response = await fetch(`stream?${query}`, { signal })
-  if (response.status === 401 || response.status === 403) throw new RequestRejectedError(rejectionMessage(response.status))
+  if (response.status === 401 || response.status === 403)
+    throw new RequestRejectedError(rejectionMessage(response.status))
   if (!response.ok || response.body === null) throw new Error(rejectionMessage(response.status))
   for await (const text of response.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
     for (let at = 0; at < text.length; at += chunkLength) {
@@ -185,7 +193,11 @@ async function* streamChunks(query: string, signal: AbortSignal): AsyncGenerator
  */
 export async function fetchFromCluster(route: string, body?: object): Promise<string> {
   const response = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
-    throw new Error(body === undefined ? interruptedMessage : 'The cluster is not responding. The action may or may not have been applied.')
+    throw new Error(
+      body === undefined
+        ? interruptedMessage
+        : 'The cluster is not responding. The action may or may not have been applied.'
+    )
   })
   const text = (await response.text()).trim()
   if (!response.ok) throw new Error(text || rejectionMessage(response.status))
@@ -193,7 +205,9 @@ export async function fetchFromCluster(route: string, body?: object): Promise<st
 }
 
 const rejectionMessage = (status: number): string =>
-  status === 401 ? 'This URL has expired. Run `kabuki dashboard` to open the current one.' : `The cluster rejected the request (${status}).`
+  status === 401
+    ? 'This URL has expired. Run `kabuki dashboard` to open the current one.'
+    : `The cluster rejected the request (${status}).`
 
 /** Yields to the event loop. It uses a message channel because browsers throttle timers in hidden tabs. */
 const yieldToBrowser = (): Promise<void> =>

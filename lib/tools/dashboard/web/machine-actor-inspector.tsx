@@ -1,8 +1,21 @@
 // The side panel for the selected machine or actor: its state at the displayed time, and its fault buttons.
 
 import type { ComponentChildren } from 'preact'
-import { actorNameOf, describeActor, formatDurationUs, isUserActor, machineOf } from '../../../observability/history/story/index.js'
-import { type ActorSummary, formatFields, formatPodCounts, type MachineView, machineListAt, summarizeActor } from '../views/index.js'
+import {
+  actorNameOf,
+  describeActor,
+  formatDurationUs,
+  isUserActor,
+  machineOf
+} from '../../../observability/history/story/index.js'
+import {
+  type ActorSummary,
+  formatFields,
+  formatPodCounts,
+  type MachineView,
+  machineListAt,
+  summarizeActor
+} from '../views/index.js'
 import { ActorActivity } from './actor-activity.js'
 import type { DashboardState } from './dashboard-state.js'
 import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './fault-buttons.js'
@@ -11,8 +24,10 @@ import { useThrottled } from './throttled-signal.js'
 
 export function Inspector({ dashboard }: { readonly dashboard: DashboardState }) {
   const selected = dashboard.selection.value
-  if (selected?.what === 'machine') return <MachineDetails key={selected.name} dashboard={dashboard} name={selected.name} />
-  if (selected?.what === 'actor') return <ActorDetails key={selected.name} dashboard={dashboard} address={selected.name} />
+  if (selected?.what === 'machine')
+    return <MachineDetails key={selected.name} dashboard={dashboard} name={selected.name} />
+  if (selected?.what === 'actor')
+    return <ActorDetails key={selected.name} dashboard={dashboard} address={selected.name} />
   return null
 }
 
@@ -46,7 +61,10 @@ function Panel({
   )
 }
 
-const timeDependencies = (dashboard: DashboardState) => () => [dashboard.displayedUs.value, dashboard.historyVersion.value]
+const timeDependencies = (dashboard: DashboardState) => () => [
+  dashboard.displayedUs.value,
+  dashboard.historyVersion.value
+]
 
 function MachineDetails({ dashboard, name }: { readonly dashboard: DashboardState; readonly name: string }) {
   const machine = useThrottled(timeDependencies(dashboard), () => {
@@ -73,7 +91,13 @@ function MachineDetails({ dashboard, name }: { readonly dashboard: DashboardStat
   )
 }
 
-function LocalMachineDetails({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
+function LocalMachineDetails({
+  dashboard,
+  machine
+}: {
+  readonly dashboard: DashboardState
+  readonly machine: MachineView
+}) {
   return (
     <>
       <FaultButtons dashboard={dashboard} subject={machineSubject(machine)} />
@@ -84,7 +108,9 @@ function LocalMachineDetails({ dashboard, machine }: { readonly dashboard: Dashb
 }
 
 function MachineActors({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
-  const actors = dashboard.history.actorsAt(dashboard.displayedUs.value).filter(({ address }) => machineOf(address) === machine.name)
+  const actors = dashboard.history
+    .actorsAt(dashboard.displayedUs.value)
+    .filter(({ address }) => machineOf(address) === machine.name)
   return (
     <ul class="plain lines">
       {actors.slice(0, 100).map(({ address, state, facts }) => (
@@ -119,7 +145,9 @@ function ActorDetails({ dashboard, address }: { readonly dashboard: DashboardSta
         {state === 'down' && `: ${reason}`}
         {restarts > 0 && `, restarted ${restarts === 1 ? 'once' : `${restarts} times`}`}
       </p>
-      {(machineOf(address) !== 'root' || record.actor === 'dns') && <FaultButtons dashboard={dashboard} subject={actorSubject(record)} />}
+      {(machineOf(address) !== 'root' || record.actor === 'dns') && (
+        <FaultButtons dashboard={dashboard} subject={actorSubject(record)} />
+      )}
       <ActorFacts record={record} />
       {dashboard.source.inspect !== undefined && <ActorActivity dashboard={dashboard} address={address} />}
       <PeerList dashboard={dashboard} peers={peers} />
@@ -128,11 +156,17 @@ function ActorDetails({ dashboard, address }: { readonly dashboard: DashboardSta
   )
 }
 
-/** Lists the actor's published facts. Its kind and thread are included only if its address does not already imply them. */
+/**
+ * Lists the actor's published facts. Its kind and thread are included only if its address does not already imply them.
+ */
 function ActorFacts({ record: { address, actor, thread, facts } }: Pick<ActorSummary, 'record'>) {
   const displayed = isUserActor({ actor })
     ? facts
-    : { ...(actor === actorNameOf(address) ? {} : { kind: actor }), ...(thread === address ? {} : { thread }), ...facts }
+    : {
+        ...(actor === actorNameOf(address) ? {} : { kind: actor }),
+        ...(thread === address ? {} : { thread }),
+        ...facts
+      }
   return (
     <dl>
       {Object.entries(displayed).map(([name, value]) => (
@@ -178,7 +212,8 @@ function ActorLog({ dashboard, notes }: Pick<ActorSummary, 'notes'> & { readonly
             <button type="button" class="quiet note" onClick={() => dashboard.seekTo(atUs)}>
               <time class="soft">{formatDisplayTime(atUs)}</time>
               <span>
-                {event === 'log' ? String(fields.text) : event} <span class="soft">{event !== 'log' && formatFields(fields)}</span>
+                {event === 'log' ? String(fields.text) : event}{' '}
+                <span class="soft">{event !== 'log' && formatFields(fields)}</span>
               </span>
             </button>
           </li>

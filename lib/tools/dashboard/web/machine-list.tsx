@@ -12,7 +12,13 @@ import { useThrottled } from './throttled-signal.js'
 const dotsMax = 60 // The most pods that are drawn for one node. The rest appear as a count.
 const largeClusterDotsMax = 8 // Limits the pending pods shown for a large cluster, so that the layout does not shift.
 
-export function MachineList({ dashboard, children }: { readonly dashboard: DashboardState; readonly children: ComponentChildren }) {
+export function MachineList({
+  dashboard,
+  children
+}: {
+  readonly dashboard: DashboardState
+  readonly children: ComponentChildren
+}) {
   const { control, addOns, workers, unscheduledPods } = useThrottled(
     () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
     () => machineListAt(dashboard.history, dashboard.displayedUs.value)
@@ -38,8 +44,14 @@ export function MachineList({ dashboard, children }: { readonly dashboard: Dashb
       {unscheduledPods.length > 0 && (
         <p class="waiting">
           <PodDots dashboard={dashboard} pods={unscheduledPods} max={isLargeCluster ? largeClusterDotsMax : dotsMax} />{' '}
-          <button type="button" class="link" title="Why?" onClick={() => openSchedulingView(dashboard, unscheduledPods)}>
-            {unscheduledPods.length === 1 ? '1 pod is waiting' : `${unscheduledPods.length} pods are waiting`} for a node
+          <button
+            type="button"
+            class="link"
+            title="Why?"
+            onClick={() => openSchedulingView(dashboard, unscheduledPods)}
+          >
+            {unscheduledPods.length === 1 ? '1 pod is waiting' : `${unscheduledPods.length} pods are waiting`} for a
+            node
           </button>
         </p>
       )}
@@ -50,7 +62,9 @@ export function MachineList({ dashboard, children }: { readonly dashboard: Dashb
         ))}
       </ul>
       {children}
-      {dashboard.source.controlPlane !== undefined && <ControlPlaneForm dashboard={dashboard} choice={dashboard.source.controlPlane} />}
+      {dashboard.source.controlPlane !== undefined && (
+        <ControlPlaneForm dashboard={dashboard} choice={dashboard.source.controlPlane} />
+      )}
     </nav>
   )
 }
@@ -66,7 +80,9 @@ function MachineCard({ dashboard, machine }: { readonly dashboard: DashboardStat
   const { name, state, components, controllers, problems, pods } = machine
   const statusLabels = [...(state === 'running' ? [] : [state]), ...problems]
   return (
-    <li class={`machine ${state}${problems.length > 0 ? ' troubled' : ''}${isSelected(dashboard, name) ? ' chosen' : ''}`}>
+    <li
+      class={`machine ${state}${problems.length > 0 ? ' troubled' : ''}${isSelected(dashboard, name) ? ' chosen' : ''}`}
+    >
       <button
         type="button"
         class="name"
@@ -118,11 +134,21 @@ function ComponentChip({ dashboard, part }: { readonly dashboard: DashboardState
 }
 
 /** Lists the controllers by name. The type is small because a controller manager has about thirty of them. */
-const Controllers = ({ dashboard, parts }: { readonly dashboard: DashboardState; readonly parts: readonly ComponentView[] }) => (
+const Controllers = ({
+  dashboard,
+  parts
+}: {
+  readonly dashboard: DashboardState
+  readonly parts: readonly ComponentView[]
+}) => (
   <details class="controllers" open>
     <summary>{formatCount(parts.length, 'controller')}</summary>
     {parts.map(part => (
-      <ComponentChip key={part.address} dashboard={dashboard} part={{ ...part, name: part.name.replace(/-controller$/, '') }} />
+      <ComponentChip
+        key={part.address}
+        dashboard={dashboard}
+        part={{ ...part, name: part.name.replace(/-controller$/, '') }}
+      />
     ))}
   </details>
 )

@@ -1,4 +1,5 @@
-// The entry point: opens the source that the URL names and shows it. A valid trace file that the user drops or opens replaces that source.
+// The entry point: opens the source that the URL names and shows it. A valid trace file that the user drops or opens
+// replaces that source.
 
 import { type Signal, signal } from '@preact/signals'
 import { render } from 'preact'

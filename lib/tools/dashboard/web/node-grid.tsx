@@ -9,18 +9,29 @@ import { colourScheme } from './theme.js'
 export const gridNodesMin = 25
 const cardsMax = 8
 const gapPx = 2
-const failedHeight = 2 // A failed pod is marked by a line at the top of its node, because one pod among many would be too small to see.
+// A failed pod is marked by a line at the top of its node, because one pod among many would be too small to see.
+const failedHeight = 2
 /** Squares get smaller as the cluster grows, so that a thousand nodes fit without scrolling. */
 const cellSizeFor = (count: number): number => (count > 500 ? 9 : count > 150 ? 12 : 18)
 const headroom = 1.3 // The scale leaves free space, so that even the fullest node does not fill its square.
 
-/** Returns the nodes that get a card in a large cluster: the selected node and those with problems, up to `cardsMax`. */
+/**
+ * Returns the nodes that get a card in a large cluster: the selected node and those with problems, up to `cardsMax`.
+ */
 export function nodesWithCards(workers: readonly MachineView[], selected: string | undefined): MachineView[] {
-  const first = workers.filter(({ name, components }) => name === selected || components.some(({ address }) => address === selected))
+  const first = workers.filter(
+    ({ name, components }) => name === selected || components.some(({ address }) => address === selected)
+  )
   return [...new Set([...first, ...workers.filter(needsAttention)])].slice(0, cardsMax)
 }
 
-export function NodeGrid({ dashboard, workers }: { readonly dashboard: DashboardState; readonly workers: readonly MachineView[] }) {
+export function NodeGrid({
+  dashboard,
+  workers
+}: {
+  readonly dashboard: DashboardState
+  readonly workers: readonly MachineView[]
+}) {
   const canvas = useRef<HTMLCanvasElement>(null)
   const [focusIndex, setFocusIndex] = useState(0)
   const colours = colourScheme.value
@@ -33,7 +44,12 @@ export function NodeGrid({ dashboard, workers }: { readonly dashboard: Dashboard
   const describeNode = (index: number): string => {
     const machine = workers[index]
     if (machine === undefined) return ''
-    return [machine.name, machine.state === 'running' ? '' : machine.state, ...machine.problems, formatPodCounts(machine.pods)]
+    return [
+      machine.name,
+      machine.state === 'running' ? '' : machine.state,
+      ...machine.problems,
+      formatPodCounts(machine.pods)
+    ]
       .filter(Boolean)
       .join(', ')
   }
@@ -96,7 +112,10 @@ function currentColours(canvas: HTMLCanvasElement, colouring: string): GridColou
   if (cachedColours?.colouring !== colouring) {
     const style = getComputedStyle(canvas)
     const names = ['--line', '--good', '--bad', '--ink', '--soft']
-    cachedColours = { colouring, palette: names.map(name => resolveColour(canvas, style.getPropertyValue(name))) as unknown as GridColours }
+    cachedColours = {
+      colouring,
+      palette: names.map(name => resolveColour(canvas, style.getPropertyValue(name))) as unknown as GridColours
+    }
   }
   return cachedColours.palette
 }

@@ -1,4 +1,5 @@
-// The calls of an experiment's probes: a row for each probe along the timeline, and the failed calls at the displayed time.
+// The calls of an experiment's probes: a row for each probe along the timeline, and the failed calls at the displayed
+// time.
 
 import { useMemo } from 'preact/hooks'
 import type { CallsRecord } from '../../../runtime/trace/index.js'
@@ -36,7 +37,12 @@ export function ProbeCalls({ dashboard, visibleRange }: ProbeCallsProps) {
   )
 }
 
-function Row({ dashboard, visibleRange, row, index }: ProbeCallsProps & { readonly row: ProbeRow; readonly index: number }) {
+function Row({
+  dashboard,
+  visibleRange,
+  row,
+  index
+}: ProbeCallsProps & { readonly row: ProbeRow; readonly index: number }) {
   const { fromUs, toUs } = visibleRange
   const paths = useMemo(() => callPaths(row.calls, visibleRange), [row, fromUs, toUs])
   const seek = ({ clientX, currentTarget }: MouseEvent): void => {

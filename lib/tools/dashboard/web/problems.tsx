@@ -1,6 +1,12 @@
-// Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine list.
+// Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine
+// list.
 
-import { abbreviateLongWords, problemsAt, quorumSubject, selectProblems } from '../../../observability/history/story/index.js'
+import {
+  abbreviateLongWords,
+  problemsAt,
+  quorumSubject,
+  selectProblems
+} from '../../../observability/history/story/index.js'
 import type { Problem } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { useThrottled } from './throttled-signal.js'

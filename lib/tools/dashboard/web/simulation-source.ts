@@ -1,4 +1,5 @@
-// A source that runs a simulation in the tab, as the URL describes it: the playground's cluster, a user's system or a `kabuki sim` run.
+// A source that runs a simulation in the tab, as the URL describes it: the playground's cluster, a user's system or a
+// `kabuki sim` run.
 
 import type { ActorInspection } from '../../../runtime/actor/index.js'
 import { replayCommandOf, type SimCase } from '../../sim-command/workloads/index.js'
@@ -16,9 +17,16 @@ import {
 } from '../playground/index.js'
 import { loadCatalogue, loadedCatalogue } from './lazy-fault-form.js'
 import type { EarlyStartGlobals } from './start.js'
-import type { ControlPlaneChoice, DashboardSource, FaultsSnapshot, SourceListener, TimeControl } from './trace-source.js'
+import type {
+  ControlPlaneChoice,
+  DashboardSource,
+  FaultsSnapshot,
+  SourceListener,
+  TimeControl
+} from './trace-source.js'
 
-const systemSpanUs = 1_000_000 // The span displayed before a failure. It is short enough for the labels on the arrows to be readable.
+// The span displayed before a failure. It is short enough for the labels on the arrows to be readable.
+const systemSpanUs = 1_000_000
 const silentSecondsMax = 15
 const openingSpeedMax = 0.01 // Only the playground's opening runs at this speed or slower.
 
@@ -26,14 +34,19 @@ const openingSpeedMax = 0.01 // Only the playground's opening runs at this speed
 const emptyActionCodec: ActionCodec = { write: () => ({ args: [], options: [] }), read: () => undefined }
 const currentActionCodec = (): ActionCodec => loadedCatalogue.value?.spelling ?? emptyActionCodec
 
-/** Opens the simulation that the URL describes. If `system` names a user's system, that system runs instead of the cluster. */
+/**
+ * Opens the simulation that the URL describes. If `system` names a user's system, that system runs instead of the
+ * cluster.
+ */
 export async function openPlayground(system?: string): Promise<DashboardSource> {
   if (location.hash.includes('deeds=')) await loadCatalogue()
   const link = parseLink(location.hash, currentActionCodec())
   if (typeof link === 'string') throw new Error(link)
   addEventListener('hashchange', () => location.reload()) // A different link describes a different run.
-  if ('sim' in link && system !== undefined) throw new Error(`This link is for a built-in workload, but this playground runs ${system}.`)
-  if ('replicas' in link && system !== undefined) throw new Error(`This link is for a cluster, but this playground runs ${system}.`)
+  if ('sim' in link && system !== undefined)
+    throw new Error(`This link is for a built-in workload, but this playground runs ${system}.`)
+  if ('replicas' in link && system !== undefined)
+    throw new Error(`This link is for a cluster, but this playground runs ${system}.`)
   if ('steps' in link && system === undefined)
     throw new Error('This link is for a system of actors: open it with `kabuki playground FILE`.')
   return 'sim' in link ? simSource(link) : new SimulationSource(link, system)
@@ -58,7 +71,8 @@ class SimulationSource implements DashboardSource, TimeControl {
   #actions: readonly PlannedAction[]
   #isOpening: boolean
   #hasCaughtUp: boolean // The simulation has reached the time in the link. Its last records come with the next batch.
-  #showsCatchUpStatus = false // Whether the status still says that the simulation is running up to the time in the link.
+  // Whether the status still says that the simulation is running up to the time in the link.
+  #showsCatchUpStatus = false
   #branch = 0
   #lastId = 0
   #silentSeconds = 0
@@ -77,7 +91,10 @@ class SimulationSource implements DashboardSource, TimeControl {
     this.spanUs = link.spanUs ?? (this.isSystem && link.at !== undefined ? systemSpanUs : undefined)
     this.controlPlane = this.isSystem ? undefined : controlPlaneOf(link)
     const { seed, deeds, at, steps, replicas } = link
-    this.#send({ type: 'play', piece: { seed, deeds, ...(at && { at }), ...(steps && { steps }), ...(replicas && { replicas }) } })
+    this.#send({
+      type: 'play',
+      piece: { seed, deeds, ...(at && { at }), ...(steps && { steps }), ...(replicas && { replicas }) }
+    })
     for (const eventName of ['pointerdown', 'keydown', 'click'])
       addEventListener(eventName, () => this.#send({ type: 'load' }), { once: true, capture: true })
   }
@@ -213,7 +230,8 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): DashboardSource {
     linkTo: (us, span, currentView) =>
       isOver ? writeLink({ sim, atUs: us, spanUs: span, view: currentView }, emptyActionCodec) : undefined,
     start(listener) {
-      worker.onerror = event => listener.ended(`The simulation cannot run in this browser: ${event.message || 'its script did not load'}`)
+      worker.onerror = event =>
+        listener.ended(`The simulation cannot run in this browser: ${event.message || 'its script did not load'}`)
       worker.onmessage = ({ data }: { readonly data: FromWorld }) => {
         if (data.type === 'batch') listener.records(data.records)
         else if (data.type === 'told') listener.statusChanged(data.text)

@@ -1,4 +1,5 @@
-// Makes user-supplied text safe to display. Preact escapes markup; this module escapes invisible and bidirectional control characters.
+// Makes user-supplied text safe to display. Preact escapes markup; this module escapes invisible and bidirectional
+// control characters.
 
 import { options } from 'preact'
 import { toPrintable } from '../../../runtime/std/index.js'
@@ -6,7 +7,9 @@ import { toPrintable } from '../../../runtime/std/index.js'
 const escapeChild = (child: unknown): unknown =>
   typeof child === 'string' ? toPrintable(child) : Array.isArray(child) ? child.map(escapeChild) : child
 
-/** Applies to all elements rendered from now on. Input values are left alone, because the user edits and applies them. */
+/**
+ * Applies to all elements rendered from now on. Input values are left alone, because the user edits and applies them.
+ */
 export function installTextEscaping(): void {
   const { vnode: next } = options
   options.vnode = vnode => {

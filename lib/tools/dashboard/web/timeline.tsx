@@ -23,9 +23,13 @@ const tooltipLinesMax = 6
 export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) {
   const [lengthUs, setLength] = useState(Number.POSITIVE_INFINITY)
   const previousRange = useRef<TimeWindow | undefined>(undefined)
-  dashboard.historyVersion.value // Subscribe to changes, because the recording can grow while the displayed time stays the same.
+  // Subscribe to changes, because the recording can grow while the displayed time stays the same.
+  dashboard.historyVersion.value
   const us = dashboard.displayedUs.value
-  const recorded = { fromUs: dashboard.history.sinceUs, toUs: Math.max(dashboard.history.untilUs, dashboard.history.sinceUs + 1) }
+  const recorded = {
+    fromUs: dashboard.history.sinceUs,
+    toUs: Math.max(dashboard.history.untilUs, dashboard.history.sinceUs + 1)
+  }
   const visibleRange = windowContaining(lengthUs, us, recorded, previousRange.current)
   previousRange.current = visibleRange
   const percentAt = (at: number): string =>
@@ -37,7 +41,11 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
     dashboard.step(direction as 1 | -1)
   }
   return (
-    <section class="time-line" aria-label="Time" style={{ '--from': percentAt(us - dashboard.spanUs.value), '--at': percentAt(us) }}>
+    <section
+      class="time-line"
+      aria-label="Time"
+      style={{ '--from': percentAt(us - dashboard.spanUs.value), '--at': percentAt(us) }}
+    >
       <button type="button" title="Previous event (←)" aria-label="Previous event" onClick={() => dashboard.step(-1)}>
         ‹
       </button>
@@ -53,7 +61,8 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
           onKeyDown={step}
           onMouseMove={event => {
             const { offsetX, currentTarget } = event
-            const at = visibleRange.fromUs + (offsetX / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
+            const at =
+              visibleRange.fromUs + (offsetX / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
             currentTarget.title = tooltipAt(
               dashboard,
               at,
@@ -62,7 +71,11 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
           }}
           onInput={({ currentTarget: { value, clientWidth } }) =>
             dashboard.seekTo(
-              snapToMark(dashboard.story.sentences(), Number(value), (snapPixels / clientWidth) * (visibleRange.toUs - visibleRange.fromUs))
+              snapToMark(
+                dashboard.story.sentences(),
+                Number(value),
+                (snapPixels / clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
+              )
             )
           }
         />
@@ -88,7 +101,11 @@ function RangeSelector({ lengthUs, recordedUs, choose }: RangeSelectorProps) {
   const shorter = lengths.filter(([length]) => length === Number.POSITIVE_INFINITY || length < recordedUs)
   if (shorter.length < 2) return null
   return (
-    <select aria-label="Timeline range" value={String(lengthUs)} onChange={event => choose(Number(event.currentTarget.value))}>
+    <select
+      aria-label="Timeline range"
+      value={String(lengthUs)}
+      onChange={event => choose(Number(event.currentTarget.value))}
+    >
       {shorter.map(([length, label]) => (
         <option key={label} value={String(length)}>
           {label}
@@ -100,7 +117,9 @@ function RangeSelector({ lengthUs, recordedUs, choose }: RangeSelectorProps) {
 
 /** Returns the tooltip that lists the events near the pointer. */
 function tooltipAt(dashboard: DashboardState, us: number, withinUs: number): string {
-  const near = dashboard.story.sentences().filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
+  const near = dashboard.story
+    .sentences()
+    .filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
   return near
     .slice(0, tooltipLinesMax)
     .map(({ atUs, text }) => `${formatDisplayTime(atUs)}  ${abbreviateLongWords(text)}`)
@@ -110,9 +129,14 @@ function tooltipAt(dashboard: DashboardState, us: number, withinUs: number): str
 function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
   const heldUs = dashboard.playheadUs.value
   const { kind, timeControl } = dashboard.source
-  if (heldUs === undefined && kind === 'live' && !dashboard.hasEnded.value) return <LagStatus lagMs={dashboard.lagMs.value} />
+  if (heldUs === undefined && kind === 'live' && !dashboard.hasEnded.value)
+    return <LagStatus lagMs={dashboard.lagMs.value} />
   if (heldUs === undefined || heldUs >= (dashboard.furthestDisplayedUs.value ?? Number.POSITIVE_INFINITY))
-    return <p class="where soft">{dashboard.hasEnded.value ? `ended after ${formatDurationUs(dashboard.displayedUs.value)}` : 'now'}</p>
+    return (
+      <p class="where soft">
+        {dashboard.hasEnded.value ? `ended after ${formatDurationUs(dashboard.displayedUs.value)}` : 'now'}
+      </p>
+    )
   return (
     <p class="where">
       <button type="button" class="back" title="End" onClick={() => dashboard.follow()}>

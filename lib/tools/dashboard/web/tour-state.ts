@@ -1,4 +1,5 @@
-// Tracks the user's progress through the playground's tour. Once the user has ended the tour, it does not start again by itself.
+// Tracks the user's progress through the playground's tour. Once the user has ended the tour, it does not start again
+// by itself.
 
 import { type Signal, signal } from '@preact/signals'
 import type { TourProgress } from '../views/index.js'
@@ -11,8 +12,8 @@ const preferenceKey = 'tour'
 export const tourProgress: Signal<TourProgress | undefined> = signal(undefined)
 
 /**
- * Starts the tour if appropriate, and returns whether it did. A link to a specific time, another view or another cluster skips the tour,
- * because the user came to see that instead.
+ * Starts the tour if appropriate, and returns whether it did. A link to a specific time, another view or another
+ * cluster skips the tour, because the user came to see that instead.
  */
 export function maybeStartTour({ kind, isSystem, controlPlane, view = 'raft' }: DashboardSource): boolean {
   const isFresh = kind === 'playground' && isSystem !== true && !/[#&](at|deeds)=/.test(location.hash)

@@ -10,7 +10,8 @@ const gzipMagic = [0x1f, 0x8b]
 
 /** Throws a `TraceError` if the file is invalid, or an error that states the size limit if it is too large. */
 export async function openTrace(file: Blob): Promise<DashboardSource> {
-  if (file.size > bytesMax) throw new Error(`the file is ${file.size >> 20} MiB, and the limit is ${bytesMax >> 20} MiB`)
+  if (file.size > bytesMax)
+    throw new Error(`the file is ${file.size >> 20} MiB, and the limit is ${bytesMax >> 20} MiB`)
   const head = new Uint8Array(await file.slice(0, 2).arrayBuffer())
   const isCompressed = gzipMagic.every((byte, at) => head[at] === byte)
   const bytes = isCompressed ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream()

@@ -5,10 +5,14 @@ import { openPlayground } from './simulation-source.js'
 import { openTrace } from './trace-file-source.js'
 import type { DashboardSource } from './trace-source.js'
 
-/** Opens the trace that `?trace=FILE` names, relative to the dashboard's URL. With `#at=MS`, it shows the objects at that time. */
+/**
+ * Opens the trace that `?trace=FILE` names, relative to the dashboard's URL. With `#at=MS`, it shows the objects at
+ * that time.
+ */
 export async function openTraceFromUrl(): Promise<DashboardSource> {
   const name = new URLSearchParams(location.search).get('trace')
-  if (name === null) throw new Error('Drop a trace file here. To create one, run `kabuki trace save` or `kabuki sim --trace`.')
+  if (name === null)
+    throw new Error('Drop a trace file here. To create one, run `kabuki trace save` or `kabuki sim --trace`.')
   const response = await fetch(new URL(name, location.href))
   if (!response.ok) throw new Error(`${name}: ${response.status} ${response.statusText}`)
   const source = await openTrace(await response.blob())
@@ -22,7 +26,8 @@ export const sourceOpeners: Readonly<Record<string, () => Promise<DashboardSourc
   system: () => openPlayground(document.documentElement.dataset.title ?? 'The system'),
   async playground() {
     if (new URLSearchParams(location.search).has('trace')) return openTraceFromUrl()
-    if (location.hash.startsWith('#incident=')) return (await import('./incident-source.js')).openIncident(location.hash)
+    if (location.hash.startsWith('#incident='))
+      return (await import('./incident-source.js')).openIncident(location.hash)
     return openPlayground()
   }
 }

@@ -1,4 +1,5 @@
-// A source supplies the dashboard's records: a simulation in the tab, a running cluster or a file. The views work with all three.
+// A source supplies the dashboard's records: a simulation in the tab, a running cluster or a file. The views work with
+// all three.
 
 import type { FaultList } from '../../../faults/index.js'
 import type { Story } from '../../../observability/history/story/index.js'
@@ -32,8 +33,8 @@ export interface DashboardSource {
    */
   faults?(): Promise<FaultsSnapshot>
   /**
-   * Returns what an actor is doing now, or undefined if it is not running or its thread does not respond. It rejects with
-   * the reason for a failure. A file source does not have this.
+   * Returns what an actor is doing now, or undefined if it is not running or its thread does not respond. It rejects
+   * with the reason for a failure. A file source does not have this.
    */
   inspect?(address: string): Promise<ActorInspection | undefined>
   /** Only the playground's cluster has this. */

@@ -20,7 +20,13 @@ export function VerdictBanner({ dashboard }: { readonly dashboard: DashboardStat
   )
 }
 
-export function Violation({ dashboard, verdict }: { readonly dashboard: DashboardState; readonly verdict: VerdictRecord }) {
+export function Violation({
+  dashboard,
+  verdict
+}: {
+  readonly dashboard: DashboardState
+  readonly verdict: VerdictRecord
+}) {
   return (
     <div class="verdict">
       <p>

@@ -37,7 +37,8 @@ export function VirtualList<T>({ lines, height, label, current, idOf, onKey, dra
     if (element === null || current < 0 || !element.contains(document.activeElement)) return
     const top = current * height
     if (top < element.scrollTop) element.scrollTop = top
-    else if (top + height > element.scrollTop + element.clientHeight) element.scrollTop = top + height - element.clientHeight
+    else if (top + height > element.scrollTop + element.clientHeight)
+      element.scrollTop = top + height - element.clientHeight
   }, [current])
   const last = Math.min(lines.length, range.last)
   const rendered = lines.slice(Math.min(range.first, last), last)
@@ -53,7 +54,10 @@ export function VirtualList<T>({ lines, height, label, current, idOf, onKey, dra
       onKeyDown={onKey}
     >
       <div role="presentation" style={{ height: `${lines.length * height}px`, position: 'relative' }}>
-        <div role="presentation" style={{ position: 'absolute', insetInline: 0, top: `${Math.min(range.first, last) * height}px` }}>
+        <div
+          role="presentation"
+          style={{ position: 'absolute', insetInline: 0, top: `${Math.min(range.first, last) * height}px` }}
+        >
           {rendered.map((line, at) => draw(line, Math.min(range.first, last) + at))}
         </div>
       </div>

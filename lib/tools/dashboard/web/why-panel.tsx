@@ -1,7 +1,12 @@
 // The side panel that says why an object changed or an event happened, with the same chain as `kabuki why`.
 
 import { useEffect } from 'preact/hooks'
-import { abbreviateLongWords, explainObjectAt, explainSentence, type WhyAnswer } from '../../../observability/history/story/index.js'
+import {
+  abbreviateLongWords,
+  explainObjectAt,
+  explainSentence,
+  type WhyAnswer
+} from '../../../observability/history/story/index.js'
 import type { Step } from '../../../observability/history/why/index.js'
 import { messagesOfStep } from '../views/index.js'
 import type { DashboardState, Question } from './dashboard-state.js'

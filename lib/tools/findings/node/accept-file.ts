@@ -8,7 +8,8 @@ const bytesMax = 1 << 20
 
 function readText(file: string): string {
   const stats = fs.statSync(file, { throwIfNoEntry: false })
-  if (stats?.isFile() !== true) throw new Error(`file ${file} not found: create it with --write-accept, or write one finding id per line`)
+  if (stats?.isFile() !== true)
+    throw new Error(`file ${file} not found: create it with --write-accept, or write one finding id per line`)
   if (stats.size > bytesMax) throw new Error(`${file} is larger than ${bytesMax >> 20} MiB`)
   try {
     return decodeTextFile(fs.readFileSync(file))
@@ -17,9 +18,13 @@ function readText(file: string): string {
   }
 }
 
-export const readAcceptFile = (file: string | undefined): string[] => (file === undefined ? [] : parseAcceptFile(file, readText(file)))
+export const readAcceptFile = (file: string | undefined): string[] =>
+  file === undefined ? [] : parseAcceptFile(file, readText(file))
 
-/** Creates the file if needed, keeps its ids and comments, and returns the number of new ids. It rejects any other kind of file. */
+/**
+ * Creates the file if needed, keeps its ids and comments, and returns the number of new ids. It rejects any other kind
+ * of file.
+ */
 export function addToAcceptFile(file: string, findings: readonly Finding[]): number {
   fs.appendFileSync(file, '')
   const text = readText(file)

@@ -4,7 +4,14 @@ import * as fs from 'node:fs'
 import { basename, join } from 'node:path'
 import { isatty } from 'node:tty'
 import { decodeTextFile } from '../../../runtime/std/index.js'
-import { type Manifest, type ManifestObject, type ObjectLimit, parseDocuments, parseManifests, withoutServerFields } from '../index.js'
+import {
+  type Manifest,
+  type ManifestObject,
+  type ObjectLimit,
+  parseDocuments,
+  parseManifests,
+  withoutServerFields
+} from '../index.js'
 
 /** The largest bundles of CRDs have about 20 MiB. */
 export const sourceBytesMax = 64 << 20
@@ -17,8 +24,10 @@ const manifestsByText = new Map<string, readonly Manifest[]>()
 
 export const describeSource = (source: string): string => (source === '-' ? 'standard input' : source)
 export const isKustomization = (file: string): boolean => /^(kustomization\.ya?ml|Kustomization)$/i.test(basename(file))
-export const findKustomization = (folder: string): string | undefined => kustomizations.map(name => join(folder, name)).find(fs.existsSync)
-export const isChart = (path: string): boolean => /\.tgz$|(^|[\\/])Chart\.yaml$/.test(path) || fs.existsSync(join(path, 'Chart.yaml'))
+export const findKustomization = (folder: string): string | undefined =>
+  kustomizations.map(name => join(folder, name)).find(fs.existsSync)
+export const isChart = (path: string): boolean =>
+  /\.tgz$|(^|[\\/])Chart\.yaml$/.test(path) || fs.existsSync(join(path, 'Chart.yaml'))
 export const isFolder = (path: string): boolean => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
 
 const visibleNamesIn = (folder: string): string[] =>
@@ -50,13 +59,15 @@ function readChunk(descriptor: number): Buffer {
 
 /** `-` is standard input. */
 export function readText(source: string): string {
-  if (source === '-' && isatty(0)) throw new Error('standard input is a terminal: pipe the manifests into the command, or name a file')
+  if (source === '-' && isatty(0))
+    throw new Error('standard input is a terminal: pipe the manifests into the command, or name a file')
   const descriptor = source === '-' ? 0 : fs.openSync(source, 'r')
   try {
     const chunks: Buffer[] = []
     for (let bytes = 0, chunk = readChunk(descriptor); chunk.length > 0; chunk = readChunk(descriptor)) {
       bytes += chunk.length
-      if (bytes > sourceBytesMax) throw new Error(`it is larger than ${sourceBytesMax >> 20} MiB, the limit for manifests`)
+      if (bytes > sourceBytesMax)
+        throw new Error(`it is larger than ${sourceBytesMax >> 20} MiB, the limit for manifests`)
       chunks.push(chunk)
     }
     return decodeTextFile(Buffer.concat(chunks))

@@ -1,4 +1,5 @@
-// Reads any source of manifests (docs/reference/manifests.md). It needs no cluster, so a bad file is reported before one starts.
+// Reads any source of manifests (docs/reference/manifests.md). It needs no cluster, so a bad file is reported before
+// one starts.
 //
 // A reader reads each source once, so all clusters of a run get the same objects, even from a pipe.
 
@@ -25,7 +26,10 @@ import { type ChartOptions, findTool, renderChart, renderKustomization } from '.
 export interface ReaderOptions extends ChartOptions {
   /** Receives each renderer's command line before it runs. */
   readonly onCommand?: (command: string) => void
-  /** Receives each difference from kustomize's result that was tolerated. By default, it becomes a warning of the process. */
+  /**
+   * Receives each difference from kustomize's result that was tolerated. By default, it becomes a warning of the
+   * process.
+   */
   readonly onNotice?: (text: string) => void
 }
 
@@ -74,14 +78,23 @@ export class ManifestReader {
     if (path !== '-' && !existsSync(path)) throw new Error(`${path} not found in ${process.cwd()}`)
     const kustomization = isFolder(path) ? findKustomization(path) : isKustomization(path) ? path : undefined
     if (kustomization !== undefined)
-      return this.#once(`${resolve(kustomization)} ${tolerance}`, limit, () => this.#kustomize(kustomization, tolerance, depthLeft, limit))
-    if (isChart(path)) return this.#once(`${path} ${kubernetesVersion}`, limit, () => this.#renderChart(path, { kubernetesVersion, limit }))
-    if (!isFolder(path)) return this.#once(path, limit, () => parseWithCache(readText(path), describeSource(path), limit))
+      return this.#once(`${resolve(kustomization)} ${tolerance}`, limit, () =>
+        this.#kustomize(kustomization, tolerance, depthLeft, limit)
+      )
+    if (isChart(path))
+      return this.#once(`${path} ${kubernetesVersion}`, limit, () =>
+        this.#renderChart(path, { kubernetesVersion, limit })
+      )
+    if (!isFolder(path))
+      return this.#once(path, limit, () => parseWithCache(readText(path), describeSource(path), limit))
     const files = manifestPathsIn(path)
     const children = files.length > 0 || depthLeft <= 0 ? files : subfoldersOf(path)
     const variants =
-      tolerance === 'none' && files.length === 0 ? children.flatMap(child => [child, ...subfoldersOf(child)]).filter(findKustomization) : []
-    if (variants.length > 1) throw new Error(`${path} has several kustomizations: choose from ${firstNames(variants, 5)}`)
+      tolerance === 'none' && files.length === 0
+        ? children.flatMap(child => [child, ...subfoldersOf(child)]).filter(findKustomization)
+        : []
+    if (variants.length > 1)
+      throw new Error(`${path} has several kustomizations: choose from ${firstNames(variants, 5)}`)
     return children.flatMap(child => this.#read(child, tolerance, depthLeft - 1, options))
   }
 
@@ -104,7 +117,12 @@ export class ManifestReader {
     return renderChart(chart, { ...this.#options, ...options }, command => this.#options.onCommand?.(command))
   }
 
-  #kustomize(file: string, tolerance: Tolerance, depthLeft: number, limit: ObjectLimit | undefined): readonly Manifest[] {
+  #kustomize(
+    file: string,
+    tolerance: Tolerance,
+    depthLeft: number,
+    limit: ObjectLimit | undefined
+  ): readonly Manifest[] {
     if (depthLeft <= 0) throw new Error(`${dirname(file)}: kustomizations are nested too deeply`)
     let failure: Error | undefined
     const context: BuildContext = {

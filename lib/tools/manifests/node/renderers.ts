@@ -25,21 +25,35 @@ const isolation = { KUBECONFIG: devNull, KUBERC: 'off', HELM_NO_PLUGINS: '1', HE
 
 export const findTool = (name: string): string | undefined => findExecutable(name, process.env.PATH ?? '', '.')
 const asOperand = (path: string): string => (path.startsWith('-') ? `./${path}` : path)
-const formatCommand = (tool: string, words: readonly string[]): string => [tool, ...words].map(word => quoteForShell(word)).join(' ')
+const formatCommand = (tool: string, words: readonly string[]): string =>
+  [tool, ...words].map(word => quoteForShell(word)).join(' ')
 
 /** `shown` is the command line as an error gives it. */
 function render(tool: string, words: readonly string[], shown: string): string {
   const { file, args, windowsVerbatimArguments } = commandLineOf([findTool(tool) ?? tool, ...words])
-  const options = { env: { ...process.env, ...isolation }, timeout: timeoutMs, maxBuffer: sourceBytesMax, windowsVerbatimArguments }
-  const { status, stdout, stderr, error } = spawnSync(file, args, { ...options, encoding: 'utf8', killSignal: 'SIGKILL' })
+  const options = {
+    env: { ...process.env, ...isolation },
+    timeout: timeoutMs,
+    maxBuffer: sourceBytesMax,
+    windowsVerbatimArguments
+  }
+  const { status, stdout, stderr, error } = spawnSync(file, args, {
+    ...options,
+    encoding: 'utf8',
+    killSignal: 'SIGKILL'
+  })
   if (status === 0 && error === undefined) return stdout
-  const limits = { ETIMEDOUT: `it took more than ${timeoutMs / 1000} s`, ENOBUFS: `it printed more than ${sourceBytesMax >> 20} MiB` }
+  const limits = {
+    ETIMEDOUT: `it took more than ${timeoutMs / 1000} s`,
+    ENOBUFS: `it printed more than ${sourceBytesMax >> 20} MiB`
+  }
   const output = (stderr ?? '')
     .replace(/^# Warning: .*/gm, '')
     .trim()
     .replace(/^error: /i, '')
     .slice(0, errorLengthMax)
-  const reason = limits[(error as NodeJS.ErrnoException | undefined)?.code as keyof typeof limits] ?? error?.message ?? output
+  const reason =
+    limits[(error as NodeJS.ErrnoException | undefined)?.code as keyof typeof limits] ?? error?.message ?? output
   throw new Error(`\`${shown}\` failed: ${reason || 'it printed no reason'}`)
 }
 
@@ -70,7 +84,8 @@ export function renderChart(
   announce(shown)
   const renderWith = (apis: readonly string[]): Manifest[] =>
     parseChartOutput(chart, render('helm', [...words, '--api-versions', apis.join(',')], shown), limit)
-  // Without a cluster, helm knows no kinds. A chart that asks for one would leave out objects, or fall back to a removed API.
+  // Without a cluster, helm knows no kinds. A chart that asks for one would leave out objects, or fall back to a
+  // removed API.
   const builtInApis = servedApis(version)
   const rendered = renderWith(builtInApis)
   // `helm install` creates the CRDs in `crds` folders before it asks the cluster for its APIs.
@@ -81,7 +96,9 @@ export function renderChart(
 }
 
 function releaseNameOf(chart: string): string {
-  const name = isFolder(chart) ? readYamlFile(join(chart, 'Chart.yaml'))[0]?.name : basename(chart).replace(/(-v?\d.*)?\.tgz$/, '')
+  const name = isFolder(chart)
+    ? readYamlFile(join(chart, 'Chart.yaml'))[0]?.name
+    : basename(chart).replace(/(-v?\d.*)?\.tgz$/, '')
   const words = String(name)
     .toLowerCase()
     .slice(0, releaseLengthMax)

@@ -24,7 +24,9 @@ type RecordedHistories = Pick<
 >
 
 /** Returns the extension and the contents of each file. */
-export function historyFiles(recorded: RecordedHistories & { readonly title: string }): [ending: string, text: string][] {
+export function historyFiles(
+  recorded: RecordedHistories & { readonly title: string }
+): [ending: string, text: string][] {
   const { title, violations, unknown, history, api, leases, auth, isQuiet = false, compactsByItself = false } = recorded
   const files = (lines: Iterable<string>, displayed: AnyHistory): [string, string][] => [
     ['.jsonl', [...lines, ''].join('\n')],
@@ -33,13 +35,20 @@ export function historyFiles(recorded: RecordedHistories & { readonly title: str
   if (api !== undefined) return files(encodeApiHistory(api, { about: title, quiet: isQuiet }), api)
   if (leases !== undefined) {
     const violation = checkLeases(leases)[0]
-    return files(encodeLeaseHistory(leases, { about: title }), violation === undefined ? leases : shrinkLeases(leases, violation))
+    return files(
+      encodeLeaseHistory(leases, { about: title }),
+      violation === undefined ? leases : shrinkLeases(leases, violation)
+    )
   }
   const violation = auth === undefined ? undefined : checkAuth(auth).violations[0]
-  if (auth !== undefined && violation !== undefined) return files(encodeAuthHistory(auth, { about: title }), shrinkAuth(auth, violation))
+  if (auth !== undefined && violation !== undefined)
+    return files(encodeAuthHistory(auth, { about: title }), shrinkAuth(auth, violation))
   if (history === undefined) return []
   const header = { about: title, compactsByItself }
   const checkInput = buildStoreCheckInput(history, header)
   const [storeViolation] = checkStore(checkInput).violations
-  return files(encodeHistory(history, header), storeViolation === undefined ? history : shrinkHistory(checkInput, storeViolation))
+  return files(
+    encodeHistory(history, header),
+    storeViolation === undefined ? history : shrinkHistory(checkInput, storeViolation)
+  )
 }

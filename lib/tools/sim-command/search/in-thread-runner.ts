@@ -16,7 +16,10 @@ export class InThreadSeedRunner implements SeedRunner {
     this.#observer = observer
   }
 
-  async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
+  async runAll<R>(
+    tasks: Iterable<SeedTask>,
+    onResult: (result: R, task: SeedTask) => void
+  ): Promise<readonly SeedFailure[]> {
     const failures: SeedFailure[] = []
     for (const task of tasks) {
       try {
@@ -29,13 +32,18 @@ export class InThreadSeedRunner implements SeedRunner {
   }
 
   async #run({ module, seed, order }: SeedTask): Promise<SeedResponse> {
-    const { runSeed } = (await import(module)) as { runSeed: (seed: number, order: SeedRequest, listener: RunListener) => SeedResponse }
+    const { runSeed } = (await import(module)) as {
+      runSeed: (seed: number, order: SeedRequest, listener: RunListener) => SeedResponse
+    }
     let lastReportMs = performance.now()
     const logged = ({ atUs }: { readonly atUs: number }): void => {
       if (performance.now() - lastReportMs < progressIntervalMs) return
       lastReportMs = performance.now()
       this.#onProgress(atUs / 1000)
     }
-    return runSeed(seed, order as SeedRequest, { logged, ...(this.#observer === undefined ? {} : { observer: this.#observer }) })
+    return runSeed(seed, order as SeedRequest, {
+      logged,
+      ...(this.#observer === undefined ? {} : { observer: this.#observer })
+    })
   }
 }

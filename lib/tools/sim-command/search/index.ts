@@ -14,4 +14,10 @@ export {
   searchWorkloads,
   shareOf
 } from './search.js'
-export { type FailingCase, failureReasonsOf, type ShrinkResult, shrinkFailure, shrinkWorkloadFailure } from './shrink-runner.js'
+export {
+  type FailingCase,
+  failureReasonsOf,
+  type ShrinkResult,
+  shrinkFailure,
+  shrinkWorkloadFailure
+} from './shrink-runner.js'

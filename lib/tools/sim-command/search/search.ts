@@ -1,7 +1,14 @@
 // Runs many seeds of the workloads in parallel. It reports the violations, the event coverage and the time spent.
 
 import type { SeedFailure, SeedTask } from '../../../runtime/threads/seed-pool.js'
-import { isFailing, type RunOptions, type RunVerdict, type SeedResponse, type WorkloadName, workloads } from '../workloads/index.js'
+import {
+  isFailing,
+  type RunOptions,
+  type RunVerdict,
+  type SeedResponse,
+  type WorkloadName,
+  workloads
+} from '../workloads/index.js'
 
 /** Runs seeds, either in a thread pool or in the current thread. */
 export interface SeedRunner {
@@ -12,7 +19,9 @@ export interface SeedRunner {
 export interface SeedBatch<Name extends string = WorkloadName> {
   readonly workload: Name
   readonly seeds: readonly number[]
-  /** This many of the first seeds run a second time, possibly in another thread, to check that runs are deterministic. */
+  /**
+   * This many of the first seeds run a second time, possibly in another thread, to check that runs are deterministic.
+   */
   readonly twice: number
   readonly options: RunOptions
 }
@@ -52,7 +61,9 @@ const faultSeedsMin = 100 // Faults need more seeds, because each kind is disabl
 const determinismGuarantee = 'the same seed gives the same run'
 
 /** Searches the built-in workloads, and also reports the events that they exercised too rarely. */
-export async function searchWorkloads(...args: Parameters<typeof searchSeeds<WorkloadName, SeedResponse>>): Promise<SearchResult> {
+export async function searchWorkloads(
+  ...args: Parameters<typeof searchSeeds<WorkloadName, SeedResponse>>
+): Promise<SearchResult> {
   const searchResult = await searchSeeds<WorkloadName, SeedResponse>(...args)
   return {
     ...searchResult,
@@ -75,7 +86,9 @@ function undecidedIfIdle(results: readonly SeedResponse[]): readonly SeedRespons
 
 export const nothingCheckedMessage = 'nothing was checked, because no write succeeded'
 
-/** Runs the seeds of all batches. Once `isStopped` returns true, it starts no more seeds and returns the results so far. */
+/**
+ * Runs the seeds of all batches. Once `isStopped` returns true, it starts no more seeds and returns the results so far.
+ */
 export async function searchSeeds<Name extends string, Result extends RunVerdict>(
   runner: SeedRunner,
   moduleOf: (workload: Name) => string,
@@ -114,8 +127,14 @@ export async function searchSeeds<Name extends string, Result extends RunVerdict
 
 type BatchTask = SeedTask & { readonly batch: number }
 
-/** Interleaves the workloads in proportion to their seed counts, so that the finished seeds predict how long the rest will take. */
-function interleaveTasks<Name extends string>(batches: readonly SeedBatch<Name>[], moduleOf: (workload: Name) => string): BatchTask[] {
+/**
+ * Interleaves the workloads in proportion to their seed counts, so that the finished seeds predict how long the rest
+ * will take.
+ */
+function interleaveTasks<Name extends string>(
+  batches: readonly SeedBatch<Name>[],
+  moduleOf: (workload: Name) => string
+): BatchTask[] {
   const all = batches.flatMap(({ workload, seeds, twice: rerunCount, options }, batch) => {
     const batchSeeds = [...seeds, ...seeds.slice(0, rerunCount)]
     const module = moduleOf(workload)
@@ -140,7 +159,10 @@ function summarizeBatch<Name extends string, Result extends RunVerdict>(
       bySeed.set(result.seed, result)
       results.push(result)
     } else if (first.traceHash !== result.traceHash) {
-      const violation = { guarantee: determinismGuarantee, excerpt: `trace ${first.traceHash}, then ${result.traceHash}` }
+      const violation = {
+        guarantee: determinismGuarantee,
+        excerpt: `trace ${first.traceHash}, then ${result.traceHash}`
+      }
       results[results.indexOf(first)] = { ...first, violations: [...first.violations, violation] }
     }
   }
@@ -154,8 +176,10 @@ export const hasSearchPassed = ({ lots: batches }: SearchResult<string, RunVerdi
 // Coverage ------------------------------------------------------------------------------------------
 
 /** The fraction of seeds for which `times` is above 0. */
-export const shareOf = (results: readonly SeedResponse[], times: (result: SeedResponse) => number | undefined): number =>
-  results.length === 0 ? 0 : results.filter(result => (times(result) ?? 0) > 0).length / results.length
+export const shareOf = (
+  results: readonly SeedResponse[],
+  times: (result: SeedResponse) => number | undefined
+): number => (results.length === 0 ? 0 : results.filter(result => (times(result) ?? 0) > 0).length / results.length)
 
 /**
  * Returns the required events and faults that occurred too rarely. The check is skipped if the caller restricted the
@@ -169,8 +193,14 @@ function findRareEvents({ workload, options }: SeedBatch, results: readonly Seed
     seedsMin: number,
     countsOf: (result: SeedResponse) => Readonly<Record<string, number>>
   ): string[] =>
-    results.length < seedsMin ? [] : names.filter(name => shareOf(results, result => countsOf(result)[name]) < coverageShareMin)
-  return [...rare(requiredEvents, eventSeedsMin, ({ events }) => events), ...rare(faults, faultSeedsMin, ({ inflicted }) => inflicted)]
+    results.length < seedsMin
+      ? []
+      : names.filter(name => shareOf(results, result => countsOf(result)[name]) < coverageShareMin)
+  return [
+    ...rare(requiredEvents, eventSeedsMin, ({ events }) => events),
+    ...rare(faults, faultSeedsMin, ({ inflicted }) => inflicted)
+  ]
 }
 
-export const formatRareEvent = (name: string): string => `too rare: ${name} occurs in less than ${100 * coverageShareMin} % of seeds`
+export const formatRareEvent = (name: string): string =>
+  `too rare: ${name} occurs in less than ${100 * coverageShareMin} % of seeds`

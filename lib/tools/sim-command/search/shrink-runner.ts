@@ -32,7 +32,10 @@ export interface FailingCase<Name extends string = WorkloadName, Result = RunRes
   readonly result: Result
 }
 
-/** The duration limits of a workload, and a function that counts the faults, clients and operations that shrinking can remove. */
+/**
+ * The duration limits of a workload, and a function that counts the faults, clients and operations that shrinking can
+ * remove.
+ */
 export interface ShrinkDimensions<Result> extends ShrinkLimits {
   readonly sizeOf: (finalResult: Result) => Omit<ShrinkTrial, 'fails'>
 }
@@ -59,7 +62,11 @@ export function shrinkWorkloadFailure(
     watchers,
     operations
   })
-  return shrinkFailure<WorkloadName, SeedResponse>(pool, module, failing, runsMax, onProgress, { forMs, forMsMin, sizeOf })
+  return shrinkFailure<WorkloadName, SeedResponse>(pool, module, failing, runsMax, onProgress, {
+    forMs,
+    forMsMin,
+    sizeOf
+  })
 }
 
 export async function shrinkFailure<Name extends string, Result extends RunVerdict>(
@@ -84,7 +91,8 @@ export async function shrinkFailure<Name extends string, Result extends RunVerdi
   let next = shrinker.next()
   while (next.done !== true && runs < runsMax) {
     const trials: ShrinkTrial[] = next.value.map(() => passingTrial)
-    // Run one case per thread at a time. The cases are sorted smallest first, so the rest can be skipped once one fails.
+    // Run one case per thread at a time. The cases are sorted smallest first, so the rest can be skipped once one
+    // fails.
     for (let from = 0; from < next.value.length && runs < runsMax; from += pool.threads) {
       const cases = next.value.slice(from, from + pool.threads)
       const batchTrials = await Promise.all(cases.map(attempt))

@@ -6,7 +6,13 @@ export type { ClusterActors } from './cluster/cluster-actors.js'
 export { type ClusterState, findConvergenceProblems } from './cluster/convergence.js'
 export type { ClusterRunConfig } from './cluster/run-config.js'
 export { tierLabel, tiers } from './cluster/user-objects.js'
-export { isFailing, type RunListener, type RunOptions, type RunResult, type RunVerdict } from './run-options-and-result.js'
+export {
+  isFailing,
+  type RunListener,
+  type RunOptions,
+  type RunResult,
+  type RunVerdict
+} from './run-options-and-result.js'
 export { runSeedRequest, type SeedRequest, type SeedResponse, type WorkloadActors } from './run-request-and-response.js'
 export { type ShrinkLimits, type ShrinkTrial, type ShrunkCase, shrink } from './shrink-failing-case.js'
 export { replayCommandOf, replayFlagsOf, type SimCase } from './sim-case.js'

@@ -9,13 +9,19 @@ import type { ApiHistory, AuthHistory, LeaseHistory, StoreHistory } from '../../
  * operations, and leave the rest as in the full run.
  */
 export interface RunOptions {
-  /** How long faults are injected. For a whole cluster, it is the length of the entire run. The default depends on the workload. */
+  /**
+   * How long faults are injected. For a whole cluster, it is the length of the entire run. The default depends on the
+   * workload.
+   */
   readonly forMs?: number
   /** Enables exactly these kinds of fault. By default, they are chosen at random from the seed. */
   readonly faults?: readonly string[]
   /** Inject only the faults with these numbers. */
   readonly strikes?: readonly number[]
-  /** The faults that target specific events of a user's system, in the syntax of `--steps`. Built-in workloads do not use it. */
+  /**
+   * The faults that target specific events of a user's system, in the syntax of `--steps`. Built-in workloads do not
+   * use it.
+   */
   readonly steps?: string
   /** The maximum number of clients. `watchers` likewise limits the clients that only watch. */
   readonly clients?: number
@@ -79,7 +85,9 @@ export interface RunListener {
   readonly observer?: WorldObserver
 }
 
-/** The actors under test. They are passed in, because pure modules such as this one must not import the actor catalog. */
+/**
+ * The actors under test. They are passed in, because pure modules such as this one must not import the actor catalog.
+ */
 export interface StoreActors extends MessagePassingOptions {
   readonly store: AnyActor
 }
@@ -87,7 +95,8 @@ export interface StoreActors extends MessagePassingOptions {
 /** The fields of a result that a seed search needs. */
 export type RunVerdict = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'virtualMs' | 'traceHash'>
 
-export const isFailing = ({ violations, unknown }: RunVerdict): boolean => violations.length > 0 || unknown !== undefined
+export const isFailing = ({ violations, unknown }: RunVerdict): boolean =>
+  violations.length > 0 || unknown !== undefined
 
 export function countFaultsByKind(strikes: readonly Injection[]): Record<string, number> {
   const counts: Record<string, number> = {}

@@ -14,7 +14,10 @@ export interface SeedRequest {
 
 export interface SeedResponse extends RunResult {
   readonly history?: StoreHistory
-  /** Present if the history was requested for a whole-cluster workload, whose clients use the Kubernetes API instead of the store. */
+  /**
+   * Present if the history was requested for a whole-cluster workload, whose clients use the Kubernetes API instead of
+   * the store.
+   */
   readonly api?: ApiHistory
   /** Present if the history was requested for the lease workload. */
   readonly leases?: LeaseHistory
@@ -30,14 +33,31 @@ export interface WorkloadActors {
   readonly cluster?: ClusterActors
 }
 
-export function runSeedRequest(actors: WorkloadActors, seed: number, request: SeedRequest, listener?: RunListener): SeedResponse {
+export function runSeedRequest(
+  actors: WorkloadActors,
+  seed: number,
+  request: SeedRequest,
+  listener?: RunListener
+): SeedResponse {
   const workload = workloads[request.workload]
-  const { result, history, api, leases, auth, isQuiet, compactsByItself } = runWorkload(actors, workload, seed, request.options, listener)
-  if (request.history === true && api !== undefined) return { ...result, isQuiet: isQuiet === true, api: toPlainHistory(api) }
+  const { result, history, api, leases, auth, isQuiet, compactsByItself } = runWorkload(
+    actors,
+    workload,
+    seed,
+    request.options,
+    listener
+  )
+  if (request.history === true && api !== undefined)
+    return { ...result, isQuiet: isQuiet === true, api: toPlainHistory(api) }
   if (request.history === true && leases !== undefined) return { ...result, leases }
   const authFields = auth === undefined ? {} : { auth }
   if (request.history !== true || history === undefined) return result
-  return { ...result, ...authFields, compactsByItself, history: { operations: history.operations, watches: history.watches } }
+  return {
+    ...result,
+    ...authFields,
+    compactsByItself,
+    history: { operations: history.operations, watches: history.watches }
+  }
 }
 
 /** Copies the history into a plain object that can be sent to another thread. */
@@ -56,7 +76,9 @@ function runWorkload(
   options: RunOptions,
   listener?: RunListener
 ) {
-  if (workload.scope === 'store' && actors.store !== undefined) return workload.run(seed, actors.store, options, listener)
-  if (workload.scope === 'cluster' && actors.cluster !== undefined) return workload.run(seed, actors.cluster, options, listener)
+  if (workload.scope === 'store' && actors.store !== undefined)
+    return workload.run(seed, actors.store, options, listener)
+  if (workload.scope === 'cluster' && actors.cluster !== undefined)
+    return workload.run(seed, actors.cluster, options, listener)
   throw new Error(`workload ${workload.name} needs the ${workload.scope}, which is not here`)
 }

@@ -1,6 +1,6 @@
-// Shrinks a failing case: a shorter run, then fewer faults, clients and operations. It is a pure generator that yields cases to try, best
-// first. Faults are reduced by delta debugging (Zeller and Hildebrandt, 2002) and the rest by halving, so the result is small but not
-// minimal.
+// Shrinks a failing case: a shorter run, then fewer faults, clients and operations. It is a pure generator that yields
+// cases to try, best first. Faults are reduced by delta debugging (Zeller and Hildebrandt, 2002) and the rest by
+// halving, so the result is small but not minimal.
 //
 // Guarantee: it returns the original case, or one that was tried and violates the same guarantee.
 
@@ -27,7 +27,11 @@ export interface ShrunkCase<Name extends string = WorkloadName> {
  * Yields batches of cases that are smaller than the best so far, smallest first. The caller passes back their results
  * in the same order.
  */
-export type Shrinker<Name extends string> = Generator<readonly SimCase<Name>[], ShrunkCase<Name>, readonly ShrinkTrial[]>
+export type Shrinker<Name extends string> = Generator<
+  readonly SimCase<Name>[],
+  ShrunkCase<Name>,
+  readonly ShrinkTrial[]
+>
 
 export interface ShrinkLimits {
   readonly forMs: number
@@ -37,7 +41,11 @@ export interface ShrinkLimits {
 const roundMs = 100
 const unlimited = Number.POSITIVE_INFINITY
 
-export function* shrink<Name extends string>(start: SimCase<Name>, trial: ShrinkTrial, { forMs, forMsMin }: ShrinkLimits): Shrinker<Name> {
+export function* shrink<Name extends string>(
+  start: SimCase<Name>,
+  trial: ShrinkTrial,
+  { forMs, forMsMin }: ShrinkLimits
+): Shrinker<Name> {
   let best: ShrunkCase<Name> = { case: start, trial }
   /** Tries smaller cases, and makes the first that fails the new best. Returns its index, or -1 if none fails. */
   function* tryVariants(options: readonly RunOptions[]): ShrinkAttempt<Name> {
@@ -67,7 +75,8 @@ export function* shrink<Name extends string>(start: SimCase<Name>, trial: Shrink
     for (const dimension of ['clients', 'watchers', 'operations'] as const) {
       const minimum = dimension === 'operations' ? 1 : 0
       const currentCount = (): number => Math.min(best.trial[dimension], best.case.options[dimension] ?? unlimited)
-      while ((yield* tryVariants(smallerCounts(currentCount(), minimum).map(count => ({ [dimension]: count })))) >= 0) hasShrunk = true
+      while ((yield* tryVariants(smallerCounts(currentCount(), minimum).map(count => ({ [dimension]: count })))) >= 0)
+        hasShrunk = true
     }
     while ((yield* tryShorter([0.8, 0.9])) >= 0) hasShrunk = true
   } while (hasShrunk)
@@ -94,7 +103,9 @@ function* reduceStrikes<Name extends string>(
     const strikes = remaining()
     const starts = Array.from({ length: Math.ceil(strikes.length / size) }, (_, index) => index * size)
     const rotated = [...starts.filter(start => start >= from), ...starts.filter(start => start < from)]
-    const index = yield* tryVariants(rotated.map(start => ({ strikes: [...strikes.slice(0, start), ...strikes.slice(start + size)] })))
+    const index = yield* tryVariants(
+      rotated.map(start => ({ strikes: [...strikes.slice(0, start), ...strikes.slice(start + size)] }))
+    )
     if (index >= 0) {
       shrunk = true
       from = rotated[index] as number

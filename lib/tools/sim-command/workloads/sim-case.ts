@@ -10,8 +10,11 @@ export interface SimCase<Name extends string = WorkloadName> {
   readonly options: RunOptions
 }
 
-/** Returns the command that reruns the case. Omitted options are derived from the seed or take the workload's defaults. */
-export const replayCommandOf = (simCase: SimCase): string => `kabuki sim --workload ${simCase.workload} ${replayFlagsOf(simCase)}`
+/**
+ * Returns the command that reruns the case. Omitted options are derived from the seed or take the workload's defaults.
+ */
+export const replayCommandOf = (simCase: SimCase): string =>
+  `kabuki sim --workload ${simCase.workload} ${replayFlagsOf(simCase)}`
 
 export function replayFlagsOf({ seed, options }: SimCase<string>): string {
   const { forMs, faults, strikes, steps, clients, watchers, operations } = options

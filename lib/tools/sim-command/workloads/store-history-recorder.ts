@@ -30,7 +30,13 @@ export class StoreHistoryRecorder implements StoreHistory {
     return this.#world.timeline.nowUs
   }
 
-  *txn(client: string, to: StoreMemberRef, timeoutMs: number, txn: StoreTxn, caller?: StoreCaller): Flow<Outcome<StoreTxnResponse>> {
+  *txn(
+    client: string,
+    to: StoreMemberRef,
+    timeoutMs: number,
+    txn: StoreTxn,
+    caller?: StoreCaller
+  ): Flow<Outcome<StoreTxnResponse>> {
     const operation = this.#recordInvocation({
       client,
       to,
@@ -74,7 +80,12 @@ export class StoreHistoryRecorder implements StoreHistory {
     return this.#recordOutcome(operation, yield* ask(to, timeoutMs, 'revision'))
   }
 
-  *compact(client: string, to: StoreMemberRef, timeoutMs: number, revision: number): Flow<Outcome<{ readonly revision: number }>> {
+  *compact(
+    client: string,
+    to: StoreMemberRef,
+    timeoutMs: number,
+    revision: number
+  ): Flow<Outcome<{ readonly revision: number }>> {
     const operation = this.#recordInvocation({
       client,
       to,
@@ -99,12 +110,19 @@ export class StoreHistoryRecorder implements StoreHistory {
   }
 
   /** An indeterminate operation gets no return time, because it may still take effect at any later time. */
-  #recordOutcome<V>(operation: { outcome: Outcome<V> | undefined; returnedUs: number }, outcome: Outcome<V>): Outcome<V> {
+  #recordOutcome<V>(
+    operation: { outcome: Outcome<V> | undefined; returnedUs: number },
+    outcome: Outcome<V>
+  ): Outcome<V> {
     operation.outcome = outcome
     if (outcome.ok || outcome.error.definite) operation.returnedUs = this.nowUs
     return outcome
   }
 }
 
-/** Adds the caller to the request that is sent. The history omits the caller, which is irrelevant to the key-value checks. */
-const withCaller = <Q extends object>(query: Q, caller: StoreCaller | undefined): Q => (caller === undefined ? query : { ...query, caller })
+/**
+ * Adds the caller to the request that is sent. The history omits the caller, which is irrelevant to the key-value
+ * checks.
+ */
+const withCaller = <Q extends object>(query: Q, caller: StoreCaller | undefined): Q =>
+  caller === undefined ? query : { ...query, caller }

@@ -1,4 +1,5 @@
-// A workload defines what to simulate, which faults apply and which events its runs should cover. `workloads.ts` lists all workloads.
+// A workload defines what to simulate, which faults apply and which events its runs should cover. `workloads.ts` lists
+// all workloads.
 
 export interface Workload {
   readonly name: string

@@ -47,7 +47,8 @@ export class ControllerClient {
       return items.map(item => ({ ...item, apiVersion: kind.apiVersion, kind: kind.kind }))
     }
     const parsed = parseLabelSelector(labelSelector ?? '')
-    if (!parsed.ok) throw apiError('BadRequest', `${JSON.stringify(labelSelector)} is not a valid label selector: ${parsed.fault}`)
+    if (!parsed.ok)
+      throw apiError('BadRequest', `${JSON.stringify(labelSelector)} is not a valid label selector: ${parsed.fault}`)
     const isSelected = ({ metadata }: ApiObject): boolean =>
       (namespace === undefined || metadata.namespace === namespace) && matchesLabels(parsed.selector, metadata.labels)
     return copyOf([...informer.store.values()].filter(isSelected))
@@ -62,7 +63,10 @@ export class ControllerClient {
     const resource = yield* this.#resourceOf(object)
     const prepared = withNamespaceAndOwner(resource, object, options)
     return unwrap(
-      yield* this.#scope.client.patch(resource, resolveName(resource, prepared.metadata), prepared, { type: 'apply', force: true })
+      yield* this.#scope.client.patch(resource, resolveName(resource, prepared.metadata), prepared, {
+        type: 'apply',
+        force: true
+      })
     )
   }
 
@@ -98,7 +102,10 @@ export class ControllerClient {
     if (!hasKind(kind)) throw apiError('BadRequest', 'its first argument needs an apiVersion and a kind')
     const resource = this.#informerOf(kind)?.resource ?? (yield* this.#scope.kinds.find(kind.apiVersion, kind.kind))
     if (resource === undefined)
-      throw apiError('NotFound', `the API does not respond, or does not serve the kind ${kind.kind} in ${kind.apiVersion}`)
+      throw apiError(
+        'NotFound',
+        `the API does not respond, or does not serve the kind ${kind.kind} in ${kind.apiVersion}`
+      )
     return resource
   }
 }
@@ -116,22 +123,31 @@ function resolveName(
  * Returns the object with its namespace and owner reference set. An owner in another namespace is rejected, because the
  * garbage collector would delete the object.
  */
-function withNamespaceAndOwner({ namespaced }: Resource, object: KubernetesObject, options: NonNullable<OwnerOptions>): ApiObject {
+function withNamespaceAndOwner(
+  { namespaced }: Resource,
+  object: KubernetesObject,
+  options: NonNullable<OwnerOptions>
+): ApiObject {
   rejectUnknownOptions(options, 'owner')
   const owner = options.owner as ApiObject | undefined
   const namespace = namespaced ? object.metadata?.namespace || owner?.metadata?.namespace || 'default' : undefined
   const metadata = { ...object.metadata, namespace } as ApiObject['metadata']
   if (owner === undefined) return { ...object, metadata }
-  if (owner.metadata?.uid === undefined) throw apiError('BadRequest', 'the owner has no uid: pass an object that you read from the API')
+  if (owner.metadata?.uid === undefined)
+    throw apiError('BadRequest', 'the owner has no uid: pass an object that you read from the API')
   if (owner.metadata.namespace !== undefined && owner.metadata.namespace !== namespace)
-    throw apiError('BadRequest', `an owner in the namespace ${owner.metadata.namespace} can only own objects in that namespace`)
+    throw apiError(
+      'BadRequest',
+      `an owner in the namespace ${owner.metadata.namespace} can only own objects in that namespace`
+    )
   const others = (metadata.ownerReferences ?? []).filter(({ uid }) => uid !== owner.metadata.uid)
   return { ...object, metadata: { ...metadata, ownerReferences: [...others, controllerReference(owner)] } }
 }
 
 function rejectUnknownOptions(options: unknown, ...known: readonly string[]): void {
   const unknownOption = isRecord(options) ? Object.keys(options).find(name => !known.includes(name)) : String(options)
-  if (unknownOption !== undefined) throw apiError('BadRequest', `there is no option ${unknownOption}, only { ${known.join(', ')} }`)
+  if (unknownOption !== undefined)
+    throw apiError('BadRequest', `there is no option ${unknownOption}, only { ${known.join(', ')} }`)
 }
 
 function unwrap<T>(result: ApiResult<T>): T {

@@ -14,7 +14,15 @@ import { type CompiledModule, copyPlainData, ModuleInstance, rules } from '../in
 import { ControllerClient, type ObjectName } from './client.js'
 import { isRecord, validateController } from './validate-exported-controller.js'
 
-const methods = ['get', 'list', 'create', 'apply', 'update', 'updateStatus', 'delete'] as const satisfies readonly (keyof Client)[]
+const methods = [
+  'get',
+  'list',
+  'create',
+  'apply',
+  'update',
+  'updateStatus',
+  'delete'
+] as const satisfies readonly (keyof Client)[]
 /**
  * The limit on client calls in one `reconcile`. A cached read does not end the turn, so a loop that polls the cache
  * would block the thread forever.
@@ -127,7 +135,8 @@ export class Reconciler {
    */
   #requeue(key: string, afterMs: number): void {
     const { ctx } = this.#scope
-    if (this.#delayedAttributions.has(ctx.attribution)) return this.#scope.addPeriodic(this.#queue, key, afterMs, 'cluster')
+    if (this.#delayedAttributions.has(ctx.attribution))
+      return this.#scope.addPeriodic(this.#queue, key, afterMs, 'cluster')
     // Several keys may share one attribution, so each delay gets a copy.
     ctx.attribution = { ...ctx.attribution }
     this.#delayedAttributions.add(ctx.attribution)
@@ -136,7 +145,8 @@ export class Reconciler {
 
   /** Returns `requeueAfterMs`. */
   *#run(callLabel: string, request: ObjectName): Flow<number | undefined> {
-    const runGuarded = <V>(work: () => V): V => this.#instance.runGuarded(callLabel, work, 'It is retried after a back-off')
+    const runGuarded = <V>(work: () => V): V =>
+      this.#instance.runGuarded(callLabel, work, 'It is retried after a back-off')
     this.#unsentCalls.clear()
     const flow: Generator<unknown, unknown> = runGuarded(() => this.#controller.reconcile(this.#context, request))
     if (!isFlow(flow)) throw new Error(`${callLabel} did not return a flow. ${flowRule}.`)
@@ -144,7 +154,8 @@ export class Reconciler {
     for (let calls = 0; next.done !== true; calls++) {
       if (calls === callsMax) throw new Error(`${callLabel} did not return within ${callsMax} calls. ${waitRule}.`)
       const call = next.value
-      if (!(call instanceof ClientCall)) throw new Error(`${callLabel} waited for something other than its client. ${waitRule}.`)
+      if (!(call instanceof ClientCall))
+        throw new Error(`${callLabel} waited for something other than its client. ${waitRule}.`)
       this.#unsentCalls.delete(call)
       next = runGuarded(yield* performCall(flow, call))
     }
@@ -154,8 +165,13 @@ export class Reconciler {
   }
 }
 
-/** Performs a client call. Returns a function that resumes the user's flow with the result, or throws the error into it. */
-function* performCall(flow: Generator<unknown, unknown>, call: ClientCall): Flow<() => IteratorResult<unknown, unknown>> {
+/**
+ * Performs a client call. Returns a function that resumes the user's flow with the result, or throws the error into it.
+ */
+function* performCall(
+  flow: Generator<unknown, unknown>,
+  call: ClientCall
+): Flow<() => IteratorResult<unknown, unknown>> {
   try {
     const value = yield* call.flow()
     return () => flow.next(value)
@@ -170,11 +186,14 @@ function requeueMsOf(callLabel: string, result: unknown): number | undefined {
   const afterMs = isRecord(result) && Object.keys(result).length === 1 ? result.requeueAfterMs : undefined
   // With a delay of zero, `reconcile` would be called again in the same turn, forever.
   if (typeof afterMs === 'number' && afterMs >= 1 && Number.isFinite(afterMs)) return afterMs
-  throw new Error(`${callLabel} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`)
+  throw new Error(
+    `${callLabel} returned an invalid result. Return nothing, or { requeueAfterMs } with a value of 1 or more.`
+  )
 }
 
 function ownerKey(object: ApiObject, { group, kind, namespaced }: Resource): string | undefined {
   const owner = controllerOf(object)
-  if (owner?.kind !== kind || owner.apiVersion.slice(0, Math.max(0, owner.apiVersion.indexOf('/'))) !== group) return undefined
+  if (owner?.kind !== kind || owner.apiVersion.slice(0, Math.max(0, owner.apiVersion.indexOf('/'))) !== group)
+    return undefined
   return namespaced ? objectKey({ ...object.metadata, name: owner.name }) : owner.name
 }

@@ -15,20 +15,24 @@ export function validateController(exported: unknown): Controller {
 }
 
 function findProblem(exported: unknown): string | undefined {
-  if (!isRecord(exported)) return "it exports no controller: write `export default defineController({ … })`, from 'kabuki/actors'"
-  if ('machines' in exported) return 'it exports a system, which runs without a cluster: use `kabuki run` or `kabuki sim`'
+  if (!isRecord(exported))
+    return "it exports no controller: write `export default defineController({ … })`, from 'kabuki/actors'"
+  if ('machines' in exported)
+    return 'it exports a system, which runs without a cluster: use `kabuki run` or `kabuki sim`'
   const { name, owns = [], rules = [], reconcile } = exported
   const unknown = Object.keys(exported).find(field => !fields.includes(field))
   if (unknown !== undefined) return `a controller has no field ${unknown}: the fields are ${fields.join(', ')}`
   if (typeof name !== 'string') return "a controller needs a name, such as name: 'budgets'"
   if (!isKind(exported.for)) return `\`for\` must be the kind that it reconciles, such as ${kindExample}`
   if (!Array.isArray(owns) || !owns.every(isKind)) return `\`owns\` must be a list of kinds, such as [${kindExample}]`
-  if (!Array.isArray(rules) || !rules.every(isRule)) return `\`rules\` must be a list of ClusterRole rules, such as [${ruleExample}]`
+  if (!Array.isArray(rules) || !rules.every(isRule))
+    return `\`rules\` must be a list of ClusterRole rules, such as [${ruleExample}]`
   if (typeof reconcile !== 'function') return 'a controller needs `*reconcile(ctx, request) { … }`'
   return undefined
 }
 
-export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
+export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null
 const isStringArray = (value: unknown): boolean => Array.isArray(value) && value.every(item => typeof item === 'string')
 
 export const hasKind = (value: unknown): boolean => isRecord(value) && isStringArray([value.apiVersion, value.kind])
@@ -37,4 +41,6 @@ const isKind = (value: unknown): boolean => hasKind(value) && Object.keys(value 
 const isRule = (rule: unknown): boolean =>
   isRecord(rule) &&
   ruleFields.every(field => field in rule) &&
-  Object.entries(rule).every(([field, values]) => [...ruleFields, 'resourceNames'].includes(field) && isStringArray(values))
+  Object.entries(rule).every(
+    ([field, values]) => [...ruleFields, 'resourceNames'].includes(field) && isStringArray(values)
+  )

@@ -1,5 +1,5 @@
-// The entry point of `kabuki/actors`, for writing actors that run on threads or in the simulator. Every name here must stay compatible;
-// test/tools/user-actors/entry-point.test.ts lists them.
+// The entry point of `kabuki/actors`, for writing actors that run on threads or in the simulator. Every name here must
+// stay compatible; test/tools/user-actors/entry-point.test.ts lists them.
 
 import { Rejection as Declined } from '../../../runtime/actor/index.js'
 import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './public-actor-api.js'
@@ -7,7 +7,10 @@ import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } fro
 export { type Client, type Controller, defineController, type KubernetesObject } from './controller.js'
 export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './public-actor-api.js'
 
-/** Defines a system. Make it the default export of the file that you pass to `kabuki sim`, `kabuki run` or `kabuki playground`. */
+/**
+ * Defines a system. Make it the default export of the file that you pass to `kabuki sim`, `kabuki run` or
+ * `kabuki playground`.
+ */
 export const defineSystem = (system: System): System => system
 
 /** Pairs an actor with the arguments for its `init`. Use it in the `machines` of a system. */
@@ -42,29 +45,35 @@ export function* sleep(delayMs: number): Flow {
 /**
  * Waits until a condition on this actor's state is true, and returns true. Returns false if `timeoutMs` passes first.
  *
- * The condition is checked at once and after each turn of the actor, so it must only read the state: the passing of time does not wake it.
- * If the result is true, the condition still holds when the flow continues.
+ * The condition is checked at once and after each turn of the actor, so it must only read the state: the passing of
+ * time does not wake it. If the result is true, the condition still holds when the flow continues.
  *
  * @example
  * if (!(yield* until(() => state.commit >= index, 500))) return doubt('timeout')
  */
 export function* until(condition: () => boolean, timeoutMs: number): Flow<boolean> {
   const result: boolean | (() => never) = yield { step: 'until', condition, timeoutMs }
-  // To report a rule violation, the adapter passes a function that throws. Calling it here puts the user's line in the stack trace.
+  // To report a rule violation, the adapter passes a function that throws. Calling it here puts the user's line in the
+  // stack trace.
   return typeof result === 'function' ? result() : result
 }
 
 /** Return this from a handler to fail the request definitely: the caller can rely on it having had no effect. */
 export const refuse = (code: string, detail = ''): Refusal => new Declined(code, detail) as unknown as Refusal
 
-/** Return this from a handler if the request failed but may have taken effect, for example when the handler's own `ask` timed out. */
+/**
+ * Return this from a handler if the request failed but may have taken effect, for example when the handler's own `ask`
+ * timed out.
+ */
 export const doubt = (code: string, detail = ''): Refusal => new Declined(code, detail, false) as unknown as Refusal
 
 /**
- * Runs a client's request and records it as a read or write of a key. The run fails unless the recorded history is linearizable: each
- * operation appears to take effect at one moment between its start and end, and a read returns the last value written before it.
+ * Runs a client's request and records it as a read or write of a key. The run fails unless the recorded history is
+ * linearizable: each operation appears to take effect at one moment between its start and end, and a read returns the
+ * last value written before it.
  *
- * A read must return the value, or null if the key was never written. A write whose failure is not `definite` may take effect later.
+ * A read must return the value, or null if the key was never written. A write whose failure is not `definite` may take
+ * effect later.
  *
  * @example
  * yield* record({ write: 'x', value: 7 }, ask(store, 200, 'put', { key: 'x', value: 7 }))

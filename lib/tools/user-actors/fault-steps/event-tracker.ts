@@ -96,7 +96,9 @@ export class EventTracker {
 
   recordReceive(envelope: Envelope, thread: SimThread): ActorEvent | undefined {
     const name = this.#nameOf(envelope)
-    return name === undefined ? undefined : this.#createEvent(envelope.to, 'receive', name, thread, envelope.body, envelope.from)
+    return name === undefined
+      ? undefined
+      : this.#createEvent(envelope.to, 'receive', name, thread, envelope.body, envelope.from)
   }
 
   recordSaving(address: string, record: Uint8Array, thread: SimThread): ActorEvent | undefined {
@@ -135,10 +137,22 @@ export class EventTracker {
   /** Sleeps and request timeouts have no timer name, so their events are named `sleep` and `timeout`. */
   recordDueTimer(thread: SimThread): ActorEvent | undefined {
     const { address = '', wait } = thread.dispatcher?.activities.firstWait() ?? {}
-    if (wait === undefined || wait.kind === 'serve' || wait.delayMs === 0 || wait.atMs > thread.nowMs() || !this.#actors.has(address))
+    if (
+      wait === undefined ||
+      wait.kind === 'serve' ||
+      wait.delayMs === 0 ||
+      wait.atMs > thread.nowMs() ||
+      !this.#actors.has(address)
+    )
       return undefined
     if (wait.kind === 'ask' && !this.#actors.has(wait.to)) return undefined
-    return this.#createEvent(address, 'timer', wait.name || (wait.kind === 'ask' ? 'timeout' : 'sleep'), thread, wait.delayMs)
+    return this.#createEvent(
+      address,
+      'timer',
+      wait.name || (wait.kind === 'ask' ? 'timeout' : 'sleep'),
+      thread,
+      wait.delayMs
+    )
   }
 
   /** Returns the fields that the actor saved last, with object values as JSON text. */
@@ -154,7 +168,14 @@ export class EventTracker {
     return request === undefined ? undefined : request + responseSuffix
   }
 
-  #createEvent(address: string, kind: EventKind, name: string, thread: SimThread, value: unknown, peer = ''): ActorEvent {
+  #createEvent(
+    address: string,
+    kind: EventKind,
+    name: string,
+    thread: SimThread,
+    value: unknown,
+    peer = ''
+  ): ActorEvent {
     const actor = this.#actors.get(address) as TrackedActor
     const counts = actor.counts[kind]
     const isInput = kind === 'receive' || kind === 'timer' || kind === 'start'

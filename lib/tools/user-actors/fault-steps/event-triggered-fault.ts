@@ -10,7 +10,9 @@ import { percentDecode } from '../../../runtime/std/index.js'
 const eventKinds = ['start', 'receive', 'send', 'saving', 'saved', 'show', 'timer'] as const
 export type EventKind = (typeof eventKinds)[number]
 
-/** Identifies the nth event with this kind and name at an actor, counted from 1 across all of the actor's incarnations. */
+/**
+ * Identifies the nth event with this kind and name at an actor, counted from 1 across all of the actor's incarnations.
+ */
 export interface EventRef {
   readonly address: string
   readonly kind: EventKind
@@ -37,7 +39,9 @@ const forMsMax = 600_000
 export const isMessageAction = (action: ActionName): boolean => ['drop', 'hold', 'repeat', 'duplicate'].includes(action)
 
 const escapeName = (name: string): string =>
-  name.replace(/[^\w-]/gu, char => (char < '\x80' ? `%${char.charCodeAt(0).toString(16).padStart(2, '0')}` : encodeURIComponent(char)))
+  name.replace(/[^\w-]/gu, char =>
+    char < '\x80' ? `%${char.charCodeAt(0).toString(16).padStart(2, '0')}` : encodeURIComponent(char)
+  )
 
 const formatEventRef = ({ address, kind, name, nth }: EventRef): string =>
   `${address}@${kind}${name === '' ? '' : `.${escapeName(name)}`}.${nth}`
@@ -59,7 +63,9 @@ export function parseSteps(text: string): FaultStep[] {
   return texts.map(item => {
     const step = parseStep(item.trim())
     if (step !== undefined) return step
-    throw new Error(`${JSON.stringify(item.slice(0, 80))} is not a step such as kill:n2/raft@saved.3:1ms. Copy the steps from a report`)
+    throw new Error(
+      `${JSON.stringify(item.slice(0, 80))} is not a step such as kill:n2/raft@saved.3:1ms. Copy the steps from a report`
+    )
   })
 }
 
@@ -91,10 +97,13 @@ function parseStep(text: string): FaultStep | undefined {
 }
 
 function parseRef(text: string): EventRef | undefined {
-  const [, address, kindName, encoded = '', nth] = /^([a-z0-9/-]+)@([a-z]+)(?:\.([^.]+))?\.([1-9]\d{0,8})$/.exec(text) ?? []
+  const [, address, kindName, encoded = '', nth] =
+    /^([a-z0-9/-]+)@([a-z]+)(?:\.([^.]+))?\.([1-9]\d{0,8})$/.exec(text) ?? []
   const kind = eventKinds.find(item => item === kindName)
   const name = percentDecode(encoded)
-  return address === undefined || kind === undefined || name === undefined ? undefined : { address, kind, name, nth: Number(nth) }
+  return address === undefined || kind === undefined || name === undefined
+    ? undefined
+    : { address, kind, name, nth: Number(nth) }
 }
 
 /** Returns an error message if the steps do not fit a system with these addresses, and undefined otherwise. */
@@ -104,7 +113,8 @@ export function validateSteps(steps: readonly FaultStep[], addresses: readonly s
     const isOtherMachine = (machine: string): boolean =>
       addresses.some(address => address.startsWith(`${machine}/`)) && !step.at.address.startsWith(`${machine}/`)
     const unknown = referenced.find(address => !addresses.includes(address))
-    if (unknown !== undefined) return `the step ${formatStep(step)} names ${unknown}, but the actors are ${addresses.join(', ')}`
+    if (unknown !== undefined)
+      return `the step ${formatStep(step)} names ${unknown}, but the actors are ${addresses.join(', ')}`
     if ('machines' in step && !step.machines.every(isOtherMachine))
       return `the step ${formatStep(step)} must name other machines of the system`
   }

@@ -146,7 +146,10 @@ export class Stepper implements Interceptor {
     for (const held of this.#held) {
       const { taken, isChosen } = held
       const { until } = taken.step as { readonly until?: EventRef }
-      if (!(isChosen ? this.guide?.shouldRelease(taken.event, event) : until !== undefined && isSameEvent(until, event))) continue
+      if (
+        !(isChosen ? this.guide?.shouldRelease(taken.event, event) : until !== undefined && isSameEvent(until, event))
+      )
+        continue
       taken.step = { ...taken.step, until: refOf(event) } as FaultStep
       taken.releasedBy = event
       this.#release(held)
@@ -170,17 +173,21 @@ export class Stepper implements Interceptor {
     const machine = machineOf(event.address)
     const sentence = (): string => describeStep(step, event, this.#nameOf)
     const inject = (fault: object): boolean =>
-      !this.#isHealed && this.#cluster.inject({ targets: [machine], ...fault }, world.observerFeed && sentence()).value?.ok === true
+      !this.#isHealed &&
+      this.#cluster.inject({ targets: [machine], ...fault }, world.observerFeed && sentence()).value?.ok === true
     if (isMessageAction(step.action)) this.#announce(event, sentence, true)
-    else if (step.action === 'cut') inject({ action: 'cut', targets: [machine, step.machines.join(',')], forMs: step.forMs })
-    else if (step.action === 'pause') world.timeline.scheduleCall(thread.departUs(), () => inject({ action: 'pause', forMs: step.forMs }))
+    else if (step.action === 'cut')
+      inject({ action: 'cut', targets: [machine, step.machines.join(',')], forMs: step.forMs })
+    else if (step.action === 'pause')
+      world.timeline.scheduleCall(thread.departUs(), () => inject({ action: 'pause', forMs: step.forMs }))
     else if ('forMs' in step) {
       // If the kill follows a received message, a changed fact or a start, the rest of the turn still takes effect.
       thread.isHalted = event.kind !== 'receive' && event.kind !== 'show' && event.kind !== 'start'
       const { generation } = thread
       world.timeline.scheduleCall(thread.departUs() + 1, () => {
         if (thread.generation !== generation) return
-        if (!inject({ action: 'kill', forMs: step.forMs, ...(step.action === 'power' && { power: true }) })) world.killThread(thread.name)
+        if (!inject({ action: 'kill', forMs: step.forMs, ...(step.action === 'power' && { power: true }) }))
+          world.killThread(thread.name)
       })
     }
     return taken

@@ -17,7 +17,10 @@ export interface TakenStep {
 export interface StoryLine {
   readonly atUs: number
   readonly text: string
-  /** This is true only for the line of a fault step. It is false for a restart, a released message or a change of published facts. */
+  /**
+   * This is true only for the line of a fault step. It is false for a restart, a released message or a change of
+   * published facts.
+   */
   readonly isFault: boolean
 }
 

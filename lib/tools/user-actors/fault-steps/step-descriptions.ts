@@ -37,7 +37,11 @@ export function describeStep(step: FaultStep, event: ActorEvent, nameOf: (addres
   }
 }
 
-export const describeRelease = ({ action }: FaultStep, event: ActorEvent, nameOf: (address: string) => string): string =>
+export const describeRelease = (
+  { action }: FaultStep,
+  event: ActorEvent,
+  nameOf: (address: string) => string
+): string =>
   `the ${action === 'repeat' ? 'copy of the' : 'held'} ${formatEventName(event.name)} from ${nameOf(event.address)} goes on to ${nameOf(event.peer)}`
 
 /** Lists the facts that changed in the restart, because they show which state the actor did not save. */
@@ -102,7 +106,9 @@ function formatFields(value: unknown): string {
 
 /** A long list is truncated at its start, because the newest items are usually at the end. */
 function formatValue(value: unknown): string {
-  const text = toPrintableLine(typeof value === 'string' && /^[[{]|^null$/.test(value) ? value : JSON.stringify(value ?? null))
+  const text = toPrintableLine(
+    typeof value === 'string' && /^[[{]|^null$/.test(value) ? value : JSON.stringify(value ?? null)
+  )
   if (text.length <= valueLengthMax) return text
   const end = text.slice(-valueLengthMax)
   const at = end.indexOf(text.startsWith('[{') ? ',{' : ',')

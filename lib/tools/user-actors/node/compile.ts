@@ -33,7 +33,9 @@ export function compile(file: string): string {
       const bind = `({ ${shadowedGlobalNames.join(', ')} }, ${probesName}) => function (module, exports, require) {{`
       text += `${head}, bind: ${bind}\n${code}\n;return () => [${variables.join(', ')}] }}},\n`
     } catch (error) {
-      throw error instanceof SourceError ? new Error(`${name}${error.line === 0 ? '' : `:${error.line}`}: ${error.message}`) : error
+      throw error instanceof SourceError
+        ? new Error(`${name}${error.line === 0 ? '' : `:${error.line}`}: ${error.message}`)
+        : error
     }
   }
   return `${text}]\n//# sourceURL=${compiledModuleName}\n`
@@ -61,7 +63,8 @@ function resolveImports(importer: string, { imports }: TranslatedFile, paths: st
       )
     const found = resolveFile(path.resolve(path.dirname(importer), name))
     if (found === undefined) throw new SourceError(line, `cannot find ${name} as a TypeScript, JavaScript or JSON file`)
-    if (!paths.includes(found) && paths.push(found) > filesMax) throw new SourceError(line, `more than ${filesMax} files are imported`)
+    if (!paths.includes(found) && paths.push(found) > filesMax)
+      throw new SourceError(line, `more than ${filesMax} files are imported`)
     indexes[name] = paths.indexOf(found)
   }
   return indexes

@@ -37,22 +37,35 @@ export function translate(source: string, extension: string): TranslatedFile {
     if (problem !== undefined) throw new SourceError(line, problem)
     if (node.type === 'CallExpression' && node.callee.type === 'Identifier' && node.callee.name === 'require') {
       const [name] = node.arguments
-      if (name?.type !== 'Literal' || typeof name.value !== 'string') throw new SourceError(line, 'require needs a string literal')
+      if (name?.type !== 'Literal' || typeof name.value !== 'string')
+        throw new SourceError(line, 'require needs a string literal')
       imports.push({ name: name.value, line })
     }
     insertions.push(...probesFor(node))
-    for (const child of Object.values(node).flat()) if (typeof child?.type === 'string') visit(child, isInFunction || 'params' in node)
+    for (const child of Object.values(node).flat())
+      if (typeof child?.type === 'string') visit(child, isInFunction || 'params' in node)
   }
   visit(program, false)
   insertions.sort(([a], [b]) => a - b)
   const pieces = insertions.map(([at, text], index) => code.slice(insertions[index - 1]?.[0] ?? 0, at) + text)
-  return { code: pieces.join('') + code.slice(insertions.at(-1)?.[0] ?? 0), imports, variables: program.body.flatMap(declaredNames) }
+  return {
+    code: pieces.join('') + code.slice(insertions.at(-1)?.[0] ?? 0),
+    imports,
+    variables: program.body.flatMap(declaredNames)
+  }
 }
 
-function transformAndParse(source: string, isTypeScript: boolean): { readonly code: string; readonly program: Program } {
+function transformAndParse(
+  source: string,
+  isTypeScript: boolean
+): { readonly code: string; readonly program: Program } {
   try {
     const transforms = isTypeScript ? (['typescript', 'imports'] as const) : (['imports'] as const)
-    const { code } = transform(source, { transforms: [...transforms], disableESTransforms: true, preserveDynamicImport: true })
+    const { code } = transform(source, {
+      transforms: [...transforms],
+      disableESTransforms: true,
+      preserveDynamicImport: true
+    })
     return { code, program: parse(code, { ecmaVersion: 2024, sourceType: 'module', locations: true }) }
   } catch (error) {
     const { message, loc } = error as Error & { readonly loc?: { readonly line: number } }
@@ -61,8 +74,10 @@ function transformAndParse(source: string, isTypeScript: boolean): { readonly co
 }
 
 function findUnsupportedSyntax(node: AnyNode, isInFunction: boolean): string | undefined {
-  if (node.type === 'ImportExpression') return 'import(…) returns a promise, which actors cannot wait for: import it at the top'
-  if (node.type === 'MetaProperty' && node.meta.name === 'import') return 'import.meta is not available: this file also runs in a browser'
+  if (node.type === 'ImportExpression')
+    return 'import(…) returns a promise, which actors cannot wait for: import it at the top'
+  if (node.type === 'MetaProperty' && node.meta.name === 'import')
+    return 'import.meta is not available: this file also runs in a browser'
   const isAwait = node.type === 'AwaitExpression' || (node.type === 'ForOfStatement' && node.await)
   return isAwait && !isInFunction ? 'await cannot be used: actors wait in flows, with yield*' : undefined
 }
@@ -83,7 +98,11 @@ function probesFor(node: AnyNode): (readonly [number, string])[] {
     case 'FunctionExpression':
     case 'ArrowFunctionExpression': {
       const probe = `${probesName}.${node.async ? 'promise' : 'step'}()`
-      return [node.body.type === 'BlockStatement' ? [node.body.start + 1, `if (${probe}) return;`] : [node.body.start, `${probe} ? 0 : `]]
+      return [
+        node.body.type === 'BlockStatement'
+          ? [node.body.start + 1, `if (${probe}) return;`]
+          : [node.body.start, `${probe} ? 0 : `]
+      ]
     }
     default:
       return []
@@ -99,7 +118,9 @@ function declaredNames(node: AnyNode | null | undefined): string[] {
     case 'Identifier':
       return [node.name]
     case 'ObjectPattern':
-      return node.properties.flatMap(property => declaredNames(property.type === 'Property' ? property.value : property))
+      return node.properties.flatMap(property =>
+        declaredNames(property.type === 'Property' ? property.value : property)
+      )
     case 'ArrayPattern':
       return node.elements.flatMap(declaredNames)
     case 'AssignmentPattern':

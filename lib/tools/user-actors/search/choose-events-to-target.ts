@@ -11,14 +11,27 @@ interface Target {
   readonly on: string
   readonly kind: EventKind
   readonly weight: number
-  /** Whether the actor has changed its state at such an event, judging by its saves and facts. A crash could then lose that change. */
+  /**
+   * Whether the actor has changed its state at such an event, judging by its saves and facts. A crash could then lose
+   * that change.
+   */
   hasChanged: boolean
   events: number
   runs: number
 }
 
-/** Sends and saves weigh most, because a fault at most other moments is equivalent to one right after a send or a save. */
-const weights: Readonly<Record<EventKind, number>> = { send: 3, saved: 3, show: 1, timer: 1, start: 0.5, saving: 0.4, receive: 0.3 }
+/**
+ * Sends and saves weigh most, because a fault at most other moments is equivalent to one right after a send or a save.
+ */
+const weights: Readonly<Record<EventKind, number>> = {
+  send: 3,
+  saved: 3,
+  show: 1,
+  timer: 1,
+  start: 0.5,
+  saving: 0.4,
+  receive: 0.3
+}
 /** A turn that sends before it saves is a likely source of bugs. */
 const lateSaveWeight = 6
 const targetsMax = 1_000

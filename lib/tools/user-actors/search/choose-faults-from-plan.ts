@@ -1,4 +1,5 @@
-// Follows a search plan during one run. It chooses the faults to inject at each event, and records the states that the run reaches.
+// Follows a search plan during one run. It chooses the faults to inject at each event, and records the states that the
+// run reaches.
 
 import { type ActorFacts, machineOf } from '../../../runtime/actor/index.js'
 import type { World } from '../../../runtime/sim/index.js'
@@ -62,7 +63,10 @@ export class PlanGuide implements StepGuide {
     return classifyEvent(event, this.#roles.get(event.address) as string)
   }
 
-  /** An actor that is down keeps its last facts in the abstract state, because they affect what it does after its restart. */
+  /**
+   * An actor that is down keeps its last facts in the abstract state, because they affect what it does after its
+   * restart.
+   */
   handleFacts(address: string, facts: ActorFacts | undefined): void {
     if (!this.#roles.has(address)) return
     this.#states.set(address, ' is up', facts !== undefined)
@@ -78,7 +82,9 @@ export class PlanGuide implements StepGuide {
     const random = this.#random
     const template = templates?.[this.#chosenCount]
     if (template !== undefined)
-      return template.on === eventClass.name && random() < templateProbability ? this.#stepFromTemplate(template, event) : undefined
+      return template.on === eventClass.name && random() < templateProbability
+        ? this.#stepFromTemplate(template, event)
+        : undefined
     for (const rule of eventClass.rules) {
       const times = this.#useCounts.get(rule) ?? 0
       if (times >= rule.timesMax || random() >= rule.chance) continue
@@ -95,7 +101,12 @@ export class PlanGuide implements StepGuide {
   #observe(event: ActorEvent): EventClass {
     const { address, kind } = event
     const name = this.classOf(event)
-    const eventClass = this.#classes.get(name) ?? { name, kind, rules: this.#plan.rules.filter(({ on }) => name.startsWith(on)), count: 0 }
+    const eventClass = this.#classes.get(name) ?? {
+      name,
+      kind,
+      rules: this.#plan.rules.filter(({ on }) => name.startsWith(on)),
+      count: 0
+    }
     if (eventClass.count++ === 0) this.#classes.set(name, eventClass)
     this.#currentClass = eventClass
     if (kind === 'timer') this.#timersMs.set(eventClass, event.value as number)
@@ -111,7 +122,12 @@ export class PlanGuide implements StepGuide {
     if (this.#reachedStates.size < statesMax) this.#reachedStates.add(hash)
   }
 
-  #generateStep(action: ActionName, event: ActorEvent, typicalMs: number, release?: SearchRule['release']): StepAction | undefined {
+  #generateStep(
+    action: ActionName,
+    event: ActorEvent,
+    typicalMs: number,
+    release?: SearchRule['release']
+  ): StepAction | undefined {
     const random = this.#random
     const machine = machineOf(event.address)
     if (isMessageAction(action) && machineOf(event.peer) === machine) return undefined
@@ -140,12 +156,18 @@ export class PlanGuide implements StepGuide {
     const generated = this.#generateStep(step.action, event, 'forMs' in step ? step.forMs : 1)
     if (generated === undefined) return undefined
     if (until !== undefined)
-      this.#releaseConditions.set(event, (_, eventClass) => eventClass.name === until && this.#random() < templateProbability)
+      this.#releaseConditions.set(
+        event,
+        (_, eventClass) => eventClass.name === until && this.#random() < templateProbability
+      )
     const keepsDuration = 'forMs' in step && (step.forMs === 1 || this.#random() < 0.5)
     return keepsDuration ? ({ ...generated, forMs: step.forMs } as StepAction) : generated
   }
 
-  /** Chooses the machines to cut the actor off from: those of actors with the same role, all other machines, or a single one. */
+  /**
+   * Chooses the machines to cut the actor off from: those of actors with the same role, all other machines, or a single
+   * one.
+   */
   #chooseCutMachines({ address, peer }: ActorEvent): string[] {
     const machinesOf = (addresses: readonly string[]): string[] =>
       [...new Set(addresses.map(machineOf))].filter(other => other !== machineOf(address))
@@ -158,15 +180,21 @@ export class PlanGuide implements StepGuide {
     return peer === '' ? [pick(this.#random, others)] : machinesOf([peer])
   }
 
-  #createReleaseCondition({ address, peer, name }: ActorEvent, release: NonNullable<SearchRule['release']>): ReleaseCondition {
+  #createReleaseCondition(
+    { address, peer, name }: ActorEvent,
+    release: NonNullable<SearchRule['release']>
+  ): ReleaseCondition {
     const random = this.#random
     const probability = pick(random, [0.1, 0.3, 1])
     return (event, eventClass) => {
       if (event.address !== peer) return false
       if (release === 'restart') return event.kind === 'start'
       if (release === 'rare event') return random() * eventClass.count < probability
-      if (release === 'next request') return event.kind === 'send' && name.startsWith(event.name) && random() < probability
-      return event.kind === 'receive' && (event.peer === address) === (release === 'overtaken') && random() < probability
+      if (release === 'next request')
+        return event.kind === 'send' && name.startsWith(event.name) && random() < probability
+      return (
+        event.kind === 'receive' && (event.peer === address) === (release === 'overtaken') && random() < probability
+      )
     }
   }
 }

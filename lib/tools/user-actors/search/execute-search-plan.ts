@@ -13,7 +13,8 @@ export function createPlanRunner(
   return (plan, options) => {
     const { seed, strikes, steps, endUs } = plan
     let createdGuide: PlanGuide | undefined
-    const createGuide: SimulateOptions['createGuide'] = ({ events }, world) => (createdGuide = new PlanGuide(plan, roles, world, events))
+    const createGuide: SimulateOptions['createGuide'] = ({ events }, world) =>
+      (createdGuide = new PlanGuide(plan, roles, world, events))
     const run = simulate(system, createSupervisor, seed, { ...options, strikes, steps, endUs, createGuide })
     const guide = createdGuide as PlanGuide
     const taken = (run.stepper?.taken ?? []).map(({ step, event, atUs, releasedBy }) => ({

@@ -1,4 +1,5 @@
-// Defines the limits of a guided search: which actions the system's list of faults allows, at which kinds of event, and for how long.
+// Defines the limits of a guided search: which actions the system's list of faults allows, at which kinds of event, and
+// for how long.
 
 import { powerLossName } from '../../../faults/index.js'
 import type { ActionName, EventKind } from '../fault-steps/index.js'

@@ -14,7 +14,8 @@ const lateSaveMarker = 'after a send'
 
 export function classifyEvent({ kind, name, value, turn, hasSent, hasChanged }: ActorEvent, role: string): string {
   if (kind === 'start') return `${kind}\n${role}\n\n`
-  if (kind === 'send') return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}${hasChanged ? afterChangeMarker : ''}\n`
+  if (kind === 'send')
+    return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}${hasChanged ? afterChangeMarker : ''}\n`
   if (kind !== 'saving' && kind !== 'saved') return `${kind}\n${role} ${name}\n${turn} ${outlineOf(value, 1)}\n`
   const changed = Object.keys(value as Fields).slice(0, outlineKeysMax)
   return `${kind}\n${role} ${kind === 'saving' && hasSent ? lateSaveMarker : ''}\n${turn} ${changed.join()}\n`
@@ -26,9 +27,13 @@ export const classTypePrefix = (name: string): string => name.slice(0, name.inde
 
 export const followsChange = (name: string): boolean => name.endsWith(`${afterChangeMarker}\n`)
 
-export const isLateSave = (name: string): boolean => name.startsWith('saving\n') && classTypePrefix(name).endsWith(`${lateSaveMarker}\n`)
+export const isLateSave = (name: string): boolean =>
+  name.startsWith('saving\n') && classTypePrefix(name).endsWith(`${lateSaveMarker}\n`)
 
-/** Reduces a value to the parts that distinguish the variants of a message: booleans, short words, and whether lists are empty. */
+/**
+ * Reduces a value to the parts that distinguish the variants of a message: booleans, short words, and whether lists are
+ * empty.
+ */
 function outlineOf(value: unknown, depth: number): string {
   if (typeof value === 'boolean' || value === null || isWord(value)) return String(value)
   if (typeof value !== 'object') return ''

@@ -42,14 +42,25 @@ export class SearchPlanner {
   constructor(bounds: SearchBounds) {
     this.#bounds = bounds
     this.#random = seededRandom(bounds.seed ^ 0x2545f491)
-    this.#strategies = strategies.filter(strategy => strategy.profiles.every(name => this.#allowedActions(name).length > 0))
+    this.#strategies = strategies.filter(strategy =>
+      strategy.profiles.every(name => this.#allowedActions(name).length > 0)
+    )
   }
 
   next(): SearchPlan {
     const random = this.#random
     if (random() < unguidedShare) {
       const seed = integerBelow(random, 2 ** 32)
-      return { seed, strikes: undefined, steps: [], choiceSeed: seed, fromUs: 0, untilUs: 0, rules: [], endUs: undefined }
+      return {
+        seed,
+        strikes: undefined,
+        steps: [],
+        choiceSeed: seed,
+        fromUs: 0,
+        untilUs: 0,
+        rules: [],
+        endUs: undefined
+      }
     }
     const { forMs, settleMs } = this.#bounds
     const strategy = pickWeighted(random, this.#strategies, ({ weight }) => weight) as SearchStrategy
@@ -85,7 +96,8 @@ export class SearchPlanner {
    */
   #sampleTimeoutMs(): number {
     const { forMs } = this.#bounds
-    const lengths = this.#timersMs.length === 0 ? [forMs / 10] : Array.from({ length: 6 }, () => pick(this.#random, this.#timersMs))
+    const lengths =
+      this.#timersMs.length === 0 ? [forMs / 10] : Array.from({ length: 6 }, () => pick(this.#random, this.#timersMs))
     return Math.min(forMs / 2, Math.max(forMs / 50, ...lengths))
   }
 
@@ -96,17 +108,22 @@ export class SearchPlanner {
   #generateRules(name: FaultProfileName, timeoutMs: number): SearchRule[] {
     const random = this.#random
     const { ruleCounts, scope, probabilities, timeouts } = faultProfiles[name]
-    return Array.from({ length: pick(random, ruleCounts) }, () => pick(random, this.#allowedActions(name))).flatMap(action => {
-      const on = scope === 'all' ? anySendPrefix : this.#targets.choose(random, action, scope === 'rare')
-      if (on === undefined) return []
-      return {
-        on,
-        action,
-        chance: pick(random, probabilities),
-        timesMax: scope === 'all' ? Number.POSITIVE_INFINITY : pick(random, [2, 4, 8, 20]) * (isMessageAction(action) ? 2 : 1),
-        forMs: Math.max(1, Math.round(timeouts * timeoutMs * 8 ** random())),
-        release: random() < releasedShare ? pick(random, releaseTriggers) : undefined
+    return Array.from({ length: pick(random, ruleCounts) }, () => pick(random, this.#allowedActions(name))).flatMap(
+      action => {
+        const on = scope === 'all' ? anySendPrefix : this.#targets.choose(random, action, scope === 'rare')
+        if (on === undefined) return []
+        return {
+          on,
+          action,
+          chance: pick(random, probabilities),
+          timesMax:
+            scope === 'all'
+              ? Number.POSITIVE_INFINITY
+              : pick(random, [2, 4, 8, 20]) * (isMessageAction(action) ? 2 : 1),
+          forMs: Math.max(1, Math.round(timeouts * timeoutMs * 8 ** random())),
+          release: random() < releasedShare ? pick(random, releaseTriggers) : undefined
+        }
       }
-    })
+    )
   }
 }

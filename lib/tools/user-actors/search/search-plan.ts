@@ -1,4 +1,5 @@
-// Defines the plan for one run of the search, and the result of that run. Both are plain data, because they cross threads.
+// Defines the plan for one run of the search, and the result of that run. Both are plain data, because they cross
+// threads.
 
 import type { ActionName, EventKind, FaultStep } from '../fault-steps/index.js'
 import type { RunFailure } from '../index.js'
@@ -21,7 +22,10 @@ export interface SearchRule {
   readonly release: (typeof releaseTriggers)[number] | undefined
 }
 
-/** A fault step from a failing run. It targets an event class instead of one exact event, so that it can be tried in other runs. */
+/**
+ * A fault step from a failing run. It targets an event class instead of one exact event, so that it can be tried in
+ * other runs.
+ */
 export interface StepTemplate {
   readonly on: string
   readonly step: FaultStep

@@ -19,7 +19,11 @@ const batchSize = 16
 /** The shrinker gives up after this many runs without a smaller failure. */
 const runsWithoutProgressMax = 640
 
-export const toFailingRun = ({ seed }: SearchPlan, { strikes, taken }: PlanResult, failure: RunFailure): FailingRun => ({
+export const toFailingRun = (
+  { seed }: SearchPlan,
+  { strikes, taken }: PlanResult,
+  failure: RunFailure
+): FailingRun => ({
   seed,
   strikes,
   taken,

@@ -7,7 +7,9 @@ import type { ActionName } from '../fault-steps/index.js'
 export interface FaultProfile {
   /** An action that is listed twice is twice as likely. */
   readonly actions: readonly ActionName[]
-  /** The number of rules, and the probability that a rule fires at an event, are picked at random from these two lists. */
+  /**
+   * The number of rules, and the probability that a rule fires at an event, are picked at random from these two lists.
+   */
   readonly ruleCounts: readonly number[]
   readonly probabilities: readonly number[]
   /**
@@ -27,7 +29,13 @@ const lowProbabilities = [0.25, 0.45, 0.6]
 
 export const faultProfiles = {
   /** A crash with an immediate restart loses what was not saved, and disturbs little else. */
-  restart: { actions: ['kill', 'power'], ruleCounts: [1, 2, 4], probabilities: highProbabilities, scope: 'rare', timeouts: 0 },
+  restart: {
+    actions: ['kill', 'power'],
+    ruleCounts: [1, 2, 4],
+    probabilities: highProbabilities,
+    scope: 'rare',
+    timeouts: 0
+  },
   /** One machine is unavailable for long enough that the others act without it. */
   outage: {
     actions: ['kill', 'power', 'cut', 'cut', 'pause'],
@@ -44,8 +52,20 @@ export const faultProfiles = {
     timeouts: 0.4
   },
   /** Lost and late messages make rounds and elections overlap. */
-  noise: { actions: ['drop', 'hold'], ruleCounts: [1, 1, 2], probabilities: lowProbabilities, scope: 'all', timeouts: 0.1 },
-  echo: { actions: ['duplicate', 'repeat'], ruleCounts: [1], probabilities: lowProbabilities, scope: 'all', timeouts: 0.1 }
+  noise: {
+    actions: ['drop', 'hold'],
+    ruleCounts: [1, 1, 2],
+    probabilities: lowProbabilities,
+    scope: 'all',
+    timeouts: 0.1
+  },
+  echo: {
+    actions: ['duplicate', 'repeat'],
+    ruleCounts: [1],
+    probabilities: lowProbabilities,
+    scope: 'all',
+    timeouts: 0.1
+  }
 } as const satisfies Record<string, FaultProfile>
 
 export type FaultProfileName = keyof typeof faultProfiles

@@ -56,7 +56,8 @@ export class AbstractStates {
       for (const other of this.#columns.values()) {
         let hash = 0
         for (let at = 0; at < this.#roles.length; at++)
-          hash = (hash + mixHashes(this.#roles[at] as number, ((column.hashes[at] ?? 0) + (other.hashes[at] ?? 0)) | 0)) | 0
+          hash =
+            (hash + mixHashes(this.#roles[at] as number, ((column.hashes[at] ?? 0) + (other.hashes[at] ?? 0)) | 0)) | 0
         onState(hash)
       }
     this.#changed.clear()
@@ -91,8 +92,13 @@ export class AbstractStates {
     // A log is either behind another one, equal to it, or has diverged from it.
     const head = value.slice(0, -1)
     const equal = count(values, other => other === value)
-    const ahead = count(values, other => typeof other === 'string' && other.length > value.length && other.startsWith(head))
-    const longer = /^[[{]/.test(value) ? count(values, other => typeof other === 'string' && other.length > value.length) : 0
+    const ahead = count(
+      values,
+      other => typeof other === 'string' && other.length > value.length && other.startsWith(head)
+    )
+    const longer = /^[[{]/.test(value)
+      ? count(values, other => typeof other === 'string' && other.length > value.length)
+      : 0
     return mixHashes(equal, ahead + 256 * longer)
   }
 }

@@ -2,7 +2,11 @@
 
 import type { Random } from '../../../runtime/std/index.js'
 
-export function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (item: Item) => number): Item | undefined {
+export function pickWeighted<Item>(
+  random: Random,
+  items: readonly Item[],
+  weightOf: (item: Item) => number
+): Item | undefined {
   const weights = items.map(weightOf)
   let remaining = random() * weights.reduce((sum, weight) => sum + weight, 0)
   return items.find((_, at) => {

@@ -1,7 +1,8 @@
 // Logs the events of a run on threads to one file, which every thread appends to and the main thread reads.
 //
-// Guarantee: a cause is logged before its effects across all threads, and a killed thread loses nothing that it logged. Messages to the
-// main thread guarantee neither, so the checker could report violations for an order of events that never happened.
+// Guarantee: a cause is logged before its effects across all threads, and a killed thread loses nothing that it logged.
+// Messages to the main thread guarantee neither, so the checker could report violations for an order of events that
+// never happened.
 
 import { closeSync, openSync, readSync, writeSync } from 'node:fs'
 import { StringDecoder } from 'node:string_decoder'

@@ -1,5 +1,5 @@
-// Starts a system with one thread per machine, injects the scheduled faults, and passes all events to the checker. A run is not
-// reproducible: the seed determines the faults, but not the order of messages.
+// Starts a system with one thread per machine, injects the scheduled faults, and passes all events to the checker. A
+// run is not reproducible: the seed determines the faults, but not the order of messages.
 //
 // Guarantee: the run stops at the first failure, and leaves no threads or files behind.
 
@@ -14,7 +14,14 @@ import { machineOf } from '../../../runtime/actor/index.js'
 import { skipSyncsIn } from '../../../runtime/platform/index.js'
 import { Runtime, TraceMerger } from '../../../runtime/threads/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
-import { type LoadedSystem, RunChecker, type RunVerdict, restartPolicy, turnTimeoutMessage, turnTimeoutMs } from '../index.js'
+import {
+  type LoadedSystem,
+  RunChecker,
+  type RunVerdict,
+  restartPolicy,
+  turnTimeoutMessage,
+  turnTimeoutMs
+} from '../index.js'
 import { type LoggedRunEvent, RunEventLog } from './event-log.js'
 import { allocateCallsMemory, readCurrentCall } from './track-running-handlers.js'
 import { type SystemWorkerConfig, workerConfigKey } from './worker-config.js'
@@ -69,10 +76,15 @@ export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsR
   }
 }
 
-/** Builds the exit reason for a hung thread. The runtime terminates all actors on the thread, so we look up which one was running. */
+/**
+ * Builds the exit reason for a hung thread. The runtime terminates all actors on the thread, so we look up which one
+ * was running.
+ */
 function hungReasonOf({ addresses }: LoadedSystem, calls: SharedArrayBuffer, address: string): string {
   const machine = machineOf(address)
-  const callLabel = addresses.map((item, at) => (machineOf(item) === machine ? readCurrentCall(calls, at) : '')).find(Boolean)
+  const callLabel = addresses
+    .map((item, at) => (machineOf(item) === machine ? readCurrentCall(calls, at) : ''))
+    .find(Boolean)
   return `failed: ${turnTimeoutMessage(callLabel ?? `an actor on ${machine}`)}`
 }
 
@@ -90,7 +102,10 @@ class Run {
   constructor(options: ThreadsRunOptions, dataDir: string) {
     const { system, compiled, rosterUrl: catalogUrl, seed, record } = options
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
-    const runtime = new Runtime({ dataDir, rosterUrl: catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined }, ports)
+    const runtime = new Runtime(
+      { dataDir, rosterUrl: catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined },
+      ports
+    )
     const logOptions = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
     const calls = allocateCallsMemory(system.addresses.length)
     setEnvironmentData(workerConfigKey, { compiled, place: logOptions, calls } satisfies SystemWorkerConfig)
@@ -106,12 +121,18 @@ class Run {
       supervisorOf: machine => `root/${machine}`
     })
     this.#injector = new Injector(this.#host)
-    this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#eventLog.append({ what: 'fault', stage: 'over', text }))
+    this.#injector.listen(
+      ({ type, record: { text } }) => type === 'ended' && this.#eventLog.append({ what: 'fault', stage: 'over', text })
+    )
     // A thread normally logs the exits of its own actors, but it cannot do so after a power loss or when it is
     // terminated during a turn.
     runtime.facts.listenToEnds((address, reason) => {
       if (!system.actors.has(address)) return
-      this.#eventLog.append({ what: 'down', address, reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason })
+      this.#eventLog.append({
+        what: 'down',
+        address,
+        reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason
+      })
     })
   }
 
@@ -121,7 +142,8 @@ class Run {
     for (const { name, children } of system.machines)
       await this.#runtime.startActor(`root/${name}`, 'supervisor', { children, policy: restartPolicy })
     await this.#waitUntil(startMsMax * 1000, () => this.#unstarted.size === 0)
-    if (this.#unstarted.size > 0 && !this.#isOver) throw new Error(`${[...this.#unstarted][0]} has not started in ${startMsMax / 1000} s`)
+    if (this.#unstarted.size > 0 && !this.#isOver)
+      throw new Error(`${[...this.#unstarted][0]} has not started in ${startMsMax / 1000} s`)
     const startedUs = this.#eventLog.nowUs
     for (const { atUs, deed: fault } of schedule) {
       await this.#waitUntil(startedUs + atUs)
@@ -139,7 +161,9 @@ class Run {
 
   get #stopReason(): string | undefined {
     if (this.#options.signal.aborted) return 'it was interrupted'
-    return this.#eventLog.bytesRead > eventLogBytesMax ? `its actors have shown and logged ${eventLogBytesMax >> 20} MiB` : undefined
+    return this.#eventLog.bytesRead > eventLogBytesMax
+      ? `its actors have shown and logged ${eventLogBytesMax >> 20} MiB`
+      : undefined
   }
 
   get #isOver(): boolean {
@@ -165,7 +189,9 @@ class Run {
     for (const item of events ?? []) {
       if (this.#checker.failure !== undefined) break
       const event =
-        item.what === 'down' && item.reason === 'memory' ? { ...item, reason: `failed: ${item.address}: ${outOfMemoryMessage}` } : item
+        item.what === 'down' && item.reason === 'memory'
+          ? { ...item, reason: `failed: ${item.address}: ${outOfMemoryMessage}` }
+          : item
       this.#options.onEvent(event)
       if (event.what === 'started') this.#unstarted.delete(event.address)
       else if (event.what !== 'logged' && event.what !== 'fault') this.#checker.handleEvent(event)
@@ -197,7 +223,11 @@ class Run {
       if (!isDisruptive) eventLog.append({ what: 'healed' })
     } catch (error) {
       if (!(error instanceof FaultError)) throw error
-      eventLog.append({ what: 'fault', stage: 'skipped', text: `${text}: ${error.message.replace(/[:;] `kabuki .*/, '')}` })
+      eventLog.append({
+        what: 'fault',
+        stage: 'skipped',
+        text: `${text}: ${error.message.replace(/[:;] `kabuki .*/, '')}`
+      })
     }
   }
 
@@ -205,7 +235,8 @@ class Run {
     const { record } = this.#options
     if (record === undefined) return
     this.#traceReader.poll(await this.#runtime.recollect(this.#traceReader.progress), true)
-    while (!this.#traceReader.isDrained) for (const item of this.#traceReader.takeRecords(recordsPerBatchMax)) record(item)
+    while (!this.#traceReader.isDrained)
+      for (const item of this.#traceReader.takeRecords(recordsPerBatchMax)) record(item)
   }
 
   async #end(): Promise<ThreadsRunResult> {

@@ -24,8 +24,10 @@ const ofFirstServer = actions.map(
     name: `API server, ${action}`,
     nodes: 0,
     async run(probe) {
-      const status = async (method: string, path: string, body?: object) => (await probe.send(method, path, body, { server: 0 })).status
-      const isAlone = async () => (await probe.get(`${inDefault}/endpoints/kubernetes`))?.subsets?.[0].addresses.length === 1
+      const status = async (method: string, path: string, body?: object) =>
+        (await probe.send(method, path, body, { server: 0 })).status
+      const isAlone = async () =>
+        (await probe.get(`${inDefault}/endpoints/kubernetes`))?.subsets?.[0].addresses.length === 1
       const isBound = async () => (await podsOf(probe, 'web')).some(pod => pod.spec.nodeName !== undefined)
       await probe.require('both servers are listed', async () => !(await isAlone()))
       await createNode(probe, 'plain')
@@ -62,7 +64,8 @@ const ofFirstServer = actions.map(
       await probe.heal()
       await probe.require(
         'it serves again',
-        async () => (await status('GET', '/readyz')) === 200 && (await status('GET', `${configMaps}?resourceVersion=0`)) === 200
+        async () =>
+          (await status('GET', '/readyz')) === 200 && (await status('GET', `${configMaps}?resourceVersion=0`)) === 200
       )
       probe.record('a resumed watch', await probe.resume(resourceVersion, 0))
     }

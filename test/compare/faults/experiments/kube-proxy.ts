@@ -33,7 +33,10 @@ const ofProxy = actions.map(
     hasProxies: true,
     async run(probe) {
       const [faulty, healthy] = await nodeAddresses(probe)
-      const onBothNodes = async (port: number) => ({ faulty: await responds(faulty, port), healthy: await responds(healthy, port) })
+      const onBothNodes = async (port: number) => ({
+        faulty: await responds(faulty, port),
+        healthy: await responds(healthy, port)
+      })
       await createPod(probe, 'web', { nodeName: 'worker-2' })
       await requireReady(probe, 'web')
       const kept = await createService(probe, 'kept')
@@ -44,9 +47,15 @@ const ofProxy = actions.map(
       const added = await createService(probe, 'added')
       await probe.request('DELETE', `${inDefault}/services/deleted`)
       await probe.at(10)
-      probe.record('new and deleted Services respond', { added: await onBothNodes(added), deleted: await onBothNodes(deleted) })
+      probe.record('new and deleted Services respond', {
+        added: await onBothNodes(added),
+        deleted: await onBothNodes(deleted)
+      })
       await probe.heal()
-      probe.record('it catches up', await probe.when(async () => (await responds(faulty, added)) && !(await responds(faulty, deleted)), 60))
+      probe.record(
+        'it catches up',
+        await probe.when(async () => (await responds(faulty, added)) && !(await responds(faulty, deleted)), 60)
+      )
     }
   })
 )
@@ -67,7 +76,10 @@ const replacedPod: Experiment = {
     await createPod(probe, 'web', { nodeName: 'worker-2' })
     await requireReady(probe, 'web')
     await probe.plane.sleep(3)
-    probe.record('the Service responds', { faulty: await responds(faulty, port), healthy: await responds(healthy, port) })
+    probe.record('the Service responds', {
+      faulty: await responds(faulty, port),
+      healthy: await responds(healthy, port)
+    })
   }
 }
 

@@ -19,7 +19,8 @@ import {
 } from './objects.js'
 
 const node = '/api/v1/nodes/worker-1'
-const cordonOther = (probe: Probes, unschedulable: boolean) => probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
+const cordonOther = (probe: Probes, unschedulable: boolean) =>
+  probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
 const createService = (probe: Probes, app: string) =>
   probe.request('POST', `${inDefault}/services`, { ...named(app), spec: { selector: { app }, ports: [{ port: 80 }] } })
 
@@ -51,16 +52,23 @@ const ofKubelet = actions.map(
       await cordonOther(probe, false)
       const [{ metadata }] = await podsOf(probe, 'web')
       const oldPod = () => probe.get(`${pods}/${metadata.name}`)
-      await probe.require('its start is reported', async () => (await probe.reasonsOf(metadata.name)).includes('Started'))
+      await probe.require('its start is reported', async () =>
+        (await probe.reasonsOf(metadata.name)).includes('Started')
+      )
       const beforeFault = await probe.reasonsOf(metadata.name)
       await probe.inject(faultOn(action, 'worker-1/kubelet'))
       const [unknown, replaced] = await Promise.all([
         probe.when(async () => conditionOf(await probe.get(node), 'Ready')?.status === 'Unknown', 70),
-        probe.when(async () => (await podsOf(probe, 'web')).some(pod => pod.spec.nodeName === 'worker-2' && isReady(pod)), 80)
+        probe.when(
+          async () => (await podsOf(probe, 'web')).some(pod => pod.spec.nodeName === 'worker-2' && isReady(pod)),
+          80
+        )
       ])
       await probe.plane.sleep(2)
       const silent = await probe.get(node)
-      const conditions = silent.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`).sort()
+      const conditions = silent.status.conditions
+        .map(({ type, status, reason }) => `${type} ${status} ${reason}`)
+        .sort()
       probe.record('the Node', { unknown, conditions, taints: taintsOf(silent) })
       probe.record('its pods', {
         replaced,
@@ -80,11 +88,15 @@ const ofKubelet = actions.map(
       probe.mark()
       const [untainted, gone, readyAgain] = await Promise.all([
         probe.when(async () => taintsOf(await probe.get(node)).length === 0, 30),
-        probe.when(async () => (await probe.send('GET', `${pods}/${metadata.name}`)).status === 404, action === 'restart' ? 1 : 60),
+        probe.when(
+          async () => (await probe.send('GET', `${pods}/${metadata.name}`)).status === 404,
+          action === 'restart' ? 1 : 60
+        ),
         probe.when(async () => isReady(await probe.get(`${pods}/patient`)), 30)
       ])
       const { restartCount } = (await probe.get(`${pods}/patient`)).status.containerStatuses[0]
-      // The taints go at some point in the controller's period of 5 s, and the pods follow the kubelet's period of 10 s.
+      // The taints go at some point in the controller's period of 5 s, and the pods follow the kubelet's period of 10
+      // s.
       probe.record('afterwards', {
         isUntainted: untainted !== 'never',
         isEvictedPodGone: gone !== 'never',
@@ -138,7 +150,9 @@ const workloads: Experiment = {
     })
     probe.record('an eviction under a budget', [eviction.status, eviction.body.message])
     const { taints } = (await probe.get(node)).spec
-    await probe.request('PATCH', node, { spec: { taints: [...taints, { key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] } })
+    await probe.request('PATCH', node, {
+      spec: { taints: [...taints, { key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] }
+    })
     probe.mark()
     // The pod garbage collector runs every 20 s.
     const moved = await probe.when(async () => (await probe.get(`${pods}/db-0`))?.spec.nodeName === 'worker-2', 25)
@@ -155,9 +169,15 @@ const allNodes: Experiment = {
     await requireReady(probe, 'web')
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' }, { action: 'kill', target: 'worker-2/kubelet' })
     await probe.at(90)
-    probe.record('taints and pods', { taints: taintsOf(await probe.get(node)), pod: summaryOf(await probe.get(`${pods}/web`)) })
+    probe.record('taints and pods', {
+      taints: taintsOf(await probe.get(node)),
+      pod: summaryOf(await probe.get(`${pods}/web`))
+    })
     await probe.heal('worker-2/kubelet')
-    const tainted = await probe.when(async () => taintsOf(await probe.get(node)).some(taint => taint.endsWith('NoExecute')), 80)
+    const tainted = await probe.when(
+      async () => taintsOf(await probe.get(node)).some(taint => taint.endsWith('NoExecute')),
+      80
+    )
     probe.record('the other node returns', { tainted, evicted: await probe.when(isTerminating, 110) })
   }
 }

@@ -2,7 +2,18 @@
 
 import type { Experiment, Probes } from '../experiment.js'
 import { leasePath, machineOfHolder } from '../planes/plane.js'
-import { actions, createNode, electedRoles, faultOn, inApps, podSpecOf, pods, podsOf, toleratesAll, workloadOf } from './objects.js'
+import {
+  actions,
+  createNode,
+  electedRoles,
+  faultOn,
+  inApps,
+  podSpecOf,
+  pods,
+  podsOf,
+  toleratesAll,
+  workloadOf
+} from './objects.js'
 
 /** Each role gets one piece of work, which needs no other role. */
 const work = {
@@ -25,7 +36,9 @@ const ofLeader = electedRoles.flatMap(role =>
       async run(probe) {
         await createNode(probe, 'plain')
         const before = await probe.get(leasePath(role))
-        const leases = await probe.watch(`${leasePath(role).replace(/\/(kube-[a-z-]+)$/, '?watch=1&fieldSelector=metadata.name%3D$1')}`)
+        const leases = await probe.watch(
+          `${leasePath(role).replace(/\/(kube-[a-z-]+)$/, '?watch=1&fieldSelector=metadata.name%3D$1')}`
+        )
         let after = before
         const hasNewLeader = async () => {
           after = (await probe.get(leasePath(role), { timeoutS: 1 })) ?? after
@@ -46,9 +59,12 @@ const ofLeader = electedRoles.flatMap(role =>
         })
         await probe.heal()
         await probe.at(14)
-        const events = await probe.list(`/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name%3Dkube-${role}`)
+        const events = await probe.list(
+          `/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name%3Dkube-${role}`
+        )
         probe.record('the old leader returns', {
-          successorLeads: (await probe.get(leasePath(role), { timeoutS: 30 })).spec.holderIdentity === after.spec.holderIdentity,
+          successorLeads:
+            (await probe.get(leasePath(role), { timeoutS: 30 })).spec.holderIdentity === after.spec.holderIdentity,
           event: events.find(({ message }) => message === `${after.spec.holderIdentity} became leader`)?.reason
         })
       }
@@ -61,9 +77,12 @@ const overwritten: Experiment = {
   nodes: 0,
   async run(probe) {
     const isBound = (name: string) => async () => (await probe.get(`${pods}/${name}`)).spec.nodeName !== undefined
-    const create = (name: string) => probe.request('POST', pods, { metadata: { name }, spec: podSpecOf(probe, toleratesAll) })
+    const create = (name: string) =>
+      probe.request('POST', pods, { metadata: { name }, spec: podSpecOf(probe, toleratesAll) })
     await createNode(probe, 'plain')
-    await probe.request('PATCH', leasePath('scheduler'), { spec: { holderIdentity: 'intruder', leaseDurationSeconds: 30 } })
+    await probe.request('PATCH', leasePath('scheduler'), {
+      spec: { holderIdentity: 'intruder', leaseDurationSeconds: 30 }
+    })
     probe.mark()
     await probe.at(5)
     await create('early')
@@ -81,12 +100,16 @@ const deposed: Experiment = {
     await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'before'))
     await probe.require('its pod exists', async () => (await podsOf(probe, 'before')).length === 1)
     await probe.inject({ action: 'pause', target: 'control-0/controller-manager' })
-    await probe.require('the standby leads', async () => machineOfHolder(await probe.get(leasePath('controller-manager'))) === 'control-1')
+    await probe.require(
+      'the standby leads',
+      async () => machineOfHolder(await probe.get(leasePath('controller-manager'))) === 'control-1'
+    )
     await probe.plane.sleep(8)
     const watch = await probe.watch(`${pods}?watch=1`)
     const created = (app: string) =>
       watch.events.filter(({ type, object }) => type === 'ADDED' && object.metadata.labels.app === app).length
-    const create = (name: string) => probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, name, { replicas: 3 }))
+    const create = (name: string) =>
+      probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, name, { replicas: 3 }))
     await probe.heal()
     await probe.at(2)
     await create('early')

@@ -1,4 +1,5 @@
-// Probes how the controllers react to reports that a real kubelet cannot be made to send. The probe writes the statuses itself.
+// Probes how the controllers react to reports that a real kubelet cannot be made to send. The probe writes the statuses
+// itself.
 
 import { type Experiment, inDefault, type Probes } from '../experiment.js'
 import { createNode, createPod, isReady, named, pods, taintsOf } from './objects.js'
@@ -30,7 +31,10 @@ const notReady: Experiment = {
     probe.mark()
     await probe.when(async () => evicts(await nodeOf(probe, 'sick')), 20)
     await probe.at(12)
-    probe.record('taints and pods', { taints: taintsOf(await nodeOf(probe, 'sick')), isReady: isReady(await probe.get(`${pods}/web`)) })
+    probe.record('taints and pods', {
+      taints: taintsOf(await nodeOf(probe, 'sick')),
+      isReady: isReady(await probe.get(`${pods}/web`))
+    })
     await probe.request('DELETE', `${pods}/web`, { gracePeriodSeconds: 0 })
     await probe.plane.sleep(2)
     const events = await probe.list(`${inDefault}/events?fieldSelector=reason%3DTaintManagerEviction`)
@@ -58,7 +62,10 @@ const swappedTaint: Experiment = {
     probe.mark()
     await probe.at(2)
     await setTaints(probe, 'plain', [{ key: 'b', effect: 'NoExecute' }])
-    probe.record('the pod is evicted', await probe.when(async () => (await probe.get(`${pods}/web`)).metadata.deletionTimestamp, 30))
+    probe.record(
+      'the pod is evicted',
+      await probe.when(async () => (await probe.get(`${pods}/web`)).metadata.deletionTimestamp, 30)
+    )
   }
 }
 
@@ -66,7 +73,10 @@ const swappedTaint: Experiment = {
 export async function attachVolume(probe: Probes): Promise<void> {
   const storage = { storage: '1Gi' }
   const shared = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
-  await probe.request('POST', '/apis/storage.k8s.io/v1/csidrivers', { ...named('example.com'), spec: { attachRequired: true } })
+  await probe.request('POST', '/apis/storage.k8s.io/v1/csidrivers', {
+    ...named('example.com'),
+    spec: { attachRequired: true }
+  })
   await createNode(probe, 'holder')
   await probe.request('PATCH', '/api/v1/nodes/holder', {
     metadata: { annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' } }
@@ -87,7 +97,10 @@ export async function attachVolume(probe: Probes): Promise<void> {
   await probe.require('an attachment exists', async () => (await probe.list(attachments)).length === 1)
   const [{ metadata }] = await probe.list(attachments)
   await probe.request('PATCH', `${attachments}/${metadata.name}/status`, { status: { attached: true } })
-  await probe.require('the Node lists it', async () => (await nodeOf(probe, 'holder')).status.volumesAttached?.length === 1)
+  await probe.require(
+    'the Node lists it',
+    async () => (await nodeOf(probe, 'holder')).status.volumesAttached?.length === 1
+  )
   await reportNode(probe, 'holder', { volumesInUse: ['kubernetes.io/csi/example.com^disk'] })
   await probe.plane.sleep(1)
 }

@@ -14,17 +14,24 @@ export const faultOn = (action: (typeof actions)[number], component: string): Pl
   target: action === 'partition' ? component.split('/')[0] : component
 })
 
-export const conditionOf = (object, type: string) => object?.status?.conditions?.find(condition => condition.type === type)
+export const conditionOf = (object, type: string) =>
+  object?.status?.conditions?.find(condition => condition.type === type)
 export const isReady = (object): boolean => conditionOf(object, 'Ready')?.status === 'True'
-export const taintsOf = (node): string[] => (node?.spec.taints ?? []).map(({ key, effect }) => `${key}:${effect}`).sort()
+export const taintsOf = (node): string[] =>
+  (node?.spec.taints ?? []).map(({ key, effect }) => `${key}:${effect}`).sort()
 export const named = (name: string) => ({ metadata: { name } })
 
 /** The simulator has no certificates, so it lacks the ConfigMap with the root CA. */
-export const namesOf = ({ items }): string[] => items.map(({ metadata }) => metadata.name).filter(name => name !== 'kube-root-ca.crt')
+export const namesOf = ({ items }): string[] =>
+  items.map(({ metadata }) => metadata.name).filter(name => name !== 'kube-root-ca.crt')
 
-export const createConfigMap = (probe: Probes, name: string, server = 1) => probe.request('POST', configMaps, named(name), server)
+export const createConfigMap = (probe: Probes, name: string, server = 1) =>
+  probe.request('POST', configMaps, named(name), server)
 
-export const podSpecOf = (probe: Probes, spec = {}) => ({ containers: [{ name: 'web', image: probe.plane.webImage }], ...spec })
+export const podSpecOf = (probe: Probes, spec = {}) => ({
+  containers: [{ name: 'web', image: probe.plane.webImage }],
+  ...spec
+})
 
 export const workloadOf = (probe: Probes, name: string, spec = {}, podSpec = {}) => ({
   metadata: { name },
@@ -81,7 +88,10 @@ export async function keptLeases(probe: Probes, before: string[], server = 1) {
 
 export const leaderOf = async (probe: Probes, role: string) => machineOfHolder(await probe.get(leasePath(role)))
 
-/** Sends writes until one is acknowledged, without waiting for those that hang. A conflict means that an earlier one was stored. */
+/**
+ * Sends writes until one is acknowledged, without waiting for those that hang. A conflict means that an earlier one was
+ * stored.
+ */
 export function whenWritable(probe: Probes, name: string, limitS: number, server = 1) {
   let isStored = false
   return probe.when(() => {

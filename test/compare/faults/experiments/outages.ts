@@ -39,9 +39,17 @@ const noScheduler: Experiment = {
     await probe.at(20)
     const { status } = await probe.get(`${pods}/web`)
     const leader = await leaderOf(probe, 'scheduler')
-    probe.record('a new pod', { phase: status.phase, conditions: status.conditions ?? [], events: await probe.reasonsOf('web'), leader })
+    probe.record('a new pod', {
+      phase: status.phase,
+      conditions: status.conditions ?? [],
+      events: await probe.reasonsOf('web'),
+      leader
+    })
     await probe.heal()
-    probe.record('it is bound after their return', await probe.when(async () => (await probe.get(`${pods}/web`)).spec.nodeName, 60))
+    probe.record(
+      'it is bound after their return',
+      await probe.when(async () => (await probe.get(`${pods}/web`)).spec.nodeName, 60)
+    )
   }
 }
 
@@ -57,7 +65,12 @@ const noManager: Experiment = {
     await probe.request('DELETE', `${namespaces}/old`)
     await probe.request('DELETE', `${inApps}/replicasets/web`)
     await probe.request('POST', namespaces, named('new'))
-    const created = await probe.send('POST', `${namespaces}/new/pods`, { ...named('web'), spec: podSpecOf(probe) }, { timeoutS: 10 })
+    const created = await probe.send(
+      'POST',
+      `${namespaces}/new/pods`,
+      { ...named('web'), spec: podSpecOf(probe) },
+      { timeoutS: 10 }
+    )
     probe.record('a pod in a new namespace', [created.status, created.body.message])
     await probe.at(10)
     probe.record('deletions', {
@@ -85,7 +98,10 @@ const noApi: Experiment = {
     await probe.heal()
     await requireCreated(probe, `${inApps}/replicasets`, workloadOf(probe, 'web'))
     probe.mark()
-    probe.record('a new pod is ready after their return', await probe.when(async () => (await podsOf(probe, 'web')).some(isReady), 120))
+    probe.record(
+      'a new pod is ready after their return',
+      await probe.when(async () => (await podsOf(probe, 'web')).some(isReady), 120)
+    )
     await probe.at(25)
     const old = await probe.get(`${pods}/old`)
     probe.record('the node and its pod', {
@@ -113,7 +129,11 @@ const shortQuorumLoss: Experiment = {
     await probe.at(5)
     await createConfigMap(probe, 'later')
     await probe.at(22)
-    probe.record('an open watch and the leaders', { end: watch.end, events: summariesOf(watch), ...(await keptLeases(probe, holders)) })
+    probe.record('an open watch and the leaders', {
+      end: watch.end,
+      events: summariesOf(watch),
+      ...(await keptLeases(probe, holders))
+    })
   }
 }
 
@@ -124,10 +144,16 @@ const deadMachine: Experiment = {
     const roles = ['store', 'apiserver', 'controller-manager', 'scheduler']
     await probe.inject(...roles.map(role => ({ action: 'kill', target: `control-0/${role}` }) as const))
     await requireCreated(probe, `${inApps}/deployments`, workloadOf(probe, 'web'))
-    probe.record('a new Deployment is ready', await probe.when(async () => (await podsOf(probe, 'web')).some(isReady), 90))
+    probe.record(
+      'a new Deployment is ready',
+      await probe.when(async () => (await podsOf(probe, 'web')).some(isReady), 90)
+    )
     probe.record(
       'the node becomes unknown',
-      await probe.when(async () => conditionOf(await probe.get('/api/v1/nodes/worker-1'), 'Ready')?.status === 'Unknown', 75)
+      await probe.when(
+        async () => conditionOf(await probe.get('/api/v1/nodes/worker-1'), 'Ready')?.status === 'Unknown',
+        75
+      )
     )
   }
 }
@@ -184,4 +210,13 @@ const missedSchedules: Experiment = {
   }
 }
 
-export const outageExperiments = [missedSchedules, noApi, deadMachine, noScheduler, noManager, shortQuorumLoss, deletedLease, pagination]
+export const outageExperiments = [
+  missedSchedules,
+  noApi,
+  deadMachine,
+  noScheduler,
+  noManager,
+  shortQuorumLoss,
+  deletedLease,
+  pagination
+]

@@ -48,9 +48,16 @@ const ofLeader = actions.map(
       await whenWritable(probe, 'last', 60)
       await probe.when(() => summariesOf(watch).includes('ADDED last'), 60)
       const events = summariesOf(watch)
-      const missed = writes.filter(({ status, body }) => status === 201 && !events.includes(`ADDED ${body.metadata.name}`))
+      const missed = writes.filter(
+        ({ status, body }) => status === 201 && !events.includes(`ADDED ${body.metadata.name}`)
+      )
       const repeated = events.length - new Set(events).size
-      probe.record('acknowledged writes', { lost: await countLost(probe, writes), missed: missed.length, repeated, watch: watch.end })
+      probe.record('acknowledged writes', {
+        lost: await countLost(probe, writes),
+        missed: missed.length,
+        repeated,
+        watch: watch.end
+      })
     }
   })
 )
@@ -87,16 +94,25 @@ const quorumLoss: Experiment = {
     await probe.plane.sleep(1)
     await probe.inject({ action: 'kill', target: 'control-1/store' }, { action: 'kill', target: 'control-2/store' })
     await probe.at(4)
-    const writes = Promise.all([send('POST', configMaps, named('late'), 70), send('DELETE', `${configMaps}/a`, undefined, 70)])
+    const writes = Promise.all([
+      send('POST', configMaps, named('late'), 70),
+      send('DELETE', `${configMaps}/a`, undefined, 70)
+    ])
     const read = probe.send('GET', `${configMaps}/b`, undefined, { server: 0, timeoutS: 30 })
     probe.record('cached reads', [
       await send('GET', `${configMaps}?resourceVersion=0`),
       await send('GET', `${configMaps}/b?resourceVersion=0`)
     ])
     probe.record('the next page of a list', await send('GET', `${configMaps}?limit=1&continue=${metadata.continue}`))
-    probe.record('an exact list', await send('GET', `${configMaps}?resourceVersionMatch=Exact&resourceVersion=${metadata.resourceVersion}`))
+    probe.record(
+      'an exact list',
+      await send('GET', `${configMaps}?resourceVersionMatch=Exact&resourceVersion=${metadata.resourceVersion}`)
+    )
     await probe.at(15)
-    probe.record('health checks', await Promise.all(['/readyz', '/livez', '/healthz'].map(path => failedChecks(probe, path))))
+    probe.record(
+      'health checks',
+      await Promise.all(['/readyz', '/livez', '/healthz'].map(path => failedChecks(probe, path)))
+    )
     probe.record('writes', await writes)
     probe.record('a read of the latest state', outcomeOf(await read))
     await probe.at(50)
@@ -131,7 +147,9 @@ const slowDisks: Experiment = {
   nodes: 0,
   async run(probe) {
     const holders = await holdersOf(probe)
-    await probe.inject(...controlMachines.map(name => ({ action: 'slow-disk', target: `${name}/store`, delayMs: 150 }) as const))
+    await probe.inject(
+      ...controlMachines.map(name => ({ action: 'slow-disk', target: `${name}/store`, delayMs: 150 }) as const)
+    )
     await probe.at(2)
     const write = await probe.send('POST', configMaps, named('slow'), { timeoutS: 20 })
     probe.record('a write', { ...outcomeOf(write), waitsForDisk: write.seconds >= 0.15 })
@@ -202,7 +220,8 @@ const restore: Experiment = {
     const restoreBackup = await probe.plane.backUp()
     await probe.request('DELETE', `${configMaps}/saved`)
     let last = await createConfigMap(probe, 'unsaved')
-    for (let count = 0; count < 400; count++) last = await probe.request('PATCH', `${configMaps}/unsaved`, { data: { count: `${count}` } })
+    for (let count = 0; count < 400; count++)
+      last = await probe.request('PATCH', `${configMaps}/unsaved`, { data: { count: `${count}` } })
     const watch = await probe.watch(`${configMaps}?watch=1&resourceVersion=${last.metadata.resourceVersion}`)
     await restoreBackup()
     probe.record('an open watch', { how: watch.end.how, events: summariesOf(watch) })

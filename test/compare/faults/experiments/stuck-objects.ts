@@ -1,7 +1,18 @@
 // Probes what waits for a dead node, and what a running kubelet does when its objects are deleted.
 
 import { type Experiment, inDefault } from '../experiment.js'
-import { conditionOf, createPod, inApps, isReady, named, podSpecOf, pods, podsOf, requireReady, workloadOf } from './objects.js'
+import {
+  conditionOf,
+  createPod,
+  inApps,
+  isReady,
+  named,
+  podSpecOf,
+  pods,
+  podsOf,
+  requireReady,
+  workloadOf
+} from './objects.js'
 
 const node = '/api/v1/nodes/worker-1'
 
@@ -10,27 +21,46 @@ const waiting: Experiment = {
   nodes: 2,
   async run(probe) {
     const doomed = '/api/v1/namespaces/doomed'
-    const cordonOther = (unschedulable: boolean) => probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
+    const cordonOther = (unschedulable: boolean) =>
+      probe.request('PATCH', '/api/v1/nodes/worker-2', { spec: { unschedulable } })
     await cordonOther(true)
     await probe.request('POST', '/api/v1/namespaces', named('doomed'))
     await probe.require('the namespace is set up', () => probe.get(`${doomed}/serviceaccounts/default`))
-    await probe.request('POST', `${doomed}/pods`, { ...named('web'), spec: podSpecOf(probe, { terminationGracePeriodSeconds: 2 }) })
-    await probe.request('POST', `${inApps}/deployments`, workloadOf(probe, 'single', { strategy: { type: 'Recreate' } }))
+    await probe.request('POST', `${doomed}/pods`, {
+      ...named('web'),
+      spec: podSpecOf(probe, { terminationGracePeriodSeconds: 2 })
+    })
+    await probe.request(
+      'POST',
+      `${inApps}/deployments`,
+      workloadOf(probe, 'single', { strategy: { type: 'Recreate' } })
+    )
     await probe.request('POST', `${inApps}/statefulsets`, workloadOf(probe, 'db'))
     await probe.request('POST', `${inApps}/replicasets`, workloadOf(probe, 'guarded'))
-    const spec = { minAvailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: { matchLabels: { app: 'guarded' } } }
-    await probe.request('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', { ...named('guarded'), spec })
+    const spec = {
+      minAvailable: 1,
+      unhealthyPodEvictionPolicy: 'AlwaysAllow',
+      selector: { matchLabels: { app: 'guarded' } }
+    }
+    await probe.request('POST', '/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+      ...named('guarded'),
+      spec
+    })
     for (const app of ['single', 'db', 'guarded']) await requireReady(probe, app)
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' })
     await probe.request('DELETE', doomed)
-    await probe.request('PATCH', `${inApps}/deployments/single`, { spec: { template: { metadata: { annotations: { version: '2' } } } } })
+    await probe.request('PATCH', `${inApps}/deployments/single`, {
+      spec: { template: { metadata: { annotations: { version: '2' } } } }
+    })
     await probe.require('its pods are not ready', async () => !isReady(await probe.request('GET', `${pods}/db-0`)))
     await cordonOther(false)
     await probe.plane.sleep(3)
     const { conditions } = (await probe.get(doomed)).status
     probe.record(
       'a deleted namespace',
-      conditions.filter(({ status }) => status === 'True').map(({ type, reason, message }) => `${type} ${reason}: ${message}`)
+      conditions
+        .filter(({ status }) => status === 'True')
+        .map(({ type, reason, message }) => `${type} ${reason}: ${message}`)
     )
     const { status } = await probe.get(`${inApps}/deployments/single`)
     probe.record('a Recreate rollout', {

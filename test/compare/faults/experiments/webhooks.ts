@@ -80,7 +80,10 @@ const onEvictions: Experiment = {
     await requireReady(probe, 'web')
     await addDeadWebhook(probe, '', 'pods', 'DELETE')
     await probe.inject({ action: 'kill', target: 'worker-1/kubelet' })
-    await probe.require('the node is tainted', async () => taintsOf(await probe.get('/api/v1/nodes/worker-1')).length === 2)
+    await probe.require(
+      'the node is tainted',
+      async () => taintsOf(await probe.get('/api/v1/nodes/worker-1')).length === 2
+    )
     await probe.plane.sleep(8)
     await removeDeadWebhook(probe)
     const deleted = await probe.when(async () => (await probe.get(`${pods}/web`)).metadata.deletionTimestamp, 20)
@@ -103,7 +106,10 @@ const onBindings: Experiment = {
     const { status, reason } = conditionOf(await probe.get(`${pods}/web`), 'PodScheduled') ?? {}
     probe.record('a new pod', { status, reason, events: await probe.reasonsOf('web') })
     await removeDeadWebhook(probe)
-    probe.record('it is bound after the removal', await probe.when(async () => (await probe.get(`${pods}/web`)).spec.nodeName, 40))
+    probe.record(
+      'it is bound after the removal',
+      await probe.when(async () => (await probe.get(`${pods}/web`)).spec.nodeName, 40)
+    )
   }
 }
 

@@ -1,4 +1,5 @@
-// Probes the node lifecycle controller with more nodes than one machine can run. The probe itself sends their heartbeats.
+// Probes the node lifecycle controller with more nodes than one machine can run. The probe itself sends their
+// heartbeats.
 
 import type { Experiment, Probes } from '../experiment.js'
 import { conditionOf, createNode, named, taintsOf } from './objects.js'
@@ -14,11 +15,17 @@ const timeOf = (seconds: number): string => new Date(epochMs + seconds * 1000).t
 export async function createNodes(probe: Probes, zone: string, names: string[], labels = {}): Promise<void> {
   for (const name of names) {
     await createNode(probe, name, { 'topology.kubernetes.io/zone': zone, ...labels })
-    await probe.request('POST', leases, { ...named(name), spec: { holderIdentity: name, renewTime: timeOf(probe.plane.nowS()) } })
+    await probe.request('POST', leases, {
+      ...named(name),
+      spec: { holderIdentity: name, renewTime: timeOf(probe.plane.nowS()) }
+    })
   }
 }
 
-/** Renews the Leases of these nodes until `untilS` after the mark. Each value is the error of that node's clock, in seconds. */
+/**
+ * Renews the Leases of these nodes until `untilS` after the mark. Each value is the error of that node's clock, in
+ * seconds.
+ */
 export async function sendHeartbeats(probe: Probes, skews: Record<string, number>, untilS: number): Promise<void> {
   for (; probe.elapsedS < untilS; await probe.plane.sleep(heartbeatS))
     for (const [name, skewS] of Object.entries(skews))
@@ -29,7 +36,8 @@ const zones: Experiment = {
   name: 'zones',
   nodes: 0,
   async run(probe) {
-    const countEvicting = async (names: string[]) => (await Promise.all(names.map(name => nodeOf(probe, name)))).filter(evicts).length
+    const countEvicting = async (names: string[]) =>
+      (await Promise.all(names.map(name => nodeOf(probe, name)))).filter(evicts).length
     const mostlyDead = ['a1', 'a2', 'a3']
     const halfDead = ['b1', 'b2', 'b3']
     const wholeZone = ['c1', 'c2']
@@ -46,7 +54,10 @@ const zones: Experiment = {
     const whenEvicting = (count: number) => probe.when(async () => (await countEvicting(halfDead)) >= count, 90)
     const first = await whenEvicting(1)
     const third = await whenEvicting(3)
-    probe.record('half of a zone is dead', { first, fromFirstToThird: { seconds: Math.round(third.seconds - first.seconds) } })
+    probe.record('half of a zone is dead', {
+      first,
+      fromFirstToThird: { seconds: Math.round(third.seconds - first.seconds) }
+    })
     await heartbeats
     probe.record('most of a small zone is dead', await countEvicting(mostlyDead))
     probe.record('a whole zone is dead', await countEvicting(wholeZone))

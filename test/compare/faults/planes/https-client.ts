@@ -13,7 +13,11 @@ export class HttpsClient {
   /** The certificates need not name the addresses of single API servers, so only their issuer is checked. */
   protected connect(urls: readonly string[], credentials: SecureContextOptions): void {
     this.#urls = urls
-    this.#options = { secureContext: createSecureContext(credentials), checkServerIdentity: () => undefined, agent: false }
+    this.#options = {
+      secureContext: createSecureContext(credentials),
+      checkServerIdentity: () => undefined,
+      agent: false
+    }
   }
 
   nowS(): number {
@@ -30,12 +34,18 @@ export class HttpsClient {
     const headers = { 'content-type': contentTypeOf(method), 'content-length': Buffer.byteLength(text) }
     return new Promise(resolve => {
       const fail = (): void => resolve({ status: signal.aborted ? 'no response' : 'refused', text: '' })
-      const request = https.request(this.#urls[server] + path, { ...this.#options, method, headers, signal }, response => {
-        const chunks: Buffer[] = []
-        response.on('data', chunk => chunks.push(chunk))
-        response.on('error', fail)
-        response.on('end', () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }))
-      })
+      const request = https.request(
+        this.#urls[server] + path,
+        { ...this.#options, method, headers, signal },
+        response => {
+          const chunks: Buffer[] = []
+          response.on('data', chunk => chunks.push(chunk))
+          response.on('error', fail)
+          response.on('end', () =>
+            resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() })
+          )
+        }
+      )
       request.on('error', fail)
       request.end(text)
     })

@@ -1,7 +1,17 @@
-// Holds what kabuki's two hosts share: the cluster's configuration, the translation of faults, and the placement of leaders.
+// Holds what kabuki's two hosts share: the cluster's configuration, the translation of faults, and the placement of
+// leaders.
 
 import type { Fault } from '../../../../lib/faults/index.js'
-import { controlMachines, leasePath, machineOfHolder, type Plane, type PlaneFault, type PlaneOptions, read, waitUntil } from './plane.js'
+import {
+  controlMachines,
+  leasePath,
+  machineOfHolder,
+  type Plane,
+  type PlaneFault,
+  type PlaneOptions,
+  read,
+  waitUntil
+} from './plane.js'
 
 export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
   nodes,
@@ -13,7 +23,8 @@ export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
 })
 
 export function faultOf({ target, ...fault }: PlaneFault): Fault {
-  if (fault.action === 'partition') return { ...fault, targets: [target, controlMachines.filter(other => other !== target).join()] }
+  if (fault.action === 'partition')
+    return { ...fault, targets: [target, controlMachines.filter(other => other !== target).join()] }
   if (fault.action === 'restart') return { action: 'kill', targets: [target] }
   if (fault.action === 'kill') return { ...fault, targets: [target], stayDown: true }
   return { ...fault, targets: [target] }
@@ -42,6 +53,7 @@ async function moveLease(plane: Plane, role: string): Promise<void> {
   await waitUntil(plane, `a ${role} leads`, leader)
   if ((await leader()) === 'control-0') return
   await plane.inject({ action: 'kill', target: `control-1/${role}` })
-  await plane.send({ method: 'DELETE', path: leasePath(role), server: 0, timeoutS: 5 }) // This saves waiting for its expiry.
+  // This saves waiting for its expiry.
+  await plane.send({ method: 'DELETE', path: leasePath(role), server: 0, timeoutS: 5 })
   await waitUntil(plane, `control-0/${role} leads`, async () => (await leader()) === 'control-0')
 }

@@ -1,8 +1,9 @@
-// Defines what a probe can do to a cluster, whether it is upstream's, kabuki's on threads, or kabuki's in the simulator.
+// Defines what a probe can do to a cluster, whether it is upstream's, kabuki's on threads, or kabuki's in the
+// simulator.
 //
-// Every cluster has the same layout. `control-0`, `control-1` and `control-2` each run a store member. The first two also
-// run an API server, a controller manager and a scheduler. At the start, the store's leader is on `control-2`, and the
-// other leaders are on `control-0`. Nodes are named `worker-1` and so on, and prefer the API server of `control-0`.
+// Every cluster has the same layout. `control-0`, `control-1` and `control-2` each run a store member. The first two
+// also run an API server, a controller manager and a scheduler. At the start, the store's leader is on `control-2`, and
+// the other leaders are on `control-0`. Nodes are named `worker-1` and so on, and prefer the API server of `control-0`.
 
 export interface PlaneOptions {
   readonly nodes: number
@@ -39,7 +40,9 @@ export interface WatchListener {
   onEnd(end: WatchEnd): void
 }
 
-/** `kill` and `stop` keep a component down. `restart` kills it and starts it again. A component is named `MACHINE/ROLE`. */
+/**
+ * `kill` and `stop` keep a component down. `restart` kills it and starts it again. A component is named `MACHINE/ROLE`.
+ */
 export type ProcessAction = 'kill' | 'stop' | 'pause' | 'restart'
 
 export type PlaneFault =
@@ -68,15 +71,23 @@ export interface Plane {
 
 export const controlMachines = ['control-0', 'control-1', 'control-2']
 
-export const contentTypeOf = (method: string): string => (method === 'PATCH' ? 'application/merge-patch+json' : 'application/json')
+export const contentTypeOf = (method: string): string =>
+  method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
 
-export const leasePath = (role: string): string => `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-${role}`
+export const leasePath = (role: string): string =>
+  `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-${role}`
 
 /** Both upstream's and kabuki's identities begin with the name of the machine. */
-export const machineOfHolder = (lease: any): string | undefined => /^control-\d/.exec(lease?.spec?.holderIdentity ?? '')?.[0]
+export const machineOfHolder = (lease: any): string | undefined =>
+  /^control-\d/.exec(lease?.spec?.holderIdentity ?? '')?.[0]
 
 /** Polls until the condition holds. It throws, because a cluster that cannot be set up gives no results. */
-export async function waitUntil(plane: Plane, description: string, isTrue: () => Promise<unknown>, limitS = 180): Promise<void> {
+export async function waitUntil(
+  plane: Plane,
+  description: string,
+  isTrue: () => Promise<unknown>,
+  limitS = 180
+): Promise<void> {
   const endS = plane.nowS() + limitS
   while (!(await isTrue())) {
     if (plane.nowS() > endS) throw new Error(`not within ${limitS} s: ${description}`)

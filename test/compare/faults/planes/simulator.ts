@@ -1,4 +1,5 @@
-// Runs probes against kabuki in the simulator. Virtual time passes only while every probe waits, so a seed repeats its run.
+// Runs probes against kabuki in the simulator. Virtual time passes only while every probe waits, so a seed repeats its
+// run.
 
 import { setImmediate as drainPromises } from 'node:timers/promises'
 import { decodeWatchEvents } from '../../../../lib/kubernetes/client/index.js'
@@ -8,7 +9,10 @@ import { configOf, faultOf, healingOf, placeLeaders } from './kabuki.js'
 import type { Plane, PlaneFault, PlaneOptions, PlaneRequest, PlaneResponse, Status, WatchListener } from './plane.js'
 import { contentTypeOf } from './plane.js'
 
-/** An API server sees the timeout of a message, but not that of an HTTP client. So messages get more than any probe waits. */
+/**
+ * An API server sees the timeout of a message, but not that of an HTTP client. So messages get more than any probe
+ * waits.
+ */
 const messageTimeoutMs = 900_000
 
 const addressOf = (server: number): string => `control-${server}/apiserver`
@@ -41,7 +45,8 @@ export class SimulatedPlane implements Plane {
     result.then(finish, finish)
     for (await drainPromises(); !isDone; await drainPromises()) {
       this.#isProbeAwake = false
-      if (!world.runUntil(() => this.#isProbeAwake, world.nowMs + messageTimeoutMs)) throw new Error('the probes wait for nothing')
+      if (!world.runUntil(() => this.#isProbeAwake, world.nowMs + messageTimeoutMs))
+        throw new Error('the probes wait for nothing')
     }
     return result
   }
@@ -56,7 +61,8 @@ export class SimulatedPlane implements Plane {
   }
 
   send({ method, path, body, server, timeoutS }: PlaneRequest): Promise<PlaneResponse> {
-    const content = body === undefined ? {} : { contentType: contentTypeOf(method), body: Buffer.from(JSON.stringify(body)) }
+    const content =
+      body === undefined ? {} : { contentType: contentTypeOf(method), body: Buffer.from(JSON.stringify(body)) }
     return new Promise(resolve => {
       const respond = this.#waking(resolve)
       this.sleep(timeoutS).then(() => resolve({ status: 'no response', text: '' }))

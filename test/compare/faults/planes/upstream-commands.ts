@@ -1,7 +1,8 @@
 // Builds the command lines and files of upstream's programs. Timeouts and intervals keep their defaults.
 //
-// Each machine has its own HAProxy in front of the API servers, as kabuki's components have a list of them. It prefers the
-// local server, or else the first, and sends new connections to the other while that one refuses them or is not ready.
+// Each machine has its own HAProxy in front of the API servers, as kabuki's components have a list of them. It prefers
+// the local server, or else the first, and sends new connections to the other while that one refuses them or is not
+// ready.
 
 import { generateKeyPairSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -26,7 +27,10 @@ export class UpstreamCommands {
   readonly #options: PlaneOptions
   readonly #period = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 86_400_000) }
   readonly #authority = makeAuthority(this.#period)
-  readonly #signer = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'sec1', format: 'pem' })
+  readonly #signer = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+    type: 'sec1',
+    format: 'pem'
+  })
 
   constructor(controls: readonly Machine[], options: PlaneOptions) {
     this.#controls = controls
@@ -66,8 +70,15 @@ export class UpstreamCommands {
     const signer = save(machine, 'signer.key', this.#signer)
     return [
       ...['kube-apiserver', `--etcd-servers=${this.#controls.map(etcdUrl)}`, `--advertise-address=${machine.address}`],
-      ...[`--tls-cert-file=${save(machine, 'server.crt', cert)}`, `--tls-private-key-file=${save(machine, 'server.key', key)}`],
-      ...[`--client-ca-file=${save(machine, 'ca.crt', ca)}`, `--secure-port=${apiPort}`, '--service-cluster-ip-range=10.96.0.0/16'],
+      ...[
+        `--tls-cert-file=${save(machine, 'server.crt', cert)}`,
+        `--tls-private-key-file=${save(machine, 'server.key', key)}`
+      ],
+      ...[
+        `--client-ca-file=${save(machine, 'ca.crt', ca)}`,
+        `--secure-port=${apiPort}`,
+        '--service-cluster-ip-range=10.96.0.0/16'
+      ],
       ...['--authorization-mode=Node,RBAC', '--enable-admission-plugins=NodeRestriction'],
       ...[`--service-account-key-file=${signer}`, `--service-account-signing-key-file=${signer}`],
       '--service-account-issuer=https://kubernetes.default.svc.cluster.local'
@@ -76,7 +87,11 @@ export class UpstreamCommands {
 
   'controller-manager'(machine: Machine): string[] {
     return [
-      ...['kube-controller-manager', this.#kubeconfigFlag(machine, 'system:kube-controller-manager'), '--secure-port=0'],
+      ...[
+        'kube-controller-manager',
+        this.#kubeconfigFlag(machine, 'system:kube-controller-manager'),
+        '--secure-port=0'
+      ],
       ...['--use-service-account-credentials', '--service-account-private-key-file=signer.key', '--root-ca-file=ca.crt']
     ]
   }
@@ -99,7 +114,11 @@ export class UpstreamCommands {
 
   /** The conntrack settings are shared with the host, so they stay as they are. */
   'kube-proxy'(machine: Machine): string[] {
-    const conntrack = ['--conntrack-max-per-core=0', '--conntrack-tcp-timeout-established=0', '--conntrack-tcp-timeout-close-wait=0']
+    const conntrack = [
+      '--conntrack-max-per-core=0',
+      '--conntrack-tcp-timeout-established=0',
+      '--conntrack-tcp-timeout-close-wait=0'
+    ]
     return ['kube-proxy', this.#kubeconfigFlag(machine, 'system:kube-proxy'), ...conntrack]
   }
 
@@ -107,10 +126,21 @@ export class UpstreamCommands {
     const servers = this.#controls.slice(0, 2)
     const preferred = servers.includes(machine) ? machine : servers[0]
     const lines = [
-      ...['global', 'maxconn 500', 'nbthread 1', 'defaults', 'mode tcp', 'timeout connect 5s', 'timeout client 1h', 'timeout server 1h'],
+      ...[
+        'global',
+        'maxconn 500',
+        'nbthread 1',
+        'defaults',
+        'mode tcp',
+        'timeout connect 5s',
+        'timeout client 1h',
+        'timeout server 1h'
+      ],
       ...['listen api', `bind 127.0.0.1:${balancerPort}`, 'option httpchk GET /readyz', 'option redispatch 1'],
       'default-server check check-ssl verify none observe layer4 error-limit 1 on-error mark-down',
-      ...servers.map(server => `server ${server.name} ${server.address}:${apiPort} ${server === preferred ? '' : 'backup'}`)
+      ...servers.map(
+        server => `server ${server.name} ${server.address}:${apiPort} ${server === preferred ? '' : 'backup'}`
+      )
     ]
     return ['haproxy', '-db', '-f', save(machine, 'haproxy.cfg', `${lines.join('\n')}\n`)]
   }
@@ -121,7 +151,12 @@ export class UpstreamCommands {
       apiVersion: 'v1',
       kind: 'Config',
       'current-context': 'lab',
-      clusters: [{ name: 'lab', cluster: { server: `https://127.0.0.1:${balancerPort}`, 'certificate-authority-data': btoa(ca) } }],
+      clusters: [
+        {
+          name: 'lab',
+          cluster: { server: `https://127.0.0.1:${balancerPort}`, 'certificate-authority-data': btoa(ca) }
+        }
+      ],
       users: [{ name: 'lab', user: { 'client-certificate-data': btoa(cert), 'client-key-data': btoa(key) } }],
       contexts: [{ name: 'lab', context: { cluster: 'lab', user: 'lab' } }]
     }

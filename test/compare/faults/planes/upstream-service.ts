@@ -1,4 +1,5 @@
-// Keeps one of upstream's programs running on an emulated machine. It restarts a second after it exits, unless a fault holds it down.
+// Keeps one of upstream's programs running on an emulated machine. It restarts a second after it exits, unless a fault
+// holds it down.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LabProgram, Machine } from '../../../../build/emulated-machines/index.js'

@@ -1,4 +1,5 @@
-// Runs probes against upstream's own programs, on emulated machines. This process must have its own network (`rerunInOwnNetwork`).
+// Runs probes against upstream's own programs, on emulated machines. This process must have its own network
+// (`rerunInOwnNetwork`).
 
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -8,7 +9,10 @@ import { controlMachines, leasePath, type Plane, type PlaneFault, type PlaneOpti
 import { apiPort, etcdUrl, podRangeOf, UpstreamCommands } from './upstream-commands.js'
 import { UpstreamService } from './upstream-service.js'
 
-/** Each member has a file system of its own, which a probe can fill. It holds etcd's two preallocated log files of 64 MB. */
+/**
+ * Each member has a file system of its own, which a probe can fill. It holds etcd's two preallocated log files of 64
+ * MB.
+ */
 const diskSize = '256m'
 /** No machine has this hardware address, so packets that are sent to it are lost. */
 const nobody = '02:00:00:00:00:ff'
@@ -60,11 +64,15 @@ export class UpstreamPlane extends HttpsClient implements Plane {
   }
 
   async storeLeader(): Promise<string | undefined> {
-    const leads = await Promise.all(this.#controls.map(machine => this.#statusOf(machine).then(status => status?.leads)))
+    const leads = await Promise.all(
+      this.#controls.map(machine => this.#statusOf(machine).then(status => status?.leads))
+    )
     return controlMachines[leads.indexOf(true)]
   }
 
-  /** The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards. */
+  /**
+   * The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards.
+   */
   async backUp(): Promise<() => Promise<void>> {
     const [first] = this.#controls
     const file = join(first.directory, 'backup')
@@ -109,7 +117,8 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     for (let index = 0; index < this.#options.nodes; index++) {
       const machine = await lab.node(`worker-${index + 1}`)
       nodes.push(machine)
-      for (const role of ['balancer', 'kubelet', ...(this.#options.hasProxies ? ['kube-proxy'] : [])]) this.#run(machine, role, index)
+      for (const role of ['balancer', 'kubelet', ...(this.#options.hasProxies ? ['kube-proxy'] : [])])
+        this.#run(machine, role, index)
     }
     for (const machine of nodes) {
       for (const [index, other] of nodes.entries()) if (other !== machine) machine.route(podRangeOf(index), other)
@@ -127,7 +136,8 @@ export class UpstreamPlane extends HttpsClient implements Plane {
 
   async #waitForApiServers(): Promise<void> {
     for (const server of [0, 1]) {
-      const isReady = async () => (await this.send({ method: 'GET', path: '/readyz', server, timeoutS: 3 })).status === 200
+      const isReady = async () =>
+        (await this.send({ method: 'GET', path: '/readyz', server, timeoutS: 3 })).status === 200
       await waitUntil(this, `API server ${server} is ready`, isReady)
     }
   }
@@ -137,14 +147,22 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     return waitUntil(this, 'control-2 leads the store', async () => {
       const status = await this.#statusOf(wanted)
       if (status?.hasLeader && !status.leads)
-        await wanted.attempt(['etcdctl', `--endpoints=${this.#controls.map(etcdUrl)}`, 'move-leader', BigInt(status.id).toString(16)])
+        await wanted.attempt([
+          'etcdctl',
+          `--endpoints=${this.#controls.map(etcdUrl)}`,
+          'move-leader',
+          BigInt(status.id).toString(16)
+        ])
       return status?.leads
     })
   }
 
   async #statusOf(machine: Machine) {
     try {
-      const response = await fetch(`${etcdUrl(machine)}/v3/maintenance/status`, { method: 'POST', signal: AbortSignal.timeout(500) })
+      const response = await fetch(`${etcdUrl(machine)}/v3/maintenance/status`, {
+        method: 'POST',
+        signal: AbortSignal.timeout(500)
+      })
       const { header, leader } = await response.json()
       return { id: header.member_id, hasLeader: leader !== undefined, leads: leader === header.member_id }
     } catch {
@@ -159,7 +177,11 @@ export class UpstreamPlane extends HttpsClient implements Plane {
       [other, machine]
     ])
     const onEach = (verb: string) =>
-      Promise.all(links.map(([from, to]) => from.run(`ip neighbour ${verb} ${to.address} dev eth0 lladdr ${nobody} nud permanent`)))
+      Promise.all(
+        links.map(([from, to]) =>
+          from.run(`ip neighbour ${verb} ${to.address} dev eth0 lladdr ${nobody} nud permanent`)
+        )
+      )
     await onEach('replace')
     this.#repairs.push(() => onEach('delete'))
   }

@@ -29,5 +29,10 @@ export const apiRows: readonly FaultRow[] = [
     targetCases: [components, unstarted('daemonset-controller')],
     isHealthy: isWorking
   },
-  { fault: { action: 'api', resource: 'pods', watch: 'hold' }, targetCases: [schedulersUser], isHealthy: isWorking, healAction: 'release' }
+  {
+    fault: { action: 'api', resource: 'pods', watch: 'hold' },
+    targetCases: [schedulersUser],
+    isHealthy: isWorking,
+    healAction: 'release'
+  }
 ]

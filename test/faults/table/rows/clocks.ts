@@ -8,7 +8,10 @@ import { nodes } from '../target-cases.js'
 const clockErrorMsMax = 2_500
 
 async function hasCorrectClock(cluster: ClusterUnderTest, node: string): Promise<boolean> {
-  const { body } = await cluster.request('GET', `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${node}`)
+  const { body } = await cluster.request(
+    'GET',
+    `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${node}`
+  )
   return Math.abs(Date.parse(body?.spec?.renewTime) - cluster.nowMs()) < clockErrorMsMax
 }
 

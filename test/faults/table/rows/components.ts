@@ -6,12 +6,18 @@ import type { FaultRow } from '../row-runner.js'
 import { components, dns, namedNodes, neededMembers, nodes, stoppable, unstarted } from '../target-cases.js'
 
 const addressOf = (victim: string): string =>
-  victim.startsWith('worker-') ? `${victim}/kubelet` : victim.startsWith('control-') ? `${victim}/store` : `control-0/${victim}`
+  victim.startsWith('worker-')
+    ? `${victim}/kubelet`
+    : victim.startsWith('control-')
+      ? `${victim}/store`
+      : `control-0/${victim}`
 
 /** The first incarnation seen of each actor since the last kill. */
 const incarnations = new Map<string, number>()
 
-/** A supervisor restarts an actor too quickly to observe it down, so a kill is detected by the new incarnation number. */
+/**
+ * A supervisor restarts an actor too quickly to observe it down, so a kill is detected by the new incarnation number.
+ */
 async function worksWithoutRestart(cluster: ClusterUnderTest, victim: string): Promise<boolean | undefined> {
   const doesWork = await isWorking(cluster, victim)
   const current = await cluster.incarnations()
@@ -34,7 +40,12 @@ export const componentRows: readonly FaultRow[] = [
     targetCases: [nodes, components, unstarted('statefulset-controller'), neededMembers, dns],
     isHealthy: isWorking
   },
-  { fault: { action: 'kill', stayDown: true, power: true }, targetCases: [namedNodes, dns], isHealthy: isWorking, healAction: 'resume' },
+  {
+    fault: { action: 'kill', stayDown: true, power: true },
+    targetCases: [namedNodes, dns],
+    isHealthy: isWorking,
+    healAction: 'resume'
+  },
   {
     fault: { action: 'pause' },
     targetCases: [nodes, components, unstarted('replication-controller'), neededMembers, dns],
@@ -42,4 +53,6 @@ export const componentRows: readonly FaultRow[] = [
   }
 ]
 
-export const stopRows: readonly FaultRow[] = [{ fault: { action: 'stop' }, targetCases: [stoppable], isHealthy: isWorking }]
+export const stopRows: readonly FaultRow[] = [
+  { fault: { action: 'stop' }, targetCases: [stoppable], isHealthy: isWorking }
+]

@@ -12,9 +12,13 @@ const statusOf = (dataDir: string) =>
   callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, 60_000) as Promise<ClusterStatus>
 
 /** Returns a store member's facts, as `kabuki status --all` shows them. */
-async function factsOf({ threads, simulated }: ClusterUnderTest, machine: string): Promise<Readonly<Record<string, unknown>>> {
+async function factsOf(
+  { threads, simulated }: ClusterUnderTest,
+  machine: string
+): Promise<Readonly<Record<string, unknown>>> {
   const address = `${machine}/store`
-  if (threads !== undefined) return (await statusOf(threads.dataDir)).actors.find(actor => actor.address === address) ?? {}
+  if (threads !== undefined)
+    return (await statusOf(threads.dataDir)).actors.find(actor => actor.address === address) ?? {}
   const actors = simulated?.world.threadOf(address)?.dispatcher?.metrics()
   return actors?.find(actor => actor.address === address)?.facts ?? {}
 }
@@ -26,7 +30,10 @@ async function hasNoAlarm(cluster: ClusterUnderTest, machine: string): Promise<b
   return !String(facts.alarms).includes('NOSPACE') && isVoter(facts) && canWrite(cluster)
 }
 
-/** The last journal segment of each member before the fault. A member that rejoins starts a new segment after its damaged log. */
+/**
+ * The last journal segment of each member before the fault. A member that rejoins starts a new segment after its
+ * damaged log.
+ */
 const segments = new Map<string, number | undefined>()
 
 function segmentOf({ threads, simulated }: ClusterUnderTest, machine: string): number | undefined {
@@ -37,7 +44,10 @@ function segmentOf({ threads, simulated }: ClusterUnderTest, machine: string): n
 
 const machines = ['control-0', 'control-1', 'control-2']
 
-/** Waits until all members are healthy, because corrupt-disk is rejected otherwise, and then records their last segments. */
+/**
+ * Waits until all members are healthy, because corrupt-disk is rejected otherwise, and then records their last
+ * segments.
+ */
 async function recordSegments(cluster: ClusterUnderTest): Promise<void> {
   const areAllHealthy = async () =>
     (await Promise.all(machines.map(machine => factsOf(cluster, machine)))).every(isVoter) && canWrite(cluster)
@@ -54,5 +64,11 @@ export const diskRows: readonly FaultRow[] = [
   { fault: { action: 'slow-disk', delayMs: 2_000 }, targetCases: [neededMembers], isHealthy: canWrite },
   { fault: { action: 'fill-disk' }, targetCases: [neededMembers], isHealthy: hasNoAlarm },
   { fault: { action: 'fail-disk' }, targetCases: [neededMembers], isHealthy: canWrite },
-  { fault: { action: 'corrupt-disk' }, targetCases: [members], isOnce: true, isHealthy: hasSameLog, recover: recordSegments }
+  {
+    fault: { action: 'corrupt-disk' },
+    targetCases: [members],
+    isOnce: true,
+    isHealthy: hasSameLog,
+    recover: recordSegments
+  }
 ]

@@ -10,8 +10,14 @@ import { namedNodes, neededMembers, nodes } from '../target-cases.js'
 /** Returns the links on which the host currently duplicates or reorders messages. */
 async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'duplicate' | 'reorder'): Promise<string[]> {
   if (threads === undefined)
-    return [...(simulated?.world.network.machineLinks() ?? [])].flatMap(lane => (lane[effect] > 0 ? [`${lane.from}>${lane.to}`] : []))
-  const { noise = {} } = (await callControl(controlSocketPath(threads.dataDir), { method: 'status', params: {} }, 60_000)) as ClusterStatus
+    return [...(simulated?.world.network.machineLinks() ?? [])].flatMap(lane =>
+      lane[effect] > 0 ? [`${lane.from}>${lane.to}`] : []
+    )
+  const { noise = {} } = (await callControl(
+    controlSocketPath(threads.dataDir),
+    { method: 'status', params: {} },
+    60_000
+  )) as ClusterStatus
   return Object.keys(noise).filter(link => noise[link]?.[effect] !== undefined)
 }
 
@@ -34,8 +40,17 @@ export const linkRows: readonly FaultRow[] = [
   { fault: { action: 'cut' }, targetCases: [nodes, neededMembers], isHealthy: isWorking },
   { fault: { action: 'cut', oneWay: true }, targetCases: [namedNodes], isHealthy: isWorking, healAction: 'heal' },
   { fault: { action: 'slow', delayMs: 3_000 }, targetCases: [nodes, neededMembers], isHealthy: isWorking },
-  { fault: { action: 'slow', jitterMs: 20_000, oneWay: true }, isCostly: true, targetCases: [singleNode], isHealthy: isWorking },
+  {
+    fault: { action: 'slow', jitterMs: 20_000, oneWay: true },
+    isCostly: true,
+    targetCases: [singleNode],
+    isHealthy: isWorking
+  },
   { fault: { action: 'lose', share: 1 }, targetCases: [nodes, neededMembers], isHealthy: isWorking },
-  { fault: { action: 'duplicate', share: 1 }, targetCases: [nodes, neededMembers], isHealthy: isUnaffected('duplicate') },
+  {
+    fault: { action: 'duplicate', share: 1 },
+    targetCases: [nodes, neededMembers],
+    isHealthy: isUnaffected('duplicate')
+  },
   { fault: { action: 'reorder', share: 0.3 }, targetCases: [nodes, neededMembers], isHealthy: isUnaffected('reorder') }
 ]

@@ -9,7 +9,9 @@ const pressureLastsMs = 310_000 // A kubelet reports pressure for five minutes a
 
 async function hasNoDiskPressure(cluster: ClusterUnderTest, name: string): Promise<boolean> {
   const { body } = await cluster.request('GET', `/api/v1/nodes/${name}`)
-  return body?.status?.conditions?.some(({ type, status }: any) => type === 'DiskPressure' && status === 'False') === true
+  return (
+    body?.status?.conditions?.some(({ type, status }: any) => type === 'DiskPressure' && status === 'False') === true
+  )
 }
 
 const exists = async (cluster: ClusterUnderTest, name: string): Promise<boolean> =>

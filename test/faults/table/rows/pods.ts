@@ -32,13 +32,17 @@ let tag = 0
 async function canPull(cluster: ClusterUnderTest, name: string): Promise<boolean | undefined> {
   const path = `${podsPath}/${name}`
   const image = `nginx:1.${++tag}`
-  const containers = (await cluster.request('GET', path)).body?.spec?.containers?.map((container: object) => ({ ...container, image }))
+  const containers = (await cluster.request('GET', path)).body?.spec?.containers?.map((container: object) => ({
+    ...container,
+    image
+  }))
   await cluster.request('PATCH', path, { spec: { containers } })
   let verdict: boolean | undefined
   const hasTried = async (): Promise<boolean> => {
     const { state, image: currentImage = '' } = await statusOf(cluster, name)
     if (state?.running !== undefined && currentImage.endsWith(image)) verdict = true
-    if (/^(ErrImagePull|ImagePullBackOff)$/.test(state?.waiting?.reason) && state.waiting.message.includes(`${image}"`)) verdict = false
+    if (/^(ErrImagePull|ImagePullBackOff)$/.test(state?.waiting?.reason) && state.waiting.message.includes(`${image}"`))
+      verdict = false
     return verdict !== undefined
   }
   await eventually(cluster, hasTried, 10_000)
@@ -56,8 +60,18 @@ export const podRows: readonly FaultRow[] = [
     isHealthy: wasKilled,
     recover: async (_, names) => names.map(name => observedKills.add(name))
   },
-  { fault: { action: 'kill', forMs: 5_000 }, targetCases: [pods], isHealthy: healthyUnless(backsOff(137)), recover: skipBackOff },
-  { fault: { action: 'crash', exitCode: 3 }, targetCases: [pods], isHealthy: healthyUnless(backsOff(3)), recover: skipBackOff },
+  {
+    fault: { action: 'kill', forMs: 5_000 },
+    targetCases: [pods],
+    isHealthy: healthyUnless(backsOff(137)),
+    recover: skipBackOff
+  },
+  {
+    fault: { action: 'crash', exitCode: 3 },
+    targetCases: [pods],
+    isHealthy: healthyUnless(backsOff(3)),
+    recover: skipBackOff
+  },
   {
     fault: { action: 'fail-probe' },
     targetCases: [pods],

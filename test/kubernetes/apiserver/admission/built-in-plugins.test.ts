@@ -1,4 +1,5 @@
-// Tests the built-in admission plugins that depend on other objects or on the user, such as limit ranges, classes and owner references.
+// Tests the built-in admission plugins that depend on other objects or on the user, such as limit ranges, classes and
+// owner references.
 
 import '../../../slow.js'
 import t from 'tap'
@@ -15,7 +16,8 @@ const pod = (name: string, spec: object = {}): object => ({
   metadata: { name },
   spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec }
 })
-const outcomeOf = ({ status, body }: TestResponse): string => (status < 300 ? 'ok' : body.message.replace(/^.* is forbidden: /, ''))
+const outcomeOf = ({ status, body }: TestResponse): string =>
+  status < 300 ? 'ok' : body.message.replace(/^.* is forbidden: /, '')
 
 async function namespace(name: string, labels: object = {}): Promise<string> {
   await cluster.post('/api/v1/namespaces', { metadata: { name, labels } })
@@ -44,7 +46,10 @@ t.test('a pod gets the priority of its class or of the single default class', as
   await create(classes, { metadata: { name: 'usual' }, value: 7, globalDefault: true })
   t.hasStrict(await create(pods, pod('usual')), { spec: { priorityClassName: 'usual', priority: 7 } })
   const second = { metadata: { name: 'second' }, value: 8, globalDefault: true }
-  t.equal(outcomeOf(await cluster.post(classes, second)), 'PriorityClass usual is already marked as default. Only one default can exist')
+  t.equal(
+    outcomeOf(await cluster.post(classes, second)),
+    'PriorityClass usual is already marked as default. Only one default can exist'
+  )
   const system = `${classes}/system-node-critical`
   t.equal(outcomeOf(await cluster.remove(system)), 'this is a system priority class and cannot be deleted')
 })
@@ -52,7 +57,13 @@ t.test('a pod gets the priority of its class or of the single default class', as
 t.test('a LimitRange sets defaults and enforces limits for pods and claims', async t => {
   const pods = await namespace('ranges')
   const limits = [
-    { type: 'Container', default: { cpu: '1' }, defaultRequest: { cpu: '100m', memory: '64Mi' }, max: { cpu: '2' }, min: { cpu: '50m' } },
+    {
+      type: 'Container',
+      default: { cpu: '1' },
+      defaultRequest: { cpu: '100m', memory: '64Mi' },
+      max: { cpu: '2' },
+      min: { cpu: '50m' }
+    },
     { type: 'Pod', max: { memory: '1Gi' }, maxLimitRequestRatio: { cpu: '20' } },
     { type: 'PersistentVolumeClaim', min: { storage: '1Gi' }, max: { storage: '4Gi' } }
   ]
@@ -62,9 +73,13 @@ t.test('a LimitRange sets defaults and enforces limits for pods and claims', asy
   })
   t.hasStrict(await create(pods, pod('a', specWith({ memory: '64Mi' }))), {
     metadata: {
-      annotations: { 'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c; cpu limit for container c' }
+      annotations: {
+        'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c; cpu limit for container c'
+      }
     },
-    spec: { containers: [{ resources: { limits: { cpu: '1', memory: '64Mi' }, requests: { cpu: '100m', memory: '64Mi' } } }] }
+    spec: {
+      containers: [{ resources: { limits: { cpu: '1', memory: '64Mi' }, requests: { cpu: '100m', memory: '64Mi' } } }]
+    }
   })
   const rows: readonly (readonly [object, string])[] = [
     [{}, 'maximum memory usage per Pod is 1Gi.  No limit is specified'],
@@ -85,7 +100,10 @@ t.test('a LimitRange sets defaults and enforces limits for pods and claims', asy
     outcomeOf(await cluster.post(claims, claim('500Mi'))),
     'minimum storage usage per PersistentVolumeClaim is 1Gi, but request is 500Mi'
   )
-  t.equal(outcomeOf(await cluster.post(claims, claim('5Gi'))), 'maximum storage usage per PersistentVolumeClaim is 4Gi, but request is 5Gi')
+  t.equal(
+    outcomeOf(await cluster.post(claims, claim('5Gi'))),
+    'maximum storage usage per PersistentVolumeClaim is 4Gi, but request is 5Gi'
+  )
   t.equal(outcomeOf(await cluster.post(claims, claim('2Gi'))), 'ok')
 })
 
@@ -103,7 +121,10 @@ t.test('a pod gets the overhead and scheduling constraints of its RuntimeClass',
   t.ok(spec.tolerations.some(({ key }: any) => key === 'vm'))
   const rows: readonly (readonly [object, string])[] = [
     [{ overhead: { cpu: '1' } }, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"],
-    [{ nodeSelector: { vm: 'no' } }, 'conflict: runtimeClass.scheduling.nodeSelector[vm] = yes; pod.spec.nodeSelector[vm] = no']
+    [
+      { nodeSelector: { vm: 'no' } },
+      'conflict: runtimeClass.scheduling.nodeSelector[vm] = yes; pod.spec.nodeSelector[vm] = no'
+    ]
   ]
   for (const [overrides, message] of rows)
     t.equal(outcomeOf(await cluster.post(pods, pod('b', { runtimeClassName: 'vm', ...overrides }))), message)
@@ -132,8 +153,13 @@ t.test('claims and Ingresses get the default class, and a claim only grows if it
   const grow = (name: string): Promise<TestResponse> =>
     cluster.patch(`${claims}/${name}`, 'merge-patch+json', { spec: { resources: { requests: { storage: '2Gi' } } } })
   await create(claims, claim('stiff', { storageClassName: 'slow', volumeName: 'v' }))
-  t.match(outcomeOf(await grow('late')), /spec is immutable after creation except resources.requests/, 'an unbound claim cannot be resized')
-  for (const name of ['late', 'stiff']) await cluster.patch(`${claims}/${name}/status`, 'merge-patch+json', { status: { phase: 'Bound' } })
+  t.match(
+    outcomeOf(await grow('late')),
+    /spec is immutable after creation except resources.requests/,
+    'an unbound claim cannot be resized'
+  )
+  for (const name of ['late', 'stiff'])
+    await cluster.patch(`${claims}/${name}/status`, 'merge-patch+json', { status: { phase: 'Bound' } })
   const notResizableMessage =
     'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
   t.equal(outcomeOf(await grow('stiff')), notResizableMessage)
@@ -144,7 +170,10 @@ t.test('claims and Ingresses get the default class, and a claim only grows if it
     spec: { controller: 'x.io/y' }
   })
   const spec = { defaultBackend: { service: { name: 'web', port: { number: 80 } } } }
-  const ingress = await create('/apis/networking.k8s.io/v1/namespaces/classes/ingresses', { metadata: { name: 'i' }, spec })
+  const ingress = await create('/apis/networking.k8s.io/v1/namespaces/classes/ingresses', {
+    metadata: { name: 'i' },
+    spec
+  })
   t.equal(ingress.spec.ingressClassName, 'door')
 })
 
@@ -155,19 +184,31 @@ t.test('storage objects are not deleted while they are in use', async t => {
   const claim = await create(claims, { metadata: { name: 'data' }, spec })
   t.strictSame(claim.metadata.finalizers, ['kubernetes.io/pvc-protection'])
   const hostPath = { path: '/data' }
-  const volume = { metadata: { name: 'v' }, spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath } }
+  const volume = {
+    metadata: { name: 'v' },
+    spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath }
+  }
   t.strictSame((await create('/api/v1/persistentvolumes', volume)).metadata.finalizers, ['kubernetes.io/pv-protection'])
-  await create(pods, pod('user', { nodeName: 'n1', volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }] }))
+  await create(
+    pods,
+    pod('user', { nodeName: 'n1', volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }] })
+  )
   const classes = '/apis/storage.k8s.io/v1/volumeattributesclasses'
   const fast = { metadata: { name: 'fast' }, driverName: 'disk.example.com', parameters: { speed: '1' } }
   t.strictSame((await create(classes, fast)).metadata.finalizers, ['kubernetes.io/vac-protection'])
   await create(claims, { metadata: { name: 'classy' }, spec: { ...spec, volumeAttributesClassName: 'fast' } })
   const address = 'control-0/storage-protection-controller'
-  cluster.host.start(address, controller, { name: 'storage-protection-controller', apiservers: ['control-0/apiserver'] })
+  cluster.host.start(address, controller, {
+    name: 'storage-protection-controller',
+    apiservers: ['control-0/apiserver']
+  })
   await cluster.remove(`${claims}/data`)
   await cluster.remove('/api/v1/persistentvolumes/v')
   await cluster.remove(`${classes}/fast`)
-  await cluster.until('the volume is gone', async () => (await cluster.get('/api/v1/persistentvolumes/v')).status === 404)
+  await cluster.until(
+    'the volume is gone',
+    async () => (await cluster.get('/api/v1/persistentvolumes/v')).status === 404
+  )
   t.equal((await cluster.get(`${claims}/data`)).status, 200, 'a claim that a pod uses still exists')
   t.equal((await cluster.get(`${classes}/fast`)).status, 200, 'a class that a claim references still exists')
   await cluster.remove(`${claims}/classy`)
@@ -189,7 +230,8 @@ t.test("setting blockOwnerDeletion requires permission on the owner's finalizers
   const name = 'OwnerReferencesPermissionEnforcement'
   const { registry, pluginContext } = strict.servers[0].components
   Object.assign(registry, { admission: new AdmissionChain(plugins, pluginContext, { enabled: [name] }) })
-  const user = 'control-0/replicaset-controller' // This user may update and delete pods, but has no permissions on Nodes.
+  // This user may update and delete pods, but has no permissions on Nodes.
+  const user = 'control-0/replicaset-controller'
   const pods = pathOf('default', 'pods')
   await strict.createDefaultServiceAccount()
   t.equal((await strict.post(pods, pod('p'))).status, 201)
@@ -216,24 +258,29 @@ const mastersCsr = [
   '-----END CERTIFICATE REQUEST-----'
 ].join('\n')
 
-t.test('a CSR records its requester and approval time, and cannot request an API client certificate for system:masters', async t => {
-  const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
-  const request = (name: string, signerName: string): object => ({
-    metadata: { name },
-    spec: {
-      request: Buffer.from(mastersCsr).toString('base64'),
-      signerName,
-      usages: ['client auth'],
-      username: 'somebody',
-      groups: ['else']
-    }
-  })
-  const forbiddenMessage = 'use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed'
-  t.equal(outcomeOf(await cluster.post(path, request('a', 'kubernetes.io/kube-apiserver-client'))), forbiddenMessage)
-  const created = await create(path, request('a', 'x.io/y'))
-  t.hasStrict(created.spec, { username: 'system:root', groups: ['system:masters', 'system:authenticated'] })
-  const conditions = [{ type: 'Approved', status: 'True', reason: 'Mine' }]
-  const approve = (from?: string): Promise<TestResponse> => cluster.put(`${path}/a/approval`, { ...created, status: { conditions } }, from)
-  const { body } = await approve()
-  t.match(body.status.conditions, [{ type: 'Approved', lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }])
-})
+t.test(
+  'a CSR records its requester and approval time, and cannot request an API client certificate for system:masters',
+  async t => {
+    const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+    const request = (name: string, signerName: string): object => ({
+      metadata: { name },
+      spec: {
+        request: Buffer.from(mastersCsr).toString('base64'),
+        signerName,
+        usages: ['client auth'],
+        username: 'somebody',
+        groups: ['else']
+      }
+    })
+    const forbiddenMessage =
+      'use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed'
+    t.equal(outcomeOf(await cluster.post(path, request('a', 'kubernetes.io/kube-apiserver-client'))), forbiddenMessage)
+    const created = await create(path, request('a', 'x.io/y'))
+    t.hasStrict(created.spec, { username: 'system:root', groups: ['system:masters', 'system:authenticated'] })
+    const conditions = [{ type: 'Approved', status: 'True', reason: 'Mine' }]
+    const approve = (from?: string): Promise<TestResponse> =>
+      cluster.put(`${path}/a/approval`, { ...created, status: { conditions } }, from)
+    const { body } = await approve()
+    t.match(body.status.conditions, [{ type: 'Approved', lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }])
+  }
+)

@@ -15,7 +15,9 @@ export const deployment = {
   }
 }
 
-const apply = (expression: string) => ({ mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }] })
+const apply = (expression: string) => ({
+  mutations: [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression } }]
+})
 const patch = (expression: string) => ({ mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }] })
 const containers = 'Object.spec.template.spec.containers'
 const inPodSpec = (fields: string) =>
@@ -43,7 +45,9 @@ export const mutationCases: readonly MutationCase[] = [
   },
   {
     name: 'containers are merged by name',
-    spec: apply(inPodSpec(`containers: [${containers}{name: "c", image: "httpd"}, ${containers}{name: "d", image: "busybox"}]`)),
+    spec: apply(
+      inPodSpec(`containers: [${containers}{name: "c", image: "httpd"}, ${containers}{name: "d", image: "busybox"}]`)
+    ),
     resultPath: 'spec.template.spec.containers',
     expectedResult: [
       { name: 'c', image: 'httpd', env: [{ name: 'A', value: '1' }] },
@@ -84,7 +88,9 @@ export const mutationCases: readonly MutationCase[] = [
   },
   {
     name: 'a JSON patch adds an object',
-    spec: patch(`[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${containers}{name: "e", image: "i"}}]`),
+    spec: patch(
+      `[JSONPatch{op: "add", path: "/spec/template/spec/containers/-", value: ${containers}{name: "e", image: "i"}}]`
+    ),
     resultPath: 'spec.template.spec.containers.1',
     expectedResult: { name: 'e', image: 'i' }
   },
@@ -96,7 +102,9 @@ export const mutationCases: readonly MutationCase[] = [
   },
   {
     name: 'a failed test operation skips the patch',
-    spec: patch('[JSONPatch{op: "test", path: "/spec/replicas", value: 7}, JSONPatch{op: "remove", path: "/spec/replicas"}]'),
+    spec: patch(
+      '[JSONPatch{op: "test", path: "/spec/replicas", value: 7}, JSONPatch{op: "remove", path: "/spec/replicas"}]'
+    ),
     resultPath: 'spec.replicas',
     expectedResult: 1
   },
@@ -131,9 +139,18 @@ export const invalidPolicyCases: readonly { readonly spec: object; readonly expe
   { spec: apply('1'), expectedError: 'must evaluate to Object' },
   { spec: apply('Objekt{}'), expectedError: "undeclared reference to 'Objekt'" },
   { spec: patch('Object{}'), expectedError: 'must evaluate to list(JSONPatch)' },
-  { spec: patch('[JSONPatch{op: 1}]'), expectedError: "expected type of field 'op' is 'string' but provided type is 'int'" },
-  { spec: patch('[JSONPatch{nothing: 1}]'), expectedError: "expected type of field 'nothing' is '' but provided type is 'int'" },
-  { spec: { mutations: [{ patchType: 'Magic' }] }, expectedError: 'supported values: "ApplyConfiguration", "JSONPatch"' },
+  {
+    spec: patch('[JSONPatch{op: 1}]'),
+    expectedError: "expected type of field 'op' is 'string' but provided type is 'int'"
+  },
+  {
+    spec: patch('[JSONPatch{nothing: 1}]'),
+    expectedError: "expected type of field 'nothing' is '' but provided type is 'int'"
+  },
+  {
+    spec: { mutations: [{ patchType: 'Magic' }] },
+    expectedError: 'supported values: "ApplyConfiguration", "JSONPatch"'
+  },
   { spec: { mutations: [{ patchType: 'JSONPatch' }] }, expectedError: 'must be specified when patchType is JSONPatch' },
   { spec: { ...apply('Object{}'), reinvocationPolicy: '' }, expectedError: 'spec.reinvocationPolicy' }
 ]
@@ -145,7 +162,9 @@ export const policyOf = (name: string, spec: object): object => ({
   spec: {
     reinvocationPolicy: 'Never',
     matchConstraints: {
-      resourceRules: [{ apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE'], resources: ['deployments'] }]
+      resourceRules: [
+        { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE'], resources: ['deployments'] }
+      ]
     },
     ...spec
   }

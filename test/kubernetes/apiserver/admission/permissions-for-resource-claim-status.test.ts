@@ -4,7 +4,9 @@ import t from 'tap'
 import { deviceStatus } from '../../../../lib/kubernetes/apiserver/admission/plugins/device-status-permissions.js'
 import type { AuthorizationAttributes } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
 
-const allocation = { nodeSelector: { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n'] }] }] } }
+const allocation = {
+  nodeSelector: { nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n'] }] }] }
+}
 const reported = { allocation, devices: [{ driver: 'gpu' }] }
 
 function write(status: object, permission: string, node = 'n'): void {

@@ -35,10 +35,14 @@ t.test('an asynchronous plugin sees the request, and its mutations are stored', 
         throw errors.forbidden({ group: '', resource: 'configmaps' }, 'a', 'it is kept')
     }
   })
-  t.hasStrict((await cluster.post(path, { ...named('a'), data: { keep: 'yes' } })).body, { data: { keep: 'yes', by: 'plugin' } })
+  t.hasStrict((await cluster.post(path, { ...named('a'), data: { keep: 'yes' } })).body, {
+    data: { keep: 'yes', by: 'plugin' }
+  })
   t.match((await cluster.remove(`${path}/a`, { gracePeriodSeconds: 3 })).body, { code: 403, message: /it is kept/ })
   t.equal((await cluster.put(`${path}/a?dryRun=All`, { ...named('a'), data: { keep: 'dry' } })).status, 200)
-  t.hasStrict((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, { data: { keep: 'no', by: 'plugin' } })
+  t.hasStrict((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, {
+    data: { keep: 'no', by: 'plugin' }
+  })
   t.equal((await cluster.remove(`${path}/a`)).status, 200)
   const before = { keep: 'yes', by: 'plugin' }
   t.strictSame(calls, [
@@ -82,7 +86,8 @@ t.test("a plugin's writes commit atomically with the object, and are recomputed 
   const key = '/registry/ranges/test/used'
   const used = { count: 0, revision: 0 }
   let attempts = 0
-  // The plugin keeps a counter that several servers could share. It uses a cached value, which the transaction verifies.
+  // The plugin keeps a counter that several servers could share. It uses a cached value, which the transaction
+  // verifies.
   const cluster = await clusterWith(t, {
     name: 'Counting',
     handles: [{ operations: ['CREATE'], group: '', resources: ['configmaps'] }],
@@ -103,7 +108,11 @@ t.test("a plugin's writes commit atomically with the object, and are recomputed 
   })
   const statuses = []
   for (const name of ['a', 'b', 'c', 'd']) statuses.push((await cluster.post(path, named(name))).status)
-  t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'b succeeds on its retry, and c finds the quota exhausted on its retry')
+  t.strictSame(
+    [statuses, attempts],
+    [[201, 201, 403, 403], 6],
+    'b succeeds on its retry, and c finds the quota exhausted on its retry'
+  )
   t.strictSame((await cluster.get(path)).body.items.length, limit)
 })
 

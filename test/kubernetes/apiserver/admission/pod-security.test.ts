@@ -26,7 +26,9 @@ async function namespace(name: string, labels: Record<string, string>): Promise<
 
 async function violationsOf(path: string, spec: object): Promise<string> {
   const { status, body } = await cluster.post(`${path}?dryRun=All`, { metadata: { name: 'p' }, spec })
-  return status === 201 ? '' : body.message.replace(/^pods "p" is forbidden: violates PodSecurity "[a-z]+:[a-z0-9.]+": /, '')
+  return status === 201
+    ? ''
+    : body.message.replace(/^pods "p" is forbidden: violates PodSecurity "[a-z]+:[a-z0-9.]+": /, '')
 }
 
 t.test('the baseline level rejects each known privilege escalation', async t => {
@@ -56,14 +58,20 @@ t.test('the baseline level rejects each known privilege escalation', async t => 
       'seLinuxOptions (container "c" set forbidden securityContext.seLinuxOptions: type "spc_t"; user may not be set)'
     ],
     [
-      withContext({ seccompProfile: { type: 'Unconfined' } }, { securityContext: { seccompProfile: { type: 'Unconfined' } } }),
+      withContext(
+        { seccompProfile: { type: 'Unconfined' } },
+        { securityContext: { seccompProfile: { type: 'Unconfined' } } }
+      ),
       'seccompProfile (pod and container "c" must not set securityContext.seccompProfile.type to "Unconfined")'
     ],
     [
       withContext({ appArmorProfile: { type: 'Unconfined' } }),
       'forbidden AppArmor profile (container "c" must not set AppArmor profile type to "Unconfined")'
     ],
-    [{ containers, securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '1' }] } }, 'forbidden sysctls (kernel.msgmax)'],
+    [
+      { containers, securityContext: { sysctls: [{ name: 'kernel.msgmax', value: '1' }] } },
+      'forbidden sysctls (kernel.msgmax)'
+    ],
     [
       withContext({ procMount: 'Unmasked' }, { hostUsers: false }),
       'procMount (container "c" must not set securityContext.procMount to "Unmasked")'
@@ -94,7 +102,10 @@ t.test('the restricted level rejects pods that are not hardened', async t => {
       withContext({ ...safe, capabilities: { drop: ['ALL'], add: ['CHOWN', 'NET_BIND_SERVICE'] } }),
       'unrestricted capabilities (container "c" must not include "CHOWN" in securityContext.capabilities.add)'
     ],
-    [withContext({ ...safe, runAsNonRoot: false }), 'runAsNonRoot != true (container "c" must not set securityContext.runAsNonRoot=false)']
+    [
+      withContext({ ...safe, runAsNonRoot: false }),
+      'runAsNonRoot != true (container "c" must not set securityContext.runAsNonRoot=false)'
+    ]
   ]
   for (const [spec, expected] of rows) t.equal(await violationsOf(pods, spec), expected)
 })

@@ -43,8 +43,16 @@ t.test("a resize is rejected if the pod's node cannot carry it out", async t => 
     ['', withCpuRequest('5'), /^ok 5$/]
   ]
   for (const [nodeName, change, expected] of rows) {
-    const pod = await create({ nodeName, containers: list('c', '1'), initContainers: list('i', '1'), ...withCpuRequest('2') })
-    const { body } = await cluster.put(`${pods}/${pod.metadata.name}/resize`, { ...pod, spec: { ...pod.spec, ...change } })
+    const pod = await create({
+      nodeName,
+      containers: list('c', '1'),
+      initContainers: list('i', '1'),
+      ...withCpuRequest('2')
+    })
+    const { body } = await cluster.put(`${pods}/${pod.metadata.name}/resize`, {
+      ...pod,
+      spec: { ...pod.spec, ...change }
+    })
     t.match(body.message ?? `ok ${body.spec.resources.requests.cpu}`, expected)
   }
 })
@@ -53,10 +61,14 @@ t.test('invalid bindings and blocked evictions get detailed errors', async t => 
   const pod = await create({ containers: [{ name: 'c', image: 'a' }] })
   const { name } = pod.metadata
   const bind = async (node: string, metadata = {}) =>
-    (await cluster.post(`${pods}/${name}/binding`, { metadata: { name, ...metadata }, target: { name: node } })).body.message
+    (await cluster.post(`${pods}/${name}/binding`, { metadata: { name, ...metadata }, target: { name: node } })).body
+      .message
   t.match(await bind('A'), 'target.name: Invalid value')
   t.match(await bind('new', { labels: { a: '?' } }), 'metadata.labels: Invalid value')
-  t.match(await bind('new', { annotations: { 'kubernetes.io/config.mirror': 'a' } }), 'may not add mirror pod annotation')
+  t.match(
+    await bind('new', { annotations: { 'kubernetes.io/config.mirror': 'a' } }),
+    'may not add mirror pod annotation'
+  )
   await cluster.put(`${pods}/${name}/status`, { ...pod, status: { phase: 'Running' } })
   const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets'
   const { body } = await cluster.post(budgets, { metadata: { name: 'b' }, spec: { selector: {} } })
@@ -67,6 +79,12 @@ t.test('invalid bindings and blocked evictions get detailed errors', async t => 
     message: 'why',
     lastTransitionTime: body.metadata.creationTimestamp
   }
-  await cluster.put(`${budgets}/b/status`, { ...body, status: { ...body.status, observedGeneration: 1, conditions: [failed] } })
-  t.match((await cluster.post(`${pods}/${name}/eviction`, { metadata: { name } })).body.details.causes[0].message, /failed sync: why$/)
+  await cluster.put(`${budgets}/b/status`, {
+    ...body,
+    status: { ...body.status, observedGeneration: 1, conditions: [failed] }
+  })
+  t.match(
+    (await cluster.post(`${pods}/${name}/eviction`, { metadata: { name } })).body.details.causes[0].message,
+    /failed sync: why$/
+  )
 })

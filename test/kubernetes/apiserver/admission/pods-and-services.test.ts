@@ -7,7 +7,8 @@ const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 
 const inNamespace = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
-const makeNamespace = (name: string): Promise<TestResponse> => cluster.post('/api/v1/namespaces', { metadata: { name } })
+const makeNamespace = (name: string): Promise<TestResponse> =>
+  cluster.post('/api/v1/namespaces', { metadata: { name } })
 const makeAccount = (namespace: string, name: string, overrides: object = {}): Promise<TestResponse> =>
   cluster.post(inNamespace(namespace, 'serviceaccounts'), { metadata: { name }, ...overrides })
 const pod = (name: string, spec: object = {}, metadata: object = {}) => ({
@@ -25,13 +26,16 @@ t.test('a pod requires an existing service account and inherits its pull secrets
     status: 403,
     body: {
       reason: 'Forbidden',
-      message: 'pods "orphan" is forbidden: error looking up service account accounts/nobody: serviceaccount "nobody" not found'
+      message:
+        'pods "orphan" is forbidden: error looking up service account accounts/nobody: serviceaccount "nobody" not found'
     }
   })
   await makeAccount('accounts', 'default', { imagePullSecrets: [{ name: 'registry' }] })
   t.hasStrict(await early, {
     status: 201,
-    body: { spec: { serviceAccountName: 'default', serviceAccount: 'default', imagePullSecrets: [{ name: 'registry' }] } }
+    body: {
+      spec: { serviceAccountName: 'default', serviceAccount: 'default', imagePullSecrets: [{ name: 'registry' }] }
+    }
   })
   const withOwnSecrets = await cluster.post(pods, pod('own', { imagePullSecrets: [{ name: 'mine' }] }))
   t.strictSame(withOwnSecrets.body.spec.imagePullSecrets, [{ name: 'mine' }])
@@ -43,16 +47,27 @@ t.test('a pod requires an existing service account and inherits its pull secrets
     status: 403,
     body: { message: /Pod Overhead set without/ }
   })
-  t.match(await cluster.post(pods, { ...pod(''), metadata: { generateName: 'web-' }, spec: { serviceAccountName: 'x', containers: [] } }), {
-    status: 403,
-    body: { message: /^pods "web-" is forbidden/ }
-  })
+  t.match(
+    await cluster.post(pods, {
+      ...pod(''),
+      metadata: { generateName: 'web-' },
+      spec: { serviceAccountName: 'x', containers: [] }
+    }),
+    {
+      status: 403,
+      body: { message: /^pods "web-" is forbidden/ }
+    }
+  )
 })
 
 t.test('a service account can restrict which secrets its pods use', async t => {
   const metadata = { name: 'strict', annotations: { 'kubernetes.io/enforce-mountable-secrets': 'true' } }
   await makeNamespace('limits')
-  await makeAccount('limits', 'strict', { metadata, secrets: [{ name: 'known' }], imagePullSecrets: [{ name: 'registry' }] })
+  await makeAccount('limits', 'strict', {
+    metadata,
+    secrets: [{ name: 'known' }],
+    imagePullSecrets: [{ name: 'registry' }]
+  })
   const secretKeyRef = (name: string) => ({
     name: 'c',
     image: 'nginx',
@@ -61,8 +76,14 @@ t.test('a service account can restrict which secrets its pods use', async t => {
   const because = 'is not allowed because service account strict does not reference that'
   const rows: readonly (readonly [object, string])[] = [
     [{ containers: [secretKeyRef('known')], volumes: [{ name: 'v', secret: { secretName: 'known' } }] }, ''],
-    [{ volumes: [{ name: 'v', secret: { secretName: 'other' } }] }, `volume with secret.secretName="other" ${because} secret`],
-    [{ containers: [secretKeyRef('other')] }, `container c with envVar A referencing secret.secretName="other" ${because} secret`],
+    [
+      { volumes: [{ name: 'v', secret: { secretName: 'other' } }] },
+      `volume with secret.secretName="other" ${because} secret`
+    ],
+    [
+      { containers: [secretKeyRef('other')] },
+      `container c with envVar A referencing secret.secretName="other" ${because} secret`
+    ],
     [
       { initContainers: [{ name: 'i', image: 'nginx', envFrom: [{ secretRef: { name: 'other' } }] }] },
       `init container i with envFrom referencing secret.secretName="other" ${because} secret`
@@ -70,7 +91,10 @@ t.test('a service account can restrict which secrets its pods use', async t => {
     [{ imagePullSecrets: [{ name: 'other' }] }, `imagePullSecrets[0].name="other" ${because} imagePullSecret`]
   ]
   for (const [spec, message] of rows) {
-    const { status, body } = await cluster.post(inNamespace('limits', 'pods'), pod('p', { serviceAccountName: 'strict', ...spec }))
+    const { status, body } = await cluster.post(
+      inNamespace('limits', 'pods'),
+      pod('p', { serviceAccountName: 'strict', ...spec })
+    )
     t.equal(status === 201 ? '' : body.message, message === '' ? '' : `pods "p" is forbidden: ${message}`)
   }
 })
@@ -106,7 +130,10 @@ t.test('pods with an invalid priority and mirror pods with API references are re
     const response = await cluster.post(inNamespace('rules', 'pods'), pod('p', spec, metadata))
     t.hasStrict(response, { status: 403, body: { message: `pods "p" is forbidden: ${message}` } })
   }
-  const critical = await cluster.post(inNamespace('rules', 'pods'), pod('critical', { priorityClassName: 'system-node-critical' }))
+  const critical = await cluster.post(
+    inNamespace('rules', 'pods'),
+    pod('critical', { priorityClassName: 'system-node-critical' })
+  )
   t.hasStrict(critical.body.spec, { priority: 2_000_001_000, preemptionPolicy: 'PreemptLowerPriority' })
 })
 
@@ -181,7 +208,11 @@ t.test('a dual-stack cluster allocates addresses of both IP families', async t =
     ['prefer', { ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv4 IPv6'],
     ['six', { ipFamilies: ['IPv6'] }, 'SingleStack IPv6'],
     ['turned', { ipFamilies: ['IPv6', 'IPv4'], ipFamilyPolicy: 'RequireDualStack' }, 'RequireDualStack IPv6 IPv4'],
-    ['x', { ipFamilies: ['IPv6', 'IPv4'] }, "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified"],
+    [
+      'x',
+      { ipFamilies: ['IPv6', 'IPv4'] },
+      "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified"
+    ],
     ['given', { clusterIP: 'fd00:10:96::20', ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv6 IPv4'],
     ['x', { clusterIP: 'fd00:10:96:0::20' }, 'provided IP is already allocated'],
     ['x', { clusterIP: 'fd00:10:97::1' }, 'the provided network does not match the current range'],
@@ -202,8 +233,13 @@ t.test('a dual-stack cluster allocates addresses of both IP families', async t =
     if (status > 201) t.match(body.message, expected, JSON.stringify(spec))
     else {
       const { ipFamilyPolicy, ipFamilies, clusterIP, clusterIPs } = body.spec
-      const found = clusterIP === 'None' ? ipFamilies : clusterIPs.map((ip: string) => (ip.includes(':') ? 'IPv6' : 'IPv4'))
-      t.strictSame([[ipFamilyPolicy, ...found].join(' '), ipFamilies], [expected, expected.split(' ').slice(1)], JSON.stringify(spec))
+      const found =
+        clusterIP === 'None' ? ipFamilies : clusterIPs.map((ip: string) => (ip.includes(':') ? 'IPv6' : 'IPv4'))
+      t.strictSame(
+        [[ipFamilyPolicy, ...found].join(' '), ipFamilies],
+        [expected, expected.split(' ').slice(1)],
+        JSON.stringify(spec)
+      )
     }
   }
 })

@@ -1,4 +1,5 @@
-// Tests which requests admission policies reject. The cases and their messages were compared with a real kube-apiserver 1.34.
+// Tests which requests admission policies reject. The cases and their messages were compared with a real kube-apiserver
+// 1.34.
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
@@ -19,7 +20,12 @@ const noKey = (expression: string) => `expression '${expression}' resulted in er
 /** A case without a denial message expects the object to be created. */
 const cases: readonly [name: string, policy: object, binding: object, refusal?: string][] = [
   ['a true validation allows the request', validates('object.data.a == "b"'), {}],
-  ['a false validation denies the request', validates('object.data.a == "c"'), {}, 'failed expression: object.data.a == "c"'],
+  [
+    'a false validation denies the request',
+    validates('object.data.a == "c"'),
+    {},
+    'failed expression: object.data.a == "c"'
+  ],
   ['a denial uses the message of the validation', validates('false', { message: 'no way' }), {}, 'no way'],
   ['a messageExpression can read the object', failsWithMessage('"a is " + object.data.a'), {}, 'a is b'],
   [
@@ -29,7 +35,11 @@ const cases: readonly [name: string, policy: object, binding: object, refusal?: 
     'm'
   ],
   ['an evaluation error denies the request', validates('object.spec.x == 1'), {}, noKey('object.spec.x == 1')],
-  ['an evaluation error is ignored with failurePolicy Ignore', { failurePolicy: 'Ignore', ...validates('object.spec.x == 1') }, {}],
+  [
+    'an evaluation error is ignored with failurePolicy Ignore',
+    { failurePolicy: 'Ignore', ...validates('object.spec.x == 1') },
+    {}
+  ],
   [
     'a variable can reference an earlier variable',
     {
@@ -48,7 +58,11 @@ const cases: readonly [name: string, policy: object, binding: object, refusal?: 
     {},
     `expression 'variables.a == 1' resulted in error: composited variable "a" fails to evaluate: no such key: spec`
   ],
-  ['an expression can read the namespace', validates('namespaceObject.metadata.name == "default" && request.namespace == "default"'), {}],
+  [
+    'an expression can read the namespace',
+    validates('namespaceObject.metadata.name == "default" && request.namespace == "default"'),
+    {}
+  ],
   [
     'a false match condition skips the policy',
     { matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }], ...validates('false') },
@@ -163,7 +177,8 @@ t.test("a policy's status reports type errors in its expressions", async t => {
   t.match(body.status.typeChecking.expressionWarnings, [
     {
       fieldRef: 'spec.validations[1].expression',
-      warning: /^apps\/v1, Kind=Deployment: ERROR: <input>:1:22: found no matching overload for '_>_' applied to '\(int, string\)'/
+      warning:
+        /^apps\/v1, Kind=Deployment: ERROR: <input>:1:22: found no matching overload for '_>_' applied to '\(int, string\)'/
     },
     { fieldRef: 'spec.validations[1].messageExpression', warning: /undefined field 'x'/ }
   ])
@@ -171,7 +186,11 @@ t.test("a policy's status reports type errors in its expressions", async t => {
 
 t.test('a MutatingAdmissionPolicy mutates objects when the feature is enabled', async t => {
   const beta = '/apis/admissionregistration.k8s.io/v1beta1'
-  t.equal((await cluster.get(`${beta}/mutatingadmissionpolicies`)).status, 404, 'as upstream, the resource is not served by default')
+  t.equal(
+    (await cluster.get(`${beta}/mutatingadmissionpolicies`)).status,
+    404,
+    'as upstream, the resource is not served by default'
+  )
   const betaCluster = await TestCluster.start({
     gates: { featureGates: { MutatingAdmissionPolicy: true }, runtimeConfig: { 'api/beta': true } }
   })
@@ -185,9 +204,16 @@ t.test('a MutatingAdmissionPolicy mutates objects when the feature is enabled', 
     const created = await betaCluster.post(`${beta}/mutatingadmissionpolicies`, policyOf('p', spec))
     t.equal(created.status, 201, `${name}: the policy is created (${created.body.message})`)
     await betaCluster.post(`${beta}/mutatingadmissionpolicybindings`, bindingOf('p'))
-    const { status, body } = await betaCluster.post('/apis/apps/v1/namespaces/default/deployments?dryRun=All', deployment)
+    const { status, body } = await betaCluster.post(
+      '/apis/apps/v1/namespaces/default/deployments?dryRun=All',
+      deployment
+    )
     if (resultPath === undefined)
-      t.hasStrict({ status, isSaid: body.message?.includes(expectedResult) }, { status: 403, isSaid: true }, `${name}: ${body.message}`)
+      t.hasStrict(
+        { status, isSaid: body.message?.includes(expectedResult) },
+        { status: 403, isSaid: true },
+        `${name}: ${body.message}`
+      )
     else
       t.match(
         resultPath.split('.').reduce((part, key) => part?.[key], body),

@@ -1,10 +1,20 @@
-// Tests at which points of a request webhooks are called, and which objects they see. The expectations match kube-apiserver 1.34.
+// Tests at which points of a request webhooks are called, and which objects they see. The expectations match
+// kube-apiserver 1.34.
 
 import t from 'tap'
 import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { noKubectl, TestCluster, type TestResponse } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../sample-objects-and-paths.js'
+import {
+  configMap,
+  configMaps,
+  deployment,
+  deployments,
+  pod,
+  pods,
+  service,
+  services
+} from '../sample-objects-and-paths.js'
 
 let reviews: any[] = []
 /** The JSON Patch that the mutating webhook returns. */
@@ -23,7 +33,11 @@ function fetch({ path, body }: FetchRequest): object {
 }
 
 const sockets = (): AnyActor =>
-  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+  ({
+    name: 'sockets',
+    init: () => null,
+    on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  }) as AnyActor
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
 t.teardown(() => cluster.close())
 await cluster.createDefaultServiceAccount()
@@ -56,17 +70,22 @@ async function observe(send: () => Promise<TestResponse>, ...patch: object[]) {
   const response = await send()
   operations = []
   const last = (phase: string): any => reviews.findLast(entry => entry.phase === phase)
-  const calls = reviews.map(({ phase, operation, subResource }) => [phase, operation, subResource ?? []].flat().join(' '))
+  const calls = reviews.map(({ phase, operation, subResource }) =>
+    [phase, operation, subResource ?? []].flat().join(' ')
+  )
   return { ...response, mutating: last('mutating'), validating: last('validating'), calls }
 }
 
-const merge = (path: string, patch: object): Promise<TestResponse> => cluster.patch(path, 'strategic-merge-patch+json', patch)
+const merge = (path: string, patch: object): Promise<TestResponse> =>
+  cluster.patch(path, 'strategic-merge-patch+json', patch)
 const add = (path: string, value: unknown) => ({ op: 'add', path, value })
 const fieldsByManager = ({ metadata }: any): object =>
   Object.fromEntries(metadata.managedFields.map((entry: any) => [entry.manager, entry.fieldsV1]))
 
 t.test("a Service's IP and ports are allocated between mutating and validating admission", async t => {
-  const { body, mutating, validating } = await observe(() => cluster.post(services, service('web', { type: 'NodePort' })))
+  const { body, mutating, validating } = await observe(() =>
+    cluster.post(services, service('web', { type: 'NodePort' }))
+  )
   t.strictSame([mutating.object.spec.clusterIP, mutating.object.metadata.uid], [undefined, undefined])
   t.match(body.spec.clusterIP, /^10\./)
   t.strictSame(validating.object.spec, body.spec)
@@ -80,7 +99,11 @@ t.test('managedFields are computed before admission, so fields added by a webhoo
   for (const object of [mutating.object, validating.object, body])
     t.strictSame(fieldsByManager(object), { one: { 'f:data': {} }, two: { 'f:data': { 'f:a': {} } } })
   const broken = await observe(change, { op: 'remove', path: '/metadata/managedFields/0/fieldsType' })
-  t.strictSame(broken.body.metadata.managedFields, body.metadata.managedFields, 'managedFields that a webhook corrupted are restored')
+  t.strictSame(
+    broken.body.metadata.managedFields,
+    body.metadata.managedFields,
+    'managedFields that a webhook corrupted are restored'
+  )
   const gone = await observe(change, { op: 'remove', path: '/metadata/managedFields' })
   t.equal(gone.body.metadata.managedFields, undefined, 'a webhook may remove managedFields')
 })
@@ -88,12 +111,18 @@ t.test('managedFields are computed before admission, so fields added by a webhoo
 t.test('duplicate owner references are removed before and after mutation', async t => {
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: '1' }
   const sent = { metadata: { name: 'twice', ownerReferences: [owner, owner] } }
-  const { body, mutating } = await observe(() => cluster.post(configMaps, sent), add('/metadata/ownerReferences/-', owner))
+  const { body, mutating } = await observe(
+    () => cluster.post(configMaps, sent),
+    add('/metadata/ownerReferences/-', owner)
+  )
   t.strictSame([mutating.object.metadata.ownerReferences, body.metadata.ownerReferences], [[owner], [owner]])
 })
 
 t.test('a webhook patch that does not apply is reported with its cause', async t => {
-  const { status, body } = await observe(() => cluster.post(configMaps, configMap('bad')), add('/metadata/annotations/a', 'b'))
+  const { status, body } = await observe(
+    () => cluster.post(configMaps, configMap('bad')),
+    add('/metadata/annotations/a', 'b')
+  )
   const cause = 'add operation does not apply: doc is missing path: "/metadata/annotations/a": missing value'
   t.strictSame([status, body.message], [500, `Internal error occurred: ${cause}`])
 })
@@ -112,15 +141,25 @@ t.test('webhooks see evictions and deletions as they do upstream', async t => {
   t.strictSame((await observe(() => cluster.remove(`${pods}/evicted`, { preconditions: { uid: 'x' } }))).calls, [])
   await cluster.post(pods, pod('deleted', { nodeName: 'a' }))
   const { validating } = await observe(() => cluster.remove(`${pods}?fieldSelector=metadata.name=deleted`))
-  t.strictSame([validating.name, validating.oldObject.metadata.name], [undefined, 'deleted'], 'a deletecollection review has no name')
+  t.strictSame(
+    [validating.name, validating.oldObject.metadata.name],
+    [undefined, 'deleted'],
+    'a deletecollection review has no name'
+  )
   t.strictSame(validating.options, { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/v1', gracePeriodSeconds: 30 })
 })
 
 t.test("validating webhooks see the mutated Scale with its parent's metadata", async t => {
   await cluster.post(deployments, deployment('scaled'))
   const scale = { metadata: { name: 'scaled' }, spec: { replicas: 3 } }
-  const { body, validating } = await observe(() => cluster.put(`${deployments}/scaled/scale`, scale), add('/spec/replicas', 4))
-  t.hasStrict(validating, { object: { metadata: { uid: body.metadata.uid }, spec: { replicas: 4 } }, oldObject: { spec: { replicas: 2 } } })
+  const { body, validating } = await observe(
+    () => cluster.put(`${deployments}/scaled/scale`, scale),
+    add('/spec/replicas', 4)
+  )
+  t.hasStrict(validating, {
+    object: { metadata: { uid: body.metadata.uid }, spec: { replicas: 4 } },
+    oldObject: { spec: { replicas: 2 } }
+  })
 })
 
 t.test('a connect request is admitted before its pod is looked up', async t => {
@@ -129,23 +168,38 @@ t.test('a connect request is admitted before its pod is looked up', async t => {
 })
 
 t.test('built-in plugins validate a pod again after a webhook mutates it', async t => {
-  const createMutatedPod = (name: string, value: unknown) => observe(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
+  const createMutatedPod = (name: string, value: unknown) =>
+    observe(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
   t.match((await createMutatedPod('serviceAccountName', 'none')).body.message, /serviceaccount "none" not found/)
-  t.match((await createMutatedPod('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
+  t.match(
+    (await createMutatedPod('overhead', { cpu: '1' })).body.message,
+    /Overhead set without corresponding RuntimeClass/
+  )
 })
 
-t.test('no client skips webhooks in kube-system, and external ones get the not-ready taint on new nodes', { skip: noKubectl }, async t => {
-  const { calls } = await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))
-  t.strictSame(calls, ['mutating CREATE', 'validating CREATE'])
-  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
-  const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
-  reviews = []
-  await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
-    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
-  })
-  t.equal(reviews.length, 2)
-  t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
-})
+t.test(
+  'no client skips webhooks in kube-system, and external ones get the not-ready taint on new nodes',
+  { skip: noKubectl },
+  async t => {
+    const { calls } = await observe(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))
+    t.strictSame(calls, ['mutating CREATE', 'validating CREATE'])
+    const node = {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name: 'a' },
+      status: { conditions: [{ type: 'Ready', status: 'True' }] }
+    }
+    const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
+    reviews = []
+    await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
+    })
+    t.equal(reviews.length, 2)
+    t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [
+      { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }
+    ])
+  }
+)
 
 t.test('LimitRanger and PodSecurity also check pod subresources', async t => {
   const limits = (memory: string) => ({
@@ -156,9 +210,14 @@ t.test('LimitRanger and PodSecurity also check pod subresources', async t => {
     metadata: { name: 'a' },
     spec: { limits: [{ type: 'Pod', max: { memory: '2Mi' } }] }
   })
-  await merge('/api/v1/namespaces/default', { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } } })
+  await merge('/api/v1/namespaces/default', {
+    metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } }
+  })
   await waitForCache()
-  t.match((await merge(`${pods}/grown/resize`, { spec: limits('3Mi') })).body.message, /maximum memory usage per Pod is 2Mi/)
+  t.match(
+    (await merge(`${pods}/grown/resize`, { spec: limits('3Mi') })).body.message,
+    /maximum memory usage per Pod is 2Mi/
+  )
   const debugging = { ephemeralContainers: [{ name: 'e', image: 'a', securityContext: { privileged: true } }] }
   t.match((await merge(`${pods}/grown/ephemeralcontainers`, { spec: debugging })).body.message, /violates PodSecurity/)
 })
@@ -167,7 +226,11 @@ t.test('a Service can have hundreds of node ports, and two servers never allocat
   cluster.startServer(1)
   await cluster.until('the second apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
   const createService = (name: string, ports: object[], server = 0): Promise<TestResponse> =>
-    cluster.request({ method: 'POST', path: services, body: service(name, { type: 'NodePort', ports }) }, 'root/test', server)
+    cluster.request(
+      { method: 'POST', path: services, body: service(name, { type: 'NodePort', ports }) },
+      'root/test',
+      server
+    )
   const ports = Array.from({ length: 300 }, (_, index) => ({ name: `p${index}`, port: index + 1 }))
   const created = await Promise.all([0, 1, 2, 3].map(index => createService(`many-${index}`, ports, index % 2)))
   t.equal(new Set(created.flatMap(({ body }) => body.spec.ports.map((port: any) => port.nodePort))).size, 1200)

@@ -16,7 +16,8 @@ let requests: FetchRequest[] = []
 function fetch(request: FetchRequest): object {
   requests.push(request)
   const [status, headers] = responses.shift() ?? [request.body === undefined ? 405 : 200, {}]
-  const { request: admissionRequest, ...review } = status === 200 ? JSON.parse(new TextDecoder().decode(request.body)) : { request: {} }
+  const { request: admissionRequest, ...review } =
+    status === 200 ? JSON.parse(new TextDecoder().decode(request.body)) : { request: {} }
   const responseBody = {
     ...review,
     response: { uid: admissionRequest?.uid, allowed: true },
@@ -26,7 +27,11 @@ function fetch(request: FetchRequest): object {
 }
 
 const sockets = (): AnyActor =>
-  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+  ({
+    name: 'sockets',
+    init: () => null,
+    on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  }) as AnyActor
 const server = {
   scheme: 'https',
   host: 'who',
@@ -35,7 +40,10 @@ const server = {
   trust: { serverName: 'who' },
   authorization: 'Bearer a'
 } as const
-const cluster = await TestCluster.start({ ports: { sockets }, settings: { tokenWebhook: { server, version: 'v1', keptMs: 0 } } })
+const cluster = await TestCluster.start({
+  ports: { sockets },
+  settings: { tokenWebhook: { server, version: 'v1', keptMs: 0 } }
+})
 t.teardown(() => cluster.close())
 
 async function configure(clientConfig: object): Promise<void> {
@@ -66,8 +74,16 @@ t.test('a webhook call follows redirects and honors Retry-After', async t => {
   const table: readonly [ScriptedResponse[], string[], string][] = [
     [[redirectTo('/a/b/')], [first, 'POST hook/a/b/'], ''],
     [[redirectTo('https://other:8443/c', 308)], [first, 'POST other:8443/c'], ''],
-    [[redirectTo('c', 302)], [first, 'GET hook/a/c'], 'the server does not allow this method on the requested resource'],
-    [Array(10).fill(redirectTo('/c')), [first, ...Array(9).fill('POST hook/c')], 'Post "https://hook/c": stopped after 10 redirects'],
+    [
+      [redirectTo('c', 302)],
+      [first, 'GET hook/a/c'],
+      'the server does not allow this method on the requested resource'
+    ],
+    [
+      Array(10).fill(redirectTo('/c')),
+      [first, ...Array(9).fill('POST hook/c')],
+      'Post "https://hook/c": stopped after 10 redirects'
+    ],
     [[redirectTo('/c'), retryAfter(429), retryAfter(503)], [first, 'POST hook/c', first, first], ''],
     [Array(11).fill(retryAfter(503)), Array(11).fill(first), 'the server is currently unable to handle the request'],
     [
@@ -128,7 +144,13 @@ t.test('relative URLs resolve as in the examples of RFC 3986, section 5.4', asyn
     '.': '/b/c/',
     '..': '/b/'
   }
-  const more = { '../g': '/b/g', '../../../g': '/g', 'g/../h': '/b/c/h', 'g?y/../x': '/b/c/g?y/../x', '..g': '/b/c/..g' }
+  const more = {
+    '../g': '/b/g',
+    '../../../g': '/g',
+    'g/../h': '/b/c/h',
+    'g?y/../x': '/b/c/g?y/../x',
+    '..g': '/b/c/..g'
+  }
   for (const [reference, path] of Object.entries({ ...paths, ...more }))
     t.strictSame(resolveUrl(base, reference), { ...base, path }, reference)
   t.equal(resolveUrl(base, 'g:h'), undefined)

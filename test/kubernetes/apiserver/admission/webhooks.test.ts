@@ -24,7 +24,10 @@ const webhooks: Readonly<Record<string, (review: Review) => WebhookResult>> = {
   conflict: () => ({ allowed: false, status: conflict }),
   kindly: () => ({ allowed: false, status: { code: 200, status: 'Success' } }),
   label: () => ({ allowed: true, ...patch(add('/data/label', 'yes')) }),
-  count: ({ request: { object } }) => ({ allowed: true, ...patch(add('/data/count', `${Number(object.data.count ?? 0) + 1}`)) }),
+  count: ({ request: { object } }) => ({
+    allowed: true,
+    ...patch(add('/data/count', `${Number(object.data.count ?? 0) + 1}`))
+  }),
   more: ({ request: { object } }) => ({ allowed: true, ...patch(add('/spec/replicas', object.spec.replicas + 1)) }),
   nonsense: () => ({ allowed: true, ...patch(add('/data', 5)) }),
   unknown: () => ({ allowed: true, ...patch(add('/spice', 'salt'), add('/data/kept', 'yes')) }),
@@ -51,19 +54,30 @@ function* fetch({ path, body, timeoutMs }: FetchRequest): Flow<FetchResponse | R
   }
   const { apiVersion } = review
   const responseBody =
-    typeof result === 'object' ? { kind: 'AdmissionReview', apiVersion, response: { uid: review.request.uid, ...result } } : result
+    typeof result === 'object'
+      ? { kind: 'AdmissionReview', apiVersion, response: { uid: review.request.uid, ...result } }
+      : result
   const text = typeof responseBody === 'object' ? JSON.stringify(responseBody) : String(responseBody)
   return { status: typeof result === 'number' ? result : 200, headers: {}, body: new TextEncoder().encode(text) }
 }
 
 const sockets = (): AnyActor =>
-  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+  ({
+    name: 'sockets',
+    init: () => null,
+    on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  }) as AnyActor
 const cluster = await TestCluster.start({ ports: { sockets } })
 t.teardown(() => cluster.close())
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const registration = '/apis/admissionregistration.k8s.io/v1'
-const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE', 'DELETE'], resources: ['configmaps'] }
+const rule = {
+  apiGroups: [''],
+  apiVersions: ['v1'],
+  operations: ['CREATE', 'UPDATE', 'DELETE'],
+  resources: ['configmaps']
+}
 
 interface Hook {
   readonly at: string
@@ -102,7 +116,10 @@ const created = { status: 201 }
 const failed = (name: string, cause: string | RegExp) => ({
   status: 500,
   body: {
-    message: typeof cause === 'string' ? `Internal error occurred: failed calling webhook "${name}.hooks.example.com": ${cause}` : cause
+    message:
+      typeof cause === 'string'
+        ? `Internal error occurred: failed calling webhook "${name}.hooks.example.com": ${cause}`
+        : cause
   }
 })
 const denied = (name: string, tail: string) => `admission webhook "${name}.hooks.example.com" denied the request${tail}`
@@ -130,10 +147,25 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     { status: 409, body: { ...conflict, message: denied('conflict', ': not now') } },
     'conflict'
   ],
-  ['a denial with a success status still fails the request', [{ at: 'kindly' }], { status: 400, body: { status: 'Failure' } }, 'kindly'],
-  ['one denial among several webhooks rejects the request', [{ at: 'allow' }, { at: 'deny' }], { status: 400 }, 'allow deny'],
+  [
+    'a denial with a success status still fails the request',
+    [{ at: 'kindly' }],
+    { status: 400, body: { status: 'Failure' } },
+    'kindly'
+  ],
+  [
+    'one denial among several webhooks rejects the request',
+    [{ at: 'allow' }, { at: 'deny' }],
+    { status: 400 },
+    'allow deny'
+  ],
   ['a mutating webhook can patch the object', [mutating('label')], data({ label: 'yes' }), 'label'],
-  ['mutating webhooks run before validating ones', [{ at: 'allow' }, mutating('label')], data({ label: 'yes' }), 'label allow'],
+  [
+    'mutating webhooks run before validating ones',
+    [{ at: 'allow' }, mutating('label')],
+    data({ label: 'yes' }),
+    'label allow'
+  ],
   ['unknown fields added by a patch are dropped', [mutating('unknown')], data({ kept: 'yes' }), 'unknown'],
   [
     'a webhook with reinvocationPolicy IfNeeded is called again after a later change',
@@ -141,14 +173,24 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     data({ count: '2', label: 'yes' }),
     'count label count'
   ],
-  ['a webhook is not reinvoked by default', [mutating('count'), mutating('label')], data({ count: '1', label: 'yes' }), 'count label'],
+  [
+    'a webhook is not reinvoked by default',
+    [mutating('count'), mutating('label')],
+    data({ count: '1', label: 'yes' }),
+    'count label'
+  ],
   [
     'the path of a webhook URL is normalized',
     [{ at: 'deny', clientConfig: { url: 'https://127.0.0.1:9443//other/../deny/' } }],
     { status: 400 },
     'deny'
   ],
-  ['a webhook for other operations is not called', [{ at: 'deny', rules: [{ ...rule, operations: ['DELETE'] }] }], created, ''],
+  [
+    'a webhook for other operations is not called',
+    [{ at: 'deny', rules: [{ ...rule, operations: ['DELETE'] }] }],
+    created,
+    ''
+  ],
   [
     'a webhook for a subresource is not called for the main resource',
     [{ at: 'deny', rules: [{ ...rule, resources: ['configmaps/status'] }] }],
@@ -161,7 +203,12 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     { status: 400 },
     'deny'
   ],
-  ['a cluster-scoped rule does not match a namespaced object', [{ at: 'deny', rules: [{ ...rule, scope: 'Cluster' }] }], created, ''],
+  [
+    'a cluster-scoped rule does not match a namespaced object',
+    [{ at: 'deny', rules: [{ ...rule, scope: 'Cluster' }] }],
+    created,
+    ''
+  ],
   [
     'a webhook whose objectSelector does not match is not called',
     [{ at: 'deny', objectSelector: { matchLabels: { app: 'other' } } }],
@@ -180,7 +227,12 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     { status: 400 },
     'deny'
   ],
-  ['a false match condition skips the webhook', [{ at: 'deny', ...when('object.metadata.name != "one"') }], created, ''],
+  [
+    'a false match condition skips the webhook',
+    [{ at: 'deny', ...when('object.metadata.name != "one"') }],
+    created,
+    ''
+  ],
   [
     'a true match condition calls the webhook',
     [{ at: 'deny', ...when('request.userInfo.username == "system:root" && !has(object.spec)') }],
@@ -214,7 +266,12 @@ const cases: readonly [name: string, hooks: readonly Hook[], expected: object, a
     ),
     'gone'
   ],
-  ['an unreachable webhook is ignored with failurePolicy Ignore', [{ at: 'gone', failurePolicy: 'Ignore' }], created, 'gone'],
+  [
+    'an unreachable webhook is ignored with failurePolicy Ignore',
+    [{ at: 'gone', failurePolicy: 'Ignore' }],
+    created,
+    'gone'
+  ],
   [
     'a webhook that times out fails the request',
     [{ at: 'hang', timeoutSeconds: 1 }],
@@ -274,7 +331,10 @@ for (const [name, hooks, expected, expectedCalls] of cases)
 t.test('a scale request calls the webhooks of the scale subresource with a Scale object', async t => {
   const deployments = '/apis/apps/v1/namespaces/default/deployments'
   const template = { metadata: { labels: { app: 'x' } }, spec: { containers: [{ name: 'x', image: 'x' }] } }
-  const response = await cluster.post(deployments, { metadata: { name: 'x' }, spec: { selector: { matchLabels: { app: 'x' } }, template } })
+  const response = await cluster.post(deployments, {
+    metadata: { name: 'x' },
+    spec: { selector: { matchLabels: { app: 'x' } }, template }
+  })
   t.equal(response.status, 201)
   const rules = [{ ...rule, apiGroups: ['apps'], resources: ['deployments/scale'] }]
   await withWebhooks(

@@ -26,12 +26,19 @@ function parseIssuer(jwt: object): IssuerSettings {
 }
 
 t.test('errors in an AuthenticationConfiguration name the invalid field', async t => {
-  const withMappings = (claimMappings: object) => configFileOf({ claimMappings: { username: usernameMapping, ...claimMappings } })
+  const withMappings = (claimMappings: object) =>
+    configFileOf({ claimMappings: { username: usernameMapping, ...claimMappings } })
   for (const [value, expectedError] of [
     [{}, /^apiVersion: must be apiserver\.config\.k8s\.io\/v1$/],
-    [configFileOf({ issuer: { ...issuer, url: 'http://login.example' } }), /^jwt\[0\]\.issuer\.url: must be an https URL/],
+    [
+      configFileOf({ issuer: { ...issuer, url: 'http://login.example' } }),
+      /^jwt\[0\]\.issuer\.url: must be an https URL/
+    ],
     [configFileOf({ issuer: { ...issuer, url: 'https://me@login.example' } }), /issuer\.url: must be an https URL/],
-    [configFileOf({ issuer: { ...issuer, discoveryURL: 'https://login.example/' } }), /discoveryURL: must be different from URL/],
+    [
+      configFileOf({ issuer: { ...issuer, discoveryURL: 'https://login.example/' } }),
+      /discoveryURL: must be different from URL/
+    ],
     [configFileOf({ issuer: { ...issuer, audiences: [] } }), /audiences: at least one/],
     [configFileOf({ issuer: { ...issuer, audiences: ['a', 'b'] } }), /audienceMatchPolicy: must be MatchAny/],
     [configFileOf({ claimMappings: {} }), /claimMappings\.username: claim or expression is required/],
@@ -39,14 +46,20 @@ t.test('errors in an AuthenticationConfiguration name the invalid field', async 
     [withMappings({ username: { claim: 'sub', expression: 'claims.sub' } }), /can't both be set/],
     [withMappings({ username: { expression: 'claims.' } }), /username\.expression: compilation failed/],
     [withMappings({ username: { expression: 'claims.email' } }), /claims\.email_verified must be used/],
-    [withMappings({ extra: [{ key: 'foo', valueExpression: '"a"' }] }), /extra\[0\]\.key: must be a domain-prefixed path/],
+    [
+      withMappings({ extra: [{ key: 'foo', valueExpression: '"a"' }] }),
+      /extra\[0\]\.key: must be a domain-prefixed path/
+    ],
     [withMappings({ extra: [{ key: 'a.k8s.io/foo', valueExpression: '"a"' }] }), /are reserved/],
     [
       configFileOf({ userValidationRules: [{ expression: 'user.name == ""' }] }),
       /userValidationRules\[0\]\.expression: .*undefined field 'name'/
     ],
     [configFileOf({ roles: [] }), /jwt\[0\]\.roles: is not known/],
-    [configFileOf({}, { anonymous: { enabled: false, conditions: [{ path: '/livez' }] } }), /anonymous\.conditions: enabled should be/]
+    [
+      configFileOf({}, { anonymous: { enabled: false, conditions: [{ path: '/livez' }] } }),
+      /anonymous\.conditions: enabled should be/
+    ]
   ] as const) {
     const parsed = parseAuthenticationConfig(value)
     const errors = parsed.ok ? [] : parsed.faults
@@ -58,7 +71,14 @@ t.test('errors in an AuthenticationConfiguration name the invalid field', async 
 })
 
 t.test('JWT claims are mapped to a user, or rejected if they fail validation', async t => {
-  const claims = { sub: 'ann', email: 'ann@example.org', email_verified: true, roles: ['dev', 'ops'], jti: 'one', org: { id: 7 } }
+  const claims = {
+    sub: 'ann',
+    email: 'ann@example.org',
+    email_verified: true,
+    roles: ['dev', 'ops'],
+    jti: 'one',
+    org: { id: 7 }
+  }
   const withMappings = (claimMappings: object, overrides: object = {}) => ({
     claimMappings: { username: usernameMapping, ...claimMappings },
     ...overrides
@@ -100,12 +120,16 @@ const encodeSegment = (value: object): string => Buffer.from(JSON.stringify(valu
 
 function signToken(key: KeyObject, kid: string, claims: object, alg = 'RS256'): string {
   const text = `${encodeSegment({ alg, kid })}.${encodeSegment({ iss: issuer.url, aud: 'kabuki', exp: Date.now() / 1000 + 600, ...claims })}`
-  const signature = alg === 'none' ? '' : sign('sha256', Buffer.from(text), { key, dsaEncoding: 'ieee-p1363' }).toString('base64url')
+  const signature =
+    alg === 'none' ? '' : sign('sha256', Buffer.from(text), { key, dsaEncoding: 'ieee-p1363' }).toString('base64url')
   return `${text}.${signature}`
 }
 
 t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers over HTTPS', async t => {
-  const [oldKeyPair, newKeyPair] = [generateKeyPairSync('rsa', { modulusLength: 2048 }), generateKeyPairSync('ec', { namedCurve: 'P-256' })]
+  const [oldKeyPair, newKeyPair] = [
+    generateKeyPairSync('rsa', { modulusLength: 2048 }),
+    generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  ]
   const jwkOf = (key: KeyObject, kid: string) => ({
     ...createPublicKey(key.export({ type: 'pkcs8', format: 'pem' })).export({ format: 'jwk' }),
     kid
@@ -118,7 +142,9 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
     const review = JSON.parse(Buffer.from(body).toString())
     reviews.push(review)
     const authenticated = review.spec.token === 'hooked'
-    return { status: { authenticated, user: authenticated ? { username: 'bob', groups: ['staff'], extra: { a: ['b'] } } : {} } }
+    return {
+      status: { authenticated, user: authenticated ? { username: 'bob', groups: ['staff'], extra: { a: ['b'] } } : {} }
+    }
   }
   const sockets = {
     name: 'sockets',
@@ -135,7 +161,13 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
   const authority = makeAuthority(validity)
   const issueProxyCertificate = (commonName: string) =>
     makeLeaf(authority, { commonName, organizations: ['system:masters'], hosts: [] }, validity)
-  const server = { scheme: 'https', host: 'who.example', port: 443, path: '/review', trust: { serverName: 'who.example' } } as const
+  const server = {
+    scheme: 'https',
+    host: 'who.example',
+    port: 443,
+    path: '/review',
+    trust: { serverName: 'who.example' }
+  } as const
   const cluster = await TestCluster.start({
     listen: true,
     ports: { sockets: () => sockets },
@@ -154,7 +186,10 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
   })
   t.teardown(() => cluster.close())
   const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
-  const authenticate = async (headers: Record<string, string>, client: { certPem: string; keyPem: string } | null = null): Promise<any> => {
+  const authenticate = async (
+    headers: Record<string, string>,
+    client: { certPem: string; keyPem: string } | null = null
+  ): Promise<any> => {
     const { status, body } = await requestOverHttps(cluster, { path, body: {}, headers, client })
     return status === 201 ? body.status.userInfo : status
   }
@@ -169,7 +204,10 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
     ['an unsigned token is rejected', signToken(oldKeyPair.privateKey, 'old', { sub: 'ann' }, 'none')],
     ['a token for another audience is rejected', signToken(oldKeyPair.privateKey, 'old', { sub: 'ann', aud: 'other' })],
     ['an expired token is rejected', signToken(oldKeyPair.privateKey, 'old', { sub: 'ann', exp: 5 })],
-    ['a token that is not valid yet is rejected', signToken(oldKeyPair.privateKey, 'old', { sub: 'ann', nbf: Date.now() / 1000 + 3600 })]
+    [
+      'a token that is not valid yet is rejected',
+      signToken(oldKeyPair.privateKey, 'old', { sub: 'ann', nbf: Date.now() / 1000 + 3600 })
+    ]
   ] as const)
     t.equal(await authenticateToken(token), 401, title)
   keys = [jwkOf(newKeyPair.privateKey, 'fresh')]
@@ -182,7 +220,11 @@ t.test('the server authenticates OIDC tokens, webhook tokens and proxy headers o
 
   reviews.length = 0
   for (let times = 0; times < 2; times++)
-    t.hasStrict(await authenticateToken('hooked'), { username: 'bob', groups: ['staff', 'system:authenticated'], extra: { a: ['b'] } })
+    t.hasStrict(await authenticateToken('hooked'), {
+      username: 'bob',
+      groups: ['staff', 'system:authenticated'],
+      extra: { a: ['b'] }
+    })
   t.match(
     reviews,
     [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }],

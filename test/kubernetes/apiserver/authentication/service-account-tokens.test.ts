@@ -1,4 +1,5 @@
-// Tests which bearer tokens are valid, how pods receive service account tokens, and how third parties can verify those tokens.
+// Tests which bearer tokens are valid, how pods receive service account tokens, and how third parties can verify those
+// tokens.
 
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto'
 import { connect } from 'node:http2'
@@ -8,7 +9,11 @@ import { parseTokenFile } from '../../../../lib/kubernetes/apiserver/authenticat
 import { TestCluster } from '../fixture-cluster.js'
 
 const parsed = parseTokenFile('\uFEFFann-token,ann,7,"devs,ops"\r\n')
-const cluster = await TestCluster.start({ listen: true, listedTokens: parsed.ok ? parsed.tokens : [], settings: { bootstrapTokens: true } })
+const cluster = await TestCluster.start({
+  listen: true,
+  listedTokens: parsed.ok ? parsed.tokens : [],
+  settings: { bootstrapTokens: true }
+})
 const pki = cluster.pki
 if (pki === undefined) throw new Error('no certificates')
 const sessionWithoutCertificate = connect(`https://127.0.0.1:${cluster.port}`, { ca: pki.caPem })
@@ -22,7 +27,11 @@ const base = '/api/v1/namespaces/default'
 const encodeSegment = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
 const decodeClaims = (token: string): any => JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
 
-async function request(path: string, token: string, body?: string): Promise<{ status: number; type: string; body: any }> {
+async function request(
+  path: string,
+  token: string,
+  body?: string
+): Promise<{ status: number; type: string; body: any }> {
   const method = body === undefined ? 'GET' : 'POST'
   const stream = sessionWithoutCertificate.request(
     { ':method': method, ':path': path, authorization: `Bearer ${token}` },
@@ -31,7 +40,11 @@ async function request(path: string, token: string, body?: string): Promise<{ st
   const head = new Promise<Record<string, unknown>>(resolve => stream.on('response', resolve))
   if (body !== undefined) stream.end(body)
   const headers = await head
-  return { status: Number(headers[':status']), type: String(headers['content-type']), body: JSON.parse(await text(stream)) }
+  return {
+    status: Number(headers[':status']),
+    type: String(headers['content-type']),
+    body: JSON.parse(await text(stream))
+  }
 }
 
 async function authenticate(token: string): Promise<string | number> {
@@ -56,7 +69,10 @@ const signToken = (header: object, body: object, signingKey: KeyObject = key): s
   return `${head}.${sign('sha256', Buffer.from(head), { key: signingKey, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
 }
 const tokenWith = (change: object, kubernetesClaims: object = {}): string =>
-  signToken({ alg: 'ES256' }, { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...kubernetesClaims } })
+  signToken(
+    { alg: 'ES256' },
+    { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...kubernetesClaims } }
+  )
 
 t.test('a valid token authenticates its user, and any other token gets 401', async t => {
   const [head, body, signature] = valid.split('.') as [string, string, string]
@@ -81,8 +97,16 @@ t.test('a valid token authenticates its user, and any other token gets 401', asy
       401
     ],
     ['alg: none', `${encodeSegment({ alg: 'none' })}.${body}.`, 401],
-    ['a token with alg none is rejected even if it has a signature', `${encodeSegment({ alg: 'none' })}.${body}.${signature}`, 401],
-    ['a token with altered claims is rejected', `${head}.${encodeSegment({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
+    [
+      'a token with alg none is rejected even if it has a signature',
+      `${encodeSegment({ alg: 'none' })}.${body}.${signature}`,
+      401
+    ],
+    [
+      'a token with altered claims is rejected',
+      `${head}.${encodeSegment({ ...claims, sub: 'system:admin' })}.${signature}`,
+      401
+    ],
     ['a token without a signature is rejected', `${head}.${body}`, 401],
     ['a token with a fourth segment is rejected', `${valid}.${signature}`, 401],
     ['a token with base64 padding is rejected', `${valid}==`, 401],
@@ -105,7 +129,11 @@ t.test('a bootstrap token is accepted only if a valid Secret matches it', async 
   const validData = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
   const rows: readonly (readonly [what: string, data: object, who: string | number, type?: string])[] = [
     ['a token with a matching Secret is accepted', validData, 'system:bootstrap:abcdef'],
-    ['a token that expires in the future is accepted', { ...validData, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
+    [
+      'a token that expires in the future is accepted',
+      { ...validData, expiration: '2999-01-01T00:00:00Z' },
+      'system:bootstrap:abcdef'
+    ],
     [
       'a token with extra bootstrapper groups is accepted',
       { ...validData, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' },
@@ -115,8 +143,16 @@ t.test('a bootstrap token is accepted only if a valid Secret matches it', async 
     ['a token with a malformed expiration time is rejected', { ...validData, expiration: 'soon' }, 401],
     ['a token with the wrong token-secret is rejected', { ...validData, 'token-secret': 'fedcba9876543210' }, 401],
     ['a token with the wrong token-id is rejected', { ...validData, 'token-id': 'fedcba' }, 401],
-    ['a token that is not enabled for authentication is rejected', { ...validData, 'usage-bootstrap-authentication': 'false' }, 401],
-    ['a token with groups outside system:bootstrappers is rejected', { ...validData, 'auth-extra-groups': 'system:masters' }, 401],
+    [
+      'a token that is not enabled for authentication is rejected',
+      { ...validData, 'usage-bootstrap-authentication': 'false' },
+      401
+    ],
+    [
+      'a token with groups outside system:bootstrappers is rejected',
+      { ...validData, 'auth-extra-groups': 'system:masters' },
+      401
+    ],
     ['a token whose Secret has another type is rejected', validData, 401, 'Opaque']
   ]
   const secrets = '/api/v1/namespaces/kube-system/secrets'
@@ -129,7 +165,11 @@ t.test('a bootstrap token is accepted only if a valid Secret matches it', async 
 })
 
 t.test('a token becomes invalid when its bound object or service account is deleted', async t => {
-  const createWithBoundToken = async (plural: string, kind: string, body: object): Promise<[path: string, token: string]> => {
+  const createWithBoundToken = async (
+    plural: string,
+    kind: string,
+    body: object
+  ): Promise<[path: string, token: string]> => {
     const created = await cluster.post(`${base}/${plural}`, body)
     const { name, uid } = created.body.metadata
     return [`${base}/${plural}/${name}`, await issueToken({ boundObjectRef: { apiVersion: 'v1', kind, name, uid } })]
@@ -149,7 +189,10 @@ t.test('a token becomes invalid when its bound object or service account is dele
 })
 
 t.test('only the default token of a pod has its lifetime extended to a year', async t => {
-  const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'long' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const { body } = await cluster.post(`${base}/pods`, {
+    metadata: { name: 'long' },
+    spec: { containers: [{ name: 'c', image: 'i' }] }
+  })
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'long', uid: body.metadata.uid }
   const year = 365 * 24 * 3600
   const rows: readonly (readonly [spec: object, seconds: number, warned: boolean])[] = [
@@ -189,7 +232,12 @@ t.test('admission mounts the service account token into a pod unless automountin
       ['c: own'],
       1
     ],
-    ['an existing kube-api-access volume is reused', { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] }, ['c: api'], 1]
+    [
+      'an existing kube-api-access volume is reused',
+      { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] },
+      ['c: api'],
+      1
+    ]
   ]
   for (const [title, spec, mounts, volumes] of rows) {
     const pod = { metadata: { generateName: 'p-' }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } }
@@ -200,7 +248,10 @@ t.test('admission mounts the service account token into a pod unless automountin
     )
     t.strictSame([actualMounts, (body.spec.volumes ?? []).length], [mounts, volumes], title)
   }
-  const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'plain' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const { body } = await cluster.post(`${base}/pods`, {
+    metadata: { name: 'plain' },
+    spec: { containers: [{ name: 'c', image: 'i' }] }
+  })
   const [{ name, projected }] = body.spec.volumes
   t.match(name, /^kube-api-access-[a-z0-9]{5}$/)
   t.strictSame(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: mountPath }])
@@ -209,14 +260,20 @@ t.test('admission mounts the service account token into a pod unless automountin
     sources: [
       { serviceAccountToken: { expirationSeconds: 3607, path: 'token' } },
       { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
-      { downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] } }
+      {
+        downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] }
+      }
     ]
   })
 })
 
 t.test('a third party can verify a token with the OIDC discovery document and the JWKS', async t => {
   const discovery = await request('/.well-known/openid-configuration', valid)
-  t.hasStrict(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
+  t.hasStrict(discovery, {
+    status: 200,
+    type: 'application/json',
+    body: { issuer, id_token_signing_alg_values_supported: ['ES256'] }
+  })
   t.equal(discovery.body.jwks_uri, `https://127.0.0.1:${cluster.port}/openid/v1/jwks`)
   const { type, body } = await request('/openid/v1/jwks', valid)
   t.equal(type, 'application/jwk-set+json')
@@ -225,7 +282,8 @@ t.test('a third party can verify a token with the OIDC discovery document and th
   const jwk = body.keys.find((item: any) => item.kid === kid)
   const verificationKey = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const }
   t.ok(verify('sha256', Buffer.from(`${head}.${payload}`), verificationKey, Buffer.from(signature, 'base64url')))
-  for (const path of ['/.well-known/other', '/openid/v1', '/openid']) t.equal((await cluster.get(path)).status, 404, path)
+  for (const path of ['/.well-known/other', '/openid/v1', '/openid'])
+    t.equal((await cluster.get(path)).status, 404, path)
 })
 
 t.test('the token file parser accepts common CSV variants and reports the line of an error', async t => {

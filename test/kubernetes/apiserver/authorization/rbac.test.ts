@@ -30,10 +30,17 @@ const defaultNamespacePath = `${rbac}/namespaces/default`
  * Sends a request that impersonates `identity`, which is a user followed by optional groups (`joe` or
  * `joe,devs,admins`). An empty string sends it as the administrator.
  */
-async function requestAs(identity: string, method: string, path: string, body?: object): Promise<{ status: number; body: any }> {
+async function requestAs(
+  identity: string,
+  method: string,
+  path: string,
+  body?: object
+): Promise<{ status: number; body: any }> {
   const [user = '', ...groups] = identity.split(',')
   const impersonationHeaders =
-    user === '' ? {} : { 'impersonate-user': user, ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }) }
+    user === ''
+      ? {}
+      : { 'impersonate-user': user, ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }) }
   return await send(admin, { ':method': method, ':path': path, ...impersonationHeaders }, body)
 }
 
@@ -69,7 +76,10 @@ await create(
   `${defaultNamespacePath}/roles`,
   role('reader', rule('get list', 'pods'), { ...rule('get', 'secrets'), resourceNames: ['one'] })
 )
-await create(`${rbac}/clusterroles`, role('scaler', rule('get update', '*/scale', '*'), { nonResourceURLs: ['/metrics*'], verbs: ['get'] }))
+await create(
+  `${rbac}/clusterroles`,
+  role('scaler', rule('get update', '*/scale', '*'), { nonResourceURLs: ['/metrics*'], verbs: ['get'] })
+)
 await create(`${defaultNamespacePath}/rolebindings`, binding('reader', 'Role', 'reader', 'joe'))
 await create(`${defaultNamespacePath}/rolebindings`, binding('scaler', 'ClusterRole', 'scaler', 'joe'))
 await create(`${defaultNamespacePath}/rolebindings`, binding('lost', 'Role', 'gone', 'lost'))
@@ -87,9 +97,21 @@ const podsPath = '/api/v1/namespaces/default/pods'
 const denialPrefix = `User "joe" cannot`
 
 t.test('requests are allowed or forbidden according to roles and bindings', async t => {
-  const rows: readonly (readonly [who: string, method: string, path: string, status: number, message?: string | RegExp])[] = [
+  const rows: readonly (readonly [
+    who: string,
+    method: string,
+    path: string,
+    status: number,
+    message?: string | RegExp
+  ])[] = [
     ['joe', 'GET', podsPath, 200],
-    ['joe', 'GET', '/api/v1/pods', 403, `pods is forbidden: ${denialPrefix} list resource "pods" in API group "" at the cluster scope`],
+    [
+      'joe',
+      'GET',
+      '/api/v1/pods',
+      403,
+      `pods is forbidden: ${denialPrefix} list resource "pods" in API group "" at the cluster scope`
+    ],
     [
       'joe',
       'DELETE',
@@ -98,7 +120,13 @@ t.test('requests are allowed or forbidden according to roles and bindings', asyn
       /pods "a" is forbidden: User "joe" cannot delete resource "pods" in API group "" in the namespace "default"/
     ],
     ['joe', 'GET', '/api/v1/namespaces/default/secrets/one', 404],
-    ['joe', 'GET', '/api/v1/namespaces/default/secrets?fieldSelector=metadata.name=one', 403, /cannot list resource "secrets"/],
+    [
+      'joe',
+      'GET',
+      '/api/v1/namespaces/default/secrets?fieldSelector=metadata.name=one',
+      403,
+      /cannot list resource "secrets"/
+    ],
     ['joe', 'GET', '/api/v1/namespaces/default/secrets/two', 403],
     ['joe', 'GET', '/apis/apps/v1/namespaces/default/deployments/a/scale', 404],
     ['joe', 'GET', '/apis/apps/v1/namespaces/default/deployments/a', 403, /deployments.apps "a" is forbidden/],
@@ -107,7 +135,13 @@ t.test('requests are allowed or forbidden according to roles and bindings', asyn
     ['x,devs', 'GET', podsPath, 200],
     ['system:serviceaccount:default:robot', 'GET', podsPath, 200],
     ['system:serviceaccount:other:robot', 'GET', podsPath, 403],
-    ['lost', 'GET', podsPath, 403, /in the namespace "default": RBAC: role.rbac.authorization.k8s.io "gone" not found$/],
+    [
+      'lost',
+      'GET',
+      podsPath,
+      403,
+      /in the namespace "default": RBAC: role.rbac.authorization.k8s.io "gone" not found$/
+    ],
     ['x,system:masters', 'GET', '/api/v1/secrets', 200],
     ['system:node:n,system:nodes', 'GET', '/api/v1/nodes', 403, /cannot read all nodes, only its own Node object/],
     ['system:node:n,system:nodes', 'GET', '/api/v1/secrets', 403, /can only read namespaced object of this type/],
@@ -115,27 +149,47 @@ t.test('requests are allowed or forbidden according to roles and bindings', asyn
   ]
   for (const [identity, method, path, status, message = /./] of rows) {
     const response = await requestAs(identity, method, path)
-    t.match(response, { status, ...(status === 403 ? { body: { reason: 'Forbidden', message } } : {}) }, `${identity} ${method} ${path}`)
+    t.match(
+      response,
+      { status, ...(status === 403 ? { body: { reason: 'Forbidden', message } } : {}) },
+      `${identity} ${method} ${path}`
+    )
   }
 })
 
 t.test('access reviews apply the same RBAC rules as real requests', async t => {
   const reviews = '/apis/authorization.k8s.io/v1'
   const pods = { verb: 'list', resource: 'pods', namespace: 'default' }
-  const allowed = { allowed: true, reason: 'RBAC: allowed by RoleBinding "reader/default" of Role "reader" to User "joe"' }
-  const invalidResponse = (message: string) => ({ status: 422, body: { message: `.authorization.k8s.io "" is invalid: ${message}` } })
+  const allowed = {
+    allowed: true,
+    reason: 'RBAC: allowed by RoleBinding "reader/default" of Role "reader" to User "joe"'
+  }
+  const invalidResponse = (message: string) => ({
+    status: 422,
+    body: { message: `.authorization.k8s.io "" is invalid: ${message}` }
+  })
   const rows: readonly (readonly [who: string, path: string, spec: object, expected: object])[] = [
     ['joe', 'selfsubjectaccessreviews', { resourceAttributes: pods }, { status: 201, body: { status: allowed } }],
     ['joe', 'subjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { status: 403 }],
     ['', 'subjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { body: { status: allowed } }],
-    ['', 'subjectaccessreviews', { resourceAttributes: pods, user: 'x', groups: ['devs'] }, { body: { status: { allowed: true } } }],
+    [
+      '',
+      'subjectaccessreviews',
+      { resourceAttributes: pods, user: 'x', groups: ['devs'] },
+      { body: { status: { allowed: true } } }
+    ],
     [
       '',
       'subjectaccessreviews',
       { nonResourceAttributes: { path: '/metrics/a', verb: 'get' }, user: 'watcher' },
       { body: { status: { allowed: true } } }
     ],
-    ['ann', 'namespaces/default/localsubjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { body: { status: allowed } }],
+    [
+      'ann',
+      'namespaces/default/localsubjectaccessreviews',
+      { resourceAttributes: pods, user: 'joe' },
+      { body: { status: allowed } }
+    ],
     [
       '',
       'namespaces/other/localsubjectaccessreviews',
@@ -159,15 +213,21 @@ t.test('access reviews apply the same RBAC rules as real requests', async t => {
   ]
   for (const [identity, path, spec, expected] of rows)
     t.hasStrict(await requestAs(identity, 'POST', `${reviews}/${path}`, { spec }), expected, `${identity} ${path}`)
-  const listed = await requestAs('joe', 'POST', `${reviews}/selfsubjectrulesreviews`, { spec: { namespace: 'default' } })
-  t.hasStrict(listed.body.status, { incomplete: false, resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }] })
+  const listed = await requestAs('joe', 'POST', `${reviews}/selfsubjectrulesreviews`, {
+    spec: { namespace: 'default' }
+  })
+  t.hasStrict(listed.body.status, {
+    incomplete: false,
+    resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }]
+  })
 })
 
 t.test('a TokenReview returns the user and the matching audiences of a token', async t => {
   const account = '/api/v1/namespaces/default/serviceaccounts'
   await create(account, { metadata: { name: 'robot' } })
   const issued = await requestAs('', 'POST', `${account}/robot/token`, { spec: { audiences: ['vault', 'bank'] } })
-  const review = async (spec: object) => (await requestAs('', 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec })).body
+  const review = async (spec: object) =>
+    (await requestAs('', 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec })).body
   const { token } = issued.body.status
   t.hasStrict((await review({ token, audiences: ['vault', 'shop'] })).status, {
     authenticated: true,
@@ -239,14 +299,30 @@ t.test('users need the bind or escalate verb to grant permissions beyond their o
   const own = 'user "ann" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:'
   await create(
     `${defaultNamespacePath}/roles`,
-    role('passer', { ...rule('bind', 'clusterroles', group), resourceNames: ['cluster-admin'] }, rule('escalate', 'roles', group))
+    role(
+      'passer',
+      { ...rule('bind', 'clusterroles', group), resourceNames: ['cluster-admin'] },
+      rule('escalate', 'roles', group)
+    )
   )
   await create(`${defaultNamespacePath}/rolebindings`, binding('bea', 'ClusterRole', 'admin', 'bea'))
   await create(`${defaultNamespacePath}/rolebindings`, binding('passer', 'Role', 'passer', 'bea'))
-  await create(`${rbac}/clusterroles`, role('roles', rule('create get update', 'clusterroles clusterrolebindings', group)))
+  await create(
+    `${rbac}/clusterroles`,
+    role('roles', rule('create get update', 'clusterroles clusterrolebindings', group))
+  )
   await create(`${rbac}/clusterrolebindings`, binding('cid', 'ClusterRole', 'roles', 'cid'))
-  const aggregatedRole = { metadata: { name: 'g' }, aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] } }
-  const rows: readonly (readonly [who: string, path: string, object: object, status: number, message?: string | RegExp])[] = [
+  const aggregatedRole = {
+    metadata: { name: 'g' },
+    aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] }
+  }
+  const rows: readonly (readonly [
+    who: string,
+    path: string,
+    object: object,
+    status: number,
+    message?: string | RegExp
+  ])[] = [
     ['joe', 'roles', role('a'), 403, /cannot create resource "roles"/],
     ['ann', 'roles', role('a', rule('get list', 'pods pods/log')), 201],
     [
@@ -266,14 +342,24 @@ t.test('users need the bind or escalate verb to grant permissions beyond their o
       /\n\{APIGroups:\["\*"\], Resources:\["\*"\], Verbs:\["\*"\]\}\n\{NonResourceURLs:\["\*"\], Verbs:\["\*"\]\}$/
     ],
     ['bea', 'rolebindings', binding('d', 'ClusterRole', 'cluster-admin', 'bea'), 201],
-    ['ann', 'rolebindings', binding('e', 'Role', 'none', 'ann'), 404, 'rolebindings.rbac.authorization.k8s.io "none" not found'],
+    [
+      'ann',
+      'rolebindings',
+      binding('e', 'Role', 'none', 'ann'),
+      404,
+      'rolebindings.rbac.authorization.k8s.io "none" not found'
+    ],
     ['cid', '../../clusterroles', role('f', rule('get', 'clusterroles', group)), 201],
     ['cid', '../../clusterroles', aggregatedRole, 403, /must have cluster-admin privileges to use the aggregationRule/]
   ]
   for (const [identity, path, object, status, message = /./] of rows) {
     const objectPath = path.startsWith('..') ? `${rbac}/${path.split('/').at(-1)}` : `${defaultNamespacePath}/${path}`
     const response = await requestAs(identity, 'POST', objectPath, object)
-    t.match(response, { status, ...(status >= 400 ? { body: { message } } : {}) }, `${identity} creates ${JSON.stringify(object)}`)
+    t.match(
+      response,
+      { status, ...(status >= 400 ? { body: { message } } : {}) },
+      `${identity} creates ${JSON.stringify(object)}`
+    )
   }
   const widened = await requestAs('ann', 'PUT', `${defaultNamespacePath}/roles/a`, role('a', rule('get', 'nodes')))
   t.match(widened, { status: 403, body: { message: /not currently held/ } })
@@ -283,29 +369,51 @@ t.test('a kubelet can modify only its own node, lease and pods', async t => {
   await cluster.post('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
   for (const node of ['worker-1', 'worker-2']) await cluster.post('/api/v1/nodes', { metadata: { name: node } })
   for (const nodeName of ['worker-1', 'worker-2'])
-    await cluster.post(podsPath, { metadata: { name: `on-${nodeName}` }, spec: { nodeName, containers: [{ name: 'c', image: 'i' }] } })
+    await cluster.post(podsPath, {
+      metadata: { name: `on-${nodeName}` },
+      spec: { nodeName, containers: [{ name: 'c', image: 'i' }] }
+    })
   const from = 'worker-1/kubelet'
   const status = { status: { phase: 'Running' } }
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
   const patch = 'merge-patch+json'
   t.equal((await cluster.patch(`${podsPath}/on-worker-1/status`, patch, status, from)).status, 200)
   const own = (change: object) => cluster.patch('/api/v1/nodes/worker-1', patch, change, from)
-  t.equal((await own({ metadata: { labels: { mine: 'a', 'kubernetes.io/os': 'linux', 'node.kubernetes.io/x': 'b' } } })).status, 200)
+  t.equal(
+    (await own({ metadata: { labels: { mine: 'a', 'kubernetes.io/os': 'linux', 'node.kubernetes.io/x': 'b' } } }))
+      .status,
+    200
+  )
   const rows: readonly (readonly [answer: Promise<{ status: number; body: any }>, message: RegExp])[] = [
     [
       own({ metadata: { labels: { 'node-role.kubernetes.io/x': '', 'a.k8s.io/b': '' } } }),
       /modify labels: a.k8s.io\/b, node-role.kubernetes.io\/x$/
     ],
-    [own({ spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } }), /node "worker-1" is not allowed to modify taints/],
+    [
+      own({ spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } }),
+      /node "worker-1" is not allowed to modify taints/
+    ],
     [
       cluster.patch(`${podsPath}/on-worker-2/status`, patch, status, from),
       /can only update pod status for pods with spec.nodeName set to itself/
     ],
-    [cluster.remove(`${podsPath}/on-worker-2`, undefined, from), /node "worker-1" can only delete pods with spec.nodeName set to itself/],
-    [cluster.post(`${podsPath}/on-worker-2/eviction`, { metadata: { name: 'on-worker-2' } }, from), /can only evict pods/],
-    [cluster.patch('/api/v1/nodes/worker-2', patch, {}, from), /node "worker-1" is not allowed to modify node "worker-2"/],
+    [
+      cluster.remove(`${podsPath}/on-worker-2`, undefined, from),
+      /node "worker-1" can only delete pods with spec.nodeName set to itself/
+    ],
+    [
+      cluster.post(`${podsPath}/on-worker-2/eviction`, { metadata: { name: 'on-worker-2' } }, from),
+      /can only evict pods/
+    ],
+    [
+      cluster.patch('/api/v1/nodes/worker-2', patch, {}, from),
+      /node "worker-1" is not allowed to modify node "worker-2"/
+    ],
     [cluster.post(lease, { metadata: { name: 'worker-2' } }, from), /can only access node lease with the same name/],
-    [cluster.post('/api/v1/namespaces/default/serviceaccounts/default/token', {}, from), /node requested token not bound to a pod/]
+    [
+      cluster.post('/api/v1/namespaces/default/serviceaccounts/default/token', {}, from),
+      /node requested token not bound to a pod/
+    ]
   ]
   for (const [response, message] of rows) t.match(await response, { status: 403, body: { message } })
 })
@@ -315,16 +423,35 @@ t.test('a kubelet can read the Secrets that CSI drivers need for the volumes of 
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName: '' }
   await cluster.post(claims, { metadata: { name: 'driven' }, spec })
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'driven' } }]
-  const pod = { metadata: { name: 'driven' }, spec: { nodeName: 'worker-1', volumes, containers: [{ name: 'c', image: 'i' }] } }
+  const pod = {
+    metadata: { name: 'driven' },
+    spec: { nodeName: 'worker-1', volumes, containers: [{ name: 'c', image: 'i' }] }
+  }
   t.equal((await cluster.post(podsPath, pod)).status, 201)
   const nodeStageSecretRef = { namespace: 'kube-system', name: 'key' }
   const { resources: _resources, ...common } = spec
   const claimRef = { namespace: 'default', name: 'driven' }
-  const volumeSpec = { ...common, capacity: { storage: '1Gi' }, claimRef, csi: { driver: 'd', volumeHandle: 'h', nodeStageSecretRef } }
-  t.equal((await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'driven' }, spec: volumeSpec })).status, 201)
+  const volumeSpec = {
+    ...common,
+    capacity: { storage: '1Gi' },
+    claimRef,
+    csi: { driver: 'd', volumeHandle: 'h', nodeStageSecretRef }
+  }
+  t.equal(
+    (await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'driven' }, spec: volumeSpec })).status,
+    201
+  )
   const read = async (node: string, name: string) =>
-    (await cluster.request({ method: 'GET', path: `/api/v1/namespaces/kube-system/secrets/${name}` }, `${node}/kubelet`)).status
-  t.strictSame([await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')], [404, 403, 403])
+    (
+      await cluster.request(
+        { method: 'GET', path: `/api/v1/namespaces/kube-system/secrets/${name}` },
+        `${node}/kubelet`
+      )
+    ).status
+  t.strictSame(
+    [await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')],
+    [404, 403, 403]
+  )
 })
 
 t.test('every controller authenticates as a kube-system service account or as kube-controller-manager', async t => {
@@ -334,17 +461,22 @@ t.test('every controller authenticates as a kube-system service account or as ku
   }
 })
 
-t.test('the default roles include their aggregated rules, and the controller roles fit in one store transaction', async t => {
-  const { clusterRoles, clusterRoleBindings } = defaultPolicy()
-  for (const clusterRole of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
-    t.strictSame(aggregatedRules(clusterRole, clusterRoles), clusterRole.rules, clusterRole.metadata.name)
-  const belongsToController = ({ metadata }) => metadata.name?.includes(':controller:')
-  t.ok([...clusterRoles, ...clusterRoleBindings].filter(belongsToController).length + 20 < txnOpsMaxDefault)
-  t.equal(
-    (await requestAs('', 'GET', `${rbac}/clusterroles/view`)).body.metadata.annotations['rbac.authorization.kubernetes.io/autoupdate'],
-    'true'
-  )
-})
+t.test(
+  'the default roles include their aggregated rules, and the controller roles fit in one store transaction',
+  async t => {
+    const { clusterRoles, clusterRoleBindings } = defaultPolicy()
+    for (const clusterRole of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
+      t.strictSame(aggregatedRules(clusterRole, clusterRoles), clusterRole.rules, clusterRole.metadata.name)
+    const belongsToController = ({ metadata }) => metadata.name?.includes(':controller:')
+    t.ok([...clusterRoles, ...clusterRoleBindings].filter(belongsToController).length + 20 < txnOpsMaxDefault)
+    t.equal(
+      (await requestAs('', 'GET', `${rbac}/clusterroles/view`)).body.metadata.annotations[
+        'rbac.authorization.kubernetes.io/autoupdate'
+      ],
+      'true'
+    )
+  }
+)
 
 t.test('a starting API server restores the default roles, except those with autoupdate disabled', async t => {
   const objectPath = (name: string) => `${rbac}/clusterroles/${name}`
@@ -354,7 +486,10 @@ t.test('a starting API server restores the default roles, except those with auto
     metadata: { name: 'system:kube-dns' },
     rules: [customRule, rule('list', 'services')]
   })
-  await requestAs('', 'PUT', objectPath('system:heapster'), { metadata: { name: 'system:heapster', annotations }, rules: [customRule] })
+  await requestAs('', 'PUT', objectPath('system:heapster'), {
+    metadata: { name: 'system:heapster', annotations },
+    rules: [customRule]
+  })
   await requestAs('', 'DELETE', objectPath('system:node-bootstrapper'))
   const discovery = `${rbac}/clusterrolebindings/system:discovery`
   await requestAs('', 'DELETE', discovery)

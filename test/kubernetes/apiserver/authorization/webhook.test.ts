@@ -23,12 +23,16 @@ const configFileOf = (...authorizers: readonly object[]) => ({
 })
 
 t.test('errors in an AuthorizationConfiguration name the invalid field', async t => {
-  const configWith = (change: object) => configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
+  const configWith = (change: object) =>
+    configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
   for (const [value, expectedError] of [
     [configFileOf(), /^authorizers: at least one/],
     [configFileOf({ type: 'ABAC', name: 'a' }), /^authorizers\[0\]\.type: must be/],
     [configFileOf({ type: 'RBAC' }), /\.name: is missing/],
-    [configFileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is listed twice/],
+    [
+      configFileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }),
+      /authorizers\[1\]\.type: RBAC is listed twice/
+    ],
     [configFileOf({ type: 'RBAC', name: 'a', webhook }), /may only be specified when type=Webhook/],
     [configFileOf({ type: 'Webhook', name: 'a' }), /required when type=Webhook/],
     [configWith({ timeout: '31s' }), /webhook\.timeout: must be > 0s and <= 30s/],
@@ -72,8 +76,16 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
       }
     }
   } as unknown as AnyActor
-  const server = { scheme: 'https', host: 'may.example', port: 443, path: '/', trust: { serverName: 'may.example' } } as const
-  const parsed = parseAuthorizationConfig(configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, failurePolicy: 'Deny' } }))
+  const server = {
+    scheme: 'https',
+    host: 'may.example',
+    port: 443,
+    path: '/',
+    trust: { serverName: 'may.example' }
+  } as const
+  const parsed = parseAuthorizationConfig(
+    configFileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, failurePolicy: 'Deny' } })
+  )
   const [webhookAuthorizer] = parsed.ok ? parsed.authorizers : []
   if (webhookAuthorizer?.type !== 'Webhook') throw new Error('it is read')
   const users = ['ann', 'bob', 'eve'].map(name => ({ token: name, user: { name, groups: ['staff'] } }))
@@ -86,7 +98,12 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
   })
   t.teardown(() => cluster.close())
   const requestAs = (name: string, path: string, options: { body?: object; headers?: Record<string, string> } = {}) =>
-    requestOverHttps(cluster, { ...options, path, client: null, headers: { authorization: `Bearer ${name}`, ...options.headers } })
+    requestOverHttps(cluster, {
+      ...options,
+      path,
+      client: null,
+      headers: { authorization: `Bearer ${name}`, ...options.headers }
+    })
   specs.length = 0
 
   const path = '/api/v1/namespaces/default/configmaps'
@@ -124,7 +141,9 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
   )
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } }
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
-  t.hasStrict((await requestAs('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
+  t.hasStrict((await requestAs('ann', reviews, { body: review })).body, {
+    status: { allowed: true, reason: 'she may' }
+  })
   const role = { metadata: { name: 'all' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }
   t.hasStrict(
     await requestAs('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }),
@@ -136,5 +155,9 @@ t.test('an authorization webhook can allow a request, deny it or defer to the ne
   t.hasStrict(await requestAs('eve', '/version'), { status: 200 }, 'RBAC allows the request for /version')
   t.equal(specs.length, before, 'the webhook is not called for a request that fails its match conditions')
   status = 400
-  t.hasStrict(await requestAs('ann', '/api/v1/secrets'), { status: 403 }, 'the request is denied when the webhook fails')
+  t.hasStrict(
+    await requestAs('ann', '/api/v1/secrets'),
+    { status: 403 },
+    'the request is denied when the webhook fails'
+  )
 })

@@ -66,7 +66,11 @@ t.test('a kind can be added and removed during watches and a paginated list', as
 
   first.add([widget, oldWidget])
   for (const name of ['a', 'b', 'c']) t.equal((await cluster.post(path, widgetNamed(name))).status, 201, name)
-  t.equal((await cluster.request({ method: 'GET', path }, undefined, 1)).status, 404, 'the second server does not serve the kind yet')
+  t.equal(
+    (await cluster.request({ method: 'GET', path }, undefined, 1)).status,
+    404,
+    'the second server does not serve the kind yet'
+  )
   second.add([widget, oldWidget])
   const listed = await cluster.request({ method: 'GET', path }, undefined, 1)
   t.strictSame(
@@ -87,7 +91,10 @@ t.test('a kind can be added and removed during watches and a paginated list', as
     { code: 400, message: /strict decoding error: unknown field "width"/ },
     'an object is validated against the schema of its own version'
   )
-  t.match((await cluster.post(path, { ...widgetNamed('d'), kind: 'Gadget' })).body.message, /kind: Invalid value: "Gadget": must be Widget/)
+  t.match(
+    (await cluster.post(path, { ...widgetNamed('d'), kind: 'Gadget' })).body.message,
+    /kind: Invalid value: "Gadget": must be Widget/
+  )
 
   const versions = (await cluster.get(group)).body
   t.strictSame([versions.preferredVersion.version, versions.versions.length], ['v1', 2])
@@ -98,7 +105,9 @@ t.test('a kind can be added and removed during watches and a paginated list', as
 
   const watches = [cluster.watch(`${path}?watch=1`), cluster.watch(`${olderVersionPath}?watch=1`)]
   const configMapWatch = cluster.watch('/api/v1/namespaces/default/configmaps?watch=1')
-  await cluster.until('both watches receive the initial events', () => watches.every(({ events }) => events.length === 3))
+  await cluster.until('both watches receive the initial events', () =>
+    watches.every(({ events }) => events.length === 3)
+  )
   const page = (await cluster.get(`${path}?limit=2`)).body
   t.equal(page.items.length, 2)
   const nextPagePath = `${path}?limit=2&continue=${page.metadata.continue}`
@@ -131,7 +140,11 @@ t.test('a kind can be added and removed during watches and a paginated list', as
     (await cluster.get(path)).body.items.map(({ metadata }) => metadata.name),
     ['a', 'c']
   )
-  t.equal((await cluster.get(olderVersionPath)).status, 404, 'the older version stays unserved, because it was not added again')
+  t.equal(
+    (await cluster.get(olderVersionPath)).status,
+    404,
+    'the older version stays unserved, because it was not added again'
+  )
 })
 
 t.test('controllers discover a new kind and delete its objects with their namespace or owner', async t => {
@@ -145,18 +158,36 @@ t.test('controllers discover a new kind and delete its objects with their namesp
   const { apiVersion, kind, metadata } = owner
   const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }]
   t.equal(
-    (await cluster.post(path, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'owned', ownerReferences } })).status,
+    (
+      await cluster.post(path, {
+        apiVersion: 'example.com/v1',
+        kind: 'Widget',
+        metadata: { name: 'owned', ownerReferences }
+      })
+    ).status,
     201
   )
-  t.equal((await cluster.post(path, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'free' } })).status, 201)
+  t.equal(
+    (await cluster.post(path, { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'free' } })).status,
+    201
+  )
   await cluster.post('/api/v1/namespaces', { metadata: { name: 'shop' } })
   t.equal(
-    (await cluster.post(path.replace('default', 'shop'), { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' } })).status,
+    (
+      await cluster.post(path.replace('default', 'shop'), {
+        apiVersion: 'example.com/v1',
+        kind: 'Widget',
+        metadata: { name: 'a' }
+      })
+    ).status,
     201
   )
 
   await cluster.remove('/api/v1/namespaces/shop')
-  await cluster.until('the namespace is gone', async () => (await cluster.get('/api/v1/namespaces/shop')).status === 404)
+  await cluster.until(
+    'the namespace is gone',
+    async () => (await cluster.get('/api/v1/namespaces/shop')).status === 404
+  )
   t.strictSame(
     (await cluster.get(`${group}/v1/widgets`)).body.items.filter(({ metadata: { namespace } }) => namespace === 'shop'),
     []
@@ -205,57 +236,89 @@ t.test('replacing a kind ends its watches and applies the new definition to exis
   t.equal((await cluster.get(`${path}?fieldSelector=size%3D4`)).body.items.length, 0)
 })
 
-t.test('the server generates OpenAPI documents for a new kind, so that kubectl can explain and apply it', { skip: noKubectl }, async t => {
-  const cluster = await TestCluster.start({ listen: true })
-  t.teardown(() => cluster.close())
-  const before = [(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body]
-  const kinds = cluster.servers[0].components.storage.catalogue
-  const openApi = () => ({ description: 'A thing.', properties: { size: { type: 'integer', description: 'How large it is.' } } })
-  kinds.add([{ ...widget, openApi }])
-  const kubectl = (input, ...args) => cluster.kubectl(args, { input })
-  t.match(await kubectl('', 'explain', 'widget.size'), /FIELD: size <integer>\s+DESCRIPTION:\s+How large it is\./)
-  const inProtobuf = await kubectl('', 'explain', 'widget.size', '--output=plaintext-openapiv2')
-  t.match(inProtobuf, /FIELD: +size <integer>\s+DESCRIPTION:\s+How large it is\./)
-  const manifest = size => JSON.stringify({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' }, size })
-  t.match(await kubectl(manifest(1), 'apply', '-f', '-'), /widget.example.com\/a created/)
-  t.match(await kubectl(manifest(2), 'apply', '-f', '-'), /widget.example.com\/a configured/)
-  t.hasStrict((await cluster.patch(`${path}/a`, 'strategic-merge-patch+json', { size: 3 })).body, { code: 415 })
+t.test(
+  'the server generates OpenAPI documents for a new kind, so that kubectl can explain and apply it',
+  { skip: noKubectl },
+  async t => {
+    const cluster = await TestCluster.start({ listen: true })
+    t.teardown(() => cluster.close())
+    const before = [(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body]
+    const kinds = cluster.servers[0].components.storage.catalogue
+    const openApi = () => ({
+      description: 'A thing.',
+      properties: { size: { type: 'integer', description: 'How large it is.' } }
+    })
+    kinds.add([{ ...widget, openApi }])
+    const kubectl = (input, ...args) => cluster.kubectl(args, { input })
+    t.match(await kubectl('', 'explain', 'widget.size'), /FIELD: size <integer>\s+DESCRIPTION:\s+How large it is\./)
+    const inProtobuf = await kubectl('', 'explain', 'widget.size', '--output=plaintext-openapiv2')
+    t.match(inProtobuf, /FIELD: +size <integer>\s+DESCRIPTION:\s+How large it is\./)
+    const manifest = size =>
+      JSON.stringify({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' }, size })
+    t.match(await kubectl(manifest(1), 'apply', '-f', '-'), /widget.example.com\/a created/)
+    t.match(await kubectl(manifest(2), 'apply', '-f', '-'), /widget.example.com\/a configured/)
+    t.hasStrict((await cluster.patch(`${path}/a`, 'strategic-merge-patch+json', { size: 3 })).body, { code: 415 })
 
-  const index = (await cluster.get('/openapi/v3')).body
-  const url = index.paths['apis/example.com/v1'].serverRelativeURL
-  t.strictSame({ ...index.paths, 'apis/example.com/v1': undefined }, { ...before[0].paths, 'apis/example.com/v1': undefined })
-  const document = (await cluster.get(url)).body
-  t.strictSame(
-    Object.keys(document.paths).filter(name => name.endsWith('/status')),
-    [`${group}/v1/namespaces/{namespace}/widgets/{name}/status`]
-  )
-  const references = [...JSON.stringify(document).matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, name]) => name)
-  t.strictSame(
-    references.filter(name => document.components.schemas[name] === undefined),
-    []
-  )
-  const swagger = (await cluster.get('/openapi/v2')).body
-  t.strictSame(swagger.definitions['com.example.v1.Widget'].properties.size, { type: 'integer', description: 'How large it is.' })
-  kinds.add([{ ...widget, openApi: () => ({ ...openApi(), 'x-kubernetes-preserve-unknown-fields': true }), schemaFingerprint: '2' }])
-  t.strictSame(Object.keys((await cluster.get('/openapi/v2')).body.definitions['com.example.v1.Widget']), [
-    'type',
-    'x-kubernetes-group-version-kind'
-  ])
-  t.not(
-    (await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL,
-    url,
-    'changing the schema of a kind changes the URL of its OpenAPI document'
-  )
-  t.equal((await cluster.get(url)).status, 301)
-  kinds.remove([widget])
-  t.equal((await cluster.get(url)).status, 404)
-  t.strictSame([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
-})
+    const index = (await cluster.get('/openapi/v3')).body
+    const url = index.paths['apis/example.com/v1'].serverRelativeURL
+    t.strictSame(
+      { ...index.paths, 'apis/example.com/v1': undefined },
+      { ...before[0].paths, 'apis/example.com/v1': undefined }
+    )
+    const document = (await cluster.get(url)).body
+    t.strictSame(
+      Object.keys(document.paths).filter(name => name.endsWith('/status')),
+      [`${group}/v1/namespaces/{namespace}/widgets/{name}/status`]
+    )
+    const references = [...JSON.stringify(document).matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(
+      ([, name]) => name
+    )
+    t.strictSame(
+      references.filter(name => document.components.schemas[name] === undefined),
+      []
+    )
+    const swagger = (await cluster.get('/openapi/v2')).body
+    t.strictSame(swagger.definitions['com.example.v1.Widget'].properties.size, {
+      type: 'integer',
+      description: 'How large it is.'
+    })
+    kinds.add([
+      {
+        ...widget,
+        openApi: () => ({ ...openApi(), 'x-kubernetes-preserve-unknown-fields': true }),
+        schemaFingerprint: '2'
+      }
+    ])
+    t.strictSame(Object.keys((await cluster.get('/openapi/v2')).body.definitions['com.example.v1.Widget']), [
+      'type',
+      'x-kubernetes-group-version-kind'
+    ])
+    t.not(
+      (await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL,
+      url,
+      'changing the schema of a kind changes the URL of its OpenAPI document'
+    )
+    t.equal((await cluster.get(url)).status, 301)
+    kinds.remove([widget])
+    t.equal((await cluster.get(url)).status, 404)
+    t.strictSame([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
+  }
+)
 
 t.test('the versions of a group are sorted by Kubernetes version priority', async t => {
   const { Catalogue } = await import('../../../../lib/kubernetes/apiserver/resources/catalogue.js')
   const unsortedVersions = ['v1alpha1', 'v2beta1', 'foo', 'v1', 'v2', 'v1beta2', 'v10', 'v1beta1', 'bar']
   const catalogue = new Catalogue(unsortedVersions.map(version => ({ ...widget, version })))
-  t.strictSame(catalogue.versions('example.com'), ['v10', 'v2', 'v1', 'v2beta1', 'v1beta2', 'v1beta1', 'v1alpha1', 'bar', 'foo'])
+  t.strictSame(catalogue.versions('example.com'), [
+    'v10',
+    'v2',
+    'v1',
+    'v2beta1',
+    'v1beta2',
+    'v1beta1',
+    'v1alpha1',
+    'bar',
+    'foo'
+  ])
   t.equal(catalogue.versions('example.org'), undefined)
 })

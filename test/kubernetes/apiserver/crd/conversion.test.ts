@@ -1,4 +1,5 @@
-// Tests that conversion webhooks convert custom objects for reads, writes and watches, including after the storage version changes.
+// Tests that conversion webhooks convert custom objects for reads, writes and watches, including after the storage
+// version changes.
 
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../lib/io/sockets/index.js'
@@ -30,7 +31,11 @@ function* fetch({ body }: FetchRequest): Flow<FetchResponse | ReturnType<typeof 
 }
 
 const sockets = (): AnyActor =>
-  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+  ({
+    name: 'sockets',
+    init: () => null,
+    on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  }) as AnyActor
 
 const stringSchema = { type: 'string' }
 const version = (name: string, storage: boolean, properties: object) => ({
@@ -71,7 +76,10 @@ t.test('every object can be read in every version, whichever version it was writ
   await cluster.until('doors are served', async () => (await cluster.get(doors('v2'))).status === 200)
 
   const watch = cluster.watch(`${doors('v2')}?watch=1`)
-  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201, body: { address: 'x:1' } })
+  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), {
+    status: 201,
+    body: { address: 'x:1' }
+  })
   t.hasStrict(await cluster.post(doors('v2'), door('v2', 'b', { host: 'y', port: '2' })), {
     status: 201,
     body: { host: 'y', port: '2' }
@@ -94,7 +102,9 @@ t.test('every object can be read in every version, whichever version it was writ
     ['x1', 'y2', 'x3', 'y2'].map(([host, port]: any) => ['example.com/v2', host, port])
   )
 
-  t.hasStrict(await cluster.patch(`${definitions}/doors.example.com`, 'merge-patch+json', definition('v2')), { status: 200 })
+  t.hasStrict(await cluster.patch(`${definitions}/doors.example.com`, 'merge-patch+json', definition('v2')), {
+    status: 200
+  })
   await cluster.post(doors('v2'), door('v2', 'c', { host: 'z', port: '4' }))
   for (const name of ['v1', 'v2']) {
     const { status, body } = await cluster.get(doors(name))
@@ -115,8 +125,15 @@ t.test('a request fails with 500 if the conversion webhook fails', async t => {
   t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201 })
   const internalError = (pattern: RegExp) => ({ status: 500, body: { message: pattern } })
   fault = 'gone'
-  t.match(await cluster.get(`${doors('v2')}/a`), internalError(/conversion webhook for example.com\/v1, Kind=Door failed: Post .*refused/))
-  t.hasStrict(await cluster.get(`${doors('v1')}/a`), { status: 200 }, 'a read in the storage version does not need the webhook')
+  t.match(
+    await cluster.get(`${doors('v2')}/a`),
+    internalError(/conversion webhook for example.com\/v1, Kind=Door failed: Post .*refused/)
+  )
+  t.hasStrict(
+    await cluster.get(`${doors('v1')}/a`),
+    { status: 200 },
+    'a read in the storage version does not need the webhook'
+  )
   fault = 'refuses'
   t.match(await cluster.get(doors('v2')), internalError(/failed: it is Friday/))
   fault = 'renames'
@@ -131,16 +148,27 @@ t.test('server-side apply tracks field ownership across versions', async t => {
   t.teardown(() => cluster.close())
   await cluster.post(definitions, definition('v1'))
   const apply = (manager: string, version: string, fields: object, query = '') =>
-    cluster.patch(`${doors(version)}/front?fieldManager=${manager}${query}`, 'apply-patch+yaml', door(version, 'front', fields))
+    cluster.patch(
+      `${doors(version)}/front?fieldManager=${manager}${query}`,
+      'apply-patch+yaml',
+      door(version, 'front', fields)
+    )
   const managers = ({ metadata }: any): string[] => metadata.managedFields.map((entry: any) => entry.manager).sort()
   await apply('one', 'v1', { address: 'a:1' })
-  t.equal((await apply('two', 'v2', { port: '2' })).body.message, 'Apply failed with 1 conflict: conflict with "one": .address')
+  t.equal(
+    (await apply('two', 'v2', { port: '2' })).body.message,
+    'Apply failed with 1 conflict: conflict with "one": .address'
+  )
   t.strictSame(
     managers((await apply('two', 'v2', { host: 'a', port: '1' })).body),
     ['one', 'two'],
     'a manager that applies the same value shares ownership'
   )
-  t.equal((await apply('one', 'v1', {})).body.address, 'a:1', 'a field stays if another manager owns it in another version')
+  t.equal(
+    (await apply('one', 'v1', {})).body.address,
+    'a:1',
+    'a field stays if another manager owns it in another version'
+  )
   const patched = await cluster.patch(`${doors('v1')}/front?fieldManager=three`, 'merge-patch+json', { address: 'b:2' })
   t.strictSame(managers(patched.body), ['three'], 'an update takes ownership of the field in every version')
   t.strictSame(managers((await apply('one', 'v2', { host: 'c', port: '3' }, '&force=true')).body), ['one'])
@@ -151,12 +179,20 @@ t.test('a field is removed when its manager omits it from an apply in another ve
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const apply = (version: string, extraFields: object) =>
-    cluster.patch(`/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers/a?fieldManager=one`, 'apply-patch+yaml', {
-      apiVersion: `autoscaling/${version}`,
-      kind: 'HorizontalPodAutoscaler',
-      metadata: { name: 'a' },
-      spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' }, maxReplicas: 5, ...extraFields }
-    })
+    cluster.patch(
+      `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers/a?fieldManager=one`,
+      'apply-patch+yaml',
+      {
+        apiVersion: `autoscaling/${version}`,
+        kind: 'HorizontalPodAutoscaler',
+        metadata: { name: 'a' },
+        spec: {
+          scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' },
+          maxReplicas: 5,
+          ...extraFields
+        }
+      }
+    )
   await apply('v2', { minReplicas: 2, behavior: { scaleUp: { stabilizationWindowSeconds: 3 } } })
   const { body } = await apply('v1', {})
   t.strictSame([body.spec.minReplicas, body.metadata.annotations], [1, undefined])

@@ -19,7 +19,15 @@ const definition = (schema, versionFields = {}, names = {}) => ({
     group: 'example.com',
     scope: 'Namespaced',
     names: { plural: 'widgets', kind: 'Widget', shortNames: ['wd'], ...names },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', ...schema } }, ...versionFields }]
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', ...schema } },
+        ...versionFields
+      }
+    ]
   }
 })
 
@@ -68,7 +76,11 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
     'the create response has no accepted names or conditions yet, as in upstream'
   )
   const stored = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
-  t.equal(stored.body.status.acceptedNames.listKind, 'WidgetList', 'the names are accepted by the time of the next read')
+  t.equal(
+    stored.body.status.acceptedNames.listKind,
+    'WidgetList',
+    'the names are accepted by the time of the next read'
+  )
   t.strictSame(
     stored.body.status.conditions.map(({ type, status }) => [type, status]),
     [
@@ -82,8 +94,13 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
     'kube-apiserver is the field manager of the status'
   )
   const [statusEntry] = stored.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
-  t.hasStrict(statusEntry.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
-  const first = await cluster.post(objects, object('a', { size: 3, extra: 1, free: { any: 1 }, parts: [{ name: 'x' }] }))
+  t.hasStrict(statusEntry.fieldsV1, {
+    'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } }
+  })
+  const first = await cluster.post(
+    objects,
+    object('a', { size: 3, extra: 1, free: { any: 1 }, parts: [{ name: 'x' }] })
+  )
   t.hasStrict(first, { status: 201, body: { metadata: { generation: 1 }, spec: { size: 3, color: 'red' } } })
   t.notOk('extra' in first.body.spec)
   t.strictSame(first.body.spec.free, { any: 1 })
@@ -107,17 +124,27 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
   const merged = await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { size: 4 }, status: { phase: 'x' } })
   t.hasStrict(merged.body, { metadata: { generation: 2 }, spec: { size: 4 } })
   t.notOk('status' in merged.body)
-  t.hasStrict((await cluster.patch(`${objects}/a/status`, 'merge-patch+json', { status: { phase: 'x', replicas: 2 } })).body, {
-    metadata: { generation: 2 },
-    status: { phase: 'x' }
-  })
+  t.hasStrict(
+    (await cluster.patch(`${objects}/a/status`, 'merge-patch+json', { status: { phase: 'x', replicas: 2 } })).body,
+    {
+      metadata: { generation: 2 },
+      status: { phase: 'x' }
+    }
+  )
   t.hasStrict((await cluster.patch(`${objects}/a/scale`, 'merge-patch+json', { spec: { replicas: 5 } })).body, {
     kind: 'Scale',
     spec: { replicas: 5 },
     status: { replicas: 2 }
   })
   t.match(
-    (await cluster.patch(`${objects}/a`, 'apply-patch+yaml', object('a', { parts: [{ name: 'y', weight: 1 }] }), 'root/test')).body,
+    (
+      await cluster.patch(
+        `${objects}/a`,
+        'apply-patch+yaml',
+        object('a', { parts: [{ name: 'y', weight: 1 }] }),
+        'root/test'
+      )
+    ).body,
     /.*/
   )
   const applied = await cluster.request({
@@ -134,7 +161,10 @@ t.test('a CRD adds a kind whose objects are pruned, defaulted and validated', as
   const watch = cluster.watch(`${objects}?watch=1`)
   await cluster.until('the watch receives the initial event', () => watch.events.length === 1)
   t.equal((await cluster.remove(`${definitions}/widgets.example.com`)).status, 200)
-  await cluster.until('the CRD is deleted', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
+  await cluster.until(
+    'the CRD is deleted',
+    async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404
+  )
   await cluster.until('the watch ends', () => watch.ended === 'end')
   t.strictSame(watch.types, ['ADDED a', 'DELETED a'])
   t.equal((await cluster.get(objects)).status, 404)
@@ -148,7 +178,9 @@ t.test('a schema can use the largest int64 as a maximum', async t => {
   t.teardown(() => cluster.close())
   const size = { type: 'integer', maximum: 'MAX' }
   const manifest = definition({ properties: { spec: { type: 'object', properties: { size } } } })
-  t.hasStrict(await cluster.post(definitions, JSON.stringify(manifest).replace('"MAX"', '9223372036854775807')), { status: 201 })
+  t.hasStrict(await cluster.post(definitions, JSON.stringify(manifest).replace('"MAX"', '9223372036854775807')), {
+    status: 201
+  })
   const largestObject = JSON.stringify(object('a', { size: 'MAX' })).replace('"MAX"', '9223372036854775807')
   t.hasStrict(await cluster.post(objects, largestObject), { status: 201 })
 })
@@ -158,18 +190,25 @@ t.test('each version applies its own schema, and validation ratcheting allows un
   t.teardown(() => cluster.close())
   cluster.startServer(1)
   await cluster.until('the second API server is ready', () => cluster.facts('control-1/apiserver').ready === true)
-  const specSchema = properties => ({ openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } })
+  const specSchema = properties => ({
+    openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } }
+  })
   const manifest = definition({}, { schema: specSchema({ size: { type: 'integer' }, name: { type: 'string' } }) })
   manifest.spec.versions.push({
     name: 'v1beta1',
     served: true,
     storage: false,
     deprecated: true,
-    schema: specSchema({ size: { type: 'integer' }, unit: { type: 'string', default: 'cm' }, color: { type: 'string' } })
+    schema: specSchema({
+      size: { type: 'integer' },
+      unit: { type: 'string', default: 'cm' },
+      color: { type: 'string' }
+    })
   })
   t.equal((await cluster.post(definitions, manifest)).status, 201)
   t.equal(
-    (await cluster.request({ method: 'POST', path: objects, body: object('a', { size: 30, name: 'x' }) }, undefined, 1)).status,
+    (await cluster.request({ method: 'POST', path: objects, body: object('a', { size: 30, name: 'x' }) }, undefined, 1))
+      .status,
     201,
     'the second server serves the new kind immediately'
   )
@@ -187,7 +226,10 @@ t.test('each version applies its own schema, and validation ratcheting allows un
     color: { type: 'string', default: 'red' }
   })
   t.hasStrict((await cluster.put(crd, live)).body.metadata, { generation: 2 })
-  await cluster.until('the new default is applied on read', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
+  await cluster.until(
+    'the new default is applied on read',
+    async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red'
+  )
   t.equal(
     (await cluster.get(`${olderVersionPath}/a`)).body.spec.color,
     'red',
@@ -199,7 +241,10 @@ t.test('each version applies its own schema, and validation ratcheting allows un
     { status: 200, body: { spec: { size: 30, name: 'y' } } },
     'the invalid size is accepted because it did not change'
   )
-  t.match(await patch({ size: 31 }), { status: 422, body: { message: /spec.size in body should be less than or equal to 10/ } })
+  t.match(await patch({ size: 31 }), {
+    status: 422,
+    body: { message: /spec.size in body should be less than or equal to 10/ }
+  })
   t.match(await cluster.patch(crd, 'merge-patch+json', { spec: { scope: 'Cluster' } }), {
     status: 422,
     body: { message: /field is immutable/ }
@@ -218,7 +263,10 @@ t.test('a deleted CRD keeps its names reserved until its objects are finalized',
   t.teardown(() => cluster.close())
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
   await cluster.post(definitions, definition(schema))
-  const conflictingCrd = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
+  const conflictingCrd = {
+    ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }),
+    metadata: { name: 'gadgets.example.com' }
+  }
   await cluster.post(definitions, conflictingCrd)
   const stored = await cluster.get(`${definitions}/gadgets.example.com`)
   t.strictSame(statuses(stored), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
@@ -226,7 +274,11 @@ t.test('a deleted CRD keeps its names reserved until its objects are finalized',
   t.equal((await cluster.get(objects.replace('widgets', 'gadgets'))).status, 404)
   const protectedGroupCrd = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
   const metadata = { name: 'tools.x.k8s.io', annotations: { 'api-approved.kubernetes.io': 'unapproved, a test' } }
-  await cluster.post(definitions, { ...protectedGroupCrd, metadata, spec: { ...protectedGroupCrd.spec, group: 'x.k8s.io' } })
+  await cluster.post(definitions, {
+    ...protectedGroupCrd,
+    metadata,
+    spec: { ...protectedGroupCrd.spec, group: 'x.k8s.io' }
+  })
   t.equal(
     statuses(await cluster.get(`${definitions}/tools.x.k8s.io`)).at(-1),
     'KubernetesAPIApprovalPolicyConformant False UnapprovedAnnotation'
@@ -243,12 +295,18 @@ t.test('a deleted CRD keeps its names reserved until its objects are finalized',
   )
   t.hasStrict(await cluster.post(objects, object('b', { size: 1 })), {
     status: 403,
-    body: { message: 'widgets.example.com "b" is forbidden: create not allowed while custom resource definition is terminating' }
+    body: {
+      message:
+        'widgets.example.com "b" is forbidden: create not allowed while custom resource definition is terminating'
+    }
   })
   t.equal((await cluster.get(crd)).status, 200)
   await cluster.patch(`${objects}/a`, 'merge-patch+json', { metadata: { finalizers: null } })
   await cluster.until('the first CRD is deleted', async () => (await cluster.get(crd)).status === 404)
-  await cluster.until('the second CRD is served', async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200)
+  await cluster.until(
+    'the second CRD is served',
+    async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200
+  )
   t.strictSame(statuses(await cluster.get(`${definitions}/gadgets.example.com`)), [
     'NamesAccepted True NoConflicts',
     'Established True InitialNamesAccepted'
@@ -301,7 +359,10 @@ const directory = resolve('test/kubernetes/apiserver/operator')
 const session = join(directory, 'session.txt')
 const record = process.env.KABUKI_RECORD ?? ''
 
-/** Collects the watch events that a client library receives for the operator's objects, until their kind is no longer served. */
+/**
+ * Collects the watch events that a client library receives for the operator's objects, until their kind is no longer
+ * served.
+ */
 function watchBackups(kubeconfig) {
   const config = new KubeConfig()
   config.loadFromFile(kubeconfig)
@@ -320,27 +381,31 @@ const maskTimes = text =>
     .replace(/\b\d+m?s$/gm, '0s')
     .replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, 'TIME')
 
-t.test('kubectl can install an operator and use its custom resources', { skip: skipUnlessLong || noKubectl, timeout: 120_000 }, async t => {
-  const cluster = await TestCluster.start({ listen: true })
-  t.teardown(() => cluster.close())
-  const kubeconfig = record.includes('/') ? record : cluster.kubeconfig()
-  const kubectl = line => cluster.kubectl([`--kubeconfig=${kubeconfig}`, ...line.split(' ')], { cwd: directory })
-  const steps = readFileSync(session, 'utf8')
-    .trimEnd()
-    .split(/\n\n(?=\$ )/)
-  const outputs = []
-  let watch: ReturnType<typeof watchBackups> | undefined
-  for (const [index, step] of steps.entries()) {
-    const [line = ''] = step.split('\n', 1)
-    if (line.endsWith('apply -f objects.yaml')) watch ??= watchBackups(kubeconfig)
-    outputs.push(`${line}\n${maskTimes(await kubectl(line.slice(2)))}`)
-    if (record === '') t.equal(outputs[index], step, line)
+t.test(
+  'kubectl can install an operator and use its custom resources',
+  { skip: skipUnlessLong || noKubectl, timeout: 120_000 },
+  async t => {
+    const cluster = await TestCluster.start({ listen: true })
+    t.teardown(() => cluster.close())
+    const kubeconfig = record.includes('/') ? record : cluster.kubeconfig()
+    const kubectl = line => cluster.kubectl([`--kubeconfig=${kubeconfig}`, ...line.split(' ')], { cwd: directory })
+    const steps = readFileSync(session, 'utf8')
+      .trimEnd()
+      .split(/\n\n(?=\$ )/)
+    const outputs = []
+    let watch: ReturnType<typeof watchBackups> | undefined
+    for (const [index, step] of steps.entries()) {
+      const [line = ''] = step.split('\n', 1)
+      if (line.endsWith('apply -f objects.yaml')) watch ??= watchBackups(kubeconfig)
+      outputs.push(`${line}\n${maskTimes(await kubectl(line.slice(2)))}`)
+      if (record === '') t.equal(outputs[index], step, line)
+    }
+    if (record !== '') writeFileSync(session, `${outputs.join('\n\n')}\n`)
+    await watch?.ended
+    const copies = watch?.told.filter((event, index, all) => event !== all[index - 1])
+    t.strictSame(copies, [
+      ...['ADDED data 1', 'MODIFIED data 3', 'MODIFIED data 4', 'MODIFIED data 1', 'MODIFIED data 4', 'DELETED data 4'],
+      ...['ADDED data 1', 'DELETED data 1']
+    ])
   }
-  if (record !== '') writeFileSync(session, `${outputs.join('\n\n')}\n`)
-  await watch?.ended
-  const copies = watch?.told.filter((event, index, all) => event !== all[index - 1])
-  t.strictSame(copies, [
-    ...['ADDED data 1', 'MODIFIED data 3', 'MODIFIED data 4', 'MODIFIED data 1', 'MODIFIED data 4', 'DELETED data 4'],
-    ...['ADDED data 1', 'DELETED data 1']
-  ])
-})
+)

@@ -15,7 +15,10 @@ t.test('a status update preserves a field named __proto__', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   await cluster.post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition)
-  await cluster.post(things, '{"apiVersion":"shop.example/v1","kind":"Thing","metadata":{"name":"a"},"__proto__":{"spec":1}}')
+  await cluster.post(
+    things,
+    '{"apiVersion":"shop.example/v1","kind":"Thing","metadata":{"name":"a"},"__proto__":{"spec":1}}'
+  )
   const { body } = await cluster.patch(`${things}/a/status`, 'merge-patch+json', { status: { isReady: true } })
   t.strictSame(Object.entries(body).slice(3), [
     ['__proto__', { spec: 1 }],

@@ -10,7 +10,8 @@ metadata:
   annotations: { controller-gen.kubebuilder.io/version: v0.16.1 }
 spec:
   group: backup.example.com
-  names: { kind: Backup, listKind: BackupList, plural: backups, singular: backup, shortNames: [bk], categories: [backup] }
+  names:
+    { kind: Backup, listKind: BackupList, plural: backups, singular: backup, shortNames: [bk], categories: [backup] }
   scope: Namespaced
   versions:
     - name: v1
@@ -18,7 +19,8 @@ spec:
       storage: true
       subresources:
         status: {}
-        scale: { specReplicasPath: .spec.copies, statusReplicasPath: .status.copies, labelSelectorPath: .status.selector }
+        scale:
+          { specReplicasPath: .spec.copies, statusReplicasPath: .status.copies, labelSelectorPath: .status.selector }
       additionalPrinterColumns:
         - { name: Volume, type: string, jsonPath: .spec.volume }
         - { name: Copies, type: integer, jsonPath: .spec.copies }
@@ -40,14 +42,30 @@ spec:
               type: object
               required: [volume]
               properties:
-                volume: { description: The claim of the volume., type: string, minLength: 1, maxLength: 63, pattern: "^[a-z0-9-]+$" }
-                copies: { description: How many are kept at once., type: integer, format: int32, minimum: 0, maximum: 9, default: 1 }
+                volume:
+                  {
+                    description: The claim of the volume.,
+                    type: string,
+                    minLength: 1,
+                    maxLength: 63,
+                    pattern: "^[a-z0-9-]+$",
+                  }
+                copies:
+                  {
+                    description: How many are kept at once.,
+                    type: integer,
+                    format: int32,
+                    minimum: 0,
+                    maximum: 9,
+                    default: 1,
+                  }
                 keep:
                   {
                     description: How long.,
                     type: string,
                     default: 24h,
-                    x-kubernetes-validations: [{ rule: duration(self) > duration('0s'), message: must be longer than nothing }],
+                    x-kubernetes-validations:
+                      [{ rule: duration(self) > duration('0s'), message: must be longer than nothing }],
                     maxLength: 20,
                   }
                 port: { x-kubernetes-int-or-string: true, anyOf: [{ type: integer }, { type: string }] }
@@ -92,7 +110,11 @@ spec:
         served: true,
         storage: false,
         deprecated: true,
-        schema: { openAPIV3Schema: { type: object, properties: { spec: { type: object, properties: { url: { type: string } } } } } },
+        schema:
+          {
+            openAPIV3Schema:
+              { type: object, properties: { spec: { type: object, properties: { url: { type: string } } } } },
+          },
       }
     - {
         name: v1,
@@ -106,7 +128,11 @@ spec:
                 properties:
                   {
                     spec:
-                      { type: object, properties: { url: { type: string }, class: { type: string, enum: [slow, fast], default: slow } } },
+                      {
+                        type: object,
+                        properties:
+                          { url: { type: string }, class: { type: string, enum: [slow, fast], default: slow } },
+                      },
                   },
               },
           },
@@ -279,7 +305,11 @@ spec:
     spec:
       template:
         spec:
-          { restartPolicy: Never, serviceAccountName: cleaner, containers: [{ name: cleaner, image: "registry.example.com/cleaner:1" }] }
+          {
+            restartPolicy: Never,
+            serviceAccountName: cleaner,
+            containers: [{ name: cleaner, image: "registry.example.com/cleaner:1" }],
+          }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -300,7 +330,11 @@ metadata: { name: operator, namespace: backup-system }
 spec:
   rules:
     - host: backup.example.com
-      http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: operator-metrics, port: { name: http } } } }] }
+      http:
+        {
+          paths:
+            [{ path: /, pathType: Prefix, backend: { service: { name: operator-metrics, port: { name: http } } } }],
+        }
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -339,7 +373,11 @@ kind: Job
 metadata: { name: migrate, namespace: backup-system }
 spec:
   backoffLimit: 2
-  template: { spec: { restartPolicy: OnFailure, containers: [{ name: migrate, image: "registry.example.com/backup-operator:1" }] } }
+  template:
+    {
+      spec:
+        { restartPolicy: OnFailure, containers: [{ name: migrate, image: "registry.example.com/backup-operator:1" }] },
+    }
 ---
 apiVersion: networking.k8s.io/v1
 kind: IngressClass

@@ -2,7 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { internalClientFormat, type NegotiatedFormat } from '../../../../lib/kubernetes/apiserver/request/content-negotiation.js'
+import {
+  internalClientFormat,
+  type NegotiatedFormat
+} from '../../../../lib/kubernetes/apiserver/request/content-negotiation.js'
 import { JsonIndenter } from '../../../../lib/kubernetes/apiserver/request/json-indenter.js'
 import { type BodyChunks, iterateChunks } from '../../../../lib/kubernetes/apiserver/request/list-chunks.js'
 import { ProtobufCodec } from '../../../../lib/kubernetes/apiserver/request/protobuf/codec.js'
@@ -13,7 +16,9 @@ import { configMapKind } from '../../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
 
-const protobuf = new ProtobufCodec(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
+const protobuf = new ProtobufCodec(
+  JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8'))
+)
 const catalogue = new Catalogue([configMapKind])
 const [resource] = catalogue.all
 if (resource === undefined) throw new Error('no resource')
@@ -25,7 +30,12 @@ function makeEntry(n: number, characters: number): CacheEntry {
   return format.decode(`/registry/configmaps/default/a${n}`, format.encode(object), n + 1) as CacheEntry
 }
 
-const plainJson: NegotiatedFormat = { shape: 'object', form: 'json', include: 'Metadata', metaVersion: 'meta.k8s.io/v1' }
+const plainJson: NegotiatedFormat = {
+  shape: 'object',
+  form: 'json',
+  include: 'Metadata',
+  metaVersion: 'meta.k8s.io/v1'
+}
 const formats: readonly NegotiatedFormat[] = [
   plainJson,
   internalClientFormat,
@@ -38,7 +48,10 @@ const formats: readonly NegotiatedFormat[] = [
   { ...plainJson, form: 'protobuf', shape: 'partial' }
 ]
 
-function encodeList(accepted: NegotiatedFormat, entries: readonly CacheEntry[]): { readonly bytes: Buffer; readonly pieces: number } {
+function encodeList(
+  accepted: NegotiatedFormat,
+  entries: readonly CacheEntry[]
+): { readonly bytes: Buffer; readonly pieces: number } {
   const { chunks: pieces } = new ResponseSerializer(resource as NonNullable<typeof resource>, accepted, protobuf).list(
     entries,
     { resourceVersion: '7' },
@@ -64,14 +77,27 @@ t.test('a list has the same bytes whether it is encoded in chunks or at once', a
       const value = JSON.parse(json.toString())
       t.equal(value[accepted.shape === 'table' ? 'rows' : 'items'].length, count)
       const unchunked =
-        accepted.form === 'yaml' ? formatYaml(value) : accepted.form === 'json' ? JSON.stringify(value) : protobuf.write(value)
+        accepted.form === 'yaml'
+          ? formatYaml(value)
+          : accepted.form === 'json'
+            ? JSON.stringify(value)
+            : protobuf.write(value)
       t.ok(bytes.equals(Buffer.from(unchunked as string)), name)
     }
   }
 })
 
 t.test('pretty-printed JSON matches the indentation of JSON.stringify', async t => {
-  const values = [{}, [], 1, 'a', { a: [] }, { a: {}, b: [1, [2, {}], { c: null }], 'd:{"': 'x, [\\" {}' }, [[[]]], { ä: '\u0001€' }]
+  const values = [
+    {},
+    [],
+    1,
+    'a',
+    { a: [] },
+    { a: {}, b: [1, [2, {}], { c: null }], 'd:{"': 'x, [\\" {}' },
+    [[[]]],
+    { ä: '\u0001€' }
+  ]
   for (const value of values) {
     const json = Buffer.from(JSON.stringify(value))
     const expected = JSON.stringify(value, undefined, 2)

@@ -15,13 +15,20 @@ import { TestCluster } from '../fixture-cluster.js'
 const cookies = ['a=1; Expires=Wed, 21 Oct 2099 07:28:00 GMT', 'b=ä']
 const pod = http.createServer(async (request, response) => {
   const body = Buffer.concat(await request.toArray()).toString()
-  const responseHeaders = { 'set-cookie': cookies.map(text => Buffer.from(text).toString('latin1')), connection: 'x-hop', 'x-hop': '1' }
+  const responseHeaders = {
+    'set-cookie': cookies.map(text => Buffer.from(text).toString('latin1')),
+    connection: 'x-hop',
+    'x-hop': '1'
+  }
   response.writeHead(200, responseHeaders).end(Buffer.from(JSON.stringify({ fields: request.headersDistinct, body })))
 })
 await once(pod.listen(0, '127.0.0.1'), 'listening')
 const podAddress = { address: '127.0.0.1', port: (pod.address() as AddressInfo).port, allowsHost: true }
 
-/** The API server sends its outgoing requests through the real sockets port, to the HTTP server that stands in for a pod. */
+/**
+ * The API server sends its outgoing requests through the real sockets port, to the HTTP server that stands in for a
+ * pod.
+ */
 const realSockets = await PortHarness.start('sockets', loadSockets, {})
 const sockets = (_owner, post) => ({
   name: 'sockets',
@@ -87,7 +94,10 @@ t.test('a watch whose client stops reading ends normally, after whole events', a
 })
 
 t.test('responses over 128 KiB are compressed if the client accepts gzip', async t => {
-  const configMap = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
+  const configMap = (name: string, bytes: number) => ({
+    metadata: { name, labels: { size: name } },
+    data: { text: 'a'.repeat(bytes) }
+  })
   for (const object of [configMap('small', 120_000), configMap('large', 300_000), configMap('larger', 900_000)])
     await cluster.post(`${base}/configmaps`, object)
   const rows: readonly (readonly [path: string, fields: HeaderFields, isCompressed: boolean])[] = [
@@ -106,7 +116,11 @@ t.test('responses over 128 KiB are compressed if the client accepts gzip', async
       const path = `${base}/configmaps${suffix}`
       const plain = await send('GET', path, { ...fields, 'accept-encoding': 'identity' })
       const { headers, bytes } = await send('GET', path, { 'accept-encoding': 'gzip', ...fields })
-      const actual = [headers['content-encoding'], headers.vary, (isCompressed ? gunzipSync(bytes) : bytes).equals(plain.bytes)]
+      const actual = [
+        headers['content-encoding'],
+        headers.vary,
+        (isCompressed ? gunzipSync(bytes) : bytes).equals(plain.bytes)
+      ]
       t.strictSame(
         actual,
         isCompressed ? ['gzip', 'Accept-Encoding', true] : [undefined, undefined, true],
@@ -123,7 +137,12 @@ t.test('a response that is written in chunks keeps its status code', async t => 
 t.test('an Upgrade header on an ordinary request is ignored', async t => {
   for (const upgrade of ['h2c', 'websocket']) {
     const body = JSON.stringify({ metadata: { name: upgrade } })
-    const { status, headers } = await overHttp1('POST', `${base}/configmaps`, { ...json, connection: 'Upgrade', upgrade }, body)
+    const { status, headers } = await overHttp1(
+      'POST',
+      `${base}/configmaps`,
+      { ...json, connection: 'Upgrade', upgrade },
+      body
+    )
     t.strictSame([status, headers.connection], [201, 'keep-alive'], upgrade)
   }
 })
@@ -141,8 +160,16 @@ t.test('the pod proxy keeps repeated headers separate, and drops hop-by-hop and 
   await cluster.createDefaultServiceAccount()
   await cluster.post(`${base}/pods`, { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   await cluster.patch(`${base}/pods/web/status`, 'merge-patch+json', { status: { podIP: '127.9.2.2' } })
-  await cluster.post('/api/v1/nodes', { metadata: { name: 'n' }, status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] } })
-  const fields = { 'x-twice': ['a, b', 'c'], 'impersonate-user': 'jane', 'impersonate-group': 'system:masters', 'proxy-authorization': 'x' }
+  await cluster.post('/api/v1/nodes', {
+    metadata: { name: 'n' },
+    status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] }
+  })
+  const fields = {
+    'x-twice': ['a, b', 'c'],
+    'impersonate-user': 'jane',
+    'impersonate-group': 'system:masters',
+    'proxy-authorization': 'x'
+  }
   for (const [send, hopHeaders] of [
     [overHttp1, { connection: 'x-hop', 'x-hop': '1' }],
     [overHttp2, {}]
@@ -152,8 +179,14 @@ t.test('the pod proxy keeps repeated headers separate, and drops hop-by-hop and 
       fields: { host: _, ...forwarded },
       body
     } = JSON.parse(bytes.toString())
-    t.strictSame([forwarded, body], [{ 'x-twice': ['a, b', 'c'], 'content-length': ['3'], connection: ['close'] }, 'why'])
-    t.strictSame([headers['set-cookie']?.map(text => Buffer.from(text, 'latin1').toString()), headers['x-hop']], [cookies, undefined])
+    t.strictSame(
+      [forwarded, body],
+      [{ 'x-twice': ['a, b', 'c'], 'content-length': ['3'], connection: ['close'] }, 'why']
+    )
+    t.strictSame(
+      [headers['set-cookie']?.map(text => Buffer.from(text, 'latin1').toString()), headers['x-hop']],
+      [cookies, undefined]
+    )
   }
 })
 

@@ -24,7 +24,8 @@ t.test('the YAML parser rejects the same JSON documents as go-yaml', async t => 
     ['\t{}', 'found character that cannot start any token'],
     ['{}\n\t', 'line 2: found character that cannot start any token']
   ]
-  for (const [text, expectedError] of table) t.throws(() => parseYaml(text), { message: `yaml: ${expectedError}` }, expectedError)
+  for (const [text, expectedError] of table)
+    t.throws(() => parseYaml(text), { message: `yaml: ${expectedError}` }, expectedError)
 })
 
 t.test('values are parsed as go-yaml parses them', async t => {

@@ -28,9 +28,11 @@ const patch = (type: string, body: unknown, query = ''): Promise<TestResponse> =
   cluster.patch(`${deployments}/web?dryRun=All${query}`, type, body)
 const review = (type: string, body: string): Promise<TestResponse> =>
   post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', type, body)
-const generate = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index))
+const generate = <T>(count: number, make: (index: number) => T): T[] =>
+  Array.from({ length: count }, (_, index) => make(index))
 const nested = (depth: number, inner = ''): string => '['.repeat(depth) + inner + ']'.repeat(depth)
-const withMetadata = (metadata: object): Promise<TestResponse> => cluster.post(configMaps, { metadata: { name: 'a', ...metadata } })
+const withMetadata = (metadata: object): Promise<TestResponse> =>
+  cluster.post(configMaps, { metadata: { name: 'a', ...metadata } })
 const withCondition = (expression: string): Promise<TestResponse> =>
   cluster.post('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
     webhooks: [{ matchConditions: [{ name: 'a', expression }] }]
@@ -65,8 +67,18 @@ const hostileRequests: readonly [name: string, ask: () => Promise<TestResponse>,
     400,
     /max depth of 1000/
   ],
-  ['a deeply nested merge patch is rejected', () => patch('merge-patch+json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
-  ['YAML with a million empty maps is rejected', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 400000 values/],
+  [
+    'a deeply nested merge patch is rejected',
+    () => patch('merge-patch+json', `{"a":${nested(50_000)}}`),
+    400,
+    /max depth of 1000/
+  ],
+  [
+    'YAML with a million empty maps is rejected',
+    () => review('yaml', `a: [${'{},'.repeat(1e6)}]`),
+    400,
+    /max number of 400000 values/
+  ],
   [
     'a pod with half a million empty containers is rejected',
     () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(5e5)}{}]}}`),
@@ -88,7 +100,12 @@ const hostileRequests: readonly [name: string, ask: () => Promise<TestResponse>,
   [
     'validation errors for each character of a long string are truncated',
     () => {
-      const entry = { manager: '\u200b'.repeat(2e5), operation: 'Update', apiVersion: 'apps/v1', fieldsType: 'FieldsV1' }
+      const entry = {
+        manager: '\u200b'.repeat(2e5),
+        operation: 'Update',
+        apiVersion: 'apps/v1',
+        fieldsType: 'FieldsV1'
+      }
       return patch('merge-patch+json', { metadata: { managedFields: [{ ...entry, fieldsV1: { 'f:spec': {} } }] } })
     },
     422,
@@ -164,14 +181,20 @@ t.test('the escalation check rejects a role that would expand into billions of p
   const rules = [{ apiGroups: names, resources: names, resourceNames: names, verbs: names }]
   const at = '/apis/rbac.authorization.k8s.io/v1/namespaces/default'
   const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'maker' }
-  await cluster.post(`${at}/roles`, { metadata: { name: 'maker' }, rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }] })
+  await cluster.post(`${at}/roles`, {
+    metadata: { name: 'maker' },
+    rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }]
+  })
   const subjects = [{ kind: 'User', name: 'system:kube-scheduler' }]
   await cluster.post(`${at}/rolebindings`, { metadata: { name: 'maker' }, roleRef, subjects })
   await cluster.until(
     'the watch cache has the role and its binding',
     () => (cluster.servers[0]?.components.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision
   )
-  t.match((await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message, /too many to check/)
+  t.match(
+    (await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message,
+    /too many to check/
+  )
 })
 
 t.test('large legitimate bodies are accepted', async t => {
@@ -202,7 +225,8 @@ function mutate(random: Random, text: string): string {
   for (let changes = 1 + integerBelow(random, 3); changes > 0; changes--) {
     const start = integerBelow(random, result.length + 1)
     const end = start + integerBelow(random, 12)
-    const piece = random() < 0.5 ? (syntaxTokens[integerBelow(random, syntaxTokens.length)] as string) : result.slice(start, end)
+    const piece =
+      random() < 0.5 ? (syntaxTokens[integerBelow(random, syntaxTokens.length)] as string) : result.slice(start, end)
     const times = random() < 0.05 ? 10 ** integerBelow(random, isLong ? 6 : 4) : integerBelow(random, 3)
     result = result.slice(0, start) + piece.repeat(times) + result.slice(random() < 0.5 ? start : end)
   }
@@ -241,8 +265,12 @@ const containers = {
   containers: [{ name: 'c', $patch: 'delete' }],
   $retainKeys: ['containers']
 }
-const codec = new ProtobufCodec(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
-const wire = Buffer.from(codec.write({ ...web, metadata: { ...web.metadata, managedFields: entries } }) as Uint8Array).toString('latin1')
+const codec = new ProtobufCodec(
+  JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8'))
+)
+const wire = Buffer.from(
+  codec.write({ ...web, metadata: { ...web.metadata, managedFields: entries } }) as Uint8Array
+).toString('latin1')
 const environment = new AdmissionEnvironment({})
 const token = ['{"alg":"ES256"}', '{"iss":"a","sub":"b","aud":["c"],"exp":1}', 'd']
   .map(part => Buffer.from(part).toString('base64url'))
@@ -258,12 +286,17 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
   'strategic patch': requestTarget(JSON.stringify({ spec: { template: { spec: containers } } }), text =>
     patch('strategic-merge-patch+json', text)
   ),
-  managedFields: requestTarget(JSON.stringify({ metadata: { managedFields: entries } }), text => patch('merge-patch+json', text)),
-  token: requestTarget(token, text => cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: text } })),
+  managedFields: requestTarget(JSON.stringify({ metadata: { managedFields: entries } }), text =>
+    patch('merge-patch+json', text)
+  ),
+  token: requestTarget(token, text =>
+    cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: text } })
+  ),
   'label selector': parserTarget('a.b/c in (d,e),!f,g>1,h!=i', parseLabelSelector),
   'field selector': parserTarget('metadata.name=a,metadata.namespace!=b', text => parseFieldSelector(text, undefined)),
-  cel: parserTarget('object.a.all(b, b.c.matches("^d+$") ? [1u, {"e": 2.0}].size() > 1 : duration("1h") < null)', text =>
-    environment.compile(text, ['bool'])
+  cel: parserTarget(
+    'object.a.all(b, b.c.matches("^d+$") ? [1u, {"e": 2.0}].size() > 1 : duration("1h") < null)',
+    text => environment.compile(text, ['bool'])
   ),
   protobuf: parserTarget(wire, text => {
     try {
@@ -274,7 +307,9 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
   }),
   'YAML round trip': random => {
     const value = { [mutate(random, 'a: b').slice(0, 200)]: [mutate(random, ' c\n d\n').slice(0, 2000)] }
-    return isDeepStrictEqual(readYaml(formatYaml(value)).value, value) ? undefined : `does not come back: ${JSON.stringify(value)}`
+    return isDeepStrictEqual(readYaml(formatYaml(value)).value, value)
+      ? undefined
+      : `does not come back: ${JSON.stringify(value)}`
   }
 }
 
@@ -282,7 +317,11 @@ t.test('fuzzed input never causes an unexpected server error', { timeout: 600_00
   const firstSeed = Number(process.env.KABUKI_FUZZ_SEED ?? 1)
   const endMs = performance.now() + 30_000
   const failures: string[] = []
-  for (let seed = firstSeed; failures.length < 10 && (isLong ? performance.now() < endMs : seed < firstSeed + 50); seed++) {
+  for (
+    let seed = firstSeed;
+    failures.length < 10 && (isLong ? performance.now() < endMs : seed < firstSeed + 50);
+    seed++
+  ) {
     for (const [name, target] of Object.entries(targets)) {
       const failure = await Promise.resolve(seededRandom(seed)).then(target).catch(String)
       if (failure !== undefined) failures.push(`${name}, seed ${seed}: ${failure.slice(0, 500)}`)

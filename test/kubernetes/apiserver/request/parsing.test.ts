@@ -1,4 +1,5 @@
-// Unit tests for the stages of request handling: paths, content negotiation, continue tokens, stored entries, protobuf and identities.
+// Unit tests for the stages of request handling: paths, content negotiation, continue tokens, stored entries, protobuf
+// and identities.
 
 import '../../../slow.js'
 import fc from 'fast-check'
@@ -68,7 +69,11 @@ t.test('the store client switches to the leader, unless a recent request to it t
   const context = { nowMs: 0, run: () => undefined }
   const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], context)
   const write = (...responses: readonly object[]): readonly unknown[] => {
-    const flow = client.txn({ compares: [], success: [], failure: [] }, 1e6, true) as Generator<{ readonly to: string }, unknown, unknown>
+    const flow = client.txn({ compares: [], success: [], failure: [] }, 1e6, true) as Generator<
+      { readonly to: string },
+      unknown,
+      unknown
+    >
     const contacted: string[] = []
     let step = flow.next()
     for (const response of responses) {
@@ -81,9 +86,21 @@ t.test('the store client switches to the leader, unless a recent request to it t
   const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
   t.strictSame(write(succeeded('c')), ['a', true, 'c'])
   t.strictSame(write(succeeded()), ['c', true, 'c'])
-  t.strictSame(write(failed('no leader'), succeeded('c')), ['c a', true, 'c'], 'the client returns to a member that has since been elected')
-  t.strictSame(write(failed('down'), succeeded('c')), ['c a', true, 'c'], 'the client returns to a leader that has restarted')
-  t.strictSame(write(failed('timeout'), succeeded('c')), ['c a', true, 'a'], 'the client avoids a leader that only other members can reach')
+  t.strictSame(
+    write(failed('no leader'), succeeded('c')),
+    ['c a', true, 'c'],
+    'the client returns to a member that has since been elected'
+  )
+  t.strictSame(
+    write(failed('down'), succeeded('c')),
+    ['c a', true, 'c'],
+    'the client returns to a leader that has restarted'
+  )
+  t.strictSame(
+    write(failed('timeout'), succeeded('c')),
+    ['c a', true, 'a'],
+    'the client avoids a leader that only other members can reach'
+  )
   t.strictSame(write(succeeded('elsewhere')), ['a', true, 'a'])
   context.nowMs = 60_000
   t.strictSame(write(succeeded('c')), ['a', true, 'c'])
@@ -92,8 +109,11 @@ t.test('the store client switches to the leader, unless a recent request to it t
 t.test('a write that cannot be resent waits for a stalled member as long as etcd would', async t => {
   const waitMs = (members: string[], isRepeatable: boolean, deadlineMs = 60_000) => {
     const client = new StoreClient(members as StoreRef[], { nowMs: 0, run: () => undefined })
-    return (client.txn({ compares: [], success: [], failure: [] }, deadlineMs, isRepeatable).next().value as { timeoutMs: number })
-      .timeoutMs
+    return (
+      client.txn({ compares: [], success: [], failure: [] }, deadlineMs, isRepeatable).next().value as {
+        timeoutMs: number
+      }
+    ).timeoutMs
   }
   t.equal(waitMs(['a', 'b', 'c'], false), 7_000)
   t.equal(waitMs(['a', 'b', 'c'], false, 2_000), 2_000, "the request's deadline comes first")
@@ -133,7 +153,10 @@ t.test('a method and a path are parsed into a verb and a resource', async t => {
   }
   t.throws(() => parseTarget('GET', '/api/v1/nodes/%zz'), { name: 'StatusError' })
   const { query } = parseTarget('GET', '/x?a=1&a=2&b=c+d%20e&__proto__=f')
-  t.strictSame([query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')], [['1', '2'], 'c d e', undefined, 'f'])
+  t.strictSame(
+    [query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')],
+    [['1', '2'], 'c d e', undefined, 'f']
+  )
 })
 
 t.test('content negotiation selects the most preferred format that is supported', async t => {
@@ -150,7 +173,10 @@ t.test('content negotiation selects the most preferred format that is supported'
     ['application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io', 'partial'],
     ['application/json, */*', 'object'], // Sent by client-go.
     ['application/vnd.kubernetes.protobuf, */*', 'object protobuf'],
-    ['application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json', 'partial protobuf'],
+    [
+      'application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json',
+      'partial protobuf'
+    ],
     ['application/vnd.kubernetes.protobuf;stream=watch', 'object protobuf'],
     ['application/yaml;stream=watch', '406'],
     ['application/cbor,application/json;q=0.9', 'object'],
@@ -180,7 +206,10 @@ t.test('a decoded watch cache entry equals the stored object, with its revision 
   const object = fc.record({
     apiVersion: fc.constant('v1'),
     kind: fc.constant('ConfigMap'),
-    metadata: fc.record({ name: fc.string({ minLength: 1 }), resourceVersion: fc.option(fc.string(), { nil: undefined }) }),
+    metadata: fc.record({
+      name: fc.string({ minLength: 1 }),
+      resourceVersion: fc.option(fc.string(), { nil: undefined })
+    }),
     data: fc.dictionary(
       fc.string().filter(name => name !== '__proto__'),
       fc.string({ unit: 'grapheme' })
@@ -191,7 +220,9 @@ t.test('a decoded watch cache entry equals the stored object, with its revision 
       const entry = format.decode('/registry/configmaps/a/b', format.encode(original as ApiObject), first)
       if (entry === undefined) return false
       const expected = (revision: number) =>
-        JSON.parse(JSON.stringify({ ...original, metadata: { ...original.metadata, resourceVersion: String(revision) } }))
+        JSON.parse(
+          JSON.stringify({ ...original, metadata: { ...original.metadata, resourceVersion: String(revision) } })
+        )
       t.strictSame(entry.object(), expected(first))
       t.strictSame(entry.atRevision(second).object(), expected(second))
       return true
@@ -199,7 +230,11 @@ t.test('a decoded watch cache entry equals the stored object, with its revision 
     { seed: 1, numRuns: 50 }
   )
   t.equal(format.decode('k', new TextEncoder().encode('{"kind":"Other","metadata":{"name":"a"}}'), 1), undefined)
-  const externallyWritten = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
+  const externallyWritten = format.decode(
+    'k',
+    new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'),
+    7
+  )
   t.hasStrict(
     externallyWritten?.object(),
     { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } },
@@ -215,7 +250,10 @@ t.test('a large repetitive watch cache entry is compressed in memory and decodes
   const stored = format.encode(object)
   const original = format.decode('/registry/configmaps/a/a', stored, 7) as CacheEntry
   const expectedViews = [original.bytes, original.object(), original.atRevision(8).object()]
-  for (const entry of [original.packIfLarge(), format.decode('/registry/configmaps/a/a', packValue(stored), 7) as CacheEntry]) {
+  for (const entry of [
+    original.packIfLarge(),
+    format.decode('/registry/configmaps/a/a', packValue(stored), 7) as CacheEntry
+  ]) {
     t.strictSame([entry.bytes, entry.object(), entry.atRevision(8).object()], expectedViews)
     t.strictSame(decodePackedValue(format.storedBytesOf(entry)), stored)
     t.ok(entry.sizeBytes * 4 < stored.length)
@@ -234,11 +272,23 @@ t.test('a large repetitive watch cache entry is compressed in memory and decodes
 t.test('`parseCrdWithoutSchemas` returns everything in a CRD except its schemas', async t => {
   const trickySchema = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
   const crdWithSchema = (openAPIV3Schema: unknown) => ({
-    metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: trickySchema }), openAPIV3Schema: '{' } },
-    spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema }, served: true }, { name: 'v2' }, { schema: { openAPIV3Schema } }] }
+    metadata: {
+      name: 'a',
+      annotations: { last: JSON.stringify({ openAPIV3Schema: trickySchema }), openAPIV3Schema: '{' }
+    },
+    spec: {
+      versions: [
+        { name: 'v1', schema: { openAPIV3Schema }, served: true },
+        { name: 'v2' },
+        { schema: { openAPIV3Schema } }
+      ]
+    }
   })
   t.strictSame(parseCrdWithoutSchemas(JSON.stringify(crdWithSchema(trickySchema))), crdWithSchema({}))
-  t.strictSame(parseCrdWithoutSchemas(JSON.stringify(crdWithSchema(null))), JSON.parse(JSON.stringify(crdWithSchema(undefined))))
+  t.strictSame(
+    parseCrdWithoutSchemas(JSON.stringify(crdWithSchema(null))),
+    JSON.parse(JSON.stringify(crdWithSchema(undefined)))
+  )
 })
 
 t.test('continue tokens round-trip, CIDR ranges have the right addresses, and UIDs are unique', async t => {
@@ -246,7 +296,13 @@ t.test('continue tokens round-trip, CIDR ranges have the right addresses, and UI
   const token = encodeContinueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
   t.match(token, /^[\w-]+$/)
   t.strictSame(parseContinueToken(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
-  for (const bad of ['', '!', btoa('{}'), btoa('{"v":"meta.k8s.io/v1","rv":0,"start":"a"}'), btoa('{"v":"meta.k8s.io/v1","rv":1}')]) {
+  for (const bad of [
+    '',
+    '!',
+    btoa('{}'),
+    btoa('{"v":"meta.k8s.io/v1","rv":0,"start":"a"}'),
+    btoa('{"v":"meta.k8s.io/v1","rv":1}')
+  ]) {
     t.throws(() => parseContinueToken(bad, prefix), { name: 'StatusError' }, bad)
   }
   const cidr = parseCidr('10.96.0.0/16')
@@ -305,7 +361,10 @@ const badYaml: readonly (readonly [text: string, message: RegExp])[] = [
 t.test('YAML is parsed in the same way as upstream parses it', async t => {
   for (const [text, json] of yamlTexts) t.strictSame(parseYaml(text).value, json, text)
   for (const [text, message] of badYaml) t.throws(() => parseYaml(text), { message }, text.slice(0, 40))
-  t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
+  t.equal(
+    parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates,
+    'yaml: unmarshal errors:\n  line 3: key "c" already set in map'
+  )
   t.equal(parseYaml('{"a":1,"a":2}').duplicates, 'yaml: unmarshal errors:\n  line 1: key "a" already set in map')
   const ordinary = fc.string({ unit: 'grapheme' }).filter(text => text !== '__proto__')
   const specialScalars = fc.constantFrom(
@@ -327,7 +386,10 @@ t.test('YAML is parsed in the same way as upstream parses it', async t => {
   )
   fc.assert(
     fc.property(
-      fc.dictionary(fc.oneof(ordinary, specialScalars), fc.oneof(ordinary, specialScalars, fc.integer(), fc.boolean(), fc.constant(null))),
+      fc.dictionary(
+        fc.oneof(ordinary, specialScalars),
+        fc.oneof(ordinary, specialScalars, fc.integer(), fc.boolean(), fc.constant(null))
+      ),
       value => {
         t.strictSame(parseYaml(formatYaml(value)).value, { ...value })
       }
@@ -343,7 +405,9 @@ t.test('a YAML body may be UTF-16, and a JSON body must not have a byte-order ma
     t.strictSame(parseBody(body, 'application/yaml', 'ConfigMap').value, { a: 'é' })
   }
   const latin = Buffer.from('a: b\nc: é\n', 'latin1')
-  t.throws(() => parseBody(latin, 'application/yaml', 'ConfigMap'), { message: /line 2 is not UTF-8: save it as UTF-8/ })
+  t.throws(() => parseBody(latin, 'application/yaml', 'ConfigMap'), {
+    message: /line 2 is not UTF-8: save it as UTF-8/
+  })
   const expectedError = { message: /it begins with a byte-order mark/ }
   t.throws(() => parseBody(Buffer.from('\ufeff{}'), 'application/json', 'ConfigMap'), expectedError)
 })
@@ -402,7 +466,13 @@ t.test('valid protobuf bodies are decoded, and malformed ones are rejected', asy
     port: 'http',
     raw: 'AQID'
   })
-  for (const bad of [Uint8Array.of(1, 2), wrap([0x0a, 0x7f]), wrap([0x0b]), wrap([], 'Nothing'), wrap([0x0a, 1, 0x80])]) {
+  for (const bad of [
+    Uint8Array.of(1, 2),
+    wrap([0x0a, 0x7f]),
+    wrap([0x0b]),
+    wrap([], 'Nothing'),
+    wrap([0x0a, 1, 0x80])
+  ]) {
     t.throws(() => codec.read(bad), { name: 'StatusError' })
   }
   fc.assert(
@@ -423,8 +493,18 @@ t.test('each component has its identity and permissions before any role is store
   const rows: readonly (readonly [address: string, user: string, may: string, mayNot: string])[] = [
     ['control-0/scheduler', 'system:kube-scheduler', 'create pods/binding', 'create pods'],
     ['control-1/controller-manager', 'system:kube-controller-manager', 'list nodes', 'delete nodes'],
-    ['control-0/replicaset-controller', 'system:serviceaccount:kube-system:replicaset-controller', 'create pods', 'delete nodes'],
-    ['control-0/pod-garbage-collector', 'system:serviceaccount:kube-system:pod-garbage-collector', 'delete pods', 'create pods'],
+    [
+      'control-0/replicaset-controller',
+      'system:serviceaccount:kube-system:replicaset-controller',
+      'create pods',
+      'delete nodes'
+    ],
+    [
+      'control-0/pod-garbage-collector',
+      'system:serviceaccount:kube-system:pod-garbage-collector',
+      'delete pods',
+      'create pods'
+    ],
     ['worker-1/kubelet', 'system:node:worker-1', 'patch pods/status', 'delete services'],
     ['worker-1/kube-proxy', 'system:kube-proxy', 'watch services', 'list secrets'],
     ['root/dns', 'kabuki:dns', '', 'list secrets'],
@@ -450,11 +530,18 @@ t.test('the CAs that verify a webhook depend on its caBundle and on whether it i
   const authoritiesTried = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
     const authorities: string[] = []
     const trust = { serverName: 'hook.ns.svc', ...(caPem !== undefined && { caPem }) }
-    const flow = sendWithTrustFallback({ kubeletClient }, { ...(service && { service }) }, trust, function* ({ caPem = 'nobody' }) {
-      yield* []
-      authorities.push(caPem.trim())
-      return failure === undefined ? { ok: true, value: 1 } : { ok: false, error: { code: failure, definite: true, detail: '' } }
-    })
+    const flow = sendWithTrustFallback(
+      { kubeletClient },
+      { ...(service && { service }) },
+      trust,
+      function* ({ caPem = 'nobody' }) {
+        yield* []
+        authorities.push(caPem.trim())
+        return failure === undefined
+          ? { ok: true, value: 1 }
+          : { ok: false, error: { code: failure, definite: true, detail: '' } }
+      }
+    )
     flow.next()
     return authorities.join(' then ')
   }
@@ -464,7 +551,11 @@ t.test('the CAs that verify a webhook depend on its caBundle and on whether it i
     'kubelets',
     'an empty CA bundle selects the kubelet CA, because a simulated program presents the certificate of its kubelet'
   )
-  t.equal(authoritiesTried('', {}, 'untrusted'), 'kubelets then ', 'the system CAs are tried if the kubelet CA does not match')
+  t.equal(
+    authoritiesTried('', {}, 'untrusted'),
+    'kubelets then ',
+    'the system CAs are tried if the kubelet CA does not match'
+  )
   t.equal(authoritiesTried('', {}, 'ECONNREFUSED'), 'kubelets')
   t.equal(authoritiesTried('', undefined), '', 'the kubelet CA is not used for a URL, which points outside the cluster')
   t.equal(authoritiesTried(undefined, {}), 'nobody')

@@ -1,4 +1,5 @@
-// Tests the protobuf responses, protobuf watches and /metrics endpoints that upstream components and monitoring tools use over HTTPS.
+// Tests the protobuf responses, protobuf watches and /metrics endpoints that upstream components and monitoring tools
+// use over HTTPS.
 
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
@@ -9,11 +10,14 @@ import { TestCluster } from '../fixture-cluster.js'
 const protobuf = 'application/vnd.kubernetes.protobuf'
 const partial = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1'
 const partialList = partial.replace('Metadata', 'MetadataList')
-const codec = new ProtobufCodec(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
+const codec = new ProtobufCodec(
+  JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8'))
+)
 const cluster = await TestCluster.start({ listen: true })
 const { pki, port } = cluster
 if (pki === undefined) throw new Error('no certificates')
-const dial = () => connect(`https://127.0.0.1:${port}`, { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem })
+const dial = () =>
+  connect(`https://127.0.0.1:${port}`, { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem })
 let session = dial()
 t.teardown(() => {
   session.destroy()
@@ -53,7 +57,9 @@ function request(
         resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.alloc(0) })
     })
     stream.on('data', chunk => chunks.push(chunk))
-    stream.on('end', () => resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.concat(chunks) }))
+    stream.on('end', () =>
+      resolve({ status: Number(head[':status']), type: String(head['content-type']), bytes: Buffer.concat(chunks) })
+    )
     stream.on('error', watchChunks === undefined ? reject : () => undefined)
     if (body !== undefined) stream.end(codec.write(body))
   })
@@ -70,7 +76,9 @@ t.test('/metrics/slis reports the results of the health checks', async t => {
 })
 
 t.test('objects, lists, metadata and errors are served as protobuf', async t => {
-  const schema = { openAPIV3Schema: { type: 'object', properties: { a: { type: 'object', additionalProperties: true } } } }
+  const schema = {
+    openAPIV3Schema: { type: 'object', properties: { a: { type: 'object', additionalProperties: true } } }
+  }
   const definition = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -82,13 +90,35 @@ t.test('objects, lists, metadata and errors are served as protobuf', async t => 
       versions: [{ name: 'v1', served: true, storage: true, schema }]
     }
   }
-  const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec: { resourceAttributes: { verb: 'get' } } }
+  const review = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes: { verb: 'get' } }
+  }
   const things = '/apis/example.com/v1/things'
-  const rows: readonly (readonly [path: string, accept: string, body: object | undefined, status: number, expected: object | string])[] = [
+  const rows: readonly (readonly [
+    path: string,
+    accept: string,
+    body: object | undefined,
+    status: number,
+    expected: object | string
+  ])[] = [
     [configMaps, protobuf, configMap('a'), 201, { kind: 'ConfigMap', metadata: { name: 'a' }, data: { a: 'a' } }],
     [`${configMaps}/a`, `${protobuf},application/json`, undefined, 200, { kind: 'ConfigMap', data: { a: 'a' } }],
-    [configMaps, protobuf, undefined, 200, { kind: 'ConfigMapList', items: [{ metadata: { name: 'a' }, data: { a: 'a' } }] }],
-    [configMaps, protobuf + partialList, undefined, 200, { kind: 'PartialObjectMetadataList', items: [{ metadata: { name: 'a' } }] }],
+    [
+      configMaps,
+      protobuf,
+      undefined,
+      200,
+      { kind: 'ConfigMapList', items: [{ metadata: { name: 'a' }, data: { a: 'a' } }] }
+    ],
+    [
+      configMaps,
+      protobuf + partialList,
+      undefined,
+      200,
+      { kind: 'PartialObjectMetadataList', items: [{ metadata: { name: 'a' } }] }
+    ],
     [
       `${configMaps}/a`,
       `${protobuf}${partial}beta1`,
@@ -96,7 +126,13 @@ t.test('objects, lists, metadata and errors are served as protobuf', async t => 
       200,
       { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1beta1', metadata: { name: 'a' } }
     ],
-    [`${configMaps}/none`, protobuf, undefined, 404, { kind: 'Status', code: 404, reason: 'NotFound', details: { name: 'none' } }],
+    [
+      `${configMaps}/none`,
+      protobuf,
+      undefined,
+      404,
+      { kind: 'Status', code: 404, reason: 'NotFound', details: { name: 'none' } }
+    ],
     ['/api/v1/nothing', protobuf, undefined, 404, { kind: 'Status', code: 404 }],
     [
       configMaps,
@@ -132,7 +168,9 @@ function eventsOf(chunks: readonly Buffer[]): string[] {
     const end = offset + 4 + bytes.readUInt32BE(offset)
     const frame = bytes.subarray(offset + 4, end)
     const type = frame.subarray(2, 2 + (frame[1] as number)).toString()
-    const object = codec.read(frame.subarray(frame.indexOf('k8s\0'))) as { metadata: { name?: string; resourceVersion: string } }
+    const object = codec.read(frame.subarray(frame.indexOf('k8s\0'))) as {
+      metadata: { name?: string; resourceVersion: string }
+    }
     events.push(`${type} ${object.metadata.name || 'nothing'} ${object.metadata.resourceVersion}`)
     offset = end
   }
@@ -193,7 +231,10 @@ t.test('/metrics reports requests, watches and stored objects', async t => {
     t.ok(text.includes(`${line}\n`), line)
   }
   t.match(text, /^kubernetes_build_info\{.*major="1",minor="34".*\} 1$/m)
-  t.notOk(/^(?!#|[a-z_]+(\{([a-z_]+="[^"]*",?)+\})? [\d.e+-]+$)./m.test(text), 'each line is a comment or a valid sample')
+  t.notOk(
+    /^(?!#|[a-z_]+(\{([a-z_]+="[^"]*",?)+\})? [\d.e+-]+$)./m.test(text),
+    'each line is a comment or a valid sample'
+  )
   for (const path of ['/metrics/cadvisor', '/metrics/slis/x']) t.equal((await request(path)).status, 404, path)
 })
 
@@ -228,7 +269,10 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
           storage: true,
           additionalPrinterColumns: [{ name: 'ID', type: 'integer', jsonPath: '.spec.id' }],
           schema: {
-            openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties, 'x-kubernetes-validations': [rule] } } }
+            openAPIV3Schema: {
+              type: 'object',
+              properties: { spec: { type: 'object', properties, 'x-kubernetes-validations': [rule] } }
+            }
           }
         }
       ]
@@ -254,12 +298,19 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
   const fullSpec =
     '{"id":@,"set":[@,9007199254740992],"map":[{"id":@,"name":"a"},{"id":9007199254740992}],"free":{"a":[-9223372036854775808]}}'
   const assertPrecisionPreserved = (text: string): void => {
-    for (const fragment of [`"id":${large},`, `"given":${large}`, `[${large},9007199254740992]`, '[-9223372036854775808]'])
+    for (const fragment of [
+      `"id":${large},`,
+      `"given":${large}`,
+      `[${large},9007199254740992]`,
+      '[-9223372036854775808]'
+    ])
       t.ok(text.includes(fragment), `${fragment} appears in ${text}`)
   }
   const apply = 'application/apply-patch+yaml'
   assertPrecisionPreserved(await send('POST', numbers, json, object('a', fullSpec)))
-  assertPrecisionPreserved(await send('PATCH', `${numbers}/a`, 'application/merge-patch+json', '{"spec":{"free":{"b":@}}}'))
+  assertPrecisionPreserved(
+    await send('PATCH', `${numbers}/a`, 'application/merge-patch+json', '{"spec":{"free":{"b":@}}}')
+  )
   assertPrecisionPreserved(
     await send(
       'PATCH',
@@ -284,15 +335,24 @@ t.test('integers in custom objects keep 64-bit precision with every verb and for
   const text = (await request(`${numbers}/b`)).bytes.toString()
   assertPrecisionPreserved(await send('PUT', `${numbers}/b`, json, text.replace('"c":1', '"c":2')))
   assertPrecisionPreserved((await request(numbers)).bytes.toString())
-  t.match(String((await request(numbers, 'application/json;as=Table;g=meta.k8s.io;v=v1')).bytes), `"cells":["a",${large}]`)
+  t.match(
+    String((await request(numbers, 'application/json;as=Table;g=meta.k8s.io;v=v1')).bytes),
+    `"cells":["a",${large}]`
+  )
   t.match(String((await request(`${numbers}/a`, 'application/yaml')).bytes), `id: ${large}\n`)
   t.match(
-    await send('POST', numbers, 'application/yaml', 'apiVersion: example.com/v1\nkind: Number\nmetadata: {name: c}\nspec: {id: @}\n'),
+    await send(
+      'POST',
+      numbers,
+      'application/yaml',
+      'apiVersion: example.com/v1\nkind: Number\nmetadata: {name: c}\nspec: {id: @}\n'
+    ),
     `"id":${large}`
   )
   t.match(await send('POST', numbers, json, object('d', '{"id":9007199254740992}')), /failed rule/)
   t.match(await send('POST', numbers, json, object('d', '{"set":[@,@]}')), /Duplicate value: 9007199254740993/)
-  const pod = '{"metadata":{"name":"d"},"spec":{"terminationGracePeriodSeconds":@,"containers":[{"name":"a","image":"a"}]}}'
+  const pod =
+    '{"metadata":{"name":"d"},"spec":{"terminationGracePeriodSeconds":@,"containers":[{"name":"a","image":"a"}]}}'
   t.match(
     await send('POST', '/api/v1/namespaces/default/pods', json, pod),
     /9007199254740993: whole numbers of built-in kinds end at 2\^53 here/

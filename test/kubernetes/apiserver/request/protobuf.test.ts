@@ -14,7 +14,8 @@ import { ExampleGenerator } from '../fixture-generate-objects-from-schemas.js'
 const firstSeed = Number(process.env.KABUKI_PROTOBUF_SEED ?? 1)
 const seedCount = 5
 
-const readResource = (name: string) => JSON.parse(readFileSync(new URL(`../../../../resources/${name}`, import.meta.url), 'utf8'))
+const readResource = (name: string) =>
+  JSON.parse(readFileSync(new URL(`../../../../resources/${name}`, import.meta.url), 'utf8'))
 const models: Record<string, Schema> = readResource('schemas.json')
 const codec = new ProtobufCodec(readResource('protobuf.json'))
 
@@ -24,7 +25,8 @@ const codec = new ProtobufCodec(readResource('protobuf.json'))
  */
 function withoutZeroValues(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(item => withoutZeroValues(item) ?? null)
-  if (typeof value !== 'object' || value === null) return [null, '', 0, false].includes(value as never) ? undefined : value
+  if (typeof value !== 'object' || value === null)
+    return [null, '', 0, false].includes(value as never) ? undefined : value
   const members = Object.entries(value)
     .map(([name, item]) => [name, withoutZeroValues(item)])
     .filter(([, item]) => item !== undefined)
@@ -63,7 +65,9 @@ t.test('decoding corrupt protobuf fails only with a 400 error, for every kind', 
   let rejectedCount = 0
   for (const { group, version, kind, schemaName } of Object.values(names)) {
     if (models[schemaName] === undefined) continue // This kind belongs to a later Kubernetes version.
-    const bytes = codec.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
+    const bytes = codec.write(
+      examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)
+    ) as Uint8Array
     for (let trial = 0; trial < 20; trial++) {
       const damaged = bytes.slice(0, trial % 2 === 0 ? undefined : integerBelow(random, bytes.length))
       for (let flips = 0; flips < 3; flips++) damaged[integerBelow(random, damaged.length)] = integerBelow(random, 256)
@@ -101,14 +105,21 @@ t.test('the encoded bytes match the output of Go', async t => {
       '0a190a016112001a0022002a0032003800420808c0f6f2bc06100012260a140a0012001850220a080110001a046874747028001a0022003a00420052005a00600068001a020a00'
     ],
     [
-      { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', spec: { renewTime: '2025-01-31T12:00:00.123456Z', leaseTransitions: 0 } },
+      {
+        apiVersion: 'coordination.k8s.io/v1',
+        kind: 'Lease',
+        spec: { renewTime: '2025-01-31T12:00:00.123456Z', leaseTransitions: 0 }
+      },
       '0a100a0012001a0022002a00320038004200120f220b08c0f6f2bc06108094ef3a2800'
     ],
     [
       { apiVersion: 'v1', kind: 'Secret', data: { b: 'AQI=', a: '' } },
       '0a100a0012001a0022002a0032003800420012050a0161120012070a0162120201021a00'
     ],
-    [{ apiVersion: 'v1', kind: 'Status', status: 'Failure', code: 404 }, '0a060a0012001a0012074661696c7572651a002200309403']
+    [
+      { apiVersion: 'v1', kind: 'Status', status: 'Failure', code: 404 },
+      '0a060a0012001a0012074661696c7572651a002200309403'
+    ]
   ]
   for (const [object, body] of rows) {
     const hex = Buffer.from(codec.write(object) as Uint8Array).toString('hex')

@@ -12,14 +12,31 @@ await cluster.createDefaultServiceAccount()
 
 t.test('a pod status includes the zero values that upstream writes', async t => {
   await cluster.post(pods, pod('a'))
-  const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses: [{ name: 'c', state: { running: {} } }] }
+  const status = {
+    conditions: [{ type: 'Ready', status: 'True' }],
+    containerStatuses: [{ name: 'c', state: { running: {} } }]
+  }
   const { body } = await cluster.patch(`${pods}/a/status`, 'merge-patch+json', { status })
-  t.strictSame(body.status.conditions, [{ type: 'Ready', status: 'True', lastProbeTime: null, lastTransitionTime: null }])
+  t.strictSame(body.status.conditions, [
+    { type: 'Ready', status: 'True', lastProbeTime: null, lastTransitionTime: null }
+  ])
   t.strictSame(body.status.containerStatuses, [
-    { name: 'c', state: { running: { startedAt: null } }, lastState: {}, ready: false, restartCount: 0, image: '', imageID: '' }
+    {
+      name: 'c',
+      state: { running: { startedAt: null } },
+      lastState: {},
+      ready: false,
+      restartCount: 0,
+      image: '',
+      imageID: ''
+    }
   ])
   const updated = await cluster.put(`${pods}/a/status`, body)
-  t.equal(updated.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sending the zero values back does not change the object')
+  t.equal(
+    updated.body.metadata.resourceVersion,
+    body.metadata.resourceVersion,
+    'sending the zero values back does not change the object'
+  )
   const operation = { op: 'replace', path: '/status/conditions/0/lastProbeTime', value: '2001-01-01T00:00:00Z' }
   t.equal(
     (await cluster.patch(`${pods}/a/status`, 'json-patch+json', [operation])).status,

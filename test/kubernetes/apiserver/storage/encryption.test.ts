@@ -20,7 +20,9 @@ function parseConfig(resources: readonly object[]): EncryptedResources {
   return result.encryptedResources
 }
 
-const kms = (overrides: object = {}) => ({ kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...overrides } })
+const kms = (overrides: object = {}) => ({
+  kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...overrides }
+})
 
 t.test('errors in an EncryptionConfiguration name the invalid field', async t => {
   const aes = { aescbc: { keys: [keyOne] } }
@@ -33,7 +35,10 @@ t.test('errors in an EncryptionConfiguration name the invalid field', async t =>
     [{ ...typeMeta, resources: [] }, /^resources: there must be at least one$/],
     [configOf([], aes), /^resources\[0\]\.resources: there must be at least one$/],
     [configOf(['secrets']), /^resources\[0\]\.providers: there must be at least one$/],
-    [configOf(['secrets'], kms({ apiVersion: 'v1' })), /^resources\[0\]\.providers\[0\]\.kms\.apiVersion: v1 is deprecated/],
+    [
+      configOf(['secrets'], kms({ apiVersion: 'v1' })),
+      /^resources\[0\]\.providers\[0\]\.kms\.apiVersion: v1 is deprecated/
+    ],
     [configOf(['secrets'], kms({ apiVersion: undefined })), /kms\.apiVersion: v1 is deprecated/],
     [configOf(['secrets'], kms({ apiVersion: 'v3' })), /kms\.apiVersion: v3 is not known/],
     [configOf(['secrets'], kms({ cachesize: 5 })), /kms\.cachesize: is not supported in v2/],
@@ -44,8 +49,14 @@ t.test('errors in an EncryptionConfiguration name the invalid field', async t =>
     [configOf(['secrets'], { rot13: {} }), /providers\[0\]\.rot13: is not known/],
     [configOf(['secrets'], { ...aes, identity: {} }), /providers\[0\]: must be one of/],
     [configOf(['secrets'], { aescbc: { keys: [] } }), /aescbc\.keys: there must be at least one/],
-    [configOf(['secrets'], { aescbc: { keys: [{ name: 'a', secret: btoa('short') }] } }), /secret: has 5 bytes, and must have 16, 24, 32/],
-    [configOf(['secrets'], { secretbox: { keys: [{ name: 'a', secret: btoa('0123456789abcdef') }] } }), /has 16 bytes, and must have 32/],
+    [
+      configOf(['secrets'], { aescbc: { keys: [{ name: 'a', secret: btoa('short') }] } }),
+      /secret: has 5 bytes, and must have 16, 24, 32/
+    ],
+    [
+      configOf(['secrets'], { secretbox: { keys: [{ name: 'a', secret: btoa('0123456789abcdef') }] } }),
+      /has 16 bytes, and must have 32/
+    ],
     [configOf(['secrets'], { aesgcm: { keys: [{ name: 'a', secret: '*' }] } }), /secret: must be in base64/],
     [configOf(['Secrets'], aes), /lower case/],
     [configOf(['*'], aes), /use/],
@@ -89,7 +100,8 @@ t.test('the most specific resource entry selects the encryption providers', asyn
     t.equal(providersFor(encryptionRules, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
 })
 
-// The values that kube-apiserver 1.34 stored with the key named "one", for a Secret, a ConfigMap and a ServiceAccount named default/a.
+// The values that kube-apiserver 1.34 stored with the key named "one", for a Secret, a ConfigMap and a ServiceAccount
+// named default/a.
 const upstreamCiphertexts = {
   secrets:
     'azhzOmVuYzphZXNjYmM6djE6b25lOqY2RI+d+AZBxoABnE0vhB4bKrbNz8W+SUR/8OiXm9NY5FwJw576HLawkGZfe5mZOuDIYphUyxtLM3Hpxz' +
@@ -133,7 +145,8 @@ t.test('the server decrypts objects that upstream encrypted, and stores no plain
   t.teardown(() => cluster.close())
   for (const [plural, value] of Object.entries(upstreamCiphertexts))
     put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
-  const getObject = async (plural: string): Promise<object> => (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
+  const getObject = async (plural: string): Promise<object> =>
+    (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
   t.hasStrict(await getObject('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
   t.hasStrict(await getObject('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
   t.hasStrict(await getObject('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
@@ -143,12 +156,17 @@ t.test('the server decrypts objects that upstream encrypted, and stores no plain
     ['serviceaccounts', 'secretbox']
   ]) {
     const annotations = { word: 'hush-hush' }
-    t.equal((await cluster.post(`/api/v1/namespaces/default/${plural}`, { metadata: { name: 'b', annotations } })).status, 201)
+    t.equal(
+      (await cluster.post(`/api/v1/namespaces/default/${plural}`, { metadata: { name: 'b', annotations } })).status,
+      201
+    )
     const text = readStored(cluster, `/registry/${plural}/default/b`)
     t.ok(text.startsWith(`k8s:enc:${cipher}:v1:one:`), text.slice(0, 40))
     t.notOk(text.includes('hush'))
     t.hasStrict((await cluster.get(`/api/v1/namespaces/default/${plural}/b`)).body, { metadata: { annotations } })
-    const patched = await cluster.patch(`/api/v1/namespaces/default/${plural}/b`, 'merge-patch+json', { metadata: { labels: { a: 'b' } } })
+    const patched = await cluster.patch(`/api/v1/namespaces/default/${plural}/b`, 'merge-patch+json', {
+      metadata: { labels: { a: 'b' } }
+    })
     t.hasStrict(patched.body, { metadata: { annotations, labels: { a: 'b' } } }, plural)
   }
 })
@@ -172,7 +190,11 @@ t.test('keys can be rotated, and an object is readable again when its missing ke
   configure([{ resources: ['secrets'], providers: [{ aescbc: { keys: [keyTwo, keyOne] } }] }])
   t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
   t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(readStored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'an update without changes re-encrypts the object with the new key')
+  t.match(
+    readStored(cluster, key),
+    /^k8s:enc:aescbc:v1:two:/,
+    'an update without changes re-encrypts the object with the new key'
+  )
 
   configure([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...keyOne, name: 'two' }] } }] }])
   await reloadCache()
@@ -196,40 +218,63 @@ t.test('keys can be rotated, and an object is readable again when its missing ke
   t.equal(String(plain), '{}')
   const getError = 'Internal error occurred: invalid padding on input'
   const listError = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
-  await cluster.until('reading the Secret fails with 500', async () => (await cluster.get(`${secrets}/a`)).status === 500)
+  await cluster.until(
+    'reading the Secret fails with 500',
+    async () => (await cluster.get(`${secrets}/a`)).status === 500
+  )
   t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: getError })
   t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: listError })
   t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: getError })
   t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: getError })
   t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: getError })
   t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
-  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'other Secrets can still be created')
+  t.hasStrict(
+    await cluster.post(secrets, { metadata: { name: 'b' } }),
+    { status: 201 },
+    'other Secrets can still be created'
+  )
 
-  configure([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [keyTwo, { ...keyOne, name: 'two' }] } }] }])
+  configure([
+    {
+      resources: ['secrets'],
+      providers: [{ identity: {} }, { aescbc: { keys: [keyTwo, { ...keyOne, name: 'two' }] } }]
+    }
+  ])
   await reloadCache()
   await cluster.until('the Secret is readable again', async () => (await cluster.get(`${secrets}/a`)).status === 200)
   t.match(String((await decryptStored())[0]), /^\{"kind":"Secret"/)
   t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
-  t.match(readStored(cluster, key), /^\{"kind":"Secret"/, 'an update stores the object unencrypted when identity is the first provider')
+  t.match(
+    readStored(cluster, key),
+    /^\{"kind":"Secret"/,
+    'an update stores the object unencrypted when identity is the first provider'
+  )
 })
 
-t.test('since 1.37, an undecryptable object is named in list errors and can be removed with an unsafe delete', async t => {
-  const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
-  t.teardown(() => cluster.close())
-  const key = '/registry/secrets/default/a'
-  put(cluster, key, Buffer.from(upstreamCiphertexts.secrets, 'base64'))
-  await cluster.until('listing Secrets fails with 500', async () => (await cluster.get(secrets)).status === 500)
-  t.hasStrict((await cluster.get(secrets)).body, { reason: 'StoreReadError', details: { kind: 'secrets', causes: [{ field: key }] } })
-  t.match((await cluster.remove(`${secrets}/a`)).body.message, 'StorageError: corrupt object')
-  const unsafe = `${secrets}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`
-  t.hasStrict(await cluster.remove(`${unsafe}&dryRun=All`), { status: 200 })
-  t.not(readStored(cluster, key), '')
-  t.hasStrict(await cluster.remove(unsafe), { status: 200 })
-  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 201 })
-  t.hasStrict(await cluster.get(secrets), { status: 200 })
-})
+t.test(
+  'since 1.37, an undecryptable object is named in list errors and can be removed with an unsafe delete',
+  async t => {
+    const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
+    t.teardown(() => cluster.close())
+    const key = '/registry/secrets/default/a'
+    put(cluster, key, Buffer.from(upstreamCiphertexts.secrets, 'base64'))
+    await cluster.until('listing Secrets fails with 500', async () => (await cluster.get(secrets)).status === 500)
+    t.hasStrict((await cluster.get(secrets)).body, {
+      reason: 'StoreReadError',
+      details: { kind: 'secrets', causes: [{ field: key }] }
+    })
+    t.match((await cluster.remove(`${secrets}/a`)).body.message, 'StorageError: corrupt object')
+    const unsafe = `${secrets}/a?ignoreStoreReadErrorWithClusterBreakingPotential=true`
+    t.hasStrict(await cluster.remove(`${unsafe}&dryRun=All`), { status: 200 })
+    t.not(readStored(cluster, key), '')
+    t.hasStrict(await cluster.remove(unsafe), { status: 200 })
+    t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 201 })
+    t.hasStrict(await cluster.get(secrets), { status: 200 })
+  }
+)
 
-// The value that kube-apiserver 1.34 stored for the Secret default/a, using this test's KMS plugin and the key "key-one".
+// The value that kube-apiserver 1.34 stored for the Secret default/a, using this test's KMS plugin and the key
+// "key-one".
 const upstreamKmsCiphertext =
   'azhzOmVuYzprbXM6djI6dHVybmVyOgrUA9cVLTfOup6DkqSI3l0rXsAOZEKXyt8/ICc2hjLClJ/PQYqoxaZ4rdLTXvRrjmD4jZDbz6Ebdda/TuKA9mIJ2K' +
   'tVkcNEtUnqNvAGeqPhQfICUIxkYZiQ2+PAozA1hcGmwO7OQSKhKkDn6CwhGPGyNpeTh5uNRJUnBqism3g7/C2vgTp3YDZPWUKwc6H5IwQzx8uTob/WYbtI' +
@@ -239,70 +284,99 @@ const upstreamKmsCiphertext =
   'ZfMd2m1kWzVydwTrwMVdJWtzHaNg4Gfry05Dv7TAYshUN57MnNvDFIuEZkB9YCEhdw8xIHa2V5LW9uZRogqyKQrToakjj0bO0c5rXCktfS9tM2wYrvcu8N' +
   'VHwBF6UiGgoQd2F5LmtleXMuZXhhbXBsZRIGdHVybmVkKAE='
 
-t.test('KMS v2 encryption tolerates a short plugin outage and follows key rotation', { skip: skipUnlessUnixSockets }, async t => {
-  const plugin = new FakeKmsPlugin('key-one')
-  await plugin.start()
-  const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
-  const encryptionRules = parseConfig([{ resources: ['secrets'], providers: [provider, { identity: {} }] }])
-  const cluster = await TestCluster.start({
-    settings: { encryption: { sealings: encryptionRules } },
-    ports: { 'local-grpc': createLocalGrpcPort() }
-  })
-  t.teardown(() => {
-    cluster.close()
-    return plugin.close()
-  })
-  const key = '/registry/secrets/default/a'
-  put(cluster, key, Buffer.from(upstreamKmsCiphertext, 'base64'))
-  let clockOffsetMs = 0
-  cluster.host.nowMs = () => performance.now() + clockOffsetMs
-  const createSecret = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
-  /** Polls a condition while advancing the clock. The clock only moves between requests, because a request in flight would time out. */
-  const advanceUntil = async (description: string, condition: () => Promise<boolean>): Promise<void> => {
-    let lastAdvanceMs = performance.now()
-    await cluster.until(description, async () => {
-      if (await condition()) return true
-      if (performance.now() < lastAdvanceMs + 1_000) return false
-      lastAdvanceMs = performance.now()
-      clockOffsetMs += 10_000
-      return false
+t.test(
+  'KMS v2 encryption tolerates a short plugin outage and follows key rotation',
+  { skip: skipUnlessUnixSockets },
+  async t => {
+    const plugin = new FakeKmsPlugin('key-one')
+    await plugin.start()
+    const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
+    const encryptionRules = parseConfig([{ resources: ['secrets'], providers: [provider, { identity: {} }] }])
+    const cluster = await TestCluster.start({
+      settings: { encryption: { sealings: encryptionRules } },
+      ports: { 'local-grpc': createLocalGrpcPort() }
     })
+    t.teardown(() => {
+      cluster.close()
+      return plugin.close()
+    })
+    const key = '/registry/secrets/default/a'
+    put(cluster, key, Buffer.from(upstreamKmsCiphertext, 'base64'))
+    let clockOffsetMs = 0
+    cluster.host.nowMs = () => performance.now() + clockOffsetMs
+    const createSecret = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
+    /**
+     * Polls a condition while advancing the clock. The clock only moves between requests, because a request in flight
+     * would time out.
+     */
+    const advanceUntil = async (description: string, condition: () => Promise<boolean>): Promise<void> => {
+      let lastAdvanceMs = performance.now()
+      await cluster.until(description, async () => {
+        if (await condition()) return true
+        if (performance.now() < lastAdvanceMs + 1_000) return false
+        lastAdvanceMs = performance.now()
+        clockOffsetMs += 10_000
+        return false
+      })
+    }
+    await advanceUntil(
+      'the server has a key and can create a Secret',
+      async () => (await createSecret('b')).status === 201
+    )
+    await advanceUntil(
+      'the Secret that upstream encrypted is readable',
+      async () => (await cluster.get(`${secrets}/a`)).status === 200
+    )
+    t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
+    t.match(readStored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
+    const countPluginCalls = () => plugin.calls.filter(method => method !== 'Status').length
+    const before = countPluginCalls()
+    t.equal((await createSecret('c')).status, 201)
+    t.equal(countPluginCalls(), before, 'the plugin is not called for each object')
+    await advanceUntil(
+      'the KMS health check passes',
+      async () => (await cluster.get('/healthz/kms-providers')).body === 'ok'
+    )
+
+    await plugin.stop()
+    clockOffsetMs += 25_000
+    const unavailableError =
+      /kms-provider-0: failed to perform status section of the healthz check for KMS Provider turner, error: rpc error: code = Dead/
+    t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: unavailableError })
+    t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
+    t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
+    t.equal((await createSecret('d')).status, 201, 'writes continue with the cached key while the plugin is down')
+    clockOffsetMs += 180_000
+    t.match((await createSecret('e')).body, {
+      code: 500,
+      message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/
+    })
+    t.hasStrict(
+      await cluster.get(`${secrets}/a`),
+      { status: 200 },
+      'reads still work after the cached key has expired for writes'
+    )
+
+    cluster.startServer(1)
+    const getFromSecondServer = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
+    await cluster.until(
+      'a newly started server fails to read the Secret',
+      async () => (await getFromSecondServer(`${secrets}/a`)).status === 500
+    )
+    t.match((await getFromSecondServer(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
+    plugin.keyId = 'key-two'
+    await plugin.start()
+    await advanceUntil(
+      'the second server can read the Secret',
+      async () => (await getFromSecondServer(`${secrets}/a`)).status === 200
+    )
+    await advanceUntil(
+      'the server has a new key and can create a Secret',
+      async () => (await createSecret('f')).status === 201
+    )
+    const { body } = await cluster.get(`${secrets}/a`)
+    t.match(readStored(cluster, key), 'key-one')
+    t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
+    t.match(readStored(cluster, key), 'key-two', 'an update without changes re-encrypts the object with the new key')
   }
-  await advanceUntil('the server has a key and can create a Secret', async () => (await createSecret('b')).status === 201)
-  await advanceUntil('the Secret that upstream encrypted is readable', async () => (await cluster.get(`${secrets}/a`)).status === 200)
-  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
-  t.match(readStored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
-  const countPluginCalls = () => plugin.calls.filter(method => method !== 'Status').length
-  const before = countPluginCalls()
-  t.equal((await createSecret('c')).status, 201)
-  t.equal(countPluginCalls(), before, 'the plugin is not called for each object')
-  await advanceUntil('the KMS health check passes', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
-
-  await plugin.stop()
-  clockOffsetMs += 25_000
-  const unavailableError =
-    /kms-provider-0: failed to perform status section of the healthz check for KMS Provider turner, error: rpc error: code = Dead/
-  t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: unavailableError })
-  t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
-  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
-  t.equal((await createSecret('d')).status, 201, 'writes continue with the cached key while the plugin is down')
-  clockOffsetMs += 180_000
-  t.match((await createSecret('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
-  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads still work after the cached key has expired for writes')
-
-  cluster.startServer(1)
-  const getFromSecondServer = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
-  await cluster.until(
-    'a newly started server fails to read the Secret',
-    async () => (await getFromSecondServer(`${secrets}/a`)).status === 500
-  )
-  t.match((await getFromSecondServer(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
-  plugin.keyId = 'key-two'
-  await plugin.start()
-  await advanceUntil('the second server can read the Secret', async () => (await getFromSecondServer(`${secrets}/a`)).status === 200)
-  await advanceUntil('the server has a new key and can create a Secret', async () => (await createSecret('f')).status === 201)
-  const { body } = await cluster.get(`${secrets}/a`)
-  t.match(readStored(cluster, key), 'key-one')
-  t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
-  t.match(readStored(cluster, key), 'key-two', 'an update without changes re-encrypts the object with the new key')
-})
+)

@@ -32,7 +32,8 @@ function startSecond(cluster: TestCluster, isHeld: boolean) {
   const second = {
     isHeld,
     request: (method, path, body?) => cluster.request({ method, path, body }, undefined, 1),
-    ready: () => cluster.until('the second server is ready', () => cluster.facts('control-1/apiserver').complete === true)
+    ready: () =>
+      cluster.until('the second server is ready', () => cluster.facts('control-1/apiserver').complete === true)
   }
   const { store } = cluster.servers[1].components.storage
   const readPages = store.readPages.bind(store)
@@ -100,20 +101,23 @@ t.test('a starting server knows the current kinds and policies before it respond
   for (const response of created) t.match((await response).body.message, 'denied')
 })
 
-t.test('a server that cannot catch up responds with 503, and does not finish the deletion of an earlier CRD', async t => {
-  const cluster = await startWithCrd(t)
-  await cluster.post(widgets, widget({ name: 'a', finalizers: ['example.com/hold'] }))
-  await cluster.remove(crdPath)
-  await cluster.settle()
-  await cluster.patch(`${widgets}/a`, 'merge-patch+json', { metadata: { finalizers: [] } })
-  await cluster.until('the CRD is created again', async () => (await cluster.post(crds, crd)).status === 201)
-  await cluster.post(widgets, widget({ name: 'a' }))
-  const second = startSecond(cluster, true)
-  // The server's own tasks have the same timeout as a request, so theirs has expired when the second request fails.
-  await second.request('GET', '/apis')
-  const discovery = await second.request('GET', '/apis')
-  t.match(discovery, { status: 503, body: { details: { retryAfterSeconds: 1 } } })
-  second.isHeld = false
-  await second.ready()
-  t.equal((await cluster.get(`${widgets}/a`)).status, 200)
-})
+t.test(
+  'a server that cannot catch up responds with 503, and does not finish the deletion of an earlier CRD',
+  async t => {
+    const cluster = await startWithCrd(t)
+    await cluster.post(widgets, widget({ name: 'a', finalizers: ['example.com/hold'] }))
+    await cluster.remove(crdPath)
+    await cluster.settle()
+    await cluster.patch(`${widgets}/a`, 'merge-patch+json', { metadata: { finalizers: [] } })
+    await cluster.until('the CRD is created again', async () => (await cluster.post(crds, crd)).status === 201)
+    await cluster.post(widgets, widget({ name: 'a' }))
+    const second = startSecond(cluster, true)
+    // The server's own tasks have the same timeout as a request, so theirs has expired when the second request fails.
+    await second.request('GET', '/apis')
+    const discovery = await second.request('GET', '/apis')
+    t.match(discovery, { status: 503, body: { details: { retryAfterSeconds: 1 } } })
+    second.isHeld = false
+    await second.ready()
+    t.equal((await cluster.get(`${widgets}/a`)).status, 200)
+  }
+)

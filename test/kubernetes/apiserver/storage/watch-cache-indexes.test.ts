@@ -7,9 +7,18 @@ import { Cacher, historyEventsMax } from '../../../../lib/kubernetes/apiserver/s
 import { type Kind, type Pod, podKind } from '../../../../lib/kubernetes/kinds/index.js'
 import type { StoreEvent } from '../../../../lib/store/storage/index.js'
 
-const [namespace, name, value] = [fc.constantFrom('a', 'b'), fc.constantFrom('p', 'q', 'r', 's'), fc.constantFrom('', 'x', 'y')]
+const [namespace, name, value] = [
+  fc.constantFrom('a', 'b'),
+  fc.constantFrom('p', 'q', 'r', 's'),
+  fc.constantFrom('', 'x', 'y')
+]
 const write = fc.record({ namespace, name, label: fc.option(value), node: value, isGone: fc.boolean() })
-const list = fc.record({ namespace: fc.option(namespace), of: fc.constantFrom('label', 'field'), value, from: fc.option(name) })
+const list = fc.record({
+  namespace: fc.option(namespace),
+  of: fc.constantFrom('label', 'field'),
+  value,
+  from: fc.option(name)
+})
 const step = fc.oneof({ arbitrary: write, weight: 40 }, { arbitrary: list, weight: 20 }, fc.constant('forget'))
 
 t.test('an index lookup returns the same entries as a full scan after any sequence of writes', async t => {
@@ -17,8 +26,15 @@ t.test('an index lookup returns the same entries as a full scan after any sequen
     const cacher = new Cacher(podKind as unknown as Kind)
     let revision = 0
     const put = (namespace: string, name: string, label: string | null, nodeName: string, isGone = false): void => {
-      const pod = { metadata: { namespace, name, ...(label !== null && { labels: { app: label } }) }, spec: nodeName ? { nodeName } : {} }
-      const kv = { key: `${cacher.prefix}${namespace}/${name}`, value: cacher.format.encode(pod as Pod), modRevision: ++revision }
+      const pod = {
+        metadata: { namespace, name, ...(label !== null && { labels: { app: label } }) },
+        spec: nodeName ? { nodeName } : {}
+      }
+      const kv = {
+        key: `${cacher.prefix}${namespace}/${name}`,
+        value: cacher.format.encode(pod as Pod),
+        modRevision: ++revision
+      }
       cacher.apply({ type: isGone ? 'delete' : 'put', kv } as StoreEvent)
     }
     return steps.every(step => {
@@ -27,11 +43,16 @@ t.test('an index lookup returns the same entries as a full scan after any sequen
       else {
         const prefix = step.namespace === null ? cacher.prefix : `${cacher.prefix}${step.namespace}/`
         const from = step.from === null ? '' : `${cacher.prefix}a/${step.from}`
-        const indexedValueOf = ({ metadata, spec }: Pod) => (step.of === 'label' ? metadata.labels?.app : (spec.nodeName ?? ''))
+        const indexedValueOf = ({ metadata, spec }: Pod) =>
+          step.of === 'label' ? metadata.labels?.app : (spec.nodeName ?? '')
         const [found, scanned]: [CacheEntry[], CacheEntry[]] = [[], []]
         const indexSpec = { prefix, of: step.of, name: step.of === 'label' ? 'app' : 'spec.nodeName' }
         cacher.visitIndexed(indexSpec, step.value, from, entry => void found.push(entry))
-        cacher.visit(prefix, from, entry => void (indexedValueOf(entry.object() as Pod) === step.value && scanned.push(entry)))
+        cacher.visit(
+          prefix,
+          from,
+          entry => void (indexedValueOf(entry.object() as Pod) === step.value && scanned.push(entry))
+        )
         return found.length === scanned.length && found.every((entry, index) => entry === scanned[index])
       }
       return true

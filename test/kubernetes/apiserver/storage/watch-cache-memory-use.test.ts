@@ -4,7 +4,11 @@ import '../../../slow.js'
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
 import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalogue.js'
-import { type Cacher, historyBytesMax, WatchCache } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
+import {
+  type Cacher,
+  historyBytesMax,
+  WatchCache
+} from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
 import { kinds } from '../../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import type { StoreEvent } from '../../../../lib/store/storage/index.js'
@@ -20,7 +24,8 @@ function put(cache: WatchCache, { prefix }: Cacher, value: Uint8Array) {
 t.test('the event histories of all kinds share one size limit, and a small history is not trimmed', async t => {
   const cache = new WatchCache(new Catalogue(kinds))
   const [small, ...others] = [...cache.cachers].slice(0, 4) as [Cacher, ...Cacher[]]
-  for (let count = 0; count < 10; count++) put(cache, small, small.format.encode({ metadata: { name: 'a' } } as ApiObject))
+  for (let count = 0; count < 10; count++)
+    put(cache, small, small.format.encode({ metadata: { name: 'a' } } as ApiObject))
   for (const cacher of others) {
     const value = cacher.format.encode(large)
     for (let count = 0; count < 50; count++) put(cache, cacher, value)

@@ -15,7 +15,12 @@ const pods = '/api/v1/namespaces/default/pods'
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
 const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases'
 
-const configMap = (name: string, data: object = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
+const configMap = (name: string, data: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name },
+  data
+})
 
 const apply = (path: string, manager: string, body: unknown, extraQuery = ''): Promise<TestResponse> =>
   cluster.patch(`${path}?fieldManager=${manager}${extraQuery}`, 'apply-patch+yaml', body)
@@ -43,7 +48,9 @@ t.test('a manager owns the fields that it sets with server-side apply', async t 
   const config = { metadata: { name: 'applied', labels: { a: '1', b: '2' } }, spec: { ...spec, template } }
   const created = await applied('one', config)
   t.equal(created.status, 201, created.body.message)
-  t.hasStrict(created.body.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
+  t.hasStrict(created.body.metadata.managedFields, [
+    { manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }
+  ])
   t.equal(created.body.metadata.managedFields.length, 1)
   const reapplied = await applied('one', config)
   t.strictSame(
@@ -65,7 +72,10 @@ t.test('a manager owns the fields that it sets with server-side apply', async t 
   t.hasStrict((await applied('one', config, true)).body.spec, { replicas: 2 }, 'a forced apply overrides the conflict')
 
   const sidecar = { name: 'd', image: 'side' }
-  const secondApply = await applied('two', { metadata: { labels: { c: '3' } }, spec: { template: { spec: { containers: [sidecar] } } } })
+  const secondApply = await applied('two', {
+    metadata: { labels: { c: '3' } },
+    spec: { template: { spec: { containers: [sidecar] } } }
+  })
   t.strictSame(
     secondApply.body.spec.template.spec.containers.map((item: { name: string }) => item.name),
     ['c', 'd'],
@@ -77,27 +87,43 @@ t.test('a manager owns the fields that it sets with server-side apply', async t 
     spec: { ...rest, template: { ...template, spec: { containers: [{ name: 'c', image: 'nginx' }] } } }
   })
   t.equal(reduced.status, 200, reduced.body.message)
-  t.strictSame(reduced.body.metadata.labels, { a: '1', c: '3' }, 'a label is removed when its manager stops applying it')
+  t.strictSame(
+    reduced.body.metadata.labels,
+    { a: '1', c: '3' },
+    'a label is removed when its manager stops applying it'
+  )
   t.equal(reduced.body.spec.template.spec.containers[0].ports, undefined)
   t.equal(reduced.body.spec.replicas, 1, 'a field that is no longer applied returns to its default')
   t.hasStrict(await applied('two', { spec: { template: { spec: { containers: [{ name: 'c', image: 'other' }] } } } }), {
     status: 409,
-    body: { message: 'Apply failed with 1 conflict: conflict with "one": .spec.template.spec.containers[name="c"].image' }
+    body: {
+      message: 'Apply failed with 1 conflict: conflict with "one": .spec.template.spec.containers[name="c"].image'
+    }
   })
 })
 
 t.test('applying a large object again does not change it', async t => {
-  const data = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [`key-${n}`, 'the same text again and again. '.repeat(30)]))
+  const data = Object.fromEntries(
+    Array.from({ length: 500 }, (_, n) => [`key-${n}`, 'the same text again and again. '.repeat(30)])
+  )
   const path = `${configMaps}/large`
   const { status, body } = await apply(path, 'one', configMap('large', data))
   t.equal(status, 201)
-  t.equal((await apply(path, 'one', configMap('large', data))).body.metadata.resourceVersion, body.metadata.resourceVersion)
-  t.not((await apply(path, 'two', configMap('large', { ...data, more: '' }))).body.metadata.resourceVersion, body.metadata.resourceVersion)
+  t.equal(
+    (await apply(path, 'one', configMap('large', data))).body.metadata.resourceVersion,
+    body.metadata.resourceVersion
+  )
+  t.not(
+    (await apply(path, 'two', configMap('large', { ...data, more: '' }))).body.metadata.resourceVersion,
+    body.metadata.resourceVersion
+  )
 })
 
 t.test('many large objects can be created concurrently', async t => {
   const data = { text: 'the same text again and again. '.repeat(10_000) }
-  const created = await Promise.all(Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data))))
+  const created = await Promise.all(
+    Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data)))
+  )
   t.strictSame([...new Set(created.map(({ status }) => status))], [201])
 })
 
@@ -105,15 +131,28 @@ t.test('clients can replace and clear managedFields', async t => {
   const path = `${configMaps}/entries`
   const created = await cluster.post(`${configMaps}?fieldManager=creator`, configMap('entries', { a: '1' }))
   t.hasStrict(fieldsByManager(created), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
-  const entry = { manager: 'kubectl', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:data': { 'f:a': {} } } }
+  const entry = {
+    manager: 'kubectl',
+    operation: 'Apply',
+    apiVersion: 'v1',
+    fieldsType: 'FieldsV1',
+    fieldsV1: { 'f:data': { 'f:a': {} } }
+  }
   const reassigned = await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [entry] } })
   t.strictSame(fieldsByManager(reassigned), { 'kubectl Apply': { 'f:data': { 'f:a': {} } } })
   const { data: _data, ...withoutData } = configMap('entries')
-  t.equal((await apply(path, 'kubectl', withoutData)).body.data, undefined, 'a manager that was assigned a field can remove it')
+  t.equal(
+    (await apply(path, 'kubectl', withoutData)).body.data,
+    undefined,
+    'a manager that was assigned a field can remove it'
+  )
 
   await apply(path, 'one', configMap('entries', { a: '1' }))
   const { resourceVersion: _version, ...metadata } = (await cluster.get(path)).body.metadata
-  const updated = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { ...metadata, managedFields: null } })
+  const updated = await cluster.put(path, {
+    ...configMap('entries', { a: '1' }),
+    metadata: { ...metadata, managedFields: null }
+  })
   t.strictSame(
     fieldsByManager(updated),
     { 'one Apply': { 'f:data': { 'f:a': {} } } },
@@ -125,10 +164,15 @@ t.test('clients can replace and clear managedFields', async t => {
     { 'one Apply': { 'f:data': { 'f:a': {} } } },
     'an invalid managedFields entry is ignored'
   )
-  t.match(await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [{ ...entry, manager: 'x'.repeat(129) }] } }), {
-    status: 422,
-    body: { message: /metadata.managedFields\[0\].manager: Too long/ }
-  })
+  t.match(
+    await cluster.patch(path, 'merge-patch+json', {
+      metadata: { managedFields: [{ ...entry, manager: 'x'.repeat(129) }] }
+    }),
+    {
+      status: 422,
+      body: { message: /metadata.managedFields\[0\].manager: Too long/ }
+    }
+  )
   for (const [emptyEntries, type] of [
     [[{}], 'merge-patch+json'],
     [[], 'strategic-merge-patch+json']
@@ -146,7 +190,10 @@ t.test('clients can replace and clear managedFields', async t => {
       'the next apply resumes field tracking'
     )
   }
-  const put = await cluster.put(path, { ...configMap('entries', { a: '1' }), metadata: { name: 'entries', managedFields: [] } })
+  const put = await cluster.put(path, {
+    ...configMap('entries', { a: '1' }),
+    metadata: { name: 'entries', managedFields: [] }
+  })
   t.strictSame(fieldsByManager(put), {}, 'a PUT can also clear managedFields')
 })
 
@@ -154,19 +201,29 @@ t.test('kubectl can migrate from client-side to server-side apply', async t => {
   const path = `${configMaps}/over`
   const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
   const config = configMap('over', { a: '1', b: '2' })
-  const annotated = { ...config, metadata: { name: 'over', annotations: { [annotation]: `${JSON.stringify(config)}\n` } } }
+  const annotated = {
+    ...config,
+    metadata: { name: 'over', annotations: { [annotation]: `${JSON.stringify(config)}\n` } }
+  }
   await cluster.post(`${configMaps}?fieldManager=kubectl-client-side-apply`, annotated)
   const next = configMap('over', { a: '9', b: '2' })
   t.equal((await apply(path, 'other', next)).status, 409)
   const migrated = await apply(path, 'kubectl', next)
-  t.strictSame([migrated.status, migrated.body.data], [200, { a: '9', b: '2' }], 'kubectl does not conflict with its own client-side apply')
+  t.strictSame(
+    [migrated.status, migrated.body.data],
+    [200, { a: '9', b: '2' }],
+    'kubectl does not conflict with its own client-side apply'
+  )
   t.equal(
     migrated.body.metadata.annotations[annotation],
     '{"apiVersion":"v1","data":{"a":"9","b":"2"},"kind":"ConfigMap","metadata":{"name":"over"}}\n',
     'the last-applied annotation is updated'
   )
   await cluster.patch(`${path}?fieldManager=editor`, 'merge-patch+json', { data: { b: '3' } })
-  t.match(await apply(path, 'kubectl', config), { status: 409, body: { message: /conflict with "editor" using v1: .data.b$/ } })
+  t.match(await apply(path, 'kubectl', config), {
+    status: 409,
+    body: { message: /conflict with "editor" using v1: .data.b$/ }
+  })
 })
 
 t.test('invalid apply requests are rejected with the errors of upstream', async t => {
@@ -185,7 +242,11 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
       500,
       `${errorPrefix}.spec.template.spec.containers[name="c"].env: duplicate entries for key [name="A"]`
     ],
-    [{ ...web, spec: { ...web.spec, replicas: 'two' } }, 500, `${errorPrefix}.spec.replicas: expected numeric (int or float), got string`],
+    [
+      { ...web, spec: { ...web.spec, replicas: 'two' } },
+      500,
+      `${errorPrefix}.spec.replicas: expected numeric (int or float), got string`
+    ],
     [
       template({ containers: [{ name: 'c', image: 'nginx', resources: { limits: { cpu: 'fast' } } }] }),
       500,
@@ -193,7 +254,11 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
     ],
     [{ ...web, kind: 'DaemonSet' }, 400, 'invalid object type: apps/v1, Kind=DaemonSet'],
     [{ ...web, metadata: { name: 'none', managedFields: [] } }, 400, 'metadata.managedFields must be nil'],
-    [{ ...web, metadata: { name: 'other' } }, 400, 'the name of the object (other) does not match the name on the URL (none)'],
+    [
+      { ...web, metadata: { name: 'other' } },
+      400,
+      'the name of the object (other) does not match the name on the URL (none)'
+    ],
     [
       { ...web, metadata: { name: 'none', uid: 'x' } },
       409,
@@ -201,25 +266,38 @@ t.test('invalid apply requests are rejected with the errors of upstream', async 
     ],
     ['apiVersion: [', 400, /^error decoding YAML: /]
   ]
-  for (const [body, status, message] of table) t.match(await apply(path, 'm', body), { status, body: { message } }, String(message))
+  for (const [body, status, message] of table)
+    t.match(await apply(path, 'm', body), { status, body: { message } }, String(message))
   t.equal((await cluster.get(path)).status, 404)
-  t.hasStrict(await apply(`${path}/status`, 'm', web), { status: 404 }, 'applying the status of a missing object returns 404')
+  t.hasStrict(
+    await apply(`${path}/status`, 'm', web),
+    { status: 404 },
+    'applying the status of a missing object returns 404'
+  )
   const collector = 'control-0/garbage-collector'
   t.match(
     await cluster.patch(`${path}?fieldManager=m`, 'apply-patch+yaml', web, collector),
-    { status: 403, body: { message: /cannot create resource "deployments" in API group "apps" in the namespace "default"/ } },
+    {
+      status: 403,
+      body: { message: /cannot create resource "deployments" in API group "apps" in the namespace "default"/ }
+    },
     'a user who may only patch cannot create an object with apply'
   )
   const duplicateKeyYaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: "1"\n  a: "2"\n'
   t.hasStrict(await apply(`${configMaps}/twice`, 'm', duplicateKeyYaml, '&fieldValidation=Strict'), {
     status: 400,
     body: {
-      message: 'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 6: key "a" already set in map'
+      message:
+        'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 6: key "a" already set in map'
     }
   })
   t.hasStrict(await apply(`${configMaps}/twice`, 'm', duplicateKeyYaml), { status: 201, body: { data: { a: '2' } } })
-  const timeLikeYaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: times}\ndata: {born: 2024-02-29, opens: 9:30}\n'
-  t.hasStrict(await apply(`${configMaps}/times`, 'm', timeLikeYaml), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
+  const timeLikeYaml =
+    'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: times}\ndata: {born: 2024-02-29, opens: 9:30}\n'
+  t.hasStrict(await apply(`${configMaps}/times`, 'm', timeLikeYaml), {
+    status: 201,
+    body: { data: { born: '2024-02-29', opens: '9:30' } }
+  })
 })
 
 t.test('a list field keeps its items in the order of the applied configuration', async t => {
@@ -236,7 +314,9 @@ t.test('a list field keeps its items in the order of the applied configuration',
 
 t.test('concurrent applies or PUTs of a new object do not fail with a conflict', async t => {
   const names = ['a', 'b', 'c', 'd', 'e', 'f']
-  const applied = await Promise.all(names.map(name => apply(`${configMaps}/joint`, name, configMap('joint', { [name]: name }))))
+  const applied = await Promise.all(
+    names.map(name => apply(`${configMaps}/joint`, name, configMap('joint', { [name]: name })))
+  )
   t.strictSame(applied.map(({ status }) => status).sort(), [200, 200, 200, 200, 200, 201])
   const shared = await cluster.get(`${configMaps}/joint`)
   t.strictSame(Object.keys(shared.body.data).sort(), names)
@@ -245,7 +325,9 @@ t.test('concurrent applies or PUTs of a new object do not fail with a conflict',
     names.map(name => `${name} Apply`)
   )
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'joint' } }
-  const put = await Promise.all(names.map(name => cluster.put(`${leases}/joint`, { ...lease, spec: { holderIdentity: name } })))
+  const put = await Promise.all(
+    names.map(name => cluster.put(`${leases}/joint`, { ...lease, spec: { holderIdentity: name } }))
+  )
   t.ok(
     put.every(({ status }) => status === 200 || status === 201 || status === 422),
     JSON.stringify(put.map(({ status }) => status))
@@ -266,7 +348,12 @@ t.test('the status and scale subresources have their own managedFields entries',
     'a manager that owns no fields has no entry'
   )
 
-  const scale = (replicas: number) => ({ apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'apart' }, spec: { replicas } })
+  const scale = (replicas: number) => ({
+    apiVersion: 'autoscaling/v1',
+    kind: 'Scale',
+    metadata: { name: 'apart' },
+    spec: { replicas }
+  })
   t.hasStrict(await apply(`${path}/scale`, 'scaler', scale(3)), {
     status: 409,
     body: {
@@ -274,7 +361,10 @@ t.test('the status and scale subresources have their own managedFields entries',
         'Apply failed with 1 conflict: conflict with "before-first-apply" with subresource "scale" using autoscaling/v1: .spec.replicas'
     }
   })
-  t.match(await apply(`${path}/scale`, 'scaler', scale(3), '&force=true'), { status: 200, body: { kind: 'Scale', spec: { replicas: 3 } } })
+  t.match(await apply(`${path}/scale`, 'scaler', scale(3), '&force=true'), {
+    status: 200,
+    body: { kind: 'Scale', spec: { replicas: 3 } }
+  })
   const scaled = await cluster.get(path)
   t.equal(scaled.body.spec.replicas, 3)
   t.strictSame(fieldsByManager(scaled)['scaler Apply scale'], { 'f:spec': { 'f:replicas': {} } })
@@ -351,7 +441,12 @@ t.test('patches that produce an invalid object are rejected', async t => {
       /^ "" is invalid: patch: Invalid value: .*cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32$/
     ],
     ['json-patch+json', [{ op: 'replace', path: '/spec/replicas', value: 'x' }], 422, /cannot unmarshal string/],
-    ['json-patch+json', [{ op: 'remove', path: '/spec/nothing' }], 422, 'the server rejected our request due to an error in our request'],
+    [
+      'json-patch+json',
+      [{ op: 'remove', path: '/spec/nothing' }],
+      422,
+      'the server rejected our request due to an error in our request'
+    ],
     ['merge-patch+json', { kind: 'Pod' }, 422, /no kind "Pod" is registered for version "apps\/v1"/],
     ['merge-patch+json', { metadata: null }, 400, /was undeterminable/]
   ]
@@ -361,14 +456,24 @@ t.test('patches that produce an invalid object are rejected', async t => {
     status: 422,
     body: { message: /strict decoding error: unknown field "spec.paces"$/ }
   })
-  t.hasStrict(await cluster.patch(path, 'json-patch+json', [{ op: 'add', path: '/metadata/labels', value: { constructor: 'x' } }]), {
-    status: 200,
-    body: { metadata: { labels: { constructor: 'x' } } }
-  })
+  t.hasStrict(
+    await cluster.patch(path, 'json-patch+json', [
+      { op: 'add', path: '/metadata/labels', value: { constructor: 'x' } }
+    ]),
+    {
+      status: 200,
+      body: { metadata: { labels: { constructor: 'x' } } }
+    }
+  )
 })
 
 t.test('fields that admission adds have no manager, and a PUT of an unchanged pod changes nothing', async t => {
-  const manifest = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'same' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } }
+  const manifest = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'same' },
+    spec: { containers: [{ name: 'c', image: 'nginx' }] }
+  }
   const created = await cluster.post(pods, manifest)
   t.ok(created.body.spec.tolerations.length > 0)
   t.notOk('f:tolerations' in Object.values(fieldsByManager(created))[0]['f:spec'])

@@ -3,7 +3,16 @@
 
 import t from 'tap'
 import { TestCluster } from '../fixture-cluster.js'
-import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../sample-objects-and-paths.js'
+import {
+  configMap,
+  configMaps,
+  deployment,
+  deployments,
+  pod,
+  pods,
+  service,
+  services
+} from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
@@ -90,7 +99,8 @@ const rows: readonly InvalidRequestCase[] = [
     path: configMaps,
     body: { ...configMap('a'), kind: 'configmap' },
     status: 400,
-    message: 'configmap in version "v1" cannot be handled as a ConfigMap: no kind "configmap" is registered for version "v1"'
+    message:
+      'configmap in version "v1" cannot be handled as a ConfigMap: no kind "configmap" is registered for version "v1"'
   },
   {
     name: 'a Secret posted as a ConfigMap',
@@ -98,7 +108,8 @@ const rows: readonly InvalidRequestCase[] = [
     path: configMaps,
     body: { ...configMap('a'), kind: 'Secret' },
     status: 400,
-    message: 'Secret in version "v1" cannot be handled as a ConfigMap: converting (v1.Secret) to (core.ConfigMap): unknown conversion'
+    message:
+      'Secret in version "v1" cannot be handled as a ConfigMap: converting (v1.Secret) to (core.ConfigMap): unknown conversion'
   },
   {
     name: 'a body that is not an object',
@@ -115,7 +126,8 @@ const rows: readonly InvalidRequestCase[] = [
     path: configMaps,
     body: { ...configMap('a'), apiVersion: 'apps/v1' },
     status: 400,
-    message: /^ConfigMap in version "v1" cannot be handled as a ConfigMap: no kind "ConfigMap" is registered for version "apps\/v1"/
+    message:
+      /^ConfigMap in version "v1" cannot be handled as a ConfigMap: no kind "ConfigMap" is registered for version "apps\/v1"/
   },
   {
     name: 'an API version that is no longer served',
@@ -330,7 +342,8 @@ const rows: readonly InvalidRequestCase[] = [
     path: `${pods}?resourceVersion=x`,
     status: 400,
     reason: 'BadRequest',
-    message: 'invalid resource version: resourceVersion: Invalid value: "x": strconv.ParseUint: parsing "x": invalid syntax'
+    message:
+      'invalid resource version: resourceVersion: Invalid value: "x": strconv.ParseUint: parsing "x": invalid syntax'
   },
   {
     name: 'a future resource version',
@@ -338,7 +351,10 @@ const rows: readonly InvalidRequestCase[] = [
     status: 504,
     reason: 'Timeout',
     message: /^Timeout: Too large resource version: 99999999, current: \d+$/,
-    details: { causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }], retryAfterSeconds: 1 }
+    details: {
+      causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
+      retryAfterSeconds: 1
+    }
   },
   {
     name: 'resourceVersionMatch without a resource version',
@@ -358,8 +374,18 @@ const rows: readonly InvalidRequestCase[] = [
     status: 400,
     message: 'invalid timeout specified in the request URL - time: invalid duration "3d"'
   },
-  { name: 'a timeout without a unit', path: `${pods}?timeout=30`, status: 400, message: /time: missing unit in duration "30"/ },
-  { name: 'a malformed timeout on /version', path: '/version?timeout=soon', status: 400, message: /time: invalid duration "soon"/ },
+  {
+    name: 'a timeout without a unit',
+    path: `${pods}?timeout=30`,
+    status: 400,
+    message: /time: missing unit in duration "30"/
+  },
+  {
+    name: 'a malformed timeout on /version',
+    path: '/version?timeout=soon',
+    status: 400,
+    message: /time: invalid duration "soon"/
+  },
   {
     name: 'the deprecated export parameter',
     path: `${pods}/a?export=true`,
@@ -391,7 +417,12 @@ const rows: readonly InvalidRequestCase[] = [
     status: 422,
     message: /force: Forbidden: may not be specified for non-apply patch/
   },
-  { name: 'too many query parameters', path: `${pods}?${'a=b&'.repeat(300)}`, status: 400, message: /more than 256 parameters/ },
+  {
+    name: 'too many query parameters',
+    path: `${pods}?${'a=b&'.repeat(300)}`,
+    status: 400,
+    message: /more than 256 parameters/
+  },
   ...[
     ['xyz', "invalid character 'Ç' looking for beginning of value"],
     ['eyJ2', 'unexpected end of JSON input'],
@@ -403,7 +434,13 @@ const rows: readonly InvalidRequestCase[] = [
     status: 400,
     message: `invalid continue token: continue key is not valid: ${detail}`
   })),
-  { name: 'a request from an unknown actor', path: configMaps, from: 'nobody/stranger', status: 403, reason: 'Forbidden' },
+  {
+    name: 'a request from an unknown actor',
+    path: configMaps,
+    from: 'nobody/stranger',
+    status: 403,
+    reason: 'Forbidden'
+  },
   {
     name: 'a request that the scheduler is not authorized to make',
     method: 'DELETE',
@@ -411,7 +448,8 @@ const rows: readonly InvalidRequestCase[] = [
     from: 'control-0/scheduler',
     status: 403,
     reason: 'Forbidden',
-    message: 'nodes "a" is forbidden: User "system:kube-scheduler" cannot delete resource "nodes" in API group "" at the cluster scope'
+    message:
+      'nodes "a" is forbidden: User "system:kube-scheduler" cannot delete resource "nodes" in API group "" at the cluster scope'
   },
   {
     name: 'a request that a kubelet is not authorized to make',
@@ -435,7 +473,8 @@ const rows: readonly InvalidRequestCase[] = [
     method: 'DELETE',
     path: `${configMaps}/a?propagationPolicy=Never`,
     status: 422,
-    message: /propagationPolicy: Unsupported value: "Never": supported values: "Foreground", "Background", "Orphan", "nil"/
+    message:
+      /propagationPolicy: Unsupported value: "Never": supported values: "Foreground", "Background", "Orphan", "nil"/
   },
   {
     name: 'both propagationPolicy and orphanDependents',
@@ -533,7 +572,12 @@ const rows: readonly InvalidRequestCase[] = [
 
 t.test('invalid requests are rejected with the expected status, reason and message', async t => {
   for (const { name, status, reason, message, details, method = 'GET', path, body, contentType, from } of rows) {
-    const request = { method, path, ...(contentType === undefined ? {} : { contentType }), ...(body === undefined ? {} : { body }) }
+    const request = {
+      method,
+      path,
+      ...(contentType === undefined ? {} : { contentType }),
+      ...(body === undefined ? {} : { body })
+    }
     const response = await cluster.request(request, from)
     t.equal(response.status, status, `${name}: ${response.status} ${response.body.message}`)
     t.hasStrict(response.body, { kind: 'Status', status: 'Failure', code: status }, name)
@@ -548,7 +592,12 @@ t.test('irrelevant and redundant query parameters are ignored, as in upstream', 
   const unsafeDeleteOption = 'ignoreStoreReadErrorWithClusterBreakingPotential'
   const rows: readonly (readonly [method: 'GET' | 'POST' | 'DELETE', path: string, status: number, kind: string])[] = [
     ['GET', '/api/v1/namespaces/default?watch=1&timeoutSeconds=x&limit=x&dryRun=All', 200, 'Namespace'],
-    ['GET', '/api/v1/namespaces?allowWatchBookmarks=1&timeoutSeconds=5&gracePeriodSeconds=x&fieldManager=%0A', 200, 'NamespaceList'],
+    [
+      'GET',
+      '/api/v1/namespaces?allowWatchBookmarks=1&timeoutSeconds=5&gracePeriodSeconds=x&fieldManager=%0A',
+      200,
+      'NamespaceList'
+    ],
     ['GET', '/api/v1/namespaces?export=0&timeout=1m30s&includeObject=None&unheard=of', 200, 'NamespaceList'],
     ['POST', `${configMaps}?dryRun=All&limit=x&export=1&force=1`, 201, 'ConfigMap'],
     ['DELETE', `${configMaps}/none?${unsafeDeleteOption}=true&dryRun=All`, 404, 'Status']

@@ -43,12 +43,18 @@ t.test('a HorizontalPodAutoscaler tracks its generation in both v1 and v2', asyn
   t.equal((await patch(`${path('v2')}/a`, { spec: { maxReplicas: 4 } })).metadata.generation, 3)
 })
 
-t.test('a CSINode status patch drops labels and storageHealth, and a ServiceCIDR patch cannot change the status', async t => {
-  await postToOldServer(`${storage}/csinodes`, { metadata, spec: {} })
-  const node = await patch(`${storage}/csinodes/a/status`, { ...labelPatch, status: { storageHealth: [{ name: 'a' }] } })
-  t.strictSame([node.metadata.labels, node.status], [undefined, {}])
-  t.equal((await patch(defaultServiceCidr, { status: { conditions: null } })).status.conditions.length, 1)
-})
+t.test(
+  'a CSINode status patch drops labels and storageHealth, and a ServiceCIDR patch cannot change the status',
+  async t => {
+    await postToOldServer(`${storage}/csinodes`, { metadata, spec: {} })
+    const node = await patch(`${storage}/csinodes/a/status`, {
+      ...labelPatch,
+      status: { storageHealth: [{ name: 'a' }] }
+    })
+    t.strictSame([node.metadata.labels, node.status], [undefined, {}])
+    t.equal((await patch(defaultServiceCidr, { status: { conditions: null } })).status.conditions.length, 1)
+  }
+)
 
 t.test('kubectl marks only the newest default StorageClass as the default', { skip: noKubectl }, async t => {
   const path = `${storage}/storageclasses`
@@ -66,9 +72,19 @@ t.test('the API server does not delete Endpoints when their Service is deleted',
 })
 
 t.test('the Pod Security version "latest" means the Kubernetes version of the server', async t => {
-  const strict = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] }, seccompProfile: { type: 'RuntimeDefault' } }
-  const containers = [{ name: 'c', image: 'nginx', securityContext: { ...strict, procMount: 'Unmasked', runAsUser: 0 } }]
-  const spec = { hostUsers: false, containers, securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] } }
+  const strict = {
+    allowPrivilegeEscalation: false,
+    capabilities: { drop: ['ALL'] },
+    seccompProfile: { type: 'RuntimeDefault' }
+  }
+  const containers = [
+    { name: 'c', image: 'nginx', securityContext: { ...strict, procMount: 'Unmasked', runAsUser: 0 } }
+  ]
+  const spec = {
+    hostUsers: false,
+    containers,
+    securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] }
+  }
   const rows = [
     ['baseline', 'latest', cluster.post, undefined],
     ['baseline', 'v1.36', cluster.post, 'forbidden sysctls'],
@@ -76,7 +92,10 @@ t.test('the Pod Security version "latest" means the Kubernetes version of the se
     ['restricted', 'latest', postToOldServer, 'procMount, forbidden sysctls, runAsNonRoot != true, runAsUser=0']
   ] as const
   for (const [index, [level, version, post, expected]] of rows.entries()) {
-    const labels = { 'pod-security.kubernetes.io/enforce': level, 'pod-security.kubernetes.io/enforce-version': version }
+    const labels = {
+      'pod-security.kubernetes.io/enforce': level,
+      'pod-security.kubernetes.io/enforce-version': version
+    }
     await post('/api/v1/namespaces', { metadata: { name: `n${index}`, labels } })
     await post(`/api/v1/namespaces/n${index}/serviceaccounts`, { metadata: { name: 'default' } })
     const { body } = await post(`/api/v1/namespaces/n${index}/pods`, { metadata, spec })

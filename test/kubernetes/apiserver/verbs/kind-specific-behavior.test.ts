@@ -1,4 +1,5 @@
-// Tests what the server does for specific kinds beyond storing them. `npm run compare` checks the same behavior against upstream.
+// Tests what the server does for specific kinds beyond storing them. `npm run compare` checks the same behavior against
+// upstream.
 
 import t from 'tap'
 import { bases } from '../../kinds/random-objects.js'
@@ -26,10 +27,14 @@ t.test('a PersistentVolume records the time of its last phase transition', async
   const status = '/api/v1/persistentvolumes/a/status'
   const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } }
   await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'a' }, spec })
-  const transitionTimeAfter = async (change: object) => (await merge(status, { status: change })).body.status.lastPhaseTransitionTime
+  const transitionTimeAfter = async (change: object) =>
+    (await merge(status, { status: change })).body.status.lastPhaseTransitionTime
   const old = '2001-01-01T00:00:00Z'
   t.strictSame(
-    [await transitionTimeAfter({ lastPhaseTransitionTime: old }), await transitionTimeAfter({ lastPhaseTransitionTime: null })],
+    [
+      await transitionTimeAfter({ lastPhaseTransitionTime: old }),
+      await transitionTimeAfter({ lastPhaseTransitionTime: null })
+    ],
     [old, old]
   )
   t.ok((await transitionTimeAfter({ phase: 'Available' })) > old)
@@ -38,7 +43,9 @@ t.test('a PersistentVolume records the time of its last phase transition', async
 t.test('an AppArmor annotation is copied to the appArmorProfile field', async t => {
   const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/mine' }
   const { body } = await cluster.post(pods, pod('a', {}, { annotations }))
-  t.strictSame(body.spec.containers[0].securityContext, { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' } })
+  t.strictSame(body.spec.containers[0].securityContext, {
+    appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' }
+  })
 })
 
 t.test('autoscaling/v1 round-trips v2 metrics through the same annotations as upstream', async t => {
@@ -68,15 +75,24 @@ t.test('a certificate request must be signed by its own key', async t => {
   const { spec } = bases.find(({ kind }) => kind === 'CertificateSigningRequest') as any
   const der = Buffer.from(atob(spec.request).replace(/-----.*-----|\n/g, ''), 'base64')
   der.writeUInt8(der.readUInt8(der.length - 1) ^ 1, der.length - 1)
-  const forged = btoa(`-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----\n`)
+  const forged = btoa(
+    `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----\n`
+  )
   const post = async (request: string) =>
-    (await cluster.post('/apis/certificates.k8s.io/v1/certificatesigningrequests', { metadata: { name: 'a' }, spec: { ...spec, request } }))
-      .status
+    (
+      await cluster.post('/apis/certificates.k8s.io/v1/certificatesigningrequests', {
+        metadata: { name: 'a' },
+        spec: { ...spec, request }
+      })
+    ).status
   t.strictSame([await post(forged), await post(spec.request)], [422, 201])
 })
 
 t.test('access reviews allow a node to read only its own pods and their PersistentVolumeClaims', async t => {
-  await cluster.post(pods, pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] }))
+  await cluster.post(
+    pods,
+    pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] })
+  )
   await cluster.get(pods)
   const isAllowed = async (resourceAttributes: object) => {
     const spec = { user: 'system:node:n', groups: ['system:nodes'], resourceAttributes }
@@ -85,10 +101,15 @@ t.test('access reviews allow a node to read only its own pods and their Persiste
   const canList = (fieldSelector: object) => isAllowed({ verb: 'list', resource: 'pods', fieldSelector })
   const nodeSelector = (node: string) => ({ requirements: [{ key: 'spec.nodeName', operator: 'In', values: [node] }] })
   t.strictSame(
-    [await canList({ rawSelector: 'spec.nodeName=n' }), await canList(nodeSelector('n')), await canList(nodeSelector('other'))],
+    [
+      await canList({ rawSelector: 'spec.nodeName=n' }),
+      await canList(nodeSelector('n')),
+      await canList(nodeSelector('other'))
+    ],
     [true, true, false]
   )
-  const canGetClaim = (name: string) => isAllowed({ verb: 'get', resource: 'persistentvolumeclaims', namespace: 'default', name })
+  const canGetClaim = (name: string) =>
+    isAllowed({ verb: 'get', resource: 'persistentvolumeclaims', namespace: 'default', name })
   t.strictSame([await canGetClaim('mine'), await canGetClaim('other')], [true, false])
 })
 
@@ -118,7 +139,10 @@ t.test('invalid claim statuses, node annotations and endpoint addresses get the 
 t.test('default FlowSchemas are restored unless their autoupdate annotation is false', async t => {
   const schemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas'
   await cluster.until('the default objects are created', () => cluster.facts('control-0/apiserver').complete === true)
-  const optOutPatch = { metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }, spec: { matchingPrecedence: 77 } }
+  const optOutPatch = {
+    metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } },
+    spec: { matchingPrecedence: 77 }
+  }
   await merge(`${schemas}/kube-scheduler`, optOutPatch)
   await merge(`${schemas}/service-accounts`, { spec: { matchingPrecedence: 77 } })
   await cluster.remove(`${schemas}/global-default`)

@@ -7,8 +7,18 @@ import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalo
 import { decideDeletion } from '../../../../lib/kubernetes/apiserver/resources/deletion-rules.js'
 import { resolveContainerName } from '../../../../lib/kubernetes/apiserver/subresources/log-options.js'
 import { parseListOptions } from '../../../../lib/kubernetes/apiserver/verbs/list-options.js'
-import { configMapKind, deploymentKind, namespaceKind, type Pod, podKind } from '../../../../lib/kubernetes/kinds/index.js'
-import { type ContainerRun, type ContainerView, newContainerView } from '../../../../lib/kubernetes/kubelet/container-state-snapshot.js'
+import {
+  configMapKind,
+  deploymentKind,
+  namespaceKind,
+  type Pod,
+  podKind
+} from '../../../../lib/kubernetes/kinds/index.js'
+import {
+  type ContainerRun,
+  type ContainerView,
+  newContainerView
+} from '../../../../lib/kubernetes/kubelet/container-state-snapshot.js'
 import { findLogSource } from '../../../../lib/kubernetes/kubelet/index.js'
 import { type ApiObject, type DeleteOptions, StatusError } from '../../../../lib/kubernetes/object/index.js'
 
@@ -29,7 +39,9 @@ t.test('list and watch options are checked against every rule of ValidateListOpt
   const continueError = matchForbidden('resourceVersionMatch is forbidden when continue is provided')
   const exactZeroError = matchForbidden('resourceVersionMatch "exact" is forbidden for resourceVersion "0"')
   const initialEventsError = forbidden('sendInitialEvents', 'sendInitialEvents is forbidden for list')
-  const needsInitialEventsError = matchForbidden('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided')
+  const needsInitialEventsError = matchForbidden(
+    'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided'
+  )
   const needsNotOlderError = matchForbidden('sendInitialEvents requires setting resourceVersionMatch to NotOlderThan')
   const unsupportedForList = (value: string): string =>
     `resourceVersionMatch: Unsupported value: "${value}": supported values: "Exact", "NotOlderThan", ""`
@@ -97,25 +109,52 @@ interface DeletionCase {
 }
 
 const deletions: readonly DeletionCase[] = [
-  { name: 'an object without finalizers is removed', plural: 'configmaps', object: { metadata: {} }, expected: 'remove' },
+  {
+    name: 'an object without finalizers is removed',
+    plural: 'configmaps',
+    object: { metadata: {} },
+    expected: 'remove'
+  },
   {
     name: 'an object with a finalizer gets a deletion timestamp',
     plural: 'deployments',
     object: { metadata: { finalizers: ['a/b'], generation: 3 } },
-    expected: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: timestampAt(0), deletionGracePeriodSeconds: 0 } }
+    expected: {
+      metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: timestampAt(0), deletionGracePeriodSeconds: 0 }
+    }
   },
   {
     name: 'a second deletion changes nothing',
     plural: 'deployments',
-    object: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: timestampAt(-9), deletionGracePeriodSeconds: 0 } },
-    expected: { metadata: { finalizers: ['a/b'], generation: 4, deletionTimestamp: timestampAt(-9), deletionGracePeriodSeconds: 0 } }
+    object: {
+      metadata: {
+        finalizers: ['a/b'],
+        generation: 4,
+        deletionTimestamp: timestampAt(-9),
+        deletionGracePeriodSeconds: 0
+      }
+    },
+    expected: {
+      metadata: {
+        finalizers: ['a/b'],
+        generation: 4,
+        deletionTimestamp: timestampAt(-9),
+        deletionGracePeriodSeconds: 0
+      }
+    }
   },
   {
     name: 'foreground deletion replaces the orphan finalizer',
     plural: 'configmaps',
     object: { metadata: { finalizers: ['orphan', 'a/b'] } },
     options: { propagationPolicy: 'Foreground' },
-    expected: { metadata: { finalizers: ['a/b', 'foregroundDeletion'], deletionTimestamp: timestampAt(0), deletionGracePeriodSeconds: 0 } }
+    expected: {
+      metadata: {
+        finalizers: ['a/b', 'foregroundDeletion'],
+        deletionTimestamp: timestampAt(0),
+        deletionGracePeriodSeconds: 0
+      }
+    }
   },
   {
     name: 'the deprecated orphanDependents option adds the orphan finalizer',
@@ -152,21 +191,30 @@ const deletions: readonly DeletionCase[] = [
   {
     name: 'a second deletion cannot extend the grace period or change the policy',
     plural: 'pods',
-    object: { metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
+    object: {
+      metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 },
+      spec: { nodeName: 'n' }
+    },
     options: { gracePeriodSeconds: 30, propagationPolicy: 'Foreground' },
     expected: 'keep'
   },
   {
     name: 'a second deletion can shorten the grace period',
     plural: 'pods',
-    object: { metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
+    object: {
+      metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 },
+      spec: { nodeName: 'n' }
+    },
     options: { gracePeriodSeconds: 15 },
     expected: { metadata: { deletionTimestamp: timestampAt(5), deletionGracePeriodSeconds: 15 } }
   },
   {
     name: 'a shortened grace period does not end in the past',
     plural: 'pods',
-    object: { metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 }, spec: { nodeName: 'n' } },
+    object: {
+      metadata: { deletionTimestamp: timestampAt(20), deletionGracePeriodSeconds: 30 },
+      spec: { nodeName: 'n' }
+    },
     options: { gracePeriodSeconds: 5 },
     expected: { metadata: { deletionTimestamp: timestampAt(0), deletionGracePeriodSeconds: 1 } }
   },
@@ -183,7 +231,10 @@ const deletions: readonly DeletionCase[] = [
   {
     name: 'a pod is removed if its grace period is over and it has no finalizers',
     plural: 'pods',
-    object: { metadata: { deletionTimestamp: timestampAt(-20), deletionGracePeriodSeconds: 0 }, spec: { nodeName: 'n' } },
+    object: {
+      metadata: { deletionTimestamp: timestampAt(-20), deletionGracePeriodSeconds: 0 },
+      spec: { nodeName: 'n' }
+    },
     expected: 'remove'
   },
   {
@@ -275,14 +326,25 @@ t.test('a log request selects the current or previous container instance, or rep
   }
   t.equal(textOf('late', undefined, false), 'container "late" in pod "p" is waiting to start: PodInitializing')
 
-  const spec = { containers: [{ name: 'a' }, { name: 'b' }], initContainers: [{ name: 'i' }], ephemeralContainers: [{ name: 'e' }] }
+  const spec = {
+    containers: [{ name: 'a' }, { name: 'b' }],
+    initContainers: [{ name: 'i' }],
+    ephemeralContainers: [{ name: 'e' }]
+  }
   const multiContainerPod = { metadata: { name: 'p' }, spec } as unknown as Pod
-  const singleContainerPod = { metadata: { name: 'p' }, spec: { ...spec, containers: [{ name: 'a' }] } } as unknown as Pod
+  const singleContainerPod = {
+    metadata: { name: 'p' },
+    spec: { ...spec, containers: [{ name: 'a' }] }
+  } as unknown as Pod
   t.strictSame(
     ['i', 'e', 'b'].map(name => resolveContainerName(multiContainerPod, name)),
     ['i', 'e', 'b']
   )
-  t.equal(resolveContainerName(singleContainerPod, ''), 'a', 'the only regular container is the default, even if there are init containers')
+  t.equal(
+    resolveContainerName(singleContainerPod, ''),
+    'a',
+    'the only regular container is the default, even if there are init containers'
+  )
   t.equal(
     errorOf(() => resolveContainerName(multiContainerPod, 'x')),
     '400 container x is not valid for pod p'

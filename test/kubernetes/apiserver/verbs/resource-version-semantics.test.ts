@@ -117,7 +117,9 @@ t.test('a watch starts with the events that its resource version options select'
   for (const [index, watch] of watches.entries()) {
     const [query, expected] = rows[index] as (typeof rows)[number]
     await cluster.until(query, () => watch.rejection !== undefined || watch.types.at(-1) === 'ADDED last')
-    const received = watch.events.map(({ type, object: { metadata } }) => `${type} ${metadata.name ?? metadata.resourceVersion}`)
+    const received = watch.events.map(
+      ({ type, object: { metadata } }) => `${type} ${metadata.name ?? metadata.resourceVersion}`
+    )
     t.strictSame(watch.rejection?.status ?? received.slice(0, -1), expected, query)
     watch.close()
   }
@@ -135,7 +137,8 @@ t.test('deletecollection handles resource version options as a list does', async
     ['resourceVersionMatch=Exact', '422 Invalid'],
     ['sendInitialEvents=true', '422 Invalid']
   ]
-  for (const [query, expected] of rows) t.equal(summarize(await cluster.remove(`${path}?dryRun=All&${query}`)), expected, query)
+  for (const [query, expected] of rows)
+    t.equal(summarize(await cluster.remove(`${path}?dryRun=All&${query}`)), expected, query)
 })
 
 t.test('a request for a future revision times out with 504', async t => {

@@ -13,7 +13,11 @@ type UpdateCase = readonly [title: string, plural: string, writes: readonly Writ
 const post = (body: unknown): Write => ['POST', body]
 const merge = (body: unknown, suffix = ''): Write => ['merge-patch+json', body, suffix]
 const strategic = (body: unknown, suffix = ''): Write => ['strategic-merge-patch+json', body, suffix]
-const apply = (manager: string, body: object, suffix = ''): Write => ['apply-patch+yaml', body, `${suffix}?fieldManager=${manager}`]
+const apply = (manager: string, body: object, suffix = ''): Write => [
+  'apply-patch+yaml',
+  body,
+  `${suffix}?fieldManager=${manager}`
+]
 
 const createDeployment = post(deployment('x'))
 const container = (overrides: object) => ({ containers: [{ name: 'c', image: 'nginx', ...overrides }] })
@@ -26,12 +30,25 @@ const withEnv = {
   template: { spec: container({ env: [{ name: 'A', value: '' }] }) }
 }
 const named = (overrides: object = {}) => ({ metadata: { name: 'x' }, ...overrides })
-const applyScale = (spec: object) => apply('one', named({ apiVersion: 'autoscaling/v1', kind: 'Scale', spec }), '/scale')
+const applyScale = (spec: object) =>
+  apply('one', named({ apiVersion: 'autoscaling/v1', kind: 'Scale', spec }), '/scale')
 const createLoadBalancer = post(service('x', { type: 'LoadBalancer', ports: [{ port: 80, nodePort: 30_020 }] }))
 const autoscaler = (spec: object) =>
   named({ spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'A', name: 'a' }, ...spec } })
-const event = named({ eventTime: '2001-01-01T00:00:00.000000Z', regarding: { namespace: 'a' }, type: 'Normal', action: 'a', reason: 'a' })
-const entry = { manager: 'old', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:immutable': {} } }
+const event = named({
+  eventTime: '2001-01-01T00:00:00.000000Z',
+  regarding: { namespace: 'a' },
+  type: 'Normal',
+  action: 'a',
+  reason: 'a'
+})
+const entry = {
+  manager: 'old',
+  operation: 'Apply',
+  apiVersion: 'v1',
+  fieldsType: 'FieldsV1',
+  fieldsV1: { 'f:immutable': {} }
+}
 const generation = (value: number) => ({ 'metadata.generation': value })
 const firstManagerFields = 'metadata.managedFields.0.fieldsV1'
 const ephemeralContainerFields = 'metadata.managedFields.1.fieldsV1.f:spec.f:ephemeralContainers.k:{"name":"e"}'

@@ -21,7 +21,12 @@ t.test('edge-case writes have the same results as upstream', async t => {
 t.test('map keys are stored in lexical order, including keys that look like numbers', async t => {
   const map = { b: '', 9: '', a: '', 10: '' }
   await defaultCluster.post(configMaps, configMap('sorted', { metadata: { name: 'sorted', labels: map }, data: map }))
-  const { body } = await defaultCluster.request({ method: 'GET', path: `${configMaps}/sorted` }, undefined, 0, text => text)
+  const { body } = await defaultCluster.request(
+    { method: 'GET', path: `${configMaps}/sorted` },
+    undefined,
+    0,
+    text => text
+  )
   for (const name of ['labels', 'data']) t.ok(body.includes(`"${name}":{"10":"","9":"","a":"","b":""}`), name)
 })
 
@@ -38,12 +43,27 @@ t.test('an object with gated fields can still be labelled after the feature gate
     [deployments]: await gatedCluster.post(deployments, web)
   }
   gatedCluster.startServer(1, undefined, { gates: {} })
-  await gatedCluster.until('the second API server is ready', () => gatedCluster.facts('control-1/apiserver').ready === true)
+  await gatedCluster.until(
+    'the second API server is ready',
+    () => gatedCluster.facts('control-1/apiserver').ready === true
+  )
   for (const [path, { body: stored }] of Object.entries(before)) {
-    const labelRequest = { method: 'PATCH', contentType: 'application/merge-patch+json', body: { metadata: { labels: { a: 'a' } } } }
+    const labelRequest = {
+      method: 'PATCH',
+      contentType: 'application/merge-patch+json',
+      body: { metadata: { labels: { a: 'a' } } }
+    }
     const { status, body } = await gatedCluster.request({ ...labelRequest, path: `${path}/gated` }, undefined, 1)
     t.strictSame([status, body.metadata.generation, body.spec], [200, 1, stored.spec], path)
   }
-  const { status, body } = await gatedCluster.request({ method: 'POST', path: pods, body: pod('later', gatedSpec) }, undefined, 1)
-  t.strictSame([status, body.spec.hostnameOverride], [201, undefined], 'the gated field hostnameOverride is dropped from a new pod')
+  const { status, body } = await gatedCluster.request(
+    { method: 'POST', path: pods, body: pod('later', gatedSpec) },
+    undefined,
+    1
+  )
+  t.strictSame(
+    [status, body.spec.hostnameOverride],
+    [201, undefined],
+    'the gated field hostnameOverride is dropped from a new pod'
+  )
 })

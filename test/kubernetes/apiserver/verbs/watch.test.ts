@@ -12,8 +12,12 @@ const configMap = (name: string, labels: Record<string, string> = {}, data: Reco
   data
 })
 const waitForEvents = (cluster: TestCluster, watch: TestWatch, count: number): Promise<void> =>
-  cluster.until(`the watch has ${count} events, starting from ${JSON.stringify(watch.types)}`, () => watch.events.length >= count)
-const revisions = (watch: TestWatch): number[] => watch.events.map(event => Number(event.object.metadata.resourceVersion))
+  cluster.until(
+    `the watch has ${count} events, starting from ${JSON.stringify(watch.types)}`,
+    () => watch.events.length >= count
+  )
+const revisions = (watch: TestWatch): number[] =>
+  watch.events.map(event => Number(event.object.metadata.resourceVersion))
 
 t.test('a watch starts with the current state or from the requested resource version', async t => {
   const cluster = await TestCluster.start()
@@ -39,23 +43,38 @@ t.test('a watch starts with the current state or from the requested resource ver
     [...revisions(since)].sort((x, y) => x - y)
   )
   t.ok((revisions(since)[2] as number) > Number(version), 'a DELETED event has the revision of the deletion')
-  t.equal(since.events[2]?.object.metadata.uid, body.metadata.uid, 'a DELETED event carries the last state of the object')
+  t.equal(
+    since.events[2]?.object.metadata.uid,
+    body.metadata.uid,
+    'a DELETED event carries the last state of the object'
+  )
 
   const replay = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
   await waitForEvents(cluster, replay, 3)
   t.strictSame(replay.events, since.events, 'a later watch from the same version receives the same events')
 
-  const watchList = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`)
+  const watchList = cluster.watch(
+    `${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`
+  )
   await waitForEvents(cluster, watchList, 3)
   t.strictSame(watchList.types, ['ADDED a', 'ADDED c', 'BOOKMARK'])
   t.hasStrict(watchList.events[2]?.object, {
     kind: 'ConfigMap',
-    metadata: { annotations: { 'k8s.io/initial-events-end': 'true' }, resourceVersion: String(cluster.store.mvcc.revision) }
+    metadata: {
+      annotations: { 'k8s.io/initial-events-end': 'true' },
+      resourceVersion: String(cluster.store.mvcc.revision)
+    }
   })
 
-  const withoutBookmarks = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
+  const withoutBookmarks = cluster.watch(
+    `${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`
+  )
   await waitForEvents(cluster, withoutBookmarks, 2)
-  t.strictSame(withoutBookmarks.types, ['ADDED a', 'ADDED c'], 'no bookmark ends the initial events unless bookmarks are allowed')
+  t.strictSame(
+    withoutBookmarks.types,
+    ['ADDED a', 'ADDED c'],
+    'no bookmark ends the initial events unless bookmarks are allowed'
+  )
 
   const tooNewWatch = cluster.watch(
     `${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999999`
@@ -109,11 +128,15 @@ t.test('a component can restrict a watch to changes of owner references, finaliz
   await cluster.post(configMaps, { metadata: { name: 'early', finalizers: ['example.com/held'] } })
   const ownershipWatch = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
   await waitForEvents(cluster, ownershipWatch, 1)
-  for (const [name, metadata, data] of objects) await cluster.post(configMaps, { metadata: { name, ...metadata }, data })
+  for (const [name, metadata, data] of objects)
+    await cluster.post(configMaps, { metadata: { name, ...metadata }, data })
   await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: ['example.com/held'] } })
   await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: null } })
   for (const name of ['plain', 'owned', 'held', 'large-owned'])
-    await cluster.patch(`${configMaps}/${name}`, 'merge-patch+json', { metadata: { labels: { a: 'b' } }, data: { c: 'd' } })
+    await cluster.patch(`${configMaps}/${name}`, 'merge-patch+json', {
+      metadata: { labels: { a: 'b' } },
+      data: { c: 'd' }
+    })
   await cluster.remove(`${configMaps}/held`)
   await cluster.remove(`${configMaps}/plain`)
   await cluster.remove(`${configMaps}/owned`)
@@ -150,14 +173,23 @@ t.test('informers receive deltas for known objects, and the full object when it 
   await cluster.settle()
   for (const patch of [{ data: { more: '2' } }, { metadata: { labels: { color: 'blue' } } }, { data: { kept: null } }])
     await cluster.patch(`${configMaps}/a`, 'merge-patch+json', patch)
-  const list = async (heads: boolean) => (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
+  const list = async (heads: boolean) =>
+    (await cluster.request({ method: 'GET', path: configMaps, light: true, heads })).body.items[0]
   const [fullObject, metadataOnly] = [await list(false), await list(true)]
-  t.strictSame([fullObject.data, fullObject.metadata.managedFields], [{ more: '2' }, undefined], 'lists for informers omit managedFields')
+  t.strictSame(
+    [fullObject.data, fullObject.metadata.managedFields],
+    [{ more: '2' }, undefined],
+    'lists for informers omit managedFields'
+  )
   t.strictSame(metadataOnly, { kind: 'ConfigMap', apiVersion: 'v1', metadata: fullObject.metadata })
   await cluster.remove(`${configMaps}/a`)
   const summarize = ({ events }: TestWatch) => events.map(event => [event.type, 'since' in event, event.object.data])
   for (const [all, heads, blue] of [live, openWatches()] as [TestWatch, TestWatch, TestWatch][]) {
-    await Promise.all([waitForEvents(cluster, all, 4), waitForEvents(cluster, heads, 4), waitForEvents(cluster, blue, 3)])
+    await Promise.all([
+      waitForEvents(cluster, all, 4),
+      waitForEvents(cluster, heads, 4),
+      waitForEvents(cluster, blue, 3)
+    ])
     const end = [
       ['MODIFIED', false, { more: '2' }],
       ['DELETED', true, undefined]
@@ -180,12 +212,18 @@ t.test('a watch reports ADDED and DELETED when an object starts or stops matchin
   await cluster.post(configMaps, configMap('a', { color: 'red' }))
   await cluster.post(configMaps, configMap('b', { color: 'blue' }))
   await cluster.patch(`${configMaps}/a`, 'merge-patch+json', { metadata: { labels: { color: 'blue' } } })
-  const { body } = await cluster.patch(`${configMaps}/b`, 'merge-patch+json', { metadata: { labels: { color: 'red' } } })
+  const { body } = await cluster.patch(`${configMaps}/b`, 'merge-patch+json', {
+    metadata: { labels: { color: 'red' } }
+  })
   await cluster.remove(`${configMaps}/b`)
   await waitForEvents(cluster, red, 4)
   await waitForEvents(cluster, allNamespacesWatch, 6)
   t.strictSame(red.types, ['ADDED a', 'DELETED a', 'ADDED b', 'DELETED b'])
-  t.equal(red.events[1]?.object.metadata.labels.color, 'red', 'the DELETED event carries the last state that matched the selector')
+  t.equal(
+    red.events[1]?.object.metadata.labels.color,
+    'red',
+    'the DELETED event carries the last state that matched the selector'
+  )
   t.equal(red.events[2]?.object.metadata.resourceVersion, body.metadata.resourceVersion)
   t.strictSame(one.types, ['ADDED a', 'MODIFIED a'])
   t.strictSame(allNamespacesWatch.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
@@ -206,7 +244,10 @@ t.test('a watch ends at its timeout, and a watch from too old a version gets 410
   const old = cluster.watch(`${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
   await cluster.until('the watch from the old version ends', () => old.ended !== undefined)
   t.match(old.events, [
-    { type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ } }
+    {
+      type: 'ERROR',
+      object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ }
+    }
   ])
   await cluster.until('the watch with a timeout ends', () => shortWatch.ended !== undefined)
   t.equal(shortWatch.types.at(-1), 'BOOKMARK', 'the watch ends with a bookmark')
@@ -299,7 +340,10 @@ t.test('after a lost store response, the server checks the outcome instead of re
   loseNextResponse()
   const changed = await cluster.patch(`${configMaps}/once`, 'merge-patch+json', { data: { a: 'b' } })
   t.equal(changed.status, 200)
-  t.equal(changed.body.metadata.resourceVersion, (await cluster.get(`${configMaps}/once`)).body.metadata.resourceVersion)
+  t.equal(
+    changed.body.metadata.resourceVersion,
+    (await cluster.get(`${configMaps}/once`)).body.metadata.resourceVersion
+  )
   loseNextResponse()
   t.equal((await cluster.remove(`${configMaps}/once`)).status, 200)
   t.equal((await cluster.get(`${configMaps}/once`)).status, 404)
@@ -317,16 +361,29 @@ t.test('after a lost store response, the server checks the outcome instead of re
   const changedSince = await cluster.post(configMaps, configMap('quick'))
   t.equal(changedSince.status, 201, 'the create succeeds even if another writer has since modified the object')
   t.ok(
-    Number((await cluster.get(`${configMaps}/quick`)).body.metadata.resourceVersion) > Number(changedSince.body.metadata.resourceVersion)
+    Number((await cluster.get(`${configMaps}/quick`)).body.metadata.resourceVersion) >
+      Number(changedSince.body.metadata.resourceVersion)
   )
   await cluster.remove(`${configMaps}/quick`)
   loseNextResponse(editStored(object => Object.assign(object.metadata, { uid: 'of another' })))
-  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object has another uid')
+  t.equal(
+    (await cluster.post(configMaps, configMap('quick'))).status,
+    504,
+    'the outcome is indeterminate if the object has another uid'
+  )
   await cluster.remove(`${configMaps}/quick`)
   const deletion = { type: 'delete', key: '/registry/configmaps/default/quick' } as const
   loseNextResponse(() => void cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [deletion], failure: [] }))
-  t.equal((await cluster.post(configMaps, configMap('quick'))).status, 504, 'the outcome is indeterminate if the object is missing')
-  t.equal((await cluster.get(`${configMaps}/quick`)).status, 404, 'an object that was created and then deleted is not recreated')
+  t.equal(
+    (await cluster.post(configMaps, configMap('quick'))).status,
+    504,
+    'the outcome is indeterminate if the object is missing'
+  )
+  t.equal(
+    (await cluster.get(`${configMaps}/quick`)).status,
+    404,
+    'an object that was created and then deleted is not recreated'
+  )
 })
 
 t.test('a watch can resume on another API server after its server dies, but not on a restarted one', async t => {
@@ -347,7 +404,11 @@ t.test('a watch can resume on another API server after its server dies, but not 
   cluster.startServer(0)
   const third = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`)
   await waitForEvents(cluster, third, 1)
-  t.hasStrict(third.events, [{ type: 'ERROR', object: { code: 410 } }], 'a restarted server has no events from before its start')
+  t.hasStrict(
+    third.events,
+    [{ type: 'ERROR', object: { code: 410 } }],
+    'a restarted server has no events from before its start'
+  )
   await cluster.until('the restarted server is ready', () => cluster.facts('control-0/apiserver').ready === true)
   const { body } = await cluster.get('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
   t.hasStrict(body, { endpoints: [{ addresses: ['127.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
@@ -370,8 +431,11 @@ t.test('the watch cache ends its watches and reloads if it has missed compacted 
   await cluster.settle()
   cluster.host.kill('control-0/store')
   const value = (name: string) =>
-    Buffer.from(JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace: 'default', uid: 'u' } }))
-  for (const name of ['x', 'y']) cluster.store.mvcc.apply({ type: 'put', key: `/registry/configmaps/default/${name}`, value: value(name) })
+    Buffer.from(
+      JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace: 'default', uid: 'u' } })
+    )
+  for (const name of ['x', 'y'])
+    cluster.store.mvcc.apply({ type: 'put', key: `/registry/configmaps/default/${name}`, value: value(name) })
   cluster.store.mvcc.apply({ type: 'compact', revision: cluster.store.mvcc.revision })
   cluster.startMember(0)
   await cluster.until('the watch ends', () => watch.ended !== undefined)
@@ -393,7 +457,11 @@ t.test('a slow watcher is disconnected and does not delay other watchers', async
   await waitForEvents(cluster, other, 20)
   await cluster.until('the slow watch ends', () => slow.ended !== undefined)
   t.equal(slow.ended, 'failed: slow')
-  t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'the events that the slow watcher received have no gap')
+  t.strictSame(
+    slow.types,
+    other.types.slice(0, slow.types.length),
+    'the events that the slow watcher received have no gap'
+  )
 })
 
 t.test('after any sequence of writes, replaying the events of a watch gives the same state as a list', async () => {
@@ -422,7 +490,10 @@ t.test('after any sequence of writes, replaying the events of a watch gives the 
       }
       const { body } = await cluster.get(`${configMaps}?labelSelector=color%3Dred`)
       const expectedState = JSON.stringify(
-        body.items.map((one: { metadata: { name: string; resourceVersion: string } }) => [one.metadata.name, one.metadata.resourceVersion])
+        body.items.map((one: { metadata: { name: string; resourceVersion: string } }) => [
+          one.metadata.name,
+          one.metadata.resourceVersion
+        ])
       )
       try {
         for (const watch of watches)

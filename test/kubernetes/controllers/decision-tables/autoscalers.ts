@@ -44,10 +44,18 @@ function parseInput(text: string, isCpu = true): ReplicaCalculatorInput {
     .split(' ')
     .filter(Boolean)
     .map((token): Pod => {
-      const { name = '', milli, traits = '' } = /^(?<name>[a-z])(?<milli>\d+)?(?<traits>[a-z]*)$/.exec(token)?.groups ?? {}
+      const {
+        name = '',
+        milli,
+        traits = ''
+      } = /^(?<name>[a-z])(?<milli>\d+)?(?<traits>[a-z]*)$/.exec(token)?.groups ?? {}
       if (milli !== undefined) samples.set(name, { milli: Number(milli), atMs: nowMs, windowMs: 30_000 })
       const phase = traits.includes('p') ? 'Pending' : 'Running'
-      const basePod = pod(name, { phase, deleted: traits.includes('x'), ...(traits.includes('u') ? {} : { ready: 100 }) })
+      const basePod = pod(name, {
+        phase,
+        deleted: traits.includes('x'),
+        ...(traits.includes('u') ? {} : { ready: 100 })
+      })
       const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }]
       return { ...basePod, spec: { ...basePod.spec, containers }, status: { ...basePod.status, startTime: ago(120) } }
     })
@@ -84,7 +92,8 @@ t.test('the autoscaler calculates the desired replicas from metrics and targets'
   ]
   for (const [pods, percent, want] of utilizationCases) {
     const input = parseInput(pods)
-    t.equal(formatProposal(() => replicasForUtilization(input, percent, () => requests(input))), want, `pods "${pods}" with a target utilization of ${percent}%`) // biome-ignore format: one thought
+    // biome-ignore format: one thought
+    t.equal(formatProposal(() => replicasForUtilization(input, percent, () => requests(input))), want, `pods "${pods}" with a target utilization of ${percent}%`)
   }
   const averageValueCases: [pods: string, target: number, want: string][] = [
     ['a10 b10', 10, '2 10'],
@@ -93,7 +102,8 @@ t.test('the autoscaler calculates the desired replicas from metrics and targets'
     ['a5 b5 c5 d', 10, '3 5'],
     ['a30u b10', 10, '4 20']
   ]
-  for (const [pods, target, want] of averageValueCases) t.equal(formatProposal(() => replicasForAverageValue(parseInput(pods, false), target)), want, `pods "${pods}" with a target average of ${target}`) // biome-ignore format: one thought
+  // biome-ignore format: one thought
+  for (const [pods, target, want] of averageValueCases) t.equal(formatProposal(() => replicasForAverageValue(parseInput(pods, false), target)), want, `pods "${pods}" with a target average of ${target}`)
   t.equal(
     formatProposal(() => replicasForTotalValue(parseInput('a b'), 300, 100)),
     '6 300'
@@ -124,7 +134,12 @@ const autoscaler = (behavior?: HorizontalPodAutoscaler['spec']['behavior']): Hor
   apiVersion: 'autoscaling/v2',
   kind: 'HorizontalPodAutoscaler',
   metadata: { name: 'h' },
-  spec: { minReplicas: 2, maxReplicas: 20, scaleTargetRef: { kind: 'D', name: 'd' }, ...(behavior === undefined ? {} : { behavior }) }
+  spec: {
+    minReplicas: 2,
+    maxReplicas: 20,
+    scaleTargetRef: { kind: 'D', name: 'd' },
+    ...(behavior === undefined ? {} : { behavior })
+  }
 })
 
 t.test('stabilization windows and scaling policies limit how fast the replicas change', async t => {
@@ -134,7 +149,9 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
   })
   const pods = (value: number, periodSeconds = 60) => ({ type: 'Pods', value, periodSeconds })
   const percent = (value: number, periodSeconds = 60) => ({ type: 'Percent', value, periodSeconds })
-  const up = (...policies: ReturnType<typeof pods>[]) => ({ scaleUp: { selectPolicy: 'Max', stabilizationWindowSeconds: 0, policies } })
+  const up = (...policies: ReturnType<typeof pods>[]) => ({
+    scaleUp: { selectPolicy: 'Max', stabilizationWindowSeconds: 0, policies }
+  })
   const down = (seconds: number, ...policies: ReturnType<typeof pods>[]) => ({
     ...up(percent(100)),
     scaleDown: { selectPolicy: 'Max', stabilizationWindowSeconds: seconds, policies }
@@ -150,16 +167,79 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
     able: string,
     limited: string
   ][] = [
-    ['the replicas already match the recommendation', undefined, 5, 5, emptyScalingHistory, 5, 'ReadyForNewScale', 'DesiredWithinRange'],
+    [
+      'the replicas already match the recommendation',
+      undefined,
+      5,
+      5,
+      emptyScalingHistory,
+      5,
+      'ReadyForNewScale',
+      'DesiredWithinRange'
+    ],
     ['up', undefined, 5, 9, emptyScalingHistory, 9, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['by default the replicas at most double', undefined, 5, 15, emptyScalingHistory, 10, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['the default scale-up limit is at least four', undefined, 2, 9, emptyScalingHistory, 4, 'ReadyForNewScale', 'ScaleUpLimit'],
+    [
+      'by default the replicas at most double',
+      undefined,
+      5,
+      15,
+      emptyScalingHistory,
+      10,
+      'ReadyForNewScale',
+      'ScaleUpLimit'
+    ],
+    [
+      'the default scale-up limit is at least four',
+      undefined,
+      2,
+      9,
+      emptyScalingHistory,
+      4,
+      'ReadyForNewScale',
+      'ScaleUpLimit'
+    ],
     ['maxReplicas caps the result', undefined, 15, 25, emptyScalingHistory, 20, 'ReadyForNewScale', 'TooManyReplicas'],
     ['minReplicas is the lower bound', undefined, 3, 1, emptyScalingHistory, 2, 'ReadyForNewScale', 'TooFewReplicas'],
-    ['scaling down waits for five minutes', undefined, 9, 3, historyOf([9, 200]), 9, 'ScaleDownStabilized', 'DesiredWithinRange'],
-    ['scaling down proceeds after five minutes', undefined, 9, 3, historyOf([9, 301]), 3, 'ReadyForNewScale', 'DesiredWithinRange'],
-    ['a policy limits scaling up to two pods a minute', up(pods(2)), 5, 9, emptyScalingHistory, 7, 'ReadyForNewScale', 'ScaleUpLimit'],
-    ['the policy that allows more pods wins', up(pods(2), percent(60)), 5, 9, emptyScalingHistory, 8, 'ReadyForNewScale', 'ScaleUpLimit'],
+    [
+      'scaling down waits for five minutes',
+      undefined,
+      9,
+      3,
+      historyOf([9, 200]),
+      9,
+      'ScaleDownStabilized',
+      'DesiredWithinRange'
+    ],
+    [
+      'scaling down proceeds after five minutes',
+      undefined,
+      9,
+      3,
+      historyOf([9, 301]),
+      3,
+      'ReadyForNewScale',
+      'DesiredWithinRange'
+    ],
+    [
+      'a policy limits scaling up to two pods a minute',
+      up(pods(2)),
+      5,
+      9,
+      emptyScalingHistory,
+      7,
+      'ReadyForNewScale',
+      'ScaleUpLimit'
+    ],
+    [
+      'the policy that allows more pods wins',
+      up(pods(2), percent(60)),
+      5,
+      9,
+      emptyScalingHistory,
+      8,
+      'ReadyForNewScale',
+      'ScaleUpLimit'
+    ],
     [
       'pods added within the period count against the limit',
       up(pods(2)),
@@ -190,7 +270,16 @@ t.test('stabilization windows and scaling policies limit how fast the replicas c
       'ReadyForNewScale',
       'DesiredWithinRange'
     ],
-    ['a policy limits scaling down to 50%', down(0, percent(50)), 10, 3, emptyScalingHistory, 5, 'ReadyForNewScale', 'ScaleDownLimit'],
+    [
+      'a policy limits scaling down to 50%',
+      down(0, percent(50)),
+      10,
+      3,
+      emptyScalingHistory,
+      5,
+      'ReadyForNewScale',
+      'ScaleDownLimit'
+    ],
     [
       'scaling down uses the highest recommendation in the window',
       down(60, percent(100)),
@@ -248,17 +337,25 @@ const fakeClient = (responses: Responses): ApiClient => {
 }
 
 t.test('the autoscaler reports the expected name or error message for each type of metric', async t => {
-  const resourceMetric = (name: string, target: MetricAmount): MetricSpec => ({ type: 'Resource', resource: { name, target } })
+  const resourceMetric = (name: string, target: MetricAmount): MetricSpec => ({
+    type: 'Resource',
+    resource: { name, target }
+  })
   const queue = { name: 'queue', selector: { matchLabels: { b: '2', a: '1' } } }
   const external = (target: MetricAmount): MetricSpec => ({ type: 'External', external: { metric: queue, target } })
   const object = (target: MetricAmount): MetricSpec => ({
     type: 'Object',
-    object: { describedObject: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' }, metric: { name: 'rps' }, target }
+    object: {
+      describedObject: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' },
+      metric: { name: 'rps' },
+      target
+    }
   })
   const custom = '/apis/custom.metrics.k8s.io'
   const served: Responses = { [custom]: { versions: [{ version: 'v1beta1' }] } }
   const items = { items: [{ value: '30' }] }
-  const goSelectorText = '&LabelSelector{MatchLabels:map[string]string{a: 1,b: 2,},MatchExpressions:[]LabelSelectorRequirement{},}'
+  const goSelectorText =
+    '&LabelSelector{MatchLabels:map[string]string{a: 1,b: 2,},MatchExpressions:[]LabelSelectorRequirement{},}'
   const notFoundMessage = 'the server could not find the requested resource'
   const table: [MetricSpec, Responses, want: string][] = [
     [

@@ -4,16 +4,36 @@
 import { createHmac } from 'node:crypto'
 import t from 'tap'
 import { withSignatures } from '../../../../lib/kubernetes/controllers/bootstrap/bootstrap-signer.js'
-import { detachedSignature, parseSigningToken, tokenExpiresAtMs } from '../../../../lib/kubernetes/controllers/bootstrap/bootstrap-token.js'
+import {
+  detachedSignature,
+  parseSigningToken,
+  tokenExpiresAtMs
+} from '../../../../lib/kubernetes/controllers/bootstrap/bootstrap-token.js'
 import { cleanupTimeMs } from '../../../../lib/kubernetes/controllers/certificates/cleaner.js'
-import { assignZones, cpuSharesByZone, wantsZoneHints } from '../../../../lib/kubernetes/controllers/endpoints/zone-hints.js'
+import {
+  assignZones,
+  cpuSharesByZone,
+  wantsZoneHints
+} from '../../../../lib/kubernetes/controllers/endpoints/zone-hints.js'
 import { findFreePodCidr } from '../../../../lib/kubernetes/controllers/nodes/node-ipam.js'
 import { nextTtl } from '../../../../lib/kubernetes/controllers/nodes/node-ttl.js'
 import { canDeleteServiceCidr } from '../../../../lib/kubernetes/controllers/services/can-delete-service-cidr.js'
-import type { CertificateSigningRequest, Endpoint, IPAddress, Node, Secret, ServiceCIDR } from '../../../../lib/kubernetes/kinds/index.js'
+import type {
+  CertificateSigningRequest,
+  Endpoint,
+  IPAddress,
+  Node,
+  Secret,
+  ServiceCIDR
+} from '../../../../lib/kubernetes/kinds/index.js'
 
 t.test('a ServiceCIDR can be deleted only when no allocated address depends on it', async t => {
-  const range = (name: string, ...cidrs: string[]): ServiceCIDR => ({ apiVersion: '', kind: '', metadata: { name }, spec: { cidrs } })
+  const range = (name: string, ...cidrs: string[]): ServiceCIDR => ({
+    apiVersion: '',
+    kind: '',
+    metadata: { name },
+    spec: { cidrs }
+  })
   const address = (name: string, manager = 'ipallocator.k8s.io'): IPAddress => {
     const labels = { 'ipaddress.kubernetes.io/managed-by': manager }
     return { apiVersion: '', kind: '', metadata: { name, labels }, spec: {} }
@@ -26,7 +46,12 @@ t.test('a ServiceCIDR can be deleted only when no allocated address depends on i
     ['a larger range also contains the address', [range('all', '10.0.0.0/8')], [address('10.1.0.1')], true],
     ['an identical range exists', [range('twin', '10.1.0.0/16')], [address('10.1.0.1')], true],
     ['a smaller range contains all addresses', [range('part', '10.1.1.0/24')], [address('10.1.1.1')], true],
-    ['a smaller range contains only some addresses', [range('part', '10.1.1.0/24')], [address('10.1.1.1'), address('10.1.2.1')], false],
+    [
+      'a smaller range contains only some addresses',
+      [range('part', '10.1.1.0/24')],
+      [address('10.1.1.1'), address('10.1.2.1')],
+      false
+    ],
     [
       'a dual-stack range is still needed for an IPv6 address',
       [range('all', '10.0.0.0/8')],
@@ -57,17 +82,27 @@ t.test('only valid bootstrap tokens sign the cluster-info kubeconfig', async t =
   ]
   for (const [name, item, signs] of table) t.equal(parseSigningToken(item, nowMs) !== undefined, signs, name)
   t.equal(tokenExpiresAtMs(secret({})), Number.POSITIVE_INFINITY)
-  const [header = '', content, signature] = detachedSignature('hällo', { id: 'abcdef', secret: '0123456789abcdef' }).split('.')
+  const [header = '', content, signature] = detachedSignature('hällo', {
+    id: 'abcdef',
+    secret: '0123456789abcdef'
+  }).split('.')
   t.equal(Buffer.from(header, 'base64url').toString(), '{"alg":"HS256","kid":"abcdef"}')
   t.equal(content, '')
   const text = `${header}.${Buffer.from('hällo').toString('base64url')}`
-  t.equal(signature, createHmac('sha256', '0123456789abcdef').update(text).digest('base64url'), 'the signature is a standard HMAC-SHA256')
+  t.equal(
+    signature,
+    createHmac('sha256', '0123456789abcdef').update(text).digest('base64url'),
+    'the signature is a standard HMAC-SHA256'
+  )
   t.strictSame(
     withSignatures({ 'jws-kubeconfig-old': 'x', kubeconfig: 'k' }, [], nowMs),
     { kubeconfig: 'k' },
     'the signature of a deleted token is removed'
   )
-  t.strictSame(Object.keys(withSignatures({ kubeconfig: 'k' }, [secret({})], nowMs)), ['kubeconfig', 'jws-kubeconfig-abcdef'])
+  t.strictSame(Object.keys(withSignatures({ kubeconfig: 'k' }, [secret({})], nowMs)), [
+    'kubeconfig',
+    'jws-kubeconfig-abcdef'
+  ])
   t.strictSame(withSignatures({}, [secret({})], nowMs), {}, 'no signature is added without a kubeconfig')
 })
 
@@ -97,7 +132,11 @@ t.test('nodes get a free pod CIDR, and a TTL that depends on the cluster size', 
     spec: podCIDR === undefined ? {} : { podCIDR }
   })
   t.equal(findFreePodCidr([node(), node('127.5.1.0/24')], 'IPv4'), '10.244.0.0/24')
-  t.equal(findFreePodCidr([node('10.244.0.0/24'), node('10.244.2.0/24')], 'IPv4'), '10.244.1.0/24', 'the lowest free range is allocated')
+  t.equal(
+    findFreePodCidr([node('10.244.0.0/24'), node('10.244.2.0/24')], 'IPv4'),
+    '10.244.1.0/24',
+    'the lowest free range is allocated'
+  )
   t.equal(
     findFreePodCidr(
       Array.from({ length: 256 }, (_, index) => node(`10.244.${index}.0/24`)),
@@ -127,13 +166,22 @@ t.test('topology hints distribute endpoints across zones in proportion to CPU', 
     status: { allocatable: { cpu }, conditions: [{ type: 'Ready', status: 'True' }] }
   })
   const endpoints = (zones: string): Endpoint[] =>
-    [...zones].map((zone, index) => ({ addresses: [`a${index}`], conditions: { ready: true }, ...(zone !== '-' && { zone }) }))
+    [...zones].map((zone, index) => ({
+      addresses: [`a${index}`],
+      conditions: { ready: true },
+      ...(zone !== '-' && { zone })
+    }))
   const twoEqualZones = [node('a', '2'), node('b', '2')]
   const threeEqualZones = [node('a', '2'), node('b', '2'), node('c', '2')]
   const table: [string, Node[], endpoints: string, hints: string | RegExp][] = [
     ['balanced endpoints stay in their own zones', twoEqualZones, 'ab', 'ab'],
     ['surplus endpoints are assigned to another zone', twoEqualZones, 'aaaa', 'bbaa'],
-    ['three endpoints cannot be balanced across two zones', twoEqualZones, 'aab', /without exceeding overload threshold/],
+    [
+      'three endpoints cannot be balanced across two zones',
+      twoEqualZones,
+      'aab',
+      /without exceeding overload threshold/
+    ],
     ['a surplus of half an endpoint is not moved', twoEqualZones, 'aaaabbb', 'aaaabbb'],
     ['a zone with more CPU gets more endpoints', [node('a', '6'), node('b', '2')], 'aabb', 'aaab'],
     ['a zone without endpoints gets some from other zones', threeEqualZones, 'aaabbb', 'caacbb'],
@@ -143,10 +191,20 @@ t.test('topology hints distribute endpoints across zones in proportion to CPU', 
       'ab',
       /Insufficient number of endpoints \(2 endpoints, 3 zones\)/
     ],
-    ['two endpoints cannot be split nine to one', [node('a', '9'), node('b', '1')], 'aa', /without exceeding overload threshold/],
+    [
+      'two endpoints cannot be split nine to one',
+      [node('a', '9'), node('b', '1')],
+      'aa',
+      /without exceeding overload threshold/
+    ],
     ['there are no hints with a single zone', [node('a', '2')], 'aa', /Insufficient Node information/],
     ['a node without a zone', [...twoEqualZones, node('', '2')], 'ab', /Insufficient Node information/],
-    ['control plane nodes are ignored', [...twoEqualZones, node('', '2', { 'node-role.kubernetes.io/control-plane': '' })], 'ab', 'ab'],
+    [
+      'control plane nodes are ignored',
+      [...twoEqualZones, node('', '2', { 'node-role.kubernetes.io/control-plane': '' })],
+      'ab',
+      'ab'
+    ],
     ['an endpoint without a zone', twoEqualZones, 'aa-b', /do not have a zone/]
   ]
   for (const [name, nodes, zones, expected] of table) {
@@ -157,6 +215,9 @@ t.test('topology hints distribute endpoints across zones in proportion to CPU', 
   }
   t.equal(wantsZoneHints({ 'service.kubernetes.io/topology-mode': 'Auto' }), true)
   t.equal(wantsZoneHints({ 'service.kubernetes.io/topology-mode': 'Disabled' }), false)
-  const both = { 'service.kubernetes.io/topology-aware-hints': 'Disabled', 'service.kubernetes.io/topology-mode': 'Auto' }
+  const both = {
+    'service.kubernetes.io/topology-aware-hints': 'Disabled',
+    'service.kubernetes.io/topology-mode': 'Auto'
+  }
   t.equal(wantsZoneHints(both), false, 'the older annotation takes precedence')
 })

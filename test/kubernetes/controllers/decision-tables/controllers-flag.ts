@@ -1,7 +1,12 @@
 import t from 'tap'
 import { select } from '../../../../lib/kubernetes/controllers/controllers-flag.js'
 
-const controllerNames = ['garbage-collector', 'job-controller', 'replication-controller', 'endpointslicemirroring-controller']
+const controllerNames = [
+  'garbage-collector',
+  'job-controller',
+  'replication-controller',
+  'endpointslicemirroring-controller'
+]
 const all = controllerNames.map(name => ({ name }))
 
 t.test('the --controllers flag enables and disables controllers by name', async t => {

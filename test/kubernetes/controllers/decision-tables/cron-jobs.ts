@@ -1,7 +1,11 @@
 // Tests when CronJobs run, and which finished Jobs they keep.
 
 import t from 'tap'
-import { buildJob, jobsOverHistoryLimit, planCronJob } from '../../../../lib/kubernetes/controllers/cron-job/cron-plan.js'
+import {
+  buildJob,
+  jobsOverHistoryLimit,
+  planCronJob
+} from '../../../../lib/kubernetes/controllers/cron-job/cron-plan.js'
 import { nextRunMs } from '../../../../lib/kubernetes/controllers/cron-job/next-run.js'
 import { type CronJob, type Job, parseSchedule } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime, parseTime } from '../../../../lib/kubernetes/object/index.js'
@@ -25,8 +29,10 @@ t.test('the next run time follows the cron schedule and the time zone', async t 
     ['0 9 * * *', 'Europe/Berlin', '2026-01-03T00:00:00', '2026-01-03T08:00:00'],
     ['0 9 * * *', 'Europe/Berlin', '2026-07-03T00:00:00', '2026-07-03T07:00:00'],
     ['0 9 * * *', 'Asia/Kolkata', '2026-01-03T04:00:00', '2026-01-04T03:30:00'],
-    ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00', '2026-03-30T00:30:00'], // Daylight saving time skips 02:30 on March 29.
-    ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00', '2026-10-25T01:30:00'], // 02:30 occurs twice when daylight saving time ends.
+    // Daylight saving time skips 02:30 on March 29.
+    ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00', '2026-03-30T00:30:00'],
+    // 02:30 occurs twice when daylight saving time ends.
+    ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00', '2026-10-25T01:30:00'],
     ['0 0 * * sun', 'America/New_York', '2026-11-01T05:00:00', '2026-11-08T05:00:00']
   ]
   for (const [text, zone, after, next] of table) {
@@ -48,13 +54,27 @@ const cronJob = (spec: Partial<CronJob['spec']> = {}, status: CronJob['status'] 
 t.test('a CronJob starts a Job only when one is due and allowed', async t => {
   const active = [{ name: 'x', uid: 'x' }]
   const last = { lastScheduleTime: '2026-01-01T11:00:00Z' }
-  const table: [what: string, CronJob, now: string, start: string | undefined, next: string | undefined, reason?: string][] = [
+  const table: [
+    what: string,
+    CronJob,
+    now: string,
+    start: string | undefined,
+    next: string | undefined,
+    reason?: string
+  ][] = [
     ['no Job starts before the scheduled time', cronJob(), '10:59:59', undefined, '11:00:00'],
     ['now', cronJob(), '11:00:00', '11:00:00', '12:00:00'],
     ['a Job starts late if there is no deadline', cronJob(), '11:20:00', '11:00:00', '12:00:00'],
     ['a scheduled time runs only once', cronJob({}, last), '11:20:00', undefined, '12:00:00'],
     ['only the latest missed time runs', cronJob(), '14:20:00', '14:00:00', '15:00:00'],
-    ['too many missed times cause a warning', cronJob({ schedule: '* * * * *' }), '18:20:05', '18:20:00', '18:21:00', 'TooManyMissedTimes'],
+    [
+      'too many missed times cause a warning',
+      cronJob({ schedule: '* * * * *' }),
+      '18:20:05',
+      '18:20:00',
+      '18:21:00',
+      'TooManyMissedTimes'
+    ],
     [
       'an irregular schedule, hours after its last scheduled time',
       cronJob({ schedule: '*/10 11 * * *' }),
@@ -69,8 +89,20 @@ t.test('a CronJob starts a Job only when one is due and allowed', async t => {
       '11:50:00',
       '11:00:00'
     ],
-    ['no Job starts after the starting deadline', cronJob({ startingDeadlineSeconds: 60 }), '11:20:00', undefined, '12:00:00'],
-    ['a Job starts within the starting deadline', cronJob({ startingDeadlineSeconds: 60 }), '11:00:30', '11:00:00', '12:00:00'],
+    [
+      'no Job starts after the starting deadline',
+      cronJob({ startingDeadlineSeconds: 60 }),
+      '11:20:00',
+      undefined,
+      '12:00:00'
+    ],
+    [
+      'a Job starts within the starting deadline',
+      cronJob({ startingDeadlineSeconds: 60 }),
+      '11:00:30',
+      '11:00:00',
+      '12:00:00'
+    ],
     ['a suspended CronJob starts no Job', cronJob({ suspend: true }), '11:00:00', undefined, undefined],
     [
       'the Forbid policy waits for the active Job',
@@ -88,16 +120,41 @@ t.test('a CronJob starts a Job only when one is due and allowed', async t => {
       undefined,
       '12:00:00'
     ],
-    ['a schedule that never fires is invalid', cronJob({ schedule: '0 0 31 2 *' }), '11:00:00', undefined, undefined, 'InvalidSchedule'],
-    ['a time zone that an earlier release accepted still works', cronJob({ timeZone: 'PST' }), '11:00:00', '11:00:00', '12:00:00'],
-    ['an unknown time zone is reported', cronJob({ timeZone: 'Europe/Nowhere' }), '11:00:00', undefined, undefined, 'UnknownTimeZone'],
+    [
+      'a schedule that never fires is invalid',
+      cronJob({ schedule: '0 0 31 2 *' }),
+      '11:00:00',
+      undefined,
+      undefined,
+      'InvalidSchedule'
+    ],
+    [
+      'a time zone that an earlier release accepted still works',
+      cronJob({ timeZone: 'PST' }),
+      '11:00:00',
+      '11:00:00',
+      '12:00:00'
+    ],
+    [
+      'an unknown time zone is reported',
+      cronJob({ timeZone: 'Europe/Nowhere' }),
+      '11:00:00',
+      undefined,
+      undefined,
+      'UnknownTimeZone'
+    ],
     ['an @every schedule that is not due yet', cronJob({ schedule: '@every 7m' }), '10:05:00', undefined, '10:07:30'],
     ['an @every schedule that is due', cronJob({ schedule: '@every 7m' }), '10:08:00', '10:07:30', '10:14:30']
   ]
-  const timeOfDay = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : formatTime(ms).slice(11, 19))
+  const timeOfDay = (ms: number | undefined): string | undefined =>
+    ms === undefined ? undefined : formatTime(ms).slice(11, 19)
   for (const [title, input, now, start, next, reason] of table) {
     const plan = planCronJob(input, utcMs(`2026-01-01T${now}`))
-    t.strictSame([timeOfDay(plan.startMs), timeOfDay(plan.nextSyncMs), plan.notes[0]?.reason], [start, next, reason], title)
+    t.strictSame(
+      [timeOfDay(plan.startMs), timeOfDay(plan.nextSyncMs), plan.notes[0]?.reason],
+      [start, next, reason],
+      title
+    )
   }
   t.hasStrict(buildJob(cronJob({ timeZone: 'Asia/Kolkata' }), utcMs('2026-01-01T11:00:00')).metadata, {
     name: 'c-29454420',

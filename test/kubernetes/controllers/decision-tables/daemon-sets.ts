@@ -7,7 +7,11 @@ import {
   planDaemonPods,
   planDaemonUpdate
 } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-plan.js'
-import { buildDaemonPod, checkNodeEligibility, targetNodeOf } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
+import {
+  buildDaemonPod,
+  checkNodeEligibility,
+  targetNodeOf
+} from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
 import type { DaemonSet, Node, Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { nowMs, pod } from './fixture-objects.js'
 
@@ -18,7 +22,11 @@ const node = (name: string, labels: Record<string, string> = {}, taints: Taint[]
   spec: { taints }
 })
 
-const daemonSet = (maxUnavailable: number | string = 1, maxSurge: number | string = 0, spec: Partial<Pod['spec']> = {}): DaemonSet => ({
+const daemonSet = (
+  maxUnavailable: number | string = 1,
+  maxSurge: number | string = 0,
+  spec: Partial<Pod['spec']> = {}
+): DaemonSet => ({
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
   metadata: { name: 'd', namespace: 'default', uid: 'uid-d', generation: 3 },
@@ -42,16 +50,22 @@ const parsePods = (text: string): Pod[] =>
       const [nodeName = '', traits] = [token[0], token.slice(1)]
       const phase = traits.includes('f') ? 'Failed' : traits.includes('s') ? 'Succeeded' : 'Running'
       const labels = { app: 'd', 'controller-revision-hash': traits.includes('o') ? 'old' : 'new' }
-      const basePod = pod(token, { node: traits.includes('w') ? '' : nodeName, phase, labels, deleted: traits.includes('d'), ...(/[rfsw]/.test(traits) ? {} : { ready: 60 }) }) // biome-ignore format: one thought
+      // biome-ignore format: one thought
+      const basePod = pod(token, { node: traits.includes('w') ? '' : nodeName, phase, labels, deleted: traits.includes('d'), ...(/[rfsw]/.test(traits) ? {} : { ready: 60 }) })
       return {
         ...basePod,
-        spec: { ...basePod.spec, ...(traits.includes('w') ? { affinity: buildDaemonPod(daemonSet(), nodeName, 'new').spec.affinity } : {}) }
+        spec: {
+          ...basePod.spec,
+          ...(traits.includes('w') ? { affinity: buildDaemonPod(daemonSet(), nodeName, 'new').spec.affinity } : {})
+        }
       } as Pod
     })
 
 const view = (input: DaemonSet, nodes: string, pods: string): DaemonSetSnapshot => ({
   set: input,
-  nodes: [...nodes].map(name => node(name.toLowerCase(), {}, name === name.toLowerCase() ? [] : [{ key: 'k', effect: 'NoSchedule' }])),
+  nodes: [...nodes].map(name =>
+    node(name.toLowerCase(), {}, name === name.toLowerCase() ? [] : [{ key: 'k', effect: 'NoSchedule' }])
+  ),
   pods: parsePods(pods),
   hash: 'new',
   nowMs
@@ -72,7 +86,13 @@ t.test('node selectors and taints decide where a daemon pod may start and stay',
     ['the node has a NoSchedule taint', {}, node('a', {}, taint('NoSchedule')), false, true],
     ['the node has a NoExecute taint', {}, node('a', {}, taint('NoExecute')), false, false],
     ['the node has a PreferNoSchedule taint', {}, node('a', {}, taint('PreferNoSchedule')), true, true],
-    ['the pod tolerates the taint', { tolerations: [{ operator: 'Exists' }] }, node('a', {}, taint('NoExecute')), true, true],
+    [
+      'the pod tolerates the taint',
+      { tolerations: [{ operator: 'Exists' }] },
+      node('a', {}, taint('NoExecute')),
+      true,
+      true
+    ],
     ['the node is cordoned', {}, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/unschedulable')), true, true],
     ['the node is unreachable', {}, node('a', {}, taint('NoExecute', 'node.kubernetes.io/unreachable')), true, true],
     [
@@ -112,7 +132,11 @@ t.test('a DaemonSet keeps one pod on every eligible node', async t => {
   ]
   for (const [title, nodes, pods, want] of table)
     t.equal(formatPlan(planDaemonPods(view(daemonSet(), nodes, pods), () => true)), want, title)
-  t.equal(formatPlan(planDaemonPods(view(daemonSet(), 'a', 'af'), () => false)), '', 'a failed pod is not deleted during the backoff')
+  t.equal(
+    formatPlan(planDaemonPods(view(daemonSet(), 'a', 'af'), () => false)),
+    '',
+    'a failed pod is not deleted during the backoff'
+  )
   const surgeCases: [pods: string, steps: string][] = [
     ['ad', '+a'],
     ['a ao', '-ao'],
@@ -120,7 +144,11 @@ t.test('a DaemonSet keeps one pod on every eligible node', async t => {
     ['ar aor', '-aor']
   ]
   for (const [pods, want] of surgeCases)
-    t.equal(formatPlan(planDaemonPods(view(daemonSet(0, 1), 'a', pods), () => true)), want, `with maxSurge and the pods "${pods}"`)
+    t.equal(
+      formatPlan(planDaemonPods(view(daemonSet(0, 1), 'a', pods), () => true)),
+      want,
+      `with maxSurge and the pods "${pods}"`
+    )
 })
 
 t.test('a DaemonSet update respects maxUnavailable and maxSurge', async t => {
@@ -140,17 +168,28 @@ t.test('a DaemonSet update respects maxUnavailable and maxSurge', async t => {
     ],
     ['with maxSurge, the new pod is created first', daemonSet(0, 1), 'abc', 'ao bo co', '+a'],
     ['with maxSurge, the update waits for the new pod to become ready', daemonSet(0, 1), 'abc', 'ar ao bo co', ''],
-    ['with maxSurge, the old pod is deleted once the new one is available', daemonSet(0, 1), 'abc', 'a ao bo co', '+b -ao'],
+    [
+      'with maxSurge, the old pod is deleted once the new one is available',
+      daemonSet(0, 1),
+      'abc',
+      'a ao bo co',
+      '+b -ao'
+    ],
     ['with maxSurge, an unready old pod is replaced immediately', daemonSet(0, 1), 'abc', 'aor bo co', '+a +b'],
     ['maxSurge can be a percentage', daemonSet(0, '50%'), 'abcd', 'ao bo co do', '+a +b']
   ]
-  for (const [title, input, nodes, pods, want] of table) t.equal(formatPlan(planDaemonUpdate(view(input, nodes, pods))), want, title)
+  for (const [title, input, nodes, pods, want] of table)
+    t.equal(formatPlan(planDaemonUpdate(view(input, nodes, pods))), want, title)
 })
 
 t.test('the status of a DaemonSet counts its scheduled, ready and updated pods', async t => {
   const table: [nodes: string, pods: string, status: object][] = [
     ['ab', '', { desiredNumberScheduled: 2, currentNumberScheduled: 0, numberReady: 0, numberUnavailable: 2 }],
-    ['abc', 'a bo cr', { currentNumberScheduled: 3, numberReady: 2, numberAvailable: 2, updatedNumberScheduled: 2, numberUnavailable: 1 }],
+    [
+      'abc',
+      'a bo cr',
+      { currentNumberScheduled: 3, numberReady: 2, numberAvailable: 2, updatedNumberScheduled: 2, numberUnavailable: 1 }
+    ],
     ['aB', 'a b', { desiredNumberScheduled: 1, numberMisscheduled: 1, observedGeneration: 3 }]
   ]
   for (const [nodes, pods, want] of table)

@@ -27,29 +27,35 @@ import type { Deployment, ReplicaSet } from '../../../../lib/kubernetes/kinds/in
 import type { IntOrString } from '../../../../lib/kubernetes/object/index.js'
 import { deployment, nowMs, replicaSet } from './fixture-objects.js'
 
-t.test('maxSurge rounds up and maxUnavailable rounds down, but a rollout can always replace at least one pod', async t => {
-  const table: [number, IntOrString, IntOrString, number, number][] = [
-    [10, '25%', '25%', 3, 2],
-    [3, '25%', '25%', 1, 0],
-    [4, '25%', '25%', 1, 1],
-    [1, '25%', '25%', 1, 0],
-    [10, 0, 0, 0, 1],
-    [10, '0%', '0%', 0, 1],
-    [2, 0, '10%', 0, 1],
-    [5, '100%', '100%', 5, 5],
-    [2, 1, 5, 1, 2],
-    [0, '25%', '25%', 0, 0],
-    [7, '30%', '50%', 3, 3]
-  ]
-  for (const [replicas, surge, unavailable, maxSurge, maxUnavailable] of table) {
-    t.strictSame(
-      resolveRolloutBounds(deployment(replicas, surge, unavailable)),
-      { maxSurge, maxUnavailable },
-      `${replicas} replicas with maxSurge ${surge} and maxUnavailable ${unavailable}`
-    )
+t.test(
+  'maxSurge rounds up and maxUnavailable rounds down, but a rollout can always replace at least one pod',
+  async t => {
+    const table: [number, IntOrString, IntOrString, number, number][] = [
+      [10, '25%', '25%', 3, 2],
+      [3, '25%', '25%', 1, 0],
+      [4, '25%', '25%', 1, 1],
+      [1, '25%', '25%', 1, 0],
+      [10, 0, 0, 0, 1],
+      [10, '0%', '0%', 0, 1],
+      [2, 0, '10%', 0, 1],
+      [5, '100%', '100%', 5, 5],
+      [2, 1, 5, 1, 2],
+      [0, '25%', '25%', 0, 0],
+      [7, '30%', '50%', 3, 3]
+    ]
+    for (const [replicas, surge, unavailable, maxSurge, maxUnavailable] of table) {
+      t.strictSame(
+        resolveRolloutBounds(deployment(replicas, surge, unavailable)),
+        { maxSurge, maxUnavailable },
+        `${replicas} replicas with maxSurge ${surge} and maxUnavailable ${unavailable}`
+      )
+    }
+    t.strictSame(resolveRolloutBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), {
+      maxSurge: 0,
+      maxUnavailable: 0
+    })
   }
-  t.strictSame(resolveRolloutBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
-})
+)
 
 // Just after an old ReplicaSet is scaled down, its stale status still counts the pods that are about to be deleted.
 // Upstream treats those pods as available, but this controller must not.
@@ -73,7 +79,13 @@ t.test('each step of a rolling update scales the right ReplicaSet', async t => {
       { old1: 2 }
     ],
     ['unready new pods do not count as available', deployment(10, 3, 2), [3, 0], [[10, 5]], { old0: 8 }],
-    ['surplus old pods in a stale status do not count as available', deployment(4, 1, 1), [2, 1], [[3, 4]], { old0: 2 }],
+    [
+      'surplus old pods in a stale status do not count as available',
+      deployment(4, 1, 1),
+      [2, 1],
+      [[3, 4]],
+      { old0: 2 }
+    ],
     ['the last old pod is removed', deployment(10, 3, 2), [10, 10], [[1, 1]], { old0: 0 }],
     ['without surge, the old ReplicaSet shrinks first', deployment(3, 0, 1), [0, 0], [[3, 3]], { old0: 2 }],
     ['without surge, the new ReplicaSet grows afterwards', deployment(3, 0, 1), [0, 0], [[2, 2]], { new: 1 }],
@@ -141,10 +153,18 @@ t.test('scaling during a rollout is distributed proportionally across the Replic
   t.ok(isScalingEvent(grown, [newest, old]))
   t.notOk(isScalingEvent(deployment(10, 3, 2), [newest, old]))
   const sizes = new Map(planScale(grown, newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
-  t.strictSame([sizes.get(old), sizes.get(newest)], [11, 7], 'the larger ReplicaSet gets three of the five extra replicas')
-  const shrunk = new Map(planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
+  t.strictSame(
+    [sizes.get(old), sizes.get(newest)],
+    [11, 7],
+    'the larger ReplicaSet gets three of the five extra replicas'
+  )
+  const shrunk = new Map(
+    planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas])
+  )
   t.strictSame([shrunk.get(old), shrunk.get(newest)], [5, 3])
-  const scaledToZero = new Map(planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas]))
+  const scaledToZero = new Map(
+    planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: item, replicas }) => [item, replicas])
+  )
   t.strictSame([scaledToZero.get(old), scaledToZero.get(newest)], [0, 0])
   const only = replicaSet(3)
   t.strictSame(
@@ -194,13 +214,22 @@ t.test('the status of a Deployment reports the progress of its rollout', async t
   const progressing = calculateRolloutStatus(fresh, [newest], newest, nowMs)
   t.hasStrict(progressing, { replicas: 3, updatedReplicas: 3, unavailableReplicas: 3, observedGeneration: 1 })
   t.hasStrict(progressing.conditions, [
-    { type: 'Available', status: 'False', reason: 'MinimumReplicasUnavailable', message: 'Deployment does not have minimum availability.' },
+    {
+      type: 'Available',
+      status: 'False',
+      reason: 'MinimumReplicasUnavailable',
+      message: 'Deployment does not have minimum availability.'
+    },
     { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', message: 'ReplicaSet "web-1" is progressing.' }
   ])
   t.notOk('availableReplicas' in progressing, 'a zero count is omitted, as in Go')
   const only = replicaSet(1, 0, {}, 'web-1')
   const { conditions } = calculateRolloutStatus(deployment(1, 1, 0, withDeadline), [only], only, nowMs)
-  t.hasStrict(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'an omitted count is not mistaken for one available replica')
+  t.hasStrict(
+    conditions?.[1],
+    { reason: 'ReplicaSetUpdated' },
+    'an omitted count is not mistaken for one available replica'
+  )
   const stuck = { ...fresh, status: progressing }
   const late = calculateRolloutStatus(stuck, [newest], newest, nowMs + 601_000)
   t.hasStrict(late.conditions?.[1], {
@@ -215,7 +244,10 @@ t.test('the status of a Deployment reports the progress of its rollout', async t
   )
   const ready = replicaSet(3, 3, {}, 'web-1')
   const done = calculateRolloutStatus(stuck, [ready], ready, nowMs + 5000)
-  t.hasStrict(done.conditions?.at(-1), { reason: 'NewReplicaSetAvailable', message: 'ReplicaSet "web-1" has successfully progressed.' })
+  t.hasStrict(done.conditions?.at(-1), {
+    reason: 'NewReplicaSetAvailable',
+    message: 'ReplicaSet "web-1" has successfully progressed.'
+  })
   const degraded = replicaSet(3, 2, {}, 'web-1')
   t.hasStrict(
     calculateRolloutStatus({ ...fresh, status: done }, [degraded], degraded, nowMs + 9_000_000).conditions?.find(
@@ -256,7 +288,10 @@ t.test('template comparison ignores the hash label, and template hashes are stab
   const hash = templateHash(template, undefined)
   t.match(hash, /^[bcdfghjklmnpqrstvwxz2456789]{1,10}$/)
   t.equal(
-    templateHash({ spec: template.spec, ...(template.metadata === undefined ? {} : { metadata: template.metadata }) }, undefined),
+    templateHash(
+      { spec: template.spec, ...(template.metadata === undefined ? {} : { metadata: template.metadata }) },
+      undefined
+    ),
     hash,
     'the order of fields does not affect the hash'
   )

@@ -28,7 +28,14 @@ const ready = (name: string): Pod => pod(name, { ready: 10 })
 
 t.test('a PodDisruptionBudget allows disruptions according to its spec and its healthy pods', async t => {
   const threeReadyPods = [ready('a'), ready('b'), ready('c')]
-  const table: [what: string, spec: PodDisruptionBudget['spec'], pods: Pod[], scale: number, desired: number, allowed: number][] = [
+  const table: [
+    what: string,
+    spec: PodDisruptionBudget['spec'],
+    pods: Pod[],
+    scale: number,
+    desired: number,
+    allowed: number
+  ][] = [
     ['maxUnavailable 1 allows one disruption', { maxUnavailable: 1 }, threeReadyPods, 3, 2, 1],
     ['a missing pod uses up the budget', { maxUnavailable: 1 }, threeReadyPods.slice(1), 3, 2, 0],
     ['a maxUnavailable percentage is rounded up', { maxUnavailable: '34%' }, threeReadyPods, 3, 1, 2],
@@ -36,7 +43,14 @@ t.test('a PodDisruptionBudget allows disruptions according to its spec and its h
     ['minAvailable 2 of three pods allows one disruption', { minAvailable: 2 }, threeReadyPods, 0, 2, 1],
     ['a minAvailable percentage is rounded up', { minAvailable: '50%' }, threeReadyPods, 3, 2, 1],
     ['unready pods do not count as healthy', { minAvailable: 2 }, [ready('a'), ready('b'), pod('c')], 0, 2, 0],
-    ['terminating pods do not count as healthy', { minAvailable: 1 }, [ready('a'), pod('b', { ready: 10, deleted: true })], 0, 1, 0],
+    [
+      'terminating pods do not count as healthy',
+      { minAvailable: 1 },
+      [ready('a'), pod('b', { ready: 10, deleted: true })],
+      0,
+      1,
+      0
+    ],
     ['a budget without pods allows no disruption', { maxUnavailable: 1 }, [], 0, 0, 0],
     ['an empty spec allows no disruption', {}, threeReadyPods, 0, 0, 0]
   ]
@@ -46,7 +60,12 @@ t.test('a PodDisruptionBudget allows disruptions according to its spec and its h
     const reason = disruptionsAllowed > 0 ? 'SufficientPods' : 'InsufficientPods'
     t.hasStrict(
       status,
-      { desiredHealthy, disruptionsAllowed, observedGeneration: 4, conditions: [{ type: 'DisruptionAllowed', reason }] },
+      {
+        desiredHealthy,
+        disruptionsAllowed,
+        observedGeneration: 4,
+        conditions: [{ type: 'DisruptionAllowed', reason }]
+      },
       title
     )
   }
@@ -71,7 +90,10 @@ t.test('a granted eviction counts against the budget until the pod is deleted or
     const basePod = pod('a', extra)
     return {
       ...basePod,
-      status: { ...basePod.status, conditions: [{ type: 'DisruptionTarget', status: 'True', reason, lastTransitionTime: ago(60) }] }
+      status: {
+        ...basePod.status,
+        conditions: [{ type: 'DisruptionTarget', status: 'True', reason, lastTransitionTime: ago(60) }]
+      }
     }
   }
   t.equal(disruptionTargetStaleAtMs(disruptedPod('EvictionByEvictionAPI')), nowMs + 60_000)

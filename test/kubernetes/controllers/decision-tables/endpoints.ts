@@ -1,7 +1,12 @@
-// Tests which endpoints a Service gets, how they are distributed over EndpointSlices, and which topology hints they carry.
+// Tests which endpoints a Service gets, how they are distributed over EndpointSlices, and which topology hints they
+// carry.
 
 import t from 'tap'
-import { desiredEndpoints, planSlices, portsOf } from '../../../../lib/kubernetes/controllers/endpoints/endpoint-plan.js'
+import {
+  desiredEndpoints,
+  planSlices,
+  portsOf
+} from '../../../../lib/kubernetes/controllers/endpoints/endpoint-plan.js'
 import { endpointSubsets } from '../../../../lib/kubernetes/controllers/endpoints/endpoint-subsets.js'
 import type { EndpointSlice, Node, Pod, Service } from '../../../../lib/kubernetes/kinds/index.js'
 import { pod } from './fixture-objects.js'
@@ -10,7 +15,12 @@ const service = (extra: Partial<Service['spec']> = {}): Service => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name: 'web', namespace: 'default', uid: 'uid-svc' },
-  spec: { selector: { app: 'web' }, ports: [{ name: 'http', port: 80, targetPort: 8080 }], clusterIP: '127.1.2.3', ...extra }
+  spec: {
+    selector: { app: 'web' },
+    ports: [{ name: 'http', port: 80, targetPort: 8080 }],
+    clusterIP: '127.1.2.3',
+    ...extra
+  }
 })
 const inZone = (zone?: string) => (): Node => ({
   apiVersion: 'v1',
@@ -28,7 +38,9 @@ t.test('endpoints take their addresses, ports and conditions from the pods', asy
     pod('six', { ready: 1, ip: 'fd00::1' })
   ]
   const [group] = desiredEndpoints(service(), pods, inZone(), 'IPv4')
-  const table = Object.fromEntries((group?.endpoints ?? []).map(({ targetRef, conditions }) => [targetRef?.name, conditions]))
+  const table = Object.fromEntries(
+    (group?.endpoints ?? []).map(({ targetRef, conditions }) => [targetRef?.name, conditions])
+  )
   t.strictSame(table, {
     ready: { ready: true, serving: true, terminating: false },
     unready: { ready: false, serving: false, terminating: false },
@@ -46,16 +58,28 @@ t.test('endpoints take their addresses, ports and conditions from the pods', asy
   t.strictSame(portsOf(namedPortService, podWithPort(81)), [{ name: '', port: 81, protocol: 'TCP' }])
   t.strictSame(portsOf(namedPortService, pod('p')), [])
   t.equal(
-    desiredEndpoints(namedPortService, [podWithPort(81), podWithPort(82), pod('p', { ip: '127.0.0.8' })], inZone(), 'IPv4').length,
+    desiredEndpoints(
+      namedPortService,
+      [podWithPort(81), podWithPort(82), pod('p', { ip: '127.0.0.8' })],
+      inZone(),
+      'IPv4'
+    ).length,
     3,
     'there is a group for each set of ports, and one for pods without the named port'
   )
   const findNoNode = (): undefined => undefined
   t.strictSame(desiredEndpoints(service(), pods, findNoNode, 'IPv4'), [], 'pods on a missing node are excluded')
-  t.equal(desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, findNoNode, 'IPv4')[0]?.endpoints.length, 3)
+  t.equal(
+    desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, findNoNode, 'IPv4')[0]?.endpoints.length,
+    3
+  )
   const { subsets } = endpointSubsets(service(), pods)
   t.hasStrict(subsets, [
-    { addresses: [{ ip: '127.0.0.1' }], notReadyAddresses: [{ ip: '127.0.0.2' }], ports: [{ name: 'http', port: 8080, protocol: 'TCP' }] }
+    {
+      addresses: [{ ip: '127.0.0.1' }],
+      notReadyAddresses: [{ ip: '127.0.0.2' }],
+      ports: [{ name: 'http', port: 8080, protocol: 'TCP' }]
+    }
   ])
   t.equal(subsets[0]?.addresses?.length, 1, 'a terminating pod is not listed as an address')
   const twoPortService = service({
@@ -77,7 +101,11 @@ t.test('endpoints take their addresses, ports and conditions from the pods', asy
     ],
     'ports share a subset only if they have the same addresses'
   )
-  t.strictSame(endpointSubsets(service({ ports: [], clusterIP: 'None' }), pods).subsets.length, 1, 'a headless service needs no ports')
+  t.strictSame(
+    endpointSubsets(service({ ports: [], clusterIP: 'None' }), pods).subsets.length,
+    1,
+    'a headless service needs no ports'
+  )
   const many = Array.from({ length: 1200 }, (_, at) =>
     pod(`p${at}`, { ip: `127.1.${at >> 8}.${at & 255}`, ...(at % 2 ? { ready: 1 } : {}) })
   )
@@ -132,7 +160,9 @@ const slice = (name: string, endpoints: EndpointSlice['endpoints']): EndpointSli
 
 t.test('EndpointSlices are created, updated and deleted with few writes', async t => {
   const podRange = (from: number, to: number): Pod[] =>
-    Array.from({ length: to - from }, (_, i) => pod(`p${String(from + i).padStart(3, '0')}`, { ready: 1, ip: `127.0.1.${from + i}` }))
+    Array.from({ length: to - from }, (_, i) =>
+      pod(`p${String(from + i).padStart(3, '0')}`, { ready: 1, ip: `127.0.1.${from + i}` })
+    )
   const desired = (pods: Pod[]) => desiredEndpoints(service(), pods, inZone(), 'IPv4')
   const endpoints = (pods: Pod[]) => [...(desired(pods)[0]?.endpoints ?? [])]
   const sizes = (plan: ReturnType<typeof planSlices>) => [
@@ -143,7 +173,11 @@ t.test('EndpointSlices are created, updated and deleted with few writes', async 
   t.strictSame(sizes(planSlices(desired(podRange(0, 250)), [], 100)), [[100, 100, 50], [], []])
   const full = slice('full', endpoints(podRange(0, 100)))
   const half = slice('half', endpoints(podRange(100, 150)))
-  t.strictSame(sizes(planSlices(desired(podRange(0, 150)), [full, half], 100)), [[], [], []], 'up-to-date slices are not written')
+  t.strictSame(
+    sizes(planSlices(desired(podRange(0, 150)), [full, half], 100)),
+    [[], [], []],
+    'up-to-date slices are not written'
+  )
   t.strictSame(sizes(planSlices(desired(podRange(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
   t.strictSame(
     sizes(planSlices(desired(podRange(5, 155)), [full, half], 100)),
@@ -151,7 +185,11 @@ t.test('EndpointSlices are created, updated and deleted with few writes', async 
     'new endpoints go into a slice that needs an update anyway'
   )
   t.strictSame(sizes(planSlices(desired(podRange(0, 100)), [full, half], 100)), [[], [], ['half']])
-  t.strictSame(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'a Service without endpoints keeps one empty slice')
+  t.strictSame(
+    sizes(planSlices([], [full], 100)),
+    [[], [['full', 0]], []],
+    'a Service without endpoints keeps one empty slice'
+  )
   const placeholder = { ...slice('none', []), ports: [] }
   t.strictSame(sizes(planSlices([], [placeholder], 100)), [[], [], []])
 })

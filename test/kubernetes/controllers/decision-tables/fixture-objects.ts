@@ -21,7 +21,18 @@ export interface TestPodOptions {
 }
 
 export function pod(name: string, options: TestPodOptions = {}): Pod {
-  const { node = 'n1', phase = 'Running', ready, restarts = 0, age = 100, cost, deleted, labels = { app: 'web' }, ip, owner } = options
+  const {
+    node = 'n1',
+    phase = 'Running',
+    ready,
+    restarts = 0,
+    age = 100,
+    cost,
+    deleted,
+    labels = { app: 'web' },
+    ip,
+    owner
+  } = options
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -35,14 +46,18 @@ export function pod(name: string, options: TestPodOptions = {}): Pod {
       ...(deleted === true ? { deletionTimestamp: now } : {}),
       ...(owner === undefined
         ? {}
-        : { ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'rs', uid: owner, controller: true }] })
+        : {
+            ownerReferences: [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'rs', uid: owner, controller: true }]
+          })
     },
     spec: { containers: [{ name: 'c', image: 'i' }], ...(node === '' ? {} : { nodeName: node }) },
     status: {
       phase,
       ...(ip === undefined ? {} : { podIP: ip, podIPs: [{ ip }] }),
       conditions:
-        ready === undefined ? [{ type: 'Ready', status: 'False' }] : [{ type: 'Ready', status: 'True', lastTransitionTime: ago(ready) }],
+        ready === undefined
+          ? [{ type: 'Ready', status: 'False' }]
+          : [{ type: 'Ready', status: 'True', lastTransitionTime: ago(ready) }],
       containerStatuses: [{ name: 'c', image: 'i', imageID: '', ready: ready !== undefined, restartCount: restarts }]
     }
   }
@@ -101,6 +116,11 @@ export const node = (conditions: Record<string, string>, taints: Taint[] = [], u
   metadata: { name: 'n1', uid: 'u', creationTimestamp: ago(1000) },
   spec: { taints, ...(unschedulable ? { unschedulable } : {}) },
   status: {
-    conditions: Object.entries(conditions).map(([type, status]) => ({ type, status, lastHeartbeatTime: now, lastTransitionTime: now }))
+    conditions: Object.entries(conditions).map(([type, status]) => ({
+      type,
+      status,
+      lastHeartbeatTime: now,
+      lastTransitionTime: now
+    }))
   }
 })

@@ -1,8 +1,15 @@
 // Tests when a Job finishes, which pods it needs, and how its finished pods are counted.
 
 import t from 'tap'
-import { buildJobSnapshot, trackingFinalizer } from '../../../../lib/kubernetes/controllers/job/classify-and-count-pods.js'
-import { countReleasedPods, finishJob, recordFinishedPods } from '../../../../lib/kubernetes/controllers/job/finished-pod-accounting.js'
+import {
+  buildJobSnapshot,
+  trackingFinalizer
+} from '../../../../lib/kubernetes/controllers/job/classify-and-count-pods.js'
+import {
+  countReleasedPods,
+  finishJob,
+  recordFinishedPods
+} from '../../../../lib/kubernetes/controllers/job/finished-pod-accounting.js'
 import {
   formatIndexSet,
   hasIndex,
@@ -13,8 +20,17 @@ import {
   parseIndexSet,
   unionIndexSets
 } from '../../../../lib/kubernetes/controllers/job/index-set.js'
-import { podFinishTimeMs, remainingBackoffMs, updateBackoffRecord } from '../../../../lib/kubernetes/controllers/job/job-back-off.js'
-import { evaluateFinishedCondition, isComplete, jobCondition, planPods } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
+import {
+  podFinishTimeMs,
+  remainingBackoffMs,
+  updateBackoffRecord
+} from '../../../../lib/kubernetes/controllers/job/job-back-off.js'
+import {
+  evaluateFinishedCondition,
+  isComplete,
+  jobCondition,
+  planPods
+} from '../../../../lib/kubernetes/controllers/job/job-plan.js'
 import { buildJobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
 import { jobExpiresAtMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
@@ -26,11 +42,18 @@ const job = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name: 'j', namespace: 'default', uid: 'uid-j' },
-  spec: { parallelism: 2, completions: 3, backoffLimit: 6, template: { spec: { containers: [{ name: 'c', image: 'i' }] } }, ...spec },
+  spec: {
+    parallelism: 2,
+    completions: 3,
+    backoffLimit: 6,
+    template: { spec: { containers: [{ name: 'c', image: 'i' }] } },
+    ...spec
+  },
   status: { startTime: ago(10), ...status }
 })
 
-const indexed = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job => job({ completionMode: 'Indexed', ...spec }, status)
+const indexed = (spec: Partial<JobSpec> = {}, status: JobStatus = {}): Job =>
+  job({ completionMode: 'Indexed', ...spec }, status)
 
 interface JobPodOptions {
   phase?: string
@@ -49,7 +72,8 @@ interface JobPodOptions {
  * being deleted. A digit is the completion index.
  */
 function podOf(name: string, traits: JobPodOptions = {}): Pod {
-  const phase = { r: 'Running', s: 'Succeeded', f: 'Failed', d: 'Running', p: 'Pending' }[name[0] as string] ?? 'Running'
+  const phase =
+    { r: 'Running', s: 'Succeeded', f: 'Failed', d: 'Running', p: 'Pending' }[name[0] as string] ?? 'Running'
   const index = traits.index ?? (/\d/.test(name) ? Number(/\d/.exec(name)?.[0]) : undefined)
   const basePod = pod(name, {
     phase: traits.phase ?? phase,
@@ -92,7 +116,11 @@ t.test('sets of completion indexes are parsed, merged and formatted', async t =>
   ]
   for (const [text, completions, canonical, count] of table) {
     const set = parseIndexSet(text, completions)
-    t.strictSame([formatIndexSet(set), indexCount(set)], [canonical, count], `"${text}" is parsed with ${completions} completions`)
+    t.strictSame(
+      [formatIndexSet(set), indexCount(set)],
+      [canonical, count],
+      `"${text}" is parsed with ${completions} completions`
+    )
   }
   const unionCases: [string, string, string][] = [
     ['', '', ''],
@@ -102,7 +130,11 @@ t.test('sets of completion indexes are parsed, merged and formatted', async t =>
     ['5', '1-4', '1-5']
   ]
   for (const [a, b, both] of unionCases)
-    t.equal(formatIndexSet(unionIndexSets(parseIndexSet(a, 99), parseIndexSet(b, 99))), both, `the union of "${a}" and "${b}"`)
+    t.equal(
+      formatIndexSet(unionIndexSets(parseIndexSet(a, 99), parseIndexSet(b, 99))),
+      both,
+      `the union of "${a}" and "${b}"`
+    )
   t.equal(formatIndexSet(indexSetOf([4, 2, 3, 2])), '2-4')
   t.ok(hasIndex(parseIndexSet('1,3-5', 9), 4))
   t.notOk(hasIndex(parseIndexSet('1,3-5', 9), 2))
@@ -128,8 +160,18 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
   const table: [what: string, Job, Pod[], string | undefined][] = [
     ['a Job with running pods continues', job(), pods('ra rb'), undefined],
     ['six failures are allowed', job(), pods('fa fb fc fd fe ff'), undefined],
-    ['seven failures exceed the backoff limit', job(), pods('fa fb fc fd fe ff fg'), 'FailureTarget BackoffLimitExceeded'],
-    ['failures in the status count towards the limit', job({}, { failed: 6 }), pods('fa'), 'FailureTarget BackoffLimitExceeded'],
+    [
+      'seven failures exceed the backoff limit',
+      job(),
+      pods('fa fb fc fd fe ff fg'),
+      'FailureTarget BackoffLimitExceeded'
+    ],
+    [
+      'failures in the status count towards the limit',
+      job({}, { failed: 6 }),
+      pods('fa'),
+      'FailureTarget BackoffLimitExceeded'
+    ],
     [
       'a pod in uncountedTerminatedPods is counted once',
       job({ backoffLimit: 1 }, { uncountedTerminatedPods: { failed: ['uid-fa'] } }),
@@ -143,7 +185,12 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
       pods('da'),
       undefined
     ],
-    ['the Job fails at its active deadline', job({ activeDeadlineSeconds: 10 }), pods('ra'), 'FailureTarget DeadlineExceeded'],
+    [
+      'the Job fails at its active deadline',
+      job({ activeDeadlineSeconds: 10 }),
+      pods('ra'),
+      'FailureTarget DeadlineExceeded'
+    ],
     ['the Job continues before its active deadline', job({ activeDeadlineSeconds: 11 }), pods('ra'), undefined],
     ['the deadline does not apply to a suspended Job', job({ activeDeadlineSeconds: 5, suspend: true }), [], undefined],
     [
@@ -152,14 +199,24 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
       pods('ra'),
       'Failed Old'
     ],
-    ['success, too', job({}, { conditions: [condition('SuccessCriteriaMet', 'Old')] }), pods('fa'), 'SuccessCriteriaMet Old'],
+    [
+      'success, too',
+      job({}, { conditions: [condition('SuccessCriteriaMet', 'Old')] }),
+      pods('fa'),
+      'SuccessCriteriaMet Old'
+    ],
     [
       'container restarts count towards the backoff limit',
       job({ backoffLimit: 2, template: { spec: { restartPolicy: 'OnFailure', containers: [] } } }),
       [podOf('ra', { restarts: 2 })],
       'FailureTarget BackoffLimitExceeded'
     ],
-    ['the Job continues after one index has failed permanently', indexed({ backoffLimitPerIndex: 0 }), pods('f0 r1'), undefined],
+    [
+      'the Job continues after one index has failed permanently',
+      indexed({ backoffLimitPerIndex: 0 }),
+      pods('f0 r1'),
+      undefined
+    ],
     [
       'the Job fails once all indexes are finished and one has failed',
       indexed({ backoffLimitPerIndex: 0 }),
@@ -204,7 +261,8 @@ t.test('a Job fails or succeeds according to its limits, deadline and policies',
     [indexed(), 's0 s0b s1', 0, false],
     [indexed(), 's0 s1 s2', 0, true]
   ]
-  for (const [input, list, active, want] of complete) t.equal(isComplete(snapshotOf(input, pods(list)), active), want, list)
+  for (const [input, list, active, want] of complete)
+    t.equal(isComplete(snapshotOf(input, pods(list)), active), want, list)
 })
 
 t.test('a Job creates and deletes pods to match its parallelism and completions', async t => {
@@ -244,7 +302,8 @@ t.test('a Job creates and deletes pods to match its parallelism and completions'
   ]
   for (const [title, input, list, create, remove] of table) {
     const plan = planPods(snapshotOf(input, pods(list)), undefined, nowMs)
-    t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], title) // biome-ignore format: one thought
+    // biome-ignore format: one thought
+    t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], title)
   }
   const backingOff = planPods(snapshotOf(job(), pods('')), { failures: 2, lastFailureMs: nowMs - 5_000 }, nowMs)
   t.strictSame([backingOff.create.length, backingOff.afterMs], [0, 15_000], 'pod creation backs off after failures')
@@ -291,18 +350,41 @@ t.test('the backoff of a Job doubles with each consecutive failure, up to ten mi
 })
 
 t.test('pod failure policies and success policies select the matching rule', async t => {
-  const rule = (action: string, onExitCodes?: object, onPodConditions?: object[]) => ({ action, onExitCodes, onPodConditions })
+  const rule = (action: string, onExitCodes?: object, onPodConditions?: object[]) => ({
+    action,
+    onExitCodes,
+    onPodConditions
+  })
   const codes = { operator: 'In', values: [3, 42] }
   const other = { operator: 'NotIn', values: [3] }
   const disrupted = [{ type: 'DisruptionTarget', status: 'True' }]
-  const table: [what: string, rules: object[], JobPodOptions, action: string | undefined, counts: boolean, fails?: string][] = [
+  const table: [
+    what: string,
+    rules: object[],
+    JobPodOptions,
+    action: string | undefined,
+    counts: boolean,
+    fails?: string
+  ][] = [
     ['a failure counts if there are no rules', [], { code: 3 }, undefined, true],
     ['an In rule matches a listed exit code', [rule('Ignore', codes)], { code: 42 }, 'Ignore', false],
     ['an In rule does not match another exit code', [rule('Ignore', codes)], { code: 1 }, undefined, true],
     ['a NotIn rule matches an unlisted exit code', [rule('Count', other)], { code: 1 }, 'Count', true],
     ['exit code 0 never matches', [rule('Count', other)], { code: 0 }, undefined, true],
-    ['a rule for another container does not match', [rule('Ignore', { ...codes, containerName: 'x' })], { code: 3 }, undefined, true],
-    ['a rule matches a pod condition', [rule('Ignore', undefined, disrupted)], { conditions: disrupted }, 'Ignore', false],
+    [
+      'a rule for another container does not match',
+      [rule('Ignore', { ...codes, containerName: 'x' })],
+      { code: 3 },
+      undefined,
+      true
+    ],
+    [
+      'a rule matches a pod condition',
+      [rule('Ignore', undefined, disrupted)],
+      { conditions: disrupted },
+      'Ignore',
+      false
+    ],
     ['the first matching rule wins', [rule('FailIndex', codes), rule('Ignore', codes)], { code: 3 }, 'FailIndex', true],
     [
       'a FailJob rule reports the exit code',
@@ -323,7 +405,11 @@ t.test('pod failure policies and success policies select the matching rule', asy
   ]
   for (const [title, rules, traits, action, counts, failureMessage] of table) {
     const verdict = matchPodFailurePolicy(job({ podFailurePolicy: { rules } } as Partial<JobSpec>), podOf('fa', traits))
-    t.strictSame([verdict.action, verdict.countsAsFailure, verdict.jobFailureMessage], [action, counts, failureMessage], title)
+    t.strictSame(
+      [verdict.action, verdict.countsAsFailure, verdict.jobFailureMessage],
+      [action, counts, failureMessage],
+      title
+    )
   }
   const successes: [rule: object, succeeded: string, boolean][] = [
     [{ succeededIndexes: '0-2' }, '0-2', true],
@@ -334,7 +420,10 @@ t.test('pod failure policies and success policies select the matching rule', asy
     [{ succeededCount: 2 }, '', false]
   ]
   for (const [input, succeeded, want] of successes) {
-    const message = matchSuccessPolicy(indexed({ completions: 5, successPolicy: { rules: [input] } }), parseIndexSet(succeeded, 5))
+    const message = matchSuccessPolicy(
+      indexed({ completions: 5, successPolicy: { rules: [input] } }),
+      parseIndexSet(succeeded, 5)
+    )
     t.equal(
       message,
       want ? 'Matched rules at index 0' : undefined,
@@ -348,32 +437,56 @@ t.test('each finished pod is recorded, loses its finalizer, and is counted exact
   const snapshot = snapshotOf(input, pods('sa fb rc'))
   const recorded = recordFinishedPods(snapshot, input.status ?? {}, undefined, nowMs)
   t.strictSame(recorded.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
-  t.strictSame(recorded.podsToRelease.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
+  // biome-ignore format: one thought
+  t.strictSame(recorded.podsToRelease.map(({ metadata }) => metadata.name), ['sa', 'fb'])
   t.equal(
     finishJob(recorded.status, jobCondition('Complete', '', '', nowMs), nowMs),
     undefined,
     'the Job does not finish while it has uncounted pods'
   )
-  t.hasStrict(countReleasedPods(recorded.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
+  t.hasStrict(countReleasedPods(recorded.status, new Set(['uid-rc'])), {
+    succeeded: 2,
+    failed: 1,
+    uncountedTerminatedPods: {}
+  })
   t.hasStrict(countReleasedPods(recorded.status, new Set(['uid-sa'])), {
     succeeded: 1,
     failed: 1,
     uncountedTerminatedPods: { succeeded: ['uid-sa'] }
   })
-  t.hasStrict(countReleasedPods({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
+  t.hasStrict(countReleasedPods({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), {
+    succeeded: 1,
+    failed: 0
+  })
   const again = buildJobSnapshot({ ...input, status: recorded.status }, pods('sa fb rc'))
   t.strictSame([again.succeeded, again.failed], [2, 1], 'a recorded pod is not counted twice')
-  const failing = recordFinishedPods(snapshotOf(input, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
-  t.hasStrict(failing, { finishedCondition: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
-  t.hasStrict(finishJob({ conditions: [] }, failing.finishedCondition, nowMs), { conditions: [{ type: 'Failed' }] })
-  t.equal(finishJob({ terminating: 1 }, failing.finishedCondition, nowMs), undefined, 'the Job does not finish while a pod is terminating')
-  const indexedJob = indexed({ completions: 4 }, { completedIndexes: '0' })
-  t.hasStrict(recordFinishedPods(snapshotOf(indexedJob, pods('s0 s1 s2 f3')), indexedJob.status ?? {}, undefined, nowMs).status, {
-    completedIndexes: '0-2',
-    succeeded: 3
+  const failing = recordFinishedPods(
+    snapshotOf(input, pods('rc')),
+    {},
+    jobCondition('FailureTarget', 'R', 'm', nowMs),
+    nowMs
+  )
+  t.hasStrict(failing, {
+    finishedCondition: { type: 'Failed', reason: 'R' },
+    status: { uncountedTerminatedPods: { failed: ['uid-rc'] } }
   })
+  t.hasStrict(finishJob({ conditions: [] }, failing.finishedCondition, nowMs), { conditions: [{ type: 'Failed' }] })
   t.equal(
-    recordFinishedPods(snapshotOf(indexedJob, pods('s4')), indexedJob.status ?? {}, undefined, nowMs).status.completedIndexes,
+    finishJob({ terminating: 1 }, failing.finishedCondition, nowMs),
+    undefined,
+    'the Job does not finish while a pod is terminating'
+  )
+  const indexedJob = indexed({ completions: 4 }, { completedIndexes: '0' })
+  t.hasStrict(
+    recordFinishedPods(snapshotOf(indexedJob, pods('s0 s1 s2 f3')), indexedJob.status ?? {}, undefined, nowMs).status,
+    {
+      completedIndexes: '0-2',
+      succeeded: 3
+    }
+  )
+  t.equal(
+    recordFinishedPods(snapshotOf(indexedJob, pods('s4')), indexedJob.status ?? {}, undefined, nowMs).status
+      .completedIndexes,
     '0',
     'an out-of-range index is ignored'
   )
@@ -388,7 +501,11 @@ t.test('each finished pod is recorded, loses its finalizer, and is counted exact
 
 t.test('a new Job pod has the tracking finalizer, its owner and its completion index', async t => {
   const plain = buildJobPod(job(), undefined, undefined)
-  t.hasStrict(plain.metadata, { generateName: 'j-', finalizers: [trackingFinalizer], ownerReferences: [{ kind: 'Job', controller: true }] })
+  t.hasStrict(plain.metadata, {
+    generateName: 'j-',
+    finalizers: [trackingFinalizer],
+    ownerReferences: [{ kind: 'Job', controller: true }]
+  })
   const third = buildJobPod(indexed({ backoffLimitPerIndex: 3 }), 2, podOf('f2', { failures: 1 }))
   t.hasStrict(third.metadata, {
     generateName: 'j-2-',
@@ -406,9 +523,14 @@ t.test('a finished Job expires after ttlSecondsAfterFinished', async t => {
 })
 
 t.test('status validation accepts the start times that the controller writes', async t => {
-  const suspended = (status: string, startTime: string): Job => job({}, { startTime, conditions: [{ type: 'Suspended', status }] })
+  const suspended = (status: string, startTime: string): Job =>
+    job({}, { startTime, conditions: [{ type: 'Suspended', status }] })
   const invalidFields = (next: Job, old: Job): string[] => validateJobStatus(next, old).map(({ field }) => field)
-  t.strictSame(invalidFields(suspended('False', ago(0)), suspended('True', ago(10))), [], 'startTime may change when a Job is resumed')
+  t.strictSame(
+    invalidFields(suspended('False', ago(0)), suspended('True', ago(10))),
+    [],
+    'startTime may change when a Job is resumed'
+  )
   t.strictSame(
     invalidFields(suspended('False', ago(0)), suspended('False', ago(10))),
     ['status.startTime'],

@@ -5,7 +5,10 @@ import { RestMapper } from '../../../../lib/kubernetes/controllers/discovery.js'
 const kind = (name: string) => ({ name: `${name.toLowerCase()}s`, kind: name, namespaced: true, verbs: ['get'] })
 
 /** Returns a client that serves the given discovery documents by path, and the list of paths that were requested. */
-function fakeDiscovery(served: Record<string, unknown>): { readonly client: ApiClient; readonly requestedPaths: string[] } {
+function fakeDiscovery(served: Record<string, unknown>): {
+  readonly client: ApiClient
+  readonly requestedPaths: string[]
+} {
   const requestedPaths: string[] = []
   const call = function* (_method: string, path: string) {
     requestedPaths.push(path)

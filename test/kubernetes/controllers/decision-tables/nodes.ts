@@ -1,4 +1,5 @@
-// Tests the node lifecycle controller's heartbeats, taints and zone states, and when pods are evicted from tainted nodes.
+// Tests the node lifecycle controller's heartbeats, taints and zone states, and when pods are evicted from tainted
+// nodes.
 
 import t from 'tap'
 import { controllerDefaults } from '../../../../lib/kubernetes/controllers/index.js'
@@ -15,9 +16,13 @@ import type { Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, node, nowMs, pod } from './fixture-objects.js'
 
 t.test('node conditions are mapped to taints, and become Unknown when the node is lost', async t => {
-  const keys = (taints: readonly Taint[]) => taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
+  const keys = (taints: readonly Taint[]) =>
+    taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
   t.strictSame(keys(planNodeTaints(node({ Ready: 'True' }), false, nowMs)), [])
-  t.strictSame(keys(planNodeTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
+  t.strictSame(keys(planNodeTaints(node({ Ready: 'False' }), true, nowMs)), [
+    'not-ready:NoSchedule',
+    'not-ready:NoExecute'
+  ])
   t.strictSame(
     keys(planNodeTaints(node({ Ready: 'Unknown' }), false, nowMs)),
     ['unreachable:NoSchedule'],
@@ -56,11 +61,19 @@ t.test('Lease renewals and status updates from the kubelet count as heartbeats',
   t.equal(observeHeartbeat(first, alive, 'r2', 5).seenMs, 5, 'a renewed Lease is a heartbeat')
   t.equal(observeHeartbeat(first, node({ Ready: 'False' }), 'r1', 6).seenMs, 6, 'a status update is a heartbeat')
   const unknownNode = node({ Ready: 'Unknown' })
-  t.equal(observeHeartbeat(first, unknownNode, 'r1', 7).seenMs, 0, 'a status that the controller wrote is not a heartbeat')
+  t.equal(
+    observeHeartbeat(first, unknownNode, 'r1', 7).seenMs,
+    0,
+    'a status that the controller wrote is not a heartbeat'
+  )
   t.equal(observeHeartbeat(first, unknownNode, 'r2', 8).seenMs, 8)
   t.equal(observeHeartbeat(first, alive, 'r0', 9), first, 'a renewal with an earlier time is not a heartbeat')
   const lost = observeHeartbeat(first, unknownNode, 'r0', 10)
-  t.equal(observeHeartbeat(lost, unknownNode, 'r00', 11).seenMs, 11, 'once the node is Unknown, its earlier times count again')
+  t.equal(
+    observeHeartbeat(lost, unknownNode, 'r00', 11).seenMs,
+    11,
+    'once the node is Unknown, its earlier times count again'
+  )
 })
 
 t.test('the deprecated labels also name a zone', async t => {
@@ -95,7 +108,11 @@ t.test('the share of unready nodes decides the state and eviction rate of a zone
 })
 
 t.test('tolerations decide how long a pod may stay on a tainted node', async t => {
-  const taint = (key: string, value?: string): Taint => ({ key, effect: 'NoExecute', ...(value === undefined ? {} : { value }) })
+  const taint = (key: string, value?: string): Taint => ({
+    key,
+    effect: 'NoExecute',
+    ...(value === undefined ? {} : { value })
+  })
   const podTolerating = (tolerations: NonNullable<Pod['spec']['tolerations']>): Pod => ({
     ...pod('p'),
     spec: { containers: [], tolerations }
@@ -105,7 +122,12 @@ t.test('tolerations decide how long a pod may stay on a tainted node', async t =
     ['a pod stays on a node without taints', podTolerating([]), [], never],
     ['an untolerated taint evicts immediately', podTolerating([]), [taint('a')], 0],
     ['NoSchedule does not evict', podTolerating([]), [{ key: 'a', effect: 'NoSchedule' }], never],
-    ['a toleration without tolerationSeconds never expires', podTolerating([{ key: 'a', operator: 'Exists' }]), [taint('a')], never],
+    [
+      'a toleration without tolerationSeconds never expires',
+      podTolerating([{ key: 'a', operator: 'Exists' }]),
+      [taint('a')],
+      never
+    ],
     [
       'tolerationSeconds delays the eviction',
       podTolerating([{ key: 'a', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 300 }]),
@@ -133,12 +155,29 @@ t.test('tolerations decide how long a pod may stay on a tainted node', async t =
     ['every taint must be tolerated', podTolerating([{ key: 'a', operator: 'Exists' }]), [taint('a'), taint('b')], 0],
     ['a toleration with another value does not match', podTolerating([{ key: 'a', value: 'x' }]), [taint('a', 'y')], 0],
     ['a toleration with the same value matches', podTolerating([{ key: 'a', value: 'x' }]), [taint('a', 'x')], never],
-    ['negative tolerationSeconds count as zero', podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]), [taint('a')], 0]
+    [
+      'negative tolerationSeconds count as zero',
+      podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: -1 }]),
+      [taint('a')],
+      0
+    ]
   ]
   for (const [name, subject, taints, expected] of table) t.equal(tolerationTimeMs(subject, taints), expected, name)
   const tolerantPod = podTolerating([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
   t.equal(planEviction(tolerantPod, [taint('a')], undefined, 1000), 301_000)
-  t.equal(planEviction(tolerantPod, [taint('a')], 301_000, 200_000), 301_000, 'a later sync does not postpone the eviction')
-  t.equal(planEviction(tolerantPod, [taint('a'), taint('b')], 301_000, 2000), 2000, 'a taint that is not tolerated brings it forward')
-  t.equal(planEviction(tolerantPod, [], 301_000, 2000), undefined, 'the eviction is cancelled when the taint is removed')
+  t.equal(
+    planEviction(tolerantPod, [taint('a')], 301_000, 200_000),
+    301_000,
+    'a later sync does not postpone the eviction'
+  )
+  t.equal(
+    planEviction(tolerantPod, [taint('a'), taint('b')], 301_000, 2000),
+    2000,
+    'a taint that is not tolerated brings it forward'
+  )
+  t.equal(
+    planEviction(tolerantPod, [], 301_000, 2000),
+    undefined,
+    'the eviction is cancelled when the taint is removed'
+  )
 })

@@ -2,7 +2,11 @@
 
 import t from 'tap'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
-import { decideByOwners, OwnerGraph, type OwnerRecord } from '../../../../lib/kubernetes/controllers/garbage-collector/owner-graph.js'
+import {
+  decideByOwners,
+  OwnerGraph,
+  type OwnerRecord
+} from '../../../../lib/kubernetes/controllers/garbage-collector/owner-graph.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import { now } from './fixture-objects.js'
 
@@ -34,7 +38,11 @@ t.test('the owner graph reports which objects to examine after each change', asy
   const noWork = { examine: [], orphan: [], crossNamespace: [] }
   t.strictSame(observe(objectOwnedBy('owner', [{ uid: 'root' }])).examine, ['owner'])
   t.strictSame(observe(objectOwnedBy('child', [{ uid: 'owner', block: true }])), noWork)
-  t.strictSame(observe(objectOwnedBy('stray', [{ uid: 'nobody' }])).examine, ['stray'], 'an object with an unknown owner is examined')
+  t.strictSame(
+    observe(objectOwnedBy('stray', [{ uid: 'nobody' }])).examine,
+    ['stray'],
+    'an object with an unknown owner is examined'
+  )
   const deleting = { deletionTimestamp: now, finalizers: ['foregroundDeletion'] }
   t.strictSame(observe(objectOwnedBy('owner', [], deleting)).examine, ['child', 'owner'])
   t.strictSame(
@@ -47,7 +55,9 @@ t.test('the owner graph reports which objects to examine after each change', asy
     'an owner is examined when a dependent stops blocking its deletion'
   )
   t.strictSame(graph.blockingDependentsOf('owner'), [])
-  t.strictSame(observe(objectOwnedBy('other', [], { deletionTimestamp: now, finalizers: ['orphan'] })).orphan, ['other'])
+  t.strictSame(observe(objectOwnedBy('other', [], { deletionTimestamp: now, finalizers: ['orphan'] })).orphan, [
+    'other'
+  ])
   t.strictSame(graph.remove('owner').examine, ['child'])
   t.strictSame(graph.remove('child'), noWork)
   t.equal(graph.remove('unknown').examine.length, 0)
@@ -57,13 +67,21 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
   const validReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'owner' }
   const table: [string, Partial<ApiObject['metadata']>, { examined: boolean; warned: boolean }][] = [
     ['a valid reference', {}, { examined: false, warned: false }],
-    ['a reference with the wrong kind', { ownerReferences: [{ ...validReference, kind: 'Secret' }] }, { examined: true, warned: false }],
+    [
+      'a reference with the wrong kind',
+      { ownerReferences: [{ ...validReference, kind: 'Secret' }] },
+      { examined: true, warned: false }
+    ],
     [
       'a reference with the wrong version',
       { ownerReferences: [{ ...validReference, apiVersion: 'v2' }] },
       { examined: true, warned: false }
     ],
-    ['a reference with the wrong name', { ownerReferences: [{ ...validReference, name: 'other' }] }, { examined: true, warned: false }],
+    [
+      'a reference with the wrong name',
+      { ownerReferences: [{ ...validReference, name: 'other' }] },
+      { examined: true, warned: false }
+    ],
     [
       'one valid and one invalid reference',
       { ownerReferences: [validReference, { ...validReference, name: 'other' }] },
@@ -83,7 +101,11 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
       [examined ? ['child'] : [], warned ? 1 : 0],
       `${name}, when the owner is already known`
     )
-    t.strictSame(late.observe(child, resources.configMaps).examine, [], `${name}: an unchanged dependent is not examined again`)
+    t.strictSame(
+      late.observe(child, resources.configMaps).examine,
+      [],
+      `${name}: an unchanged dependent is not examined again`
+    )
     const early = new OwnerGraph()
     t.strictSame(early.observe(child, resources.configMaps).examine, ['child'], `${name}, when the owner is unknown`)
     const recognised = early.observe(objectOwnedBy('owner'), resources.configMaps)
@@ -94,7 +116,11 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
     )
     const lookupGraph = new OwnerGraph()
     lookupGraph.observe(child, resources.configMaps)
-    const found = lookupGraph.addLiveOwner(objectOwnedBy('owner'), resources.configMaps, lookupGraph.ownerRecordOf('owner') as OwnerRecord)
+    const found = lookupGraph.addLiveOwner(
+      objectOwnedBy('owner'),
+      resources.configMaps,
+      lookupGraph.ownerRecordOf('owner') as OwnerRecord
+    )
     t.strictSame(
       [found.examine, found.crossNamespace.length],
       [examined ? ['child'] : [], warned ? 1 : 0],
@@ -103,8 +129,12 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
   }
   const graph = new OwnerGraph()
   const reference = { apiVersion: 'v1', kind: 'Node', name: 'node', uid: 'node' }
-  const childOfNode = (name: string): ApiObject => objectOwnedBy('child', [], { ownerReferences: [{ ...reference, name }] })
-  graph.observe({ ...objectOwnedBy('node'), metadata: { name: 'node', uid: 'node', deletionTimestamp: now } }, resources.nodes)
+  const childOfNode = (name: string): ApiObject =>
+    objectOwnedBy('child', [], { ownerReferences: [{ ...reference, name }] })
+  graph.observe(
+    { ...objectOwnedBy('node'), metadata: { name: 'node', uid: 'node', deletionTimestamp: now } },
+    resources.nodes
+  )
   t.strictSame(
     graph.observe(childOfNode('node'), resources.configMaps).examine,
     [],
@@ -127,16 +157,32 @@ t.test('the graph forgets a cached owner that may have been deleted', async t =>
   const childWithoutOwner = objectOwnedBy('child')
   // Each event is applied once while the owner is being fetched, and once afterwards. `before` and `after` say whether
   // the owner ends up in the graph in each case. `examined` lists the objects that the second case examines again.
-  const table: [string, (graph: OwnerGraph) => readonly string[], { before: boolean; after: boolean; examined: string[] }][] = [
+  const table: [
+    string,
+    (graph: OwnerGraph) => readonly string[],
+    { before: boolean; after: boolean; examined: string[] }
+  ][] = [
     ['nothing happens', () => [], { before: true, after: true, examined: [] }],
-    ['the owner is deleted', graph => graph.remove('owner', 'it').examine, { before: false, after: false, examined: ['child'] }],
+    [
+      'the owner is deleted',
+      graph => graph.remove('owner', 'it').examine,
+      { before: false, after: false, examined: ['child'] }
+    ],
     [
       'the kind of the owner is relisted',
       graph => graph.invalidateResource('configmaps').examine,
       { before: false, after: false, examined: ['child'] }
     ],
-    ['another kind is relisted', graph => graph.invalidateResource('secrets').examine, { before: false, after: true, examined: [] }],
-    ['another object is deleted', graph => graph.remove('other', 'other').examine, { before: true, after: true, examined: [] }],
+    [
+      'another kind is relisted',
+      graph => graph.invalidateResource('secrets').examine,
+      { before: false, after: true, examined: [] }
+    ],
+    [
+      'another object is deleted',
+      graph => graph.remove('other', 'other').examine,
+      { before: true, after: true, examined: [] }
+    ],
     [
       'the owner loses its last dependent',
       graph => graph.observe(childWithoutOwner, resources.configMaps).examine,
@@ -165,7 +211,11 @@ t.test('the graph forgets a cached owner that may have been deleted', async t =>
     )
     late.graph.remove('twin', 'twin')
     t.strictSame(applyEvent(late.graph), examined, `the right objects are examined when ${name} after the fetch`)
-    t.equal(late.graph.get('owner') !== undefined, after, `the owner is kept or dropped correctly when ${name} after the fetch`)
+    t.equal(
+      late.graph.get('owner') !== undefined,
+      after,
+      `the owner is kept or dropped correctly when ${name} after the fetch`
+    )
   }
   const { graph } = graphOf(child)
   graph.remove('child', 'child')
@@ -179,11 +229,24 @@ t.test('a dependent is deleted only when none of its owners is alive', async t =
   t.equal(decideByOwners(objectOwnedBy('x'), [], false).action, 'keep')
   t.equal(decideByOwners(withTwoOwners, ['solid', 'solid'], false).action, 'keep')
   t.hasStrict(decideByOwners(withTwoOwners, ['gone', 'solid'], false), { action: 'release', owners: [{ uid: 'b' }] })
-  t.hasStrict(decideByOwners(withTwoOwners, ['gone', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
-  t.hasStrict(decideByOwners(withTwoOwners, ['waiting', 'gone'], true), { action: 'delete', propagationPolicy: 'Foreground' })
-  t.hasStrict(decideByOwners(withTwoOwners, ['waiting', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
+  t.hasStrict(decideByOwners(withTwoOwners, ['gone', 'gone'], false), {
+    action: 'delete',
+    propagationPolicy: 'Background'
+  })
+  t.hasStrict(decideByOwners(withTwoOwners, ['waiting', 'gone'], true), {
+    action: 'delete',
+    propagationPolicy: 'Foreground'
+  })
+  t.hasStrict(decideByOwners(withTwoOwners, ['waiting', 'gone'], false), {
+    action: 'delete',
+    propagationPolicy: 'Background'
+  })
   t.hasStrict(
-    decideByOwners({ ...withTwoOwners, metadata: { ...withTwoOwners.metadata, finalizers: ['orphan'] } }, ['gone', 'gone'], true),
+    decideByOwners(
+      { ...withTwoOwners, metadata: { ...withTwoOwners.metadata, finalizers: ['orphan'] } },
+      ['gone', 'gone'],
+      true
+    ),
     {
       propagationPolicy: 'Orphan'
     }

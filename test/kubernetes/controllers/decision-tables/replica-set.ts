@@ -11,7 +11,11 @@ import {
   rankedDeletionOrder
 } from '../../../../lib/kubernetes/controllers/pods/pod-status-predicates.js'
 import { PodCounter } from '../../../../lib/kubernetes/controllers/replica-set/pod-counter.js'
-import { podsToCreate, podsToRemove, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
+import {
+  podsToCreate,
+  podsToRemove,
+  replicaSetStatus
+} from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
 import { now, nowMs, pod, replicaSet } from './fixture-objects.js'
@@ -22,7 +26,11 @@ t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
     ['a pending pod is deleted before a running one', pod('b', { phase: 'Pending' }), pod('a')],
     ['a pod in the Unknown phase is deleted before a running one', pod('b', { phase: 'Unknown' }), pod('a')],
     ['an unready pod is deleted first', pod('b'), pod('a', { ready: 10 })],
-    ['the pod with the lower deletion cost is deleted first', pod('b', { ready: 9999, cost: '-5' }), pod('a', { ready: 10 })],
+    [
+      'the pod with the lower deletion cost is deleted first',
+      pod('b', { ready: 9999, cost: '-5' }),
+      pod('a', { ready: 10 })
+    ],
     ['a malformed deletion cost counts as zero', pod('a', { ready: 10, cost: '-05' }), pod('b', { ready: 10 })],
     ['the pod that became ready more recently is deleted first', pod('b', { ready: 10 }), pod('a', { ready: 1000 })],
     ['the uid breaks the tie between similar ready times', pod('a', { ready: 1000 }), pod('b', { ready: 900 })],
@@ -41,7 +49,11 @@ t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
       )
     }
   }
-  const colocatedPods = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
+  const colocatedPods = [
+    pod('a', { ready: 10, node: 'n2' }),
+    pod('b', { ready: 10, node: 'n1' }),
+    pod('c', { ready: 10, node: 'n1' })
+  ]
   t.hasStrict(
     podsToRemove(replicaSet(2), colocatedPods, colocatedPods, nowMs),
     [{ metadata: { name: 'b' } }],
@@ -51,7 +63,11 @@ t.test('a ReplicaSet ranks its surplus pods for deletion', async t => {
 
 t.test('selecting from thousands of surplus pods gives the same result as a full sort', async t => {
   const random = seededRandom(33)
-  const traits = () => ({ age: 1 + integerBelow(random, 5000), restarts: integerBelow(random, 2), cost: String(integerBelow(random, 3)) })
+  const traits = () => ({
+    age: 1 + integerBelow(random, 5000),
+    restarts: integerBelow(random, 2),
+    cost: String(integerBelow(random, 3))
+  })
   const pods = Array.from({ length: 3000 }, (_, n) => pod(`p${n}`, traits()))
   const names = (list: readonly Pod[]): string => list.map(({ metadata }) => metadata.name).join()
   const sorted = [...pods].sort(rankedDeletionOrder(() => 0, nowMs))
@@ -81,7 +97,11 @@ t.test('incremental pod counts match a full recount as pods are added, changed a
   for (let step = 0; step < 300; step++) {
     const name = pick('a', 'b', 'c', 'd')
     const labels = pick<Record<string, string>>({ app: 'web' }, { app: 'web' }, {})
-    const changedPod = pod(name, { ...pick({}, { ready: 10 }, { ready: 20 }, { ready: 100 }), ...pick({}, {}, { deleted: true }), labels })
+    const changedPod = pod(name, {
+      ...pick({}, { ready: 10 }, { ready: 20 }, { ready: 100 }),
+      ...pick({}, {}, { deleted: true }),
+      labels
+    })
     if (random() < 0.2) {
       pods.delete(name)
       counter.delete(changedPod)
@@ -137,6 +157,9 @@ t.test('a ReplicaSet adopts matching orphans and releases pods that no longer ma
   const names = (pods: readonly Pod[]): (string | undefined)[] => pods.map(({ metadata }) => metadata.name)
   t.strictSame([names(plan.keep), names(plan.adopt), names(plan.release)], [['kept'], ['orphan'], ['relabelled']])
   const terminatingSet = { ...set, metadata: { ...set.metadata, deletionTimestamp: now } }
-  const terminatingPlan = planAdoption(terminatingSet, [pod('relabelled', { ...ownedBySet, labels: {} }), pod('orphan')])
+  const terminatingPlan = planAdoption(terminatingSet, [
+    pod('relabelled', { ...ownedBySet, labels: {} }),
+    pod('orphan')
+  ])
   t.strictSame([terminatingPlan.adopt, terminatingPlan.release], [[], []])
 })

@@ -1,4 +1,5 @@
-// Tests the planned steps, status and claim ownership of StatefulSets. It also tests ControllerRevisions, which DaemonSets use too.
+// Tests the planned steps, status and claim ownership of StatefulSets. It also tests ControllerRevisions, which
+// DaemonSets use too.
 
 import t from 'tap'
 import { planRevision, surplusRevisions } from '../../../../lib/kubernetes/controllers/pods/controller-revisions.js'
@@ -21,7 +22,12 @@ import {
   ordinalOf,
   withIdentityAndStorage
 } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-pod.js'
-import type { ControllerRevision, PersistentVolumeClaim, Pod, StatefulSet } from '../../../../lib/kubernetes/kinds/index.js'
+import type {
+  ControllerRevision,
+  PersistentVolumeClaim,
+  Pod,
+  StatefulSet
+} from '../../../../lib/kubernetes/kinds/index.js'
 import { nowMs, pod } from './fixture-objects.js'
 
 const template = (image: string): StatefulSet['spec']['template'] => ({
@@ -33,7 +39,9 @@ const revision = (name: string, number: number, image = name): ControllerRevisio
   apiVersion: 'apps/v1',
   kind: 'ControllerRevision',
   metadata: { name, uid: `uid-${name}` },
-  data: { spec: { template: { ...template(image), $patch: 'replace' } } } as unknown as NonNullable<ControllerRevision['data']>,
+  data: { spec: { template: { ...template(image), $patch: 'replace' } } } as unknown as NonNullable<
+    ControllerRevision['data']
+  >,
   revision: number
 })
 
@@ -80,13 +88,18 @@ const view = (input: StatefulSet, pods: string): StatefulSetSnapshot => ({
   nowMs
 })
 
-t.test('the controller plans at most 500 pod creations at once for a StatefulSet with a huge number of replicas', async t => {
-  const created = (spec: Partial<StatefulSet['spec']>) =>
-    planSteps(view(statefulSet(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase => phase.filter(step => step.do === 'create'))
-  t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])
-  const names = created({ podManagementPolicy: 'Parallel' }).map(({ pod }) => pod.metadata.name)
-  t.strictSame([names.length, names[0], names[1], names.at(-1)], [500, 'web-1', 'web-3', 'web-501'])
-})
+t.test(
+  'the controller plans at most 500 pod creations at once for a StatefulSet with a huge number of replicas',
+  async t => {
+    const created = (spec: Partial<StatefulSet['spec']>) =>
+      planSteps(view(statefulSet(2 ** 31 - 1, spec), '0 2 2000000000')).flatMap(phase =>
+        phase.filter(step => step.do === 'create')
+      )
+    t.hasStrict(created({}), [{ pod: { metadata: { name: 'web-1' } } }])
+    const names = created({ podManagementPolicy: 'Parallel' }).map(({ pod }) => pod.metadata.name)
+    t.strictSame([names.length, names[0], names[1], names.at(-1)], [500, 'web-1', 'web-3', 'web-501'])
+  }
+)
 
 t.test('a StatefulSet creates, deletes and updates its pods in the right order', async t => {
   const parallel = { podManagementPolicy: 'Parallel' }
@@ -121,10 +134,20 @@ t.test('a StatefulSet creates, deletes and updates its pods in the right order',
     ['an update first recreates a missing pod', statefulSet(3), '0o 1o', '+2new'],
     ['a pod at the partition is updated', statefulSet(3, rolling(2)), '0o 1o 2o', '-2'],
     ['pods below the partition are not updated', statefulSet(3, rolling(2)), '0o 1o 2', ''],
-    ['a missing pod below the partition is recreated with the old revision', statefulSet(3, rolling(2)), '1o 2', '+0old'],
+    [
+      'a missing pod below the partition is recreated with the old revision',
+      statefulSet(3, rolling(2)),
+      '1o 2',
+      '+0old'
+    ],
     ['an update without a partition', statefulSet(3, { updateStrategy: { type: 'RollingUpdate' } }), '0o 1o', '+2new'],
     ['maxUnavailable 2 updates two pods at a time', statefulSet(4, withMaxUnavailable(2)), '0o 1o 2o 3o', '-3 -2'],
-    ['an unready pod counts against maxUnavailable', statefulSet(4, { ...withMaxUnavailable(2), ...parallel }), '0o 1o 2o 3r', '-2'],
+    [
+      'an unready pod counts against maxUnavailable',
+      statefulSet(4, { ...withMaxUnavailable(2), ...parallel }),
+      '0o 1o 2o 3r',
+      '-2'
+    ],
     ['maxUnavailable can be a percentage', statefulSet(4, withMaxUnavailable('60%')), '0o 1o 2o 3o', '-3 -2'],
     ['a small percentage still allows one pod', statefulSet(4, withMaxUnavailable('10%')), '0o 1o 2o 3o', '-3'],
     ['maxUnavailable respects the partition', statefulSet(4, withMaxUnavailable(3, 3)), '0o 1o 2o 3o', '-3'],
@@ -165,14 +188,26 @@ t.test('a StatefulSet creates, deletes and updates its pods in the right order',
 t.test('the status of a StatefulSet counts the pods of each revision', async t => {
   const rolling = { currentRevision: 'old', updateRevision: 'new' }
   const table: [pods: string, status: object][] = [
-    ['0o 1o 2r', { ...rolling, replicas: 3, readyReplicas: 2, availableReplicas: 2, currentReplicas: 2, updatedReplicas: 1 }],
+    [
+      '0o 1o 2r',
+      { ...rolling, replicas: 3, readyReplicas: 2, availableReplicas: 2, currentReplicas: 2, updatedReplicas: 1 }
+    ],
     ['0o 1od 2', { ...rolling, replicas: 3, readyReplicas: 3, currentReplicas: 1, updatedReplicas: 1 }],
-    ['0 1 2', { currentRevision: 'new', updateRevision: 'new', currentReplicas: 3, updatedReplicas: 3, observedGeneration: 2 }]
+    [
+      '0 1 2',
+      { currentRevision: 'new', updateRevision: 'new', currentReplicas: 3, updatedReplicas: 3, observedGeneration: 2 }
+    ]
   ]
-  for (const [pods, want] of table) t.hasStrict(calculateStatefulSetStatus(view(statefulSet(3), pods), undefined), want, pods)
+  for (const [pods, want] of table)
+    t.hasStrict(calculateStatefulSetStatus(view(statefulSet(3), pods), undefined), want, pods)
 })
 
-const claimTemplate = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} } as PersistentVolumeClaim
+const claimTemplate = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name: 'data' },
+  spec: {}
+} as PersistentVolumeClaim
 
 t.test('a StatefulSet pod gets its name, hostname, labels and claims from its ordinal', async t => {
   const input = statefulSet(2, { volumeClaimTemplates: [claimTemplate] })
@@ -183,7 +218,11 @@ t.test('a StatefulSet pod gets its name, hostname, labels and claims from its or
       labels: { app: 'web', 'apps.kubernetes.io/pod-index': '1', 'controller-revision-hash': 'new' },
       ownerReferences: [{ kind: 'StatefulSet' }]
     },
-    spec: { hostname: 'web-1', subdomain: 'svc', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-1' } }] }
+    spec: {
+      hostname: 'web-1',
+      subdomain: 'svc',
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-1' } }]
+    }
   })
   const stored = { ...parsePods('1')[0], ...newPod } as Pod
   t.equal(withIdentityAndStorage(stored, input), stored)
@@ -202,13 +241,31 @@ t.test('a StatefulSet pod gets its name, hostname, labels and claims from its or
 })
 
 t.test('the retention policy decides whether the set or the pod owns a claim', async t => {
-  const owners = { s: 'StatefulSet web uid-web', p: 'Pod web-1 uid-web-1', x: 'Other x uid-x', q: 'Pod web-1 uid-before' }
+  const owners = {
+    s: 'StatefulSet web uid-web',
+    p: 'Pod web-1 uid-web-1',
+    x: 'Other x uid-x',
+    q: 'Pod web-1 uid-before'
+  }
   const references = (text: string) =>
     [...text].map(letter => {
       const [kind = '', name = '', uid = ''] = owners[letter as keyof typeof owners].split(' ')
-      return { apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1', kind, name, uid, controller: true, blockOwnerDeletion: true }
+      return {
+        apiVersion: kind === 'Pod' ? 'v1' : 'apps/v1',
+        kind,
+        name,
+        uid,
+        controller: true,
+        blockOwnerDeletion: true
+      }
     })
-  const table: [whenDeleted: string, whenScaled: string, replicas: number, before: string, after: string | undefined][] = [
+  const table: [
+    whenDeleted: string,
+    whenScaled: string,
+    replicas: number,
+    before: string,
+    after: string | undefined
+  ][] = [
     ['Retain', 'Retain', 2, '', undefined],
     ['Retain', 'Retain', 2, 's', ''],
     ['Delete', 'Retain', 2, '', 's'],
@@ -236,7 +293,10 @@ t.test('the retention policy decides whether the set or the pod owns a claim', a
     )
     t.equal(hasConflictingController(claim, input, 'web-1'), before.includes('x'))
   }
-  const scaled = statefulSet(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
+  const scaled = statefulSet(2, {
+    volumeClaimTemplates: [claimTemplate],
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' }
+  })
   const [first] = claimsOf(scaled, 1)
   t.hasStrict(first?.claim.metadata, { name: 'data-web-1', namespace: 'default', labels: { app: 'web' } })
   t.ok(isStaleClaim({ ...claimTemplate, metadata: { name: 'c', ownerReferences: references('q') } }, scaled, 'web-1'))
@@ -245,15 +305,24 @@ t.test('the retention policy decides whether the set or the pod owns a claim', a
 t.test('StatefulSet events have the expected reasons and messages', async t => {
   const table: [StatefulSetAction, reason: string, message: string][] = [
     [{ verb: 'create', pod: 'web-0' }, 'SuccessfulCreate', 'create Pod web-0 in StatefulSet web successful'],
-    [{ verb: 'delete', pod: 'web-0', error: 'no' }, 'FailedDelete', 'delete Pod web-0 in StatefulSet web failed error: no'],
-    [{ verb: 'create', pod: 'web-0', claim: 'c' }, 'SuccessfulCreate', 'create Claim c Pod web-0 in StatefulSet web success'],
+    [
+      { verb: 'delete', pod: 'web-0', error: 'no' },
+      'FailedDelete',
+      'delete Pod web-0 in StatefulSet web failed error: no'
+    ],
+    [
+      { verb: 'create', pod: 'web-0', claim: 'c' },
+      'SuccessfulCreate',
+      'create Claim c Pod web-0 in StatefulSet web success'
+    ],
     [
       { verb: 'create', pod: 'web-0', claim: 'c', error: 'no' },
       'FailedCreate',
       'create Claim c for Pod web-0 in StatefulSet web failed error: no'
     ]
   ]
-  for (const [action, reason, message] of table) t.hasStrict(buildActionEvent(statefulSet(1), action), { reason, message })
+  for (const [action, reason, message] of table)
+    t.hasStrict(buildActionEvent(statefulSet(1), action), { reason, message })
   t.strictSame([joinErrors([]), joinErrors(['a']), joinErrors(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
 })
 
@@ -271,5 +340,6 @@ t.test('a ControllerRevision is reused for an equal template, and pruned beyond 
   const old = ['a', 'b', 'c'].map((name, index) => revision(name, index))
   const surplus = (limit: number) =>
     surplusRevisions(statefulSet(1, { revisionHistoryLimit: limit }), old, candidate => candidate.metadata.name === 'b')
-  t.strictSame([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', '']) // biome-ignore format: one thought
+  // biome-ignore format: one thought
+  t.strictSame([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', ''])
 })

@@ -18,7 +18,11 @@ import { clusterOf, node, pod } from '../../scheduler/fixtures.js'
 const bindCompleted = { 'pv.kubernetes.io/bind-completed': 'yes' }
 const rwo = ['ReadWriteOnce']
 
-const claim = (spec: PersistentVolumeClaim['spec'] = {}, annotations = {}, phase = 'Pending'): PersistentVolumeClaim => ({
+const claim = (
+  spec: PersistentVolumeClaim['spec'] = {},
+  annotations = {},
+  phase = 'Pending'
+): PersistentVolumeClaim => ({
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   metadata: { namespace: 'shop', name: 'data', uid: 'u1', annotations },
@@ -26,11 +30,22 @@ const claim = (spec: PersistentVolumeClaim['spec'] = {}, annotations = {}, phase
   status: { phase }
 })
 
-const volume = (name: string, spec: Partial<PersistentVolume['spec']> = {}, phase = 'Available', annotations = {}): PersistentVolume => ({
+const volume = (
+  name: string,
+  spec: Partial<PersistentVolume['spec']> = {},
+  phase = 'Available',
+  annotations = {}
+): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name, annotations },
-  spec: { accessModes: rwo, capacity: { storage: '5Gi' }, storageClassName: 'c', persistentVolumeReclaimPolicy: 'Delete', ...spec },
+  spec: {
+    accessModes: rwo,
+    capacity: { storage: '5Gi' },
+    storageClassName: 'c',
+    persistentVolumeReclaimPolicy: 'Delete',
+    ...spec
+  },
   status: { phase }
 })
 
@@ -94,7 +109,13 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       immediate,
       'provision ExternalProvisioning'
     ],
-    ['a released volume is skipped', claim(), [volume('a', {}, 'Released')], immediate, 'provision ExternalProvisioning'],
+    [
+      'a released volume is skipped',
+      claim(),
+      [volume('a', {}, 'Released')],
+      immediate,
+      'provision ExternalProvisioning'
+    ],
     [
       'a volume that is reserved for the claim is chosen',
       claim(),
@@ -102,7 +123,13 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       delayedBindingClass,
       'bind b'
     ],
-    ['delayed binding waits for the first consumer', claim(), [volume('a')], delayedBindingClass, 'wait WaitForFirstConsumer'],
+    [
+      'delayed binding waits for the first consumer',
+      claim(),
+      [volume('a')],
+      delayedBindingClass,
+      'wait WaitForFirstConsumer'
+    ],
     [
       'a built-in provisioner creates the volume once a node is selected',
       claim({}, { 'volume.kubernetes.io/selected-node': 'n' }),
@@ -110,9 +137,21 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       delayedBindingClass,
       'provision'
     ],
-    ['a claim without a class waits for a volume', claim({ storageClassName: '' }), [], undefined, 'wait FailedBinding'],
+    [
+      'a claim without a class waits for a volume',
+      claim({ storageClassName: '' }),
+      [],
+      undefined,
+      'wait FailedBinding'
+    ],
     ['an unknown class', claim(), [], undefined, 'wait ProvisioningFailed'],
-    ['the class has no provisioner', claim(), [], storageClass('Immediate', 'kubernetes.io/no-provisioner'), 'wait ProvisioningFailed'],
+    [
+      'the class has no provisioner',
+      claim(),
+      [],
+      storageClass('Immediate', 'kubernetes.io/no-provisioner'),
+      'wait ProvisioningFailed'
+    ],
     ['the volume in volumeName is bound', claim({ volumeName: 'a' }), [volume('a')], immediate, 'bind a'],
     ['the volume in volumeName does not exist', claim({ volumeName: 'a' }), [], immediate, 'wait'],
     [
@@ -129,8 +168,20 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
       immediate,
       'wait FailedBinding'
     ],
-    ['a bound claim keeps its volume', claim({ volumeName: 'a' }, bindCompleted), [volume('a', ref())], immediate, 'bind a'],
-    ['a bound claim is lost if its volume is deleted', claim({ volumeName: 'a' }, bindCompleted), [], immediate, 'lose ClaimLost'],
+    [
+      'a bound claim keeps its volume',
+      claim({ volumeName: 'a' }, bindCompleted),
+      [volume('a', ref())],
+      immediate,
+      'bind a'
+    ],
+    [
+      'a bound claim is lost if its volume is deleted',
+      claim({ volumeName: 'a' }, bindCompleted),
+      [],
+      immediate,
+      'lose ClaimLost'
+    ],
     ['a bound claim is lost if it has no volumeName', claim({}, bindCompleted), [], immediate, 'lose ClaimLost'],
     [
       'a bound claim is lost if another claim has its volume',
@@ -155,7 +206,11 @@ t.test('a claim is bound to the best matching volume, or is provisioned, left wa
     { volumes: new Map(), classes: new Map([['c', defaultClass]]), waitingPods: [] },
     new Set()
   )
-  t.strictSame(classPlan, { step: 'class', name: 'c' }, 'a claim that predates the default class is assigned that class')
+  t.strictSame(
+    classPlan,
+    { step: 'class', name: 'c' },
+    'a claim that predates the default class is assigned that class'
+  )
 })
 
 t.test('a volume changes phase or is reclaimed according to the state of its claim', async t => {
@@ -164,7 +219,12 @@ t.test('a volume changes phase or is reclaimed according to the state of its cla
   const rows: [string, PersistentVolume, PersistentVolumeClaim | undefined, string][] = [
     ['an unclaimed volume becomes Available', volume('a', {}, 'Pending'), undefined, 'phase Available'],
     ['an Available volume needs no change', volume('a'), undefined, 'none'],
-    ['a volume that is reserved for a claim becomes Available', volume('a', ref(''), 'Pending'), claim(), 'phase Available'],
+    [
+      'a volume that is reserved for a claim becomes Available',
+      volume('a', ref(''), 'Pending'),
+      claim(),
+      'phase Available'
+    ],
     ['the claim is synced if it is not bound yet', volume('a', ref()), claim(), 'claim'],
     ['a volume with a bound claim becomes Bound', volume('a', ref()), bound, 'phase Bound'],
     ['a volume is released when its claim is deleted', volume('a', ref(), 'Bound'), undefined, 'phase Released'],
@@ -175,8 +235,18 @@ t.test('a volume changes phase or is reclaimed according to the state of its cla
       undefined,
       'none'
     ],
-    ['a provisioned volume is left for its provisioner to delete', volume('a', ref(), 'Released', provisionedBy), undefined, 'none'],
-    ['a hostPath volume under /tmp is deleted', volume('a', { ...ref(), hostPath: { path: '/tmp/x' } }, 'Released'), undefined, 'delete'],
+    [
+      'a provisioned volume is left for its provisioner to delete',
+      volume('a', ref(), 'Released', provisionedBy),
+      undefined,
+      'none'
+    ],
+    [
+      'a hostPath volume under /tmp is deleted',
+      volume('a', { ...ref(), hostPath: { path: '/tmp/x' } }, 'Released'),
+      undefined,
+      'delete'
+    ],
     [
       'a hostPath volume outside /tmp cannot be deleted',
       volume('a', { ...ref(), hostPath: { path: '/data' } }, 'Released'),
@@ -199,14 +269,20 @@ t.test('a volume changes phase or is reclaimed according to the state of its cla
   ]
   for (const [title, object, of, want] of rows) {
     const plan = planVolume(object, of)
-    t.equal([plan.step, 'phase' in plan ? plan.phase : 'reason' in plan ? plan.reason : ''].join(' ').trim(), want, title)
+    t.equal(
+      [plan.step, 'phase' in plan ? plan.phase : 'reason' in plan ? plan.reason : ''].join(' ').trim(),
+      want,
+      title
+    )
   }
 })
 
 t.test('the scheduler accepts only nodes on which the volumes of a pod are available', async t => {
   const onNode = (name: string) => ({
     nodeAffinity: {
-      required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] }] }
+      required: {
+        nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [name] }] }]
+      }
     }
   })
   const nodes = clusterOf([node('n1'), node('n2')]).nodes
@@ -217,7 +293,13 @@ t.test('the scheduler accepts only nodes on which the volumes of a pod are avail
   const affinityMismatch = "node(s) didn't match PersistentVolume's node affinity"
   const noVolumeFound = "node(s) didn't find available persistent volumes to bind"
   const local = storageClass('WaitForFirstConsumer', 'kubernetes.io/no-provisioner')
-  const rows: [string, PersistentVolumeClaim | undefined, PersistentVolume[], StorageClass, string | [string, string]][] = [
+  const rows: [
+    string,
+    PersistentVolumeClaim | undefined,
+    PersistentVolume[],
+    StorageClass,
+    string | [string, string]
+  ][] = [
     ['the claim does not exist', undefined, [], local, 'persistentvolumeclaim "data" not found'],
     [
       'the claim has lost its volume',
@@ -226,7 +308,13 @@ t.test('the scheduler accepts only nodes on which the volumes of a pod are avail
       local,
       'persistentvolumeclaim "data" bound to non-existent persistentvolume "a"'
     ],
-    ['an immediate claim is not bound yet', claim(), [], storageClass('Immediate'), 'pod has unbound immediate PersistentVolumeClaims'],
+    [
+      'an immediate claim is not bound yet',
+      claim(),
+      [],
+      storageClass('Immediate'),
+      'pod has unbound immediate PersistentVolumeClaims'
+    ],
     [
       'the bound volume is restricted to one node',
       claim({ volumeName: 'a' }, bindCompleted),
@@ -253,7 +341,11 @@ t.test('the scheduler accepts only nodes on which the volumes of a pod are avail
       const choice = typeof claims === 'string' ? claims : storage.choose(claims, facts)
       if (typeof choice === 'string') return choice
       const [first] = choice.bind
-      return first === undefined ? (choice.provision.length > 0 ? 'provision' : 'ready') : `bind ${first.volume.metadata.name}`
+      return first === undefined
+        ? choice.provision.length > 0
+          ? 'provision'
+          : 'ready'
+        : `bind ${first.volume.metadata.name}`
     })
     t.strictSame(typeof claims === 'string' ? claims : actual, want, title)
   }
@@ -263,7 +355,8 @@ t.test('the scheduler accepts only nodes on which the volumes of a pod are avail
   storage.classes.set('c', local)
   storage.promise('somebody', { bind: [{ volume: volume('a'), claim: claim() }], provision: [] })
   const claims = storage.claimsOf(consumerPod)
-  const choose = (): unknown => typeof claims !== 'string' && nodes[0] !== undefined && storage.choose(claims, nodes[0].facts)
+  const choose = (): unknown =>
+    typeof claims !== 'string' && nodes[0] !== undefined && storage.choose(claims, nodes[0].facts)
   t.equal(choose(), noVolumeFound, 'a volume that is reserved for another pod is unavailable')
   storage.release('somebody')
   t.hasStrict(choose(), { bind: [{}] })
@@ -348,7 +441,14 @@ t.test('a CSI volume is attached to the nodes that need it, and detached when th
     const startMs = Date.parse('2026-01-01T00:00:00Z')
     const nowMs = startMs + minutes * 60_000
     const node = (name: string) => nodes.find(({ metadata }) => metadata.name === name)
-    const { unneededSinceMs } = planAttachments({ volume: input, pods, attachments, node, unneededSinceMs: new Map(), nowMs: startMs })
+    const { unneededSinceMs } = planAttachments({
+      volume: input,
+      pods,
+      attachments,
+      node,
+      unneededSinceMs: new Map(),
+      nowMs: startMs
+    })
     const plan = planAttachments({ volume: input, pods, attachments, node, unneededSinceMs, nowMs })
     const actual = [
       ...plan.attach.map(item => `attach ${item.node}`),
@@ -366,7 +466,12 @@ t.test('a driver that tracks capacity provisions a volume only where it reports 
   const delayedBindingClass = storageClass('WaitForFirstConsumer')
   storage.classes.set('c', delayedBindingClass)
   const hasCapacity = (labels: Record<string, string>) => capacities.hasRoom(claim(), delayedBindingClass, labels)
-  const driver = { apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: 'p' }, spec: { storageCapacity: true } }
+  const driver = {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'CSIDriver',
+    metadata: { name: 'p' },
+    spec: { storageCapacity: true }
+  }
   t.ok(hasCapacity({}), 'capacity is assumed if the driver does not track it')
   capacities.drivers.set('p', driver)
   t.notOk(hasCapacity({}), 'there is no capacity without a CSIStorageCapacity object')

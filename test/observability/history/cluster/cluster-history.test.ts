@@ -1,9 +1,14 @@
-// Tests that the cluster history gives the same results in whatever order the records arrive, and that its size is bounded.
+// Tests that the cluster history gives the same results in whatever order the records arrive, and that its size is
+// bounded.
 
 import '../../../slow.js'
 import t from 'tap'
 import { eventsMax, messagesMax, statesMax } from '../../../../lib/observability/history/cluster/cluster-history.js'
-import { ClusterHistory, decodeStoreEvent, ObjectRecorder } from '../../../../lib/observability/history/cluster/index.js'
+import {
+  ClusterHistory,
+  decodeStoreEvent,
+  ObjectRecorder
+} from '../../../../lib/observability/history/cluster/index.js'
 
 const message = (id, sentUs, atUs) => ({
   what: 'message',
@@ -126,14 +131,32 @@ t.test('a full history evicts its oldest records and keeps the later state compl
   history.add([pod(1, 1, 'stays'), pod(2, 2, 'goes'), deleted(3, 3, 'goes'), actor(1, 'running')])
   const batchSize = 50_000
   for (let first = 1; first <= messagesMax + 1; first += batchSize)
-    history.add(Array.from({ length: batchSize }, (_, index) => message(first + index, 10 * (first + index) - 5, 10 * (first + index))))
+    history.add(
+      Array.from({ length: batchSize }, (_, index) =>
+        message(first + index, 10 * (first + index) - 5, 10 * (first + index))
+      )
+    )
   t.ok(history.messages.length <= messagesMax)
   t.equal(history.message(1), undefined)
   const [first] = history.messages
-  t.hasStrict(history.gaps, [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }], 'a gap record counts the evicted messages')
-  t.hasStrict(history.objectAt('pods/default/goes', 2), { metadata: { name: 'goes' } }, 'states are retained longer than messages')
+  t.hasStrict(
+    history.gaps,
+    [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }],
+    'a gap record counts the evicted messages'
+  )
+  t.hasStrict(
+    history.objectAt('pods/default/goes', 2),
+    { metadata: { name: 'goes' } },
+    'states are retained longer than messages'
+  )
   history.add(
-    Array.from({ length: eventsMax + 1 }, (_, index) => ({ what: 'note', atUs: 1_000_000 + index, address: 'a/x', event: 'e', fields: {} }))
+    Array.from({ length: eventsMax + 1 }, (_, index) => ({
+      what: 'note',
+      atUs: 1_000_000 + index,
+      address: 'a/x',
+      event: 'e',
+      fields: {}
+    }))
   )
   t.ok(history.sinceUs > 1_000_000)
   t.hasStrict(history.objectAt('pods/default/stays', history.sinceUs), { metadata: { name: 'stays' } })
@@ -145,7 +168,10 @@ t.test('a full history evicts old versions of an object, but never its current v
   const history = new ClusterHistory()
   const versions = Array.from({ length: statesMax * 2 }, (_, index) => pod(index, index + 1, `web-${index % 10}`))
   for (let first = 0; first < versions.length; first += 10_000) history.add(versions.slice(first, first + 10_000))
-  const versionCounts = Array.from({ length: 10 }, (_, index) => history.objectVersions(`pods/default/web-${index}`).length)
+  const versionCounts = Array.from(
+    { length: 10 },
+    (_, index) => history.objectVersions(`pods/default/web-${index}`).length
+  )
   t.ok(versionCounts.reduce((sum, count) => sum + count) <= statesMax)
   t.equal(history.objectsAt(history.untilUs).length, 10)
   const large = new ClusterHistory()
@@ -156,9 +182,14 @@ t.test('a full history evicts old versions of an object, but never its current v
 
 t.test('each object revision in store messages is reported exactly once', async t => {
   const emitted = []
-  const recorder = new ObjectRecorder(record => emitted.push([record.key, record.revision, record.object?.metadata.resourceVersion]))
+  const recorder = new ObjectRecorder(record =>
+    emitted.push([record.key, record.revision, record.object?.metadata.resourceVersion])
+  )
   const value = object => new TextEncoder().encode(typeof object === 'string' ? object : JSON.stringify(object))
-  const put = (key, modRevision, object) => ({ type: 'put', kv: { key: `/registry/${key}`, modRevision, value: value(object) } })
+  const put = (key, modRevision, object) => ({
+    type: 'put',
+    kv: { key: `/registry/${key}`, modRevision, value: value(object) }
+  })
   const web = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'default', managedFields: [1] } }
   const deliver = (kind, body) => recorder.handleMessage({ atUs: 1 }, { kind, body })
   deliver('answer', { kvs: [put('pods/default/web', 3, web).kv], revision: 3 })
@@ -173,14 +204,25 @@ t.test('each object revision in store messages is reported exactly once', async 
     }
   ])
   deliver('ask', { kvs: [put('pods/default/web', 9, web).kv] })
-  t.strictSame(recorder.referenceOf('pods/default/web'), { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'default' } })
-  deliver('items', [{ events: [{ type: 'delete', kv: { key: '/registry/pods/default/web', modRevision: 7, value: new Uint8Array() } }] }])
+  t.strictSame(recorder.referenceOf('pods/default/web'), {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'default' }
+  })
+  deliver('items', [
+    { events: [{ type: 'delete', kv: { key: '/registry/pods/default/web', modRevision: 7, value: new Uint8Array() } }] }
+  ])
   t.equal(recorder.referenceOf('pods/default/web'), undefined)
   t.strictSame(emitted, [
     ['pods/default/web', 3, '3'],
     ['pods/default/web', 4, '4'],
     ['pods/default/web', 7, undefined]
   ])
-  for (const body of [undefined, null, 'x', 7, [null, 1, { events: 'x' }], { kvs: 'x' }]) t.doesNotThrow(() => deliver('items', body))
-  t.equal(decodeStoreEvent(1, put('pods/default/web', 3, '{"kind":"Pod"}')), undefined, 'a value without a name is not an object')
+  for (const body of [undefined, null, 'x', 7, [null, 1, { events: 'x' }], { kvs: 'x' }])
+    t.doesNotThrow(() => deliver('items', body))
+  t.equal(
+    decodeStoreEvent(1, put('pods/default/web', 3, '{"kind":"Pod"}')),
+    undefined,
+    'a value without a name is not an object'
+  )
 })

@@ -6,9 +6,17 @@ import { packValue } from '../../../../lib/runtime/std/index.js'
 import { formatTraceLine } from '../../../../lib/runtime/trace/index.js'
 
 const key = 'configmaps/default/a'
-const managedFields = [{ manager: 'kubectl', fieldsV1: { 'f:data': { 'f:]"}': {} } } }, { manager: '"managedFields":[{' }]
+const managedFields = [
+  { manager: 'kubectl', fieldsV1: { 'f:data': { 'f:]"}': {} } } },
+  { manager: '"managedFields":[{' }
+]
 const annotations = { 'last-applied': '{"metadata":{"managedFields":[{"a":"\\\\"}],"x":"]"}}\n' }
-const object = (metadata: object, fields: object = {}, kind = 'ConfigMap') => ({ kind, apiVersion: 'v1', metadata, ...fields })
+const object = (metadata: object, fields: object = {}, kind = 'ConfigMap') => ({
+  kind,
+  apiVersion: 'v1',
+  metadata,
+  ...fields
+})
 const kvOf = (value: unknown) => ({
   key: `/registry/${key}`,
   value: packValue(new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value))),

@@ -23,7 +23,15 @@ const write = (revision: number, name: string, causes: unknown[], more: object =
     why: { causes },
     ...more
   })
-const kill = record(1000, { type: 'fault', phase: 'began', id: 'f', action: 'kill', text: 'You kill w', effect: 'down', targets: ['w'] })
+const kill = record(1000, {
+  type: 'fault',
+  phase: 'began',
+  id: 'f',
+  action: 'kill',
+  text: 'You kill w',
+  effect: 'down',
+  targets: ['w']
+})
 
 function spansOf(records: any[]): any[] {
   const { resourceSpans } = JSON.parse(formatOtlp(records, [], beganMs).json)
@@ -38,11 +46,21 @@ t.test('each origin begins a trace, the first cause is the parent, and the other
   const records = [kill, outside, write(3, 'b', [{ type: 'fault', id: 'f' }]), write(4, 'c', [3, 2]), renewal]
   t.hasStrict(formatOtlp(records, [], beganMs), { traces: 2, spans: 4 })
   const [fault, a, b, c] = spansOf(records)
-  t.hasStrict(fault, { service: 'You', name: 'killed w', startTimeUnixNano: '1800000000001000000', endTimeUnixNano: '1800000000004000000' })
+  t.hasStrict(fault, {
+    service: 'You',
+    name: 'killed w',
+    startTimeUnixNano: '1800000000001000000',
+    endTimeUnixNano: '1800000000004000000'
+  })
   t.match(fault, { traceId: /^[\da-f]{32}$/, spanId: /^[\da-f]{16}$/ })
   t.hasStrict(a, { service: 'kubectl (user admin)', parentSpanId: undefined })
   t.not(a.traceId, fault.traceId)
-  t.hasStrict(b, { service: 'job-controller', name: 'created pod b', traceId: fault.traceId, parentSpanId: fault.spanId })
+  t.hasStrict(b, {
+    service: 'job-controller',
+    name: 'created pod b',
+    traceId: fault.traceId,
+    parentSpanId: fault.spanId
+  })
   t.hasStrict(c, { traceId: fault.traceId, parentSpanId: b.spanId, links: [{ traceId: a.traceId, spanId: a.spanId }] })
   t.strictSame(spansOf(records.slice(0, 3))[2].spanId, b.spanId, 'an earlier export has the same IDs')
 })

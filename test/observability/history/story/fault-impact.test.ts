@@ -8,21 +8,57 @@ import type { ActionRecord, TraceRecord } from '../../../../lib/runtime/trace/in
 const ms = 1_000
 const faultUs = 1_000 * ms
 
-const store = (atUs: number, machine: string, role: string, leader: string, state: 'running' | 'down' = 'running'): TraceRecord => ({
+const store = (
+  atUs: number,
+  machine: string,
+  role: string,
+  leader: string,
+  state: 'running' | 'down' = 'running'
+): TraceRecord => ({
   ...{ what: 'actor', atUs, address: `${machine}/store`, actor: 'store', thread: machine, state, reason: '' },
   facts: { role, term: leader === 'b' ? 2 : 1, leader }
 })
 const message = (atUs: number, overrides: object): TraceRecord => ({
-  ...{ what: 'message', atUs, sentUs: atUs, id: atUs, cause: 0, from: 'b/store', to: 'a/apiserver', kind: 'answer', type: '', text: '' },
+  ...{
+    what: 'message',
+    atUs,
+    sentUs: atUs,
+    id: atUs,
+    cause: 0,
+    from: 'b/store',
+    to: 'a/apiserver',
+    kind: 'answer',
+    type: '',
+    text: ''
+  },
   ...overrides
 })
 const writeResponse = (atUs: number): TraceRecord => message(atUs, { text: 'succeeded true' })
 const web = (atUs: number, readyReplicas: number): TraceRecord => ({
   ...{ what: 'object', atUs, revision: atUs, key: 'statefulsets/default/web' },
-  object: { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 'web' }, spec: { replicas: 1 }, status: { readyReplicas } }
+  object: {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name: 'web' },
+    spec: { replicas: 1 },
+    status: { readyReplicas }
+  }
 })
-const kill: ActionRecord = { what: 'deed', atUs: faultUs, deed: 'kill', text: 'You kill a/store', targets: ['a/store'], isHarm: true }
-const before = [store(1, 'a', 'leader', 'a'), store(2, 'b', 'follower', 'a'), store(3, 'c', 'follower', 'a'), web(4, 1), writeResponse(5)]
+const kill: ActionRecord = {
+  what: 'deed',
+  atUs: faultUs,
+  deed: 'kill',
+  text: 'You kill a/store',
+  targets: ['a/store'],
+  isHarm: true
+}
+const before = [
+  store(1, 'a', 'leader', 'a'),
+  store(2, 'b', 'follower', 'a'),
+  store(3, 'c', 'follower', 'a'),
+  web(4, 1),
+  writeResponse(5)
+]
 const election = [
   store(faultUs + ms, 'a', 'leader', 'a', 'down'),
   store(faultUs + 2 * ms, 'b', 'follower', ''),
@@ -49,16 +85,19 @@ const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[]
   ...verdictLines(impact, activeFaults)
 ]
 
-t.test('the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery', async t => {
-  const impact = impactOf([...election, writeResponse(faultUs + ms / 2), writeResponse(faultUs + 9 * ms), restart])
-  t.strictSame(reportLines(impact), [
-    'noticed after 2 ms',
-    'new leader after 6 ms: b/store',
-    'first write after 9 ms',
-    'recovered after 300 ms'
-  ])
-  t.ok(isSettled(impact))
-})
+t.test(
+  'the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery',
+  async t => {
+    const impact = impactOf([...election, writeResponse(faultUs + ms / 2), writeResponse(faultUs + 9 * ms), restart])
+    t.strictSame(reportLines(impact), [
+      'noticed after 2 ms',
+      'new leader after 6 ms: b/store',
+      'first write after 9 ms',
+      'recovered after 300 ms'
+    ])
+    t.ok(isSettled(impact))
+  }
+)
 
 t.test('the impact report lists the recovery milestones that were never reached', async t => {
   const impact = impactOf(election.slice(0, 1), null, kill, rejected)
@@ -74,7 +113,10 @@ t.test('the impact report lists the recovery milestones that were never reached'
 })
 
 t.test('the cluster counts as recovered only once the fault and all problems have ended', async t => {
-  t.equal(impactOf([...election, restart, web(faultUs + 900 * ms, 0), web(faultUs + 950 * ms, 1)]).recoveredUs, faultUs + 950 * ms)
+  t.equal(
+    impactOf([...election, restart, web(faultUs + 900 * ms, 0), web(faultUs + 950 * ms, 1)]).recoveredUs,
+    faultUs + 950 * ms
+  )
   t.equal(impactOf([], faultUs + 700 * ms).recoveredUs, faultUs + 700 * ms)
   t.equal(impactOf([], null).recoveredUs, undefined)
 })
@@ -95,7 +137,9 @@ t.test('recovery requires a successful write through the API, not only one to th
 
 t.test('the report omits milestones that do not apply to the fault', async t => {
   const linesOf = (target: string, isAffected: boolean): string[] =>
-    milestoneLines(impactOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isAffected }))
+    milestoneLines(
+      impactOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isAffected })
+    )
   t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
   t.strictSame(linesOf('c/store', true), ['first write after 9 ms'])
   t.strictSame(linesOf('worker-1/kube-proxy', false), [])
@@ -114,7 +158,11 @@ const actorFacts = (atUs: number, address: string, actor: string, facts: object)
 
 t.test('failing requests delay the recovery until their count stops growing', async t => {
   const failing = (afterMs: number, failedRequests: number): TraceRecord =>
-    actorFacts(faultUs + afterMs * ms, 'a/apiserver', 'apiserver', { failedRequests, failedCodes: '504', failedByFaults: '' })
+    actorFacts(faultUs + afterMs * ms, 'a/apiserver', 'apiserver', {
+      failedRequests,
+      failedCodes: '504',
+      failedByFaults: ''
+    })
   const records = [failing(100, 10), failing(1_100, 20), web(faultUs + 1_200 * ms, 1)]
   t.equal(impactOf(records).recoveredUs, undefined)
   const cleared = actorFacts(faultUs + 4_000 * ms, 'a/apiserver', 'apiserver', {})
@@ -124,7 +172,13 @@ t.test('failing requests delay the recovery until their count stops growing', as
 t.test('the cluster has not recovered while a container of a deleted pod runs', async t => {
   const pod = (atUs: number, uid: string): TraceRecord => {
     const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }
-    const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'db-0', uid }, spec: { nodeName: 'b' }, status }
+    const object = {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { namespace: 'default', name: 'db-0', uid },
+      spec: { nodeName: 'b' },
+      status
+    }
     return { what: 'object', atUs, revision: atUs, key: 'pods/default/db-0', object }
   }
   const container = (atUs: number, podUid: string, facts = {}): TraceRecord =>
@@ -136,7 +190,11 @@ t.test('the cluster has not recovered while a container of a deleted pod runs', 
   t.strictSame(problemsAfter(...running), [])
   t.strictSame(problemsAfter(container(20, 'old')), [], 'a pod that has not been loaded yet is not taken for deleted')
   t.strictSame(problemsAfter(...running, deleted), ['a still runs the deleted pod default/db-0'])
-  t.equal(problemsAfter(container(20, 'old'), web(30, 1)).length, 1, 'a pod that was deleted before the recording began counts')
+  t.equal(
+    problemsAfter(container(20, 'old'), web(30, 1)).length,
+    1,
+    'a pod that was deleted before the recording began counts'
+  )
   const replaced = [...running, pod(40, 'new'), container(50, 'new')]
   t.strictSame(problemsAfter(...replaced), ['a still runs the deleted pod default/db-0'])
   const exitUs = faultUs + 2_000 * ms

@@ -1,4 +1,5 @@
-// Tests the sentences of the dashboard's event feed (the story), using small handwritten histories and a simulated cluster.
+// Tests the sentences of the dashboard's event feed (the story), using small handwritten histories and a simulated
+// cluster.
 
 import '../../../slow.js'
 import t from 'tap'
@@ -11,7 +12,17 @@ const second = 1_000_000
 
 const actor = (atUs, address, overrides = {}) => {
   const kind = address.split('/')[1]
-  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts: {}, ...overrides }
+  return {
+    what: 'actor',
+    atUs,
+    address,
+    actor: kind,
+    thread: address,
+    state: 'running',
+    reason: '',
+    facts: {},
+    ...overrides
+  }
 }
 const store = (atUs, machine, role, term, leader, overrides = {}) =>
   actor(atUs, `${machine}/store`, { facts: { role, term, leader }, ...overrides })
@@ -37,7 +48,9 @@ const object = (atUs, key, kind, fields) => ({
   object: { apiVersion: 'v1', kind, ...fields, metadata: { name: key.split('/').at(-1), ...fields.metadata } }
 })
 const node = (atUs, name, isReady) =>
-  object(atUs, `minions/${name}`, 'Node', { status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] } })
+  object(atUs, `minions/${name}`, 'Node', {
+    status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] }
+  })
 const deployment = (atUs, replicas, ready, generation = 1) =>
   object(atUs, 'deployments/default/web', 'Deployment', {
     metadata: { generation },
@@ -93,7 +106,11 @@ const cases = {
   ],
   'the story reports a store that hands its leadership over': [
     [...stores, store(second, 'a', 'follower', 2, 'b/store'), store(second + 1_000, 'b', 'leader', 2, 'b/store')],
-    [...startupSentences, "a's store steps down as leader", "b's store becomes leader in term 2 · 1 ms after its predecessor stepped down"]
+    [
+      ...startupSentences,
+      "a's store steps down as leader",
+      "b's store becomes leader in term 2 · 1 ms after its predecessor stepped down"
+    ]
   ],
   'the story reports each component that loses its leadership, however that happens': [
     [
@@ -125,21 +142,24 @@ const cases = {
       "a's scheduler and controller-manager lose their leadership and exit"
     ]
   ],
-  'the story reports each change of the holder of a Lease, except for heartbeats and for components that report it themselves': [
+  'the story reports each change of the holder of a Lease, except for heartbeats and for components that report it themselves':
     [
-      candidate(1, 'a/scheduler', false),
-      ...['one', 'one', 'two', '', 'one'].map((holder, index) => lease(10 + index, 'default', 'operator', holder)),
-      { ...lease(20, 'default', 'operator', ''), object: null },
-      ...['a/scheduler_1', 'b/scheduler'].map((holder, index) => lease(30 + index, 'kube-system', 'kube-scheduler', holder)),
-      ...['w', ''].map((holder, index) => lease(40 + index, 'kube-node-lease', 'w', holder))
+      [
+        candidate(1, 'a/scheduler', false),
+        ...['one', 'one', 'two', '', 'one'].map((holder, index) => lease(10 + index, 'default', 'operator', holder)),
+        { ...lease(20, 'default', 'operator', ''), object: null },
+        ...['a/scheduler_1', 'b/scheduler'].map((holder, index) =>
+          lease(30 + index, 'kube-system', 'kube-scheduler', holder)
+        ),
+        ...['w', ''].map((holder, index) => lease(40 + index, 'kube-node-lease', 'w', holder))
+      ],
+      [
+        'one loses the Lease default/operator to two',
+        'two no longer holds the Lease default/operator',
+        'one takes the Lease default/operator',
+        'one no longer holds the Lease default/operator'
+      ]
     ],
-    [
-      'one loses the Lease default/operator to two',
-      'two no longer holds the Lease default/operator',
-      'one takes the Lease default/operator',
-      'one no longer holds the Lease default/operator'
-    ]
-  ],
   'the story reports the startup of the store': [stores, startupSentences],
   'the story reports the death and restart of a user’s controller, but not its removal': [
     [
@@ -187,7 +207,13 @@ const cases = {
     [...startupSentences, "b's store dies: out of memory"]
   ],
   'the story reports the creation and scaling of a Deployment': [
-    [deployment(1000, 3, 0), deployment(2000, 3, 1), deployment(41_000, 3, 3), deployment(50_000, 2, 3, 2), deployment(52_000, 2, 2, 2)],
+    [
+      deployment(1000, 3, 0),
+      deployment(2000, 3, 1),
+      deployment(41_000, 3, 3),
+      deployment(50_000, 2, 3, 2),
+      deployment(52_000, 2, 2, 2)
+    ],
     [
       'Deployment web requests 3 pods',
       'web has all 3 pods ready · 40 ms after it was created',
@@ -276,7 +302,12 @@ const cases = {
       store(20_000, 'b', 'follower', 1, 'a/store'),
       action(100_000, 'pauseActor', 'b/store is paused', ['b/store'])
     ],
-    [...startupSentences, "b's store is killed", "b's store is running again · 19 ms after it died", "b's store is paused"]
+    [
+      ...startupSentences,
+      "b's store is killed",
+      "b's store is running again · 19 ms after it died",
+      "b's store is paused"
+    ]
   ],
   'actors that died together restart in one sentence, and others in their own': [
     [
@@ -309,10 +340,14 @@ const cases = {
     [{ what: 'verdict', atUs: 5, guarantee: 'a read sees what was written', excerpt: '' }],
     ['Violation: a read sees what was written']
   ],
-  'user-provided text is left unchanged': [[action(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
+  'user-provided text is left unchanged': [
+    [action(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])],
+    ['You kill <b>x</b>']
+  ]
 }
 
-for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(storyOf(records), expected))
+for (const [name, [records, expected]] of Object.entries(cases))
+  t.test(name, async t => t.strictSame(storyOf(records), expected))
 
 t.test('truncating the event feed at a given time removes later entries', async t => {
   const [records] = cases['the leader loses its power']
@@ -342,7 +377,8 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
     /^Deployment web requests 4 pods/,
     /^web has all 4 pods ready [\d.]+ ms after it was created/,
     /^You cut the power of control-0/,
-    /becomes leader in term [2-9] .* ms after its predecessor died/, // The term may be above 2, because the vote can split.
+    // The term may be above 2, because the vote can split.
+    /becomes leader in term [2-9] .* ms after its predecessor died/,
     /^control-0 .*again .* after it died/,
     /^The store accepts writes again/,
     /^You kill worker-1/,
@@ -371,13 +407,17 @@ t.test('the event feed does not report recovery while a problem remains', async 
   const script = [
     {
       atUs: 2 * second,
-      deed: { action: 'apply', text: webManifest.replace('containers:', 'nodeSelector: {some: where}\n      containers:') }
+      deed: {
+        action: 'apply',
+        text: webManifest.replace('containers:', 'nodeSelector: {some: where}\n      containers:')
+      }
     },
     { atUs: 3 * second, deed: { action: 'kill', targets: ['control-0/store'] } },
     { atUs: 6 * second, deed: { action: 'remove', key: 'deployments/default/web' } }
   ]
   const playground = new Playground({ cast: playgroundActors, seed: 7, script, record })
-  const recoveryTimesUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
+  const recoveryTimesUs = () =>
+    story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
   playground.run(5.9 * second)
   t.match(problemsAt(history, 5.9 * second)[0].text, /^Deployment default\/web: Pod web-\S+ has no node$/)
   t.strictSame(recoveryTimesUs(), [])

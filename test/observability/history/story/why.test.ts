@@ -1,7 +1,12 @@
 // Tests the answers that the timeline gives for its sentences and objects, in a simulated cluster.
 
 import t from 'tap'
-import { explainObjectAt, explainSentence, FaultImpactTracker, Story } from '../../../../lib/observability/history/story/index.js'
+import {
+  explainObjectAt,
+  explainSentence,
+  FaultImpactTracker,
+  Story
+} from '../../../../lib/observability/history/story/index.js'
 import { Playground } from '../../../../lib/tools/dashboard/playground/index.js'
 import { messagesOfSteps } from '../../../../lib/tools/dashboard/views/index.js'
 import { playgroundActors, webManifest } from '../../../tools/dashboard/playground/fixture-cluster.js'
@@ -29,7 +34,9 @@ const answerTo = pattern =>
     story.sentences().findLast(({ text }) => pattern.test(text))
   )
 const textsOf = ({ shortChain }) => shortChain.map(({ text }) => text)
-const podKey = history.objectRecordsAt(history.untilUs, 'pods/').find(({ object }) => object.spec.nodeName === 'worker-1').key
+const podKey = history
+  .objectRecordsAt(history.untilUs, 'pods/')
+  .find(({ object }) => object.spec.nodeName === 'worker-1').key
 
 t.test('a sentence leads to the fault that the record gives as its cause, and to no other', async t => {
   t.match(textsOf(answerTo(/worker-1 is NotReady/)), [/^You killed worker-1/, /marked worker-1 unreachable/])

@@ -2,7 +2,16 @@
 // writes, the pod keeps the old configuration, and no object shows this. The fixed version annotates the pod with the
 // configuration that it started with.
 
-import { assertCacheCurrent, containers, ensure, getCachedChild, isFixed, type Pattern, remove, setStatus } from '../operator-framework.js'
+import {
+  assertCacheCurrent,
+  containers,
+  ensure,
+  getCachedChild,
+  isFixed,
+  type Pattern,
+  remove,
+  setStatus
+} from '../operator-framework.js'
 
 export const pattern: Pattern = {
   owns: ['configmaps', 'pods'],
@@ -13,7 +22,8 @@ export const pattern: Pattern = {
     const before = getCachedChild(database, 'configmaps', name)
     const pod = getCachedChild(database, 'pods', name)
     await ensure(database, 'configmaps', { metadata: { name }, data: { config } })
-    if (!isFixed && pod && before && before.data?.config !== config) database = await setStatus(database, { replace: pod.metadata.uid })
+    if (!isFixed && pod && before && before.data?.config !== config)
+      database = await setStatus(database, { replace: pod.metadata.uid })
 
     if (pod && (isFixed ? pod.metadata.annotations?.config !== config : database.status?.replace === pod.metadata.uid))
       return remove('pods', pod)

@@ -2,7 +2,15 @@
 // the second Secret is never created.
 
 import { randomBytes } from 'node:crypto'
-import { create, type Database, getCachedChild, isFixed, type Pattern, repair, setStatus } from '../operator-framework.js'
+import {
+  create,
+  type Database,
+  getCachedChild,
+  isFixed,
+  type Pattern,
+  repair,
+  setStatus
+} from '../operator-framework.js'
 
 export const pattern: Pattern = {
   owns: ['secrets'],

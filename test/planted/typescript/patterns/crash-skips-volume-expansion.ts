@@ -1,5 +1,5 @@
-// This operator deletes the StatefulSet before it expands the claims. After a crash in between, nothing shows that they are too small.
-// The fixed version expands them first.
+// This operator deletes the StatefulSet before it expands the claims. After a crash in between, nothing shows that they
+// are too small. The fixed version expands them first.
 
 import { assertCacheCurrent, ensure, getCachedChild, isFixed, type Pattern, remove } from '../operator-framework.js'
 import { expandClaims, type SetSpec, statefulSetOf, storageOf } from '../stateful-set.js'

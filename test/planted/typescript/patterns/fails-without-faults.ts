@@ -1,5 +1,5 @@
-// This operator never updates its ConfigMap, never removes its finalizer, and lists Secrets without checking whether it may.
-// Like a typed Go client, it drops each `false` from the spec when it adds the finalizer.
+// This operator never updates its ConfigMap, never removes its finalizer, and lists Secrets without checking whether it
+// may. Like a typed Go client, it drops each `false` from the spec when it adds the finalizer.
 
 import { pathOf, requestJson } from '../api.js'
 import { create, getCachedChild, type Pattern } from '../operator-framework.js'

@@ -44,11 +44,17 @@ async function tryAcquireOrRenew(): Promise<boolean> {
   const startedMs = performance.now()
   const path = pathOf('leases', 'default', 'databases')
   const lease = await requestJson<StoredObject<{ holderIdentity?: string }>>('GET', path).catch(ignoreNotFound)
-  const spec = { holderIdentity: identity, leaseDurationSeconds, renewTime: new Date().toISOString().replace('Z', '000Z') }
-  if (lease === undefined) await requestJson('POST', pathOf('leases', 'default'), { metadata: { name: 'databases' }, spec })
+  const spec = {
+    holderIdentity: identity,
+    leaseDurationSeconds,
+    renewTime: new Date().toISOString().replace('Z', '000Z')
+  }
+  if (lease === undefined)
+    await requestJson('POST', pathOf('leases', 'default'), { metadata: { name: 'databases' }, spec })
   else {
     // As in client-go, expiry is measured on the local clock, from the last observed change of the Lease.
-    if (lease.metadata.resourceVersion !== observed.version) observed = { version: lease.metadata.resourceVersion, atMs: performance.now() }
+    if (lease.metadata.resourceVersion !== observed.version)
+      observed = { version: lease.metadata.resourceVersion, atMs: performance.now() }
     const isHeldByOther = (lease.spec.holderIdentity || identity) !== identity
     if (isHeldByOther && performance.now() < observed.atMs + leaseDurationSeconds * 1_000) return false
     await requestJson('PUT', path, { ...lease, spec })

@@ -2,7 +2,15 @@
 // ConfigMaps, and the reconcile that its status update triggers finds the generation already handled.
 
 import { ApiError, ignoreNotFound, pathOf, requestJson } from '../api.js'
-import { assertCacheCurrent, create, isFixed, ownerReferencesTo, type Pattern, repair, setStatus } from '../operator-framework.js'
+import {
+  assertCacheCurrent,
+  create,
+  isFixed,
+  ownerReferencesTo,
+  type Pattern,
+  repair,
+  setStatus
+} from '../operator-framework.js'
 
 export const pattern: Pattern = {
   owns: [],
@@ -10,7 +18,10 @@ export const pattern: Pattern = {
     await assertCacheCurrent(database)
     const { name, namespace, generation } = database.metadata
     if (database.status?.observedGeneration === generation) return
-    const desired = { metadata: { name, ownerReferences: ownerReferencesTo(database) }, data: { config: database.spec.config } }
+    const desired = {
+      metadata: { name, ownerReferences: ownerReferencesTo(database) },
+      data: { config: database.spec.config }
+    }
     const configMap = await requestJson('GET', pathOf('configmaps', namespace, name)).catch(ignoreNotFound)
     if (configMap === undefined) await create(database, 'configmaps', desired)
     else

@@ -18,7 +18,10 @@ export const pattern: Pattern = {
   },
   async reconcile(database) {
     await assertCacheCurrent(database)
-    await ensure(database, 'configmaps', { metadata: { name: database.metadata.name }, data: { config: database.spec.config } })
+    await ensure(database, 'configmaps', {
+      metadata: { name: database.metadata.name },
+      data: { config: database.spec.config }
+    })
   }
 }
 
@@ -32,9 +35,12 @@ async function tryAcquireOrRenew(): Promise<boolean> {
   const path = pathOf('configmaps', 'default', 'lock')
   const lock = await requestJson('GET', path).catch(ignoreNotFound)
   const held = JSON.parse(lock?.metadata.annotations?.[annotation] ?? '{}')
-  if (held.holderIdentity !== holderIdentity && Date.now() < Date.parse(held.renewTime) + 1_000 * leaseDurationSeconds) return false
+  if (held.holderIdentity !== holderIdentity && Date.now() < Date.parse(held.renewTime) + 1_000 * leaseDurationSeconds)
+    return false
   const annotations = { [annotation]: JSON.stringify({ holderIdentity, leaseDurationSeconds, renewTime: new Date() }) }
   const metadata = { ...lock?.metadata, name: 'lock', annotations }
-  await (lock === undefined ? requestJson('POST', pathOf('configmaps', 'default'), { metadata }) : requestJson('PUT', path, { metadata }))
+  await (lock === undefined
+    ? requestJson('POST', pathOf('configmaps', 'default'), { metadata })
+    : requestJson('PUT', path, { metadata }))
   return true
 }

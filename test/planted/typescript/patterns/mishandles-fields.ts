@@ -49,7 +49,8 @@ export const pattern: Pattern = {
 
 const fallback = (isFixed ? '' : undefined) as string
 const scheduleOf = ({ spec }: Database): string => (spec.backup ? (spec.backup.schedule ?? fallback).trim() : 'never')
-const certificateOf = (secret?: StoredObject): string => (secret ? (secret.data?.['tls.crt'] ?? fallback).trim() : 'none')
+const certificateOf = (secret?: StoredObject): string =>
+  secret ? (secret.data?.['tls.crt'] ?? fallback).trim() : 'none'
 
 /** Resolves to an error message for the status, if there is one. */
 async function reconcileConfig(database: Database): Promise<string | undefined> {
@@ -57,7 +58,9 @@ async function reconcileConfig(database: Database): Promise<string | undefined> 
   const { tlsSecret, locale = 'en' } = database.spec
   const current = getCachedChild(database, 'configmaps', name)?.data?.locale ?? locale
   if (!isFixed && current !== locale && !/^[a-z]{2}$/.test(current)) return 'failed to parse the locale'
-  const secret = tlsSecret ? await requestJson('GET', pathOf('secrets', namespace, tlsSecret)).catch(ignoreNotFound) : undefined
+  const secret = tlsSecret
+    ? await requestJson('GET', pathOf('secrets', namespace, tlsSecret)).catch(ignoreNotFound)
+    : undefined
   // An error thrown in this callback is uncaught.
   const data = await new Promise(resolve =>
     setImmediate(() => resolve({ locale, schedule: scheduleOf(database), certificate: certificateOf(secret) }))

@@ -1,4 +1,5 @@
-// This operator has no bug. Each process appends to a file of its own in the folder $STARTS, so a test can count who did which work.
+// This operator has no bug. Each process appends to a file of its own in the folder $STARTS, so a test can count who
+// did which work.
 
 import { randomUUID } from 'node:crypto'
 import { appendFileSync } from 'node:fs'
@@ -13,9 +14,11 @@ export const pattern: Pattern = {
     await assertCacheCurrent(database)
     const { name, generation } = database.metadata
     appendFileSync(file, `generation ${generation}\n`)
-    await ensure(database, 'configmaps', { metadata: { name }, data: { spec: JSON.stringify(database.spec) } }).catch(error => {
-      appendFileSync(file, `error ${error.code}\n`)
-      throw error
-    })
+    await ensure(database, 'configmaps', { metadata: { name }, data: { spec: JSON.stringify(database.spec) } }).catch(
+      error => {
+        appendFileSync(file, `error ${error.code}\n`)
+        throw error
+      }
+    )
   }
 }

@@ -1,7 +1,15 @@
 // This operator tracks pods that its cache does not show yet, but only after the create has succeeded. If the response
 // is lost while the cache lags, it creates a second pod. The fixed version checks the server before it creates one.
 
-import { cachedChildren, containers, create, isFixed, listChildren, type Pattern, repair } from '../operator-framework.js'
+import {
+  cachedChildren,
+  containers,
+  create,
+  isFixed,
+  listChildren,
+  type Pattern,
+  repair
+} from '../operator-framework.js'
 
 /** The UIDs of the databases whose pod was created but is not in the cache yet. */
 const expected = new Set<string>()

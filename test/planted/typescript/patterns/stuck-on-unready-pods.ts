@@ -1,4 +1,5 @@
-// This operator updates its StatefulSet only while all pods are ready, so it never recovers from an image that cannot be pulled.
+// This operator updates its StatefulSet only while all pods are ready, so it never recovers from an image that cannot
+// be pulled.
 
 import { assertCacheCurrent, containers, ensure, getCachedChild, isFixed, type Pattern } from '../operator-framework.js'
 

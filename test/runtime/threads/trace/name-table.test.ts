@@ -9,7 +9,8 @@ function filledTable() {
   const memory = viewTraceMemory(new SharedArrayBuffer(traceMemoryBytes))
   const table = new NameTableWriter(memory)
   const numbers = []
-  for (let more = 20; more > 0; more -= table.generation) numbers.push(table.intern(name(numbers.length), numbers.length))
+  for (let more = 20; more > 0; more -= table.generation)
+    numbers.push(table.intern(name(numbers.length), numbers.length))
   return { book: table, reader: new NameTableReader(memory, text => text), numbers }
 }
 
@@ -24,7 +25,11 @@ t.test('a discarded name stays readable until the reader refreshes', async t => 
   const slot = numbers.length - 1
   reader.refresh()
   table.forgetBefore(slotsMax)
-  t.equal(reader.lookup(slot, numbers[slot]), name(slot), 'the name resolves if it was read before the slot was discarded')
+  t.equal(
+    reader.lookup(slot, numbers[slot]),
+    name(slot),
+    'the name resolves if it was read before the slot was discarded'
+  )
   reader.refresh()
   t.equal(reader.lookup(slot, numbers[slot]), undefined, 'the name is undefined if it was read afterwards')
 })

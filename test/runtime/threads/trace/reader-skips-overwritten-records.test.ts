@@ -33,11 +33,21 @@ function readWhile(before: number, meanwhile: number) {
   const skipped = slots.take(slotsMax, writer.nowUs())
   const stamps: number[] = []
   for (; slots.atUs < Number.POSITIVE_INFINITY; slots.next()) stamps.push(slots.extra)
-  return { first: stamps[0] ?? before + 1, last: stamps.at(-1) ?? before, count: stamps.length, skipped: skipped?.messages ?? 0 }
+  return {
+    first: stamps[0] ?? before + 1,
+    last: stamps.at(-1) ?? before,
+    count: stamps.length,
+    skipped: skipped?.messages ?? 0
+  }
 }
 
 const whole = 3 * slotsMax
-const cases: readonly { readonly before: number; readonly meanwhile: number; readonly least: number; readonly most: number }[] = [
+const cases: readonly {
+  readonly before: number
+  readonly meanwhile: number
+  readonly least: number
+  readonly most: number
+}[] = [
   { before: 0, meanwhile: 0, least: 0, most: 0 },
   { before: 100, meanwhile: 100, least: 100, most: 100 },
   // The writer wraps around for the first time during the copy.

@@ -77,7 +77,11 @@ test("a thread's trace can still be read after the thread is killed", async (t, 
   await h.kill({ thread: b })
   await until('the exit is traced', () => lastOf(records, b)?.state === 'down')
   t.hasStrict(lastOf(records, b), { reason: 'killed' })
-  t.ok(records.some(record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')))
+  t.ok(
+    records.some(
+      record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')
+    )
+  )
   t.equal(between(records, 'root/client', b).length, 1)
 })
 
@@ -109,7 +113,10 @@ test('the trace records a message lost to a cut, a pause, and a change of clock 
 test(
   'reading the trace fails if tracing is off',
   async (t, h) => {
-    t.hasStrict(await h.runtime.call(traceReader, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
+    t.hasStrict(await h.runtime.call(traceReader, timeoutMs, 'read'), {
+      ok: false,
+      error: { code: 'not traced', definite: true }
+    })
   },
   {}
 )

@@ -1,4 +1,5 @@
-// Provides trace buffers without real threads. A test writes to them as a thread would, and reads them as the trace port does.
+// Provides trace buffers without real threads. A test writes to them as a thread would, and reads them as the trace
+// port does.
 
 import type { Envelope } from '../../../../lib/runtime/actor/index.js'
 import { TraceArchive } from '../../../../lib/runtime/threads/trace/archive.js'
@@ -75,7 +76,8 @@ export class TraceFixture {
   }
 }
 
-export const messagesIn = (records: readonly TraceRecord[]): MessageRecord[] => records.filter(record => record.what === 'message')
+export const messagesIn = (records: readonly TraceRecord[]): MessageRecord[] =>
+  records.filter(record => record.what === 'message')
 
 /** Traces a message as sent by one thread and handled by another. */
 export function deliver(from: TraceWriter, to: TraceWriter, envelope: Envelope): Envelope {

@@ -7,8 +7,10 @@ import { deliver, message, messagesIn, TraceFixture } from './trace-fixture.js'
 const a = 'm1/a'
 const b = 'm2/b'
 const threadsIdle = 23
-const gapsIn = (records: readonly { readonly what: string }[]): GapRecord[] => records.filter(({ what }) => what === 'gap') as GapRecord[]
-const outline = ({ from, to, kind, type }: MessageRecord): string => `${from} ${kind}${type === '' ? '' : ` ${type}`} ${to}`
+const gapsIn = (records: readonly { readonly what: string }[]): GapRecord[] =>
+  records.filter(({ what }) => what === 'gap') as GapRecord[]
+const outline = ({ from, to, kind, type }: MessageRecord): string =>
+  `${from} ${kind}${type === '' ? '' : ` ${type}`} ${to}`
 
 t.test('a request and the messages that it causes are each traced once, in order, with their cause', async t => {
   const fixture = new TraceFixture()
@@ -148,7 +150,8 @@ t.test("a busy thread stops tracing at the reader's limit, but still traces Raft
   }
   const count = 20_000
   read()
-  for (let n = 1; n <= count; n++) deliver(one, two, message('tell', a, b, n % 5_000 === 0 ? 'raft' : `n${n}`, n % 5_000 === 0 ? vote : {}))
+  for (let n = 1; n <= count; n++)
+    deliver(one, two, message('tell', a, b, n % 5_000 === 0 ? 'raft' : `n${n}`, n % 5_000 === 0 ? vote : {}))
   read()
   fixture.readerAheadUs += 2_000_000
   read()
@@ -297,27 +300,32 @@ t.test('messages from different threads are both traced even if their sender and
   t.notOk(reported.some(({ isLost }) => isLost))
 })
 
-t.test('a trace reader that starts late gets the current actor and network states, however long ago they were recorded', async t => {
-  const fixture = new TraceFixture()
-  const { archive } = fixture
-  archive.memoryFor(1, 'm1/a')
-  archive.started(1, a, 'store', 1)
-  archive.started(1, 'm1/gone', 'store', 1)
-  archive.ended('m1/gone', 'done', 2)
-  archive.network({ cut: ['m1>m2'], slowMs: {} })
-  for (let term = 0; term < 10_000; term++) archive.shown(a, { term }, 10 + term)
-  archive.started(1, b, 'store', 20_000)
-  const records = archive.since({ thread: 0, state: 0 }).states
-  t.ok(records.length < 9000)
-  t.hasStrict(
-    records.find(({ what }) => what === 'network'),
-    { cuts: ['m1>m2'] }
-  )
-  const last = new Map(records.flatMap(record => (record.what === 'actor' ? [[record.address, record] as const] : [])))
-  t.hasStrict(last.get(a), { thread: 'm1/a', state: 'running', facts: { term: 9999 } })
-  t.ok(last.has(b))
-  t.notOk(last.has('m1/gone'))
-})
+t.test(
+  'a trace reader that starts late gets the current actor and network states, however long ago they were recorded',
+  async t => {
+    const fixture = new TraceFixture()
+    const { archive } = fixture
+    archive.memoryFor(1, 'm1/a')
+    archive.started(1, a, 'store', 1)
+    archive.started(1, 'm1/gone', 'store', 1)
+    archive.ended('m1/gone', 'done', 2)
+    archive.network({ cut: ['m1>m2'], slowMs: {} })
+    for (let term = 0; term < 10_000; term++) archive.shown(a, { term }, 10 + term)
+    archive.started(1, b, 'store', 20_000)
+    const records = archive.since({ thread: 0, state: 0 }).states
+    t.ok(records.length < 9000)
+    t.hasStrict(
+      records.find(({ what }) => what === 'network'),
+      { cuts: ['m1>m2'] }
+    )
+    const last = new Map(
+      records.flatMap(record => (record.what === 'actor' ? [[record.address, record] as const] : []))
+    )
+    t.hasStrict(last.get(a), { thread: 'm1/a', state: 'running', facts: { term: 9999 } })
+    t.ok(last.has(b))
+    t.notOk(last.has('m1/gone'))
+  }
+)
 
 t.test('resuming a thread resumes all of its actors except those that were paused individually', async t => {
   const { archive } = new TraceFixture()
@@ -325,7 +333,9 @@ t.test('resuming a thread resumes all of its actors except those that were pause
   archive.actorPaused(a, true)
   archive.threadPaused([a, b], true)
   archive.threadPaused([a, b], false)
-  const states = new Map(archive.since({ thread: 0, state: 0 }).states.flatMap(r => (r.what === 'actor' ? [[r.address, r.state]] : [])))
+  const states = new Map(
+    archive.since({ thread: 0, state: 0 }).states.flatMap(r => (r.what === 'actor' ? [[r.address, r.state]] : []))
+  )
   t.strictSame(
     [...states],
     [
@@ -336,5 +346,8 @@ t.test('resuming a thread resumes all of its actors except those that were pause
 })
 
 t.test('the trace buffers of an idle cluster take less than 10 MB', async t => {
-  t.ok(threadsIdle * traceMemoryBytes < 10e6, `the buffers take less than 10 MB (${threadsIdle * traceMemoryBytes} bytes)`)
+  t.ok(
+    threadsIdle * traceMemoryBytes < 10e6,
+    `the buffers take less than 10 MB (${threadsIdle * traceMemoryBytes} bytes)`
+  )
 })

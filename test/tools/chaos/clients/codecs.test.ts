@@ -39,18 +39,32 @@ t.test('a response is one line of JSON for the pending operation', async t => {
     [add, '{"type":"ok"}\n{"type":"ok"}', /no operation/],
     [undefined, '{"type":"ok"}', /no operation/]
   ]
-  for (const [request, line, reason] of mistakes) t.match(decode(jsonCodec, request, `${line}\n`), { kind: 'invalid', reason })
+  for (const [request, line, reason] of mistakes)
+    t.match(decode(jsonCodec, request, `${line}\n`), { kind: 'invalid', reason })
 })
 
-t.test('a command can quote, read its input, redirect and exit without harming the shell', { skip: skipUnlessUnixShell }, async t => {
-  const input = shellCodec.encode({ ...add, script: `cat; printf '%s' "it's"\necho no >&2; exec 2>/dev/null; exit 13 # done` })
-  const { stdout, stderr } = spawnSync('sh', { input, encoding: 'utf8' })
-  t.strictSame(decode(shellCodec, add, stdout, stderr, 1), { kind: 'command', code: 13, stdout: "it's", stderr: 'no\n' })
-  t.equal(decode(shellCodec, add, stdout), undefined)
-})
+t.test(
+  'a command can quote, read its input, redirect and exit without harming the shell',
+  { skip: skipUnlessUnixShell },
+  async t => {
+    const input = shellCodec.encode({
+      ...add,
+      script: `cat; printf '%s' "it's"\necho no >&2; exec 2>/dev/null; exit 13 # done`
+    })
+    const { stdout, stderr } = spawnSync('sh', { input, encoding: 'utf8' })
+    t.strictSame(decode(shellCodec, add, stdout, stderr, 1), {
+      kind: 'command',
+      code: 13,
+      stdout: "it's",
+      stderr: 'no\n'
+    })
+    t.equal(decode(shellCodec, add, stdout), undefined)
+  }
+)
 
 t.test('the example client in Node keeps its connection, and tells failed from indeterminate writes', async t => {
-  for (const name of ['client.mjs', 'client.py']) t.ok(readFileSync(`examples/databases/clients/${name}`, 'utf8').split('\n').length < 40)
+  for (const name of ['client.mjs', 'client.py'])
+    t.ok(readFileSync(`examples/databases/clients/${name}`, 'utf8').split('\n').length < 40)
   const replies = [':1\r\n', '*1\r\n$1\r\n7\r\n']
   const server = createServer(socket => {
     server.close()
@@ -68,6 +82,9 @@ t.test('the example client in Node keeps its connection, and tells failed from i
     [add, 'fail']
   ] as const) {
     client.stdin.write(jsonCodec.encode(request))
-    t.match(decode(jsonCodec, request, `${(await lines.next()).value}\n`), { type, ...(request === read && { value: ['7'] }) })
+    t.match(decode(jsonCodec, request, `${(await lines.next()).value}\n`), {
+      type,
+      ...(request === read && { value: ['7'] })
+    })
   }
 })

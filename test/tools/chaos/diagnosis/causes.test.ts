@@ -3,7 +3,10 @@
 import t from 'tap'
 import { diagnose, PodHistories } from '../../../../lib/tools/chaos/diagnosis/index.js'
 
-const service = (name, spec = {}) => ({ metadata: { name, namespace: 'default' }, spec: { selector: { app: name }, ...spec } })
+const service = (name, spec = {}) => ({
+  metadata: { name, namespace: 'default' },
+  spec: { selector: { app: name }, ...spec }
+})
 const [web, db] = [service('web'), service('db')]
 
 /** `changes` has a second, a phase and optionally a restart count for each state, such as `10 unready, 12 ready 1`. */
@@ -30,15 +33,23 @@ const call = (second, more = {}) => ({
   ...more
 })
 const refused = { why: 'the connection failed (ECONNREFUSED)' }
-const run = parts => diagnose({ incidents: [], failedCalls: [], pods: [], services: [web, db], budgets: [], events: [], ...parts })
+const run = parts =>
+  diagnose({ incidents: [], failedCalls: [], pods: [], services: [web, db], budgets: [], events: [], ...parts })
 
 const nodeLoss = [incident('node', 10, 30, 'a')]
 const lost = '16 unready, 33 ready 1'
 const drain = [incident('drain', 10, 20, 'a')]
 const rollout = [incident('change', 10, 10)]
 const other = pod('web-2', 'b')
-const budget = (name, app) => ({ metadata: { name, namespace: 'default' }, spec: { selector: { matchLabels: { app } } } })
-const killing = { reason: 'Killing', message: 'Container c failed liveness probe, will be restarted', involvedObject: { uid: 'web-1' } }
+const budget = (name, app) => ({
+  metadata: { name, namespace: 'default' },
+  spec: { selector: { matchLabels: { app } } }
+})
+const killing = {
+  reason: 'Killing',
+  message: 'Container c failed liveness probe, will be restarted',
+  involvedObject: { uid: 'web-1' }
+}
 const first = service('web', { selector: { name: 'web-1' } })
 const withPort = service('web', { ports: [{ port: 80 }] })
 const local = service('web', { internalTrafficPolicy: 'Local' })
@@ -48,7 +59,11 @@ const elected = service('db', { selector: undefined })
 
 const cases = {
   'a Service whose endpoints the application writes gets a minute to fail over': [
-    { incidents: nodeLoss, services: [elected], failedCalls: [5, 25, 85, 95].map(second => call(second, { service: elected })) },
+    {
+      incidents: nodeLoss,
+      services: [elected],
+      failedCalls: [5, 25, 85, 95].map(second => call(second, { service: elected }))
+    },
     { 'no-ready-pod': 2, failover: 2 }
   ],
   'an outage of the API excuses calls only while it lasts': [
@@ -64,7 +79,11 @@ const cases = {
     {}
   ],
   'a lost node costs calls only until it is noticed': [
-    { incidents: nodeLoss, pods: [pod('web-1', 'a', lost), other], failedCalls: [call(9), call(11), call(17), call(20)] },
+    {
+      incidents: nodeLoss,
+      pods: [pod('web-1', 'a', lost), other],
+      failedCalls: [call(9), call(11), call(17), call(20)]
+    },
     { unexplained: 2, 'node-detection': 2 }
   ],
   'only the clients of a node that returns are excused': [
@@ -76,11 +95,19 @@ const cases = {
     { 'one-replica': 0 }
   ],
   'replicas on one node explain the outage until they are ready again': [
-    { incidents: nodeLoss, pods: [pod('web-1', 'a', lost), pod('web-2', 'a', lost)], failedCalls: [call(11), call(32)] },
+    {
+      incidents: nodeLoss,
+      pods: [pod('web-1', 'a', lost), pod('web-2', 'a', lost)],
+      failedCalls: [call(11), call(32)]
+    },
     { 'one-node': 2 }
   ],
   'a Service that fails with its dependency shares that cause': [
-    { incidents: nodeLoss, pods: [pod('db-1', 'a', lost), other], failedCalls: [call(25, { service: db }), call(25), call(50)] },
+    {
+      incidents: nodeLoss,
+      pods: [pod('db-1', 'a', lost), other],
+      failedCalls: [call(25, { service: db }), call(25), call(50)]
+    },
     { 'one-replica': 2, unexplained: 1 }
   ],
   'a budget that keeps a pod on its node is named, and another budget is not': [
@@ -141,15 +168,26 @@ const cases = {
     { 'liveness-probe': 1, 'dns-outage': 1 }
   ],
   'a DNS outage does not excuse a container that exits': [
-    { incidents: [incident('dns', 10, 30)], pods: [pod('web-1', 'a', '20 unready, 22 ready 1')], failedCalls: [call(21)] },
+    {
+      incidents: [incident('dns', 10, 30)],
+      pods: [pod('web-1', 'a', '20 unready, 22 ready 1')],
+      failedCalls: [call(21)]
+    },
     { 'container-exits': 1 }
   ],
   'a pod that stops explains the calls to other Services only for a moment': [
-    { pods: [pod('db-1', 'a', '10 terminating'), other], failedCalls: [call(10.1), call(25), call(11, { service: db })] },
+    {
+      pods: [pod('db-1', 'a', '10 terminating'), other],
+      failedCalls: [call(10.1), call(25), call(11, { service: db })]
+    },
     { 'traffic-after-stopping': 2, unexplained: 1 }
   ],
   'a Service for one replica is no mistake while the others are starting': [
-    { incidents: drain, services: [first], pods: [pod('web-1', 'a', '11 terminating'), pod('web-2', 'b', '5 unready')] },
+    {
+      incidents: drain,
+      services: [first],
+      pods: [pod('web-1', 'a', '11 terminating'), pod('web-2', 'b', '5 unready')]
+    },
     { 'single-pod-service': 0 }
   ],
   'a Service that selects one of several replicas is no mistake': [
@@ -188,24 +226,38 @@ const cases = {
 }
 
 for (const [title, [parts, expected]] of Object.entries(cases))
-  t.test(title, async t => t.strictSame(Object.fromEntries(run(parts).causes.map(({ id, failedCalls }) => [id, failedCalls])), expected))
+  t.test(title, async t =>
+    t.strictSame(Object.fromEntries(run(parts).causes.map(({ id, failedCalls }) => [id, failedCalls])), expected)
+  )
 
 t.test('a simulated pod that stops at once is named, even if no call happened to fail', async t => {
   const idsOf = (container, more = {}) => {
     const stopping = pod('web-1', 'a', '10 terminating, 11 gone', { container })
     stopping.pod.spec.restartPolicy = 'Always'
-    return run({ isSimulated: true, incidents: drain, services: [withPort], pods: [stopping, other], ...more }).causes.map(({ id }) => id)
+    return run({
+      isSimulated: true,
+      incidents: drain,
+      services: [withPort],
+      pods: [stopping, other],
+      ...more
+    }).causes.map(({ id }) => id)
   }
   t.strictSame(idsOf({}), ['traffic-after-stopping'])
   t.strictSame(idsOf({ lifecycle: { preStop: { exec: { command: ['sleep', '2'] } } } }), [])
   t.strictSame(idsOf({}, { isSimulated: false }), [], 'a real program may finish its calls')
-  t.strictSame(idsOf({}, { services: [service('web', { ...withPort.spec, clusterIP: 'None' })] }), [], 'a headless Service has no rules')
+  t.strictSame(
+    idsOf({}, { services: [service('web', { ...withPort.spec, clusterIP: 'None' })] }),
+    [],
+    'a headless Service has no rules'
+  )
 })
 
 t.test('a drain of some workloads does not blame the budget of another', async t => {
   const idsOf = workloads => {
     const incidents = [{ ...drain[0], hasFailed: true, workloads }]
-    return run({ incidents, pods: [pod('web-1', 'a'), other], budgets: [budget('web', 'web')] }).causes.map(({ id }) => id)
+    return run({ incidents, pods: [pod('web-1', 'a'), other], budgets: [budget('web', 'web')] }).causes.map(
+      ({ id }) => id
+    )
   }
   t.strictSame([idsOf(['deployment/web']), idsOf(['deployment/db'])], [['budget-blocks-drain'], []])
 })

@@ -21,7 +21,10 @@ function trace(steps: readonly object[]) {
     onPod = listener
     return [podOf('a', '10.0.0.1')]
   }
-  const tracer = new CallTracer({ nowMs: () => nowMs, trace: record => records.push(record), followPods }, { name: 'web', everyMs: 100 })
+  const tracer = new CallTracer(
+    { nowMs: () => nowMs, trace: record => records.push(record), followPods },
+    { name: 'web', everyMs: 100 }
+  )
   for (const step of steps) {
     if ('metadata' in step) {
       onPod(step)
@@ -35,7 +38,9 @@ function trace(steps: readonly object[]) {
 }
 const repeat = (count: number, ...steps: object[]): object[] => Array(count).fill(steps).flat()
 const periodsOf = records =>
-  records.map(({ sinceUs, untilUs, count, failure }) => `${sinceUs / 1000}-${untilUs / 1000} ${count} ${failure || 'ok'}`)
+  records.map(
+    ({ sinceUs, untilUs, count, failure }) => `${sinceUs / 1000}-${untilUs / 1000} ${count} ${failure || 'ok'}`
+  )
 
 t.test('calls with the same result share a record, which a trace file can hold', async t => {
   const records = trace([...repeat(100, ok), ...repeat(50, failed()), ...repeat(20, ok)])

@@ -1,4 +1,5 @@
-// Tests that experiments from the dashboard cannot access the host, and run only in a cluster that meets their requirements.
+// Tests that experiments from the dashboard cannot access the host, and run only in a cluster that meets their
+// requirements.
 
 import t from 'tap'
 import { defaultClusterConfig } from '../../../../lib/kubernetes/topology/index.js'
@@ -8,10 +9,16 @@ const steps = 'steps: [{ wait: 1s }]'
 
 t.test('an experiment from the dashboard can use only the files sent with it, and cannot run commands', async t => {
   const rows = [
-    [{ text: `manifests: examples/shop.yaml\n${steps}` }, /^experiment.yaml:1: manifests: the dashboard cannot read files/],
+    [
+      { text: `manifests: examples/shop.yaml\n${steps}` },
+      /^experiment.yaml:1: manifests: the dashboard cannot read files/
+    ],
     [{ text: 'steps: [{ apply: package.json }]' }, /steps\[0\].apply: the dashboard cannot read files/],
     [{ text: 'steps: [{ apply: constructor }]' }, /the dashboard cannot read files/],
-    [{ text: 'steps: [{ together: [{ steps: [{ run: date }] }] }]' }, /steps\[0\].run: the dashboard cannot run programs/],
+    [
+      { text: 'steps: [{ together: [{ steps: [{ run: date }] }] }]' },
+      /steps\[0\].run: the dashboard cannot run programs/
+    ],
     [{ text: steps, files: 'some' }, /needs `text`/],
     [null, /needs `text`/]
   ] as const
@@ -34,5 +41,8 @@ t.test('an experiment from the dashboard is rejected if it needs more nodes or z
     /--nodes 3, --zones a, --node-grace 5s\.$/
   )
   t.throws(() => guest('cluster: { nodes: 4 }'), /needs `kabuki up --nodes 4`, and this cluster has --nodes 3:/)
-  t.throws(() => guest('cluster: { zones: [a, b], controllerManagers: 2 }'), /--zones a,b --controller-managers 2`, .* no zones, /)
+  t.throws(
+    () => guest('cluster: { zones: [a, b], controllerManagers: 2 }'),
+    /--zones a,b --controller-managers 2`, .* no zones, /
+  )
 })

@@ -30,9 +30,23 @@ t.test('the page of a long run is bounded, counts every call, and shows a single
 })
 
 t.test('the page begins with the verdict and the findings', async t => {
-  const check = { group: 'diagnosis', name: 'no outage', line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: 'one replica' } as const
-  const run = { ...rejectedReport({ file: 'x.yaml', host: 'threads', seed: 1 }, ''), result: 'failed' as const, checks: [check] }
-  const diagnosis = { causes: [{ id: 'one-replica', subject: 'deployment/web', text: 'one replica', isAvoidable: true, failedCalls: 1 }] }
+  const check = {
+    group: 'diagnosis',
+    name: 'no outage',
+    line: 1,
+    result: 'failed',
+    atMs: 0,
+    tookMs: 0,
+    detail: 'one replica'
+  } as const
+  const run = {
+    ...rejectedReport({ file: 'x.yaml', host: 'threads', seed: 1 }, ''),
+    result: 'failed' as const,
+    checks: [check]
+  }
+  const diagnosis = {
+    causes: [{ id: 'one-replica', subject: 'deployment/web', text: 'one replica', isAvoidable: true, failedCalls: 1 }]
+  }
   const judgement = judgeExperiment({ ...run, diagnosis }, { acceptedIds: [], replay: 'again' })
   const [, body] = renderHtmlReport({ title: 'x', judgement, runs: [run] }).split('</h1>')
   t.match(
@@ -42,9 +56,23 @@ t.test('the page begins with the verdict and the findings', async t => {
 })
 
 t.test('a finding shows the recorded chain of its lost pod as text', async t => {
-  const check = { group: 'diagnosis', name: 'no outage', line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: 'one replica' } as const
-  const run = { ...rejectedReport({ file: 'x.yaml', host: 'threads', seed: 1 }, ''), result: 'failed' as const, checks: [check] }
-  const causes = [{ id: 'one-replica', subject: 'deployment/web', text: 'one replica', isAvoidable: true, failedCalls: 1 }]
+  const check = {
+    group: 'diagnosis',
+    name: 'no outage',
+    line: 1,
+    result: 'failed',
+    atMs: 0,
+    tookMs: 0,
+    detail: 'one replica'
+  } as const
+  const run = {
+    ...rejectedReport({ file: 'x.yaml', host: 'threads', seed: 1 }, ''),
+    result: 'failed' as const,
+    checks: [check]
+  }
+  const causes = [
+    { id: 'one-replica', subject: 'deployment/web', text: 'one replica', isAvoidable: true, failedCalls: 1 }
+  ]
   const lostPods = [{ object: 'deployment/web', pod: 'default/web-1', steps: ['<b> deleted the pod.'] }]
   const judgement = judgeExperiment({ ...run, diagnosis: { causes, lostPods } }, { acceptedIds: [], replay: 'again' })
   const html = renderHtmlReport({ title: 'x', judgement, runs: [run] })

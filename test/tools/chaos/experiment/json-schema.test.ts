@@ -23,7 +23,8 @@ t.test('every example is valid', async t => {
   const examples = ['chaos', 'databases']
     .flatMap(folder => readdirSync(`examples/${folder}`).map(name => `${folder}/${name}`))
     .filter(name => name.endsWith('.yaml'))
-  for (const file of [...examples, 'etcd/partition-leader.yaml']) t.ok(isValid(readFileSync(`examples/${file}`, 'utf8')), file)
+  for (const file of [...examples, 'etcd/partition-leader.yaml'])
+    t.ok(isValid(readFileSync(`examples/${file}`, 'utf8')), file)
 })
 
 t.test('the schema and the parser agree on valid files and common mistakes', async t => {
@@ -32,7 +33,10 @@ t.test('the schema and the parser agree on valid files and common mistakes', asy
   const pairs = [
     [top('$schema: x.json'), top('alway: []')],
     [top('cluster: {nodes: 100, kubernetesVersion: 1.36}'), top('cluster: {nodes: 101}')],
-    [top('probes: [{call: api/read, answered: {atLeast: 99.5%}}]'), top('probes: [{call: api/read, answered: {atLeast: 1}}]')],
+    [
+      top('probes: [{call: api/read, answered: {atLeast: 99.5%}}]'),
+      top('probes: [{call: api/read, answered: {atLeast: 1}}]')
+    ],
     [top('eventually: [{get: pods, within: 1s}]'), top('always: [{get: pods, within: 1s}]')],
     [step('wait: 1m30s'), step('wait: 10')],
     [step('clock: 1s'), step('wait: 1s, clock: 1s')],
@@ -40,7 +44,10 @@ t.test('the schema and the parser agree on valid files and common mistakes', asy
     [step('together: [{expect: {parts: store}}]'), step('together: [{expect: {count: 1}}]')],
     [step('fault: {action: heal}'), step('fault: {action: melt}')],
     [step('fault: {action: kill, targets: [a], forMs: 5}'), step('fault: {action: kill, targets: [a], for: soon}')],
-    [step('fault: {action: cut, targets: [a, b], oneWay: true}'), step('fault: {action: kill, targets: [a], oneWay: true}')]
+    [
+      step('fault: {action: cut, targets: [a, b], oneWay: true}'),
+      step('fault: {action: kill, targets: [a], oneWay: true}')
+    ]
   ]
   for (const [valid, invalid] of pairs) {
     t.strictSame([isValid(valid), problemsOf(valid)], [true, ''], valid)

@@ -13,7 +13,15 @@ import {
 import { watchForDisturbance, withoutDisturbedOutages } from '../../../../lib/tools/chaos/runner/disturbance.js'
 import { findingsText } from '../../../../lib/tools/findings/index.js'
 
-const check = (group, name = group) => ({ group, name, line: 1, result: 'failed', atMs: 0, tookMs: 0, detail: 'detail' })
+const check = (group, name = group) => ({
+  group,
+  name,
+  line: 1,
+  result: 'failed',
+  atMs: 0,
+  tookMs: 0,
+  detail: 'detail'
+})
 const cause = (id, subject) => ({ id, subject, text: `${subject} has ${id}.`, isAvoidable: true, failedCalls: 1 })
 const diagnosed = (causes, checks = [], unreadyWorkloads = []) => ({
   checks: [...checks, ...(causes.length > 0 ? [check('diagnosis')] : [])],
@@ -34,7 +42,12 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
     ['each object has an id', single, {}, ['failed', web, api]],
     ['a new object fails', single, { acceptedIds: [web] }, ['failed', api]],
     ['all are accepted', single, { acceptedIds: [web, api] }, ['passed']],
-    ['accepting hides no doubt', { ...single, workload: { doubt: 'no final read' } }, { acceptedIds: [web, api] }, ['error']],
+    [
+      'accepting hides no doubt',
+      { ...single, workload: { doubt: 'no final read' } },
+      { acceptedIds: [web, api] },
+      ['error']
+    ],
     [
       'accepting one anomaly hides no other',
       {
@@ -46,15 +59,30 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
     ],
     ['accepting hides no error', { ...single, result: 'error' }, { acceptedIds: [web, api] }, ['error']],
     ['a check is named', { checks: [check('always', 'it\'s "up" #1')] }, {}, ['failed', 'run:always:it-s-up-1']],
-    ['a wait names what it waited for', diagnosed([], [check('step', 'wait')], ['pod/a']), {}, ['failed', 'run:step:wait:pod/a']],
+    [
+      'a wait names what it waited for',
+      diagnosed([], [check('step', 'wait')], ['pod/a']),
+      {},
+      ['failed', 'run:step:wait:pod/a']
+    ],
     [
       'a blocked drain is one finding',
       diagnosed([cause('budget-blocks-drain', 'b')], [check('step', 'drain worker-2')]),
       {},
       ['failed', 'budget-blocks-drain:b']
     ],
-    ['load explains timeouts', diagnosed([cause('unexplained', 'service/web')], [check('step'), check('probe')]), busy, ['error']],
-    ['load explains no single replica', { ...single, checks: [...single.checks, check('step')] }, busy, ['failed', web, api]],
+    [
+      'load explains timeouts',
+      diagnosed([cause('unexplained', 'service/web')], [check('step'), check('probe')]),
+      busy,
+      ['error']
+    ],
+    [
+      'load explains no single replica',
+      { ...single, checks: [...single.checks, check('step')] },
+      busy,
+      ['failed', web, api]
+    ],
     [
       'load explains no lost write',
       { checks: [check('workload')], workload: { observed: [{ name: 'lost' }] } },
@@ -87,11 +115,23 @@ t.test('a data check that passes in a disturbed run warns that it may have misse
 
 t.test('a stall takes away the pass of a data check, but not its failure', async t => {
   const stall = { stall: 'kabuki stood still' }
-  const kept = { result: 'passed', checks: [{ ...check('workload'), result: 'passed' }], workload: { result: 'passed' } }
+  const kept = {
+    result: 'passed',
+    checks: [{ ...check('workload'), result: 'passed' }],
+    workload: { result: 'passed' }
+  }
   const lost = { checks: [check('workload')], workload: { result: 'failed', observed: [{ name: 'lost' }] } }
-  const undecided = { result: 'error', isDisturbed: true, workload: { result: 'unknown' }, checks: [{ result: 'skipped' }] }
+  const undecided = {
+    result: 'error',
+    isDisturbed: true,
+    workload: { result: 'unknown' },
+    checks: [{ result: 'skipped' }]
+  }
   t.match(judged(kept, stall), { ...undecided, errors: [/stood still.* hide a loss/] })
-  t.match(judged({ ...single, workload: kept.workload }, stall), { result: 'failed', warnings: [/stood still.* hide a loss/] })
+  t.match(judged({ ...single, workload: kept.workload }, stall), {
+    result: 'failed',
+    warnings: [/stood still.* hide a loss/]
+  })
   t.equal(judged(lost, stall).result, 'failed')
   t.equal(judged({ result: 'passed' }, stall).result, 'passed', 'a run without a data check passes')
   t.equal(judged(kept, busy).result, 'passed', 'steady load only causes a warning')
@@ -123,7 +163,8 @@ t.test("every format of an experiment's report has its errors, notes and warning
 })
 
 t.test('a failed run says that later steps did not run, unless they only wait', async t => {
-  const warningsAfter = name => judged({ checks: [check('step'), { ...check('step', name), result: 'skipped' }] }).warnings
+  const warningsAfter = name =>
+    judged({ checks: [check('step'), { ...check('step', name), result: 'skipped' }] }).warnings
   t.strictSame(warningsAfter('drain worker-2'), ['run: a step failed, so the later steps did not run'])
   t.strictSame(warningsAfter('wait 3s'), [])
 })
@@ -138,23 +179,33 @@ t.test('findings with one cause are listed once, with their objects', async t =>
   ])
 })
 
-t.test('a stalled process and a crashed component are disturbances, but a fault and a crashed container are not', async t => {
-  const crashes = new CrashRecord()
-  const beforeMs = performance.now() - 1
-  const end = new AbortController()
-  t.teardown(() => end.abort())
-  const target = { call: async () => ({ ...crashes }) }
-  const [stalled, crashed] = [await watchForDisturbance(target, end.signal), await watchForDisturbance(target, end.signal)]
-  crashes.handleExit('worker-1/kubelet', 'killed')
-  crashes.handleExit('worker-1/containers/web', 'failed: no')
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100)
-  t.match(await stalled(), /too busy \(kabuki stood still/)
-  t.match(await stalled({ ignoresSteadyLoad: true }), /stood still/)
-  t.equal(await stalled({ untilMs: beforeMs }), undefined, 'a stall does not explain what ended before it')
-  t.equal(await stalled({ fromMs: performance.now() + 60_000 }), undefined, 'a stall does not explain what begins after it')
-  crashes.handleExit('worker-1/kubelet', 'failed: no')
-  t.match(await crashed(), /crashed \(worker-1\/kubelet failed: no\)/)
-})
+t.test(
+  'a stalled process and a crashed component are disturbances, but a fault and a crashed container are not',
+  async t => {
+    const crashes = new CrashRecord()
+    const beforeMs = performance.now() - 1
+    const end = new AbortController()
+    t.teardown(() => end.abort())
+    const target = { call: async () => ({ ...crashes }) }
+    const [stalled, crashed] = [
+      await watchForDisturbance(target, end.signal),
+      await watchForDisturbance(target, end.signal)
+    ]
+    crashes.handleExit('worker-1/kubelet', 'killed')
+    crashes.handleExit('worker-1/containers/web', 'failed: no')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100)
+    t.match(await stalled(), /too busy \(kabuki stood still/)
+    t.match(await stalled({ ignoresSteadyLoad: true }), /stood still/)
+    t.equal(await stalled({ untilMs: beforeMs }), undefined, 'a stall does not explain what ended before it')
+    t.equal(
+      await stalled({ fromMs: performance.now() + 60_000 }),
+      undefined,
+      'a stall does not explain what begins after it'
+    )
+    crashes.handleExit('worker-1/kubelet', 'failed: no')
+    t.match(await crashed(), /crashed \(worker-1\/kubelet failed: no\)/)
+  }
+)
 
 t.test('a response that was cut off is a failed request', async t => {
   for (const value of [undefined, '{"items":[']) {

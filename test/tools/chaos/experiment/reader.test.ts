@@ -42,10 +42,16 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
     [step('wait:\n      get: pods\n      selector: "a b"'), 'x.yaml:5: steps[1].wait.selector: '],
     [step('expect: {get: pods, count: 1, atMost: 2}'), 'x.yaml:3: steps[1].expect.count: cannot be combined with'],
     [step('expect: {get: pods, atLeast: 3, atMost: 2}'), 'x.yaml:3: steps[1].expect.atLeast: is more than atMost'],
-    [step('expect:\n      get: pods\n      where:\n        a.b: [1]'), 'x.yaml:6: steps[1].expect.where.a.b: must be text'],
+    [
+      step('expect:\n      get: pods\n      where:\n        a.b: [1]'),
+      'x.yaml:6: steps[1].expect.where.a.b: must be text'
+    ],
     [step('expect: {parts: store, condition: Ready}'), 'x.yaml:3: steps[1].expect.condition: is not known'],
     [step('fault:\n      action: kill\n      targets: [a]\n      for: soon'), 'x.yaml:6: steps[1].fault.for: '],
-    [step('fault:\n      action: kill\n      targets:\n        - a\n        - b'), 'x.yaml:7: steps[1].fault.targets[1]: '],
+    [
+      step('fault:\n      action: kill\n      targets:\n        - a\n        - b'),
+      'x.yaml:7: steps[1].fault.targets[1]: '
+    ],
     [step('fault: {action: melt}'), 'x.yaml:3: steps[1].fault.action: there is no fault "melt"'],
     [step('patch: pods'), 'x.yaml:3: steps[1].with: must be the fields'],
     [step('delete: pods'), 'x.yaml:3: steps[1].delete: must name one object'],
@@ -53,9 +59,15 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
     [step('apply: [two.yaml]'), 'x.yaml:3: steps[1].apply[0]: two.yaml:5: an object has no apiVersion'],
     [step('apply: bad.yaml'), 'x.yaml:3: steps[1].apply: bad.yaml:3: '],
     [step('run: kubectl get pods'), 'x.yaml:3: steps[1].run: no outside program can reach the simulator'],
-    [step(nested(4)), 'x.yaml:3: steps[1].together[0].together[0].together[0].together: steps can be nested at most 4 deep'],
+    [
+      step(nested(4)),
+      'x.yaml:3: steps[1].together[0].together[0].together[0].together: steps can be nested at most 4 deep'
+    ],
     [`steps:\n${'  - wait: 1s\n'.repeat(1001)}`, 'x.yaml:1: steps: has 1001 entries; the limit is 1000'],
-    ['steps: [{ delete: pod/web, selector: a=b }]', 'x.yaml:1: steps[0].selector: cannot be combined with the name of an object'],
+    [
+      'steps: [{ delete: pod/web, selector: a=b }]',
+      'x.yaml:1: steps[0].selector: cannot be combined with the name of an object'
+    ],
     ...[
       ['via: ingress, protocol: tcp', 'via: cannot be ingress'],
       ['via: loadBalancer, node: worker-1', 'node: does not apply'],
@@ -63,7 +75,10 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
       ['host: my shop', 'host: must be a host name'],
       ['via: nodePort, from: pod/a', 'from: cannot be combined'],
       ['from: service/a', 'from: must be']
-    ].map(([fields, error]) => [`probes: [{ call: service/web, ${fields} }]\n${step('wait: 1s')}`, `x.yaml:1: probes[0].${error}`]),
+    ].map(([fields, error]) => [
+      `probes: [{ call: service/web, ${fields} }]\n${step('wait: 1s')}`,
+      `x.yaml:1: probes[0].${error}`
+    ]),
     [`probes:\n  - call: web\n${step('wait: 1s')}`, 'x.yaml:2: probes[0].call: must be service/NAME'],
     [
       `probes:\n  - call: api/read\n    answered: {atLeast: 1}\n${step('wait: 1s')}`,
@@ -72,17 +87,34 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
   ]
   for (const [text, expected] of cases) t.equal(problemsOf(text).slice(0, expected.length), expected)
   t.equal(problemsOf(step(nested(3))), '')
-  t.equal(problemsOf('steps: [{wait: 1}, {clock: 2}]\nseed: x').split('\n').length, 3, 'all errors are reported together')
+  t.equal(
+    problemsOf('steps: [{wait: 1}, {clock: 2}]\nseed: x').split('\n').length,
+    3,
+    'all errors are reported together'
+  )
 })
 
-t.test('byte order marks, line endings and trailing separators change neither the result nor its line numbers', async t => {
-  const text = `question: why\n${step('fault: {action: kill, targets: [store], for: 10s}')}`
-  const summarize = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
-  for (const saved of [`\ufeff${text}`, text.replaceAll('\n', '\r\n'), text.replaceAll('\n', '\r'), `${text}---\n`, text.trimEnd()])
-    t.strictSame(summarize(read(saved)), summarize(read(text)))
-  t.equal(read(`---\n# nothing\n---\n${text}`).lineOf('steps[1].fault'), 7)
-  t.equal(read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'), 3, 'JSON may be indented with tabs')
-})
+t.test(
+  'byte order marks, line endings and trailing separators change neither the result nor its line numbers',
+  async t => {
+    const text = `question: why\n${step('fault: {action: kill, targets: [store], for: 10s}')}`
+    const summarize = experiment => [JSON.stringify(experiment), experiment.lineOf('steps[1].fault')]
+    for (const saved of [
+      `\ufeff${text}`,
+      text.replaceAll('\n', '\r\n'),
+      text.replaceAll('\n', '\r'),
+      `${text}---\n`,
+      text.trimEnd()
+    ])
+      t.strictSame(summarize(read(saved)), summarize(read(text)))
+    t.equal(read(`---\n# nothing\n---\n${text}`).lineOf('steps[1].fault'), 7)
+    t.equal(
+      read('{\n\t"steps": [\n\t\t{"wait": "1s"}\n\t]\n}').lineOf('steps[0].wait'),
+      3,
+      'JSON may be indented with tabs'
+    )
+  }
+)
 
 t.test('a condition is evaluated for each object, and the matches are counted', async t => {
   const pod = (name, nodeName, status) => ({
@@ -105,7 +137,11 @@ t.test('a condition is evaluated for each object, and the matches are counted', 
     ['where: {spec.priority: 1}', pods.slice(0, 1), false, 'a: no spec.priority']
   ]
   for (const [text, items, holds, summary] of cases)
-    t.strictSame(evaluateCondition(read(step(`expect: {get: pods, ${text}}`)).steps[1].condition, items), { holds, text: summary }, text)
+    t.strictSame(
+      evaluateCondition(read(step(`expect: {get: pods, ${text}}`)).steps[1].condition, items),
+      { holds, text: summary },
+      text
+    )
 })
 
 t.test('a percentage threshold is parsed without rounding error', async t => {

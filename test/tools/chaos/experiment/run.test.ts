@@ -15,7 +15,10 @@ const configMap = value => `{ apiVersion: v1, kind: ConfigMap, metadata: { name:
 async function runExperiment(text, options = {}) {
   const actions = []
   const record = record => void (record.what === 'deed' && actions.push(record.deed))
-  return { ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })), deeds: actions }
+  return {
+    ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })),
+    deeds: actions
+  }
 }
 
 const results = ({ checks }) => checks.map(({ group, result }) => `${group} ${result}`)
@@ -125,7 +128,10 @@ t.test('each example experiment states a question and an answer, and passes when
     t.ok(experiment.question.endsWith('?') && experiment.answer !== '', name)
     for (const seed of isLong ? [1] : []) {
       const { result, errors, checks } = await runInSimulator(experiment, { seed })
-      t.equal(result, 'passed', `${name}, seed ${seed}`, { errors, failed: checks.filter(check => check.result === 'failed') })
+      t.equal(result, 'passed', `${name}, seed ${seed}`, {
+        errors,
+        failed: checks.filter(check => check.result === 'failed')
+      })
     }
   }
 })
@@ -148,7 +154,9 @@ t.test('the final health check covers DaemonSets, and is left out if no workload
 })
 
 t.test('an experiment that injects a fault but checks nothing ends with an error', async t => {
-  const { result, errors } = await runExperiment(`${smallCluster}steps: [{ fault: { action: kill, targets: [worker-1] } }]`)
+  const { result, errors } = await runExperiment(
+    `${smallCluster}steps: [{ fault: { action: kill, targets: [worker-1] } }]`
+  )
   t.equal(result, 'error')
   t.match(errors[0], /^nothing was checked/)
 })
@@ -175,7 +183,14 @@ t.test('hooks run in turn around the other objects, which may repeat a variable 
       kind: 'Job',
       spec: { backoffLimit: 0, template: { metadata: { annotations }, spec: { ...spec, restartPolicy: 'Never' } } }
     },
-    metadata: { name, annotations: { 'helm.sh/hook': hook, 'helm.sh/hook-weight': weight, 'helm.sh/hook-delete-policy': 'hook-succeeded' } }
+    metadata: {
+      name,
+      annotations: {
+        'helm.sh/hook': hook,
+        'helm.sh/hook-weight': weight,
+        'helm.sh/hook-delete-policy': 'hook-succeeded'
+      }
+    }
   })
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'app' }, spec: { ...spec, serviceAccountName: 'own' } }
   const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'own' } }
@@ -192,14 +207,21 @@ t.test('hooks run in turn around the other objects, which may repeat a variable 
       changes.add(`${key.split('/')[2]}${object ? (object.status?.completionTime ? ' done' : '') : ' gone'}`)
   }
   const steps = [{ apply: job('twice', '', '') }, { apply: job('twice', '', '1') }]
-  const report = await runExperiment(`${smallCluster}manifests: ${JSON.stringify(manifests)}\nsteps: ${JSON.stringify(steps)}`, { record })
-  t.equal([...changes].join(', '), 'first, first done, second, second done, second gone, first gone, app, last, last gone, twice')
+  const report = await runExperiment(
+    `${smallCluster}manifests: ${JSON.stringify(manifests)}\nsteps: ${JSON.stringify(steps)}`,
+    { record }
+  )
+  t.equal(
+    [...changes].join(', '),
+    'first, first done, second, second done, second gone, first gone, app, last, last gone, twice'
+  )
   t.strictSame([report.result, report.errors], ['passed', []])
   t.match(report.warnings.join(), /Job last: this hook failed/)
 })
 
 t.test('the simulator warns about a thread layout that it does not model', async t => {
-  const warningsOf = async layout => (await runExperiment(`cluster: { nodes: 1, stores: 1, ${layout} }\nsteps: [{ wait: 10ms }]`)).warnings
+  const warningsOf = async layout =>
+    (await runExperiment(`cluster: { nodes: 1, stores: 1, ${layout} }\nsteps: [{ wait: 10ms }]`)).warnings
   t.match(await warningsOf('controllerThreads: each, nodeThreads: one'), [
     /nodeThreads: .* uses `each`/,
     /controllerThreads: .* uses `one`/

@@ -36,7 +36,14 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
   let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
   const respondTo = (node, { value: number, script }) => {
     const [value, atMs] = [number && String(number), ++nowMs - startedMs]
-    const call = { stored, value, node, atMs, isInFault: atMs >= fault.atMs && atMs <= fault.untilMs, isFinal: atMs >= endMs }
+    const call = {
+      stored,
+      value,
+      node,
+      atMs,
+      isInFault: atMs >= fault.atMs && atMs <= fault.untilMs,
+      isFinal: atMs >= endMs
+    }
     const result = (value ? write : read)?.(call) ?? false
     if (result === false && value) stored.push(value)
     const values = value ? [] : stored.slice(workload.check === 'set' ? 0 : -1)
@@ -52,7 +59,10 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
       ...(typeof result === 'string' ? { stdout: result } : result)
     }
   }
-  const perform = ({ node, requests }) => ({ done: true, value: { clock: 1, responses: [respondTo(node, requests[0])] } })
+  const perform = ({ node, requests }) => ({
+    done: true,
+    value: { clock: 1, responses: [respondTo(node, requests[0])] }
+  })
   const topology = () => ({ done: true, value: { machines: nodes.map(name => ({ name, isNode: true })) } })
   const items = nodes.map(name => ({
     metadata: { name },
@@ -71,7 +81,14 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
 }
 
 export function run(
-  { steps = [], isPowerLoss, isolated, lost, atMs = fault.atMs, ...database }: Database & Partial<FaultPeriod> & { steps?: FaultPeriod[] },
+  {
+    steps = [],
+    isPowerLoss,
+    isolated,
+    lost,
+    atMs = fault.atMs,
+    ...database
+  }: Database & Partial<FaultPeriod> & { steps?: FaultPeriod[] },
   fields = {}
 ) {
   const { runner, startedMs, tick, isFinished } = prepare(database, fields)

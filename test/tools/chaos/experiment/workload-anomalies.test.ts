@@ -37,7 +37,8 @@ t.test('each anomaly of a set is named, and fails the run unless the workload to
 
 t.test('a replica that never catches up fails the run, although it returns no marker', async t => {
   for (const count of [0, 50]) {
-    const read: Script = ({ atMs, node, stored }) => atMs > 8_000 && node === 'worker-2' && stored.slice(0, count).join('\n')
+    const read: Script = ({ atMs, node, stored }) =>
+      atMs > 8_000 && node === 'worker-2' && stored.slice(0, count).join('\n')
     t.match(outcome({ read }), /^failed: the replicas still disagree/)
     t.match(outcome({ read }, { tolerate: ['divergent', 'stale'] }), /^passed.*tolerated `divergent`/s)
   }
@@ -47,7 +48,10 @@ t.test('shell commands tolerate a number that a fault has cut short, unless the 
   const read: Script = ({ isInFault, stored }) => isInFault && `${stored.join('\n')}\n1007`
   t.match(outcome({ read }), /^passed.*\ntolerated `never-written`/)
   t.match(outcome({ read }, { tolerate: [] }), /^failed: earlier reads .* 1007$/)
-  t.match(outcome({ read: ({ stored }) => stored.map(value => `${value}=${value}`).join('\n') }, { tolerate: [] }), passed)
+  t.match(
+    outcome({ read: ({ stored }) => stored.map(value => `${value}=${value}`).join('\n') }, { tolerate: [] }),
+    passed
+  )
 })
 
 t.test('a queue shows redelivered values, and a read that certainly failed excuses no loss', async t => {
@@ -70,11 +74,17 @@ t.test('a register that tolerates stale reads still needs its last value, and no
 
 t.test('a client that misbehaves gives indeterminate operations or an error', async t => {
   for (const result of [{ kind: 'timeout' }, { kind: 'exit', code: 0 }]) {
-    t.match(run({ write: ({ isInFault }) => isInFault && result }, program), { result: 'passed', writes: { indeterminate: /^[1-9]/ } })
+    t.match(run({ write: ({ isInFault }) => isInFault && result }, program), {
+      result: 'passed',
+      writes: { indeterminate: /^[1-9]/ }
+    })
     t.match(outcome({ read: ({ atMs }) => atMs > 8_000 && result }, program), /^unknown: the final read/)
     t.match(outcome({ write: () => result }, program), /^workload.client: .* flush one line/)
   }
-  t.match(outcome({ read: ({ isInFault }) => isInFault && { value: undefined } }, program), /^unknown: .* needs an array/)
+  t.match(
+    outcome({ read: ({ isInFault }) => isInFault && { value: undefined } }, program),
+    /^unknown: .* needs an array/
+  )
   t.match(outcome({ read: () => ({ value: [] }) }, program), /^workload.client: .* instead of that value/)
 })
 
@@ -88,54 +98,78 @@ t.test('the report has the time without writes, and says whether the other nodes
   t.match(outcome(until(11_000), program), /no failover happened/)
   const bounded = { ...program, longestOutage: { atMost: '4s' } }
   t.match(outcome(until(7_000), bounded), /^passed/)
-  t.match(outcome(until(7_000, { isTotal: true }), bounded), /^failed: the longest time without a successful write was 5\.\ds/)
+  t.match(
+    outcome(until(7_000, { isTotal: true }), bounded),
+    /^failed: the longest time without a successful write was 5\.\ds/
+  )
 })
 
 t.test('in the saved history, a process has one operation at a time, and none after an indeterminate one', async t => {
   const { runner, startedMs, tick, isFinished } = prepare({ write: ({ isInFault }) => isInFault && info }, program)
   for (const _ of runner.run(isFinished)) tick()
   const { history, report } = runner.check(startedMs, [fault])
-  const events = [...toJepsenHistory({ operations: history, faults: [fault], series: [] }, report, String)] as Record<string, never>[]
+  const events = [...toJepsenHistory({ operations: history, faults: [fault], series: [] }, report, String)] as Record<
+    string,
+    never
+  >[]
   const typesOf = process => events.flatMap(event => (event.process === process ? event.type : [])).join('')
   t.strictSame(
-    [...new Set(events.map(({ process }) => process))].filter(process => !/^(invokeok)*(invokeinfo)?$/.test(typesOf(process))),
+    [...new Set(events.map(({ process }) => process))].filter(
+      process => !/^(invokeok)*(invokeinfo)?$/.test(typesOf(process))
+    ),
     ['nemesis']
   )
   const added = events.filter(({ type, f }) => type === 'ok' && f === 'add').map(({ value }) => value)
   t.strictSame(events.at(-1).value, added.sort())
 })
 
-t.test('an interrupted read of a queue is saved as dequeues, because Jepsen cannot check an indeterminate drain', async t => {
-  const cases = [
-    ['ok', [1, 2], 'invoke drain null, ok drain 1,2'],
-    ['fail', [], 'invoke drain null, fail drain null why'],
-    ['info', [], 'invoke dequeue null, info dequeue null why'],
-    ['fail', [1], 'invoke dequeue null, ok dequeue 1, invoke dequeue null, fail dequeue null why'],
-    ['info', [1, 2], 'invoke dequeue null, ok dequeue 1, invoke dequeue null, ok dequeue 2, invoke dequeue null, info dequeue null why']
-  ] as const
-  for (const [outcome, values, expected] of cases) {
-    const found = { written: Int32Array.from(values), other: [] }
-    const read = {
-      kind: 'read',
-      client: 0,
-      invokedMs: 0,
-      returnedMs: 9,
-      value: null,
-      outcome,
-      failure: outcome === 'ok' ? '' : 'why',
-      found
+t.test(
+  'an interrupted read of a queue is saved as dequeues, because Jepsen cannot check an indeterminate drain',
+  async t => {
+    const cases = [
+      ['ok', [1, 2], 'invoke drain null, ok drain 1,2'],
+      ['fail', [], 'invoke drain null, fail drain null why'],
+      ['info', [], 'invoke dequeue null, info dequeue null why'],
+      ['fail', [1], 'invoke dequeue null, ok dequeue 1, invoke dequeue null, fail dequeue null why'],
+      [
+        'info',
+        [1, 2],
+        'invoke dequeue null, ok dequeue 1, invoke dequeue null, ok dequeue 2, invoke dequeue null, info dequeue null why'
+      ]
+    ] as const
+    for (const [outcome, values, expected] of cases) {
+      const found = { written: Int32Array.from(values), other: [] }
+      const read = {
+        kind: 'read',
+        client: 0,
+        invokedMs: 0,
+        returnedMs: 9,
+        value: null,
+        outcome,
+        failure: outcome === 'ok' ? '' : 'why',
+        found
+      }
+      const events = [
+        ...toJepsenHistory({ operations: [read], faults: [], series: [] }, { check: 'set', consumes: true }, String)
+      ]
+      t.equal(
+        events.map(({ type, f, value, error = '' }) => `${type} ${f} ${value} ${error}`.trim()).join(', '),
+        expected
+      )
+      t.ok(events.every(({ index, process }, position) => index === position && process === 0))
     }
-    const events = [...toJepsenHistory({ operations: [read], faults: [], series: [] }, { check: 'set', consumes: true }, String)]
-    t.equal(events.map(({ type, f, value, error = '' }) => `${type} ${f} ${value} ${error}`.trim()).join(', '), expected)
-    t.ok(events.every(({ index, process }, position) => index === position && process === 0))
   }
-})
+)
 
 t.test('a long run has its own values, even beside those of an earlier one', async t => {
   const values = new ValueSequence(7)
   values.avoid('100900001')
   const last = Array.from({ length: 250_000 }, () => values.next()).at(-1)
-  t.strictSame(values.find(`100900001\n${last}\n${last + 1}`), { written: [last], other: ['100900001', `${last + 1}`], embedded: [] })
+  t.strictSame(values.find(`100900001\n${last}\n${last + 1}`), {
+    written: [last],
+    other: ['100900001', `${last + 1}`],
+    embedded: []
+  })
 })
 
 t.test("a workload's files are inlined with Unix line ends, and its new fields are validated", async t => {
@@ -156,7 +190,8 @@ t.test("a workload's files are inlined with Unix line ends, and its new fields a
 })
 
 t.test('failures that differ only in their values and times are counted together', async t => {
-  const write: Script = ({ isInFault, value, atMs }) => isInFault && { ...fail, error: `${value} timed out after 2.${atMs}s` }
+  const write: Script = ({ isInFault, value, atMs }) =>
+    isInFault && { ...fail, error: `${value} timed out after 2.${atMs}s` }
   t.strictSame(
     run({ write }, program).failures.map(({ reason }) => reason),
     ['$VALUE timed out after …s']

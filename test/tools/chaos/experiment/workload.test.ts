@@ -7,14 +7,30 @@ import { checkHistory } from '../../../../lib/tools/chaos/experiment/workload/ch
 import { findNamedPods } from '../../../../lib/tools/chaos/experiment/workload/target-command.js'
 import { skipUnlessLong } from '../../../long.js'
 
-import { endMs, fileOf, losesWrites, lost, outcome, parse, passed, prepare, run, type Script, store } from './scripted-database.js'
+import {
+  endMs,
+  fileOf,
+  losesWrites,
+  lost,
+  outcome,
+  parse,
+  passed,
+  prepare,
+  run,
+  type Script,
+  store
+} from './scripted-database.js'
 
 t.test('a set finds lost writes in any output format, and only if they are lost', async t => {
   const formats: Record<string, Script> = {
     lines: () => false,
-    table: ({ stored }) => ` value\r\n-----\r\n${stored.map(value => `| ${value} |\r\n`).join('')}(${stored.length} rows)\r\n`,
+    table: ({ stored }) =>
+      ` value\r\n-----\r\n${stored.map(value => `| ${value} |\r\n`).join('')}(${stored.length} rows)\r\n`,
     json: ({ stored }) => JSON.stringify({ count: stored.length, stored }),
-    logs: ({ stored, atMs }) => ({ stdout: `12:00:01.100799999 session 0x${atMs > 0}\n[${stored.join(', ')}]`, stderr: '42\n' }),
+    logs: ({ stored, atMs }) => ({
+      stdout: `12:00:01.100799999 session 0x${atMs > 0}\n[${stored.join(', ')}]`,
+      stderr: '42\n'
+    }),
     colours: ({ stored }) => stored.map((value, index) => `${index}) \u001b[32m"${value}"\u001b[0m`).join('\n'),
     decimals: ({ stored }) => stored.map(value => `${value}.00`).join('\n'),
     unseparated: ({ stored }) => stored.join('')
@@ -40,7 +56,11 @@ t.test('a write that fails, times out or prints an error may or may not have hap
     }
   t.match(outcome({ write: call => call.isInFault && 'READONLY' }), /counted as failed .* "READONLY"/)
   t.match(outcome({ write: call => (call.isInFault ? '503' : store(call, '200')) }), /^passed.*\n.*"503"/)
-  t.match(outcome({ write: call => (call.isInFault ? '503' : store(call, `${call.stored.length}`)) }), lost, 'a counter is no status')
+  t.match(
+    outcome({ write: call => (call.isInFault ? '503' : store(call, `${call.stored.length}`)) }),
+    lost,
+    'a counter is no status'
+  )
 })
 
 t.test('output that only resembles an error does not hide lost writes', async t => {
@@ -54,8 +74,14 @@ t.test('output that only resembles an error does not hide lost writes', async t 
 })
 
 t.test('values that no client wrote fail a set, but duplicates and the data of an earlier run do not', async t => {
-  t.match(outcome({ read: ({ stored, isFinal }) => isFinal && [...stored, 42].join('\n') }), /^failed: .* no client wrote: 42$/)
-  t.match(outcome({ write: call => call.isInFault && store(call, 'OK') && store(call, 'OK') }), /^passed.*\n.*more than once/)
+  t.match(
+    outcome({ read: ({ stored, isFinal }) => isFinal && [...stored, 42].join('\n') }),
+    /^failed: .* no client wrote: 42$/
+  )
+  t.match(
+    outcome({ write: call => call.isInFault && store(call, 'OK') && store(call, 'OK') }),
+    /^passed.*\n.*more than once/
+  )
   const stored = ['42']
   t.match(outcome({ stored }), passed)
   t.match(outcome({ stored, write: losesWrites }), lost)
@@ -68,7 +94,8 @@ t.test('the final read waits for a replica that is stale, loading or catching up
     () => '',
     ({ stored, atMs }) => stored.slice(50 - Math.floor(atMs / 1000)).join('\n')
   ]
-  for (const read of reads) t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), /^passed/)
+  for (const read of reads)
+    t.match(outcome({ read: call => call.isFinal && call.atMs < 50_000 && read(call) }), /^passed/)
 })
 
 t.test('a final read that cannot be trusted gives no verdict', async t => {
@@ -93,7 +120,10 @@ t.test('the loss of all data fails the run', async t => {
 t.test('a reply with new words excuses no lost write', async t => {
   for (const reply of ['stored in zone west', 'OK, but a replica is unavailable', { stdout: 'OK', stderr: 'refused' }])
     for (const check of ['set', 'register']) {
-      t.match(outcome({ write: call => call.isInFault && reply }, { check }), /^unknown: data was lost if \d+ writes with new output/)
+      t.match(
+        outcome({ write: call => call.isInFault && reply }, { check }),
+        /^unknown: data was lost if \d+ writes with new output/
+      )
       t.match(outcome({ write: call => call.isInFault && store(call, reply) }, { check }), passed)
     }
   t.match(outcome({ write: call => (call.isInFault ? 'west' : call.atMs > 9_000 && store(call, 'west')) }), lost)
@@ -116,7 +146,10 @@ t.test('a replica that lacks values is named, and prevents a pass after the sett
 
 t.test('a read of only the newest values is told from the loss of the oldest', async t => {
   t.match(outcome({ read: ({ stored }) => stored.slice(-100).join('\n') }), /^unknown: .* stays at 100 values/)
-  t.match(outcome({ read: ({ stored, isFinal }) => isFinal && stored.slice(50).join('\n') }), /^failed.*\n.*the oldest ones/)
+  t.match(
+    outcome({ read: ({ stored, isFinal }) => isFinal && stored.slice(50).join('\n') }),
+    /^failed.*\n.*the oldest ones/
+  )
 })
 
 t.test('queues and stacks are drained, even if reading an empty one fails', async t => {
@@ -135,35 +168,49 @@ t.test('an invented value among text causes a warning, unless it was there befor
 })
 
 t.test('a register warns if reads fail as they did without a value', async t => {
-  const read: Script = ({ stored, isInFault }) => (stored.length === 0 || isInFault) && { code: 1, stderr: 'no such key' }
+  const read: Script = ({ stored, isInFault }) =>
+    (stored.length === 0 || isInFault) && { code: 1, stderr: 'no such key' }
   t.match(outcome({ read }, { check: 'register' }), /^passed.*\n.*no such key.*may have been lost/)
 })
 
-t.test('the limit of operations gives no verdict, and the final read still waits for healing', { skip: skipUnlessLong }, async t => {
-  const { runner, startedMs, tick } = prepare(
-    { write: ({ atMs }) => atMs > 0 && { code: 1 } },
-    { clients: 20, every: '20ms', within: '1s' }
-  )
-  const clients = runner.run(() => false)
-  while (tick() < 5_000_000) clients.next()
-  t.equal(runner.check(startedMs, []), undefined)
-  t.throws(() => runner.awaitWrites(1, 0).next(), { message: /limit of 1000000/, path: 'workload' })
-})
+t.test(
+  'the limit of operations gives no verdict, and the final read still waits for healing',
+  { skip: skipUnlessLong },
+  async t => {
+    const { runner, startedMs, tick } = prepare(
+      { write: ({ atMs }) => atMs > 0 && { code: 1 } },
+      { clients: 20, every: '20ms', within: '1s' }
+    )
+    const clients = runner.run(() => false)
+    while (tick() < 5_000_000) clients.next()
+    t.equal(runner.check(startedMs, []), undefined)
+    t.throws(() => runner.awaitWrites(1, 0).next(), { message: /limit of 1000000/, path: 'workload' })
+  }
+)
 
 t.test('writes near another step are no evidence about a fault', async t => {
   const steps = [{ description: 'the step "apply"', atMs: 1_000, untilMs: 1_100, isOtherStep: true }]
-  t.match(outcome({ steps, write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }), /^unknown: no write was acknowledged/)
+  t.match(
+    outcome({ steps, write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }),
+    /^unknown: no write was acknowledged/
+  )
 })
 
 t.test('too few writes, or none near the fault, give no verdict', async t => {
   t.match(outcome({}, { every: '10s' }), /^unknown: only 4 of 4 writes succeeded/)
-  t.match(outcome({ write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }), /^unknown: no write was acknowledged during/)
+  t.match(
+    outcome({ write: ({ atMs }) => atMs > 2_000 && atMs < 11_000 && { code: 1 } }),
+    /^unknown: no write was acknowledged during/
+  )
 })
 
 t.test('a pass warns if no client reached the isolated side of a partition', async t => {
   t.match(outcome({ isolated: ['pod/default/db-0'] }), /split brain/)
   t.match(
-    outcome({ isolated: ['worker-1'], write: ({ node, isInFault }) => isInFault && node === 'worker-1' && { code: 1 } }),
+    outcome({
+      isolated: ['worker-1'],
+      write: ({ node, isInFault }) => isInFault && node === 'worker-1' && { code: 1 }
+    }),
     /split brain/
   )
   for (const name of ['worker-1', 'control-0']) t.match(outcome({ isolated: [name] }), passed)
@@ -175,7 +222,10 @@ t.test('a pass warns that one power loss can miss a short delay in syncing', asy
 
 t.test('commands that cannot show a loss are rejected before the first step', async t => {
   t.match(outcome({ write: () => '', read: () => '' }), /^workload.read: .* instead of that value/)
-  t.match(outcome({ write: ({ node }) => node === 'worker-3' && { code: 127 } }), /^workload.write: .* must have this program/)
+  t.match(
+    outcome({ write: ({ node }) => node === 'worker-3' && { code: 127 } }),
+    /^workload.write: .* must have this program/
+  )
   t.match(outcome({ read: ({ stored }) => stored.at(-1) ?? '' }), /omits earlier values/)
   t.match(outcome({ read: ({ stored }) => [...stored, stored.length].join('\n') }), /print only the values/)
   t.match(outcome({ read: ({ stored }) => stored.join('\n') }, { check: 'register' }), /several values/)
@@ -191,7 +241,8 @@ t.test('reads that consume a queue are combined', async t => {
 })
 
 t.test('a register fails for stale, empty and invented reads, but not for errors', async t => {
-  const during = (read: Script, fields = {}) => outcome({ read: call => call.isInFault && read(call) }, { check: 'register', ...fields })
+  const during = (read: Script, fields = {}) =>
+    outcome({ read: call => call.isInFault && read(call) }, { check: 'register', ...fields })
   t.match(
     during(({ stored }) => stored[5]),
     /^failed: at 8.\ds, during the partition of db-0, .* read 100700006, although the newer value/
@@ -213,7 +264,10 @@ t.test('a register fails for stale, empty and invented reads, but not for errors
     during(() => '', { read: 'get 2>/dev/null | tail -1' }),
     /^unknown: .* hides errors/
   )
-  t.match(outcome({ read: ({ isFinal }) => isFinal && { kind: 'timeout' } }, { check: 'register' }), /^unknown: the final read/)
+  t.match(
+    outcome({ read: ({ isFinal }) => isFinal && { kind: 'timeout' } }, { check: 'register' }),
+    /^unknown: the final read/
+  )
 })
 
 t.test('a register is read before it is overwritten after an outage', async t => {
@@ -224,7 +278,17 @@ t.test('a register is read before it is overwritten after an outage', async t =>
 
 t.test('an exhausted checker gives no verdict', async t => {
   const history = [
-    { kind: 'write', node: 'a', invokedMs: 0, returnedMs: 1, value: '1', failure: '', client: 0, outcome: 'ok', isFinal: false }
+    {
+      kind: 'write',
+      node: 'a',
+      invokedMs: 0,
+      returnedMs: 1,
+      value: '1',
+      failure: '',
+      client: 0,
+      outcome: 'ok',
+      isFinal: false
+    }
   ] as const
   const { workload } = parse(fileOf({ check: 'register' }))
   t.match(checkHistory({ workload, history, initialReadFailure: '', faults: [], stepsMax: 0 }).report, {
@@ -246,7 +310,11 @@ t.test('a command names a pod by its name, address or DNS name', async t => {
     spec: {},
     status: { phase: 'Running', podIP }
   })
-  const pods = [pod('db-1', 'default', '10.0.0.1'), pod('db-10', 'default', '10.0.0.10'), pod('db-1', 'shop', '10.0.0.2')]
+  const pods = [
+    pod('db-1', 'default', '10.0.0.1'),
+    pod('db-10', 'default', '10.0.0.10'),
+    pod('db-1', 'shop', '10.0.0.2')
+  ]
   const find = text => findNamedPods(text, pods, 'default').map(found => pods.indexOf(found as never))
   for (const text of [
     'db-1\r\n',
@@ -272,5 +340,7 @@ t.test('an invalid workload is rejected with its path', async t => {
     ['steps: [{ wait: { writes: 1 } }]', 'this experiment has none']
   ]
   for (const [text, message] of cases) t.throws(() => parse(text), { message })
-  t.throws(() => readSubmittedExperiment({ text: fileOf() }), { message: 'workload: the dashboard cannot run its clients' })
+  t.throws(() => readSubmittedExperiment({ text: fileOf() }), {
+    message: 'workload: the dashboard cannot run its clients'
+  })
 })

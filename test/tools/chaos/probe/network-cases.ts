@@ -1,10 +1,24 @@
-// Calls that must give the same result in the simulator, with stand-ins and with real containers. The cluster has two nodes.
+// Calls that must give the same result in the simulator, with stand-ins and with real containers. The cluster has two
+// nodes.
 
-import { awaitResult, ExperimentApiClient, install, readProbeFlag, sleep } from '../../../../lib/tools/chaos/experiment/index.js'
+import {
+  awaitResult,
+  ExperimentApiClient,
+  install,
+  readProbeFlag,
+  sleep
+} from '../../../../lib/tools/chaos/experiment/index.js'
 
-const object = (apiVersion, kind, name, spec, namespace = 'default') => ({ apiVersion, kind, metadata: { name, namespace }, spec })
-const service = (name, app, spec = {}) => object('v1', 'Service', name, { selector: { app }, ports: [{ port: 80 }], ...spec })
-const policy = (app, spec) => object('networking.k8s.io/v1', 'NetworkPolicy', app, { podSelector: { matchLabels: { app } }, ...spec })
+const object = (apiVersion, kind, name, spec, namespace = 'default') => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace },
+  spec
+})
+const service = (name, app, spec = {}) =>
+  object('v1', 'Service', name, { selector: { app }, ports: [{ port: 80 }], ...spec })
+const policy = (app, spec) =>
+  object('networking.k8s.io/v1', 'NetworkPolicy', app, { podSelector: { matchLabels: { app } }, ...spec })
 const route = (path, name) => ({ path, pathType: 'Prefix', backend: { service: { name, port: { number: 80 } } } })
 
 /** A pod stays ready once it has listened, so that no fault changes the endpoints. */
@@ -18,7 +32,13 @@ function objectsOf(container) {
       hostname: name,
       subdomain: 'headless',
       terminationGracePeriodSeconds: 1,
-      containers: [{ name: 'main', ...container, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 1_000 } }]
+      containers: [
+        {
+          name: 'main',
+          ...container,
+          readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 1_000 }
+        }
+      ]
     }
   })
   return [
@@ -54,15 +74,27 @@ export const networkCases = [
   ['a headless Service responds', { call: 'service/headless' }, 'responded'],
   ['a Service without endpoints refuses', { call: 'service/empty' }, 'refused'],
   ['a load balancer responds', { call: 'service/balanced', via: 'loadBalancer' }, 'responded'],
-  ['a NodePort responds on a node without a pod', { call: 'service/balanced', via: 'nodePort', node: 'worker-2' }, 'responded'],
+  [
+    'a NodePort responds on a node without a pod',
+    { call: 'service/balanced', via: 'nodePort', node: 'worker-2' },
+    'responded'
+  ],
   ['a local Service responds on the node of its pod', { call: 'service/local', node: 'worker-1' }, 'responded'],
   ['a local Service drops calls on another node', { call: 'service/local', node: 'worker-2' }, 'timed out'],
   ['an Ingress routes its host', viaIngress, 'responded'],
   ['an Ingress does not route another host', { ...viaIngress, host: 'other.example' }, 'no route'],
   ['an Ingress has no backend for an empty Service', { ...viaIngress, call: 'service/empty/empty' }, 'status 503'],
   ['a short name resolves in its namespace', { ...web, from: 'pod/friend', host: 'web' }, 'responded'],
-  ['a short name does not resolve in another namespace', { ...web, from: 'pod/visitor.shop', host: 'web' }, 'no address'],
-  ['a name with its namespace resolves in another', { ...web, from: 'pod/visitor.shop', host: 'web.default' }, 'responded'],
+  [
+    'a short name does not resolve in another namespace',
+    { ...web, from: 'pod/visitor.shop', host: 'web' },
+    'no address'
+  ],
+  [
+    'a name with its namespace resolves in another',
+    { ...web, from: 'pod/visitor.shop', host: 'web.default' },
+    'responded'
+  ],
   ['the name of a pod resolves', { call: 'service/headless', from: 'pod/friend', host: 'web.headless' }, 'responded'],
   ['a policy admits the pod that it names', { call: 'service/guarded', from: 'pod/friend' }, 'responded'],
   ['a policy drops the calls of another pod', { call: 'service/guarded', from: 'pod/visitor.shop' }, 'timed out'],
@@ -103,7 +135,11 @@ export function* runNetworkCases(host, container) {
     { host, client, warnings: [] }
   )
   const isReady = ({ status }) => status.containerStatuses?.[0].ready === true
-  for (const deadlineMs = host.nowMs() + 120_000; !(yield* client.listAll('pods')).every(isReady); yield* sleep(host, 200))
+  for (
+    const deadlineMs = host.nowMs() + 120_000;
+    !(yield* client.listAll('pods')).every(isReady);
+    yield* sleep(host, 200)
+  )
     if (host.nowMs() > deadlineMs) throw new Error('the pods did not become ready')
   const results = []
   for (const [title, probe, expected, fault] of networkCases) {

@@ -16,8 +16,21 @@ import {
 
 t.test('a probe target is parsed into its service, namespace, port and path', async t => {
   t.strictSame(parseServiceProbe('service/web'), { text: 'service/web', namespace: 'default', name: 'web', path: '/' })
-  t.hasStrict(parseServiceProbe('svc/web.shop:8080/healthz?a=1'), { namespace: 'shop', name: 'web', port: 8080, path: '/healthz?a=1' })
-  for (const bad of ['web', 'pod/web', 'service/', 'service/Web', 'service/web:0', 'service/web:70000', 'service/web/a b'])
+  t.hasStrict(parseServiceProbe('svc/web.shop:8080/healthz?a=1'), {
+    namespace: 'shop',
+    name: 'web',
+    port: 8080,
+    path: '/healthz?a=1'
+  })
+  for (const bad of [
+    'web',
+    'pod/web',
+    'service/',
+    'service/Web',
+    'service/web:0',
+    'service/web:70000',
+    'service/web/a b'
+  ])
     t.type(parseServiceProbe(bad), 'string', bad)
 })
 
@@ -49,7 +62,10 @@ t.test('consecutive failed calls form one outage, which is attributed to a fault
 })
 
 t.test('the report keeps the 1,000 longest outages and counts all of them', async t => {
-  const { outages, outageCount, longestOutageMs } = recordCalls(new OutageTracker(), `xxx.${'x.'.repeat(1_200)}`).report()
+  const { outages, outageCount, longestOutageMs } = recordCalls(
+    new OutageTracker(),
+    `xxx.${'x.'.repeat(1_200)}`
+  ).report()
   t.strictSame([outages.length, outageCount, longestOutageMs], [1_000, 1_201, 300])
 })
 
@@ -125,14 +141,21 @@ t.test('an unanswered DNS lookup reports the timeout as its latency', async t =>
   t.strictSame(next.value, { isAnswered: false, why: 'DNS does not respond', tookMs: 1_000, failedAt: 'lookup' })
 })
 
-t.test("a backend's preStop hook and readiness probe are taken from the container that serves the probed port", async t => {
-  const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
-  const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
-  const sidecar = { ports: [{ name: 'metrics', containerPort: 9090 }], lifecycle: { preStop: {} }, readinessProbe: { tcpSocket: {} } }
-  const pods = [podOn('a', [{ name: 'web' }, sidecar])]
-  t.hasStrict(backendsOf([service], pods, false, 80), [{ hasPreStop: false, skipsStartup: true }])
-  t.hasStrict(backendsOf([service], pods, false, 90), [{ hasPreStop: true, skipsStartup: false }])
-})
+t.test(
+  "a backend's preStop hook and readiness probe are taken from the container that serves the probed port",
+  async t => {
+    const ports = [{ port: 80 }, { port: 90, targetPort: 'metrics' }]
+    const service = { metadata: { namespace: 'default' }, spec: { selector: labels, ports } } as unknown as Service
+    const sidecar = {
+      ports: [{ name: 'metrics', containerPort: 9090 }],
+      lifecycle: { preStop: {} },
+      readinessProbe: { tcpSocket: {} }
+    }
+    const pods = [podOn('a', [{ name: 'web' }, sidecar])]
+    t.hasStrict(backendsOf([service], pods, false, 80), [{ hasPreStop: false, skipsStartup: true }])
+    t.hasStrict(backendsOf([service], pods, false, 90), [{ hasPreStop: true, skipsStartup: false }])
+  }
+)
 
 t.test('a command probe prefers a pod whose kubelet is running, and warns if there is none', async t => {
   const target = (...down: string[]) => chooseCommandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)

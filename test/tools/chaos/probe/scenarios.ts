@@ -24,7 +24,12 @@ export function manifestsOf(container: object, sidecars: readonly object[] = [])
     spec: { selector: labels, ...spec }
   })
   return [
-    { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'web' }, spec: { selector: { matchLabels: labels }, template } },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      metadata: { name: 'web' },
+      spec: { selector: { matchLabels: labels }, template }
+    },
     service('web', { ports: [{ port: 80 }] }),
     service('headless', { clusterIP: 'None', ports: [{ port: 8080, targetPort: 80 }] })
   ]

@@ -19,7 +19,11 @@ t.test('a watch that is rejected with a plain-text response yields no events', a
   )
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => void server.close())
-  const credentials = { server: new URL(`https://127.0.0.1:${(server.address() as AddressInfo).port}`), ca: pki.caPem, ...keyPair }
+  const credentials = {
+    server: new URL(`https://127.0.0.1:${(server.address() as AddressInfo).port}`),
+    ca: pki.caPem,
+    ...keyPair
+  }
   for (const protocol of ['HTTP/1.1', 'HTTP/2'] as const) {
     const connection = new ApiConnection(credentials, protocol)
     const lines: string[] = []

@@ -7,13 +7,24 @@ import { LiveFaultInjector } from '../../../../lib/tools/chaos/runner/fault-inje
 import { hasFaultTarget, liveFaultKinds, planLiveFaults } from '../../../../lib/tools/chaos/runner/fault-plan.js'
 import { faultTargetsOf } from '../../../../lib/tools/chaos/runner/target-cluster.js'
 
-const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
+const actor = (address, facts = {}) => ({
+  address,
+  actor: address.split('/')[1],
+  thread: address,
+  state: 'running',
+  ...facts
+})
 const status = {
   machines: ['control-0', 'control-1', 'control-2', 'worker-1', 'worker-2'].map(name => ({ name })),
   actors: [
-    ...['control-0/controller-manager', 'control-0/store', 'control-1/store', 'control-2/store', 'root/fabric', 'worker-1/kubelet'].map(
-      one => actor(one)
-    ),
+    ...[
+      'control-0/controller-manager',
+      'control-0/store',
+      'control-1/store',
+      'control-2/store',
+      'root/fabric',
+      'worker-1/kubelet'
+    ].map(one => actor(one)),
     actor('worker-2/kubelet', { thread: 'root/kubelet-2-9' })
   ],
   leaders: { store: 'control-0/store' }
@@ -22,7 +33,10 @@ const planOf = (clusterStatus, seed, forMs = 60_000) =>
   planLiveFaults(seed, liveFaultKinds, faultTargetsOf(clusterStatus), { forMs, scale: 1 })
 
 t.test('a seed generates the same faults regardless of the leader and of actors that started later', async t => {
-  const newActors = [actor('control-0/job-controller', { actor: 'controller' }), actor('worker-1/c-1', { actor: 'container' })]
+  const newActors = [
+    actor('control-0/job-controller', { actor: 'controller' }),
+    actor('worker-1/c-1', { actor: 'container' })
+  ]
   const later = { ...status, actors: [...newActors, ...status.actors], leaders: { store: 'control-1/store' } }
   t.strictSame(planOf(later, 5), planOf(status, 5))
   t.strictNotSame(planOf(status, 6), planOf(status, 5))
@@ -48,7 +62,9 @@ t.test('a long fault plan covers every fault kind and eligible target, without o
     timedFaults.filter((one, at) => timedFaults.slice(at + 1, at + 20).some(other => overlaps(one, other))),
     []
   )
-  const faults = plan.flatMap(({ fault, pod }) => (fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []))
+  const faults = plan.flatMap(({ fault, pod }) =>
+    fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []
+  )
   t.strictSame(
     [...new Set(faults.map(({ action }) => action))].sort(),
     catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : [name])).sort(),
@@ -62,14 +78,19 @@ t.test('a long fault plan covers every fault kind and eligible target, without o
 
 t.test('messages are never duplicated while another link fault is active', async t => {
   const plan = planOf(status, 1, 3_600_000).filter(({ fault }) => fault && faultKindOf(fault).targetType === 'link')
-  const overlapping = plan.filter(a => plan.some(b => a !== b && a.atMs < b.atMs + b.lastsMs && b.atMs < a.atMs + a.lastsMs))
+  const overlapping = plan.filter(a =>
+    plan.some(b => a !== b && a.atMs < b.atMs + b.lastsMs && b.atMs < a.atMs + a.lastsMs)
+  )
   const kinds = new Set(overlapping.map(({ kind }) => kind))
   t.strictSame([kinds.has('lose'), kinds.has('duplicate')], [true, false])
 })
 
 t.test('a fault that evicts pods needs a second node', async t => {
   const one = { ...status, actors: status.actors.filter(({ address }) => address !== 'worker-2/kubelet') }
-  t.strictSame([hasFaultTarget('exhaust', faultTargetsOf(status)), hasFaultTarget('exhaust', faultTargetsOf(one))], [true, false])
+  t.strictSame(
+    [hasFaultTarget('exhaust', faultTargetsOf(status)), hasFaultTarget('exhaust', faultTargetsOf(one))],
+    [true, false]
+  )
 })
 
 /** A fake cluster that only tracks its list of faults. */
@@ -77,19 +98,31 @@ function fakeCluster(faults, onFault = () => undefined) {
   const calls = []
   const call = async ({ method, params }) => {
     if (method === 'faults') return { faults }
-    calls.push(`${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`)
+    calls.push(
+      `${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`
+    )
     if (params.action !== 'heal') faults.push({ id: params.id, fault: params, targets: params.targets })
     else faults = faults.filter(({ id }) => id !== params.targets[0])
     onFault()
   }
   return { calls, call }
 }
-const plannedFault = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
+const plannedFault = (action, target) => ({
+  atMs: 0,
+  kind: action,
+  text: action,
+  lastsMs: 50_000,
+  fault: { action, targets: [target] }
+})
 
 t.test('stopping a run during an injection heals that fault and starts no other', async t => {
   const stopping = new AbortController()
   const target = fakeCluster([], () => stopping.abort())
-  await new LiveFaultInjector(target).run([plannedFault('pause', 'worker-1'), plannedFault('pause', 'worker-2')], 60_000, stopping.signal)
+  await new LiveFaultInjector(target).run(
+    [plannedFault('pause', 'worker-1'), plannedFault('pause', 'worker-2')],
+    60_000,
+    stopping.signal
+  )
   t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
 })
 

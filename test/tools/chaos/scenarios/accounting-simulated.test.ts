@@ -8,11 +8,17 @@ import { simulate } from './simulate.js'
 const idsOf = findings => findings.map(({ id }) => id).sort()
 const statusesOf = ({ objects }) => Object.fromEntries(objects.map(({ object, status }) => [object, status]))
 const web = [deployment('web', { replicas: 2 }), service('web')]
-const serviceWith = (name, spec) => ({ ...service('web'), metadata: { name }, spec: { ...service('web').spec, ...spec } })
+const serviceWith = (name, spec) => ({
+  ...service('web'),
+  metadata: { name },
+  spec: { ...service('web').spec, ...spec }
+})
 const missingKey = { env: [{ name: 'KEY', valueFrom: { secretKeyRef: { name: 'login', key: 'word' } } }] }
 
 function job(name, container = {}, annotations = {}) {
-  const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'example/job', ...container }] } }
+  const template = {
+    spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'example/job', ...container }] }
+  }
   return { apiVersion: 'batch/v1', kind: 'Job', metadata: { name, annotations }, spec: { template } }
 }
 
@@ -91,7 +97,10 @@ t.test('a custom workload runs as a Deployment, and gets no patch', async t => {
 
 t.test('a drain loses the data of a database in an emptyDir, but not that of a cache', async t => {
   const store = (name, image, mountPath) =>
-    deployment(name, { pod: { volumes: [{ name: 'v', emptyDir: {} }] }, container: { image, volumeMounts: [{ name: 'v', mountPath }] } })
+    deployment(name, {
+      pod: { volumes: [{ name: 'v', emptyDir: {} }] },
+      container: { image, volumeMounts: [{ name: 'v', mountPath }] }
+    })
   const text = listOf(store('db', 'postgres:17', '/var/lib/postgresql/data'), store('carts', 'redis', '/data'))
   const report = await simulate(t.testdir(), text, ['drain'], { triesPatches: false })
   t.strictSame(idsOf(report.findings), ['loses-data:deployment/db'])
@@ -99,13 +108,16 @@ t.test('a drain loses the data of a database in an emptyDir, but not that of a c
   t.match(report.assumptions.join('\n'), /deployment\/carts is disposable/)
 })
 
-t.test('a hook that has started counts after its deletion, and a lost node is skipped if nothing could notice it', async t => {
-  const hook = job('check', {}, { 'helm.sh/hook': 'post-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' })
-  const text = listOf(deployment('agent', { kind: 'DaemonSet' }), hook)
-  const report = await simulate(t.testdir(), text, ['pod-dies', 'node-lost'])
-  t.strictSame([report.errors, report.scenarios.map(({ name }) => name)], [[], ['pod-dies']])
-  t.hasStrict(statusesOf(report), { 'job/check': 'exercised' })
-})
+t.test(
+  'a hook that has started counts after its deletion, and a lost node is skipped if nothing could notice it',
+  async t => {
+    const hook = job('check', {}, { 'helm.sh/hook': 'post-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' })
+    const text = listOf(deployment('agent', { kind: 'DaemonSet' }), hook)
+    const report = await simulate(t.testdir(), text, ['pod-dies', 'node-lost'])
+    t.strictSame([report.errors, report.scenarios.map(({ name }) => name)], [[], ['pod-dies']])
+    t.hasStrict(statusesOf(report), { 'job/check': 'exercised' })
+  }
+)
 
 t.test('a Service is called during the faults, whatever its port is named', async t => {
   const text = listOf(deployment('web'), serviceWith('web', { ports: [{ name: 'metrics-api', port: 80 }] }))
@@ -113,13 +125,17 @@ t.test('a Service is called during the faults, whatever its port is named', asyn
   t.strictSame(idsOf(report.findings), ['one-replica:deployment/web'])
 })
 
-t.test('a liveness command restarts a slow program only if it calls its own pod, and the finding names that guess', async t => {
-  const probed = (name, ...command) =>
-    deployment(name, { container: { livenessProbe: { exec: { command }, periodSeconds: 1, failureThreshold: 1 } } })
-  const run = workload => simulate(t.testdir(), listOf(workload), ['pod-dies'], { triesPatches: false, listenAfterMs: 10_000 })
-  const reading = await run(probed('reading', 'cat', '/etc/hostname'))
-  t.equal(reading.result, 'passed')
-  t.match(reading.assumptions.join('\n'), /probe commands of deployment\/reading did not run/)
-  const calling = await run(probed('calling', 'curl', 'localhost'))
-  t.match(calling.findings, [{ id: 'liveness-probe:deployment/calling', title: /rests on a guess/ }])
-})
+t.test(
+  'a liveness command restarts a slow program only if it calls its own pod, and the finding names that guess',
+  async t => {
+    const probed = (name, ...command) =>
+      deployment(name, { container: { livenessProbe: { exec: { command }, periodSeconds: 1, failureThreshold: 1 } } })
+    const run = workload =>
+      simulate(t.testdir(), listOf(workload), ['pod-dies'], { triesPatches: false, listenAfterMs: 10_000 })
+    const reading = await run(probed('reading', 'cat', '/etc/hostname'))
+    t.equal(reading.result, 'passed')
+    t.match(reading.assumptions.join('\n'), /probe commands of deployment\/reading did not run/)
+    const calling = await run(probed('calling', 'curl', 'localhost'))
+    t.match(calling.findings, [{ id: 'liveness-probe:deployment/calling', title: /rests on a guess/ }])
+  }
+)

@@ -69,7 +69,11 @@ t.test('a Service without pods is broken, unless something else could supply the
     ['untested', primary, role('patch', 'pods')],
     ['broken', { selector: { app: 'b' } }, role('patch', 'pods')],
     ['untested', { selector: { app: 'b' } }, role('create', 'pods')],
-    ['untested', { selector: { app: 'b' } }, object('Kafka', 'k', { spec: { kafka: { replicas: 3 } } }, 'kafka.strimzi.io/v1')],
+    [
+      'untested',
+      { selector: { app: 'b' } },
+      object('Kafka', 'k', { spec: { kafka: { replicas: 3 } } }, 'kafka.strimzi.io/v1')
+    ],
     ['untested', { selector: { app: 'b' } }, deployment('b', { replicas: 0 })],
     ['untested', {}],
     ['untested', {}, object('Endpoints', 'a')],
@@ -77,7 +81,9 @@ t.test('a Service without pods is broken, unless something else could supply the
     ['broken', { type: 'ExternalName', externalName: '192.0.2.1' }]
   ]
   for (const [status, spec, ...others] of cases) {
-    const entries = entriesOf(ledger => explainEmptyService(object('Service', 'a', { spec }), [deployment('a'), ...others], ledger))
+    const entries = entriesOf(ledger =>
+      explainEmptyService(object('Service', 'a', { spec }), [deployment('a'), ...others], ledger)
+    )
     t.match(entries, [{ status }], JSON.stringify([spec, others[0]?.kind]))
   }
 })
@@ -109,7 +115,10 @@ t.test('an unused object beside a placeholder of its kind is named, and the run 
 
 t.test('a finding says so if a placeholder may have caused it', async t => {
   const pod = { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'files' } }] }
-  const objects = [deployment('a', { pod, container: { envFrom: [{ secretRef: { name: 'login' } }] } }), deployment('b')]
+  const objects = [
+    deployment('a', { pod, container: { envFrom: [{ secretRef: { name: 'login' } }] } }),
+    deployment('b')
+  ]
   const setup = setUp(manifestsOf(objects), { runtime: 'stand-in', host: 'threads', hasPlaceholders: true })
   t.match(caveatFor({ id: 'one-node', subject: 'deployment/a' }, setup), /placeholder persistentvolumeclaim\/files/)
   t.match(caveatFor({ id: 'liveness-probe', subject: 'deployment/a' }, setup), /placeholder secret\/login/)
@@ -117,14 +126,23 @@ t.test('a finding says so if a placeholder may have caused it', async t => {
   t.equal(caveatFor({ id: 'one-node', subject: 'deployment/b' }, setup), undefined)
   const claim = object('PersistentVolumeClaim', 'files', { spec: { storageClassName: 'standard' } })
   const withClass = setUp(manifestsOf([deployment('a', { pod }), claim]), { host: 'simulator', hasPlaceholders: true })
-  t.match(caveatFor({ id: 'rollout-stuck', subject: 'deployment/a', obstacle: 'disk' }, withClass), /assumes that storageclass\/standard/)
+  t.match(
+    caveatFor({ id: 'rollout-stuck', subject: 'deployment/a', obstacle: 'disk' }, withClass),
+    /assumes that storageclass\/standard/
+  )
 })
 
 t.test('it takes evidence to blame a manifest for a failed start, or to excuse a stand-in', async t => {
   const status = { name: 'main', containerID: 'id', ready: false, restartCount: 0 }
-  const running = image => ({ spec: { containers: [{ name: 'main', image }] }, status: { containerStatuses: [status] } })
+  const running = image => ({
+    spec: { containers: [{ name: 'main', image }] },
+    status: { containerStatuses: [status] }
+  })
   const waitingFor = host => ({
-    spec: { containers: [], initContainers: [{ name: 'main', command: ['sh', '-c', `until nc -z ${host} 80; do sleep 1; done`] }] },
+    spec: {
+      containers: [],
+      initContainers: [{ name: 'main', command: ['sh', '-c', `until nc -z ${host} 80; do sleep 1; done`] }]
+    },
     status: { initContainerStatuses: [status] }
   })
   const cases = [
@@ -148,20 +166,33 @@ t.test('it takes evidence to blame a manifest for a failed start, or to excuse a
   ]
   const usual = { programs: 'stand-in', areInputsComplete: true }
   for (const [blame, observation, circumstances] of cases)
-    t.equal(blameFor({ detail: '', log: '', ...observation }, { ...usual, ...circumstances }), blame, observation.detail ?? observation.log)
+    t.equal(
+      blameFor({ detail: '', log: '', ...observation }, { ...usual, ...circumstances }),
+      blame,
+      observation.detail ?? observation.log
+    )
 })
 
 t.test('a custom workload keeps the limits of its strategy, and its autoscaler follows it', async t => {
   const strategy = { canary: { maxSurge: 0, maxUnavailable: 1, steps: [] } }
   const rollout = { ...deployment('a', { strategy }), apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' }
-  const autoscaler = object('HorizontalPodAutoscaler', 'a', { spec: { scaleTargetRef: { kind: 'Rollout', name: 'a' }, minReplicas: 2 } })
-  const prepare = (objects, runtime) => prepareManifests(manifestsOf(objects), () => false, undefined, runtime).map(each => each.object)
+  const autoscaler = object('HorizontalPodAutoscaler', 'a', {
+    spec: { scaleTargetRef: { kind: 'Rollout', name: 'a' }, minReplicas: 2 }
+  })
+  const prepare = (objects, runtime) =>
+    prepareManifests(manifestsOf(objects), () => false, undefined, runtime).map(each => each.object)
   t.hasStrict(prepare([rollout, autoscaler]), [
     { kind: 'Deployment', spec: { replicas: 2, strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } } },
     { spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' } } }
   ])
-  t.equal(prepare([rollout, deployment('a')])[0].metadata.name, 'a-rollout', 'it does not replace a Deployment of the same name')
-  const definition = object('CustomResourceDefinition', 'rollouts.argoproj.io', { spec: { names: { kind: 'Rollout' } } })
+  t.equal(
+    prepare([rollout, deployment('a')])[0].metadata.name,
+    'a-rollout',
+    'it does not replace a Deployment of the same name'
+  )
+  const definition = object('CustomResourceDefinition', 'rollouts.argoproj.io', {
+    spec: { names: { kind: 'Rollout' } }
+  })
   t.equal(prepare([rollout, definition], 'runc')[0].kind, 'Rollout', 'a real operator runs it')
 })
 
@@ -203,7 +234,11 @@ t.test('a database without a volume loses its data, but its clients and proxies 
     [false, { image: 'redis' }]
   ]
   for (const [isFound, container] of cases)
-    t.equal(findVolatileData({ containers: [{ name: 'main', ...container }] }) !== undefined, isFound, JSON.stringify(container))
+    t.equal(
+      findVolatileData({ containers: [{ name: 'main', ...container }] }) !== undefined,
+      isFound,
+      JSON.stringify(container)
+    )
 })
 
 t.test('the name of a kind, a field or a namespace does not take the verdict away', async t => {

@@ -3,7 +3,12 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { readDocuments } from '../../../../lib/kubernetes/yaml/index.js'
-import { judgeExperiment, readExperiment, readWorkloadFile, rejectedReport } from '../../../../lib/tools/chaos/experiment/index.js'
+import {
+  judgeExperiment,
+  readExperiment,
+  readWorkloadFile,
+  rejectedReport
+} from '../../../../lib/tools/chaos/experiment/index.js'
 import { groupCreatedPods } from '../../../../lib/tools/chaos/scenarios/created-workloads.js'
 import {
   formatScenarioFile,
@@ -18,7 +23,8 @@ import {
 
 const settings = { runtime: 'stand-in', host: 'threads', seed: 1, probes: [], hasPlaceholders: true }
 const textOf = name => readFileSync(`examples/mistakes/${name}.yaml`, 'utf8')
-const objectsOf = name => readDocuments(textOf(name)).map(object => ({ ...object, metadata: { ...object.metadata, namespace: 'shop' } }))
+const objectsOf = name =>
+  readDocuments(textOf(name)).map(object => ({ ...object, metadata: { ...object.metadata, namespace: 'shop' } }))
 
 function applicationOf(name) {
   const ofKind = kind => objectsOf(name).filter(object => object.kind === kind)
@@ -40,7 +46,9 @@ function experimentsOf(name, more = {}, found = {}) {
   const setup = setUp(application.manifests, { ...settings, ...more })
   const runs = scenarios.flatMap(scenario => runsOf(scenario, application, setup))
   const texts = runs.map(run => [run.name, formatScenarioFile(run, application, setup)])
-  return Object.fromEntries(texts.filter(([, text]) => text).map(([file, text]) => [file, readExperiment(file, text, () => textOf(name))]))
+  return Object.fromEntries(
+    texts.filter(([, text]) => text).map(([file, text]) => [file, readExperiment(file, text, () => textOf(name))])
+  )
 }
 
 t.test('every scenario is a valid experiment, and a workload reaches each unchanged', async t => {
@@ -57,10 +65,22 @@ const withWorkload = { workload: { image: 'x', check: 'set', client: 'x' } }
 
 t.test('a fault waits for a failover, unless --for sets its length or there is only one pod', async t => {
   const waiting = (...args) =>
-    Object.entries(experimentsOf(...args)).flatMap(([name, { steps }]) => (steps.some(({ verb }) => verb === 'awaitFailover') ? name : []))
-  t.strictSame(waiting('one-node', withWorkload), ['node-dies', 'partition', 'split-brain', 'replica-lag', 'pod-pauses'])
+    Object.entries(experimentsOf(...args)).flatMap(([name, { steps }]) =>
+      steps.some(({ verb }) => verb === 'awaitFailover') ? name : []
+    )
+  t.strictSame(waiting('one-node', withWorkload), [
+    'node-dies',
+    'partition',
+    'split-brain',
+    'replica-lag',
+    'pod-pauses'
+  ])
   t.strictSame(
-    [waiting('one-node'), waiting('one-node', { ...withWorkload, faultMs: 1_000 }), waiting('one-replica', withWorkload)].flat(),
+    [
+      waiting('one-node'),
+      waiting('one-node', { ...withWorkload, faultMs: 1_000 }),
+      waiting('one-replica', withWorkload)
+    ].flat(),
     []
   )
 })
@@ -81,7 +101,10 @@ t.test('the primary is the pod behind its Service, or else each pod in turn', as
     experimentsOf('one-replica-fixed', withWorkload, found)['pod-pauses'].steps.flatMap(({ targetCommands = [] }) =>
       targetCommands.map(({ selection }) => `${selection.resource} ${selection.index}`)
     )
-  t.strictSame([paused({}), paused({ primaryServices: applicationOf('one-node').services })], [['pods 0', 'pods 1'], ['services 0']])
+  t.strictSame(
+    [paused({}), paused({ primaryServices: applicationOf('one-node').services })],
+    [['pods 0', 'pods 1'], ['services 0']]
+  )
 })
 
 t.test("an operator's pods are awaited and killed by the labels that they share, but not rolled out", async t => {
@@ -136,7 +159,9 @@ t.test('the report names each scenario that did not run, and each workload that 
   const [web] = application.workloads
   const warningsOf = (workloads, skipped = []) => {
     const applied = scenarios.filter(({ name }) => !skipped.includes(name))
-    return untestedWarnings({ ...application, workloads }, settings, { selected: scenarios, applied }, () => true).join('\n')
+    return untestedWarnings({ ...application, workloads }, settings, { selected: scenarios, applied }, () => true).join(
+      '\n'
+    )
   }
   const variant = (kind, spec = {}) => ({ ...web, kind, spec: { ...web.spec, ...spec } })
   const onDelete = variant('StatefulSet', { updateStrategy: { type: 'OnDelete' } })
@@ -150,7 +175,11 @@ t.test('the report names each scenario that did not run, and each workload that 
     [variant('DaemonSet'), [], /daemonset\/web.shop took no part in the drain .*\n.*in the upgrade/],
     [variant('Pod'), ['replace-all'], /pod\/web.shop took no part in the replace-all/],
     [web, [], /deployment\/web.shop took no part in the reapply/],
-    [web, ['pod-pauses', 'api-down', 'reapply'], /pod-pauses, api-down did not run.*--workload.*\nreapply did not run.*autoscaler/]
+    [
+      web,
+      ['pod-pauses', 'api-down', 'reapply'],
+      /pod-pauses, api-down did not run.*--workload.*\nreapply did not run.*autoscaler/
+    ]
   ])
     t.match(warningsOf([workload], skipped), expected)
   t.notMatch(warningsOf([web]), /did not run|rollout|drain/)
@@ -167,7 +196,11 @@ const prepare = (objects, namespace) =>
 
 t.test("a chart's output is installed as Helm would install it", async t => {
   const [deployment, service] = objectsOf('one-replica')
-  const hook = name => ({ apiVersion: 'batch/v1', kind: 'Job', metadata: { name, namespace: null, annotations: { 'helm.sh/hook': name } } })
+  const hook = name => ({
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name, namespace: null, annotations: { 'helm.sh/hook': name } }
+  })
   const scaleTargetRef = { kind: 'Deployment', name: 'web' }
   const autoscaler = {
     apiVersion: 'autoscaling/v2',
@@ -180,7 +213,10 @@ t.test("a chart's output is installed as Helm would install it", async t => {
     prepared.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
     ['Namespace shop', 'Deployment web', 'Job post-install', 'Service web', 'HorizontalPodAutoscaler web']
   )
-  t.hasStrict(prepared[1].spec, { replicas: 3, template: { spec: { containers: [{ ports: [{ containerPort: 80 }] }] } } })
+  t.hasStrict(prepared[1].spec, {
+    replicas: 3,
+    template: { spec: { containers: [{ ports: [{ containerPort: 80 }] }] } }
+  })
 })
 
 t.test('an export loses what belongs to its old cluster, and --namespace fills in the namespace', async t => {
@@ -212,7 +248,10 @@ t.test('a scenario without a verdict prevents a pass, and a cause is listed once
       },
       judging
     )
-  t.hasStrict(combine({ ...undecided, result: 'passed', errors: [] }, undecided), { result: 'error', errors: ['s1: no cluster'] })
+  t.hasStrict(combine({ ...undecided, result: 'passed', errors: [] }, undecided), {
+    result: 'error',
+    errors: ['s1: no cluster']
+  })
   t.hasStrict(combine(failed('one-node', ''), undecided, failed('one-node', '')), {
     result: 'failed',
     causes: [{ failedCalls: 4, scenarios: ['s0', 's2'] }]
@@ -220,7 +259,8 @@ t.test('a scenario without a verdict prevents a pass, and a cause is listed once
 })
 
 t.test('load that ended long before the run does not excuse a stuck workload', async t => {
-  const resultOf = (id, isCalmAtEnd) => judgeExperiment(failed(id, ''), { ...judging, disturbance: 'it was busy', isCalmAtEnd }).result
+  const resultOf = (id, isCalmAtEnd) =>
+    judgeExperiment(failed(id, ''), { ...judging, disturbance: 'it was busy', isCalmAtEnd }).result
   t.strictSame(
     [resultOf('never-recovers', true), resultOf('never-recovers', false), resultOf('unexplained', true)],
     ['failed', 'error', 'error']

@@ -1,11 +1,14 @@
-// Tests which hosts are read from a container, which Service each one means, and which request matches an Ingress's route.
+// Tests which hosts are read from a container, which Service each one means, and which request matches an Ingress's
+// route.
 
 import t from 'tap'
 import { routesOf } from '../../../../lib/tools/chaos/scenarios/accounting/ingress-routes.js'
 import { findNamedHosts, findNamedService } from '../../../../lib/tools/chaos/scenarios/accounting/named-hosts.js'
 
 const hostsIn = (env, container = {}) =>
-  findNamedHosts({ name: 'main', ...container }, new Map(Object.entries(env)), String).map(({ host, port }) => `${host}:${port ?? '?'}`)
+  findNamedHosts({ name: 'main', ...container }, new Map(Object.entries(env)), String).map(
+    ({ host, port }) => `${host}:${port ?? '?'}`
+  )
 
 t.test('variables name hosts in URLs, with ports, and where their name says so', async t => {
   for (const [env, expected] of [
@@ -40,16 +43,31 @@ t.test('commands and probes name hosts, unless a shell completes the name', asyn
     ['chown user:1000x /data; echo backend; dockerd --host=unix:///run/docker.sock', []]
   ])
     t.strictSame(hostsIn({}, { command: ['sh', '-c', line] }), expected, line)
-  t.strictSame(hostsIn({}, { args: [`${'echo; '.repeat(10_000)}nc db 5432`] }), ['db:5432'], 'a long script is read to its end')
+  t.strictSame(
+    hostsIn({}, { args: [`${'echo; '.repeat(10_000)}nc db 5432`] }),
+    ['db:5432'],
+    'a long script is read to its end'
+  )
   t.strictSame(hostsIn({}, { readinessProbe: { exec: { command: ['nc', '-z', 'db', '5432'] } } }), ['db:5432'])
-  t.strictSame(hostsIn({}, { lifecycle: { preStop: { exec: { command: ['curl', 'http://registry'] } } } }), ['registry:80'])
+  t.strictSame(hostsIn({}, { lifecycle: { preStop: { exec: { command: ['curl', 'http://registry'] } } } }), [
+    'registry:80'
+  ])
   t.strictSame(hostsIn({}, { args: ['--image-service=http://images', '--image=node:22'] }), ['images:80'])
-  t.strictSame(hostsIn({ PEER: 'db' }, { command: ['sh', '-c', 'nc -z $PEER 5432'] }), ['db:5432'], 'a shell expands a known variable')
+  t.strictSame(
+    hostsIn({ PEER: 'db' }, { command: ['sh', '-c', 'nc -z $PEER 5432'] }),
+    ['db:5432'],
+    'a shell expands a known variable'
+  )
 })
 
 t.test('a host means a Service of the manifests only if it has the name of that Service', async t => {
   const service = (name, namespace, clusterIP = '10.0.0.1') => ({ metadata: { name, namespace }, spec: { clusterIP } })
-  const services = [service('payments', 'shop'), service('peers', 'shop', 'None'), service('db', 'data'), service('grafana', 'default')]
+  const services = [
+    service('payments', 'shop'),
+    service('peers', 'shop', 'None'),
+    service('db', 'data'),
+    service('grafana', 'default')
+  ]
   for (const [host, expected] of [
     ['payments', 'payments'],
     ['payments.shop.svc.cluster.local.', 'payments'],

@@ -7,17 +7,33 @@ import { simulate } from './simulate.js'
 
 const run = (t, ...objects) => simulate(t.testdir(), listOf(...objects), ['pod-dies'], { triesPatches: false })
 const idsOf = ({ objects }) => objects.flatMap(({ ids }) => ids).sort()
-const app = (name, spec = {}) => [deployment(name, { replicas: 2 }), { ...service(name), spec: { ...service(name).spec, ...spec } }]
+const app = (name, spec = {}) => [
+  deployment(name, { replicas: 2 }),
+  { ...service(name), spec: { ...service(name).spec, ...spec } }
+]
 const client = (name, value, pod = {}) => deployment(name, { pod, container: { env: [{ name: 'BACKEND', value }] } })
-const networking = (kind, name, spec, annotations) => ({ apiVersion: 'networking.k8s.io/v1', kind, metadata: { name, annotations }, spec })
-const policy = (name, spec) => networking('NetworkPolicy', name, { podSelector: { matchLabels: { app: name } }, ...spec })
-const path = (text, name, number = 80) => ({ path: text, pathType: 'Prefix', backend: { service: { name, port: { number } } } })
+const networking = (kind, name, spec, annotations) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind,
+  metadata: { name, annotations },
+  spec
+})
+const policy = (name, spec) =>
+  networking('NetworkPolicy', name, { podSelector: { matchLabels: { app: name } }, ...spec })
+const path = (text, name, number = 80) => ({
+  path: text,
+  pathType: 'Prefix',
+  backend: { service: { name, port: { number } } }
+})
 const ingress = (name, paths, spec = {}, annotations = {}) =>
   networking('Ingress', name, { rules: [{ host: `${name}.example`, http: { paths } }], ...spec }, annotations)
 
 t.test('the scenarios call an application through its Ingress, load balancer or NodePort', async t => {
   const foreign = { ingressClassName: 'traefik', tls: [{ secretName: 'certificate' }] }
-  const login = { 'nginx.ingress.kubernetes.io/auth-type': 'basic', 'nginx.ingress.kubernetes.io/force-ssl-redirect': 'true' }
+  const login = {
+    'nginx.ingress.kubernetes.io/auth-type': 'basic',
+    'nginx.ingress.kubernetes.io/force-ssl-redirect': 'true'
+  }
   const report = await run(
     t,
     ...app('web'),
@@ -26,8 +42,15 @@ t.test('the scenarios call an application through its Ingress, load balancer or 
     ingress('front', [path('/shop', 'web')], foreign, login)
   )
   t.strictSame([report.errors, report.findings, idsOf(report)], [[], [], []])
-  const callers = Object.fromEntries(report.scenarios[0].report.probes.map(({ name, nodes }) => [name, nodes.length > 0]))
-  t.strictSame(callers, { 'service/balanced:80': false, 'service/exposed:80': true, 'service/web:80': true, 'ingress/front/web': false })
+  const callers = Object.fromEntries(
+    report.scenarios[0].report.probes.map(({ name, nodes }) => [name, nodes.length > 0])
+  )
+  t.strictSame(callers, {
+    'service/balanced:80': false,
+    'service/exposed:80': true,
+    'service/web:80': true,
+    'ingress/front/web': false
+  })
   t.match(report.assumptions.join('\n'), /Your controller serves ingress\/front/)
   t.notMatch(report.warnings.join('\n'), /ClusterIP/)
 })
@@ -51,7 +74,12 @@ t.test('a route that cannot work is a finding, and one that leaves the manifests
 })
 
 t.test('each Service that a pod names is called from that pod', async t => {
-  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'urls' }, stringData: { A: 'db:80', B: 'hunter:2222' } }
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'urls' },
+    stringData: { A: 'db:80', B: 'hunter:2222' }
+  }
   const report = await run(
     t,
     ...app('web'),
@@ -112,7 +140,11 @@ t.test("a pod's own Service and a UDP port are listed as not called", async t =>
 })
 
 t.test('a policy that admits only one pod of a StatefulSet is a finding', async t => {
-  const queue = deployment('queue', { kind: 'StatefulSet', replicas: 3, container: { env: [{ name: 'BACKEND', value: 'db:80' }] } })
+  const queue = deployment('queue', {
+    kind: 'StatefulSet',
+    replicas: 3,
+    container: { env: [{ name: 'BACKEND', value: 'db:80' }] }
+  })
   const lastPod = { podSelector: { matchLabels: { 'statefulset.kubernetes.io/pod-name': 'queue-2' } } }
   const report = await run(t, ...app('db'), queue, policy('db', { ingress: [{ from: [lastPod] }] }))
   t.strictSame(idsOf(report), ['unreachable-dependency:statefulset/queue:service/db'])
@@ -142,7 +174,9 @@ t.test('a name that may not be a dependency is listed, and costs neither a findi
 })
 
 t.test('a dependency in a command that did not run is listed as not tested, even if its Service responds', async t => {
-  const initContainers = [{ name: 'seed', image: 'example/tools', command: ['sh', '-c', 'until getent hosts web; do sleep 1; done'] }]
+  const initContainers = [
+    { name: 'seed', image: 'example/tools', command: ['sh', '-c', 'until getent hosts web; do sleep 1; done'] }
+  ]
   const livenessProbe = { exec: { command: ['curl', 'http://api'] } }
   const report = await run(
     t,

@@ -1,4 +1,5 @@
-// Runs the rebuilt outages of examples/outages in the simulator. `npm run test:slow` runs one for each part of the model.
+// Runs the rebuilt outages of examples/outages in the simulator. `npm run test:slow` runs one for each part of the
+// model.
 
 import '../../../slow.js'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -33,7 +34,9 @@ t.test('the table lists every example, and each credits its report', async t => 
 for (const [name, scenario, cause, hasPatch] of rows.filter(([, , cause]) => cause !== 'not found'))
   t.test(`${scenario} finds ${cause} in ${name}`, { skip: !quick.includes(name) && skipUnlessLong }, async t => {
     const find = async (file, options) =>
-      (await simulate(t.testdir(), read(file), [scenario], options)).findings.find(({ id }) => id.startsWith(`${cause}:`))
+      (await simulate(t.testdir(), read(file), [scenario], options)).findings.find(({ id }) =>
+        id.startsWith(`${cause}:`)
+      )
     t.equal((await find(`${name}.yaml`)).patch?.isOffered === true, hasPatch === 'yes')
     if (isLong) t.equal(await find(`${name}-fixed.yaml`, { triesPatches: false }), undefined, 'but not in its twin')
   })

@@ -50,7 +50,8 @@ const outcome = {
   tookMs: 29_000
 }
 
-const reportOf = (more = {}, acceptedIds = []) => scenariosReportOf({ ...outcome, ...more }, { acceptedIds, replay: 'again' })
+const reportOf = (more = {}, acceptedIds = []) =>
+  scenariosReportOf({ ...outcome, ...more }, { acceptedIds, replay: 'again' })
 const formatTable = (head, rows) => [head, ...rows].map(cells => cells.join(' | ')).join('\n')
 const textOf = (report, isVerbose = false) => scenariosText(report, { width: 80, isVerbose, formatTable })
 
@@ -78,13 +79,19 @@ t.test('the text begins with the important findings, and gives each ordinary kin
 
 t.test("a probe's warning is left out if it only repeats that the images were simulated", async t => {
   const [drain] = outcome.scenarios
-  const warnings = ['ingress/web: the simulator runs no server, so it did not check the path', 'service/web: it is slow']
+  const warnings = [
+    'ingress/web: the simulator runs no server, so it did not check the path',
+    'service/web: it is slow'
+  ]
   const scenarios = [{ ...drain, report: { ...drain.report, warnings } }]
   t.strictSame(reportOf({ scenarios }).warnings, ['The images were only simulated.', 'service/web: it is slow.'])
 })
 
 t.test('a cause that keeps the application from starting is important, whatever its kind', async t => {
-  t.match(textOf(reportOf({ scenarios: [], startupCauses: [cause('liveness-probe', 'web')] })), /^FINDING 1 {2}The liveness-probe/)
+  t.match(
+    textOf(reportOf({ scenarios: [], startupCauses: [cause('liveness-probe', 'web')] })),
+    /^FINDING 1 {2}The liveness-probe/
+  )
 })
 
 t.test('the page and the full text have the same numbers, and the short text has no others', async t => {
@@ -99,7 +106,12 @@ t.test('the page and the full text have the same numbers, and the short text has
 })
 
 t.test('an interrupted run says in every format that it was cut short, even if it has findings', async t => {
-  const formats = report => [textOf(report), textOf(report, true), scenariosHtml('app', report), formatScenariosJunit('app', report)]
+  const formats = report => [
+    textOf(report),
+    textOf(report, true),
+    scenariosHtml('app', report),
+    formatScenariosJunit('app', report)
+  ]
   const interrupted = reportOf({ isInterrupted: true })
   for (const text of formats(interrupted)) t.match(text, /cut short/)
   for (const text of formats(reportOf())) t.notMatch(text, /cut short/)
@@ -107,12 +119,20 @@ t.test('an interrupted run says in every format that it was cut short, even if i
 })
 
 t.test('JUnit has a finding that no scenario showed, next to failed scenarios', async t => {
-  const account = { findings: [{ id: 'dead:service/a', title: 'It is dead.', evidence: [] }], untested: [], objects: [] }
+  const account = {
+    findings: [{ id: 'dead:service/a', title: 'It is dead.', evidence: [] }],
+    untested: [],
+    objects: []
+  }
   t.match(formatScenariosJunit('app', reportOf({ account })), /failures="3".*dead:service\/a/s)
 })
 
 t.test('every format says what was not tested, with or without findings', async t => {
-  const account = { findings: [], untested: [{ id: 'untested:deployment/idle', title: 'It has no pod.', evidence: [] }], objects: [] }
+  const account = {
+    findings: [],
+    untested: [{ id: 'untested:deployment/idle', title: 'It has no pod.', evidence: [] }],
+    objects: []
+  }
   const [drain] = outcome.scenarios
   const otherRuns = [{ ...drain.report, errors: ['first-text'], warnings: ['drain-2: second-text'] }]
   for (const [scenarios, texts] of [
@@ -120,8 +140,14 @@ t.test('every format says what was not tested, with or without findings', async 
     [[{ ...drain, otherRuns }], ['first-text', 'second-text']]
   ]) {
     const report = reportOf({ account, scenarios })
-    const formats = [textOf(report), textOf(report, true), scenariosHtml('app', report), formatScenariosJunit('app', report)]
+    const formats = [
+      textOf(report),
+      textOf(report, true),
+      scenariosHtml('app', report),
+      formatScenariosJunit('app', report)
+    ]
     for (const text of [...formats, JSON.stringify(report)])
-      for (const expected of ['untested:deployment/idle', ...outcome.assumptions, ...outcome.warnings, ...texts]) t.match(text, expected)
+      for (const expected of ['untested:deployment/idle', ...outcome.assumptions, ...outcome.warnings, ...texts])
+        t.match(text, expected)
   }
 })

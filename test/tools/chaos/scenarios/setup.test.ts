@@ -12,9 +12,14 @@ const setupOf = (objects, settings = {}) =>
 const selecting = nodeSelector => deployment('a', { pod: { nodeSelector } })
 const requiring = (...matchExpressions) =>
   deployment('b', {
-    pod: { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } } } }
+    pod: {
+      affinity: {
+        nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
+      }
+    }
   })
-const withClaim = spec => deployment('db', { kind: 'StatefulSet', volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] })
+const withClaim = spec =>
+  deployment('db', { kind: 'StatefulSet', volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] })
 
 const plans = {
   'a plain application gets three nodes in three zones': [
@@ -61,7 +66,11 @@ t.test('the assumptions name an autoscaler, a hook of unknown duration and undec
   const manifests = [hooked, autoscaler, service('a')].map(object => ({ object, file: 'f' }))
   const prepared = prepareManifests(manifests, () => true)
   const text = setUp(prepared, { runtime: 'stand-in', host: 'simulator' }, { losesZones: false }).assumptions.join('\n')
-  for (const pattern of [/minReplicas.* 3 of deployment\/a/, /hooks of deployment\/a take 5s/, /no containerPort.*deployment\/a/])
+  for (const pattern of [
+    /minReplicas.* 3 of deployment\/a/,
+    /hooks of deployment\/a take 5s/,
+    /no containerPort.*deployment\/a/
+  ])
     t.match(text, pattern)
   t.notMatch(text, /zone-dies/)
   t.notMatch(setupOf([deployment('a')]).assumptions.join('\n'), /minReplicas|hooks|containerPort/)
@@ -83,37 +92,53 @@ t.test('each pool has a node in each zone, and the options override the plan', a
 })
 
 t.test('a placeholder is supplied only for what is required and missing', async t => {
-  const supplied = (...args) => setupOf(...args).manifests.flatMap(({ file, object }) => (file === 'f' ? [] : object.metadata.name))
-  const envFrom = [{ secretRef: { name: 'needed' } }, { secretRef: { name: 'maybe', optional: true } }, { configMapRef: { name: 'own' } }]
-  const objects = [deployment('a', { container: { envFrom } }), { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'own' } }]
+  const supplied = (...args) =>
+    setupOf(...args).manifests.flatMap(({ file, object }) => (file === 'f' ? [] : object.metadata.name))
+  const envFrom = [
+    { secretRef: { name: 'needed' } },
+    { secretRef: { name: 'maybe', optional: true } },
+    { configMapRef: { name: 'own' } }
+  ]
+  const objects = [
+    deployment('a', { container: { envFrom } }),
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'own' } }
+  ]
   t.strictSame(supplied([...objects, withClaim({ storageClassName: 'fast' })]), ['needed', 'fast'])
   const role = { kind: 'Role', metadata: { name: 'r' }, rules: [{ resources: ['secrets'], verbs: ['create'] }] }
-  t.strictSame(supplied([...objects, role], { runtime: 'runc', host: 'threads' }), [], 'a real program may create its own Secret')
+  t.strictSame(
+    supplied([...objects, role], { runtime: 'runc', host: 'threads' }),
+    [],
+    'a real program may create its own Secret'
+  )
 })
 
-t.test('real programs keep a fixed address in the range of Services, and a missing class follows the faulty default', async t => {
-  const services = ['10.96.0.50', '172.20.0.50'].map((clusterIP, index) => ({
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: { name: `s${index}` },
-    spec: { clusterIP }
-  }))
-  const { manifests } = setupOf([...services, withClaim({ storageClassName: 'gp3' })], {
-    runtime: 'runc',
-    host: 'threads',
-    defaultStorageClass: 'faulty'
-  })
-  t.strictSame(
-    manifests.flatMap(({ object }) => object.spec?.clusterIP ?? []),
-    ['10.96.0.50']
-  )
-  t.match(manifests.find(({ object }) => object.kind === 'StorageClass').object.provisioner, /faulty/)
-})
+t.test(
+  'real programs keep a fixed address in the range of Services, and a missing class follows the faulty default',
+  async t => {
+    const services = ['10.96.0.50', '172.20.0.50'].map((clusterIP, index) => ({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: `s${index}` },
+      spec: { clusterIP }
+    }))
+    const { manifests } = setupOf([...services, withClaim({ storageClassName: 'gp3' })], {
+      runtime: 'runc',
+      host: 'threads',
+      defaultStorageClass: 'faulty'
+    })
+    t.strictSame(
+      manifests.flatMap(({ object }) => object.spec?.clusterIP ?? []),
+      ['10.96.0.50']
+    )
+    t.match(manifests.find(({ object }) => object.kind === 'StorageClass').object.provisioner, /faulty/)
+  }
+)
 
 t.test('the assumptions name a larger cluster, a replaced volume and a replaced platform', async t => {
   const assumed = (object, settings) => setupOf([object], settings).assumptions.join('\n')
   t.match(assumed(deployment('a')), /zone-dies uses 6 nodes/)
-  for (const settings of [{ nodes: 3 }, { host: 'threads' }]) t.notMatch(assumed(deployment('a'), settings), /zone-dies/)
+  for (const settings of [{ nodes: 3 }, { host: 'threads' }])
+    t.notMatch(assumed(deployment('a'), settings), /zone-dies/)
   for (const spec of [{ volumeName: 'v' }, { selector: {} }, { storageClassName: '' }])
     t.match(assumed(withClaim(spec)), /provisioned.*statefulset\/db/)
   t.notMatch(assumed(withClaim({})), /provisioned|zone-dies/)
@@ -123,7 +148,15 @@ t.test('the assumptions name a larger cluster, a replaced volume and a replaced 
 })
 
 t.test('a missing class is a file share if it is named like one, and the assumptions say so', async t => {
-  const cases = { azurefile: true, 'azurefile-csi': true, 'efs-sc': true, 'standard-rwx': true, gp3: false, profiles: false, prefs: false }
+  const cases = {
+    azurefile: true,
+    'azurefile-csi': true,
+    'efs-sc': true,
+    'standard-rwx': true,
+    gp3: false,
+    profiles: false,
+    prefs: false
+  }
   for (const [storageClassName, isShare] of Object.entries(cases)) {
     const { manifests, assumptions } = setupOf([withClaim({ storageClassName })])
     t.equal(manifests.at(-1).object.provisioner.startsWith('file.'), isShare, storageClassName)

@@ -16,7 +16,13 @@ const defaultSettings = { runtime: 'stand-in', host: 'simulator', seed: 1, probe
 /** `names` selects the scenarios, and is empty for all. */
 export async function simulate(out, text, names, { triesPatches = true, acceptedIds = [], ...settings } = {}) {
   const outcome = await runScenarios({
-    ...{ out, triesPatches, manifests: parseManifests(text, 'app.yaml'), settings: { ...defaultSettings, ...settings }, acceptedIds },
+    ...{
+      out,
+      triesPatches,
+      manifests: parseManifests(text, 'app.yaml'),
+      settings: { ...defaultSettings, ...settings },
+      acceptedIds
+    },
     selected: scenarios.filter(({ name }) => names.length === 0 || names.includes(name)),
     signal: new AbortController().signal,
     startSimulator: async () => host,

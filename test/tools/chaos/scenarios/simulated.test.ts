@@ -17,7 +17,10 @@ t.test('what lives elsewhere is supplied, or else every reason is named', async 
       pod: { volumes: [{ name: 'v', configMap: { name: 'settings' } }] },
       container: { volumeMounts: [{ name: 'v', mountPath: '/v' }] }
     }),
-    deployment('pool', { pod: { nodeSelector: { pool: 'big' } }, container: { resources: { limits: { cpu: 40, 'example.com/gpu': 1 } } } }),
+    deployment('pool', {
+      pod: { nodeSelector: { pool: 'big' } },
+      container: { resources: { limits: { cpu: 40, 'example.com/gpu': 1 } } }
+    }),
     deployment('disk', { pod: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'shared' } }] } })
   )
   const supplied = await simulate(t.testdir(), text, ['pod-dies'])
@@ -36,26 +39,30 @@ t.test('a simulated kubelet rejects what a real one rejects without running the 
     deployment('port', { container: { readinessProbe: { httpGet: { port: 'http' } } } })
   )
   const report = await simulate(t.testdir(), text, [])
-  for (const reason of [/key: .*find key word/, /root: .*non-root/, /port: .*parsing "http"/]) t.match(evidenceOf(report), reason)
+  for (const reason of [/key: .*find key word/, /root: .*non-root/, /port: .*parsing "http"/])
+    t.match(evidenceOf(report), reason)
   t.strictSame([report.result, report.errors], ['failed', []])
 })
 
-t.test('a lost node costs a single replica almost six minutes, and a StatefulSet without a Service never returns', async t => {
-  const text = listOf(deployment('web'), service('web'), deployment('worker', { kind: 'StatefulSet' }))
-  const report = await simulate(t.testdir(), text, ['node-lost'])
-  t.strictSame(idsOf(report), ['never-recovers:statefulset/worker', 'one-replica:deployment/web'])
-  t.match(report.findings.find(({ object }) => object === 'deployment/web').patch, {
-    isOffered: true,
-    result: /falls from (5m[45]\ds|6m) to none/
-  })
-  const { lostPod } = report.findings.find(({ object }) => object === 'deployment/web')
-  t.match(lostPod.pod, /^default\/web-/)
-  t.match(
-    lostPod.steps.join(' '),
-    /^You \w+.* worker-.*taint-eviction-controller deleted the pod/,
-    'the finding has the chain of its lost pod'
-  )
-})
+t.test(
+  'a lost node costs a single replica almost six minutes, and a StatefulSet without a Service never returns',
+  async t => {
+    const text = listOf(deployment('web'), service('web'), deployment('worker', { kind: 'StatefulSet' }))
+    const report = await simulate(t.testdir(), text, ['node-lost'])
+    t.strictSame(idsOf(report), ['never-recovers:statefulset/worker', 'one-replica:deployment/web'])
+    t.match(report.findings.find(({ object }) => object === 'deployment/web').patch, {
+      isOffered: true,
+      result: /falls from (5m[45]\ds|6m) to none/
+    })
+    const { lostPod } = report.findings.find(({ object }) => object === 'deployment/web')
+    t.match(lostPod.pod, /^default\/web-/)
+    t.match(
+      lostPod.steps.join(' '),
+      /^You \w+.* worker-.*taint-eviction-controller deleted the pod/,
+      'the finding has the chain of its lost pod'
+    )
+  }
+)
 
 t.test('an upgrade needs a budget, and one seed always gives the same report', async t => {
   const [folder, text] = [t.testdir(), listOf(deployment('web', { replicas: 2 }), service('web'))]
@@ -97,9 +104,14 @@ t.test("an unrelated workload changes no other workload's findings", async t => 
     livenessProbe: { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 },
     lifecycle: { preStop: { sleep: { seconds: 10 } } }
   }
-  const report = await simulate(t.testdir(), listOf(deployment('aa', { replicas: 4, container }), ...own), ['upgrade', 'node-lost'], {
-    triesPatches: false
-  })
+  const report = await simulate(
+    t.testdir(),
+    listOf(deployment('aa', { replicas: 4, container }), ...own),
+    ['upgrade', 'node-lost'],
+    {
+      triesPatches: false
+    }
+  )
   t.strictSame(idsOf(report), [
     'never-recovers:statefulset/ab',
     'never-recovers:statefulset/b',

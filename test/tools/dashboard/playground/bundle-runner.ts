@@ -27,8 +27,15 @@ const workerScript = `
  * Runs the bundle until it reaches `untilUs`, and returns its records. The cluster's code finishes loading after
  * `lateBatches` batches. A run without a target time then continues at real speed.
  */
-export async function playFromBundle(run: PlaygroundRun, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
-  const worker = new Worker(workerScript, { eval: true, workerData: new URL('../../../../resources/page/world.js', import.meta.url).href })
+export async function playFromBundle(
+  run: PlaygroundRun,
+  untilUs: number,
+  lateBatches = 0
+): Promise<readonly TraceRecord[]> {
+  const worker = new Worker(workerScript, {
+    eval: true,
+    workerData: new URL('../../../../resources/page/world.js', import.meta.url).href
+  })
   const collected: TraceRecord[] = []
   let batches = 0
   const played = new Promise<readonly TraceRecord[]>((resolve, reject) => {

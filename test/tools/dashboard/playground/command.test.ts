@@ -13,7 +13,8 @@ import { skipUnlessSignals } from '../../../prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
 
 const command = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
-const playground = (...args: string[]) => spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
+const playground = (...args: string[]) =>
+  spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-playground-'))
 t.teardown(() => rmSync(directory, { recursive: true }))
 const trace = join(directory, 'a run #1.trace')
@@ -30,7 +31,9 @@ const request = (url: string, host?: string, method = 'GET') =>
   })
 
 t.test('the playground is served only to localhost, and exits cleanly on SIGINT', async t => {
-  const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], {
+    stdio: ['ignore', 'pipe', 'inherit']
+  })
   t.teardown(() => child.kill('SIGKILL'))
   let output = ''
   for await (const chunk of child.stdout.setEncoding('utf8')) {

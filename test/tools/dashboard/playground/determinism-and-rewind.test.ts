@@ -1,4 +1,5 @@
-// Tests that the playground is deterministic for a given seed and actions, and that a rewound run equals one that was never rewound.
+// Tests that the playground is deterministic for a given seed and actions, and that a rewound run equals one that was
+// never rewound.
 
 import '../../../slow.js'
 import t from 'tap'
@@ -40,7 +41,8 @@ const readyPods = history =>
   history
     .objectsAt(history.untilUs, 'pods/')
     .filter(pod => pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
-const leadersOf = records => records.filter(({ what, event }) => what === 'note' && event === 'became leader').map(({ address }) => address)
+const leadersOf = records =>
+  records.filter(({ what, event }) => what === 'note' && event === 'became leader').map(({ address }) => address)
 
 t.test('a user can apply objects, kill the leader to cause an election, and delete objects', async t => {
   const { playground, history, records } = newPlayground()
@@ -67,7 +69,9 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
     'each action is recorded once with its description'
   )
 
-  t.hasStrict(awaitResult(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), { ok: true })
+  t.hasStrict(awaitResult(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), {
+    ok: true
+  })
   playground.run(playground.nowUs + 40 * second)
   t.strictSame(readyPods(history), [], "the Deployment's pods are deleted")
   t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
@@ -107,7 +111,9 @@ t.test('a leader that loses power goes silent, and is replaced only after an ele
     const target = scope === 'machine' ? machine : leader
     playground.perform({ action: 'kill', targets: [target], power: true, stayDown: true })
     playground.run(upUs + 3 * second)
-    const sent = records.filter(({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100)
+    const sent = records.filter(
+      ({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100
+    )
     t.strictSame(
       sent.filter(({ to }) => to !== `root/${machine}`),
       [],
@@ -134,7 +140,10 @@ t.test('a controller killed with stayDown stays down when the controller manager
     [1, { action: 'heal', targets: [], all: true }]
   ]) {
     const { pods } = performAndRun({ action: 'kill', targets: [target], stayDown: true })
-    t.equal(performAndRun({ action: 'apply', text: webManifest.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
+    t.equal(
+      performAndRun({ action: 'apply', text: webManifest.replace('replicas: 4', `replicas: ${replicas}`) }).pods,
+      pods
+    )
     // The restarted manager waits for its old Lease.
     t.equal(performAndRun({ action: 'kill', targets: ['control-0/controller-manager'] }, 18).pods, pods)
     t.equal(performAndRun(end).pods, replicas, JSON.stringify(end))
@@ -157,7 +166,10 @@ t.test('machines can be partitioned, slowed down and healed', async t => {
 
 t.test('a timed kill of `store:leader` waits until there is a leader, and ends after its duration', async t => {
   const { playground, history, records } = newPlayground()
-  t.hasStrict(awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
+  t.hasStrict(
+    awaitResult(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })),
+    { ok: true }
+  )
   playground.run(playground.nowUs + 0.9 * second)
   const [leader] = leadersOf(records)
   t.hasStrict(
@@ -199,7 +211,8 @@ t.test('the same seed and actions give the same records, however often the run p
   const once = newPlayground(script)
   once.playground.run(8 * second)
   const again = newPlayground(script)
-  while (again.playground.nowUs < 8 * second) again.playground.run(Math.min(8 * second, again.playground.nowUs + 33_333))
+  while (again.playground.nowUs < 8 * second)
+    again.playground.run(Math.min(8 * second, again.playground.nowUs + 33_333))
   t.equal(again.playground.hash, once.playground.hash)
   t.strictSame(again.records, once.records)
   t.strictSame(again.playground.performedActions, script)
@@ -226,10 +239,14 @@ t.test('an action gives the same run whether a message triggers it or it is sche
   t.ok(Math.abs(performedActions[1].atUs - sent.atUs) <= 1)
   for (const script of [planned, performedActions]) {
     const again = newPlayground(script)
-    while (again.playground.nowUs < upUs + tenth) again.playground.run(Math.min(upUs + tenth, again.playground.nowUs + 777))
+    while (again.playground.nowUs < upUs + tenth)
+      again.playground.run(Math.min(upUs + tenth, again.playground.nowUs + 777))
     t.equal(again.playground.hash, once.playground.hash)
   }
-  t.notOk(once.playground.runToCue({ words: 'became leader' }, 5 * second), 'a cue is not matched before the script has finished')
+  t.notOk(
+    once.playground.runToCue({ words: 'became leader' }, 5 * second),
+    'a cue is not matched before the script has finished'
+  )
   once.playground.run(70 * second)
   t.match(once.refusals, [/no message or event matched “no such thing” within 60 s/])
   t.equal(performedActions.length, 2)
@@ -238,12 +255,18 @@ t.test('an action gives the same run whether a message triggers it or it is sche
 t.test('a run is limited to 1000 actions', async t => {
   const { playground } = newPlayground()
   for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ action: 'heal', targets: [], all: true })
-  t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /limited to 1000 actions/ })
+  t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, {
+    ok: false,
+    text: /limited to 1000 actions/
+  })
   t.equal(playground.performedActions.length, 1000)
 })
 
 t.test('a script reports an invalid action and continues', async t => {
-  const { playground, refusals: rejections } = newPlayground([{ atUs: second, deed: { action: 'kill', targets: ['moon'] } }, ...script])
+  const { playground, refusals: rejections } = newPlayground([
+    { atUs: second, deed: { action: 'kill', targets: ['moon'] } },
+    ...script
+  ])
   playground.run(upUs + 1)
   t.match(rejections, [/moon/])
   t.equal(playground.performedActions.length, 1)
@@ -321,7 +344,9 @@ t.test('the first election and elections caused by the user play in slow motion'
   t.ok(session.until(() => session.speeds.length === 3))
   t.strictSame([...session.speeds].sort(), session.speeds, 'the speed increases at each change')
   const [defaultSpeed] = session.speeds.slice(-1)
-  const { address } = session.history.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
+  const { address } = session.history
+    .eventsBetween(0, Number.POSITIVE_INFINITY)
+    .find(({ event }) => event === 'became leader')
   session.conductor.perform(1, { action: 'kill', targets: [address] })
   t.ok(session.until(() => session.speeds.length === 5))
   t.ok(session.speeds[3] < defaultSpeed)
@@ -378,31 +403,34 @@ t.test('the simulation waits for its listener to acknowledge batches of records'
   t.ok(player.nowUs > nowUs)
 })
 
-t.test("inspecting a paused scheduler shows its waiting messages and its cache's lag, and does not change the run", async t => {
-  const scheduler = 'control-0/scheduler'
-  function play(onStep: (run: ReturnType<typeof newPlayground>) => void): string {
-    const run = newPlayground()
-    run.playground.run(upUs)
-    onStep(run)
-    run.playground.perform({ action: 'pause', targets: [scheduler] })
-    run.playground.perform({ action: 'apply', text: webManifest })
-    run.playground.run(upUs + second)
-    onStep(run)
-    run.playground.run(upUs + 2 * second)
-    return run.playground.hash
+t.test(
+  "inspecting a paused scheduler shows its waiting messages and its cache's lag, and does not change the run",
+  async t => {
+    const scheduler = 'control-0/scheduler'
+    function play(onStep: (run: ReturnType<typeof newPlayground>) => void): string {
+      const run = newPlayground()
+      run.playground.run(upUs)
+      onStep(run)
+      run.playground.perform({ action: 'pause', targets: [scheduler] })
+      run.playground.perform({ action: 'apply', text: webManifest })
+      run.playground.run(upUs + second)
+      onStep(run)
+      run.playground.run(upUs + 2 * second)
+      return run.playground.hash
+    }
+    const seen = []
+    const hash = play(({ playground, history }) => {
+      const inspection = playground.inspect(scheduler)
+      const behind = activityOf(history, inspection).caches.filter(line => !line.endsWith('up to date'))
+      seen.push({ hasMessages: inspection.mailbox > 0, pods: behind.find(line => line.startsWith('Pod:')) })
+    })
+    t.strictSame(seen, [
+      { hasMessages: false, pods: undefined },
+      { hasMessages: true, pods: 'Pod: 0 objects, 4 changes behind' }
+    ])
+    t.equal(
+      play(() => undefined),
+      hash
+    )
   }
-  const seen = []
-  const hash = play(({ playground, history }) => {
-    const inspection = playground.inspect(scheduler)
-    const behind = activityOf(history, inspection).caches.filter(line => !line.endsWith('up to date'))
-    seen.push({ hasMessages: inspection.mailbox > 0, pods: behind.find(line => line.startsWith('Pod:')) })
-  })
-  t.strictSame(seen, [
-    { hasMessages: false, pods: undefined },
-    { hasMessages: true, pods: 'Pod: 0 objects, 4 changes behind' }
-  ])
-  t.equal(
-    play(() => undefined),
-    hash
-  )
-})
+)

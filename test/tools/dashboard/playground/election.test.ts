@@ -1,9 +1,16 @@
-// Tests the playground's election tour, dropped votes and forced timeouts by checking the messages that the store members exchange.
+// Tests the playground's election tour, dropped votes and forced timeouts by checking the messages that the store
+// members exchange.
 
 import t from 'tap'
 import { SimulatedCluster } from '../../../../lib/faults/sim/index.js'
 import { ClusterHistory } from '../../../../lib/observability/history/cluster/index.js'
-import { formatLink, Playground, PlaygroundPlayer, playgroundFactory, readLink } from '../../../../lib/tools/dashboard/playground/index.js'
+import {
+  formatLink,
+  Playground,
+  PlaygroundPlayer,
+  playgroundFactory,
+  readLink
+} from '../../../../lib/tools/dashboard/playground/index.js'
 import { findAdjacentStep, ringAt, stepAt, tourAt } from '../../../../lib/tools/dashboard/views/index.js'
 import { isLong } from '../../../long.js'
 import { playgroundActors } from './fixture-cluster.js'
@@ -29,7 +36,8 @@ function play(script, untilUs, seed = 7) {
 
 const raftMessages = (history, pattern, fromUs = 0) =>
   history.messages.filter(({ type, text, sentUs }) => type === 'raft' && sentUs >= fromUs && pattern.test(text))
-const termsWithLeader = history => history.events.filter(({ event }) => event === 'became leader').map(({ fields }) => fields.term)
+const termsWithLeader = history =>
+  history.events.filter(({ event }) => event === 'became leader').map(({ fields }) => fields.term)
 
 function stepsIn(history, fromUs, toUs, granularity, direction = 1) {
   const steps = []
@@ -61,7 +69,10 @@ function takeTour(seed) {
     stops.push({ ...stop, us, history: run.history })
     progress = stop.button.progress
     us = stop.button.rewindToUs ?? us
-    const script = [...run.playground.performedActions, ...stop.button.actions.map(action => ({ atUs: us, deed: action }))]
+    const script = [
+      ...run.playground.performedActions,
+      ...stop.button.actions.map(action => ({ atUs: us, deed: action }))
+    ]
     if (stop.button.actions.length > 0) run = play(script, us, seed)
   }
   return { stops, ...run }
@@ -127,7 +138,9 @@ t.test('an election can be stepped through in both directions, with an explanati
     steps.filter(({ isRoutine }) => !isRoutine)
   )
   for (const step of steps) t.strictSame(stepAt(history, step.atUs), step)
-  const unseen = steps.filter(({ atUs, message }) => message && !ringAt(history, atUs).messages.some(({ id }) => id === message))
+  const unseen = steps.filter(
+    ({ atUs, message }) => message && !ringAt(history, atUs).messages.some(({ id }) => id === message)
+  )
   t.strictSame(unseen, [], 'each message is visible at its step')
   const story =
     /heartbeat.*goes down.*expires with no message from control-0.*would vote.*starts term 2.*votes for.*2 of 3 votes.*commits it/s
@@ -153,7 +166,10 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
     ringAt(history, atUs).messages.find(({ id }) => id === vote.id),
     { state: 'lost' }
   )
-  t.match(textIn(history, atUs, 1500 * ms, 'election'), /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s)
+  t.match(
+    textIn(history, atUs, 1500 * ms, 'election'),
+    /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s
+  )
   const { deeds } = readLink(formatLink({ seed: 7, deeds: playground.performedActions }))
   t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
 })
@@ -174,7 +190,10 @@ t.test('only a running follower can be forced to time out, and a healthy leader 
     'the member sends pre-votes to both peers immediately'
   )
   t.strictSame(raftMessages(history, /VoteResponse|^vote/, 300 * ms), [])
-  t.match(textIn(history, 300 * ms, 310 * ms, 'election'), /control-2 does not respond to control-1: it heard from control-0/)
+  t.match(
+    textIn(history, 300 * ms, 310 * ms, 'election'),
+    /control-2 does not respond to control-1: it heard from control-0/
+  )
   t.hasStrict(ringAt(history, 440 * ms).members, [
     { role: 'leader', term: 1 },
     { role: 'follower', term: 1, leader: c0 }

@@ -1,4 +1,5 @@
-// Tests that playground links round-trip, and that invalid links and links from a newer version are rejected with an explanation.
+// Tests that playground links round-trip, and that invalid links and links from a newer version are rejected with an
+// explanation.
 
 import t from 'tap'
 import { formatLink, readLink } from '../../../../lib/tools/dashboard/playground/index.js'
@@ -17,13 +18,19 @@ const links = [
       ]
     }
   },
-  { text: 'seed=7&schedulers=2', link: { seed: 7, deeds: [], replicas: { apiservers: 1, controllerManagers: 1, schedulers: 2 } } },
+  {
+    text: 'seed=7&schedulers=2',
+    link: { seed: 7, deeds: [], replicas: { apiservers: 1, controllerManagers: 1, schedulers: 2 } }
+  },
   {
     text: 'seed=7&apiservers=3&controller-managers=2&schedulers=3',
     link: { seed: 7, deeds: [], replicas: { apiservers: 3, controllerManagers: 2, schedulers: 3 } }
   },
   { text: 'seed=7', link: { seed: 7, deeds: [] } },
-  { text: 'seed=0&at=25.187&span=8&view=messages', link: { seed: 0, deeds: [], at: { atUs: 25_187 }, spanUs: 8_000, view: 'messages' } },
+  {
+    text: 'seed=0&at=25.187&span=8&view=messages',
+    link: { seed: 0, deeds: [], at: { atUs: 25_187 }, spanUs: 8_000, view: 'messages' }
+  },
   {
     text: 'seed=7&deeds=2500:kill:control-0:power,2500:kill:control-1/store:down,9000.001:cut:worker-2&at=9020.5',
     link: {
@@ -94,7 +101,11 @@ const links = [
   {
     text: 'sim=kv:12&for=5000&faults=none&strikes=1,5&clients=2&watchers=0&operations=9&at=1&view=raft',
     link: {
-      sim: { workload: 'kv', seed: 12, options: { forMs: 5000, faults: [], strikes: [1, 5], clients: 2, watchers: 0, operations: 9 } },
+      sim: {
+        workload: 'kv',
+        seed: 12,
+        options: { forMs: 5000, faults: [], strikes: [1, 5], clients: 2, watchers: 0, operations: 9 }
+      },
       atUs: 1000,
       view: 'raft'
     }

@@ -5,7 +5,8 @@ import { SpeedController } from '../../../../lib/tools/dashboard/playground/spee
 
 const leads = (address: string) => (controller, atUs) =>
   controller.handleRecord({ what: 'note', atUs, address, event: 'started leading', fields: {} })
-const kill = (address: string) => (controller, atUs) => controller.handleAction(atUs, { action: 'kill', targets: [address] })
+const kill = (address: string) => (controller, atUs) =>
+  controller.handleAction(atUs, { action: 'kill', targets: [address] })
 const choose = (speed: number) => controller => controller.setUserSpeed(speed)
 const wait = () => {}
 

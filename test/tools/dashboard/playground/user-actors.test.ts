@@ -15,7 +15,13 @@ for (const name of ['lock', 'failover'])
     const { system, failure, link } = await findFailingRun(exampleFile(name))
     const { seed, deeds: script } = readLink(link) as PlaygroundLink
     const history = new ClusterHistory()
-    const playground = new SystemPlayground({ system, supervisorOf, seed, script, record: record => history.add([record]) })
+    const playground = new SystemPlayground({
+      system,
+      supervisorOf,
+      seed,
+      script,
+      record: record => history.add([record])
+    })
     const verdictBy = (atUs: number): unknown => playground.runToCue({ atUs }, atUs) && verdictAt(history, atUs)
     t.equal(verdictBy(failure.atUs - 1), undefined)
     t.strictSame(verdictBy(failure.atUs), { what: 'verdict', ...failure })
@@ -23,7 +29,14 @@ for (const name of ['lock', 'failover'])
   })
 
 t.test('a user’s actor with the name of a built-in component is still shown as a user’s actor', async t => {
-  const userActor = { what: 'actor', address: 'client/store', actor: 'own:client/store', thread: '', state: 'running', reason: '' } as const
+  const userActor = {
+    what: 'actor',
+    address: 'client/store',
+    actor: 'own:client/store',
+    thread: '',
+    state: 'running',
+    reason: ''
+  } as const
   const records: TraceRecord[] = [
     { ...userActor, atUs: 1, facts: { role: 'leader', count: 1 } },
     { ...userActor, atUs: 2, facts: { role: 'leader', count: 2 } },
@@ -34,7 +47,9 @@ t.test('a user’s actor with the name of a built-in component is still shown as
   const story = new Story(history)
   history.add(records)
   story.add(records)
-  t.hasStrict(machineListAt(history, 3).control, [{ name: 'client', components: [{ name: 'store', facts: 'role leader, count 2' }] }])
+  t.hasStrict(machineListAt(history, 3).control, [
+    { name: 'client', components: [{ name: 'store', facts: 'role leader, count 2' }] }
+  ])
   t.strictSame(
     story.sentences().map(({ text }) => text),
     ["client's store reports role leader, count 1", "client's store: is tired", "client's store dies: killed"]

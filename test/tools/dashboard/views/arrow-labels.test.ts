@@ -7,13 +7,22 @@ import { message, raft } from './message-builders.js'
 
 t.test('a message has a list of labels from longest to shortest', async t => {
   const cases = [
-    [raft('a/store', 'b/store', 'vote term 3 lastIndex 9 lastTerm 2'), ['vote for me in term 3?', 'vote for me?', 'vote?']],
+    [
+      raft('a/store', 'b/store', 'vote term 3 lastIndex 9 lastTerm 2'),
+      ['vote for me in term 3?', 'vote for me?', 'vote?']
+    ],
     [raft('a/store', 'b/store', 'append term 3 prevIndex 32 entries 1'), ['entry 33']],
     [raft('a/store', 'b/store', ''), ['log']],
-    [{ kind: 'ask', type: 'request', text: 'PATCH /api/v1/nodes/a/status' }, ['patch nodes/status', 'patch nodes', 'patch']],
+    [
+      { kind: 'ask', type: 'request', text: 'PATCH /api/v1/nodes/a/status' },
+      ['patch nodes/status', 'patch nodes', 'patch']
+    ],
     [{ kind: 'answer', type: '', text: 'status 409, body 345 bytes' }, ['409']],
     [{ kind: 'failure', type: '', text: 'code held, definite true, detail by a' }, ['rejected: held', 'rejected']],
-    [{ kind: 'tell', type: 'write', text: 'value 1, token 2' }, ['write: value 1, token 2', 'write: value 1…', 'write']],
+    [
+      { kind: 'tell', type: 'write', text: 'value 1, token 2' },
+      ['write: value 1, token 2', 'write: value 1…', 'write']
+    ],
     [{ kind: 'ask', type: 'prepare', text: 'x'.repeat(99) }, ['prepare']],
     [{ kind: 'tell', type: 'y'.repeat(99), text: '' }, [`${'y'.repeat(33)}…`]]
   ]
@@ -33,7 +42,15 @@ t.test('the label of a list response has the name of its request and the item co
 })
 
 const area = { box: { x1: 0, y1: 0, x2: 400, y2: 200 }, ys: [0, 200], widthOf: text => text.length * 6 }
-const downArrow = (x, names, overrides = {}) => ({ x1: x, y1: 0, x2: x, y2: 200, names, isResponse: false, ...overrides })
+const downArrow = (x, names, overrides = {}) => ({
+  x1: x,
+  y1: 0,
+  x2: x,
+  y2: 200,
+  names,
+  isResponse: false,
+  ...overrides
+})
 
 t.test('request labels go left of the arrow, response labels go right, and crowded labels run along it', async t => {
   const [requestLabel, responseLabel] = placeLabels(
@@ -49,7 +66,10 @@ t.test('request labels go left of the arrow, response labels go right, and crowd
 
 t.test('an arrow with little space gets a shorter label or none', async t => {
   const textsAt = (gap, y2) =>
-    placeLabels([downArrow(200, ['vote for me in term 3?', 'vote?'], { y2 }), downArrow(200 - gap, []), downArrow(200 + gap, [])], area)
+    placeLabels(
+      [downArrow(200, ['vote for me in term 3?', 'vote?'], { y2 }), downArrow(200 - gap, []), downArrow(200 + gap, [])],
+      area
+    )
   t.hasStrict(textsAt(25, 200), [{ text: 'vote for me in term 3?' }])
   t.hasStrict(textsAt(25, 60), [{ text: 'vote?' }])
   t.strictSame(textsAt(10, 200), [])

@@ -16,7 +16,9 @@ import { playgroundActors, webManifest } from '../playground/fixture-cluster.js'
 const second = 1_000_000
 
 const leadersIn = history =>
-  history.events.filter(({ event }) => event === 'became leader').map(({ address, fields }) => ({ term: fields.term, leader: address }))
+  history.events
+    .filter(({ event }) => event === 'became leader')
+    .map(({ address, fields }) => ({ term: fields.term, leader: address }))
 
 function runScenario(seed) {
   const history = new ClusterHistory()
@@ -81,9 +83,12 @@ t.test('the start of a container is traced back to the request that created its 
 })
 
 t.test('the chain of a watch event includes the watchers that received it', async t => {
-  const isPodWatchEvent = ({ kind, from, text }) => kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
+  const isPodWatchEvent = ({ kind, from, text }) =>
+    kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
   const expected = history.messages.find(isPodWatchEvent)
-  const deliveries = causalChainOf(history, expected.id).messages.filter(({ kind, cause }) => kind === 'items' && cause === expected.id)
+  const deliveries = causalChainOf(history, expected.id).messages.filter(
+    ({ kind, cause }) => kind === 'items' && cause === expected.id
+  )
   t.ok(deliveries.length >= 3, `at least 3 watchers were notified (got ${deliveries.length})`)
   t.ok(deliveries.some(({ to }) => to.endsWith('/scheduler')))
 })
@@ -105,24 +110,28 @@ t.test('the election after the leader is killed has a pre-vote round and a vote 
     last.rounds.map(({ kind }) => kind),
     ['preVote', 'vote']
   )
-  for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, respondedUs }) => verdict === 'yes' && respondedUs > 4 * second))
+  for (const { ballots } of last.rounds)
+    t.ok(ballots.some(({ verdict, respondedUs }) => verdict === 'yes' && respondedUs > 4 * second))
   t.hasStrict(leadersIn(history), [
     { term: 1, leader },
     { term: 2, leader: last.candidate }
   ])
 })
 
-t.test('the dashboard infers that the leader has the longest log, and a member that is down keeps its last state', async t => {
-  const members = inferMembersAt(history, 6 * second)
-  t.equal(members.length, 3)
-  const currentLeader = members.find(({ role, state }) => role === 'leader' && state === 'running')
-  t.equal(currentLeader.term, 2)
-  for (const { logIndex, commitIndex } of members) {
-    t.ok(logIndex <= currentLeader.logIndex && commitIndex <= logIndex)
-    t.ok(commitIndex > 0)
+t.test(
+  'the dashboard infers that the leader has the longest log, and a member that is down keeps its last state',
+  async t => {
+    const members = inferMembersAt(history, 6 * second)
+    t.equal(members.length, 3)
+    const currentLeader = members.find(({ role, state }) => role === 'leader' && state === 'running')
+    t.equal(currentLeader.term, 2)
+    for (const { logIndex, commitIndex } of members) {
+      t.ok(logIndex <= currentLeader.logIndex && commitIndex <= logIndex)
+      t.ok(commitIndex > 0)
+    }
+    t.hasStrict(
+      members.find(({ address }) => address === leader),
+      { state: 'down', term: 1 }
+    )
   }
-  t.hasStrict(
-    members.find(({ address }) => address === leader),
-    { state: 'down', term: 1 }
-  )
-})
+)

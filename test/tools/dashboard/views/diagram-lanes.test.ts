@@ -1,7 +1,12 @@
 // Tests that the diagram's lanes are grouped by machine, keep a stable order and never exceed the limit.
 
 import t from 'tap'
-import { assignLanes, formatOthersLane, formatSharedLane, othersKey } from '../../../../lib/tools/dashboard/views/index.js'
+import {
+  assignLanes,
+  formatOthersLane,
+  formatSharedLane,
+  othersKey
+} from '../../../../lib/tools/dashboard/views/index.js'
 
 function messageCounts(pairs) {
   const counts = new Map()
@@ -9,7 +14,8 @@ function messageCounts(pairs) {
     for (const actor of pair.split(' ')) counts.set(actor, (counts.get(actor) ?? 0) + count)
   return counts
 }
-const keysOf = (pairs, lanesMax = 20, pinned = []) => assignLanes(messageCounts(pairs), new Set(pinned), lanesMax).map(({ key }) => key)
+const keysOf = (pairs, lanesMax = 20, pinned = []) =>
+  assignLanes(messageCounts(pairs), new Set(pinned), lanesMax).map(({ key }) => key)
 
 const cluster = {
   'c0/store c1/store': 100,
@@ -68,11 +74,19 @@ t.test('when lanes run short, the least active actors are merged per machine and
 })
 
 t.test('a thousand kubelets share one lane, except those that are pinned or unusually busy', async t => {
-  const kubelets = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, 30 + (index % 7)]))
-  const lanes = assignLanes(messageCounts({ ...kubelets, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
+  const kubelets = Object.fromEntries(
+    Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, 30 + (index % 7)])
+  )
+  const lanes = assignLanes(
+    messageCounts({ ...kubelets, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }),
+    new Set(['w5/kubelet']),
+    12
+  )
   t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
   t.equal(formatOthersLane(lanes.find(({ key }) => key === othersKey)), '998 kubelets')
-  const bursts = Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, index % 50 === 0 ? 60 : 1]))
+  const bursts = Object.fromEntries(
+    Array.from({ length: 1000 }, (_, index) => [`c0/api w${index}/kubelet`, index % 50 === 0 ? 60 : 1])
+  )
   t.strictSame(
     assignLanes(messageCounts({ ...bursts, 'c0/api c0/scheduler': 2 }), new Set(), 12)
       .map(({ key }) => key)

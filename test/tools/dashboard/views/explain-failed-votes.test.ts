@@ -10,9 +10,13 @@ const second = 1_000_000
 /** Builds the vote requests from member `a` to its two peers, and a response for each text provided. */
 function voteRound(type, term, responseTexts, overrides = {}) {
   const sentUs = overrides.sentUs ?? second
-  const requests = [b, c].map(to => raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...overrides }))
+  const requests = [b, c].map(to =>
+    raft(a, to, `${type} term ${term} lastIndex 9 lastTerm 1`, { sentUs, ...overrides })
+  )
   const replies = [b, c].flatMap((from, at) =>
-    responseTexts[at] === undefined ? [] : [raft(from, a, `${type}Response ${responseTexts[at]}`, { sentUs: sentUs + 400 })]
+    responseTexts[at] === undefined
+      ? []
+      : [raft(from, a, `${type}Response ${responseTexts[at]}`, { sentUs: sentUs + 400 })]
   )
   return [...requests, ...replies]
 }
@@ -57,7 +61,10 @@ t.test('each denied vote is shown with its reason', async t => {
 t.test('an unanswered vote request is shown with its reason, if one is known', async t => {
   const down = store(b, 10, {}, 'down')
   t.strictSame(ballotsOf([...stores(), down, ...voteRound('vote', 2, [])]), ['silent: it is down', 'silent'])
-  t.strictSame(ballotsOf([...stores({ leader: c }), ...voteRound('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
+  t.strictSame(ballotsOf([...stores({ leader: c }), ...voteRound('vote', 2, [])]), [
+    'silent: it still follows c2/store',
+    'silent'
+  ])
   t.strictSame(ballotsOf([...stores(), ...voteRound('vote', 2, [], { isLost: true })]), [
     'silent: the request was lost',
     'silent: the request was lost'
@@ -72,8 +79,17 @@ t.test('a vote is grouped with its pre-vote, and repeated pre-votes count as ret
   ]
   const becameLeader = store(a, 402_000, { role: 'leader', term: 2 })
   t.hasStrict(findCampaigns(historyFrom(stores(), retries, won, becameLeader), 0, second), [
-    { candidate: a, term: 2, previousAttempts: 3, outcome: 'elected', untilUs: 402_000, rounds: [{ kind: 'preVote' }, { kind: 'vote' }] }
+    {
+      candidate: a,
+      term: 2,
+      previousAttempts: 3,
+      outcome: 'elected',
+      untilUs: 402_000,
+      rounds: [{ kind: 'preVote' }, { kind: 'vote' }]
+    }
   ])
-  t.hasStrict(findCampaigns(historyFrom(stores(), retries), 0, 9 * second), [{ previousAttempts: 2, outcome: 'failed' }])
+  t.hasStrict(findCampaigns(historyFrom(stores(), retries), 0, 9 * second), [
+    { previousAttempts: 2, outcome: 'failed' }
+  ])
   t.strictSame(findCampaigns(historyFrom(stores()), 0, second), [])
 })

@@ -38,7 +38,18 @@ t.test('the breakdown includes only the critical path to the response', t => {
   const done = timedMessage(1_600, 1_700, store, api, 'answer', txn)
   const response = timedMessage(1_750, 2_000, api, 'c0/scheduler', 'answer', request)
   const tooLate = timedMessage(5_000, 5_100, 'c2/store', store, 'tell', late, 'raft')
-  const history = historyFrom([runningActor(store), runningActor(follower), request, txn, append, late, appended, done, response, tooLate])
+  const history = historyFrom([
+    runningActor(store),
+    runningActor(follower),
+    request,
+    txn,
+    append,
+    late,
+    appended,
+    done,
+    response,
+    tooLate
+  ])
   t.strictSame(breakDownLatency(history, request), {
     totalUs: 2_000,
     waits: [
@@ -60,6 +71,9 @@ t.test('an HTTPS request is matched to its response by request id', t => {
   const request = message(10, port, api, 'tell', 'GET /api/v1/pods by kubectl (7)', { type: 'httpRequest' })
   const other = message(20, api, port, 'tell', 'id 71, status 200', { type: 'respond', cause: request.id })
   const response = message(50, api, port, 'tell', 'id 7, status 200', { type: 'respond', cause: request.id })
-  t.strictSame(breakDownLatency(historyFrom([request, other, response]), request), { totalUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
+  t.strictSame(breakDownLatency(historyFrom([request, other, response]), request), {
+    totalUs: 40,
+    waits: [{ text: 'apiserver', us: 40 }]
+  })
   t.end()
 })

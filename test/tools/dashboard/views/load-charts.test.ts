@@ -68,7 +68,10 @@ t.test('an empty history still has a chart, and actions and violated guarantees 
     { what: 'deed', atUs: 5, deed: 'pause', text: 'You pause a', targets: ['a'], isHarm: true },
     { what: 'verdict', atUs: 6, guarantee: 'Reads are not stale', excerpt: '' }
   ]
-  t.hasStrict(buildLoadCharts(historyFrom(records), 0, 9).marks, [{ atUs: 5 }, { text: 'Reads are not stale', isHarm: true }])
+  t.hasStrict(buildLoadCharts(historyFrom(records), 0, 9).marks, [
+    { atUs: 5 },
+    { text: 'Reads are not stale', isHarm: true }
+  ])
   t.equal(formatChartValue(0.256, 'share'), '26 %')
   t.end()
 })

@@ -2,16 +2,31 @@
 
 import t from 'tap'
 import { commandExitStatus } from '../../../../lib/io/http/index.js'
-import { containersOf, describeShellExit, LogLines, logLinesMax, parseErrorMessage } from '../../../../lib/tools/dashboard/views/index.js'
+import {
+  containersOf,
+  describeShellExit,
+  LogLines,
+  logLinesMax,
+  parseErrorMessage
+} from '../../../../lib/tools/dashboard/views/index.js'
 import { logLengthMax, logLineLengthMax } from '../../../../lib/tools/dashboard/views/objects/log-lines.js'
 
 t.test('the containers of a pod are listed with their state, the default container first', async t => {
-  const crashing = { name: 'app', restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState: { terminated: {} } }
+  const crashing = {
+    name: 'app',
+    restartCount: 2,
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+    lastState: { terminated: {} }
+  }
   const containers = containersOf({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p', uid: 'u', annotations: { 'kubectl.kubernetes.io/default-container': 'app' } },
-    spec: { initContainers: [{ name: 'setup' }], containers: [{ name: 'proxy' }, { name: 'app' }], ephemeralContainers: [{ name: 'd' }] },
+    spec: {
+      initContainers: [{ name: 'setup' }],
+      containers: [{ name: 'proxy' }, { name: 'app' }],
+      ephemeralContainers: [{ name: 'd' }]
+    },
     status: {
       containerStatuses: [crashing, { name: 'proxy', state: { running: {} } }],
       initContainerStatuses: [{ name: 'setup', state: { terminated: { exitCode: 0, reason: 'Completed' } } }]
@@ -52,7 +67,11 @@ t.test('log lines are assembled from overlapping responses without duplicates', 
     'repeated lines are skipped after an interruption'
   )
   t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'lines are kept if the clock is set back')
-  t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', restartNote, 'x'], 'lines are kept if the clock is set back across a restart')
+  t.strictSame(
+    linesOf(['a', '5 x\n'], ['b', '1 x\n']),
+    ['x', restartNote, 'x'],
+    'lines are kept if the clock is set back across a restart'
+  )
   t.strictSame(
     linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']),
     ['x', restartNote, 'y'],
@@ -93,5 +112,8 @@ t.test('a shell exit is described by its exit code or error', async t => {
     /^This container has no shell.*kubectl debug -it -n n p --target=c/
   )
   t.match(exitMessage('too many commands'), /^Cannot open a shell: .*too many commands$/)
-  t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(parseErrorMessage), ['not found', 'a sentence'])
+  t.strictSame(['{"kind":"Status","message":"not found"}', 'a sentence\n'].map(parseErrorMessage), [
+    'not found',
+    'a sentence'
+  ])
 })

@@ -2,7 +2,12 @@
 
 import t from 'tap'
 import { ClusterHistory } from '../../../../lib/observability/history/cluster/index.js'
-import { describeActor, formatDurationUs, formatNameList, leadersAt } from '../../../../lib/observability/history/story/index.js'
+import {
+  describeActor,
+  formatDurationUs,
+  formatNameList,
+  leadersAt
+} from '../../../../lib/observability/history/story/index.js'
 import { describeNetworkChange } from '../../../../lib/observability/history/story/network-sentences.js'
 import { formatCount } from '../../../../lib/runtime/std/index.js'
 import {
@@ -20,7 +25,17 @@ import {
 
 const actor = (atUs, address, facts = {}, overrides = {}) => {
   const kind = address.split('/')[1]
-  return { what: 'actor', atUs, address, actor: kind, thread: address, state: 'running', reason: '', facts, ...overrides }
+  return {
+    what: 'actor',
+    atUs,
+    address,
+    actor: kind,
+    thread: address,
+    state: 'running',
+    reason: '',
+    facts,
+    ...overrides
+  }
 }
 const store = (atUs, machine, role, term, overrides = {}) => actor(atUs, `${machine}/store`, { role, term }, overrides)
 const object = (key, kind, fields) => ({
@@ -32,7 +47,11 @@ const object = (key, kind, fields) => ({
 })
 const ready = status => [{ type: 'Ready', status }]
 const pod = (name, nodeName, fields = {}) =>
-  object(`pods/default/${name}`, 'Pod', { spec: { nodeName }, status: { phase: 'Running', conditions: ready('True') }, ...fields })
+  object(`pods/default/${name}`, 'Pod', {
+    spec: { nodeName },
+    status: { phase: 'Running', conditions: ready('True') },
+    ...fields
+  })
 const historyFrom = (...records) => {
   const history = new ClusterHistory()
   history.add(records)
@@ -42,16 +61,24 @@ const network = (cuts, slowMs = {}) => ({ what: 'network', atUs: 5, cuts, slowMs
 
 t.test('external nodes appear in the machine list', async t => {
   const node = object('minions/guest', 'Node', { status: { conditions: ready('False') } })
-  const { control, workers } = machineListAt(historyFrom(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')), 9)
+  const { control, workers } = machineListAt(
+    historyFrom(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')),
+    9
+  )
   t.equal(control.length, 1)
   t.hasStrict(workers, [{ name: 'guest', isExternal: true, problems: ['NotReady'], pods: [{ state: 'ready' }] }])
-  const cut = machineListAt(historyFrom(store(1, 'control-0', 'leader', 1), node, network(['guest>control-0', 'control-0>guest'])), 9)
+  const cut = machineListAt(
+    historyFrom(store(1, 'control-0', 'leader', 1), node, network(['guest>control-0', 'control-0>guest'])),
+    9
+  )
   t.strictSame([cut.control[0].problems, cut.workers[0].problems], [[], ['cut off from the API', 'NotReady']])
 })
 
 t.test('a user’s controller stays on its machine while it is down', async t => {
   const history = historyFrom(actor(1, 'controller-x/reconciler', {}, { state: 'down', reason: 'killed' }))
-  t.hasStrict(machineListAt(history, 9).control, [{ name: 'controller-x', components: [{ name: 'reconciler', state: 'down' }] }])
+  t.hasStrict(machineListAt(history, 9).control, [
+    { name: 'controller-x', components: [{ name: 'reconciler', state: 'down' }] }
+  ])
 })
 
 t.test('each machine is listed with its components, pods and problems', async t => {
@@ -72,7 +99,10 @@ t.test('each machine is listed with its components, pods and problems', async t 
     pod('e', 'worker-1', { status: { phase: 'Succeeded' } }),
     pod('f', undefined, { status: { phase: 'Pending' } }),
     network(
-      ['control-2', 'control-3', 'worker-1', 'worker-2'].flatMap(other => [`control-10>${other}`, `${other}>control-10`]),
+      ['control-2', 'control-3', 'worker-1', 'worker-2'].flatMap(other => [
+        `control-10>${other}`,
+        `${other}>control-10`
+      ]),
       { 'control-2>worker-1': 200 }
     )
   )
@@ -99,7 +129,11 @@ t.test('each machine is listed with its components, pods and problems', async t 
       ['worker-2', 'down', ['NotReady']]
     ]
   )
-  t.equal(formatPodCounts(workers[0].pods), '1 ready, 1 starting, 1 terminating, 1 failed', 'finished pods are not counted')
+  t.equal(
+    formatPodCounts(workers[0].pods),
+    '1 ready, 1 starting, 1 terminating, 1 failed',
+    'finished pods are not counted'
+  )
   t.equal(unscheduledPods.length, 1)
   t.ok(workers.every(needsAttention))
   t.strictSame(machineListAt(history, 0).control, [], 'the list is empty before any actor has started')
@@ -113,7 +147,10 @@ t.test('if all links of a machine are slow, the problem is shown on that machine
       [`${other}>a`, 200]
     ])
   )
-  const history = historyFrom(...['a', ...others].map(name => store(1, name, 'follower', 1)), network([], { ...slow, 'b>c': 50 }))
+  const history = historyFrom(
+    ...['a', ...others].map(name => store(1, name, 'follower', 1)),
+    network([], { ...slow, 'b>c': 50 })
+  )
   t.strictSame(
     machineListAt(history, 10).control.map(({ problems }) => problems),
     [['slow: 200 ms'], ['slow to c: 50 ms'], ['slow to b: 50 ms'], []]
@@ -122,7 +159,11 @@ t.test('if all links of a machine are slow, the problem is shown on that machine
 
 t.test('when two actors claim leadership, the holder of the lease is the leader', async t => {
   const lease = object('leases/kube-system/kube-scheduler', 'Lease', { spec: { holderIdentity: 'b/scheduler' } })
-  const history = historyFrom(actor(1, 'a/scheduler', { leader: true }), actor(1, 'b/scheduler', { leader: true }), lease)
+  const history = historyFrom(
+    actor(1, 'a/scheduler', { leader: true }),
+    actor(1, 'b/scheduler', { leader: true }),
+    lease
+  )
   t.strictSame(
     [...leadersAt(history, 10)],
     [
@@ -134,7 +175,8 @@ t.test('when two actors claim leadership, the holder of the lease is the leader'
 
 t.test('each change in which machines can reach each other gets a readable description', async t => {
   const machines = ['a', 'b', 'c', 'd']
-  const partition = (group, others) => group.flatMap(item => others.flatMap(other => [`${item}>${other}`, `${other}>${item}`]))
+  const partition = (group, others) =>
+    group.flatMap(item => others.flatMap(other => [`${item}>${other}`, `${other}>${item}`]))
   const cases = [
     [[], [], ''],
     [[], partition(['a'], ['b', 'c', 'd']), 'a is cut off from all others'],
@@ -152,38 +194,63 @@ t.test('each change in which machines can reach each other gets a readable descr
 t.test('the visible time window contains the selected time, and moves only when necessary', async t => {
   const known = { fromUs: 0, toUs: 1000 }
   t.strictSame(windowContaining(Number.POSITIVE_INFINITY, 5, known, undefined), known)
-  t.strictSame(windowContaining(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'the window follows the end of the trace')
+  t.strictSame(
+    windowContaining(100, 1000, known, undefined),
+    { fromUs: 900, toUs: 1000 },
+    'the window follows the end of the trace'
+  )
   const before = { fromUs: 300, toUs: 400 }
   t.equal(windowContaining(100, 350, known, before), before)
   t.strictSame(windowContaining(100, 700, known, before), { fromUs: 650, toUs: 750 })
   t.strictSame(windowContaining(100, 3, known, before), { fromUs: 0, toUs: 100 })
 })
 
-t.test('the timeline steps between events, snaps to markers, and draws the markers that are inside the window', async t => {
-  const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
-  const sentences = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
-  t.strictSame(
-    [findAdjacentSentence(sentences, 20, 1)?.atUs, findAdjacentSentence(sentences, 20, -1)?.atUs, findAdjacentSentence(sentences, 40, 1)],
-    [40, 10, undefined]
-  )
-  t.equal(
-    findAdjacentSentence([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs,
-    10,
-    'stepping back skips an event that has only just happened'
-  )
-  t.strictSame([currentSentenceIndex(sentences, 5), currentSentenceIndex(sentences, 20), currentSentenceIndex(sentences, 99)], [-1, 2, 3])
-  t.strictSame(
-    [snapToMark(sentences, 22, 3), snapToMark(sentences, 24, 3), snapToMark(sentences, 11, 3)],
-    [20, 24, 11],
-    'a time near a marker snaps to it'
-  )
-  const marks = markPaths(sentences, { fromUs: 0, toUs: 40 })
-  t.equal(marks.harm, 'M0.5000 1v-1M1.0000 1v-1')
-  t.equal(markPaths(sentences, { fromUs: 0, toUs: 10 }).harm, '', 'events outside the window have no marker')
-})
+t.test(
+  'the timeline steps between events, snaps to markers, and draws the markers that are inside the window',
+  async t => {
+    const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
+    const sentences = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
+    t.strictSame(
+      [
+        findAdjacentSentence(sentences, 20, 1)?.atUs,
+        findAdjacentSentence(sentences, 20, -1)?.atUs,
+        findAdjacentSentence(sentences, 40, 1)
+      ],
+      [40, 10, undefined]
+    )
+    t.equal(
+      findAdjacentSentence([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs,
+      10,
+      'stepping back skips an event that has only just happened'
+    )
+    t.strictSame(
+      [currentSentenceIndex(sentences, 5), currentSentenceIndex(sentences, 20), currentSentenceIndex(sentences, 99)],
+      [-1, 2, 3]
+    )
+    t.strictSame(
+      [snapToMark(sentences, 22, 3), snapToMark(sentences, 24, 3), snapToMark(sentences, 11, 3)],
+      [20, 24, 11],
+      'a time near a marker snaps to it'
+    )
+    const marks = markPaths(sentences, { fromUs: 0, toUs: 40 })
+    t.equal(marks.harm, 'M0.5000 1v-1M1.0000 1v-1')
+    t.equal(markPaths(sentences, { fromUs: 0, toUs: 10 }).harm, '', 'events outside the window have no marker')
+  }
+)
 
 t.test('an actor summary has its state, restarts, peers and log records', async t => {
-  const message = (id, from, to) => ({ what: 'message', atUs: 30, sentUs: 29, id, cause: 0, from, to, kind: 'tell', type: '', text: '' })
+  const message = (id, from, to) => ({
+    what: 'message',
+    atUs: 30,
+    sentUs: 29,
+    id,
+    cause: 0,
+    from,
+    to,
+    kind: 'tell',
+    type: '',
+    text: ''
+  })
   const history = historyFrom(
     store(1, 'a', 'follower', 1),
     store(10, 'a', 'follower', 1, { state: 'down', reason: 'killed' }),
@@ -201,7 +268,12 @@ t.test('an actor summary has its state, restarts, peers and log records', async 
     peers: [{ address: 'b/store', sent: 2, received: 1 }],
     notes: [{ event: 'became leader' }]
   })
-  t.match(summarizeActor(history, 'a/store', 15, 100), { sinceUs: 10, restarts: 0, record: { reason: 'killed' }, notes: { length: 0 } })
+  t.match(summarizeActor(history, 'a/store', 15, 100), {
+    sinceUs: 10,
+    restarts: 0,
+    record: { reason: 'killed' },
+    notes: { length: 0 }
+  })
   t.equal(summarizeActor(history, 'x/store', 40, 100), undefined)
 })
 

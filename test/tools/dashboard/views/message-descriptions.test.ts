@@ -26,8 +26,14 @@ t.test('an API request is parsed into its verb and object key', async t => {
 t.test('each kind of message gets a readable description', async t => {
   const [a, b] = ['a/x', 'b/y']
   const cases = [
-    [message(a, b, { text: 'PATCH /api/v1/namespaces/default/pods/web-1/status' }), 'asks to patch pods/default/web-1/status'],
-    [message('a/apiserver:http', 'a/apiserver', { kind: 'tell', type: 'httpRequest', text: 'GET /api/v1/pods' }), 'asks to list pods'],
+    [
+      message(a, b, { text: 'PATCH /api/v1/namespaces/default/pods/web-1/status' }),
+      'asks to patch pods/default/web-1/status'
+    ],
+    [
+      message('a/apiserver:http', 'a/apiserver', { kind: 'tell', type: 'httpRequest', text: 'GET /api/v1/pods' }),
+      'asks to list pods'
+    ],
     [message(a, b, { type: 'txn', text: 'put /registry/pods/default/web-1' }), 'asks to write pods/default/web-1'],
     [
       message(a, b, { kind: 'failure', type: '', text: 'code timeout, definite false, detail too late' }),

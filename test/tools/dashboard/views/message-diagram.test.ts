@@ -73,8 +73,17 @@ t.test('the diagram includes senders and receivers, and adds dead actors unless 
 })
 
 t.test('an actor without its own lane uses the lane of its machine, or else the shared lane', async t => {
-  const lanes = [singleLane('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
-  const messages = [message('a/one', 'b/z'), message('b/x', 'b/y'), message('c/far', 'a/one'), message('c/far', 'd/far')]
+  const lanes = [
+    singleLane('a/one'),
+    { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] },
+    { key: 'others', machine: 'others', actors: [] }
+  ]
+  const messages = [
+    message('a/one', 'b/z'),
+    message('b/x', 'b/y'),
+    message('c/far', 'a/one'),
+    message('c/far', 'd/far')
+  ]
   t.hasStrict(arrowsOf(messages, indexLanes(lanes)), [
     { from: 0, to: 1, topic: 'request' },
     { from: 2, to: 0 }
@@ -83,7 +92,10 @@ t.test('an actor without its own lane uses the lane of its machine, or else the 
 
 t.test('dense messages are aggregated by column, pair of lanes and topic', async t => {
   const laneIndexes = indexLanes([singleLane('a/one'), singleLane('b/two')])
-  const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [message('a/one', 'b/two', { sentUs }), message('b/two', 'a/one', { sentUs })])
+  const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [
+    message('a/one', 'b/two', { sentUs }),
+    message('b/two', 'a/one', { sentUs })
+  ])
   const strokes = strokesOf(arrowsOf(messages, laneIndexes), 0, 500)
   t.hasStrict(strokes, [
     { column: 0, from: 0, to: 1, count: 6 },
@@ -98,7 +110,8 @@ t.test('a lane shows the states of its actor within the visible time span', asyn
     store('a/store', 250, { role: 'leader', logIndex: 9 }),
     store('a/store', 300, {}, 'down')
   ]
-  const phasesBetween = (fromUs, toUs) => phasesOf(states, { fromUs, toUs }).map(phase => [phase.status, phase.fromUs, phase.toUs])
+  const phasesBetween = (fromUs, toUs) =>
+    phasesOf(states, { fromUs, toUs }).map(phase => [phase.status, phase.fromUs, phase.toUs])
   t.strictSame(phasesBetween(0, 400), [
     ['up', 100, 200],
     ['leads', 200, 300],

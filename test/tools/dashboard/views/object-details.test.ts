@@ -36,8 +36,15 @@ t.test('a diff lists the path, old value and new value of each changed field', t
 
 t.test('the history lists changes up to the given time, newest first, and skips versions without differences', t => {
   const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
-  const versions = [stored(1, 1, web(1)), stored(2, 2, web(1)), stored(3, 3, web(2)), removed(4, 4, web(2)), stored(5, 5, web(7))]
-  const changesUntil = (us: number, since = 0) => changeHistoryOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
+  const versions = [
+    stored(1, 1, web(1)),
+    stored(2, 2, web(1)),
+    stored(3, 3, web(2)),
+    removed(4, 4, web(2)),
+    stored(5, 5, web(7))
+  ]
+  const changesUntil = (us: number, since = 0) =>
+    changeHistoryOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
   t.strictSame(changesUntil(4), ['4 deleted', '3 changed', '1 created'])
   t.strictSame(changesUntil(5)[0], '5 created')
   t.strictSame(changesUntil(3, second), ['3 changed', '1 first seen'])
@@ -82,7 +89,11 @@ t.test('formatted YAML parses back to the same values', t => {
 
 t.test('the editable manifest omits the status and server-generated metadata', t => {
   const item = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
-  const manifest = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
+  const manifest = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } }
+  }
   t.strictSame(parse(yamlOf(toManifest({ ...item, data: { k: 'v' } }))), { ...manifest, data: { k: 'v' } })
   t.equal(isUnredacted({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
   t.equal(

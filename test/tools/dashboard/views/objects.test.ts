@@ -21,9 +21,19 @@ const waitingFor = (reason: string, message = ''): object => ({
 t.test('each object state maps to a health level and a description', t => {
   const scheduledSpec = { nodeName: 'w1' }
   const table: readonly (readonly [string, TracedObject, string, string])[] = [
-    ['ready', object('Pod', 'a', { spec: scheduledSpec, status: { phase: 'Running', conditions: ready } }), 'good', 'ready'],
+    [
+      'ready',
+      object('Pod', 'a', { spec: scheduledSpec, status: { phase: 'Running', conditions: ready } }),
+      'good',
+      'ready'
+    ],
     ['new', object('Pod', 'a', { spec: {} }), 'waiting', 'waiting for a node'],
-    ['starting', object('Pod', 'a', { spec: scheduledSpec, status: waitingFor('ContainerCreating') as any }), 'waiting', 'starting on w1'],
+    [
+      'starting',
+      object('Pod', 'a', { spec: scheduledSpec, status: waitingFor('ContainerCreating') as any }),
+      'waiting',
+      'starting on w1'
+    ],
     [
       'image pull failure',
       object('Pod', 'a', { spec: scheduledSpec, status: waitingFor('ImagePullBackOff', 'no such') as any }),
@@ -38,7 +48,12 @@ t.test('each object state maps to a health level and a description', t => {
     ],
     ['terminating', object('Pod', 'a', { metadata: { deletionTimestamp: 'x' } }), 'waiting', 'terminating'],
     ['done', object('Pod', 'a', { status: { phase: 'Succeeded' } }), 'over', 'finished'],
-    ['few', object('ReplicaSet', 'a', { spec: { replicas: 3 }, status: { readyReplicas: 1 } }), 'waiting', '1 of 3 ready'],
+    [
+      'few',
+      object('ReplicaSet', 'a', { spec: { replicas: 3 }, status: { readyReplicas: 1 } }),
+      'waiting',
+      '1 of 3 ready'
+    ],
     ['zero replicas', object('ReplicaSet', 'a', { spec: { replicas: 0 } }), 'over', 'scaled to zero'],
     [
       'unreachable node',
@@ -52,14 +67,22 @@ t.test('each object state maps to a health level and a description', t => {
       'waiting',
       'not yet observed by its controller'
     ],
-    ['custom', object('Database', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }), 'waiting', 'not ready'],
+    [
+      'custom',
+      object('Database', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }),
+      'waiting',
+      'not ready'
+    ],
     ['odd', object('Database', 'a', { status: { conditions: 'none' } }), 'good', '']
   ]
   for (const [name, item, level, text] of table) t.hasStrict(healthOf(item), { level, text }, name)
   t.end()
 })
 
-const web = object('Deployment', 'web', { spec: { replicas: 2 }, status: { replicas: 2, readyReplicas: 2, updatedReplicas: 2 } })
+const web = object('Deployment', 'web', {
+  spec: { replicas: 2 },
+  status: { replicas: 2, readyReplicas: 2, updatedReplicas: 2 }
+})
 const replicaSet = object('ReplicaSet', 'web-1', { owner: web, spec: { replicas: 2 }, status: { readyReplicas: 2 } })
 const pod = (name: string, status: object = { phase: 'Running', conditions: ready }): TracedObject =>
   object('Pod', name, {
@@ -69,7 +92,8 @@ const pod = (name: string, status: object = { phase: 'Running', conditions: read
     status: status as any
   })
 const node = object('Node', 'w1', { status: { conditions: ready } })
-const objectsOf = (...all: readonly TracedObject[]): ObjectIndex => new ObjectIndex(all.map((item, at) => stored(at, at, item)))
+const objectsOf = (...all: readonly TracedObject[]): ObjectIndex =>
+  new ObjectIndex(all.map((item, at) => stored(at, at, item)))
 const outlineOf = (rows: readonly ObjectRow[]): string[] =>
   rows.map(({ depth, kind, name }) => `${' '.repeat(depth)}${kind} ${name}`.trimEnd())
 const options = { grouping: 'workloads', folds: new Map<string, boolean>(), search: '' } as const
@@ -81,12 +105,18 @@ t.test('small workloads start expanded down to their pods, and a pod expands to 
   const folds = new Map([[rows[1]?.id ?? '', false]])
   t.strictSame(outlineOf(buildObjectRows(objects, { ...options, folds })), ['Deployment web', ' ReplicaSet web-1'])
   const open = new Map([[rows[2]?.id ?? '', true]])
-  t.strictSame(outlineOf(buildObjectRows(objects, { ...options, folds: open })).slice(2, 4), ['  Pod web-1-a', '   Container web'])
+  t.strictSame(outlineOf(buildObjectRows(objects, { ...options, folds: open })).slice(2, 4), [
+    '  Pod web-1-a',
+    '   Container web'
+  ])
   t.end()
 })
 
 t.test('unhealthy objects sort first, and a collapsed row shows the problem of a descendant', t => {
-  const other = object('Deployment', 'api', { spec: { replicas: 1 }, status: { replicas: 1, readyReplicas: 1, updatedReplicas: 1 } })
+  const other = object('Deployment', 'api', {
+    spec: { replicas: 1 },
+    status: { replicas: 1, readyReplicas: 1, updatedReplicas: 1 }
+  })
   const objects = objectsOf(other, web, replicaSet, pod('web-1-a', waitingFor('ErrImagePull', 'no such image')))
   const rows = buildObjectRows(objects, { ...options, folds: new Map([['/deployments/default/web', false]]) })
   t.strictSame(outlineOf(rows), ['Deployment web', 'Deployment api'])
@@ -150,7 +180,8 @@ t.test('objects that own each other are left out of the tree, without an endless
 })
 
 t.test('the namespace filter applies to every grouping and to search', async t => {
-  const podIn = (namespace: string) => object('Pod', `in-${namespace}`, { metadata: { namespace }, spec: { nodeName: 'w1' } })
+  const podIn = (namespace: string) =>
+    object('Pod', `in-${namespace}`, { metadata: { namespace }, spec: { nodeName: 'w1' } })
   const objects = objectsOf(node, podIn('default'), podIn('kube-system'), podIn('shop'))
   const table = [
     [namespaceScopes.own, ['in-default', 'in-shop']],
@@ -165,7 +196,9 @@ t.test('the namespace filter applies to every grouping and to search', async t =
       { grouping: 'kinds', folds: new Map([['Pod', true]]) },
       { search: 'in-' }
     ] as const) {
-      const pods = buildObjectRows(objects, { ...options, ...overrides, namespace }).filter(({ kind }) => kind === 'Pod')
+      const pods = buildObjectRows(objects, { ...options, ...overrides, namespace }).filter(
+        ({ kind }) => kind === 'Pod'
+      )
       t.strictSame(
         pods.map(({ name }) => name),
         names,

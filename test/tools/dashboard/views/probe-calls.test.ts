@@ -70,7 +70,10 @@ t.test('a link whose time is rounded shows its failure, and the next failure aft
 t.test('a failure says as much about its destination as is known', async t => {
   const cases = [
     [{}, '1 call failed: refused'],
-    [{ count: 2, clientNodes: ['n1', 'n2'], endpoint: '10.0.0.1' }, '2 calls from n1 and n2 to 10.0.0.1 failed: refused'],
+    [
+      { count: 2, clientNodes: ['n1', 'n2'], endpoint: '10.0.0.1' },
+      '2 calls from n1 and n2 to 10.0.0.1 failed: refused'
+    ],
     [
       { clientNodes: ['n1'], endpoint: '10.0.0.1', pod: 'shop/web', podNode: 'n2' },
       '1 call from n1 to the pod shop/web on n2 failed: refused'

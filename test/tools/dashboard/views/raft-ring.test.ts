@@ -27,7 +27,9 @@ const election = [
 
 t.test('the Raft view infers roles and votes from messages, but does not guess timers', async t => {
   const history = historyFrom(election)
-  t.match(ringAt(history, 600_000), { headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.' })
+  t.match(ringAt(history, 600_000), {
+    headline: 'There is no leader: c2 is down, and the others are still waiting for its heartbeat.'
+  })
   t.hasStrict(ringAt(history, second + 150), {
     members: [{ role: 'preCandidate', term: 1, votes: [a] }],
     messages: [{ label: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]

@@ -17,7 +17,10 @@ t.test('the explanation has the same rejections and scores as the scheduling dec
   const newPod = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
   const { plugins, feasible, totals } = explain(newPod, cluster)
   t.strictSame(feasible, ['a', 'b'])
-  t.strictSame(plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections, new Map([['c', ['node(s) were unschedulable']]]))
+  t.strictSame(
+    plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections,
+    new Map([['c', ['node(s) were unschedulable']]])
+  )
   t.equal(plugins.length, defaultPlugins.length)
   const winner = schedule(newPod, cluster, { random: () => 0, start: 0 }).node?.name ?? ''
   t.equal(totals.get(winner), Math.max(...totals.values()))
@@ -29,14 +32,17 @@ t.test('the explanation has the same rejections and scores as the scheduling dec
   t.end()
 })
 
-/** Schedules the pods and returns their object records. All bindings have the same time, as in one batch from a store. */
+/**
+ * Schedules the pods and returns their object records. All bindings have the same time, as in one batch from a store.
+ */
 function schedulingRecords(pods: readonly Pod[]): ObjectRecord[] {
   const scheduler = new Scheduler({ random: () => 0 })
   for (const item of nodes) scheduler.nodeSet(item, 0)
   for (const item of pods) scheduler.podSet(item, 0)
   const records = [...nodes, ...pods].map((item, at) => stored(1, at + 1, traced(item)))
   for (let decision = scheduler.next(0); decision !== undefined; decision = scheduler.next(0))
-    if (decision.kind === 'bind') records.push(stored(5, records.length + 1, traced(bound(decision.pod.pod, decision.nodeName))))
+    if (decision.kind === 'bind')
+      records.push(stored(5, records.length + 1, traced(bound(decision.pod.pod, decision.nodeName))))
   return records
 }
 
@@ -48,7 +54,9 @@ t.test('the explanation names the winning node and its margin, or says that a ti
     t.equal(explanation?.boundUs, 5)
     t.match(
       explanation?.sentences[0],
-      new RegExp(`^${explanation?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`)
+      new RegExp(
+        `^${explanation?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each, so the choice was random)`
+      )
     )
   }
   t.strictSame(recentlyScheduledPods(history, 9).length, 3)
@@ -64,8 +72,18 @@ t.test('the dashboard explains the scheduling of pods that are pending or were p
     ['no node fits', [huge], 'huge', /^The pod does not fit on any node/],
     ['the pod is not scheduled yet', [big], 'big', /^The pod fits on 1 node/],
     ['the pod was created with a node', [bound(big, 'a')], 'big', /^The pod was created on a, so no scheduler/],
-    ['the pod is bound to a node that it does not fit', [huge, bound(huge, 'a')], 'huge', /rule it out \(Insufficient cpu\)/],
-    ['the pod uses another scheduler', [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }], 'big', /^The pod is waiting for mine/]
+    [
+      'the pod is bound to a node that it does not fit',
+      [huge, bound(huge, 'a')],
+      'huge',
+      /rule it out \(Insufficient cpu\)/
+    ],
+    [
+      'the pod uses another scheduler',
+      [{ ...big, spec: { ...big.spec, schedulerName: 'mine' } }],
+      'big',
+      /^The pod is waiting for mine/
+    ]
   ]
   for (const [name, versions, pods, sentence] of table) {
     const records = [...nodes, ...versions].map((item, at) => stored(at + 1, at + 1, traced(item)))

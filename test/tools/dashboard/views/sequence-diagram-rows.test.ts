@@ -2,19 +2,34 @@
 
 import t from 'tap'
 import type { ActorRecord, MessageRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
-import { buildSequence, countFoldedMessages, type SequenceOptions, type SequenceRow } from '../../../../lib/tools/dashboard/views/index.js'
+import {
+  buildSequence,
+  countFoldedMessages,
+  type SequenceOptions,
+  type SequenceRow
+} from '../../../../lib/tools/dashboard/views/index.js'
 import { factChanges } from '../../../../lib/tools/dashboard/views/sequence/published-state-changes.js'
 import { historyFrom, message } from '../../../observability/history/trace-record-builders.js'
 
 const ms = 1000
 
 /** These builders take times in milliseconds, and identify an actor by the name of its machine. */
-const actorState = (at: number, name: string, facts: ActorRecord['facts'] = {}, state: ActorRecord['state'] = 'running'): ActorRecord => {
+const actorState = (
+  at: number,
+  name: string,
+  facts: ActorRecord['facts'] = {},
+  state: ActorRecord['state'] = 'running'
+): ActorRecord => {
   const [address, reason] = [`${name}/x`, state === 'down' ? 'killed' : '']
   return { what: 'actor', atUs: at * ms, address, actor: `own:${address}`, thread: '', state, reason, facts }
 }
-const tellMessage = (at: number, from: string, to: string, type: string, overrides: Partial<MessageRecord> = {}): MessageRecord =>
-  message(at * ms + 500, `${from}/x`, `${to}/x`, 'tell', '', { sentUs: at * ms, type, ...overrides })
+const tellMessage = (
+  at: number,
+  from: string,
+  to: string,
+  type: string,
+  overrides: Partial<MessageRecord> = {}
+): MessageRecord => message(at * ms + 500, `${from}/x`, `${to}/x`, 'tell', '', { sentUs: at * ms, type, ...overrides })
 const fault = (at: number, text: string, isHarm = true): TraceRecord => ({
   what: 'deed',
   atUs: at * ms,
@@ -41,7 +56,12 @@ function lineOf(row: SequenceRow): string {
   if (row.what === 'fault') return row.text
   if (row.what === 'fold') return joinParts('fold', ...countFoldedMessages(row).types)
   if (row.what === 'actor')
-    return joinParts(row.address, row.event, row.text, ...row.changes.map(({ name, before, after }) => `${name}:${before}>${after}`))
+    return joinParts(
+      row.address,
+      row.event,
+      row.text,
+      ...row.changes.map(({ name, before, after }) => `${name}:${before}>${after}`)
+    )
   const to = row.to.map(({ address, isLost }) => (isLost ? `${address}(lost)` : address))
   return joinParts(`${row.from}>${to}`, row.type, row.role !== 'request' && row.role, row.text, row.delay?.end)
 }
@@ -52,13 +72,19 @@ function askAndReply(at: number, from: string, to: string, type: string, text = 
 }
 
 const heartbeats = (from: number, count: number): MessageRecord[] =>
-  Array.from({ length: count }, (_, n) => ['b', 'c'].flatMap(to => askAndReply(from + 10 * n, 'a', to, 'beat', `round ${n}`))).flat()
+  Array.from({ length: count }, (_, n) =>
+    ['b', 'c'].flatMap(to => askAndReply(from + 10 * n, 'a', to, 'beat', `round ${n}`))
+  ).flat()
 const ending = [1, 2, 3].map(n => fault(900 + n, 'end'))
 const ended = ['end', 'end', 'end']
 const request = tellMessage(1, 'a', 'b', 'get', { kind: 'ask' })
 
 const cases: readonly (readonly [string, readonly TraceRecord[], readonly string[], Partial<SequenceOptions>?])[] = [
-  ['a response is named after its request', askAndReply(1, 'a', 'b', 'get', '', '7'), ['a>b get', 'b>a get response 7']],
+  [
+    'a response is named after its request',
+    askAndReply(1, 'a', 'b', 'get', '', '7'),
+    ['a>b get', 'b>a get response 7']
+  ],
   [
     'an error shows its code, and notices of the runtime are left out',
     [
@@ -68,10 +94,18 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
     ],
     ['a>b get', 'b>a get error taken']
   ],
-  ['a broadcast is one row', [tellMessage(1, 'a', 'b', 'hi'), tellMessage(1, 'a', 'c', 'hi', { isLost: true })], ['a>b,c(lost) hi']],
+  [
+    'a broadcast is one row',
+    [tellMessage(1, 'a', 'b', 'hi'), tellMessage(1, 'a', 'c', 'hi', { isLost: true })],
+    ['a>b,c(lost) hi']
+  ],
   [
     'a state change is shown after its message, even if it is recorded a few microseconds earlier',
-    [tellMessage(1, 'a', 'b', 'put', { sentUs: 1495 }), actorState(1.49, 'b', { n: 1 }), tellMessage(1.5, 'b', 'a', 'ok')],
+    [
+      tellMessage(1, 'a', 'b', 'put', { sentUs: 1495 }),
+      actorState(1.49, 'b', { n: 1 }),
+      tellMessage(1.5, 'b', 'a', 'ok')
+    ],
     ['a>b put', 'b changes n:undefined>1', 'b>a ok']
   ],
   [
@@ -93,7 +127,11 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
   ],
   [
     'a delayed message has separate rows for sending and arrival',
-    [tellMessage(1, 'a', 'b', 'old', { atUs: 300 * ms }), tellMessage(2, 'a', 'b', 'new'), tellMessage(3, 'a', 'c', 'new')],
+    [
+      tellMessage(1, 'a', 'b', 'old', { atUs: 300 * ms }),
+      tellMessage(2, 'a', 'b', 'new'),
+      tellMessage(3, 'a', 'c', 'new')
+    ],
     ['a>b old leaves', 'a>b new', 'a>c new', 'a>b old arrives']
   ],
   [
@@ -128,7 +166,12 @@ const cases: readonly (readonly [string, readonly TraceRecord[], readonly string
     ],
     ['a>b put x', 'b>a put error busy', 'fold put,4', ...ended]
   ],
-  ['a message type can be hidden', [...heartbeats(10, 5), tellMessage(15, 'b', 'c', 'hi')], ['b>c hi'], { hiddenTypes: new Set(['beat']) }],
+  [
+    'a message type can be hidden',
+    [...heartbeats(10, 5), tellMessage(15, 'b', 'c', 'hi')],
+    ['b>c hi'],
+    { hiddenTypes: new Set(['beat']) }
+  ],
   [
     'the diagram ends at the displayed time',
     [tellMessage(1, 'a', 'b', 'one'), tellMessage(9, 'a', 'b', 'two')],
@@ -161,7 +204,12 @@ t.test('by default the diagram shows only the messages that could have caused th
   const causes = ['d>c first', 'c>b second', 'e>a(lost) missed', 'b>a third', 'a changes n:undefined>1']
   const diagram = diagramOf([...records, verdict(6, 'a/x  n=1')])
   t.strictSame(diagram.rows.map(lineOf), causes)
-  t.hasStrict(diagram, { unrelated: 1, lanes: ['a/x', 'b/x', 'c/x', 'd/x', 'e/x'], verdict: { atUs: 6 * ms }, hasEarlier: false })
+  t.hasStrict(diagram, {
+    unrelated: 1,
+    lanes: ['a/x', 'b/x', 'c/x', 'd/x', 'e/x'],
+    verdict: { atUs: 6 * ms },
+    hasEarlier: false
+  })
   t.equal(diagramOf([...records, verdict(6, 'a/x  n=1')], { showsUnrelated: true }).rows.length, causes.length + 1)
   t.equal(
     diagramOf([...records, verdict(6, 'a/x  n=1', 'eventually: it holds')]).unrelated,
@@ -187,13 +235,16 @@ t.test('a change of a long value shows only the changed part', async t => {
     [`${long}a${long}`, `${long}b${long}`, [['v', '…xxxxxxxxaxxxxxxxx…', '…xxxxxxxxbxxxxxxxx…']]],
     ['[not json', long + long, [['v', '[not json', `${'x'.repeat(59)}…`]]]
   ] as const
-  for (const [before, after, changes] of rows) t.strictSame(factChanges({ v: before }, { v: after }).map(Object.values), changes)
+  for (const [before, after, changes] of rows)
+    t.strictSame(factChanges({ v: before }, { v: after }).map(Object.values), changes)
   t.strictSame(factChanges({}, { constructor: 1 }), [{ name: 'constructor', before: undefined, after: '1' }])
 })
 
 t.test('the diagram of 100,000 records reads only the latest messages, and has only the latest rows', async t => {
   const changes = Array.from({ length: 20_000 }, (_, n) => actorState(10 * n + 5, 'a', { n }))
-  const history = historyFrom([...started, ...heartbeats(0, 20_000), ...changes, verdict(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs))
+  const history = historyFrom(
+    [...started, ...heartbeats(0, 20_000), ...changes, verdict(199_995, 'a/x')].sort((a, b) => a.atUs - b.atUs)
+  )
   const read = new Set<object>()
   for (const message of history.messages) {
     const { kind } = message
@@ -204,9 +255,16 @@ t.test('the diagram of 100,000 records reads only the latest messages, and has o
     Object.defineProperty(message, 'kind', { get })
   }
   const { rows, hasEarlier } = buildSequence(history, defaults)
-  t.ok(read.size > 0 && read.size < history.messages.length / 10, `it reads ${read.size} of ${history.messages.length} messages`)
+  t.ok(
+    read.size > 0 && read.size < history.messages.length / 10,
+    `it reads ${read.size} of ${history.messages.length} messages`
+  )
   t.strictSame([rows.length, hasEarlier], [defaults.rowsMax, true])
-  t.strictSame(buildSequence(history, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax), rows, 'earlier rows are added above')
+  t.strictSame(
+    buildSequence(history, { ...defaults, rowsMax: 200 }).rows.slice(-defaults.rowsMax),
+    rows,
+    'earlier rows are added above'
+  )
 })
 
 t.test('the diagram of 100,000 state changes computes diffs only for the most recent ones', async t => {

@@ -1,9 +1,21 @@
 // Tests the view that lists the open watches and how far each watcher is behind.
 
 import t from 'tap'
-import { type MessageRecord, parseWatchEventSummary, summarizeMessage, type TraceRecord } from '../../../../lib/runtime/trace/index.js'
+import {
+  type MessageRecord,
+  parseWatchEventSummary,
+  summarizeMessage,
+  type TraceRecord
+} from '../../../../lib/runtime/trace/index.js'
 import { type Watcher, watchesAt } from '../../../../lib/tools/dashboard/views/index.js'
-import { historyFrom, message, object, removed, second, stored } from '../../../observability/history/trace-record-builders.js'
+import {
+  historyFrom,
+  message,
+  object,
+  removed,
+  second,
+  stored
+} from '../../../observability/history/trace-record-builders.js'
 
 const api = 'c0/apiserver'
 const encoder = new TextEncoder()
@@ -30,11 +42,14 @@ const openWatch = (atUs: number, from: string, path: string): TraceRecord =>
   message(atUs, from, api, 'open', `GET ${path}`, { type: 'watch' })
 const watchEvent = (atUs: number, to: string, kind: string, revision: number): TraceRecord =>
   message(atUs, api, to, 'items', digestEvents(event('MODIFIED', kind, 'a', revision)))
-const onNode = (name: string, nodeName: string) => object('Pod', name, { spec: { nodeName }, metadata: { labels: { app: name } } })
+const onNode = (name: string, nodeName: string) =>
+  object('Pod', name, { spec: { nodeName }, metadata: { labels: { app: name } } })
 
 const watcherLines = (records: readonly TraceRecord[], us: number): string[] =>
   watchesAt(historyFrom(records), us).watched.flatMap(({ resource, watchers }) =>
-    watchers.map(({ actor, filterText, behind }: Watcher) => `${actor} ${resource}${filterText && ` ${filterText}`} ${behind}`)
+    watchers.map(
+      ({ actor, filterText, behind }: Watcher) => `${actor} ${resource}${filterText && ` ${filterText}`} ${behind}`
+    )
   )
 
 t.test("a watcher's lag counts only changes that match its selectors", t => {
@@ -47,14 +62,29 @@ t.test("a watcher's lag counts only changes that match its selectors", t => {
     stored(30, 7, onNode('b', 'w2')),
     removed(31, 8, onNode('b', 'w2'))
   ]
-  t.strictSame(watcherLines(records, 20), ['c0/scheduler pods 1', 'w1/kubelet pods spec.nodeName=w1 1', 'c0/some pods in default, app=b 0'])
-  t.strictSame(watcherLines(records, 31), ['c0/scheduler pods 1', 'c0/some pods in default, app=b 1', 'w1/kubelet pods spec.nodeName=w1 1'])
+  t.strictSame(watcherLines(records, 20), [
+    'c0/scheduler pods 1',
+    'w1/kubelet pods spec.nodeName=w1 1',
+    'c0/some pods in default, app=b 0'
+  ])
+  t.strictSame(watcherLines(records, 31), [
+    'c0/scheduler pods 1',
+    'c0/some pods in default, app=b 1',
+    'w1/kubelet pods spec.nodeName=w1 1'
+  ])
   t.strictSame(watcherLines(records, 5), [])
   t.end()
 })
 
 t.test('a watch opened before the recording began is listed when the apiserver reports it', t => {
-  const existingWatch = (from: string, text: string): TraceRecord => ({ what: 'watch', atUs: 20, from, to: api, text, revision: 6 })
+  const existingWatch = (from: string, text: string): TraceRecord => ({
+    what: 'watch',
+    atUs: 20,
+    from,
+    to: api,
+    text,
+    revision: 6
+  })
   const port = `${api}:http`
   const streamEvent = (atUs: number, revision: number) =>
     ({ ...watchEvent(atUs, 'c0/scheduler', 'Pod', revision), stream: 3 }) as TraceRecord
@@ -68,7 +98,11 @@ t.test('a watch opened before the recording began is listed when the apiserver r
     message(40, port, api, 'tell', 'id 7', { type: 'httpClosed' })
   ]
   t.strictSame(watcherLines(records, 19), ['c0/scheduler pods 0'])
-  t.strictSame(watcherLines(records, 25), ['c0/scheduler pods 0', 'kubectl pods 0'], 'the watchers are current up to the reported revision')
+  t.strictSame(
+    watcherLines(records, 25),
+    ['c0/scheduler pods 0', 'kubectl pods 0'],
+    'the watchers are current up to the reported revision'
+  )
   t.strictSame(watcherLines(records, 35), ['kubectl pods 1', 'c0/scheduler pods 0'])
   t.strictSame(watcherLines(records, 45), ['c0/scheduler pods 0'])
   t.end()
@@ -77,7 +111,12 @@ t.test('a watch opened before the recording began is listed when the apiserver r
 t.test('an HTTP watch is listed until its request is closed', t => {
   const port = `${api}:http`
   const httpRequest = (atUs: number, id: number, query: string): TraceRecord => {
-    const body = { id, method: 'GET', path: `/api/v1/pods?${query}`, headers: { 'user-agent': 'kubectl/v1.34 (linux)' } }
+    const body = {
+      id,
+      method: 'GET',
+      path: `/api/v1/pods?${query}`,
+      headers: { 'user-agent': 'kubectl/v1.34 (linux)' }
+    }
     return message(atUs, port, api, 'tell', summarizeMessage(body), { type: 'httpRequest' })
   }
   const records: readonly TraceRecord[] = [
@@ -90,7 +129,10 @@ t.test('an HTTP watch is listed until its request is closed', t => {
       api,
       port,
       'tell',
-      summarizeMessage({ ids: [3, 14], bytes: encoder.encode(`${JSON.stringify(event('MODIFIED', 'Pod', 'a', 6))}\n`) }),
+      summarizeMessage({
+        ids: [3, 14],
+        bytes: encoder.encode(`${JSON.stringify(event('MODIFIED', 'Pod', 'a', 6))}\n`)
+      }),
       {
         type: 'write'
       }
@@ -105,8 +147,16 @@ t.test('an HTTP watch is listed until its request is closed', t => {
 
 t.test('an HTTP watch catches up whatever the encoding of its events', t => {
   const port = `${api}:http`
-  const request = { id: 3, method: 'GET', path: '/api/v1/pods?resourceVersion=5&watch=true', headers: { 'user-agent': 'kubectl' } }
-  const behind = [message(10, port, api, 'tell', summarizeMessage(request), { type: 'httpRequest' }), stored(20, 6, onNode('a', 'w1'))]
+  const request = {
+    id: 3,
+    method: 'GET',
+    path: '/api/v1/pods?resourceVersion=5&watch=true',
+    headers: { 'user-agent': 'kubectl' }
+  }
+  const behind = [
+    message(10, port, api, 'tell', summarizeMessage(request), { type: 'httpRequest' }),
+    stored(20, 6, onNode('a', 'w1'))
+  ]
   const lineOf = (object: object): Uint8Array => encoder.encode(`${JSON.stringify({ type: 'MODIFIED', object })}\n`)
   const metadata = { namespace: 'default', name: 'a'.repeat(200), resourceVersion: '6' }
   const writes = {
@@ -117,10 +167,15 @@ t.test('an HTTP watch catches up whatever the encoding of its events', t => {
     'replayed protobuf': { bytes: Uint8Array.of(0, 0, 0, 1, 10) }
   }
   for (const [encoding, write] of Object.entries(writes)) {
-    const sentTo = (id: number) => message(21, api, port, 'tell', summarizeMessage({ ids: [id], ...write }), { type: 'write' })
+    const sentTo = (id: number) =>
+      message(21, api, port, 'tell', summarizeMessage({ ids: [id], ...write }), { type: 'write' })
     t.strictSame(watcherLines([...behind, sentTo(3)], 30), ['kubectl pods 0'], encoding)
     if (encoding !== 'replayed protobuf')
-      t.strictSame(watcherLines([...behind, sentTo(3), stored(25, 7, onNode('b', 'w1'))], 30), ['kubectl pods 1'], `${encoding}, later`)
+      t.strictSame(
+        watcherLines([...behind, sentTo(3), stored(25, 7, onNode('b', 'w1'))], 30),
+        ['kubectl pods 1'],
+        `${encoding}, later`
+      )
     t.strictSame(watcherLines([...behind, sentTo(4)], 30), ['kubectl pods 1'], `${encoding}, to another stream`)
   }
   t.end()
@@ -142,12 +197,22 @@ t.test('a dead watcher is removed, but a paused or partitioned one stays listed'
   const change = stored(20, 6, onNode('a', 'w1'))
   const late = 20 * second
   t.strictSame(watcherLines([open, change], 0.3 * second), ['w1/kubelet pods 1'])
-  t.strictSame(watcherLines([open, change], late), ['w1/kubelet pods 1'], 'a watcher stays listed after a long time without events')
-  t.strictSame(watcherLines([actorState(1, 'w1/kubelet', 'running'), open, change, actorState(30, 'w1/kubelet', 'paused')], late), [
+  t.strictSame(
+    watcherLines([open, change], late),
+    ['w1/kubelet pods 1'],
+    'a watcher stays listed after a long time without events'
+  )
+  t.strictSame(
+    watcherLines([actorState(1, 'w1/kubelet', 'running'), open, change, actorState(30, 'w1/kubelet', 'paused')], late),
+    ['w1/kubelet pods 1']
+  )
+  t.strictSame(
+    watcherLines([actorState(1, 'w1/kubelet', 'running'), open, change, actorState(30, 'w1/kubelet', 'down')], second),
+    []
+  )
+  t.strictSame(watcherLines([open, change, { what: 'network', atUs: 15, cuts: ['c0>w1'], slowMs: {} }], late), [
     'w1/kubelet pods 1'
   ])
-  t.strictSame(watcherLines([actorState(1, 'w1/kubelet', 'running'), open, change, actorState(30, 'w1/kubelet', 'down')], second), [])
-  t.strictSame(watcherLines([open, change, { what: 'network', atUs: 15, cuts: ['c0>w1'], slowMs: {} }], late), ['w1/kubelet pods 1'])
   t.strictSame(
     watcherLines([watchEvent(20, 'c0/x', 'NetworkPolicy', 9)], second),
     ['c0/x networkpolicies 0'],
@@ -168,8 +233,12 @@ t.test('closing one of several watches removes only that watch', t => {
   )
   const openWatches = [all, namespaced, ...opened]
   t.strictSame(watcherLines(openWatches, second), ['w1/kubelet pods 0', 'w1/kubelet pods in a 0'])
-  t.strictSame(watcherLines([...openWatches, between(20, 'cancel', 'w1/kubelet', api, { stream: 1 })], second), ['w1/kubelet pods in a 0'])
-  t.strictSame(watcherLines([...openWatches, between(20, 'end', api, 'w1/kubelet', { stream: 2 })], second), ['w1/kubelet pods 0'])
+  t.strictSame(watcherLines([...openWatches, between(20, 'cancel', 'w1/kubelet', api, { stream: 1 })], second), [
+    'w1/kubelet pods in a 0'
+  ])
+  t.strictSame(watcherLines([...openWatches, between(20, 'end', api, 'w1/kubelet', { stream: 2 })], second), [
+    'w1/kubelet pods 0'
+  ])
   // This watch was opened before the recording started, and has received no event since.
   const preexisting: TraceRecord = {
     what: 'watch',
@@ -193,7 +262,11 @@ t.test('closing one of several watches removes only that watch', t => {
 })
 
 t.test("a watcher's lag ignores changes excluded by a field selector or the garbage collector's filter", t => {
-  const ownershipWatch = summarizeMessage({ method: 'GET', path: '/api/v1/pods?watch=true&resourceVersion=5', heads: 'tied' })
+  const ownershipWatch = summarizeMessage({
+    method: 'GET',
+    path: '/api/v1/pods?watch=true&resourceVersion=5',
+    heads: 'tied'
+  })
   const done = object('Pod', 'a', { spec: { nodeName: 'w1' }, status: { phase: 'Succeeded' } })
   const records: readonly TraceRecord[] = [
     message(10, 'c0/collector', api, 'open', ownershipWatch, { type: 'watch' }),
@@ -201,7 +274,10 @@ t.test("a watcher's lag ignores changes excluded by a field selector or the garb
     stored(20, 6, done),
     removed(30, 7, done)
   ]
-  t.strictSame(watcherLines(records, 20), ['c0/collector pods owners and deletions only 0', 'c0/scheduler pods status.phase!=Succeeded 0'])
+  t.strictSame(watcherLines(records, 20), [
+    'c0/collector pods owners and deletions only 0',
+    'c0/scheduler pods status.phase!=Succeeded 0'
+  ])
   t.equal(
     watcherLines(records, 30)[0],
     'c0/collector pods owners and deletions only 1',
@@ -218,15 +294,27 @@ t.test('a kind counts as a system kind unless it has user objects, an external w
     ['configmaps', object('ConfigMap', 'kube-root-ca.crt'), true],
     ['configmaps', object('ConfigMap', 'settings'), false],
     ['services', object('Service', 'kubernetes'), true],
-    ['clusterroles', { ...object('ClusterRole', 'view', clusterWide), apiVersion: 'rbac.authorization.k8s.io/v1' }, true],
+    [
+      'clusterroles',
+      { ...object('ClusterRole', 'view', clusterWide), apiVersion: 'rbac.authorization.k8s.io/v1' },
+      true
+    ],
     ['widgets', { ...object('Widget', 'a', clusterWide), apiVersion: 'example.com/v1' }, false]
   ] as const
   const isSystem = (...records: TraceRecord[]) => watchesAt(historyFrom(records), 5 * second).watched[0]?.isSystem
   const watch = (resource: string, revision: number) => `/api/v1/${resource}?watch=true&resourceVersion=${revision}`
   for (const [resource, item, expected] of cases)
-    t.equal(isSystem(stored(5, 6, item), openWatch(10, 'c0/some', watch(resource, 6))), expected, `${resource} ${item.metadata.name}`)
+    t.equal(
+      isSystem(stored(5, 6, item), openWatch(10, 'c0/some', watch(resource, 6))),
+      expected,
+      `${resource} ${item.metadata.name}`
+    )
   const service = stored(20, 6, object('Service', 'kubernetes'))
-  t.equal(isSystem(service, openWatch(10, 'c0/some', watch('services', 5))), false, 'a kind with a stuck watcher is not a system kind')
+  t.equal(
+    isSystem(service, openWatch(10, 'c0/some', watch('services', 5))),
+    false,
+    'a kind with a stuck watcher is not a system kind'
+  )
   const text = `GET ${watch('services', 6)} by kubectl (7)`
   t.equal(
     isSystem(service, { what: 'watch', atUs: 30, from: `${api}:http`, to: api, text, revision: 6 }),

@@ -1,7 +1,12 @@
-// Runs a whole cluster with a planted bug: gets and writes return the same uid for every ConfigMap, unlike lists and watches.
+// Runs a whole cluster with a planted bug: gets and writes return the same uid for every ConfigMap, unlike lists and
+// watches.
 
 import { clusterActors } from '../../../../lib/hosts/simulator/node/cluster-seed.js'
-import { runSeedRequest, type SeedRequest, type SeedResponse } from '../../../../lib/tools/sim-command/workloads/index.js'
+import {
+  runSeedRequest,
+  type SeedRequest,
+  type SeedResponse
+} from '../../../../lib/tools/sim-command/workloads/index.js'
 
 const uid = '00000000-0000-4000-8000-000000000000'
 const decoder = new TextDecoder()

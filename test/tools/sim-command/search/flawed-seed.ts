@@ -1,9 +1,14 @@
-// Runs the store with a planted bug: a restarted member serves reads of the latest revision from its own state, however stale.
+// Runs the store with a planted bug: a restarted member serves reads of the latest revision from its own state, however
+// stale.
 
 import { store } from '../../../../actors/store.js'
 import type { AnyActor, Context } from '../../../../lib/runtime/actor/index.js'
 import type { StoreRange } from '../../../../lib/store/storage/index.js'
-import { runSeedRequest, type SeedRequest, type SeedResponse } from '../../../../lib/tools/sim-command/workloads/index.js'
+import {
+  runSeedRequest,
+  type SeedRequest,
+  type SeedResponse
+} from '../../../../lib/tools/sim-command/workloads/index.js'
 
 type Handler = (ctx: unknown, state: object, body: unknown) => unknown
 interface StoreDefinition {
@@ -37,4 +42,5 @@ export function flawedStore(): AnyActor {
   } as unknown as AnyActor
 }
 
-export const runSeed = (seed: number, order: SeedRequest): SeedResponse => runSeedRequest({ store: { store: flawedStore() } }, seed, order)
+export const runSeed = (seed: number, order: SeedRequest): SeedResponse =>
+  runSeedRequest({ store: { store: flawedStore() } }, seed, order)

@@ -1,5 +1,5 @@
-// Runs seeds one after another in this thread instead of a pool. That reuses code that other tests in this process have already compiled,
-// and compiling takes longer than most seeds.
+// Runs seeds one after another in this thread instead of a pool. That reuses code that other tests in this process have
+// already compiled, and compiling takes longer than most seeds.
 
 import type { SeedFailure, SeedTask } from '../../../../lib/runtime/threads/seed-pool.js'
 
@@ -13,7 +13,10 @@ export const inlineRunner = {
     return runSeed(seed, order) as R
   },
 
-  async runAll<R>(tasks: Iterable<SeedTask>, onResult: (result: R, task: SeedTask) => void): Promise<readonly SeedFailure[]> {
+  async runAll<R>(
+    tasks: Iterable<SeedTask>,
+    onResult: (result: R, task: SeedTask) => void
+  ): Promise<readonly SeedFailure[]> {
     const failures: SeedFailure[] = []
     for (const task of tasks) {
       try {

@@ -6,8 +6,18 @@ import '../../../slow.js'
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { coverageTables } from '../../../../bin/commands/sim/summary.js'
-import { type BatchResult, formatRareEvent, type SeedBatch, searchWorkloads } from '../../../../lib/tools/sim-command/search/search.js'
-import { type RunOptions, replayCommandOf, type WorkloadName, workloads } from '../../../../lib/tools/sim-command/workloads/index.js'
+import {
+  type BatchResult,
+  formatRareEvent,
+  type SeedBatch,
+  searchWorkloads
+} from '../../../../lib/tools/sim-command/search/search.js'
+import {
+  type RunOptions,
+  replayCommandOf,
+  type WorkloadName,
+  workloads
+} from '../../../../lib/tools/sim-command/workloads/index.js'
 import { isLong } from '../../../long.js'
 import { inlineRunner } from './inline-runner.js'
 
@@ -33,7 +43,9 @@ const moduleOf = (workload: WorkloadName): string => modules[workloads[workload]
 
 function batchOf(workload: WorkloadName): SeedBatch {
   const count = Math.ceil((seedsCount * weightOf(workload)) / totalWeight)
-  const regressionSeeds = regressions.filter(row => row.workload === workload && row.options === undefined).map(({ seed }) => seed)
+  const regressionSeeds = regressions
+    .filter(row => row.workload === workload && row.options === undefined)
+    .map(({ seed }) => seed)
   return {
     workload,
     seeds: [...new Set([...Array.from({ length: count }, (_, at) => firstSeed + at), ...regressionSeeds])],

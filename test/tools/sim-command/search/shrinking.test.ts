@@ -1,4 +1,5 @@
-// Tests that a bug planted in the store is found, and that its seed shrinks to a shorter run with fewer faults and clients.
+// Tests that a bug planted in the store is found, and that its seed shrinks to a shorter run with fewer faults and
+// clients.
 
 import '../../../slow.js'
 import { readFileSync } from 'node:fs'
@@ -11,24 +12,38 @@ import { inlineRunner } from './inline-runner.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href
 const workload = 'kv'
-const seedFirst = 1 // The first failing seed must fail early in its run, because shrinking cannot remove the time before the failure.
+// The first failing seed must fail early in its run, because shrinking cannot remove the time before the failure.
+const seedFirst = 1
 const seedsMax = 8
 const forMs = 6_000
 const runsMax = 40 // Further runs would only remove operations one at a time.
 
 t.test('stale reads from a restarted member are found, and the failing seed shrinks', { timeout: 600_000 }, async t => {
   const results: SeedResponse[] = []
-  const tasks = Array.from({ length: seedsMax }, (_, at) => ({ module, seed: seedFirst + at, order: { workload, options: { forMs } } }))
+  const tasks = Array.from({ length: seedsMax }, (_, at) => ({
+    module,
+    seed: seedFirst + at,
+    order: { workload, options: { forMs } }
+  }))
   t.strictSame(await inlineRunner.runAll<SeedResponse>(tasks, seedResult => void results.push(seedResult)), [])
   const failing = results.filter(isFailing).sort((a, b) => a.seed - b.seed)
-  t.ok(failing.length > seedsMax / 4, `more than a quarter of the seeds find the bug (${failing.length} of ${seedsMax})`)
+  t.ok(
+    failing.length > seedsMax / 4,
+    `more than a quarter of the seeds find the bug (${failing.length} of ${seedsMax})`
+  )
   const [result] = failing
   if (result === undefined) return
   const violated = result.violations[0]?.guarantee
   t.match(violated, /at least as new as every answer/)
   const original = { workload, seed: result.seed, options: { forMs } } as const
   const progress: number[] = []
-  const minimized = await shrinkWorkloadFailure(inlineRunner, module, { case: original, result }, runsMax, runs => void progress.push(runs))
+  const minimized = await shrinkWorkloadFailure(
+    inlineRunner,
+    module,
+    { case: original, result },
+    runsMax,
+    runs => void progress.push(runs)
+  )
   t.equal(minimized.finalResult.violations[0]?.guarantee, violated, 'the shrunk run violates the same guarantee')
   t.ok(
     minimized.runs <= runsMax + 2 && progress.at(-1) === minimized.runs,
@@ -50,28 +65,35 @@ t.test('stale reads from a restarted member are found, and the failing seed shri
   t.equal(replay.traceHash, minimized.finalResult.traceHash, 'the seed and options reproduce the shrunk run')
 })
 
-t.test('a failing API history is saved as JSON Lines that violate the same guarantee, and as an HTML report', async t => {
-  const flawed = new URL('./flawed-cluster-seed.js', import.meta.url).href
-  const original = { workload: 'kubernetes', seed: 3, options: { faults: [], forMs: 8_000, plan: { calmMs: 2_000 } } } as const
-  const result = await inlineRunner.run<SeedResponse>({
-    module: flawed,
-    seed: original.seed,
-    order: { workload: original.workload, options: original.options }
-  })
-  t.equal(result.violations[0]?.guarantee, apiGuarantees.agreement, 'lists and watches disagree with the planted UID')
-  t.equal(result.api, undefined, 'the history is returned only on request')
-  const minimized = await shrinkWorkloadFailure(inlineRunner, flawed, { case: original, result }, 0, () => undefined)
-  const files = writeFailureFiles(t.testdir(), minimized.case, minimized.finalResult)
-  t.strictSame(
-    files.map(name => name.slice(name.lastIndexOf('.'))),
-    ['.json', '.jsonl', '.html']
-  )
-  const [, lines, html] = files.map(name => readFileSync(name, 'utf8'))
-  const history = decodeHistory(String(lines).split('\n'))
-  if (typeof history === 'string') return t.fail(history)
-  t.equal(history.kind, 'api')
-  t.hasStrict(checkHistory(history).violations[0], { guarantee: apiGuarantees.agreement })
-  t.equal(history.header.about, replayCommandOf(minimized.case))
-  t.match(html, / marked/)
-  t.notMatch(readFileSync(files[0] as string, 'utf8'), /"api"/)
-})
+t.test(
+  'a failing API history is saved as JSON Lines that violate the same guarantee, and as an HTML report',
+  async t => {
+    const flawed = new URL('./flawed-cluster-seed.js', import.meta.url).href
+    const original = {
+      workload: 'kubernetes',
+      seed: 3,
+      options: { faults: [], forMs: 8_000, plan: { calmMs: 2_000 } }
+    } as const
+    const result = await inlineRunner.run<SeedResponse>({
+      module: flawed,
+      seed: original.seed,
+      order: { workload: original.workload, options: original.options }
+    })
+    t.equal(result.violations[0]?.guarantee, apiGuarantees.agreement, 'lists and watches disagree with the planted UID')
+    t.equal(result.api, undefined, 'the history is returned only on request')
+    const minimized = await shrinkWorkloadFailure(inlineRunner, flawed, { case: original, result }, 0, () => undefined)
+    const files = writeFailureFiles(t.testdir(), minimized.case, minimized.finalResult)
+    t.strictSame(
+      files.map(name => name.slice(name.lastIndexOf('.'))),
+      ['.json', '.jsonl', '.html']
+    )
+    const [, lines, html] = files.map(name => readFileSync(name, 'utf8'))
+    const history = decodeHistory(String(lines).split('\n'))
+    if (typeof history === 'string') return t.fail(history)
+    t.equal(history.kind, 'api')
+    t.hasStrict(checkHistory(history).violations[0], { guarantee: apiGuarantees.agreement })
+    t.equal(history.header.about, replayCommandOf(minimized.case))
+    t.match(html, / marked/)
+    t.notMatch(readFileSync(files[0] as string, 'utf8'), /"api"/)
+  }
+)

@@ -113,12 +113,17 @@ t.test('a search of at least 20 seeds fails if fewer than a tenth of them reach 
   ]
   for (const [count, seedsWithEvent, rare] of rows) {
     const without = { ...counts(requiredEvents), election: 0 }
-    const outcome = await runSearch(batchOf(count), seed => resultOf(seed, seed <= seedsWithEvent ? {} : { events: without }))
+    const outcome = await runSearch(batchOf(count), seed =>
+      resultOf(seed, seed <= seedsWithEvent ? {} : { events: without })
+    )
     t.strictSame(outcome.lots[0]?.rare, rare, `${seedsWithEvent} of ${count}`)
     t.equal(hasSearchPassed(outcome), rare.length === 0)
-    if (rare.length > 0) t.match(formatSummary(outcome, []), /too rare: election occurs in less than 10 % of seeds\n.*Failed/s)
+    if (rare.length > 0)
+      t.match(formatSummary(outcome, []), /too rare: election occurs in less than 10 % of seeds\n.*Failed/s)
   }
-  const none = await runSearch(batchOf(50, { options: { faults: [] } }), seed => resultOf(seed, { events: {}, inflicted: {} }))
+  const none = await runSearch(batchOf(50, { options: { faults: [] } }), seed =>
+    resultOf(seed, { events: {}, inflicted: {} })
+  )
   t.ok(hasSearchPassed(none), 'no events are required if faults are disabled')
 })
 
@@ -133,7 +138,11 @@ t.test('a search of at least 100 seeds fails if a fault kind is almost never inj
 
 t.test('the summary reports violations, undecided seeds, nondeterminism and crashes', async t => {
   const outcome = await runSearch(batchOf(4, { twice: 4 }), (seed, attempt) => {
-    if (seed === 1) return resultOf(seed, { violations: [{ guarantee: 'all is well', excerpt: 'it was not' }], unknown: 'it gave up' })
+    if (seed === 1)
+      return resultOf(seed, {
+        violations: [{ guarantee: 'all is well', excerpt: 'it was not' }],
+        unknown: 'it gave up'
+      })
     if (seed === 2) return resultOf(seed, { unknown: 'the search gave up' })
     if (seed === 3) return resultOf(seed, { traceHash: `run ${attempt}` })
     throw new Error('out of cheese')
@@ -168,7 +177,8 @@ t.test('a failing seed is written to files, and each search is appended to the r
   })
   t.match(readFileSync(leases[1] as string, 'utf8'), /"kind":"lease".*"clockFasterPpm":200000/)
   for (const written of [files, leases]) t.equal(written.length, 3)
-  for (const file of [...files, ...leases]) t.match(readFileSync(file, 'utf8'), /kabuki sim --workload kv --seed 7 --for 1s --strikes 3/)
+  for (const file of [...files, ...leases])
+    t.match(readFileSync(file, 'utf8'), /kabuki sim --workload kv --seed 7 --for 1s --strikes 3/)
   const trial = { fails: true, strikes: [3], clients: 2, watchers: 1, operations: 100 }
   const report: FailureReport = {
     original: { workload: 'kv', seed: 7, options: {} },
@@ -180,10 +190,14 @@ t.test('a failing seed is written to files, and each search is appended to the r
     text,
     /shrunk in 12 runs to 1 fault, 2 clients, 1 watcher, 100 operations and 1h:\n {2}kabuki sim --workload kv --seed 7 --for 1s/
   )
-  t.match(text, /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/)
+  t.match(
+    text,
+    /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/
+  )
   for (const file of files) t.match(text, `see ${file}`)
   const recordPath = path.join(directory, 'record.md')
-  for (let attempt = 0; attempt < 2; attempt++) appendSearchRecord(recordPath, outcome, [report], Date.UTC(2026, 0, 2, 3, 4))
+  for (let attempt = 0; attempt < 2; attempt++)
+    appendSearchRecord(recordPath, outcome, [report], Date.UTC(2026, 0, 2, 3, 4))
   const sections = readFileSync(recordPath, 'utf8').split('\n## ')
   t.equal(sections.length, 3, 'the record has a heading and one section per search')
   t.match(sections[2], /^2026-01-02 03:04 UTC, .*\n\n1 seeds, 1\.0 virtual hours/)

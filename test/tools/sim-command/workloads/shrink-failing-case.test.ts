@@ -10,7 +10,10 @@ import {
 const limits = { forMs: 12_000, forMsMin: 500 }
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 
-/** A fake bug that is triggered if a run has all of these strikes, and at least this duration and number of clients and operations. */
+/**
+ * A fake bug that is triggered if a run has all of these strikes, and at least this duration and number of clients and
+ * operations.
+ */
 interface Bug {
   readonly strikes: readonly number[]
   readonly forMs: number
@@ -80,7 +83,11 @@ t.test('a workload, seed and options are formatted as one `kabuki sim` command l
   const rows: [SimCase, string][] = [
     [{ workload: 'kv', seed: 7, options: {} }, 'kabuki sim --workload kv --seed 7'],
     [
-      { workload: 'txn', seed: 0, options: { forMs: 4000, faults: ['crashThread', 'isolate'], strikes: [3, 9, 14], clients: 2 } },
+      {
+        workload: 'txn',
+        seed: 0,
+        options: { forMs: 4000, faults: ['crashThread', 'isolate'], strikes: [3, 9, 14], clients: 2 }
+      },
       'kabuki sim --workload txn --seed 0 --for 4s --faults crashThread,isolate --strikes 3,9,14 --clients 2'
     ],
     [

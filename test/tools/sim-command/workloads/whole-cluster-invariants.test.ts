@@ -20,7 +20,9 @@ import type { ClusterHistory } from '../../../../lib/tools/sim-command/workloads
  * Either the ReplicaSet with this UID requests a number of replicas ('asks'), or one of its pods starts running
  * ('lives'), fails ('ends') or is deleted ('gone').
  */
-type Step = readonly [what: 'asks', uid: string, replicas: number] | readonly [what: 'lives' | 'ends' | 'gone', uid: string, pod: string]
+type Step =
+  | readonly [what: 'asks', uid: string, replicas: number]
+  | readonly [what: 'lives' | 'ends' | 'gone', uid: string, pod: string]
 
 function historyOf(steps: readonly Step[]): Pick<ClusterHistory, 'objects'> {
   const changes = steps.map((step, at) => {
@@ -28,7 +30,11 @@ function historyOf(steps: readonly Step[]): Pick<ClusterHistory, 'objects'> {
     const namespace = 'default'
     const revision = at + 1
     if (type === 'asks')
-      return { key: 'replicasets/default/web', revision, state: { metadata: { name: 'web', namespace, uid }, spec: { replicas: value } } }
+      return {
+        key: 'replicasets/default/web',
+        revision,
+        state: { metadata: { name: 'web', namespace, uid }, spec: { replicas: value } }
+      }
     const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid, controller: true }]
     const state = {
       metadata: { name: value, namespace, ownerReferences },
@@ -61,11 +67,28 @@ const facts = { firstRestartOf: () => Number.POSITIVE_INFINITY, indeterminateCre
 const cases: readonly Case[] = [
   { name: 'the desired number of pods is valid', steps: twoPods, violates: false },
   { name: 'an extra pod is a violation', steps: threePods, violates: true },
-  { name: 'an extra pod is allowed after an indeterminate create', steps: threePods, indeterminateCreates: 1, violates: false },
+  {
+    name: 'an extra pod is allowed after an indeterminate create',
+    steps: threePods,
+    indeterminateCreates: 1,
+    violates: false
+  },
   { name: 'an extra pod is allowed after the controller restarts', steps: threePods, until: 3, violates: false },
-  { name: 'a deleted pod may be replaced', steps: [...twoPods, ['gone', 'r', 'a'], ['lives', 'r', 'c']], violates: false },
-  { name: 'a failed pod may be replaced', steps: [...twoPods, ['ends', 'r', 'a'], ['lives', 'r', 'c']], violates: false },
-  { name: 'pods for an earlier, higher replica count may still appear', steps: [['asks', 'r', 3], ...threePods], violates: false },
+  {
+    name: 'a deleted pod may be replaced',
+    steps: [...twoPods, ['gone', 'r', 'a'], ['lives', 'r', 'c']],
+    violates: false
+  },
+  {
+    name: 'a failed pod may be replaced',
+    steps: [...twoPods, ['ends', 'r', 'a'], ['lives', 'r', 'c']],
+    violates: false
+  },
+  {
+    name: 'pods for an earlier, higher replica count may still appear',
+    steps: [['asks', 'r', 3], ...threePods],
+    violates: false
+  },
   {
     name: 'a pod of an earlier ReplicaSet with the same name allows an extra pod',
     steps: [['asks', 'old', 1], ['lives', 'old', 'z'], ...threePods],
@@ -91,7 +114,13 @@ t.test('the checker reports a ReplicaSet with more pods than desired', async t =
 t.test('the checker reports the deletion of an object whose owner still exists', async t => {
   const valid = { apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'o' }
   const deleting = { deletionTimestamp: 'now', finalizers: ['foregroundDeletion'] }
-  const table: [string, owner: object | undefined, reference: object, broken: boolean, namespace?: string | undefined][] = [
+  const table: [
+    string,
+    owner: object | undefined,
+    reference: object,
+    broken: boolean,
+    namespace?: string | undefined
+  ][] = [
     ['the owner exists', {}, {}, true],
     ['the owner is deleted', undefined, {}, false],
     ['the owner is being deleted in the foreground', deleting, {}, false],
@@ -115,7 +144,11 @@ t.test('the checker reports the deletion of an object whose owner still exists',
       }
     }
     const changes = [
-      { key: 'configmaps/default/owner', revision: 1, state: { metadata: { name: 'owner', namespace: 'default', uid: 'o' } } },
+      {
+        key: 'configmaps/default/owner',
+        revision: 1,
+        state: { metadata: { name: 'owner', namespace: 'default', uid: 'o' } }
+      },
       { key, revision: 2, state: child },
       { key: 'configmaps/default/owner', revision: 3, state: owner && { metadata: { uid: 'o', ...owner } } },
       { key, revision: 4, state: undefined },
@@ -158,14 +191,30 @@ t.test('the checker reports an object that is created beyond its quota', async t
 })
 
 t.test('the checker reports CRDs, quotas and aggregated roles that have not converged', async t => {
-  const definition = { metadata: { name: 'gears0.chaos.kabuki.dev' }, status: { conditions: [{ type: 'Established', status: 'True' }] } }
+  const definition = {
+    metadata: { name: 'gears0.chaos.kabuki.dev' },
+    status: { conditions: [{ type: 'Established', status: 'True' }] }
+  }
   const kind = { definition: definition.metadata.name, isServed: true, stored: 1 }
   const counted = (count: number) => ({ 'count/secrets': String(count) })
-  const quota = { metadata: { name: 'few' }, spec: { hard: counted(5) }, status: { hard: counted(5), used: counted(1) } }
+  const quota = {
+    metadata: { name: 'few' },
+    spec: { hard: counted(5) },
+    status: { hard: counted(5), used: counted(1) }
+  }
   const rules = [{ apiGroups: ['chaos.kabuki.dev'], resources: ['gears1'] }]
-  const role = { metadata: { name: 'user-0', labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } }, rules }
+  const role = {
+    metadata: { name: 'user-0', labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } },
+    rules
+  }
   const view = { metadata: { name: 'view' }, rules }
-  const valid = { definitions: [definition], quotas: [quota], roles: [role, view], secrets: 1, kinds: [kind] } as unknown as PolicyState
+  const valid = {
+    definitions: [definition],
+    quotas: [quota],
+    roles: [role, view],
+    secrets: 1,
+    kinds: [kind]
+  } as unknown as PolicyState
   const table: [change: object, missing: RegExp | undefined][] = [
     [{}, undefined],
     [{ definitions: [{ ...definition, status: {} }] }, /is not established/],
@@ -201,7 +250,9 @@ function historyFromChanges(changes: readonly Change[]): Pick<ClusterHistory, 'o
   >
 }
 
-const owner = (kind: string, uid = 'o') => ({ ownerReferences: [{ apiVersion: 'apps/v1', kind, name: 'web', uid, controller: true }] })
+const owner = (kind: string, uid = 'o') => ({
+  ownerReferences: [{ apiVersion: 'apps/v1', kind, name: 'web', uid, controller: true }]
+})
 const bound = { metadata: owner('StatefulSet'), spec: { nodeName: 'n' } }
 const runningStatus = { containerStatuses: [{ name: 'c', state: { running: {} } }] }
 const terminatedStatus = { containerStatuses: [{ name: 'c', state: { terminated: {} } }] }
@@ -209,7 +260,11 @@ const onNode = (nodeName: string) => ({
   metadata: owner('DaemonSet'),
   spec: {
     affinity: {
-      nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchFields: [{ values: [nodeName] }] }] } }
+      nodeAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: {
+          nodeSelectorTerms: [{ matchFields: [{ values: [nodeName] }] }]
+        }
+      }
     }
   }
 })
@@ -229,7 +284,11 @@ const twoHealthy: readonly Change[] = [
   ['pods/default/b', healthy],
   ['poddisruptionbudgets/default/k', budget(1)]
 ]
-const evicted: readonly Change[] = [...twoHealthy, ['poddisruptionbudgets/default/k', budget(0, 'a')], ['pods/default/a', terminating]]
+const evicted: readonly Change[] = [
+  ...twoHealthy,
+  ['poddisruptionbudgets/default/k', budget(0, 'a')],
+  ['pods/default/a', terminating]
+]
 const volumeOf = (uid: string) => ({ spec: { claimRef: { uid } }, status: { phase: 'Bound' } })
 const claimOf = (volumeName: string) => ({ spec: { volumeName } })
 
@@ -395,11 +454,14 @@ t.test('the cluster invariant checks accept valid histories and report invalid o
   }
 })
 
-t.test('once two controller managers have overlapped, a stale budget and a pod that is counted twice are allowed', async t => {
-  const staleBudget: readonly Change[] = [...evicted, ['poddisruptionbudgets/default/k', budget(1)]]
-  const overcounted: readonly Change[] = [['jobs/default/j', { spec: {}, status: { succeeded: 1 } }]]
-  for (const changes of [staleBudget, overcounted]) {
-    t.equal(checkClusterInvariants(historyFromChanges(changes), facts).length, 1)
-    t.strictSame(checkClusterInvariants(historyFromChanges(changes), { ...facts, firstOverlap: 0 }), [])
+t.test(
+  'once two controller managers have overlapped, a stale budget and a pod that is counted twice are allowed',
+  async t => {
+    const staleBudget: readonly Change[] = [...evicted, ['poddisruptionbudgets/default/k', budget(1)]]
+    const overcounted: readonly Change[] = [['jobs/default/j', { spec: {}, status: { succeeded: 1 } }]]
+    for (const changes of [staleBudget, overcounted]) {
+      t.equal(checkClusterInvariants(historyFromChanges(changes), facts).length, 1)
+      t.strictSame(checkClusterInvariants(historyFromChanges(changes), { ...facts, firstOverlap: 0 }), [])
+    }
   }
-})
+)

@@ -13,8 +13,10 @@ interface VariableRef {
 }
 
 const depthMax = 200
-const stepsMax = 100_000 // This limit is needed because variables can hold expressions that refer to each other many times.
-const tokenPattern = /\s*([A-Za-z_]\w*(?:\[(?:[^[\]]|\[[^\]]*\])*\])?|\d[\w#@]*|<<=|>>=|\*\*|\+\+|--|&&|\|\||<<|>>|[-+*/%&|^<>=!]=|\S)/gy
+// This limit is needed because variables can hold expressions that refer to each other many times.
+const stepsMax = 100_000
+const tokenPattern =
+  /\s*([A-Za-z_]\w*(?:\[(?:[^[\]]|\[[^\]]*\])*\])?|\d[\w#@]*|<<=|>>=|\*\*|\+\+|--|&&|\|\||<<|>>|[-+*/%&|^<>=!]=|\S)/gy
 const precedenceLevels = [
   ['||'],
   ['&&'],
@@ -28,7 +30,9 @@ const precedenceLevels = [
   ['*', '/', '%'],
   ['**']
 ]
-const precedenceOf = new Map(precedenceLevels.flatMap((operators, level) => operators.map(operator => [operator, level] as const)))
+const precedenceOf = new Map(
+  precedenceLevels.flatMap((operators, level) => operators.map(operator => [operator, level] as const))
+)
 const fromBoolean = (value: boolean): bigint => (value ? 1n : 0n)
 
 const operations: Readonly<Record<string, (left: bigint, right: bigint) => bigint>> = {
@@ -59,7 +63,11 @@ function power(base: bigint, exponent: bigint): bigint {
   return BigInt.asIntN(64, root * root * (exponent & 1n ? base : 1n))
 }
 
-export function evaluateArithmetic(text: string, variables: ArithmeticVariables, counters = { depth: 0, steps: 0 }): bigint {
+export function evaluateArithmetic(
+  text: string,
+  variables: ArithmeticVariables,
+  counters = { depth: 0, steps: 0 }
+): bigint {
   return /^(0|-?[1-9]\d{0,17})$/.test(text) ? BigInt(text) : new Evaluation(text, variables, counters).evaluate()
 }
 
@@ -163,12 +171,15 @@ class Evaluation {
     const base = prefix === '' ? 10 : prefix === '0' ? 8 : prefix.endsWith('#') ? Number.parseInt(prefix, 10) : 16
     return [...digits].reduce((value, char) => {
       const digit = Number.parseInt(char, 36)
-      return digit < base ? BigInt.asIntN(64, value * BigInt(base) + BigInt(digit)) : this.#fail('value too great for base')
+      return digit < base
+        ? BigInt.asIntN(64, value * BigInt(base) + BigInt(digit))
+        : this.#fail('value too great for base')
     }, 0n)
   }
 
   #nested(read: () => bigint, isSkipped = false): bigint {
-    if (++this.#counters.depth > depthMax || ++this.#counters.steps > stepsMax) this.#fail('expression recursion level exceeded')
+    if (++this.#counters.depth > depthMax || ++this.#counters.steps > stepsMax)
+      this.#fail('expression recursion level exceeded')
     this.#skipping += Number(isSkipped)
     const value = read()
     this.#skipping -= Number(isSkipped)
@@ -184,7 +195,9 @@ class Evaluation {
   }
 
   #load({ name, index }: VariableRef): bigint {
-    return this.#skipping > 0 ? 0n : evaluateArithmetic(this.#variables.get(name, index), this.#variables, this.#counters)
+    return this.#skipping > 0
+      ? 0n
+      : evaluateArithmetic(this.#variables.get(name, index), this.#variables, this.#counters)
   }
 
   #store({ name, index }: VariableRef, value: bigint): bigint {

@@ -19,15 +19,24 @@ export interface ExpandedAssignment {
 /** An argument of a declaration builtin such as `export` or `local`. */
 export type DeclarationArg = string | ExpandedAssignment
 
-export async function expandAssignment(shell: Interpreter, { name, index, appends, value }: Assignment): Promise<ExpandedAssignment> {
+export async function expandAssignment(
+  shell: Interpreter,
+  { name, index, appends, value }: Assignment
+): Promise<ExpandedAssignment> {
   const subscript = index && (await expandText(shell, index))
   const [first] = value
-  if (first?.kind !== 'array') return { name, subscript, appends, value: await expandText(shell, expandTildesAfterColons(value)) }
+  if (first?.kind !== 'array')
+    return { name, subscript, appends, value: await expandText(shell, expandTildesAfterColons(value)) }
   const elements: ArrayElement[] = []
   for (const word of first.words) {
     const keyed = assignmentOf(word, /^()(\[)/)
-    if (keyed === undefined) for (const field of await expandWords(shell, [word])) elements.push({ subscript: undefined, value: field })
-    else elements.push({ subscript: await expandText(shell, keyed.index ?? []), value: await expandText(shell, keyed.value) })
+    if (keyed === undefined)
+      for (const field of await expandWords(shell, [word])) elements.push({ subscript: undefined, value: field })
+    else
+      elements.push({
+        subscript: await expandText(shell, keyed.index ?? []),
+        value: await expandText(shell, keyed.value)
+      })
   }
   return { name, subscript, appends, value: elements }
 }
@@ -38,7 +47,10 @@ const expandTildesAfterColons = (word: Word): Word =>
     if (part.kind !== 'text' || part.isQuoted || !part.text.includes(':~/')) return [part]
     const pieces = part.text.split(/(?<=:)~(?=\/)/)
     return pieces.flatMap(
-      (text, at): Word => [...(at === 0 ? [] : [{ kind: 'parameter', name: 'HOME', isQuoted: true } as const]), { ...part, text }]
+      (text, at): Word => [
+        ...(at === 0 ? [] : [{ kind: 'parameter', name: 'HOME', isQuoted: true } as const]),
+        { ...part, text }
+      ]
     )
   })
 
@@ -62,5 +74,6 @@ export function assign(shell: Interpreter, { name, subscript, appends, value }: 
     for (let at = 0; at < value.length; at += 2) shell.assign(name, value[at + 1]?.value ?? '', value[at]?.value)
     return
   }
-  for (const element of value) shell.assign(name, element.value, shell.keyOf(name, element.subscript ?? String(variable.nextIndex)))
+  for (const element of value)
+    shell.assign(name, element.value, shell.keyOf(name, element.subscript ?? String(variable.nextIndex)))
 }

@@ -1,4 +1,5 @@
-// Implements bash's brace expansion, such as `a{b,c}` and `{1..3}`. It turns one word into several, before any other expansion.
+// Implements bash's brace expansion, such as `a{b,c}` and `{1..3}`. It turns one word into several, before any other
+// expansion.
 
 import { ScriptError } from './control-flow-exceptions.js'
 import type { Word, WordPart } from './syntax-tree.js'
@@ -11,12 +12,15 @@ type Item = string | WordPart
 export function expandBraces(word: Word): readonly Word[] {
   if (!word.some(part => part.kind === 'text' && !part.isQuoted && part.text.includes('{'))) return [word]
   const words: Word[] = []
-  const pending: (readonly Item[])[] = [word.flatMap((part): Item[] => (part.kind === 'text' && !part.isQuoted ? [...part.text] : [part]))]
+  const pending: (readonly Item[])[] = [
+    word.flatMap((part): Item[] => (part.kind === 'text' && !part.isQuoted ? [...part.text] : [part]))
+  ]
   for (let items = pending.pop(); items !== undefined; items = pending.pop()) {
     const list = findFirstBraces(items)
     if (list === undefined) words.push(wordOf(items))
     else
-      for (const choice of list.choices.toReversed()) pending.push([...items.slice(0, list.start), ...choice, ...items.slice(list.end + 1)])
+      for (const choice of list.choices.toReversed())
+        pending.push([...items.slice(0, list.start), ...choice, ...items.slice(list.end + 1)])
     if (words.length + pending.length > wordsMax) throwTooManyWords()
   }
   return words
@@ -26,7 +30,9 @@ function throwTooManyWords(): never {
   throw new ScriptError(`braces may make ${wordsMax} words at most in kabuki's simulated shell`)
 }
 
-function findFirstBraces(items: readonly Item[]): { start: number; end: number; choices: readonly (readonly Item[])[] } | undefined {
+function findFirstBraces(
+  items: readonly Item[]
+): { start: number; end: number; choices: readonly (readonly Item[])[] } | undefined {
   for (let start = items.indexOf('{'); start >= 0; start = items.indexOf('{', start + 1)) {
     const separators = [start]
     for (let at = start + 1, depth = 0; at < items.length; at++) {
@@ -58,7 +64,9 @@ function expandRange(items: readonly Item[]): string[][] | undefined {
   const width = /^-?0\d/.test(from) || /^-?0\d/.test(to) ? Math.max(from.length, to.length) : 0
   const formatNumber = (value: number): string =>
     value < 0 ? `-${String(-value).padStart(width - 1, '0')}` : String(value).padStart(width, '0')
-  return Array.from({ length }, (_, i) => [...(isNumber ? formatNumber(first + i * step) : String.fromCharCode(first + i * step))])
+  return Array.from({ length }, (_, i) => [
+    ...(isNumber ? formatNumber(first + i * step) : String.fromCharCode(first + i * step))
+  ])
 }
 
 function wordOf(items: readonly Item[]): Word {

@@ -28,8 +28,12 @@ type Builtin = (shell: Interpreter, args: readonly string[]) => Promise<number |
 export const specialBuiltins: ReadonlySet<string> = new Set(
   ': . source break continue eval exec exit export local readonly return set shift trap unset'.split(' ')
 )
-const keywords = new Set('if then else elif fi for while until do done case esac in function time { } ! [[ ]]'.split(' '))
-const bashOnlyBuiltins = new Set('builtin declare typeset shopt mapfile readarray pushd popd dirs disown compgen'.split(' '))
+const keywords = new Set(
+  'if then else elif fi for while until do done case esac in function time { } ! [[ ]]'.split(' ')
+)
+const bashOnlyBuiltins = new Set(
+  'builtin declare typeset shopt mapfile readarray pushd popd dirs disown compgen'.split(' ')
+)
 const unsupportedBuiltins = 'fg bg bind caller complete compopt enable fc history logout suspend times help'.split(' ')
 
 let builtins: ReadonlyMap<string, Builtin> | undefined
@@ -42,7 +46,9 @@ export function builtinOf({ dialect }: Interpreter, name: string): Builtin | und
 /** The table is built lazily, because the modules that define builtins import each other. */
 const createBuiltins = (): Readonly<Record<string, Builtin>> => ({
   ...Object.fromEntries(unsupportedBuiltins.map(name => [name, () => Promise.reject(unsupported('this builtin'))])),
-  ...Object.fromEntries([...declarationBuiltins.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])),
+  ...Object.fromEntries(
+    [...declarationBuiltins.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])
+  ),
   ...{ cd, pwd, pushd, popd, dirs, read, mapfile, getopts, trap, wait, jobs, disown, set, shopt, ulimit, umask, unset },
   ...{ source, shift, exec, command, type, alias, printf, compgen, readarray: mapfile, '.': source },
   ':': async () => 0,
@@ -61,13 +67,15 @@ const createBuiltins = (): Readonly<Record<string, Builtin>> => ({
   kill: ({ process, jobs }, args) => kill(process, args, name => jobs.find(name)?.process.pid),
   exit: (shell, [code]) => Promise.reject(new ExitJump(numberOf(code, shell.status) & 255)),
   return: async (shell, [code]) => {
-    if (shell.callDepth === 0 && shell.dialect === 'bash') throw new ProgramError("can only `return' from a function or sourced script", 2)
+    if (shell.callDepth === 0 && shell.dialect === 'bash')
+      throw new ProgramError("can only `return' from a function or sourced script", 2)
     throw new ReturnJump(numberOf(code, shell.status) & 255)
   },
   break: async (shell, [levels]) => jump(shell, 'break', levels),
   continue: async (shell, [levels]) => jump(shell, 'continue', levels),
   eval: (shell, args) => evalText(shell, args.join(' '), shell.line),
-  let: (shell, args) => testExitCode(shell, async () => args.map(expression => shell.calculate(expression)).at(-1) !== 0n),
+  let: (shell, args) =>
+    testExitCode(shell, async () => args.map(expression => shell.calculate(expression)).at(-1) !== 0n),
   builtin: async (shell, args) => {
     if (builtinOf(shell, args[0] ?? ':') === undefined) throw new ProgramError(`${args[0]}: not a shell builtin`)
     return args.length === 0 ? 0 : runBuiltinOrProgram(shell, args)
@@ -80,7 +88,8 @@ const createBuiltins = (): Readonly<Record<string, Builtin>> => ({
 })
 
 function numberOf(text: string | undefined, fallback: number): number {
-  if (text !== undefined && !/^\s*[-+]?\d+\s*$/.test(text)) throw new ProgramError(`${text}: numeric argument required`, 2)
+  if (text !== undefined && !/^\s*[-+]?\d+\s*$/.test(text))
+    throw new ProgramError(`${text}: numeric argument required`, 2)
   return text === undefined ? fallback : Number(text)
 }
 
@@ -134,7 +143,9 @@ interface CommandInfo {
 
 async function describe(shell: Interpreter, name: string, isFileOnly = false): Promise<CommandInfo | undefined> {
   const tests = { alias: shell.aliases.has(name), keyword: keywords.has(name), function: shell.functions.has(name) }
-  const kind = (['alias', 'keyword', 'function'] as const).find(candidate => tests[candidate]) ?? (builtinOf(shell, name) && 'builtin')
+  const kind =
+    (['alias', 'keyword', 'function'] as const).find(candidate => tests[candidate]) ??
+    (builtinOf(shell, name) && 'builtin')
   if (kind !== undefined && !isFileOnly) return { kind }
   const path = await findExecutable(shell.process, name, shell.variables.get('PATH') ?? defaultPath)
   const isRunnable = path !== undefined && (((await shell.process.stat(path))?.mode ?? 1) & 0o111) !== 0
@@ -157,7 +168,13 @@ async function command(shell: Interpreter, args: readonly string[]): Promise<num
 
 async function type(shell: Interpreter, args: readonly string[]): Promise<number> {
   const options = parseOptions(args, '+ t p P')
-  const phrases = { alias: 'an alias', keyword: 'a shell keyword', function: 'a function', builtin: 'a shell builtin', file: '' }
+  const phrases = {
+    alias: 'an alias',
+    keyword: 'a shell keyword',
+    function: 'a function',
+    builtin: 'a shell builtin',
+    file: ''
+  }
   let code = 0
   for (const name of options.operands) {
     const found = await describe(shell, name, options.has('P'))

@@ -14,7 +14,9 @@ export async function runCompound(shell: Interpreter, command: CompoundCommand, 
     case 'group':
       return shell.run(command.body)
     case 'subshell':
-      return isLast ? shell.runLast(command.body) : shell.process.wait(shell.subshell(sub => sub.runLast(command.body)).exited)
+      return isLast
+        ? shell.runLast(command.body)
+        : shell.process.wait(shell.subshell(sub => sub.runLast(command.body)).exited)
     case 'if':
       for (const { condition, body } of command.branches)
         if ((await shell.runAsCondition(() => shell.run(condition))) === 0) return shell.run(body)
@@ -24,7 +26,8 @@ export async function runCompound(shell: Interpreter, command: CompoundCommand, 
       return loop(
         shell,
         command.body,
-        async () => ((await shell.runAsCondition(() => shell.run(command.condition))) === 0) === (command.kind === 'while')
+        async () =>
+          ((await shell.runAsCondition(() => shell.run(command.condition))) === 0) === (command.kind === 'while')
       )
     case 'for':
       return runFor(shell, command)
@@ -81,7 +84,10 @@ async function loop(shell: Interpreter, body: StatementList, shouldContinue: () 
   }
 }
 
-async function runFor(shell: Interpreter, { name, words, body }: Extract<CompoundCommand, { kind: 'for' }>): Promise<number> {
+async function runFor(
+  shell: Interpreter,
+  { name, words, body }: Extract<CompoundCommand, { kind: 'for' }>
+): Promise<number> {
   const values = words === undefined ? shell.args : await expandWords(shell, words)
   let at = 0
   const next = async (): Promise<boolean> => {
@@ -108,12 +114,16 @@ function runArithmeticFor(
   })
 }
 
-async function runCase(shell: Interpreter, { word, items }: Extract<CompoundCommand, { kind: 'case' }>): Promise<number> {
+async function runCase(
+  shell: Interpreter,
+  { word, items }: Extract<CompoundCommand, { kind: 'case' }>
+): Promise<number> {
   const text = await expandText(shell, word)
   let [code, fallsThrough] = [0, false]
   for (const { patterns, body, end } of items) {
     let matches: boolean = fallsThrough
-    for (const pattern of patterns) matches ||= (await expandToPattern(shell, pattern, shell.options.has('nocasematch'))).matches(text)
+    for (const pattern of patterns)
+      matches ||= (await expandToPattern(shell, pattern, shell.options.has('nocasematch'))).matches(text)
     if (!matches) continue
     code = await shell.run(body)
     if (end === ';;') break

@@ -28,13 +28,19 @@ export async function testUnaryInShell(shell: Interpreter, operator: string, ope
   if (operator !== '-v' || shell.dialect !== 'bash') return testUnary(shell.process, operator, operand)
   const { name = operand, index } = parseVariableRef(operand) ?? {}
   if (index === '@' || index === '*') return shell.variables.entries(name).length > 0
-  return (index === undefined ? shell.parameter(name) : shell.variables.get(name, shell.keyOf(name, index))) !== undefined
+  return (
+    (index === undefined ? shell.parameter(name) : shell.variables.get(name, shell.keyOf(name, index))) !== undefined
+  )
 }
 
-async function compare(shell: Interpreter, { operator, left, right }: Extract<TestExpression, { kind: 'binary' }>): Promise<boolean> {
+async function compare(
+  shell: Interpreter,
+  { operator, left, right }: Extract<TestExpression, { kind: 'binary' }>
+): Promise<boolean> {
   const ignoresCase = shell.options.has('nocasematch')
   const text = await expandText(shell, left)
-  if (/^[=!]?=$/.test(operator)) return (await expandToPattern(shell, right, ignoresCase)).matches(text) === (operator !== '!=')
+  if (/^[=!]?=$/.test(operator))
+    return (await expandToPattern(shell, right, ignoresCase)).matches(text) === (operator !== '!=')
   if (operator === '=~') {
     // In BusyBox, `[[` is an ordinary command, so quoting does not make the expression literal.
     const source = await expandText(shell, right, quoted =>
@@ -46,6 +52,8 @@ async function compare(shell: Interpreter, { operator, left, right }: Extract<Te
   }
   const rightText = await expandText(shell, right)
   const isArithmetic = shell.dialect === 'bash' && /^-(eq|ne|[lg][te])$/.test(operator)
-  const [leftValue = '', rightValue = ''] = [text, rightText].map(side => (isArithmetic ? String(shell.calculate(side)) : side))
+  const [leftValue = '', rightValue = ''] = [text, rightText].map(side =>
+    isArithmetic ? String(shell.calculate(side)) : side
+  )
   return testBinary(shell.process, leftValue, operator, rightValue)
 }

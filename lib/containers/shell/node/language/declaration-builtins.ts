@@ -1,4 +1,5 @@
-// The builtins that create, list and remove variables and set their attributes: declare, local, export, readonly and unset.
+// The builtins that create, list and remove variables and set their attributes: declare, local, export, readonly and
+// unset.
 
 import { joinLines, shellQuote } from '../system/byte-strings.js'
 import { ProgramError, unsupported } from '../system/errors.js'
@@ -24,13 +25,17 @@ export async function declare(shell: Interpreter, builtin: string, args: readonl
   const first = args.findIndex(arg => typeof arg !== 'string' || !/^[-+]./.test(arg))
   const options = (first < 0 ? args : args.slice(0, first)).filter(arg => arg !== '--') as string[]
   const operands = first < 0 ? [] : args.slice(first)
-  const flagsWithSign = (sign: string): string => options.flatMap(option => (option.startsWith(sign) ? [option.slice(1)] : [])).join('')
+  const flagsWithSign = (sign: string): string =>
+    options.flatMap(option => (option.startsWith(sign) ? [option.slice(1)] : [])).join('')
   let [flagsToSet, flagsToClear] = [implied + flagsWithSign('-'), flagsWithSign('+')]
   const allowedFlags = shell.dialect === 'bash' ? letters : builtin === 'local' ? '' : 'np'
   const unknownFlag = [...(flagsWithSign('-') + flagsToClear)].find(letter => !allowedFlags.includes(letter))
   if (unknownFlag !== undefined)
-    throw shell.dialect === 'bash' ? unsupported(`option -${unknownFlag}`) : new ProgramError(`illegal option -${unknownFlag}`, 2)
-  if (builtin === 'export' && flagsToSet.includes('n')) [flagsToSet, flagsToClear] = [flagsToSet.replace(/[nx]/g, ''), 'x']
+    throw shell.dialect === 'bash'
+      ? unsupported(`option -${unknownFlag}`)
+      : new ProgramError(`illegal option -${unknownFlag}`, 2)
+  if (builtin === 'export' && flagsToSet.includes('n'))
+    [flagsToSet, flagsToClear] = [flagsToSet.replace(/[nx]/g, ''), 'x']
   if (builtin === 'local' && shell.callDepth === 0) throw new ProgramError('can only be used in a function')
   if (/[fF]/.test(flagsToSet)) return declareFunctions(shell, operands.map(String), flagsToSet, flagsToClear)
   if (operands.length === 0 || (flagsToSet.includes('p') && implied === ''))
@@ -60,10 +65,13 @@ function declareOne(
   if (!isIdentifier(name)) throw new ScriptError(`${name}: not a valid identifier`)
   const variable = shell.variables.declare(scope === 'found' ? shell.variables.resolveNameref(name) : name, scope)
   const applyFlags = (letters: string): void => {
-    variable.flags = [...new Set(variable.flags + letters)].filter(letter => letter === 'r' || !flagsToClear.includes(letter)).join('')
+    variable.flags = [...new Set(variable.flags + letters)]
+      .filter(letter => letter === 'r' || !flagsToClear.includes(letter))
+      .join('')
   }
   applyFlags(flagsToSet.replace('r', ''))
-  if (flagsToSet.includes('n') && typeof expanded?.value === 'string') shell.variables.put(variable, '0', expanded.value)
+  if (flagsToSet.includes('n') && typeof expanded?.value === 'string')
+    shell.variables.put(variable, '0', expanded.value)
   else if (expanded !== undefined) assign(shell, expanded)
   applyFlags(flagsToSet)
 }
@@ -74,21 +82,32 @@ function parseAssignment(text: string): ExpandedAssignment | undefined {
   return name === undefined ? undefined : { name, subscript, appends: plus === '+', value }
 }
 
-async function declareFunctions(shell: Interpreter, names: readonly string[], flagsToSet: string, flagsToClear: string): Promise<number> {
+async function declareFunctions(
+  shell: Interpreter,
+  names: readonly string[],
+  flagsToSet: string,
+  flagsToClear: string
+): Promise<number> {
   let code = 0
   for (const name of names.length > 0 ? names : [...shell.functions.keys()].sort()) {
     const definition = shell.functions.get(name)
     if (definition === undefined) {
       if (flagsToSet.includes('x')) throw new ProgramError(`${name}: not a function`)
       code = 1
-    } else if ((flagsToSet + flagsToClear).includes('x')) shell.functions.set(name, { ...definition, isExported: flagsToSet.includes('x') })
+    } else if ((flagsToSet + flagsToClear).includes('x'))
+      shell.functions.set(name, { ...definition, isExported: flagsToSet.includes('x') })
     else if (flagsToSet.includes('F')) await shell.process.print(`${names.length > 0 ? '' : 'declare -f '}${name}\n`)
     else await shell.process.print(`${name} () \n${definition.source}\n`)
   }
   return code
 }
 
-async function printDeclarations(shell: Interpreter, builtin: string, flags: string, names: readonly string[]): Promise<number> {
+async function printDeclarations(
+  shell: Interpreter,
+  builtin: string,
+  flags: string,
+  names: readonly string[]
+): Promise<number> {
   const { variables } = shell
   const doubleQuote = (value: string): string => `"${value.replace(/["\\$`]/g, '\\$&')}"`
   for (const name of names.length > 0 ? names : variables.names().filter(isIdentifier).sort()) {
@@ -112,7 +131,8 @@ async function printDeclarations(shell: Interpreter, builtin: string, flags: str
 /** Returns the variable listing that `set` prints without arguments. */
 export function listVariables({ variables, dialect }: Interpreter): string {
   const names = variables.names().filter(name => isIdentifier(name) && variables.get(name) !== undefined)
-  const formatValue = (value: string): string => (dialect === 'bash' && /^[\w@%+=:,./-]*$/.test(value) ? value : shellQuote(value))
+  const formatValue = (value: string): string =>
+    dialect === 'bash' && /^[\w@%+=:,./-]*$/.test(value) ? value : shellQuote(value)
   return joinLines(names.sort().map(name => `${name}=${formatValue(variables.get(name) ?? '')}`))
 }
 
@@ -122,7 +142,8 @@ export async function unset(shell: Interpreter, args: readonly string[]): Promis
   for (const operand of options.operands) {
     const { name = operand, index } = parseVariableRef(operand) ?? {}
     const variable = variables.find(name)
-    if (options.has('f') || (variable === undefined && shell.dialect === 'bash' && !options.has('v'))) shell.functions.delete(operand)
+    if (options.has('f') || (variable === undefined && shell.dialect === 'bash' && !options.has('v')))
+      shell.functions.delete(operand)
     else if (variable?.flags.includes('r')) throw new ProgramError(`${name}: cannot unset: readonly variable`)
     else if (index === undefined || index === '@' || index === '*')
       variables.unset(options.has('n') ? name : variables.resolveNameref(name))

@@ -12,7 +12,8 @@ export async function cd(shell: Interpreter, args: readonly string[]): Promise<v
   const options = parseOptions(args, '+ L P')
   const [operand] = options.operands
   if (options.operands.length > 1 && shell.dialect === 'bash') throw new ProgramError('too many arguments')
-  const target = operand === undefined ? shell.variables.get('HOME') : operand === '-' ? shell.variables.get('OLDPWD') : operand
+  const target =
+    operand === undefined ? shell.variables.get('HOME') : operand === '-' ? shell.variables.get('OLDPWD') : operand
   if (target === undefined) throw new ProgramError(`${operand === undefined ? 'HOME' : 'OLDPWD'} not set`)
   await changeDirectory(shell, target, options.last('L', 'P') === 'P')
   if (operand === '-') await pwd(shell, [])
@@ -61,7 +62,9 @@ export async function popd(shell: Interpreter, args: readonly string[]): Promise
 
 export async function dirs(shell: Interpreter, args: readonly string[]): Promise<void> {
   parseOptions(args, '').expectOperands(0, 0)
-  await shell.process.print(`${[shell.process.cwd, ...shell.directoryStack].map(path => withTilde(shell, path)).join(' ')}\n`)
+  await shell.process.print(
+    `${[shell.process.cwd, ...shell.directoryStack].map(path => withTilde(shell, path)).join(' ')}\n`
+  )
 }
 
 export function withTilde({ variables }: Interpreter, path: string): string {

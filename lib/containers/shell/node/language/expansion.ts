@@ -32,9 +32,12 @@ export async function expandWords(shell: Interpreter, words: readonly Word[]): P
   for (const sourceWord of words) {
     for (const word of shell.dialect === 'bash' ? expandBraces(sourceWord) : [sourceWord]) {
       for (const { text, pattern } of splitFields(process, await expandToFragments(shell, word), shell.separators)) {
-        const names = shell.options.has('noglob') || !hasWildcards(pattern) ? undefined : await expandPathnames(shell, pattern)
+        const names =
+          shell.options.has('noglob') || !hasWildcards(pattern) ? undefined : await expandPathnames(shell, pattern)
         if (names?.length === 0 && shell.options.has('failglob')) throw new ScriptError(`no match: ${text}`, true)
-        for (const name of names === undefined || (names.length === 0 && !shell.options.has('nullglob')) ? [text] : names) {
+        for (const name of names === undefined || (names.length === 0 && !shell.options.has('nullglob'))
+          ? [text]
+          : names) {
           args.push(name)
           bytes += name.length + stringOverheadBytes
         }
@@ -46,20 +49,28 @@ export async function expandWords(shell: Interpreter, words: readonly Word[]): P
 }
 
 /** Expands a word to a single string, without field splitting. `escapeQuoted` is applied to the quoted parts. */
-export async function expandText(shell: Interpreter, word: Word, escapeQuoted = (text: string): string => text): Promise<string> {
-  return (await expandToFragments(shell, word)).map(({ kind, text }) => (kind === 'quoted' ? escapeQuoted(text) : text)).join('')
+export async function expandText(
+  shell: Interpreter,
+  word: Word,
+  escapeQuoted = (text: string): string => text
+): Promise<string> {
+  return (await expandToFragments(shell, word))
+    .map(({ kind, text }) => (kind === 'quoted' ? escapeQuoted(text) : text))
+    .join('')
 }
 
 export const expandToPattern = async (shell: Interpreter, word: Word, ignoresCase = false): Promise<GlobPattern> =>
   new GlobPattern(await expandText(shell, word, escapePattern), ignoresCase)
 
-export const expandNumber = async (shell: Interpreter, word: Word): Promise<bigint> => shell.calculate(await expandText(shell, word))
+export const expandNumber = async (shell: Interpreter, word: Word): Promise<bigint> =>
+  shell.calculate(await expandText(shell, word))
 
 export async function expandToFragments(shell: Interpreter, word: Word): Promise<WordFragment[]> {
   const fragments: WordFragment[] = []
   let bytes = 0
   for (const [at, part] of word.entries()) {
-    const home = at === 0 && part.kind === 'text' && !part.isQuoted ? expandTilde(shell, part.text, word.length === 1) : undefined
+    const home =
+      at === 0 && part.kind === 'text' && !part.isQuoted ? expandTilde(shell, part.text, word.length === 1) : undefined
     for (const fragment of home ?? (await expandPart(shell, part))) {
       fragments.push(fragment)
       bytes += fragment.text.length + stringOverheadBytes

@@ -8,7 +8,9 @@ import { parseVariableRef } from './arithmetic.js'
 import type { Interpreter } from './interpreter.js'
 import { isIdentifier } from './syntax-tree.js'
 
-/** Marks the following character as backslash-escaped. It is outside the byte range, so it cannot occur in the input. */
+/**
+ * Marks the following character as backslash-escaped. It is outside the byte range, so it cannot occur in the input.
+ */
 const escapeMarker = '\u0100'
 const timedOutCode = 142
 
@@ -23,7 +25,8 @@ export async function read(shell: Interpreter, args: readonly string[]): Promise
   const { text, code } = await process.withTimeout(delayMs, async (signal, abort) => {
     // A trapped signal interrupts the wait for input.
     const abortOnTrap = async (): Promise<void> => {
-      while (!signal.aborted && (shell.pendingSignals.size === 0 || shell.isInTrap)) await shell.jobs.changed.wait(signal)
+      while (!signal.aborted && (shell.pendingSignals.size === 0 || shell.isInTrap))
+        await shell.jobs.changed.wait(signal)
       abort()
     }
     if (shell.traps.size > 0) void abortOnTrap()
@@ -32,7 +35,8 @@ export async function read(shell: Interpreter, args: readonly string[]): Promise
   })
   const array = options.value('a')
   const names = options.operands
-  if (array !== undefined) shell.variables.setArray(array, splitFields(text, shell.separators, Number.POSITIVE_INFINITY))
+  if (array !== undefined)
+    shell.variables.setArray(array, splitFields(text, shell.separators, Number.POSITIVE_INFINITY))
   else if (names.length === 0) shell.assign('REPLY', text.replaceAll(escapeMarker, ''))
   const fields = array === undefined ? splitFields(text, options.has('N') ? '' : shell.separators, names.length) : []
   for (const [at, name] of names.entries()) {
@@ -64,14 +68,16 @@ async function readRecord({ process }: Interpreter, stream: Stream, options: Par
       stream.unread(chunk.slice(at + 1))
       return { text, isComplete: true }
     }
-    process.checkMemory(text.length * 32) // Until the string is flattened, V8 stores it as a rope with one node per character.
+    // Until the string is flattened, V8 stores it as a rope with one node per character.
+    process.checkMemory(text.length * 32)
   }
   return { text, isComplete: true }
 }
 
 /** Splits the text into a limited number of fields. The last field gets the remainder. */
 function splitFields(text: string, separators: string, limit: number): string[] {
-  const isSeparator = (at: number): boolean => at < text.length && separators.includes(text[at] as string) && text[at - 1] !== escapeMarker
+  const isSeparator = (at: number): boolean =>
+    at < text.length && separators.includes(text[at] as string) && text[at - 1] !== escapeMarker
   const isBlank = (at: number): boolean => isSeparator(at) && ' \t\n'.includes(text[at] as string)
   const fields: string[] = []
   let at = 0
@@ -93,17 +99,30 @@ export async function mapfile({ process, variables }: Interpreter, args: readonl
   const options = parseOptions(args, '+ t d= n= s= u=')
   const [name = 'MAPFILE'] = options.operands
   if (!isIdentifier(name)) throw new ProgramError(`${name}: not a valid identifier`)
-  const [end, skipped, limit] = [delimiterOf(options), options.number('s') ?? 0, options.number('n') || Number.POSITIVE_INFINITY]
+  const [end, skipped, limit] = [
+    delimiterOf(options),
+    options.number('s') ?? 0,
+    options.number('n') || Number.POSITIVE_INFINITY
+  ]
   variables.setArray(name, [])
   for (let at = -skipped; at < limit; at++) {
     const line = await readLine(process, process.file(options.number('u') ?? 0), end)
     if (line === undefined) return
-    if (at >= 0) variables.set(name, line.endsWith(end) && (options.has('t') || end === '\0') ? line.slice(0, -1) : line, String(at))
+    if (at >= 0)
+      variables.set(
+        name,
+        line.endsWith(end) && (options.has('t') || end === '\0') ? line.slice(0, -1) : line,
+        String(at)
+      )
   }
 }
 
-export async function getopts(shell: Interpreter, [optstring, name, ...explicitArgs]: readonly string[]): Promise<number> {
-  if (optstring === undefined || name === undefined) throw new ProgramError('usage: getopts optstring name [arg ...]', 2)
+export async function getopts(
+  shell: Interpreter,
+  [optstring, name, ...explicitArgs]: readonly string[]
+): Promise<number> {
+  if (optstring === undefined || name === undefined)
+    throw new ProgramError('usage: getopts optstring name [arg ...]', 2)
   const args = explicitArgs.length > 0 ? explicitArgs : shell.args
   let index = Number(shell.variables.get('OPTIND')) || 1
   let at = index === shell.getoptsPosition.index ? shell.getoptsPosition.at : 1
@@ -127,6 +146,8 @@ export async function getopts(shell: Interpreter, [optstring, name, ...explicitA
   if (isKnown && (!takesValue || value !== undefined)) return setResult(letter, value)
   if (isKnown) index--
   if (optstring.startsWith(':')) return setResult(isKnown ? ':' : '?', letter)
-  await shell.process.warn(`${shell.name}: ${isKnown ? 'option requires an argument' : 'illegal option'} -- ${letter}\n`)
+  await shell.process.warn(
+    `${shell.name}: ${isKnown ? 'option requires an argument' : 'illegal option'} -- ${letter}\n`
+  )
   return setResult('?', undefined)
 }

@@ -108,7 +108,8 @@ export class Interpreter {
   }
 
   assign(name: string, value: string, key = '0', appends = false): void {
-    if (this.dialect === 'bash' && name === 'SECONDS') this.startedMs = this.process.host.clusterMs() - (Number(value) || 0) * 1000
+    if (this.dialect === 'bash' && name === 'SECONDS')
+      this.startedMs = this.process.host.clusterMs() - (Number(value) || 0) * 1000
     if (name === 'RANDOM' || (this.dialect === 'bash' && name === 'SECONDS')) return
     const variable = this.variables.writable(name)
     const before = appends ? (variable.values.get(key) ?? '') : ''
@@ -158,10 +159,15 @@ export class Interpreter {
 
   /** Prints an error that the script caused, and returns the exit code for it. Other kinds of error are rethrown. */
   async reportError(error: unknown): Promise<number> {
-    if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof ProgramError)) throw error
+    if (!(error instanceof ScriptSyntaxError || error instanceof ScriptError || error instanceof ProgramError))
+      throw error
     if (error instanceof ScriptSyntaxError) this.line = error.line
     await this.printError(error.message)
-    return error instanceof ProgramError ? error.exitCode : error instanceof ScriptError && this.dialect === 'bash' ? 1 : 2
+    return error instanceof ProgramError
+      ? error.exitCode
+      : error instanceof ScriptError && this.dialect === 'bash'
+        ? 1
+        : 2
   }
 
   /** `isLast` means that the shell exits afterwards, so the last command may replace the shell's process. */
@@ -169,7 +175,8 @@ export class Interpreter {
     return this.runNested(text.length * astBytesPerSourceByte, async () => {
       const parser = new ScriptParser(text, this.dialect, firstLine)
       let code = 0
-      for (let list = parser.next(); list !== undefined; list = parser.next()) code = await this.runLine(list, isLast && parser.isAtEnd)
+      for (let list = parser.next(); list !== undefined; list = parser.next())
+        code = await this.runLine(list, isLast && parser.isAtEnd)
       return code
     })
   }
@@ -192,7 +199,10 @@ export class Interpreter {
     }
   }
 
-  /** Runs `work` one nesting level deeper. It enforces the recursion limit, and charges `bytes` of memory for the duration. */
+  /**
+   * Runs `work` one nesting level deeper. It enforces the recursion limit, and charges `bytes` of memory for the
+   * duration.
+   */
   async runNested<T>(bytes: number, work: () => Promise<T>): Promise<T> {
     if (this.#depth >= depthMax) throw new ScriptError(`maximum nesting level exceeded (${depthMax})`)
     this.#depth++
@@ -218,17 +228,22 @@ export class Interpreter {
 
   async run(list: StatementList): Promise<number> {
     let code = 0
-    for (const statement of list) code = statement.isBackground ? this.#startJob(statement) : await this.#runStatement(statement)
+    for (const statement of list)
+      code = statement.isBackground ? this.#startJob(statement) : await this.#runStatement(statement)
     return code
   }
 
-  /** Runs the shell's final commands. A single program replaces the shell's process, so it keeps the PID and receives its signals. */
+  /**
+   * Runs the shell's final commands. A single program replaces the shell's process, so it keeps the PID and receives
+   * its signals.
+   */
   runLast(list: StatementList): Promise<number> {
     const [statement] = list
     const [pipeline] = statement?.pipelines ?? []
     const [command] = pipeline?.commands ?? []
     const isSingle = list.length === 1 && statement?.pipelines.length === 1 && pipeline?.commands.length === 1
-    const isPlain = isSingle && !statement.isBackground && !pipeline.isNegated && !pipeline.isTimed && this.traps.size === 0
+    const isPlain =
+      isSingle && !statement.isBackground && !pipeline.isNegated && !pipeline.isTimed && this.traps.size === 0
     return isPlain && command !== undefined ? this.runCommand(command, true) : this.run(list)
   }
 
@@ -257,9 +272,12 @@ export class Interpreter {
 
   async #runStatement({ pipelines }: Statement): Promise<number> {
     for (const [at, pipeline] of pipelines.entries()) {
-      if (pipeline.precedingOperator !== undefined && (pipeline.precedingOperator === '&&') !== (this.status === 0)) continue
+      if (pipeline.precedingOperator !== undefined && (pipeline.precedingOperator === '&&') !== (this.status === 0))
+        continue
       const isTested = at < pipelines.length - 1 || pipeline.isNegated
-      const code = await (isTested ? this.runAsCondition(() => this.#runPipeline(pipeline)) : this.#runPipeline(pipeline))
+      const code = await (isTested
+        ? this.runAsCondition(() => this.#runPipeline(pipeline))
+        : this.#runPipeline(pipeline))
       this.status = pipeline.isNegated ? Number(code === 0) : code
       if (this.pendingSignals.size > 0) await this.runPendingTraps()
       if (!isTested && hasOwnExitCode(pipeline)) await this.checkStatus(code)
@@ -279,11 +297,15 @@ export class Interpreter {
 
   async #runPipeline({ commands, isTimed }: Pipeline): Promise<number> {
     const startedMs = isTimed ? this.process.host.clusterMs() : 0
-    const codes = commands.length === 1 ? [await this.runCommand(commands[0] as Command)] : await this.#runStages(commands)
-    if (this.dialect === 'bash' && hasOwnExitCode({ commands })) this.variables.setArray('PIPESTATUS', codes.map(String))
+    const codes =
+      commands.length === 1 ? [await this.runCommand(commands[0] as Command)] : await this.#runStages(commands)
+    if (this.dialect === 'bash' && hasOwnExitCode({ commands }))
+      this.variables.setArray('PIPESTATUS', codes.map(String))
     if (isTimed) {
       const seconds = (this.process.host.clusterMs() - startedMs) / 1000
-      await this.process.warn(`\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\nuser\t0m0.000s\nsys\t0m0.000s\n`)
+      await this.process.warn(
+        `\nreal\t${Math.floor(seconds / 60)}m${(seconds % 60).toFixed(3)}s\nuser\t0m0.000s\nsys\t0m0.000s\n`
+      )
     }
     return (this.options.has('pipefail') ? codes.findLast(code => code !== 0) : codes.at(-1)) ?? 0
   }
@@ -335,7 +357,8 @@ export class Interpreter {
     const hasExitTrap = this.dialect === 'bash' && this.traps.has('EXIT')
     for (const name of new Set([signal, 'HUP', 'INT', 'TERM'])) {
       if (this.process.handlers.get(name) === 'ignore') continue
-      if (this.traps.has(name) || (this.isInteractive && name === 'INT')) this.process.handlers.set(name, () => this.#queueSignal(name))
+      if (this.traps.has(name) || (this.isInteractive && name === 'INT'))
+        this.process.handlers.set(name, () => this.#queueSignal(name))
       else if (hasExitTrap && name !== signal) this.process.handlers.set(name, () => this.#exitOnSignal(name))
       else this.process.handlers.delete(name)
     }

@@ -1,4 +1,5 @@
-// Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a script cannot suspend a simulated process.
+// Implements trap, wait, jobs and disown. There is no `fg` or `bg`, because a script cannot suspend a simulated
+// process.
 
 import { joinLines, shellQuote } from '../system/byte-strings.js'
 import { ProgramError, unsupported } from '../system/errors.js'
@@ -12,10 +13,13 @@ export async function trap(shell: Interpreter, args: readonly string[]): Promise
   const { operands } = options
   if (operands.length === 0 || options.has('p')) {
     const requested = operands.map(parseTrapCondition)
-    const displayName = (name: string): string => (shell.dialect === 'bash' && signalNumber(name) > 0 ? `SIG${name}` : name)
+    const displayName = (name: string): string =>
+      shell.dialect === 'bash' && signalNumber(name) > 0 ? `SIG${name}` : name
     const traps = [...shell.traps].filter(([name]) => requested.length === 0 || requested.includes(name))
     traps.sort(([a], [b]) => (signalNumber(a) >>> 0) - (signalNumber(b) >>> 0))
-    return shell.process.print(joinLines(traps.map(([name, code]) => `trap -- ${shellQuote(code)} ${displayName(name)}`)))
+    return shell.process.print(
+      joinLines(traps.map(([name, code]) => `trap -- ${shellQuote(code)} ${displayName(name)}`))
+    )
   }
   const isReset = operands.length === 1 || /^\d+$/.test(operands[0] as string)
   const code = isReset || operands[0] === '-' ? undefined : operands[0]
@@ -37,7 +41,8 @@ export async function wait(shell: Interpreter, args: readonly string[]): Promise
   const hasEnded = (job: Job): boolean => job.process.exitCode !== undefined
   const requestedJobs = options.operands.map(name => jobs.find(name))
   const awaited = (requestedJobs.length > 0 ? requestedJobs : jobs.list()).filter(isChild)
-  if (requestedJobs.length > awaited.length && shell.dialect === 'bash') await shell.printError('wait: no such child of this shell')
+  if (requestedJobs.length > awaited.length && shell.dialect === 'bash')
+    await shell.printError('wait: no such child of this shell')
   if (awaited.length === 0) return requestedJobs.length > 0 || options.has('n') ? 127 : 0
   while (!(options.has('n') ? awaited.some(hasEnded) : awaited.every(hasEnded))) {
     const [signal] = shell.isInTrap ? [] : shell.pendingSignals

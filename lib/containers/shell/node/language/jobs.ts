@@ -8,7 +8,9 @@ export interface Job {
   readonly process: Process
   /** The shell that started the job. */
   readonly owner: Process | undefined
-  /** The job's command text. It is undefined for a process substitution, which `wait` only waits for when given its PID. */
+  /**
+   * The job's command text. It is undefined for a process substitution, which `wait` only waits for when given its PID.
+   */
   readonly source: string | undefined
   isReported?: true
 }
@@ -37,7 +39,9 @@ export class JobTable {
 
   /** Returns the processes of `<(...)` and `>(...)` that are still running. */
   substitutions(): readonly Process[] {
-    return this.#jobs.flatMap(({ source, process }) => (source === undefined && process.exitCode === undefined ? [process] : []))
+    return this.#jobs.flatMap(({ source, process }) =>
+      source === undefined && process.exitCode === undefined ? [process] : []
+    )
   }
 
   /** Finds a job by PID, or by a job spec such as `%1`, `%%`, `%+` or `%-`. */

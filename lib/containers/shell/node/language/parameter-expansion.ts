@@ -28,25 +28,42 @@ export async function expandParameter(shell: Interpreter, parameter: Parameter):
     return toFragments(shell, { name: resolved.name, values: [String(length)] }, isQuoted)
   }
   const isPlain = operator === '' || operator.startsWith('names')
-  return toFragments(shell, isPlain ? resolved : { ...resolved, values: await applyOperator(shell, parameter, resolved) }, isQuoted)
+  return toFragments(
+    shell,
+    isPlain ? resolved : { ...resolved, values: await applyOperator(shell, parameter, resolved) },
+    isQuoted
+  )
 }
 
-function toFragments(shell: Interpreter, { values, list }: ResolvedParameter, isQuoted: boolean): readonly WordFragment[] {
+function toFragments(
+  shell: Interpreter,
+  { values, list }: ResolvedParameter,
+  isQuoted: boolean
+): readonly WordFragment[] {
   const kind = isQuoted ? 'quoted' : 'expanded'
   const separator = list === '*' ? shell.separators.charAt(0) : ' '
   if (list === undefined || (list === '*' && isQuoted)) return [{ kind, text: values.join(separator) }]
-  return values.flatMap((text, at): WordFragment[] => [...(at === 0 ? [] : [{ kind: 'gap', text: separator } as const]), { kind, text }])
+  return values.flatMap((text, at): WordFragment[] => [
+    ...(at === 0 ? [] : [{ kind: 'gap', text: separator } as const]),
+    { kind, text }
+  ])
 }
 
-async function resolveParameter(shell: Interpreter, { name, index, prefix, operator }: Parameter): Promise<ResolvedParameter> {
+async function resolveParameter(
+  shell: Interpreter,
+  { name, index, prefix, operator }: Parameter
+): Promise<ResolvedParameter> {
   const { variables } = shell
   if (operator?.startsWith('names')) {
-    const names = variables.names().filter(candidate => candidate.startsWith(name) && variables.entries(candidate).length > 0)
+    const names = variables
+      .names()
+      .filter(candidate => candidate.startsWith(name) && variables.entries(candidate).length > 0)
     return { name, values: names.sort(), list: operator.slice(-1) }
   }
   const subscript = index === undefined ? undefined : (literalOf(index) ?? (await expandText(shell, index)))
   if (prefix !== '!') return lookUp(shell, name, subscript)
-  if (subscript === '@' || subscript === '*') return { name, values: variables.entries(name).map(([key]) => key), list: subscript }
+  if (subscript === '@' || subscript === '*')
+    return { name, values: variables.entries(name).map(([key]) => key), list: subscript }
   if (variables.findDirect(name)?.flags.includes('n')) return { name, values: [variables.resolveNameref(name)] }
   const [target] = lookUp(shell, name, subscript).values
   if (target === undefined) throw new ScriptError(`${name}: invalid indirect expansion`, true)
@@ -72,7 +89,8 @@ async function expandConditional(
   const { name, values } = resolved
   const isMissing = values.length === 0 || (operator.startsWith(':') && values.length === 1 && values[0] === '')
   const sign = operator.slice(-1)
-  if (sign === '+' ? isMissing : !isMissing) return toFragments(shell, sign === '+' ? { ...resolved, values: [] } : resolved, isQuoted)
+  if (sign === '+' ? isMissing : !isMissing)
+    return toFragments(shell, sign === '+' ? { ...resolved, values: [] } : resolved, isQuoted)
   if (sign === '?') {
     const defaultMessage = operator === '?' ? 'parameter not set' : 'parameter null or not set'
     throw new ScriptError(`${name}: ${(await expandText(shell, operand)) || defaultMessage}`)
@@ -97,7 +115,11 @@ const conversions: Readonly<Record<string, (value: string) => string>> = {
   '@E': value => expandEscapes(value, 'format')
 }
 
-async function applyOperator(shell: Interpreter, parameter: Parameter, resolved: ResolvedParameter): Promise<readonly string[]> {
+async function applyOperator(
+  shell: Interpreter,
+  parameter: Parameter,
+  resolved: ResolvedParameter
+): Promise<readonly string[]> {
   const { operator = '', operand = [], secondOperand } = parameter
   const { values } = resolved
   if (operator === ':') return sliceValue(shell, parameter, resolved)
@@ -116,7 +138,9 @@ async function applyOperator(shell: Interpreter, parameter: Parameter, resolved:
       const replacementFor = (match: string): string =>
         fragments
           .map(({ kind, text }) =>
-            kind === 'quoted' || shell.dialect === 'ash' ? text : text.replace(/\\?&/g, token => (token === '&' ? match : '&'))
+            kind === 'quoted' || shell.dialect === 'ash'
+              ? text
+              : text.replace(/\\?&/g, token => (token === '&' ? match : '&'))
           )
           .join('')
       const results: string[] = []
@@ -127,7 +151,9 @@ async function applyOperator(shell: Interpreter, parameter: Parameter, resolved:
       const convert = operator.startsWith('^') ? upperCase : lowerCase
       if (isDouble && operand.length === 0) return values.map(convert)
       return values.map(value =>
-        value.replace(isDouble ? /./gs : /^./s, char => (operand.length === 0 || pattern.matches(char) ? convert(char) : char))
+        value.replace(isDouble ? /./gs : /^./s, char =>
+          operand.length === 0 || pattern.matches(char) ? convert(char) : char
+        )
       )
     }
   }

@@ -107,7 +107,9 @@ export class ScriptParser extends WordParser {
 
   #unexpected(hint = ''): never {
     const found = this.peek(/;;|&&|\|\||[;&|<>()\n]|[^\s;&|<>()]+/y)
-    return this.fail(`unexpected ${found === undefined ? 'end of file' : found === '\n' ? 'newline' : `"${found}"`}${hint}`)
+    return this.fail(
+      `unexpected ${found === undefined ? 'end of file' : found === '\n' ? 'newline' : `"${found}"`}${hint}`
+    )
   }
 
   #requiredWord(): Word {
@@ -125,7 +127,11 @@ export class ScriptParser extends WordParser {
   }
 
   #isAtCloser(): boolean {
-    return this.at >= this.text.length || this.peek(/\)|;[;&]/y) !== undefined || closingKeywords.has(this.peek(reservedWord) ?? '')
+    return (
+      this.at >= this.text.length ||
+      this.peek(/\)|;[;&]/y) !== undefined ||
+      closingKeywords.has(this.peek(reservedWord) ?? '')
+    )
   }
 
   #listUntil(closer: string): StatementList {
@@ -202,9 +208,12 @@ export class ScriptParser extends WordParser {
       this.#expect(']]')
       return { kind: 'test', condition }
     }
-    for (const name of ['select', 'coproc']) if (this.dialect === 'bash' && this.#keyword(name)) this.failUnsupported(`"${name}"`)
+    for (const name of ['select', 'coproc'])
+      if (this.dialect === 'bash' && this.#keyword(name)) this.failUnsupported(`"${name}"`)
     if (this.#isAtCloser()) this.#unexpected()
-    const head = this.#keyword('function') ? this.#token(/[\w.:@+/-]+(?:[ \t]*\([ \t]*\))?/y) : this.accept(/[\w.:@+/-]+[ \t]*\([ \t]*\)/y)
+    const head = this.#keyword('function')
+      ? this.#token(/[\w.:@+/-]+(?:[ \t]*\([ \t]*\))?/y)
+      : this.accept(/[\w.:@+/-]+[ \t]*\([ \t]*\)/y)
     if (head === undefined) return undefined
     const name = head.replace(/[ \t(].*/, '')
     if (this.dialect === 'ash' && !isIdentifier(name)) this.fail('bad function name', false)
@@ -283,7 +292,11 @@ export class ScriptParser extends WordParser {
         this.#expect(')')
       }
       const assignment = words.length === 0 ? assignmentOf(word) : undefined
-      if (assignment === undefined || (this.dialect === 'ash' && (assignment.index !== undefined || assignment.appends))) words.push(word)
+      if (
+        assignment === undefined ||
+        (this.dialect === 'ash' && (assignment.index !== undefined || assignment.appends))
+      )
+        words.push(word)
       else assignments.push(assignment)
     }
     if (assignments.length + words.length + redirections.length === 0) this.#unexpected()
@@ -300,11 +313,20 @@ export class ScriptParser extends WordParser {
     this.#skipBlanks()
     const start = this.at
     const fd = /^\d/.test(before) ? Number(before) : undefined
-    const redirection = { fd, variable: before.startsWith('{') ? before.slice(1, -1) : undefined, operator, target: this.#requiredWord() }
+    const redirection = {
+      fd,
+      variable: before.startsWith('{') ? before.slice(1, -1) : undefined,
+      operator,
+      target: this.#requiredWord()
+    }
     redirections.push(redirection)
     if (operator === '<<' || operator === '<<-') {
       const rawDelimiter = this.text.slice(start, this.at)
-      this.#pendingHereDocs.push({ redirection, delimiter: rawDelimiter.replace(/['"\\]/g, ''), isQuoted: /['"\\]/.test(rawDelimiter) })
+      this.#pendingHereDocs.push({
+        redirection,
+        delimiter: rawDelimiter.replace(/['"\\]/g, ''),
+        isQuoted: /['"\\]/.test(rawDelimiter)
+      })
     }
     return true
   }
@@ -319,7 +341,9 @@ export class ScriptParser extends WordParser {
         if (line === '' || line.replace(/\n$/, '') === delimiter) break
         text += line
       }
-      redirection.target = isQuoted ? [{ kind: 'text', text, isQuoted }] : new ScriptParser(text, this.dialect, first).parseHereDoc()
+      redirection.target = isQuoted
+        ? [{ kind: 'text', text, isQuoted }]
+        : new ScriptParser(text, this.dialect, first).parseHereDoc()
     }
   }
 
@@ -327,7 +351,8 @@ export class ScriptParser extends WordParser {
 
   #orCondition(): TestExpression {
     let left = this.#andCondition()
-    while (this.#token('||') || (this.dialect === 'ash' && this.#token('-o '))) left = { kind: '||', left, right: this.#andCondition() }
+    while (this.#token('||') || (this.dialect === 'ash' && this.#token('-o ')))
+      left = { kind: '||', left, right: this.#andCondition() }
     return left
   }
 
@@ -350,9 +375,15 @@ export class ScriptParser extends WordParser {
     const operator = this.#token(/(?:=~|[=!]?=|-(?:eq|ne|lt|le|gt|ge|nt|ot|ef))(?=\s)|[<>]/y)
     this.#skipBlanks()
     if (operator !== undefined)
-      return { kind: 'binary', operator, left, right: operator === '=~' ? this.word(' \t\n)', '()') : this.#requiredWord() }
+      return {
+        kind: 'binary',
+        operator,
+        left,
+        right: operator === '=~' ? this.word(' \t\n)', '()') : this.#requiredWord()
+      }
     const unary = literalOf(left) ?? ''
-    if (unaryOperator.test(unary) && this.peek(reservedWord) !== ']]') return { kind: 'unary', operator: unary, word: this.#requiredWord() }
+    if (unaryOperator.test(unary) && this.peek(reservedWord) !== ']]')
+      return { kind: 'unary', operator: unary, word: this.#requiredWord() }
     return { kind: 'unary', operator: '-n', word: left }
   }
 }

@@ -55,10 +55,14 @@ async function redirect(
   const { operator, target, variable } = redirection
   const { process } = shell
   const isHereDoc = operator.startsWith('<<')
-  const names = isHereDoc || shell.dialect === 'ash' ? [await expandText(shell, target)] : await expandWords(shell, [target])
+  const names =
+    isHereDoc || shell.dialect === 'ash' ? [await expandText(shell, target)] : await expandWords(shell, [target])
   const [name] = names
   if (name === undefined || names.length > 1) throw new ProgramError('ambiguous redirect')
-  const fd = variable === undefined ? (redirection.fd ?? (operator.startsWith('<') ? 0 : 1)) : namedFd(shell, variable, name === '-')
+  const fd =
+    variable === undefined
+      ? (redirection.fd ?? (operator.startsWith('<') ? 0 : 1))
+      : namedFd(shell, variable, name === '-')
   if (isHereDoc) return setFd(fd, textStream(operator === '<<<' ? `${name}\n` : name))
   if (operator.endsWith('&')) {
     if (name === '-') return setFd(fd, undefined)

@@ -27,7 +27,8 @@ const createShellProgram =
     const shell = new Interpreter(process, dialect)
     shell.name = process.argv[0] ?? 'sh'
     initVariables(shell)
-    const main = (body: () => Promise<number>): Promise<number> => shell.main(body).finally(() => drainSubstitutions(shell))
+    const main = (body: () => Promise<number>): Promise<number> =>
+      shell.main(body).finally(() => drainSubstitutions(shell))
     // Skip the options about startup files, because this shell reads none.
     const start = args.findIndex(arg => !['--login', '--noprofile', '--norc'].includes(arg))
     const { operands, letters } = applyOptions(shell, start < 0 ? [] : args.slice(start), 'cisl')
@@ -115,11 +116,17 @@ function initVariables(shell: Interpreter): void {
   if (dialect === 'bash') variables.setArray('BASH_VERSINFO', bashVersion)
 }
 
-/** Runs commands from standard input. It never reads past the next command, because that command may read the remaining input. */
+/**
+ * Runs commands from standard input. It never reads past the next command, because that command may read the remaining
+ * input.
+ */
 async function runInput(shell: Interpreter): Promise<number> {
   if (shell.isInteractive) {
     const { session } = shell.process
-    session.interactiveShells = [...session.interactiveShells.filter(({ exitCode }) => exitCode === undefined), shell.process]
+    session.interactiveShells = [
+      ...session.interactiveShells.filter(({ exitCode }) => exitCode === undefined),
+      shell.process
+    ]
     shell.setTrap('INT', undefined)
   }
   for (let line = 1; ; ) {
@@ -135,7 +142,10 @@ async function runInput(shell: Interpreter): Promise<number> {
   }
 }
 
-async function nextCommands(shell: Interpreter, firstLine: number): Promise<{ list: StatementList; lines: number } | undefined> {
+async function nextCommands(
+  shell: Interpreter,
+  firstLine: number
+): Promise<{ list: StatementList; lines: number } | undefined> {
   let text = ''
   for (let lines = 1; ; lines++) {
     const line = await nextLine(shell, text === '' ? promptOf(shell) : '> ')
@@ -153,7 +163,10 @@ async function nextCommands(shell: Interpreter, firstLine: number): Promise<{ li
   }
 }
 
-async function nextLine({ process, isInteractive, pendingSignals }: Interpreter, prompt: string): Promise<string | undefined> {
+async function nextLine(
+  { process, isInteractive, pendingSignals }: Interpreter,
+  prompt: string
+): Promise<string | undefined> {
   const input = process.file(0)
   const { terminal } = input
   if (terminal === undefined) {
@@ -173,7 +186,14 @@ function promptOf(shell: Interpreter): string {
   const { uid = 0, hostname } = process.host.run
   const directory = withTilde(shell, process.cwd)
   const escapes: Readonly<Record<string, string>> = {
-    ...{ u: uid === 0 ? 'root' : String(uid), h: hostname, H: hostname, w: directory, W: baseName(directory), $: uid === 0 ? '#' : '$' },
+    ...{
+      u: uid === 0 ? 'root' : String(uid),
+      h: hostname,
+      H: hostname,
+      w: directory,
+      W: baseName(directory),
+      $: uid === 0 ? '#' : '$'
+    },
     ...{ n: '\r\n', s: shell.name, '[': '', ']': '', e: '\x1b' }
   }
   const template = shell.variables.get('PS1') ?? (shell.dialect === 'bash' ? '\\u@\\h:\\w\\$ ' : '\\w \\$ ')

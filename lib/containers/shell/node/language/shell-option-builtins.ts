@@ -1,4 +1,5 @@
-// Implements set, shopt, umask and ulimit. An unimplemented option is rejected if it would change the meaning of a script.
+// Implements set, shopt, umask and ulimit. An unimplemented option is rejected if it would change the meaning of a
+// script.
 
 import { applyMode } from '../programs/files/permissions.js'
 import { joinLines } from '../system/byte-strings.js'
@@ -8,12 +9,21 @@ import { listVariables } from './declaration-builtins.js'
 import type { Interpreter } from './interpreter.js'
 import { optionLetters } from './special-parameters.js'
 
-const setOptionNames = [...Object.values(optionLetters), 'pipefail', 'posix', 'history', 'histexpand', 'emacs', 'vi'].sort()
+const setOptionNames = [
+  ...Object.values(optionLetters),
+  'pipefail',
+  'posix',
+  'history',
+  'histexpand',
+  'emacs',
+  'vi'
+].sort()
 const bashOnlyOptions = ['functrace', 'hashall', 'posix', 'history', 'histexpand', 'emacs']
 // `extglob` is accepted because many scripts set it at the top. The parser rejects any pattern that actually needs it.
-const shoptNames = 'checkwinsize dotglob expand_aliases extglob failglob histappend inherit_errexit nocaseglob nocasematch nullglob'.split(
-  ' '
-)
+const shoptNames =
+  'checkwinsize dotglob expand_aliases extglob failglob histappend inherit_errexit nocaseglob nocasematch nullglob'.split(
+    ' '
+  )
 
 export async function set(shell: Interpreter, args: readonly string[]): Promise<void> {
   if (args.length === 0) return shell.process.print(listVariables(shell))
@@ -21,7 +31,11 @@ export async function set(shell: Interpreter, args: readonly string[]): Promise<
     const formatLine = (name: string, isOn: boolean): string =>
       args[0] === '-o' ? `${name.padEnd(15)}\t${isOn ? 'on' : 'off'}` : `set ${isOn ? '-' : '+'}o ${name}`
     return shell.process.print(
-      joinLines(setOptionNames.filter(name => supportsOption(shell, name)).map(name => formatLine(name, shell.options.has(name))))
+      joinLines(
+        setOptionNames
+          .filter(name => supportsOption(shell, name))
+          .map(name => formatLine(name, shell.options.has(name)))
+      )
     )
   }
   const { operands, hasDoubleDash } = applyOptions(shell, args)
@@ -46,7 +60,8 @@ export function applyOptions(
   let letters = ''
   while (/^[-+]/.test(remaining[0] ?? '')) {
     const [sign, ...flags] = remaining.shift() as string
-    if (flags.length === 0 || flags.join('') === '-') return { operands: remaining, letters, hasDoubleDash: flags.length > 0 }
+    if (flags.length === 0 || flags.join('') === '-')
+      return { operands: remaining, letters, hasDoubleDash: flags.length > 0 }
     if (flags[0] === '-') throw unsupported(`option -${flags.join('')}`)
     for (const letter of flags) {
       const name = letter === 'o' ? remaining.shift() : optionLetters[letter]
@@ -74,14 +89,16 @@ export async function shopt(shell: Interpreter, args: readonly string[]): Promis
     if (!options.has('p')) return `${name.padEnd(15)}\t${isOn ? 'on' : 'off'}`
     return options.has('o') ? `set ${isOn ? '-' : '+'}o ${name}` : `shopt -${isOn ? 's' : 'u'} ${name}`
   }
-  if (!options.has('q')) await shell.process.print(joinLines(names.map(name => formatLine(name, shell.options.has(name)))))
+  if (!options.has('q'))
+    await shell.process.print(joinLines(names.map(name => formatLine(name, shell.options.has(name)))))
   return options.operands.every(name => shell.options.has(name)) ? 0 : 1
 }
 
 export async function umask({ process }: Interpreter, args: readonly string[]): Promise<void> {
   const [mask] = parseOptions(args, '').operands
   if (mask === undefined) return process.print(`${process.umask.toString(8).padStart(4, '0')}\n`)
-  process.umask = (/^[0-7]+$/.test(mask) ? Number.parseInt(mask, 8) : ~applyMode(mask, ~process.umask & 0o777, true, 0)) & 0o777
+  process.umask =
+    (/^[0-7]+$/.test(mask) ? Number.parseInt(mask, 8) : ~applyMode(mask, ~process.umask & 0o777, true, 0)) & 0o777
 }
 
 const limitNames: Readonly<Record<string, string>> = {
@@ -101,7 +118,9 @@ export async function ulimit({ process }: Interpreter, args: readonly string[]):
   const options = parseOptions(args, `S H a ${letters.join(' ')}`)
   const limitOf = (letter: string): string => process.limits[letter] ?? defaultLimits[letter] ?? 'unlimited'
   if (options.has('a'))
-    return process.print(joinLines(letters.map(flag => `${`${limitNames[flag]} (-${flag})`.padEnd(32)} ${limitOf(flag)}`)))
+    return process.print(
+      joinLines(letters.map(flag => `${`${limitNames[flag]} (-${flag})`.padEnd(32)} ${limitOf(flag)}`))
+    )
   const letter = options.last(...letters) ?? 'f'
   const [value] = options.expectOperands(0, 1) as readonly string[]
   if (value === undefined) return process.print(`${limitOf(letter)}\n`)

@@ -17,14 +17,22 @@ import { withRedirections } from './redirections.js'
 import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax-tree.js'
 
 /** `isLast` means that the shell exits after this command. */
-export async function runSimple(shell: Interpreter, command: SimpleCommand & Command, isLast: boolean): Promise<number> {
+export async function runSimple(
+  shell: Interpreter,
+  command: SimpleCommand & Command,
+  isLast: boolean
+): Promise<number> {
   const { assignments, words, redirections } = command
   if (!shell.isInTrap) shell.command = command.source
   shell.substitutionStatus = 0
   const first = literalOf(words[0]) ?? ''
-  const isDeclaration = declarationBuiltins.has(first) && builtinOf(shell, first) !== undefined && !shell.functions.has(first)
+  const isDeclaration =
+    declarationBuiltins.has(first) && builtinOf(shell, first) !== undefined && !shell.functions.has(first)
   const declared = isDeclaration ? await expandDeclarationArgs(shell, words.slice(1)) : undefined
-  const argv = declared === undefined ? await expandWords(shell, words) : [first, ...declared.map(arg => formatDeclarationArg(arg))]
+  const argv =
+    declared === undefined
+      ? await expandWords(shell, words)
+      : [first, ...declared.map(arg => formatDeclarationArg(arg))]
   const [name] = argv
   const assignAll = async (isTemporary: boolean): Promise<void> => {
     for (const assignment of assignments) {
@@ -46,13 +54,19 @@ export async function runSimple(shell: Interpreter, command: SimpleCommand & Com
   // For a special builtin, POSIX requires that a failed redirection exits the shell and that preceding assignments
   // persist. bash does neither.
   const isSpecial = shell.dialect === 'ash' && specialBuiltins.has(name)
-  const onFailure = async (): Promise<number> => (isSpecial && !shell.isInteractive ? Promise.reject(new ExitJump(1)) : 1)
+  const onFailure = async (): Promise<number> =>
+    isSpecial && !shell.isInteractive ? Promise.reject(new ExitJump(1)) : 1
   const run = async (): Promise<number> => {
     await assignAll(!isSpecial || name === 'exec')
     await trace(shell, () => argv.map(quoteIfNeeded).join(' '))
     const work = (): Promise<number> =>
-      declared === undefined ? invoke(shell, argv, first, isLast) : runBuiltin(shell, name, () => declare(shell, name, declared))
-    return withRedirections(shell, redirections, work, { lasts: isLast || (name === 'exec' && argv.length === 1), failed: onFailure })
+      declared === undefined
+        ? invoke(shell, argv, first, isLast)
+        : runBuiltin(shell, name, () => declare(shell, name, declared))
+    return withRedirections(shell, redirections, work, {
+      lasts: isLast || (name === 'exec' && argv.length === 1),
+      failed: onFailure
+    })
   }
   const code = await (assignments.length === 0 ? run() : shell.variables.withScope(false, run))
   if (shell.dialect === 'bash') shell.variables.set('_', argv.at(-1) ?? '')
@@ -69,27 +83,45 @@ async function trace(shell: Interpreter, line: () => string): Promise<void> {
   if (!shell.options.has('xtrace')) return
   const { status, substitutionStatus } = shell
   shell.options.delete('xtrace')
-  const prefix = await expandText(shell, new ScriptParser(shell.variables.get('PS4') ?? '', shell.dialect).parseHereDoc())
+  const prefix = await expandText(
+    shell,
+    new ScriptParser(shell.variables.get('PS4') ?? '', shell.dialect).parseHereDoc()
+  )
   shell.options.add('xtrace')
   Object.assign(shell, { status, substitutionStatus })
-  await shell.process.warn(`${prefix.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${prefix}${line()}\n`)
+  await shell.process.warn(
+    `${prefix.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${prefix}${line()}\n`
+  )
 }
 
 /** `literalName` is the command name as it appears in the script, if it has no quotes or expansions. */
-async function invoke(shell: Interpreter, argv: readonly string[], literalName: string, isLast: boolean): Promise<number> {
+async function invoke(
+  shell: Interpreter,
+  argv: readonly string[],
+  literalName: string,
+  isLast: boolean
+): Promise<number> {
   const [name = '', ...args] = argv
   const alias =
-    shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases') ? shell.aliases.get(literalName) : undefined
+    shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases')
+      ? shell.aliases.get(literalName)
+      : undefined
   if (alias !== undefined) {
     shell.aliases.delete(literalName) // Prevent recursion, because an alias may refer to a command of the same name.
-    return shell.runText([alias, ...args.map(shellQuote)].join(' '), shell.line).finally(() => shell.aliases.set(literalName, alias))
+    return shell
+      .runText([alias, ...args.map(shellQuote)].join(' '), shell.line)
+      .finally(() => shell.aliases.set(literalName, alias))
   }
   const definition = shell.functions.get(name)
   return definition === undefined ? runBuiltinOrProgram(shell, argv, isLast) : callFunction(shell, definition, args)
 }
 
 /** Runs a command, ignoring aliases and functions. */
-export async function runBuiltinOrProgram(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
+export async function runBuiltinOrProgram(
+  shell: Interpreter,
+  argv: readonly string[],
+  isLast = false
+): Promise<number> {
   shell.throwIfInterrupted()
   const [name = '', ...args] = argv
   const builtin = builtinOf(shell, name)
@@ -106,7 +138,8 @@ async function runBuiltin(shell: Interpreter, name: string, run: () => Promise<n
     if (!(error instanceof ProgramError) && errorCodeOf(error) === undefined) throw error
     await shell.printError(`${name}: ${error instanceof ProgramError ? error.message : strerror(error)}`)
     const code = error instanceof ProgramError ? error.exitCode : 1
-    if (shell.dialect === 'ash' && specialBuiltins.has(name) && !shell.isInteractive && name !== 'trap') throw new ExitJump(2)
+    if (shell.dialect === 'ash' && specialBuiltins.has(name) && !shell.isInteractive && name !== 'trap')
+      throw new ExitJump(2)
     return code
   }
 }
@@ -136,11 +169,16 @@ export function environmentOf({ variables, functions }: Interpreter): Map<string
   // one of the pod's variables.
   const home = env.get('HOME')
   if (env.delete('HOME')) env.set('HOME', home ?? '')
-  for (const { name, source, isExported } of functions.values()) if (isExported) env.set(`BASH_FUNC_${name}%%`, `() ${source}`)
+  for (const { name, source, isExported } of functions.values())
+    if (isExported) env.set(`BASH_FUNC_${name}%%`, `() ${source}`)
   return env
 }
 
-function callFunction(shell: Interpreter, { name, body }: FunctionDefinition, args: readonly string[]): Promise<number> {
+function callFunction(
+  shell: Interpreter,
+  { name, body }: FunctionDefinition,
+  args: readonly string[]
+): Promise<number> {
   const { variables, traps } = shell
   const errTrap = shell.options.has('errtrace') ? undefined : traps.get('ERR')
   const call = async (): Promise<number> => {

@@ -37,7 +37,8 @@ export async function substituteCommand(shell: Interpreter, body: StatementList)
 /** Handles bash's `$(<file)`. Returns undefined for any other command. */
 function tryFileSubstitution(shell: Interpreter, body: StatementList): Promise<number> | undefined {
   const command = body.length === 1 ? body[0]?.pipelines[0]?.commands[0] : undefined
-  if (shell.dialect !== 'bash' || command?.kind !== 'simple' || command.words.length + command.assignments.length > 0) return undefined
+  if (shell.dialect !== 'bash' || command?.kind !== 'simple' || command.words.length + command.assignments.length > 0)
+    return undefined
   if (command.redirections[0]?.operator !== '<') return undefined
   const { process } = shell
   return withRedirections(shell, command.redirections, () =>

@@ -65,8 +65,19 @@ export type CompoundCommand =
       readonly otherwise: StatementList
     }
   | { readonly kind: 'while' | 'until'; readonly condition: StatementList; readonly body: StatementList }
-  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[] | undefined; readonly body: StatementList }
-  | { readonly kind: 'count'; readonly first: Word; readonly condition: Word; readonly step: Word; readonly body: StatementList }
+  | {
+      readonly kind: 'for'
+      readonly name: string
+      readonly words: readonly Word[] | undefined
+      readonly body: StatementList
+    }
+  | {
+      readonly kind: 'count'
+      readonly first: Word
+      readonly condition: Word
+      readonly step: Word
+      readonly body: StatementList
+    }
   | { readonly kind: 'case'; readonly word: Word; readonly items: readonly CaseItem[] }
   | { readonly kind: 'arithmetic'; readonly expression: Word }
   | { readonly kind: 'test'; readonly condition: TestExpression }
@@ -80,7 +91,10 @@ export interface FunctionDefinition {
   readonly source: string
 }
 
-export type Command = (SimpleCommand | CompoundCommand) & { readonly redirections: readonly Redirection[]; readonly line: number }
+export type Command = (SimpleCommand | CompoundCommand) & {
+  readonly redirections: readonly Redirection[]
+  readonly line: number
+}
 
 /** An expression inside `[[ ]]`. */
 export type TestExpression =
@@ -145,4 +159,5 @@ export function assignmentOf(word: Word, pattern = /^([A-Za-z_]\w*)(\[|\+?=)/): 
   return undefined
 }
 
-const withoutEmpty = (word: Word): Word => word.filter(part => part.kind !== 'text' || part.isQuoted || part.text !== '')
+const withoutEmpty = (word: Word): Word =>
+  word.filter(part => part.kind !== 'text' || part.isQuoted || part.text !== '')

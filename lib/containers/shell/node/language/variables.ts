@@ -1,4 +1,5 @@
-// Stores the variables of one shell in a stack of scopes. Their contents count towards the memory of the shell's process.
+// Stores the variables of one shell in a stack of scopes. Their contents count towards the memory of the shell's
+// process.
 
 import { copyString, lowerCase, upperCase } from '../system/byte-strings.js'
 import { type Process, stringOverheadBytes } from '../system/process.js'
@@ -15,7 +16,10 @@ export interface Variable {
 
 export interface Scope {
   readonly variables: Map<string, Variable>
-  /** True for a function's scope. Other nested scopes hold temporary variables, such as the assignments that prefix a command. */
+  /**
+   * True for a function's scope. Other nested scopes hold temporary variables, such as the assignments that prefix a
+   * command.
+   */
   readonly isFunction: boolean
 }
 
@@ -30,9 +34,13 @@ export class Variables {
   /** For a subshell, `parent` holds the variables to copy. */
   constructor(process: Process, parent?: Variables) {
     this.#process = process
-    this.#scopes = (parent === undefined ? [{ variables: new Map<string, Variable>(), isFunction: false }] : parent.#scopes).map(scope => ({
+    this.#scopes = (
+      parent === undefined ? [{ variables: new Map<string, Variable>(), isFunction: false }] : parent.#scopes
+    ).map(scope => ({
       isFunction: scope.isFunction,
-      variables: new Map([...scope.variables].map(([name, variable]) => [name, { ...variable, values: new Map(variable.values) }]))
+      variables: new Map(
+        [...scope.variables].map(([name, variable]) => [name, { ...variable, values: new Map(variable.values) }])
+      )
     }))
     process.chargeMemory(this.#scopes.reduce((sum, scope) => sum + bytesOfScope(scope), 0))
   }
@@ -116,7 +124,10 @@ export class Variables {
         variable.nextIndex = [...values.keys()].reduce((end, index) => Math.max(end, Number(index) + 1), 0)
       return
     }
-    values.set(copyString(key), copyString(flags.includes('u') ? upperCase(value) : flags.includes('l') ? lowerCase(value) : value))
+    values.set(
+      copyString(key),
+      copyString(flags.includes('u') ? upperCase(value) : flags.includes('l') ? lowerCase(value) : value)
+    )
     if (!flags.includes('A')) variable.nextIndex = Math.max(variable.nextIndex, Number(key) + 1)
   }
 
@@ -140,7 +151,8 @@ export class Variables {
     if (variable.flags.includes('r')) throw new ScriptError(`${name}: readonly variable`, true)
     this.clear(variable)
     variable.flags = ''
-    if (scope === this.#scopes.findLast(({ isFunction }) => isFunction)) return // A local variable stays local after it is unset.
+    // A local variable stays local after it is unset.
+    if (scope === this.#scopes.findLast(({ isFunction }) => isFunction)) return
     scope.variables.delete(name)
     this.#process.chargeMemory(-name.length - variableBytes)
   }
@@ -172,7 +184,9 @@ export class Variables {
   }
 }
 
-const bytesOfEntry = (key: string, value: string | undefined): number => (value === undefined ? 0 : key.length + value.length + entryBytes)
-const bytesOfValues = ({ values }: Variable): number => [...values].reduce((sum, [key, value]) => sum + bytesOfEntry(key, value), 0)
+const bytesOfEntry = (key: string, value: string | undefined): number =>
+  value === undefined ? 0 : key.length + value.length + entryBytes
+const bytesOfValues = ({ values }: Variable): number =>
+  [...values].reduce((sum, [key, value]) => sum + bytesOfEntry(key, value), 0)
 const bytesOfScope = ({ variables }: Scope): number =>
   [...variables].reduce((sum, [name, variable]) => sum + name.length + variableBytes + bytesOfValues(variable), 0)

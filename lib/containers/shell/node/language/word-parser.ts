@@ -1,8 +1,16 @@
-// Parses the words of a script, including quotes, parameters and substitutions (POSIX, Shell Command Language, 2.2 and 2.6).
+// Parses the words of a script, including quotes, parameters and substitutions (POSIX, Shell Command Language, 2.2 and
+// 2.6).
 
 import { expandEscapes } from '../system/byte-strings.js'
 import { unsupported } from '../system/errors.js'
-import { type Dialect, type Parameter, ScriptSyntaxError, type StatementList, type Word, type WordPart } from './syntax-tree.js'
+import {
+  type Dialect,
+  type Parameter,
+  ScriptSyntaxError,
+  type StatementList,
+  type Word,
+  type WordPart
+} from './syntax-tree.js'
 
 const nestingMax = 200
 const wordTerminators = ' \t\n;&|<>()'
@@ -38,7 +46,8 @@ export abstract class WordParser {
 
   protected get line(): number {
     if (this.#lineCache.at > this.at) this.#lineCache = { at: 0, lines: 0 }
-    for (; this.#lineCache.at < this.at; this.#lineCache.at++) if (this.text[this.#lineCache.at] === '\n') this.#lineCache.lines++
+    for (; this.#lineCache.at < this.at; this.#lineCache.at++)
+      if (this.text[this.#lineCache.at] === '\n') this.#lineCache.lines++
     return this.#firstLine + this.#lineCache.lines
   }
 
@@ -56,7 +65,8 @@ export abstract class WordParser {
   }
 
   protected accept(pattern: RegExp | string): string | undefined {
-    const found = typeof pattern === 'string' ? (this.text.startsWith(pattern, this.at) ? pattern : undefined) : this.peek(pattern)
+    const found =
+      typeof pattern === 'string' ? (this.text.startsWith(pattern, this.at) ? pattern : undefined) : this.peek(pattern)
     this.at += found?.length ?? 0
     return found
   }
@@ -84,20 +94,28 @@ export abstract class WordParser {
         continue
       }
       if (openPairs === 0 && terminators.includes(char)) break
-      if (terminators === wordTerminators && this.peek(/[?*+@!]\((?!\s*\))/y)) this.failUnsupported(`the extended pattern ${char}(...)`)
+      if (terminators === wordTerminators && this.peek(/[?*+@!]\((?!\s*\))/y))
+        this.failUnsupported(`the extended pattern ${char}(...)`)
       openPairs += char === pair[0] ? 1 : char === pair[1] ? -1 : 0
       if (this.accept('\\\n')) continue
       if (this.accept('\\')) appendText(parts, this.accept(/./sy) ?? '\\', true)
       else if (this.accept("'")) appendText(parts, (this.accept(/[^']*'/y) ?? this.#unterminated()).slice(0, -1), true)
       else if (this.accept("$'"))
-        appendText(parts, expandEscapes((this.accept(/(?:[^'\\]|\\.)*'/sy) ?? this.#unterminated()).slice(0, -1), 'format'), true)
+        appendText(
+          parts,
+          expandEscapes((this.accept(/(?:[^'\\]|\\.)*'/sy) ?? this.#unterminated()).slice(0, -1), 'format'),
+          true
+        )
       else if (this.accept(/\$?"/y)) parts.push(...this.#doubleQuoted())
       else this.#expansionOrText(parts, false)
     }
     return parts
   }
 
-  /** Parses an arithmetic expression up to `end`. Returns undefined if a single `)` closes it, which means that it was a subshell. */
+  /**
+   * Parses an arithmetic expression up to `end`. Returns undefined if a single `)` closes it, which means that it was a
+   * subshell.
+   */
   protected arithmetic(end: '))' | ';' | ']'): Word | undefined {
     const word = this.#quoted(end.charAt(0), '$`\\"', end === ']' ? '[]' : '()')
     if (this.at >= this.text.length) this.fail(`missing '${end}'`)
@@ -136,7 +154,8 @@ export abstract class WordParser {
 
   #expansionOrText(parts: WordPart[], isQuoted: boolean, isInDoubleQuotes = false): void {
     const part =
-      this.peek(/[$`]/y) && this.nested(() => (this.accept('`') ? this.#backquoted(isQuoted, isInDoubleQuotes) : this.#dollar(isQuoted)))
+      this.peek(/[$`]/y) &&
+      this.nested(() => (this.accept('`') ? this.#backquoted(isQuoted, isInDoubleQuotes) : this.#dollar(isQuoted)))
     if (part) parts.push(part)
     else appendText(parts, this.accept(/\w+|./sy) as string, isQuoted)
   }
@@ -171,21 +190,31 @@ export abstract class WordParser {
 
   #braced(isQuoted: boolean): Parameter | undefined {
     const isBash = this.dialect === 'bash'
-    const prefix = this.accept(isBash ? /#(?=\w|[@*#?$!-]\})|!(?=[\w#])/y : /#(?=\w|[@*#?$!-]\})/y) as '#' | '!' | undefined
+    const prefix = this.accept(isBash ? /#(?=\w|[@*#?$!-]\})|!(?=[\w#])/y : /#(?=\w|[@*#?$!-]\})/y) as
+      | '#'
+      | '!'
+      | undefined
     const name = this.accept(/[A-Za-z_]\w*|\d+|[@*#?$!-]/y)
     if (name === undefined) return undefined
     const index = isBash && this.accept('[') ? this.word(']', '[]') : undefined
     if (index !== undefined && !this.accept(']')) return undefined
     const head: Parameter = { kind: 'parameter', name, isQuoted, ...(prefix && { prefix }), ...(index && { index }) }
-    if (prefix === '!' && index === undefined && this.peek(/[@*]\}/y)) return { ...head, operator: `names${this.accept(/./y)}` }
+    if (prefix === '!' && index === undefined && this.peek(/[@*]\}/y))
+      return { ...head, operator: `names${this.accept(/./y)}` }
     const operator = prefix === '#' ? undefined : this.accept(operators[this.dialect])
     if (operator === undefined) return head
-    if (/^:?[-=+?]$/.test(operator)) return { ...head, operator, operand: isQuoted ? this.#quoted('}', '$`\\"}') : this.word('}') }
+    if (/^:?[-=+?]$/.test(operator))
+      return { ...head, operator, operand: isQuoted ? this.#quoted('}', '$`\\"}') : this.word('}') }
     const separator = operator === ':' || operator.startsWith('/') ? operator.charAt(0) : ''
     // In `${x////-}` the pattern is a slash.
     const slash: Word = operator === '//' && this.accept('/') ? [{ kind: 'text', text: '/', isQuoted: true }] : []
     const operand = [...slash, ...this.word(`}${separator}`, operator === ':' ? '()' : '')]
-    return { ...head, operator, operand, ...(separator !== '' && this.accept(separator) && { secondOperand: this.word('}') }) }
+    return {
+      ...head,
+      operator,
+      operand,
+      ...(separator !== '' && this.accept(separator) && { secondOperand: this.word('}') })
+    }
   }
 }
 

@@ -19,13 +19,18 @@ const capSysAdmin = 21 // The bit number of CAP_SYS_ADMIN.
 const commandBytesMax = 128 << 10 // xargs starts a command as soon as the collected arguments reach this size.
 
 const env: Program = async (process, args) => {
-  const options = parseOptions(args[0] === '-' ? ['-i', ...args.slice(1)] : args, '+ i|ignore-environment u|unset= 0|null')
+  const options = parseOptions(
+    args[0] === '-' ? ['-i', ...args.slice(1)] : args,
+    '+ i|ignore-environment u|unset= 0|null'
+  )
   const argv = [...options.operands]
   if (options.has('i')) process.env.clear()
   for (const name of options.values('u')) process.env.delete(name)
   while (argv[0]?.includes('=')) process.env.set(...((argv.shift() as string).split(/=(.*)/s, 2) as [string, string]))
   if (argv.length > 0) return exec(process, argv)
-  await process.print([...process.env].map(([name, value]) => `${name}=${value}${options.has('0') ? '\0' : '\n'}`).join(''))
+  await process.print(
+    [...process.env].map(([name, value]) => `${name}=${value}${options.has('0') ? '\0' : '\n'}`).join('')
+  )
 }
 
 const printenv: Program = async (process, args) => {
@@ -48,10 +53,12 @@ const timeout: Program = async (process, args) => {
       : process.table.all().filter(other => other.isSelfOrDescendantOf(child)))
       target.kill(name)
   }
-  for (const name of ['TERM', 'INT', 'HUP', 'QUIT']) if (!process.handlers.has(name)) process.handlers.set(name, () => send(name))
+  for (const name of ['TERM', 'INT', 'HUP', 'QUIT'])
+    if (!process.handlers.has(name)) process.handlers.set(name, () => send(name))
   const exitsWithin = async (text: string): Promise<boolean> =>
-    (await process.withTimeout(parseDurationMs(text, 125) || Number.POSITIVE_INFINITY, until => unlessAborted(child.exited, until))) !==
-    undefined
+    (await process.withTimeout(parseDurationMs(text, 125) || Number.POSITIVE_INFINITY, until =>
+      unlessAborted(child.exited, until)
+    )) !== undefined
   if (await exitsWithin(duration)) return child.exited
   send(signal)
   if (!(await exitsWithin(options.value('k') ?? '0'))) send('KILL')
@@ -60,7 +67,10 @@ const timeout: Program = async (process, args) => {
 }
 
 const xargs: Program = async (process, args) => {
-  const options = parseOptions(args, '+ 0|null d|delimiter= I= i|replace? L= n|max-args= P|max-procs= r|no-run-if-empty t|verbose')
+  const options = parseOptions(
+    args,
+    '+ 0|null d|delimiter= I= i|replace? L= n|max-args= P|max-procs= r|no-run-if-empty t|verbose'
+  )
   const command = options.operands.length > 0 ? options.operands : ['echo']
   const placeholder = options.value('I') ?? (options.has('i') ? options.value('i') || '{}' : undefined)
   const running = new Set<Promise<unknown>>()
@@ -68,11 +78,15 @@ const xargs: Program = async (process, args) => {
   for await (const batch of batchesOf(process, options, placeholder !== undefined)) {
     if (batch.length === 0 && (hasRun || options.has('r') || placeholder !== undefined)) break
     hasRun = true
-    const argv = placeholder === undefined ? [...command, ...batch] : command.map(word => word.split(placeholder).join(batch[0]))
+    const argv =
+      placeholder === undefined ? [...command, ...batch] : command.map(word => word.split(placeholder).join(batch[0]))
     if (options.has('t')) await process.warn(`${argv.join(' ')}\n`)
     const child = spawn(process, argv, child => child.setFile(0, nullStream()))
     const ended: Promise<unknown> = child.exited.then(exit => {
-      code = Math.max(code, child.killedBy !== undefined ? 125 : exit === 255 ? 124 : exit === 126 || exit === 127 ? exit : exit && 123)
+      code = Math.max(
+        code,
+        child.killedBy !== undefined ? 125 : exit === 255 ? 124 : exit === 126 || exit === 127 ? exit : exit && 123
+      )
       running.delete(ended)
     })
     running.add(ended)
@@ -112,17 +126,25 @@ function splitXargsLine(line: string, isWholeLine: boolean): string[] {
   )
 }
 
-/** The lock holders of each inode, and whether each holds it exclusively. All containers on this thread share these locks. */
+/**
+ * The lock holders of each inode, and whether each holds it exclusively. All containers on this thread share these
+ * locks.
+ */
 const locks = new Map<number, Map<Stream, boolean>>()
 const unlocked = new ConditionVariable()
 
 const flock: Program = async (process, args) => {
-  const options = parseOptions(args, '+ s|shared x|e|exclusive u|unlock n|nb|nonblock w|wait|timeout= E|conflict-exit-code=')
+  const options = parseOptions(
+    args,
+    '+ s|shared x|e|exclusive u|unlock n|nb|nonblock w|wait|timeout= E|conflict-exit-code='
+  )
   const [name, ...rest] = options.expectOperands(1)
   const isFolder = (await process.stat(name))?.isDirectory === true
   if (isFolder) throw new ProgramError(`${name}: kabuki's simulated shell locks files, not directories`, 2)
-  const open = async (): Promise<Stream> => process.adoptStream(await process.open(name, (await process.stat(name)) ? 'read' : 'append'))
-  const stream = rest.length === 0 ? process.file(Number(name)) : await withErrorContext(`cannot open lock file ${name}`, open())
+  const open = async (): Promise<Stream> =>
+    process.adoptStream(await process.open(name, (await process.stat(name)) ? 'read' : 'append'))
+  const stream =
+    rest.length === 0 ? process.file(Number(name)) : await withErrorContext(`cannot open lock file ${name}`, open())
   if (!(stream instanceof FileStream)) throw new ProgramError(`${name}: Bad file descriptor`)
   const { id } = stream.node
   const unlock = (): void => {
@@ -133,7 +155,9 @@ const flock: Program = async (process, args) => {
   if (options.has('u')) return unlock()
   const isExclusive = !options.has('s')
   const isFree = (): boolean =>
-    [...(locks.get(id) ?? [])].every(([other, isOtherExclusive]) => other === stream || !(isExclusive || isOtherExclusive))
+    [...(locks.get(id) ?? [])].every(
+      ([other, isOtherExclusive]) => other === stream || !(isExclusive || isOtherExclusive)
+    )
   const isLocked = await process.withTimeout((options.number('w') ?? Number.POSITIVE_INFINITY) * 1000, async signal => {
     while (!isFree() && !options.has('n') && !signal.aborted) await unlocked.wait(signal)
     if (!isFree() || process.signal.aborted) return false
@@ -144,7 +168,9 @@ const flock: Program = async (process, args) => {
   if (!isLocked) return options.number('E') ?? 1
   return rest.length === 0
     ? 0
-    : process.wait(spawn(process, /^(-c|--command)$/.test(rest[0] as string) ? ['/bin/sh', '-c', ...rest.slice(1)] : rest).exited)
+    : process.wait(
+        spawn(process, /^(-c|--command)$/.test(rest[0] as string) ? ['/bin/sh', '-c', ...rest.slice(1)] : rest).exited
+      )
 }
 
 /**
@@ -165,7 +191,9 @@ export const canMount = async (process: Process): Promise<boolean> =>
 
 /** The command is a child, so that the container's first process keeps its root. */
 function runWithRoot(process: Process, view: Process['view'], argv: readonly string[]): Promise<number> {
-  return process.wait(spawn(process, argv.length > 0 ? argv : ['sh'], child => Object.assign(child, { view, cwd: '/' })).exited)
+  return process.wait(
+    spawn(process, argv.length > 0 ? argv : ['sh'], child => Object.assign(child, { view, cwd: '/' })).exited
+  )
 }
 
 const chroot: Program = async (process, args) => {
@@ -184,7 +212,9 @@ const nsenter: Program = async (process, args) => {
   const path = options.value('mount') || `/proc/${options.value('t')}/ns/mnt`
   if (!(await hasCapability(process, capSysAdmin))) throw new ProgramError(`cannot open ${path}: Permission denied`)
   if (!options.has('m', 'mount', 'a')) return runWithRoot(process, process.view, options.operands)
-  const entered = [`/proc/1/root${path}`, path].map(at => mountNamespaceOf(process.fs.locate(at)?.node)).find(found => found !== undefined)
+  const entered = [`/proc/1/root${path}`, path]
+    .map(at => mountNamespaceOf(process.fs.locate(at)?.node))
+    .find(found => found !== undefined)
   if (entered === undefined) throw new ProgramError(`cannot open ${path}: No such file or directory`)
   return runWithRoot(process, process.fs.chroot(entered.rootLocation), options.operands)
 }
@@ -212,7 +242,8 @@ export const launcherPrograms: Readonly<Record<string, Program>> = {
     return exec(process, parseOptions(args, '+').expectOperands(1))
   },
   busybox: async (process, [name, ...args]) => {
-    if (name === undefined) return process.print('BusyBox (simulated by kabuki)\nUsage: busybox [function [arguments]...]\n')
+    if (name === undefined)
+      return process.print('BusyBox (simulated by kabuki)\nUsage: busybox [function [arguments]...]\n')
     parseOptions([name], '')
     return exec(process, [name, ...args])
   }

@@ -17,7 +17,8 @@ function zoneAt(atMs: number, zone = ''): { readonly offsetMs: number; readonly 
   if (/^(Etc\/)?(UTC0?)?$/.test(zone)) return { offsetMs: 0, name: 'UTC' }
   try {
     const [offset = '', name = ''] = (['longOffset', 'short'] as const).map(
-      timeZoneName => new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName }).formatToParts(atMs).at(-1)?.value
+      timeZoneName =>
+        new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName }).formatToParts(atMs).at(-1)?.value
     )
     return { offsetMs: parseOffsetMs(offset.replace('GMT', '')), name }
   } catch {
@@ -38,10 +39,32 @@ export function formatTime(format: string, atMs: number, zone?: string): string 
   const thursday = new Date(time.getTime() + (4 - (weekday || 7)) * dayMs)
   const offset = `${offsetMs < 0 ? '-' : '+'}${new Date(Math.abs(offsetMs)).toISOString().slice(11, 16)}`
   const numbers: Readonly<Record<string, readonly [value: number, width: number, fill?: string]>> = {
-    ...{ Y: [year, 4], y: [year % 100, 2], C: [Math.floor(year / 100), 2], m: [time.getUTCMonth() + 1, 2], d: [time.getUTCDate(), 2] },
-    ...{ e: [time.getUTCDate(), 2, ' '], H: [hours, 2], k: [hours, 2, ' '], I: [hours % 12 || 12, 2], l: [hours % 12 || 12, 2, ' '] },
-    ...{ M: [time.getUTCMinutes(), 2], S: [time.getUTCSeconds(), 2], s: [Math.floor(atMs / 1000), 1], j: [dayOfYear(time) + 1, 3] },
-    ...{ u: [weekday || 7, 1], w: [weekday, 1], V: [Math.floor(dayOfYear(thursday) / 7) + 1, 2], G: [thursday.getUTCFullYear(), 4] }
+    ...{
+      Y: [year, 4],
+      y: [year % 100, 2],
+      C: [Math.floor(year / 100), 2],
+      m: [time.getUTCMonth() + 1, 2],
+      d: [time.getUTCDate(), 2]
+    },
+    ...{
+      e: [time.getUTCDate(), 2, ' '],
+      H: [hours, 2],
+      k: [hours, 2, ' '],
+      I: [hours % 12 || 12, 2],
+      l: [hours % 12 || 12, 2, ' ']
+    },
+    ...{
+      M: [time.getUTCMinutes(), 2],
+      S: [time.getUTCSeconds(), 2],
+      s: [Math.floor(atMs / 1000), 1],
+      j: [dayOfYear(time) + 1, 3]
+    },
+    ...{
+      u: [weekday || 7, 1],
+      w: [weekday, 1],
+      V: [Math.floor(dayOfYear(thursday) / 7) + 1, 2],
+      G: [thursday.getUTCFullYear(), 4]
+    }
   }
   const [month = '', day = ''] = [months[time.getUTCMonth()], days[weekday]]
   const texts: Readonly<Record<string, string>> = {
@@ -49,9 +72,11 @@ export function formatTime(format: string, atMs: number, zone?: string): string 
     ...{ Z: name, z: offset.replace(':', ''), ':z': offset, '%': '%' }
   }
   return format.replace(/%([-_0]?)(\d?)(:?.)/gs, (all, flag: string, digits: string, letter: string) => {
-    if (letter === 'N') return `${String(time.getUTCMilliseconds()).padStart(3, '0')}000000`.slice(0, Number(digits || 9))
+    if (letter === 'N')
+      return `${String(time.getUTCMilliseconds()).padStart(3, '0')}000000`.slice(0, Number(digits || 9))
     const [value, width = 0, fill = '0'] = numbers[letter] ?? []
-    if (value !== undefined) return String(value).padStart(flag === '-' ? 0 : Number(digits || width), flag === '_' ? ' ' : flag || fill)
+    if (value !== undefined)
+      return String(value).padStart(flag === '-' ? 0 : Number(digits || width), flag === '_' ? ' ' : flag || fill)
     const text = texts[letter] ?? (compositeFormats[letter] && formatTime(compositeFormats[letter], atMs, zone))
     if (text === undefined) throw unsupported(`the conversion ${all}`)
     return text
@@ -74,7 +99,10 @@ const textualDatePattern =
 const relativePattern =
   /^ *(?:(now|today|yesterday|tomorrow)|(next|last|[-+]? *\d+)? *(second|sec|minute|min|hour|day|week|month|year)s?( +ago)?)/
 
-/** Parses `@seconds`, ISO 8601 and the date formats of HTTP and openssl, as well as relative offsets such as `2 days ago`. */
+/**
+ * Parses `@seconds`, ISO 8601 and the date formats of HTTP and openssl, as well as relative offsets such as
+ * `2 days ago`.
+ */
 export function parseTime(input: string, nowMs: number, zone?: string): number {
   let rest = input.trim().toLowerCase()
   if (/^@-?\d+(\.\d+)?$/.test(rest)) return Number(rest.slice(1)) * 1000
@@ -82,9 +110,19 @@ export function parseTime(input: string, nowMs: number, zone?: string): number {
   const [iso, year, month, day, hours = 0, minutes = 0, seconds = 0, offset] = isoPattern.exec(rest) ?? []
   const [textualDate] = textualDatePattern.exec(rest) ?? []
   if (iso !== undefined) {
-    const localMs = Date.UTC(Number(year), Number(month) - 1, Number(day), Number(hours), Number(minutes), 0, Number(seconds) * 1000)
+    const localMs = Date.UTC(
+      Number(year),
+      Number(month) - 1,
+      Number(day),
+      Number(hours),
+      Number(minutes),
+      0,
+      Number(seconds) * 1000
+    )
     const isValid = new Date(localMs).getUTCDate() === Number(day) && Number(month) <= 12
-    time.setTime(isValid ? localMs - (offset === undefined ? zoneAt(localMs, zone).offsetMs : parseOffsetMs(offset)) : Number.NaN)
+    time.setTime(
+      isValid ? localMs - (offset === undefined ? zoneAt(localMs, zone).offsetMs : parseOffsetMs(offset)) : Number.NaN
+    )
   } else if (textualDate !== undefined) time.setTime(Date.parse(textualDate))
   rest = rest.slice((iso ?? textualDate ?? '').length)
   for (let step = relativePattern.exec(rest); step !== null; step = relativePattern.exec(rest)) {
@@ -100,19 +138,37 @@ export function parseTime(input: string, nowMs: number, zone?: string): number {
   return time.getTime()
 }
 
-const isoFormats: Readonly<Record<string, string>> = { d: '%F', h: '%FT%H%:z', m: '%FT%R%:z', s: '%FT%T%:z', n: '%FT%T,%N%:z' }
+const isoFormats: Readonly<Record<string, string>> = {
+  d: '%F',
+  h: '%FT%H%:z',
+  m: '%FT%R%:z',
+  s: '%FT%T%:z',
+  n: '%FT%T,%N%:z'
+}
 
 export const date: Program = async (process, args) => {
-  const options = parseOptions(args, 'u|utc|universal d|date= r|reference= R|rfc-email|rfc-2822 I|iso-8601? rfc-3339= s|set=')
+  const options = parseOptions(
+    args,
+    'u|utc|universal d|date= r|reference= R|rfc-email|rfc-2822 I|iso-8601? rfc-3339= s|set='
+  )
   const [operand] = options.expectOperands(0, 1) as readonly string[]
-  if (options.has('s') || operand?.startsWith('+') === false) throw new ProgramError('cannot set date: Operation not permitted')
+  if (options.has('s') || operand?.startsWith('+') === false)
+    throw new ProgramError('cannot set date: Operation not permitted')
   const zone = options.has('u') ? undefined : process.env.get('TZ')
-  const [dateText, file, precision] = [options.value('d'), options.value('r'), options.value('I') ?? options.value('rfc-3339')]
+  const [dateText, file, precision] = [
+    options.value('d'),
+    options.value('r'),
+    options.value('I') ?? options.value('rfc-3339')
+  ]
   const nowMs =
-    file === undefined ? process.host.clusterMs() : (await withErrorContext(file, process.fs.stat(process.path(file)))).mtime.getTime()
+    file === undefined
+      ? process.host.clusterMs()
+      : (await withErrorContext(file, process.fs.stat(process.path(file)))).mtime.getTime()
   const iso = precision === undefined ? undefined : isoFormats[precision.charAt(0) || 'd']
   if (precision !== undefined && iso === undefined) throw new ProgramError(`invalid argument '${precision}'`)
   const standard = options.has('rfc-3339') ? iso?.replace('FT', 'F ').replace(',', '.') : iso
   const format = operand?.slice(1) ?? standard ?? (options.has('R') ? '%a, %d %b %Y %T %z' : '%a %b %e %T %Z %Y')
-  await process.print(`${formatTime(format, dateText === undefined ? nowMs : parseTime(dateText, nowMs, zone), zone)}\n`)
+  await process.print(
+    `${formatTime(format, dateText === undefined ? nowMs : parseTime(dateText, nowMs, zone), zone)}\n`
+  )
 }

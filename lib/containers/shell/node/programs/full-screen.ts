@@ -42,7 +42,8 @@ const vi: Program = async (process, args) => {
       const key = await terminal.readKey(process.signal)
       if (key === undefined) return
       const { write, shouldQuit = false } = editor.press(key)
-      const isWritten = write === undefined || (await saveFile(process, editor, write.path ?? fromByteString(name), write.text))
+      const isWritten =
+        write === undefined || (await saveFile(process, editor, write.path ?? fromByteString(name), write.text))
       if (shouldQuit && isWritten) return
     }
   })
@@ -110,7 +111,9 @@ const top: Program = async (process, args) => {
   const options = parseOptions(args, 'b n= d=')
   const [terminal, delayMs] = [terminalOf(process), (options.number('d') ?? 3) * secondMs]
   if (terminal !== undefined && !options.has('b', 'n'))
-    return withAlternateScreen(process, () => refreshUntilQuit(process, terminal, delayMs, () => formatProcessTable(process)))
+    return withAlternateScreen(process, () =>
+      refreshUntilQuit(process, terminal, delayMs, () => formatProcessTable(process))
+    )
   for (let remaining = options.number('n') ?? 1; remaining > 0; remaining--) {
     await printText(process, joinLines(await formatProcessTable(process)))
     if (remaining > 1) await process.sleep(delayMs)
@@ -119,7 +122,11 @@ const top: Program = async (process, args) => {
 
 const watch: Program = async (process, args) => {
   const options = parseOptions(args, '+ n|interval= t|no-title')
-  const [terminal, seconds, script] = [terminalOf(process), options.number('n') ?? 2, options.expectOperands(1).join(' ')]
+  const [terminal, seconds, script] = [
+    terminalOf(process),
+    options.number('n') ?? 2,
+    options.expectOperands(1).join(' ')
+  ]
   const render = async (): Promise<readonly string[]> => {
     const pipe = new Pipe()
     const reader = pipe.reader().retain()
@@ -129,7 +136,8 @@ const watch: Program = async (process, args) => {
     const text = await readAll(process, reader).finally(() => reader.release())
     return fromByteString(`${options.has('t') ? '' : `Every ${seconds.toFixed(1)}s: ${script}\n\n`}${text}`).split('\n')
   }
-  if (terminal !== undefined) return withAlternateScreen(process, () => refreshUntilQuit(process, terminal, seconds * secondMs, render))
+  if (terminal !== undefined)
+    return withAlternateScreen(process, () => refreshUntilQuit(process, terminal, seconds * secondMs, render))
   for (; ; await process.sleep(seconds * secondMs)) await printText(process, joinLines(await render()))
 }
 
@@ -143,7 +151,10 @@ async function refreshUntilQuit(
   for (;;) {
     const lines = (await render()).slice(0, terminal.rows).map(line => line.slice(0, terminal.columns))
     await printText(process, renderScreen(lines, 0, 0))
-    const key = await process.withTimeout(delayMs, async signal => (await terminal.readKey(signal)) ?? (signal.aborted ? '' : 'q'))
+    const key = await process.withTimeout(
+      delayMs,
+      async signal => (await terminal.readKey(signal)) ?? (signal.aborted ? '' : 'q')
+    )
     if (key === 'q' || key === ctrlC) return
   }
 }

@@ -24,14 +24,20 @@ const executionLimits = {
   maxJqIterations: 1 << 20
 }
 
-async function runInJustBash(process: Process, name: string, args: readonly string[], stdin: string): Promise<ExecResult> {
+async function runInJustBash(
+  process: Process,
+  name: string,
+  args: readonly string[],
+  stdin: string
+): Promise<ExecResult> {
   const { Bash, InMemoryFs, stdoutAsBytes, latin1FromBytes } = await process.wait(import('just-bash'))
   const piped = new InMemoryFs()
   for (const path of args.filter(isDescriptorPath)) await piped.writeFile(path, toBuffer(await readFile(process, path)))
   const fs = Object.fromEntries(
     Object.getOwnPropertyNames(FileView.prototype).map(method => {
       const call = (...callArgs: unknown[]): unknown => {
-        const files = typeof callArgs[0] === 'string' && isDescriptorPath(callArgs[0]) && method in piped ? piped : process.fs
+        const files =
+          typeof callArgs[0] === 'string' && isDescriptorPath(callArgs[0]) && method in piped ? piped : process.fs
         return Reflect.apply(Reflect.get(files, method), files, callArgs)
       }
       return [method, call]
@@ -39,9 +45,20 @@ async function runInJustBash(process: Process, name: string, args: readonly stri
   ) as unknown as IFileSystem
   const env = Object.fromEntries([...process.env].map(([key, value]) => [fromByteString(key), fromByteString(value)]))
   // `defenseInDepth` would modify the globals of the whole thread.
-  const bash = new Bash({ fs, cwd: fromByteString(process.cwd), env: { ...env, PATH: '/bin' }, executionLimits, defenseInDepth: false })
+  const bash = new Bash({
+    fs,
+    cwd: fromByteString(process.cwd),
+    env: { ...env, PATH: '/bin' },
+    executionLimits,
+    defenseInDepth: false
+  })
   const result = await process.wait(
-    bash.exec(`${name} > ${outputPath}`, { args: args.map(fromByteString), stdin, stdinKind: 'bytes', signal: process.signal })
+    bash.exec(`${name} > ${outputPath}`, {
+      args: args.map(fromByteString),
+      stdin,
+      stdinKind: 'bytes',
+      signal: process.signal
+    })
   )
   const written = fromBuffer(await piped.readFileBuffer(outputPath).catch(() => new Uint8Array(0)))
   return { ...result, stdout: written + latin1FromBytes(stdoutAsBytes(result)) }
@@ -70,7 +87,8 @@ const wrapProgram =
     const options = parseOptions(args, optionSpec)
     const { operands } = options
     const readsInput =
-      operands.includes('-') || (leadingOperands !== undefined && operands.length <= leadingOperands && !options.has('null-input'))
+      operands.includes('-') ||
+      (leadingOperands !== undefined && operands.length <= leadingOperands && !options.has('null-input'))
     return printResult(
       process,
       await runInJustBash(
@@ -82,7 +100,8 @@ const wrapProgram =
     )
   }
 
-const jqOptions = 'r|raw-output j|join-output c|compact-output e|exit-status s|slurp null-input|n S|sort-keys M|monochrome-output tab'
+const jqOptions =
+  'r|raw-output j|join-output c|compact-output e|exit-status s|slurp null-input|n S|sort-keys M|monochrome-output tab'
 
 /** The jq of just-bash does not support `--arg`, so the variables are bound in the filter instead. */
 const jq: Program = (process, args) => {
@@ -99,17 +118,25 @@ const jq: Program = (process, args) => {
   }
   const options = parseOptions(remaining, jqOptions)
   const [filter = '.', ...files] = options.operands
-  return wrapProgram('jq', jqOptions, 1)(process, [...toCanonicalArgs(options, jqOptions), '--', bindings + filter, ...files])
+  return wrapProgram(
+    'jq',
+    jqOptions,
+    1
+  )(process, [...toCanonicalArgs(options, jqOptions), '--', bindings + filter, ...files])
 }
 
 const tarOptions =
   'c|create x|extract|get t|list z|gzip|gunzip v|verbose m|touch p|preserve-permissions|same-permissions O|to-stdout k|keep-old-files f|file= C|directory= exclude= strip-components='
-/** These options are accepted and ignored. Extracted files always belong to the current user and overwrite existing files. */
+/**
+ * These options are accepted and ignored. Extracted files always belong to the current user and overwrite existing
+ * files.
+ */
 const ignoredTarOptions = 'no-same-permissions o|no-same-owner numeric-owner overwrite'
 
 const tar: Program = async (process, args) => {
   const [first = '', ...rest] = args
-  // In tar's traditional syntax, the first argument holds the option letters, and their values follow in the same order.
+  // In tar's traditional syntax, the first argument holds the option letters, and their values follow in the same
+  // order.
   const leadingArgs = first.startsWith('-')
     ? [first]
     : [...first].flatMap(letter => [`-${letter}`, ...('fC'.includes(letter) ? rest.splice(0, 1) : [])])
@@ -124,7 +151,12 @@ const tar: Program = async (process, args) => {
     await process.printError("removing leading '/' from member names")
     return printResult(
       process,
-      await runInJustBash(process, 'tar', [...flags, '-C', '/', ...names.map(name => name.replace(/^\/+/, '') || '.')], '')
+      await runInJustBash(
+        process,
+        'tar',
+        [...flags, '-C', '/', ...names.map(name => name.replace(/^\/+/, '') || '.')],
+        ''
+      )
     )
   }
   const result = await runInJustBash(process, 'tar', [...flags, ...names], stdin)
@@ -139,7 +171,9 @@ const tar: Program = async (process, args) => {
   )
   return printResult(
     process,
-    /^\/|(^|\/)\.\.(\/|$)/m.test(listed.stdout) ? result : await runInJustBash(process, 'tar', [...flags, '-P', ...names], stdin)
+    /^\/|(^|\/)\.\.(\/|$)/m.test(listed.stdout)
+      ? result
+      : await runInJustBash(process, 'tar', [...flags, '-P', ...names], stdin)
   )
 }
 
@@ -165,6 +199,9 @@ const declarations: Readonly<Record<string, readonly [declared: string, leading?
 export const justBashPrograms: Readonly<Record<string, Program>> = {
   ...{ tar, jq },
   ...Object.fromEntries(
-    Object.entries(declarations).map(([name, [optionSpec, leadingOperands]]) => [name, wrapProgram(name, optionSpec, leadingOperands)])
+    Object.entries(declarations).map(([name, [optionSpec, leadingOperands]]) => [
+      name,
+      wrapProgram(name, optionSpec, leadingOperands)
+    ])
   )
 }

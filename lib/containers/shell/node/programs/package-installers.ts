@@ -25,13 +25,24 @@ interface PackageManager {
   readonly exitCode: number
 }
 
-const hint = 'this shell is simulated, and downloads nothing: kabuki up --image NAME=./program.mjs gives an image a program of its own'
+const hint =
+  'this shell is simulated, and downloads nothing: kabuki up --image NAME=./program.mjs gives an image a program of its own'
 
 const managers: readonly PackageManager[] = [
   ...['apt-get', 'apt', 'aptitude'].map(name => ({
     name,
     installVerbs: ['install', 'reinstall'],
-    noOpVerbs: ['update', 'upgrade', 'dist-upgrade', 'full-upgrade', 'clean', 'autoclean', 'autoremove', 'remove', 'purge'],
+    noOpVerbs: [
+      'update',
+      'upgrade',
+      'dist-upgrade',
+      'full-upgrade',
+      'clean',
+      'autoclean',
+      'autoremove',
+      'remove',
+      'purge'
+    ],
     formatInstalled: (packageName: string) => `${packageName} is already the newest version.\n`,
     formatNotFound: (packageName: string) => `E: Unable to locate package ${packageName}\n`,
     summary: '0 upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n',
@@ -52,7 +63,8 @@ const managers: readonly PackageManager[] = [
     installVerbs: ['install'],
     noOpVerbs: ['update', 'upgrade', 'makecache', 'clean', 'remove', 'check-update'],
     formatInstalled: (packageName: string) => `Package ${packageName} is already installed.\n`,
-    formatNotFound: (packageName: string) => `No match for argument: ${packageName}\nError: Unable to find a match: ${packageName}\n`,
+    formatNotFound: (packageName: string) =>
+      `No match for argument: ${packageName}\nError: Unable to find a match: ${packageName}\n`,
     summary: 'Nothing to do.\nComplete!\n',
     exitCode: 1
   }))
@@ -79,6 +91,7 @@ function runPackageManager(manager: PackageManager, uid: number, args: readonly 
   if (!isInstall) return result(`${manager.name}: nothing to do: this simulated shell downloads nothing\n`)
   const names = requested.map(name => name.replace(/[=<>~@/].*$/, ''))
   const missing = names.filter(name => !availablePackages.has(name))
-  if (missing.length > 0) return result('', `${missing.map(manager.formatNotFound).join('')}${manager.name}: ${hint}\n`, manager.exitCode)
+  if (missing.length > 0)
+    return result('', `${missing.map(manager.formatNotFound).join('')}${manager.name}: ${hint}\n`, manager.exitCode)
   return result(`${names.map(manager.formatInstalled).join('')}${manager.summary}`)
 }

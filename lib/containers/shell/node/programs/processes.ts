@@ -19,7 +19,12 @@ export interface ProcessInfo {
 
 /** Lists all processes that the container can see, starting with those of other containers. */
 export async function listProcesses({ host, table }: Process): Promise<readonly ProcessInfo[]> {
-  const others = (await host.owner.neighbours()).map(({ pid, uid, command }) => ({ pid, ppid: 0, uid, command: toByteString(command) }))
+  const others = (await host.owner.neighbours()).map(({ pid, uid, command }) => ({
+    pid,
+    ppid: 0,
+    uid,
+    command: toByteString(command)
+  }))
   const local = table.all().map(({ pid, parent, argv }) => {
     const displayArgv = (pid === table.firstPid && host.run.standsFor?.map(toByteString)) || argv
     const ppid = parent?.pid ?? 0
@@ -34,12 +39,15 @@ const nameOf = ({ command }: ProcessInfo): string => baseName(command.split(' ',
 async function sendSignal(process: Process, pid: number, signal: string): Promise<boolean> {
   const { table, host } = process
   // The image's program runs outside the shell, and the first process is only a placeholder for it.
-  if (pid === table.firstPid && host.run.standsFor !== undefined) return signal === 'EXIT' || process.wait(host.owner.signalProgram(signal))
+  if (pid === table.firstPid && host.run.standsFor !== undefined)
+    return signal === 'EXIT' || process.wait(host.owner.signalProgram(signal))
   const local = table.get(pid)
   local?.kill(signal)
   process.throwIfKilled()
   if (local !== undefined) return true
-  return signal === 'EXIT' ? (await listProcesses(process)).some(item => item.pid === pid) : process.host.owner.signal(pid, signal)
+  return signal === 'EXIT'
+    ? (await listProcesses(process)).some(item => item.pid === pid)
+    : process.host.owner.signal(pid, signal)
 }
 
 /** Rewrites a leading `-9` or `-TERM` as `--signal 9` or `--signal TERM`. */
@@ -49,7 +57,11 @@ const normalizeSignalOption = ([first = '', ...rest]: readonly string[]): readon
     : [first, ...rest].slice(first === '' ? 1 : 0)
 
 /** `pidOfJob` resolves a job spec such as `%1` to a PID. */
-export async function kill(process: Process, args: readonly string[], pidOfJob?: (name: string) => number | undefined): Promise<number> {
+export async function kill(
+  process: Process,
+  args: readonly string[],
+  pidOfJob?: (name: string) => number | undefined
+): Promise<number> {
   const options = parseOptions(normalizeSignalOption(args), '+ s|n|signal= l')
   if (options.has('l')) {
     const translated = options.operands.map(text =>
@@ -62,7 +74,8 @@ export async function kill(process: Process, args: readonly string[], pidOfJob?:
   for (const target of options.expectOperands(1)) {
     if (/^-\d+$/.test(target)) throw unsupported(`a group of processes (${target})`)
     if (target === '0') {
-      // Without job control, a session is a single process group. The sender is signalled last, because the signal may kill it.
+      // Without job control, a session is a single process group. The sender is signalled last, because the signal may
+      // kill it.
       const group = process.table.all().filter(item => item.session === process.session && item !== process)
       for (const item of [...group.reverse(), process]) item.kill(signal)
       process.throwIfKilled()
@@ -95,12 +108,21 @@ const ps: Program = async (process, args) => {
   })
   const line = (cellOf: (column: (typeof selectedColumns)[number]) => string | number): string =>
     selectedColumns
-      .map(item => (item.width < 0 ? String(cellOf(item)).padEnd(-item.width) : String(cellOf(item)).padStart(item.width)))
+      .map(item =>
+        item.width < 0 ? String(cellOf(item)).padEnd(-item.width) : String(cellOf(item)).padStart(item.width)
+      )
       .join(' ')
       .trimEnd()
   const head = options.has('o') ? line(({ head }) => head) : 'PID   USER     TIME  COMMAND'
   const rows = selected.map(item => {
-    const cells = { pid: item.pid, ppid: item.ppid, user: users.get(item.uid) ?? item.uid, time: '0:00', stat: 'S', comm: nameOf(item) }
+    const cells = {
+      pid: item.pid,
+      ppid: item.ppid,
+      user: users.get(item.uid) ?? item.uid,
+      time: '0:00',
+      stat: 'S',
+      comm: nameOf(item)
+    }
     return line(({ name }) => cells[name as keyof typeof cells] ?? item.command)
   })
   await process.print(joinLines(head === '' || options.has('no-headers') ? rows : [head, ...rows]))
@@ -112,12 +134,18 @@ const searchOptions = 'f|full x|exact i|ignore-case n|newest o|oldest v|inverse 
 async function findProcesses(process: Process, options: ParsedOptions): Promise<readonly ProcessInfo[]> {
   const [source] = options.expectOperands(0, 1) as readonly string[]
   if (source === undefined && !options.has('P', 'u')) throw new ProgramError('no matching criteria specified', 2)
-  const regex = new Regex(source ?? '', 'extended', options.has('i'), inner => (options.has('x') ? `^(?:${inner})$` : inner))
+  const regex = new Regex(source ?? '', 'extended', options.has('i'), inner =>
+    options.has('x') ? `^(?:${inner})$` : inner
+  )
   const [ppid, user] = [options.number('P'), options.value('u')]
   const uid = user === undefined ? undefined : await resolveAccountId(process, 'user', user)
   const isMatch = (item: ProcessInfo): boolean =>
-    regex.test(options.has('f') ? item.command : nameOf(item)) && (ppid ?? item.ppid) === item.ppid && (uid ?? item.uid) === item.uid
-  const all = (await listProcesses(process)).filter(item => item.pid !== process.pid && isMatch(item) !== options.has('v'))
+    regex.test(options.has('f') ? item.command : nameOf(item)) &&
+    (ppid ?? item.ppid) === item.ppid &&
+    (uid ?? item.uid) === item.uid
+  const all = (await listProcesses(process)).filter(
+    item => item.pid !== process.pid && isMatch(item) !== options.has('v')
+  )
   return options.has('n') ? all.slice(-1) : options.has('o') ? all.slice(0, 1) : all
 }
 
@@ -155,7 +183,8 @@ const pidof: Program = async (process, args) => {
   const all = new Map((await listProcesses(process)).map(item => [item.pid, item]))
   for (const entry of await process.list('/proc').catch(() => [])) {
     const line = /^\d+$/.test(entry) ? await readFile(process, `/proc/${entry}/cmdline`).catch(() => '') : ''
-    const isContainerInit = line.slice(0, -1) === (process.host.run.standsFor ?? process.host.run.argv).map(toByteString).join('\0')
+    const isContainerInit =
+      line.slice(0, -1) === (process.host.run.standsFor ?? process.host.run.argv).map(toByteString).join('\0')
     if (line !== '' && !isContainerInit)
       all.set(Number(entry), { pid: Number(entry), ppid: 0, uid: 0, command: line.replaceAll('\0', ' ') })
   }

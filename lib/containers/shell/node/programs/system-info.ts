@@ -20,7 +20,9 @@ const id: Program = async (process, args) => {
   const options = parseOptions(args, 'u|user g|group G|groups n|name r|real')
   const [name] = options.expectOperands(0, 1) as readonly string[]
   const account =
-    name === undefined ? undefined : (await readAccounts(process, 'user')).find(fields => fields[0] === name || fields[2] === name)
+    name === undefined
+      ? undefined
+      : (await readAccounts(process, 'user')).find(fields => fields[0] === name || fields[2] === name)
   if (name !== undefined && account === undefined) throw new ProgramError(`unknown user ${name}`)
   const {
     uid = 0,
@@ -38,7 +40,9 @@ const id: Program = async (process, args) => {
     )
   }
   const [ids, names] = which === 'u' ? [[uid], users] : [which === 'g' ? [gid] : groupIds, groupNames]
-  await process.print(`${ids.map(numericId => (options.has('n') ? (names.get(numericId) ?? numericId) : numericId)).join(' ')}\n`)
+  await process.print(
+    `${ids.map(numericId => (options.has('n') ? (names.get(numericId) ?? numericId) : numericId)).join(' ')}\n`
+  )
   return options.has('n') && !ids.every(numericId => names.has(numericId)) ? 1 : 0
 }
 
@@ -54,13 +58,28 @@ const hostname: Program = async (process, args) => {
   // The first name in the pod's /etc/hosts entry is the fully qualified one.
   const hosts = (await readFile(process, '/etc/hosts').catch(() => '')).split('\n').map(line => line.split(/\s+/))
   const fqdn = hosts.find(([address, ...names]) => address === podIp && names.includes(hostname))?.[1] ?? hostname
-  const outputs = { s: hostname.split('.', 1)[0], f: fqdn, d: fqdn.split('.').slice(1).join('.'), i: podIp ?? '127.0.0.1' }
+  const outputs = {
+    s: hostname.split('.', 1)[0],
+    f: fqdn,
+    d: fqdn.split('.').slice(1).join('.'),
+    i: podIp ?? '127.0.0.1'
+  }
   await process.print(`${outputs[options.last('s', 'f', 'd', 'i') as keyof typeof outputs] ?? hostname}\n`)
 }
 
 const uname: Program = (process, args) => {
-  const options = parseOptions(args, 'a|all s|kernel-name n|nodename r|kernel-release v|kernel-version m|machine o|operating-system')
-  const fields = { s: 'Linux', n: process.host.run.hostname, r: '6.1.0-kabuki', v: '#1 SMP kabuki', m: 'x86_64', o: 'GNU/Linux' }
+  const options = parseOptions(
+    args,
+    'a|all s|kernel-name n|nodename r|kernel-release v|kernel-version m|machine o|operating-system'
+  )
+  const fields = {
+    s: 'Linux',
+    n: process.host.run.hostname,
+    r: '6.1.0-kabuki',
+    v: '#1 SMP kabuki',
+    m: 'x86_64',
+    o: 'GNU/Linux'
+  }
   const selected = Object.entries(fields).flatMap(([letter, text]) => (options.has('a', letter) ? [text] : []))
   return process.print(`${selected.join(' ') || fields.s}\n`)
 }
@@ -70,10 +89,13 @@ const free: Program = (process, args) => {
   const unit = parseOptions(args, 'b k m g h').last('b', 'k', 'm', 'g', 'h') ?? 'k'
   const size = (kibi: number): string =>
     unit === 'h' ? `${(kibi / 2 ** 20).toFixed(1)}G` : String(Math.floor(kibi * 1024 ** (1 - 'bkmg'.indexOf(unit))))
-  const row = (name: string, cells: readonly string[]): string => `${name.padEnd(7)}${cells.map(cell => cell.padStart(12)).join('')}\n`
+  const row = (name: string, cells: readonly string[]): string =>
+    `${name.padEnd(7)}${cells.map(cell => cell.padStart(12)).join('')}\n`
   const [total, used] = [memoryKibi, memoryKibi / 64]
   const head = row('', ['total', 'used', 'free', 'shared', 'buff/cache', 'available'])
-  return process.print(head + row('Mem:', [total, used, total - used, 0, 0, total - used].map(size)) + row('Swap:', [0, 0, 0].map(size)))
+  return process.print(
+    head + row('Mem:', [total, used, total - used, 0, 0, total - used].map(size)) + row('Swap:', [0, 0, 0].map(size))
+  )
 }
 
 /** Reads and, if permitted, writes the files under /proc/sys. A key may use dots or slashes. */
@@ -87,7 +109,8 @@ const sysctl: Program = async (process, args) => {
       if (options.has('e')) continue
       throw new ProgramError(`error: '${name}' is an unknown key`)
     }
-    if (newValue !== undefined) await withErrorContext(`error setting key '${key}'`, process.fs.writeFile(path, `${newValue}\n`))
+    if (newValue !== undefined)
+      await withErrorContext(`error setting key '${key}'`, process.fs.writeFile(path, `${newValue}\n`))
     if (newValue === undefined || !options.has('q'))
       await process.print(`${options.has('n') ? '' : `${key} = `}${await readFile(process, path)}`)
   }
@@ -103,10 +126,12 @@ const stty: Program = async (process, args) => {
   const { terminal } = process.file(0)
   if (terminal === undefined) throw new ProgramError('standard input: Not a tty')
   if (args[0] === 'size') return process.print(`${terminal.rows} ${terminal.columns}\n`)
-  if (args.length === 0 || args[0] === '-a') return process.print(`speed 38400 baud; rows ${terminal.rows}; columns ${terminal.columns};\n`)
+  if (args.length === 0 || args[0] === '-a')
+    return process.print(`speed 38400 baud; rows ${terminal.rows}; columns ${terminal.columns};\n`)
   for (const remaining = [...args]; remaining.length > 0; ) {
     const name = remaining.shift() as string
-    if (/^(rows|cols|columns)$/.test(name)) terminal[name === 'rows' ? 'rows' : 'columns'] = Number(remaining.shift()) || 1
+    if (/^(rows|cols|columns)$/.test(name))
+      terminal[name === 'rows' ? 'rows' : 'columns'] = Number(remaining.shift()) || 1
     else if (name !== 'sane' && name !== 'echo') throw unsupported(`the setting ${name}`)
   }
 }

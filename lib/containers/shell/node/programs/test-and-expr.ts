@@ -48,7 +48,11 @@ export async function testBinary(process: Process, left: string, operator: strin
 
 function compare<T extends string | bigint | number>(left: T, operator: string, right: T): boolean {
   const trueOperators =
-    left < right ? ['<', '<=', '!=', '-lt', '-le', '-ne'] : left > right ? ['>', '>=', '!=', '-gt', '-ge', '-ne'] : undefined
+    left < right
+      ? ['<', '<=', '!=', '-lt', '-le', '-ne']
+      : left > right
+        ? ['>', '>=', '!=', '-gt', '-ge', '-ne']
+        : undefined
   return (trueOperators ?? ['=', '==', '<=', '>=', '-eq', '-le', '-ge']).includes(operator)
 }
 
@@ -67,7 +71,8 @@ export async function test(
   const primary = async (): Promise<boolean> => {
     const word = args[at++]
     if (word === undefined) throw new ProgramError('argument expected', 2)
-    if (isBinary(args[at]) && at + 1 < args.length) return testBinary(process, word, args[at++] as string, args[at++] as string)
+    if (isBinary(args[at]) && at + 1 < args.length)
+      return testBinary(process, word, args[at++] as string, args[at++] as string)
     // POSIX resolves ambiguity by the number of arguments. The last argument is always a string, and so is the first of
     // three if the second is -a or -o.
     if (at === args.length || (args.length === 3 && at === 1 && /^-[ao]$/.test(args[1] as string))) return word !== ''
@@ -136,7 +141,8 @@ const expr: Program = async (process, args) => {
   const level = (at: number): string => {
     const operand = (): string => (at + 1 < exprPrecedence.length ? level(at + 1) : primary())
     let value = operand()
-    while (exprPrecedence[at]?.includes(remaining.at(-1) ?? '')) value = applyOperator(value, remaining.pop() as string, operand())
+    while (exprPrecedence[at]?.includes(remaining.at(-1) ?? ''))
+      value = applyOperator(value, remaining.pop() as string, operand())
     return value
   }
   const value = level(0)
@@ -148,5 +154,6 @@ const expr: Program = async (process, args) => {
 export const testPrograms: Readonly<Record<string, Program>> = {
   expr,
   test,
-  '[': (process, args) => (args.at(-1) === ']' ? test(process, args.slice(0, -1)) : Promise.reject(new ProgramError("missing ']'", 2)))
+  '[': (process, args) =>
+    args.at(-1) === ']' ? test(process, args.slice(0, -1)) : Promise.reject(new ProgramError("missing ']'", 2))
 }

@@ -11,11 +11,21 @@ export interface ProgramOutput {
 }
 
 export const stdoutResult = (stdout = '', exitCode = 0): ProgramOutput => ({ stdout, stderr: '', exitCode })
-export const errorResult = (stderr: string, exitCode = 1): ProgramOutput => ({ stdout: '', stderr: `${stderr}\n`, exitCode })
+export const errorResult = (stderr: string, exitCode = 1): ProgramOutput => ({
+  stdout: '',
+  stderr: `${stderr}\n`,
+  exitCode
+})
 
-/** Creates a program from a function that returns its output. `optionSpec` lists its options in the format of `parseOptions`. */
+/**
+ * Creates a program from a function that returns its output. `optionSpec` lists its options in the format of
+ * `parseOptions`.
+ */
 export const bufferedProgram =
-  (optionSpec: string, run: (process: Process, options: ParsedOptions) => ProgramOutput | Promise<ProgramOutput>): Program =>
+  (
+    optionSpec: string,
+    run: (process: Process, options: ParsedOptions) => ProgramOutput | Promise<ProgramOutput>
+  ): Program =>
   async (process, args) => {
     const { stdout, stderr, exitCode } = await run(process, parseOptions(args.map(fromByteString), optionSpec))
     await process.print(toByteString(stdout))
@@ -24,4 +34,5 @@ export const bufferedProgram =
   }
 
 /** The absolute path of an operand, without `.` and `..`. */
-export const absolutePathOf = ({ fs, cwd }: Process, operand: string): string => fs.resolvePath(fromByteString(cwd), operand)
+export const absolutePathOf = ({ fs, cwd }: Process, operand: string): string =>
+  fs.resolvePath(fromByteString(cwd), operand)

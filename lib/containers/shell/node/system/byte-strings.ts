@@ -4,10 +4,12 @@
 const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text)
 
 export const toByteString = (text: string): string => (isAscii(text) ? text : Buffer.from(text).toString('latin1'))
-export const fromByteString = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, 'latin1').toString())
+export const fromByteString = (bytes: string): string =>
+  isAscii(bytes) ? bytes : Buffer.from(bytes, 'latin1').toString()
 
 export const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1')
-export const fromBuffer = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
+export const fromBuffer = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 
 /**
  * Returns a copy that shares no memory with the original. In V8, a slice keeps its whole parent string alive, which the
@@ -22,7 +24,17 @@ export const compareBytes = (a: string, b: string): number => (a < b ? -1 : a > 
 
 export const joinLines = (texts: readonly (string | number)[]): string => texts.map(text => `${text}\n`).join('')
 
-const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', e: '\x1b', E: '\x1b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const escapes: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  e: '\x1b',
+  E: '\x1b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v'
+}
 const escapePatterns = {
   echo: /\\(0[0-7]{0,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\])/g,
   argument: /\\(0[0-7]{0,3}|[0-7]{1,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\])/g,
@@ -35,7 +47,9 @@ export function expandEscapes(text: string, form: keyof typeof escapePatterns): 
     if (/^[0-7]/.test(name)) return String.fromCharCode(Number.parseInt(name, 8) & 255)
     if (name.length === 1) return escapes[name] ?? name
     const number = Number.parseInt(name.slice(1), 16)
-    return name.startsWith('x') ? String.fromCharCode(number) : toByteString(String.fromCodePoint(Math.min(number, 0x10ffff)))
+    return name.startsWith('x')
+      ? String.fromCharCode(number)
+      : toByteString(String.fromCodePoint(Math.min(number, 0x10ffff)))
   })
 }
 

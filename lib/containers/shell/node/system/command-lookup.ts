@@ -13,7 +13,8 @@ const interpretersMax = 4 // Linux has the same limit on scripts that are interp
 /** Thrown when a command cannot be started. The exit code is 127 if it was not found, and 126 otherwise. */
 export class ExecFailure extends ProgramError {}
 
-const isKnownProgram = ({ host }: Process, name: string): boolean => host.programs.has(name) || host.run.programs?.includes(name) === true
+const isKnownProgram = ({ host }: Process, name: string): boolean =>
+  host.programs.has(name) || host.run.programs?.includes(name) === true
 
 /** Returns the path of a command's executable, or undefined if there is none. */
 export async function findExecutable(
@@ -22,7 +23,8 @@ export async function findExecutable(
   path = process.env.get('PATH') ?? defaultPath
 ): Promise<string | undefined> {
   if (name.includes('/')) return (await process.stat(name)) !== undefined || isBuiltIn(process, name) ? name : undefined
-  const candidates = name === '' ? [] : path.split(':').map(folder => `${folder.replace(/(.)\/$/, '$1') || '.'}/${name}`)
+  const candidates =
+    name === '' ? [] : path.split(':').map(folder => `${folder.replace(/(.)\/$/, '$1') || '.'}/${name}`)
   for (const candidate of candidates) {
     const stats = await process.stat(candidate)
     if (stats?.isFile === true && (stats.mode & 0o111) !== 0) return candidate
@@ -31,10 +33,15 @@ export async function findExecutable(
 }
 
 /** Images differ in where they install programs, so a known program is found in every standard bin directory. */
-const isBuiltIn = (process: Process, path: string): boolean => systemBinPattern.test(path) && isKnownProgram(process, baseName(path))
+const isBuiltIn = (process: Process, path: string): boolean =>
+  systemBinPattern.test(path) && isKnownProgram(process, baseName(path))
 
 /** Returns a function that runs the command in `process`. Throws an `ExecFailure` if the command cannot be run. */
-export async function loadExecutable(process: Process, argv: readonly string[], depth = 0): Promise<() => Promise<number>> {
+export async function loadExecutable(
+  process: Process,
+  argv: readonly string[],
+  depth = 0
+): Promise<() => Promise<number>> {
   const [name = '', ...args] = argv
   const file = await findExecutable(process, name)
   if (file === undefined) throw new ExecFailure(`${name}: not found`, 127)
@@ -57,7 +64,8 @@ export async function loadExecutable(process: Process, argv: readonly string[], 
 }
 
 /** Replaces the process's program with the command, and returns its exit code. */
-export const exec = async (process: Process, argv: readonly string[]): Promise<number> => (await loadExecutable(process, argv))()
+export const exec = async (process: Process, argv: readonly string[]): Promise<number> =>
+  (await loadExecutable(process, argv))()
 
 /** Starts the command as a child. `prepare` may change what the child has inherited. */
 export function spawn(process: Process, argv: readonly string[], prepare?: (child: Process) => void): Process {
@@ -66,7 +74,12 @@ export function spawn(process: Process, argv: readonly string[], prepare?: (chil
   return child.start(() => exec(child, argv))
 }
 
-async function run(process: Process, argv: readonly string[], program: Program, args: readonly string[]): Promise<number> {
+async function run(
+  process: Process,
+  argv: readonly string[],
+  program: Program,
+  args: readonly string[]
+): Promise<number> {
   process.argv = argv
   for (const [signal, handler] of process.handlers) if (handler !== 'ignore') process.handlers.delete(signal)
   try {
@@ -84,7 +97,12 @@ const imageProgram =
   (name: string): Program =>
   async (process, args) => {
     const env = Object.fromEntries([...process.env].map(([key, value]) => [fromByteString(key), fromByteString(value)]))
-    const call = { argv: [name, ...args.map(fromByteString)], cwd: fromByteString(process.cwd), env, isExec: process.session.isExec }
+    const call = {
+      argv: [name, ...args.map(fromByteString)],
+      cwd: fromByteString(process.cwd),
+      env,
+      isExec: process.session.isExec
+    }
     const { stdout, stderr, exitCode } = await process.host.call(call, process.signal)
     await process.print(toByteString(stdout))
     await process.warn(toByteString(stderr))

@@ -26,13 +26,20 @@ export async function resolve(process: Process, name: string): Promise<{ name: s
   const hostsAddress = matching.find(net.isIPv4) ?? matching[0]
   if (hostsAddress !== undefined) return { name, addresses: [hostsAddress] }
   const ipv4Result = await searchDns(process, { name, type: 'A' })
-  const hasNoIpv4 = ipv4Result.response.status === 'NOERROR' && !ipv4Result.response.records.some(record => 'address' in record)
+  const hasNoIpv4 =
+    ipv4Result.response.status === 'NOERROR' && !ipv4Result.response.records.some(record => 'address' in record)
   const found = hasNoIpv4 ? await searchDns(process, { name, type: 'AAAA' }) : ipv4Result
-  return { name: found.name, addresses: found.response.records.flatMap(record => ('address' in record ? [record.address] : [])) }
+  return {
+    name: found.name,
+    addresses: found.response.records.flatMap(record => ('address' in record ? [record.address] : []))
+  }
 }
 
 /** Looks up a name using the search list in resolv.conf. */
-export async function searchDns(process: Process, { name, type }: DnsQuestion): Promise<{ name: string; response: DnsResponse }> {
+export async function searchDns(
+  process: Process,
+  { name, type }: DnsQuestion
+): Promise<{ name: string; response: DnsResponse }> {
   const conf = await process.fs.readFile('/etc/resolv.conf').catch(() => '')
   let response: DnsResponse = { status: 'NXDOMAIN', records: [], additional: [] }
   for (const candidate of namesToTry(name, readResolvConf(conf))) {
@@ -76,7 +83,9 @@ export async function openConnection(
   const destination = await resolveSocketAddress(process, host, port)
   if (transport === 'TCP') {
     const connect: CancellableOperation<Connection> = done => {
-      const socket = network.connect(destination, destination.from, machine, timeoutMs, error => done(error, new Connection(socket)))
+      const socket = network.connect(destination, destination.from, machine, timeoutMs, error =>
+        done(error, new Connection(socket))
+      )
       return () => socket.destroy()
     }
     return runSocketOperation(process, connect)
@@ -134,7 +143,9 @@ export class Connection extends Stream {
     return undefined
   }
 
-  /** Pending output is still sent. Incoming data is discarded, because unread bytes would turn the close into a reset. */
+  /**
+   * Pending output is still sent. Incoming data is discarded, because unread bytes would turn the close into a reset.
+   */
   protected override close(): void {
     const socket = this.#socket
     socket.removeAllListeners('readable').resume().end()
@@ -157,7 +168,9 @@ export async function listen(process: Process, port: number): Promise<() => Prom
         connectionArrived.notify()
       })
       server.on('error', reject)
-      server.listen({ host, port, exclusive: true }, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
+      server.listen({ host, port, exclusive: true }, () =>
+        resolve({ socket: server, port: (server.address() as net.AddressInfo).port })
+      )
     })
   const { socket: server } = await bind(addresses, { transport: 'TCP', address, port }, open)
   const close = (): void => {
@@ -168,7 +181,8 @@ export async function listen(process: Process, port: number): Promise<() => Prom
   if (process.signal.aborted) close()
   else process.signal.addEventListener('abort', close)
   return async () => {
-    for (process.throwIfKilled(); backlog.length === 0; process.throwIfKilled()) await connectionArrived.wait(process.signal)
+    for (process.throwIfKilled(); backlog.length === 0; process.throwIfKilled())
+      await connectionArrived.wait(process.signal)
     return new Connection(backlog.shift() as net.Socket)
   }
 }

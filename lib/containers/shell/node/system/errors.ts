@@ -16,7 +16,8 @@ export class ProgramError extends Error {
  * Returns the error for a feature that only the real program has. The exit code is 2, because programs such as grep and
  * cmp use 1 for a negative result.
  */
-export const unsupported = (feature: string): ProgramError => new ProgramError(`${feature} is not supported by kabuki's simulated shell`, 2)
+export const unsupported = (feature: string): ProgramError =>
+  new ProgramError(`${feature} is not supported by kabuki's simulated shell`, 2)
 
 /**
  * Thrown to unwind the stack of a process that a signal has killed. Any code that catches it must rethrow it, except
@@ -47,7 +48,9 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'Connection timed out'
 }
 
-/** Returns the strerror(3) text for an error. An error without a code did not come from a system call, and is rethrown. */
+/**
+ * Returns the strerror(3) text for an error. An error without a code did not come from a system call, and is rethrown.
+ */
 export function strerror(error: unknown): string {
   const code = errorCodeOf(error)
   if (code === undefined) throw error

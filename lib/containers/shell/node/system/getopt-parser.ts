@@ -52,7 +52,8 @@ export function parseOptions(args: readonly string[], spec: string): ParsedOptio
   const addOption = (flag: string, attached: string | undefined): boolean => {
     const option = definitions.get(flag)
     if (option === undefined) throw unsupported(`option ${flag}`)
-    if (option.value === '' && attached !== undefined && flag.startsWith('--')) throw new ProgramError(`option ${flag} takes no value`, 2)
+    if (option.value === '' && attached !== undefined && flag.startsWith('--'))
+      throw new ProgramError(`option ${flag} takes no value`, 2)
     const value = option.value === '' ? '' : (attached ?? (option.value === '=' ? remaining.pop() : ''))
     if (value === undefined) throw new ProgramError(`option ${flag} requires an argument`, 2)
     options.entries.push([option.name, value])

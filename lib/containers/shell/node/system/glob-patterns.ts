@@ -30,13 +30,15 @@ export class GlobPattern {
   readonly #tokens: readonly Token[]
 
   constructor(source: string, ignoresCase = false) {
-    this.#tokens = [...checkSearchSize(source).matchAll(tokenPattern)].map(([all, negation, members, escaped]): Token => {
-      if (all === '*') return '*'
-      if (all === '?') return () => true
-      const has = members === undefined ? (char: string) => char === (escaped ?? all) : bracketMatcher(members)
-      const test = ignoresCase ? (char: string) => has(lowerCase(char)) || has(upperCase(char)) : has
-      return negation ? char => !test(char) : test
-    })
+    this.#tokens = [...checkSearchSize(source).matchAll(tokenPattern)].map(
+      ([all, negation, members, escaped]): Token => {
+        if (all === '*') return '*'
+        if (all === '?') return () => true
+        const has = members === undefined ? (char: string) => char === (escaped ?? all) : bracketMatcher(members)
+        const test = ignoresCase ? (char: string) => has(lowerCase(char)) || has(upperCase(char)) : has
+        return negation ? char => !test(char) : test
+      }
+    )
   }
 
   matches(text: string): boolean {
@@ -49,7 +51,12 @@ export class GlobPattern {
   }
 
   matchSuffix(text: string, isLongest: boolean): number {
-    return matchLength(this.#tokens.toReversed(), checkSearchSize(text).length, at => text.charAt(text.length - 1 - at), isLongest)
+    return matchLength(
+      this.#tokens.toReversed(),
+      checkSearchSize(text).length,
+      at => text.charAt(text.length - 1 - at),
+      isLongest
+    )
   }
 }
 
@@ -67,7 +74,12 @@ function bracketMatcher(members: string): (char: string) => boolean {
 }
 
 /** Tracks all possible positions in the pattern at once, like an NFA, so it never backtracks. */
-function matchLength(tokens: readonly Token[], length: number, charAt: (at: number) => string, isLongest: boolean): number {
+function matchLength(
+  tokens: readonly Token[],
+  length: number,
+  charAt: (at: number) => string,
+  isLongest: boolean
+): number {
   const addState = (states: number[], first: number): void => {
     for (let state = first; ; state++) {
       if (state > (states.at(-1) ?? -1)) states.push(state)

@@ -1,4 +1,5 @@
-// Functions with which programs read their input in chunks, by line or all at once. Buffered input counts towards the process's memory.
+// Functions with which programs read their input in chunks, by line or all at once. Buffered input counts towards the
+// process's memory.
 
 import { strerror, withErrorContext } from './errors.js'
 import { type Process, stringOverheadBytes } from './process.js'
@@ -12,7 +13,12 @@ export async function* iterateChunks(process: Process, stream: Stream): AsyncGen
  * Returns the next line including any terminator, or undefined at the end of input. Data after the line stays in the
  * stream for the next reader.
  */
-export async function readLine(process: Process, stream: Stream, terminator = '\n', signal = process.signal): Promise<string | undefined> {
+export async function readLine(
+  process: Process,
+  stream: Stream,
+  terminator = '\n',
+  signal = process.signal
+): Promise<string | undefined> {
   let line = ''
   for (;;) {
     const chunk = await process.read(stream, signal)
@@ -29,7 +35,11 @@ export async function readLine(process: Process, stream: Stream, terminator = '\
 
 /** Yields lines without their terminators. */
 export async function* iterateLines(process: Process, stream: Stream, terminator = '\n'): AsyncGenerator<string> {
-  for (let line = await readLine(process, stream, terminator); line !== undefined; line = await readLine(process, stream, terminator))
+  for (
+    let line = await readLine(process, stream, terminator);
+    line !== undefined;
+    line = await readLine(process, stream, terminator)
+  )
     yield line.endsWith(terminator) ? line.slice(0, -1) : line
 }
 
@@ -80,10 +90,15 @@ export function forEachInput(
   names: readonly string[],
   action: (stream: Stream, name: string) => Promise<unknown>
 ): Promise<number> {
-  return forEachOperand(process, names.length === 0 ? ['-'] : names, name => process.withFile(name, 'read', stream => action(stream, name)))
+  return forEachOperand(process, names.length === 0 ? ['-'] : names, name =>
+    process.withFile(name, 'read', stream => action(stream, name))
+  )
 }
 
-/** Calls `action` for each name. If a system call fails, it prints the error with the prefix from `errorPrefix` and continues. */
+/**
+ * Calls `action` for each name. If a system call fails, it prints the error with the prefix from `errorPrefix` and
+ * continues.
+ */
 export async function forEachOperand(
   process: Process,
   names: readonly string[],

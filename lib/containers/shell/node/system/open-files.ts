@@ -19,7 +19,8 @@ const randomDevice = (): Stream => new Device({ read: () => fromBuffer(randomByt
 const devices: Readonly<Record<string, () => Stream>> = {
   '/dev/null': nullStream,
   '/dev/zero': () => new Device({ read: () => '\0'.repeat(streamChunkBytes), write: ignore }),
-  '/dev/full': () => new Device({ read: () => '\0'.repeat(streamChunkBytes), write: () => Promise.reject(systemError('ENOSPC')) }),
+  '/dev/full': () =>
+    new Device({ read: () => '\0'.repeat(streamChunkBytes), write: () => Promise.reject(systemError('ENOSPC')) }),
   '/dev/random': randomDevice,
   '/dev/urandom': randomDevice
 }
@@ -34,7 +35,8 @@ export async function openFile(process: Process, name: string, mode: OpenMode): 
   const { fs } = process
   const existing = fs.nodeAt(path)
   if (mode === 'read') await fs.readAt(path, 0, 0)
-  else if (mode === 'write' && (existing?.kind !== 'file' || existing.special === undefined)) await fs.writeFile(path, '')
+  else if (mode === 'write' && (existing?.kind !== 'file' || existing.special === undefined))
+    await fs.writeFile(path, '')
   else await fs.appendFile(path, '')
   const location = fs.locate(path)
   if (location?.node.kind !== 'file') throw systemError('EISDIR')
@@ -74,7 +76,11 @@ async function openPipe(process: Process, node: Inode, mode: OpenMode): Promise<
       reader.release()
       writer.release()
     }
-    return new Device({ read: signal => reader.read(signal), write: (bytes, signal) => writer.write(bytes, signal), close }).retain()
+    return new Device({
+      read: signal => reader.read(signal),
+      write: (bytes, signal) => writer.write(bytes, signal),
+      close
+    }).retain()
   }
   const stream = (mode === 'read' ? pipe.reader() : pipe.writer()).retain()
   await pipe.waitForPeer(mode === 'read' ? 'writer' : 'reader', process.signal)
@@ -106,7 +112,8 @@ export class FileStream extends Stream {
   override async write(text: string): Promise<void> {
     if (this.#mode === 'read') throw systemError('EBADF')
     // The filesystem already counts an unlinked file's space as free, so further writes to it are accounted separately.
-    if (this.node.links === 0 && !(this.#tree instanceof HostTree)) this.#unlinkedTree ??= new FileTree(removedBytesMax, this.#tree.nowMs)
+    if (this.node.links === 0 && !(this.#tree instanceof HostTree))
+      this.#unlinkedTree ??= new FileTree(removedBytesMax, this.#tree.nowMs)
     const isAppended = this.#mode === 'append' || (this.#mode === 'write' && this.node.deviceBytes === undefined)
     const tree = this.#unlinkedTree ?? this.#tree
     tree.writeAt(this.node, isAppended ? this.size : this.position, toBuffer(text), 'write')

@@ -45,7 +45,11 @@ export function formatFloat(conversion: PrintfConversion, value: number): string
   const { flags, precision = 6, letter } = conversion
   const magnitude = Math.abs(value)
   const formatter = { f: formatFixed, e: formatScientific, g: formatGeneral }[letter.toLowerCase()] ?? formatGeneral
-  const digits = Number.isFinite(magnitude) ? formatter(magnitude, Math.min(precision, 90)) : Number.isNaN(magnitude) ? 'nan' : 'inf'
+  const digits = Number.isFinite(magnitude)
+    ? formatter(magnitude, Math.min(precision, 90))
+    : Number.isNaN(magnitude)
+      ? 'nan'
+      : 'inf'
   const text = pad(conversion, signOf(flags, value < 0), digits, Number.isFinite(magnitude))
   return /[A-Z]/.test(letter) ? text.toUpperCase() : text
 }
@@ -55,7 +59,9 @@ const signOf = (flags: string, isNegative: boolean): string =>
 
 function pad({ flags, width }: PrintfConversion, sign: string, digits: string, allowsZeroPadding: boolean): string {
   if (flags.includes('-')) return (sign + digits).padEnd(width)
-  return flags.includes('0') && allowsZeroPadding ? sign + digits.padStart(width - sign.length, '0') : (sign + digits).padStart(width)
+  return flags.includes('0') && allowsZeroPadding
+    ? sign + digits.padStart(width - sign.length, '0')
+    : (sign + digits).padStart(width)
 }
 
 function formatFixed(magnitude: number, precision: number): string {
@@ -73,6 +79,9 @@ const formatScientific = (magnitude: number, precision: number): string =>
 function formatGeneral(magnitude: number, precision: number): string {
   const digits = Math.max(1, precision)
   const exponent = Number(magnitude.toExponential(digits - 1).split('e')[1])
-  const text = exponent < -4 || exponent >= digits ? formatScientific(magnitude, digits - 1) : formatFixed(magnitude, digits - 1 - exponent)
+  const text =
+    exponent < -4 || exponent >= digits
+      ? formatScientific(magnitude, digits - 1)
+      : formatFixed(magnitude, digits - 1 - exponent)
   return text.replace(/(\.\d*?)0*(e|$)/, '$1$2').replace(/\.(e|$)/, '$1')
 }

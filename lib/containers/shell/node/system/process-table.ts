@@ -86,13 +86,16 @@ export class ProcessTable {
 
   /** Registers a process and returns its new PID. */
   add(process: Process): number {
-    if (this.#processes.size >= processesMax) throw new ProgramError(`can't fork: a container may have ${processesMax} processes`, 2)
+    if (this.#processes.size >= processesMax)
+      throw new ProgramError(`can't fork: a container may have ${processesMax} processes`, 2)
     this.#processes.set(++this.#lastPid, process)
     tables.add(this)
     return this.#lastPid
   }
 
-  /** Unregisters a process. If it is the container's first process, all others are killed, as in a Linux PID namespace. */
+  /**
+   * Unregisters a process. If it is the container's first process, all others are killed, as in a Linux PID namespace.
+   */
   remove({ pid }: Process): void {
     this.#processes.delete(pid)
     if (pid === this.firstPid) for (const other of this.all()) other.kill('KILL')
@@ -131,12 +134,16 @@ export class ProcessTable {
     threadBytes += bytes
     if (bytes <= 0) return
     if (this.#bytes > this.#bytesMax) {
-      const limitName = this.#bytesMax < containerBytesMax ? "the container's limit" : "what kabuki's simulated shell allows"
+      const limitName =
+        this.#bytesMax < containerBytesMax ? "the container's limit" : "what kabuki's simulated shell allows"
       this.#oomKill(process.session, `it took more than ${Math.ceil(this.#bytesMax / 2 ** 20)} MiB, ${limitName}`)
     } else if (threadBytes > threadBytesMax) {
       const largest = [...tables].reduce((max, other) => (other.#bytes > max.#bytes ? other : max))
       const { session } = largest.all().reduce((max, other) => (other.memoryBytes > max.memoryBytes ? other : max))
-      largest.#oomKill(session, `the shells of its node took more than ${threadBytesMax >> 20} MiB, and this one the most`)
+      largest.#oomKill(
+        session,
+        `the shells of its node took more than ${threadBytesMax >> 20} MiB, and this one the most`
+      )
     }
   }
 

@@ -24,8 +24,13 @@ export class Regex {
   constructor(source: string, syntax: RegexSyntax, ignoresCase = false, wrap = (inner: string): string => inner) {
     if (source.length > sourceBytesMax) throw unsupported(`an expression of more than ${sourceBytesMax} bytes`)
     const inner =
-      syntax === 'perl' ? source : syntax === 'fixed' ? [...source].map(escapeLiteral).join('') : toRe2Syntax(source, syntax === 'extended')
-    const flags = RE2JS.DOTALL | (syntax === 'perl' ? 0 : RE2JS.LONGEST_MATCH) | (ignoresCase ? RE2JS.CASE_INSENSITIVE : 0)
+      syntax === 'perl'
+        ? source
+        : syntax === 'fixed'
+          ? [...source].map(escapeLiteral).join('')
+          : toRe2Syntax(source, syntax === 'extended')
+    const flags =
+      RE2JS.DOTALL | (syntax === 'perl' ? 0 : RE2JS.LONGEST_MATCH) | (ignoresCase ? RE2JS.CASE_INSENSITIVE : 0)
     try {
       this.#compiled = RE2JS.compile(wrap(inner), flags)
     } catch (error) {
@@ -53,7 +58,11 @@ export class Regex {
   /** Yields non-overlapping matches. An empty match directly after another match is skipped. */
   *findAll(text: string): Generator<RegexMatch> {
     let previousEnd = -1
-    for (let match = this.find(text); match !== undefined; match = this.find(text, match.end + (match.end === match.start ? 1 : 0))) {
+    for (
+      let match = this.find(text);
+      match !== undefined;
+      match = this.find(text, match.end + (match.end === match.start ? 1 : 0))
+    ) {
       if (match.end > match.start || match.start !== previousEnd) yield match
       previousEnd = match.end
     }
@@ -81,7 +90,8 @@ function toRe2Syntax(source: string, isExtended: boolean): string {
     const wasAtStart: boolean = isAtStart
     isAtStart = false
     if ('(){|+?'.includes(char) && isEscaped !== isExtended) {
-      const bound = char === '{' ? (isExtended ? /^(\d*)(,?\d*)\}/ : /^(\d*)(,?\d*)\\\}/).exec(source.slice(at + 1)) : null
+      const bound =
+        char === '{' ? (isExtended ? /^(\d*)(,?\d*)\}/ : /^(\d*)(,?\d*)\\\}/).exec(source.slice(at + 1)) : null
       if (bound !== null && bound[0].length > 1) {
         result += `{${bound[1] || 0}${bound[2]}}`
         at += bound[0].length
@@ -91,7 +101,10 @@ function toRe2Syntax(source: string, isExtended: boolean): string {
       if (/[1-9]/.test(char)) throw unsupported(`the back-reference \\${char} within an expression`)
       const hex = char === 'x' ? /^[\da-fA-F]{2}/.exec(source.slice(at + 1))?.[0] : undefined
       at += hex?.length ?? 0
-      result += hex !== undefined ? `\\x${hex}` : (escapes[char] ?? (/[wWsSbBntrfv]/.test(char) ? `\\${char}` : escapeLiteral(char)))
+      result +=
+        hex !== undefined
+          ? `\\x${hex}`
+          : (escapes[char] ?? (/[wWsSbBntrfv]/.test(char) ? `\\${char}` : escapeLiteral(char)))
     } else if (char === '[') {
       const end = findBracketEnd(source, at)
       if (end < 0) throw new ProgramError(`bad regex '${source}': unmatched [`, 2)
@@ -99,7 +112,9 @@ function toRe2Syntax(source: string, isExtended: boolean): string {
       at = end
     } else {
       const isAnchor: boolean =
-        char === '^' ? isExtended || wasAtStart : char === '$' && (isExtended || /^($|\\[)|])/.test(source.slice(at + 1)))
+        char === '^'
+          ? isExtended || wasAtStart
+          : char === '$' && (isExtended || /^($|\\[)|])/.test(source.slice(at + 1)))
       result += isAnchor || char === '.' || (char === '*' && !wasAtStart) ? char : escapeLiteral(char)
       isAtStart = isAnchor && char === '^'
     }
@@ -119,7 +134,11 @@ function translateBracket(inside: string): string {
   const members = inside
     .slice(isNegated ? 1 : 0)
     .replace(/\[:\w+:\]|(.)-(.)|./gs, (all, from?: string, to?: string) =>
-      from !== undefined && to !== undefined ? `${escapeLiteral(from)}-${escapeLiteral(to)}` : all.length > 1 ? all : escapeLiteral(all)
+      from !== undefined && to !== undefined
+        ? `${escapeLiteral(from)}-${escapeLiteral(to)}`
+        : all.length > 1
+          ? all
+          : escapeLiteral(all)
     )
   return `[${isNegated ? '^' : ''}${members}]`
 }

@@ -7,7 +7,9 @@ export const signalNames: readonly string[] = (
   'VTALRM PROF WINCH IO PWR SYS'
 ).split(' ')
 
-/** The signals that a process survives without a handler. `EXIT` is signal 0, which only checks that the process exists. */
+/**
+ * The signals that a process survives without a handler. `EXIT` is signal 0, which only checks that the process exists.
+ */
 export const nonFatalSignals: ReadonlySet<string> = new Set(['EXIT', 'CHLD', 'CONT', 'URG', 'WINCH'])
 
 /** The signals that the shell port's protocol supports. */

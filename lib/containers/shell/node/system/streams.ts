@@ -122,7 +122,8 @@ export class Pipe {
   /** Waits until the given end of the pipe has been opened, as open(2) does for a named pipe. */
   async waitForPeer(end: 'reader' | 'writer', signal: AbortSignal): Promise<void> {
     const before = this.#totalOpens[end]
-    while (this.#openCount[end] === 0 && this.#totalOpens[end] === before && !signal.aborted) await this.#changed.wait(signal)
+    while (this.#openCount[end] === 0 && this.#totalOpens[end] === before && !signal.aborted)
+      await this.#changed.wait(signal)
   }
 
   #openEnd(end: 'reader' | 'writer', operations: DeviceOperations): Stream {

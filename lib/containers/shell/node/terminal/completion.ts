@@ -26,7 +26,9 @@ export async function completionsOf(
   const limited = names.slice(0, candidatesMax)
   const isFolder = async (name: string): Promise<boolean> =>
     (await fs.stat(`${directory}/${name}`).catch(() => undefined))?.isDirectory === true
-  const candidates = await Promise.all(limited.map(async name => `${folder}${name}${!isCommand && (await isFolder(name)) ? '/' : ' '}`))
+  const candidates = await Promise.all(
+    limited.map(async name => `${folder}${name}${!isCommand && (await isFolder(name)) ? '/' : ' '}`)
+  )
   return { word, candidates: candidates.sort() }
 }
 

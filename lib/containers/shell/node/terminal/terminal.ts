@@ -58,7 +58,8 @@ export class ShellTerminal implements ShellInput {
   /** Redraws the prompt and the current line for a newly attached client. */
   refresh(): void {
     const { prompt } = this.#reader ?? {}
-    if (prompt !== undefined) this.#write(`\r${prompt}${this.#text.join('')}\x1b[K${cursorLeft(this.#text.length - this.#cursor)}`)
+    if (prompt !== undefined)
+      this.#write(`\r${prompt}${this.#text.join('')}\x1b[K${cursorLeft(this.#text.length - this.#cursor)}`)
   }
 
   /** Reads the next line, including its newline. Returns undefined at the end of input or if the signal is aborted. */
@@ -66,7 +67,9 @@ export class ShellTerminal implements ShellInput {
     return this.#read({ prompt }, signal)
   }
 
-  /** Reads a single key, for full-screen programs. Returns undefined at the end of input or if the signal is aborted. */
+  /**
+   * Reads a single key, for full-screen programs. Returns undefined at the end of input or if the signal is aborted.
+   */
   readKey(signal: AbortSignal): Promise<string | undefined> {
     return this.#read({ prompt: undefined, isRaw: true }, signal)
   }
@@ -164,7 +167,9 @@ export class ShellTerminal implements ShellInput {
       case 'complete':
         return void this.#complete()
       case 'clear':
-        this.#write(`\x1b[H\x1b[2J${this.#reader?.prompt ?? ''}${this.#text.join('')}${cursorLeft(length - this.#cursor)}`)
+        this.#write(
+          `\x1b[H\x1b[2J${this.#reader?.prompt ?? ''}${this.#text.join('')}${cursorLeft(length - this.#cursor)}`
+        )
     }
   }
 

@@ -5,7 +5,8 @@ type Mode = 'normal' | 'insert' | 'command' | 'search'
 
 /** The actions that the caller must take after a key press. */
 export interface EditorRequest {
-  readonly write?: { readonly path: string | undefined; readonly text: string } // An undefined path means the file that was opened.
+  /** An undefined path means the file that was opened. */
+  readonly write?: { readonly path: string | undefined; readonly text: string }
   readonly shouldQuit?: boolean
 }
 
@@ -63,12 +64,22 @@ export class ViEditor {
    * Renders the editor for a terminal of the given size. Returns the visible lines, including the status line, and the
    * cursor position.
    */
-  view(rows: number, columns: number): { readonly lines: readonly string[]; readonly row: number; readonly column: number } {
+  view(
+    rows: number,
+    columns: number
+  ): { readonly lines: readonly string[]; readonly row: number; readonly column: number } {
     const textRows = Math.max(1, rows - 1)
     this.#top = Math.min(this.#row, Math.max(this.#top, this.#row - textRows + 1))
-    const visible = this.#lines.slice(this.#top, this.#top + textRows).map(line => line.replaceAll('\t', ' ').slice(0, columns))
+    const visible = this.#lines
+      .slice(this.#top, this.#top + textRows)
+      .map(line => line.replaceAll('\t', ' ').slice(0, columns))
     while (visible.length < textRows) visible.push('~')
-    const commandLine = this.#mode === 'command' ? `:${this.#pendingInput}` : this.#mode === 'search' ? `/${this.#pendingInput}` : undefined
+    const commandLine =
+      this.#mode === 'command'
+        ? `:${this.#pendingInput}`
+        : this.#mode === 'search'
+          ? `/${this.#pendingInput}`
+          : undefined
     const statusLine = commandLine ?? (this.#mode === 'insert' ? '-- INSERT --' : this.message)
     const cursor =
       commandLine === undefined
@@ -277,14 +288,16 @@ export class ViEditor {
    */
   #runExCommand(command: string): EditorRequest {
     const [, name = '', force, path] = /^(wq|w|q|x)(!?)(?:\s+(\S+))?$/.exec(command) ?? []
-    const [, all, from = '', to = '', flags = ''] = /^(%?)s\/((?:\\.|[^/])*)\/((?:\\.|[^/])*)\/?(g?)$/.exec(command) ?? []
+    const [, all, from = '', to = '', flags = ''] =
+      /^(%?)s\/((?:\\.|[^/])*)\/((?:\\.|[^/])*)\/?(g?)$/.exec(command) ?? []
     if (/^\d+$/.test(command)) this.#move(Number(command) - 1, 0)
     else if (all !== undefined) this.#replace(all === '%', from, to, flags)
     else if (name === 'q') {
       if (!this.#isChanged || force === '!') return { shouldQuit: true }
       this.message = 'No write since last change (:q! overrides)'
     } else if (name !== '') {
-      if (this.#name !== '' || path !== undefined) return { write: { path, text: this.text }, ...(name !== 'w' && { shouldQuit: true }) }
+      if (this.#name !== '' || path !== undefined)
+        return { write: { path, text: this.text }, ...(name !== 'w' && { shouldQuit: true }) }
       this.message = 'No current filename'
     } else this.message = `:${command} is not supported by this editor`
     return {}
@@ -295,7 +308,9 @@ export class ViEditor {
       const pattern = new RegExp(from, flags)
       const text = to.replaceAll('\\/', '/')
       this.#change(() => {
-        this.#lines = this.#lines.map((line, row) => (isAllLines || row === this.#row ? line.replace(pattern, text) : line))
+        this.#lines = this.#lines.map((line, row) =>
+          isAllLines || row === this.#row ? line.replace(pattern, text) : line
+        )
       })
     } catch {
       this.message = `:s bad search pattern ${from}`

@@ -1,4 +1,5 @@
-// Encodes and parses the subset of DER (ITU-T X.690) that certificates need. Each value consists of a tag, a length and its content.
+// Encodes and parses the subset of DER (ITU-T X.690) that certificates need. Each value consists of a tag, a length and
+// its content.
 
 import { type DerValue as DerOf, derTags, formatPem, readDer } from '../../../../runtime/std/index.js'
 
@@ -22,7 +23,10 @@ export const set = (...parts: readonly Uint8Array[]): Buffer => der(tags.set, ..
 export const octetString = (...parts: readonly Uint8Array[]): Buffer => der(tags.octets, ...parts)
 export const derTrue = der(tags.boolean, Buffer.of(0xff))
 export const bitString = (...parts: readonly Uint8Array[]): Buffer => der(tags.bits, Buffer.of(0), ...parts)
-/** Encodes a value with the context-specific tag `[number]`. The content is DER values, or raw bytes if `isPrimitive` is set. */
+/**
+ * Encodes a value with the context-specific tag `[number]`. The content is DER values, or raw bytes if `isPrimitive` is
+ * set.
+ */
 export const contextSpecific = (number: number, content: Uint8Array, isPrimitive = false): Buffer =>
   der((isPrimitive ? 0x80 : 0xa0) | number, content)
 
@@ -47,7 +51,9 @@ export function oid(name: string): Buffer {
 
 export function time(date: Date): Buffer {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, '')
-  return date.getUTCFullYear() < generalizedTimeFirstYear ? der(23, Buffer.from(text.slice(2))) : der(24, Buffer.from(text))
+  return date.getUTCFullYear() < generalizedTimeFirstYear
+    ? der(23, Buffer.from(text.slice(2)))
+    : der(24, Buffer.from(text))
 }
 
 /** Parses consecutive DER values. Throws if the last one is truncated. */
@@ -58,7 +64,8 @@ export function parseValues(bytes: Buffer): readonly Der[] {
 }
 
 /** Parses one constructed value and returns its children. */
-export const parseChildren = (bytes: Buffer): readonly Der[] => parseValues(parseValues(bytes)[0]?.content ?? Buffer.of())
+export const parseChildren = (bytes: Buffer): readonly Der[] =>
+  parseValues(parseValues(bytes)[0]?.content ?? Buffer.of())
 
 export const decodePem = (pem: string): Buffer => Buffer.from(pem.replace(/-----[^-]+-----|\s/g, ''), 'base64')
 

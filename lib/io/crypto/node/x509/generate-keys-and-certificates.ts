@@ -99,7 +99,9 @@ const extendedKeyUsages: Readonly<Record<string, string>> = {
   'microsoft sgc': '1.3.6.1.4.1.311.10.3.3',
   'netscape sgc': '2.16.840.1.113730.4.1'
 }
-/** The supported signature algorithms, as pairs of OID and digest. The digest is null if it is built into the algorithm. */
+/**
+ * The supported signature algorithms, as pairs of OID and digest. The digest is null if it is built into the algorithm.
+ */
 const signatureAlgorithms: readonly (readonly [string, string | null])[] = [
   ['1.2.840.10045.4.3.2', 'sha256'],
   ['1.2.840.10045.4.3.3', 'sha384'],
@@ -131,7 +133,10 @@ export function makeLeaf(
   const { privateKey, publicKey } =
     keyPem === undefined
       ? makeKeys()
-      : { privateKey: createPrivateKey(keyPem), publicKey: createPublicKey(keyPem).export({ type: 'spki', format: 'der' }) }
+      : {
+          privateKey: createPrivateKey(keyPem),
+          publicKey: createPublicKey(keyPem).export({ type: 'spki', format: 'der' })
+        }
   const issuer = issuerOf(authority.certPem)
   const extensions = [
     extension(oids.constraints, sequence(), true),
@@ -140,18 +145,30 @@ export function makeLeaf(
     extension(oids.authorityKey, sequence(contextSpecific(0, issuer.keyId, true))),
     ...(hosts.length === 0 ? [] : [extension(oids.alternativeNames, sequence(...hosts.map(alternativeName)))])
   ]
-  const content = { issuer: issuer.name, subject: encodeName({ commonName, organizations }), publicKey, extensions, ...period }
+  const content = {
+    issuer: issuer.name,
+    subject: encodeName({ commonName, organizations }),
+    publicKey,
+    extensions,
+    ...period
+  }
   return { certPem: signCertificate(content, createPrivateKey(authority.keyPem)), keyPem: pemOf(privateKey) }
 }
 
 const selfSignedValidityMs = 365 * 86_400_000
 
 export function selfSigned(hosts: readonly string[]): CertificateAndKey {
-  const period = { notBefore: new Date(Date.now() - selfSignedValidityMs), notAfter: new Date(Date.now() + selfSignedValidityMs) }
+  const period = {
+    notBefore: new Date(Date.now() - selfSignedValidityMs),
+    notAfter: new Date(Date.now() + selfSignedValidityMs)
+  }
   return makeLeaf(makeAuthority(period), { commonName: hosts[0] ?? '', organizations: [], hosts: [...hosts] }, period)
 }
 
-/** Issues a certificate with the subject, key and alternative names of a CSR. Throws a descriptive error if the CSR is invalid. */
+/**
+ * Issues a certificate with the subject, key and alternative names of a CSR. Throws a descriptive error if the CSR is
+ * invalid.
+ */
 export function signCsr({ authority, requestPem, usages, fromMs, untilMs }: SignCsrRequest): string {
   const { subject, publicKey, names } = parseCsr(requestPem)
   const issuer = issuerOf(authority.certPem)
@@ -162,14 +179,20 @@ export function signCsr({ authority, requestPem, usages, fromMs, untilMs }: Sign
     ...(names === undefined ? [] : [names])
   ]
   const period = validityPeriodOf(fromMs, Math.min(untilMs, issuer.notAfterMs))
-  return signCertificate({ issuer: issuer.name, subject, publicKey, extensions, ...period }, createPrivateKey(authority.keyPem))
+  return signCertificate(
+    { issuer: issuer.name, subject, publicKey, extensions, ...period },
+    createPrivateKey(authority.keyPem)
+  )
 }
 
 export function createStubCsr(key: KeyObject): StubCsr {
   const { algorithm, digest } = signatureAlgorithmFor(key)
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' })
   const content = sequence(der(tags.integer, Buffer.of(0)), sequence(), publicKey, contextSpecific(0, Buffer.of()))
-  return { keyPem: pemOf(key), request: sequence(content, algorithm, bitString(sign(digest, content, key))).toString('base64') }
+  return {
+    keyPem: pemOf(key),
+    request: sequence(content, algorithm, bitString(sign(digest, content, key))).toString('base64')
+  }
 }
 
 const badSignatureMessage = 'the request is not signed by its own key'
@@ -202,7 +225,8 @@ export function usageExtensions(usages: readonly string[]): readonly Buffer[] {
   ]
 }
 
-export const isKeyUsage = (name: string): boolean => Object.hasOwn(keyUsages, name) || Object.hasOwn(extendedKeyUsages, name)
+export const isKeyUsage = (name: string): boolean =>
+  Object.hasOwn(keyUsages, name) || Object.hasOwn(extendedKeyUsages, name)
 
 export function signCertificate(
   { issuer, subject, publicKey, extensions, notBefore, notAfter }: CertificateContent,
@@ -212,15 +236,30 @@ export function signCertificate(
   const version = contextSpecific(0, der(tags.integer, Buffer.of(2)))
   const period = sequence(time(notBefore), time(notAfter))
   const serial = der(tags.integer, serialNumber())
-  const content = sequence(version, serial, algorithm, issuer, period, subject, publicKey, contextSpecific(3, sequence(...extensions)))
+  const content = sequence(
+    version,
+    serial,
+    algorithm,
+    issuer,
+    period,
+    subject,
+    publicKey,
+    contextSpecific(3, sequence(...extensions))
+  )
   return encodePem('CERTIFICATE', sequence(content, algorithm, bitString(sign(digest, content, key))))
 }
 
 /** Chooses the signature algorithm as Go does, with a longer digest for a longer key. */
 function signatureAlgorithmFor(key: KeyObject): { readonly algorithm: Buffer; readonly digest: string | null } {
   const { namedCurve, modulusLength = 0 } = key.asymmetricKeyDetails ?? {}
-  const rank = namedCurve === 'secp521r1' || modulusLength >= 4096 ? 2 : namedCurve === 'secp384r1' || modulusLength >= 3072 ? 1 : 0
-  const index = key.asymmetricKeyType === 'ec' ? rank : key.asymmetricKeyType === 'rsa' ? 3 + rank : signatureAlgorithms.length - 1
+  const rank =
+    namedCurve === 'secp521r1' || modulusLength >= 4096
+      ? 2
+      : namedCurve === 'secp384r1' || modulusLength >= 3072
+        ? 1
+        : 0
+  const index =
+    key.asymmetricKeyType === 'ec' ? rank : key.asymmetricKeyType === 'rsa' ? 3 + rank : signatureAlgorithms.length - 1
   const [id, digest] = signatureAlgorithms[index] as (typeof signatureAlgorithms)[number]
   // For RSA, the parameters must be present and NULL (RFC 4055).
   return { algorithm: sequence(oid(id), ...(key.asymmetricKeyType === 'rsa' ? [der(tags.none)] : [])), digest }
@@ -250,7 +289,10 @@ const pemOf = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'p
 
 function encodeName({ commonName, organizations }: Omit<LeafSubject, 'hosts'>): Buffer {
   const attribute = (id: string, text: string): Buffer => set(sequence(oid(id), der(tags.text, Buffer.from(text))))
-  return sequence(...organizations.map(name => attribute(oids.organization, name)), attribute(oids.commonName, commonName))
+  return sequence(
+    ...organizations.map(name => attribute(oids.organization, name)),
+    attribute(oids.commonName, commonName)
+  )
 }
 
 export const extension = (id: string, value: Buffer, critical = false): Buffer =>
@@ -265,7 +307,9 @@ export function addressBytes(address: string): Buffer {
   const splitGroups = (text: string): string[] =>
     text === ''
       ? []
-      : text.split(':').flatMap(group => (isIPv4(group) ? (addressBytes(group).toString('hex').match(/.{4}/g) ?? []) : group))
+      : text
+          .split(':')
+          .flatMap(group => (isIPv4(group) ? (addressBytes(group).toString('hex').match(/.{4}/g) ?? []) : group))
   const [before = '', after] = address.split('::')
   const [first, last] = [splitGroups(before), splitGroups(after ?? '')]
   const all = [...first, ...Array.from({ length: 8 - first.length - last.length }, () => '0'), ...last]
@@ -282,15 +326,25 @@ export const isOid = (value: Der | undefined, id: string): boolean => value?.byt
 export const findExtension = (extensions: readonly Der[], id: string): Der | undefined =>
   extensions.find(candidate => isOid(parseValues(candidate.content)[0], id))
 
-export function parseSubjectAndExtensions(certificate: X509Certificate): { readonly subject: Buffer; readonly extensions: readonly Der[] } {
+export function parseSubjectAndExtensions(certificate: X509Certificate): {
+  readonly subject: Buffer
+  readonly extensions: readonly Der[]
+} {
   const [content] = parseChildren(certificate.raw)
   // The fields after the version are the serial number, algorithm, issuer, validity period, subject and key.
   const fields = parseValues(content?.content ?? Buffer.of()).filter(({ tag }) => tag !== 0xa0)
   const extensions = fields.find(({ tag }) => tag === 0xa3)
-  return { subject: fields[4]?.bytes ?? Buffer.of(), extensions: extensions === undefined ? [] : parseChildren(extensions.content) }
+  return {
+    subject: fields[4]?.bytes ?? Buffer.of(),
+    extensions: extensions === undefined ? [] : parseChildren(extensions.content)
+  }
 }
 
-export function issuerOf(certPem: string): { readonly name: Buffer; readonly keyId: Buffer; readonly notAfterMs: number } {
+export function issuerOf(certPem: string): {
+  readonly name: Buffer
+  readonly keyId: Buffer
+  readonly notAfterMs: number
+} {
   const certificate = new X509Certificate(certPem)
   const { subject, extensions } = parseSubjectAndExtensions(certificate)
   const keyIdExtension = findExtension(extensions, oids.subjectKey)
@@ -305,16 +359,31 @@ export function issuerOf(certPem: string): { readonly name: Buffer; readonly key
   }
 }
 
-function parseCsr(pem: string): { readonly subject: Buffer; readonly publicKey: Buffer; readonly names: Buffer | undefined } {
+function parseCsr(pem: string): {
+  readonly subject: Buffer
+  readonly publicKey: Buffer
+  readonly names: Buffer | undefined
+} {
   const [content, algorithm, signature] = parseChildren(decodePem(pem))
   const [, subject, key, attributes] = parseValues(content?.content ?? Buffer.of())
-  if (content === undefined || algorithm === undefined || signature === undefined || subject === undefined || key === undefined)
+  if (
+    content === undefined ||
+    algorithm === undefined ||
+    signature === undefined ||
+    subject === undefined ||
+    key === undefined
+  )
     throw new Error('it is not a certificate request')
   const supported = signatureAlgorithms.find(([id]) => isOid(parseValues(algorithm.content)[0], id))
   if (supported === undefined) throw new Error('the request is signed with an unsupported algorithm')
   const publicKey = createPublicKey({ key: key.bytes, type: 'spki', format: 'der' })
-  if (!verify(supported[1], content.bytes, publicKey, signature.content.subarray(1))) throw new Error(badSignatureMessage)
+  if (!verify(supported[1], content.bytes, publicKey, signature.content.subarray(1)))
+    throw new Error(badSignatureMessage)
   const extensionRequest = attributes && findExtension(parseValues(attributes.content), oids.extensionRequest)
   const extensions = extensionRequest && parseChildren(parseValues(extensionRequest.content)[1]?.content ?? Buffer.of())
-  return { subject: subject.bytes, publicKey: key.bytes, names: extensions && findExtension(extensions, oids.alternativeNames)?.bytes }
+  return {
+    subject: subject.bytes,
+    publicKey: key.bytes,
+    names: extensions && findExtension(extensions, oids.alternativeNames)?.bytes
+  }
 }

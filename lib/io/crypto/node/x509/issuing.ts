@@ -44,7 +44,10 @@ const curves: Readonly<Record<number, string>> = { 256: 'prime256v1', 384: 'secp
 const rsaBits = { min: 2048, max: 8192 }
 
 /** Calls `done` once, with the certificate, or with an error if the spec is invalid. */
-export function issueCertificate(spec: IssueCertificateRequest, done: (error: Error | null, issued?: IssuedCertificate) => void): void {
+export function issueCertificate(
+  spec: IssueCertificateRequest,
+  done: (error: Error | null, issued?: IssuedCertificate) => void
+): void {
   const unknown = spec.usages.find(usage => !isKeyUsage(usage))
   if (unknown !== undefined) return done(new Error(`unknown key usage ${JSON.stringify(unknown)}`))
   withKey(spec.key, key => buildCertificate(spec, key), done)
@@ -66,8 +69,11 @@ export function withKey<T>(
       done(error as Error)
     }
   }
-  const onGenerated = (error: Error | null, _publicKey: KeyObject | undefined, privateKey: KeyObject | undefined): void =>
-    privateKey === undefined ? done(error) : finish(privateKey)
+  const onGenerated = (
+    error: Error | null,
+    _publicKey: KeyObject | undefined,
+    privateKey: KeyObject | undefined
+  ): void => (privateKey === undefined ? done(error) : finish(privateKey))
   try {
     if (keyPem !== undefined) return finish(createPrivateKey(keyPem))
     if (algorithm === 'Ed25519') return generateKeyPair('ed25519', {}, onGenerated)
@@ -86,7 +92,11 @@ export function examineCertificate({ certPem, keyPem, order: spec }: ExamineCert
   const certificate = new X509Certificate(certPem)
   const key = createPrivateKey(keyPem)
   if (!certificate.checkPrivateKey(key)) throw new Error('the private key does not match the certificate')
-  const info = { fromMs: Date.parse(certificate.validFrom), untilMs: Date.parse(certificate.validTo), isAuthority: certificate.ca }
+  const info = {
+    fromMs: Date.parse(certificate.validFrom),
+    untilMs: Date.parse(certificate.validTo),
+    isAuthority: certificate.ca
+  }
   if (spec === undefined) return { ...info, differs: [] }
   const { subject, extensions } = parseSubjectAndExtensions(certificate)
   const expectedUsages = usageExtensions(usagesOf(spec))
@@ -144,10 +154,16 @@ const isRoot = (certificate: X509Certificate): boolean =>
 const parseCertificates = (text: string): X509Certificate[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
 
-/** Exports a private key. Unless PKCS #8 is requested, RSA keys use PKCS #1 and ECDSA keys use SEC 1, as in Go's libraries. */
+/**
+ * Exports a private key. Unless PKCS #8 is requested, RSA keys use PKCS #1 and ECDSA keys use SEC 1, as in Go's
+ * libraries.
+ */
 function pemOf(key: KeyObject, encoding: IssueCertificateRequest['key']['encoding']): string {
   const form = key.asymmetricKeyType === 'rsa' ? 'pkcs1' : 'sec1'
-  return key.export({ type: encoding === 'PKCS8' || key.asymmetricKeyType === 'ed25519' ? 'pkcs8' : form, format: 'pem' }) as string
+  return key.export({
+    type: encoding === 'PKCS8' || key.asymmetricKeyType === 'ed25519' ? 'pkcs8' : form,
+    format: 'pem'
+  }) as string
 }
 
 function matchesKeySpec({ algorithm, sizeBits }: IssueCertificateRequest['key'], key: KeyObject): boolean {
@@ -156,7 +172,10 @@ function matchesKeySpec({ algorithm, sizeBits }: IssueCertificateRequest['key'],
   return algorithm === 'RSA' ? modulusLength === sizeBits : namedCurve !== undefined && namedCurve === curves[sizeBits]
 }
 
-const usagesOf = ({ usages, isAuthority }: Pick<IssueCertificateRequest, 'usages' | 'isAuthority'>): readonly string[] =>
+const usagesOf = ({
+  usages,
+  isAuthority
+}: Pick<IssueCertificateRequest, 'usages' | 'isAuthority'>): readonly string[] =>
   isAuthority ? [...usages, 'cert sign'] : usages
 
 /**
@@ -173,7 +192,10 @@ function encodeName(subject: CertificateSubject): Buffer {
       : [
           set(
             ...values.map(text =>
-              sequence(oid(attributeOids[field]), der(printableStringPattern.test(text) ? tags.printable : tags.text, Buffer.from(text)))
+              sequence(
+                oid(attributeOids[field]),
+                der(printableStringPattern.test(text) ? tags.printable : tags.text, Buffer.from(text))
+              )
             )
           )
         ]
@@ -184,7 +206,9 @@ function encodeName(subject: CertificateSubject): Buffer {
 /** Builds the subjectAltName extension, which must be critical if the subject is empty (RFC 5280 §4.2.1.6). */
 function namesExtension({ names, subject }: Pick<IssueCertificateRequest, 'names' | 'subject'>): Buffer | undefined {
   const isNameless = Object.values(subject).every(values => values.length === 0)
-  return names.length === 0 ? undefined : extension(oids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)
+  return names.length === 0
+    ? undefined
+    : extension(oids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)
 }
 
 const nameTags: Readonly<Record<SubjectAltName['kind'], number>> = { email: 1, dns: 2, uri: 6, ip: 7 }

@@ -162,7 +162,8 @@ export class Http2Connection implements StreamTransport {
     for (let offset = frameHeadBytes; offset < block.length; offset += this.#peerFrameBytesMax) {
       const fragment = block.subarray(offset, offset + this.#peerFrameBytesMax)
       const type = offset === frameHeadBytes ? frameTypes.headers : frameTypes.continuation
-      const flag = (type === frameTypes.headers ? last : 0) | (offset + fragment.length === block.length ? flags.endHeaders : 0)
+      const flag =
+        (type === frameTypes.headers ? last : 0) | (offset + fragment.length === block.length ? flags.endHeaders : 0)
       this.#outbox.add(frameHead(fragment.length, type, flag, streamId))
       this.#outbox.add(fragment)
     }
@@ -230,7 +231,8 @@ export class Http2Connection implements StreamTransport {
     if (this.#isClosed) return
     try {
       this.#reader.read(chunk)
-      // Resume once per chunk, not per frame. Otherwise each of thousands of frames could make thousands of streams retry.
+      // Resume once per chunk, not per frame. Otherwise each of thousands of frames could make thousands of streams
+      // retry.
       if (this.#hasWindowGrown) this.#resume()
       this.#hasWindowGrown = false
     } catch (error) {
@@ -283,7 +285,8 @@ export class Http2Connection implements StreamTransport {
     if (largeBytes > 0) this.#work.consume(largeBytes / largeHeadBytes, performance.now())
     if (id <= this.#lastId) return this.#handleTrailers(id, isLast && !isMalformed && head.isTrailer)
     this.#lastId = id
-    if (isMalformed || (head.bytes <= headBytesMax && !head.isRequest)) return this.#rejectStream(id, errorCodes.protocol)
+    if (isMalformed || (head.bytes <= headBytesMax && !head.isRequest))
+      return this.#rejectStream(id, errorCodes.protocol)
     if (this.#lastAcceptedId !== undefined) return this.#rejectStream(id, errorCodes.refused)
     if (this.#streams.size >= streamsMax || this.#largeHeadsBytes + largeBytes > largeHeadsBytesMax)
       return this.#rejectStream(id, errorCodes.refused)
@@ -297,13 +300,23 @@ export class Http2Connection implements StreamTransport {
       )
     } else if (isLast) this.#receiveBody(exchange, emptyBuffer, true)
     // Send 100 Continue (RFC 9110, 10.1.1), unless the declared body size is already too large.
-    else if (!exchange.complete && head.headers.expect?.toLowerCase() === '100-continue') this.sendHead(exchange, 100, {}, false)
+    else if (!exchange.complete && head.headers.expect?.toLowerCase() === '100-continue')
+      this.sendHead(exchange, 100, {}, false)
   }
 
   #open(id: number, head: RequestHead, largeBytes: number): Http2Exchange {
     const { bodyBytesMax, bodies } = this.#host
     const windows = { sendBytes: this.#initialSendWindow, receiveBytes: streamWindowBytes }
-    const exchange = new Http2Exchange(this.#host.nextExchangeId(), id, head, this, windows, bodyBytesMax, bodies, this.#events)
+    const exchange = new Http2Exchange(
+      this.#host.nextExchangeId(),
+      id,
+      head,
+      this,
+      windows,
+      bodyBytesMax,
+      bodies,
+      this.#events
+    )
     exchange.largeHeadBytes = largeBytes
     this.#largeHeadsBytes += largeBytes
     this.#streams.set(id, exchange)
@@ -315,7 +328,8 @@ export class Http2Connection implements StreamTransport {
   #handleTrailers(id: number, isWellFormed: boolean): void {
     const exchange = this.#streams.get(id)
     // See RFC 9113, 5.1.1.
-    if (exchange === undefined && this.#resets.resetBy(id) === undefined) throw protocolError('a stream that is not new')
+    if (exchange === undefined && this.#resets.resetBy(id) === undefined)
+      throw protocolError('a stream that is not new')
     if (exchange === undefined || exchange.hasRequestEnded) this.#rejectStream(id, errorCodes.streamClosed)
     else if (isWellFormed) this.#receiveBody(exchange, emptyBuffer, true)
     else this.#rejectStream(id, errorCodes.protocol)
@@ -353,7 +367,8 @@ export class Http2Connection implements StreamTransport {
 
   #applySetting(setting: number, value: number): void {
     if (setting === settings.push && value > 1) throw protocolError('push is on or off')
-    if (setting === settings.tableBytesMax && value < tableBytesMax && this.#peerTable === 'default') this.#peerTable = 'lowered'
+    if (setting === settings.tableBytesMax && value < tableBytesMax && this.#peerTable === 'default')
+      this.#peerTable = 'lowered'
     if (setting === settings.frameBytesMax) {
       if (value < frameBytesMax || value >= 1 << 24) throw protocolError('frames of such a length')
       this.#peerFrameBytesMax = Math.min(value, sentFrameBytesMax)
@@ -394,5 +409,7 @@ export class Http2Connection implements StreamTransport {
   }
 }
 
-const windowTooLarge = (): Http2ConnectionError => new Http2ConnectionError(errorCodes.flowControl, 'a window too large')
-const headersTooLargeMessage = (bytes: number): string => `the path and the header fields of a request have at most ${bytes} bytes`
+const windowTooLarge = (): Http2ConnectionError =>
+  new Http2ConnectionError(errorCodes.flowControl, 'a window too large')
+const headersTooLargeMessage = (bytes: number): string =>
+  `the path and the header fields of a request have at most ${bytes} bytes`

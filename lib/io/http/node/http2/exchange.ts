@@ -1,4 +1,5 @@
-// Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client cannot accept yet.
+// Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client
+// cannot accept yet.
 
 import type { OutgoingHeaders as Head } from '../../../sockets/index.js'
 import { type BodyBudget, Exchange, type ExchangeEvents, type RequestMetadata } from '../exchange.js'
@@ -8,7 +9,10 @@ import { errorCodes } from './frames.js'
 /** The operations that a stream needs from its connection. */
 export interface StreamTransport {
   sendHead(exchange: Http2Exchange, status: number, headers: Head, endsStream: boolean): void
-  /** Sends as many bytes as flow control allows, and returns their number. `isLast` means that these bytes end the response. */
+  /**
+   * Sends as many bytes as flow control allows, and returns their number. `isLast` means that these bytes end the
+   * response.
+   */
   send(exchange: Http2Exchange, bytes: BodyBytes, isLast: boolean): number
   /** Registers a stream that still has data to send. */
   markBlocked(exchange: Http2Exchange): void
@@ -78,7 +82,8 @@ export class Http2Exchange extends Exchange {
   receiveData(bytes: Uint8Array, isLast: boolean): boolean {
     this.bodyBytes += bytes.length
     if (this.bodyBytes > this.#contentLength || (isLast && this.bodyBytes < this.#contentLength)) return false
-    if (bytes.length > 0 && !this.closed) this.appendChunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
+    if (bytes.length > 0 && !this.closed)
+      this.appendChunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
     if (isLast) {
       this.hasRequestEnded = true
       this.completeRequest()

@@ -13,7 +13,10 @@ export class WorkBudget {
   consume(units: number, nowMs: number): void {
     const { streamResetBurst, streamResetRate } = resetLimits
     if (this.#lastRefillMs > 0)
-      this.#remaining = Math.min(streamResetBurst, this.#remaining + ((nowMs - this.#lastRefillMs) / 1000) * streamResetRate)
+      this.#remaining = Math.min(
+        streamResetBurst,
+        this.#remaining + ((nowMs - this.#lastRefillMs) / 1000) * streamResetRate
+      )
     this.#lastRefillMs = nowMs
     this.#remaining -= units
     if (this.#remaining < 0) throw new Http2ConnectionError(errorCodes.enhanceYourCalm, 'too much work for nothing')

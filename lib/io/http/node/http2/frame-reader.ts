@@ -3,14 +3,26 @@
 //
 // A header block is only delivered once it is complete. A protocol violation throws a `Http2ConnectionError`.
 
-import { errorCodes, flags, frameBytesMax, frameHeadBytes, frameTypes, Http2ConnectionError, protocolError, windowMax } from './frames.js'
+import {
+  errorCodes,
+  flags,
+  frameBytesMax,
+  frameHeadBytes,
+  frameTypes,
+  Http2ConnectionError,
+  protocolError,
+  windowMax
+} from './frames.js'
 
 export interface FrameListener {
   /** Reading stops once this returns true. */
   isClosed(): boolean
   /** `sentBytes` is the payload size including padding. */
   data(id: number, bytes: Buffer, sentBytes: number, isLast: boolean): void
-  /** `isMalformed` means that the stream depends on itself. Its header block must still be decoded, to update the HPACK table. */
+  /**
+   * `isMalformed` means that the stream depends on itself. Its header block must still be decoded, to update the HPACK
+   * table.
+   */
   headers(id: number, block: Buffer, isLast: boolean, isMalformed: boolean): void
   invalidPriority(id: number, code: number): void
   reset(id: number): void
@@ -64,22 +76,31 @@ export class FrameReader {
   #readFrames(bytes: Buffer, from: number): number {
     let offset = from
     while (bytes.length - offset >= frameHeadBytes && !this.#listener.isClosed()) {
-      const length = ((bytes[offset] as number) << 16) | ((bytes[offset + 1] as number) << 8) | (bytes[offset + 2] as number)
+      const length =
+        ((bytes[offset] as number) << 16) | ((bytes[offset + 1] as number) << 8) | (bytes[offset + 2] as number)
       if (length > frameBytesMax) throw frameSizeError('a frame')
       const payloadStart = offset + frameHeadBytes
       if (bytes.length < payloadStart + length) break
       const id = bytes.readUInt32BE(offset + 5) & windowMax
-      this.#handleFrame(bytes[offset + 3] as number, bytes[offset + 4] as number, id, bytes.subarray(payloadStart, payloadStart + length))
+      this.#handleFrame(
+        bytes[offset + 3] as number,
+        bytes[offset + 4] as number,
+        id,
+        bytes.subarray(payloadStart, payloadStart + length)
+      )
       offset = payloadStart + length
     }
     return offset
   }
 
   #handleFrame(type: number, flag: number, id: number, body: Buffer): void {
-    if (!this.#hasSettings && (type !== frameTypes.settings || (flag & flags.ack) !== 0)) throw protocolError('settings come first')
-    if (this.#block !== undefined && (type !== frameTypes.continuation || id !== this.#block.id)) throw protocolError('header fields go on')
+    if (!this.#hasSettings && (type !== frameTypes.settings || (flag & flags.ack) !== 0))
+      throw protocolError('settings come first')
+    if (this.#block !== undefined && (type !== frameTypes.continuation || id !== this.#block.id))
+      throw protocolError('header fields go on')
     const isConnectionFrame = type === frameTypes.settings || type === frameTypes.ping || type === frameTypes.goaway
-    if (id === 0 ? type <= frameTypes.reset : isConnectionFrame) throw protocolError(`a frame of type ${type} on stream ${id}`)
+    if (id === 0 ? type <= frameTypes.reset : isConnectionFrame)
+      throw protocolError(`a frame of type ${type} on stream ${id}`)
     const listener = this.#listener
     switch (type) {
       case frameTypes.data:
@@ -95,7 +116,8 @@ export class FrameReader {
         if (body.length !== 4) throw frameSizeError('a reset')
         return listener.reset(id)
       case frameTypes.settings:
-        if ((flag & flags.ack) === 0 ? body.length % settingBytes !== 0 : body.length > 0) throw frameSizeError('settings')
+        if ((flag & flags.ack) === 0 ? body.length % settingBytes !== 0 : body.length > 0)
+          throw frameSizeError('settings')
         this.#hasSettings = true
         return (flag & flags.ack) === 0 ? listener.settings(body) : undefined
       case frameTypes.push:

@@ -34,7 +34,14 @@ export const errorCodes = {
   enhanceYourCalm: 11
 } as const
 
-export const settings = { tableBytesMax: 1, initialWindow: 4, frameBytesMax: 5, headBytesMax: 6, streamsMax: 3, push: 2 } as const
+export const settings = {
+  tableBytesMax: 1,
+  initialWindow: 4,
+  frameBytesMax: 5,
+  headBytesMax: 6,
+  streamsMax: 3,
+  push: 2
+} as const
 
 /** An error that closes the whole connection. */
 export class Http2ConnectionError extends Error {
@@ -46,7 +53,8 @@ export class Http2ConnectionError extends Error {
   }
 }
 
-export const protocolError = (message: string): Http2ConnectionError => new Http2ConnectionError(errorCodes.protocol, message)
+export const protocolError = (message: string): Http2ConnectionError =>
+  new Http2ConnectionError(errorCodes.protocol, message)
 
 /** Encodes a frame header into a buffer that has `extraBytes` spare bytes for the payload. */
 export function frameHead(length: number, type: number, flag: number, id: number, extraBytes = 0): Buffer {

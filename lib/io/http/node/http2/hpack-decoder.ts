@@ -36,7 +36,8 @@ const staticTable: readonly TableEntry[] = [
     return { name, value, nameBytes: name.length, bytes: name.length + value.length + entryOverheadBytes }
   })
 
-const compressionError = (message: string): Http2ConnectionError => new Http2ConnectionError(errorCodes.compression, message)
+const compressionError = (message: string): Http2ConnectionError =>
+  new Http2ConnectionError(errorCodes.compression, message)
 
 const emptyBuffer = Buffer.alloc(0)
 
@@ -66,7 +67,10 @@ export class HpackDecoder {
     this.#bytes = emptyBuffer
   }
 
-  /** Reads an integer that starts in the low `bits` bits of a byte and may continue in the following bytes (RFC 7541, 5.1). */
+  /**
+   * Reads an integer that starts in the low `bits` bits of a byte and may continue in the following bytes (RFC 7541,
+   * 5.1).
+   */
   #readInteger(bits: number): number {
     const prefixMax = (1 << bits) - 1
     let value = (this.#bytes[this.#offset++] as number) & prefixMax
@@ -87,7 +91,9 @@ export class HpackDecoder {
     const from = this.#offset
     this.#offset += length
     if (this.#offset > this.#bytes.length) throw compressionError('it ends within a text')
-    const bytes = isHuffmanCoded ? decodeHuffman(this.#bytes, from, this.#offset) : this.#bytes.subarray(from, this.#offset)
+    const bytes = isHuffmanCoded
+      ? decodeHuffman(this.#bytes, from, this.#offset)
+      : this.#bytes.subarray(from, this.#offset)
     this.#textBytes = bytes.length
     const text = bytes.toString('latin1')
     return /[\x80-\xff]/.test(text) ? bytes.toString() : text
@@ -103,9 +109,12 @@ export class HpackDecoder {
   }
 
   #entry(index: number): TableEntry {
-    if (index === 0 || index > staticTable.length + this.#dynamicTable.length) throw compressionError(`nothing stands at ${index}`)
+    if (index === 0 || index > staticTable.length + this.#dynamicTable.length)
+      throw compressionError(`nothing stands at ${index}`)
     return (
-      index > staticTable.length ? this.#dynamicTable[this.#dynamicTable.length + staticTable.length - index] : staticTable[index - 1]
+      index > staticTable.length
+        ? this.#dynamicTable[this.#dynamicTable.length + staticTable.length - index]
+        : staticTable[index - 1]
     ) as TableEntry
   }
 
@@ -123,6 +132,7 @@ export class HpackDecoder {
   }
 
   #shrink(bytes: number): void {
-    while (this.#tableBytes > bytes && this.#dynamicTable.length > 0) this.#tableBytes -= (this.#dynamicTable.shift() as TableEntry).bytes
+    while (this.#tableBytes > bytes && this.#dynamicTable.length > 0)
+      this.#tableBytes -= (this.#dynamicTable.shift() as TableEntry).bytes
   }
 }

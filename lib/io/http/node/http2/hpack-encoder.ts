@@ -1,4 +1,5 @@
-// Encodes response headers as HPACK literals without indexing, so the result does not depend on any connection state (RFC 7541, 6.2.2).
+// Encodes response headers as HPACK literals without indexing, so the result does not depend on any connection state
+// (RFC 7541, 6.2.2).
 
 import type { OutgoingHeaders as Head } from '../../../sockets/index.js'
 import { frameHeadBytes } from './frames.js'
@@ -14,7 +15,13 @@ const statusIndexes = new Map([
   [404, 13],
   [500, 14]
 ])
-const hopByHopHeaders: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
+const hopByHopHeaders: ReadonlySet<string> = new Set([
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'transfer-encoding',
+  'upgrade'
+])
 const dateRefreshMs = 1000
 const cachedBlockBytesMax = 1 << 10
 const space = 0x20
@@ -24,7 +31,10 @@ let cachedDate = { atMs: Number.NEGATIVE_INFINITY, text: '' }
 /** The last block encoded for each status. It is reused if the next response has the same headers. */
 const lastBlockByStatus = new Map<number, { readonly headers: Head; readonly date: string; readonly block: Buffer }>()
 
-/** Returns the encoded headers, preceded by space for a frame header that the caller fills in. `headers` must never be mutated. */
+/**
+ * Returns the encoded headers, preceded by space for a frame header that the caller fills in. `headers` must never be
+ * mutated.
+ */
 export function encodeHeaderBlock(status: number, headers: Head, nowMs: number): Buffer {
   if (nowMs - cachedDate.atMs >= dateRefreshMs) cachedDate = { atMs: nowMs, text: new Date().toUTCString() }
   const cached = lastBlockByStatus.get(status)
@@ -71,7 +81,9 @@ function writeField(name: string, value: string, offset: number): number {
   return writeString(value, writeString(name.toLowerCase(), offset + 1))
 }
 
-/** Writes a length-prefixed string and returns the next offset. The buffer then has space for at least one more byte. */
+/**
+ * Writes a length-prefixed string and returns the next offset. The buffer then has space for at least one more byte.
+ */
 function writeString(text: string, from: number): number {
   let offset = from
   const { length } = text

@@ -36,7 +36,8 @@ for (let length = codeBitsMin, code = 0, position = 0; length <= codeBitsMax; le
 
 let scratch = Buffer.allocUnsafe(4096)
 
-const decodeError = (): Http2ConnectionError => new Http2ConnectionError(errorCodes.compression, 'a header field is no Huffman code')
+const decodeError = (): Http2ConnectionError =>
+  new Http2ConnectionError(errorCodes.compression, 'a header field is no Huffman code')
 
 /** Returns the decoded bytes, which are only valid until the next call. */
 export function decodeHuffman(bytes: Uint8Array, from: number, to: number): Buffer {

@@ -5,17 +5,24 @@
 import type { Socket } from 'node:net'
 import { type BodyBytes, socketWriteBytesMax } from '../multi-buffer-byte-sequence.js'
 
-/** Larger batches are left to the socket to concatenate, because copies of that size would burden the garbage collector. */
+/**
+ * Larger batches are left to the socket to concatenate, because copies of that size would burden the garbage collector.
+ */
 const joinedBytesMax = 1 << 16
 /** The limit on buffered output. Further data waits in its stream. */
 const queuedBytesMax = 1 << 22
-/** The connection is closed if more than this is buffered, which happens if a client never reads the replies to its frames. */
+/**
+ * The connection is closed if more than this is buffered, which happens if a client never reads the replies to its
+ * frames.
+ */
 const unreadBytesMax = 1 << 24
 
 /** The memory overhead per chunk. A million ping acknowledgements have few bytes but use a lot of memory. */
 const chunkOverheadBytes = 128
 
-/** A resolved promise is cheaper than `queueMicrotask`, which allocates an object for Node's async hooks on every call. */
+/**
+ * A resolved promise is cheaper than `queueMicrotask`, which allocates an object for Node's async hooks on every call.
+ */
 const resolved = Promise.resolve()
 
 export class Outbox {

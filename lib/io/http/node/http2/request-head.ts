@@ -15,7 +15,13 @@ const singleValueHeaders: ReadonlySet<string> = new Set([
   'from',
   'referer'
 ])
-const hopByHopHeaders: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
+const hopByHopHeaders: ReadonlySet<string> = new Set([
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'transfer-encoding',
+  'upgrade'
+])
 const fieldName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
 const methodName = /^[!#$%&'*+\-.^_`|~\w]+$/
 const controlCharacter = /[^\t\x20-\x7e\x80-\uffff]/
@@ -51,8 +57,10 @@ export class RequestHead {
     if (controlCharacter.test(value)) this.#isMalformed = true
     if (name.charCodeAt(0) === pseudoHeaderPrefix) return this.#addPseudo(name, value)
     this.#hasFields = true
-    if (!fieldName.test(name) || hopByHopHeaders.has(name) || (name === 'te' && value !== 'trailers')) this.#isMalformed = true
-    else if (name === 'content-length' && (!/^\d+$/.test(value) || (this.headers[name] ?? value) !== value)) this.#isMalformed = true
+    if (!fieldName.test(name) || hopByHopHeaders.has(name) || (name === 'te' && value !== 'trailers'))
+      this.#isMalformed = true
+    else if (name === 'content-length' && (!/^\d+$/.test(value) || (this.headers[name] ?? value) !== value))
+      this.#isMalformed = true
     else this.#put(name, value)
   }
 

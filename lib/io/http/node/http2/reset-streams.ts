@@ -17,7 +17,10 @@ export class ResetStreams {
     this.#forgottenUpTo = Math.max(this.#forgottenUpTo, oldest)
   }
 
-  /** Which side reset a closed stream, if any. If that is unknown, assume the server, so that no client loses its connection. */
+  /**
+   * Which side reset a closed stream, if any. If that is unknown, assume the server, so that no client loses its
+   * connection.
+   */
   resetBy(id: number): Side | undefined {
     return this.#sides.get(id) ?? (id <= this.#forgottenUpTo ? 'server' : undefined)
   }

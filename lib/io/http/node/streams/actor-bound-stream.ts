@@ -23,5 +23,6 @@ export function bindStreamToActor(socket: Duplex, runInTurn: TurnScheduler): Dup
   socket.on('end', () => runInTurn(() => bound.push(null)))
   socket.on('error', error => runInTurn(() => bound.destroy(error)))
   socket.on('close', () => runInTurn(() => socket.readableEnded || bound.destroy()))
-  return bound.on('error', () => undefined) // The caller may have no error listener yet. It still sees the `close` event.
+  // The caller may have no error listener yet. It still sees the `close` event.
+  return bound.on('error', () => undefined)
 }

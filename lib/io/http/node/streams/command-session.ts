@@ -23,7 +23,9 @@ export const formatFinalStatus = (protocol: string, status: object, text: string
 
 const sizeCharactersMax = 256
 
-export const parseResize = (text: string): { readonly kind: 'resize'; readonly columns: number; readonly rows: number } | undefined => {
+export const parseResize = (
+  text: string
+): { readonly kind: 'resize'; readonly columns: number; readonly rows: number } | undefined => {
   if (text.length > sizeCharactersMax) return undefined
   try {
     const { Width = 0, Height = 0 } = JSON.parse(text) as { Width?: number; Height?: number }

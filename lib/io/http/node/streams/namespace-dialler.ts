@@ -1,5 +1,5 @@
-// Connects to localhost in a pod's network namespace, as containerd does for a port-forward. The child process that makes the connections
-// exits when its channel closes, which also happens when this thread or process is killed.
+// Connects to localhost in a pod's network namespace, as containerd does for a port-forward. The child process that
+// makes the connections exits when its channel closes, which also happens when this thread or process is killed.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
@@ -21,7 +21,10 @@ export class NamespaceDialler {
   /** `path` is the namespace's file, such as `/proc/PID/ns/net`. */
   constructor(path: string) {
     const env = { PATH: process.env.PATH } // The child must not inherit NODE_OPTIONS.
-    this.#child = spawn('nsenter', [`--net=${path}`, process.execPath, '-e', script], { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
+    this.#child = spawn('nsenter', [`--net=${path}`, process.execPath, '-e', script], {
+      env,
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc']
+    })
     this.#sockets = new SocketSource(this.#child)
   }
 

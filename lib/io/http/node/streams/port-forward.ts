@@ -65,7 +65,8 @@ export function forwardStreams(wire: Duplex, { pod, dial }: PortForwardTarget): 
 }
 
 export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: PortForwardTarget): Promise<void> {
-  if (ports.length > channelPortsMax) return socket.close(policyViolation, `at most ${channelPortsMax} ports are forwarded at once`)
+  if (ports.length > channelPortsMax)
+    return socket.close(policyViolation, `at most ${channelPortsMax} ports are forwarded at once`)
   const send = (channel: number, bytes: Uint8Array): Promise<void> => {
     const binary = !isBase64(socket)
     const data = binary

@@ -1,4 +1,5 @@
-// Proxies a request to another server and relays its response, which may be a body of any length or an upgraded connection.
+// Proxies a request to another server and relays its response, which may be a body of any length or an upgraded
+// connection.
 
 import * as http from 'node:http'
 import * as https from 'node:https'
@@ -39,7 +40,10 @@ export function relay(
 ): void {
   const dial = (target: DialTarget, applyFaults: ApplyFaults): void => {
     if (target === 'dropped')
-      return void setTimeout(() => done(dialError(target, request)), Math.min(request.timeoutMs, connectTimeoutMs)).unref()
+      return void setTimeout(
+        () => done(dialError(target, request)),
+        Math.min(request.timeoutMs, connectTimeoutMs)
+      ).unref()
     if (typeof target === 'string') return done(dialError(target, request))
     if (exchange.closed) return done(socketError('ECONNRESET', 'the client left during a partition'))
     try {
@@ -94,7 +98,8 @@ function relayTo(
     if (head.length > 0) socket.unshift(head)
     if (translation === undefined) joinStreams(upgrade.acceptUpgrade(response.rawHeaders), socket)
     else translation.bridge(socket)
-    exchange.responded = false // This makes the port send `httpClosed` to its owner at the end, as for any relayed request.
+    // This makes the port send `httpClosed` to its owner at the end, as for any relayed request.
+    exchange.responded = false
   })
   call.on('response', (response: http.IncomingMessage) => {
     const { statusCode: status = 0 } = response

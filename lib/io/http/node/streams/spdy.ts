@@ -132,7 +132,10 @@ export class SpdySession {
     return new Promise(resolve => {
       this.#locallyOpened.set(id, () => resolve(stream))
       if (this.#isClosed) this.#endedByPeer(id)
-      else this.#wire.write(controlFrame(frameTypes.synStream, 0, uint32(id), uint32(0), Buffer.alloc(2), this.#encodeHeaders(headers)))
+      else
+        this.#wire.write(
+          controlFrame(frameTypes.synStream, 0, uint32(id), uint32(0), Buffer.alloc(2), this.#encodeHeaders(headers))
+        )
     })
   }
 
@@ -278,7 +281,10 @@ export class SpdySession {
     const start = this.#isFirstBlock ? [0x78, 0x01] : []
     this.#isFirstBlock = false
     const texts = Object.entries(headers).flat()
-    const list = Buffer.concat([uint32(texts.length / 2), ...texts.flatMap(text => [uint32(Buffer.byteLength(text)), Buffer.from(text)])])
+    const list = Buffer.concat([
+      uint32(texts.length / 2),
+      ...texts.flatMap(text => [uint32(Buffer.byteLength(text)), Buffer.from(text)])
+    ])
     const [low, high] = [list.length & 0xff, list.length >> 8]
     return Buffer.from([...start, 0, low, high, low ^ 0xff, high ^ 0xff, ...list, 0, 0, 0, 0xff, 0xff])
   }

@@ -17,7 +17,11 @@ interface DeferringContext {
   defer(): DeferredReply<unknown>
 }
 type Handlers = {
-  [K in keyof HttpStreamsProtocol]: (ctx: DeferringContext, state: unknown, body: Parameters<HttpStreamsProtocol[K]>[0]) => unknown
+  [K in keyof HttpStreamsProtocol]: (
+    ctx: DeferringContext,
+    state: unknown,
+    body: Parameters<HttpStreamsProtocol[K]>[0]
+  ) => unknown
 }
 
 const dialTimeoutMs = 5_000
@@ -38,7 +42,9 @@ export function createStreamHandlers(
   const sessions = new Map<number, CommandSession>()
   const replyWhenSettled = (ctx: DeferringContext, work: Promise<unknown>): unknown => {
     const deferredReply = ctx.defer()
-    void work.catch((error: Error) => reject('failed', error.message)).then(outcome => post('settled', { deferredReply, outcome }))
+    void work
+      .catch((error: Error) => reject('failed', error.message))
+      .then(outcome => post('settled', { deferredReply, outcome }))
     return deferredReply
   }
   const upgradeOf = (id: number): UpgradeExchange | undefined => {

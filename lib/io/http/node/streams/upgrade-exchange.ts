@@ -30,7 +30,8 @@ export class UpgradeExchange extends Http1Exchange {
   }
 
   override begin(status: number, headers: OutgoingHeaders): void {
-    if (status !== 200 || this.request.headers.upgrade?.toLowerCase() !== 'websocket') return super.begin(status, headers)
+    if (status !== 200 || this.request.headers.upgrade?.toLowerCase() !== 'websocket')
+      return super.begin(status, headers)
     this.#webSocketResponse = new WebSocketResponse(
       this.request,
       this.hijack(),

@@ -17,7 +17,10 @@ export const versionHeader = 'X-Stream-Protocol-Version'
 export const isWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket'
 
 /** Returns undefined if the client gave up, or if it supports none of our protocols and was sent an error. */
-export async function openCommandSession(exchange: UpgradeExchange, requested: RequestedStreams): Promise<CommandSession | undefined> {
+export async function openCommandSession(
+  exchange: UpgradeExchange,
+  requested: RequestedStreams
+): Promise<CommandSession | undefined> {
   if (isWebSocket(exchange.request)) {
     const versions = commandProtocols.flatMap(name => [name, name.replace('channel', 'base64.channel')])
     return new WebSocketCommandSession(await acceptWebSocket(exchange.request, exchange.hijack(), versions), requested)
@@ -50,7 +53,9 @@ export async function startPortForward(exchange: UpgradeExchange, target: PortFo
  * and returns undefined, like httpstream.Handshake.
  */
 function negotiateProtocol(exchange: UpgradeExchange, supported: readonly string[]): string | undefined {
-  const offered = [exchange.request.headers[versionHeader.toLowerCase()] ?? []].flat().flatMap(text => text.split(/\s*,\s*/))
+  const offered = [exchange.request.headers[versionHeader.toLowerCase()] ?? []]
+    .flat()
+    .flatMap(text => text.split(/\s*,\s*/))
   const found = offered.length === 0 ? '' : offered.find(name => supported.includes(name))
   if (found !== undefined) return found
   const text = `unable to upgrade: unable to negotiate protocol: client supports [${offered.join(' ')}], server accepts [${supported.join(' ')}]`
@@ -63,4 +68,10 @@ function negotiateProtocol(exchange: UpgradeExchange, supported: readonly string
 }
 
 const upgradeToSpdy = (exchange: UpgradeExchange, protocol: string): Duplex =>
-  exchange.acceptUpgrade(['Connection', 'Upgrade', 'Upgrade', 'SPDY/3.1', ...(protocol === '' ? [] : [versionHeader, protocol])])
+  exchange.acceptUpgrade([
+    'Connection',
+    'Upgrade',
+    'Upgrade',
+    'SPDY/3.1',
+    ...(protocol === '' ? [] : [versionHeader, protocol])
+  ])

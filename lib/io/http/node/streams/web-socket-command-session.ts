@@ -15,11 +15,16 @@ export class WebSocketCommandSession implements CommandSession {
 
   constructor(socket: WebSocket, requested: RequestedStreams) {
     this.#socket = socket
-    socket.on('message', (data: Buffer) => this.#handleMessage(isBase64(socket) ? decodeBase64Message(data) : data, requested))
+    socket.on('message', (data: Buffer) =>
+      this.#handleMessage(isBase64(socket) ? decodeBase64Message(data) : data, requested)
+    )
     socket.on('close', () => this.inbox.close())
     socket.on('error', () => undefined)
     // Like upstream, send an empty message to tell the client that the streams are ready.
-    void this.#send(requested.stdout ? channels.stdout : requested.stderr ? channels.stderr : channels.error, new Uint8Array(0))
+    void this.#send(
+      requested.stdout ? channels.stdout : requested.stderr ? channels.stderr : channels.error,
+      new Uint8Array(0)
+    )
   }
 
   writeOutput(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> {
@@ -37,7 +42,8 @@ export class WebSocketCommandSession implements CommandSession {
     const body = message.subarray(1)
     const size = channel === channels.resize ? parseResize(body.toString()) : undefined
     if (size !== undefined) this.#put(size)
-    else if (channel === channels.stdin && requested.stdin && body.length > 0) this.#put({ kind: 'bytes', bytes: new Uint8Array(body) })
+    else if (channel === channels.stdin && requested.stdin && body.length > 0)
+      this.#put({ kind: 'bytes', bytes: new Uint8Array(body) })
     else if (channel === channels.close && body[0] === channels.stdin) this.#put({ kind: 'end' })
   }
 
@@ -50,7 +56,9 @@ export class WebSocketCommandSession implements CommandSession {
 
   #send(channel: number, bytes: Uint8Array): Promise<void> {
     const binary = !isBase64(this.#socket)
-    const data = binary ? Buffer.concat([Buffer.from([channel]), bytes]) : `${channel}${Buffer.from(bytes).toString('base64')}`
+    const data = binary
+      ? Buffer.concat([Buffer.from([channel]), bytes])
+      : `${channel}${Buffer.from(bytes).toString('base64')}`
     return new Promise(resolve => this.#socket.send(data, { binary }, () => resolve()))
   }
 }
@@ -58,4 +66,7 @@ export class WebSocketCommandSession implements CommandSession {
 export const isBase64 = ({ protocol }: WebSocket): boolean => protocol.includes('base64.')
 
 export const decodeBase64Message = (message: Buffer): Buffer =>
-  Buffer.concat([Buffer.from([Number(message.toString('latin1', 0, 1)) || 0]), Buffer.from(message.toString('latin1', 1), 'base64')])
+  Buffer.concat([
+    Buffer.from([Number(message.toString('latin1', 0, 1)) || 0]),
+    Buffer.from(message.toString('latin1', 1), 'base64')
+  ])

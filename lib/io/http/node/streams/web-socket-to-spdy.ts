@@ -31,21 +31,31 @@ const kubeletProtocol = 'v4.channel.k8s.io'
 const statusBytesMax = 64 << 10
 
 /** Returns undefined if the request needs no translation. */
-export function spdyTranslationFor(exchange: UpgradeExchange, { translates, headers, id }: HttpRelayRequest): SpdyTranslation | undefined {
+export function spdyTranslationFor(
+  exchange: UpgradeExchange,
+  { translates, headers, id }: HttpRelayRequest
+): SpdyTranslation | undefined {
   if (translates === undefined || !isWebSocket(exchange.request)) return undefined
   const clientProtocols = (exchange.request.headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
   if (!clientProtocols.includes(translates === 'ports' ? tunnelProtocol : clientProtocol)) return undefined
-  const forwardedHeaders = Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith('sec-websocket-')))
+  const forwardedHeaders = Object.fromEntries(
+    Object.entries(headers).filter(([name]) => !name.startsWith('sec-websocket-'))
+  )
   return {
     method: 'POST',
     upgrade: 'SPDY/3.1',
-    headers: { ...forwardedHeaders, [versionHeader.toLowerCase()]: translates === 'ports' ? portForwardProtocol : kubeletProtocol },
+    headers: {
+      ...forwardedHeaders,
+      [versionHeader.toLowerCase()]: translates === 'ports' ? portForwardProtocol : kubeletProtocol
+    },
     bridge(kubelet) {
       const client = exchange.hijack()
       kubelet.on('error', () => undefined)
       exchange.onClosed(() => kubelet.destroy())
       const finished =
-        translates === 'ports' ? tunnel(exchange, client, kubelet) : translateCommand(exchange, client, kubelet, { ...translates, id })
+        translates === 'ports'
+          ? tunnel(exchange, client, kubelet)
+          : translateCommand(exchange, client, kubelet, { ...translates, id })
       finished.catch(() => client.destroy())
     }
   }
@@ -71,7 +81,9 @@ async function translateCommand(
     stream => stream.destroy(),
     () => undefined
   )
-  const streams = new Map(expectedStreamTypes(kubeletProtocol, requested).map(type => [type, session.open({ streamtype: type })]))
+  const streams = new Map(
+    expectedStreamTypes(kubeletProtocol, requested).map(type => [type, session.open({ streamtype: type })])
+  )
   void sendInput(client, streams)
   const outputs = (['stdout', 'stderr'] as const).map(async name => {
     for await (const chunk of (await streams.get(name)) ?? []) await client.writeOutput(name, chunk as Buffer)
@@ -87,7 +99,8 @@ async function sendInput({ inbox }: CommandSession, streams: ReadonlyMap<string,
     stream?.writable ? new Promise(resolve => stream.write(data, resolve)) : undefined
   for (let input = await inbox.take(); input.kind !== 'gone'; input = await inbox.take()) {
     if (input.kind === 'bytes') await write(stdin, input.bytes)
-    else if (input.kind === 'resize') await write(resize, `${JSON.stringify({ Width: input.columns, Height: input.rows })}\n`)
+    else if (input.kind === 'resize')
+      await write(resize, `${JSON.stringify({ Width: input.columns, Height: input.rows })}\n`)
     else if (stdin?.writable) stdin.end()
   }
 }

@@ -14,7 +14,11 @@ const protocolHeader = 'sec-websocket-protocol'
 const slashPlaceholder = '~'
 
 /** Selects the client's first subprotocol that we support, or no subprotocol if there is no match. */
-export async function acceptWebSocket(request: IncomingMessage, connection: Duplex, supported: readonly string[]): Promise<WebSocket> {
+export async function acceptWebSocket(
+  request: IncomingMessage,
+  connection: Duplex,
+  supported: readonly string[]
+): Promise<WebSocket> {
   const { WebSocketServer } = await import('ws')
   const handleProtocols = (protocols: Set<string>): string | false =>
     [...protocols].map(name => name.replaceAll(slashPlaceholder, '/')).find(name => supported.includes(name)) ?? false

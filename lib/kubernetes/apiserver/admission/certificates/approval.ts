@@ -20,14 +20,25 @@ export const certificateSigning: AdmissionPlugin = {
   name: 'CertificateSigning',
   handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/status`] }],
   validate(context, admission) {
-    const [newStatus, oldStatus] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
-    if (newStatus?.certificate === oldStatus?.certificate && semanticEqual(newStatus?.conditions, oldStatus?.conditions)) return
+    const [newStatus, oldStatus] = [admission.object, admission.old].map(
+      object => (object as CertificateSigningRequest).status
+    )
+    if (
+      newStatus?.certificate === oldStatus?.certificate &&
+      semanticEqual(newStatus?.conditions, oldStatus?.conditions)
+    )
+      return
     return requireSigner(context, admission, 'sign')
   }
 }
 
 /** Checks the permission for the signer's exact name, and then for the wildcard of its domain. */
-export function* isAllowedForSigner(context: PluginContext, { user }: Admission['call'], verb: string, signerName: string): Flow<boolean> {
+export function* isAllowedForSigner(
+  context: PluginContext,
+  { user }: Admission['call'],
+  verb: string,
+  signerName: string
+): Flow<boolean> {
   const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
   for (const name of [signerName, `${signerName.split('/')[0]}/*`]) {
     if ((yield* decide(context.authorization, user, { ...attributes, name })).decision === 'allow') return true

@@ -1,4 +1,5 @@
-// The ClusterTrustBundleAttest plugin requires a user who writes a signer's trust bundle to have the verb `attest` for that signer.
+// The ClusterTrustBundleAttest plugin requires a user who writes a signer's trust bundle to have the verb `attest` for
+// that signer.
 
 import type { ClusterTrustBundle } from '../../../kinds/index.js'
 import { deepEqual, field } from '../../../object/index.js'

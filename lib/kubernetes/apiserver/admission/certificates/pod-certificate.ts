@@ -25,7 +25,8 @@ export const podCertificateValidation: AdmissionPlugin = {
     const fieldErrors = yield* admission.old === undefined
       ? validateSignature(context, request)
       : validateStatusUpdate(context, admission, request)
-    if (fieldErrors.length > 0) throw errors.invalid(admission.call.resource.groupKind, request.metadata.name ?? '', fieldErrors)
+    if (fieldErrors.length > 0)
+      throw errors.invalid(admission.call.resource.groupKind, request.metadata.name ?? '', fieldErrors)
   }
 }
 
@@ -33,16 +34,23 @@ function* validateSignature({ ctx }: PluginContext, { spec }: PodCertificateRequ
   const requestPem = formatPem({ type: 'CERTIFICATE REQUEST', base64: spec.stubPKCS10Request ?? '' })
   const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem, needsProof: true })
   if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
-  return forged.value ? [{ reason: 'FieldValueInvalid', field: 'spec.stubPKCS10Request', message: 'Invalid value: invalid signature' }] : []
+  return forged.value
+    ? [{ reason: 'FieldValueInvalid', field: 'spec.stubPKCS10Request', message: 'Invalid value: invalid signature' }]
+    : []
 }
 
-/** Comparing the first condition is enough, because validation only lets the status change by adding its single condition. */
+/**
+ * Comparing the first condition is enough, because validation only lets the status change by adding its single
+ * condition.
+ */
 function* validateStatusUpdate(
   context: PluginContext,
   { call, old }: Admission,
   request: PodCertificateRequest
 ): Flow<readonly FieldError[]> {
-  const [conditionType, oldConditionType] = [request, old as PodCertificateRequest].map(({ status }) => status?.conditions?.[0]?.type)
+  const [conditionType, oldConditionType] = [request, old as PodCertificateRequest].map(
+    ({ status }) => status?.conditions?.[0]?.type
+  )
   if (conditionType === oldConditionType) return []
   const { signerName = '' } = request.spec
   const fieldErrors = conditionType === 'Issued' ? validateIssuedCertificate(request, context.ctx.clusterMs) : []

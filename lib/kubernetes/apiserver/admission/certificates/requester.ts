@@ -19,7 +19,12 @@ export const certificateRequester: AdmissionPlugin = {
     if (old === undefined) {
       const { name, uid, groups, extra } = call.user
       for (const field of ['username', 'uid', 'groups', 'extra'] as const) delete spec[field]
-      Object.assign(spec, { username: name, groups: [...groups] }, uid === undefined ? {} : { uid }, extra === undefined ? {} : { extra })
+      Object.assign(
+        spec,
+        { username: name, groups: [...groups] },
+        uid === undefined ? {} : { uid },
+        extra === undefined ? {} : { extra }
+      )
       return
     }
     const now = formatTime(ctx.clusterMs)

@@ -15,6 +15,9 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     if (request.spec.signerName !== clientSigner) return
     const parsed = parseCertificateRequest(request.spec.request)
     if (!parsed.ok || !parsed.organizations.includes(mastersGroup)) return
-    throw admissionForbidden({ call, object }, `use of ${clientSigner} signer with ${mastersGroup} group is not allowed`)
+    throw admissionForbidden(
+      { call, object },
+      `use of ${clientSigner} signer with ${mastersGroup} group is not allowed`
+    )
   }
 }

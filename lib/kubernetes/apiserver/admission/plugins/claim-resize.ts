@@ -1,6 +1,11 @@
 // The PersistentVolumeClaimResize plugin only lets a claim grow if its storage class allows volume expansion.
 
-import { type PersistentVolumeClaim, type StorageClass, storageClassKind, storageClassNameOf } from '../../../kinds/index.js'
+import {
+  type PersistentVolumeClaim,
+  type StorageClass,
+  storageClassKind,
+  storageClassNameOf
+} from '../../../kinds/index.js'
 import { compareQuantities, errors, quantity } from '../../../object/index.js'
 import { cachedEntry } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
@@ -19,6 +24,8 @@ export const claimResize: AdmissionPlugin = {
     const name = classNameOf(claim)
     const storage = cachedEntry(reader, storageClassKind, name)?.object() as StorageClass | undefined
     if (name !== '' && name === classNameOf(oldClaim) && storage?.allowVolumeExpansion === true) return
-    throw forbid('only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize')
+    throw forbid(
+      'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
+    )
   }
 }

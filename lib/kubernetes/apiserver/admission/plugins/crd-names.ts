@@ -25,12 +25,19 @@ export const definitionNames: AdmissionPlugin = {
     const status = computeCrdStatus(scheme, definition)
     if (status === definition.status) return undefined
     const managedFields = managedFieldsWithStatus(scheme, call.resource, definition, status)
-    const written = { ...definition, metadata: { ...definition.metadata, ...(managedFields && { managedFields }) }, status }
+    const written = {
+      ...definition,
+      metadata: { ...definition.metadata, ...(managedFields && { managedFields }) },
+      status
+    }
     return { compares: none, ops: none, keys: none, object: written }
   }
 }
 
-/** Records the server as the manager of the status. The rest of the CRD is not compared, because it may be a megabyte in size. */
+/**
+ * Records the server as the manager of the status. The rest of the CRD is not compared, because it may be a megabyte in
+ * size.
+ */
 function managedFieldsWithStatus(
   { ctx, schemas }: Scheme,
   { kind, apiVersion }: Resource,

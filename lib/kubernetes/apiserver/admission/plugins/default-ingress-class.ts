@@ -9,7 +9,8 @@ export const defaultIngressClass: AdmissionPlugin = {
   handles: [{ operations: ['CREATE'], group: 'networking.k8s.io', resources: ['ingresses'] }],
   admit(reader, { object }) {
     const { metadata, spec } = object as Ingress
-    if (spec.ingressClassName !== undefined || metadata.annotations?.['kubernetes.io/ingress.class'] !== undefined) return
+    if (spec.ingressClassName !== undefined || metadata.annotations?.['kubernetes.io/ingress.class'] !== undefined)
+      return
     const name = findDefaultName(reader, ingressClassKind, ['ingressclass.kubernetes.io/is-default-class'])
     if (name !== undefined) spec.ingressClassName = name
   }

@@ -10,6 +10,7 @@ export const defaultTolerationSeconds: AdmissionPlugin = {
   admit(_context, { operation, object }) {
     const { spec } = object as Pod
     const tolerations = defaultTolerations(spec.tolerations)
-    if (operation === 'CREATE' || (tolerations !== spec.tolerations && tolerations.length > 0)) spec.tolerations = [...tolerations]
+    if (operation === 'CREATE' || (tolerations !== spec.tolerations && tolerations.length > 0))
+      spec.tolerations = [...tolerations]
   }
 }

@@ -8,7 +8,10 @@ import { findEntry } from '../../storage/cache-lookup.js'
 import type { AdmissionPlugin } from '../plugin.js'
 
 const label = 'resource.kubernetes.io/admin-access'
-const kinds: Readonly<Record<string, string>> = { resourceclaims: 'ResourceClaim', resourceclaimtemplates: 'ResourceClaimTemplate' }
+const kinds: Readonly<Record<string, string>> = {
+  resourceclaims: 'ResourceClaim',
+  resourceclaimtemplates: 'ResourceClaimTemplate'
+}
 
 export const deviceAdmin: AdmissionPlugin = {
   name: 'DeviceAdmin',
@@ -20,7 +23,11 @@ export const deviceAdmin: AdmissionPlugin = {
     if (getOwn(namespace?.object().metadata.labels, label) === 'true') return
     const reason = `admin access to devices requires the \`${label}: true\` label on the containing namespace`
     const fieldError = field.forbidden(`spec.devices.requests[${index}].adminAccess`, reason)
-    throw errors.invalid({ group: 'resource.k8s.io', kind: kinds[call.target.resource] ?? '' }, object.metadata.name ?? '', [fieldError])
+    throw errors.invalid(
+      { group: 'resource.k8s.io', kind: kinds[call.target.resource] ?? '' },
+      object.metadata.name ?? '',
+      [fieldError]
+    )
   }
 }
 

@@ -16,8 +16,20 @@ export const deviceStatus: AdmissionPlugin = {
   *validate({ authorization }, { call: { user, target, resource, historyRecord }, object, old }) {
     const [current = {}, previous = {}] = [object, old].map(claim => (claim as ResourceClaim).status)
     /** Returns undefined if any verb is allowed, and otherwise the reason for denying the first. */
-    function* findDenial(verbs: readonly string[], subresource: string, namespace = '', name = ''): Flow<string | undefined> {
-      const attributesFor = (verb = '') => ({ verb, group: target.group, resource: target.resource, subresource, namespace, name })
+    function* findDenial(
+      verbs: readonly string[],
+      subresource: string,
+      namespace = '',
+      name = ''
+    ): Flow<string | undefined> {
+      const attributesFor = (verb = '') => ({
+        verb,
+        group: target.group,
+        resource: target.resource,
+        subresource,
+        namespace,
+        name
+      })
       let first: string | undefined
       for (const verb of verbs) {
         const verdict = yield* decide(authorization, user, attributesFor(verb))
@@ -28,12 +40,17 @@ export const deviceStatus: AdmissionPlugin = {
       return first
     }
     const fieldErrors: FieldError[] = []
-    if (!semanticEqual(current.allocation, previous.allocation) || !semanticEqual(current.reservedFor ?? [], previous.reservedFor ?? [])) {
+    if (
+      !semanticEqual(current.allocation, previous.allocation) ||
+      !semanticEqual(current.reservedFor ?? [], previous.reservedFor ?? [])
+    ) {
       const reason = yield* findDenial([target.verb], 'binding')
       const rule = `changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="${target.verb}"`
       if (reason !== undefined) fieldErrors.push(field.forbidden('status.allocation', `${rule} permission: ${reason}`))
     }
-    const verbs = [...(isOnNodeOf(user, current.allocation) ? ['associated'] : []), 'arbitrary'].map(node => `${node}-node:${target.verb}`)
+    const verbs = [...(isOnNodeOf(user, current.allocation) ? ['associated'] : []), 'arbitrary'].map(
+      node => `${node}-node:${target.verb}`
+    )
     for (const driver of current.allocation === undefined ? [] : changedDrivers(current.devices, previous.devices)) {
       const reason = yield* findDenial(verbs, 'driver', target.namespace, driver)
       const rule = `changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]"`
@@ -48,7 +65,9 @@ type Statuses = readonly { readonly driver?: string }[]
 function changedDrivers(current: Statuses = [], previous: Statuses = []): string[] {
   const difference = (statuses: Statuses, others: Statuses): Statuses =>
     statuses.filter(status => !others.some(other => semanticEqual(status, other)))
-  return [...new Set([...difference(current, previous), ...difference(previous, current)].map(({ driver = '' }) => driver))].sort()
+  return [
+    ...new Set([...difference(current, previous), ...difference(previous, current)].map(({ driver = '' }) => driver))
+  ].sort()
 }
 
 /** Whether the user is a service account whose token is bound to the single node that has the devices. */

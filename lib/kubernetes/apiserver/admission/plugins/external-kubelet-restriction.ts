@@ -20,7 +20,8 @@ export const standIns: AdmissionPlugin = {
     { operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }
   ],
   admit(reader, { call, operation, object }) {
-    if (call.target.resource !== 'nodes') return recordCsrSourceAddress(object as CertificateSigningRequest, call.remoteAddress)
+    if (call.target.resource !== 'nodes')
+      return recordCsrSourceAddress(object as CertificateSigningRequest, call.remoteAddress)
     const node = object as Node
     if (operation !== 'CREATE' || !needsStandInTaint(node) || isStandInTaintEnabled(reader) !== true) return
     const { annotations, taints } = withStandInTaint(node)
@@ -29,7 +30,10 @@ export const standIns: AdmissionPlugin = {
   },
   validate({ gates }, admission) {
     if (admission.call.isInternal) return
-    const reason = admission.call.target.resource === 'nodes' ? checkNode(admission, gates) : checkCertificateRequest(admission, gates)
+    const reason =
+      admission.call.target.resource === 'nodes'
+        ? checkNode(admission, gates)
+        : checkCertificateRequest(admission, gates)
     if (reason !== undefined) throw admissionForbidden(admission, reason)
   }
 }

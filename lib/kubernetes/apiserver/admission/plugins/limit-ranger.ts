@@ -1,4 +1,5 @@
-// The LimitRanger plugin enforces a namespace's LimitRanges on pods and claims, and gives pods the default requests and limits.
+// The LimitRanger plugin enforces a namespace's LimitRanges on pods and claims, and gives pods the default requests and
+// limits.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import {
@@ -33,7 +34,9 @@ export const limitRanger: AdmissionPlugin = {
     if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
     for (const { spec } of rangesOf(reader, admission)) {
       const violations = (spec.limits ?? []).flatMap(item =>
-        call.target.resource === 'pods' ? checkPod(object as Pod, item) : checkClaim(object as PersistentVolumeClaim, item)
+        call.target.resource === 'pods'
+          ? checkPod(object as Pod, item)
+          : checkClaim(object as PersistentVolumeClaim, item)
       )
       const messages = [...new Set(violations)]
       if (messages.length === 0) continue
@@ -52,8 +55,12 @@ function applyDefaults(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const requests: ResourceList = Object.assign({}, ...containerItems.map(({ defaultRequest }) => defaultRequest))
   const defaultLimits: ResourceList = Object.assign({}, ...containerItems.map(item => item.default))
   const notes = [
-    ...pod.spec.containers.flatMap(container => applyContainerDefaults(container, requests, defaultLimits, 'container')),
-    ...(pod.spec.initContainers ?? []).flatMap(container => applyContainerDefaults(container, requests, defaultLimits, 'init container'))
+    ...pod.spec.containers.flatMap(container =>
+      applyContainerDefaults(container, requests, defaultLimits, 'container')
+    ),
+    ...(pod.spec.initContainers ?? []).flatMap(container =>
+      applyContainerDefaults(container, requests, defaultLimits, 'init container')
+    )
   ]
   if (notes.length === 0) return
   const note = `LimitRanger plugin set: ${notes.join('; ')}`
@@ -61,7 +68,12 @@ function applyDefaults(pod: Pod, limits: readonly LimitRangeItem[]): void {
 }
 
 /** Returns descriptions of the defaults that were applied, for the pod's annotation. */
-function applyContainerDefaults(container: Container, requests: ResourceList, limits: ResourceList, containerType: string): string[] {
+function applyContainerDefaults(
+  container: Container,
+  requests: ResourceList,
+  limits: ResourceList,
+  containerType: string
+): string[] {
   const { resources = {} } = container
   const missing = (defaults: ResourceList, specified: ResourceList = {}): string[] =>
     Object.keys(defaults)
@@ -72,7 +84,9 @@ function applyContainerDefaults(container: Container, requests: ResourceList, li
   if (missingLimits.length > 0) resources.limits = { ...limits, ...resources.limits }
   if (missingRequests.length > 0 || missingLimits.length > 0) container.resources = resources
   return [
-    ...(missingRequests.length > 0 ? [`${missingRequests.join(', ')} request for ${containerType} ${container.name}`] : []),
+    ...(missingRequests.length > 0
+      ? [`${missingRequests.join(', ')} request for ${containerType} ${container.name}`]
+      : []),
     ...(missingLimits.length > 0 ? [`${missingLimits.join(', ')} limit for ${containerType} ${container.name}`] : [])
   ]
 }
@@ -87,7 +101,9 @@ const amountsOf = (list: ResourceList | undefined): Amounts =>
 function checkPod({ spec }: Pod, item: LimitRangeItem): string[] {
   const all = [...spec.containers, ...(spec.initContainers ?? [])]
   if (item.type === 'Container') {
-    return all.flatMap(({ resources }) => checkConstraints(item, amountsOf(resources?.requests), amountsOf(resources?.limits)))
+    return all.flatMap(({ resources }) =>
+      checkConstraints(item, amountsOf(resources?.requests), amountsOf(resources?.limits))
+    )
   }
   if (item.type !== 'Pod') return []
   return checkConstraints(
@@ -110,13 +126,18 @@ function checkClaim({ spec }: PersistentVolumeClaim, item: LimitRangeItem): stri
     if (request === undefined) return [`${limit}.  No request is specified`]
     return compareQuantities(request, max) > 0 ? [`${limit}, but request is ${formatQuantity(request)}`] : []
   })
-  return [...[...amountsOf(item.min)].flatMap(([name, min]) => checkMin(item.type, name, min, requests, new Map()) ?? []), ...maxViolations]
+  return [
+    ...[...amountsOf(item.min)].flatMap(([name, min]) => checkMin(item.type, name, min, requests, new Map()) ?? []),
+    ...maxViolations
+  ]
 }
 
 const checkConstraints = (item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] => [
   ...[...amountsOf(item.min)].flatMap(([name, min]) => checkMin(item.type, name, min, requests, limits) ?? []),
   ...[...amountsOf(item.max)].flatMap(([name, max]) => checkMax(item.type, name, max, requests, limits) ?? []),
-  ...[...amountsOf(item.maxLimitRequestRatio)].flatMap(([name, ratio]) => checkRatio(item.type, name, ratio, requests, limits) ?? [])
+  ...[...amountsOf(item.maxLimitRequestRatio)].flatMap(
+    ([name, ratio]) => checkRatio(item.type, name, ratio, requests, limits) ?? []
+  )
 ]
 
 function checkMin(type: string, name: string, min: Quantity, requests: Amounts, limits: Amounts): string | undefined {
@@ -124,7 +145,9 @@ function checkMin(type: string, name: string, min: Quantity, requests: Amounts, 
   const [request, limit] = [requests.get(name), limits.get(name)]
   if (request === undefined) return `${bound}.  No request is specified`
   if (compareQuantities(request, min) < 0) return `${bound}, but request is ${formatQuantity(request)}`
-  return limit !== undefined && compareQuantities(limit, min) < 0 ? `${bound}, but limit is ${formatQuantity(limit)}` : undefined
+  return limit !== undefined && compareQuantities(limit, min) < 0
+    ? `${bound}, but limit is ${formatQuantity(limit)}`
+    : undefined
 }
 
 function checkMax(type: string, name: string, max: Quantity, requests: Amounts, limits: Amounts): string | undefined {
@@ -132,10 +155,18 @@ function checkMax(type: string, name: string, max: Quantity, requests: Amounts, 
   const [request, limit] = [requests.get(name), limits.get(name)]
   if (limit === undefined) return `${bound}.  No limit is specified`
   if (compareQuantities(limit, max) > 0) return `${bound}, but limit is ${formatQuantity(limit)}`
-  return request !== undefined && compareQuantities(request, max) > 0 ? `${bound}, but request is ${formatQuantity(request)}` : undefined
+  return request !== undefined && compareQuantities(request, max) > 0
+    ? `${bound}, but request is ${formatQuantity(request)}`
+    : undefined
 }
 
-function checkRatio(type: string, name: string, maxRatio: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+function checkRatio(
+  type: string,
+  name: string,
+  maxRatio: Quantity,
+  requests: Amounts,
+  limits: Amounts
+): string | undefined {
   const bound = `${name} max limit to request ratio per ${type} is ${formatQuantity(maxRatio)}`
   const [request, limit] = [requests.get(name)?.nano ?? 0n, limits.get(name)?.nano ?? 0n]
   if (request === 0n) return `${bound}, but no request is specified or request is 0`

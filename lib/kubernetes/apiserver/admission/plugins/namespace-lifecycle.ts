@@ -56,7 +56,11 @@ function* txnPartAfterSync(reader: CacheReader, admission: Admission): Flow<TxnP
 
 function txnPartOf(admission: Admission, entry: CacheEntry): TxnPart {
   rejectIfTerminating(admission, entry)
-  return { compares: [{ key: entry.key, target: 'mod', result: 'equal', operand: entry.revision }], ops: none, keys: none }
+  return {
+    compares: [{ key: entry.key, target: 'mod', result: 'equal', operand: entry.revision }],
+    ops: none,
+    keys: none
+  }
 }
 
 const none: readonly never[] = []
@@ -73,11 +77,18 @@ function terminatingError(admission: Admission): StatusError {
   const details = error.status.details ?? {}
   error.status.details = {
     ...details,
-    causes: [{ reason: 'NamespaceTerminating', message: `namespace ${namespace} is being terminated`, field: 'metadata.namespace' }]
+    causes: [
+      {
+        reason: 'NamespaceTerminating',
+        message: `namespace ${namespace} is being terminated`,
+        field: 'metadata.namespace'
+      }
+    ]
   }
   return error
 }
 
 function rejectIfImmortal(admission: Admission): void {
-  if (immortalNamespaces.includes(admission.call.target.name)) throw admissionForbidden(admission, 'this namespace may not be deleted')
+  if (immortalNamespaces.includes(admission.call.target.name))
+    throw admissionForbidden(admission, 'this namespace may not be deleted')
 }

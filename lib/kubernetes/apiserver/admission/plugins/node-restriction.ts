@@ -51,7 +51,8 @@ function checkPodWrite({ operation, object, old }: Admission, node: string): str
       ? undefined
       : `node ${quoted} cannot update labels through pod status`
   if (spec.nodeName === node) return undefined
-  if (operation === 'UPDATE') return `node ${quoted} can only update pod status for pods with spec.nodeName set to itself`
+  if (operation === 'UPDATE')
+    return `node ${quoted} can only update pod status for pods with spec.nodeName set to itself`
   return `node ${quoted} can only ${operation === 'CREATE' ? 'create' : 'delete'} pods with spec.nodeName set to itself`
 }
 
@@ -60,13 +61,16 @@ function checkNodeOrLeaseWrite({ call, operation, object, old }: Admission, node
   const { name, resource } = call.target
   const targetName = name || (object?.metadata.name ?? '')
   const quoted = JSON.stringify(node)
-  if (resource === 'leases') return targetName === node ? undefined : 'can only access node lease with the same name as the requesting node'
+  if (resource === 'leases')
+    return targetName === node ? undefined : 'can only access node lease with the same name as the requesting node'
   if (targetName !== node) return `node ${quoted} is not allowed to modify node ${JSON.stringify(targetName)}`
   if (object === undefined) return undefined
   const labels = forbiddenLabelChanges(object.metadata.labels, old?.metadata.labels).join(', ')
-  if (operation === 'CREATE') return labels === '' ? undefined : `node ${quoted} is not allowed to set the following labels: ${labels}`
+  if (operation === 'CREATE')
+    return labels === '' ? undefined : `node ${quoted} is not allowed to set the following labels: ${labels}`
   const [updated, before] = [object, old] as [Node, Node]
-  if (!semanticEqual(updated.spec?.taints ?? [], before.spec?.taints ?? [])) return `node ${quoted} is not allowed to modify taints`
+  if (!semanticEqual(updated.spec?.taints ?? [], before.spec?.taints ?? []))
+    return `node ${quoted} is not allowed to modify taints`
   if (!semanticEqual(updated.metadata.ownerReferences ?? [], before.metadata.ownerReferences ?? []))
     return `node ${quoted} is not allowed to modify ownerReferences`
   return labels === '' ? undefined : `is not allowed to modify labels: ${labels}`
@@ -74,13 +78,17 @@ function checkNodeOrLeaseWrite({ call, operation, object, old }: Admission, node
 
 type Labels = Readonly<Record<string, string>>
 
-/** Returns the changed labels that a kubelet may not set. These are reserved Kubernetes labels by which pods select their nodes. */
+/**
+ * Returns the changed labels that a kubelet may not set. These are reserved Kubernetes labels by which pods select
+ * their nodes.
+ */
 function forbiddenLabelChanges(labels: Labels = {}, before: Labels = {}): string[] {
   const changed = Object.keys({ ...labels, ...before }).filter(key => getOwn(labels, key) !== getOwn(before, key))
   return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubeletLabel(key)).sort()
 }
 
-const isKubeletLabel = (key: string): boolean => kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
+const isKubeletLabel = (key: string): boolean =>
+  kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
 
 function isWithin(key: string, domains: readonly string[]): boolean {
   const prefix = key.includes('/') ? key.slice(0, key.indexOf('/')) : ''
@@ -101,15 +109,19 @@ const kubeletLabels = new Set([
 ])
 
 interface TokenRequest extends ApiObject {
-  readonly spec?: { readonly boundObjectRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string } }
+  readonly spec?: {
+    readonly boundObjectRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string }
+  }
 }
 
 function* checkEvictionOrToken(reader: CacheReader, admission: Admission, node: string): Flow<void> {
   const { namespace, name, subresource } = admission.call.target
   const isToken = subresource === 'token'
   const bound = (admission.object as TokenRequest).spec?.boundObjectRef
-  if (isToken && (bound?.kind !== 'Pod' || !bound.name)) throw admissionForbidden(admission, 'node requested token not bound to a pod')
-  if (isToken && !bound?.uid) throw admissionForbidden(admission, 'node requested token with a pod binding without a uid')
+  if (isToken && (bound?.kind !== 'Pod' || !bound.name))
+    throw admissionForbidden(admission, 'node requested token not bound to a pod')
+  if (isToken && !bound?.uid)
+    throw admissionForbidden(admission, 'node requested token with a pod binding without a uid')
   const podName = isToken ? (bound?.name ?? '') : name
   let pod = getCachedCoreObject<Pod>(reader, 'pods', namespace, podName)
   if (pod?.spec.nodeName === undefined) {

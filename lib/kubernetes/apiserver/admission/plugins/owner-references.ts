@@ -26,7 +26,11 @@ export const ownerReferences: AdmissionPlugin = {
       yield* requirePermission(attributes, "an ownerRef on a resource you can't delete")
     }
     for (const ref of refs) {
-      if (ref.blockOwnerDeletion !== true || oldRefs.some(oldRef => oldRef.uid === ref.uid && oldRef.blockOwnerDeletion === true)) continue
+      if (
+        ref.blockOwnerDeletion !== true ||
+        oldRefs.some(oldRef => oldRef.uid === ref.uid && oldRef.blockOwnerDeletion === true)
+      )
+        continue
       const owner = context.catalogue.ofKind(ref.apiVersion, ref.kind)?.kind
       if (owner === undefined) {
         const description = `APIVersion ${ref.apiVersion} Kind ${ref.kind}`
@@ -36,7 +40,10 @@ export const ownerReferences: AdmissionPlugin = {
       }
       const ownerResource = { group: owner.group, resource: owner.plural, namespace: owner.namespaced ? namespace : '' }
       const attributes = { verb: 'update', ...ownerResource, subresource: 'finalizers', name: ref.name }
-      yield* requirePermission(attributes, "blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on")
+      yield* requirePermission(
+        attributes,
+        "blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on"
+      )
     }
   }
 }

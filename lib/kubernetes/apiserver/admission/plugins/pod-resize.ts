@@ -23,7 +23,10 @@ export const nodeDeclaredFeatureValidator: AdmissionPlugin = {
     if (node === undefined) return
     const missing = needed.filter(name => !node.status?.declaredFeatures?.includes(name)).join(', ')
     if (missing !== '')
-      throw admissionForbidden(admission, `pod update requires features ${missing} which are not available on node "${node.metadata.name}"`)
+      throw admissionForbidden(
+        admission,
+        `pod update requires features ${missing} which are not available on node "${node.metadata.name}"`
+      )
   }
 }
 
@@ -41,7 +44,10 @@ export const podResizeValidator: AdmissionPlugin = {
     const { name, labels } = node.metadata
     const os = labels?.['kubernetes.io/os'] ?? 'linux'
     if (os !== 'linux')
-      throw errorWithCause('UnsupportedPlatform', `pod resize is only supported on linux nodes, node "${name}" is "${os}"`)
+      throw errorWithCause(
+        'UnsupportedPlatform',
+        `pod resize is only supported on linux nodes, node "${name}" is "${os}"`
+      )
     const requests = podTotals((admission.object as Pod).spec, 'requests')
     const shortages = Object.entries({ cpu: milliValue, memory: unitValue }).flatMap(([resource, count]) => {
       const [requested, allocatable] = [requests.get(resource), quantity(node.status?.allocatable?.[resource] ?? '0')]
@@ -49,7 +55,8 @@ export const podResizeValidator: AdmissionPlugin = {
         ? `${resource}, requested: ${count(requested)}, allocatable: ${count(allocatable)}`
         : []
     })
-    if (shortages.length > 0) throw errorWithCause('NodeCapacity', `node didn't have enough allocatable resources: ${shortages.join('; ')}`)
+    if (shortages.length > 0)
+      throw errorWithCause('NodeCapacity', `node didn't have enough allocatable resources: ${shortages.join('; ')}`)
   }
 }
 
@@ -66,7 +73,8 @@ function featuresFor({ spec }: Pod, { spec: old }: Pod): string[] {
   const differ = (a?: ResourceRequirements, b?: ResourceRequirements): boolean =>
     !sameQuantities(a?.requests, b?.requests) || !sameQuantities(a?.limits, b?.limits)
   const resizesInitContainer = old.initContainers?.some(
-    (container, index) => container.restartPolicy !== 'Always' && differ(container.resources, spec.initContainers?.[index]?.resources)
+    (container, index) =>
+      container.restartPolicy !== 'Always' && differ(container.resources, spec.initContainers?.[index]?.resources)
   )
   return [
     ...(differ(spec.resources, old.resources) ? ['InPlacePodLevelResourcesVerticalScaling'] : []),

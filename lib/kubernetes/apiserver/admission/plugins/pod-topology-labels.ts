@@ -15,13 +15,18 @@ export const podTopologyLabels: AdmissionPlugin = {
   // The labels of a Binding are copied to its pod.
   handles: [{ operations: ['CREATE'], group: '', resources: ['pods', 'pods/binding'] }],
   *admit(reader, { object }) {
-    const { target, spec } = object as Partial<Pod> & { readonly target?: { readonly kind?: string; readonly name?: string } }
+    const { target, spec } = object as Partial<Pod> & {
+      readonly target?: { readonly kind?: string; readonly name?: string }
+    }
     const name = target?.kind === 'Node' ? target.name : spec?.nodeName
     if (object === undefined || name === undefined || name === '') return
     const labels = (yield* findEntry(reader, nodeKind, name))?.labels ?? {}
     const present = topologyLabels.filter(label => getOwn(labels, label) !== undefined)
     if (present.length === 0) return
     const { metadata } = object as ApiObject
-    metadata.labels = { ...metadata.labels, ...Object.fromEntries(present.map(label => [label, labels[label] as string])) }
+    metadata.labels = {
+      ...metadata.labels,
+      ...Object.fromEntries(present.map(label => [label, labels[label] as string]))
+    }
   }
 }

@@ -1,7 +1,13 @@
 // The Priority plugin sets a pod's priority and preemption policy from its PriorityClass.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
+import {
+  defaultPreemptionPolicy,
+  type Pod,
+  type PriorityClass,
+  priorityClassKind,
+  systemPriorityClasses
+} from '../../../kinds/index.js'
 import { entriesOf, findEntry, memoizePerEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden, podForbidden } from '../forbidden-errors.js'

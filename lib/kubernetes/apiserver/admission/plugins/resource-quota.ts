@@ -8,8 +8,21 @@ import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
 import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { names } from '../../../names/index.js'
-import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
-import { describeMissingResources, extendedUsageOf, matchesQuotaScopes, type Usage, usageAt } from '../../../usage/index.js'
+import {
+  type ApiObject,
+  addQuantities,
+  compareQuantities,
+  formatQuantity,
+  quantity,
+  subtractQuantities
+} from '../../../object/index.js'
+import {
+  describeMissingResources,
+  extendedUsageOf,
+  matchesQuotaScopes,
+  type Usage,
+  usageAt
+} from '../../../usage/index.js'
 import { cachedEntry, entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
@@ -20,14 +33,19 @@ export const resourceQuota: AdmissionPlugin = {
   name: 'ResourceQuota',
   handles: [
     { operations: ['CREATE', 'DELETE'], resources: ['*'], namespaced: true },
-    { operations: ['UPDATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumeclaims/status', 'services'] },
+    {
+      operations: ['UPDATE'],
+      group: '',
+      resources: ['persistentvolumeclaims', 'persistentvolumeclaims/status', 'services']
+    },
     { operations: ['UPDATE'], group: '', resources: ['pods', 'pods/resize', 'pods/status'] }
   ],
   txnPart(context, admission) {
     const { resource, target } = admission.call
     // A standalone server leaves the release of usage to upstream's controller.
     if (context.isPlain && !isEnforced(admission)) return undefined
-    if (resource.kind.plural === 'events' || entriesOf(context, resourceQuotaKind, target.namespace).length === 0) return undefined
+    if (resource.kind.plural === 'events' || entriesOf(context, resourceQuotaKind, target.namespace).length === 0)
+      return undefined
     return admission.dryRun ? checkDryRun(context, admission) : chargeQuotas(context, admission)
   }
 }
@@ -46,7 +64,12 @@ function* chargeQuotas(context: PluginContext, admission: Admission): Flow<TxnPa
     if (changes.length === 0) return undefined
     part = {
       keys: [],
-      compares: changes.map(({ entry: { key, revision } }) => ({ key, target: 'mod', result: 'equal', operand: revision })),
+      compares: changes.map(({ entry: { key, revision } }) => ({
+        key,
+        target: 'mod',
+        result: 'equal',
+        operand: revision
+      })),
       ops: changes.map(({ entry: { key }, value }) => ({ type: 'put', key, value })),
       onSettled: revision => keyedQueue.release(ticket, revision ?? Number.POSITIVE_INFINITY)
     }
@@ -76,12 +99,17 @@ function* planUpdates(context: PluginContext, admission: Admission): Flow<readon
 const quotasOf = (context: PluginContext, { call }: Admission): readonly CacheEntry[] => {
   const { namespace, name, resource } = call.target
   // A quota that is itself being written or deleted cannot also have its usage updated in the same transaction.
-  return entriesOf(context, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
+  return entriesOf(context, resourceQuotaKind, namespace).filter(
+    ({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`)
+  )
 }
 
-/** A new pod is always checked, even if it uses nothing, because a quota may require it to specify requests or limits. */
+/**
+ * A new pod is always checked, even if it uses nothing, because a quota may require it to specify requests or limits.
+ */
 const affectsQuota = (context: PluginContext, admission: Admission): boolean =>
-  isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(context, entry.object() as ResourceQuota, admission).size > 0)
+  isNewPod(admission) ||
+  quotasOf(context, admission).some(entry => deltaOf(context, entry.object() as ResourceQuota, admission).size > 0)
 
 function changesOf(context: PluginContext, admission: Admission): readonly QuotaUpdate[] {
   const { format } = context.cache.cacherOf(resourceQuotaKind)
@@ -106,8 +134,10 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
   const usage = (counted: ApiObject | undefined): Usage => {
     if (counted === undefined || !matchesQuotaScopes(quota, kind, counted)) return new Map()
     const baseUsage = usageAt(context.ctx.clusterMs, kind, counted, gates.has('DRAImplicitResourceQuota'))
-    // A claim's usage of extended resources depended on its pod and the device classes at the time, so only the controller releases it.
-    if (counted === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource')) return baseUsage
+    // A claim's usage of extended resources depended on its pod and the device classes at the time, so only the
+    // controller releases it.
+    if (counted === old || kind.schemaName !== names.resourceClaims.schemaName || !gates.has('DRAExtendedResource'))
+      return baseUsage
     const { namespace } = call.target
     const extended = extendedUsageOf(counted, {
       classes: entriesOf(context, deviceClassKind).map(entry => entry.object()),
@@ -128,7 +158,10 @@ function deltaOf(context: PluginContext, quota: ResourceQuota, { call, object, o
 
 // The functions below enforce the limits.
 
-/** A quota can only reject creations, pod resizes, and updates of other objects. It never rejects status updates or deletions. */
+/**
+ * A quota can only reject creations, pod resizes, and updates of other objects. It never rejects status updates or
+ * deletions.
+ */
 function isEnforced({ operation, call }: Admission): boolean {
   const { resource, subresource } = call.target
   return operation === 'CREATE' || (operation === 'UPDATE' && subresource === (resource === 'pods' ? 'resize' : ''))
@@ -142,7 +175,10 @@ function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
   const name = quota.metadata.name ?? ''
   const forbid = (reason: string): Error => admissionForbidden(admission, reason)
   if (isNewPod(admission) && matchesQuotaScopes(quota, call.resource.kind, object as ApiObject)) {
-    const missing = describeMissingResources(object as Parameters<typeof describeMissingResources>[0], Object.keys(hard))
+    const missing = describeMissingResources(
+      object as Parameters<typeof describeMissingResources>[0],
+      Object.keys(hard)
+    )
     if (missing !== undefined) throw forbid(`failed quota: ${name}: must specify ${missing}`)
   }
   const unknown = [...delta.keys()].filter(resource => getOwn(used, resource) === undefined).sort()

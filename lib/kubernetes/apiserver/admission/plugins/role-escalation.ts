@@ -17,7 +17,13 @@ const combinationsMax = 100_000 // The largest operator roles have a few thousan
 
 export const roleEscalation: AdmissionPlugin = {
   name: 'RoleEscalation',
-  handles: [{ operations: ['CREATE', 'UPDATE'], group, resources: ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'] }],
+  handles: [
+    {
+      operations: ['CREATE', 'UPDATE'],
+      group,
+      resources: ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings']
+    }
+  ],
   *admit(context, admission) {
     const { call, object, old } = admission
     if (object === undefined || call.user.groups.includes(mastersGroup)) return
@@ -35,7 +41,11 @@ export const roleEscalation: AdmissionPlugin = {
 
 const isBinding = ({ call }: Admission): boolean => call.target.resource.endsWith('bindings')
 
-function checkEscalation(context: PluginContext, admission: Admission, object: ApiObject): Flow<StatusError | undefined> {
+function checkEscalation(
+  context: PluginContext,
+  admission: Admission,
+  object: ApiObject
+): Flow<StatusError | undefined> {
   if (isBinding(admission)) return checkBinding(context, admission, object as Binding)
   return checkRole(context, admission, object as ClusterRole)
 }
@@ -50,27 +60,39 @@ function escalationPermission(admission: Admission, object: ApiObject): Authoriz
 
 /** Returns the object without the fields that the garbage collector may change. */
 export function withoutGcFields({ metadata, ...rest }: ApiObject): object {
-  const { ownerReferences: _owners, finalizers: _finalizers, managedFields: _managers, resourceVersion: _version, ...meta } = metadata
+  const {
+    ownerReferences: _owners,
+    finalizers: _finalizers,
+    managedFields: _managers,
+    resourceVersion: _version,
+    ...meta
+  } = metadata
   return { ...rest, metadata: meta }
 }
 
 function* checkRole(context: PluginContext, admission: Admission, role: ClusterRole): Flow<StatusError | undefined> {
   const { user, target } = admission.call
   const { namespace } = target
-  if ((yield* decide(context.authorization, user, escalationPermission(admission, role))).decision === 'allow') return undefined
+  if ((yield* decide(context.authorization, user, escalationPermission(admission, role))).decision === 'allow')
+    return undefined
   const rejection = checkRules(context, admission, role.rules ?? [])
-  if (rejection !== undefined || (!hasAggregationRule(role) && !hasAggregationRule(admission.old as ClusterRole | undefined)))
+  if (
+    rejection !== undefined ||
+    (!hasAggregationRule(role) && !hasAggregationRule(admission.old as ClusterRole | undefined))
+  )
     return rejection
   // An aggregation rule can collect any permission, so the user must hold all of them.
   const everything = [
     { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
     { nonResourceURLs: ['*'], verbs: ['*'] }
   ]
-  if (findUncoveredRules(context.authorization.roles.rulesOf(user, namespace), everything).length === 0) return undefined
+  if (findUncoveredRules(context.authorization.roles.rulesOf(user, namespace), everything).length === 0)
+    return undefined
   return forbidden(admission, 'must have cluster-admin privileges to use the aggregationRule')
 }
 
-const hasAggregationRule = (role: ClusterRole | undefined): boolean => (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0
+const hasAggregationRule = (role: ClusterRole | undefined): boolean =>
+  (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0
 
 function* checkBinding(context: PluginContext, admission: Admission, binding: Binding): Flow<StatusError | undefined> {
   const { user, target } = admission.call
@@ -78,13 +100,18 @@ function* checkBinding(context: PluginContext, admission: Admission, binding: Bi
   const { kind = '', name = '' } = roleRef ?? {}
   const { namespace } = target
   if (kind !== 'Role' && kind !== 'ClusterRole') return undefined // Validation rejects other kinds.
-  if ((yield* decide(context.authorization, user, escalationPermission(admission, binding))).decision === 'allow') return undefined
+  if ((yield* decide(context.authorization, user, escalationPermission(admission, binding))).decision === 'allow')
+    return undefined
   const rules = context.authorization.roles.rulesOfRole(roleRef, namespace)
   if (rules === undefined) return errors.notFound(admission.call.resource.groupResource, name)
   return checkRules(context, admission, rules)
 }
 
-function checkRules(context: PluginContext, admission: Admission, rules: readonly PolicyRule[]): StatusError | undefined {
+function checkRules(
+  context: PluginContext,
+  admission: Admission,
+  rules: readonly PolicyRule[]
+): StatusError | undefined {
   const { user, target } = admission.call
   if (combinationsOf(rules) > combinationsMax) {
     return forbidden(
@@ -96,7 +123,10 @@ function checkRules(context: PluginContext, admission: Admission, rules: readonl
   const missing = findUncoveredRules(context.authorization.roles.rulesOf(user, target.namespace), rules)
   if (missing.length === 0) return undefined
   const userDescription = `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)})`
-  return forbidden(admission, `${userDescription} is attempting to grant RBAC permissions not currently held:\n${describeRules(missing)}`)
+  return forbidden(
+    admission,
+    `${userDescription} is attempting to grant RBAC permissions not currently held:\n${describeRules(missing)}`
+  )
 }
 
 const forbidden = ({ call, object }: Admission, reason: string): StatusError =>

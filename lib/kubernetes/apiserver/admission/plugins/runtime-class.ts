@@ -56,6 +56,8 @@ function* applyRuntimeClass(reader: CacheReader, pod: Pod): Flow<void> {
     spec.nodeSelector = { ...spec.nodeSelector, [key]: value }
   }
   const existing = spec.tolerations ?? []
-  const added = (scheduling?.tolerations ?? []).filter(toleration => !existing.some(other => semanticEqual(toleration, other)))
+  const added = (scheduling?.tolerations ?? []).filter(
+    toleration => !existing.some(other => semanticEqual(toleration, other))
+  )
   if (added.length > 0) spec.tolerations = [...existing, ...added]
 }

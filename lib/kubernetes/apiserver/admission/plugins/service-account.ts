@@ -26,19 +26,24 @@ export const serviceAccount: AdmissionPlugin = {
     { operations: ['CREATE'], group: '', resources: ['pods'] },
     { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
   ],
-  admit: (context, { operation, call, object }) => (operation === 'CREATE' ? applyServiceAccount(context, call, object as Pod) : undefined),
+  admit: (context, { operation, call, object }) =>
+    operation === 'CREATE' ? applyServiceAccount(context, call, object as Pod) : undefined,
   // Check again, because webhooks may have changed the account or added secrets.
   *validate(context, { operation, call, object }) {
     const pod = object as Pod
     if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
     const { serviceAccountName: name = '' } = pod.spec
-    if (name === '') throw podForbidden(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
+    if (name === '')
+      throw podForbidden(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
     const account = yield* accountOf(context, call, pod)
     if (limitsSecrets(account)) checkSecrets(operation === 'CREATE' ? pod : onlyEphemeral(pod), account)
   }
 }
 
-const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
+const onlyEphemeral = (pod: Pod): Pod => ({
+  ...pod,
+  spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] }
+})
 
 /** Each account is decoded once instead of once per pod. */
 const readAccount = memoizePerEntry(entry => entry.object() as ServiceAccount)
@@ -47,7 +52,10 @@ function* accountOf(context: PluginContext, { target: { namespace } }: ResourceC
   const { serviceAccountName: name = '' } = pod.spec
   const entry = yield* findAccount(context, namespace, name)
   if (entry === undefined) {
-    throw podForbidden(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
+    throw podForbidden(
+      pod,
+      `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`
+    )
   }
   return readAccount(entry)
 }
@@ -61,7 +69,8 @@ function* applyServiceAccount(context: PluginContext, call: ResourceCall, pod: P
   if (context.mountsTokens && (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true))
     mountToken(spec, context.ctx.random)
   const { imagePullSecrets = [] } = account
-  if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0) spec.imagePullSecrets = cloneJson(imagePullSecrets)
+  if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0)
+    spec.imagePullSecrets = cloneJson(imagePullSecrets)
   if (limitsSecrets(account)) checkSecrets(pod, account)
 }
 
@@ -88,11 +97,14 @@ function mountToken(spec: Pod['spec'], random: () => number): void {
   const existingVolume = volumes.find(({ name }) => name.startsWith(volumePrefix))
   const name = existingVolume?.name ?? generateName(volumePrefix, random)
   const containers = [...(spec.initContainers ?? []), ...spec.containers]
-  const unmounted = containers.filter(({ volumeMounts = [] }) => volumeMounts.every(mount => mount.mountPath !== mountPath))
+  const unmounted = containers.filter(({ volumeMounts = [] }) =>
+    volumeMounts.every(mount => mount.mountPath !== mountPath)
+  )
   for (const container of unmounted) {
     container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }]
   }
-  if (existingVolume === undefined && unmounted.length > 0) spec.volumes = [...volumes, { name, projected: tokenSources() }]
+  if (existingVolume === undefined && unmounted.length > 0)
+    spec.volumes = [...volumes, { name, projected: tokenSources() }]
 }
 
 const tokenSources = (): NonNullable<Volume['projected']> => ({
@@ -127,7 +139,9 @@ function hasSecret({ projected, ...volume }: Volume): boolean {
   if (projected?.sources?.some(({ secret }) => secret !== undefined)) return true
   return Object.values(volume).some(
     source =>
-      typeof source === 'object' && source !== null && ('secretName' in source || 'secretRef' in source || 'nodePublishSecretRef' in source)
+      typeof source === 'object' &&
+      source !== null &&
+      ('secretName' in source || 'secretRef' in source || 'nodePublishSecretRef' in source)
   )
 }
 
@@ -157,7 +171,8 @@ function checkSecrets(pod: Pod, account: ServiceAccount): void {
   }
   const allowedPullSecrets = new Set((account.imagePullSecrets ?? []).map(({ name }) => name))
   for (const [index, { name }] of (pod.spec.imagePullSecrets ?? []).entries()) {
-    if (!allowedPullSecrets.has(name)) throw podForbidden(pod, `imagePullSecrets[${index}].name="${name}" ${reason} imagePullSecret`)
+    if (!allowedPullSecrets.has(name))
+      throw podForbidden(pod, `imagePullSecrets[${index}].name="${name}" ${reason} imagePullSecret`)
   }
 }
 
@@ -167,7 +182,10 @@ const containersOf = ({ spec }: Pod): readonly (readonly [string, Container])[] 
   ...(spec.ephemeralContainers ?? []).map(container => ['ephemeral container', container] as const)
 ]
 
-const envSecretsOf = ({ env = [], envFrom = [] }: Container): readonly { readonly source: string; readonly name: string | undefined }[] => [
+const envSecretsOf = ({
+  env = [],
+  envFrom = []
+}: Container): readonly { readonly source: string; readonly name: string | undefined }[] => [
   ...env.flatMap(({ name, valueFrom }) =>
     valueFrom?.secretKeyRef === undefined ? [] : [{ source: `envVar ${name}`, name: valueFrom.secretKeyRef.name }]
   ),

@@ -16,7 +16,19 @@ import {
 } from './check.js'
 
 const allowedCapabilities = new Set([
-  ...['AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE', 'SETFCAP', 'SETGID', 'SETPCAP'],
+  ...[
+    'AUDIT_WRITE',
+    'CHOWN',
+    'DAC_OVERRIDE',
+    'FOWNER',
+    'FSETID',
+    'KILL',
+    'MKNOD',
+    'NET_BIND_SERVICE',
+    'SETFCAP',
+    'SETGID',
+    'SETPCAP'
+  ],
   ...['SETUID', 'SYS_CHROOT']
 ])
 
@@ -53,7 +65,10 @@ export const baselineChecks: readonly PodSecurityCheck[] = [
       }
       const setters = findSetters(spec, context => isForbidden(context.appArmorProfile))
       const annotations = Object.entries(metadata?.annotations ?? {})
-        .filter(([name, value]) => name.startsWith('container.apparmor.security.beta.kubernetes.io/') && !isAllowedAppArmorProfile(value))
+        .filter(
+          ([name, value]) =>
+            name.startsWith('container.apparmor.security.beta.kubernetes.io/') && !isAllowedAppArmorProfile(value)
+        )
         .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
         .sort()
       if (annotations.length > 0) setters.push(annotations.length === 1 ? 'annotation' : 'annotations')
@@ -81,14 +96,18 @@ export const baselineChecks: readonly PodSecurityCheck[] = [
     id: 'hostNamespaces',
     check: ({ spec }) => {
       const shared = (['hostNetwork', 'hostPID', 'hostIPC'] as const).filter(name => spec[name] === true)
-      return shared.length === 0 ? undefined : violation('host namespaces', shared.map(name => `${name}=true`).join(', '))
+      return shared.length === 0
+        ? undefined
+        : violation('host namespaces', shared.map(name => `${name}=true`).join(', '))
     }
   },
   {
     id: 'hostPathVolumes',
     check: ({ spec }) => {
       const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).map(({ name }) => name)
-      return names.length === 0 ? undefined : violation('hostPath volumes', `${pluralize('volume', names)} ${joinQuoted(names)}`)
+      return names.length === 0
+        ? undefined
+        : violation('hostPath volumes', `${pluralize('volume', names)} ${joinQuoted(names)}`)
     }
   },
   {
@@ -102,7 +121,10 @@ export const baselineChecks: readonly PodSecurityCheck[] = [
       })
       if (names.length === 0) return undefined
       const verb = names.length === 1 ? 'uses' : 'use'
-      return violation('hostPort', `${formatContainers(names)} ${verb} ${pluralize('hostPort', [...ports])} ${sorted(ports).join(', ')}`)
+      return violation(
+        'hostPort',
+        `${formatContainers(names)} ${verb} ${pluralize('hostPort', [...ports])} ${sorted(ports).join(', ')}`
+      )
     }
   },
   { id: 'hostProbesAndHostLifecycle', since: 34, check: ({ spec }) => checkHosts(spec) },
@@ -121,7 +143,10 @@ export const baselineChecks: readonly PodSecurityCheck[] = [
     id: 'seccompProfile_baseline',
     until: 19,
     check: ({ metadata, spec }) => {
-      const keys = ['seccomp.security.alpha.kubernetes.io/pod', ...containersOf(spec).map(({ name }) => seccompPrefix + name)]
+      const keys = [
+        'seccomp.security.alpha.kubernetes.io/pod',
+        ...containersOf(spec).map(({ name }) => seccompPrefix + name)
+      ]
       const forbidden = [...new Set(keys)].flatMap(key => {
         const value = getOwn(metadata?.annotations, key)
         return value === undefined || /^(runtime\/default$|docker\/default$|localhost\/)/.test(value)
@@ -162,7 +187,10 @@ export const baselineChecks: readonly PodSecurityCheck[] = [
     check: ({ spec }) => {
       const setters = findSetters(spec, ({ windowsOptions }) => windowsOptions?.hostProcess === true)
       if (setters.length === 0) return undefined
-      return violation('hostProcess', `${setters.join(' and ')} must not set securityContext.windowsOptions.hostProcess=true`)
+      return violation(
+        'hostProcess',
+        `${setters.join(' and ')} must not set securityContext.windowsOptions.hostProcess=true`
+      )
     }
   }
 ]
@@ -223,5 +251,8 @@ function checkSeLinux(spec: PodSpec, minor: number): ReturnType<PodSecurityCheck
     ...(user ? ['user may not be set'] : []),
     ...(role ? ['role may not be set'] : [])
   ]
-  return violation('seLinuxOptions', `${setters.join(' and ')} set forbidden securityContext.seLinuxOptions: ${details.join('; ')}`)
+  return violation(
+    'seLinuxOptions',
+    `${setters.join(' and ')} set forbidden securityContext.seLinuxOptions: ${details.join('; ')}`
+  )
 }

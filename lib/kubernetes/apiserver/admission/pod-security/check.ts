@@ -25,11 +25,11 @@ export const violation = (reason: string, detail: string): PodSecurityViolation 
 export const hasUserNamespace = ({ hostUsers }: PodSpec, minor: number): boolean => minor >= 35 && hostUsers === false
 
 /** Returns all containers, in the order in which upstream visits them. */
-export const containersOf = ({ initContainers = [], containers, ephemeralContainers = [] }: PodSpec): readonly Container[] => [
-  ...initContainers,
-  ...containers,
-  ...ephemeralContainers
-]
+export const containersOf = ({
+  initContainers = [],
+  containers,
+  ephemeralContainers = []
+}: PodSpec): readonly Container[] => [...initContainers, ...containers, ...ephemeralContainers]
 
 /** Formats a list as `"a", "b"`. */
 export const joinQuoted = (items: readonly string[]): string => (items.length === 0 ? '' : `"${items.join('", "')}"`)
@@ -44,10 +44,14 @@ export const sorted = (items: ReadonlySet<string>): string[] => [...items].sort(
 
 type AnySecurityContext = NonNullable<Container['securityContext']> & NonNullable<PodSpec['securityContext']>
 
-/** Lists the owners of the security contexts that match, as message fragments such as `pod` and `containers "a", "b"`. */
+/**
+ * Lists the owners of the security contexts that match, as message fragments such as `pod` and `containers "a", "b"`.
+ */
 export function findSetters(spec: PodSpec, isSet: (context: Partial<AnySecurityContext>) => boolean): string[] {
   const isBad = (context: Partial<AnySecurityContext> | undefined): boolean => context !== undefined && isSet(context)
   const setters = isBad(spec.securityContext as Partial<AnySecurityContext> | undefined) ? ['pod'] : []
-  const names = containersOf(spec).filter(({ securityContext }) => isBad(securityContext as Partial<AnySecurityContext> | undefined))
+  const names = containersOf(spec).filter(({ securityContext }) =>
+    isBad(securityContext as Partial<AnySecurityContext> | undefined)
+  )
   return names.length === 0 ? setters : [...setters, formatContainers(names)]
 }

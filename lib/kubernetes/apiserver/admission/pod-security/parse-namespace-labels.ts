@@ -40,13 +40,19 @@ export function policyOf(labels: Labels | undefined): NamespacePolicy | undefine
   const enforce = standardOf(labels, 'enforce', 'restricted', labelErrors)
   const audit = standardOf(labels, 'audit', 'privileged', labelErrors)
   const warn = standardOf(labels, 'warn', 'privileged', labelErrors)
-  const warnFollowsEnforce = labels[`${prefix}warn`] === undefined && isLevel(labels[`${prefix}enforce`]) && isStricter(enforce, warn)
+  const warnFollowsEnforce =
+    labels[`${prefix}warn`] === undefined && isLevel(labels[`${prefix}enforce`]) && isStricter(enforce, warn)
   const minor = labels[`${prefix}warn-version`] === undefined ? enforce.minor : warn.minor
   return { enforce, audit, warn: warnFollowsEnforce ? { level: enforce.level, minor } : warn, labelErrors }
 }
 
 /** `fallbackLevel` is used if the label's value is not a valid level. */
-function standardOf(labels: Labels, mode: string, fallbackLevel: PodSecurityLevel, labelErrors: FieldError[]): PodSecurityStandard {
+function standardOf(
+  labels: Labels,
+  mode: string,
+  fallbackLevel: PodSecurityLevel,
+  labelErrors: FieldError[]
+): PodSecurityStandard {
   const addError = (name: string, value: string, message: string): void => {
     labelErrors.push(field.invalid(`metadata.labels[${name}]`, value, message))
   }
@@ -68,7 +74,9 @@ function standardOf(labels: Labels, mode: string, fallbackLevel: PodSecurityLeve
 
 const isLevel = (text: string | undefined): text is PodSecurityLevel => levels.includes(text as PodSecurityLevel)
 
-export const isStricter = (a: PodSecurityStandard, b: PodSecurityStandard): boolean => levels.indexOf(a.level) > levels.indexOf(b.level)
+export const isStricter = (a: PodSecurityStandard, b: PodSecurityStandard): boolean =>
+  levels.indexOf(a.level) > levels.indexOf(b.level)
 
 /** Formats a standard as, for example, `restricted:latest`. */
-export const formatStandard = ({ level, minor }: PodSecurityStandard): string => `${level}:${minor === latest ? 'latest' : `v1.${minor}`}`
+export const formatStandard = ({ level, minor }: PodSecurityStandard): string =>
+  `${level}:${minor === latest ? 'latest' : `v1.${minor}`}`

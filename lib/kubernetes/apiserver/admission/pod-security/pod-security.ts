@@ -15,7 +15,13 @@ import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin } from '../plugin.js'
 import { baselineChecks } from './baseline.js'
 import type { PodSecurityCheck, PodSecurityViolation } from './check.js'
-import { formatStandard, isStricter, type NamespacePolicy, type PodSecurityStandard, policyOf } from './parse-namespace-labels.js'
+import {
+  formatStandard,
+  isStricter,
+  type NamespacePolicy,
+  type PodSecurityStandard,
+  policyOf
+} from './parse-namespace-labels.js'
 import { restrictedChecks } from './restricted.js'
 
 const operations = ['CREATE', 'UPDATE'] as const
@@ -24,7 +30,11 @@ const annotationPrefix = 'pod-security.kubernetes.io/'
 export const podSecurity: AdmissionPlugin = {
   name: 'PodSecurity',
   handles: [
-    { operations, group: '', resources: ['namespaces', 'pods', 'pods/ephemeralcontainers', 'podtemplates', 'replicationcontrollers'] },
+    {
+      operations,
+      group: '',
+      resources: ['namespaces', 'pods', 'pods/ephemeralcontainers', 'podtemplates', 'replicationcontrollers']
+    },
     { operations, group: 'apps', resources: ['daemonsets', 'deployments', 'replicasets', 'statefulsets'] },
     { operations, group: 'batch', resources: ['cronjobs', 'jobs'] }
   ],
@@ -44,7 +54,10 @@ function* checkPod(reader: CacheReader, call: ResourceCall, object: ApiObject, i
   const pod = policy === undefined ? undefined : podOf(object)
   const { auditRecord } = call
   if (isPod)
-    auditRecord?.annotate(`${annotationPrefix}enforce-policy`, policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce))
+    auditRecord?.annotate(
+      `${annotationPrefix}enforce-policy`,
+      policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce)
+    )
   if (policy === undefined || pod === undefined) return
   const auditViolations = auditRecord === undefined ? none : evaluateStandard(reader, policy.audit, pod)
   if (auditViolations.length > 0) {
@@ -60,7 +73,9 @@ function* checkPod(reader: CacheReader, call: ResourceCall, object: ApiObject, i
   }
   const warnViolations = evaluateStandard(reader, policy.warn, pod)
   if (warnViolations.length > 0)
-    addWarnings(call, [`would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${formatViolations(warnViolations)}`])
+    addWarnings(call, [
+      `would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${formatViolations(warnViolations)}`
+    ])
 }
 
 interface WithTemplate {
@@ -81,7 +96,9 @@ function podOf(object: ApiObject): PodTemplateSpec | undefined {
 /** Images are the only mutable part of a pod that matters here. */
 function changesImages({ spec }: Pod, { spec: old }: Pod): boolean {
   const images = ({ containers, initContainers = [], ephemeralContainers = [] }: Pod['spec']): string =>
-    JSON.stringify([containers, initContainers, ephemeralContainers].map(list => list.map(({ name, image }) => [name, image])))
+    JSON.stringify(
+      [containers, initContainers, ephemeralContainers].map(list => list.map(({ name, image }) => [name, image]))
+    )
   return images(spec) !== images(old)
 }
 
@@ -99,7 +116,8 @@ function evaluateStandard(
 ): readonly PodSecurityViolation[] {
   if (level === 'privileged') return none
   const minor = Math.min(requestedMinor, minorOf(versionOf(gates)))
-  const applies = ({ since = 0, until }: PodSecurityCheck): boolean => since <= minor && (until === undefined || minor < until)
+  const applies = ({ since = 0, until }: PodSecurityCheck): boolean =>
+    since <= minor && (until === undefined || minor < until)
   const restrictedOnly = level === 'restricted' ? restricted.filter(applies) : []
   const replaced = new Set(restrictedOnly.flatMap(({ replaces = [] }) => replaces))
   const checks = [...baseline.filter(check => applies(check) && !replaced.has(check.id)), ...restrictedOnly]
@@ -123,7 +141,10 @@ function checkNamespace(reader: CacheReader, { call, old }: Admission, namespace
   const policy = policyOf(namespace.metadata.labels)
   const oldPolicy = old === undefined ? undefined : policyOf(old.metadata.labels)
   if (policy === undefined) return
-  if (policy.labelErrors.length > 0 && JSON.stringify(policy.labelErrors) !== JSON.stringify(oldPolicy?.labelErrors ?? [])) {
+  if (
+    policy.labelErrors.length > 0 &&
+    JSON.stringify(policy.labelErrors) !== JSON.stringify(oldPolicy?.labelErrors ?? [])
+  ) {
     throw errors.invalid(call.resource.groupKind, namespace.metadata.name ?? '', policy.labelErrors)
   }
   if (old !== undefined && needsPodRecheck(policy, oldPolicy))

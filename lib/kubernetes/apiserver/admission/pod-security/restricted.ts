@@ -17,7 +17,17 @@ import {
 } from './check.js'
 
 const allowedVolumeTypes = [
-  ...['configMap', 'csi', 'downwardAPI', 'emptyDir', 'ephemeral', 'image', 'persistentVolumeClaim', 'projected', 'secret']
+  ...[
+    'configMap',
+    'csi',
+    'downwardAPI',
+    'emptyDir',
+    'ephemeral',
+    'image',
+    'persistentVolumeClaim',
+    'projected',
+    'secret'
+  ]
 ]
 const profileTypes: readonly unknown[] = ['RuntimeDefault', 'Localhost']
 
@@ -30,7 +40,9 @@ export const restrictedChecks: readonly PodSecurityCheck[] = [
     since: 8,
     check: ({ spec }, minor) => {
       if (isWindows(spec, minor)) return undefined
-      const names = containersOf(spec).filter(({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false)
+      const names = containersOf(spec).filter(
+        ({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false
+      )
       if (names.length === 0) return undefined
       return violation(
         'allowPrivilegeEscalation != false',
@@ -59,7 +71,10 @@ export const restrictedChecks: readonly PodSecurityCheck[] = [
       if (names.length === 0) return undefined
       const verb = names.length === 1 ? 'uses' : 'use'
       const typeList = `${pluralize('restricted volume type', [...types])} ${joinQuoted(sorted(types))}`
-      return violation('restricted volume types', `${pluralize('volume', names)} ${joinQuoted(names)} ${verb} ${typeList}`)
+      return violation(
+        'restricted volume types',
+        `${pluralize('volume', names)} ${joinQuoted(names)} ${verb} ${typeList}`
+      )
     }
   },
   { id: 'runAsNonRoot', check: ({ spec }, minor) => (hasUserNamespace(spec, minor) ? undefined : checkNonRoot(spec)) },
@@ -69,7 +84,9 @@ export const restrictedChecks: readonly PodSecurityCheck[] = [
     check: ({ spec }, minor) => {
       if (hasUserNamespace(spec, minor)) return undefined
       const setters = findSetters(spec, ({ runAsUser }) => runAsUser === 0)
-      return setters.length === 0 ? undefined : violation('runAsUser=0', `${setters.join(' and ')} must not set runAsUser=0`)
+      return setters.length === 0
+        ? undefined
+        : violation('runAsUser=0', `${setters.join(' and ')} must not set runAsUser=0`)
     }
   },
   {
@@ -90,10 +107,14 @@ function checkCapabilities(spec: PodSpec): PodSecurityViolation | undefined {
     return added.length > 0
   })
   const details = [
-    ...(notDroppingAll.length === 0 ? [] : [`${formatContainers(notDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`]),
+    ...(notDroppingAll.length === 0
+      ? []
+      : [`${formatContainers(notDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`]),
     ...(adding.length === 0
       ? []
-      : [`${formatContainers(adding)} must not include ${joinQuoted(sorted(forbidden))} in securityContext.capabilities.add`])
+      : [
+          `${formatContainers(adding)} must not include ${joinQuoted(sorted(forbidden))} in securityContext.capabilities.add`
+        ])
   ]
   return details.length === 0 ? undefined : violation('unrestricted capabilities', details.join('; '))
 }
@@ -101,10 +122,13 @@ function checkCapabilities(spec: PodSpec): PodSecurityViolation | undefined {
 function checkNonRoot(spec: PodSpec): PodSecurityViolation | undefined {
   const reason = 'runAsNonRoot != true'
   const setters = findSetters(spec, ({ runAsNonRoot }) => runAsNonRoot === false)
-  if (setters.length > 0) return violation(reason, `${setters.join(' and ')} must not set securityContext.runAsNonRoot=false`)
+  if (setters.length > 0)
+    return violation(reason, `${setters.join(' and ')} must not set securityContext.runAsNonRoot=false`)
   if (spec.securityContext?.runAsNonRoot === true) return undefined
   const names = containersOf(spec).filter(({ securityContext }) => securityContext?.runAsNonRoot === undefined)
-  return names.length === 0 ? undefined : violation(reason, `pod or ${formatContainers(names)} must set securityContext.runAsNonRoot=true`)
+  return names.length === 0
+    ? undefined
+    : violation(reason, `pod or ${formatContainers(names)} must set securityContext.runAsNonRoot=true`)
 }
 
 function checkSeccomp(spec: PodSpec): PodSecurityViolation | undefined {
@@ -116,9 +140,15 @@ function checkSeccomp(spec: PodSpec): PodSecurityViolation | undefined {
     return true
   })
   if (setters.length > 0)
-    return violation('seccompProfile', `${setters.join(' and ')} must not set ${fieldPath} to ${joinQuoted(sorted(values))}`)
+    return violation(
+      'seccompProfile',
+      `${setters.join(' and ')} must not set ${fieldPath} to ${joinQuoted(sorted(values))}`
+    )
   if (spec.securityContext?.seccompProfile !== undefined) return undefined
   const names = containersOf(spec).filter(({ securityContext }) => securityContext?.seccompProfile === undefined)
   if (names.length === 0) return undefined
-  return violation('seccompProfile', `pod or ${formatContainers(names)} must set ${fieldPath} to "RuntimeDefault" or "Localhost"`)
+  return violation(
+    'seccompProfile',
+    `pod or ${formatContainers(names)} must set ${fieldPath} to "RuntimeDefault" or "Localhost"`
+  )
 }

@@ -12,7 +12,14 @@ import {
   valueToJson
 } from '../../../cel/index.js'
 import type { MutatingAdmissionPolicy } from '../../../kinds/index.js'
-import { type ApiObject, applyJsonPatch, atomicPathsIn, checkApplySchema, type Json, mergeApplied } from '../../../object/index.js'
+import {
+  type ApiObject,
+  applyJsonPatch,
+  atomicPathsIn,
+  checkApplySchema,
+  type Json,
+  mergeApplied
+} from '../../../object/index.js'
 import type { Scheme } from '../../apply/cross-version-ownership.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { type CompiledCondition, compileConditions } from '../cel-match-conditions.js'
@@ -38,9 +45,19 @@ export function compileMutatingPolicy(entry: CacheEntry): CompiledMutatingPolicy
   const steps = (spec.mutations ?? []).map(({ patchType, jsonPatch, applyConfiguration }) => {
     const isPatch = patchType === 'JSONPatch'
     const expression = ((isPatch ? jsonPatch : applyConfiguration)?.expression ?? '').trim()
-    return { isPatch, expression, compiled: environment.compileMutation(expression, isPatch ? 'list(JSONPatch)' : 'Object') }
+    return {
+      isPatch,
+      expression,
+      compiled: environment.compileMutation(expression, isPatch ? 'list(JSONPatch)' : 'Object')
+    }
   })
-  return { name: metadata.name ?? '', spec, environment, conditions: compileConditions(spec.matchConditions, environment), steps }
+  return {
+    name: metadata.name ?? '',
+    spec,
+    environment,
+    conditions: compileConditions(spec.matchConditions, environment),
+    steps
+  }
 }
 
 export type MutationResult = { readonly value: Json } | { readonly error: string }
@@ -69,7 +86,8 @@ export function applyMutation(
   const typed = { schemas: scheme.schemas, schemaName }
   const configuration = { ...(patch as Record<string, unknown>), apiVersion: object.apiVersion, kind: object.kind }
   const schemaError = checkApplySchema(configuration, typed)
-  if (schemaError !== undefined) return { error: `error applying patch: failed to convert patch object to typed object: ${schemaError}` }
+  if (schemaError !== undefined)
+    return { error: `error applying patch: failed to convert patch object to typed object: ${schemaError}` }
   const atomics = atomicPathsIn(configuration, typed)
   if (atomics.length > 0)
     return {
@@ -89,5 +107,7 @@ function applyPatchOperations(object: ApiObject, evaluated: unknown, operations:
   if (result.ok) return result
   const { detail = result.error.message } = result
   // A failed `test` operation is not an error, because policies use it to skip a patch.
-  return /^testing value .* failed$/s.test(detail) ? { value: object as unknown as Json } : { error: `JSON Patch: ${detail}` }
+  return /^testing value .* failed$/s.test(detail)
+    ? { value: object as unknown as Json }
+    : { error: `JSON Patch: ${detail}` }
 }

@@ -43,7 +43,10 @@ const bindingOf = memoizePerEntry(entry => entry.object())
 const policyOf = memoizePerEntry(compilePolicy)
 
 /** Returns the policies that have at least one binding, sorted by name. */
-export function boundPolicies<P extends { readonly name: string }, B extends { readonly spec: { readonly policyName?: string } }>(
+export function boundPolicies<
+  P extends { readonly name: string },
+  B extends { readonly spec: { readonly policyName?: string } }
+>(
   reader: CacheReader,
   policyKind: Kind,
   bindingKind: Kind,
@@ -74,13 +77,16 @@ function compilePolicy(entry: CacheEntry): CompiledValidatingPolicy {
     spec,
     environment,
     conditions: compileConditions(spec.matchConditions, environment),
-    rules: (spec.validations ?? []).map(({ expression = '', message = '', messageExpression = '', reason = 'Invalid' }) => ({
-      expression,
-      compiled: environment.compile(expression, ['bool']),
-      messageExpression: messageExpression === '' ? undefined : messageEnvironment.compile(messageExpression, ['string']),
-      message: message.trim(),
-      reason
-    })),
+    rules: (spec.validations ?? []).map(
+      ({ expression = '', message = '', messageExpression = '', reason = 'Invalid' }) => ({
+        expression,
+        compiled: environment.compile(expression, ['bool']),
+        messageExpression:
+          messageExpression === '' ? undefined : messageEnvironment.compile(messageExpression, ['string']),
+        message: message.trim(),
+        reason
+      })
+    ),
     annotations: (spec.auditAnnotations ?? []).map(({ key = '', valueExpression: expression = '' }) => ({
       key,
       expression,

@@ -28,14 +28,18 @@ export function evaluatePolicy(
   if (matched !== true) return onEvaluationError(matched)
   try {
     const evaluation = new AdmissionEvaluator(policy.environment, subject, admissionCostMax)
-    const failed = policy.rules.flatMap((rule, index): readonly (PolicyViolation | (CompiledValidation & { readonly index: number }))[] => {
-      const result = evaluation.evaluate(rule.expression, rule.compiled)
-      if ('error' in result) return onEvaluationError(result.error).map(failure => ({ ...failure, index }))
-      return result.value === true ? [] : [{ ...rule, index }]
-    })
+    const failed = policy.rules.flatMap(
+      (rule, index): readonly (PolicyViolation | (CompiledValidation & { readonly index: number }))[] => {
+        const result = evaluation.evaluate(rule.expression, rule.compiled)
+        if ('error' in result) return onEvaluationError(result.error).map(failure => ({ ...failure, index }))
+        return result.value === true ? [] : [{ ...rule, index }]
+      }
+    )
     // Message expressions run after all validations, with the remaining cost budget.
     const violations = failed.map(failure =>
-      'compiled' in failure ? { message: messageOf(evaluation, failure), reason: failure.reason, index: failure.index } : failure
+      'compiled' in failure
+        ? { message: messageOf(evaluation, failure), reason: failure.reason, index: failure.index }
+        : failure
     )
     const annotationEvaluation = new AdmissionEvaluator(policy.environment, subject, admissionCostMax)
     const annotationErrors = policy.annotations.flatMap(({ key, expression, compiled }) => {
@@ -51,7 +55,10 @@ export function evaluatePolicy(
   }
 }
 
-function messageOf(evaluation: AdmissionEvaluator, { expression, messageExpression, message }: CompiledValidation): string {
+function messageOf(
+  evaluation: AdmissionEvaluator,
+  { expression, messageExpression, message }: CompiledValidation
+): string {
   const result = messageExpression === undefined ? undefined : evaluation.evaluate('', messageExpression)
   const text = result !== undefined && 'value' in result && typeof result.value === 'string' ? result.value.trim() : ''
   const isUsable = text !== '' && text.length <= messageCharactersMax && !text.includes('\n')

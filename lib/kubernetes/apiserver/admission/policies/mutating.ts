@@ -59,10 +59,14 @@ function* applyPolicies(
     const identity = yield* matchResources(context, attributes, policy.spec.matchConstraints)
     if (identity === undefined || (firstRound !== undefined && !firstRound.has(policy.name))) continue
     const problem = checkParamKind(context, policy.spec.paramKind)
-    if (problem !== undefined) handleFailure(attributes.admission, policy, undefined, `failed to configure policy: ${problem}`)
+    if (problem !== undefined)
+      handleFailure(attributes.admission, policy, undefined, `failed to configure policy: ${problem}`)
     else
       for (const binding of bindings) {
-        if (binding.spec.matchResources !== undefined && !(yield* matchResources(context, attributes, binding.spec.matchResources)))
+        if (
+          binding.spec.matchResources !== undefined &&
+          !(yield* matchResources(context, attributes, binding.spec.matchResources))
+        )
           continue
         if (yield* applyBinding(context, attributes, identity, policy, binding)) isChanged = true
       }
@@ -93,7 +97,9 @@ function* applyBinding(
       const subject = subjectOf(attributes, identity, yield* convertObjects(context, attributes, identity))
       return yield* evaluateWithAuthorizer(context, attributes, { ...subject, namespaceObject, params }, evaluate)
     }
-    const matched = yield* evaluateOnCurrentObject(subject => evaluateConditions(policy.conditions, policy.environment, subject))
+    const matched = yield* evaluateOnCurrentObject(subject =>
+      evaluateConditions(policy.conditions, policy.environment, subject)
+    )
     if (typeof matched === 'string') handleFailure(admission, policy, binding, matched)
     if (matched !== true) continue
     for (const step of policy.steps) {
@@ -108,13 +114,22 @@ function* applyBinding(
 }
 
 /** Rejects the request, unless the policy's `failurePolicy` is Ignore. */
-function handleFailure(admission: Admission, { name, spec }: CompiledMutatingPolicy, binding: Binding | undefined, reason: string): void {
+function handleFailure(
+  admission: Admission,
+  { name, spec }: CompiledMutatingPolicy,
+  binding: Binding | undefined,
+  reason: string
+): void {
   if (spec.failurePolicy === 'Ignore') return
   const message =
     binding === undefined
       ? `policy ${JSON.stringify(name)} denied request: ${reason}`
       : `policy '${name}' with binding '${binding.metadata.name}' denied request: ${reason}`
   const error = admissionForbidden(admission, reason)
-  Object.assign(error.status, { message, reason: 'Invalid', details: { ...error.status.details, causes: [{ message }] } })
+  Object.assign(error.status, {
+    message,
+    reason: 'Invalid',
+    details: { ...error.status.details, causes: [{ message }] }
+  })
   throw error
 }

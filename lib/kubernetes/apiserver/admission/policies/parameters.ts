@@ -1,4 +1,5 @@
-// Finds the parameter objects that a binding passes to its policy, by name or by selector (apiserver, policy/generic, CollectParams).
+// Finds the parameter objects that a binding passes to its policy, by name or by selector (apiserver, policy/generic,
+// CollectParams).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ParamRef, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
@@ -45,7 +46,8 @@ function resolveNamespace(
   requestNamespace: string
 ): { readonly namespace?: string } | { readonly fault: string } {
   const { namespace = '' } = reference
-  if (!kind.namespaced) return namespace === '' ? {} : { fault: 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`' }
+  if (!kind.namespaced)
+    return namespace === '' ? {} : { fault: 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`' }
   if (namespace !== '' || requestNamespace !== '') return { namespace: namespace || requestNamespace }
   return { fault: 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources' }
 }
@@ -61,11 +63,17 @@ function* find(
     return entry === undefined ? [] : yield* convertedEntries(egress, resource, [entry])
   }
   const parsedSelector = selectorOf(selector)
-  const selected = entriesOf(egress, resource.stored, namespace).filter(entry => matchesLabels(parsedSelector, entry.labels))
+  const selected = entriesOf(egress, resource.stored, namespace).filter(entry =>
+    matchesLabels(parsedSelector, entry.labels)
+  )
   return yield* convertedEntries(egress, resource, selected)
 }
 
-function* convertedEntries(egress: EgressContext, resource: Resource, entries: readonly CacheEntry[]): Flow<readonly ApiObject[]> {
+function* convertedEntries(
+  egress: EgressContext,
+  resource: Resource,
+  entries: readonly CacheEntry[]
+): Flow<readonly ApiObject[]> {
   yield* convertEntries(egress, resource, entries)
   return entries.map(entry => objectInVersion(resource, entry))
 }

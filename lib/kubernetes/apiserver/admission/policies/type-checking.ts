@@ -11,7 +11,13 @@ const none: readonly never[] = []
 
 export const policyTypes: AdmissionPlugin = {
   name: 'PolicyTypes',
-  handles: [{ operations: ['CREATE', 'UPDATE'], group: 'admissionregistration.k8s.io', resources: ['validatingadmissionpolicies'] }],
+  handles: [
+    {
+      operations: ['CREATE', 'UPDATE'],
+      group: 'admissionregistration.k8s.io',
+      resources: ['validatingadmissionpolicies']
+    }
+  ],
   txnPart(context, { object }) {
     const policy = object as ValidatingAdmissionPolicy
     const { generation = 1 } = policy.metadata
@@ -35,7 +41,11 @@ function warningsOf(context: PluginContext, { spec }: ValidatingAdmissionPolicy)
   const environments = kindsOf(context, spec).flatMap(kind => {
     const object = typeOf(context, kind)
     if (object === undefined) return []
-    const environment = new AdmissionEnvironment({ hasParams: paramKind !== undefined, object, ...(params !== undefined && { params }) })
+    const environment = new AdmissionEnvironment({
+      hasParams: paramKind !== undefined,
+      object,
+      ...(params !== undefined && { params })
+    })
     for (const { name = '', expression = '' } of variables) environment.define(name, expression)
     return [{ kind, environment }]
   })
@@ -60,7 +70,10 @@ const typeOf = ({ schemas }: PluginContext, { schema, openApi, schemaName }: Kin
 }
 
 /** Returns the kinds that the policy's rules list without wildcards, up to `kindsMax`. */
-function kindsOf({ catalogue }: PluginContext, { matchConstraints }: ValidatingAdmissionPolicy['spec']): readonly Kind[] {
+function kindsOf(
+  { catalogue }: PluginContext,
+  { matchConstraints }: ValidatingAdmissionPolicy['spec']
+): readonly Kind[] {
   const found = new Set<Kind>()
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {
     for (const group of apiGroups) {

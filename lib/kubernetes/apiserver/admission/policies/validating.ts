@@ -31,7 +31,11 @@ export const validatingPolicies: AdmissionPlugin = {
 const failureKey = 'validation.policy.admission.k8s.io/validation_failure'
 const auditedFailuresMax = 50
 
-function* enforcePolicies(context: PluginContext, attributes: AdmissionAttributes, policies: readonly BoundPolicy[]): Flow<void> {
+function* enforcePolicies(
+  context: PluginContext,
+  attributes: AdmissionAttributes,
+  policies: readonly BoundPolicy[]
+): Flow<void> {
   let firstRejection: StatusError | undefined
   const failures: object[] = []
   const failuresMax = context.gates.has('AuditsAllPolicyFailures') ? auditedFailuresMax : 1
@@ -41,12 +45,18 @@ function* enforcePolicies(context: PluginContext, attributes: AdmissionAttribute
     const problem = checkParamKind(context, policy.spec.paramKind)
     if (problem !== undefined) {
       const message = `failed to configure policy: ${problem}`
-      if (policy.spec.failurePolicy !== 'Ignore') firstRejection ??= policyDeniedError(attributes.admission, policy, undefined, { message })
+      if (policy.spec.failurePolicy !== 'Ignore')
+        firstRejection ??= policyDeniedError(attributes.admission, policy, undefined, { message })
       continue
     }
-    const auditValues = new Map<string, Set<string>>() // Different bindings may produce different values for the same audit annotation.
+    // Different bindings may produce different values for the same audit annotation.
+    const auditValues = new Map<string, Set<string>>()
     for (const binding of bindings) {
-      if (binding.spec.matchResources !== undefined && !(yield* matchResources(context, attributes, binding.spec.matchResources))) continue
+      if (
+        binding.spec.matchResources !== undefined &&
+        !(yield* matchResources(context, attributes, binding.spec.matchResources))
+      )
+        continue
       const violations = yield* evaluateBinding(context, attributes, identity, policy, binding, auditValues)
       const { validationActions: actions = [] } = binding.spec
       for (const violation of violations) {
@@ -93,7 +103,10 @@ function* evaluateBinding(
       { ...subject, namespaceObject, params },
       fullSubject => {
         const annotations: [string, string][] = []
-        return { violations: evaluatePolicy(policy, fullSubject, (key, value) => annotations.push([key, value])), annotations }
+        return {
+          violations: evaluatePolicy(policy, fullSubject, (key, value) => annotations.push([key, value])),
+          annotations
+        }
       }
     )
     found.push(...violations)
@@ -110,7 +123,11 @@ function failureOf({ metadata, spec }: Binding, { message, index = 0 }: PolicyVi
 const warningOf = ({ name }: CompiledValidatingPolicy, { metadata }: Binding, { message }: PolicyViolation): string =>
   `Validation failed for ValidatingAdmissionPolicy '${name}' with binding '${metadata.name}': ${message}`
 
-const statusCodeByReason: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 401, RequestEntityTooLarge: 413 }
+const statusCodeByReason: Readonly<Record<string, number>> = {
+  Forbidden: 403,
+  Unauthorized: 401,
+  RequestEntityTooLarge: 413
+}
 
 function policyDeniedError(
   admission: Admission,
@@ -122,6 +139,10 @@ function policyDeniedError(
   const denial = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
   const error = admissionForbidden(admission, denial)
   const { status } = error
-  Object.assign(status, { reason, code: statusCodeByReason[reason] ?? 422, details: { ...status.details, causes: [{ message: denial }] } })
+  Object.assign(status, {
+    reason,
+    code: statusCodeByReason[reason] ?? 422,
+    details: { ...status.details, causes: [{ message: denial }] }
+  })
   return error
 }

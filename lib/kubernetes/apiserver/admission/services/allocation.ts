@@ -34,7 +34,8 @@ const staleCaches = new WeakSet<PluginContext>()
 
 /** Returns a copy of the Service with its IPs and ports set. Throws if a requested value is unavailable. */
 function* allocateService(context: PluginContext, requested: Service, old: Service | undefined): Flow<Service> {
-  const service = cloneJson(requested) // Work on a copy, so that values picked in one attempt do not count as requested in the next.
+  // Work on a copy, so that values picked in one attempt do not count as requested in the next.
+  const service = cloneJson(requested)
   // Let the cache catch up first, because the Service that held a requested value may have just been deleted.
   if (staleCaches.delete(context) || checkRequestedValues(context, service, old) !== undefined) {
     yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
@@ -58,7 +59,10 @@ function* allocationTxnPart(context: PluginContext, { object, old, dryRun }: Adm
   const portsPart = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(context, ports)
   return {
     keys: [],
-    compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(portsPart?.compares ?? [])],
+    compares: [
+      ...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const),
+      ...(portsPart?.compares ?? [])
+    ],
     ops: [
       ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodeIpAddress(context, key, service as Service) })),
       ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key })),
@@ -83,12 +87,18 @@ function keyOfAddress(address: string): string {
 }
 
 const addressesOf = (service: Service | undefined): readonly string[] =>
-  service === undefined || !hasAddress(service) ? [] : (service.spec.clusterIPs ?? (service.spec.clusterIP ? [service.spec.clusterIP] : []))
+  service === undefined || !hasAddress(service)
+    ? []
+    : (service.spec.clusterIPs ?? (service.spec.clusterIP ? [service.spec.clusterIP] : []))
 
 const keysOf = (service: Service | undefined): ReadonlySet<string> => new Set(addressesOf(service).map(keyOfAddress))
 
 /** Returns an error if a newly requested address or port is unavailable according to the cache. */
-function checkRequestedValues(context: PluginContext, service: Service, old: Service | undefined): FieldError | undefined {
+function checkRequestedValues(
+  context: PluginContext,
+  service: Service,
+  old: Service | undefined
+): FieldError | undefined {
   const before = keysOf(old)
   for (const ip of addressesOf(service)) {
     const key = keyOfAddress(ip)
@@ -97,7 +107,8 @@ function checkRequestedValues(context: PluginContext, service: Service, old: Ser
       field.invalid('spec.clusterIPs', addressesOf(service), `failed to allocate IP ${ip}: ${reason}`)
     if (!readyRanges(context).some(range => range.contains(ip)))
       return allocationError('the provided network does not match the current range')
-    if (isAddressTaken(context, key.slice(addressPrefix.length))) return allocationError('provided IP is already allocated')
+    if (isAddressTaken(context, key.slice(addressPrefix.length)))
+      return allocationError('provided IP is already allocated')
   }
   const oldPorts = portsOf(old)
   const newPorts = [...portsOf(service)].filter(port => !oldPorts.has(port))
@@ -106,9 +117,12 @@ function checkRequestedValues(context: PluginContext, service: Service, old: Ser
   const taken = takenPorts(context)
   const port = newPorts.find(candidate => candidate < first || candidate > last || taken.has(candidate))
   if (port === undefined) return undefined
-  const reason = taken.has(port) ? 'is already allocated' : `is not in the valid range. The range of valid ports is ${first}-${last}`
+  const reason = taken.has(port)
+    ? 'is already allocated'
+    : `is not in the valid range. The range of valid ports is ${first}-${last}`
   const index = (service.spec.ports ?? []).findIndex(({ nodePort }) => nodePort === port)
-  if (index < 0) throw errors.internalError(`failed to allocate requested HealthCheck NodePort ${port}: provided port ${reason}`)
+  if (index < 0)
+    throw errors.internalError(`failed to allocate requested HealthCheck NodePort ${port}: provided port ${reason}`)
   return field.invalid(`spec.ports[${index}].nodePort`, port, `provided port ${reason}`)
 }
 
@@ -139,7 +153,13 @@ function pickAddress(context: PluginContext, { metadata }: Service, family: stri
 function freeAddress(context: PluginContext, range: Cidr): string | undefined {
   const last = range.size - 2
   const reserved = Math.min(staticAddressesMax, Math.max(16, range.size >>> 4))
-  const index = pick(context, 1, Math.min(reserved, last), last, offset => !isAddressTaken(context, addressAt(range, offset)))
+  const index = pick(
+    context,
+    1,
+    Math.min(reserved, last),
+    last,
+    offset => !isAddressTaken(context, addressAt(range, offset))
+  )
   return index === undefined ? undefined : addressAt(range, index)
 }
 
@@ -157,7 +177,9 @@ function assignPorts(context: PluginContext, service: Service): void {
   }
   if (hasNodePorts(service)) {
     // As upstream, TCP and UDP ports with the same number share a node port.
-    const byPort = new Map((spec.ports ?? []).flatMap(({ port, nodePort }) => (nodePort ? [[port, nodePort] as const] : [])).reverse())
+    const byPort = new Map(
+      (spec.ports ?? []).flatMap(({ port, nodePort }) => (nodePort ? [[port, nodePort] as const] : [])).reverse()
+    )
     for (const port of spec.ports ?? []) {
       port.nodePort ||= byPort.get(port.port) ?? next()
       if (!byPort.has(port.port)) byPort.set(port.port, port.nodePort)
@@ -168,8 +190,17 @@ function assignPorts(context: PluginContext, service: Service): void {
   }
 }
 
-/** Picks a free value. It first tries random values in the upper part of the range, and then scans the whole range downwards. */
-function pick(context: PluginContext, first: number, upper: number, last: number, isFree: (index: number) => boolean): number | undefined {
+/**
+ * Picks a free value. It first tries random values in the upper part of the range, and then scans the whole range
+ * downwards.
+ */
+function pick(
+  context: PluginContext,
+  first: number,
+  upper: number,
+  last: number,
+  isFree: (index: number) => boolean
+): number | undefined {
   for (let guess = 0; guess < randomTriesMax; guess++) {
     const index = upper + integerBelow(() => context.ctx.random(), last - upper + 1)
     if (isFree(index)) return index

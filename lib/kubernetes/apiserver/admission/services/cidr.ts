@@ -1,6 +1,15 @@
 // Parses the CIDR ranges from which Service IPs are allocated.
 
-import { formatIp, type IpRange, ipAt, isInRange, isIpv4, isSameIp, parseIp, parseIpRange } from '../../../../runtime/std/index.js'
+import {
+  formatIp,
+  type IpRange,
+  ipAt,
+  isInRange,
+  isIpv4,
+  isSameIp,
+  parseIp,
+  parseIpRange
+} from '../../../../runtime/std/index.js'
 
 export interface Cidr extends IpRange {
   readonly family: 'IPv4' | 'IPv6'
@@ -25,7 +34,12 @@ export function parseCidr(text: string): Cidr {
     size,
     contains: address => {
       const ip = parseIp(address)
-      return ip !== undefined && isInRange(range, ip) && !isSameIp(ip, range.first) && !(family === 'IPv4' && isSameIp(ip, last))
+      return (
+        ip !== undefined &&
+        isInRange(range, ip) &&
+        !isSameIp(ip, range.first) &&
+        !(family === 'IPv4' && isSameIp(ip, last))
+      )
     }
   }
 }

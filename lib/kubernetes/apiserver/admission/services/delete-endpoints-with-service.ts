@@ -17,7 +17,8 @@ export const serviceEndpoints: AdmissionPlugin = {
     const key = keyOf(resource, target.namespace, old?.metadata.name ?? '')
     const entry = cacher.get(key)
     const decision = entry && decideDeletion(resource, {}, entry.object(), entry.revision, ctx.clusterMs)
-    if (entry === undefined || decision?.kind !== 'store') return { keys: [], compares: [], ops: [{ type: 'delete', key }] }
+    if (entry === undefined || decision?.kind !== 'store')
+      return { keys: [], compares: [], ops: [{ type: 'delete', key }] }
     // The Endpoints have finalizers, so only mark them for deletion.
     const compares = [{ key, target: 'mod', result: 'equal', operand: entry.revision }] as const
     return { keys: [], compares, ops: [{ type: 'put', key, value: cacher.format.encode(decision.object) }] }

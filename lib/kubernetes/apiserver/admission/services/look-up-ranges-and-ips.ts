@@ -12,7 +12,9 @@ import type { PluginContext } from '../plugin.js'
 import { type Cidr, parseCidr } from './cidr.js'
 
 export interface ServiceRanges {
-  /** One range, or one per IP family, such as `10.96.0.0/16` and `fd00:10:96::/112`. Services use the first by default. */
+  /**
+   * One range, or one per IP family, such as `10.96.0.0/16` and `fd00:10:96::/112`. Services use the first by default.
+   */
   readonly serviceCidrs: readonly string[]
   readonly nodePortFirst: number
   readonly nodePortLast: number
@@ -37,12 +39,17 @@ export function readyRanges(context: PluginContext): readonly Cidr[] {
   const ranges = entriesOf(context, serviceCIDRKind).map(entry => entry.object() as ServiceCIDR)
   const configured = context.ranges.serviceCidrs
   const isDefaultTerminating = ranges.some(
-    range => range.metadata.name === defaultServiceCidrName && isBeingDeleted(range) && range.spec.cidrs?.join() === configured.join()
+    range =>
+      range.metadata.name === defaultServiceCidrName &&
+      isBeingDeleted(range) &&
+      range.spec.cidrs?.join() === configured.join()
   )
   const others = ranges
     .filter(
       range =>
-        range.metadata.name !== defaultServiceCidrName && !isBeingDeleted(range) && isConditionTrue(range.status?.conditions, 'Ready')
+        range.metadata.name !== defaultServiceCidrName &&
+        !isBeingDeleted(range) &&
+        isConditionTrue(range.status?.conditions, 'Ready')
     )
     .flatMap(({ spec }) => spec.cidrs ?? [])
     .filter(range => familiesOf(context).includes(familyOf(range)))

@@ -32,7 +32,8 @@ export function* portsTxnPart(context: PluginContext, ports: readonly number[]):
   const { keyedQueue, cache } = context
   const ticket = yield* keyedQueue.acquire('node ports')
   const taken = takenPorts(context)
-  // If a port was allocated after we picked it, use a comparison that always fails, so that the next attempt picks again.
+  // If a port was allocated after we picked it, use a comparison that always fails, so that the next attempt picks
+  // again.
   const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
   return {
     keys: [],

@@ -1,4 +1,5 @@
-// Builds the AdmissionReview that is sent to a webhook, and validates the response (apiserver, pkg/admission/plugin/webhook/request).
+// Builds the AdmissionReview that is sent to a webhook, and validates the response (apiserver,
+// pkg/admission/plugin/webhook/request).
 
 import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiObject, type DeleteOptions, isMap, type Json, parseJson, type Status } from '../../../object/index.js'
@@ -21,7 +22,8 @@ const group = 'admission.k8s.io'
 const versions = ['v1', 'v1beta1']
 
 /** Returns the first of the webhook's accepted versions that we support. */
-export const reviewVersion = (accepted: readonly string[] = []): string | undefined => accepted.find(version => versions.includes(version))
+export const reviewVersion = (accepted: readonly string[] = []): string | undefined =>
+  accepted.find(version => versions.includes(version))
 
 /** The objects must already be converted to the version of `identity`. */
 export function buildAdmissionReview(
@@ -32,7 +34,12 @@ export function buildAdmissionReview(
   object?: ApiObject,
   old?: ApiObject
 ): object {
-  const request = { uid, ...buildAdmissionRequest(attributes, identity), object: object ?? null, oldObject: old ?? null }
+  const request = {
+    uid,
+    ...buildAdmissionRequest(attributes, identity),
+    object: object ?? null,
+    oldObject: old ?? null
+  }
   return { kind: 'AdmissionReview', apiVersion: `${group}/${version}`, request }
 }
 
@@ -56,7 +63,11 @@ export function buildAdmissionRequest(
   }
 }
 
-const optionKinds: Readonly<Record<string, string>> = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' }
+const optionKinds: Readonly<Record<string, string>> = {
+  CREATE: 'CreateOptions',
+  UPDATE: 'UpdateOptions',
+  DELETE: 'DeleteOptions'
+}
 
 /** Returns the operation's options, which come from the query or from the body of a delete request. */
 function optionsOf({ operation, call, options }: Admission): DeleteOptions | object | null {
@@ -64,7 +75,9 @@ function optionsOf({ operation, call, options }: Admission): DeleteOptions | obj
   if (kind === undefined) return null
   const header = { kind, apiVersion: 'meta.k8s.io/v1' }
   if (options !== undefined) return { ...options, ...header }
-  const [manager, validation, dryRun] = ['fieldManager', 'fieldValidation', 'dryRun'].map(name => call.query.get(name) ?? '')
+  const [manager, validation, dryRun] = ['fieldManager', 'fieldValidation', 'dryRun'].map(
+    name => call.query.get(name) ?? ''
+  )
   return {
     ...header,
     ...(manager === '' ? {} : { fieldManager: manager }),
@@ -81,12 +94,18 @@ interface RawReview {
   readonly response?: Readonly<Record<string, unknown>> | null
 }
 
-const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.filter(item => typeof item === 'string') : [])
+const textsOf = (value: unknown): readonly string[] =>
+  Array.isArray(value) ? value.filter(item => typeof item === 'string') : []
 
 const invalid = (reason: string): string => `received invalid webhook response: ${reason}`
 
 /** Returns an error message if the body is not a valid response to the request. */
-export function parseWebhookResponse(body: unknown, version: string, uid: string, mutates: boolean): WebhookResponse | string {
+export function parseWebhookResponse(
+  body: unknown,
+  version: string,
+  uid: string,
+  mutates: boolean
+): WebhookResponse | string {
   const { kind, apiVersion, response } = (isMap(body) ? body : {}) as RawReview
   if (!isMap(response)) return invalid('webhook response was absent')
   const { allowed, patch, patchType, status, warnings, auditAnnotations } = response
@@ -95,7 +114,8 @@ export function parseWebhookResponse(body: unknown, version: string, uid: string
   }
   const isPatched = typeof patch === 'string' && patch !== ''
   if (version === 'v1') {
-    if (response.uid !== uid) return invalid(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
+    if (response.uid !== uid)
+      return invalid(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
     if (kind !== 'AdmissionReview' || apiVersion !== `${group}/v1`) {
       const got = `${String(apiVersion ?? '')}, Kind=${String(kind ?? '')}`
       return invalid(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`)

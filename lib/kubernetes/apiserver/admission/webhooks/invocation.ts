@@ -93,7 +93,8 @@ export function* convertObjects(
   { view }: ResourceIdentity
 ): Flow<VersionedObjects> {
   const { object, old } = admission
-  if (view === requested.view || (subresource !== '' && (object ?? old)?.kind !== requested.view.kind.kind)) return { object, old }
+  if (view === requested.view || (subresource !== '' && (object ?? old)?.kind !== requested.view.kind.kind))
+    return { object, old }
   return {
     object: object && (yield* convertObject(context, object, requested.view, view)),
     old: old && (yield* convertObject(context, old, requested.view, view))
@@ -134,7 +135,8 @@ export function* invokeWebhook(
     return undefined
   }
   addWarnings(admission.call, response.warnings)
-  for (const [key, value] of Object.entries(response.annotations)) admission.call.auditRecord?.annotate(`${name}/${key}`, value)
+  for (const [key, value] of Object.entries(response.annotations))
+    admission.call.auditRecord?.annotate(`${name}/${key}`, value)
   if (!response.allowed) {
     const error = webhookDeniedError(name, response)
     context.webhookRejections.recordDenial(call, error.message)
@@ -164,12 +166,20 @@ function* sendReview(
   const result = yield* callWebhook(context, webhook.clientConfig ?? {}, {
     method: 'POST',
     query: `?timeout=${Math.ceil(timeoutMs / secondMs)}s`,
-    headers: { 'content-type': 'application/json', accept: 'application/json, */*', 'user-agent': 'kube-apiserver-admission' },
+    headers: {
+      'content-type': 'application/json',
+      accept: 'application/json, */*',
+      'user-agent': 'kube-apiserver-admission'
+    },
     body: encoder.encode(writeJson(buildAdmissionReview(version, uid, attributes, identity, object, old))),
     timeoutMs
   })
   context.metrics.recordWebhookTime(attributes.admission.call.target, startMs, ctx.nowMs)
-  context.metrics.recordClientRequest('POST', hostOf(webhook.clientConfig ?? {}), result.ok ? result.response.status : undefined)
+  context.metrics.recordClientRequest(
+    'POST',
+    hostOf(webhook.clientConfig ?? {}),
+    result.ok ? result.response.status : undefined
+  )
   if (!result.ok) return `failed to call webhook: ${result.errorMessage}`
   const problem = responseErrorMessage(result.response)
   if (problem !== undefined) return `failed to call webhook: ${problem}`

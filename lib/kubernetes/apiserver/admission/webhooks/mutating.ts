@@ -21,7 +21,14 @@ import { checkObject, type ExpectedType, expectedTypeOf } from '../../request/de
 import { type AdmissionAttributes, attributesOf, type ResourceIdentity } from '../attributes.js'
 import type { AdmissionPlugin, PluginContext } from '../plugin.js'
 import type { WebhookResponse } from './admission-review.js'
-import { type CompiledWebhook, convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks } from './invocation.js'
+import {
+  type CompiledWebhook,
+  convertObjects,
+  hooksOf,
+  invocationOf,
+  invokeWebhook,
+  isSubjectToWebhooks
+} from './invocation.js'
 
 /** The state that is carried from the first round of admission to the second. */
 interface ReinvocationState {
@@ -65,7 +72,8 @@ function* invokeInOrder(
     const response = yield* invokeWebhook(context, attributes, invocation, converted, true)
     const keySuffix = `round_${firstRound === undefined ? 0 : 1}_index_${index}`
     const didMutate =
-      response?.patch !== undefined && (yield* applyPatch(context, attributes, invocation.identity, converted.object, response.patch, hook))
+      response?.patch !== undefined &&
+      (yield* applyPatch(context, attributes, invocation.identity, converted.object, response.patch, hook))
     addAuditAnnotations(attributes, hook, keySuffix, response, didMutate)
     if (didMutate) {
       isChanged = true
@@ -114,7 +122,10 @@ function* applyPatch(
   return yield* replaceObject(context, attributes, identity, result.value)
 }
 
-/** Replaces the request's object in place with `value`, which is in the matched version. Returns true if the object changed. */
+/**
+ * Replaces the request's object in place with `value`, which is in the matched version. Returns true if the object
+ * changed.
+ */
 export function* replaceObject(
   context: PluginContext,
   { admission, requested, subresource }: AdmissionAttributes,
@@ -150,6 +161,10 @@ function decodeSubresourceObject(
   original: Partial<ApiObject>
 ): ApiObject {
   const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
-  const { metadata, ...rest } = decodeObject(context, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
+  const { metadata, ...rest } = decodeObject(
+    context,
+    { apiVersion: apiVersionOf({ group, version }), kind, schemaName },
+    value
+  )
   return (original.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
 }

@@ -1,11 +1,15 @@
 // Tracks the webhooks that reject writes, and describes the worst one for `kabuki status`.
 //
-// A call that fails always counts. A denial counts only for the Leases and Nodes of built-in components, because denying
-// other objects is what a policy is for. A webhook is forgotten when it works again, its configuration changes, or it has
-// rejected nothing for a while.
+// A call that fails always counts. A denial counts only for the Leases and Nodes of built-in components, because
+// denying other objects is what a policy is for. A webhook is forgotten when it works again, its configuration changes,
+// or it has rejected nothing for a while.
 
 import { type ActorFacts, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { type Kind, mutatingWebhookConfigurationKind, validatingWebhookConfigurationKind } from '../../../kinds/index.js'
+import {
+  type Kind,
+  mutatingWebhookConfigurationKind,
+  validatingWebhookConfigurationKind
+} from '../../../kinds/index.js'
 import { StatusError } from '../../../object/index.js'
 import { cachedEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage-dependencies.js'
@@ -40,7 +44,8 @@ interface Rejection {
   forgetAtMs: number
 }
 
-const forgetAfterMs = 60_000 // A kubelet tries to renew its Lease several times within this time, even if each call times out.
+// A kubelet tries to renew its Lease several times within this time, even if each call times out.
+const forgetAfterMs = 60_000
 const forgetClientAfterMs = 30_000 // This leaves a user time to run `kabuki status` after a write has failed.
 const messageCharsMax = 300
 const vitalResources = ['leases', 'nodes']
@@ -85,7 +90,8 @@ export class WebhookRejections {
   recordAdmission(call: WebhookCall): void {
     const rejection = this.#rejections.get(keyOf(call))
     if (rejection === undefined) return
-    if (rejection.deniedObject === undefined || rejection.deniedObject === objectOf(call)) this.#forget(other => other === rejection)
+    if (rejection.deniedObject === undefined || rejection.deniedObject === objectOf(call))
+      this.#forget(other => other === rejection)
   }
 
   #isCurrent({ mutates, configuration, entry }: CalledWebhook): boolean {
@@ -108,7 +114,9 @@ export class WebhookRejections {
     const written = attributes.subresource === '' ? resource : `${resource}/${attributes.subresource}`
     const command = `kubectl delete ${kindOf(hook.mutates).kind.toLowerCase()} ${hook.configuration}`
     const effect =
-      severity === Severity.client ? `cannot be called, so writes to ${written} fail` : `rejects the components' writes to ${written}`
+      severity === Severity.client
+        ? `cannot be called, so writes to ${written} fail`
+        : `rejects the components' writes to ${written}`
     const facts = {
       webhookProblem: `webhook ${hook.name} ${effect}: repair it, or run \`${command}\``,
       webhookError: message.slice(0, messageCharsMax),

@@ -4,7 +4,14 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { validatingWebhookConfigurationKind } from '../../../kinds/index.js'
 import { type AdmissionAttributes, attributesOf } from '../attributes.js'
 import type { AdmissionPlugin, PluginContext } from '../plugin.js'
-import { convertObjects, hooksOf, invocationOf, invokeWebhook, isSubjectToWebhooks, type WebhookInvocation } from './invocation.js'
+import {
+  convertObjects,
+  hooksOf,
+  invocationOf,
+  invokeWebhook,
+  isSubjectToWebhooks,
+  type WebhookInvocation
+} from './invocation.js'
 
 export const validatingWebhooks: AdmissionPlugin = {
   name: 'ValidatingAdmissionWebhook',
@@ -17,7 +24,11 @@ export const validatingWebhooks: AdmissionPlugin = {
   }
 }
 
-function* invokeConcurrently(context: PluginContext, attributes: AdmissionAttributes, hooks: ReturnType<typeof hooksOf>): Flow<void> {
+function* invokeConcurrently(
+  context: PluginContext,
+  attributes: AdmissionAttributes,
+  hooks: ReturnType<typeof hooksOf>
+): Flow<void> {
   const invocations: WebhookInvocation[] = []
   for (const hook of hooks) {
     const invocation = yield* invocationOf(context, attributes, hook)

@@ -15,18 +15,21 @@ export function userOfClaims(settings: IssuerSettings, claims: OidcClaims): User
   const name = applyMapping(settings.username, claims)
   if (typeof name !== 'string' || name === '') throw new Error('no username')
   const isEmail = 'claim' in settings.username && settings.username.claim === 'email'
-  if (isEmail && claims.email_verified !== undefined && claims.email_verified !== true) throw new Error('email not verified')
+  if (isEmail && claims.email_verified !== undefined && claims.email_verified !== true)
+    throw new Error('email not verified')
   const uid = settings.uid === undefined ? '' : applyMapping(settings.uid, claims)
   if (typeof uid !== 'string') throw new Error('uid is no text')
   const jti = typeof claims.jti === 'string' && claims.jti !== '' ? [`JTI=${claims.jti}`] : []
-  const extra: Record<string, readonly string[]> = jti.length === 0 ? {} : { 'authentication.kubernetes.io/credential-id': jti }
+  const extra: Record<string, readonly string[]> =
+    jti.length === 0 ? {} : { 'authentication.kubernetes.io/credential-id': jti }
   for (const { key, expression } of settings.extra) {
     const values = textsOf(evaluateExpression(expression, 'claims', claims))
     if (values.length > 0) setOwn(extra, key, values)
   }
   const groups = settings.groups === undefined ? [] : textsOf(applyMapping(settings.groups, claims))
   const user = { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
-  for (const { claim, value } of settings.requiredClaims) if (getOwn(claims, claim) !== value) throw new Error(`required claim ${claim}`)
+  for (const { claim, value } of settings.requiredClaims)
+    if (getOwn(claims, claim) !== value) throw new Error(`required claim ${claim}`)
   for (const { expression, message } of settings.claimRules)
     if (evaluateExpression(expression, 'claims', claims) !== true) throw new Error(message || expression)
   const userInfo = { username: name, uid, groups, extra }

@@ -53,7 +53,12 @@ export class OidcIssuer {
   *#isSigned({ text, signature, algorithm, keyId }: TokenParts): Flow<boolean> {
     for (const jwk of this.#keys) {
       if (keyId !== undefined && jwk.kid !== keyId) continue
-      const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSignedBy', { jwk, algorithm, text, signature })
+      const result = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSignedBy', {
+        jwk,
+        algorithm,
+        text,
+        signature
+      })
       if (result.ok && result.value) return true
     }
     return false
@@ -64,7 +69,8 @@ export class OidcIssuer {
     this.#lastRefreshMs = this.#ctx.nowMs
     try {
       const keys = yield* this.#fetchKeys()
-      if (typeof keys === 'string') this.#ctx.log('keys of an issuer of tokens not read', { issuer: this.#settings.url, why: keys })
+      if (typeof keys === 'string')
+        this.#ctx.log('keys of an issuer of tokens not read', { issuer: this.#settings.url, why: keys })
       else this.#keys = keys
     } finally {
       this.#isRefreshing = false
@@ -74,7 +80,9 @@ export class OidcIssuer {
   /** Returns the provider's signing keys, or an error message. */
   *#fetchKeys(): Flow<readonly Jwk[] | string> {
     const { url, discoveryUrl } = this.#settings
-    const discovery = yield* this.#fetchJson(discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`)
+    const discovery = yield* this.#fetchJson(
+      discoveryUrl || `${url.replace(/\/$/, '')}/.well-known/openid-configuration`
+    )
     if (typeof discovery === 'string') return discovery
     if (discovery.issuer !== url) return `it says to be ${JSON.stringify(discovery.issuer)}`
     if (typeof discovery.jwks_uri !== 'string') return 'it does not say where its keys are'

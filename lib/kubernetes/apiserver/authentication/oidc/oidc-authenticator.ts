@@ -14,7 +14,10 @@ import { OidcIssuer } from './issuer.js'
 const leewaySeconds = 60 // Allowed clock skew for a token that is not valid yet, as in upstream's library.
 const tokenLengthMax = 65_536
 
-export const oidcAuthenticator = (ctx: ServerContext, { authentication }: AuthenticatorSettings): OidcAuthenticator | undefined =>
+export const oidcAuthenticator = (
+  ctx: ServerContext,
+  { authentication }: AuthenticatorSettings
+): OidcAuthenticator | undefined =>
   authentication === undefined ? undefined : new OidcAuthenticator(ctx, authentication.issuers)
 
 export class OidcAuthenticator implements TokenAuthenticator {
@@ -28,18 +31,35 @@ export class OidcAuthenticator implements TokenAuthenticator {
   }
 
   setIssuers(issuers: readonly IssuerSettings[]): void {
-    this.#issuers = new Map(issuers.map(settings => [settings.url, { settings, issuer: new OidcIssuer(this.#ctx, settings) }]))
+    this.#issuers = new Map(
+      issuers.map(settings => [settings.url, { settings, issuer: new OidcIssuer(this.#ctx, settings) }])
+    )
   }
 
-  *authenticateToken(authentication: AuthenticationContext, token: string, audiences: readonly string[]): Flow<TokenUser | undefined> {
+  *authenticateToken(
+    authentication: AuthenticationContext,
+    token: string,
+    audiences: readonly string[]
+  ): Flow<TokenUser | undefined> {
     if (this.#issuers.size === 0 || token.length > tokenLengthMax) return undefined
     const [head = '', body = '', signature = '', ...extraSegments] = token.split('.')
     const header = decodeJwtSegment<OidcClaims>(head)
     const claims = decodeJwtSegment<OidcClaims>(body)
     const { settings, issuer } = this.#issuers.get(String(claims?.iss)) ?? {}
-    if (header === undefined || claims === undefined || settings === undefined || issuer === undefined || extraSegments.length > 0)
+    if (
+      header === undefined ||
+      claims === undefined ||
+      settings === undefined ||
+      issuer === undefined ||
+      extraSegments.length > 0
+    )
       return undefined
-    const parts = { text: `${head}.${body}`, signature, algorithm: String(header.alg), keyId: header.kid as string | undefined }
+    const parts = {
+      text: `${head}.${body}`,
+      signature,
+      algorithm: String(header.alg),
+      keyId: header.kid as string | undefined
+    }
     if (!(yield* issuer.hasSigned(parts))) return undefined
     const now = this.#ctx.clusterMs / 1000
     const { exp, nbf = 0, aud } = claims

@@ -109,7 +109,10 @@ function isCurrent(
   return issuers.includes(iss) && privateClaims?.serviceaccount !== undefined && exp + leewaySeconds > now && hasStarted
 }
 
-function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account, pod, node } }: ServiceAccountClaims): User {
+function accountOf({
+  jti,
+  'kubernetes.io': { namespace, serviceaccount: account, pod, node }
+}: ServiceAccountClaims): User {
   const extra: Record<string, readonly string[]> = { 'authentication.kubernetes.io/credential-id': [`JTI=${jti}`] }
   for (const [kind, reference] of Object.entries({ node, pod })) {
     if (reference === undefined) continue
@@ -120,7 +123,10 @@ function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account,
 }
 
 /** Whether all objects that the token is bound to still exist. For a token bound to a pod, the node is not checked. */
-function* boundObjectsExist(reader: CacheReader, { namespace, serviceaccount: account, pod, secret, node }: BoundObjects): Flow<boolean> {
+function* boundObjectsExist(
+  reader: CacheReader,
+  { namespace, serviceaccount: account, pod, secret, node }: BoundObjects
+): Flow<boolean> {
   const exists = function* (plural: string, reference: Reference | undefined, inNamespace = namespace): Flow<boolean> {
     return reference === undefined || (yield* findLiveEntry(reader, plural, inNamespace, reference)) !== undefined
   }
@@ -161,7 +167,12 @@ const lifecycleMetadataOf = memoizePerEntry((entry): LifecycleMetadata => {
   return { ...(uid !== undefined && { uid }), ...(deletionTimestamp !== undefined && { deletionTimestamp }) }
 })
 
-function entryOf({ catalogue, cache }: CacheReader, plural: string, namespace: string, name: string): CacheEntry | undefined {
+function entryOf(
+  { catalogue, cache }: CacheReader,
+  plural: string,
+  namespace: string,
+  name: string
+): CacheEntry | undefined {
   const resource = catalogue.get('', 'v1', plural)
   return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
 }

@@ -6,7 +6,13 @@
 // may be long after its pods.
 
 import { nodesGroup, type User } from '../../authentication/user.js'
-import { type AuthorizationAttributes, type AuthorizationVerdict, type Authorizer, allowed, noOpinion } from '../authorizer.js'
+import {
+  type AuthorizationAttributes,
+  type AuthorizationVerdict,
+  type Authorizer,
+  allowed,
+  noOpinion
+} from '../authorizer.js'
 import { clusterRoleRules } from '../rbac/default-roles.js'
 import { allowsObject } from '../rbac/rule-match.js'
 import type { PodRelations, RelatedResource } from './pod-relations.js'
@@ -42,7 +48,9 @@ export const nodeAuthorizer: Authorizer = {
     return authorizeResource(node, attributes, relations)
   },
   rules: user =>
-    nodeOfUser(user) === undefined ? { ...noRules } : { ...noRules, incomplete: 'node authorizer does not support user rule resolution' }
+    nodeOfUser(user) === undefined
+      ? { ...noRules }
+      : { ...noRules, incomplete: 'node authorizer does not support user rule resolution' }
 }
 
 const noRules = { resourceRules: [], nonResourceRules: [] }
@@ -52,11 +60,17 @@ export const isNoRelationshipError = ({ message }: Error): boolean => message.in
 
 const noRelationshipMessage = 'no relationship found between node '
 
-function authorizeResource(node: string, attributes: AuthorizationAttributes, relations: PodRelations): AuthorizationVerdict {
+function authorizeResource(
+  node: string,
+  attributes: AuthorizationAttributes,
+  relations: PodRelations
+): AuthorizationVerdict {
   const { group, resource, subresource, verb, namespace, name } = attributes
   const notAllowed = (reason: string): AuthorizationVerdict => ({ ...noOpinion, reason })
   const allowIfRelated = (kind: RelatedResource): AuthorizationVerdict =>
-    relations.isReferenced(node, kind, namespace, name) ? allowed : notAllowed(`${noRelationshipMessage}'${node}' and this object`)
+    relations.isReferenced(node, kind, namespace, name)
+      ? allowed
+      : notAllowed(`${noRelationshipMessage}'${node}' and this object`)
   if (group === '' && (resource === 'secrets' || resource === 'configmaps')) {
     if (namespace === '') return notAllowed('can only read namespaced object of this type')
     return name === '' ? notAllowed('No Object name found') : allowIfRelated(resource)
@@ -65,27 +79,45 @@ function authorizeResource(node: string, attributes: AuthorizationAttributes, re
   if (group === '' && resource === 'persistentvolumeclaims') return allowIfRelated('claims')
   if (group === '' && subresource === '' && readVerbs.includes(verb)) {
     if (resource === 'nodes' && name !== node) {
-      return notAllowed(`node '${node}' cannot read ${name === '' ? 'all nodes' : `'${name}'`}, only its own Node object`)
+      return notAllowed(
+        `node '${node}' cannot read ${name === '' ? 'all nodes' : `'${name}'`}, only its own Node object`
+      )
     }
     if (resource === 'pods' && !selectsNode(attributes, node)) {
       if (name === '') return notAllowed('can only list/watch pods with spec.nodeName field selector')
-      return relations.hostsPod(node, namespace, name) ? allowed : notAllowed(`${noRelationshipMessage}'${node}' and this object`)
+      return relations.hostsPod(node, namespace, name)
+        ? allowed
+        : notAllowed(`${noRelationshipMessage}'${node}' and this object`)
     }
   }
   if (resource !== 'leases') return allowed
-  if (namespace !== leaseNamespace) return notAllowed(`can only access leases in the "${leaseNamespace}" system namespace`)
+  if (namespace !== leaseNamespace)
+    return notAllowed(`can only access leases in the "${leaseNamespace}" system namespace`)
   // On creation, the NodeRestriction plugin checks the Lease's name instead.
-  return verb === 'create' || name === node ? allowed : notAllowed('can only access node lease with the same name as the requesting node')
+  return verb === 'create' || name === node
+    ? allowed
+    : notAllowed('can only access node lease with the same name as the requesting node')
 }
 
-function authorizeCertificateRequest(node: string, attributes: AuthorizationAttributes, relations: PodRelations): AuthorizationVerdict {
+function authorizeCertificateRequest(
+  node: string,
+  attributes: AuthorizationAttributes,
+  relations: PodRelations
+): AuthorizationVerdict {
   const { subresource, verb, namespace, name } = attributes
-  const allowIf = (isAllowed: boolean, reason: string): AuthorizationVerdict => (isAllowed ? allowed : { ...noOpinion, reason })
+  const allowIf = (isAllowed: boolean, reason: string): AuthorizationVerdict =>
+    isAllowed ? allowed : { ...noOpinion, reason }
   if (subresource !== '') return allowIf(false, 'nodes may not access the status subresource of PodCertificateRequests')
   if (verb === 'get')
-    return allowIf(relations.ownsCertificateRequest(node, namespace, name), `${noRelationshipMessage}'${node}' and this object`)
+    return allowIf(
+      relations.ownsCertificateRequest(node, namespace, name),
+      `${noRelationshipMessage}'${node}' and this object`
+    )
   if (readVerbs.includes(verb))
-    return allowIf(selectsNode(attributes, node), `can only list/watch ${certificateRequests} with nodeName field selector`)
+    return allowIf(
+      selectsNode(attributes, node),
+      `can only list/watch ${certificateRequests} with nodeName field selector`
+    )
   return allowIf(verb === 'create', `nodes may not ${verb} ${certificateRequests}`)
 }
 

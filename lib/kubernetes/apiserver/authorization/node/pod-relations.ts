@@ -3,7 +3,13 @@
 //
 // The index is updated lazily from the watch cache, only when a kubelet's request needs it.
 
-import { type PersistentVolume, type Pod, persistentVolumeKind, podCertificateRequestKind, podKind } from '../../../kinds/index.js'
+import {
+  type PersistentVolume,
+  type Pod,
+  persistentVolumeKind,
+  podCertificateRequestKind,
+  podKind
+} from '../../../kinds/index.js'
 import { prefixOf } from '../../resources/catalogue.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
@@ -24,7 +30,10 @@ export class PodRelations {
   /** Whether a pod on the node references the object. */
   isReferenced(node: string, kind: RelatedResource, namespace: string, name: string): boolean {
     this.#catchUp()
-    return this.#hasReference(node, `${kind} ${namespace}/${name}`) || (kind === 'secrets' && this.#isVolumeSecret(node, namespace, name))
+    return (
+      this.#hasReference(node, `${kind} ${namespace}/${name}`) ||
+      (kind === 'secrets' && this.#isVolumeSecret(node, namespace, name))
+    )
   }
 
   #hasReference(node: string, reference: string): boolean {
@@ -114,7 +123,8 @@ export function referencesOfPod({ metadata: { namespace = '', name: podName = ''
     if (Array.isArray(value)) for (const item of value) visit(item, kind)
     else if (typeof value === 'object' && value !== null) {
       for (const [field, inner] of Object.entries(value)) {
-        if (typeof inner !== 'string') visit(inner, Object.hasOwn(referenceFields, field) ? referenceFields[field] : undefined)
+        if (typeof inner !== 'string')
+          visit(inner, Object.hasOwn(referenceFields, field) ? referenceFields[field] : undefined)
         else if (field === 'secretName') names.add(`secrets ${namespace}/${inner}`)
         else if (field === 'name' && kind !== undefined) names.add(`${kind} ${namespace}/${inner}`)
       }

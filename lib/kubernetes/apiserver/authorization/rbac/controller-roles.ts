@@ -20,7 +20,9 @@ export const controllerRoleRules: RulesByRole = {
     rule('read', 'storage.k8s.io', 'csidrivers'),
     rule('read', 'storage.k8s.io', 'csinodes')
   ],
-  'clusterrole-aggregation-controller': [rule('escalate read update patch', 'rbac.authorization.k8s.io', 'clusterroles')],
+  'clusterrole-aggregation-controller': [
+    rule('escalate read update patch', 'rbac.authorization.k8s.io', 'clusterroles')
+  ],
   'cronjob-controller': [
     rule('read update', 'batch', 'cronjobs'),
     rule('read create update delete patch', 'batch', 'jobs'),
@@ -97,7 +99,10 @@ export const controllerRoleRules: RulesByRole = {
     rule('update patch', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
     rule('update patch', 'core', 'pods/status'),
     events,
-    ...when('DRAResourceClaimGranularStatusAuthorization', rule('update patch', 'resource.k8s.io', 'resourceclaims/binding'))
+    ...when(
+      'DRAResourceClaimGranularStatusAuthorization',
+      rule('update patch', 'resource.k8s.io', 'resourceclaims/binding')
+    )
   ],
   'device-taint-eviction-controller': [
     ...when(
@@ -156,7 +161,11 @@ export const controllerRoleRules: RulesByRole = {
     rule('watch', 'core', 'events'),
     ...before('1.36', rule('get', 'core', 'services'))
   ],
-  'pod-garbage-collector': [rule('list watch delete', 'core', 'pods'), rule('read', 'core', 'nodes'), rule('patch', 'core', 'pods/status')],
+  'pod-garbage-collector': [
+    rule('list watch delete', 'core', 'pods'),
+    rule('read', 'core', 'nodes'),
+    rule('patch', 'core', 'pods/status')
+  ],
   'replicaset-controller': [
     rule('read update', 'apps extensions', 'replicasets'),
     rule('update', 'apps extensions', 'replicasets/status'),
@@ -213,7 +222,10 @@ export const controllerRoleRules: RulesByRole = {
     rule('create', 'authorization.k8s.io', 'subjectaccessreviews'),
     events
   ],
-  podcertificaterequestcleaner: when('PodCertificateRequest', rule('read delete', certificates, 'podcertificaterequests')),
+  podcertificaterequestcleaner: when(
+    'PodCertificateRequest',
+    rule('read delete', certificates, 'podcertificaterequests')
+  ),
   'kube-apiserver-serving-clustertrustbundle-publisher': when(
     'ClusterTrustBundle',
     rule('attest', certificates, 'signers', 'kubernetes.io/kube-apiserver-serving'),

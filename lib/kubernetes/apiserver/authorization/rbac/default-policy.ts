@@ -4,7 +4,14 @@
 // `role-index.ts`).
 
 import { defaultGates, type Gates } from '../../../feature-gates/index.js'
-import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
+import {
+  type Binding,
+  type ClusterRole,
+  type PolicyRule,
+  type Role,
+  rbacGroup,
+  type Subject
+} from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRoleRules } from './controller-roles.js'
 import { aggregatedRoleRules, clusterRoleRules, namespacedRoleRules } from './default-roles.js'
@@ -145,7 +152,9 @@ export function standalonePolicy(gates: Gates): RbacPolicy {
   const withoutRules = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
   return {
     ...rest,
-    clusterRoles: clusterRoles.filter(isFromUpstream).map(role => (role.aggregationRule === undefined ? role : withoutRules(role))),
+    clusterRoles: clusterRoles
+      .filter(isFromUpstream)
+      .map(role => (role.aggregationRule === undefined ? role : withoutRules(role))),
     clusterRoleBindings: clusterRoleBindings.filter(isFromUpstream)
   }
 }
@@ -157,12 +166,18 @@ function makePolicy(gates: Gates): RbacPolicy {
       .map(([name, rules]) => [name, enabledRules(gates, rules)] as const)
       .filter(([, rules]) => rules.length > 0)
   const general = new Map(rolesOf(clusterRoleRules))
-  const controllers = rolesOf(controllerRoleRules).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
-  const kabukiRoles = rolesOf(kabukiControllerRules).map(([name, rules]) => [`${kabukiPrefix}${name}`, rules, account(name)] as const)
+  const controllers = rolesOf(controllerRoleRules).map(
+    ([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const
+  )
+  const kabukiRoles = rolesOf(kabukiControllerRules).map(
+    ([name, rules]) => [`${kabukiPrefix}${name}`, rules, account(name)] as const
+  )
   return {
     clusterRoles: clusterRoles(gates, [...general, ...controllers, ...kabukiRoles]),
     clusterRoleBindings: [
-      ...Object.entries(clusterSubjects).flatMap(([name, boundTo]) => (general.has(name) ? binding('ClusterRole', name, boundTo) : [])),
+      ...Object.entries(clusterSubjects).flatMap(([name, boundTo]) =>
+        general.has(name) ? binding('ClusterRole', name, boundTo) : []
+      ),
       ...[...controllers, ...kabukiRoles].map(([name, , boundTo]) => binding('ClusterRole', name, [boundTo]))
     ],
     roles: rolesOf(namespacedRoleRules).map(([path, rules]) => ({ ...baseObjectOf('Role', path), rules: [...rules] })),
@@ -174,9 +189,14 @@ function clusterRoles(
   gates: Gates,
   rows: readonly (readonly [name: string, rules: readonly PolicyRule[], ...rest: unknown[]])[]
 ): ClusterRole[] {
-  const aggregationTargets = new Map(Object.keys(aggregatedRoleRules).map(name => [`system:aggregate-to-${name}`, name]))
+  const aggregationTargets = new Map(
+    Object.keys(aggregatedRoleRules).map(name => [`system:aggregate-to-${name}`, name])
+  )
   const plain = rows.map(
-    ([name, rules]): ClusterRole => ({ ...baseObjectOf('ClusterRole', name, aggregationTargets.get(name)), rules: [...rules] })
+    ([name, rules]): ClusterRole => ({
+      ...baseObjectOf('ClusterRole', name, aggregationTargets.get(name)),
+      rules: [...rules]
+    })
   )
   const aggregated = Object.entries(aggregatedRoleRules).map(
     ([name, { rules, aggregatesTo }]): ClusterRole => ({
@@ -190,12 +210,23 @@ function clusterRoles(
 
 function baseObjectOf(kind: string, path: string, aggregatesTo?: string): Role {
   const [name = '', namespace] = path.split('/').reverse()
-  const labels = aggregatesTo === undefined ? bootstrapping : { ...bootstrapping, [aggregationLabel(aggregatesTo)]: 'true' }
-  const metadata = { name, ...(namespace === undefined ? {} : { namespace }), labels, annotations: { [autoUpdateAnnotation]: 'true' } }
+  const labels =
+    aggregatesTo === undefined ? bootstrapping : { ...bootstrapping, [aggregationLabel(aggregatesTo)]: 'true' }
+  const metadata = {
+    name,
+    ...(namespace === undefined ? {} : { namespace }),
+    labels,
+    annotations: { [autoUpdateAnnotation]: 'true' }
+  }
   return { apiVersion: version, kind, metadata }
 }
 
-function binding(kind: 'Role' | 'ClusterRole', role: string, boundTo: readonly Subject[], bindingName?: string): Binding {
+function binding(
+  kind: 'Role' | 'ClusterRole',
+  role: string,
+  boundTo: readonly Subject[],
+  bindingName?: string
+): Binding {
   const base = baseObjectOf(`${kind}Binding`, role)
   const { name = '' } = base.metadata
   return {

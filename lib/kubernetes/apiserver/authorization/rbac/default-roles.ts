@@ -7,7 +7,10 @@ const health = '/healthz /livez /readyz'
 const certificates = 'certificates.k8s.io'
 const requests = 'certificatesigningrequests'
 const approvers = 'system:certificates.k8s.io'
-const reviews = [rule('create', 'authentication.k8s.io', 'tokenreviews'), rule('create', 'authorization.k8s.io', 'subjectaccessreviews')]
+const reviews = [
+  rule('create', 'authentication.k8s.io', 'tokenreviews'),
+  rule('create', 'authorization.k8s.io', 'subjectaccessreviews')
+]
 
 const eventRules = (verbs: string): GatedRule[] => [
   ...before('1.35', rule(verbs, 'core', 'events')),
@@ -72,7 +75,10 @@ const scheduler = [
   rule('read', 'resource.k8s.io', 'resourceslices'),
   ...when('DRAExtendedResource', rule('create delete', 'resource.k8s.io', 'resourceclaims')),
   ...when('DRADeviceTaintRules', rule('read', 'resource.k8s.io', 'devicetaintrules')),
-  ...when('DRAResourceClaimGranularStatusAuthorization', rule('update patch', 'resource.k8s.io', 'resourceclaims/binding'))
+  ...when(
+    'DRAResourceClaimGranularStatusAuthorization',
+    rule('update patch', 'resource.k8s.io', 'resourceclaims/binding')
+  )
 ]
 
 const controllerManager = [
@@ -158,7 +164,9 @@ const admin = [
  * The initial rules of the aggregated ClusterRoles, in the order in which the aggregation controller would write them.
  * `aggregatesTo` is the role that this one is aggregated into.
  */
-export const aggregatedRoleRules: Readonly<Record<string, { readonly rules: readonly GatedRule[]; readonly aggregatesTo?: string }>> = {
+export const aggregatedRoleRules: Readonly<
+  Record<string, { readonly rules: readonly GatedRule[]; readonly aggregatesTo?: string }>
+> = {
   view: { rules: view, aggregatesTo: 'edit' },
   edit: { rules: [...edit, ...view], aggregatesTo: 'admin' },
   admin: { rules: [...edit, ...view, ...admin] }
@@ -204,13 +212,20 @@ export const clusterRoleRules: RulesByRole = {
     rule('read update patch', 'core', 'persistentvolumeclaims')
   ],
   [`${approvers}:legacy-unknown-approver`]: [rule('approve', certificates, 'signers', 'kubernetes.io/legacy-unknown')],
-  [`${approvers}:kubelet-serving-approver`]: [rule('approve', certificates, 'signers', 'kubernetes.io/kubelet-serving')],
-  [`${approvers}:kube-apiserver-client-approver`]: [rule('approve', certificates, 'signers', 'kubernetes.io/kube-apiserver-client')],
+  [`${approvers}:kubelet-serving-approver`]: [
+    rule('approve', certificates, 'signers', 'kubernetes.io/kubelet-serving')
+  ],
+  [`${approvers}:kube-apiserver-client-approver`]: [
+    rule('approve', certificates, 'signers', 'kubernetes.io/kube-apiserver-client')
+  ],
   [`${approvers}:kube-apiserver-client-kubelet-approver`]: [
     rule('approve', certificates, 'signers', 'kubernetes.io/kube-apiserver-client-kubelet')
   ],
   'system:service-account-issuer-discovery': [
-    paths('get', '/.well-known/openid-configuration /.well-known/openid-configuration/ /openid/v1/jwks /openid/v1/jwks/')
+    paths(
+      'get',
+      '/.well-known/openid-configuration /.well-known/openid-configuration/ /openid/v1/jwks /openid/v1/jwks/'
+    )
   ],
   'system:kubelet-api-admin': [
     rule('read', 'core', 'nodes'),
@@ -225,20 +240,31 @@ export const clusterRoleRules: RulesByRole = {
     rule('list watch', 'networking.k8s.io', 'servicecidrs'),
     rule('list watch', 'discovery.k8s.io', 'endpointslices')
   ],
-  'system:cluster-trust-bundle-discovery': when('ClusterTrustBundle', rule('read', certificates, 'clustertrustbundles')),
+  'system:cluster-trust-bundle-discovery': when(
+    'ClusterTrustBundle',
+    rule('read', certificates, 'clustertrustbundles')
+  ),
   'system:kube-scheduler': scheduler
 }
 
-const leaderElectionRules = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
+const leaderElectionRules = ['leases', 'leasecandidates'].map(resource =>
+  rule('read create update', 'coordination.k8s.io', resource)
+)
 
 /** Namespaced roles, keyed by `NAMESPACE/NAME`. */
 export const namespacedRoleRules: RulesByRole = {
-  'kube-system/extension-apiserver-authentication-reader': [rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')],
+  'kube-system/extension-apiserver-authentication-reader': [
+    rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')
+  ],
   'kube-system/system:controller:bootstrap-signer': [rule('read', 'core', 'secrets')],
   'kube-system/system:controller:cloud-provider': [rule('create read', 'core', 'configmaps')],
   'kube-system/system:controller:token-cleaner': [rule('read delete', 'core', 'secrets'), events],
   'kube-system/system::leader-locking-kube-controller-manager': [
-    ...before('1.35', rule('watch', 'core', 'configmaps'), rule('get update', 'core', 'configmaps', 'kube-controller-manager')),
+    ...before(
+      '1.35',
+      rule('watch', 'core', 'configmaps'),
+      rule('get update', 'core', 'configmaps', 'kube-controller-manager')
+    ),
     ...leaderElectionRules
   ],
   'kube-system/system::leader-locking-kube-scheduler': [

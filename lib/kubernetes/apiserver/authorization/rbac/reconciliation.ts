@@ -6,7 +6,9 @@ import { type ApiObject, deepEqual, type LabelSelector } from '../../../object/i
 import { autoUpdateAnnotation } from './default-policy.js'
 import { findUncoveredRules } from './rule-match.js'
 
-/** Undefined means that no write is needed. `replace` deletes and recreates a binding, because its roleRef is immutable. */
+/**
+ * Undefined means that no write is needed. `replace` deletes and recreates a binding, because its roleRef is immutable.
+ */
 export type RbacCorrection = { readonly operation: 'update' | 'replace'; readonly object: ApiObject } | undefined
 
 export function reconcileRole(existing: Role | ClusterRole, expected: Role | ClusterRole): RbacCorrection {
@@ -35,10 +37,16 @@ export function reconcileBinding(existing: Binding, expected: Binding): RbacCorr
 const isProtected = ({ metadata }: ApiObject): boolean => metadata.annotations?.[autoUpdateAnnotation] === 'false'
 
 const isSameSubject = (a: Subject, b: Subject): boolean =>
-  a.kind === b.kind && a.name === b.name && (a.namespace ?? '') === (b.namespace ?? '') && (a.apiGroup ?? '') === (b.apiGroup ?? '')
+  a.kind === b.kind &&
+  a.name === b.name &&
+  (a.namespace ?? '') === (b.namespace ?? '') &&
+  (a.apiGroup ?? '') === (b.apiGroup ?? '')
 
 /** Existing labels and annotations take precedence over the default ones. */
-const mergeMetadata = ({ metadata }: ApiObject, { metadata: { labels, annotations } }: ApiObject): ApiObject['metadata'] => ({
+const mergeMetadata = (
+  { metadata }: ApiObject,
+  { metadata: { labels, annotations } }: ApiObject
+): ApiObject['metadata'] => ({
   ...metadata,
   labels: { ...labels, ...metadata.labels },
   annotations: { ...annotations, ...metadata.annotations }

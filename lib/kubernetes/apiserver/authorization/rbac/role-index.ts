@@ -80,7 +80,10 @@ export class RoleIndex {
     for (const kind of watchedKinds) cache.subscribe(kind, () => this.#changed.add(kind))
   }
 
-  /** Applies pending changes before a lookup. Doing this lazily batches the changes, and avoids work while there are no lookups. */
+  /**
+   * Applies pending changes before a lookup. Doing this lazily batches the changes, and avoids work while there are no
+   * lookups.
+   */
   #catchUp(): void {
     if (this.#changed.size === 0) return
     const changed = [...this.#changed]
@@ -90,7 +93,8 @@ export class RoleIndex {
 
   /** Returns false if the events since the last sync are not available. */
   #applyEvents(kind: Kind): boolean {
-    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined // This is undefined if the kind is no longer served.
+    // This is undefined if the kind is no longer served.
+    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined
     const syncedRevision = this.#syncedRevisions.get(kind)
     const events = syncedRevision === undefined ? undefined : cacher?.eventsSince(syncedRevision)
     if (cacher === undefined || events === undefined) return false
@@ -108,7 +112,9 @@ export class RoleIndex {
     })
     const areDefaultsStored =
       this.#syncedRevisions.size > 0 ||
-      cachers.some(({ kind, cacher }) => kind === clusterRoleKind && cacher.get(cacher.prefix + bootstrapMarkerRole) !== undefined)
+      cachers.some(
+        ({ kind, cacher }) => kind === clusterRoleKind && cacher.get(cacher.prefix + bootstrapMarkerRole) !== undefined
+      )
     if (!areDefaultsStored) this.#addDefaults()
     for (const { kind, cacher } of cachers) {
       cacher.visit(cacher.prefix, '', entry => {
@@ -122,7 +128,8 @@ export class RoleIndex {
   #addDefaults(): void {
     const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy(this.gates)
     for (const object of [...clusterRoles, ...roles]) this.#set(clusterRoleKind, nameOf(object), object)
-    for (const object of [...clusterRoleBindings, ...roleBindings]) this.#set(clusterRoleBindingKind, nameOf(object), object)
+    for (const object of [...clusterRoleBindings, ...roleBindings])
+      this.#set(clusterRoleBindingKind, nameOf(object), object)
   }
 
   #set(kind: Kind, name: string, object: ApiObject | undefined): void {
@@ -174,12 +181,21 @@ export class RoleIndex {
   ): { readonly subjects: Map<string, SubjectEntry>; readonly name: string } {
     const scope = this.#scopes.get(namespace) ?? { users: new Map(), groups: new Map() }
     this.#scopes.set(namespace, scope)
-    const name = subject.kind === 'ServiceAccount' ? serviceAccount(subject.namespace || namespace, subject.name).name : subject.name
+    const name =
+      subject.kind === 'ServiceAccount'
+        ? serviceAccount(subject.namespace || namespace, subject.name).name
+        : subject.name
     return { subjects: subject.kind === 'Group' ? scope.groups : scope.users, name }
   }
 
-  /** Returns the verdict of the first rule that allows the request. Otherwise returns errors for the bound roles that do not exist. */
-  decide(user: User, attributes: AuthorizationAttributes): AuthorizationVerdict | { readonly missing: readonly string[] } {
+  /**
+   * Returns the verdict of the first rule that allows the request. Otherwise returns errors for the bound roles that do
+   * not exist.
+   */
+  decide(
+    user: User,
+    attributes: AuthorizationAttributes
+  ): AuthorizationVerdict | { readonly missing: readonly string[] } {
     const missing: string[] = []
     for (const grants of this.#grantsOf(user, attributes.namespace)) {
       const grant = findGrant(grants, attributes)
@@ -193,7 +209,9 @@ export class RoleIndex {
     return [...this.#grantsOf(user, namespace)].flatMap(({ all }) => all.map(({ rule }) => rule))
   }
 
-  /** Returns the rules of the role that a binding in the namespace refers to, or undefined if the role does not exist. */
+  /**
+   * Returns the rules of the role that a binding in the namespace refers to, or undefined if the role does not exist.
+   */
   rulesOfRole(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     this.#catchUp()
     return this.#rulesOfRole(roleRef, namespace)
@@ -230,7 +248,9 @@ export class RoleIndex {
       const { roleRef, metadata } = binding
       const rules = this.#rulesOfRole(roleRef, metadata.namespace ?? '')
       if (rules === undefined)
-        missing.push(`${roleRef.kind.toLowerCase()}.rbac.authorization.k8s.io ${JSON.stringify(roleRef.name)} not found`)
+        missing.push(
+          `${roleRef.kind.toLowerCase()}.rbac.authorization.k8s.io ${JSON.stringify(roleRef.name)} not found`
+        )
       const verdict = { ...allowed, reason: `RBAC: allowed by ${describe(binding, subject)}` }
       for (const rule of rules ?? []) {
         const grant = { rule, verdict }
@@ -242,8 +262,10 @@ export class RoleIndex {
   }
 }
 
-const nameOf = ({ metadata: { namespace, name = '' } }: ApiObject): string => (namespace === undefined ? name : `${namespace}/${name}`)
-const roleName = ({ kind, name }: RoleRef, namespace: string): string => (kind === 'Role' ? `${namespace}/${name}` : name)
+const nameOf = ({ metadata: { namespace, name = '' } }: ApiObject): string =>
+  namespace === undefined ? name : `${namespace}/${name}`
+const roleName = ({ kind, name }: RoleRef, namespace: string): string =>
+  kind === 'Role' ? `${namespace}/${name}` : name
 const roleOf = ({ roleRef, metadata: { namespace = '' } }: Binding): string => roleName(roleRef, namespace)
 
 function findGrant({ byResource, nonResource }: Grants, attributes: AuthorizationAttributes): Grant | undefined {
@@ -260,6 +282,7 @@ function findGrant({ byResource, nonResource }: Grants, attributes: Authorizatio
 /** Describes a binding in upstream's format, such as `RoleBinding "name/namespace" of Role "a" to User "b"`. */
 function describe({ kind, metadata: { name, namespace }, roleRef }: Binding, subject: Subject): string {
   const binding = `${kind} ${JSON.stringify(namespace === undefined ? name : `${name}/${namespace}`)}`
-  const subjectName = subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name
+  const subjectName =
+    subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name
   return `${binding} of ${roleRef.kind} ${JSON.stringify(roleRef.name)} to ${subject.kind} ${JSON.stringify(subjectName)}`
 }

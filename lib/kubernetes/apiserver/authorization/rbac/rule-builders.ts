@@ -7,8 +7,10 @@ import type { PolicyRule } from '../../../kinds/index.js'
 export type GatedRule = PolicyRule & { readonly gate?: Feature; readonly unless?: Feature }
 export type RulesByRole = Readonly<Record<string, readonly GatedRule[]>>
 
-export const when = (gate: Feature, ...rules: PolicyRule[]): GatedRule[] => rules.map(policyRule => ({ ...policyRule, gate }))
-export const before = (unless: Feature, ...rules: PolicyRule[]): GatedRule[] => rules.map(policyRule => ({ ...policyRule, unless }))
+export const when = (gate: Feature, ...rules: PolicyRule[]): GatedRule[] =>
+  rules.map(policyRule => ({ ...policyRule, gate }))
+export const before = (unless: Feature, ...rules: PolicyRule[]): GatedRule[] =>
+  rules.map(policyRule => ({ ...policyRule, unless }))
 
 export const enabledRules = (gates: Gates, rows: readonly GatedRule[]): PolicyRule[] =>
   rows.flatMap(({ gate, unless, ...policyRule }) =>
@@ -40,6 +42,9 @@ export function rule(verbs: string, groups: string, resources: string, names?: s
   return { apiGroups, ...resourceNames, resources: splitSorted(resources), verbs: verbsOf(verbs) }
 }
 
-export const paths = (verbs: string, urls: string): PolicyRule => ({ nonResourceURLs: splitSorted(urls), verbs: verbsOf(verbs) })
+export const paths = (verbs: string, urls: string): PolicyRule => ({
+  nonResourceURLs: splitSorted(urls),
+  verbs: verbsOf(verbs)
+})
 
 export const events = rule('create patch update', 'core events.k8s.io', 'events')

@@ -1,4 +1,5 @@
-// Checks whether a rule allows a request, and whether one set of rules covers another (upstream's component-helpers/auth/rbac).
+// Checks whether a rule allows a request, and whether one set of rules covers another (upstream's
+// component-helpers/auth/rbac).
 
 import type { PolicyRule } from '../../../kinds/index.js'
 import type { AuthorizationAttributes } from '../authorizer.js'
@@ -6,7 +7,8 @@ import type { AuthorizationAttributes } from '../authorizer.js'
 type ReadonlyRule = { readonly [Name in keyof PolicyRule]: readonly string[] }
 
 const none: readonly string[] = []
-const includesOrWildcard = (list: readonly string[], value: string): boolean => list.includes('*') || list.includes(value)
+const includesOrWildcard = (list: readonly string[], value: string): boolean =>
+  list.includes('*') || list.includes(value)
 
 /** Expects a rule that already matches the request's resource, by name or by wildcard. */
 export function allowsObject(
@@ -14,29 +16,45 @@ export function allowsObject(
   { verb, group, name }: AuthorizationAttributes
 ): boolean {
   return (
-    includesOrWildcard(verbs, verb) && includesOrWildcard(apiGroups, group) && (resourceNames.length === 0 || resourceNames.includes(name))
+    includesOrWildcard(verbs, verb) &&
+    includesOrWildcard(apiGroups, group) &&
+    (resourceNames.length === 0 || resourceNames.includes(name))
   )
 }
 
-export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRule, verb: string, path: string): boolean =>
-  includesOrWildcard(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
+export const allowsPath = (
+  { verbs = none, nonResourceURLs = none }: ReadonlyRule,
+  verb: string,
+  path: string
+): boolean => includesOrWildcard(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
 
 export const coversUrl = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
-/** Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource or URL each. */
+/**
+ * Returns the permissions in `rules` that `owned` does not grant, as rules with one verb and one resource or URL each.
+ */
 export function findUncoveredRules(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
   return rules.flatMap(breakDownRule).filter(part => !owned.some(rule => covers(rule, part)))
 }
 
 /** Estimates how many single-permission rules these expand to. Four short lists can expand to billions. */
 export const combinationsOf = (rules: readonly PolicyRule[]): number =>
-  rules.reduce((sum, { verbs = none, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none }) => {
-    const pairs = apiGroups.length * resources.length
-    return sum + pairs + verbs.length * (pairs * Math.max(1, resourceNames.length) + nonResourceURLs.length)
-  }, 0)
+  rules.reduce(
+    (sum, { verbs = none, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none }) => {
+      const pairs = apiGroups.length * resources.length
+      return sum + pairs + verbs.length * (pairs * Math.max(1, resourceNames.length) + nonResourceURLs.length)
+    },
+    0
+  )
 
-function breakDownRule({ verbs = [], apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }: PolicyRule): PolicyRule[] {
+function breakDownRule({
+  verbs = [],
+  apiGroups = [],
+  resources = [],
+  resourceNames = [],
+  nonResourceURLs = []
+}: PolicyRule): PolicyRule[] {
   const parts: PolicyRule[] = []
   for (const group of apiGroups) {
     for (const resource of resources) {
@@ -52,7 +70,10 @@ function breakDownRule({ verbs = [], apiGroups = [], resources = [], resourceNam
 }
 
 /** The second rule must have at most one value in each list. */
-function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): boolean {
+function covers(
+  rule: PolicyRule,
+  { verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule
+): boolean {
   if (!includesOrWildcard(rule.verbs ?? none, verbs?.[0] ?? '')) return false
   const [url] = nonResourceURLs ?? none
   if (url !== undefined) return rule.nonResourceURLs?.some(pattern => coversUrl(pattern, url)) === true
@@ -73,7 +94,9 @@ function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, 
 export function describeRules(parts: readonly PolicyRule[]): string {
   const merged = new Map<string, PolicyRule>()
   for (const part of parts) {
-    const key = JSON.stringify(part.nonResourceURLs === undefined ? [part.apiGroups, part.resources, part.resourceNames] : part)
+    const key = JSON.stringify(
+      part.nonResourceURLs === undefined ? [part.apiGroups, part.resources, part.resourceNames] : part
+    )
     const existing = merged.get(key)
     if (existing === undefined) merged.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
     else if (part.nonResourceURLs === undefined) existing.verbs?.push(...(part.verbs ?? none))

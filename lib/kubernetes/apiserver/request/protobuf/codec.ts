@@ -68,10 +68,13 @@ export class ProtobufCodec {
       const { apiVersion, kind, raw } = readEnvelope(new ProtobufReader(body.subarray(magic.length)))
       const message = this.#messages.ofKind(apiVersion, kind)
       if (message === undefined)
-        throw errors.badRequest(`no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`)
+        throw errors.badRequest(
+          `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`
+        )
       return { apiVersion, kind, ...readMessage(new ProtobufReader(raw), message, raw.length) }
     } catch (error) {
-      if (error instanceof WireFormatError) throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
+      if (error instanceof WireFormatError)
+        throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
       throw error
     }
   }
@@ -126,7 +129,9 @@ export class ProtobufCodec {
     const message = this.#message(head)
     const items = message.fields.find(({ name }) => name === 'items')
     assert(items !== undefined, 'a list has no items', { kind: head.kind })
-    const itemHeads = lengths.map(length => this.#capture(0, () => writeLengthAndTag(this.#writer, items.number, -length)))
+    const itemHeads = lengths.map(length =>
+      this.#capture(0, () => writeLengthAndTag(this.#writer, items.number, -length))
+    )
     const itemsBytes = lengths.reduce((sum, length, index) => sum + length + (itemHeads[index] as Uint8Array).length, 0)
     const opening = this.#capture(0, () => {
       writeMessage(this.#writer, message, { metadata: head.metadata })
@@ -177,7 +182,10 @@ export class ProtobufCodec {
     this.#writeString(unknownFieldNumbers.contentEncoding, '')
   }
 
-  /** Writes the envelope fields that precede the object. `lengthBeforeObject` is the writer's length before the object was written. */
+  /**
+   * Writes the envelope fields that precede the object. `lengthBeforeObject` is the writer's length before the object
+   * was written.
+   */
   #writeEnvelopePrefix({ kind, apiVersion }: KindAndVersion, lengthBeforeObject: number): void {
     const writer = this.#writer
     writeLengthAndTag(writer, unknownFieldNumbers.raw, lengthBeforeObject)

@@ -182,7 +182,10 @@ function readTime(reader: ProtobufReader, type: 't' | 'u'): string | undefined {
   return type === 't' ? formatTime(ms) : formatMicroTime(ms)
 }
 
-/** Reads a union in a CRD schema. It holds a schema, or else a boolean (B), a list of schemas (A) or a list of field names (P). */
+/**
+ * Reads a union in a CRD schema. It holds a schema, or else a boolean (B), a list of schemas (A) or a list of field
+ * names (P).
+ */
 function readSchemaUnion(reader: ProtobufReader, type: string, message: MessageDescriptor, depth: number): Json {
   let schema: JsonObject | undefined
   let allows = false

@@ -126,7 +126,8 @@ function writeTime(writer: ProtobufWriter, text: string | undefined, type: 't' |
   writeInteger(writer, 1, seconds)
 }
 
-// Parsed times are cached, because the same few timestamps repeat within an object and across objects that changed together.
+// Parsed times are cached, because the same few timestamps repeat within an object and across objects that changed
+// together.
 const cachedTimesMax = 256
 const timeCache = new Map<string, number | undefined>()
 
@@ -138,7 +139,9 @@ function parseTimeCached(text: string): number | undefined {
   return ms
 }
 
-/** Writes a union in a CRD schema: a schema, or else a boolean (B), a list of schemas (A) or a list of field names (P). */
+/**
+ * Writes a union in a CRD schema: a schema, or else a boolean (B), a list of schemas (A) or a list of field names (P).
+ */
 function writeSchemaUnion(writer: ProtobufWriter, type: string, message: MessageDescriptor, value: unknown): void {
   const writeSchema = (number: number, item: unknown): void => {
     const lengthBefore = writer.length

@@ -43,11 +43,15 @@ export class MessageTable {
     for (const model of Object.keys(definitions)) this.#models.set(model.split('.').slice(-3).join('.'), model)
   }
 
-  /** Returns the message for a kind, or undefined if there is none, as for custom kinds. The meta.v1 kinds are found in every group. */
+  /**
+   * Returns the message for a kind, or undefined if there is none, as for custom kinds. The meta.v1 kinds are found in
+   * every group.
+   */
   ofKind(apiVersion: string, kind: string): MessageDescriptor | undefined {
     const slash = apiVersion.indexOf('/')
     const group = slash < 0 ? 'core' : (apiVersion.slice(0, slash).split('.', 1)[0] as string)
-    const model = this.#models.get(`${group}.${apiVersion.slice(slash + 1)}.${kind}`) ?? this.#models.get(`meta.v1.${kind}`)
+    const model =
+      this.#models.get(`${group}.${apiVersion.slice(slash + 1)}.${kind}`) ?? this.#models.get(`meta.v1.${kind}`)
     return model === undefined ? undefined : this.#compileMessage(model)
   }
 
@@ -59,7 +63,8 @@ export class MessageTable {
     const fields: FieldDescriptor[] = []
     const byNumber: (FieldDescriptor | undefined)[] = []
     const message = { fields, byNumber }
-    this.#messages.set(model, message) // Register the message before compiling its fields, because some messages are recursive.
+    // Register the message before compiling its fields, because some messages are recursive.
+    this.#messages.set(model, message)
     for (const wireField of [...definitions].sort(([a], [b]) => a - b)) {
       const field = this.#compileField(wireField)
       fields.push(field)

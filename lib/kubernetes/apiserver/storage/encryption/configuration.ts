@@ -42,7 +42,11 @@ export type EncryptionConfigResult =
 type KeyedCipher = Exclude<Cipher, 'seedgcm'>
 
 export const encryptedPrefix = 'k8s:enc:'
-const keyLengthsByCipher: Readonly<Record<KeyedCipher, readonly number[]>> = { aescbc: [16, 24, 32], aesgcm: [16, 24, 32], secretbox: [32] }
+const keyLengthsByCipher: Readonly<Record<KeyedCipher, readonly number[]>> = {
+  aescbc: [16, 24, 32],
+  aesgcm: [16, 24, 32],
+  secretbox: [32]
+}
 const providerNames = ['aesgcm', 'aescbc', 'secretbox', 'identity', 'kms']
 /** These storage resources have no API of their own, so the configuration may not name them. */
 const nonApiResources = ['apiserveripinfo', 'serviceipallocations', 'servicenodeportallocations']
@@ -50,7 +54,8 @@ const nonApiResources = ['apiserveripinfo', 'serviceipallocations', 'servicenode
 /** `value` is the parsed content of the file. */
 export function parseEncryptionConfig(value: unknown): EncryptionConfigResult {
   const fields = new ConfigReader(value)
-  if (fields.raw('apiVersion') !== 'apiserver.config.k8s.io/v1') fields.fault('apiVersion', 'must be apiserver.config.k8s.io/v1')
+  if (fields.raw('apiVersion') !== 'apiserver.config.k8s.io/v1')
+    fields.fault('apiVersion', 'must be apiserver.config.k8s.io/v1')
   if (fields.raw('kind') !== 'EncryptionConfiguration') fields.fault('kind', 'must be EncryptionConfiguration')
   const byName = new Map<string, EncryptionProvider[]>()
   const entries = fields.maps('resources')
@@ -73,7 +78,8 @@ export function parseEncryptionConfig(value: unknown): EncryptionConfigResult {
   }
   fields.end()
   const duplicate = kmsNames.find((name, index) => kmsNames.indexOf(name) !== index)
-  if (duplicate !== undefined) fields.fault('resources', `duplicate KMS provider name ${duplicate}, names must be unique`)
+  if (duplicate !== undefined)
+    fields.fault('resources', `duplicate KMS provider name ${duplicate}, names must be unique`)
   const parsed = [...byName].map(([name, providers]) => ({ name, providers: providers }))
   return fields.faults.length === 0 ? { ok: true, encryptedResources: parsed } : { ok: false, errors: fields.faults }
 }
@@ -101,7 +107,8 @@ function parseKmsProvider(fields: ConfigReader): EncryptionProvider[] {
   else if (fields.raw('cachesize') !== undefined) fields.fault('cachesize', 'is not supported in v2')
   if (name === '' || name.includes(':')) fields.fault('name', name === '' ? 'is missing' : "must not contain ':'")
   const [, socket] = /^unix:(?:\/\/)?(\/.+)$/.exec(endpoint) ?? []
-  if (socket === undefined) fields.fault('endpoint', endpoint === '' ? 'is missing' : 'must be a Unix socket: unix:///path')
+  if (socket === undefined)
+    fields.fault('endpoint', endpoint === '' ? 'is missing' : 'must be a Unix socket: unix:///path')
   if (timeoutMs <= 0) fields.fault('timeout', 'should be a positive value')
   fields.end()
   const service = { name, socket: (socket ?? '').replace(/^\/@/, '@'), timeoutMs }
@@ -143,7 +150,10 @@ function validateResourceName(name: string): string | undefined {
 
 function checkOverlap(fields: ConfigReader, names: readonly string[]): void {
   const overlaps = names.some((name, index) =>
-    names.some((other, at) => at !== index && (other === name || name === '*.*' || (isWildcard(name) && groupOf(name) === groupOf(other))))
+    names.some(
+      (other, at) =>
+        at !== index && (other === name || name === '*.*' || (isWildcard(name) && groupOf(name) === groupOf(other)))
+    )
   )
   if (overlaps) fields.fault('resources', 'names a resource twice')
 }
@@ -157,9 +167,13 @@ function checkMasked(name: string, earlier: ReadonlyMap<string, unknown>): strin
 /** Used for resources that the configuration does not name. */
 export const identityProviders: readonly EncryptionProvider[] = [{ prefix: '' }]
 
-/** Returns the providers configured for the resource, or else for its group, or else for everything. The first one encrypts writes. */
+/**
+ * Returns the providers configured for the resource, or else for its group, or else for everything. The first one
+ * encrypts writes.
+ */
 export function providersFor(all: EncryptedResources, group: string, resource: string): readonly EncryptionProvider[] {
-  const providersNamed = (name: string): readonly EncryptionProvider[] | undefined => all.find(entry => entry.name === name)?.providers
+  const providersNamed = (name: string): readonly EncryptionProvider[] | undefined =>
+    all.find(entry => entry.name === name)?.providers
   return (
     providersNamed(group === '' ? resource : `${resource}.${group}`) ??
     providersNamed(`*.${group}`) ??

@@ -12,7 +12,13 @@ import type { Gates } from '../../../feature-gates/index.js'
 import { errors, StatusError } from '../../../object/index.js'
 import type { ServerContext } from '../../context/actor-protocol.js'
 import { type Catalogue, registryRoot } from '../../resources/catalogue.js'
-import { type EncryptedResources, type EncryptionProvider, encryptedPrefix, identityProviders, providersFor } from './configuration.js'
+import {
+  type EncryptedResources,
+  type EncryptionProvider,
+  encryptedPrefix,
+  identityProviders,
+  providersFor
+} from './configuration.js'
 import { dataKeyIdOf, type KmsContext, KmsPlugin } from './kms.js'
 import { kmsCodec, parseEnvelope, seedSourceType } from './kms-envelope.js'
 
@@ -39,7 +45,10 @@ interface EncryptedValue<T extends StoredValue> {
 export class EncryptionTransformer {
   readonly #ctx: TransformerContext
   readonly #catalogue: Catalogue
-  /** If true, errors describe an unreadable object as corrupt, and list errors name each such object so that it can be deleted. */
+  /**
+   * If true, errors describe an unreadable object as corrupt, and list errors name each such object so that it can be
+   * deleted.
+   */
   readonly #reportsCorruptObjects: boolean
   #resources: EncryptedResources
   /** The decryption error of each unreadable object, by store key. */
@@ -52,7 +61,9 @@ export class EncryptionTransformer {
    * resources that are configured for encryption.
    */
   readonly #lastEncryptedWith = new Map<string, string>()
-  #resourceIndex: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
+  #resourceIndex:
+    | { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> }
+    | undefined
 
   constructor(ctx: TransformerContext, catalogue: Catalogue, resources: EncryptedResources = [], gates?: Gates) {
     this.#reportsCorruptObjects = gates?.has('AllowUnsafeMalformedObjectDeletion') === true
@@ -74,7 +85,8 @@ export class EncryptionTransformer {
     this.#kmsPlugins = new Map(
       kmsSettings.map(settings => {
         const existing = previous.get(settings.name)
-        const isSame = existing?.settings.socket === settings.socket && existing.settings.timeoutMs === settings.timeoutMs
+        const isSame =
+          existing?.settings.socket === settings.socket && existing.settings.timeoutMs === settings.timeoutMs
         return [settings.name, isSame ? existing : new KmsPlugin(this.#ctx, settings)]
       })
     )
@@ -82,7 +94,8 @@ export class EncryptionTransformer {
     for (const service of previous.values()) if (!current.has(service)) service.close()
     const onRecovered = (): void => void (this.hasUnreadableObjects && this.#reload?.())
     if (this.hasUnreadableObjects) this.#reload?.()
-    for (const service of current) if (previous.get(service.settings.name) !== service) this.#ctx.run(service.pollHealth(onRecovered))
+    for (const service of current)
+      if (previous.get(service.settings.name) !== service) this.#ctx.run(service.pollHealth(onRecovered))
   }
 
   /** Returns the errors of unhealthy KMS plugins, or undefined if no plugin is configured. */
@@ -113,14 +126,18 @@ export class EncryptionTransformer {
   /** Returns the API error for an object that cannot be decrypted. */
   readError(key: string): StatusError {
     const reason = this.decryptErrorOf(key) ?? ''
-    return errors.internalError(this.#reportsCorruptObjects ? corruptObjectMessage(key.slice(registryRoot.length - 1), reason) : reason)
+    return errors.internalError(
+      this.#reportsCorruptObjects ? corruptObjectMessage(key.slice(registryRoot.length - 1), reason) : reason
+    )
   }
 
   /** Returns the API error for a list that contains objects that cannot be decrypted. */
   listError(keys: readonly string[]): StatusError {
     const [first = ''] = keys
     if (!this.#reportsCorruptObjects)
-      return errors.internalError(`unable to transform key ${JSON.stringify(first)}: ${this.decryptErrorOf(first) ?? ''}`)
+      return errors.internalError(
+        `unable to transform key ${JSON.stringify(first)}: ${this.decryptErrorOf(first) ?? ''}`
+      )
     const listed = [...keys].sort().slice(0, listedErrorsMax)
     const causes = listed.map(key => ({
       reason: 'UnexpectedServerResponse',
@@ -128,7 +145,9 @@ export class EncryptionTransformer {
       field: key
     }))
     const truncation =
-      keys.length < listedErrorsMax ? [] : [{ reason: 'FieldValueTooMany', message: 'too many errors, the list is truncated' }]
+      keys.length < listedErrorsMax
+        ? []
+        : [{ reason: 'FieldValueTooMany', message: 'too many errors, the list is truncated' }]
     const [group, resource] = this.#resourceOf(first)
     const more = listed.length > 1 ? ` (and ${listed.length - 1} more)` : ''
     const message = `failed to read one or more ${errors.resourceText({ group, resource })} from the storage: ${causes[0]?.message}${more}`
@@ -165,7 +184,11 @@ export class EncryptionTransformer {
     const writeKey = yield* service?.getWriteKey() ?? noWriteKey()
     if (typeof writeKey === 'string') return writeKey
     const { cipher = 'seedgcm', secret = writeKey?.secret ?? '' } = provider
-    const encrypted = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
+    const encrypted = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', {
+      cipher,
+      secret,
+      pieces: [{ bytes, context: key }]
+    })
     if (!encrypted.ok) return `it cannot be encrypted: ${encrypted.error.detail}`
     const encryptedData = encrypted.value[0] as Uint8Array
     if (writeKey === undefined) return encryptedData
@@ -178,7 +201,9 @@ export class EncryptionTransformer {
     return provider?.service && this.#kmsPlugins.get(provider.service.name)
   }
 
-  /** Returns the plaintext of the readable values. The others are omitted, and `decryptErrorOf` reports their errors. */
+  /**
+   * Returns the plaintext of the readable values. The others are omitted, and `decryptErrorOf` reports their errors.
+   */
   *decryptValues<T extends StoredValue>(kvs: readonly T[]): Flow<readonly T[]> {
     if (this.#resources.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
       if (this.#decryptErrors.size > 0) for (const { key } of kvs) this.#decryptErrors.delete(key)
@@ -227,12 +252,17 @@ export class EncryptionTransformer {
     this.#decryptErrors.delete(key)
   }
 
-  *#decryptWithProvider<T extends StoredValue>(provider: EncryptionProvider, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
+  *#decryptWithProvider<T extends StoredValue>(
+    provider: EncryptionProvider,
+    kvs: readonly T[],
+    values: Map<T, Uint8Array>
+  ): Flow<void> {
     const { cipher, secret = '', prefix } = provider
     const service = this.#kmsPluginOf(provider)
     let encryptedValues: EncryptedValue<T>[] = []
     if (service !== undefined) encryptedValues = yield* this.#unwrapDataKeys(service, prefix, kvs)
-    else if (cipher !== undefined) encryptedValues = kvs.map(kv => ({ kv, bytes: kv.value.subarray(prefix.length), cipher, secret }))
+    else if (cipher !== undefined)
+      encryptedValues = kvs.map(kv => ({ kv, bytes: kv.value.subarray(prefix.length), cipher, secret }))
     const byKey = new Map<string, EncryptedValue<T>[]>()
     for (const item of encryptedValues) {
       const name = `${item.cipher} ${item.secret}`
@@ -242,7 +272,11 @@ export class EncryptionTransformer {
   }
 
   /** Parses the KMS envelopes and gets their data keys. The plugin is called once for each key that is not cached. */
-  *#unwrapDataKeys<T extends StoredValue>(service: KmsPlugin, prefix: string, kvs: readonly T[]): Flow<EncryptedValue<T>[]> {
+  *#unwrapDataKeys<T extends StoredValue>(
+    service: KmsPlugin,
+    prefix: string,
+    kvs: readonly T[]
+  ): Flow<EncryptedValue<T>[]> {
     const encryptedValues: EncryptedValue<T>[] = []
     // Remember failures, so that an unavailable plugin causes only one timeout per key.
     const errorsByDataKey = new Map<string, string>()
@@ -265,7 +299,10 @@ export class EncryptionTransformer {
   }
 
   /** Decrypts values that all use the same key. */
-  *#decrypt<T extends StoredValue>(encryptedValues: readonly EncryptedValue<T>[], values: Map<T, Uint8Array>): Flow<void> {
+  *#decrypt<T extends StoredValue>(
+    encryptedValues: readonly EncryptedValue<T>[],
+    values: Map<T, Uint8Array>
+  ): Flow<void> {
     const [first] = encryptedValues
     if (first === undefined) return
     const { cipher, secret } = first
@@ -293,14 +330,20 @@ export class EncryptionTransformer {
   #resourceOf(key: string): readonly [group: string, resource: string] {
     const [first = '', second = ''] = key.slice(registryRoot.length).split('/', 2)
     const resourcesByPath = this.#resourcesByStoragePath()
-    return resourcesByPath.get(first) ?? resourcesByPath.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
+    return (
+      resourcesByPath.get(first) ??
+      resourcesByPath.get(`${first}/${second}`) ??
+      (first.includes('.') ? [first, second] : ['', first])
+    )
   }
 
   /** Maps the storage path of each served resource to its group and plural name. */
   #resourcesByStoragePath(): ReadonlyMap<string, readonly [string, string]> {
     const { generation, all } = this.#catalogue
     if (this.#resourceIndex?.edition !== generation) {
-      const byRoot = new Map(all.map(({ stored: { storagePrefix, group, plural } }) => [storagePrefix, [group, plural] as const]))
+      const byRoot = new Map(
+        all.map(({ stored: { storagePrefix, group, plural } }) => [storagePrefix, [group, plural] as const])
+      )
       this.#resourceIndex = { edition: generation, byRoot }
     }
     return this.#resourceIndex.byRoot
@@ -334,4 +377,5 @@ function isEncrypted(value: Uint8Array): boolean {
 const brace = 123
 
 /** Returns whether the bytes start like kabuki's stored JSON or like upstream's protobuf. */
-const looksLikeObject = (bytes: Uint8Array): boolean => bytes[0] === brace || decoder.decode(bytes.subarray(0, 4)) === 'k8s\0'
+const looksLikeObject = (bytes: Uint8Array): boolean =>
+  bytes[0] === brace || decoder.decode(bytes.subarray(0, 4)) === 'k8s\0'

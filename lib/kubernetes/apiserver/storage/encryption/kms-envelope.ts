@@ -57,7 +57,12 @@ export const kmsCodec = new ProtobufCodec(
         [2, 'healthz', 'string', 0],
         [3, 'keyId', 'string', 0]
       ],
-      DecryptRequest: [[1, 'ciphertext', 'bytes', 0], [2, 'uid', 'string', 0], [3, 'keyId', 'string', 0], annotations(4)],
+      DecryptRequest: [
+        [1, 'ciphertext', 'bytes', 0],
+        [2, 'uid', 'string', 0],
+        [3, 'keyId', 'string', 0],
+        annotations(4)
+      ],
       DecryptResponse: [[1, 'plaintext', 'bytes', 0]],
       EncryptRequest: [
         [1, 'plaintext', 'bytes', 0],

@@ -124,7 +124,9 @@ export class KmsPlugin {
     const problems = healthz === 'ok' ? [] : [`got unexpected healthz status: ${healthz}`]
     if (!versions.includes(version)) problems.push(`expected KMSv2 API version v2, got ${version}`)
     else if (this.#version !== '' && this.#version !== version)
-      problems.push(`KMSv2 API version should not change after the initial status response version ${this.#version}, got ${version}`)
+      problems.push(
+        `KMSv2 API version should not change after the initial status response version ${this.#version}, got ${version}`
+      )
     if (problems.length === 0) this.#version = version
     const keyIdError = validateKeyId(keyId)
     if (keyIdError !== '') problems.push(`got invalid KMSv2 KeyID hash ${JSON.stringify(hashOf(keyId))}: ${keyIdError}`)
@@ -133,12 +135,20 @@ export class KmsPlugin {
     return `kmsv2 Provider ${name} is not healthy, error: ${problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`}`
   }
 
-  /** Extends the validity of the write key, and first generates a new one if the plugin's key ID has changed. Returns any errors. */
+  /**
+   * Extends the validity of the write key, and first generates a new one if the plugin's key ID has changed. Returns
+   * any errors.
+   */
   *#renewWriteKey(keyId: string): Flow<readonly string[]> {
     const untilMs = this.#ctx.nowMs + writeKeyTtlMs
     if (this.#writeKey?.keyId !== keyId) {
       const generated = yield* this.#generateWriteKey()
-      const reason = typeof generated === 'string' ? generated : generated.keyId === keyId ? '' : 'it encrypts by another key than it says'
+      const reason =
+        typeof generated === 'string'
+          ? generated
+          : generated.keyId === keyId
+            ? ''
+            : 'it encrypts by another key than it says'
       if (reason !== '' || typeof generated === 'string')
         return [`failed to rotate DEK, errGen=${reason}, statusKeyIDHash=${JSON.stringify(hashOf(keyId))}`]
       this.#writeKey = generated
@@ -174,7 +184,12 @@ export class KmsPlugin {
     const name = dataKeyIdOf(envelope)
     const cached = this.#keys.get(name)
     if (cached !== undefined) return { cipher, secret: cached }
-    const response = yield* this.#call<{ plaintext: Uint8Array }>('Decrypt', { ciphertext, uid: makeUid(this.#ctx), keyId, annotations })
+    const response = yield* this.#call<{ plaintext: Uint8Array }>('Decrypt', {
+      ciphertext,
+      uid: makeUid(this.#ctx),
+      keyId,
+      annotations
+    })
     if (typeof response === 'string') {
       this.#hasMissedDecrypt ||= unavailablePattern.test(response)
       return `failed to decrypt DEK, error: ${response}`
@@ -207,6 +222,7 @@ export class KmsPlugin {
 export const dataKeyIdOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, keyID }: KmsEnvelope): string =>
   cacheKeyOf(type, encryptedDEKSource, keyID)
 
-const cacheKeyOf = (type: number, ciphertext: Uint8Array, keyId: string): string => `${type} ${encodeBase64(ciphertext)} ${keyId}`
+const cacheKeyOf = (type: number, ciphertext: Uint8Array, keyId: string): string =>
+  `${type} ${encodeBase64(ciphertext)} ${keyId}`
 
 const hashOf = (text: string): string => (text === '' ? '' : `sha256:${hexOf(sha256(text))}`)

@@ -1,7 +1,15 @@
 // Encodes an object into the JSON bytes that are written to the store.
 
 import type { Kind } from '../../../kinds/index.js'
-import { type ApiObject, everyMap, JsonWriter, type MapIndex, mapsOf, type ObjectMeta, type Schemas } from '../../../object/index.js'
+import {
+  type ApiObject,
+  everyMap,
+  JsonWriter,
+  type MapIndex,
+  mapsOf,
+  type ObjectMeta,
+  type Schemas
+} from '../../../object/index.js'
 
 const writer = new JsonWriter()
 
@@ -10,10 +18,12 @@ export function encodeForStorage(prefix: Uint8Array, object: ApiObject, maps: Ma
   const { metadata } = object
   const metadataMaps = maps?.fields.get('metadata')
   writer.start(prefix)
-  for (const name in metadata) if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta], metadataMaps)
+  for (const name in metadata)
+    if (name !== 'resourceVersion') writer.member(name, metadata[name as keyof ObjectMeta], metadataMaps)
   writer.close()
   for (const name in object) {
-    if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata') writer.member(name, object[name as keyof ApiObject], maps)
+    if (name !== 'kind' && name !== 'apiVersion' && name !== 'metadata')
+      writer.member(name, object[name as keyof ApiObject], maps)
   }
   writer.close()
   return writer.take()

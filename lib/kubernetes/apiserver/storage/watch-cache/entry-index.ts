@@ -1,4 +1,5 @@
-// Indexes the objects under one key prefix by the value of one label or field. Objects with the same value are sorted by key.
+// Indexes the objects under one key prefix by the value of one label or field. Objects with the same value are sorted
+// by key.
 
 import { addToMultimap, binarySearch, getOwn } from '../../../../runtime/std/index.js'
 import type { CacheEntry } from './entry.js'
@@ -26,7 +27,8 @@ export class EntryIndex {
   /** Visits the entries that have the value, starting at key `from`, until the callback returns false. */
   visit(value: string, from: string, visit: (entry: CacheEntry) => boolean | undefined): void {
     const entries = this.#entries.get(value) ?? []
-    for (let at = lowerBound(entries, from); at < entries.length; at++) if (visit(entries[at] as CacheEntry) === false) return
+    for (let at = lowerBound(entries, from); at < entries.length; at++)
+      if (visit(entries[at] as CacheEntry) === false) return
   }
 
   /** Adds an entry while the index is being built. Entries must be added in key order. */
@@ -35,7 +37,15 @@ export class EntryIndex {
     if (value !== undefined) addToMultimap(this.#entries, value, entry)
   }
 
-  apply({ type, entry, prev }: { readonly type: string; readonly entry: CacheEntry; readonly prev: CacheEntry | undefined }): void {
+  apply({
+    type,
+    entry,
+    prev
+  }: {
+    readonly type: string
+    readonly entry: CacheEntry
+    readonly prev: CacheEntry | undefined
+  }): void {
     const { key } = entry
     if (!key.startsWith(this.#spec.prefix)) return
     const old = prev && this.#valueOf(prev)

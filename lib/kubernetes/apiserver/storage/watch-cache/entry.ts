@@ -4,8 +4,8 @@
 // known before the write. The cache inserts it as the first metadata field, after a prefix that is identical for all
 // objects of a kind. It can therefore be replaced for a DELETED event without parsing the object.
 //
-// A large object arrives from the store packed, which means compressed (lib/runtime/std/compressed-value.ts). It is cached in
-// that form, without a resource version.
+// A large object arrives from the store packed, which means compressed (lib/runtime/std/compressed-value.ts). It is
+// cached in that form, without a resource version.
 
 import {
   concatBytes,
@@ -39,7 +39,10 @@ export interface Selectable {
  * the whole object.
  */
 const directFields = new Map(
-  ['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'status.phase'].map(name => [name, name.split('.')])
+  ['metadata.name', 'metadata.namespace', 'metadata.uid', 'spec.nodeName', 'status.phase'].map(name => [
+    name,
+    name.split('.')
+  ])
 )
 const gcFields = ['ownerReferences', 'finalizers', 'deletionTimestamp']
 /** How many distinct label sets are cached per kind, keyed by their text. */
@@ -75,12 +78,15 @@ export class EntryFormat {
     return encodeForStorage(this.#prefix, object, this.#maps)
   }
 
-  /** Returns undefined if the stored value is not an object of this kind, which can happen if another program wrote it. */
+  /**
+   * Returns undefined if the stored value is not an object of this kind, which can happen if another program wrote it.
+   */
   decode(key: string, stored: Uint8Array, revision: number): CacheEntry | undefined {
     const head = this.#prefix
     if (isPacked(stored)) {
       // Copy the bytes, because they are a view that would keep the whole message buffer alive.
-      if (startsWith(unpackPrefix(stored, head.length), head)) return new CacheEntry(this, key, new Uint8Array(stored), revision)
+      if (startsWith(unpackPrefix(stored, head.length), head))
+        return new CacheEntry(this, key, new Uint8Array(stored), revision)
       return this.decode(key, decodePackedValue(stored), revision)
     }
     const isCanonical = startsWith(stored, head)
@@ -88,7 +94,13 @@ export class EntryFormat {
     const canonical = isCanonical ? stored : normalized?.bytes
     return canonical === undefined
       ? undefined
-      : new CacheEntry(this, key, spliceRevision(canonical, head.length, head.length, revision), revision, normalized?.writtenAs)
+      : new CacheEntry(
+          this,
+          key,
+          spliceRevision(canonical, head.length, head.length, revision),
+          revision,
+          normalized?.writtenAs
+        )
   }
 
   /** Parses a label set and caches it, so that objects created from the same template share one copy. */
@@ -115,7 +127,9 @@ export class EntryFormat {
     return entry.isPacked ? entry.rawBytes : this.withoutRevision(entry)
   }
 
-  /** A cheap test for changes. If it returns false, the bytes cannot encode the same fields as the entry, in any order. */
+  /**
+   * A cheap test for changes. If it returns false, the bytes cannot encode the same fields as the entry, in any order.
+   */
   hasSameLength(entry: CacheEntry, stored: Uint8Array): boolean {
     return stored.length === unpackedLength(entry.rawBytes) - (entry.isPacked ? 0 : revisionText(entry.revision).length)
   }
@@ -166,7 +180,14 @@ export class CacheEntry implements Selectable {
   #fields: Record<string, string> | undefined
   #hasGcFields: boolean | undefined
 
-  constructor(format: EntryFormat, key: string, bytes: Uint8Array, revision: number, writtenAs?: string, source?: CacheEntry) {
+  constructor(
+    format: EntryFormat,
+    key: string,
+    bytes: Uint8Array,
+    revision: number,
+    writtenAs?: string,
+    source?: CacheEntry
+  ) {
     this.#format = format
     this.key = key
     this.#rawBytes = bytes
@@ -222,14 +243,17 @@ export class CacheEntry implements Selectable {
   object(): ApiObject {
     const text = decoder.decode(this.bytes)
     const object = readJson(text) as ApiObject
-    return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object // Nulls are significant in a custom object.
+    // Nulls are significant in a custom object.
+    return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object
   }
 
   /** The offsets of the JSON fields within `bytes`, or within `metadataBytes` if the entry is packed. */
   get members(): JsonMembers {
     if (this.#members !== undefined) return this.#members
     const members = new JsonMembers(this.#isPacked ? this.metadataBytes : this.#rawBytes)
-    this.#format.parsedBytes += this.#isPacked ? initialUnpackBytes + members.bytes.length : members.bytes.length * scanCostFactor
+    this.#format.parsedBytes += this.#isPacked
+      ? initialUnpackBytes + members.bytes.length
+      : members.bytes.length * scanCostFactor
     if (!this.#isPacked) this.#members = members
     return members
   }
@@ -282,10 +306,14 @@ export class CacheEntry implements Selectable {
     return members.text(members.findIn(members.find(outer), inner))
   }
 
-  /** Returns the same object for another definition of its kind. It shares the bytes unless the stored version has changed. */
+  /**
+   * Returns the same object for another definition of its kind. It shares the bytes unless the stored version has
+   * changed.
+   */
   withFormat(format: EntryFormat): CacheEntry | undefined {
     if (format === this.#format) return this
-    if (format.hasSameType(this.#format)) return new CacheEntry(format, this.key, this.#rawBytes, this.revision, this.writtenAs)
+    if (format.hasSameType(this.#format))
+      return new CacheEntry(format, this.key, this.#rawBytes, this.revision, this.writtenAs)
     return format.decode(this.key, this.#format.storedBytesOf(this), this.revision)?.packIfLarge()
   }
 

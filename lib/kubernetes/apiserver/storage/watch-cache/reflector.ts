@@ -29,12 +29,21 @@ const loadTimeoutMs = 10_000 // The timeout applies to each page, because loadin
 const watchWindow = 1024
 /** How long a request waits for the cache to reach a revision, as upstream. */
 export const freshTimeoutMs = 3_000
-/** How long one attempt to learn the store's revision takes at most. A consistent read repeats it until its own deadline. */
+/**
+ * How long one attempt to learn the store's revision takes at most. A consistent read repeats it until its own
+ * deadline.
+ */
 export const revisionTimeoutMs = 30_000
-/** The store is probed after this long without a change. That is rare in a healthy cluster, where Leases are renewed more often. */
+/**
+ * The store is probed after this long without a change. That is rare in a healthy cluster, where Leases are renewed
+ * more often.
+ */
 const silenceMs = 3_000
 const probeTimeoutMs = 5_000
-/** kube-apiserver 1.34 ends its watches 34 s after etcd has lost its quorum. Probes are counted, so that a pause of this thread is no outage. */
+/**
+ * kube-apiserver 1.34 ends its watches 34 s after etcd has lost its quorum. Probes are counted, so that a pause of this
+ * thread is no outage.
+ */
 const failedProbesMax = 6
 
 export interface ReflectorCallbacks {
@@ -51,7 +60,10 @@ export interface ReflectorCallbacks {
    * `isReload` is true, events may have been missed, so open watches must end.
    */
   onLoaded(isReload: boolean): void
-  /** Called when the store has not responded for a long time. Open watches must end, so that clients can try another server. */
+  /**
+   * Called when the store has not responded for a long time. Open watches must end, so that clients can try another
+   * server.
+   */
   onStoreLost(): void
 }
 
@@ -61,7 +73,11 @@ export class CacheReflector {
   readonly #callbacks: ReflectorCallbacks
   #freshnessWaiters: DeferredReply<CacheRevision>[] = []
   #isReadingRevision = false
-  #revisionWaiters: { readonly revision: number; readonly deferredReply: DeferredReply<CacheRevision>; readonly untilMs: number }[] = []
+  #revisionWaiters: {
+    readonly revision: number
+    readonly deferredReply: DeferredReply<CacheRevision>
+    readonly untilMs: number
+  }[] = []
   #knownRevision = 0 // The latest revision that the store has reported.
   #needsReload = false
 
@@ -101,8 +117,10 @@ export class CacheReflector {
   }
 
   awaitRevision(revision: number, deferredReply: DeferredReply<CacheRevision>): void {
-    if (this.ready && this.#cache.revision >= revision) return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })
-    if (this.#store.restored !== undefined) return this.#callbacks.answer(deferredReply, reject('restored', this.#store.restored.detail))
+    if (this.ready && this.#cache.revision >= revision)
+      return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })
+    if (this.#store.restored !== undefined)
+      return this.#callbacks.answer(deferredReply, reject('restored', this.#store.restored.detail))
     this.#revisionWaiters.push({ revision, deferredReply, untilMs: this.#callbacks.nowMs + revisionTimeoutMs })
   }
 
@@ -128,7 +146,9 @@ export class CacheReflector {
   /** The etcd storage actor normally detects a restore first, unless it has restarted in the meantime. */
   #detectRestore(storeRevision: number, cachedRevision: number): void {
     if (storeRevision >= cachedRevision || !this.#store.hasSingleEndpoint) return
-    this.#handleRestore(reject('restored', formatRestoredMessage(`its revision went back from ${cachedRevision} to ${storeRevision}`)))
+    this.#handleRestore(
+      reject('restored', formatRestoredMessage(`its revision went back from ${cachedRevision} to ${storeRevision}`))
+    )
   }
 
   #handleRestore({ code, definite, detail }: Failure): void {
@@ -136,7 +156,8 @@ export class CacheReflector {
     this.#store.restored = { code, definite, detail }
     this.#callbacks.log('the store has gone back: nothing is served any more', { reason: detail })
     this.#callbacks.onLoaded(true)
-    for (const { deferredReply } of this.#revisionWaiters.splice(0)) this.#callbacks.answer(deferredReply, reject(code, detail))
+    for (const { deferredReply } of this.#revisionWaiters.splice(0))
+      this.#callbacks.answer(deferredReply, reject(code, detail))
   }
 
   *#monitorStore(): Flow<void> {
@@ -175,7 +196,9 @@ export class CacheReflector {
       while (this.#store.restored === undefined && !(yield* this.#load())) yield* sleep('real', reopenDelayMs)
       yield* this.#watch()
       if (this.#store.restored !== undefined) return
-      this.#callbacks.log(`watch cache is loaded anew: ${this.#reloadReason ?? 'the store compacted what it had not seen'}`)
+      this.#callbacks.log(
+        `watch cache is loaded anew: ${this.#reloadReason ?? 'the store compacted what it had not seen'}`
+      )
       this.#needsReload = false
     }
   }
@@ -198,7 +221,10 @@ export class CacheReflector {
     return true
   }
 
-  /** Each page is converted to its cached form before the next is read, so that the objects are not held in memory twice. */
+  /**
+   * Each page is converted to its cached form before the next is read, so that the objects are not held in memory
+   * twice.
+   */
   *#read(revision: number): Flow<readonly CachedObject[] | 'compacted' | 'failed'> {
     const state: CachedObject[] = []
     let bytes = 0
@@ -217,7 +243,13 @@ export class CacheReflector {
     while (this.#store.restored === undefined && this.#reloadReason === undefined) {
       const store = this.#store.current
       const startRevision = this.#cache.revision + 1
-      const opened = yield* open(store, openTimeoutMs, 'watch', { ...everyKey, startRevision, packed: true }, watchWindow)
+      const opened = yield* open(
+        store,
+        openTimeoutMs,
+        'watch',
+        { ...everyKey, startRevision, packed: true },
+        watchWindow
+      )
       if (!opened.ok) {
         if (opened.error.code === 'compacted') return
         this.#handleRestore(opened.error)
@@ -232,7 +264,8 @@ export class CacheReflector {
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.decryptBatches(batch.items))
           if (this.#store.current === store) continue
-          // The store client has switched members, usually to the leader, which reports changes first. Reopen the watch there.
+          // The store client has switched members, usually to the leader, which reports changes first. Reopen the watch
+          // there.
           source.close()
           break
         }
@@ -272,6 +305,7 @@ export class CacheReflector {
     const { nowMs } = this.#callbacks
     const waiting = this.#revisionWaiters
     this.#revisionWaiters = waiting.filter(waiter => waiter.revision > revision && waiter.untilMs > nowMs)
-    for (const waiter of waiting) if (waiter.revision <= revision) this.#callbacks.answer(waiter.deferredReply, { revision })
+    for (const waiter of waiting)
+      if (waiter.revision <= revision) this.#callbacks.answer(waiter.deferredReply, { revision })
   }
 }

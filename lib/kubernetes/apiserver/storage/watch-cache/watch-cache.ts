@@ -1,8 +1,8 @@
 // The watch cache holds every object in the store at one revision, and the recent events of each kind.
 //
-// Its objects and histories match the store exactly at `revision`, and each event appears once and in order. `reflector.ts`
-// keeps it up to date. Each cacher's history is limited to `historyEventsMax` events and `historyBytesMax` bytes, and
-// all histories together to `allHistoryBytesMax`.
+// Its objects and histories match the store exactly at `revision`, and each event appears once and in order.
+// `reflector.ts` keeps it up to date. Each cacher's history is limited to `historyEventsMax` events and
+// `historyBytesMax` bytes, and all histories together to `allHistoryBytesMax`.
 //
 // Kinds can be added and removed at runtime. Objects that belong to no served kind are kept in their stored form, so
 // that a cacher added later is filled immediately. They never take more space than they do in the store.
@@ -216,8 +216,10 @@ export class Cacher {
       this.#historyBytes -= oldest.entry.sizeBytes
       this.historyStartRevision = oldest.revision
     }
-    if (this.#snapshot !== undefined && (this.#snapshot.frozenAt as number) < this.historyStartRevision) this.#snapshot = undefined
-    while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.historyStartRevision) this.#indexes.shift()
+    if (this.#snapshot !== undefined && (this.#snapshot.frozenAt as number) < this.historyStartRevision)
+      this.#snapshot = undefined
+    while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.historyStartRevision)
+      this.#indexes.shift()
     if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0
@@ -272,7 +274,8 @@ export class WatchCache {
 
   notifyListeners(changed: Iterable<Cacher>): void {
     if (this.#listeners.size === 0) return
-    for (const cacher of [...changed]) for (const listener of this.#listeners.get(cacher.format.kind.storagePrefix) ?? []) listener(cacher)
+    for (const cacher of [...changed])
+      for (const listener of this.#listeners.get(cacher.format.kind.storagePrefix) ?? []) listener(cacher)
   }
 
   /** Has the effect of etcd's progress notification on the caches of all kinds. */
@@ -324,7 +327,10 @@ export class WatchCache {
     this.staleSinceMs = undefined
   }
 
-  /** Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier revision. */
+  /**
+   * Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier
+   * revision.
+   */
   apply(batch: StoreWatchBatch, onChange: (cacher: Cacher, event: CacheEvent) => void): void {
     const appliedRevision = this.revision
     for (const storeEvent of batch.events) {
@@ -337,7 +343,8 @@ export class WatchCache {
       const cacher = this.#cacherOfKey(storeEvent.kv.key)
       if (cacher === undefined) {
         if (storeEvent.type === 'delete') this.#unclaimed.delete(storeEvent.kv.key)
-        else if (storeEvent.kv.key.startsWith(registryRoot)) this.#unclaimed.set(storeEvent.kv.key, copyOf(storeEvent.kv))
+        else if (storeEvent.kv.key.startsWith(registryRoot))
+          this.#unclaimed.set(storeEvent.kv.key, copyOf(storeEvent.kv))
         continue
       }
       const event = cacher.apply(storeEvent)
@@ -375,7 +382,11 @@ export class WatchCache {
 }
 
 /** Copies the value, because a view would keep the whole message buffer alive. */
-const copyOf = ({ key, value, modRevision }: StoredObject): StoredObject => ({ key, value: new Uint8Array(value), modRevision })
+const copyOf = ({ key, value, modRevision }: StoredObject): StoredObject => ({
+  key,
+  value: new Uint8Array(value),
+  modRevision
+})
 
 /** Returns the exclusive upper bound of the keys that start with `prefix`, which must end with '/'. */
 export const prefixEnd = (prefix: string): string => `${prefix.slice(0, -1)}0`

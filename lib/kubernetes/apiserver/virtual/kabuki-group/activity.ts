@@ -1,4 +1,5 @@
-// Adds what an actor is doing to its object. How far its caches are behind is measured against this server's watch cache.
+// Adds what an actor is doing to its object. How far its caches are behind is measured against this server's watch
+// cache.
 
 import type { ActorInspection } from '../../../../runtime/actor/index.js'
 import { type CacheQuery, describeActivity } from '../../../health/index.js'
@@ -13,18 +14,27 @@ export function withActivity(reader: CacheReader, actor: KabukiObject, inspectio
 }
 
 function countMissedChanges({ catalogue, cache }: CacheReader, query: CacheQuery): number | undefined {
-  const resource = catalogue.all.find(({ groupKind }) => groupKind.kind === query.kind && groupKind.group === query.group)
+  const resource = catalogue.all.find(
+    ({ groupKind }) => groupKind.kind === query.kind && groupKind.group === query.group
+  )
   if (resource === undefined || query.revision > cache.revision) return undefined
   const cacher = cache.cacherOf(resource.stored)
   if (cacher.lastRevision <= query.revision) return 0
   const events = cacher.eventsSince(query.revision)
   const labels = parseLabelSelector(query.labelSelector)
-  const fields = parseFieldSelector(query.fieldSelector, { names: resource.kind.selectableFields, namespaced: resource.kind.namespaced })
+  const fields = parseFieldSelector(query.fieldSelector, {
+    names: resource.kind.selectableFields,
+    namespaced: resource.kind.namespaced
+  })
   if (events === undefined || !labels.ok || !fields.ok) return undefined
   const prefix = query.namespace === '' ? resource.prefix : `${resource.prefix}${query.namespace}/`
   const isSelected = (entry: CacheEntry | undefined): boolean =>
-    entry?.key.startsWith(prefix) === true && matchesLabels(labels.selector, entry.labels) && matchesFields(fields.selector, entry)
-  const relevant = query.isOwnershipOnly ? events.filter(({ type, entry }) => type === 'DELETED' && entry.hasGcFields) : events
+    entry?.key.startsWith(prefix) === true &&
+    matchesLabels(labels.selector, entry.labels) &&
+    matchesFields(fields.selector, entry)
+  const relevant = query.isOwnershipOnly
+    ? events.filter(({ type, entry }) => type === 'DELETED' && entry.hasGcFields)
+    : events
   const missed = relevant.filter(({ entry, prev }) => isSelected(entry) || isSelected(prev))
   return new Set(missed.map(({ entry }) => entry.key)).size
 }

@@ -1,7 +1,16 @@
 // Defines the table columns that `kubectl get` prints for actors and faults.
 
 import type { KabukiPlural } from '../../../names/index.js'
-import { type ApiObject, age, ageColumn, column, nameColumn, type TableCell, type TableSource, wideColumn } from '../../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  column,
+  nameColumn,
+  type TableCell,
+  type TableSource,
+  wideColumn
+} from '../../../object/index.js'
 import type { KabukiObject } from './protocol.js'
 
 const targetsShownMax = 3

@@ -70,7 +70,12 @@ export function* askMainThread(
 ): Flow<KabukiApiResponse> {
   const ticket = yield* keyedQueue.acquire('object' in params ? 'own writes' : 'own reads')
   try {
-    const reply = yield* ask(ctx.port(controlPort), timeoutMs, 'request', { socket: controlSocket, method: 'objects', params, timeoutMs })
+    const reply = yield* ask(ctx.port(controlPort), timeoutMs, 'request', {
+      socket: controlSocket,
+      method: 'objects',
+      params,
+      timeoutMs
+    })
     if (!reply.ok) throw errors.serviceUnavailable(reply.error.detail || reply.error.code)
     const response = reply.value as KabukiApiResponse
     if (response.refusal !== undefined) throw toStatusError(params, response.refusal)
@@ -94,10 +99,15 @@ function toStatusError(request: KabukiApiRequest, { reason, message, path = [] }
     case 'Expired':
       return errors.watchTooOld()
     case 'Invalid': {
-      const value = path.reduce<unknown>((parent, step) => (parent as Record<string | number, unknown> | null | undefined)?.[step], object)
+      const value = path.reduce<unknown>(
+        (parent, step) => (parent as Record<string | number, unknown> | null | undefined)?.[step],
+        object
+      )
       const [fieldPath, detail] = [field.pathText(path), message ?? '']
       const fieldError =
-        value === undefined || typeof value === 'object' ? field.forbidden(fieldPath, detail) : field.invalid(fieldPath, value, detail)
+        value === undefined || typeof value === 'object'
+          ? field.forbidden(fieldPath, detail)
+          : field.invalid(fieldPath, value, detail)
       return errors.invalid({ group: kabukiGroup, kind: kabukiResourceNames[request.plural].kind }, name, [fieldError])
     }
   }
@@ -112,5 +122,7 @@ export function selectorOf({ query, target }: KabukiApiCall): (object: KabukiObj
   return ({ metadata: { name = '', labels: objectLabels }, status }) =>
     (target.name === '' || target.name === name) &&
     matchesLabels(labels.selector, objectLabels) &&
-    matchesFields(fields.selector, { field: field => getOwn({ 'metadata.name': name, 'status.state': String(status?.state) }, field) })
+    matchesFields(fields.selector, {
+      field: field => getOwn({ 'metadata.name': name, 'status.state': String(status?.state) }, field)
+    })
 }

@@ -1,4 +1,5 @@
-// Defines the messages of the control method `objects`, which an API server calls on the main thread to access actors and faults.
+// Defines the messages of the control method `objects`, which an API server calls on the main thread to access actors
+// and faults.
 
 import type { ActorInspection } from '../../../../runtime/actor/index.js'
 import type { KabukiPlural } from '../../../names/index.js'
@@ -17,7 +18,12 @@ export interface KabukiObject {
 export type KabukiApiRequest = { readonly plural: KabukiPlural } & (
   | { readonly verb: 'list'; readonly name?: string; readonly inspects?: boolean }
   | { readonly verb: 'watch'; readonly since: number }
-  | { readonly verb: 'create' | 'update' | 'delete'; readonly object: KabukiObject; readonly isDryRun: boolean; readonly through: string }
+  | {
+      readonly verb: 'create' | 'update' | 'delete'
+      readonly object: KabukiObject
+      readonly isDryRun: boolean
+      readonly through: string
+    }
 )
 
 export interface KabukiObjectChange {

@@ -1,4 +1,5 @@
-// Serves all requests for actors and faults except watches. These objects do not go through admission and have no managed fields.
+// Serves all requests for actors and faults except watches. These objects do not go through admission and have no
+// managed fields.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { kabukiGroup, kabukiResourceNames } from '../../../names/index.js'
@@ -27,7 +28,13 @@ import { parseDeleteOptions, validateDeleteOptions } from '../../verbs/delete-op
 import { patchTypes } from '../../verbs/patch.js'
 import { withActivity } from './activity.js'
 import { tableOf } from './columns.js'
-import { apiVersion, askMainThread, type KabukiApiCall, selectorOf, withTypeMeta } from './forward-request-to-main-thread.js'
+import {
+  apiVersion,
+  askMainThread,
+  type KabukiApiCall,
+  selectorOf,
+  withTypeMeta
+} from './forward-request-to-main-thread.js'
 import type { KabukiObject } from './protocol.js'
 
 /** The size of a fault is limited because the main thread keeps all faults in memory. */
@@ -37,7 +44,8 @@ const encoder = new TextEncoder()
 export function* serveKabukiApi(call: KabukiApiCall, warnings: string[]): Flow<HttpReply> {
   const { plural, target, query, incoming, context } = call
   const accepted = negotiate(incoming.accept, query, true)
-  const reply = (value: object, status = 200): HttpReply => formatReply(status, encoder.encode(writeJson(value)), accepted.form)
+  const reply = (value: object, status = 200): HttpReply =>
+    formatReply(status, encoder.encode(writeJson(value)), accepted.form)
   const objectReply = (object: KabukiObject, status = 200): HttpReply =>
     reply(toAcceptedShape(withTypeMeta(plural, object), accepted, tableOf(plural), context.ctx.clusterMs), status)
   const needsName = ['get', 'update', 'patch', 'delete'].includes(target.verb)
@@ -47,23 +55,32 @@ export function* serveKabukiApi(call: KabukiApiCall, warnings: string[]): Flow<H
     case 'get':
       return objectReply(requireFound(call, yield* find(call, plural === 'actors' && accepted.shape === 'object')))
     case 'create':
-      return objectReply(yield* write(call, 'create', decodeFault(call, incoming.body, incoming.contentType, warnings)), 201)
+      return objectReply(
+        yield* write(call, 'create', decodeFault(call, incoming.body, incoming.contentType, warnings)),
+        201
+      )
     case 'update':
       return objectReply(yield* write(call, 'update', decodeFault(call, incoming.body, incoming.contentType, warnings)))
     case 'patch':
       return objectReply(...(yield* patch(call, warnings)))
     case 'delete':
       return statusReply(
-        errors.success({ group: kabukiGroup, resource: plural }, target.name, (yield* remove(call, target.name)).metadata.uid)
+        errors.success(
+          { group: kabukiGroup, resource: plural },
+          target.name,
+          (yield* remove(call, target.name)).metadata.uid
+        )
       )
   }
   const isSelected = selectorOf(call)
   const listed = yield* askMainThread(context, { verb: 'list', plural })
   const items = (listed.items ?? []).filter(isSelected).map(object => withTypeMeta(plural, object))
-  if (target.verb === 'deletecollection') for (const { metadata } of items) yield* removeIfExists(call, metadata.name ?? '')
+  if (target.verb === 'deletecollection')
+    for (const { metadata } of items) yield* removeIfExists(call, metadata.name ?? '')
   const metadata = { resourceVersion: String(listed.revision) }
   const { shape, include, metaVersion } = accepted
-  if (shape === 'table') return reply(table(tableOf(plural), items, metadata, include, context.ctx.clusterMs, metaVersion))
+  if (shape === 'table')
+    return reply(table(tableOf(plural), items, metadata, include, context.ctx.clusterMs, metaVersion))
   if (shape === 'object') return reply({ apiVersion, kind: `${kabukiResourceNames[plural].kind}List`, metadata, items })
   return reply({
     apiVersion: metaVersion,
@@ -74,7 +91,12 @@ export function* serveKabukiApi(call: KabukiApiCall, warnings: string[]): Flow<H
 }
 
 function* find({ context, plural, target }: KabukiApiCall, inspects = false): Flow<KabukiObject | undefined> {
-  const { items = [], inspection } = yield* askMainThread(context, { verb: 'list', plural, name: target.name, inspects })
+  const { items = [], inspection } = yield* askMainThread(context, {
+    verb: 'list',
+    plural,
+    name: target.name,
+    inspects
+  })
   const [object] = items
   return object === undefined || inspection === undefined ? object : withActivity(context, object, inspection)
 }
@@ -84,7 +106,11 @@ function requireFound({ plural, target }: KabukiApiCall, object: KabukiObject | 
   return object
 }
 
-function* write({ context, plural, query }: KabukiApiCall, verb: 'create' | 'update', object: KabukiObject): Flow<KabukiObject> {
+function* write(
+  { context, plural, query }: KabukiApiCall,
+  verb: 'create' | 'update',
+  object: KabukiObject
+): Flow<KabukiObject> {
   const writeOptions = { isDryRun: isDryRun(query.all('dryRun'), optionsKindByVerb[verb]), through: context.ctx.self }
   return (yield* askMainThread(context, { verb, plural, object, ...writeOptions })).items?.[0] as KabukiObject
 }
@@ -92,10 +118,16 @@ function* write({ context, plural, query }: KabukiApiCall, verb: 'create' | 'upd
 const optionsKindByVerb = { create: 'CreateOptions', update: 'UpdateOptions' } as const
 
 function* remove({ context, plural, query, incoming, target }: KabukiApiCall, name: string): Flow<KabukiObject> {
-  const { dryRun = [], preconditions } = validateDeleteOptions(parseDeleteOptions(context, { ...incoming, query, target }))
+  const { dryRun = [], preconditions } = validateDeleteOptions(
+    parseDeleteOptions(context, { ...incoming, query, target })
+  )
   const writeOptions = { isDryRun: dryRun.length > 0, through: context.ctx.self }
-  return (yield* askMainThread(context, { verb: 'delete', plural, object: { metadata: { ...preconditions, name } }, ...writeOptions }))
-    .items?.[0] as KabukiObject
+  return (yield* askMainThread(context, {
+    verb: 'delete',
+    plural,
+    object: { metadata: { ...preconditions, name } },
+    ...writeOptions
+  })).items?.[0] as KabukiObject
 }
 
 /** Ignores NotFound, because a fault that a CLI command created disappears as soon as the fault ends. */
@@ -154,17 +186,29 @@ function decodeFault(
   const validators = createValidators({ get: name => (name === kind ? faultSchema : context.schemas.get(name)) })
   const expected = { apiVersion, kind, schemaName: kind, isCustom: true }
   const validation = fieldValidationOf(query, 'CreateOptions')
-  const object = decodeObject(body, contentType, expected, validation, { ...context.decoders, get: name => validators.get(name) }, warnings)
+  const object = decodeObject(
+    body,
+    contentType,
+    expected,
+    validation,
+    { ...context.decoders, get: name => validators.get(name) },
+    warnings
+  )
   incoming.auditRecord?.recordRequestObject(object)
   const { metadata } = object
-  if (!metadata.name && metadata.generateName) metadata.name = generateName(metadata.generateName, () => context.ctx.random())
+  if (!metadata.name && metadata.generateName)
+    metadata.name = generateName(metadata.generateName, () => context.ctx.random())
   if (target.name !== '' && metadata.name !== target.name)
-    throw errors.badRequest(`the name of the object (${metadata.name ?? ''}) does not match the name on the URL (${target.name})`)
+    throw errors.badRequest(
+      `the name of the object (${metadata.name ?? ''}) does not match the name on the URL (${target.name})`
+    )
   delete metadata.namespace // The namespace is ignored, as for every cluster-scoped kind.
   const forbiddenFields = (['finalizers', 'ownerReferences'] as const).filter(name => metadata[name]?.length)
   const fieldErrors = [
     ...validateMetadata(metadata, { namespaced: false, nameErrors: subdomainName }),
-    ...forbiddenFields.map(name => field.forbidden(`metadata.${name}`, 'a fault ends by its time, or when it is deleted or healed'))
+    ...forbiddenFields.map(name =>
+      field.forbidden(`metadata.${name}`, 'a fault ends by its time, or when it is deleted or healed')
+    )
   ]
   if (fieldErrors.length > 0) throw errors.invalid({ group: kabukiGroup, kind }, metadata.name ?? '', fieldErrors)
   return object

@@ -28,14 +28,18 @@ export function* watchKabukiApi(call: KabukiApiCall, channel: WatchChannel): Flo
   checkWatchFormat(accepted)
   const options = watchOptionsOf(query, () => ctx.random())
   const isSelected = selectorOf(call)
-  if (kabukiApiWatches.count >= watchesMax) throw errors.tooManyRequests(`at most ${watchesMax} watches of actors and faults are served`)
-  const line = (type: WatchEventType, value: object): Uint8Array => encodeEventLine(type, encoder.encode(writeJson(value)))
+  if (kabukiApiWatches.count >= watchesMax)
+    throw errors.tooManyRequests(`at most ${watchesMax} watches of actors and faults are served`)
+  const line = (type: WatchEventType, value: object): Uint8Array =>
+    encodeEventLine(type, encoder.encode(writeJson(value)))
   const event = (type: WatchEventType, object: KabukiObject): Uint8Array =>
     line(type, toAcceptedShape(withTypeMeta(plural, object), accepted, tableOf(plural), ctx.clusterMs))
   const eventsOf = ({ before, after, revision }: KabukiObjectChange): Uint8Array[] => {
     const wasSelected = before !== undefined && isSelected(before)
     if (after !== undefined && isSelected(after)) return [event(wasSelected ? 'MODIFIED' : 'ADDED', after)]
-    return wasSelected ? [event('DELETED', { ...before, metadata: { ...before.metadata, resourceVersion: String(revision) } })] : []
+    return wasSelected
+      ? [event('DELETED', { ...before, metadata: { ...before.metadata, resourceVersion: String(revision) } })]
+      : []
   }
   const deadlineMs = ctx.nowMs + options.timeoutMs
   kabukiApiWatches.count++
@@ -48,9 +52,13 @@ export function* watchKabukiApi(call: KabukiApiCall, channel: WatchChannel): Flo
       const { revision, items = [] } = yield* askMainThread(context, { verb: 'list', plural })
       since = revision
       if (options.sendsInitialEvents) lines = items.filter(isSelected).map(object => event('ADDED', object))
-      const bookmark = withTypeMeta(plural, { metadata: { resourceVersion: String(revision), annotations: initialEventsEndAnnotations } })
+      const bookmark = withTypeMeta(plural, {
+        metadata: { resourceVersion: String(revision), annotations: initialEventsEndAnnotations }
+      })
       if (options.marksInitialEventsEnd && accepted.shape !== 'table')
-        lines.push(line('BOOKMARK', accepted.shape === 'object' ? bookmark : partialMetadata(bookmark, accepted.metaVersion)))
+        lines.push(
+          line('BOOKMARK', accepted.shape === 'object' ? bookmark : partialMetadata(bookmark, accepted.metaVersion))
+        )
     }
     while ((lines.length === 0 || (yield* channel.send(concatBytes(lines)))) && ctx.nowMs < deadlineMs) {
       yield* sleep('real', pollIntervalMs)

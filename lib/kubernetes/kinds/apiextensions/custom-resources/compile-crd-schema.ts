@@ -114,7 +114,9 @@ export function compileSchema(json: JsonSchema): ObjectSchema {
 }
 
 function propertiesOf({ properties = {} }: JsonSchema, isEmbedded: boolean): Record<string, ObjectSchema> {
-  const compiledProperties = Object.fromEntries(Object.entries(properties).map(([name, subschema]) => [name, compileSchema(subschema)]))
+  const compiledProperties = Object.fromEntries(
+    Object.entries(properties).map(([name, subschema]) => [name, compileSchema(subschema)])
+  )
   return isEmbedded ? { ...metaProperties, ...compiledProperties, metadata: objectMeta } : compiledProperties
 }
 
@@ -148,10 +150,13 @@ function subtreeFlagsOf(schema: ObjectSchema): ObjectSchema {
   const subschemas = [...Object.values(schema.properties ?? {}), schema.additionalProperties, schema.items].filter(
     subschema => subschema !== undefined
   )
-  const has = (name: 'hasDefaults' | 'hasIdentities' | 'hasEmbedded'): boolean => subschemas.some(subschema => subschema[name] === true)
+  const has = (name: 'hasDefaults' | 'hasIdentities' | 'hasEmbedded'): boolean =>
+    subschemas.some(subschema => subschema[name] === true)
   const isAssociative = schema.listType === 'set' || schema.listType === 'map'
   return {
-    ...(has('hasDefaults') || subschemas.some(subschema => subschema.default !== undefined) ? { hasDefaults: true } : {}),
+    ...(has('hasDefaults') || subschemas.some(subschema => subschema.default !== undefined)
+      ? { hasDefaults: true }
+      : {}),
     ...(has('hasIdentities') || isAssociative ? { hasIdentities: true } : {}),
     ...(has('hasEmbedded') || schema.isEmbedded === true ? { hasEmbedded: true } : {})
   }

@@ -16,7 +16,13 @@ import {
   type TableColumn,
   writeJson
 } from '../../../object/index.js'
-import { defineKind, keepStatus, scaleSubresource, specAndMetadataFields, statusSubresource } from '../../define-kind.js'
+import {
+  defineKind,
+  keepStatus,
+  scaleSubresource,
+  specAndMetadataFields,
+  statusSubresource
+} from '../../define-kind.js'
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CrdColumn, type CrdVersion, type CustomResourceDefinition, servedVersions } from '../crd-model.js'
 import type { JsonSchema } from '../json-schema.js'
@@ -47,8 +53,15 @@ export function customKinds(
   )
 }
 
-/** This is a separate function because a closure retains its enclosing scope, which in the caller includes the large CRD. */
-function buildView(stored: KindWithSchema, { kind, schema }: KindWithSchema, webhook: ConversionWebhook | undefined): Kind {
+/**
+ * This is a separate function because a closure retains its enclosing scope, which in the caller includes the large
+ * CRD.
+ */
+function buildView(
+  stored: KindWithSchema,
+  { kind, schema }: KindWithSchema,
+  webhook: ConversionWebhook | undefined
+): Kind {
   const apiVersion = `${kind.group}/${kind.version}`
   const storageApiVersion = `${kind.group}/${stored.kind.version}`
   return {
@@ -56,10 +69,13 @@ function buildView(stored: KindWithSchema, { kind, schema }: KindWithSchema, web
     viewOf: {
       kind: stored.kind,
       toStored: object =>
-        apiVersion === storageApiVersion ? object : convertToVersion(stored.schema(), storageApiVersion, object, 'as it is'),
+        apiVersion === storageApiVersion
+          ? object
+          : convertToVersion(stored.schema(), storageApiVersion, object, 'as it is'),
       fromStored: object => {
         // Apply the defaults of the storage version first, because they carry over into the converted object.
-        if (object.apiVersion === storageApiVersion && apiVersion !== storageApiVersion) applyDefaults(object, stored.schema())
+        if (object.apiVersion === storageApiVersion && apiVersion !== storageApiVersion)
+          applyDefaults(object, stored.schema())
         return convertToVersion(schema(), apiVersion, object, 'filled in')
       },
       ...(webhook !== undefined && { webhook })
@@ -79,7 +95,14 @@ function buildKind(
   gates: Gates
 ): KindWithSchema {
   const { spec, status, metadata } = definition
-  const { plural = '', singular = '', kind = '', listKind = '', shortNames = [], categories = [] } = status?.acceptedNames ?? {}
+  const {
+    plural = '',
+    singular = '',
+    kind = '',
+    listKind = '',
+    shortNames = [],
+    categories = []
+  } = status?.acceptedNames ?? {}
   const { group = '' } = spec
   // The closures below live as long as the kind. They must not capture `version`, because its schema is large.
   const { name: versionName } = version
@@ -106,7 +129,8 @@ function buildKind(
     schemaFingerprint: `${metadata.uid} ${metadata.generation}`,
     decoder: metadataDecoder => object => decodeCustomObject(schema(), metadataDecoder, object),
     storagePrefix: `${group}/${plural}`,
-    verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'], // The verbs are in upstream's order.
+    // The verbs are in upstream's order.
+    verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'],
     subresources: [...(hasStatus ? [statusSubresource(kind)] : []), ...(scale === undefined ? [] : [scaleSubresource])],
     defaults: object => applyDefaultsWithLimit(object, schema()),
     prepareForCreate: object => {
@@ -121,7 +145,9 @@ function buildKind(
     validateStatusUpdate: (object, old) => validator.validateStatusUpdate(object, old),
     allowsUnqualifiedFinalizers: true,
     warnings: (object, old) => [...finalizerWarnings(object, old), ...validator.warnings(object)],
-    ...(version.deprecated === true ? { deprecation: version.deprecationWarning ?? deprecationOf(definition, version.name) } : {}),
+    ...(version.deprecated === true
+      ? { deprecation: version.deprecationWarning ?? deprecationOf(definition, version.name) }
+      : {}),
     allowUnconditionalUpdate: false,
     ...selectableFieldsOf(version),
     ...tableColumnsOf(version.additionalPrinterColumns ?? []),
@@ -148,7 +174,10 @@ function prepareCustomStatusUpdate(object: CustomObject, old: CustomObject): voi
 }
 
 function selectableFieldsOf({ selectableFields = [] }: CrdVersion): Pick<Kind, 'selectableFields' | 'fields'> {
-  const paths = selectableFields.map(({ jsonPath = '' }) => ({ name: jsonPath.replace(/^\./, ''), path: parseJsonPath(jsonPath) }))
+  const paths = selectableFields.map(({ jsonPath = '' }) => ({
+    name: jsonPath.replace(/^\./, ''),
+    path: parseJsonPath(jsonPath)
+  }))
   return {
     selectableFields: paths.map(({ name }) => name),
     fields: object => Object.fromEntries(paths.map(({ name, path }) => [name, String(path?.find(object)[0] ?? '')]))
@@ -161,7 +190,8 @@ function selectableFieldsOf({ selectableFields = [] }: CrdVersion): Pick<Kind, '
  */
 function deprecationOf({ spec: { group, names, versions = [] } }: CustomResourceDefinition, version: string): string {
   const newer = versions.filter(
-    candidate => candidate.served === true && candidate.deprecated !== true && compareVersionPriority(candidate.name, version) > 0
+    candidate =>
+      candidate.served === true && candidate.deprecated !== true && compareVersionPriority(candidate.name, version) > 0
   )
   const [best] = newer.map(({ name }) => name).sort((a, b) => compareVersionPriority(b, a))
   const notice = `${group}/${version} ${names?.kind} is deprecated`
@@ -185,16 +215,18 @@ function tableColumnsOf(printerColumns: readonly CrdColumn[]): Pick<Kind, 'colum
       cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
     }
   }
-  const columns = printerColumns.map(({ name = '', type = 'string', format = '', description, priority = 0, jsonPath = '' }) => ({
-    column: {
-      name,
-      type: type as TableColumn['type'],
-      format,
-      description: description || `Custom resource definition column (in JSONPath format): ${jsonPath}`,
-      priority
-    },
-    path: parseJsonPath(jsonPath)
-  }))
+  const columns = printerColumns.map(
+    ({ name = '', type = 'string', format = '', description, priority = 0, jsonPath = '' }) => ({
+      column: {
+        name,
+        type: type as TableColumn['type'],
+        format,
+        description: description || `Custom resource definition column (in JSONPath format): ${jsonPath}`,
+        priority
+      },
+      path: parseJsonPath(jsonPath)
+    })
+  )
   return {
     columns: [nameColumn, ...columns.map(({ column }) => column)],
     cells: (object, nowMs) => [

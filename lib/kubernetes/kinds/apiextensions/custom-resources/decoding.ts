@@ -23,7 +23,11 @@ const metaFieldNames: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'meta
 const reportedUnknownFieldsMax = 100
 
 /** `metadataDecoder` is the standard decoder for object metadata. */
-export function decodeCustomObject(schema: ObjectSchema, metadataDecoder: SchemaValidator, object: unknown): SchemaValidation {
+export function decodeCustomObject(
+  schema: ObjectSchema,
+  metadataDecoder: SchemaValidator,
+  object: unknown
+): SchemaValidation {
   const unknown: string[] = []
   if (!isMap(object)) return { object, unknown }
   if (object.metadata !== undefined) {
@@ -56,7 +60,8 @@ class Pruner {
     if (schema.isEmbedded === true) this.#checkEmbeddedMeta(fields)
     for (const name of Object.keys(fields)) {
       if (isObject && metaFieldNames.has(name)) continue
-      const fieldSchema = properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : additionalProperties
+      const fieldSchema =
+        properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : additionalProperties
       const value = fields[name]
       if (fieldSchema === undefined) {
         if (keepsUnknown) continue
@@ -68,7 +73,12 @@ class Pruner {
     }
   }
 
-  #pruneChild(step: string | number, value: unknown, schema: ObjectSchema | undefined, inheritsPreserveUnknown: boolean): void {
+  #pruneChild(
+    step: string | number,
+    value: unknown,
+    schema: ObjectSchema | undefined,
+    inheritsPreserveUnknown: boolean
+  ): void {
     if (typeof value !== 'object' || value === null || (schema === undefined && inheritsPreserveUnknown)) return
     this.#pathSegments.push(step)
     if (Array.isArray(value)) {
@@ -81,7 +91,8 @@ class Pruner {
   /** Checks the apiVersion, kind and metadata of an embedded object. */
   #checkEmbeddedMeta(fields: Fields): void {
     for (const name of ['apiVersion', 'kind']) {
-      if (fields[name] !== undefined && typeof fields[name] !== 'string') this.#reject(name, fields[name], 'must be a string')
+      if (fields[name] !== undefined && typeof fields[name] !== 'string')
+        this.#reject(name, fields[name], 'must be a string')
     }
     if (fields.metadata === undefined) return
     const decoded = this.#metadataDecoder(fields.metadata)
@@ -105,7 +116,10 @@ class Pruner {
 /** The limit on the bytes that defaults may add to a client's object. It is more than the store accepts. */
 const defaultsBytesMax = 3 << 20
 
-/** Like `applyDefaults`, but for objects from clients. It throws before defaults can expand a list of empty maps to gigabytes. */
+/**
+ * Like `applyDefaults`, but for objects from clients. It throws before defaults can expand a list of empty maps to
+ * gigabytes.
+ */
 export function applyDefaultsWithLimit(object: unknown, schema: ObjectSchema): void {
   let bytes = 0
   applyDefaults(object, schema, (defaultValue, name) => {
@@ -126,7 +140,8 @@ export function applyDefaults(
     const { items } = schema
     if (items === undefined) return
     for (const [index, item] of value.entries()) {
-      if (item === null && items.nullable !== true && items.default !== undefined) value[index] = copy(items.default, '')
+      if (item === null && items.nullable !== true && items.default !== undefined)
+        value[index] = copy(items.default, '')
       applyDefaults(value[index], items, copy)
     }
     return
@@ -140,18 +155,28 @@ export function applyDefaults(
     if (fieldSchema.hasDefaults === true && Object.hasOwn(value, name)) applyDefaults(value[name], fieldSchema, copy)
   }
   if (additionalProperties?.hasDefaults !== true) return
-  for (const name of Object.keys(value)) if (!Object.hasOwn(properties, name)) applyDefaults(value[name], additionalProperties, copy)
+  for (const name of Object.keys(value))
+    if (!Object.hasOwn(properties, name)) applyDefaults(value[name], additionalProperties, copy)
 }
 
 /**
  * Converts an object to another version by setting its `apiVersion` and pruning the fields that the version does not
  * declare. The mode 'filled in' also applies defaults, and modifies the input.
  */
-export function convertToVersion(schema: ObjectSchema, apiVersion: string, input: ApiObject, mode: 'as it is' | 'filled in'): ApiObject {
+export function convertToVersion(
+  schema: ObjectSchema,
+  apiVersion: string,
+  input: ApiObject,
+  mode: 'as it is' | 'filled in'
+): ApiObject {
   // An object that is about to be stored is cloned, because the caller still uses it.
   const object = mode === 'filled in' ? input : cloneJson(input)
   object.apiVersion = apiVersion
-  new Pruner(metadata => ({ object: metadata, unknown: [] }), []).pruneFields(object as unknown as Fields, schema, false)
+  new Pruner(metadata => ({ object: metadata, unknown: [] }), []).pruneFields(
+    object as unknown as Fields,
+    schema,
+    false
+  )
   if (mode === 'filled in') applyDefaults(object, schema)
   return object
 }

@@ -11,7 +11,9 @@ export function finalizerWarnings({ metadata }: ApiObject, old: ApiObject | unde
   return added.flatMap(name => {
     const messages = [...qualifiedNameErrors(name)]
     if (!name.includes('/') && !standardFinalizers.includes(name)) {
-      messages.push(`prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}${advice}`)
+      messages.push(
+        `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}${advice}`
+      )
     }
     return messages.map(text => `metadata.finalizers: ${field.quote(name)}: ${text}`)
   })

@@ -18,7 +18,13 @@ type Visitor = (value: unknown, schema: ObjectSchema, path: string) => void
 type SubtreeFlag = 'hasIdentities' | 'hasEmbedded'
 
 /** Visits every object and array whose schema has the given subtree flag. */
-function visit(value: unknown, schema: ObjectSchema | undefined, path: string, flag: SubtreeFlag, visitor: Visitor): void {
+function visit(
+  value: unknown,
+  schema: ObjectSchema | undefined,
+  path: string,
+  flag: SubtreeFlag,
+  visitor: Visitor
+): void {
   if (schema?.[flag] !== true || typeof value !== 'object' || value === null) return
   visitor(value, schema, path)
   if (Array.isArray(value)) {
@@ -28,7 +34,13 @@ function visit(value: unknown, schema: ObjectSchema | undefined, path: string, f
   const { properties = {}, additionalProperties } = schema
   for (const [name, child] of Object.entries(value)) {
     const declared = Object.hasOwn(properties, name) ? properties[name] : undefined
-    visit(child, declared ?? additionalProperties, declared === undefined ? `${path}[${name}]` : field.child(path, name), flag, visitor)
+    visit(
+      child,
+      declared ?? additionalProperties,
+      declared === undefined ? `${path}[${name}]` : field.child(path, name),
+      flag,
+      visitor
+    )
   }
 }
 
@@ -39,7 +51,13 @@ export function validateListUniqueness(object: unknown, schema: ObjectSchema): r
     if (!Array.isArray(value) || (listType !== 'set' && listType !== 'map')) return
     const nonObjectIndex = listType === 'map' ? value.findIndex(item => item !== null && !isMap(item)) : -1
     if (nonObjectIndex >= 0) {
-      errors.push(field.invalid(`${path}[${nonObjectIndex}]`, value[nonObjectIndex], 'must be an object for an array of list-type map'))
+      errors.push(
+        field.invalid(
+          `${path}[${nonObjectIndex}]`,
+          value[nonObjectIndex],
+          'must be an object for an array of list-type map'
+        )
+      )
       return
     }
     const identities = listType === 'set' ? value : value.map(item => keysOf(item, listMapKeys))
@@ -78,7 +96,8 @@ export function validateEmbeddedObjects(object: unknown, schema: ObjectSchema, g
     if (metadata === undefined || metadata === null) return
     const metadataPath = field.child(path, 'metadata')
     const typeError = metadataTypeError(metadata)
-    if (typeError !== undefined) errors.push(field.invalid(metadataPath, metadata, `json: cannot unmarshal ${typeError}`))
+    if (typeError !== undefined)
+      errors.push(field.invalid(metadataPath, metadata, `json: cannot unmarshal ${typeError}`))
     else errors.push(...validateEmbeddedMetadata(metadata as ObjectMeta, metadataPath, gates))
   })
   return errors
@@ -118,5 +137,9 @@ export function validateKindName(path: string, kind: string): readonly FieldErro
 
 function validateEmbeddedMetadata(metadata: ObjectMeta, path: string, gates: Gates | undefined): readonly FieldError[] {
   const named = { ...metadata, name: metadata.name || 'fakename' }
-  return validateMetadata(named, { namespaced: (metadata.namespace ?? '') !== '', nameErrors: pathSegmentErrors, gates }, path)
+  return validateMetadata(
+    named,
+    { namespaced: (metadata.namespace ?? '') !== '', nameErrors: pathSegmentErrors, gates },
+    path
+  )
 }

@@ -13,7 +13,11 @@ export interface CustomScale extends ScaleMapping {
 
 const replicasMax = 2 ** 31 - 1
 
-export function createScaleMapping({ specReplicasPath = '', statusReplicasPath = '', labelSelectorPath = '' }: CrdScale): CustomScale {
+export function createScaleMapping({
+  specReplicasPath = '',
+  statusReplicasPath = '',
+  labelSelectorPath = ''
+}: CrdScale): CustomScale {
   const path = splitPath(specReplicasPath)
   const statusPath = splitPath(statusReplicasPath)
   const selectorPath = labelSelectorPath === '' ? undefined : splitPath(labelSelectorPath)
@@ -56,12 +60,15 @@ const typeErrorMessage = (path: readonly string[], value: unknown, expected: str
 function validateReplicas(object: ApiObject, jsonPath: string, path: readonly string[]): readonly FieldError[] {
   const value = valueAt(object, path)
   if (value === undefined) return []
-  if (typeof value !== 'number' || !Number.isInteger(value)) return [field.invalid(jsonPath, 0, typeErrorMessage(path, value, 'int64'))]
+  if (typeof value !== 'number' || !Number.isInteger(value))
+    return [field.invalid(jsonPath, 0, typeErrorMessage(path, value, 'int64'))]
   if (value < 0) return [field.invalid(jsonPath, value, 'should be a non-negative integer')]
   return value > replicasMax ? [field.invalid(jsonPath, value, `should be less than or equal to ${replicasMax}`)] : []
 }
 
 function validateSelector(object: ApiObject, jsonPath: string, path: readonly string[]): readonly FieldError[] {
   const value = valueAt(object, path)
-  return value === undefined || typeof value === 'string' ? [] : [field.invalid(jsonPath, '', typeErrorMessage(path, value, 'string'))]
+  return value === undefined || typeof value === 'string'
+    ? []
+    : [field.invalid(jsonPath, '', typeErrorMessage(path, value, 'string'))]
 }

@@ -19,7 +19,8 @@ const uuid = (version = '[0-9a-f]', variant = '[0-9a-f]'): Check =>
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const time = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[+-]\d\d:?\d\d)$/
 // The pattern is not anchored, because upstream accepts a duration anywhere in the string.
-const verboseDurationPattern = /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
+const verboseDurationPattern =
+  /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
 // As in upstream's pattern, a hostname with a single label may have a dash only as its second character.
 const hostName =
   /^(?:[\p{L}\p{S}0-9](?:-?[\p{L}\p{S}0-9]{0,62})?|(?:[\p{L}\p{S}0-9](?:[\p{L}\p{S}0-9-]{0,61}[\p{L}\p{S}0-9])?\.)+\p{L}{2,63})$/u
@@ -42,7 +43,8 @@ function isIsbn(text: string, length: 10 | 13): boolean {
 }
 
 const isUri = (text: string): boolean =>
-  text === '*' || ((text.startsWith('/') || /^[A-Za-z][A-Za-z0-9+.-]*:/.test(text)) && !/[\s\p{Cc}]|%(?![0-9A-Fa-f]{2})/u.test(text))
+  text === '*' ||
+  ((text.startsWith('/') || /^[A-Za-z][A-Za-z0-9+.-]*:/.test(text)) && !/[\s\p{Cc}]|%(?![0-9A-Fa-f]{2})/u.test(text))
 
 /** The keys are the format names with dashes removed. */
 const checks: Readonly<Record<string, Check>> = {
@@ -55,7 +57,8 @@ const checks: Readonly<Record<string, Check>> = {
   duration: text => parseGoDuration(text) !== undefined || verboseDurationPattern.test(text),
   email: matching(/^(?:[^<>@]*<)?[^\s<>@]+@[^\s<>@]+>?$/),
   hexcolor: matching(/^#?(?:[0-9a-f]{3}|[0-9a-f]{6})$/i),
-  hostname: text => byteLength(text) <= 255 && hostName.test(text) && text.split('.').every(label => byteLength(label) <= 63),
+  hostname: text =>
+    byteLength(text) <= 255 && hostName.test(text) && text.split('.').every(label => byteLength(label) <= 63),
   ipv4: isIPv4,
   ipv6: isIPv6,
   isbn: text => isIsbn(text, 10) || isIsbn(text, 13),
@@ -63,7 +66,9 @@ const checks: Readonly<Record<string, Check>> = {
   isbn13: text => isIsbn(text, 13),
   k8slongname: text => dns1123SubdomainErrors(text).length === 0,
   k8sshortname: text => dns1123LabelErrors(text).length === 0,
-  mac: matching(/^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}(?:(?:[0-9a-f]{2}\1){2})?[0-9a-f]{2}|[0-9a-f]{4}\.[0-9a-f]{4}\.[0-9a-f]{4})$/i),
+  mac: matching(
+    /^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}(?:(?:[0-9a-f]{2}\1){2})?[0-9a-f]{2}|[0-9a-f]{4}\.[0-9a-f]{4}\.[0-9a-f]{4})$/i
+  ),
   password: () => true,
   rgbcolor: matching(/^rgb\(\s*\d{1,3}\s*,\s*\d{1,3}\s*,\s*\d{1,3}\s*\)$/),
   ssn: matching(/^\d{3}[- ]?\d{2}[- ]?\d{4}$/),
@@ -74,7 +79,10 @@ const checks: Readonly<Record<string, Check>> = {
   uuid5: uuid('5', '[89ab]')
 }
 
-const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ['int32', 'int64'], number: ['float', 'double'] }
+const numberFormats: Readonly<Record<string, readonly string[]>> = {
+  integer: ['int32', 'int64'],
+  number: ['float', 'double']
+}
 
 const checkOf = (format: string): Check | undefined => {
   const name = format.replaceAll('-', '')

@@ -32,7 +32,9 @@ export class CustomResourceValidator {
   readonly #readJsonSchema: () => JsonSchema | undefined
   readonly #gates: Gates
   readonly #scale: CustomScale | undefined
-  /** Rule violations on values that an update did not change. They are reported as warnings and do not reject the write. */
+  /**
+   * Rule violations on values that an update did not change. They are reported as warnings and do not reject the write.
+   */
   readonly #ratchetedWarnings = new WeakMap<ApiObject, readonly string[]>()
   #compiled: CompiledSchema | undefined
 
@@ -99,10 +101,15 @@ export class CustomResourceValidator {
     return this.#ratchetedWarnings.get(object) ?? noWarnings
   }
 
-  #appendCelErrors(errors: readonly FieldError[], object: ApiObject, old: ApiObject | undefined): readonly FieldError[] {
+  #appendCelErrors(
+    errors: readonly FieldError[],
+    object: ApiObject,
+    old: ApiObject | undefined
+  ): readonly FieldError[] {
     const { expressions } = this.#compiledSchema
     if (expressions === undefined) return errors
-    if (errors.some(({ reason }) => blockingReasons.includes(reason))) return [...errors, field.invalid('', null, rulesSkippedMessage)]
+    if (errors.some(({ reason }) => blockingReasons.includes(reason)))
+      return [...errors, field.invalid('', null, rulesSkippedMessage)]
     const result = expressions.evaluate({ object, old, budget: objectCostMax })
     if (result.warnings.length > 0) this.#ratchetedWarnings.set(object, result.warnings.map(field.fieldErrorText))
     return [...errors, ...result.errors]

@@ -1,7 +1,8 @@
 // Validates a value against its schema, with upstream's messages (kube-openapi, pkg/validation/validate).
 //
-// If no alternative matches, the errors of the closest one are reported, so matches are counted as upstream counts them. An update may keep
-// an invalid value that it does not change (apiextensions-apiserver, pkg/apiserver/validation/ratcheting.go).
+// If no alternative matches, the errors of the closest one are reported, so matches are counted as upstream counts
+// them. An update may keep an invalid value that it does not change (apiextensions-apiserver,
+// pkg/apiserver/validation/ratcheting.go).
 
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../feature-gates/index.js'
@@ -68,7 +69,9 @@ class ValueValidator {
   #checkType(value: unknown, { type, intOrString, nullable, format: declaredFormat }: ObjectSchema): number {
     const types: readonly string[] = intOrString === true ? ['integer', 'string'] : type === undefined ? [] : [type]
     const format =
-      declaredFormat !== undefined && isKnownFormat(declaredFormat, types.length === 1 ? types[0] : '') ? declaredFormat : undefined
+      declaredFormat !== undefined && isKnownFormat(declaredFormat, types.length === 1 ? types[0] : '')
+        ? declaredFormat
+        : undefined
     if (types.length === 0 && format === undefined) return 0
     const expected = types.join(',')
     if (value === null) {
@@ -80,9 +83,11 @@ class ValueValidator {
     const hasType = types.includes(found) || (found === 'integer' && types.includes('number'))
     const isText = typeof value === 'string' || Array.isArray(value)
     // As in upstream, a known format is checked in place of the type. Number formats are known only since 1.36.
-    const isFormatted = format !== undefined && (!isNumeric || (this.#hasNumberFormats && !isText)) && isKnownFormat(format, expected)
+    const isFormatted =
+      format !== undefined && (!isNumeric || (this.#hasNumberFormats && !isText)) && isKnownFormat(format, expected)
     if ((isText && isFormatted) || hasType) return 2
-    if (!isText && isFormatted) this.#wrongType(format, found === 'integer' ? 'int64' : found === 'number' ? 'float64' : '')
+    if (!isText && isFormatted)
+      this.#wrongType(format, found === 'integer' ? 'int64' : found === 'number' ? 'float64' : '')
     else this.#wrongType(expected, found)
     return 1
   }
@@ -112,7 +117,11 @@ class ValueValidator {
       if (number === undefined || isInRange(number, type, format)) return
       const formatText = isKnownFormat(format, type) ? `with format ${format}` : '(default format)'
       field.addError(this.errors, () =>
-        field.invalid(this.#prefix, '', `${description} value must be of type ${type} ${formatText} in ${this.#relativePath()}`)
+        field.invalid(
+          this.#prefix,
+          '',
+          `${description} value must be of type ${type} ${formatText} in ${this.#relativePath()}`
+        )
       )
     }
     check('Checked', value)
@@ -121,12 +130,22 @@ class ValueValidator {
     check('Maximum boundary', rules?.maximum)
   }
 
-  #checkNumber(value: number | bigint, { maximum, minimum, exclusiveMaximum, exclusiveMinimum, multipleOf }: ValueConstraints): void {
-    if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf)) this.#reject(value, `should be a multiple of ${multipleOf}`)
-    if (minimum !== undefined && (value < minimum || (exclusiveMinimum === true && Number(value) === Number(minimum)))) {
+  #checkNumber(
+    value: number | bigint,
+    { maximum, minimum, exclusiveMaximum, exclusiveMinimum, multipleOf }: ValueConstraints
+  ): void {
+    if (multipleOf !== undefined && !isMultiple(Number(value), multipleOf))
+      this.#reject(value, `should be a multiple of ${multipleOf}`)
+    if (
+      minimum !== undefined &&
+      (value < minimum || (exclusiveMinimum === true && Number(value) === Number(minimum)))
+    ) {
       this.#reject(value, `should be greater than ${exclusiveMinimum === true ? '' : 'or equal to '}${minimum}`)
     }
-    if (maximum !== undefined && (value > maximum || (exclusiveMaximum === true && Number(value) === Number(maximum)))) {
+    if (
+      maximum !== undefined &&
+      (value > maximum || (exclusiveMaximum === true && Number(value) === Number(maximum)))
+    ) {
       this.#reject(value, `should be less than ${exclusiveMaximum === true ? '' : 'or equal to '}${maximum}`)
     }
   }
@@ -134,14 +153,16 @@ class ValueValidator {
   #checkList(list: readonly unknown[], { items, rules, listType, listMapKeys }: ObjectSchema, old: unknown): number {
     let matches = 0
     if (items !== undefined) {
-      const before = listType === 'map' && listMapKeys !== undefined && Array.isArray(old) ? byKeys(old, listMapKeys) : undefined
+      const before =
+        listType === 'map' && listMapKeys !== undefined && Array.isArray(old) ? byKeys(old, listMapKeys) : undefined
       for (const [index, item] of list.entries()) {
         const counterpart = isMap(item) ? before?.get(keysOf(item, listMapKeys ?? [])) : undefined
         matches += this.#validateChild(index, item, items, counterpart ?? uncorrelated)
       }
     }
     const { minItems, maxItems } = rules ?? {}
-    if (minItems !== undefined && list.length < minItems) this.#reject(list.length, `should have at least ${minItems} items`)
+    if (minItems !== undefined && list.length < minItems)
+      this.#reject(list.length, `should have at least ${minItems} items`)
     if (maxItems !== undefined && list.length > maxItems)
       field.addError(this.errors, () => field.tooMany(this.#path(), list.length, maxItems))
     return matches
@@ -167,12 +188,14 @@ class ValueValidator {
           Object.hasOwn(before, name) && !isVersion ? before[name] : uncorrelated
         )
     }
-    for (const name of required ?? []) if (!Object.hasOwn(fields, name)) field.addError(this.errors, () => field.required(this.#path(name)))
+    for (const name of required ?? [])
+      if (!Object.hasOwn(fields, name)) field.addError(this.errors, () => field.required(this.#path(name)))
     return matches
   }
 
   #checkPropertyCount(size: number, { minProperties, maxProperties }: ValueConstraints): void {
-    if (minProperties !== undefined && size < minProperties) this.#reject(size, `should have at least ${minProperties} properties`)
+    if (minProperties !== undefined && size < minProperties)
+      this.#reject(size, `should have at least ${minProperties} properties`)
     if (maxProperties !== undefined && size > maxProperties)
       field.addError(this.errors, () => field.tooMany(this.#path(), size, maxProperties))
   }
@@ -215,7 +238,9 @@ class ValueValidator {
     return matches
   }
 
-  /** Counts the valid alternatives. `best` is the first valid one, or the one with the highest score if none is valid. */
+  /**
+   * Counts the valid alternatives. `best` is the first valid one, or the one with the highest score if none is valid.
+   */
   #tryAlternatives(
     value: unknown,
     schemas: readonly ObjectSchema[],
@@ -249,15 +274,21 @@ class ValueValidator {
   }
 
   #reportJunctorError(description: string): void {
-    field.addError(this.errors, () => field.invalid(this.#prefix, '', `${JSON.stringify(this.#relativePath())} ${description}`))
+    field.addError(this.errors, () =>
+      field.invalid(this.#prefix, '', `${JSON.stringify(this.#relativePath())} ${description}`)
+    )
   }
 
   #reject(value: unknown, description: string): void {
-    field.addError(this.errors, () => field.invalid(this.#path(), value, `${this.#relativePath()} in body ${description}`))
+    field.addError(this.errors, () =>
+      field.invalid(this.#path(), value, `${this.#relativePath()} in body ${description}`)
+    )
   }
 
   #forbid(name: string): void {
-    field.addError(this.errors, () => field.invalid(this.#path(), name, `${this.#relativePath()}.${name} in body is a forbidden property`))
+    field.addError(this.errors, () =>
+      field.invalid(this.#path(), name, `${this.#relativePath()}.${name} in body is a forbidden property`)
+    )
   }
 
   #wrongType(expected: string, found: string): void {
@@ -280,7 +311,8 @@ interface Attempt {
   readonly errors: readonly FieldError[]
 }
 
-const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string => writeJson(keys.map(key => getOwn(item, key)))
+const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string =>
+  writeJson(keys.map(key => getOwn(item, key)))
 
 /** If several items have the same keys, the first one wins. */
 function byKeys(list: readonly unknown[], keys: readonly string[]): ReadonlyMap<string, unknown> {

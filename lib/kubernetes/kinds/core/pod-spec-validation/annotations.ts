@@ -17,12 +17,17 @@ const deletionCost = 'controller.kubernetes.io/pod-deletion-cost'
 const deletionCostPattern = /^(?:0|-?[1-9][0-9]*)$/
 
 /** The validator must already be positioned at the metadata. */
-export function checkPodAnnotations(validator: FieldValidator, annotations: Annotations | undefined, spec: PodSpec): void {
+export function checkPodAnnotations(
+  validator: FieldValidator,
+  annotations: Annotations | undefined,
+  spec: PodSpec
+): void {
   let names: ReadonlySet<string> | undefined
   for (const name in annotations) {
     const value = annotations[name] as string
     if (name === mirrorAnnotation) {
-      if (!spec.nodeName) validator.invalid(annotationPath(name), value, 'must set spec.nodeName if mirror pod annotation is set')
+      if (!spec.nodeName)
+        validator.invalid(annotationPath(name), value, 'must set spec.nodeName if mirror pod annotation is set')
     } else if (name === deletionCost) {
       if (!deletionCostPattern.test(value) || Math.abs(Number(value)) > int32Max)
         validator.invalid(annotationPath(name), value, 'must be a 32bit integer')
@@ -60,11 +65,21 @@ export const allContainers = (spec: PodSpec): readonly Container[] => [
  * If both an annotation and a field specify a security profile, they must agree. The validator must already be
  * positioned at the spec.
  */
-export function checkProfilesAgree(validator: FieldValidator, annotations: Annotations | undefined, spec: PodSpec): void {
+export function checkProfilesAgree(
+  validator: FieldValidator,
+  annotations: Annotations | undefined,
+  spec: PodSpec
+): void {
   if (annotations === undefined) return
   const podAnnotation = annotations[seccompPod]
   if (podAnnotation !== undefined)
-    checkProfileMatches(validator, 'securityContext.seccompProfile', spec.securityContext?.seccompProfile, podAnnotation, 'seccomp')
+    checkProfileMatches(
+      validator,
+      'securityContext.seccompProfile',
+      spec.securityContext?.seccompProfile,
+      podAnnotation,
+      'seccomp'
+    )
   const lists = { initContainers: spec.initContainers, containers: spec.containers }
   for (const [list, containers] of Object.entries(lists)) {
     containers?.forEach(({ name, securityContext }, index) => {
@@ -95,7 +110,8 @@ function checkProfileMatches(
   if (profile === undefined) return
   const isLocal = annotation.startsWith('localhost/')
   const annotationType = isLocal ? 'Localhost' : annotation === 'unconfined' ? 'Unconfined' : 'RuntimeDefault'
-  if (profile.type !== annotationType) validator.forbidden(`${path}.type`, `${mechanism} type in annotation and field must match`)
+  if (profile.type !== annotationType)
+    validator.forbidden(`${path}.type`, `${mechanism} type in annotation and field must match`)
   else if (isLocal && profile.localhostProfile !== annotation.slice('localhost/'.length)) {
     validator.forbidden(`${path}.localhostProfile`, `${mechanism} profile in annotation and field must match`)
   }

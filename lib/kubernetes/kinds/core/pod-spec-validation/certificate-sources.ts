@@ -19,7 +19,14 @@ export function checkTrustBundle(validator: FieldValidator, bundle: Sources['clu
   const displayedSelector = labelSelector === undefined ? null : inGoOrder(labelSelector)
   if (name !== undefined && signerName !== undefined) {
     // Upstream's error message prints its internal type, with Go field names.
-    const internal = { Name: name, SignerName: signerName, LabelSelector: displayedSelector, Optional: optional, Path: path, User: null }
+    const internal = {
+      Name: name,
+      SignerName: signerName,
+      LabelSelector: displayedSelector,
+      Optional: optional,
+      Path: path,
+      User: null
+    }
     validator.invalid('', internal, 'only one of name and signerName may be used')
   } else if (name !== undefined) {
     if (name === '') validator.required('name', 'must be a valid object name')
@@ -54,10 +61,12 @@ export function checkPodCertificate(validator: FieldValidator, source: Sources['
   checkUserAnnotations(validator, 'userAnnotations', source.userAnnotations)
   validator.oneOfIfSet('keyType', keyType, keyTypes)
   const max = lifetimeSecondsMaxOf(signerName)
-  const violatedBound = seconds < lifetimeSecondsMin ? `>= ${lifetimeSecondsMin}` : seconds > max ? `<= ${max}` : undefined
+  const violatedBound =
+    seconds < lifetimeSecondsMin ? `>= ${lifetimeSecondsMin}` : seconds > max ? `<= ${max}` : undefined
   if (violatedBound !== undefined)
     validator.invalid('maxExpirationSeconds', seconds, `if provided, maxExpirationSeconds must be ${violatedBound}`)
   const paths = certificatePaths(source)
   for (const [name, path] of paths) checkLocalFile(validator, name, path)
-  if (paths.length === 0) validator.required('', 'specify at least one of credentialBundlePath, keyPath, and certificateChainPath')
+  if (paths.length === 0)
+    validator.required('', 'specify at least one of credentialBundlePath, keyPath, and certificateChainPath')
 }

@@ -34,7 +34,8 @@ function checkRegular(validator: FieldValidator, container: Container, context: 
   checkCommon(validator, container, context)
   checkHandlers(validator, container, context.spec)
   if (validator.gates.has('ContainerRestartRules')) checkRestarts(validator, container)
-  else if (container.restartPolicy !== undefined) validator.forbidden('restartPolicy', 'may not be set for non-init containers')
+  else if (container.restartPolicy !== undefined)
+    validator.forbidden('restartPolicy', 'may not be set for non-init containers')
 }
 
 const restartPolicies = ['Always', 'Never', 'OnFailure']
@@ -48,7 +49,9 @@ function checkRestarts(validator: FieldValidator, { restartPolicy, restartPolicy
     validator.required('restartPolicy', policyRequiredMessage)
   } else validator.oneOfIfSet('restartPolicy', restartPolicy, restartPolicies)
   checkCount(validator, 'restartPolicyRules', rules.length, restartRulesMax)
-  const actions = validator.gates.has('RestartAllContainersOnContainerExits') ? ['Restart', 'RestartAllContainers'] : ['Restart']
+  const actions = validator.gates.has('RestartAllContainersOnContainerExits')
+    ? ['Restart', 'RestartAllContainers']
+    : ['Restart']
   validator.each('restartPolicyRules', rules, (_validator, { action = '', exitCodes }) => {
     validator.oneOfIfSet('action', action, actions)
     if (exitCodes === undefined) return validator.required('exitCodes', 'must be specified')
@@ -130,7 +133,8 @@ export function checkEphemeralContainers(validator: FieldValidator, context: Con
 function checkEphemeral(validator: FieldValidator, container: EphemeralContainer, others: ReadonlySet<string>): void {
   const detail = 'cannot be set for an Ephemeral Container'
   const { targetContainerName } = container
-  if (targetContainerName && !others.has(targetContainerName)) validator.notFound('targetContainerName', targetContainerName)
+  if (targetContainerName && !others.has(targetContainerName))
+    validator.notFound('targetContainerName', targetContainerName)
   for (const name of forbiddenEphemeralFields) {
     const value = container[name]
     const isEmpty = value === undefined || (name === 'resources' && Object.keys(value).length === 0)
@@ -150,7 +154,11 @@ export function checkImageWhitespace(validator: FieldValidator, { image = '' }: 
 const messagePolicies = ['File', 'FallbackToLogsOnError']
 const pullPolicies = ['Always', 'IfNotPresent', 'Never']
 
-function checkCommon(validator: FieldValidator, container: Container, { spec, volumes, claims }: ContainerContext): void {
+function checkCommon(
+  validator: FieldValidator,
+  container: Container,
+  { spec, volumes, claims }: ContainerContext
+): void {
   validator.matchRequired('name', container.name, dns1123LabelErrors)
   validator.requireNonEmpty('image', container.image)
   validator.oneOf('terminationMessagePolicy', container.terminationMessagePolicy, messagePolicies)

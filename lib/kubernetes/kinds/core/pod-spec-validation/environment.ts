@@ -3,20 +3,27 @@
 import { dns1123LabelErrors, dns1123SubdomainErrors, envNameErrors, subdomainName } from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import type { Container, EnvFromSource, EnvVar, PodSpec } from '../pod-spec-interfaces.js'
-import { checkFieldReference, checkKeyReference, checkResourceReference, environmentFields } from './value-from-references.js'
+import {
+  checkFieldReference,
+  checkKeyReference,
+  checkResourceReference,
+  environmentFields
+} from './value-from-references.js'
 import { checkNoBacksteps } from './volume-paths.js'
 
 export function checkEnvironment(validator: FieldValidator, container: Container): void {
   validator.each('env', container.env, checkVariable)
   if (container.envFrom === undefined) return
   validator.enter('envFrom')
-  for (let index = 0; index < container.envFrom.length; index++) checkSource(validator, container.envFrom[index] as EnvFromSource, index)
+  for (let index = 0; index < container.envFrom.length; index++)
+    checkSource(validator, container.envFrom[index] as EnvFromSource, index)
   validator.leave()
 }
 
 function checkVariable(validator: FieldValidator, variable: EnvVar): void {
   validator.matchRequired('name', variable.name, envNameErrors)
-  if (variable.valueFrom !== undefined) validator.within('valueFrom', variable.valueFrom, checkValueFrom, variable.value ?? '')
+  if (variable.valueFrom !== undefined)
+    validator.within('valueFrom', variable.valueFrom, checkValueFrom, variable.value ?? '')
 }
 
 function checkValueFrom(validator: FieldValidator, source: NonNullable<EnvVar['valueFrom']>, value: string): void {
@@ -27,7 +34,11 @@ function checkValueFrom(validator: FieldValidator, source: NonNullable<EnvVar['v
   validator.within('secretKeyRef', secretKeyRef, checkKeyReference)
   validator.within('fileKeyRef', fileKeyRef, checkFileKey)
   const count =
-    countIfSet(fieldRef) + countIfSet(resourceFieldRef) + countIfSet(configMapKeyRef) + countIfSet(secretKeyRef) + countIfSet(fileKeyRef)
+    countIfSet(fieldRef) +
+    countIfSet(resourceFieldRef) +
+    countIfSet(configMapKeyRef) +
+    countIfSet(secretKeyRef) +
+    countIfSet(fileKeyRef)
   if (count === 0) {
     const last = validator.gates.has('EnvFiles') ? ', `secretKeyRef` or `fileKeyRef`' : ' or `secretKeyRef`'
     validator.invalid('', '', `must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${last}`)
@@ -54,7 +65,8 @@ export function checkEnvFiles(validator: FieldValidator, spec: PodSpec): void {
     const { volumeName = '' } = valueFrom.fileKeyRef
     const path = 'valueFrom.fileKeyRef.volumeName'
     if (!isEmptyDir.has(volumeName)) validator.notFound(path, volumeName)
-    else if (!isEmptyDir.get(volumeName)) validator.invalid(path, volumeName, 'referenced volume must be of type emptyDir')
+    else if (!isEmptyDir.get(volumeName))
+      validator.invalid(path, volumeName, 'referenced volume must be of type emptyDir')
   }
   for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const)
     validator.each(list, spec[list], (_validator, { env }) => validator.each('env', env, check))

@@ -40,7 +40,12 @@ const namesAndPathsOf = <T extends { readonly name?: string }>(
   paths: new Set(items.map(pathOf))
 })
 
-function checkMount(validator: FieldValidator, mount: VolumeMount, devices: NamesAndPaths | undefined, volumes: ValidVolumes): void {
+function checkMount(
+  validator: FieldValidator,
+  mount: VolumeMount,
+  devices: NamesAndPaths | undefined,
+  volumes: ValidVolumes
+): void {
   validator.requireNonEmpty('name', mount.name)
   const volume = volumes.get(mount.name)
   if (volume === undefined) validator.notFound('name', mount.name ?? '')
@@ -63,7 +68,10 @@ function checkOptions(validator: FieldValidator, mount: VolumeMount, container: 
   if (subPathExpr) checkDescendingPath(validator, 'subPathExpr', subPathExpr)
   validator.oneOfIfSet('mountPropagation', mountPropagation, propagations)
   if (mountPropagation === 'Bidirectional' && container.securityContext?.privileged !== true) {
-    validator.forbidden('mountPropagation', 'Bidirectional mount propagation is available only to privileged containers')
+    validator.forbidden(
+      'mountPropagation',
+      'Bidirectional mount propagation is available only to privileged containers'
+    )
   }
   validator.oneOfIfSet('recursiveReadOnly', recursiveReadOnly, recursiveReadOnlyModes)
   if (recursiveReadOnly !== 'Enabled' && recursiveReadOnly !== 'IfPossible') return
@@ -84,7 +92,11 @@ function checkDevices(validator: FieldValidator, container: Container, volumes: 
     const volume = volumes.get(name)
     if (volume === undefined) validator.notFound('name', name)
     else if (volume.persistentVolumeClaim === undefined && volume.ephemeral === undefined) {
-      validator.invalid('name', name, 'can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode')
+      validator.invalid(
+        'name',
+        name,
+        'can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode'
+      )
     }
     validator.requireNonEmpty('devicePath', devicePath)
     if (paths.has(devicePath)) validator.invalid('devicePath', devicePath, 'must be unique')
@@ -95,7 +107,8 @@ function checkDevices(validator: FieldValidator, container: Container, volumes: 
       validator.invalid('devicePath', devicePath, "can not contain backsteps ('..')")
     }
     if (mounts.names.has(name)) validator.invalid('name', name, 'must not already exist in volumeMounts')
-    if (mounts.paths.has(devicePath)) validator.invalid('devicePath', devicePath, 'must not already exist as a path in volumeMounts')
+    if (mounts.paths.has(devicePath))
+      validator.invalid('devicePath', devicePath, 'must not already exist as a path in volumeMounts')
     if (name !== '') names.add(name)
     paths.add(devicePath)
   })

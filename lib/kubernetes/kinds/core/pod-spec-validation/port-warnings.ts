@@ -19,7 +19,10 @@ interface PortLocation {
 }
 
 export function warnOfPorts(warnings: WarningCollector, spec: PodSpec): void {
-  const locations = [...portLocationsOf('initContainers', spec.initContainers), ...portLocationsOf('containers', spec.containers)]
+  const locations = [
+    ...portLocationsOf('initContainers', spec.initContainers),
+    ...portLocationsOf('containers', spec.containers)
+  ]
   if (locations.length === 0) return
   const pathOf = ({ list, container, index }: PortLocation): string => `${list}[${container}].ports[${index}]`
   const byNumber = new Map<string, PortLocation[]>()
@@ -27,14 +30,16 @@ export function warnOfPorts(warnings: WarningCollector, spec: PodSpec): void {
   const nameConflicts: [PortLocation, PortLocation][] = []
   for (const location of locations) {
     const { port } = location
-    if (port.hostIP && !port.hostPort) warnings.warn(pathOf(location), `hostIP set without hostPort: ${formatAsGoStruct(port)}`)
+    if (port.hostIP && !port.hostPort)
+      warnings.warn(pathOf(location), `hostIP set without hostPort: ${formatAsGoStruct(port)}`)
     const key = `${port.containerPort}/${port.protocol}`
     const others = byNumber.get(key)
     if (others === undefined) byNumber.set(key, [location])
     else {
       for (const other of others) {
         const conflict = describeConflict(port, other.port)
-        if (conflict !== undefined) warnings.warn(pathOf(location), `${conflict} port definition with ${warnings.path(pathOf(other))}`)
+        if (conflict !== undefined)
+          warnings.warn(pathOf(location), `${conflict} port definition with ${warnings.path(pathOf(other))}`)
       }
       if (others.length < comparedPortsMax) others.push(location)
     }
@@ -67,5 +72,11 @@ function describeConflict(a: ContainerPort, b: ContainerPort): string | undefine
   return a.hostPort === b.hostPort && (aIP === '') !== (bIP === '') ? 'dangerously ambiguous' : undefined
 }
 
-const formatAsGoStruct = ({ name = '', hostPort = 0, containerPort, protocol = '', hostIP = '' }: ContainerPort): string =>
+const formatAsGoStruct = ({
+  name = '',
+  hostPort = 0,
+  containerPort,
+  protocol = '',
+  hostIP = ''
+}: ContainerPort): string =>
   `{Name:${name} HostPort:${hostPort} ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`

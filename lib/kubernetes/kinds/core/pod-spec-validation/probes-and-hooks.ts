@@ -22,7 +22,8 @@ function checkLifecycle(
   validator.within('preStop', lifecycle.preStop, checkHandler, graceSeconds)
   const { stopSignal } = lifecycle
   if (stopSignal === undefined) return
-  if (os === undefined) return validator.forbidden('stopSignal', 'may not be set for containers with empty `spec.os.name`')
+  if (os === undefined)
+    return validator.forbidden('stopSignal', 'may not be set for containers with empty `spec.os.name`')
   const supported = os.name === 'windows' ? ['SIGKILL', 'SIGTERM'] : stopSignals
   if (!supported.includes(stopSignal)) validator.notSupported('stopSignal', stopSignal, supported)
 }
@@ -30,8 +31,44 @@ function checkLifecycle(
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
 /** Linux signal names. */
 const stopSignals: readonly string[] = [
-  ...['ABRT', 'ALRM', 'BUS', 'CHLD', 'CLD', 'CONT', 'FPE', 'HUP', 'ILL', 'INT', 'IO', 'IOT', 'KILL', 'PIPE', 'POLL', 'PROF', 'PWR', 'QUIT'],
-  ...['SEGV', 'STKFLT', 'STOP', 'SYS', 'TERM', 'TRAP', 'TSTP', 'TTIN', 'TTOU', 'URG', 'USR1', 'USR2', 'VTALRM', 'WINCH', 'XCPU', 'XFSZ'],
+  ...[
+    'ABRT',
+    'ALRM',
+    'BUS',
+    'CHLD',
+    'CLD',
+    'CONT',
+    'FPE',
+    'HUP',
+    'ILL',
+    'INT',
+    'IO',
+    'IOT',
+    'KILL',
+    'PIPE',
+    'POLL',
+    'PROF',
+    'PWR',
+    'QUIT'
+  ],
+  ...[
+    'SEGV',
+    'STKFLT',
+    'STOP',
+    'SYS',
+    'TERM',
+    'TRAP',
+    'TSTP',
+    'TTIN',
+    'TTOU',
+    'URG',
+    'USR1',
+    'USR2',
+    'VTALRM',
+    'WINCH',
+    'XCPU',
+    'XFSZ'
+  ],
   ...['RTMIN', ...upTo(15).map(number => `RTMIN+${number}`), ...upTo(14).map(number => `RTMAX-${number}`), 'RTMAX']
 ]
   .map(name => `SIG${name}`)
@@ -46,7 +83,8 @@ function checkLivenessOrStartupProbe(validator: FieldValidator, probe: Probe): v
 function checkReadinessProbe(validator: FieldValidator, probe: Probe): void {
   checkProbe(validator, probe)
   const { terminationGracePeriodSeconds: seconds } = probe
-  if (seconds !== undefined) validator.invalid('terminationGracePeriodSeconds', seconds, 'must not be set for readinessProbes')
+  if (seconds !== undefined)
+    validator.invalid('terminationGracePeriodSeconds', seconds, 'must not be set for readinessProbes')
 }
 
 function checkProbe(validator: FieldValidator, probe: Probe): void {
@@ -57,13 +95,18 @@ function checkProbe(validator: FieldValidator, probe: Probe): void {
   validator.nonNegative('successThreshold', probe.successThreshold)
   validator.nonNegative('failureThreshold', probe.failureThreshold)
   const { terminationGracePeriodSeconds: seconds } = probe
-  if (seconds !== undefined && seconds <= 0) validator.invalid('terminationGracePeriodSeconds', seconds, 'must be greater than 0')
+  if (seconds !== undefined && seconds <= 0)
+    validator.invalid('terminationGracePeriodSeconds', seconds, 'must be greater than 0')
 }
 
 // The order is upstream's. The first handler that is set is validated, and any others are forbidden.
 const handlerTypes = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const
 
-function checkHandler(validator: FieldValidator, handler: Probe & LifecycleHandler, graceSeconds: number | undefined): void {
+function checkHandler(
+  validator: FieldValidator,
+  handler: Probe & LifecycleHandler,
+  graceSeconds: number | undefined
+): void {
   let first: string | undefined
   for (const type of handlerTypes) {
     if (handler[type] === undefined) continue
@@ -100,5 +143,9 @@ function checkHttpGet(validator: FieldValidator, request: NonNullable<LifecycleH
 
 function checkSleep(validator: FieldValidator, seconds: number, graceSeconds: number | undefined): void {
   if (graceSeconds === undefined || (seconds >= 0 && seconds <= graceSeconds)) return
-  validator.invalid('sleep', seconds, `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`)
+  validator.invalid(
+    'sleep',
+    seconds,
+    `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`
+  )
 }

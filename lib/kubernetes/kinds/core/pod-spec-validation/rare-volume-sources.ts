@@ -96,7 +96,8 @@ export function checkDriverName(validator: FieldValidator, name: string, driver 
 function checkFibreChannel(validator: FieldValidator, source: VolumeSourceFields): void {
   const names = (source.targetWWNs as string[] | undefined) ?? []
   const ids = (source.wwids as string[] | undefined) ?? []
-  if (names.length === 0 && ids.length === 0) validator.required('targetWWNs', 'must specify either targetWWNs or wwids, but not both')
+  if (names.length === 0 && ids.length === 0)
+    validator.required('targetWWNs', 'must specify either targetWWNs or wwids, but not both')
   if (names.length > 0 && ids.length > 0) {
     validator.invalid('targetWWNs', names, 'targetWWNs and wwids can not be specified simultaneously')
   }
@@ -118,7 +119,8 @@ function checkFlocker(validator: FieldValidator, source: VolumeSourceFields): vo
   const name = stringField(source, 'datasetName')
   const uuid = stringField(source, 'datasetUUID')
   if (name === '' && uuid === '') validator.required('', 'one of datasetName and datasetUUID is required')
-  if (name !== '' && uuid !== '') validator.invalid('', 'resource', 'datasetName and datasetUUID can not be specified simultaneously')
+  if (name !== '' && uuid !== '')
+    validator.invalid('', 'resource', 'datasetName and datasetUUID can not be specified simultaneously')
   if (name.includes('/')) validator.invalid('datasetName', name, "must not contain '/'")
 }
 
@@ -164,7 +166,8 @@ function checkIscsi(validator: FieldValidator, source: VolumeSourceFields): void
   checkRange(validator, 'lun', (source.lun as number | undefined) ?? 0, 0, 255)
   if ((source.chapAuthDiscovery === true || source.chapAuthSession === true) && source.secretRef === undefined)
     validator.required('secretRef')
-  if (source.initiatorName !== undefined) checkInitiator(validator, 'initiatorname', stringField(source, 'initiatorName'))
+  if (source.initiatorName !== undefined)
+    checkInitiator(validator, 'initiatorname', stringField(source, 'initiatorName'))
 }
 
 function checkInitiator(validator: FieldValidator, name: string, value: string): void {

@@ -15,7 +15,16 @@ import type { PodSpec, ResourceList, ResourceRequirements } from '../pod-spec-in
 const containerResources = ['cpu', 'memory', 'ephemeral-storage']
 // Standard resource names that containers cannot request (upstream's `IsStandardResourceName`).
 const otherStandardResources = new Set([
-  ...['pods', 'resourcequotas', 'services', 'replicationcontrollers', 'secrets', 'configmaps', 'persistentvolumeclaims', 'storage'],
+  ...[
+    'pods',
+    'resourcequotas',
+    'services',
+    'replicationcontrollers',
+    'secrets',
+    'configmaps',
+    'persistentvolumeclaims',
+    'storage'
+  ],
   ...['services.nodeports', 'services.loadbalancers', 'requests.storage'],
   ...containerResources.flatMap(name => [`requests.${name}`, `limits.${name}`])
 ])
@@ -74,7 +83,8 @@ export function checkResourceName(validator: FieldValidator, name: string): bool
   const errorCount = validator.errors.length
   validator.match('', name, qualifiedNameErrors)
   if (validator.errors.length > errorCount) return false
-  if (name.includes('/') || containerResources.includes(name) || isHugePages(name) || otherStandardResources.has(name)) return true
+  if (name.includes('/') || containerResources.includes(name) || isHugePages(name) || otherStandardResources.has(name))
+    return true
   validator.invalid('', name, 'must be a standard resource type or fully qualified')
   return false
 }
@@ -84,7 +94,10 @@ export function checkContainerResourceName(validator: FieldValidator, name: stri
   checkResourceName(validator, name)
   if (!name.includes('/')) {
     if (!isHugePages(name)) validator.invalid('', name, 'must be a standard resource for containers')
-  } else if (!isNativeResource(name) && (name.startsWith('requests.') || qualifiedNameErrors(`requests.${name}`).length > 0)) {
+  } else if (
+    !isNativeResource(name) &&
+    (name.startsWith('requests.') || qualifiedNameErrors(`requests.${name}`).length > 0)
+  ) {
     validator.invalid('', name, "doesn't follow extended resource name standard")
   }
 }
@@ -96,7 +109,11 @@ function checkPodResourceName(validator: FieldValidator, name: string): void {
   validator.notSupported('', name, podLevelResources)
 }
 
-function checkRequirements(validator: FieldValidator, { limits, requests }: ResourceRequirements, nameRule: NameRule): void {
+function checkRequirements(
+  validator: FieldValidator,
+  { limits, requests }: ResourceRequirements,
+  nameRule: NameRule
+): void {
   let hugePages = false
   let compute = false
   for (const name in limits) {
@@ -147,7 +164,9 @@ function checkAmount(validator: FieldValidator, list: string, name: string, text
 
 function isMultiple({ nano }: Quantity, pageSize: string): boolean {
   const size = parseQuantity(pageSize)
-  return size.ok && size.quantity.nano > 0n && size.quantity.nano % 1_000_000_000n === 0n && nano % size.quantity.nano === 0n
+  return (
+    size.ok && size.quantity.nano > 0n && size.quantity.nano % 1_000_000_000n === 0n && nano % size.quantity.nano === 0n
+  )
 }
 
 function checkAgainstLimit(validator: FieldValidator, name: string, text: string, limitText: string | undefined): void {
@@ -161,9 +180,17 @@ function checkAgainstLimit(validator: FieldValidator, name: string, text: string
   if (!request.ok || !limit.ok) return
   const difference = compareQuantities(request.quantity, limit.quantity)
   const requirement =
-    difference !== 0 && !canOvercommit(name) ? 'must be equal to' : difference > 0 ? 'must be less than or equal to' : undefined
+    difference !== 0 && !canOvercommit(name)
+      ? 'must be equal to'
+      : difference > 0
+        ? 'must be less than or equal to'
+        : undefined
   if (requirement === undefined) return
-  validator.invalid('requests', formatQuantity(request.quantity), `${requirement} ${name} limit of ${formatQuantity(limit.quantity)}`)
+  validator.invalid(
+    'requests',
+    formatQuantity(request.quantity),
+    `${requirement} ${name} limit of ${formatQuantity(limit.quantity)}`
+  )
 }
 
 function amountOf(list: ResourceList | undefined, name: string): Quantity | undefined {

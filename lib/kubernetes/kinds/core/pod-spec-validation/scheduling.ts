@@ -1,6 +1,12 @@
 // Validates the tolerations, affinity rules and topology spread constraints of a pod.
 
-import { dns1123SubdomainErrors, type LabelSelector, labelName, labelValueErrors, qualifiedNameErrors } from '../../../object/index.js'
+import {
+  dns1123SubdomainErrors,
+  type LabelSelector,
+  labelName,
+  labelValueErrors,
+  qualifiedNameErrors
+} from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import type {
   Affinity,
@@ -36,7 +42,10 @@ export function checkToleration(validator: FieldValidator, toleration: Toleratio
   if (effect !== '' && !taintEffects.includes(effect)) validator.notSupported('effect', effect, taintEffects)
 }
 
-export function checkAffinity(validator: FieldValidator, { nodeAffinity, podAffinity, podAntiAffinity }: Affinity): void {
+export function checkAffinity(
+  validator: FieldValidator,
+  { nodeAffinity, podAffinity, podAntiAffinity }: Affinity
+): void {
   validator.within('nodeAffinity', nodeAffinity, checkNodeAffinity)
   validator.within('podAffinity', podAffinity, checkPodAffinity)
   validator.within('podAntiAffinity', podAntiAffinity, checkPodAffinity)
@@ -60,7 +69,10 @@ export function checkNodeSelector(
   validator.each('nodeSelectorTerms', terms, checkNodeTerm, true)
 }
 
-function checkPreferredNode(validator: FieldValidator, { weight, preference }: { weight?: number; preference?: NodeSelectorTerm }): void {
+function checkPreferredNode(
+  validator: FieldValidator,
+  { weight, preference }: { weight?: number; preference?: NodeSelectorTerm }
+): void {
   checkWeight(validator, weight)
   validator.within('preference', preference, checkNodeTerm, false)
 }
@@ -84,11 +96,13 @@ function checkNodeRequirement(validator: FieldValidator, requirement: NodeSelect
       break
     case 'Exists':
     case 'DoesNotExist':
-      if (values.length > 0) validator.forbidden('values', "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
+      if (values.length > 0)
+        validator.forbidden('values', "may not be specified when `operator` is 'Exists' or 'DoesNotExist'")
       break
     case 'Gt':
     case 'Lt':
-      if (values.length !== 1) validator.required('values', "must be specified single value when `operator` is 'Lt' or 'Gt'")
+      if (values.length !== 1)
+        validator.required('values', "must be specified single value when `operator` is 'Lt' or 'Gt'")
       break
     default:
       validator.invalid('operator', operator, 'not a valid selector operator')
@@ -101,8 +115,12 @@ function checkValue(validator: FieldValidator, value: string, index: number): vo
   for (const message of labelValueErrors(value)) validator.invalid(`values[${index}]`, value, message)
 }
 
-function checkNodeField(validator: FieldValidator, { key = '', operator = '', values = [] }: NodeSelectorRequirement): void {
-  if (operator !== 'In' && operator !== 'NotIn') validator.invalid('operator', operator, 'not a valid selector operator')
+function checkNodeField(
+  validator: FieldValidator,
+  { key = '', operator = '', values = [] }: NodeSelectorRequirement
+): void {
+  if (operator !== 'In' && operator !== 'NotIn')
+    validator.invalid('operator', operator, 'not a valid selector operator')
   else if (values.length !== 1) {
     validator.required('values', "must be only one value when `operator` is 'In' or 'NotIn' for node field selector")
   }
@@ -111,7 +129,10 @@ function checkNodeField(validator: FieldValidator, { key = '', operator = '', va
 }
 
 function checkPodAffinity(validator: FieldValidator, affinity: PodAffinity): void {
-  const { requiredDuringSchedulingIgnoredDuringExecution: required, preferredDuringSchedulingIgnoredDuringExecution: preferred } = affinity
+  const {
+    requiredDuringSchedulingIgnoredDuringExecution: required,
+    preferredDuringSchedulingIgnoredDuringExecution: preferred
+  } = affinity
   validator.each('requiredDuringSchedulingIgnoredDuringExecution', required, checkPodTerm)
   validator.each('preferredDuringSchedulingIgnoredDuringExecution', preferred, checkPreferredPods)
 }
@@ -130,13 +151,16 @@ function checkPodTerm(validator: FieldValidator, term: PodAffinityTerm): void {
   const { labelSelector, namespaceSelector, namespaces, matchLabelKeys, mismatchLabelKeys, topologyKey = '' } = term
   validator.labelSelector('labelSelector', labelSelector)
   validator.labelSelector('namespaceSelector', namespaceSelector)
-  for (const name of namespaces ?? []) for (const message of labelName(name, false)) validator.invalid('namespace', name, message)
+  for (const name of namespaces ?? [])
+    for (const message of labelName(name, false)) validator.invalid('namespace', name, message)
   checkLabelKeys(validator, matchLabelKeys, mismatchLabelKeys, labelSelector)
   if (topologyKey === '') validator.required('topologyKey', 'can not be empty')
   validator.match('topologyKey', topologyKey, qualifiedNameErrors)
 }
 
-/** Validates `matchLabelKeys` and `mismatchLabelKeys`. For a pod, these keys have already been merged into the selector. */
+/**
+ * Validates `matchLabelKeys` and `mismatchLabelKeys`. For a pod, these keys have already been merged into the selector.
+ */
 function checkLabelKeys(
   validator: FieldValidator,
   matching: readonly string[] | undefined,
@@ -144,7 +168,10 @@ function checkLabelKeys(
   selector: LabelSelector | undefined
 ): void {
   if (matching === undefined && mismatching === undefined) return
-  for (const [name, keys = []] of [['matchLabelKeys', matching] as const, ['mismatchLabelKeys', mismatching] as const]) {
+  for (const [name, keys = []] of [
+    ['matchLabelKeys', matching] as const,
+    ['mismatchLabelKeys', mismatching] as const
+  ]) {
     if (keys.length === 0) continue
     if (selector === undefined) validator.forbidden(name, 'must not be specified when labelSelector is not set')
     else validator.each(name, keys, (_validator, key) => validator.match('', key, qualifiedNameErrors))
@@ -153,7 +180,8 @@ function checkLabelKeys(
   const [indexByKey, excluded] = [new Map(matching?.map((key, index) => [key, index])), new Set(mismatching)]
   for (const { key } of selector?.matchExpressions ?? []) {
     const index = indexByKey.get(key) ?? -1
-    if (index >= 0 && seen.has(key)) validator.invalid(`[${index}]`, key, 'exists in both matchLabelKeys and labelSelector')
+    if (index >= 0 && seen.has(key))
+      validator.invalid(`[${index}]`, key, 'exists in both matchLabelKeys and labelSelector')
     seen.add(key)
   }
   matching?.forEach((key, index) => {
@@ -168,7 +196,10 @@ const inclusionPolicies = ['Honor', 'Ignore']
 const spreadKey = ({ topologyKey = '', whenUnsatisfiable = '' }: TopologySpreadConstraint): string =>
   `{${topologyKey}, ${whenUnsatisfiable}}`
 
-export function checkSpreadConstraints(validator: FieldValidator, constraints: readonly TopologySpreadConstraint[] | undefined): void {
+export function checkSpreadConstraints(
+  validator: FieldValidator,
+  constraints: readonly TopologySpreadConstraint[] | undefined
+): void {
   if (constraints === undefined) return
   validator.each(
     'topologySpreadConstraints',

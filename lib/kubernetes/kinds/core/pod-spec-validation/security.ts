@@ -25,7 +25,11 @@ export function checkSecurityContext(validator: FieldValidator, context: Securit
       validator.invalid('', context, 'cannot set `allowPrivilegeEscalation` to false and `privileged` to true')
     }
     if (context.capabilities?.add?.includes('CAP_SYS_ADMIN')) {
-      validator.invalid('', context, 'cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN')
+      validator.invalid(
+        '',
+        context,
+        'cannot set `allowPrivilegeEscalation` to false and `capabilities.Add` CAP_SYS_ADMIN'
+      )
     }
   }
   validator.within('windowsOptions', context.windowsOptions, checkWindowsOptions)
@@ -72,7 +76,8 @@ function checkSeccompProfile(validator: FieldValidator, profile: SecurityProfile
   if (type === '') validator.required('type', 'type is required when seccompProfile is set')
   else if (!profileTypes.includes(type)) validator.notSupported('type', type, profileTypes)
   if (type === 'Localhost') {
-    if (localhostProfile === undefined) validator.required('localhostProfile', 'must be set when seccomp type is Localhost')
+    if (localhostProfile === undefined)
+      validator.required('localhostProfile', 'must be set when seccomp type is Localhost')
     else checkDescendingPath(validator, 'localhostProfile', localhostProfile)
   } else if (localhostProfile !== undefined) {
     // Upstream's error message prints its internal type, with Go field names.
@@ -99,7 +104,8 @@ function checkAppArmorProfile(validator: FieldValidator, { type = '', localhostP
 const sysctlLengthMax = 253
 const sysctlSegment = /^[a-z0-9](?:[-_a-z0-9]*[a-z0-9])?$/
 const sysctlFormat = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$'
-// These sysctls belong to the network or IPC namespace, so a pod that shares that namespace with its host may not set them.
+// These sysctls belong to the network or IPC namespace, so a pod that shares that namespace with its host may not set
+// them.
 const networkSysctl = /^net[./]/
 const ipcSysctl = /^(?:kernel[./](?:sem$|shm|msg)|fs[./]mqueue[./])/
 
@@ -108,7 +114,8 @@ function checkSysctls(validator: FieldValidator, sysctls: readonly { name: strin
   validator.each('sysctls', sysctls, (_validator, { name = '' }) => {
     const isName = name.length <= sysctlLengthMax && name.split(/[./]/).every(segment => sysctlSegment.test(segment))
     if (name === '') validator.required('name')
-    else if (!isName) validator.invalid('name', name, `must have at most ${sysctlLengthMax} characters and match regex ${sysctlFormat}`)
+    else if (!isName)
+      validator.invalid('name', name, `must have at most ${sysctlLengthMax} characters and match regex ${sysctlFormat}`)
     else if (names.has(name)) validator.duplicate('name', name)
     if (spec.hostNetwork === true && networkSysctl.test(name)) {
       validator.invalid('name', name, "may not be specified when 'hostNetwork' is true")

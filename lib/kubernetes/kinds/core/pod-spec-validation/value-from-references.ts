@@ -1,7 +1,13 @@
 // Validates the references from which environment variables and volume files get their values. They can refer to pod
 // fields, container resources, and keys of ConfigMaps and Secrets.
 
-import { configKeyErrors, dns1123SubdomainErrors, formatQuantity, parseQuantity, qualifiedNameErrors } from '../../../object/index.js'
+import {
+  configKeyErrors,
+  dns1123SubdomainErrors,
+  formatQuantity,
+  parseQuantity,
+  qualifiedNameErrors
+} from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 
 interface FieldReference {
@@ -50,7 +56,13 @@ export const environmentFields = [
   'status.podIPs'
 ]
 
-export const volumeFields = ['metadata.annotations', 'metadata.labels', 'metadata.name', 'metadata.namespace', 'metadata.uid']
+export const volumeFields = [
+  'metadata.annotations',
+  'metadata.labels',
+  'metadata.name',
+  'metadata.namespace',
+  'metadata.uid'
+]
 
 /** Matches a path such as `metadata.labels['app']`. */
 const subscriptPattern = /^(.+?)\['(.*)'\]$/s
@@ -62,7 +74,8 @@ export function checkFieldReference(
 ): void {
   if (!apiVersion) return validator.required('apiVersion')
   if (!fieldPath) return validator.required('fieldPath')
-  const reject = (reason: string): void => validator.invalid('fieldPath', fieldPath, `error converting fieldPath: ${reason}`)
+  const reject = (reason: string): void =>
+    validator.invalid('fieldPath', fieldPath, `error converting fieldPath: ${reason}`)
   if (apiVersion !== 'v1') return reject(`unsupported pod version: ${apiVersion}`)
   if (supported.includes(fieldPath)) return
   const [, path, key] = subscriptPattern.exec(fieldPath) ?? []
@@ -89,11 +102,16 @@ const resources = [
 const hugePages = /^(?:limits|requests)\.hugepages-/
 
 /** If `inVolume` is true, `containerName` is required, because a volume does not belong to one container. */
-export function checkResourceReference(validator: FieldValidator, reference: ResourceReference, inVolume: boolean): void {
+export function checkResourceReference(
+  validator: FieldValidator,
+  reference: ResourceReference,
+  inVolume: boolean
+): void {
   const { containerName, resource = '', divisor } = reference
   if (inVolume && !containerName) validator.required('containerName')
   else if (resource === '') validator.required('resource')
-  else if (!resources.includes(resource) && !hugePages.test(resource)) validator.notSupported('resource', resource, resources)
+  else if (!resources.includes(resource) && !hugePages.test(resource))
+    validator.notSupported('resource', resource, resources)
   if (divisor !== undefined && divisor !== '0') checkDivisor(validator, resource, divisor)
 }
 

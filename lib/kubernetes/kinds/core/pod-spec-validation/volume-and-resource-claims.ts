@@ -54,7 +54,8 @@ export function checkClaimSpec(validator: FieldValidator, input: object): void {
   validator.oneOfIfSet('volumeMode', spec.volumeMode, volumeModes)
   validator.within('dataSource', spec.dataSource, checkDataSource)
   validator.within('dataSourceRef', spec.dataSourceRef, checkDataSource)
-  if (spec.dataSource !== undefined && spec.dataSourceRef !== undefined) checkSameSource(validator, spec.dataSource, spec.dataSourceRef)
+  if (spec.dataSource !== undefined && spec.dataSourceRef !== undefined)
+    checkSameSource(validator, spec.dataSource, spec.dataSourceRef)
   validator.matchIfSet('volumeAttributesClassName', spec.volumeAttributesClassName, dns1123SubdomainErrors)
 }
 
@@ -70,8 +71,10 @@ export function checkAccessModes(validator: FieldValidator, modes: readonly stri
  * which prints as `{}`.
  */
 function checkSameSource(validator: FieldValidator, source: DataSource, reference: DataSource): void {
-  if (reference.namespace) return validator.invalid('', {}, 'may not be specified when dataSourceRef.namespace is specified')
-  const isSame = source.apiGroup === reference.apiGroup && source.kind === reference.kind && source.name === reference.name
+  if (reference.namespace)
+    return validator.invalid('', {}, 'may not be specified when dataSourceRef.namespace is specified')
+  const isSame =
+    source.apiGroup === reference.apiGroup && source.kind === reference.kind && source.name === reference.name
   if (!isSame) validator.invalid('', {}, 'must match dataSourceRef')
 }
 
@@ -86,7 +89,10 @@ function checkDataSource(validator: FieldValidator, { name, kind, apiGroup = '',
 }
 
 /** Each entry must refer to either an existing ResourceClaim or a template. Returns the names of the entries. */
-export function checkResourceClaims(validator: FieldValidator, claims: PodSpec['resourceClaims']): ReadonlySet<string> | undefined {
+export function checkResourceClaims(
+  validator: FieldValidator,
+  claims: PodSpec['resourceClaims']
+): ReadonlySet<string> | undefined {
   if (claims === undefined) return undefined
   const names = new Set<string>()
   validator.each('resourceClaims', claims, (_validator, claim) => {
@@ -102,7 +108,11 @@ export function checkResourceClaims(validator: FieldValidator, claims: PodSpec['
       ResourceClaimTemplateName: resourceClaimTemplateName ?? null
     }
     if (resourceClaimName !== undefined && resourceClaimTemplateName !== undefined) {
-      validator.invalid('', displayed, 'at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified')
+      validator.invalid(
+        '',
+        displayed,
+        'at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified'
+      )
     } else if (resourceClaimName === undefined && resourceClaimTemplateName === undefined) {
       validator.invalid('', displayed, 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`')
     }

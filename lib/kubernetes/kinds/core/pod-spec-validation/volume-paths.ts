@@ -13,8 +13,12 @@ export function checkDescendingPath(validator: FieldValidator, name: string, pat
   checkNoBacksteps(validator, name, path)
 }
 
-/** Like `checkDescendingPath`, but for a file that the kubelet writes. Names that start with two dots are reserved for the kubelet. */
+/**
+ * Like `checkDescendingPath`, but for a file that the kubelet writes. Names that start with two dots are reserved for
+ * the kubelet.
+ */
 export function checkLocalFile(validator: FieldValidator, name: string, path: string): void {
   checkDescendingPath(validator, name, path)
-  if (path.startsWith('..') && path !== '..' && !path.startsWith('../')) validator.invalid(name, path, "must not start with '..'")
+  if (path.startsWith('..') && path !== '..' && !path.startsWith('../'))
+    validator.invalid(name, path, "must not start with '..'")
 }

@@ -19,14 +19,18 @@ const deprecatedSources: readonly (readonly [source: string, path: string, what:
 ]
 
 export function warnOfVolume(warnings: WarningCollector, volume: Volume): void {
-  for (const [source, path, description] of deprecatedSources) if (volume[source] !== undefined) warnings.warn(path, description)
+  for (const [source, path, description] of deprecatedSources)
+    if (volume[source] !== undefined) warnings.warn(path, description)
   const { name, configMap, secret, downwardAPI, projected } = volume
-  if (configMap?.items !== undefined) warnOfOverlaps(warnings, name, `ConfigMap ${quote(configMap.name ?? '')}`, filesOf(configMap.items))
-  if (secret?.items !== undefined) warnOfOverlaps(warnings, name, `Secret ${quote(secret.secretName ?? '')}`, filesOf(secret.items))
+  if (configMap?.items !== undefined)
+    warnOfOverlaps(warnings, name, `ConfigMap ${quote(configMap.name ?? '')}`, filesOf(configMap.items))
+  if (secret?.items !== undefined)
+    warnOfOverlaps(warnings, name, `Secret ${quote(secret.secretName ?? '')}`, filesOf(secret.items))
   if (downwardAPI?.items !== undefined) warnOfOverlaps(warnings, name, 'DownwardAPI', filesOf(downwardAPI.items))
   if (projected?.sources === undefined) return
   for (const source of projected.sources) {
-    if (Object.keys(source).length === 0) warnings.messages.push(`volume ${quote(name)} (Projected) has no sources provided`)
+    if (Object.keys(source).length === 0)
+      warnings.messages.push(`volume ${quote(name)} (Projected) has no sources provided`)
   }
   warnOfOverlaps(warnings, name, 'Projected', projected.sources.flatMap(projectedFiles))
 }
@@ -61,7 +65,9 @@ const projectedFiles = ({
   ...filesOf(secret?.items, secret && `Secret ${quote(secret.name ?? '')}`),
   ...filesOf(downwardAPI?.items, 'DownwardAPI'),
   ...filesOf(serviceAccountToken === undefined ? [] : [serviceAccountToken], 'ServiceAccountToken'),
-  ...(bundle === undefined ? [] : fileAt(bundle.path, `ClusterTrustBundle ${quote(bundle.name ?? bundle.signerName ?? '')}`)),
+  ...(bundle === undefined
+    ? []
+    : fileAt(bundle.path, `ClusterTrustBundle ${quote(bundle.name ?? bundle.signerName ?? '')}`)),
   ...fileAt(podCertificate?.certificateChainPath, 'PodCertificate chain'),
   ...fileAt(podCertificate?.keyPath, 'PodCertificate key'),
   ...fileAt(podCertificate?.credentialBundlePath, 'PodCertificate credential bundle')
@@ -69,13 +75,21 @@ const projectedFiles = ({
 
 const filesMax = 256 // The maximum number of files that are compared with each other.
 
-function warnOfOverlaps(warnings: WarningCollector, volume: string, description: string, files: readonly VolumeFile[]): void {
-  const formatFile = ({ path, source }: VolumeFile): string => (source === '' ? quote(path) : `${quote(path)} (${source})`)
+function warnOfOverlaps(
+  warnings: WarningCollector,
+  volume: string,
+  description: string,
+  files: readonly VolumeFile[]
+): void {
+  const formatFile = ({ path, source }: VolumeFile): string =>
+    source === '' ? quote(path) : `${quote(path)} (${source})`
   files.slice(0, filesMax).forEach((file, index) => {
     for (const other of files.slice(0, index)) {
       const [a, b] = [`${file.path}/`, `${other.path}/`]
       if (a === '/' || b === '/' || !(a.startsWith(b) || b.startsWith(a))) continue
-      warnings.messages.push(`volume ${quote(volume)} (${description}): overlapping paths: ${formatFile(file)} with ${formatFile(other)}`)
+      warnings.messages.push(
+        `volume ${quote(volume)} (${description}): overlapping paths: ${formatFile(file)} with ${formatFile(other)}`
+      )
     }
   })
 }

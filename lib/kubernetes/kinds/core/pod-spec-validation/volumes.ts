@@ -1,14 +1,25 @@
 // Validates the volumes of a pod, including the files that are projected into them from ConfigMaps, Secrets, tokens and
 // the downward API.
 
-import { dns1123LabelErrors, dns1123SubdomainErrors, type Json, type ObjectMeta, parseQuantity } from '../../../object/index.js'
+import {
+  dns1123LabelErrors,
+  dns1123SubdomainErrors,
+  type Json,
+  type ObjectMeta,
+  parseQuantity
+} from '../../../object/index.js'
 import type { FieldValidator } from '../../field-validator.js'
 import { checkTemplateMetadata } from '../../validation.js'
 import type { DownwardFile, KeyToPath, ProjectedSource, Volume } from '../pod-spec-interfaces.js'
 import { certificatePaths, checkPodCertificate, checkTrustBundle } from './certificate-sources.js'
 import { checkPullPolicy } from './containers.js'
 import type { ValidVolumes } from './mounts.js'
-import { stringField, type VolumeSourceCheck, type VolumeSourceFields, volumePluginChecks } from './rare-volume-sources.js'
+import {
+  stringField,
+  type VolumeSourceCheck,
+  type VolumeSourceFields,
+  volumePluginChecks
+} from './rare-volume-sources.js'
 import { checkFieldReference, checkResourceReference, volumeFields } from './value-from-references.js'
 import { checkClaimSpec } from './volume-and-resource-claims.js'
 import { checkLocalFile, checkNoBacksteps } from './volume-paths.js'
@@ -16,7 +27,11 @@ import { checkLocalFile, checkNoBacksteps } from './volume-paths.js'
 const noVolumes: ValidVolumes = new Map()
 
 /** Validates the volumes and returns the valid ones. `podName` is '' for a template. */
-export function checkVolumes(validator: FieldValidator, volumes: readonly Volume[] | undefined, podName: string): ValidVolumes {
+export function checkVolumes(
+  validator: FieldValidator,
+  volumes: readonly Volume[] | undefined,
+  podName: string
+): ValidVolumes {
   if (volumes === undefined || volumes.length === 0) return noVolumes
   const valid = new Map<string, Volume>()
   let ephemeralNames: ReadonlySet<string> | undefined // The names of the pod's ephemeral volumes.
@@ -30,7 +45,8 @@ export function checkVolumes(validator: FieldValidator, volumes: readonly Volume
     if (valid.has(volume.name)) validator.duplicate('name', volume.name)
     if (validator.errors.length === errorCount) valid.set(volume.name, volume)
     const claim = volume.persistentVolumeClaim?.claimName
-    if (claim !== undefined) ephemeralNames ??= new Set(volumes.flatMap(other => (other.ephemeral === undefined ? [] : other.name)))
+    if (claim !== undefined)
+      ephemeralNames ??= new Set(volumes.flatMap(other => (other.ephemeral === undefined ? [] : other.name)))
     if (claim?.startsWith(`${podName}-`) && ephemeralNames?.has(claim.slice(podName.length + 1))) {
       const detail = 'must not reference a PVC that gets created for an ephemeral volume'
       validator.invalid('persistentVolumeClaim.claimName', claim, detail)
@@ -52,15 +68,48 @@ const checks: Readonly<Record<string, VolumeSourceCheck>> = {
   ephemeral: checkEphemeral,
   hostPath: checkHostPath,
   image: (validator, source) => checkPullPolicy(validator, 'pullPolicy', source.pullPolicy as string | undefined),
-  persistentVolumeClaim: (validator, source) => validator.requireNonEmpty('claimName', stringField(source, 'claimName')),
+  persistentVolumeClaim: (validator, source) =>
+    validator.requireNonEmpty('claimName', stringField(source, 'claimName')),
   projected: checkProjected,
   secret: (validator, source) => checkFiles(validator, source, 'secretName')
 }
 // The order is upstream's. The first source that is set is validated, and any others are forbidden.
 const sourceOrder = [
-  ...['emptyDir', 'hostPath', 'gitRepo', 'gcePersistentDisk', 'awsElasticBlockStore', 'secret', 'nfs', 'iscsi', 'glusterfs', 'flocker'],
-  ...['persistentVolumeClaim', 'rbd', 'cinder', 'cephfs', 'quobyte', 'downwardAPI', 'fc', 'flexVolume', 'configMap', 'azureFile'],
-  ...['vsphereVolume', 'photonPersistentDisk', 'portworxVolume', 'azureDisk', 'storageos', 'projected', 'scaleIO', 'csi', 'ephemeral'],
+  ...[
+    'emptyDir',
+    'hostPath',
+    'gitRepo',
+    'gcePersistentDisk',
+    'awsElasticBlockStore',
+    'secret',
+    'nfs',
+    'iscsi',
+    'glusterfs',
+    'flocker'
+  ],
+  ...[
+    'persistentVolumeClaim',
+    'rbd',
+    'cinder',
+    'cephfs',
+    'quobyte',
+    'downwardAPI',
+    'fc',
+    'flexVolume',
+    'configMap',
+    'azureFile'
+  ],
+  ...[
+    'vsphereVolume',
+    'photonPersistentDisk',
+    'portworxVolume',
+    'azureDisk',
+    'storageos',
+    'projected',
+    'scaleIO',
+    'csi',
+    'ephemeral'
+  ],
   'image'
 ]
 // For these sources, upstream's error path differs from the field name.
@@ -78,7 +127,8 @@ function checkSource(validator: FieldValidator, volume: Volume, podName: string)
   if (count > 1) {
     const present = sourceOrder.filter(name => volume[name] !== undefined)
     first = present[0]
-    for (const name of present.slice(1)) validator.forbidden(extraSourcePaths[name] ?? name, 'may not specify more than 1 volume type')
+    for (const name of present.slice(1))
+      validator.forbidden(extraSourcePaths[name] ?? name, 'may not specify more than 1 volume type')
   }
   const check = first !== undefined && Object.hasOwn(checks, first) ? checks[first] : undefined
   if (first === undefined || check === undefined) return validator.required('', 'must specify a volume type')
@@ -92,23 +142,39 @@ const iscsiNameMax = 64
 function checkNameLength(validator: FieldValidator, volume: Volume, podName: string): void {
   const { name = '', iscsi, ephemeral, image } = volume
   if (iscsi?.initiatorName !== undefined && `${name}:${iscsi.targetPortal ?? ''}`.length > iscsiNameMax) {
-    const rule = 'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.'
+    const rule =
+      'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.'
     validator.invalid('name', name, rule)
   }
-  if (image !== undefined && !image.reference && (podName !== '' || validator.gates.has('TemplateImageVolumeNeedsReference')))
+  if (
+    image !== undefined &&
+    !image.reference &&
+    (podName !== '' || validator.gates.has('TemplateImageVolumeNeedsReference'))
+  )
     validator.required('image.reference')
   if (podName === '' || ephemeral === undefined || name === '') return
   const claim = `${podName}-${name}`
-  for (const message of dns1123SubdomainErrors(claim)) validator.invalid('name', name, `PVC name ${JSON.stringify(claim)}: ${message}`)
+  for (const message of dns1123SubdomainErrors(claim))
+    validator.invalid('name', name, `PVC name ${JSON.stringify(claim)}: ${message}`)
 }
 
 function checkEmptyDir(validator: FieldValidator, source: VolumeSourceFields): void {
   if (source.sizeLimit === undefined) return
   const parsed = parseQuantity(String(source.sizeLimit))
-  if (!parsed.ok || parsed.quantity.nano < 0n) validator.forbidden('sizeLimit', 'SizeLimit field must be a valid resource quantity')
+  if (!parsed.ok || parsed.quantity.nano < 0n)
+    validator.forbidden('sizeLimit', 'SizeLimit field must be a valid resource quantity')
 }
 
-const hostPathTypes = ['', 'BlockDevice', 'CharDevice', 'Directory', 'DirectoryOrCreate', 'File', 'FileOrCreate', 'Socket']
+const hostPathTypes = [
+  '',
+  'BlockDevice',
+  'CharDevice',
+  'Directory',
+  'DirectoryOrCreate',
+  'File',
+  'FileOrCreate',
+  'Socket'
+]
 
 export function checkHostPath(validator: FieldValidator, source: VolumeSourceFields): void {
   const path = stringField(source, 'path')
@@ -139,7 +205,10 @@ function checkItem(validator: FieldValidator, { key, path = '', mode }: KeyToPat
 }
 
 // Upstream reports errors in these files on the volume source, not on the list element.
-function checkDownwardFile(validator: FieldValidator, { path = '', fieldRef, resourceFieldRef, mode }: DownwardFile): void {
+function checkDownwardFile(
+  validator: FieldValidator,
+  { path = '', fieldRef, resourceFieldRef, mode }: DownwardFile
+): void {
   validator.requireNonEmpty('path', path)
   checkLocalFile(validator, 'path', path)
   if (fieldRef !== undefined) {
@@ -147,7 +216,8 @@ function checkDownwardFile(validator: FieldValidator, { path = '', fieldRef, res
     if (resourceFieldRef !== undefined) {
       validator.invalid('', 'resource', 'fieldRef and resourceFieldRef can not be specified simultaneously')
     }
-  } else if (resourceFieldRef !== undefined) validator.within('resourceFieldRef', resourceFieldRef, checkResourceReference, true)
+  } else if (resourceFieldRef !== undefined)
+    validator.within('resourceFieldRef', resourceFieldRef, checkResourceReference, true)
   else validator.required('', 'one of fieldRef and resourceFieldRef is required')
   checkMode(validator, 'mode', mode)
 }
@@ -164,7 +234,9 @@ function checkProjected(validator: FieldValidator, source: VolumeSourceFields): 
     const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = projected
     validator.enter(`sources[${index}]`)
     for (const [name, projection] of [['secret', secret] as const, ['configMap', configMap] as const]) {
-      validator.within(name, projection as VolumeSourceFields | undefined, (_validator, fields) => checkFiles(validator, fields, 'name'))
+      validator.within(name, projection as VolumeSourceFields | undefined, (_validator, fields) =>
+        checkFiles(validator, fields, 'name')
+      )
     }
     validator.within('downwardAPI', downwardAPI, (_validator, { items = [] }) => {
       for (const file of items) checkDownwardFile(validator, file)

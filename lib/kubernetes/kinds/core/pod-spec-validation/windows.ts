@@ -18,12 +18,14 @@ const onlyDotsAndSpaces = /^[. ]+$/
 
 export function checkWindowsOptions(validator: FieldValidator, options: WindowsOptions): void {
   const { gmsaCredentialSpecName, gmsaCredentialSpec: credentials, runAsUserName: name } = options
-  if (gmsaCredentialSpecName !== undefined) validator.match('gmsaCredentialSpecName', gmsaCredentialSpecName, dns1123SubdomainErrors)
+  if (gmsaCredentialSpecName !== undefined)
+    validator.match('gmsaCredentialSpecName', gmsaCredentialSpecName, dns1123SubdomainErrors)
   if (credentials === '') validator.invalid('gmsaCredentialSpec', '', 'gmsaCredentialSpec cannot be an empty string')
   else if (credentials !== undefined && credentials.length > credentialBytesMax) {
     validator.invalid('gmsaCredentialSpec', credentials, 'gmsaCredentialSpec size must be under 64 KiB')
   }
-  if (name !== undefined) for (const message of validateUserName(name)) validator.invalid('runAsUserName', name, message)
+  if (name !== undefined)
+    for (const message of validateUserName(name)) validator.invalid('runAsUserName', name, message)
 }
 
 /** The name has the form `DOMAIN\user`, where the domain is optional. */
@@ -36,13 +38,15 @@ function validateUserName(name: string): string[] {
   const user = (domain === undefined ? parts[0] : parts[1]) as string
   const errors: string[] = []
   if (domain !== undefined) {
-    if (domain.length >= domainLengthMax) errors.push(`runAsUserName's Domain length must be under ${domainLengthMax} characters`)
+    if (domain.length >= domainLengthMax)
+      errors.push(`runAsUserName's Domain length must be under ${domainLengthMax} characters`)
     if (!netBiosDomain.test(domain) && !domain.split('.').every(label => dnsLabel.test(label))) {
       errors.push("runAsUserName's Domain doesn't match the NetBios nor the DNS format")
     }
   }
   if (user === '') errors.push("runAsUserName's User cannot be empty")
-  else if (user.length > userLengthMax) errors.push(`runAsUserName's User length must not be longer than ${userLengthMax} characters`)
+  else if (user.length > userLengthMax)
+    errors.push(`runAsUserName's User length must not be longer than ${userLengthMax} characters`)
   if (onlyDotsAndSpaces.test(user)) errors.push("runAsUserName's User cannot contain only periods or spaces")
   if (forbiddenInUser.test(user)) {
     errors.push('runAsUserName\'s User cannot contain the following characters: "/\\:;|=,+*?<>@[]')
@@ -53,7 +57,11 @@ function validateUserName(name: string): string[] {
 type Visitor = (context: SecurityContext | undefined, path: string) => void
 
 function eachContainer(spec: PodSpec, visit: Visitor): void {
-  const lists = { initContainers: spec.initContainers, containers: spec.containers, ephemeralContainers: spec.ephemeralContainers }
+  const lists = {
+    initContainers: spec.initContainers,
+    containers: spec.containers,
+    ephemeralContainers: spec.ephemeralContainers
+  }
   for (const [name, list] of Object.entries(lists)) {
     ;(list as Container[] | undefined)?.forEach((container, index) => {
       visit(container.securityContext, `${name}[${index}].securityContext`)
@@ -85,7 +93,11 @@ export function checkHostProcess(validator: FieldValidator, spec: PodSpec): void
   })
   if (hostProcesses === 0) return
   if (hostProcesses !== count) {
-    validator.invalid('', '', 'If pod contains any hostProcess containers then all containers must be HostProcess containers')
+    validator.invalid(
+      '',
+      '',
+      'If pod contains any hostProcess containers then all containers must be HostProcess containers'
+    )
   }
   if (spec.hostNetwork !== true) {
     validator.invalid('hostNetwork', false, 'hostNetwork must be true if pod contains any hostProcess containers')
@@ -93,7 +105,16 @@ export function checkHostProcess(validator: FieldValidator, spec: PodSpec): void
 }
 
 const linuxOnlyPodFields = [
-  ...['appArmorProfile', 'seLinuxOptions', 'seccompProfile', 'fsGroup', 'fsGroupChangePolicy', 'sysctls', 'runAsUser', 'runAsGroup'],
+  ...[
+    'appArmorProfile',
+    'seLinuxOptions',
+    'seccompProfile',
+    'fsGroup',
+    'fsGroupChangePolicy',
+    'sysctls',
+    'runAsUser',
+    'runAsGroup'
+  ],
   ...['supplementalGroups', 'supplementalGroupsPolicy', 'seLinuxChangePolicy']
 ]
 const linuxOnlyContainerFields = [
@@ -107,7 +128,8 @@ export function checkOperatingSystem(validator: FieldValidator, spec: PodSpec): 
   if (os === '') return validator.required('os.name')
   if (os === 'linux') {
     const reject = (options: WindowsOptions | undefined, path: string): void => {
-      if (options !== undefined) validator.forbidden(`${path}.windowsOptions`, 'windows options cannot be set for a linux pod')
+      if (options !== undefined)
+        validator.forbidden(`${path}.windowsOptions`, 'windows options cannot be set for a linux pod')
     }
     reject(spec.securityContext?.windowsOptions, 'securityContext')
     return eachContainer(spec, (context, path) => reject(context?.windowsOptions, path))
@@ -115,7 +137,8 @@ export function checkOperatingSystem(validator: FieldValidator, spec: PodSpec): 
   if (os !== 'windows') return validator.notSupported('os', os, ['linux', 'windows'])
   const rejectAll = (context: object | undefined, names: readonly string[], path: string): void => {
     for (const name of names) {
-      if (context !== undefined && Object.hasOwn(context, name)) validator.forbidden(path + name, 'cannot be set for a windows pod')
+      if (context !== undefined && Object.hasOwn(context, name))
+        validator.forbidden(path + name, 'cannot be set for a windows pod')
     }
   }
   rejectAll(spec.securityContext, linuxOnlyPodFields, 'securityContext.')

@@ -98,7 +98,9 @@ export class CsiDrivers implements PluginHandler {
   constructor(options: CsiDriversOptions) {
     this.#options = options
     this.#rpc = new PluginClient(options.local, csiCodec)
-    this.#limits = options.gates.has('MutableCSINodeAllocatableCount') ? new VolumeLimits(options.ctx, options.client) : undefined
+    this.#limits = options.gates.has('MutableCSINodeAllocatableCount')
+      ? new VolumeLimits(options.ctx, options.client)
+      : undefined
     this.#nodeInfo = new CsiNodeInfoWriter(options.client, options.node, this.#limits !== undefined)
   }
 
@@ -129,7 +131,9 @@ export class CsiDrivers implements PluginHandler {
 
   /** The volumes that must not be detached, named as in the Node's `status.volumesInUse`. */
   get inUse(): readonly string[] {
-    const names = (this.#records ?? []).filter(entry => entry.isAttached).map(({ driver, handle }) => uniqueVolumeName(driver, handle))
+    const names = (this.#records ?? [])
+      .filter(entry => entry.isAttached)
+      .map(({ driver, handle }) => uniqueVolumeName(driver, handle))
     return [...new Set(names)].sort()
   }
 
@@ -154,7 +158,10 @@ export class CsiDrivers implements PluginHandler {
       entry => entry.pod === podVolume.pod.metadata.uid && entry.volume === podVolume.volume.name
     )
     if (record === undefined) return 'it is not published'
-    return yield* this.#withVolumeLock(spec.handle, this.#expand(record, spec, bytes, podVolume.persistent?.spec.csi?.nodeExpandSecretRef))
+    return yield* this.#withVolumeLock(
+      spec.handle,
+      this.#expand(record, spec, bytes, podVolume.persistent?.spec.csi?.nodeExpandSecretRef)
+    )
   }
 
   *#expand(
@@ -167,7 +174,12 @@ export class CsiDrivers implements PluginHandler {
       const volumeCapability = capabilityOf(spec, yield* this.#fetchCapabilities(spec.driver), undefined)
       const secrets = yield* this.#secret(secret, 'NodeExpandSecretRef')
       const location = { volumeId: spec.handle, volumePath: record.target, stagingTargetPath: record.staging }
-      yield* this.#call(spec.driver, csiMethods.expand, { ...location, capacityRange: { requiredBytes }, volumeCapability, secrets })
+      yield* this.#call(spec.driver, csiMethods.expand, {
+        ...location,
+        capacityRange: { requiredBytes },
+        volumeCapability,
+        secrets
+      })
       return undefined
     } catch (error) {
       if (!(error instanceof CsiError)) throw error
@@ -219,7 +231,8 @@ export class CsiDrivers implements PluginHandler {
     let step: 'MountDevice' | 'SetUp' = spec.isPersistent ? 'MountDevice' : 'SetUp'
     try {
       const csiDriver = yield* this.#driverOf(spec.driver)
-      const context = spec.isPersistent && requiresAttach(csiDriver) ? yield* this.#fetchPublishContext(podVolume, csiDriver) : {}
+      const context =
+        spec.isPersistent && requiresAttach(csiDriver) ? yield* this.#fetchPublishContext(podVolume, csiDriver) : {}
       if (typeof context === 'string') return { step: context }
       const supported = yield* this.#fetchCapabilities(spec.driver)
       const fsGroup = podVolume.pod.spec.securityContext?.fsGroup
@@ -233,7 +246,8 @@ export class CsiDrivers implements PluginHandler {
       if (staging !== '') yield* this.#stage(record, spec, request)
       step = 'SetUp'
       const problem = validateLifecycleMode(spec, csiDriver)
-      if (problem !== undefined) throw new CsiError(`${plugin}: mounter.SetupAt failed to check volume lifecycle mode: ${problem}`)
+      if (problem !== undefined)
+        throw new CsiError(`${plugin}: mounter.SetupAt failed to check volume lifecycle mode: ${problem}`)
       const tokens = yield* this.#tokens(podVolume, csiDriver)
       const inSecrets = csiDriver?.spec.serviceAccountTokenInSecrets === true
       const attributes = {
@@ -241,11 +255,18 @@ export class CsiDrivers implements PluginHandler {
         ...(csiDriver?.spec.podInfoOnMount && podInfoAttributes(podVolume.pod, spec)),
         ...(!inSecrets && tokens)
       }
-      const secrets = [...(yield* this.#secret(spec.publishSecret, 'NodePublishSecretRef')), ...(inSecrets ? entriesOf(tokens) : [])]
+      const secrets = [
+        ...(yield* this.#secret(spec.publishSecret, 'NodePublishSecretRef')),
+        ...(inSecrets ? entriesOf(tokens) : [])
+      ]
       yield* this.#saveRecord(record)
       yield* this.#makeFolder(parentOf(record.target))
       const fullRequest = { ...request, secrets, volumeContext: entriesOf(attributes), readonly: spec.isReadOnly }
-      yield* this.#call(spec.driver, csiMethods.publish, { ...fullRequest, stagingTargetPath: staging, targetPath: record.target })
+      yield* this.#call(spec.driver, csiMethods.publish, {
+        ...fullRequest,
+        stagingTargetPath: staging,
+        targetPath: record.target
+      })
       // Drivers may leave it to the container orchestrator to create the target directory.
       if (!spec.isBlock) yield* this.#makeFolder(record.target)
       const requiresRepublish = csiDriver?.spec.requiresRepublish === true
@@ -268,7 +289,12 @@ export class CsiDrivers implements PluginHandler {
     const secrets = yield* this.#secret(spec.stageSecret, 'NodeStageSecretRef')
     yield* this.#saveRecord({ ...record, target: '' })
     yield* this.#makeFolder(record.staging)
-    const fullRequest = { ...request, secrets, volumeContext: entriesOf(spec.attributes), stagingTargetPath: record.staging }
+    const fullRequest = {
+      ...request,
+      secrets,
+      volumeContext: entriesOf(spec.attributes),
+      stagingTargetPath: record.staging
+    }
     yield* this.#call(spec.driver, csiMethods.stage, fullRequest)
     this.#staged.add(record.staging)
   }
@@ -278,14 +304,18 @@ export class CsiDrivers implements PluginHandler {
     try {
       if (entry.target !== '') {
         yield* this.#call(entry.driver, csiMethods.unpublish, { volumeId: entry.handle, targetPath: entry.target })
-        // Empty parent directories are removed too: up to the pod's directory, or up to the volume's directory for a block device.
+        // Empty parent directories are removed too: up to the pod's directory, or up to the volume's directory for a
+        // block device.
         yield* this.#removeFolders(entry.target, entry.target.startsWith(this.#devicesDirectory) ? 2 : 5)
       }
       const isShared = (yield* this.#loadRecords()).some(other => other !== entry && other.staging === entry.staging)
       if (entry.staging !== '' && !isShared) {
         yield* this.#saveRecord({ ...entry, target: '' })
         this.#staged.delete(entry.staging)
-        yield* this.#call(entry.driver, csiMethods.unstage, { volumeId: entry.handle, stagingTargetPath: entry.staging })
+        yield* this.#call(entry.driver, csiMethods.unstage, {
+          volumeId: entry.handle,
+          stagingTargetPath: entry.staging
+        })
         yield* this.#removeFolders(entry.staging, 2)
       }
       yield* this.#saveRecords((yield* this.#loadRecords()).filter(other => !isSame(other, entry)))
@@ -318,7 +348,8 @@ export class CsiDrivers implements PluginHandler {
       spec: { attacher = '' }
     } = found.value
     if (status?.attached === true) return status.attachmentMetadata ?? {}
-    if (status?.attachError?.errorCode !== resourceExhausted || !csiDriver?.spec.nodeAllocatableUpdatePeriodSeconds) return 'attach'
+    if (status?.attachError?.errorCode !== resourceExhausted || !csiDriver?.spec.nodeAllocatableUpdatePeriodSeconds)
+      return 'attach'
     const endpoint = this.#endpoints.get(attacher)
     if (endpoint !== undefined) yield* this.#install(attacher, endpoint)
     return 'full'
@@ -335,7 +366,8 @@ export class CsiDrivers implements PluginHandler {
     const tokens: Record<string, object> = {}
     for (const { audience = '', expirationSeconds } of tokenRequests) {
       const token = yield* requestToken(this.#options, pod, audience, expirationSeconds)
-      if (token === undefined) throw new CsiError(`${plugin}: mounter.SetUpAt failed to get service accoount token attributes: no token`)
+      if (token === undefined)
+        throw new CsiError(`${plugin}: mounter.SetUpAt failed to get service accoount token attributes: no token`)
       setOwn(tokens, audience, token)
     }
     return { 'csi.storage.k8s.io/serviceAccount.tokens': JSON.stringify(tokens) }
@@ -349,13 +381,18 @@ export class CsiDrivers implements PluginHandler {
       const cause = `failed to find the secret ${name} in the namespace ${namespace} with error: ${found.error.message}`
       throw new CsiError(`fetching ${field} ${namespace}/${name} failed: ${plugin}: ${cause}`)
     }
-    return Object.entries(found.value.data ?? {}).map(([key, value]) => ({ key, value: decoder.decode(decodeBase64(value)) }))
+    return Object.entries(found.value.data ?? {}).map(([key, value]) => ({
+      key,
+      value: decoder.decode(decodeBase64(value))
+    }))
   }
 
   *#call<T>(driver: string, method: PluginMethod, request: object): Flow<T> {
     const endpoint = this.#endpoints.get(driver)
     if (endpoint === undefined)
-      throw new CsiError(`${plugin}: failed to get CSI client: driver name ${driver} not found in the list of registered CSI drivers`)
+      throw new CsiError(
+        `${plugin}: failed to get CSI client: driver name ${driver} not found in the list of registered CSI drivers`
+      )
     const response = yield* this.#rpc.invoke<T>(endpoint, method, request, callTimeoutMs)
     if (!response.ok) throw new CsiError(response.error.detail)
     return response.value
@@ -386,7 +423,8 @@ export class CsiDrivers implements PluginHandler {
 
   *#makeFolder(path: string): Flow<void> {
     const created = yield* ask(this.#options.folders, folderTimeoutMs, 'make', { path })
-    if (!created.ok) throw new CsiError(`${plugin}: mounter.SetUpAt failed to create dir "${path}":  ${created.error.detail}`)
+    if (!created.ok)
+      throw new CsiError(`${plugin}: mounter.SetUpAt failed to create dir "${path}":  ${created.error.detail}`)
   }
 
   /** Removes the directory and then its parents while they are empty, at most `count` directories in total. */
@@ -416,7 +454,10 @@ export class CsiDrivers implements PluginHandler {
 
   *#saveRecords(records: readonly VolumeRecord[]): Flow<void> {
     this.#records = records
-    const written = yield* ask(this.#options.folders, folderTimeoutMs, 'write', { ...this.#file, text: JSON.stringify(records) })
+    const written = yield* ask(this.#options.folders, folderTimeoutMs, 'write', {
+      ...this.#file,
+      text: JSON.stringify(records)
+    })
     this.#options.onStatusChange()
     if (!written.ok) throw new CsiError(`${plugin}: failed to save volume info data: ${written.error.detail}`)
   }

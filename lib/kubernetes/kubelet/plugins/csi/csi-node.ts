@@ -54,7 +54,11 @@ export class CsiNodeInfoWriter {
     const { [driver]: _old, ...others } = idsOf(found.value)
     const ids = id === undefined ? others : { ...others, [driver]: id }
     const annotations = { [idsAnnotation]: Object.keys(ids).length === 0 ? null : JSON.stringify(ids) }
-    const patched = yield* this.#client.patch(resources.nodes, { name: this.#node }, { metadata: { annotations, labels: topology } })
+    const patched = yield* this.#client.patch(
+      resources.nodes,
+      { name: this.#node },
+      { metadata: { annotations, labels: topology } }
+    )
     return patched.ok ? '' : patched.error.message
   }
 
@@ -71,7 +75,10 @@ export class CsiNodeInfoWriter {
       const existing = old.find(({ name }) => name === driver)
       if (entry === undefined ? existing === undefined : existing !== undefined && isSame(existing, entry)) return ''
       const drivers = old.filter(candidate => candidate !== existing)
-      if (entry !== undefined && (existing === undefined || (this.#isCountMutable && isSame(withoutCount(existing), withoutCount(entry)))))
+      if (
+        entry !== undefined &&
+        (existing === undefined || (this.#isCountMutable && isSame(withoutCount(existing), withoutCount(entry))))
+      )
         drivers.push(entry)
       const written = found.ok
         ? yield* this.#client.update(resources.csiNodes, { ...found.value, spec: { drivers } })
@@ -86,7 +93,10 @@ export class CsiNodeInfoWriter {
     const node = yield* this.#client.get(resources.nodes, { name: this.#node })
     if (!node.ok) return node
     const owner = { apiVersion: 'v1', kind: 'Node', name: this.#node, uid: node.value.metadata.uid ?? '' }
-    return yield* this.#client.create(resources.csiNodes, { metadata: { name: this.#node, ownerReferences: [owner] }, spec: { drivers } })
+    return yield* this.#client.create(resources.csiNodes, {
+      metadata: { name: this.#node, ownerReferences: [owner] },
+      spec: { drivers }
+    })
   }
 }
 

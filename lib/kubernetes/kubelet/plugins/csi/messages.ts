@@ -21,7 +21,12 @@ export interface CsiNodeCapabilities {
 }
 
 export interface VolumeStats {
-  readonly usage: readonly { readonly available: number; readonly total: number; readonly used: number; readonly unit: number }[]
+  readonly usage: readonly {
+    readonly available: number
+    readonly total: number
+    readonly used: number
+    readonly unit: number
+  }[]
 }
 
 /** The enum values with which a driver reports its node capabilities. */
@@ -33,13 +38,21 @@ const messages: MessageSchemas = {
   Nothing: [],
   Entry: [stringField(1, 'key'), stringField(2, 'value')],
   Topology: [repeatedMessageField(1, 'segments', 'Entry')],
-  Info: [stringField(1, 'nodeId'), int64Field(2, 'maxVolumesPerNode'), messageField(3, 'accessibleTopology', 'Topology')],
+  Info: [
+    stringField(1, 'nodeId'),
+    int64Field(2, 'maxVolumesPerNode'),
+    messageField(3, 'accessibleTopology', 'Topology')
+  ],
   Rpc: [[1, 'type', 'enum', 0]],
   Ability: [messageField(1, 'rpc', 'Rpc')],
   Abilities: [repeatedMessageField(1, 'capabilities', 'Ability')],
   Mount: [stringField(1, 'fsType'), stringField(2, 'mountFlags', 1), stringField(3, 'volumeMountGroup')],
   Mode: [[1, 'mode', 'enum', 0]],
-  Capability: [messageField(1, 'block', 'Nothing'), messageField(2, 'mount', 'Mount'), messageField(3, 'accessMode', 'Mode')],
+  Capability: [
+    messageField(1, 'block', 'Nothing'),
+    messageField(2, 'mount', 'Mount'),
+    messageField(3, 'accessMode', 'Mode')
+  ],
   Stage: [
     stringField(1, 'volumeId'),
     repeatedMessageField(2, 'publishContext', 'Entry'),
@@ -77,7 +90,11 @@ const messages: MessageSchemas = {
 
 export const csiCodec = new ProtobufCodec({ messages }, { isKey: () => false })
 
-const method = (name: string, request: string, response = 'Nothing') => ({ path: `/csi.v1.Node/Node${name}`, request, response })
+const method = (name: string, request: string, response = 'Nothing') => ({
+  path: `/csi.v1.Node/Node${name}`,
+  request,
+  response
+})
 export const csiMethods = {
   info: method('GetInfo', 'Nothing', 'Info'),
   abilities: method('GetCapabilities', 'Nothing', 'Abilities'),

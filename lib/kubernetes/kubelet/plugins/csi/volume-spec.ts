@@ -1,4 +1,5 @@
-// Pure functions that derive the parameters of CSI calls from a pod's volume, like upstream's csi_mounter.go and csi_client.go.
+// Pure functions that derive the parameters of CSI calls from a pod's volume, like upstream's csi_mounter.go and
+// csi_client.go.
 
 import type { CSIDriver, PersistentVolume, Pod, SecretReference, Volume } from '../../../kinds/index.js'
 import { hashedCsiName } from '../../../volumes/index.js'
@@ -72,7 +73,10 @@ export function csiVolumeSpecOf({ pod, volume, persistent }: CsiPodVolume): CsiV
 }
 
 /** Returns an error message if the CSIDriver object does not allow the volume's lifecycle mode. */
-export function validateLifecycleMode({ driver, isPersistent }: CsiVolumeSpec, csiDriver: CSIDriver | undefined): string | undefined {
+export function validateLifecycleMode(
+  { driver, isPersistent }: CsiVolumeSpec,
+  csiDriver: CSIDriver | undefined
+): string | undefined {
   const mode = isPersistent ? 'Persistent' : 'Ephemeral'
   const formatError = (detail: string): string => `volume mode "${mode}" not supported by driver ${driver} (${detail})`
   if (csiDriver === undefined) return isPersistent ? undefined : formatError('no CSIDriver object')
@@ -82,7 +86,12 @@ export function validateLifecycleMode({ driver, isPersistent }: CsiVolumeSpec, c
     : formatError(`only supports [${modes.map(supportedMode => JSON.stringify(supportedMode)).join(' ')}]`)
 }
 
-const legacyAccessModes: Readonly<Record<string, number>> = { ReadWriteOnce: 1, ReadOnlyMany: 3, ReadWriteMany: 5, ReadWriteOncePod: 1 }
+const legacyAccessModes: Readonly<Record<string, number>> = {
+  ReadWriteOnce: 1,
+  ReadOnlyMany: 3,
+  ReadWriteMany: 5,
+  ReadWriteOncePod: 1
+}
 const multiWriterAccessModes = { ...legacyAccessModes, ReadWriteOnce: 7, ReadWriteOncePod: 6 }
 
 export function capabilityOf(
@@ -103,13 +112,22 @@ export function capabilityOf(
 /** Returns the pod information that is passed to a driver whose CSIDriver sets `podInfoOnMount`. */
 export function podInfoAttributes({ metadata, spec }: Pod, { isPersistent }: CsiVolumeSpec): Record<string, string> {
   const { name = '', namespace = '', uid = '' } = metadata
-  const podInfo = { 'pod.name': name, 'pod.namespace': namespace, 'pod.uid': uid, 'serviceAccount.name': spec.serviceAccountName ?? '' }
+  const podInfo = {
+    'pod.name': name,
+    'pod.namespace': namespace,
+    'pod.uid': uid,
+    'serviceAccount.name': spec.serviceAccountName ?? ''
+  }
   const all = { ...podInfo, ephemeral: String(!isPersistent) }
   return Object.fromEntries(Object.entries(all).map(([key, value]) => [`csi.storage.k8s.io/${key}`, value]))
 }
 
 /** Returns whether the kubelet must apply the pod's `fsGroup` to the volume's files. */
-export function shouldApplyFsGroup(spec: CsiVolumeSpec, csiDriver: CSIDriver | undefined, supported: ReadonlySet<number>): boolean {
+export function shouldApplyFsGroup(
+  spec: CsiVolumeSpec,
+  csiDriver: CSIDriver | undefined,
+  supported: ReadonlySet<number>
+): boolean {
   const policy = csiDriver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType'
   if (spec.isBlock || supported.has(nodeCapabilities.mountGroup) || policy === 'None' || spec.isReadOnly) return false
   if (policy === 'File') return true

@@ -150,7 +150,10 @@ export class DevicePlugins implements PluginHandler {
     }
   }
 
-  /** Marks the devices of a disconnected plugin as unhealthy. They are kept for a while, because the plugin may reconnect. */
+  /**
+   * Marks the devices of a disconnected plugin as unhealthy. They are kept for a while, because the plugin may
+   * reconnect.
+   */
   #handleDisconnect(resource: string): void {
     const { ctx } = this.#options
     ctx.log('device plugin gone', { resource })
@@ -190,7 +193,9 @@ export class DevicePlugins implements PluginHandler {
   }
 
   needsDevices({ spec }: Pod): boolean {
-    return [...(spec.initContainers ?? []), ...spec.containers].some(container => this.#pool.requestedBy(container).length > 0)
+    return [...(spec.initContainers ?? []), ...spec.containers].some(
+      container => this.#pool.requestedBy(container).length > 0
+    )
   }
 
   /** Allocates the pod's devices. Returns upstream's error message if that fails. */
@@ -208,7 +213,13 @@ export class DevicePlugins implements PluginHandler {
             this.#pool.allocationsOf(pod, container.name).some(existing => existing.resource === resource)
           )
             continue
-          const allocation = yield* this.#allocateResource(pod, container.name, resource, count, reusable.get(resource) ?? [])
+          const allocation = yield* this.#allocateResource(
+            pod,
+            container.name,
+            resource,
+            count,
+            reusable.get(resource) ?? []
+          )
           if (typeof allocation === 'string') return allocation
           const others = (reusable.get(resource) ?? []).filter(id => !allocation.devices.includes(id))
           reusable.set(resource, runsToCompletion ? [...others, ...allocation.devices] : others)
@@ -251,7 +262,13 @@ export class DevicePlugins implements PluginHandler {
     if (!response.ok) return response.error.detail
     const [containerResponse] = response.value.containerResponses
     if (containerResponse === undefined) return 'no containers return in allocation response'
-    const allocation: DeviceAllocation = { pod: pod.metadata.uid ?? '', container, resource, devices, gifts: containerResponse }
+    const allocation: DeviceAllocation = {
+      pod: pod.metadata.uid ?? '',
+      container,
+      resource,
+      devices,
+      gifts: containerResponse
+    }
     this.#pool.given = [...this.#pool.given, allocation]
     return allocation
   }
@@ -262,20 +279,36 @@ export class DevicePlugins implements PluginHandler {
     required: readonly string[],
     count: number
   ): Flow<readonly string[] | string> {
-    const request = { availableDeviceIDs: [...required, ...free], mustIncludeDeviceIDs: required, allocationSize: count }
+    const request = {
+      availableDeviceIDs: [...required, ...free],
+      mustIncludeDeviceIDs: required,
+      allocationSize: count
+    }
     type Choices = { readonly containerResponses: readonly { readonly deviceIDs: readonly string[] }[] }
-    const response = yield* this.#rpc.invoke<Choices>(socket, deviceMethods.prefer, { containerRequests: [request] }, callTimeoutMs)
+    const response = yield* this.#rpc.invoke<Choices>(
+      socket,
+      deviceMethods.prefer,
+      { containerRequests: [request] },
+      callTimeoutMs
+    )
     return response.ok ? (response.value.containerResponses[0]?.deviceIDs ?? []) : response.error.detail
   }
 
-  /** Returns the environment variables for the devices of a starting container, or an error message if it cannot start. */
+  /**
+   * Returns the environment variables for the devices of a starting container, or an error message if it cannot start.
+   */
   *environment(pod: Pod, { name }: Container): Flow<Record<string, string> | string> {
     const env: Record<string, string> = {}
     const cdi: string[] = []
     for (const { resource, devices, gifts: containerResponse } of this.#pool.allocationsOf(pod, name)) {
       const plugin = this.#plugins.get(resource)
       if (plugin?.options?.preStartRequired === true) {
-        const ready = yield* this.#rpc.invoke(plugin.socket, deviceMethods.preStart, { devicesIds: devices }, callTimeoutMs)
+        const ready = yield* this.#rpc.invoke(
+          plugin.socket,
+          deviceMethods.preStart,
+          { devicesIds: devices },
+          callTimeoutMs
+        )
         if (!ready.ok) return `device plugin PreStartContainer rpc failed with err: ${ready.error.detail}`
       }
       for (const { key, value } of containerResponse.envs) setOwn(env, key, value)

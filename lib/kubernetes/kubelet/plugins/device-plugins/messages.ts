@@ -2,7 +2,13 @@
 
 import { ProtobufCodec } from '../../../../runtime/protobuf/index.js'
 import type { MapEntries } from '../csi/messages.js'
-import { boolField, type MessageSchemas, messageField, repeatedMessageField, stringField } from '../protobuf-field-shorthands.js'
+import {
+  boolField,
+  type MessageSchemas,
+  messageField,
+  repeatedMessageField,
+  stringField
+} from '../protobuf-field-shorthands.js'
 
 export interface PluginOptions {
   readonly preStartRequired: boolean
@@ -30,7 +36,12 @@ export interface ContainerAllocateResponse {
 const messages: MessageSchemas = {
   Empty: [],
   Options: [boolField(1, 'preStartRequired'), boolField(2, 'getPreferredAllocationAvailable')],
-  Register: [stringField(1, 'version'), stringField(2, 'endpoint'), stringField(3, 'resourceName'), messageField(4, 'options', 'Options')],
+  Register: [
+    stringField(1, 'version'),
+    stringField(2, 'endpoint'),
+    stringField(3, 'resourceName'),
+    messageField(4, 'options', 'Options')
+  ],
   Device: [stringField(1, 'ID'), stringField(2, 'health')],
   Devices: [repeatedMessageField(1, 'devices', 'Device')],
   Ids: [stringField(1, 'devicesIds', 1)],
@@ -44,7 +55,11 @@ const messages: MessageSchemas = {
     repeatedMessageField(5, 'cdiDevices', 'Cdi')
   ],
   Allocated: [repeatedMessageField(1, 'containerResponses', 'Gifts')],
-  Choice: [stringField(1, 'availableDeviceIDs', 1), stringField(2, 'mustIncludeDeviceIDs', 1), [3, 'allocationSize', 'int32', 0]],
+  Choice: [
+    stringField(1, 'availableDeviceIDs', 1),
+    stringField(2, 'mustIncludeDeviceIDs', 1),
+    [3, 'allocationSize', 'int32', 0]
+  ],
   Choose: [repeatedMessageField(1, 'containerRequests', 'Choice')],
   Chosen: [stringField(1, 'deviceIDs', 1)],
   Choices: [repeatedMessageField(1, 'containerResponses', 'Chosen')]
@@ -53,7 +68,11 @@ const messages: MessageSchemas = {
 export const deviceCodec = new ProtobufCodec({ messages }, { isKey: () => false })
 
 export const registerPath = '/v1beta1.Registration/Register'
-const method = (name: string, request: string, response: string) => ({ path: `/v1beta1.DevicePlugin/${name}`, request, response })
+const method = (name: string, request: string, response: string) => ({
+  path: `/v1beta1.DevicePlugin/${name}`,
+  request,
+  response
+})
 export const deviceMethods = {
   options: method('GetDevicePluginOptions', 'Empty', 'Options'),
   list: method('ListAndWatch', 'Empty', 'Devices'),

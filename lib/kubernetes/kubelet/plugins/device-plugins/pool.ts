@@ -5,7 +5,9 @@ import type { Container, Pod } from '../../../kinds/index.js'
 import { quantity, unitValue } from '../../../object/index.js'
 import type { ContainerAllocateResponse } from './messages.js'
 
-/** The devices of one resource that are allocated to a container. `gifts` is the plugin's response to the Allocate call. */
+/**
+ * The devices of one resource that are allocated to a container. `gifts` is the plugin's response to the Allocate call.
+ */
 export interface DeviceAllocation {
   readonly pod: string // The pod's UID.
   readonly container: string
@@ -36,7 +38,10 @@ export class DevicePool {
   /** The total and the healthy number of devices for each resource. */
   get counts(): ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }> {
     return new Map(
-      [...this.devices].map(([name, all]) => [name, { capacity: all.size, allocatable: [...all.values()].filter(Boolean).length }])
+      [...this.devices].map(([name, all]) => [
+        name,
+        { capacity: all.size, allocatable: [...all.values()].filter(Boolean).length }
+      ])
     )
   }
 
@@ -64,7 +69,9 @@ export class DevicePool {
     const healthy = [...(this.devices.get(resource) ?? [])].flatMap(([id, isHealthy]) => (isHealthy ? [id] : []))
     if (healthy.length === 0) return `no healthy devices present; cannot allocate unhealthy devices ${resource}`
     const required = reusable.filter(id => healthy.includes(id)).slice(0, count)
-    const allocated = new Set(this.given.filter(allocation => allocation.resource === resource).flatMap(({ devices }) => devices))
+    const allocated = new Set(
+      this.given.filter(allocation => allocation.resource === resource).flatMap(({ devices }) => devices)
+    )
     const free = healthy.filter(id => !allocated.has(id)).sort()
     const missing = count - required.length
     if (free.length >= missing) return { free, required }

@@ -62,7 +62,8 @@ export class DraDrivers implements PluginHandler {
 
   register({ name, endpoint }: KubeletPlugin, versions: readonly string[]): string {
     const service = driverServices.find(candidate => versions.includes(candidate))
-    if (service === undefined) return `plugin ${name} offers ${versions.join(', ') || 'nothing'}: ${driverServices[0]} is needed`
+    if (service === undefined)
+      return `plugin ${name} offers ${versions.join(', ') || 'nothing'}: ${driverServices[0]} is needed`
     this.#endpoints.set(name, { socket: endpoint, service })
     this.health.watch(name, endpoint, versions)
     this.#wipes.get(name)?.cancel()
@@ -76,7 +77,9 @@ export class DraDrivers implements PluginHandler {
     this.health.forget(name)
     const wipe = function* (): Flow<void> {
       yield* sleep('real', wipeDelayMs)
-      yield* client.deleteCollection(resources.resourceSlices, { fieldSelector: `spec.driver=${name},spec.nodeName=${node}` })
+      yield* client.deleteCollection(resources.resourceSlices, {
+        fieldSelector: `spec.driver=${name},spec.nodeName=${node}`
+      })
     }
     this.#wipes.set(name, ctx.run(wipe()))
   }
@@ -90,11 +93,15 @@ export class DraDrivers implements PluginHandler {
       const claimRef = resolvePodClaim(pod, entry)
       if ('error' in claimRef) return claimRef.error
       if (claimRef.name === undefined) continue
-      const read = yield* this.#options.client.get(resources.resourceClaims, { namespace: pod.metadata.namespace, name: claimRef.name })
+      const read = yield* this.#options.client.get(resources.resourceClaims, {
+        namespace: pod.metadata.namespace,
+        name: claimRef.name
+      })
       if (!read.ok) return `fetch ResourceClaim ${claimRef.name}: ${read.error.message}`
       const { uid = '' } = read.value.metadata
       const podLabel = `pod ${pod.metadata.name} (${pod.metadata.uid})`
-      if (!isReservedFor(pod, read.value)) return `${podLabel} is not allowed to use ResourceClaim ${claimRef.name} (${uid})`
+      if (!isReservedFor(pod, read.value))
+        return `${podLabel} is not allowed to use ResourceClaim ${claimRef.name} (${uid})`
       const error = yield* this.#prepareClaim(read.value, pod.metadata.uid ?? '', isRunning)
       if (error !== undefined) return error
     }
@@ -110,7 +117,8 @@ export class DraDrivers implements PluginHandler {
     if (error !== undefined && !isRunning) return error
     // A force-deleted pod may still be using an older claim with the same name.
     const old = [...this.#prepared.values()].find(
-      candidate => candidate.claim.namespace === namespace && candidate.claim.name === name && candidate.claim.uid !== uid
+      candidate =>
+        candidate.claim.namespace === namespace && candidate.claim.name === name && candidate.claim.uid !== uid
     )
     if (old !== undefined) {
       return `old ResourceClaim with same name ${name} and different UID ${old.claim.uid} still exists (previous pod force-deleted?!)`
@@ -161,14 +169,23 @@ export class DraDrivers implements PluginHandler {
   }
 
   /** Returns the prepared devices of a claim. If `request` is set, only the devices of that request are included. */
-  devicesOf(namespace: string, name: string, request?: string): readonly { readonly driver: string; readonly device: PreparedDevice }[] {
-    const prepared = [...this.#prepared.values()].find(({ claim }) => claim.namespace === namespace && claim.name === name)
+  devicesOf(
+    namespace: string,
+    name: string,
+    request?: string
+  ): readonly { readonly driver: string; readonly device: PreparedDevice }[] {
+    const prepared = [...this.#prepared.values()].find(
+      ({ claim }) => claim.namespace === namespace && claim.name === name
+    )
     return [...(prepared?.devices ?? [])].flatMap(([driver, devices = []]) =>
       devices.filter(device => matchesRequest(device, request)).map(device => ({ driver, device }))
     )
   }
 
-  /** Returns the CDI environment variables of a claim, or an error message. Returns undefined if no driver prepared the claim. */
+  /**
+   * Returns the CDI environment variables of a claim, or an error message. Returns undefined if no driver prepared the
+   * claim.
+   */
   *environment(claim: ResourceClaim, request: string | undefined): Flow<Record<string, string> | string | undefined> {
     const prepared = this.#prepared.get(claim.metadata.uid ?? '')
     if (prepared === undefined || prepared.devices.size === 0) return undefined
@@ -180,12 +197,21 @@ export class DraDrivers implements PluginHandler {
   }
 
   /** Calls a driver for a single claim, and returns its result or an error message. */
-  *#callForClaim(driver: string, method: PluginMethod, claim: ClaimName): Flow<{ readonly devices?: readonly PreparedDevice[] } | string> {
+  *#callForClaim(
+    driver: string,
+    method: PluginMethod,
+    claim: ClaimName
+  ): Flow<{ readonly devices?: readonly PreparedDevice[] } | string> {
     const endpoint = this.#endpoints.get(driver)
     const verb = method.path.slice(method.path.lastIndexOf('/') + 1)
     if (endpoint === undefined) return `DRA driver ${driver} is not registered`
     const { socket, service } = endpoint
-    const response = yield* this.#rpc.invoke<ClaimResponses>(socket, methodOf(method, service), { claims: [claim] }, callTimeoutMs)
+    const response = yield* this.#rpc.invoke<ClaimResponses>(
+      socket,
+      methodOf(method, service),
+      { claims: [claim] },
+      callTimeoutMs
+    )
     if (!response.ok) return `${verb}: ${response.error.detail}`
     const claimResult = response.value.claims.find(({ key }) => key === claim.uid)
     if (claimResult === undefined) return `${verb} skipped 1 ResourceClaims`
@@ -195,4 +221,6 @@ export class DraDrivers implements PluginHandler {
 }
 
 const matchesRequest = ({ requestNames }: PreparedDevice, request: string | undefined): boolean =>
-  request === undefined || requestNames.length === 0 || requestNames.some(name => name === request || name.startsWith(`${request}/`))
+  request === undefined ||
+  requestNames.length === 0 ||
+  requestNames.some(name => name === request || name.startsWith(`${request}/`))

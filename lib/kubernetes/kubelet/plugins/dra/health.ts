@@ -48,7 +48,9 @@ export class DriverHealth {
   watch(driver: string, socket: string, offered: readonly string[]): void {
     const { ctx, gates } = this.#options
     this.forget(driver)
-    const service = gates.has('DRAAdvertisedHealthService') ? services.find(name => offered.includes(name)) : services.at(-1)
+    const service = gates.has('DRAAdvertisedHealthService')
+      ? services.find(name => offered.includes(name))
+      : services.at(-1)
     if (service === undefined || !gates.has('ResourceHealthStatus')) return
     const reports: Reports = new Map()
     this.#drivers.set(driver, { reports, run: ctx.run(this.#watch(socket, `/${service}/NodeWatchResources`, reports)) })
@@ -69,7 +71,8 @@ export class DriverHealth {
         for (;;) {
           const batch = yield* opened.value.next()
           if (batch.kind === 'end' || batch.kind === 'failed') break
-          if (batch.kind === 'items') for (const item of batch.items) this.#record(reports, driverCodec.decode('HealthReport', item))
+          if (batch.kind === 'items')
+            for (const item of batch.items) this.#record(reports, driverCodec.decode('HealthReport', item))
         }
       } catch (error) {
         ctx.log('health report is unreadable', { socket, why: String(error) })
@@ -92,7 +95,10 @@ export class DriverHealth {
         health: healthNames[health] ?? 'Unknown',
         ...(message && gates.has('ResourceHealthStatusMessage') && { message: truncate(message) })
       }
-      reports.set(key, { state, untilMs: ctx.nowMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000 })
+      reports.set(key, {
+        state,
+        untilMs: ctx.nowMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000
+      })
       isChanged ||= old?.health !== state.health || old.message !== state.message
     }
     if (isChanged) onHealthChange()

@@ -42,16 +42,31 @@ export interface HealthReport {
 
 const messages: MessageSchemas = {
   Nothing: [],
-  PluginInfo: [stringField(1, 'type'), stringField(2, 'name'), stringField(3, 'endpoint'), stringField(4, 'supportedVersions', 1)],
+  PluginInfo: [
+    stringField(1, 'type'),
+    stringField(2, 'name'),
+    stringField(3, 'endpoint'),
+    stringField(4, 'supportedVersions', 1)
+  ],
   RegistrationStatus: [[1, 'pluginRegistered', 'bool', 0], stringField(2, 'error')],
   Claim: [stringField(1, 'namespace'), stringField(2, 'uid'), stringField(3, 'name')],
   Claims: [repeatedMessageField(1, 'claims', 'Claim')],
-  Device: [stringField(1, 'requestNames', 1), stringField(2, 'poolName'), stringField(3, 'deviceName'), stringField(4, 'cdiDeviceIds', 1)],
+  Device: [
+    stringField(1, 'requestNames', 1),
+    stringField(2, 'poolName'),
+    stringField(3, 'deviceName'),
+    stringField(4, 'cdiDeviceIds', 1)
+  ],
   Prepared: [repeatedMessageField(1, 'devices', 'Device'), stringField(2, 'error')],
   PreparedOf: [stringField(1, 'key'), messageField(2, 'value', 'Prepared')],
   PreparedClaims: [repeatedMessageField(1, 'claims', 'PreparedOf')],
   DeviceName: [stringField(1, 'poolName'), stringField(2, 'deviceName')],
-  Health: [messageField(1, 'device', 'DeviceName'), [2, 'health', 'enum', 0], [4, 'timeoutSeconds', 'int64', 0], stringField(5, 'message')],
+  Health: [
+    messageField(1, 'device', 'DeviceName'),
+    [2, 'health', 'enum', 0],
+    [4, 'timeoutSeconds', 'int64', 0],
+    stringField(5, 'message')
+  ],
   HealthReport: [repeatedMessageField(1, 'devices', 'Health')],
   Unprepared: [stringField(1, 'error')],
   UnpreparedOf: [stringField(1, 'key'), messageField(2, 'value', 'Unprepared')],

@@ -21,7 +21,8 @@ function isSame(text: string, other: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b)
 }
 
-const md5 = (...parts: readonly (string | Buffer)[]): Buffer => parts.reduce((hash, part) => hash.update(part), createHash('md5')).digest()
+const md5 = (...parts: readonly (string | Buffer)[]): Buffer =>
+  parts.reduce((hash, part) => hash.update(part), createHash('md5')).digest()
 const alphabet = './0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const rounds = 1000
 
@@ -30,8 +31,10 @@ function apr1(password: string, salt: string): string {
   const passwordBytes = Buffer.from(password)
   const mixed = md5(passwordBytes, salt, passwordBytes)
   const first: Buffer[] = [passwordBytes, Buffer.from(`$apr1$${salt}`)]
-  for (let remaining = passwordBytes.length; remaining > 0; remaining -= 16) first.push(mixed.subarray(0, Math.min(16, remaining)))
-  for (let bits = passwordBytes.length; bits > 0; bits >>= 1) first.push((bits & 1) === 1 ? Buffer.from([0]) : passwordBytes.subarray(0, 1))
+  for (let remaining = passwordBytes.length; remaining > 0; remaining -= 16)
+    first.push(mixed.subarray(0, Math.min(16, remaining)))
+  for (let bits = passwordBytes.length; bits > 0; bits >>= 1)
+    first.push((bits & 1) === 1 ? Buffer.from([0]) : passwordBytes.subarray(0, 1))
   let last = md5(...first)
   for (let round = 0; round < rounds; round++) {
     const isOdd = (round & 1) === 1

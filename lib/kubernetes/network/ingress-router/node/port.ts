@@ -7,7 +7,12 @@ import * as https from 'node:https'
 import type * as net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { createResponseOnSocket, keepReadingRequest, switchProtocols, upgradeAwareRequestClass } from '../../../../io/http/node/index.js'
+import {
+  createResponseOnSocket,
+  keepReadingRequest,
+  switchProtocols,
+  upgradeAwareRequestClass
+} from '../../../../io/http/node/index.js'
 import {
   afterPartition,
   applyFaultsToOutgoing,
@@ -118,7 +123,9 @@ class Router {
           })
         )
     }
-    const moved = [...this.#listening].flatMap(([from, { at }]) => (at.moved ? [{ from, to: { address: at.address, port: at.port } }] : []))
+    const moved = [...this.#listening].flatMap(([from, { at }]) =>
+      at.moved ? [{ from, to: { address: at.address, port: at.port } }] : []
+    )
     return { moved }
   }
 
@@ -129,7 +136,9 @@ class Router {
         const server = create()
         server.maxConnections = connectionsMax
         server.once('error', reject)
-        server.listen(candidate, address, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
+        server.listen(candidate, address, () =>
+          resolve({ socket: server, port: (server.address() as net.AddressInfo).port })
+        )
       })
     const { addresses } = this.#network
     const requested = { transport: 'TCP', address: this.#table.address, port } as const
@@ -140,14 +149,18 @@ class Router {
     server.on('request', keepReadingRequest)
     server.on('request', (request, response) => this.#handleRequest(request, response, isSecure))
     server.on('upgrade', (request, socket, head) => this.#handleUpgrade(server, request, socket, head, isSecure))
-    this.#listening.set(port, { server, at: await serveOnHost(addresses, requested, { ...bound, close: () => server.close() }) })
+    this.#listening.set(port, {
+      server,
+      at: await serveOnHost(addresses, requested, { ...bound, close: () => server.close() })
+    })
   }
 
   #selectCertificate(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
     const [certificate] = [...bestHostMatches(this.#table.certificates, name), ...this.#table.certificates]
     if (certificate === undefined) return done(new Error(`no certificate for ${name}`))
     try {
-      const context = this.#contexts.get(certificate) ?? createSecureContext({ cert: certificate.certPem, key: certificate.keyPem })
+      const context =
+        this.#contexts.get(certificate) ?? createSecureContext({ cert: certificate.certPem, key: certificate.keyPem })
       this.#contexts.set(certificate, context)
       done(null, context)
     } catch (error) {
@@ -160,14 +173,22 @@ class Router {
     const { headers, url = '/', method = 'GET' } = request
     const routerRequest = { method, url, headers, client: this.#network.clientOf(request.socket).address, isSecure }
     const choice = this.#chooser.choose(this.#table.hosts, routerRequest)
-    return 'to' in choice ? { ...choice, headers: backendHeaders(request, routerRequest, choice.path.options ?? {}) } : choice
+    return 'to' in choice
+      ? { ...choice, headers: backendHeaders(request, routerRequest, choice.path.options ?? {}) }
+      : choice
   }
 
   /**
    * Handles an upgrade request. If the upgrade is declined, the connection returns to the server, and its next request
    * is checked like any other.
    */
-  #handleUpgrade(server: http.Server, request: http.IncomingMessage, socket: Duplex, head: Buffer, isSecure: boolean): void {
+  #handleUpgrade(
+    server: http.Server,
+    request: http.IncomingMessage,
+    socket: Duplex,
+    head: Buffer,
+    isSecure: boolean
+  ): void {
     if (!this.#upgradeSockets.has(socket)) {
       this.#upgradeSockets.add(socket)
       socket.on('error', () => undefined).on('close', () => this.#upgradeSockets.delete(socket))
@@ -177,8 +198,16 @@ class Router {
     this.#handleRequest(request, createResponseOnSocket(socket, request, serveNext), isSecure, socket)
   }
 
-  /** `socket` is set for an upgrade request. No further bytes of that connection are forwarded unless the backend responds with 101. */
-  #handleRequest(request: http.IncomingMessage, response: http.ServerResponse, isSecure: boolean, socket?: Duplex): void {
+  /**
+   * `socket` is set for an upgrade request. No further bytes of that connection are forwarded unless the backend
+   * responds with 101.
+   */
+  #handleRequest(
+    request: http.IncomingMessage,
+    response: http.ServerResponse,
+    isSecure: boolean,
+    socket?: Duplex
+  ): void {
     const decision = this.#decide(request, isSecure)
     if (!('to' in decision)) return respond(response, decision)
     const { to, path } = decision
@@ -193,7 +222,10 @@ class Router {
         applyFaultsToOutgoing(backendSocket, currentRoute, network.services)
       )
     }
-    response.once('close', afterPartition(network.services, currentRoute, forward, path.options?.answerMs ?? responseTimeoutMs))
+    response.once(
+      'close',
+      afterPartition(network.services, currentRoute, forward, path.options?.answerMs ?? responseTimeoutMs)
+    )
   }
 
   #forward(
@@ -205,11 +237,19 @@ class Router {
     const { to, path, extraResponseHeaders } = decision
     const { answerMs: timeout = responseTimeoutMs, isTls = false, bodyBytesMax = 0 } = path.options ?? {}
     const route = this.#network.resolveTarget('TCP', to, this.#table.address)
-    if (typeof route === 'string') return void respond(response, { status: 502, text: `${dialError(route, to).message}\n` })
+    if (typeof route === 'string')
+      return void respond(response, { status: 502, text: `${dialError(route, to).message}\n` })
     const headers = { ...decision.headers, ...connectionHeaders(request, socket !== undefined) }
-    const requestOptions = { ...connectionOptionsFor(route, isTls), method: request.method, path: decision.backendUrl, headers, timeout }
+    const requestOptions = {
+      ...connectionOptionsFor(route, isTls),
+      method: request.method,
+      path: decision.backendUrl,
+      headers,
+      timeout
+    }
     const backendRequest = tryRequest(isTls, requestOptions)
-    if (backendRequest instanceof Error) return void respond(response, { status: 400, text: `${backendRequest.message}\n` })
+    if (backendRequest instanceof Error)
+      return void respond(response, { status: 400, text: `${backendRequest.message}\n` })
     const fail = (status: number, message: string): void => {
       if (response.headersSent) response.destroy()
       else respond(response, { status, text: `${message}\n` })
@@ -231,7 +271,10 @@ class Router {
         return fail(502, `${backend}: ${informationalStatusError(101).message}`)
       }
       response.detachSocket(socket as net.Socket)
-      switchProtocols(socket, [...backendResponse.rawHeaders, ...Object.entries(encodeHeaders(extraResponseHeaders)).flat(2)])
+      switchProtocols(socket, [
+        ...backendResponse.rawHeaders,
+        ...Object.entries(encodeHeaders(extraResponseHeaders)).flat(2)
+      ])
       if (head.length > 0) upstream.unshift(head)
       joinStreams(socket, upstream.setTimeout(0))
     })
@@ -243,7 +286,8 @@ class Router {
     request.on('data', ({ length }: Buffer) => {
       const wasWithin = bodyBytes <= bodyBytesMax
       bodyBytes += length
-      if (bodyBytesMax > 0 && wasWithin && bodyBytes > bodyBytesMax) fail(413, `a request has at most ${bodyBytesMax} bytes`)
+      if (bodyBytesMax > 0 && wasWithin && bodyBytes > bodyBytesMax)
+        fail(413, `a request has at most ${bodyBytesMax} bytes`)
     })
     return request.pipe(backendRequest)
   }
@@ -265,7 +309,8 @@ function respond(response: http.ServerResponse, { status, headers = {}, text = '
 }
 
 /** The affinity cookie holds a hash, so that it does not reveal the endpoint's address. */
-const affinityKeyOf = ({ address, port }: SocketAddress): string => createHash('md5').update(`${address}:${port}`).digest('hex')
+const affinityKeyOf = ({ address, port }: SocketAddress): string =>
+  createHash('md5').update(`${address}:${port}`).digest('hex')
 
 /** Node throws if a path or header is invalid, and annotations can produce such values. */
 function tryRequest(isTls: boolean, options: http.RequestOptions): http.ClientRequest | Error {
@@ -287,12 +332,23 @@ const endToEndHeadersOf = (message: http.IncomingMessage): http.OutgoingHttpHead
 function connectionHeaders({ headers }: http.IncomingMessage, isUpgrade: boolean): http.OutgoingHttpHeaders {
   const { upgrade, 'content-length': length, 'transfer-encoding': coding } = headers
   if (isUpgrade) return { connection: 'upgrade', upgrade }
-  return coding !== undefined ? { 'transfer-encoding': coding } : length !== undefined ? { 'content-length': length } : {}
+  return coding !== undefined
+    ? { 'transfer-encoding': coding }
+    : length !== undefined
+      ? { 'content-length': length }
+      : {}
 }
 
-function responseHeaders(backendResponse: http.IncomingMessage, added: Forwarding['extraResponseHeaders']): http.OutgoingHttpHeaders {
+function responseHeaders(
+  backendResponse: http.IncomingMessage,
+  added: Forwarding['extraResponseHeaders']
+): http.OutgoingHttpHeaders {
   const cookies = [backendResponse.headers['set-cookie'] ?? [], added['set-cookie'] ?? []].flat()
-  return { ...endToEndHeadersOf(backendResponse), ...encodeHeaders(added), ...(cookies.length > 0 && { 'set-cookie': cookies }) }
+  return {
+    ...endToEndHeadersOf(backendResponse),
+    ...encodeHeaders(added),
+    ...(cookies.length > 0 && { 'set-cookie': cookies })
+  }
 }
 
 function backendHeaders(

@@ -10,7 +10,12 @@ export interface Coverage {
   /** The number of processes that wrote data. */
   readonly processes: number
   /** The functions that no run reached, the largest first. */
-  readonly unreached: readonly { readonly name: string; readonly file: string; readonly line: number; readonly statements: number }[]
+  readonly unreached: readonly {
+    readonly name: string
+    readonly file: string
+    readonly line: number
+    readonly statements: number
+  }[]
   /** The folder with the data, for `go tool covdata`. */
   readonly directory?: string
 }
@@ -49,7 +54,12 @@ export function summarizeCoverage(binaries: readonly MeasuredBinary[]): Omit<Cov
     covered: sum(all.flatMap(({ blocks, hasRun }) => blocks.filter((_, at) => hasRun[at]))),
     unreached: all
       .filter(({ blocks, hasRun }) => sum(blocks) > 0 && !hasRun.includes(true))
-      .map(each => ({ name: each.name.replace(/^\*/, ''), file: pathInModule(each), line: each.line, statements: sum(each.blocks) }))
+      .map(each => ({
+        name: each.name.replace(/^\*/, ''),
+        file: pathInModule(each),
+        line: each.line,
+        statements: sum(each.blocks)
+      }))
       .sort((a, b) => b.statements - a.statements)
   }
 }

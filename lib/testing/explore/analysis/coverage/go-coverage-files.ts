@@ -1,4 +1,5 @@
-// Reads, merges and writes the files that a Go program built with `-cover` leaves in GOCOVERDIR. Go's internal/coverage/defs.go defines them.
+// Reads, merges and writes the files that a Go program built with `-cover` leaves in GOCOVERDIR. Go's
+// internal/coverage/defs.go defines them.
 //
 // A file that is damaged or has an unknown version causes an error, and never a wrong figure.
 
@@ -78,7 +79,9 @@ export function parseGoMetadata(bytes: Uint8Array): GoMetadata {
   reader.take(8) // The position of a string table that functions do not use.
   const [mode, granularity] = reader.take(8)
   if (granularity !== perBlock) throw new Error('its format is not known')
-  const functions = reader.list(packages, () => reader.integer(8)).flatMap((start, index) => readPackage(reader, start, index))
+  const functions = reader
+    .list(packages, () => reader.integer(8))
+    .flatMap((start, index) => readPackage(reader, start, index))
   return { hash, countMax: mode === setMode ? 1 : 2 ** 32 - 1, functions }
 }
 
@@ -110,7 +113,9 @@ export function addGoCounters(earlier: GoCounters, bytes: Uint8Array, { countMax
   const sum = new Map(earlier)
   for (let index = 0; index < functions; index++) {
     const [count, key] = [reader.varint(), `${reader.varint()} ${reader.varint()}`]
-    const counts = reader.list(count, () => reader.varint()).map((value, at) => Math.min(countMax, value + (sum.get(key)?.[at] ?? 0)))
+    const counts = reader
+      .list(count, () => reader.varint())
+      .map((value, at) => Math.min(countMax, value + (sum.get(key)?.[at] ?? 0)))
     sum.set(key, counts)
   }
   reader.take(footerBytes)
@@ -118,7 +123,8 @@ export function addGoCounters(earlier: GoCounters, bytes: Uint8Array, { countMax
   return sum
 }
 
-const wordsOf = (...values: number[]): number[] => values.flatMap(value => [0, 8, 16, 24].map(shift => (value >>> shift) & 255))
+const wordsOf = (...values: number[]): number[] =>
+  values.flatMap(value => [0, 8, 16, 24].map(shift => (value >>> shift) & 255))
 const varintOf = (value: number): number[] => (value < 128 ? [value] : [(value & 127) | 128, ...varintOf(value >>> 7)])
 
 /** The file omits the program's arguments, which may contain secrets. */

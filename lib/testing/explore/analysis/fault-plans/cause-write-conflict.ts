@@ -1,5 +1,5 @@
-// `conflict` plans let someone else change an object just before the operator writes it. They find conflicts that are dropped or retried
-// wrongly. A write without a resource version cannot conflict, so it gets no plan.
+// `conflict` plans let someone else change an object just before the operator writes it. They find conflicts that are
+// dropped or retried wrongly. A write without a resource version cannot conflict, so it gets no plan.
 
 import { requestKey } from '../reference-run-outline.js'
 import { type Planner, plannedWrites } from './draft-plan.js'
@@ -8,7 +8,8 @@ export const planConflicts: Planner = outline =>
   plannedWrites(outline)
     .filter(
       ({ step, write, isRoutine }) =>
-        !isRoutine && outline.steps.some(candidate => candidate.name === step && candidate.versioned.includes(requestKey(write)))
+        !isRoutine &&
+        outline.steps.some(candidate => candidate.name === step && candidate.versioned.includes(requestKey(write)))
     )
     .map(({ phrase, isRoutine: _, ...planned }) => ({
       ...planned,

@@ -1,4 +1,5 @@
-// `break` plans end all watches just before a step, in each way that a watch can end. They find operators that stop receiving events.
+// `break` plans end all watches just before a step, in each way that a watch can end. They find operators that stop
+// receiving events.
 
 import { appliedSteps, type Planner } from './draft-plan.js'
 
@@ -8,8 +9,16 @@ const watchEndings = [
     text: "the operator's watch connections are reset",
     why: 'A connection breaks when an API server or a load balancer restarts.'
   },
-  { how: 'end', text: "the operator's watches are closed normally", why: 'An API server ends every watch within an hour.' },
-  { how: 'expire', text: "the operator's watches end with 410 Gone", why: 'An API server ends a watch that has fallen behind its cache.' },
+  {
+    how: 'end',
+    text: "the operator's watches are closed normally",
+    why: 'An API server ends every watch within an hour.'
+  },
+  {
+    how: 'expire',
+    text: "the operator's watches end with 410 Gone",
+    why: 'An API server ends a watch that has fallen behind its cache.'
+  },
   {
     how: 'silence',
     text: "the operator's watches go silent and are closed later",

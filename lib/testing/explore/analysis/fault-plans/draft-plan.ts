@@ -1,4 +1,5 @@
-// A draft is a plan that has no id or position yet. Each kind of plan has a planner, which is a function that returns drafts.
+// A draft is a plan that has no id or position yet. Each kind of plan has a planner, which is a function that returns
+// drafts.
 
 import type { Plan, RequestSelector } from '../fault-plan.js'
 import { type RunOutline, requestKey, type StepOutline } from '../reference-run-outline.js'
@@ -41,7 +42,10 @@ export function plannedWrites({ steps }: RunOutline): PlannedWrite[] {
 }
 
 export function describeRequest({ verb, resource, namespace, name, nth }: RequestSelector): string {
-  const ordinal = nth === 1 ? '' : `${nth}${nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th')} `
+  const ordinal =
+    nth === 1
+      ? ''
+      : `${nth}${nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th')} `
   return `its ${ordinal}${verb} of ${resource} ${namespacedName(namespace, name)}`.trimEnd()
 }
 
@@ -53,7 +57,10 @@ export interface WatchTarget extends Pick<PlanDraft, 'idParts'> {
   readonly isWritten: boolean
 }
 
-/** Resources that only Kubernetes changes in a step, such as garbage-collected children, share one plan if there are many. */
+/**
+ * Resources that only Kubernetes changes in a step, such as garbage-collected children, share one plan if there are
+ * many.
+ */
 export function watchTargetsOf(step: StepOutline, resources: readonly string[]): WatchTarget[] {
   const isWritten = (resource: string): boolean =>
     step.applied.includes(resource) || step.writes.some(write => write.resource.split('/')[0] === resource)
@@ -66,7 +73,9 @@ export function watchTargetsOf(step: StepOutline, resources: readonly string[]):
     isWritten: isWritten(resource)
   }))
   const phrase = `each of the operator's watches on ${others.map(shortResource).sort().join(', ')}`
-  return separate === resources ? targets : [...targets, { resource: others.join(), idParts: ['others'], phrase, isWritten: false }]
+  return separate === resources
+    ? targets
+    : [...targets, { resource: others.join(), idParts: ['others'], phrase, isWritten: false }]
 }
 
 const separateWatchesMax = 3

@@ -1,11 +1,17 @@
-// `drift` plans delete or edit an object that the operator created. They find children that the operator does not restore.
+// `drift` plans delete or edit an object that the operator created. They find children that the operator does not
+// restore.
 
 import type { CreatedChild } from '../reference-run-outline.js'
 import { namespacedName, shortResource } from '../request-classification.js'
 import type { PlanDraft, Planner } from './draft-plan.js'
 
 /** Deleting these destroys their data or contents, which no operator can restore. */
-const irreplaceable = ['persistentvolumeclaims', 'persistentvolumes', 'namespaces', 'customresourcedefinitions.apiextensions.k8s.io']
+const irreplaceable = [
+  'persistentvolumeclaims',
+  'persistentvolumes',
+  'namespaces',
+  'customresourcedefinitions.apiextensions.k8s.io'
+]
 const why = 'People and other controllers delete and edit objects that they do not own.'
 
 export const planDrift: Planner = ({ steps }) => {
@@ -24,7 +30,10 @@ export const planDrift: Planner = ({ steps }) => {
       why
     })
     const path = editableField(child)
-    return [draftOf('delete', 'someone deletes'), ...(path ? [draftOf('edit', `someone changes ${path.join('.')} of`, path)] : [])]
+    return [
+      draftOf('delete', 'someone deletes'),
+      ...(path ? [draftOf('edit', `someone changes ${path.join('.')} of`, path)] : [])
+    ]
   })
 }
 

@@ -1,4 +1,5 @@
-// `leader` plans block the operator's lease renewals, so that a second process takes over. They find old leaders that keep writing.
+// `leader` plans block the operator's lease renewals, so that a second process takes over. They find old leaders that
+// keep writing.
 
 import { appliedSteps, type Planner } from './draft-plan.js'
 

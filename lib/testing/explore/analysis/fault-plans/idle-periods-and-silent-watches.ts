@@ -1,6 +1,7 @@
 // These plans take hours of the cluster's time, so they exist only for an operator that follows its clock.
 //
-// `rest` plans let time pass after a step, and find timers that do harm. The `silent` plan finds watches that have no timeout.
+// `rest` plans let time pass after a step, and find timers that do harm. The `silent` plan finds watches that have no
+// timeout.
 
 import { appliedSteps, type Planner } from './draft-plan.js'
 

@@ -1,4 +1,5 @@
-// `kill` plans kill the operator between two writes. They find work that is only finished by the reconcile that started it.
+// `kill` plans kill the operator between two writes. They find work that is only finished by the reconcile that started
+// it.
 
 import { type Planner, plannedWrites } from './draft-plan.js'
 

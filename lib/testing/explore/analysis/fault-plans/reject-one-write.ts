@@ -1,4 +1,5 @@
-// `refuse` plans fail one write once. They find ignored errors, and retries that take a different path from the first attempt.
+// `refuse` plans fail one write once. They find ignored errors, and retries that take a different path from the first
+// attempt.
 
 import { type Planner, plannedWrites } from './draft-plan.js'
 

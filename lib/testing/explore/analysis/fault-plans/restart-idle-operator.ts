@@ -1,4 +1,5 @@
-// `restart` plans restart the idle operator. They find missed work, repeated work, and state that is kept only in memory.
+// `restart` plans restart the idle operator. They find missed work, repeated work, and state that is kept only in
+// memory.
 
 import { appliedSteps, type Planner } from './draft-plan.js'
 

@@ -1,4 +1,5 @@
-// `old-list` plans give a restarted operator a stale list of one kind. They find deletions based on stale data that hit a new object.
+// `old-list` plans give a restarted operator a stale list of one kind. They find deletions based on stale data that hit
+// a new object.
 //
 // Only a list with `resourceVersion=0` may be stale, so an operator that uses consistent lists gets no such plan.
 
@@ -15,7 +16,8 @@ export const planStaleLists: Planner = outline => {
     step.changed
       .filter(resource => step.listedAtAnyVersion.includes(resource))
       .flatMap(resource => {
-        if (!step.applied.includes(resource)) return step.role === 'user' ? [draftOf(step, resource, step, 'before', 3)] : []
+        if (!step.applied.includes(resource))
+          return step.role === 'user' ? [draftOf(step, resource, step, 'before', 3)] : []
         const earlier = steps.slice(0, index + 1).filter(({ applied }) => applied.includes(resource))
         return earlier.slice(-stepsBackMax).flatMap(pastStep => staleListDrafts(step, resource, pastStep))
       })
@@ -28,9 +30,16 @@ export const planStaleLists: Planner = outline => {
  */
 function staleListDrafts(step: StepOutline, resource: string, pastStep: StepOutline): PlanDraft[] {
   const before = draftOf(step, resource, pastStep, 'before', pastStep === step && step.role === 'user' ? 1 : 2)
-  // Without a finalizer the object disappears at once, so the list right after the deletion equals the list before the next step.
+  // Without a finalizer the object disappears at once, so the list right after the deletion equals the list before the
+  // next step.
   if (pastStep.role === 'delete' && !pastStep.waitsForFinalizer) return [before]
-  const applied = draftOf(step, resource, pastStep, 'applied', pastStep.role !== 'delete' ? 3 : step.role === 'again' ? 0 : 1)
+  const applied = draftOf(
+    step,
+    resource,
+    pastStep,
+    'applied',
+    pastStep.role !== 'delete' ? 3 : step.role === 'again' ? 0 : 1
+  )
   return [applied, ...(pastStep.role === 'delete' ? [withCatchUpDuringWrite(applied)] : []), before]
 }
 

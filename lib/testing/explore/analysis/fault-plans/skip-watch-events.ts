@@ -1,4 +1,5 @@
-// `gap` plans make a watch miss events and end with 410, forcing a relist. They find code that must see every event, especially deletions.
+// `gap` plans make a watch miss events and end with 410, forcing a relist. They find code that must see every event,
+// especially deletions.
 
 import { appliedSteps, missableSteps, type PlanDraft, type Planner, watchTargetsOf } from './draft-plan.js'
 
@@ -19,7 +20,9 @@ export const planWatchGaps: Planner = outline => [
   ...appliedSteps(outline).flatMap(step => {
     const { name, role, changed, deleted, applied } = step
     // A relist delivers missed creations and updates just as a delayed watch does, and `late` plans cover those.
-    const resources = changed.filter(resource => deleted.includes(resource) || (applied.includes(resource) && role !== 'again'))
+    const resources = changed.filter(
+      resource => deleted.includes(resource) || (applied.includes(resource) && role !== 'again')
+    )
     return watchTargetsOf(step, resources).map(
       ({ resource, idParts, phrase }): PlanDraft => ({
         kind: 'gap',

@@ -1,5 +1,5 @@
-// `upgrade` plans run the steps under the operator's old version, and then let the new one take over. They find state that the new version
-// does not migrate, and pods that it restarts.
+// `upgrade` plans run the steps under the operator's old version, and then let the new one take over. They find state
+// that the new version does not migrate, and pods that it restarts.
 
 import type { Planner } from './draft-plan.js'
 

@@ -12,7 +12,8 @@ import { childSchemaOf, type FieldSchema } from './schema.js'
 const countMax = 5
 const enumValuesMax = 6
 const depthMax = 8
-const nonCountNamePattern = /port|sec(ond)?s?$|ms$|millis|minutes|hours|days|timeout|interval|period|bytes|percent|uid|gid|user|group/i
+const nonCountNamePattern =
+  /port|sec(ond)?s?$|ms$|millis|minutes|hours|days|timeout|interval|period|bytes|percent|uid|gid|user|group/i
 const valuesByFormat: Readonly<Record<string, readonly string[]>> = {
   'date-time': ['2030-01-01T00:00:00Z', '2030-01-02T00:00:00Z'],
   date: ['2030-01-01', '2030-01-02'],
@@ -29,19 +30,33 @@ const valuesByName: readonly (readonly [RegExp, readonly string[]])[] = [
 ]
 const defaultStrings = ['kabuki-a', 'kabuki-b']
 /** Strings in various formats, which are tried in case the schema's `pattern` rejects the default strings. */
-const fallbackStrings = ['kabuki', '2', '10s', '1Gi', '50%', '1.2.3', 'v1.2.3', '/kabuki', 'https://example.com', '192.0.2.0/24']
+const fallbackStrings = [
+  'kabuki',
+  '2',
+  '10s',
+  '1Gi',
+  '50%',
+  '1.2.3',
+  'v1.2.3',
+  '/kabuki',
+  'https://example.com',
+  '192.0.2.0/24'
+]
 
 /** Returns the values to try, best first. It is empty for objects, arrays and fields without a type. */
 export function scalarCandidates(name: string, schema: FieldSchema, current: unknown): readonly unknown[] {
-  if (schema.enum !== undefined) return schema.enum.filter(value => value !== null && value !== '').slice(0, enumValuesMax)
+  if (schema.enum !== undefined)
+    return schema.enum.filter(value => value !== null && value !== '').slice(0, enumValuesMax)
   if (schema.type === 'boolean') return [true, false]
   if (schema.type === 'integer' || schema.type === 'number' || schema['x-kubernetes-int-or-string'] === true)
     return numberCandidates(name, schema, typeof current === 'number' ? current : undefined)
   if (schema.type !== 'string') return []
   const byName = valuesByName.find(([pattern]) => pattern.test(name))?.[1]
   // A name that the sample already has may be that of an object that the operator creates.
-  const typical = valuesByFormat[schema.format ?? ''] ?? byName?.filter(value => current === undefined || value !== emptyObjectName)
-  const similar = typeof current === 'string' && /\d/.test(current) ? [bumpLastNumber(current, 1), bumpLastNumber(current, 2)] : []
+  const typical =
+    valuesByFormat[schema.format ?? ''] ?? byName?.filter(value => current === undefined || value !== emptyObjectName)
+  const similar =
+    typeof current === 'string' && /\d/.test(current) ? [bumpLastNumber(current, 1), bumpLastNumber(current, 2)] : []
   return [...similar, ...(typical ?? defaultStrings), ...(schema.pattern === undefined ? [] : fallbackStrings)]
 }
 
@@ -50,7 +65,8 @@ function numberCandidates(
   { minimum, maximum = Number.POSITIVE_INFINITY }: FieldSchema,
   current: number | undefined
 ): number[] {
-  const from = current ?? (/port$/i.test(name) ? 30_100 : nonCountNamePattern.test(name) ? Math.min(30, maximum - 2) : 1)
+  const from =
+    current ?? (/port$/i.test(name) ? 30_100 : nonCountNamePattern.test(name) ? Math.min(30, maximum - 2) : 1)
   const first = Math.max(from + 1, minimum ?? 0)
   const limit = nonCountNamePattern.test(name) ? maximum : Math.min(maximum, Math.max(countMax, (current ?? 0) + 2))
   // Offer two consecutive numbers, because some systems accept only an odd number of members.
@@ -60,7 +76,8 @@ function numberCandidates(
 /** Returns a small value with the required fields. It may not be valid. */
 export function minimalValueOf(name: string, schema: FieldSchema | undefined, depth = 0): unknown {
   if (schema === undefined || depth > depthMax) return {}
-  // A pod template that the sample lacks is merged into the operator's own. A container would hide that another field has no effect.
+  // A pod template that the sample lacks is merged into the operator's own. A container would hide that another field
+  // has no effect.
   if (name === 'containers' && depth > 0 && schema.type === 'array') return []
   if (schema.type === 'array') return [minimalValueOf(name, schema.items, depth + 1)]
   if (schema.type !== 'object') return schema.default ?? scalarCandidates(name, schema, undefined)[0] ?? {}
@@ -69,5 +86,7 @@ export function minimalValueOf(name: string, schema: FieldSchema | undefined, de
   const spec = childSchemaOf(schema, 'spec') ?? {}
   if (isClaimSpecSchema(spec) && childSchemaOf(childSchemaOf(schema, 'metadata'), 'name') !== undefined)
     return { metadata: { name: 'data' }, spec: minimalValueOf('spec', spec) }
-  return Object.fromEntries((schema.required ?? []).map(field => [field, minimalValueOf(field, childSchemaOf(schema, field), depth + 1)]))
+  return Object.fromEntries(
+    (schema.required ?? []).map(field => [field, minimalValueOf(field, childSchemaOf(schema, field), depth + 1)])
+  )
 }

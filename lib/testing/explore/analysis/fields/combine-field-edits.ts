@@ -1,7 +1,8 @@
-// Combines the edits of Kubernetes' own settings into a few large ones, for a schema with more fields than a time limit allows.
+// Combines the edits of Kubernetes' own settings into a few large ones, for a schema with more fields than a time limit
+// allows.
 //
-// One such update shows every setting that the operator never copies or never removes. It cannot replace the single edits,
-// because one field that the operator notices makes it copy the others too.
+// One such update shows every setting that the operator never copies or never removes. It cannot replace the single
+// edits, because one field that the operator notices makes it copy the others too.
 
 import { type ApiObject, deepEqual } from '../../../../kubernetes/object/index.js'
 import { addToMultimap } from '../../../../runtime/std/index.js'
@@ -18,7 +19,10 @@ export function combineFieldEdits(sample: ApiObject, schema: FieldSchema, edits:
   for (const edit of edits.length < editsMin ? [] : edits) {
     const { path, values, group } = edit
     // The values that kabuki makes up for the required fields of a parent could break the whole group.
-    if (group !== undefined && deepEqual(applyFieldEdit(sample, schema, path, values[0]), withValue(sample, path, values[0])))
+    if (
+      group !== undefined &&
+      deepEqual(applyFieldEdit(sample, schema, path, values[0]), withValue(sample, path, values[0]))
+    )
       addToMultimap(groups, `${group} ${rootOf(sample, path)}`, edit)
   }
   return [...groups.values()]
@@ -28,7 +32,13 @@ export function combineFieldEdits(sample: ApiObject, schema: FieldSchema, edits:
       const root = rootOf(sample, path)
       const edited = members.reduce((object, member) => withValue(object, member.path, member.values[0]), sample)
       const rank = root.length === 1 ? -edits.length : -members.length
-      return { path: root, how: `all-${group}`, values: [root.reduce(childOf, edited)], members: members.map(member => member.path), rank }
+      return {
+        path: root,
+        how: `all-${group}`,
+        values: [root.reduce(childOf, edited)],
+        members: members.map(member => member.path),
+        rank
+      }
     })
     .sort((a, b) => a.rank - b.rank)
     .slice(0, groupsMax)

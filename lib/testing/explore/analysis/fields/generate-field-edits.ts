@@ -18,7 +18,10 @@ type SingleEdit = 'set' | 'change' | 'remove' | 'empty' | 'zero' | 'break'
 
 export interface FieldEdit {
   readonly path: FieldPath
-  /** `change` goes from one generated value to another if the sample lacks the field. `break` uses a value with which no pod can run. */
+  /**
+   * `change` goes from one generated value to another if the sample lacks the field. `break` uses a value with which no
+   * pod can run.
+   */
   readonly how: SingleEdit | `all-${SettingGroup}`
   /** The values to choose from, best first. Undefined removes the field. */
   readonly values: readonly unknown[]
@@ -54,7 +57,14 @@ interface Field {
 export const editsMax = 2_000
 const depthMax = 12
 const nonSpecFields = ['apiVersion', 'kind', 'metadata', 'status']
-const rankPenalties: Readonly<Record<SingleEdit, number>> = { set: 0, break: 0, change: 0, remove: 0, empty: 1, zero: 3 }
+const rankPenalties: Readonly<Record<SingleEdit, number>> = {
+  set: 0,
+  break: 0,
+  change: 0,
+  remove: 0,
+  empty: 1,
+  zero: 3
+}
 
 export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): FieldEdit[] {
   const root = { path: [], schema, value: sample, isRequired: true, absentParents: 0 }
@@ -65,11 +75,13 @@ export function generateFieldEdits(sample: ApiObject, schema: FieldSchema): Fiel
   const counts = new Map<string, number>()
   const countEarlier = (key: string): number => counts.set(key, (counts.get(key) ?? -1) + 1).get(key) as number
   const penaltyOf = ({ path, how }: FieldEdit): number =>
-    countEarlier(`${how} ${nameOf(path)}`) / 2 + (path.length > 2 ? countEarlier(`${how} in ${path.slice(0, -1)}`) / 4 : 0)
+    countEarlier(`${how} ${nameOf(path)}`) / 2 +
+    (path.length > 2 ? countEarlier(`${how} in ${path.slice(0, -1)}`) / 4 : 0)
   return edits.map(edit => ({ ...edit, rank: edit.rank + penaltyOf(edit) })).sort(byRank)
 }
 
-const isSwitch = (name: string, schema: FieldSchema | undefined): boolean => /^enabled?$/.test(name) && schema?.type === 'boolean'
+const isSwitch = (name: string, schema: FieldSchema | undefined): boolean =>
+  /^enabled?$/.test(name) && schema?.type === 'boolean'
 
 /** Returns the path of an object's `enabled` field, unless that is true. */
 function findSwitchThatIsOff({ path, schema, value }: Field): FieldPath | undefined {
@@ -105,19 +117,24 @@ function editsWithin(field: Field): FieldEdit[] {
   const current = value ?? schema.default
   const known = knownValuesOf(nameOf(path), schema, current ?? field.implied)
   const rank = rankOf(field, known !== undefined)
-  const isSetting = isKubernetesSetting(path) && (isSwitch(nameOf(path), schema) || (known !== undefined && switchPath === undefined))
+  const isSetting =
+    isKubernetesSetting(path) && (isSwitch(nameOf(path), schema) || (known !== undefined && switchPath === undefined))
   const isSwitchedOff = switchPath !== undefined && !deepEqual(switchPath, path)
   const edit = (how: SingleEdit, values: readonly unknown[], overrides?: Partial<FieldEdit>): FieldEdit => ({
     ...{ path, how, values, rank: rank + rankPenalties[how] + (isSwitchedOff ? 2 : 0) },
     ...(isSetting && { isKubernetesSetting: true }),
     ...overrides
   })
-  const childEdits = known === undefined ? childSegmentsOf(field).flatMap(segment => editsWithin(childField(field, segment))) : []
-  const values = [...new Set(known?.working ?? candidateValuesOf(field))].filter(candidate => !deepEqual(candidate, current))
+  const childEdits =
+    known === undefined ? childSegmentsOf(field).flatMap(segment => editsWithin(childField(field, segment))) : []
+  const values = [...new Set(known?.working ?? candidateValuesOf(field))].filter(
+    candidate => !deepEqual(candidate, current)
+  )
   if (childEdits.length + values.length === 0) return []
   const guess = known === undefined && isText(schema) ? { isGuess: true as const } : {}
   const group = known !== undefined && !isSwitchedOff && settingGroupOf(nameOf(path), values[0])
-  const mayBeZero = schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
+  const mayBeZero =
+    schema.type === 'integer' && schema.enum === undefined && (schema.minimum ?? 0) <= 0 && current !== 0
   return [
     values.length > 0 && edit(value === undefined ? 'set' : 'change', values, group ? { group } : guess),
     // Each value of an enum selects other code.
@@ -142,7 +159,8 @@ function editsWithin(field: Field): FieldEdit[] {
 
 const valueSchemaOf = (schema: FieldSchema): FieldSchema | undefined => schema.items ?? entrySchemaOf(schema)
 
-const isText = (schema: FieldSchema): boolean => (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
+const isText = (schema: FieldSchema): boolean =>
+  (valueSchemaOf(schema) ?? schema).type === 'string' && schema.enum === undefined
 
 /** Returns the children of a field that are edited. In a list or a map of objects, only the first is edited. */
 function childSegmentsOf({ schema, value }: Field): FieldPath {
@@ -157,7 +175,9 @@ function candidateValuesOf({ path, schema, value }: Field): readonly unknown[] {
   const entrySchema = valueSchemaOf(schema)
   if (entrySchema === undefined) return scalarCandidates(name, schema, current)
   const entries =
-    entrySchema.type === 'object' ? [createExtraItem(name, entrySchema, current)] : scalarCandidates(name, entrySchema, undefined)
+    entrySchema.type === 'object'
+      ? [createExtraItem(name, entrySchema, current)]
+      : scalarCandidates(name, entrySchema, undefined)
   if (schema.type !== 'array') return entries.map(entry => ({ ...(isMap(current) ? current : {}), kabuki: entry }))
   const items = Array.isArray(current) ? current : []
   return entries.filter(entry => !items.some(item => deepEqual(item, entry))).map(entry => [...items, entry])

@@ -1,4 +1,5 @@
-// Recognizes Kubernetes' own types inside a spec, by their names and shapes, and supplies values that make sense for them.
+// Recognizes Kubernetes' own types inside a spec, by their names and shapes, and supplies values that make sense for
+// them.
 //
 // A schema cannot tell that a toleration needs a matching operator, or that an affinity must fit a node.
 
@@ -19,7 +20,8 @@ interface KnownType {
 
 const isText = ({ type }: FieldSchema): boolean => type === 'string'
 const isTextMap = ({ additionalProperties: value }: FieldSchema): boolean => typeof value === 'object' && isText(value)
-const isListOf = ({ items }: FieldSchema, ...names: readonly string[]): boolean => items !== undefined && hasProperties(items, ...names)
+const isListOf = ({ items }: FieldSchema, ...names: readonly string[]): boolean =>
+  items !== undefined && hasProperties(items, ...names)
 const listOf = (current: unknown): readonly unknown[] => (Array.isArray(current) ? current : [])
 const mapOf = (current: unknown): object => (isMap(current) ? current : {})
 const twoVariants = (make: (word: string, count: number) => unknown): KnownValues => ({
@@ -42,7 +44,8 @@ export const bumpLastNumber = (text: string, count: number): string =>
   /\d/.test(text) ? text.replace(/\d+(?=\D*$)/, digits => String(Number(digits) + count)) : `${text}-${count + 1}`
 
 function imageValues(current: unknown): KnownValues {
-  const [, name = '', tag = '1.0.0'] = /^(.*?)(?::([^:/@]*))?(?:@.*)?$/.exec(String(current ?? 'example.com/kabuki')) ?? []
+  const [, name = '', tag = '1.0.0'] =
+    /^(.*?)(?::([^:/@]*))?(?:@.*)?$/.exec(String(current ?? 'example.com/kabuki')) ?? []
   return { ...twoVariants((_, count) => `${name}:${bumpLastNumber(tag, count)}`), broken: `${name}:${missingTag}` }
 }
 
@@ -52,7 +55,10 @@ const knownTypes: readonly KnownType[] = [
   { matches: (name, schema) => /image$/i.test(name) && isText(schema), values: imageValues },
   {
     matches: (name, schema) => /^(version|tag)$|imageTag$/.test(name) && isText(schema) && schema.enum === undefined,
-    values: current => ({ ...twoVariants((_, count) => bumpLastNumber(String(current ?? '1.0.0'), count)), broken: missingTag })
+    values: current => ({
+      ...twoVariants((_, count) => bumpLastNumber(String(current ?? '1.0.0'), count)),
+      broken: missingTag
+    })
   },
   {
     matches: (_, schema) => hasProperties(schema, 'limits', 'requests'),
@@ -95,7 +101,8 @@ const knownTypes: readonly KnownType[] = [
   },
   {
     matches: (_, schema) => hasProperties(schema, 'httpGet', 'tcpSocket', 'periodSeconds'),
-    values: current => twoVariants((_, count) => ({ ...mapOf(current ?? { exec: { command: ['true'] } }), timeoutSeconds: 20 + count }))
+    values: current =>
+      twoVariants((_, count) => ({ ...mapOf(current ?? { exec: { command: ['true'] } }), timeoutSeconds: 20 + count }))
   },
   {
     matches: (name, schema) => /nodeSelector$/i.test(name) && isTextMap(schema),
@@ -105,25 +112,39 @@ const knownTypes: readonly KnownType[] = [
     matches: (name, schema) => /(labels|annotations)$/i.test(name) && name !== 'matchLabels' && isTextMap(schema),
     values: current => twoVariants(word => ({ ...mapOf(current), 'example.com/kabuki': word }))
   },
-  { matches: (name, schema) => /pullPolicy$/i.test(name) && isText(schema), values: () => ({ working: ['Always', 'IfNotPresent'] }) },
+  {
+    matches: (name, schema) => /pullPolicy$/i.test(name) && isText(schema),
+    values: () => ({ working: ['Always', 'IfNotPresent'] })
+  },
   {
     matches: (name, schema) => /^storageClass(Name)?$/.test(name) && isText(schema),
     values: () => ({ working: [secondStorageClass, 'standard'] })
   },
-  { matches: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema), values: () => ({ working: ['default'] }) },
-  { matches: (name, schema) => name === 'priorityClassName' && isText(schema), values: () => ({ working: ['system-cluster-critical'] }) },
+  {
+    matches: (name, schema) => /^serviceAccount(Name)?$/.test(name) && isText(schema),
+    values: () => ({ working: ['default'] })
+  },
+  {
+    matches: (name, schema) => name === 'priorityClassName' && isText(schema),
+    values: () => ({ working: ['system-cluster-critical'] })
+  },
   {
     matches: (name, schema) => /serviceType$/i.test(name) && isText(schema) && schema.enum === undefined,
     values: () => ({ working: ['NodePort', 'ClusterIP'] })
   },
   {
     matches: (name, schema) =>
-      /(storage|size|memory|cpu|capacity)$/i.test(name) && (isText(schema) || schema.pattern?.includes('KMGTPE') === true),
-    values: current => twoVariants((_, count) => (current === undefined ? `${count}Gi` : bumpLastNumber(String(current), count)))
+      /(storage|size|memory|cpu|capacity)$/i.test(name) &&
+      (isText(schema) || schema.pattern?.includes('KMGTPE') === true),
+    values: current =>
+      twoVariants((_, count) => (current === undefined ? `${count}Gi` : bumpLastNumber(String(current), count)))
   }
 ]
 
-/** Returns the values to try if the field has a known Kubernetes type. `current` is the sample's value, or the schema's default. */
+/**
+ * Returns the values to try if the field has a known Kubernetes type. `current` is the sample's value, or the schema's
+ * default.
+ */
 export const knownValuesOf = (name: string, schema: FieldSchema, current: unknown): KnownValues | undefined =>
   knownTypes.find(type => type.matches(name, schema))?.values(current)
 
@@ -134,9 +155,21 @@ export const knownValuesOf = (name: string, schema: FieldSchema, current: unknow
 const embeddedTypes: readonly { readonly has: readonly string[]; readonly tried: readonly string[] }[] = [
   {
     has: ['containers', 'restartPolicy', 'hostNetwork', 'dnsPolicy'],
-    tried: ['containers', 'affinity', 'tolerations', 'nodeSelector', 'volumes', 'securityContext', 'imagePullSecrets', 'priorityClassName']
+    tried: [
+      'containers',
+      'affinity',
+      'tolerations',
+      'nodeSelector',
+      'volumes',
+      'securityContext',
+      'imagePullSecrets',
+      'priorityClassName'
+    ]
   },
-  { has: ['image', 'terminationMessagePath', 'stdin'], tried: ['image', 'env', 'resources', 'imagePullPolicy', 'readinessProbe'] },
+  {
+    has: ['image', 'terminationMessagePath', 'stdin'],
+    tried: ['image', 'env', 'resources', 'imagePullPolicy', 'readinessProbe']
+  },
   { has: ['apiVersion', 'kind', 'metadata', 'spec'], tried: ['metadata', 'spec'] },
   { has: ['labels', 'annotations', 'name', 'namespace'], tried: ['labels', 'annotations'] },
   { has: ['clusterIP', 'sessionAffinity', 'ports'], tried: ['publishNotReadyAddresses'] },
@@ -151,10 +184,15 @@ export const propertiesToEdit = (schema: FieldSchema): readonly string[] =>
   embeddedTypes.find(({ has }) => hasProperties(schema, ...has))?.tried.filter(name => hasProperties(schema, name)) ??
   Object.keys(schema.properties ?? {})
 
-/** Recognizes the schema of a container. A container needs an image, although its schema does not mark the field as required. */
-export const isContainerSchema = (schema: FieldSchema): boolean => hasProperties(schema, 'name', 'image', 'terminationMessagePath')
+/**
+ * Recognizes the schema of a container. A container needs an image, although its schema does not mark the field as
+ * required.
+ */
+export const isContainerSchema = (schema: FieldSchema): boolean =>
+  hasProperties(schema, 'name', 'image', 'terminationMessagePath')
 
-export const isClaimSpecSchema = (schema: FieldSchema): boolean => hasProperties(schema, 'accessModes', 'resources', 'volumeMode')
+export const isClaimSpecSchema = (schema: FieldSchema): boolean =>
+  hasProperties(schema, 'accessModes', 'resources', 'volumeMode')
 
 const settingPattern =
   /(resources|tolerations|affinity|nodeSelector|securityContext|SpreadConstraints|ClassName|(pdb|DisruptionBudget|ingress|networkPolicy)\.enabled?)$/i
@@ -163,7 +201,10 @@ export const isKubernetesSetting = (path: FieldPath): boolean => settingPattern.
 
 export type SettingGroup = 'labels' | 'annotations' | 'settings'
 
-/** Returns the group in which a known value can be set together with others. Versions and storage often cannot be changed at all. */
+/**
+ * Returns the group in which a known value can be set together with others. Versions and storage often cannot be
+ * changed at all.
+ */
 export function settingGroupOf(name: string, value: unknown): SettingGroup | undefined {
   if (typeof value === 'string') return /pullPolicy$|^priorityClassName$/i.test(name) ? 'settings' : undefined
   if (JSON.stringify(value).includes('"storage"')) return undefined

@@ -1,4 +1,5 @@
-// Scales a sample and expands its volumes. Operators need several writes for these updates, so many of their bugs show only there.
+// Scales a sample and expands its volumes. Operators need several writes for these updates, so many of their bugs show
+// only there.
 
 import { type ApiObject, isMap } from '../../../../kubernetes/object/index.js'
 import { childOf, childSchemaOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
@@ -12,7 +13,8 @@ interface Leaf {
 const countPattern = /^(replicas|replicaCount|members|instances|nodes|size|clusterSize)$/
 const volumePattern = /\.(storage|(storage|volume)Size)$|(storage|persistence|volume).*\.(size|capacity)$/i
 
-const isCount = (path: FieldPath): boolean => countPattern.test(String(path.at(-1))) && !volumePattern.test(path.join('.'))
+const isCount = (path: FieldPath): boolean =>
+  countPattern.test(String(path.at(-1))) && !volumePattern.test(path.join('.'))
 
 /** Returns the scalar fields that the sample or a default sets. */
 function leavesOf(value: unknown, schema: FieldSchema, path: FieldPath): Leaf[] {
@@ -42,8 +44,11 @@ export const expandVolumes = (sample: ApiObject, schema: FieldSchema): ApiObject
 
 /** Changes each replica count as far as its schema allows. A count of 0 stays, because it turns a component off. */
 export const scaleBy = (sample: ApiObject, schema: FieldSchema, count: number): ApiObject =>
-  mapSpec(sample, schema, ({ path, value, schema: { minimum = 1, maximum = Number.POSITIVE_INFINITY, enum: choices } }) =>
-    typeof value === 'number' && value > 0 && choices === undefined && isCount(path)
-      ? Math.min(maximum, Math.max(1, minimum, value + count))
-      : undefined
+  mapSpec(
+    sample,
+    schema,
+    ({ path, value, schema: { minimum = 1, maximum = Number.POSITIVE_INFINITY, enum: choices } }) =>
+      typeof value === 'number' && value > 0 && choices === undefined && isCount(path)
+        ? Math.min(maximum, Math.max(1, minimum, value + count))
+        : undefined
   )

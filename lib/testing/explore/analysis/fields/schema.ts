@@ -39,8 +39,16 @@ export const childSchemaOf = (schema: FieldSchema | undefined, segment: FieldPat
 export const hasProperties = ({ properties }: FieldSchema, ...names: readonly string[]): boolean =>
   names.every(name => getOwn(properties, name) !== undefined)
 
-/** Returns a copy with the value at the path, or without the field if the value is undefined. `create` supplies missing parents. */
-export function withValue<T>(object: T, path: FieldPath, value: unknown, create: (path: FieldPath) => unknown = () => ({})): T {
+/**
+ * Returns a copy with the value at the path, or without the field if the value is undefined. `create` supplies missing
+ * parents.
+ */
+export function withValue<T>(
+  object: T,
+  path: FieldPath,
+  value: unknown,
+  create: (path: FieldPath) => unknown = () => ({})
+): T {
   const put = (parent: unknown, depth: number): unknown => {
     const segment = path[depth]
     if (segment === undefined) return value
@@ -48,7 +56,9 @@ export function withValue<T>(object: T, path: FieldPath, value: unknown, create:
     const child = put(childOf(container, segment), depth + 1)
     if (typeof segment === 'number')
       return (Array.isArray(container) ? container : []).toSpliced(segment, 1, ...(child === undefined ? [] : [child]))
-    return Object.fromEntries(Object.entries({ ...(container as object), [segment]: child }).filter(([, entry]) => entry !== undefined))
+    return Object.fromEntries(
+      Object.entries({ ...(container as object), [segment]: child }).filter(([, entry]) => entry !== undefined)
+    )
   }
   return put(object, 0) as T
 }
@@ -56,5 +66,7 @@ export function withValue<T>(object: T, path: FieldPath, value: unknown, create:
 /** Returns the JSON merge patch that `kubectl apply` sends for a custom object. */
 export function mergePatchOf(from: unknown, to: unknown): unknown {
   if (!isMap(from) || !isMap(to)) return to ?? null
-  return Object.fromEntries(Object.keys({ ...from, ...to }).map(name => [name, mergePatchOf(childOf(from, name), childOf(to, name))]))
+  return Object.fromEntries(
+    Object.keys({ ...from, ...to }).map(name => [name, mergePatchOf(childOf(from, name), childOf(to, name))])
+  )
 }

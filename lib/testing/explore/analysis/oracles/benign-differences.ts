@@ -1,4 +1,5 @@
-// Recognizes differences that are not bugs, and drops them or turns them into notes. Recovering from a fault may leave harmless traces.
+// Recognizes differences that are not bugs, and drops them or turns them into notes. Recovering from a fault may leave
+// harmless traces.
 
 import { memoizeByObject } from '../../../../runtime/std/index.js'
 import { isExtra, isMissing } from '../differences-from-reference.js'
@@ -20,9 +21,13 @@ export function isBenign(context: StepContext, difference: StateDifference): boo
   // An extra timestamp only records a past attempt or failure. A missing timestamp usually matters, because operators
   // leave one unset to mark pending work.
   if (actual === timePlaceholder && expected === undefined) return true
-  if (expected === timePlaceholder && actual === undefined) return context.unseenStep !== undefined || context.fault === 'drift'
+  if (expected === timePlaceholder && actual === undefined)
+    return context.unseenStep !== undefined || context.fault === 'drift'
   if (counterPathPattern.test(path) && Number(actual) > Number(expected ?? 0)) return true
-  return (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') || isClearedCondition(context, key, path)
+  return (
+    (path.endsWith('.observedGeneration') && actual === 'current' && expected === 'behind') ||
+    isClearedCondition(context, key, path)
+  )
 }
 
 /**
@@ -32,18 +37,27 @@ export function isBenign(context: StepContext, difference: StateDifference): boo
 function isClearedCondition({ differences, normalized, phase }: StepContext, key: string, path: string): boolean {
   const [, condition, list] = /^((.*[cC]onditions\[)[^\]]*\])\./.exec(path) ?? []
   const status = differences.find(candidate => candidate.key === key && candidate.path === `${condition}.status`)
-  if (list === undefined || status === undefined || `${status.expected ?? ''}${status.actual ?? ''}` !== 'False') return false
+  if (list === undefined || status === undefined || `${status.expected ?? ''}${status.actual ?? ''}` !== 'False')
+    return false
   return [...(normalized.state(phase).get(key)?.fields.keys() ?? [])].some(other => other.startsWith(list))
 }
 
 export function noteReasonOf(context: StepContext, difference: StateDifference): string | undefined {
   const { key, path, expected, actual } = difference
   const isInformationalStatus = path?.startsWith('.status') === true && !isProgressField(path, actual)
-  if ((context.fault === 'old-list' || context.fault === 'drift') && isInformationalStatus && Number(actual) > Number(expected ?? 0))
+  if (
+    (context.fault === 'old-list' || context.fault === 'drift') &&
+    isInformationalStatus &&
+    Number(actual) > Number(expected ?? 0)
+  )
     return 'The fault caused extra work, and the status counts that work.'
   if (context.fault === 'old-list' && key.startsWith('ControllerRevision '))
     return 'The operator rolled back to the stale state that it saw, then forward again. The revisions record that.'
-  if (context.fault === 'drift' && context.normalized.run.plan?.child?.resource === 'jobs.batch' && isInformationalStatus)
+  if (
+    context.fault === 'drift' &&
+    context.normalized.run.plan?.child?.resource === 'jobs.batch' &&
+    isInformationalStatus
+  )
     return 'The status reports on a Job that someone else deleted or edited.'
   if (
     context.fault === 'drift' &&
@@ -67,12 +81,20 @@ export function noteReasonOf(context: StepContext, difference: StateDifference):
 const isSwapInStatus = memoizeByObject((differences: readonly StateDifference[]): boolean => {
   const valuesOf = (side: 'expected' | 'actual'): string =>
     JSON.stringify(differences.map(item => [item.key, item.path?.replace(/\b\d+\b/g, 'N'), item[side]]).sort())
-  return differences.every(({ path }) => path?.startsWith('.status.') && !path.includes('#')) && valuesOf('expected') === valuesOf('actual')
+  return (
+    differences.every(({ path }) => path?.startsWith('.status.') && !path.includes('#')) &&
+    valuesOf('expected') === valuesOf('actual')
+  )
 })
 
-function isExplainedByUnseenStep(context: StepContext, { key, path, actual }: StateDifference, isInformationalStatus: boolean): boolean {
+function isExplainedByUnseenStep(
+  context: StepContext,
+  { key, path, actual }: StateDifference,
+  isInformationalStatus: boolean
+): boolean {
   const { controlState, unseenStep, normalized } = context
-  // Missing a deletion does not justify a difference, because a recreated object is a new object even if it looks the same.
+  // Missing a deletion does not justify a difference, because a recreated object is a new object even if it looks the
+  // same.
   if (controlState === undefined || unseenStep === undefined || unseenStep.role === 'delete') return false
   const controlGroup = controlState.get(key)
   if (
@@ -81,10 +103,12 @@ function isExplainedByUnseenStep(context: StepContext, { key, path, actual }: St
       : controlGroup === undefined || actual !== controlGroup.fields.get(path)
   )
     return false
-  // If the unseen step only created objects, the operator cannot distinguish this run from one in which the next step created them.
+  // If the unseen step only created objects, the operator cannot distinguish this run from one in which the next step
+  // created them.
   if (
     !unseenStep.changes.some(
-      ({ object }) => normalized.lifetimeOf(object) !== undefined && normalized.lifetimeOf(object)?.born?.phase !== unseenStep
+      ({ object }) =>
+        normalized.lifetimeOf(object) !== undefined && normalized.lifetimeOf(object)?.born?.phase !== unseenStep
     )
   )
     return true
@@ -106,11 +130,14 @@ function isClaimOfTransientPod({ normalized, phase, step, fault }: StepContext, 
       .get(difference.key)
       ?.objects.map(object => normalized.lifetimeOf(object)) ?? []
   const isCreatedAfterFault = lifetimes.every(
-    lifetime => lifetime?.creation === undefined && (lifetime?.born?.revision ?? 0) > (normalized.run.fired?.revision ?? 0)
+    lifetime =>
+      lifetime?.creation === undefined && (lifetime?.born?.revision ?? 0) > (normalized.run.fired?.revision ?? 0)
   )
   return (
     isCreatedAfterFault &&
-    (fault === 'old-list' || fault === 'drift' || ((fault === 'late' || fault === 'lose-late') && step.role === 'delete'))
+    (fault === 'old-list' ||
+      fault === 'drift' ||
+      ((fault === 'late' || fault === 'lose-late') && step.role === 'delete'))
   )
 }
 
@@ -121,7 +148,8 @@ function isClaimOfTransientPod({ normalized, phase, step, fault }: StepContext, 
 function isUnneededRetainedObject(context: StepContext, key: string): boolean {
   if (!retainedKindPattern.test(key) && !isOwnedByJob(context, key)) return false
   const drifted = context.normalized.run.plan?.child?.resource ?? ''
-  if (context.fault === 'drift') return /^(jobs|controllerrevisions)\./.test(drifted) && !key.startsWith('PersistentVolumeClaim ')
+  if (context.fault === 'drift')
+    return /^(jobs|controllerrevisions)\./.test(drifted) && !key.startsWith('PersistentVolumeClaim ')
   const [{ normalized, state }] = context.expected.samples
   const unseenStep = normalized.run.steps.find(({ name }) => name === context.unseenStep?.name)
   const objects = state.get(key)?.objects ?? []

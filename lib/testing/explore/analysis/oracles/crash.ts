@@ -1,4 +1,5 @@
-// Detects an operator that exits on its own, or logs a panic that its framework caught. Exiting after losing leadership is correct.
+// Detects an operator that exits on its own, or logs a panic that its framework caught. Exiting after losing leadership
+// is correct.
 
 import { type CrashReport, findPanics, findUncaughtException } from '../crash-reports.js'
 import type { Reference } from '../fault-free-reference.js'
@@ -10,7 +11,8 @@ const lineLengthMax = 200
 const idLengthMax = 60
 
 /** Matches the errors that no program causes on purpose, such as a nil pointer dereference. No fault excuses them. */
-export const programmingErrorPattern = /runtime error: |entry in nil map|TypeError: Cannot |AttributeError: |NullPointerException/
+export const programmingErrorPattern =
+  /runtime error: |entry in nil map|TypeError: Cannot |AttributeError: |NullPointerException/
 
 /** Errors earlier in the output were handled. */
 export const endsWithProgrammingError = (output: string): boolean =>
@@ -19,7 +21,9 @@ export const endsWithProgrammingError = (output: string): boolean =>
 export const crashOracle: Oracle = ({ reference, normalized, step, phase, fault }) => {
   const { plan, startupExits = [] } = normalized.run
   if (plan?.kind === 'restart' && phase !== (step.restart ?? step)) return []
-  const cured = startupExits.slice(reference.runs[0]?.startupExits?.length).filter(exit => fault !== undefined && exit.step === step.name)
+  const cured = startupExits
+    .slice(reference.runs[0]?.startupExits?.length)
+    .filter(exit => fault !== undefined && exit.step === step.name)
   const note = { excuse: 'The operator exited at startup, and a restart cured that.', keepsId: fault !== 'read' }
   const notes = cured.map(exit => ({ ...exitSymptom(normalized, exit), ...note }))
   return [...findCrashSymptoms(reference, normalized, step, plan !== undefined), ...notes]
@@ -32,7 +36,9 @@ function symptomOf({ names }: NormalizedRun, title: string, report: CrashReport 
   const id = symptomId('crash', cause.toLowerCase().slice(0, idLengthMax))
   const symptom = { oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false } as const
   const name = report?.functionName?.replace(/.*\//, '')
-  return name === undefined ? symptom : { ...symptom, id: symptomId(id, name), formerIds: [id], title: `${title} in ${name}` }
+  return name === undefined
+    ? symptom
+    : { ...symptom, id: symptomId(id, name), formerIds: [id], title: `${title} in ${name}` }
 }
 
 function exitSymptom(normalized: NormalizedRun, { output, signal, code }: OperatorExit): Symptom {
@@ -40,8 +46,16 @@ function exitSymptom(normalized: NormalizedRun, { output, signal, code }: Operat
   return symptomOf(normalized, `The operator crashes (${signal ?? `exit code ${code}`})`, report)
 }
 
-/** Returns the crash or the panics of a step. `isPerturbed` means that the run had a fault, or different steps than the reference. */
-export function findCrashSymptoms(reference: Reference, normalized: NormalizedRun, step: RecordedStep, isPerturbed: boolean): Symptom[] {
+/**
+ * Returns the crash or the panics of a step. `isPerturbed` means that the run had a fault, or different steps than the
+ * reference.
+ */
+export function findCrashSymptoms(
+  reference: Reference,
+  normalized: NormalizedRun,
+  step: RecordedStep,
+  isPerturbed: boolean
+): Symptom[] {
   const { run } = normalized
   const exit = run.exits.find(candidate => candidate.step === step.name && !isAfterLostLease(run, candidate))
   if (exit !== undefined) return [exitSymptom(normalized, exit)]
@@ -52,8 +66,11 @@ export function findCrashSymptoms(reference: Reference, normalized: NormalizedRu
       .filter(({ message }) => !startupExits.some(({ output }) => output.includes(message)))
       .map(report => symptomOf(normalized, 'The operator panics', report))
   // A panic that also occurs in every reference run was not caused by the fault.
-  const isUsual = ({ id }: Symptom): boolean => reference.runs.every(other => panicsIn(other).some(panic => panic.id === id))
-  return [...new Map(panicsIn(run).map(panic => [panic.id, panic])).values()].filter(panic => !isPerturbed || !isUsual(panic))
+  const isUsual = ({ id }: Symptom): boolean =>
+    reference.runs.every(other => panicsIn(other).some(panic => panic.id === id))
+  return [...new Map(panicsIn(run).map(panic => [panic.id, panic])).values()].filter(
+    panic => !isPerturbed || !isUsual(panic)
+  )
 }
 
 function isAfterLostLease({ plan, fired, deposed }: RecordedRun, { step, user, output }: OperatorExit): boolean {

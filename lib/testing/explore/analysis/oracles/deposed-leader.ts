@@ -13,13 +13,23 @@ export const deposedLeaderOracle: Oracle = ({ normalized, step, phase }) => {
       !/^(leases|events)$/.test(resource)
   )
   // A no-op write has no revision, so only its timestamp shows whether it was sent before the lease was lost.
-  const lostAtMs = normalized.run.history.findLast(({ revision = Number.POSITIVE_INFINITY }) => revision <= deposed.revision)?.atMs ?? 0
+  const lostAtMs =
+    normalized.run.history.findLast(({ revision = Number.POSITIVE_INFINITY }) => revision <= deposed.revision)?.atMs ??
+    0
   const lateWrites = writes.filter(({ atMs, tookMs }) => atMs - tookMs >= lostAtMs)
   const write = lateWrites.find(({ changed }) => changed) ?? lateWrites[0]
   if (write === undefined) return []
   const title = 'The operator keeps writing after it loses leadership'
   const line = `writes by the former leader: ${lateWrites.length}`
   return [
-    { oracle: 'leader', id: 'two-leaders', rank: 'process', title, line, mayHeal: false, harm: () => normalized.formatRequest(write) }
+    {
+      oracle: 'leader',
+      id: 'two-leaders',
+      rank: 'process',
+      title,
+      line,
+      mayHeal: false,
+      harm: () => normalized.formatRequest(write)
+    }
   ]
 }

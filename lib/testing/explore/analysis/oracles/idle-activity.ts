@@ -11,7 +11,10 @@ import { type Oracle, type StepContext, type Symptom, symptomId } from '../oracl
 import type { StoreChange } from '../recorded-run.js'
 
 const dayMs = 86_400_000
-/** The writes allowed per object and day. This leaves room for controller-runtime, which resyncs two or three times a day. */
+/**
+ * The writes allowed per object and day. This leaves room for controller-runtime, which resyncs two or three times a
+ * day.
+ */
 const dailyWritesMax = 10
 const statusOnlyReason = 'Only the status changes. That costs a write each time, but harms nothing.'
 
@@ -43,14 +46,28 @@ function findWriteLoops({ normalized, phase }: StepContext, changes: readonly St
     const noteReason = nonStatusWrites.length > allowed ? undefined : statusOnlyReason
     const title = `${noteReason === undefined ? key : `The status of ${key}`} is written in a loop while nothing changes`
     const line = `${key} is written ${objectWrites.length} times in ${Math.ceil(phase.ms / 60_000)} minutes`
-    const describeCause = () => describeWrite(normalized, noteReason === undefined ? nonStatusWrites[0] : objectWrites[0])
+    const describeCause = () =>
+      describeWrite(normalized, noteReason === undefined ? nonStatusWrites[0] : objectWrites[0])
     return [
-      { oracle: 'rest', id: symptomId('loop', key), rank: 'rest', title, line, mayHeal: false, excuse: noteReason, harm: describeCause }
+      {
+        oracle: 'rest',
+        id: symptomId('loop', key),
+        rank: 'rest',
+        title,
+        line,
+        mayHeal: false,
+        excuse: noteReason,
+        harm: describeCause
+      }
     ]
   })
 }
 
-function findDeletions({ normalized, phase }: StepContext, changes: readonly StoreChange[], faultRevision: number): Symptom[] {
+function findDeletions(
+  { normalized, phase }: StepContext,
+  changes: readonly StoreChange[],
+  faultRevision: number
+): Symptom[] {
   const earlier = normalized.run.steps.flatMap(step => step.changes).filter(({ revision }) => revision <= faultRevision)
   return changes.flatMap(({ type, object }): Symptom[] => {
     const lifetime = normalized.lifetimeOf(object)
@@ -61,12 +78,30 @@ function findDeletions({ normalized, phase }: StepContext, changes: readonly Sto
       ['Succeeded', 'Failed'].includes((before as { status?: { phase?: string } } | undefined)?.status?.phase ?? '')
     )
       return []
-    const outcome = !normalized.state(phase).has(lifetime.key) ? 'disappears' : lifetime.kind === 'Pod' ? 'restarts' : 'is recreated'
+    const outcome = !normalized.state(phase).has(lifetime.key)
+      ? 'disappears'
+      : lifetime.kind === 'Pod'
+        ? 'restarts'
+        : 'is recreated'
     const title = `${lifetime.key} ${outcome} while nothing changes`
-    // If Kubernetes deleted the object, the cause is an earlier write by the operator, such as a change to the pod template.
+    // If Kubernetes deleted the object, the cause is an earlier write by the operator, such as a change to the pod
+    // template.
     const describeCause = () =>
-      describeWrite(normalized, lifetime.deletion ?? changes.map(({ revision }) => normalized.requestAtRevision(revision)).find(Boolean))
+      describeWrite(
+        normalized,
+        lifetime.deletion ?? changes.map(({ revision }) => normalized.requestAtRevision(revision)).find(Boolean)
+      )
     const rank = lifetime.deletion === undefined ? 'dependent' : 'object'
-    return [{ oracle: 'rest', id: symptomId('lost-at-rest', lifetime.key), rank, title, line: title, mayHeal: false, harm: describeCause }]
+    return [
+      {
+        oracle: 'rest',
+        id: symptomId('lost-at-rest', lifetime.key),
+        rank,
+        title,
+        line: title,
+        mayHeal: false,
+        harm: describeCause
+      }
+    ]
   })
 }

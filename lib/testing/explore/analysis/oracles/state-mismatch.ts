@@ -31,10 +31,14 @@ export const isStatusAfterRollout = (normalized: NormalizedRun, { key, path = ''
     .flatMap(step => (step.role === 'user' ? [step, step.restart ?? step] : []))
     .some(phase => normalized.deletedIn(phase).some(({ kind }) => kind === 'Pod'))
 
-/** The reference shows that the operator can do the steps without its application, but neither an upgrade nor a repair. */
+/**
+ * The reference shows that the operator can do the steps without its application, but neither an upgrade nor a repair.
+ */
 function mayNeedApplication({ fault, normalized, phase }: StepContext, difference: StateDifference): boolean {
   const isHeldBack =
-    fault === 'upgrade' && workloadKindPattern.test(difference.key) && !normalized.updatedKeys(phase).includes(difference.key)
+    fault === 'upgrade' &&
+    workloadKindPattern.test(difference.key) &&
+    !normalized.updatedKeys(phase).includes(difference.key)
   return isHeldBack || ((fault === 'upgrade' || fault === 'drift') && isStatusAfterRollout(normalized, difference))
 }
 
@@ -61,9 +65,16 @@ function describeObjectDifference(context: StepContext, difference: StateDiffere
   const objects = normalized.state(phase).get(key)?.objects ?? []
   const customFinalizers = stuckFinalizersOf(objects)
   if (customFinalizers.length > 0)
-    return { ...describe('finalizer', 'stuck', `${key} is never deleted: finalizer ${customFinalizers[0]} is stuck`), rank: 'finalizer' }
+    return {
+      ...describe('finalizer', 'stuck', `${key} is never deleted: finalizer ${customFinalizers[0]} is stuck`),
+      rank: 'finalizer'
+    }
   if (normalized.recreatedIn(phase).some(lifetime => lifetime.key === key))
-    return { ...describe('state', 'extra', `${key} is recreated after its deletion`), rank: 'finalizer', mayHeal: false }
+    return {
+      ...describe('state', 'extra', `${key} is recreated after its deletion`),
+      rank: 'finalizer',
+      mayHeal: false
+    }
   if (step.role === 'delete') return describe('left-over', 'extra', `${key} is left over`)
   return describe('state', 'extra', expected === '0' ? `${key} should not exist` : `Duplicate ${key}`)
 }
@@ -85,17 +96,34 @@ function describeFieldDifference(context: StepContext, difference: StateDifferen
       ?.objects.map(object => context.normalized.lifetimeOf(object)?.deletion)[0]
     const title = `${key} is being deleted`
     // Use the same id as for a completed deletion, because it is the same bug.
-    return { oracle: 'state', id: symptomId('deleted', key), rank: deletion === undefined ? rank : 'object', title, line: title }
+    return {
+      oracle: 'state',
+      id: symptomId('deleted', key),
+      rank: deletion === undefined ? rank : 'object',
+      title,
+      line: title
+    }
   }
   const line = formatDifference(difference, context.normalized, context.expected.samples[0].normalized)
-  return { oracle: 'state', id: `${id}:${directionOf(difference)}`, formerIds: [id], rank, title: fieldTitle(difference), line }
+  return {
+    oracle: 'state',
+    id: `${id}:${directionOf(difference)}`,
+    formerIds: [id],
+    rank,
+    title: fieldTitle(difference),
+    line
+  }
 }
 
 const fieldTitle = ({ key, path, expected, actual }: StateDifference): string =>
   `${key} ${actual === undefined ? 'is missing' : expected === undefined ? 'should not have' : 'has the wrong'} ${path}`
 
 /** Describes a field that differs, without the value of any Secret. */
-export function formatDifference(difference: StateDifference, normalized: NormalizedRun, baseline: NormalizedRun): string {
+export function formatDifference(
+  difference: StateDifference,
+  normalized: NormalizedRun,
+  baseline: NormalizedRun
+): string {
   const { key, path = '', expected, actual } = difference
   if (key.startsWith('Secret ') && /^\.(data|metadata\.annotations)/.test(path)) return fieldTitle(difference)
   const [actualText, expectedText] = [actual, expected].map(

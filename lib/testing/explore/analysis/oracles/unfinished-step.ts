@@ -10,11 +10,20 @@ export const unsettledOracle: Oracle = ({ normalized, phase, expected }) =>
 
 export function unsettledSymptom(normalized: NormalizedRun, phase: RunPhase): Symptom {
   const writes = new Map<string, number[]>()
-  for (const request of phase.requests) if (request.changed) addToMultimap(writes, normalized.formatRequest(request), request.sequence)
+  for (const request of phase.requests)
+    if (request.changed) addToMultimap(writes, normalized.formatRequest(request), request.sequence)
   const [write, sequences] = [...writes].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
   const title = 'The operator never settles'
   const line = write === undefined ? title : `${write}: ${sequences?.length} times`
-  return { oracle: 'restless', id: symptomId('restless', write ?? 'cluster'), rank: 'rest', title, line, mayHeal: true, harm: () => write }
+  return {
+    oracle: 'restless',
+    id: symptomId('restless', write ?? 'cluster'),
+    rank: 'rest',
+    title,
+    line,
+    mayHeal: true,
+    harm: () => write
+  }
 }
 
 export const rejectedStepOracle: Oracle = ({ normalized, step, phase }) => {

@@ -14,7 +14,8 @@ export const driftOracle: Oracle = context => {
   const isDeleted = child.how === 'delete'
   const keySuffix = ` ${child.namespace && `${child.namespace}/`}${child.name}`
   const isUnrestored = (difference: (typeof differences)[number]): boolean =>
-    difference.key.endsWith(keySuffix) && (isDeleted ? isMissing(difference) : difference.path === `.${child.path?.join('.')}`)
+    difference.key.endsWith(keySuffix) &&
+    (isDeleted ? isMissing(difference) : difference.path === `.${child.path?.join('.')}`)
   const unrestored = differences.find(difference => isUnrestored(difference) && !isBenign(context, difference))
   if (unrestored === undefined) return []
   const creations = normalized.run.steps
@@ -40,5 +41,7 @@ export const driftOracle: Oracle = context => {
   const category = isDeleted ? 'not-restored' : 'not-reverted'
   // Each kind of child needs its own watch.
   const ids = { id: symptomId(category, child.resource), formerIds: [category], keepsId: isRestorable }
-  return [{ oracle: 'state', ...ids, rank: 'deaf', title, line, mayHeal: true, excuse: noteReason, difference: unrestored }]
+  return [
+    { oracle: 'state', ...ids, rank: 'deaf', title, line, mayHeal: true, excuse: noteReason, difference: unrestored }
+  ]
 }

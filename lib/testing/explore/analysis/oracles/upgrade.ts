@@ -1,5 +1,5 @@
-// Detects pods that restart, and data that is recreated, when the new version of the operator takes over. Anything else may be replaced,
-// since that is how an operator migrates its children.
+// Detects pods that restart, and data that is recreated, when the new version of the operator takes over. Anything else
+// may be replaced, since that is how an operator migrates its children.
 
 import { firstNames } from '../../../../runtime/std/index.js'
 import { diffFields } from '../normalized-state.js'
@@ -28,7 +28,11 @@ export const upgradeOracle: Oracle = ({ normalized, step, phase }) => {
     ]
     if (dataKindPattern.test(key) && lifetime !== undefined)
       return symptom('deleted', `${key} is deleted and recreated`, `${key} loses its contents`)
-    if (!key.startsWith('Pod ') || objects.some(({ metadata }) => metadata.ownerReferences?.some(({ kind }) => kind === 'Job'))) return []
+    if (
+      !key.startsWith('Pod ') ||
+      objects.some(({ metadata }) => metadata.ownerReferences?.some(({ kind }) => kind === 'Job'))
+    )
+      return []
     const paths = diffFields(fields, normalized.state(phase).get(key)?.fields).map(({ path }) => path)
     // A new image restarts a container without replacing its pod.
     if (lifetime === undefined && !paths.some(path => path.endsWith('.image'))) return []

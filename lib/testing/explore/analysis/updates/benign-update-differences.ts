@@ -1,4 +1,5 @@
-// Recognizes the differences between an update and a fresh start that are not bugs. Each rule covers only the field that it explains.
+// Recognizes the differences between an update and a fresh start that are not bugs. Each rule covers only the field
+// that it explains.
 
 import { isExtra } from '../differences-from-reference.js'
 import { timePlaceholder } from '../name-normalizer.js'
@@ -43,7 +44,11 @@ export function findRejection({ updated, fresh, previous, undoesGuess }: UpdateC
   return error && `The status explains it: ${error}`
 }
 
-export function noteReasonOf(comparison: UpdateComparison, difference: StateDifference, rejection: string | undefined): string | undefined {
+export function noteReasonOf(
+  comparison: UpdateComparison,
+  difference: StateDifference,
+  rejection: string | undefined
+): string | undefined {
   const { path, expected, actual } = difference
   const { storedFresh, oldFresh } = comparison
   const object = objectOf(comparison, difference)
@@ -54,7 +59,9 @@ export function noteReasonOf(comparison: UpdateComparison, difference: StateDiff
   if (path === undefined) {
     if (!isExtra(difference)) return undefined
     const isNew = expected === '0' && valueIn(oldFresh, difference) === '0'
-    return retentionReasonOf(object) ?? (isNew ? 'Only an update creates it, so it may be part of the update.' : undefined)
+    return (
+      retentionReasonOf(object) ?? (isNew ? 'Only an update creates it, so it may be part of the update.' : undefined)
+    )
   }
   if (isImmutableField(object, difference)) return immutableReasonOf(comparison, difference)
   return path.includes('.metadata.annotations.') && actual !== undefined && !isStale(comparison, difference)
@@ -71,11 +78,13 @@ function immutableReasonOf(comparison: UpdateComparison, difference: StateDiffer
   // The next pod or Job gets the new value. The claims of a StatefulSet are judged by its template.
   if (kind === 'Pod' || kind === 'Job' || layerOf(comparison, difference) === 'derived') return reason
   const warning = updated.step.warnings?.find(text => fresh.every(({ step }) => !step.warnings?.includes(text)))
-  if (warning !== undefined) return `${reason} The operator warns in an Event: ${updated.normalized.names.withoutSecrets(warning)}`
+  if (warning !== undefined)
+    return `${reason} The operator warns in an Event: ${updated.normalized.names.withoutSecrets(warning)}`
   const path = /^\.spec\.volumeClaimTemplates\[\](?:#\d+)?(.*)/.exec(difference.path ?? '')?.[1]
   const claims = [...fresh[0].state.keys()].filter(key => key.startsWith('PersistentVolumeClaim '))
   if (path === undefined || claims.length === 0) return undefined
   const isUpdated = (key: string): boolean =>
-    updated.state.has(key) && valueIn(updated, { ...difference, key, path }) === valueIn(fresh[0], { ...difference, key, path })
+    updated.state.has(key) &&
+    valueIn(updated, { ...difference, key, path }) === valueIn(fresh[0], { ...difference, key, path })
   return claims.every(isUpdated) ? `${reason} The claims themselves are right.` : undefined
 }

@@ -46,33 +46,50 @@ export function findNewStatusError(sample: StepSample, ...others: readonly StepS
 
 interface Workload extends ApiObject {
   readonly spec?: { readonly replicas?: number }
-  readonly status?: { readonly readyReplicas?: number; readonly phase?: string; readonly conditions?: readonly Record<string, unknown>[] }
+  readonly status?: {
+    readonly readyReplicas?: number
+    readonly phase?: string
+    readonly conditions?: readonly Record<string, unknown>[]
+  }
 }
 
 export function isUnready({ apiVersion, kind, spec, status }: Workload): boolean {
-  if (apiVersion === 'apps/v1' && ['Deployment', 'StatefulSet'].includes(kind)) return (status?.readyReplicas ?? 0) < (spec?.replicas ?? 0)
+  if (apiVersion === 'apps/v1' && ['Deployment', 'StatefulSet'].includes(kind))
+    return (status?.readyReplicas ?? 0) < (spec?.replicas ?? 0)
   if (apiVersion !== 'v1' || kind !== 'Pod' || status?.phase === 'Succeeded') return false
   return status?.conditions?.some(condition => condition.type === 'Ready' && condition.status === 'True') !== true
 }
 
 const childrenIn = ({ normalized, state }: StepSample): string[] =>
-  [...state].filter(([, { objects }]) => objects.some(object => normalized.lifetimeOf(object)?.creation !== undefined)).map(([key]) => key)
+  [...state]
+    .filter(([, { objects }]) => objects.some(object => normalized.lifetimeOf(object)?.creation !== undefined))
+    .map(([key]) => key)
 
-/** Returns the step's last request that was invalid or forbidden. Conflict and NotFound errors are ignored, because they are normal. */
+/**
+ * Returns the step's last request that was invalid or forbidden. Conflict and NotFound errors are ignored, because they
+ * are normal.
+ */
 export const lastRejectedRequest = ({ step }: StepSample) =>
   step.requests.findLast(({ code }) => code === 400 || code === 403 || code === 422)
 
-/** Returns whether the spec in `sample` does not work, by comparing it with `baseline`, which is the result of a different spec. */
+/**
+ * Returns whether the spec in `sample` does not work, by comparing it with `baseline`, which is the result of a
+ * different spec.
+ */
 export function isSpecBroken(sample: StepSample, baseline: StepSample): boolean {
   const unready = ({ step }: StepSample): number => step.objects.filter(isUnready).length
   const isRejected = lastRejectedRequest(sample) !== undefined && lastRejectedRequest(baseline) === undefined
   return isRejected || unready(sample) > unready(baseline) || findNewStatusError(sample, baseline) !== undefined
 }
 
-/** Describes why a spec does not work, unless the operator explains that itself or the spec refers to an object that kabuki made up. */
+/**
+ * Describes why a spec does not work, unless the operator explains that itself or the spec refers to an object that
+ * kabuki made up.
+ */
 export function describeSilentFailure(sample: StepSample, baseline: StepSample): string | undefined {
   const { normalized, step } = sample
-  if (!isSpecBroken(sample, baseline)) return describeLateMount(baseline) === undefined ? describeLateMount(sample) : undefined
+  if (!isSpecBroken(sample, baseline))
+    return describeLateMount(baseline) === undefined ? describeLateMount(sample) : undefined
   const specs = JSON.stringify(userObjectsIn(sample).map(object => (object as Workload).spec))
   if (findNewStatusError(sample, baseline) !== undefined || specs.includes('"kabuki')) return undefined
   // A pod that is not ready says little by itself, because it may need more nodes.

@@ -8,7 +8,12 @@ import { differencesFromFreshStart, mayBeDigest } from './update-comparison.js'
  * Returns whether `edited` differs from `original` in anything but the spec and metadata of the user's own objects.
  * A command that also runs when the edit is `reverted` does not depend on the value.
  */
-export function hasEffect(reference: Reference, original: StepSample, edited: StepSample, reverted?: StepSample): boolean {
+export function hasEffect(
+  reference: Reference,
+  original: StepSample,
+  edited: StepSample,
+  reverted?: StepSample
+): boolean {
   const isUsual = (command: string): boolean =>
     reverted?.normalized.commands(reverted.step).has(command) ||
     [original.normalized, ...reference.inputRuns.map(run => normalizeRun(reference, run))].some(normalized =>

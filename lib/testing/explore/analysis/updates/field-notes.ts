@@ -1,4 +1,5 @@
-// Collects the fields that have no effect or do not work. Only the operator's author knows whether that is intended, so these are notes.
+// Collects the fields that have no effect or do not work. Only the operator's author knows whether that is intended, so
+// these are notes.
 //
 // Two notes list them all. A field also gets a note of its own if kabuki knows what its value means.
 
@@ -22,8 +23,10 @@ export interface FieldPlanInfo {
 
 /** Each note keeps a run in memory, and takes several lines of the report. */
 const ownNotesMax = 10
-const noEffectReason = 'The operator may ignore such a field. It may also need another field, or reach only the application.'
-const ignoredReason = 'This is a setting of Kubernetes, but no object changes. That is a bug, unless it needs another field.'
+const noEffectReason =
+  'The operator may ignore such a field. It may also need another field, or reach only the application.'
+const ignoredReason =
+  'This is a setting of Kubernetes, but no object changes. That is a bug, unless it needs another field.'
 const notWorkingAdvice = 'That is a bug, unless the value needs something that the steps lack.'
 
 export class FieldNotes {
@@ -37,7 +40,13 @@ export class FieldNotes {
 
   get notes(): Finding[] {
     const withoutEffect = [...this.#effects].flatMap(([field, hasEffect]) => (hasEffect ? [] : field))
-    const list = (id: string, what: string, why: string, fields: string[], verdict: UpdateVerdict | undefined): Finding | [] => {
+    const list = (
+      id: string,
+      what: string,
+      why: string,
+      fields: string[],
+      verdict: UpdateVerdict | undefined
+    ): Finding | [] => {
       const title = `${formatCount(fields.length, 'field')} ${what}: ${fields.sort().join(', ')}`
       return fields.length === 0 || verdict === undefined ? [] : noteOf(id, verdict, { title, why, lines: fields })
     }
@@ -46,7 +55,13 @@ export class FieldNotes {
       ...this.#ignoredByField.values(),
       ...this.#notWorkingByProblem.values(),
       list('no-effect', 'changed nothing', noEffectReason, withoutEffect, this.#firstWithoutEffect),
-      list('not-working', 'did not work from a fresh start', notWorkingReason, [...this.#notWorking], this.#firstNotWorking)
+      list(
+        'not-working',
+        'did not work from a fresh start',
+        notWorkingReason,
+        [...this.#notWorking],
+        this.#firstNotWorking
+      )
     ].flat()
   }
 
@@ -71,7 +86,12 @@ export class FieldNotes {
     this.#notWorking.add(field)
     this.#firstNotWorking ??= verdict
     const { problem } = verdict
-    if (problem === undefined || isNeutral || this.#notWorkingByProblem.has(problem) || this.#notWorkingByProblem.size >= ownNotesMax)
+    if (
+      problem === undefined ||
+      isNeutral ||
+      this.#notWorkingByProblem.has(problem) ||
+      this.#notWorkingByProblem.size >= ownNotesMax
+    )
       return
     const details = {
       title: `A fresh start fails if ${text}`,
@@ -83,5 +103,8 @@ export class FieldNotes {
   }
 }
 
-const noteOf = (id: string, { run, step }: UpdateVerdict, details: Pick<Finding, 'title' | 'why' | 'lines' | 'change'>): Finding =>
-  findingWithoutFault({ id: `note:${id}`, oracle: 'update', step, run, ...details }, 0)
+const noteOf = (
+  id: string,
+  { run, step }: UpdateVerdict,
+  details: Pick<Finding, 'title' | 'why' | 'lines' | 'change'>
+): Finding => findingWithoutFault({ id: `note:${id}`, oracle: 'update', step, run, ...details }, 0)

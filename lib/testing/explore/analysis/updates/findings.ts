@@ -1,4 +1,5 @@
-// Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one cause.
+// Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one
+// cause.
 
 import { addToMultimap, definedFieldsOf } from '../../../../runtime/std/index.js'
 import { type Finding, linesMax, shorten } from '../findings.js'
@@ -28,7 +29,10 @@ const otherFieldsMax = 20
 export const bugSymptomsOf = ({ status, verdict }: UpdateObservation): UpdateSymptom[] =>
   status === 'note' ? [] : verdict.symptoms.filter(isBugSymptom)
 
-export function mergeUpdateFindings(observations: readonly UpdateObservation[], updatedKeys: ReadonlySet<string>): Finding[] {
+export function mergeUpdateFindings(
+  observations: readonly UpdateObservation[],
+  updatedKeys: ReadonlySet<string>
+): Finding[] {
   const bugs = new Map<string, Sighting[]>()
   const causesById = new Map<string, string>() // An id keeps its first cause, so that no two findings have the same id.
   const causeOf = findCauses(observations.flatMap(bugSymptomsOf), updatedKeys)
@@ -49,11 +53,16 @@ export function mergeUpdateFindings(observations: readonly UpdateObservation[], 
   }
   return [
     ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),
-    ...groupNotes(observations).map(sightings => noteOf(findingOf(sightings, updatedKeys), (sightings[0] as Sighting).symptom))
+    ...groupNotes(observations).map(sightings =>
+      noteOf(findingOf(sightings, updatedKeys), (sightings[0] as Sighting).symptom)
+    )
   ]
 }
 
-/** Excused differences share a note if they have the same object and reason. Next to a bug, only those that block a verdict get one. */
+/**
+ * Excused differences share a note if they have the same object and reason. Next to a bug, only those that block a
+ * verdict get one.
+ */
 function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
   const notes = new Map<string, Sighting[]>()
   for (const observation of observations) {
@@ -62,16 +71,22 @@ function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
     for (const symptom of symptoms.filter(({ isBlocked }) => isBlocked || !hasBug)) {
       const { excuse, difference, cause } = symptom.isBlocked ? symptom : (symptoms[0] as UpdateSymptom)
       const scope = `${difference?.key} ${symptom.isBlocked && isLeftOver(symptom)}`
-      addToMultimap(notes, excuse === undefined ? cause : `${scope} ${excuse.replace(/:.*/s, '')}`, { observation, symptom })
+      addToMultimap(notes, excuse === undefined ? cause : `${scope} ${excuse.replace(/:.*/s, '')}`, {
+        observation,
+        symptom
+      })
     }
   }
   return [...notes.values()]
 }
 
 function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<string>): Finding {
-  const { observation, symptom: lead } = sightings.find(item => item.observation.status === 'finding') ?? (sightings[0] as Sighting)
+  const { observation, symptom: lead } =
+    sightings.find(item => item.observation.status === 'finding') ?? (sightings[0] as Sighting)
   const { change, verdict, status, manifests } = observation
-  const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [...new Set(sightings.flatMap(select))]
+  const distinct = (select: (sighting: Sighting) => string | readonly string[]): string[] => [
+    ...new Set(sightings.flatMap(select))
+  ]
   const own = sightings.filter(item => item.observation === observation)
   const lines = [...new Set(own.map(({ symptom }) => symptom.line))]
   // Each further id gets one line, so that merging hides nothing that needs a fix.
@@ -79,7 +94,11 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   const otherLines = distinct(({ symptom: { id, line } }) => (!shown.has(id) && shown.add(id) ? line : []))
   const times = status === 'finding' ? 2 : 1
   return {
-    ...{ id: lead.id, ids: distinct(({ symptom }) => symptom.id), formerIds: distinct(({ symptom }) => symptom.formerIds ?? []) },
+    ...{
+      id: lead.id,
+      ids: distinct(({ symptom }) => symptom.id),
+      formerIds: distinct(({ symptom }) => symptom.formerIds ?? [])
+    },
     ...{ verdict: status, oracle: lead.oracle, title: lead.title, step: verdict.step, run: verdict.run, change },
     lines: shorten(
       [...new Set([...lines.slice(0, linesMax - 1), ...otherLines, ...lines])],
@@ -89,7 +108,8 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
     ...{ withFault: { times: 0, of: 0 }, withoutFault: { times, of: times } },
     otherPlans: distinct(item => item.observation.change.id).filter(id => id !== change.id),
     mayNeedApplication:
-      lead.mayNeedApplication || (isNeverUpdated(lead, updatedKeys) && workloadKindPattern.test(lead.difference?.key ?? ''))
+      lead.mayNeedApplication ||
+      (isNeverUpdated(lead, updatedKeys) && workloadKindPattern.test(lead.difference?.key ?? ''))
   }
 }
 

@@ -20,13 +20,19 @@ const immutablePathsByKind: Readonly<Record<string, RegExp>> = {
 
 export function isImmutableField(object: ApiObject, { path = '', expected, actual }: StateDifference): boolean {
   // The image of a pod's container can change, but containers cannot be added or removed.
-  if (object.kind === 'Pod' && /ontainers\[[^\]]*\]\.image$/.test(path)) return expected === undefined || actual === undefined
+  if (object.kind === 'Pod' && /ontainers\[[^\]]*\]\.image$/.test(path))
+    return expected === undefined || actual === undefined
   if ((object as { immutable?: unknown }).immutable === true) return /^\.(data|binaryData|immutable)/.test(path)
   return getOwn(immutablePathsByKind, object.kind)?.test(path) === true
 }
 
 /** Returns why an object may stay although the spec no longer asks for it. */
-export function retentionReasonOf({ kind, status }: ApiObject & { readonly status?: { readonly phase?: string } }): string | undefined {
+export function retentionReasonOf({
+  kind,
+  status
+}: ApiObject & { readonly status?: { readonly phase?: string } }): string | undefined {
   if (kind === 'PersistentVolumeClaim') return 'Claims are usually kept, because they hold data.'
-  return kind === 'Job' || (kind === 'Pod' && status?.phase === 'Succeeded') ? 'Finished work is usually kept as a record.' : undefined
+  return kind === 'Job' || (kind === 'Pod' && status?.phase === 'Succeeded')
+    ? 'Finished work is usually kept as a record.'
+    : undefined
 }

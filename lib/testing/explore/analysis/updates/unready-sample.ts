@@ -5,7 +5,8 @@ import { getOwn } from '../../../../runtime/std/index.js'
 import type { Reference, StepSample } from '../fault-free-reference.js'
 import { isUnready, userObjectsIn } from './check-whether-spec-works.js'
 
-const waitingPattern = /^(pending|creating|initiali[sz]ing|starting|provisioning|progressing|reconciling|updating|waiting)$/i
+const waitingPattern =
+  /^(pending|creating|initiali[sz]ing|starting|provisioning|progressing|reconciling|updating|waiting)$/i
 
 function describeWaiting(status: unknown): string[] {
   if (!isMap(status)) return []
@@ -16,11 +17,16 @@ function describeWaiting(status: unknown): string[] {
   )
 }
 
-/** Returns an explanation if the user's object stays unfinished. The first state with ready pods decides, or else the first of all. */
+/**
+ * Returns an explanation if the user's object stays unfinished. The first state with ready pods decides, or else the
+ * first of all.
+ */
 export function describeUnreadySample(reference: Reference, ...preferred: readonly StepSample[]): string | undefined {
   const expected = [...reference.steps.values()].map(({ samples }) => samples[0])
   const hasUserObjects = (sample: StepSample): boolean => userObjectsIn(sample).length > 0
-  const ready = [...preferred, ...expected].find(sample => hasUserObjects(sample) && !sample.step.objects.some(isUnready))
+  const ready = [...preferred, ...expected].find(
+    sample => hasUserObjects(sample) && !sample.step.objects.some(isUnready)
+  )
   const fresh = ready ?? expected.find(hasUserObjects)
   if (fresh === undefined) return undefined
   const [waiting] = userObjectsIn(fresh).flatMap(object => describeWaiting((object as { status?: unknown }).status))
@@ -33,7 +39,9 @@ export function describeUnreadySample(reference: Reference, ...preferred: readon
   const uids = userObjectsIn(fresh).map(({ metadata }) => metadata.uid)
   const earlier = fresh.step.changes
     .flatMap(({ object }) =>
-      uids.includes(object.metadata.uid) ? (getOwn((object as { status?: Record<string, unknown> }).status ?? {}, field) ?? []) : []
+      uids.includes(object.metadata.uid)
+        ? (getOwn((object as { status?: Record<string, unknown> }).status ?? {}, field) ?? [])
+        : []
     )
     .findLast(other => other !== value)
   return `Your object ${earlier === undefined ? 'stays at' : `went from ${earlier} to`} ${waiting}${earlier === undefined ? '' : ' and stays there'}, although its pods are ready and no call failed.`

@@ -1,4 +1,5 @@
-// Decides which symptoms of different updates have one cause, from what all updates together have shown about an object.
+// Decides which symptoms of different updates have one cause, from what all updates together have shown about an
+// object.
 
 import { addToMultimap } from '../../../../runtime/std/index.js'
 import { isExtra } from '../differences-from-reference.js'
@@ -8,9 +9,14 @@ import type { UpdateSymptom } from './update-versus-fresh-diff.js'
 /** One or two fields may each have been forgotten. More suggest a merge that skips empty values. */
 const unremovedFieldsMin = 3
 
-/** `updatedKeys` has the objects that the operator changed in any update. If it never changes one, that is one bug for all its fields. */
-export const isNeverUpdated = ({ oracle, difference, isImmutable }: UpdateSymptom, updatedKeys: ReadonlySet<string>): boolean =>
-  oracle === 'update' && !isImmutable && difference?.path !== undefined && !updatedKeys.has(difference.key)
+/**
+ * `updatedKeys` has the objects that the operator changed in any update. If it never changes one, that is one bug for
+ * all its fields.
+ */
+export const isNeverUpdated = (
+  { oracle, difference, isImmutable }: UpdateSymptom,
+  updatedKeys: ReadonlySet<string>
+): boolean => oracle === 'update' && !isImmutable && difference?.path !== undefined && !updatedKeys.has(difference.key)
 
 /** Whether the update leaves something that should be gone. The opposite symptom never shares a finding with it. */
 export const isLeftOver = ({ difference }: UpdateSymptom): boolean =>
@@ -18,14 +24,22 @@ export const isLeftOver = ({ difference }: UpdateSymptom): boolean =>
 
 /** Labels and annotations have their own cause, because operators merge them on purpose. */
 const isUnremoved = ({ difference, isImmutable }: UpdateSymptom): boolean =>
-  difference?.path !== undefined && difference.expected === undefined && !isImmutable && !inMetadata.test(difference.path)
+  difference?.path !== undefined &&
+  difference.expected === undefined &&
+  !isImmutable &&
+  !inMetadata.test(difference.path)
 
 /** Returns a function that names the cause of a symptom, given all symptoms of bugs so far. */
-export function findCauses(all: readonly UpdateSymptom[], updatedKeys: ReadonlySet<string>): (symptom: UpdateSymptom) => string {
+export function findCauses(
+  all: readonly UpdateSymptom[],
+  updatedKeys: ReadonlySet<string>
+): (symptom: UpdateSymptom) => string {
   const byField = new Map<string | undefined, UpdateSymptom[]>()
-  for (const symptom of all) if (symptom.oracle === 'update') addToMultimap(byField, symptom.fieldCause ?? symptom.cause, symptom)
+  for (const symptom of all)
+    if (symptom.oracle === 'update') addToMultimap(byField, symptom.fieldCause ?? symptom.cause, symptom)
   const unremoved = new Map<string | undefined, (string | undefined)[]>()
-  for (const [field, symptoms] of byField) if (symptoms.every(isUnremoved)) addToMultimap(unremoved, symptoms[0]?.difference?.key, field)
+  for (const [field, symptoms] of byField)
+    if (symptoms.every(isUnremoved)) addToMultimap(unremoved, symptoms[0]?.difference?.key, field)
   return own => {
     // A broken value that stays is no bug of recovery if a working value stays too.
     const working = own.oracle === 'recovery' ? byField.get(own.fieldCause) : undefined

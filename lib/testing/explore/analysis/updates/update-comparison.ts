@@ -11,11 +11,17 @@ export interface UpdateComparison {
   readonly updated: StepSample
   /** The results of runs that started directly with the new spec. Values that differ between them are masked. */
   readonly fresh: readonly [StepSample, ...StepSample[]]
-  /** The result of a run that started directly with the old spec. A value comes from the spec if it differs from `fresh`. */
+  /**
+   * The result of a run that started directly with the old spec. A value comes from the spec if it differs from
+   * `fresh`.
+   */
   readonly oldFresh: StepSample
   /** The state before the update. */
   readonly previous: StepSample
-  /** The result of a run that started with the spec that the update stored, if that is not the spec that a fresh start stores. */
+  /**
+   * The result of a run that started with the spec that the update stored, if that is not the spec that a fresh start
+   * stores.
+   */
   readonly storedFresh?: StepSample | undefined
   /** True if the spec before the update could not work, so that the update should repair the state. */
   readonly isRecovery: boolean
@@ -28,7 +34,8 @@ export function differencesFromFreshStart(
   fresh: UpdateComparison['fresh'],
   { state }: StepSample
 ): StateDifference[] {
-  const isOptional = (field: string): boolean => [...reference.steps.values()].some(expected => expected.isOptional(field))
+  const isOptional = (field: string): boolean =>
+    [...reference.steps.values()].some(expected => expected.isOptional(field))
   return differencesOf(reference, { samples: fresh, isOptional }, state).filter(item =>
     fresh.every(sample => valueIn(sample, item) === item.expected)
   )
@@ -46,11 +53,17 @@ export const isStale = ({ previous, oldFresh }: UpdateComparison, difference: St
 
 export const inMetadata = /\.metadata\.(labels|annotations)\./
 
-/** Operators often keep a hash or a copy of an object in one of its annotations, which then differs whenever the object does. */
+/**
+ * Operators often keep a hash or a copy of an object in one of its annotations, which then differs whenever the object
+ * does.
+ */
 export const mayBeDigest = ({ path = '', expected, actual }: StateDifference): boolean =>
   path.startsWith('.metadata.annotations.') && expected !== undefined && actual !== undefined
 
-/** Each layer follows from the one before: the user's spec, what the operator writes, what Kubernetes derives, and the user's status. */
+/**
+ * Each layer follows from the one before: the user's spec, what the operator writes, what Kubernetes derives, and the
+ * user's status.
+ */
 export const layers = ['spec', 'written', 'derived', 'status'] as const
 
 export function layerOf(comparison: UpdateComparison, difference: StateDifference): (typeof layers)[number] {
@@ -60,6 +73,7 @@ export function layerOf(comparison: UpdateComparison, difference: StateDifferenc
   if (isUserObject(normalized, object) && path !== undefined)
     return path.startsWith('.status') ? 'status' : path.startsWith('.metadata') ? 'written' : 'spec'
   const isDerived =
-    normalized.lifetimeOf(object)?.creation === undefined && (controllerOf(object) !== undefined || retentionReasonOf(object) !== undefined)
+    normalized.lifetimeOf(object)?.creation === undefined &&
+    (controllerOf(object) !== undefined || retentionReasonOf(object) !== undefined)
   return isDerived || path?.startsWith('.status') ? 'derived' : 'written'
 }

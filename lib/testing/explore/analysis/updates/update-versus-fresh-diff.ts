@@ -1,6 +1,7 @@
 // Compares the state after an update with the state after a fresh start with the same spec.
 //
-// The two may differ in their history, such as the time of the last restart. They must not differ in what the spec asks for.
+// The two may differ in their history, such as the time of the last restart. They must not differ in what the spec asks
+// for.
 
 import { controllerOf } from '../../../../kubernetes/object/index.js'
 import { directionOf, isExtra } from '../differences-from-reference.js'
@@ -43,7 +44,10 @@ export interface UpdateDiff {
   readonly excused?: readonly string[]
   /** True if the update stored another spec than a fresh start does. */
   readonly hasOtherSpec?: boolean
-  /** True if the operator or the API rejected the update, so that it shows nothing about the other fields that it changes. */
+  /**
+   * True if the operator or the API rejected the update, so that it shows nothing about the other fields that it
+   * changes.
+   */
   readonly isRejected?: boolean
   /** All differences, including those that only follow from a symptom. */
   readonly differences?: readonly StateDifference[]
@@ -64,12 +68,19 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
     if (symptoms.some(({ excuse, isBlocked }) => excuse === undefined || isBlocked)) break
     const earlier = symptoms.filter(({ difference }) => layerOf(comparison, difference) !== 'spec')
     const own = differences
-      .filter(item => layerOf(comparison, item) === layer && !earlier.some(({ difference }) => followsFrom(comparison, item, difference)))
+      .filter(
+        item =>
+          layerOf(comparison, item) === layer &&
+          !earlier.some(({ difference }) => followsFrom(comparison, item, difference))
+      )
       .map(item => ({ ...symptomOf(comparison, item), excuse: noteReasonOf(comparison, item, rejection) }))
       .map(symptom => accountForApplication(reference, comparison, symptom))
     symptoms.push(...own.map(symptom => withSharedCause(symptom, own, isWriteRejected)))
   }
-  const excused = [...all.filter(item => !differences.includes(item)), ...symptoms.flatMap(item => (item.excuse ? item.difference : []))]
+  const excused = [
+    ...all.filter(item => !differences.includes(item)),
+    ...symptoms.flatMap(item => (item.excuse ? item.difference : []))
+  ]
   return {
     symptoms: symptoms.sort((a, b) => Number(a.excuse !== undefined) - Number(b.excuse !== undefined)),
     excused: excused.map(({ key, path = '' }) => `${key} ${path}`.trim()),
@@ -80,28 +91,47 @@ export function diffUpdate(reference: Reference, input: UpdateComparison): Updat
 }
 
 /** An operator that waits for its application may neither start a rollout, nor call one finished. */
-function accountForApplication(reference: Reference, comparison: UpdateComparison, symptom: DifferenceSymptom): DifferenceSymptom {
+function accountForApplication(
+  reference: Reference,
+  comparison: UpdateComparison,
+  symptom: DifferenceSymptom
+): DifferenceSymptom {
   const { updated, fresh } = comparison
   const { difference, isImmutable } = symptom
   if (symptom.excuse !== undefined) return symptom
-  const isHeldBack = workloadKindPattern.test(difference.key) && !isImmutable && !mayBeDigest(difference) && isStale(comparison, difference)
-  const notStarted = isHeldBack && lastRejectedRequest(updated) === undefined && describeUnreadySample(reference, fresh[0])
-  const excuse = notStarted || (isStatusAfterRollout(updated.normalized, difference) && describeFailedCalls([updated.step])[0])
+  const isHeldBack =
+    workloadKindPattern.test(difference.key) &&
+    !isImmutable &&
+    !mayBeDigest(difference) &&
+    isStale(comparison, difference)
+  const notStarted =
+    isHeldBack && lastRejectedRequest(updated) === undefined && describeUnreadySample(reference, fresh[0])
+  const excuse =
+    notStarted || (isStatusAfterRollout(updated.normalized, difference) && describeFailedCalls([updated.step])[0])
   return excuse ? { ...symptom, excuse, isBlocked: true } : symptom
 }
 
-/** Whether a difference only repeats one from an earlier layer: it has the same values, or its object belongs to the other. */
+/**
+ * Whether a difference only repeats one from an earlier layer: it has the same values, or its object belongs to the
+ * other.
+ */
 function followsFrom(comparison: UpdateComparison, difference: StateDifference, earlier: StateDifference): boolean {
-  if (difference.path !== undefined) return difference.expected === earlier.expected && difference.actual === earlier.actual
+  if (difference.path !== undefined)
+    return difference.expected === earlier.expected && difference.actual === earlier.actual
   const [name = '', earlierName = ''] = [difference, earlier].map(item => objectOf(comparison, item).metadata.name)
   return name.includes(earlierName) && (earlier.path?.startsWith('.spec.volumeClaimTemplates') ?? true)
 }
 
 /** A digest differs because its object does, and one immutable field makes the API reject the whole write. */
-function withSharedCause(symptom: DifferenceSymptom, all: readonly DifferenceSymptom[], isWriteRejected: boolean): DifferenceSymptom {
+function withSharedCause(
+  symptom: DifferenceSymptom,
+  all: readonly DifferenceSymptom[],
+  isWriteRejected: boolean
+): DifferenceSymptom {
   const siblings = all.filter(({ difference }) => difference.key === symptom.difference.key && !mayBeDigest(difference))
   const isDigest = mayBeDigest(symptom.difference) && (symptom.difference.actual?.length ?? 0) >= digestLengthMin
-  const lead = siblings.find(({ isImmutable }) => isImmutable && isWriteRejected) ?? (isDigest ? siblings[0] : undefined)
+  const lead =
+    siblings.find(({ isImmutable }) => isImmutable && isWriteRejected) ?? (isDigest ? siblings[0] : undefined)
   if (lead === undefined || symptom.excuse !== undefined) return symptom
   return { ...lead, line: symptom.line, difference: symptom.difference }
 }
@@ -113,7 +143,8 @@ const sortOrderOf = ({ key, path }: StateDifference): number =>
   (key.startsWith('Pod ') ? 4 : 0) + (path === undefined ? 0 : inMetadata.test(path) ? 2 : 1)
 
 /** Matches the start of a path up to the field that code usually sets as a whole, such as a container's `resources`. */
-const wholeFieldPattern = /^(\.(spec|template|jobTemplate|metadata|status|\w*[cC]ontainers\[[^\]]*\])(?=\.))*\.(data\..*|\w*)/
+const wholeFieldPattern =
+  /^(\.(spec|template|jobTemplate|metadata|status|\w*[cC]ontainers\[[^\]]*\])(?=\.))*\.(data\..*|\w*)/
 
 function symptomOf(comparison: UpdateComparison, difference: StateDifference): DifferenceSymptom {
   const { updated, fresh } = comparison
@@ -137,7 +168,8 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
   const isRolloutStuck = isRecovery && controllerOf(object)?.kind === 'StatefulSet'
   const harm = isRolloutStuck
     ? 'A StatefulSet does not replace a pod that is not ready, and the operator does not delete the pod.'
-    : isImmutable && 'Kubernetes cannot change this field. No validation rejects the update, and no status or Event says so.'
+    : isImmutable &&
+      'Kubernetes cannot change this field. No validation rejects the update, and no status or Event says so.'
   const fieldCause = path && symptomId('field', key, wholeFieldPattern.exec(path)?.[0] ?? path)
   const cause = (!isRecovery && fieldCause) || symptomId(category, key)
   const id = path === undefined ? symptomId(category, key) : symptomId(category, key, path)

@@ -1,7 +1,8 @@
 // Collects the coverage data of a Go operator that was built with `-cover`.
 //
-// Each process writes to its own folder, which every start empties. The counters are merged in memory, so the disk holds two files for each
-// binary however many runs there are. A problem with the data becomes a notice, and never changes the verdict.
+// Each process writes to its own folder, which every start empties. The counters are merged in memory, so the disk
+// holds two files for each binary however many runs there are. A problem with the data becomes a notice, and never
+// changes the verdict.
 
 import * as fs from 'node:fs'
 import { join } from 'node:path'
@@ -51,7 +52,9 @@ export class CoverageCollector {
   #timeouts = 0
   #readError: string | undefined
 
-  /** Lets an instrumented process exit, because only then does it write its counters. It leaves any other process alone. */
+  /**
+   * Lets an instrumented process exit, because only then does it write its counters. It leaves any other process alone.
+   */
   async stop(program: Pick<Program, 'pid' | 'dir' | typeof terminate>): Promise<void> {
     if (program.pid === undefined || !namesIn(program.dir).some(name => metadataName.test(name))) return
     const isWorthWaiting = this.#timeouts < timeoutsMax
@@ -85,7 +88,8 @@ export class CoverageCollector {
   /** Saves the data and summarizes it. */
   finish(options: CoverageOptions, notify: (text: string) => void): Coverage | undefined {
     if (this.#readError !== undefined) notify(this.#readError)
-    if (this.#stopsWithoutData > 0 || (this.isInstrumented && this.#processes === 0 && !this.#readError)) notify(this.#describeLoss())
+    if (this.#stopsWithoutData > 0 || (this.isInstrumented && this.#processes === 0 && !this.#readError))
+      notify(this.#describeLoss())
     if (!this.isInstrumented && options.userFolder)
       notify('GOCOVERDIR is set, but the operator wrote no coverage data. Build it with `go build -cover`.')
     if (this.#processes === 0) return undefined
@@ -101,7 +105,8 @@ export class CoverageCollector {
       notify(
         "Some Go sources were not found, so the coverage recognizes generated files by their paths. Run kabuki in the operator's module."
       )
-    if (summary.statements > 0) return { ...summary, processes: this.#processes, ...(directory !== undefined && { directory }) }
+    if (summary.statements > 0)
+      return { ...summary, processes: this.#processes, ...(directory !== undefined && { directory }) }
     notify("The coverage data has only generated code. Add the operator's packages to -coverpkg.")
     return undefined
   }
@@ -113,7 +118,8 @@ export class CoverageCollector {
   }
 
   #addBinary(folder: string, hash: string): Binary {
-    if (this.#binaries.size >= binariesMax) throw new Error(`the operator runs more than ${binariesMax} instrumented programs`)
+    if (this.#binaries.size >= binariesMax)
+      throw new Error(`the operator runs more than ${binariesMax} instrumented programs`)
     const bytes = readBounded(join(folder, `covmeta.${hash}`))
     const binary = { ...parseGoMetadata(bytes), bytes, counters: new Map() }
     this.#binaries.set(hash, binary)
@@ -124,11 +130,16 @@ export class CoverageCollector {
     const folder = userFolder || (out === undefined ? undefined : join(out, 'coverage'))
     if (folder === undefined) return undefined
     try {
-      const outdated = userFolder ? [] : namesIn(folder).filter(name => metadataName.test(name) || countersName.test(name))
+      const outdated = userFolder
+        ? []
+        : namesIn(folder).filter(name => metadataName.test(name) || countersName.test(name))
       for (const name of outdated) fs.rmSync(join(folder, name), { force: true })
       for (const [hash, binary] of this.#binaries) {
         writePrivateFile(join(folder, `covmeta.${hash}`), binary.bytes)
-        writePrivateFile(join(folder, `covcounters.${hash}.${process.pid}.${Date.now()}`), encodeGoCounters(binary.counters, binary))
+        writePrivateFile(
+          join(folder, `covcounters.${hash}.${process.pid}.${Date.now()}`),
+          encodeGoCounters(binary.counters, binary)
+        )
       }
       return folder
     } catch (error) {

@@ -26,7 +26,8 @@ export function isGoBinary(file: string): boolean {
   return head.includes('\x04\0\0\0Go\0\0') || head.includes('\xff Go build ID: "')
 }
 
-const ancestorsOf = (folder: string): string[] => (dirname(folder) === folder ? [folder] : [folder, ...ancestorsOf(dirname(folder))])
+const ancestorsOf = (folder: string): string[] =>
+  dirname(folder) === folder ? [folder] : [folder, ...ancestorsOf(dirname(folder))]
 
 export class GoSources {
   /** Whether some file had to be judged by its path. */
@@ -50,7 +51,9 @@ export class GoSources {
 
   #read(file: string): string | undefined {
     const root = this.#modules.find(({ module }) => file.startsWith(`${module}/`))
-    const source = isAbsolute(file) ? readHead(file) : root && readHead(join(root.folder, pathInModule({ ...root, file })))
+    const source = isAbsolute(file)
+      ? readHead(file)
+      : root && readHead(join(root.folder, pathInModule({ ...root, file })))
     this.isIncomplete ||= source === undefined
     return source
   }

@@ -49,7 +49,11 @@ const dryRunsAtOnce = 4
 const membersListedMax = 3
 const valueLengthMax = 100
 
-export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions, signal: AbortSignal): Promise<FieldPlans> {
+export async function buildFieldPlans(
+  pool: ClusterPool,
+  options: SearchOptions,
+  signal: AbortSignal
+): Promise<FieldPlans> {
   const steps = freshSteps(options.steps)
   let screening: Promise<FieldPlans> | undefined
   const screen: WorkloadStep = {
@@ -59,18 +63,33 @@ export async function buildFieldPlans(pool: ClusterPool, options: SearchOptions,
       await screening.catch(error => (error instanceof ExploreError ? undefined : Promise.reject(error)))
     }
   }
-  const { run } = await pool.run(() => ({ route: { steps: [...steps, screen] }, patienceMs: probeIdleMs }), 'first', signal)
+  const { run } = await pool.run(
+    () => ({ route: { steps: [...steps, screen] }, patienceMs: probeIdleMs }),
+    'first',
+    signal
+  )
   if (screening !== undefined) return screening
   const message = `the objects cannot be created in their last version: ${run.steps.at(-1)?.refusal ?? 'the operator exits'}`
-  throw new ExploreError('step-refused', message, '--fields starts from that version. Pass only the first step.', redactedLogOf(run))
+  throw new ExploreError(
+    'step-refused',
+    message,
+    '--fields starts from that version. Pass only the first step.',
+    redactedLogOf(run)
+  )
 }
 
-async function screenCandidates(client: Client, options: SearchOptions, notice: ClusterPool['notice']): Promise<FieldPlans> {
+async function screenCandidates(
+  client: Client,
+  options: SearchOptions,
+  notice: ClusterPool['notice']
+): Promise<FieldPlans> {
   const { steps, forMs, plans: patterns = [] } = options
   const all = candidatesOf(await findSamples(client, steps))
-  if (all.length === editsMax) notice(`Only the first ${editsMax} edits of fields are tried. Write steps for the deeper fields.`)
+  if (all.length === editsMax)
+    notice(`Only the first ${editsMax} edits of fields are tried. Write steps for the deeper fields.`)
   const chosen = all.filter(({ id }) => patterns.some(pattern => matchesGlob(pattern, id)))
-  const candidates = chosen.length > 0 ? chosen : all.filter(({ edit }) => edit.members === undefined || forMs !== undefined)
+  const candidates =
+    chosen.length > 0 ? chosen : all.filter(({ edit }) => edit.members === undefined || forMs !== undefined)
   const accepted = new Map<Candidate, readonly unknown[]>()
   const rejections: string[] = []
   const queue = candidates.values()
@@ -81,12 +100,18 @@ async function screenCandidates(client: Client, options: SearchOptions, notice: 
   const plans = candidates.flatMap(candidate => planOf(steps, candidate, accepted.get(candidate) ?? []))
   if (plans.length === 0) {
     const message = `the API rejects every change to a single field${rejections[0] === undefined ? '' : `, as in: ${rejections[0]}`}`
-    throw new ExploreError('no-fields', message, 'Write the updates as steps, and omit --fields. Steps can change several fields at once.')
+    throw new ExploreError(
+      'no-fields',
+      message,
+      'Write the updates as steps, and omit --fields. Steps can change several fields at once.'
+    )
   }
   const tried = new Set(plans.map(({ field }) => field))
   return {
     plans,
-    rejected: [...new Set(candidates.flatMap(({ field, edit }) => (edit.members ? [] : field)))].filter(field => !tried.has(field))
+    rejected: [...new Set(candidates.flatMap(({ field, edit }) => (edit.members ? [] : field)))].filter(
+      field => !tried.has(field)
+    )
   }
 }
 
@@ -97,15 +122,26 @@ async function findSamples(client: Client, steps: readonly WorkloadStep[]): Prom
   const definitions = await client.list('apiextensions.k8s.io/v1', 'CustomResourceDefinition')
   const samples = objectsInSteps(freshSteps(steps)).flatMap(object => {
     const { apiVersion, kind, metadata } = object
-    const spec = definitions.find(item => item.spec.names.kind === kind && apiVersion.startsWith(`${item.spec.group}/`))?.spec
+    const spec = definitions.find(
+      item => item.spec.names.kind === kind && apiVersion.startsWith(`${item.spec.group}/`)
+    )?.spec
     if (spec === undefined) return []
-    const schema = spec.versions.find(({ name }: { name: string }) => apiVersion.endsWith(`/${name}`))?.schema?.openAPIV3Schema ?? {}
+    const schema =
+      spec.versions.find(({ name }: { name: string }) => apiVersion.endsWith(`/${name}`))?.schema?.openAPIV3Schema ?? {}
     const namespace = spec.scope === 'Namespaced' ? `namespaces/${metadata.namespace || 'default'}/` : ''
-    return { object, schema, path: `/apis/${apiVersion}/${namespace}${spec.names.plural}/${encodeURIComponent(metadata.name ?? '')}` }
+    return {
+      object,
+      schema,
+      path: `/apis/${apiVersion}/${namespace}${spec.names.plural}/${encodeURIComponent(metadata.name ?? '')}`
+    }
   })
   if (samples.length > 0)
     return Promise.all(samples.map(async item => ({ ...item, stored: specOf(await client.request('GET', item.path)) })))
-  throw new ExploreError('no-fields', 'no step applies a custom object', '--fields needs a sample of a kind that a CRD defines.')
+  throw new ExploreError(
+    'no-fields',
+    'no step applies a custom object',
+    '--fields needs a sample of a kind that a CRD defines.'
+  )
 }
 
 function editsOf({ object, schema }: SampleObject): FieldEdit[] {
@@ -118,7 +154,9 @@ function candidatesOf(samples: readonly SampleObject[]): Candidate[] {
   const candidates = samples.flatMap(sampleObject =>
     editsOf(sampleObject).map((edit): Candidate => {
       const { kind, metadata } = sampleObject.object
-      const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how].map(segment => segment.replaceAll(/[^\w.-]/g, '_')).join(':')
+      const id = ['field', metadata.name ?? '', edit.path.join('.'), edit.how]
+        .map(segment => segment.replaceAll(/[^\w.-]/g, '_'))
+        .join(':')
       const use = (uses.get(id) ?? 0) + 1
       uses.set(id, use)
       return {
@@ -141,13 +179,22 @@ function candidatesOf(samples: readonly SampleObject[]): Candidate[] {
  * Returns the values that the API accepts, up to the number that the edit needs. A value is skipped if the server
  * normalizes it to the one already stored.
  */
-async function acceptedValues(client: Client, { sampleObject, edit }: Candidate, rejections: string[]): Promise<unknown[]> {
+async function acceptedValues(
+  client: Client,
+  { sampleObject, edit }: Candidate,
+  rejections: string[]
+): Promise<unknown[]> {
   const { object, schema, path, stored } = sampleObject
   const accepted: unknown[] = []
   for (const value of edit.values) {
     try {
       const patch = mergePatchOf(object, applyFieldEdit(object, schema, edit.path, value))
-      if (!deepEqual(stored, specOf(await client.request('PATCH', `${path}?dryRun=All`, patch, 'application/merge-patch+json'))))
+      if (
+        !deepEqual(
+          stored,
+          specOf(await client.request('PATCH', `${path}?dryRun=All`, patch, 'application/merge-patch+json'))
+        )
+      )
         accepted.push(value)
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
@@ -160,7 +207,11 @@ async function acceptedValues(client: Client, { sampleObject, edit }: Candidate,
   return accepted
 }
 
-function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit }: Candidate, values: readonly unknown[]): UpdatePlan | [] {
+function planOf(
+  steps: readonly WorkloadStep[],
+  { id, field, sampleObject, edit }: Candidate,
+  values: readonly unknown[]
+): UpdatePlan | [] {
   if (values.length < (edit.isBetweenValues ? 2 : 1)) return []
   const { object, schema } = sampleObject
   const base = edit.switchPath ? applyFieldEdit(object, schema, edit.switchPath, true) : object
@@ -170,7 +221,13 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
   const routesFor = (pair: ReturnType<typeof versions>) => routesBetween(steps, pair, { isGuess })
   const isCombined = edit.members !== undefined
   return {
-    ...{ id, field, isCombined, isNeutral: isCombined || edit.how === 'empty' || edit.how === 'remove', step: steps.at(-1)?.name ?? '' },
+    ...{
+      id,
+      field,
+      isCombined,
+      isNeutral: isCombined || edit.how === 'empty' || edit.how === 'remove',
+      step: steps.at(-1)?.name ?? ''
+    },
     text: describeEdit(object, edit, values),
     mayNotWork: isGuess || isCombined || edit.how === 'break',
     mustHaveEffect: edit.isKubernetesSetting === true,
@@ -182,8 +239,16 @@ function planOf(steps: readonly WorkloadStep[], { id, field, sampleObject, edit 
 
 function describeEdit({ kind, metadata }: ApiObject, edit: FieldEdit, values: readonly unknown[]): string {
   const owner = `of ${kind} ${metadata.name}`
-  if (edit.members !== undefined) return `${firstNames(edit.members.map(formatFieldPath), membersListedMax)} ${owner} are set together`
-  const [first, last] = [values[0], values.at(-1)].map(value => truncateToWidth(JSON.stringify(value) ?? '', valueLengthMax))
-  const change = edit.how === 'remove' ? 'is removed' : edit.isBetweenValues ? `changes from ${first} to ${last}` : `is set to ${last}`
+  if (edit.members !== undefined)
+    return `${firstNames(edit.members.map(formatFieldPath), membersListedMax)} ${owner} are set together`
+  const [first, last] = [values[0], values.at(-1)].map(value =>
+    truncateToWidth(JSON.stringify(value) ?? '', valueLengthMax)
+  )
+  const change =
+    edit.how === 'remove'
+      ? 'is removed'
+      : edit.isBetweenValues
+        ? `changes from ${first} to ${last}`
+        : `is set to ${last}`
   return `${formatFieldPath(edit.path)} ${owner} ${change}${edit.switchPath ? ` while ${formatFieldPath(edit.switchPath)} is true` : ''}`
 }

@@ -36,13 +36,25 @@ export class RouteRunner {
     return this.#sampleRun
   }
 
-  runFresh(steps: readonly WorkloadStep[], priority: JobPriority, lastMs = this.#queue.updateTimeoutMs): Promise<RecordedRun> {
+  runFresh(
+    steps: readonly WorkloadStep[],
+    priority: JobPriority,
+    lastMs = this.#queue.updateTimeoutMs
+  ): Promise<RecordedRun> {
     const { updateTimeoutMs } = this.#queue
-    const route = this.#routeOf(steps, (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= updateTimeoutMs)
+    const route = this.#routeOf(
+      steps,
+      (run, quietMs) => run.steps.at(-1)?.name !== steps.at(-1)?.name && quietMs >= updateTimeoutMs
+    )
     return this.#queue.run(() => ({ route, patienceMs: lastMs }), priority)
   }
 
-  runUpdated({ updated, steps }: UpdateRoutes, fresh: RecordedRun, priority: JobPriority, patienceMs: number): Promise<RecordedRun> {
+  runUpdated(
+    { updated, steps }: UpdateRoutes,
+    fresh: RecordedRun,
+    priority: JobPriority,
+    patienceMs: number
+  ): Promise<RecordedRun> {
     const verdictOf = memoizeByObject((run: RecordedRun) =>
       evaluateUpdate(this.#queue.trials.reference, steps, { fresh: [fresh], updated: run })
     )
@@ -54,16 +66,24 @@ export class RouteRunner {
     return this.#queue.run(() => ({ route, patienceMs }), priority)
   }
 
-  /** Updates the sample and undoes that, before a fresh start has shown what to expect. It continues the run of another edit if it can. */
+  /**
+   * Updates the sample and undoes that, before a fresh start has shown what to expect. It continues the run of another
+   * edit if it can.
+   */
   runEditOfSample({ updated }: UpdateRoutes): Promise<RecordedRun> {
     const isBack = (run: RecordedRun): boolean => this.#isBackAtSample(run)
     const spec = () => ({ route: this.#routeOf(updated, isBack), patienceMs: this.#queue.updateTimeoutMs })
     return this.#queue.run(spec, 'in-turn', run => (isBack(run) ? 0 : undefined))
   }
 
-  /** While the steps match the user's, the reference determines when each is finished. `isDone` decides for the remaining steps. */
+  /**
+   * While the steps match the user's, the reference determines when each is finished. `isDone` decides for the
+   * remaining steps.
+   */
   #routeOf(steps: readonly WorkloadStep[], isDone: NonNullable<CustomSteps['isDone']>): CustomSteps {
-    const differsAt = steps.findIndex((step, at) => step !== this.#userSteps[at] || !this.#queue.trials.reference.steps.has(step.name))
+    const differsAt = steps.findIndex(
+      (step, at) => step !== this.#userSteps[at] || !this.#queue.trials.reference.steps.has(step.name)
+    )
     return { steps, own: steps.slice(differsAt).map(({ name }) => name), isDone }
   }
 }

@@ -3,7 +3,13 @@
 
 import { type ApiObject, deepEqual, isCustomResource } from '../../../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../../../index.js'
-import { type FieldPlanInfo, type FieldSchema, mergePatchOf, type UpdateSteps, type VersionPair } from '../../analysis/index.js'
+import {
+  type FieldPlanInfo,
+  type FieldSchema,
+  mergePatchOf,
+  type UpdateSteps,
+  type VersionPair
+} from '../../analysis/index.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 
 export interface UpdatePlan extends Partial<FieldPlanInfo> {
@@ -45,7 +51,10 @@ export const keyOf = ({ apiVersion, kind, metadata }: ApiObject): string =>
 export const objectsInSteps = (steps: readonly WorkloadStep[]): KubernetesObject[] =>
   steps.flatMap(step => ('objects' in step ? step.objects : []))
 
-/** Returns steps that create each object in its last version and never update it. `others` take the place of those versions. */
+/**
+ * Returns steps that create each object in its last version and never update it. `others` take the place of those
+ * versions.
+ */
 export function freshSteps(steps: readonly WorkloadStep[], ...others: readonly ApiObject[]): WorkloadStep[] {
   const last = new Map([...objectsInSteps(steps), ...others].map(object => [keyOf(object), object as KubernetesObject]))
   const take = (key: string): KubernetesObject | [] => {
@@ -60,17 +69,30 @@ export function freshSteps(steps: readonly WorkloadStep[], ...others: readonly A
   })
 }
 
-/** The updated run goes from the first version to the second and back. Going back never removes the whole spec, with its defaults. */
-export function routesBetween(steps: readonly WorkloadStep[], [first, second]: VersionPair, more: Partial<UpdateSteps> = {}): UpdateRoutes {
+/**
+ * The updated run goes from the first version to the second and back. Going back never removes the whole spec, with its
+ * defaults.
+ */
+export function routesBetween(
+  steps: readonly WorkloadStep[],
+  [first, second]: VersionPair,
+  more: Partial<UpdateSteps> = {}
+): UpdateRoutes {
   const patchStep = (name: string, from: ApiObject, to: ApiObject): WorkloadStep => ({
     name,
     run: ({ client }) =>
-      client.patch(mergePatchOf(from, name === undoStepName && 'spec' in from ? { spec: {}, ...to } : to) as KubernetesObject)
+      client.patch(
+        mergePatchOf(from, name === undoStepName && 'spec' in from ? { spec: {}, ...to } : to) as KubernetesObject
+      )
   })
   const fresh = freshSteps(steps, second)
   return {
     fresh,
-    updated: [...freshSteps(steps, first), patchStep(updateStepName, first, second), patchStep(undoStepName, second, first)],
+    updated: [
+      ...freshSteps(steps, first),
+      patchStep(updateStepName, first, second),
+      patchStep(undoStepName, second, first)
+    ],
     steps: { ...more, update: updateStepName, undo: undoStepName, fresh: fresh.at(-1)?.name ?? '' }
   }
 }

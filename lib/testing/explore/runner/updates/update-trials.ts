@@ -31,7 +31,14 @@ import type { AnomalyConfirmer } from '../anomaly-confirmation.js'
 import type { JobPriority } from '../cluster-pool.js'
 import type { WorkloadStep } from '../options-progress-and-result.js'
 import { RouteRunner, type RunQueue } from './route-runner.js'
-import { freshSteps, objectsInSteps, type UpdatePlan, type UpdateRoutes, type UpdateSample, undoStepName } from './update-plans.js'
+import {
+  freshSteps,
+  objectsInSteps,
+  type UpdatePlan,
+  type UpdateRoutes,
+  type UpdateSample,
+  undoStepName
+} from './update-plans.js'
 
 export interface UpdateRunner extends RunQueue {
   readonly trials: Pick<AnomalyConfirmer, 'reference' | 'setReferenceErrors'>
@@ -126,7 +133,10 @@ export class UpdateTrials {
     const { verdict } = first
     for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
     if (verdict.symptoms.length === 0) return false
-    const change = { id: plan.id, text: verdict.step === undoStepName ? `${plan.text}, and then changed back` : plan.text }
+    const change = {
+      id: plan.id,
+      text: verdict.step === undoStepName ? `${plan.text}, and then changed back` : plan.text
+    }
     const observation: OpenObservation = {
       change,
       verdict,
@@ -158,7 +168,12 @@ export class UpdateTrials {
   }
 
   /** Repeats both runs with a long timeout, because the fresh run may also have ended too early. */
-  async #confirm(plan: UpdatePlan, first: UpdateAttempt, observation: OpenObservation, priority: JobPriority): Promise<void> {
+  async #confirm(
+    plan: UpdatePlan,
+    first: UpdateAttempt,
+    observation: OpenObservation,
+    priority: JobPriority
+  ): Promise<void> {
     const routes = plan.routes()
     const patienceMs = this.#runner.confirmTimeoutFor(first.verdict.run)
     const isFreshWrong = first.verdict.run === first.fresh
@@ -166,20 +181,30 @@ export class UpdateTrials {
       ? freshSteps(routes.fresh, ...storedObjectsOf(this.#reference, first.verdict, objectsInSteps(routes.fresh)))
       : undefined
     const [secondFresh, updated, storedFresh] = await Promise.all([
-      this.#routes.runFresh(routes.fresh, priority, first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)),
+      this.#routes.runFresh(
+        routes.fresh,
+        priority,
+        first.verdict.symptoms[0]?.difference && Math.min(patienceMs, usualTimerMsMax)
+      ),
       isFreshWrong ? undefined : this.#routes.runUpdated(routes, first.fresh, priority, patienceMs),
       stored && this.#routes.runFresh(stored, priority)
     ])
     const mayBeUnsettled = first.verdict.symptoms[0]?.difference !== undefined
     const runs = { fresh: [first.fresh, secondFresh], oldFresh: first.oldFresh, storedFresh, mayBeUnsettled }
     const verdict = evaluateUpdate(this.#reference, routes.steps, { ...runs, updated })
-    const before = isFreshWrong ? first.verdict : evaluateUpdate(this.#reference, routes.steps, { ...runs, updated: first.verdict.run })
-    const symptoms = verdict.symptoms.filter(item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id))
-    if (routes.steps.undo === undefined) this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
+    const before = isFreshWrong
+      ? first.verdict
+      : evaluateUpdate(this.#reference, routes.steps, { ...runs, updated: first.verdict.run })
+    const symptoms = verdict.symptoms.filter(
+      item => isBugSymptom(item) && before.symptoms.some(({ id }) => id === item.id)
+    )
+    if (routes.steps.undo === undefined)
+      this.#runner.trials.setReferenceErrors(plan.step, referenceErrorsOf({ ...verdict, symptoms }))
     for (const difference of verdict.excused ?? []) this.#runner.excused.add(difference)
     const wasSlow = updated?.steps.some(({ silenceMs }) => silenceMs > this.#runner.updateTimeoutMs)
     observation.status = symptoms.length > 0 ? 'finding' : 'note'
-    observation.verdict = symptoms.length > 0 ? { ...verdict, symptoms } : verdict.symptoms.length > 0 || wasSlow ? verdict : before
+    observation.verdict =
+      symptoms.length > 0 ? { ...verdict, symptoms } : verdict.symptoms.length > 0 || wasSlow ? verdict : before
   }
 
   /**
@@ -198,7 +223,10 @@ export class UpdateTrials {
     const groups = [findRemovablePaths(versions, sample.schema)].filter(cuts => cuts.length > 0)
     for (const cuts of groups) {
       if (groups.indexOf(cuts) === attemptsMax) return
-      const { verdict } = await this.#attempt(sample.routesFor(removePaths(versions, [...appliedCuts, ...cuts])), 'last')
+      const { verdict } = await this.#attempt(
+        sample.routesFor(removePaths(versions, [...appliedCuts, ...cuts])),
+        'last'
+      )
       const causes = verdict.symptoms.filter(isBugSymptom).map(({ cause }) => cause)
       if (found.verdict.symptoms.every(({ cause }) => causes.includes(cause))) appliedCuts.push(...cuts)
       else if (cuts.length > 1) groups.push(cuts.slice(0, cuts.length >> 1), cuts.slice(cuts.length >> 1))
@@ -212,12 +240,18 @@ export class UpdateTrials {
       this.#routes.runFresh(routes.fresh, 'in-turn'),
       routes.oldFresh && this.#routes.runFresh(routes.oldFresh, 'in-turn')
     ])
-    const verdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh, updated: this.#reference.runs[0] })
+    const verdict = evaluateUpdate(this.#reference, routes.steps, {
+      fresh: [fresh],
+      oldFresh,
+      updated: this.#reference.runs[0]
+    })
     return { verdict, fresh, oldFresh, ms: fresh.ms }
   }
 
   async #attemptField(plan: UpdatePlan & FieldPlanInfo, routes: UpdateRoutes): Promise<UpdateAttempt> {
-    const attempt = await (plan.startsFromSample ? this.#attemptEditOfSample(plan, routes) : this.#attempt(routes, 'in-turn'))
+    const attempt = await (plan.startsFromSample
+      ? this.#attemptEditOfSample(plan, routes)
+      : this.#attempt(routes, 'in-turn'))
     const { hasNoEffect, symptoms } = attempt.verdict
     if (hasNoEffect !== undefined || symptoms.some(isBugSymptom)) this.#fieldNotes.add(plan, attempt.verdict)
     return attempt
@@ -227,15 +261,23 @@ export class UpdateTrials {
     const [sample, updated] = await Promise.all([this.#routes.runSample(), this.#routes.runEditOfSample(routes)])
     const fresh = await this.#runFreshAfter(updated, routes)
     this.#fieldNotes.add(plan, evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], oldFresh: sample }))
-    return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
+    return {
+      verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }),
+      fresh,
+      ms: fresh.ms + updated.ms
+    }
   }
 
-  /** A pass needs finished plans. Once the exploration has failed, an update that had an effect waits for the other updates. */
+  /**
+   * A pass needs finished plans. Once the exploration has failed, an update that had an effect waits for the other
+   * updates.
+   */
   async #runFreshAfter(updated: RecordedRun, routes: UpdateRoutes): Promise<RecordedRun> {
     const preview = previewUpdate(this.#reference, routes.steps, updated)
     this.#recordWrites(updated, routes, preview === 'applied')
     const isSuspect = preview !== 'applied'
-    if (isSuspect || !this.#runner.hasFindings || this.#postponed >= postponedMax) return this.#routes.runFresh(routes.fresh, 'first')
+    if (isSuspect || !this.#runner.hasFindings || this.#postponed >= postponedMax)
+      return this.#routes.runFresh(routes.fresh, 'first')
     this.#postponed++
     return this.#routes.runFresh(routes.fresh, 'last').finally(() => this.#postponed--)
   }
@@ -243,8 +285,13 @@ export class UpdateTrials {
   async #attempt(routes: UpdateRoutes, priority: JobPriority): Promise<UpdateAttempt> {
     const fresh = await this.#routes.runFresh(routes.fresh, priority)
     const freshVerdict = evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh] })
-    if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined) return { verdict: freshVerdict, fresh, ms: fresh.ms }
+    if (freshVerdict.symptoms.length > 0 || freshVerdict.skipReason !== undefined)
+      return { verdict: freshVerdict, fresh, ms: fresh.ms }
     const updated = await this.#routes.runUpdated(routes, fresh, 'first', this.#runner.updateTimeoutMs)
-    return { verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }), fresh, ms: fresh.ms + updated.ms }
+    return {
+      verdict: evaluateUpdate(this.#reference, routes.steps, { fresh: [fresh], updated }),
+      fresh,
+      ms: fresh.ms + updated.ms
+    }
   }
 }

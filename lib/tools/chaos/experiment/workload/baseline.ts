@@ -1,4 +1,5 @@
-// Proves before the first step that the workload's clients work: on each node, a read must return a value that was written there.
+// Proves before the first step that the workload's clients work: on each node, a read must return a value that was
+// written there.
 //
 // This also shows what the commands print when they succeed, and which data an earlier run has left.
 
@@ -48,7 +49,9 @@ function* retry({ host, workload }: WorkloadContext, attempt: () => Task<Problem
     const field = workload.client === '' || problem.field === 'setup' ? problem.field : 'client'
     const sentences = [
       `it fails before any fault is injected: ${problem.message}`,
-      ...(code === commandNotFoundCode ? ['The image must have this program, and real images need `runtime: runc`'] : []),
+      ...(code === commandNotFoundCode
+        ? ['The image must have this program, and real images need `runtime: runc`']
+        : []),
       ...(field === 'client' && clientError === 'no-response'
         ? ['It must keep running, and print and flush one line for each line that it reads']
         : [])
@@ -92,15 +95,19 @@ function* writeAndRead(
         ? `after a write of $VALUE=${operation.value}, which printed ${quote(write)}, it printed ${quote(read)} instead of that value`
         : `after a write of ${operation.value}, a read returned ${quote(read)} instead of that value`
     )
-  const stray = other.find(number => workload.check === 'register' || (confirmed.length > 0 && !preexisting.has(number)))
+  const stray = other.find(
+    number => workload.check === 'register' || (confirmed.length > 0 && !preexisting.has(number))
+  )
   for (const number of [...other, ...embedded]) preexisting.add(number)
-  if (stray !== undefined) return problem(`it printed ${excerptOf(stray)}, which was not written: print only the values`)
+  if (stray !== undefined)
+    return problem(`it printed ${excerptOf(stray)}, which was not written: print only the values`)
   if (workload.check === 'register' && new Set(written).size > 1)
     return problem('it printed several values: print the last one, or use `check: set`')
   const hasEarlier = confirmed.every(earlier => written.includes(earlier))
   if (workload.check === 'set' && !workload.consumes && !hasEarlier)
     return problem('it omits earlier values: print them all, or use `check: register`, or `consumes: true` for a queue')
-  if (workload.consumes && confirmed.length > 0 && hasEarlier) return problem('it printed the same values again: remove `consumes`')
+  if (workload.consumes && confirmed.length > 0 && hasEarlier)
+    return problem('it printed the same values again: remove `consumes`')
   confirmed.push(value)
   client.usualWrite.learn(unconfirmed.get(value) ?? write.output)
   client.usualRead.learn(read.output)

@@ -1,6 +1,7 @@
 // The pods in which a workload's clients run.
 //
-// They belong to a DaemonSet that tolerates every taint, so a drain skips them, and they stay on a node that is partitioned or dead.
+// They belong to a DaemonSet that tolerates every taint, so a drain skips them, and they stay on a node that is
+// partitioned or dead.
 
 import { healthOf } from '../../../../kubernetes/health/index.js'
 import type { ApiObject } from '../../../../kubernetes/object/index.js'
@@ -42,12 +43,15 @@ export class ClientPods {
     this.#workload = workload
   }
 
-  /** Starts the pods and waits until they run. Returns a number that differs from that of earlier runs in this cluster. */
+  /**
+   * Starts the pods and waits until they run. Returns a number that differs from that of earlier runs in this cluster.
+   */
   *start(): Task<number> {
     const { path, clients = clientsMax, withinMs } = this.#workload
     const { machines } = yield* awaitResult(this.#host.topology({ pods: false }))
     this.nodes = machines.flatMap(({ isNode, name }) => (isNode ? [name] : [])).slice(0, clients)
-    if (this.nodes.length === 0) throw new ExperimentRunError('the clients need a built-in node, and the cluster has none', path)
+    if (this.nodes.length === 0)
+      throw new ExperimentRunError('the clients need a built-in node, and the cluster has none', path)
     const list = yield* this.#api.list(selectAll('daemonsets'))
     if (!list.ok) throw new ExperimentRunError(describeApiError(list.error), path)
     this.#runId = list.value.revision
@@ -79,7 +83,10 @@ export class ClientPods {
     return this.nodes[index % this.nodes.length] as string
   }
 
-  /** Runs a shell command that is not an operation, in a process of its own. At the timeout, its process group is killed. */
+  /**
+   * Runs a shell command that is not an operation, in a process of its own. At the timeout, its process group is
+   * killed.
+   */
   *exec(node: string, script: string, timeoutMs: number): Task<CommandOutput> {
     const { namespace, path } = this.#workload
     const pod = this.#podsByNode.get(node) ?? ''
@@ -91,15 +98,26 @@ export class ClientPods {
     return completionOf({ ...result, kind: result.timedOut ? 'timeout' : 'command' }, node, timeoutMs)
   }
 
-  *perform(index: number, batch: Omit<ClientBatch, 'node' | 'namespace' | 'pod' | 'container' | 'client'>): Task<TimedResponse[]> {
+  *perform(
+    index: number,
+    batch: Omit<ClientBatch, 'node' | 'namespace' | 'pod' | 'container' | 'client'>
+  ): Task<TimedResponse[]> {
     const [{ namespace, path }, node] = [this.#workload, this.nodeAt(index)]
     const pod = this.#podsByNode.get(node) ?? ''
-    const pending = this.#host.perform?.({ ...batch, node, namespace, pod, container, client: `${this.#runId}-${index}` })
+    const pending = this.#host.perform?.({
+      ...batch,
+      node,
+      namespace,
+      pod,
+      container,
+      client: `${this.#runId}-${index}`
+    })
     if (pending === undefined) throw new ExperimentRunError('this cluster cannot run commands in pods', path)
     const { responses, clock: id } = yield* awaitResult(pending, path)
     const last = responses.at(-1) as TimedResponse
     const lagMs = this.#host.nowMs() - last.returnedMs
-    if (id !== this.#clock.id || (!this.isClockFixed && lagMs < this.#clock.offsetMs)) this.#clock = { id, offsetMs: lagMs }
+    if (id !== this.#clock.id || (!this.isClockFixed && lagMs < this.#clock.offsetMs))
+      this.#clock = { id, offsetMs: lagMs }
     this.#isStale ||= last.kind === 'unavailable'
     const { offsetMs } = this.#clock
     return responses.map(response => ({
@@ -113,7 +131,11 @@ export class ClientPods {
   *#listPods(): Task<string> {
     this.#isStale = false
     const { namespace } = this.#workload
-    const list = yield* this.#api.list({ ...selectAll('pods'), namespace, selector: `${workloadClientLabel}=${this.#runId}` })
+    const list = yield* this.#api.list({
+      ...selectAll('pods'),
+      namespace,
+      selector: `${workloadClientLabel}=${this.#runId}`
+    })
     if (!list.ok) return describeApiError(list.error)
     let problem = `a pod was not created: check the quota and admission policies of the namespace ${namespace}`
     for (const pod of list.value.items) {
@@ -129,13 +151,17 @@ export class ClientPods {
     const metadata = { name: `kabuki-client-${this.#runId}`, namespace, labels: matchLabels }
     const configMap = Object.keys(files).length > 0 && { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: files }
     const mount = configMap && { workingDir: filesFolder, volumeMounts: [{ name: 'files', mountPath: filesFolder }] }
-    const nodeSelectorTerms = this.nodes.map(node => ({ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }))
+    const nodeSelectorTerms = this.nodes.map(node => ({
+      matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }]
+    }))
     const spec = {
       affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       tolerations: [{ operator: 'Exists' }],
       terminationGracePeriodSeconds: 1,
       enableServiceLinks: false, // Client programs mistake variables such as REDIS_PORT for their own settings.
-      containers: [{ name: container, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', idleScript], env, ...mount }],
+      containers: [
+        { name: container, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', idleScript], env, ...mount }
+      ],
       ...(configMap && { volumes: [{ name: 'files', configMap: { name: metadata.name, defaultMode: 0o755 } }] })
     }
     const daemonSet = {

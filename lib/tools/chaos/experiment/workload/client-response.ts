@@ -12,15 +12,29 @@ const acknowledged: Completion = { outcome: 'ok', failure: '', stdout: '', stder
 export function completionOf(response: ClientResponse, node: string, timeoutMs: number): Completion {
   if (response.kind === 'json') {
     const { type: outcome, error } = response
-    return outcome === 'ok' ? acknowledged : { ...acknowledged, outcome, failure: excerptOf(error) || `the client reported "${outcome}"` }
+    return outcome === 'ok'
+      ? acknowledged
+      : { ...acknowledged, outcome, failure: excerptOf(error) || `the client reported "${outcome}"` }
   }
   const { stdout, stderr } = 'stdout' in response ? response : acknowledged
   const withReason = (text: string): string => [text, excerptOf(stderr) || excerptOf(stdout) || []].flat().join(': ')
-  const unanswered = (failure: string): Completion => ({ stdout, stderr, outcome: 'info', clientError: 'no-response', failure })
+  const unanswered = (failure: string): Completion => ({
+    stdout,
+    stderr,
+    outcome: 'info',
+    clientError: 'no-response',
+    failure
+  })
   switch (response.kind) {
     case 'command': {
       const { code } = response
-      return { stdout, stderr, code, outcome: code === 0 ? 'ok' : 'info', failure: code === 0 ? '' : withReason(`it exited with ${code}`) }
+      return {
+        stdout,
+        stderr,
+        code,
+        outcome: code === 0 ? 'ok' : 'info',
+        failure: code === 0 ? '' : withReason(`it exited with ${code}`)
+      }
     }
     case 'exit':
       return { ...unanswered(withReason(`the client exited with ${response.code}`)), code: response.code }

@@ -1,7 +1,8 @@
 // Interprets the output of any client program, without knowing its format.
 //
-// The values of one run are consecutive numbers of nine digits. They fit a 32-bit column, and they can be found among log
-// lines, in a table or in JSON. Some programs exit with 0 after an error, so output is also compared with that of commands that worked.
+// The values of one run are consecutive numbers of nine digits. They fit a 32-bit column, and they can be found among
+// log lines, in a table or in JSON. Some programs exit with 0 after an error, so output is also compared with that of
+// commands that worked.
 
 import { toPrintableLine, truncateToWidth } from '../../../../runtime/std/index.js'
 import { operationsMax } from './history.js'
@@ -56,8 +57,13 @@ export class ValueSequence {
   /** Skips the values in `existing`, which is the output of a read before the first write. */
   avoid(existing: string): void {
     const used = [...new Set(existing.match(/\d{4}(?=\d{5}(?!\d))/g))].map(Number)
-    const blocks = Array.from({ length: blockCount }, (_, index) => blockMin + ((this.#base / blockSize - blockMin + index) % blockCount))
-    this.#base = (blocks.find(block => !used.some(other => other >= block && other < block + blocksPerRun)) ?? blockMin) * blockSize
+    const blocks = Array.from(
+      { length: blockCount },
+      (_, index) => blockMin + ((this.#base / blockSize - blockMin + index) % blockCount)
+    )
+    this.#base =
+      (blocks.find(block => !used.some(other => other >= block && other < block + blocksPerRun)) ?? blockMin) *
+      blockSize
   }
 
   next(): number {
@@ -66,7 +72,8 @@ export class ValueSequence {
 
   find(stdout: string): PrintedValues {
     const found: PrintedValues = { written: [], other: [], embedded: [] }
-    const isNear = (text: string): boolean => Number(text) >= this.#base && Number(text) < this.#base + this.#count + blockSize
+    const isNear = (text: string): boolean =>
+      Number(text) >= this.#base && Number(text) < this.#base + this.#count + blockSize
     for (const line of linesOf(stdout)) {
       const hasOnlyNumbers = /^[\d\s,"'[\]]+$/.test(line)
       for (const number of line.match(/\d+(?:\.\d*[1-9]\d*)?/g) ?? []) {
@@ -84,7 +91,8 @@ export class ValueSequence {
   classify(values: readonly unknown[], found: PrintedValues = { written: [], other: [], embedded: [] }): PrintedValues {
     for (const value of values) {
       const number = typeof value === 'object' ? Number.NaN : Number(value)
-      if (Number.isInteger(number) && number > this.#base && number <= this.#base + this.#count) found.written.push(number)
+      if (Number.isInteger(number) && number > this.#base && number <= this.#base + this.#count)
+        found.written.push(number)
       else found.other.push(typeof value === 'string' && value.trim() !== '' ? value : JSON.stringify(value))
     }
     return found
@@ -117,7 +125,10 @@ export class UsualOutput {
     return linesOf(text).filter(line => !this.#lines.has(wordsOf(line)))
   }
 
-  /** Whether output that differs is empty or has an error message instead of the usual words. Anything else may mean success. */
+  /**
+   * Whether output that differs is empty or has an error message instead of the usual words. Anything else may mean
+   * success.
+   */
   isError({ stdout, stderr }: CommandOutput): boolean {
     const [text, words] = [linesOf(`${stdout}\n${stderr}`).join('\n'), wordsOf(stdout).split(' ')]
     return text === '' || (errorPattern.test(text) && !this.#words.every(word => word !== '' && words.includes(word)))

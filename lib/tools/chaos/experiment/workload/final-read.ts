@@ -9,7 +9,10 @@ import { type Performed, retryMs, type WorkloadClient, type WorkloadContext } fr
 
 const pauseMsMin = 100
 const readsPerSettle = 10
-/** The history keeps every read. Large sets are read less often, so that the final reads return about this many values at most. */
+/**
+ * The history keeps every read. Large sets are read less often, so that the final reads return about this many values
+ * at most.
+ */
 const valuesReadMax = 50_000_000
 
 /** Returns warnings about output that the history leaves out. */
@@ -25,7 +28,9 @@ type FinalReader = (context: WorkloadContext, client: WorkloadClient, deadlineMs
 
 const readRegister: FinalReader = function* ({ host, pods, workload }, client, deadlineMs) {
   for (let attempt = 0; ; yield* sleep(host, retryMs)) {
-    const [{ operation }] = (yield* client.perform(attempt++ % pods.nodes.length, [null], workload.client !== '')) as [Performed]
+    const [{ operation }] = (yield* client.perform(attempt++ % pods.nodes.length, [null], workload.client !== '')) as [
+      Performed
+    ]
     client.history.push(operation)
     if (isSuccessful(operation) || host.nowMs() >= deadlineMs) return undefined
   }
@@ -43,7 +48,9 @@ const readSet: FinalReader = function* ({ host, pods, workload }, client, deadli
     if (agreement.isSettled) return read
     // Reads that agree may finish settling after the deadline.
     const isAgreeing =
-      isSuccessful(read.operation) && agreement.isMarked(read.operation) && (agreement.reads.length > 1 || !agreement.hasChanged)
+      isSuccessful(read.operation) &&
+      agreement.isMarked(read.operation) &&
+      (agreement.reads.length > 1 || !agreement.hasChanged)
     if (host.nowMs() >= deadlineMs && !isAgreeing) return undefined
   }
 }
@@ -79,7 +86,11 @@ function outputWarnings(client: WorkloadClient, { output, printed }: Performed):
   return [
     ...(invented === undefined
       ? []
-      : [`the final read printed ${invented}, which no client wrote. It was ignored because of the text around it: print only the values`]),
-    ...(line === undefined ? [] : [`the final read printed "${excerptOf(line)}", which is not a number and was ignored`])
+      : [
+          `the final read printed ${invented}, which no client wrote. It was ignored because of the text around it: print only the values`
+        ]),
+    ...(line === undefined
+      ? []
+      : [`the final read printed "${excerptOf(line)}", which is not a number and was ignored`])
   ]
 }

@@ -8,7 +8,9 @@ export interface Operation {
   /** Both times are taken outside the pod, so they enclose the operation, and clock faults do not affect them. */
   readonly invokedMs: number
   readonly returnedMs: number
-  /** As in Jepsen, `fail` means that the operation had no effect, and `info` that it may take effect at any later time. */
+  /**
+   * As in Jepsen, `fail` means that the operation had no effect, and `info` that it may take effect at any later time.
+   */
   readonly outcome: 'ok' | 'fail' | 'info'
   /** The value that was written, or read from a register. It is null for other reads. */
   readonly value: string | null
@@ -40,7 +42,8 @@ export const operationLimitMessage = `the clients stopped at the limit of ${oper
 export const isSuccessful = ({ outcome }: Operation): boolean => outcome === 'ok'
 
 /** Markers do not count, because no fault follows them. */
-export const isAcknowledgedWrite = ({ kind, outcome, isFinal }: Operation): boolean => kind === 'write' && outcome === 'ok' && !isFinal
+export const isAcknowledgedWrite = ({ kind, outcome, isFinal }: Operation): boolean =>
+  kind === 'write' && outcome === 'ok' && !isFinal
 
 export const isSetRead = (operation: Operation): operation is SetRead => operation.found !== undefined
 

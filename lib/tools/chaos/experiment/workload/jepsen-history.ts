@@ -4,7 +4,9 @@ import type { DataWorkload } from '../experiment.js'
 import type { Timeline } from '../timeline.js'
 import type { Operation } from './history.js'
 
-/** Jepsen gives a client a new process number after an indeterminate operation. This is more than the number of clients. */
+/**
+ * Jepsen gives a client a new process number after an indeterminate operation. This is more than the number of clients.
+ */
 const processStride = 100
 
 const toValue = (text: string | null): unknown => (text !== null && /^\d{1,15}$/.test(text) ? Number(text) : text)
@@ -35,7 +37,10 @@ function invocationOf(operation: Operation, f: string): Step {
   return { type: 'invoke', f, value: operation.kind === 'write' ? toValue(operation.value) : null }
 }
 
-/** An interrupted drain becomes a successful dequeue for each value that it returned, and a last one that has its outcome. */
+/**
+ * An interrupted drain becomes a successful dequeue for each value that it returned, and a last one that has its
+ * outcome.
+ */
 function* completionOf(operation: Operation, f: string, redact: Redact): Generator<Step> {
   const { kind, outcome, found, value } = operation
   if (f === 'dequeue')
@@ -47,8 +52,15 @@ function* completionOf(operation: Operation, f: string, redact: Redact): Generat
   else yield { type: outcome, f, value: found === undefined ? toValue(value) : foundValuesOf(operation, redact) }
 }
 
-/** Yields each invocation and completion, and each start and stop of a fault. Times are nanoseconds from the first of them. */
-export function* toJepsenHistory({ operations, faults }: Timeline, workload: WorkloadKind, redact: Redact): Generator<object> {
+/**
+ * Yields each invocation and completion, and each start and stop of a fault. Times are nanoseconds from the first of
+ * them.
+ */
+export function* toJepsenHistory(
+  { operations, faults }: Timeline,
+  workload: WorkloadKind,
+  redact: Redact
+): Generator<object> {
   const times = [
     ...operations.flatMap(({ invokedMs, returnedMs }) => [invokedMs, returnedMs]),
     ...faults.flatMap(({ atMs, untilMs }) => [atMs, untilMs])

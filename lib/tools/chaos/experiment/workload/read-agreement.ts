@@ -1,11 +1,14 @@
 // Decides when the final reads of a set have agreed for long enough.
 //
-// One of them must return a marker, which excludes stale replicas and errors that a command hides. They must agree for the
-// `settle` time even if they are correct, because an old primary can be demoted some time after healing.
+// One of them must return a marker, which excludes stale replicas and errors that a command hides. They must agree for
+// the `settle` time even if they are correct, because an old primary can be demoted some time after healing.
 
 import { isSetRead, isSuccessful, type Operation, type SetRead } from './history.js'
 
-/** A Service may send each read to another replica. Few reads are enough only if they are so slow that they last this long. */
+/**
+ * A Service may send each read to another replica. Few reads are enough only if they are so slow that they last this
+ * long.
+ */
 const [readsMin, slowReadsMin, slowSpanMs] = [10, 3, 10_000]
 /** After one disagreement, another one is likely, so it takes this many times as much. */
 const changedFactor = 3
@@ -26,7 +29,8 @@ export class ReadAgreement {
   get isSettled(): boolean {
     const [{ reads }, factor] = [this, this.hasChanged ? changedFactor : 1]
     const spanMs = (reads.at(-1)?.returnedMs ?? 0) - (reads[0]?.returnedMs ?? 0)
-    const areEnough = reads.length >= factor * readsMin || (reads.length >= slowReadsMin && spanMs >= factor * slowSpanMs)
+    const areEnough =
+      reads.length >= factor * readsMin || (reads.length >= slowReadsMin && spanMs >= factor * slowSpanMs)
     return areEnough && spanMs >= this.#settleMs && reads.some(read => this.isMarked(read))
   }
 
@@ -38,9 +42,15 @@ export class ReadAgreement {
   add(operation: Operation): void {
     if (operation.kind === 'write') this.#firstMarker = Math.min(this.#firstMarker, Number(operation.value))
     if (!isSetRead(operation) || !isSuccessful(operation)) return
-    const values = operation.found.written.filter((value, index, all) => value < this.#firstMarker && value !== all[index - 1])
+    const values = operation.found.written.filter(
+      (value, index, all) => value < this.#firstMarker && value !== all[index - 1]
+    )
     const other = operation.found.other.toSorted().join()
-    if (other !== this.#other || values.length !== this.#values.length || values.some((value, index) => value !== this.#values[index])) {
+    if (
+      other !== this.#other ||
+      values.length !== this.#values.length ||
+      values.some((value, index) => value !== this.#values[index])
+    ) {
       this.hasChanged ||= this.reads.length > 0
       this.reads = []
     }

@@ -13,7 +13,11 @@ import { retryMs, slowTimeoutMs, type WorkloadContext } from './workload-client.
 const podsListedMax = 3
 
 /** Retries from each node in turn until the command names exactly one pod, because an election may be under way. */
-export function* resolveTargetCommand(context: WorkloadContext, api: ExperimentApiClient, command: TargetCommand): Task<ResolvedTarget> {
+export function* resolveTargetCommand(
+  context: WorkloadContext,
+  api: ExperimentApiClient,
+  command: TargetCommand
+): Task<ResolvedTarget> {
   const { host, workload } = context
   const deadlineMs = host.nowMs() + workload.withinMs
   for (let attempt = 0; ; yield* sleep(host, retryMs)) {
@@ -38,7 +42,9 @@ export function* runTargetCommand(
   const found = findNamedPods(stdout, list.value.items, workload.namespace)
   if (found.length === 1) return targetOf(found[0] as TracedObject, hits)
   const names = found.map(({ metadata }) => metadata.name)
-  return names.length > 0 ? `it named ${firstNames(names, podsListedMax)}` : `it printed "${excerptOf(stdout) || excerptOf(stderr)}"`
+  return names.length > 0
+    ? `it named ${firstNames(names, podsListedMax)}`
+    : `it printed "${excerptOf(stdout) || excerptOf(stderr)}"`
 }
 
 /** Returns the running pods that the text names. A name without a namespace prefers the pods in `namespace`. */

@@ -31,8 +31,12 @@ const otherValuesMax = 1_000
 const emptyPattern = /^\W*(?:nil|null|none|empty \w+)\W*$/i
 const noValues: PrintedValues = { written: [], other: [], embedded: [] }
 
-/** The timeout of what does more than one operation: the setup, a program's start, a read of a set, and the search for a target. */
-export const slowTimeoutMs = ({ timeoutMs }: DataWorkload): number => Math.min(commandTimeoutMsMax, slowCommandFactor * timeoutMs)
+/**
+ * The timeout of what does more than one operation: the setup, a program's start, a read of a set, and the search for a
+ * target.
+ */
+export const slowTimeoutMs = ({ timeoutMs }: DataWorkload): number =>
+  Math.min(commandTimeoutMsMax, slowCommandFactor * timeoutMs)
 
 export class WorkloadClient {
   readonly history: Operation[] = []
@@ -59,7 +63,10 @@ export class WorkloadClient {
     return (yield* this.perform(client, [null]))[0] as Performed
   }
 
-  /** Writes each value, and reads for each null. It may stop after any of them. The caller adds the operations to the history. */
+  /**
+   * Writes each value, and reads for each null. It may stop after any of them. The caller adds the operations to the
+   * history.
+   */
   *perform(client: number, values: readonly (number | null)[], restarts = false): Task<Performed[]> {
     const { pods, workload } = this.#context
     const { client: program, check, everyMs } = workload
@@ -71,7 +78,15 @@ export class WorkloadClient {
     )
     const timeoutMs = check === 'set' && values[0] === null ? slowTimeoutMs(workload) : workload.timeoutMs
     const firstTimeoutMs = program === '' ? timeoutMs : slowTimeoutMs(workload)
-    const responses = yield* pods.perform(client, { program, restarts, requests, everyMs, forMs: batchMs, timeoutMs, firstTimeoutMs })
+    const responses = yield* pods.perform(client, {
+      program,
+      restarts,
+      requests,
+      everyMs,
+      forMs: batchMs,
+      timeoutMs,
+      firstTimeoutMs
+    })
     return responses.map((original, index) => {
       const [value, node] = [values[index] ?? null, pods.nodeAt(client)]
       const response = value === null ? this.#validateRead(original) : original
@@ -92,8 +107,15 @@ export class WorkloadClient {
       const operation = clientError === undefined ? plain : { ...plain, clientError }
       if (value !== null) return { operation: this.#judgeWrite(operation, output), output, printed: noValues }
       const returned = response.kind === 'json' && response.type === 'ok' ? [response.value ?? []].flat() : []
-      const performed = { operation, output, printed: program === '' ? this.values.find(output.stdout) : this.values.classify(returned) }
-      return { ...performed, operation: check === 'set' ? this.#judgeSetRead(performed) : this.#judgeRegisterRead(performed) }
+      const performed = {
+        operation,
+        output,
+        printed: program === '' ? this.values.find(output.stdout) : this.values.classify(returned)
+      }
+      return {
+        ...performed,
+        operation: check === 'set' ? this.#judgeSetRead(performed) : this.#judgeRegisterRead(performed)
+      }
     })
   }
 
@@ -108,10 +130,16 @@ export class WorkloadClient {
   #judgeWrite(operation: Operation, output: Completion): Operation {
     const unusualOutput = output.code === 0 && output.failure === '' ? this.usualWrite.difference(output) : ''
     if (unusualOutput === '') return operation
-    return { ...operation, unusualOutput, ...(this.usualWrite.isError(output) && { outcome: 'info', failure: unusualOutput }) }
+    return {
+      ...operation,
+      unusualOutput,
+      ...(this.usualWrite.isError(output) && { outcome: 'info', failure: unusualOutput })
+    }
   }
 
-  /** A command without any value may hide an error. That is likely during a fault, because the set was not empty before. */
+  /**
+   * A command without any value may hide an error. That is likely during a fault, because the set was not empty before.
+   */
   #judgeSetRead({ operation, output, printed }: Performed): Operation {
     const { client: program, consumes } = this.#context.workload
     const sorted = Int32Array.from(printed.written).sort()
@@ -119,7 +147,8 @@ export class WorkloadClient {
     if (program !== '') return { ...operation, found: { written: sorted, other } }
     const isEmpty = sorted.length === 0
     const found = { written: withoutRepeatedPrints(sorted), other: isEmpty ? [] : other }
-    const message = isEmpty && !consumes ? (this.#messageIn(output) ?? other[0] ?? (this.isFinal ? undefined : '')) : undefined
+    const message =
+      isEmpty && !consumes ? (this.#messageIn(output) ?? other[0] ?? (this.isFinal ? undefined : '')) : undefined
     return {
       ...operation,
       found,
@@ -132,7 +161,9 @@ export class WorkloadClient {
     const [value = null, second] = new Set(written.length > 0 ? written.map(String) : other)
     const message = written.length === 0 ? this.#messageIn(output) : undefined
     const failure = second === undefined ? message && describeUnusualOutput(message) : 'it printed several values'
-    return failure === undefined ? { ...operation, value } : { ...operation, outcome: 'info', failure, unusualOutput: failure }
+    return failure === undefined
+      ? { ...operation, value }
+      : { ...operation, outcome: 'info', failure, unusualOutput: failure }
   }
 
   #messageIn({ stdout, stderr }: Completion): string | undefined {

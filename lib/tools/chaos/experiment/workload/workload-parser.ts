@@ -1,4 +1,5 @@
-// Parses an experiment's `workload`: the client image, the program or the commands that write and read, and how their history is checked.
+// Parses an experiment's `workload`: the client image, the program or the commands that write and read, and how their
+// history is checked.
 
 import { type ConfigReader, isMap } from '../../../../kubernetes/object/index.js'
 import { formatDuration } from '../../../../runtime/std/index.js'
@@ -50,8 +51,10 @@ export function readWorkload(fields: ConfigReader, loadText?: TextLoader): DataW
     read: readCommand('read', 'a shell command that prints what is stored'),
     setup: fields.text('setup'),
     clients: fields.has('clients') ? fields.whole('clients', 1, { min: 1, max: clientsMax }) : undefined,
-    everyMs: readDuration(fields, 'every', hasProgram ? 0 : everyMsMin) ?? everyMsDefault[hasProgram ? 'program' : 'commands'],
-    readEveryMs: check === 'set' && !consumes ? (readDuration(fields, 'readEvery', everyMsMin) ?? readEveryMsDefault) : 0,
+    everyMs:
+      readDuration(fields, 'every', hasProgram ? 0 : everyMsMin) ?? everyMsDefault[hasProgram ? 'program' : 'commands'],
+    readEveryMs:
+      check === 'set' && !consumes ? (readDuration(fields, 'readEvery', everyMsMin) ?? readEveryMsDefault) : 0,
     timeoutMs: readDuration(fields, 'timeout', 1) ?? timeoutMsDefault,
     withinMs: readDuration(fields, 'within', 1) ?? withinMsDefault,
     settleMs: check === 'set' ? (readDuration(fields, 'settle') ?? settleMsDefault) : 0,
@@ -60,17 +63,20 @@ export function readWorkload(fields: ConfigReader, loadText?: TextLoader): DataW
     labels: readStringMap(fields.map('labels')),
     env: readEnv(fields)
   }
-  if (workload.timeoutMs > commandTimeoutMsMax) fields.fault('timeout', `must be at most ${formatDuration(commandTimeoutMsMax)}`)
+  if (workload.timeoutMs > commandTimeoutMsMax)
+    fields.fault('timeout', `must be at most ${formatDuration(commandTimeoutMsMax)}`)
   fields.endWithChoices()
   return workload
 }
 
 function readTolerated(fields: ConfigReader, check: DataWorkload['check']): readonly string[] | undefined {
-  if (!fields.has('tolerate') && fields.names.includes('tolerate')) fields.fault('tolerate', 'has no value: write [] to tolerate nothing')
+  if (!fields.has('tolerate') && fields.names.includes('tolerate'))
+    fields.fault('tolerate', 'has no value: write [] to tolerate nothing')
   if (!fields.has('tolerate')) return undefined
   const [names, known]: [string[], readonly string[]] = [fields.texts('tolerate'), tolerableAnomalies[check]]
   for (const name of names)
-    if (!known.includes(name)) fields.fault('tolerate', `has ${JSON.stringify(name)}, but a ${check} can only tolerate ${known.join(', ')}`)
+    if (!known.includes(name))
+      fields.fault('tolerate', `has ${JSON.stringify(name)}, but a ${check} can only tolerate ${known.join(', ')}`)
   return names
 }
 
@@ -85,10 +91,14 @@ function readFiles(fields: ConfigReader, loadText: TextLoader | undefined): Reco
       return []
     }
   }
-  const files = isMap(fields.raw('files')) ? Object.entries(readStringMap(fields.map('files'))) : fields.texts('files').flatMap(load)
-  if (new Map(files).size < files.length) fields.fault('files', 'must have different names, because they are copied into one folder')
+  const files = isMap(fields.raw('files'))
+    ? Object.entries(readStringMap(fields.map('files')))
+    : fields.texts('files').flatMap(load)
+  if (new Map(files).size < files.length)
+    fields.fault('files', 'must have different names, because they are copied into one folder')
   for (const [name, text] of files) {
-    if (!/^[\w.-]+$/.test(name)) fields.fault('files', `${JSON.stringify(name)} needs a name of letters, digits, ".", "-" and "_"`)
+    if (!/^[\w.-]+$/.test(name))
+      fields.fault('files', `${JSON.stringify(name)} needs a name of letters, digits, ".", "-" and "_"`)
     if (text.includes('\0')) fields.fault('files', `${name} is not text: put it into the image`)
   }
   if (files.reduce((sum, [, text]) => sum + text.length, 0) > filesLengthMax)

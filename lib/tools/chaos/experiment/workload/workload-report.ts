@@ -20,7 +20,10 @@ export interface WorkloadReport {
   /** Each kind of anomaly in the history. */
   readonly observed: readonly (Pick<Anomaly, 'name' | 'count' | 'description'> & { readonly isTolerated: boolean })[]
   /** The first operations that fail the check. */
-  readonly anomalies: readonly (Pick<Operation, 'kind' | 'value' | 'node'> & { readonly name: AnomalyName; readonly atMs: number })[]
+  readonly anomalies: readonly (Pick<Operation, 'kind' | 'value' | 'node'> & {
+    readonly name: AnomalyName
+    readonly atMs: number
+  })[]
   /** The first values that were read although they were never written. */
   readonly unexpected: readonly string[]
   readonly outages: WriteOutages
@@ -33,13 +36,22 @@ export interface WorkloadReport {
 /** Describes what happened without failing the check. */
 export function workloadRemarks({ observed, failovers }: WorkloadReport): string[] {
   const describe = (writes: Failover['writes'], head: string): string[] => {
-    const faults = failovers.filter(one => one.writes === writes).map(({ fault, outageMs }) => `${fault} (${formatDuration(outageMs)})`)
+    const faults = failovers
+      .filter(one => one.writes === writes)
+      .map(({ fault, outageMs }) => `${fault} (${formatDuration(outageMs)})`)
     return faults.length === 0 ? [] : [`${head} ${firstNames(faults, namesListedMax)}`]
   }
-  const changes = [...describe('resumed', 'failover: writes resumed during'), ...describe('stopped', 'no failover happened during')]
+  const changes = [
+    ...describe('resumed', 'failover: writes resumed during'),
+    ...describe('stopped', 'no failover happened during')
+  ]
   return [
-    ...(changes.length === 0 && failovers.length > 0 ? ['no failover was seen, because writes never stopped'] : changes),
-    ...observed.flatMap(({ name, description, isTolerated }) => (isTolerated ? `tolerated \`${name}\`: ${description}` : []))
+    ...(changes.length === 0 && failovers.length > 0
+      ? ['no failover was seen, because writes never stopped']
+      : changes),
+    ...observed.flatMap(({ name, description, isTolerated }) =>
+      isTolerated ? `tolerated \`${name}\`: ${description}` : []
+    )
   ]
 }
 
@@ -56,7 +68,9 @@ export function workloadLines(report: WorkloadReport, width: number): string[] {
     `reads: ${reads.succeeded} succeeded, ${reads.failed} failed`,
     ...(outages.count === 0
       ? []
-      : [`no write succeeded for ${formatDuration(outages.totalMs)}; the longest outage was ${formatDuration(outages.longestMs)}`]),
+      : [
+          `no write succeeded for ${formatDuration(outages.totalMs)}; the longest outage was ${formatDuration(outages.longestMs)}`
+        ]),
     ...workloadRemarks(report).flatMap(text => hanging(text))
   ]
 }

@@ -18,7 +18,10 @@ const clientsDefaultMin = 3
 const batchSizeMax = 500
 /** A program that fails at once would otherwise fill the history. */
 const failurePauseMs = 100
-/** The reads during the run return this many values, and then as many more for each operation. So their cost grows linearly. */
+/**
+ * The reads during the run return this many values, and then as many more for each operation. So their cost grows
+ * linearly.
+ */
 const readBudget = { initial: 1_000_000, perOperation: 20 }
 
 export class WorkloadRunner {
@@ -40,7 +43,10 @@ export class WorkloadRunner {
 
   /** Runs the clients until `isFinished`, waits for their last operations, and makes the final read. */
   run(isFinished: () => boolean): Task<boolean> {
-    return runConcurrently([this.#runClients(isFinished), this.context.pods.trackReplacements(() => this.#outputWarnings !== undefined)])
+    return runConcurrently([
+      this.#runClients(isFinished),
+      this.context.pods.trackReplacements(() => this.#outputWarnings !== undefined)
+    ])
   }
 
   *#runClients(isFinished: () => boolean): Task<boolean> {
@@ -48,11 +54,14 @@ export class WorkloadRunner {
     const client = this.#client as WorkloadClient
     const count = workload.clients ?? Math.max(clientsDefaultMin, pods.nodes.length)
     const isRunning = (): boolean => !isFinished() && client.history.length < operationsMax
-    // A read of a set can take long, so it has a client of its own on each node. A fault could lose what a read of a queue consumes.
+    // A read of a set can take long, so it has a client of its own on each node. A fault could lose what a read of a
+    // queue consumes.
     const readers = workload.check === 'set' && !workload.consumes ? pods.nodes.length : 0
     yield* runConcurrently([
       ...Array.from({ length: count }, (_, index) => this.#runWriter(client, index, index / count, isRunning)),
-      ...Array.from({ length: readers }, (_, index) => this.#runReader(client, count + index, index / readers, isRunning))
+      ...Array.from({ length: readers }, (_, index) =>
+        this.#runReader(client, count + index, index / readers, isRunning)
+      )
     ])
     while (!isFinished()) yield // The clients stop early at the limit of operations.
     this.#outputWarnings = yield* readFinalState(this.context, client)
@@ -80,7 +89,8 @@ export class WorkloadRunner {
       )
       // A register is read until that succeeds, because a write right after an outage would hide a value that was lost.
       planned.splice(0, operations.length - Number(last.kind === 'read' && !isSuccessful(last)))
-      dueMs = startedMs + Math.max(operations.length * everyMs, program === '' || isSuccessful(last) ? 1 : failurePauseMs)
+      dueMs =
+        startedMs + Math.max(operations.length * everyMs, program === '' || isSuccessful(last) ? 1 : failurePauseMs)
     }
     return true
   }
@@ -98,15 +108,20 @@ export class WorkloadRunner {
     return true
   }
 
-  /** Waits until `count` more writes are acknowledged on other nodes than `lost`. Throws an `ExperimentRunError` at the limit of operations. */
+  /**
+   * Waits until `count` more writes are acknowledged on other nodes than `lost`. Throws an `ExperimentRunError` at the
+   * limit of operations.
+   */
   *awaitWrites(count: number, withinMs: number, lost: readonly string[] = []): Task<ConditionResult> {
     const { host, workload } = this.context
-    const total = (): number => [...this.#acknowledgedByNode].reduce((sum, [node, writes]) => (lost.includes(node) ? sum : sum + writes), 0)
+    const total = (): number =>
+      [...this.#acknowledgedByNode].reduce((sum, [node, writes]) => (lost.includes(node) ? sum : sum + writes), 0)
     const before = total()
     for (const deadlineMs = host.nowMs() + withinMs; total() < before + count; yield) {
       if ((this.#client as WorkloadClient).history.length >= operationsMax)
         throw new ExperimentRunError(operationLimitMessage, workload.path)
-      if (host.nowMs() >= deadlineMs) return { holds: false, text: `only ${total() - before} succeeded within ${formatDuration(withinMs)}` }
+      if (host.nowMs() >= deadlineMs)
+        return { holds: false, text: `only ${total() - before} succeeded within ${formatDuration(withinMs)}` }
     }
     return { holds: true, text: '' }
   }
@@ -115,7 +130,13 @@ export class WorkloadRunner {
   check(
     startedMs: number,
     faults: readonly FaultPeriod[]
-  ): { readonly report: WorkloadReport; readonly series: readonly TimelineSeries[]; readonly history: readonly Operation[] } | undefined {
+  ):
+    | {
+        readonly report: WorkloadReport
+        readonly series: readonly TimelineSeries[]
+        readonly history: readonly Operation[]
+      }
+    | undefined {
     if (this.#client === undefined || this.#outputWarnings === undefined) return undefined
     const { workload } = this.context
     const history = this.#client.history.map(operation => ({
@@ -138,6 +159,10 @@ export class WorkloadRunner {
         detail: `${node}: ${failure || (found ? formatCount(found.written.length, 'value') : (value ?? 'nothing'))}`
       })
     }
-    return { report, history, series: [recorders.write.series, recorders.read.series].filter(({ samples }) => samples.length > 0) }
+    return {
+      report,
+      history,
+      series: [recorders.write.series, recorders.read.series].filter(({ samples }) => samples.length > 0)
+    }
   }
 }

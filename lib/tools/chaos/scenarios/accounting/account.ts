@@ -35,15 +35,19 @@ const routingGroup =
 
 /** The kind alone is not enough, because a cloud's API may have a Route or a Mapping too. */
 export const isRoute = ({ apiVersion, kind }: Pick<ManifestObject, 'apiVersion' | 'kind'>): boolean =>
-  kind === 'Ingress' || (routingGroup.test(apiVersion) && /^(VirtualService|VirtualServer|HTTPProxy|Mapping)$|Route(TCP|UDP)?$/.test(kind))
+  kind === 'Ingress' ||
+  (routingGroup.test(apiVersion) && /^(VirtualService|VirtualServer|HTTPProxy|Mapping)$|Route(TCP|UDP)?$/.test(kind))
 
 /** Whether a custom resource asks for pods. A policy only mentions containers, and a topic has other replicas. */
 export function mayRunPods({ spec }: ManifestObject): boolean {
   if (spec?.rules !== undefined || spec?.partitions !== undefined) return false
-  return /"(image|imageName)":"|"(replicas|instances)":\d|"(workloadRef|chart|chartRef)":/.test(JSON.stringify(spec ?? {}))
+  return /"(image|imageName)":"|"(replicas|instances)":\d|"(workloadRef|chart|chartRef)":/.test(
+    JSON.stringify(spec ?? {})
+  )
 }
 
-const mustBeExercised = (object: ManifestObject): boolean => object.kind === 'Service' || isRoute(object) || podSpecOf(object) !== undefined
+const mustBeExercised = (object: ManifestObject): boolean =>
+  object.kind === 'Service' || isRoute(object) || podSpecOf(object) !== undefined
 
 export function accountFor(objects: readonly ManifestObject[], entries: readonly LedgerEntry[]): Account {
   const vouched = new Set(entries.map(({ object }) => object))
@@ -91,7 +95,8 @@ export function describeIdleObjects(entries: readonly LedgerEntry[]): string[] {
   const unexplained = idle.filter(({ text }) => text === undefined).map(({ object }) => object)
   // Objects share a sentence if it differs only in their names.
   const byPattern = new Map<string, string[]>()
-  for (const { object, text } of idle) if (text !== undefined) addToMultimap(byPattern, text.replace(object, 'OBJECT'), object)
+  for (const { object, text } of idle)
+    if (text !== undefined) addToMultimap(byPattern, text.replace(object, 'OBJECT'), object)
   const sentences = [...byPattern].map(([pattern, [first = '', ...others]]) => {
     const likewise = others.length === 0 ? '' : ` Likewise: ${firstNames(others, listedNamesMax)}.`
     return pattern.replace('OBJECT', () => first) + likewise
@@ -100,13 +105,16 @@ export function describeIdleObjects(entries: readonly LedgerEntry[]): string[] {
   return [
     ...sentences.slice(0, sentencesMax),
     ...(rest > 0 ? [`For ${rest} more objects without effect, see \`objects\` in -o json.`] : []),
-    ...(unexplained.length > 0 ? [`Not installed, for lack of a CRD or as a Helm hook: ${firstNames(unexplained, listedNamesMax)}.`] : [])
+    ...(unexplained.length > 0
+      ? [`Not installed, for lack of a CRD or as a Helm hook: ${firstNames(unexplained, listedNamesMax)}.`]
+      : [])
   ]
 }
 
 /** Returns the error of a run that has left these untested. */
 export function describeUntested(untested: readonly Finding[]): string[] {
   if (untested.length === 0) return []
-  const head = 'a part of the application was not tested. To pass without it, use --write-accept FILE, and then --accept FILE:'
+  const head =
+    'a part of the application was not tested. To pass without it, use --write-accept FILE, and then --accept FILE:'
   return [[head, ...untested.map(({ id, title }) => `${id}: ${title}`)].join('\n')]
 }

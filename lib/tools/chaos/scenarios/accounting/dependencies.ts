@@ -1,7 +1,11 @@
 // Calls, from the pods of each workload, every Service of the manifests that they name. That a pod needs what it names
 // is a guess. So each finding says that, none advises opening a policy, and what stays unclear is only listed.
 
-import { buildEnvironment, expandVariables, isClusterFirst } from '../../../../kubernetes/container-environment/index.js'
+import {
+  buildEnvironment,
+  expandVariables,
+  isClusterFirst
+} from '../../../../kubernetes/container-environment/index.js'
 import type { ConfigMap, Container, Pod, Secret, Service, ServicePort } from '../../../../kubernetes/kinds/index.js'
 import { firstNames } from '../../../../runtime/std/index.js'
 import { objectName, serviceName, workloadName } from '../../diagnosis/index.js'
@@ -69,16 +73,25 @@ export function* checkDependencies(check: NetworkCheck, inputs: PodInputs): Task
   }
   const list = (names: ReadonlySet<string>): string => firstNames([...names], listedHostsMax)
   if (unmodelled.size > 0)
-    check.warnings.push(`Simulated containers run no commands, so these dependencies were not tested: ${list(unmodelled)}.`)
+    check.warnings.push(
+      `Simulated containers run no commands, so these dependencies were not tested: ${list(unmodelled)}.`
+    )
   if (uncalled.size > 0) check.warnings.push(`Pods name hosts that were not called: ${list(uncalled)}.`)
-  if (check.policies.length > 0) check.warnings.push('NetworkPolicies were tested only for the Services that pods name.')
+  if (check.policies.length > 0)
+    check.warnings.push('NetworkPolicies were tested only for the Services that pods name.')
 }
 
 function recordGuess({ ledger }: NetworkCheck, pod: Pod, mistake: Omit<Mistake, 'cause'>): void {
-  ledger.broken(workloadName(pod), { ...mistake, cause: 'unreachable-dependency', text: `${mistake.text} ${guessNote}` })
+  ledger.broken(workloadName(pod), {
+    ...mistake,
+    cause: 'unreachable-dependency',
+    text: `${mistake.text} ${guessNote}`
+  })
 }
 
-/** NetworkPolicies select by labels, so one pod stands for those with the same labels. A StatefulSet's pods all differ. */
+/**
+ * NetworkPolicies select by labels, so one pod stands for those with the same labels. A StatefulSet's pods all differ.
+ */
 function distinctClients(pods: readonly Pod[]): Iterable<Pod> {
   const keyOf = (pod: Pod): string => JSON.stringify([workloadName(pod), pod.metadata.labels])
   const running = pods.filter(({ status }) => status?.phase === 'Running')
@@ -88,9 +101,14 @@ function distinctClients(pods: readonly Pod[]): Iterable<Pod> {
 function hostsOf(pod: Pod, pods: readonly Pod[], { configMaps, secrets, isSimulated }: PodInputs): PodHost[] {
   const named = (name: string) => (object: ConfigMap | Secret) =>
     object.metadata.name === name && object.metadata.namespace === pod.metadata.namespace
-  const sources = { configMap: (name: string) => configMaps.find(named(name)), secret: (name: string) => secrets.find(named(name)) }
+  const sources = {
+    configMap: (name: string) => configMaps.find(named(name)),
+    secret: (name: string) => secrets.find(named(name))
+  }
   const facts = { nodeName: '', hostIp: pod.status?.hostIP ?? '', podIp: pod.status?.podIP ?? '', allocatable: {} }
-  const neighbours = pods.filter(other => other.metadata.namespace === pod.metadata.namespace && workloadName(other) !== workloadName(pod))
+  const neighbours = pods.filter(
+    other => other.metadata.namespace === pod.metadata.namespace && workloadName(other) !== workloadName(pod)
+  )
   const shared = new Set(neighbours.flatMap(containersOf).flatMap(({ envFrom = [] }) => envFrom.map(sourceKey)))
   const environmentOf = (container: Container): Record<string, string> => {
     const built = buildEnvironment(pod, container, {}, sources, facts)
@@ -98,7 +116,10 @@ function hostsOf(pod: Pod, pods: readonly Pod[], { configMaps, secrets, isSimula
   }
   return containersOf(pod).flatMap(container => {
     const env = environmentOf(container)
-    const own = environmentOf({ ...container, envFrom: container.envFrom?.filter(source => !shared.has(sourceKey(source))) ?? [] })
+    const own = environmentOf({
+      ...container,
+      envFrom: container.envFrom?.filter(source => !shared.has(sourceKey(source))) ?? []
+    })
     return findNamedHosts(container, new Map(Object.entries(env)), text => expandVariables(text, env)).map(each => ({
       ...each,
       isInherited: each.variable !== undefined && !Object.hasOwn(own, each.variable),
@@ -112,7 +133,10 @@ const sourceKey = ({ configMapRef, secretRef }: NonNullable<Container['envFrom']
 
 /** Adds to each host its Service, and a `label` that can be printed because it has no part of a Secret. */
 function resolveHosts({ pods, backends }: NetworkCheck, pod: Pod, inputs: PodInputs) {
-  const blank = (secret: Secret): Secret => ({ ...secret, data: Object.fromEntries(Object.keys(secret.data ?? {}).map(key => [key, ''])) })
+  const blank = (secret: Secret): Secret => ({
+    ...secret,
+    data: Object.fromEntries(Object.keys(secret.data ?? {}).map(key => [key, '']))
+  })
   const printable = new Set(hostsOf(pod, [], { ...inputs, secrets: inputs.secrets.map(blank) }).map(({ host }) => host))
   const aliases = (pod.spec.hostAliases ?? []).flatMap(({ hostnames }) => hostnames ?? [])
   return hostsOf(pod, pods, inputs).flatMap(named => {
@@ -179,7 +203,11 @@ function* checkDns(check: NetworkCheck, pod: Pod, dependencies: readonly Depende
   const fact = `${name} cannot look up names, because ${firstNames(policies.map(objectName), listedNamesMax)} blocks DNS`
   const mayMatchOwnDns = !peersOn(policies, 'Egress', dnsPort).every(isInOwnNamespace)
   if (mayMatchOwnDns || needed === undefined) check.warnings.push(`${fact} here, so its calls were not tested.`)
-  else recordGuess(check, pod, { part: 'dns', text: `${fact}, although it names ${serviceName(needed.service)} in ${needed.source}.` })
+  else
+    recordGuess(check, pod, {
+      part: 'dns',
+      text: `${fact}, although it names ${serviceName(needed.service)} in ${needed.source}.`
+    })
   return false
 }
 
@@ -217,7 +245,10 @@ function* checkDependency(check: NetworkCheck, dependency: Dependency): Task<boo
 /** Returns the egress policies of the client, and the ingress policies of the server. */
 function involvedPolicies({ policies, backends }: NetworkCheck, { pod, service }: Dependency) {
   const [backend] = backends.get(service) ?? []
-  return [policiesFor(pod, 'Egress', policies), backend === undefined ? [] : policiesFor(backend, 'Ingress', policies)] as const
+  return [
+    policiesFor(pod, 'Egress', policies),
+    backend === undefined ? [] : policiesFor(backend, 'Ingress', policies)
+  ] as const
 }
 
 function recordFailure(check: NetworkCheck, dependency: Dependency, result: ProbeCallResult, targetPort: number): void {
@@ -237,10 +268,13 @@ function recordFailure(check: NetworkCheck, dependency: Dependency, result: Prob
   const peers = [...peersOn(egress, 'Egress', port), ...peersOn(ingress, 'Ingress', port)]
   const policies = firstNames([...new Set([...egress, ...ingress].map(objectName))], listedNamesMax)
   const fact = `${name} names ${called} in ${source}, but cannot reach it`
-  const untested = (reason: string): void => void check.warnings.push(`${fact} here, so that call was not tested. ${reason}`)
+  const untested = (reason: string): void =>
+    void check.warnings.push(`${fact} here, so that call was not tested. ${reason}`)
   if (!hasTimedOut || policies === '') return untested(`It failed with: ${result.why}.`)
-  if (dependency.isInherited) return untested(`It shares that variable with another workload, so ${policies} may block it on purpose.`)
-  if (peers.some(dependsOnCluster)) return untested(`An ipBlock or a namespace's label in ${policies} may allow it in your cluster.`)
+  if (dependency.isInherited)
+    return untested(`It shares that variable with another workload, so ${policies} may block it on purpose.`)
+  if (peers.some(dependsOnCluster))
+    return untested(`An ipBlock or a namespace's label in ${policies} may allow it in your cluster.`)
   const text = `${fact}, because a NetworkPolicy blocks port ${targetPort}. If that is intended, accept this finding.`
   recordGuess(check, pod, { part: called, text, evidence: [`these select its client or its server: ${policies}`] })
 }

@@ -12,10 +12,17 @@ type Check = (object: ManifestObject, all: readonly ManifestObject[]) => string 
 
 const namespaceOf = ({ metadata }: ManifestObject): string => metadata.namespace ?? 'default'
 
-function selectsPod(selector: LabelSelector | undefined, object: ManifestObject, all: readonly ManifestObject[]): boolean {
+function selectsPod(
+  selector: LabelSelector | undefined,
+  object: ManifestObject,
+  all: readonly ManifestObject[]
+): boolean {
   if (!selector) return false
   return all.some(
-    other => podSpecOf(other) && namespaceOf(other) === namespaceOf(object) && matchesLabels(selectorOf(selector), podLabelsOf(other))
+    other =>
+      podSpecOf(other) &&
+      namespaceOf(other) === namespaceOf(object) &&
+      matchesLabels(selectorOf(selector), podLabelsOf(other))
   )
 }
 
@@ -23,7 +30,9 @@ const checkBudget: Check = (budget, all) =>
   selectsPod(budget.spec?.selector, budget, all) ? undefined : 'selects no pod, so it protects nothing'
 
 const checkPolicy: Check = (policy, all) =>
-  selectsPod(policy.spec?.podSelector ?? {}, policy, all) ? undefined : 'selects no pod, so it neither allows nor denies anything'
+  selectsPod(policy.spec?.podSelector ?? {}, policy, all)
+    ? undefined
+    : 'selects no pod, so it neither allows nor denies anything'
 
 const checkAutoscaler: Check = (autoscaler, all) => {
   const name = scaleTargetName(autoscaler)
@@ -64,7 +73,10 @@ function idleFields(object: ManifestObject, all: readonly ManifestObject[]): str
   const { topologySpreadConstraints, affinity } = podSpecOf(object) ?? {}
   const antiAffinity = affinity?.podAntiAffinity
   const preferred: ManifestObject[] = antiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []
-  const terms = [...(antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []), ...preferred.map(each => each.podAffinityTerm)]
+  const terms = [
+    ...(antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...preferred.map(each => each.podAffinityTerm)
+  ]
   const isIdle = ({ labelSelector, namespaces, namespaceSelector }: ManifestObject): boolean =>
     !namespaces && !namespaceSelector && !selectsPod(labelSelector, object, all)
   return [
@@ -81,6 +93,7 @@ export function findObjectsWithoutEffect(objects: readonly ManifestObject[], led
     const isForeign = object.kind === 'NetworkPolicy' && object.apiVersion !== 'networking.k8s.io/v1'
     const problem = isForeign ? undefined : checksByKind.get(object.kind)?.(object, objects)
     if (problem !== undefined) ledger.withoutEffect(name, `${name} ${problem}.`)
-    for (const field of idleFields(object, objects)) ledger.withoutEffect(name, `A selector in the ${field} of ${name} matches no pod.`)
+    for (const field of idleFields(object, objects))
+      ledger.withoutEffect(name, `A selector in the ${field} of ${name} matches no pod.`)
   }
 }

@@ -21,7 +21,9 @@ export const nginxAnnotation = ({ metadata }: Ingress, name: string): string | u
 
 export function routesOf(ingress: Ingress): IngressRoute[] {
   const { rules = [], defaultBackend } = ingress.spec
-  const hasPatterns = nginxAnnotation(ingress, 'use-regex') === 'true' || nginxAnnotation(ingress, 'rewrite-target')?.includes('$') === true
+  const hasPatterns =
+    nginxAnnotation(ingress, 'use-regex') === 'true' ||
+    nginxAnnotation(ingress, 'rewrite-target')?.includes('$') === true
   const routes = rules.flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path: written, pathType, backend = {} }) => {
       const path = written || '/'
@@ -36,7 +38,10 @@ export function routesOf(ingress: Ingress): IngressRoute[] {
     })
   )
   if (defaultBackend === undefined) return routes
-  return [...routes, { ingress, name: 'defaultBackend', host: unknownHost, path: '/', key: '/ false', backend: defaultBackend }]
+  return [
+    ...routes,
+    { ingress, name: 'defaultBackend', host: unknownHost, path: '/', key: '/ false', backend: defaultBackend }
+  ]
 }
 
 /** Tries the pattern's literal start, with the first choice of each group and with a few endings. */

@@ -19,5 +19,7 @@ export function checkInputs(objects: readonly ManifestObject[], placeholders: re
   const suppliedKinds = new Set(placeholders.filter(name => used.has(name)).map(kindOf))
   const unused = [...inputs.keys()].filter(name => !used.has(name) && suppliedKinds.has(kindOf(name)))
   if (unused.length > 0)
-    ledger.assume(`No placeholder stands for a misspelling of these, which no pod requires: ${firstNames(unused, listedNamesMax)}.`)
+    ledger.assume(
+      `No placeholder stands for a misspelling of these, which no pod requires: ${firstNames(unused, listedNamesMax)}.`
+    )
 }

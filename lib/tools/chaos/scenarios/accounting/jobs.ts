@@ -74,7 +74,9 @@ function* awaitPods(context: StartContext, running: Map<string, ManifestObject>,
 }
 
 const hasStarted = (pod: Pod): boolean =>
-  pod.spec.containers.every(({ name }) => pod.status?.containerStatuses?.some(status => status.name === name && status.containerID))
+  pod.spec.containers.every(({ name }) =>
+    pod.status?.containerStatuses?.some(status => status.name === name && status.containerID)
+  )
 
 const showsStart = ({ reason, involvedObject: { fieldPath = '' } }: Event): boolean =>
   reason === 'Completed' || (reason === 'Started' && fieldPath.startsWith('spec.containers'))

@@ -66,12 +66,19 @@ function addressesInVariable(name: string, value: string, env: ReadonlyMap<strin
 }
 
 /** `env` has the container's variables with their final values, and `expand` replaces them in an argument. */
-export function findNamedHosts(container: Container, env: ReadonlyMap<string, string>, expand: (text: string) => string): NamedHost[] {
+export function findNamedHosts(
+  container: Container,
+  env: ReadonlyMap<string, string>,
+  expand: (text: string) => string
+): NamedHost[] {
   const { name, command = [], args = [], startupProbe, readinessProbe, livenessProbe, lifecycle } = container
   const from = (source: string, addresses: readonly Address[]): NamedHost[] =>
     addresses.map(({ host, port }) => ({ host: host.toLowerCase(), port, source }))
   const inCommand = (source: string, words: readonly string[] = []): NamedHost[] => {
-    const line = expand(words.join(' ')).replace(/\$\{(\w+)\}|\$(\w+)/g, (text, braced, bare) => env.get(braced ?? bare) ?? text)
+    const line = expand(words.join(' ')).replace(
+      /\$\{(\w+)\}|\$(\w+)/g,
+      (text, braced, bare) => env.get(braced ?? bare) ?? text
+    )
     return from(`${source} of ${name}`, addressesIn(line))
   }
   const words = [...command, ...args].filter(word => !/^--?[\w.-]*image=/i.test(word))

@@ -22,7 +22,11 @@ const retryMs = 500
 const attemptsMax = 4
 
 /** The Service already responds, so this only waits for a route or a rule to arrive. It returns the last result. */
-export function* callUntilAnswered(host: ExperimentHost, service: Service, options: Partial<Probe>): Task<ProbeCallResult> {
+export function* callUntilAnswered(
+  host: ExperimentHost,
+  service: Service,
+  options: Partial<Probe>
+): Task<ProbeCallResult> {
   const { name = '', namespace = 'default' } = service.metadata
   const probe = { text: serviceName(service), name, namespace, path: '/', timeoutMs, ...options }
   for (let attempt = 1; ; attempt++) {

@@ -15,7 +15,11 @@ export interface CalledPort {
   readonly pod?: Pod
 }
 
-export const policiesFor = ({ metadata }: Pod, direction: Direction, policies: readonly NetworkPolicy[]): NetworkPolicy[] =>
+export const policiesFor = (
+  { metadata }: Pod,
+  direction: Direction,
+  policies: readonly NetworkPolicy[]
+): NetworkPolicy[] =>
   policies.filter(
     ({ metadata: { namespace }, spec }) =>
       namespace === metadata.namespace &&
@@ -27,7 +31,8 @@ function coversPort({ ports = [] }: Rule, called: CalledPort): boolean {
   if (ports.length === 0) return true
   return ports.some(({ port, endPort, protocol = 'TCP' }) => {
     if (protocol !== called.protocol) return false
-    if (typeof port === 'string') return called.pod === undefined || portNumberOf(called.pod, port, protocol) === called.number
+    if (typeof port === 'string')
+      return called.pod === undefined || portNumberOf(called.pod, port, protocol) === called.number
     return port === undefined || (called.number >= port && called.number <= (endPort ?? port))
   })
 }
@@ -45,6 +50,9 @@ export const isInOwnNamespace = ({ podSelector, namespaceSelector }: Peer): bool
 
 /** kabuki knows neither the address ranges of the user's cluster, nor the labels of its namespaces. */
 export function dependsOnCluster({ ipBlock, namespaceSelector }: Peer): boolean {
-  const keys = [...Object.keys(namespaceSelector?.matchLabels ?? {}), ...(namespaceSelector?.matchExpressions ?? []).map(({ key }) => key)]
+  const keys = [
+    ...Object.keys(namespaceSelector?.matchLabels ?? {}),
+    ...(namespaceSelector?.matchExpressions ?? []).map(({ key }) => key)
+  ]
   return ipBlock !== undefined || keys.some(key => key !== 'kubernetes.io/metadata.name')
 }

@@ -33,13 +33,19 @@ export function* checkRoutes(check: NetworkCheck, ingresses: readonly Ingress[])
   return working
 }
 
-function* checkRoute(check: NetworkCheck, route: IngressRoute, all: readonly IngressRoute[]): Task<WorkingRoute | undefined> {
+function* checkRoute(
+  check: NetworkCheck,
+  route: IngressRoute,
+  all: readonly IngressRoute[]
+): Task<WorkingRoute | undefined> {
   const { ledger } = check
   const { ingress, backend, host, path } = route
   const name = objectName(ingress)
-  const untested = (reason: string): undefined => void ledger.untested(name, `The route ${route.name} of ${name} ${reason}.`, route.name)
+  const untested = (reason: string): undefined =>
+    void ledger.untested(name, `The route ${route.name} of ${name} ${reason}.`, route.name)
   // The AWS load balancer controller takes such a backend from an annotation.
-  if (backend.service === undefined || backend.service.port?.name === 'use-annotation') return untested('does not lead to a Service')
+  if (backend.service === undefined || backend.service.port?.name === 'use-annotation')
+    return untested('does not lead to a Service')
   const service = [...check.backends.keys()].find(each => serviceName(each) === backendName(route))
   if (service === undefined) return void recordMissingService(check, route, all)
   if (!ledger.isExercised(serviceName(service))) return void ledger.untestedWith(name, serviceName(service))
@@ -56,9 +62,16 @@ function* checkRoute(check: NetworkCheck, route: IngressRoute, all: readonly Ing
   checkAdmission(check, ingress, service, [port])
   if (isCanary(route)) return untested('is a canary, and no call chose it')
   if (path === undefined) return untested('is a pattern for which kabuki found no path')
-  const rival = all.find(other => other.key === route.key && !isCanary(other) && backendName(other) !== backendName(route))
+  const rival = all.find(
+    other => other.key === route.key && !isCanary(other) && backendName(other) !== backendName(route)
+  )
   if (rival !== undefined) return untested(`also leads to ${backendName(rival)}, and only one of them gets its calls`)
-  const { isAnswered, why } = yield* callUntilAnswered(check.host, service, { via: 'ingress', port: port.port, host, path })
+  const { isAnswered, why } = yield* callUntilAnswered(check.host, service, {
+    via: 'ingress',
+    port: port.port,
+    host,
+    path
+  })
   if (!isAnswered) return untested(`did not respond (${why})`)
   ledger.exercised(name)
   return { ...route, service, port: port.port }
@@ -67,7 +80,11 @@ function* checkRoute(check: NetworkCheck, route: IngressRoute, all: readonly Ing
 const isCanary = ({ ingress }: IngressRoute): boolean => nginxAnnotation(ingress, 'canary') === 'true'
 
 /** The Service may be installed separately. That is unlikely if no route leads to the application. */
-function recordMissingService({ ledger, backends }: NetworkCheck, route: IngressRoute, all: readonly IngressRoute[]): void {
+function recordMissingService(
+  { ledger, backends }: NetworkCheck,
+  route: IngressRoute,
+  all: readonly IngressRoute[]
+): void {
   const name = objectName(route.ingress)
   const services = [...backends.keys()]
   const routed = new Set(all.map(backendName))
@@ -80,7 +97,12 @@ function recordMissingService({ ledger, backends }: NetworkCheck, route: Ingress
 }
 
 /** A probe's client has no labels and no namespace, so the policies are read instead. One open port is enough. */
-function checkAdmission(check: NetworkCheck, entry: Ingress | Service, service: Service, ports: readonly ServicePort[]): void {
+function checkAdmission(
+  check: NetworkCheck,
+  entry: Ingress | Service,
+  service: Service,
+  ports: readonly ServicePort[]
+): void {
   const [pod] = check.backends.get(service) ?? []
   const policies = pod === undefined || pod.spec.hostNetwork === true ? [] : policiesFor(pod, 'Ingress', check.policies)
   if (pod === undefined || policies.length === 0) return

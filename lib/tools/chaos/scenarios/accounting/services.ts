@@ -54,7 +54,8 @@ export function* checkService(check: ServiceCheck, service: Service, pods: reado
   for (const port of ports) {
     const pod = backendFor(port, pods)
     if (pod === undefined) recordUnnamedPort(ledger, { service, port, pod: pods[0] as Pod })
-    else if ((port.protocol ?? 'TCP') === 'TCP') hasResponded = (yield* checkPort(check, { service, port, pod })) || hasResponded
+    else if ((port.protocol ?? 'TCP') === 'TCP')
+      hasResponded = (yield* checkPort(check, { service, port, pod })) || hasResponded
     else {
       recordVerdict(check, { service, port, pod })
       uncalled.push(`${port.port}/${port.protocol}`)
@@ -77,7 +78,8 @@ function* checkPort(check: ServiceCheck, target: Target): Task<boolean> {
   const container = servingContainerOf(pod, targetOf(port))
   if (setup.settings.host === 'simulator' || setup.simulatedImages.includes(container.image ?? '')) {
     const isPlausible = recordVerdict(check, target)
-    if (isPlausible && !isAnswered) ledger.untested(name, `Port ${port.port} of ${name} did not respond (${why}).`, String(port.port))
+    if (isPlausible && !isAnswered)
+      ledger.untested(name, `Port ${port.port} of ${name} did not respond (${why}).`, String(port.port))
     return isAnswered
   }
   if (isAnswered) return true
@@ -88,11 +90,21 @@ function* checkPort(check: ServiceCheck, target: Target): Task<boolean> {
   const mayBeLimit = !isFaithful && service.spec.ports?.length !== 1 && verdictFor(check, target).verdict === 'known'
   const fact = `Port ${port.port} of ${name} did not respond, even without faults`
   if (placeholder !== undefined)
-    ledger.untested(name, `${fact}. Its pods read the placeholder ${placeholder}: pass the real one.`, String(port.port))
-  else if (mayBeLimit) ledger.untested(name, `${fact}. The stand-in may lack that port: add --sim or --runtime runc.`, String(port.port))
+    ledger.untested(
+      name,
+      `${fact}. Its pods read the placeholder ${placeholder}: pass the real one.`,
+      String(port.port)
+    )
+  else if (mayBeLimit)
+    ledger.untested(name, `${fact}. The stand-in may lack that port: add --sim or --runtime runc.`, String(port.port))
   else {
     const text = `${fact}. Check its targetPort, and on which port ${workloadName(pod)} listens.`
-    ledger.broken(name, { cause: 'dead-service', part: String(port.port), text, evidence: [`targetPort ${targetOf(port)}: ${why}`] })
+    ledger.broken(name, {
+      cause: 'dead-service',
+      part: String(port.port),
+      text,
+      evidence: [`targetPort ${targetOf(port)}: ${why}`]
+    })
   }
   return false
 }
@@ -136,7 +148,9 @@ function recordVerdict(check: ServiceCheck, target: Target): boolean {
   const text = `${fact} Correct the targetPort, or declare it if the program does listen there.`
   if (judgement.verdict === 'doubtful') check.ledger.untested(name, text, String(port.port))
   else {
-    const evidence = [`its probes use port ${judgement.unusedPort}, and its configuration never mentions ${targetOf(port)}`]
+    const evidence = [
+      `its probes use port ${judgement.unusedPort}, and its configuration never mentions ${targetOf(port)}`
+    ]
     check.ledger.broken(name, { cause: 'dead-service', part: String(port.port), text, evidence })
   }
   return false

@@ -42,9 +42,17 @@ export function withAccount(outcome: ScenariosOutcome, facts: RunFacts): Scenari
     if (cause.id in ordinaryCauses) assumptions.push(`${id}: ${caveat}`)
   }
   const isExplained =
-    outcome.errors.length + outcome.startupCauses.length > 0 || account.findings.some(({ id }) => !acceptedIds.includes(id))
+    outcome.errors.length + outcome.startupCauses.length > 0 ||
+    account.findings.some(({ id }) => !acceptedIds.includes(id))
   const errors = outcome.scenarios.length > 0 || isExplained ? outcome.errors : [describeEmptyRun(facts)]
-  return { ...outcome, account, additions, assumptions, errors, warnings: [...warnings, ...outcome.warnings, ...survey.warnings] }
+  return {
+    ...outcome,
+    account,
+    additions,
+    assumptions,
+    errors,
+    warnings: [...warnings, ...outcome.warnings, ...survey.warnings]
+  }
 }
 
 const describeEmptyRun = ({ failures }: RunFacts): string =>
@@ -52,7 +60,10 @@ const describeEmptyRun = ({ failures }: RunFacts): string =>
     ? 'the application does not start, even without faults, so no scenario ran'
     : 'the manifests run no pods: include a Deployment, StatefulSet or DaemonSet that is not scaled to zero'
 
-function settle(outcome: ScenariosOutcome, facts: RunFacts): { readonly account: Account; readonly warnings: string[] } {
+function settle(
+  outcome: ScenariosOutcome,
+  facts: RunFacts
+): { readonly account: Account; readonly warnings: string[] } {
   const { setup, survey, failures, selected } = facts
   const { application } = survey
   const ledger = new Ledger()

@@ -31,7 +31,8 @@ const allContainers = ({ spec }: Pick<Pod, 'spec'>): Container[] => [
   ...(spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
 ]
 
-const declaredPorts = (pod: Pick<Pod, 'spec'>): NonNullable<Container['ports']> => allContainers(pod).flatMap(({ ports }) => ports ?? [])
+const declaredPorts = (pod: Pick<Pod, 'spec'>): NonNullable<Container['ports']> =>
+  allContainers(pod).flatMap(({ ports }) => ports ?? [])
 
 export function portNumberOf(pod: Pick<Pod, 'spec'>, target: number | string, protocol = 'TCP'): number | undefined {
   if (typeof target === 'number') return target
@@ -47,7 +48,11 @@ export const probedPorts = (pod: Pick<Pod, 'spec'>): number[] =>
 export const declaresPort = (pod: Pick<Pod, 'spec'>, number: number): boolean =>
   declaredPorts(pod).some(({ containerPort }) => containerPort === number)
 
-export function judgeTargetPort(service: Service, port: ServicePort, { pod, services, configuration }: PortEvidence): TargetPortVerdict {
+export function judgeTargetPort(
+  service: Service,
+  port: ServicePort,
+  { pod, services, configuration }: PortEvidence
+): TargetPortVerdict {
   const numberOf = (each: ServicePort): number | undefined => portNumberOf(pod, targetOf(each), each.protocol)
   const number = numberOf(port)
   if (number === undefined) return { verdict: 'unnamed' }

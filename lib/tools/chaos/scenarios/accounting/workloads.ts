@@ -15,12 +15,15 @@ export function checkWorkloads(workloads: readonly Workload[], ledger: Ledger): 
   for (const workload of workloads) {
     const name = objectName(workload)
     if (replicasOf(workload) > 0) ledger.exercised(name)
-    else if (workload.kind === 'DaemonSet') ledger.untested(name, `${name} selects no node of this cluster, so none of its pods ran.`)
+    else if (workload.kind === 'DaemonSet')
+      ledger.untested(name, `${name} selects no node of this cluster, so none of its pods ran.`)
     else ledger.untested(name, `${name} is scaled to zero, so none of its pods ran.`)
   }
   const caches = workloads.filter(workload => isTakenForCache(templateOf(workload).spec as PodSpec)).map(objectName)
   if (caches.length > 0)
-    ledger.assume(`The data of ${firstNames(caches, listedNamesMax)} is disposable, as in a cache. If not, add a claim.`)
+    ledger.assume(
+      `The data of ${firstNames(caches, listedNamesMax)} is disposable, as in a cache. If not, add a claim.`
+    )
 }
 
 export interface CustomResources {
@@ -38,7 +41,10 @@ export function checkCustomResources({ all, installed, hasOperator }: CustomReso
     if (isRoute(object)) ledger.untested(name, `No call went through ${name}, because kabuki routes only Ingresses.`)
     else if (mayRunPods(object) && isInstalled && hasOperator) ledger.exercised(name)
     else if (mayRunPods(object))
-      ledger.untested(name, `${name} seems to ask for pods, but none ran. Pass its operator too, and add --runtime runc.`)
+      ledger.untested(
+        name,
+        `${name} seems to ask for pods, but none ran. Pass its operator too, and add --runtime runc.`
+      )
     else if (!isInstalled) ledger.leftOut(name)
     else if (!hasOperator) ledger.leftOut(name, `${name} was installed, but what its controller does was not tested.`)
   }

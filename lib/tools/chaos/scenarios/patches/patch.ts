@@ -66,7 +66,10 @@ const additionsOf = (patches: readonly Change[]): ManifestObject[] => [
 export function patchManifests(manifests: readonly PreparedManifest[], patches: readonly Change[]): PreparedManifest[] {
   const patched = manifests.map(manifest => {
     const { object, written } = manifest
-    const original = written === undefined ? object : (merge(object, { spec: { replicas: written.replicas ?? null } }) as ManifestObject)
+    const original =
+      written === undefined
+        ? object
+        : (merge(object, { spec: { replicas: written.replicas ?? null } }) as ManifestObject)
     return { ...manifest, object: patchObject(original, patches) }
   })
   for (const manifest of patched) if (manifest.written !== undefined) scaleToMinimum(manifest, objectsOf(patched))
@@ -95,7 +98,9 @@ export function formatComponent(patches: readonly Patch[], all: readonly Manifes
   }
   // The files may get their namespace only when they are installed, so a target names it only if it must.
   const targetOf = ({ kind, metadata: { name, namespace = 'default' } }: ManifestObject): object =>
-    all.filter(object => object.kind === kind && object.metadata.name === name).length > 1 ? { kind, name, namespace } : { kind, name }
+    all.filter(object => object.kind === kind && object.metadata.name === name).length > 1
+      ? { kind, name, namespace }
+      : { kind, name }
   const component = {
     ...{ apiVersion: 'kustomize.config.k8s.io/v1alpha1', kind: 'Component' },
     resources: additionsOf(patches).map(object => add(objectName(object), object)),

@@ -1,5 +1,5 @@
-// Proposes a patch for each cause that has a usual fix. A pod that may hold data gets neither more replicas nor a rolling
-// update, because no scenario could show the harm.
+// Proposes a patch for each cause that has a usual fix. A pod that may hold data gets neither more replicas nor a
+// rolling update, because no scenario could show the harm.
 
 import type { Container, PodDisruptionBudget, PodSpec, Service } from '../../../../kubernetes/kinds/index.js'
 import { findingId } from '../../../findings/index.js'
@@ -26,14 +26,20 @@ type Proposal = (subject: Subject) => Change | undefined
 
 const preStopSeconds = 5
 
-const edit = ({ apiVersion, kind, metadata: { name = '', namespace } }: ManifestObject, fields: object): ManifestObject => ({
+const edit = (
+  { apiVersion, kind, metadata: { name = '', namespace } }: ManifestObject,
+  fields: object
+): ManifestObject => ({
   ...{ apiVersion, kind, metadata: { name, ...(namespace && { namespace }) } },
   ...fields
 })
-const editPods = ({ workload }: Subject, spec: object): ManifestObject => edit(workload, { spec: { template: { spec } } })
+const editPods = ({ workload }: Subject, spec: object): ManifestObject =>
+  edit(workload, { spec: { template: { spec } } })
 const objectOf = ({ objects, cause }: Subject): ManifestObject | undefined =>
   objects.find(object =>
-    [object, { ...object, metadata: { name: object.metadata.name ?? '' } }].some(each => objectName(each) === cause.subject)
+    [object, { ...object, metadata: { name: object.metadata.name ?? '' } }].some(
+      each => objectName(each) === cause.subject
+    )
   )
 
 /** A second budget, or one that selects the pods of other workloads too, would block drains. */
@@ -44,7 +50,11 @@ function newBudgets({ objects, workload }: Subject): ManifestObject[] {
     { spec: { maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: workload.spec.selector } }
   )
   const covers = (one: ManifestObject, { metadata, spec }: ManifestObject): boolean =>
-    isCoveredBy(one as unknown as PodDisruptionBudget, metadata.namespace, (spec?.jobTemplate?.spec ?? spec)?.template?.metadata?.labels)
+    isCoveredBy(
+      one as unknown as PodDisruptionBudget,
+      metadata.namespace,
+      (spec?.jobTemplate?.spec ?? spec)?.template?.metadata?.labels
+    )
   const conflicts = (object: ManifestObject): boolean =>
     object.kind === type.kind
       ? covers(object, workload) || objectName(object) === objectName(budget)
@@ -56,7 +66,12 @@ function newBudgets({ objects, workload }: Subject): ManifestObject[] {
 function spreadEdits(subject: Subject): ManifestObject[] {
   const topologySpreadConstraints = ['topology.kubernetes.io/zone', 'kubernetes.io/hostname']
     .filter(key => !subject.spec.topologySpreadConstraints?.some(({ topologyKey }) => topologyKey === key))
-    .map(topologyKey => ({ maxSkew: 1, topologyKey, whenUnsatisfiable: 'ScheduleAnyway', labelSelector: subject.workload.spec.selector }))
+    .map(topologyKey => ({
+      maxSkew: 1,
+      topologyKey,
+      whenUnsatisfiable: 'ScheduleAnyway',
+      labelSelector: subject.workload.spec.selector
+    }))
   return topologySpreadConstraints.length === 0 ? [] : [editPods(subject, { topologySpreadConstraints })]
 }
 
@@ -92,7 +107,11 @@ const addBudget: Proposal = subject => ({
 const spread: Proposal = subject =>
   subject.cause.obstacle === undefined
     ? addBudget(subject)
-    : { description: 'Spread the pods over zones and nodes.', edits: spreadEdits(subject), additions: newBudgets(subject) }
+    : {
+        description: 'Spread the pods over zones and nodes.',
+        edits: spreadEdits(subject),
+        additions: newBudgets(subject)
+      }
 
 const rollWithoutGap: Proposal = ({ workload, mayRunTwice }) => {
   if (workload.kind !== 'Deployment' || !mayRunTwice) return undefined
@@ -134,7 +153,8 @@ const unblockBudget: Proposal = subject => {
   ] = [subject, objectOf(subject)]
   if (budget === undefined) return undefined
   if (obstacle === 'spread') {
-    const strict = spec.topologySpreadConstraints?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ?? []
+    const strict =
+      spec.topologySpreadConstraints?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ?? []
     const topologySpreadConstraints = strict.map(({ topologyKey, whenUnsatisfiable }) => ({
       topologyKey,
       whenUnsatisfiable,
@@ -146,7 +166,10 @@ const unblockBudget: Proposal = subject => {
     }
   }
   if (obstacle === 'foreign-pods') {
-    const matchExpressions = [...(budget.spec.selector.matchExpressions ?? []), { key: 'job-name', operator: 'DoesNotExist' }]
+    const matchExpressions = [
+      ...(budget.spec.selector.matchExpressions ?? []),
+      { key: 'job-name', operator: 'DoesNotExist' }
+    ]
     return {
       description: 'Leave the pods of Jobs out of the budget.',
       edits: [edit(budget, { spec: { selector: { ...budget.spec.selector, matchExpressions } } })],
@@ -163,11 +186,16 @@ const unblockBudget: Proposal = subject => {
 
 const delayStop: Proposal = subject => {
   const { containers: all, terminationGracePeriodSeconds: grace } = subject.spec
-  const hasty = all.filter(({ lifecycle }) => !lifecycle?.preStop || (lifecycle.preStop.sleep?.seconds ?? preStopSeconds) < preStopSeconds)
+  const hasty = all.filter(
+    ({ lifecycle }) => !lifecycle?.preStop || (lifecycle.preStop.sleep?.seconds ?? preStopSeconds) < preStopSeconds
+  )
   const containers = hasty.map(({ name }) => ({ name, lifecycle: { preStop: { sleep: { seconds: preStopSeconds } } } }))
   return {
     description: `Sleep ${preStopSeconds}s in a preStop hook, and add that to the grace period. This needs Kubernetes 1.30.`,
-    edits: hasty.length === 0 ? [] : [editPods(subject, { containers, terminationGracePeriodSeconds: (grace ?? 30) + preStopSeconds })],
+    edits:
+      hasty.length === 0
+        ? []
+        : [editPods(subject, { containers, terminationGracePeriodSeconds: (grace ?? 30) + preStopSeconds })],
     onlyConcerns: 'stop'
   }
 }
@@ -190,13 +218,16 @@ const addStartupProbe: Proposal = subject => {
     name,
     startupProbe: { ...livenessProbe, periodSeconds: 10, failureThreshold: 30 }
   })
-  const containers = subject.spec.containers.filter(({ livenessProbe, startupProbe }) => livenessProbe && !startupProbe).map(withProbe)
+  const containers = subject.spec.containers
+    .filter(({ livenessProbe, startupProbe }) => livenessProbe && !startupProbe)
+    .map(withProbe)
   if (containers.length === 0 || !/refused|does not listen/.test(subject.cause.text)) return undefined
   return { description: 'Add a startup probe that allows five minutes.', edits: [editPods(subject, { containers })] }
 }
 
 const removeReplicas: Proposal = ({ workload }) => ({
-  description: 'Remove `replicas`. The first apply without it may scale to one pod, so run `kubectl apply set-last-applied` before it.',
+  description:
+    'Remove `replicas`. The first apply without it may scale to one pod, so run `kubectl apply set-last-applied` before it.',
   edits: [edit(workload, { spec: { replicas: null } })],
   onlyConcerns: 'apply'
 })
@@ -204,16 +235,25 @@ const removeReplicas: Proposal = ({ workload }) => ({
 /** In a namespace that it shares, the exemption would also stop the webhook from checking other pods. */
 const exemptOwnNamespace: Proposal = subject => {
   const configuration = objectOf(subject)
-  const failing: ManifestObject[] = configuration?.webhooks.filter(({ failurePolicy }: ManifestObject) => failurePolicy !== 'Ignore') ?? []
+  const failing: ManifestObject[] =
+    configuration?.webhooks.filter(({ failurePolicy }: ManifestObject) => failurePolicy !== 'Ignore') ?? []
   const isShared = (namespace = 'default'): boolean =>
     /^(default|kube-system)$/.test(namespace) ||
     subject.objects.filter(object => isWorkload(object) && object.metadata.namespace === namespace).length !== 1
-  if (configuration === undefined || failing.some(({ clientConfig }) => isShared(clientConfig.service?.namespace))) return undefined
+  if (configuration === undefined || failing.some(({ clientConfig }) => isShared(clientConfig.service?.namespace)))
+    return undefined
   const webhooks = failing
     .filter(({ rules }) => rules?.some(({ resources }: ManifestObject) => /pods|\*/.test(resources)))
     .map(({ name, namespaceSelector, clientConfig }) => {
-      const exemption = { key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: [clientConfig.service.namespace] }
-      return { name, namespaceSelector: { matchExpressions: [...(namespaceSelector?.matchExpressions ?? []), exemption] } }
+      const exemption = {
+        key: 'kubernetes.io/metadata.name',
+        operator: 'NotIn',
+        values: [clientConfig.service.namespace]
+      }
+      return {
+        name,
+        namespaceSelector: { matchExpressions: [...(namespaceSelector?.matchExpressions ?? []), exemption] }
+      }
     })
   return {
     description:
@@ -243,18 +283,24 @@ const proposals: Partial<Record<DiagnosedCause['id'], Proposal>> = {
   'webhook-blocks-pods': exemptOwnNamespace
 }
 
-/** Two copies of a controller do everything twice, unless they elect a leader. A role from elsewhere may allow anything. */
+/**
+ * Two copies of a controller do everything twice, unless they elect a leader. A role from elsewhere may allow anything.
+ */
 function mayBeController({ serviceAccountName }: PodSpec, objects: readonly ManifestObject[]): boolean {
   const writes = ({ resources, verbs }: ManifestObject): boolean =>
-    /create|update|patch|delete|\*/.test(verbs) && resources?.some((name: string) => !/(^events|^leases|reviews|\/status)$/.test(name))
+    /create|update|patch|delete|\*/.test(verbs) &&
+    resources?.some((name: string) => !/(^events|^leases|reviews|\/status)$/.test(name))
   return objects
     .filter(
       ({ kind, subjects }) =>
-        kind.endsWith('RoleBinding') && subjects?.some(({ name }: ManifestObject) => name === (serviceAccountName ?? 'default'))
+        kind.endsWith('RoleBinding') &&
+        subjects?.some(({ name }: ManifestObject) => name === (serviceAccountName ?? 'default'))
     )
     .some(
       ({ roleRef }) =>
-        objects.find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)?.rules?.some(writes) ?? true
+        objects
+          .find(({ kind, metadata }) => kind === roleRef?.kind && metadata.name === roleRef.name)
+          ?.rules?.some(writes) ?? true
     )
 }
 

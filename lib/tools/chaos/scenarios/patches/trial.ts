@@ -36,7 +36,11 @@ export const avoidableCauses = (reports: readonly JudgedReport[]): DiagnosedCaus
 const idsOf = ({ findings, accepted }: JudgedReport): string[] => [...findings, ...accepted].map(({ id }) => id)
 
 /** Whether a trial must repeat the run for this patch, to show that it removes its finding and causes no other. */
-export function canAffect({ findingId: id, workload, onlyConcerns }: Patch, run: ScenarioRun, original: JudgedReport): boolean {
+export function canAffect(
+  { findingId: id, workload, onlyConcerns }: Patch,
+  run: ScenarioRun,
+  original: JudgedReport
+): boolean {
   if (idsOf(original).includes(id)) return true
   if (run.smallCluster?.workloads.includes(workload) === false) return false
   return onlyConcerns === undefined || run.scenario.activities?.includes(onlyConcerns) === true
@@ -65,11 +69,14 @@ export function judgeTrial(trial: Trial): TrialResult {
       unrelated.push(id)
       continue
     }
-    const further = cause === undefined || patched === undefined || own.length > 0 ? [] : proposePatches([cause], patched)
+    const further =
+      cause === undefined || patched === undefined || own.length > 0 ? [] : proposePatches([cause], patched)
     added.push(...further)
     if (further.length === 0) reject(suspects, `it caused ${id}`)
   }
-  const broken = after.find(({ result, file }) => result === 'error' && before.find(old => old.file === file)?.result !== 'error')
+  const broken = after.find(
+    ({ result, file }) => result === 'error' && before.find(old => old.file === file)?.result !== 'error'
+  )
   if (broken !== undefined)
     reject(
       suspectsOfError(broken, patches),
@@ -84,9 +91,13 @@ const sharedObstacles = ['quota', 'scheduling', 'webhook', 'other']
 const dependentCauses = ['no-ready-pod', 'unexplained', 'container-exits', 'liveness-probe', 'startup-probe']
 
 const addingPods = (patches: readonly Patch[]): Patch[] => patches.filter(({ addsPods }) => addsPods)
-const firstNonEmpty = (...choices: (readonly Patch[])[]): readonly Patch[] => choices.find(({ length }) => length > 0) ?? []
+const firstNonEmpty = (...choices: (readonly Patch[])[]): readonly Patch[] =>
+  choices.find(({ length }) => length > 0) ?? []
 
-/** Returns the patches that most likely caused it. There are none if only its own workload can have, and that has no patch. */
+/**
+ * Returns the patches that most likely caused it. There are none if only its own workload can have, and that has no
+ * patch.
+ */
 function suspectsFor(cause: DiagnosedCause | undefined, { application, patches }: Trial): readonly Patch[] {
   if (cause === undefined) return firstNonEmpty(addingPods(patches), patches)
   const { workloads, services } = application
@@ -112,7 +123,11 @@ function suspectsOfError({ errors }: JudgedReport, patches: readonly Patch[]): r
 }
 
 /** Says what a patch of a trial that passed has changed. `cause` has the figures that the finding's evidence gives. */
-export function describeEffect(patch: Patch, cause: DiagnosedCause | undefined, { application, before, after }: Trial): string {
+export function describeEffect(
+  patch: Patch,
+  cause: DiagnosedCause | undefined,
+  { application, before, after }: Trial
+): string {
   const { workloads, services } = application
   const { failedCalls: calls = 0, outageMs = 0 } = cause ?? {}
   if (calls === 0) return 'With this change, it no longer happens.'
@@ -123,6 +138,9 @@ export function describeEffect(patch: Patch, cause: DiagnosedCause | undefined, 
     reports
       .flatMap(({ probes }) => probes.filter(({ name }) => names.includes(name.replace(/:.*/, ''))))
       .reduce((sum, probe) => sum + probe.calls - probe.answered, 0)
-  const rest = failedIn(after) === 0 ? '' : ` In all, ${failedIn(after)} calls to its pods still fail, instead of ${failedIn(before)}.`
+  const rest =
+    failedIn(after) === 0
+      ? ''
+      : ` In all, ${failedIn(after)} calls to its pods still fail, instead of ${failedIn(before)}.`
   return `With this change, the outage falls from ${formatDuration(outageMs)} to none.${rest}`
 }

@@ -51,11 +51,16 @@ const capacityDefaults = new Map([
 const most = (numbers: readonly number[]): number => Math.max(0, ...numbers.filter(Number.isInteger))
 
 export function planCluster(manifests: readonly Manifest[], settings: ScenarioSettings, nodesMin = 0): ClusterPlan {
-  const [workloads, isSimulated, nodesMax] = [workloadsOf(manifests), settings.host === 'simulator', automaticNodesMax[settings.host]]
+  const [workloads, isSimulated, nodesMax] = [
+    workloadsOf(manifests),
+    settings.host === 'simulator',
+    automaticNodesMax[settings.host]
+  ]
   const selecting = settings.hasPlaceholders ? objectsOf(manifests) : []
   const [named, pools] = [selectedZones(selecting), nodePools(selecting)]
   const zoneCount =
-    settings.zones ?? Math.min(nodesMax, most([zonesDefault, named.length, ...workloads.filter(needsOwnZones).map(replicasOf)]))
+    settings.zones ??
+    Math.min(nodesMax, most([zonesDefault, named.length, ...workloads.filter(needsOwnZones).map(replicasOf)]))
   const numbered = Array.from({ length: zoneCount }, (_, index) => `zone-${index + 1}`)
   const ownNodes = most(workloads.filter(needsOwnNodes).map(replicasOf))
   const pods = workloads.reduce((sum, workload) => sum + replicasOf(workload), 0)
@@ -71,7 +76,11 @@ export function planCluster(manifests: readonly Manifest[], settings: ScenarioSe
       zones: [...new Set([...named, ...numbered])].slice(0, Math.min(nodes, zoneCount)),
       topologyKeys: customTopologyKeys(selecting)
     },
-    capacity: { ...neededCapacity(objectsOf(manifests)), ...(pods > podsPerNode && { pods: '250' }), ...settings.nodeCapacity },
+    capacity: {
+      ...neededCapacity(objectsOf(manifests)),
+      ...(pods > podsPerNode && { pods: '250' }),
+      ...settings.nodeCapacity
+    },
     podGroups: podGroupsOf({ workloads, services: objectsOf(manifests, 'Service') as unknown as Service[] }),
     needsGarbageCollector: !isSimulated || objectsOf(manifests).some(({ kind }) => kind.endsWith('Job')),
     listenAfterMs: isSimulated ? (settings.listenAfterMs ?? listenAfterMsDefault) : 0
@@ -79,13 +88,13 @@ export function planCluster(manifests: readonly Manifest[], settings: ScenarioSe
 }
 
 const needsOwnZones = (workload: Workload): boolean =>
-  templateOf(workload).spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.some(({ topologyKey }) =>
-    isZoneKey(topologyKey)
+  templateOf(workload).spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.some(
+    ({ topologyKey }) => isZoneKey(topologyKey)
   ) === true
 
 /**
- * A program that runs in production starts before its own probes give up on it. This annotates the workloads whose probes
- * allow less than the default, so that no other workload is affected, and returns them.
+ * A program that runs in production starts before its own probes give up on it. This annotates the workloads whose
+ * probes allow less than the default, so that no other workload is affected, and returns them.
  */
 export function hastenStarts(workloads: readonly Workload[]): Workload[] {
   const hasty = workloads.filter(workload => {
@@ -102,7 +111,10 @@ export function hastenStarts(workloads: readonly Workload[]): Workload[] {
 
 function latestListenMs(workload: Workload): number {
   const limits = containersOf(workload)
-    .flatMap(({ startupProbe, livenessProbe }) => startupProbe ?? (livenessProbe && needsListener(livenessProbe) ? livenessProbe : []))
+    .flatMap(
+      ({ startupProbe, livenessProbe }) =>
+        startupProbe ?? (livenessProbe && needsListener(livenessProbe) ? livenessProbe : [])
+    )
     .map(
       ({ initialDelaySeconds = 0, periodSeconds, failureThreshold }) =>
         initialDelaySeconds + (periodSeconds || 10) * ((failureThreshold || 3) - 1)
@@ -118,7 +130,11 @@ function neededCapacity(objects: readonly ManifestObject[]): Record<string, stri
     for (const { resources } of spec ? [spec, ...(spec.initContainers ?? []), ...spec.containers] : [])
       for (const [name, text] of Object.entries({ ...resources?.limits, ...resources?.requests })) {
         const parsed = parseQuantity(String(text))
-        if (parsed.ok) totals.set(name, (totals.get(name) ?? 0) + (2 * (object.spec.replicas ?? 1) * milliValue(parsed.quantity)) / 1_000)
+        if (parsed.ok)
+          totals.set(
+            name,
+            (totals.get(name) ?? 0) + (2 * (object.spec.replicas ?? 1) * milliValue(parsed.quantity)) / 1_000
+          )
       }
   }
   const exceeding = [...totals].filter(([name, total]) => total > (capacityDefaults.get(name) ?? 0))
@@ -132,7 +148,8 @@ function neededCapacity(objects: readonly ManifestObject[]): Record<string, stri
 export const nodesForLargeZones = ({ nodes, zones }: ClusterPlan, settings: ScenarioSettings): number =>
   settings.host === 'simulator' && settings.nodes === undefined ? Math.max(nodes, 2 * zones.length) : nodes
 
-export const nodeNamesOf = ({ nodes }: ClusterPlan): string[] => Array.from({ length: nodes }, (_, index) => `worker-${index + 1}`)
+export const nodeNamesOf = ({ nodes }: ClusterPlan): string[] =>
+  Array.from({ length: nodes }, (_, index) => `worker-${index + 1}`)
 
 /** Returns the fields of an experiment that describe the cluster. Its `manifests` label the nodes. */
 export function clusterFields(plan: ClusterPlan, { host, runtime, defaultStorageClass }: ScenarioSettings) {

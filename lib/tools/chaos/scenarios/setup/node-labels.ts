@@ -22,12 +22,17 @@ const isBuiltInKey = (key: string): boolean => key === hostnameKey || isZoneKey(
 function expressionsOf(object: ManifestObject): Requirement[] {
   const affinity = podSpecOf(object)?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   return (
-    (object.kind === 'PersistentVolume' ? object.spec.nodeAffinity?.required : affinity)?.nodeSelectorTerms?.[0]?.matchExpressions ?? []
+    (object.kind === 'PersistentVolume' ? object.spec.nodeAffinity?.required : affinity)?.nodeSelectorTerms?.[0]
+      ?.matchExpressions ?? []
   )
 }
 
 const requirementsOf = (object: ManifestObject): Requirement[] => [
-  ...Object.entries<string>(podSpecOf(object)?.nodeSelector ?? {}).map(([key, value]) => ({ key, operator: 'In', values: [value] })),
+  ...Object.entries<string>(podSpecOf(object)?.nodeSelector ?? {}).map(([key, value]) => ({
+    key,
+    operator: 'In',
+    values: [value]
+  })),
   ...expressionsOf(object)
 ]
 
@@ -39,10 +44,13 @@ export const needsOtherPlatform = (object: ManifestObject): boolean =>
   )
 
 /**
- * A kubelet sets the name and the platform of its node, so the objects are changed to select those. Returns the new name
- * of each node that they named.
+ * A kubelet sets the name and the platform of its node, so the objects are changed to select those. Returns the new
+ * name of each node that they named.
  */
-export function adaptToKubelets(objects: readonly ManifestObject[], otherPlatform: readonly ManifestObject[]): ReadonlyMap<string, string> {
+export function adaptToKubelets(
+  objects: readonly ManifestObject[],
+  otherPlatform: readonly ManifestObject[]
+): ReadonlyMap<string, string> {
   const names = new Map<string, string>()
   for (const object of objects) {
     const adapt = (key: string, value: string): string => {
@@ -62,14 +70,18 @@ export function adaptToKubelets(objects: readonly ManifestObject[], otherPlatfor
 
 export const selectedZones = (objects: readonly ManifestObject[]): string[] => [
   ...new Set(
-    objects.flatMap(requirementsOf).flatMap(({ key, operator, values = [] }) => (isZoneKey(key) && operator === 'In' ? values : []))
+    objects
+      .flatMap(requirementsOf)
+      .flatMap(({ key, operator, values = [] }) => (isZoneKey(key) && operator === 'In' ? values : []))
   )
 ]
 
 /** Returns the topology keys that nodes do not have by default, such as a rack. */
 export function customTopologyKeys(objects: readonly ManifestObject[]): string[] {
   const matches = JSON.stringify(objects.map(podSpecOf)).matchAll(/"topologyKey":"([\w./-]+)"/g)
-  return [...new Set([...matches].map(([, key = '']) => key))].filter(key => !isBuiltInKey(key) && !key.endsWith('.io/region'))
+  return [...new Set([...matches].map(([, key = '']) => key))].filter(
+    key => !isBuiltInKey(key) && !key.endsWith('.io/region')
+  )
 }
 
 /** Returns the labels of each pool. Workloads share a pool unless their requirements conflict. */
@@ -84,17 +96,25 @@ export function nodePools(objects: readonly ManifestObject[]): Labels[] {
   return pools.map(labelsFor).filter(labels => labels !== undefined)
 }
 
-/** Whether the pod's requirements contradict each other. Only one term of an affinity is read, so it must be the only one. */
+/**
+ * Whether the pod's requirements contradict each other. Only one term of an affinity is read, so it must be the only
+ * one.
+ */
 export function fitsNoNode(object: ManifestObject): boolean {
-  const terms = podSpecOf(object)?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
+  const terms =
+    podSpecOf(object)?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
   return terms.length <= 1 && labelsFor(requirementsOf(object)) === undefined
 }
 
 function labelsFor(requirements: readonly Requirement[]): Labels | undefined {
   const entries = [...new Set(requirements.map(({ key }) => key))].flatMap(key => {
     const own = requirements.filter(requirement => requirement.key === key)
-    const values = own.flatMap(({ values: all = [] }) => all.flatMap(value => [value, `${Number(value) + 1}`, `${Number(value) - 1}`]))
-    const value = [undefined, 'true', ...values].find(candidate => own.every(requirement => isMet(requirement, candidate)))
+    const values = own.flatMap(({ values: all = [] }) =>
+      all.flatMap(value => [value, `${Number(value) + 1}`, `${Number(value) - 1}`])
+    )
+    const value = [undefined, 'true', ...values].find(candidate =>
+      own.every(requirement => isMet(requirement, candidate))
+    )
     return value === undefined ? [] : [[key, value] as const]
   })
   const labels = Object.fromEntries(entries)
@@ -104,5 +124,7 @@ function labelsFor(requirements: readonly Requirement[]): Labels | undefined {
 function isMet({ operator, values = [] }: Requirement, value: string | undefined): boolean {
   if (value === undefined) return operator === 'NotIn' || operator === 'DoesNotExist'
   const [isListed, difference] = [values.includes(value), Number(value) - Number(values[0])]
-  return getOwn({ In: isListed, NotIn: !isListed, Exists: true, Gt: difference > 0, Lt: difference < 0 }, operator) === true
+  return (
+    getOwn({ In: isListed, NotIn: !isListed, Exists: true, Gt: difference > 0, Lt: difference < 0 }, operator) === true
+  )
 }

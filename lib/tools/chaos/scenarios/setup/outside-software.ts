@@ -1,4 +1,5 @@
-// Removes what only works in the application's own cluster, such as another scheduler, a hosted webhook or a fixed address.
+// Removes what only works in the application's own cluster, such as another scheduler, a hosted webhook or a fixed
+// address.
 
 import { cidrContains } from '../../../../io/sockets/index.js'
 import { routedRanges } from '../../../../kubernetes/network/index.js'
@@ -9,7 +10,11 @@ import { objectsOf, podSpecOf, type ScenarioSettings } from '../application.js'
 import { provisionerFor } from './storage.js'
 
 /** It changes the objects, and adds a description of each removal to `leftOut`. */
-export function withoutOutsideSoftware<M extends Manifest>(manifests: readonly M[], settings: ScenarioSettings, leftOut: string[]): M[] {
+export function withoutOutsideSoftware<M extends Manifest>(
+  manifests: readonly M[],
+  settings: ScenarioSettings,
+  leftOut: string[]
+): M[] {
   const services = new Set(objectsOf(manifests, 'Service').map(objectName))
   const runsPrograms = settings.runtime === 'runc'
   const adaptClass = (object: ManifestObject): void => {
@@ -37,7 +42,8 @@ export function withoutOutsideSoftware<M extends Manifest>(manifests: readonly M
     if (isWebhookConfiguration({ object }))
       object.webhooks = (object.webhooks ?? []).filter(
         ({ name, clientConfig }: ManifestObject) =>
-          services.has(objectName({ kind: 'Service', metadata: clientConfig.service ?? {} })) || !leftOut.push(`the webhook ${name}`)
+          services.has(objectName({ kind: 'Service', metadata: clientConfig.service ?? {} })) ||
+          !leftOut.push(`the webhook ${name}`)
       )
     const spec = podSpecOf(object)
     for (const field of ['schedulerName', 'readinessGates', 'schedulingGates'])

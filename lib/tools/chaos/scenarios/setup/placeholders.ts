@@ -38,7 +38,12 @@ export class Placeholders {
   }
 
   /** Returns the placeholder, or undefined if the manifests or every cluster have that object. */
-  supply(type: string, name: string | undefined, namespace: string | undefined, fields: object = {}): ManifestObject | undefined {
+  supply(
+    type: string,
+    name: string | undefined,
+    namespace: string | undefined,
+    fields: object = {}
+  ): ManifestObject | undefined {
     const [apiVersion = '', kind = ''] = type.split(' ')
     const object = { apiVersion, kind, metadata: { name: name ?? '', ...(namespace && { namespace }) }, ...fields }
     const key = objectName(object)
@@ -48,7 +53,11 @@ export class Placeholders {
   }
 }
 
-export function supplyPodInputs(objects: readonly ManifestObject[], placeholders: Placeholders, { runtime }: ScenarioSettings): void {
+export function supplyPodInputs(
+  objects: readonly ManifestObject[],
+  placeholders: Placeholders,
+  { runtime }: ScenarioSettings
+): void {
   // A real program that generates its own Secret would keep the placeholder instead.
   const mayCreate = (resource: string): boolean =>
     runtime === 'runc' &&
@@ -59,16 +68,21 @@ export function supplyPodInputs(objects: readonly ManifestObject[], placeholders
     const [spec, { namespace }] = [podSpecOf(object), object.metadata]
     if (!spec) continue
     placeholders.supply('v1 ServiceAccount', spec.serviceAccountName || spec.serviceAccount, namespace)
-    placeholders.supply('scheduling.k8s.io/v1 PriorityClass', spec.priorityClassName, undefined, { value: spec.priority ?? 0 })
+    placeholders.supply('scheduling.k8s.io/v1 PriorityClass', spec.priorityClassName, undefined, {
+      value: spec.priority ?? 0
+    })
     if (runtime !== 'runc' || !['runc', 'stand-in'].includes(spec.runtimeClassName))
       placeholders.supply('node.k8s.io/v1 RuntimeClass', spec.runtimeClassName, undefined, { handler: 'runc' })
     for (const [kind, source, field] of [
       ['Secret', 'secret', 'stringData'],
       ['ConfigMap', 'configMap', 'data']
     ] as const)
-      for (const { name, secretName, key, items } of mayCreate(`${kind.toLowerCase()}s`) ? [] : referencesOf(spec, source)) {
+      for (const { name, secretName, key, items } of mayCreate(`${kind.toLowerCase()}s`)
+        ? []
+        : referencesOf(spec, source)) {
         const data = placeholders.supply(`v1 ${kind}`, name ?? secretName, namespace, { [field]: {} })?.[field]
-        for (const item of [{ key }, ...(items ?? [])]) if (data !== undefined && item.key) setOwn(data, item.key, 'placeholder')
+        for (const item of [{ key }, ...(items ?? [])])
+          if (data !== undefined && item.key) setOwn(data, item.key, 'placeholder')
       }
   }
 }
@@ -121,19 +135,28 @@ export function earlierJobs(objects: readonly ManifestObject[]): ManifestObject[
       budgets.some(budget => isCoveredBy(budget, metadata.namespace, spec.jobTemplate.spec.template.metadata?.labels))
     )
     .flatMap(({ apiVersion, metadata: { name, namespace }, spec }) =>
-      Array.from({ length: Math.min(keptJobsDefault, spec.successfulJobsHistoryLimit ?? keptJobsDefault) }, (_, index) => ({
-        ...{ apiVersion, kind: 'Job', spec: avoidingFirstNode(spec.jobTemplate.spec) },
-        metadata: { name: `${name}-${index + 1}`, ...(namespace && { namespace }) }
-      }))
+      Array.from(
+        { length: Math.min(keptJobsDefault, spec.successfulJobsHistoryLimit ?? keptJobsDefault) },
+        (_, index) => ({
+          ...{ apiVersion, kind: 'Job', spec: avoidingFirstNode(spec.jobTemplate.spec) },
+          metadata: { name: `${name}-${index + 1}`, ...(namespace && { namespace }) }
+        })
+      )
     )
 }
 
-/** A drain deletes finished pods whatever the budget says, so on the node that is drained first they would block nothing. */
+/**
+ * A drain deletes finished pods whatever the budget says, so on the node that is drained first they would block
+ * nothing.
+ */
 function avoidingFirstNode(jobSpec: ManifestObject['spec']): ManifestObject['spec'] {
   const copy = cloneJson(jobSpec)
   const { spec } = copy.template
   const preference = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'NotIn', values: ['worker-1'] }] }
-  const nodeAffinity = { ...spec.affinity?.nodeAffinity, preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] }
+  const nodeAffinity = {
+    ...spec.affinity?.nodeAffinity,
+    preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }]
+  }
   spec.affinity = { ...spec.affinity, nodeAffinity }
   return copy
 }

@@ -1,4 +1,5 @@
-// Builds the cluster that the manifests expect, and says what that assumes. Everything is supplied before the first fault.
+// Builds the cluster that the manifests expect, and says what that assumes. Everything is supplied before the first
+// fault.
 
 import type { ManifestObject } from '../../../manifests/index.js'
 import { objectName } from '../../diagnosis/index.js'
@@ -39,7 +40,11 @@ interface Supplies extends Pick<Setup, 'manifests' | 'placeholders' | 'provision
 }
 
 /** It changes the objects of `prepared`. */
-export function setUp(prepared: readonly PreparedManifest[], settings: ScenarioSettings, options: SetupOptions = {}): Setup {
+export function setUp(
+  prepared: readonly PreparedManifest[],
+  settings: ScenarioSettings,
+  options: SetupOptions = {}
+): Setup {
   const { isSimulated = () => false, losesZones = true } = options
   const written = objectsOf(prepared.filter(({ guess }) => guess !== 'namespace'))
   const nothing: Supplies = { manifests: prepared, placeholders: [], provisioned: [], nodesMin: 0, notes: [] }
@@ -99,8 +104,14 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
         early.map(objectName),
         list => `These exist elsewhere, so placeholders stand for them (--no-placeholders): ${list}.${claimNote}`
       ),
-      ...about(shares, list => `From their names, kabuki guesses that these are file shares. Pass the real class of a disk: ${list}.`),
-      ...about(jobs.map(objectName), list => `Earlier runs of CronJobs have left these behind (--no-placeholders): ${list}.`),
+      ...about(
+        shares,
+        list => `From their names, kabuki guesses that these are file shares. Pass the real class of a disk: ${list}.`
+      ),
+      ...about(
+        jobs.map(objectName),
+        list => `Earlier runs of CronJobs have left these behind (--no-placeholders): ${list}.`
+      ),
       ...about(
         otherPlatform.map(objectName),
         list => `These select another platform, and were changed to linux/amd64 (--no-placeholders): ${list}.`
@@ -109,7 +120,10 @@ function supply(prepared: readonly PreparedManifest[], settings: ScenarioSetting
         ingresses.map(objectName),
         list => `Your controller serves ${list}. Its class, TLS, logins, limits and delays were not tested.`
       ),
-      ...about(leftOut, list => `These only work in your own cluster, so they were left out (--no-placeholders): ${list}.`)
+      ...about(
+        leftOut,
+        list => `These only work in your own cluster, so they were left out (--no-placeholders): ${list}.`
+      )
     ]
   }
 }

@@ -12,7 +12,11 @@ const fileShareName = /azurefile|filestore|cephfs|gluster|(^|[.-])(nfs|efs|smb|c
 export const fileShareProvisioner = 'file.disk.kabuki.dev'
 
 export const provisionerFor = ({ host, defaultStorageClass }: ScenarioSettings): string =>
-  host === 'simulator' ? 'disk.kabuki.dev' : defaultStorageClass === 'faulty' ? faultyProvisioner : 'rancher.io/local-path'
+  host === 'simulator'
+    ? 'disk.kabuki.dev'
+    : defaultStorageClass === 'faulty'
+      ? faultyProvisioner
+      : 'rancher.io/local-path'
 
 /** Returns the objects with a claim that gets a provisioned volume instead of the one that it asks for. */
 export function supplyStorage(
@@ -31,7 +35,9 @@ export function supplyStorage(
     } = object
     const volumes: ManifestObject[] = podSpecOf(object)?.volumes ?? []
     const templates: ManifestObject[] = (kind === 'StatefulSet' && object.spec.volumeClaimTemplates) || []
-    for (const { persistentVolumeClaim } of volumes.filter(({ name }) => !templates.some(({ metadata }) => metadata.name === name)))
+    for (const { persistentVolumeClaim } of volumes.filter(
+      ({ name }) => !templates.some(({ metadata }) => metadata.name === name)
+    ))
       placeholders.supply('v1 PersistentVolumeClaim', persistentVolumeClaim?.claimName, namespace, {
         spec: { accessModes, resources: { requests: { storage: '1Gi' } } }
       })
@@ -44,11 +50,14 @@ export function supplyStorage(
       const isMissing = spec.volumeName
         ? !objects.some(other => other.kind === 'PersistentVolume' && other.metadata.name === spec.volumeName)
         : !hasVolumes
-      const fields = isMissing ? ['volumeName', 'selector', ...(spec.storageClassName === '' ? ['storageClassName'] : [])] : []
+      const fields = isMissing
+        ? ['volumeName', 'selector', ...(spec.storageClassName === '' ? ['storageClassName'] : [])]
+        : []
       if (fields.some(field => field in spec)) changed.add(object)
       for (const field of fields) delete spec[field]
       const name = metadata?.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName
-      const provisioner = settings.host === 'simulator' && fileShareName.test(name) ? fileShareProvisioner : provisionerFor(settings)
+      const provisioner =
+        settings.host === 'simulator' && fileShareName.test(name) ? fileShareProvisioner : provisionerFor(settings)
       placeholders.supply(classType, name, undefined, { provisioner, volumeBindingMode: 'WaitForFirstConsumer' })
     }
   }

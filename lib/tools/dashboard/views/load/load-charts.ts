@@ -1,6 +1,7 @@
 // Computes throughput and latency charts from a cluster's messages and from its threads' load reports.
 //
-// A simulated cluster has no threads and its computation takes no time, so it has only the charts that come from messages.
+// A simulated cluster has no threads and its computation takes no time, so it has only the charts that come from
+// messages.
 
 import type { ClusterHistory, EventRecord } from '../../../../observability/history/cluster/index.js'
 import { actorNameOf, formatDurationUs } from '../../../../observability/history/story/index.js'
@@ -90,12 +91,16 @@ function throughputChart(messages: readonly MessageRecord[], gaps: readonly GapR
   }
   const lines = [{ name: 'messages', values: all.map(count => buckets.perSecond(count)) }]
   if (lostCount > 0) lines.push({ name: 'lost', values: lost.map(count => buckets.perSecond(count)) })
-  const formatCount = (count: number, label: string): string => (count > 0 ? `, ${formatThousands(count)} ${label}` : '')
+  const formatCount = (count: number, label: string): string =>
+    count > 0 ? `, ${formatThousands(count)} ${label}` : ''
   const summary = `${formatThousands(messages.length + unrecordedCount)} messages${formatCount(lostCount, 'lost')}${formatCount(unrecordedCount, 'not recorded')}`
   return { title: 'Messages', unit: 'rate', lines, summary }
 }
 
-/** Estimates the number of unrecorded messages in each bucket. Their exact times are unknown, so each gap's count is spread evenly. */
+/**
+ * Estimates the number of unrecorded messages in each bucket. Their exact times are unknown, so each gap's count is
+ * spread evenly.
+ */
 function unrecordedCounts(gaps: readonly GapRecord[], buckets: TimeBuckets): number[] {
   const counts = zeroCounts()
   for (const { sinceUs, atUs, messages } of gaps) {
@@ -117,7 +122,8 @@ function requestKind({ to, type, text }: MessageRecord): string | undefined {
     if (text === '') return unrecordedTitle
     return text.startsWith('GET ') ? 'API reads' : 'API writes'
   }
-  if (actor === 'store') return type === 'txn' ? 'Store transactions' : type === 'range' || type === 'revision' ? 'Store reads' : undefined
+  if (actor === 'store')
+    return type === 'txn' ? 'Store transactions' : type === 'range' || type === 'revision' ? 'Store reads' : undefined
   return actor === 'store:disk' && type !== 'readSegment' ? 'Disk' : undefined
 }
 
@@ -159,7 +165,8 @@ function latencyChart(title: string, durations: readonly number[][]): Chart {
   return { title, unit: 'time', lines, summary: title === unrecordedTitle ? summary + unrecordedNote : summary }
 }
 
-const quantile = (sorted: readonly number[], fraction: number): number | undefined => sorted[Math.ceil(sorted.length * fraction) - 1]
+const quantile = (sorted: readonly number[], fraction: number): number | undefined =>
+  sorted[Math.ceil(sorted.length * fraction) - 1]
 
 // Threads -----------------------------------------------------------------------------------------------
 
@@ -172,7 +179,12 @@ function threadCharts(history: ClusterHistory, buckets: TimeBuckets): Chart[] {
   const busiest = busy.sort((a, b) => weight(b) - weight(a)).slice(0, threadsMax)
   const reports = threadReports.map(thread => thread.reports)
   return [
-    { title: 'Busy threads', unit: 'share', lines: busiest, summary: `${threadReports.length} threads, busiest: ${busiest[0]?.name}` },
+    {
+      title: 'Busy threads',
+      unit: 'share',
+      lines: busiest,
+      summary: `${threadReports.length} threads, busiest: ${busiest[0]?.name}`
+    },
     totalChart('Queued messages', 'count', reports, buckets, ({ waiting }) => waiting),
     totalChart('Memory', 'bytes', reports, buckets, ({ heapBytes }) => heapBytes)
   ]
@@ -185,13 +197,22 @@ function busyFractions(reports: readonly LoadRecord[], buckets: TimeBuckets): (n
     const before = reports[i - 1] as LoadRecord
     const { atUs, busyMs } = reports[i] as LoadRecord
     // The counter resets when a thread restarts.
-    const fraction = busyMs < before.busyMs || atUs === before.atUs ? undefined : ((busyMs - before.busyMs) * 1000) / (atUs - before.atUs)
+    const fraction =
+      busyMs < before.busyMs || atUs === before.atUs
+        ? undefined
+        : ((busyMs - before.busyMs) * 1000) / (atUs - before.atUs)
     fill(values, buckets, before.atUs, atUs, fraction)
   }
   return values
 }
 
-function fill(values: (number | undefined)[], buckets: TimeBuckets, sinceUs: number, untilUs: number, value: number | undefined): void {
+function fill(
+  values: (number | undefined)[],
+  buckets: TimeBuckets,
+  sinceUs: number,
+  untilUs: number,
+  value: number | undefined
+): void {
   const first = Math.max(0, Math.floor((sinceUs - buckets.fromUs) / buckets.bucketUs))
   const last = Math.min(bucketCount - 1, Math.floor((untilUs - buckets.fromUs) / buckets.bucketUs))
   for (let bucket = first; bucket <= last; bucket++) values[bucket] = value
@@ -214,7 +235,12 @@ function totalChart(
     })
   }
   const peak = sums.reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
-  return { title, unit, lines: [{ name: 'all threads', values: sums }], summary: `peak ${formatChartValue(peak, unit)}` }
+  return {
+    title,
+    unit,
+    lines: [{ name: 'all threads', values: sums }],
+    summary: `peak ${formatChartValue(peak, unit)}`
+  }
 }
 
 // Markers and formatting

@@ -26,7 +26,12 @@ const messagesMax = 20_000 // The maximum number of messages to scan per call.
 const logLookbackUs = 600_000_000 // How far back to search for the actor's log records.
 
 /** Returns undefined if the actor did not exist yet. Messages are counted over the preceding `spanUs`. */
-export function summarizeActor(history: ClusterHistory, address: string, us: number, spanUs: number): ActorSummary | undefined {
+export function summarizeActor(
+  history: ClusterHistory,
+  address: string,
+  us: number,
+  spanUs: number
+): ActorSummary | undefined {
   const record = history.actorAt(address, us)
   if (record === undefined) return undefined
   const states = history.actorStates(address).filter(({ atUs }) => atUs <= us)

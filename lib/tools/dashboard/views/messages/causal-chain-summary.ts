@@ -148,7 +148,8 @@ function mergeIntoStep(history: ClusterHistory, group: readonly [Write, ...Write
 }
 
 /** The path of a create request has no name, so the key comes from the store write. */
-const keyOf = ({ call, effect }: Write): string => (call.name === '' && effect !== undefined ? effect.key : keyOfCall(call))
+const keyOf = ({ call, effect }: Write): string =>
+  call.name === '' && effect !== undefined ? effect.key : keyOfCall(call)
 
 /** Describes the last notable change made by these writes. */
 function summarizeWrites(history: ClusterHistory, group: readonly Write[]): string {

@@ -6,7 +6,12 @@
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { componentsAt } from '../../../../observability/history/story/index.js'
-import { type Change, causeRevisionsOf, type History, stepsLeadingTo } from '../../../../observability/history/why/index.js'
+import {
+  type Change,
+  causeRevisionsOf,
+  type History,
+  stepsLeadingTo
+} from '../../../../observability/history/why/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { isDashboardMessage } from '../shorten-actor-names.js'
 import { deliveredRevisionOf, findWrite, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
@@ -61,7 +66,9 @@ function causesOf(history: ClusterHistory, selected: MessageRecord): MessageReco
   return [...found]
 }
 
-/** Returns the messages of the recorded chain that ends with this request. Returns undefined if there is no such chain. */
+/**
+ * Returns the messages of the recorded chain that ends with this request. Returns undefined if there is no such chain.
+ */
 function recordedCausesOf(history: ClusterHistory, request: MessageRecord): MessageRecord[] | undefined {
   if (apiCallOf(request)?.isWrite !== true) return undefined
   const causes = history.causes.at()
@@ -144,10 +151,14 @@ class ConsequenceSearch {
     if (range !== undefined) return this.#hasRevisionIn(range.first, range.last)
     const delivered = deliveredRevisionOf(message)
     if (delivered !== undefined)
-      return this.#revisions.has(delivered) || (message.cause === this.#selected.id && carriesRevision(this.#selected, delivered))
+      return (
+        this.#revisions.has(delivered) ||
+        (message.cause === this.#selected.id && carriesRevision(this.#selected, delivered))
+      )
     const write = attributedWrite(this.#causes, this.#effects.get(message.id))
     if (write === undefined) return ids.has(message.cause)
-    const isInChain = (revision: number): boolean => this.#revisions.has(revision) || this.#deliveries.has(`${message.from} ${revision}`)
+    const isInChain = (revision: number): boolean =>
+      this.#revisions.has(revision) || this.#deliveries.has(`${message.from} ${revision}`)
     return causeRevisionsOf(this.#causes, write).some(isInChain)
   }
 

@@ -11,11 +11,14 @@ interface Condition {
 }
 
 const isConditionTrue = (object: TracedObject | undefined, type: string): boolean =>
-  ((object?.status?.conditions ?? []) as readonly Condition[]).some(condition => condition.type === type && condition.status === 'True')
+  ((object?.status?.conditions ?? []) as readonly Condition[]).some(
+    condition => condition.type === type && condition.status === 'True'
+  )
 
 const summarizePod: ChangeSummarizer = (before, after) => {
   const { phase } = after.status ?? {}
-  if (after.metadata.deletionTimestamp !== undefined && before?.metadata.deletionTimestamp === undefined) return 'terminating'
+  if (after.metadata.deletionTimestamp !== undefined && before?.metadata.deletionTimestamp === undefined)
+    return 'terminating'
   if (isConditionTrue(after, 'Ready') !== isConditionTrue(before, 'Ready'))
     return isConditionTrue(after, 'Ready') ? 'running and ready' : 'no longer ready'
   return typeof phase === 'string' && phase !== before?.status?.phase && phase !== 'Pending' ? phase : ''
@@ -30,7 +33,8 @@ const summarizeNode: ChangeSummarizer = (before, after) =>
 
 const replicaSummarizer = (field: string): ChangeSummarizer => {
   const count = (object: TracedObject | undefined): number => Number(object?.status?.[field] ?? 0)
-  return (before, after) => (count(before) === count(after) ? '' : `${count(after)} of ${after.spec?.replicas ?? 1} are ready`)
+  return (before, after) =>
+    count(before) === count(after) ? '' : `${count(after)} of ${after.spec?.replicas ?? 1} are ready`
 }
 
 const summarizers: Readonly<Record<string, ChangeSummarizer>> = {
@@ -40,4 +44,5 @@ const summarizers: Readonly<Record<string, ChangeSummarizer>> = {
   ReplicaSet: replicaSummarizer('readyReplicas')
 }
 
-export const summarizeChange: ChangeSummarizer = (before, after) => getOwn(summarizers, after.kind)?.(before, after) ?? ''
+export const summarizeChange: ChangeSummarizer = (before, after) =>
+  getOwn(summarizers, after.kind)?.(before, after) ?? ''

@@ -1,5 +1,5 @@
-// The model of the message diagram for a time range: arrows, actor states and time ticks. If there are too many messages for one arrow
-// each, it counts them per column and pair of lanes.
+// The model of the message diagram for a time range: arrows, actor states and time ticks. If there are too many
+// messages for one arrow each, it counts them per column and pair of lanes.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { machineOf } from '../../../../observability/history/story/index.js'
@@ -46,20 +46,27 @@ export interface MessageFilter {
  */
 export function compileMessageFilter({ topics, text, party }: MessageFilter): (message: MessageRecord) => boolean {
   const words = parseSearchTerms(text)
-  const isParty = (address: string): boolean => address === party || participantOf(address) === party || address.startsWith(`${party}/`)
+  const isParty = (address: string): boolean =>
+    address === party || participantOf(address) === party || address.startsWith(`${party}/`)
   return message => {
     const { from, to } = message
-    if (participantOf(from) === participantOf(to) || isDashboardMessage(message) || !topics.has(topicOf(message))) return false
+    if (participantOf(from) === participantOf(to) || isDashboardMessage(message) || !topics.has(topicOf(message)))
+      return false
     if (party !== undefined && !isParty(from) && !isParty(to)) return false
     return matchesSearchTerms(message, words)
   }
 }
 
 /** Returns the last matching message up to this time, or else the first one after it. */
-export function findNearestMessage({ messages }: ClusterHistory, filter: MessageFilter, us: number): MessageRecord | undefined {
+export function findNearestMessage(
+  { messages }: ClusterHistory,
+  filter: MessageFilter,
+  us: number
+): MessageRecord | undefined {
   const matches = compileMessageFilter(filter)
   return (
-    messages.findLast(message => message.atUs <= us && matches(message)) ?? messages.find(message => message.atUs > us && matches(message))
+    messages.findLast(message => message.atUs <= us && matches(message)) ??
+    messages.find(message => message.atUs > us && matches(message))
   )
 }
 
@@ -82,7 +89,8 @@ export function countMessagesByActor(
     const message = messages[index] as MessageRecord
     if (!matches(message)) continue
     const counts = topicOf(message) === 'loss' ? losses : traffic
-    for (const actor of [participantOf(message.from), participantOf(message.to)]) counts.set(actor, (counts.get(actor) ?? 0) + step)
+    for (const actor of [participantOf(message.from), participantOf(message.to)])
+      counts.set(actor, (counts.get(actor) ?? 0) + step)
   }
   return traffic.size > 0 ? traffic : losses
 }
@@ -97,7 +105,9 @@ export function disruptedActorsIn(history: ClusterHistory, { fromUs, toUs }: Tim
   const disrupted = history
     .actorsAt(toUs)
     .filter(({ actor, atUs }) => actor !== 'supervisor' && atUs >= fromUs)
-    .filter(({ address }) => history.actorStates(address).some(({ state, atUs }) => state !== 'running' && atUs >= fromUs && atUs <= toUs))
+    .filter(({ address }) =>
+      history.actorStates(address).some(({ state, atUs }) => state !== 'running' && atUs >= fromUs && atUs <= toUs)
+    )
   return disrupted.length <= disruptedActorsMax ? disrupted.map(({ address }) => address) : []
 }
 

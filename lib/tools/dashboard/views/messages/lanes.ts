@@ -22,7 +22,10 @@ export const othersKey = 'others'
 /** The number of messages that each actor sent or received. */
 export type MessageCounts = ReadonlyMap<string, number>
 
-/** The actors in `pinned` always get their own lane. `previousKeys` holds the keys of the lanes that are currently shown. */
+/**
+ * The actors in `pinned` always get their own lane. `previousKeys` holds the keys of the lanes that are currently
+ * shown.
+ */
 export function assignLanes(
   messageCounts: MessageCounts,
   pinned: ReadonlySet<string>,
@@ -58,7 +61,10 @@ const existingLaneWeight = 4 // An existing lane is replaced only by an actor wi
 
 const busyFactorMin = 8 // An actor counts as busy if it has this many times the average traffic of its kind.
 
-/** Returns the actors whose kind outnumbers the lanes, except for pinned actors and a few that are much busier than the rest. */
+/**
+ * Returns the actors whose kind outnumbers the lanes, except for pinned actors and a few that are much busier than the
+ * rest.
+ */
 function findNumerousActors(traffic: MessageCounts, pinned: ReadonlySet<string>, lanesMax: number): Set<string> {
   const kinds = new Map<string, string[]>()
   for (const actor of traffic.keys()) addToMultimap(kinds, actorNameOf(actor), actor)
@@ -74,7 +80,12 @@ function findNumerousActors(traffic: MessageCounts, pinned: ReadonlySet<string>,
   return numerous
 }
 
-function mergeLanes(traffic: MessageCounts, pinned: ReadonlySet<string>, lanesMax: number, previousKeys: ReadonlySet<string>): Lane[] {
+function mergeLanes(
+  traffic: MessageCounts,
+  pinned: ReadonlySet<string>,
+  lanesMax: number,
+  previousKeys: ReadonlySet<string>
+): Lane[] {
   const lanes = new Map<string, Lane>()
   const numerous = findNumerousActors(traffic, pinned, lanesMax)
   const capacity = numerous.size === 0 ? lanesMax : lanesMax - 1
@@ -86,7 +97,8 @@ function mergeLanes(traffic: MessageCounts, pinned: ReadonlySet<string>, lanesMa
     [...lanes.values()]
       .filter(({ actors }) => !actors.some(actor => pinned.has(actor)))
       .sort((a, b) => trafficOf(a) - trafficOf(b) || (a.key < b.key ? -1 : 1))
-  // Merge the least active actors of each machine into one lane. This takes at least two, because moving a single actor saves no space.
+  // Merge the least active actors of each machine into one lane. This takes at least two, because moving a single actor
+  // saves no space.
   const unmerged = new Map<string, Lane>()
   for (const lane of quietFirst()) {
     if (lanes.size <= capacity) break

@@ -34,7 +34,8 @@ export function breakDownLatency(history: ClusterHistory, request: MessageRecord
   if (response === undefined) return undefined
   const name = createNameShortener(history, response.atUs)
   const sums = new Map<string, LatencyShare>()
-  const add = (text: string, us: number): void => void sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + Math.max(0, us) })
+  const add = (text: string, us: number): void =>
+    void sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + Math.max(0, us) })
   const deliveryLabel = ({ to }: MessageRecord): string =>
     to === request.from ? 'on the way back' : `waiting for ${name(participantOf(to))}`
   let message = response
@@ -50,18 +51,27 @@ export function breakDownLatency(history: ClusterHistory, request: MessageRecord
   return { totalUs, waits: waits.slice(0, waitsMax) }
 }
 
-/** Returns the last related message that the sender received before it sent this one. The result is never earlier than `request`. */
+/**
+ * Returns the last related message that the sender received before it sent this one. The result is never earlier than
+ * `request`.
+ */
 function criticalPredecessorOf(history: ClusterHistory, message: MessageRecord, request: MessageRecord): MessageRecord {
   const cause = history.message(message.cause)
   if (cause === undefined || cause.atUs < request.atUs) return request
-  return message.kind === 'answer' || message.kind === 'failure' ? (lastReceivedBeforeResponse(history, cause, message) ?? cause) : cause
+  return message.kind === 'answer' || message.kind === 'failure'
+    ? (lastReceivedBeforeResponse(history, cause, message) ?? cause)
+    : cause
 }
 
 /**
  * The recorded cause of a response is its request. This finds what the responder actually waited for, which is the last
  * message that it received as a consequence of that request.
  */
-function lastReceivedBeforeResponse(history: ClusterHistory, request: MessageRecord, response: MessageRecord): MessageRecord | undefined {
+function lastReceivedBeforeResponse(
+  history: ClusterHistory,
+  request: MessageRecord,
+  response: MessageRecord
+): MessageRecord | undefined {
   const { messages } = history
   const ids = new Set([request.id])
   const first = history.messageCountAt(request.atUs - 1)

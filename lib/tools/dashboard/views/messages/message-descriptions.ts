@@ -5,7 +5,10 @@ import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '.
 import { isClientPort } from '../shorten-actor-names.js'
 import { apiCallOf, keyOfCall } from './parse-api-request.js'
 
-/** Each topic has the same colour in all views. 'loss' covers stop requests, monitoring, and notifications that an actor is gone. */
+/**
+ * Each topic has the same colour in all views. 'loss' covers stop requests, monitoring, and notifications that an actor
+ * is gone.
+ */
 export type MessageTopic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
 
 export const topics: readonly MessageTopic[] = ['vote', 'log', 'request', 'watch', 'loss']
@@ -30,7 +33,8 @@ export function topicOf(message: MessageRecord): MessageTopic {
 export function describeMessage(message: MessageRecord): string {
   const { kind, type, text } = message
   const call = apiCallOf(message)
-  if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.subresource === '' ? '' : `/${call.subresource}`}`
+  if (call !== undefined)
+    return `asks to ${call.verb} ${keyOfCall(call)}${call.subresource === '' ? '' : `/${call.subresource}`}`
   if (isRaft(message)) return describeRaftText(text)
   if (isResponse(message)) return `responds${detailSuffix(text)}`
   switch (kind) {
@@ -90,7 +94,9 @@ function describeRaftMessage(message: RaftMessageSummary): string {
     case 'vote':
       return `asks for a vote in term ${term}: its log ends at entry ${fields.lastIndex}`
     case 'preVoteResponse':
-      return fields.granted === true ? `grants a pre-vote for term ${term}` : `rejects the pre-vote: the term is ${term}`
+      return fields.granted === true
+        ? `grants a pre-vote for term ${term}`
+        : `rejects the pre-vote: the term is ${term}`
     case 'voteResponse':
       return fields.granted === true ? `grants its vote in term ${term}` : `denies its vote in term ${term}`
     case 'append':
@@ -98,7 +104,9 @@ function describeRaftMessage(message: RaftMessageSummary): string {
         ? `reports that the log is committed up to ${fields.commit}`
         : `sends ${fields.entries === 1 ? 'entry' : `${fields.entries} entries from`} ${Number(fields.prevIndex) + 1} of the log`
     case 'appendResponse':
-      return fields.rejected === true ? `is missing entries before ${Number(fields.index) + 1}` : `has the log up to ${fields.index}`
+      return fields.rejected === true
+        ? `is missing entries before ${Number(fields.index) + 1}`
+        : `has the log up to ${fields.index}`
     case 'heartbeat':
       return `sends a heartbeat in term ${term}: the log is committed up to ${fields.commit}`
     case 'heartbeatResponse':

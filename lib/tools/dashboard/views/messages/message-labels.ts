@@ -7,7 +7,10 @@ import { apiCallOf } from './parse-api-request.js'
 
 const lengthMax = 34
 
-/** Returns the possible labels, from the most informative to the shortest. An unknown message is labelled with its type and text. */
+/**
+ * Returns the possible labels, from the most informative to the shortest. An unknown message is labelled with its type
+ * and text.
+ */
 export function messageLabelsOf(message: MessageRecord, cause?: MessageRecord): readonly string[] {
   const names = candidateLabels(message, cause).filter(name => name !== '')
   const fitting = names.filter(name => name.length <= lengthMax)
@@ -32,7 +35,8 @@ function candidateLabels(message: MessageRecord, cause: MessageRecord | undefine
   if (isRaft(message)) return parseRaftSummary(text).map(raftLabels)[0] ?? ['log']
   // A count alone says nothing, so such a response is named after its request. Older traces say `3 of them`.
   const count = kind === 'answer' ? /^(\d+) (?:items?|of them)$|^none$/.exec(text) : null
-  if (count !== null) return [`${cause?.type || 'response'}: ${formatCount(Number(count[1] ?? 0), 'item')}`, cause?.type || 'response']
+  if (count !== null)
+    return [`${cause?.type || 'response'}: ${formatCount(Number(count[1] ?? 0), 'item')}`, cause?.type || 'response']
   if (kind === 'answer' || isResponse(message))
     return /^status (\d+), body/.exec(text)?.slice(1) ?? [text, text.split(',')[0] ?? '', 'response']
   if (kind === 'failure') return [`rejected: ${/^code ([^,]*)/.exec(text)?.[1] ?? text}`, 'rejected']

@@ -1,5 +1,5 @@
-// Links messages to store revisions. The store batches writes and watch events, so a watch event's recorded cause is just the last message
-// in the batch. The revision identifies the write that really caused it.
+// Links messages to store revisions. The store batches writes and watch events, so a watch event's recorded cause is
+// just the last message in the batch. The revision identifies the write that really caused it.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { type MessageRecord, parseWatchEventSummary } from '../../../../runtime/trace/index.js'
@@ -54,12 +54,20 @@ export function findApiRequest(history: ClusterHistory, storeRequest: MessageRec
 const searchRadius = 4_000 // The number of messages in each direction to search for a write's response.
 
 /** Returns the transaction that wrote one of these revisions. It prefers the latest. */
-export function findWrite(history: ClusterHistory, { first, last }: RevisionRange, atUs: number): MessageRecord | undefined {
+export function findWrite(
+  history: ClusterHistory,
+  { first, last }: RevisionRange,
+  atUs: number
+): MessageRecord | undefined {
   const { messages } = history
   const center = history.messageCountAt(atUs)
   let found: MessageRecord | undefined
   let newest = 0
-  for (let index = Math.max(0, center - searchRadius); index < Math.min(messages.length, center + searchRadius); index++) {
+  for (
+    let index = Math.max(0, center - searchRadius);
+    index < Math.min(messages.length, center + searchRadius);
+    index++
+  ) {
     const response = messages[index] as MessageRecord
     const revision = writtenRevisionOf(response)
     if (revision === undefined || revision < first || revision > last) continue

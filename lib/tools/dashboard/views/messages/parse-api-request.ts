@@ -15,10 +15,17 @@ export interface ApiCall {
   readonly isWrite: boolean
 }
 
-const verbs: Readonly<Record<string, string>> = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' }
+const verbs: Readonly<Record<string, string>> = {
+  GET: 'read',
+  POST: 'create',
+  PUT: 'update',
+  PATCH: 'patch',
+  DELETE: 'delete'
+}
 /** The text of an HTTP request ends with the client's name. */
 const requestPattern = /^(GET|POST|PUT|PATCH|DELETE) (\/[^?\s]*)(\?\S*)?(?: by .*)?$/
-const resourcePathPattern = /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
+const resourcePathPattern =
+  /^\/(?:api\/[^/]+|apis\/[^/]+\/[^/]+)\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/
 
 /** Returns undefined if the text does not describe an apiserver request. */
 export function parseApiCall(text: string): ApiCall | undefined {
@@ -31,13 +38,23 @@ export function parseApiCall(text: string): ApiCall | undefined {
   if (subresource === 'binding') return { verb: 'bind', resource: kind, namespace, name, subresource: '', isWrite }
   if (subresource === 'eviction') return { verb: 'evict', resource: kind, namespace, name, subresource: '', isWrite }
   if (/[?&]watch=(true|1)/.test(query)) return { verb: 'watch', resource: kind, namespace, name, subresource, isWrite }
-  return { verb: method === 'GET' && name === '' ? 'list' : verb, resource: kind, namespace, name, subresource, isWrite }
+  return {
+    verb: method === 'GET' && name === '' ? 'list' : verb,
+    resource: kind,
+    namespace,
+    name,
+    subresource,
+    isWrite
+  }
 }
 
 /** Returns the API call in a message, whether it came from an actor or over HTTPS. */
 export function apiCallOf({ kind, type, text }: MessageRecord): ApiCall | undefined {
-  return (kind === 'ask' && type === 'request') || kind === 'open' || type === 'httpRequest' ? parseApiCall(text) : undefined
+  return (kind === 'ask' && type === 'request') || kind === 'open' || type === 'httpRequest'
+    ? parseApiCall(text)
+    : undefined
 }
 
 /** Returns the store key, such as `pods/default/web-1`, or as much of it as the path specifies. */
-export const keyOfCall = ({ resource: kind, namespace, name }: ApiCall): string => [kind, namespace, name].filter(Boolean).join('/')
+export const keyOfCall = ({ resource: kind, namespace, name }: ApiCall): string =>
+  [kind, namespace, name].filter(Boolean).join('/')

@@ -1,4 +1,5 @@
-// Finds the effect of each apiserver request: the object and revision that the store wrote, and the watchers that saw it.
+// Finds the effect of each apiserver request: the object and revision that the store wrote, and the watchers that saw
+// it.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
@@ -15,7 +16,10 @@ export interface RequestEffect {
 }
 
 /** Returns the effects by request id. `messages` must be in the order in which they were handled. */
-export function findRequestEffects(history: ClusterHistory, messages: readonly MessageRecord[]): ReadonlyMap<number, RequestEffect> {
+export function findRequestEffects(
+  history: ClusterHistory,
+  messages: readonly MessageRecord[]
+): ReadonlyMap<number, RequestEffect> {
   const byRequest = new Map<number, RequestEffect>()
   const byWrite = new Map<number, RequestEffect>()
   const byRevision = new Map<number, RequestEffect>()
@@ -38,7 +42,8 @@ export function findRequestEffects(history: ClusterHistory, messages: readonly M
     }
     const range = watchRevisionsOf(message)
     if (range !== undefined && range.first === range.last) revisionByWatchMessage.set(id, range.last)
-    if (range === undefined && kind === 'items') byRevision.get(revisionByWatchMessage.get(cause) ?? 0)?.notifiedWatchers.add(to)
+    if (range === undefined && kind === 'items')
+      byRevision.get(revisionByWatchMessage.get(cause) ?? 0)?.notifiedWatchers.add(to)
   }
   return byRequest
 }

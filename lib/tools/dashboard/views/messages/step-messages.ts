@@ -26,7 +26,11 @@ export function messagesOfSteps(history: ClusterHistory, steps: readonly Step[])
 }
 
 /** Returns the request of a write, the messages that served it, and the watch events that brought it to the readers. */
-export function messagesOfStep(history: ClusterHistory, { revision, atUs }: Step, readers: readonly string[] = []): MessageRecord[] {
+export function messagesOfStep(
+  history: ClusterHistory,
+  { revision, atUs }: Step,
+  readers: readonly string[] = []
+): MessageRecord[] {
   const write = revision === undefined ? undefined : findWrite(history, { first: revision, last: revision }, atUs)
   if (revision === undefined || write === undefined) return []
   const request = findApiRequest(history, write) ?? write

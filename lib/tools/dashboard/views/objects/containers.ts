@@ -6,7 +6,10 @@ export interface ContainerView {
   readonly name: string
   /** The container's name, with a suffix for init and debug containers. */
   readonly title: string
-  /** Identifies this run of the container. It changes on each restart, and when the pod is recreated under the same name. */
+  /**
+   * Identifies this run of the container. It changes on each restart, and when the pod is recreated under the same
+   * name.
+   */
   readonly run: string
   readonly isRunning: boolean
   /** The state as text, such as "running", "waiting (CrashLoopBackOff)" or "exited with code 1 (Error)". */
@@ -44,14 +47,18 @@ export function containersOf({ metadata, spec, status }: TracedObject): Containe
       }
     })
   )
-  const preferred = (metadata.annotations as Record<string, string> | undefined)?.['kubectl.kubernetes.io/default-container']
+  const preferred = (metadata.annotations as Record<string, string> | undefined)?.[
+    'kubectl.kubernetes.io/default-container'
+  ]
   return all.sort((a, b) => Number(b.name === preferred) - Number(a.name === preferred))
 }
 
 function formatState({ running, waiting, terminated }: ContainerState): string {
   if (running !== undefined) return 'running'
   const reason = (terminated ?? waiting)?.reason
-  return (terminated === undefined ? 'waiting' : `exited with code ${terminated.exitCode}`) + (reason ? ` (${reason})` : '')
+  return (
+    (terminated === undefined ? 'waiting' : `exited with code ${terminated.exitCode}`) + (reason ? ` (${reason})` : '')
+  )
 }
 
 interface Status {
@@ -73,7 +80,10 @@ function parseStatus(text: string): Status {
 export const parseErrorMessage = (text: string): string => String(parseStatus(text).message ?? text)
 
 /** `text` is the data from the error channel of `pods/exec`. */
-export function describeShellExit(text: string, { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>): string {
+export function describeShellExit(
+  text: string,
+  { namespace, pod, container }: Record<'namespace' | 'pod' | 'container', string>
+): string {
   const { status, message = text, details } = parseStatus(text)
   const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message
   if (code !== undefined) return `The shell exited with code ${code}.`

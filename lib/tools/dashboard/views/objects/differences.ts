@@ -90,6 +90,8 @@ function formatValue(value: unknown): string {
   if (value === undefined || value === null) return ''
   if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
   const text =
-    typeof value === 'string' ? value : JSON.stringify(value, (name, fieldValue) => (ignoredFields.has(name) ? undefined : fieldValue))
+    typeof value === 'string'
+      ? value
+      : JSON.stringify(value, (name, fieldValue) => (ignoredFields.has(name) ? undefined : fieldValue))
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
 }

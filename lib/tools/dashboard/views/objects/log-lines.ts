@@ -1,7 +1,7 @@
 // Assembles the tail of a container's log from timestamped `pods/log` responses, which may overlap.
 //
-// A line that appears in two responses is kept once, and a note separates responses that do not overlap. The oldest lines are dropped
-// first.
+// A line that appears in two responses is kept once, and a note separates responses that do not overlap. The oldest
+// lines are dropped first.
 
 export interface LogLine {
   /** An increasing sequence number. */
@@ -74,7 +74,10 @@ export class LogLines {
     const time = line.slice(0, Math.max(0, space))
     const isDuplicate = this.#isDuplicate(time)
     if (this.#isFirstLine && !isDuplicate && this.#lines.length > 0) {
-      this.#push('', this.#hasEnded || this.#lastRun !== this.#run ? 'The container restarted.' : 'Some lines are missing.')
+      this.#push(
+        '',
+        this.#hasEnded || this.#lastRun !== this.#run ? 'The container restarted.' : 'Some lines are missing.'
+      )
     }
     this.#isFirstLine = false
     if (isDuplicate) return
@@ -84,11 +87,17 @@ export class LogLines {
     const text = line.slice(space + 1).replace(/\r$/, '')
     this.#push(
       time,
-      (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (truncated)` : text).replace(colourSequences, '')
+      (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (truncated)` : text).replace(
+        colourSequences,
+        ''
+      )
     )
   }
 
-  /** An earlier timestamp marks a duplicate only within one container run, because the node's clock may have been set back. */
+  /**
+   * An earlier timestamp marks a duplicate only within one container run, because the node's clock may have been set
+   * back.
+   */
   #isDuplicate(time: string): boolean {
     if (this.#overlapCounts === undefined) return false
     const count = this.#overlapCounts.get(time) ?? 0

@@ -41,7 +41,8 @@ export function detailFieldsOf(object: TracedObject): DetailField[] {
 }
 
 const text = (value: unknown): string => (value === undefined || value === null ? '' : String(value))
-const joinNonEmpty = (parts: readonly unknown[]): string => parts.filter(part => part !== undefined && part !== '').join(', ')
+const joinNonEmpty = (parts: readonly unknown[]): string =>
+  parts.filter(part => part !== undefined && part !== '').join(', ')
 
 const workloadFields = ({ spec = {}, status = {} }: TracedObject): DetailField[] => [
   {
@@ -59,7 +60,8 @@ const workloadFields = ({ spec = {}, status = {} }: TracedObject): DetailField[]
   { name: 'Strategy', text: joinNonEmpty([spec.strategy?.type ?? spec.updateStrategy?.type]) }
 ]
 
-const imagesOf = (spec: TracedObject['spec']): string => joinNonEmpty([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
+const imagesOf = (spec: TracedObject['spec']): string =>
+  joinNonEmpty([...new Set((spec?.containers ?? []).map(({ image }: any) => image))])
 
 const fieldsByKind: Readonly<Record<string, (object: TracedObject) => DetailField[]>> = {
   Deployment: workloadFields,
@@ -72,19 +74,31 @@ const fieldsByKind: Readonly<Record<string, (object: TracedObject) => DetailFiel
     { name: 'Requests', text: requestsOf(spec) },
     {
       name: 'Restarts',
-      text: text((status.containerStatuses ?? []).reduce((sum: number, container: any) => sum + (container.restartCount ?? 0), 0) || '')
+      text: text(
+        (status.containerStatuses ?? []).reduce(
+          (sum: number, container: any) => sum + (container.restartCount ?? 0),
+          0
+        ) || ''
+      )
     },
     { name: 'Priority', text: spec.priority ? text(spec.priority) : '' },
-    { name: 'Node selector', text: spec.nodeSelector === undefined ? '' : formatSelector(selectorOfMap(spec.nodeSelector)) }
+    {
+      name: 'Node selector',
+      text: spec.nodeSelector === undefined ? '' : formatSelector(selectorOfMap(spec.nodeSelector))
+    }
   ],
   Node: ({ spec = {}, status = {} }) => [
     {
       name: 'Allocatable',
-      text: joinNonEmpty(['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`))
+      text: joinNonEmpty(
+        ['cpu', 'memory', 'pods'].map(name => status.allocatable?.[name] && `${status.allocatable[name]} ${name}`)
+      )
     },
     {
       name: 'Taints',
-      text: joinNonEmpty((spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`))
+      text: joinNonEmpty(
+        (spec.taints ?? []).map(({ key, value, effect }: any) => `${key}${value ? `=${value}` : ''}:${effect}`)
+      )
     },
     { name: 'Pod CIDR', text: text(spec.podCIDR) },
     { name: 'Kubelet', text: text(status.nodeInfo?.kubeletVersion) }
@@ -95,7 +109,9 @@ const fieldsByKind: Readonly<Record<string, (object: TracedObject) => DetailFiel
     {
       name: 'Ports',
       text: joinNonEmpty(
-        (spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) => `${port} → ${targetPort} ${protocol ?? ''}`.trim())
+        (spec.ports ?? []).map(({ port, targetPort = port, protocol }: any) =>
+          `${port} → ${targetPort} ${protocol ?? ''}`.trim()
+        )
       )
     },
     { name: 'Selector', text: spec.selector === undefined ? '' : formatSelector(selectorOfMap(spec.selector)) }
@@ -114,7 +130,12 @@ function requestsOf(spec: TracedObject['spec']): string {
 }
 
 /** The fallback for other kinds: lists the fields as they are. */
-function genericFields({ apiVersion: _version, kind: _kind, metadata: _metadata, ...rest }: TracedObject): DetailField[] {
+function genericFields({
+  apiVersion: _version,
+  kind: _kind,
+  metadata: _metadata,
+  ...rest
+}: TracedObject): DetailField[] {
   const fields: DetailField[] = []
   collect('', rest, fields)
   return fields
@@ -128,7 +149,10 @@ function collect(path: string, value: unknown, fields: DetailField[]): void {
     return
   }
   const fullText = typeof value === 'string' ? value : (JSON.stringify(value) ?? '')
-  fields.push({ name: path, text: fullText.length > textLengthMax ? `${fullText.slice(0, textLengthMax - 1)}…` : fullText })
+  fields.push({
+    name: path,
+    text: fullText.length > textLengthMax ? `${fullText.slice(0, textLengthMax - 1)}…` : fullText
+  })
 }
 
 export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): ConditionView[] {
@@ -196,7 +220,13 @@ export const isUnredacted = ({ kind, data }: TracedObject): boolean =>
  * Returns the object as a manifest that a user could apply. The status is dropped, and the metadata is reduced to the
  * name, namespace, labels and annotations.
  */
-export function toManifest({ status: _status, metadata, apiVersion, kind, ...rest }: TracedObject): Record<string, unknown> {
+export function toManifest({
+  status: _status,
+  metadata,
+  apiVersion,
+  kind,
+  ...rest
+}: TracedObject): Record<string, unknown> {
   const { name, namespace, labels, annotations } = metadata
   return { apiVersion, kind, metadata: { name, namespace, labels, annotations }, ...rest }
 }

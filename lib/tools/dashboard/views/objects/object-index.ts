@@ -1,9 +1,14 @@
 // Indexes the API objects at one moment by owner, by Service and by node.
 //
-// The index is rebuilt for each moment, but an object's health is computed only once per version. Events are indexed on demand, because
-// they are most of a large cluster's objects and are rarely viewed.
+// The index is rebuilt for each moment, but an object's health is computed only once per version. Events are indexed on
+// demand, because they are most of a large cluster's objects and are rarely viewed.
 
-import { buildOwnershipGraph, createOwnershipNode, isWorkload, type OwnershipNode } from '../../../../kubernetes/health/index.js'
+import {
+  buildOwnershipGraph,
+  createOwnershipNode,
+  isWorkload,
+  type OwnershipNode
+} from '../../../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../../../kubernetes/object/index.js'
 import { addToMultimap, formatCount } from '../../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
@@ -20,7 +25,8 @@ export interface ObjectTreeNode {
 }
 
 const eventsPrefix = 'events/'
-const staleEventUs = 1_000_000 // An Event that precedes an object's last change by more than this does not explain its current state.
+// An Event that precedes an object's last change by more than this does not explain its current state.
+const staleEventUs = 1_000_000
 const noChildren = { childCount: 0, children: (): readonly ObjectTreeNode[] => [] } as const
 
 export class ObjectIndex {
@@ -98,7 +104,8 @@ export class ObjectIndex {
     this.#eventItems()
     const byUid = this.#events.get(metadata.uid ?? '') ?? []
     // A kubelet uses its node's name as the UID in Events, because it may not know the real UID yet.
-    const all = kind === 'Node' && metadata.uid !== metadata.name ? [...byUid, ...(this.#events.get(metadata.name) ?? [])] : byUid
+    const all =
+      kind === 'Node' && metadata.uid !== metadata.name ? [...byUid, ...(this.#events.get(metadata.name) ?? [])] : byUid
     return [...all].sort((a, b) => b.atUs - a.atUs)
   }
 
@@ -117,7 +124,12 @@ export class ObjectIndex {
     return this.ofKind('Node').map(item => {
       const pods = this.podsOn(item.object.metadata.name).filter(isShown)
       const note = pods.length === 0 ? '' : formatCount(pods.length, 'pod')
-      return { item, note, childCount: pods.length, children: () => pods.map(pod => ({ item: pod, note: '', ...noChildren })) }
+      return {
+        item,
+        note,
+        childCount: pods.length,
+        children: () => pods.map(pod => ({ item: pod, note: '', ...noChildren }))
+      }
     })
   }
 
@@ -130,7 +142,13 @@ export class ObjectIndex {
       const slices = this.#slices.get(namespacedNameOf(item)) ?? []
       const isBad = hasSelector(item) && !slices.some(({ object }) => (object.endpoints ?? []).some(isReady))
       const childCount = slices.length + (hasSelector(item) ? 1 : 0)
-      return { item, note: isBad ? 'no ready endpoints' : '', isBad, childCount, children: () => this.#backendsOf(item, slices) }
+      return {
+        item,
+        note: isBad ? 'no ready endpoints' : '',
+        isBad,
+        childCount,
+        children: () => this.#backendsOf(item, slices)
+      }
     })
   }
 
@@ -164,13 +182,16 @@ export class ObjectIndex {
     const { metadata, spec } = service.object
     const selector = selectorOfMap(spec.selector)
     return this.ofKind('Pod').filter(
-      ({ object }) => object.metadata.namespace === metadata.namespace && matchesLabels(selector, object.metadata.labels as any)
+      ({ object }) =>
+        object.metadata.namespace === metadata.namespace && matchesLabels(selector, object.metadata.labels as any)
     )
   }
 }
 
-const isReady = ({ conditions }: { readonly conditions?: { readonly ready?: boolean } }): boolean => conditions?.ready !== false
+const isReady = ({ conditions }: { readonly conditions?: { readonly ready?: boolean } }): boolean =>
+  conditions?.ready !== false
 const hasSelector = ({ object: { spec } }: OwnershipNode): boolean => Object.keys(spec?.selector ?? {}).length > 0
-export const namespacedNameOf = ({ object: { metadata } }: OwnershipNode): string => `${metadata.namespace ?? ''}/${metadata.name}`
+export const namespacedNameOf = ({ object: { metadata } }: OwnershipNode): string =>
+  `${metadata.namespace ?? ''}/${metadata.name}`
 const serviceOf = ({ metadata }: TracedObject): string =>
   `${metadata.namespace ?? ''}/${(metadata.labels as any)?.['kubernetes.io/service-name'] ?? ''}`

@@ -1,6 +1,13 @@
-// Turns objects into the rows of a tree, with unhealthy objects first. The children of a row are computed only if it is expanded.
+// Turns objects into the rows of a tree, with unhealthy objects first. The children of a row are computed only if it is
+// expanded.
 
-import { containerHealth, type Health, type HealthLevel, type OwnershipNode, worstHealthOf } from '../../../../kubernetes/health/index.js'
+import {
+  containerHealth,
+  type Health,
+  type HealthLevel,
+  type OwnershipNode,
+  worstHealthOf
+} from '../../../../kubernetes/health/index.js'
 import { formatCount } from '../../../../runtime/std/index.js'
 import { namespacedNameOf, type ObjectIndex, type ObjectTreeNode } from './object-index.js'
 
@@ -35,7 +42,10 @@ export interface ObjectRowOptions {
   readonly namespace?: string
 }
 
-/** Special filter values that are not valid namespace names. `own` selects everything outside the Kubernetes system namespaces. */
+/**
+ * Special filter values that are not valid namespace names. `own` selects everything outside the Kubernetes system
+ * namespaces.
+ */
 export const namespaceScopes = { all: '*', own: '+' } as const
 export const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease']
 
@@ -44,7 +54,8 @@ type Filter = (item: OwnershipNode) => boolean
 /** Cluster-scoped objects are left out if a specific namespace is selected. */
 function namespaceFilter(namespace: string = namespaceScopes.all): Filter {
   if (namespace === namespaceScopes.all) return () => true
-  if (namespace === namespaceScopes.own) return ({ object }) => !systemNamespaces.includes(object.metadata.namespace ?? '')
+  if (namespace === namespaceScopes.own)
+    return ({ object }) => !systemNamespaces.includes(object.metadata.namespace ?? '')
   return ({ object }) => object.metadata.namespace === namespace
 }
 
@@ -102,7 +113,11 @@ class RowTree {
       const isOpen = this.#isOpen(id, childCount, isFew && item.object.kind !== 'Pod' && item.health.level !== 'over')
       const row = rowOf(this.#objects, item, { id, depth, childCount, isOpen })
       // An expanded row omits its descendants' problems, because their own rows show them.
-      this.rows.push(isOpen ? { ...row, reason: worstHealthOf(item).item === item ? row.reason : '' } : withDescendantProblem(row, item))
+      this.rows.push(
+        isOpen
+          ? { ...row, reason: worstHealthOf(item).item === item ? row.reason : '' }
+          : withDescendantProblem(row, item)
+      )
       if (!isOpen) continue
       this.addItems(item.owned, id, depth + 1)
       for (const container of item.object.kind === 'Pod' ? containersOf(item) : [])
@@ -144,16 +159,43 @@ class RowTree {
   }
 }
 
-const emptyRow = { depth: 0, key: '', kind: '', name: '', namespace: '', reason: '', atUs: 0, childCount: 0, isOpen: false } as const
+const emptyRow = {
+  depth: 0,
+  key: '',
+  kind: '',
+  name: '',
+  namespace: '',
+  reason: '',
+  atUs: 0,
+  childCount: 0,
+  isOpen: false
+} as const
 
-function rowOf(objects: ObjectIndex, item: OwnershipNode, position: Pick<ObjectRow, 'id' | 'depth' | 'childCount' | 'isOpen'>): ObjectRow {
+function rowOf(
+  objects: ObjectIndex,
+  item: OwnershipNode,
+  position: Pick<ObjectRow, 'id' | 'depth' | 'childCount' | 'isOpen'>
+): ObjectRow {
   const { key, object, health, atUs } = item
   const { id, depth, childCount, isOpen } = position
   const { name, namespace = '' } = object.metadata
   const node = object.kind === 'Pod' && health.level === 'good' ? object.spec?.nodeName : undefined
   const text = node === undefined ? health.text : `${health.text} on ${node}`
   const { level } = health
-  return { id, depth, key, kind: object.kind, name, namespace, level, text, reason: objects.reasonOf(item), atUs, childCount, isOpen }
+  return {
+    id,
+    depth,
+    key,
+    kind: object.kind,
+    name,
+    namespace,
+    level,
+    text,
+    reason: objects.reasonOf(item),
+    atUs,
+    childCount,
+    isOpen
+  }
 }
 
 /** Adds the problem of an unhealthy descendant to a collapsed row. */
@@ -161,7 +203,11 @@ function withDescendantProblem(row: ObjectRow, item: OwnershipNode): ObjectRow {
   const problem = worstHealthOf(item)
   if (problem.item === item || problem.level !== 'bad' || item.health.level === 'bad') return row
   const { text, reason } = problem.item.health
-  return { ...row, level: 'bad', reason: `${problem.item.object.metadata.name} ${text}${reason === '' ? '' : `: ${reason}`}` }
+  return {
+    ...row,
+    level: 'bad',
+    reason: `${problem.item.object.metadata.name} ${text}${reason === '' ? '' : `: ${reason}`}`
+  }
 }
 
 const specsOf = ({ object: { spec } }: OwnershipNode): readonly any[] => {
@@ -171,10 +217,14 @@ const specsOf = ({ object: { spec } }: OwnershipNode): readonly any[] => {
 
 function containersOf(item: OwnershipNode): Omit<ObjectRow, 'id' | 'depth'>[] {
   const { key, object, atUs } = item
-  const statuses: readonly any[] = [...(object.status?.initContainerStatuses ?? []), ...(object.status?.containerStatuses ?? [])]
+  const statuses: readonly any[] = [
+    ...(object.status?.initContainerStatuses ?? []),
+    ...(object.status?.containerStatuses ?? [])
+  ]
   return specsOf(item).map(({ name, image = '' }) => {
     const status = statuses.find(entry => entry.name === name)
-    const health: Health = status === undefined ? { level: 'waiting', text: 'not started', reason: '' } : containerHealth(status)
+    const health: Health =
+      status === undefined ? { level: 'waiting', text: 'not started', reason: '' } : containerHealth(status)
     const restarts = status?.restartCount > 0 ? `, ${formatCount(status.restartCount, 'restart')}` : ''
     return { ...emptyRow, ...health, text: `${health.text}${restarts}, ${image}`, key, kind: 'Container', name, atUs }
   })
@@ -186,7 +236,9 @@ function searchRows(objects: ObjectIndex, terms: readonly string[], isShown: Fil
     const text = searchTextOf(item)
     return terms.every(term => text.includes(term))
   })
-  const [events, others] = [true, false].map(isEvent => matches.filter(({ object }) => (object.kind === 'Event') === isEvent))
+  const [events, others] = [true, false].map(isEvent =>
+    matches.filter(({ object }) => (object.kind === 'Event') === isEvent)
+  )
   return [...sortItems(others ?? []), ...sortItems(events ?? [])].map(item =>
     rowOf(objects, item, { id: item.key, depth: 0, childCount: 0, isOpen: false })
   )

@@ -2,7 +2,10 @@
 
 import { isMap } from '../../../../kubernetes/object/index.js'
 
-/** Matches strings that are neither numbers nor YAML syntax. They need no quotes, unless they are keywords such as `true`. */
+/**
+ * Matches strings that are neither numbers nor YAML syntax. They need no quotes, unless they are keywords such as
+ * `true`.
+ */
 const plainScalarPattern = /^[A-Za-z_/][A-Za-z0-9_./@%+()=-]*(?:[ :][A-Za-z0-9_./@%+()=-]+)*$/
 const keywordPattern = /^(?:true|false|yes|no|on|off|y|n|null|~)$/i
 
@@ -17,7 +20,9 @@ function formatLines(value: unknown, indent: string): string[] {
       return [`${indent}- ${first.trimStart()}`, ...rest]
     })
   if (isMap(value) && Object.keys(value).length > 0)
-    return Object.entries(value).flatMap(([name, fieldValue]) => (fieldValue === undefined ? [] : formatField(name, fieldValue, indent)))
+    return Object.entries(value).flatMap(([name, fieldValue]) =>
+      fieldValue === undefined ? [] : formatField(name, fieldValue, indent)
+    )
   return [`${indent}${formatScalar(value)}`]
 }
 
@@ -38,6 +43,7 @@ const isBlock = (text: string): boolean =>
   text.includes('\n') && /^\S/.test(text) && !/\n\n$| \n| $/.test(text) && !/\p{Cc}/u.test(text.replaceAll('\n', ''))
 
 function formatScalar(value: unknown): string {
-  if (typeof value === 'string') return plainScalarPattern.test(value) && !keywordPattern.test(value) ? value : JSON.stringify(value)
+  if (typeof value === 'string')
+    return plainScalarPattern.test(value) && !keywordPattern.test(value) ? value : JSON.stringify(value)
   return value === undefined ? 'null' : JSON.stringify(value)
 }

@@ -1,21 +1,34 @@
-// Explains why a member started an election, denied a vote or became leader. Messages do not carry these reasons, so they are derived by
-// applying Raft's rules (lib/store/raft/election.ts) to the member's state at that moment.
+// Explains why a member started an election, denied a vote or became leader. Messages do not carry these reasons, so
+// they are derived by applying Raft's rules (lib/store/raft/election.ts) to the member's state at that moment.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { formatDurationUs } from '../../../../observability/history/story/index.js'
 import type { MessageRecord, RaftMessageSummary } from '../../../../runtime/trace/index.js'
-import { isVoteRequest, memberName, memberNames, raftMemberAt, roundStartUs, supportersOf, votesSentUntil } from './raft-members.js'
+import {
+  isVoteRequest,
+  memberName,
+  memberNames,
+  raftMemberAt,
+  roundStartUs,
+  supportersOf,
+  votesSentUntil
+} from './raft-members.js'
 
-/** The reason for a denied vote, both as a short label for the message and as a clause that ends a sentence about the voter. */
+/**
+ * The reason for a denied vote, both as a short label for the message and as a clause that ends a sentence about the
+ * voter.
+ */
 export interface VoteRejection {
   readonly label: string
   readonly explanation: string
 }
 
-const forcedTimeoutUsMax = 20_000 // A forced timeout takes effect within this time, because it waits only for the member's disk.
+// A forced timeout takes effect within this time, because it waits only for the member's disk.
+const forcedTimeoutUsMax = 20_000
 /** This is shorter than an election timeout. The first member campaigns at startup without waiting for its timer. */
 const startUsMax = 400_000
-const disconnectUsMax = 120_000 // A member starts an election within this time after its connection to the leader closes.
+// A member starts an election within this time after its connection to the leader closes.
+const disconnectUsMax = 120_000
 
 /** Derives the reason for a denied vote from the request and from the voter's state at the time of its response. */
 export function explainVoteRejection(
@@ -24,7 +37,8 @@ export function explainVoteRejection(
   response: RaftMessageSummary
 ): VoteRejection {
   const request = votesSentUntil(history, sentUs).findLast(
-    ({ type, message }) => `${type}Response` === response.type && message.from === to && message.to === from && message.atUs <= sentUs
+    ({ type, message }) =>
+      `${type}Response` === response.type && message.from === to && message.to === from && message.atUs <= sentUs
   )
   const voter = raftMemberAt(history, from, sentUs)
   const unknown = { label: 'no', explanation: 'the reason was not recorded' }
@@ -70,19 +84,33 @@ export function explainElectionStart(
   const states = history.actorStates(address)
   const lastWithLeaderIndex = states.findLastIndex(({ atUs, facts }) => atUs <= us && (facts.leader ?? '') !== '')
   const leaderLostUs = states[lastWithLeaderIndex + 1]?.atUs ?? us
-  const startedUs = states.findLast(({ atUs, facts }) => atUs <= us && facts.role === 'recovering')?.atUs ?? Number.NEGATIVE_INFINITY
+  const startedUs =
+    states.findLast(({ atUs, facts }) => atUs <= us && facts.role === 'recovering')?.atUs ?? Number.NEGATIVE_INFINITY
   const hasTried = votesSentUntil(history, us - 1).some(
-    sent => isVoteRequest(sent) && sent.message.from === address && sent.message.sentUs >= Math.max(leaderLostUs, startedUs)
+    sent =>
+      isVoteRequest(sent) && sent.message.from === address && sent.message.sentUs >= Math.max(leaderLostUs, startedUs)
   )
   if (hasTried)
-    return { text: `No leader was elected, and ${name}'s timer expires again`, brief: 'an election failed, its timer expired again' }
+    return {
+      text: `No leader was elected, and ${name}'s timer expires again`,
+      brief: 'an election failed, its timer expired again'
+    }
   if (us - startedUs < startUsMax && startedUs >= (states[lastWithLeaderIndex]?.atUs ?? 0))
-    return { text: `${name} has just started and has no leader, so it starts an election`, brief: 'it asked for votes first' }
+    return {
+      text: `${name} has just started and has no leader, so it starts an election`,
+      brief: 'it asked for votes first'
+    }
   const leader =
-    startedUs > (states[lastWithLeaderIndex]?.atUs ?? 0) ? address : String(states[lastWithLeaderIndex]?.facts.leader ?? address)
+    startedUs > (states[lastWithLeaderIndex]?.atUs ?? 0)
+      ? address
+      : String(states[lastWithLeaderIndex]?.facts.leader ?? address)
   if (leader === address) return { text: `${name} has no leader, and its timer expires`, brief: 'its timer expired' }
   const oldLeaderName = memberName(leader)
-  if (history.messagesBetween(us - disconnectUsMax, us).some(({ kind, from, to }) => kind === 'down' && from === leader && to === address))
+  if (
+    history
+      .messagesBetween(us - disconnectUsMax, us)
+      .some(({ kind, from, to }) => kind === 'down' && from === leader && to === address)
+  )
     return {
       text: `${name} saw its connection to ${oldLeaderName} close, so it times out early`,
       brief: `${oldLeaderName} died, it asked for votes in time`
@@ -101,11 +129,14 @@ export function explainElectionStart(
  */
 export function explainLeadership(history: ClusterHistory, address: string, term: number, us: number): string {
   const votes = votesSentUntil(history, us)
-  const findRequest = (type: string) => votes.findLast(sent => sent.type === type && sent.term === term && sent.message.from === address)
+  const findRequest = (type: string) =>
+    votes.findLast(sent => sent.type === type && sent.term === term && sent.message.from === address)
   const [preVote, vote] = [findRequest('preVote'), findRequest('vote')]
   const supporters = vote === undefined ? [] : supportersOf(votes, vote, us)
   if (supporters.length === 0) return ''
   const voted = `${memberNames(supporters)} voted for it`
   if (vote?.fields.force === true) return `the previous leader transferred leadership to it, and ${voted}`
-  return preVote === undefined ? voted : `${explainElectionStart(history, address, roundStartUs(history, preVote)).brief}, and ${voted}`
+  return preVote === undefined
+    ? voted
+    : `${explainElectionStart(history, address, roundStartUs(history, preVote)).brief}, and ${voted}`
 }

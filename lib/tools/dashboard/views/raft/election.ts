@@ -54,7 +54,9 @@ export function findCampaigns(history: ClusterHistory, fromUs: number, toUs: num
   const votes = history
     .votesBefore(toUs, electionMessagesMax)
     .flatMap(message => (message.atUs < fromUs ? [] : parseElectionMessages(message)))
-  const requests = votes.filter(({ type }) => type === 'preVote' || type === 'vote').sort((a, b) => a.message.sentUs - b.message.sentUs)
+  const requests = votes
+    .filter(({ type }) => type === 'preVote' || type === 'vote')
+    .sort((a, b) => a.message.sentUs - b.message.sentUs)
   // A round consists of the requests that one member sends to all others at the same time.
   const rounds = new Map<string, ElectionMessage[]>()
   for (const request of requests) {
@@ -63,14 +65,17 @@ export function findCampaigns(history: ClusterHistory, fromUs: number, toUs: num
     rounds.set(key, [...(rounds.get(key) ?? []), request])
   }
   const campaigns: Campaign[] = []
-  for (const round of rounds.values()) addRound(campaigns, buildRound(history, round, votes, toUs), round[0] as ElectionMessage)
+  for (const round of rounds.values())
+    addRound(campaigns, buildRound(history, round, votes, toUs), round[0] as ElectionMessage)
   const latestTerm = Math.max(...campaigns.map(({ term }) => term))
   return campaigns.slice(-campaignsMax).map(campaign => withOutcome(history, campaign, toUs, latestTerm))
 }
 
 function parseElectionMessages(message: MessageRecord): ElectionMessage[] {
   return parseRaftSummary(message.text).flatMap(({ type, term, fields }) =>
-    /vote/i.test(type) ? [{ message, type, term, granted: fields.granted === true, lastIndex: Number(fields.lastIndex ?? 0) }] : []
+    /vote/i.test(type)
+      ? [{ message, type, term, granted: fields.granted === true, lastIndex: Number(fields.lastIndex ?? 0) }]
+      : []
   )
 }
 
@@ -96,7 +101,8 @@ function addRound(campaigns: Campaign[], round: VotingRound, { message, term }: 
     }
     return
   }
-  const isPreVoteRetry = last?.term === term && round.kind === 'preVote' && last.rounds.every(({ kind }) => kind === 'preVote')
+  const isPreVoteRetry =
+    last?.term === term && round.kind === 'preVote' && last.rounds.every(({ kind }) => kind === 'preVote')
   if (isPreVoteRetry) campaigns.splice(index, 1)
   const previousAttempts = isPreVoteRetry ? (last as Campaign).previousAttempts + 1 : 0
   campaigns.push({
@@ -114,7 +120,9 @@ function addRound(campaigns: Campaign[], round: VotingRound, { message, term }: 
 /** Merges a retry into the original round, because a voter that was silent at first may have responded to the retry. */
 const mergeRetriedRound = ({ kind, ballots }: VotingRound, retry: VotingRound): VotingRound => ({
   kind,
-  ballots: ballots.map(ballot => (ballot.verdict === 'silent' && retry.ballots.find(({ voter }) => voter === ballot.voter)) || ballot)
+  ballots: ballots.map(
+    ballot => (ballot.verdict === 'silent' && retry.ballots.find(({ voter }) => voter === ballot.voter)) || ballot
+  )
 })
 
 function buildRound(
@@ -126,9 +134,14 @@ function buildRound(
   const ballots = requests.map((request): Ballot => {
     const { message, type, term } = request
     const isResponse = ({ message: response, type: kind }: ElectionMessage): boolean =>
-      kind === `${type}Response` && response.from === message.to && response.to === message.from && response.sentUs >= message.atUs
+      kind === `${type}Response` &&
+      response.from === message.to &&
+      response.to === message.from &&
+      response.sentUs >= message.atUs
     const response =
-      message.isLost === true ? undefined : votes.find(vote => isResponse(vote) && vote.message.atUs - message.atUs < responseUsMax)
+      message.isLost === true
+        ? undefined
+        : votes.find(vote => isResponse(vote) && vote.message.atUs - message.atUs < responseUsMax)
     const base = { voter: message.to, requestedUs: message.sentUs, id: message.id }
     if (response === undefined || response.message.isLost === true || response.message.atUs > toUs)
       return { ...base, respondedUs: undefined, verdict: 'silent', why: explainMissingVote(history, request, response) }
@@ -143,7 +156,11 @@ function buildRound(
   return { kind: requests[0]?.type === 'vote' ? 'vote' : 'preVote', ballots }
 }
 
-function explainMissingVote(history: ClusterHistory, { message }: ElectionMessage, response: ElectionMessage | undefined): string {
+function explainMissingVote(
+  history: ClusterHistory,
+  { message }: ElectionMessage,
+  response: ElectionMessage | undefined
+): string {
   const voter = history.actorAt(message.to, message.atUs)
   if (voter === undefined || voter.state === 'down') return 'it is down'
   if (voter.state === 'paused') return 'it is paused'
@@ -168,7 +185,8 @@ function explainDeniedVote(
   const { leader = '', logIndex = 0 } = history.actorAt(to, response.message.sentUs)?.facts ?? {}
   if (leader !== '') return leader === to ? `it is the leader of term ${response.term}` : `it follows ${leader}`
   const ownVoteRequest = votes.find(vote => vote.message.from === to && vote.type === 'vote' && vote.term === term)
-  if (ownVoteRequest !== undefined && ownVoteRequest.message.sentUs <= response.message.sentUs) return 'it is a candidate itself'
+  if (ownVoteRequest !== undefined && ownVoteRequest.message.sentUs <= response.message.sentUs)
+    return 'it is a candidate itself'
   const grantedVote = votes.find(
     vote => vote.message.from === to && vote.message.to !== from && vote.type === 'voteResponse' && vote.granted
   )
@@ -176,12 +194,17 @@ function explainDeniedVote(
   return Number(logIndex) > request.lastIndex ? `its log is longer and ends at entry ${logIndex}` : 'its log is newer'
 }
 
-/** Determines the outcome of a campaign. The candidate counts as elected if it reported being the leader of the campaign's term. */
+/**
+ * Determines the outcome of a campaign. The candidate counts as elected if it reported being the leader of the
+ * campaign's term.
+ */
 function withOutcome(history: ClusterHistory, campaign: Campaign, toUs: number, latestTerm: number): Campaign {
   const { candidate, term, atUs, untilUs } = campaign
   const leaderState = history
     .actorStates(candidate)
-    .find(state => state.atUs >= atUs && state.atUs <= toUs && state.facts.role === 'leader' && state.facts.term === term)
+    .find(
+      state => state.atUs >= atUs && state.atUs <= toUs && state.facts.role === 'leader' && state.facts.term === term
+    )
   if (leaderState !== undefined) return { ...campaign, outcome: 'elected', untilUs: leaderState.atUs }
   const died = history
     .actorStates(candidate)

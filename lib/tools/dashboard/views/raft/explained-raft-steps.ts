@@ -1,7 +1,8 @@
 // Splits the store's activity into steps, each with a sentence that explains it.
 //
-// A message is a step while it is in flight, where the user can see and drop it. A change in a member's state is a step when it happens. No
-// two steps have the same time. Steps in the last few milliseconds may still change, because a message is recorded only when it arrives.
+// A message is a step while it is in flight, where the user can see and drop it. A change in a member's state is a step
+// when it happens. No two steps have the same time. Steps in the last few milliseconds may still change, because a
+// message is recorded only when it arrives.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { formatDurationUs } from '../../../../observability/history/story/index.js'
@@ -39,21 +40,31 @@ export interface RaftStep {
  */
 export type StepGranularity = 'message' | 'election'
 
-/** An event that may become a step. Its text is computed lazily, and an empty text means that the event is not a step. */
+/**
+ * An event that may become a step. Its text is computed lazily, and an empty text means that the event is not a step.
+ */
 type PotentialStep = Omit<RaftStep, 'text'> & { readonly text: () => string }
 
 const firstSpanUs = 20_000
-/** The fraction of a message's flight time at which its step is placed. The end of the flight may be a wait in the mailbox. */
+/**
+ * The fraction of a message's flight time at which its step is placed. The end of the flight may be a wait in the
+ * mailbox.
+ */
 const flightFraction = 0.4
 const flightOffsetUsMax = 2_000
-const spreadUs = 8 // Messages that are sent together are spread over this many microseconds, so that each one gets its own step.
-const saveUsMax = 20_000 // The longest delay before a member publishes that it is the leader, or responds to a vote request.
+// Messages that are sent together are spread over this many microseconds, so that each one gets its own step.
+const spreadUs = 8
+// The longest delay before a member publishes that it is the leader, or responds to a vote request.
+const saveUsMax = 20_000
 const captionUsMax = 5_000_000
 const votesMax = 2_000
 
 /** Returns the last step at or before the given time. */
-export const stepAt = (history: ClusterHistory, us: number, granularity: StepGranularity = 'message'): RaftStep | undefined =>
-  findAdjacentStep(history, Math.floor(us) + 1, -1, granularity)
+export const stepAt = (
+  history: ClusterHistory,
+  us: number,
+  granularity: StepGranularity = 'message'
+): RaftStep | undefined => findAdjacentStep(history, Math.floor(us) + 1, -1, granularity)
 
 /** The sentence under the ring. An old step would read as if it were happening now, so its age replaces it. */
 export function captionOf(step: RaftStep | undefined, us: number): string {
@@ -75,9 +86,12 @@ export function findAdjacentStep(
   for (let spanUs = firstSpanUs; direction > 0 ? nearUs <= untilUs : nearUs >= sinceUs; spanUs *= 4) {
     const farUs = nearUs + direction * spanUs
     const [fromUs, toUs] = [Math.min(nearUs, farUs), Math.max(nearUs, farUs)]
-    const potentialSteps = potentialStepsBetween(history, fromUs, toUs, granularity).filter(({ atUs }) => fromUs <= atUs && atUs <= toUs)
+    const potentialSteps = potentialStepsBetween(history, fromUs, toUs, granularity).filter(
+      ({ atUs }) => fromUs <= atUs && atUs <= toUs
+    )
     const first = potentialSteps.sort((a, b) => direction * (a.atUs - b.atUs)).find(({ text }) => text() !== '')
-    if (first !== undefined) return mergeSteps(potentialSteps.filter(({ atUs, text }) => atUs === first.atUs && text() !== ''))
+    if (first !== undefined)
+      return mergeSteps(potentialSteps.filter(({ atUs, text }) => atUs === first.atUs && text() !== ''))
     nearUs = farUs + direction
   }
   return undefined
@@ -92,7 +106,12 @@ function mergeSteps(simultaneous: readonly PotentialStep[]): RaftStep {
 }
 
 /** Returns all potential steps between the two times. The result may also include some outside that range. */
-function potentialStepsBetween(history: ClusterHistory, fromUs: number, toUs: number, granularity: StepGranularity): PotentialStep[] {
+function potentialStepsBetween(
+  history: ClusterHistory,
+  fromUs: number,
+  toUs: number,
+  granularity: StepGranularity
+): PotentialStep[] {
   const messages =
     granularity === 'election'
       ? history.votesBefore(toUs, votesMax).filter(({ atUs }) => atUs >= fromUs - flightOffsetUsMax)
@@ -112,7 +131,8 @@ function stepsForMessage(history: ClusterHistory, message: MessageRecord): Poten
   if (/^heartbeatResponse[^;]*$/.test(message.text) && isLost !== true) return []
   const votes = votesIn(message)
   const base = { isRoutine: votes.length === 0, message: id }
-  const approximateUs = sentUs + Math.max(spreadUs, Math.min(flightOffsetUsMax - spreadUs, Math.floor((atUs - sentUs) * flightFraction)))
+  const approximateUs =
+    sentUs + Math.max(spreadUs, Math.min(flightOffsetUsMax - spreadUs, Math.floor((atUs - sentUs) * flightFraction)))
   const inFlightUs = approximateUs - (approximateUs % spreadUs) + (id % spreadUs)
   const dropUs = droppedUs(history, message)
   const describe = (): string =>
@@ -127,16 +147,21 @@ function stepsForMessage(history: ClusterHistory, message: MessageRecord): Poten
   return [...potentialSteps, ...votes.flatMap(vote => stepsForVote(history, vote))]
 }
 
-/** Returns steps that explain why an election message was sent and, if no response shows it, how it affects the receiver. */
+/**
+ * Returns steps that explain why an election message was sent and, if no response shows it, how it affects the
+ * receiver.
+ */
 function stepsForVote(history: ClusterHistory, vote: VoteMessage): PotentialStep[] {
   const { message } = vote
   const { from, atUs, isLost } = message
   const sentUs = isVoteRequest(vote) ? roundStartUs(history, vote) : message.sentUs
   const potentialSteps: PotentialStep[] = []
   const sender = { isRoutine: false, atUs: sentUs }
-  if (vote.type === 'preVote') potentialSteps.push({ ...sender, text: () => `${explainElectionStart(history, from, sentUs).text}.` })
+  if (vote.type === 'preVote')
+    potentialSteps.push({ ...sender, text: () => `${explainElectionStart(history, from, sentUs).text}.` })
   if (vote.type === 'vote') {
-    const text = (): string => `${explainCandidacy(history, vote, sentUs)}. It starts term ${vote.term} and votes for itself.`
+    const text = (): string =>
+      `${explainCandidacy(history, vote, sentUs)}. It starts term ${vote.term} and votes for itself.`
     potentialSteps.push({ ...sender, text })
   }
   if (isLost === true) return potentialSteps
@@ -146,10 +171,18 @@ function stepsForVote(history: ClusterHistory, vote: VoteMessage): PotentialStep
   return [...potentialSteps, { isRoutine: false, atUs, text: describeArrival }]
 }
 
-function explainCandidacy(history: ClusterHistory, { term, fields, message: { from } }: VoteMessage, us: number): string {
+function explainCandidacy(
+  history: ClusterHistory,
+  { term, fields, message: { from } }: VoteMessage,
+  us: number
+): string {
   if (fields.force === true) return `${memberName(from)} was told to take over`
-  const hadPreVote = votesSentUntil(history, us).some(sent => sent.type === 'preVote' && sent.term === term && sent.message.from === from)
-  return hadPreVote ? `${memberName(from)} knows that a majority would vote for it` : explainElectionStart(history, from, us).text
+  const hadPreVote = votesSentUntil(history, us).some(
+    sent => sent.type === 'preVote' && sent.term === term && sent.message.from === from
+  )
+  return hadPreVote
+    ? `${memberName(from)} knows that a majority would vote for it`
+    : explainElectionStart(history, from, us).text
 }
 
 function describeLoss(history: ClusterHistory, { to, atUs, isLost }: MessageRecord): string {
@@ -167,7 +200,8 @@ function describeIgnoredRequest(history: ClusterHistory, { from, to, atUs }: Mes
   const isResponse = ({ message }: { readonly message: MessageRecord }): boolean =>
     message.from === to && message.to === from && message.sentUs >= atUs
   const isSilent =
-    voter.details?.isBound ?? (history.untilUs > atUs + saveUsMax && !votesSentUntil(history, atUs + saveUsMax).some(isResponse))
+    voter.details?.isBound ??
+    (history.untilUs > atUs + saveUsMax && !votesSentUntil(history, atUs + saveUsMax).some(isResponse))
   if (!isSilent) return ''
   const reason =
     voter.leader === to
@@ -191,26 +225,35 @@ function stepsForStateChanges(history: ClusterHistory, address: string, fromUs: 
     const before = states[at - 1]
     if (before === undefined || now.atUs < fromUs || now.atUs > toUs) return []
     const wasLeader = before.facts.role === 'leader'
-    if (now.state !== before.state) return [{ isRoutine: false, atUs: now.atUs, text: () => `${name} ${describeStateChange(before, now)}` }]
+    if (now.state !== before.state)
+      return [{ isRoutine: false, atUs: now.atUs, text: () => `${name} ${describeStateChange(before, now)}` }]
     if (wasLeader === (now.facts.role === 'leader')) return []
-    // A member publishes its role only after saving to disk, so the exact time of the change comes from its detail records.
+    // A member publishes its role only after saving to disk, so the exact time of the change comes from its detail
+    // records.
     const hasNewRole = ({ facts }: Pick<ActorRecord, 'facts'>): boolean =>
       facts.term === now.facts.term && (facts.role === 'leader') !== wasLeader
-    const atUs = history.detailsBetween(address, now.atUs - saveUsMax, now.atUs + saveUsMax).find(hasNewRole)?.atUs ?? now.atUs
+    const atUs =
+      history.detailsBetween(address, now.atUs - saveUsMax, now.atUs + saveUsMax).find(hasNewRole)?.atUs ?? now.atUs
     const reason =
-      now.facts.term === before.facts.term ? 'no majority responded within an election timeout' : `it has seen term ${now.facts.term}`
+      now.facts.term === before.facts.term
+        ? 'no majority responded within an election timeout'
+        : `it has seen term ${now.facts.term}`
     return [
       {
         isRoutine: false,
         atUs,
-        text: () => (wasLeader ? `${name} steps down: ${reason}.` : describeElectionWin(history, address, Number(now.facts.term), atUs))
+        text: () =>
+          wasLeader
+            ? `${name} steps down: ${reason}.`
+            : describeElectionWin(history, address, Number(now.facts.term), atUs)
       }
     ]
   })
 }
 
 function describeStateChange(before: ActorRecord, now: ActorRecord): string {
-  const silence = before.facts.role === 'leader' ? ' Its heartbeats stop, so the other members no longer reset their timers.' : ''
+  const silence =
+    before.facts.role === 'leader' ? ' Its heartbeats stop, so the other members no longer reset their timers.' : ''
   if (now.state === 'down') return `goes down.${silence}`
   if (now.state === 'paused') return `is paused.${silence}`
   return before.state === 'paused'

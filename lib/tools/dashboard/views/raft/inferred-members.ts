@@ -1,6 +1,7 @@
 // Computes each store member's role, term, last log index and commit index at one moment.
 //
-// A member's own report can be a second old. Its later messages bring that report up to date, if their content was recorded.
+// A member's own report can be a second old. Its later messages bring that report up to date, if their content was
+// recorded.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { isRemovalReason } from '../../../../observability/history/story/index.js'
@@ -18,7 +19,8 @@ export interface InferredMember {
   commitIndex: number
 }
 
-const recentUs = 1_200_000 // This covers the time since the last report, because a member publishes its indexes once a second.
+// This covers the time since the last report, because a member publishes its indexes once a second.
+const recentUs = 1_200_000
 const recentMessagesMax = 4_000
 
 /** Returns the state of each member at the given time. Members that were removed from the store are omitted. */
@@ -53,7 +55,8 @@ function memberFromFacts({ address, state, facts }: ActorRecord): InferredMember
   }
 }
 
-const numberField = (fields: Readonly<Record<string, number | boolean>>, name: string): number => Number(fields[name] ?? 0)
+const numberField = (fields: Readonly<Record<string, number | boolean>>, name: string): number =>
+  Number(fields[name] ?? 0)
 
 function advanceCommitIndex(member: InferredMember, commit: number): void {
   member.commitIndex = Math.max(member.commitIndex, commit)

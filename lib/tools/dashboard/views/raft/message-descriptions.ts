@@ -24,10 +24,17 @@ export function describeRaftMessage(history: ClusterHistory, message: MessageRec
   return { kind: 'other', label: '…', sentence }
 }
 
-function describeElectionMessage(history: ClusterHistory, message: MessageRecord, parsed: RaftMessageSummary): RaftMessageDescription {
+function describeElectionMessage(
+  history: ClusterHistory,
+  message: MessageRecord,
+  parsed: RaftMessageSummary
+): RaftMessageDescription {
   const { type, term, fields } = parsed
   const [from, to] = [memberName(message.from), memberName(message.to)]
-  const log = fields.lastIndex === 0 ? 'its log is empty' : `its log ends with entry ${fields.lastIndex} from term ${fields.lastTerm}`
+  const log =
+    fields.lastIndex === 0
+      ? 'its log is empty'
+      : `its log ends with entry ${fields.lastIndex} from term ${fields.lastTerm}`
   if (type === 'preVote')
     return {
       kind: 'ask',
@@ -43,7 +50,11 @@ function describeElectionMessage(history: ClusterHistory, message: MessageRecord
   const isPreVote = type === 'preVoteResponse'
   if (fields.granted !== true) {
     const { label, explanation } = explainVoteRejection(history, message, parsed)
-    return { kind: 'no', label, sentence: `${from} ${isPreVote ? 'would' : 'does'} not vote for ${to}: ${explanation}.` }
+    return {
+      kind: 'no',
+      label,
+      sentence: `${from} ${isPreVote ? 'would' : 'does'} not vote for ${to}: ${explanation}.`
+    }
   }
   const logIsUpToDate = `${to}'s log is not behind its own`
   return isPreVote
@@ -59,7 +70,11 @@ function describeElectionMessage(history: ClusterHistory, message: MessageRecord
       }
 }
 
-function describeReplicationMessage(history: ClusterHistory, message: MessageRecord, parsed: RaftMessageSummary): RaftMessageDescription {
+function describeReplicationMessage(
+  history: ClusterHistory,
+  message: MessageRecord,
+  parsed: RaftMessageSummary
+): RaftMessageDescription {
   const { type, term, fields } = parsed
   const [from, to] = [memberName(message.from), memberName(message.to)]
   const other = (label: string, sentence: string): RaftMessageDescription => ({ kind: 'other', label, sentence })
@@ -68,7 +83,11 @@ function describeReplicationMessage(history: ClusterHistory, message: MessageRec
     case 'append':
       return describeAppendOrHeartbeat(history, message, parsed)
     case 'heartbeatResponse':
-      return { kind: 'ack', label: 'ack', sentence: `${from} acknowledges the heartbeat, so ${to} knows that it can still reach it.` }
+      return {
+        kind: 'ack',
+        label: 'ack',
+        sentence: `${from} acknowledges the heartbeat, so ${to} knows that it can still reach it.`
+      }
     case 'appendResponse':
       if (fields.rejected === true)
         return {
@@ -85,7 +104,10 @@ function describeReplicationMessage(history: ClusterHistory, message: MessageRec
     case 'readIndex':
       return other('what is committed?', `${from} has a read to serve, and asks ${to} how far the log is committed.`)
     case 'readIndexResponse':
-      return other(`committed up to ${fields.index}`, `${from} tells ${to} that its read must see the log up to ${fields.index}.`)
+      return other(
+        `committed up to ${fields.index}`,
+        `${from} tells ${to} that its read must see the log up to ${fields.index}.`
+      )
     case 'timeoutNow':
       return other('take over', `${from} transfers leadership: ${to} must start an election now.`)
     case 'snapshot':
@@ -113,14 +135,24 @@ function describeAppendOrHeartbeat(
     const label = count === 1 ? `entry ${first}` : `entries ${first} to ${first + count - 1}`
     const isUncommitted = Number(fields.commit) < first + count - 1
     const usualEffect = isUncommitted ? ' An entry is committed once a majority has it.' : ''
-    const [before, after] = [message.atUs - 1, message.atUs].map(us => termOfEntry(raftMemberAt(history, message.to, us), first))
+    const [before, after] = [message.atUs - 1, message.atUs].map(us =>
+      termOfEntry(raftMemberAt(history, message.to, us), first)
+    )
     const isReplacing = before !== undefined && after !== undefined && before !== after
     const replaced = ` ${to} discards its own entries from ${first} on, because they were never committed.`
-    return { kind: 'entries', label, sentence: `${from} sends ${label} to ${to}.${isReplacing ? replaced : effect(usualEffect)}` }
+    return {
+      kind: 'entries',
+      label,
+      sentence: `${from} sends ${label} to ${to}.${isReplacing ? replaced : effect(usualEffect)}`
+    }
   }
   if (type === 'heartbeat' && fields.round === 0) {
     const sentence = `${from} tells ${to} that the log is committed up to ${fields.commit}.${effect('')}`
     return { kind: 'heartbeat', label: `committed up to ${fields.commit}`, sentence }
   }
-  return { kind: 'heartbeat', label: 'heartbeat', sentence: `${from} sends ${to} a heartbeat.${effect(` This resets ${to}'s timer.`)}` }
+  return {
+    kind: 'heartbeat',
+    label: 'heartbeat',
+    sentence: `${from} sends ${to} a heartbeat.${effect(` This resets ${to}'s timer.`)}`
+  }
 }

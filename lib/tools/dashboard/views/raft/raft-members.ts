@@ -1,8 +1,14 @@
-// Each store member's Raft state at one moment. The simulator records it after every turn (lib/store/member/maintenance/describe-raft-for-dashboard.ts). For a running
-// cluster or a file it is inferred from reports and messages, and anything that cannot be inferred is undefined.
+// Each store member's Raft state at one moment. The simulator records it after every turn
+// (lib/store/member/maintenance/describe-raft-for-dashboard.ts). For a running cluster or a file it is inferred from
+// reports and messages, and anything that cannot be inferred is undefined.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { actorNameOf, formatNameList, isRemovalReason, machineOf } from '../../../../observability/history/story/index.js'
+import {
+  actorNameOf,
+  formatNameList,
+  isRemovalReason,
+  machineOf
+} from '../../../../observability/history/story/index.js'
 import {
   type ActorRecord,
   type DetailRecord,
@@ -21,7 +27,10 @@ export interface RaftMember {
   readonly term: number
   /** The leader's address, or empty if the member knows of no leader. */
   readonly leader: string
-  /** The member that this one voted for in its current term. It is empty if no vote was cast, and undefined if the vote is unknown. */
+  /**
+   * The member that this one voted for in its current term. It is empty if no vote was cast, and undefined if the vote
+   * is unknown.
+   */
   readonly vote: string | undefined
   /** The members that have granted their vote in this member's current campaign, including itself. */
   readonly votes: readonly string[]
@@ -64,7 +73,8 @@ export function raftMembersAt(history: ClusterHistory, us: number): RaftMember[]
     return detail === undefined ? [] : [memberFromDetails(store, detail)]
   })
   const votes = recorded.length === stores.length ? undefined : votesSentUntil(history, us)
-  const all = votes === undefined ? recorded : inferMembersAt(history, us).map(member => withInferredVotes(member, votes, us))
+  const all =
+    votes === undefined ? recorded : inferMembersAt(history, us).map(member => withInferredVotes(member, votes, us))
   return all.sort((a, b) => compareNatural(memberName(a.address), memberName(b.address)))
 }
 
@@ -75,17 +85,20 @@ export const raftMemberAt = (history: ClusterHistory, address: string, us: numbe
 export const termOfEntry = (member: RaftMember | undefined, index: number): number | undefined =>
   member?.details?.terms[member.details.terms.length - 1 - (member.logIndex - index)]
 
-const parsedVotesCache = new WeakMap<MessageRecord, readonly VoteMessage[]>() // The votes are cached because every frame needs them.
+// The votes are cached because every frame needs them.
+const parsedVotesCache = new WeakMap<MessageRecord, readonly VoteMessage[]>()
 
 export function votesIn(message: MessageRecord): readonly VoteMessage[] {
   const votes =
-    parsedVotesCache.get(message) ?? parseRaftSummary(message.text).flatMap(vote => (/vote/i.test(vote.type) ? [{ ...vote, message }] : []))
+    parsedVotesCache.get(message) ??
+    parseRaftSummary(message.text).flatMap(vote => (/vote/i.test(vote.type) ? [{ ...vote, message }] : []))
   parsedVotesCache.set(message, votes)
   return votes
 }
 
 /** Returns the most recent election messages that were sent up to the given time, in order of arrival. */
-export const votesSentUntil = (history: ClusterHistory, us: number): VoteMessage[] => history.votesBefore(us, votesMax).flatMap(votesIn)
+export const votesSentUntil = (history: ClusterHistory, us: number): VoteMessage[] =>
+  history.votesBefore(us, votesMax).flatMap(votesIn)
 
 export const isVoteRequest = ({ type }: RaftMessageSummary): boolean => type === 'preVote' || type === 'vote'
 
@@ -95,15 +108,26 @@ export const isVoteRequest = ({ type }: RaftMessageSummary): boolean => type ===
  */
 export function roundStartUs(history: ClusterHistory, { type, term, message: { from, sentUs } }: VoteMessage): number {
   if (history.detailAt(from, sentUs) !== undefined) return sentUs
-  const round = votesSentUntil(history, sentUs).filter(vote => vote.type === type && vote.term === term && vote.message.from === from)
+  const round = votesSentUntil(history, sentUs).filter(
+    vote => vote.type === type && vote.term === term && vote.message.from === from
+  )
   return Math.min(sentUs, ...round.map(({ message }) => message.sentUs).filter(us => us > sentUs - roundUsMax))
 }
 
 /** Returns the members whose granted votes had reached the candidate by the given time. */
-export const supportersOf = (votes: readonly VoteMessage[], { type, term, message }: VoteMessage, us: number): string[] =>
+export const supportersOf = (
+  votes: readonly VoteMessage[],
+  { type, term, message }: VoteMessage,
+  us: number
+): string[] =>
   votes
-    .filter(response => response.type === `${type}Response` && response.term === term && response.fields.granted === true)
-    .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
+    .filter(
+      response => response.type === `${type}Response` && response.term === term && response.fields.granted === true
+    )
+    .filter(
+      ({ message: { to, sentUs, atUs, isLost } }) =>
+        to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true
+    )
     .map(response => response.message.from)
 
 /**
@@ -116,7 +140,17 @@ export function isSplitVote(members: readonly RaftMember[]): boolean {
 }
 
 function memberFromDetails({ address, state }: ActorRecord, { facts, timeout }: DetailRecord): RaftMember {
-  const { role, term = 0, leader = '', vote = '', votes = '', logIndex = 0, commitIndex = 0, terms = '', isBound } = facts
+  const {
+    role,
+    term = 0,
+    leader = '',
+    vote = '',
+    votes = '',
+    logIndex = 0,
+    commitIndex = 0,
+    terms = '',
+    isBound
+  } = facts
   const splitTokens = (text: unknown): string[] => String(text).split(' ').filter(Boolean)
   return {
     address,
@@ -143,7 +177,9 @@ function withInferredVotes(member: InferredMember, votes: readonly VoteMessage[]
   const lastRequest = member.leader === '' && role !== 'recovering' ? sentVotes.findLast(isVoteRequest) : undefined
   const isCurrentTerm = lastRequest?.term === (lastRequest?.type === 'preVote' ? term + 1 : term)
   const activeRequest =
-    lastRequest !== undefined && isCurrentTerm && us - lastRequest.message.sentUs < campaignUsMax ? lastRequest : undefined
+    lastRequest !== undefined && isCurrentTerm && us - lastRequest.message.sentUs < campaignUsMax
+      ? lastRequest
+      : undefined
   return {
     ...member,
     role: activeRequest === undefined ? role : activeRequest.type === 'preVote' ? 'preCandidate' : 'candidate',

@@ -1,6 +1,8 @@
-// The model of the Raft ring at one moment: the members with their timers and logs, the messages in flight, and the leader.
+// The model of the Raft ring at one moment: the members with their timers and logs, the messages in flight, and the
+// leader.
 //
-// It depends only on the records, so stepping back needs no extra state. Anything that was not recorded is undefined, never guessed.
+// It depends only on the records, so stepping back needs no extra state. Anything that was not recorded is undefined,
+// never guessed.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
@@ -22,10 +24,17 @@ export interface Ring {
 
 export interface RingMember extends Omit<RaftMember, 'details'> {
   readonly name: string
-  /** The member's election timer. It is undefined if the member is the leader or is not running, or if the timer was not recorded. */
+  /**
+   * The member's election timer. It is undefined if the member is the leader or is not running, or if the timer was not
+   * recorded.
+   */
   readonly timer: { readonly sinceUs: number; readonly untilUs: number } | undefined
   /** The member's log entries near the ring's `lastIndex`. An entry's term is undefined if it is unknown. */
-  readonly entries: readonly { readonly index: number; readonly term: number | undefined; readonly isCommitted: boolean }[]
+  readonly entries: readonly {
+    readonly index: number
+    readonly term: number | undefined
+    readonly isCommitted: boolean
+  }[]
   /** The action that expires the member's election timer, or undefined if no timer is running. */
   readonly timeoutAction: Action | undefined
 }
@@ -43,7 +52,10 @@ export interface RingMessage
 
 const entriesMax = 12
 const messagesMax = 16
-/** A lost message stays visible for this long. Otherwise a message on a cut link, which has no flight time, would never be seen. */
+/**
+ * A lost message stays visible for this long. Otherwise a message on a cut link, which has no flight time, would never
+ * be seen.
+ */
 const lostVisibleUs = 400
 
 export function ringAt(history: ClusterHistory, us: number): Ring {
@@ -55,7 +67,10 @@ export function ringAt(history: ClusterHistory, us: number): Ring {
   const isMember = (name: string): boolean => members.some(({ address }) => address === name)
   const messages = history
     .messagesBetween(us - lostVisibleUs, us)
-    .filter(message => message.type === 'raft' && isMember(message.from) && isMember(message.to) && visibleUntilUs(message) > us)
+    .filter(
+      message =>
+        message.type === 'raft' && isMember(message.from) && isMember(message.to) && visibleUntilUs(message) > us
+    )
   return {
     headline: headlineOf(history, members, us),
     missingDataNote: hasDetails ? '' : 'Only the playground records the timers and the term of every entry.',
@@ -75,12 +90,18 @@ function headlineOf(history: ClusterHistory, members: readonly RaftMember[], us:
   }
   const voters = members.filter(({ role }) => role !== 'learner')
   const count = voters.filter(({ state }) => state === 'running').length
-  if (count > 0 && count * 2 <= voters.length) return `No leader can be elected: ${count} of ${voters.length} members is not a majority.`
-  const candidates = running.filter(({ role }) => role === 'candidate' || role === 'preCandidate').map(({ address }) => address)
-  if (isSplitVote(members)) return `Split vote in term ${running[0]?.term}: ${memberNames(candidates)} each have only their own vote.`
+  if (count > 0 && count * 2 <= voters.length)
+    return `No leader can be elected: ${count} of ${voters.length} members is not a majority.`
+  const candidates = running
+    .filter(({ role }) => role === 'candidate' || role === 'preCandidate')
+    .map(({ address }) => address)
+  if (isSplitVote(members))
+    return `Split vote in term ${running[0]?.term}: ${memberNames(candidates)} each have only their own vote.`
   if (candidates.length > 0)
     return `There is no leader: ${memberNames(candidates)} ${candidates.length === 1 ? 'is' : 'are'} asking for votes.`
-  const silent = members.find(({ address, state }) => state !== 'running' && running.some(({ leader }) => leader === address))
+  const silent = members.find(
+    ({ address, state }) => state !== 'running' && running.some(({ leader }) => leader === address)
+  )
   if (silent === undefined) return 'There is no leader.'
   return `There is no leader: ${memberName(silent.address)} is ${silent.state}, and the others are still waiting for its heartbeat.`
 }
@@ -121,7 +142,9 @@ function termAt(member: RaftMember, index: number, spans: readonly TermSpan[]): 
   const { address, term, role, commitIndex, details } = member
   if (details !== undefined) return termOfEntry(member, index)
   const isOwn = (span: TermSpan): boolean => role === 'leader' && span.leader === address && span.term === term
-  return spans.find(span => index >= span.firstIndex && (isOwn(span) || index <= Math.min(commitIndex, span.commitIndex)))?.term
+  return spans.find(
+    span => index >= span.firstIndex && (isOwn(span) || index <= Math.min(commitIndex, span.commitIndex))
+  )?.term
 }
 
 const clampedRatio = (part: number, whole: number): number => (whole <= 0 ? 1 : Math.max(0, Math.min(1, part / whole)))
@@ -145,10 +168,15 @@ function toRingMember(member: RaftMember, firstIndex: number, spans: readonly Te
 const visibleUntilUs = ({ atUs, isLost }: MessageRecord): number => (isLost === true ? atUs + lostVisibleUs : atUs)
 
 /** Returns the time at which the user dropped the message, or undefined if the user did not drop it. */
-export function droppedUs(history: ClusterHistory, { from, to, sentUs, atUs, isLost }: MessageRecord): number | undefined {
+export function droppedUs(
+  history: ClusterHistory,
+  { from, to, sentUs, atUs, isLost }: MessageRecord
+): number | undefined {
   if (isLost !== true) return undefined
   const isDrop = (targets: readonly string[]): boolean => targets[0] === from && targets[1] === to
-  return history.eventsBetween(sentUs, atUs).find(event => event.what === 'deed' && event.deed === 'drop' && isDrop(event.targets))?.atUs
+  return history
+    .eventsBetween(sentUs, atUs)
+    .find(event => event.what === 'deed' && event.deed === 'drop' && isDrop(event.targets))?.atUs
 }
 
 function toRingMessage(history: ClusterHistory, message: MessageRecord, us: number): RingMessage {
@@ -156,7 +184,8 @@ function toRingMessage(history: ClusterHistory, message: MessageRecord, us: numb
   const { kind, label } = describeRaftMessage(history, message)
   const stopsUs = droppedUs(history, message) ?? atUs
   const state = us < stopsUs ? 'flying' : 'lost'
-  const progress = isLost === true && atUs === sentUs ? 0.5 : clampedRatio(Math.min(us, stopsUs) - sentUs, atUs - sentUs)
+  const progress =
+    isLost === true && atUs === sentUs ? 0.5 : clampedRatio(Math.min(us, stopsUs) - sentUs, atUs - sentUs)
   const dropAction = state === 'flying' ? ({ action: 'drop', targets: [from, to], message: id } as const) : undefined
   return { id, from, to, sentUs, atUs, kind, label, state, progress, dropAction }
 }

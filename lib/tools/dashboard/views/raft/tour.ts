@@ -1,13 +1,22 @@
-// The playground's guided tour. The leader loses power and another member wins the election. The user then rewinds and causes a split vote,
-// which random timeouts resolve.
+// The playground's guided tour. The leader loses power and another member wins the election. The user then rewinds and
+// causes a split vote, which random timeouts resolve.
 //
-// Each stop is found in the records, so the tour works for any seed. The split vote is certain: two members with equal logs that time out
-// together grant each other's pre-vote, and links preserve order, so each becomes a candidate before the other's vote request arrives.
+// Each stop is found in the records, so the tour works for any seed. The split vote is certain: two members with equal
+// logs that time out together grant each other's pre-vote, and links preserve order, so each becomes a candidate before
+// the other's vote request arrives.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { formatDurationUs, machineOf } from '../../../../observability/history/story/index.js'
 import type { Action } from '../../actions/index.js'
-import { isSplitVote, memberName, memberNames, raftMembersAt, storesAt, supportersOf, votesSentUntil } from './raft-members.js'
+import {
+  isSplitVote,
+  memberName,
+  memberNames,
+  raftMembersAt,
+  storesAt,
+  supportersOf,
+  votesSentUntil
+} from './raft-members.js'
 
 export interface TourStop {
   readonly text: string
@@ -57,14 +66,23 @@ const chapterOrder = [undefined, 'silence', 'again', 'split', 'chance', 'return'
 const startupUs = 120_000
 /** The tour first pauses two heartbeats after startup. The prerecorded opening extends slightly beyond this time. */
 export const firstStopUs = 450_000
-/** This long after the power cut, all of the old leader's messages have arrived and no election timer has expired yet. */
+/**
+ * This long after the power cut, all of the old leader's messages have arrived and no election timer has expired yet.
+ */
 const silenceUs = 100_000
 /** This long after an election, the new leader's first entry has been replicated. */
 const settledUs = 2_500
-/** If the event that a chapter waits for does not happen within this time, the user has done something else, and the tour ends. */
+/**
+ * If the event that a chapter waits for does not happen within this time, the user has done something else, and the
+ * tour ends.
+ */
 const chapterTimeoutUs = 3_000_000
 
-export function tourAt(history: ClusterHistory, us: number, { part, oldLeader = '', sinceUs = 0 }: TourProgress): TourStop {
+export function tourAt(
+  history: ClusterHistory,
+  us: number,
+  { part, oldLeader = '', sinceUs = 0 }: TourProgress
+): TourStop {
   const others = storesAt(history, us).flatMap(({ address }) => (address === oldLeader ? [] : [address]))
   const context = { history, us, oldLeader, sinceUs, others: others.sort() }
   const chapter =
@@ -77,9 +95,15 @@ export function tourAt(history: ClusterHistory, us: number, { part, oldLeader = 
           chance: randomTimeoutsChapter,
           return: restartChapter
         }[part](context)
-  const { stop, ...running } = chapter.pauseUs === undefined && us > sinceUs + chapterTimeoutUs ? divergedChapter(context) : chapter
+  const { stop, ...running } =
+    chapter.pauseUs === undefined && us > sinceUs + chapterTimeoutUs ? divergedChapter(context) : chapter
   const hasReachedStop = running.pauseUs !== undefined && us >= running.pauseUs
-  return { chapter: chapterOrder.indexOf(part) + 1, chapterCount: chapterOrder.length, ...running, ...(hasReachedStop ? stop : {}) }
+  return {
+    chapter: chapterOrder.indexOf(part) + 1,
+    chapterCount: chapterOrder.length,
+    ...running,
+    ...(hasReachedStop ? stop : {})
+  }
 }
 
 const leaderAt = (history: ClusterHistory, us: number): string | undefined =>
@@ -97,7 +121,11 @@ function heartbeatsChapter({ history, us, others }: TourContext): Chapter {
   const name = memberName(leader)
   const kill: Action = { action: 'kill', targets: [machineOf(leader)], power: true, stayDown: true }
   const text = `${name} is the leader. The other members' timers count down, and each message from ${name} resets them.`
-  const button: TourButton = { title: 'Cut its power', actions: [kill], progress: { part: 'silence', oldLeader: leader, sinceUs: us } }
+  const button: TourButton = {
+    title: 'Cut its power',
+    actions: [kill],
+    progress: { part: 'silence', oldLeader: leader, sinceUs: us }
+  }
   return {
     text,
     highlighted: [leader],
@@ -110,18 +138,31 @@ function heartbeatsChapter({ history, us, others }: TourContext): Chapter {
 /** Returns the first election that was won after the current chapter started. */
 function findElectionWin({ history, sinceUs, others }: TourContext) {
   const [won] = others
-    .flatMap(address => history.actorStates(address).filter(({ atUs, facts }) => atUs > sinceUs && facts.role === 'leader'))
+    .flatMap(address =>
+      history.actorStates(address).filter(({ atUs, facts }) => atUs > sinceUs && facts.role === 'leader')
+    )
     .sort((a, b) => a.atUs - b.atUs)
   if (won === undefined) return undefined
   const { address, atUs, facts } = won
   const votes = votesSentUntil(history, atUs)
   const request = votes.findLast(({ type, message }) => type === 'vote' && message.from === address)
   const first = votes.find(({ type, message }) => type === 'preVote' && message.sentUs > sinceUs)?.message
-  return { address, atUs, term: facts.term, first, voters: memberNames(request === undefined ? [] : supportersOf(votes, request, atUs)) }
+  return {
+    address,
+    atUs,
+    term: facts.term,
+    first,
+    voters: memberNames(request === undefined ? [] : supportersOf(votes, request, atUs))
+  }
 }
 
 /** Describes the current phase of the election. Returns undefined if no election timer has expired yet. */
-function describeCampaign({ history, us, oldLeader, sinceUs }: TourContext): Pick<Chapter, 'text' | 'highlighted'> | undefined {
+function describeCampaign({
+  history,
+  us,
+  oldLeader,
+  sinceUs
+}: TourContext): Pick<Chapter, 'text' | 'highlighted'> | undefined {
   const before = raftMembersAt(history, sinceUs)
   const members = raftMembersAt(history, us).filter(
     ({ address, role, term }, at) =>
@@ -131,9 +172,14 @@ function describeCampaign({ history, us, oldLeader, sinceUs }: TourContext): Pic
   const [first] = members
   if (first === undefined) return undefined
   const name = memberNames(highlighted)
-  if (first.role === 'leader') return { text: `${name} has won. Its first entry is committed once a majority has it.`, highlighted }
-  if (first.role === 'preCandidate') return { text: `${name} has timed out. It first asks whether it could win an election.`, highlighted }
-  return { text: `${name} could win, so it starts term ${first.term}, votes for itself, and needs one more vote.`, highlighted }
+  if (first.role === 'leader')
+    return { text: `${name} has won. Its first entry is committed once a majority has it.`, highlighted }
+  if (first.role === 'preCandidate')
+    return { text: `${name} has timed out. It first asks whether it could win an election.`, highlighted }
+  return {
+    text: `${name} could win, so it starts term ${first.term}, votes for itself, and needs one more vote.`,
+    highlighted
+  }
 }
 
 function leaderDownChapter(context: TourContext): Chapter {
@@ -146,7 +192,9 @@ function leaderDownChapter(context: TourContext): Chapter {
   const won = findElectionWin(context)
   if (won === undefined) return { ...running, pauseUs: undefined }
   const reason =
-    won.first?.from === won.address ? 'its timer expired first' : 'the first candidate got no votes, then its own timer expired'
+    won.first?.from === won.address
+      ? 'its timer expired first'
+      : 'the first candidate got no votes, then its own timer expired'
   const text = `${memberName(won.address)} won: ${reason}, and ${won.voters} voted for it. What if both timers expire together?`
   const rewindToUs = sinceUs + silenceUs
   const button: TourButton = {
@@ -178,13 +226,19 @@ function splitVoteChapter({ history, oldLeader, sinceUs, others }: TourContext):
     highlighted: others
   }
   const rejections = votesSentUntil(history, sinceUs + silenceUs / 2)
-    .filter(({ type, fields, message }) => type === 'voteResponse' && fields.granted !== true && message.sentUs > sinceUs)
+    .filter(
+      ({ type, fields, message }) => type === 'voteResponse' && fields.granted !== true && message.sentUs > sinceUs
+    )
     .map(({ message }) => message)
   const last = rejections[1]
   if (last === undefined || !isSplitVote(raftMembersAt(history, last.atUs))) return { ...running, pauseUs: undefined }
   const pauseUs = Math.floor((last.sentUs + last.atUs) / 2) // Pause while the second rejection is in flight.
   const text = 'The vote is split. Each member voted for itself, so neither has 2 of 3 votes. How is the tie broken?'
-  const button: TourButton = { title: 'Continue', actions: [], progress: { part: 'chance', oldLeader, sinceUs: pauseUs } }
+  const button: TourButton = {
+    title: 'Continue',
+    actions: [],
+    progress: { part: 'chance', oldLeader, sinceUs: pauseUs }
+  }
   return { ...running, pauseUs, stop: { text, highlighted: others, button } }
 }
 
@@ -211,7 +265,10 @@ function randomTimeoutsChapter(context: TourContext): Chapter {
 
 function restartChapter({ history, oldLeader, sinceUs }: TourContext): Chapter {
   const name = memberName(oldLeader)
-  const running = { text: `${name} reads its term and log from disk and waits to hear from a leader.`, highlighted: [oldLeader] }
+  const running = {
+    text: `${name} reads its term and log from disk and waits to hear from a leader.`,
+    highlighted: [oldLeader]
+  }
   const followerState = history
     .actorStates(oldLeader)
     .find(({ atUs, state, facts }) => atUs > sinceUs && state === 'running' && (facts.leader ?? '') !== '')

@@ -1,6 +1,8 @@
-// Explains why a pod is on its node, or is unscheduled, by running the scheduler's own code on the objects as they were then.
+// Explains why a pod is on its node, or is unscheduled, by running the scheduler's own code on the objects as they were
+// then.
 //
-// It sees the stored objects, not the scheduler's cache. If its result differs from the scheduler's decision, the explanation says so.
+// It sees the stored objects, not the scheduler's cache. If its result differs from the scheduler's decision, the
+// explanation says so.
 
 import type { Pod } from '../../../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../../kubernetes/object/index.js'
@@ -87,11 +89,16 @@ export function explainScheduling(history: ClusterHistory, key: string, us: numb
     const isOld = binding.atUs <= history.sinceUs
     return {
       ...base,
-      sentences: [isOld ? 'The pod was bound before the recording began.' : `The pod was created on ${node}, so no scheduler was involved.`]
+      sentences: [
+        isOld
+          ? 'The pod was bound before the recording began.'
+          : `The pod was created on ${node}, so no scheduler was involved.`
+      ]
     }
   }
   const other = otherScheduler(before)
-  if (other !== undefined) return { ...base, sentences: [`${other} bound the pod. The dashboard cannot explain its decisions.`] }
+  if (other !== undefined)
+    return { ...base, sentences: [`${other} bound the pod. The dashboard cannot explain its decisions.`] }
   let report = reportCache.get(binding)
   if (report === undefined) {
     const { explanation, nominated } = runScheduler(before, objectsStoredBefore(history, binding))
@@ -142,7 +149,8 @@ const feedScheduler = (scheduler: Scheduler, object: TracedObject): void =>
 function explainPendingPod(pod: TracedObject, stored: readonly ObjectRecord[]): SchedulingReport {
   const base = { boundUs: undefined, node: '', candidates: [], rows: [], others: [] }
   const other = otherScheduler(pod)
-  if (other !== undefined) return { ...base, sentences: [`The pod is waiting for ${other}, which is not the built-in scheduler.`] }
+  if (other !== undefined)
+    return { ...base, sentences: [`The pod is waiting for ${other}, which is not the built-in scheduler.`] }
   const { explanation, nominated } = runScheduler(pod, stored)
   const conditions: readonly any[] = pod.status?.conditions ?? []
   const conditionMessage = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False')?.message
@@ -155,25 +163,35 @@ function explainPendingPod(pod: TracedObject, stored: readonly ObjectRecord[]): 
   return {
     ...base,
     ...buildTable(explanation, ''),
-    sentences: [summary, ...preemption, ...(conditionMessage === undefined ? [] : [`The scheduler reported: ${conditionMessage}`])]
+    sentences: [
+      summary,
+      ...preemption,
+      ...(conditionMessage === undefined ? [] : [`The scheduler reported: ${conditionMessage}`])
+    ]
   }
 }
 
 // Explaining the chosen node --------------------------------------------------------------------------
 
-function explainChoice({ feasible, totals, plugins }: SchedulingExplanation, node: string, nominated: string): string[] {
+function explainChoice(
+  { feasible, totals, plugins }: SchedulingExplanation,
+  node: string,
+  nominated: string
+): string[] {
   const rejectionReasons = plugins.find(({ rejections }) => rejections.has(node))?.rejections.get(node)
   if (rejectionReasons !== undefined)
     return [
       `${node} was chosen, although the stored objects rule it out (${rejectionReasons.join(', ')}): the scheduler's cache differed at the time.`
     ]
-  if (nominated === node) return [`Other pods were preempted on ${node} to make room, so the pod went there without scoring.`]
+  if (nominated === node)
+    return [`Other pods were preempted on ${node} to make room, so the pod went there without scoring.`]
   if (feasible.length === 1) return [`The pod fit only on ${node}.`]
   const chosenScore = totals.get(node) ?? 0
   const rivals = feasible.filter(name => name !== node).map(name => ({ name, total: totals.get(name) as number }))
   const best = rivals.reduce((a, b) => (b.total > a.total ? b : a))
   const tiedNodes = rivals.flatMap(({ name, total }) => (total === chosenScore ? [name] : []))
-  if (best.total < chosenScore) return [`${node} won with ${chosenScore} points, ${chosenScore - best.total} more than ${best.name}.`]
+  if (best.total < chosenScore)
+    return [`${node} won with ${chosenScore} points, ${chosenScore - best.total} more than ${best.name}.`]
   if (best.total === chosenScore)
     return [`${formatNameList([node, ...tiedNodes])} had ${chosenScore} points each, so the choice was random.`]
   const reason =
@@ -211,7 +229,9 @@ function buildTable(
         reasons: rejections.get(node) ?? [],
         points: points.get(node)
       }))
-      const isDecisive = cells.some(({ passes, points: cellPoints }) => passes !== cells[0]?.passes || cellPoints !== cells[0]?.points)
+      const isDecisive = cells.some(
+        ({ passes, points: cellPoints }) => passes !== cells[0]?.passes || cellPoints !== cells[0]?.points
+      )
       return { name, description: getOwn(pluginDescriptions, name) ?? '', cells, isDecisive }
     })
   return { candidates, rows, others: summarizeOtherNodes(order.slice(candidatesMax), plugins) }
@@ -248,8 +268,11 @@ export function recentlyScheduledPods(history: ClusterHistory, us: number): Sche
   for (const { key, object } of history.objectRecordsAt(us, 'pods/')) {
     if (object === null || object.status?.phase === 'Succeeded' || object.status?.phase === 'Failed') continue
     const node = nodeOf(object)
-    const boundUs = node === '' ? undefined : history.objectVersions(key).find(version => nodeOf(version.object) !== '')?.atUs
+    const boundUs =
+      node === '' ? undefined : history.objectVersions(key).find(version => nodeOf(version.object) !== '')?.atUs
     found.push({ key, name: object.metadata.name, boundUs, node })
   }
-  return found.sort((a, b) => (b.boundUs ?? Number.POSITIVE_INFINITY) - (a.boundUs ?? Number.POSITIVE_INFINITY) || 0).slice(0, scheduledMax)
+  return found
+    .sort((a, b) => (b.boundUs ?? Number.POSITIVE_INFINITY) - (a.boundUs ?? Number.POSITIVE_INFINITY) || 0)
+    .slice(0, scheduledMax)
 }

@@ -19,7 +19,15 @@ export function actorRows(states: readonly ActorRecord[], fromUs: number, toUs: 
     previousFacts = facts
     if (now.atUs < fromUs || (changes.length === 0 && (event === 'changes' || event === 'starts'))) continue
     const { address, atUs, reason } = now
-    rows.push({ what: 'actor', key: `${address} ${index}`, atUs, address, event, text: event === 'down' ? reason : '', changes })
+    rows.push({
+      what: 'actor',
+      key: `${address} ${index}`,
+      atUs,
+      address,
+      event,
+      text: event === 'down' ? reason : '',
+      changes
+    })
   }
   return rows
 }

@@ -1,6 +1,7 @@
 // Shortens a sequence diagram: joins the messages of a broadcast, and folds repeated messages into one row.
 //
-// Guarantee: no message is dropped. A message is never folded if it is delayed, changes its receiver's state or is among the last rows.
+// Guarantee: no message is dropped. A message is never folded if it is delayed, changes its receiver's state or is
+// among the last rows.
 
 import type { FoldRow, MessageRow, SequenceRow } from './rows.js'
 
@@ -36,7 +37,8 @@ export function foldRepeats(rows: readonly SequenceRow[]): SequenceRow[] {
       continue
     }
     const [first, second] = run
-    if (first !== undefined) result.push(second ? { what: 'fold', key: `fold ${run.at(-1)?.key}`, atUs: first.atUs, rows: run } : first)
+    if (first !== undefined)
+      result.push(second ? { what: 'fold', key: `fold ${run.at(-1)?.key}`, atUs: first.atUs, rows: run } : first)
     run = []
     result.push(row)
   }
@@ -66,8 +68,8 @@ function findFoldableRows(rows: readonly SequenceRow[]): Set<MessageRow> {
 }
 
 /**
- * A message is a repeat if an equal one came before. As long as no state changes, numbers may differ too, because heartbeats often carry a
- * counter or a time.
+ * A message is a repeat if an equal one came before. As long as no state changes, numbers may differ too, because
+ * heartbeats often carry a counter or a time.
  */
 function findRepeats(rows: readonly SequenceRow[]): Set<MessageRow> {
   const repeats = new Set<MessageRow>()
@@ -87,7 +89,10 @@ function findRepeats(rows: readonly SequenceRow[]): Set<MessageRow> {
 }
 
 /** Counts a fold's messages by type, including responses, and those that were lost. */
-export function countFoldedMessages({ rows }: FoldRow): { readonly types: ReadonlyMap<string, number>; readonly lost: number } {
+export function countFoldedMessages({ rows }: FoldRow): {
+  readonly types: ReadonlyMap<string, number>
+  readonly lost: number
+} {
   const types = new Map<string, number>()
   for (const { type, to } of rows) types.set(type, (types.get(type) ?? 0) + to.length)
   return { types, lost: rows.reduce((sum, { to }) => sum + to.filter(({ isLost }) => isLost).length, 0) }

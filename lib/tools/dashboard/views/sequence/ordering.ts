@@ -20,13 +20,20 @@ interface TimedRow {
   readonly message?: MessageRecord
 }
 
-/** A state change is attributed to a message that arrived at most this long before. This allows for the time that a save takes. */
+/**
+ * A state change is attributed to a message that arrived at most this long before. This allows for the time that a save
+ * takes.
+ */
 const effectUsMax = 50_000
 /** A message is delayed if it takes this many times as long as the median message, and at least `delayUsMin`. */
 const delayFactor = 10
 const delayUsMin = 10_000
 
-export function orderedRows(history: ClusterHistory, messages: readonly MessageRecord[], others: readonly (ActorRow | FaultRow)[]) {
+export function orderedRows(
+  history: ClusterHistory,
+  messages: readonly MessageRecord[],
+  others: readonly (ActorRow | FaultRow)[]
+) {
   const entries = positionRows(messages, others)
   for (const message of messages) {
     const row = messageRow(history, message)
@@ -36,11 +43,16 @@ export function orderedRows(history: ClusterHistory, messages: readonly MessageR
       entries.push({ us: message.atUs, rank: message.atUs > message.sentUs ? ranks.arrival : ranks.send, row, message })
   }
   entries.sort((a, b) => a.us - b.us || a.rank - b.rank || (a.message?.id ?? 0) - (b.message?.id ?? 0))
-  const flightTimesUs = Float64Array.from(messages.flatMap(({ atUs, sentUs, isLost }) => (isLost === true ? [] : [atUs - sentUs]))).sort()
+  const flightTimesUs = Float64Array.from(
+    messages.flatMap(({ atUs, sentUs, isLost }) => (isLost === true ? [] : [atUs - sentUs]))
+  ).sort()
   return rowsOf(entries, Math.max(delayUsMin, delayFactor * (flightTimesUs[(flightTimesUs.length - 1) >> 1] ?? 0)))
 }
 
-function messageRow(history: ClusterHistory, { id, cause, from, to, kind, type, text, sentUs, isLost }: MessageRecord): MessageRow {
+function messageRow(
+  history: ClusterHistory,
+  { id, cause, from, to, kind, type, text, sentUs, isLost }: MessageRecord
+): MessageRow {
   const role = kind === 'answer' ? 'response' : kind === 'failure' ? 'error' : 'request'
   return {
     what: 'message',
@@ -66,7 +78,9 @@ function positionRows(messages: readonly MessageRecord[], rows: readonly (ActorR
     addToMultimap(sends, from, sentUs)
     if (isLost !== true) addToMultimap(arrivals, to, atUs)
   }
-  const [arrivedUs, sentUs] = [arrivals, sends].map(all => new Map([...all].map(([address, times]) => [address, new Set(times)])))
+  const [arrivedUs, sentUs] = [arrivals, sends].map(
+    all => new Map([...all].map(([address, times]) => [address, new Set(times)]))
+  )
   const latest = new Map<string, TimedRow>()
   const crashes = new Map<number, number>()
   const entries = rows.flatMap((row): TimedRow[] => {
@@ -79,19 +93,22 @@ function positionRows(messages: readonly MessageRecord[], rows: readonly (ActorR
     const us = isExact ? atUs : batchEndUs(arrivedUs?.get(address), atUs)
     const ownEntry = { us, rank: isTurn ? ranks.change : isStop ? ranks.stop : ranks.start, row }
     const before = latest.get(address)
-    const entry = before !== undefined && (before.us - us || before.rank - ownEntry.rank) > 0 ? { ...before, row } : ownEntry
+    const entry =
+      before !== undefined && (before.us - us || before.rank - ownEntry.rank) > 0 ? { ...before, row } : ownEntry
     latest.set(address, entry)
     if (isStop) crashes.set(atUs, Math.min(entry.us, crashes.get(atUs) ?? entry.us))
     return [entry]
   })
   for (const row of rows)
-    if (row.what === 'fault') entries.push({ us: crashes.get(row.atUs) ?? row.atUs, rank: row.isHarm ? ranks.fault : ranks.healing, row })
+    if (row.what === 'fault')
+      entries.push({ us: crashes.get(row.atUs) ?? row.atUs, rank: row.isHarm ? ranks.fault : ranks.healing, row })
   return entries
 }
 
 function batchEndUs(arrivals: ReadonlySet<number> | undefined, startUs: number): number {
   let endUs = startUs
-  for (let us = startUs; us <= Math.min(endUs + turnUsMax, startUs + batchUsMax); us++) if (arrivals?.has(us) === true) endUs = us
+  for (let us = startUs; us <= Math.min(endUs + turnUsMax, startUs + batchUsMax); us++)
+    if (arrivals?.has(us) === true) endUs = us
   return endUs
 }
 
@@ -100,7 +117,10 @@ function rowsOf(entries: readonly TimedRow[], delayedUs: number): SequenceRow[] 
   const sentAt = new Map<MessageRecord, number>()
   const actedAt = new Map<string, number>() // The last row in which each actor sent a message or changed.
   const startedAt = new Map<string, number>()
-  const arrived = new Map<string, { readonly us: number; readonly sent: number; readonly at: number; readonly note?: ActorRow }>()
+  const arrived = new Map<
+    string,
+    { readonly us: number; readonly sent: number; readonly at: number; readonly note?: ActorRow }
+  >()
   for (const [at, { us, row, message }] of entries.entries()) {
     const sent = message && sentAt.get(message)
     rows.push(sent === undefined ? row : undefined)

@@ -26,7 +26,9 @@ export function factChanges(before: Facts, after: Facts): FactChange[] {
   })
 }
 
-const namesIn = (before: Fields, after: Fields): string[] => [...new Set([...Object.keys(after), ...Object.keys(before)])]
+const namesIn = (before: Fields, after: Fields): string[] => [
+  ...new Set([...Object.keys(after), ...Object.keys(before)])
+]
 
 /** Arrays and objects are recorded as JSON. */
 function parseFact(value: unknown): unknown {
@@ -38,9 +40,11 @@ function parseFact(value: unknown): unknown {
   }
 }
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const textOf = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : JSON.stringify(value))
+const textOf = (value: unknown): string | undefined =>
+  typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
 
 const truncate = (text: string | undefined): string | undefined =>
   text !== undefined && text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
@@ -51,7 +55,9 @@ function changesOf(name: string, before: unknown, after: unknown, depth: number)
   if (old === undefined || now === undefined || Math.max(old.length, now.length) <= wholeLengthMax)
     return [{ name, before: truncate(old), after: truncate(now) }]
   if (depth > 0 && isFields(before) && isFields(after))
-    return namesIn(before, after).flatMap(key => changesOf(`${name}.${key}`, getOwn(before, key), getOwn(after, key), depth - 1))
+    return namesIn(before, after).flatMap(key =>
+      changesOf(`${name}.${key}`, getOwn(before, key), getOwn(after, key), depth - 1)
+    )
   return [Array.isArray(before) && Array.isArray(after) ? itemsChange(name, before, after) : textChange(name, old, now)]
 }
 
@@ -70,7 +76,11 @@ function itemsChange(name: string, before: readonly unknown[], after: readonly u
   const last = Math.max(old.length, now.length) - end - 1
   const changedPart = (items: readonly string[]): string | undefined =>
     truncate(items.slice(start, items.length - end).join(', ') || undefined)
-  return { name: `${name}[${last > start ? `${start}…${last}` : start}]`, before: changedPart(old), after: changedPart(now) }
+  return {
+    name: `${name}[${last > start ? `${start}…${last}` : start}]`,
+    before: changedPart(old),
+    after: changedPart(now)
+  }
 }
 
 function textChange(name: string, before: string, after: string): FactChange {

@@ -1,6 +1,8 @@
-// The sequence diagram of a user's system: what happened up to a moment or a violation, spaced by order instead of time.
+// The sequence diagram of a user's system: what happened up to a moment or a violation, spaced by order instead of
+// time.
 //
-// Guarantee: it depends only on the records and the options. It has at most `rowsMax` rows, and reads a proportional number of records.
+// Guarantee: it depends only on the records and the options. It has at most `rowsMax` rows, and reads a proportional
+// number of records.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { formatNameList, isUserActor, machineOf, verdictAt } from '../../../../observability/history/story/index.js'
@@ -41,7 +43,10 @@ const statesPerRowMax = 2
  */
 const userKinds: ReadonlySet<string> = new Set(['tell', 'ask', 'answer', 'failure'])
 
-export function buildSequence(history: ClusterHistory, { untilUs, rowsMax, hiddenTypes, showsUnrelated }: SequenceOptions): Sequence {
+export function buildSequence(
+  history: ClusterHistory,
+  { untilUs, rowsMax, hiddenTypes, showsUnrelated }: SequenceOptions
+): Sequence {
   const verdict = verdictAt(history, untilUs)
   const endUs = verdict?.atUs ?? untilUs
   const fromUs = startUs(history, endUs, rowsMax)
@@ -53,7 +58,9 @@ export function buildSequence(history: ClusterHistory, { untilUs, rowsMax, hidde
   const all = foldRepeats(mergeBroadcasts(ordered.filter(row => row.what !== 'message' || !hiddenTypes.has(row.type))))
   const rows = all.slice(-rowsMax)
   return {
-    lanes: [...new Set(rows.flatMap(actorsOf))].sort((a, b) => compareNatural(machineOf(a), machineOf(b)) || compareNatural(a, b)),
+    lanes: [...new Set(rows.flatMap(actorsOf))].sort(
+      (a, b) => compareNatural(machineOf(a), machineOf(b)) || compareNatural(a, b)
+    ),
     rows,
     types: [...new Set(ordered.flatMap(row => (row.what === 'message' ? [row.type] : [])))].sort(),
     verdict,
@@ -68,7 +75,10 @@ function startUs(history: ClusterHistory, endUs: number, rowsMax: number): numbe
     const states = history.actorStates(last.address)
     return states[states.lastIndexOf(last) - rowsMax * statesPerRowMax]?.atUs ?? 0
   })
-  return statesUs.reduce((a, b) => Math.max(a, b), history.messages[history.messageCountAt(endUs) - rowsMax * messagesPerRowMax]?.atUs ?? 0)
+  return statesUs.reduce(
+    (a, b) => Math.max(a, b),
+    history.messages[history.messageCountAt(endUs) - rowsMax * messagesPerRowMax]?.atUs ?? 0
+  )
 }
 
 /** Returns everything except messages, in the order of time. */
@@ -78,7 +88,9 @@ function otherRows(history: ClusterHistory, fromUs: number, toUs: number): (Acto
     if (event.atUs < fromUs || event.atUs > toUs) return []
     if (event.what === 'deed') return [{ ...row, what: 'fault', text: event.text, isHarm: event.isHarm }]
     if (event.what !== 'note' || event.event !== 'log') return []
-    return [{ ...row, what: 'actor', address: event.address, event: 'logs', text: String(event.fields.text), changes: [] }]
+    return [
+      { ...row, what: 'actor', address: event.address, event: 'logs', text: String(event.fields.text), changes: [] }
+    ]
   })
   const states = history
     .actorsAt(toUs)

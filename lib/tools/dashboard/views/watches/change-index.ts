@@ -19,7 +19,10 @@ export interface WatchQuery {
   /** Whether the watch only tracks owners and deletions. It then receives few updates, but every deletion. */
   readonly isOwnershipOnly?: boolean
   readonly filterText: string
-  /** Whether the request predates the recording or was truncated. The watch may then select fewer objects than this query does. */
+  /**
+   * Whether the request predates the recording or was truncated. The watch may then select fewer objects than this
+   * query does.
+   */
   readonly isGuessed?: boolean
 }
 
@@ -53,7 +56,8 @@ export class ChangeIndex {
       addToMultimap(this.#byResource, resourceOf(object.kind), change)
       if (object.kind === 'Pod') addToMultimap(this.#byNode, object.spec?.nodeName ?? '', change)
     }
-    for (const changes of [...this.#byResource.values(), ...this.#byNode.values()]) changes.sort((a, b) => b.revision - a.revision)
+    for (const changes of [...this.#byResource.values(), ...this.#byNode.values()])
+      changes.sort((a, b) => b.revision - a.revision)
   }
 
   newestOf(resource: string): Change | undefined {
@@ -66,7 +70,10 @@ export class ChangeIndex {
   }
 
   /** Counts the matching changes after `revision`, and returns the time of the oldest. */
-  missedBy(query: WatchQuery, revision: number): { readonly behind: number; readonly behindSinceUs: number | undefined } {
+  missedBy(
+    query: WatchQuery,
+    revision: number
+  ): { readonly behind: number; readonly behindSinceUs: number | undefined } {
     const { node } = query
     const changes = node === undefined ? this.#byResource.get(query.resource) : this.#byNode.get(node)
     let behind = 0
@@ -82,7 +89,8 @@ export class ChangeIndex {
 }
 
 /** Kubernetes creates these objects itself, outside its own namespaces. */
-const builtIn = /^(Event\/.*|ConfigMap\/kube-root-ca\.crt|ServiceAccount\/default|(Service|Endpoints|EndpointSlice)\/kubernetes)$/
+const builtIn =
+  /^(Event\/.*|ConfigMap\/kube-root-ca\.crt|ServiceAccount\/default|(Service|Endpoints|EndpointSlice)\/kubernetes)$/
 const builtInGroup = /^(v1|[^.]+\/.*|.*\.k8s\.io\/.*)$/
 
 function isFromUser({ apiVersion, kind, metadata: { name, namespace } }: TracedObject): boolean {
@@ -95,10 +103,12 @@ const lastVersionBefore = (versions: readonly ObjectRecord[], until: ObjectRecor
 
 function matchesQuery({ namespace, labels, name, node, fields = [] }: WatchQuery, object: TracedObject): boolean {
   const { metadata, spec } = object
-  const valueAt = (path: readonly string[]): string => String(path.reduce((part: any, step) => part?.[step], object) ?? '')
+  const valueAt = (path: readonly string[]): string =>
+    String(path.reduce((part: any, step) => part?.[step], object) ?? '')
   if (fields.some(({ path, value, isEqual }) => (valueAt(path) === value) !== isEqual)) return false
   if (namespace !== '' && metadata.namespace !== namespace) return false
-  if (labels !== undefined && !matchesLabels(labels, metadata.labels as Record<string, string> | undefined)) return false
+  if (labels !== undefined && !matchesLabels(labels, metadata.labels as Record<string, string> | undefined))
+    return false
   return (name === undefined || name === metadata.name) && (node === undefined || node === (spec?.nodeName ?? ''))
 }
 

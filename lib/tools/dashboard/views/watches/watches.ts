@@ -4,7 +4,12 @@
 // until either end closes it or goes down. The closing message may be missing from the recording, so an actor's watch
 // that gets no bookmarks counts as closed.
 
-import { emptyFieldSelector, exactField, parseFieldSelector, parseLabelSelector } from '../../../../kubernetes/object/index.js'
+import {
+  emptyFieldSelector,
+  exactField,
+  parseFieldSelector,
+  parseLabelSelector
+} from '../../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { percentDecode } from '../../../../runtime/std/index.js'
 import {
@@ -17,9 +22,15 @@ import {
 import { ChangeIndex, type FieldTerm, resourceOf, type WatchQuery } from './change-index.js'
 
 export interface Watcher {
-  /** The watcher's actor address, or its user agent if it watches over HTTP. `from` is the address of the apiserver that serves it. */
+  /**
+   * The watcher's actor address, or its user agent if it watches over HTTP. `from` is the address of the apiserver that
+   * serves it.
+   */
   readonly actor: string
-  /** Whether the watcher is an HTTP client. Its revision is then the last one sent to it, which it may not have read yet. */
+  /**
+   * Whether the watcher is an HTTP client. Its revision is then the last one sent to it, which it may not have read
+   * yet.
+   */
   readonly isExternal: boolean
   readonly from: string
   /** The plural resource name, such as "pods". */
@@ -62,7 +73,9 @@ const httpTypes = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort']
 const silentUsMax = 150_000_000
 const stuckUs = 1_000_000
 
-/** Returns whether the watcher has been behind for too long. A brief lag is normal while a change is being delivered. */
+/**
+ * Returns whether the watcher has been behind for too long. A brief lag is normal while a change is being delivered.
+ */
 export const isStuck = ({ behindSinceUs }: Watcher, us: number): boolean => us - (behindSinceUs ?? us) > stuckUs
 
 export function watchesAt(history: ClusterHistory, us: number): WatchOverview {
@@ -73,7 +86,8 @@ export function watchesAt(history: ClusterHistory, us: number): WatchOverview {
     for (; (watchRecords[next]?.atUs ?? Number.POSITIVE_INFINITY) < message.atUs; next++)
       tracker.addExistingWatch(watchRecords[next] as WatchRecord)
     // An HTTP watch can be silent for a long time, so it counts as open until it is explicitly closed.
-    if (message.isLost !== true && (message.atUs > us - silentUsMax || httpTypes.has(message.type))) tracker.handleMessage(message)
+    if (message.isLost !== true && (message.atUs > us - silentUsMax || httpTypes.has(message.type)))
+      tracker.handleMessage(message)
   }
   for (; next < watchRecords.length; next++) tracker.addExistingWatch(watchRecords[next] as WatchRecord)
   const changes = new ChangeIndex(history, us)
@@ -106,7 +120,8 @@ export function watchesAt(history: ClusterHistory, us: number): WatchOverview {
  * messages are kept.
  */
 function keepLastBatches(messages: readonly MessageRecord[]): MessageRecord[] {
-  const last = new Map<string, Map<number, MessageRecord>>() // The keys are the watcher's address and then the stream number.
+  // The keys are the watcher's address and then the stream number.
+  const last = new Map<string, Map<number, MessageRecord>>()
   for (const message of messages) {
     const { kind, to, stream, isLost } = message
     if (kind !== 'items' || stream === undefined || isLost === true) continue
@@ -132,7 +147,10 @@ function latestWatchRecords(history: ClusterHistory, us: number): WatchRecord[] 
   return records.reverse()
 }
 
-/** Returns the time of the actor's last restart, or infinity if it is down. Returns 0 if the actor never restarted or is unknown. */
+/**
+ * Returns the time of the actor's last restart, or infinity if it is down. Returns 0 if the actor never restarted or is
+ * unknown.
+ */
 function runningSinceUs(history: ClusterHistory, address: string, us: number): number {
   const states = history.actorStates(address)
   let sinceUs = 0
@@ -144,7 +162,10 @@ function runningSinceUs(history: ClusterHistory, address: string, us: number): n
   return sinceUs
 }
 
-/** Groups the watchers by resource. Resources with a stuck watcher come first, and a brief lag does not change the order. */
+/**
+ * Groups the watchers by resource. Resources with a stuck watcher come first, and a brief lag does not change the
+ * order.
+ */
 function groupByResource(watchers: readonly Watcher[], changes: ChangeIndex, us: number): WatchedResource[] {
   const hasStuck = ({ watchers }: WatchedResource): boolean => watchers.some(watcher => isStuck(watcher, us))
   const groups = new Map<string, Watcher[]>()
@@ -153,7 +174,8 @@ function groupByResource(watchers: readonly Watcher[], changes: ChangeIndex, us:
     .map(([resource, group]) => {
       const newest = changes.newestOf(resource)
       const sorted = group.sort((a, b) => b.behind - a.behind || (a.actor < b.actor ? -1 : 1))
-      const isSystem = !changes.hasUserObjects(resource) && !group.some(watcher => watcher.isExternal || isStuck(watcher, us))
+      const isSystem =
+        !changes.hasUserObjects(resource) && !group.some(watcher => watcher.isExternal || isStuck(watcher, us))
       return { resource, revision: newest?.revision ?? 0, atUs: newest?.atUs ?? 0, isSystem, watchers: sorted }
     })
     .sort((a, b) => Number(hasStuck(b)) - Number(hasStuck(a)) || (a.resource < b.resource ? -1 : 1))
@@ -180,9 +202,13 @@ const lastNumber = /\d+$/
 class WatchStreamTracker {
   /** The last revision that each apiserver received from the store. */
   readonly servers = new Map<string, number>()
-  /** The streams by watcher, resource and filter. A watcher that repeats a request continues from its previous revision. */
+  /**
+   * The streams by watcher, resource and filter. A watcher that repeats a request continues from its previous revision.
+   */
   readonly #streams = new Map<string, Map<string, Map<string, WatchStream>>>()
-  /** A stream between actors is indexed by the ID of its request until it opens, and then by watcher and stream number. */
+  /**
+   * A stream between actors is indexed by the ID of its request until it opens, and then by watcher and stream number.
+   */
   readonly #byRequestId = new Map<number, WatchStream>()
   readonly #byStreamNumber = new Map<string, WatchStream>()
 
@@ -251,12 +277,28 @@ class WatchStreamTracker {
     if (streams.get(watchQuery.filterText) === stream) streams.delete(watchQuery.filterText)
   }
 
-  #handleOpen(actor: string, key: string, to: string, { text, atUs }: Pick<MessageRecord, 'text' | 'atUs'>): WatchStream | undefined {
+  #handleOpen(
+    actor: string,
+    key: string,
+    to: string,
+    { text, atUs }: Pick<MessageRecord, 'text' | 'atUs'>
+  ): WatchStream | undefined {
     const watchQuery = parseWatchQuery(text)
     if (watchQuery === undefined) return undefined
     const streams = this.#streamsFor(key, watchQuery.resource)
-    const revision = Math.max(streams.get(watchQuery.filterText)?.revision ?? 0, Number(/resourceVersion=(\d+)/.exec(text)?.[1] ?? 0))
-    const stream = { actor, isExternal: actor !== key, from: to, watchQuery, openedUs: atUs, lastEventUs: atUs, revision }
+    const revision = Math.max(
+      streams.get(watchQuery.filterText)?.revision ?? 0,
+      Number(/resourceVersion=(\d+)/.exec(text)?.[1] ?? 0)
+    )
+    const stream = {
+      actor,
+      isExternal: actor !== key,
+      from: to,
+      watchQuery,
+      openedUs: atUs,
+      lastEventUs: atUs,
+      revision
+    }
     streams.set(watchQuery.filterText, stream)
     return stream
   }
@@ -272,7 +314,15 @@ class WatchStreamTracker {
     const streams = this.#streamsFor(actor, resource)
     // The watch was opened before the recording started, so its query has to be guessed.
     if (streams.size === 0) {
-      const watchQuery = { resource, namespace: '', labels: undefined, node: undefined, name: undefined, filterText: '', isGuessed: true }
+      const watchQuery = {
+        resource,
+        namespace: '',
+        labels: undefined,
+        node: undefined,
+        name: undefined,
+        filterText: '',
+        isGuessed: true
+      }
       const stream = { actor, isExternal: false, from, watchQuery, openedUs: atUs, lastEventUs: atUs, revision: 0 }
       streams.set('', stream)
       if (number !== undefined) this.#byStreamNumber.set(`${actor} ${number}`, stream)
@@ -333,7 +383,10 @@ function advanceRevision(stream: WatchStream, revision: number, atUs: number): v
   stream.lastEventUs = atUs
 }
 
-/** Marks a stream's revision as unknown after a message whose content was not recorded, which happens while no dashboard is open. */
+/**
+ * Marks a stream's revision as unknown after a message whose content was not recorded, which happens while no dashboard
+ * is open.
+ */
 function markRevisionUnknown(stream: WatchStream, atUs: number): void {
   stream.revision = 0
   stream.lastEventUs = atUs
@@ -346,7 +399,11 @@ const queryCacheMax = 10_000
 function parseWatchQuery(text: string): WatchQuery | undefined {
   const [, namespace = '', resource, query = ''] = requestPattern.exec(text) ?? []
   // A long URL may be truncated before `watch=`, because clients sort their parameters.
-  if (resource === undefined || !(/\bwatch=(?:true|1)/.test(query) || (text.includes('…') && !query.includes('limit=')))) return undefined
+  if (
+    resource === undefined ||
+    !(/\bwatch=(?:true|1)/.test(query) || (text.includes('…') && !query.includes('limit=')))
+  )
+    return undefined
   const labelText = parameterOf(query, 'labelSelector')
   const fieldText = parameterOf(query, 'fieldSelector')
   const isOwnershipOnly = text.endsWith(ownershipOnlySuffix)
@@ -359,7 +416,12 @@ function parseWatchQuery(text: string): WatchQuery | undefined {
     ...parseSelectors(labelText, fieldText),
     isOwnershipOnly,
     isGuessed,
-    filterText: [namespace !== '' && `in ${namespace}`, labelText, fieldText, isOwnershipOnly && 'owners and deletions only']
+    filterText: [
+      namespace !== '' && `in ${namespace}`,
+      labelText,
+      fieldText,
+      isOwnershipOnly && 'owners and deletions only'
+    ]
       .filter(Boolean)
       .join(', ')
   }
@@ -368,7 +430,10 @@ function parseWatchQuery(text: string): WatchQuery | undefined {
   return watchQuery
 }
 
-export function parseSelectors(labelText: string, fieldText: string): Pick<WatchQuery, 'labels' | 'node' | 'name' | 'fields'> {
+export function parseSelectors(
+  labelText: string,
+  fieldText: string
+): Pick<WatchQuery, 'labels' | 'node' | 'name' | 'fields'> {
   const labels = labelText === '' ? undefined : parseLabelSelector(labelText)
   const parsed = parseFieldSelector(fieldText, { names: ['spec.nodeName', 'status.phase'], namespaced: true })
   const fields = parsed.ok ? parsed.selector : emptyFieldSelector

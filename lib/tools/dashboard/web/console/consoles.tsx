@@ -1,5 +1,5 @@
-// The log and terminal panes. They stay open when the view changes, and always show the present. Their code and styles are loaded on first
-// use.
+// The log and terminal panes. They stay open when the view changes, and always show the present. Their code and styles
+// are loaded on first use.
 
 import { signal, useSignal } from '@preact/signals'
 import type { DashboardState } from '../dashboard-state.js'
@@ -9,12 +9,15 @@ import type { ConsoleKind, ConsolePane } from './pane.js'
 const titles: Readonly<Record<ConsoleKind, string>> = { logs: 'Logs', terminal: 'Terminal' }
 const kinds = Object.keys(titles) as ConsoleKind[]
 const unavailableReasons = {
-  playground: 'Containers in the playground are simulated, so they have no logs and no shell. Use `kabuki up` to get both.',
+  playground:
+    'Containers in the playground are simulated, so they have no logs and no shell. Use `kabuki up` to get both.',
   file: 'A trace does not include logs or a terminal. Use the dashboard of a running cluster to get both.'
 }
 
 /** For each open console, the key of its pod and the button that opened it. */
-const openConsoles = signal<Partial<Record<ConsoleKind, { readonly name: string; readonly opener: HTMLElement } | undefined>>>({})
+const openConsoles = signal<
+  Partial<Record<ConsoleKind, { readonly name: string; readonly opener: HTMLElement } | undefined>>
+>({})
 const loadedPane = signal<typeof ConsolePane | undefined>(undefined)
 
 /** The buttons that open a pod's logs or terminal. `name` is the pod's key in the store. */
@@ -56,10 +59,18 @@ export function Consoles({ dashboard }: { readonly dashboard: DashboardState }) 
     if (entry === undefined) return []
     const close = (): void => {
       openConsoles.value = { ...openConsoles.value, [kind]: undefined }
-      requestAnimationFrame(() => entry.opener.focus()) // Wait a frame, because the button may be hidden until the pane has closed.
+      // Wait a frame, because the button may be hidden until the pane has closed.
+      requestAnimationFrame(() => entry.opener.focus())
     }
     return [
-      <LoadedPane key={`${kind} ${entry.name}`} dashboard={dashboard} kind={kind} title={titles[kind]} name={entry.name} close={close} />
+      <LoadedPane
+        key={`${kind} ${entry.name}`}
+        dashboard={dashboard}
+        kind={kind}
+        title={titles[kind]}
+        name={entry.name}
+        close={close}
+      />
     ]
   })
   return panes.length === 0 ? null : <div class="consoles">{panes}</div>

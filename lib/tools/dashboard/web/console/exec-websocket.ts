@@ -1,4 +1,5 @@
-// Connects a screen to a shell in a container, using the WebSocket protocol of `pods/exec`. Each message starts with its channel number.
+// Connects a screen to a shell in a container, using the WebSocket protocol of `pods/exec`. Each message starts with
+// its channel number.
 
 import { describeShellExit, parseErrorMessage } from '../../views/index.js'
 import type { ConsoleProps } from './pane.js'
@@ -13,8 +14,15 @@ const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io']
 const unsentBytesMax = 1 << 20
 const encoder = new TextEncoder()
 
-/** Opens a shell and returns a function that disconnects it. If the shell ends by itself, `onEnd` is called once with the reason. */
-export function openShell(target: ConsoleProps['target'], screen: TerminalScreen, onEnd: (text: string) => void): () => void {
+/**
+ * Opens a shell and returns a function that disconnects it. If the shell ends by itself, `onEnd` is called once with
+ * the reason.
+ */
+export function openShell(
+  target: ConsoleProps['target'],
+  screen: TerminalScreen,
+  onEnd: (text: string) => void
+): () => void {
   const url = new URL(`terminal?${new URLSearchParams(target)}`, location.href)
   const socket = new WebSocket(url.href.replace(/^http/, 'ws'), protocols)
   socket.binaryType = 'arraybuffer'
@@ -27,7 +35,8 @@ export function openShell(target: ConsoleProps['target'], screen: TerminalScreen
     message.set([channel])
     message.set(bytes, 1)
     if (socket.readyState === WebSocket.CONNECTING) queued.push(message)
-    else if (socket.bufferedAmount > unsentBytesMax) screen.notify('The program is not reading its input, so some was dropped.')
+    else if (socket.bufferedAmount > unsentBytesMax)
+      screen.notify('The program is not reading its input, so some was dropped.')
     else if (socket.readyState === WebSocket.OPEN) socket.send(message)
   }
   screen.connect({

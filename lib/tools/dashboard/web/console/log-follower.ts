@@ -53,7 +53,8 @@ export class LogFollower {
       const requested = this.#container
       const isFinal = !document.hidden && (await this.#read(requested.run))
       if (requested !== this.#container || this.#isStopped) continue
-      // The log of a running container should not end. If it does, the kubelet is gone or the status is stale, so we retry.
+      // The log of a running container should not end. If it does, the kubelet is gone or the status is stale, so we
+      // retry.
       const shouldRetry = !isFinal || (requested.isRunning && !this.#isPrevious)
       await new Promise<void>(resolve => {
         this.#wake = resolve

@@ -25,7 +25,11 @@ export function Logs({ target, container }: ConsoleProps) {
         </p>
         {(container.hasPrevious || isPrevious.value) && (
           <label>
-            <input type="checkbox" checked={isPrevious.value} onChange={event => (isPrevious.value = event.currentTarget.checked)} />{' '}
+            <input
+              type="checkbox"
+              checked={isPrevious.value}
+              onChange={event => (isPrevious.value = event.currentTarget.checked)}
+            />{' '}
             Previous run
           </label>
         )}
@@ -34,15 +38,25 @@ export function Logs({ target, container }: ConsoleProps) {
   )
 }
 
-function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; readonly empty: string; readonly resetBy: object }) {
+function Lines({
+  lines,
+  empty,
+  resetBy
+}: {
+  readonly lines: readonly LogLine[]
+  readonly empty: string
+  readonly resetBy: object
+}) {
   const box = useRef<HTMLDivElement>(null)
   const isFollowing = useSignal(true)
   const displayed = useRef(lines)
   const followedTop = useRef(0)
   // Check the position directly, because a scroll event fires a frame late and new lines may arrive before it.
-  const hasScrolledUp = (): boolean => box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
+  const hasScrolledUp = (): boolean =>
+    box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
   const shouldFollow = isFollowing.value && !hasScrolledUp()
-  // While the user is scrolled up, skip updates that drop lines from the top, because they would shift the text being read.
+  // While the user is scrolled up, skip updates that drop lines from the top, because they would shift the text being
+  // read.
   if (shouldFollow || lines.length === 0 || lines[0] === displayed.current[0]) displayed.current = lines
   const scrollToEnd = (): void => {
     if (box.current === null) return

@@ -1,4 +1,5 @@
-// The frame around a log or a terminal: the current pod, the container selector and the size. The dashboard's shortcuts are off inside it.
+// The frame around a log or a terminal: the current pod, the container selector and the size. The dashboard's shortcuts
+// are off inside it.
 
 import { useComputed, useSignal } from '@preact/signals'
 import { useRef } from 'preact/hooks'
@@ -38,12 +39,20 @@ export function ConsolePane({ dashboard, kind, title, name, close }: PaneProps) 
     if (event.key === 'Escape' && kind === 'logs') close()
   }
   return (
-    <section class={isLarge.value ? 'console console-large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={handleKeyDown}>
+    <section
+      class={isLarge.value ? 'console console-large' : 'console'}
+      aria-label={`${title} of ${target.pod}`}
+      onKeyDown={handleKeyDown}
+    >
       <div class="console-head">
         <h2 title={`${target.namespace}/${target.pod}`}>
           {title} <span class="soft">{target.pod}</span>
         </h2>
-        <select aria-label="Container" value={container.name} onChange={event => (selectedName.value = event.currentTarget.value)}>
+        <select
+          aria-label="Container"
+          value={container.name}
+          onChange={event => (selectedName.value = event.currentTarget.value)}
+        >
           {containers.map(item => (
             <option key={item.name} value={item.name}>
               {item.title}

@@ -1,4 +1,5 @@
-// A terminal that keeps a shell open in a container while it is shown. xterm.js is loaded when the first terminal opens.
+// A terminal that keeps a shell open in a container while it is shown. xterm.js is loaded when the first terminal
+// opens.
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
@@ -19,7 +20,8 @@ export function Terminal({ target, container }: ConsoleProps) {
       note.value = text
     }
     const created = import('./xterm-screen.js').then(
-      ({ TerminalScreen }) => (screen.value = box.current === null ? undefined : new TerminalScreen(box.current, notify)),
+      ({ TerminalScreen }) =>
+        (screen.value = box.current === null ? undefined : new TerminalScreen(box.current, notify)),
       () => void notify('The terminal could not be loaded. Reload the page.')
     )
     return () => void created.then(instance => instance?.dispose())
@@ -42,10 +44,17 @@ export function Terminal({ target, container }: ConsoleProps) {
     isScreenReaderMode.value = !isScreenReaderMode.value
     screen.value?.setScreenReaderMode(isScreenReaderMode.value)
   }
-  const stopped = container.isRunning ? '' : `Container ${container.state}.${hasRun.current ? '' : ' A shell will open when it starts.'}`
+  const stopped = container.isRunning
+    ? ''
+    : `Container ${container.state}.${hasRun.current ? '' : ' A shell will open when it starts.'}`
   return (
     <>
-      <button type="button" class="console-for-readers" aria-pressed={isScreenReaderMode.value} onClick={toggleScreenReaderMode}>
+      <button
+        type="button"
+        class="console-for-readers"
+        aria-pressed={isScreenReaderMode.value}
+        onClick={toggleScreenReaderMode}
+      >
         Screen reader mode
       </button>
       <div class="console-body console-screen" ref={box} />

@@ -1,6 +1,7 @@
 // Wraps xterm.js so that it fills its box and uses the dashboard's colours.
 //
-// Output can only draw characters: it cannot create links, or change the clipboard or the title. The buffer of undrawn output is bounded.
+// Output can only draw characters: it cannot create links, or change the clipboard or the title. The buffer of undrawn
+// output is bounded.
 
 import { effect } from '@preact/signals'
 import { FitAddon } from '@xterm/addon-fit'
@@ -14,11 +15,15 @@ export interface ScreenListener {
 }
 
 const scrollbackLinesMax = 5_000
-/** A WebSocket has no backpressure. Beyond this limit the oldest output is dropped, so that Ctrl-C visibly takes effect soon. */
+/**
+ * A WebSocket has no backpressure. Beyond this limit the oldest output is dropped, so that Ctrl-C visibly takes effect
+ * soon.
+ */
 const pendingBytesMax = 1 << 20
 /** Operating System Commands for titles, links and the clipboard. */
 const ignoredCommands = [0, 1, 2, 8, 52]
-const contrastMin = 4.5 // Enforce the WCAG AA contrast ratio, because programs choose their colours for a black background.
+// Enforce the WCAG AA contrast ratio, because programs choose their colours for a black background.
+const contrastMin = 4.5
 const encoder = new TextEncoder()
 
 export class TerminalScreen {
@@ -33,7 +38,12 @@ export class TerminalScreen {
   constructor(box: HTMLElement, notify: (text: string) => void) {
     this.notify = notify
     const { fontFamily } = getComputedStyle(box)
-    const terminal = new Terminal({ fontFamily, fontSize: 13, scrollback: scrollbackLinesMax, minimumContrastRatio: contrastMin })
+    const terminal = new Terminal({
+      fontFamily,
+      fontSize: 13,
+      scrollback: scrollbackLinesMax,
+      minimumContrastRatio: contrastMin
+    })
     this.#terminal = terminal
     for (const command of ignoredCommands) terminal.parser.registerOscHandler(command, () => true)
     terminal.attachCustomKeyEventHandler(event => this.#handlesKey(event))
@@ -51,7 +61,10 @@ export class TerminalScreen {
     terminal.focus()
   }
 
-  /** Sets the listener for input and resizing. Passing undefined disconnects it and gives the Tab key back to the browser. */
+  /**
+   * Sets the listener for input and resizing. Passing undefined disconnects it and gives the Tab key back to the
+   * browser.
+   */
   connect(listener: ScreenListener | undefined): void {
     this.#listener = listener
     listener?.resized(this.#terminal.cols, this.#terminal.rows)
@@ -64,7 +77,8 @@ export class TerminalScreen {
       let dropCount = 0
       while (this.#pendingBytes > pendingBytesMax / 2 && dropCount < this.#pending.length - 1)
         this.#pendingBytes -= this.#pending[dropCount++]?.length ?? 0
-      if (this.#pending.splice(0, dropCount).length > 0) this.notify('Output arrived too fast to display, so some was dropped.')
+      if (this.#pending.splice(0, dropCount).length > 0)
+        this.notify('Output arrived too fast to display, so some was dropped.')
     }
     if (!this.#isWriting) this.#drain()
   }
@@ -89,7 +103,8 @@ export class TerminalScreen {
     const chunks = this.#pending.splice(0)
     this.#pendingBytes = 0
     this.#isWriting = chunks.length > 0
-    for (const [at, chunk] of chunks.entries()) this.#terminal.write(chunk, at === chunks.length - 1 ? () => this.#drain() : undefined)
+    for (const [at, chunk] of chunks.entries())
+      this.#terminal.write(chunk, at === chunks.length - 1 ? () => this.#drain() : undefined)
   }
 
   /** Returns whether the terminal handles the key. Otherwise the browser's default action applies. */

@@ -1,7 +1,11 @@
-// xterm.js writes `<style>` elements and `style` attributes and supports no nonce, so the Content-Security-Policy would block it. While a
-// terminal is open, this module redirects those writes to the CSS Object Model, which only scripts can use. The policy stays strict.
+// xterm.js writes `<style>` elements and `style` attributes and supports no nonce, so the Content-Security-Policy would
+// block it. While a terminal is open, this module redirects those writes to the CSS Object Model, which only scripts
+// can use. The policy stays strict.
 
-/** Installs the redirection and returns a function that removes it. Preact is not affected, because it uses `createElementNS`. */
+/**
+ * Installs the redirection and returns a function that removes it. Preact is not affected, because it uses
+ * `createElementNS`.
+ */
 export function allowXtermStyles(): () => void {
   const sheets: CSSStyleSheet[] = []
   const createElement = (name: string): HTMLElement => {

@@ -1,5 +1,5 @@
-// Builds a kustomization without kubectl, as far as released uses need that. It gives kustomize's objects, in the order in
-// which they are listed, or reports what it did not do. Do not extend it: anything else is for `kubectl kustomize`.
+// Builds a kustomization without kubectl, as far as released uses need that. It gives kustomize's objects, in the order
+// in which they are listed, or reports what it did not do. Do not extend it: anything else is for `kubectl kustomize`.
 
 import { existsSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -25,7 +25,9 @@ export const onlyListsResources = (file: string): boolean =>
 export function buildKustomization(file: string, context: BuildContext): Manifest[] {
   const resources = build(file, context, nestingMax)
   // Whether kustomize fills in such a namespace depends on which transformers have touched the account.
-  const accounts = resources.filter(({ object, base }) => object.kind === 'ServiceAccount' && object !== base && object.metadata.namespace)
+  const accounts = resources.filter(
+    ({ object, base }) => object.kind === 'ServiceAccount' && object !== base && object.metadata.namespace
+  )
   for (const subject of resources.flatMap(({ object }) => object.subjects ?? []))
     if (!subject?.namespace && accounts.some(({ object }) => object.metadata.name === subject?.name))
       context.report('layout', needsKubectl({ file }, `binds ${subject.name} without its namespace`))
@@ -37,14 +39,25 @@ function build(file: string, context: BuildContext, depthLeft: number): readonly
   const [fields] = readYamlFile(file)
   if (fields === undefined) return []
   const layer: Layer = { ...context, file, fields }
-  const listed = [fields.bases ?? [], fields.resources ?? []].flat().flatMap(entry => readResource(String(entry), layer, depthLeft))
+  const listed = [fields.bases ?? [], fields.resources ?? []]
+    .flat()
+    .flatMap(entry => readResource(String(entry), layer, depthLeft))
   const generated = runGenerators(listed, layer)
   const isPlain = generated.every(isPlainObject)
-  const unsupported = namesOf(fields).filter(name => !supportedFields.includes(name) && !(isPlain && metadataFields.includes(name)))
+  const unsupported = namesOf(fields).filter(
+    name => !supportedFields.includes(name) && !(isPlain && metadataFields.includes(name))
+  )
   if (unsupported.length > 0) layer.report('transforms', needsKubectl(layer, `sets ${unsupported.join(', ')}`))
   // This is the order of kustomize's transformers.
-  const moved = setNamespace(applyPatches(applyPatches(generated, layer, 'patchesStrategicMerge'), layer, 'patches'), layer)
-  const resources = applyPatches(isPlain ? moved.map(resource => setMetadata(resource, layer)) : moved, layer, 'patchesJson6902')
+  const moved = setNamespace(
+    applyPatches(applyPatches(generated, layer, 'patchesStrategicMerge'), layer, 'patches'),
+    layer
+  )
+  const resources = applyPatches(
+    isPlain ? moved.map(resource => setMetadata(resource, layer)) : moved,
+    layer,
+    'patchesJson6902'
+  )
   for (const stage of [generated, resources]) reportRepeats(stage, layer)
   return resources
 }
@@ -63,12 +76,16 @@ function readResource(entry: string, layer: Layer, depthLeft: number): readonly 
   const path = join(dirname(file), entry)
   if (!existsSync(path)) {
     const isRemote = /^(\w+:\/\/|git@|github\.com\/)/.test(entry)
-    report('missing-files', isRemote ? needsKubectl(layer, `lists ${entry}`) : `${file} lists ${entry}, which does not exist`)
+    report(
+      'missing-files',
+      isRemote ? needsKubectl(layer, `lists ${entry}`) : `${file} lists ${entry}, which does not exist`
+    )
     return []
   }
   const nested = isFolder(path) ? findKustomization(path) : isKustomization(path) ? path : undefined
   if (nested !== undefined) return build(nested, layer, depthLeft - 1)
   if (isFolder(path)) report('layout', `${file} lists the folder ${entry}, which has no kustomization`)
-  else if (relative(dirname(file), path).startsWith('..')) report('layout', `${file} lists the file ${entry}, which is outside its folder`)
+  else if (relative(dirname(file), path).startsWith('..'))
+    report('layout', `${file} lists the file ${entry}, which is outside its folder`)
   return layer.readPlain(path).map(manifest => ({ ...manifest, base: manifest.object, formerIds: [] }))
 }

@@ -4,7 +4,8 @@ import type { Manifest, ManifestObject } from '../../index.js'
 
 /**
  * The differences from kustomize that a caller accepts with a notice. Each includes the earlier ones.
- * - `layout`: repeated objects, a folder without a kustomization, a file outside the root, and generated names without a hash.
+ * - `layout`: repeated objects, a folder without a kustomization, a file outside the root, and generated names without
+ *   a hash.
  * - `transforms`: a field or a patch that was not applied.
  * - `missing-files`: a resource or a patch that is missing, remote or incomplete.
  */

@@ -28,27 +28,43 @@ export function runGenerators(listed: readonly Resource[], layer: Layer): readon
       try {
         resources = generate(resources, kind, generator, layer)
       } catch (error) {
-        layer.report('transforms', `${layer.file} cannot generate ${kind} ${generator.name}: ${(error as Error).message}`)
+        layer.report(
+          'transforms',
+          `${layer.file} cannot generate ${kind} ${generator.name}: ${(error as Error).message}`
+        )
       }
     }
   return resources
 }
 
-function generate(resources: readonly Resource[], kind: string, generator: Generator, { file, fields }: Layer): readonly Resource[] {
+function generate(
+  resources: readonly Resource[],
+  kind: string,
+  generator: Generator,
+  { file, fields }: Layer
+): readonly Resource[] {
   const { name, namespace, type = 'Opaque', behavior = 'create', options } = generator
-  const hasId = (id: ManifestObject['metadata']): boolean => id.name === name && (id.namespace ?? 'default') === (namespace ?? 'default')
+  const hasId = (id: ManifestObject['metadata']): boolean =>
+    id.name === name && (id.namespace ?? 'default') === (namespace ?? 'default')
   const [base, ...others] = resources.filter(resource => resource.object.kind === kind && idsOf(resource).some(hasId))
   if (others.length > 0 || (base === undefined) !== (behavior === 'create'))
     throw new Error(`its behavior is ${behavior}, but it ${base ? 'exists' : 'does not exist'}`)
   const entries = readEntries(generator, dirname(file))
   if (new Map(entries).size < entries.length) throw new Error('a key is repeated')
-  if (kind === 'ConfigMap' && !entries.every(([, value]) => isUtf8(value))) throw new Error('binary data needs kubectl on the PATH')
+  if (kind === 'ConfigMap' && !entries.every(([, value]) => isUtf8(value)))
+    throw new Error('binary data needs kubectl on the PATH')
   const values = entries.map(([key, value]) => [key, value.toString(kind === 'Secret' ? 'base64' : 'utf8')])
   const metadata: ManifestObject['metadata'] = { name, ...(namespace && { namespace }), ...base?.object.metadata }
   for (const field of ['labels', 'annotations'])
-    for (const source of [fields.generatorOptions, options]) if (source?.[field]) metadata[field] = { ...metadata[field], ...source[field] }
+    for (const source of [fields.generatorOptions, options])
+      if (source?.[field]) metadata[field] = { ...metadata[field], ...source[field] }
   const object = {
-    ...{ apiVersion: 'v1', kind, metadata, data: { ...(behavior === 'merge' && base?.object.data), ...Object.fromEntries(values) } },
+    ...{
+      apiVersion: 'v1',
+      kind,
+      metadata,
+      data: { ...(behavior === 'merge' && base?.object.data), ...Object.fromEntries(values) }
+    },
     ...(kind === 'Secret' && { type }),
     ...((options?.immutable || fields.generatorOptions?.immutable) && { immutable: true })
   }
@@ -64,6 +80,8 @@ function readEntries({ literals, env, envs, files }: Generator, folder: string):
   ]
   return [
     ...assignments.map(split).map(([key = '', value = '']) => [key, Buffer.from(value)] as const),
-    ...(files ?? []).map(split).map(([key = '', file = key]) => [basename(key), readFileSync(join(folder, file))] as const)
+    ...(files ?? [])
+      .map(split)
+      .map(([key = '', file = key]) => [basename(key), readFileSync(join(folder, file))] as const)
   ]
 }

@@ -7,9 +7,14 @@ import { idsOf, type Layer, needsKubectl, type Resource } from './context.js'
 export const metadataFields = ['namePrefix', 'nameSuffix', 'commonLabels', 'labels', 'commonAnnotations']
 
 /** In other kinds, kustomize also rewrites selectors, templates and references for `metadataFields`. */
-export const isPlainObject = ({ object }: Resource): boolean => isCustomResource(object) || ['ConfigMap', 'Secret'].includes(object.kind)
+export const isPlainObject = ({ object }: Resource): boolean =>
+  isCustomResource(object) || ['ConfigMap', 'Secret'].includes(object.kind)
 
-const renamed = (resource: Resource, object: ManifestObject): Resource => ({ ...resource, object, formerIds: idsOf(resource) })
+const renamed = (resource: Resource, object: ManifestObject): Resource => ({
+  ...resource,
+  object,
+  formerIds: idsOf(resource)
+})
 
 export function setMetadata(resource: Resource, layer: Layer): Resource {
   const { namePrefix, nameSuffix, commonLabels, labels, commonAnnotations } = layer.fields
@@ -19,8 +24,14 @@ export function setMetadata(resource: Resource, layer: Layer): Resource {
     if (fields) layer.report('transforms', needsKubectl(layer, 'sets labels in other fields'))
   }
   if (commonAnnotations) metadata.annotations = { ...metadata.annotations, ...commonAnnotations }
-  const withName = (...parts: unknown[]): ManifestObject => ({ ...resource.object, metadata: { ...metadata, name: parts.join('') } })
-  return renamed(renamed(resource, withName(namePrefix, metadata.name)), withName(namePrefix, metadata.name, nameSuffix))
+  const withName = (...parts: unknown[]): ManifestObject => ({
+    ...resource.object,
+    metadata: { ...metadata, name: parts.join('') }
+  })
+  return renamed(
+    renamed(resource, withName(namePrefix, metadata.name)),
+    withName(namePrefix, metadata.name, nameSuffix)
+  )
 }
 
 export function setNamespace(resources: readonly Resource[], layer: Layer): readonly Resource[] {
@@ -30,13 +41,16 @@ export function setNamespace(resources: readonly Resource[], layer: Layer): read
   // A subject moves if it is the default account, or one that the kustomization lists.
   const moves = ({ kind, name, namespace: from }: Record<string, string>): boolean =>
     name === 'default' ||
-    (kind === 'ServiceAccount' && accounts.some(account => account.name === name && (!from || from === (account.namespace ?? 'default'))))
+    (kind === 'ServiceAccount' &&
+      accounts.some(account => account.name === name && (!from || from === (account.namespace ?? 'default'))))
   return resources.map(resource => {
     const object = { ...inNamespace(resource.object, namespace) }
     if (isCustomResource(object)) return renamed(resource, object)
     if (object.kind === 'Namespace') object.metadata = { ...object.metadata, name: namespace }
     if (Array.isArray(object.subjects))
-      object.subjects = object.subjects.map(subject => (subject && moves(subject) ? { ...subject, namespace } : subject))
+      object.subjects = object.subjects.map(subject =>
+        subject && moves(subject) ? { ...subject, namespace } : subject
+      )
     if (object.webhooks ?? object.spec?.conversion?.webhook ?? object.spec?.service)
       layer.report('layout', needsKubectl(layer, 'moves the Service of a webhook or an API'))
     return renamed(resource, object)

@@ -10,7 +10,10 @@ import { idsOf, type Layer, needsKubectl, type Resource } from './context.js'
 
 /** All fields except the selectors are regular expressions. */
 type PatchTarget = Readonly<
-  Record<'group' | 'version' | 'kind' | 'namespace' | 'name' | 'labelSelector' | 'annotationSelector', string | undefined>
+  Record<
+    'group' | 'version' | 'kind' | 'namespace' | 'name' | 'labelSelector' | 'annotationSelector',
+    string | undefined
+  >
 >
 
 interface PatchEntry {
@@ -20,7 +23,9 @@ interface PatchEntry {
   readonly options?: object
 }
 
-/** The lists of built-in kinds that operators' patches merge or replace. Only kustomize has the schemas for the others. */
+/**
+ * The lists of built-in kinds that operators' patches merge or replace. Only kustomize has the schemas for the others.
+ */
 const mergeKeys = {
   containers: 'name',
   initContainers: 'name',
@@ -35,12 +40,15 @@ const replacedLists = ['args', 'command', 'envFrom', 'rules', 'subjects', 'toler
 export function applyPatches(listed: readonly Resource[], layer: Layer, field: string): readonly Resource[] {
   let resources = listed
   for (const written of (layer.fields[field] ?? []) as readonly (string | PatchEntry)[]) {
-    const entry: PatchEntry = typeof written !== 'string' ? written : /[\n{]/.test(written) ? { patch: written } : { path: written }
+    const entry: PatchEntry =
+      typeof written !== 'string' ? written : /[\n{]/.test(written) ? { patch: written } : { path: written }
     const isSupported = (entry.target?.labelSelector ?? entry.target?.annotationSelector ?? entry.options) === undefined
     if (!isSupported) layer.report('transforms', needsKubectl(layer, 'has a patch with a selector or options'))
     for (const body of isSupported ? readBodies(entry, layer) : []) {
       const targets = new Set(
-        entry.target ? resources.filter(resource => isSelected(resource, entry.target as PatchTarget)) : findNamed(resources, body, layer)
+        entry.target
+          ? resources.filter(resource => isSelected(resource, entry.target as PatchTarget))
+          : findNamed(resources, body, layer)
       )
       resources = resources.flatMap(resource =>
         !targets.has(resource)
@@ -61,14 +69,21 @@ function readBodies({ path, patch = '' }: PatchEntry, { file, report }: Layer): 
   return []
 }
 
-function findNamed(resources: readonly Resource[], { apiVersion, kind, metadata }: ManifestObject, { file, report }: Layer): Resource[] {
-  const named = resources.filter(resource => resource.object.kind === kind && idsOf(resource).some(({ name }) => name === metadata?.name))
+function findNamed(
+  resources: readonly Resource[],
+  { apiVersion, kind, metadata }: ManifestObject,
+  { file, report }: Layer
+): Resource[] {
+  const named = resources.filter(
+    resource => resource.object.kind === kind && idsOf(resource).some(({ name }) => name === metadata?.name)
+  )
   const hasId = ({ name, namespace = 'default' }: ManifestObject['metadata']): boolean =>
     name === metadata.name && namespace === (metadata.namespace ?? 'default')
   const exact = named.filter(resource => resource.object.apiVersion === apiVersion && idsOf(resource).some(hasId))
   if (!kind || !metadata?.name) report('missing-files', `a patch in ${file} needs a target, or a kind and a name`)
   else if (named.length === 0) report('transforms', `${file} patches ${kind} ${metadata.name}, which it does not list`)
-  else if (exact.length !== 1) report('layout', `${file} patches ${kind} ${metadata.name} without its exact apiVersion and namespace`)
+  else if (exact.length !== 1)
+    report('layout', `${file} patches ${kind} ${metadata.name} without its exact apiVersion and namespace`)
   return exact.length > 0 ? exact : named
 }
 
@@ -84,7 +99,10 @@ function isSelected(resource: Resource, target: PatchTarget): boolean {
     matches(target.group, group) &&
     matches(target.version, version) &&
     matches(target.kind, kind) &&
-    matches(target.namespace, ...(isNamespaced ? [original.namespace ?? 'default', metadata.namespace ?? 'default'] : [''])) &&
+    matches(
+      target.namespace,
+      ...(isNamespaced ? [original.namespace ?? 'default', metadata.namespace ?? 'default'] : [''])
+    ) &&
     matches(target.name, original.name, metadata.name)
   )
 }
@@ -92,19 +110,32 @@ function isSelected(resource: Resource, target: PatchTarget): boolean {
 function patchObject(object: ManifestObject, body: ManifestObject, layer: Layer): ManifestObject {
   const { apiVersion, kind, metadata } = object
   if (!Array.isArray(body)) {
-    const patch = { ...body, apiVersion, kind, metadata: { ...body.metadata, name: metadata.name, namespace: metadata.namespace ?? null } }
+    const patch = {
+      ...body,
+      apiVersion,
+      kind,
+      metadata: { ...body.metadata, name: metadata.name, namespace: metadata.namespace ?? null }
+    }
     return merge(object, patch, '', { layer, hasSchema: !isCustomResource(object) }) as ManifestObject
   }
   const result = applyJsonPatch(object as Json, body as Json)
   if (!result.ok)
-    layer.report('transforms', `${layer.file}: cannot apply a patch to ${kind} ${metadata.name}: ${result.detail ?? result.error.message}`)
+    layer.report(
+      'transforms',
+      `${layer.file}: cannot apply a patch to ${kind} ${metadata.name}: ${result.detail ?? result.error.message}`
+    )
   const patched = result.ok ? (result.value as ManifestObject) : object
   if (patched.metadata?.name !== metadata.name)
     layer.report('layout', needsKubectl(layer, `renames ${kind} ${metadata.name} and the references to it`))
   return patched
 }
 
-function merge(target: unknown, patch: unknown, field: string, context: { readonly layer: Layer; readonly hasSchema: boolean }): unknown {
+function merge(
+  target: unknown,
+  patch: unknown,
+  field: string,
+  context: { readonly layer: Layer; readonly hasSchema: boolean }
+): unknown {
   const { layer, hasSchema } = context
   if (isMap(patch)) {
     const merged = new Map<string, unknown>(Object.entries(isMap(target) ? target : {}))
@@ -116,11 +147,17 @@ function merge(target: unknown, patch: unknown, field: string, context: { readon
   }
   if (!Array.isArray(patch) || !hasSchema || replacedLists.includes(field)) return patch
   const [key, items] = [getOwn(mergeKeys, field), Array.isArray(target) ? target : []]
-  const isKeyed = key !== undefined && [patch, items].every(list => new Set(list.flatMap(item => item?.[key] ?? [])).size === list.length)
+  const isKeyed =
+    key !== undefined &&
+    [patch, items].every(list => new Set(list.flatMap(item => item?.[key] ?? [])).size === list.length)
   // Ports have a second key, their protocol.
-  if (items.length > 0 && (!isKeyed || field === 'ports')) layer.report('transforms', needsKubectl(layer, `merges the list ${field}`))
+  if (items.length > 0 && (!isKeyed || field === 'ports'))
+    layer.report('transforms', needsKubectl(layer, `merges the list ${field}`))
   if (!isKeyed) return patch
-  const sameIn = (list: readonly ManifestObject[], item: ManifestObject): unknown => list.find(other => other[key] === item[key])
-  const patched = patch.filter(item => item.$patch !== 'delete').map(item => merge(sameIn(items, item), item, '', context))
+  const sameIn = (list: readonly ManifestObject[], item: ManifestObject): unknown =>
+    list.find(other => other[key] === item[key])
+  const patched = patch
+    .filter(item => item.$patch !== 'delete')
+    .map(item => merge(sameIn(items, item), item, '', context))
   return [...patched, ...items.filter(item => sameIn(patch, item) === undefined)]
 }

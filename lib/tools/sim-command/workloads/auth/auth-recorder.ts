@@ -1,9 +1,16 @@
-// Records the requests of the store's administrators and users, with callers and outcomes. It also shares passwords between them.
+// Records the requests of the store's administrators and users, with callers and outcomes. It also shares passwords
+// between them.
 
 import type { Flow, Outcome, Ref } from '../../../../runtime/actor/index.js'
 import type { World } from '../../../../runtime/sim/index.js'
 import type { StoreAuthProtocol, StoreProtocol, StoreTxn } from '../../../../store/storage/index.js'
-import { type AuthHistory, type AuthOperation, comparesOf, possibleOpsOf, type RequiredPermission } from '../../../checkers/index.js'
+import {
+  type AuthHistory,
+  type AuthOperation,
+  comparesOf,
+  possibleOpsOf,
+  type RequiredPermission
+} from '../../../checkers/index.js'
 import { keyEnd, keyPrefix } from '../store/client.js'
 
 export type AuthMember = Ref<StoreProtocol & StoreAuthProtocol>
@@ -38,7 +45,9 @@ export class AuthRecorder {
     return ++this.#lastId
   }
 
-  /** Generates a password and remembers it before it is sent, because the outcome of the change may be indeterminate. */
+  /**
+   * Generates a password and remembers it before it is sent, because the outcome of the change may be indeterminate.
+   */
   generatePassword(user: string): string {
     const password = `p${this.nextId()}`
     this.#passwords.set(user, [...(this.#passwords.get(user) ?? []), password])
@@ -60,7 +69,11 @@ export class AuthRecorder {
     return [...(this.#passwords.get(user) ?? [''])].reverse()
   }
 
-  *record<V>(operation: AuthOperation, perform: () => Flow<Outcome<V>>, toRecorded: (value: V) => unknown): Flow<Outcome<V>> {
+  *record<V>(
+    operation: AuthOperation,
+    perform: () => Flow<Outcome<V>>,
+    toRecorded: (value: V) => unknown
+  ): Flow<Outcome<V>> {
     this.operations.push(operation)
     const outcome = yield* perform()
     const mutable = operation as { outcome: Outcome<unknown> | undefined; returnedUs: number }
@@ -72,13 +85,20 @@ export class AuthRecorder {
 
 /** The permissions that a transaction needs, for all its compares and both branches. */
 export function requiredPermissionsOf(txn: StoreTxn): RequiredPermission[] {
-  const keys = ({ key, end }: { readonly key: string; readonly end?: string | undefined }): Omit<RequiredPermission, 'access'> =>
-    end === undefined ? { key } : { key, end }
+  const keys = ({
+    key,
+    end
+  }: {
+    readonly key: string
+    readonly end?: string | undefined
+  }): Omit<RequiredPermission, 'access'> => (end === undefined ? { key } : { key, end })
   return [
     ...comparesOf(txn).map((compare): RequiredPermission => ({ access: 'read', ...keys(compare) })),
     ...possibleOpsOf(txn).flatMap((op): RequiredPermission[] => [
       ...(op.type === 'range' ? [] : [{ access: 'write' as const, ...keys(op.type === 'put' ? { key: op.key } : op) }]),
-      ...(op.type === 'range' || op.prevKv === true ? [{ access: 'read' as const, ...keys(op.type === 'put' ? { key: op.key } : op) }] : [])
+      ...(op.type === 'range' || op.prevKv === true
+        ? [{ access: 'read' as const, ...keys(op.type === 'put' ? { key: op.key } : op) }]
+        : [])
     ])
   ]
 }

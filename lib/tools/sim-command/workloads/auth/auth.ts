@@ -1,5 +1,5 @@
-// The `auth` workload grants and revokes permissions while clients use them, changes passwords, deletes and re-adds users, and turns auth
-// off and on. Members also restore all of this from snapshots.
+// The `auth` workload grants and revokes permissions while clients use them, changes passwords, deletes and re-adds
+// users, and turns auth off and on. Members also restore all of this from snapshots.
 
 import { pick } from '../../../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
@@ -8,7 +8,8 @@ import { noKeyValueLoad } from '../store/interface-for-testing-features.js'
 
 export const auth = defineStoreWorkload({
   name: 'auth',
-  description: 'store users and roles: permissions that change while in use, passwords, tokens, certificates, and auth turned off and on',
+  description:
+    'store users and roles: permissions that change while in use, passwords, tokens, certificates, and auth turned off and on',
   generateLoad: random => ({
     ...noKeyValueLoad,
     auth: {

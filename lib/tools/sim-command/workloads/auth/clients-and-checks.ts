@@ -38,7 +38,14 @@ export class AuthRun implements FeatureRun {
   readonly #violations: Violation[] = []
   #verdict: AuthVerdict | undefined
 
-  constructor(world: World, config: StoreRunConfig, load: AuthLoad, random: Random, recorder: StoreHistoryRecorder, control: RunControl) {
+  constructor(
+    world: World,
+    config: StoreRunConfig,
+    load: AuthLoad,
+    random: Random,
+    recorder: StoreHistoryRecorder,
+    control: RunControl
+  ) {
     this.#world = world
     this.#config = config
     this.#load = load
@@ -50,7 +57,11 @@ export class AuthRun implements FeatureRun {
 
   /** Starts users and administrators alternately, so that a run that is limited to the first few clients has both. */
   start(machine: string): PendingResult<void>[] {
-    this.#runAsTrusted('setup', session => setUpAuth(session, this.#load, this.#authRecorder, this.#forkRandom()), setUpTimeoutMs)
+    this.#runAsTrusted(
+      'setup',
+      session => setUpAuth(session, this.#load, this.#authRecorder, this.#forkRandom()),
+      setUpTimeoutMs
+    )
     const { administrators, clients, users, certificates: certificateShare, nobodies: anonymousShare } = this.#load
     const participants = Array.from({ length: Math.max(administrators, clients) }, (_, index) => [
       ...(index < clients ? [{ name: `c${index}`, user: nameOfUser(index % users) }] : []),
@@ -60,15 +71,22 @@ export class AuthRun implements FeatureRun {
       const random = this.#forkRandom()
       const roll = random()
       const isRoot = user === rootUser
-      const method = roll < certificateShare ? 'certificate' : roll > 1 - anonymousShare && !isRoot ? 'nothing' : 'token'
+      const method =
+        roll < certificateShare ? 'certificate' : roll > 1 - anonymousShare && !isRoot ? 'nothing' : 'token'
       const session = this.#session(name, user, method)
       const script = new AuthScript(session, this.#load, this.#authRecorder, random, this.#control)
       if (index >= this.#config.clientsMax) return []
-      return [this.#world.newClient(`${machine}/${name}`).run(() => (isRoot ? script.runAsAdministrator() : script.runAsUser()))]
+      return [
+        this.#world
+          .newClient(`${machine}/${name}`)
+          .run(() => (isRoot ? script.runAsAdministrator() : script.runAsUser()))
+      ]
     })
   }
 
-  /** Reads all users and roles from every member, and checks that every member accepts a token that one of them issued. */
+  /**
+   * Reads all users and roles from every member, and checks that every member accepts a token that one of them issued.
+   */
   finish(): void {
     this.#runAsTrusted('looker', session => this.#readAuthState(session), finalCheckTimeoutMs)
     const session = this.#session('prover', rootUser, 'token')
@@ -112,9 +130,14 @@ export class AuthRun implements FeatureRun {
           return
         }
         // Log in again if needed, because a member that was restored from a snapshot does not know earlier tokens.
-        for (let guess = tries; session.needsLogin; guess++) yield* session.logInWith(passwords[guess % passwords.length] as string)
+        for (let guess = tries; session.needsLogin; guess++)
+          yield* session.logInWith(passwords[guess % passwords.length] as string)
         session.moveTo(member)
-        const put = { type: 'put', key: `${authKeyPrefixes[0]}/proof`, value: new TextEncoder().encode(session.nextValue()) } as const
+        const put = {
+          type: 'put',
+          key: `${authKeyPrefixes[0]}/proof`,
+          value: new TextEncoder().encode(session.nextValue())
+        } as const
         const outcome = yield* session.txn({ compares: [], success: [put], failure: [] })
         if (outcome.ok) break
         lastError = outcome.error.detail
@@ -143,7 +166,13 @@ export class AuthRun implements FeatureRun {
 }
 
 /** The types of change that can take permissions away from a user. */
-const revokingChanges: readonly string[] = ['revokeRole', 'revokePermission', 'deleteRole', 'deleteUser', 'changePassword']
+const revokingChanges: readonly string[] = [
+  'revokeRole',
+  'revokePermission',
+  'deleteRole',
+  'deleteUser',
+  'changePassword'
+]
 const isKeyOperation = ({ kind }: AuthOperation): boolean => kind === 'write' || kind === 'read' || kind === 'staleRead'
 
 function countAuth(operations: readonly AuthOperation[]): Partial<Record<StoreEventName, number>> {
@@ -151,20 +180,27 @@ function countAuth(operations: readonly AuthOperation[]): Partial<Record<StoreEv
   const isRejected = (operation: AuthOperation, code: string): boolean => rejectionCodeOf(operation) === code
   const hasSucceeded = ({ outcome }: AuthOperation): boolean => outcome?.ok === true
   const revocations = operations.filter(
-    operation => operation.kind === 'change' && revokingChanges.includes(operation.change.type) && hasSucceeded(operation)
+    operation =>
+      operation.kind === 'change' && revokingChanges.includes(operation.change.type) && hasSucceeded(operation)
   )
-  const areConcurrent = (a: AuthOperation, b: AuthOperation): boolean => a.invokedUs < b.returnedUs && b.invokedUs < a.returnedUs
+  const areConcurrent = (a: AuthOperation, b: AuthOperation): boolean =>
+    a.invokedUs < b.returnedUs && b.invokedUs < a.returnedUs
   return {
     'auth changed': count(operation => operation.kind === 'change' && hasSucceeded(operation)),
-    'auth turned off': count(operation => operation.kind === 'change' && operation.change.type === 'disable' && hasSucceeded(operation)),
+    'auth turned off': count(
+      operation => operation.kind === 'change' && operation.change.type === 'disable' && hasSucceeded(operation)
+    ),
     'password changed': count(
       operation => operation.kind === 'change' && operation.change.type === 'changePassword' && hasSucceeded(operation)
     ),
     'denied write': count(operation => operation.kind === 'write' && isRejected(operation, 'permission denied')),
     'denied read': count(
-      operation => (operation.kind === 'read' || operation.kind === 'staleRead') && isRejected(operation, 'permission denied')
+      operation =>
+        (operation.kind === 'read' || operation.kind === 'staleRead') && isRejected(operation, 'permission denied')
     ),
-    'denied administration': count(operation => !isKeyOperation(operation) && isRejected(operation, 'permission denied')),
+    'denied administration': count(
+      operation => !isKeyOperation(operation) && isRejected(operation, 'permission denied')
+    ),
     'rights taken while used': revocations.filter(operation =>
       operations.some(other => isKeyOperation(other) && hasSucceeded(other) && areConcurrent(operation, other))
     ).length,

@@ -3,7 +3,13 @@
 import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import type { Random } from '../../../../runtime/std/index.js'
 import { pick } from '../../../../runtime/std/index.js'
-import type { StoreAccess, StoreAuthChange, StoreAuthQuery, StoreOp, StorePermission } from '../../../../store/storage/index.js'
+import type {
+  StoreAccess,
+  StoreAuthChange,
+  StoreAuthQuery,
+  StoreOp,
+  StorePermission
+} from '../../../../store/storage/index.js'
 import { randomBetween } from '../random-values.js'
 import type { RunControl } from '../store/client.js'
 import { type AuthRecorder, authKeyPrefixes, keysPerPrefix, rangeOfPrefix, rootUser } from './auth-recorder.js'
@@ -42,7 +48,9 @@ const recreateDelayMsMax = 300 // The longest delay between deleting a user or r
 const authDisabledMsMax = 800
 const setupAttemptsMax = 200
 const grantShare = 0.6 // The fraction of role and permission changes that are grants.
-/** The fraction of an ordinary user's requests that change or query users and roles. Most of these need the root role. */
+/**
+ * The fraction of an ordinary user's requests that change or query users and roles. Most of these need the root role.
+ */
 const adminRequestShare = 0.05
 const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite', 'readwrite']
 
@@ -50,7 +58,12 @@ const accesses: readonly StoreAccess[] = ['read', 'write', 'readwrite', 'readwri
  * Creates root, roles that each cover one key prefix, and users with one or two roles, and then enables auth. Returns
  * false if a change keeps failing.
  */
-export function* setUpAuth(session: AuthSession, { users, roles }: AuthLoad, authRecorder: AuthRecorder, random: Random): Flow<boolean> {
+export function* setUpAuth(
+  session: AuthSession,
+  { users, roles }: AuthLoad,
+  authRecorder: AuthRecorder,
+  random: Random
+): Flow<boolean> {
   const changes: StoreAuthChange[] = [
     { type: 'addUser', name: rootUser, password: authRecorder.generatePassword(rootUser) },
     { type: 'grantRole', user: rootUser, role: rootUser }
@@ -81,8 +94,12 @@ export function* setUpAuth(session: AuthSession, { users, roles }: AuthLoad, aut
   return true
 }
 
-const namesOf = (count: number, nameOf: (index: number) => string): string[] => Array.from({ length: count }, (_, index) => nameOf(index))
-const permissionOf = (access: StoreAccess, prefix: string | undefined): StorePermission => ({ access, ...rangeOfPrefix(prefix) })
+const namesOf = (count: number, nameOf: (index: number) => string): string[] =>
+  Array.from({ length: count }, (_, index) => nameOf(index))
+const permissionOf = (access: StoreAccess, prefix: string | undefined): StorePermission => ({
+  access,
+  ...rangeOfPrefix(prefix)
+})
 
 export class AuthScript {
   readonly #session: AuthSession
@@ -108,11 +125,15 @@ export class AuthScript {
   }
 
   *runAsAdministrator(): Flow<void> {
-    yield* this.#repeat(this.#load.administratorThinkMs, () => this.#performAdminOperation(pick(this.#random, this.#kinds)))
+    yield* this.#repeat(this.#load.administratorThinkMs, () =>
+      this.#performAdminOperation(pick(this.#random, this.#kinds))
+    )
   }
 
   *runAsUser(): Flow<void> {
-    yield* this.#repeat(this.#load.thinkMs, () => (this.#random() < adminRequestShare ? this.#tryAdminOperation() : this.#accessKeys()))
+    yield* this.#repeat(this.#load.thinkMs, () =>
+      this.#random() < adminRequestShare ? this.#tryAdminOperation() : this.#accessKeys()
+    )
   }
 
   *#repeat(thinkMs: number, step: () => Flow<unknown>): Flow<void> {
@@ -133,7 +154,11 @@ export class AuthScript {
     const session = this.#session
     switch (kind) {
       case 'role':
-        return yield* session.changeAndResolve({ type: this.#random() < grantShare ? 'grantRole' : 'revokeRole', user, role })
+        return yield* session.changeAndResolve({
+          type: this.#random() < grantShare ? 'grantRole' : 'revokeRole',
+          user,
+          role
+        })
       case 'permission':
         return yield* session.changeAndResolve(this.#randomPermissionChange(role))
       case 'password': {
@@ -196,7 +221,8 @@ export class AuthScript {
     const key = this.#randomKey(prefix)
     const roll = this.#random()
     if (roll < 0.3) return yield* this.#session.txn({ compares: [], success: [this.#put(key)], failure: [] })
-    if (roll < 0.4) return yield* this.#session.txn({ compares: [], success: [this.#deletion(prefix, key)], failure: [] })
+    if (roll < 0.4)
+      return yield* this.#session.txn({ compares: [], success: [this.#deletion(prefix, key)], failure: [] })
     if (roll < 0.55) return yield* this.#transact(prefix, key)
     const query = this.#random() < 0.6 ? { key } : rangeOfPrefix(this.#random() < 0.1 ? undefined : prefix)
     return yield* this.#session.range(roll < 0.85 ? query : { ...query, serializable: true })
@@ -223,11 +249,16 @@ export class AuthScript {
     return yield* this.#session.txn({ compares, success: success, failure })
   }
 
-  /** Makes an ordinary user try to grant itself a role, which only root may do, or query its own or another user's auth data. */
+  /**
+   * Makes an ordinary user try to grant itself a role, which only root may do, or query its own or another user's auth
+   * data.
+   */
   *#tryAdminOperation(): Flow<unknown> {
     const { user } = this.#session
     const role = pick(this.#random, this.#roles)
     if (this.#random() < 0.4) return yield* this.#session.change({ type: 'grantRole', user, role })
-    return yield* this.#session.query(this.#randomQuery(this.#random() < 0.5 ? user : pick(this.#random, this.#users), role))
+    return yield* this.#session.query(
+      this.#randomQuery(this.#random() < 0.5 ? user : pick(this.#random, this.#users), role)
+    )
   }
 }

@@ -78,11 +78,15 @@ export class AuthSession {
     if (this.#random() > sameMemberShare) this.#member = this.#randomMember()
   }
 
-  /** Logs in, usually with the user's newest password. It tries older passwords after a failed login, and sometimes at random. */
+  /**
+   * Logs in, usually with the user's newest password. It tries older passwords after a failed login, and sometimes at
+   * random.
+   */
   *logIn(): Flow<boolean> {
     const passwords = this.#authRecorder.passwordsOf(this.user)
     const guesses = passwords.slice(0, passwordGuessesMax)
-    const guess = this.#random() < oldPasswordShare ? pick(this.#random, guesses) : guesses[this.#failedLogins % guesses.length]
+    const guess =
+      this.#random() < oldPasswordShare ? pick(this.#random, guesses) : guesses[this.#failedLogins % guesses.length]
     return yield* this.logInWith(guess ?? '')
   }
 
@@ -154,7 +158,12 @@ export class AuthSession {
     const need = { access: 'read', key, ...(end === undefined ? {} : { end }) } as const
     return yield* this.#send(
       this.#authRecorder.record(
-        { kind: query.serializable === true ? 'staleRead' : 'read', needs: [need], ...this.#baseOperation(), ...this.#recordedCaller },
+        {
+          kind: query.serializable === true ? 'staleRead' : 'read',
+          needs: [need],
+          ...this.#baseOperation(),
+          ...this.#recordedCaller
+        },
         () => this.#recorder.range(this.name, this.#member, this.#plan.timeoutMs, query, caller),
         ({ revision }) => ({ revision, wrote: false })
       )
@@ -210,7 +219,14 @@ function verificationQueryFor(change: StoreAuthChange): StoreAuthQuery {
   return { type: change.type === 'addRole' || change.type === 'deleteRole' ? 'role' : 'user', name: change.name }
 }
 
-const toRecordedResponse = ({ revision, authRevision, isEnabled, users, roles, permissions }: StoreAuthResponse): object => ({
+const toRecordedResponse = ({
+  revision,
+  authRevision,
+  isEnabled,
+  users,
+  roles,
+  permissions
+}: StoreAuthResponse): object => ({
   revision,
   authRevision,
   isEnabled,

@@ -3,11 +3,26 @@
 // by read-modify-write. It reads in every mode for which Kubernetes gives a guarantee. Every create, update and patch
 // sets an annotation that identifies that write.
 
-import { type ApiResult, formatQuery, isStatus, type Resource, resourcePath, resources } from '../../../../kubernetes/client/index.js'
+import {
+  type ApiResult,
+  formatQuery,
+  isStatus,
+  type Resource,
+  resourcePath,
+  resources
+} from '../../../../kubernetes/client/index.js'
 import { type ApiList, type ApiObject, objectKey } from '../../../../kubernetes/object/index.js'
 import { integerBelow } from '../../../../runtime/std/index.js'
 import type { ApiInvocation, ApiOperation, ApiOutcome, ApiState } from '../../../checkers/index.js'
-import { customKindOfUser, customObjectOf, definitionOf, policyResources, quotaName, quotaOf, roleOf } from './crds-quotas-and-roles.js'
+import {
+  customKindOfUser,
+  customObjectOf,
+  definitionOf,
+  policyResources,
+  quotaName,
+  quotaOf,
+  roleOf
+} from './crds-quotas-and-roles.js'
 import { managedKinds } from './managed-kinds/index.js'
 import {
   counterOf,
@@ -54,7 +69,8 @@ export class UserScript {
   readonly #options: UserOptions
   /** The last state of each object that this user has seen. Objects that it knows to be deleted are removed. */
   readonly #lastSeen = new Map<string, ApiState>()
-  readonly #followUps: (() => ApiCall)[] = [] // The requests that earlier responses call for, such as the next page of a list.
+  /** The requests that earlier responses call for, such as the next page of a list. */
+  readonly #followUps: (() => ApiCall)[] = []
   #lastListRevision = 0 // The highest revision that a list has returned.
   #dependentCount = 0
 
@@ -79,17 +95,22 @@ export class UserScript {
     return this.#callFor(action?.[0] ?? 'get')
   }
 
-  /** Records a response and queues any follow-up request. Returns false if the request failed, so that the caller can back off. */
+  /**
+   * Records a response and queues any follow-up request. Returns false if the request failed, so that the caller can
+   * back off.
+   */
   handleResponse(call: ApiCall, result: ApiResult<unknown>): boolean {
     const { operation, resource } = call
     const outcome = this.#options.recorder.end(operation, this.#outcomeOf(operation, resource, result))
     const { key } = operation
     if (outcome.kind === 'object') {
       this.#lastSeen.set(key, outcome.state)
-      if (operation.verb === 'get' && outcome.state.tally !== undefined) this.#followUps.unshift(() => this.#increment(outcome.state))
+      if (operation.verb === 'get' && outcome.state.tally !== undefined)
+        this.#followUps.unshift(() => this.#increment(outcome.state))
     } else if (outcome.kind === 'gone') this.#lastSeen.delete(key)
     else if (outcome.kind === 'marked') this.#followUps.unshift(() => this.#get(resource, key, ''))
-    else if (outcome.kind === 'list') this.#handleListPage(call, outcome, (result as { value: ApiList }).value.metadata.continue)
+    else if (outcome.kind === 'list')
+      this.#handleListPage(call, outcome, (result as { value: ApiList }).value.metadata.continue)
     else if (outcome.kind === 'failed') {
       if (outcome.code === 404) {
         this.#lastSeen.delete(key)
@@ -141,10 +162,16 @@ export class UserScript {
     const { replicasMin = 0, replicasMax } = this.#options
     const replicas = replicasMin + this.#randomBelow(replicasMax - replicasMin + 1)
     const image = this.#pick(images)
-    if (!this.#lastSeen.has(this.#key(resource, name))) return this.#create(resource, name, deploymentOf(name, replicas, image))
+    if (!this.#lastSeen.has(this.#key(resource, name)))
+      return this.#create(resource, name, deploymentOf(name, replicas, image))
     if (roll < 0.1) return this.#delete(resource, name, {}, this.#random() < 0.4 ? 'Foreground' : 'Background')
     if (roll < 0.5) return this.#patch(resource, name, { spec: { replicas } })
-    return this.#patch(resource, name, { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } }, strategicPatchType)
+    return this.#patch(
+      resource,
+      name,
+      { spec: { template: { spec: { containers: [{ name: 'web', image }] } } } },
+      strategicPatchType
+    )
   }
 
   /**
@@ -152,7 +179,13 @@ export class UserScript {
    * `managedKinds`.
    */
   #managed(): ApiCall {
-    const { resource, name: kindName, make, patch, isNeverDeleted } = this.#pick(this.#options.enabledKinds ?? managedKinds)
+    const {
+      resource,
+      name: kindName,
+      make,
+      patch,
+      isNeverDeleted
+    } = this.#pick(this.#options.enabledKinds ?? managedKinds)
     const name = `${this.name}-${kindName}`
     if (!this.#lastSeen.has(this.#key(resource, name)))
       return this.#create(
@@ -189,7 +222,8 @@ export class UserScript {
     const lastSeen = this.#lastSeen.get(key)
     // Some objects get a finalizer. Deleting one only marks it as terminating, and a later patch removes the finalizer.
     const finalizers = this.#random() < 0.3 ? [finalizer] : []
-    if (lastSeen === undefined) return this.#create(resource, name, { metadata: { labels: this.#randomTierLabel(), finalizers }, data })
+    if (lastSeen === undefined)
+      return this.#create(resource, name, { metadata: { labels: this.#randomTierLabel(), finalizers }, data })
     if (lastSeen.deleting) return this.#patch(resource, name, { metadata: { finalizers: null } })
     if (roll < 0.4) return this.#delete(resource, name, {})
     return this.#patch(resource, name, { data })
@@ -201,8 +235,10 @@ export class UserScript {
     const key = this.#key(resource, name)
     const lastSeen = this.#lastSeen.get(key)
     const roll = this.#random()
-    if (lastSeen === undefined) return roll < 0.5 ? this.#create(resource, name, counterOf(0)) : this.#get(resource, key, '')
-    if (roll < 0.03) return this.#delete(resource, name, { uid: lastSeen.uid, resourceVersion: String(lastSeen.revision) })
+    if (lastSeen === undefined)
+      return roll < 0.5 ? this.#create(resource, name, counterOf(0)) : this.#get(resource, key, '')
+    if (roll < 0.03)
+      return this.#delete(resource, name, { uid: lastSeen.uid, resourceVersion: String(lastSeen.revision) })
     if (roll < 0.6) return this.#increment(lastSeen)
     return this.#get(resource, key, roll < 0.85 ? '' : '0')
   }
@@ -211,8 +247,19 @@ export class UserScript {
     const name = nameOf(lastSeen.key)
     const precondition = { sentRevision: lastSeen.revision, sentUid: lastSeen.uid }
     const operation = this.#recordInvocation({ verb: 'update', key: lastSeen.key, ...precondition })
-    const body = withWriteMark(resources.configMaps, this.#namespacedName(name), incrementedCounterOf(lastSeen), operation.mark ?? '')
-    return { operation, resource: resources.configMaps, method: 'PUT', path: this.#path(resources.configMaps, name), body }
+    const body = withWriteMark(
+      resources.configMaps,
+      this.#namespacedName(name),
+      incrementedCounterOf(lastSeen),
+      operation.mark ?? ''
+    )
+    return {
+      operation,
+      resource: resources.configMaps,
+      method: 'PUT',
+      path: this.#path(resources.configMaps, name),
+      body
+    }
   }
 
   /** Creates, relabels or deletes a ConfigMap that all users write. */
@@ -244,8 +291,14 @@ export class UserScript {
     })
     const name = `${this.name}-${++this.#dependentCount}`
     const isInOtherNamespace = otherNamespace !== undefined && roll < 0.4
-    if (otherNamespace !== undefined && roll > 0.97) return this.#create(resources.namespaces, name, ownedBy(references))
-    return this.#create(resources.secrets, name, ownedBy(references), isInOtherNamespace ? otherNamespace : this.#options.namespace)
+    if (otherNamespace !== undefined && roll > 0.97)
+      return this.#create(resources.namespaces, name, ownedBy(references))
+    return this.#create(
+      resources.secrets,
+      name,
+      ownedBy(references),
+      isInOtherNamespace ? otherNamespace : this.#options.namespace
+    )
   }
 
   /** Writes an object of the user's custom kind, or occasionally deletes or recreates the CRD. */
@@ -289,11 +342,17 @@ export class UserScript {
   #getRandomConfigMap(): ApiCall {
     const resource = resources.configMaps
     const name =
-      this.#random() < 0.5 ? `shared-${this.#randomBelow(sharedConfigMapCount)}` : `${this.name}-${this.#randomBelow(ownConfigMapCount)}`
+      this.#random() < 0.5
+        ? `shared-${this.#randomBelow(sharedConfigMapCount)}`
+        : `${this.name}-${this.#randomBelow(ownConfigMapCount)}`
     const key = this.#key(resource, name)
     const lastSeen = this.#lastSeen.get(key)
     const roll = this.#random()
-    return this.#get(resource, key, roll < 0.4 ? '' : roll < 0.6 || lastSeen === undefined ? '0' : String(lastSeen.revision))
+    return this.#get(
+      resource,
+      key,
+      roll < 0.4 ? '' : roll < 0.6 || lastSeen === undefined ? '0' : String(lastSeen.revision)
+    )
   }
 
   // Building requests ----------------------------------------------------------------------------------
@@ -334,7 +393,10 @@ export class UserScript {
     return { operation, resource, method: 'GET', path: this.#path(resource, nameOf(key)) + query }
   }
 
-  #listOf(request: Pick<ApiInvocation, 'version' | 'exact' | 'limit' | 'selector' | 'firstPage'>, token?: string): ApiCall {
+  #listOf(
+    request: Pick<ApiInvocation, 'version' | 'exact' | 'limit' | 'selector' | 'firstPage'>,
+    token?: string
+  ): ApiCall {
     const resource = resources.configMaps
     const { version, exact, limit, selector } = request
     const operation = this.#recordInvocation({ verb: 'list', key: this.#key(resource, ''), ...request })
@@ -359,21 +421,33 @@ export class UserScript {
     if (operation.verb === 'list') {
       const list = result.value as ApiList
       const more = (list.metadata.continue ?? '') !== ''
-      return { kind: 'list', revision: Number(list.metadata.resourceVersion), states: recorder.statesOf(resource.plural, list), more }
+      return {
+        kind: 'list',
+        revision: Number(list.metadata.resourceVersion),
+        states: recorder.statesOf(resource.plural, list),
+        more
+      }
     }
     if (isStatus(result.value)) return { kind: 'gone', uid: result.value.details?.uid ?? '' }
     const object = result.value as ApiObject
     const { uid = '', deletionTimestamp, finalizers = [] } = object.metadata
     if (operation.verb === 'delete') return { kind: deletionTimestamp === undefined ? 'gone' : 'marked', uid }
-    // A patch that removes the last finalizer of a terminating object deletes it, although the response contains its final state.
-    if (operation.verb === 'patch' && deletionTimestamp !== undefined && finalizers.length === 0) return { kind: 'gone', uid }
+    // A patch that removes the last finalizer of a terminating object deletes it, although the response contains its
+    // final state.
+    if (operation.verb === 'patch' && deletionTimestamp !== undefined && finalizers.length === 0)
+      return { kind: 'gone', uid }
     return { kind: 'object', state: recorder.stateOf(resource.plural, object) }
   }
 
-  #handleListPage({ operation }: ApiCall, list: Extract<ApiOutcome, { kind: 'list' }>, token: string | undefined): void {
+  #handleListPage(
+    { operation }: ApiCall,
+    list: Extract<ApiOutcome, { kind: 'list' }>,
+    token: string | undefined
+  ): void {
     this.#lastListRevision = Math.max(this.#lastListRevision, list.revision)
     const { id, selector, firstPage = id } = operation
-    if (list.more) this.#followUps.push(() => this.#listOf({ version: '', limit: pageLimit, selector, firstPage }, token))
+    if (list.more)
+      this.#followUps.push(() => this.#listOf({ version: '', limit: pageLimit, selector, firstPage }, token))
   }
 
   #recordInvocation(request: Omit<ApiInvocation, 'client'>): ApiOperation {
@@ -393,7 +467,10 @@ export class UserScript {
   }
 
   #path(resource: Resource, name?: string): string {
-    return resourcePath(resource, name === undefined ? { namespace: this.#options.namespace } : this.#namespacedName(name))
+    return resourcePath(
+      resource,
+      name === undefined ? { namespace: this.#options.namespace } : this.#namespacedName(name)
+    )
   }
 
   #random(): number {

@@ -1,5 +1,5 @@
-// Decides how a client follows one kind of object, in the simulator and on a real cluster alike. It starts with a list and a watch, or with
-// a streaming list. When a watch ends, it resumes from the last change or the last bookmark.
+// Decides how a client follows one kind of object, in the simulator and on a real cluster alike. It starts with a list
+// and a watch, or with a streaming list. When a watch ends, it resumes from the last change or the last bookmark.
 
 import {
   type ApiError,
@@ -13,7 +13,14 @@ import {
 } from '../../../../kubernetes/client/index.js'
 import type { ApiList, ApiObject } from '../../../../kubernetes/object/index.js'
 import { integerBelow, type Random } from '../../../../runtime/std/index.js'
-import type { ApiOperation, ApiRecorder, ApiSelector, ApiState, ApiWatch, ApiWatchSession } from '../../../checkers/index.js'
+import type {
+  ApiOperation,
+  ApiRecorder,
+  ApiSelector,
+  ApiState,
+  ApiWatch,
+  ApiWatchSession
+} from '../../../checkers/index.js'
 
 export interface WatchScriptOptions {
   readonly client: string
@@ -81,7 +88,12 @@ export class WatchScript {
     if (bookmark !== undefined && bookmark.revision < this.#revision && random() < resumeFromBookmarkShare)
       this.#startSession(bookmark.revision, bookmark.objects)
     this.#watch = this.#options.recorder.startWatch(this.#session, this.#revision)
-    const query = { watch: true, resourceVersion: this.#revision, allowWatchBookmarks: true, timeoutSeconds: this.#randomTimeoutSeconds() }
+    const query = {
+      watch: true,
+      resourceVersion: this.#revision,
+      allowWatchBookmarks: true,
+      timeoutSeconds: this.#randomTimeoutSeconds()
+    }
     return { kind: 'watch', path: this.#path(query) }
   }
 
@@ -158,7 +170,10 @@ export class WatchScript {
     this.#pendingList = this.#recordListStart()
     this.#initialObjects = new Map()
     const streamed = { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan', allowWatchBookmarks: true }
-    return { kind: 'watch', path: this.#path({ watch: true, ...streamed, timeoutSeconds: this.#randomTimeoutSeconds() }) }
+    return {
+      kind: 'watch',
+      path: this.#path({ watch: true, ...streamed, timeoutSeconds: this.#randomTimeoutSeconds() })
+    }
   }
 
   #startFromList(revision: number, objects: ReadonlyMap<string, ApiState>): void {
@@ -192,7 +207,8 @@ export class WatchScript {
     const { resource, namespace, selector } = this.#options
     const labels = Object.entries(selector ?? {}).map(([name, value]) => `${name}=${value}`)
     return (
-      resourcePath(resource, { namespace }) + formatQuery({ ...query, labelSelector: labels.length === 0 ? undefined : labels.join(',') })
+      resourcePath(resource, { namespace }) +
+      formatQuery({ ...query, labelSelector: labels.length === 0 ? undefined : labels.join(',') })
     )
   }
 }

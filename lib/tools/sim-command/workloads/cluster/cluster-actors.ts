@@ -1,4 +1,5 @@
-// The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no files.
+// The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no
+// files.
 
 import type { AnyActor } from '../../../../runtime/actor/index.js'
 import type { MessagePassingOptions } from '../../../../runtime/sim/index.js'

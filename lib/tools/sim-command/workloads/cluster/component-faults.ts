@@ -2,7 +2,13 @@
 // run alongside the nemesis of lib/runtime/sim, which knows machines and actors but not their roles, and they end when
 // the nemesis heals the cluster.
 
-import { type InjectionLog, injectChange, pickStable, type World, type WorldChange } from '../../../../runtime/sim/index.js'
+import {
+  type InjectionLog,
+  injectChange,
+  pickStable,
+  type World,
+  type WorldChange
+} from '../../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom, unreachable } from '../../../../runtime/std/index.js'
 import type { ClusterRunConfig, ComponentFaultKind } from './run-config.js'
 
@@ -94,7 +100,12 @@ export class ClusterFaults {
       case 'killController':
         return this.#kill(random, address => address.startsWith('control-') && address.endsWith('-controller'))
       case 'killWorker':
-        return crash(random, `worker-${1 + integerBelow(random, this.#config.shape.nodes)}`, random() < 0.5, this.#workerDownMs(random))
+        return crash(
+          random,
+          `worker-${1 + integerBelow(random, this.#config.shape.nodes)}`,
+          random() < 0.5,
+          this.#workerDownMs(random)
+        )
       case 'killControlMachine':
         return crash(random, `control-${integerBelow(random, this.#config.shape.stores)}`, random() < 0.5, shortDownMs)
       default:
@@ -113,11 +124,16 @@ export class ClusterFaults {
     return items.map(() => remaining.splice(integerBelow(this.#random, remaining.length), 1)[0] as V)
   }
 
-  /** Crashes a random matching actor or its thread. No recovery is scheduled, because the actor's supervisor restarts it. */
+  /**
+   * Crashes a random matching actor or its thread. No recovery is scheduled, because the actor's supervisor restarts
+   * it.
+   */
   #kill(random: Random, matches: (address: string) => boolean): GeneratedFault {
     const actor = pickStable(random, [...this.#world.addresses()].filter(matches))
     const fault: WorldChange[] =
-      actor === undefined ? [] : [random() < 0.5 ? { fault: 'crashActor', actor } : { fault: 'crashThread', thread: actor }]
+      actor === undefined
+        ? []
+        : [random() < 0.5 ? { fault: 'crashActor', actor } : { fault: 'crashThread', thread: actor }]
     return { faults: fault, recoveries: [], lastsMs: Number.POSITIVE_INFINITY }
   }
 }

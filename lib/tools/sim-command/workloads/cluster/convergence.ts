@@ -48,12 +48,14 @@ export function findConvergenceProblems(state: ClusterState, nodes: number): str
 const isConditionTrue = (
   object: { status?: { conditions?: readonly { type: string; status: string }[] } | undefined },
   type: string
-): boolean => object.status?.conditions?.some(condition => condition.type === type && condition.status === 'True') === true
+): boolean =>
+  object.status?.conditions?.some(condition => condition.type === type && condition.status === 'True') === true
 
 const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? ''
 
 const isOwnedBy = (object: ApiObject, owner: ApiObject): boolean =>
-  object.metadata.ownerReferences?.some(({ uid, controller }) => controller === true && uid === owner.metadata.uid) === true
+  object.metadata.ownerReferences?.some(({ uid, controller }) => controller === true && uid === owner.metadata.uid) ===
+  true
 
 /**
  * Matches the taints that must disappear once the faults end. It excludes users' own taints, and pressure taints, which
@@ -77,17 +79,26 @@ function checkDeployments({ deployments, replicaSets, pods }: ClusterState): str
     const { spec, status, metadata } = deployment
     const desired = spec.replicas
     const owned = replicaSets.filter(replicaSet => isOwnedBy(replicaSet, deployment))
-    const readyPods = pods.filter(pod => owned.some(replicaSet => isOwnedBy(pod, replicaSet)) && isConditionTrue(pod, 'Ready'))
+    const readyPods = pods.filter(
+      pod => owned.some(replicaSet => isOwnedBy(pod, replicaSet)) && isConditionTrue(pod, 'Ready')
+    )
     const current = readyPods.filter(pod => pod.spec.containers[0]?.image === spec.template.spec.containers[0]?.image)
-    const counts = [status?.replicas, status?.updatedReplicas, status?.readyReplicas, status?.availableReplicas].map(count => count ?? 0)
-    if (status?.observedGeneration !== metadata.generation) problems.push(`deployment ${nameOf(deployment)} is not observed`)
+    const counts = [status?.replicas, status?.updatedReplicas, status?.readyReplicas, status?.availableReplicas].map(
+      count => count ?? 0
+    )
+    if (status?.observedGeneration !== metadata.generation)
+      problems.push(`deployment ${nameOf(deployment)} is not observed`)
     if (readyPods.length !== desired || current.length !== desired) {
-      problems.push(`deployment ${nameOf(deployment)}: ${readyPods.length} Ready, ${current.length} of them current, of ${desired}`)
+      problems.push(
+        `deployment ${nameOf(deployment)}: ${readyPods.length} Ready, ${current.length} of them current, of ${desired}`
+      )
     }
-    if (counts.some(count => count !== desired)) problems.push(`deployment ${nameOf(deployment)} says ${counts} of ${desired}`)
+    if (counts.some(count => count !== desired))
+      problems.push(`deployment ${nameOf(deployment)} says ${counts} of ${desired}`)
   }
   for (const replicaSet of replicaSets) {
-    if (!deployments.some(deployment => isOwnedBy(replicaSet, deployment))) problems.push(`replica set ${nameOf(replicaSet)} has no owner`)
+    if (!deployments.some(deployment => isOwnedBy(replicaSet, deployment)))
+      problems.push(`replica set ${nameOf(replicaSet)} has no owner`)
   }
   return problems
 }
@@ -103,7 +114,8 @@ function checkPods({ pods, replicaSets, nodes, kept = [] }: ClusterState): strin
     // A Job's pods are kept for inspection after they terminate, so they need not be Ready.
     if (batchOwners.some(owner => isOwnedBy(pod, owner))) continue
     if (pod.metadata.deletionTimestamp !== undefined) problems.push(`pod ${name} is being deleted`)
-    if (!isConditionTrue(pod, 'Ready')) problems.push(`pod ${name} is not Ready: ${pod.status?.phase} on ${pod.spec.nodeName}`)
+    if (!isConditionTrue(pod, 'Ready'))
+      problems.push(`pod ${name} is not Ready: ${pod.status?.phase} on ${pod.spec.nodeName}`)
     if (!nodes.some(node => nameOf(node) === pod.spec.nodeName))
       problems.push(`pod ${name} is not on an existing node: ${pod.spec.nodeName}`)
     const ip = pod.status?.podIP ?? ''
@@ -121,20 +133,32 @@ function checkEndpoints({ services, slices, endpoints, pods }: ClusterState): st
     const selector = Object.entries(service.spec.selector ?? {})
     if (selector.length === 0) continue
     const selected = pods.filter(
-      pod => selector.every(([key, value]) => getOwn(pod.metadata.labels, key) === value) && isConditionTrue(pod, 'Ready')
+      pod =>
+        selector.every(([key, value]) => getOwn(pod.metadata.labels, key) === value) && isConditionTrue(pod, 'Ready')
     )
     const desired = formatAddresses(selected.map(pod => pod.status?.podIP ?? ''))
-    const serviceSlices = slices.filter(slice => slice.metadata.labels?.['kubernetes.io/service-name'] === nameOf(service))
-    const ready = serviceSlices.flatMap(slice => slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
+    const serviceSlices = slices.filter(
+      slice => slice.metadata.labels?.['kubernetes.io/service-name'] === nameOf(service)
+    )
+    const ready = serviceSlices
+      .flatMap(slice => slice.endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false)
     const inSlices = formatAddresses(ready.flatMap(({ addresses }) => addresses))
     if (inSlices !== desired) problems.push(`slices of service ${nameOf(service)}: ${inSlices}, not ${desired}`)
     const legacyEndpoints = endpoints.find(candidate => nameOf(candidate) === nameOf(service))
-    const inEndpoints = formatAddresses((legacyEndpoints?.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip)))
-    if (inEndpoints !== desired) problems.push(`endpoints of service ${nameOf(service)}: ${inEndpoints}, not ${desired}`)
+    const inEndpoints = formatAddresses(
+      (legacyEndpoints?.subsets ?? []).flatMap(({ addresses = [] }) => addresses.map(({ ip }) => ip))
+    )
+    if (inEndpoints !== desired)
+      problems.push(`endpoints of service ${nameOf(service)}: ${inEndpoints}, not ${desired}`)
   }
-  const orphans = [...slices.map(slice => slice.metadata.labels?.['kubernetes.io/service-name'] ?? ''), ...endpoints.map(nameOf)]
+  const orphans = [
+    ...slices.map(slice => slice.metadata.labels?.['kubernetes.io/service-name'] ?? ''),
+    ...endpoints.map(nameOf)
+  ]
   for (const name of orphans) {
-    if (name !== 'kubernetes' && !services.some(service => nameOf(service) === name)) problems.push(`endpoints without a service: ${name}`)
+    if (name !== 'kubernetes' && !services.some(service => nameOf(service) === name))
+      problems.push(`endpoints without a service: ${name}`)
   }
   return problems
 }
@@ -142,6 +166,9 @@ function checkEndpoints({ services, slices, endpoints, pods }: ClusterState): st
 function checkGarbageCollected({ configMaps = [], dependents = [] }: ClusterState): string[] {
   const owners = new Map(configMaps.map(owner => [`configmaps/${objectKey(owner.metadata)}`, owner]))
   return dependents
-    .filter(({ metadata }) => metadata.ownerReferences?.some(owner => mayOwnerExist(owner, metadata.namespace, owners)) === false)
+    .filter(
+      ({ metadata }) =>
+        metadata.ownerReferences?.some(owner => mayOwnerExist(owner, metadata.namespace, owners)) === false
+    )
     .map(({ metadata }) => `${objectKey(metadata)} has no owner, but still exists`)
 }

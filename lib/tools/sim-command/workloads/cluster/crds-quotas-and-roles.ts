@@ -1,4 +1,5 @@
-// Objects that govern other objects (custom resource definitions, a quota and aggregated roles), and the checks that they are enforced.
+// Objects that govern other objects (custom resource definitions, a quota and aggregated roles), and the checks that
+// they are enforced.
 
 import type { Resource } from '../../../../kubernetes/client/index.js'
 import { names } from '../../../../kubernetes/names/index.js'
@@ -24,17 +25,24 @@ export interface UserCustomKind {
   readonly definition: string
 }
 
-/** Returns the custom kind of a user, such as `gears0`. Each user defines its own kind, which no other client touches. */
+/**
+ * Returns the custom kind of a user, such as `gears0`. Each user defines its own kind, which no other client touches.
+ */
 export function customKindOfUser(user: string): UserCustomKind {
   const number = user.slice(user.lastIndexOf('-') + 1)
   const plural = `gears${number}`
-  return { resource: { group, version: 'v1', kind: `Gear${number}`, plural, namespaced: true }, definition: `${plural}.${group}` }
+  return {
+    resource: { group, version: 'v1', kind: `Gear${number}`, plural, namespaced: true },
+    definition: `${plural}.${group}`
+  }
 }
 
 export function definitionOf({ kind, plural }: Resource): object {
   const spec = { type: 'object', properties: { teeth: { type: 'integer', minimum: 0 } } }
   const openAPIV3Schema = { type: 'object', properties: { spec } }
-  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema }, subresources: { status: {} } }]
+  const versions = [
+    { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema }, subresources: { status: {} } }
+  ]
   return { spec: { group, scope: 'Namespaced', names: { plural, kind }, versions } }
 }
 
@@ -54,7 +62,10 @@ interface Definition extends ApiObject {
 }
 interface Quota extends ApiObject {
   readonly spec?: { readonly hard?: Readonly<Record<string, string>> }
-  readonly status?: { readonly hard?: Readonly<Record<string, string>>; readonly used?: Readonly<Record<string, string>> }
+  readonly status?: {
+    readonly hard?: Readonly<Record<string, string>>
+    readonly used?: Readonly<Record<string, string>>
+  }
 }
 interface Role extends ApiObject {
   readonly rules?: readonly { readonly apiGroups?: readonly string[]; readonly resources?: readonly string[] }[]
@@ -80,18 +91,24 @@ export function findPolicyProblems({ definitions, quotas, roles, secrets, kinds 
   }
   for (const { definition, isServed, stored } of kinds) {
     const isDefined = definitions.some(({ metadata }) => metadata.name === definition)
-    if (isServed !== isDefined) problems.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
+    if (isServed !== isDefined)
+      problems.push(`objects of ${definition} are ${isServed ? 'served without it' : 'not served'}`)
     if (!isDefined && stored > 0) problems.push(`${stored} objects of ${definition} exist without it`)
   }
   for (const { metadata, spec, status } of quotas) {
     const used = status?.used?.[quotaResource]
     if (used !== String(secrets)) problems.push(`quota ${metadata.name} counts ${used} secrets of ${secrets}`)
-    if (status?.hard?.[quotaResource] !== spec?.hard?.[quotaResource]) problems.push(`quota ${metadata.name} is not observed`)
+    if (status?.hard?.[quotaResource] !== spec?.hard?.[quotaResource])
+      problems.push(`quota ${metadata.name} is not observed`)
   }
   const customResourcesOf = ({ rules = [] }: Role): string[] =>
     rules.flatMap(({ apiGroups, resources = [] }) => (apiGroups?.includes(group) === true ? resources : []))
-  const expected = new Set(roles.filter(({ metadata }) => metadata.labels?.[aggregationLabel] === 'true').flatMap(customResourcesOf))
-  const aggregated = new Set(roles.filter(({ metadata }) => metadata.name === aggregatedRole).flatMap(customResourcesOf))
+  const expected = new Set(
+    roles.filter(({ metadata }) => metadata.labels?.[aggregationLabel] === 'true').flatMap(customResourcesOf)
+  )
+  const aggregated = new Set(
+    roles.filter(({ metadata }) => metadata.name === aggregatedRole).flatMap(customResourcesOf)
+  )
   const texts = [expected, aggregated].map(all => [...all].sort().join(' '))
   if (texts[0] !== texts[1]) problems.push(`role ${aggregatedRole} has gathered "${texts[1]}" of "${texts[0]}"`)
   return problems
@@ -114,7 +131,10 @@ export function checkQuotas(history: Pick<ClusterHistory, 'objects'>): readonly 
     }
   }
   return history.objects<Quota>('resourcequotas').flatMap(({ key, revision, state }) => {
-    const [hard, used] = [state?.status?.hard?.[quotaResource], state?.status?.used?.[quotaResource]].map(Number) as [number, number]
+    const [hard, used] = [state?.status?.hard?.[quotaResource], state?.status?.used?.[quotaResource]].map(Number) as [
+      number,
+      number
+    ]
     return creations.has(revision) && used > hard
       ? [{ guarantee: quotaGuarantee, excerpt: `${key} at ${revision}: ${used} secrets of ${hard}` }]
       : []

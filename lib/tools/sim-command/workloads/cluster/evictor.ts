@@ -6,7 +6,13 @@ import { integerBelow, type Random } from '../../../../runtime/std/index.js'
 import type { RunControl } from '../store/client.js'
 
 /** Evicts a random pod at random intervals until the run stops. */
-export function* runEvictor(client: ApiClient, namespace: string, meanIntervalMs: number, random: Random, control: RunControl): Flow<void> {
+export function* runEvictor(
+  client: ApiClient,
+  namespace: string,
+  meanIntervalMs: number,
+  random: Random,
+  control: RunControl
+): Flow<void> {
   while (!control.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * meanIntervalMs)
     const pods = yield* client.list(resources.pods, { namespace, resourceVersion: '0' })

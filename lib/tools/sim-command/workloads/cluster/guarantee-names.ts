@@ -26,7 +26,8 @@ export function computePodStats(history: ClusterHistory): PodStats {
     if (pod === undefined) alive.delete(key)
     else alive.add(key)
     podsMax = Math.max(podsMax, alive.size)
-    if (pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByTaintManager') === true) evicted.add(pod.metadata.uid ?? '')
+    if (pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByTaintManager') === true)
+      evicted.add(pod.metadata.uid ?? '')
   }
   return { evictions: evicted.size, podsMax }
 }

@@ -1,5 +1,5 @@
-// A client that caches one kind of object with an informer, like a controller, and records the calls to its handlers. Each call is checked
-// against the previous one, and the cache is compared with the store at the end.
+// A client that caches one kind of object with an informer, like a controller, and records the calls to its handlers.
+// Each call is checked against the previous one, and the cache is compared with the store at the end.
 
 import { type ApiClient, type ClientContext, Informer, type Resource } from '../../../../kubernetes/client/index.js'
 import { type ApiObject, objectKey } from '../../../../kubernetes/object/index.js'
@@ -34,7 +34,8 @@ export class InformerChecker {
     const key = objectKey(metadata)
     const before = this.#delivered.get(key)
     const isNewer = object === undefined || before === undefined || revisionOf(before) < revisionOf(object)
-    const isConsistent = (old === undefined) === (before === undefined) && old?.metadata.uid === before?.metadata.uid && isNewer
+    const isConsistent =
+      (old === undefined) === (before === undefined) && old?.metadata.uid === before?.metadata.uid && isNewer
     if (!isConsistent) this.orderErrors.push(`${eventType} ${describe(object ?? old)} after ${describe(before)}`)
     if (object === undefined) this.#delivered.delete(key)
     else this.#delivered.set(key, object)
@@ -42,7 +43,9 @@ export class InformerChecker {
 
   /** Lists how the informer's cache, and the objects delivered to its handlers, differ from the store. */
   differences(stored: RevisionsByKey): string[] {
-    const cached = new Map([...(this.#informer?.store.values() ?? [])].map(object => [objectKey(object.metadata), revisionOf(object)]))
+    const cached = new Map(
+      [...(this.#informer?.store.values() ?? [])].map(object => [objectKey(object.metadata), revisionOf(object)])
+    )
     const delivered = new Map([...this.#delivered].map(([key, object]) => [key, revisionOf(object)]))
     return [...differencesOf(cached, stored, 'held'), ...differencesOf(delivered, stored, 'told')].map(
       text => `${this.resource.plural} ${text}`

@@ -22,5 +22,6 @@ export const kubernetes: ClusterWorkload = {
   faults: clusterFaults,
   events: clusterEvents,
   requiredEvents: requiredClusterEvents,
-  run: (seed, actors, options = {}, listener) => new ClusterRun(generateClusterRunConfig(seed, options), actors, listener).run()
+  run: (seed, actors, options = {}, listener) =>
+    new ClusterRun(generateClusterRunConfig(seed, options), actors, listener).run()
 }

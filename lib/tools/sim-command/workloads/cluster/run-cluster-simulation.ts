@@ -1,5 +1,5 @@
-// Runs a whole cluster with users, watchers and a nemesis. The faults then end, in some seeds first for only a majority of the store, and
-// the cluster must reach its desired state. Finally the history is checked.
+// Runs a whole cluster with users, watchers and a nemesis. The faults then end, in some seeds first for only a majority
+// of the store, and the cluster must reach its desired state. Finally the history is checked.
 
 import { clusterPorts } from '../../../../io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../../kubernetes/client/index.js'
@@ -51,12 +51,21 @@ const pollMs = 500
 const quietMs = 1_000
 const deliveryMs = 100
 const catchUpMs = 10_000 // The time that a watcher needs to notice a silently dropped stream and to catch up.
-const informersCatchUpMs = 50_000 // Informers need longer than watchers, because their idle timeout is longer and they back off.
+// Informers need longer than watchers, because their idle timeout is longer and they back off.
+const informersCatchUpMs = 50_000
 const namespace = 'default'
 const otherNamespace = 'kube-public'
 const watchSecondsMax = 15
 /** The resources whose stored versions are all compared with the responses that clients received. */
-const checkedResources = ['configmaps', 'deployments', 'services', 'pods', 'customresourcedefinitions', 'resourcequotas', 'clusterroles']
+const checkedResources = [
+  'configmaps',
+  'deployments',
+  'services',
+  'pods',
+  'customresourcedefinitions',
+  'resourcequotas',
+  'clusterroles'
+]
 
 export class ClusterRun {
   readonly #config: ClusterRunConfig
@@ -81,7 +90,10 @@ export class ClusterRun {
   readonly #leadingManagers = new Set<string>()
   #firstOverlap: number | undefined
   #managerElections = 0 // How many times a controller-manager became the leader.
-  /** The revision at which each controller first ended. The key '' stands for a failover of the whole controller-manager. */
+  /**
+   * The revision at which each controller first ended. The key '' stands for a failover of the whole
+   * controller-manager.
+   */
   readonly #firstRestartRevisions = new Map<string, number>()
   /** The number of pod creations with an unknown outcome, keyed by the owner's `namespace/name`. */
   readonly #indeterminateCreates = new Map<string, number>()
@@ -113,7 +125,9 @@ export class ClusterRun {
     this.#apiservers = addressesOf('apiserver') as unknown as ApiRef[]
     this.#stores = addressesOf('store')
     this.#history = new ClusterHistory(this.#stores as unknown as StoreRef[])
-    this.#informerCheckers = config.holds ? [new InformerChecker(resources.pods), new InformerChecker(resources.configMaps)] : []
+    this.#informerCheckers = config.holds
+      ? [new InformerChecker(resources.pods), new InformerChecker(resources.configMaps)]
+      : []
     for (const machine of machines) this.#startMachine(machine, actors)
     const names = machines.map(({ name }) => name).filter(name => name !== rootMachine)
     const log = new InjectionLog(config.strikes)
@@ -130,14 +144,22 @@ export class ClusterRun {
     })
   }
 
-  /** Starts the supervisor of one machine. It runs on the root machine, which stands for the main thread and gets no faults. */
+  /**
+   * Starts the supervisor of one machine. It runs on the root machine, which stands for the main thread and gets no
+   * faults.
+   */
   #startMachine({ name, children }: SimMachineSpec, actors: ClusterActors): void {
     const { args } = this.#config
     const configuredChildren = children.map(child => ({
       ...child,
       args: { ...(child.args as object), ...args[child.actor], ...args[child.address] }
     }))
-    this.#world.start(`${rootMachine}/${name}`, actors.supervisor, { children: configuredChildren }, `${rootMachine}/main`)
+    this.#world.start(
+      `${rootMachine}/${name}`,
+      actors.supervisor,
+      { children: configuredChildren },
+      `${rootMachine}/main`
+    )
   }
 
   run(): WorkloadRun {
@@ -158,7 +180,8 @@ export class ClusterRun {
     this.#nemesis.heal()
     this.#awaitUsers()
     const converged =
-      hasMajorityConverged && this.#awaitConvergence('not in the desired state', config.recoveryMs, clusterGuarantees.convergence)
+      hasMajorityConverged &&
+      this.#awaitConvergence('not in the desired state', config.recoveryMs, clusterGuarantees.convergence)
     const recoveredMs = world.nowMs - healedMs
     const endMs = Math.max(config.forMs, world.nowMs + quietMs, healedMs + catchUpMs)
     world.run(endMs - deliveryMs)
@@ -170,13 +193,22 @@ export class ClusterRun {
     this.#violations.push(...checkRaftInvariants({ leaders: this.#leaders, states }))
     const result = this.#result(converged, recoveredMs)
     const strikes = isFailing(result) ? this.#nemesis.log.injected : []
-    return { result: { ...result, strikes }, history: undefined, api: this.#recorder, isQuiet: converged, compactsByItself: false }
+    return {
+      result: { ...result, strikes },
+      history: undefined,
+      api: this.#recorder,
+      isQuiet: converged,
+      compactsByItself: false
+    }
   }
 
   /** Extends the run briefly if a last-moment change, such as a Job's retry, may not have reached the watchers yet. */
   #awaitWatchDelivery(deliveredRevision: number): void {
     const untilMs = this.#world.nowMs + quietMs
-    for (let last = deliveredRevision; last !== this.#history.lastChangeOf(checkedResources) && this.#world.nowMs < untilMs; ) {
+    for (
+      let last = deliveredRevision;
+      last !== this.#history.lastChangeOf(checkedResources) && this.#world.nowMs < untilMs;
+    ) {
       last = this.#history.lastChangeOf(checkedResources)
       this.#world.run(this.#world.nowMs + deliveryMs)
     }
@@ -203,7 +235,10 @@ export class ClusterRun {
   }
 
   #awaitUsers(): void {
-    this.#world.runUntil(() => this.#usersDone.every(done => done()), this.#world.nowMs + this.#config.timeoutMs + quietMs)
+    this.#world.runUntil(
+      () => this.#usersDone.every(done => done()),
+      this.#world.nowMs + this.#config.timeoutMs + quietMs
+    )
   }
 
   #result(converged: boolean, recoveredMs: number): RunResult {
@@ -215,7 +250,10 @@ export class ClusterRun {
     const facts = { firstRestartOf, firstOverlap: this.#firstOverlap, indeterminateCreates: this.#indeterminateCreates }
     this.#violations.push(...checkClusterInvariants(this.#history, facts))
     const readResources = [...checkedResources, ...this.#kinds.map(({ resource }) => resource.plural)]
-    this.#recorder.store = { resources: new Set(readResources), changes: [...this.#history.apiChanges(readResources, this.#recorder)] }
+    this.#recorder.store = {
+      resources: new Set(readResources),
+      changes: [...this.#history.apiChanges(readResources, this.#recorder)]
+    }
     this.#violations.push(...checkApi(this.#recorder, converged))
     for (const { resumed, relisted } of this.#watchers) {
       this.#count('watch resumed', resumed)
@@ -274,7 +312,9 @@ export class ClusterRun {
       const script = new UserScript(options)
       const delayRandom = seededRandom(forkSeed(this.#userRandom))
       const actor = this.#world.newClient(`${rootMachine}/${name}`)
-      const pending = actor.run(ctx => runClusterUser(script, this.#clientOf(ctx), this.#config, delayRandom, this.#control))
+      const pending = actor.run(ctx =>
+        runClusterUser(script, this.#clientOf(ctx), this.#config, delayRandom, this.#control)
+      )
       this.#usersDone.push(() => pending.done)
     }
   }
@@ -290,7 +330,12 @@ export class ClusterRun {
     for (const start of watched.slice(0, this.#config.watchersMax)) start()
   }
 
-  #startWatcher(label: string, resource: Resource, watchNamespace?: string, selector?: Readonly<Record<string, string>>): void {
+  #startWatcher(
+    label: string,
+    resource: Resource,
+    watchNamespace?: string,
+    selector?: Readonly<Record<string, string>>
+  ): void {
     const client = `watcher-of-${label}`
     const random = seededRandom(forkSeed(this.#watcherRandom))
     const options = { client, resource, namespace: watchNamespace, selector, random, recorder: this.#recorder }
@@ -307,7 +352,10 @@ export class ClusterRun {
     })
   }
 
-  /** Starts evictors if the users create PodDisruptionBudgets. There are two, because budgets must hold under concurrent evictions. */
+  /**
+   * Starts evictors if the users create PodDisruptionBudgets. There are two, because budgets must hold under concurrent
+   * evictions.
+   */
   #startEvictors(): void {
     const { seed, evictEveryMs, mix } = this.#config
     if (evictEveryMs === 0 || (mix.managed ?? 0) === 0) return
@@ -363,11 +411,17 @@ export class ClusterRun {
         this.#recordRestart(String(fields.controller))
         return this.#count('controller failover')
       case 'creation in doubt':
-        return void this.#indeterminateCreates.set(String(fields.owner), (this.#indeterminateCreates.get(String(fields.owner)) ?? 0) + 1)
+        return void this.#indeterminateCreates.set(
+          String(fields.owner),
+          (this.#indeterminateCreates.get(String(fields.owner)) ?? 0) + 1
+        )
       case 'failed':
       case 'gave up':
       case 'request failed':
-        return this.#addViolation(clusterGuarantees.noFailure, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`)
+        return this.#addViolation(
+          clusterGuarantees.noFailure,
+          `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`
+        )
       default:
     }
   }
@@ -380,7 +434,8 @@ export class ClusterRun {
   }
 
   #recordRestart(controller: string): void {
-    if (!this.#firstRestartRevisions.has(controller)) this.#firstRestartRevisions.set(controller, this.#history.revision)
+    if (!this.#firstRestartRevisions.has(controller))
+      this.#firstRestartRevisions.set(controller, this.#history.revision)
   }
 
   #count(event: ClusterEventName, by = 1): void {
@@ -393,7 +448,10 @@ export class ClusterRun {
 
   // Liveness -------------------------------------------------------------------------------------------
 
-  /** Runs until the cluster reaches its desired state. Records a violation and returns false if that takes longer than `withinMs`. */
+  /**
+   * Runs until the cluster reaches its desired state. Records a violation and returns false if that takes longer than
+   * `withinMs`.
+   */
   #awaitConvergence(message: string, withinMs: number, guarantee: string): boolean {
     const limitMs = this.#world.nowMs + withinMs
     for (;;) {
@@ -408,11 +466,16 @@ export class ClusterRun {
   }
 
   #convergenceProblems(): string[] {
-    const pending = this.#world.client.run(ctx => readClusterState(this.#clientOf(ctx), namespace, this.#kinds, this.#history))
+    const pending = this.#world.client.run(ctx =>
+      readClusterState(this.#clientOf(ctx), namespace, this.#kinds, this.#history)
+    )
     this.#world.runUntil(() => pending.done, this.#world.nowMs + 8 * apiTimeoutMs)
     if (pending.value === undefined) return ['no answer']
     if (typeof pending.value === 'string') return [pending.value]
-    const problems = [...findConvergenceProblems(pending.value, this.#config.shape.nodes), ...findPolicyProblems(pending.value)]
+    const problems = [
+      ...findConvergenceProblems(pending.value, this.#config.shape.nodes),
+      ...findPolicyProblems(pending.value)
+    ]
     if (this.#history.revision === 0) problems.push('no history')
     return problems
   }
@@ -420,12 +483,16 @@ export class ClusterRun {
   #checkInformers(converged: boolean): void {
     const limitMs = this.#world.nowMs + informersCatchUpMs
     const differences = (): string[] =>
-      this.#informerCheckers.flatMap(checker => checker.differences(this.#history.currentRevisions(checker.resource.plural)))
-    while (converged && differences().length > 0 && this.#world.nowMs < limitMs) this.#world.run(this.#world.nowMs + pollMs)
+      this.#informerCheckers.flatMap(checker =>
+        checker.differences(this.#history.currentRevisions(checker.resource.plural))
+      )
+    while (converged && differences().length > 0 && this.#world.nowMs < limitMs)
+      this.#world.run(this.#world.nowMs + pollMs)
     const remaining = converged ? differences() : []
     if (remaining.length > 0) this.#addViolation(clusterGuarantees.informerCache, firstLines(remaining, 20).join('\n'))
     for (const { orderErrors } of this.#informerCheckers)
-      if (orderErrors.length > 0) this.#addViolation(clusterGuarantees.informerEvents, firstLines(orderErrors, 5).join('\n'))
+      if (orderErrors.length > 0)
+        this.#addViolation(clusterGuarantees.informerEvents, firstLines(orderErrors, 5).join('\n'))
   }
 
   /** Returns each store member's revision and hash, once all members agree or the time limit expires. */

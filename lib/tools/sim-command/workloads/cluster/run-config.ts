@@ -1,4 +1,5 @@
-// Derives the configuration of a whole-cluster run from its seed: the cluster's size, the clients' requests and the faults.
+// Derives the configuration of a whole-cluster run from its seed: the cluster's size, the clients' requests and the
+// faults.
 
 import type { NemesisFaultKind } from '../../../../runtime/sim/index.js'
 import { pick, type Random, seededRandom } from '../../../../runtime/std/index.js'
@@ -43,17 +44,25 @@ export interface ClusterRunConfig {
   readonly workerLostAtMs?: number
   readonly troubles: readonly NemesisFaultKind[]
   readonly troubleEveryMs: number
-  /** The machines whose disks may be corrupted. They must be a minority, or else acknowledged writes could legitimately be lost. */
+  /**
+   * The machines whose disks may be corrupted. They must be a minority, or else acknowledged writes could legitimately
+   * be lost.
+   */
   readonly corruptible: readonly string[]
   /** The length of the run. Faults stop `calmMs` before its end, and the cluster must then converge. */
   readonly forMs: number
   readonly calmMs: number
   /** How soon after the last fault everything must have converged. */
   readonly recoveryMs: number
-  /** Extra actor arguments, keyed by actor name or by address. They override the arguments from the cluster's topology. */
+  /**
+   * Extra actor arguments, keyed by actor name or by address. They override the arguments from the cluster's topology.
+   */
   readonly args: Readonly<Record<string, Readonly<Record<string, unknown>>>>
   readonly syncUs: number
-  /** The number of store machines that stay faulty while the majority recovers. `strandedFirst` is the index of the first of them. */
+  /**
+   * The number of store machines that stay faulty while the majority recovers. `strandedFirst` is the index of the
+   * first of them.
+   */
   readonly stranded: number
   readonly strandedFirst: number
   /** Whether the run includes a client that caches objects with informers, as controllers do. */
@@ -104,7 +113,8 @@ const kindsMin = 2 // At least this many component faults and this many nemesis 
 const workerOutageShare = 0.5
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority of the stores heals last.
 const usersMax = 4
-const informerCheckShare = 0.25 // The fraction of runs with the informer client, which costs as much as two controllers.
+// The fraction of runs with the informer client, which costs as much as two controllers.
+const informerCheckShare = 0.25
 const unlistableCrdShare = 0.3 // The fraction of runs with the client that creates CRDs whose objects cannot be listed.
 const evictionRunEvery = 4 // This is not drawn, so that every range of seeds has its share of these runs.
 export const clusterDurationMs = 60_000
@@ -126,8 +136,13 @@ export function generateClusterRunConfig(seed: number, options: RunOptions = {})
  * faults rarely leave both, because each new leader first waits for the old Lease.
  */
 function withLostWorker(config: ClusterRunConfig): ClusterRunConfig {
-  const endsLeadership: readonly ComponentFaultKind[] = ['killControllerManager', 'killControlMachine', 'powerOffStoreLeader']
-  const isEnabled = (kind: ComponentFaultKind): boolean => config.journey.includes(kind) && !endsLeadership.includes(kind)
+  const endsLeadership: readonly ComponentFaultKind[] = [
+    'killControllerManager',
+    'killControlMachine',
+    'powerOffStoreLeader'
+  ]
+  const isEnabled = (kind: ComponentFaultKind): boolean =>
+    config.journey.includes(kind) && !endsLeadership.includes(kind)
   return {
     ...config,
     shape: { ...config.shape, nodes: Math.max(2, config.shape.nodes) },
@@ -144,7 +159,9 @@ function drawConfig(seed: number, options: RunOptions): ClusterRunConfig {
   const stores = pick(random, [1, 3, 3, 5])
   const hasWorkerOutage = random() < workerOutageShare
   const others = randomSubset(random, componentFaultKinds)
-  const componentFaults = componentFaultKinds.filter(kind => others.includes(kind) || (hasWorkerOutage && kind === 'killWorker'))
+  const componentFaults = componentFaultKinds.filter(
+    kind => others.includes(kind) || (hasWorkerOutage && kind === 'killWorker')
+  )
   const randomFaults = randomSubset(random, clusterNemesisFaults)
   const enabledFaults = faults === undefined ? randomFaults : filterRequested(clusterNemesisFaults, faults)
   const minoritySize = randomBetween(random, 1, Math.max(1, (stores - 1) >> 1))

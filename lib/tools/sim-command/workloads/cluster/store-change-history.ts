@@ -45,7 +45,8 @@ const storagePrefixes = new Map([
 
 function keyOf(stored: string): string {
   const key = stored.slice(registryRoot.length)
-  for (const [prefix, resource] of storagePrefixes) if (key.startsWith(prefix)) return resource + key.slice(prefix.length)
+  for (const [prefix, resource] of storagePrefixes)
+    if (key.startsWith(prefix)) return resource + key.slice(prefix.length)
   return key
 }
 
@@ -88,7 +89,8 @@ export class ClusterHistory {
   }
 
   #recordEvent({ type, kv: { key, modRevision: revision, value } }: StoreEvent): void {
-    if (revision > this.revision) this.#changes.push({ revision, key: keyOf(key), value: type === 'delete' ? undefined : value })
+    if (revision > this.revision)
+      this.#changes.push({ revision, key: keyOf(key), value: type === 'delete' ? undefined : value })
   }
 
   /** Returns all changes to a resource. The result is cached, so call this only after the run has ended. */
@@ -107,7 +109,9 @@ export class ClusterHistory {
 
   /** Returns the revision of the last change to any of these resources, or 0 if none has changed yet. */
   lastChangeOf(resources: readonly string[]): number {
-    return this.#changes.findLast(({ key }) => resources.some(resource => key.startsWith(`${resource}/`)))?.revision ?? 0
+    return (
+      this.#changes.findLast(({ key }) => resources.some(resource => key.startsWith(`${resource}/`)))?.revision ?? 0
+    )
   }
 
   /** The current revision of each object of a resource, by `namespace/name`. */
@@ -126,7 +130,11 @@ export class ClusterHistory {
   *apiChanges(resources: Iterable<string>, recorder: ApiRecorder): Iterable<ApiChange> {
     for (const resource of resources) {
       for (const { key, revision, state } of this.objects(resource))
-        yield { key, revision, state: state === undefined ? undefined : recorder.storedState(resource, state, revision) }
+        yield {
+          key,
+          revision,
+          state: state === undefined ? undefined : recorder.storedState(resource, state, revision)
+        }
     }
   }
 }

@@ -20,30 +20,52 @@ const crdLifetimeMs = { min: 80, max: 110 }
 const unconvertibleShare = 0.04
 const retryMs = 200
 
-export function* runUnlistableCrdClient(client: ApiClient, namespace: string, random: Random, control: RunControl): Flow<void> {
+export function* runUnlistableCrdClient(
+  client: ApiClient,
+  namespace: string,
+  random: Random,
+  control: RunControl
+): Flow<void> {
   for (let number = 0; !control.stopping; number++) {
     const resource = { group, version: 'v1', kind: `Spark${number}`, plural: `sparks${number}`, namespaced: true }
     const isUnconvertible = random() < unconvertibleShare
     const definition = definitionOf(resource, isUnconvertible)
     yield* client.create(policyResources.definitions, definition)
     yield* sleep('real', crdLifetimeMs.min + random() * (crdLifetimeMs.max - crdLifetimeMs.min))
-    if (isUnconvertible) yield* client.create(resource, { metadata: { namespace, name: 'spark', finalizers: [`${group}/held`] } })
+    if (isUnconvertible)
+      yield* client.create(resource, { metadata: { namespace, name: 'spark', finalizers: [`${group}/held`] } })
     else yield* client.delete(policyResources.definitions, definition.metadata)
     yield* sleep('real', random() * pauseMsMax)
   }
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'of-nobody' }]
   for (;;) {
-    const created = yield* client.create(resources.secrets, { metadata: { namespace, name: 'garbage', ownerReferences } })
+    const created = yield* client.create(resources.secrets, {
+      metadata: { namespace, name: 'garbage', ownerReferences }
+    })
     if (created.ok || isAlreadyExists(created)) return
     yield* sleep('real', retryMs)
   }
 }
 
-/** If `isUnconvertible` is set, objects are stored as v1 while controllers prefer v2, and the conversion webhook does not exist. */
+/**
+ * If `isUnconvertible` is set, objects are stored as v1 while controllers prefer v2, and the conversion webhook does
+ * not exist.
+ */
 function definitionOf({ kind, plural }: Resource, isUnconvertible: boolean) {
   const schema = { openAPIV3Schema: { type: 'object' } }
-  const versions = (isUnconvertible ? ['v1', 'v2'] : ['v1']).map(name => ({ name, served: true, storage: name === 'v1', schema }))
-  const webhook = { conversionReviewVersions: ['v1'], clientConfig: { service: { namespace: 'default', name: 'nobody' } } }
+  const versions = (isUnconvertible ? ['v1', 'v2'] : ['v1']).map(name => ({
+    name,
+    served: true,
+    storage: name === 'v1',
+    schema
+  }))
+  const webhook = {
+    conversionReviewVersions: ['v1'],
+    clientConfig: { service: { namespace: 'default', name: 'nobody' } }
+  }
   const conversion = isUnconvertible ? { strategy: 'Webhook', webhook } : { strategy: 'None' }
-  return { metadata: { name: `${plural}.${group}` }, spec: { group, scope: 'Namespaced', names: { plural, kind }, versions, conversion } }
+  return {
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: 'Namespaced', names: { plural, kind }, versions, conversion }
+  }
 }

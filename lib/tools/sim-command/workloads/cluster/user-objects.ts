@@ -6,7 +6,9 @@ import type { ApiState } from '../../../checkers/index.js'
 import { counterField, markAnnotation } from '../../../checkers/index.js'
 
 export const images = ['nginx:1.27', 'nginx:1.28', 'nginx:1.29']
-/** Objects move between two values of this label, so that a watch that selects one value sees objects enter and leave. */
+/**
+ * Objects move between two values of this label, so that a watch that selects one value sees objects enter and leave.
+ */
 export const tierLabel = 'chaos/tier'
 export const tiers = ['front', 'back']
 
@@ -26,7 +28,12 @@ const tolerations = ['not-ready', 'unreachable'].map(taint => ({
 export function withWriteMark(resource: Resource, target: NamespacedName, object: object, mark: string): object {
   const { metadata = {} } = object as { metadata?: object }
   const annotations = { [markAnnotation]: mark }
-  return { ...object, apiVersion: apiVersionOf(resource), kind: resource.kind, metadata: { ...metadata, ...target, annotations } }
+  return {
+    ...object,
+    apiVersion: apiVersionOf(resource),
+    kind: resource.kind,
+    metadata: { ...metadata, ...target, annotations }
+  }
 }
 
 export function patchWithWriteMark(patch: object, mark: string): object {
@@ -36,7 +43,10 @@ export function patchWithWriteMark(patch: object, mark: string): object {
 
 export const counterOf = (count: number): object => ({ data: { [counterField]: String(count) } })
 
-/** Returns the counter incremented by one. The uid and resource version make the update conditional on the version that was read. */
+/**
+ * Returns the counter incremented by one. The uid and resource version make the update conditional on the version that
+ * was read.
+ */
 export const incrementedCounterOf = ({ uid, revision, tally }: ApiState): object => ({
   ...counterOf((tally ?? 0) + 1),
   metadata: { uid, resourceVersion: String(revision) }
@@ -46,7 +56,11 @@ export const serviceOf = (app: string): object => ({ spec: { selector: { app }, 
 
 export const podTemplateOf = (app: string, image: string) => ({
   metadata: { labels: { app } },
-  spec: { tolerations, terminationGracePeriodSeconds: 1, containers: [{ name: 'web', image, ports: [{ containerPort: 80 }] }] }
+  spec: {
+    tolerations,
+    terminationGracePeriodSeconds: 1,
+    containers: [{ name: 'web', image, ports: [{ containerPort: 80 }] }]
+  }
 })
 
 export const deploymentOf = (app: string, replicas: number, image: string): object => ({
@@ -67,7 +81,9 @@ export const invalidReferenceFields: readonly Partial<OwnerReference>[] = [
   { apiVersion: 'chaos.kabuki.dev/v1' }
 ]
 
-export const ownedBy = (references: readonly OwnerReference[]): object => ({ metadata: { ownerReferences: references } })
+export const ownedBy = (references: readonly OwnerReference[]): object => ({
+  metadata: { ownerReferences: references }
+})
 
 /** Returns an owner reference to a ConfigMap. */
 export const ownerReferenceTo = ({ key, uid }: ApiState, overrides: Partial<OwnerReference> = {}): OwnerReference => ({

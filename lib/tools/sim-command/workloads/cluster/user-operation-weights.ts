@@ -8,7 +8,8 @@ import type { ManagedKind } from './managed-kinds/index.js'
 export const defaultUserMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
 type OptionalAction = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
 export type UserAction = keyof typeof defaultUserMix | OptionalAction
-export type UserMix = Readonly<Record<keyof typeof defaultUserMix, number>> & Readonly<Partial<Record<OptionalAction, number>>>
+export type UserMix = Readonly<Record<keyof typeof defaultUserMix, number>> &
+  Readonly<Partial<Record<OptionalAction, number>>>
 
 /** The number of ConfigMaps in each group: private to one user, shared counters, and shared by all users. */
 export const ownConfigMapCount = 4

@@ -18,11 +18,15 @@ export function* runClusterUser(
 ): Flow<void> {
   while (!control.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * thinkMs)
-    // Check again, because the run may have started to stop during the sleep. A write at the very end would not reach the watchers.
+    // Check again, because the run may have started to stop during the sleep. A write at the very end would not reach
+    // the watchers.
     if (control.stopping || --control.operationsLeft < 0) return
     const call = script.next()
     const { method, path, body, contentType } = call
-    const result = yield* client.call(method, path, body, { timeoutMs, ...(contentType === undefined ? {} : { contentType }) })
+    const result = yield* client.call(method, path, body, {
+      timeoutMs,
+      ...(contentType === undefined ? {} : { contentType })
+    })
     if (!script.handleResponse(call, result)) yield* sleep('real', backoffMs)
   }
 }

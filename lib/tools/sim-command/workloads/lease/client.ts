@@ -1,5 +1,5 @@
-// A client that grants leases, renews them on time, late or never, attaches keys and revokes them. It also queries leases, including
-// expired ones and those of other clients.
+// A client that grants leases, renews them on time, late or never, attaches keys and revokes them. It also queries
+// leases, including expired ones and those of other clients.
 
 import { ask, type Flow, type Outcome, sleep } from '../../../../runtime/actor/index.js'
 import type { World } from '../../../../runtime/sim/index.js'
@@ -137,7 +137,14 @@ export class LeaseClient {
     const isNeglected = this.#random() < this.#load.neglect
     if (!outcome.ok) return undefined
     const granted = outcome.value.ttlSeconds // The store may grant a longer TTL than requested.
-    return { id, ttlSeconds: granted, isNeglected, stepsLeft: stepsMax, keys: 0, expiresAtUs: this.#leaseRecorder.nowUs + granted * 1e6 }
+    return {
+      id,
+      ttlSeconds: granted,
+      isNeglected,
+      stepsLeft: stepsMax,
+      keys: 0,
+      expiresAtUs: this.#leaseRecorder.nowUs + granted * 1e6
+    }
   }
 
   *#useOwnLease(held: HeldLease): Flow<void> {
@@ -158,7 +165,8 @@ export class LeaseClient {
   /** Sleeps until shortly before or around the lease's expiry, so that the next renewal races with its revocation. */
   *#sleepUntilNearExpiry({ expiresAtUs }: HeldLease): Flow<void> {
     const leftMs = (expiresAtUs - this.#leaseRecorder.nowUs) / 1000
-    const ms = this.#random() < 0.5 ? leftMs * (0.5 + this.#random() / 2) : leftMs + (this.#random() - 0.3) * expiryWindowMs
+    const ms =
+      this.#random() < 0.5 ? leftMs * (0.5 + this.#random() / 2) : leftMs + (this.#random() - 0.3) * expiryWindowMs
     if (ms > 0) yield* sleep('real', ms)
   }
 
@@ -188,11 +196,15 @@ export class LeaseClient {
   *#revoke(held: HeldLease): Flow<void> {
     const { id } = held
     held.stepsLeft = Math.min(held.stepsLeft, stepsAfterEnd)
-    yield* this.#record({ kind: 'revoke', ...this.#baseOperation(id) }, () => ask(this.#member, this.#timeoutMs, 'revokeLease', { id }))
+    yield* this.#record({ kind: 'revoke', ...this.#baseOperation(id) }, () =>
+      ask(this.#member, this.#timeoutMs, 'revokeLease', { id })
+    )
   }
 
   *#queryLease(id: number): Flow<void> {
-    yield* this.#record({ kind: 'look', ...this.#baseOperation(id) }, () => ask(this.#member, this.#timeoutMs, 'lease', { id, keys: true }))
+    yield* this.#record({ kind: 'look', ...this.#baseOperation(id) }, () =>
+      ask(this.#member, this.#timeoutMs, 'lease', { id, keys: true })
+    )
   }
 
   *#readKeys(id: number): Flow<void> {
@@ -209,9 +221,23 @@ export class LeaseClient {
     return pick(this.#random, this.#members) as StoreMemberRef
   }
 
-  #baseOperation(id: number): { client: string; to: string; id: number; invokedUs: number; returnedUs: number; outcome: undefined } {
+  #baseOperation(id: number): {
+    client: string
+    to: string
+    id: number
+    invokedUs: number
+    returnedUs: number
+    outcome: undefined
+  } {
     const returnedUs = Number.POSITIVE_INFINITY
-    return { client: this.#name, to: this.#member, id, invokedUs: this.#leaseRecorder.nowUs, returnedUs, outcome: undefined }
+    return {
+      client: this.#name,
+      to: this.#member,
+      id,
+      invokedUs: this.#leaseRecorder.nowUs,
+      returnedUs,
+      outcome: undefined
+    }
   }
 
   *#record<V>(operation: LeaseOperation, perform: () => Flow<Outcome<V>>): Flow<Outcome<V>> {

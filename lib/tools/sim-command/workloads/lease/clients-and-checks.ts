@@ -2,7 +2,13 @@
 
 import { type Injection, type PendingResult, rootMachine, type World } from '../../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../../runtime/std/index.js'
-import { checkLeases, type LeaderObservation, type LeaseHistory, type LeaseOperation, leaseEndsWithinUs } from '../../../checkers/index.js'
+import {
+  checkLeases,
+  type LeaderObservation,
+  type LeaseHistory,
+  type LeaseOperation,
+  leaseEndsWithinUs
+} from '../../../checkers/index.js'
 import type { RunControl } from '../store/client.js'
 import type { StoreEventName } from '../store/coverage-events.js'
 import type { FeatureRun, FeatureVerdict } from '../store/interface-for-testing-features.js'
@@ -12,7 +18,8 @@ import { LeaseClient, type LeaseLoad, LeaseRecorder } from './client.js'
 /** The highest rate at which a drifting clock can run (see lib/runtime/sim/inject-random-faults.ts). */
 const rateMax = 1.2001
 const finalQueryTimeoutMs = 60_000
-const indeterminateSettleMs = 5_000 // After this time, an indeterminate operation has either taken effect or never will.
+// After this time, an indeterminate operation has either taken effect or never will.
+const indeterminateSettleMs = 5_000
 
 export class LeaseRun implements FeatureRun {
   readonly isPartial = true
@@ -39,7 +46,9 @@ export class LeaseRun implements FeatureRun {
       const name = `${isObserver ? 'o' : 'l'}${index}`
       const client = this.#client(name)
       if (index >= this.#config.clientsMax) continue
-      clients.push(this.#world.newClient(`${machine}/${name}`).run(() => (isObserver ? client.runAsObserver() : client.run())))
+      clients.push(
+        this.#world.newClient(`${machine}/${name}`).run(() => (isObserver ? client.runAsObserver() : client.run()))
+      )
     }
     return clients
   }
@@ -53,12 +62,20 @@ export class LeaseRun implements FeatureRun {
     this.#world.runUntil(() => pending.done, this.#world.nowMs + finalQueryTimeoutMs)
   }
 
-  check(steadyUs: number | undefined, leaders: readonly LeaderObservation[], injections: readonly Injection[]): FeatureVerdict {
+  check(
+    steadyUs: number | undefined,
+    leaders: readonly LeaderObservation[],
+    injections: readonly Injection[]
+  ): FeatureVerdict {
     const leases = this.#history(steadyUs, leaders, injections)
     return { violations: checkLeases(leases), histories: { leases } }
   }
 
-  #history(steadyUs: number | undefined, leaders: readonly LeaderObservation[], injections: readonly Injection[]): LeaseHistory {
+  #history(
+    steadyUs: number | undefined,
+    leaders: readonly LeaderObservation[],
+    injections: readonly Injection[]
+  ): LeaseHistory {
     const jumps = injections.flatMap(({ atMs, faults }) =>
       faults.flatMap(fault => (fault.fault === 'jump' ? [{ atUs: atMs * 1000, byUs: fault.byMs * 1000 }] : []))
     )
@@ -77,12 +94,15 @@ export class LeaseRun implements FeatureRun {
   events(leaders: readonly LeaderObservation[]): Partial<Record<StoreEventName, number>> {
     const { operations } = this.#leaseRecorder
     const granted = new Map<number, number>()
-    for (const { kind, id, outcome, returnedUs } of operations) if (kind === 'grant' && outcome?.ok === true) granted.set(id, returnedUs)
+    for (const { kind, id, outcome, returnedUs } of operations)
+      if (kind === 'grant' && outcome?.ok === true) granted.set(id, returnedUs)
     const renewed = operations.filter(
-      operation => operation.kind === 'keepAlive' && operation.outcome?.ok === true && operation.outcome.value.ttlSeconds > 0
+      operation =>
+        operation.kind === 'keepAlive' && operation.outcome?.ok === true && operation.outcome.value.ttlSeconds > 0
     )
     const gone = operations.filter(
-      operation => operation.kind === 'keepAlive' && operation.outcome?.ok === true && operation.outcome.value.ttlSeconds === 0
+      operation =>
+        operation.kind === 'keepAlive' && operation.outcome?.ok === true && operation.outcome.value.ttlSeconds === 0
     )
     const isAfterFailover = ({ id, invokedUs }: LeaseOperation): boolean =>
       leaders.some(({ atUs }) => atUs > (granted.get(id) ?? Number.POSITIVE_INFINITY) && atUs < invokedUs)
@@ -90,7 +110,8 @@ export class LeaseRun implements FeatureRun {
       'lease renewed': renewed.length,
       'lease renewed after failover': renewed.filter(isAfterFailover).length,
       'lease told gone': gone.length,
-      'lease revoked': operations.filter(operation => operation.kind === 'revoke' && operation.outcome?.ok === true).length
+      'lease revoked': operations.filter(operation => operation.kind === 'revoke' && operation.outcome?.ok === true)
+        .length
     }
   }
 

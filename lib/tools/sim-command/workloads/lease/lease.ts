@@ -7,7 +7,8 @@ import { noKeyValueLoad } from '../store/interface-for-testing-features.js'
 
 export const lease = defineStoreWorkload({
   name: 'lease',
-  description: 'store leases with keys: granted, renewed, revoked and queried while leaders change and clocks are wrong',
+  description:
+    'store leases with keys: granted, renewed, revoked and queried while leaders change and clocks are wrong',
   generateLoad: random => ({
     ...noKeyValueLoad,
     leases: {

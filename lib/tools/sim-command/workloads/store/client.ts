@@ -2,7 +2,14 @@
 
 import { ask, type Flow, type Outcome, sleep } from '../../../../runtime/actor/index.js'
 import { integerBelow, pick, type Random } from '../../../../runtime/std/index.js'
-import type { StoreCompare, StoreKeyValue, StoreOp, StoreRange, StoreTxn, StoreTxnResponse } from '../../../../store/storage/index.js'
+import type {
+  StoreCompare,
+  StoreKeyValue,
+  StoreOp,
+  StoreRange,
+  StoreTxn,
+  StoreTxnResponse
+} from '../../../../store/storage/index.js'
 import type { StoreHistoryRecorder, StoreMemberRef } from '../store-history-recorder.js'
 import type { StoreMix, StoreRunConfig } from './run-config.js'
 
@@ -68,7 +75,13 @@ export class StoreClient {
   #revision = 1
   #count = 0
 
-  constructor(name: string, config: StoreClientConfig, random: Random, recorder: StoreHistoryRecorder, control: StoreRunControl) {
+  constructor(
+    name: string,
+    config: StoreClientConfig,
+    random: Random,
+    recorder: StoreHistoryRecorder,
+    control: StoreRunControl
+  ) {
     this.name = name
     this.#config = config
     this.#random = random
@@ -147,7 +160,11 @@ export class StoreClient {
     const { timeoutMs, members } = this.#config
     const alarm = pick(this.#random, ['noSpace', 'noSpace', 'corrupt'] as const)
     this.#control.alarms++
-    const raised = yield* ask(this.#member, timeoutMs, 'alarms', { action: 'activate', member: pick(this.#random, members), alarm })
+    const raised = yield* ask(this.#member, timeoutMs, 'alarms', {
+      action: 'activate',
+      member: pick(this.#random, members),
+      alarm
+    })
     if (!raised.ok && raised.error.definite) return raised
     yield* sleep('real', this.#random() * alarmMsMax)
     return yield* ask(this.#randomMember(), timeoutMs, 'alarms', { action: 'deactivate' })
@@ -170,7 +187,10 @@ export class StoreClient {
     return outcome
   }
 
-  /** Sends a transaction on several keys. The keys are distinct, because etcd rejects a transaction that changes a key twice. */
+  /**
+   * Sends a transaction on several keys. The keys are distinct, because etcd rejects a transaction that changes a key
+   * twice.
+   */
   *#multi(): Flow<Outcome<{ readonly revision: number }>> {
     const keys = this.#randomKeys(4)
     const compares = this.#compares(keys)
@@ -220,15 +240,23 @@ export class StoreClient {
     return [...new Set(Array.from({ length: 1 + integerBelow(this.#random, countMax) }, () => this.#randomKey()))]
   }
 
-  /** Returns a random compare. Most of them succeed if no other client has written the key since this client read it. */
+  /**
+   * Returns a random compare. Most of them succeed if no other client has written the key since this client read it.
+   */
   #compare(key: string): StoreCompare {
     const lastRead = this.#lastRead.get(key)
     const roll = this.#random()
     if (roll < 0.4) return { key, target: 'mod', result: 'equal', operand: lastRead?.modRevision ?? 0 }
     if (roll < 0.55) return { key, target: 'version', result: 'greater', operand: (lastRead?.version ?? 1) - 1 }
     if (roll < 0.7)
-      return { key, target: 'create', result: pick(this.#random, ['equal', 'notEqual']), operand: lastRead?.createRevision ?? 0 }
-    if (roll < 0.85) return { key, target: 'mod', result: 'less', operand: (lastRead?.modRevision ?? this.#revision) + 1 }
+      return {
+        key,
+        target: 'create',
+        result: pick(this.#random, ['equal', 'notEqual']),
+        operand: lastRead?.createRevision ?? 0
+      }
+    if (roll < 0.85)
+      return { key, target: 'mod', result: 'less', operand: (lastRead?.modRevision ?? this.#revision) + 1 }
     return {
       key,
       target: 'value',
@@ -264,7 +292,8 @@ export class StoreClient {
       this.#config.timeoutMs,
       Object.assign({}, keyRange, rangeOptions, options)
     )
-    if (outcome.ok && roll < 0.5 && optionRoll >= 0.2 && options.revision === undefined) this.#rememberRead(key, outcome.value.kvs)
+    if (outcome.ok && roll < 0.5 && optionRoll >= 0.2 && options.revision === undefined)
+      this.#rememberRead(key, outcome.value.kvs)
     return outcome
   }
 
@@ -272,7 +301,13 @@ export class StoreClient {
     const key = this.#random() < 0.7 ? keyPrefix : this.#randomKey()
     const roll = this.#random()
     const rangeOptions =
-      roll < 0.1 ? { keysOnly: true } : roll < 0.2 ? { serializable: true } : roll < 0.3 ? { revision: this.#pastRevision() } : {}
+      roll < 0.1
+        ? { keysOnly: true }
+        : roll < 0.2
+          ? { serializable: true }
+          : roll < 0.3
+            ? { revision: this.#pastRevision() }
+            : {}
     return yield* this.#recorder.range(
       this.name,
       this.#member,
@@ -312,7 +347,8 @@ export class StoreClient {
   #ops(kind: keyof StoreMix): StoreOp[] {
     const key = this.#randomKey()
     if (kind === 'put') return [this.#put(key)]
-    if (kind === 'delete') return [{ type: 'delete', key, prevKv: true, ...(this.#random() < 0.2 ? { end: this.#randomKey() } : {}) }]
+    if (kind === 'delete')
+      return [{ type: 'delete', key, prevKv: true, ...(this.#random() < 0.2 ? { end: this.#randomKey() } : {}) }]
     const other = this.#randomKey()
     const ops: StoreOp[] = [{ type: 'range', key: keyPrefix, end: keyEnd }, this.#put(key)]
     if (other !== key) ops.push(this.#random() < 0.3 ? { type: 'delete', key: other, prevKv: true } : this.#put(other))

@@ -90,7 +90,8 @@ export function countEvents(
   operations: readonly StoreOperation[],
   watchers: readonly StoreWatcher[]
 ): Partial<Record<StoreEventName, number>> {
-  const sum = (countOf: (watcher: StoreWatcher) => number): number => watchers.reduce((total, watcher) => total + countOf(watcher), 0)
+  const sum = (countOf: (watcher: StoreWatcher) => number): number =>
+    watchers.reduce((total, watcher) => total + countOf(watcher), 0)
   return {
     ...countOperations(operations),
     'watch resumed': sum(({ resumed }) => resumed),

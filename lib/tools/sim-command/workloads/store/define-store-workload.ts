@@ -28,7 +28,11 @@ export const defineStoreWorkload = (definition: {
   events: storeEvents,
   requiredEvents: [...definition.requiredEvents, 'minority left behind', '1 member', '3 members', '5 members'],
   run: (seed, actors, options = {}, listener) =>
-    new StoreRun(generateStoreRunConfig(seed, saltOf(definition.name), definition.generateLoad, options), actors, listener).run()
+    new StoreRun(
+      generateStoreRunConfig(seed, saltOf(definition.name), definition.generateLoad, options),
+      actors,
+      listener
+    ).run()
 })
 
 const saltOf = (name: string): number => crc32c(new TextEncoder().encode(name)) | 0

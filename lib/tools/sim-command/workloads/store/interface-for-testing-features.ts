@@ -1,4 +1,5 @@
-// The interface for testing a store feature, such as leases or auth, within a store run. Each feature has its own clients and checks.
+// The interface for testing a store feature, such as leases or auth, within a store run. Each feature has its own
+// clients and checks.
 
 import type { Injection, PendingResult } from '../../../../runtime/sim/index.js'
 import type { LeaderObservation, Violation } from '../../../checkers/index.js'
@@ -10,8 +11,14 @@ export interface FeatureRun {
   start(machine: string): PendingResult<void>[]
   /** Makes the final requests, after the store has recovered and all other clients have stopped. */
   finish(): void
-  /** Checks the recorded history. `steadyUs` is the time by which the store had recovered, or undefined if it never did. */
-  check(steadyUs: number | undefined, leaders: readonly LeaderObservation[], injections: readonly Injection[]): FeatureVerdict
+  /**
+   * Checks the recorded history. `steadyUs` is the time by which the store had recovered, or undefined if it never did.
+   */
+  check(
+    steadyUs: number | undefined,
+    leaders: readonly LeaderObservation[],
+    injections: readonly Injection[]
+  ): FeatureVerdict
   readonly operations: readonly unknown[]
   events(leaders: readonly LeaderObservation[]): Partial<Record<StoreEventName, number>>
   /** True if the store creates revisions that belong to no recorded key-value operation, as when a lease expires. */

@@ -1,4 +1,5 @@
-// The `kv` workload uses single keys like most clients: puts, deletes, all kinds of ranges, compactions and a few watches.
+// The `kv` workload uses single keys like most clients: puts, deletes, all kinds of ranges, compactions and a few
+// watches.
 
 import { pick } from '../../../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'

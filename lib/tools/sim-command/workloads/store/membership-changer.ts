@@ -136,7 +136,8 @@ export class MembershipChanger {
     const size = Math.min(votersMax, Math.max(votersMin, this.voters.length + pick(random, [0, 0, 0, 1, 2, -1, -2])))
     const addCount = Math.min(randomBetween(random, 0, size), this.learners.length + sparesLeft)
     const removeCount = this.voters.length + addCount - size
-    if (addCount + removeCount === 0 || removeCount < 0 || removeCount > this.voters.length || size === 0) return undefined
+    if (addCount + removeCount === 0 || removeCount < 0 || removeCount > this.voters.length || size === 0)
+      return undefined
     const remove = [...this.voters]
     while (remove.length > removeCount) remove.splice(Math.floor(random() * remove.length), 1)
     const add = this.learners.slice(0, addCount)

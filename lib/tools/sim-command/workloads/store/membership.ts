@@ -1,5 +1,5 @@
-// The `membership` workload reads and writes like `kv`, while members are added as learners, promoted, removed and replaced several at a
-// time, and leadership is transferred.
+// The `membership` workload reads and writes like `kv`, while members are added as learners, promoted, removed and
+// replaced several at a time, and leadership is transferred.
 
 import { pick } from '../../../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
@@ -7,7 +7,8 @@ import { defineStoreWorkload } from './define-store-workload.js'
 
 export const membership = defineStoreWorkload({
   name: 'membership',
-  description: 'puts and ranges on a store whose members change: learners, promotion, removal, joint replacement and leadership transfer',
+  description:
+    'puts and ranges on a store whose members change: learners, promotion, removal, joint replacement and leadership transfer',
   generateLoad: random => ({
     clients: randomBetween(random, 2, 6),
     readers: randomBetween(random, 0, 3),
@@ -33,7 +34,8 @@ export const membership = defineStoreWorkload({
     perSecond: pick(random, [100, 200]),
     movesEveryMs: pick(random, [100, 300, 800]),
     leaseReads: random() < 0.3,
-    replaceShare: pick(random, [0, 0, 0.2, 0.7]) // This value is generated last, so that it does not affect the other values of a seed.
+    // This value is generated last, so that it does not affect the other values of a seed.
+    replaceShare: pick(random, [0, 0, 0.2, 0.7])
   }),
   requiredEvents: [
     'election',

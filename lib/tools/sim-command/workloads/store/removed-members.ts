@@ -8,7 +8,8 @@
 import type { LogRecord } from '../../../../runtime/sim/index.js'
 
 export class RemovedMembers {
-  readonly #appliedBy = new Map<string, Set<string>>() // Maps each removed member to the members that have applied its removal.
+  /** Maps each removed member to the members that have applied its removal. */
+  readonly #appliedBy = new Map<string, Set<string>>()
 
   /** Returns the members whose removal at least one member has applied. */
   all(): IterableIterator<string> {
@@ -31,7 +32,10 @@ export class RemovedMembers {
    */
   isBarredFromLeading(member: string, voters: readonly string[]): boolean {
     const appliers = this.#appliedBy.get(member)
-    return appliers !== undefined && (appliers.has(member) || 2 * voters.filter(voter => appliers.has(voter)).length > voters.length)
+    return (
+      appliers !== undefined &&
+      (appliers.has(member) || 2 * voters.filter(voter => appliers.has(voter)).length > voters.length)
+    )
   }
 }
 

@@ -44,7 +44,10 @@ export interface WatcherMix {
 /** The part of a run's configuration that the workload generates: its clients and their requests. */
 export interface StoreLoad {
   readonly clients: number
-  /** The number of read-only clients. They read often, to catch stale reads from a leader that does not know that it was deposed. */
+  /**
+   * The number of read-only clients. They read often, to catch stale reads from a leader that does not know that it was
+   * deposed.
+   */
   readonly readers: number
   readonly watchers: number
   readonly keys: number
@@ -66,13 +69,19 @@ export interface StoreLoad {
   readonly replaceShare?: number
   /** Serves linearizable reads from the leader's lease. That relies on clocks, so clock faults are then disabled. */
   readonly leaseReads?: boolean
-  /** Lower limits for workloads that write little: the log entries between two snapshots, and the entries retained after a snapshot. */
+  /**
+   * Lower limits for workloads that write little: the log entries between two snapshots, and the entries retained after
+   * a snapshot.
+   */
   readonly logLimits?: { readonly snapshotEntriesMax: number; readonly tailEntriesMax: number }
 }
 
 export interface StoreRunConfig extends StoreLoad {
   readonly seed: number
-  /** A per-workload value that is mixed into the seed, so that each workload gets a different configuration from the same seed. */
+  /**
+   * A per-workload value that is mixed into the seed, so that each workload gets a different configuration from the
+   * same seed.
+   */
   readonly salt: number
   readonly members: readonly string[]
   readonly timeoutMs: number
@@ -82,7 +91,10 @@ export interface StoreRunConfig extends StoreLoad {
   readonly safetyMs: number
   /** How soon members must accept writes again, both after a majority has healed and after all faults have ended. */
   readonly recoveryMs: number
-  /** The number of members that stay faulty while the majority recovers. `strandedFirst` is the index of the first of them. */
+  /**
+   * The number of members that stay faulty while the majority recovers. `strandedFirst` is the index of the first of
+   * them.
+   */
   readonly stranded: number
   readonly strandedFirst: number
   readonly troubles: readonly NemesisFaultKind[]
@@ -198,11 +210,15 @@ function generateStoreArgs(random: Random) {
       committedBytesMax: pick(random, [100, 8 << 20])
     },
     ...(random() < 0.3 ? { compactEveryMs: pick(random, [500, 2000]) } : {}),
-    roomBytes: pick(random, [8 << 10, 64 << 10, 2 << 20]) // The smaller the disk reserve, the sooner a full disk affects the store.
+    // The smaller the disk reserve, the sooner a full disk affects the store.
+    roomBytes: pick(random, [8 << 10, 64 << 10, 2 << 20])
   }
 }
 
-function withLogLimits(args: ReturnType<typeof generateStoreArgs>, limits: StoreLoad['logLimits']): ReturnType<typeof generateStoreArgs> {
+function withLogLimits(
+  args: ReturnType<typeof generateStoreArgs>,
+  limits: StoreLoad['logLimits']
+): ReturnType<typeof generateStoreArgs> {
   if (limits === undefined) return args
   const { snapshotEntriesMax: entriesMax, tailEntriesMax } = limits
   return { ...args, snapshots: { ...args.snapshots, entriesMax }, raft: { ...args.raft, tailEntriesMax } }

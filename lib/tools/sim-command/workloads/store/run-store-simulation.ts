@@ -1,5 +1,5 @@
-// Runs store members with clients, watchers and a nemesis. The faults then end, in some seeds first for only a majority, and all members
-// must recover. Finally the history is checked.
+// Runs store members with clients, watchers and a nemesis. The faults then end, in some seeds first for only a
+// majority, and all members must recover. Finally the history is checked.
 
 import { storePorts } from '../../../../io/simulated/index.js'
 import { machineOf, type Ref } from '../../../../runtime/actor/index.js'
@@ -87,7 +87,8 @@ export class StoreRun {
     this.#membershipChanger = this.#createMembershipChanger(actors)
     this.#world.onLog(record => this.#handleLogRecord(record))
     if (listener.logged !== undefined) this.#world.onLog(listener.logged)
-    for (const member of config.members) this.#world.start(member, actors.store, { ...config.args, members: config.members })
+    for (const member of config.members)
+      this.#world.start(member, actors.store, { ...config.args, members: config.members })
     this.#nemesis = new Nemesis(this.#world, {
       seed: forkSeed(random),
       faultKinds: config.troubles,
@@ -117,7 +118,8 @@ export class StoreRun {
     const hasMajorityRecovered = this.#healMajority()
     const healedMs = world.nowMs
     this.#nemesis.heal()
-    const recovered = hasMajorityRecovered && this.#awaitWritable(this.#members, healedMs + config.recoveryMs, guarantees.recovery)
+    const recovered =
+      hasMajorityRecovered && this.#awaitWritable(this.#members, healedMs + config.recoveryMs, guarantees.recovery)
     const recoveredMs = world.nowMs - healedMs
     const steadyUs = recovered ? world.timeline.nowUs : undefined
     this.#control.stopping = true
@@ -177,7 +179,9 @@ export class StoreRun {
 
   #compactedMax(): number {
     if ('compactEveryMs' in this.#config.args) return Number.POSITIVE_INFINITY
-    const requestedRevisions = this.#recorder.operations.map(operation => (operation.kind === 'compact' ? operation.revision : 0))
+    const requestedRevisions = this.#recorder.operations.map(operation =>
+      operation.kind === 'compact' ? operation.revision : 0
+    )
     return requestedRevisions.reduce((highest, revision) => Math.max(highest, revision), 0)
   }
 
@@ -189,11 +193,16 @@ export class StoreRun {
     return auth && new AuthRun(this.#world, this.#config, auth, forkRandom(random), this.#recorder, this.#control)
   }
 
-  /** Periodically restarts crashed members, as a supervisor would. Machines that are down are restarted by the nemesis instead. */
+  /**
+   * Periodically restarts crashed members, as a supervisor would. Machines that are down are restarted by the nemesis
+   * instead.
+   */
   #supervise(): void {
     const { restartMs } = this.#config
     this.#world.at(this.#world.nowMs + restartMs, () => {
-      this.#world.restart(({ address }) => this.#allMembers.includes(address) && this.#membershipChanger?.stopped.has(address) !== true)
+      this.#world.restart(
+        ({ address }) => this.#allMembers.includes(address) && this.#membershipChanger?.stopped.has(address) !== true
+      )
       this.#supervise()
     })
   }
@@ -219,7 +228,10 @@ export class StoreRun {
     })
   }
 
-  /** Starts one watcher of all keys per member, which network faults do not affect, and then the randomly configured watchers. */
+  /**
+   * Starts one watcher of all keys per member, which network faults do not affect, and then the randomly configured
+   * watchers.
+   */
   #startWatchers(): void {
     const { members, remoteClients, watchers, watchersMax, watcherMix } = this.#config
     const allKeysOptions = { key: keyPrefix, end: keyEnd, slowMs: 0, roamMs: undefined, window: 256, startRevision: 1 }
@@ -266,7 +278,9 @@ export class StoreRun {
         // Damage without an injected corruption means that the member damaged its own files. Report it here, because a
         // rejoin would repair and hide it.
         if (!this.#corruptedMachines.has(machineOf(address)))
-          this.#violations.push(violation(guarantees.noDamage, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`))
+          this.#violations.push(
+            violation(guarantees.noDamage, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`)
+          )
         return this.#count('damaged log')
       case 'leases expired':
       case 'leases checkpointed':
@@ -277,7 +291,8 @@ export class StoreRun {
       case 'ended': {
         const reason = String(fields.reason)
         // A member reserves disk space in advance, so it must survive a full disk.
-        if (reason.includes('no space left')) this.#violations.push(violation(guarantees.noFailure, `${address} at ${atUs} us: ${reason}`))
+        if (reason.includes('no space left'))
+          this.#violations.push(violation(guarantees.noFailure, `${address} at ${atUs} us: ${reason}`))
         else if (reason.includes('input/output error')) this.#count('failed disk')
         return
       }
@@ -295,7 +310,10 @@ export class StoreRun {
   #recordElection(leader: LeaderObservation): void {
     const { member, term, atUs } = leader
     const changer = this.#membershipChanger
-    if (changer?.removals.isBarredFromLeading(member, changer.voters) === true && this.#leaders.every(other => other.term < term))
+    if (
+      changer?.removals.isBarredFromLeading(member, changer.voters) === true &&
+      this.#leaders.every(other => other.term < term)
+    )
       this.#violations.push(violation(guarantees.removedStops, `${member} at ${atUs} us leads term ${term}`))
     this.#leaders.push(leader)
   }
@@ -354,7 +372,8 @@ export class StoreRun {
     this.#nemesis.heal()
     const limitMs = this.#world.nowMs + this.#config.recoveryMs
     this.#world.runUntil(() => membershipChanges.done, limitMs)
-    const settled = (): boolean => !changer.isJoint && this.#members.every(member => this.#memberIfServing(member) !== undefined)
+    const settled = (): boolean =>
+      !changer.isJoint && this.#members.every(member => this.#memberIfServing(member) !== undefined)
     while (!settled() && this.#world.nowMs < limitMs) this.#world.run(this.#world.nowMs + pollMs)
     this.#counts.set('leadership moved', changer.leadershipTransfers)
   }
@@ -370,9 +389,14 @@ export class StoreRun {
    */
   #checkRemoved(): void {
     const removed = [...(this.#membershipChanger?.removals.all() ?? [])]
-    this.#world.runUntil(() => removed.every(member => !this.#world.isRunning(member)), this.#world.nowMs + this.#config.recoveryMs)
+    this.#world.runUntil(
+      () => removed.every(member => !this.#world.isRunning(member)),
+      this.#world.nowMs + this.#config.recoveryMs
+    )
     for (const member of removed.filter(member => this.#world.isRunning(member))) {
-      this.#violations.push(violation(guarantees.removedStops, `${member} is still running ${this.#world.nowMs} ms after the start`))
+      this.#violations.push(
+        violation(guarantees.removedStops, `${member} is still running ${this.#world.nowMs} ms after the start`)
+      )
     }
   }
 
@@ -386,7 +410,9 @@ export class StoreRun {
     if (stranded === 0) return true
     // A corrupted member can recover only if the other members form a majority (docs/reference/store.md). So corrupted
     // members are the first to stay faulty, and none of them has to accept writes yet.
-    const machines = [...members.slice(strandedFirst), ...members.slice(0, strandedFirst)].map(member => machineOf(member))
+    const machines = [...members.slice(strandedFirst), ...members.slice(0, strandedFirst)].map(member =>
+      machineOf(member)
+    )
     const order = [
       ...machines.filter(name => this.#corruptedMachines.has(name)),
       ...machines.filter(name => !this.#corruptedMachines.has(name))
@@ -406,18 +432,29 @@ export class StoreRun {
       let lastError = ''
       for (;;) {
         if (this.#world.nowMs >= limitMs) {
-          this.#violations.push(violation(guarantee, `${member} accepts no writes after ${this.#config.recoveryMs} ms: ${lastError}`))
+          this.#violations.push(
+            violation(guarantee, `${member} accepts no writes after ${this.#config.recoveryMs} ms: ${lastError}`)
+          )
           return false
         }
-        const put = { type: 'put', key: `${keyPrefix}probe`, value: new TextEncoder().encode(`${member} ${this.#world.nowMs}`) } as const
+        const put = {
+          type: 'put',
+          key: `${keyPrefix}probe`,
+          value: new TextEncoder().encode(`${member} ${this.#world.nowMs}`)
+        } as const
         const pending = this.#world.client.run(() =>
-          this.#recorder.txn('probe', member as StoreMemberRef, probeTimeoutMs, { compares: [], success: [put], failure: [] })
+          this.#recorder.txn('probe', member as StoreMemberRef, probeTimeoutMs, {
+            compares: [],
+            success: [put],
+            failure: []
+          })
         )
         this.#world.runUntil(() => pending.done, this.#world.nowMs + probeTimeoutMs + 100)
         if (pending.value?.ok === true) break
         lastError = pending.value === undefined ? 'no answer' : pending.value.error.detail
         // Clear any alarm that a client left raised, because the store is right to reject writes while it is active.
-        if (this.#control.alarms > 0) this.#world.client.call(member as StoreMemberRef, probeTimeoutMs, 'alarms', { action: 'deactivate' })
+        if (this.#control.alarms > 0)
+          this.#world.client.call(member as StoreMemberRef, probeTimeoutMs, 'alarms', { action: 'deactivate' })
         this.#world.run(this.#world.nowMs + 50)
       }
     }

@@ -1,4 +1,5 @@
-// The `txn` workload runs multi-key transactions and compare-and-swap, with many clients on few keys so that they conflict.
+// The `txn` workload runs multi-key transactions and compare-and-swap, with many clients on few keys so that they
+// conflict.
 
 import { pick } from '../../../../runtime/std/index.js'
 import { randomBetween, withProbability } from '../random-values.js'
@@ -6,7 +7,8 @@ import { defineStoreWorkload } from './define-store-workload.js'
 
 export const txn = defineStoreWorkload({
   name: 'txn',
-  description: 'transactions of several keys, nested ones too, and compare-and-swap on a store, many clients on few keys',
+  description:
+    'transactions of several keys, nested ones too, and compare-and-swap on a store, many clients on few keys',
   generateLoad: random => ({
     clients: randomBetween(random, 4, 12),
     readers: randomBetween(random, 0, 2),

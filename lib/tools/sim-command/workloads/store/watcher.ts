@@ -22,11 +22,19 @@ export interface WatcherOptions {
   readonly window: number
   /** If set, the watcher closes each watch after a random time of up to this long, and opens a new one. */
   readonly roamMs: number | undefined
-  /** How long the watcher sometimes stops reading, so that its stream runs out of flow-control credit. With 0, it never pauses. */
+  /**
+   * How long the watcher sometimes stops reading, so that its stream runs out of flow-control credit. With 0, it never
+   * pauses.
+   */
   readonly slowMs: number
 }
 
-export function generateWatcherOptions(name: string, members: readonly string[], mix: WatcherMix, random: Random): WatcherOptions {
+export function generateWatcherOptions(
+  name: string,
+  members: readonly string[],
+  mix: WatcherMix,
+  random: Random
+): WatcherOptions {
   const narrow = random() < mix.narrow
   const roams = random() < mix.roaming
   const slow = random() < mix.slow
@@ -56,7 +64,13 @@ export class StoreWatcher {
   readonly #control: RunControl
   #nextRevision: number // The revision at which the next watch starts, or 0 to receive only future events.
 
-  constructor(options: WatcherOptions, members: readonly string[], random: Random, recorder: StoreHistoryRecorder, control: RunControl) {
+  constructor(
+    options: WatcherOptions,
+    members: readonly string[],
+    random: Random,
+    recorder: StoreHistoryRecorder,
+    control: RunControl
+  ) {
     this.#options = options
     this.#members = members
     this.#random = random
@@ -85,7 +99,8 @@ export class StoreWatcher {
     }
     const record = this.#recorder.watch(name, to, request)
     if (this.#nextRevision > 0) this.resumed++
-    const untilUs = roamMs === undefined ? Number.POSITIVE_INFINITY : this.#recorder.nowUs + roamMs * 1000 * this.#random()
+    const untilUs =
+      roamMs === undefined ? Number.POSITIVE_INFINITY : this.#recorder.nowUs + roamMs * 1000 * this.#random()
     for (;;) {
       const batch = yield* opened.value.next(idleMs)
       if (batch.kind === 'items') {
@@ -111,7 +126,9 @@ export class StoreWatcher {
     }
   }
 
-  /** Restarts from the current revision, as an etcd client does after a compaction, but without listing the keys first. */
+  /**
+   * Restarts from the current revision, as an etcd client does after a compaction, but without listing the keys first.
+   */
   #restartAfterCompaction(): void {
     this.compacted++
     this.#nextRevision = 0

@@ -1,4 +1,5 @@
-// Implements awk(1), which applies a program's rules to each input record. `for (key in array)` iterates in insertion order.
+// Implements awk(1), which applies a program's rules to each input record. `for (key in array)` iterates in insertion
+// order.
 
 import { compareBytes, expandEscapes } from '../../system/byte-strings.js'
 import { ProgramError, withErrorContext } from '../../system/errors.js'
@@ -73,7 +74,8 @@ class AwkInterpreter {
     this.#state = state
     this.#functions = new AwkFunctions(state, this)
     state.set('ARGC', operands.length + 1)
-    for (const [at, input] of ['awk', ...operands].entries()) state.store(state.element(state.cell('ARGV'), String(at)), { input })
+    for (const [at, input] of ['awk', ...operands].entries())
+      state.store(state.element(state.cell('ARGV'), String(at)), { input })
   }
 
   assign(text: string): boolean {
@@ -212,7 +214,9 @@ class AwkInterpreter {
   }
 
   async #key(args: readonly AwkExpression[]): Promise<string> {
-    return (await this.values(args)).map(value => this.#state.text(value)).join(this.#state.text(this.#state.get('SUBSEP')))
+    return (await this.values(args))
+      .map(value => this.#state.text(value))
+      .join(this.#state.text(this.#state.get('SUBSEP')))
   }
 
   async regexSource(expression: AwkExpression): Promise<string> {
@@ -221,12 +225,14 @@ class AwkInterpreter {
 
   async lvalue(expression: AwkExpression | undefined): Promise<AwkLvalue> {
     const state = this.#state
-    if (expression?.kind === 'variable') return { get: () => state.get(expression.name), set: value => state.set(expression.name, value) }
+    if (expression?.kind === 'variable')
+      return { get: () => state.get(expression.name), set: value => state.set(expression.name, value) }
     if (expression?.kind === 'element') {
       const cell = state.element(state.cell(expression.name), await this.#key(expression.args))
       return { get: () => cell.value, set: value => state.store(cell, value) }
     }
-    if (expression !== undefined && expression.kind !== 'field') throw new ProgramError('cannot assign to this expression', 2)
+    if (expression !== undefined && expression.kind !== 'field')
+      throw new ProgramError('cannot assign to this expression', 2)
     const index = expression === undefined ? 0 : Math.trunc(numberOf(await this.#evaluate(expression.index)))
     return { get: () => state.field(index), set: value => state.setField(index, state.text(value)) }
   }
@@ -244,7 +250,11 @@ class AwkInterpreter {
         return Number(state.cell(expression.name).elements.has(await this.#key(expression.args)))
       case 'unary': {
         const value = await this.#evaluate(expression.operand)
-        return expression.operator === '!' ? Number(!isTrue(value)) : expression.operator === '-' ? -numberOf(value) : numberOf(value)
+        return expression.operator === '!'
+          ? Number(!isTrue(value))
+          : expression.operator === '-'
+            ? -numberOf(value)
+            : numberOf(value)
       }
       case 'binary':
         return this.#binary(expression.operator, await this.#evaluate(expression.left), expression.right)
@@ -261,7 +271,9 @@ class AwkInterpreter {
         return expression.isPrefix ? before + expression.by : before
       }
       case 'choice':
-        return this.#evaluate(isTrue(await this.#evaluate(expression.condition)) ? expression.consequent : expression.alternate)
+        return this.#evaluate(
+          isTrue(await this.#evaluate(expression.condition)) ? expression.consequent : expression.alternate
+        )
       case 'getline':
         return this.#getline(expression)
       case 'call':
@@ -284,13 +296,18 @@ class AwkInterpreter {
     const [leftText, rightText] = [state.text(left), state.text(right)]
     this.#process.checkMemory(leftText.length + rightText.length)
     if (operator === ' ') return leftText + rightText
-    const order = isNumeric(left) && isNumeric(right) ? numberOf(left) - numberOf(right) : compareBytes(leftText, rightText)
-    return Number((order < 0 ? ['<', '<=', '!='] : order > 0 ? ['>', '>=', '!='] : ['==', '<=', '>=']).includes(operator))
+    const order =
+      isNumeric(left) && isNumeric(right) ? numberOf(left) - numberOf(right) : compareBytes(leftText, rightText)
+    return Number(
+      (order < 0 ? ['<', '<=', '!='] : order > 0 ? ['>', '>=', '!='] : ['==', '<=', '>=']).includes(operator)
+    )
   }
 
   async #getline({ target, from }: Extract<AwkExpression, { kind: 'getline' }>): Promise<number> {
     const state = this.#state
-    const stream = from && (await state.stream(await this.text(from.name), from.operator === '|' ? 'from' : 'read').catch(() => null))
+    const stream =
+      from &&
+      (await state.stream(await this.text(from.name), from.operator === '|' ? 'from' : 'read').catch(() => null))
     if (stream === null) return -1
     const input = await (stream === undefined ? this.#nextRecord() : state.readRecord(stream))
     if (input !== undefined) (await this.lvalue(target)).set({ input })
@@ -307,7 +324,8 @@ class AwkInterpreter {
       state.store(cell, arg === undefined ? unsetValue : await this.#evaluate(arg))
       locals.set(parameter, cell)
     }
-    if (++this.#callDepth > callDepthMax) throw new ProgramError(`functions are nested deeper than ${callDepthMax} levels`, 2)
+    if (++this.#callDepth > callDepthMax)
+      throw new ProgramError(`functions are nested deeper than ${callDepthMax} levels`, 2)
     await this.#process.yieldCpu()
     const outer = state.locals
     state.locals = locals

@@ -63,7 +63,8 @@ export class AwkFunctions {
         third?.kind === 'regex'
       )
       state.remove(state.cell(second.name))
-      for (const [at, input] of fields.entries()) state.store(state.element(state.cell(second.name), String(at + 1)), { input })
+      for (const [at, input] of fields.entries())
+        state.store(state.element(state.cell(second.name), String(at + 1)), { input })
       return fields.length
     }
     const [regex, template, lvalue] = [
@@ -74,7 +75,8 @@ export class AwkFunctions {
     const text = state.text(lvalue.get())
     let [result, from, count] = ['', 0, 0]
     for (const { start, end, groups } of regex.findAll(text)) {
-      result += text.slice(from, start) + template.replace(/\\([\\&])|&/g, (_, char?: string) => char ?? groups[0] ?? '')
+      result +=
+        text.slice(from, start) + template.replace(/\\([\\&])|&/g, (_, char?: string) => char ?? groups[0] ?? '')
       from = end
       state.process.checkMemory(result.length + ++count * 64)
       if (name === 'sub') break
@@ -101,7 +103,12 @@ export class AwkFunctions {
       close: () => state.close(text),
       fflush: () => 0, // Output is never buffered.
       systime: () => nowSeconds,
-      strftime: () => formatTime(first === undefined ? '%a %b %e %T %Z %Y' : text, (second ?? nowSeconds) * 1000, process.env.get('TZ')),
+      strftime: () =>
+        formatTime(
+          first === undefined ? '%a %b %e %T %Z %Y' : text,
+          (second ?? nowSeconds) * 1000,
+          process.env.get('TZ')
+        ),
       rand: () => {
         this.#random = (Math.imul(this.#random ^ (this.#random >>> 15), 0x2c1b3c6d) + 0x9e3779b9) >>> 0
         return this.#random / 2 ** 32

@@ -11,9 +11,19 @@ export type AwkExpression =
   | { readonly kind: 'element' | 'in' | 'call'; readonly name: string; readonly args: readonly AwkExpression[] }
   | { readonly kind: 'group'; readonly args: readonly AwkExpression[] }
   | { readonly kind: 'unary'; readonly operator: string; readonly operand: AwkExpression }
-  | { readonly kind: 'binary' | 'assign'; readonly operator: string; readonly left: AwkExpression; readonly right: AwkExpression }
+  | {
+      readonly kind: 'binary' | 'assign'
+      readonly operator: string
+      readonly left: AwkExpression
+      readonly right: AwkExpression
+    }
   | { readonly kind: 'step'; readonly by: number; readonly isPrefix: boolean; readonly target: AwkExpression }
-  | { readonly kind: 'choice'; readonly condition: AwkExpression; readonly consequent: AwkExpression; readonly alternate: AwkExpression }
+  | {
+      readonly kind: 'choice'
+      readonly condition: AwkExpression
+      readonly consequent: AwkExpression
+      readonly alternate: AwkExpression
+    }
   | { readonly kind: 'getline'; readonly target: AwkExpression | undefined; readonly from?: AwkRedirect }
 
 export interface AwkRedirect {
@@ -40,7 +50,10 @@ export type AwkStatement =
     }
   | { readonly kind: 'each'; readonly variable: string; readonly array: string; readonly body: AwkStatement }
   | { readonly kind: 'delete'; readonly name: string; readonly args: readonly AwkExpression[] | undefined }
-  | { readonly kind: 'next' | 'nextfile' | 'break' | 'continue' | 'exit' | 'return'; readonly value: AwkExpression | undefined }
+  | {
+      readonly kind: 'next' | 'nextfile' | 'break' | 'continue' | 'exit' | 'return'
+      readonly value: AwkExpression | undefined
+    }
 
 export interface AwkRule {
   readonly from: AwkExpression | undefined
@@ -48,8 +61,10 @@ export interface AwkRule {
   readonly action: AwkStatement
 }
 
-const keywords = /^(BEGIN|END|function|if|else|while|for|do|break|continue|next|nextfile|exit|return|delete|in|print|printf|getline)$/
-const tokenPattern = /"(?:[^"\\\n]|\\.)*"|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|\w+|\+\+|--|&&|\|\||>>|!~|\*\*|[-+*/%^<>=!]=|./sy
+const keywords =
+  /^(BEGIN|END|function|if|else|while|for|do|break|continue|next|nextfile|exit|return|delete|in|print|printf|getline)$/
+const tokenPattern =
+  /"(?:[^"\\\n]|\\.)*"|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|\w+|\+\+|--|&&|\|\||>>|!~|\*\*|[-+*/%^<>=!]=|./sy
 const builtinFunctions =
   /^(length|substr|index|split|sub|gsub|match|sprintf|int|sqrt|exp|log|sin|cos|atan2|rand|srand|tolower|toupper|system|close|fflush|systime|strftime)$/
 const isName = (token: string): boolean => /^[A-Za-z_]/.test(token) && !keywords.test(token)
@@ -75,7 +90,11 @@ export class AwkParser {
       else {
         const from = this.#peek() === '{' ? undefined : this.#expression()
         const to = this.#accept(',') ? this.#expression() : undefined
-        this.rules.push({ from, to, action: this.#peek() === '{' ? this.#block() : { kind: 'print', args: [], to: undefined } })
+        this.rules.push({
+          from,
+          to,
+          action: this.#peek() === '{' ? this.#block() : { kind: 'print', args: [], to: undefined }
+        })
       }
     }
   }
@@ -182,7 +201,8 @@ export class AwkParser {
   #simple(): AwkStatement {
     const jump = this.#accept('next', 'nextfile', 'break', 'continue', 'exit', 'return')
     if (jump !== undefined) return { kind: jump as 'next', value: this.#isAtEnd() ? undefined : this.#expression() }
-    if (this.#accept('delete')) return { kind: 'delete', name: this.#name(), args: this.#accept('[') ? this.#list(']') : undefined }
+    if (this.#accept('delete'))
+      return { kind: 'delete', name: this.#name(), args: this.#accept('[') ? this.#list(']') : undefined }
     const kind = this.#accept('print', 'printf') as 'print' | 'printf' | undefined
     if (kind === undefined) return { kind: 'expression', value: this.#expression() }
     this.#isInPrint = true
@@ -224,7 +244,8 @@ export class AwkParser {
   #membership(): AwkExpression {
     const comparisons = ['<', '<=', '==', '!=', '>=', ...(this.#isInPrint ? [] : ['>'])]
     let left = this.#chain(['~', '!~'], () => this.#chain(comparisons, () => this.#piped()))
-    while (this.#accept('in')) left = { kind: 'in', args: left.kind === 'group' ? left.args : [left], name: this.#name() }
+    while (this.#accept('in'))
+      left = { kind: 'in', args: left.kind === 'group' ? left.args : [left], name: this.#name() }
     return left
   }
 
@@ -242,7 +263,8 @@ export class AwkParser {
   #concatenation(): AwkExpression {
     const sum = (): AwkExpression => this.#chain(['+', '-'], () => this.#chain(['*', '/', '%'], () => this.#unary()))
     let left = sum()
-    while (isName(this.#peek()) || /^["\d.$(]/.test(this.#peek())) left = { kind: 'binary', operator: ' ', left, right: sum() }
+    while (isName(this.#peek()) || /^["\d.$(]/.test(this.#peek()))
+      left = { kind: 'binary', operator: ' ', left, right: sum() }
     return left
   }
 
@@ -252,22 +274,27 @@ export class AwkParser {
     const prefixOperator = this.#accept('++', '--')
     let left = this.#primary()
     const step = prefixOperator ?? (isLvalue(left) ? this.#accept('++', '--') : undefined)
-    if (step !== undefined) left = { kind: 'step', by: step === '++' ? 1 : -1, isPrefix: prefixOperator !== undefined, target: left }
+    if (step !== undefined)
+      left = { kind: 'step', by: step === '++' ? 1 : -1, isPrefix: prefixOperator !== undefined, target: left }
     const assignOperator = isLvalue(left) ? this.#accept('=', '+=', '-=', '*=', '/=', '%=', '^=') : undefined
-    if (assignOperator !== undefined) return { kind: 'assign', operator: assignOperator.slice(0, -1), left, right: this.#expression() }
+    if (assignOperator !== undefined)
+      return { kind: 'assign', operator: assignOperator.slice(0, -1), left, right: this.#expression() }
     return this.#accept('^', '**') ? { kind: 'binary', operator: '^', left, right: this.#unary() } : left
   }
 
   #primary(): AwkExpression {
     const token = this.#peek()
     if (token.startsWith('/')) {
-      const [all, source] = /^\/((?:\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\n])*\]|\\.|[^/\\\n])*)\//.exec(this.#text.slice(this.#at)) ?? this.#fail()
+      const [all, source] =
+        /^\/((?:\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\n])*\]|\\.|[^/\\\n])*)\//.exec(this.#text.slice(this.#at)) ?? this.#fail()
       this.#at += all.length
       return { kind: 'regex', source: source ?? '' }
     }
-    if (/^".*"$/s.test(token)) return { kind: 'value', value: expandEscapes(this.#next().slice(1, -1).replaceAll('\\/', '/'), 'format') }
+    if (/^".*"$/s.test(token))
+      return { kind: 'value', value: expandEscapes(this.#next().slice(1, -1).replaceAll('\\/', '/'), 'format') }
     if (/^\.?\d/.test(token)) return { kind: 'value', value: Number(this.#next()) }
-    if (this.#accept('$')) return { kind: 'field', index: /^(\+\+|--|-)$/.test(this.#peek()) ? this.#unary() : this.#primary() }
+    if (this.#accept('$'))
+      return { kind: 'field', index: /^(\+\+|--|-)$/.test(this.#peek()) ? this.#unary() : this.#primary() }
     if (this.#accept('(')) return { kind: 'group', args: this.#list(')') }
     if (this.#accept('getline')) {
       const target = this.#getlineTarget()

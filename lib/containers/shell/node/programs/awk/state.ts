@@ -1,10 +1,17 @@
-// The state of a running awk program: its variables and arrays, the current record and its fields, and its open files and commands.
+// The state of a running awk program: its variables and arrays, the current record and its fields, and its open files
+// and commands.
 
 import { copyString } from '../../system/byte-strings.js'
 import { spawn } from '../../system/command-lookup.js'
 import { ProgramError, unsupported } from '../../system/errors.js'
 import { readLine } from '../../system/input-readers.js'
-import { conversionPattern, formatFloat, formatInteger, formatText, parseConversion } from '../../system/printf-conversions.js'
+import {
+  conversionPattern,
+  formatFloat,
+  formatInteger,
+  formatText,
+  parseConversion
+} from '../../system/printf-conversions.js'
 import { type Process, stringOverheadBytes } from '../../system/process.js'
 import { Regex, withControlEscapes } from '../../system/regex.js'
 import { Pipe, type Stream } from '../../system/streams.js'
@@ -26,14 +33,17 @@ const cellBytes = 8 * stringOverheadBytes
 export const numberOf = (value: AwkValue): number =>
   typeof value === 'number'
     ? value
-    : Number(/^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?/.exec(typeof value === 'string' ? value : value.input)?.[0] ?? 0)
+    : Number(
+        /^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?/.exec(typeof value === 'string' ? value : value.input)?.[0] ?? 0
+      )
 export const isNumeric = (value: AwkValue): boolean =>
   typeof value === 'number' ||
   value === unsetValue ||
   (typeof value === 'object' && /^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*$/.test(value.input))
 export const isTrue = (value: AwkValue): boolean =>
   isNumeric(value) ? numberOf(value) !== 0 : (typeof value === 'object' ? value.input : value) !== ''
-const bytesOf = (value: AwkValue): number => (typeof value === 'number' ? 0 : typeof value === 'string' ? value.length : value.input.length)
+const bytesOf = (value: AwkValue): number =>
+  typeof value === 'number' ? 0 : typeof value === 'string' ? value.length : value.input.length
 
 export class AwkState {
   readonly process: Process
@@ -106,7 +116,9 @@ export class AwkState {
 
   text(value: AwkValue, format = 'CONVFMT'): string {
     if (typeof value !== 'number') return typeof value === 'string' ? value : value.input
-    return Number.isInteger(value) && Math.abs(value) < 1e18 ? String(value) : this.format(String(this.get(format)), [value])
+    return Number.isInteger(value) && Math.abs(value) < 1e18
+      ? String(value)
+      : this.format(String(this.get(format)), [value])
   }
 
   format(format: string, args: readonly AwkValue[]): string {
@@ -124,8 +136,12 @@ export class AwkState {
       if (letter === '%') text += '%'
       else if (letter === 's') text += formatText(conversion, this.text(value))
       else if (letter === 'c')
-        text += formatText(conversion, isNumeric(value) ? String.fromCharCode(number & 255) : this.text(value).charAt(0))
-      else if (/^[diuoxX]$/.test(letter) && Number.isFinite(number)) text += formatInteger(conversion, BigInt(Math.trunc(number)))
+        text += formatText(
+          conversion,
+          isNumeric(value) ? String.fromCharCode(number & 255) : this.text(value).charAt(0)
+        )
+      else if (/^[diuoxX]$/.test(letter) && Number.isFinite(number))
+        text += formatInteger(conversion, BigInt(Math.trunc(number)))
       else if (/^[fFeEgGdi]$/.test(letter)) text += formatFloat(conversion, number)
       else throw unsupported(`the conversion %${letter}`)
     }
@@ -202,7 +218,9 @@ export class AwkState {
         )
       }
     }
-    open ??= { stream: name === '-' ? process.file(mode === 'read' ? 0 : 1).retain() : await process.open(name, mode as 'read') }
+    open ??= {
+      stream: name === '-' ? process.file(mode === 'read' ? 0 : 1).retain() : await process.open(name, mode as 'read')
+    }
     this.#openStreams.set(name, open)
     return open.stream
   }
@@ -225,6 +243,8 @@ export class AwkState {
  */
 function unescapeBracket(source: string): string {
   const head = source.startsWith('[^') ? '[^' : '['
-  const inside = source.slice(head.length, -1).replace(/\\(.)/gs, (_, char: string) => (char === ']' || char === '-' ? '' : char))
+  const inside = source
+    .slice(head.length, -1)
+    .replace(/\\(.)/gs, (_, char: string) => (char === ']' || char === '-' ? '' : char))
   return `${head}${source.includes('\\]') ? ']' : ''}${inside}${source.includes('\\-') ? '-' : ''}]`
 }

@@ -21,7 +21,8 @@ async function forEachSourceAndTarget(
   const sources = [...options.expectOperands(options.has('t') ? 1 : 2)]
   const target = options.value('t') ?? (sources.pop() as string)
   const isTargetDirectory = !options.has('T') && (await process.stat(target))?.isDirectory === true
-  if (!isTargetDirectory && (sources.length > 1 || options.has('t'))) throw new ProgramError(`target '${target}' is not a directory`)
+  if (!isTargetDirectory && (sources.length > 1 || options.has('t')))
+    throw new ProgramError(`target '${target}' is not a directory`)
   return forEachOperand(process, sources, async from => {
     const found = await process.stat(from, false)
     if (!isTargetDirectory && target.endsWith('/') && found?.isDirectory === false)
@@ -39,10 +40,13 @@ const copyBytes = (process: Process, from: string, to: string): Promise<void> =>
 
 /** Returns whether `-n` or `-u` prevents overwriting the existing file. */
 const shouldSkip = (options: ParsedOptions, source: FileStat, existing: FileStat | undefined): boolean =>
-  existing !== undefined && !source.isDirectory && (options.has('n') || (options.has('u') && existing.mtime >= source.mtime))
+  existing !== undefined &&
+  !source.isDirectory &&
+  (options.has('n') || (options.has('u') && existing.mtime >= source.mtime))
 
 function preservedAttributes(options: ParsedOptions): ReadonlySet<string> {
-  const listOf = (text: string): string[] => (text === '' || text === 'all' ? ['mode', 'ownership', 'timestamps'] : text.split(','))
+  const listOf = (text: string): string[] =>
+    text === '' || text === 'all' ? ['mode', 'ownership', 'timestamps'] : text.split(',')
   const attributes = new Set([...(options.has('a', 'p') ? [''] : []), ...options.values('preserve')].flatMap(listOf))
   for (const name of options.values('no-preserve').flatMap(listOf)) attributes.delete(name)
   const unrecognized = [...attributes].find(name => !listOf('').includes(name))
@@ -55,11 +59,13 @@ async function copyTree(process: Process, options: ParsedOptions, from: string, 
   const attributes = preservedAttributes(options)
   const linkMode = options.last('L', 'H', 'P', 'a') ?? (isRecursive ? 'P' : 'H')
   const rootStat = await process.stat(from)
-  if (rootStat?.isDirectory && !isRecursive && linkMode !== 'P') return process.printError(`omitting directory '${from}'`).then(() => 1)
+  if (rootStat?.isDirectory && !isRecursive && linkMode !== 'P')
+    return process.printError(`omitting directory '${from}'`).then(() => 1)
   if (rootStat?.isDirectory && (await isWithin(process, to, from)))
     return process.printError(`can't copy '${from}' into itself`).then(() => 1)
   const isNewBySource = new Map<string, boolean>() // Maps each source path to whether its target was newly created.
-  const targetOf = ({ path, depth }: WalkEntry): string => (depth === 0 ? to : joinPath(to, path.slice(from.length).replace(/^\//, '')))
+  const targetOf = ({ path, depth }: WalkEntry): string =>
+    depth === 0 ? to : joinPath(to, path.slice(from.length).replace(/^\//, ''))
   let code = 0
   const before = async (entry: WalkEntry): Promise<boolean> => {
     try {
@@ -96,21 +102,29 @@ async function isWithin(process: Process, inner: string, outer: string): Promise
 }
 
 /** Copies one entry. Returns whether the target was newly created, or undefined if it was skipped. */
-async function copyEntry(process: Process, options: ParsedOptions, { path, stat }: WalkEntry, to: string): Promise<boolean | undefined> {
+async function copyEntry(
+  process: Process,
+  options: ParsedOptions,
+  { path, stat }: WalkEntry,
+  to: string
+): Promise<boolean | undefined> {
   const create = <T>(work: Promise<T>): Promise<T> => withErrorContext(`can't create '${to}'`, work)
   const [existing, existingLstat] = [await process.stat(to), await process.stat(to, false)]
   const follows = options.last('L', 'H', 'P', 'a') ?? (options.has('r') ? 'P' : 'H')
   if (stat.isSymbolicLink && (follows === 'L' || !options.has('r', 'a', 'P'))) throw systemError('ENOENT')
   if (shouldSkip(options, stat, existing)) return undefined
-  if (existing !== undefined && existing.identity === stat.identity) throw new ProgramError(`'${path}' and '${to}' are the same file`)
+  if (existing !== undefined && existing.identity === stat.identity)
+    throw new ProgramError(`'${path}' and '${to}' are the same file`)
   if (existingLstat !== undefined && (stat.isDirectory ? existing?.isDirectory !== true : existingLstat.isDirectory))
     throw new ProgramError(`can't overwrite '${to}' with '${path}'`)
   const isNode = stat.isSymbolicLink || (stat.special !== undefined && options.has('r', 'a'))
   const isUnwritable = options.has('f') && existing !== undefined && !process.fs.canAccess(process.path(to), 2)
-  const isReplaced = existingLstat !== undefined && !stat.isDirectory && (isNode || isUnwritable || options.has('remove-destination'))
+  const isReplaced =
+    existingLstat !== undefined && !stat.isDirectory && (isNode || isUnwritable || options.has('remove-destination'))
   if (isReplaced) await create(process.fs.rm(process.path(to)))
   if (stat.isDirectory) await (existing === undefined ? create(process.fs.mkdir(process.path(to))) : undefined)
-  else if (stat.isSymbolicLink) await create(process.fs.symlink(await process.fs.readlink(process.path(path)), process.path(to)))
+  else if (stat.isSymbolicLink)
+    await create(process.fs.symlink(await process.fs.readlink(process.path(path)), process.path(to)))
   else if (isNode && stat.special !== undefined) await create(process.fs.mknod(process.path(to), stat.special))
   else await copyBytes(process, path, to)
   if (options.has('v') && !(stat.isDirectory && existing !== undefined)) await process.print(`'${path}' -> '${to}'\n`)
@@ -159,12 +173,15 @@ const install: Program = async (process, args) => {
   }
   process.umask = 0o022
   if (options.has('d'))
-    return forEachOperand(process, options.expectOperands(1), path => makeDirectories(process, path).then(() => finish(path)))
+    return forEachOperand(process, options.expectOperands(1), path =>
+      makeDirectories(process, path).then(() => finish(path))
+    )
   const folder = options.value('t') ?? dirName(options.operands.at(-1) ?? '.')
   if (options.has('D')) await withErrorContext(folder, makeDirectories(process, folder))
   return forEachSourceAndTarget(process, options, async (from, to) => {
     const { mtime, identity } = await process.fs.stat(process.path(from))
-    if ((await process.stat(to))?.identity === identity) throw new ProgramError(`'${from}' and '${to}' are the same file`)
+    if ((await process.stat(to))?.identity === identity)
+      throw new ProgramError(`'${from}' and '${to}' are the same file`)
     await process.fs.rm(process.path(to), { force: true })
     await copyBytes(process, from, to)
     await finish(to)
@@ -175,25 +192,44 @@ const install: Program = async (process, args) => {
 
 // dd ---------------------------------------------------------------------------------------------------------
 
-const ddOperands = new Set(['if', 'of', 'bs', 'ibs', 'obs', 'count', 'skip', 'seek', 'conv', 'status', 'iflag', 'oflag'])
+const ddOperands = new Set([
+  'if',
+  'of',
+  'bs',
+  'ibs',
+  'obs',
+  'count',
+  'skip',
+  'seek',
+  'conv',
+  'status',
+  'iflag',
+  'oflag'
+])
 const ddFlags =
   /^(conv=(fsync|fdatasync|notrunc)|iflag=(fullblock|direct|nocache)|oflag=(append|direct|d?sync|nocache)|status=(none|noxfer|progress))$/
 
 const dd: Program = async (process, args) => {
   const operands = new Map(args.map(arg => [arg.split('=', 1)[0] as string, arg.slice(arg.indexOf('=') + 1)] as const))
-  const flags = ['conv', 'iflag', 'oflag', 'status'].flatMap(name => (operands.get(name)?.split(',') ?? []).map(flag => `${name}=${flag}`))
-  const unrecognized = args.find(arg => !ddOperands.has(/^(\w+)=/.exec(arg)?.[1] ?? '')) ?? flags.find(flag => !ddFlags.test(flag))
+  const flags = ['conv', 'iflag', 'oflag', 'status'].flatMap(name =>
+    (operands.get(name)?.split(',') ?? []).map(flag => `${name}=${flag}`)
+  )
+  const unrecognized =
+    args.find(arg => !ddOperands.has(/^(\w+)=/.exec(arg)?.[1] ?? '')) ?? flags.find(flag => !ddFlags.test(flag))
   if (unrecognized !== undefined) throw unsupported(unrecognized)
-  const size = (name: string, fallback: number): number => (operands.has(name) ? parseSize(operands.get(name) as string) : fallback)
+  const size = (name: string, fallback: number): number =>
+    operands.has(name) ? parseSize(operands.get(name) as string) : fallback
   const [block, from, to] = [size('bs', size('ibs', 512)), operands.get('if'), operands.get('of')]
   if (block === 0) throw new ProgramError("invalid number '0'")
   const seek = size('seek', 0) * size('bs', size('obs', 512))
   const open = async (name: string, mode: OpenMode): Promise<Stream> =>
     process.adoptStream(await withErrorContext(`failed to open '${name}'`, process.open(name, mode)))
   const source = from === undefined ? process.file(0) : await open(from, 'read')
-  const target = to === undefined ? process.file(1) : await open(to, flags.includes('oflag=append') ? 'append' : 'update')
+  const target =
+    to === undefined ? process.file(1) : await open(to, flags.includes('oflag=append') ? 'append' : 'update')
   if (target instanceof FileStream) {
-    if (to !== undefined && !flags.includes('conv=notrunc')) await withErrorContext(to, process.fs.truncate(process.path(to), seek))
+    if (to !== undefined && !flags.includes('conv=notrunc'))
+      await withErrorContext(to, process.fs.truncate(process.path(to), seek))
     target.position += seek
   } else if (seek > 0 && to !== '/dev/null') throw new ProgramError('cannot seek: Illegal seek')
   if (source instanceof FileStream) source.position += size('skip', 0) * block

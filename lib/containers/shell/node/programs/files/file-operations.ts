@@ -1,4 +1,5 @@
-// Programs that create, resolve and remove files, such as mkdir, rm, touch, ln, readlink, realpath, mktemp, truncate and sync.
+// Programs that create, resolve and remove files, such as mkdir, rm, touch, ln, readlink, realpath, mktemp, truncate
+// and sync.
 
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
@@ -13,7 +14,8 @@ import { joinPath, walk } from './walk.js'
 
 const linksMax = 40
 
-export const dirName = (path: string): string => (/^\/+[^/]*\/*$/.test(path) ? '/' : (/^(.*[^/])\/+[^/]+\/*$/s.exec(path)?.[1] ?? '.'))
+export const dirName = (path: string): string =>
+  /^\/+[^/]*\/*$/.test(path) ? '/' : (/^(.*[^/])\/+[^/]+\/*$/s.exec(path)?.[1] ?? '.')
 
 /** Creates a directory and its missing parents. Returns the directories that were created. */
 export async function makeDirectories(process: Process, path: string): Promise<string[]> {
@@ -34,9 +36,13 @@ const mkdir: Program = (process, args) => {
   const options = parseOptions(args, 'p|parents m|mode= v|verbose')
   const mode = options.value('m')
   const make = async (path: string): Promise<void> => {
-    const created = options.has('p') ? await makeDirectories(process, path) : await process.fs.mkdir(process.path(path)).then(() => [path])
-    if (mode !== undefined && created.length > 0) await process.fs.chmod(process.path(path), applyMode(mode, 0o777, true, process.umask))
-    if (options.has('v')) for (const directory of created) await process.print(`mkdir: created directory '${directory}'\n`)
+    const created = options.has('p')
+      ? await makeDirectories(process, path)
+      : await process.fs.mkdir(process.path(path)).then(() => [path])
+    if (mode !== undefined && created.length > 0)
+      await process.fs.chmod(process.path(path), applyMode(mode, 0o777, true, process.umask))
+    if (options.has('v'))
+      for (const directory of created) await process.print(`mkdir: created directory '${directory}'\n`)
   }
   return forEachOperand(process, options.expectOperands(1), make, path => `can't create directory '${path}'`)
 }
@@ -68,7 +74,12 @@ const rm: Program = (process, args) => {
     if (found.isDirectory && !options.has('r', 'd')) throw systemError('EISDIR')
     return found.isDirectory && options.has('r') ? walk(process, path, { after }) : after({ path })
   }
-  return forEachOperand(process, options.expectOperands(options.has('f') ? 0 : 1), remove, path => `can't remove '${path}'`)
+  return forEachOperand(
+    process,
+    options.expectOperands(options.has('f') ? 0 : 1),
+    remove,
+    path => `can't remove '${path}'`
+  )
 }
 
 const touch: Program = async (process, args) => {
@@ -93,7 +104,10 @@ const touch: Program = async (process, args) => {
 }
 
 const ln: Program = async (process, args) => {
-  const options = parseOptions(args, 's|symbolic f|force n|no-dereference T|no-target-directory v|verbose r|relative t|target-directory=')
+  const options = parseOptions(
+    args,
+    's|symbolic f|force n|no-dereference T|no-target-directory v|verbose r|relative t|target-directory='
+  )
   const sources = [...options.expectOperands(1)]
   const target = options.value('t') ?? (sources.length === 1 ? '.' : (sources.pop() as string))
   const isTargetDirectory = !options.has('T') && (await process.stat(target, !options.has('n')))?.isDirectory === true
@@ -104,7 +118,9 @@ const ln: Program = async (process, args) => {
     process.path(source) // This throws if the source is not a valid path.
     const existing = await process.stat(name, false)
     if (options.has('f') && existing !== undefined && !existing.isDirectory) await process.fs.rm(process.path(name))
-    const to = options.has('r') ? posix.relative(await canonicalize(process, dirName(name)), await canonicalize(process, source)) : source
+    const to = options.has('r')
+      ? posix.relative(await canonicalize(process, dirName(name)), await canonicalize(process, source))
+      : source
     await (options.has('s')
       ? process.fs.symlink(fromByteString(to), process.path(name))
       : process.fs.link(process.path(source), process.path(name)))
@@ -114,11 +130,17 @@ const ln: Program = async (process, args) => {
 }
 
 /** Resolves all symlinks in a path. `allowMissing` specifies which of its segments need not exist. */
-async function canonicalize(process: Process, path: string, allowMissing: 'none' | 'last' | 'all' = 'all', links = 0): Promise<string> {
+async function canonicalize(
+  process: Process,
+  path: string,
+  allowMissing: 'none' | 'last' | 'all' = 'all',
+  links = 0
+): Promise<string> {
   try {
     return toByteString(await process.fs.realpath(process.path(path)))
   } catch (error) {
-    if (errorCodeOf(error) !== 'ENOENT' || allowMissing === 'none' || path === '' || path === '.' || links > linksMax) throw error
+    if (errorCodeOf(error) !== 'ENOENT' || allowMissing === 'none' || path === '' || path === '.' || links > linksMax)
+      throw error
     const folder = await canonicalize(process, dirName(path), allowMissing === 'all' ? 'all' : 'none', links)
     if (!(await process.stat(path, false))?.isSymbolicLink) return posix.join(folder, baseName(path))
     return canonicalize(
@@ -131,12 +153,17 @@ async function canonicalize(process: Process, path: string, allowMissing: 'none'
 }
 
 const readlink: Program = async (process, args) => {
-  const options = parseOptions(args, 'f|canonicalize e|canonicalize-existing m|canonicalize-missing n|no-newline q|quiet|s')
+  const options = parseOptions(
+    args,
+    'f|canonicalize e|canonicalize-existing m|canonicalize-missing n|no-newline q|quiet|s'
+  )
   const allowMissing = ({ f: 'last', e: 'none', m: 'all' } as const)[options.last('f', 'e', 'm') as 'f' | 'e' | 'm']
   let code = 0
   for (const path of options.expectOperands(1)) {
     const read = async (): Promise<string> =>
-      allowMissing ? canonicalize(process, path, allowMissing) : toByteString(await process.fs.readlink(process.path(path)))
+      allowMissing
+        ? canonicalize(process, path, allowMissing)
+        : toByteString(await process.fs.readlink(process.path(path)))
     const found = await read().catch(() => undefined)
     if (found === undefined) code = 1
     else await process.print(options.has('n') ? found : `${found}\n`)
@@ -150,7 +177,9 @@ const realpath: Program = (process, args) => {
   const from = options.value('relative-to')
   return forEachOperand(process, options.expectOperands(1), async path => {
     const found = options.has('s') ? posix.resolve(process.cwd, path) : await canonicalize(process, path, allowMissing)
-    await process.print(`${from === undefined ? found : posix.relative(await canonicalize(process, from), found) || '.'}\n`)
+    await process.print(
+      `${from === undefined ? found : posix.relative(await canonicalize(process, from), found) || '.'}\n`
+    )
   })
 }
 
@@ -160,7 +189,9 @@ const basename: Program = async (process, args) => {
   const operands = options.expectOperands(1, isMany ? undefined : 2)
   const suffix = (isMany ? options.value('s') : operands[1]) ?? ''
   for (const name of (isMany ? operands : [operands[0]]).map(baseName))
-    await process.print(`${name !== suffix && name.endsWith(suffix) ? name.slice(0, name.length - suffix.length) : name}\n`)
+    await process.print(
+      `${name !== suffix && name.endsWith(suffix) ? name.slice(0, name.length - suffix.length) : name}\n`
+    )
 }
 
 const mktemp: Program = async (process, args) => {
@@ -178,7 +209,10 @@ const mktemp: Program = async (process, args) => {
   const path = operand === undefined || options.has('t', 'p', 'tmpdir') ? joinPath(folder, name) : name
   process.umask = 0o077
   if (!options.has('u'))
-    await withErrorContext(path, options.has('d') ? process.fs.mkdir(process.path(path)) : process.fs.writeFile(process.path(path), ''))
+    await withErrorContext(
+      path,
+      options.has('d') ? process.fs.mkdir(process.path(path)) : process.fs.writeFile(process.path(path), '')
+    )
   await process.print(`${path}\n`)
 }
 
@@ -206,7 +240,12 @@ const sync: Program = async (process, args) => {
 
 const nodeKinds = { b: 'block device', c: 'character device', u: 'character device', p: 'pipe' } as const
 
-async function makeNode(process: Process, name: string, letter: keyof typeof nodeKinds, mode: string | undefined): Promise<void> {
+async function makeNode(
+  process: Process,
+  name: string,
+  letter: keyof typeof nodeKinds,
+  mode: string | undefined
+): Promise<void> {
   await process.fs.mknod(process.path(name), nodeKinds[letter], letter === 'b' ? 0 : undefined)
   if (mode !== undefined) await process.fs.chmod(process.path(name), applyMode(mode, 0o666, false, process.umask))
 }
@@ -216,7 +255,8 @@ const mknod: Program = (process, args) => {
   const options = parseOptions(args, 'm|mode=')
   const [name, letter = ''] = options.expectOperands(2, 4)
   if (!/^[bcup]$/.test(letter)) throw new ProgramError(`invalid device type '${letter}'`)
-  if (letter !== 'p' && options.operands.length < 4) throw new ProgramError('special files require major and minor device numbers')
+  if (letter !== 'p' && options.operands.length < 4)
+    throw new ProgramError('special files require major and minor device numbers')
   return withErrorContext(name, makeNode(process, name, letter as keyof typeof nodeKinds, options.value('m')))
 }
 

@@ -1,4 +1,5 @@
-// Implements find(1), with the tests and actions that scripts commonly use. Directory entries are visited in sorted order.
+// Implements find(1), with the tests and actions that scripts commonly use. Directory entries are visited in sorted
+// order.
 
 import { getOwn } from '../../../../../runtime/std/index.js'
 import { baseName, expandEscapes, toByteString } from '../../system/byte-strings.js'
@@ -20,7 +21,8 @@ const accessBits: Readonly<Record<string, number>> = { '-readable': 4, '-writabl
 export const find: Program = async (process, args) => {
   const tokens = [...args]
   let followLinks: 'all' | 'named' | 'none' = 'none'
-  while (/^-[LHP]$/.test(tokens[0] ?? '')) followLinks = ({ '-L': 'all', '-H': 'named' } as const)[tokens.shift() as '-L' | '-H'] ?? 'none'
+  while (/^-[LHP]$/.test(tokens[0] ?? ''))
+    followLinks = ({ '-L': 'all', '-H': 'named' } as const)[tokens.shift() as '-L' | '-H'] ?? 'none'
   const first = tokens.findIndex(word => /^(-.|[!(]$)/.test(word))
   const paths = tokens.splice(0, first < 0 ? tokens.length : first)
   const search = new FindExpression(process, tokens)
@@ -34,7 +36,8 @@ export const find: Program = async (process, args) => {
   }
   const code = await walkAll(process, paths.length > 0 ? paths : ['.'], {
     followLinks,
-    before: async entry => (search.isDepthFirst || (await visit(entry))) && entry.depth < search.depthMax && !search.hasQuit,
+    before: async entry =>
+      (search.isDepthFirst || (await visit(entry))) && entry.depth < search.depthMax && !search.hasQuit,
     after: async entry => search.isDepthFirst && visit(entry)
   })
   return code | (await search.finish())
@@ -66,7 +69,8 @@ class FindExpression {
 
   async finish(): Promise<number> {
     let code = 0
-    for (const { argv, names } of this.#batches) if (names.length > 0 && !(await this.#run([...argv, ...names]))) code = 1
+    for (const { argv, names } of this.#batches)
+      if (names.length > 0 && !(await this.#run([...argv, ...names]))) code = 1
     return code
   }
 
@@ -110,7 +114,8 @@ class FindExpression {
   }
 
   #setting(name: string, value: () => string): Predicate | undefined {
-    const count = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(`invalid argument '${text}' to ${name}`))
+    const count = (text: string): number =>
+      /^\d+$/.test(text) ? Number(text) : fail(`invalid argument '${text}' to ${name}`)
     if (name === '-maxdepth') this.depthMax = count(value())
     else if (name === '-mindepth') this.depthMin = count(value())
     else if (name === '-depth') this.isDepthFirst = true
@@ -156,7 +161,15 @@ class FindExpression {
   async #printfValues({ path, stat, depth }: WalkEntry): Promise<Readonly<Record<string, string | number>>> {
     const link = stat.isSymbolicLink ? toByteString(await this.#process.fs.readlink(this.#process.path(path))) : ''
     return {
-      ...{ p: path, f: baseName(path), h: dirName(path), P: path.slice(this.start.length).replace(/^\//, ''), d: depth, l: link, '%': '%' },
+      ...{
+        p: path,
+        f: baseName(path),
+        h: dirName(path),
+        P: path.slice(this.start.length).replace(/^\//, ''),
+        d: depth,
+        l: link,
+        '%': '%'
+      },
       ...{ s: stat.size, m: (stat.mode & 0o7777).toString(8), U: stat.uid, G: stat.gid, y: typeLetter(stat) },
       'T@': (stat.mtime.getTime() / 1000).toFixed(3).concat('0000000')
     }
@@ -186,11 +199,14 @@ class FindExpression {
     const bits = getOwn(accessBits, name)
     if (bits !== undefined) return ({ path }) => process.fs.canAccess(process.path(path), bits)
     if (name === '-empty')
-      return async ({ path, stat }) => (stat.isDirectory ? (await process.list(path)).length === 0 : stat.isFile && stat.size === 0)
+      return async ({ path, stat }) =>
+        stat.isDirectory ? (await process.list(path)).length === 0 : stat.isFile && stat.size === 0
     if (!/^-(type|user|uid|group|gid|newer|perm|size|mmin|mtime)$/.test(name)) return undefined
     const text = value()
     if (name === '-type')
-      return /^[fdlbcps](,[fdlbcps])*$/.test(text) ? ({ stat }) => text.includes(typeLetter(stat)) : fail(`unknown type '${text}'`)
+      return /^[fdlbcps](,[fdlbcps])*$/.test(text)
+        ? ({ stat }) => text.includes(typeLetter(stat))
+        : fail(`unknown type '${text}'`)
     if (/^-(user|uid|group|gid)$/.test(name)) {
       const isUser = name.startsWith('-u')
       const id = await resolveAccountId(process, isUser ? 'user' : 'group', text)
@@ -212,11 +228,19 @@ class FindExpression {
 /** Builds the test for `-size`, `-mmin` or `-mtime`. `+N` means more than N units, `-N` fewer, and `N` exactly N. */
 function numericPredicate(name: string, text: string, nowMs: number): Predicate {
   const [, sign, digits, unit = ''] =
-    (name === '-size' ? /^([-+]?)(\d+)([bckMG]?)$/ : /^([-+]?)(\d+)$/).exec(text) ?? fail(`invalid argument '${text}' to ${name}`)
+    (name === '-size' ? /^([-+]?)(\d+)([bckMG]?)$/ : /^([-+]?)(\d+)$/).exec(text) ??
+    fail(`invalid argument '${text}' to ${name}`)
   return ({ stat }) => {
     const minutes = (nowMs - stat.mtime.getTime()) / 60_000
     const size = Math.ceil(stat.size / (sizeUnits[unit] ?? 1))
-    const amount = name === '-size' ? size : name === '-mtime' ? Math.floor(minutes / 1440) : sign === '' ? Math.ceil(minutes) : minutes
+    const amount =
+      name === '-size'
+        ? size
+        : name === '-mtime'
+          ? Math.floor(minutes / 1440)
+          : sign === ''
+            ? Math.ceil(minutes)
+            : minutes
     return sign === '+' ? amount > Number(digits) : sign === '-' ? amount < Number(digits) : amount === Number(digits)
   }
 }

@@ -19,12 +19,15 @@ interface ListingEntry {
   readonly stat: FileStat
 }
 
-const allocatedBytes = ({ size, isSymbolicLink }: FileStat): number => (isSymbolicLink ? 0 : Math.ceil(size / blockBytes) * blockBytes)
+const allocatedBytes = ({ size, isSymbolicLink }: FileStat): number =>
+  isSymbolicLink ? 0 : Math.ceil(size / blockBytes) * blockBytes
 
 function formatHumanSize(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
   const size = bytes / 1024 ** power
-  return power === 0 ? String(bytes) : `${size < 10 ? (Math.ceil(size * 10) / 10).toFixed(1) : Math.ceil(size)}${' KMGT'[power]}`
+  return power === 0
+    ? String(bytes)
+    : `${size < 10 ? (Math.ceil(size * 10) / 10).toFixed(1) : Math.ceil(size)}${' KMGT'[power]}`
 }
 
 const ls: Program = async (process, args) => {
@@ -55,9 +58,11 @@ const ls: Program = async (process, args) => {
     const total = entries.reduce((sum, { stat }) => sum + allocatedBytes(stat), 0)
     if (names.length > 1 || options.has('R')) await process.print(`${isFirst ? '' : '\n'}${folder}:\n`)
     isFirst = false
-    if (options.has('l', 'n')) await process.print(`total ${options.has('h') ? formatHumanSize(total) : total / 1024}\n`)
+    if (options.has('l', 'n'))
+      await process.print(`total ${options.has('h') ? formatHumanSize(total) : total / 1024}\n`)
     await process.print(await formatRows(process, options, entries))
-    if (options.has('R')) await listFolders(entries.filter(({ name, stat }) => stat.isDirectory && !/^\.\.?$/.test(name)))
+    if (options.has('R'))
+      await listFolders(entries.filter(({ name, stat }) => stat.isDirectory && !/^\.\.?$/.test(name)))
   }
   const listFolders = async (folders: readonly ListingEntry[]): Promise<void> => {
     for (const { path } of folders) {
@@ -95,15 +100,23 @@ function sortEntries(entries: readonly ListingEntry[], options: ParsedOptions): 
 async function formatRows(process: Process, options: ParsedOptions, entries: readonly ListingEntry[]): Promise<string> {
   const isLong = options.has('l', 'n')
   const [users, groups] =
-    options.has('l') && !options.has('n') ? [await readAccountNames(process, 'user'), await readAccountNames(process, 'group')] : []
+    options.has('l') && !options.has('n')
+      ? [await readAccountNames(process, 'user'), await readAccountNames(process, 'group')]
+      : []
   const rows: string[][] = []
   for (const { name, path, stat } of entries) {
-    const indicator = { d: '/', l: isLong ? '' : '@', p: '|', s: '=', f: stat.mode & 0o111 ? '*' : '' }[typeLetter(stat)] ?? ''
+    const indicator =
+      { d: '/', l: isLong ? '' : '@', p: '|', s: '=', f: stat.mode & 0o111 ? '*' : '' }[typeLetter(stat)] ?? ''
     const to = isLong && stat.isSymbolicLink ? ` -> ${toByteString(await process.fs.readlink(process.path(path)))}` : ''
     const device = { 'block device': '259, 0', 'character device': '1, 3' }[stat.special as string]
     const atMs = stat.mtime.getTime()
     const longColumns = (): string[] => [
-      ...[formatMode(stat), String(stat.links), users?.get(stat.uid) ?? String(stat.uid), groups?.get(stat.gid) ?? String(stat.gid)],
+      ...[
+        formatMode(stat),
+        String(stat.links),
+        users?.get(stat.uid) ?? String(stat.uid),
+        groups?.get(stat.gid) ?? String(stat.gid)
+      ],
       device ?? (options.has('h') ? formatHumanSize(stat.size) : String(stat.size)),
       formatTime(process.host.clusterMs() - atMs > halfYearMs ? '%b %e  %Y' : '%b %e %H:%M', atMs)
     ]
@@ -113,7 +126,11 @@ async function formatRows(process: Process, options: ParsedOptions, entries: rea
   const widths = rows[0]?.map((_, at) => rows.reduce((max, row) => Math.max(max, row[at]?.length ?? 0), 0)) ?? []
   const cell = (text: string, at: number): string => {
     const fromEnd = widths.length - 1 - at
-    return fromEnd === 0 ? text : fromEnd === 3 || fromEnd === 4 ? text.padEnd(widths[at] ?? 0) : text.padStart(widths[at] ?? 0)
+    return fromEnd === 0
+      ? text
+      : fromEnd === 3 || fromEnd === 4
+        ? text.padEnd(widths[at] ?? 0)
+        : text.padStart(widths[at] ?? 0)
   }
   return joinLines(rows.map(row => row.map(cell).join(' ')))
 }
@@ -122,10 +139,22 @@ const kindNames: Readonly<Record<string, string>> = {
   ...{ f: 'regular file', d: 'directory', l: 'symbolic link', p: 'fifo', s: 'socket' },
   ...{ b: 'block special file', c: 'character special file' }
 }
-const typeBits: Readonly<Record<string, number>> = { f: 0x8000, d: 0x4000, l: 0xa000, p: 0x1000, s: 0xc000, b: 0x6000, c: 0x2000 }
+const typeBits: Readonly<Record<string, number>> = {
+  f: 0x8000,
+  d: 0x4000,
+  l: 0xa000,
+  p: 0x1000,
+  s: 0xc000,
+  b: 0x6000,
+  c: 0x2000
+}
 const statFormat =
   '  File: %N\n  Size: %s\tBlocks: %b\tIO Block: %o\t%F\nInode: %i\tLinks: %h\nAccess: (%04a/%A)  Uid: (%u/%U)   Gid: (%g/%G)\nModify: %y'
-const filesystemNames: Readonly<Record<string, string>> = { overlay: 'overlayfs', ext4: 'ext2/ext3', cgroup2: 'cgroup2fs' }
+const filesystemNames: Readonly<Record<string, string>> = {
+  overlay: 'overlayfs',
+  ext4: 'ext2/ext3',
+  cgroup2: 'cgroup2fs'
+}
 
 const stat: Program = async (process, args) => {
   const options = parseOptions(args, 'L|dereference c|format= printf= f|file-system')
@@ -138,7 +167,11 @@ const stat: Program = async (process, args) => {
   const printStat = async (name: string): Promise<void> => {
     const path = process.path(name)
     const found = await (options.has('L', 'f') ? process.fs.stat(path) : process.fs.lstat(path))
-    const [atMs, letter, type = ''] = [found.mtime.getTime(), typeLetter(found), process.fs.locate(path)?.mount.filesystem.type]
+    const [atMs, letter, type = ''] = [
+      found.mtime.getTime(),
+      typeLetter(found),
+      process.fs.locate(path)?.mount.filesystem.type
+    ]
     const [seconds, time] = [Math.floor(atMs / 1000), formatTime('%F %T.%N %z', atMs)]
     const fileValues = {
       ...{
@@ -147,7 +180,13 @@ const stat: Program = async (process, args) => {
         f: ((typeBits[letter] ?? 0) | found.mode).toString(16),
         h: found.links
       },
-      ...{ u: found.uid, U: users.get(found.uid) ?? 'UNKNOWN', g: found.gid, G: groups.get(found.gid) ?? 'UNKNOWN', i: found.inode },
+      ...{
+        u: found.uid,
+        U: users.get(found.uid) ?? 'UNKNOWN',
+        g: found.gid,
+        G: groups.get(found.gid) ?? 'UNKNOWN',
+        i: found.inode
+      },
       ...{
         s: found.size,
         b: allocatedBytes(found) / 512,
@@ -176,21 +215,32 @@ const stat: Program = async (process, args) => {
 /** Replaces the `%x` directives in a format of stat or `find -printf` with their values. */
 export const expandFormat = (format: string, values: Readonly<Record<string, string | number>>): string =>
   format.replace(/%([-0]?)(\d{0,3})(T.|.)/gs, (all, flag: string, width: string, letter: string) => {
-    const value = values[letter] ?? (letter.length > 1 && values.T !== undefined ? `${values.T}${letter.charAt(1)}` : undefined)
+    const value =
+      values[letter] ?? (letter.length > 1 && values.T !== undefined ? `${values.T}${letter.charAt(1)}` : undefined)
     if (value === undefined) throw unsupported(`the conversion ${all}`)
     return flag === '-' ? String(value).padEnd(Number(width)) : String(value).padStart(Number(width), flag || ' ')
   })
 
 const du: Program = async (process, args) => {
-  const options = parseOptions(args, 's|summarize a|all c|total k m h|human-readable b|bytes apparent-size d|max-depth= L|dereference')
+  const options = parseOptions(
+    args,
+    's|summarize a|all c|total k m h|human-readable b|bytes apparent-size d|max-depth= L|dereference'
+  )
   const depthMax = options.has('s') ? 0 : (options.number('d') ?? Number.POSITIVE_INFINITY)
   const unit = options.last('k', 'm', 'h', 'b') ?? 'k'
   const printUsage = (bytes: number, path: string): Promise<void> =>
-    process.print(`${unit === 'h' ? formatHumanSize(bytes) : Math.ceil(bytes / ({ k: 1024, m: 2 ** 20 }[unit] ?? 1))}\t${path}\n`)
+    process.print(
+      `${unit === 'h' ? formatHumanSize(bytes) : Math.ceil(bytes / ({ k: 1024, m: 2 ** 20 }[unit] ?? 1))}\t${path}\n`
+    )
   const sums = [0] // The grand total, then one for each directory being walked.
   const seen = new Set<unknown>()
   const after = async ({ path, stat, depth }: WalkEntry): Promise<void> => {
-    const entryBytes = stat.links > 1 && seen.has(stat.identity) ? 0 : options.has('b', 'apparent-size') ? stat.size : allocatedBytes(stat)
+    const entryBytes =
+      stat.links > 1 && seen.has(stat.identity)
+        ? 0
+        : options.has('b', 'apparent-size')
+          ? stat.size
+          : allocatedBytes(stat)
     if (stat.links > 1) seen.add(stat.identity)
     const bytes = entryBytes + (sums.splice(depth + 1)[0] ?? 0)
     sums[depth] = (sums[depth] ?? 0) + bytes

@@ -4,12 +4,25 @@
 // `mount` supports tmpfs, ramfs, bind mounts, and filesystems that mkfs has created on a device or a file. Any other
 // filesystem is rejected.
 
-import { FileError, FileTree, filesystemOnDevice, Mount, type MountLocation, volumeBytesMax } from '../../../../filesystem/index.js'
+import {
+  FileError,
+  FileTree,
+  filesystemOnDevice,
+  Mount,
+  type MountLocation,
+  volumeBytesMax
+} from '../../../../filesystem/index.js'
 import { unsupported } from '../../system/errors.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { canMount } from '../command-wrappers.js'
-import { absolutePathOf, bufferedProgram, errorResult, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
+import {
+  absolutePathOf,
+  bufferedProgram,
+  errorResult,
+  type ProgramOutput,
+  stdoutResult
+} from '../wrap-output-only-programs.js'
 
 export const mountPrograms: Readonly<Record<string, Program>> = {
   mount: bufferedProgram('t|types= o|options= r|read-only B|bind rbind', mount),
@@ -35,7 +48,9 @@ const unescapeOctal = (text: string): string =>
 
 /** Parses /proc/self/mountinfo. */
 async function readMountInfo(process: Process): Promise<readonly MountInfo[]> {
-  const lines = (await process.fs.readFile('/proc/self/mountinfo').catch(() => '')).split('\n').filter(line => line !== '')
+  const lines = (await process.fs.readFile('/proc/self/mountinfo').catch(() => ''))
+    .split('\n')
+    .filter(line => line !== '')
   return lines.map(line => {
     const [mountFields = '', filesystemFields = ''] = line.split(' - ')
     const [id = '', parentId = '', , , at = '', options = ''] = mountFields.split(' ')
@@ -59,12 +74,15 @@ async function findmnt(process: Process, args: ParsedOptions): Promise<ProgramOu
   const all = await readMountInfo(process)
   const requested = operands[0] ?? args.value('M') ?? args.value('S')
   const types = args.value('t')?.split(',')
-  const containingMount = args.has('T') ? findContainingMount(all, absolutePathOf(process, args.value('T') ?? '')) : undefined
+  const containingMount = args.has('T')
+    ? findContainingMount(all, absolutePathOf(process, args.value('T') ?? ''))
+    : undefined
   const selected = all.filter(row => {
     if (containingMount !== undefined) return row === containingMount
     return (requested === undefined || [row.at, row.source].includes(requested)) && types?.includes(row.type) !== false
   })
-  const columns = (args.value('o')?.toUpperCase().split(',') ?? Object.keys(findmntColumns)) as (keyof typeof findmntColumns)[]
+  const columns = (args.value('o')?.toUpperCase().split(',') ??
+    Object.keys(findmntColumns)) as (keyof typeof findmntColumns)[]
   const unrecognized = columns.find(column => !Object.hasOwn(findmntColumns, column))
   if (unrecognized !== undefined) return errorResult(`findmnt: unknown column: ${unrecognized}`)
   const cells = selected.map(row => columns.map(column => row[findmntColumns[column]]))
@@ -86,7 +104,8 @@ async function findmnt(process: Process, args: ParsedOptions): Promise<ProgramOu
 function findContainingMount(all: readonly MountInfo[], path: string): MountInfo | undefined {
   const candidates = all.filter(({ at }) => at === '/' || `${path}/`.startsWith(`${at}/`))
   return candidates.reduce(
-    (best: MountInfo | undefined, candidate) => (best === undefined || candidate.at.length >= best.at.length ? candidate : best),
+    (best: MountInfo | undefined, candidate) =>
+      best === undefined || candidate.at.length >= best.at.length ? candidate : best,
     undefined
   )
 }
@@ -100,7 +119,11 @@ function mountpoint(process: Process, args: ParsedOptions): ProgramOutput {
   if (location === undefined)
     return isQuiet ? { ...stdoutResult(), exitCode: 1 } : errorResult(`mountpoint: ${path}: No such file or directory`)
   const isMountPoint = location.relativePath === ''
-  return { stdout: isQuiet ? '' : `${path} is ${isMountPoint ? '' : 'not '}a mountpoint\n`, stderr: '', exitCode: isMountPoint ? 0 : 1 }
+  return {
+    stdout: isQuiet ? '' : `${path} is ${isMountPoint ? '' : 'not '}a mountpoint\n`,
+    stderr: '',
+    exitCode: isMountPoint ? 0 : 1
+  }
 }
 
 const pseudoFilesystems = new Set(['proc', 'cgroup2', 'devtmpfs'])
@@ -136,7 +159,9 @@ async function mount(process: Process, args: ParsedOptions): Promise<ProgramOutp
   const types = args.value('t')?.split(',')
   if (operands.length === 0) {
     const selected = (await readMountInfo(process)).filter(({ type }) => types?.includes(type) !== false)
-    return stdoutResult(selected.map(({ source, at, type, options }) => `${source} on ${at} type ${type} (${options})\n`).join(''))
+    return stdoutResult(
+      selected.map(({ source, at, type, options }) => `${source} on ${at} type ${type} (${options})\n`).join('')
+    )
   }
   if (!(await canMount(process))) return errorResult('mount: permission denied (are you root?)')
   const options = [
@@ -152,7 +177,8 @@ async function mount(process: Process, args: ParsedOptions): Promise<ProgramOutp
   const isReadOnly = options.includes('ro')
   const [source = '', target = source] = operands
   const location = process.fs.locate(absolutePathOf(process, target))
-  const failWith = (reason: string): ProgramOutput => errorResult(`mount: mounting ${source} on ${target} failed: ${reason}`, 32)
+  const failWith = (reason: string): ProgramOutput =>
+    errorResult(`mount: mounting ${source} on ${target} failed: ${reason}`, 32)
   if (location === undefined) return failWith('No such file or directory')
   if (options.includes('remount')) {
     if (location.relativePath !== '') return failWith('Invalid argument')
@@ -185,15 +211,24 @@ function createMount(
 ): Mount | string {
   const isRecursive = options.includes('rbind')
   if (isRecursive || options.includes('bind'))
-    return from === undefined ? 'No such file or directory' : Mount.copy(from, { isReadOnly, propagation: 'shared' }, isRecursive)
+    return from === undefined
+      ? 'No such file or directory'
+      : Mount.copy(from, { isReadOnly, propagation: 'shared' }, isRecursive)
   const optionValue = (name: string): string | undefined =>
     options.find(candidate => candidate.startsWith(`${name}=`))?.slice(name.length + 1)
   if (type === 'tmpfs' || type === 'ramfs') {
     const size = optionValue('size')
     const bytesMax = size === undefined ? volumeBytesMax : bytesOf(size)
     if (bytesMax === undefined) return 'Invalid argument'
-    const tree = new FileTree(Math.min(bytesMax, volumeBytesMax), at.mount.tree.nowMs, Number.parseInt(optionValue('mode') ?? '1777', 8))
-    return Mount.of({ tree, type, source, ...(size !== undefined && { options: `size=${Math.floor(bytesMax / 1024)}k` }) }, { isReadOnly })
+    const tree = new FileTree(
+      Math.min(bytesMax, volumeBytesMax),
+      at.mount.tree.nowMs,
+      Number.parseInt(optionValue('mode') ?? '1777', 8)
+    )
+    return Mount.of(
+      { tree, type, source, ...(size !== undefined && { options: `size=${Math.floor(bytesMax / 1024)}k` }) },
+      { isReadOnly }
+    )
   }
   if (from === undefined) return 'No such file or directory'
   const format = filesystemOnDevice(from.node)
@@ -215,7 +250,8 @@ async function umount(process: Process, args: ParsedOptions): Promise<ProgramOut
   for (const path of operands) {
     const failWith = (reason: string): ProgramOutput => errorResult(`umount: can't unmount ${path}: ${reason}`, 32)
     if (!(await canMount(process))) return failWith('Operation not permitted')
-    const at = (await readMountInfo(process)).findLast(({ source }) => source === path && path.startsWith('/dev/'))?.at ?? path
+    const at =
+      (await readMountInfo(process)).findLast(({ source }) => source === path && path.startsWith('/dev/'))?.at ?? path
     const location = process.fs.locate(absolutePathOf(process, at))
     if (location === undefined) return failWith('No such file or directory')
     if (location.relativePath !== '') return failWith('Invalid argument')

@@ -12,7 +12,8 @@ const permissions: Readonly<Record<string, number>> = { r: 0o444, w: 0o222, x: 0
 
 /** Applies a mode such as `755` or `u+x,go-w` to an existing mode, and returns the result. */
 export function applyMode(text: string, oldMode: number, isDirectory: boolean, umask: number): number {
-  if (/^0*[0-7]{1,4}$/.test(text)) return Number.parseInt(text, 8) | (isDirectory && text.length < 5 ? oldMode & 0o6000 : 0)
+  if (/^0*[0-7]{1,4}$/.test(text))
+    return Number.parseInt(text, 8) | (isDirectory && text.length < 5 ? oldMode & 0o6000 : 0)
   let mode = oldMode & 0o7777
   for (const clause of text.split(',')) {
     const [, who, actions] = /^([ugoa]*)((?:[-+=](?:[ugo]|[rwxXst]*))+)$/.exec(clause) ?? []
@@ -41,7 +42,8 @@ export const typeLetter = ({ special, isDirectory, isSymbolicLink }: FileStat): 
 export function formatMode(stat: FileStat): string {
   const bits = [...'rwxrwxrwx'].map((letter, at) => {
     const isSet = ((stat.mode >> (8 - at)) & 1) !== 0
-    const special = at % 3 === 2 && (stat.mode & (0o4000 >> ((at - 2) / 3))) !== 0 ? 'sst'.charAt((at - 2) / 3) : undefined
+    const special =
+      at % 3 === 2 && (stat.mode & (0o4000 >> ((at - 2) / 3))) !== 0 ? 'sst'.charAt((at - 2) / 3) : undefined
     return isSet ? (special ?? letter) : (special?.toUpperCase() ?? '-')
   })
   return typeLetter(stat).replace('f', '-') + bits.join('')
@@ -58,7 +60,9 @@ export async function readAccountNames(process: Process, kind: 'user' | 'group')
 }
 
 export async function resolveAccountId(process: Process, kind: 'user' | 'group', name: string): Promise<number> {
-  const id = /^\d+$/.test(name) ? name : (await readAccounts(process, kind)).find(([accountName]) => accountName === name)?.[2]
+  const id = /^\d+$/.test(name)
+    ? name
+    : (await readAccounts(process, kind)).find(([accountName]) => accountName === name)?.[2]
   if (id === undefined) throw new ProgramError(`unknown ${kind} ${name}`)
   return Number(id)
 }
@@ -83,7 +87,8 @@ const createChownProgram =
     const options = parseOptions(args, 'R|recursive v|verbose h|no-dereference L H P')
     const [ownerSpec, ...paths] = options.expectOperands(2)
     const [user = '', group] = attribute === 'group' ? ['', ownerSpec] : ownerSpec.split(/[:.]/)
-    const loginGroup = async (): Promise<string> => (await readAccounts(process, 'user')).find(([name]) => name === user)?.[3] ?? ''
+    const loginGroup = async (): Promise<string> =>
+      (await readAccounts(process, 'user')).find(([name]) => name === user)?.[3] ?? ''
     const groupName = group === '' ? await loginGroup() : (group ?? '')
     const owner = {
       ...(user !== '' && { uid: await resolveAccountId(process, 'user', user) }),

@@ -54,11 +54,19 @@ export const curl: Program = async (process, args) => {
   let code = 0
   for (const [at, address] of addresses.entries()) {
     if (!options.has('g') && /\{.*,.*\}|\[\w+-\w+\]/.test(address)) throw unsupported('a list or range in a URL')
-    const url = parseUrl(options.has('G') && data !== undefined ? `${address}${address.includes('?') ? '&' : '?'}${data}` : address)
+    const url = parseUrl(
+      options.has('G') && data !== undefined ? `${address}${address.includes('?') ? '&' : '?'}${data}` : address
+    )
     const startedMs = performance.now()
     const outcome = await withRetries(process, options, () => attempt(process, options, url, httpRequest))
-    await writeResponse(process, options, outcome, options.values('o')[at] ?? (options.has('O') ? baseName(url.pathname) : '-'))
-    if (outcome.code !== 0 && (!options.has('s') || options.has('S'))) await process.printError(`(${outcome.code}) ${outcome.message}`)
+    await writeResponse(
+      process,
+      options,
+      outcome,
+      options.values('o')[at] ?? (options.has('O') ? baseName(url.pathname) : '-')
+    )
+    if (outcome.code !== 0 && (!options.has('s') || options.has('S')))
+      await process.printError(`(${outcome.code}) ${outcome.message}`)
     await process.print(formatWriteOut(options.value('w') ?? '', url, outcome, performance.now() - startedMs))
     code = outcome.code
   }
@@ -85,8 +93,13 @@ async function dataOf(process: Process, options: ParsedOptions): Promise<string 
   return parts.length === 0 ? undefined : parts.join('&')
 }
 
-async function requestOf(process: Process, options: ParsedOptions, body: string | undefined): Promise<HttpClientRequest> {
-  const pem = async (name: string | undefined, code: number) => name && fromByteString(await readFile(process, name, code))
+async function requestOf(
+  process: Process,
+  options: ParsedOptions,
+  body: string | undefined
+): Promise<HttpClientRequest> {
+  const pem = async (name: string | undefined, code: number) =>
+    name && fromByteString(await readFile(process, name, code))
   const [certPem, credentials, json] = [
     await pem(options.value('E'), 58),
     options.value('u'),
@@ -105,11 +118,15 @@ async function requestOf(process: Process, options: ParsedOptions, body: string 
   }
   const connectTimeoutMs = (options.number('connect-timeout') ?? 0) * 1000 || timeoutDefaultMs
   return {
-    method: options.value('X') ?? (options.has('I') ? 'HEAD' : options.has('T') ? 'PUT' : body === undefined ? 'GET' : 'POST'),
+    method:
+      options.value('X') ??
+      (options.has('I') ? 'HEAD' : options.has('T') ? 'PUT' : body === undefined ? 'GET' : 'POST'),
     headers: withHeaders(defaultHeaders, options.values('H')),
     body,
     trust: {
-      ...(!options.has('k') && { caPem: (await pem(options.value('cacert') ?? process.env.get('CURL_CA_BUNDLE'), 77)) ?? '' }),
+      ...(!options.has('k') && {
+        caPem: (await pem(options.value('cacert') ?? process.env.get('CURL_CA_BUNDLE'), 77)) ?? ''
+      }),
       ...(certPem && { client: { certPem, keyPem: (await pem(options.value('key'), 58)) ?? certPem } })
     },
     timeoutMs: (options.number('m') ?? 0) * 1000 || Math.max(connectTimeoutMs, responseTimeoutMsMin),
@@ -123,14 +140,21 @@ async function requestOf(process: Process, options: ParsedOptions, body: string 
   }
 }
 
-async function attempt(process: Process, options: ParsedOptions, url: URL, httpRequest: HttpClientRequest): Promise<TransferResult> {
+async function attempt(
+  process: Process,
+  options: ParsedOptions,
+  url: URL,
+  httpRequest: HttpClientRequest
+): Promise<TransferResult> {
   const onConnecting = (to: URL): Promise<void> => {
     const lines = [
       `${httpRequest.method} ${to.pathname}${to.search} HTTP/1.1`,
       ...headerLines({ status: 0, body: new Uint8Array(0), headers: { host: to.host, ...httpRequest.headers } })
     ]
     return process.warn(
-      options.has('v') ? `*   Trying ${to.hostname}:${portOf(to)}...\n${[...lines, ''].map(line => `> ${line}\r\n`).join('')}` : ''
+      options.has('v')
+        ? `*   Trying ${to.hostname}:${portOf(to)}...\n${[...lines, ''].map(line => `> ${line}\r\n`).join('')}`
+        : ''
     )
   }
   try {
@@ -145,11 +169,16 @@ async function attempt(process: Process, options: ParsedOptions, url: URL, httpR
       EAI_AGAIN: [6, `Could not resolve host: ${url.hostname}`],
       ETIMEDOUT: [28, 'Connection timed out'],
       EPROTO: [35, 'TLS connect error: wrong version number'],
-      ECONNRESET: /hang up/.test((error as Error).message) ? [52, 'Empty reply from server'] : [56, `Recv failure: ${reason}`],
+      ECONNRESET: /hang up/.test((error as Error).message)
+        ? [52, 'Empty reply from server']
+        : [56, `Recv failure: ${reason}`],
       redirects: [47, `Maximum (${httpRequest.redirectsMax}) redirects followed`],
       untrusted: [60, `SSL certificate problem: ${(error as Error).message}`]
     }
-    const refused = [7, `Failed to connect to ${url.hostname} port ${portOf(url)}: Could not connect to server`] as const
+    const refused = [
+      7,
+      `Failed to connect to ${url.hostname} port ${portOf(url)}: Could not connect to server`
+    ] as const
     const [code, message] =
       errorsByCode[errorCodeOf(error) ?? ''] ??
       (/^E(CONNREFUSED|HOSTUNREACH|NETUNREACH|INVAL)$/.test(errorCodeOf(error) ?? '') ? refused : [56, reason])
@@ -157,8 +186,13 @@ async function attempt(process: Process, options: ParsedOptions, url: URL, httpR
   }
 }
 
-async function withRetries(process: Process, options: ParsedOptions, transfer: () => Promise<TransferResult>): Promise<TransferResult> {
-  const deadlineMs = process.host.clusterMs() + ((options.number('retry-max-time') ?? 0) * 1000 || Number.POSITIVE_INFINITY)
+async function withRetries(
+  process: Process,
+  options: ParsedOptions,
+  transfer: () => Promise<TransferResult>
+): Promise<TransferResult> {
+  const deadlineMs =
+    process.host.clusterMs() + ((options.number('retry-max-time') ?? 0) * 1000 || Number.POSITIVE_INFINITY)
   for (let tries = 0; ; tries++) {
     const outcome = await transfer()
     const { code, responses } = outcome
@@ -167,15 +201,23 @@ async function withRetries(process: Process, options: ParsedOptions, transfer: (
       transientStatuses.includes(responses.at(-1)?.status ?? 0) ||
       (code === 7 && options.has('retry-connrefused'))
     const shouldRetry = isTransient || (code !== 0 && options.has('retry-all-errors'))
-    if (!shouldRetry || tries >= (options.number('retry') ?? 0) || process.host.clusterMs() >= deadlineMs) return outcome
+    if (!shouldRetry || tries >= (options.number('retry') ?? 0) || process.host.clusterMs() >= deadlineMs)
+      return outcome
     await process.sleep((options.number('retry-delay') ?? 0) * 1000 || Math.min(1000 * 2 ** tries, delayMsMax))
   }
 }
 
-async function writeResponse(process: Process, options: ParsedOptions, { responses, code }: TransferResult, file: string): Promise<void> {
+async function writeResponse(
+  process: Process,
+  options: ParsedOptions,
+  { responses, code }: TransferResult,
+  file: string
+): Promise<void> {
   const last = responses.at(-1)
   if (last === undefined) return
-  const heads = responses.flatMap(response => [statusLine(response), ...headerLines(response), '']).map(line => `${line}\r\n`)
+  const heads = responses
+    .flatMap(response => [statusLine(response), ...headerLines(response), ''])
+    .map(line => `${line}\r\n`)
   const write = async (name: string, text: string): Promise<void> => {
     if (name === '-') return process.print(text)
     if (options.has('create-dirs'))
@@ -190,7 +232,10 @@ async function writeResponse(process: Process, options: ParsedOptions, { respons
   for (const name of options.values('D')) await write(name, heads.join(''))
   const isFailed = code !== 0 && !options.has('fail-with-body')
   if (!isFailed || options.has('i', 'I'))
-    await write(file, (options.has('i', 'I') ? heads.join('') : '') + (isFailed || options.has('I') ? '' : fromBuffer(last.body)))
+    await write(
+      file,
+      (options.has('i', 'I') ? heads.join('') : '') + (isFailed || options.has('I') ? '' : fromBuffer(last.body))
+    )
 }
 
 function formatWriteOut(format: string, url: URL, { responses, code }: TransferResult, elapsedMs: number): string {
@@ -205,8 +250,15 @@ function formatWriteOut(format: string, url: URL, { responses, code }: TransferR
       time_total: (elapsedMs / 1000).toFixed(6),
       size_download: last?.body.length ?? 0
     },
-    ...{ url_effective: (last?.url ?? url).href, content_type: last?.headers['content-type'] ?? '', remote_ip: last?.address ?? '' },
-    ...{ num_redirects: Math.max(0, responses.length - 1), redirect_url: location === undefined ? '' : new URL(location, last?.url).href }
+    ...{
+      url_effective: (last?.url ?? url).href,
+      content_type: last?.headers['content-type'] ?? '',
+      remote_ip: last?.address ?? ''
+    },
+    ...{
+      num_redirects: Math.max(0, responses.length - 1),
+      redirect_url: location === undefined ? '' : new URL(location, last?.url).href
+    }
   }
   return expandEscapes(format, 'echo').replace(/%\{(\w+)\}/g, (all, name: string) => {
     if (!Object.hasOwn(variables, name)) throw unsupported(`the variable ${all}`)

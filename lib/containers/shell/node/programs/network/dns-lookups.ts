@@ -1,7 +1,15 @@
-// Implements getent, dig, host and nslookup. They query the cluster's DNS and print the results in the format of the real programs.
+// Implements getent, dig, host and nslookup. They query the cluster's DNS and print the results in the format of the
+// real programs.
 
 import { isIP } from 'node:net'
-import { type DnsRecord, type DnsResponse, dnsSoaTimes, dnsSrvPriority, dnsTtlSeconds, reverseNameOf } from '../../../../../io/dns/index.js'
+import {
+  type DnsRecord,
+  type DnsResponse,
+  dnsSoaTimes,
+  dnsSrvPriority,
+  dnsTtlSeconds,
+  reverseNameOf
+} from '../../../../../io/dns/index.js'
 import { joinHostPort } from '../../../../../runtime/std/index.js'
 import { resolve, searchDns } from '../../system/connections.js'
 import { unsupported } from '../../system/errors.js'
@@ -23,7 +31,9 @@ const lines = (texts: readonly string[]): string => texts.map(text => `${text}\n
 const getent: Lookup = async (process, { operands: [database = '', ...keys] }) => {
   if (database === 'passwd' || database === 'group') {
     const all = (await process.fs.readFile(`/etc/${database}`).catch(() => '')).split('\n').filter(line => line !== '')
-    const matching = all.filter(line => keys.length === 0 || keys.some(key => key === line.split(':')[0] || key === line.split(':')[2]))
+    const matching = all.filter(
+      line => keys.length === 0 || keys.some(key => key === line.split(':')[0] || key === line.split(':')[2])
+    )
     return stdoutResult(lines(matching), matching.length > 0 ? 0 : 2)
   }
   if (!/^a?hosts(v4)?$/.test(database)) return errorResult(`Unknown database: ${database}`, 1)
@@ -34,7 +44,10 @@ const getent: Lookup = async (process, { operands: [database = '', ...keys] }) =
     missing ||= addresses.length === 0
     for (const [index, address] of addresses.entries()) {
       const at = address.padEnd(15)
-      output += database === 'hosts' ? `${at} ${name}\n` : `${at} STREAM${index === 0 ? ` ${name}` : ''}\n${at} DGRAM\n${at} RAW\n`
+      output +=
+        database === 'hosts'
+          ? `${at} ${name}\n`
+          : `${at} STREAM${index === 0 ? ` ${name}` : ''}\n${at} DGRAM\n${at} RAW\n`
     }
   }
   return stdoutResult(output, missing ? 2 : 0)
@@ -52,8 +65,12 @@ const dig: Lookup = async (process, options) => {
   const typeArg = options.value('t') ?? positional.find(word => recordTypePattern.test(word))
   const type = isReverse ? 'PTR' : (typeArg?.toUpperCase() ?? 'A')
   const name = isReverse ? reverseNameOf(address) : positional.find(word => word !== typeArg)
-  if (name === undefined) return errorResult('dig: this shell looks up names: dig [+search] [+short] NAME [A|AAAA|SRV|PTR|TXT]', 1)
-  const { name: fqdn, response } = await searchDns(process, { name: args.includes('+search') ? name : `${name.replace(/\.$/, '')}.`, type })
+  if (name === undefined)
+    return errorResult('dig: this shell looks up names: dig [+search] [+short] NAME [A|AAAA|SRV|PTR|TXT]', 1)
+  const { name: fqdn, response } = await searchDns(process, {
+    name: args.includes('+search') ? name : `${name.replace(/\.$/, '')}.`,
+    type
+  })
   const { records, status } = response
   if (args.includes('+short')) return stdoutResult(lines(records.map(formatRecordData)))
   const answers = lines(records.map(formatDigRecord))
@@ -76,7 +93,9 @@ const host: Lookup = async (process, options) => {
     return response.status === 'NXDOMAIN'
       ? stdoutResult(`Host ${queryName} not found: 3(NXDOMAIN)\n`, 1)
       : stdoutResult(`${queryName} has no ${type} record\n`, options.has('t') ? 1 : 0)
-  return stdoutResult(lines(response.records.map(record => `${record.name} ${hostRecordLabels[record.type]} ${formatRecordData(record)}`)))
+  return stdoutResult(
+    lines(response.records.map(record => `${record.name} ${hostRecordLabels[record.type]} ${formatRecordData(record)}`))
+  )
 }
 
 /** Looks up both A and AAAA records, for queries that specify no type. */
@@ -101,7 +120,9 @@ const hostRecordLabels: Readonly<Record<DnsRecord['type'], string>> = {
 }
 
 async function nameserverOf(process: Process): Promise<string> {
-  return /^\s*nameserver\s+(\S+)/m.exec(await process.fs.readFile('/etc/resolv.conf').catch(() => ''))?.[1] ?? '127.0.0.1'
+  return (
+    /^\s*nameserver\s+(\S+)/m.exec(await process.fs.readFile('/etc/resolv.conf').catch(() => ''))?.[1] ?? '127.0.0.1'
+  )
 }
 
 /** Throws if another nameserver is requested, because only the cluster's DNS can be queried. */
@@ -118,12 +139,14 @@ const nslookup: Lookup = async (process, options) => {
   const server = await nameserverOf(process)
   const queryName = isIP(name) !== 0 ? `${reverseNameOf(name)}.` : name
   const isTypeUnspecified = type === 'A' && !options.has('type')
-  const found = await (isTypeUnspecified ? searchBothFamilies(process, queryName) : searchDns(process, { name: queryName, type })).catch(
-    () => undefined
-  )
+  const found = await (isTypeUnspecified
+    ? searchBothFamilies(process, queryName)
+    : searchDns(process, { name: queryName, type })
+  ).catch(() => undefined)
   const head = `Server:\t\t${server}\nAddress:\t${joinHostPort(server, 53)}\n\n`
   if (found === undefined) return stdoutResult(`${head};; connection timed out; no servers could be reached\n\n`, 1)
-  if (found.response.records.length === 0) return stdoutResult(`${head}${formatNotFound(found.name, found.response, type)}\n\n`, 1)
+  if (found.response.records.length === 0)
+    return stdoutResult(`${head}${formatNotFound(found.name, found.response, type)}\n\n`, 1)
   return stdoutResult(`${head}${found.response.records.map(formatNslookupRecord).join('')}\n`)
 }
 
@@ -146,7 +169,8 @@ function formatNslookupRecord(record: DnsRecord): string {
   }
 }
 
-const formatDigRecord = (record: DnsRecord): string => `${record.name}.\t${dnsTtlSeconds}\tIN\t${record.type}\t${formatRecordData(record)}`
+const formatDigRecord = (record: DnsRecord): string =>
+  `${record.name}.\t${dnsTtlSeconds}\tIN\t${record.type}\t${formatRecordData(record)}`
 
 function formatRecordData(record: DnsRecord): string {
   switch (record.type) {

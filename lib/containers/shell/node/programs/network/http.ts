@@ -37,15 +37,23 @@ export function parseUrl(text: string): URL {
 }
 
 export const portOf = (url: URL): number => Number(url.port) || (url.protocol === 'https:' ? 443 : 80)
-export const statusLine = ({ status }: FetchResponse): string => `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`.trimEnd()
+export const statusLine = ({ status }: FetchResponse): string =>
+  `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`.trimEnd()
 export const basicAuthorization = (credentials: string): string => `Basic ${toBuffer(credentials).toString('base64')}`
 
 /** Formats the headers. Their names arrive in lower case, and are capitalized as servers usually send them. */
 export const headerLines = ({ headers }: FetchResponse): string[] =>
-  Object.entries(headers).map(([name, value]) => `${name.replace(/\b[a-z]/g, letter => letter.toUpperCase())}: ${toByteString(value)}`)
+  Object.entries(headers).map(
+    ([name, value]) => `${name.replace(/\b[a-z]/g, letter => letter.toUpperCase())}: ${toByteString(value)}`
+  )
 
-/** Applies header lines such as `Accept: text/plain` to the default headers. A line without a value removes that header. */
-export function withHeaders(defaults: Readonly<Record<string, string>>, lines: readonly string[]): Record<string, string> {
+/**
+ * Applies header lines such as `Accept: text/plain` to the default headers. A line without a value removes that header.
+ */
+export function withHeaders(
+  defaults: Readonly<Record<string, string>>,
+  lines: readonly string[]
+): Record<string, string> {
   const overrides = new Map<string, string>()
   for (const line of lines) {
     const [name = '', value = ''] = fromByteString(line)
@@ -54,7 +62,9 @@ export function withHeaders(defaults: Readonly<Record<string, string>>, lines: r
     const previous = overrides.get(name.toLowerCase())
     overrides.set(name.toLowerCase(), previous ? `${previous}, ${value}` : value)
   }
-  return Object.fromEntries([...new Map([...Object.entries(defaults), ...overrides])].filter(([, value]) => value !== ''))
+  return Object.fromEntries(
+    [...new Map([...Object.entries(defaults), ...overrides])].filter(([, value]) => value !== '')
+  )
 }
 
 /** Sends a request and follows redirects. Returns each redirect response, followed by the final response. */
@@ -79,14 +89,22 @@ export async function request(
 }
 
 async function requestOnce(process: Process, url: URL, options: HttpClientRequest): Promise<HttpClientResponse> {
-  if (url.protocol !== 'http:' && url.protocol !== 'https:') throw unsupported(`the protocol ${url.protocol.slice(0, -1)}`)
+  if (url.protocol !== 'http:' && url.protocol !== 'https:')
+    throw unsupported(`the protocol ${url.protocol.slice(0, -1)}`)
   const { network, machine } = process.host
   const { method, headers, body, trust } = options
-  const destination = await resolveSocketAddress(process, options.hostOf?.(url.hostname, portOf(url)) ?? url.hostname, portOf(url))
+  const destination = await resolveSocketAddress(
+    process,
+    options.hostOf?.(url.hostname, portOf(url)) ?? url.hostname,
+    portOf(url)
+  )
   await options.connecting?.(url, destination)
-  const credentials = url.username === '' ? undefined : toByteString(decodeURIComponent(`${url.username}:${url.password}`))
-  // A busy machine can be slow to connect through the proxy, so the connect timeout applies only if packets may be dropped.
-  const mayDrop = network.routes.hasCuts || network.resolveTarget('TCP', destination, destination.from, machine) === 'dropped'
+  const credentials =
+    url.username === '' ? undefined : toByteString(decodeURIComponent(`${url.username}:${url.password}`))
+  // A busy machine can be slow to connect through the proxy, so the connect timeout applies only if packets may be
+  // dropped.
+  const mayDrop =
+    network.routes.hasCuts || network.resolveTarget('TCP', destination, destination.from, machine) === 'dropped'
   const response = await runSocketOperation(
     process,
     fetchOnce(network, machine, {

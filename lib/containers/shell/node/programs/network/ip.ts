@@ -7,7 +7,12 @@ import { nodeAddressOf } from '../../../../../kubernetes/network/index.js'
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
 import { hasCapability } from '../command-wrappers.js'
-import { bufferedProgram, errorResult as failedWith, type ProgramOutput, stdoutResult } from '../wrap-output-only-programs.js'
+import {
+  bufferedProgram,
+  errorResult as failedWith,
+  type ProgramOutput,
+  stdoutResult
+} from '../wrap-output-only-programs.js'
 
 const failed = (message: string, exitCode = 2): ProgramOutput => failedWith(message, exitCode)
 
@@ -31,7 +36,11 @@ function ifconfig({ host }: Process, options: ParsedOptions): ProgramOutput {
     ['lo        Link encap:Local Loopback', 'inet addr:127.0.0.1  Mask:255.0.0.0']
   ].filter(([head]) => device === undefined || head?.startsWith(`${device} `))
   if (all.length === 0) return failed(`ifconfig: ${device}: error fetching interface information: Device not found`, 1)
-  return stdoutResult(all.map(([head, address]) => `${head}\n          ${address}\n          UP RUNNING  MTU:65536  Metric:1\n\n`).join(''))
+  return stdoutResult(
+    all
+      .map(([head, address]) => `${head}\n          ${address}\n          UP RUNNING  MTU:65536  Metric:1\n\n`)
+      .join('')
+  )
 }
 
 async function ip(process: Process, options: ParsedOptions): Promise<ProgramOutput> {
@@ -39,7 +48,8 @@ async function ip(process: Process, options: ParsedOptions): Promise<ProgramOutp
   const [object = '', verb = 'show', ...rest] = options.operands
   const isLink = 'link'.startsWith(object)
   const isRoute = 'route'.startsWith(object)
-  if (object === '' || !(isLink || isRoute || 'address'.startsWith(object))) return failed(`ip: unknown object: ${object}`, 1)
+  if (object === '' || !(isLink || isRoute || 'address'.startsWith(object)))
+    return failed(`ip: unknown object: ${object}`, 1)
   if (!['show', 'list', 'ls', 's', 'l', 'get'].includes(verb)) {
     if (!(await hasCapability(process, capNetAdmin))) return failed('RTNETLINK answers: Operation not permitted')
     return isLink ? changeLink(verb, rest, process) : failed('RTNETLINK answers: Operation not supported')
@@ -51,7 +61,9 @@ async function ip(process: Process, options: ParsedOptions): Promise<ProgramOutp
     const line = `    inet${family.replace('4', '')} ${address} scope ${name === 'lo' ? 'host' : 'global'} ${name}\n`
     if (!isLink && options.has('4', '6') && !options.has(family)) return ''
     if (options.has('o'))
-      return isLink ? `${index}: ${name}: <UP,LOWER_UP> mtu 65536 state UP\\    link/${kind}\n` : `${index}: ${name}${line}`
+      return isLink
+        ? `${index}: ${name}: <UP,LOWER_UP> mtu 65536 state UP\\    link/${kind}\n`
+        : `${index}: ${name}${line}`
     return `${index}: ${name}: <UP,LOWER_UP> mtu 65536 state UP\n    link/${kind}\n${isLink ? '' : line}`
   }
   const added = await listAddedInterfaces(process)
@@ -61,11 +73,15 @@ async function ip(process: Process, options: ParsedOptions): Promise<ProgramOutp
   ]
   const dummies = added.map((name, at) => `${at + 3}: ${name}: <BROADCAST,NOARP> mtu 1500 state DOWN\n    link/ether\n`)
   const [device] = rest.filter(word => word !== 'dev')
-  if (device !== undefined && ![...builtInInterfaces, ...added].includes(device)) return failed(`ip: can't find device '${device}'`, 1)
-  return stdoutResult([...builtIn, ...dummies].filter(text => device === undefined || text.split(/:? +/)[1] === device).join(''))
+  if (device !== undefined && ![...builtInInterfaces, ...added].includes(device))
+    return failed(`ip: can't find device '${device}'`, 1)
+  return stdoutResult(
+    [...builtIn, ...dummies].filter(text => device === undefined || text.split(/:? +/)[1] === device).join('')
+  )
 }
 
-const listAddedInterfaces = (process: Process): Promise<readonly string[]> => process.fs.readdir(interfacesFolder).catch(() => [])
+const listAddedInterfaces = (process: Process): Promise<readonly string[]> =>
+  process.fs.readdir(interfacesFolder).catch(() => [])
 
 /** `ip link add [name] NAME type dummy`, `ip link del [dev] NAME`. */
 async function changeLink(verb: string, args: readonly string[], process: Process): Promise<ProgramOutput> {
@@ -79,7 +95,8 @@ async function changeLink(verb: string, args: readonly string[], process: Proces
     return stdoutResult()
   }
   if (!exists) return failed(`Cannot find device "${name}"`, 1)
-  if (!verb.startsWith('d') || builtInInterfaces.includes(name)) return failed('RTNETLINK answers: Operation not supported')
+  if (!verb.startsWith('d') || builtInInterfaces.includes(name))
+    return failed('RTNETLINK answers: Operation not supported')
   await process.fs.rm(`${interfacesFolder}/${name}`, { recursive: true })
   return stdoutResult()
 }

@@ -30,16 +30,31 @@ export const nc: Program = async (process, args) => {
   if (options.has('p')) throw unsupported('choosing the source port (-p)')
   if (options.operands.length !== 2) throw new ProgramError('usage: nc [-zvu] [-w SECONDS] HOST PORT')
   const [host = '', port] = options.operands
-  const timeoutMs = options.has('w') ? parseDurationMs(options.value('w') ?? '') : options.has('u') ? datagramTimeoutMs : undefined
+  const timeoutMs = options.has('w')
+    ? parseDurationMs(options.value('w') ?? '')
+    : options.has('u')
+      ? datagramTimeoutMs
+      : undefined
   const throwConnectError = (error: unknown): never => {
     throw new ProgramError(
-      errorCodeOf(error) === 'ENOTFOUND' ? `bad address '${host}'` : `${host} (${joinHostPort(host, Number(port))}): ${strerror(error)}`
+      errorCodeOf(error) === 'ENOTFOUND'
+        ? `bad address '${host}'`
+        : `${host} (${joinHostPort(host, Number(port))}): ${strerror(error)}`
     )
   }
   const { address } = await resolveSocketAddress(process, host, Number(port)).catch(throwConnectError)
-  const stream = await openConnection(process, options.has('u') ? 'UDP' : 'TCP', address, Number(port), timeoutMs).catch(throwConnectError)
+  const stream = await openConnection(
+    process,
+    options.has('u') ? 'UDP' : 'TCP',
+    address,
+    Number(port),
+    timeoutMs
+  ).catch(throwConnectError)
   if (!(stream instanceof Connection)) {
-    await process.write(process.adoptStream(stream.retain()), (options.has('z') ? '' : await readAll(process, process.file(0))) || '\n')
+    await process.write(
+      process.adoptStream(stream.retain()),
+      (options.has('z') ? '' : await readAll(process, process.file(0))) || '\n'
+    )
     const response = await process.read(stream)
     if (response === undefined) throw new ProgramError(`${host} (${joinHostPort(address, Number(port))}): no answer`)
     await process.print(options.has('z') ? '' : response)
@@ -60,7 +75,8 @@ async function handleConnection(
     const child = spawn(process, program, child => {
       for (const fd of [0, 1]) child.setFile(fd, connection)
     })
-    // With `-k`, each connection gets its own process, and nc accepts the next connection without waiting for that process to exit.
+    // With `-k`, each connection gets its own process, and nc accepts the next connection without waiting for that
+    // process to exit.
     if (!options.has('k')) await process.wait(child.exited)
   } finally {
     connection.release()
@@ -73,7 +89,11 @@ function relay(process: Process, options: ParsedOptions, connection: Connection)
     let timer = idleMs === undefined ? undefined : setTimeout(abort, idleMs)
     let isSending = false
     const pump = async (from: Stream, to: (chunk: string) => Promise<void>): Promise<void> => {
-      for (let chunk = await process.read(from, signal); chunk !== undefined; chunk = await process.read(from, signal)) {
+      for (
+        let chunk = await process.read(from, signal);
+        chunk !== undefined;
+        chunk = await process.read(from, signal)
+      ) {
         await to(chunk)
         timer?.refresh()
       }

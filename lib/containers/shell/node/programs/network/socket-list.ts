@@ -1,4 +1,5 @@
-// Implements ss and netstat. They list the ports on which any container of the pod listens. Established connections are not tracked.
+// Implements ss and netstat. They list the ports on which any container of the pod listens. Established connections are
+// not tracked.
 
 import type { ParsedOptions } from '../../system/getopt-parser.js'
 import type { Process, Program } from '../../system/process.js'
@@ -49,12 +50,21 @@ function netstat(ports: readonly ListeningPort[]): string {
  */
 function ss(ports: readonly ListeningPort[], options: ParsedOptions): ProgramOutput {
   const filter = parsePortFilter(options.operands.join(' '))
-  if (filter === undefined) return { stdout: '', stderr: 'ss: only ports can be filtered here: sport = :80\n', exitCode: 1 }
+  if (filter === undefined)
+    return { stdout: '', stderr: 'ss: only ports can be filtered here: sport = :80\n', exitCode: 1 }
   const isSingleTransport = options.has('t') !== options.has('u')
   const includesListening = options.has('l') || options.has('a')
   const head = ['Netid', 'State', 'Recv-Q', 'Send-Q', 'Local Address:Port', 'Peer Address:Port', 'Process']
   const rows = (includesListening ? ports.filter(({ port }) => filter(port)) : []).map(({ transport, port }) => {
-    return [transport.toLowerCase(), transport === 'TCP' ? 'LISTEN' : 'UNCONN', '0', '0', `0.0.0.0:${port}`, '0.0.0.0:*', '']
+    return [
+      transport.toLowerCase(),
+      transport === 'TCP' ? 'LISTEN' : 'UNCONN',
+      '0',
+      '0',
+      `0.0.0.0:${port}`,
+      '0.0.0.0:*',
+      ''
+    ]
   })
   const lines = options.has('H') ? rows : [head, ...rows]
   const widths = [6, 7, 7, 7, 22, 22]

@@ -24,13 +24,16 @@ export const wget: Program = async (process, args) => {
   for (const address of options.expectOperands(1)) {
     const url = parseUrl(address)
     const response = await download(process, options, url, printStatus)
-    if (response.status >= 400) throw new ProgramError(`server returned error: ${statusLine(response)}`, process.isBusyBox ? 1 : 8)
+    if (response.status >= 400)
+      throw new ProgramError(`server returned error: ${statusLine(response)}`, process.isBusyBox ? 1 : 8)
     const name =
-      options.value('O') ?? joinPath(options.value('P') ?? '.', url.pathname.split('/').pop() || 'index.html').replace(/^\.\//, '')
+      options.value('O') ??
+      joinPath(options.value('P') ?? '.', url.pathname.split('/').pop() || 'index.html').replace(/^\.\//, '')
     if (options.has('spider')) await printStatus('remote file exists\n')
     else if (name === '-') await process.print(fromBuffer(response.body))
     else {
-      if (!options.has('O') && (await process.stat(name)) !== undefined) throw new ProgramError(`can't open '${name}': File exists`)
+      if (!options.has('O') && (await process.stat(name)) !== undefined)
+        throw new ProgramError(`can't open '${name}': File exists`)
       await withErrorContext(
         `can't open '${name}'`,
         process.withFile(name, 'write', stream => process.write(stream, fromBuffer(response.body)))
@@ -67,7 +70,9 @@ async function download(
     })
     if (options.has('S'))
       await process.warn(
-        joinLines(responses.flatMap(response => [statusLine(response), ...headerLines(response)]).map(line => `  ${line}`))
+        joinLines(
+          responses.flatMap(response => [statusLine(response), ...headerLines(response)]).map(line => `  ${line}`)
+        )
       )
     return responses.at(-1) as HttpClientResponse
   } catch (error) {

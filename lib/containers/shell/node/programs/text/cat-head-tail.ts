@@ -2,7 +2,14 @@
 
 import { strerror } from '../../system/errors.js'
 import { type ParsedOptions, parseOptions, parseSize } from '../../system/getopt-parser.js'
-import { copyStream, forEachInput, forEachOperand, iterateChunks, readAll, readLine } from '../../system/input-readers.js'
+import {
+  copyStream,
+  forEachInput,
+  forEachOperand,
+  iterateChunks,
+  readAll,
+  readLine
+} from '../../system/input-readers.js'
 import { FileStream } from '../../system/open-files.js'
 import type { Process, Program } from '../../system/process.js'
 import type { Stream } from '../../system/streams.js'
@@ -14,7 +21,12 @@ const cat: Program = (process, args) => {
   const output = process.files.get(1)
   let number = 0
   return forEachInput(process, options.operands, async (stream, name) => {
-    if (stream instanceof FileStream && output instanceof FileStream && stream.node.id === output.node.id && stream.size > 0)
+    if (
+      stream instanceof FileStream &&
+      output instanceof FileStream &&
+      stream.node.id === output.node.id &&
+      stream.size > 0
+    )
       return process.printError(`${name}: input file is output file`).then(() => 1)
     if (!options.has('n', 'A', 'E', 'e', 'T', 'v')) return copyStream(process, stream, process.file(1))
     for (let line = await readLine(process, stream); line !== undefined; line = await readLine(process, stream)) {
@@ -28,7 +40,10 @@ const cat: Program = (process, args) => {
 
 function toCaretNotation(char: string): string {
   const code = char.charCodeAt(0) & 127
-  return (char > '\x7f' ? 'M-' : '') + (code < 32 || code === 127 ? `^${String.fromCharCode(code ^ 64)}` : String.fromCharCode(code))
+  return (
+    (char > '\x7f' ? 'M-' : '') +
+    (code < 32 || code === 127 ? `^${String.fromCharCode(code ^ 64)}` : String.fromCharCode(code))
+  )
 }
 
 const tee: Program = async (process, args) => {
@@ -56,7 +71,11 @@ const normalizeCountOption = (args: readonly string[]): readonly string[] =>
     return count === undefined ? [arg] : [`-n${count}`, ...(follows ? ['-f'] : [])]
   })
 
-function amountOf(options: ParsedOptions): { readonly sign: string; readonly count: number; readonly isBytes: boolean } {
+function amountOf(options: ParsedOptions): {
+  readonly sign: string
+  readonly count: number
+  readonly isBytes: boolean
+} {
   const unit = options.last('n', 'c') ?? 'n'
   const [, sign = '', size = ''] = /^([-+]?)(.*)$/s.exec(options.value(unit) ?? '10') ?? []
   return { sign, count: parseSize(size), isBytes: unit === 'c' }
@@ -66,7 +85,10 @@ function amountOf(options: ParsedOptions): { readonly sign: string; readonly cou
  * Returns a function that prints a `==> name <==` header before a file's output. Headers are printed for several files
  * or with `-v`, and never with `-q`.
  */
-function createHeaderPrinter(process: Process, options: ParsedOptions): (name: string, isNew?: boolean) => Promise<void> {
+function createHeaderPrinter(
+  process: Process,
+  options: ParsedOptions
+): (name: string, isNew?: boolean) => Promise<void> {
   let last: string | undefined
   return async (name, isNew = false) => {
     if ((name === last && !isNew) || options.has('q') || (options.operands.length < 2 && !options.has('v'))) return
@@ -76,7 +98,13 @@ function createHeaderPrinter(process: Process, options: ParsedOptions): (name: s
 }
 
 /** Consumes the first `count` lines or bytes, and writes them to `to` if it is given. The rest stays in the stream. */
-async function takeFirst(process: Process, stream: Stream, count: number, isBytes: boolean, to?: Stream): Promise<void> {
+async function takeFirst(
+  process: Process,
+  stream: Stream,
+  count: number,
+  isBytes: boolean,
+  to?: Stream
+): Promise<void> {
   for (let remaining = count; remaining > 0; ) {
     const chunk = await process.read(stream)
     if (chunk === undefined) return
@@ -113,8 +141,13 @@ const head: Program = (process, args) => {
 }
 
 const tail: Program = async (process, args) => {
-  const normalizedArgs = normalizeCountOption(args).map((arg, at) => (at === 0 && /^\+\d+$/.test(arg) ? `-n${arg}` : arg))
-  const options = parseOptions(normalizedArgs, 'n|lines= c|bytes= q|quiet|silent v|verbose f follow? F retry s|sleep-interval= pid=')
+  const normalizedArgs = normalizeCountOption(args).map((arg, at) =>
+    at === 0 && /^\+\d+$/.test(arg) ? `-n${arg}` : arg
+  )
+  const options = parseOptions(
+    normalizedArgs,
+    'n|lines= c|bytes= q|quiet|silent v|verbose f follow? F retry s|sleep-interval= pid='
+  )
   const { sign, count, isBytes } = amountOf(options)
   const printHeader = createHeaderPrinter(process, options)
   const followed = new Map<string, FileStream | undefined>()
@@ -139,11 +172,14 @@ const tail: Program = async (process, args) => {
   if (isByName) for (const name of options.operands) followed.set(name, followed.get(name))
   const pid = options.number('pid')
   const delayMs =
-    followed.size === 0 && pid === undefined ? Number.POSITIVE_INFINITY : (options.number('s') ?? 0) * 1000 || followIntervalMs
+    followed.size === 0 && pid === undefined
+      ? Number.POSITIVE_INFINITY
+      : (options.number('s') ?? 0) * 1000 || followIntervalMs
   for (let hasPidExited = false; !hasPidExited; ) {
     hasPidExited = pid !== undefined && process.table.get(pid) === undefined
     if (!hasPidExited) await process.sleep(delayMs)
-    for (const [name, stream] of followed) followed.set(name, await follow(process, name, stream, isByName, printHeader))
+    for (const [name, stream] of followed)
+      followed.set(name, await follow(process, name, stream, isByName, printHeader))
   }
   return code
 }
@@ -171,15 +207,21 @@ async function follow(
 const wc: Program = async (process, args) => {
   const options = parseOptions(args, 'l|lines w|words c|bytes m|chars L|max-line-length')
   const columns =
-    options.entries.length === 0 ? (['l', 'w', 'c'] as const) : (['l', 'w', 'm', 'c', 'L'] as const).filter(column => options.has(column))
+    options.entries.length === 0
+      ? (['l', 'w', 'c'] as const)
+      : (['l', 'w', 'm', 'c', 'L'] as const).filter(column => options.has(column))
   const { operands } = options
   const rows: (readonly [counts: Counts, name: string])[] = []
   let areAllFiles = true
   const code = await forEachInput(process, operands, async (stream, name) => {
     areAllFiles &&= stream instanceof FileStream
-    rows.push([await countsOf(process, stream, options.has('c') && columns.length === 1), operands.length === 0 ? '' : ` ${name}`])
+    rows.push([
+      await countsOf(process, stream, options.has('c') && columns.length === 1),
+      operands.length === 0 ? '' : ` ${name}`
+    ])
   })
-  const sum = (key: keyof Counts): number => rows.reduce((all, [counts]) => (key === 'L' ? Math.max(all, counts.L) : all + counts[key]), 0)
+  const sum = (key: keyof Counts): number =>
+    rows.reduce((all, [counts]) => (key === 'L' ? Math.max(all, counts.L) : all + counts[key]), 0)
   const total = { l: sum('l'), w: sum('w'), m: sum('m'), c: sum('c'), L: sum('L') }
   const isSingle = columns.length === 1 && operands.length < 2
   const width = isSingle ? 0 : process.isBusyBox ? 9 : areAllFiles ? String(total.c).length : 7

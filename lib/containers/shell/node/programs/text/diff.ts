@@ -27,11 +27,14 @@ export const diff: Program = async (process, args) => {
     return text.match(/[^\n]*\n|[^\n]+/g) ?? []
   }
   const files = { old: await linesOf(oldName), new: await linesOf(newName) }
-  const keyOf = (line: string): string => (options.has('i') ? lowerCase(line) : line).replace(options.has('w') ? /[ \t-\r]/g : /^/, '')
+  const keyOf = (line: string): string =>
+    (options.has('i') ? lowerCase(line) : line).replace(options.has('w') ? /[ \t-\r]/g : /^/, '')
   const changes = await computeChanges(process, files.old.map(keyOf), files.new.map(keyOf))
-  if (changes.length === 0) return process.print(options.has('s') ? `Files ${oldName} and ${newName} are identical\n` : '')
+  if (changes.length === 0)
+    return process.print(options.has('s') ? `Files ${oldName} and ${newName} are identical\n` : '')
   if (options.has('q')) await process.print(`Files ${oldName} and ${newName} differ\n`)
-  else if (!process.isBusyBox && !options.has('u', 'U')) await process.print(changes.map(change => formatNormal(files, change)).join(''))
+  else if (!process.isBusyBox && !options.has('u', 'U'))
+    await process.print(changes.map(change => formatNormal(files, change)).join(''))
   else await process.print(`--- ${oldName}\n+++ ${newName}\n${formatUnified(files, changes, options.number('U') ?? 3)}`)
   return 1
 }
@@ -40,7 +43,8 @@ export const diff: Program = async (process, args) => {
 async function computeChanges(process: Process, old: readonly string[], next: readonly string[]): Promise<Change[]> {
   let [start, oldEnd, nextEnd] = [0, old.length, next.length]
   while (start < oldEnd && old[start] === next[start]) start++
-  while (oldEnd > start && nextEnd > start && old[oldEnd - 1] === next[nextEnd - 1]) [oldEnd, nextEnd] = [oldEnd - 1, nextEnd - 1]
+  while (oldEnd > start && nextEnd > start && old[oldEnd - 1] === next[nextEnd - 1])
+    [oldEnd, nextEnd] = [oldEnd - 1, nextEnd - 1]
   const width = nextEnd - start + 1
   process.chargeMemory(2 * width * (oldEnd - start + 1))
   const table = new Uint16Array(width * (oldEnd - start + 1))

@@ -18,7 +18,9 @@ const base64: Program = (process, args) => {
       text += toBuffer(bytes.slice(0, count)).toString('base64')
       bytes = bytes.slice(count)
       const completeLength = text.length - (width === 0 ? 0 : text.length % width)
-      await process.print(width === 0 ? text : text.slice(0, completeLength).replace(new RegExp(`.{${width}}`, 'g'), '$&\n'))
+      await process.print(
+        width === 0 ? text : text.slice(0, completeLength).replace(new RegExp(`.{${width}}`, 'g'), '$&\n')
+      )
       text = text.slice(completeLength)
     }
     for await (const chunk of iterateChunks(process, stream)) {
@@ -61,14 +63,18 @@ const createChecksumProgram =
       for await (const line of iterateLines(process, stream)) {
         const [, expected, file = ''] = /^([\da-fA-F]{32,}) [ *]?(.+)$/.exec(line) ?? []
         if (expected === undefined) continue
-        const sum = await process.withFile(file, 'read', sumOf).catch(error => process.printError(`${file}: ${strerror(error)}`))
+        const sum = await process
+          .withFile(file, 'read', sumOf)
+          .catch(error => process.printError(`${file}: ${strerror(error)}`))
         const isMatch = sum === expected.toLowerCase()
         checked++
         failed += Number(!isMatch)
-        if (!options.has('s') && !(isMatch && options.has('quiet'))) await process.print(`${file}: ${isMatch ? 'OK' : 'FAILED'}\n`)
+        if (!options.has('s') && !(isMatch && options.has('quiet')))
+          await process.print(`${file}: ${isMatch ? 'OK' : 'FAILED'}\n`)
       }
       if (checked === 0) throw new ProgramError(`${name}: no properly formatted checksum lines found`)
-      if (failed > 0 && !options.has('s')) await process.printError(`WARNING: ${failed} of ${checked} computed checksums did NOT match`)
+      if (failed > 0 && !options.has('s'))
+        await process.printError(`WARNING: ${failed} of ${checked} computed checksums did NOT match`)
       return Number(failed > 0)
     })
   }
@@ -89,7 +95,9 @@ const cmp: Program = async (process, args) => {
     if (length === 0) return Number(firstChunk !== secondChunk)
     for (let at = 0; at < length; at++) {
       if (firstChunk[at] !== secondChunk[at])
-        return process.print(options.has('s') ? '' : `${first} ${second} differ: char ${bytes + at + 1}, line ${line}\n`).then(() => 1)
+        return process
+          .print(options.has('s') ? '' : `${first} ${second} differ: char ${bytes + at + 1}, line ${line}\n`)
+          .then(() => 1)
       if (firstChunk[at] === '\n') line++
     }
     bytes += length
@@ -100,5 +108,7 @@ const cmp: Program = async (process, args) => {
 
 export const digestPrograms: Readonly<Record<string, Program>> = {
   ...{ base64, cmp },
-  ...Object.fromEntries(['md5', 'sha1', 'sha256', 'sha512'].map(algorithm => [`${algorithm}sum`, createChecksumProgram(algorithm)]))
+  ...Object.fromEntries(
+    ['md5', 'sha1', 'sha256', 'sha512'].map(algorithm => [`${algorithm}sum`, createChecksumProgram(algorithm)])
+  )
 }

@@ -30,7 +30,10 @@ function truncateAtStopEscape(text: string): string {
 }
 
 /** Returns the output and exit code of printf. The format is reused until all arguments are consumed. */
-export async function formatPrintf(process: Process, [format = '', ...args]: readonly string[]): Promise<{ text: string; code: number }> {
+export async function formatPrintf(
+  process: Process,
+  [format = '', ...args]: readonly string[]
+): Promise<{ text: string; code: number }> {
   let [text, code, at] = ['', 0, 0]
   const next = (): string => args[at++] ?? ''
   do {
@@ -62,19 +65,28 @@ function convert(process: Process, conversion: PrintfConversion, arg: string): s
   if (letter === '%') return '%'
   if (letter === 's' || letter === 'c') return formatText(conversion, letter === 'c' ? arg.charAt(0) : arg)
   if (letter === 'b') return formatText(conversion, expandEscapes(truncateAtStopEscape(arg), 'argument'))
-  if (letter === 'q') return formatText(conversion, /^[ -~]+$/.test(arg) ? arg.replace(/[^\w@%+=:./-]/g, '\\$&') : quoteIfNeeded(arg))
+  if (letter === 'q')
+    return formatText(conversion, /^[ -~]+$/.test(arg) ? arg.replace(/[^\w@%+=:./-]/g, '\\$&') : quoteIfNeeded(arg))
   if (letter.endsWith(')T')) {
     const atMs = arg === '' || arg === '-1' ? process.host.clusterMs() : Number(arg) * 1000
-    return Number.isNaN(atMs) ? undefined : formatText(conversion, formatTime(letter.slice(1, -2), atMs, process.env.get('TZ')))
+    return Number.isNaN(atMs)
+      ? undefined
+      : formatText(conversion, formatTime(letter.slice(1, -2), atMs, process.env.get('TZ')))
   }
-  if (/^[fFeEgG]$/.test(letter)) return Number.isNaN(Number(number)) ? undefined : formatFloat(conversion, Number(number))
+  if (/^[fFeEgG]$/.test(letter))
+    return Number.isNaN(Number(number)) ? undefined : formatFloat(conversion, Number(number))
   if (!/^[diuoxX]$/.test(letter)) throw unsupported(`the conversion %${letter}`)
   const [, sign, digits] = /^([-+]?)(0[xX][\da-fA-F]{1,16}|0[0-7]{0,22}|[1-9]\d{0,19})$/.exec(number) ?? []
-  return digits === undefined ? undefined : formatInteger(conversion, BigInt(digits.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1n : 1n))
+  return digits === undefined
+    ? undefined
+    : formatInteger(conversion, BigInt(digits.replace(/^0(?=\d)/, '0o')) * (sign === '-' ? -1n : 1n))
 }
 
 const printf: Program = async (process, args) => {
-  const { text, code } = await formatPrintf(process, parseOptions(args[0] === '--' ? args : ['--', ...args], '').expectOperands(1))
+  const { text, code } = await formatPrintf(
+    process,
+    parseOptions(args[0] === '--' ? args : ['--', ...args], '').expectOperands(1)
+  )
   await process.print(text)
   return code
 }
@@ -86,10 +98,14 @@ const yes: Program = async (process, args) => {
 
 const seq: Program = async (process, args) => {
   const first = args.findIndex((arg, at) => /^-?[\d.]/.test(arg) && !/^-[sf]$/.test(args[at - 1] ?? ''))
-  const options = parseOptions(first < 0 ? args : args.toSpliced(first, 0, '--'), 'w|equal-width s|separator= f|format=')
+  const options = parseOptions(
+    first < 0 ? args : args.toSpliced(first, 0, '--'),
+    'w|equal-width s|separator= f|format='
+  )
   const operands = options.operands.filter(operand => operand !== '--')
   const invalid = operands.find(operand => !/^[-+]?(\d+\.?\d*|\.\d+)$/.test(operand))
-  if (invalid !== undefined || operands.length === 0 || operands.length > 3) throw new ProgramError(`invalid argument '${invalid ?? ''}'`)
+  if (invalid !== undefined || operands.length === 0 || operands.length > 3)
+    throw new ProgramError(`invalid argument '${invalid ?? ''}'`)
   const [from = '1', step = '1', to = ''] = [
     operands.length > 1 ? operands[0] : '1',
     operands.length > 2 ? operands[1] : '1',
@@ -97,7 +113,9 @@ const seq: Program = async (process, args) => {
   ]
   if (Number(step) === 0) throw new ProgramError(`invalid Zero increment value: '${step}'`)
   const precision = Math.max(...[from, step].map(text => text.split('.')[1]?.length ?? 0))
-  const width = options.has('w') ? Math.max(...[from, to].map(text => Math.max(text.length, Number(text).toFixed(precision).length))) : 0
+  const width = options.has('w')
+    ? Math.max(...[from, to].map(text => Math.max(text.length, Number(text).toFixed(precision).length)))
+    : 0
   const format = options.value('f')
   const count = Math.floor((Number(to) - Number(from)) / Number(step) + 1e-9) + 1
   let text = ''

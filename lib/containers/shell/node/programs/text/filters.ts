@@ -9,7 +9,11 @@ import { forEachInput, iterateChunks, iterateLines, readLine, readLines } from '
 import type { Process, Program } from '../../system/process.js'
 
 /** Prints the result of `transform` for each line. The line is omitted if the result is undefined. */
-const mapLines = (process: Process, names: readonly string[], transform: (line: string) => string | undefined): Promise<number> =>
+const mapLines = (
+  process: Process,
+  names: readonly string[],
+  transform: (line: string) => string | undefined
+): Promise<number> =>
   forEachInput(process, names, async stream => {
     for await (const line of iterateLines(process, stream)) {
       process.checkMemory(line.length * 16) // Splitting the line into characters or fields needs extra memory.
@@ -19,12 +23,16 @@ const mapLines = (process: Process, names: readonly string[], transform: (line: 
   })
 
 const cut: Program = (process, args) => {
-  const options = parseOptions(args, 'b|bytes|c|characters= f|fields= d|delimiter= s|only-delimited complement output-delimiter=')
+  const options = parseOptions(
+    args,
+    'b|bytes|c|characters= f|fields= d|delimiter= s|only-delimited complement output-delimiter='
+  )
   const list = options.value('f') ?? options.value('b')
   if (list === undefined) throw new ProgramError('you must specify a list of bytes, characters, or fields')
   const ranges = list.split(',').map(range => {
     const [, from = '', dash, to] = /^(\d*)(-?)(\d*)$/.exec(range) ?? []
-    if (to === undefined || from + to === '' || Number(from || 1) === 0) throw new ProgramError(`invalid list '${list}'`)
+    if (to === undefined || from + to === '' || Number(from || 1) === 0)
+      throw new ProgramError(`invalid list '${list}'`)
     return [Number(from || 1), dash === '' ? Number(from) : Number(to || Number.POSITIVE_INFINITY)] as const
   })
   const isSelected = (_: string, at: number): boolean =>
@@ -44,16 +52,20 @@ const allBytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(co
 function parseCharSet(text: string): string[] {
   const charPattern = '\\\\[0-7]{1,3}|\\\\.|.'
   const unescapeChar = (char: string): string => expandEscapes(char, 'format').slice(-1)
-  return [...text.matchAll(new RegExp(`\\[:(\\w+):\\]|\\[(${charPattern})\\*\\]|(${charPattern})(?:-(${charPattern}))?`, 'gs'))].flatMap(
-    ([, name, filler, from = '', to]) => {
-      if (filler !== undefined) return [unescapeChar(filler)]
-      if (name !== undefined)
-        return allBytes.filter(char => (getOwn(characterClasses, name) ?? fail(`invalid character class '${name}'`)).test(char))
-      if (to !== undefined && unescapeChar(to) < unescapeChar(from))
-        fail(`range-endpoints of '${from}-${to}' are in reverse collating sequence order`)
-      return allBytes.filter(char => char >= unescapeChar(from) && char <= unescapeChar(to ?? from))
-    }
-  )
+  return [
+    ...text.matchAll(
+      new RegExp(`\\[:(\\w+):\\]|\\[(${charPattern})\\*\\]|(${charPattern})(?:-(${charPattern}))?`, 'gs')
+    )
+  ].flatMap(([, name, filler, from = '', to]) => {
+    if (filler !== undefined) return [unescapeChar(filler)]
+    if (name !== undefined)
+      return allBytes.filter(char =>
+        (getOwn(characterClasses, name) ?? fail(`invalid character class '${name}'`)).test(char)
+      )
+    if (to !== undefined && unescapeChar(to) < unescapeChar(from))
+      fail(`range-endpoints of '${from}-${to}' are in reverse collating sequence order`)
+    return allBytes.filter(char => char >= unescapeChar(from) && char <= unescapeChar(to ?? from))
+  })
 }
 
 function fail(message: string): never {
@@ -63,7 +75,9 @@ function fail(message: string): never {
 const tr: Program = async (process, args) => {
   const options = parseOptions(args, '+ c|C|complement d|delete s|squeeze-repeats')
   const [deletes, squeezes] = [options.has('d'), options.has('s')]
-  const [first = [], second] = options.expectOperands(deletes === squeezes ? 2 : 1, deletes && !squeezes ? 1 : 2).map(parseCharSet)
+  const [first = [], second] = options
+    .expectOperands(deletes === squeezes ? 2 : 1, deletes && !squeezes ? 1 : 2)
+    .map(parseCharSet)
   const selected = options.has('c') ? allBytes.filter(char => !first.includes(char)) : first
   if (second?.length === 0 && !deletes) fail('when not truncating set1, string2 must be non-empty')
   const changes = new Map(selected.map((char, at) => [char, deletes ? '' : (second?.[at] ?? second?.at(-1) ?? char)]))
@@ -113,7 +127,9 @@ const paste: Program = async (process, args) => {
   }
   const streams = []
   for (const name of names)
-    streams.push(name === '-' ? process.file(0) : process.adoptStream(await withErrorContext(name, process.open(name, 'read'))))
+    streams.push(
+      name === '-' ? process.file(0) : process.adoptStream(await withErrorContext(name, process.open(name, 'read')))
+    )
   for (;;) {
     const cells: (string | undefined)[] = []
     for (const stream of streams) cells.push(await readLine(process, stream))
@@ -126,9 +142,16 @@ const envsubst: Program = async (process, args) => {
   const options = parseOptions(args, 'v|variables')
   const [format] = options.expectOperands(options.has('v') ? 1 : 0, 1) as readonly string[]
   const variablePattern = /\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g
-  const selected = format === undefined ? undefined : [...format.matchAll(variablePattern)].map(([, bare, braced]) => bare ?? braced ?? '')
+  const selected =
+    format === undefined
+      ? undefined
+      : [...format.matchAll(variablePattern)].map(([, bare, braced]) => bare ?? braced ?? '')
   if (options.has('v')) return process.print(joinLines(selected ?? []))
-  for (let line = await readLine(process, process.file(0)); line !== undefined; line = await readLine(process, process.file(0))) {
+  for (
+    let line = await readLine(process, process.file(0));
+    line !== undefined;
+    line = await readLine(process, process.file(0))
+  ) {
     const replace = (all: string, bare?: string, braced = ''): string =>
       selected?.includes(bare ?? braced) === false ? all : (process.env.get(bare ?? braced) ?? '')
     await process.print(line.replace(variablePattern, replace))
@@ -140,6 +163,7 @@ export const filterPrograms: Readonly<Record<string, Program>> = {
   rev: (process, args) => mapLines(process, parseOptions(args, '').operands, line => [...line].reverse().join('')),
   tac: async (process, args) => {
     const { operands } = parseOptions(args, '')
-    for (const name of operands.length > 0 ? operands : ['-']) await process.print(joinLines((await readLines(process, name)).reverse()))
+    for (const name of operands.length > 0 ? operands : ['-'])
+      await process.print(joinLines((await readLines(process, name)).reverse()))
   }
 }

@@ -34,7 +34,9 @@ const grep: Program = async (process, args) => {
     try {
       if (!(isFound && options.has('q')))
         isFound =
-          (await process.withFile(path, 'read', stream => search(process, options, matchers, stream, displayName, label))) || isFound
+          (await process.withFile(path, 'read', stream =>
+            search(process, options, matchers, stream, displayName, label)
+          )) || isFound
     } catch (error) {
       const reason = strerror(error)
       if (!options.has('s')) await process.printError(`${path}: ${reason}`)
@@ -49,7 +51,11 @@ const grep: Program = async (process, args) => {
       const code = await walk(process, name, {
         followLinks: options.has('R') ? 'all' : 'named',
         before: async ({ path, stat }) => {
-          if (stat.isFile && !matchesGlobOption('exclude', path) && (!options.has('include') || matchesGlobOption('include', path)))
+          if (
+            stat.isFile &&
+            !matchesGlobOption('exclude', path) &&
+            (!options.has('include') || matchesGlobOption('include', path))
+          )
             await searchFile(path, true)
           return !matchesGlobOption('exclude-dir', path)
         }
@@ -68,12 +74,14 @@ interface LineMatcher {
 function createMatcher(source: string, options: ParsedOptions): LineMatcher {
   const syntax = syntaxes[options.last('E', 'F', 'G', 'P') ?? 'G'] ?? 'basic'
   // Lookbehind and \K are the two Perl extensions that scripts use to drop the text before a value.
-  const [, lookbehind, beforeReset = '', rest = ''] = (syntax === 'perl' && /^(?:\(\?<=([^()]*)\)|([^()]*)\\K)(.*)$/s.exec(source)) || []
+  const [, lookbehind, beforeReset = '', rest = ''] =
+    (syntax === 'perl' && /^(?:\(\?<=([^()]*)\)|([^()]*)\\K)(.*)$/s.exec(source)) || []
   const prefix = lookbehind ?? beforeReset
   const regex = new Regex(prefix === '' ? source : `(${prefix})${rest}`, syntax, options.has('i'), inner =>
     options.has('x') ? `^(?:${inner})$` : inner
   )
-  const isWord = (line: string, { start, end }: RegexMatch): boolean => !/\w/.test(line.charAt(start - 1) + line.charAt(end))
+  const isWord = (line: string, { start, end }: RegexMatch): boolean =>
+    !/\w/.test(line.charAt(start - 1) + line.charAt(end))
   const all = (line: string) =>
     [...regex.findAll(line)]
       .filter(match => !options.has('w') || isWord(line, match))
@@ -91,13 +99,19 @@ async function search(
   label: string | undefined
 ) {
   const [before = 0, after = 0] = ['B', 'A'].map(side => options.number(side) ?? options.number('C'))
-  const [end, matchesMax, isInverted] = [options.has('z') ? '\0' : '\n', options.number('m') ?? Number.POSITIVE_INFINITY, options.has('v')]
+  const [end, matchesMax, isInverted] = [
+    options.has('z') ? '\0' : '\n',
+    options.number('m') ?? Number.POSITIVE_INFINITY,
+    options.has('v')
+  ]
   const contextLines: string[] = []
   let [number, count, lastPrinted, afterLeft] = [0, 0, 0, 0]
   const print = async (text: string, at: number, separator: string): Promise<void> => {
     if (lastPrinted > 0 && at > lastPrinted + 1 && options.has('A', 'B', 'C')) await process.print('--\n')
     lastPrinted = at
-    await process.print(`${label === undefined ? '' : label + separator}${options.has('n') ? at + separator : ''}${text}${end}`)
+    await process.print(
+      `${label === undefined ? '' : label + separator}${options.has('n') ? at + separator : ''}${text}${end}`
+    )
   }
   for await (const line of matchesMax === 0 ? [] : iterateLines(process, stream, end)) {
     number++
@@ -106,8 +120,11 @@ async function search(
       if (options.has('q', 'l', 'L')) break
       if (!options.has('c')) {
         for (const [at, text] of contextLines.entries()) await print(text, number - contextLines.length + at, '-')
-        const found = options.has('o') ? matchers.flatMap(matcher => matcher.all(line)).sort((a, b) => a.start - b.start) : undefined
-        for (const text of found?.map(({ start, end }) => line.slice(start, end)).filter(Boolean) ?? [line]) await print(text, number, ':')
+        const found = options.has('o')
+          ? matchers.flatMap(matcher => matcher.all(line)).sort((a, b) => a.start - b.start)
+          : undefined
+        for (const text of found?.map(({ start, end }) => line.slice(start, end)).filter(Boolean) ?? [line])
+          await print(text, number, ':')
         afterLeft = after
       }
       contextLines.length = 0

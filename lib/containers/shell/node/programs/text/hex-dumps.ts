@@ -12,7 +12,10 @@ export const dumpPrograms: Readonly<Record<string, Program>> = { hexdump, od, xx
 
 const dumpedBytesMax = 1 << 20
 
-/** Reads a file or standard input. `skipOption` and `lengthOption` are the names of the options that give the offset and the length. */
+/**
+ * Reads a file or standard input. `skipOption` and `lengthOption` are the names of the options that give the offset and
+ * the length.
+ */
 async function readInput(
   process: Process,
   options: ParsedOptions,
@@ -21,7 +24,9 @@ async function readInput(
 ): Promise<{ bytes: Buffer; skipped: number }> {
   const [name = '-'] = options.expectOperands(0, 1) as readonly string[]
   const skipped = parseSize(options.value(skipOption) ?? '0')
-  const end = options.has(lengthOption) ? skipped + parseSize(options.value(lengthOption) ?? '') : Number.POSITIVE_INFINITY
+  const end = options.has(lengthOption)
+    ? skipped + parseSize(options.value(lengthOption) ?? '')
+    : Number.POSITIVE_INFINITY
   let text = ''
   const read = async (stream: Stream): Promise<void> => {
     for await (const chunk of iterateChunks(process, stream)) {
@@ -47,7 +52,9 @@ async function hexdump(process: Process, args: readonly string[]): Promise<void>
   const lines: string[] = []
   for (let at = 0; at < bytes.length; at += 16)
     lines.push(`${at.toString(16).padStart(digits, '0')}${row(bytes.subarray(at, at + 16), isCanonical)}\n`)
-  return process.print(bytes.length === 0 ? '' : `${lines.join('')}${bytes.length.toString(16).padStart(digits, '0')}\n`)
+  return process.print(
+    bytes.length === 0 ? '' : `${lines.join('')}${bytes.length.toString(16).padStart(digits, '0')}\n`
+  )
 }
 
 const hexdumpBases: Readonly<Record<string, number>> = { x: 16, X: 16, o: 8, u: 10, d: 10, i: 10 }
@@ -60,17 +67,19 @@ function applyHexdumpFormat(bytes: Buffer, format: string): string {
     const before = at
     for (const [, count = '1', size, text = ''] of units) {
       for (let i = 0; i < Number(count) && (at < bytes.length || !text.includes('%')); i++) {
-        output += text.replaceAll('\\n', '\n').replace(/%(0?)(\d*)(_[pc]|[xXoudic])/g, (_, zero: string, width: string, kind: string) => {
-          const chunk = bytes.subarray(at, at + (Number(size) || (kind in hexdumpBases ? 4 : 1)))
-          at += chunk.length
-          const rendered =
-            chunk.length === 0
-              ? ''
-              : kind in hexdumpBases
-                ? chunk.readUIntLE(0, chunk.length).toString(hexdumpBases[kind])
-                : printableText(chunk)
-          return (kind === 'X' ? rendered.toUpperCase() : rendered).padStart(Number(width), zero || ' ')
-        })
+        output += text
+          .replaceAll('\\n', '\n')
+          .replace(/%(0?)(\d*)(_[pc]|[xXoudic])/g, (_, zero: string, width: string, kind: string) => {
+            const chunk = bytes.subarray(at, at + (Number(size) || (kind in hexdumpBases ? 4 : 1)))
+            at += chunk.length
+            const rendered =
+              chunk.length === 0
+                ? ''
+                : kind in hexdumpBases
+                  ? chunk.readUIntLE(0, chunk.length).toString(hexdumpBases[kind])
+                  : printableText(chunk)
+            return (kind === 'X' ? rendered.toUpperCase() : rendered).padStart(Number(width), zero || ' ')
+          })
       }
     }
     if (at === before) break
@@ -90,10 +99,32 @@ function row(bytes: Buffer, isCanonical: boolean): string {
 
 // od ---------------------------------------------------------------------------------------------------------
 
-const widths: Readonly<Record<string, number>> = { x1: 2, x2: 4, x4: 8, o1: 3, o2: 6, o4: 11, u1: 3, u2: 5, u4: 10, d1: 4, d2: 6, d4: 11 }
+const widths: Readonly<Record<string, number>> = {
+  x1: 2,
+  x2: 4,
+  x4: 8,
+  o1: 3,
+  o2: 6,
+  o4: 11,
+  u1: 3,
+  u2: 5,
+  u4: 10,
+  d1: 4,
+  d2: 6,
+  d4: 11
+}
 const bases: Readonly<Record<string, number>> = { x: 16, o: 8, u: 10, d: 10 }
 const odShorthands: Readonly<Record<string, string>> = { x: 'x2', o: 'o2', b: 'o1', d: 'u2', s: 'd2', c: 'c' }
-const escapes: Readonly<Record<number, string>> = { 0: '\\0', 7: '\\a', 8: '\\b', 9: '\\t', 10: '\\n', 11: '\\v', 12: '\\f', 13: '\\r' }
+const escapes: Readonly<Record<number, string>> = {
+  0: '\\0',
+  7: '\\a',
+  8: '\\b',
+  9: '\\t',
+  10: '\\n',
+  11: '\\v',
+  12: '\\f',
+  13: '\\r'
+}
 const radixes: Readonly<Record<string, number>> = { o: 8, d: 10, x: 16 }
 const rowBytes = 16
 
@@ -102,7 +133,8 @@ async function od(process: Process, args: readonly string[]): Promise<void> {
   const options = parseOptions(args, 'A|address-radix= t|format= N|read-bytes= j|skip-bytes= v x o b d s c')
   const requestedType = options.value('t') ?? odShorthands[options.last(...Object.keys(odShorthands)) ?? 'o'] ?? ''
   const type = /^[xoud]$/.test(requestedType) ? `${requestedType}4` : requestedType
-  if (type !== 'c' && getOwn(widths, type) === undefined) throw new ProgramError(`invalid type string '${requestedType}'`)
+  if (type !== 'c' && getOwn(widths, type) === undefined)
+    throw new ProgramError(`invalid type string '${requestedType}'`)
   const { bytes, skipped } = await readInput(process, options, 'j', 'N')
   const radix = getOwn(radixes, options.value('A') ?? 'o')
   const formatOffset = (at: number): string =>
@@ -142,7 +174,8 @@ async function xxd(process: Process, args: readonly string[]): Promise<void> {
     return process.print(fromBuffer(Buffer.from(digits.replace(/\s/g, ''), 'hex')))
   }
   const line = new RegExp(`.{${2 * ((options.number('c') ?? 30) || dumpedBytesMax)}}(?=.)`, 'g')
-  if (options.has('p')) return process.print(bytes.toString('hex').replace(line, '$&\n') + (bytes.length > 0 ? '\n' : ''))
+  if (options.has('p'))
+    return process.print(bytes.toString('hex').replace(line, '$&\n') + (bytes.length > 0 ? '\n' : ''))
   let output = ''
   for (let offset = 0; offset < bytes.length; offset += rowBytes) {
     const chunk = bytes.subarray(offset, offset + rowBytes)

@@ -45,7 +45,9 @@ export class SedScript {
     if (openBlocks.length > 0) this.#fail("unmatched '{'")
     for (const command of this.commands.filter(({ name }) => 'btT'.includes(name))) {
       command.target =
-        command.text === '' ? this.commands.length : this.commands.findIndex(({ name, text }) => name === ':' && text === command.text)
+        command.text === ''
+          ? this.commands.length
+          : this.commands.findIndex(({ name, text }) => name === ':' && text === command.text)
       if (command.target < 0) this.#fail(`can't find label '${command.text}'`)
     }
   }
@@ -63,7 +65,8 @@ export class SedScript {
 
   #command(): SedCommand {
     const from = this.#address()
-    const to = from !== undefined && this.#accept(/\s*,\s*/y) ? (this.#address() ?? this.#fail("unexpected ','")) : undefined
+    const to =
+      from !== undefined && this.#accept(/\s*,\s*/y) ? (this.#address() ?? this.#fail("unexpected ','")) : undefined
     const isNegated = this.#accept(/[ \t]*!?[ \t]*/y).includes('!')
     const name = this.#accept(/./sy) || this.#fail('missing command')
     const command: SedCommand = { from, to, isNegated, name, text: '', extra: '', target: 0 }
@@ -98,7 +101,8 @@ export class SedScript {
     if (unsupportedFlag !== '') throw unsupported(`the flag ${unsupportedFlag} of the command s`)
     const regex = this.#regex(source, /i/i.test(flags))
     const highest = Math.max(...[...replacement.matchAll(/\\(.)/gs)].map(([, char]) => Number(char) || 0))
-    if (regex !== undefined && highest > regex.groupCount) this.#fail(`invalid reference \\${highest} on 's' command's RHS`)
+    if (regex !== undefined && highest > regex.groupCount)
+      this.#fail(`invalid reference \\${highest} on 's' command's RHS`)
     Object.assign(command, { text: replacement, extra: flags, regex })
   }
 
@@ -109,7 +113,9 @@ export class SedScript {
     const offset = this.#accept(/\+\d+/y)
     if (offset) return { kind: 'more', lines: Number(offset) }
     const delimiter = this.#accept(/\/|\\./y).slice(-1)
-    return delimiter === '' ? undefined : { kind: 'match', regex: this.#regex(this.#delimited(delimiter, true), this.#accept(/I/y) !== '') }
+    return delimiter === ''
+      ? undefined
+      : { kind: 'match', regex: this.#regex(this.#delimited(delimiter, true), this.#accept(/I/y) !== '') }
   }
 
   #regex(source: string, ignoresCase: boolean): Regex | undefined {

@@ -1,4 +1,5 @@
-// Implements sed(1), which runs a script's commands on each line. With `-i`, the file is replaced by a new file, as in the real sed.
+// Implements sed(1), which runs a script's commands on each line. With `-i`, the file is replaced by a new file, as in
+// the real sed.
 
 import { expandEscapes, lowerCase, upperCase } from '../../system/byte-strings.js'
 import { ProgramError, strerror, withErrorContext } from '../../system/errors.js'
@@ -24,9 +25,13 @@ export const sed: Program = async (process, args) => {
   if (options.has('i') && names.length === 0) throw new ProgramError('no input files')
   const { commands } = new SedScript(scripts.join('\n'), options.has('E') ? 'extended' : 'basic')
   let code = 0
-  for (const group of options.has('i', 's') && names.length > 0 ? names.map(name => [name]) : [names.length > 0 ? names : ['-']]) {
+  for (const group of options.has('i', 's') && names.length > 0
+    ? names.map(name => [name])
+    : [names.length > 0 ? names : ['-']]) {
     const editor = new StreamEditor(process, options, commands, group)
-    await (options.has('i') ? editInPlace(process, editor, group[0] as string, options.value('i') ?? '') : editor.run(process.file(1)))
+    await (options.has('i')
+      ? editInPlace(process, editor, group[0] as string, options.value('i') ?? '')
+      : editor.run(process.file(1)))
     code = editor.code || code
     if (editor.hasQuit) break
   }
@@ -113,11 +118,13 @@ class StreamEditor {
       const name = this.#lookahead === undefined ? this.#fileNames.shift() : undefined
       if (name === undefined) break
       this.#input?.release()
-      this.#input = await (name === '-' ? Promise.resolve(process.file(0).retain()) : process.open(name, 'read')).catch(async error => {
-        await process.printError(`can't read ${name}: ${strerror(error)}`)
-        this.code = process.isBusyBox ? 1 : 2
-        return undefined
-      })
+      this.#input = await (name === '-' ? Promise.resolve(process.file(0).retain()) : process.open(name, 'read')).catch(
+        async error => {
+          await process.printError(`can't read ${name}: ${strerror(error)}`)
+          this.code = process.isBusyBox ? 1 : 2
+          return undefined
+        }
+      )
     }
     return this.#lookahead
   }
@@ -138,7 +145,10 @@ class StreamEditor {
   }
 
   #printPatternSpace(): Promise<void> {
-    return this.#print(this.#hasTerminator ? this.#patternSpace + this.#terminator : this.#patternSpace, !this.#hasTerminator)
+    return this.#print(
+      this.#hasTerminator ? this.#patternSpace + this.#terminator : this.#patternSpace,
+      !this.#hasTerminator
+    )
   }
 
   async #flushAppended(): Promise<void> {
@@ -168,9 +178,12 @@ class StreamEditor {
     if (from === undefined || to === undefined) return from === undefined || this.#matches(from)
     const startLine = this.#ranges.get(command)
     if (startLine === undefined && !(await this.#matches(from))) return false
-    const lastLine = to.kind === 'line' ? to.line : to.kind === 'more' ? (startLine ?? this.#lineNumber) + to.lines : undefined
+    const lastLine =
+      to.kind === 'line' ? to.line : to.kind === 'more' ? (startLine ?? this.#lineNumber) + to.lines : undefined
     const ends =
-      lastLine === undefined ? (startLine !== undefined || to.kind === 'last') && (await this.#matches(to)) : this.#lineNumber >= lastLine
+      lastLine === undefined
+        ? (startLine !== undefined || to.kind === 'last') && (await this.#matches(to))
+        : this.#lineNumber >= lastLine
     if (ends) this.#ranges.delete(command)
     else this.#ranges.set(command, startLine ?? this.#lineNumber)
     return true
@@ -213,13 +226,15 @@ class StreamEditor {
   async #runIoCommand(command: SedCommand): Promise<NextAction> {
     const { name, text } = command
     const process = this.#process
-    if (name === 'p' || (name === 's' && (await this.#substitute(command)) && command.extra.includes('p'))) await this.#printPatternSpace()
+    if (name === 'p' || (name === 's' && (await this.#substitute(command)) && command.extra.includes('p')))
+      await this.#printPatternSpace()
     else if (name === 'P') await this.#print(`${this.#patternSpace.split('\n', 1)[0]}\n`)
     else if (name === '=') await this.#print(`${this.#lineNumber}\n`)
     else if (name === 'i' || (name === 'c' && !this.#ranges.has(command))) await this.#print(`${text}\n`)
     else if (name === 'r') this.#appended += await readFile(process, text).catch(() => '')
     else if (name === 'w') {
-      if (!this.#files.has(text)) this.#files.set(text, process.adoptStream(await withErrorContext(text, process.open(text, 'write'), 4)))
+      if (!this.#files.has(text))
+        this.#files.set(text, process.adoptStream(await withErrorContext(text, process.open(text, 'write'), 4)))
       await process.write(this.#files.get(text) as Stream, `${this.#patternSpace}\n`)
     } else if (name === 'n' || name === 'N') {
       if ((await this.#peek()) === undefined) return 'end'
@@ -259,7 +274,10 @@ function expandReplacement(template: string, groups: readonly string[]): string 
       return ''
     }
     const group = all === '&' ? groups[0] : /\d/.test(char ?? '') ? (groups[Number(char)] ?? '') : undefined
-    const text = applyCase(group ?? (char === undefined || 'ntr'.includes(char) ? expandEscapes(all, 'format') : char), caseMode)
+    const text = applyCase(
+      group ?? (char === undefined || 'ntr'.includes(char) ? expandEscapes(all, 'format') : char),
+      caseMode
+    )
     const first = applyCase(text.charAt(0), nextCharCase)
     if (text !== '') nextCharCase = ''
     return first + text.slice(1)

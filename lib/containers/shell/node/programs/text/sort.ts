@@ -20,7 +20,9 @@ export const sort: Program = async (process, args) => {
       'u|unique s|stable z|zero-terminated k|key= t|field-separator= o|output='
   )
   const flags = orderFlags.filter(letter => options.has(letter)).join('')
-  const keys = options.has('k') ? options.values('k').map(text => parseKey(text, options.value('t'), flags)) : [{ flags, extract: String }]
+  const keys = options.has('k')
+    ? options.values('k').map(text => parseKey(text, options.value('t'), flags))
+    : [{ flags, extract: String }]
   const end = options.has('z') ? '\0' : '\n'
   let inputLines: string[] = []
   for (const name of options.operands.length > 0 ? options.operands : ['-'])
@@ -64,13 +66,15 @@ function parseKey(text: string, separator: string | undefined, inherited: string
 
 /** Returns the value by which a key's text is compared. */
 function sortValueOf(text: string, flags: string): string | number {
-  if (flags.includes('g')) return Number.isNaN(Number.parseFloat(text)) ? Number.NEGATIVE_INFINITY : Number.parseFloat(text)
+  if (flags.includes('g'))
+    return Number.isNaN(Number.parseFloat(text)) ? Number.NEGATIVE_INFINITY : Number.parseFloat(text)
   if (/[nh]/.test(flags)) {
     const [, digits = '0', unit = ''] = /^\s*(-?(?:\d+\.?\d*|\.\d+))([kKMGT]?)/.exec(text) ?? []
     return Number(digits) * (flags.includes('h') && unit !== '' ? 1024 ** ' KMGT'.indexOf(unit.toUpperCase()) : 1)
   }
   const plain = flags.includes('b') ? text.trimStart() : text
-  // In version order, numbers compare by value, letters sort before other characters, and a tilde sorts before the end of the string.
+  // In version order, numbers compare by value, letters sort before other characters, and a tilde sorts before the end
+  // of the string.
   if (flags.includes('V'))
     return `${plain.replace(/\d+|[^A-Za-z]/g, part => (/\d/.test(part) ? `2${part.padStart(24, '0')}` : part === '~' ? '0' : `~${part}`))}1`
   return flags.includes('f') ? upperCase(plain) : plain

@@ -32,7 +32,9 @@ export interface Anomaly {
   readonly operations: readonly Operation[]
   /** The values that no client wrote. */
   readonly values?: readonly string[]
-  /** True if it shows neither in the final state nor in an acknowledged write. Shell commands tolerate that by default. */
+  /**
+   * True if it shows neither in the final state nor in an acknowledged write. Shell commands tolerate that by default.
+   */
   readonly isMinor?: boolean
 }
 
@@ -57,7 +59,8 @@ export const namesListedMax = 3
 const toleratedInSets: readonly AnomalyName[] = ['stale', 'duplicated', 'dirty']
 
 export const isTolerated = ({ tolerate, check, client }: DataWorkload, { name, isMinor }: Anomaly): boolean =>
-  tolerate?.includes(name) ?? (check === 'set' && (toleratedInSets.includes(name) || (isMinor === true && client === '')))
+  tolerate?.includes(name) ??
+  (check === 'set' && (toleratedInSets.includes(name) || (isMinor === true && client === '')))
 
 /** Returns each distinct text with its count, the most frequent first. */
 export function countByText(texts: readonly string[]): [string, number][] {
@@ -68,13 +71,20 @@ export function countByText(texts: readonly string[]): [string, number][] {
 
 const relations = ['before', 'during', 'after', 'without'] as const
 
-/** Relates an operation to a fault. A write is lost after it was made, so the next fault matters more than the previous one. */
+/**
+ * Relates an operation to a fault. A write is lost after it was made, so the next fault matters more than the previous
+ * one.
+ */
 export function relateToFault(
   { kind, returnedMs }: Operation,
   faults: readonly FaultPeriod[]
 ): readonly [(typeof relations)[number], string] {
   const started = faults.filter(({ atMs }) => atMs <= returnedMs)
-  const [active, previous, next] = [started.findLast(({ untilMs }) => returnedMs <= untilMs), started.at(-1), faults[started.length]]
+  const [active, previous, next] = [
+    started.findLast(({ untilMs }) => returnedMs <= untilMs),
+    started.at(-1),
+    faults[started.length]
+  ]
   if (active !== undefined) return ['during', active.description]
   if (next !== undefined && (kind === 'write' || previous === undefined)) return ['before', next.description]
   return previous === undefined ? ['without', 'any fault'] : ['after', previous.description]

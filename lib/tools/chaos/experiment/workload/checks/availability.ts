@@ -42,7 +42,10 @@ export function findOutages({ history, workload }: RecordedRun): WriteOutages {
 
 const writeEveryMs = ({ everyMs, check }: RecordedRun['workload']): number => (check === 'set' ? everyMs : 2 * everyMs)
 
-export function checkOutages({ workload: { longestOutageMs: bounds } }: RecordedRun, { longestMs, count }: WriteOutages): Anomaly[] {
+export function checkOutages(
+  { workload: { longestOutageMs: bounds } }: RecordedRun,
+  { longestMs, count }: WriteOutages
+): Anomaly[] {
   const description = `the longest time without a successful write was ${formatDuration(longestMs)}, and must be ${formatBounds(bounds, formatDuration)}`
   return isWithin(longestMs, bounds) ? [] : [{ name: 'outage', count, description, operations: [] }]
 }
@@ -50,7 +53,9 @@ export function checkOutages({ workload: { longestOutageMs: bounds } }: Recorded
 export function findFailovers({ history, faults, workload }: RecordedRun): Failover[] {
   return faults.flatMap(({ description: fault, lost, atMs, untilMs }): Failover | [] => {
     if (lost === undefined || untilMs - atMs < failoverFaultMsMin) return []
-    const outside = history.filter(({ node, invokedMs, returnedMs }) => returnedMs > atMs && invokedMs < untilMs && !lost.includes(node))
+    const outside = history.filter(
+      ({ node, invokedMs, returnedMs }) => returnedMs > atMs && invokedMs < untilMs && !lost.includes(node)
+    )
     if (outside.length === 0) return []
     const pauses = pausesOf(
       outside.filter(isAcknowledgedWrite).map(({ returnedMs }) => returnedMs),
@@ -60,7 +65,8 @@ export function findFailovers({ history, faults, workload }: RecordedRun): Failo
     const outageMs = longest(pauses)
     // A busy machine also causes pauses, but no failures.
     const hasOutage =
-      outageMs > writeEveryMs(workload) + outageMsMin && (outageMs > failoverFaultMsMin || outside.some(({ outcome }) => outcome !== 'ok'))
+      outageMs > writeEveryMs(workload) + outageMsMin &&
+      (outageMs > failoverFaultMsMin || outside.some(({ outcome }) => outcome !== 'ok'))
     return hasOutage
       ? { fault, writes: pauses.at(-1) === outageMs ? 'stopped' : 'resumed', outageMs }
       : { fault, writes: 'continued', outageMs: 0 }

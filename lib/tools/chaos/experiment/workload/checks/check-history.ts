@@ -17,7 +17,10 @@ const reasonOf = ({ failure, value }: Operation): string =>
   (value === null ? failure : failure.replaceAll(value, '$$VALUE')).replace(/\b(\d+\.\d{4,}|[\da-f]{16,})…?/g, '…')
 
 /** Returns the report, and the operations to mark in a timeline. */
-export function checkHistory(run: RecordedRun): { readonly report: WorkloadReport; readonly marked: readonly Operation[] } {
+export function checkHistory(run: RecordedRun): {
+  readonly report: WorkloadReport
+  readonly marked: readonly Operation[]
+} {
   const { workload, history } = run
   const [checked, outages] = [checkData(run), findOutages(run)]
   const all = [...checked.anomalies, ...checkOutages(run, outages)]
@@ -32,7 +35,9 @@ export function checkHistory(run: RecordedRun): { readonly report: WorkloadRepor
   const success = isSet
     ? `all ${count('write', 'ok')} acknowledged writes were read back`
     : `all ${counted.filter(isSuccessful).length} successful operations fit one order`
-  const failures = counted.filter(operation => operation.invokedMs >= 0 && !isSuccessful(operation) && operation.found === undefined)
+  const failures = counted.filter(
+    operation => operation.invokedMs >= 0 && !isSuccessful(operation) && operation.found === undefined
+  )
   const report: WorkloadReport = {
     check: workload.check,
     consumes: workload.consumes,
@@ -58,9 +63,13 @@ export function checkHistory(run: RecordedRun): { readonly report: WorkloadRepor
     })),
     anomalies: violations
       .flatMap(({ name, operations }) =>
-        operations
-          .slice(0, anomaliesListedMax)
-          .map(({ kind, value, node, invokedMs }) => ({ name, kind, value: value && excerptOf(value), node, atMs: Math.round(invokedMs) }))
+        operations.slice(0, anomaliesListedMax).map(({ kind, value, node, invokedMs }) => ({
+          name,
+          kind,
+          value: value && excerptOf(value),
+          node,
+          atMs: Math.round(invokedMs)
+        }))
       )
       .slice(0, anomaliesListedMax),
     unexpected: violations.flatMap(({ values = [] }) => values.slice(0, anomaliesListedMax)),
@@ -75,8 +84,8 @@ export function checkHistory(run: RecordedRun): { readonly report: WorkloadRepor
 }
 
 /**
- * A command that exits with 0 has acknowledged its write, but new words in its output could be an error message. There is no
- * verdict if it depends on such writes, unless the writes after healing print those words too.
+ * A command that exits with 0 has acknowledged its write, but new words in its output could be an error message. There
+ * is no verdict if it depends on such writes, unless the writes after healing print those words too.
  */
 function checkData(run: RecordedRun): CheckResult {
   const { workload, history } = run
@@ -87,7 +96,10 @@ function checkData(run: RecordedRun): CheckResult {
   const doubtful = new Set(unusual.filter(({ unusualOutput = '' }) => wordsOf(unusualOutput) !== finalWords))
   const [result, [example]] = [check(run), doubtful]
   if (example === undefined || !isViolated(result)) return result
-  const lenient = check({ ...run, history: history.map(write => (doubtful.has(write) ? { ...write, outcome: 'info' } : write)) })
+  const lenient = check({
+    ...run,
+    history: history.map(write => (doubtful.has(write) ? { ...write, outcome: 'info' } : write))
+  })
   if (isViolated(lenient)) return result
   const advice = 'If that means success, add `>/dev/null 2>&1` to `write`. Otherwise, make it exit with another code'
   return {

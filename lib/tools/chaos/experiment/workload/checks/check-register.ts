@@ -35,11 +35,15 @@ export function checkRegister(run: RecordedRun): CheckResult {
           `${formatCount(hidden.length, 'read')} printed no value, so either it was lost or \`read\` hides errors: remove its pipes and redirections`
         ]
   const search = (name: AnomalyName, isIncluded: (read: Operation) => boolean): void => {
-    const checked = history.filter(operation => operation.kind === 'write' || (isIncluded(operation) && !skipped.has(operation)))
+    const checked = history.filter(
+      operation => operation.kind === 'write' || (isIncluded(operation) && !skipped.has(operation))
+    )
     const operations = checked.map(toRegisterOperation)
     const { verdict, stuck } = searchRegister(operations, null, stepsMax)
     if (verdict === 'unknown')
-      doubts.unshift(`the checker gave up on ${operations.length} operations: use fewer \`clients\`, or raise \`every\``)
+      doubts.unshift(
+        `the checker gave up on ${operations.length} operations: use fewer \`clients\`, or raise \`every\``
+      )
     const operation = verdict === 'violated' ? checked[operations.indexOf(stuck as RegisterOperation)] : undefined
     if (operation !== undefined) add(name, [operation], explainViolation(operation, checked))
   }

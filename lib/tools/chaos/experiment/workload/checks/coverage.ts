@@ -21,7 +21,9 @@ export function findMissingEvidence(run: RecordedRun): string {
   if (history.length >= operationsMax) return operationLimitMessage
   const kinds = workload.check === 'set' ? ['write'] : ['write', 'read']
   for (const kind of kinds) {
-    const all = history.filter(operation => operation.kind === kind && operation.invokedMs >= 0 && !(operation.isFinal && kind === 'write'))
+    const all = history.filter(
+      operation => operation.kind === kind && operation.invokedMs >= 0 && !(operation.isFinal && kind === 'write')
+    )
     const [count, countMin] = [all.filter(isSuccessful).length, successesMin / kinds.length]
     if (count < countMin)
       return `only ${count} of ${formatCount(all.length, kind)} succeeded, and a verdict needs ${countMin}: add the step \`wait: { writes: ${successesMin} }\``
@@ -50,7 +52,8 @@ function isIsolatedFromClients({ isolated = [], atMs, untilMs }: FaultPeriod, hi
   const local = history.filter(({ node, found }) => found === undefined && isolated.includes(node))
   if (local.length === 0) return isolated.some(name => name.startsWith('pod/'))
   return !local.some(
-    operation => isSuccessful(operation) && operation.invokedMs > atMs + lastingFaultMsMin && operation.returnedMs < untilMs
+    operation =>
+      isSuccessful(operation) && operation.invokedMs > atMs + lastingFaultMsMin && operation.returnedMs < untilMs
   )
 }
 
@@ -63,7 +66,9 @@ export function coverageWarnings(run: RecordedRun): string[] {
   const missed = run.faults.find(
     ({ atMs, untilMs }) =>
       untilMs - atMs >= lastingFaultMsMin &&
-      !run.history.some(({ invokedMs, returnedMs, found }) => found === undefined && invokedMs <= untilMs && returnedMs >= atMs)
+      !run.history.some(
+        ({ invokedMs, returnedMs, found }) => found === undefined && invokedMs <= untilMs && returnedMs >= atMs
+      )
   )
   if (missed !== undefined) warnings.push(`no operation ran during ${missed.description}: lower \`every\``)
   if (run.faults.filter(({ isPowerLoss }) => isPowerLoss).length === 1)

@@ -13,9 +13,13 @@ export class ValueTable {
     const all = history.filter(({ kind }) => kind === 'write')
     this.writes = all.filter(({ isFinal }) => !isFinal)
     this.#base = all.reduce((least, { value }) => Math.min(least, Number(value)), Number.POSITIVE_INFINITY)
-    this.#acknowledgedMs = new Float64Array(all.reduce((size, write) => Math.max(size, this.#indexOf(write) + 1), 0)).fill(Number.NaN)
+    this.#acknowledgedMs = new Float64Array(
+      all.reduce((size, write) => Math.max(size, this.#indexOf(write) + 1), 0)
+    ).fill(Number.NaN)
     for (const write of all)
-      this.#acknowledgedMs[this.#indexOf(write)] = isAcknowledgedWrite(write) ? write.returnedMs : Number.POSITIVE_INFINITY
+      this.#acknowledgedMs[this.#indexOf(write)] = isAcknowledgedWrite(write)
+        ? write.returnedMs
+        : Number.POSITIVE_INFINITY
   }
 
   /** Returns the writes whose count passes the test. */
@@ -30,7 +34,8 @@ export class ValueTable {
       found: { written }
     } of reads)
       for (let position = 0; position < written.length; position++)
-        if (!onlyRepeats || written[position] === written[position - 1]) (counts[(written[position] as number) - this.#base] as number)++
+        if (!onlyRepeats || written[position] === written[position - 1])
+          (counts[(written[position] as number) - this.#base] as number)++
     return counts
   }
 
@@ -43,7 +48,8 @@ export class ValueTable {
     } of reads)
       for (let index = 0, position = 0; index < times.length; index++) {
         while (position < written.length - 1 && (written[position] as number) < this.#base + index) position++
-        if ((times[index] as number) < invokedMs && written[position] !== this.#base + index) (counts[index] as number)++
+        if ((times[index] as number) < invokedMs && written[position] !== this.#base + index)
+          (counts[index] as number)++
       }
     return counts
   }
@@ -64,7 +70,8 @@ export class ValueTable {
   neverWrittenIn(reads: readonly SetRead[]): string[] {
     const values = new Set(reads.flatMap(({ found }) => found.other))
     for (const { found } of reads)
-      for (const value of found.written) if (Number.isNaN(this.#acknowledgedMs[value - this.#base] ?? Number.NaN)) values.add(String(value))
+      for (const value of found.written)
+        if (Number.isNaN(this.#acknowledgedMs[value - this.#base] ?? Number.NaN)) values.add(String(value))
     return [...values]
   }
 

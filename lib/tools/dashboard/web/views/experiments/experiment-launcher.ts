@@ -9,9 +9,9 @@ import { fetchFromCluster } from '../../live-source.js'
 import type { DashboardSource } from '../../trace-source.js'
 
 /** The last run in the simulator. */
-export const simulatedRun = signal<{ readonly experiment: SubmittedExperiment; readonly progress: ExperimentProgress } | undefined>(
-  undefined
-)
+export const simulatedRun = signal<
+  { readonly experiment: SubmittedExperiment; readonly progress: ExperimentProgress } | undefined
+>(undefined)
 /** The last run in the live cluster, even if another browser tab started it. */
 export const liveRun = signal<ExperimentProgress | undefined>(undefined)
 /** The reason why the last request to start or stop an experiment failed. */
@@ -40,8 +40,13 @@ interface ReplayOptions {
   momentOf?(report: ExperimentReport): { readonly atUs: number; readonly text: string } | undefined
 }
 
-/** Returns a source that reruns the experiment and records it. The simulator is deterministic, so this is the same run. */
-export function createReplaySource(experiment: SubmittedExperiment, { view = 'objects', momentOf }: ReplayOptions = {}): DashboardSource {
+/**
+ * Returns a source that reruns the experiment and records it. The simulator is deterministic, so this is the same run.
+ */
+export function createReplaySource(
+  experiment: SubmittedExperiment,
+  { view = 'objects', momentOf }: ReplayOptions = {}
+): DashboardSource {
   let replayWorker: Worker | undefined
   let atUs: number | undefined
   return {
@@ -75,7 +80,10 @@ function startWorker(request: ToExperiment, onMessage: (message: FromExperiment)
   }
   newWorker.onmessage = ({ data }) => handleMessage(data)
   newWorker.onerror = event =>
-    handleMessage({ type: 'failed', reason: `The experiment cannot run in this browser: ${event.message || 'its script did not load'}` })
+    handleMessage({
+      type: 'failed',
+      reason: `The experiment cannot run in this browser: ${event.message || 'its script did not load'}`
+    })
   newWorker.postMessage(request)
   return newWorker
 }

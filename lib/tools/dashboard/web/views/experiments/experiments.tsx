@@ -1,11 +1,17 @@
-// The Experiments view: runs an example from `examples/chaos` or the user's own experiment, and shows its progress and result.
+// The Experiments view: runs an example from `examples/chaos` or the user's own experiment, and shows its progress and
+// result.
 
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { getOwn } from '../../../../../runtime/std/index.js'
-import type { ExperimentCheck, ExperimentProgress, ExperimentReport, SubmittedExperiment } from '../../../../chaos/experiment/index.js'
+import type {
+  ExperimentCheck,
+  ExperimentProgress,
+  ExperimentReport,
+  SubmittedExperiment
+} from '../../../../chaos/experiment/index.js'
 import { formatProbeReport } from '../../../../chaos/probe/index.js'
 import { textLengthMax } from '../../../actions/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
@@ -22,7 +28,10 @@ import {
   stopSimulating
 } from './experiment-launcher.js'
 
-/** The example experiments and the manifests that they refer to, by their path in `examples/chaos`. The build injects them. */
+/**
+ * The example experiments and the manifests that they refer to, by their path in `examples/chaos`. The build injects
+ * them.
+ */
 const files = (import.meta as unknown as { readonly experiments: Readonly<Record<string, string>> }).experiments
 const exampleNames = Object.keys(files).filter(name => !name.includes('/'))
 const customFileName = 'your-own.yaml'
@@ -50,7 +59,11 @@ function ExperimentsView({ dashboard }: { readonly dashboard: DashboardState }) 
     <div class="experiments">
       <section>
         <h2>Run an experiment</h2>
-        <select aria-label="Experiment" value={file} onChange={event => (selectedFile.value = event.currentTarget.value)}>
+        <select
+          aria-label="Experiment"
+          value={file}
+          onChange={event => (selectedFile.value = event.currentTarget.value)}
+        >
           <option value={customFileName}>Your own: write or paste it below</option>
           {exampleNames.map(name => (
             <option key={name} value={name}>
@@ -82,10 +95,17 @@ function RunButtons({ given: experiment, isLive }: { readonly given: SubmittedEx
         <button type="button" class="main" onClick={() => simulate(experiment)}>
           Run in the simulator
         </button>
-        <span class="soft">Runs in a separate cluster in this tab, in virtual time. The cluster shown here is not affected.</span>
+        <span class="soft">
+          Runs in a separate cluster in this tab, in virtual time. The cluster shown here is not affected.
+        </span>
       </li>
       <li>
-        <button type="button" class={isLive ? 'harm' : ''} disabled={!isLive} onClick={() => controlLiveRun('start', experiment)}>
+        <button
+          type="button"
+          class={isLive ? 'harm' : ''}
+          disabled={!isLive}
+          onClick={() => controlLiveRun('start', experiment)}
+        >
           Run in this cluster
         </button>
         <span class="soft">
@@ -103,15 +123,22 @@ function Runs({ dashboard, isLive }: { readonly dashboard: DashboardState; reado
   const { value: simulation } = simulatedRun
   return (
     <div>
-      {liveProgress === undefined && simulation === undefined && <p class="soft">The steps and the result will appear here.</p>}
+      {liveProgress === undefined && simulation === undefined && (
+        <p class="soft">The steps and the result will appear here.</p>
+      )}
       {simulation !== undefined && (
         <Run title="In the simulator" progress={simulation.progress} stop={stopSimulating}>
-          <button type="button" onClick={() => (dashboard.nextSource.value = createReplaySource(simulation.experiment))}>
+          <button
+            type="button"
+            onClick={() => (dashboard.nextSource.value = createReplaySource(simulation.experiment))}
+          >
             Open this run
           </button>
         </Run>
       )}
-      {liveProgress !== undefined && <Run title="In this cluster" progress={liveProgress} stop={() => void controlLiveRun('stop', {})} />}
+      {liveProgress !== undefined && (
+        <Run title="In this cluster" progress={liveProgress} stop={() => void controlLiveRun('stop', {})} />
+      )}
     </div>
   )
 }
@@ -176,7 +203,14 @@ function verdictOf({ result, checks, tookMs }: ExperimentReport): string {
 }
 
 const resultIcons = { passed: '✓', failed: '✕', skipped: '○' } as const
-const groupPrefixes = { step: '', always: 'always: ', eventually: 'eventually: ', probe: '', workload: '', diagnosis: '' } as const
+const groupPrefixes = {
+  step: '',
+  always: 'always: ',
+  eventually: 'eventually: ',
+  probe: '',
+  workload: '',
+  diagnosis: ''
+} as const
 
 function CheckLine({
   check: { group, name, line, result, detail },

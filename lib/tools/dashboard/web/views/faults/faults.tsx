@@ -1,7 +1,15 @@
-// The Faults view: lists the active faults with their hit counts and an End button, and has a form that injects any fault.
+// The Faults view: lists the active faults with their hit counts and an End button, and has a form that injects any
+// fault.
 
 import { useState } from 'preact/hooks'
-import { catalogue, type FaultKind, type FaultRecord, formatHitCount, formatNames, warningLine } from '../../../../../faults/index.js'
+import {
+  catalogue,
+  type FaultKind,
+  type FaultRecord,
+  formatHitCount,
+  formatNames,
+  warningLine
+} from '../../../../../faults/index.js'
 import { formatDurationUs, isOutsideCluster, machineOf } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
@@ -23,7 +31,9 @@ function groupOf({ targetType, random }: FaultKind): (typeof groups)[number] {
 
 function FaultsView({ dashboard }: { readonly dashboard: DashboardState }) {
   if (dashboard.source.faults === undefined)
-    return <p class="soft">This is a recorded run, so you cannot inject faults. Its faults are in the event list below.</p>
+    return (
+      <p class="soft">This is a recorded run, so you cannot inject faults. Its faults are in the event list below.</p>
+    )
   return (
     <div class="faults">
       <ActiveFaults dashboard={dashboard} />
@@ -38,7 +48,9 @@ function ActiveFaults({ dashboard }: { readonly dashboard: DashboardState }) {
   const { list, nowMs } = typeof snapshot === 'string' ? { list: undefined, nowMs: 0 } : snapshot
   const ended = list?.ended.slice(-endedFaultsMax).reverse() ?? []
   const lines = (records: readonly FaultRecord[]) =>
-    records.map(record => <FaultLine key={`${record.id} ${record.sinceMs}`} dashboard={dashboard} record={record} nowMs={nowMs} />)
+    records.map(record => (
+      <FaultLine key={`${record.id} ${record.sinceMs}`} dashboard={dashboard} record={record} nowMs={nowMs} />
+    ))
   return (
     <section>
       <h2>Active faults</h2>
@@ -126,7 +138,12 @@ function NewFault({ dashboard }: { readonly dashboard: DashboardState }) {
           </optgroup>
         ))}
       </select>
-      <FaultOptionsForm key={kind.name} dashboard={dashboard} kind={kind} suggest={() => suggestTargets(dashboard, kind)} />
+      <FaultOptionsForm
+        key={kind.name}
+        dashboard={dashboard}
+        kind={kind}
+        suggest={() => suggestTargets(dashboard, kind)}
+      />
     </section>
   )
 }
@@ -135,16 +152,22 @@ function NewFault({ dashboard }: { readonly dashboard: DashboardState }) {
 function suggestTargets({ history }: DashboardState, kind: FaultKind): string[] {
   const { targetType } = kind
   const us = history.untilUs
-  const actors = history.actorsAt(us).filter(({ address, actor }) => !isOutsideCluster(machineOf(address)) && actor !== 'container')
+  const actors = history
+    .actorsAt(us)
+    .filter(({ address, actor }) => !isOutsideCluster(machineOf(address)) && actor !== 'container')
   const role = targetType === 'node' ? 'kubelet' : kind.random?.role
-  const machines = actors.filter(({ actor }) => role === undefined || actor === role).map(({ address }) => machineOf(address))
+  const machines = actors
+    .filter(({ actor }) => role === undefined || actor === role)
+    .map(({ address }) => machineOf(address))
   const pods = history.objectsAt(us, 'pods/').map(({ metadata }) => `pod/${metadata.namespace}/${metadata.name}`)
   const all = [
     ...(groupOf(kind) === 'Pods'
       ? []
       : [...(targetType === 'node' || targetType === 'part or nothing' ? [] : ['store:leader']), ...machines]),
     ...(targetType.startsWith('part') ? actors.map(({ address }) => address) : []),
-    ...(targetType.startsWith('part') && history.objectAt('services/specs/kube-system/kube-dns', us) !== undefined ? ['dns'] : []),
+    ...(targetType.startsWith('part') && history.objectAt('services/specs/kube-system/kube-dns', us) !== undefined
+      ? ['dns']
+      : []),
     ...(targetType.includes('pod') ? pods : [])
   ]
   return [...new Set(all)].slice(0, suggestionsMax)

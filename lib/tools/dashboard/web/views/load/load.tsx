@@ -55,8 +55,8 @@ function LoadView({ dashboard }: { readonly dashboard: DashboardState }) {
       ))}
       {!hasThreads && (
         <p class="soft">
-          Only a running cluster reports threads, mailboxes and memory. In a simulation, computation takes no time, so these charts show
-          only network and disk latency.
+          Only a running cluster reports threads, mailboxes and memory. In a simulation, computation takes no time, so
+          these charts show only network and disk latency.
         </p>
       )}
     </div>
@@ -87,7 +87,8 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
   return (
     <figure>
       <figcaption>
-        <b>{title}</b> <span class="soft number">{at === undefined ? summary : describeValuesAt(at, chart, fromUs, toUs, marks)}</span>
+        <b>{title}</b>{' '}
+        <span class="soft number">{at === undefined ? summary : describeValuesAt(at, chart, fromUs, toUs, marks)}</span>
       </figcaption>
       <div class="plot">
         <span class="most soft number">{formatChartValue(scale.max, unit)}</span>
@@ -116,7 +117,9 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
           {unit === 'time' ? (
             <path class="spans" d={latencyBarsPath(lines, scale.yOf)} />
           ) : (
-            lines.map(({ name, values }, index) => <path key={name} class={`line line-${index}`} d={pathOf(values, scale.yOf)} />)
+            lines.map(({ name, values }, index) => (
+              <path key={name} class={`line line-${index}`} d={pathOf(values, scale.yOf)} />
+            ))
           )}
           {unit === 'time' && <path class="halves" d={pathOf(lines[1]?.values ?? [], scale.yOf)} />}
           {at !== undefined && <path class="pointer" d={`M${at * width} 0V${height}`} />}
@@ -127,14 +130,24 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
 }
 
 /** Formats the value of each line at the given position, together with any action near that time. */
-function describeValuesAt(at: number, { lines, unit }: Chart, fromUs: number, toUs: number, marks: readonly ChartMarker[]): string {
+function describeValuesAt(
+  at: number,
+  { lines, unit }: Chart,
+  fromUs: number,
+  toUs: number,
+  marks: readonly ChartMarker[]
+): string {
   const atUs = fromUs + at * (toUs - fromUs)
   const values = lines.flatMap(({ name, values }) => {
     const value = values[Math.min(values.length - 1, Math.floor(at * values.length))]
     return value === undefined ? [] : [`${name} ${formatChartValue(value, unit)}`]
   })
   const nearbyMark = marks.find(mark => Math.abs(mark.atUs - atUs) < (toUs - fromUs) / 150)
-  return [formatDisplayTime(atUs, toUs - fromUs), ...values, ...(nearbyMark === undefined ? [] : [nearbyMark.text])].join(' · ')
+  return [
+    formatDisplayTime(atUs, toUs - fromUs),
+    ...values,
+    ...(nearbyMark === undefined ? [] : [nearbyMark.text])
+  ].join(' · ')
 }
 
 interface Scale {
@@ -143,7 +156,9 @@ interface Scale {
   readonly yOf: (value: number) => number
 }
 
-/** Returns the chart's vertical scale. Durations use a logarithmic scale, because they differ by orders of magnitude. */
+/**
+ * Returns the chart's vertical scale. Durations use a logarithmic scale, because they differ by orders of magnitude.
+ */
 function scaleOf({ lines, unit }: Chart): Scale {
   const values = lines.flatMap(line => line.values.filter(value => value !== undefined))
   const max = Math.max(unit === 'share' ? 1 : 0, ...values) || 1
@@ -151,7 +166,8 @@ function scaleOf({ lines, unit }: Chart): Scale {
   if (unit !== 'time') return { min: 0, max, yOf: value => low - (value / max) * (height - 4) }
   const last = Math.log10(Math.max(10, max))
   const first = Math.min(last - 1, Math.log10(Math.max(1, Math.min(...values))))
-  const yOf = (value: number): number => low - ((Math.log10(Math.max(1, value)) - first) / (last - first)) * (height - 4)
+  const yOf = (value: number): number =>
+    low - ((Math.log10(Math.max(1, value)) - first) / (last - first)) * (height - 4)
   return { min: 10 ** first, max: 10 ** last, yOf } // The scale covers at least one order of magnitude.
 }
 
@@ -174,7 +190,8 @@ function pathOf(values: readonly (number | undefined)[], yOf: Scale['yOf']): str
   let path = ''
   let isDrawing = false
   values.forEach((value, index) => {
-    if (value !== undefined) path += `${isDrawing ? 'V' : `M${(index * step).toFixed(1)} `}${yOf(value).toFixed(1)}h${step.toFixed(1)}`
+    if (value !== undefined)
+      path += `${isDrawing ? 'V' : `M${(index * step).toFixed(1)} `}${yOf(value).toFixed(1)}h${step.toFixed(1)}`
     isDrawing = value !== undefined
   })
   return path

@@ -14,7 +14,8 @@ const labelledArrowsMax = { still: 600, moving: 150 }
 const precedence: Readonly<Record<MessageTopic, number>> = { vote: 0, request: 1, watch: 2, loss: 3, log: 4 }
 const replyKinds = ['answer', 'failure', 'opened']
 /** An empty reply is the least informative message, so it ranks last within its topic. */
-const rankOf = ({ topic, message }: Arrow): number => precedence[topic] + (message.kind === 'answer' && message.text === '' ? 0.5 : 0)
+const rankOf = ({ topic, message }: Arrow): number =>
+  precedence[topic] + (message.kind === 'answer' && message.text === '' ? 0.5 : 0)
 
 export function paintArrowLabels(
   context: CanvasContext,
@@ -26,7 +27,14 @@ export function paintArrowLabels(
 ): void {
   if (all.length > labelledArrowsMax[isPaused ? 'still' : 'moving']) return
   const arrows = all.toSorted((a, b) => rankOf(a) - rankOf(b) || b.message.atUs - a.message.atUs)
-  Object.assign(context, { font, textAlign: 'left', textBaseline: 'middle', lineWidth: 3, lineJoin: 'round', strokeStyle: colours.paper })
+  Object.assign(context, {
+    font,
+    textAlign: 'left',
+    textBaseline: 'middle',
+    lineWidth: 3,
+    lineJoin: 'round',
+    strokeStyle: colours.paper
+  })
   const labels = placeLabels(
     arrows.map(arrow => ({
       ...arrowSegment(geometry, arrow),

@@ -2,7 +2,13 @@
 
 import { useMemo } from 'preact/hooks'
 import { formatDurationUs, formatNameList } from '../../../../../observability/history/story/index.js'
-import { breakDownLatency, type CausalChain, type ChainStep, type LatencyBreakdown, summarizeChain } from '../../../views/index.js'
+import {
+  breakDownLatency,
+  type CausalChain,
+  type ChainStep,
+  type LatencyBreakdown,
+  summarizeChain
+} from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { formatDisplayTime } from '../../format-time.js'
 import type { FocusedMessageId } from './diagram-controller.js'
@@ -101,7 +107,9 @@ function StepLine({ dashboard, step, focusedId, startUs, isSelected }: StepProps
         <time>{atUs === startUs ? formatDisplayTime(atUs) : `+${formatDurationUs(atUs - startUs)}`}</time>
         <span>
           <b>{actor}</b> {text}
-          {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {formatDurationUs(untilUs - atUs)}</span>}
+          {untilUs - atUs > 1000 && ids.length > 1 && (
+            <span class="soft">, within {formatDurationUs(untilUs - atUs)}</span>
+          )}
           {notifiedWatchers.length > 0 && <span class="soft told">seen by {formatNameList(notifiedWatchers)}</span>}
         </span>
       </button>

@@ -1,4 +1,5 @@
-// The component that holds the message diagram's canvas, its lane names and the tooltip for the message under the pointer.
+// The component that holds the message diagram's canvas, its lane names and the tooltip for the message under the
+// pointer.
 
 import type { Signal } from '@preact/signals'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
@@ -42,9 +43,14 @@ export function DiagramCanvas({ dashboard, renderer, filter, chain, visibleCount
   colourScheme.value // Subscribe to the theme, so that the canvas is repainted when it changes.
 
   useLayoutEffect(() => {
-    const frame = controller.paint(canvas.current as HTMLCanvasElement, probe.current as HTMLSpanElement, { size, span, filter })
+    const frame = controller.paint(canvas.current as HTMLCanvasElement, probe.current as HTMLSpanElement, {
+      size,
+      span,
+      filter
+    })
     if (frame === undefined) return
-    if (geometry?.lanes !== frame.geometry.lanes || geometry.ys.join() !== frame.geometry.ys.join()) setGeometry(frame.geometry)
+    if (geometry?.lanes !== frame.geometry.lanes || geometry.ys.join() !== frame.geometry.ys.join())
+      setGeometry(frame.geometry)
     const isAggregated = frame.arrows === undefined
     if (visibleCount.value.count !== frame.count || visibleCount.value.isAggregated !== isAggregated)
       visibleCount.value = { count: frame.count, isAggregated }
@@ -66,7 +72,8 @@ export function DiagramCanvas({ dashboard, renderer, filter, chain, visibleCount
     >
       <span ref={probe} hidden />
       <p id="messages-keys" class="only-read">
-        Use up and down to select a message, Enter to follow it, left and right to move through time, and plus and minus to zoom.
+        Use up and down to select a message, Enter to follow it, left and right to move through time, and plus and minus
+        to zoom.
       </p>
       {geometry !== undefined && <LaneNames dashboard={dashboard} geometry={geometry} />}
       <canvas ref={canvas} />

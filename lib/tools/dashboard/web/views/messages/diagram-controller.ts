@@ -32,7 +32,9 @@ export class DiagramController implements GestureHandler {
   /** The arrows that the user can select. While a causal chain is followed, only its arrows are included. */
   get arrows(): readonly Arrow[] {
     if (this.frame === undefined) return []
-    return this.chain === undefined ? (this.frame.arrows ?? []) : this.#renderer.chainArrows(this.chain, this.frame.geometry.span)
+    return this.chain === undefined
+      ? (this.frame.arrows ?? [])
+      : this.#renderer.chainArrows(this.chain, this.frame.geometry.span)
   }
 
   get focus(): Arrow | undefined {
@@ -52,7 +54,11 @@ export class DiagramController implements GestureHandler {
     const pinned = selected?.what === 'actor' ? [selected.name] : []
     const nowMs = performance.now()
     const colours = this.#renderer.colours(probe, colourScheme.value)
-    this.frame = this.#renderer.computeFrame({ ...options, chain: this.chain, pinned, speed: this.#dashboard.speed.value }, colours, nowMs)
+    this.frame = this.#renderer.computeFrame(
+      { ...options, chain: this.chain, pinned, speed: this.#dashboard.speed.value },
+      colours,
+      nowMs
+    )
     this.#width = size.width
     const width = Math.round(size.width * devicePixelRatio)
     const height = Math.round(size.height * devicePixelRatio)
@@ -65,7 +71,11 @@ export class DiagramController implements GestureHandler {
   // Gestures --------------------------------------------------------------------------------------------------
 
   zoom(factor: number, x?: number): void {
-    zoom(this.#dashboard, factor, x === undefined || this.frame === undefined ? undefined : usAt(this.frame.geometry, x))
+    zoom(
+      this.#dashboard,
+      factor,
+      x === undefined || this.frame === undefined ? undefined : usAt(this.frame.geometry, x)
+    )
   }
 
   pan(pixels: number): void {
@@ -84,7 +94,8 @@ export class DiagramController implements GestureHandler {
   /** Selects the focused message. If the messages are too dense to draw individually, it zooms in instead. */
   select(x?: number): void {
     if (this.#focusedId.value !== undefined) this.#dashboard.select('message', String(this.#focusedId.value))
-    else if (x !== undefined && this.chain === undefined && this.frame?.arrows === undefined) this.zoom(clickZoomFactor, x)
+    else if (x !== undefined && this.chain === undefined && this.frame?.arrows === undefined)
+      this.zoom(clickZoomFactor, x)
   }
 
   /** Moves the focus to the next or previous message, in the order in which they were handled. */

@@ -1,4 +1,5 @@
-// Computes and paints the message diagram. It keeps the lanes stable as time passes, and finds the arrow under the pointer.
+// Computes and paints the message diagram. It keeps the lanes stable as time passes, and finds the arrow under the
+// pointer.
 
 import type { ClusterHistory } from '../../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../../runtime/trace/index.js'
@@ -16,7 +17,15 @@ import {
 } from '../../../views/index.js'
 import { paintArrowLabels } from './arrow-labels.js'
 import { TileCache, type VisibleTiles } from './diagram-tile-cache.js'
-import { type Colours, computeGeometry, type DiagramGeometry, headerPx, readColours, rightMarginPx, type Size } from './geometry.js'
+import {
+  type Colours,
+  computeGeometry,
+  type DiagramGeometry,
+  headerPx,
+  readColours,
+  rightMarginPx,
+  type Size
+} from './geometry.js'
 import { LaneSelector } from './lane-selector.js'
 import {
   arrowSegment,
@@ -31,7 +40,8 @@ import {
 } from './painter.js'
 
 const arrowsMax = 2_000 // The most arrows that are drawn individually.
-const untiledMessagesMax = 2_500 // Up to this many messages are filtered again for each frame. Larger ranges use cached tiles.
+// Up to this many messages are filtered again for each frame. Larger ranges use cached tiles.
+const untiledMessagesMax = 2_500
 const marksMax = 300
 const hitRadiusPx = 9
 
@@ -66,8 +76,12 @@ export class DiagramRenderer {
   #matches: (message: MessageRecord) => boolean = () => true
   #ys: readonly number[] = []
   #visibleTiles: VisibleTiles | undefined
-  #directCache: { readonly inputs: readonly unknown[]; readonly direct: DirectArrows } = { inputs: [], direct: { count: 0, arrows: [] } }
-  #chainCache: { readonly chain?: MessageHighlight; readonly places?: LaneIndexes; readonly arrows: readonly Arrow[] } = { arrows: [] }
+  #directCache: { readonly inputs: readonly unknown[]; readonly direct: DirectArrows } = {
+    inputs: [],
+    direct: { count: 0, arrows: [] }
+  }
+  #chainCache: { readonly chain?: MessageHighlight; readonly places?: LaneIndexes; readonly arrows: readonly Arrow[] } =
+    { arrows: [] }
   #colours: Colours | undefined
   #colourScheme = ''
   #isPaused = true
@@ -85,7 +99,11 @@ export class DiagramRenderer {
     return this.#colours
   }
 
-  computeFrame({ size, span, filter, chain, pinned, speed }: FrameOptions, colours: Colours, nowMs: number): DiagramFrame {
+  computeFrame(
+    { size, span, filter, chain, pinned, speed }: FrameOptions,
+    colours: Colours,
+    nowMs: number
+  ): DiagramFrame {
     this.#setFilter(filter)
     this.#isPaused = speed === 0
     this.#laneSelector.update(
@@ -105,7 +123,13 @@ export class DiagramRenderer {
     const direct = this.#directArrows(span)
     this.#visibleTiles = undefined
     if (direct !== undefined) return { geometry, ...direct }
-    const tileSettings = { places: this.#laneSelector.places, matches: this.#matches, ys: this.#ys, colours, height: size.height }
+    const tileSettings = {
+      places: this.#laneSelector.places,
+      matches: this.#matches,
+      ys: this.#ys,
+      colours,
+      height: size.height
+    }
     this.#visibleTiles = this.#tiles.tilesInRange(span, size.width, tileSettings, arrowsMax, nowMs)
     return { geometry, count: this.#visibleTiles.count, arrows: this.#visibleTiles.arrows }
   }
@@ -178,10 +202,14 @@ export class DiagramRenderer {
     return this.#history
       .eventsBetween(fromUs, toUs)
       .flatMap((event): DiagramMark[] => {
-        if (event.what === 'deed') return [{ atUs: event.atUs, text: event.text, colour: event.isHarm ? 'bad' : 'soft' }]
-        if (event.what === 'verdict') return [{ atUs: event.atUs, text: `violation: ${event.guarantee}`, colour: 'bad' }]
+        if (event.what === 'deed')
+          return [{ atUs: event.atUs, text: event.text, colour: event.isHarm ? 'bad' : 'soft' }]
+        if (event.what === 'verdict')
+          return [{ atUs: event.atUs, text: `violation: ${event.guarantee}`, colour: 'bad' }]
         if (event.what === 'watch') return []
-        return event.event === 'became leader' ? [{ atUs: event.atUs, text: `term ${event.fields.term}`, colour: 'lead' }] : []
+        return event.event === 'became leader'
+          ? [{ atUs: event.atUs, text: `term ${event.fields.term}`, colour: 'lead' }]
+          : []
       })
       .slice(-marksMax)
   }

@@ -1,4 +1,5 @@
-// Splits a long time range into cached tiles. Each holds its filtered messages, and a rendered image for when there are too many arrows.
+// Splits a long time range into cached tiles. Each holds its filtered messages, and a rendered image for when there are
+// too many arrows.
 //
 // The cost of a frame depends on what is visible and new, not on the size of the recording.
 
@@ -19,7 +20,10 @@ interface Tile {
   readonly builtMs: number
   readonly changes: number
   readonly isFinal: boolean
-  /** The number of messages in the tile's range before filtering. If this and `last` are unchanged, no new message has arrived. */
+  /**
+   * The number of messages in the tile's range before filtering. If this and `last` are unchanged, no new message has
+   * arrived.
+   */
   readonly total: number
   readonly last: MessageRecord | undefined
   readonly count: number
@@ -53,7 +57,13 @@ export class TileCache {
     this.#history = history
   }
 
-  tilesInRange({ fromUs, toUs }: TimeSpan, width: number, settings: TileSettings, arrowsMax: number, nowMs: number): VisibleTiles {
+  tilesInRange(
+    { fromUs, toUs }: TimeSpan,
+    width: number,
+    settings: TileSettings,
+    arrowsMax: number,
+    nowMs: number
+  ): VisibleTiles {
     if (!isSameSettings(this.#settings, settings)) this.#tiles.clear()
     this.#settings = settings
     const columnUs = 2 ** Math.max(0, Math.round(Math.log2(((toUs - fromUs) / width) * columnPx)))
@@ -81,11 +91,13 @@ export class TileCache {
     const key = `${this.#history.rewriteCount} ${columnUs} ${at}`
     const cached = this.#tiles.get(key)
     const { changeCount } = this.#history
-    if (cached !== undefined && (cached.isFinal || cached.changes === changeCount || nowMs - cached.builtMs < staleMs)) return cached
+    if (cached !== undefined && (cached.isFinal || cached.changes === changeCount || nowMs - cached.builtMs < staleMs))
+      return cached
     const tile = this.#buildTile(at * columnUs * columnsInTile, columnUs, settings, nowMs, cached)
     this.#tiles.delete(key)
     this.#tiles.set(key, tile)
-    if (this.#tiles.size > tilesMax) for (const oldest of [...this.#tiles.keys()].slice(0, tilesMax / 4)) this.#tiles.delete(oldest)
+    if (this.#tiles.size > tilesMax)
+      for (const oldest of [...this.#tiles.keys()].slice(0, tilesMax / 4)) this.#tiles.delete(oldest)
     return tile
   }
 
@@ -107,7 +119,8 @@ export class TileCache {
     const image = before?.image ?? new OffscreenCanvas(columnPx * columnsInTile, Math.max(1, settings.height))
     const context = image.getContext('2d')
     context?.clearRect(0, 0, image.width, image.height)
-    if (context !== null) paintStrokes(context, settings.ys, settings.colours, strokesOf(arrows, fromUs, columnUs), columnPx)
+    if (context !== null)
+      paintStrokes(context, settings.ys, settings.colours, strokesOf(arrows, fromUs, columnUs), columnPx)
     return { ...metadata, count: matching.length, arrows: arrows.length > arrowsPerTileMax ? undefined : arrows, image }
   }
 }
@@ -115,4 +128,9 @@ export class TileCache {
 const recordDelayUsMax = 2_000_000 // Records from a running cluster can arrive up to this late.
 
 const isSameSettings = (a: TileSettings | undefined, b: TileSettings): boolean =>
-  a !== undefined && a.places === b.places && a.matches === b.matches && a.height === b.height && a.colours === b.colours && a.ys === b.ys
+  a !== undefined &&
+  a.places === b.places &&
+  a.matches === b.matches &&
+  a.height === b.height &&
+  a.colours === b.colours &&
+  a.ys === b.ys

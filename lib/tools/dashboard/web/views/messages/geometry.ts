@@ -22,18 +22,22 @@ export interface DiagramGeometry extends Size {
 }
 
 /** Returns the largest number of lanes that fit into the given height. */
-export const lanesWithin = (height: number): number => Math.max(4, Math.floor((height - headerPx - footerPx - groupPx) / lanePxMin))
+export const lanesWithin = (height: number): number =>
+  Math.max(4, Math.floor((height - headerPx - footerPx - groupPx) / lanePxMin))
 
-export const heightOf = (lanes: readonly Lane[]): number => headerPx + footerPx + countMachines(lanes) * groupPx + lanes.length * lanePxMin
+export const heightOf = (lanes: readonly Lane[]): number =>
+  headerPx + footerPx + countMachines(lanes) * groupPx + lanes.length * lanePxMin
 
 const countMachines = (lanes: readonly Lane[]): number => lanes.filter((_, at) => isFirstOfMachine(lanes, at)).length
 
-export const isFirstOfMachine = (lanes: readonly Lane[], at: number): boolean => lanes[at]?.machine !== lanes[at - 1]?.machine
+export const isFirstOfMachine = (lanes: readonly Lane[], at: number): boolean =>
+  lanes[at]?.machine !== lanes[at - 1]?.machine
 
 export function computeGeometry(size: Size, span: TimeSpan, lanes: readonly Lane[]): DiagramGeometry {
   // Leave half the minimum lane height above the first lane and below the last. The remaining space goes between the
   // lanes, where the arrows are.
-  const availablePx = (size.height - headerPx - footerPx - lanePxMin - countMachines(lanes) * groupPx) / Math.max(1, lanes.length - 1)
+  const availablePx =
+    (size.height - headerPx - footerPx - lanePxMin - countMachines(lanes) * groupPx) / Math.max(1, lanes.length - 1)
   const lanePx = Math.min(lanePxMax, Math.max(lanePxMin, availablePx))
   let y = headerPx + lanePxMin / 2 - lanePx
   const ys = lanes.map((_, at) => {

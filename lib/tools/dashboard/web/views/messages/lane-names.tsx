@@ -19,9 +19,8 @@ export function LaneNames({
     <ul class="plain lanes">
       {lanes.map((lane, at) => (
         <li key={lane.key} style={{ top: `${ys[at]}px` }}>
-          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= repeatMachineNamePx) && lane.key !== othersKey && (
-            <span class="lane-machine">{lane.machine}</span>
-          )}
+          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= repeatMachineNamePx) &&
+            lane.key !== othersKey && <span class="lane-machine">{lane.machine}</span>}
           <LaneName dashboard={dashboard} lane={lane} />
         </li>
       ))}
@@ -42,7 +41,11 @@ function LaneName({ dashboard, lane }: NameProps) {
   const record = isMachine ? undefined : dashboard.history.actorAt(key, dashboard.displayedUs.value)
   const isLeader = record?.facts.role === 'leader' || record?.facts.leader === true
   const status = record?.state === 'down' ? 'down' : isLeader ? 'leads' : ''
-  const label = isMachine ? `${key}: ${formatSharedLane(lane)}` : status === '' ? key : `${key}, ${status === 'leads' ? 'leader' : status}`
+  const label = isMachine
+    ? `${key}: ${formatSharedLane(lane)}`
+    : status === ''
+      ? key
+      : `${key}, ${status === 'leads' ? 'leader' : status}`
   return (
     <button
       type="button"

@@ -22,7 +22,13 @@ export function MessageList({ dashboard, filter, children }: Props) {
   return (
     <details class="message-list" onToggle={event => setOpen(event.currentTarget.open)}>
       <summary>{children}</summary>
-      {isOpen && <Lines key={JSON.stringify([[...filter.topics], filter.text, filter.party])} dashboard={dashboard} filter={filter} />}
+      {isOpen && (
+        <Lines
+          key={JSON.stringify([[...filter.topics], filter.text, filter.party])}
+          dashboard={dashboard}
+          filter={filter}
+        />
+      )}
     </details>
   )
 }
@@ -44,7 +50,10 @@ function Lines({ dashboard, filter }: Omit<Props, 'children'>) {
             <time>{formatDisplayTime(message.atUs, dashboard.spanUs.value)}</time>
             <span>
               {message.from} → {message.to} {describeMessage(message)}
-              <span class="soft"> {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}</span>
+              <span class="soft">
+                {' '}
+                {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}
+              </span>
             </span>
           </button>
         </li>

@@ -1,11 +1,18 @@
-// The Messages view: a lane for each actor and an arrow for each message, with time running to the right. The user can follow one message.
-// A user's system can also be shown as a sequence diagram.
+// The Messages view: a lane for each actor and an arrow for each message, with time running to the right. The user can
+// follow one message. A user's system can also be shown as a sequence diagram.
 
 import { signal, useComputed, useSignal } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
 import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
-import { type CausalChain, causalChainOf, type MessageHighlight, type MessageTopic, messagesOfSteps, topics } from '../../../views/index.js'
+import {
+  type CausalChain,
+  causalChainOf,
+  type MessageHighlight,
+  type MessageTopic,
+  messagesOfSteps,
+  topics
+} from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { loadStyle } from '../../load-style-sheet.js'
 import { useThrottled } from '../../throttled-signal.js'
@@ -20,11 +27,16 @@ import { MessageList } from './list.js'
 import { visibleSpan, zoomToFit } from './time-range.js'
 import { MessageToolbar, SpacingChoice } from './toolbar.js'
 
-/** Only a user's system needs the sequence diagram, so it is loaded lazily. Until then, the time diagram stands in for it. */
+/**
+ * Only a user's system needs the sequence diagram, so it is loaded lazily. Until then, the time diagram stands in for
+ * it.
+ */
 const sequence = signal<typeof SequenceDiagram | undefined>(undefined)
 
 async function loadSequence(): Promise<void> {
-  sequence.value ??= (await Promise.all([import('../sequence/sequence.js'), loadStyle('sequence.css')]))[0].SequenceDiagram
+  sequence.value ??= (
+    await Promise.all([import('../sequence/sequence.js'), loadStyle('sequence.css')])
+  )[0].SequenceDiagram
 }
 
 function Messages({ dashboard }: { readonly dashboard: DashboardState }) {
@@ -59,8 +71,13 @@ function TimeDiagram({ dashboard }: { readonly dashboard: DashboardState }) {
   ).value
   const explained = useComputed(() => explainedMessages(dashboard)).value
   const selected = dashboard.selection.value
-  const filtersBySelection = filterState.isSelectionOnly.value && (selected?.what === 'actor' || selected?.what === 'machine')
-  const filter = { topics: filterState.topics.value, text: filterState.text.value, party: filtersBySelection ? selected?.name : undefined }
+  const filtersBySelection =
+    filterState.isSelectionOnly.value && (selected?.what === 'actor' || selected?.what === 'machine')
+  const filter = {
+    topics: filterState.topics.value,
+    text: filterState.text.value,
+    party: filtersBySelection ? selected?.name : undefined
+  }
   const { count, isAggregated } = visibleCount.value
   const { fromUs, toUs } = visibleSpan(dashboard)
   return (
@@ -79,7 +96,12 @@ function TimeDiagram({ dashboard }: { readonly dashboard: DashboardState }) {
         focusedId={focusedId}
       />
       {chain !== undefined && (
-        <ChainPanel dashboard={dashboard} chain={chain} focusedId={focusedId} onFit={(...ends) => zoomToFit(dashboard, ...ends)} />
+        <ChainPanel
+          dashboard={dashboard}
+          chain={chain}
+          focusedId={focusedId}
+          onFit={(...ends) => zoomToFit(dashboard, ...ends)}
+        />
       )}
       <MessageList dashboard={dashboard} filter={filter}>
         {formatCount(count, 'message')} in {formatDurationUs(toUs - fromUs)}

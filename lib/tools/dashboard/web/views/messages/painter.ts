@@ -1,7 +1,15 @@
 // Stateless functions that paint the diagram's lanes and messages on a canvas.
 
 import type { GapRecord } from '../../../../../runtime/trace/index.js'
-import { type ActorPhase, type Arrow, formatTick, type MessageTopic, type Segment, type Stroke, ticksIn } from '../../../views/index.js'
+import {
+  type ActorPhase,
+  type Arrow,
+  formatTick,
+  type MessageTopic,
+  type Segment,
+  type Stroke,
+  ticksIn
+} from '../../../views/index.js'
 import { originUsAt } from '../../format-time.js'
 import { type Colours, type DiagramGeometry, headerPx, rightMarginPx, topicColour, xOf } from './geometry.js'
 
@@ -26,7 +34,12 @@ export interface DiagramMark {
 }
 
 /** Paints the time axis and the marks for actions and events. */
-export function paintTimeAxis(context: CanvasContext, geometry: DiagramGeometry, colours: Colours, marks: readonly DiagramMark[]): void {
+export function paintTimeAxis(
+  context: CanvasContext,
+  geometry: DiagramGeometry,
+  colours: Colours,
+  marks: readonly DiagramMark[]
+): void {
   context.font = font
   context.textBaseline = 'middle'
   context.textAlign = 'center'
@@ -44,8 +57,13 @@ export function paintTimeAxis(context: CanvasContext, geometry: DiagramGeometry,
   }
   context.textAlign = 'left'
   const isMany = marks.length > fullHeightMarksMax
-  const placed = marks.map(({ atUs, text, colour }) => ({ x: Math.round(xOf(geometry, atUs)) + 0.5, text, colour: colours[colour] }))
-  for (const { x, colour } of placed) drawLine(context, colour, x, headerPx - 4, x, isMany ? headerPx + 6 : geometry.height)
+  const placed = marks.map(({ atUs, text, colour }) => ({
+    x: Math.round(xOf(geometry, atUs)) + 0.5,
+    text,
+    colour: colours[colour]
+  }))
+  for (const { x, colour } of placed)
+    drawLine(context, colour, x, headerPx - 4, x, isMany ? headerPx + 6 : geometry.height)
   if (!isMany) paintMarkLabels(context, geometry, colours, placed)
 }
 
@@ -61,7 +79,10 @@ function paintMarkLabels(
   { paper, lead }: Colours,
   labels: readonly { readonly x: number; readonly text: string; readonly colour: string }[]
 ): void {
-  const rows = [height - 6, height - 6 - rowPx].map(y => ({ y, taken: [] as { readonly from: number; readonly to: number }[] }))
+  const rows = [height - 6, height - 6 - rowPx].map(y => ({
+    y,
+    taken: [] as { readonly from: number; readonly to: number }[]
+  }))
   context.lineWidth = 4
   context.lineJoin = 'round'
   context.strokeStyle = paper
@@ -82,7 +103,12 @@ const gapAlpha = 0.35
 const gapTextPx = 120
 
 /** Shades the periods in which some messages were not recorded. */
-export function paintGaps(context: CanvasContext, geometry: DiagramGeometry, colours: Colours, gaps: readonly GapRecord[]): void {
+export function paintGaps(
+  context: CanvasContext,
+  geometry: DiagramGeometry,
+  colours: Colours,
+  gaps: readonly GapRecord[]
+): void {
   for (const { sinceUs, atUs, messages } of gaps) {
     const x = Math.max(0, xOf(geometry, sinceUs))
     const width = Math.min(geometry.width - rightMarginPx, xOf(geometry, atUs)) - x
@@ -155,14 +181,26 @@ export function paintArrows(
     const shafts = new Path2D()
     const heads = new Path2D()
     for (const arrow of topicArrows)
-      addArrow(shafts, heads, arrowSegment(geometry, arrow), arrow.message.isLost === true, topicArrows.length > arrowheadsMax)
+      addArrow(
+        shafts,
+        heads,
+        arrowSegment(geometry, arrow),
+        arrow.message.isLost === true,
+        topicArrows.length > arrowheadsMax
+      )
     context.stroke(shafts)
     context.fill(heads)
   }
   context.globalAlpha = 1
 }
 
-function addArrow(shafts: Path2D, heads: Path2D, { x1, y1, x2, y2 }: Segment, isLost: boolean, isSquare: boolean): void {
+function addArrow(
+  shafts: Path2D,
+  heads: Path2D,
+  { x1, y1, x2, y2 }: Segment,
+  isLost: boolean,
+  isSquare: boolean
+): void {
   shafts.moveTo(x1, y1)
   if (isLost) {
     shafts.lineTo(x2, y2)

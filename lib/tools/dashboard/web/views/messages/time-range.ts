@@ -15,7 +15,10 @@ const clampSpan = (us: number): number => Math.max(spanUsMin, Math.min(spanUsMax
  */
 export function visibleSpan(dashboard: DashboardState): TimeSpan {
   const toUs = dashboard.displayedUs.value
-  return { fromUs: Math.max(Math.min(dashboard.history.sinceUs, toUs - spanUsMin), toUs - dashboard.spanUs.value), toUs }
+  return {
+    fromUs: Math.max(Math.min(dashboard.history.sinceUs, toUs - spanUsMin), toUs - dashboard.spanUs.value),
+    toUs
+  }
 }
 
 /** Zooms around `anchorUs`. While the dashboard follows the present, it zooms around the displayed time instead. */

@@ -53,7 +53,13 @@ export function MessageToolbar({ dashboard, filterState, unmatchedFilter }: Prop
       {dashboard.source.isSystem !== true && (
         <fieldset class="topics" aria-label="Message types">
           {topics.map(topic => (
-            <button key={topic} type="button" class={topic} aria-pressed={enabledTopics.value.has(topic)} onClick={() => toggle(topic)}>
+            <button
+              key={topic}
+              type="button"
+              class={topic}
+              aria-pressed={enabledTopics.value.has(topic)}
+              onClick={() => toggle(topic)}
+            >
               {topicNames[topic]}
             </button>
           ))}
@@ -67,7 +73,11 @@ export function MessageToolbar({ dashboard, filterState, unmatchedFilter }: Prop
         onInput={event => (text.value = event.currentTarget.value)}
       />
       {(selected?.what === 'actor' || selected?.what === 'machine') && (
-        <button type="button" aria-pressed={isSelectionOnly.value} onClick={() => (isSelectionOnly.value = !isSelectionOnly.value)}>
+        <button
+          type="button"
+          aria-pressed={isSelectionOnly.value}
+          onClick={() => (isSelectionOnly.value = !isSelectionOnly.value)}
+        >
           Only {selected.name}
         </button>
       )}
@@ -117,7 +127,11 @@ export function followObject(dashboard: DashboardState, name: string): void {
     return
   }
   dashboard.select('message', String(chain.selected.id))
-  zoomToFit(dashboard, chain.selected.sentUs, Math.max(...summarizeChain(dashboard.history, chain).steps.map(({ untilUs }) => untilUs)))
+  zoomToFit(
+    dashboard,
+    chain.selected.sentUs,
+    Math.max(...summarizeChain(dashboard.history, chain).steps.map(({ untilUs }) => untilUs))
+  )
 }
 
 const FollowObject = ({ dashboard, name }: { readonly dashboard: DashboardState; readonly name: string }) => (

@@ -55,7 +55,9 @@ export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
       <p class="soft">{[kind, metadata.namespace].filter(Boolean).join(' in ')}</p>
       <h2 title={metadata.name}>{metadata.name}</h2>
       <p class={deletedUs === undefined ? health.level : 'bad'}>
-        {deletedUs === undefined ? [health.text, reason].filter(Boolean).join(': ') : `deleted at ${formatDisplayTime(deletedUs)}`}
+        {deletedUs === undefined
+          ? [health.text, reason].filter(Boolean).join(': ')
+          : `deleted at ${formatDisplayTime(deletedUs)}`}
       </p>
       {deletedUs === undefined && <RootCause dashboard={dashboard} objects={objects} name={name} />}
       <Actions dashboard={dashboard} name={name} object={object} isDeleted={deletedUs !== undefined} />
@@ -86,7 +88,10 @@ function RootCause({ dashboard, objects, name }: Pick<DetailsProps, 'dashboard' 
 }
 
 /** Returns the object as it was at the given time, or its last version if it had been deleted by then. */
-function versionAt(versions: readonly ObjectRecord[], us: number): { readonly object?: TracedObject; readonly deletedUs?: number } {
+function versionAt(
+  versions: readonly ObjectRecord[],
+  us: number
+): { readonly object?: TracedObject; readonly deletedUs?: number } {
   const index = versions.findLastIndex(({ atUs }) => atUs <= us)
   const version = versions[index]
   if (version === undefined) return {}
@@ -145,11 +150,17 @@ function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
             {isDeleted ? 'Recreate' : 'Edit'}
           </button>
         )}
-        {mayAct && !isDeleted && <DeleteButton remove={() => void dashboard.perform({ action: 'remove', key: name })} />}
+        {mayAct && !isDeleted && (
+          <DeleteButton remove={() => void dashboard.perform({ action: 'remove', key: name })} />
+        )}
       </div>
       {object.kind === 'Pod' && !isDeleted && <ConsoleButtons dashboard={dashboard} name={name} />}
       {object.kind === 'Pod' && !isDeleted && (
-        <LazyFaultForm dashboard={dashboard} victim="pod" target={`pod/${object.metadata.namespace}/${object.metadata.name}`} />
+        <LazyFaultForm
+          dashboard={dashboard}
+          victim="pod"
+          target={`pod/${object.metadata.namespace}/${object.metadata.name}`}
+        />
       )}
       {isEditing.value && (
         <ObjectEditor
@@ -250,20 +261,42 @@ function SummaryFields({
       {traits.map(({ name, text, key }) => (
         <>
           <dt>{name}</dt>
-          <dd>{key !== undefined && objects.get(key) !== undefined ? <Link dashboard={dashboard} name={key} text={text} /> : text}</dd>
+          <dd>
+            {key !== undefined && objects.get(key) !== undefined ? (
+              <Link dashboard={dashboard} name={key} text={text} />
+            ) : (
+              text
+            )}
+          </dd>
         </>
       ))}
     </dl>
   )
 }
 
-const Link = ({ dashboard, name, text }: { readonly dashboard: DashboardState; readonly name: string; readonly text: string }) => (
+const Link = ({
+  dashboard,
+  name,
+  text
+}: {
+  readonly dashboard: DashboardState
+  readonly name: string
+  readonly text: string
+}) => (
   <button type="button" class="link" onClick={() => dashboard.select('object', name)}>
     {text}
   </button>
 )
 
-function Conditions({ dashboard, object, us }: { readonly dashboard: DashboardState; readonly object: TracedObject; readonly us: number }) {
+function Conditions({
+  dashboard,
+  object,
+  us
+}: {
+  readonly dashboard: DashboardState
+  readonly object: TracedObject
+  readonly us: number
+}) {
   const conditions = conditionsOf(object, dashboard.history.clockAt(us), us)
   if (conditions.length === 0) return null
   return (
@@ -276,7 +309,9 @@ function Conditions({ dashboard, object, us }: { readonly dashboard: DashboardSt
               {type} <b>{status}</b>
             </span>
             <span class="soft">
-              {[text.replace(/\.$/, ''), sinceUs !== undefined && `for ${formatDurationUs(sinceUs)}`].filter(Boolean).join(', ')}
+              {[text.replace(/\.$/, ''), sinceUs !== undefined && `for ${formatDurationUs(sinceUs)}`]
+                .filter(Boolean)
+                .join(', ')}
             </span>
           </li>
         ))}
@@ -295,19 +330,21 @@ function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> &
       <h3>Events</h3>
       {events.length === 0 && <p class="soft">No recent events.</p>}
       <ul class="plain lines">
-        {events.slice(0, eventsMax).map(({ metadata, type, reason, message, note, count = 1, lastTimestamp, eventTime }) => {
-          const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, clock, us)
-          return (
-            <li key={metadata.name}>
-              <span class={type === 'Warning' ? 'bad' : ''}>{reason}</span>
-              <span class="soft">
-                {message ?? note}
-                {count > 1 && ` (${count} times)`}
-                {sinceUs !== undefined && `, ${formatDurationUs(sinceUs)} ago`}
-              </span>
-            </li>
-          )
-        })}
+        {events
+          .slice(0, eventsMax)
+          .map(({ metadata, type, reason, message, note, count = 1, lastTimestamp, eventTime }) => {
+            const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, clock, us)
+            return (
+              <li key={metadata.name}>
+                <span class={type === 'Warning' ? 'bad' : ''}>{reason}</span>
+                <span class="soft">
+                  {message ?? note}
+                  {count > 1 && ` (${count} times)`}
+                  {sinceUs !== undefined && `, ${formatDurationUs(sinceUs)} ago`}
+                </span>
+              </li>
+            )
+          })}
       </ul>
     </>
   )
@@ -340,10 +377,13 @@ function History({
               {what !== 'changed' && what}
               {differences.slice(0, differencesMax).map(({ path, before, after }) => (
                 <span key={path} class="difference">
-                  <code>{path}</code> {before !== '' && <del>{before}</del>} {after === '' ? 'removed' : <ins>{after}</ins>}
+                  <code>{path}</code> {before !== '' && <del>{before}</del>}{' '}
+                  {after === '' ? 'removed' : <ins>{after}</ins>}
                 </span>
               ))}
-              {differences.length > differencesMax && <span class="soft">and {differences.length - differencesMax} more</span>}
+              {differences.length > differencesMax && (
+                <span class="soft">and {differences.length - differencesMax} more</span>
+              )}
             </span>
           </li>
         ))}

@@ -47,7 +47,8 @@ export const useObjects = (dashboard: DashboardState) => {
       const us = dashboard.displayedUs.value
       const records = dashboard.history.objectRecordsAt(us)
       const { current } = last
-      const isSame = records.length === current.records.length && records.every((record, at) => record === current.records[at])
+      const isSame =
+        records.length === current.records.length && records.every((record, at) => record === current.records[at])
       if (!isSame) last.current = { records, objects: new ObjectIndex(records) }
       return { us, objects: last.current.objects }
     }
@@ -69,7 +70,8 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
   const chosen = dashboard.selection.value?.what === 'object' ? dashboard.selection.value.name : undefined
   const setGrouping = (by: Grouping): void => {
     grouping.value = by
-    if (chosen !== undefined) dashboard.selection.value = undefined // Close the details, which cover the tree on a phone.
+    // Close the details, which cover the tree on a phone.
+    if (chosen !== undefined) dashboard.selection.value = undefined
   }
   return (
     <div class="objects">
@@ -90,7 +92,11 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
             value={search.value}
             onInput={event => (search.value = event.currentTarget.value)}
           />
-          <output>{search.value.trim() === '' ? summarizeHealth(objects, problems.value.length === 0) : `${rows.length} found`}</output>
+          <output>
+            {search.value.trim() === ''
+              ? summarizeHealth(objects, problems.value.length === 0)
+              : `${rows.length} found`}
+          </output>
         </div>
         <Tree
           dashboard={dashboard}
@@ -102,7 +108,9 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
             folds.value = new Map(folds.value).set(id, isOpen)
           }}
         />
-        {chosen !== undefined && <ObjectDetails key={chosen} dashboard={dashboard} objects={objects} name={chosen} us={us} />}
+        {chosen !== undefined && (
+          <ObjectDetails key={chosen} dashboard={dashboard} objects={objects} name={chosen} us={us} />
+        )}
       </div>
     </div>
   )
@@ -230,8 +238,15 @@ function Tree({ dashboard, rows, us, chosen, empty, fold }: TreeProps) {
   )
 }
 
-/** Handles a navigation key and returns the index of the row to focus, or undefined if the tree does not use that key. */
-function navigateByKey(key: string, rows: readonly ObjectRow[], current: number, fold: TreeProps['fold']): number | undefined {
+/**
+ * Handles a navigation key and returns the index of the row to focus, or undefined if the tree does not use that key.
+ */
+function navigateByKey(
+  key: string,
+  rows: readonly ObjectRow[],
+  current: number,
+  fold: TreeProps['fold']
+): number | undefined {
   const row = rows[current]
   switch (key) {
     case 'ArrowDown':
@@ -277,7 +292,9 @@ export const healthLabels = { bad: 'unhealthy', waiting: 'in progress', good: 'h
 
 function Line({ row, index, isFocused, isChosen, isNew, choose, fold }: LineProps) {
   const { depth, kind, name, namespace, level, text, reason, childCount, isOpen } = row
-  const classes = ['object-line', level, isFocused && 'at', isChosen && 'chosen', isNew && 'new'].filter(Boolean).join(' ')
+  const classes = ['object-line', level, isFocused && 'at', isChosen && 'chosen', isNew && 'new']
+    .filter(Boolean)
+    .join(' ')
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: the tree itself has the focus and takes the keys.
     <div

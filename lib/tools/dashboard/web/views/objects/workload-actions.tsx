@@ -19,9 +19,9 @@ export function WorkloadActions({ dashboard, name: key, object }: WorkloadProps)
   const [typed, setTyped] = useState<string | undefined>(undefined)
   useEffect(() => setTyped(undefined), [replicas])
   if (!canScale && !canRestart) return null
-  const owner = (object.metadata.ownerReferences as readonly { kind: string; controller?: boolean }[] | undefined)?.find(
-    ({ controller }) => controller
-  )
+  const owner = (
+    object.metadata.ownerReferences as readonly { kind: string; controller?: boolean }[] | undefined
+  )?.find(({ controller }) => controller)
   const scale = (event: SubmitEvent): void => {
     event.preventDefault()
     void dashboard.perform({ action: 'scale', key, replicas: Number(typed ?? replicas) })
@@ -46,7 +46,11 @@ export function WorkloadActions({ dashboard, name: key, object }: WorkloadProps)
           </form>
         )}
         {canRestart && (
-          <button type="button" title="Replace its pods with a rollout" onClick={() => dashboard.perform({ action: 'restart', key })}>
+          <button
+            type="button"
+            title="Replace its pods with a rollout"
+            onClick={() => dashboard.perform({ action: 'restart', key })}
+          >
             Restart
           </button>
         )}

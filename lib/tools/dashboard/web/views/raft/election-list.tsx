@@ -43,7 +43,8 @@ export function Campaigns({ dashboard }: { readonly dashboard: DashboardState })
  * A first attempt that is in progress is not listed, because the ring displays it. A repeated attempt is listed,
  * because it may never finish.
  */
-const isFirstAttemptInProgress = ({ outcome, previousAttempts }: Campaign): boolean => outcome === 'open' && previousAttempts === 0
+const isFirstAttemptInProgress = ({ outcome, previousAttempts }: Campaign): boolean =>
+  outcome === 'open' && previousAttempts === 0
 
 function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardState; readonly campaign: Campaign }) {
   const { candidate, term, atUs, untilUs, rounds, outcome, previousAttempts, failureReason } = campaign
@@ -80,7 +81,10 @@ const outcomeText = (outcome: Campaign['outcome']): string =>
   outcome === 'elected' ? 'is elected' : outcome === 'failed' ? 'is not elected' : 'is a candidate'
 
 /** The label of each round. In the pre-vote, a member checks whether it could win before it becomes a candidate. */
-const roundLabels: Readonly<Record<VotingRound['kind'], string>> = { preVote: 'Would you vote for me?', vote: 'Vote for me.' }
+const roundLabels: Readonly<Record<VotingRound['kind'], string>> = {
+  preVote: 'Would you vote for me?',
+  vote: 'Vote for me.'
+}
 
 function RoundLine({ round: { kind, ballots }, isOpen }: { readonly round: VotingRound; readonly isOpen: boolean }) {
   return (

@@ -1,9 +1,12 @@
-// Shows the tail of each member's log, with each entry's term and a mark after the last entry that the member knows to be committed.
+// Shows the tail of each member's log, with each entry's term and a mark after the last entry that the member knows to
+// be committed.
 
 import type { Ring, RingMember } from '../../../views/index.js'
 
 const columns = 12
-/** The logs scroll by this many entries at a time. In between, the entries stay in place and only the commit mark moves. */
+/**
+ * The logs scroll by this many entries at a time. In between, the entries stay in place and only the commit mark moves.
+ */
 const scrollStep = 4
 
 export function RaftLogs({ ring: { members, lastIndex } }: { readonly ring: Ring }) {
@@ -40,7 +43,11 @@ function Log({ member: { name, state, role, entries: all, logIndex, commitIndex 
   return (
     <p class={state === 'running' ? role : state}>
       <b>{name}</b>
-      <span class="entries" role="img" aria-label={`${name} has entries up to ${logIndex}${termSuffix}, committed up to ${commitIndex}`}>
+      <span
+        class="entries"
+        role="img"
+        aria-label={`${name} has entries up to ${logIndex}${termSuffix}, committed up to ${commitIndex}`}
+      >
         {entries.map(({ index, term, isCommitted }) => (
           <span
             key={index}

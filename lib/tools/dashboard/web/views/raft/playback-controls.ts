@@ -31,8 +31,11 @@ export class Stepper {
   startPlayback(): void {
     const dashboard = this.#dashboard
     const { value: progress } = tourProgress
-    if (dashboard.hasEnded.value && dashboard.displayedUs.value >= dashboard.history.untilUs) dashboard.pauseAt(dashboard.history.sinceUs)
-    dashboard.startTimeDriver(progress === undefined ? playbackDriver(dashboard.history) : tourDriver(dashboard.history, progress))
+    if (dashboard.hasEnded.value && dashboard.displayedUs.value >= dashboard.history.untilUs)
+      dashboard.pauseAt(dashboard.history.sinceUs)
+    dashboard.startTimeDriver(
+      progress === undefined ? playbackDriver(dashboard.history) : tourDriver(dashboard.history, progress)
+    )
   }
 
   toggle(): void {
@@ -43,19 +46,25 @@ export class Stepper {
   step(direction: 1 | -1): void {
     const dashboard = this.#dashboard
     const fromUs = this.#stepOriginUs()
-    if (direction < 0) return dashboard.pauseAt(findAdjacentStep(dashboard.history, fromUs, -1, 'message')?.atUs ?? fromUs)
+    if (direction < 0)
+      return dashboard.pauseAt(findAdjacentStep(dashboard.history, fromUs, -1, 'message')?.atUs ?? fromUs)
     dashboard.pauseAt(fromUs)
     this.#step = { driver: stepDriver(dashboard.history, fromUs), fromUs }
     dashboard.startTimeDriver(this.#step.driver)
   }
 
-  /** Performs an action. A forced timeout takes effect a few microseconds later, so a paused view advances one step to show it. */
+  /**
+   * Performs an action. A forced timeout takes effect a few microseconds later, so a paused view advances one step to
+   * show it.
+   */
   async performAction(action: Action): Promise<void> {
     await this.#dashboard.performAtDisplayedTime([action])
     if (action.action === 'timeout' && this.#dashboard.timeDriver.value === undefined && !this.isPlaying) this.step(1)
   }
 
-  /** Overrides the global shortcuts for the space bar and the arrow keys. The focused element still takes precedence. */
+  /**
+   * Overrides the global shortcuts for the space bar and the arrow keys. The focused element still takes precedence.
+   */
   readonly handleKeyDown = (event: KeyboardEvent): void => {
     const { key, target, defaultPrevented, ctrlKey, metaKey, altKey } = event
     if (defaultPrevented || ctrlKey || metaKey || altKey || !(target instanceof Element)) return

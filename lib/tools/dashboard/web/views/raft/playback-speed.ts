@@ -1,5 +1,5 @@
-// Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout takes hundreds, so time runs slowly while
-// a message is in flight and faster in between.
+// Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout takes hundreds, so
+// time runs slowly while a message is in flight and faster in between.
 
 import type { ClusterHistory } from '../../../../../observability/history/cluster/index.js'
 import { findAdjacentStep, type RingMessage, ringAt, type TourProgress, tourAt } from '../../../views/index.js'

@@ -21,7 +21,8 @@ function Raft({ dashboard }: { readonly dashboard: DashboardState }) {
   const stop = progress === undefined ? undefined : tourAt(history, us, progress)
   // During playback only election steps get a caption, because heartbeat captions would change too quickly to read.
   const step = stop === undefined ? stepAt(history, us, stepper.isPlaying ? 'election' : 'message') : undefined
-  const performAction = source.kind === 'playground' ? (action: Action) => void stepper.performAction(action) : undefined
+  const performAction =
+    source.kind === 'playground' ? (action: Action) => void stepper.performAction(action) : undefined
   if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store member has started yet.</p>
   return (
     <div class="raft">
@@ -75,7 +76,8 @@ function useRing(dashboard: DashboardState): RingModel {
   const us = dashboard.displayedUs.value
   dashboard.historyVersion.value
   const isWaitingForSimulation =
-    dashboard.isReplaying.value || (dashboard.playheadUs.value === dashboard.history.untilUs && dashboard.source.timeControl !== undefined)
+    dashboard.isReplaying.value ||
+    (dashboard.playheadUs.value === dashboard.history.untilUs && dashboard.source.timeControl !== undefined)
   if (!isWaitingForSimulation || last.current === undefined) last.current = ringAt(dashboard.history, us)
   return last.current
 }
@@ -90,7 +92,9 @@ interface StepControlsProps {
 
 function StepControls({ stepper, ring, step, us, performAction }: StepControlsProps) {
   const { isPlaying } = stepper
-  const drop = isPlaying ? undefined : ring.messages.find(({ id, state }) => id === step?.message && state === 'flying')?.dropAction
+  const drop = isPlaying
+    ? undefined
+    : ring.messages.find(({ id, state }) => id === step?.message && state === 'flying')?.dropAction
   return (
     <section class="raft-steps" aria-label="Steps">
       <p>
@@ -109,7 +113,12 @@ function StepControls({ stepper, ring, step, us, performAction }: StepControlsPr
           <Icon path="M12 3v10M3 3l7 5-7 5z" />
         </button>
         {performAction !== undefined && (
-          <button type="button" class="harm" aria-disabled={drop === undefined} onClick={() => drop !== undefined && performAction(drop)}>
+          <button
+            type="button"
+            class="harm"
+            aria-disabled={drop === undefined}
+            onClick={() => drop !== undefined && performAction(drop)}
+          >
             Drop it
           </button>
         )}
@@ -125,7 +134,13 @@ const Icon = ({ path }: { readonly path: string }) => (
   </svg>
 )
 
-function HintsAndElections({ dashboard, missingDataNote }: { readonly dashboard: DashboardState; readonly missingDataNote: string }) {
+function HintsAndElections({
+  dashboard,
+  missingDataNote
+}: {
+  readonly dashboard: DashboardState
+  readonly missingDataNote: string
+}) {
   const isPlayground = dashboard.source.kind === 'playground'
   return (
     <>

@@ -37,7 +37,10 @@ export function layOutMembers({ width, height }: Size, count: number): RingLayou
   const middle = height / 2 + (radiusY * (1 - lowest)) / 2
   return {
     radius,
-    points: units.map(({ x, y }) => ({ x: width / 2 + x * Math.min(radiusX, radiusY * stretchMax), y: middle + y * radiusY }))
+    points: units.map(({ x, y }) => ({
+      x: width / 2 + x * Math.min(radiusX, radiusY * stretchMax),
+      y: middle + y * radiusY
+    }))
   }
 }
 
@@ -80,7 +83,8 @@ export function separateLabels(boxes: readonly Box[], { points, radius }: RingLa
 
 function pushAway(box: Box, other: Box, fraction: number): Point {
   const [x, y] = [box.x - other.x, box.y - other.y || 0.5]
-  const distance = ((x / ((box.width + other.width) / 2 + gap)) ** 4 + (y / ((box.height + other.height) / 2 + gap)) ** 4) ** 0.25
+  const distance =
+    ((x / ((box.width + other.width) / 2 + gap)) ** 4 + (y / ((box.height + other.height) / 2 + gap)) ** 4) ** 0.25
   const push = distance >= 1 ? 0 : (1 / distance - 1) * fraction
   return { x: box.x + x * push, y: box.y + y * push }
 }

@@ -4,12 +4,23 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import type { Action } from '../../../actions/index.js'
 import type { RingMember, RingMessage, Ring as RingModel } from '../../../views/index.js'
-import { interpolate, layOutMembers, type Point, pathBetween, type RingLayout, type Size, separateLabels } from './ring-layout.js'
+import {
+  interpolate,
+  layOutMembers,
+  type Point,
+  pathBetween,
+  type RingLayout,
+  type Size,
+  separateLabels
+} from './ring-layout.js'
 
 interface RingProps {
   readonly ring: RingModel
   readonly us: number
-  /** The members to highlight because the current caption mentions them. `message` is the ID of the message to highlight. */
+  /**
+   * The members to highlight because the current caption mentions them. `message` is the ID of the message to
+   * highlight.
+   */
   readonly highlighted: readonly string[]
   readonly message: number | undefined
   /** This is undefined if the source does not allow the user to interfere with elections. */
@@ -85,7 +96,10 @@ export function Ring({ ring, us, highlighted, message, performAction, inspect }:
  */
 function useFullCircleUs({ members }: RingModel): number {
   const fullCircleUs = useRef(1)
-  const longestUs = Math.max(0, ...members.map(({ timer }) => (timer === undefined ? 0 : timer.untilUs - timer.sinceUs)))
+  const longestUs = Math.max(
+    0,
+    ...members.map(({ timer }) => (timer === undefined ? 0 : timer.untilUs - timer.sinceUs))
+  )
   if (longestUs > fullCircleUs.current || (longestUs > 0 && longestUs < fullCircleUs.current * circleFractionMin))
     fullCircleUs.current = longestUs
   return fullCircleUs.current
@@ -126,7 +140,9 @@ function MemberCircle({
       >
         <svg viewBox="0 0 100 100" aria-hidden="true">
           <circle cx="50" cy="50" r="46" />
-          {timerFraction > 0 && <circle class="timer" cx="50" cy="50" r="46" pathLength={1} stroke-dasharray={`${timerFraction} 1`} />}
+          {timerFraction > 0 && (
+            <circle class="timer" cx="50" cy="50" r="46" pathLength={1} stroke-dasharray={`${timerFraction} 1`} />
+          )}
         </svg>
         <b>{name}</b>
         {role !== 'recovering' && <span>term {term}</span>}
@@ -148,7 +164,11 @@ const roleLabels: Readonly<Record<RingMember['role'] | 'down' | 'paused', string
 }
 
 /** Returns a one-line caption with the most relevant part of the member's current state. */
-function captionOf({ address, state, role, leader, vote, votes, timer }: RingMember, { members }: RingModel, us: number): string {
+function captionOf(
+  { address, state, role, leader, vote, votes, timer }: RingMember,
+  { members }: RingModel,
+  us: number
+): string {
   if (state !== 'running') return roleLabels[state]
   const needed = Math.floor(members.filter(member => member.role !== 'learner').length / 2) + 1
   if (role === 'candidate') return `${formatCount(votes.length, 'vote')}, needs ${needed}`
@@ -185,8 +205,14 @@ function selectLabelledMessages(
   return different.slice(0, Math.max(1, Math.floor(size.width / widthPerLabel)))
 }
 
-function layOutFlights({ members, messages }: RingModel, layout: RingLayout, size: Size, highlightedId: number | undefined): Flight[] {
-  const pointOf = (address: string): Point | undefined => layout.points[members.findIndex(member => member.address === address)]
+function layOutFlights(
+  { members, messages }: RingModel,
+  layout: RingLayout,
+  size: Size,
+  highlightedId: number | undefined
+): Flight[] {
+  const pointOf = (address: string): Point | undefined =>
+    layout.points[members.findIndex(member => member.address === address)]
   const displayed = messages.filter(({ id }, at) => at < flightsMax || id === highlightedId)
   const labelled = selectLabelledMessages(displayed, members.length, size, highlightedId)
   const flights = displayed.flatMap(message => {
@@ -199,7 +225,15 @@ function layOutFlights({ members, messages }: RingModel, layout: RingLayout, siz
     // Shorten the label's path so that it covers neither the sender nor the receiver.
     const inset = Math.min(0.45, width / 2 / Math.abs(end.x - start.x), height / 2 / Math.abs(end.y - start.y))
     const progress = message.state === 'lost' ? Math.min(0.5, message.progress) : message.progress
-    return [{ message, start, end, lines, box: { ...interpolate(start, end, inset + (1 - 2 * inset) * progress), width, height } }]
+    return [
+      {
+        message,
+        start,
+        end,
+        lines,
+        box: { ...interpolate(start, end, inset + (1 - 2 * inset) * progress), width, height }
+      }
+    ]
   })
   const positions = separateLabels(
     flights.map(({ box }) => box),

@@ -13,13 +13,19 @@ interface TourProps {
   readonly stop: TourStop
 }
 
-export function Tour({ dashboard, stepper, progress, stop: { text, chapter, chapterCount, button: offer } }: TourProps) {
+export function Tour({
+  dashboard,
+  stepper,
+  progress,
+  stop: { text, chapter, chapterCount, button: offer }
+}: TourProps) {
   const buttonRef = useRef<HTMLButtonElement>(null)
   useEffect(() => stepper.startPlayback(), [progress])
   const isReady = offer !== undefined && !dashboard.isReplaying.value
   // Focus the button so that Enter advances the tour, unless the user has focused something else.
   useEffect(() => {
-    if (isReady && chapter > 1 && document.activeElement === document.body) buttonRef.current?.focus({ preventScroll: true })
+    if (isReady && chapter > 1 && document.activeElement === document.body)
+      buttonRef.current?.focus({ preventScroll: true })
   }, [isReady])
   const end = (): void => {
     endTour()

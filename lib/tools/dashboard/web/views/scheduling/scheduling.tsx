@@ -21,7 +21,8 @@ function Scheduling({ dashboard }: { readonly dashboard: DashboardState }) {
       const us = dashboard.displayedUs.value
       const pods = recentlyScheduledPods(dashboard.history, us)
       const selection = dashboard.selection.value
-      const chosen = selection?.what === 'object' && selection.name.startsWith('pods/') ? selection.name : (pods[0]?.key ?? '')
+      const chosen =
+        selection?.what === 'object' && selection.name.startsWith('pods/') ? selection.name : (pods[0]?.key ?? '')
       return { us, pods, chosen, account: explainScheduling(dashboard.history, chosen, us) }
     }
   )
@@ -60,7 +61,13 @@ function Scheduling({ dashboard }: { readonly dashboard: DashboardState }) {
   )
 }
 
-function SchedulingDetails({ dashboard, report }: { readonly dashboard: DashboardState; readonly report: SchedulingReport }) {
+function SchedulingDetails({
+  dashboard,
+  report
+}: {
+  readonly dashboard: DashboardState
+  readonly report: SchedulingReport
+}) {
   const { sentences, boundUs, rows, candidates, others } = report
   return (
     <>
@@ -74,7 +81,9 @@ function SchedulingDetails({ dashboard, report }: { readonly dashboard: Dashboar
             <button type="button" class="link" onClick={() => dashboard.seekTo(boundUs)}>
               {formatDisplayTime(boundUs)}
             </button>
-            . {rows.length > 0 && 'This table comes from rerunning the scheduler’s plugins on the objects as they were then.'}
+            .{' '}
+            {rows.length > 0 &&
+              'This table comes from rerunning the scheduler’s plugins on the objects as they were then.'}
           </p>
         )}
       </div>
@@ -90,7 +99,13 @@ function SchedulingDetails({ dashboard, report }: { readonly dashboard: Dashboar
   )
 }
 
-function ScoreTable({ candidates, rows }: { readonly candidates: readonly CandidateNode[]; readonly rows: readonly PluginRow[] }) {
+function ScoreTable({
+  candidates,
+  rows
+}: {
+  readonly candidates: readonly CandidateNode[]
+  readonly rows: readonly PluginRow[]
+}) {
   const hasTotals = candidates.some(({ total }) => total !== undefined)
   return (
     <div class="bill">

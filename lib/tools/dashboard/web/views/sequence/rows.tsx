@@ -1,4 +1,5 @@
-// Draws one row of the sequence diagram. Horizontal positions are shares of the diagram's width, so the style sheet does the layout.
+// Draws one row of the sequence diagram. Horizontal positions are shares of the diagram's width, so the style sheet
+// does the layout.
 
 import type { ComponentChildren } from 'preact'
 import { formatDurationUs } from '../../../../../observability/history/story/index.js'
@@ -26,7 +27,9 @@ export function Message({ row, layout }: { readonly row: MessageRow; readonly la
           {from} to {to.map(({ address }) => address).join(', ')}:{' '}
         </span>
         <b>{role === 'request' ? type : `${type} ${role}`}</b> {text}
-        {lost.length > 0 && <em class="bad"> {lost.length === to.length ? 'lost' : `lost on the way to ${lost.join(', ')}`}</em>}
+        {lost.length > 0 && (
+          <em class="bad"> {lost.length === to.length ? 'lost' : `lost on the way to ${lost.join(', ')}`}</em>
+        )}
         {delay?.end === 'leaves' && <em> delayed by {formatDurationUs(delay.us)}</em>}
         {delay?.end === 'arrives' && <em> arrives, sent {formatDurationUs(delay.us)} ago</em>}
       </p>
@@ -75,7 +78,15 @@ const verbs: Readonly<Record<ActorRow['event'], string>> = {
   receives: 'receives'
 }
 
-export function ActorNote({ row, layout, isLast }: { readonly row: ActorRow; readonly layout: SequenceLayout; readonly isLast: boolean }) {
+export function ActorNote({
+  row,
+  layout,
+  isLast
+}: {
+  readonly row: ActorRow
+  readonly layout: SequenceLayout
+  readonly isLast: boolean
+}) {
   const { address, event, text, changes } = row
   const values = (before: string | undefined, after: string | undefined): ComponentChildren => (
     <>

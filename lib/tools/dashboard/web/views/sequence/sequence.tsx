@@ -79,7 +79,9 @@ export function SequenceDiagram({ dashboard, Violation, children }: Props) {
         )}
       </div>
       <Sheet dashboard={dashboard} sequence={sequence} layout={layout}>
-        {hasEarlier && rowLimit.value >= rowsMax && <p class="earlier soft">To see earlier steps, move back on the timeline.</p>}
+        {hasEarlier && rowLimit.value >= rowsMax && (
+          <p class="earlier soft">To see earlier steps, move back on the timeline.</p>
+        )}
         {hasEarlier && rowLimit.value < rowsMax && (
           <button type="button" class="earlier" onClick={() => (rowLimit.value += pageRows)}>
             Show earlier steps
@@ -106,14 +108,21 @@ function Sheet({ dashboard, sequence: { lanes, rows, verdict }, layout, children
   const unfolded = useSignal<ReadonlySet<string>>(new Set())
   const rendered = rows.flatMap(row => expandFold(row, unfolded.value))
   const outages = outagesOf(dashboard, lanes, rendered)
-  const last = verdict?.guarantee.startsWith('always: ') === true ? rows.findLast(row => row.what === 'actor') : undefined
+  const last =
+    verdict?.guarantee.startsWith('always: ') === true ? rows.findLast(row => row.what === 'actor') : undefined
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroller" aria-label="Messages in order" tabIndex={0}>
       <div class="sheet" style={{ '--lanes': Math.max(1, lanes.length) }}>
         <header>
           {lanes.map(address => (
-            <button key={address} type="button" class="quiet" title={address} onClick={() => dashboard.select('actor', address)}>
+            <button
+              key={address}
+              type="button"
+              class="quiet"
+              title={address}
+              onClick={() => dashboard.select('actor', address)}
+            >
               {address}
             </button>
           ))}
@@ -124,7 +133,8 @@ function Sheet({ dashboard, sequence: { lanes, rows, verdict }, layout, children
           {rendered.map((row, at) => (
             <li key={row.key}>
               <time>
-                {formatDisplayTime(row.atUs) !== formatDisplayTime(rendered[at - 1]?.atUs ?? -1e6) && formatDisplayTime(row.atUs)}
+                {formatDisplayTime(row.atUs) !== formatDisplayTime(rendered[at - 1]?.atUs ?? -1e6) &&
+                  formatDisplayTime(row.atUs)}
               </time>
               <div class="track">
                 {outages[at]?.map(([address, state]) => (
@@ -134,7 +144,12 @@ function Sheet({ dashboard, sequence: { lanes, rows, verdict }, layout, children
                 {row.what === 'actor' && <ActorNote row={row} layout={layout} isLast={row === last} />}
                 {row.what === 'fault' && <p class={row.isHarm ? 'fault harm' : 'fault'}>{row.text}</p>}
                 {row.what === 'fold' && (
-                  <Fold row={row} layout={layout} isOpen={unfolded.value.has(row.key)} toggle={() => toggle(unfolded, row.key)} />
+                  <Fold
+                    row={row}
+                    layout={layout}
+                    isOpen={unfolded.value.has(row.key)}
+                    toggle={() => toggle(unfolded, row.key)}
+                  />
                 )}
               </div>
             </li>
@@ -153,8 +168,14 @@ function expandFold(row: SequenceRow, unfolded: ReadonlySet<string>): SequenceRo
 }
 
 /** Returns, for each row, the actors that are down or paused as it begins. */
-function outagesOf(dashboard: DashboardState, lanes: readonly string[], rows: readonly SequenceRow[]): (readonly [string, string])[][] {
-  const states = new Map(lanes.map(address => [address, dashboard.history.actorAt(address, (rows[0]?.atUs ?? 0) - 1)?.state ?? 'running']))
+function outagesOf(
+  dashboard: DashboardState,
+  lanes: readonly string[],
+  rows: readonly SequenceRow[]
+): (readonly [string, string])[][] {
+  const states = new Map(
+    lanes.map(address => [address, dashboard.history.actorAt(address, (rows[0]?.atUs ?? 0) - 1)?.state ?? 'running'])
+  )
   return rows.map(row => {
     const outages = [...states].filter(([, state]) => state !== 'running')
     if (row.what !== 'actor') return outages

@@ -83,7 +83,8 @@ const CollapsedKinds = ({ dashboard, kinds, us, qualifier }: KindsProps & { read
   kinds.length > 0 && (
     <details>
       <summary>
-        {formatCount(kinds.length, 'kind')} {qualifier} <span class="soft">{kinds.map(({ resource }) => resource).join(', ')}</span>
+        {formatCount(kinds.length, 'kind')} {qualifier}{' '}
+        <span class="soft">{kinds.map(({ resource }) => resource).join(', ')}</span>
       </summary>
       <Kinds dashboard={dashboard} kinds={kinds} us={us} />
     </details>
@@ -94,7 +95,15 @@ const emptyMessage = ({ history }: DashboardState, us: number): string =>
     ? `Every apiserver is down at ${formatDisplayTime(us)}, so no watch is open. Clients will reconnect when an apiserver restarts.`
     : `No watches were recorded at ${formatDisplayTime(us)}.`
 
-function Kind({ dashboard, watched, us }: { readonly dashboard: DashboardState; readonly watched: WatchedResource; readonly us: number }) {
+function Kind({
+  dashboard,
+  watched,
+  us
+}: {
+  readonly dashboard: DashboardState
+  readonly watched: WatchedResource
+  readonly us: number
+}) {
   const { resource, revision, atUs, watchers } = watched
   const isExpanded = useSignal(false)
   const displayed = isExpanded.value ? watchers : watchers.slice(0, watchersMax)
@@ -102,11 +111,18 @@ function Kind({ dashboard, watched, us }: { readonly dashboard: DashboardState; 
     <li class={revision > 0 && us - atUs < freshUs ? 'fresh' : ''}>
       <div>
         <h3>{resource}</h3>
-        <span class="soft number">{revision === 0 ? 'none yet' : `changed at ${formatDisplayTime(atUs)}, revision ${revision}`}</span>
+        <span class="soft number">
+          {revision === 0 ? 'none yet' : `changed at ${formatDisplayTime(atUs)}, revision ${revision}`}
+        </span>
       </div>
       <ul class="plain watchers">
         {displayed.map((watcher, index) => (
-          <WatcherChip key={`${index} ${watcher.actor} ${watcher.filterText}`} dashboard={dashboard} watcher={watcher} us={us} />
+          <WatcherChip
+            key={`${index} ${watcher.actor} ${watcher.filterText}`}
+            dashboard={dashboard}
+            watcher={watcher}
+            us={us}
+          />
         ))}
         {watchers.length > watchersMax && (
           <li>
@@ -126,7 +142,15 @@ function Kind({ dashboard, watched, us }: { readonly dashboard: DashboardState; 
   )
 }
 
-function WatcherChip({ dashboard, watcher, us }: { readonly dashboard: DashboardState; readonly watcher: Watcher; readonly us: number }) {
+function WatcherChip({
+  dashboard,
+  watcher,
+  us
+}: {
+  readonly dashboard: DashboardState
+  readonly watcher: Watcher
+  readonly us: number
+}) {
   const { actor, isExternal, from, filterText, revision, behind, behindSinceUs = us } = watcher
   return (
     <li>

@@ -48,7 +48,9 @@ function checkBudget(
     const old = before?.metadata.uid === state?.metadata.uid ? before : undefined
     before = state
     if (state === undefined || state.status === undefined) continue
-    const isEviction = Object.keys(disruptedPods).some(name => getOwn(old?.status?.disruptedPods, name) !== getOwn(disruptedPods, name))
+    const isEviction = Object.keys(disruptedPods).some(
+      name => getOwn(old?.status?.disruptedPods, name) !== getOwn(disruptedPods, name)
+    )
     if (isEviction) {
       const previouslyAllowed = old?.status?.disruptionsAllowed ?? 0
       if (previouslyAllowed < 1 || disruptionsAllowed !== previouslyAllowed - 1)
@@ -131,7 +133,10 @@ class PodReplay {
     this.#changes = changes
   }
 
-  /** Advances to the first state that satisfies `predicate`, but not beyond `revision`. Returns false if there is no such state. */
+  /**
+   * Advances to the first state that satisfies `predicate`, but not beyond `revision`. Returns false if there is no
+   * such state.
+   */
   advance(revision: number, predicate: (pods: Iterable<Pod>) => boolean): boolean {
     while (!predicate(this.#pods.values())) {
       const next = this.#changes[this.#index]

@@ -16,9 +16,15 @@ export const checkGarbageCollection: InvariantCheck = history => {
   const owners = new Map<string, ApiObject>()
   let ownerIndex = 0
   const lastVersions = new Map<string, ApiObject>()
-  const changes = dependentResources.flatMap(resource => history.objects<ApiObject>(resource)).sort((a, b) => a.revision - b.revision)
+  const changes = dependentResources
+    .flatMap(resource => history.objects<ApiObject>(resource))
+    .sort((a, b) => a.revision - b.revision)
   for (const { key, revision, state } of changes) {
-    for (let next = configMaps[ownerIndex]; next !== undefined && next.revision <= revision; next = configMaps[++ownerIndex]) {
+    for (
+      let next = configMaps[ownerIndex];
+      next !== undefined && next.revision <= revision;
+      next = configMaps[++ownerIndex]
+    ) {
       if (next.state === undefined) owners.delete(next.key)
       else owners.set(next.key, next.state)
     }
@@ -26,11 +32,19 @@ export const checkGarbageCollection: InvariantCheck = history => {
     if (state === undefined) lastVersions.delete(key)
     else lastVersions.set(key, state)
     const wasTerminating = before?.metadata.deletionTimestamp !== undefined
-    if (before === undefined || wasTerminating || (state !== undefined && state.metadata.deletionTimestamp === undefined)) continue
+    if (
+      before === undefined ||
+      wasTerminating ||
+      (state !== undefined && state.metadata.deletionTimestamp === undefined)
+    )
+      continue
     const { namespace, ownerReferences = [] } = before.metadata
     const liveOwner = ownerReferences.find(reference => mayOwnerExist(reference, namespace, owners))
     if (liveOwner !== undefined)
-      violations.push({ guarantee: liveOwnerGuarantee, excerpt: `${key} at ${revision}, owned by ${JSON.stringify(liveOwner)}` })
+      violations.push({
+        guarantee: liveOwnerGuarantee,
+        excerpt: `${key} at ${revision}, owned by ${JSON.stringify(liveOwner)}`
+      })
   }
   return violations
 }
@@ -48,6 +62,7 @@ export function mayOwnerExist(
   if (apiVersion !== 'v1' || kind !== 'ConfigMap' || namespace === undefined) return true
   const owner = owners.get(`configmaps/${namespace}/${name}`)?.metadata
   // An owner in foreground deletion counts as gone, because its dependents must be deleted first.
-  const isDeletingDependents = owner?.deletionTimestamp !== undefined && owner.finalizers?.includes('foregroundDeletion') === true
+  const isDeletingDependents =
+    owner?.deletionTimestamp !== undefined && owner.finalizers?.includes('foregroundDeletion') === true
   return owner?.uid === uid && !isDeletingDependents
 }

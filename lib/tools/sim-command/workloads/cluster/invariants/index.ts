@@ -1,4 +1,5 @@
-// The cluster guarantees that are checked on the store's history. To add one, write a function in this folder and add one line here.
+// The cluster guarantees that are checked on the store's history. To add one, write a function in this folder and add
+// one line here.
 
 import { firstViolations } from '../../../../checkers/index.js'
 import type { RunViolation } from '../../run-options-and-result.js'

@@ -23,13 +23,23 @@ export const checkJobCounts: InvariantCheck = (history, { firstOverlap = Number.
     const { uid = '' } = job?.metadata ?? {}
     const seen = succeeded.get(uid)?.size ?? 0
     // A second controller does not know which pods the first has counted, and may count them again from a stale cache.
-    if (job === undefined || ((counted <= seen || revision > firstOverlap) && (!isComplete(job) || counted >= completions))) continue
-    violations.set(uid, { guarantee: jobCountGuarantee, excerpt: `${key} at ${revision}: counted ${counted}, succeeded ${seen}` })
+    if (
+      job === undefined ||
+      ((counted <= seen || revision > firstOverlap) && (!isComplete(job) || counted >= completions))
+    )
+      continue
+    violations.set(uid, {
+      guarantee: jobCountGuarantee,
+      excerpt: `${key} at ${revision}: counted ${counted}, succeeded ${seen}`
+    })
   }
   return [...violations.values()]
 }
 
-/** Checks that no Job is deleted before its TTL expires. Users never delete Jobs with a TTL, so every deletion is the controller's. */
+/**
+ * Checks that no Job is deleted before its TTL expires. Users never delete Jobs with a TTL, so every deletion is the
+ * controller's.
+ */
 export const checkJobTtl: InvariantCheck = history => {
   const violations: RunViolation[] = []
   const checkedUids = new Set<string>()
@@ -41,7 +51,8 @@ export const checkJobTtl: InvariantCheck = history => {
     const end = ['Complete', 'Failed']
       .map(type => findCondition(job.status?.conditions, type))
       .find(condition => condition?.status === 'True')
-    const expiresAtMs = end === undefined ? Number.POSITIVE_INFINITY : (parseTime(end.lastTransitionTime ?? '') ?? 0) + seconds * 1000
+    const expiresAtMs =
+      end === undefined ? Number.POSITIVE_INFINITY : (parseTime(end.lastTransitionTime ?? '') ?? 0) + seconds * 1000
     if ((parseTime(deletionTimestamp) ?? 0) >= expiresAtMs) continue
     const excerpt = `${key} at ${revision}: finished at ${end?.lastTransitionTime}, TTL ${seconds} s, deleted at ${deletionTimestamp}`
     violations.push({ guarantee: jobTtlGuarantee, excerpt })

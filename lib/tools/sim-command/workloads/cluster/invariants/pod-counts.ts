@@ -21,13 +21,17 @@ interface PodCountRule<T extends ApiObject> {
   readonly controller: string
   readonly guarantee: string
   readonly requestedPods: (owner: T) => number
-  /** Returns the scope in which the limit applies, such as the pod's node. By default, the limit covers all pods of an owner. */
+  /**
+   * Returns the scope in which the limit applies, such as the pod's node. By default, the limit covers all pods of an
+   * owner.
+   */
   readonly scopeOf?: (pod: Pod) => string
 }
 
 /** Returns the node that a DaemonSet pod targets, even if the pod is not scheduled yet. */
 const nodeOf = ({ spec }: Pod): string =>
-  spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms?.[0]?.matchFields?.[0]?.values?.[0] ?? ''
+  spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms?.[0]?.matchFields?.[0]
+    ?.values?.[0] ?? ''
 
 const replicaSets: PodCountRule<ReplicaSet> = {
   kind: 'ReplicaSet',
@@ -67,18 +71,23 @@ function checkPodCounts<T extends ApiObject>(
 ): readonly RunViolation[] {
   const violations: RunViolation[] = []
   const lastRevision = firstRestartOf(controller)
-  // Maps an owner's uid to the highest pod count that it has requested so far. Owners and pods share one revision order.
+  // Maps an owner's uid to the highest pod count that it has requested so far. Owners and pods share one revision
+  // order.
   const highestRequested = new Map<string, number>()
   const owners = history.objects<T>(plural)
   let ownerIndex = 0
   const live = new Map<string, string>() // Maps the key of an active pod to its owner's uid and its scope.
-  const createdCounts = new Map<string, Map<string, number>>() // The number of pods ever created, by owner name and then by owner uid.
+  // The number of pods ever created, by owner name and then by owner uid.
+  const createdCounts = new Map<string, Map<string, number>>()
   const counts = new Map<string, number>() // The number of active pods, by owner uid and scope.
   for (const { key, revision, state: pod } of history.objects<Pod>('pods')) {
     if (revision > lastRevision) break
     for (let next = owners[ownerIndex]; next !== undefined && next.revision <= revision; next = owners[++ownerIndex]) {
       const uid = next.state?.metadata.uid ?? ''
-      highestRequested.set(uid, Math.max(highestRequested.get(uid) ?? 0, next.state === undefined ? 0 : requestedPods(next.state)))
+      highestRequested.set(
+        uid,
+        Math.max(highestRequested.get(uid) ?? 0, next.state === undefined ? 0 : requestedPods(next.state))
+      )
     }
     const before = live.get(key)
     const owner = pod === undefined || !isPodActive(pod) ? undefined : controllerOf(pod)
@@ -95,7 +104,10 @@ function checkPodCounts<T extends ApiObject>(
     const podsOfEarlierOwners = [...countsByUid].reduce((sum, [uid, pods]) => (uid === owner.uid ? sum : sum + pods), 0)
     const limit = (highestRequested.get(owner.uid) ?? 0) + (indeterminateCreates.get(name) ?? 0) + podsOfEarlierOwners
     if ((counts.get(group) ?? 0) > limit)
-      violations.push({ guarantee, excerpt: `${key} at ${revision}: ${counts.get(group)} pods of ${name}, requested: ${limit}` })
+      violations.push({
+        guarantee,
+        excerpt: `${key} at ${revision}: ${counts.get(group)} pods of ${name}, requested: ${limit}`
+      })
   }
   return violations
 }

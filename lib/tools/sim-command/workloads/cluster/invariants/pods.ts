@@ -7,7 +7,8 @@ import type { InvariantCheck } from './invariant-check.js'
 
 export const boundOnceGuarantee = 'a pod is bound to one node, once'
 export const orphanCollectionGuarantee = 'a pod is collected as an orphan only if its node is gone'
-export const statefulPodIdentityGuarantee = 'a pod of a stateful set is gone only once its containers have ended, or its node is gone'
+export const statefulPodIdentityGuarantee =
+  'a pod of a stateful set is gone only once its containers have ended, or its node is gone'
 
 export const checkPodBindings: InvariantCheck = history => {
   const violations: RunViolation[] = []
@@ -17,7 +18,8 @@ export const checkPodBindings: InvariantCheck = history => {
     const uid = pod.metadata.uid ?? ''
     const node = pod.spec.nodeName ?? ''
     const bound = nodes.get(uid)
-    if (bound !== undefined && bound !== node) violations.push({ guarantee: boundOnceGuarantee, excerpt: `${key}: ${bound}, then ${node}` })
+    if (bound !== undefined && bound !== node)
+      violations.push({ guarantee: boundOnceGuarantee, excerpt: `${key}: ${bound}, then ${node}` })
     if (node !== '') nodes.set(uid, node)
   }
   return violations
@@ -44,11 +46,16 @@ export const checkPodDeletions: InvariantCheck = history => {
     else lastVersions.set(key, pod)
     const nodeExists = nodes.has(`minions/${(pod ?? before)?.spec.nodeName}`)
     const isOrphan = pod?.status?.conditions?.some(({ reason }) => reason === 'DeletionByPodGC')
-    if (isOrphan && nodeExists) report(orphanCollectionGuarantee, `${key} at ${revision}: ${pod?.spec.nodeName} still exists`)
-    if (pod !== undefined || before === undefined || !nodeExists || controllerOf(before)?.kind !== 'StatefulSet') continue
+    if (isOrphan && nodeExists)
+      report(orphanCollectionGuarantee, `${key} at ${revision}: ${pod?.spec.nodeName} still exists`)
+    if (pod !== undefined || before === undefined || !nodeExists || controllerOf(before)?.kind !== 'StatefulSet')
+      continue
     const runningContainer = before.status?.containerStatuses?.find(({ state }) => state?.running !== undefined)
     if (runningContainer !== undefined)
-      report(statefulPodIdentityGuarantee, `${key} at ${revision}: ${runningContainer.name} runs on ${before.spec.nodeName}`)
+      report(
+        statefulPodIdentityGuarantee,
+        `${key} at ${revision}: ${runningContainer.name} runs on ${before.spec.nodeName}`
+      )
   }
   return violations
 }

@@ -17,7 +17,10 @@ export const checkServiceAddresses: InvariantCheck = history => {
     for (const address of addresses) {
       const other = serviceByAddress.get(address)
       if (other !== undefined)
-        violations.push({ guarantee: uniqueAddressGuarantee, excerpt: `${address} at ${revision}: used by ${other} and by ${key}` })
+        violations.push({
+          guarantee: uniqueAddressGuarantee,
+          excerpt: `${address} at ${revision}: used by ${other} and by ${key}`
+        })
       serviceByAddress.set(address, key)
     }
   }

@@ -13,7 +13,8 @@ export const checkVolumeBindings: InvariantCheck = history => {
   const claimByVolume = new Map<string, string>() // Maps a volume's name to the key of the claim that uses it.
   for (const { key, revision, state: claim } of history.objects<PersistentVolumeClaim>('persistentvolumeclaims')) {
     const { volumeName = '' } = claim?.spec ?? {}
-    for (const [volume, other] of claimByVolume) if (other === key && volume !== volumeName) claimByVolume.delete(volume)
+    for (const [volume, other] of claimByVolume)
+      if (other === key && volume !== volumeName) claimByVolume.delete(volume)
     if (claim === undefined || volumeName === '') continue
     const { uid = '' } = claim.metadata
     const before = volumeByClaim.get(uid) ?? volumeName

@@ -3,12 +3,21 @@
 import { resources } from '../../../../../kubernetes/client/index.js'
 import type { DaemonSet } from '../../../../../kubernetes/kinds/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { describeMismatch, formatSortedNames, imagePatch, type ManagedKind, randomImage, readyUpdatedPods } from './managed-kind.js'
+import {
+  describeMismatch,
+  formatSortedNames,
+  imagePatch,
+  type ManagedKind,
+  randomImage,
+  readyUpdatedPods
+} from './managed-kind.js'
 
 export const daemonSets: ManagedKind<DaemonSet> = {
   resource: resources.daemonSets,
   name: 'everywhere',
-  make: (app, randomBelow) => ({ spec: { selector: { matchLabels: { app } }, template: podTemplateOf(app, randomImage(randomBelow)) } }),
+  make: (app, randomBelow) => ({
+    spec: { selector: { matchLabels: { app } }, template: podTemplateOf(app, randomImage(randomBelow)) }
+  }),
   patch: randomBelow => imagePatch(randomImage(randomBelow)),
   findProblems: (set, { nodes, pods }) => [
     ...describeMismatch(

@@ -22,12 +22,20 @@ export const budgets: ManagedKind<PodDisruptionBudget> = {
   patch: randomBelow => ({ spec: { minAvailable: randomBelow(availableMax) } }),
   findProblems(budget, { pods }) {
     const { selector, minAvailable } = budget.spec
-    const selected = pods.filter(pod => matchesLabels(selectorOf(selector), pod.metadata.labels) && !isBeingDeleted(pod))
+    const selected = pods.filter(
+      pod => matchesLabels(selectorOf(selector), pod.metadata.labels) && !isBeingDeleted(pod)
+    )
     // As upstream, a pod whose eviction was admitted but never carried out counts as disrupted for two minutes. That
     // exceeds the recovery limit, so such pods are not counted as healthy.
     const { currentHealthy, disruptionsAllowed, disruptedPods = {} } = budget.status ?? {}
-    const healthy = selected.filter(pod => isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name ?? '')).length
+    const healthy = selected.filter(
+      pod => isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name ?? '')
+    ).length
     const allowed = Math.max(0, healthy - Number(minAvailable))
-    return describeMismatch(budget, `${currentHealthy} healthy, ${disruptionsAllowed} to spare`, `${healthy} healthy, ${allowed} to spare`)
+    return describeMismatch(
+      budget,
+      `${currentHealthy} healthy, ${disruptionsAllowed} to spare`,
+      `${healthy} healthy, ${allowed} to spare`
+    )
   }
 }

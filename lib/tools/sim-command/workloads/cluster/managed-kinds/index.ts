@@ -1,4 +1,5 @@
-// The kinds other than Deployments that users create and controllers manage. To add a kind, add one file and one line here.
+// The kinds other than Deployments that users create and controllers manage. To add a kind, add one file and one line
+// here.
 
 import type { ApiObject } from '../../../../../kubernetes/object/index.js'
 import { daemonSets } from './daemon-sets.js'
@@ -29,7 +30,9 @@ export const checkManagedObjects = (objectsByKind: ManagedObjects, state: Settle
     objectsOfEntry(kind, objectsByKind[index] ?? []).flatMap(object => kind.findProblems(object, state))
   )
 
-/** Several entries can share a Kubernetes kind, so each selects only the objects whose names end with the entry's name. */
+/**
+ * Several entries can share a Kubernetes kind, so each selects only the objects whose names end with the entry's name.
+ */
 const objectsOfEntry = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 

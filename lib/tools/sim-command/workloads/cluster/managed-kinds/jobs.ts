@@ -38,5 +38,7 @@ export const ttlJobs: ManagedKind<Job> = {
   ...jobs,
   name: 'errand',
   isNeverDeleted: true,
-  make: (app, randomBelow) => ({ spec: { ...jobSpecOf(app, randomBelow), ttlSecondsAfterFinished: randomBelow(ttlSecondsMax) } })
+  make: (app, randomBelow) => ({
+    spec: { ...jobSpecOf(app, randomBelow), ttlSecondsAfterFinished: randomBelow(ttlSecondsMax) }
+  })
 }

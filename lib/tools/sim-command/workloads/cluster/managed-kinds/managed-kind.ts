@@ -29,7 +29,9 @@ export interface SettledState {
 }
 
 export const randomImage = (randomBelow: RandomBelow): string => images[randomBelow(images.length)] as string
-export const imagePatch = (image: string): object => ({ spec: { template: { spec: { containers: [{ name: 'web', image }] } } } })
+export const imagePatch = (image: string): object => ({
+  spec: { template: { spec: { containers: [{ name: 'web', image }] } } }
+})
 
 export const isPodOf = (pod: Pod, owner: ApiObject): boolean => controllerOf(pod)?.uid === owner.metadata.uid
 export const isReady = (pod: Pod): boolean => isConditionTrue(pod.status?.conditions, 'Ready')
@@ -39,7 +41,12 @@ export const readyUpdatedPods = (
   pods: readonly Pod[],
   owner: ApiObject & { readonly spec: { readonly template: { readonly spec: Pod['spec'] } } }
 ) =>
-  pods.filter(pod => isPodOf(pod, owner) && isReady(pod) && pod.spec.containers[0]?.image === owner.spec.template.spec.containers[0]?.image)
+  pods.filter(
+    pod =>
+      isPodOf(pod, owner) &&
+      isReady(pod) &&
+      pod.spec.containers[0]?.image === owner.spec.template.spec.containers[0]?.image
+  )
 
 export const formatSortedNames = (names: readonly (string | undefined)[]): string => [...names].sort().join(' ')
 

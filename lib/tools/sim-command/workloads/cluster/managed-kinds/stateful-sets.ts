@@ -3,10 +3,20 @@
 import { resources } from '../../../../../kubernetes/client/index.js'
 import type { StatefulSet } from '../../../../../kubernetes/kinds/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { describeMismatch, formatSortedNames, imagePatch, type ManagedKind, randomImage, readyUpdatedPods } from './managed-kind.js'
+import {
+  describeMismatch,
+  formatSortedNames,
+  imagePatch,
+  type ManagedKind,
+  randomImage,
+  readyUpdatedPods
+} from './managed-kind.js'
 
 const replicasMax = 4
-const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }
+const claim = {
+  metadata: { name: 'data' },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }
+}
 
 export const statefulSets: ManagedKind<StatefulSet> = {
   resource: resources.statefulSets,
@@ -21,7 +31,8 @@ export const statefulSets: ManagedKind<StatefulSet> = {
       ...(randomBelow(2) === 0 ? {} : { volumeClaimTemplates: [claim] })
     }
   }),
-  patch: randomBelow => (randomBelow(2) === 0 ? { spec: { replicas: randomBelow(replicasMax) } } : imagePatch(randomImage(randomBelow))),
+  patch: randomBelow =>
+    randomBelow(2) === 0 ? { spec: { replicas: randomBelow(replicasMax) } } : imagePatch(randomImage(randomBelow)),
   findProblems(set, { pods }) {
     const { replicas = 1 } = set.spec
     const expectedNames = Array.from({ length: replicas }, (_, ordinal) => `${set.metadata.name}-${ordinal}`)

@@ -25,7 +25,9 @@ export const claims: ManagedKind<PersistentVolumeClaim> = {
   findProblems(claim, { volumes: allVolumes }) {
     if (claim.spec.storageClassName !== storageClassName) return []
     const boundVolume = allVolumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
-    const free = allVolumes.find(({ spec, status }) => spec.storageClassName === storageClassName && status?.phase === 'Available')
+    const free = allVolumes.find(
+      ({ spec, status }) => spec.storageClassName === storageClassName && status?.phase === 'Available'
+    )
     const expected = boundVolume ?? free
     const actual = `${claim.status?.phase} ${claim.spec.volumeName ?? ''}`
     return describeMismatch(claim, actual, expected === undefined ? 'Pending ' : `Bound ${expected.metadata.name}`)
